@@ -7,9 +7,13 @@ package model
 //
 // What each level allows is listed in docs/formats.md. A level is never taken
 // back: raise the number, and keep what it was.
-const FeatureLevel = 2
+const FeatureLevel = 3
 
 // LevelTwo is the first level that allows anything: commands that the released
 // build c3ac03b does not know. A cluster that was never raised is at 0, and the
 // released build takes 1 for known, though it has nothing of it.
 const LevelTwo uint64 = 2
+
+// LevelThree allows what the released build 033c351 does not know, and what
+// would give other results or other stored bytes than it does.
+const LevelThree uint64 = 3
