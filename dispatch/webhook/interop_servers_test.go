@@ -124,29 +124,36 @@ func TestInterop_servers(t *testing.T) {
 				wait.Wait()
 				events += 2 * workers
 			}
-			client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: servers.pool()}, DisableKeepAlives: true}}
-			resp, err := client.Get(url)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer resp.Body.Close()
-			seen, twice := map[string]int{}, 0
-			if b, err := io.ReadAll(resp.Body); err != nil || json.Unmarshal(b, &seen) != nil {
-				t.Fatalf("%s, %v", b, err)
-			}
-			for _, n := range seen {
-				twice += n - 1
-			}
-			t.Logf("%d events arrived, %d of them twice", len(seen), twice)
-			// Offered more streams than it allows, Node.js now and then ends a connection with a
-			// request unanswered. That is the one repetition of INV webhook-safe-repeat.
-			repeatable := 0
+			seen, dropped := counts(t, servers, url), map[string]int{}
 			if tt.tls {
-				repeatable = events / 100
+				// Offered more streams than it allows, Node.js now and then ends a connection with a
+				// request unanswered. That is the one repetition of INV webhook-safe-repeat.
+				dropped = counts(t, servers, url+"/dropped")
 			}
-			if len(seen) != events || twice > repeatable {
-				t.Errorf("%d events arrived, want %d; %d of them twice", len(seen), events, twice)
+			t.Logf("%d events arrived, %d of them again after a dropped connection", len(seen), len(dropped))
+			if len(seen) != events {
+				t.Errorf("%d events arrived, want %d", len(seen), events)
+			}
+			for id, n := range seen {
+				if n != 1+dropped[id] {
+					t.Errorf("%s arrived %d times, and the receiver dropped %d of its connections", id, n, dropped[id])
+				}
 			}
 		})
 	}
+}
+
+// counts asks a receiver for a number for each webhook-id.
+func counts(t *testing.T, servers *authority, url string) (byID map[string]int) {
+	t.Helper()
+	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: servers.pool()}, DisableKeepAlives: true}}
+	resp, err := client.Get(url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	if b, err := io.ReadAll(resp.Body); err != nil || json.Unmarshal(b, &byID) != nil {
+		t.Fatalf("%s, %v", b, err)
+	}
+	return byID
 }
