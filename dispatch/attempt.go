@@ -174,6 +174,7 @@ func (d *Dispatcher) try(ctx context.Context, dest *webhook.Destination, cause e
 		dest = &other
 	}
 	r := &webhook.Request{Destination: dest, WebhookID: sent.webhookID, Headers: headers, Body: body, Permit: q.permit}
+	r.LookUp = q.deliveries[0].Attempt > 0 || more[headerTest] != "" // a probe follows a failure, which the sender knows of
 	if d.opts.Tracer != nil {
 		var end func(webhook.Result)
 		r.Trace, end = d.opts.Tracer.Attempt(r, q.deliveries)

@@ -57,7 +57,7 @@ func (r rules) judge(a answer, now time.Time) Result {
 	case res.Class != ClassOK:
 		res.ErrorClass, res.Error = ErrorStatus, "the receiver answered "+code
 		if a.status >= 300 && a.status <= 399 {
-			res.Error += ": redirects are not followed"
+			res.Error += textRedirect
 		}
 	}
 	if res.Class == ClassThrottled {

@@ -67,7 +67,7 @@ func TestRules_judge(t *testing.T) {
 		text         string
 	}{
 		{name: "plain", code: 204, class: ClassOK},
-		{name: "redirect", code: 302, class: ClassTemporary, text: "the receiver answered 302: redirects are not followed"},
+		{name: "redirect", code: 302, class: ClassTemporary, text: "the receiver answered 302: redirects are not followed; configure the URL that it redirects to"},
 		{name: "throttled", code: 429, retryAfter: "7", class: ClassThrottled, wait: 7 * time.Second, text: "the receiver answered 429"},
 		{name: "unavailable until", code: 503, retryAfter: "Fri, 02 Jan 2026 03:05:05 GMT", class: ClassThrottled, wait: time.Minute, text: "the receiver answered 503"},
 		{name: "unavailable since", code: 503, retryAfter: "Fri, 02 Jan 2026 03:04:05 GMT", class: ClassTemporary, text: "the receiver answered 503"},

@@ -18,6 +18,7 @@ const lastWords = time.Second
 type meteredConn struct {
 	net.Conn
 	born time.Time
+	gone func() // tells its pool that it is closed; nil: it has none
 	// How long the steps to the connection took; constant once it is in use.
 	resolving, connecting, handshake time.Duration
 	// unasked: there is a client certificate that the receiver did not ask for in the
@@ -109,6 +110,14 @@ func (c *meteredConn) endedByReceiver() bool {
 
 // Close implements net.Conn.
 func (c *meteredConn) Close() error {
+	if c.gone != nil {
+		defer c.gone()
+	}
+	return c.shut()
+}
+
+// shut closes the connection without telling its pool.
+func (c *meteredConn) shut() error {
 	c.mu.Lock()
 	c.closed = true
 	if c.expiry != nil {

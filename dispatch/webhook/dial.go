@@ -63,7 +63,7 @@ func (d *dialer) connect(ctx context.Context, address string) (*meteredConn, err
 	var permitted []netip.AddrPort
 	for _, a := range addrs {
 		// A resolver may hand IPv4 addresses out in their mapped form.
-		if ap := netip.AddrPortFrom(a.Unmap(), uint16(port)); d.guard.permits(ap) && len(permitted) < maxAddresses {
+		if ap := netip.AddrPortFrom(a.Unmap(), uint16(port)); d.guard.permits(ap) {
 			permitted = append(permitted, ap)
 		}
 	}
@@ -71,8 +71,8 @@ func (d *dialer) connect(ctx context.Context, address string) (*meteredConn, err
 		d.blocked.Inc()
 		return nil, errBlocked
 	}
-	c, err := d.race(ctx, permitted)
-	if err != nil {
+	won := d.race(ctx, inTurns(permitted))
+	if err := won.err; err != nil {
 		f := describe(ctx, err, connecting)
 		if f.class == ClassBlocked {
 			d.blocked.Inc()
@@ -80,9 +80,29 @@ func (d *dialer) connect(ctx context.Context, address string) (*meteredConn, err
 		return nil, f
 	}
 	born := time.Now()
-	m := newMeteredConn(c, born)
+	m := newMeteredConn(won.conn, born)
 	m.resolving, m.connecting = resolved.Sub(began), born.Sub(resolved)
+	if !adopt(ctx, m, won.at) {
+		_ = m.Close()
+		return nil, errCutOff
+	}
 	return m, nil
+}
+
+// inTurns returns the addresses to try: the two families in turns, beginning with
+// that of the first (RFC 8305, section 4).
+func inTurns(addrs []netip.AddrPort) []netip.AddrPort {
+	byIs4 := map[bool][]netip.AddrPort{}
+	for _, a := range addrs {
+		byIs4[a.Addr().Is4()] = append(byIs4[a.Addr().Is4()], a)
+	}
+	var out []netip.AddrPort
+	for is4 := addrs[0].Addr().Is4(); len(out) < min(len(addrs), maxAddresses); is4 = !is4 {
+		if left := byIs4[is4]; len(left) > 0 {
+			out, byIs4[is4] = append(out, left[0]), left[1:]
+		}
+	}
+	return out
 }
 
 func (d *dialer) resolve(ctx context.Context, host string) ([]netip.Addr, error) {
@@ -105,12 +125,13 @@ func (d *dialer) resolve(ctx context.Context, host string) ([]netip.Addr, error)
 
 type dialed struct {
 	conn net.Conn
+	at   netip.Addr
 	err  error
 }
 
 // race tries the addresses in order, each with a head start before the next,
 // and returns the first connection. The error is that of the first address.
-func (d *dialer) race(ctx context.Context, addrs []netip.AddrPort) (net.Conn, error) {
+func (d *dialer) race(ctx context.Context, addrs []netip.AddrPort) dialed {
 	ctx, cancel := context.WithCancel(ctx)
 	results := make(chan dialed, len(addrs)) // one for each, so that no dial is left waiting
 	started, ended := 0, 0
@@ -127,11 +148,11 @@ func (d *dialer) race(ctx context.Context, addrs []netip.AddrPort) (net.Conn, er
 		}
 	}()
 	start := func() {
-		address := addrs[started].String()
+		address := addrs[started]
 		started++
 		go func() {
-			c, err := d.dial(ctx, "tcp", address)
-			results <- dialed{c, err}
+			c, err := d.dial(ctx, "tcp", address.String())
+			results <- dialed{c, address.Addr(), err}
 		}()
 	}
 	start()
@@ -143,13 +164,13 @@ func (d *dialer) race(ctx context.Context, addrs []netip.AddrPort) (net.Conn, er
 		case r := <-results:
 			ended++
 			if r.err == nil {
-				return r.conn, nil
+				return r
 			}
 			if firstErr == nil {
 				firstErr = r.err
 			}
 			if started == ended && started == len(addrs) {
-				return nil, firstErr
+				return dialed{err: firstErr}
 			}
 			if started == len(addrs) {
 				continue
@@ -159,7 +180,7 @@ func (d *dialer) race(ctx context.Context, addrs []netip.AddrPort) (net.Conn, er
 				continue
 			}
 		case <-ctx.Done():
-			return nil, context.Cause(ctx)
+			return dialed{err: context.Cause(ctx)}
 		}
 		start()
 		timer.Reset(fallbackDelay)

@@ -36,6 +36,8 @@ type outgoing struct {
 	// alone: it has a connection of its own, so that it need not go out again because
 	// a kept one has ended.
 	alone bool
+	// lookUp: as in Request.
+	lookUp bool
 }
 
 // answer is what came back.
@@ -57,6 +59,9 @@ type answer struct {
 // the headers say.
 func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, *failure) {
 	receiver := o.url.origin
+	pool := s.pools.enter(ctx, o.url, o.lookUp)
+	defer pool.leave()
+	ctx = context.WithValue(ctx, poolKey{}, pool)
 	untaken, lost := 0, false
 	for {
 		h := s.habits.of(receiver)
@@ -64,7 +69,7 @@ func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, 
 		// one that nobody has used.
 		single := o.alone || h.single || lost || untaken > 1
 		w := newWatch(ctx, o.gap)
-		a, f, end := s.roundTrip(w, via.transport(h.http1, single), o)
+		a, f, end := s.roundTrip(w, via.transport(h.http1, single, pool.second), o)
 		w.stop()
 		a.timing, a.unasked = w.timing(), w.unasked()
 		switch {
@@ -77,9 +82,13 @@ func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, 
 			lost = true
 		case end == endLost && !lost:
 			lost = true
-		case end == endUntaken:
-			return a, errRefusedUnread
 		default:
+			if end == endUntaken {
+				f = errRefusedUnread
+			}
+			if f != nil || a.status >= http.StatusMultipleChoices {
+				s.pools.doubt(o.url)
+			}
 			return a, f
 		}
 	}

@@ -191,8 +191,11 @@ func mayWantCertificate(r *Result) bool {
 	return false
 }
 
+// textRedirect is added to a status that redirects.
+const textRedirect = ": redirects are not followed; configure the URL that it redirects to"
+
 // textAuthority is in attempts, where nobody sees the hint.
-const textAuthority = "TLS: the certificate of the receiver is signed by an unknown authority: if it is a private one, add its certificate to caCertificates of the profile"
+const textAuthority = "TLS: the certificate of the receiver is signed by an unknown authority: have its server send the full chain, with the intermediate certificates; if the authority is a private one, add its certificate to caCertificates of the profile"
 
 // describeTLS returns nil for what is no matter of TLS.
 func describeTLS(err error) *failure {

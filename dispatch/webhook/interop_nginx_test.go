@@ -248,7 +248,7 @@ func (n *nginx) unknownServer(t *testing.T) {
 	t.Parallel()
 	s := n.sender(t)
 	d := n.destination("unknown", &n.good)
-	const want = "TLS: the certificate of the receiver is signed by an unknown authority: if it is a private one, add its certificate to caCertificates of the profile"
+	const want = "TLS: the certificate of the receiver is signed by an unknown authority: have its server send the full chain, with the intermediate certificates; if the authority is a private one, add its certificate to caCertificates of the profile"
 	if res := send(t, s, d, "unknown"); res.Class != webhook.ClassTemporary || res.Error != want {
 		t.Errorf("%+v", res)
 	}

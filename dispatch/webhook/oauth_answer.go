@@ -53,6 +53,9 @@ func parseToken(a answer) (tokenReply, *failure) {
 		if code := tokenError(a); code != "" {
 			text += " (" + code + ")"
 		}
+		if a.status/100 == 3 {
+			text += textRedirect
+		}
 		return tokenReply{}, failed(ClassAuth, "%s", text)
 	}
 	if a.broken != nil {

@@ -51,7 +51,7 @@ func TestParseToken(t *testing.T) {
 		{"unknown error with 200", 200, `{"error":"hunter2"}`, "the answer of the token endpoint holds no access token"},
 		{"dpop", 200, `{"access_token":"t","token_type":"DPoP"}`, "the token endpoint issues tokens of a type other than Bearer"},
 		{"mac", 200, `{"access_token":"t","token_type":"mac"}`, "the token endpoint issues tokens of a type other than Bearer"},
-		{"redirect", 302, `{"access_token":"t"}`, "the token endpoint answered 302"},
+		{"redirect", 302, `{"access_token":"t"}`, "the token endpoint answered 302: redirects are not followed; configure the URL that it redirects to"},
 		{"known error", 400, `{"error":"invalid_grant"}`, "the token endpoint answered 400 (invalid_grant)"},
 		{"unknown error", 400, `{"error":"password hunter2 is wrong"}`, "the token endpoint answered 400"},
 		{"unavailable", 503, ``, "the token endpoint answered 503"},

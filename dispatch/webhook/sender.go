@@ -118,6 +118,7 @@ type Sender struct {
 	metrics    *metrics
 	dialer     *dialer
 	transports *transports
+	pools      *pools
 	tokens     *tokens
 	refusals   refusals
 	regexes    regexes
@@ -142,6 +143,7 @@ func NewSender(o SenderOptions) (*Sender, error) {
 	s := &Sender{opts: o, hmacHeader: http.CanonicalHeaderKey(o.HMACHeader), log: o.Logger, metrics: newMetrics(o.Registerer)}
 	s.dialer = &dialer{guard: o.Guard, lookup: o.LookupNetIP, dial: o.DialContext, blocked: s.metrics.blocked}
 	s.transports = newTransports(s.dialer, o.RootCAs, o.MaxTransports)
+	s.pools = &pools{dialer: s.dialer, known: map[string]*receiver{}}
 	s.life, s.end = context.WithCancel(context.Background())
 	s.ends, s.cut = context.WithCancel(context.Background())
 	s.tokens = newTokens(s, o.MaxTokens)
@@ -300,7 +302,7 @@ func (s *Sender) post(ctx context.Context, r *Request, p plan, bearer model.Secr
 		return f.result()
 	}
 	a, f := s.exchange(ctx, p.via, &outgoing{
-		url: p.url, header: h, body: r.Body, gap: p.gap, limit: bodyLimit, decides: p.rules.body != nil, permit: r.Permit,
+		url: p.url, header: h, body: r.Body, gap: p.gap, limit: bodyLimit, decides: p.rules.body != nil, permit: r.Permit, lookUp: r.LookUp,
 	})
 	m := newMasker(secretsOf(r.Destination.Auth, bearer, h))
 	m.signing = r.Destination.signing()

@@ -39,6 +39,7 @@ type transportKey struct {
 	connect        time.Duration
 	http1          bool // HTTP/2 is not offered
 	single         bool // each request has a new connection
+	second         bool // see pools
 }
 
 // certificateKey never takes two certificates for one, also when nobody named
@@ -65,9 +66,9 @@ type route struct {
 	authorities *Authorities
 }
 
-func (r route) transport(http1, single bool) *http.Transport {
+func (r route) transport(http1, single, second bool) *http.Transport {
 	key := r.key
-	key.http1, key.single = http1, single
+	key.http1, key.single, key.second = http1, single, second
 	return r.transports.find(key, r.certificate, r.authorities)
 }
 

@@ -137,6 +137,9 @@ type Request struct {
 	Permit func() bool
 	// Trace is sent unless the destination has a traceparent among its headers.
 	Trace event.Trace
+	// LookUp has the name of the host looked up although there are connections to it.
+	// After a request that failed that is done anyway.
+	LookUp bool
 }
 
 // Result is what came of an attempt. Error never holds a secret, nor the
