@@ -19,7 +19,7 @@ func (s *Server) deadLetterRoutes() []route {
 	return []route{
 		{method: http.MethodGet, path: deadLettersPath, scope: model.ScopeEventsRead, handle: s.listDeadLetters},
 		{method: http.MethodGet, path: one, scope: model.ScopeEventsRead, handle: s.getDeadLetter},
-		{method: http.MethodPost, path: one + "/replay", scope: model.ScopeEventsWrite, handle: s.replayDeadLetter},
+		{method: http.MethodPost, path: one + "/replay", scope: model.ScopeEventsResend, handle: s.replayDeadLetter},
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/subtle"
+	"errors"
 	"net/http"
 	"net/url"
 	"slices"
@@ -33,6 +34,7 @@ type PortalLinks interface {
 	// PortalLink reads the local state. CodeNotFound: there is no such link; CodeUnauthorized:
 	// it has expired, or ended with its account or its creator.
 	PortalLink(id string, now time.Time) (model.PortalLink, error)
+	// CreatePortalLink gives CodeConflict with the field "scopes" while a node does not know one of them.
 	CreatePortalLink(ctx context.Context, by model.Actor, l model.PortalLink) error
 	// UsePortalLink succeeds once for a link in the whole cluster; then CodeNotFound.
 	UsePortalLink(ctx context.Context, by model.Actor, account, id string) error
@@ -80,7 +82,7 @@ func (s *Server) portalRoutes() []route {
 }
 
 func (s *Server) createPortalLink(r *request) error {
-	l, err := r.wantedPortalLink()
+	l, byDefault, err := r.wantedPortalLink()
 	if err != nil {
 		return err
 	}
@@ -88,7 +90,12 @@ func (s *Server) createPortalLink(r *request) error {
 	key, l.ID, l.Hash = NewKey()
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if err := s.o.PortalLinks.CreatePortalLink(ctx, r.caller.actor, l); err != nil {
+	err = s.o.PortalLinks.CreatePortalLink(ctx, r.caller.actor, l)
+	if e, ok := errors.AsType[*model.Error](err); ok && byDefault && e.Code == model.CodeConflict && e.Field == "scopes" {
+		l.Scopes = model.DefaultPortalScopes() // some nodes do not know the others
+		err = s.o.PortalLinks.CreatePortalLink(ctx, r.caller.actor, l)
+	}
+	if err != nil {
 		return err
 	}
 	origin := cmp.Or(s.o.PortalOrigin, s.o.TrustedProxies.Client(r.http).Origin())
@@ -97,14 +104,15 @@ func (s *Server) createPortalLink(r *request) error {
 }
 
 // wantedPortalLink reads the link that the request asks for, if the caller may give it away.
-func (r *request) wantedPortalLink() (l model.PortalLink, err error) {
+// byDefault: the request names no scopes.
+func (r *request) wantedPortalLink() (l model.PortalLink, byDefault bool, err error) {
 	if l.Account, err = r.account(); err != nil {
-		return l, err
+		return l, false, err
 	}
 	var in portalLinkIn
 	by, err := r.decodeCredentials(&in)
 	if err != nil {
-		return l, err
+		return l, false, err
 	}
 	var v model.Violations
 	seconds := *cmp.Or(in.ExpiresInSeconds, new(defaultPortalSeconds))
@@ -116,19 +124,19 @@ func (r *request) wantedPortalLink() (l model.PortalLink, err error) {
 	}
 	checkReturnURL(&v, in.ReturnURL)
 	if l.Scopes, err = r.grantPortal(in.Scopes, &v); err != nil {
-		return l, err
+		return l, false, err
 	}
 	l.ProfileID, l.ReturnURL = in.ProfileID, in.ReturnURL
 	l.ExpiresAt = r.s.o.Now().Add(time.Duration(seconds) * time.Second).UTC().Truncate(time.Millisecond)
 	switch by.Denies(l.Reach()) {
 	case model.ReachScopes:
-		return l, &model.Error{Code: model.CodeForbidden, Field: "scopes", Message: "must name scopes that the caller has: it lacks some of the default ones"}
+		return l, false, &model.Error{Code: model.CodeForbidden, Field: "scopes", Message: "must name scopes that the caller has: it lacks some of the default ones"}
 	case model.ReachCIDRs:
-		return l, model.Errorf(model.CodeForbidden, "a portal link works from any address, so a key with address ranges can only create one if it has the scope admin:accounts")
+		return l, false, model.Errorf(model.CodeForbidden, "a portal link works from any address, so a key with address ranges can only create one if it has the scope admin:accounts")
 	case model.ReachExpiresAt:
-		return l, &model.Error{Code: model.CodeForbidden, Field: "expiresInSeconds", Message: "must not reach beyond the expiry of the caller's own key"}
+		return l, false, &model.Error{Code: model.CodeForbidden, Field: "expiresInSeconds", Message: "must not reach beyond the expiry of the caller's own key"}
 	}
-	return l, nil
+	return l, in.Scopes == nil, nil
 }
 
 // grantPortal is grant for a portal link; nil asks for the default scopes.
@@ -136,7 +144,7 @@ func (r *request) wantedPortalLink() (l model.PortalLink, err error) {
 // INV api-portal-confined: a portal session reaches no other account, and creates no credentials.
 func (r *request) grantPortal(names *[]string, v *model.Violations) ([]model.Scope, error) {
 	if names == nil {
-		return model.DefaultPortalScopes(), v.Err()
+		return model.DefaultPortalScopesOf(r.caller.scopes), v.Err()
 	}
 	if len(*names) == 0 {
 		v.Add("scopes", "must have at least one scope")

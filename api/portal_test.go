@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -76,7 +77,7 @@ func TestPortal_create(t *testing.T) {
 		status    int
 		has       string
 	}{
-		{keyAdmin, `{}`, 201, `"scopes":["subscriptions:manage","events:read","events:test"],"expiresAt":"2026-11-23T11:00:00Z"`},
+		{keyAdmin, `{}`, 201, `"scopes":["subscriptions:manage","events:read","events:test","signing:reveal","events:resend"],"expiresAt":"2026-11-23T11:00:00Z"`},
 		{keyFull, `{"expiresInSeconds":604800}`, 201, `"url":"http://example.com/portal/`},
 		{keyAdmin, `{"expiresInSeconds":604801}`, 400, "/expiresInSeconds"},
 		{keyAdmin, `{"expiresInSeconds":0}`, 400, "/expiresInSeconds"},
@@ -98,6 +99,48 @@ func TestPortal_create(t *testing.T) {
 		{brief, `{"expiresInSeconds":61}`, 403, "/expiresInSeconds"},
 	} {
 		scenario{method: http.MethodPost, url: acmeLinks, key: tt.key, body: tt.body, status: tt.status, has: []string{tt.has}}.on(t, h)
+	}
+}
+
+// levelTwoPortal keeps links while some nodes do not know the scopes of feature level three.
+type levelTwoPortal struct{ fakePortal }
+
+func (f levelTwoPortal) CreatePortalLink(ctx context.Context, by model.Actor, l model.PortalLink) error {
+	if slices.ContainsFunc(l.Scopes, func(s model.Scope) bool { return s.Level() > model.LevelTwo }) {
+		return &model.Error{Code: model.CodeConflict, Field: "scopes", Message: "upgrade the others first"}
+	}
+	return f.fakePortal.CreatePortalLink(ctx, by, l)
+}
+
+// A link that names no scopes gains the narrow ones that its creator can give and all nodes know.
+func TestPortal_defaultScopes(t *testing.T) {
+	t.Parallel()
+	const creator, always = "key-of-the-creator-of-links", `"scopes":["subscriptions:manage","events:read","events:test"`
+	for _, tt := range []struct {
+		holds    model.Scope
+		levelTwo bool
+		body     string
+		status   int
+		has      string
+	}{
+		{model.ScopeAuditRead, false, `{}`, 201, always + `]`},
+		{model.ScopeSecurityReveal, false, `{}`, 201, always + `,"signing:reveal"]`},
+		{model.ScopeSigningReveal, false, `{}`, 201, always + `,"signing:reveal"]`},
+		{model.ScopeEventsWrite, false, `{}`, 201, always + `,"events:resend"]`},
+		{model.ScopeEventsResend, false, `{}`, 201, always + `,"events:resend"]`},
+		{model.ScopeAdminAccounts, false, `{}`, 201, always + `,"signing:reveal","events:resend"]`},
+		{model.ScopeAdminAccounts, false, `{` + always + `]}`, 201, always + `]`},
+		{model.ScopeEventsWrite, false, `{"scopes":["signing:reveal"]}`, 403, "/scopes/0"},
+		{model.ScopeAdminAccounts, true, `{}`, 201, always + `]`},
+		{model.ScopeAdminAccounts, true, `{"scopes":["events:read","events:resend"]}`, 409, "upgrade"},
+	} {
+		h := newHarness(t, withPortal, func(o *Options) {
+			if tt.levelTwo {
+				o.PortalLinks = levelTwoPortal{samplePortal()}
+			}
+		})
+		h.addKey(t, creator, model.Key{Account: accAcme, Scopes: append(model.DefaultPortalScopes(), model.ScopeAccountsManage, tt.holds)})
+		scenario{method: http.MethodPost, url: acmeLinks, key: creator, body: tt.body, status: tt.status, has: []string{tt.has}}.on(t, h)
 	}
 }
 

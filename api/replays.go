@@ -43,10 +43,10 @@ func (r *request) auditReplay(ctx context.Context, account, action, id string) e
 func (s *Server) replayRoutes() []route {
 	const one = replaysPath + "/{replayId}"
 	return []route{
-		{method: http.MethodPost, path: replaysPath, scope: model.ScopeEventsWrite, handle: s.startReplay},
+		{method: http.MethodPost, path: replaysPath, scope: model.ScopeEventsResend, handle: s.startReplay},
 		{method: http.MethodGet, path: replaysPath, scope: model.ScopeEventsRead, handle: s.listReplays},
 		{method: http.MethodGet, path: one, scope: model.ScopeEventsRead, handle: s.getReplay},
-		{method: http.MethodPost, path: one + "/cancel", scope: model.ScopeEventsWrite, handle: s.cancelReplay},
+		{method: http.MethodPost, path: one + "/cancel", scope: model.ScopeEventsResend, handle: s.cancelReplay},
 	}
 }
 

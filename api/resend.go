@@ -21,8 +21,8 @@ type Resender interface {
 
 func (s *Server) resendRoutes() []route {
 	return []route{
-		{method: http.MethodPost, path: "/events/1/deliveries/{deliveryId}/resend", scope: model.ScopeEventsWrite, handle: s.resendDelivery},
-		{method: http.MethodPost, path: "/events/1/profiles/{profileId}/retry", scope: model.ScopeEventsWrite, handle: s.retryProfile},
+		{method: http.MethodPost, path: "/events/1/deliveries/{deliveryId}/resend", scope: model.ScopeEventsResend, handle: s.resendDelivery},
+		{method: http.MethodPost, path: "/events/1/profiles/{profileId}/retry", scope: model.ScopeEventsResend, handle: s.retryProfile},
 	}
 }
 

@@ -33,7 +33,7 @@ type SigningSecrets interface {
 }
 
 func (s *Server) signingRoutes() []route {
-	const reveal = model.ScopeSecurityReveal
+	const reveal = model.ScopeSigningReveal
 	return []route{
 		{method: http.MethodGet, path: profileSigningPath, scope: reveal, read: true, handle: s.showSigning},
 		{method: http.MethodPost, path: profileSigningPath + "/rotate", scope: model.ScopeSubscriptionsManage, handle: s.rotateSigning},

@@ -34,7 +34,7 @@ func (r *request) switchAccount() error {
 		return model.Invalid(headerAccount, "is not the id of an existing account")
 	case err != nil:
 		return err
-	case a.Disabled && (r.route.scope == model.ScopeEventsWrite || r.route.scope == model.ScopeEventsTest):
+	case a.Disabled && (r.route.scope == model.ScopeEventsWrite || r.route.scope == model.ScopeEventsTest || r.route.scope == model.ScopeEventsResend):
 		return model.Invalid(headerAccount, "names an account that is disabled: enable it first")
 	}
 	r.caller.switchedFrom, r.caller.account = r.caller.account, a.ID

@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -62,6 +63,9 @@ func (c CreatePortalLink) apply(t *txn) (any, error) {
 	l := c.Link
 	if t.level() < model.LevelTwo {
 		return nil, errLevelTwo()
+	}
+	if slices.ContainsFunc(l.Scopes, func(s model.Scope) bool { return s.Level() > t.level() }) {
+		return nil, model.Invalid("scopes", "must be scopes that all nodes know")
 	}
 	if err := t.grants(nil, l.Reach()); err != nil {
 		return nil, err
@@ -206,9 +210,15 @@ func (s *Store) PortalLink(id string, now time.Time) (l model.PortalLink, err er
 }
 
 // CreatePortalLink stores a link. CodeConflict: the account is disabled, or a node runs a
-// version that does not know of links.
+// version that does not know of links, or, with the field "scopes", of one of its scopes.
 func (w *Writer) CreatePortalLink(ctx context.Context, by model.Actor, l model.PortalLink) error {
 	if err := w.AllowsLevelTwo(); err != nil {
+		return err
+	}
+	if err := w.allowsScopes(l.Scopes); err != nil {
+		if e, ok := errors.AsType[*model.Error](err); ok && e.Code == model.CodeConflict {
+			e.Field = "scopes"
+		}
 		return err
 	}
 	l.ExpiresAt = l.ExpiresAt.UTC().Truncate(time.Millisecond)

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"testing"
@@ -156,5 +157,30 @@ func (r *reference) readLinks(t *testing.T, s *Store) {
 		return nil
 	}); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// Links and keys get the scopes of feature level three only when it is in force.
+func TestPortalLink_scopesOfLevelThree(t *testing.T) {
+	t.Parallel()
+	for _, scope := range []model.Scope{model.ScopeSigningReveal, model.ScopeEventsResend} {
+		s, maker := withLink(t, "key:maker"), inNameOf("key:maker", epoch)
+		l := testLink("shop", "m", epoch.Add(time.Hour))
+		l.Scopes = []model.Scope{scope}
+		commands := []Command{CreatePortalLink{maker, l}, CreateKey{maker, testKey("shop", "narrow", scope)}}
+		for _, c := range commands {
+			if err := do(t, s, c); model.CodeOf(err) != model.CodeInvalid {
+				t.Errorf("%T with %s at level two: %v", c, scope, err)
+			}
+		}
+		w := &Writer{o: WriterOptions{Store: s}}
+		if e, ok := errors.AsType[*model.Error](w.CreatePortalLink(t.Context(), maker.By, l)); !ok || e.Code != model.CodeConflict || e.Field != "scopes" {
+			t.Errorf("the writer does not keep %s from the log at level two: %v", scope, e)
+		}
+		mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelThree})
+		mustDo(t, s, commands...)
+		if old, err := s.PortalLink("l", epoch); err != nil || len(old.Scopes) != 1 {
+			t.Errorf("the link that was stored has the scopes %v, %v", old.Scopes, err)
+		}
 	}
 }

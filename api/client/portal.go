@@ -13,7 +13,7 @@ type (
 	PortalLinkRequest struct {
 		// ExpiresInSeconds is when the link and its session end. Default: an hour.
 		ExpiresInSeconds int `json:"expiresInSeconds,omitempty"`
-		// Scopes are some of model.PortalScopes; nil: model.DefaultPortalScopes.
+		// Scopes are some of model.PortalScopes; nil: model.DefaultPortalScopesOf the caller.
 		Scopes []model.Scope `json:"scopes,omitzero"`
 		// ProfileID is the profile whose page comes first. It restricts nothing.
 		ProfileID string `json:"profileId,omitempty"`

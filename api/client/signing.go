@@ -19,7 +19,7 @@ type SigningSecret struct {
 }
 
 // SigningSecret shows the secret that signs the deliveries of a profile. It needs the
-// scope security:reveal and leaves a record in the audit log.
+// scope signing:reveal and leaves a record in the audit log.
 func (c *Client) SigningSecret(ctx context.Context, profileID string) (SigningSecret, error) {
 	return c.signingSecret(ctx, path(signingPath, profileID, "signing-secret"))
 }

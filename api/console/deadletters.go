@@ -16,7 +16,7 @@ func deadLetterScreens() []screen {
 			nav: &navItem{group: navEvents, label: "Dead letters", icon: "dead", key: 'd', order: 3}, get: listDeadLetters,
 		},
 		{path: "/dead-letters/{id}", file: "deadletter.html", title: "Dead letter", scope: model.ScopeEventsRead, get: showDeadLetter},
-		{path: "/dead-letters/{id}/replay", scope: model.ScopeEventsRead, postScope: model.ScopeEventsWrite, get: backToDeadLetter, post: replayDeadLetter},
+		{path: "/dead-letters/{id}/replay", scope: model.ScopeEventsRead, postScope: model.ScopeEventsResend, get: backToDeadLetter, post: replayDeadLetter},
 	}
 }
 

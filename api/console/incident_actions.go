@@ -19,9 +19,9 @@ const (
 
 func incidentScreens() []screen {
 	return []screen{
-		{path: "/profiles/{id}/retry", title: "Try now", scope: model.ScopeEventsWrite, post: tryNow},
+		{path: "/profiles/{id}/retry", title: "Try now", scope: model.ScopeEventsResend, post: tryNow},
 		{path: "/profiles/{id}/url", file: "profile_url.html", title: "Edit URL", scope: model.ScopeSubscriptionsManage, get: askURL, post: changeURL},
-		{path: "/events/{id}/resend", title: "Resend", scope: model.ScopeEventsWrite, post: resendDelivery},
+		{path: "/events/{id}/resend", title: "Resend", scope: model.ScopeEventsResend, post: resendDelivery},
 	}
 }
 

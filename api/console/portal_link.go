@@ -1,6 +1,7 @@
 package console
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,6 +17,7 @@ type portalLinkView struct {
 	Scopes, Lives []option
 	URL           string
 	ExpiresAt     time.Time
+	Granted       []model.Scope
 }
 
 var linkLives = []option{{"3600", "1 hour"}, {"28800", "8 hours"}, {"86400", "1 day"}, {"604800", "7 days"}}
@@ -36,7 +38,7 @@ func (v *visit) showPortalLink(view portalLinkView) *answer {
 
 func newPortalLink(v *visit) (*answer, error) {
 	f := v.blank()
-	for _, s := range model.DefaultPortalScopes() {
+	for _, s := range model.DefaultPortalScopesOf(v.caller.Scopes) {
 		f.values.Add("scopes", string(s))
 	}
 	return v.showPortalLink(v.portalLinkForm(f)), nil
@@ -51,11 +53,14 @@ func createPortalLink(v *visit) (*answer, error) {
 	for _, s := range f.Values("scopes") {
 		want.Scopes = append(want.Scopes, model.Scope(s))
 	}
+	if slices.Equal(slices.Sorted(slices.Values(want.Scopes)), slices.Sorted(slices.Values(model.DefaultPortalScopesOf(v.caller.Scopes)))) {
+		want.Scopes = nil // the API knows which of them all nodes understand
+	}
 	l, err := v.api.CreatePortalLink(v.ctx(), view.Account, want)
 	if err != nil {
 		return v.invalid(view, f, err, "scopes", "expiresInSeconds", "profileId", "returnUrl")
 	}
-	view.URL, view.ExpiresAt = l.URL.Reveal(), l.ExpiresAt
+	view.URL, view.ExpiresAt, view.Granted = l.URL.Reveal(), l.ExpiresAt, l.Scopes
 	if path, inProcess := strings.CutPrefix(view.URL, nodeURL+"/"); inProcess { // the portal has no address of its own
 		view.URL = v.from.Origin() + "/" + path
 	}

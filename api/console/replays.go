@@ -18,9 +18,9 @@ func replayScreens() []screen {
 			path: "/replays", file: "replays.html", title: "Replays", scope: model.ScopeEventsRead,
 			nav: &navItem{group: navEvents, label: "Replays", icon: "replay", key: 'r', order: 4}, get: listReplays,
 		},
-		{path: "/new-replay", file: "new_replay.html", title: "Resend deliveries", scope: model.ScopeEventsWrite, get: newReplay, post: startReplay},
+		{path: "/new-replay", file: "new_replay.html", title: "Resend deliveries", scope: model.ScopeEventsResend, get: newReplay, post: startReplay},
 		{path: "/replays/{id}", file: "replay.html", title: "Replay", scope: model.ScopeEventsRead, get: showReplay},
-		{path: "/replays/{id}/cancel", file: "confirm.html", title: "Cancel", scope: model.ScopeEventsWrite, get: askCancelReplay, post: cancelReplay},
+		{path: "/replays/{id}/cancel", file: "confirm.html", title: "Cancel", scope: model.ScopeEventsResend, get: askCancelReplay, post: cancelReplay},
 	}
 }
 

@@ -8,12 +8,12 @@ import (
 )
 
 func signingScreens() []screen {
-	const ofProfile, ofAccount, reveal = "/profiles/{id}/signing-secret", "/accounts/{account}/signing-secret", model.ScopeSecurityReveal
+	const ofProfile, ofAccount, reveal = "/profiles/{id}/signing-secret", "/accounts/{account}/signing-secret", model.ScopeSigningReveal
 	return []screen{
 		{path: ofProfile + "/reveal", file: "signing.html", title: "Signing secret", scope: reveal, post: revealSigning},
-		{path: ofProfile + "/rotate", file: "signing.html", title: "Rotate the signing secret", scope: model.ScopeSubscriptionsManage, get: askRotateSigning, post: rotateSigning},
+		{path: ofProfile + "/rotate", file: "signing.html", title: "Rotate the signing secret", scope: model.ScopeSubscriptionsManage, get: ifShown(askRotateSigning), post: ifShown(rotateSigning)},
 		{path: ofAccount + "/reveal", file: "signing.html", title: "Signing secret", scope: reveal, post: revealSigning},
-		{path: ofAccount + "/rotate", file: "signing.html", title: "Rotate the signing secret", scope: model.ScopeAccountsManage, get: askRotateSigning, post: rotateSigning},
+		{path: ofAccount + "/rotate", file: "signing.html", title: "Rotate the signing secret", scope: model.ScopeAccountsManage, get: ifShown(askRotateSigning), post: ifShown(rotateSigning)},
 	}
 }
 
@@ -24,7 +24,23 @@ type signingCard struct {
 }
 
 func (v *visit) signingCard(owner string, rotate model.Scope) signingCard {
-	return signingCard{owner + "/signing-secret/reveal", owner + "/signing-secret/rotate", v.can(model.ScopeSecurityReveal), v.can(rotate)}
+	shows := v.can(model.ScopeSigningReveal)
+	return signingCard{owner + "/signing-secret/reveal", owner + "/signing-secret/rotate", shows, shows && v.can(rotate)}
+}
+
+// ifShown keeps the pages that rotate from those who cannot see the new secret: their
+// receivers would refuse every request once the overlap has ended.
+func ifShown(handle func(*visit) (*answer, error)) func(*visit) (*answer, error) {
+	return func(v *visit) (*answer, error) {
+		switch {
+		case v.can(model.ScopeSigningReveal):
+			return handle(v)
+		case v.inPortal():
+			return nil, model.Errorf(model.CodeForbidden, "your access does not include seeing the new secret, so it cannot be rotated here")
+		default:
+			return nil, model.Errorf(model.CodeForbidden, "the scope %s is required, to see the new secret", model.ScopeSigningReveal)
+		}
+	}
 }
 
 // signingView is about the signing secret of a profile, or of an account.

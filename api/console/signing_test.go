@@ -41,9 +41,19 @@ func TestSigningSecret(t *testing.T) {
 				t.Errorf("%s, overlap %q: %d, sent %+v", tt.page, choice.overlap, res.Code, got)
 			}
 		}
-		api.caller.Scopes = []model.Scope{model.ScopeSubscriptionsRead}
+		api.caller.Scopes = []model.Scope{model.ScopeSubscriptionsManage, model.ScopeAdminAccounts}
+		if res := get(t, c, tt.page); res.Code != http.StatusOK || strings.Contains(res.Body.String(), "/signing-secret/") {
+			t.Errorf("%s offers to rotate what it cannot show: %d", tt.page, res.Code)
+		}
+		if ask, do := get(t, c, tt.page+"/signing-secret/rotate"), post(t, c, tt.page+"/signing-secret/rotate", nil); ask.Code != http.StatusForbidden || do.Code != http.StatusForbidden {
+			t.Errorf("%s rotates what it cannot show: %d, %d", tt.page, ask.Code, do.Code)
+		}
 		if res := post(t, c, tt.page+"/signing-secret/reveal", nil); res.Code != http.StatusForbidden {
 			t.Errorf("without the scope: %d", res.Code)
+		}
+		api.caller.Scopes = append(api.caller.Scopes, model.ScopeSigningReveal)
+		if body := get(t, c, tt.page).Body.String(); !strings.Contains(body, "/signing-secret/reveal") || !strings.Contains(body, "/signing-secret/rotate") {
+			t.Errorf("%s does not offer its secret with the narrow scope", tt.page)
 		}
 	}
 }

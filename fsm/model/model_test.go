@@ -214,7 +214,12 @@ func TestScope_Allows(t *testing.T) {
 		{ScopeSecurityReveal, []Scope{ScopeSubscriptionsManage, ScopeAdminAccounts}, false},
 		{ScopeEventsRead, nil, false},
 		{ScopeEventsTest, []Scope{ScopeEventsWrite}, true},
-		{ScopeEventsWrite, []Scope{ScopeEventsTest}, false},
+		{ScopeEventsWrite, []Scope{ScopeEventsTest, ScopeEventsResend}, false},
+		{ScopeEventsResend, []Scope{ScopeEventsWrite}, true},
+		{ScopeEventsResend, []Scope{ScopeEventsRead, ScopeEventsTest, ScopeSubscriptionsManage, ScopeAdminAccounts}, false},
+		{ScopeSigningReveal, []Scope{ScopeSecurityReveal}, true},
+		{ScopeSigningReveal, []Scope{ScopeSubscriptionsManage, ScopeAdminAccounts}, false},
+		{ScopeSecurityReveal, []Scope{ScopeSigningReveal}, false},
 	}
 	for _, tt := range tests {
 		if got := tt.need.Allows(tt.have); got != tt.want {

@@ -27,10 +27,26 @@ func (l PortalLink) Reach() Reach { return Reach{Scopes: l.Scopes, ExpiresAt: l.
 // PortalScopes returns the scopes that a portal link can have: none of them reaches another
 // account or creates credentials.
 func PortalScopes() []Scope {
-	return []Scope{ScopeSubscriptionsManage, ScopeSubscriptionsRead, ScopeSecurityReveal, ScopeEventsWrite, ScopeEventsRead, ScopeEventsTest, ScopeEventsConfirm, ScopeAuditRead}
+	return []Scope{
+		ScopeSubscriptionsManage, ScopeSubscriptionsRead, ScopeSecurityReveal, ScopeSigningReveal,
+		ScopeEventsWrite, ScopeEventsRead, ScopeEventsTest, ScopeEventsConfirm, ScopeEventsResend, ScopeAuditRead,
+	}
 }
 
-// DefaultPortalScopes returns the scopes of a portal link that names none.
+// DefaultPortalScopes returns the scopes that every portal link has that names none.
 func DefaultPortalScopes() []Scope {
 	return []Scope{ScopeSubscriptionsManage, ScopeEventsRead, ScopeEventsTest}
+}
+
+// DefaultPortalScopesOf returns the scopes of a portal link that names none, from feature
+// level three on: DefaultPortalScopes, and each of signing:reveal and events:resend that a
+// creator with these scopes can give.
+func DefaultPortalScopesOf(creator []Scope) []Scope {
+	scopes := DefaultPortalScopes()
+	for _, s := range []Scope{ScopeSigningReveal, ScopeEventsResend} {
+		if s.MayGrant(creator) {
+			scopes = append(scopes, s)
+		}
+	}
+	return scopes
 }

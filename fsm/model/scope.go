@@ -10,10 +10,12 @@ const (
 	ScopeSubscriptionsManage Scope = "subscriptions:manage"
 	ScopeSubscriptionsRead   Scope = "subscriptions:read"
 	ScopeSecurityReveal      Scope = "security:reveal"
+	ScopeSigningReveal       Scope = "signing:reveal" // from feature level three on
 	ScopeEventsWrite         Scope = "events:write"
 	ScopeEventsRead          Scope = "events:read"
 	ScopeEventsTest          Scope = "events:test"     // from feature level two on
 	ScopeEventsConfirm       Scope = "events:confirm"  // from feature level two on
+	ScopeEventsResend        Scope = "events:resend"   // from feature level three on
 	ScopeAccountsManage      Scope = "accounts:manage" // keys and users of the own account
 	ScopeAuditRead           Scope = "audit:read"      // audit log of the own account
 	ScopeAdminAccounts       Scope = "admin:accounts"  // every account
@@ -24,8 +26,8 @@ const (
 // AllScopes returns every scope, in documentation order.
 func AllScopes() []Scope {
 	return []Scope{
-		ScopeSubscriptionsManage, ScopeSubscriptionsRead, ScopeSecurityReveal,
-		ScopeEventsWrite, ScopeEventsRead, ScopeEventsTest, ScopeEventsConfirm, ScopeAccountsManage, ScopeAuditRead,
+		ScopeSubscriptionsManage, ScopeSubscriptionsRead, ScopeSecurityReveal, ScopeSigningReveal,
+		ScopeEventsWrite, ScopeEventsRead, ScopeEventsTest, ScopeEventsConfirm, ScopeEventsResend, ScopeAccountsManage, ScopeAuditRead,
 		ScopeAdminAccounts, ScopeAdminEvents, ScopeAdminCluster,
 	}
 }
@@ -36,6 +38,8 @@ func (s Scope) Level() uint64 {
 	switch s { //nolint:exhaustive // the others are as old as the format
 	case ScopeEventsTest, ScopeEventsConfirm, ScopeAdminEvents:
 		return LevelTwo
+	case ScopeSigningReveal, ScopeEventsResend:
+		return LevelThree
 	default:
 		return 0
 	}
@@ -52,8 +56,8 @@ func (s Scope) Known() bool { return slices.Contains(AllScopes(), s) }
 
 // Allows reports whether a caller that holds have may do what needs s.
 // subscriptions:manage includes subscriptions:read, events:write includes
-// events:test, both include events:confirm, admin:accounts includes accounts:manage,
-// audit:read and admin:events.
+// events:test and events:resend, both include events:confirm, security:reveal includes
+// signing:reveal, admin:accounts includes accounts:manage, audit:read and admin:events.
 func (s Scope) Allows(have []Scope) bool {
 	if slices.Contains(have, s) {
 		return true
@@ -61,7 +65,9 @@ func (s Scope) Allows(have []Scope) bool {
 	switch s { //nolint:exhaustive // the others are included in none
 	case ScopeSubscriptionsRead:
 		return slices.Contains(have, ScopeSubscriptionsManage)
-	case ScopeEventsTest:
+	case ScopeSigningReveal:
+		return slices.Contains(have, ScopeSecurityReveal)
+	case ScopeEventsTest, ScopeEventsResend:
 		return slices.Contains(have, ScopeEventsWrite)
 	case ScopeEventsConfirm:
 		return slices.Contains(have, ScopeSubscriptionsManage) || slices.Contains(have, ScopeEventsWrite)

@@ -53,7 +53,7 @@ func listenCommand(o *Options) *cobra.Command {
 		Long: "Subscribes for as long as it runs, prints each event, verifies its signature and posts it to --forward as a webhook\n" +
 			"would get it. It polls, so the nodes need not reach this machine. Events wait while nothing answers at --forward.\n" +
 			"Ctrl-C deletes its profile and subscriptions; if it is killed, the cluster does so after about 5 minutes.\n" +
-			"The key needs the scopes subscriptions:manage and events:read, and security:reveal to show the signing secret.",
+			"The key needs the scopes subscriptions:manage and events:read, and signing:reveal to show the signing secret.",
 		Example: "  belfry listen --forward http://localhost:3000/hook\n  belfry listen --channel SMS --event DELIVERY --output json",
 		Args:    noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -163,7 +163,7 @@ func (l *listener) greet(ctx context.Context) error {
 	}
 	switch s, err := l.api.SigningSecret(ctx, l.profileID); {
 	case model.CodeOf(err) == model.CodeForbidden:
-		fmt.Fprintln(l.o.Stderr, "Signatures are not verified, because the key lacks the scope security:reveal.")
+		fmt.Fprintln(l.o.Stderr, "Signatures are not verified, because the key lacks the scope signing:reveal.")
 	case err != nil:
 		return err
 	default:

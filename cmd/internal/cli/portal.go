@@ -38,7 +38,7 @@ func portalLinkCommand(o *Options, r *remote) *cobra.Command {
 	var want client.PortalLinkRequest
 	f := cmd.Flags()
 	life := f.Duration("expires-in", time.Hour, "when the link and its session end, at most 168h")
-	scopes := f.StringSlice("scope", nil, "`SCOPE` of the session; can be repeated (default subscriptions:manage,events:read,events:test)")
+	scopes := f.StringSlice("scope", nil, "`SCOPE` of the session; can be repeated (default subscriptions:manage,events:read,events:test, and signing:reveal,events:resend if you can grant them)")
 	f.StringVar(&want.ProfileID, "profile", "", "`ID` of the profile to show first")
 	f.StringVar(&want.ReturnURL, "return-url", "", "`URL` of the link back to your application")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
