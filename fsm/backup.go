@@ -53,6 +53,9 @@ func ReadBackup(r io.Reader, dir string, see func(model.View) error) (index uint
 	return index, errors.Join(err, db.Close())
 }
 
+// FeatureLevel is the level that a build needs to use what the view has.
+func (v view) FeatureLevel() uint64 { return readUint(v.tx.Bucket(bCluster).Get(kFeature)) }
+
 // whileAlive writes to w until ctx ends.
 type whileAlive struct {
 	ctx context.Context //nolint:containedctx // io.Writer takes none

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
+	"strings"
 	"testing"
 
 	"example.com/belfry/fsm/model"
@@ -81,4 +83,31 @@ func flip(b []byte, at int) []byte {
 	b = bytes.Clone(b)
 	b[at] ^= 1
 	return b
+}
+
+// From level 3 on a backup begins with the level that it needs, in a format that the
+// released builds refuse. Below, they can read it.
+func TestStore_backupLevel(t *testing.T) {
+	t.Parallel()
+	s := newStore(t)
+	mustDo(t, s, bootstrap())
+	var b bytes.Buffer
+	for _, tt := range []struct {
+		level uint64
+		head  string
+	}{{model.LevelTwo, "BELFRYS1\x01"}, {model.LevelThree, "BELFRYS1\x04\x00\x00\x00\x00\x00\x00\x00\x03"}} {
+		mustDo(t, s, SetFeatureLevel{head(epoch), tt.level})
+		b.Reset()
+		if _, err := s.Backup(t.Context(), &b); err != nil || !strings.HasPrefix(b.String(), tt.head) {
+			t.Fatalf("at level %d it begins with %.17q, %v", tt.level, b.String(), err)
+		}
+		if got, err := CheckBackup(bytes.NewReader(b.Bytes()), t.TempDir()); err != nil || got != s.AppliedIndex() {
+			t.Errorf("at level %d: index %d, %v", tt.level, got, err)
+		}
+	}
+	b.Bytes()[16] = SupportedFeatureLevel + 1
+	want := fmt.Sprintf("needs feature level %d, and this version of belfry supports only %d", SupportedFeatureLevel+1, SupportedFeatureLevel)
+	if _, err := CheckBackup(&b, t.TempDir()); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("a backup of a later level: %v", err)
+	}
 }

@@ -16,14 +16,17 @@ import (
 	"go.etcd.io/bbolt"
 
 	"example.com/belfry/fsm/datafile"
+	"example.com/belfry/fsm/model"
 )
 
 // The snapshot stream: magic, store format (1), applied index (8), then per
 // pair a 1, bucket number (1), key and value each behind its uvarint length, in
 // bucket and key order; then a 0, the number of pairs (8) and the SHA-256 of
-// all that came before.
+// all that came before. From feature level 3 on the format is levelFormat, and the
+// level (8) follows it: builds below it refuse the stream by its head.
 const (
 	snapshotMagic = "BELFRYS1"
+	levelFormat   = 4 // 2 and 3 are those of backups with events
 	restoreSuffix = ".restore"
 
 	maxSnapshotKey   = 4 << 10
@@ -84,6 +87,9 @@ func writeState(w io.Writer, tx *bbolt.Tx) (sum [32]byte, err error) {
 	h := sha256.New()
 	b := bufio.NewWriterSize(io.MultiWriter(w, h), 64<<10)
 	head := append([]byte(snapshotMagic), storeFormat)
+	if level := (view{tx: tx}).FeatureLevel(); level >= model.LevelThree {
+		head = append(append([]byte(snapshotMagic), levelFormat), be64(level)...)
+	}
 	head = append(head, be64(readUint(tx.Bucket(bMeta).Get(kApplied)))...)
 	_, _ = b.Write(head) // a bufio.Writer keeps its first error for Flush
 	var n uint64
@@ -176,16 +182,10 @@ var (
 // readState fills db from the stream and returns its index.
 func readState(r io.Reader, db *bbolt.DB) (uint64, error) {
 	d := &streamReader{r: bufio.NewReaderSize(r, 64<<10), sum: sha256.New()}
-	head := d.bytes(len(snapshotMagic) + 1 + 8)
-	switch {
-	case d.err != nil:
-		return 0, d.err
-	case string(head[:len(snapshotMagic)]) != snapshotMagic:
-		return 0, fmt.Errorf("%w: it does not start with the snapshot header", errStream)
-	case head[len(snapshotMagic)] != storeFormat:
-		return 0, fmt.Errorf("the snapshot has format %d, this version of belfry reads %d", head[len(snapshotMagic)], storeFormat)
+	index, err := d.head()
+	if err != nil {
+		return 0, err
 	}
-	index := readUint(head[len(snapshotMagic)+1:])
 	for done := false; !done; {
 		err := db.Update(func(tx *bbolt.Tx) (err error) {
 			done, err = d.pairs(tx)
@@ -218,6 +218,25 @@ type streamReader struct {
 	bucket int
 	last   []byte
 	one    [1]byte
+}
+
+// head reads the head of a stream that this build understands, and returns its index.
+func (d *streamReader) head() (index uint64, err error) {
+	head := d.bytes(len(snapshotMagic) + 1 + 8)
+	if d.err != nil {
+		return 0, d.err
+	}
+	switch format, number := head[len(snapshotMagic)], readUint(head[len(snapshotMagic)+1:]); {
+	case string(head[:len(snapshotMagic)]) != snapshotMagic:
+		return 0, fmt.Errorf("%w: it does not start with the snapshot header", errStream)
+	case format == storeFormat:
+		return number, nil
+	case format != levelFormat:
+		return 0, fmt.Errorf("the snapshot has format %d, this version of belfry reads %d and %d", format, storeFormat, levelFormat)
+	case number > SupportedFeatureLevel:
+		return 0, fmt.Errorf("it needs feature level %d, and this version of belfry supports only %d: use the version that wrote it, or a later one", number, SupportedFeatureLevel)
+	}
+	return readUint(d.bytes(8)), d.err
 }
 
 // believed is how many bytes there is room made for before they are there.

@@ -22,6 +22,8 @@ type Contents struct {
 	RefersTo uint64
 	// MissingGroups is how many event groups the node had received nothing of.
 	MissingGroups int
+	// Level is the feature level that a backup needs.
+	Level uint64
 }
 
 // String says it in the middle of a sentence.
@@ -32,6 +34,9 @@ func (c Contents) String() string {
 	}
 	if c.RefersTo > c.ConfigIndex {
 		s += fmt.Sprintf(", which refer to changes up to entry %d that are missing", c.RefersTo)
+	}
+	if c.Level > 0 {
+		s += fmt.Sprintf(", for feature level %d or higher", c.Level)
 	}
 	return s
 }

@@ -224,13 +224,24 @@ func CheckBackup(path string) (Contents, error) { return readBackup(path, nil) }
 // readBackup is CheckBackup, and calls see, unless it is nil, with the configuration
 // of a backup that is whole.
 func readBackup(path string, see func(model.View) error) (c Contents, err error) {
+	var level uint64
+	look := func(v model.View) error {
+		if at, ok := v.(interface{ FeatureLevel() uint64 }); ok {
+			level = at.FeatureLevel()
+		}
+		if see == nil {
+			return nil
+		}
+		return see(v)
+	}
+	defer func() { c.Level = level }()
 	f, groups, err := openBackup(path)
 	if err != nil {
 		return c, err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	if groups == 0 {
-		c.ConfigIndex, err = fsm.ReadBackup(f, "", see)
+		c.ConfigIndex, err = fsm.ReadBackup(f, "", look)
 		return c, err
 	}
 	tmp, err := os.MkdirTemp("", "backup-*")
@@ -243,10 +254,8 @@ func readBackup(path string, see func(model.View) error) (c Contents, err error)
 		return c, err
 	}
 	defer func() { err = errors.Join(err, s.close()) }()
-	if see != nil {
-		if err := s.config.View(see); err != nil {
-			return c, err
-		}
+	if err := s.config.View(look); err != nil {
+		return c, err
 	}
 	return s.contents()
 }

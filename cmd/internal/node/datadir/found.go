@@ -56,6 +56,8 @@ type Contents struct {
 	RefersTo uint64 `json:"refersTo"`
 	// MissingGroups is how many event groups a recovered node had received nothing of.
 	MissingGroups int `json:"missingGroups,omitempty"`
+	// Level is the feature level that a backup needs.
+	Level uint64 `json:"level,omitempty"`
 }
 
 // states are the state machines of a node that does not run.
