@@ -10,6 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// readAhead has a mapping read all of its file at once.
+const readAhead = unix.MAP_POPULATE
+
 // punchHole gives the blocks of a part of a file back. The part reads as zeros.
 func punchHole(f *os.File, at, n int64) error {
 	for {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime"
 	"sync"
 	"syscall"
 	"time"
@@ -91,6 +92,14 @@ func (n *Node) watchDescriptors() {
 	n.run("file descriptors", n.descriptors.run)
 }
 
+// ownDescriptors is the directory that lists the open files of this process.
+func ownDescriptors() string {
+	if runtime.GOOS == "linux" {
+		return "/proc/self/fd" // a container need not have the link in /dev
+	}
+	return "/dev/fd"
+}
+
 // countDescriptors fails with EMFILE when none is left to count them with.
 func countDescriptors() (used, limit int, err error) {
 	var l unix.Rlimit
@@ -98,7 +107,7 @@ func countDescriptors() (used, limit int, err error) {
 		return 0, 0, err
 	}
 	limit = int(min(l.Cur, 1<<30))
-	dir, err := os.Open("/proc/self/fd")
+	dir, err := os.Open(ownDescriptors())
 	if err != nil {
 		return 0, limit, err
 	}

@@ -162,6 +162,9 @@ func (d *diskWatch) register(reg prometheus.Registerer) {
 	)
 }
 
+// mountedReadOnly is ST_RDONLY of Linux and MNT_RDONLY of darwin.
+const mountedReadOnly = 0x1
+
 func volumeOf(dir string) (volume, error) {
 	var s unix.Statfs_t
 	if err := unix.Statfs(dir, &s); err != nil {
@@ -169,6 +172,6 @@ func volumeOf(dir string) (volume, error) {
 	}
 	return volume{
 		total: int64(s.Blocks) * int64(s.Bsize), free: int64(s.Bavail) * int64(s.Bsize), //nolint:gosec,unconvert // far below 2^63
-		inodes: s.Files, freeInodes: s.Ffree, readOnly: s.Flags&unix.ST_RDONLY != 0,
+		inodes: s.Files, freeInodes: s.Ffree, readOnly: s.Flags&mountedReadOnly != 0,
 	}, nil
 }

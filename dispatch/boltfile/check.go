@@ -65,7 +65,7 @@ func mapped(f *os.File, size int64, fn func(file []byte) error) (err error) {
 	case st.Size() < size:
 		return fmt.Errorf("it has %d bytes and should have %d: %w", st.Size(), size, ErrPages)
 	}
-	file, err := unix.Mmap(int(f.Fd()), 0, int(size), unix.PROT_READ, unix.MAP_SHARED|unix.MAP_POPULATE)
+	file, err := unix.Mmap(int(f.Fd()), 0, int(size), unix.PROT_READ, unix.MAP_SHARED|readAhead)
 	if err != nil {
 		return fmt.Errorf("map: %w", err)
 	}
