@@ -305,6 +305,7 @@ func TestLoad_adminKey(t *testing.T) {
 	for _, in := range [][2][]string{
 		{nil, {"BELFRY_ADMIN_KEY=" + key}},
 		{{"--config", file}, nil},
+		{{"--config", writeFile(t, 0o640, "adminKey: "+key+"\n")}, nil},
 		{{"--admin-key-file", keyFile}, nil},
 		{nil, {"BELFRY_ADMIN_KEY_FILE=" + keyFile}},
 	} {

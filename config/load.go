@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 
+	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -230,8 +231,8 @@ func (o *Loaded) readFile(path string) error {
 	if err != nil {
 		return reason(err)
 	}
-	if st.Mode().Perm()&0o077 != 0 {
-		return fmt.Errorf("contains %s and can be read by others: chmod 600 it, or use a variable or a file of its own", name)
+	if err := datafile.CheckPrivate(path, st); err != nil {
+		return fmt.Errorf("contains %s and %w; or use a variable or a file of its own", name, err)
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func AddKey(path string) (number uint32, err error) {
 		return 0, err
 	}
 	defer func() { _ = f.Close() }() // ends the lock
-	r, text, err := readRing(f, path)
+	r, text, err := readRing(f, path, datafile.CheckPrivateMode)
 	if err != nil {
 		return 0, err
 	}

@@ -188,29 +188,29 @@ func (k ringKey) line() string {
 	return fmt.Sprintf("%d %s\n", k.id, base64.StdEncoding.EncodeToString(k.key))
 }
 
-// LoadRing reads a ring from a file, which only its owner may read or write.
-// The error wraps fs.ErrNotExist when there is none.
+// LoadRing reads a ring from a file, which only its owner may write, and besides only a
+// group of this process may read. The error wraps fs.ErrNotExist when there is none.
 func LoadRing(path string) (*Ring, error) {
 	f, err := os.Open(path) //nolint:gosec // the path is the operator's own setting
 	if err != nil {
 		return nil, fmt.Errorf("open the key ring: %w", err)
 	}
 	defer func() { _ = f.Close() }()
-	r, _, err := readRing(f, path)
+	r, _, err := readRing(f, path, datafile.CheckPrivate)
 	return r, err
 }
 
-// readRing reads a ring and its text from an open file.
-func readRing(f *os.File, path string) (*Ring, []byte, error) {
+// readRing reads a ring and its text from an open file, if private accepts that.
+func readRing(f *os.File, path string, private func(string, fs.FileInfo) error) (*Ring, []byte, error) {
 	info, err := f.Stat()
 	if err != nil {
 		return nil, nil, fmt.Errorf("stat the key ring: %w", err)
 	}
-	switch mode := info.Mode(); {
-	case !mode.IsRegular():
+	if !info.Mode().IsRegular() {
 		return nil, nil, fmt.Errorf("the key ring %s is not a regular file", path)
-	case mode.Perm()&0o077 != 0:
-		return nil, nil, fmt.Errorf("the key ring %s has mode %04o, so others can read or change it: run \"chmod 600 %s\"", path, mode.Perm(), path)
+	}
+	if err := private(path, info); err != nil {
+		return nil, nil, fmt.Errorf("the key ring %s %w", path, err)
 	}
 	b, err := io.ReadAll(io.LimitReader(f, MaxRingSize+1))
 	if err != nil {

@@ -159,7 +159,21 @@ func TestRing_file(t *testing.T) {
 	if left, _ := filepath.Glob(filepath.Join(filepath.Dir(path), ".*")); len(left) > 0 {
 		t.Errorf("files left behind: %v", left)
 	}
-	for _, mode := range []fs.FileMode{0o640, 0o604, 0o620, 0o644} {
+	if err := os.Chown(path, -1, os.Getegid()); err != nil { // some systems give a file the group of its folder
+		t.Fatal(err)
+	}
+	for _, mode := range []fs.FileMode{0o440, 0o640} {
+		if err := os.Chmod(path, mode); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := AddKey(path); err != nil {
+			t.Errorf("add a key with mode %o: %v", mode, err)
+		}
+		if _, err := LoadRing(path); err != nil {
+			t.Errorf("mode %o: %v", mode, err)
+		}
+	}
+	for _, mode := range []fs.FileMode{0o660, 0o604, 0o620, 0o644} {
 		if err := os.Chmod(path, mode); err != nil {
 			t.Fatal(err)
 		}

@@ -107,7 +107,7 @@ var rules = []rule{
 	{part: "api/client", may: []string{"fsm/model", "dispatch/event"}, not: noStorage},
 	{part: "api/configfile", may: []string{"fsm/model", "api/client"}, not: noStorage, why: "the command line and the console share the form of files"},
 	{part: "api/console", may: []string{"fsm/model", "dispatch/event", "api/client", "api/configfile", "api/forwarded"}, not: noStorage},
-	{part: "config", may: []string{"fsm/model"}},
+	{part: "config", may: []string{"fsm/model", "fsm/datafile"}},
 	{part: "chaos", may: []string{"api/client", "fsm/model", "dispatch/dispatchtest"}},
 	{part: "cmd/belfry", may: []string{"cmd/internal/cli", "cmd/internal/node"}},
 	{part: "cmd/internal/node", may: []string{"fsm", "cluster", "dispatch", "api", "config"}},

@@ -96,8 +96,8 @@ func readAdminRequest(path string) (r adminRequest, err error) {
 	if err != nil {
 		return r, err
 	}
-	if !info.Mode().IsRegular() || info.Mode().Perm()&0o077 != 0 {
-		return r, fmt.Errorf("it has mode %s, but must be a file that only its owner can access", info.Mode())
+	if !info.Mode().IsRegular() || datafile.CheckPrivate(path, info) != nil {
+		return r, fmt.Errorf("it has mode %s, but must be a file that only its owner can access, and the node's group read", info.Mode())
 	}
 	if st, ok := info.Sys().(*syscall.Stat_t); ok && st.Uid != 0 && int(st.Uid) != os.Geteuid() {
 		return r, fmt.Errorf("it belongs to user %d, not to the user of the node", st.Uid)
