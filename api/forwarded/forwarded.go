@@ -9,6 +9,7 @@
 package forwarded
 
 import (
+	"cmp"
 	"net/http"
 	"net/netip"
 	"slices"
@@ -62,19 +63,23 @@ func (p Proxies) Client(r *http.Request) Client {
 	if !p.trusts(peer) {
 		return c
 	}
-	standard, usual := r.Header.Values("Forwarded"), r.Header.Values("X-Forwarded-For")
-	at := hop{addr: peer}
-	switch {
-	case len(standard) > 0:
-		at = p.first(standardHops(standard), at)
-		// A proxy sets one of the two headers and may hand on the other as the
-		// client wrote it. Which one that is cannot be told from here.
-		if len(usual) > 0 && p.first(usualHops(r.Header, usual), hop{addr: peer}).addr != at.addr {
+	clients := list(r.Header.Values("X-Forwarded-For"))
+	usual, depth := p.first(usualHops(clients), peer)
+	at := usual
+	if lines := r.Header.Values("Forwarded"); len(lines) > 0 {
+		var n int
+		at, n = p.first(standardHops(lines), peer)
+		if len(clients) == 0 {
+			depth = n
+		} else if usual.addr != at.addr {
+			// A proxy sets one of the two headers and may hand on the other as the
+			// client wrote it. Which one that is cannot be told from here.
 			at.addr = netip.Addr{}
 		}
-	default:
-		at = p.first(usualHops(r.Header, usual), at)
 	}
+	// These two count with or without X-Forwarded-For, where Forwarded is silent.
+	at.proto = cmp.Or(at.proto, entry(r.Header.Values("X-Forwarded-Proto"), depth))
+	at.host = cmp.Or(at.host, entry(r.Header.Values("X-Forwarded-Host"), depth))
 	if at.addr != peer {
 		c.Addr, c.Remote = at.addr, netip.AddrPortFrom(at.addr, 0).String()
 	}
@@ -101,32 +106,26 @@ func (p Proxies) trusts(a netip.Addr) bool {
 }
 
 // first walks from the nearest proxy towards the client, as long as those that
-// it passes are trusted. peer is the answer when there is nothing to walk.
-func (p Proxies) first(hops []hop, peer hop) hop {
-	at := peer
+// it passes are trusted, and says which hop from the end that is; 0: too far. The peer is
+// the answer when there is nothing to walk.
+func (p Proxies) first(hops []hop, peer netip.Addr) (at hop, depth int) {
+	at, depth = hop{addr: peer}, 1
 	for i, h := range slices.Backward(hops) {
-		if len(hops)-i > maxHops {
-			return hop{}
+		if at, depth = h, len(hops)-i; depth > maxHops {
+			return hop{}, 0
 		}
-		at = h
 		if !p.trusts(at.addr) { // nor is one whose address is not known
 			break
 		}
 	}
-	return at
+	return at, depth
 }
 
-// usualHops reads X-Forwarded-For, -Proto and -Host. The latter two may have an
-// entry for every proxy, or only that of the first one or of the last one that
-// set them.
-func usualHops(h http.Header, clients []string) []hop {
-	addrs, protos, hosts := list(clients), list(h.Values("X-Forwarded-Proto")), list(h.Values("X-Forwarded-Host"))
-	if len(addrs) == 0 { // the proxy itself asks, or names no client
-		return nil
-	}
-	hops := make([]hop, len(addrs))
-	for i, a := range addrs {
-		hops[i] = hop{address(a), entry(protos, len(addrs)-i), entry(hosts, len(addrs)-i)}
+// usualHops reads the entries of X-Forwarded-For.
+func usualHops(clients []string) []hop {
+	hops := make([]hop, len(clients))
+	for i, a := range clients {
+		hops[i].addr = address(a)
 	}
 	return hops
 }
@@ -146,12 +145,14 @@ func list(lines []string) []string {
 	return all
 }
 
-// entry is the nth from the end, or the first when there are fewer.
-func entry(list []string, n int) string {
-	if len(list) == 0 {
+// entry is the nth from the end of X-Forwarded-Proto or -Host, or the first when there
+// are fewer: they may have one for every proxy, or only that of one which set them.
+func entry(lines []string, n int) string {
+	all := list(lines)
+	if len(all) == 0 || n == 0 {
 		return ""
 	}
-	return list[max(0, len(list)-n)]
+	return all[max(0, len(all)-n)]
 }
 
 // standardHops reads Forwarded (RFC 7239). A line that is malformed hides all

@@ -43,6 +43,13 @@ func TestProxies_Client(t *testing.T) {
 		"standard, open quote":     {proxy, http.Header{"Forwarded": {`for=1.2.3.4;x=", for=198.51.100.7`}}, false, "http://node:8600 invalid IP"},
 		"standard, own line":       {proxy, http.Header{"Forwarded": {`for=1.2.3.4;x="`, "for=198.51.100.7"}}, false, "http://node:8600 198.51.100.7"},
 		"standard, twice":          {proxy, http.Header{"Forwarded": {"for=1.2.3.4;for=198.51.100.7"}}, false, "http://node:8600 invalid IP"},
+		"scheme alone":             {proxy, http.Header{"X-Forwarded-Proto": {"https"}}, false, "https://node:8600 10.0.0.1"},
+		"host alone":               {proxy, http.Header{"X-Forwarded-Host": {"a:80"}}, false, "http://a 10.0.0.1"},
+		"scheme of a stranger":     {stranger, http.Header{"X-Forwarded-Proto": {"https"}}, false, "http://node:8600 203.0.113.9"},
+		"scheme alone, spoofed":    {proxy, http.Header{"X-Forwarded-Proto": {"http", "https"}}, false, "https://node:8600 10.0.0.1"},
+		"scheme beside standard":   {proxy, http.Header{"Forwarded": {"for=198.51.100.7, for=10.0.0.2"}, "X-Forwarded-Proto": {"https, http"}, "X-Forwarded-Host": {"a"}}, false, "https://a 198.51.100.7"},
+		"scheme beside both":       {proxy, http.Header{"Forwarded": {"for=198.51.100.7"}, "X-Forwarded-For": {"198.51.100.7"}, "X-Forwarded-Proto": {"https"}}, false, "https://node:8600 198.51.100.7"},
+		"standard goes first":      {proxy, http.Header{"Forwarded": {"for=198.51.100.7;proto=https;host=a"}, "X-Forwarded-Proto": {"http"}, "X-Forwarded-Host": {"b"}}, false, "https://a 198.51.100.7"},
 		"both agree":               {proxy, http.Header{"Forwarded": {"for=198.51.100.7"}, "X-Forwarded-For": {"198.51.100.7"}}, false, "http://node:8600 198.51.100.7"},
 		"both, one from a client":  {proxy, http.Header{"Forwarded": {"for=1.2.3.4"}, "X-Forwarded-For": {"198.51.100.7"}}, false, "http://node:8600 invalid IP"},
 	} {
