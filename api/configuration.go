@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"reflect"
-	"strings"
 	"time"
 
 	"example.com/belfry/fsm/model"
@@ -99,12 +98,16 @@ func (s *Server) applyConfiguration(r *request) error {
 	if err != nil {
 		return err
 	}
+	seen, err := r.ifMatch()
+	if err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(r.ctx(), applyTimeout)
 	defer cancel()
 	var agree func([]model.ObjectOutcome) error
-	if seen := r.http.Header.Get(headerIfMatch); seen != "" {
+	if len(seen) > 0 {
 		agree = func(o []model.ObjectOutcome) error {
-			if r.fits(strings.Split(seen, ","), fingerprint(outcomesWire(o))) {
+			if r.fits(seen, fingerprint(outcomesWire(o))) {
 				return nil
 			}
 			return errOtherChanges()

@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"net/http"
+	"regexp"
 	"strings"
 
 	"example.com/belfry/fsm/model"
@@ -16,7 +17,7 @@ const (
 	headerETag    = "ETag"
 	headerIfMatch = "If-Match"
 	etagDomain    = "belfry etag v1\x00"
-	etagBytes     = 12
+	etagBytes     = 12 // 16 characters, see codingMark
 	// maxIfMatch is how many tags one request can name.
 	maxIfMatch = 16
 )
@@ -42,11 +43,10 @@ func (r *request) object(of versioned, wire any) error {
 // is made only while the object has the version of one of the tags. read reads it.
 func editCtx[T versioned](r *request, read func() (T, error)) (context.Context, context.CancelFunc, error) {
 	ctx, cancel := r.writeCtx()
-	values := r.http.Header.Values(headerIfMatch)
-	if len(values) == 0 {
+	if len(r.http.Header.Values(headerIfMatch)) == 0 {
 		return ctx, cancel, nil
 	}
-	version, err := r.matched(strings.Join(values, ","), func() (uint64, error) {
+	version, err := r.matched(func() (uint64, error) {
 		v, err := read()
 		if err != nil {
 			return 0, err
@@ -62,10 +62,10 @@ func editCtx[T versioned](r *request, read func() (T, error)) (context.Context, 
 
 // matched is the version of the object if one of the tags is of it. A tag that does not
 // fit may be newer than what this node has, which is brought up to date then.
-func (r *request) matched(ifMatch string, read func() (uint64, error)) (uint64, error) {
-	tags := strings.Split(ifMatch, ",")
-	if len(tags) > maxIfMatch {
-		return 0, model.Invalid(headerIfMatch, "must not name more than %d tags", maxIfMatch)
+func (r *request) matched(read func() (uint64, error)) (uint64, error) {
+	tags, err := r.ifMatch()
+	if err != nil {
+		return 0, err
 	}
 	for again := false; ; again = true {
 		version, err := read()
@@ -85,9 +85,32 @@ func (r *request) matched(ifMatch string, read func() (uint64, error)) (uint64, 
 	}
 }
 
+// ifMatch lists the tags of all lines of If-Match; none without a value.
+func (r *request) ifMatch() ([]string, error) {
+	list := strings.Join(r.http.Header.Values(headerIfMatch), ",")
+	if list == "" {
+		return nil, nil
+	}
+	tags := strings.SplitN(list, ",", maxIfMatch+1)
+	if len(tags) > maxIfMatch {
+		return nil, model.Invalid(headerIfMatch, "must not name more than %d tags", maxIfMatch)
+	}
+	return tags, nil
+}
+
+// codingMark is the name of a content coding at the end of a tag, inside its quotes or after them.
+var codingMark = regexp.MustCompile(`^("[\w-]{16})(?:--?(?:gzip|br|zstd|deflate))*"(?:[-;]gzip)?$`)
+
+// asIssued takes off a tag what proxies add when they compress an answer: nginx marks it
+// as weak, Apache and Caddy append the coding. RFC 9110 has If-Match compare strongly, but
+// a tag here stands for the version of an object, which is the same in every coding.
+func asIssued(tag string) string {
+	return codingMark.ReplaceAllString(strings.TrimPrefix(strings.TrimSpace(tag), "W/"), `$1"`)
+}
+
 func (r *request) fits(tags []string, version uint64) bool {
 	for _, tag := range tags {
-		tag = strings.TrimSpace(tag)
+		tag = asIssued(tag)
 		if tag == "*" {
 			return true
 		}

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -60,6 +61,13 @@ func TestETag_everyObject(t *testing.T) {
 				t.Error("a refused change has changed something")
 			}
 			with(http.MethodPut, first+`, "x", `+second, tt.change, http.StatusOK)
+			for _, form := range []string{`W/"%s"`, `"%s-gzip"`, `W/"%s-br"`, `"%s-zstd"`, `"%s--gzip"`, `"%s"-gzip`, `W/"x", W/"%s-gzip"`} {
+				with(http.MethodPut, fmt.Sprintf(form, strings.Trim(first, `"`)), tt.change, http.StatusPreconditionFailed)
+				with(http.MethodPut, fmt.Sprintf(form, strings.Trim(tag(), `"`)), tt.change, http.StatusOK)
+			}
+			for _, form := range []string{`"%sx"`, `"%s-other"`, `"x%s-gzip"`, `%s`} {
+				with(http.MethodPut, fmt.Sprintf(form, strings.Trim(tag(), `"`)), tt.change, http.StatusPreconditionFailed)
+			}
 			with(http.MethodPut, strings.Repeat(`"x",`, maxIfMatch)+"*", tt.change, http.StatusBadRequest)
 			with(http.MethodPut, strings.Repeat(`"x",`, maxIfMatch-1)+"*", tt.change, http.StatusOK)
 			deleted := http.StatusOK

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"net/http"
+	"strings"
 )
 
 type (
@@ -24,7 +25,8 @@ func IfMatch(ctx context.Context, tag string) context.Context {
 
 func ifMatch(ctx context.Context) string {
 	tag, _ := ctx.Value(ifMatchKey{}).(string)
-	return tag
+	// A proxy that compresses marks tags as weak, and nodes of earlier versions refuse those.
+	return strings.TrimPrefix(tag, "W/")
 }
 
 func keepETag(ctx context.Context, resp *http.Response) {

@@ -110,8 +110,8 @@ func browser(t *testing.T, from string) *http.Client {
 
 // Through the nginx of the manual a node knows its clients: one that guesses
 // passwords holds up nobody else, a key that is bound to an address works from
-// there alone, whatever a client says about itself, and the console's cookie is
-// Secure.
+// there alone, whatever a client says about itself, the tags of compressed answers
+// count, and the console's cookie is Secure.
 func TestInterop_nginxInFront(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 1, func(cfg *config.Config) { cfg.TrustedProxy = []string{"127.0.0.1/32"} })
@@ -165,6 +165,19 @@ func TestInterop_nginxInFront(t *testing.T) {
 	want("a bound key", http.StatusOK, here, http.MethodGet, session, "", "Authorization", "App "+key)
 	for _, lie := range []string{"X-Forwarded-For", "Forwarded"} {
 		want("a bound key from elsewhere", http.StatusUnauthorized, there, http.MethodGet, session, "", "Authorization", "App "+key, lie, map[string]string{"Forwarded": "for=127.0.0.2", "X-Forwarded-For": "127.0.0.2"}[lie])
+	}
+
+	// The client asks for gzip by itself, and nginx marks the tags of what it compresses.
+	const account = "/accounts/1/accounts/default"
+	tag := want("the account", http.StatusOK, here, http.MethodGet, account, "", admin...).header.Get("ETag")
+	const configuration, wanted = "/accounts/1/configuration", `{"profiles":[{"profileId":"p","webhook":{"notifyUrl":"https://x.example/"}}]}`
+	plan := want("a plan", http.StatusOK, here, http.MethodPut, configuration+"?dryRun=true", wanted, admin...).header.Get("ETag")
+	if !strings.HasPrefix(tag, `W/"`) || !strings.HasPrefix(plan, `W/"`) {
+		t.Errorf("nginx has not marked the tags %s and %s as weak", tag, plan)
+	}
+	for _, status := range []int{http.StatusOK, http.StatusPreconditionFailed} {
+		want("a change with a weak tag", status, here, http.MethodPut, account, `{"name":"Other"}`, append(admin, "If-Match", tag)...)
+		want("a plan with a weak tag", status, here, http.MethodPut, configuration, wanted, append(admin, "If-Match", plan)...)
 	}
 
 	form := url.Values{"way": {"key"}, "key": {testKey}}.Encode()
