@@ -68,6 +68,19 @@ func (s *Server) showEventHealth(r *request) error {
 	return r.json(http.StatusOK, out)
 }
 
+// troublesOf has the troubles of an account's webhooks by profile; complete: of all that have one.
+func (s *Server) troublesOf(account string) (troubles map[string]event.Trouble, complete bool, err error) {
+	if s.o.EventHealth == nil {
+		return nil, false, nil
+	}
+	h, err := s.o.EventHealth.Health(account, MaxSearch)
+	troubles = map[string]event.Trouble{}
+	for _, w := range h.Webhooks {
+		troubles[w.ProfileID] = w.Trouble
+	}
+	return troubles, !h.Truncated, err
+}
+
 func (s *Server) endingCertificates(account string) (expired, expiring int, err error) {
 	soon, err := s.o.Reader.ListCertificates(account, model.CertificateFilter{ExpiresBefore: s.o.Now().Add(certificateWarning)}, 0, 1)
 	if err != nil || soon.Total == 0 {

@@ -73,24 +73,32 @@ func (r *request) order(l listing, keys []model.SortKey) (model.Order, error) {
 		return o, model.Errorf(model.CodeForbidden, "sortBy=%s needs the scope %s", o.By, model.ScopeEventsRead)
 	}
 	latest, _ := r.s.o.Activities.Activity(r.ctx(), r.caller.account, nil) // what only an absent node knows sorts as idle
-	o.Rank = func(id string, disabled bool) int64 {
-		if o.By == model.SortHealth {
-			return healthRank(latest[id], disabled)
-		}
-		return latest[id].DeliveredAt.UnixMicro()
+	if o.By == model.SortLastDelivery {
+		o.Rank = func(id string, _ bool) int64 { return latest[id].DeliveredAt.UnixMicro() }
+		return o, nil
 	}
-	return o, nil
+	troubles, complete, err := r.s.troublesOf(r.caller.account)
+	o.Rank = func(id string, disabled bool) int64 {
+		trouble := troubles[id]
+		if trouble == "" && !complete && latest[id].Failing() {
+			trouble = event.TroubleFailing
+		}
+		return healthRank(trouble, latest[id], disabled)
+	}
+	return o, err
 }
 
-// healthRank puts the worst first: failing, disabled, idle, healthy.
-func healthRank(a event.Activity, disabled bool) int64 {
+// healthRank puts the worst first: failing, in other trouble, disabled, idle, healthy.
+func healthRank(trouble event.Trouble, a event.Activity, disabled bool) int64 {
 	switch {
 	case disabled:
-		return 1
-	case a.Failing():
-		return 0
-	case a.DeliveredAt.IsZero():
 		return 2
+	case trouble == event.TroubleFailing:
+		return 0
+	case trouble != "":
+		return 1
+	case a.DeliveredAt.IsZero() || a.Failing():
+		return 3
 	}
-	return 3
+	return 4
 }

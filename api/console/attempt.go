@@ -97,6 +97,7 @@ func showAttempt(v *visit) (*answer, error) {
 	}
 	a := d.Attempts[i]
 	view := attemptView{EventID: id, Delivery: *d, Name: destinationOf(d.ProfileID), Report: reportOf(a)}
+	view.Report.Words, view.Report.Tone = attemptOutcome(d, i)
 	if i > 0 {
 		view.Prev = attemptAddress(id, d, i-1)
 	}

@@ -2,9 +2,9 @@ package console
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
-	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -32,28 +32,31 @@ type attention struct {
 	Certain bool
 }
 
-// attentionRow is a webhook in trouble, or the refusals of an account.
+// attentionRow is a webhook in trouble, the refusals of an account, or events that have stopped matching.
 type attentionRow struct {
 	Account, Name string
 	Tone, Trouble string
 	// What has been the case Since then, which may be zero.
 	What  string
 	Since time.Time
-	// Webhook is nil for refusals, which have a Reason.
+	// Webhook is nil for what concerns the whole account, which has a Reason.
 	Webhook *event.WebhookHealth
 	Reason  string
+	// Href shows the events that are meant; empty: there is no such page.
+	Href string
 }
 
 func (o *overviewView) addAttention(v *visit) {
-	f := client.HealthFilter{AllAccounts: v.overseesAll(), Limit: attentionRows}
+	limit := attentionRows
 	if v.query("more") != "" {
-		f.Limit = attentionMost
+		limit = attentionMost
 	}
-	h, err := v.api.EventHealth(v.ctx(), f)
-	if !o.missing("the state of deliveries", err) {
+	h := v.health(limit)
+	if !o.missing("the state of deliveries", h.err) {
 		return
 	}
-	a := &attention{Health: h.Health, All: f.AllAccounts, Certain: len(h.Unreachable) == 0 && !h.Truncated && v.outage == ""}
+	cards := v.worstCards(slices.Clone(h.Webhooks)) // before the rows: health may learn from them
+	a := &attention{Health: h.Health, All: v.overseesAll(), Cards: cards, Certain: len(h.Unreachable) == 0 && !h.Truncated && v.outage == ""}
 	// Refused events are not even stored, so they come first for as long as it goes on.
 	var past []attentionRow
 	for _, r := range h.Refusals {
@@ -71,22 +74,15 @@ func (o *overviewView) addAttention(v *visit) {
 	for _, w := range h.Webhooks {
 		a.Rows = append(a.Rows, webhookRow(w))
 	}
-	a.Rows, a.Cards = append(a.Rows, past...), v.worstCards(h.Webhooks)
+	a.Rows = append(a.Rows, past...)
 	o.Attention = a
 }
 
 func webhookRow(w event.WebhookHealth) attentionRow {
-	row := attentionRow{Account: w.Account, Name: cmp.Or(w.AccountName, w.Account), Since: w.WaitingSince, Webhook: &w}
-	switch w.Trouble {
-	case event.TroubleFailing:
-		row.Tone, row.Trouble, row.What = "bad", "failing", "Nothing delivered"
-		if !w.LastSuccessAt.IsZero() {
-			row.Since = w.LastSuccessAt
-		}
-	case event.TroubleDegraded:
-		row.Tone, row.Trouble, row.What = "warn", "degraded", "Some deliveries have failed"
-	case event.TroubleBacklog:
-		row.Tone, row.Trouble, row.What = "warn", "backlog", "Deliveries waiting"
+	t := troubleWords[w.Trouble]
+	row := attentionRow{Account: w.Account, Name: cmp.Or(w.AccountName, w.Account), Tone: t.tone, Trouble: t.word, What: t.what, Since: w.WaitingSince, Webhook: &w}
+	if w.Trouble == event.TroubleFailing && !w.LastSuccessAt.IsZero() {
+		row.Since = w.LastSuccessAt
 	}
 	return row
 }

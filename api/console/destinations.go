@@ -43,9 +43,7 @@ type destinationsView struct {
 	// All counts the destinations before the search.
 	All     int
 	Missing []string
-	// States are what nodes know of destinations, by profile; StatesMissing is
-	// what of it could not be read.
-	States        map[string]destinationState
+	// StatesMissing is what could not be read of the states.
 	StatesMissing string
 }
 
@@ -78,12 +76,16 @@ func listDestinations(v *visit) (*answer, error) {
 			ids = append(ids, r.ProfileID)
 		}
 	}
-	view.States, view.StatesMissing = destinationStates(v, ids)
+	hooks := v.webhooks("", ids)
+	for i := range view.Rows {
+		view.Rows[i].Verdict = hooks.Of(view.Rows[i].ProfileID)
+	}
+	view.StatesMissing = hooks.missing(v)
 	return v.show(&view), nil
 }
 
 func rowOfStats(p event.ProfileStats, now time.Time) destination {
-	d := destination{ProfileStats: p, Tone: rateTone(p.SuccessRate), Failing: p.Attempts - p.Outcomes["ok"]}
+	d := destination{ProfileStats: p, Failing: p.Attempts - p.Outcomes["ok"]}
 	if p.OldestPendingAt != nil {
 		d.Oldest = duration(now.Sub(*p.OldestPendingAt))
 	}

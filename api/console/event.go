@@ -83,7 +83,7 @@ func fanOf(id string, d event.Delivery, slowest int64) fanOut {
 	var before time.Time
 	for i, a := range d.Attempts {
 		row := attemptRow{Attempt: a, Href: attemptAddress(id, &d, i), Share: int(max(1, a.DurationMs*100/slowest))}
-		row.Words, row.Tone = outcome(a.Outcome)
+		row.Words, row.Tone = attemptOutcome(&d, i)
 		if !before.IsZero() {
 			row.Gap = duration(a.At.Sub(before))
 		}

@@ -235,7 +235,7 @@ func eventNames(channel string) []string {
 // outcomes are the classes of attempts in words.
 var outcomes = map[string]struct{ words, tone string }{
 	"ok":        {"Delivered", "ok"},
-	"temporary": {"Failed, will retry", "warn"},
+	"temporary": {"Failed", "warn"},
 	"throttled": {"Receiver asked for a pause", "warn"},
 	"gone":      {"Receiver answered 410 Gone", "bad"},
 	"auth":      {"No usable credentials", "bad"},
@@ -251,6 +251,21 @@ func outcome(class string) (words, tone string) {
 	return human(class), ""
 }
 
+// attemptOutcome is outcome for the i-th attempt of a delivery. Only the delivery knows
+// whether another one follows.
+func attemptOutcome(d *event.Delivery, i int) (words, tone string) {
+	class := d.Attempts[i].Outcome
+	words, tone = outcome(class)
+	switch {
+	case i < len(d.Attempts)-1 || class == "ok":
+	case d.Status == event.StatusDead:
+		words, tone = words+", given up", "bad"
+	case d.Status == event.StatusRetrying && d.Reason == "" && class == "temporary":
+		words += ", will retry"
+	}
+	return words, tone
+}
+
 // errorMeanings say what an error class means.
 var errorMeanings = map[string]string{
 	"dns":      "The host name has no address, or the DNS resolver did not respond.",
@@ -264,7 +279,7 @@ var errorMeanings = map[string]string{
 	"auth":     "Credentials are missing or unusable, or no access token could be obtained.",
 	"blocked":  "Requests to this address are not allowed.",
 	"config":   "The profile's settings cannot be used.",
-	"cut":      "The attempt was interrupted on the sender's side. It is made again.",
+	"cut":      "The attempt was interrupted on the sender's side.",
 
 	"transform": "Nothing was sent. Correct the profile's transform: it applies to the next attempt.",
 }

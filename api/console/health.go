@@ -36,8 +36,7 @@ type healthView struct {
 	Charts       []chart
 	Waiting      []waiting
 	Dead         []client.DeadLetter
-	// Now is what the node knows that delivers to it; nil: nothing.
-	Now *destinationState
+	Verdict      verdict
 	// NowKnown: the nodes were asked with success.
 	NowKnown  bool
 	Incidents incidentList
@@ -128,34 +127,41 @@ func (h *healthView) addStats(v *visit, read func() (client.Stats, error)) {
 	}
 }
 
-// state says in words how the destination is, by what it answered.
+// state says in words how the destination is: by its health, and by its figures where
+// that is not known.
 func (h *healthView) state(p event.ProfileStats) (words, tone string) {
 	ok := p.Outcomes["ok"]
 	switch {
 	case h.Profile != nil && h.Profile.Enabled != nil && !*h.Profile.Enabled:
 		return "Disabled: it gets no new events, and its pending deliveries wait until it is enabled again.", "warn"
+	case h.Verdict.Entry.Trouble != "":
+		return h.Verdict.Why, h.Verdict.Tone
 	case h.Profile != nil && h.Profile.Pulls():
 		return pullState(p)
 	case p.Attempts == 0 && p.Backlog == 0:
 		return "Nothing was sent and nothing is pending.", "info"
+	case h.Verdict.Well && p.Attempts == 0:
+		return "Deliveries are waiting for their first attempt.", "info"
+	case h.Verdict.Well && ok < p.Attempts:
+		return "Some attempts failed in this period, but nothing is wrong now.", "ok"
 	case p.Attempts == 0:
 		return "No attempts were made; pending deliveries are waiting for their next attempt.", "warn"
 	case ok == 0:
-		return "Every attempt failed. Deliveries are kept and retried as the profile says.", "bad"
+		return "Every attempt failed.", "bad"
 	case ok < p.Attempts && rateTone(p.SuccessRate) != "ok":
-		return "Some attempts failed. They are retried as the profile says.", "warn"
+		return "Some attempts failed.", "warn"
 	}
 	return "Deliveries succeed.", "ok"
 }
 
 func (h *healthView) addNow(v *visit) {
-	states, missing := destinationStates(v, []string{h.ProfileID})
+	hooks := v.webhooks("", []string{h.ProfileID})
+	missing := hooks.missing(v)
 	if missing != "" {
 		h.Missing = append(h.Missing, missing)
 	}
-	h.NowKnown = states != nil
-	if s, ok := states[h.ProfileID]; ok {
-		h.Now = &s
+	h.Verdict, h.NowKnown = hooks.Of(h.ProfileID), hooks.err == nil
+	if s := h.Verdict.State; s != nil {
 		if h.Incidents.Cards, missing = v.cardsOf("", []event.DestinationState{s.DestinationState}); missing != "" {
 			h.Missing = append(h.Missing, missing)
 		}

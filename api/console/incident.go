@@ -43,9 +43,9 @@ func (v *visit) incidents(account string, profileIDs ...string) (cards []inciden
 	if len(ids) == 0 || account == "" && !v.can(model.ScopeEventsRead) {
 		return nil, ""
 	}
-	st, err := v.apiOf(account).Destinations(v.ctx(), ids[:min(len(ids), event.MaxDestinations)]...)
-	if err != nil {
-		return nil, "webhook states: " + err.Error()
+	st := v.webhooks(account, ids)
+	if st.err != nil {
+		return nil, "webhook states: " + st.err.Error()
 	}
 	var states []event.DestinationState
 	for _, id := range ids {

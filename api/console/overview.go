@@ -70,7 +70,7 @@ type tile struct {
 // destination is a profile with its figures.
 type destination struct {
 	event.ProfileStats
-	Tone string
+	Verdict verdict
 	// Failing counts the attempts that did not succeed.
 	Failing int64
 	// Oldest is how long its oldest pending delivery has waited; empty: there is none.
@@ -145,6 +145,7 @@ func (o *overviewView) addStats(v *visit, read func() (client.Stats, error)) {
 	for _, p := range st.Profiles {
 		d := rowOfStats(p, v.c.now())
 		if d.Failing > 0 || p.Backlog > 0 {
+			d.Verdict = v.webhooks("", nil).Of(p.ProfileID)
 			o.Worst = append(o.Worst, d)
 		}
 	}

@@ -5,10 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
@@ -16,9 +14,7 @@ import (
 type rowWebhook struct {
 	ProfileID, URL string
 	Pulls          bool
-	// Words and Tone are its health, and Why is the reason.
-	Words, Tone, Why string
-	DeliveredAt      time.Time
+	verdict
 }
 
 // Where is the URL without the usual scheme, or else the profile.
@@ -58,47 +54,17 @@ func (v *visit) webhooksOf(profiles []client.Profile) map[string]rowWebhook {
 	for _, p := range profiles {
 		ids = append(ids, p.ProfileID)
 	}
-	var st event.DestinationStates
-	complete := false
-	if len(ids) > 0 && v.can(model.ScopeEventsRead) {
-		var err error
-		st, err = v.api.Destinations(v.ctx(), ids...)
-		complete = err == nil && len(st.Unreachable) == 0
+	verdictOn := func(string) verdict { return verdict{} }
+	if v.can(model.ScopeEventsRead) {
+		verdictOn = v.webhooks("", ids).Of
 	}
 	out := map[string]rowWebhook{}
 	for _, p := range profiles {
-		w := rowWebhookOf(p, st)
-		if !complete && (w.Tone == "ok" || w.Tone == "") { // never a false green
-			w.Words, w.Tone, w.Why = "unknown", "", "Its current state could not be read."
+		w := rowWebhook{ProfileID: p.ProfileID, URL: urlOf(p), Pulls: p.Pulls(), verdict: verdictOn(p.ProfileID)}
+		if !enabled(p) {
+			w.Words, w.Tone, w.Why = "disabled", "warn", sentence(p.DisabledReason)
 		}
 		out[p.ProfileID] = w
 	}
 	return out
-}
-
-func rowWebhookOf(p client.Profile, st event.DestinationStates) rowWebhook {
-	var last event.Activity
-	if i := slices.IndexFunc(st.Activity, func(a event.Activity) bool { return a.ProfileID == p.ProfileID }); i >= 0 {
-		last = st.Activity[i]
-	}
-	var trouble destinationState
-	for _, d := range st.Destinations {
-		if d.ProfileID == p.ProfileID && trouble.Incident == nil && stateOf(d).Tone != "ok" {
-			trouble = stateOf(d)
-		}
-	}
-	w := rowWebhook{ProfileID: p.ProfileID, URL: urlOf(p), Pulls: p.Pulls(), DeliveredAt: last.DeliveredAt}
-	switch {
-	case !enabled(p):
-		w.Words, w.Tone, w.Why = "disabled", "warn", sentence(p.DisabledReason)
-	case last.Failing() && !w.Pulls || trouble.Incident != nil:
-		w.Words, w.Tone, w.Why = "failing", "bad", cmp.Or(trouble.Why, "The last request failed.")
-	case trouble.Words != "":
-		w.Words, w.Tone, w.Why = trouble.Words, trouble.Tone, trouble.Why
-	case last.DeliveredAt.IsZero():
-		w.Words, w.Why = "idle", "No recent deliveries."
-	default:
-		w.Words, w.Tone, w.Why = "healthy", "ok", "The last delivery succeeded."
-	}
-	return w
 }

@@ -104,8 +104,8 @@ func (v *visit) refusalReason(r event.Refusal) string {
 
 func (s *statusLine) addDeliveries() {
 	v, all := s.v, s.v.overseesAll()
-	h, err := v.api.EventHealth(v.ctx(), client.HealthFilter{AllAccounts: all})
-	if err != nil {
+	h := v.health(0)
+	if h.err != nil {
 		s.add("warn", "", "The state of deliveries is unknown.", "")
 		return
 	}
@@ -134,7 +134,7 @@ func (s *statusLine) addDeliveries() {
 }
 
 func (s *statusLine) addRefusals(h event.Health, all bool) {
-	current := slices.DeleteFunc(h.Refusals, func(r event.Refusal) bool { return h.At.Sub(r.LastAt) > refusingFor })
+	current := slices.DeleteFunc(slices.Clone(h.Refusals), func(r event.Refusal) bool { return h.At.Sub(r.LastAt) > refusingFor })
 	if len(current) == 0 || s.refusing {
 		return
 	}
