@@ -92,8 +92,8 @@ func (n *Node) watchDescriptors() {
 	n.run("file descriptors", n.descriptors.run)
 }
 
-// ownDescriptors is the directory that lists the open files of this process.
-func ownDescriptors() string {
+// descriptorsDir is the directory that lists the open files of this process.
+func descriptorsDir() string {
 	if runtime.GOOS == "linux" {
 		return "/proc/self/fd" // a container need not have the link in /dev
 	}
@@ -107,7 +107,7 @@ func countDescriptors() (used, limit int, err error) {
 		return 0, 0, err
 	}
 	limit = int(min(l.Cur, 1<<30))
-	dir, err := os.Open(ownDescriptors())
+	dir, err := os.Open(descriptorsDir())
 	if err != nil {
 		return 0, limit, err
 	}
