@@ -5,11 +5,8 @@
 package configfile
 
 import (
-	"bytes"
-	"encoding/base64"
-	"errors"
+	"encoding/json"
 	"fmt"
-	"io"
 	"regexp"
 	"slices"
 	"strconv"
@@ -36,6 +33,8 @@ const (
 	// node takes.
 	MaxValues = 500_000
 	maxDepth  = 16
+	// maxPayloadDepth is maxDepth within the payload of an event.
+	maxPayloadDepth = 1000
 )
 
 // Set is what several files say together.
@@ -45,81 +44,139 @@ type Set struct {
 	Env      func(name string) (value string, ok bool)
 	ReadFile func(from, path string) ([]byte, error)
 
-	objects map[string][]object
-	named   map[string]bool // kinds that a file has, also without objects
-	values  int
-	unset   []string
+	objects  map[string][]object
+	named    map[string]bool // kinds that a file has, also without objects
+	values   int
+	unset    []string
+	warnings []string
+	taken    []taken
 }
 
 // object is one object with the place that it was read from.
 type object struct {
-	file string
-	node *yaml.Node
-	wire map[string]any
+	file  string
+	node  *yaml.Node
+	wire  map[string]any
+	taken []taken
 }
 
-// Add reads the YAML documents of a file. An error names the file and the line.
+// Add reads the documents of a file, in YAML or JSON. An error names the file and the line.
 func (s *Set) Add(file string, b []byte) error {
 	if s.objects == nil {
 		s.objects, s.named = map[string][]object{}, map[string]bool{}
 	}
-	for d := yaml.NewDecoder(bytes.NewReader(model.PlainText(b))); ; {
-		var doc yaml.Node
-		err := d.Decode(&doc)
-		if errors.Is(err, io.EOF) {
-			return nil
+	src, err := parse(file, b)
+	if err != nil {
+		return err
+	}
+	r := reader{s: s, file: src, masks: true}
+	for _, top := range src.documents {
+		if top.Kind != yaml.MappingNode {
+			return src.at(top, "must have %s", strings.Join(Kinds(), ", "))
 		}
+		members, err := r.members(top, nil, 0)
 		if err != nil {
-			return fmt.Errorf("%s: %s", file, strings.TrimPrefix(err.Error(), "yaml: "))
-		}
-		if err := s.document(file, doc.Content[0]); err != nil {
 			return err
 		}
-	}
-}
-
-func (s *Set) document(file string, top *yaml.Node) error {
-	if top.Kind == yaml.ScalarNode && top.Tag == "!!null" {
-		return nil
-	}
-	if top.Kind != yaml.MappingNode {
-		return at(file, top, "must have %s", strings.Join(Kinds(), ", "))
-	}
-	for i := 0; i+1 < len(top.Content); i += 2 {
-		kind, list := top.Content[i].Value, top.Content[i+1]
-		switch {
-		case kind == "$schema":
-			continue
-		case !slices.Contains(Kinds(), kind):
-			return at(file, top.Content[i], "%q is not known: a file has %s", kind, strings.Join(Kinds(), ", "))
-		}
-		s.named[kind] = true
-		if list.Kind == yaml.ScalarNode && list.Tag == "!!null" {
-			continue
-		}
-		if list.Kind != yaml.SequenceNode {
-			return at(file, list, "%s must be a list", kind)
-		}
-		for _, n := range list.Content {
-			r := reader{s: s, file: file}
-			v, err := r.value(n, nil, 0)
-			if err != nil {
+		for _, m := range members {
+			if err := r.objects(m); err != nil {
 				return err
 			}
-			wire, ok := v.(map[string]any)
-			if !ok {
-				return at(file, n, "must be an object of %s", kind)
-			}
-			s.objects[kind] = append(s.objects[kind], object{file, n, wire})
 		}
 	}
 	return nil
 }
 
-// at is an error at a place of a file.
-func at(file string, n *yaml.Node, format string, args ...any) error {
-	return fmt.Errorf("%s:%d: %s", file, n.Line, fmt.Sprintf(format, args...))
+// objects reads a member at the top of a file.
+func (r *reader) objects(m member) error {
+	kind := m.name.Value
+	switch {
+	case kind == "$schema", strings.HasPrefix(kind, extension):
+		return nil
+	case !slices.Contains(Kinds(), kind):
+		return r.file.at(m.name, "%q is not known: a file has %s", kind, strings.Join(Kinds(), ", "))
+	}
+	r.s.named[kind] = true
+	list, err := r.enter(m.value, nil, 0)
+	if err != nil || isNull(list) {
+		return err
+	}
+	if list.Kind != yaml.SequenceNode {
+		return r.file.at(list, "%s must be a list", kind)
+	}
+	for _, n := range list.Content {
+		before := len(r.s.taken)
+		v, err := r.value(n, nil, false, 0)
+		if err != nil {
+			return err
+		}
+		wire, ok := v.(map[string]any)
+		if !ok {
+			return r.file.at(n, "must be an object of %s", kind)
+		}
+		r.s.objects[kind] = append(r.s.objects[kind], object{r.file.name, n, wire, r.s.taken[before:]})
+	}
+	return nil
 }
+
+// extension begins the names at the top of a file that are not read: a place for anchors.
+const extension = "x-"
+
+// Object reads a file with the members of one object, as Add reads them. A secret whose
+// reference leads nowhere is left out. The object does not become part of the Set.
+func (s *Set) Object(file string, b []byte) (map[string]any, error) {
+	v, err := s.single(file, b)
+	if err != nil {
+		return nil, err
+	}
+	members, ok := v.(map[string]any)
+	if !ok {
+		return nil, fmt.Errorf("%s is no object in YAML or JSON", file)
+	}
+	return members, nil
+}
+
+// Request reads the body of any request: JSON as it is, and YAML as Object does.
+func (s *Set) Request(file string, b []byte) (any, error) {
+	if text := model.PlainText(b); json.Valid(text) {
+		return json.RawMessage(text), nil
+	}
+	return s.single(file, b)
+}
+
+// single reads a file with one value; nil: it has none.
+func (s *Set) single(file string, b []byte) (any, error) {
+	src, err := parse(file, b)
+	if err != nil || len(src.documents) == 0 {
+		return nil, err
+	}
+	if len(src.documents) > 1 {
+		return nil, src.at(src.documents[1], "has more than one object: give each a file")
+	}
+	r := reader{s: s, file: src}
+	return r.value(src.documents[0], nil, false, 0)
+}
+
+// Plain reads a file with one value in YAML or JSON into a Go value, by the rules of the YAML
+// library. An error names the line and repeats no value.
+func Plain(file string, b []byte, into any) error {
+	src, err := parse(file, b)
+	if err != nil || len(src.documents) == 0 {
+		return err
+	}
+	if len(src.documents) > 1 {
+		return src.at(src.documents[1], "has more than one object: give each a file")
+	}
+	if err := src.documents[0].Decode(into); err != nil {
+		return fmt.Errorf("%s: %sdoes not have the form that is expected", file, errorLine.FindString(err.Error()))
+	}
+	return nil
+}
+
+var errorLine = regexp.MustCompile(`line \d+: `)
+
+// Warnings are about what was read, and may not be what was meant.
+func (s *Set) Warnings() []string { return s.warnings }
 
 // Unset names the references of secrets that lead nowhere, in the order of the files. What is
 // stored stays there.
@@ -160,6 +217,7 @@ func (s *Set) Explain(pointer, message string) string {
 		}
 		return text
 	})
+	message = s.Conceal(pointer, message)
 	parts := strings.Split(strings.TrimPrefix(pointer, "/"), "/")
 	if len(parts) < 2 {
 		return parts[0] + ": " + message
@@ -188,7 +246,7 @@ func (s *Set) Explain(pointer, message string) string {
 			message = fmt.Sprintf("%s is needed: %s %s is not set", member, kind, to)
 		}
 	}
-	return fmt.Sprintf("%s:%d: %s %s: %s", o.file, n.Line, one[parts[0]], nameOf(o.wire), message)
+	return fmt.Sprintf("%s:%d: %s %s: %s", o.file, n.Line, one[parts[0]], o.name(parts[0]), message)
 }
 
 // one is how people call one object of a kind.
@@ -197,16 +255,19 @@ var one = map[string]string{SecuritySettings: "security setting", Certificates: 
 // One is how people call one object of a kind.
 func One(kind string) string { return one[kind] }
 
-func nameOf(wire map[string]any) string {
-	for _, member := range []string{"subscriptionId", "profileId", "authId", "certificateId"} {
-		if id, ok := wire[member].(string); ok {
-			if channel, ok := wire["channel"].(string); ok {
-				return channel + "/" + id
-			}
-			return id
-		}
+// idMember names the objects of a kind.
+var idMember = map[string]string{SecuritySettings: "authId", Certificates: "certificateId", Profiles: "profileId", Subscriptions: "subscriptionId"}
+
+func (o object) name(kind string) string {
+	id, ok := o.wire[idMember[kind]].(string)
+	if !ok {
+		return "without an id"
 	}
-	return "without an id"
+	id = o.shown(idMember[kind], id)
+	if channel, ok := o.wire["channel"].(string); ok {
+		return o.shown("channel", channel) + "/" + id
+	}
+	return id
 }
 
 func unescape(s string) string { return strings.NewReplacer("~1", "/", "~0", "~").Replace(s) }
@@ -218,9 +279,11 @@ func child(n *yaml.Node, name string) *yaml.Node {
 	}
 	switch n.Kind { //nolint:exhaustive // the others have no children
 	case yaml.MappingNode:
-		for i := 0; i+1 < len(n.Content); i += 2 {
-			if n.Content[i].Value == name {
-				return n.Content[i+1]
+		r := reader{s: &Set{}, file: &source{}}
+		members, _ := r.members(n, nil, 0) // they were read before
+		for _, m := range members {
+			if m.name.Value == name {
+				return m.value
 			}
 		}
 	case yaml.SequenceNode:
@@ -229,96 +292,4 @@ func child(n *yaml.Node, name string) *yaml.Node {
 		}
 	}
 	return nil
-}
-
-// reader turns the nodes of an object into JSON values.
-type reader struct {
-	s    *Set
-	file string
-}
-
-// notText are the members that are numbers or true and false. All others are text, also when
-// they look like something else.
-var notText = map[string]bool{
-	"maxBucketSize": true, "windowSize": true, "connectTimeout": true, "readTimeout": true, "rateLimit": true, "enabled": true,
-	"schedule": true, "maxAttempts": true, "maxAge": true, "maxAgeSeconds": true,
-}
-
-// value reads a node; path has the names of the members around it.
-func (r *reader) value(n *yaml.Node, path []string, depth int) (any, error) {
-	if r.s.values++; r.s.values > MaxValues {
-		return nil, at(r.file, n, "the files have more than %d values", MaxValues)
-	}
-	if depth > maxDepth {
-		return nil, at(r.file, n, "is nested deeper than %d levels", maxDepth)
-	}
-	switch n.Kind {
-	case yaml.AliasNode:
-		return r.value(n.Alias, path, depth+1)
-	case yaml.SequenceNode:
-		list := []any{}
-		for _, x := range n.Content {
-			v, err := r.value(x, path, depth+1)
-			if err != nil {
-				return nil, err
-			}
-			list = append(list, v)
-		}
-		return list, nil
-	case yaml.MappingNode:
-		if kind, to, ok := reference(n, path); ok {
-			return r.refer(n, path, kind, to)
-		}
-		return r.mapping(n, path, depth)
-	case yaml.ScalarNode:
-		return r.scalar(n, path)
-	case yaml.DocumentNode:
-	}
-	return nil, at(r.file, n, "cannot be read")
-}
-
-func (r *reader) mapping(n *yaml.Node, path []string, depth int) (any, error) {
-	out := map[string]any{}
-	for i := 0; i+1 < len(n.Content); i += 2 {
-		name := n.Content[i]
-		if name.Kind != yaml.ScalarNode || name.Tag == "!!merge" {
-			return nil, at(r.file, name, "must be the name of a member")
-		}
-		if _, twice := out[name.Value]; twice {
-			return nil, at(r.file, name, "%s is there twice", name.Value)
-		}
-		v, err := r.value(n.Content[i+1], append(slices.Clip(path), name.Value), depth+1)
-		if err != nil {
-			return nil, err
-		}
-		if v != absent {
-			out[name.Value] = v
-		}
-	}
-	return out, nil
-}
-
-func (r *reader) scalar(n *yaml.Node, path []string) (any, error) {
-	if n.Tag == "!!null" {
-		return nil, nil //nolint:nilnil // it is the null of JSON
-	}
-	if len(path) > 0 && notText[path[len(path)-1]] {
-		var v any
-		if err := n.Decode(&v); err != nil {
-			return nil, at(r.file, n, "%s cannot be read", path[len(path)-1])
-		}
-		return v, nil
-	}
-	return r.text(path, []byte(n.Value)), nil
-}
-
-// absent stands for a member that is left out.
-var absent any = new(int)
-
-// text is the value of a text member. Those that the API takes in Base64 may be plain PEM.
-func (r *reader) text(path []string, b []byte) string {
-	if len(path) == 1 && path[0] == "certificateContent" && bytes.Contains(b, []byte("-----BEGIN")) {
-		return base64.StdEncoding.EncodeToString(b)
-	}
-	return string(b)
 }

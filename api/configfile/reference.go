@@ -1,7 +1,7 @@
 package configfile
 
 import (
-	"encoding/base64"
+	"bytes"
 	"errors"
 	"io/fs"
 	"slices"
@@ -25,12 +25,13 @@ func reference(n *yaml.Node, path []string) (kind, to string, ok bool) {
 		return "", "", false
 	}
 	kind = n.Content[0].Value
-	ok = (kind == refEnv || kind == refFile) && !slices.Contains([]string{"headers", "parameters"}, path[len(path)-1])
+	ok = (kind == refEnv || kind == refFile) && !inPayload(path) && (!anyNames(path) || anyNames(path[:len(path)-1]))
 	return kind, n.Content[1].Value, ok
 }
 
 // refer is the value of a reference. A secret that it does not lead to stays as it is stored.
 func (r *reader) refer(n *yaml.Node, path []string, kind, to string) (any, error) {
+	member := strings.Join(path, ".")
 	var b []byte
 	var found bool
 	if kind == refEnv {
@@ -39,39 +40,36 @@ func (r *reader) refer(n *yaml.Node, path []string, kind, to string) (any, error
 		b, found = []byte(v), found && v != ""
 	} else {
 		var err error
-		if b, err = r.s.ReadFile(r.file, to); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, at(r.file, n, "%s: %s", strings.Join(path, "."), err)
+		if b, err = r.s.ReadFile(r.file.name, to); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, r.file.at(n, "%s: %s", member, err)
 		}
 		found = err == nil
 	}
-	member := strings.Join(path, ".")
-	if !found {
-		if !secret(path) {
-			return nil, at(r.file, n, "%s: %s %s is not set, or there is no such file", member, kind, to)
-		}
+	if b = model.PlainText(b); last(path) != "certificateContent" && last(path) != "caCertificates" {
+		b = bytes.TrimRight(b, "\r\n") // which editors put at the end
+	}
+	switch {
+	case !secret(path) && !found:
+		return nil, r.file.at(n, "%s: %s %s is not set, or there is no such file", member, kind, to)
+	case !secret(path):
+	case !found || len(b) == 0:
 		r.s.unset = append(r.s.unset, kind+" "+to)
-		if len(path) == 1 { // of a certificate, which has no masks
+		if !r.masks || len(path) == 1 { // a certificate has no masks
 			return absent, nil
 		}
 		return model.SecretMask, nil
 	}
-	if path[0] == "passphrase" {
-		return base64.StdEncoding.EncodeToString([]byte(strings.TrimRight(string(b), "\r\n"))), nil
-	}
-	if path[0] != "certificateContent" && path[0] != "caCertificates" {
-		b = []byte(strings.TrimRight(string(b), "\r\n")) // which editors put at the end
-	}
-	return r.text(path, b), nil
+	r.s.taken = append(r.s.taken, taken{member: member, label: "{" + kind + ": " + to + "}", value: string(b), secret: secret(path)})
+	return r.content(n, path, b)
 }
 
 // secretMembers are those of credentials and certificates that nobody sees.
-var secretMembers = []string{"password", "secretKey", "previousSecretKey", "clientSecret", "refreshToken", "certificateContent", "passphrase"}
+var secretMembers = []string{"password", "newPassword", "secretKey", "previousSecretKey", "clientSecret", "refreshToken", "certificateContent", "passphrase"}
 
 // secret reports whether a member holds a secret.
 func secret(path []string) bool {
-	last := path[len(path)-1]
-	if len(path) >= 2 && path[len(path)-2] == "headers" {
-		return path[0] == "credentials" || model.SecretHeader(last)
+	if n := len(path); n >= 2 && path[n-2] == "headers" && !inPayload(path) {
+		return slices.Contains(path[:n-2], "credentials") || model.SecretHeader(path[n-1])
 	}
-	return slices.Contains(secretMembers, last)
+	return slices.Contains(secretMembers, last(path))
 }

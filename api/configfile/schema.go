@@ -32,6 +32,7 @@ func Schema(openapi []byte) ([]byte, error) {
 	members, _ := top["properties"].(map[string]any)
 	delete(members, "prune") // is a flag of the commands
 	members["$schema"] = map[string]any{"type": "string"}
+	top["patternProperties"] = map[string]any{"^" + extension: true}
 	top["$schema"], top["title"], top["definitions"] = "http://json-schema.org/draft-07/schema#", "belfry configuration", m.definitions
 	delete(m.definitions, "ConfigurationKind")
 	// In the API's document this condition would turn profiles into unions in generated clients.
