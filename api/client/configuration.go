@@ -25,6 +25,10 @@ type ConfigurationChange struct {
 	Channel string         `json:"channel,omitempty"` // of a subscription
 	ID      string         `json:"id"`
 	Members []MemberChange `json:"members,omitempty"` // of an update
+	// DroppedDeliveries is how many pending deliveries a deletion drops. With DroppedMore
+	// not all could be looked at, and there may be more.
+	DroppedDeliveries int  `json:"droppedDeliveries,omitempty"`
+	DroppedMore       bool `json:"droppedMore,omitempty"`
 }
 
 // MemberChange is one member of an object that changes.

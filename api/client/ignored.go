@@ -6,7 +6,10 @@ import (
 	"strings"
 )
 
-type ignoredKey struct{}
+type (
+	ignoredKey struct{}
+	removedKey struct{}
+)
 
 // KeepIgnored gives a context for creating or changing a subscription, a profile or a
 // security setting: names of members and events that the node does not know, and has
@@ -15,13 +18,24 @@ func KeepIgnored(ctx context.Context, names *[]string) context.Context {
 	return context.WithValue(ctx, ignoredKey{}, names)
 }
 
+// KeepRemoved gives a context for replacing a subscription or applying a configuration: if
+// that has removed a filter, "filter" is written to names.
+func KeepRemoved(ctx context.Context, names *[]string) context.Context {
+	return context.WithValue(ctx, removedKey{}, names)
+}
+
 func keepIgnored(ctx context.Context, resp *http.Response) {
-	names, ok := ctx.Value(ignoredKey{}).(*[]string)
+	keepNames(ctx, ignoredKey{}, resp, "Belfry-Ignored-Members", "Belfry-Ignored-Events")
+	keepNames(ctx, removedKey{}, resp, "Belfry-Removed-Members")
+}
+
+func keepNames(ctx context.Context, key any, resp *http.Response, headers ...string) {
+	names, ok := ctx.Value(key).(*[]string)
 	if !ok {
 		return
 	}
 	*names = nil
-	for _, header := range []string{"Belfry-Ignored-Members", "Belfry-Ignored-Events"} {
+	for _, header := range headers {
 		for name := range strings.SplitSeq(resp.Header.Get(header), ",") {
 			if name = strings.TrimSpace(name); name != "" {
 				*names = append(*names, name)

@@ -24,7 +24,11 @@ func (e *StatusError) Error() string {
 // text.
 func statusError(status int, a *answer, body []byte) *StatusError {
 	var parts []string
-	for _, p := range []string{a.Request.Service.Text, a.Title, a.Detail} {
+	detail := a.Detail
+	if len(a.Errors) > 0 && a.Errors[0].Detail != "" && strings.HasSuffix(detail, a.Errors[0].Detail) {
+		detail = "" // it repeats the first of the errors
+	}
+	for _, p := range []string{a.Request.Service.Text, a.Title, detail} {
 		if p != "" {
 			parts = append(parts, p)
 		}

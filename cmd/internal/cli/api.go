@@ -3,15 +3,15 @@ package cli
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"go.yaml.in/yaml/v3"
 
-	"example.com/belfry/fsm/model"
+	"example.com/belfry/api/client"
 )
 
 var apiMethods = []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodDelete}
@@ -40,13 +40,17 @@ func apiCommand(o *Options) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		method, path := http.MethodGet, args[len(args)-1]
 		var body any
+		files := newFileSet(o)
 		if file != "" {
 			b, err := readLimited(o, file, maxRequestBytes)
 			if err == nil {
-				err = yaml.Unmarshal(model.PlainText(b), &body)
+				body, err = files.Request(file, b)
 			}
 			if err != nil {
 				return usage("--file: %w", err)
+			}
+			if err := noteReading(o, files, false); err != nil {
+				return err
 			}
 			method = http.MethodPost
 		}
@@ -58,9 +62,17 @@ func apiCommand(o *Options) *cobra.Command {
 			return err
 		}
 		var answer []byte
-		if err := c.Do(cmd.Context(), method, path, body, &answer); err != nil {
+		var ignored, removed []string
+		if err := c.Do(client.KeepRemoved(client.KeepIgnored(cmd.Context(), &ignored), &removed), method, path, body, &answer); err != nil {
+			return withoutReferences(files, err)
+		}
+		if len(removed) > 0 {
+			err = o.note("removed, because the body does not have it: %s", harmless(strings.Join(removed, ", ")))
+		}
+		if err := errors.Join(err, noteIgnored(o, files, ignored)); err != nil {
 			return err
 		}
+		answer = files.ConcealAnswer(answer)
 		if len(bytes.TrimSpace(answer)) == 0 {
 			return r.done(o, "done")
 		}

@@ -1,19 +1,17 @@
 package cli
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"go.yaml.in/yaml/v3"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/configfile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -45,7 +43,7 @@ func createCommand(o *Options) *cobra.Command {
 				secret.register(cmd, false)
 			}
 			cmd.RunE = func(cmd *cobra.Command, args []string) error {
-				object, err := x.read(cmd, file)
+				object, err := x.read(cmd, file, false)
 				if err != nil {
 					return err
 				}
@@ -57,7 +55,7 @@ func createCommand(o *Options) *cobra.Command {
 				if err := secret.add(cmd.Context(), x.o, x.k, object, object); err != nil {
 					return err
 				}
-				return x.create(cmd.Context(), object)
+				return withoutReferences(x.files, x.create(cmd.Context(), object))
 			}
 			return cmd
 		})
@@ -71,20 +69,20 @@ func article(k *kind) string {
 	return "a " + k.name
 }
 
-// read makes an object of a file and of flags.
-func (x *objects) read(cmd *cobra.Command, file string) (map[string]any, error) {
+// read makes an object of a file and of flags; stored says that the node has it already.
+func (x *objects) read(cmd *cobra.Command, file string, stored bool) (map[string]any, error) {
+	x.files = newFileSet(x.o)
 	object := map[string]any{}
 	if file != "" {
 		b, err := readLimited(x.o, file, maxRequestBytes)
 		if err != nil {
 			return nil, usage("--file: %w", err)
 		}
-		dec := yaml.NewDecoder(bytes.NewReader(model.PlainText(b)))
-		if err := dec.Decode(&object); err != nil {
-			return nil, usage("--file %s is no object in YAML or JSON: %w", file, err)
+		if object, err = x.files.Object(file, b); err != nil {
+			return nil, usageError{err}
 		}
-		if !errors.Is(dec.Decode(new(any)), io.EOF) {
-			return nil, usage("--file %s has more than one object: give each a file", file)
+		if err := noteReading(x.o, x.files, stored); err != nil {
+			return nil, err
 		}
 	}
 	for _, name := range append([]string{"createdAt", "updatedAt"}, x.k.fixed...) {
@@ -126,7 +124,7 @@ func (x *objects) create(ctx context.Context, object map[string]any) error {
 	if err := json.Unmarshal(raw, &answer); err != nil {
 		return err
 	}
-	done := fmt.Sprintf("%s %s was created", x.k.name, harmless(fmt.Sprint(answer[x.k.id])))
+	done := fmt.Sprintf("%s %s was created", x.k.name, harmless(x.files.Conceal("", fmt.Sprint(answer[x.k.id]))))
 	if key, ok := answer["key"].(string); ok {
 		// Alone on the output, so that it can go into a file.
 		_, err := fmt.Fprintln(x.o.Stdout, key)
@@ -138,10 +136,17 @@ func (x *objects) create(ctx context.Context, object map[string]any) error {
 // send makes a change, and says what the node did not understand of it.
 func (x *objects) send(ctx context.Context, method, path string, object map[string]any, answer any) error {
 	var ignored []string
-	if err := x.client.Do(client.KeepIgnored(ctx, &ignored), method, path, object, answer); err != nil || len(ignored) == 0 {
+	if err := x.client.Do(client.KeepIgnored(ctx, &ignored), method, path, object, answer); err != nil {
 		return err
 	}
-	return x.o.note("ignored, because there is no such member or event: %s", harmless(strings.Join(ignored, ", ")))
+	return noteIgnored(x.o, x.files, ignored)
+}
+
+func noteIgnored(o *Options, files *configfile.Set, names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	return o.note("ignored, because there is no such member or event: %s", harmless(files.Conceal("", strings.Join(names, ", "))))
 }
 
 func updateCommand(o *Options) *cobra.Command {
@@ -162,12 +167,12 @@ func updateCommand(o *Options) *cobra.Command {
 				secret.register(cmd, true)
 			}
 			cmd.RunE = func(cmd *cobra.Command, args []string) error {
-				change, err := x.read(cmd, file)
+				change, err := x.read(cmd, file, true)
 				if err != nil {
 					return err
 				}
 				delete(change, x.k.id)
-				return x.update(cmd.Context(), args[0], change, &secret)
+				return withoutReferences(x.files, x.update(cmd.Context(), args[0], change, &secret))
 			}
 			return cmd
 		})
@@ -207,7 +212,7 @@ func (x *objects) update(ctx context.Context, id string, change map[string]any, 
 
 // updateOnce reads an object if the change depends on it, and changes that version.
 func (x *objects) updateOnce(ctx context.Context, path string, change map[string]any, secret *newSecret) error {
-	if !x.k.replaced && !secret.wanted() {
+	if !x.k.replaced && !secret.wanted() && !needsStored(change) {
 		return x.send(ctx, "PUT", path, change, nil)
 	}
 	var tag string
@@ -222,9 +227,12 @@ func (x *objects) updateOnce(ctx context.Context, path string, change map[string
 	}
 	if x.k.replaced {
 		change = merge(current, change)
+		delete(change, x.k.id)
 		if p, ok := change["profile"].(map[string]any); ok {
 			change["profile"] = map[string]any{"profileId": p["profileId"]}
 		}
+	} else {
+		change = completed(change, current)
 	}
 	return x.send(client.IfMatch(ctx, tag), "PUT", path, change, nil)
 }

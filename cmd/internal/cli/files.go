@@ -1,13 +1,12 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -138,7 +137,7 @@ func diffCommand(o *Options) *cobra.Command {
 		}
 		changes, err := c.CompareConfiguration(cmd.Context(), set.Body(f.prune))
 		if err == nil {
-			err = printChanges(o, &r, changes)
+			err = printChanges(o, &r, set, changes)
 		}
 		switch {
 		case err != nil:
@@ -185,20 +184,21 @@ func applyCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return placed(set, applySet(cmd.Context(), o, &r, c, set.Body(f.prune), yes))
+		return placed(set, applySet(cmd.Context(), o, &r, c, set, f.prune, yes))
 	}
 	return cmd
 }
 
 // applySet shows what changes, asks whether to delete, and makes exactly those changes.
-func applySet(ctx context.Context, o *Options, r *remote, c *client.Client, body any, yes bool) error {
+func applySet(ctx context.Context, o *Options, r *remote, c *client.Client, set *configfile.Set, prune, yes bool) error {
+	body := set.Body(prune)
 	var tag string
 	changes, err := c.CompareConfiguration(client.KeepETag(ctx, &tag), body)
 	if err != nil {
 		return err
 	}
 	if len(changes) == 0 {
-		return printChanges(o, r, changes)
+		return printChanges(o, r, set, changes)
 	}
 	deleted := 0
 	for _, x := range changes {
@@ -207,13 +207,17 @@ func applySet(ctx context.Context, o *Options, r *remote, c *client.Client, body
 		}
 	}
 	if deleted > 0 && !yes {
-		if err := printChanges(o, &remote{output: r.output}, changes); err != nil {
+		if err := printChanges(o, &remote{output: r.output}, set, changes); err != nil {
 			return err
 		}
-		if !o.Terminal {
-			return usage("this deletes %s: repeat the command with --yes if it should", count(deleted, "object"))
+		what := count(deleted, "object")
+		if dropped := droppedText(changes...); dropped != "" {
+			what += " and " + dropped
 		}
-		answer, err := o.ask(ctx, fmt.Sprintf("Delete %s? Type yes: ", count(deleted, "object")), false)
+		if !o.Terminal {
+			return usage("this deletes %s: repeat the command with --yes if it should", what)
+		}
+		answer, err := o.ask(ctx, fmt.Sprintf("Delete %s? Type yes: ", what), false)
 		if err != nil {
 			return err
 		}
@@ -227,7 +231,7 @@ func applySet(ctx context.Context, o *Options, r *remote, c *client.Client, body
 	if deleted > 0 && !yes {
 		return nil // shown before
 	}
-	return printChanges(o, r, changes)
+	return printChanges(o, r, set, changes)
 }
 
 func count(n int, what string) string {
@@ -238,7 +242,8 @@ func count(n int, what string) string {
 }
 
 // printChanges shows changes with a sign for each, as diff does.
-func printChanges(o *Options, r *remote, changes []client.ConfigurationChange) error {
+func printChanges(o *Options, r *remote, set *configfile.Set, changes []client.ConfigurationChange) error {
+	set.ConcealChanges(changes)
 	if changes == nil {
 		changes = []client.ConfigurationChange{}
 	}
@@ -251,6 +256,9 @@ func printChanges(o *Options, r *remote, changes []client.ConfigurationChange) e
 				name = c.Channel + "/" + name
 			}
 			fmt.Fprintf(w, "%s %s %s\n", signs[c.Action], configfile.One(c.Kind), harmless(name))
+			if dropped := droppedText(c); dropped != "" {
+				fmt.Fprintf(w, "    drops %s\n", dropped)
+			}
 			for _, m := range c.Members {
 				if m.Secret {
 					fmt.Fprintf(w, "    %s: changed\n", harmless(m.Member))
@@ -263,8 +271,29 @@ func printChanges(o *Options, r *remote, changes []client.ConfigurationChange) e
 			fmt.Fprintln(w, "no differences")
 			return
 		}
-		fmt.Fprintf(w, "%d to create, %d to update, %d to delete\n", numbers["create"], numbers["update"], numbers["delete"])
+		fmt.Fprintf(w, "%d to create, %d to update, %d to delete", numbers["create"], numbers["update"], numbers["delete"])
+		if dropped := droppedText(changes...); dropped != "" {
+			fmt.Fprintf(w, ", %s to drop", dropped)
+		}
+		fmt.Fprintln(w)
 	})
+}
+
+// droppedText counts the pending deliveries that changes drop; empty: there are none.
+func droppedText(changes ...client.ConfigurationChange) string {
+	n, more := 0, false
+	for _, c := range changes {
+		n, more = n+c.DroppedDeliveries, more || c.DroppedMore
+	}
+	switch {
+	case more:
+		return fmt.Sprint(n, " or more pending deliveries")
+	case n == 0:
+		return ""
+	case n == 1:
+		return "1 pending delivery"
+	}
+	return fmt.Sprint(n, " pending deliveries")
 }
 
 // shownValue is a value of JSON for people; none is a default.
@@ -272,7 +301,15 @@ func shownValue(v json.RawMessage) string {
 	if v == nil {
 		return "(none)"
 	}
-	return harmless(string(v))
+	var value any
+	var b strings.Builder
+	dec, enc := json.NewDecoder(bytes.NewReader(v)), json.NewEncoder(&b)
+	dec.UseNumber()
+	enc.SetEscapeHTML(false) // a filter is full of < and &
+	if dec.Decode(&value) != nil || enc.Encode(value) != nil {
+		return harmless(string(v))
+	}
+	return harmless(strings.TrimSpace(b.String()))
 }
 
 // placed gives the fields of an error their places in the files.
@@ -282,7 +319,7 @@ func placed(set *configfile.Set, err error) error {
 	case ok && e.Code == model.CodeTooLarge:
 		return fmt.Errorf("%w; apply the files in several parts, without --prune", err)
 	case !ok || len(e.Violations()) == 0:
-		return err
+		return withoutReferences(set, err)
 	}
 	lines := make([]string, 0, len(e.Fields))
 	for _, v := range e.Violations() {
@@ -306,62 +343,21 @@ func (f *configurationFlags) read(o *Options) (*configfile.Set, error) {
 	if len(f.files) == 0 {
 		return nil, errors.New("name a file with --file; \"belfry export\" makes one")
 	}
-	set := &configfile.Set{
-		Env: func(name string) (string, bool) { v := o.getenv(name); return v, v != "" },
-		ReadFile: func(from, path string) ([]byte, error) {
-			if !filepath.IsAbs(path) {
-				path = filepath.Join(filepath.Dir(from), path)
-			}
-			return readLimited(o, path, maxConfigurationFile)
-		},
-	}
+	found := fileFinder{whole: f.prune}
 	for _, path := range f.files {
-		files, err := yamlFiles(path)
+		if err := found.add(path); err != nil {
+			return nil, err
+		}
+	}
+	set := newFileSet(o)
+	for _, file := range found.files {
+		b, err := readLimited(o, file, maxConfigurationFile)
 		if err != nil {
 			return nil, err
 		}
-		for _, file := range files {
-			b, err := readLimited(o, file, maxConfigurationFile)
-			if err != nil {
-				return nil, err
-			}
-			if err := set.Add(file, b); err != nil {
-				return nil, err
-			}
+		if err := set.Add(file, b); err != nil {
+			return nil, err
 		}
 	}
-	if unset := set.Unset(); len(unset) > 0 {
-		fmt.Fprintf(o.Stderr, "not set, so that what is stored stays: %s\n", strings.Join(slices.Compact(slices.Sorted(slices.Values(unset))), ", "))
-	}
-	return set, nil
-}
-
-// yamlFiles are the files below a folder in the order of their names, or the file itself.
-func yamlFiles(path string) ([]string, error) {
-	if path == "-" {
-		return []string{path}, nil
-	}
-	if st, err := os.Stat(path); err != nil || !st.IsDir() {
-		return []string{path}, err
-	}
-	var files []string
-	err := filepath.WalkDir(path, func(p string, d fs.DirEntry, err error) error {
-		hidden := strings.HasPrefix(d.Name(), ".") && p != path
-		switch {
-		case err != nil:
-			return err
-		case d.IsDir() && hidden:
-			return fs.SkipDir
-		case d.IsDir() || hidden || !slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(p)):
-			return nil
-		}
-		if files = append(files, p); len(files) > maxConfigurationFiles {
-			return fmt.Errorf("%s has more than %d files", path, maxConfigurationFiles)
-		}
-		return nil
-	})
-	if err == nil && len(files) == 0 {
-		err = fmt.Errorf("%s has no file whose name ends with .yaml, .yml or .json", path)
-	}
-	return files, err
+	return set, noteReading(o, set, true)
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
+
+	"example.com/belfry/api/configfile"
 )
 
 // defaultEvents is how many rows a list of events shows, unless somebody asks for more.
@@ -180,16 +182,16 @@ func (x *objects) show(cmd *cobra.Command, id string) error {
 
 // detail is an object for people: its YAML, with times as a table has them.
 func (r *remote) detail(raw json.RawMessage) ([]byte, error) {
-	var doc yaml.Node
-	if err := yaml.Unmarshal(raw, &doc); err != nil {
+	doc, err := configfile.Node(raw)
+	if err != nil {
 		return nil, err
 	}
-	blockStyle(&doc)
-	r.localTimes(&doc)
+	blockStyle(doc)
+	r.localTimes(doc)
 	var b bytes.Buffer
 	y := yaml.NewEncoder(&b)
 	y.SetIndent(2)
-	if err := y.Encode(&doc); err != nil {
+	if err := y.Encode(doc); err != nil {
 		return nil, err
 	}
 	return harmlessLines(b.Bytes()), nil

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/configfile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -22,6 +23,7 @@ type objects struct {
 	channel string // of a subscription
 	sort    sortFlag
 	client  *client.Client
+	files   *configfile.Set // has read --file
 }
 
 // kindCommand makes the command of a verb, with one below it for every kind that has it.

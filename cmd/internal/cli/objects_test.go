@@ -137,7 +137,7 @@ func TestUpdate(t *testing.T) {
 	run(t, "", append(env, "BELFRY_SECRET=new"), "update", "security", "h", "--new-secret").expect(t, ExitOK, "")
 	run(t, "", env, "update", "profile", "p").expect(t, ExitUsage, "nothing to change")
 	run(t, "", env, "update", "profile").expect(t, ExitUsage, "takes one id")
-	want := `PUT /subscriptions/1/subscription/SMS/s "v1" {"events":["CLICK"],"profile":{"profileId":"p"},"subscriptionId":"s","users":["u"]}
+	want := `PUT /subscriptions/1/subscription/SMS/s "v1" {"events":["CLICK"],"profile":{"profileId":"p"},"users":["u"]}
 PUT /subscriptions/1/profiles/p  {"enabled":false,"rateLimit":null}
 PUT /subscriptions/1/security/h "v1" {"credentials":{"secretKey":"new"}}
 `

@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/configfile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -159,7 +160,12 @@ func withFields(err error) error {
 	}
 	var parts []string
 	for _, f := range e.Fields {
-		parts = append(parts, f.Field+" "+f.Message)
+		if len(parts) > 0 || !strings.HasSuffix(err.Error(), ": "+f.Message) { // else it is said already
+			parts = append(parts, f.Field+" "+f.Message)
+		}
+	}
+	if len(parts) == 0 {
+		return err
 	}
 	return fmt.Errorf("%w: %s", err, strings.Join(parts, "; "))
 }
@@ -196,19 +202,21 @@ func writeYAML(w io.Writer, answer any) error {
 	if err != nil {
 		return err
 	}
-	var doc yaml.Node
-	if err := yaml.Unmarshal(b, &doc); err != nil {
+	doc, err := configfile.Node(b)
+	if err != nil {
 		return err
 	}
-	blockStyle(&doc)
+	blockStyle(doc)
 	y := yaml.NewEncoder(w)
 	y.SetIndent(2)
-	return errors.Join(y.Encode(&doc), y.Close())
+	return errors.Join(y.Encode(doc), y.Close())
 }
 
 // blockStyle drops the braces and quotes of JSON where YAML needs none.
 func blockStyle(n *yaml.Node) {
-	n.Style = 0
+	if n.Value != "<<" { // which would become a merge key
+		n.Style = 0
+	}
 	for _, c := range n.Content {
 		blockStyle(c)
 	}

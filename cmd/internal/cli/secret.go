@@ -4,8 +4,12 @@ import (
 	"bytes"
 	"context"
 	"encoding/base64"
+	"maps"
+	"slices"
 
 	"github.com/spf13/cobra"
+
+	"example.com/belfry/fsm/model"
 )
 
 const envNewSecret = "BELFRY_SECRET"
@@ -34,7 +38,7 @@ func (s *newSecret) add(ctx context.Context, o *Options, k *kind, object, curren
 	if lookAt(object, at) != nil {
 		return nil
 	}
-	if !s.wanted() && !needed {
+	if !s.wanted() && (!needed || byHeader(current) && o.getenv(envNewSecret) == "") {
 		return nil
 	}
 	if at == "" {
@@ -59,6 +63,13 @@ func (s *newSecret) add(ctx context.Context, o *Options, k *kind, object, curren
 	}
 	put(object, at, text)
 	return nil
+}
+
+// byHeader reports whether an OAuth client proves who it is by a header, and so needs no
+// client secret.
+func byHeader(setting map[string]any) bool {
+	headers, _ := lookAt(setting, "credentials.headers").(map[string]any)
+	return lookAt(setting, "credentials.grantType") == model.GrantClientCredentials && slices.ContainsFunc(slices.Collect(maps.Keys(headers)), model.SecretHeader)
 }
 
 const passphraseMember = "passphrase"

@@ -86,7 +86,7 @@ func sendCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return post(cmd.Context(), o, &r, c, jsonType, body)
+		return post(cmd.Context(), o, &r, c, body)
 	}
 	return cmd
 }

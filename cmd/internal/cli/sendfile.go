@@ -94,22 +94,47 @@ func fewEvents(text []byte, lines bool) bool {
 	return true
 }
 
-func sendWhole(ctx context.Context, o *Options, r *remote, c *client.Client, body []byte, lines bool) error {
-	contentType := jsonType
+func sendWhole(ctx context.Context, o *Options, r *remote, c *client.Client, text []byte, lines bool) error {
+	body, contentType := text, jsonType
 	if array := bytes.HasPrefix(bytes.TrimSpace(body), []byte{'['}); lines && !array {
 		contentType = linesType
 	} else if several := linesOf(body); several != nil {
 		body, contentType = several, linesType
 	}
-	return post(ctx, o, r, c, contentType, body)
+	receipts, err := c.PublishRaw(ctx, contentType, body, false)
+	if err != nil {
+		return fmt.Errorf("%s%w", wrongLines(text, lines, wrongEvents(err, maxRequestEvents)), sendFailure(r.node(o), err))
+	}
+	return received(o, r, receipts)
 }
 
-// post sends one request and prints the receipts.
-func post(ctx context.Context, o *Options, r *remote, c *client.Client, contentType string, body []byte) error {
-	receipts, err := c.PublishRaw(ctx, contentType, body, false)
+// wrongLines names the lines at which events of a text begin, to stand before an error.
+func wrongLines(text []byte, lines bool, wrong map[int]string) string {
+	var names []string
+	f, err := newEventFile(bufio.NewReaderSize(bytes.NewReader(text), maxValue+1), lines)
+	for n := 0; err == nil && len(names) < len(wrong); n++ {
+		var e fileEvent
+		if e, err = f.next(); err == nil && wrong[n] != "" {
+			names = append(names, fmt.Sprint("line ", e.line))
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "no event was taken, because of " + strings.Join(slices.Compact(names), ", ") + ": "
+}
+
+// post sends one event and prints its receipt.
+func post(ctx context.Context, o *Options, r *remote, c *client.Client, body []byte) error {
+	receipts, err := c.PublishRaw(ctx, jsonType, body, false)
 	if err != nil {
 		return sendFailure(r.node(o), err)
 	}
+	return received(o, r, receipts)
+}
+
+// received prints the receipts of one request; conflicts are an error.
+func received(o *Options, r *remote, receipts []event.Receipt) error {
 	if err := printReceipts(o, r, receipts); err != nil {
 		return err
 	}
