@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"example.com/belfry/api/configfile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -15,8 +16,7 @@ import (
 type trait uint8
 
 const (
-	// defaulted: belfry has a default for it, or has it in addition to the contract.
-	// Absent, it says nothing.
+	// defaulted: belfry has a default for it. Absent, it says nothing.
 	defaulted trait = 1 << iota
 	// answered: only answers have it.
 	answered
@@ -30,6 +30,11 @@ const (
 	concealed
 	// masked: belfry masks it, so it cannot be compared.
 	masked
+	// own: the contract does not have it.
+	own
+
+	// added is a member that only belfry has.
+	added = defaulted | own
 )
 
 // importKind is a kind of object that import creates.
@@ -37,13 +42,14 @@ type importKind struct {
 	name, plural string // for people and in reports
 	id           string // the member with its id
 	path         string // of the list
+	list         string // in a configuration, and the name of its quota
 	// members by their place: "a.b" is b in the object a, "a.*" all that a has, "a[].b" is b
 	// in the objects of the list a.
 	members map[string]trait
 }
 
 var importCertificates = &importKind{
-	name: "certificate", plural: "certificates", id: "certificateId", path: "/subscriptions/1/certificates",
+	name: "certificate", plural: "certificates", list: configfile.Certificates, id: "certificateId", path: "/subscriptions/1/certificates",
 	members: map[string]trait{
 		"certificateId": 0, "serialNumber": answered | compared, "issuedBy": answered, "issuedTo": answered, "validFrom": answered, "validUntil": answered, "certificateStatus": answered,
 		memberContent: uploaded, memberPassphrase: uploaded,
@@ -57,35 +63,35 @@ const (
 )
 
 var importSecurity = &importKind{
-	name: "security", plural: "security settings", id: "authId", path: "/subscriptions/1/security",
+	name: "security", plural: "security settings", list: configfile.SecuritySettings, id: "authId", path: "/subscriptions/1/security",
 	members: map[string]trait{
-		"authId": 0, "type": 0, "hosts": defaulted | unordered,
+		"authId": 0, "type": 0, "hosts": added | unordered,
 		"credentials.username": 0, "credentials.algorithm": 0, "credentials.tokenUrl": 0, "credentials.grantType": 0,
 		"credentials.clientId": 0, "credentials.scope": 0, "credentials.resource": 0,
-		"credentials.headerName": defaulted, "credentials.encoding": defaulted, "credentials.previousSecretKeyValidUntil": defaulted,
-		"credentials.audience": defaulted, "credentials.clientAuthMethod": defaulted, "credentials.parameters": defaulted,
-		"credentials.password": concealed | masked, "credentials.secretKey": concealed | masked, "credentials.previousSecretKey": concealed | masked,
+		"credentials.headerName": added, "credentials.encoding": added, "credentials.previousSecretKeyValidUntil": added,
+		"credentials.audience": added, "credentials.clientAuthMethod": added, "credentials.parameters": added,
+		"credentials.password": concealed | masked, "credentials.secretKey": concealed | masked, "credentials.previousSecretKey": concealed | masked | own,
 		"credentials.clientSecret": concealed | masked, "credentials.refreshToken": concealed | masked, "credentials.headers.*": concealed | masked,
 	},
 }
 
 var importProfiles = &importKind{
-	name: "profile", plural: "profiles", id: "profileId", path: "/subscriptions/1/profiles",
+	name: "profile", plural: "profiles", list: configfile.Profiles, id: "profileId", path: "/subscriptions/1/profiles",
 	members: map[string]trait{
-		"profileId": 0, "delivery": defaulted, "temporary": defaulted, "webhook.notifyUrl": 0, "webhook.contentType": defaulted, "security.authId": 0, "clientCertificateId": 0,
+		"profileId": 0, "delivery": added, "temporary": added, "webhook.notifyUrl": 0, "webhook.contentType": defaulted, "security.authId": 0, "clientCertificateId": 0,
 		"maxBucketSize": defaulted, "windowSize": defaulted, "connectTimeout": defaulted, "readTimeout": defaulted,
-		"enabledSSLProtocols": unordered, "headers.*": concealed, "responseRegex": 0, "responseBodyRegex": 0, "rateLimit": 0, "transform": defaulted,
-		"retry": defaulted, "ordering": defaulted, "enabled": defaulted, "caCertificates": defaulted, "disabledReason": answered,
+		"enabledSSLProtocols": unordered, "headers.*": concealed, "responseRegex": 0, "responseBodyRegex": 0, "rateLimit": 0, "transform": added,
+		"retry": added, "ordering": added, "enabled": added, "paused": added, "caCertificates": added, "disabledReason": answered,
 	},
 }
 
 var importSubscriptions = &importKind{
-	name: "subscription", plural: "subscriptions", id: "subscriptionId", path: "/subscriptions/1/subscription/",
+	name: "subscription", plural: "subscriptions", list: configfile.Subscriptions, id: "subscriptionId", path: "/subscriptions/1/subscription/",
 	members: map[string]trait{
 		"subscriptionId": 0, "name": 0, "profile.profileId": 0, "profile.security.authId": answered,
 		memberEvents: unordered, "events[].event": 0, "events[].format": 0,
 		"criteria": unordered, "criteria[].applicationId": 0, "criteria[].entityId": 0, "criteria[].callsConfigurationId": 0,
-		"resources": unordered, "users": unordered, "filter": defaulted,
+		"resources": unordered, "users": unordered, "filter": added,
 	},
 }
 
@@ -162,12 +168,27 @@ func (k *importKind) body(members map[string]any) map[string]any {
 	return out
 }
 
+// whole is the object that change makes of current: what wanted cannot speak of stays.
+//
+// INV cli-import-keeps-own: members that only belfry has stay when an object is overwritten.
+func (k *importKind) whole(wanted, current map[string]any) map[string]any {
+	all := maps.Clone(wanted)
+	for name, value := range current {
+		if t, _, _ := k.find(name); t&(defaulted|masked) != 0 && all[name] == nil && wanted["type"] == current["type"] {
+			all[name] = value
+		}
+	}
+	return k.body(all)
+}
+
 // change is the body of a PUT that makes current like wanted.
 func (k *importKind) change(wanted, current map[string]any) map[string]any {
 	out := k.body(wanted)
-	delete(out, k.id)
-	if k == importSubscriptions {
-		return out // takes the place of all that was there
+	if k == importSubscriptions { // takes the place of all that was there
+		out = k.whole(wanted, current)
+	}
+	if delete(out, k.id); k == importSubscriptions {
+		return out
 	}
 	for name := range current {
 		t, way, ok := k.find(name)
@@ -195,7 +216,7 @@ func (k *importKind) differences(wanted, current map[string]any) []string {
 		b, inCurrent := current[name]
 		t, _, _ := k.find(name)
 		switch {
-		case t&(answered|compared) == answered, t&uploaded != 0, !inWanted && t&(defaulted|masked) != 0, inWanted && inCurrent && t&masked != 0:
+		case t&(answered|compared) == answered, t&uploaded != 0, !inWanted && t&(defaulted|masked) != 0, inWanted && inCurrent && (t&masked != 0 || t&concealed != 0 && isMask(b)):
 		case !inWanted || !inCurrent || canonical(a, t&unordered != 0) != canonical(b, t&unordered != 0):
 			out = append(out, name)
 		}

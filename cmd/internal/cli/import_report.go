@@ -30,11 +30,15 @@ type (
 		Counts []importCount `json:"counts"`
 		// Objects are all but the unchanged ones.
 		Objects []imported `json:"objects"`
-		// Ignored are members and events of the other server that belfry does not know.
+		// Ignored are members and events of the other server that the target does not know.
 		Ignored []ignoredMember `json:"ignored"`
 		Unread  []unreadList    `json:"unread"`
 		// ChannelsNotThere are channels of belfry that the other server does not have.
 		ChannelsNotThere []string `json:"channelsNotThere"`
+		// Unchecked says why a dry run does not know whether its changes would be accepted.
+		Unchecked string `json:"unchecked,omitempty"`
+
+		back bool // the target is not belfry
 	}
 	importCount struct {
 		Kind          string `json:"kind"`
@@ -115,11 +119,14 @@ func (r *importReport) table(w io.Writer) {
 		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d\n", c.Kind, c.Created, c.Overwritten, c.Unchanged, c.Different, c.SecretMissing, c.Blocked, c.Refused, c.OnlyHere)
 	}
 	r.problems(w)
+	if r.Unchecked != "" {
+		fmt.Fprintf(w, "\nThe changes were not checked: %s\n", harmless(r.Unchecked))
+	}
 	for _, u := range r.Unread {
 		fmt.Fprintf(w, "\nNot read: %s: %s\n", u.What, harmless(u.Reason))
 	}
 	if len(r.Ignored) > 0 {
-		fmt.Fprintln(w, "\nUNKNOWN TO BELFRY\tKIND\tOBJECTS")
+		fmt.Fprintf(w, "\nUNKNOWN TO %s\tKIND\tOBJECTS\n", strings.ToUpper(r.target()))
 		for _, m := range r.Ignored {
 			fmt.Fprintf(w, "%s\t%s\t%d\n", harmless(m.Member), m.Kind, m.Objects)
 		}
@@ -130,12 +137,23 @@ func (r *importReport) table(w io.Writer) {
 	r.remedies(w)
 }
 
+func (r *importReport) target() string {
+	if r.back {
+		return "the target"
+	}
+	return "belfry"
+}
+
 // remedies says where missing secrets can be entered.
 func (r *importReport) remedies(w io.Writer) {
 	first := true
 	for _, x := range []struct{ kind, page string }{{importSecurity.name, "new-authentication"}, {importCertificates.name, "new-certificate"}} {
 		if !slices.ContainsFunc(r.Objects, func(it imported) bool { return it.State == stateNoSecret && it.Kind == x.kind }) {
 			continue
+		}
+		if r.back {
+			fmt.Fprintln(w, "\nName missing secrets in a file for --secrets. Then run the command again.")
+			return
 		}
 		if first {
 			fmt.Fprintln(w, "\nName missing secrets in a file for --secrets, or create these objects with \"belfry create\" or in the console. Then run the command again.")
@@ -181,5 +199,5 @@ func (r *importReport) verdict() error {
 	if missing+different+len(r.Unread) == 0 {
 		return nil
 	}
-	return fmt.Errorf("belfry does not yet have all that the other server has: objects missing %d, different %d; lists not read %d", missing, different, len(r.Unread))
+	return fmt.Errorf("%s does not yet have all that the other server has: objects missing %d, different %d; lists not read %d", r.target(), missing, different, len(r.Unread))
 }

@@ -1,17 +1,14 @@
 package cli
 
 import (
-	"bytes"
 	"encoding/base64"
 	"errors"
-	"io"
 	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
+	"example.com/belfry/api/configfile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -37,21 +34,20 @@ func readImportSecrets(o *Options, path string) (importSecrets, error) {
 	if err != nil {
 		return nil, usage("--secrets: %w", err)
 	}
-	var in struct {
-		Certificates map[string]map[string]secretSource `yaml:"certificates"`
-		Security     map[string]map[string]secretSource `yaml:"security"`
-		Profiles     map[string]map[string]secretSource `yaml:"profiles"`
+	var in map[string]map[string]map[string]secretSource
+	if err := configfile.Plain(path, b, &in); err != nil {
+		return nil, usage("--secrets %w; each secret is {env: NAME} or {file: path}", err)
 	}
-	dec := yaml.NewDecoder(bytes.NewReader(model.PlainText(b)))
-	dec.KnownFields(true)
-	if err := dec.Decode(&in); err != nil && !errors.Is(err, io.EOF) {
-		return nil, usage("--secrets %s: %w", path, err)
+	for _, kind := range slices.Sorted(maps.Keys(in)) {
+		if kind != "certificates" && kind != "security" && kind != "profiles" {
+			return nil, usage("--secrets %s: %s not found among certificates, security and profiles", path, kind)
+		}
 	}
 	for _, part := range []struct {
 		k      *importKind
 		prefix string
 		given  map[string]map[string]secretSource
-	}{{importCertificates, "", in.Certificates}, {importSecurity, "credentials.", in.Security}, {importProfiles, "", in.Profiles}} {
+	}{{importCertificates, "", in["certificates"]}, {importSecurity, "credentials.", in["security"]}, {importProfiles, "", in["profiles"]}} {
 		out[part.k] = map[string]map[string]any{}
 		for _, id := range slices.Sorted(maps.Keys(part.given)) {
 			out[part.k][id] = map[string]any{}

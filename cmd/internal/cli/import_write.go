@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -10,6 +11,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"golang.org/x/time/rate"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
@@ -21,6 +24,11 @@ type importer struct {
 	secrets           importSecrets
 	overwrite, dryRun bool
 	report            *importReport
+	// fromBelfry: the other server shows a mask for every secret that it has.
+	fromBelfry bool
+	rehearsal  rehearsal
+	// fleeting are the temporary profiles that the way back leaves out.
+	fleeting map[string]bool
 	// here are the objects of the account that others can refer to, by id.
 	here map[*importKind]map[string]bool
 	// used are the certificates and settings that a profile of the other server names.
@@ -38,8 +46,14 @@ func (m *importer) run(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := m.meet(ctx); err != nil {
+		return err
+	}
 	for _, profile := range lists[importProfiles] {
 		members, _ := importProfiles.flatten(profile)
+		if id, _ := members[importProfiles.id].(string); m.report.back && members["temporary"] == true {
+			m.fleeting[id] = true
+		}
 		for k, name := range importReferences[importProfiles] {
 			id, _ := members[name].(string)
 			m.used[k][id] = true
@@ -51,6 +65,26 @@ func (m *importer) run(ctx context.Context) error {
 		}
 	}
 	return m.subscriptions(ctx)
+}
+
+// meet finds out which of the servers are belfry.
+func (m *importer) meet(ctx context.Context) error {
+	m.fromBelfry, _ = m.from.isBelfry(ctx) // what is wrong shows when its subscriptions are read
+	toBelfry, err := m.to.isBelfry(ctx)
+	if err != nil {
+		return err
+	}
+	m.report.back, m.fleeting, m.rehearsal.to = !toBelfry, map[string]bool{}, m.to
+	switch {
+	case !toBelfry:
+		if m.to.pace = m.from.pace; m.fromBelfry { // --rate is for servers that are not belfry
+			m.from.pace = rate.NewLimiter(rate.Inf, 1)
+		}
+		m.rehearsal.unable = "a server other than belfry cannot be asked whether it would accept them"
+	case m.dryRun:
+		return m.rehearsal.begin(ctx)
+	}
+	return nil
 }
 
 // importReferences are the members by which objects name others.
@@ -65,7 +99,7 @@ func (m *importer) subscriptions(ctx context.Context) error {
 	for _, c := range model.Channels() {
 		path := importSubscriptions.path + c.Name
 		list, err := m.from.all(ctx, path, importSubscriptions.id)
-		if code := model.CodeOf(err); err != nil && (code == model.CodeInvalid || code == model.CodeNotFound) {
+		if isUnknownPath(err) {
 			if !c.Reserved { // which only belfry has
 				m.report.ChannelsNotThere = append(m.report.ChannelsNotThere, c.Name)
 			}
@@ -74,6 +108,10 @@ func (m *importer) subscriptions(ctx context.Context) error {
 		found = true
 		if list, err = m.readable(list, err, "subscriptions of "+c.Name); err != nil {
 			return err
+		}
+		if c.Reserved && m.report.back {
+			m.report.ignore(importSubscriptions, slices.Repeat([]string{"channel " + c.Name}, len(list)))
+			continue
 		}
 		if err := m.copy(ctx, importSubscriptions, c.Name, path, list); err != nil {
 			return err
@@ -109,6 +147,13 @@ func (m *importer) readable(list []map[string]any, err error, what string) ([]ma
 // copy creates the objects of one list, the oldest first.
 func (m *importer) copy(ctx context.Context, k *importKind, channel, path string, theirs []map[string]any) error {
 	ours, err := m.to.all(ctx, path, k.id)
+	if m.report.back && isUnknownPath(err) {
+		for _, it := range slices.Backward(theirs) {
+			id, _ := it[k.id].(string)
+			m.report.add(k, imported{Kind: k.name, Channel: channel, ID: id, State: stateRefused, Reason: "the target has no such list: " + refusalText(err), Unused: m.used[k] != nil && !m.used[k][id]})
+		}
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -143,6 +188,16 @@ func (m *importer) place(ctx context.Context, k *importKind, it imported, path s
 	m.report.ignore(k, unknown)
 	m.report.ignore(k, unknownEvents(it.Channel, wanted))
 	current, _ := k.flatten(ours)
+	var left []string
+	var needed string
+	if m.report.back {
+		if profile, _ := cmp.Or(wanted["profileId"], wanted["profile.profileId"]).(string); m.fleeting[profile] {
+			m.report.ignore(k, []string{"temporary"})
+			return nil
+		}
+		left, needed = k.forContract(wanted, current)
+	}
+	m.report.ignore(k, left)
 	it.Members = m.reveal(k, it.ID, wanted, current)
 	secret := m.secrets[k][it.ID] != nil || slices.ContainsFunc(slices.Collect(maps.Keys(wanted)), func(name string) bool {
 		t, _, _ := k.find(name)
@@ -152,22 +207,30 @@ func (m *importer) place(ctx context.Context, k *importKind, it imported, path s
 	switch {
 	case narrower >= 0:
 		it.State, it.Reason = stateRefused, "belfry has no "+unknown[narrower]+", and without it more events would match"
+	case ours == nil && needed != "":
+		it.State, it.Members, it.Reason = stateRefused, []string{needed}, "only belfry has "+needed+", and without it the receiver would get what it does not get now: remove it, or create the object there yourself"
 	case ours == nil && len(it.Members) > 0:
 		it.State, it.Reason = stateNoSecret, "the other server does not show this secret"
 	case ours == nil:
 		if it.State, it.Reason = m.blocked(k, wanted); it.State != "" {
 			break
 		}
-		return m.write(ctx, k, it, stateCreated, http.MethodPost, path, k.body(wanted))
+		return m.write(ctx, k, it, stateCreated, path, wanted, nil)
 	case len(it.Members) > 0:
 		it.State, it.Reason = stateDifferent, "the other server does not show this secret"
 	default:
 		it.Members = k.differences(wanted, current)
+		var masks []string
+		if m.report.back {
+			masks = k.maskedMembers(wanted)
+		}
 		switch {
 		case k == importCertificates && len(it.Members) > 0:
 			it.State, it.Reason = stateDifferent, "certificates cannot be replaced: upload this one with another id"
-		case m.overwrite && (len(it.Members) > 0 || secret) && k != importCertificates:
-			return m.write(ctx, k, it, stateOverwritten, http.MethodPut, path+"/"+url.PathEscape(it.ID), k.change(wanted, current))
+		case m.overwrite && len(it.Members) > 0 && len(masks) > 0:
+			it.State, it.Reason = stateDifferent, "the target could store a mask: name "+strings.Join(masks, ", ")+" in the file for --secrets"
+		case m.overwrite && (len(it.Members) > 0 || secret) && k != importCertificates && len(masks) == 0:
+			return m.write(ctx, k, it, stateOverwritten, path, wanted, current)
 		case len(it.Members) > 0:
 			it.State = stateDifferent
 		default:
@@ -182,7 +245,7 @@ func (m *importer) place(ctx context.Context, k *importKind, it imported, path s
 // or what belfry shows of those that it has. It returns the places of the others.
 func (m *importer) reveal(k *importKind, id string, wanted, current map[string]any) []string {
 	hidden := map[string]bool{}
-	if name := k.neededSecret(k.body(wanted)); name != "" {
+	if name := k.neededSecret(k.body(wanted)); name != "" && (k == importCertificates || !m.fromBelfry) {
 		hidden[name] = wanted[name] == nil
 	}
 	for name, value := range wanted {
@@ -213,7 +276,11 @@ func (k *importKind) neededSecret(object map[string]any) string {
 	case importCertificates:
 		return memberContent
 	case importSecurity:
-		if at, needed := credentialsSecret(object); needed {
+		switch at, needed := credentialsSecret(object); {
+		case lookAt(object, "credentials.grantType") == model.GrantRefreshToken:
+			return "credentials.refreshToken"
+		case at == "credentials.clientSecret" && (byHeader(object) || lookAt(object, "credentials.clientId") == nil):
+		case needed:
 			return at
 		}
 	}
@@ -256,36 +323,47 @@ func (m *importer) blocked(k *importKind, members map[string]any) (state, reason
 	return "", ""
 }
 
-// write makes a change. A refusal is for the report; other errors end the import.
-func (m *importer) write(ctx context.Context, k *importKind, it imported, done, method, path string, body map[string]any) error {
+// write creates or overwrites an object. A refusal is for the report; other errors end the import.
+func (m *importer) write(ctx context.Context, k *importKind, it imported, done, path string, wanted, current map[string]any) (err error) {
 	it.State = done
-	if !m.dryRun {
-		err := m.try(ctx, method, path, body)
-		switch code := model.CodeOf(err); {
-		case err == nil:
-		case code == model.CodeInvalid, code == model.CodeQuota, code == model.CodeTooLarge, code == model.CodeNotFound, code == model.CodeExists, code == model.CodeInUse:
-			it.State, it.Reason = stateRefused, refusalText(err)
-		default:
-			return err
-		}
+	switch {
+	case m.dryRun:
+		it.Reason, err = m.rehearsal.judge(ctx, k, it, k.whole(wanted, current))
+		m.report.Unchecked = m.rehearsal.unable
+	case done == stateCreated:
+		err = m.to.write(ctx, http.MethodPost, path, k.body(wanted))
+	default:
+		err = m.to.write(ctx, http.MethodPut, path+"/"+url.PathEscape(it.ID), k.change(wanted, current))
 	}
-	if it.State != stateRefused {
+	switch code := model.CodeOf(err); {
+	case err == nil:
+	case code == model.CodeInvalid, code == model.CodeQuota, code == model.CodeTooLarge, code == model.CodeNotFound, code == model.CodeExists, code == model.CodeInUse:
+		it.Reason = refusalText(err)
+	default:
+		return err
+	}
+	if it.Reason != "" {
+		it.State = stateRefused
+	} else {
 		m.here[k][it.ID] = true
 	}
 	m.report.add(k, it)
 	return nil
 }
 
-// try makes one change, and again as long as the node proves that it has done nothing.
-func (m *importer) try(ctx context.Context, method, path string, body map[string]any) error {
+// write makes one change, and again as long as the server proves that it has done nothing.
+func (r *contractReader) write(ctx context.Context, method, path string, body map[string]any) error {
 	for n := 1; ; n++ {
-		err := m.to.c.Do(ctx, method, path, body, nil)
+		if err := r.pace.Wait(ctx); err != nil {
+			return err
+		}
+		err := r.c.Do(ctx, method, path, body, nil)
 		code := model.CodeOf(err)
 		wait := askedWait(err, min(maxReadWait, firstReadWait<<(n-1)))
 		if err == nil || n == maxReadTries || code != model.CodeLimit && code != model.CodeUnavailable || wait > maxRetryAfter {
 			return err
 		}
-		if err := m.to.sleep(ctx, wait); err != nil {
+		if err := r.sleep(ctx, wait); err != nil {
 			return err
 		}
 	}
