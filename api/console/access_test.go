@@ -212,14 +212,14 @@ func TestKeys_edit(t *testing.T) {
 		want map[string]any
 		key  client.Key
 	}{
-		"nothing":   {same, map[string]any{"disabled": false}, old},
-		"name":      {with("name", ""), map[string]any{"disabled": false, "name": nil}, old},
-		"scopes":    {with("scopes", "events:read"), map[string]any{"disabled": false, "scopes": []any{"events:read"}}, old},
-		"no end":    {with("expiresAt", ""), map[string]any{"disabled": false, "expiresAt": nil}, old},
-		"other end": {with("expiresAt", "2028-01-01T00:00"), map[string]any{"disabled": false, "expiresAt": "2028-01-01T00:00:00Z"}, old},
-		"rate":      {with("requestRate", "20"), map[string]any{"disabled": false, "requestRate": 20.0}, old},
-		"no rate":   {with("requestRate", ""), map[string]any{"disabled": false, "requestRate": nil}, old},
-		"anywhere":  {with("cidrs", ""), map[string]any{"disabled": false, "cidrs": []any{}}, old},
+		"nothing":   {same, nil, old},
+		"name":      {with("name", ""), map[string]any{"name": nil}, old},
+		"scopes":    {with("scopes", "events:read"), map[string]any{"scopes": []any{"events:read"}}, old},
+		"no end":    {with("expiresAt", ""), map[string]any{"expiresAt": nil}, old},
+		"other end": {with("expiresAt", "2028-01-01T00:00"), map[string]any{"expiresAt": "2028-01-01T00:00:00Z"}, old},
+		"rate":      {with("requestRate", "20"), map[string]any{"requestRate": 20.0}, old},
+		"no rate":   {with("requestRate", ""), map[string]any{"requestRate": nil}, old},
+		"anywhere":  {with("cidrs", ""), map[string]any{"cidrs": []any{}}, old},
 		"stronger":  {with("disabled", "true"), map[string]any{"disabled": true}, testKeyOf("k1", "root", model.ScopeAdminCluster)},
 	}
 	for name, tt := range tests {
@@ -232,6 +232,9 @@ func TestKeys_edit(t *testing.T) {
 				t.Error("the form is the wrong one")
 			}
 			wantRedirect(t, post(t, c, "/keys/k1/edit", tt.form), Prefix+"/keys/k1")
+			if tt.want == nil && len(api.seen("PUT ")) == 0 {
+				return
+			}
 			if diff := cmp.Diff(tt.want, bodyOf(t, api, "PUT /accounts")); diff != "" {
 				t.Error(diff)
 			}

@@ -158,8 +158,14 @@ func editAccount(v *visit) (*answer, error) {
 
 func updateAccount(v *visit) (*answer, error) {
 	f, id := v.form(), v.param("account")
-	u := client.AccountUpdate{Name: optional(f.Text("name")), Disabled: model.Some(f.Has("disabled", "true"))}
-	err := v.save(f, func(ctx context.Context) error {
+	a, err := v.api.Account(v.ctx(), id, client.Read{})
+	if err != nil {
+		return v.invalid(v.accountForm(f), f, err)
+	}
+	u := edited(f, client.AccountUpdate{}, func(f *form) { fillAccount(f, a) }, func(f *form) client.AccountUpdate {
+		return client.AccountUpdate{Name: optional(f.Text("name")), Disabled: model.Some(f.Has("disabled", "true"))}
+	})
+	err = v.save(f, func(ctx context.Context) error {
 		_, err := v.api.UpdateAccount(ctx, id, u)
 		return err
 	}, func(ctx context.Context, now *form) error {

@@ -61,7 +61,8 @@ func (v *visit) takeAuthorities(f *form) error {
 // forgetKeys drops what may have a private key from a form that is shown again:
 // people take the wrong file.
 func forgetKeys(f *form, prefix string) {
-	if s := f.Value(prefix + fieldCAs); !strings.Contains(s, "-----BEGIN ") || strings.Contains(s, "PRIVATE KEY") {
+	if s := f.Value(prefix + fieldCAs); s != "" && !strings.Contains(s, "-----BEGIN ") || strings.Contains(s, "PRIVATE KEY") {
 		f.forget(prefix + fieldCAs)
+		f.bad(prefix+fieldCAs, "Enter the certificates again: what may hold a private key is not sent back to the browser.")
 	}
 }

@@ -56,7 +56,7 @@ func TestProfiles_authorities(t *testing.T) {
 		}
 	}
 	post(t, c, "/profiles/orders-hook/edit", values)
-	sent(ca)
+	sent("") // they are stored already
 	postFile(t, c, "/profiles/orders-hook/edit", values, fieldCAFile, []byte("# next\n"+ca))
 	sent("# next\n" + ca)
 	postFile(t, c, "/profiles/orders-hook/edit", values, fieldCAFile, der)

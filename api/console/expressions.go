@@ -31,7 +31,12 @@ type expressionsView struct {
 }
 
 // expression is the text of a field with the line ends that it had before a browser sent it.
-func expression(f *form, name string) string { return strings.ReplaceAll(f.Text(name), "\r\n", "\n") }
+func expression(f *form, name string) string {
+	if f.Text(name) == "" {
+		return ""
+	}
+	return f.verbatim(name)
+}
 
 func (v *visit) tryExpressions(f *form) (*answer, error) {
 	x := client.Expressions{

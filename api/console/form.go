@@ -29,6 +29,12 @@ type form struct {
 	shown []option
 	// proposed are the fields that were left empty and got a value from the console.
 	proposed []string
+	// opened has the fields of the stored object that the form edits; nil: it creates one.
+	opened *form
+	// stored is what the lines of fields stand for.
+	stored map[string][]entry
+	// same: saving the form changes nothing.
+	same bool
 }
 
 // option is a choice of a select or of a group of checkboxes.
@@ -48,7 +54,7 @@ func options(values ...string) []option {
 }
 
 // blank is a form that nothing was typed into; set gives it values.
-func (v *visit) blank() *form { return &form{values: url.Values{}, errors: map[string][]string{}} }
+func (v *visit) blank() *form { return newForm() }
 
 // form is the form that was posted.
 func (v *visit) form() *form {
@@ -73,22 +79,27 @@ func (f *form) forget(names ...string) {
 // Value is what a field has; the first, if there are several.
 func (f *form) Value(name string) string { return f.values.Get(name) }
 
-// Text is Value without space around it.
-func (f *form) Text(name string) string { return strings.TrimSpace(f.values.Get(name)) }
-
-// Values are all values of a field with several that are not empty.
-func (f *form) Values(name string) []string {
-	return slices.DeleteFunc(slices.Clone(f.values[name]), func(s string) bool { return s == "" })
+// Text is Value without space around what was typed.
+func (f *form) Text(name string) string {
+	if f.untouched(name) {
+		return f.opened.Value(name)
+	}
+	return strings.TrimSpace(f.Value(name))
 }
 
-// Lines are the lines of a field, without space around them and without empty
-// ones.
-func (f *form) Lines(name string) []string {
-	var out []string
-	for line := range strings.Lines(f.Value(name)) {
-		if s := strings.TrimSpace(line); s != "" {
+// Values are all values of a field with several that are not empty. Those that the form was
+// opened with come first and keep their order, which a browser does not.
+func (f *form) Values(name string) (out []string) {
+	if f.opened != nil {
+		out = append(out, f.opened.values[name]...)
+	}
+	for _, s := range f.values[name] {
+		if f.opened == nil || !f.opened.Has(name, s) {
 			out = append(out, s)
 		}
+	}
+	if out = slices.DeleteFunc(out, func(s string) bool { return s == "" || !f.Has(name, s) }); len(out) == 0 {
+		return nil
 	}
 	return out
 }
@@ -264,6 +275,18 @@ func (x field) Value() string {
 		return ""
 	}
 	return x.Form.Value(x.Name)
+}
+
+// HasLines reports whether the value has line ends, which an input would drop.
+func (x field) HasLines() bool { return strings.ContainsAny(x.Value(), "\r\n") }
+
+// Choices are the options of a select, with its value if that is none of them: a browser would
+// send the first one in its place.
+func (x field) Choices() []option {
+	if value := x.Value(); value != "" && !has(x.Options, value) {
+		return append(slices.Clip(x.Options), option{value, value})
+	}
+	return x.Options
 }
 
 // Errors are those of the field.

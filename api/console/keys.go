@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"example.com/belfry/api/client"
@@ -216,7 +215,7 @@ func fillKey(f *form, k client.Key) {
 	if !k.ExpiresAt.IsZero() {
 		f.set("expiresAt", k.ExpiresAt.UTC().Format(formTime))
 	}
-	f.set("cidrs", strings.Join(k.CIDRs, "\n"))
+	f.setLines("cidrs", k.CIDRs)
 	if k.RequestRate > 0 {
 		f.set("requestRate", strconv.Itoa(k.RequestRate))
 	}
@@ -230,13 +229,9 @@ func updateKey(v *visit) (*answer, error) {
 		return nil, err
 	}
 	view := keyForm{owned: o, Form: f, ID: k.KeyID, Scopes: v.grantable(), Stronger: v.stronger(k.Scopes)}
-	u := client.KeyUpdate{Disabled: model.Some(f.Has("disabled", "true"))}
-	if !view.Stronger {
-		at := instant(f, "expiresAt")
-		u = changedKey(k, u, f, at)
-		if f.Failed() {
-			return v.show(view).with(http.StatusUnprocessableEntity), nil
-		}
+	u := edited(f, client.KeyUpdate{}, func(f *form) { fillKey(f, k) }, view.change)
+	if f.Failed() {
+		return v.show(view).with(http.StatusUnprocessableEntity), nil
 	}
 	err = v.save(f, func(ctx context.Context) error {
 		_, err := v.api.UpdateKey(ctx, o.Account, k.KeyID, u)
@@ -252,26 +247,12 @@ func updateKey(v *visit) (*answer, error) {
 	return v.done(o.At("/keys/{}", k.KeyID), "The key %s was saved.", titleOf(f.Text("name"), k.KeyID)), nil
 }
 
-// changedKey names what the form changes of k: a field of minutes leaves the
-// seconds of an expiry alone, and an expiry that has passed can stay.
-func changedKey(k client.Key, u client.KeyUpdate, f *form, at time.Time) client.KeyUpdate {
-	if name := f.Text("name"); name != k.Name {
-		u.Name = optional(name)
-	}
-	if scopes := scopesOf(f); !slices.Equal(scopes, k.Scopes) {
-		u.Scopes = model.Some(scopes)
-	}
-	if cidrs := f.Lines("cidrs"); !slices.Equal(cidrs, k.CIDRs) {
-		u.CIDRs = model.Some(append([]string{}, cidrs...))
-	}
-	if rate := f.number("requestRate"); rate != k.RequestRate {
-		u.RequestRate = orNull(rate)
-	}
-	switch {
-	case at.IsZero() && !k.ExpiresAt.IsZero():
-		u.ExpiresAt = model.Null[time.Time]()
-	case !at.IsZero() && !at.Truncate(time.Minute).Equal(k.ExpiresAt.Truncate(time.Minute)):
-		u.ExpiresAt = model.Some(at)
+// change is an update that makes a key what was typed.
+func (k keyForm) change(f *form) client.KeyUpdate {
+	u := client.KeyUpdate{Disabled: model.Some(f.Has("disabled", "true"))}
+	if !k.Stronger {
+		u.Name, u.Scopes, u.CIDRs = optional(f.Text("name")), model.Some(scopesOf(f)), model.Some(append([]string{}, f.Lines("cidrs")...))
+		u.RequestRate, u.ExpiresAt = orNull(f.number("requestRate")), orNull(instant(f, "expiresAt"))
 	}
 	return u
 }

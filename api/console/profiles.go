@@ -254,9 +254,8 @@ func changeProfile(v *visit) (*answer, error) {
 	if err := v.takeAuthorities(f); err != nil {
 		return nil, err
 	}
-	u := profileChange(f)
-	var err error
-	if !f.Failed() {
+	u, err := v.editedProfile(f, id)
+	if err == nil && !f.Failed() {
 		err = v.save(f, func(ctx context.Context) error {
 			_, err := v.api.UpdateProfile(ctx, id, u)
 			return err

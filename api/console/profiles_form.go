@@ -60,13 +60,7 @@ func (p profileFields) Modes() []option {
 }
 
 // ContentTypes, Policies, Orderings and Protocols are the choices of a profile.
-func (p profileFields) ContentTypes() []option {
-	types := options("application/json", "application/xml")
-	if now := p.Form.Value(p.N("webhook.contentType")); now != "" && !has(types, now) {
-		types = append(types, option{now, now})
-	}
-	return types
-}
+func (p profileFields) ContentTypes() []option { return options("application/json", "application/xml") }
 
 // Policies are the retry policies.
 func (p profileFields) Policies() []option {
@@ -155,7 +149,7 @@ func fillProfile(f *form, p client.Profile) {
 	number("readTimeout", p.ReadTimeout)
 	number("rateLimit", p.RateLimit)
 	f.set("enabledSSLProtocols", p.EnabledSSLProtocols...)
-	f.set("headers", headerLines(p.Headers))
+	f.setPairs("headers", p.Headers)
 	f.set("responseRegex", p.ResponseRegex)
 	f.set("responseBodyRegex", p.ResponseBodyRegex)
 	f.set("ordering", p.Ordering)
@@ -195,7 +189,7 @@ func profileOf(f *form, prefix string) client.Profile {
 		ClientCertificateID: f.Text(prefix + "clientCertificateId"), MaxBucketSize: f.number(prefix + "maxBucketSize"), WindowSize: f.number(prefix + "windowSize"),
 		ConnectTimeout: f.number(prefix + "connectTimeout"), ReadTimeout: f.number(prefix + "readTimeout"), RateLimit: f.number(prefix + "rateLimit"),
 		EnabledSSLProtocols: f.Values(prefix + "enabledSSLProtocols"), Headers: f.headers(prefix + "headers"),
-		ResponseRegex: f.Value(prefix + "responseRegex"), ResponseBodyRegex: f.Value(prefix + "responseBodyRegex"), Ordering: f.Text(prefix + "ordering"),
+		ResponseRegex: f.verbatim(prefix + "responseRegex"), ResponseBodyRegex: f.verbatim(prefix + "responseBodyRegex"), Ordering: f.Text(prefix + "ordering"),
 		CACertificates: f.Text(prefix + fieldCAs), Transform: expression(f, prefix+"transform"),
 	}
 	if !on {
@@ -214,6 +208,19 @@ func profileOf(f *form, prefix string) client.Profile {
 		p.Security = &s
 	}
 	return p
+}
+
+// editedProfile is the update that changes what the form changes of a profile.
+func (v *visit) editedProfile(f *form, id string) (client.ProfileUpdate, error) {
+	p, err := v.api.Profile(v.ctx(), id, client.Read{})
+	if err != nil {
+		return client.ProfileUpdate{}, err
+	}
+	u := edited(f, client.ProfileUpdate{}, func(f *form) { fillProfile(f, p) }, profileChange)
+	if f.untouched("webhook.contentType") {
+		u.Webhook.Value.ContentType = "" // it stays
+	}
+	return u, nil
 }
 
 // profileChange is an update that makes a profile what was typed: a field that
@@ -280,6 +287,8 @@ func (f *form) retry(prefix string) *client.RetryPolicy {
 		for _, s := range strings.FieldsFunc(f.Text(prefix+"retry.schedule"), func(r rune) bool { return r == ' ' || r == ',' || r == '\n' || r == '\r' }) {
 			r.Schedule = append(r.Schedule, f.seconds(prefix+"retry.schedule", s))
 		}
+	} else if name := prefix + "retry.schedule"; f.Text(name) != "" && !f.untouched(name) { // those of a policy that is given up go with it
+		f.bad(name, "These delays apply only with the retry policy custom: choose it, or empty this field.")
 	}
 	if r.Policy == "" {
 		if r.MaxAttempts == 0 && r.MaxAge == 0 {
@@ -304,39 +313,6 @@ func (f *form) seconds(name, s string) int64 {
 		return 0
 	}
 	return int64(d / time.Second)
-}
-
-// headers are the lines "Name: value" of a field.
-func (f *form) headers(name string) map[string]string { return f.pairs(name, "header") }
-
-// pairs reads lines of the form Name: value; kind is what a line is.
-func (f *form) pairs(name, kind string) map[string]string {
-	var out map[string]string
-	for _, line := range f.Lines(name) {
-		key, value, ok := strings.Cut(line, ":")
-		key = strings.TrimSpace(key)
-		switch _, twice := out[key]; {
-		case !ok || key == "":
-			f.bad(name, "Type one "+kind+" a line, as Name: value.")
-			return out
-		case twice:
-			f.bad(name, "The "+kind+" "+key+" is there twice.")
-		}
-		if out == nil {
-			out = map[string]string{}
-		}
-		out[key] = strings.TrimSpace(value)
-	}
-	return out
-}
-
-// headerLines is what headers reads.
-func headerLines(h map[string]string) string {
-	var b strings.Builder
-	for _, name := range sortedKeys(h) {
-		b.WriteString(name + ": " + h[name] + "\n")
-	}
-	return b.String()
 }
 
 // moved gives the violations of members, in the form of either API, the names of

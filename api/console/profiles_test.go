@@ -89,21 +89,18 @@ func chosenOption(sel *html.Node, has func(*html.Node, string) bool) string {
 	return first
 }
 
-// An edit that changes nothing sends the profile as it is, and clears what is
-// empty.
+// An edit sends what it changes, and nothing else.
 func TestProfiles_editKeeps(t *testing.T) {
 	t.Parallel()
 	api, _ := setupAPI()
 	api.set("PUT /subscriptions/1/profiles/orders-hook", created(client.Profile{ProfileID: "orders-hook"}))
 	c := newConsole(t, api)
 	values := formValues(t, get(t, c, "/profiles/orders-hook/edit").Body.String(), "")
+	values.Set("webhook.notifyUrl", "https://x.example")
 	if res := post(t, c, "/profiles/orders-hook/edit", values); res.Code != http.StatusSeeOther {
 		t.Fatalf("%d\n%s", res.Code, res.Body)
 	}
-	sameJSON(t, ranLast(t, api, "PUT /subscriptions/1/profiles/orders-hook"), `{
-		"webhook": {"notifyUrl": "https://hooks.shop.example/orders", "contentType": "application/json"}, "security": {"authId": "shop-hmac"}, "clientCertificateId": "shop-client",
-		"maxBucketSize": 100, "windowSize": 20, "connectTimeout": 10000, "readTimeout": 10000, "rateLimit": 200, "enabledSSLProtocols": ["TLSv1.3"], "headers": {"X-Source": "belfry"},
-		"responseRegex": "2\\d\\d", "responseBodyRegex": null, "retry": {"policy": "custom", "schedule": [5, 30, 300, 3600], "maxAttempts": 12, "maxAge": 86400}, "ordering": "KEY", "enabled": true, "transform": null, "delivery":null,"temporary":null,"caCertificates": null}`)
+	sameJSON(t, ranLast(t, api, "PUT /subscriptions/1/profiles/orders-hook"), `{"webhook": {"notifyUrl": "https://x.example"}}`)
 }
 
 func TestProfiles_editClears(t *testing.T) {
@@ -114,7 +111,7 @@ func TestProfiles_editClears(t *testing.T) {
 	sameJSON(t, ranLast(t, api, "PUT /subscriptions/1/profiles/orders-hook"), `{
 		"webhook": {"notifyUrl": "https://x.example", "contentType": "application/json"}, "security": null, "clientCertificateId": null,
 		"maxBucketSize": null, "windowSize": null, "connectTimeout": null, "readTimeout": null, "rateLimit": null, "enabledSSLProtocols": null, "headers": null,
-		"responseRegex": null, "responseBodyRegex": null, "retry": null, "ordering": null, "enabled": false, "transform": null, "delivery":null,"temporary":null,"caCertificates": null}`)
+		"responseRegex": null, "retry": null, "ordering": null, "enabled": false}`)
 }
 
 // What cannot be read is said at its field, and nothing is sent.
@@ -176,8 +173,7 @@ func TestSecurity_edit(t *testing.T) {
 	if res := post(t, c, "/authentication/partner-oauth/edit", values); res.Code != http.StatusSeeOther {
 		t.Fatalf("%d\n%s", res.Code, res.Body)
 	}
-	sameJSON(t, ranLast(t, api, "PUT /subscriptions/1/security/partner-oauth"), `{"type": "OAUTH", "hosts": ["hooks.partner.example", "*.eu.partner.example"], "credentials": {"tokenUrl": "https://login.partner.example/token", "grantType": "client_credentials",
-		"clientId": "shop", "scope": "events", "resource": null, "audience": null, "parameters": null, "clientAuthMethod": null, "username": null, "headers": {"X-Tenant": "********"}}}`)
+	sameJSON(t, ranLast(t, api, "PUT /subscriptions/1/security/partner-oauth"), `{"type": "OAUTH", "hosts": ["hooks.partner.example", "*.eu.partner.example"], "credentials": {"scope": "events"}}`)
 }
 
 func TestSecurity_createRefused(t *testing.T) {

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"slices"
 	"strconv"
 
 	"example.com/belfry/api/client"
@@ -134,6 +135,9 @@ func updateQuotas(v *visit) (*answer, error) {
 	q.fill(stored)
 	if seen, version := f.Value(fieldVersion), stored.Value(fieldVersion); seen != "" && seen != version {
 		return v.invalid(q, f, f.overtaken(stored, version))
+	}
+	if v.outage == "" && !slices.ContainsFunc(names, func(name string) bool { return f.Text(name) != stored.Value(name) }) {
+		return v.done(q.Cancel(), "The quotas were saved."), nil
 	}
 	now, err := v.api.SetQuotas(v.ctx(), q.ID, patch)
 	if err != nil {

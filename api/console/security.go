@@ -208,9 +208,8 @@ func editSecurity(v *visit) (*answer, error) {
 
 func changeSecurity(v *visit) (*answer, error) {
 	f, id := v.form(), v.param("id")
-	u := changeOf(f)
-	var err error
-	if !f.Failed() {
+	u, err := v.editedSecurity(f, id)
+	if err == nil && !f.Failed() {
 		err = v.save(f, func(ctx context.Context) error { return v.putSecurity(ctx, id, u) }, func(ctx context.Context, now *form) error {
 			s, err := v.api.Security(ctx, id, client.Read{})
 			fillSecurity(now, s)

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/base64"
@@ -91,24 +92,44 @@ func securityFieldNames(prefix string) []string {
 	return names
 }
 
-// forgetSecrets drops what is secret from a form that is shown again; of the
-// secret headers the names stay, and what was a mask.
+// forgetSecrets drops what is secret from a form that is shown again, and asks for it at its
+// field: an empty one would keep the stored secret. Of the secret headers the names stay, and
+// what was a mask.
 func forgetSecrets(f *form, prefix string, edit bool) {
-	for _, n := range secretFields {
-		f.forget(prefix + "credentials." + n)
-	}
-	name := prefix + "credentials.headers"
-	if f.Text(name) == "" {
-		return
-	}
-	kept := map[string]string{}
-	for key, value := range (&form{values: url.Values{name: {f.Value(name)}}, errors: map[string][]string{}}).headers(name) {
-		kept[key] = ""
-		if edit && value == model.SecretMask {
-			kept[key] = value
+	inUse := prefix == "" || f.Text(strings.TrimSuffix(prefix, "security.")+"securityMode") == modeNew
+	askAgain := func(name string, secret model.SecretField) {
+		if inUse && model.BelongsTo(secret, model.CredentialsType(f.Text(prefix+"type"))) && len(f.Errors(name)) == 0 {
+			f.bad(name, "Enter it again: secrets are not sent back to the browser.")
 		}
 	}
-	f.set(name, headerLines(kept))
+	for _, n := range secretFields {
+		name := prefix + "credentials." + n
+		if f.Value(name) != "" {
+			askAgain(name, model.SecretField(n))
+		}
+		f.forget(name)
+	}
+	name, typed := prefix+"credentials.headers", newForm()
+	typed.set(name, f.Value(name))
+	kept := typed.headers(name)
+	for key, value := range kept {
+		if value != "" && (!edit || value != model.SecretMask) {
+			kept[key] = ""
+			askAgain(name, model.HeaderField(key))
+		}
+	}
+	f.setPairs(name, kept)
+}
+
+// secretHeaders reads the headers of a setting. One without a value is what forgetSecrets has left.
+func (f *form) secretHeaders(name string) map[string]string {
+	headers := f.headers(name)
+	for _, key := range sortedKeys(headers) {
+		if headers[key] == "" {
+			f.bad(name, "Enter the value of the header "+key+", or remove its line.")
+		}
+	}
+	return headers
 }
 
 // fillSecurity sets the fields to a setting; secret headers are masked by the
@@ -116,15 +137,17 @@ func forgetSecrets(f *form, prefix string, edit bool) {
 func fillSecurity(f *form, s client.Security) {
 	f.set("authId", s.AuthID)
 	f.set("type", s.Type)
-	f.set("hosts", strings.Join(s.Hosts, "\n"))
+	f.setLines("hosts", s.Hosts)
 	c := credentialsOf(s)
 	for name, value := range map[string]string{
-		"username": c.Username, "algorithm": c.Algorithm, "headerName": c.HeaderName, "encoding": c.Encoding, "tokenUrl": c.TokenURL, "grantType": c.GrantType,
-		"clientId": c.ClientID, "scope": c.Scope, "resource": c.Resource, "headers": headerLines(c.Headers),
-		"audience": c.Audience, "parameters": headerLines(c.Parameters), "clientAuthMethod": c.ClientAuthMethod,
+		"username": c.Username, "algorithm": cmp.Or(c.Algorithm, string(model.HMACSHA256)), "headerName": c.HeaderName, "encoding": c.Encoding, "tokenUrl": c.TokenURL, "grantType": cmp.Or(c.GrantType, model.GrantClientCredentials),
+		"clientId": c.ClientID, "scope": c.Scope, "resource": c.Resource,
+		"audience": c.Audience, "clientAuthMethod": c.ClientAuthMethod,
 	} {
 		f.set("credentials."+name, value)
 	}
+	f.setPairs("credentials.headers", c.Headers)
+	f.setPairs("credentials.parameters", c.Parameters)
 }
 
 func credentialsOf(s client.Security) client.Credentials {
@@ -147,11 +170,11 @@ func securityOf(f *form, prefix string) client.Security {
 	case model.CredentialsOAuth:
 		*s.Credentials = client.Credentials{
 			TokenURL: t("tokenUrl"), GrantType: t("grantType"), ClientID: t("clientId"), ClientSecret: secret("clientSecret"), Scope: t("scope"), Resource: t("resource"),
-			Username: t("username"), Password: secret("password"), RefreshToken: secret("refreshToken"), Headers: f.headers(prefix + "credentials.headers"),
-			Audience: t("audience"), Parameters: f.pairs(prefix+"credentials.parameters", "parameter"), ClientAuthMethod: t("clientAuthMethod"),
+			Username: t("username"), Password: secret("password"), RefreshToken: secret("refreshToken"), Headers: f.secretHeaders(prefix + "credentials.headers"),
+			Audience: t("audience"), Parameters: f.parameters(prefix + "credentials.parameters"), ClientAuthMethod: t("clientAuthMethod"),
 		}
 	case model.CredentialsCustom:
-		s.Credentials.Headers = f.headers(prefix + "credentials.headers")
+		s.Credentials.Headers = f.secretHeaders(prefix + "credentials.headers")
 	}
 	return s
 }
@@ -162,7 +185,7 @@ type (
 	securityChange struct {
 		Type        string              `json:"type"`
 		Hosts       model.Opt[[]string] `json:"hosts,omitzero"`
-		Credentials credentialsChange   `json:"credentials"`
+		Credentials credentialsChange   `json:"credentials" edit:"members"`
 	}
 	credentialsChange struct {
 		Username     model.Opt[string]            `json:"username,omitzero"`
@@ -187,6 +210,18 @@ type (
 	}
 )
 
+// editedSecurity is the update that changes what the form changes of a setting.
+func (v *visit) editedSecurity(f *form, id string) (securityChange, error) {
+	s, err := v.api.Security(v.ctx(), id, client.Read{})
+	if err != nil {
+		return securityChange{}, err
+	}
+	if f.Text("type") != s.Type { // nothing of the earlier type stays
+		return changeOf(f), nil
+	}
+	return edited(f, securityChange{Type: s.Type}, func(f *form) { fillSecurity(f, s) }, changeOf), nil
+}
+
 func changeOf(f *form) securityChange {
 	s := securityOf(f, "")
 	c := s.Credentials
@@ -207,7 +242,8 @@ func changeOf(f *form) securityChange {
 		if len(c.Parameters) > 0 {
 			x.Parameters = model.Some(c.Parameters)
 		}
-	case model.CredentialsCustom: // headers alone
+	case model.CredentialsCustom:
+		x.Headers = model.Null[map[string]string]()
 	}
 	if len(c.Headers) > 0 {
 		x.Headers = model.Some(c.Headers)

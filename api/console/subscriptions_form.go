@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	"example.com/belfry/api/client"
@@ -57,6 +58,8 @@ const (
 	nameApplication = "criteria.applicationId"
 	nameEntity      = "criteria.entityId"
 	nameCalls       = "criteria.callsConfigurationId"
+	// nameEmptyRow is a box that stands for a row without values, which a spare row would look like.
+	nameEmptyRow = "criteria.emptyRow"
 )
 
 // subscriptionFields are the fields for the API's errors.
@@ -99,31 +102,64 @@ func (v *visit) subscriptionPage(f *form, edit bool) (*subscriptionForm, error) 
 
 // tuplesOf are the rows that were typed, and some more.
 func tuplesOf(f *form) []tuple {
-	var out []tuple
-	for _, c := range criteriaOf(f) {
-		out = append(out, tuple{c.ApplicationID, c.EntityID, c.CallsConfigurationID})
+	return append(slices.DeleteFunc(f.rows(), func(t tuple) bool { return t == tuple{} }), make([]tuple, tuplesMore)...)
+}
+
+// tuples are the rows of criteria that are not empty; those that were typed without space around their values.
+func (f *form) tuples() (out []tuple) {
+	var stored []tuple
+	if f.opened != nil {
+		stored = f.opened.rows()
 	}
-	for range tuplesMore {
-		out = append(out, tuple{})
+	for _, t := range f.rows() {
+		if !slices.Contains(stored, t) {
+			t = tuple{strings.TrimSpace(t.Application), strings.TrimSpace(t.Entity), strings.TrimSpace(t.Calls)}
+		}
+		if t != (tuple{}) {
+			out = append(out, t)
+		}
 	}
 	return out
 }
 
-// criteriaOf are the rows of criteria that are not empty.
-func criteriaOf(f *form) []client.Criterion {
-	var out []client.Criterion
+// rows are all rows of criteria.
+func (f *form) rows() []tuple {
+	out := make([]tuple, max(len(f.values[nameApplication]), len(f.values[nameEntity]), len(f.values[nameCalls])))
 	column := func(name string, i int) string {
 		if i < len(f.values[name]) {
-			return strings.TrimSpace(f.values[name][i])
+			return f.values[name][i]
 		}
 		return ""
 	}
-	for i := range max(len(f.values[nameApplication]), len(f.values[nameEntity]), len(f.values[nameCalls])) {
-		if c := (client.Criterion{ApplicationID: column(nameApplication, i), EntityID: column(nameEntity, i), CallsConfigurationID: column(nameCalls, i)}); c != (client.Criterion{}) {
-			out = append(out, c)
-		}
+	for i := range out {
+		out[i] = tuple{column(nameApplication, i), column(nameEntity, i), column(nameCalls, i)}
 	}
 	return out
+}
+
+// criteriaOf are the rows of criteria, with an empty one if its box is checked.
+func criteriaOf(f *form) (out []client.Criterion) {
+	for _, t := range f.tuples() {
+		out = append(out, client.Criterion{ApplicationID: t.Application, EntityID: t.Entity, CallsConfigurationID: t.Calls})
+	}
+	if f.Has(nameEmptyRow, "true") {
+		out = append(out, client.Criterion{})
+	}
+	return out
+}
+
+// formatsOf are the events with a format. The API would leave out one that the channel lacks.
+func formatsOf(f *form, channel string) []entry {
+	return f.entries("formats", func(line string) (entry, string) {
+		words := strings.Fields(line)
+		if len(words) != 2 {
+			return entry{}, "Enter one event and format per line, such as INBOUND_MESSAGE MO_JSON_2."
+		}
+		if c, ok := model.ChannelByName(channel); ok && !c.Has(words[0]) {
+			return entry{}, clip(words[0], nodeText) + " is no event of this channel: use one of those above."
+		}
+		return entry{name: words[0], value: words[1]}, ""
+	})
 }
 
 // subscriptionOf is what was typed, with the profile it goes through.
@@ -135,13 +171,8 @@ func subscriptionOf(f *form, edit bool) client.Subscription {
 	for _, e := range f.Values("events") {
 		s.Events = append(s.Events, client.EventName{Event: e})
 	}
-	for _, line := range f.Lines("formats") {
-		words := strings.Fields(line)
-		if len(words) != 2 {
-			f.bad("formats", "Enter one event and format per line, such as INBOUND_MESSAGE MO_JSON_2.")
-			break
-		}
-		s.Events = append(s.Events, client.EventName{Event: words[0], Format: words[1]})
+	for _, e := range formatsOf(f, f.Text("channel")) {
+		s.Events = append(s.Events, client.EventName{Event: e.name, Format: e.value})
 	}
 	if !edit && f.Text("profileMode") == modeNew {
 		s.Profile = profileOf(f, "profile.")
@@ -158,27 +189,29 @@ func fillSubscription(f *form, s channelSubscription) {
 	f.set("channel", s.Channel)
 	f.set("subscriptionId", s.SubscriptionID)
 	f.set("name", s.Name)
-	var names, formats []string
+	var names []string
+	var formats []entry
 	for _, e := range s.Events {
 		if e.Format == "" {
 			names = append(names, e.Event)
 		} else {
-			formats = append(formats, e.Event+" "+e.Format)
+			formats = append(formats, entry{e.Event + " " + e.Format, e.Event, e.Format})
 		}
 	}
 	f.set("events", names...)
-	f.set("formats", strings.Join(formats, "\n"))
+	f.setEntries("formats", formats)
 	f.set(nameApplication)
 	f.set(nameEntity)
 	f.set(nameCalls)
+	f.set(nameEmptyRow, strconv.FormatBool(slices.Contains(s.Criteria, client.Criterion{})))
 	for _, c := range s.Criteria {
 		f.set(nameApplication, append(f.values[nameApplication], c.ApplicationID)...)
 		f.set(nameEntity, append(f.values[nameEntity], c.EntityID)...)
 		f.set(nameCalls, append(f.values[nameCalls], c.CallsConfigurationID)...)
 	}
-	f.set("resources", strings.Join(s.Resources, "\n"))
+	f.setLines("resources", s.Resources)
 	f.set("filter", s.Filter)
-	f.set("users", strings.Join(s.Users, "\n"))
+	f.setLines("users", s.Users)
 	f.set("profileMode", modeExisting)
 	f.set("useProfile", s.Profile.ProfileID)
 }
@@ -258,7 +291,6 @@ func (v *visit) subscriptionStep(f *form, step string, edit bool) (*answer, erro
 	f.errors, f.order = map[string][]string{}, nil // nothing is saved, so nothing is wrong yet
 	forgetSecrets(f, "profile.security.", false)
 	forgetKeys(f, "profile.")
-	f.errors, f.order = map[string][]string{}, nil
 	view, err := v.subscriptionPage(f, edit)
 	if err != nil {
 		return nil, err
@@ -320,16 +352,26 @@ func editSubscription(v *visit) (*answer, error) {
 	return v.show(view).titled("Edit %s", s.SubscriptionID).under("Subscriptions", at("/subscriptions")).under(s.SubscriptionID, view.Cancel), nil
 }
 
+// editedSubscription is a subscription with what the form changes of it.
+func (v *visit) editedSubscription(f *form, channel, id string) (client.Subscription, error) {
+	s, err := v.api.Subscription(v.ctx(), channel, id, client.Read{})
+	if err != nil {
+		return s, err
+	}
+	s.SubscriptionID, s.Profile = "", client.Profile{ProfileID: s.Profile.ProfileID}
+	f.set("channel", channel)
+	f.forget("subscriptionId")
+	return edited(f, s, func(f *form) { fillSubscription(f, channelSubscription{channel, s}) }, func(f *form) client.Subscription { return subscriptionOf(f, true) }), nil
+}
+
 func changeSubscription(v *visit) (*answer, error) {
 	f := v.form()
 	if step := f.Text("step"); step != "" {
 		return v.subscriptionStep(f, step, true)
 	}
 	channel, id := v.param("channel"), v.param("id")
-	s := subscriptionOf(f, true)
-	s.SubscriptionID = ""
-	var err error
-	if !f.Failed() {
+	s, err := v.editedSubscription(f, channel, id)
+	if err == nil && !f.Failed() {
 		err = v.save(f, func(ctx context.Context) error {
 			_, err := v.api.ReplaceSubscription(ctx, channel, id, s)
 			return err

@@ -160,12 +160,14 @@ func TestSubscriptions_edit(t *testing.T) {
 	api.set("PUT /subscriptions/1/subscription/SMS/orders-sms", created(client.Refs{SubscriptionID: "orders-sms"}))
 	c := newConsole(t, api)
 	page := get(t, c, "/subscriptions/SMS/orders-sms/edit")
-	res := post(t, c, "/subscriptions/SMS/orders-sms/edit", formValues(t, page.Body.String(), "subscription"))
+	values := formValues(t, page.Body.String(), "subscription")
+	values.Set("name", "Renamed")
+	res := post(t, c, "/subscriptions/SMS/orders-sms/edit", values)
 	if res.Code != http.StatusSeeOther {
 		t.Fatalf("%d\n%s", res.Code, res.Body)
 	}
 	want := a.subs["SMS"][0]
-	want.SubscriptionID, want.Profile.Security = "", nil
+	want.SubscriptionID, want.Profile.Security, want.Name = "", nil, "Renamed"
 	b, err := json.Marshal(want)
 	if err != nil {
 		t.Fatal(err)
@@ -177,14 +179,8 @@ func TestSubscriptions_edit(t *testing.T) {
 	if err := json.Unmarshal(b, &exp); err != nil {
 		t.Fatal(err)
 	}
-	if d := cmp.Diff(exp, got, cmp.Transformer("set", func(in []client.EventName) map[client.EventName]bool {
-		out := map[client.EventName]bool{}
-		for _, e := range in {
-			out[e] = true
-		}
-		return out
-	})); d != "" {
-		t.Errorf("saving an unchanged form changes the subscription (-want +got):\n%s", d)
+	if d := cmp.Diff(exp, got); d != "" {
+		t.Errorf("a new name changes more of the subscription (-want +got):\n%s", d)
 	}
 }
 

@@ -3,7 +3,6 @@ package console
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
@@ -129,10 +128,13 @@ func updateUser(v *visit) (*answer, error) {
 		return nil, err
 	}
 	f := v.form()
-	change := client.UserUpdate{Disabled: model.Some(f.Has("disabled", "true"))}
-	if scopes := scopesOf(f); !u.Stronger && !slices.Equal(scopes, u.Scopes) {
-		change.Scopes = model.Some(scopes)
-	}
+	change := edited(f, client.UserUpdate{}, func(f *form) { fillUser(f, u.User) }, func(f *form) client.UserUpdate {
+		change := client.UserUpdate{Disabled: model.Some(f.Has("disabled", "true"))}
+		if !u.Stronger {
+			change.Scopes = model.Some(scopesOf(f))
+		}
+		return change
+	})
 	err = v.save(f, func(ctx context.Context) error {
 		_, err := v.api.UpdateUser(ctx, u.Account, u.Username, change)
 		return err

@@ -23,6 +23,9 @@ const changedText = "Somebody else has changed this since you opened the page. W
 // changed that since, the form says what is stored, which fill puts into another one,
 // and saving it once more replaces that.
 func (v *visit) save(f *form, change func(ctx context.Context) error, fill func(ctx context.Context, now *form) error) error {
+	if f.same && v.outage == "" { // without a quorum, what it was compared with may be old
+		return nil
+	}
 	err := v.ifUnchanged(f.Value(fieldVersion), change)
 	if model.CodeOf(err) != model.CodeChanged {
 		return err
