@@ -30,6 +30,8 @@ type Config struct {
 	JoinToken model.Secret `flag:"join-token" reload:"first" arg:"TOKEN" secret:"flag" help:"Enter a cluster with a token of \"belfry cluster token\", or with the one in a file: @FILE. All users of the machine can see command lines; the token lets one node in, once, within an hour. Ignored once the node belongs to the cluster."`
 	Dev       bool         `flag:"dev" help:"Development mode: loopback addresses only, peers without TLS, webhooks to loopback and private addresses allowed, master key created in the data directory."`
 
+	RejoinUnless string `flag:"rejoin-unless" arg:"FILE" help:"A node that was removed from its cluster deletes its old data at the start and joins again, unless this file exists. The node creates the file once it is ready. In Kubernetes, put it in an emptyDir: then a new pod joins, and a restarted container stays out. Needs --join."`
+
 	APIAddr       string `section:"Addresses" flag:"api-addr" arg:"HOST:PORT" default:"127.0.0.1:8600" help:"Listen address for the API, console, documentation, metrics and health checks."`
 	PeerAddr      string `flag:"peer-addr" arg:"HOST:PORT" default:"127.0.0.1:8700" help:"Listen address for the other nodes of the cluster."`
 	APIAdvertise  string `flag:"api-advertise" arg:"HOST:PORT" help:"API address that other nodes and clients use. Default: --api-addr. Required if that is a wildcard such as 0.0.0.0."`

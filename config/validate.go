@@ -71,6 +71,9 @@ func (v *validator) node() {
 	if v.c.DataDir == "" {
 		v.add("--data-dir", "is required: name a directory that belongs to this node alone")
 	}
+	if v.c.RejoinUnless != "" && (len(v.c.Join) == 0 || v.c.AutoTLS || !v.c.JoinToken.IsZero()) {
+		v.add("--rejoin-unless", "needs --join and certificates of your own: with --auto-tls a removed node needs a new token")
+	}
 }
 
 // splitAddr splits an address and says what is wrong with its form, or "".

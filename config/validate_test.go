@@ -62,6 +62,8 @@ func TestConfig_Validate(t *testing.T) {
 		{"dev admin on a public address", dev, func(c *Config) { c.AdminAddr = "[2001:db8::1]:1" }, "--admin-addr must be a loopback address"},
 		{"dev api advertise", dev, func(c *Config) { c.APIAdvertise = "10.0.0.1:8600" }, "--api-advertise must be a loopback address"},
 		{"dev peer advertise", dev, func(c *Config) { c.PeerAdvertise = "10.0.0.1:8700" }, "--peer-advertise must be a loopback address"},
+		{"rejoin", dev, func(c *Config) { c.RejoinUnless, c.Join = "f", []string{"127.0.0.1:1"} }, ""},
+		{"rejoin without join", dev, func(c *Config) { c.RejoinUnless = "f" }, "--rejoin-unless needs --join"},
 		{"dev join", dev, func(c *Config) { c.Join = []string{"127.0.0.1:1", "10.0.0.1:8700"} }, "--join must be a loopback address"},
 
 		{"no port", dev, func(c *Config) { c.APIAddr = "127.0.0.1" }, "--api-addr must be HOST:PORT"},

@@ -170,6 +170,10 @@ func (n *Node) start(ctx context.Context) error {
 	if err := datadir.CheckRecovery(n.cfg.DataDir); err != nil {
 		return err
 	}
+	rejoin := rejoinUnless(n.cfg.RejoinUnless)
+	if err := rejoin.prepare(n.cfg.DataDir, n.log); err != nil {
+		return err
+	}
 	if err := n.openCertificates(); err != nil {
 		return err
 	}
@@ -194,6 +198,9 @@ func (n *Node) start(ctx context.Context) error {
 	n.run("retention times", (&keeper{kept: n.kept, log: n.log, told: map[string]float64{}}).run)
 	if err := datadir.Opened(n.cfg.DataDir, func() error { return n.openCluster(ctx) }); err != nil {
 		return err
+	}
+	if rejoin != "" {
+		n.run("--rejoin-unless", func(ctx context.Context) error { return rejoin.run(ctx, n.cluster.Ready) })
 	}
 	n.watchDisk()
 	n.watchDescriptors()
