@@ -203,7 +203,7 @@ func wholeProfile(in profileIn, old model.Profile) profileIn {
 		in.Webhook = model.Null[webhookIn]()
 	}
 	in.Webhook.Value.ContentType = cleared(in.Webhook.Value.ContentType)
-	in.Delivery, in.Temporary = cleared(in.Delivery), cleared(in.Temporary)
+	in.Delivery, in.Temporary, in.Paused = cleared(in.Delivery), cleared(in.Temporary), cleared(in.Paused)
 	in.Security, in.ClientCertificateID = cleared(in.Security), cleared(in.ClientCertificateID)
 	for _, o := range []*model.Opt[int]{&in.MaxBucketSize, &in.WindowSize, &in.ConnectTimeout, &in.ReadTimeout, &in.RateLimit} {
 		*o = cleared(*o)

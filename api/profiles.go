@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"net/http"
+	"reflect"
 
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
@@ -120,7 +121,13 @@ func (p *profileIn) reuse() bool {
 	return !given(p.Webhook) && !given(p.Security) && !given(p.ClientCertificateID) && !given(p.MaxBucketSize) && !given(p.Delivery) && !given(p.Temporary) &&
 		!given(p.WindowSize) && !given(p.ConnectTimeout) && !given(p.ReadTimeout) && !given(p.EnabledSSLProtocols) &&
 		!given(p.Headers) && !given(p.ResponseRegex) && !given(p.ResponseBodyRegex) && !given(p.RateLimit) && !given(p.Transform) &&
-		!given(p.Retry) && !given(p.Ordering) && !given(p.Enabled) && !given(p.CACertificates)
+		!given(p.Retry) && !given(p.Ordering) && !given(p.Enabled) && !given(p.Paused) && !given(p.CACertificates)
+}
+
+// echoesDisabling reports whether p repeats an answer about a profile that belfry had disabled. Nobody
+// asks for new events to be skipped with that, also if the profile was enabled since.
+func (p *profileIn) echoesDisabling() bool {
+	return p.DisabledReason != "" && given(p.Enabled) && !p.Enabled.Value
 }
 
 // pulls reports whether the profile is polled once p is applied to old.
@@ -143,6 +150,9 @@ func (s *Server) profileDraft(r *request, in profileIn, prefix string, v *model.
 	}
 	typedURL(&in, prefix, v)
 	applyPatch(&d.Profile, s.profileMembers(in, prefix, v))
+	if in.echoesDisabling() {
+		d.DisabledReason = model.ReasonGone // the copy keeps its events too
+	}
 	if !pulls && !given(in.Webhook.Value.NotifyURL) {
 		v.Add(prefix+"webhook.notifyUrl", "is required: a profile cannot deliver without it")
 		d.URL = placeholderURL
@@ -182,6 +192,12 @@ func (s *Server) profilePatch(in profileIn, old model.Profile, v *model.Violatio
 	}
 	p := s.profileMembers(in, "", v)
 	switch {
+	case in.echoesDisabling():
+		p.Enabled = model.Opt[bool]{}
+	case reflect.DeepEqual(in, profileIn{ProfileID: in.ProfileID, Enabled: model.Some(false)}):
+		p.DisabledReason = model.Null[string]() // said by itself, it is meant also if belfry has disabled the profile
+	}
+	switch {
 	case !in.Webhook.Set:
 	case pulls && in.Webhook.Null:
 		p.URL, p.ContentType = model.Null[string](), model.Null[string]()
@@ -213,7 +229,7 @@ func (s *Server) profileMembers(in profileIn, prefix string, v *model.Violations
 		CertificateID: emptyIsNull(in.ClientCertificateID),
 		MaxBucketSize: in.MaxBucketSize, WindowSize: in.WindowSize, ConnectTimeoutMs: in.ConnectTimeout, ReadTimeoutMs: in.ReadTimeout, RateLimit: in.RateLimit,
 		EnabledSSLProtocols: in.EnabledSSLProtocols, Headers: in.Headers,
-		ResponseRegex: in.ResponseRegex, ResponseBodyRegex: in.ResponseBodyRegex, Enabled: in.Enabled,
+		ResponseRegex: in.ResponseRegex, ResponseBodyRegex: in.ResponseBodyRegex, Enabled: in.Enabled, Paused: in.Paused,
 	}
 	// The entity reads 0 as "not set", so a 0 that was given is caught here.
 	for _, n := range []struct {
@@ -318,6 +334,7 @@ func applyPatch(p *model.Profile, patch model.ProfilePatch) {
 	patch.ResponseRegex.ApplyTo(&p.ResponseRegex)
 	patch.ResponseBodyRegex.ApplyTo(&p.ResponseBodyRegex)
 	patch.Transform.ApplyTo(&p.Transform)
+	patch.Paused.ApplyTo(&p.Paused)
 	patch.Ordering.ApplyTo(&p.Ordering)
 	patch.CACertificates.ApplyTo(&p.CACertificates)
 	if given(patch.Retry) {
@@ -336,8 +353,9 @@ func profileWire(p model.Profile) profileOut {
 		ProfileID: p.ID, Webhook: webhookOut{NotifyURL: e.URL, ContentType: e.ContentType}, Security: profileRef(p.ID, p.SecurityID).Security,
 		ClientCertificateID: p.CertificateID, MaxBucketSize: e.MaxBucketSize, WindowSize: e.WindowSize, ConnectTimeout: e.ConnectTimeoutMs, ReadTimeout: e.ReadTimeoutMs,
 		EnabledSSLProtocols: p.EnabledSSLProtocols, Headers: p.Headers, ResponseRegex: p.ResponseRegex, ResponseBodyRegex: p.ResponseBodyRegex, Transform: p.Transform,
-		RateLimit: p.RateLimit, Ordering: string(p.Ordering), DisabledReason: p.DisabledReason, CACertificates: casWire(p.CACertificates),
+		RateLimit: p.RateLimit, Ordering: string(p.Ordering), DisabledReason: p.DisabledReason, Paused: p.Paused, CACertificates: casWire(p.CACertificates),
 	}
+	out.DisabledBy, out.DisabledAt = p.Disabling()
 	if p.Retry != nil {
 		out.Retry = &retryWire{Policy: string(p.Retry.Policy), Schedule: p.Retry.Schedule, MaxAttempts: p.Retry.MaxAttempts, MaxAge: p.Retry.MaxAgeSeconds}
 	}

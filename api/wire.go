@@ -63,6 +63,12 @@ type (
 		Retry    model.Opt[retryWire] `json:"retry"`
 		Ordering model.Opt[string]    `json:"ordering"`
 		Enabled  model.Opt[bool]      `json:"enabled"`
+		Paused   model.Opt[bool]      `json:"paused"`
+
+		// What answers say of a disabled profile may be sent back; see echoesDisabling.
+		DisabledReason string `json:"disabledReason"`
+		DisabledBy     string `json:"disabledBy"`
+		DisabledAt     string `json:"disabledAt"`
 
 		Transform      model.Opt[string] `json:"transform"`
 		CACertificates model.Opt[string] `json:"caCertificates"` // PEM
@@ -171,6 +177,9 @@ type (
 		Ordering       string     `json:"ordering,omitempty"`
 		Enabled        *bool      `json:"enabled,omitempty"`
 		DisabledReason string     `json:"disabledReason,omitempty"`
+		DisabledBy     string     `json:"disabledBy,omitempty"`
+		DisabledAt     time.Time  `json:"disabledAt,omitzero"`
+		Paused         bool       `json:"paused,omitempty"`
 		Transform      string     `json:"transform,omitempty"`
 		CACertificates string     `json:"caCertificates,omitempty"` // PEM
 	}

@@ -55,7 +55,7 @@ type check struct {
 //nolint:gochecknoglobals // a constant table
 var checks = []check{
 	{"pending deliveries still wanted", checkPendingWanted},
-	{"profile enabled", checkProfile},
+	{"profile enabled and not paused", checkProfile},
 	{"profile pushes", checkPulled},
 	{"receiver takes requests", checkReceiver},
 	{"window", checkWindow},
@@ -81,10 +81,16 @@ func checkPendingWanted(t *turn) decision {
 }
 
 func checkProfile(t *turn) decision {
-	if t.lane.settings.state == profileDisabled {
-		return decision{reason: event.BlockedDisabled, until: t.now.Add(holdRecheck), long: true}
+	a := decision{until: t.now.Add(holdRecheck), long: true}
+	switch t.lane.settings.state {
+	case profileDisabled:
+		a.reason = event.BlockedDisabled
+	case profilePaused:
+		a.reason = event.BlockedPaused
+	case profileActive, profileDeleted:
+		return ready
 	}
-	return ready
+	return a
 }
 
 // checkReceiver blocks after a Retry-After, a 410 or refused access tokens, and while the circuit is

@@ -80,7 +80,7 @@ func (l *lane) state(now time.Time) event.DestinationState {
 	b, p := &l.receiver.breaker, &l.receiver.pause
 	st := event.DestinationState{
 		Partition: l.key.Partition, Breaker: event.BreakerClosed, Failed: b.inRow, Unanswered: b.mute,
-		Gone: p.gone, Disabled: l.settings.state == profileDisabled, Window: l.room(), WindowSize: l.settings.profile.WindowSize,
+		Gone: p.gone, Disabled: l.settings.state == profileDisabled, Paused: l.settings.profile.Paused, Window: l.room(), WindowSize: l.settings.profile.WindowSize,
 		InFlight: l.inFlight, Queued: len(l.queue), RateLimit: l.settings.profile.RateLimit, Throttled: l.tokenWait(now) > 0,
 		Blocked: l.blocked.view(),
 	}

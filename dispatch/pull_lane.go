@@ -72,12 +72,12 @@ func (s *scheduler) forgetWebhook(l *lane) {
 // sweep ends the obsolete and the expired deliveries at the front of the lane in an event
 // group. It returns when to sweep again; zero: nothing is pending there.
 func (t *turn) sweep(group int) (next time.Time, _ error) {
-	l, age := t.lane, t.lane.settings.profile.PullAge()
+	l := t.lane
 	if !t.owned[l.key.Partition].claimed.Has(group) {
 		return t.now.Add(claimBackoff), nil
 	}
 	waits := func(o *outbox.Delivery) bool {
-		return o.ConfigIndex > l.settings.index || t.orphaned(l, o) == "" && t.now.Before(since(o).Add(age))
+		return o.ConfigIndex > l.settings.index || t.orphaned(l, o) == "" && t.now.Before(l.settings.profile.PullEnd(since(o)))
 	}
 	store := t.d.opts.Groups.Store(group)
 	front, err := store.Peek(l.key, outbox.Position{}, 1, MaxBatchBytes)
@@ -85,7 +85,7 @@ func (t *turn) sweep(group int) (next time.Time, _ error) {
 		return time.Time{}, err
 	}
 	if first := &front[0].Delivery; waits(first) {
-		return t.now.Add(max(since(first).Add(age).Sub(t.now), behindRecheck)), nil
+		return t.now.Add(max(l.settings.profile.PullEnd(since(first)).Sub(t.now), behindRecheck)), nil
 	}
 	front, err = store.Peek(l.key, outbox.Position{}, maxPendingReview, MaxBatchBytes)
 	var ends []outbox.Settlement

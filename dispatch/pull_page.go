@@ -44,7 +44,7 @@ func (p *Puller) page(ctx context.Context, account, profileID string, q event.Po
 	if pg.cursor, err = parseCursor(pg.of, "after", q.After); err != nil {
 		return event.PollPage{}, err
 	}
-	for more := true; more; {
+	for more := !pg.of.Paused; more; { // to its receiver a paused profile is one without events
 		if more, err = pg.read(ctx); err != nil {
 			return event.PollPage{}, err
 		}

@@ -29,8 +29,15 @@ type profileState uint8
 const (
 	profileActive profileState = iota
 	profileDisabled
+	profilePaused
 	profileDeleted
 )
+
+// triedLong reports whether the profile has been delivered to for as long as its policy keeps trying.
+// The time for which it was paused or disabled says nothing about its webhook.
+func (s *settings) triedLong(now time.Time) bool {
+	return !s.profile.Halted() && overdue(s.profile.Retry, &outbox.Delivery{AcceptedAt: s.profile.ResumedAt}, now)
+}
 
 // orders maps the ordering of profiles to that of the outbox.
 var orders = map[model.Ordering]outbox.Order{
@@ -106,6 +113,8 @@ func (d *Dispatcher) readSettings(l *lane) (moved bool) {
 		have.profile.CACertificates = nil // the sender's, and large
 		if p.Disabled {
 			have.state = profileDisabled
+		} else if p.Paused {
+			have.state = profilePaused
 		}
 		if p.Pulls() {
 			have.profile.URL = "" // late answers from it say nothing
@@ -128,7 +137,7 @@ func (d *Dispatcher) readSettings(l *lane) (moved bool) {
 	return moved
 }
 
-// configChanged makes every lane with a disabled profile, a paused receiver or only
+// configChanged makes every lane with a disabled or paused profile, a paused receiver or only
 // scheduled retries check the config again. The latter two do so at most once per lookPause.
 func (s *scheduler) configChanged() {
 	now := s.d.opts.Now()
@@ -140,7 +149,7 @@ func (s *scheduler) configChanged() {
 		_, paused := l.paused(now)
 		paused = paused || l.settings.profile.Pulls() || l.blocked.reason == event.BlockedRetryLater // the URL or the delivery mode may have changed
 		switch {
-		case l.settings.state == profileDisabled, l.receiver.pause.gone:
+		case l.settings.state == profileDisabled, l.settings.state == profilePaused, l.receiver.pause.gone:
 			if l.receiver.pause.gone { // 410; a Retry-After remains
 				l.receiver.pause = pause{}
 			}

@@ -262,6 +262,7 @@ func (t *txn) insertProfile(np NewProfile) string {
 	} else {
 		t.sends(p)
 	}
+	t.switched(model.Profile{}, &p, model.ProfilePatch{})
 	insert(t, profiles, &p)
 	t.link(refSecurity, p.Account, p.SecurityID, p.ID)
 	t.link(refCertificate, p.Account, p.CertificateID, p.ID)
@@ -278,6 +279,7 @@ func (c UpdateProfile) apply(t *txn) (any, error) {
 		return nil, err
 	}
 	p := patchProfile(old, c.Patch)
+	t.switched(old, &p, c.Patch)
 	var v model.Violations
 	model.ValidateProfileURL(p, "", t.maxURL(), &v)
 	if err := v.Err(); err != nil {
@@ -333,6 +335,7 @@ func patchProfile(p model.Profile, c model.ProfilePatch) model.Profile {
 		p.DisabledReason = "" // whoever sets the switch gives the reason with it
 	}
 	c.DisabledReason.ApplyTo(&p.DisabledReason)
+	c.Paused.ApplyTo(&p.Paused)
 	c.Transform.ApplyTo(&p.Transform)
 	c.CACertificates.ApplyTo(&p.CACertificates)
 	return p

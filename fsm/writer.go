@@ -191,6 +191,9 @@ func (w *Writer) newProfile(ctx context.Context, d model.ProfileDraft, path stri
 			return np, err
 		}
 	}
+	if err := w.allowsPause(new(model.Some(d.Paused)), at(path, "paused")); err != nil {
+		return np, err
+	}
 	if d.Security == nil {
 		return np, nil
 	}
@@ -249,6 +252,9 @@ func (w *Writer) UpdateProfile(ctx context.Context, by model.Actor, account, id 
 		return model.Refs{}, err
 	}
 	if err := added(w, &p.CACertificates, len(p.CACertificates.Value) > 0, "caCertificates"); err != nil {
+		return model.Refs{}, err
+	}
+	if err := w.allowsPause(&p.Paused, "paused"); err != nil {
 		return model.Refs{}, err
 	}
 	return ask[model.Refs](ctx, w, UpdateProfile{Header: w.edit(ctx, by), Account: account, ID: id, Patch: p})

@@ -127,6 +127,7 @@ func (w *Writer) prepare(ctx context.Context, c model.ObjectChange) (preparedSte
 		s.Command, o.After = CreateSecurity{Security: x}, x
 	case c.Profile != nil:
 		s.Command, o.After = CreateProfile{NewProfile: NewProfile{Profile: *c.Profile}}, *c.Profile
+		err = w.allowsPause(new(model.Some(c.Profile.Paused)), "paused")
 	case c.Subscription != nil && c.Seen == 0:
 		s.Command, o.After = CreateSubscription{Subscription: *c.Subscription}, *c.Subscription
 	case c.Subscription != nil:
@@ -135,8 +136,12 @@ func (w *Writer) prepare(ctx context.Context, c model.ObjectChange) (preparedSte
 		now.Meta = old.Meta
 		return s.unless(ReplaceSubscription{Header: h, Subscription: *c.Subscription}, old, now, err)
 	case c.ProfilePatch != nil:
+		patch := *c.ProfilePatch
+		if err := w.allowsPause(&patch.Paused, "paused"); err != nil {
+			return s, err
+		}
 		old, err := w.o.Store.Profile(c.Account, c.ID)
-		return s.unless(UpdateProfile{Header: h, Account: c.Account, ID: c.ID, Patch: *c.ProfilePatch}, old, patchProfile(old, *c.ProfilePatch), err)
+		return s.unless(UpdateProfile{Header: h, Account: c.Account, ID: c.ID, Patch: patch}, old, patchProfile(old, patch), err)
 	case c.SecurityPatch != nil:
 		return w.prepareSecurity(s, h, c)
 	default:

@@ -120,6 +120,12 @@ type (
 		Ordering            string            `json:"ordering,omitempty"`
 		Enabled             *bool             `json:"enabled,omitempty"`
 		DisabledReason      string            `json:"disabledReason,omitempty"`
+		// DisabledBy and DisabledAt are in answers only, like DisabledReason, which is there if belfry
+		// disabled the profile. New events are then kept as dead letters; otherwise they are skipped.
+		DisabledBy string    `json:"disabledBy,omitempty"`
+		DisabledAt time.Time `json:"disabledAt,omitzero"`
+		// Paused keeps events waiting, new ones too.
+		Paused bool `json:"paused,omitempty"`
 		// Transform is a CEL expression that makes the payload to send.
 		Transform string `json:"transform,omitempty"`
 		// Delivery is PUSH, the default, or PULL: see Client.Poll. A Temporary pull profile is
@@ -150,6 +156,7 @@ type (
 		Retry               model.Opt[RetryPolicy]       `json:"retry,omitzero"`
 		Ordering            model.Opt[string]            `json:"ordering,omitzero"`
 		Enabled             model.Opt[bool]              `json:"enabled,omitzero"`
+		Paused              model.Opt[bool]              `json:"paused,omitzero"`
 		Transform           model.Opt[string]            `json:"transform,omitzero"`
 		CACertificates      model.Opt[string]            `json:"caCertificates,omitzero"`
 	}

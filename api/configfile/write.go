@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"go.yaml.in/yaml/v3"
@@ -79,6 +80,7 @@ func withoutDefaults(p client.Profile) client.Profile {
 	if p.Webhook != nil && *p.Webhook == (client.Webhook{}) { // of a pull profile
 		p.Webhook = nil
 	}
+	p.DisabledBy, p.DisabledAt = "", time.Time{}
 	if p.DisabledReason != "" { // belfry did it, and whoever writes files did not
 		p.DisabledReason, p.Enabled = "", nil
 	}

@@ -21,6 +21,7 @@ type destinationState struct {
 // blockWords are the reasons why nothing is sent, for people.
 var blockWords = map[event.BlockReason]struct{ words, tone, why string }{
 	event.BlockedDisabled:     {"disabled", "warn", ""},
+	event.BlockedPaused:       {"paused", "warn", "Events wait until the profile is resumed."},
 	event.BlockedAwaitingPoll: {"awaiting poll", "info", "Events wait until the receiver polls and confirms them."},
 	event.BlockedGone:         {"gone", "bad", "It answered 410."},
 	event.BlockedRetryAfter:   {"paused", "warn", "The receiver asked for a pause (Retry-After)."},
@@ -72,6 +73,8 @@ func blockedBefore(d event.DestinationState) *event.Blocked {
 		b.Reason = event.BlockedGone
 	case d.Disabled:
 		b.Reason = event.BlockedDisabled
+	case d.Paused:
+		b.Reason = event.BlockedPaused
 	case d.HeldUntil != nil:
 		b.Reason, b.Until = event.BlockedRetryAfter, d.HeldUntil
 	case d.Breaker == event.BreakerOpen:

@@ -18,6 +18,8 @@ const healthLag = 10 * time.Second
 type troubleWord struct{ word, tone, what, why string }
 
 var troubleWords = map[event.Trouble]troubleWord{
+	event.TroubleDisabled: {"disabled", "warn", "Disabled", "The profile is disabled, so nothing is sent."},
+	event.TroublePaused:   {"paused", "warn", "Events waiting", "The profile is paused: events wait until it is resumed."},
 	event.TroubleFailing:  {"failing", "bad", "Nothing delivered", "The last attempt failed."},
 	event.TroubleDegraded: {"degraded", "warn", "Some deliveries have failed", "Some deliveries wait for a retry or were given up."},
 	event.TroubleBacklog:  {"backlog", "warn", "Deliveries waiting", "Nothing failed, but deliveries have waited for longer than is usual."},

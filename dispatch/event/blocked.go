@@ -8,6 +8,7 @@ type BlockReason string
 // The reasons, in the order in which they are looked for.
 const (
 	BlockedDisabled     BlockReason = "disabled"        // the profile is
+	BlockedPaused       BlockReason = "paused"          // the profile is
 	BlockedAwaitingPoll BlockReason = "awaiting-poll"   // the receiver has to poll and confirm
 	BlockedGone         BlockReason = "gone"            // the webhook answered 410
 	BlockedRetryAfter   BlockReason = "retry-after"     // the webhook asked for a pause
@@ -35,7 +36,7 @@ type Blocked struct {
 // BlockReasons lists them all.
 func BlockReasons() []BlockReason {
 	return []BlockReason{
-		BlockedDisabled, BlockedAwaitingPoll, BlockedGone, BlockedRetryAfter, BlockedUnauthorized, BlockedCircuitOpen, BlockedWindowFull, BlockedNoSlot,
+		BlockedDisabled, BlockedPaused, BlockedAwaitingPoll, BlockedGone, BlockedRetryAfter, BlockedUnauthorized, BlockedCircuitOpen, BlockedWindowFull, BlockedNoSlot,
 		BlockedRetryLater, BlockedOtherGroup, BlockedConfigOld, BlockedFirstTries, BlockedRateLimit, BlockedStorage,
 	}
 }

@@ -36,6 +36,8 @@ type DestinationState struct {
 	Gone bool `json:"gone"`
 	// Disabled: the profile is.
 	Disabled bool `json:"disabled"`
+	// Paused: the profile is.
+	Paused bool `json:"paused,omitempty"`
 
 	// Window is how many requests may be in flight now, of WindowSize at most.
 	Window     int `json:"window"`

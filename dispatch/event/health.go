@@ -14,11 +14,13 @@ const (
 // Trouble is what is wrong with a webhook.
 type Trouble string
 
-// The troubles, worst first.
+// The troubles, worst first. Profiles that a person disabled come last of all.
 const (
+	TroubleDisabled Trouble = "DISABLED" // the profile is, by belfry or by a person; listed for as long as that lasts
 	TroubleFailing  Trouble = "FAILING"  // its last attempt failed
 	TroubleDegraded Trouble = "DEGRADED" // it accepts some deliveries; others wait for a retry or were given up
 	TroubleBacklog  Trouble = "BACKLOG"  // nothing failed, but deliveries have waited for BacklogAge
+	TroublePaused   Trouble = "PAUSED"   // the profile is; listed for as long as that lasts
 )
 
 // Health is what needs attention in one account, or in all.
@@ -28,6 +30,8 @@ type Health struct {
 	Failing  int `json:"failing"`
 	Degraded int `json:"degraded"`
 	Pending  int `json:"pending"`
+	// Disabled counts the profiles that belfry has disabled, listed or not.
+	Disabled int `json:"disabled,omitempty"`
 	// Webhooks are sorted by their trouble, then by the deliveries that it affects.
 	Webhooks []WebhookHealth `json:"webhooks"`
 	// Refusals have one entry for an account, the most requests first.
@@ -53,6 +57,11 @@ type WebhookHealth struct {
 	Event        string    `json:"event,omitempty"`
 	// LastSuccessAt is zero if none is known of the last hour.
 	LastSuccessAt time.Time `json:"lastSuccessAt,omitzero"`
+	// DisabledBy, DisabledAt and DisabledReason are those of a disabled profile. It has a reason
+	// if belfry disabled it; without one a person did, and its new events are skipped.
+	DisabledBy     string    `json:"disabledBy,omitempty"`
+	DisabledAt     time.Time `json:"disabledAt,omitzero"`
+	DisabledReason string    `json:"disabledReason,omitempty"`
 }
 
 // Refusal sums up the posts of an account's events that were answered with 429 or

@@ -82,7 +82,7 @@ func (c *config) commit(x *Index, changes ...model.Change) {
 func (c *config) scan(e *event.Event) []Target {
 	byProfile := map[string][]string{}
 	for _, s := range c.subscriptions {
-		if s.Account != e.Account || s.Channel != e.Channel || c.profiles[profileKey{s.Account, s.ProfileID}].Disabled {
+		if s.Account != e.Account || s.Channel != e.Channel || c.profiles[profileKey{s.Account, s.ProfileID}].Intake() == model.IntakeSkip {
 			continue
 		}
 		names := len(s.Events) == 0
@@ -190,3 +190,5 @@ func (r source) change(c *config) model.Change {
 	}
 	return c.put(r.subscription())
 }
+
+type profileKey struct{ account, id string }

@@ -63,8 +63,8 @@ func (x *Index) Committed(v model.View, ch model.ChangeSet) {
 				u.remove(c.Account, c.Channel, c.ID)
 			}
 		case model.EntityProfile:
-			p, ok := v.Profile(c.Account, c.ID)
-			u.disable(c.Account, c.ID, ok && p.Disabled)
+			p, _ := v.Profile(c.Account, c.ID)
+			u.switched(c.Account, c.ID, &p)
 		}
 	}
 	u.t.index = ch.Index
@@ -81,7 +81,7 @@ func (x *Index) Restored(v model.View) {
 		u.put(&s)
 	}
 	for p := range v.Profiles("") {
-		u.disable(p.Account, p.ID, p.Disabled)
+		u.switched(p.Account, p.ID, &p)
 	}
 	x.current.Store(&u.t)
 }
@@ -188,24 +188,6 @@ func (s *shard) count(p pattern, n int) {
 		}
 	}
 	s.patterns = append(s.patterns, patternCount{p, n})
-}
-
-// disable records whether a profile is disabled.
-func (u *update) disable(account, id string, disabled bool) {
-	ref, is := u.t.disabledRef(account, id)
-	if is == disabled {
-		return
-	}
-	hash := u.t.profileHash(account, id)
-	if disabled {
-		ref = u.t.profiles.put(u.edit, profileKey{string([]byte(account)), string([]byte(id))})
-		u.t.disabled.insert(u.edit, entry{hash, ref})
-		u.t.off++
-		return
-	}
-	u.t.profiles.drop(u.edit, ref)
-	u.t.disabled.remove(u.edit, entry{hash, ref})
-	u.t.off--
 }
 
 func sortRecords(rs []record) { slices.SortFunc(rs, compareRecords) }

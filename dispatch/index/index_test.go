@@ -317,7 +317,7 @@ func contents(t *testing.T, table *Table) map[string]any {
 		out[s.name] = records
 	})
 	var off []string
-	table.disabled.root.walk(func(e entry) { off = append(off, fmt.Sprint(table.profiles.at(e.ref))) })
+	table.halted.root.walk(func(e entry) { off = append(off, fmt.Sprint(table.profiles.at(e.ref))) })
 	slices.Sort(off)
 	out["disabled"] = off
 	return out

@@ -29,12 +29,10 @@ type Table struct {
 	directory trie // of shards, by account and channel
 	shards    wide[*shard]
 
-	disabled trie // of profiles
-	profiles wide[profileKey]
-	off      int // disabled profiles
+	halted   trie // of profiles that are disabled or paused
+	profiles wide[halted]
+	off      int // how many they are
 }
-
-type profileKey struct{ account, id string }
 
 // shard holds the subscriptions of one account and channel.
 type shard struct {
@@ -197,30 +195,13 @@ func (t *Table) targets(dst []Target, account string, found []record) []Target {
 				ids = append(ids, id)
 			}
 		}
-		if t.off > 0 && t.isDisabled(account, profile) {
+		if t.intake(account, profile) == model.IntakeSkip {
 			ids = ids[:from]
 			continue
 		}
 		dst = append(dst, Target{ProfileID: profile, SubscriptionIDs: ids[from:len(ids):len(ids)]})
 	}
 	return dst
-}
-
-func (t *Table) profileHash(account, id string) uint32 { return t.shardKey(account, id) }
-
-func (t *Table) isDisabled(account, id string) bool {
-	_, ok := t.disabledRef(account, id)
-	return ok
-}
-
-func (t *Table) disabledRef(account, id string) (ref uint32, ok bool) {
-	hash := t.profileHash(account, id)
-	for _, e := range t.disabled.find(hash) {
-		if e.hash == hash && t.profiles.at(e.ref) == (profileKey{account, id}) {
-			return e.ref, true
-		}
-	}
-	return 0, false
 }
 
 // compareRecords orders by profile, then by id.

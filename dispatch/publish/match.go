@@ -1,6 +1,7 @@
 package publish
 
 import (
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -66,6 +67,7 @@ func (p *Publisher) match(es []*event.Event, level uint64) (*matched, error) {
 			if err := p.filtered(q, e, &filters); err != nil {
 				return nil, err
 			}
+			found = slices.DeleteFunc(found, func(t index.Target) bool { return table.Keeps(e.Account, t.ProfileID) })
 			if targets+len(found) > MaxTargets {
 				return nil, tooLarge("the events of this request come to more than %d deliveries", MaxTargets)
 			}

@@ -58,7 +58,11 @@ func (s *Service) health(account string) (event.Health, error) {
 			h.Failing++
 		case event.TroubleDegraded:
 			h.Degraded++
-		case event.TroubleBacklog: // or just busy: only its age tells
+		case event.TroubleDisabled:
+			if c.halt.reason != "" {
+				h.Disabled++
+			}
+		case event.TroubleBacklog, event.TroublePaused: // a backlog may be just busy: only its age tells
 		}
 		if len(h.Webhooks) == MaxHealth || i >= maxAged {
 			h.Truncated = true
@@ -85,16 +89,17 @@ func (s *Service) overdue(w event.WebhookHealth, now time.Time) bool {
 	return err != nil || !p.Pulls() || age >= event.PullBacklogAge
 }
 
-// troubles are in the order of the list.
-var troubles = []event.Trouble{event.TroubleFailing, event.TroubleDegraded, event.TroubleBacklog}
+// troubles are in the order of the list. What belfry disabled comes first, what a person disabled last.
+var troubles = []event.Trouble{event.TroubleDisabled, event.TroubleFailing, event.TroubleDegraded, event.TroubleBacklog, event.TroublePaused, event.TroubleDisabled}
 
-// suspect is a webhook that has pending deliveries or has failed lately.
+// suspect is a webhook that has pending deliveries, has failed lately, or is disabled or paused.
 type suspect struct {
 	stats.Webhook
 	latest  stats.Latest
 	pending int
 	lane    outbox.LaneSurvey // its worst
 	rank    int               // in troubles
+	halt    halt
 }
 
 // suspects returns them worst first.
@@ -117,8 +122,16 @@ func (s *Service) suspects(account string) []*suspect {
 			c.lane = l
 		}
 	}
+	for k, h := range s.halted(account) {
+		if found[k] == nil {
+			found[k] = &suspect{Webhook: k, latest: latest[k]}
+		}
+		found[k].halt = h
+	}
 	for _, c := range found {
-		c.rank = slices.Index(troubles, c.trouble())
+		if c.rank = slices.Index(troubles, c.trouble()); c.halt.trouble == event.TroubleDisabled && c.halt.reason == "" {
+			c.rank = len(troubles) - 1
+		}
 	}
 	return slices.SortedFunc(maps.Values(found), func(a, b *suspect) int {
 		if by := cmp.Or(a.rank-b.rank, b.pending+b.latest.Dead-a.pending-a.latest.Dead); by != 0 {
@@ -138,6 +151,8 @@ func (s *Service) deleted(w stats.Webhook) bool {
 // hour, and retries can be further apart.
 func (c *suspect) trouble() event.Trouble {
 	switch {
+	case c.halt.trouble != "":
+		return c.halt.trouble
 	case c.latest.Failure.After(c.latest.Success), c.lane.Retrying && c.latest.Success.IsZero():
 		return event.TroubleFailing
 	case c.lane.Retrying, c.latest.Dead > 0:
@@ -150,6 +165,7 @@ func (c *suspect) trouble() event.Trouble {
 func (c *suspect) describe() (event.WebhookHealth, error) {
 	w := event.WebhookHealth{
 		Account: c.Account, ProfileID: c.ProfileID, Trouble: troubles[c.rank], Pending: c.pending, Dead: c.latest.Dead, LastSuccessAt: c.latest.Success,
+		DisabledBy: c.halt.by, DisabledAt: c.halt.at, DisabledReason: c.halt.reason,
 	}
 	if c.pending == 0 {
 		return w, nil

@@ -87,6 +87,8 @@ type Options struct {
 	// account's backlog must not grow now. Resends need both.
 	Profile func(account, id string) (model.Profile, error)
 	Room    func(account string) error
+	// Account reads an account by its id, for the EventName of disabled and paused profiles. nil: the id is that name.
+	Account func(id string) (model.Account, error)
 	// EndIncident tells this node's dispatcher that a webhook has passed a test. It may be nil.
 	EndIncident func(ctx context.Context, account, profileID string) error
 

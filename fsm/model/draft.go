@@ -125,6 +125,8 @@ type ProfilePatch struct {
 	Ordering            Opt[Ordering]          `json:"ordering,omitzero"`
 	Enabled             Opt[bool]              `json:"enabled,omitzero"` // null: enabled
 	DisabledReason      Opt[string]            `json:"disabledReason,omitzero"`
+	// Paused is from feature level three on.
+	Paused Opt[bool] `json:"paused,omitzero"`
 	// Transform is from feature level two on.
 	Transform Opt[string] `json:"transform,omitzero"`
 	// CACertificates are those of Profile; from feature level two on.

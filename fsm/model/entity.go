@@ -281,6 +281,13 @@ type Profile struct {
 	Disabled bool     `json:"disabled,omitempty"`
 	// DisabledReason says why belfry itself disabled the profile (a 410).
 	DisabledReason string `json:"disabledReason,omitempty"`
+	// DisabledBy and DisabledAt are recorded from feature level three on; see Disabling.
+	DisabledBy string    `json:"disabledBy,omitempty"`
+	DisabledAt time.Time `json:"disabledAt,omitzero"`
+	// Paused keeps deliveries waiting, new ones too. ResumedAt is when the profile last ceased
+	// to be paused or disabled. Both are from feature level three on.
+	Paused    bool      `json:"paused,omitempty"`
+	ResumedAt time.Time `json:"resumedAt,omitzero"`
 	// Transform is a CEL expression that makes the payload to send. From feature level two on.
 	Transform string `json:"transform,omitempty"`
 	// Signing is from feature level two on.

@@ -30,6 +30,15 @@ func (p Profile) PullAge() time.Duration {
 	return time.Duration(p.Retry.MaxAgeSeconds) * time.Second
 }
 
+// PullEnd is when an event of p that has waited since then becomes a dead letter. The default age
+// is for a receiver that does not poll, so it begins again when a pause ends; a maxAge does not.
+func (p Profile) PullEnd(since time.Time) time.Time {
+	if (p.Retry == nil || p.Retry.MaxAgeSeconds == 0) && p.ResumedAt.After(since) {
+		since = p.ResumedAt
+	}
+	return since.Add(p.PullAge())
+}
+
 // delivery checks the mode and what depends on it. A pull profile may keep a URL, so that
 // it can be switched back.
 func (v *Violations) delivery(p path, pr Profile, maxURL int) {

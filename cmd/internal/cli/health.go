@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/dispatch/event"
 )
 
 func healthCommand(o *Options) *cobra.Command {
@@ -60,6 +61,11 @@ func (r *remote) writeEventHealth(w *tabwriter.Writer, h client.EventHealth) {
 	}
 	for _, x := range h.Webhooks {
 		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\t%s\n", harmless(x.Account), harmless(cmp.Or(x.ProfileID, "(per-event URLs)")), harmless(string(x.Trouble)), x.Pending, x.Dead, r.showTime(x.WaitingSince))
+	}
+	for _, x := range h.Webhooks {
+		if x.Trouble == event.TroubleDisabled {
+			fmt.Fprintf(w, "\n%s\n", r.disabling(x))
+		}
 	}
 	if h.Truncated {
 		fmt.Fprintln(w, "\nOnly the worst are listed.")

@@ -72,8 +72,8 @@ func kinds() []*kind {
 		},
 		{
 			name: "profile", plural: "profiles", aliases: []string{"prof"},
-			path: "/subscriptions/1/profiles", id: "profileId", fixed: []string{"disabledReason"},
-			columns: []column{{"PROFILE", "profileId"}, {"WEBHOOK", "webhook.notifyUrl"}, {"SECURITY", "security.authId"}, {"CERTIFICATE", "clientCertificateId"}, {"ENABLED", "enabled"}},
+			path: "/subscriptions/1/profiles", id: "profileId", fixed: []string{"disabledReason", "disabledBy", "disabledAt"},
+			columns: []column{{"PROFILE", "profileId"}, {"WEBHOOK", "webhook.notifyUrl"}, {"SECURITY", "security.authId"}, {"CERTIFICATE", "clientCertificateId"}, {"ENABLED", "enabled"}, {"PAUSED", "paused"}},
 			filters: []option{
 				search,
 				{flag: "security", at: "authId", help: "`ID` of the security setting that it uses", ids: "security"},
@@ -87,7 +87,8 @@ func kinds() []*kind {
 				{flag: "rate-limit", at: "rateLimit", form: formNumber, help: "requests per second at most"},
 				{flag: "transform", at: "transform", help: "CEL expression that makes the payload to send"},
 				{flag: "ordering", at: "ordering", help: "NONE, KEY or STRICT", values: func() []string { return []string{"NONE", "KEY", "STRICT"} }},
-				{flag: "enabled", at: "enabled", form: formBool, help: "deliver events; with --enabled=false pending ones wait and new ones are skipped"},
+				{flag: "enabled", at: "enabled", form: formBool, help: "deliver events; with --enabled=false new ones are skipped and cannot be sent later, see --paused"},
+				{flag: "paused", at: "paused", form: formBool, help: "keep events waiting, new ones too; --paused=false sends them"},
 			},
 			example: "profile shop --webhook https://hooks.shop.example/belfry",
 		},

@@ -61,7 +61,7 @@ func TestGet_list(t *testing.T) {
 		"GET /subscriptions/1/profiles/one":                        `{"profileId":"one","createdAt":"2026-11-23T10:00:00.123Z"}`,
 	})
 	for form, want := range map[string]string{
-		"table": "PROFILE  WEBHOOK     SECURITY  CERTIFICATE  ENABLED\none      https://x/  -         -            yes\ntwo      -           -         -            no\n",
+		"table": "PROFILE  WEBHOOK     SECURITY  CERTIFICATE  ENABLED  PAUSED\none      https://x/  -         -            yes      -\ntwo      -           -         -            no       -\n",
 		"json":  "[\n  {\n    \"profileId\": \"one\",\n    \"webhook\": {\n      \"notifyUrl\": \"https://x/\"\n    }\n  },\n  {\n    \"profileId\": \"two\",\n    \"enabled\": false\n  }\n]\n",
 		"yaml":  "- profileId: one\n  webhook:\n    notifyUrl: https://x/\n- profileId: two\n  enabled: false\n",
 	} {

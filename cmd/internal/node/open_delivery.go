@@ -83,7 +83,7 @@ func (n *Node) openDelivery() (err error) {
 		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Peers: n.members.others,
 		Deliveries: n.dispatcher, Attempts: n.attempts, Outbox: n.outboxes,
 		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: n.roomToResend, EndIncident: n.dispatcher.EndIncident,
-		Attempted: n.attempts, Unmatched: n.unmatched, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles,
+		Attempted: n.attempts, Unmatched: n.unmatched, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Account: n.store.Account,
 	})
 	close(n.canAsk)
 	if n.publisher, err = publish.New(publish.Options{

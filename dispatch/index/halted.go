@@ -1,0 +1,73 @@
+package index
+
+import (
+	"iter"
+	"strings"
+
+	"example.com/belfry/fsm/model"
+)
+
+// halted is a profile that is disabled or paused.
+type halted struct {
+	account, id string
+	intake      model.Intake
+}
+
+func (t *Table) profileHash(account, id string) uint32 { return t.shardKey(account, id) }
+
+// intake is what becomes of new events for a profile.
+func (t *Table) intake(account, id string) model.Intake {
+	if ref, ok := t.haltedRef(account, id); ok {
+		return t.profiles.at(ref).intake
+	}
+	return model.IntakeQueue
+}
+
+// Keeps reports whether belfry has disabled a profile, so that the events which match it are to be
+// kept as dead letters. The account may be given by its EventName.
+func (t *Table) Keeps(account, profileID string) bool {
+	return t.intake(model.AccountOf(account), profileID) == model.IntakeKeep
+}
+
+func (t *Table) haltedRef(account, id string) (ref uint32, ok bool) {
+	if t.off == 0 {
+		return 0, false
+	}
+	hash := t.profileHash(account, id)
+	for _, e := range t.halted.find(hash) {
+		if e.hash != hash {
+			continue
+		}
+		if p := t.profiles.at(e.ref); p.account == account && p.id == id {
+			return e.ref, true
+		}
+	}
+	return 0, false
+}
+
+// Halted yields the account and the id of the disabled and the paused profiles of an account, or of
+// all for "", in no particular order. Its cost grows with those of all accounts.
+func (t *Table) Halted(account string) iter.Seq2[string, string] {
+	return func(yield func(string, string) bool) {
+		for ref := range t.profiles.size {
+			if p := t.profiles.at(ref); p.id != "" && (account == "" || p.account == account) && !yield(p.account, p.id) {
+				return
+			}
+		}
+	}
+}
+
+// switched records whether a profile is disabled or paused. p is zero for one that was deleted.
+func (u *update) switched(account, id string, p *model.Profile) {
+	hash := u.t.profileHash(account, id)
+	if ref, is := u.t.haltedRef(account, id); is {
+		u.t.profiles.drop(u.edit, ref)
+		u.t.halted.remove(u.edit, entry{hash, ref})
+		u.t.off--
+	}
+	if p.Halted() {
+		ref := u.t.profiles.put(u.edit, halted{strings.Clone(account), strings.Clone(id), p.Intake()})
+		u.t.halted.insert(u.edit, entry{hash, ref})
+		u.t.off++
+	}
+}

@@ -1,0 +1,45 @@
+package query
+
+import (
+	"iter"
+	"time"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/stats"
+	"example.com/belfry/fsm/model"
+)
+
+// halt is why nothing is delivered to a profile; zero: it is neither disabled nor paused.
+type halt struct {
+	trouble    event.Trouble
+	by, reason string
+	at         time.Time
+}
+
+// halted yields the disabled and the paused profiles of an account, or of all for "". They come
+// from the config, so every node knows them, also after a restart.
+func (s *Service) halted(account string) iter.Seq2[stats.Webhook, halt] {
+	return func(yield func(stats.Webhook, halt) bool) {
+		if s.o.Index == nil {
+			return
+		}
+		for owner, id := range s.o.Index.Snapshot().Halted(model.AccountOf(account)) {
+			a := model.Account{ID: owner}
+			p, err := s.o.Config.Profile(owner, id)
+			if err == nil && s.o.Account != nil {
+				a, err = s.o.Account(owner)
+			}
+			if err != nil || !p.Halted() { // changed this moment
+				continue
+			}
+			h := halt{trouble: event.TroublePaused}
+			if p.Disabled {
+				h.trouble, h.reason = event.TroubleDisabled, p.DisabledReason
+				h.by, h.at = p.Disabling()
+			}
+			if !yield(stats.Webhook{Account: a.EventName(), ProfileID: id}, h) {
+				return
+			}
+		}
+	}
+}

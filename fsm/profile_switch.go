@@ -1,0 +1,79 @@
+package fsm
+
+import (
+	"context"
+	"time"
+
+	"example.com/belfry/fsm/model"
+)
+
+// switched completes a profile that a command creates or changes: who disabled it and when, and
+// when its deliveries could go on. old is zero for a new one.
+//
+// INV fsm-disabled-stays-kept: a patch that repeats "disabled" without speaking of the reason leaves
+// the reason alone, so writing back what was read never turns kept events into skipped ones.
+func (t *txn) switched(old model.Profile, p *model.Profile, c model.ProfilePatch) {
+	if t.level() < model.LevelThree {
+		return
+	}
+	if old.Disabled && p.Disabled && !c.DisabledReason.Set {
+		p.DisabledReason = old.DisabledReason
+	}
+	switch {
+	case !p.Disabled:
+		p.DisabledBy, p.DisabledAt = "", time.Time{}
+	case old.Disabled && p.DisabledReason == old.DisabledReason:
+		p.DisabledBy, p.DisabledAt = old.Disabling()
+	default:
+		p.DisabledBy, p.DisabledAt = t.head.By.Name, t.at()
+	}
+	if old.Halted() && !p.Halted() {
+		p.ResumedAt = t.at()
+	}
+}
+
+// allowsPause refuses to pause a profile while a node could not apply that. Until then a
+// member that ends a pause is left out: there can be none.
+func (w *Writer) allowsPause(paused *model.Opt[bool], field string) error {
+	if !paused.Set {
+		return nil
+	}
+	level, err := w.o.Store.FeatureLevel()
+	switch {
+	case err != nil || level >= model.LevelThree:
+		return err
+	case paused.Value:
+		return &model.Error{Code: model.CodeConflict, Field: field, Message: "needs all nodes to run this version of belfry: upgrade the others first"}
+	}
+	*paused = model.Opt[bool]{}
+	return nil
+}
+
+// DisableGone disables a profile because a request to url was answered with 410, and reports
+// whether it did. createdIndex tells the profile from a later one with its id. A profile that is
+// disabled already, or no longer delivers there, stays as it is.
+//
+// INV fsm-gone-of-current-url: the change names the version of the profile that has this URL, so
+// Apply refuses it if the profile was changed in between. That needs feature level two.
+func (w *Writer) DisableGone(ctx context.Context, account, id string, createdIndex uint64, url string) (bool, error) {
+	ctx, cancel := w.bound(ctx)
+	defer cancel()
+	for try := 1; ; try++ {
+		p, err := w.o.Store.Profile(account, id)
+		if err != nil || p.CreatedIndex != createdIndex || p.URL != url || p.Pulls() || p.Disabled {
+			return false, err
+		}
+		c := UpdateProfile{Header: w.head(model.Actor{Name: model.SystemActor}), Account: account, ID: id, Patch: model.ProfilePatch{
+			Enabled: model.Some(false), DisabledReason: model.Some(model.ReasonGone),
+		}}
+		if w.AllowsLevelTwo() == nil {
+			c.Seen = p.Version()
+		}
+		if err = w.propose(ctx, c, nil); model.CodeOf(err) != model.CodeChanged || try == maxConflictTries {
+			return err == nil, err
+		}
+		if err := w.o.CatchUp(ctx); err != nil {
+			return false, err
+		}
+	}
+}

@@ -1,0 +1,145 @@
+package fsm
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"example.com/belfry/fsm/model"
+)
+
+// switchWriter has the profile p of the account default, at a feature level.
+func switchWriter(t *testing.T, level uint64) (*Writer, model.Profile) {
+	t.Helper()
+	w, _, _ := newWriter(t)
+	if err := w.SetFeatureLevel(t.Context(), actor, level); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := w.CreateProfile(t.Context(), actor, model.ProfileDraft{Profile: testProfile("default", "p")}); err != nil {
+		t.Fatal(err)
+	}
+	return w, patched(t, w, model.ProfilePatch{})
+}
+
+// patched changes p a minute after the last change, and returns the result.
+func patched(t *testing.T, w *Writer, patch model.ProfilePatch) model.Profile {
+	t.Helper()
+	now := w.o.Now().Add(time.Minute)
+	w.o.Now = func() time.Time { return now }
+	if _, err := w.UpdateProfile(t.Context(), actor, "default", "p", patch); err != nil {
+		t.Fatal(err)
+	}
+	p, err := w.o.Store.Profile("default", "p")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+func disableGone(t *testing.T, w *Writer, p model.Profile, want bool) model.Profile {
+	t.Helper()
+	if did, err := w.DisableGone(t.Context(), p.Account, p.ID, p.CreatedIndex, p.URL); did != want || err != nil {
+		t.Fatalf("disabled: %v, %v; want %v", did, err, want)
+	}
+	p, _ = w.o.Store.Profile(p.Account, p.ID)
+	return p
+}
+
+// INV fsm-disabled-stays-kept.
+func TestProfile_disabling(t *testing.T) {
+	t.Parallel()
+	w, p := switchWriter(t, model.LevelThree)
+	check := func(step string, p model.Profile, intake model.Intake, by string, at time.Time) {
+		t.Helper()
+		if gotBy, gotAt := p.Disabling(); p.Intake() != intake || gotBy != by || !gotAt.Equal(at) {
+			t.Errorf("%s: intake %d, by %q at %v; want %d, %q, %v", step, p.Intake(), gotBy, gotAt, intake, by, at)
+		}
+	}
+	gone := disableGone(t, w, p, true)
+	check("410", gone, model.IntakeKeep, "system", gone.UpdatedAt)
+	check("written back", patched(t, w, model.ProfilePatch{Enabled: model.Some(false), RateLimit: model.Some(5)}), model.IntakeKeep, "system", gone.UpdatedAt)
+	check("paused too", patched(t, w, model.ProfilePatch{Paused: model.Some(true)}), model.IntakeQueue, "system", gone.UpdatedAt)
+	p = patched(t, w, model.ProfilePatch{Enabled: model.Some(false), DisabledReason: model.Null[string]()})
+	check("taken over", p, model.IntakeSkip, actor.Name, p.UpdatedAt)
+	check("410 for a person's", disableGone(t, w, p, false), model.IntakeSkip, actor.Name, p.UpdatedAt)
+	p = patched(t, w, model.ProfilePatch{Enabled: model.Some(true)})
+	if check("enabled", p, model.IntakeQueue, "", time.Time{}); !p.ResumedAt.IsZero() || p.DisabledBy != "" {
+		t.Errorf("still paused: %+v", p)
+	}
+	if p = patched(t, w, model.ProfilePatch{Paused: model.Null[bool]()}); p.Halted() || !p.ResumedAt.Equal(p.UpdatedAt) {
+		t.Errorf("resumed: %+v", p)
+	}
+}
+
+func TestProfile_switchesBelowLevelThree(t *testing.T) {
+	t.Parallel()
+	w, p := switchWriter(t, model.LevelTwo)
+	paused, pause := testProfile("default", "q"), model.ProfilePatch{Paused: model.Some(true)}
+	paused.Paused = true
+	_, errCreate := w.CreateProfile(t.Context(), actor, model.ProfileDraft{Profile: paused})
+	_, errUpdate := w.UpdateProfile(t.Context(), actor, "default", "p", pause)
+	_, errNew := w.Together(t.Context(), actor, []model.ObjectChange{{Entity: model.EntityProfile, Account: "default", ID: "q", Profile: &paused}}, nil, true)
+	_, errOld := w.Together(t.Context(), actor, []model.ObjectChange{{Entity: model.EntityProfile, Account: "default", ID: "p", ProfilePatch: &pause}}, nil, true)
+	for i, err := range []error{errCreate, errUpdate, errNew, errOld} {
+		if model.CodeOf(err) != model.CodeConflict {
+			t.Errorf("pause %d: %v", i, err)
+		}
+	}
+	resume := model.Some(false)
+	if err := w.allowsPause(&resume, "paused"); err != nil || resume.Set {
+		t.Errorf("a member that older nodes do not know is proposed: %+v, %v", resume, err)
+	}
+	gone := disableGone(t, w, p, true)
+	if gone.DisabledBy != "" || !gone.DisabledAt.IsZero() {
+		t.Errorf("members of level three are stored: %+v", gone)
+	}
+	if err := w.SetFeatureLevel(t.Context(), actor, model.LevelThree); err != nil {
+		t.Fatal(err)
+	}
+	p = patched(t, w, model.ProfilePatch{RateLimit: model.Some(5)})
+	if by, at := p.Disabling(); p.Intake() != model.IntakeKeep || by != "system" || !at.Equal(gone.UpdatedAt) {
+		t.Errorf("after the upgrade: %+v", p)
+	}
+}
+
+// overtaken lets another change reach the log first.
+type overtaken struct {
+	Proposer
+	first func()
+}
+
+func (o *overtaken) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error) {
+	if first := o.first; first != nil {
+		o.first = nil
+		first()
+	}
+	return o.Proposer.Propose(ctx, cmd)
+}
+
+// INV fsm-gone-of-current-url.
+func TestWriter_DisableGone(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		meanwhile model.ProfilePatch
+		disables  bool
+	}{
+		"another URL":     {model.ProfilePatch{URL: model.Some("https://new.example/")}, false},
+		"polled":          {model.ProfilePatch{Delivery: model.Some(model.DeliveryPull)}, false},
+		"a person's":      {model.ProfilePatch{Enabled: model.Some(false)}, false},
+		"any other thing": {model.ProfilePatch{RateLimit: model.Some(5)}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			for _, level := range []uint64{model.LevelTwo, model.LevelThree} {
+				w, p := switchWriter(t, level)
+				namesake := p
+				namesake.CreatedIndex--
+				disableGone(t, w, namesake, false)
+				w.o.Proposer = &overtaken{w.o.Proposer, func() { patched(t, w, c.meanwhile) }}
+				if p = disableGone(t, w, p, c.disables); (p.DisabledReason != "") != c.disables {
+					t.Errorf("level %d: %+v", level, p)
+				}
+			}
+		})
+	}
+}
