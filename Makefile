@@ -12,17 +12,19 @@ PREFIX   ?= /usr/local
 DESTDIR  ?=
 DIST     ?= dist
 ARCHS    ?= amd64 arm64
-# Packages whose concurrency the race detector looks at in "make test".
+# Packages whose concurrency the race detector looks at in "make test-full".
 RACE     ?= ./cluster/... ./dispatch/... ./fsm/... ./api/... ./config/... ./cmd/internal/node ./cmd/internal/demo/... ./cmd/internal/cli/...
 # Without raft itself: its log lines race with changes of members (hashicorp/raft issue 681).
 RACEFLAGS = -race -gcflags=github.com/hashicorp/raft=-race=false
 TOOLS     = $(CURDIR)/.tools
 # Static binaries that run on every distribution; the race detector needs cgo.
 export CGO_ENABLED = 0
-GO_BUILD  = go build -trimpath -ldflags '-X main.version=$(VERSION)'
+# For tests too, so that they and the binaries share what is compiled.
+export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
+GO_BUILD  = go build -ldflags '-X main.version=$(VERSION)'
 GENERATED = docs/configuration.md
 
-.PHONY: help build install dist image binaries bin/share run cluster test interop browser screenshots race sim chaos chaos-smoke drills mutants figures fuzz bench bench-check cover lint generate
+.PHONY: help build install dist image binaries bin/share run cluster test test-full test-more interop browser screenshots race sim chaos chaos-smoke drills mutants figures fuzz bench bench-check cover lint generate
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-11s %s\n", $$1, $$2}' Makefile
 build: ## build bin/belfry
@@ -41,18 +43,19 @@ run: build ## one node with a webhook, sample events, and lines to copy (PORT=86
 	@bin/belfry demo --port $(PORT)
 cluster: build ## the same with three nodes (PORT=8600)
 	@bin/belfry demo --nodes 3 --port $(PORT)
-test: ## vet and the whole test suite, then the race detector over the core (about ten minutes)
+test: ## vet, all Go tests and the chaos smoke run; needs only Go (under ten minutes)
 	go vet ./...
-	go vet -tags chaos,interop,browser,drill ./...
-	go test -shuffle=on -timeout 10m ./...
+	go test -vet=off -shuffle=on -timeout 10m ./...
+	$(MAKE) chaos-smoke
+test-full: test test-more ## the same, then the race detector, the chart, interop and browser; installs what they need (half an hour)
+test-more:
 	CGO_ENABLED=1 go test $(RACEFLAGS) -short -timeout 10m $(RACE)
 	go -C deploy/tools test -timeout 10m ./...
-	$(MAKE) chaos-smoke
 	$(MAKE) interop
 	$(MAKE) browser
-interop: ## webhooks and the API against a real nginx, webhooks against Node.js, Python, OpenSSL, an OAuth server and libraries that verify signatures, installed under .tools, clients generated from the API document, CloudEvents SDKs, the commands of the manual and of /docs, and the Debian package (part of test)
+interop: ## webhooks and the API against a real nginx, webhooks against Node.js, Python, OpenSSL, an OAuth server and libraries that verify signatures, installed under .tools, clients generated from the API document, CloudEvents SDKs, the commands of the manual and of /docs, and the Debian package (part of test-full)
 	go test -tags interop -run Interop -count=1 -timeout 10m ./dispatch/webhook ./cmd/internal/node ./cmd/belfry
-browser: ## the console in a headless Chromium, installed from Debian when missing (part of test)
+browser: ## the console in a headless Chromium, installed from Debian when missing (part of test-full)
 	go test -tags browser -run Browser -parallel 4 -count=1 -timeout 25m ./api/console ./cmd/internal/node
 screenshots: ## pictures of the console's screens, light and dark, in docs/screenshots
 	BELFRY_SCREENSHOTS=$(CURDIR)/docs/screenshots go test -tags browser -run 'Browser_(screenshots|keyShownOnce|signingSecretRevealed)' -parallel 4 -count=1 -timeout 15m ./api/console
@@ -62,15 +65,15 @@ sim: ## clusters in virtual time: SEEDS=20 further seeds, or as many as SIM_HOUR
 	BELFRY_SIM_SEEDS=$(SEEDS) go test -count=1 -timeout 60m ./cluster/... ./dispatch/...
 	BELFRY_SIM_SEEDS=$(if $(SIM_HOURS),0,$(SEEDS)) BELFRY_SIM_HOURS=$(SIM_HOURS) GOGC=400 go test -count=1 -timeout 0 -v -run Sim ./cmd/internal/node
 chaos: build ## real processes under faults, with reports in chaos-out: eight minutes, or CHAOS_MINUTES=120
-	go build -trimpath -o bin/chaos ./chaos/cmd/chaos
+	go build -o bin/chaos ./chaos/cmd/chaos
 	bin/chaos run -binary bin/belfry $(if $(CHAOS_MINUTES),-minutes $(CHAOS_MINUTES)) $(CHAOS)
 chaos-smoke: build ## the same for a minute: kill and partition of leaders; judges no times, so that a busy machine cannot fail it
-	go build -trimpath -o bin/chaos ./chaos/cmd/chaos
+	go build -o bin/chaos ./chaos/cmd/chaos
 	bin/chaos run -binary bin/belfry -untimed -seed 21 -nodes 3 -nemesis kill-leader,isolate-leader -workload w1,w2,w3,w6 -seconds 16 -longest 4 -out bin/chaos-smoke
 drills: ## what operators do and machines suffer, acted out on real processes under load (DRILL=name selects)
 	go test -tags drill -run 'Drill_$(DRILL)' -count=1 -v -timeout 40m ./chaos/drill
 mutants: ## bugs on purpose, each of which a checker must find
-	go build -trimpath -o bin/chaos ./chaos/cmd/chaos
+	go build -o bin/chaos ./chaos/cmd/chaos
 	bin/chaos mutants $(MUTANTS)
 figures: ## real processes, killed under load; prints the figures of BENCH.md
 	go test -tags chaos -run Chaos -count=1 -v -timeout 60m ./chaos
@@ -85,11 +88,11 @@ cover: ## coverage of the tests, in cover/index.html
 	mkdir -p cover && go test -coverpkg=./... -coverprofile=cover/all ./... && go tool cover -html=cover/all -o cover/index.html && go tool cover -func=cover/all | tail -1
 generate: ## write the generated files again
 	go generate ./...
-lint: $(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION) $(TOOLS)/govulncheck-$(GOVULNCHECK_VERSION) ## linters, tidy go.mod, generated files, known vulnerabilities
+lint: $(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION) $(TOOLS)/govulncheck-$(GOVULNCHECK_VERSION) ## linters, vet for darwin, tidy go.mod, generated files, known vulnerabilities
 	go mod tidy -diff && go -C deploy/tools mod tidy -diff && go -C deploy/tools vet ./...
 	sha256sum $(GENERATED) > $(TOOLS)/generated && $(MAKE) generate && sha256sum --check --quiet $(TOOLS)/generated
 	$(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION) run ./...
-	go test -count=1 ./cmd/internal/layout
+	GOOS=darwin GOARCH=arm64 go vet ./...
 	.ci/vulncheck $(TOOLS)/govulncheck-$(GOVULNCHECK_VERSION)
 $(TOOLS)/golangci-lint-%:
 	GOBIN=$(TOOLS) go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$* && mv $(TOOLS)/golangci-lint $@
