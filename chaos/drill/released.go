@@ -12,11 +12,17 @@ import (
 // understood by every later build.
 const ReleasedCommit = "c3ac03b"
 
-// Released builds the released commit from the repository's history. Where there
-// is none, as in an archive of the sources, the drill is skipped.
+// Released builds the first release, unless BELFRY_RELEASED names its binary.
 func Released(tb testing.TB) string {
 	tb.Helper()
-	if path := os.Getenv("BELFRY_RELEASED"); path != "" {
+	return Release(tb, ReleasedCommit)
+}
+
+// Release builds a released commit from the repository's history. Where there
+// is none, as in an archive of the sources, the drill is skipped.
+func Release(tb testing.TB, commit string) string {
+	tb.Helper()
+	if path := os.Getenv("BELFRY_RELEASED"); path != "" && commit == ReleasedCommit {
 		return path
 	}
 	dir := tb.TempDir()
@@ -29,10 +35,10 @@ func Released(tb testing.TB) string {
 	}
 	top, err := run("", "git", "rev-parse", "--show-toplevel")
 	if err == nil {
-		_, err = run(string(bytes.TrimSpace(top)), "git", "archive", "--output", archive, ReleasedCommit)
+		_, err = run(string(bytes.TrimSpace(top)), "git", "archive", "--output", archive, commit)
 	}
 	if err != nil {
-		tb.Skipf("the history of the repository has no commit %s to build", ReleasedCommit)
+		tb.Skipf("the history of the repository has no commit %s to build", commit)
 	}
 	if err := os.Mkdir(src, 0o700); err != nil {
 		tb.Fatal(err)

@@ -3,17 +3,28 @@
 package drill
 
 import (
+	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"example.com/belfry/fsm/model"
 )
 
-// TestDrill_upgrade: three nodes go from the released build to this one, one
+// TestDrill_upgrade: three nodes go from each released build to this one, one
 // after the other, under load. In between they work as one cluster with equal
 // states, one goes back, and only the last upgrade raises the feature level.
 func TestDrill_upgrade(t *testing.T) {
+	for _, commit := range []string{ReleasedCommit, "033c351"} {
+		t.Run(commit, func(t *testing.T) { upgrade(t, Release(t, commit)) })
+	}
+}
+
+func upgrade(t *testing.T, old string) {
+	t.Helper()
 	s := New(t)
-	old := Released(t)
 	var ns []*Node
 	for _, name := range []string{"n1", "n2", "n3"} {
 		how := []string{"--bootstrap"}
@@ -52,20 +63,15 @@ func TestDrill_upgrade(t *testing.T) {
 	restart(ns[0], "")
 	restart(ns[1], "")
 	pause()
-	for _, n := range ns {
-		if strings.Contains(n.Log(), "supports the new feature level") {
-			t.Errorf("%s raised the level while n3 ran the released build", n.Name)
-		}
+	raised := func() bool {
+		line := regexp.MustCompile(fmt.Sprintf(`supports the new feature level.*level\W+%d\b`, model.FeatureLevel))
+		return slices.ContainsFunc(ns, func(n *Node) bool { return line.MatchString(n.Log()) })
+	}
+	if raised() {
+		t.Error("the level was raised while n3 ran the released build")
 	}
 	restart(ns[2], "")
-	s.Wait("the cluster is raised to the feature level of this build", func() bool {
-		for _, n := range ns {
-			if strings.Contains(n.Log(), "supports the new feature level") {
-				return true
-			}
-		}
-		return false
-	})
+	s.Wait("the cluster is raised to the feature level of this build", raised)
 	s.For(2 * time.Second)
 	load.Pause()
 	s.Equal(ns...)

@@ -132,7 +132,7 @@ func startAgain(tb testing.TB, n *testNode) (*Node, error) {
 // new cluster, with what was pending and dead.
 func TestReleased_recover(t *testing.T) {
 	t.Parallel()
-	dir := releasedNode(t)
+	dir := releasedNode(t, releasedFolder)
 	r, err := datadir.Recover(t.Context(), datadir.RecoverOptions{NodeID: "n1", DataDir: dir, PeerAddress: "127.0.0.1:1"})
 	if err != nil || r.Owed != 3 || r.DeadLetters != 3 || r.ConfigIndex < releasedConfigIndex || r.EventsIndex < releasedEventsIndex {
 		t.Fatalf("recovered %+v, %v", r, err)

@@ -36,9 +36,9 @@ const (
 )
 
 // releasedNode unpacks the data directory.
-func releasedNode(tb testing.TB) string {
+func releasedNode(tb testing.TB, folder string) string {
 	tb.Helper()
-	f, err := os.Open(filepath.Join(releasedFolder, "node.tar.gz"))
+	f, err := os.Open(filepath.Join(folder, "node.tar.gz"))
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -81,7 +81,7 @@ func unpack(path string, r io.Reader) (err error) {
 // those that the released build computed.
 func TestReleased_state(t *testing.T) {
 	t.Parallel()
-	dir := releasedNode(t)
+	dir := releasedNode(t, releasedFolder)
 	store, err := fsm.Open(fsm.Options{Path: filepath.Join(dir, "config.db")})
 	if err != nil {
 		t.Fatal(err)
@@ -110,7 +110,7 @@ func TestReleased_state(t *testing.T) {
 // secrets, and has what is pending with its attempts.
 func TestReleased_node(t *testing.T) {
 	t.Parallel()
-	dir := releasedNode(t)
+	dir := releasedNode(t, releasedFolder)
 	cfg := config.Default()
 	cfg.NodeID, cfg.DataDir, cfg.Dev, cfg.Bootstrap = "n1", dir, true, true
 	cfg.APIAddr, cfg.PeerAddr = "127.0.0.1:0", "127.0.0.1:0"
