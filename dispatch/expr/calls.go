@@ -5,10 +5,9 @@ import (
 	"fmt"
 	"regexp"
 	"regexp/syntax"
-	"sync"
+	"strings"
 
 	"cel.dev/cel-go/common/functions"
-	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/overloads"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
@@ -18,99 +17,91 @@ import (
 // maxPatternSize limits the instructions of a regular expression.
 const maxPatternSize = 2000
 
-// guardCalls replaces calls that need more than cel-go does. It charges a call after it was
-// made, which is too late for those that can take far more than the size of their arguments.
-func guardCalls(maxCost uint64) interpreter.InterpretableDecoratorV2 {
-	return func(step interpreter.InterpretableV2) (interpreter.InterpretableV2, error) {
-		call, ok := step.(interpreter.InterpretableCall)
-		if !ok {
+// call takes the place of cel-go's. That charges a call after it was made, which is too late for
+// those that can take far more than the size of their arguments, and cannot wait for a turn.
+type call struct {
+	id   int64
+	name string
+	args []interpreter.InterpretableV2
+	run  function
+	free bool // a helper, which is not in the source
+}
+
+// guardCalls replaces the calls of an expression.
+func guardCalls(step interpreter.InterpretableV2) (interpreter.InterpretableV2, error) {
+	made, ok := step.(interpreter.InterpretableCall)
+	if !ok {
+		return step, nil
+	}
+	c := &call{id: made.ID(), name: made.Function(), args: made.Args()}
+	switch c.run, c.free = helpers[c.name]; {
+	case c.name == asKey:
+		if member, ok := c.args[0].(interpreter.InterpretableAttribute); ok {
+			c.args = []interpreter.InterpretableV2{uncounted{member}}
+		}
+	case c.free:
+	case c.name == overloads.Matches:
+		run, size, err := matcher(c.args[len(c.args)-1])
+		if err != nil {
+			return nil, err
+		}
+		// The price needs the size of the pattern, and nothing needs its text any more.
+		c.run, c.args = plainly(run), []interpreter.InterpretableV2{c.args[0], interpreter.NewConstValue(c.id, types.Int(size))}
+	case strings.HasPrefix(c.name, "yaml."):
+		return nil, errors.New(c.name + " is not available, because its work has no bound: use json.encode and json.parse")
+	default:
+		if c.run = library()[c.name]; c.run == nil {
 			return step, nil
 		}
-		name, args := call.Function(), call.Args()
-		run := guarded()[name]
-		if name == overloads.Matches {
-			var size int
-			var err error
-			if run, size, err = matcher(args[len(args)-1]); err != nil {
-				return nil, err
-			}
-			// The price needs the size of the pattern, and nothing needs its text any more.
-			args = []interpreter.InterpretableV2{args[0], interpreter.NewConstValue(call.ID(), types.Int(size))}
-		}
-		if run == nil {
-			return step, nil
-		}
-		return interpreter.NewCall(call.ID(), name, "", args, func(values ...ref.Val) ref.Val {
-			if price(name, values) > maxCost {
-				return types.NewErr("too expensive") // the price is charged next, which ends the evaluation
-			}
-			return run(values...)
-		}), nil
 	}
+	return c, nil
 }
 
-// guarded are the functions that guardCalls replaces.
-var guarded = sync.OnceValue(func() map[string]functions.FunctionOp {
-	all := map[string]functions.FunctionOp{
-		operators.Equals:    func(v ...ref.Val) ref.Val { return types.Equal(v[0], v[1]) },
-		operators.NotEquals: func(v ...ref.Val) ref.Val { return types.Bool(types.Equal(v[0], v[1]) != types.True) },
-	}
-	for _, name := range []string{"format", "indexOf", "lastIndexOf", "split", "replace", "join"} {
-		all[name] = builtIn(name)
-	}
-	for _, name := range []string{operators.In, operators.Less, operators.LessEquals, operators.Greater, operators.GreaterEquals} {
-		all[name] = operator(name)
-	}
-	for _, name := range []string{operators.Add, operators.Subtract, operators.Multiply, operators.Divide} {
-		all[name] = mixingNumbers(operator(name))
-	}
-	return all
-})
+func (c *call) ID() int64        { return c.id }
+func (c *call) Function() string { return c.name }
+func (*call) OverloadID() string { return "" }
 
-// builtIn is cel-go's implementation of a function, for arguments of any type.
-func builtIn(name string) functions.FunctionOp {
-	bindings, err := language().Functions()[name].Bindings()
-	for _, b := range bindings {
-		if b.Operator != name {
-			continue
-		}
-		return func(v ...ref.Val) ref.Val {
-			switch {
-			case !v[0].Type().HasTrait(b.OperandTrait):
-				return types.NoSuchOverloadErr()
-			case b.Binary != nil && len(v) == 2:
-				return b.Binary(v[0], v[1])
-			}
-			return b.Function(v...)
-		}
-	}
-	panic(fmt.Sprintf("expr: no function %s: %v", name, err))
+func (c *call) Eval(vars interpreter.Activation) ref.Val {
+	return interpreter.EvalActivation(vars, c.Exec)
 }
 
-// operator is builtIn with an error that names the types, in place of "no such overload".
-func operator(name string) functions.FunctionOp {
-	run := builtIn(name)
-	sign, _ := operators.FindReverse(name)
-	return func(v ...ref.Val) ref.Val {
-		out := run(v...)
-		if err, failed := out.(*types.Err); failed && err.Error() == "no such overload" {
-			return types.NewErr("cannot evaluate %s %s %s: check the types, or convert with double() or string()", v[0].Type().TypeName(), sign, v[1].Type().TypeName())
+func (c *call) Exec(frame *interpreter.ExecutionFrame) ref.Val {
+	found, _ := frame.ResolveName(varInput)
+	in, _ := found.(*Input)
+	below := len(in.stack)
+	defer func() { in.stack = in.stack[:below] }()
+	for _, arg := range c.args {
+		v := arg.Exec(frame)
+		if types.IsError(v) {
+			return v
 		}
-		return out
+		in.stack = append(in.stack, v)
 	}
+	values, costs := in.stack[below:], frame.CostTracker()
+	if !c.free {
+		costs.EvalVarArgs(frame, c.id, c, values, nil) // ends the evaluation at its limit
+	}
+	if !in.reach(costs.ActualCost()) {
+		panic(interpreter.EvalCancelledError{Cause: interpreter.ContextCancelled}) // as cel-go ends one
+	}
+	out := c.run(in, values)
+	if c.name == jsonEncode { // objects of the payload keep their bytes, which nothing has counted
+		costs.EvalUnary(frame, c.id, c, out, nil)
+	}
+	return out
 }
 
-// mixingNumbers lets whole and other numbers meet. JSON has one kind of number, so a price
-// is 0.05 in one event and 0 in the next.
-func mixingNumbers(run functions.FunctionOp) functions.FunctionOp {
-	return func(v ...ref.Val) ref.Val {
-		for i := range v {
-			if n, ok := v[i].(types.Int); ok && v[1-i].Type() == types.DoubleType {
-				v[i] = types.Double(n)
-			}
-		}
-		return run(v...)
+// uncounted reads a member as cel-go reads an index: without a step for the variable.
+type uncounted struct {
+	interpreter.InterpretableAttribute
+}
+
+func (u uncounted) Exec(frame *interpreter.ExecutionFrame) ref.Val {
+	v, err := u.Resolve(frame)
+	if err != nil {
+		return types.WrapErr(err)
 	}
+	return u.Adapter().NativeToValue(v)
 }
 
 // matcher compiles the pattern of a call of matches, and returns its size.

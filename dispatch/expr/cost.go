@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"math"
 	"strings"
 
 	"cel.dev/cel-go/cel"
@@ -20,6 +21,10 @@ const (
 
 	// bytesPerStep is how much of a string one step reads or writes.
 	bytesPerStep = 16
+	// parsedPerStep is how much JSON one step parses.
+	parsedPerStep = 4
+	// startCost is what a Work spends on an evaluation beside its steps.
+	startCost = 10
 	// zoneCost is that of loading a time zone.
 	zoneCost = 200
 )
@@ -29,8 +34,15 @@ const (
 type prices struct{}
 
 func (prices) CallCost(function, _ string, args []ref.Val, _ ref.Val) *uint64 {
-	return new(price(function, args))
+	steps := price(function, args)
+	if steps < uint64(len(smallPrices)) {
+		return &smallPrices[steps]
+	}
+	return new(steps)
 }
+
+// smallPrices spare most calls an allocation.
+var smallPrices = [...]uint64{0, 1, 2, 3, 4, 5, 6, 7}
 
 // price is an upper bound for the work of a call, known before it is made.
 //
@@ -46,8 +58,23 @@ func price(function string, args []ref.Val) uint64 {
 		steps += count(args[0]) * whole(args[1])
 	case operators.Add: // lists are chained, not copied
 		steps += count(args[last])
-	case operators.Equals, operators.NotEquals, "format", "unwrapOpt", "optional.unwrap":
+	case operators.Equals, operators.NotEquals, "format", "unwrapOpt", "optional.unwrap", jsonEncode, mathLeast, mathMost:
 		steps = weigh(args[last], steps)
+	case jsonParse: // each level of nesting reads its text again
+		source := text(args[0])
+		steps += len(source)/parsedPerStep + len(source)*(strings.Count(source, "[")+strings.Count(source, "{"))/(bytesPerStep*bytesPerStep)
+	case mapInsert:
+		if more, ok := args[last].(*object); ok && last == 1 {
+			for _, name := range more.names {
+				steps += 1 + length(name)/bytesPerStep
+			}
+		}
+	case operators.Modulo: // of doubles, it takes a round for each bit between the two
+		a, _ := double(plain(args[0]))
+		b, _ := double(plain(args[1]))
+		_, high := math.Frexp(float64(a))
+		_, low := math.Frexp(float64(b))
+		steps += max(0, high-low-64) / 4
 	case operators.In:
 		if args[last].Type() == types.ListType {
 			steps = weigh(args[last], steps)
@@ -91,12 +118,17 @@ func weigh(v ref.Val, steps int) int {
 	return steps
 }
 
-// length is that of a string or of bytes, else 0.
+// length is that of a string, of bytes or of a number that is as long as a text, else 0.
 func length(v ref.Val) int {
-	if b, ok := v.(types.Bytes); ok {
-		return len(b)
+	switch v := v.(type) {
+	case types.String:
+		return len(v)
+	case types.Bytes:
+		return len(v)
+	case *number:
+		return max(0, len(v.digits)-4*bytesPerStep)
 	}
-	return len(text(v))
+	return 0
 }
 
 // count is the size of a list or a map, else 0.
@@ -144,6 +176,6 @@ func meterLoops(tree *ast.AST) {
 			initial = build.NewCall(id+2, overloads.TypeConvertDyn, initial)
 		}
 		over := build.NewCall(id, loop, c.IterRange(), build.NewLiteral(id+1, types.Int(1+nodes/nodesPerStep)))
-		e.SetKindCase(build.NewComprehension(e.ID(), over, c.IterVar(), c.AccuVar(), initial, c.LoopCondition(), c.LoopStep(), c.Result()))
+		e.SetKindCase(build.NewComprehensionTwoVar(e.ID(), over, c.IterVar(), c.IterVar2(), c.AccuVar(), initial, c.LoopCondition(), c.LoopStep(), c.Result()))
 	}))
 }

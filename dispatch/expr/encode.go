@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"iter"
+	"slices"
 
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
@@ -16,9 +17,9 @@ import (
 // MaxResultBytes limits the payload that a transform makes.
 const MaxResultBytes = event.MaxEventBytes
 
-// encode writes a value as JSON. Objects of the payload keep their bytes.
-func encode(v ref.Val) (json.RawMessage, error) {
-	var w encoder
+// encode writes a value as JSON. Objects and numbers of the payload keep their bytes.
+func (in *Input) encode(v ref.Val) (json.RawMessage, error) {
+	w := encoder{in: in}
 	w.scalars = json.NewEncoder(&w.out)
 	w.scalars.SetEscapeHTML(false)
 	if err := w.value(v); err != nil {
@@ -28,12 +29,21 @@ func encode(v ref.Val) (json.RawMessage, error) {
 }
 
 type encoder struct {
+	in      *Input
 	out     bytes.Buffer
 	scalars *json.Encoder
 }
 
 func (w *encoder) value(v ref.Val) (err error) {
+	if !w.in.work.spend(1 + uint64(length(v)/bytesPerStep)) { //nolint:gosec // a length
+		return errNoTurn
+	}
 	switch v := v.(type) {
+	case *number:
+		if b, err := json.Marshal(v.Value()); err == nil && string(b) != v.digits {
+			w.in.revised = true
+		}
+		w.out.WriteString(v.digits)
 	case *object:
 		err = w.object(v)
 	case traits.Lister:
@@ -43,7 +53,7 @@ func (w *encoder) value(v ref.Val) (err error) {
 			return w.value(v.GetValue())
 		}
 		w.out.WriteString("null")
-	case types.Null:
+	case types.Null, *null:
 		w.out.WriteString("null")
 	case types.Duration:
 		return w.value(v.ConvertToType(types.StringType))
@@ -102,3 +112,7 @@ func items(of traits.Iterable) iter.Seq[ref.Val] {
 		}
 	}
 }
+
+func itemsOf(of traits.Iterable) []ref.Val { return slices.Collect(items(of)) }
+
+func newList(of []ref.Val) traits.Lister { return types.NewRefValList(types.DefaultTypeAdapter, of) }

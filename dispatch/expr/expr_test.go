@@ -55,7 +55,6 @@ var filters = []struct {
 	{`!has(payload.none) && payload.?none.orValue(3) == 3`, true, ""},
 
 	{`payload.to > 5`, true, "cannot evaluate string > int"},
-	{`payload.error > 5`, true, "cannot evaluate null_type > int"},
 	{`payload.count / 0 == 1`, true, "division by zero"},
 	{`payload.count.matches("a")`, true, "needs a string"},
 	{`payload.to`, true, "not true or false"},
@@ -94,6 +93,17 @@ func TestCheck(t *testing.T) {
 		{`status == "x"`, "members begin with payload."},
 		{`event.name == "x"`, "event has no member name: it has eventId, channel, event,"},
 		{`1 + 1`, "must be true or false"},
+		{`payload.a / 100.0 == "5"`, "no matching overload"},
+		{`payload.a / 100.0 == 5 && size(payload.b) == "5"`, "no matching overload"},
+		{`payload.a / 100.0 == [5]`, "no matching overload"},
+		{`(1 ? 1 : 2.5) == 1`, "no matching overload"},
+		{`timestamp("2026-05-02T10:00:00+000") < event.receivedAt`, "invalid timestamp argument"},
+		{`1.0 == 1 && duration("1 day") > duration("1s")`, "invalid duration argument"},
+		{`yaml.parse(payload.a).hasValue()`, "use json.encode and json.parse"},
+		{`payload.l.exists(json, json.size() > 1)`, ""},
+		{`payload.exists(k, event, event.id == 1)`, ""},
+		{"[" + strings.Repeat("1==1.0,", 570) + "] == []", ""},
+		{`[1]` + strings.Repeat(".transformMap(k, x, {x: x})", 50) + " == {}", ""},
 		{`payload.a.matches("(")`, "invalid matches argument"},
 		{`payload.a.matches(payload.b)`, "string literal"},
 		{`payload.a.matches("a{1000}b{998}")`, ""},
@@ -156,7 +166,8 @@ func TestTransform_resultSize(t *testing.T) {
 }
 
 func large() *event.Event {
-	return &event.Event{Payload: fmt.Appendf(nil, `{"s":%q,"l":[%s1]}`, strings.Repeat("a", 200_000), strings.Repeat("0,", 2000))}
+	return &event.Event{Payload: fmt.Appendf(nil, `{"s":%q,"l":[%s1],"blank":{%s},"long":%s,"deep":%q}`, strings.Repeat("a", 200_000), strings.Repeat("0,", 2000),
+		strings.Repeat(" ", 10_000), strings.Repeat("1", 10_000), strings.Repeat("[", 5000)+strings.Repeat("]", 5000))}
 }
 
 // expensive would each take seconds to years, or all memory.
@@ -174,6 +185,17 @@ var expensive = []string{
 	`[payload.s]` + strings.Repeat(".map(x, x + x)", 40) + ` == []`,
 	`[payload.l]` + strings.Repeat(".map(x, x + x)", 40) + ` == []`,
 	`[dyn(1)]` + strings.Repeat(".map(x, dyn([x, x]))", 40) + `.all(x, x == x)`,
+	`payload.l.all(i, a, payload.l.transformList(j, b, false, b) == [])`,
+	`payload.l.all(a, payload.l.transformMap(i, b, b).size() > 0)`,
+	`[payload.l.transformMap(i, b, b)].all(m, payload.l.transformMapEntry(i, b, m).size() > 0)`,
+	`payload.l.all(a, math.greatest(payload.l) > 0)`,
+	`payload.l.all(a, 1e308 % 1e-300 >= 0)`,
+	`[payload.s]` + strings.Repeat(".map(x, base64.encode(bytes(x)))", 40) + ` == []`,
+	`['"']` + strings.Repeat(".map(x, json.encode(x))", 40) + ` == []`,
+	`json.encode([dyn(1)]` + strings.Repeat(".map(x, dyn([x, x]))", 40) + `) == ""`,
+	`payload.l.map(a, json.encode(payload.blank)) == []`,
+	`payload.l.map(a, string(payload.long)) == []`,
+	`json.parse(payload.deep).hasValue()`,
 }
 
 // INV expr-cost-bounded.

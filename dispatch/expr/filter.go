@@ -24,7 +24,7 @@ func NewFilter(source string) *Filter {
 	if source == "" {
 		return nil
 	}
-	return &Filter{program{source: source, maxCost: MaxFilterCost}}
+	return &Filter{program{source: source, maxCost: MaxFilterCost, condition: true}}
 }
 
 // Source is the expression as it was written; empty for nil.
@@ -50,8 +50,8 @@ func (f *Filter) Check() error {
 // Passes reports whether the event is delivered. The error says why the filter could not
 // decide that.
 //
-// INV expr-error-delivers: a missing member makes a filter false; any other error lets the
-// event pass.
+// INV expr-error-delivers: a member that is missing or null makes a filter false; any other
+// error lets the event pass.
 func (f *Filter) Passes(in *Input) (bool, error) {
 	if f == nil {
 		return true, nil
@@ -78,12 +78,6 @@ func (f *Filter) decide(in *Input) (bool, error) {
 	return bool(passes), nil
 }
 
-// missing reports whether err is about a member or an item that the event lacks. cel-go
-// exports no type for these errors.
-func missing(err error) bool {
-	return strings.HasPrefix(err.Error(), "no such key: ") || strings.HasPrefix(err.Error(), "index out of bounds: ")
-}
-
 // Explain says why the event does not pass, with the values of the members that the filter
 // names. It is empty if the event passes.
 func (f *Filter) Explain(in *Input) string {
@@ -97,6 +91,9 @@ func (f *Filter) Explain(in *Input) string {
 	why := "is false"
 	if err != nil {
 		why += " (" + err.Error() + ")"
+	}
+	if !in.work.turn() {
+		return why
 	}
 	parsed, _ := language().Parse(f.program.source) // it has run
 	named, parts := paths(parsed.NativeRep()), []string{why}

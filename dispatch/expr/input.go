@@ -1,7 +1,6 @@
 package expr
 
 import (
-	"strconv"
 	"time"
 
 	"cel.dev/cel-go/common/types"
@@ -19,19 +18,38 @@ type Input struct {
 	source         event.Event
 	payload, event ref.Val
 	cost           uint64
+	work           *Work
+
+	revised    bool
+	stack      []ref.Val // arguments of the calls under way
+	firstStack [4]ref.Val
+	reached    uint64   // steps of the evaluation under way that work knows of
+	blamed     []string // names of the null members that something in it has failed for
+	hidden     []string // those that it takes for missing
 }
 
-// NewInput prepares e.
-func NewInput(e *event.Event) *Input { return &Input{source: *e} }
+// NewInput prepares e, for expressions that take no turns: see Work.Input.
+func NewInput(e *event.Event) *Input { return (*Work)(nil).Input(e) }
 
 // Cost is how many steps the expressions have taken so far.
 func (in *Input) Cost() uint64 { return in.cost }
+
+// Revised reports whether a result may differ from that of the released build 033c351, which
+// rounded numbers that it copied and let null through orValue.
+func (in *Input) Revised() bool { return in.revised }
+
+// reach notes how far the evaluation under way has come, and reports whether it may go on.
+func (in *Input) reach(steps uint64) bool {
+	steps, in.reached = steps-in.reached, steps
+	return in.work.spend(steps)
+}
 
 func (in *Input) variable(name string) ref.Val {
 	switch name {
 	case varPayload:
 		if in.payload == nil {
-			in.payload = decode(gjson.ParseBytes(in.source.Payload))
+			in.work.spend(uint64(len(in.source.Payload)) / parsedPerStep)
+			in.payload = in.decode(gjson.ParseBytes(in.source.Payload), "")
 		}
 		return in.payload
 	case varEvent:
@@ -55,7 +73,7 @@ func (in *Input) show(path []string) string {
 			return "missing"
 		}
 	}
-	b, err := encode(v)
+	b, err := in.encode(v)
 	if err != nil {
 		return "too large to show"
 	}
@@ -68,6 +86,9 @@ type variables Input
 func (*variables) Parent() interpreter.Activation { return nil }
 
 func (v *variables) ResolveName(name string) (any, bool) {
+	if name == varInput {
+		return (*Input)(v), true
+	}
 	value := (*Input)(v).variable(name)
 	return value, value != nil
 }
@@ -84,44 +105,34 @@ func envelope(e *event.Event) ref.Val {
 		e.ID, e.Channel, e.Name, e.Format, e.ApplicationID, e.EntityID, e.CallsConfigurationID, e.Resource, e.User, e.OrderingKey, e.OccurredAt.UTC(), e.ReceivedAt.UTC(),
 	} {
 		if t, ok := v.(time.Time); !ok || !t.IsZero() {
-			b.set(eventMembers[i], types.DefaultTypeAdapter.NativeToValue(v))
+			b.set(types.String(eventMembers[i]), types.DefaultTypeAdapter.NativeToValue(v))
 		}
 	}
 	return b.object("")
 }
 
-// decode turns JSON, which was validated when the event was accepted, into values.
-func decode(v gjson.Result) ref.Val {
+// decode turns JSON, which was validated when the event was accepted, into values. member
+// is its name, if it is one.
+func (in *Input) decode(v gjson.Result, member string) ref.Val {
 	switch {
 	case v.IsObject():
 		var b objectBuilder
-		for name, member := range v.ForEach {
-			b.set(name.Str, decode(member))
+		for name, value := range v.ForEach {
+			b.set(types.String(name.Str), in.decode(value, name.Str))
 		}
 		return b.object(v.Raw)
 	case v.IsArray():
 		var items []ref.Val
 		for _, item := range v.ForEach {
-			items = append(items, decode(item))
+			items = append(items, in.decode(item, ""))
 		}
-		return types.NewRefValList(types.DefaultTypeAdapter, items)
+		return newList(items)
 	case v.IsBool():
 		return types.Bool(v.Bool())
 	case v.Type == gjson.String:
 		return types.String(v.Str)
 	case v.Type == gjson.Number:
-		return number(v)
+		return decodeNumber(v)
 	}
-	return types.NullValue
-}
-
-// number keeps whole numbers whole: as doubles, ids of 64 bits would lose digits.
-func number(v gjson.Result) ref.Val {
-	if n, err := strconv.ParseInt(v.Raw, 10, 64); err == nil {
-		return types.Int(n)
-	}
-	if n, err := strconv.ParseUint(v.Raw, 10, 64); err == nil {
-		return types.Uint(n)
-	}
-	return types.Double(v.Num)
+	return &null{types.NullValue, member, in}
 }

@@ -23,6 +23,21 @@ func (o *object) Iterator() traits.Iterator {
 	return types.NewRefValList(types.DefaultTypeAdapter, o.names).Iterator()
 }
 
+// Find does not find a null that counts as missing.
+func (o *object) Find(name ref.Val) (ref.Val, bool) {
+	v, found := o.Mapper.Find(name)
+	if found && hidden(v) {
+		return nil, false
+	}
+	return v, found
+}
+
+// Contains agrees with Find.
+func (o *object) Contains(name ref.Val) ref.Val {
+	_, found := o.Find(name)
+	return types.Bool(found)
+}
+
 // IsZeroValue implements traits.Zeroer.
 func (o *object) IsZeroValue() bool { return len(o.names) == 0 }
 
@@ -35,18 +50,54 @@ type objectBuilder struct {
 }
 
 // set adds a member. Of two with one name the last counts, as in most parsers.
-func (b *objectBuilder) set(name string, v ref.Val) {
+func (b *objectBuilder) set(name, v ref.Val) {
 	if b.members == nil {
 		b.members = map[ref.Val]ref.Val{}
 	}
-	var key ref.Val = types.String(name)
-	if b.members[key] = v; len(b.members) > len(b.names) {
-		b.names = append(b.names, key)
+	if b.members[name] = v; len(b.members) > len(b.names) {
+		b.names = append(b.names, name)
 	}
 }
 
 func (b *objectBuilder) object(raw string) *object {
 	return &object{types.NewRefValMap(types.DefaultTypeAdapter, b.members), b.names, raw}
+}
+
+// growing is the result of transformMap or transformMapEntry while it is being made.
+type growing struct {
+	ref.Val // the empty map that it began as
+	objectBuilder
+}
+
+// insert adds a member to v[0], or those of a map, in their order.
+func insert(_ *Input, v []ref.Val) ref.Val {
+	g, ok := v[0].(*growing)
+	if !ok {
+		g = &growing{Val: v[0]}
+	}
+	if len(v) > 2 {
+		g.set(v[1], v[2])
+		return g
+	}
+	more, ok := v[1].(*object)
+	switch {
+	case isNull(v[1]):
+		return blame(v[1])
+	case !ok:
+		return types.NewErr("transformMapEntry needs a map for each item, not %s", v[1].Type().TypeName())
+	}
+	for _, name := range more.names {
+		g.set(name, more.Get(name))
+	}
+	return g
+}
+
+// grown ends the inserts.
+func grown(_ *Input, v []ref.Val) ref.Val {
+	if g, ok := v[0].(*growing); ok {
+		return g.object("")
+	}
+	return v[0]
 }
 
 // orderObjects makes the maps of an expression objects.
@@ -82,10 +133,12 @@ func (l *literal) Exec(frame *interpreter.ExecutionFrame) ref.Val {
 	if !ok {
 		return v // an error
 	}
-	o := &object{Mapper: m, names: slices.Collect(items(m))}
+	o := &object{Mapper: m, names: itemsOf(m)}
 	for _, name := range o.names {
 		switch name.(type) {
 		case types.String, types.Int, types.Bool:
+		case *null:
+			return blame(name)
 		default:
 			return types.NewErr("the keys of a map must be strings, whole numbers or booleans")
 		}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	_ "time/tzdata" // the container image has no time zones
 
 	"cel.dev/cel-go/cel"
@@ -23,41 +24,56 @@ import (
 
 const (
 	varPayload, varEvent = "payload", "event"
+	// varInput is the Input, for calls. An expression cannot spell its name.
+	varInput = "@input"
 	// maxNesting is how deep an expression may be nested.
 	maxNesting = 64
 	// maxErrorLength is how much of an error is kept: it may quote the payload.
 	maxErrorLength = 300
 )
 
-// language is CEL with its string functions and optional members. The versions are
-// pinned, so that a stored expression keeps its meaning.
+// errNoTurn ends what a Work evaluates once that is refused. Nobody sees it: Work.End says why.
+var errNoTurn = errors.New("it was not evaluated")
+
+// releasedLanguage is CEL with its string functions and optional members, which is all that the
+// released build 033c351 has. The versions are pinned, so that a stored expression keeps its meaning.
+var releasedLanguage = sync.OnceValue(func() *cel.Env { return newLanguage() })
+
+// language adds the extensions.
 var language = sync.OnceValue(func() *cel.Env {
-	env, err := cel.NewEnv(
+	return newLanguage(ext.Math(ext.MathVersion(2)), ext.Encoders(ext.EncodersVersion(2)), ext.TwoVarComprehensions(ext.TwoVarComprehensionsVersion(0)))
+})
+
+func newLanguage(more ...cel.EnvOption) *cel.Env {
+	env, err := cel.NewEnv(append(more,
 		cel.Variable(varPayload, cel.DynType), cel.Variable(varEvent, cel.MapType(cel.StringType, cel.DynType)),
 		cel.OptionalTypes(cel.OptionalTypesVersion(2)), ext.Strings(ext.StringsVersion(5)), cel.CrossTypeNumericComparisons(true),
 		cel.ParserExpressionSizeLimit(model.MaxExpressionLength), cel.ParserRecursionLimit(maxNesting), cel.ExpressionNodeLimit(model.MaxExpressionLength),
 		cel.ASTValidators(cel.ValidateDurationLiterals(), cel.ValidateTimestampLiterals(), cel.ValidateRegexLiterals()),
 		loopFunction(),
-	)
+	)...)
 	if err != nil {
 		panic("expr: " + err.Error())
 	}
 	return env
-})
+}
 
 // program is an expression that is compiled when it is first needed, so that neither a
 // start nor a change of the config waits for it.
 type program struct {
-	source  string
-	maxCost uint64
+	source    string
+	maxCost   uint64
+	condition bool // its result must be true or false
 
-	once sync.Once
-	plan cel.Program
-	err  error
+	once     sync.Once
+	compiled atomic.Bool
+	plan     cel.Program
+	asks     bool // it tests whether members are there
+	err      error
 }
 
-func (p *program) parse() (*cel.Ast, error) {
-	parsed, issues := language().Parse(p.source)
+func parse(env *cel.Env, source string) (*cel.Ast, error) {
+	parsed, issues := env.Parse(source)
 	if err := firstIssue(issues); err != nil {
 		return nil, err
 	}
@@ -71,65 +87,92 @@ func (p *program) parse() (*cel.Ast, error) {
 // compile plans the expression without its types: whether a number of the payload is
 // whole or not is known only from the event.
 func (p *program) compile() {
+	defer p.compiled.Store(true)
 	var parsed *cel.Ast
-	if parsed, p.err = p.parse(); p.err != nil {
+	if parsed, p.err = parse(language(), p.source); p.err != nil {
 		return
 	}
+	p.asks = addHelpers(parsed.NativeRep(), p.condition)
 	p.plan, p.err = language().Program(parsed, cel.CostTracking(prices{}), cel.CostLimit(p.maxCost),
-		cel.CustomDecoratorV2(guardCalls(p.maxCost)), cel.CustomDecoratorV2(orderObjects))
+		cel.CustomDecoratorV2(guardCalls), cel.CustomDecoratorV2(orderObjects))
+}
+
+// missingError is about a member or an item that the event lacks, or that is null.
+type missingError struct{ error }
+
+func missing(err error) bool {
+	_, is := errors.AsType[missingError](err)
+	return is
 }
 
 // eval runs the expression and adds its cost to in.
+//
+// INV expr-null-is-missing: a null for which an expression fails counts as a missing member. So
+// one that asks whether members are there runs again without it, while it has steps left.
 func (p *program) eval(in *Input) (ref.Val, error) {
+	if !p.compiled.Load() && !in.work.turn() {
+		return nil, errNoTurn
+	}
 	if p.once.Do(p.compile); p.err != nil {
 		return nil, p.err
 	}
+	before := in.cost
+	out, err := p.run(in)
+	for err != nil && p.asks && in.cost-before <= p.maxCost && in.hide(err) {
+		out, err = p.run(in)
+	}
+	if err != nil {
+		err = readable(err, in.hidden)
+	}
+	in.blamed, in.hidden = nil, nil
+	return out, err
+}
+
+// hide lets one more null count as missing, if that can help with err: the one that it is about,
+// or one whose error it has displaced.
+func (in *Input) hide(err error) bool {
+	candidates := in.blamed
+	if n, ok := errors.AsType[nullError](err); ok && slices.Contains(in.blamed, n.name) {
+		candidates = append([]string{n.name}, candidates...)
+	}
+	i := slices.IndexFunc(candidates, func(name string) bool { return !slices.Contains(in.hidden, name) })
+	if i < 0 || !missing(readable(err, nil)) {
+		return false
+	}
+	in.hidden = append(in.hidden, candidates[i])
+	return true
+}
+
+func (p *program) run(in *Input) (ref.Val, error) {
+	in.reached = 0
 	out, details, err := p.plan.Eval((*variables)(in))
-	if _, cancelled := errors.AsType[interpreter.EvalCancelledError](err); cancelled {
+	cost := in.reached
+	if actual := details.ActualCost(); actual != nil {
+		cost = *actual
+	}
+	if cancelled, ok := errors.AsType[interpreter.EvalCancelledError](err); ok && cancelled.Cause == interpreter.CostLimitExceeded {
 		in.cost += p.maxCost
-		return nil, fmt.Errorf("it takes more than %d steps for this event: use fewer loops, or shorter lists and strings", p.maxCost)
+		err = fmt.Errorf("it takes more than %d steps for this event: use fewer loops, or shorter lists and strings", p.maxCost)
+	} else {
+		in.cost += cost
 	}
-	if cost := details.ActualCost(); cost != nil {
-		in.cost += *cost
+	if !in.work.spend(min(cost, p.maxCost) - in.reached + startCost) {
+		return nil, errNoTurn
 	}
-	if err != nil {
-		return nil, errors.New(shorten(err.Error(), maxErrorLength))
-	}
-	return out, nil
+	return out, err
 }
 
-// check finds what is wrong with an expression whatever the event, and returns its type.
-func (p *program) check() (*cel.Type, error) {
-	parsed, err := p.parse()
-	if err != nil {
-		return nil, err
+// readable cuts an error of cel-go, and tells those about missing members, for which it exports no type.
+func readable(err error, hidden []string) error {
+	name, noKey := strings.CutPrefix(err.Error(), "no such key: ")
+	if noKey && slices.Contains(hidden, name) {
+		err = nullError{name}
 	}
-	checked, issues := language().Check(parsed)
-	if err := firstIssue(issues); err != nil {
-		return nil, err
+	short := errors.New(shorten(err.Error(), maxErrorLength))
+	if _, null := errors.AsType[nullError](err); null || noKey || strings.HasPrefix(err.Error(), "index out of bounds: ") {
+		return missingError{short}
 	}
-	for _, path := range paths(checked.NativeRep()) {
-		if path[0] == varEvent && !slices.Contains(eventMembers, path[1]) {
-			return nil, fmt.Errorf("event has no member %s: it has %s", shorten(path[1], maxShownValue), strings.Join(eventMembers, ", "))
-		}
-	}
-	p.once.Do(p.compile)
-	return checked.OutputType(), p.err
-}
-
-func firstIssue(issues *cel.Issues) error {
-	if issues.Err() == nil {
-		return nil
-	}
-	first := issues.Errors()[0]
-	text, _, _ := strings.Cut(first.Message, " expecting {") // all tokens of the grammar
-	if strings.HasPrefix(text, "undeclared reference") {
-		text += ": members begin with payload. or event., and strings are quoted"
-	}
-	if at := first.Location; at.Line() > 0 {
-		text = fmt.Sprintf("line %d, column %d: %s", at.Line(), at.Column()+1, text)
-	}
-	return errors.New("is not valid CEL: " + shorten(text, maxErrorLength))
+	return short
 }
 
 // paths lists the members of the variables that an expression names, such as
@@ -138,7 +181,7 @@ func paths(tree *ast.AST) (all [][]string) {
 	shadowed := map[string]bool{}
 	ast.PreOrderVisit(tree.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
 		if e.Kind() == ast.ComprehensionKind {
-			shadowed[e.AsComprehension().IterVar()] = true
+			shadowed[e.AsComprehension().IterVar()], shadowed[e.AsComprehension().IterVar2()] = true, true
 		}
 		path := pathOf(e)
 		if len(path) < 2 || path[0] != varPayload && path[0] != varEvent || shadowed[path[0]] {

@@ -40,17 +40,20 @@ func (t *Transform) Check() error {
 	return err
 }
 
-// Apply returns the payload to send for e.
+// Apply is Run without turns.
+func (t *Transform) Apply(e *event.Event) (json.RawMessage, error) { return t.Run(NewInput(e)) }
+
+// Run returns the payload to send for an event.
 //
 // INV expr-transform-deterministic: the same transform and event always give the same bytes.
-func (t *Transform) Apply(e *event.Event) (json.RawMessage, error) {
+func (t *Transform) Run(in *Input) (json.RawMessage, error) {
 	if t == nil {
-		return e.Payload, nil
+		return in.source.Payload, nil
 	}
-	out, err := t.program.eval(NewInput(e))
+	out, err := t.program.eval(in)
 	switch {
 	case err == nil:
-		return encode(out)
+		return in.encode(out)
 	case missing(err):
 		return nil, fmt.Errorf(`%w: for a member that only some events have, write payload.?name.orValue("")`, err)
 	}
@@ -65,3 +68,7 @@ func (t *Transform) WebhookID(id string) string {
 	}
 	return id + t.suffix
 }
+
+// RevisedID is WebhookID for a request with a result that is Input.Revised: a node of the
+// released build may have sent another body under the usual one.
+func (t *Transform) RevisedID(id string) string { return t.WebhookID(id + "_2") }
