@@ -2,6 +2,7 @@ package expr
 
 import (
 	"context"
+	"errors"
 	"runtime"
 	"time"
 
@@ -51,7 +52,8 @@ type Work struct {
 	err      error
 }
 
-// Begin starts a Work for an account, which is given by its id or its EventName.
+// Begin starts a Work for an account, which is given by its id or its EventName. It ends when
+// ctx is cancelled; MaxWait takes the place of its deadline.
 func (p *Processors) Begin(ctx context.Context, account string, purpose Purpose) *Work {
 	return p.BeginPart(ctx, account, purpose, 1)
 }
@@ -83,7 +85,7 @@ func (w *Work) Check(x interface{ Check() error }) error {
 func (w *Work) TookTurns() bool { return w != nil && !w.deadline.IsZero() }
 
 // Err is why w was refused: CodeLimit with the name of the account, or CodeUnavailable if its
-// context ended. No result since then means anything.
+// context was cancelled. No result since then means anything.
 func (w *Work) Err() error {
 	if w == nil {
 		return nil
@@ -133,7 +135,7 @@ func (w *Work) turn() bool {
 
 func (w *Work) wait(begun bool) error {
 	patient := begun && w.purpose == ForDelivery // or a large batch would never get through
-	if w.ctx.Err() != nil {
+	if errors.Is(w.ctx.Err(), context.Canceled) {
 		return w.ended()
 	}
 	if !patient && !time.Now().Before(w.deadline) || !w.p.join(w) {
@@ -145,14 +147,18 @@ func (w *Work) wait(begun bool) error {
 		defer timer.Stop()
 		late = timer.C
 	}
-	select {
-	case <-w.granted:
-		w.since = time.Now()
-		return nil
-	case <-late:
-		return w.refused()
-	case <-w.ctx.Done():
-		return w.ended()
+	for done := w.ctx.Done(); ; done = nil {
+		select {
+		case <-w.granted:
+			w.since = time.Now()
+			return nil
+		case <-late:
+			return w.refused()
+		case <-done:
+			if errors.Is(w.ctx.Err(), context.Canceled) {
+				return w.ended()
+			}
+		}
 	}
 }
 

@@ -36,8 +36,8 @@ func TestProcessors_share(t *testing.T) {
 	for _, n := range []int{1, 3} {
 		synctest.Test(t, func(t *testing.T) {
 			p := NewProcessors(n, nil)
-			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
-			defer cancel()
+			ctx, cancel := context.WithCancel(t.Context())
+			time.AfterFunc(3*time.Second, cancel)
 			var all sync.WaitGroup
 			var mu sync.Mutex
 			had, running, most := map[string]time.Duration{}, 0, 0

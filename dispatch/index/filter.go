@@ -3,6 +3,7 @@ package index
 import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
+	"example.com/belfry/fsm/model"
 )
 
 // filtered is a record with the filter of its subscription, or nil.
@@ -15,7 +16,22 @@ type filtered struct {
 type Filters struct {
 	// Failed has, by subscription id, why a filter could not decide. The event passed these.
 	Failed map[string]error
+	// Work is what they are a part of; nil: they take no turns.
+	Work *expr.Work
+
 	input  *expr.Input
+	asking bool // only whether there are any
+	found  bool
+}
+
+// Filtered reports whether matching e evaluates a filter.
+func (t *Table) Filtered(e *event.Event) bool {
+	f := Filters{asking: true}
+	if s, _ := t.shard(model.AccountOf(e.Account), e.Channel); s != nil {
+		var buf [16]record
+		s.candidates(buf[:0], t.hash, e, &f)
+	}
+	return f.found
 }
 
 // Cost is how many steps they took.
@@ -27,8 +43,11 @@ func (f *Filters) Cost() uint64 {
 }
 
 func (f *Filters) pass(r filtered, e *event.Event) bool {
+	if f.found = true; f.asking || f.Work.Err() != nil {
+		return false
+	}
 	if f.input == nil {
-		f.input = expr.NewInput(e)
+		f.input = f.Work.Input(e)
 	}
 	passes, err := r.filter.Passes(f.input)
 	if err != nil {
