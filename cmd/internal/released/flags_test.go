@@ -95,5 +95,9 @@ func serves(now, before string) bool {
 		}
 	}
 	n[2], b[2] = "", ""
+	if n[0] == "belfry portal link" && n[1] == "--scope" {
+		// The one default that has grown on purpose: without them a link can rotate a secret and never see it.
+		n[4] = strings.TrimSuffix(n[4], ", and signing:reveal,events:resend if you can grant them")
+	}
 	return slices.Equal(n, b)
 }

@@ -203,5 +203,5 @@ func lines(tb testing.TB, release, file string) []string {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	return strings.Split(strings.TrimSpace(string(b)), "\n")
+	return strings.Split(strings.TrimSuffix(string(b), "\n"), "\n")
 }
