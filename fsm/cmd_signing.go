@@ -90,7 +90,14 @@ func (t *txn) rotated(s model.Signing, until time.Time) (model.Signing, error) {
 		return s, model.Errorf(model.CodeConflict, "the secret was rotated a short time ago, and the previous one still signs until %s: wait until then, or rotate with previousSecretKeyValidUntil null, which ends both at once",
 			s.PreviousUntil.UTC().Format(time.RFC3339))
 	}
-	return model.Signing{Generation: s.Generation + 1, PreviousUntil: until.UTC()}, nil
+	next := model.Signing{Generation: s.Generation + 1, PreviousUntil: until.UTC()}
+	if t.level() >= model.LevelThree {
+		next.RotatedAt = t.at()
+	}
+	if !until.IsZero() {
+		next.PreviousRotatedAt = s.RotatedAt
+	}
+	return next, nil
 }
 
 func (c AuditSigning) apply(t *txn) (any, error) {

@@ -106,3 +106,38 @@ func mustAudit(tb testing.TB, s *Store, account, action string) model.AuditRecor
 	tb.Fatalf("no record of %s", action)
 	return model.AuditRecord{}
 }
+
+// A restored backup takes the generation back. From feature level 3 on the same rotation at a
+// later time gives another secret.
+func TestWriter_signingAfterRestore(t *testing.T) {
+	t.Parallel()
+	for level, repeats := range map[uint64]bool{model.LevelTwo: true, model.LevelThree: false} {
+		first, _, sealer := newWriter(t)
+		restored, _, _ := newWriter(t)
+		for _, w := range []*Writer{first, restored} {
+			if err := w.SetFeatureLevel(t.Context(), actor, level); err != nil {
+				t.Fatal(err)
+			}
+		}
+		rotate := func(w *Writer, at, until time.Time) model.SigningSecrets {
+			t.Helper()
+			w.o.Now = func() time.Time { return at }
+			s, err := w.RotateSigning(t.Context(), actor, "default", "", until)
+			if err != nil {
+				t.Fatal(err)
+			}
+			out, err := sealer.SigningSecrets(model.SigningOwner{Account: "default", Signing: s})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return out
+		}
+		leaked := rotate(first, epoch.Add(time.Minute), time.Time{})
+		if next := rotate(first, epoch.Add(2*time.Minute), epoch.Add(time.Hour)); next.Previous != leaked.Secret {
+			t.Errorf("level %d: the previous secret does not go on signing", level)
+		}
+		if got := rotate(restored, epoch.Add(3*time.Minute), time.Time{}); (got.Secret == leaked.Secret) != repeats {
+			t.Errorf("level %d: the secret repeats: %t", level, !repeats)
+		}
+	}
+}

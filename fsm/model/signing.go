@@ -11,6 +11,11 @@ const MaxSigningOverlap = 90 * 24 * time.Hour
 type Signing struct {
 	// Generation rises with every rotation.
 	Generation uint64 `json:"generation,omitempty"`
+	// RotatedAt is when the generation began, from feature level 3 on. The secret depends
+	// on it, because a restored backup takes the generation back. PreviousRotatedAt is that
+	// of the generation before, while that signs too.
+	RotatedAt         time.Time `json:"rotatedAt,omitzero"`
+	PreviousRotatedAt time.Time `json:"previousRotatedAt,omitzero"`
 	// PreviousUntil is when the secret of the generation before stops being used for
 	// a second signature; zero: it is not used.
 	PreviousUntil time.Time `json:"previousUntil,omitzero"`

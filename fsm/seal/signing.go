@@ -33,8 +33,8 @@ func signingKey(dataKey []byte) []byte {
 // time it is.
 //
 // INV seal-signing-secret-stable: they depend on the data key, the account, the
-// profile, its CreatedIndex and the generation, and on nothing else: neither another
-// master key nor a restored backup changes them.
+// profile, its CreatedIndex, the generation and when that began, and on nothing else:
+// neither another master key nor a restored backup changes them.
 func (s *Sealer) SigningSecrets(o model.SigningOwner) (out model.SigningSecrets, err error) {
 	k, err := s.key(o.Account)
 	if err != nil {
@@ -53,6 +53,13 @@ func (k *dataKey) signingSecret(o model.SigningOwner, generation uint64) model.S
 		kind = model.EntityAccount
 	}
 	place := additional(o.Account, string(kind), o.ProfileID, strconv.FormatUint(o.CreatedIndex, 10), strconv.FormatUint(generation, 10))
+	began := o.RotatedAt
+	if generation < o.Generation {
+		began = o.PreviousRotatedAt
+	}
+	if !began.IsZero() {
+		place = append(place, additional(strconv.FormatInt(began.UnixMilli(), 10))...)
+	}
 	b, err := hkdf.Expand(sha256.New, k.signing, string(place), signingBytes)
 	if err != nil {
 		panic("seal: derive a signing secret: " + err.Error())
