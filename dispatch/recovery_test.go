@@ -47,6 +47,7 @@ func atDesk(t *testing.T, f func(k *desk)) {
 		k.Service = query.New(query.Options{
 			NodeID: "n1", Caller: k, Peers: func() []string { return k.absent }, Deliveries: w.d, Attempts: w.log, Outbox: k.groups.Set,
 			Index: index.New(), Profile: w.config.Profile, EndIncident: w.d.EndIncident, Room: func(string) error { return k.full },
+			Subscription: func(string, string, string) (model.Subscription, error) { return model.Subscription{}, nil },
 		})
 		f(k)
 	})

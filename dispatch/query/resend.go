@@ -104,8 +104,8 @@ func (s *Service) resentEvent(rec *event.Record) outbox.ResentEvent {
 
 // addCopy adds a delivery of the history to its event. CodeConflict: it cannot be resent.
 //
-// INV query-resend-same-profile: nothing is resent to a profile that was created after the
-// event was accepted, although it has the same id.
+// INV query-resend-same-profile: nothing is resent to a profile, or for a subscription, that
+// was created after the event was accepted, although it has the same id.
 func (s *Service) addCopy(e *outbox.ResentEvent, rec *event.Record, d *event.Delivery) error {
 	t := outbox.Target{DeliveryID: d.DeliveryID, ProfileID: d.ProfileID, SubscriptionIDs: d.SubscriptionIDs}
 	if w := e.Event.Webhook; d.ProfileID == "" && w != nil {
@@ -133,9 +133,33 @@ func (s *Service) addCopy(e *outbox.ResentEvent, rec *event.Record, d *event.Del
 			return cannotResend("its profile was deleted; the profile that has this id now was created after the event was accepted")
 		}
 	}
+	if len(t.SubscriptionIDs) > 0 {
+		var err error
+		if t.SubscriptionIDs, err = s.sameSubscriptions(e, t.SubscriptionIDs); err != nil {
+			return err
+		}
+	}
 	n := len(d.Attempts)
 	e.Copies = append(e.Copies, outbox.Copy{Target: t, Attempts: attemptsOf(d), Alone: n > 0 && strings.HasPrefix(d.Attempts[n-1].WebhookID, d.DeliveryID)})
 	return nil
+}
+
+// sameSubscriptions returns those of ids that are still what the event was matched with. The
+// copy names no others, or a namesake would keep it alive. CodeConflict: there is none.
+func (s *Service) sameSubscriptions(e *outbox.ResentEvent, ids []string) (same []string, err error) {
+	for _, id := range ids {
+		switch sub, err := s.o.Subscription(model.AccountOf(e.Event.Account), e.Event.Channel, id); {
+		case model.CodeOf(err) == model.CodeNotFound:
+		case err != nil:
+			return nil, err
+		case !sub.CreatedAt.After(e.AcceptedAt):
+			same = append(same, id)
+		}
+	}
+	if len(same) == 0 {
+		return nil, cannotResend("its subscriptions were deleted; those that have their ids now were created after the event was accepted")
+	}
+	return same, nil
 }
 
 func cannotResend(why string) error {

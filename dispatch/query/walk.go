@@ -1,8 +1,10 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -23,31 +25,42 @@ const (
 type walk struct {
 	s   *Service // without the nodes that were given up on
 	job event.ReplayJob
-	// at is the last event that the job has dealt with; zero: none.
+	// at is the place of the last event that the job has dealt with; zero: none.
 	at         event.Ref
 	incomplete bool
 }
 
-// stretch is the part of the list that follows after, up to and including until. Zero
-// stands for the ends of the list.
+// stretch is the events accepted after one instant, up to and including another. Zero
+// stands for the ends of the list. It has whole instants, since the list has the events
+// of one in another order than a job.
 type stretch struct {
-	after, until event.Ref
-	deliveries   int
+	after, upto time.Time
+	deliveries  int
 }
 
 // survey returns the stretches with matches, newest first; with an error, those so far.
 func (w *walk) survey(ctx context.Context) (all []stretch, deliveries int, err error) {
+	open := 0 // deliveries of the instant in which the last page ended
 	for after := (event.Ref{}); ; {
 		page, err := w.page(ctx, after)
 		if err != nil {
 			return all, deliveries, err
 		}
-		x := stretch{after: after, until: page.Next}
+		x := stretch{after: page.Next.AcceptedAt, upto: after.AcceptedAt}
+		if x.upto.After(x.after) {
+			x.deliveries, open = open, 0
+		}
 		for i := range page.Records {
-			x.deliveries += len(w.selected(&page.Records[i]))
+			rec := &page.Records[i]
+			n := len(w.selected(rec))
+			if deliveries += n; rec.AcceptedAt.After(x.after) {
+				x.deliveries += n
+			} else {
+				open += n
+			}
 		}
 		if x.deliveries > 0 {
-			all, deliveries = append(all, x), deliveries+x.deliveries
+			all = append(all, x)
 		}
 		if after = page.Next; after == (event.Ref{}) {
 			return all, deliveries, nil
@@ -55,22 +68,27 @@ func (w *walk) survey(ctx context.Context) (all []stretch, deliveries int, err e
 	}
 }
 
-// read returns the matches of a stretch, oldest first.
+// read returns the matches of a stretch in the order of acceptance.
 func (w *walk) read(ctx context.Context, x stretch) (found []match, err error) {
-	open := x.until == event.Ref{}
-	for after := x.after; ; {
+	var after event.Ref
+	if !x.upto.IsZero() {
+		after.AcceptedAt = x.upto.Add(1)
+	}
+	for {
 		page, err := w.page(ctx, after)
 		if err != nil {
 			return nil, err
 		}
 		for i := range page.Records {
 			rec := &page.Records[i]
-			if ids := w.selected(rec); len(ids) > 0 && (open || !placeOf(rec).After(x.until)) {
-				found = append(found, match{placeOf(rec), ids})
+			if ids := w.selected(rec); len(ids) > 0 && rec.AcceptedAt.After(x.after) {
+				found = append(found, match{w.placeOf(rec), rec.ID, ids})
 			}
 		}
-		if after = page.Next; after == (event.Ref{}) || !open && !x.until.After(after) {
-			slices.Reverse(found)
+		if after = page.Next; !after.AcceptedAt.After(x.after) {
+			slices.SortFunc(found, func(a, b match) int {
+				return cmp.Or(a.place.AcceptedAt.Compare(b.place.AcceptedAt), cmp.Compare(a.place.EventID, b.place.EventID))
+			})
 			return found, nil
 		}
 	}
@@ -78,17 +96,38 @@ func (w *walk) read(ctx context.Context, x stretch) (found []match, err error) {
 
 // match is an event with the deliveries that the filter selects.
 type match struct {
-	event.Ref
+	place       event.Ref
+	eventID     string
 	deliveryIDs []string
 }
 
-func placeOf(rec *event.Record) event.Ref {
-	return event.Ref{AcceptedAt: rec.AcceptedAt, EventID: rec.ID}
+// byDelivery begins a place that has the id of a delivery before that of its event.
+// It sorts before event ids, so a release that knows only those skips nothing when it takes
+// over a job.
+const byDelivery = "\x00"
+
+// placeOf is where an event comes in the job.
+//
+// INV query-resend-in-order: a job resends in the order of acceptance. Events accepted
+// below feature level 3 may share an instant. They go by the ids of their deliveries, which
+// a node makes in rising order, unless the job has begun that instant by event ids.
+func (w *walk) placeOf(rec *event.Record) event.Ref {
+	if rec.AcceptedAt.Equal(w.at.AcceptedAt) && !strings.HasPrefix(w.at.EventID, byDelivery) {
+		return event.Ref{AcceptedAt: rec.AcceptedAt, EventID: rec.ID}
+	}
+	first := ""
+	for i := range rec.Deliveries {
+		id := rec.Deliveries[i].DeliveryID
+		if _, rises := timeInID(id); rises && (first == "" || id < first) {
+			first = id
+		}
+	}
+	return event.Ref{AcceptedAt: rec.AcceptedAt, EventID: byDelivery + first + rec.ID}
 }
 
 // selected returns the deliveries of an event that the job still has to deal with.
 func (w *walk) selected(rec *event.Record) (ids []string) {
-	if w.at != (event.Ref{}) && !w.at.After(placeOf(rec)) {
+	if w.at != (event.Ref{}) && !w.at.After(w.placeOf(rec)) {
 		return nil
 	}
 	f := &w.job.Filter

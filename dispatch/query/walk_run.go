@@ -85,6 +85,7 @@ type runner struct {
 	group int
 	left  int // deliveries
 	woken bool
+	ahead ahead
 }
 
 // step is what a job does at once: first the dead letters, then the copies.
@@ -123,7 +124,7 @@ func (r *runner) advance(ctx context.Context, found []match) (rest []match, err 
 	for len(found) > 0 && x.Step.Replayed < max(1, r.job.Rate/stepsPerSecond) && x.bytes < maxStepBytes {
 		var rec event.Record
 		if err := r.insist(ctx, func() ([]string, error) {
-			rec, _, err = r.s.gatherEvent(ctx, r.job.Account, found[0].EventID)
+			rec, _, err = r.s.gatherEvent(ctx, r.job.Account, found[0].eventID)
 			return rec.Unreachable, err
 		}); err != nil {
 			return nil, err
@@ -132,11 +133,19 @@ func (r *runner) advance(ctx context.Context, found []match) (rest []match, err 
 		if len(x.Events) > 0 && slices.ContainsFunc(ds, func(d event.Delivery) bool { return d.Status == event.StatusDead }) {
 			break // it would overtake the copies
 		}
+		if overtakes, err := r.overtakes(&rec, ds); err != nil {
+			return nil, err
+		} else if overtakes && x.Step.To != (event.Ref{}) {
+			break
+		} else if overtakes {
+			pause(ctx, walkInterval)
+			return found, context.Cause(ctx)
+		}
 		if err := r.add(&x, &rec, ds); err != nil {
 			return nil, err
 		}
 		r.left -= len(found[0].deliveryIDs)
-		x.Step.To, found = found[0].Ref, found[1:]
+		x.Step.To, found = found[0].place, found[1:]
 	}
 	for len(x.Events) > 0 && r.s.o.Room(r.job.Account) != nil {
 		if !pause(ctx, walkBackoff) {
@@ -212,6 +221,9 @@ func (r *runner) commit(ctx context.Context, x *step) error {
 		return err
 	}
 	r.at = x.Step.To
+	if err := r.noteAhead(x.Events); err != nil {
+		return err
+	}
 	if !r.woken && x.first != nil && r.job.Filter.ProfileID != "" { // once: a later Retry-After answers the job itself
 		r.woken = true
 		s.wake(ctx, account, x.first)
