@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"math"
 	"net/http"
 	"regexp"
 	"strconv"
@@ -9,11 +10,14 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
 const (
 	// MaxRetryAfter is the longest wait that a receiver can ask for.
 	MaxRetryAfter = 24 * time.Hour
+	// minRetryAfter is the shortest one, also for a 429 that says "now".
+	minRetryAfter = 100 * time.Millisecond
 	// bodyLimit is how much of an answer ResponseBodyRegex is searched in.
 	bodyLimit = 64 << 10
 	// keptBody is how much of an answer a Result keeps.
@@ -46,11 +50,14 @@ type rules struct{ status, body *regexp.Regexp }
 // The body is not in it yet: see mask.
 func (r rules) judge(a answer, now time.Time) Result {
 	res := Result{StatusCode: a.status, Timing: a.timing}
-	wait, _ := parseRetryAfter(a.header.Get("Retry-After"), now)
+	wait, given := parseRetryAfter(a.header.Get("Retry-After"), now)
+	if wait > 0 || given && a.status == http.StatusTooManyRequests {
+		wait = max(wait, minRetryAfter)
+	}
 	res.Class = classify(a.status, wait)
 	code := strconv.Itoa(a.status)
 	switch {
-	case r.status != nil && r.status.MatchString(code):
+	case r.status != nil && model.AcceptsStatus(r.status, a.status):
 		res.Class = ClassOK
 	case r.status != nil && res.Class == ClassOK:
 		res.Class, res.ErrorClass, res.Error = ClassTemporary, ErrorStatus, "the status "+code+" does not match responseRegex"
@@ -75,29 +82,20 @@ func (r rules) judge(a answer, now time.Time) Result {
 	return res
 }
 
-// parseRetryAfter reads a Retry-After header: seconds or an HTTP date. What
-// lies behind, is negative or is neither counts as not given.
-func parseRetryAfter(value string, now time.Time) (time.Duration, bool) {
+// parseRetryAfter reads a Retry-After header: seconds, with or without a fraction,
+// or an HTTP date. Zero and the current second are a wait of 0. What lies further
+// behind, is negative or is neither counts as not given.
+func parseRetryAfter(value string, now time.Time) (wait time.Duration, given bool) {
 	value = strings.Trim(value, " \t")
-	if value == "" {
-		return 0, false
-	}
-	if !strings.ContainsFunc(value, func(r rune) bool { return r < '0' || r > '9' }) {
-		n, err := strconv.ParseInt(value, 10, 64)
-		if err != nil || n > int64(MaxRetryAfter/time.Second) { // digits only: an error is a number too large
-			n = int64(MaxRetryAfter / time.Second)
-		}
-		return time.Duration(n) * time.Second, n > 0
+	if digits := strings.Replace(value, ".", "", 1); digits != "" && strings.Trim(digits, "0123456789") == "" {
+		seconds, _ := strconv.ParseFloat(value, 64) // an error is a number too large, which gives +Inf
+		return time.Duration(math.Round(min(seconds, MaxRetryAfter.Seconds()) * float64(time.Second))), true
 	}
 	at, err := http.ParseTime(value)
-	if err != nil {
+	if wait = at.Sub(now); err != nil || wait <= -time.Second { // Sub saturates
 		return 0, false
 	}
-	wait := min(at.Sub(now), MaxRetryAfter) // Sub saturates
-	if wait <= 0 {
-		return 0, false
-	}
-	return wait, true
+	return max(0, min(wait, MaxRetryAfter)), true
 }
 
 // regexes keeps compiled expressions, which many attempts share.

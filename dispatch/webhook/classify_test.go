@@ -71,6 +71,12 @@ func TestRules_judge(t *testing.T) {
 		{name: "throttled", code: 429, retryAfter: "7", class: ClassThrottled, wait: 7 * time.Second, text: "the receiver answered 429"},
 		{name: "unavailable until", code: 503, retryAfter: "Fri, 02 Jan 2026 03:05:05 GMT", class: ClassThrottled, wait: time.Minute, text: "the receiver answered 503"},
 		{name: "unavailable since", code: 503, retryAfter: "Fri, 02 Jan 2026 03:04:05 GMT", class: ClassTemporary, text: "the receiver answered 503"},
+		{name: "a fraction", code: 429, retryAfter: "0.101", class: ClassThrottled, wait: 101 * time.Millisecond, text: "the receiver answered 429"},
+		{name: "too short", code: 429, retryAfter: "0.099", class: ClassThrottled, wait: minRetryAfter, text: "the receiver answered 429"},
+		{name: "now", code: 429, retryAfter: "0", class: ClassThrottled, wait: minRetryAfter, text: "the receiver answered 429"},
+		{name: "published, unavailable", status: "[1-9][0-9]", body: "[1-9][0-9]", code: 503, got: "503 down", class: ClassTemporary, text: "the receiver answered 503"},
+		{name: "published, throttled", status: "[1-9][0-9]", code: 429, retryAfter: "7", class: ClassThrottled, wait: 7 * time.Second, text: "the receiver answered 429"},
+		{name: "published, not found", status: "[1-9][0-9]", code: 404, class: ClassOK},
 		{name: "no wait elsewhere", code: 500, retryAfter: "7", class: ClassTemporary, text: "the receiver answered 500"},
 		{name: "no wait on success", code: 200, retryAfter: "7", class: ClassOK},
 		{name: "status matches", status: "^20[01]$", code: 201, class: ClassOK},
@@ -158,7 +164,15 @@ func TestParseRetryAfter(t *testing.T) {
 		"99999999999999999999999999":     MaxRetryAfter,
 		"-1":                             0,
 		"+1":                             0,
-		"1.5":                            0,
+		"1.5":                            1500 * time.Millisecond,
+		".25":                            250 * time.Millisecond,
+		"0.0":                            0,
+		"86400.5":                        MaxRetryAfter,
+		".":                              0,
+		"1.2.3":                          0,
+		"-0.5":                           0,
+		"NaN":                            0,
+		"Fri, 02 Jan 2026 03:04:04 GMT":  0,
 		"1e3":                            0,
 		"soon":                           0,
 		"1, 2":                           0,
@@ -171,7 +185,7 @@ func TestParseRetryAfter(t *testing.T) {
 		"Fri, 32 Jan 2026 03:04:06 GMT":  0,
 	} {
 		got, ok := parseRetryAfter(value, now)
-		if got != want || ok != (want > 0) {
+		if got != want || ok != (want > 0 || value == "0" || value == "0.0" || value == now.Format(http.TimeFormat)) {
 			t.Errorf("%q: %s, %t; want %s", value, got, ok, want)
 		}
 	}
@@ -184,7 +198,7 @@ func FuzzParseRetryAfter(f *testing.F) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	f.Fuzz(func(t *testing.T, value string) {
 		d, ok := parseRetryAfter(value, now)
-		if d < 0 || d > MaxRetryAfter || ok != (d > 0) {
+		if d < 0 || d > MaxRetryAfter || !ok && d > 0 {
 			t.Fatalf("%q: %s, %t", value, d, ok)
 		}
 	})
