@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"net/http"
 	"runtime"
 	"strings"
 	"sync/atomic"
@@ -191,7 +192,7 @@ func (d *Dispatcher) try(ctx context.Context, dest *webhook.Destination, cause e
 func (d *Dispatcher) judge(a *attempt, res webhook.Result) {
 	now := d.opts.Now()
 	first := &a.request.deliveries[0]
-	status, nextAt := event.StatusDelivered, time.Time{}
+	status, nextAt, throttled := event.StatusDelivered, time.Time{}, outbox.Throttling{}
 	switch res.Class {
 	case webhook.ClassOK:
 	case webhook.ClassGone:
@@ -205,7 +206,8 @@ func (d *Dispatcher) judge(a *attempt, res webhook.Result) {
 			a.pause = pause{until: now.Add(res.Pause), unauthorized: true}
 		}
 		f := failure{
-			attempt: first.Attempt - first.Base + 1, at: now, retryAfter: res.RetryAfter, jitter: d.opts.Jitter(),
+			attempt: first.Attempt - first.Base + 1, at: now, retryAfter: res.RetryAfter, jitter: d.opts.Jitter(), throttled: first.Throttled,
+			rateLimited: res.StatusCode == http.StatusTooManyRequests && res.RetryAfter > 0 && d.levelThree(first.Group),
 		}
 		// The youngest member decides about maxAge, so that none is given up
 		// too early.
@@ -214,21 +216,18 @@ func (d *Dispatcher) judge(a *attempt, res webhook.Result) {
 				f.acceptedAt = at
 			}
 		}
-		var again bool
-		if nextAt, again = next(a.retry, f); !again {
-			nextAt, again = reprieve(a.retry, f)
-		}
+		at, t, again := plan(a.retry, f)
 		switch a.parted = a.partsInstead(res, again); {
 		case a.parted:
-			status, nextAt = event.StatusPending, time.Time{}
+			status = event.StatusPending
 		case again:
-			status = event.StatusRetrying
+			status, nextAt, throttled = event.StatusRetrying, at, t
 		default:
-			status, nextAt = event.StatusDead, time.Time{}
+			status = event.StatusDead
 		}
 	}
 	a.settlements = settlements(a.request.deliveries, a.epoch, outbox.Settlement{
-		Status: status, NextAt: nextAt, WebhookID: a.request.webhookID,
+		Status: status, NextAt: nextAt, Throttled: throttled, WebhookID: a.request.webhookID,
 		Failure: failureOf(status, res),
 	}, 1)
 	if a.parted {
@@ -241,6 +240,10 @@ func (d *Dispatcher) judge(a *attempt, res webhook.Result) {
 			d.tellDead(&a.request.deliveries[i], &a.settlements[i])
 		}
 	}
+}
+
+func (d *Dispatcher) levelThree(group int) bool {
+	return d.opts.Groups.Store(group).Level() >= model.LevelThree
 }
 
 // failureOf is the failure recorded in a dead letter.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"slices"
 	"strconv"
 
@@ -56,7 +57,7 @@ func takeBatch(queue []outbox.Delivery, g grouping) (request, []outbox.Delivery)
 	if !model.Batches(head.Event.Channel, head.Event.Name) || g.frontier.Holds(head) {
 		return request{deliveries: queue[:1:1], webhookID: newWebhookID(queue[:1])}, queue[1:]
 	}
-	size := bodyOverhead + len(head.Event.Payload)
+	size := overhead(head) + len(head.Event.Payload)
 	with := func(d *outbox.Delivery, n int) bool {
 		switch {
 		case d.WebhookID != head.WebhookID:
@@ -133,7 +134,7 @@ func (q *request) bundle(epoch uint64) outbox.Bundle {
 // i: it includes everything that was sent together with it before.
 func groupBytes(queue []outbox.Delivery, i int) int {
 	head := &queue[i]
-	n := bodyOverhead + len(head.Event.Payload)
+	n := overhead(head) + len(head.Event.Payload)
 	if head.WebhookID == "" || !model.Batches(head.Event.Channel, head.Event.Name) {
 		return n
 	}
@@ -147,7 +148,7 @@ func groupBytes(queue []outbox.Delivery, i int) int {
 
 // size estimates the size of the body.
 func (q *request) size() int {
-	n := bodyOverhead
+	n := overhead(&q.deliveries[0])
 	for i := range q.deliveries {
 		n += 1 + len(q.deliveries[i].Event.Payload)
 	}
@@ -155,7 +156,7 @@ func (q *request) size() int {
 }
 
 func sameFamily(a, b *outbox.Delivery) bool {
-	return a.Event.Channel == b.Event.Channel && a.Event.Name == b.Event.Name &&
+	return a.Event.Channel == b.Event.Channel && a.Event.Name == b.Event.Name && a.Event.Counted == b.Event.Counted &&
 		a.Event.Format == b.Event.Format && a.Target.ContentType == b.Target.ContentType
 }
 
@@ -173,31 +174,25 @@ func newWebhookID(ds []outbox.Delivery) string {
 	return webhookIDPrefix + hex.EncodeToString(h.Sum(nil)[:16])
 }
 
-const (
-	bodyOpen, bodyClose = `{"results":[`, `]}`
-	bodyOverhead        = len(bodyOpen) + len(bodyClose)
-)
-
-// body is the payload itself or, for families that batch, {"results":[…]}. The
-// bytes of a payload are never changed.
+// body is the payload itself or, for families that batch, a list of results.
 func (q *request) body() []byte {
 	first := &q.deliveries[0].Event
 	if !model.Batches(first.Channel, first.Name) {
 		return first.Payload
 	}
-	size := bodyOverhead + len(q.deliveries)
-	for i := range q.deliveries {
-		size += len(q.deliveries[i].Event.Payload)
-	}
-	b := append(make([]byte, 0, size), bodyOpen...)
-	for i := range q.deliveries {
-		if i > 0 {
-			b = append(b, ',')
-		}
-		b = append(b, q.deliveries[i].Event.Payload...)
-	}
-	return append(b, bodyClose...)
+	return first.Results(q.payloads()...)
 }
+
+func (q *request) payloads() []json.RawMessage {
+	all := make([]json.RawMessage, len(q.deliveries))
+	for i := range q.deliveries {
+		all[i] = q.deliveries[i].Event.Payload
+	}
+	return all
+}
+
+// overhead is the most that a body which begins with d has beside payloads and commas.
+func overhead(d *outbox.Delivery) int { return d.Event.ResultsOverhead(model.MaxMaxBucketSize) }
 
 // headers describe the request to the receiver.
 func (q *request) headers() map[string]string {

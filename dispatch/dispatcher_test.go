@@ -205,7 +205,7 @@ func TestTakeBatch(t *testing.T) {
 	mk := func(id, channel, name string, size int) outbox.Delivery {
 		return outbox.Delivery{ID: id, Seq: 1, Event: event.Event{Channel: channel, Name: name, Payload: make([]byte, size)}}
 	}
-	fits := MaxBatchBytes - bodyOverhead - 1 - 10
+	fits := MaxBatchBytes - len(`{"results":[]}`) - 1 - 10
 	for _, tc := range []struct {
 		name  string
 		limit int

@@ -221,7 +221,7 @@ func TestDispatcher_largeRequestsGetAnEighthOfTheSlots(t *testing.T) {
 func TestRequest_largeLimit(t *testing.T) {
 	t.Parallel()
 	for size, want := range map[int]bool{LargeRequest: false, LargeRequest + 1: true} {
-		e := flatEvent(strings.Repeat("1", size-bodyOverhead-1))
+		e := flatEvent(strings.Repeat("1", size-len(`{"results":[]}`)-1))
 		q := request{deliveries: deliveriesOf(e)}
 		if got := q.size() > LargeRequest; got != want {
 			t.Errorf("%d bytes: large %v, want %v", size, got, want)

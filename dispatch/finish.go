@@ -64,7 +64,7 @@ func (s *scheduler) learn(a *attempt) {
 	case notSent(res):
 	case overloaded(res):
 		r.window.cut(bound, res.Started, now)
-		if opened = res.Class == webhook.ClassTemporary && r.breaker.failure(now, res.Started, unanswered(res)); opened {
+		if opened = res.Class == webhook.ClassTemporary && !r.refusals.splitting(a) && r.breaker.failure(now, res.Started, unanswered(res)); opened {
 			s.breakers(1)
 			s.d.tellState(a, event.NoticeFailing, res)
 		}

@@ -53,7 +53,8 @@ func TestPoison(t *testing.T) {
 		{502, 3, containing(99), 1, 31 + 2 + 15},
 		{403, 2, containing(50), 1, 31 + 1 + 15},
 		{500, 4, containing(3, 80), 2, 31 + 2 + 28 + 2},
-		{500, 1, containing(50), 100, 31 + 1}, // the only attempt: it may have been processed
+		{500, 1, containing(50), 1, 31 + 15},
+		{503, 1, containing(0), 1, 31 + 15},
 		{404, 5, containing(50), 100, 31 + 5},
 	} {
 		t.Run(fmt.Sprint(tc.status, tc.attempts), func(t *testing.T) {
@@ -125,4 +126,45 @@ func TestPoison_outage(t *testing.T) {
 			})
 		})
 	}
+}
+
+// INV dispatch-splitting-opens-no-breaker: most requests of these searches fail, and the
+// good events arrive at once all the same.
+func TestPoison_opensNoBreaker(t *testing.T) {
+	t.Parallel()
+	for _, every := range []int{2, 7, 33} {
+		t.Run(fmt.Sprint(every), func(t *testing.T) {
+			bubble(t, func(w *world) {
+				p := newPicky(w, 500, func(xs []numbered) bool {
+					return slices.ContainsFunc(xs, func(x numbered) bool { return x.N%every == 0 })
+				})
+				w.profile("p", func(x *model.Profile) {
+					x.MaxBucketSize, x.Retry = 100, &model.Retry{Policy: model.RetryStandard, MaxAttempts: 1}
+				})
+				w.accept("p", orderly(10*every, batching)...)
+				w.start()
+				pass(minBreakerOpen - time.Second)
+				w.wantPending(0)
+				if got, want := len(p.arrived()), 10*every-10; got != want {
+					t.Errorf("%d events arrived, want %d", got, want)
+				}
+			})
+		})
+	}
+}
+
+// An outage still opens the breaker of a profile whose every attempt is a last one.
+func TestPoison_outageWithOneAttempt(t *testing.T) {
+	bubble(t, func(w *world) {
+		newPicky(w, 500, longerThan(0))
+		w.profile("p", func(x *model.Profile) {
+			x.MaxBucketSize, x.Retry = 10, &model.Retry{Policy: model.RetryStandard, MaxAttempts: 1}
+		})
+		w.accept("p", orderly(1000, batching)...)
+		w.start()
+		pass(minBreakerOpen - time.Second)
+		if n := len(w.sender.requests()); n > maxFailedRow+breakerSample+2 || w.pending() == 0 {
+			t.Errorf("%d requests, and %d deliveries wait", n, w.pending())
+		}
+	})
 }

@@ -1,8 +1,10 @@
 package dispatch
 
 import (
+	"math"
 	"time"
 
+	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
 
@@ -12,6 +14,9 @@ const (
 	infobipRetries = 20
 	// jitterShare is the largest deviation of a wait, in either direction.
 	jitterShare = 0.1
+	// maxThrottled is how many attempts of a series may be answered 429 without using up
+	// the schedule. Each is an entry of the history, and attempt numbers have 16 bits.
+	maxThrottled = 1000
 )
 
 // standardSchedule is the example schedule of the Standard Webhooks
@@ -51,14 +56,20 @@ func wait(r model.Retry, n int) (time.Duration, bool) {
 // to a destination that never returns would wait forever.
 func patience(r model.Retry) time.Duration {
 	const slack = 10 * time.Minute
-	var span time.Duration
-	for n := 0; ; n++ {
-		d, ok := wait(r, n)
+	span := sumOfWaits(r, math.MaxInt)
+	return span + span/5 + slack
+}
+
+// sumOfWaits is the sum of the waits before the first n retries, as far as there are any.
+func sumOfWaits(r model.Retry, n int) (sum time.Duration) {
+	for i := range n {
+		d, ok := wait(r, i)
 		if !ok {
-			return span + span/5 + slack
+			break
 		}
-		span += d
+		sum += d
 	}
+	return sum
 }
 
 // failure describes a failed attempt.
@@ -68,6 +79,39 @@ type failure struct {
 	acceptedAt time.Time
 	retryAfter time.Duration // 0: none
 	jitter     float64       // from -1 to 1
+	// rateLimited: the answer was 429 with retryAfter.
+	rateLimited bool
+	throttled   outbox.Throttling // before this attempt
+}
+
+// plan returns when the attempt after f is due, or false: there is none.
+//
+// INV dispatch-throttling-spares-schedule: after a 429 with Retry-After the next attempt is
+// due when the receiver said, and takes no step of the schedule, while that is within the
+// policy's total time. Beyond it, and for maxAttempts, every attempt counts.
+func plan(r model.Retry, f failure) (at time.Time, t outbox.Throttling, again bool) {
+	if r.MaxAttempts > 0 && f.attempt >= r.MaxAttempts {
+		return at, t, false
+	}
+	spared := f.throttled.Attempts
+	if f.rateLimited {
+		t = outbox.Throttling{Attempts: spared + 1, Start: f.throttled.Start}
+		if spared == 0 { // not the acceptance: the time in a backlog is not the policy's
+			t.Start = f.at.Add(-sumOfWaits(r, f.attempt-1))
+		}
+		switch told := f.at.Add(f.retryAfter); {
+		case told.After(t.Start.Add(sumOfWaits(r, math.MaxInt))):
+			spared = 0
+		case spared < maxThrottled:
+			at, again = withinMaxAge(r, f, told)
+			return at, t, again
+		}
+	}
+	f.attempt -= spared
+	if at, again = next(r, f); !again {
+		at, again = reprieve(r, f)
+	}
+	return at, f.throttled, again
 }
 
 // next returns when the attempt after f is due, or false: the schedule is used

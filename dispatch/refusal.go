@@ -22,9 +22,9 @@ const (
 	refusedRest = time.Minute
 
 	// failuresToPart is from which attempt on a batch is split though the answers do
-	// not name its content: one event may bring the receiver down. A last attempt may
-	// be one earlier. Before, the same webhook-id must have been answered in this way,
-	// so that a receiver that has processed it could say so.
+	// not name its content: one event may bring the receiver down. Until then it
+	// gets the same webhook-id, and can say that it has processed it. A last attempt is
+	// split whichever it is.
 	failuresToPart = 3
 	// acceptedLately is how long ago such a receiver has accepted a request at most,
 	// unless it is the last attempt, and maxFailedRow how many others it may have failed
@@ -40,6 +40,7 @@ const (
 // event that is alone, or to a batch that was not split.
 type refusals struct {
 	batches map[string]struct{} // webhook-ids of batches that have to be split
+	parts   map[string]struct{} // and of parts that have not been answered yet
 	// row counts the requests refused since a batch was refused, without an
 	// accepted one in between. Until there is one, requests go one at a time.
 	row    int
@@ -91,15 +92,33 @@ func (a *attempt) partsInstead(res webhook.Result, again bool) bool {
 		return false
 	}
 	first := &a.request.deliveries[0]
-	tries := first.Attempt - first.Base + 1
+	tries := first.Attempt - first.Base - first.Throttled.Attempts + 1
 	if refusesContent(res) {
 		return !again || !a.rests
 	}
-	return mayFailByContent(res) && !a.down && (a.works && tries >= failuresToPart || !again && tries >= failuresToPart-1)
+	return mayFailByContent(res) && !a.down && (a.works && tries >= failuresToPart || !again)
+}
+
+// splitting reports whether an attempt has failed in the search for a bad event. That says
+// nothing about the receiver until it counts as down.
+//
+// INV dispatch-splitting-opens-no-breaker.
+func (r *refusals) splitting(a *attempt) bool {
+	_, part := r.parts[a.request.webhookID]
+	return a.parted || part && !a.down && mayFailByContent(a.result)
+}
+
+// notePart remembers a request that was recorded as a part of another.
+func (r *refusals) notePart(webhookID string) {
+	if r.parts == nil || len(r.parts) >= maxRefused {
+		r.parts = map[string]struct{}{}
+	}
+	r.parts[webhookID] = struct{}{}
 }
 
 // learn counts refusals in a row.
 func (r *refusals) learn(a *attempt, now time.Time) {
+	delete(r.parts, a.request.webhookID)
 	if r.last != a.request.webhookID {
 		r.failed, r.last = r.failed+1, a.request.webhookID
 	}

@@ -1,7 +1,6 @@
 package dispatch
 
 import (
-	"encoding/json"
 	"mime"
 	"strings"
 
@@ -33,11 +32,7 @@ func (q *request) render(contentType string) (body []byte, mediaType string) {
 	if !ok {
 		return q.body(), event.ContentTypeJSON
 	}
-	payloads := make([]json.RawMessage, len(q.deliveries))
-	for i := range q.deliveries {
-		payloads[i] = q.deliveries[i].Event.Payload
-	}
-	b, err := xmlform.Document(xmlform.Form{Root: root, Item: item}, payloads, MaxXMLBytes)
+	b, err := xmlform.Document(xmlform.Form{Root: root, Item: item}, q.payloads(), MaxXMLBytes)
 	if err != nil {
 		return q.body(), event.ContentTypeJSON
 	}

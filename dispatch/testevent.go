@@ -31,7 +31,7 @@ func (d *Dispatcher) Test(ctx context.Context, account, profileID, channel, name
 		ID: id, AcceptedAt: now, Target: outbox.Target{DeliveryID: id, ProfileID: profileID},
 		Event: event.Event{
 			Account: account, ID: id, Channel: channel, Name: name, OccurredAt: now, ReceivedAt: now,
-			Payload: sample.Payload(channel, name),
+			Payload: sample.Payload(channel, name), Counted: d.levelThree(d.opts.Groups.Home(account)),
 		},
 	}
 	q := &request{deliveries: []outbox.Delivery{o}, webhookID: id}

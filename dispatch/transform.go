@@ -22,7 +22,7 @@ func (q *request) transformed(t *expr.Transform) (*request, error) {
 		return q, nil
 	}
 	sent := &request{deliveries: slices.Clone(q.deliveries), webhookID: t.WebhookID(q.webhookID)}
-	size := bodyOverhead - len(",")
+	size := overhead(&q.deliveries[0]) - len(",")
 	for i := range sent.deliveries {
 		e := &sent.deliveries[i].Event
 		var err error

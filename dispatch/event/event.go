@@ -50,6 +50,9 @@ type Event struct {
 	Webhook     *Webhook  `json:"webhook,omitempty"`
 	// Trace is the parent of the spans of its attempts. It is no part of the content.
 	Trace Trace `json:"-"`
+	// Counted: requests with this event have counts beside their results. The outbox sets
+	// it on acceptance, so that no upgrade changes the body behind a webhook-id.
+	Counted bool `json:"counted,omitempty"`
 
 	Payload json.RawMessage `json:"payload"`
 }

@@ -171,7 +171,7 @@ func (st *state) acceptEvent(now int64, c *Accept, e *AcceptedEvent, k key) {
 			continue // the proposer did not learn the outcome and sent the batch again
 		}
 		if ev == nil {
-			ev = st.newEvent(now, c.ConfigIndex, e, ref)
+			ev = st.newAccepted(now, c.ConfigIndex, e, ref)
 		}
 		ev.refs++
 		r := &row{
@@ -208,6 +208,19 @@ func newRowHot(t *Target) *rowHot {
 		h.size += 16 + len(s)
 	}
 	return h
+}
+
+// newAccepted stores an event for the first time.
+//
+// INV outbox-accepted-at-rises: from feature level 3 on every event has an instant of its
+// own, so the history, which has no sequence numbers, knows the order of acceptance.
+func (st *state) newAccepted(now int64, configIndex uint64, e *AcceptedEvent, ref receiptRef) *eventRow {
+	if st.level >= model.LevelThree {
+		now = st.lastAt
+		st.lastAt++
+		e.Event.Counted = event.HasCounts(e.Event.Channel, e.Event.Name)
+	}
+	return st.newEvent(now, configIndex, e, ref)
 }
 
 func (st *state) newEvent(now int64, configIndex uint64, e *AcceptedEvent, ref receiptRef) *eventRow {

@@ -244,13 +244,13 @@ func statusNumber(s event.Status) byte {
 	panic(fmt.Sprintf("outbox: unknown delivery status %q", s))
 }
 
-func readStatus(r *codec.Reader) event.Status {
+func readStatus(r *codec.Reader) (s event.Status, throttled bool) {
 	n := r.Byte()
-	if int(n) >= len(statuses) {
+	if int(n&^throttledBit) >= len(statuses) {
 		r.Fail()
-		return event.StatusPending
+		return event.StatusPending, false
 	}
-	return statuses[n]
+	return statuses[n&^throttledBit], n&throttledBit != 0
 }
 
 func appendSettle(b []byte, c *Settle) []byte {
@@ -261,7 +261,11 @@ func appendSettle(b []byte, c *Settle) []byte {
 		b = codec.AppendString(b, s.DeliveryID)
 		b = codec.AppendCount(b, s.Partition)
 		b = codec.AppendUint(b, s.Epoch)
-		b = append(b, statusNumber(s.Status))
+		status := statusNumber(s.Status)
+		if s.Throttled.Attempts > 0 {
+			status |= throttledBit
+		}
+		b = append(b, status)
 		b = codec.AppendCount(b, s.Attempt)
 		b = codec.AppendTime(b, s.NextAt)
 		b = codec.AppendString(b, s.WebhookID)
@@ -269,6 +273,9 @@ func appendSettle(b []byte, c *Settle) []byte {
 			b = codec.AppendString(b, s.Failure.Outcome)
 			b = codec.AppendCount(b, s.Failure.StatusCode)
 			b = codec.AppendString(b, cutText(s.Failure.Error))
+		}
+		if s.Throttled.Attempts > 0 {
+			b = appendThrottling(b, s.Throttled)
 		}
 	}
 	return b
@@ -282,20 +289,18 @@ func readSettle(r *codec.Reader) *Settle {
 		if r.Failed() {
 			return c
 		}
-		s := Settlement{
-			DeliveryID: r.String(maxString),
-			Partition:  r.Int(model.Partitions - 1),
-			Epoch:      r.Uint(),
-			Status:     readStatus(r),
-			Attempt:    r.Int(maxNumber),
-			NextAt:     r.Time(),
-			WebhookID:  r.String(maxString),
-		}
+		s := Settlement{DeliveryID: r.String(maxString), Partition: r.Int(model.Partitions - 1), Epoch: r.Uint()}
+		var throttled bool
+		s.Status, throttled = readStatus(r)
+		s.Attempt, s.NextAt, s.WebhookID = r.Int(maxNumber), r.Time(), r.String(maxString)
 		if s.Status == event.StatusDead {
 			s.Failure = readFailure(r)
 			if len(s.Failure.Error) > MaxFailureError {
 				r.Fail()
 			}
+		}
+		if throttled {
+			s.Throttled = readThrottling(r)
 		}
 		c.Settlements = append(c.Settlements, s)
 	}

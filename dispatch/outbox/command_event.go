@@ -9,6 +9,7 @@ import (
 const (
 	flagGivenID = 1
 	flagTrace   = 2 // a trace follows; from feature level 2 on
+	flagCounted = 4 // from feature level 3 on
 )
 
 // AppendEvent appends the binary form of an event, payload included.
@@ -22,6 +23,9 @@ func AppendEvent(b []byte, e *event.Event) []byte {
 	var flags byte
 	if e.GivenID {
 		flags = flagGivenID
+	}
+	if e.Counted {
+		flags |= flagCounted
 	}
 	if e.Trace.Parent == "" {
 		b = append(b, flags)
@@ -51,8 +55,8 @@ func ReadEvent(r *codec.Reader) event.Event {
 	} {
 		*s = r.String(maxString)
 	}
-	flags := r.Int(flagGivenID | flagTrace)
-	e.GivenID = flags&flagGivenID != 0
+	flags := r.Int(flagGivenID | flagTrace | flagCounted)
+	e.GivenID, e.Counted = flags&flagGivenID != 0, flags&flagCounted != 0
 	if flags&flagTrace != 0 {
 		if e.Trace = (event.Trace{Parent: r.String(maxString), State: r.String(maxString)}); e.Trace.Parent == "" {
 			r.Fail()

@@ -72,7 +72,10 @@ func sampleCommands() map[string]Command {
 			At: testEpoch, Account: "acme", Step: Step{JobID: "r1", To: event.Ref{AcceptedAt: testEpoch, EventID: "e1"}, Replayed: 1, Left: 2, Incomplete: true},
 			Events: []ResentEvent{{Event: given("e1"), AcceptedAt: testEpoch, ConfigIndex: 7, Copies: []Copy{{Target: Target{DeliveryID: "d1", ProfileID: "p"}, Attempts: 3, Alone: true}}}},
 		},
-		"startWalk":    &StartReplay{At: testEpoch, Job: event.ReplayJob{ID: "r1", Account: "acme", Rate: 100, Filter: event.DeadFilter{Status: event.StatusAny}}},
+		"startWalk": &StartReplay{At: testEpoch, Job: event.ReplayJob{ID: "r1", Account: "acme", Rate: 100, Filter: event.DeadFilter{Status: event.StatusAny}}},
+		"throttled": &Settle{At: testEpoch, Settlements: []Settlement{
+			{DeliveryID: "d1", Status: event.StatusRetrying, Attempt: 3, NextAt: testEpoch, WebhookID: "d1", Throttled: Throttling{Attempts: 2, Start: testEpoch}},
+		}},
 		"fence":        &Fence{Group: 1, Count: 4},
 		"raise":        &Raise{Level: 2},
 		"remember":     &Remember{At: testEpoch, EventIDs: 30_000_000},

@@ -162,6 +162,7 @@ type progress struct {
 	series    series // zero: of the first series
 	webhookID string
 	failure   event.Failure // of a dead letter
+	throttled Throttling    // of a retry
 }
 
 func encodeProgress(p progress) []byte {
@@ -176,6 +177,9 @@ func encodeProgress(p progress) []byte {
 		b = codec.AppendString(b, p.failure.Outcome)
 		b = codec.AppendCount(b, p.failure.StatusCode)
 		b = codec.AppendString(b, p.failure.Error)
+	}
+	if p.throttled.Attempts > 0 {
+		b = appendThrottling(b, p.throttled)
 	}
 	return b
 }
@@ -192,6 +196,9 @@ func decodeProgress(b []byte) (progress, error) {
 	p.webhookID = r.String(maxString)
 	if p.status == deadNo {
 		p.failure = readFailure(r)
+	}
+	if p.status == retryingNo && r.More() {
+		p.throttled = readThrottling(r)
 	}
 	bundled := p.status == pendingNo && p.when > unassigned && p.attempt == 0 && p.series == series{}
 	if !bundled && p.status != retryingNo && p.status != deadNo || p.when < 0 || p.series.at < 0 || p.base > p.attempt {
@@ -236,7 +243,7 @@ func (p progress) delivery(seq uint64, k LaneKey, id string, t Target, h *eventH
 		ID: id, Seq: seq, Partition: k.Partition, Destination: k.Destination, Target: t,
 		Event: h.e, AcceptedAt: fromNano(h.acceptedAt), ConfigIndex: h.configIndex,
 		Status: statuses[p.status], Attempt: int(p.attempt), WebhookID: p.webhookID,
-		Base: int(p.base), SeriesAt: fromNano(h.acceptedAt),
+		Base: int(p.base), SeriesAt: fromNano(h.acceptedAt), Throttled: p.throttled,
 	}
 	if h.firstAt > 0 {
 		d.AcceptedAt = fromNano(h.firstAt)

@@ -258,6 +258,7 @@ func (l *loading) progress(r *row) error {
 		r.flags |= revived
 		l.st.series[r] = p.series
 	}
+	l.st.throttle(r, p.throttled)
 	l.mk, l.mv = l.moves.Next()
 	return nil
 }

@@ -93,7 +93,7 @@ func (st *state) copyRow(r *row) rowCopy {
 // progress returns the changeable part of a row. Webhook id and failure are set
 // only if they are in memory.
 func (st *state) progress(r *row) progress {
-	p := progress{status: r.status, attempt: r.attempt, base: r.base, when: r.when}
+	p := progress{status: r.status, attempt: r.attempt, base: r.base, when: r.when, throttled: st.throttled[r]}
 	if r.flags&revived != 0 {
 		p.series = st.series[r]
 	}

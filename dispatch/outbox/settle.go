@@ -89,6 +89,7 @@ func cutText(s string) string {
 func (st *state) postpone(r *row, s *Settlement) {
 	r.status = retryingNo
 	r.when = retryAt(unixNano(s.NextAt))
+	st.throttle(r, s.Throttled)
 	st.untake(r)
 	st.setTrace(r, s.WebhookID, nil)
 	st.markRow(r)
@@ -116,6 +117,7 @@ func (st *state) setTrace(r *row, webhookID string, f *event.Failure) {
 func (st *state) resolve(r *row, status uint8, now int64) {
 	wasFirst := r.lane.leads(r)
 	r.status = status
+	st.throttle(r, Throttling{})
 	st.untake(r)
 	st.markRow(r)
 	st.leave(r, wasFirst)

@@ -154,10 +154,11 @@ type state struct {
 	depot depot           // deliveries that have no row
 	lanes [model.Partitions]map[laneName]*lane
 
-	receipts receipts
-	parts    idParts
-	dead     deadLetters
-	series   map[*row]series // replayed rows
+	receipts  receipts
+	parts     idParts
+	dead      deadLetters
+	series    map[*row]series // replayed rows
+	throttled map[*row]Throttling
 
 	accounts map[string]*accountState
 	replays  map[string][]*replay // by account, in the order they were started
@@ -188,7 +189,7 @@ func newState(limits Limits) *state {
 	st := &state{
 		limits: limits, nextSeq: 1, nextOrder: 1, urged: map[LaneKey]Urge{},
 		out: map[*row]struct{}{}, rows: map[uint64]*row{}, clash: map[key]*row{},
-		series: map[*row]series{}, accounts: map[string]*accountState{}, replays: map[string][]*replay{},
+		series: map[*row]series{}, throttled: map[*row]Throttling{}, accounts: map[string]*accountState{}, replays: map[string][]*replay{},
 		awaited:      map[LaneKey][]chan struct{}{},
 		dirtyReplays: map[uint64]*replay{}, depot: newDepot(), parts: idParts{dirty: map[uint64]*part{}},
 	}

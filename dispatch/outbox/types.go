@@ -99,6 +99,8 @@ type Delivery struct {
 	// SeriesAt is when the current series began: AcceptedAt, or the time of the
 	// replay.
 	SeriesAt time.Time
+	// Throttled is of the current series.
+	Throttled Throttling
 	// Failure is why it died, with StatusDead.
 	Failure event.Failure
 }
@@ -135,7 +137,8 @@ type Settlement struct {
 	Epoch      uint64 // of the partition's owner; others are refused
 	Status     event.Status
 	Attempt    int
-	NextAt     time.Time // for StatusRetrying
+	NextAt     time.Time  // for StatusRetrying
+	Throttled  Throttling // for StatusRetrying
 	WebhookID  string
 	Failure    event.Failure // for StatusDead; its Error is cut to MaxFailureError
 }
