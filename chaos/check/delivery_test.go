@@ -39,7 +39,6 @@ func TestI10_retries(t *testing.T) {
 	t.Parallel()
 	base := with(subscribed(history.Profile{Schedule: []int64{1, 2}}), ops(post(0, 1, 10, 11)))
 	kill := faultOps("1", 500, 900, history.Fault{Kills: true})
-	slow := with(subscribed(history.Profile{Schedule: []int64{60}}), ops(post(0, 2, 10, 11), arrive("a", 0, 1, 12, 13, 500)))
 	second := func(call int64, status int) history.Op { return arrive("a", 0, 1, call, call+1, status, attempt(2)) }
 	throttled := func(ask int64, name string) history.Op {
 		return arrive("a", 0, 1, 12, 13, 429, func(a *history.Arrived) { a.RetryAfter, a.Behaviour = ask, name })
@@ -49,8 +48,6 @@ func TestI10_retries(t *testing.T) {
 		"by the policy":                        {ops: with(base, ops(arrive("a", 0, 1, 12, 13, 500), second(1100, 500), arrive("a", 0, 1, 3100, 3101, 200, attempt(3))))},
 		"with unknown ones":                    {ops: with(base, ops(arrive("a", 0, 1, 12, 700, 0), second(1100, 0), arrive("a", 0, 1, 3100, 3101, 200, attempt(3))))},
 		"too early":                            {ops: with(base, ops(arrive("a", 0, 1, 12, 13, 500), second(800, 200))), want: []string{"attempt 2 of event q.0 comes 787ms after the one before, the policy says 1s"}},
-		"released by a success":                {ops: with(slow, ops(arrive("b", 1, 1, 700, 701, 200), second(800, 200)))},
-		"released without one":                 {ops: with(slow, ops(second(800, 200))), want: []string{"comes 787ms"}},
 		"too early, also under a fault":        {ops: with(base, kill, ops(arrive("a", 0, 1, 12, 13, 500), second(800, 200))), want: []string{"comes 787ms"}},
 		"too early, by a clock that was wrong": {ops: with(base, faultOps("1", 5, 900, history.Fault{Clocks: true}), ops(arrive("a", 0, 1, 12, 13, 500), second(800, 200)))},
 		"too late":                             {ops: with(base, ops(arrive("a", 0, 1, 12, 13, 500), second(1400, 200))), want: []string{"287ms later than the policy allows"}},

@@ -12,7 +12,8 @@ const jitterShare = 0.1
 // the documentation and not from the code that is judged.
 type policy struct {
 	schedule []time.Duration
-	attempts int // at most
+	attempts int // at most, without those that were answered 429 and took no step
+	limit    int // maxAttempts; 0: none
 }
 
 // defaultPolicy is the rule of a profile that gives none: twenty retries,
@@ -31,6 +32,18 @@ func (p *policy) wait(a int32) (time.Duration, bool) {
 		return 0, false
 	}
 	return p.schedule[a-1], true
+}
+
+// steps is how many waits there are.
+func (p *policy) steps() int32 { return int32(p.attempts - 1) } //nolint:gosec // a small number
+
+// sum is that of the first n waits.
+func (p *policy) sum(n int32) (all time.Duration) {
+	for a := range n {
+		d, _ := p.wait(a + 1)
+		all += d
+	}
+	return all
 }
 
 // policy is the rule of d; false when it changed, or is not known.
@@ -55,9 +68,9 @@ func (d *dest) policy() (policy, bool) {
 			}
 		}
 		if in.MaxAttempts > 0 {
-			next.attempts = min(next.attempts, in.MaxAttempts)
+			next.attempts, next.limit = min(next.attempts, in.MaxAttempts), in.MaxAttempts
 		}
-		if known && (next.attempts != p.attempts || !slices.Equal(next.schedule, p.schedule)) {
+		if known && (next.attempts != p.attempts || next.limit != p.limit || !slices.Equal(next.schedule, p.schedule)) {
 			return p, false
 		}
 		p, known = next, true

@@ -3,8 +3,7 @@ package check
 import (
 	"fmt"
 	"math"
-	"slices"
-	"strings"
+	"sync"
 	"time"
 
 	"example.com/belfry/chaos/history"
@@ -22,8 +21,6 @@ const (
 	breakerFailures   = 10
 	breakerUnanswered = 5
 	breakerMemory     = 6 * time.Minute
-	// releaseSpare: retries that are due so soon keep their time when an outage ends.
-	releaseSpare = 10 * time.Second
 	// redirected is the account in the path that hostile receivers redirect to.
 	redirected = "redirected"
 )
@@ -43,6 +40,10 @@ type retryJudge struct {
 	failures, unanswered []int64
 	holds                bool
 	late                 *[]time.Duration
+
+	series   map[uint64][]*arrival // by webhook-id
+	failed   []*arrival            // all that were not answered 2xx
+	releases func() []*arrival
 }
 
 func retries(h *History, o Options, v *Verdict) {
@@ -71,7 +72,7 @@ func (j *retryJudge) bad(a *arrival, format string, args ...any) {
 
 func (j *retryJudge) run() {
 	j.p, j.known = j.d.policy()
-	series := map[uint64][]*arrival{}
+	j.series, j.releases = map[uint64][]*arrival{}, sync.OnceValue(j.findReleases)
 	for _, i := range j.d.arrivals {
 		a := &j.h.arrivals[i]
 		if a.outcome == history.Unknown || a.status >= 500 || a.status == 429 || a.status == 408 { // other refusals open no breaker
@@ -81,25 +82,49 @@ func (j *retryJudge) run() {
 			j.unanswered = append(j.unanswered, a.call)
 		}
 		j.holds = j.holds || a.status == 429 || a.status == 503
-		series[a.id] = append(series[a.id], a)
+		j.series[a.id] = append(j.series[a.id], a)
+		if a.outcome != history.OK {
+			j.failed = append(j.failed, a)
+		}
 	}
-	for _, as := range series {
-		j.v.Checked++
-		replayed := j.replayed(as[0])
-		for k, a := range as {
-			if j.known && !replayed && int(a.attempt) > j.p.attempts {
-				if j.h.replayed[j.d.account] {
-					j.v.Unknown++ // it may have been replayed without having been listed
-				} else {
-					j.bad(a, "attempt %d of %s, the policy has %d", a.attempt, j.eventsOf(a), j.p.attempts)
-				}
-			}
-			if k > 0 && !replayed {
-				j.pair(as[k-1], a)
-			}
+	for _, as := range j.series {
+		if j.v.Checked++; !j.replayed(as[0]) {
+			j.follow(as)
 		}
 	}
 	j.gone()
+}
+
+// follow judges the attempts under one webhook-id.
+func (j *retryJudge) follow(as []*arrival) {
+	earlier := j.earlier(as[0])
+	all, c := append(earlier[:len(earlier):len(earlier)], as...), course{j: j}
+	for k, b := range all {
+		var s step
+		if k > 0 {
+			s = c.after(all[k-1], b)
+		}
+		if k < len(earlier) {
+			continue // it is judged under its own id
+		}
+		allowed := j.p.attempts + int(c.most)
+		if k > 0 && !s.told && s.first > j.p.steps() { // the attempt before was the last
+			allowed = max(j.p.attempts, int(all[k-1].attempt))
+		}
+		if j.p.limit > 0 {
+			allowed = min(allowed, j.p.limit)
+		}
+		switch {
+		case !j.known || int(b.attempt) <= allowed:
+		case j.h.replayed[j.d.account]:
+			j.v.Unknown++ // it may have been replayed without having been listed
+		default:
+			j.bad(b, "attempt %d of %s, the policy has %d", b.attempt, j.eventsOf(b), allowed)
+		}
+		if k > len(earlier) {
+			j.pair(all[k-1], b, s)
+		}
+	}
 }
 
 func (j *retryJudge) eventsOf(a *arrival) string {
@@ -127,7 +152,7 @@ func (j *retryJudge) replayed(a *arrival) bool {
 }
 
 // pair judges two attempts of one request that follow each other.
-func (j *retryJudge) pair(a, b *arrival) {
+func (j *retryJudge) pair(a, b *arrival, s step) {
 	if a.outcome == history.OK {
 		return // the checker of duplicates says what is to be said
 	}
@@ -146,9 +171,9 @@ func (j *retryJudge) pair(a, b *arrival) {
 	case b.attempt != a.attempt+1 || !j.known:
 		return // what is between did not reach the receiver
 	}
-	wait, ok := j.p.wait(a.attempt)
-	if !ok {
-		return // run has said so
+	shortest, longest, ok := s.waits(&j.p)
+	if !ok && !s.told {
+		return // follow has said so
 	}
 	// Of a request without a whole answer it is not known when belfry gave it
 	// up: not before it began.
@@ -159,38 +184,20 @@ func (j *retryJudge) pair(a, b *arrival) {
 	if j.h.faulty(a.call, b.call, 0, func(f *history.Fault) bool { return f.Clocks }) {
 		return
 	}
-	least := time.Duration(float64(wait) * (1 - jitterShare))
-	if gap < least-early && !j.mayBeReleased(a, b, wait) {
-		j.bad(b, "attempt %d of %s comes %v after the one before, the policy says %v", b.attempt, j.eventsOf(b), gap.Round(time.Millisecond), wait)
-	}
-	j.retryAfter(a, b, gap)
-	j.upper(a, b, wait, under)
-}
-
-// mayBeReleased reports whether the end of an outage may have made a retry due early:
-// another request succeeded while it had more than releaseSpare to wait.
-func (j *retryJudge) mayBeReleased(a, b *arrival, wait time.Duration) bool {
-	return time.Duration(float64(wait)*(1+jitterShare)) > releaseSpare && slices.ContainsFunc(j.d.arrivals, func(i int32) bool {
-		x := &j.h.arrivals[i]
-		return x.outcome == history.OK && x.ret > a.call-int64(time.Second) && x.call < b.call
-	})
-}
-
-// retryAfter: what a receiver asks for is a floor, up to the cap.
-func (j *retryJudge) retryAfter(a, b *arrival, gap time.Duration) {
-	if a.retryAfter <= 0 || a.status != 429 && a.status != 503 || a.outcome != history.Fail {
-		return
-	}
-	floor := maxRetryAfter
-	if a.retryAfter < maxRetryAfter.Milliseconds() {
-		floor = time.Duration(a.retryAfter) * time.Millisecond
-	}
-	if strings.Contains(a.behaviour, "date") {
-		floor -= time.Second // a date has whole seconds
-	}
-	if gap < floor-early {
+	if floor, _ := a.asked(); gap < floor-early { // what a receiver asks for is a floor, up to the cap
 		j.bad(b, "%s comes %v after a receiver asked for %v", j.eventsOf(b), gap.Round(time.Millisecond), floor)
 	}
+	if s.onlyTold {
+		j.whenTold(a, b)
+	}
+	if s.told {
+		return
+	}
+	least, due := time.Duration(float64(shortest)*(1-jitterShare)), a.ret+int64(float64(longest)*(1+jitterShare))
+	if gap < least-early && !j.released(a, b, due) {
+		j.bad(b, "attempt %d of %s comes %v after the one before, the policy says %v", b.attempt, j.eventsOf(b), gap.Round(time.Millisecond), shortest)
+	}
+	j.upper(a, b, longest, under)
 }
 
 // upper judges how late a retry is, where nothing but the policy says when it
