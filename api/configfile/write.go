@@ -102,12 +102,12 @@ func list[T any](w *writer, top *yaml.Node, kind, comment string, items []T, wir
 		if err != nil {
 			return fmt.Errorf("write %s %s: %w", kind, id, err)
 		}
-		var doc yaml.Node
-		if err := yaml.Unmarshal(b, &doc); err != nil {
+		n, err := Node(b)
+		if err != nil {
 			return fmt.Errorf("write %s %s: %w", kind, id, err)
 		}
-		w.plain(doc.Content[0], nil, id)
-		seq.Content = append(seq.Content, doc.Content[0])
+		w.plain(n, nil, id)
+		seq.Content = append(seq.Content, n)
 	}
 	top.Content = append(top.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: kind, HeadComment: "# " + comment}, seq)
 	return nil
@@ -115,11 +115,11 @@ func list[T any](w *writer, top *yaml.Node, kind, comment string, items []T, wir
 
 // plain drops the braces and quotes of JSON where YAML needs none, and secrets.
 func (w *writer) plain(n *yaml.Node, path []string, id string) {
-	n.Style = 0
+	unquote(n)
 	switch n.Kind { //nolint:exhaustive // JSON has no others
 	case yaml.MappingNode:
 		for i := 0; i+1 < len(n.Content); i += 2 {
-			n.Content[i].Style = 0
+			unquote(n.Content[i])
 			w.plain(n.Content[i+1], append(slices.Clip(path), n.Content[i].Value), id)
 		}
 	case yaml.SequenceNode:
@@ -137,11 +137,18 @@ func (w *writer) plain(n *yaml.Node, path []string, id string) {
 	}
 }
 
+// unquote leaves the style of a node to the encoder, which would make a merge key of <<.
+func unquote(n *yaml.Node) {
+	if n.Value != "<<" {
+		n.Style = 0
+	}
+}
+
 // reference stands for a secret: it has a name for whoever applies the file to fill in.
 func (w *writer) reference(path []string, id string) yaml.Node {
 	kind := refEnv
 	var to string
-	if path[len(path)-1] == "certificateContent" {
+	if last(path) == "certificateContent" {
 		kind, to = refFile, id+".pem"
 	} else {
 		base := variable(id + "_" + path[len(path)-1])
@@ -158,10 +165,10 @@ func (w *writer) reference(path []string, id string) yaml.Node {
 // SHOP_HMAC_SECRET_KEY.
 func variable(s string) string {
 	var b strings.Builder
-	var last rune
+	var before rune
 	for _, r := range s {
 		switch {
-		case unicode.IsUpper(r) && unicode.IsLower(last):
+		case unicode.IsUpper(r) && unicode.IsLower(before):
 			b.WriteByte('_')
 			b.WriteRune(r)
 		case r < unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsDigit(r)):
@@ -169,7 +176,7 @@ func variable(s string) string {
 		default:
 			b.WriteByte('_')
 		}
-		last = r
+		before = r
 	}
 	name := b.String()
 	if unicode.IsDigit(rune(name[0])) {

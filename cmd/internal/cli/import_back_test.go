@@ -75,7 +75,7 @@ func TestImport_wayBack(t *testing.T) {
 	from.add(t, importSecurity.path, `{"authId":"same","type":"BASIC","hosts":["x.example"],"credentials":{"username":"u","password":"********"}}`,
 		`{"authId":"other","type":"BASIC","credentials":{"username":"new","password":"********"}}`)
 	to.add(t, importSecurity.path, `{"authId":"same","type":"BASIC","credentials":{"username":"u"}}`, `{"authId":"other","type":"BASIC","credentials":{"username":"u","password":"***"}}`)
-	from.add(t, importProfiles.path, `{"profileId":"old",`+hook+`,"windowSize":20,"headers":{"X-Key":"k"}}`, `{"profileId":"new",`+hook+`,"ordering":"KEY"}`,
+	from.add(t, importProfiles.path, `{"profileId":"old",`+hook+`,"windowSize":20,"headers":{"X-Key":"k"}}`, `{"profileId":"new",`+hook+`,"ordering":"KEY","enabled":false,"disabledReason":"410"}`,
 		`{"profileId":"listen","delivery":"PULL","temporary":true}`, `{"profileId":"pull","delivery":"PULL"}`)
 	to.add(t, importProfiles.path, `{"profileId":"old",`+hook+`,"headers":{"X-Key":"***"}}`)
 	sub := func(id, profile, more string) string {

@@ -81,7 +81,8 @@ var importProfiles = &importKind{
 		"profileId": 0, "delivery": added, "temporary": added, "webhook.notifyUrl": 0, "webhook.contentType": defaulted, "security.authId": 0, "clientCertificateId": 0,
 		"maxBucketSize": defaulted, "windowSize": defaulted, "connectTimeout": defaulted, "readTimeout": defaulted,
 		"enabledSSLProtocols": unordered, "headers.*": concealed, "responseRegex": 0, "responseBodyRegex": 0, "rateLimit": 0, "transform": added,
-		"retry": added, "ordering": added, "enabled": added, "paused": added, "caCertificates": added, "disabledReason": answered,
+		"retry": added, "ordering": added, "enabled": added, "paused": added, "caCertificates": added,
+		"disabledReason": answered, "disabledBy": answered, "disabledAt": answered,
 	},
 }
 

@@ -185,6 +185,9 @@ func (m *importer) copy(ctx context.Context, k *importKind, channel, path string
 // INV cli-import-whole: nothing is created without a secret or a reference that it needs.
 func (m *importer) place(ctx context.Context, k *importKind, it imported, path string, theirs, ours map[string]any) error {
 	wanted, unknown := k.flatten(theirs)
+	if wanted["disabledReason"] != nil {
+		delete(wanted, "enabled") // nobody has asked for that, and as a person's choice it would skip events
+	}
 	m.report.ignore(k, unknown)
 	m.report.ignore(k, unknownEvents(it.Channel, wanted))
 	current, _ := k.flatten(ours)
