@@ -41,6 +41,7 @@ func (c RenewToken) apply(t *txn) (any, error) {
 		return nil, model.Errorf(model.CodeConflict, "the security setting %s was changed at the same time", c.ID)
 	}
 	if s.Renewing = c.Node; len(c.RefreshToken) > 0 {
+		t.spend(&s)
 		s.Secrets[model.FieldRefreshToken] = c.RefreshToken
 	}
 	revise(t, securities, &s, s.Meta, s.Version())

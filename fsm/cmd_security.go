@@ -132,6 +132,7 @@ func (c UpdateSecurity) apply(t *txn) (any, error) {
 	if _, other := c.Patch.Sealed[model.FieldRefreshToken]; other && s.GrantType == model.GrantRefreshToken && t.level() >= model.LevelTwo {
 		s.Renewing, s.RefreshIndex = "", t.index // who uses the old one does not use this
 	}
+	given(&s, c.Patch)
 	t.asks(old, s)
 	update(t, securities, &s, old.Meta)
 	t.changed(model.EntitySecurity, s.Account, "", s.ID, false)

@@ -290,6 +290,11 @@ func (w *Writer) UpdateSecurity(ctx context.Context, by model.Actor, account, id
 	if len(p.Hosts.Value) == 0 && w.AllowsLevelTwo() != nil { // there are none to take away
 		p.Hosts, p.Audience, p.Parameters, p.ClientAuthMethod = model.Opt[[]string]{}, model.Opt[string]{}, model.Opt[map[string]string]{}, model.Opt[string]{}
 	}
+	if old, err := w.o.Store.Security(account, id); err == nil { // else the command is refused
+		if p.Clear, err = w.unspent(old, p.Clear); err != nil {
+			return model.Refs{}, err
+		}
+	}
 	sealed, err := w.sealPatch(account, id, p.Clear)
 	if err != nil {
 		return model.Refs{}, err

@@ -11,6 +11,10 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
+// maxStepsSize leaves room in a command for its header, which differs between a dry run and
+// the real one.
+const maxStepsSize = MaxCommandSize - 4<<10
+
 // Together makes several changes: all of them or none. Those that change nothing are
 // left out, and the outcomes are of the others. agree, if it is not nil, sees them first,
 // and its error is returned before anything is done. With dry the changes are only tried.
@@ -38,6 +42,9 @@ func (w *Writer) Together(ctx context.Context, by model.Actor, changes []model.O
 	for _, s := range steps {
 		c.Steps = append(c.Steps, Step{s.Command})
 		out = append(out, s.outcome)
+	}
+	if size := len(encodeRow(c.Steps)); size > maxStepsSize {
+		return nil, model.Errorf(model.CodeTooLarge, "these %s changes take %s bytes in the log, and at most %s can be written together", grouped(len(steps)), grouped(size), grouped(maxStepsSize))
 	}
 	if agree != nil {
 		if err := agree(out); err != nil {
@@ -184,7 +191,9 @@ func (w *Writer) prepareSecurity(s preparedStep, h Header, c model.ObjectChange)
 		return s, err
 	}
 	p := *c.SecurityPatch
-	p.Clear = maps.Clone(p.Clear)
+	if p.Clear, err = w.unspent(old, p.Clear); err != nil {
+		return s, err
+	}
 	p.Sealed = nil
 	plain := patchSecurity(old, p, &model.Violations{})
 	same, err := w.stored(old, p.Clear)

@@ -163,6 +163,11 @@ type Security struct {
 	// endpoint has issued does not change it. Both are from feature level two on.
 	Renewing     string `json:"renewing,omitempty"`
 	RefreshIndex uint64 `json:"refreshIndex,omitempty"`
+	// SpentTokens are the last refresh tokens that somebody gave and the token endpoint has
+	// replaced, sealed as the one in use is. RefreshIssued: the one in use is from the
+	// endpoint. Both are from feature level three on.
+	SpentTokens   []Sealed `json:"spentTokens,omitempty"`
+	RefreshIssued bool     `json:"refreshIssued,omitempty"`
 
 	// Secrets: password, secretKey, previousSecretKey, clientSecret,
 	// refreshToken, and header:<name> for OAUTH's extra headers and CUSTOM's.
