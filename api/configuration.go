@@ -71,7 +71,10 @@ type (
 		Channel string            `json:"channel,omitempty"`
 		ID      string            `json:"id"`
 		Members []memberChangeOut `json:"members,omitempty"`
-		version uint64
+		// Dropped and DroppedMore are no part of the fingerprint: deliveries come and go.
+		Dropped     int  `json:"droppedDeliveries,omitempty"`
+		DroppedMore bool `json:"droppedMore,omitempty"`
+		version     uint64
 	}
 
 	memberChangeOut struct {
@@ -104,14 +107,15 @@ func (s *Server) applyConfiguration(r *request) error {
 	}
 	ctx, cancel := context.WithTimeout(r.ctx(), applyTimeout)
 	defer cancel()
-	var agree func([]model.ObjectOutcome) error
-	if len(seen) > 0 {
-		agree = func(o []model.ObjectOutcome) error {
-			if r.fits(seen, fingerprint(outcomesWire(o))) {
-				return nil
-			}
+	var out []objectChangeOut
+	var plan uint64
+	agree := func(o []model.ObjectOutcome) error {
+		plan = fingerprint(outcomesWire(o))
+		if len(seen) > 0 && !r.fits(seen, plan) {
 			return errOtherChanges()
 		}
+		out = r.planned(ctx, o)
+		return nil
 	}
 	for try := 1; ; try++ {
 		changes, err := r.wanted(in)
@@ -120,8 +124,12 @@ func (s *Server) applyConfiguration(r *request) error {
 		}
 		outcomes, err := s.o.Changes.Together(ctx, r.caller.actor, changes, agree, dry)
 		if err == nil {
-			out := outcomesWire(outcomes)
-			r.header().Set(headerETag, etagOf(r.s.tokens.keys()[0], fingerprint(out)))
+			for _, o := range outcomes {
+				if !dry {
+					r.tellRemoved(o.Before, o.After)
+				}
+			}
+			r.header().Set(headerETag, etagOf(r.s.tokens.keys()[0], plan))
 			return r.json(http.StatusOK, configurationOut{out})
 		}
 		switch model.CodeOf(err) { //nolint:exhaustive // the others do not come of changes at the same time

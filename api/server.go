@@ -184,6 +184,8 @@ type Options struct {
 	EventHealth EventHealth
 	// Changes nil: configurations cannot be applied, which answers 503.
 	Changes Changes
+	// Drops nil: the changes of a configuration count no pending deliveries.
+	Drops Drops
 	// Destinations nil: the states of destinations answer 503.
 	Destinations Destinations
 	// Activities nil: the states of destinations have no activity.

@@ -214,6 +214,7 @@ func (s *Server) updateSubscription(r *request) error {
 	if err != nil {
 		return err
 	}
+	r.tellRemoved(old, sub)
 	return r.json(http.StatusOK, subscriptionRefs(refs))
 }
 

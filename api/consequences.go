@@ -1,0 +1,40 @@
+package api
+
+import (
+	"context"
+	"slices"
+
+	"example.com/belfry/fsm/model"
+)
+
+// headerRemoved names members that a request has removed by not having them. Clients of the
+// contract know no filter, and would not notice that they widen a subscription.
+const headerRemoved = "Belfry-Removed-Members"
+
+// Drops says what changes of the configuration cost.
+type Drops interface {
+	// Drops counts, for each change that is about to be made, the pending deliveries that it
+	// would drop. all is false if deleted subscriptions may have more.
+	Drops(ctx context.Context, account string, changes []model.ObjectOutcome) (each []int, all bool)
+}
+
+// planned is the answer about changes that are not made yet, with what they drop.
+func (r *request) planned(ctx context.Context, changes []model.ObjectOutcome) []objectChangeOut {
+	out := outcomesWire(changes)
+	if r.s.o.Drops == nil || !slices.ContainsFunc(changes, func(o model.ObjectOutcome) bool { return o.After == nil }) {
+		return out
+	}
+	each, all := r.s.o.Drops.Drops(ctx, r.caller.account, changes)
+	for i, o := range changes {
+		out[i].Dropped, out[i].DroppedMore = each[i], !all && o.After == nil && o.Entity == model.EntitySubscription
+	}
+	return out
+}
+
+// tellRemoved says in a header that a change has removed the filter of a subscription.
+func (r *request) tellRemoved(before, after any) {
+	old, _ := before.(model.Subscription)
+	if now, stays := after.(model.Subscription); stays && old.Filter != "" && now.Filter == "" {
+		r.header().Set(headerRemoved, "filter")
+	}
+}

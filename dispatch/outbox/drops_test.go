@@ -1,0 +1,55 @@
+package outbox
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"example.com/belfry/fsm/model"
+)
+
+func TestSet_Drops(t *testing.T) {
+	t.Parallel()
+	set, ds := openSet(t, Options{}, 1)
+	made := 0
+	pend := func(n int, account, channel, profile string, subscriptions ...string) {
+		c := &Accept{At: time.Unix(1, 0)}
+		for range n {
+			made++
+			e := given(fmt.Sprint("e", made))
+			e.Account, e.Channel = account, channel
+			c.Events = append(c.Events, AcceptedEvent{Event: e, ForgetAt: time.Unix(9, 0), Targets: []Target{{DeliveryID: fmt.Sprint("d", made), ProfileID: profile, SubscriptionIDs: subscriptions}}})
+		}
+		ds[0].apply(c)
+	}
+	pend(dropsPage+1, "acme", "SMS", "p", "a")
+	pend(2, "acme", "SMS", "p", "a", "b")
+	pend(4, "acme", "RCS", "p", "a")
+	pend(8, "acme", "SMS", "p", "gone", "b")
+	pend(16, "acme", "SMS", "former", "b")
+	pend(32, "other", "SMS", "p", "a")
+	const inP = dropsPage + 15
+	a := model.ObjectOutcome{Before: model.Subscription{Channel: "SMS", ID: "a", ProfileID: "p"}}
+	b := model.ObjectOutcome{Before: model.Subscription{Channel: "SMS", ID: "b", ProfileID: "p", Meta: model.Meta{UpdatedIndex: 1}}}
+	p := model.ObjectOutcome{Before: model.Profile{ID: "p"}}
+	for _, tt := range []struct {
+		name    string
+		changes []model.ObjectOutcome
+		looks   int
+		want    []int
+		all     bool
+	}{
+		{"what another subscription wants stays", []model.ObjectOutcome{a}, inP, []int{dropsPage + 1}, true},
+		{"one more than is read", []model.ObjectOutcome{a}, inP - 1, []int{dropsPage + 1}, false},
+		{"also with a former profile", []model.ObjectOutcome{b}, 1000, []int{24}, true},
+		{"each once", []model.ObjectOutcome{a, b}, 1000, []int{dropsPage + 3, 24}, true},
+		{"a profile is only counted", []model.ObjectOutcome{a, p}, 0, []int{0, inP}, true},
+		{"an update", []model.ObjectOutcome{{Before: p.Before, After: p.Before}}, 0, []int{0}, true},
+	} {
+		alive := func(_, id string, _ uint64) bool { return id != "gone" }
+		if got, all := set.Drops(t.Context(), Plan{Account: "acme", Changes: tt.changes, Alive: alive, MaxLooks: tt.looks}); !slices.Equal(got, tt.want) || all != tt.all {
+			t.Errorf("%s: %v, %t", tt.name, got, all)
+		}
+	}
+}
