@@ -54,15 +54,18 @@ func notLetIn(err error) error {
 }
 
 // authenticator checks credentials against the local state, so that it works
-// without a quorum. Only for keys and tokens of subjects that are not there is
-// the state brought up to date first, as far as it can be.
+// without a quorum. Only before a refusal is the state brought up to date, as far
+// as it can be.
 type authenticator struct {
 	reader    ConfigReader
 	portal    PortalLinks
 	newcomers *newcomers
 	tokens    *tokenSigner
 	passwords *passwordChecker
-	now       func() time.Time
+	// guesses slows down guessing while wrong passwords are answered with 503. They
+	// may be right ones, which must not be locked out once the node has caught up.
+	guesses *loginGuard
+	now     func() time.Time
 }
 
 func newAuthenticator(o Options, t *tokenSigner, cacheKey []byte) (*authenticator, error) {
@@ -71,7 +74,7 @@ func newAuthenticator(o Options, t *tokenSigner, cacheKey []byte) (*authenticato
 		return nil, err
 	}
 	n := newNewcomers(o.Reader, o.Cluster, o.Limits.RateBuckets, o.Now)
-	return &authenticator{reader: o.Reader, portal: o.PortalLinks, newcomers: n, tokens: t, passwords: p, now: o.Now}, nil
+	return &authenticator{reader: o.Reader, portal: o.PortalLinks, newcomers: n, tokens: t, passwords: p, guesses: newLoginGuard(o.Limits, o.Now), now: o.Now}, nil
 }
 
 // authenticate fills r.caller from the Authorization header.
@@ -151,14 +154,16 @@ func splitBasic(cred string) (username, password string, ok bool) {
 // expired, from an allowed address, of an enabled account.
 func (a *authenticator) checkKey(ctx context.Context, key string, remote netip.Addr) (model.Key, error) {
 	id, hash := HashKey(key)
-	k, err := a.newcomers.key(ctx, id)
-	if err != nil {
-		k = model.Key{Hash: make([]byte, len(hash))} // compare anyway
-	}
-	if subtle.ConstantTimeCompare(hash, k.Hash) != 1 || err != nil {
-		return model.Key{}, notLetIn(err)
-	}
-	return k, a.usable(k, remote)
+	return proven(ctx, a.newcomers, func() string { return "key:" + id }, func() (model.Key, error) {
+		k, err := a.newcomers.key(ctx, id)
+		if err != nil {
+			k = model.Key{Hash: make([]byte, len(hash))} // compare anyway
+		}
+		if subtle.ConstantTimeCompare(hash, k.Hash) != 1 || err != nil {
+			return model.Key{}, notLetIn(err)
+		}
+		return k, a.usable(k, remote)
+	})
 }
 
 // usable checks what can change after a key was handed out.
@@ -213,9 +218,22 @@ func (s *Server) byBasic(r *request, cred string) (caller, error) {
 	return userCaller(u), nil
 }
 
-// checkPassword proves a user's password and gives the row. It takes as long
-// for an unknown user as for a wrong password, so it asks nobody for the user.
+// checkPassword proves a user's password and gives the row. An unknown user and a
+// wrong password get the same answer, after the same time.
 func (a *authenticator) checkPassword(ctx context.Context, remote netip.Addr, username, password string) (model.User, error) {
+	if a.guesses.allow(remote, username) > 0 && !a.newcomers.caughtUp() {
+		return model.User{}, errCannotTell()
+	}
+	u, err := proven(ctx, a.newcomers, func() string { return "user:" + username }, func() (model.User, error) {
+		return a.localPassword(ctx, remote, username, password)
+	})
+	if model.CodeOf(err) == model.CodeUnavailable && !a.newcomers.caughtUp() {
+		a.guesses.failed(remote, username)
+	}
+	return u, err
+}
+
+func (a *authenticator) localPassword(ctx context.Context, remote netip.Addr, username, password string) (model.User, error) {
 	u, err := a.reader.User(username)
 	known := err == nil
 	stored := u.PasswordHash
@@ -226,7 +244,10 @@ func (a *authenticator) checkPassword(ctx context.Context, remote netip.Addr, us
 	if err != nil {
 		return model.User{}, err
 	}
-	if !ok || !known || u.Disabled {
+	if !ok || !known {
+		return model.User{}, errNotKnown
+	}
+	if u.Disabled {
 		return model.User{}, errUnauthorized()
 	}
 	return u, a.accountEnabled(u.Account)
@@ -235,7 +256,18 @@ func (a *authenticator) checkPassword(ctx context.Context, remote netip.Addr, us
 // byToken checks signature, expiry and revocation, and then the subject as it
 // is now.
 func (a *authenticator) byToken(ctx context.Context, scheme, token string, remote netip.Addr) (caller, error) {
+	subject := func() string {
+		id, _ := HashKey(token)
+		return "token:" + id
+	}
+	return proven(ctx, a.newcomers, subject, func() (caller, error) { return a.localToken(ctx, scheme, token, remote) })
+}
+
+func (a *authenticator) localToken(ctx context.Context, scheme, token string, remote netip.Addr) (caller, error) {
 	cl, ok := a.tokens.parse(token)
+	if !ok && unexpired(token, a.now()) {
+		return caller{}, errNotKnown
+	}
 	if !ok || (scheme == schemeSession) != (cl.Kind == tokenSession) || a.reader.TokenRevoked(cl.ID) {
 		return caller{}, errUnauthorized()
 	}
@@ -244,6 +276,9 @@ func (a *authenticator) byToken(ctx context.Context, scheme, token string, remot
 	switch kind {
 	case "key":
 		k, err := a.newcomers.key(ctx, name)
+		if err == nil && cl.Generation > k.CreatedIndex {
+			return caller{}, errNotKnown
+		}
 		if err != nil || !cl.issuedFor(k.CreatedIndex) || cl.Version < k.TokensEnded {
 			return caller{}, notLetIn(err)
 		}
@@ -253,6 +288,9 @@ func (a *authenticator) byToken(ctx context.Context, scheme, token string, remot
 		c = keyCaller(k)
 	case "user":
 		u, err := a.newcomers.user(ctx, name, cl.Version)
+		if err == nil && cl.Generation > u.CreatedIndex {
+			return caller{}, errNotKnown
+		}
 		if err != nil || u.Disabled || !cl.issuedFor(u.CreatedIndex) || cl.endedBy(u.Meta) {
 			return caller{}, notLetIn(err)
 		}

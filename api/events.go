@@ -62,6 +62,9 @@ func (s *Server) publishEvents(r *request) error {
 		return err
 	}
 	adopt(in.events)
+	if err := r.refresh(); err != nil {
+		return err
+	}
 	if err := r.checkAccounts(in.events); err != nil {
 		return in.publishError(err)
 	}

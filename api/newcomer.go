@@ -2,6 +2,10 @@ package api
 
 import (
 	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"strings"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -13,12 +17,41 @@ const (
 	// subjectLooks is how often a second this node is brought up to date for
 	// one key or user that it does not know, and nodeLooks for all of them
 	// together: who sends invented keys must not keep the leader busy. Beyond
-	// that what this node has decides.
+	// that what this node has decides, if it is fresh.
 	subjectLooks = 1
 	nodeLooks    = 20
 	// lookTimeout is how long it may take; followers lag by milliseconds.
 	lookTimeout = 500 * time.Millisecond
 )
+
+// Freshness may be implemented by a Cluster whose changes wait for the other nodes.
+type Freshness interface {
+	// Fresh reports whether local reads of the config show every change that was answered,
+	// on any node. It does not wait.
+	Fresh() bool
+	// Refresh makes them do so, before events are accepted. CodeUnavailable: it cannot.
+	Refresh(ctx context.Context) error
+}
+
+// refresh brings a node that changes have passed over up to date.
+func (r *request) refresh() error {
+	f, ok := r.s.o.Cluster.(Freshness)
+	if !ok {
+		return nil
+	}
+	return f.Refresh(r.ctx())
+}
+
+// errCannotTell is the answer to credentials that may be valid in a state that this node
+// does not have.
+func errCannotTell() error {
+	return &model.Error{
+		Code: model.CodeUnavailable, Message: "this node does not know the credentials and cannot ask the leader right now: try again, or use another node", RetryAfter: 1,
+	}
+}
+
+// errNotKnown is what a check of proven returns for a password or token that fits nothing here.
+var errNotKnown = errors.New("the credentials are not known")
 
 // newcomers finds keys and users that were made on another node just now.
 type newcomers struct {
@@ -63,15 +96,66 @@ func (n *newcomers) user(ctx context.Context, name string, since uint64) (model.
 func known[T any](ctx context.Context, n *newcomers, subject string, look func() (T, error)) (T, error) {
 	got, err := look()
 	//mutant:newcomers-refused
-	if model.CodeOf(err) != model.CodeNotFound || n.each.take(subject) > 0 || n.all.take("") > 0 {
+	if model.CodeOf(err) != model.CodeNotFound {
 		return got, err
+	}
+	switch asked, current := n.catchUp(ctx, subject); {
+	case current:
+		return look()
+	case asked || !n.fresh():
+		return got, errCannotTell()
+	}
+	return look() // it may have become fresh since the first look
+}
+
+// proven runs a check of credentials, and once more after a node that is not fresh was
+// brought up to date: they may have been enabled or changed elsewhere. If it cannot be, a
+// refusal stands, except errNotKnown on a node that has not caught up since its start.
+//
+// INV api-401-only-when-known: a node that has not caught up refuses only credentials that it knows.
+func proven[T any](ctx context.Context, n *newcomers, subject func() string, check func() (T, error)) (T, error) {
+	got, err := check()
+	if refused := errors.Is(err, errNotKnown) || model.CodeOf(err) == model.CodeUnauthorized; refused && !n.fresh() {
+		if _, current := n.catchUp(ctx, "refused:"+subject()); current {
+			got, err = check()
+		} else if errors.Is(err, errNotKnown) && !n.caughtUp() {
+			return got, errCannotTell()
+		}
+	}
+	if errors.Is(err, errNotKnown) {
+		return got, errUnauthorized()
+	}
+	return got, err
+}
+
+// catchUp asks the leader for the sake of a subject, unless that was done too often.
+func (n *newcomers) catchUp(ctx context.Context, subject string) (asked, current bool) {
+	if n.each.take(subject) > 0 || n.all.take("") > 0 {
+		return false, false
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()
-	if err := n.cluster.Linearize(ctx); err != nil {
-		return got, &model.Error{
-			Code: model.CodeUnavailable, Message: "this node does not know the credentials and cannot ask the leader right now: try again, or use another node", RetryAfter: 1,
-		}
+	return true, n.cluster.Linearize(ctx) == nil
+}
+
+// caughtUp reports whether this node has caught up with a leader since its start.
+func (n *newcomers) caughtUp() bool {
+	_, known := n.cluster.StateAge()
+	return known
+}
+
+func (n *newcomers) fresh() bool {
+	if f, ok := n.cluster.(Freshness); ok {
+		return f.Fresh()
 	}
-	return look()
+	return n.caughtUp()
+}
+
+// unexpired reports whether a token has the form of ours and claims to hold still, whoever
+// signed it. A key that signs tokens is part of the state.
+func unexpired(token string, now time.Time) bool {
+	body, _, ok := strings.Cut(token, ".")
+	b, err := base64.RawURLEncoding.DecodeString(body)
+	var c claims
+	return ok && err == nil && json.Unmarshal(b, &c) == nil && now.Unix() < c.Expires
 }

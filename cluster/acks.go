@@ -37,6 +37,7 @@ func (t *ackTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 		if err == nil {
 			t.g.n.contacts.answered(id)
 			if resp.Success && resp.Term == args.Term {
+				t.g.support.note(args.Term)
 				t.acks.record(id, args.Term, sent)
 				t.matched(id, args)
 			}

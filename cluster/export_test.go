@@ -67,3 +67,9 @@ func (n *Node) UnprovenForTest() { n.unproven() }
 
 // NoteClockForTest is a leader's regular check of the clocks.
 func (n *Node) NoteClockForTest() { n.noteClock(n.groups[0].servers()) }
+
+// VotesForTest reports whether a node has a vote in the raft configuration.
+func (g *Group) VotesForTest(nodeID string) bool {
+	s, ok := g.server(nodeID)
+	return ok && s.Suffrage == raft.Voter
+}

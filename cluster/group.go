@@ -29,6 +29,7 @@ type Group struct {
 	raft    *raft.Raft
 	machine *machine
 	acks    *acks
+	support support
 	gate    gate // of proposals to the local raft
 	// slowTransfer limits how often this node transfers leadership because of its disk.
 	slowTransfer seldom
@@ -58,6 +59,8 @@ type Group struct {
 	started atomic.Bool
 	// listed: Node.all includes it, so the node's memory covers its log.
 	listed atomic.Bool
+	// seated: see Node.seated.
+	seated atomic.Bool
 	// late: it was added after this node had become ready.
 	late bool
 
@@ -95,6 +98,7 @@ func (n *Node) openGroup(spec GroupSpec, founders []model.Founder) (g *Group, er
 		n.where.servers = g.servers
 	}
 	g.leaderReads.run, g.reads.run = g.leaderRead, g.read
+	g.support.at = time.Now()
 	g.hints = newHints(g)
 	g.machine.committed = g.hints.committed
 	if n.o.Stores != nil {
@@ -155,6 +159,7 @@ func (n *Node) openGroup(spec GroupSpec, founders []model.Founder) (g *Group, er
 		return nil, fmt.Errorf("start raft: %w; %w", err, raftstore.ErrDamaged)
 	}
 	g.started.Store(true)
+	g.seated.Store(g.hasSeat()) // from an earlier start, or as a founder
 	g.raft.RegisterObserver(raft.NewObserver(nil, false, func(*raft.Observation) bool {
 		g.notify()
 		return false

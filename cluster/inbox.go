@@ -45,6 +45,7 @@ func (x *inbox) put(rpc raft.RPC) {
 	if x.g.refuses(rpc) {
 		return
 	}
+	x.g.supports(rpc)
 	if req, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && x.g.started.Load() {
 		resumeAfterSnapshot(req, x.g.raft.LastIndex(), x.g.stores.Log, x.g.stores.Snapshots)
 	}
@@ -64,6 +65,7 @@ func (x *inbox) heartbeat(rpc raft.RPC, beside func(raft.RPC)) {
 	req, ok := rpc.Command.(*raft.AppendEntriesRequest)
 	//mutant:heartbeats-beside-the-loop
 	if g := x.g; ok && g.started.Load() && g.raft.State() == raft.Follower && g.raft.CurrentTerm() == req.Term && g.n.memory.heardFrom(raft.ServerID(req.ID)) {
+		g.supports(rpc)
 		beside(rpc)
 		return
 	}

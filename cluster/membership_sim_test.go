@@ -312,9 +312,6 @@ func TestAddress_changes(t *testing.T) {
 			})
 			s.WaitVoters(3)
 			s.propose(id, "events", "at "+moved[id])
-			// Reports carry the address before the configuration does. A node that moves with
-			// only former addresses on its disk needs --join.
-			time.Sleep(2 * time.Second)
 		}
 		s.Close()
 	})

@@ -79,8 +79,9 @@ type Node struct {
 
 // leadership is a term that this node leads, and when it first noticed.
 type leadership struct {
-	term  uint64
-	since time.Time
+	term   uint64
+	since  time.Time
+	voters []raft.ServerID // of the first group, at that moment
 }
 
 // Open starts the raft groups and the peer port. The node takes part in
@@ -164,6 +165,8 @@ func Open(ctx context.Context, o Options) (n *Node, err error) {
 	n.Handle(methodDrainSelf, n.serveDrainSelf)
 	n.Handle(methodFound, n.serveFound)
 	n.Handle(methodStanding, n.serveStanding)
+	n.Handle(methodSeats, n.serveSeats)
+	n.Handle(methodSpread, n.serveSpread)
 	n.identify(ctx)
 	n.background(n.resolveFounding)
 	n.remember()
@@ -267,7 +270,7 @@ func (n *Node) AskAddress(ctx context.Context, addr, method string, body []byte)
 }
 
 // Handle registers a peer method. Names of this package hold a slash or are
-// among report, ping, standing, found, join, remove, drain and drain.self.
+// among report, ping, standing, seats, spread, found, join, remove, drain and drain.self.
 func (n *Node) Handle(method string, h transport.Handler) { n.trans.Handle(method, h) }
 
 // resolve returns the peer address of a node: from the raft configuration, or from
@@ -307,9 +310,18 @@ func (g *Group) catchUp(ctx context.Context) {
 	}
 }
 
-// Ready returns nil when this node belongs to the cluster, knows the leader of
-// every group and has applied what was committed when it started.
-func (n *Node) Ready(context.Context) error {
+// Ready returns nil when this node knows the leader of every group, has applied what was
+// committed when it started, and the other members count it as a voter in every group, at
+// its address. Until they have done so once, it asks them.
+func (n *Node) Ready(ctx context.Context) error {
+	if err := n.serves(); err != nil {
+		return err
+	}
+	return n.seated(ctx)
+}
+
+// serves is Ready without the votes. It is enough to ask for a lease.
+func (n *Node) serves() error {
 	if err := n.fault(); err != nil {
 		return err
 	}

@@ -99,11 +99,17 @@ type view struct {
 // INV cluster-lease-outlives-leader: leases that an earlier leader may have granted end within the
 // lease time from that moment.
 func (n *Node) leads(group string, term uint64) time.Time {
+	servers := n.groups[0].servers()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	l := n.terms[group]
 	if l.term != term {
-		l = leadership{term, time.Now()}
+		l = leadership{term: term, since: time.Now()}
+		for _, s := range servers {
+			if s.Suffrage == raft.Voter {
+				l.voters = append(l.voters, s.ID)
+			}
+		}
 		n.terms[group] = l
 	}
 	return l.since
@@ -120,7 +126,7 @@ func (n *Node) reportNow() {
 func (n *Node) ownReport() nodeReport {
 	r := nodeReport{
 		NodeID: n.o.NodeID, ServerID: string(n.self), PeerAddress: n.trans.Addr(), APIAddress: n.o.APIAddress,
-		Ready: n.Ready(n.ctx) == nil, Commands: n.groups[0].AppliedIndex(), Applied: map[string]uint64{}, WriteNs: map[string]int64{},
+		Ready: n.serves() == nil, Commands: n.groups[0].AppliedIndex(), Applied: map[string]uint64{}, WriteNs: map[string]int64{},
 		Level: n.o.Level, Unfit: n.unfit(), ClockNs: n.o.WallClock().UnixNano(),
 	}
 	for _, g := range n.all() {

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
+	"strings"
 	"sync/atomic"
 
 	"github.com/hashicorp/go-hclog"
@@ -24,7 +25,15 @@ const (
 	pathPrefix = "/call/"
 	// statusError marks a reply whose body is a *model.Error.
 	statusError = http.StatusUnprocessableEntity
+	// noMethod begins the answer of every build to a method that it does not have.
+	noMethod = "this node has no peer method"
 )
+
+// UnknownMethod reports whether a call failed because the peer does not have the method.
+func UnknownMethod(err error) bool {
+	e, ok := errors.AsType[*model.Error](err)
+	return ok && strings.HasPrefix(e.Message, noMethod)
+}
 
 // Handle registers the handler of method, replacing an earlier one.
 func (t *Transport) Handle(method string, h Handler) {
@@ -174,7 +183,7 @@ func (t *Transport) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if !ok || h == nil || r.Method != http.MethodPost {
-		t.fail(w, model.Errorf(model.CodeUnavailable, "this node has no peer method %q", method))
+		t.fail(w, model.Errorf(model.CodeUnavailable, "%s %q", noMethod, method))
 		return
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, t.o.MaxBody))

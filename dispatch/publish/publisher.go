@@ -89,6 +89,9 @@ type Options struct {
 	// event without a match needs no quorum; so it has to refuse.
 	Staleness    func() time.Duration
 	MaxStaleness time.Duration // 0: DefaultMaxStaleness
+	// Refresh returns when the local config has every change that was answered, on any
+	// node; CodeUnavailable: it cannot have. nil: it always has.
+	Refresh func(ctx context.Context) error
 
 	Admission Admission
 	Tail      Tail // nil: none
@@ -352,6 +355,11 @@ func (p *Publisher) publish(ctx context.Context, es []*event.Event) ([]event.Rec
 	}
 	if err := p.Current(); err != nil {
 		return nil, 0, err
+	}
+	if p.opts.Refresh != nil {
+		if err := p.opts.Refresh(ctx); err != nil {
+			return nil, 0, err
+		}
 	}
 	level := p.opts.Outbox.Level()
 	strict := level < model.LevelTwo

@@ -92,7 +92,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 	}
 	n.members = members{n.cluster, n.ownership}
 	group := n.cluster.Group(groupConfig)
-	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: keyedProposer{group, n.keys}, Sealer: n.keys.sealer, Store: n.store, Now: n.cluster.Now, CatchUp: group.Linearize})
+	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: keyedProposer{everywhere{group, n.cluster}, n.keys}, Sealer: n.keys.sealer, Store: n.store, Now: n.cluster.Now, CatchUp: group.Linearize})
 	duty, err := partition.NewDuty(partition.DutyOptions{
 		Members: candidates{n.cluster}, Tables: n.ownership, Proposer: n.writer,
 		Changed: n.cluster.CandidatesChanged(), Logger: n.log, Registerer: n.reg,

@@ -65,7 +65,7 @@ func (n *Node) serveHTTP() error {
 	backups := datadir.Backups{Store: n.store, Outbox: n.outboxes}
 	srv, err := api.New(api.Options{
 		Sorted: n.store, Activities: tenantActivities{n.questions, of},
-		Reader: fsm.Shared{Store: n.store}, Older: n.store, Writer: n.writer, ReplayAudit: n.writer, Opener: n.keys.sealer, Cluster: n.members, Fleet: all, EventGroups: n.eventGroups(), Backup: backups, EventsBackup: backups,
+		Reader: fsm.Shared{Store: n.store}, Older: n.store, Writer: n.writer, ReplayAudit: n.writer, Opener: n.keys.sealer, Cluster: founded{n.members, n.cluster, of.config, n.publisher.Current}, Fleet: all, EventGroups: n.eventGroups(), Backup: backups, EventsBackup: backups,
 		Events: tenantEvents{eventPlane{n.publisher, n.questions}, of}, Archive: tenantArchive{n.questions, of}, Watcher: tenantWatcher{n.questions, of}, Destinations: tenantDestinations{n.questions, of},
 		Resender: tenantResender{n.questions, of},
 		Tester:   tester{n.store, n.keys.sealer, n.sender}, URLs: n.guard, SignOuts: signOutFile(filepath.Join(n.cfg.DataDir, signOutsFile)),

@@ -1,0 +1,94 @@
+package cluster_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// awaitReady returns in the millisecond in which a node is ready.
+func (s *sim) awaitReady(id string) {
+	s.t.Helper()
+	for begin := time.Now(); s.Node(id).Ready(s.t.Context()) != nil; time.Sleep(time.Millisecond) {
+		if time.Since(begin) > time.Minute {
+			s.t.Fatalf("%s is not ready: %v", id, s.Node(id).Ready(s.t.Context()))
+		}
+	}
+}
+
+// TestReady_survivesTheFounder: INV cluster-ready-is-seated. Once the third node is ready, the
+// first may be lost, also when the second gets its entries late.
+func TestReady_survivesTheFounder(t *testing.T) {
+	t.Parallel()
+	for _, late := range []time.Duration{0, 100 * time.Millisecond} {
+		t.Run(fmt.Sprint(late), func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				s := newSim(t, 2)
+				s.Net.Delay("n1", "n2", late, 0)
+				s.Add("n3")
+				s.awaitReady("n3")
+				s.Crash("n1")
+				for _, group := range []string{"config", "events"} {
+					s.WaitLeader(group)
+					s.propose("n2", group, "without n1")
+				}
+				s.Close()
+			})
+		})
+	}
+}
+
+// TestReady_addedGroups: a node that joins is ready when it votes in the added groups too, and
+// the others stay ready while groups are added.
+func TestReady_addedGroups(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newGrowingSim(t)
+		for i := range 2 {
+			s.addGroup("n1", i)
+			for _, id := range s.Running() {
+				if err := s.Node(id).Ready(t.Context()); err != nil {
+					t.Errorf("%s after group %d was added: %v", id, i, err)
+				}
+			}
+		}
+		s.Add("n4")
+		s.awaitReady("n4")
+		for _, id := range s.Running() {
+			for _, group := range []string{"config", addedName(0), addedName(1)} {
+				if !s.Node(id).Group(group).VotesForTest("n4") {
+					t.Errorf("n4 is ready, and has no vote in %s according to %s", group, id)
+				}
+			}
+		}
+		s.Close()
+	})
+}
+
+// TestReady_waitsForNoDeadNode: a member that is down, or of a build that cannot confirm anything,
+// keeps no node from becoming ready; one that is up and silent towards it does, and is named.
+func TestReady_waitsForNoDeadNode(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 5)
+		s.leads("n1", "config")
+		s.leads("n1", "events")
+		s.Crash("n5")
+		s.Node("n4").Handle("seats", nil)
+		s.Net.Isolate("n6", "n3")
+		s.Add("n6")
+		s.Wait("n6 waits for n3", func() bool {
+			err := s.Node("n6").Ready(t.Context())
+			if err == nil {
+				t.Fatal("n6 is ready without n3")
+			}
+			return strings.Contains(err.Error(), "node n3 has not confirmed")
+		})
+		s.Net.Heal()
+		s.awaitReady("n6")
+		s.Close()
+	})
+}

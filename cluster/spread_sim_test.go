@@ -1,0 +1,251 @@
+package cluster_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"example.com/belfry/cluster"
+	"example.com/belfry/fsm/model"
+)
+
+// longestSpread is how long a node that falls silent can hold a change up.
+const longestSpread = cluster.DefaultLeaseTTL * 66 / 100
+
+// spread makes a change at a node and returns how long Spread took. INV cluster-spread-or-stale
+// is checked at that moment, and until every lease of that time is over.
+func (s *sim) spread(at, cmd string) time.Duration {
+	s.t.Helper()
+	index, _, err := s.config(at).Propose(s.t.Context(), []byte(cmd))
+	if err != nil {
+		s.t.Fatalf("propose %s at %s: %v", cmd, at, err)
+	}
+	begin := time.Now()
+	if err := s.Node(at).Spread(s.t.Context(), index); err != nil {
+		s.t.Fatalf("spread %s at %s: %v", cmd, at, err)
+	}
+	took := time.Since(begin)
+	s.inEffect(cmd)
+	return took
+}
+
+func (s *sim) inEffect(cmd string) {
+	s.t.Helper()
+	for _, id := range s.Running() {
+		if s.Node(id).Fresh() && !slices.Contains(s.ledger(id).list(), cmd) {
+			s.t.Fatalf("%s is fresh, %s old, and lacks %s", id, s.Node(id).StateAge(), cmd)
+		}
+	}
+}
+
+// TestSpread_lateFollower: a change waits for a follower that is late, and no longer, wherever it is made.
+func TestSpread_lateFollower(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		time.Sleep(time.Second)
+		leader := s.WaitLeader("config")
+		late, other := s.others(leader)[0], s.others(leader)[1]
+		for _, at := range []string{leader, other} {
+			if took := s.spread(at, "prompt at "+at); took > 10*time.Millisecond {
+				t.Errorf("at %s a change waited %s for nodes that are not late", at, took)
+			}
+			time.AfterFunc(40*time.Millisecond, s.ledger(late).hold())
+			if took := s.spread(at, "late at "+at); took > 50*time.Millisecond || !s.Node(late).Fresh() {
+				t.Errorf("at %s a change waited %s for a node that is 40 ms late; fresh: %t", at, took, s.Node(late).Fresh())
+			}
+		}
+		s.Close()
+	})
+}
+
+// TestSpread_silentFollower: only the first change waits for a follower that falls silent. That
+// one is not fresh then, and Refresh brings it what it has missed or fails.
+func TestSpread_silentFollower(t *testing.T) {
+	t.Parallel()
+	for name, silence := range map[string]func(s *sim, id string) (heal func()){
+		"cut off": func(s *sim, id string) func() {
+			s.Net.Isolate(id, s.others(id)...)
+			return s.Net.Heal
+		},
+		"restarted": func(s *sim, id string) func() {
+			s.Crash(id)
+			return func() { s.Start(id) }
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				s := newSim(t, 3)
+				time.Sleep(time.Second)
+				leader := s.WaitLeader("config")
+				silent, other := s.others(leader)[0], s.others(leader)[1]
+				heal := silence(s, silent)
+				if took := s.spread(other, "first"); took > longestSpread {
+					t.Errorf("the first change waited %s", took)
+				}
+				for _, at := range []string{leader, other} {
+					if took := s.spread(at, "next at "+at); took > 30*time.Millisecond {
+						t.Errorf("the next change at %s waited %s", at, took)
+					}
+				}
+				if n := s.Node(silent); n != nil && model.CodeOf(n.Refresh(t.Context())) != model.CodeUnavailable {
+					t.Error("a node that is cut off was refreshed")
+				}
+				heal()
+				s.Wait("it is refreshed", func() bool {
+					s.inEffect("next at " + other)
+					return s.Node(silent).Refresh(t.Context()) == nil
+				})
+				if got := s.ledger(silent).length(); got != 3 {
+					t.Errorf("after Refresh it has %d of 3 commands", got)
+				}
+				s.Close()
+			})
+		})
+	}
+}
+
+// TestSpread_stuckFollower: a follower that reports and applies nothing holds no change up for
+// longer than the limit.
+func TestSpread_stuckFollower(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		time.Sleep(time.Second)
+		leader := s.WaitLeader("config")
+		release := s.ledger(s.others(leader)[0]).hold()
+		for i := range 3 {
+			if took := s.spread(leader, fmt.Sprint("c", i)); took > longestSpread {
+				t.Errorf("change %d waited %s", i, took)
+			}
+		}
+		release()
+		s.Close()
+	})
+}
+
+// TestSpread_failover: the leases of a leader that is gone count from its last contact, not
+// from the election of the next one, so they add nothing to a failover of the usual length.
+func TestSpread_failover(t *testing.T) {
+	t.Parallel()
+	for _, nodes := range []int{3, 5} {
+		for _, how := range []string{"crashed", "cut off"} {
+			t.Run(fmt.Sprint(nodes, " ", how), func(t *testing.T) {
+				t.Parallel()
+				synctest.Test(t, func(t *testing.T) {
+					s := newSim(t, nodes)
+					time.Sleep(time.Second)
+					old := s.WaitLeader("config")
+					rest := s.others(old)
+					if how == "crashed" {
+						s.Crash(old)
+					} else { // of five, a follower stays with it
+						rest = rest[len(rest)-nodes/2-1:]
+						for _, id := range s.others(rest...) {
+							s.Net.Isolate(id, rest...)
+						}
+					}
+					gone := time.Now()
+					s.Wait("the next leader", func() bool {
+						id, ok := s.config(rest[0]).Leader()
+						return ok && id != old
+					})
+					elected := time.Since(gone)
+					s.spread(rest[0], "after")
+					if took := time.Since(gone); took > max(elected, longestSpread)+40*time.Millisecond {
+						t.Errorf("a leader after %s, and a change after %s", elected, took)
+					}
+					s.Close()
+				})
+			})
+		}
+	}
+}
+
+// TestSpread_transfer: a node that falls silent just before leadership moves has a lease that the
+// next leader knows nothing of.
+func TestSpread_transfer(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 5)
+		for i := range 10 {
+			time.Sleep(time.Second + time.Duration(i)*20*time.Millisecond)
+			leader := s.WaitLeader("config")
+			silent := s.others(leader)[i%4]
+			s.Net.Isolate(silent, s.others(silent)...)
+			s.propose(leader, "config", fmt.Sprint("so that it is not chosen ", i))
+			if err := s.Node(leader).TransferLeadership(t.Context(), "config"); err != nil {
+				t.Fatal(err)
+			}
+			s.spread(leader, fmt.Sprint("c", i))
+			s.Net.Heal()
+			s.WaitVoters(5)
+		}
+		s.Close()
+	})
+}
+
+// TestSpread_anyCuts: INV cluster-spread-or-stale holds whichever links are cut or slow.
+func TestSpread_anyCuts(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(4) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				s := newSim(t, 3+2*int(seed%2))
+				rng, ids, answered := rand.New(rand.NewPCG(seed, 1)), s.Running(), 0
+				pick := func() string { return ids[rng.IntN(len(ids))] }
+				for i := range 40 {
+					switch a, b := pick(), pick(); rng.IntN(6) {
+					case 0:
+						s.Net.Isolate(a, s.others(a)...)
+					case 1:
+						s.Net.Cut(a, b)
+					case 2:
+						s.Net.Delay(a, b, 150*time.Millisecond, 50*time.Millisecond)
+					default:
+						s.Net.Heal()
+					}
+					time.Sleep(time.Duration(rng.IntN(500)) * time.Millisecond)
+					at, cmd := pick(), fmt.Sprint("c", i)
+					index, _, err := s.config(at).Propose(t.Context(), []byte(cmd))
+					if err != nil || s.Node(at).Spread(t.Context(), index) != nil {
+						continue
+					}
+					answered++
+					for range 20 {
+						s.inEffect(cmd)
+						time.Sleep(10 * time.Millisecond)
+					}
+				}
+				if answered < 10 {
+					t.Errorf("only %d changes were answered", answered)
+				}
+				s.Net.Heal()
+				s.Close()
+			})
+		})
+	}
+}
+
+// TestSpread_olderBuilds: a node that does not have the method is waited for by its reports.
+func TestSpread_olderBuilds(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		time.Sleep(time.Second)
+		leader := s.WaitLeader("config")
+		at, late := s.others(leader)[0], s.others(leader)[1]
+		s.Node(leader).Handle("spread", nil)
+		s.Node(late).Handle("spread", nil)
+		time.AfterFunc(40*time.Millisecond, s.ledger(late).hold())
+		if took := s.spread(at, "c"); took >= longestSpread || s.ledger(late).length() != 1 {
+			t.Errorf("after %s the late node has %v", took, s.ledger(late).list())
+		}
+		s.Close()
+	})
+}
