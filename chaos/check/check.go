@@ -52,6 +52,10 @@ type Options struct {
 	AllowRebatched bool
 }
 
+// AtOnce is the Options.Matched of a cluster whose changes are in effect everywhere when
+// they are answered.
+const AtOnce = time.Nanosecond
+
 func (o Options) withDefaults() Options {
 	def := func(d *time.Duration, v time.Duration) {
 		if *d == 0 {
@@ -124,6 +128,7 @@ func All() []Check {
 		check("convergence", "I12", "After healing all nodes come to one index and the backlog falls; no elections without a fault.", convergence).timed(),
 		check("corruption", "I13", "A damaged minority repairs itself or stops and says why, and breaks nothing else.", corruption),
 		check("audit", "I15", "Every acknowledged change has one audit record, in order.", audit),
+		check("in-effect", "I16", "An event is matched, on any node, with every change that was answered before it was posted.", inEffect),
 	}
 }
 

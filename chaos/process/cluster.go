@@ -78,6 +78,9 @@ func Open(ctx context.Context, o Options) (_ *Cluster, err error) {
 	if _, err := c.Converge(ctx); err != nil {
 		return nil, err
 	}
+	if err := c.addEventGroups(ctx); err != nil {
+		return nil, err
+	}
 	return c, nil
 }
 

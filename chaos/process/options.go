@@ -17,6 +17,8 @@ type Options struct {
 	Dir string
 	// Nodes is how many nodes there are: 1, 3 or 5.
 	Nodes int
+	// EventGroups is how many event groups Open gives the cluster; 0: one.
+	EventGroups int
 	// AdminKey is the first admin API key of the account "default", at least 16
 	// characters.
 	AdminKey string

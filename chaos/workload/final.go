@@ -93,6 +93,9 @@ func (f *Final) Read(ctx context.Context, workloads ...Workload) {
 	})
 	f.digests(ctx, "config")
 	f.digests(ctx, "events")
+	for g := 1; g < f.e.o.EventGroups; g++ {
+		f.digests(ctx, "events-"+strconv.Itoa(g))
+	}
 	f.audit(ctx, f.admin)
 	for _, w := range workloads {
 		for _, a := range w.Accounts() {

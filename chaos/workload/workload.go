@@ -7,6 +7,7 @@
 package workload
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,13 +48,15 @@ type Options struct {
 	// Seed decides what is done, not how goroutines run.
 	Seed uint64
 	// Rate is how many operations there are per second, all clients together; of
-	// W3, W4, W6, W7 and W8 how many events, of W5 how many changes. 0: as many as
+	// W3, W4, W6, W7 and W8 how many events, of W5 and W10 how many changes. 0: as many as
 	// fits a test of faults.
 	Rate float64
 	// Ingest is how many events W3 posts per second where Rate does not say. 0: 500.
 	Ingest float64
 	// Batch is how many events W3 posts at a time, at most 1000. 0: 20.
 	Batch int
+	// EventGroups is how many the cluster has. 0: one.
+	EventGroups int
 	// Timeout bounds one request. 0: 5 s. What takes longer has no known outcome.
 	Timeout time.Duration
 }
@@ -89,11 +92,13 @@ type Workload interface {
 // makers has the constructors by name.
 var makers = map[string]func(*env) Workload{
 	"w1": newRegister, "w2": newHierarchy, "w3": newIngest, "w4": newFanout, "w5": newRevocation,
-	"w6": newOrdered, "w7": newHostile, "w8": newDeadLetters, "w9": newAdmin,
+	"w6": newOrdered, "w7": newHostile, "w8": newDeadLetters, "w9": newAdmin, "w10": newFirstEvent,
 }
 
-// Names lists the workloads: w1 to w9.
-func Names() []string { return slices.Sorted(maps.Keys(makers)) }
+// Names lists the workloads: w1 to w10.
+func Names() []string {
+	return slices.SortedFunc(maps.Keys(makers), func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) })
+}
 
 // New makes the workload of a name and its history. It sends nothing yet.
 func New(name string, o Options) (Workload, error) {

@@ -106,7 +106,7 @@ func (o *once) live(ctx context.Context) error {
 func (o *once) open(ctx context.Context) error {
 	rng := rand.New(rand.NewPCG(o.Seed, 0x6b6e6f62)) //nolint:gosec // settings
 	po := process.Options{
-		Binary: o.b.binary, Dir: filepath.Join(o.dir, nodesDir), Nodes: o.Nodes, AdminKey: adminKey, Knobs: process.RandomKnobs(rng),
+		Binary: o.b.binary, Dir: filepath.Join(o.dir, nodesDir), Nodes: o.Nodes, EventGroups: o.EventGroups, AdminKey: adminKey, Knobs: process.RandomKnobs(rng),
 		Lossy: o.needsLossy(), Namespaces: o.Namespaces, Seed: o.Seed,
 	}
 	if o.jumps() {
@@ -151,6 +151,7 @@ type target struct{ c *process.Cluster }
 func (o *once) setUp(ctx context.Context) error {
 	wo := workload.Options{
 		Target: target{o.cluster}, AdminKey: adminKey, Dir: o.history(), Clock: o.clock, Host: o.cluster.Host(), Seed: o.Seed, Rate: o.Rate, Ingest: o.Ingest,
+		EventGroups: o.EventGroups,
 	}
 	ctx, cancel := context.WithTimeout(ctx, o.patience())
 	defer cancel()
@@ -279,7 +280,7 @@ func judge(ctx context.Context, r *report.Run, dir string, own []check.Verdict) 
 	ops, err := history.Read(dir)
 	if err == nil {
 		r.Summary = report.Summarize(ops)
-		r.Verdicts, err = check.Run(ctx, dir, check.Options{})
+		r.Verdicts, err = check.Run(ctx, dir, check.Options{Matched: check.AtOnce})
 	}
 	if err != nil {
 		r.VoidBecause = strings.TrimPrefix(r.VoidBecause+"; "+err.Error(), "; ")

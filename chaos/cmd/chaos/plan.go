@@ -9,6 +9,7 @@ import (
 
 	"example.com/belfry/chaos/fault"
 	"example.com/belfry/chaos/workload"
+	"example.com/belfry/fsm/model"
 )
 
 // spec is what one run does. It is data, and with the seed decides all of it
@@ -25,6 +26,8 @@ type spec struct {
 	Seed    uint64
 	Rate    float64 // operations of each workload per second; 0: as usual
 	Ingest  float64 // events of W3 per second where Rate does not say; 0: as usual
+	// EventGroups is how many the cluster has; 0: one.
+	EventGroups int
 	// Namespaces: the nodes are in network namespaces, where that is possible.
 	Namespaces bool
 	// Untimed: nothing is judged that a slow machine is to blame for.
@@ -100,12 +103,18 @@ func (s spec) again() string {
 	if s.Namespaces {
 		out += " -namespaces"
 	}
+	if s.EventGroups != 0 {
+		out += fmt.Sprintf(" -event-groups %d", s.EventGroups)
+	}
 	return out
 }
 
 func (s spec) validate() error {
 	if s.Nodes != 3 && s.Nodes != 5 {
 		return fmt.Errorf("%w: a cluster has 3 or 5 nodes, not %d", errUsage, s.Nodes)
+	}
+	if s.EventGroups < 0 || s.EventGroups > model.MaxEventGroups {
+		return fmt.Errorf("%w: a cluster has 1 to %d event groups, not %d", errUsage, model.MaxEventGroups, s.EventGroups)
 	}
 	for _, name := range s.played() {
 		if n, ok := fault.ByName(name); !ok {
@@ -160,20 +169,20 @@ func quickSet() []spec {
 	}
 	calm := quick("calm", 3, "w1,w3,w5,w6", of())
 	calm.Faults = 15 * time.Second
-	cuts := quick("partition", 3, "w1,w2,w4", of("N3", "N4"))
+	cuts := quick("partition", 3, "w1,w2,w4,w10", of("N3", "N4"))
 	cuts.Longest, cuts.Faults = cutLongest, time.Duration(len(cuts.Nemeses))*cutLongest*7/5
 	five := quick("five", 5, "w1,w3", func(n fault.Nemesis) bool { return n.FiveNodes })
 	cuts.Namespaces, five.Namespaces = true, true
 	return []spec{
 		calm,
-		quick("kill", 3, "w1,w3,w6", of("N1")),
-		quick("pause", 3, "w1,w5", of("N2")),
+		quick("kill", 3, "w1,w3,w6,w10", of("N1")),
+		quick("pause", 3, "w1,w5,w10", of("N2")),
 		cuts,
 		quick("power", 3, "w1,w3", of("N7", "N8")),
 		quick("disk", 3, "w1,w3", of("N10")),
 		quick("damage", 3, "w1,w3", of("N9", "N11")),
-		quick("network", 3, "w3,w7,w8", of("N6", "N19")),
-		quick("rolling", 3, "w2,w3,w9", of("N15")),
+		quick("network", 3, "w3,w7,w8,w10", of("N6", "N19")),
+		quick("rolling", 3, "w2,w3,w9,w10", of("N15")),
 		quick("members", 3, "w1,w3", of("N12")),
 		five,
 	}

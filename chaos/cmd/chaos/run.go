@@ -28,6 +28,7 @@ type order struct {
 	longest          float64 // s
 	rate, ingest     float64
 	nodes, pairs     int
+	groups           int
 	seed             uint64
 	nemeses, loads   string
 	binary, out      string
@@ -47,6 +48,7 @@ func runCommand(ctx context.Context, args []string, w io.Writer) error {
 	f.Float64Var(&o.ingest, "ingest", 0, "events of w3 per second; 0: 500, or -rate")
 	f.IntVar(&o.pairs, "pairs", 0, "how many of 100 faults are two at once; with -nemesis, -workload or -nodes")
 	f.IntVar(&o.nodes, "nodes", 0, "3 or 5: one run with as many nodes")
+	f.IntVar(&o.groups, "event-groups", 0, "how many event groups the cluster of every run has; 0: one")
 	f.Uint64Var(&o.seed, "seed", 0, "of schedule and data; 0: a new one")
 	f.StringVar(&o.nemeses, "nemesis", "", `names with commas, or "none": one run with these`)
 	f.StringVar(&o.loads, "workload", "", "names with commas: one run with these")
@@ -113,7 +115,7 @@ func (o order) specs() ([]spec, error) {
 		specs = quickSet()
 	}
 	for i := range specs {
-		specs[i].Rate, specs[i].Ingest, specs[i].Untimed = o.rate, o.ingest, o.untimed
+		specs[i].Rate, specs[i].Ingest, specs[i].Untimed, specs[i].EventGroups = o.rate, o.ingest, o.untimed, o.groups
 		if !one {
 			specs[i].Seed = o.seed + uint64(i)
 		}
