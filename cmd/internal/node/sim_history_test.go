@@ -9,7 +9,6 @@ import (
 
 	"example.com/belfry/chaos/check"
 	"example.com/belfry/chaos/history"
-	"example.com/belfry/dispatch/publish"
 	"example.com/belfry/fsm/model"
 )
 
@@ -58,7 +57,7 @@ func (h *simHistory) judge(t *testing.T, lease time.Duration) {
 		t.Fatal(err)
 	}
 	verdicts, err := check.Judge(t.Context(), whole, check.Options{
-		Revoked: lease, RevokedFault: lease, RetrySlack: simSlack, Matched: publish.DefaultMaxStaleness, AllowRebatched: true,
+		Revoked: lease, RevokedFault: lease, RetrySlack: simSlack, Matched: check.AtOnce, AllowRebatched: true,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -287,7 +287,7 @@ func (n *simNode) start(c *cluster.Node) {
 	t := n.s.t
 	t.Helper()
 	n.cluster = c
-	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: mortal{n, groupConfig}, Sealer: n.sealer, Store: n.store, Now: n.cluster.Now, CatchUp: n.catchUp})
+	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: everywhere{mortal{n, groupConfig}, c}, Sealer: n.sealer, Store: n.store, Now: n.cluster.Now, CatchUp: n.catchUp})
 	duty, err := partition.NewDuty(partition.DutyOptions{
 		Members: candidates{c}, Tables: n.ownership, Proposer: n.writer, Changed: c.CandidatesChanged(), Logger: n.s.log.Named(n.id),
 	})
@@ -297,7 +297,7 @@ func (n *simNode) start(c *cluster.Node) {
 	c.AddDuty(groupConfig, duty)
 	c.AddDuty(groupConfig, &raiser{cluster: c, store: n.store, writer: n.writer, log: n.s.log.Named(n.id)})
 	if n.publisher, err = publish.New(publish.Options{
-		NodeID: n.id, Index: n.index, Groups: n.outboxes, Staleness: c.StateAge, Logger: n.s.log.Named(n.id),
+		NodeID: n.id, Index: n.index, Groups: n.outboxes, Staleness: c.StateAge, Refresh: c.Refresh, Logger: n.s.log.Named(n.id),
 	}); err != nil {
 		t.Fatal(err)
 	}
