@@ -33,13 +33,20 @@ type Freshness interface {
 	Refresh(ctx context.Context) error
 }
 
-// refresh brings a node that changes have passed over up to date.
+// refresh brings a node that changes have passed over up to date, and checks the
+// credentials again, which one of them may have revoked.
 func (r *request) refresh() error {
 	f, ok := r.s.o.Cluster.(Freshness)
-	if !ok {
+	if !ok || f.Fresh() {
 		return nil
 	}
-	return f.Refresh(r.ctx())
+	if err := f.Refresh(r.ctx()); err != nil {
+		return err
+	}
+	acting := r.caller // maybe in another account
+	err := r.s.authenticate(r)
+	r.caller = acting
+	return err
 }
 
 // errCannotTell is the answer to credentials that may be valid in a state that this node

@@ -98,3 +98,24 @@ func TestPassedOver(t *testing.T) {
 	h.show(t, basicOf("ana", "wrong"), 401)
 	h.show(t, "App "+keyRead, 200)
 }
+
+// TestPassedOver_events: events wait until the node has caught up, and then meet the accounts
+// and credentials of that state.
+func TestPassedOver_events(t *testing.T) {
+	t.Parallel()
+	c := passedOver{&fakeCluster{err: model.Errorf(model.CodeUnavailable, "no leader is known")}}
+	h, plane := eventsHarness(t, func(o *Options) { o.Cluster = c })
+	h.publish(t, typeJSON, least, 503)
+	c.err = nil
+	h.publish(t, typeJSON, least, 202)
+	c.catchUp = func() {
+		h.config.mu.Lock()
+		defer h.config.mu.Unlock()
+		id, _ := HashKey(keyFull)
+		delete(h.config.keys, id)
+	}
+	h.publish(t, typeJSON, least, 401)
+	if len(plane.events) != 1 {
+		t.Errorf("%d events were accepted, want 1", len(plane.events))
+	}
+}

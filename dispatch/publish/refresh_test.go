@@ -9,7 +9,6 @@ import (
 
 // TestPublish_refresh: a node that cannot get the changes that it has missed accepts nothing.
 func TestPublish_refresh(t *testing.T) {
-	t.Parallel()
 	var missed error
 	atDesk(t, func(d *desk) { d.opts.Refresh = func(context.Context) error { return missed } }, func(d *desk) {
 		d.must(sms("DELIVERY", "", `{}`))
