@@ -52,9 +52,10 @@ func (r *request) refresh() error {
 // errCannotTell is the answer to credentials that may be valid in a state that this node
 // does not have.
 func errCannotTell() error {
-	return &model.Error{
+	e := &model.Error{
 		Code: model.CodeUnavailable, Message: "this node does not know the credentials and cannot ask the leader right now: try again, or use another node", RetryAfter: 1,
 	}
+	return e.WithCause(errNotKnown)
 }
 
 // errNotKnown is what a check of proven returns for a password or token that fits nothing here.
@@ -122,7 +123,10 @@ func known[T any](ctx context.Context, n *newcomers, subject string, look func()
 // INV api-401-only-when-known: a node that has not caught up refuses only credentials that it knows.
 func proven[T any](ctx context.Context, n *newcomers, subject func() string, check func() (T, error)) (T, error) {
 	got, err := check()
-	if refused := errors.Is(err, errNotKnown) || model.CodeOf(err) == model.CodeUnauthorized; refused && !n.fresh() {
+	if code := model.CodeOf(err); code == model.CodeUnavailable || code != model.CodeUnauthorized && !errors.Is(err, errNotKnown) {
+		return got, err
+	}
+	if !n.fresh() {
 		if _, current := n.catchUp(ctx, "refused:"+subject()); current {
 			got, err = check()
 		} else if errors.Is(err, errNotKnown) && !n.caughtUp() {
