@@ -384,7 +384,7 @@ func securityWire(sec model.Security, show func(model.SecretField) string) secur
 		Password: show(model.FieldPassword), SecretKey: show(model.FieldSecretKey), PreviousSecretKey: show(model.FieldPreviousSecretKey),
 		ClientSecret: show(model.FieldClientSecret), RefreshToken: show(model.FieldRefreshToken),
 	}
-	if !sec.PreviousUntil.IsZero() {
+	if _, ok := sec.Secrets[model.FieldPreviousSecretKey]; ok { // a date that was given without a previous key says nothing, and no update keeps it
 		until := sec.PreviousUntil.UTC()
 		c.PreviousUntil = &until
 	}

@@ -214,9 +214,7 @@ func writeYAML(w io.Writer, answer any) error {
 
 // blockStyle drops the braces and quotes of JSON where YAML needs none.
 func blockStyle(n *yaml.Node) {
-	if n.Value != "<<" { // which would become a merge key
-		n.Style = 0
-	}
+	configfile.Unquote(n)
 	for _, c := range n.Content {
 		blockStyle(c)
 	}
