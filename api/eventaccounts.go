@@ -75,6 +75,10 @@ func (p *queryReader) account() string {
 	if id == "" || id == own {
 		return own
 	}
+	if scope := p.r.route.scope; !scope.Allows(model.ScopesElsewhere(p.r.caller.scopes)) {
+		p.failed = model.Errorf(model.CodeForbidden, "the scope %s is required in another account; your other scopes count in your own only", scope)
+		return id
+	}
 	look := accounts{r: p.r}
 	switch _, err := look.get(id); {
 	case model.CodeOf(err) == model.CodeNotFound:

@@ -74,7 +74,7 @@ type searching struct {
 	r          *request
 	text       string
 	limit      int
-	everywhere bool
+	everywhere bool // objects of all accounts
 	out        resultsOut
 }
 
@@ -95,7 +95,7 @@ func (s *Server) searchEverything(r *request) error {
 	}
 	var steps []func() error
 	if only != "events" {
-		steps = append(steps, q.objects, q.replays, q.deadLetter, q.nodes)
+		steps = append(steps, q.account, q.objects, q.replays, q.deadLetter, q.nodes)
 	}
 	if only != "objects" {
 		steps = append(steps, q.events)
@@ -138,6 +138,19 @@ func (q *searching) objects() error {
 		q.add(string(kind.entity), found...)
 	}
 	return nil
+}
+
+// account finds another account by its whole id, for a caller who may open its events
+// and cannot list accounts.
+func (q *searching) account() error {
+	if q.everywhere || !q.r.anyAccount() || !q.may(model.ScopeEventsRead) || q.text == q.r.caller.account || model.CheckID(q.text) != "" {
+		return nil
+	}
+	a, err := q.r.s.o.Reader.Account(q.text)
+	if err == nil {
+		q.add(string(model.EntityAccount), model.FoundObject{Account: a.ID, ID: a.ID, Name: a.Name})
+	}
+	return notFoundAs(err, nil)
 }
 
 func (q *searching) replays() error {
@@ -185,7 +198,7 @@ func (q *searching) events() error {
 		return nil
 	}
 	account := q.r.caller.account
-	if q.everywhere {
+	if q.r.anyAccount() {
 		account = event.AnyAccount
 	}
 	found, err := q.r.s.o.Finder.FindEvents(q.r.ctx(), account, q.text, q.limit)

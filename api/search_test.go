@@ -33,6 +33,10 @@ func (fakeFinder) FindEvents(_ context.Context, account, text string, _ int) (ev
 func TestSearchEverything(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
+	h.addKey(t, keyEvents, model.Key{Account: model.DefaultAccount, Scopes: []model.Scope{model.ScopeEventsRead, model.ScopeAdminEvents}})
+	if got := h.must(t, "GET", searchPath+"?only=objects&q=acme", keyEvents, "", 200); !strings.Contains(got, `[{"kind":"account","accountId":"acme","id":"acme"`) {
+		t.Errorf("support does not find an account by its id: %s", got)
+	}
 	const config = "subscription profile security certificate"
 	for _, tc := range []struct{ key, query, account, kinds string }{
 		{keyNone, "", "", ""},
@@ -40,6 +44,7 @@ func TestSearchEverything(t *testing.T) {
 		{keyFull, "", accAcme, "account " + config + " key user event"},
 		{keyFull, "&only=events", accAcme, "event"},
 		{keyFull, "&only=objects", accAcme, "account " + config + " key user"},
+		{keyEvents, "", accOther, "event"},
 		{keyAdmin, "", accOther, "account " + config + " key user event"},
 	} {
 		var out resultsOut

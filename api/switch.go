@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"strings"
 
 	"example.com/belfry/fsm/model"
 )
@@ -15,15 +16,15 @@ func (c *caller) own() string { return cmp.Or(c.switchedFrom, c.account) }
 
 // switchAccount moves the caller into the account that headerAccount names.
 //
-// INV api-switch-keeps-rights: only admin:accounts switches, and nothing but the account
-// changes: scopes, rate limit and the name in the audit log stay the caller's.
+// INV api-switch-keeps-rights: a switch gives no scope, and rate limit and the name in the
+// audit log stay the caller's. Without admin:accounts it reaches only what accountId does.
 func (r *request) switchAccount() error {
-	ids := r.http.Header[headerAccount]
+	ids, there := r.http.Header[headerAccount], model.ScopesElsewhere(r.caller.scopes)
 	switch {
 	case len(ids) == 0 || len(ids) == 1 && ids[0] == r.caller.account:
 		return nil
-	case !model.ScopeAdminAccounts.Allows(r.caller.scopes):
-		return model.Errorf(model.CodeForbidden, "the scope %s is required to open another account", model.ScopeAdminAccounts)
+	case !r.route.openTo(there):
+		return model.Errorf(model.CodeForbidden, "the scope %s is required to open another account; %s opens its events only", model.ScopeAdminAccounts, model.ScopeAdminEvents)
 	case len(ids) > 1:
 		return model.Invalid(headerAccount, "must be sent only once")
 	}
@@ -37,6 +38,17 @@ func (r *request) switchAccount() error {
 	case a.Disabled && (r.route.scope == model.ScopeEventsWrite || r.route.scope == model.ScopeEventsTest || r.route.scope == model.ScopeEventsResend):
 		return model.Invalid(headerAccount, "names an account that is disabled: enable it first")
 	}
-	r.caller.switchedFrom, r.caller.account = r.caller.account, a.ID
+	r.caller.switchedFrom, r.caller.account, r.caller.scopes = r.caller.account, a.ID, there
 	return nil
+}
+
+// openTo reports whether a route answers in another account to the scopes that count there.
+func (rt *route) openTo(there []model.Scope) bool {
+	switch {
+	case model.ScopeAdminAccounts.Allows(there):
+		return true
+	case rt.scope == scopeCaller: // of these, only what goes by the caller's scopes
+		return len(there) > 0 && (rt.path == searchPath || strings.HasPrefix(rt.path, sessionPath))
+	}
+	return rt.scope.Allows(there)
 }

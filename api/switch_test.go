@@ -13,6 +13,8 @@ import (
 
 const keySupport = "support-key-of-the-operator" // account default, reads every account
 
+const keyEvents = "events-key-of-the-platform" // account default, has admin:events
+
 // auditTrail is a ReplayAudit that can be out of order.
 type auditTrail struct {
 	err     error
@@ -41,7 +43,7 @@ func inAccount(id string) map[string]string { return map[string]string{headerAcc
 func TestSwitch(t *testing.T) {
 	t.Parallel()
 	h, _, _ := supportHarness(t)
-	const keyEvents, profile = "events-key-of-the-platform", `{"profileId":"of-acme","webhook":{"notifyUrl":"https://acme.example/"}}`
+	const profile = `{"profileId":"of-acme","webhook":{"notifyUrl":"https://acme.example/"}}`
 	h.addKey(t, keyEvents, model.Key{Account: model.DefaultAccount, Scopes: slices.DeleteFunc(model.AllScopes(), func(s model.Scope) bool { return s == model.ScopeAdminAccounts })})
 	h.must(t, "PUT", accountsPath+"/other", keyAdmin, `{"name":"Other Ltd","disabled":true}`, 200)
 	acme, found := inAccount(accAcme), []string{"of-acme"}
@@ -60,6 +62,51 @@ func TestSwitch(t *testing.T) {
 		{method: "POST", url: eventsPath, key: keyAdmin, header: inAccount(accOther), body: `{}`, status: 400, has: []string{"is disabled"}},
 	} {
 		sc.on(t, h)
+	}
+}
+
+// INV api-switch-keeps-rights: admin:events takes the scopes of events along, and no other.
+func TestSwitch_eventsOnly(t *testing.T) {
+	t.Parallel()
+	h, all := sampleHarness(t), samples()
+	h.addKey(t, keyEvents, model.Key{Account: model.DefaultAccount, Scopes: slices.DeleteFunc(model.AllScopes(), func(s model.Scope) bool {
+		return s == model.ScopeAdminAccounts || s == model.ScopeEventsWrite || s == model.ScopeEventsConfirm
+	})})
+	open := []model.Scope{model.ScopeEventsRead, model.ScopeEventsTest, model.ScopeEventsResend}
+	for _, r := range h.table {
+		if r.scope == scopePublic {
+			continue
+		}
+		s := all[r.method+" "+r.path]
+		res := h.do(t, scenario{method: r.method, url: s.url, body: s.body, key: keyEvents, header: inAccount("nobody")})
+		want := slices.Contains(open, r.scope) || r.path == searchPath || strings.HasPrefix(r.path, sessionPath)
+		if got := res.Code != 403; got != want {
+			t.Errorf("%s %s: %d", r.method, r.path, res.Code)
+		}
+	}
+	for _, sc := range []scenario{
+		{method: "GET", url: sessionPath, header: inAccount(accAcme), status: 200, has: []string{`"accountId":"acme"`, "events:read"}, hasNot: []string{"subscriptions:", "audit:", "admin:cluster"}},
+		{method: "GET", url: eventsPath + "/e1", header: inAccount(accAcme), status: 200, has: []string{"acme.example"}},
+		{method: "GET", url: searchPath + "?q=x&only=objects", header: inAccount(accAcme), status: 200, has: []string{`"objects":[]`}},
+		{method: "POST", url: "/events/1/profiles/prof-1/confirm?accountId=acme", body: `{"cursor":"c"}`, status: 403},
+	} {
+		sc.key = keyEvents
+		sc.on(t, h)
+	}
+}
+
+func TestViews_support(t *testing.T) {
+	t.Parallel()
+	trail := &auditTrail{}
+	h := newHarness(t, func(o *Options) {
+		o.ReplayAudit, o.Archive, o.Watcher = trail, &fakeArchive{}, &fakeWatcher{only: accOther}
+	})
+	h.addKey(t, keyEvents, model.Key{Account: model.DefaultAccount, Scopes: []model.Scope{model.ScopeEventsRead, model.ScopeAdminEvents}})
+	scenario{method: "GET", url: replaysPath, key: keyEvents, header: inAccount(accAcme), status: 200}.on(t, h)
+	h.must(t, "POST", matchPath, keyEvents, `{"accountId":"other","channel":"SMS","event":"DELIVERY"}`, 200)
+	id, _ := HashKey(keyEvents)
+	if want := []string{"key:" + id + " acme account.view acme", "key:" + id + " other account.view other"}; !slices.Equal(trail.records, want) {
+		t.Errorf("recorded %q, want %q", trail.records, want)
 	}
 }
 

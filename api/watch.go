@@ -75,6 +75,9 @@ func (s *Server) matchEvent(r *request) error {
 	if err != nil {
 		return err
 	}
+	if err := r.auditView(e.Account); err != nil {
+		return err
+	}
 	rep, err := watcher.Match(r.ctx(), e)
 	if err != nil {
 		return err

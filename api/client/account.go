@@ -26,7 +26,7 @@ func (c *Client) ForAccount(id string) *Client {
 
 // AsAccount is the same client inside another account: every call reads and changes
 // what belongs to that one, as far as the scopes of the credentials allow. They need
-// admin:accounts, and the audit log of the account names them.
+// admin:accounts or, for its events alone, admin:events. The audit log of the account names them.
 func (c *Client) AsAccount(id string) *Client {
 	return &Client{bases: c.bases, auth: c.auth, http: c.http, retry: c.retry, as: []string{id}}
 }

@@ -19,7 +19,7 @@ const (
 )
 
 // overseesAll reports whether overview and status line are about all accounts.
-func (v *visit) overseesAll() bool { return v.can(model.ScopeAdminAccounts) && !v.viewing() }
+func (v *visit) overseesAll() bool { return v.can(model.ScopeAdminEvents) && !v.viewing() }
 
 // attention is the part of the overview that lists what is wrong, worst first.
 type attention struct {

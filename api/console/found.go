@@ -89,7 +89,7 @@ func (v *visit) resultIn(account string, r result) result {
 func (v *visit) alsoFound(text string, list *client.EventList) ([]result, error) {
 	short := len(list.Events) == 0 || len(list.Events) < pageSize && list.NextCursor != ""
 	search := client.Search{Text: text, Limit: foundMost}
-	if !short && !v.can(model.ScopeAdminAccounts) {
+	if !short && !v.can(model.ScopeAdminEvents) {
 		search.Only = client.OnlyObjects
 	}
 	found, err := v.api.Search(v.ctx(), search)

@@ -96,5 +96,18 @@ func (p *page) Viewing() string {
 	return cmp.Or(p.v.caller.AccountName, p.v.caller.AccountID)
 }
 
+// CanIn is Can for an action in an account; empty: that of the page.
+func (p *page) CanIn(account, scope string) bool {
+	if account == "" {
+		return p.Can(scope)
+	}
+	return model.Scope(scope).Allows(model.ScopesElsewhere(p.scopes))
+}
+
+// Switches reports whether the caller has something to see in other accounts.
+func (p *page) Switches() bool {
+	return p.v.viewing() || p.v.can(model.ScopeAdminAccounts) || p.v.can(model.ScopeAdminEvents) && p.v.can(model.ScopeEventsRead)
+}
+
 // OwnAccount is the account of the caller's credentials.
 func (p *page) OwnAccount() string { return p.v.ownAccount() }

@@ -97,17 +97,41 @@ func TestViewing_refused(t *testing.T) {
 	}
 }
 
+// Support sees the troubles of all accounts and can open them, and is offered nothing
+// there that only its scopes at home would allow.
+func TestViewing_support(t *testing.T) {
+	t.Parallel()
+	api := newFakeAPI()
+	inIncident(503, "database is down")(api)
+	api.set(healthRoute, troubled("orders"))
+	api.caller.Scopes = []model.Scope{model.ScopeEventsRead, model.ScopeAdminEvents, model.ScopeSubscriptionsManage}
+	c := newConsole(t, api)
+	for path, want := range map[string]string{"/": "Switch account", "/profiles/orders/health?account=shop": "not its settings"} {
+		page := get(t, c, path).Body.String()
+		if !strings.Contains(page, want) || !strings.Contains(page, "database is down") || strings.Contains(page, "Edit URL") || strings.Contains(page, `href="/console/accounts"`) {
+			t.Errorf("%s:\n%s", path, page)
+		}
+	}
+	if got := api.seen(healthRoute); !strings.Contains(got[0].Query+got[1].Query, "allAccounts=true") {
+		t.Errorf("health was asked by %+v", got)
+	}
+	if res := get(t, c, "/profiles?account=shop"); res.Code != http.StatusForbidden {
+		t.Errorf("the profiles of a customer: %d", res.Code)
+	}
+}
+
 // callerOf is the fake's answer to who the caller is. Every account exists but "nobody".
 func (f *fakeAPI) callerOf(r *http.Request) any {
 	c := f.caller
 	switch id := r.Header.Get(headerAccount); {
 	case id == "" || id == c.AccountID:
-	case !model.ScopeAdminAccounts.Allows(c.Scopes):
+	case !model.ScopeAdminEvents.Allows(c.Scopes):
 		return model.Errorf(model.CodeForbidden, "the scope admin:accounts is required to open another account")
 	case id == "nobody":
 		return model.Invalid(headerAccount, "is not the id of an existing account")
 	default:
 		c.OwnAccountID, c.AccountID, c.AccountName = c.AccountID, id, strings.ToUpper(id)
+		c.Scopes = model.ScopesElsewhere(c.Scopes)
 	}
 	return c
 }

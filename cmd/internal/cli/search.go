@@ -16,7 +16,7 @@ func searchCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "search TEXT", Short: "Find events and objects by message id, phone number, id, name or URL",
 		Long: "Events are found by a whole value, such as a message id, or by a phone number in any notation; objects by a part of their id, name or URL. " +
-			"With the scope admin:accounts all accounts are searched.",
+			"With the scope admin:accounts all accounts are searched, with admin:events the events of all.",
 		Example: "  belfry search sms-7301-1\n  belfry search +49 155 5010 0001",
 		Args:    cobra.ArbitraryArgs,
 	}
