@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
@@ -219,7 +220,11 @@ func notFoundAs(err, none error) error {
 }
 
 func (r *request) writeJSON(status int, contentType string, v any) {
-	b, err := json.Marshal(v)
+	marshal := json.Marshal
+	if status == http.StatusOK && strings.HasPrefix(r.routePath(), "/events/1/") {
+		marshal = event.Marshal
+	}
+	b, err := marshal(v)
 	if err != nil {
 		r.s.log.Error("cannot encode a response", "requestId", r.id, "route", r.routePath(), "error", err)
 		status, b = http.StatusInternalServerError, []byte(`{}`)

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
@@ -70,6 +71,6 @@ func Answer[Q, A any](f func(ctx context.Context, question Q) (A, error)) Handle
 		if err != nil {
 			return nil, err
 		}
-		return json.Marshal(a)
+		return event.Marshal(a)
 	}
 }
