@@ -88,9 +88,9 @@ func (s *Store) ListSubscriptions(account, channel string, f model.SubscriptionF
 		case f.IsZero():
 			out = newestOfAll(tx, account, page, size)
 		case f.ProfileID != "":
-			out = filtered(subscriptions, subscriptions.referring(tx, refProfile, account, f.ProfileID, within...), fitsSubscription(f, channel), page, size)
+			out = filtered(subscriptions, subscriptions.referring(tx, refProfile, account, f.ProfileID, within...), fitsSubscription(tx, account, f, channel), page, size)
 		default:
-			out = filtered(subscriptions, subscriptions.below(tx, prefix(append([]string{account}, within...)...)), fitsSubscription(f, channel), page, size)
+			out = filtered(subscriptions, subscriptions.below(tx, prefix(append([]string{account}, within...)...)), fitsSubscription(tx, account, f, channel), page, size)
 		}
 		return nil
 	})
@@ -117,8 +117,16 @@ func newestOfAll(tx *bbolt.Tx, account string, page, size int) model.Page[model.
 }
 
 // fitsSubscription reports of a row whether it names every value of the filter.
-func fitsSubscription(f model.SubscriptionFilter, channel string) func([]byte) (place, bool) {
-	search := needleOf(f.Search)
+func fitsSubscription(tx *bbolt.Tx, account string, f model.SubscriptionFilter, channel string) func([]byte) (place, bool) {
+	search, hooks := needleOf(f.Search), map[string]bool{}
+	inURL := func(profile []byte) bool {
+		hit, known := hooks[string(profile)]
+		if !known {
+			hit = search.in(textMember(tx.Bucket(profiles.rows).Get(key(account, string(profile))), "url"))
+			hooks[string(profile)] = hit
+		}
+		return hit
+	}
 	return func(row []byte) (created place, ok bool) {
 		hit := search.any()
 		var in, events, criteria, resources, users []byte
@@ -131,7 +139,7 @@ func fitsSubscription(f model.SubscriptionFilter, channel string) func([]byte) (
 				hit = hit || search.in(text(value))
 			case "profileId": // behind all others that a search looks at
 				profile := text(value)
-				if hit = hit || search.in(profile); !hit || f.ProfileID != "" && string(profile) != f.ProfileID {
+				if hit = hit || search.in(profile) || inURL(profile); !hit || f.ProfileID != "" && string(profile) != f.ProfileID {
 					return 0, false
 				}
 			case "events":

@@ -2,6 +2,7 @@ package attemptlog
 
 import (
 	"context"
+	"errors"
 	"math"
 	"slices"
 	"sort"
@@ -21,7 +22,7 @@ func (l *Log) Find(ctx context.Context, account string, f *event.Filter, after e
 		return out, err
 	}
 	term := event.NewTerm(f.Search)
-	c := candidates{l: l, account: account, hash: term.Hash(), filter: f, after: after, before: math.MaxUint64}
+	c := candidates{l: l, account: account, hashes: term.Hashes(), filter: f, after: after, before: math.MaxUint64}
 	for c.before > 0 {
 		if err := l.step(ctx, account, c.nextSegment); err != nil {
 			return out, err
@@ -62,11 +63,11 @@ func (l *Log) step(ctx context.Context, account string, f func() error) error {
 	return l.repaired(f)
 }
 
-// candidates collects the events that have a value with a hash.
+// candidates collects the events that have a value with one of some hashes.
 type candidates struct {
 	l       *Log
 	account string
-	hash    uint32
+	hashes  []uint32
 	filter  *event.Filter
 	after   event.Ref
 
@@ -104,7 +105,8 @@ func (c *candidates) nextSegment() error {
 	}
 	l.dirty = true
 	return l.db.Update(func(tx *bolt.Tx) error {
-		return tx.Bucket(bucketRecords).Bucket(number8(s.first)).Put(valuesKey, made)
+		b := tx.Bucket(bucketRecords).Bucket(number8(s.first))
+		return errors.Join(b.Delete(olderValuesKey), b.Put(valuesKey, made))
 	})
 }
 
@@ -112,7 +114,7 @@ func (c *candidates) collect(p *part, values valueIndex) {
 	everybody, account := c.account == event.AnyAccount, accountHash(c.account)
 	first, last := c.seconds()
 	for place, row := range values.rows {
-		if !everybody && !row.isOf(account) || row.second() < first || row.second() > last || !row.has(c.hash) {
+		if !everybody && !row.isOf(account) || row.second() < first || row.second() > last || !slices.ContainsFunc(c.hashes, row.has) {
 			continue
 		}
 		// INV attemptlog-accounts-separate: the name decides, not its hash.

@@ -12,11 +12,14 @@ import (
 
 // valuesFormat is the last byte of valuesKey, so that an index of another format is not
 // seen, and made anew.
-const valuesFormat = 1
+const valuesFormat = 2
 
 // valuesKey sorts after usesKey in a closed segment. Segments of earlier versions get
 // theirs when they are first searched.
 var valuesKey = append(bytes.Repeat([]byte{0xff}, 10), valuesFormat)
+
+// olderValuesKey has an index without the own ids of CloudEvents.
+var olderValuesKey = append(bytes.Repeat([]byte{0xff}, 10), 1)
 
 // valueIndex has a row for each record of a segment, in their order: 32 bits of the hash
 // of its account, the second in which its event was accepted, the number of its values,

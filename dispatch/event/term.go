@@ -27,17 +27,33 @@ const (
 )
 
 // Term is what somebody searches events for: one whole value, such as a message id,
-// in any case, or a phone number in any notation.
+// in any case, a phone number in any notation, or a URL with or without its scheme.
 type Term struct {
 	text   []byte
-	digits []byte // nil: it is no phone number
+	digits []byte   // nil: it is no phone number
+	urls   [][]byte // what text stands for if it is a URL without its scheme
 }
 
 // NewTerm reads what was typed or pasted.
 func NewTerm(typed string) Term {
 	text := []byte(strings.TrimSpace(typed))
-	return Term{text: text, digits: phoneDigits(nil, bytes.Map(plainPunctuation, text))}
+	t := Term{text: text, digits: phoneDigits(nil, bytes.Map(plainPunctuation, text))}
+	if host, _, _ := bytes.Cut(text, []byte("/")); bytes.ContainsAny(text, "./:") && !bytes.ContainsAny(host, "@ ") && !t.hasScheme() {
+		t.urls = [][]byte{append([]byte("https://"), text...), append([]byte("http://"), text...)}
+	}
+	return t
 }
+
+func (t Term) hasScheme() bool {
+	scheme, _, ok := bytes.Cut(t.text, []byte("://"))
+	return ok && !bytes.ContainsAny(scheme, "./")
+}
+
+// MayBeURL reports whether the term can find the URL of a webhook.
+func (t Term) MayBeURL() bool { return t.urls != nil || t.hasScheme() }
+
+// FindsURL reports whether the term is a URL, with or without its scheme.
+func (t Term) FindsURL(url string) bool { return t.MayBeURL() && t.findsText(url) }
 
 // plainPunctuation undoes what address books and word processors do to phone numbers.
 func plainPunctuation(r rune) rune {
@@ -68,7 +84,16 @@ func phoneDigits(dst, value []byte) []byte {
 	return dst
 }
 
-// Hash is the ValueHash of every value that the term finds.
+// Hashes has the ValueHash of every value that the term finds.
+func (t Term) Hashes() []uint32 {
+	hashes := []uint32{t.Hash()}
+	for _, url := range t.urls {
+		hashes = append(hashes, ValueHash(url))
+	}
+	return hashes
+}
+
+// Hash is the ValueHash of every value that the term finds as it was typed.
 func (t Term) Hash() uint32 {
 	if t.digits != nil {
 		return ValueHash(t.digits)
@@ -97,6 +122,9 @@ func ValueHash(value []byte) uint32 {
 }
 
 func (t Term) finds(value []byte) bool {
+	if slices.ContainsFunc(t.urls, func(url []byte) bool { return bytes.EqualFold(url, value) }) {
+		return true
+	}
 	if t.digits == nil {
 		return bytes.EqualFold(t.text, value)
 	}
@@ -146,12 +174,13 @@ func (e *Event) ValueHashes(yield func(uint32) bool) {
 }
 
 // searched are the members that a search looks at.
-func (e *Event) searched() [8]string {
+func (e *Event) searched() [9]string {
 	url := ""
 	if e.Webhook != nil {
 		url = e.Webhook.URL
 	}
-	return [...]string{e.ID, e.ApplicationID, e.EntityID, e.CallsConfigurationID, e.Resource, e.User, e.OrderingKey, url}
+	_, own, _ := strings.Cut(e.ID, " ") // of a CloudEvent, see cloudID
+	return [...]string{e.ID, strings.TrimSpace(own), e.ApplicationID, e.EntityID, e.CallsConfigurationID, e.Resource, e.User, e.OrderingKey, url}
 }
 
 // payload is valid JSON.

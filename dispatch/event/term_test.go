@@ -61,3 +61,19 @@ func FuzzValueHashes(f *testing.F) {
 		}
 	})
 }
+
+// What a producer's log or a row of the console shows finds the event, also through an index.
+func TestTerm_asShown(t *testing.T) {
+	t.Parallel()
+	e := &Event{ID: cloudID("urn:shop", "order abc"), Webhook: &Webhook{URL: "https://hooks.example/in?to=http://x"}}
+	for typed, want := range map[string]bool{
+		"Order ABC": true, "urn:shop order abc": true, "abc": false, "urn:shop": false,
+		"hooks.example/in?to=http://x": true, e.Webhook.URL: true, "http://hooks.example/in?to=http://x": false, "hooks.example": false,
+	} {
+		term := NewTerm(typed)
+		indexed := slices.ContainsFunc(slices.Collect(e.ValueHashes), func(h uint32) bool { return slices.Contains(term.Hashes(), h) })
+		if term.InEvent(e) != want || indexed != want {
+			t.Errorf("%q: found %t, in the index %t", typed, term.InEvent(e), indexed)
+		}
+	}
+}

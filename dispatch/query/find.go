@@ -193,12 +193,13 @@ func (s *Service) backlogs(q scanQuery) (all []*backlog, err error) {
 // has no URL before its first attempt.
 func (s *Service) filtersByURL(account string, f event.Filter) (filters []event.Filter, err error) {
 	url := strings.TrimSpace(f.Search)
-	if !strings.Contains(url, "://") {
+	term := event.NewTerm(url)
+	if !term.MayBeURL() {
 		return nil, nil
 	}
 	profiles, err := s.o.ListProfiles(model.AccountOf(account), model.ProfileFilter{Search: url}, 0, pageSize)
 	for _, p := range profiles.Items {
-		if strings.EqualFold(p.URL, url) && (f.ProfileID == "" || f.ProfileID == p.ID) {
+		if term.FindsURL(p.URL) && (f.ProfileID == "" || f.ProfileID == p.ID) {
 			byProfile := f
 			byProfile.Search, byProfile.ProfileID = "", p.ID
 			filters = append(filters, byProfile)

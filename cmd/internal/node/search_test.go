@@ -81,6 +81,10 @@ func TestCluster_search(t *testing.T) {
 	}
 	wantListed(c, first, "search="+url.QueryEscape(hook.URL), "sent")
 	wantListed(c, first, "search="+url.QueryEscape(down.URL+"/paused"), "tried", "waits")
+	wantListed(c, first, "search="+url.QueryEscape(strings.TrimPrefix(hook.URL, "http://")), "sent")
+	wantListed(c, first, "search="+url.QueryEscape(strings.TrimPrefix(down.URL, "http://")+"/paused"), "tried", "waits")
+	want("/subscriptions/1/subscription?search=/PAUSED", `"subscriptionId":"in"`)
+	want("/subscriptions/1/subscription/SMS?search=/paused&sortBy=NAME", `"totalResults":1`)
 	want("/search/1/results?q=m-theirs", `"accountId":"acme"`)
 	if log, err := first.store.ListAudit("acme", 0, 1); err != nil || log.Items[0].Action != "account.view" {
 		t.Errorf("the audit log does not say who looked: %+v, %v", log, err)
