@@ -120,6 +120,7 @@ func funcs(a *assets) template.FuncMap {
 		"dur":     duration,
 		"plural":  plural,
 		"copy":    copyButton,
+		"middle":  middle,
 		"json":    prettyJSON,
 		"args":    func(values ...any) []any { return values },
 		"join":    strings.Join,

@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"golang.org/x/text/width"
 )
@@ -16,6 +17,8 @@ const (
 	// minColumn is how narrow a column may become to fit a terminal.
 	minColumn = 8
 	columnGap = 2
+	// longID is the length in bytes from which an id is shortened in its middle.
+	longID = 20
 )
 
 // table prints rows of text in columns.
@@ -114,15 +117,26 @@ func columnsOf(r rune) int {
 	return 1
 }
 
-// cut ends a text that is wider than room with three dots.
+// cut shortens a text that is wider than room with three dots: prose at its end, and
+// ids and URLs, which often begin alike, in the middle. That of a CloudEvent has one space.
 func cut(s string, room int) string {
 	if columns(s) <= room {
 		return s
 	}
-	n := 0
+	end := len(s)
+	if len(s) >= longID && strings.Count(s, " ") <= 1 {
+		for left := (room - 1) / 2; end > 0; {
+			r, size := utf8.DecodeLastRuneInString(s[:end])
+			if left -= columnsOf(r); left < 0 {
+				break
+			}
+			end -= size
+		}
+	}
+	n := columns(s[end:])
 	for i, r := range s {
 		if n += columnsOf(r); n >= room {
-			return s[:i] + "…"
+			return s[:i] + "…" + s[end:]
 		}
 	}
 	return s

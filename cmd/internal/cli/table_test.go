@@ -67,3 +67,14 @@ func TestHarmless(t *testing.T) {
 		}
 	}
 }
+
+func TestCut_middle(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"customer-orders-europe-0001": "custo…-0001", "urn:shop:europe order-0002": "urn:s…-0002", "订单订单订单订单订单一": "订单订…单一", "the receiver answered 503": "the receiv…",
+	} {
+		if got := cut(text, 11); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

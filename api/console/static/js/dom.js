@@ -16,6 +16,12 @@ export function make(name, attrs = {}, ...children) {
   return el;
 }
 
+/** A text that loses its middle where it has no room; see middle.go. */
+export function middle(text) {
+  const parts = /^(.{12,})([ -~]{8})$/s.exec(text);
+  return parts ? make("bdi", { class: "middle" }, make("span", {}, parts[1]), make("span", {}, parts[2])) : make("bdi", {}, text);
+}
+
 /** A symbol of the sprite. */
 export function icon(name) {
   const svg = document.createElementNS("http://www.w3.org/2000/svg", "svg");

@@ -1,4 +1,4 @@
-import { icon, make, stay } from "./dom.js";
+import { icon, make, middle, stay } from "./dom.js";
 
 /** How long typing must pause before the server is asked, in milliseconds. */
 const pause = 150;
@@ -20,8 +20,8 @@ function score(entry, words) {
 function describe(entry) {
   const time = entry.at ? make("blf-time", {}, make("time", { datetime: entry.at })) : null;
   return [
-    make("span", { class: "found-what" }, make("bdi", {}, entry.label),
-      entry.detail ? make("span", { class: "found-detail" }, time, time && " · ", make("bdi", {}, entry.detail)) : null),
+    make("span", { class: "found-what" }, middle(entry.label),
+      entry.detail ? make("span", { class: "found-detail" }, time && make("span", {}, time, " · "), middle(entry.detail)) : null),
     make("small", {}, entry.kind, entry.key ? ` · g ${entry.key}` : "", entry.account ? make("bdi", { class: "found-account" }, entry.account) : null),
   ];
 }
