@@ -153,13 +153,14 @@ func TestLists_asDecoded(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+	urls := map[string]string{}
 	for _, p := range profs {
-		secs[p.SecurityID] = true
+		secs[p.SecurityID], urls[p.ID] = true, p.URL
 	}
 	for range 600 {
 		f, channel := model.SubscriptionFilter{}, some("", "", "SMS", "RCS")
 		for _, set := range []func(){
-			func() { f.Search = some(append(hardTexts, "s-0", "S-39", "rc", "P000")...) }, func() { f.ProfileID = some("p00000", "p00030", "p00060", "none") },
+			func() { f.Search = some(append(hardTexts, "s-0", "S-39", "rc", "P000", "HOOKS0.")...) }, func() { f.ProfileID = some("p00000", "p00030", "p00060", "none") },
 			func() { f.Event = some("DELIVERY", "CLICK", "OPEN") }, func() { f.ApplicationIDs = []string{some(hardTexts...), some(hardTexts...)} },
 			func() { f.EntityIDs = []string{"e"} }, func() { f.CallsConfigurationIDs = []string{"k"} }, func() { f.Resources = []string{some(hardTexts...)} }, func() { f.Users = []string{"u", "v"} },
 		} {
@@ -167,7 +168,9 @@ func TestLists_asDecoded(t *testing.T) {
 				set()
 			}
 		}
-		checkList(t, fmt.Sprintf("%q %+v", channel, f), subs, func(x model.Subscription) (uint64, bool) { return x.CreatedIndex, subscriptionFits(x, f, channel) },
+		checkList(t, fmt.Sprintf("%q %+v", channel, f), subs, func(x model.Subscription) (uint64, bool) {
+			return x.CreatedIndex, subscriptionFits(x, urls[x.ProfileID], f, channel)
+		},
 			func(page, size int) (model.Page[model.Subscription], error) {
 				return s.ListSubscriptions("a", channel, f, page, size)
 			}, func(before uint64, size int) (model.Part[model.Subscription], error) {
@@ -237,8 +240,8 @@ func hasFold(search string, texts ...string) bool {
 }
 
 // subscriptionFits is the filter, written from its description.
-func subscriptionFits(x model.Subscription, f model.SubscriptionFilter, channel string) bool {
-	texts := []string{x.ID, x.Name, x.ProfileID}
+func subscriptionFits(x model.Subscription, url string, f model.SubscriptionFilter, channel string) bool {
+	texts := []string{x.ID, x.Name, x.ProfileID, url}
 	if channel == "" {
 		texts = append(texts, x.Channel)
 	}
