@@ -159,7 +159,7 @@ func (v *visit) rebuild(e *event.Event, d *event.Delivery, a *event.Attempt) wir
 	e, known := v.asSent(e, d, a)
 	w := wireRequest{URL: d.URL, Body: string(e.Payload), contentType: event.ContentTypeJSON}
 	if model.Batches(e.Channel, e.Name) {
-		w.Body = `{"results":[` + w.Body + `]}`
+		w.Body = string(e.Results(e.Payload))
 	}
 	if len(a.RequestHeaders) > 0 {
 		w.addSent(e, a)
