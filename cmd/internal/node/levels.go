@@ -17,6 +17,23 @@ import (
 // levelInterval is how often the leader checks whether the level can be raised.
 const levelInterval = 500 * time.Millisecond
 
+// A new leader checks every firstLevelInterval for firstLevelChecks. The first events of a new
+// cluster would otherwise be accepted and sent by the rules of an earlier release.
+const (
+	firstLevelInterval = 5 * time.Millisecond
+	firstLevelChecks   = 2 * time.Second
+)
+
+// checkLevel calls f until ctx ends, like every.
+func checkLevel(ctx context.Context, f func() error) error {
+	first, cancel := context.WithTimeout(ctx, firstLevelChecks)
+	defer cancel()
+	if err := every(first, firstLevelInterval, f); err != nil || ctx.Err() != nil {
+		return err
+	}
+	return every(ctx, levelInterval, f)
+}
+
 // raiser is the duty of the config leader to raise the cluster's feature level
 // when every member has it, see model.FeatureLevel.
 type raiser struct {
@@ -31,7 +48,7 @@ func (*raiser) Name() string { return "feature level" }
 
 // Run looks until ctx ends.
 func (r *raiser) Run(ctx context.Context, _ uint64) error {
-	return every(ctx, levelInterval, func() error { return r.raise(ctx) })
+	return checkLevel(ctx, func() error { return r.raise(ctx) })
 }
 
 // raise raises the cluster if every member has a higher level than it is at.
@@ -61,7 +78,7 @@ func (configFollower) Name() string { return "feature level and fence of events"
 
 // Run looks until ctx ends.
 func (f configFollower) Run(ctx context.Context, _ uint64) error {
-	return every(ctx, levelInterval, func() error {
+	return checkLevel(ctx, func() error {
 		level, err := f.store.FeatureLevel()
 		if err == nil && level > f.outboxes.Store(f.group).Level() {
 			_, _, err = f.outboxes.Proposer(f.group).Propose(ctx, outbox.Encode(&outbox.Raise{Level: level}))
