@@ -48,6 +48,7 @@ func (s *Server) getProfile(r *request) error {
 	if err != nil {
 		return err
 	}
+	r.warnOfRegex(p.ID, p.ResponseRegex)
 	return r.object(p, profileWire(p))
 }
 
@@ -100,6 +101,8 @@ func (s *Server) updateProfile(r *request) error {
 	if err != nil {
 		return err
 	}
+	patch.ResponseRegex.ApplyTo(&old.ResponseRegex)
+	r.warnOfRegex(refs.ProfileID, old.ResponseRegex)
 	return r.json(http.StatusOK, profileRef(refs.ProfileID, refs.SecurityID))
 }
 
@@ -162,6 +165,7 @@ func (s *Server) profileDraft(r *request, in profileIn, prefix string, v *model.
 	}
 	model.ValidateProfile(d.Profile, prefix, v)
 	model.CheckNewHeaders(d.Headers, nil, prefix, v)
+	r.warnOfRegex(in.ProfileID, d.ResponseRegex)
 	return d
 }
 
