@@ -172,7 +172,7 @@ func (d *declared) profile(at string, in profileIn) {
 		if in.Webhook.Value.NotifyURL.Value != old.URL {
 			typedURL(&in, "", v)
 		}
-		p := s.profilePatch(wholeProfile(in, old), old, v)
+		p := s.profilePatch(d.r, wholeProfile(in, old), old, v)
 		keepDefaults(&p, old)
 		model.CheckNewHeaders(p.Headers.Value, old.Headers, "", v)
 		c.ProfilePatch, c.Seen = &p, old.Version()

@@ -256,7 +256,10 @@ func (s *Server) getEvent(r *request) error {
 	if err != nil {
 		return notFoundAs(err, model.Errorf(model.CodeNotFound, "there is no such event, or it is no longer kept"))
 	}
-	return r.json(http.StatusOK, s.withFilterErrors(account, recordWire(rec)))
+	if rec, err = s.withFilterErrors(r, account, recordWire(rec)); err != nil {
+		return err
+	}
+	return r.json(http.StatusOK, rec)
 }
 
 // recordWire leaves lists in place and drops the time of a next attempt that

@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -19,8 +20,46 @@ const (
 	maxEvaluated = 20
 )
 
+// expressionError gives its own code to the refusal of an expression that may be valid. Until
+// here it is a violation like any other, which keeps the request from changing anything.
+func (r *request) expressionError(err error) error {
+	if r.overShare != nil {
+		return r.overShare
+	}
+	if e, ok := errors.AsType[*model.Error](err); ok && e.Code == model.CodeInvalid {
+		if v := e.Violations(); len(v) > 0 && v[0].Message == needsUpgrade {
+			return &model.Error{Code: model.CodeConflict, Field: v[0].Field, Message: needsUpgrade}
+		}
+	}
+	return err
+}
+
+const needsUpgrade = "needs all nodes to run this version of belfry: upgrade the others first"
+
+// storedExpression is checkedExpression for one that every node has to evaluate.
+func storedExpression[X interface{ Check() error }](r *request, source string, as func(string) X, at string, v *model.Violations) string {
+	if level := r.s.o.FeatureLevel; level != nil && level() < model.LevelThree {
+		return checkedExpression(r, source, func(source string) released { return released{as(source), source} }, at, v)
+	}
+	return checkedExpression(r, source, as, at, v)
+}
+
+// released is an expression that nodes of the released build must understand too.
+type released struct {
+	expression interface{ Check() error }
+	source     string
+}
+
+func (x released) Check() error {
+	err := x.expression.Check()
+	if err == nil && expr.Level(x.source) >= model.LevelThree {
+		return errors.New(needsUpgrade)
+	}
+	return err
+}
+
 // checkedExpression returns a filter or a transform as it is stored: empty if it is blank or refused.
-func checkedExpression[X interface{ Check() error }](source string, as func(string) X, at string, v *model.Violations) string {
+func checkedExpression[X interface{ Check() error }](r *request, source string, as func(string) X, at string, v *model.Violations) string {
 	if strings.TrimSpace(source) == "" {
 		return ""
 	}
@@ -28,7 +67,13 @@ func checkedExpression[X interface{ Check() error }](source string, as func(stri
 		v.Add(at, "must not be longer than %d bytes", model.MaxExpressionLength)
 		return ""
 	}
-	if err := as(source).Check(); err != nil {
+	err := r.overShare
+	if err == nil {
+		work := r.s.o.Processors.Begin(r.ctx(), r.caller.account, expr.ForPeople)
+		defer func() { r.overShare = work.End() }()
+		err = work.Check(as(source))
+	}
+	if err != nil {
 		v.Add(at, "%s", err.Error())
 		return ""
 	}
@@ -57,8 +102,8 @@ func (s *Server) evaluate(r *request) error {
 		return err
 	}
 	var v model.Violations
-	filter := expr.NewFilter(checkedExpression(in.Filter, expr.NewFilter, "filter", &v))
-	transform := expr.NewTransform(checkedExpression(in.Transform, expr.NewTransform, "transform", &v))
+	filter := expr.NewFilter(checkedExpression(r, in.Filter, expr.NewFilter, "filter", &v))
+	transform := expr.NewTransform(checkedExpression(r, in.Transform, expr.NewTransform, "transform", &v))
 	if strings.TrimSpace(in.Filter+in.Transform) == "" {
 		v.Add("filter", "is required unless there is a transform")
 	}
@@ -71,8 +116,13 @@ func (s *Server) evaluate(r *request) error {
 		return err
 	}
 	out := event.Evaluations{Results: make([]event.Evaluation, len(records)), WebhookIDSuffix: transform.WebhookID("")}
+	work := s.o.Processors.Begin(r.ctx(), account, expr.ForPeople)
+	defer work.End() //nolint:errcheck // in case of a panic
 	for i := range records {
-		out.Results[i] = evaluation(filter, transform, &records[i].Event)
+		out.Results[i] = evaluation(work, filter, transform, &records[i].Event)
+	}
+	if err := work.End(); err != nil {
+		return err
 	}
 	return r.json(http.StatusOK, out)
 }
@@ -119,8 +169,8 @@ func (s *Server) withPayloads(r *request, account string, listed []event.Record)
 	return slices.DeleteFunc(whole, func(rec event.Record) bool { return len(rec.Payload) == 0 }), nil
 }
 
-func evaluation(filter *expr.Filter, transform *expr.Transform, e *event.Event) event.Evaluation {
-	in := expr.NewInput(e)
+func evaluation(work *expr.Work, filter *expr.Filter, transform *expr.Transform, e *event.Event) event.Evaluation {
+	in := work.Input(e)
 	out := event.Evaluation{EventID: e.ID, Channel: e.Channel, Name: e.Name, Reason: filter.Explain(in)}
 	var err error
 	if out.Passes, err = filter.Passes(in); err != nil {
@@ -129,7 +179,7 @@ func evaluation(filter *expr.Filter, transform *expr.Transform, e *event.Event) 
 	if transform == nil || !out.Passes {
 		return out
 	}
-	if out.Payload, err = transform.Apply(e); err != nil {
+	if out.Payload, err = transform.Run(in); err != nil {
 		out.TransformError = err.Error()
 	}
 	return out
@@ -137,8 +187,10 @@ func evaluation(filter *expr.Filter, transform *expr.Transform, e *event.Event) 
 
 // withFilterErrors says which filters let an event pass because they could not decide. That is
 // not stored: those that have not changed since are evaluated again.
-func (s *Server) withFilterErrors(account string, rec event.Record) event.Record {
-	in := expr.NewInput(&rec.Event)
+func (s *Server) withFilterErrors(r *request, account string, rec event.Record) (event.Record, error) {
+	work := s.o.Processors.Begin(r.ctx(), account, expr.ForPeople)
+	defer work.End() //nolint:errcheck // in case of a panic
+	in := work.Input(&rec.Event)
 	for i := range rec.Deliveries {
 		d := &rec.Deliveries[i]
 		for _, id := range d.SubscriptionIDs {
@@ -154,5 +206,5 @@ func (s *Server) withFilterErrors(account string, rec event.Record) event.Record
 			}
 		}
 	}
-	return rec
+	return rec, work.End()
 }

@@ -91,7 +91,7 @@ func (s *Server) chain(r *request) error {
 	if err := r.checkMedia(); err != nil {
 		return err
 	}
-	return r.route.handle(r)
+	return r.expressionError(r.route.handle(r))
 }
 
 // identify finds out who the caller is and whether the route is for them.

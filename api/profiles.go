@@ -85,7 +85,7 @@ func (s *Server) updateProfile(r *request) error {
 	if old.URL != in.Webhook.Value.NotifyURL.Value {
 		typedURL(&in, "", &v)
 	}
-	patch := s.profilePatch(in, old, &v)
+	patch := s.profilePatch(r, in, old, &v)
 	if len(patch.Headers.Value) > 0 {
 		model.CheckNewHeaders(patch.Headers.Value, old.Headers, "", &v)
 	}
@@ -152,7 +152,7 @@ func (s *Server) profileDraft(r *request, in profileIn, prefix string, v *model.
 		in.Webhook.Value.NotifyURL = emptyIsNull(in.Webhook.Value.NotifyURL)
 	}
 	typedURL(&in, prefix, v)
-	applyPatch(&d.Profile, s.profileMembers(in, prefix, v))
+	applyPatch(&d.Profile, s.profileMembers(r, in, prefix, v))
 	if in.echoesDisabling() {
 		d.DisabledReason = model.ReasonGone // the copy keeps its events too
 	}
@@ -189,12 +189,12 @@ func (s *Server) profileSecurity(r *request, d *model.ProfileDraft, in securityI
 
 // profilePatch turns the body of an update into a patch: absent members stay,
 // null clears. What is given is checked by the rules of a whole profile.
-func (s *Server) profilePatch(in profileIn, old model.Profile, v *model.Violations) model.ProfilePatch {
+func (s *Server) profilePatch(r *request, in profileIn, old model.Profile, v *model.Violations) model.ProfilePatch {
 	pulls := in.pulls(old)
 	if pulls {
 		in.Webhook.Value.NotifyURL = emptyIsNull(in.Webhook.Value.NotifyURL)
 	}
-	p := s.profileMembers(in, "", v)
+	p := s.profileMembers(r, in, "", v)
 	switch {
 	case in.echoesDisabling():
 		p.Enabled = model.Opt[bool]{}
@@ -227,7 +227,7 @@ func (s *Server) profilePatch(in profileIn, old model.Profile, v *model.Violatio
 }
 
 // profileMembers maps the members that create and update share.
-func (s *Server) profileMembers(in profileIn, prefix string, v *model.Violations) model.ProfilePatch {
+func (s *Server) profileMembers(r *request, in profileIn, prefix string, v *model.Violations) model.ProfilePatch {
 	p := model.ProfilePatch{
 		Delivery: in.Delivery, Temporary: in.Temporary,
 		CertificateID: emptyIsNull(in.ClientCertificateID),
@@ -265,7 +265,7 @@ func (s *Server) profileMembers(in profileIn, prefix string, v *model.Violations
 		}
 	}
 	if in.Transform.Set {
-		p.Transform = emptyIsNull(model.Some(checkedExpression(in.Transform.Value, expr.NewTransform, prefix+"transform", v)))
+		p.Transform = emptyIsNull(model.Some(storedExpression(r, in.Transform.Value, expr.NewTransform, prefix+"transform", v)))
 	}
 	if cas := emptyIsNull(in.CACertificates); cas.Set {
 		p.CACertificates = model.Null[[]model.CACertificate]()

@@ -27,6 +27,8 @@ type request struct {
 	caller  caller
 	counted countedBody    // the body, once it may be read
 	posted  []*event.Event // its events, once their accounts are checked
+	// overShare is why its expressions were not checked.
+	overShare error
 	// preflight: a browser has asked whether a page may make a request.
 	preflight bool
 	endSpan   func(status int) // nil: it is not traced

@@ -23,6 +23,7 @@ import (
 
 	"example.com/belfry/api/forwarded"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
 )
 
@@ -218,6 +219,10 @@ type Options struct {
 	// Origins are those whose pages may call the API from a browser, as browsers write
 	// them, or AnyOrigin.
 	Origins []string
+	// Processors are shared by the expressions of all accounts; nil: they take no turns.
+	Processors *expr.Processors
+	// FeatureLevel is the one in force; nil: that of this build.
+	FeatureLevel func() uint64
 	// TokenKey signs session and bearer tokens.
 	TokenKey []byte
 	// TokenKeys, when it is set, gives at any time the key that signs tokens in

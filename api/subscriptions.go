@@ -261,7 +261,7 @@ func (r *request) subscription(c model.Channel, in subscriptionMembers, id strin
 		sub.Criteria = append(sub.Criteria, model.Criterion(t))
 	}
 	sub.Events = r.events(c, in.Events, v)
-	sub.Filter = checkedExpression(in.Filter, expr.NewFilter, "filter", v)
+	sub.Filter = storedExpression(r, in.Filter, expr.NewFilter, "filter", v)
 	model.ValidateSubscription(sub, "", v)
 	return sub
 }

@@ -28,6 +28,7 @@ import (
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/boltfile"
+	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/publish"
@@ -66,6 +67,7 @@ type Node struct {
 	ownTLS       *ownTLS // nil: certificates of another authority, or none
 	done         chan error
 	index        *index.Index
+	processors   *expr.Processors
 	store        *fsm.Store
 	outboxes     *outbox.Set
 	attempts     *attemptlog.Log
@@ -238,7 +240,7 @@ func (n *Node) openStores() error {
 	attempts := filepath.Join(n.cfg.DataDir, attemptsFile)
 	looked := make(chan error, 1)
 	go func() { looked <- boltfile.Check(attempts) }()
-	n.index = index.New()
+	n.index, n.processors = index.New(), expr.NewProcessors(0, n.reg)
 	n.ownership = newOwnership()
 	n.waker = &waker{}
 	n.notices = newNotices(n.log, n.reg)
