@@ -115,11 +115,11 @@ func list[T any](w *writer, top *yaml.Node, kind, comment string, items []T, wir
 
 // plain drops the braces and quotes of JSON where YAML needs none, and secrets.
 func (w *writer) plain(n *yaml.Node, path []string, id string) {
-	unquote(n)
+	Unquote(n)
 	switch n.Kind { //nolint:exhaustive // JSON has no others
 	case yaml.MappingNode:
 		for i := 0; i+1 < len(n.Content); i += 2 {
-			unquote(n.Content[i])
+			Unquote(n.Content[i])
 			w.plain(n.Content[i+1], append(slices.Clip(path), n.Content[i].Value), id)
 		}
 	case yaml.SequenceNode:
@@ -134,13 +134,6 @@ func (w *writer) plain(n *yaml.Node, path []string, id string) {
 		if secret(path) && n.Value != "" {
 			*n = w.reference(path, id)
 		}
-	}
-}
-
-// unquote leaves the style of a node to the encoder, which would make a merge key of <<.
-func unquote(n *yaml.Node) {
-	if n.Value != "<<" {
-		n.Style = 0
 	}
 }
 
