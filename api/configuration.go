@@ -129,6 +129,9 @@ func (s *Server) applyConfiguration(r *request) error {
 					r.tellRemoved(o.Before, o.After)
 				}
 			}
+			for i := range in.Profiles {
+				r.warnOfRegex(in.Profiles[i].ProfileID, in.Profiles[i].ResponseRegex.Value)
+			}
 			r.header().Set(headerETag, etagOf(r.s.tokens.keys()[0], plan))
 			return r.json(http.StatusOK, configurationOut{out})
 		}

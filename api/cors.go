@@ -15,7 +15,7 @@ const preflightAge = "600"
 
 // exposedHeaders are those of our answers that a page may read.
 var exposedHeaders = strings.Join([]string{
-	"Accept-Encoding", "Allow", "Belfry-Error-Code", headerIgnored, headerIgnoredMembers, headerRemoved, headerNode, headerStaleness, "Content-Disposition", "ETag",
+	"Accept-Encoding", "Allow", "Belfry-Error-Code", headerIgnored, headerIgnoredMembers, headerWarning, headerRemoved, headerNode, headerStaleness, "Content-Disposition", "ETag",
 	"Location", "RateLimit", "RateLimit-Policy", "Retry-After", "WWW-Authenticate", headerRequestID,
 }, ", ")
 

@@ -84,6 +84,7 @@ func (r *request) fail(err error) {
 	h.Del("Location")
 	h.Del(headerIgnored)
 	h.Del(headerIgnoredMembers)
+	h.Del(headerWarning)
 	// INV api-retry-after-means-undone: Retry-After says that nothing was done, so an answer whose outcome
 	// is not known has none, whoever made the error.
 	switch {

@@ -21,14 +21,14 @@ const (
 // other accounts are out of its reach, and those of the credentials' own are refused,
 // so that the two are not mistaken for each other.
 func (c *Client) ForAccount(id string) *Client {
-	return &Client{bases: c.bases, auth: c.auth, http: c.http, retry: c.retry, account: id}
+	return &Client{bases: c.bases, auth: c.auth, http: c.http, retry: c.retry, onWarning: c.onWarning, account: id}
 }
 
 // AsAccount is the same client inside another account: every call reads and changes
 // what belongs to that one, as far as the scopes of the credentials allow. They need
 // admin:accounts or, for its events alone, admin:events. The audit log of the account names them.
 func (c *Client) AsAccount(id string) *Client {
-	return &Client{bases: c.bases, auth: c.auth, http: c.http, retry: c.retry, as: []string{id}}
+	return &Client{bases: c.bases, auth: c.auth, http: c.http, retry: c.retry, onWarning: c.onWarning, as: []string{id}}
 }
 
 // switchAccount has a request made in the account of AsAccount.

@@ -57,6 +57,9 @@ type Options struct {
 	// HTTPClient nor Transport is given. nil: those of the system.
 	RootCAs *x509.CertPool
 	Retry   Retry
+	// OnWarning is told what a node warns of when it accepts a change, such as a
+	// responseRegex that accepts failures. It may be nil.
+	OnWarning func(text string)
 }
 
 // Retry says how long a Client keeps trying. The zero value tries each node
@@ -74,11 +77,12 @@ func Secret(text string) model.Secret { return model.NewSecret(text) }
 
 // Client talks to the nodes of one cluster. It is safe for concurrent use.
 type Client struct {
-	bases []string
-	auth  string
-	http  *http.Client
-	retry Retry
-	last  atomic.Int64 // the base that answered last
+	bases     []string
+	auth      string
+	http      *http.Client
+	retry     Retry
+	onWarning func(string)
+	last      atomic.Int64 // the base that answered last
 	// account is what ForAccount was given.
 	account string
 	// as is what AsAccount was given, as the values of a header.
@@ -90,7 +94,7 @@ func New(o Options) (*Client, error) {
 	if len(o.BaseURLs) == 0 {
 		return nil, errors.New("client: Options needs a base URL")
 	}
-	c := &Client{retry: o.Retry}
+	c := &Client{retry: o.Retry, onWarning: o.OnWarning}
 	for _, b := range o.BaseURLs {
 		u, err := url.Parse(b)
 		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
@@ -313,6 +317,11 @@ func (c *Client) try(ctx context.Context, base string, k call) (lost bool, err e
 	}
 	keepETag(ctx, resp)
 	keepIgnored(ctx, resp)
+	if c.onWarning != nil && k.method != http.MethodGet {
+		for _, text := range resp.Header.Values("Belfry-Warning") {
+			c.onWarning(text)
+		}
+	}
 	return false, k.take(b)
 }
 

@@ -6,6 +6,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"example.com/belfry/fsm/model"
 )
 
 // What became of an object of the other server.
@@ -37,6 +39,8 @@ type (
 		ChannelsNotThere []string `json:"channelsNotThere"`
 		// Unchecked says why a dry run does not know whether its changes would be accepted.
 		Unchecked string `json:"unchecked,omitempty"`
+		// Warnings are about settings that are valid, and probably not what was meant.
+		Warnings []string `json:"warnings,omitempty"`
 
 		back bool // the target is not belfry
 	}
@@ -109,6 +113,14 @@ func (r *importReport) ignore(k *importKind, members []string) {
 	}
 }
 
+// warn notes what is doubtful about the members of an object once belfry has it.
+func (r *importReport) warn(it *imported, members map[string]any) {
+	regex, _ := members["responseRegex"].(string)
+	if text := model.ResponseRegexWarning(regex); text != "" && !r.back {
+		r.Warnings = append(r.Warnings, it.Kind+" "+it.ID+": "+text)
+	}
+}
+
 // table writes the report for people: figures, then whatever needs them.
 func (r *importReport) table(w io.Writer) {
 	if r.DryRun {
@@ -121,6 +133,9 @@ func (r *importReport) table(w io.Writer) {
 	r.problems(w)
 	if r.Unchecked != "" {
 		fmt.Fprintf(w, "\nThe changes were not checked: %s\n", harmless(r.Unchecked))
+	}
+	for _, text := range r.Warnings {
+		fmt.Fprintf(w, "\nWarning: %s\n", harmless(text))
 	}
 	for _, u := range r.Unread {
 		fmt.Fprintf(w, "\nNot read: %s: %s\n", u.What, harmless(u.Reason))

@@ -188,6 +188,7 @@ func (m *importer) place(ctx context.Context, k *importKind, it imported, path s
 	if wanted["disabledReason"] != nil {
 		delete(wanted, "enabled") // nobody has asked for that, and as a person's choice it would skip events
 	}
+	m.report.warn(&it, wanted)
 	m.report.ignore(k, unknown)
 	m.report.ignore(k, unknownEvents(it.Channel, wanted))
 	current, _ := k.flatten(ours)

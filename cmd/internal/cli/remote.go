@@ -45,6 +45,7 @@ type remote struct {
 	utc                          bool
 	alone                        bool           // without a context
 	used                         client.Options // by client
+	warn                         func(string)   // may be nil
 }
 
 func (r *remote) register(f *pflag.FlagSet) {
@@ -90,7 +91,7 @@ func (r *remote) client(o *Options) (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.used = client.Options{BaseURLs: []string{r.node(o)}, Key: key, RootCAs: roots}
+	r.used = client.Options{BaseURLs: []string{r.node(o)}, Key: key, RootCAs: roots, OnWarning: r.warn}
 	c, err := client.New(r.used)
 	if errors.Is(err, client.ErrCredentials) {
 		return nil, errors.New(strings.TrimPrefix(err.Error(), "client: "))
@@ -109,6 +110,13 @@ func (r *remote) clientIn(o *Options) (*client.Client, error) {
 // clientFor is client for requests at a path, about the account of the command. Events
 // need only admin:events, and what belongs to no account is asked for as it is.
 func (r *remote) clientFor(o *Options, path string) (*client.Client, error) {
+	told := map[string]bool{} // a dry run and the change say the same
+	r.warn = func(text string) {
+		if !told[text] {
+			told[text] = true
+			fmt.Fprintln(o.Stderr, "belfry: warning: "+harmless(text))
+		}
+	}
 	c, err := r.client(o)
 	switch {
 	case err != nil || r.account == "":
