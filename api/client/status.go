@@ -35,7 +35,9 @@ func statusError(status int, a *answer, body []byte) *StatusError {
 	}
 	violations := a.Request.Service.Errors
 	for _, field := range slices.Sorted(maps.Keys(violations)) {
-		parts = append(parts, field+": "+strings.Join(violations[field], ", "))
+		if text := strings.Join(violations[field], ", "); !strings.Contains(a.Request.Service.Text, field+" "+text) { // else it is said already
+			parts = append(parts, field+": "+text)
+		}
 	}
 	for _, e := range a.Errors {
 		parts = append(parts, strings.TrimSpace(e.Pointer+" "+e.Detail))

@@ -84,6 +84,7 @@ func (s *source) at(n *yaml.Node, format string, args ...any) error {
 
 var (
 	unknownAlias = regexp.MustCompile(`^unknown anchor '(.*)' referenced$`)
+	oddSpace     = regexp.MustCompile(`(?m)^ *[\t\x{a0}]|:\x{a0}`)
 	// unprintable are the characters that YAML allows nowhere.
 	unprintable = regexp.MustCompile(`[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x84\x86-\x9f\x{fffe}\x{ffff}]`)
 )
@@ -98,6 +99,9 @@ func (s *source) syntaxError(b []byte, err error) error {
 	}
 	if m := unknownAlias.FindStringSubmatch(problem); m != nil {
 		problem = fmt.Sprintf("line %d: * begins an alias, and there is no such anchor", lineAt(bytes.Index(b, []byte("*"+m[1]))))
+	}
+	if at := oddSpace.FindIndex(b); at != nil {
+		return fmt.Errorf("%s: %s; line %d has a tab or a no-break space where YAML needs ordinary spaces", s.name, problem, lineAt(at[0]))
 	}
 	if strings.HasPrefix(problem, "line ") {
 		return fmt.Errorf("%s: %s; check the indentation, and %s", s.name, problem, quoteRemedy)

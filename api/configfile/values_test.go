@@ -136,6 +136,8 @@ func TestSet_misreadings(t *testing.T) {
 		"password: {file: latin}":                     "f:2: password is not text in UTF-8",
 		"credentials: {password: a,canary}":           "f:2: credentials has a word that is neither name nor value",
 		"credentials: {username: u, password:canary}": "f:2: credentials has a word that is neither name nor value",
+		"a:\n\tb: canary":                             "line 3 has a tab or a no-break space",
+		"a:\u00a0canary\nb: c":                        "line 2 has a tab or a no-break space",
 		"<<: canary":                                  "f:2: the merge key << must have an object",
 		"a: &a {<<: *a}":                              "nested deeper",
 		"---\nname: canary":                           "f:3: has more than one object",
