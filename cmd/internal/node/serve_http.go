@@ -75,7 +75,7 @@ func (n *Node) serveHTTP() error {
 		Logger: n.log, Version: n.version, Now: n.cluster.Now, Tracer: n.tracer,
 		Limits:         api.Limits{EventBytes: int(n.cfg.MaxEventBytes), EventBody: int64(n.cfg.MaxBodyBytes), BatchEvents: n.cfg.MaxBatchEvents, KeyRequests: n.cfg.KeyRequestRate, IdleTimeout: n.cfg.APIIdleTimeout},
 		TrustedProxies: proxies, Origins: n.cfg.CORSOrigin, Metrics: api.MetricsAccess(n.cfg.Metrics),
-		Finder: finder{n.store, n.questions, of}, AuditPeriods: n.store, Processors: n.processors, FeatureLevel: n.levelInForce,
+		Finder: finder{n.store, n.questions, of}, AuditPeriods: n.store, Drops: tenantDrops{n.outboxes, n.index, of}, Processors: n.processors, FeatureLevel: n.levelInForce,
 		PortalLinks: portalLinks{n.writer, n.store}, PortalOrigin: n.cfg.PortalURL,
 	})
 	if err != nil {
