@@ -118,6 +118,8 @@ type Entry struct {
 	// Attempt is nil when the delivery ended without one.
 	Attempt *event.Attempt
 	Status  event.Status // of the delivery after the attempt
+	// Sent is the body of the attempt's request; nil: it is not kept.
+	Sent Sent
 	// Reason is why the delivery ended without an attempt; empty: there was an
 	// attempt, or the reason is unknown.
 	Reason string

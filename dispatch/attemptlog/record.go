@@ -164,14 +164,16 @@ func appendEntry(b []byte, e *Entry, headers []byte) []byte {
 			}
 			b = codec.AppendBool(b, t.Reused)
 		}
-		b = codec.AppendBytes(b, headers)
+		if b = codec.AppendBytes(b, headers); len(e.Sent) > 0 {
+			b = codec.AppendBytes(b, e.Sent)
+		}
 	} else if e.Reason != "" {
 		b = codec.AppendString(b, e.Reason)
 	}
 	return b
 }
 
-// decodeEntry returns the headers in their stored form: see headerContext.
+// decodeEntry returns the headers in their stored form: see headerContext. Sent is a part of b.
 func decodeEntry(b []byte) (e Entry, headers []byte, err error) {
 	r := codec.NewReader(b)
 	if r.Byte() != format {
@@ -205,7 +207,11 @@ func decodeEntry(b []byte) (e Entry, headers []byte, err error) {
 			a.Timing = t
 		}
 		headers = r.Bytes(maxField)
-		e.Attempt = a
+		if e.Attempt = a; r.More() {
+			if e.Sent = r.View(maxCount); len(e.Sent) == 0 {
+				r.Fail()
+			}
+		}
 	} else if r.More() { // older records have none
 		if e.Reason = r.String(maxField); e.Reason == "" {
 			r.Fail()

@@ -26,7 +26,7 @@ const (
 
 // size estimates the memory of an item.
 func (it *item) size() int {
-	n := itemOverhead + len(it.event.Payload)
+	n := itemOverhead + len(it.event.Payload) + len(it.entry.Sent)
 	if a := it.entry.Attempt; a != nil {
 		n += len(a.Response) + headerSize(a.RequestHeaders) + headerSize(a.ResponseHeaders)
 	}

@@ -148,6 +148,9 @@ func (r *Reader) Bytes(limit int) []byte {
 	return append(make([]byte, 0, len(v)), v...)
 }
 
+// View is Bytes without the copy: the result is a part of what is being read.
+func (r *Reader) View(limit int) []byte { return r.take(r.Int(limit)) }
+
 // Fixed fills dst.
 func (r *Reader) Fixed(dst []byte) { copy(dst, r.take(len(dst))) }
 

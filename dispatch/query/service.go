@@ -120,6 +120,7 @@ func (s *Service) Handlers() map[string]Handler {
 		methodLookup:       Answer(s.serveLookup),
 		methodLookups:      Answer(s.serveLookups),
 		methodPassed:       Answer(s.servePassed),
+		methodBody:         Answer(s.serveBody),
 		methodLocate:       Answer(s.serveLocate),
 		methodScan:         Answer(s.serveScan),
 		methodFind:         Answer(s.serveFind),
