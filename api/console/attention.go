@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"net/url"
 	"slices"
 	"time"
 
@@ -39,7 +40,7 @@ type attentionRow struct {
 	// What has been the case Since then, which may be zero.
 	What  string
 	Since time.Time
-	// Webhook is nil for what concerns the whole account, which has a Reason.
+	// Webhook is nil for what concerns the whole account. Reason says more than What.
 	Webhook *event.WebhookHealth
 	Reason  string
 	// Href shows the events that are meant; empty: there is no such page.
@@ -71,6 +72,9 @@ func (o *overviewView) addAttention(v *visit) {
 		}
 		a.Rows = append(a.Rows, row)
 	}
+	for _, u := range h.Unmatched { // nothing keeps these for a later delivery
+		a.Rows = append(a.Rows, unmatchedRow(u))
+	}
 	for _, w := range h.Webhooks {
 		a.Rows = append(a.Rows, webhookRow(w))
 	}
@@ -78,11 +82,22 @@ func (o *overviewView) addAttention(v *visit) {
 	o.Attention = a
 }
 
+func unmatchedRow(u event.Unmatching) attentionRow {
+	return attentionRow{
+		Account: u.Account, Name: cmp.Or(u.AccountName, u.Account), Tone: "warn", Trouble: "unmatched", Since: u.Since,
+		What: plural(u.Events, "event", "events") + " matched no subscription", Reason: channelTitle(u.Channel) + " · " + human(u.Event),
+		Href: address(at("/events"), url.Values{"status": {event.OnlyUnmatched}, "channel": {u.Channel}, "event": {u.Event}}),
+	}
+}
+
 func webhookRow(w event.WebhookHealth) attentionRow {
-	t := troubleWords[w.Trouble]
+	t := wordsOf(w)
 	row := attentionRow{Account: w.Account, Name: cmp.Or(w.AccountName, w.Account), Tone: t.tone, Trouble: t.word, What: t.what, Since: w.WaitingSince, Webhook: &w}
 	if w.Trouble == event.TroubleFailing && !w.LastSuccessAt.IsZero() {
 		row.Since = w.LastSuccessAt
+	}
+	if w.Trouble == event.TroubleDisabled {
+		row.Since, row.Reason = w.DisabledAt, t.why
 	}
 	return row
 }
@@ -92,7 +107,7 @@ func webhookRow(w event.WebhookHealth) attentionRow {
 func (v *visit) worstCards(webhooks []event.WebhookHealth) (all []incident) {
 	var reads []func() ([]incident, error)
 	for _, w := range webhooks {
-		if w.Trouble == event.TroubleBacklog || w.ProfileID == "" || len(reads) == attentionCards {
+		if w.Trouble == event.TroubleBacklog || stoppedByPerson(w) || w.ProfileID == "" || len(reads) == attentionCards {
 			continue
 		}
 		if w.Account == v.caller.AccountID {

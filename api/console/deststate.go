@@ -24,7 +24,7 @@ var blockWords = map[event.BlockReason]struct{ words, tone, why string }{
 	event.BlockedPaused:       {"paused", "warn", "Events wait until the profile is resumed."},
 	event.BlockedAwaitingPoll: {"awaiting poll", "info", "Events wait until the receiver polls and confirms them."},
 	event.BlockedGone:         {"gone", "bad", "It answered 410."},
-	event.BlockedRetryAfter:   {"paused", "warn", "The receiver asked for a pause (Retry-After)."},
+	event.BlockedRetryAfter:   {"asked to wait", "warn", "The receiver asked for a pause (Retry-After)."},
 	event.BlockedUnauthorized: {"unauthorized", "bad", "It answers 401 to every access token."},
 	event.BlockedCircuitOpen:  {"circuit open", "bad", ""},
 	event.BlockedWindowFull:   {"busy", "info", "The limit of concurrent requests is reached."},
@@ -85,25 +85,4 @@ func blockedBefore(d event.DestinationState) *event.Blocked {
 		b.Reason = event.BlockedRateLimit
 	}
 	return b
-}
-
-// destinationStates asks for the states of profiles, as many as may be asked
-// for at once. missing says what could not be read.
-func destinationStates(v *visit, ids []string) (states map[string]destinationState, missing string) {
-	ids = ids[:min(len(ids), event.MaxDestinations)]
-	if len(ids) == 0 {
-		return nil, ""
-	}
-	st, err := v.api.Destinations(v.ctx(), ids...)
-	if err != nil {
-		return nil, "destination states: " + err.Error()
-	}
-	states = map[string]destinationState{}
-	for _, d := range st.Destinations {
-		states[d.ProfileID] = stateOf(d)
-	}
-	if n := len(st.Unreachable); n > 0 {
-		missing = v.unreached("destination states", n)
-	}
-	return states, missing
 }

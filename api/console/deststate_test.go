@@ -23,7 +23,7 @@ func TestStateOf(t *testing.T) {
 		"failing":   {event.DestinationState{Failed: 1}, "failing", "warn", false, "1 attempt failed in a row."},
 		"half-open": {event.DestinationState{Breaker: event.BreakerHalfOpen, BreakerUntil: &at, Failed: 7, Unanswered: 5}, "circuit open", "bad", false, "7 attempts failed in a row, the last 5 without an answer."},
 		"open":      {event.DestinationState{Breaker: event.BreakerOpen, BreakerUntil: &at, Failed: 20}, "circuit open", "bad", true, "20 attempts failed in a row."},
-		"held":      {event.DestinationState{Breaker: event.BreakerOpen, BreakerUntil: &now, HeldUntil: &at, Failed: 3}, "paused", "warn", true, "The receiver asked for a pause (Retry-After)."},
+		"held":      {event.DestinationState{Breaker: event.BreakerOpen, BreakerUntil: &now, HeldUntil: &at, Failed: 3}, "asked to wait", "warn", true, "The receiver asked for a pause (Retry-After)."},
 		"throttled": {event.DestinationState{Throttled: true}, "rate limited", "info", false, "Requests are held back by the profile's rate limit."},
 		"disabled":  {event.DestinationState{Disabled: true, HeldUntil: &at}, "disabled", "warn", false, ""},
 		"retrying":  {event.DestinationState{Failed: 1, Blocked: &event.Blocked{Reason: event.BlockedRetryLater, Since: now, Until: &at}}, "retry scheduled", "warn", true, "1 attempt failed in a row."},

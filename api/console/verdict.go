@@ -18,11 +18,30 @@ const healthLag = 10 * time.Second
 type troubleWord struct{ word, tone, what, why string }
 
 var troubleWords = map[event.Trouble]troubleWord{
-	event.TroubleDisabled: {"disabled", "warn", "Disabled", "The profile is disabled, so nothing is sent."},
-	event.TroublePaused:   {"paused", "warn", "Events waiting", "The profile is paused: events wait until it is resumed."},
 	event.TroubleFailing:  {"failing", "bad", "Nothing delivered", "The last attempt failed."},
 	event.TroubleDegraded: {"degraded", "warn", "Some deliveries have failed", "Some deliveries wait for a retry or were given up."},
 	event.TroubleBacklog:  {"backlog", "warn", "Deliveries waiting", "Nothing failed, but deliveries have waited for longer than is usual."},
+	event.TroublePaused:   {"paused", "warn", "Deliveries held", "Events wait until the profile is resumed."},
+	event.TroubleDisabled: {"disabled", "warn", "Disabled", "New events are skipped, and cannot be sent later."},
+}
+
+// wordsOf says the trouble of a webhook, with who disabled it and why.
+func wordsOf(w event.WebhookHealth) troubleWord {
+	t := troubleWords[w.Trouble]
+	switch {
+	case w.DisabledReason != "":
+		if t.tone, t.what, t.why = "bad", "Disabled automatically", sentence(w.DisabledReason)+"."; !w.DisabledAt.IsZero() { // else a version did it that keeps none
+			t.why += " Its events are kept as dead letters, to be replayed when it is enabled."
+		}
+	case w.DisabledBy != "":
+		t.what += " by " + w.DisabledBy
+	}
+	return t
+}
+
+// stoppedByPerson reports whether somebody has paused or disabled a profile on purpose.
+func stoppedByPerson(w event.WebhookHealth) bool {
+	return w.Trouble == event.TroublePaused || w.Trouble == event.TroubleDisabled && w.DisabledReason == ""
 }
 
 // pageHealth is what needs attention, as one page says it.
@@ -61,11 +80,14 @@ func (h *pageHealth) learn(account string, st *event.DestinationStates) {
 	defer h.mu.Unlock()
 	incomplete := h.At.IsZero() || h.Truncated
 	for i := range st.Destinations {
-		switch d := &st.Destinations[i]; {
+		d := &st.Destinations[i]
+		switch w := h.find(account, d.ProfileID); {
 		case d.Incident == nil:
+		case d.Pending == 0 && w != nil && stoppedByPerson(*w):
+			d.Incident, d.Failed = nil, 0
 		case incomplete || d.Pending > 0 || h.At.Sub(d.Incident.At) < healthLag:
 			h.addFailing(account, d.ProfileID, d.Pending)
-		case h.find(account, d.ProfileID) == nil:
+		case w == nil:
 			d.Incident, d.Failed = nil, 0
 		}
 	}
@@ -157,7 +179,7 @@ func (w webhooks) Of(profileID string) (out verdict) {
 	w.health.mu.Unlock()
 	heard := w.err == nil && w.health.err == nil && len(w.Unreachable) == 0
 	out.DeliveredAt, out.Well = last.DeliveredAt, heard && out.Entry.Trouble == ""
-	switch t := troubleWords[out.Entry.Trouble]; {
+	switch t := wordsOf(out.Entry); {
 	case t.word != "":
 		out.Words, out.Tone, out.Why = t.word, t.tone, t.why
 	case out.State != nil && out.State.Held():

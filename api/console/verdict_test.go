@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
 // INV console-one-health: whatever figures and states say, a page has one opinion.
@@ -63,6 +64,26 @@ func TestAttemptOutcome(t *testing.T) {
 		first, _ := attemptOutcome(&d, 0)
 		if last, _ := attemptOutcome(&d, 1); first != "Failed" || last != want {
 			t.Errorf("%s: %q and %q, want %q", status, first, last, want)
+		}
+	}
+}
+
+// Support cannot read profiles, so health alone says who stopped one, when and why.
+func TestVerdict_stopped(t *testing.T) {
+	t.Parallel()
+	for want, w := range map[string]event.WebhookHealth{
+		"answered 410 Gone. Its events are kept": {Trouble: event.TroubleDisabled, DisabledBy: "system", DisabledAt: now, DisabledReason: "the webhook answered 410 Gone"},
+		"New events are skipped":                 {Trouble: event.TroubleDisabled, DisabledBy: "user:ana", DisabledAt: now},
+		">paused<":                               {Trouble: event.TroublePaused},
+	} {
+		w.Account, w.ProfileID = "acme", "orders"
+		api := newFakeAPI()
+		healthFixtures()[1].api(api)
+		api.set(healthRoute, event.Health{At: now, Webhooks: []event.WebhookHealth{w}}).caller.Scopes = []model.Scope{model.ScopeEventsRead}
+		for _, path := range []string{"/", "/profiles/orders/health"} {
+			if page := get(t, newConsole(t, api), path).Body.String(); !strings.Contains(page, want) {
+				t.Errorf("%s lacks %q", path, want)
+			}
 		}
 	}
 }

@@ -36,6 +36,8 @@ type Health struct {
 	Webhooks []WebhookHealth `json:"webhooks"`
 	// Refusals have one entry for an account, the most requests first.
 	Refusals []Refusal `json:"refusals"`
+	// Unmatched has the kinds of events that have stopped matching, the most events first.
+	Unmatched []Unmatching `json:"unmatched,omitempty"`
 	// Truncated says that one of the lists may go on.
 	Truncated bool `json:"truncated"`
 	// Unreachable names the nodes whose latest attempts and refusals are missing.
@@ -62,6 +64,20 @@ type WebhookHealth struct {
 	DisabledBy     string    `json:"disabledBy,omitempty"`
 	DisabledAt     time.Time `json:"disabledAt,omitzero"`
 	DisabledReason string    `json:"disabledReason,omitempty"`
+}
+
+// Unmatching is a kind of events of an account that used to match a subscription, and
+// of which unusually many in a row have matched none.
+type Unmatching struct {
+	Account     string `json:"accountId"`
+	AccountName string `json:"accountName,omitempty"`
+	Channel     string `json:"channel"`
+	Event       string `json:"event"`
+	// Events counts those since LastMatchAt, of which Since is the first and LastAt the latest.
+	Events      int       `json:"events"`
+	Since       time.Time `json:"since"`
+	LastAt      time.Time `json:"lastAt"`
+	LastMatchAt time.Time `json:"lastMatchAt"`
 }
 
 // Refusal sums up the posts of an account's events that were answered with 429 or

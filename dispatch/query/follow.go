@@ -17,6 +17,7 @@ const FollowEvery = 3 * time.Second
 type news struct {
 	Changes  []stats.Changes `json:"changes,omitempty"`
 	Refusals []event.Refusal `json:"refusals,omitempty"`
+	Streaks  []stats.Streak  `json:"streaks,omitempty"`
 }
 
 // heard is what the last round of Follow found.
@@ -41,6 +42,7 @@ func (s *Service) Follow(ctx context.Context) error {
 // fetchNews asks one peer after the other: asked at once, all would send the same copies.
 func (s *Service) fetchNews(ctx context.Context) {
 	var h heard
+	var streaks []stats.Streak
 	for peer := range slices.Chunk(s.o.Peers(), 1) {
 		ctx, cancel := context.WithTimeout(ctx, Timeout)
 		answered := false // a node of an earlier version does not know the question
@@ -48,15 +50,16 @@ func (s *Service) fetchNews(ctx context.Context) {
 			for _, ch := range n.Changes {
 				s.o.Stats.Keep(ch)
 			}
-			h.refusals, answered = append(h.refusals, n.Refusals...), true
+			h.refusals, streaks, answered = append(h.refusals, n.Refusals...), append(streaks, n.Streaks...), true
 		})
 		if cancel(); !answered {
 			h.unreachable = append(h.unreachable, peer...)
 		}
 	}
+	s.o.Stats.Matching.Hear(streaks)
 	s.heard.Store(&h)
 }
 
 func (s *Service) serveNews(_ context.Context, known stats.Versions) (news, error) {
-	return news{s.o.Stats.Changes(known), s.o.Stats.Refusals()}, nil
+	return news{s.o.Stats.Changes(known), s.o.Stats.Refusals(), s.o.Stats.Matching.News(s.o.Now())}, nil
 }

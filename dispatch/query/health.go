@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// MaxHealth is how many webhooks, and how many refusals, Health lists.
+	// MaxHealth is how many entries each list of Health has.
 	MaxHealth = 200
 	// maxAged is for how many webhooks Health reads how long their deliveries have waited.
 	maxAged = 2000
@@ -51,6 +51,9 @@ func (s *Service) Health(account string) (event.Health, error) {
 func (s *Service) health(account string) (event.Health, error) {
 	h := event.Health{At: s.o.Now().UTC()}
 	s.addRefusals(&h, account)
+	if h.Unmatched = s.o.Stats.Matching.Stopped(h.At, account); len(h.Unmatched) > MaxHealth {
+		h.Unmatched, h.Truncated = h.Unmatched[:MaxHealth], true
+	}
 	for i, c := range s.suspects(account) {
 		h.Pending += c.pending
 		switch troubles[c.rank] {
@@ -77,6 +80,11 @@ func (s *Service) health(account string) (event.Health, error) {
 		}
 	}
 	return h, nil
+}
+
+// CountMatches tells Health which of the events that this node has accepted have matched.
+func (s *Service) CountMatches(es []*event.Event, receipts []event.Receipt) {
+	s.o.Stats.Matching.Count(s.o.Now(), es, receipts)
 }
 
 // overdue reports whether deliveries have waited for longer than is usual.
@@ -106,7 +114,7 @@ type suspect struct {
 func (s *Service) suspects(account string) []*suspect {
 	latest, found := s.o.Stats.Latest(account), map[stats.Webhook]*suspect{}
 	for k, l := range latest {
-		if (l.Dead > 0 || l.Failure.After(l.Success)) && !s.deleted(k) {
+		if (l.Dead > 0 || l.Failing()) && !s.deleted(k) {
 			found[k] = &suspect{Webhook: k, latest: l}
 		}
 	}
@@ -153,7 +161,7 @@ func (c *suspect) trouble() event.Trouble {
 	switch {
 	case c.halt.trouble != "":
 		return c.halt.trouble
-	case c.latest.Failure.After(c.latest.Success), c.lane.Retrying && c.latest.Success.IsZero():
+	case c.latest.Failing(), c.lane.Retrying && c.latest.Success.IsZero() && c.latest.Passed.IsZero():
 		return event.TroubleFailing
 	case c.lane.Retrying, c.latest.Dead > 0:
 		return event.TroubleDegraded

@@ -186,3 +186,16 @@ func BenchmarkHealth(b *testing.B) {
 		}
 	}
 }
+
+func TestHealth_stoppedMatching(t *testing.T) {
+	t.Parallel()
+	c := newTwoNodes(t)
+	e := &event.Event{Account: "acme", Channel: "SMS", Name: "DELIVERY"}
+	lost := event.Receipt{Status: event.Accepted}
+	c.peers["n2"].o.Stats.Matching.Count(c.now, []*event.Event{e, e, e, e}, []event.Receipt{{Status: event.Accepted, Deliveries: 1}, lost, lost, lost})
+	c.peers["n1"].fetchNews(t.Context())
+	want := []event.Unmatching{{Account: "acme", Channel: "SMS", Event: "DELIVERY", Events: 3, Since: c.now, LastAt: c.now, LastMatchAt: c.now}}
+	if h, err := c.peers["n1"].Health(""); err != nil || !slices.Equal(h.Unmatched, want) {
+		t.Errorf("got %+v, %v", h, err)
+	}
+}

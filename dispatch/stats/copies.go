@@ -46,7 +46,7 @@ func (s *slot) figures(room []*uint32) []*uint32 {
 	for i := range s.took {
 		room = append(room, &s.took[i])
 	}
-	return room
+	return append(room, &s.passedAt)
 }
 
 // runs returns r and its copies, but for those of the given runs. Copies that have left

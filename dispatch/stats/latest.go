@@ -16,6 +16,23 @@ type Latest struct {
 	Success, Failure time.Time
 	// Dead counts the deliveries that were given up within event.HealthWindow.
 	Dead int
+	// Passed is when a test ended its failures.
+	Passed time.Time
+}
+
+// Failing reports whether nothing has succeeded since its last failure.
+func (l Latest) Failing() bool { return l.Failure.After(l.Success) && l.Failure.After(l.Passed) }
+
+// Passed notes that the webhook of a profile has accepted a test event, which counts
+// for nothing but the end of a failure.
+func (r *Recorder) Passed(account, profileID string) {
+	if !r.Latest(account)[Webhook{account, profileID}].Failing() {
+		return
+	}
+	now := r.opts.Now()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.slot(account, profileID, minuteOf(now)).passedAt = instantOf(now)
 }
 
 // instantOf is a time as a slot keeps it: the millisecond of its minute, from 1.
@@ -44,6 +61,7 @@ func (r *Recorder) Latest(account string) map[Webhook]Latest {
 			k := Webhook{p.key.account, p.key.profile}
 			l := all[k]
 			l.Success, l.Failure = s.later(l.Success, s.okAt), s.later(l.Failure, s.failedAt)
+			l.Passed = s.later(l.Passed, s.passedAt)
 			if s.minute >= recent {
 				l.Dead += int(s.dead)
 			}

@@ -42,6 +42,9 @@ type Options struct {
 
 // Recorder counts attempts and deliveries. It is safe for concurrent use.
 type Recorder struct {
+	// Matching is told of the events that this node accepts.
+	Matching Matching
+
 	opts     Options
 	evicted  prometheus.Counter
 	run      string // tells its figures from those of other nodes and earlier starts
@@ -93,6 +96,7 @@ type slot struct {
 	minute                            int64  // since the Unix epoch
 	version                           uint64 // of its last change
 	okAt, failedAt                    uint32 // of its last such attempts, see instantOf
+	passedAt                          uint32 // of the last test that it passed after a failure
 	outcomes                          [len(classes)]uint32
 	delivered, retried, dead, dropped uint32
 	accepted                          uint32 // of ofAccount

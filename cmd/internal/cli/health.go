@@ -17,7 +17,7 @@ func healthCommand(o *Options) *cobra.Command {
 	r := &remote{}
 	cmd := &cobra.Command{
 		Use: "health", Short: "List failing webhooks, backlogs and refused events",
-		Long:    "List failing webhooks, backlogs and refused events, worst first. For the nodes, see \"belfry cluster\".",
+		Long:    "List failing webhooks, backlogs, refused events and those that have stopped matching, worst first.\nFor the nodes, see \"belfry cluster\".",
 		Example: "  belfry health --all-accounts",
 		Args:    noCommand,
 	}
@@ -66,6 +66,12 @@ func (r *remote) writeEventHealth(w *tabwriter.Writer, h client.EventHealth) {
 		if x.Trouble == event.TroubleDisabled {
 			fmt.Fprintf(w, "\n%s\n", r.disabling(x))
 		}
+	}
+	if len(h.Unmatched) > 0 {
+		fmt.Fprintln(w, "\nACCOUNT\tSTOPPED MATCHING\tEVENTS\tSINCE")
+	}
+	for _, x := range h.Unmatched {
+		fmt.Fprintf(w, "%s\t%s\t%d\t%s\n", harmless(x.Account), harmless(x.Channel+" "+x.Event), x.Events, r.showTime(x.Since))
 	}
 	if h.Truncated {
 		fmt.Fprintln(w, "\nOnly the worst are listed.")

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"context"
+
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/query"
 	"example.com/belfry/dispatch/stats"
@@ -25,10 +27,20 @@ func (t tenantHealth) Health(account string, limit int) (event.Health, error) {
 		account = t.name(account)
 	}
 	h, err := t.questions.Health(account)
-	h.Truncated = h.Truncated || len(h.Webhooks) > limit || len(h.Refusals) > limit
+	h.Truncated = h.Truncated || len(h.Webhooks) > limit || len(h.Refusals) > limit || len(h.Unmatched) > limit
 	h.Webhooks = firstKept(h.Webhooks, limit, func(w *event.WebhookHealth) bool { return t.introduce(&w.Account, &w.AccountName) })
 	h.Refusals = firstKept(h.Refusals, limit, func(r *event.Refusal) bool { return r.Account == "" || t.introduce(&r.Account, &r.AccountName) })
+	h.Unmatched = firstKept(h.Unmatched, limit, func(u *event.Unmatching) bool { return t.introduce(&u.Account, &u.AccountName) })
 	return h, err
+}
+
+// Publish implements api.Events, and tells health which of the events have matched.
+func (p eventPlane) Publish(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
+	receipts, err := p.publisher.Publish(ctx, es)
+	if err == nil {
+		p.CountMatches(es, receipts)
+	}
+	return receipts, err
 }
 
 // introduce turns an EventName into the id and the name of its account; false: that
