@@ -1,9 +1,11 @@
 # One node survives nothing, three survive the loss of one, five of two.
+# Before you lower it, remove the nodes that will go: "belfry cluster remove".
 replicas: 3
 
 image:
   repository: belfry # push the archive of "make image" to your registry and name it here
   tag: "" # default: the chart's appVersion
+  digest: "" # sha256:…, pins the image whatever the tag says
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
@@ -15,7 +17,7 @@ config: {}
 
 # Secret with master.keys (from "belfry keys create") and admin.key (the first
 # admin API key, at least 16 characters). Empty: the first installation makes one.
-# It is kept when the release is deleted: without it, stored secrets are lost.
+# No upgrade, rollback or uninstallation touches it: without it, stored secrets are lost.
 existingSecret: ""
 
 # Secret with tls.crt, tls.key and ca.crt for traffic between nodes, valid for
@@ -24,7 +26,7 @@ peerTls:
   existingSecret: ""
 
 storage:
-  size: 20Gi
+  size: 20Gi # when it is raised, Helm prints the commands that enlarge the volumes
   className: "" # default: the cluster's
 
 resources:
@@ -35,6 +37,16 @@ service:
   type: ClusterIP
   port: 8600
   annotations: {}
+
+# More for the container, as Kubernetes writes it.
+extraEnv: []
+  # - {name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "http://collector:4318"}
+extraEnvFrom: []
+  # - secretRef: {name: otel-credentials}
+extraVolumes: []
+  # - {name: portal, configMap: {name: portal-logo}}
+extraVolumeMounts: []
+  # - {name: portal, mountPath: /etc/belfry/portal, readOnly: true}
 
 podAnnotations: {}
 nodeSelector: {}

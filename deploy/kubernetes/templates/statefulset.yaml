@@ -48,7 +48,7 @@ spec:
         {{- end }}
       containers:
         - name: belfry
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: {{ include "belfry.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             - serve
@@ -60,6 +60,8 @@ spec:
             - --peer-advertise=$(BELFRY_NODE_ID).{{ $name }}-peers:8700
             - --bootstrap
             - --join={{ join "," $peers }}
+            # /tmp lasts as long as the pod: a removed node stays out until the set is scaled up again.
+            - --rejoin-unless=/tmp/member
             - --master-key-file=/etc/belfry/keys/master.keys
             - --admin-key-file=/etc/belfry/keys/admin.key
             - --peer-tls-cert=/etc/belfry/peers/tls.crt
@@ -69,6 +71,10 @@ spec:
           env:
             - name: BELFRY_NODE_ID
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
+          {{- with .Values.extraEnvFrom }}
+          envFrom: {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - {name: api, containerPort: 8600}
             - {name: peers, containerPort: 8700}
@@ -88,11 +94,13 @@ spec:
             - {name: keys, mountPath: /etc/belfry/keys, readOnly: true}
             - {name: peers, mountPath: /etc/belfry/peers, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - {name: config, configMap: {name: {{ $name }}}}
         - {name: keys, secret: {secretName: {{ include "belfry.secret" . }}, defaultMode: 0440}}
         - {name: peers, secret: {secretName: {{ include "belfry.peerSecret" . }}, defaultMode: 0440}}
         - {name: tmp, emptyDir: {}}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
@@ -100,4 +108,4 @@ spec:
         {{- with .Values.storage.className }}
         storageClassName: {{ . }}
         {{- end }}
-        resources: {requests: {storage: {{ .Values.storage.size }}}}
+        resources: {requests: {storage: {{ include "belfry.claimSize" . }}}}

@@ -1,13 +1,14 @@
 // Package chart checks the Helm chart of deploy/kubernetes: Helm's own linter
-// and renderer, Kubernetes' own types, and belfry's own opinion of the command
-// line and files that a pod gets.
+// and renderer, Kubernetes' own types, and belfry itself with the command line and
+// files that a pod gets. With the tag kube, Helm also installs it in a real control plane.
 package chart
 
 import (
 	"bytes"
+	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -117,73 +118,107 @@ func TestChart_ownSecrets(t *testing.T) {
 	}
 }
 
-// TestChart_configuration gives belfry what a pod would have, and asks whether
-// it could start.
-func TestChart_configuration(t *testing.T) {
+func TestChart_image(t *testing.T) {
 	t.Parallel()
-	got := render(t, map[string]any{"replicas": 5, "config": map[string]any{"metrics": "key", "trustedProxy": []any{"10.0.0.0/8"}}})
-	if got.services != 2 || got.budgets != 1 || len(got.secrets) != 2 || *got.set.Spec.Replicas != 5 {
-		t.Fatalf("got %d services, %d budgets, %d secrets, %v replicas", got.services, got.budgets, len(got.secrets), got.set.Spec.Replicas)
-	}
-	spec := got.set.Spec.Template.Spec
-	pod := t.TempDir()
-	mounted := map[string]string{} // paths in the container
-	for _, m := range spec.Containers[0].VolumeMounts {
-		mounted[m.MountPath] = filepath.Join(pod, m.Name)
-		for _, v := range spec.Volumes {
-			if v.Name == m.Name {
-				writeVolume(t, mounted[m.MountPath], v, got)
-			}
+	digest := "sha256:" + strings.Repeat("0a", 32)
+	for _, tt := range []struct {
+		values       map[string]any
+		image, label string
+	}{
+		{map[string]any{}, "belfry:dev", "dev"},
+		{map[string]any{"repository": "r.example:5000/b", "tag": "v1.2.3"}, "r.example:5000/b:v1.2.3", "v1.2.3"},
+		{map[string]any{"tag": 20260131.0}, "belfry:20260131", "20260131"},
+		{map[string]any{"tag": int64(7)}, "belfry:7", "7"},
+		{map[string]any{"tag": strings.Repeat("a", 62) + "-b"}, "belfry:" + strings.Repeat("a", 62) + "-b", strings.Repeat("a", 62)},
+		{map[string]any{"digest": digest}, "belfry@" + digest, "dev"},
+		{map[string]any{"tag": "v1", "digest": digest}, "belfry:v1@" + digest, "v1"},
+		{map[string]any{"tag": "v1@" + digest}, "belfry:v1@" + digest, "v1"},
+		{map[string]any{"tag": digest}, "belfry@" + digest, "sha256_" + strings.Repeat("0a", 28)},
+		{map[string]any{"repository": "b@" + digest}, "b@" + digest, "dev"},
+	} {
+		set := render(t, map[string]any{"image": tt.values}).set
+		if image, label := set.Spec.Template.Spec.Containers[0].Image, set.Labels["app.kubernetes.io/version"]; image != tt.image || label != tt.label {
+			t.Errorf("%v: image %s with the label %s, want %s with %s", tt.values, image, label, tt.image, tt.label)
 		}
-	}
-	binary := filepath.Join(pod, "belfry")
-	build := exec.Command("go", "build", "-o", binary, "./cmd/belfry")
-	build.Dir = "../../.."
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	args := append([]string{"config", "check"}, spec.Containers[0].Args[1:]...)
-	for i, a := range args {
-		args[i] = strings.ReplaceAll(a, "$(BELFRY_NODE_ID)", "shop-belfry-0")
-		for path, real := range mounted {
-			if name, file, ok := strings.Cut(a, "="+path+"/"); ok {
-				args[i] = name + "=" + real + "/" + file
-			}
-		}
-	}
-	check := exec.Command(binary, args...)
-	check.Env = []string{"BELFRY_NODE_ID=shop-belfry-0"}
-	if out, err := check.CombinedOutput(); err != nil || !bytes.Contains(out, []byte("the configuration is valid")) {
-		t.Errorf("belfry %s: %v\n%s", strings.Join(args, " "), err, out)
 	}
 }
 
-func writeVolume(t *testing.T, to string, v corev1.Volume, from objects) {
-	t.Helper()
-	files := map[string][]byte{}
-	switch {
-	case v.Secret != nil:
-		s, ok := from.secrets[v.Secret.SecretName]
-		if !ok {
-			t.Errorf("the volume %s mounts the secret %s, which the chart does not make", v.Name, v.Secret.SecretName)
-		}
-		for name, text := range s.StringData {
-			files[name] = []byte(text)
-		}
-		for name, text := range s.Data {
-			files[name] = text
-		}
-	case v.ConfigMap != nil:
-		for name, text := range from.configs[v.ConfigMap.Name].Data {
-			files[name] = []byte(text)
+// Tools that do not ask the cluster render new keys each time. Those must not be hooks,
+// which are made anew, and must have a type that the stored secret cannot change to.
+func TestChart_secretsWithoutCluster(t *testing.T) {
+	t.Parallel()
+	first, second := render(t, nil).secrets, render(t, nil).secrets
+	if len(first) != 2 {
+		t.Fatalf("%d secrets", len(first))
+	}
+	for name, s := range first {
+		if s.Immutable != nil || s.Type == second[name].Type || s.Annotations["helm.sh/hook"] != "" {
+			t.Errorf("%s: immutable %v, types %s and %s, annotations %v", name, s.Immutable, s.Type, second[name].Type, s.Annotations)
 		}
 	}
-	if err := os.MkdirAll(to, 0o700); err != nil {
-		t.Fatal(err)
+}
+
+// podOf is the pod that the StatefulSet's controller makes.
+func podOf(set appsv1.StatefulSet, ordinal int) corev1.Pod {
+	p := corev1.Pod{Spec: *set.Spec.Template.Spec.DeepCopy()}
+	p.Name, p.Spec.Subdomain = fmt.Sprintf("%s-%d", set.Name, ordinal), set.Spec.ServiceName
+	for _, c := range set.Spec.VolumeClaimTemplates {
+		p.Spec.Volumes = append(p.Spec.Volumes, corev1.Volume{Name: c.Name, VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{}}})
 	}
-	for name, text := range files {
-		if err := os.WriteFile(filepath.Join(to, name), text, 0o600); err != nil {
-			t.Fatal(err)
+	return p
+}
+
+// TestChart_configuration gives belfry what a pod would have, and asks whether
+// it could start. It needs neither root nor namespaces: the paths lead into the pod's folder.
+func TestChart_configuration(t *testing.T) {
+	t.Parallel()
+	var values map[string]any
+	must(t, yaml.Unmarshal([]byte(`
+replicas: 5
+config: {metrics: key, trustedProxy: [10.0.0.0/8]}
+extraEnv: [{name: BELFRY_LOG_LEVEL, value: debug}]
+extraEnvFrom: [{secretRef: {name: otel}}]
+extraVolumes: [{name: more, configMap: {name: shop-belfry}}]
+extraVolumeMounts: [{name: more, mountPath: /etc/more}]
+`), &values))
+	got := render(t, values)
+	if got.services != 2 || got.budgets != 1 || len(got.secrets) != 2 || *got.set.Spec.Replicas != 5 {
+		t.Fatalf("got %d services, %d budgets, %d secrets, %v replicas", got.services, got.budgets, len(got.secrets), got.set.Spec.Replicas)
+	}
+	spec := podOf(got.set, 0)
+	spec.Spec.SecurityContext.FSGroup = new(int64(os.Getegid()))
+	p := newKubelet(t).add(spec, got)
+	check := p.command("config", "check")
+	if _, err := os.Stat(p.root + "/etc/more/belfry.yaml"); err != nil || !slices.Contains(check.Env, "BELFRY_LOG_LEVEL=debug") || len(p.container().EnvFrom) != 1 {
+		t.Errorf("extra values: %v, environment %v from %v", err, check.Env, p.container().EnvFrom)
+	}
+	check.Path, check.SysProcAttr = p.root+program, nil
+	for i, a := range check.Args {
+		check.Args[i] = strings.Replace(a, "=/", "="+p.root+"/", 1)
+	}
+	if out, err := check.CombinedOutput(); err != nil || !bytes.Contains(out, []byte("the configuration is valid")) {
+		t.Errorf("%s: %v\n%s", check, err, out)
+	}
+}
+
+// The pods of the default values start and become one cluster.
+func TestChart_podsStart(t *testing.T) {
+	t.Parallel()
+	got, k := render(t, nil), newKubelet(t)
+	for i := range int(*got.set.Spec.Replicas) {
+		p := k.add(podOf(got.set, i), got)
+		if err := p.canRun(); err != nil {
+			t.Skip(err)
 		}
+		p.keepRunning()
+	}
+	for _, p := range k.pods {
+		c := p.container()
+		until(t, p.Name+" is one of three voters", func() bool {
+			if !p.running() {
+				t.Fatalf("%s has ended", p.Name)
+			}
+			return p.passes(c.StartupProbe) && p.passes(c.LivenessProbe) && p.passes(c.ReadinessProbe) && p.voters() == 3
+		})
 	}
 }

@@ -1,0 +1,103 @@
+{{- $name := include "belfry.name" . -}}
+{{- $peers := list }}
+{{- range $i := until (int .Values.replicas) }}
+{{- $peers = append $peers (printf "%s-%d.%s-peers:8700" $name $i $name) }}
+{{- end -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: {{- include "belfry.labels" . | nindent 4 }}
+spec:
+  serviceName: {{ $name }}-peers
+  replicas: {{ .Values.replicas }}
+  podManagementPolicy: Parallel # a node alone is not ready, so the next one must not wait for it
+  selector:
+    matchLabels: {{- include "belfry.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "belfry.selector" . | nindent 8 }}
+      annotations:
+        checksum/config: {{ toYaml .Values.config | sha256sum }}
+        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      {{- with .Values.imagePullSecrets }}
+      imagePullSecrets: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with .Values.nodeSelector }}
+      nodeSelector: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with .Values.tolerations }}
+      tolerations: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      topologySpreadConstraints:
+        {{- range .Values.topologySpreadConstraints }}
+        - {{- toYaml . | nindent 10 }}
+          labelSelector:
+            matchLabels: {{- include "belfry.selector" $ | nindent 14 }}
+        {{- end }}
+      containers:
+        - name: belfry
+          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          args:
+            - serve
+            - --config=/etc/belfry/config/belfry.yaml
+            - --data-dir=/var/lib/belfry/node
+            - --api-addr=0.0.0.0:8600
+            - --api-advertise=$(BELFRY_NODE_ID).{{ $name }}-peers:8600
+            - --peer-addr=0.0.0.0:8700
+            - --peer-advertise=$(BELFRY_NODE_ID).{{ $name }}-peers:8700
+            - --bootstrap
+            - --join={{ join "," $peers }}
+            - --master-key-file=/etc/belfry/keys/master.keys
+            - --admin-key-file=/etc/belfry/keys/admin.key
+            - --peer-tls-cert=/etc/belfry/peers/tls.crt
+            - --peer-tls-key=/etc/belfry/peers/tls.key
+            - --peer-tls-ca=/etc/belfry/peers/ca.crt
+            - --drain-timeout={{ max 5 (sub (int .Values.terminationGracePeriodSeconds) 10) }}s
+          env:
+            - name: BELFRY_NODE_ID
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+          ports:
+            - {name: api, containerPort: 8600}
+            - {name: peers, containerPort: 8700}
+          # /livez needs no quorum. With /readyz, Kubernetes would restart all nodes
+          # whenever a majority is away, and keep them from coming back.
+          startupProbe: {httpGet: {path: /livez, port: api}, periodSeconds: 2, failureThreshold: 300}
+          livenessProbe: {httpGet: {path: /livez, port: api}, periodSeconds: 10, timeoutSeconds: 3, failureThreshold: 6}
+          readinessProbe: {httpGet: {path: /readyz, port: api}, periodSeconds: 2, timeoutSeconds: 3, failureThreshold: 2}
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/belfry}
+            - {name: config, mountPath: /etc/belfry/config, readOnly: true}
+            - {name: keys, mountPath: /etc/belfry/keys, readOnly: true}
+            - {name: peers, mountPath: /etc/belfry/peers, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+      volumes:
+        - {name: config, configMap: {name: {{ $name }}}}
+        - {name: keys, secret: {secretName: {{ include "belfry.secret" . }}, defaultMode: 0440}}
+        - {name: peers, secret: {secretName: {{ include "belfry.peerSecret" . }}, defaultMode: 0440}}
+        - {name: tmp, emptyDir: {}}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ . }}
+        {{- end }}
+        resources: {requests: {storage: {{ .Values.storage.size }}}}

@@ -1,0 +1,49 @@
+# One node survives nothing, three survive the loss of one, five of two.
+replicas: 3
+
+image:
+  repository: belfry # push the archive of "make image" to your registry and name it here
+  tag: "" # default: the chart's appVersion
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# Settings of docs/configuration.md, as in belfry.yaml. Addresses, names, keys
+# and certificates are set by the chart.
+config: {}
+  # trustedProxy: [10.0.0.0/8]
+  # metrics: key
+
+# Secret with master.keys (from "belfry keys create") and admin.key (the first
+# admin API key, at least 16 characters). Empty: the first installation makes one.
+# It is kept when the release is deleted: without it, stored secrets are lost.
+existingSecret: ""
+
+# Secret with tls.crt, tls.key and ca.crt for traffic between nodes, valid for
+# *.RELEASE-peers; cert-manager can renew it. Empty: made as above, for ten years.
+peerTls:
+  existingSecret: ""
+
+storage:
+  size: 20Gi
+  className: "" # default: the cluster's
+
+resources:
+  requests: {cpu: 250m, memory: 256Mi}
+  limits: {memory: 1Gi}
+
+service:
+  type: ClusterIP
+  port: 8600
+  annotations: {}
+
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+# Nodes of the cluster go to different machines and zones where there are enough.
+topologySpreadConstraints:
+  - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway}
+  - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway}
+
+# How long a pod may take to finish its requests when it stops. The node's
+# drainTimeout is ten seconds less.
+terminationGracePeriodSeconds: 45
