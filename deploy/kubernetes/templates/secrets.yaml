@@ -33,8 +33,9 @@ stringData:
     belfry-master-keys 1
     1 {{ randBytes 32 }}
 {{- else }}
-{{- $ca := genCA (printf "%s peers" $name) 3650 }}
-{{- $cert := genSignedCert (printf "%s-peers" $name) nil (list (printf "*.%s-peers" $name)) 3650 $ca }}
+{{- /* With RSA, the handshakes of a start take many times as much of a pod's processor. */}}
+{{- $ca := genCAWithKey (printf "%s peers" $name) 3650 (genPrivateKey "ecdsa") }}
+{{- $cert := genSignedCertWithKey (printf "%s-peers" $name) nil (list (printf "*.%s-peers" $name)) 3650 $ca (genPrivateKey "ecdsa") }}
 data:
   ca.crt: {{ $ca.Cert | b64enc }}
   tls.crt: {{ $cert.Cert | b64enc }}

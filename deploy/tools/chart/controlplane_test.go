@@ -76,7 +76,7 @@ users: [{name: test, user: {token: %q}}]
 	c.start(t, "kube-apiserver", "--etcd-servers="+etcd, "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--secure-port="+port,
 		"--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/16", "--cert-dir=.", "--token-auth-file=tokens", "--authorization-mode=RBAC",
 		"--service-account-issuer=test", "--service-account-key-file=accounts.key", "--service-account-signing-key-file=accounts.key",
-		"--disable-admission-plugins=ServiceAccount")
+		"--disable-admission-plugins=ServiceAccount", "--watch-cache=false")
 	until(t, "kube-apiserver is ready", func() bool {
 		roots := x509.NewCertPool()
 		if b, err := os.ReadFile(filepath.Join(c.dir, "apiserver.crt")); err != nil || !roots.AppendCertsFromPEM(b) {

@@ -15,15 +15,12 @@ import (
 )
 
 // Helm 3 and Helm 4 take a release through its life, in a real control plane and with real nodes.
+// One story runs at a time, for each has a cluster.
 func TestKube(t *testing.T) {
-	t.Parallel()
 	c := startControlPlane(t)
 	for _, helm := range []string{"helm3", "helm4"} {
 		for name, story := range map[string]func(*site){"keys": keys, "scale": scale, "volume": volume, "released": released, "rendered": rendered} {
-			t.Run(helm+"/"+name, func(t *testing.T) {
-				t.Parallel()
-				story(c.site(t, helm, name))
-			})
+			t.Run(helm+"/"+name, func(t *testing.T) { story(c.site(t, helm, name)) })
 		}
 	}
 }

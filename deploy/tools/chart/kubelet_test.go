@@ -341,7 +341,7 @@ func (p *pod) voters() int {
 // until repeats a step until it succeeds.
 func until(t *testing.T, what string, step func() bool) {
 	t.Helper()
-	tick := time.NewTicker(250 * time.Millisecond)
+	tick := time.NewTicker(500 * time.Millisecond)
 	defer tick.Stop()
 	for end := time.Now().Add(patience); !step(); <-tick.C {
 		if time.Now().After(end) {
