@@ -244,7 +244,7 @@ func (s *Server) securityDraft(r *request, in securityIn, prefix string, v *mode
 	}
 	m.parameters.ApplyTo(&d.Parameters)
 	d.Algorithm = model.HMACAlgorithm(m.algorithm.Value)
-	if given(m.previousUntil) {
+	if given(m.previousUntil) && given(m.secrets[model.FieldPreviousSecretKey]) { // as in an update
 		d.PreviousUntil = m.previousUntil.Value.UTC()
 	}
 	before := *v
@@ -384,7 +384,7 @@ func securityWire(sec model.Security, show func(model.SecretField) string) secur
 		Password: show(model.FieldPassword), SecretKey: show(model.FieldSecretKey), PreviousSecretKey: show(model.FieldPreviousSecretKey),
 		ClientSecret: show(model.FieldClientSecret), RefreshToken: show(model.FieldRefreshToken),
 	}
-	if _, ok := sec.Secrets[model.FieldPreviousSecretKey]; ok { // a date that was given without a previous key says nothing, and no update keeps it
+	if _, ok := sec.Secrets[model.FieldPreviousSecretKey]; ok { // a date that is stored without a previous key says nothing
 		until := sec.PreviousUntil.UTC()
 		c.PreviousUntil = &until
 	}

@@ -131,8 +131,10 @@ func (k *importKind) flatten(object map[string]any) (members map[string]any, unk
 		for name, value := range object {
 			at := prefix + name
 			inner, nested := value.(map[string]any)
-			_, _, known := k.find(at)
+			t, _, known := k.find(at)
 			switch {
+			case value == "" && t == concealed: // a header without a value is sent
+				members[at] = value
 			case isEmpty(value):
 			case known && !strings.HasSuffix(prefix, "[]."):
 				members[at] = value

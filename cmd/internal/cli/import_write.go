@@ -253,7 +253,7 @@ func (m *importer) reveal(k *importKind, id string, wanted, current map[string]a
 		hidden[name] = wanted[name] == nil
 	}
 	for name, value := range wanted {
-		if t, _, _ := k.find(name); t&concealed != 0 && isMask(value) {
+		if t, _, _ := k.find(name); t&concealed != 0 && isMask(value) && (t&masked != 0 || !m.fromBelfry) {
 			hidden[name] = true
 		}
 	}
