@@ -1,0 +1,39 @@
+//go:build browser
+
+package node
+
+import (
+	"fmt"
+	"testing"
+
+	"example.com/belfry/api/console/browsertest"
+)
+
+// The forms of TestRoundTrip in a real browser, with their scripts.
+func TestBrowser_roundTrip(t *testing.T) {
+	t.Parallel()
+	var chromium browsertest.Browser
+	t.Cleanup(chromium.Close)
+	a, tab := newTripWorld(t).filled(t), chromium.Tab(t)
+	u := tab.ByMouse(t)
+	u.Go(a.url + "/console/sign-in")
+	u.Fill("#f-key", a.key)
+	u.Type("\r")
+	u.Until(`!location.pathname.endsWith("/sign-in")`)
+	save := func() {
+		u.Press("main form .button.primary")
+		u.See("was saved")
+	}
+	a.unwritten("saving a form as it was opened", func() {
+		for _, o := range a.objects {
+			u.Go(a.url + "/console" + o.form())
+			save()
+		}
+	})
+	a.oneMember(func(o tripObject) {
+		u.Go(a.url + "/console" + o.form())
+		u.Until(fmt.Sprintf(`(document.getElementById("f-%s").value = %q, true)`, o.kind.field, o.kind.typed)) // pull profiles hide theirs
+		save()
+	})
+	tab.Quiet(t, a.url)
+}
