@@ -4,7 +4,7 @@ import "time"
 
 // Failure is what ended a delivery without success.
 type Failure struct {
-	Outcome    string `json:"outcome"`              // a webhook.Class; "expired": it waited too long; "overflow": too much waited for its destination
+	Outcome    string `json:"outcome"`              // a webhook.Class; "expired": it waited too long; "overflow": too much waited for its destination; "disabled": belfry had disabled its profile
 	StatusCode int    `json:"statusCode,omitempty"` // of the last answer; 0: none
 	Error      string `json:"error,omitempty"`      // never holds a secret
 }
@@ -47,6 +47,14 @@ type DeadFilter struct {
 // Walks reports whether a job with this filter walks the list of events, and not that of
 // dead letters.
 func (f *DeadFilter) Walks() bool { return f.Status != "" && f.Status != StatusDead }
+
+// Missed are the dead letters that a profile has because its webhook answered 410: those of the
+// requests that got this answer, and the events that were kept while belfry had it disabled.
+type Missed struct {
+	DeadLetters int `json:"deadLetters"`
+	// Filter selects them, and what else of the profile was given up between the first and the last.
+	Filter DeadFilter `json:"filter,omitzero"`
+}
 
 // DeadPage is a part of the list of dead letters, from the youngest to the
 // oldest.

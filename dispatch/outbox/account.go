@@ -11,6 +11,9 @@ type accountState struct {
 	lanes   map[*lane]struct{}
 	events  eventList     // with a pending or dead delivery, in acceptance order
 	dead    ageList[*row] // dead letters, by DeadAt
+	// Some of them, in the same order: those with the flag kept, and by destination those with the flag missed.
+	kept   ageList[*row]
+	missed map[string]*ageList[*row]
 
 	deadBytes int64
 	places    [rankings]int // in deadLetters.ranks, from 1; 0: no dead letters

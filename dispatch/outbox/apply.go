@@ -90,6 +90,9 @@ func (st *state) accept(c *Accept) []Result {
 			e.ForgetAt = fromNano(now + int64(max(0, min(e.ForgetAt.Sub(c.At), MaxIdempotencyWindow))))
 		}
 	}
+	if c.MakeUp {
+		return st.makeUp(now, c)
+	}
 	results := make([]Result, len(c.Events))
 	for from := 0; from < len(c.Events); {
 		to := from + 1
@@ -162,7 +165,7 @@ func (st *state) acceptEvent(now int64, c *Accept, e *AcceptedEvent, k key) {
 	}
 	pending := 0
 	var ev *eventRow
-	var over []*row
+	var over, keep []*row
 	//mutant:map-iteration
 	for i := range e.Targets {
 		t := &e.Targets[i]
@@ -187,12 +190,17 @@ func (st *state) acceptEvent(now int64, c *Accept, e *AcceptedEvent, k key) {
 		pending++
 		if slices.Contains(e.Overflow, i) {
 			over = append(over, r)
+		} else if slices.Contains(e.Kept, i) {
+			keep = append(keep, r)
 		}
 	}
 	if rec := st.receipts.get(ref); rec != nil {
 		if rec.pending = toUint24(pending); pending == 0 {
 			st.retire(ref, now)
 		}
+	}
+	for _, r := range keep {
+		st.keep(r, now)
 	}
 	for _, r := range over {
 		st.setTrace(r, "", &event.Failure{Outcome: OutcomeOverflow, Error: cutText(c.OverflowError)})

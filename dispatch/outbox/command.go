@@ -32,6 +32,10 @@ const (
 	tagFence    byte = 12
 	tagHasten   byte = 13
 	tagResend   byte = 14
+	// tagKept is an Accept with deliveries that are kept, and tagMakeUp one with MakeUp. They
+	// are not in logs below feature level 3.
+	tagKept   byte = 15
+	tagMakeUp byte = 16
 )
 
 // Limits of a command's parts. They bound what a decoder allocates; proposers
@@ -72,10 +76,7 @@ func Encode(c Command) []byte {
 		for i := range c.Events {
 			size += 512 + len(c.Events[i].Event.Payload)
 		}
-		if c.overflows() {
-			return appendOverflow(appendAccept(append(make([]byte, 0, size), format, tagOverflow), c), c)
-		}
-		return appendAccept(append(make([]byte, 0, size), format, tagAccept), c)
+		return encodeAccept(make([]byte, 0, size), c)
 	case *Settle:
 		return encodeSettle(c)
 	case *Claim:
@@ -114,12 +115,8 @@ func Decode(b []byte) (Command, error) {
 	r := codec.NewReader(b[2:])
 	var c Command
 	switch b[1] {
-	case tagAccept:
-		c = readAccept(r)
-	case tagOverflow:
-		a := readAccept(r)
-		readOverflow(r, a)
-		c = a
+	case tagAccept, tagOverflow, tagKept, tagMakeUp:
+		c = decodeAccept(r, b[1])
 	case tagSettle:
 		c = readSettle(r)
 	case tagBundle:

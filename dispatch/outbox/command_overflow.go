@@ -15,37 +15,82 @@ func (c *Accept) overflows() bool {
 	return slices.ContainsFunc(c.Events, func(e AcceptedEvent) bool { return len(e.Overflow) > 0 })
 }
 
-// appendOverflow appends the part that only an Accept with overflow has.
-func appendOverflow(b []byte, c *Accept) []byte {
-	b = codec.AppendString(b, cutText(c.OverflowError))
-	for i := range c.Events {
-		places := c.Events[i].Overflow
-		b = codec.AppendCount(b, len(places))
-		for _, p := range places {
-			b = codec.AppendCount(b, p)
+// keeps reports whether any delivery of c is kept.
+func (c *Accept) keeps() bool {
+	return slices.ContainsFunc(c.Events, func(e AcceptedEvent) bool { return len(e.Kept) > 0 })
+}
+
+// encodeAccept appends an Accept in the oldest form that has room for it.
+func encodeAccept(b []byte, c *Accept) []byte {
+	switch {
+	case c.MakeUp:
+		return appendAccept(append(b, format, tagMakeUp), c)
+	case c.keeps():
+		b = appendAccept(append(b, format, tagKept), c)
+		for i := range c.Events {
+			b = appendPlaces(b, c.Events[i].Kept)
 		}
+	case c.overflows():
+		b = appendAccept(append(b, format, tagOverflow), c)
+	default:
+		return appendAccept(append(b, format, tagAccept), c)
+	}
+	if c.overflows() {
+		b = appendOverflow(b, c)
 	}
 	return b
 }
 
-// readOverflow refuses an empty list, and indexes that are out of range or not
-// ascending.
-func readOverflow(r *codec.Reader, c *Accept) {
-	if c.OverflowError = r.String(MaxFailureError); r.Failed() {
-		return
-	}
+// appendOverflow appends the part that only an Accept with overflow has.
+func appendOverflow(b []byte, c *Accept) []byte {
+	b = codec.AppendString(b, cutText(c.OverflowError))
 	for i := range c.Events {
-		e := &c.Events[i]
-		for range r.Count() {
-			p := r.Int(len(e.Targets) - 1)
-			if n := len(e.Overflow); r.Failed() || len(e.Targets) == 0 || n > 0 && p <= e.Overflow[n-1] {
-				r.Fail()
-				return
-			}
-			e.Overflow = append(e.Overflow, p)
+		b = appendPlaces(b, c.Events[i].Overflow)
+	}
+	return b
+}
+
+// decodeAccept refuses a form that has a part with nothing in it.
+func decodeAccept(r *codec.Reader, tag byte) *Accept {
+	c := readAccept(r)
+	c.MakeUp = tag == tagMakeUp
+	if tag == tagKept {
+		for i := range c.Events {
+			c.Events[i].Kept = readPlaces(r, len(c.Events[i].Targets))
+		}
+		if !c.keeps() {
+			r.Fail()
 		}
 	}
-	if !c.overflows() {
-		r.Fail()
+	if tag == tagOverflow || tag == tagKept && r.More() {
+		c.OverflowError = r.String(MaxFailureError)
+		for i := range c.Events {
+			c.Events[i].Overflow = readPlaces(r, len(c.Events[i].Targets))
+		}
+		if !c.overflows() {
+			r.Fail()
+		}
 	}
+	return c
+}
+
+func appendPlaces(b []byte, places []int) []byte {
+	b = codec.AppendCount(b, len(places))
+	for _, p := range places {
+		b = codec.AppendCount(b, p)
+	}
+	return b
+}
+
+// readPlaces refuses indexes of targets that are out of range or not ascending.
+func readPlaces(r *codec.Reader, targets int) (places []int) {
+	for range r.Count() {
+		p := r.Int(targets - 1)
+		if n := len(places); r.Failed() || targets == 0 || n > 0 && p <= places[n-1] {
+			r.Fail()
+			return nil
+		}
+		places = append(places, p)
+	}
+	return places
 }

@@ -45,6 +45,15 @@ func sampleCommands() map[string]Command {
 				{Event: event.Event{Account: "acme", ID: "e2"}, Targets: []Target{{DeliveryID: "d2", ProfileID: "p"}, {DeliveryID: "d3", ProfileID: "q"}}, Overflow: []int{1}},
 			},
 		},
+		"kept": &Accept{At: testEpoch, Events: []AcceptedEvent{
+			{Event: event.Event{Account: "acme", ID: "e1"}, Targets: []Target{{DeliveryID: "d1", ProfileID: "p"}}, Kept: []int{0}},
+		}},
+		"keptAndOverflow": &Accept{At: testEpoch, OverflowError: "too much waits", Events: []AcceptedEvent{
+			{Event: event.Event{Account: "acme", ID: "e1"}, Targets: []Target{{DeliveryID: "d1", ProfileID: "p"}, {DeliveryID: "d2", ProfileID: "q"}}, Kept: []int{0}, Overflow: []int{1}},
+		}},
+		"makeUp": &Accept{At: testEpoch, MakeUp: true, Events: []AcceptedEvent{
+			{Event: event.Event{Account: "acme", ID: "e1", GivenID: true}, Targets: []Target{{DeliveryID: "d3", ProfileID: "p"}}},
+		}},
 		"settle": &Settle{At: testEpoch, Settlements: []Settlement{
 			{DeliveryID: "d1", Partition: 63, Epoch: 9, Status: event.StatusRetrying, Attempt: 2, NextAt: testEpoch.Add(time.Minute), WebhookID: "bat_1"},
 			{DeliveryID: "d2", Status: event.StatusDelivered, Attempt: 1},
@@ -126,6 +135,7 @@ func TestDecode_refuses(t *testing.T) {
 		"no members":       append(codec.AppendTime([]byte{format, tagBundle}, testEpoch), 0, 1, 0, 0, 1, 'w', 0),
 		"no webhook id":    append(codec.AppendTime([]byte{format, tagBundle}, testEpoch), 0, 1, 0, 0, 0, 1, 1, 'd', 0),
 		"endless bundles":  append(codec.AppendTime([]byte{format, tagBundle}, testEpoch), 0, 0xff, 0xff, 0xff, 0x7f),
+		"nothing kept":     appendAccept([]byte{format, tagKept}, &Accept{}),
 		"no overflow":      overflow(),
 		"overflow twice":   overflow(1, 1),
 		"beyond targets":   overflow(2),

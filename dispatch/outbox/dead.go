@@ -57,6 +57,7 @@ type deadLetters struct {
 	due    int64     // due time of the last replayed request
 	set    Retention // by Retain; zero: the defaults
 	forgot [forgetReasons]uint64
+	owed   map[key]*row // kept ones of events with an id of the client, by debtKey
 	// cutAt is the latest DeadAt among those removed before their age, of any
 	// account; 0: none was. Not replicated.
 	cutAt int64
@@ -99,6 +100,7 @@ func (st *state) addDead(r *row, now int64, joined bool) {
 		st.dead.last = max(now, st.dead.last+2)
 	}
 	r.when = diedAt(st.dead.last)
+	r.flags |= deadFlags(r.hot.failure.Outcome)
 	st.dead.rank(st.listDead(r))
 	st.retain()
 }
@@ -108,6 +110,7 @@ func (st *state) addDead(r *row, now int64, joined bool) {
 func (st *state) listDead(r *row) *accountState {
 	a, n := st.account(r.lane.key.Account), deadBytes(r)
 	a.dead.push(r)
+	st.listMissed(a, r)
 	a.deadBytes += n
 	st.dead.count++
 	st.dead.bytes += n
@@ -119,7 +122,7 @@ func (st *state) listDead(r *row) *accountState {
 // INV outbox-dead-letters-bounded: dead letters stay within the retention's
 // count, bytes and age (by log time). Over the count or the bytes, the account
 // with the most loses its oldest, so no account loses any while it is within
-// its equal share. Below feature level 2 the oldest of all accounts goes.
+// its equal share. What is kept for disabled profiles goes before its others. Below feature level 2 the oldest of all accounts goes.
 func (st *state) retain() {
 	for {
 		a, why := st.overRetention()
@@ -129,13 +132,22 @@ func (st *state) retain() {
 		r := a.dead.first()
 		st.dead.forgot[why]++
 		if why != forgetAge {
+			if a.kept.live > 0 {
+				r = a.kept.first()
+			}
 			st.dead.cutAt = max(st.dead.cutAt, r.when.deadAt())
 		}
-		st.markRow(r)
-		st.remove(r)
-		st.removeDead(r)
-		st.tidyAccount(r.lane.key.Account)
+		st.noteLost(r)
+		st.discard(r)
 	}
+}
+
+// discard removes a dead letter for good.
+func (st *state) discard(r *row) {
+	st.markRow(r)
+	st.remove(r)
+	st.removeDead(r)
+	st.tidyAccount(r.lane.key.Account)
 }
 
 // overRetention returns the account that has to lose its oldest dead letter,
@@ -168,6 +180,7 @@ func (st *state) overRetention() (*accountState, forgetReason) {
 func (st *state) removeDead(r *row) {
 	a, n := st.account(r.lane.key.Account), deadBytes(r)
 	a.dead.dropped((*row).forgotten)
+	st.unlistMissed(a, r)
 	a.deadBytes -= n
 	st.dead.count--
 	st.dead.bytes -= n

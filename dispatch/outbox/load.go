@@ -254,6 +254,7 @@ func (l *loading) progress(r *row) error {
 		return fmt.Errorf("progress %x: %w", l.mk, err)
 	}
 	r.status, r.attempt, r.base, r.when = p.status, p.attempt, p.base, p.when
+	r.flags |= deadFlags(p.failure.Outcome)
 	if p.series.pos > 0 {
 		r.flags |= revived
 		l.st.series[r] = p.series

@@ -175,7 +175,7 @@ func (st *state) reviveRow(old *row, now, due int64) {
 	r.status, r.base, r.when = retryingNo, old.attempt, retryAt(due)
 	st.dropRow(old)
 	delete(st.series, old)
-	old.flags, old.hot = gone, nil
+	old.flags, old.hot = old.flags&(missed|kept)|gone, nil
 	st.removeDead(old)
 
 	if r.hot != nil {

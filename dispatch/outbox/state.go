@@ -33,6 +33,8 @@ const (
 	gone                        // removed; only stale references are left
 	evictable                   // it waits in the eviction queue
 	revived                     // it was replayed; see state.series
+	missed                      // a dead letter because of a 410: it got that answer, or is kept
+	kept                        // a dead letter from the start, because its profile was disabled
 )
 
 // The numbers of statuses in memory: indexes in the table statuses.

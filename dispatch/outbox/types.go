@@ -16,6 +16,10 @@ type Accept struct {
 	// OverflowError explains the overflow in the dead letters; cut to
 	// MaxFailureError. Ignored without overflow.
 	OverflowError string
+	// MakeUp: the events are repetitions, and only those of their targets get a delivery to which
+	// one is owed, see Set.Owes. Their results say Accepted if there was any. It needs feature
+	// level 3, and excludes Overflow and Kept.
+	MakeUp bool
 }
 
 // AcceptedEvent is one event with its deliveries.
@@ -34,6 +38,9 @@ type AcceptedEvent struct {
 	// destination is full. The accepting node decides that: Apply must not
 	// depend on local state. It needs feature level 2.
 	Overflow []int
+	// Kept lists in the same way other deliveries, which are dead letters from the start because
+	// belfry has disabled their profile. It needs feature level 3.
+	Kept []int
 }
 
 // Target is one delivery of an event: to a profile, or to a URL given with the

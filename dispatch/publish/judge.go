@@ -30,6 +30,9 @@ func (p *Publisher) judge(ctx context.Context, q *matched) (err error) {
 		}
 		rest, err = p.round(ctx, q, rest)
 	}
+	if err == nil {
+		err = p.makeUp(ctx, q)
+	}
 	if err != nil && q.stored && model.CodeOf(err) != model.CodeUnknownOutcome {
 		return model.Errorf(model.CodeUnknownOutcome,
 			"some of the events may have been accepted and others not; events with an eventId of yours may be sent again").WithCause(err)
@@ -64,6 +67,7 @@ func (p *Publisher) round(ctx context.Context, q *matched, whole *proposal) (res
 			q.stored = q.stored || a.repeated
 			q.complete(s, a.results)
 			p.spilled(s, a.results)
+			p.kept(s, a.results)
 		}
 		if err == nil {
 			err = a.err

@@ -1,7 +1,6 @@
 package publish
 
 import (
-	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -67,14 +66,10 @@ func (p *Publisher) match(es []*event.Event, level uint64) (*matched, error) {
 			if err := p.filtered(q, e, &filters); err != nil {
 				return nil, err
 			}
-			found = slices.DeleteFunc(found, func(t index.Target) bool { return table.Keeps(e.Account, t.ProfileID) })
 			if targets+len(found) > MaxTargets {
 				return nil, tooLarge("the events of this request come to more than %d deliveries", MaxTargets)
 			}
-			a.Targets = make([]outbox.Target, len(found))
-			for j, t := range found {
-				a.Targets[j] = newTarget(e, outbox.Target{ProfileID: t.ProfileID, SubscriptionIDs: t.SubscriptionIDs})
-			}
+			address(&a, table, found, level)
 		}
 		targets += len(a.Targets)
 		// An event without deliveries is not written, unless its id is known:

@@ -22,6 +22,7 @@ type metrics struct {
 	events     *prometheus.CounterVec
 	deliveries prometheus.Counter
 	overflowed prometheus.Counter
+	kept       prometheus.Counter
 	queued     prometheus.Gauge
 	group      prometheus.Histogram
 	seconds    prometheus.Histogram
@@ -39,6 +40,9 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		}),
 		overflowed: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "belfry_publish_overflowed_total", Help: "Deliveries of accepted events that became dead letters at once because the backlog of their destination was full.",
+		}),
+		kept: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "belfry_publish_kept_total", Help: "Deliveries of accepted events that became dead letters at once because belfry had disabled their profile.",
 		}),
 		filterErrors: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "belfry_publish_filter_errors_total", Help: "Times that the filter of a subscription could not be evaluated, so that the event passed it.",
@@ -61,7 +65,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		m.events.WithLabelValues(o)
 	}
 	if reg != nil {
-		reg.MustRegister(m.events, m.deliveries, m.overflowed, m.filterErrors, m.queued, m.group, m.seconds)
+		reg.MustRegister(m.events, m.deliveries, m.overflowed, m.kept, m.filterErrors, m.queued, m.group, m.seconds)
 	}
 	return m
 }

@@ -3,6 +3,7 @@ package publish
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 
 	"example.com/belfry/dispatch/event"
@@ -65,8 +66,8 @@ func (g *admission) spill(s *proposal, of shares) error {
 // is not full.
 func (s *proposal) goesBeyond(full map[outbox.LaneKey]bool) bool {
 	for i := range s.events {
-		for _, t := range s.events[i].Targets {
-			if !full[laneOf(s.events[i].Event.Account, t)] {
+		for j, t := range s.events[i].Targets {
+			if !slices.Contains(s.events[i].Kept, j) && !full[laneOf(s.events[i].Event.Account, t)] {
 				return true
 			}
 		}
@@ -75,15 +76,15 @@ func (s *proposal) goesBeyond(full map[outbox.LaneKey]bool) bool {
 }
 
 // lanes returns the destinations of the account's events, each with its first
-// target.
+// target. Deliveries that are kept add to no backlog, and are left out.
 func (s *proposal) lanes(account string) (keys []outbox.LaneKey, targets []outbox.Target) {
 	known := map[outbox.LaneKey]bool{}
 	for i := range s.events {
 		if s.events[i].Event.Account != account {
 			continue
 		}
-		for _, t := range s.events[i].Targets {
-			if k := laneOf(account, t); !known[k] {
+		for j, t := range s.events[i].Targets {
+			if k := laneOf(account, t); !known[k] && !slices.Contains(s.events[i].Kept, j) {
 				known[k] = true
 				keys, targets = append(keys, k), append(targets, t)
 			}
@@ -152,7 +153,7 @@ func (g *admission) refuseFull(targets []outbox.Target, pending []int, own int) 
 	if own < g.MaxAccountBacklog { // without the share, which would reveal the backlog of others
 		limit = "which has its share of what the cluster may have waiting"
 	}
-	return refuse(backlogWait, "%d deliveries wait for %s%s, of %d that wait in the account, %s: if it is down, correct the URL, or disable the profile",
+	return refuse(backlogWait, "%d deliveries wait for %s%s, of %d that wait in the account, %s: if it is down, repair it or correct the URL; if the profile is paused or not enabled, resume or enable it",
 		pending[most], name, others, own, limit)
 }
 

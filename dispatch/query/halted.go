@@ -43,3 +43,21 @@ func (s *Service) halted(account string) iter.Seq2[stats.Webhook, halt] {
 		}
 	}
 }
+
+// Missed is outbox.Set.Missed of this node's replicas.
+func (s *Service) Missed(account, profileID string, since time.Time) event.Missed {
+	return s.o.Outbox.Missed(account, profileID, since)
+}
+
+// haltNote says what becomes of an event that matches a profile; empty: it is delivered.
+func (s *Service) haltNote(p *model.Profile) string {
+	switch {
+	case p.Paused:
+		return "the profile is paused: the event waits until it is resumed"
+	case !p.Disabled:
+		return ""
+	case s.o.Outbox != nil && s.o.Outbox.Store(0).Level() < model.LevelThree:
+		return "belfry has disabled the profile, and the event is skipped: it is kept only once all nodes run this version"
+	}
+	return "belfry has disabled the profile: the event is kept as a dead letter, to be replayed when the profile is enabled"
+}

@@ -28,8 +28,8 @@ func (s *Service) Match(_ context.Context, e *event.Event) (event.MatchReport, e
 	var filters index.Filters
 	for _, t := range table.MatchWith(nil, e, &filters) {
 		note := ""
-		if p, err := s.o.Config.Profile(e.Account, t.ProfileID); err == nil && p.Disabled {
-			note = "the profile is disabled: deliveries wait until it is enabled"
+		if p, err := s.o.Config.Profile(e.Account, t.ProfileID); err == nil {
+			note = s.haltNote(&p)
 		}
 		for _, id := range t.SubscriptionIDs {
 			matched[id] = true
@@ -54,8 +54,8 @@ func (s *Service) Match(_ context.Context, e *event.Event) (event.MatchReport, e
 			return r, nil
 		}
 		reasons := index.Explain(&sub, e)
-		if p, err := s.o.Config.Profile(e.Account, sub.ProfileID); err == nil && p.Disabled {
-			reasons = append(reasons, "profile: is disabled, and gets no new events until it is enabled")
+		if p, err := s.o.Config.Profile(e.Account, sub.ProfileID); err == nil && p.Intake() == model.IntakeSkip {
+			reasons = append(reasons, "profile: is disabled, so new events are skipped and cannot be sent later")
 		}
 		r.Unmatched = append(r.Unmatched, event.UnmatchedSubscription{SubscriptionID: sub.ID, ProfileID: sub.ProfileID, Reasons: reasons})
 	}

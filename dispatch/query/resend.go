@@ -219,6 +219,8 @@ func (s *Service) orderOf(account, profileID string) (outbox.Order, error) {
 		return 0, err
 	case p.Disabled:
 		return 0, model.Errorf(model.CodeConflict, "the profile %q is disabled: enable it first", profileID)
+	case p.Paused:
+		return 0, model.Errorf(model.CodeConflict, "the profile %q is paused: resume it first", profileID)
 	case p.Pulls():
 		return 0, model.Errorf(model.CodeConflict, "the profile %q has no webhook: what waits for it comes with the next poll", profileID)
 	case p.Ordering == model.OrderingKey:

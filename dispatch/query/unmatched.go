@@ -84,6 +84,8 @@ func reasonsAt(accepted time.Time, sub *model.Meta, profile *model.Profile, now 
 		since = "the profile was changed after the event"
 	case len(now) > 0:
 		return now
+	case profile.Intake() == model.IntakeKeep:
+		return []string{"profile: belfry had disabled it, and not all nodes could keep its events yet; enable it and post the event again"}
 	default:
 		since = "the subscription had not taken effect yet"
 	}

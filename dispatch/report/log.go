@@ -53,6 +53,7 @@ func (l *Log) Tell(level hclog.Level, s Subject, n int, args ...any) {
 const (
 	DeliveriesDead     = "deliveries became dead letters"
 	DeliveriesOverflow = "deliveries became dead letters at once: too many waited for their destination"
+	DeliveriesKept     = "events are kept as dead letters: belfry has disabled their profile"
 	DeliveriesDropped  = "deliveries were dropped"
 )
 

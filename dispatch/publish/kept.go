@@ -1,0 +1,107 @@
+package publish
+
+import (
+	"context"
+	"slices"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/report"
+	"example.com/belfry/fsm/model"
+)
+
+// address gives an event the targets that it matched. Below feature level 3 profiles that belfry has
+// disabled get none.
+func address(a *outbox.AcceptedEvent, table *index.Table, found []index.Target, level uint64) {
+	a.Targets = make([]outbox.Target, 0, len(found))
+	for _, t := range found {
+		if table.Keeps(a.Event.Account, t.ProfileID) {
+			if level < model.LevelThree {
+				continue
+			}
+			a.Kept = append(a.Kept, len(a.Targets))
+		}
+		a.Targets = append(a.Targets, newTarget(&a.Event, outbox.Target{ProfileID: t.ProfileID, SubscriptionIDs: t.SubscriptionIDs}))
+	}
+}
+
+// kept reports the deliveries of an accepted request that are kept for disabled profiles. There is
+// no notice for each: the account has had one about the profile.
+func (p *Publisher) kept(s *proposal, results []outbox.Result) {
+	for i := range s.events {
+		e := &s.events[i]
+		if results[i].Status != event.Accepted {
+			continue
+		}
+		for _, j := range e.Kept {
+			p.metrics.kept.Inc()
+			p.report.Ended(report.DeliveriesKept, []outbox.Delivery{{Target: e.Targets[j], Event: e.Event}}, model.ReasonGone)
+			if p.opts.Figures != nil {
+				p.opts.Figures.Deliveries(e.Event.Account, e.Targets[j].ProfileID, event.StatusDead, 1)
+			}
+		}
+	}
+}
+
+// makeUp delivers repeated events to the profiles for which they were kept, and which take events again.
+//
+// INV publish-repeat-makes-up: an event that is posted again reaches, once, every profile that it
+// missed because belfry had disabled it, and no other a second time.
+func (p *Publisher) makeUp(ctx context.Context, q *matched) error {
+	var parts []*proposal
+	for j := range q.propose.events {
+		e, at := &q.propose.events[j], q.propose.at[j]
+		if r := q.receipts[at]; r.Status != event.Duplicate || r.Conflict {
+			continue
+		}
+		owed, group := outbox.AcceptedEvent{Event: e.Event}, 0
+		for i, t := range e.Targets {
+			if slices.Contains(e.Kept, i) || slices.Contains(e.Overflow, i) {
+				continue
+			}
+			if g, ok := p.opts.Groups.Owes(e.Event.Account, e.Event.ID, t); ok {
+				owed.Targets, group = append(owed.Targets, t), g
+			}
+		}
+		if len(owed.Targets) == 0 {
+			continue
+		}
+		i := slices.IndexFunc(parts, func(s *proposal) bool { return s.eventGroup == group })
+		if i < 0 {
+			i, parts = len(parts), append(parts, &proposal{eventGroup: group, configIndex: q.propose.configIndex})
+		}
+		parts[i].events, parts[i].at = append(parts[i].events, owed), append(parts[i].at, at)
+	}
+	for _, s := range parts {
+		if err := p.proposeMakeUp(ctx, q, s); err != nil {
+			return model.Errorf(model.CodeUnknownOutcome,
+				"some of the events may have been accepted and others not; events with an eventId of yours may be sent again").WithCause(err)
+		}
+	}
+	return nil
+}
+
+func (p *Publisher) proposeMakeUp(ctx context.Context, q *matched, s *proposal) error {
+	ctx, cancel := context.WithTimeout(ctx, p.opts.ProposeTimeout)
+	defer cancel()
+	c := &outbox.Accept{At: p.opts.Now(), NodeID: p.opts.NodeID, ConfigIndex: s.configIndex, Events: s.events, MakeUp: true}
+	for i := range c.Events {
+		c.Events[i].ForgetAt = c.At.Add(p.opts.IdempotencyWindow)
+	}
+	resp, _, err := p.decide(ctx, p.opts.Groups.Proposer(s.eventGroup), c)
+	if err != nil {
+		return err
+	}
+	results, err := outbox.DecodeResults(resp)
+	if err != nil || len(results) != len(s.events) {
+		return model.Errorf(model.CodeUnknownOutcome, "the answer does not fit the events").WithCause(err)
+	}
+	for j, r := range results {
+		if r.Status == event.Accepted {
+			q.receipts[s.at[j]].Status, q.receipts[s.at[j]].Deliveries = r.Status, r.Deliveries
+			q.deliveries += r.Deliveries
+		}
+	}
+	return nil
+}
