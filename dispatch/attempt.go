@@ -118,8 +118,8 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 		a.pause.setup = dest.Setup()
 	}
 	d.record(a, dest, res)
-	if res.Class == webhook.ClassGone && first.Target.ProfileID != "" {
-		d.hooks.Go(func() { d.tellGone(first.Event.Account, first.Target.ProfileID, a.created) })
+	if res.Class == webhook.ClassGone && first.Target.ProfileID != "" && a.pause.gone {
+		d.hooks.Go(func() { d.tellGone(first.Event.Account, first.Target.ProfileID, a.created, a.url) })
 	}
 }
 
@@ -196,6 +196,10 @@ func (d *Dispatcher) judge(a *attempt, res webhook.Result) {
 	switch res.Class {
 	case webhook.ClassOK:
 	case webhook.ClassGone:
+		if d.leftBehind(a) { // that is why the URL was changed
+			status, nextAt = event.StatusRetrying, now
+			break
+		}
 		status = event.StatusDead
 		a.pause = pause{until: now.Add(holdRecheck), gone: true} // until the profile is disabled
 	case webhook.ClassThrottled, webhook.ClassTemporary, webhook.ClassAuth, webhook.ClassBlocked:

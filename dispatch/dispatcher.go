@@ -139,6 +139,8 @@ type DispatcherOptions struct {
 	// OnProfileGone is OnGone with the config index at which the profile was
 	// created, which distinguishes it from a later one with the same id.
 	OnProfileGone func(account, profileID string, createdIndex uint64)
+	// OnWebhookGone is OnProfileGone with the URL that answered, which the profile may have left since.
+	OnWebhookGone func(account, profileID string, createdIndex uint64, url string)
 	// OnNotice receives notices for accounts. It must not block. nil: there are
 	// none.
 	OnNotice func(n report.Notice)
@@ -302,7 +304,7 @@ func (d *Dispatcher) addPending(rec *event.Record, o *outbox.Delivery) {
 	switch {
 	case o.Status != event.StatusDead:
 		view.Reason = d.Orphaned(o)
-	case o.Failure.Outcome == outcomeExpired, o.Failure.Outcome == outbox.OutcomeOverflow:
+	case o.Failure.Outcome == outcomeExpired, o.Failure.Outcome == outbox.OutcomeOverflow, o.Failure.Outcome == outbox.OutcomeDisabled:
 		view.Reason = o.Failure.Error
 	}
 	if !o.Status.Final() && d.polled(o) {

@@ -119,13 +119,26 @@ func (d *Dispatcher) accountGone(account string) bool {
 }
 
 // tellGone reports that the webhook of a profile answered 410.
-func (d *Dispatcher) tellGone(account, profileID string, createdIndex uint64) {
+func (d *Dispatcher) tellGone(account, profileID string, createdIndex uint64, url string) {
 	if d.opts.OnGone != nil {
 		d.opts.OnGone(account, profileID)
 	}
 	if d.opts.OnProfileGone != nil {
 		d.opts.OnProfileGone(account, profileID, createdIndex)
 	}
+	if d.opts.OnWebhookGone != nil {
+		d.opts.OnWebhookGone(account, profileID, createdIndex, url)
+	}
+}
+
+// leftBehind reports whether the profile has ceased to deliver to the URL of an attempt since that began.
+func (d *Dispatcher) leftBehind(a *attempt) bool {
+	if a.url == "" {
+		return false
+	}
+	first := &a.request.deliveries[0]
+	p, err := d.opts.Resolver.Profile(first.Event.Account, first.Target.ProfileID)
+	return err == nil && p.CreatedIndex == a.created && (p.URL != a.url || p.Pulls())
 }
 
 // dropPending drops obsolete deliveries from the front of a blocked lane, once

@@ -29,7 +29,7 @@ const (
 )
 
 // system is the actor of what the node does by itself.
-var system = model.Actor{Name: "system"}
+var system = model.Actor{Name: model.SystemActor}
 
 // openDelivery starts what takes events in and what delivers them.
 func (n *Node) openDelivery() (err error) {
@@ -71,7 +71,7 @@ func (n *Node) openDelivery() (err error) {
 
 	if n.dispatcher, err = dispatch.NewDispatcher(dispatch.DispatcherOptions{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Groups: n.outboxes, Attempts: n.attempts, Sender: n.sender, Resolver: n.resolver,
-		Subscriptions: n.index, Lease: gate{keyedLease{n.cluster, n.keys}, n.drainer}, Ownership: n.ownership, OnProfileGone: n.disableGone,
+		Subscriptions: n.index, Lease: gate{keyedLease{n.cluster, n.keys}, n.drainer}, Ownership: n.ownership, OnWebhookGone: n.disableGone,
 		OnNotice: n.notices.tell, Figures: n.stats, Tail: n.tail, Tracer: n.tracer,
 		MaxInFlight: n.cfg.DeliverySlots, SettleSpacing: dispatch.SettleSpacing, DrainTimeout: n.cfg.DrainTimeout / inFlightShare,
 		Registerer: n.reg, Logger: n.log,
@@ -104,21 +104,15 @@ func (n *Node) openDelivery() (err error) {
 	return nil
 }
 
-// disableGone disables a profile whose webhook answered 410. One that was created
-// since with the same id has another webhook.
-func (n *Node) disableGone(account, profileID string, createdIndex uint64) {
-	if p, err := n.resolver.Profile(account, profileID); err != nil || p.CreatedIndex != createdIndex {
-		return // it was deleted, or the node is stopping
-	}
+// disableGone disables a profile whose webhook answered 410, and tells its account once.
+func (n *Node) disableGone(account, profileID string, createdIndex uint64, url string) {
 	ctx, cancel := context.WithTimeout(context.Background(), upkeepTimeout)
 	defer cancel()
-	_, err := n.writer.UpdateProfile(ctx, system, model.AccountOf(account), profileID, model.ProfilePatch{
-		Enabled: model.Some(false), DisabledReason: model.Some("the webhook answered 410 Gone"),
-	})
-	if err == nil {
+	disabled, err := n.writer.DisableGone(ctx, model.AccountOf(account), profileID, createdIndex, url)
+	if disabled {
 		n.notices.tell(report.Notice{
 			Account: account, Name: event.NoticeDisabled, ProfileID: profileID, ID: "disabled-" + uuid.Must(uuid.NewV7()).String(),
-			Fields: map[string]any{"profileId": profileID, "reason": "the webhook answered 410 Gone"},
+			Fields: map[string]any{"profileId": profileID, "reason": model.ReasonGone},
 		})
 	}
 	if err != nil && model.CodeOf(err) != model.CodeNotFound {
