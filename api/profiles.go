@@ -103,7 +103,7 @@ func (s *Server) updateProfile(r *request) error {
 	}
 	patch.ResponseRegex.ApplyTo(&old.ResponseRegex)
 	r.warnOfRegex(refs.ProfileID, old.ResponseRegex)
-	return r.json(http.StatusOK, profileRef(refs.ProfileID, refs.SecurityID))
+	return r.json(http.StatusOK, s.offerReplay(refs, old, patch))
 }
 
 func (s *Server) deleteProfile(r *request) error {

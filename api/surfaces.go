@@ -27,6 +27,7 @@ func (s *Server) surfaceRoutes() []route {
 		s.deadLetterRoutes(),
 		s.replayRoutes(),
 		s.resendRoutes(),
+		s.missedRoutes(),
 		s.tailRoutes(),
 		s.pullRoutes(),
 		s.watchRoutes(),

@@ -292,6 +292,10 @@ func methods() map[string]method {
 			r, err := c.ForAccount("a").Resend(ctx, "d/1", "e&1")
 			return r.EventID, err
 		}, "POST /events/1/deliveries/d%2F1/resend?eventId=e%261&accountId=a", "", `{"eventId":"e&1"}`, "e&1"},
+		"Missed": {func(ctx context.Context, c *Client) (any, error) {
+			m, err := c.Missed(ctx, "p")
+			return m.DeadLetters, err
+		}, "GET /events/1/profiles/p/missed", "", `{"deadLetters":3}`, 3},
 		"RetryProfile": {func(ctx context.Context, c *Client) (any, error) {
 			return c.RetryProfile(ctx, "p")
 		}, "POST /events/1/profiles/p/retry", "", `{"pending":3}`, 3},

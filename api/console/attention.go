@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -76,7 +77,7 @@ func (o *overviewView) addAttention(v *visit) {
 		a.Rows = append(a.Rows, unmatchedRow(u))
 	}
 	for _, w := range h.Webhooks {
-		a.Rows = append(a.Rows, webhookRow(w))
+		a.Rows = append(a.Rows, v.webhookRow(w))
 	}
 	a.Rows = append(a.Rows, past...)
 	o.Attention = a
@@ -90,14 +91,21 @@ func unmatchedRow(u event.Unmatching) attentionRow {
 	}
 }
 
-func webhookRow(w event.WebhookHealth) attentionRow {
+func (v *visit) webhookRow(w event.WebhookHealth) attentionRow {
 	t := wordsOf(w)
 	row := attentionRow{Account: w.Account, Name: cmp.Or(w.AccountName, w.Account), Tone: t.tone, Trouble: t.word, What: t.what, Since: w.WaitingSince, Webhook: &w}
 	if w.Trouble == event.TroubleFailing && !w.LastSuccessAt.IsZero() {
 		row.Since = w.LastSuccessAt
 	}
 	if w.Trouble == event.TroubleDisabled {
-		row.Since, row.Reason = w.DisabledAt, t.why
+		row.Since = w.DisabledAt
+		_, row.Reason = haltOf(client.Profile{Enabled: new(false), DisabledReason: w.DisabledReason})
+		if w.DisabledReason != "" {
+			row.Tone = "bad"
+		}
+		if by := v.disabler(w.DisabledBy); by != "" {
+			row.What += " by " + by
+		}
 	}
 	return row
 }

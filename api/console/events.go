@@ -241,6 +241,7 @@ var outcomes = map[string]struct{ words, tone string }{
 	"auth":      {"No usable credentials", "bad"},
 	"blocked":   {"Address not allowed", "bad"},
 	"expired":   {"Expired", "bad"},
+	"disabled":  {"Kept while the profile was disabled", "warn"},
 }
 
 // outcome gives the words and the tone of an attempt's class.

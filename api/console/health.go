@@ -131,9 +131,12 @@ func (h *healthView) addStats(v *visit, read func() (client.Stats, error)) {
 // that is not known.
 func (h *healthView) state(p event.ProfileStats) (words, tone string) {
 	ok := p.Outcomes["ok"]
+	if h.Profile != nil {
+		if word, effect := haltOf(*h.Profile); word != "" {
+			return "The profile is " + word + ". " + effect, "warn"
+		}
+	}
 	switch {
-	case h.Profile != nil && h.Profile.Enabled != nil && !*h.Profile.Enabled:
-		return "Disabled: it gets no new events, and its pending deliveries wait until it is enabled again.", "warn"
 	case h.Verdict.Entry.Trouble != "":
 		return h.Verdict.Why, h.Verdict.Tone
 	case h.Profile != nil && h.Profile.Pulls():

@@ -34,6 +34,7 @@ type incident struct {
 	// Next is the next try; nil: it is under way, or there is none.
 	Next     *time.Time
 	Disabled bool
+	Paused   bool
 }
 
 // incidents returns the cards of the profiles that are failing, in the given order.
@@ -113,12 +114,12 @@ func (v *visit) recallIncident(api *client.Client, profileID string) (*event.Inc
 func incidentOf(account string, d event.DestinationState) incident {
 	in := incident{
 		Account: account, ProfileID: d.ProfileID, Incident: *d.Incident, Quote: quoteOf(d.Incident.Response),
-		Remedy: remedyFor(*d.Incident), Waiting: d.Pending, Disabled: d.Disabled,
+		Remedy: remedyFor(*d.Incident), Waiting: d.Pending, Disabled: d.Disabled, Paused: d.Paused,
 	}
 	if in.StatusCode != 0 && in.ErrorClass == "status" {
 		in.Error = http.StatusText(in.StatusCode)
 	}
-	if !d.Disabled && d.Pending > 0 {
+	if !d.Disabled && !d.Paused && d.Pending > 0 {
 		in.Next = stateOf(d).Until
 	}
 	return in

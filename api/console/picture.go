@@ -196,8 +196,8 @@ func drawProfile(pr client.Profile, subs beginning[channelSubscription], y int, 
 	g := pictureGroup{Profile: node{
 		Kind: kindProfile, ID: pr.ProfileID, Note: urlOf(pr), Href: at("/profiles/{}", pr.ProfileID), X: columnX(1), Off: !enabled(pr), Focus: about == focus{kindProfile, pr.ProfileID},
 	}}
-	if g.Profile.Off {
-		g.Profile.Note = "disabled · " + g.Profile.Note
+	if word, _ := haltOf(pr); word != "" {
+		g.Profile.Note = word + " · " + g.Profile.Note
 	}
 	shown := subs.first(leavesMost)
 	for i, s := range shown {

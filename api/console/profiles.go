@@ -14,7 +14,7 @@ import (
 
 func profileScreens() []screen {
 	const read, manage = model.ScopeSubscriptionsRead, model.ScopeSubscriptionsManage
-	return []screen{
+	return append(switchScreens(), []screen{
 		{
 			path: "/profiles", file: "profiles.html", title: "Notification profiles", scope: read,
 			nav: &navItem{group: navSubscriptions, label: "Notification profiles", icon: "hook", key: 'p', order: 2}, get: listProfiles,
@@ -22,10 +22,9 @@ func profileScreens() []screen {
 		{path: "/new-profile", file: "profile_form.html", title: "New notification profile", scope: manage, get: newProfile, post: createProfile},
 		{path: "/profiles/{id}", file: "profile.html", title: "Notification profile", scope: read, get: showProfile},
 		{path: "/profiles/{id}/edit", file: "profile_form.html", title: "Edit profile", scope: manage, get: editProfile, post: changeProfile},
-		{path: "/profiles/{id}/enabled", title: "Enable or disable", scope: manage, post: switchProfile},
 		{path: "/profiles/{id}/test", file: "profile_test.html", title: "Send a test event", scope: model.ScopeEventsTest, get: askProfileTest, post: sendProfileTest, anytime: true},
 		{path: "/profiles/{id}/delete", file: "setup_delete.html", title: "Delete", scope: manage, get: askDeleteProfile, post: deleteProfile},
-	}
+	}...)
 }
 
 // profilesView is the list of profiles.
@@ -58,6 +57,7 @@ type profileView struct {
 	YAML       string // for files
 	Signing    signingCard
 	On         bool
+	Halt       haltCard
 	Uses       []knob
 	Users      []channelSubscription
 	UsersTotal int
@@ -90,7 +90,7 @@ func showProfile(v *visit) (*answer, error) {
 		Profile: p, YAML: v.yaml(configfile.Objects{Profiles: []client.Profile{p}}), On: enabled(p), Uses: knobsOf(p), Users: users.Rows, UsersTotal: users.Total,
 		Picture: pictureOf(p, users, focus{kindProfile, p.ProfileID}), CanTest: v.can(model.ScopeEventsTest) && !p.Pulls(),
 		Signing: v.signingCard(at("/profiles/{}", p.ProfileID), model.ScopeSubscriptionsManage),
-		CAs:     v.authoritiesOf(p),
+		CAs:     v.authoritiesOf(p), Halt: v.haltCard(p),
 	}
 	if v.can(model.ScopeEventsRead) {
 		view.addStats(v)
@@ -273,18 +273,6 @@ func changeProfile(v *visit) (*answer, error) {
 		return nil, err
 	}
 	return a.titled("Edit %s", id), nil
-}
-
-// switchProfile enables or disables a profile.
-func switchProfile(v *visit) (*answer, error) {
-	id, on := v.param("id"), v.form().Has("enabled", "true")
-	if _, err := v.api.UpdateProfile(v.ctx(), id, client.ProfileUpdate{Enabled: model.Some(on)}); err != nil {
-		return nil, err
-	}
-	if on {
-		return v.done(at("/profiles/{}", id), "The profile %s delivers again; what waited for it goes out now.", id), nil
-	}
-	return v.done(at("/profiles/{}", id), "The profile %s is disabled: it gets no new events, and its pending deliveries wait until it is enabled again.", id), nil
 }
 
 // profileQuestion asks before a profile is deleted.

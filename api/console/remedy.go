@@ -70,7 +70,7 @@ func remedyForStatus(status int, path string) remedy {
 	case http.StatusMethodNotAllowed:
 		return editURL("POST requests are not accepted at " + path + ".")
 	case http.StatusGone:
-		return editURL("The webhook at " + path + " was removed. Enter its new URL, then check that the profile is enabled.")
+		return editURL("The webhook at " + path + " was removed. Enter its new URL, then enable the profile and replay what it has missed.")
 	case http.StatusUnauthorized, http.StatusForbidden:
 		return editSettings("The webhook denies access. Check the profile's credentials and the signing secret that the receiver uses.")
 	case http.StatusRequestEntityTooLarge:

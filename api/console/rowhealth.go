@@ -61,8 +61,8 @@ func (v *visit) webhooksOf(profiles []client.Profile) map[string]rowWebhook {
 	out := map[string]rowWebhook{}
 	for _, p := range profiles {
 		w := rowWebhook{ProfileID: p.ProfileID, URL: urlOf(p), Pulls: p.Pulls(), verdict: verdictOn(p.ProfileID)}
-		if !enabled(p) {
-			w.Words, w.Tone, w.Why = "disabled", "warn", sentence(p.DisabledReason)
+		if word, effect := haltOf(p); word != "" {
+			w.Words, w.Tone, w.Why = word, "warn", effect
 		}
 		out[p.ProfileID] = w
 	}

@@ -17,10 +17,7 @@ func selectables() []selectable {
 			{Verb: "Move", done: "moved", Icon: "hook", Effect: "From now on their events go to another profile. Deliveries that already wait stay with the old one.", ToProfile: true, do: moveSubscription},
 			deleting("Their events are no longer delivered, and their pending deliveries are dropped.", "Also delete the profiles and authentication settings that this leaves unused", dropSubscription),
 		}},
-		{"/profiles", "profile", "profiles", setup, append(
-			switching("Their deliveries wait until they are enabled again.", func(v *visit, id string, on bool) (any, error) {
-				return v.api.UpdateProfile(v.ctx(), id, client.ProfileUpdate{Enabled: model.Some(on)})
-			}),
+		{"/profiles", "profile", "profiles", setup, append(profileSwitches(),
 			deleting("Their pending deliveries are dropped. A profile that a subscription uses is not deleted.", "Also delete the authentication settings that this leaves unused", dropProfile),
 		)},
 		{"/authentication", "authentication setting", "authentication settings", setup, []bulkAction{

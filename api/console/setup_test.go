@@ -120,7 +120,7 @@ func shop() account {
 	orders.Retry = &client.RetryPolicy{Policy: "custom", Schedule: []int64{5, 30, 300, 3600}, MaxAttempts: 12, MaxAge: 86400}
 	orders.ResponseRegex = `2\d\d`
 	crm := profileNamed("crm", "https://crm.shop.example/api/v2/notifications", "shop-hmac", "")
-	crm.Enabled, crm.DisabledReason = &off, "the webhook answered 410 Gone"
+	crm.Enabled, crm.DisabledReason, crm.DisabledBy = &off, "the webhook answered 410 Gone", model.SystemActor
 	until := now.Add(20 * time.Hour)
 	return account{
 		subs: map[string][]client.Subscription{
@@ -237,6 +237,7 @@ func setupFixtures() []fixture {
 	one("/profiles/{id}", "/profiles/orders-hook", "1\u202f200 attempts", "orders-whatsapp", "5s, 30s, 5m, 1h", "shop-client")
 	also("/profiles/{id}", "/profiles/crm", "disabled", "410 Gone")
 	one("/profiles/{id}/edit", "/profiles/orders-hook/edit", "X-Source: belfry", "5s 30s 5m 1h")
+	one("/profiles/{id}/disable", "/profiles/orders-hook/disable", "cannot be sent later")
 	one("/profiles/{id}/test", "/profiles/orders-hook/test", "SMS DELIVERY")
 	one("/profiles/{id}/delete", "/profiles/orders-hook/delete", "This is not possible now", "SMS · orders-sms", "WHATSAPP · orders-whatsapp")
 	one("/profiles/{id}/signing-secret/rotate", "/profiles/orders-hook/signing-secret/rotate", "One week")

@@ -113,13 +113,17 @@ func (s *statusLine) addDeliveries() {
 		s.add("warn", "", "The latest figures may be incomplete.", "")
 	}
 	s.addRefusals(h.Health, all)
+	if h.Disabled > 0 {
+		s.add("bad", at("/"), plural(h.Disabled, "profile was", "profiles were")+" disabled after a 410.", "")
+	}
 	switch {
 	case h.Failing > 0:
 		s.add("bad", at("/"), plural(h.Failing, "webhook is", "webhooks are")+" failing.", "")
 	case h.Degraded > 0:
 		s.add("warn", at("/"), "Some deliveries to "+plural(h.Degraded, "webhook", "webhooks")+" have failed.", "")
-	case len(h.Webhooks) > 0:
+	case slices.ContainsFunc(h.Webhooks, func(w event.WebhookHealth) bool { return w.Pending > 0 }):
 		s.add("warn", at("/"), "Deliveries are delayed.", number(h.Pending)+" waiting")
+	case h.Disabled > 0:
 	case all:
 		s.add("ok", "", "No webhook is failing in any account.", "")
 	default:

@@ -152,6 +152,7 @@ type subscriptionView struct {
 	Through client.Profile
 	URL     string
 	On      bool
+	Halt    haltCard
 	Picture *picture
 	// MatchHref asks what an event that fits would go to.
 	MatchHref string
@@ -166,6 +167,7 @@ func showSubscription(v *visit) (*answer, error) {
 		return nil, err
 	}
 	view := subscriptionView{channelSubscription: s, YAML: v.yaml(configfile.Objects{Subscriptions: []client.ChannelSubscription{{Channel: s.Channel, Subscription: s.Subscription}}}), Through: p, URL: urlOf(p), On: enabled(p), CanMatch: v.can(model.ScopeEventsRead), MatchHref: address(at("/match"), sampleOf(s))}
+	view.Halt.Word, view.Halt.Effect = haltOf(p)
 	for _, e := range s.Events {
 		view.EventTexts = append(view.EventTexts, eventText(e))
 	}

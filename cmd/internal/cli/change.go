@@ -207,6 +207,9 @@ func (x *objects) update(ctx context.Context, id string, change map[string]any, 
 		}
 		break
 	}
+	if enabled, ok := change["enabled"]; ok && x.k.name == "profile" {
+		defer noteSwitch(ctx, x.o, x.r, x.client, id, enabled != false)
+	}
 	return x.r.done(x.o, "%s %s was changed", x.k.name, harmless(id))
 }
 

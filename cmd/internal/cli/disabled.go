@@ -1,6 +1,13 @@
 package cli
 
-import "example.com/belfry/dispatch/event"
+import (
+	"context"
+	"strings"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/dispatch/event"
+)
 
 // disabling says who disabled a profile, when and why, and what becomes of its events.
 func (r *remote) disabling(x event.WebhookHealth) string {
@@ -17,4 +24,41 @@ func (r *remote) disabling(x event.WebhookHealth) string {
 		return text + ". New events are skipped and cannot be sent later."
 	}
 	return text + ": " + harmless(x.DisabledReason) + ". Correct its URL and enable it; that offers to replay what was kept."
+}
+
+// noteSwitch says what follows from a change that disabled or enabled a profile: that events are
+// skipped, or how to replay those that it has missed. The change is made, so it never fails.
+func noteSwitch(ctx context.Context, o *Options, r *remote, c *client.Client, profileID string, enabled bool) {
+	if !enabled {
+		_ = o.note("while a person has profile %s disabled, its new events are skipped and cannot be sent later; --paused keeps them", harmless(profileID))
+		return
+	}
+	m, err := c.Missed(ctx, profileID)
+	if err != nil || m.DeadLetters == 0 { // the key may not read events, or the node is older
+		return
+	}
+	command := "belfry replay start --profile " + shellWord(profileID) + " --from " + m.Filter.From.UTC().Format(time.RFC3339Nano)
+	if r.account != "" {
+		command += " --account " + shellWord(r.account)
+	}
+	_ = o.note("profile %s has missed events since its webhook answered 410 (dead letters: %d); to send them, run\n  %s", harmless(profileID), m.DeadLetters, command)
+}
+
+// noteSwitches is noteSwitch for the changes of a configuration.
+func noteSwitches(ctx context.Context, o *Options, r *remote, c *client.Client, changes []client.ConfigurationChange) {
+	for _, x := range changes {
+		for _, m := range x.Members {
+			if m.Member == "enabled" { // only profiles have it
+				noteSwitch(ctx, o, r, c, x.ID, string(m.After) != "false")
+			}
+		}
+	}
+}
+
+// shellWord quotes an id unless every shell takes it as it is.
+func shellWord(id string) string {
+	if strings.Trim(id, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.") == "" {
+		return id
+	}
+	return "'" + strings.ReplaceAll(harmless(id), "'", `'\''`) + "'"
 }

@@ -228,6 +228,7 @@ func applySet(ctx context.Context, o *Options, r *remote, c *client.Client, set 
 	if changes, err = c.ApplyConfiguration(client.IfMatch(ctx, tag), body); err != nil {
 		return err
 	}
+	defer noteSwitches(ctx, o, r, c, changes)
 	if deleted > 0 && !yes {
 		return nil // shown before
 	}

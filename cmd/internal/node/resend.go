@@ -2,9 +2,10 @@ package node
 
 import (
 	"context"
+	"time"
 
-	"example.com/belfry/api"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/query"
 	"example.com/belfry/fsm/model"
 )
 
@@ -40,7 +41,7 @@ func (d replayDuty) Run(ctx context.Context, _ uint64) error {
 }
 
 type tenantResender struct {
-	all api.Resender
+	all *query.Service
 	tenants
 }
 
@@ -52,4 +53,9 @@ func (t tenantResender) Resend(ctx context.Context, account, deliveryID, eventID
 // Retry implements api.Resender.
 func (t tenantResender) Retry(ctx context.Context, account, profileID string) (int, error) {
 	return t.all.Retry(ctx, t.name(account), profileID)
+}
+
+// Missed implements api.MissedEvents.
+func (t tenantResender) Missed(account, profileID string, since time.Time) event.Missed {
+	return t.all.Missed(t.name(account), profileID, since)
 }

@@ -1,0 +1,68 @@
+package api
+
+import (
+	"net/http"
+	"time"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// MissedEvents knows what profiles have missed because their webhook answered 410. A Resender may
+// implement it; otherwise nothing is offered.
+type MissedEvents interface {
+	// Missed reads this node's replica. since is when the profile was created.
+	Missed(account, profileID string, since time.Time) event.Missed
+}
+
+type (
+	// missedOut offers a replay: Filter is that of a request to ReplayURL.
+	missedOut struct {
+		event.Missed
+		ReplayURL string `json:"replayUrl,omitempty"`
+	}
+	updatedProfile struct {
+		idOnlyProfile
+		Missed missedOut `json:"missed,omitzero"`
+	}
+)
+
+func (s *Server) missedRoutes() []route {
+	return []route{{method: http.MethodGet, path: "/events/1/profiles/{profileId}/missed", scope: model.ScopeEventsRead, handle: s.showMissed}}
+}
+
+func (s *Server) showMissed(r *request) error {
+	account, err := r.onlyAccount()
+	if err != nil {
+		return err
+	}
+	id := r.param("profileId")
+	if model.CheckID(id) != "" {
+		return errNoProfile()
+	}
+	p, err := s.o.Reader.Profile(account, id)
+	if err != nil {
+		return notFoundAs(err, errNoProfile())
+	}
+	return r.json(http.StatusOK, s.missed(p))
+}
+
+func (s *Server) missed(p model.Profile) (out missedOut) {
+	if of, ok := s.o.Resender.(MissedEvents); ok {
+		out.Missed = of.Missed(p.Account, p.ID, p.CreatedAt)
+	}
+	if out.DeadLetters > 0 {
+		out.ReplayURL = replaysPath
+	}
+	return out
+}
+
+// offerReplay is the answer to a change of a profile. If that enabled it, it says what there is to replay.
+func (s *Server) offerReplay(refs model.Refs, old model.Profile, patch model.ProfilePatch) updatedProfile {
+	out := updatedProfile{idOnlyProfile: profileRef(refs.ProfileID, refs.SecurityID)}
+	if patch.Enabled.Set && (patch.Enabled.Null || patch.Enabled.Value) {
+		out.Missed = s.missed(old)
+		out.Missed.Filter.To = time.Time{} // this node may not have the last ones yet
+	}
+	return out
+}
