@@ -23,6 +23,11 @@ const maxExplained = 5
 // INV index-explain-agrees: there are no reasons exactly when a table of s
 // matches e.
 func Explain(s *model.Subscription, e *event.Event) (reasons []string) {
+	return (&Filters{}).Explain(s, e)
+}
+
+// Explain is the function of that name as a part of f.Work.
+func (f *Filters) Explain(s *model.Subscription, e *event.Event) (reasons []string) {
 	if s.Account != e.Account {
 		return []string{"account: belongs to another account"} // do not reveal anything about it
 	}
@@ -42,7 +47,7 @@ func Explain(s *model.Subscription, e *event.Event) (reasons []string) {
 		reasons = append(reasons, r)
 	}
 	if len(reasons) == 0 && s.Filter != "" { // as in a table, only after all else has matched
-		if why := expr.NewFilter(s.Filter).Explain(expr.NewInput(e)); why != "" {
+		if why := expr.NewFilter(s.Filter).Explain(f.Work.Input(e)); why != "" {
 			reasons = append(reasons, "filter: "+why)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/fsm/model"
 )
@@ -21,11 +22,11 @@ func (s *Service) TestProfile(ctx context.Context, account, profileID, channel, 
 }
 
 // Match explains, from this node's config, where an event would go.
-func (s *Service) Match(_ context.Context, e *event.Event) (event.MatchReport, error) {
-	var r event.MatchReport
+func (s *Service) Match(ctx context.Context, e *event.Event) (r event.MatchReport, err error) {
+	filters := index.Filters{Work: s.o.Processors.Begin(ctx, e.Account, expr.ForPeople)}
+	defer func() { err = cmp.Or(filters.Work.End(), err) }()
 	table := s.o.Index.Snapshot()
 	matched := map[string]bool{}
-	var filters index.Filters
 	for _, t := range table.MatchWith(nil, e, &filters) {
 		note := ""
 		if p, err := s.o.Config.Profile(e.Account, t.ProfileID); err == nil {
@@ -53,7 +54,7 @@ func (s *Service) Match(_ context.Context, e *event.Event) (event.MatchReport, e
 			r.More = true
 			return r, nil
 		}
-		reasons := index.Explain(&sub, e)
+		reasons := filters.Explain(&sub, e)
 		if p, err := s.o.Config.Profile(e.Account, sub.ProfileID); err == nil && p.Intake() == model.IntakeSkip {
 			reasons = append(reasons, "profile: is disabled, so new events are skipped and cannot be sent later")
 		}

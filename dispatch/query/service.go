@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/stats"
@@ -60,6 +61,9 @@ type Config interface {
 
 // Options says whom a Service asks.
 type Options struct {
+	// Processors are shared by the expressions of all accounts; nil: they take no turns.
+	Processors *expr.Processors
+
 	// NodeID is this node's.
 	NodeID string
 	// Caller asks the other nodes, and Peers gives their ids.
