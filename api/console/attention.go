@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -92,20 +91,14 @@ func unmatchedRow(u event.Unmatching) attentionRow {
 }
 
 func (v *visit) webhookRow(w event.WebhookHealth) attentionRow {
+	w.DisabledBy = v.disabler(w.DisabledBy)
 	t := wordsOf(w)
 	row := attentionRow{Account: w.Account, Name: cmp.Or(w.AccountName, w.Account), Tone: t.tone, Trouble: t.word, What: t.what, Since: w.WaitingSince, Webhook: &w}
 	if w.Trouble == event.TroubleFailing && !w.LastSuccessAt.IsZero() {
 		row.Since = w.LastSuccessAt
 	}
 	if w.Trouble == event.TroubleDisabled {
-		row.Since = w.DisabledAt
-		_, row.Reason = haltOf(client.Profile{Enabled: new(false), DisabledReason: w.DisabledReason})
-		if w.DisabledReason != "" {
-			row.Tone = "bad"
-		}
-		if by := v.disabler(w.DisabledBy); by != "" {
-			row.What += " by " + by
-		}
+		row.Since, row.Reason = w.DisabledAt, t.why
 	}
 	return row
 }

@@ -26,9 +26,9 @@ func haltOf(p client.Profile) (word, effect string) {
 	case !enabled(p) && p.DisabledReason == "":
 		return "disabled", skipsEvents
 	case !enabled(p) && p.Paused:
-		return "disabled", sentence(p.DisabledReason) + " Events wait until the profile is enabled and resumed."
+		return "disabled", sentence(p.DisabledReason) + ". Events wait until the profile is enabled and resumed."
 	case !enabled(p):
-		return "disabled", sentence(p.DisabledReason) + " New events are kept as dead letters, to be replayed when the profile is enabled."
+		return "disabled", sentence(p.DisabledReason) + ". New events are kept as dead letters, to be replayed when the profile is enabled."
 	case p.Paused:
 		return "paused", "Events wait, new ones too, until the profile is resumed."
 	}

@@ -52,7 +52,7 @@ type WebhookHealth struct {
 	ProfileID   string  `json:"profileId"`
 	Trouble     Trouble `json:"trouble"`
 	Pending     int     `json:"pending"`
-	Dead        int     `json:"dead"` // within HealthWindow
+	Dead        int     `json:"dead"` // within HealthWindow, or all that it has Missed while belfry has it disabled
 	// WaitingSince, Channel and Event are of the oldest pending delivery.
 	WaitingSince time.Time `json:"waitingSince,omitzero"`
 	Channel      string    `json:"channel,omitempty"`

@@ -57,6 +57,9 @@ func (t *Table) Halted(account string) iter.Seq2[string, string] {
 	}
 }
 
+// Switches is a number that changes when a profile of Halted does.
+func (t *Table) Switches() uint64 { return t.switches }
+
 // switched records whether a profile is disabled or paused. p is zero for one that was deleted.
 func (u *update) switched(account, id string, p *model.Profile) {
 	hash := u.t.profileHash(account, id)
@@ -64,10 +67,12 @@ func (u *update) switched(account, id string, p *model.Profile) {
 		u.t.profiles.drop(u.edit, ref)
 		u.t.halted.remove(u.edit, entry{hash, ref})
 		u.t.off--
+		u.t.switches++
 	}
 	if p.Halted() {
 		ref := u.t.profiles.put(u.edit, halted{strings.Clone(account), strings.Clone(id), p.Intake()})
 		u.t.halted.insert(u.edit, entry{hash, ref})
 		u.t.off++
+		u.t.switches++
 	}
 }

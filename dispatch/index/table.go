@@ -31,7 +31,8 @@ type Table struct {
 
 	halted   trie // of profiles that are disabled or paused
 	profiles wide[halted]
-	off      int // how many they are
+	off      int    // how many they are
+	switches uint64 // see Switches
 }
 
 // shard holds the subscriptions of one account and channel.

@@ -14,6 +14,7 @@ type halt struct {
 	trouble    event.Trouble
 	by, reason string
 	at         time.Time
+	missed     int // dead letters, if belfry has disabled it
 }
 
 // halted yields the disabled and the paused profiles of an account, or of all for "". They come
@@ -37,11 +38,30 @@ func (s *Service) halted(account string) iter.Seq2[stats.Webhook, halt] {
 				h.trouble, h.reason = event.TroubleDisabled, p.DisabledReason
 				h.by, h.at = p.Disabling()
 			}
+			if h.reason != "" {
+				h.missed = s.Missed(a.EventName(), id, p.CreatedAt).DeadLetters
+				if !s.keeps() {
+					h.at = time.Time{} // which tells pages not to promise that
+				}
+			}
 			if !yield(stats.Webhook{Account: a.EventName(), ProfileID: id}, h) {
 				return
 			}
 		}
 	}
+}
+
+// keeps reports whether events are kept for profiles that belfry has disabled.
+func (s *Service) keeps() bool {
+	return s.o.Outbox == nil || s.o.Outbox.Store(0).Level() >= model.LevelThree
+}
+
+// switches changes when a profile is disabled, enabled, paused or resumed, which pages show at once.
+func (s *Service) switches() uint64 {
+	if s.o.Index == nil {
+		return 0
+	}
+	return s.o.Index.Snapshot().Switches()
 }
 
 // Missed is outbox.Set.Missed of this node's replicas.
@@ -56,7 +76,7 @@ func (s *Service) haltNote(p *model.Profile) string {
 		return "the profile is paused: the event waits until it is resumed"
 	case !p.Disabled:
 		return ""
-	case s.o.Outbox != nil && s.o.Outbox.Store(0).Level() < model.LevelThree:
+	case !s.keeps():
 		return "belfry has disabled the profile, and the event is skipped: it is kept only once all nodes run this version"
 	}
 	return "belfry has disabled the profile: the event is kept as a dead letter, to be replayed when the profile is enabled"

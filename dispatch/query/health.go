@@ -25,8 +25,9 @@ const (
 
 // overall is the latest health of all accounts, which every page of every operator asks for.
 type overall struct {
-	mu     sync.Mutex
-	health event.Health
+	mu       sync.Mutex
+	health   event.Health
+	switches uint64 // of the index that it was made with
 }
 
 // Health says what needs attention in an account, or in all for "". It asks no other
@@ -38,12 +39,12 @@ func (s *Service) Health(account string) (event.Health, error) {
 	}
 	s.overall.mu.Lock()
 	defer s.overall.mu.Unlock()
-	if s.o.Now().Sub(s.overall.health.At).Abs() >= healthFor {
+	if switches := s.switches(); switches != s.overall.switches || s.o.Now().Sub(s.overall.health.At).Abs() >= healthFor {
 		h, err := s.health("")
 		if err != nil {
 			return h, err
 		}
-		s.overall.health = h
+		s.overall.health, s.overall.switches = h, switches
 	}
 	return s.overall.health, nil
 }
@@ -172,7 +173,7 @@ func (c *suspect) trouble() event.Trouble {
 // describe reads the oldest delivery, which may be on disk.
 func (c *suspect) describe() (event.WebhookHealth, error) {
 	w := event.WebhookHealth{
-		Account: c.Account, ProfileID: c.ProfileID, Trouble: troubles[c.rank], Pending: c.pending, Dead: c.latest.Dead, LastSuccessAt: c.latest.Success,
+		Account: c.Account, ProfileID: c.ProfileID, Trouble: troubles[c.rank], Pending: c.pending, Dead: max(c.latest.Dead, c.halt.missed), LastSuccessAt: c.latest.Success,
 		DisabledBy: c.halt.by, DisabledAt: c.halt.at, DisabledReason: c.halt.reason,
 	}
 	if c.pending == 0 {

@@ -1,0 +1,65 @@
+package query
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/model"
+)
+
+// switchboard has the profile p of each account.
+type switchboard struct {
+	Config
+	of map[string]model.Profile
+}
+
+func (b switchboard) Profile(account, _ string) (model.Profile, error) { return b.of[account], nil }
+
+// switchView is a switchboard as the index reads it.
+type switchView struct {
+	model.View
+	of map[string]model.Profile
+}
+
+func (v switchView) Profile(account, _ string) (model.Profile, bool) { return v.of[account], true }
+
+// Health needs no figures to list them, so a restart or the passing of time changes nothing.
+func TestHealth_haltedProfiles(t *testing.T) {
+	t.Parallel()
+	c := newTwoNodes(t)
+	n, of, at := c.peers["n1"], map[string]model.Profile{}, c.now
+	n.o.Config, n.o.Index = switchboard{of: of}, index.New()
+	set := func(account string, p model.Profile) {
+		of[account] = p
+		n.o.Index.Committed(switchView{of: of}, model.ChangeSet{Changes: []model.Change{{Entity: model.EntityProfile, Account: account, ID: "p"}}})
+	}
+	want := func(account string, disabled int, rows ...string) {
+		t.Helper()
+		h, err := n.Health(account)
+		var got []string
+		for _, w := range h.Webhooks {
+			got = append(got, fmt.Sprintf("%s %s dead=%d by=%s dated=%v", w.Account, w.Trouble, w.Dead, w.DisabledBy, w.DisabledAt.Equal(at)))
+		}
+		if err != nil || !slices.Equal(got, rows) || h.Disabled != disabled || h.Failing != 0 {
+			t.Errorf("got %q, want %q: %+v, %v", got, rows, h, err)
+		}
+	}
+	set("off", model.Profile{Disabled: true, DisabledBy: "user:ann", DisabledAt: at})
+	set("held", model.Profile{Paused: true})
+	set("shop", model.Profile{Disabled: true, DisabledReason: model.ReasonGone, Meta: model.Meta{UpdatedAt: at}}) // as feature level 2 stores it
+	want("shop", 1, "shop DISABLED dead=0 by=system dated=false")
+	c.groups.Must(0, &outbox.Raise{Level: model.LevelThree})
+	c.groups.Must(0, &outbox.Accept{At: c.now, Events: []outbox.AcceptedEvent{
+		{Event: event.Event{Account: "shop", ID: "e"}, Targets: []outbox.Target{{DeliveryID: "d", ProfileID: "p"}}, Kept: []int{0}},
+	}})
+	c.now = c.now.Add(48 * time.Hour)
+	const held, off = "held PAUSED dead=0 by= dated=false", "off DISABLED dead=0 by=user:ann dated=true"
+	want("", 1, "shop DISABLED dead=1 by=system dated=true", held, off)
+	set("shop", model.Profile{})
+	want("", 0, held, off)
+}
