@@ -1,11 +1,14 @@
 package cluster_test
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"example.com/belfry/cluster"
 )
 
 // awaitReady returns in the millisecond in which a node is ready.
@@ -91,4 +94,32 @@ func TestReady_waitsForNoDeadNode(t *testing.T) {
 		s.awaitReady("n6")
 		s.Close()
 	})
+}
+
+// TestReady_movesInTurn: INV cluster-ready-is-seated. Each node may move the moment the one before
+// is ready at its new address: the others have that on their disks by then, and not only from reports.
+func TestReady_movesInTurn(t *testing.T) {
+	t.Parallel()
+	for _, order := range [][]string{{"n2", "n3", "n1"}, {"n2", "n1", "n3"}, {"n1", "n2", "n3"}} {
+		t.Run(strings.Join(order, " "), func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				moved := map[string]string{}
+				s := newSim(t, 3, changed(func(o *cluster.Options) { o.PeerListen = cmp.Or(moved[o.NodeID], o.PeerListen) }))
+				for _, id := range order {
+					s.Crash(id)
+					moved[id] = id + ":7"
+					s.Start(id)
+					s.awaitReady(id)
+					for _, at := range s.Running() {
+						if got := s.config(at).AddressForTest(id); got != moved[id] {
+							t.Errorf("%s is ready at %s, and %s would dial %s after a start", id, moved[id], at, got)
+						}
+					}
+				}
+				s.WaitVoters(3)
+				s.Close()
+			})
+		})
+	}
 }
