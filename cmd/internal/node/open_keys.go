@@ -73,6 +73,9 @@ func (n *Node) leaveAsStranger(ctx context.Context) error {
 	if !n.keys.leaves.Load() {
 		return nil
 	}
+	// The dispatcher has stopped. A node that has its vote already is drained first, and
+	// would wait for its answer for longer than it may take to leave.
+	n.waker.attach(nil)
 	ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
 	defer cancel()
 	if err := n.cluster.Leave(ctx); err != nil {
