@@ -13,6 +13,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"example.com/belfry/fsm/model"
 )
 
 //go:embed templates
@@ -127,6 +129,8 @@ func funcs(a *assets) template.FuncMap {
 		"lower":   strings.ToLower,
 		"human":   human,
 		"channel": channelTitle,
+
+		"laxRegex": model.ResponseRegexWarning,
 		"fieldID": func(name string) string {
 			return fieldID(name)
 		},
