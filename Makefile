@@ -24,7 +24,7 @@ export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
 GO_BUILD  = go build -ldflags '-X main.version=$(VERSION)'
 GENERATED = docs/configuration.md
 
-.PHONY: help build install dist image binaries bin/share run cluster test test-full test-more interop browser screenshots race sim chaos chaos-smoke drills mutants figures fuzz bench bench-check cover lint generate
+.PHONY: help build install dist image binaries bin/share run cluster test test-full test-more interop browser kube screenshots race sim chaos chaos-smoke drills mutants figures fuzz bench bench-check cover lint generate
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-11s %s\n", $$1, $$2}' Makefile
 build: ## build bin/belfry
@@ -50,13 +50,15 @@ test: ## vet, all Go tests and the chaos smoke run; needs only Go (under ten min
 test-full: test test-more ## the same, then the race detector, the chart, interop and browser; installs what they need (half an hour)
 test-more:
 	CGO_ENABLED=1 go test $(RACEFLAGS) -short -timeout 10m $(RACE)
-	go -C deploy/tools test -timeout 10m ./...
+	go -C deploy/tools test -count=1 -timeout 10m ./...
 	$(MAKE) interop
 	$(MAKE) browser
 interop: ## webhooks and the API against a real nginx, webhooks against Node.js, Python, OpenSSL, an OAuth server and libraries that verify signatures, installed under .tools, clients generated from the API document, CloudEvents SDKs, the commands of the manual and of /docs, and the Debian package (part of test-full)
 	go test -tags interop -run Interop -count=1 -timeout 10m ./dispatch/webhook ./cmd/internal/node ./cmd/belfry
 browser: ## the console in a headless Chromium, installed from Debian when missing (part of test-full)
 	go test -tags browser -run Browser -parallel 4 -count=1 -timeout 25m ./api/console ./cmd/internal/node
+kube: ## the Helm chart with Helm 3 and 4 against a real kube-apiserver, installed under .tools with micromamba
+	go -C deploy/tools test -tags kube -run Kube -count=1 -timeout 40m ./chart
 screenshots: ## pictures of the console's screens, light and dark, in docs/screenshots
 	BELFRY_SCREENSHOTS=$(CURDIR)/docs/screenshots go test -tags browser -run 'Browser_(screenshots|keyShownOnce|signingSecretRevealed)' -parallel 4 -count=1 -timeout 15m ./api/console
 race: ## the whole test suite under the race detector
@@ -89,7 +91,7 @@ cover: ## coverage of the tests, in cover/index.html
 generate: ## write the generated files again
 	go generate ./...
 lint: $(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION) $(TOOLS)/govulncheck-$(GOVULNCHECK_VERSION) ## linters, vet for darwin, tidy go.mod, generated files, known vulnerabilities
-	go mod tidy -diff && go -C deploy/tools mod tidy -diff && go -C deploy/tools vet ./...
+	go mod tidy -diff && go -C deploy/tools mod tidy -diff && go -C deploy/tools vet -tags kube ./...
 	sha256sum $(GENERATED) > $(TOOLS)/generated && $(MAKE) generate && sha256sum --check --quiet $(TOOLS)/generated
 	$(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION) run ./...
 	GOOS=darwin GOARCH=arm64 go vet ./...
