@@ -4,6 +4,8 @@ package node
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"example.com/belfry/api/console/browsertest"
@@ -30,6 +32,7 @@ func TestBrowser_roundTrip(t *testing.T) {
 			save()
 		}
 	})
+	a.objects = slices.DeleteFunc(a.objects, func(o tripObject) bool { return !strings.HasSuffix(o.id, "1") }) // some of each kind: a browser is slow
 	a.oneMember(func(o tripObject) {
 		u.Go(a.url + "/console" + o.form())
 		u.Until(fmt.Sprintf(`(document.getElementById("f-%s").value = %q, true)`, o.kind.field, o.kind.typed)) // pull profiles hide theirs

@@ -3,6 +3,7 @@ package node
 import (
 	"bytes"
 	"io"
+	"maps"
 	"mime/multipart"
 	"net/http"
 	"net/http/cookiejar"
@@ -78,9 +79,15 @@ func submitted(n *html.Node) (string, bool) {
 	return strings.NewReplacer("\n", "", "\r", "").Replace(value), true
 }
 
-// page reads an answer, and gives its main part.
-func (u formUser) page(res *http.Response, err error) *html.Node {
+// page makes a request, and gives the main part of the page that it leads to, and its address.
+func (u formUser) page(method, address, media string, body io.Reader) (*html.Node, *url.URL) {
 	u.t.Helper()
+	req, err := http.NewRequestWithContext(u.t.Context(), method, address, body)
+	if err != nil {
+		u.t.Fatal(err)
+	}
+	req.Header.Set("Content-Type", media)
+	res, err := u.http.Do(req)
 	if err != nil {
 		u.t.Fatal(err)
 	}
@@ -94,19 +101,19 @@ func (u formUser) page(res *http.Response, err error) *html.Node {
 			if res.StatusCode != http.StatusOK {
 				u.t.Errorf("%s %s: %d\n%.500s", res.Request.Method, res.Request.URL, res.StatusCode, strings.TrimSpace(htmlText(n)))
 			}
-			return n
+			return n, res.Request.URL
 		}
 	}
 	u.t.Fatalf("%s: %d, and no page", res.Request.URL, res.StatusCode)
-	return nil
+	return nil, nil
 }
 
 // submit opens a page, types into its first form and sends it. It gives the text of the answer.
 func (u formUser) submit(address string, typed url.Values) string {
 	u.t.Helper()
-	res, err := u.http.Get(address) //nolint:bodyclose // page closes it
+	page, at := u.page(http.MethodGet, address, "", nil)
 	var form *html.Node
-	for n := range u.page(res, err).Descendants() {
+	for n := range page.Descendants() {
 		if method, _ := htmlAttr(n, "method"); form == nil && method == "post" {
 			form = n
 		}
@@ -121,11 +128,9 @@ func (u formUser) submit(address string, typed url.Values) string {
 			values.Add(name, strings.NewReplacer("\r\n", "\r\n", "\r", "\r\n", "\n", "\r\n").Replace(value))
 		}
 	}
-	for name := range typed {
-		values[name] = typed[name]
-	}
+	maps.Copy(values, typed)
 	action, _ := htmlAttr(form, "action")
-	to, err := res.Request.URL.Parse(action)
+	to, err := at.Parse(action)
 	if err != nil {
 		u.t.Fatal(err)
 	}
@@ -141,5 +146,6 @@ func (u formUser) submit(address string, typed url.Values) string {
 		w.Close()
 		media, body = w.FormDataContentType(), &b
 	}
-	return htmlText(u.page(u.http.Post(to.String(), media, body))) //nolint:bodyclose // page closes it
+	page, _ = u.page(http.MethodPost, to.String(), media, body)
+	return htmlText(page)
 }
