@@ -4,6 +4,7 @@ package node
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -17,6 +18,12 @@ func TestBrowser_roundTrip(t *testing.T) {
 	var chromium browsertest.Browser
 	t.Cleanup(chromium.Close)
 	a, tab := newTripWorld(t).filled(t), chromium.Tab(t)
+	for _, o := range slices.Backward(a.objects) {
+		if a.temporary(o) { // they would expire while a slow browser works
+			a.ok(a.api.Do(t.Context(), http.MethodDelete, o.path(), nil, nil))
+		}
+	}
+	a.objects = slices.DeleteFunc(a.objects, a.temporary)
 	u := tab.ByMouse(t)
 	u.Go(a.url + "/console/sign-in")
 	u.Fill("#f-key", a.key)
