@@ -29,8 +29,9 @@ type Freshness interface {
 	// Fresh reports whether local reads of the config show every change that was answered,
 	// on any node. It does not wait.
 	Fresh() bool
-	// Refresh makes them do so, before events are accepted. CodeUnavailable: it cannot.
-	Refresh(ctx context.Context) error
+	// Refresh makes them do so, before events are accepted with the context that it returns.
+	// CodeUnavailable: it cannot.
+	Refresh(ctx context.Context) (context.Context, error)
 }
 
 // refresh brings a node that changes have passed over up to date, and checks the
@@ -40,11 +41,13 @@ func (r *request) refresh() error {
 	if !ok || f.Fresh() {
 		return nil
 	}
-	if err := f.Refresh(r.ctx()); err != nil {
+	ctx, err := f.Refresh(r.ctx())
+	if err != nil {
 		return err
 	}
+	r.http = r.http.WithContext(ctx)
 	acting := r.caller // maybe in another account
-	err := r.s.authenticate(r)
+	err = r.s.authenticate(r)
 	r.caller = acting
 	return err
 }

@@ -74,7 +74,9 @@ type passedOver struct{ *fakeCluster }
 
 func (passedOver) Fresh() bool { return false }
 
-func (p passedOver) Refresh(ctx context.Context) error { return p.Linearize(ctx) }
+func (p passedOver) Refresh(ctx context.Context) (context.Context, error) {
+	return ctx, p.Linearize(ctx)
+}
 
 // TestPassedOver: a node that is not fresh catches up before it refuses credentials or accepts
 // events, and never calls a key unknown without having done so.

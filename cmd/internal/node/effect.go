@@ -60,9 +60,22 @@ func (f founded) Fresh() bool { return f.node.Fresh() && f.begun() }
 
 // Refresh implements api.Freshness. A node that has been without the leader for long does
 // not wait for it: the publisher refuses at once.
-func (f founded) Refresh(ctx context.Context) error {
-	if f.node.Fresh() || f.current() != nil {
-		return nil //nolint:nilerr // the publisher counts and returns it
+func (f founded) Refresh(ctx context.Context) (context.Context, error) {
+	if f.current() != nil {
+		return ctx, nil //nolint:nilerr // the publisher counts and returns it
 	}
-	return f.node.Refresh(ctx)
+	return context.WithValue(ctx, refreshed{}, true), f.node.Refresh(ctx)
+}
+
+// refreshed marks the context of a request for which the leader was asked.
+type refreshed struct{}
+
+// refreshOnce is publish.Options.Refresh.
+func refreshOnce(c *cluster.Node) func(context.Context) error {
+	return func(ctx context.Context) error {
+		if ctx.Value(refreshed{}) != nil {
+			return nil
+		}
+		return c.Refresh(ctx)
+	}
 }

@@ -88,7 +88,7 @@ func (n *Node) openDelivery() (err error) {
 	close(n.canAsk)
 	if n.publisher, err = publish.New(publish.Options{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Index: n.index, Groups: n.outboxes, IdempotencyWindow: n.cfg.IdempotencyWindow, Accepted: n.stats.Accepted,
-		Staleness: n.cluster.StateAge, Refresh: n.cluster.Refresh, Tail: n.tail, Figures: n.stats, OnNotice: n.notices.tell, First: n.questions.Event, Unmatched: n.keepUnmatched,
+		Staleness: n.cluster.StateAge, Refresh: refreshOnce(n.cluster), Tail: n.tail, Figures: n.stats, OnNotice: n.notices.tell, First: n.questions.Event, Unmatched: n.keepUnmatched,
 		Admission: publish.Admission{
 			AccountRate: n.cfg.AccountEventRate, MaxAccountBacklog: n.cfg.MaxAccountBacklog, MaxBacklog: n.cfg.MaxBacklog,
 			Disk: n.disk.room,
