@@ -218,7 +218,9 @@ func (c *cloudEvent) finish(d *decoder) (*Event, *Error) {
 			return nil, err
 		}
 	}
-	c.e.ID = cloudID(c.source, c.id)
+	if c.e.ID = cloudID(c.source, c.id); !strings.Contains(c.e.ID, " ") {
+		c.e.CloudEventID = c.id
+	}
 	c.e.Account = cmp.Or(c.account, c.e.Account)
 	return c.e, nil
 }

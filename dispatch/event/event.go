@@ -33,8 +33,10 @@ type Event struct {
 	// given id is an idempotency key: see Receipt.
 	ID      string `json:"eventId"`
 	GivenID bool   `json:"-"`
-	Channel string `json:"channel"`
-	Name    string `json:"event"`
+	// CloudEventID is the id of a CloudEvent whose ID is a hash and does not contain it.
+	CloudEventID string `json:"cloudEventId,omitempty"`
+	Channel      string `json:"channel"`
+	Name         string `json:"event"`
 	// Format of the payload, passed on in a header. Optional.
 	Format string `json:"format,omitempty"`
 

@@ -180,7 +180,7 @@ func (e *Event) searched() [9]string {
 		url = e.Webhook.URL
 	}
 	_, own, _ := strings.Cut(e.ID, " ") // of a CloudEvent, see cloudID
-	return [...]string{e.ID, strings.TrimSpace(own), e.ApplicationID, e.EntityID, e.CallsConfigurationID, e.Resource, e.User, e.OrderingKey, url}
+	return [...]string{e.ID, strings.TrimSpace(own + e.CloudEventID), e.ApplicationID, e.EntityID, e.CallsConfigurationID, e.Resource, e.User, e.OrderingKey, url}
 }
 
 // payload is valid JSON.

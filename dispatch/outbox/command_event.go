@@ -10,6 +10,7 @@ const (
 	flagGivenID = 1
 	flagTrace   = 2 // a trace follows; from feature level 2 on
 	flagCounted = 4 // from feature level 3 on
+	flagCloudID = 8 // the id of a CloudEvent follows, behind a trace; from feature level 3 on
 )
 
 // AppendEvent appends the binary form of an event, payload included.
@@ -27,10 +28,16 @@ func AppendEvent(b []byte, e *event.Event) []byte {
 	if e.Counted {
 		flags |= flagCounted
 	}
+	if e.CloudEventID != "" {
+		flags |= flagCloudID
+	}
 	if e.Trace.Parent == "" {
 		b = append(b, flags)
 	} else {
 		b = codec.AppendString(codec.AppendString(append(b, flags|flagTrace), e.Trace.Parent), e.Trace.State)
+	}
+	if e.CloudEventID != "" {
+		b = codec.AppendString(b, e.CloudEventID)
 	}
 	b = codec.AppendTime(b, e.OccurredAt)
 	b = codec.AppendTime(b, e.ReceivedAt)
@@ -55,10 +62,15 @@ func ReadEvent(r *codec.Reader) event.Event {
 	} {
 		*s = r.String(maxString)
 	}
-	flags := r.Int(flagGivenID | flagTrace | flagCounted)
+	flags := r.Int(flagGivenID | flagTrace | flagCounted | flagCloudID)
 	e.GivenID, e.Counted = flags&flagGivenID != 0, flags&flagCounted != 0
 	if flags&flagTrace != 0 {
 		if e.Trace = (event.Trace{Parent: r.String(maxString), State: r.String(maxString)}); e.Trace.Parent == "" {
+			r.Fail()
+		}
+	}
+	if flags&flagCloudID != 0 {
+		if e.CloudEventID = r.String(maxString); e.CloudEventID == "" {
 			r.Fail()
 		}
 	}

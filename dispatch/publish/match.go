@@ -150,7 +150,7 @@ func commandSize(a *outbox.AcceptedEvent) int {
 	e := &a.Event
 	n := eventOverhead + len(e.Payload) + len(e.Account) + len(e.ID) + len(e.Channel) + len(e.Name) + len(e.Format) +
 		len(e.ApplicationID) + len(e.EntityID) + len(e.CallsConfigurationID) + len(e.Resource) + len(e.User) + len(e.OrderingKey) +
-		2*stringOverhead + len(e.Trace.Parent) + len(e.Trace.State)
+		3*stringOverhead + len(e.CloudEventID) + len(e.Trace.Parent) + len(e.Trace.State)
 	if e.Webhook != nil {
 		n += len(e.Webhook.URL) + len(e.Webhook.ContentType)
 	}

@@ -363,6 +363,11 @@ func (p *Publisher) publish(ctx context.Context, es []*event.Event) ([]event.Rec
 	}
 	level := p.opts.Outbox.Level()
 	strict := level < model.LevelTwo
+	for _, e := range es {
+		if e.CloudEventID != "" && level < model.LevelThree {
+			e.CloudEventID = "" // not every node could read it, nor this one after a downgrade
+		}
+	}
 	if err := p.admission.admit(es, strict); err != nil {
 		return nil, 0, err
 	}
