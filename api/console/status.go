@@ -113,6 +113,7 @@ func (s *statusLine) addDeliveries() {
 		s.add("warn", "", "The latest figures may be incomplete.", "")
 	}
 	s.addRefusals(h.Health, all)
+	s.addUnmatched(h.Unmatched, all)
 	if h.Disabled > 0 {
 		s.add("bad", at("/"), plural(h.Disabled, "profile was", "profiles were")+" disabled after a 410.", "")
 	}
@@ -150,6 +151,20 @@ func (s *statusLine) addRefusals(h event.Health, all bool) {
 		whose = " of " + cmp.Or(worst.AccountName, worst.Account)
 	}
 	s.add("bad", at("/"), "Events"+whose+" are being refused.", s.v.refusalReason(worst))
+}
+
+func (s *statusLine) addUnmatched(kinds []event.Unmatching, all bool) {
+	if len(kinds) == 0 {
+		return
+	}
+	worst, whose := kinds[0], ""
+	switch {
+	case slices.ContainsFunc(kinds, func(u event.Unmatching) bool { return u.Account != worst.Account }):
+		whose = " of several accounts"
+	case all:
+		whose = " of " + cmp.Or(worst.AccountName, worst.Account)
+	}
+	s.add("warn", at("/"), "Events"+whose+" have stopped matching a subscription.", "")
 }
 
 func (s *statusLine) addNodes() {

@@ -87,3 +87,15 @@ func TestVerdict_stopped(t *testing.T) {
 		}
 	}
 }
+
+func TestOverview_stoppedMatching(t *testing.T) {
+	t.Parallel()
+	api := newFakeAPI().set(healthRoute, event.Health{At: now, Unmatched: []event.Unmatching{{Account: "bank", AccountName: "Northbank", Channel: "SMS", Event: "DELIVERY", Events: 680, Since: now}}})
+	api.caller.Scopes = []model.Scope{model.ScopeEventsRead, model.ScopeAdminAccounts}
+	page := get(t, newConsole(t, api), "/").Body.String()
+	for _, want := range []string{`"status warn"`, "Events of Northbank have stopped matching", `status=UNMATCHED&amp;account=bank">680 events matched no subscription`} {
+		if !strings.Contains(page, want) {
+			t.Errorf("the overview lacks %q", want)
+		}
+	}
+}

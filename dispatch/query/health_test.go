@@ -199,3 +199,19 @@ func TestHealth_stoppedMatching(t *testing.T) {
 		t.Errorf("got %+v, %v", h, err)
 	}
 }
+
+// A test that passes ends a failure on every node, and the next failure begins another.
+func TestHealth_passedTest(t *testing.T) {
+	t.Parallel()
+	c := newTwoNodes(t)
+	n1, n2 := c.peers["n1"], c.peers["n2"]
+	fails := func() { n2.o.Stats.Attempt("acme", "p", "temporary", 0) }
+	for i, step := range []func(){fails, func() { _, _ = n2.servePassed(t.Context(), passedQuery{"acme", "p"}) }, fails} {
+		c.now = c.now.Add(time.Second)
+		step()
+		n1.fetchNews(t.Context())
+		if h, err := n1.Health("acme"); err != nil || h.Failing != 1-i%2 {
+			t.Errorf("after step %d: %+v, %v", i, h, err)
+		}
+	}
+}

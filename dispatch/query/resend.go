@@ -203,6 +203,9 @@ type passedQuery struct {
 
 // servePassed answers methodPassed.
 func (s *Service) servePassed(ctx context.Context, q passedQuery) (none struct{}, err error) {
+	if s.o.Stats != nil {
+		s.o.Stats.Passed(q.Account, q.ProfileID)
+	}
 	if s.o.EndIncident != nil {
 		err = s.o.EndIncident(ctx, q.Account, q.ProfileID)
 	}
