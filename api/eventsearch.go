@@ -20,6 +20,7 @@ var deliveryStates = []event.Status{
 func (s *Server) eventSearchRoutes() []route {
 	return []route{
 		{method: http.MethodGet, path: eventsPath, scope: model.ScopeEventsRead, handle: s.searchEvents},
+		{method: http.MethodGet, path: "/events/1/deliveries/{deliveryId}/body", scope: model.ScopeEventsRead, handle: s.showSentBody},
 	}
 }
 

@@ -139,6 +139,7 @@ func samples() map[string]sample {
 		"GET /events/1/dead-letters/{deliveryId}":                   {url: deadLettersPath + "/d1", status: 200, other: 404},
 		"POST /events/1/dead-letters/{deliveryId}/replay":           {url: deadLettersPath + "/d1/replay", body: `{}`, status: 202, other: 404},
 		"POST /events/1/replays":                                    {body: `{"filter":{"profileId":"prof-1"},"rate":5,"all":false}`, status: 202, other: 400},
+		"GET /events/1/deliveries/{deliveryId}/body":                {url: "/events/1/deliveries/d1/body", status: 200, other: 404},
 		"POST /events/1/deliveries/{deliveryId}/resend":             {url: "/events/1/deliveries/d1/resend", body: `{}`, status: 202, other: 404},
 		"GET /events/1/profiles/{profileId}/missed":                 {url: "/events/1/profiles/prof-1/missed", status: 200, other: 404},
 		"POST /events/1/profiles/{profileId}/retry":                 {url: "/events/1/profiles/prof-1/retry", body: `{}`, status: 202, other: 404},
@@ -219,7 +220,7 @@ func sampleHarness(t *testing.T) *harness {
 		o.Events, o.Archive, o.Watcher, o.Fleet, o.Destinations = events, archive, watcher, &fakeFleet{}, &fakeDestinations{only: accAcme, answer: states}
 		o.EventHealth = &fakeEventHealth{}
 		o.MasterKeys, o.JoinTokens, o.EventGroups = &fakeMasterKeys{}, &fakeJoinTokens{}, &fakeEventGroups{}
-		o.Resender = fakeResender{}
+		o.Resender, o.SentBodies = fakeResender{}, fakeSentBodies{}
 		o.Backup, o.EventsBackup = fakeBackup{"a backup"}, fakeEventsBackup{}
 	})
 	ctx, by := t.Context(), model.Actor{Name: "system"}

@@ -194,6 +194,8 @@ type Options struct {
 	// Sorted nil: lists with sortBy answer 503.
 	Sorted SortedLists
 	// ReplayAudit nil: other accounts than the caller's answer 503.
+	// SentBodies nil: the bodies of attempts answer 503.
+	SentBodies SentBodies
 	// Resender nil: resends answer 503.
 	Resender     Resender
 	ReplayAudit  ReplayAudit

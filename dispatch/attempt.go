@@ -169,7 +169,7 @@ func (d *Dispatcher) try(ctx context.Context, dest *webhook.Destination, cause e
 	headers := q.headers()
 	maps.Copy(headers, more)
 	body, contentType := sent.render(dest.ContentType)
-	if contentType != dest.ContentType {
+	if q.rendered = body; contentType != dest.ContentType {
 		other := *dest // the resolved one is shared
 		other.ContentType = contentType
 		dest = &other
@@ -336,14 +336,16 @@ func (d *Dispatcher) record(a *attempt, dest *webhook.Destination, res webhook.R
 	if dest != nil {
 		url, webhookID = dest.URL, dest.Transform.WebhookID(webhookID)
 	}
+	sent, sentWith := d.sentOf(&a.request)
 	for i := range a.request.deliveries {
 		o, s := &a.request.deliveries[i], &a.settlements[i]
 		seen := d.view(res, s.Attempt, webhookID)
 		d.opts.Attempts.Record(&o.Event, attemptlog.Entry{
 			DeliveryID: o.ID, ProfileID: o.Target.ProfileID, SubscriptionIDs: o.Target.SubscriptionIDs, URL: url,
 			Status: s.Status, NextAt: s.NextAt, AcceptedAt: o.AcceptedAt,
-			Attempt: &seen,
+			Attempt: &seen, Sent: sent,
 		})
+		sent = sentWith
 		d.showTail(o, s.Status, &seen)
 	}
 	if f := d.opts.Figures; f != nil {

@@ -23,6 +23,7 @@ const webhookIDPrefix = "bat_"
 type request struct {
 	deliveries []outbox.Delivery
 	webhookID  string
+	rendered   []byte      // its body, from its attempt until that is recorded; nil: there was none
 	permit     func() bool // checked right before it is written; nil: always permitted
 }
 

@@ -43,6 +43,6 @@ func (d *Dispatcher) Test(ctx context.Context, account, profileID, channel, name
 		}
 	}
 	res := d.try(ctx, dest, err, q, map[string]string{headerTest: "true"})
-	report.Attempt = d.view(res, 1, id)
+	report.Attempt, report.Body = d.view(res, 1, id), string(q.rendered)
 	return report, nil
 }

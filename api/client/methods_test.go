@@ -292,6 +292,10 @@ func methods() map[string]method {
 			r, err := c.ForAccount("a").Resend(ctx, "d/1", "e&1")
 			return r.EventID, err
 		}, "POST /events/1/deliveries/d%2F1/resend?eventId=e%261&accountId=a", "", `{"eventId":"e&1"}`, "e&1"},
+		"SentBody": {func(ctx context.Context, c *Client) (any, error) {
+			b, err := c.SentBody(ctx, event.AttemptRef{DeliveryID: "d/1", EventID: "e&1", Attempt: 2, WebhookID: "w"})
+			return b.Body, err
+		}, "GET /events/1/deliveries/d%2F1/body?attempt=2&eventId=e%261&webhookId=w", "", `{"body":"a\u0026b"}`, "a&b"},
 		"Missed": {func(ctx context.Context, c *Client) (any, error) {
 			m, err := c.Missed(ctx, "p")
 			return m.DeadLetters, err

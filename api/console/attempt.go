@@ -105,7 +105,7 @@ func showAttempt(v *visit) (*answer, error) {
 		view.Next = attemptAddress(id, d, i+1)
 	}
 	view.Remedy = remedyOf(d.ProfileID, d.URL, &a)
-	view.Request = v.rebuild(&rec.Event, d, &a)
+	view.Request = v.request(&rec.Event, d, &a)
 	view.Check = signatureView{
 		Body: view.Request.Body, ID: a.WebhookID,
 		Timestamp: cmp.Or(headerOf(a.RequestHeaders, "Webhook-Timestamp"), strconv.FormatInt(a.At.Unix(), 10)),
@@ -117,7 +117,7 @@ func showAttempt(v *visit) (*answer, error) {
 }
 
 // wireRequest is a request as it was sent, without its secrets, as far as that
-// can be said: nodes keep the headers, and put the body together again.
+// can be said: where a node has not kept the body, it is put together again.
 type wireRequest struct {
 	URL     string
 	Headers []headerLine
@@ -130,6 +130,8 @@ type wireRequest struct {
 	// Partial: the body is not all that was sent, or not in its form, so that a
 	// signature of it does not fit.
 	Partial bool
+	// Kept: the body comes from the node that sent it.
+	Kept bool
 
 	contentType string
 }
@@ -153,19 +155,38 @@ const (
 // batchPrefix begins the webhook-id of a request with several deliveries.
 const batchPrefix = "bat_"
 
-// rebuild says what an attempt sent: with the headers that were kept or, where
-// nothing was sent, with those of the profile as it is now.
+// request says what an attempt sent.
+func (v *visit) request(e *event.Event, d *event.Delivery, a *event.Attempt) wireRequest {
+	sent, err := v.api.SentBody(v.ctx(), event.AttemptRef{DeliveryID: d.DeliveryID, EventID: e.ID, Attempt: a.Attempt, WebhookID: a.WebhookID})
+	if err != nil { // its notes say that it is rebuilt
+		return v.rebuild(e, d, a)
+	}
+	w := wireRequest{URL: d.URL, Body: sent.Body, Kept: true, contentType: event.ContentTypeJSON}
+	v.addHeaders(&w, e, d, a)
+	if strings.HasPrefix(a.WebhookID, batchPrefix) {
+		w.Notes = append(w.Notes, "This request contained several events.")
+	}
+	w.Curl, w.Shown = w.curl(), showBody(w.contentType, w.Body)
+	return w
+}
+
+// addHeaders adds those that were kept or, where nothing was sent, those of the profile as it is now.
+func (v *visit) addHeaders(w *wireRequest, e *event.Event, d *event.Delivery, a *event.Attempt) {
+	if len(a.RequestHeaders) > 0 {
+		w.addSent(e, a)
+	} else {
+		v.guess(w, e, d, a)
+	}
+}
+
+// rebuild is request for an attempt whose body is not kept.
 func (v *visit) rebuild(e *event.Event, d *event.Delivery, a *event.Attempt) wireRequest {
 	e, known := v.asSent(e, d, a)
 	w := wireRequest{URL: d.URL, Body: string(e.Payload), contentType: event.ContentTypeJSON}
 	if model.Batches(e.Channel, e.Name) {
 		w.Body = string(e.Results(e.Payload))
 	}
-	if len(a.RequestHeaders) > 0 {
-		w.addSent(e, a)
-	} else {
-		v.guess(&w, e, d, a)
-	}
+	v.addHeaders(&w, e, d, a)
 	if strings.HasPrefix(a.WebhookID, batchPrefix) {
 		w.Partial = true
 		w.Notes = append(w.Notes, "This request contained several events. Only this one is shown, so the body does not match its signature.")
@@ -189,7 +210,11 @@ func (w *wireRequest) addSent(e *event.Event, a *event.Attempt) {
 		secrets = true
 		w.secret(f.Name, strings.ReplaceAll(f.Value, maskedByAPI, masked), shellValue(f))
 	}
-	w.Notes = append(w.Notes, "The headers are those that were sent. The body is rebuilt from the event.")
+	if w.Kept {
+		w.Notes = append(w.Notes, "Headers and body are those that were sent, byte for byte.")
+	} else {
+		w.Notes = append(w.Notes, "The headers are those that were sent. The body is rebuilt from the event.")
+	}
 	if secrets {
 		w.Notes = append(w.Notes, "Secrets are masked; they are not stored with an attempt.")
 	}
@@ -207,6 +232,9 @@ func (w *wireRequest) addSent(e *event.Event, a *event.Attempt) {
 
 // toXML puts the XML form of an event in place of the JSON; false: it has none.
 func (w *wireRequest) toXML(e *event.Event) bool {
+	if w.Kept {
+		return strings.HasPrefix(w.Body, "<")
+	}
 	body, ok := asXML(e)
 	if ok {
 		w.Body = body
@@ -251,7 +279,7 @@ func signatureOf(fs []event.HeaderField) string {
 // guess adds what the profile as it is now would send.
 func (v *visit) guess(w *wireRequest, e *event.Event, d *event.Delivery, a *event.Attempt) {
 	if a.Timing == nil {
-		w.Notes = append(w.Notes, "Nothing was sent. This is the request that the event and the current profile would produce.")
+		w.Notes = append(w.Notes, "Nothing was sent. The headers are those that the current profile would produce.")
 	} else {
 		w.Notes = append(w.Notes, "The headers of this attempt were not kept. These are rebuilt from the event and the current profile.")
 	}
@@ -368,10 +396,17 @@ func shellName(header string) string {
 	return "$WEBHOOK_" + strings.Trim(notShell.ReplaceAllString(strings.ToUpper(header), "_"), "_")
 }
 
+// maxArgument is the longest body that curl gets as an argument. Linux allows 128 KiB.
+const maxArgument = 100 << 10
+
 // curl is the request as a command. Secrets come from variables of the shell.
 func (w *wireRequest) curl() string {
 	var b strings.Builder
-	b.WriteString("BODY=" + quoted(w.Body) + "\ncurl -i " + quoted(w.URL))
+	pipe, data := "", `"$BODY"`
+	if len(w.Body) > maxArgument {
+		pipe, data = `printf %s "$BODY" | `, "@-"
+	}
+	b.WriteString("BODY=" + quoted(w.Body) + "\n" + pipe + "curl -i " + quoted(w.URL))
 	for _, h := range w.Headers {
 		switch h.Shell {
 		case "":
@@ -381,7 +416,7 @@ func (w *wireRequest) curl() string {
 			b.WriteString(" \\\n  -H " + quoted(h.Name+": ") + `"` + h.Shell + `"`)
 		}
 	}
-	b.WriteString(" \\\n  --data-binary \"$BODY\"")
+	b.WriteString(" \\\n  --data-binary " + data)
 	return b.String()
 }
 

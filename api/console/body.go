@@ -124,6 +124,9 @@ func prettyXML(s string) string {
 // Content-Type that was kept.
 func testBody(channel, name string, r event.TestReport) shownBody {
 	w := wireRequest{Body: string(r.Payload), contentType: headerOf(r.Attempt.RequestHeaders, "Content-Type")}
+	if r.Body != "" {
+		return shownBody{showBody(w.contentType, r.Body).Kind, r.Body}
+	}
 	if strings.HasPrefix(w.contentType, event.ContentTypeXML) && !w.toXML(&event.Event{Channel: channel, Name: name, Payload: r.Payload}) {
 		w.contentType = event.ContentTypeJSON
 	}

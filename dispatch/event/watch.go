@@ -98,6 +98,8 @@ type TestReport struct {
 	Attempt Attempt         `json:"attempt"`
 	URL     string          `json:"url"`
 	Payload json.RawMessage `json:"payload"` // that was sent
+	// Body is the whole body, byte for byte as it was signed; empty: there was none.
+	Body string `json:"body,omitempty"`
 }
 
 // Stats are figures of an account's deliveries over a window of time.

@@ -1,0 +1,44 @@
+package api
+
+import (
+	"context"
+	"math"
+	"net/http"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// SentBodies has the bodies of the requests that were made to webhooks.
+type SentBodies interface {
+	// Body asks the node that made an attempt. CodeNotFound: there is no such attempt, or
+	// its body is not kept.
+	Body(ctx context.Context, account string, ref event.AttemptRef) (event.SentBody, error)
+}
+
+func (s *Server) showSentBody(r *request) error {
+	if s.o.SentBodies == nil {
+		return model.Errorf(model.CodeUnavailable, "this node cannot show requests yet: try again later")
+	}
+	p := r.strictQuery()
+	p.knows("attempt")
+	ref := event.AttemptRef{
+		DeliveryID: r.param("deliveryId"), EventID: p.text("eventId"), WebhookID: p.text("webhookId"),
+		Attempt: r.intParam("attempt", 0, 1, math.MaxInt32, &p.v),
+	}
+	if ref.WebhookID != "" && !r.query.Has("attempt") {
+		p.v.Add("attempt", "is required together with webhookId")
+	}
+	account := p.account()
+	if err := p.err(); err != nil {
+		return err
+	}
+	if event.CheckID(ref.DeliveryID) != "" {
+		return model.Errorf(model.CodeNotFound, "there is no such delivery, or it is no longer kept")
+	}
+	sent, err := s.o.SentBodies.Body(r.ctx(), account, ref)
+	if err != nil {
+		return err
+	}
+	return r.json(http.StatusOK, sent)
+}

@@ -1,0 +1,21 @@
+package dispatch
+
+import (
+	"example.com/belfry/dispatch/attemptlog"
+	"example.com/belfry/dispatch/event"
+)
+
+// sentOf describes the body of a request for the history: for the entry of its first
+// delivery, and for those of the others. Below feature level 3 there is none, as the node
+// may be downgraded to a version that cannot read it.
+func (d *Dispatcher) sentOf(q *request) (first, others attemptlog.Sent) {
+	body := q.rendered
+	if q.rendered = nil; body == nil || !d.levelThree(q.group()) {
+		return nil, nil
+	}
+	events := make([]*event.Event, len(q.deliveries))
+	for i := range q.deliveries {
+		events[i] = &q.deliveries[i].Event
+	}
+	return attemptlog.Describe(body, events)
+}
