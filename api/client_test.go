@@ -437,6 +437,7 @@ func clientWatch(t *testing.T, c *client.Client, m tried) {
 	answerOf[client.EventHealth](t, m, "EventHealth")(c.EventHealth(ctx, client.HealthFilter{Limit: 1}))
 	answerOf[event.DestinationStates](t, m, "Destinations")(c.Destinations(ctx, "p", "q"))
 	answerOf[event.SentBody](t, m, "SentBody")(c.SentBody(ctx, event.AttemptRef{DeliveryID: "d1", EventID: "e1", Attempt: 1, WebhookID: "d1"}))
+	answerOf[event.Missed](t, m, "Missed")(c.Missed(ctx, "prof-1"))
 	answerOf[event.Resent](t, m, "Resend")(c.Resend(ctx, "d1", "e1"))
 	answerOf[int](t, m, "RetryProfile")(c.RetryProfile(ctx, "prof-1"))
 	answerOf[event.Series](t, m, "Series")(c.Series(ctx, "p", time.Minute))

@@ -110,7 +110,10 @@ func TestCloudEvents_mapping(t *testing.T) {
 		},
 		"one byte longer": {
 			cloud("id", `"`+strings.Repeat("i", MaxIDLength-7)+`"`),
-			func(e *Event) { e.ID = cloudID("/orders", strings.Repeat("i", MaxIDLength-7)) },
+			func(e *Event) {
+				e.CloudEventID = strings.Repeat("i", MaxIDLength-7)
+				e.ID = cloudID("/orders", e.CloudEventID)
+			},
 		},
 	} {
 		want := &Event{
