@@ -17,7 +17,6 @@ type matched struct {
 	receipts   []event.Receipt // final for what is not proposed
 	propose    *proposal
 	deliveries int // new ones, so far
-	filterCost uint64
 	// stored: an event group has accepted some of the events, or may have.
 	stored bool
 	// repeats maps an event of the request to the earlier one that it repeats.
@@ -30,8 +29,8 @@ type matched struct {
 // are proposed with come from one snapshot of the index. INV
 // publish-one-delivery-per-profile: one delivery per distinct profile, which
 // names all subscriptions that matched.
-func (p *Publisher) match(es []*event.Event, level uint64) (*matched, error) {
-	table := p.opts.Index.Snapshot()
+func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
+	es, table := s.events, s.table
 	now := time.Now()
 	q := &matched{
 		receipts: make([]event.Receipt, len(es)),
@@ -61,11 +60,7 @@ func (p *Publisher) match(es []*event.Event, level uint64) (*matched, error) {
 		case e.Webhook != nil && e.Webhook.URL != "":
 			a.Targets = []outbox.Target{newTarget(e, outbox.Target{URL: e.Webhook.URL, ContentType: e.Webhook.ContentType})}
 		default:
-			var filters index.Filters
-			found = table.MatchWith(found[:0], e, &filters)
-			if err := p.filtered(q, e, &filters); err != nil {
-				return nil, err
-			}
+			found = s.match(found[:0], e)
 			if targets+len(found) > MaxTargets {
 				return nil, tooLarge("the events of this request come to more than %d deliveries", MaxTargets)
 			}

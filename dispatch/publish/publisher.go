@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
@@ -92,6 +93,9 @@ type Options struct {
 	// Refresh returns when the local config has every change that was answered, on any
 	// node; CodeUnavailable: it cannot have. nil: it always has.
 	Refresh func(ctx context.Context) error
+
+	// Processors are shared by the filters of all accounts; nil: they take no turns.
+	Processors *expr.Processors
 
 	Admission Admission
 	Tail      Tail // nil: none
@@ -277,16 +281,24 @@ func New(o Options) (*Publisher, error) {
 // "/<i>/accountId", the first event of the account at its limit.
 // CodeUnavailable: nothing was accepted. CodeUnknownOutcome: the events may
 // have been accepted, or those of some accounts only; those with an id given by
-// the client can be sent again.
+// the client can be sent again. If an account is refused because of its filters,
+// the events of the others are accepted, and the error, CodeUnknownOutcome, says so.
 func (p *Publisher) Publish(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
 	begin := time.Now()
-	receipts, deliveries, err := p.publish(ctx, es)
+	s := sifted{events: es}
+	receipts, deliveries, err := p.publish(ctx, &s)
+	refused := len(es) - len(s.events)
+	es = s.events
 	p.metrics.seconds.Observe(time.Since(begin).Seconds())
 	p.metrics.count(len(es), receipts, deliveries, err)
 	if err == nil {
 		p.count(es, receipts)
 		p.showTail(es, receipts)
 		p.keepUnmatched(es, receipts)
+	}
+	if refused > 0 {
+		p.metrics.events.WithLabelValues(outcomeRefused).Add(float64(refused))
+		return nil, s.refusal(err)
 	}
 	return receipts, err
 }
@@ -349,7 +361,7 @@ func (p *Publisher) Current() error {
 }
 
 // publish also returns the number of new deliveries.
-func (p *Publisher) publish(ctx context.Context, es []*event.Event) ([]event.Receipt, int, error) {
+func (p *Publisher) publish(ctx context.Context, s *sifted) ([]event.Receipt, int, error) {
 	if ctx.Err() != nil {
 		return nil, 0, unavailable("the request ended before its events were looked at").WithCause(ctx.Err())
 	}
@@ -368,10 +380,13 @@ func (p *Publisher) publish(ctx context.Context, es []*event.Event) ([]event.Rec
 			e.CloudEventID = "" // not every node could read it, nor this one after a downgrade
 		}
 	}
-	if err := p.admission.admit(es, strict); err != nil {
+	if err := p.admission.admit(s.events, strict); err != nil {
 		return nil, 0, err
 	}
-	q, err := p.match(es, level)
+	*s = p.sift(ctx, s.events)
+	ctx, cancel := s.extend(ctx)
+	defer cancel()
+	q, err := p.match(s, level)
 	if err != nil {
 		return nil, 0, err
 	}
