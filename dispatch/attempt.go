@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -78,9 +79,10 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 			return
 		}
 	}
+	dest, prepared := d.prepare(a, dest)
 	// INV dispatch-lease-required: no attempt starts without a lease. It is
 	// checked again here, and once more in the call that writes the request.
-	if ctx.Err() != nil || !d.leased() {
+	if !prepared || ctx.Err() != nil || !d.leased() {
 		a.unsent = true
 		return
 	}
@@ -162,10 +164,10 @@ func (d *Dispatcher) try(ctx context.Context, dest *webhook.Destination, cause e
 			res = webhook.Result{Class: webhook.ClassTemporary, Error: "internal error", Started: started, Duration: d.opts.Now().Sub(started)}
 		}
 	}()
-	sent, err := q.transformed(dest.Transform)
-	if err != nil {
-		return transformFailure(err, started)
+	if q.out.failure != nil {
+		return transformFailure(q.out.failure, started)
 	}
+	sent := cmp.Or(q.out.request, q)
 	headers := q.headers()
 	maps.Copy(headers, more)
 	body, contentType := sent.render(dest.ContentType)
@@ -332,9 +334,9 @@ func (d *Dispatcher) showTail(o *outbox.Delivery, status event.Status, seen *eve
 
 // record adds the attempt to the history, the figures and the debug log.
 func (d *Dispatcher) record(a *attempt, dest *webhook.Destination, res webhook.Result) {
-	url, webhookID := "", a.request.webhookID
+	url, webhookID := "", cmp.Or(a.request.out.id, a.request.webhookID)
 	if dest != nil {
-		url, webhookID = dest.URL, dest.Transform.WebhookID(webhookID)
+		url = dest.URL
 	}
 	sent, sentWith := d.sentOf(&a.request)
 	for i := range a.request.deliveries {

@@ -23,7 +23,8 @@ const webhookIDPrefix = "bat_"
 type request struct {
 	deliveries []outbox.Delivery
 	webhookID  string
-	rendered   []byte      // its body, from its attempt until that is recorded; nil: there was none
+	rendered   []byte // its body, from its attempt until that is recorded; nil: there was none
+	out        outgoing
 	permit     func() bool // checked right before it is written; nil: always permitted
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
@@ -145,6 +146,9 @@ type DispatcherOptions struct {
 	// none.
 	OnNotice func(n report.Notice)
 
+	// Processors are shared by the transforms of all accounts; nil: they take no turns.
+	Processors *expr.Processors
+
 	Figures Figures // nil: none
 	Tracer  Tracer  // nil: none
 	Tail    Tail    // nil: none
@@ -211,6 +215,7 @@ type Dispatcher struct {
 	log     hclog.Logger
 	metrics *Metrics
 	report  *report.Log
+	running context.Context // of Run: transforms that wait do not hold up a shutdown
 
 	wake    chan struct{} // the config changed
 	asks    chan func(*scheduler)

@@ -14,6 +14,7 @@ import (
 // to DrainTimeout for requests in flight, settles their outcomes, and returns
 // nil. What could not be settled in time is sent again by the next owner.
 func (d *Dispatcher) Run(ctx context.Context) error {
+	d.running = ctx
 	// Requests and settlements outlive ctx for a while: see drain.
 	sendCtx, cancelSend := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancelSend()

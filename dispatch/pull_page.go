@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
@@ -68,21 +69,30 @@ func (pg *paging) read(ctx context.Context) (more bool, _ error) {
 	if err != nil {
 		return false, err
 	}
+	work := pg.d.opts.Processors.Begin(ctx, pg.account, expr.ForPoll)
+	defer work.End() //nolint:errcheck // in case of a panic
 	failed := map[string]string{}
 	for i := range qs {
 		o := &qs[i].Delivery
 		if more = o.ConfigIndex <= pg.index; !more { // it may be for a later profile or subscription
 			break
 		}
-		pg.cursor[o.Group] = qs[i].Position
 		if meant(pg.of.CreatedIndex, o) && pg.d.unsubscribed(o) == "" {
-			if err := pg.add(o, dest); err != nil {
+			err := pg.add(work.Input(&o.Event), o, dest)
+			if more = work.Err() == nil; !more { // it stays for the next poll
+				break
+			}
+			if err != nil {
 				failed[o.ID] = err.Error()
 			}
 		}
+		pg.cursor[o.Group] = qs[i].Position
 		if more = !pg.full(); !more {
 			break
 		}
+	}
+	if refused := work.End(); len(pg.events) == 0 {
+		err = refused
 	}
 	if len(failed) > 0 {
 		_, err = pg.conclude(ctx, conclusion{Account: pg.account, ProfileID: pg.of.ID, Failed: failed})
@@ -91,13 +101,17 @@ func (pg *paging) read(ctx context.Context) (more bool, _ error) {
 }
 
 // add appends a delivery. The error is that of the transform.
-func (pg *paging) add(o *outbox.Delivery, dest *webhook.Destination) (err error) {
-	if o.Event.Payload, err = dest.Transform.Apply(&o.Event); err != nil {
+func (pg *paging) add(in *expr.Input, o *outbox.Delivery, dest *webhook.Destination) (err error) {
+	if o.Event.Payload, err = dest.Transform.Run(in); err != nil {
 		return err
 	}
 	e := event.Polled{DeliveryID: o.ID, SubscriptionIDs: o.Target.SubscriptionIDs, AcceptedAt: o.AcceptedAt, Event: o.Event}
 	if pg.poll.Signed {
-		e.Request = signedRequest(o, dest, pg.d.opts.Now())
+		id := dest.Transform.WebhookID(o.ID)
+		if in.Revised() {
+			id = dest.Transform.RevisedID(o.ID)
+		}
+		e.Request = signedRequest(o, id, dest, pg.d.opts.Now())
 		pg.size += len(e.Request.Body)
 	}
 	pg.events, pg.size = append(pg.events, e), pg.size+len(e.Payload)
@@ -106,8 +120,8 @@ func (pg *paging) add(o *outbox.Delivery, dest *webhook.Destination) (err error)
 
 // signedRequest is the request that would carry a delivery alone. It has neither the headers
 // nor the credentials of the profile: who may poll need not be allowed to see them.
-func signedRequest(o *outbox.Delivery, dest *webhook.Destination, now time.Time) *event.SignedRequest {
-	q := request{deliveries: []outbox.Delivery{*o}, webhookID: dest.Transform.WebhookID(o.ID)}
+func signedRequest(o *outbox.Delivery, webhookID string, dest *webhook.Destination, now time.Time) *event.SignedRequest {
+	q := request{deliveries: []outbox.Delivery{*o}, webhookID: webhookID}
 	body, contentType := q.render(dest.ContentType)
 	headers := q.headers()
 	headers["Content-Type"] = contentType

@@ -7,6 +7,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/event/sample"
+	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -37,9 +38,14 @@ func (d *Dispatcher) Test(ctx context.Context, account, profileID, channel, name
 	q := &request{deliveries: []outbox.Delivery{o}, webhookID: id}
 	report := event.TestReport{Payload: o.Event.Payload}
 	if dest != nil {
-		report.URL, id = dest.URL, dest.Transform.WebhookID(id)
-		if payload, err := dest.Transform.Apply(&o.Event); err == nil { // else the attempt says why
-			report.Payload = payload
+		report.URL = dest.URL
+	}
+	if dest != nil && dest.Transform != nil {
+		if err := q.transform(d.opts.Processors.Begin(ctx, account, expr.ForPeople), dest.Transform); err != nil {
+			return event.TestReport{}, err
+		}
+		if id = q.out.id; q.out.failure == nil { // else the attempt says why
+			report.Payload = q.out.request.deliveries[0].Event.Payload
 		}
 	}
 	res := d.try(ctx, dest, err, q, map[string]string{headerTest: "true"})

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -89,8 +90,113 @@ func TestTransform_batchGrows(t *testing.T) {
 	for over := range 2 {
 		text := strings.Repeat("a", MaxBatchBytes-len(`{"results":[[1],[""]]}`)+over)
 		q := request{deliveries: []outbox.Delivery{{Event: event.Event{Payload: []byte(`{"x":1}`)}}, {Event: event.Event{Payload: []byte(`{"x":"` + text + `"}`)}}}}
-		if _, err := q.transformed(expr.NewTransform(`[payload.x]`)); (err != nil) != (over > 0) {
+		if _, err := q.transformed(nil, expr.NewTransform(`[payload.x]`)); (err != nil) != (over > 0) {
 			t.Errorf("%d bytes over: %v", over, err)
 		}
 	}
+}
+
+// held keeps a turn for a while.
+type held time.Duration
+
+func (h held) Check() error {
+	time.Sleep(time.Duration(h))
+	return nil
+}
+
+// occupy lets another account have the only processor.
+func (w *world) occupy(d time.Duration) {
+	go func() {
+		work := w.opts.Processors.Begin(w.t.Context(), "other", expr.ForPeople)
+		work.Check(held(d))
+		work.End()
+	}()
+	synctest.Wait()
+}
+
+// INV dispatch-load-uses-no-attempt.
+func TestTransform_waitsForItsTurn(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.opts.Processors = expr.NewProcessors(1, nil)
+		w.occupy(3 * expr.MaxWait)
+		w.profile("p", func(x *model.Profile) { x.Transform, x.Retry = `[payload.n]`, &model.Retry{MaxAttempts: 1} })
+		w.profile("plain", nil)
+		w.accept("p", orderly(1, batching)...)
+		w.accept("plain", flatEvent(`{}`))
+		w.start()
+		if _, err := w.d.Test(w.t.Context(), "acme", "p", "SMS", "DELIVERY"); model.CodeOf(err) != model.CodeLimit || !strings.Contains(err.Error(), `account "acme"`) {
+			t.Errorf("a test event: %v", err)
+		}
+		pass(2*expr.MaxWait - time.Second)
+		w.wantPending(1)
+		pass(2 * time.Second)
+		w.wantPending(0)
+		if log := w.sender.requests(); len(log) != 2 || log[1].body != `{"results":[[0]]}` {
+			t.Errorf("sent %+v", log)
+		}
+	})
+}
+
+// What was checked before a request is checked again after a wait.
+func TestTransform_changesWhileItWaits(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(w *world){
+		"paused": func(w *world) { w.profile("p", func(x *model.Profile) { x.Disabled, x.UpdatedIndex = true, 2 }) },
+		"moved":  func(w *world) { w.config.assign("another", 9) },
+		"stopped": func(w *world) {
+			began := time.Now()
+			if w.stop(); time.Since(began) > time.Second {
+				w.t.Errorf("the shutdown took %v", time.Since(began))
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				w.opts.Processors = expr.NewProcessors(1, nil)
+				w.occupy(10 * time.Second)
+				w.profile("p", func(x *model.Profile) { x.Transform = `[payload.n]` })
+				w.accept("p", orderly(1, batching)...)
+				w.start()
+				pass(time.Second)
+				change(w)
+				pass(time.Minute)
+				if w.wantPending(1); len(w.sender.requests()) > 0 {
+					t.Errorf("sent %+v", w.sender.requests())
+				}
+			})
+		})
+	}
+}
+
+// INV dispatch-cursor-covers-returned, dispatch-load-uses-no-attempt.
+func TestTransform_pollOverItsShare(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.opts.Processors = expr.NewProcessors(1, nil)
+		p := w.startPulling()
+		w.profile("p", func(x *model.Profile) { x.Delivery, x.Transform = model.DeliveryPull, `[payload.n]` })
+		ids := w.accept("p", orderly(2, batching)...)
+		w.occupy(expr.MaxWait + time.Second)
+		if _, err := p.Poll(w.t.Context(), "acme", "p", event.Poll{}); model.CodeOf(err) != model.CodeLimit {
+			t.Errorf("the poll: %v", err)
+		}
+		pass(time.Second)
+		p.confirms(p.polls(event.Poll{}, ids...), 2)
+	})
+}
+
+// INV dispatch-webhook-id-stable: 033c351 sent [0.1] under the usual id.
+func TestTransform_revised(t *testing.T) {
+	bubble(t, func(w *world) {
+		const source = `[payload.n]`
+		w.profile("p", func(x *model.Profile) { x.Transform = source })
+		w.start()
+		for n, marker := range map[string]string{"0.1": "", "0.10": "_2"} {
+			id := w.accept("p", flatEvent(`{"n":`+n+`}`))[0]
+			pass(time.Second)
+			log := w.sender.requests()
+			if last := log[len(log)-1]; last.body != "["+n+"]" || last.id != expr.NewTransform(source).WebhookID(id+marker) {
+				t.Errorf("sent %+v", last)
+			}
+		}
+	})
 }

@@ -77,3 +77,45 @@ func TestNode_filterAndTransform(t *testing.T) {
 		t.Errorf("shown though not set: %s", both)
 	}
 }
+
+// Every way to an expression leads through the node's Processors: each compiles one here, which takes a turn.
+func TestNode_expressionsTakeTurns(t *testing.T) {
+	t.Parallel()
+	type object = map[string]any
+	c, h := newTestCluster(t, 1), newHook(t)
+	n := c.nodes[0]
+	subscribe(c, n, "SMS", "dlr", h.URL, "DELIVERY")
+	c.eventually("the feature level", func() bool { return n.levelInForce() >= model.LevelThree })
+	seconds := func() float64 {
+		families, _ := n.reg.Gather()
+		for _, f := range families {
+			if f.GetName() == "belfry_expression_seconds_total" {
+				return f.GetMetric()[0].GetCounter().GetValue()
+			}
+		}
+		return 0
+	}
+	report := object{"channel": "SMS", "event": "DELIVERY", "payload": json.RawMessage(`{"sim":89490200001234567891,"to":"385"}`)}
+	filtered := func(source string) object {
+		return object{"events": []string{}, "profile": object{"profileId": "dlr-hook"}, "filter": source}
+	}
+	const sub = "/subscriptions/1/subscription/SMS/dlr"
+	takesTurn := func(method, path string, body any, then func()) {
+		t.Helper()
+		before := seconds()
+		c.must(n, method, path, body)
+		if then(); seconds() == before {
+			t.Errorf("%s %s took no turn", method, path)
+		}
+	}
+	takesTurn(http.MethodPut, sub, filtered(`math.abs(payload.sim) < 0`), func() {})
+	takesTurn(http.MethodPost, "/events/1/events", report, func() {})
+	takesTurn(http.MethodPost, "/events/1/match", report, func() {})
+	c.must(n, http.MethodPut, sub, filtered(""))
+	c.must(n, http.MethodPut, "/subscriptions/1/profiles/dlr-hook", object{"transform": `payload.transformMap(k, v, k != "to", v)`})
+	takesTurn(http.MethodPost, "/events/1/events", report, func() {
+		if got := h.Next(t); string(got.Body) != `{"results":[{"sim":89490200001234567891}]}` {
+			t.Errorf("arrived: %s", got.Body)
+		}
+	})
+}

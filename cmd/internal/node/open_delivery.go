@@ -72,7 +72,7 @@ func (n *Node) openDelivery() (err error) {
 	if n.dispatcher, err = dispatch.NewDispatcher(dispatch.DispatcherOptions{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Groups: n.outboxes, Attempts: n.attempts, Sender: n.sender, Resolver: n.resolver,
 		Subscriptions: n.index, Lease: gate{keyedLease{n.cluster, n.keys}, n.drainer}, Ownership: n.ownership, OnWebhookGone: n.disableGone,
-		OnNotice: n.notices.tell, Figures: n.stats, Tail: n.tail, Tracer: n.tracer,
+		OnNotice: n.notices.tell, Figures: n.stats, Tail: n.tail, Tracer: n.tracer, Processors: n.processors,
 		MaxInFlight: n.cfg.DeliverySlots, SettleSpacing: dispatch.SettleSpacing, DrainTimeout: n.cfg.DrainTimeout / inFlightShare,
 		Registerer: n.reg, Logger: n.log,
 	}); err != nil {
@@ -83,12 +83,13 @@ func (n *Node) openDelivery() (err error) {
 		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Peers: n.members.others,
 		Deliveries: n.dispatcher, Attempts: n.attempts, Outbox: n.outboxes,
 		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: n.roomToResend, EndIncident: n.dispatcher.EndIncident,
-		Attempted: n.attempts, Unmatched: n.unmatched, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Account: n.store.Account,
+		Attempted: n.attempts, Unmatched: n.unmatched, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
 	})
 	close(n.canAsk)
 	if n.publisher, err = publish.New(publish.Options{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Index: n.index, Groups: n.outboxes, IdempotencyWindow: n.cfg.IdempotencyWindow, Accepted: n.stats.Accepted,
 		Staleness: n.cluster.StateAge, Refresh: refreshOnce(n.cluster), Tail: n.tail, Figures: n.stats, OnNotice: n.notices.tell, First: n.questions.Event, Unmatched: n.keepUnmatched,
+		Processors: n.processors,
 		Admission: publish.Admission{
 			AccountRate: n.cfg.AccountEventRate, MaxAccountBacklog: n.cfg.MaxAccountBacklog, MaxBacklog: n.cfg.MaxBacklog,
 			Disk: n.disk.room,
