@@ -375,7 +375,7 @@ func (p *Publisher) publish(ctx context.Context, s *sifted) ([]event.Receipt, in
 	}
 	level := p.opts.Outbox.Level()
 	strict := level < model.LevelTwo
-	for _, e := range es {
+	for _, e := range s.events {
 		if e.CloudEventID != "" && level < model.LevelThree {
 			e.CloudEventID = "" // not every node could read it, nor this one after a downgrade
 		}
