@@ -263,6 +263,9 @@ func (t *txn) insertProfile(np NewProfile) string {
 		t.sends(p)
 	}
 	t.switched(model.Profile{}, &p, model.ProfilePatch{})
+	if t.level() >= model.LevelThree { // after a restore a namesake can be created at the same index
+		p.Signing.RotatedAt = t.at()
+	}
 	insert(t, profiles, &p)
 	t.link(refSecurity, p.Account, p.SecurityID, p.ID)
 	t.link(refCertificate, p.Account, p.CertificateID, p.ID)

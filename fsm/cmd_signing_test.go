@@ -141,3 +141,24 @@ func TestWriter_signingAfterRestore(t *testing.T) {
 		}
 	}
 }
+
+// Nor does a profile that is created again after a restore get the secret of its lost namesake.
+func TestSigning_namesakeAfterRestore(t *testing.T) {
+	t.Parallel()
+	for level, repeats := range map[uint64]bool{model.LevelTwo: true, model.LevelThree: false} {
+		var made [2]model.Signing
+		for i := range made {
+			s := newStore(t)
+			mustDo(t, s, bootstrap(), SetFeatureLevel{head(epoch), level})
+			mustDo(t, s, CreateProfile{Header: head(epoch.Add(time.Duration(i) * time.Minute)), NewProfile: NewProfile{Profile: testProfile("default", "p")}})
+			p, err := s.Profile("default", "p")
+			if err != nil {
+				t.Fatal(err)
+			}
+			made[i] = p.Signing
+		}
+		if (made[0] == made[1]) != repeats {
+			t.Errorf("level %d: the secrets are derived from %+v", level, made)
+		}
+	}
+}
