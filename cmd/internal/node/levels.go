@@ -2,7 +2,9 @@ package node
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -92,6 +94,21 @@ func (f configFollower) Run(ctx context.Context, _ uint64) error {
 		}
 		return dispatch.AdvanceFence(ctx, f.outboxes, f.group, groups.Count())
 	})
+}
+
+// levelReached returns a check that fails until this node's outboxes have first had the level
+// of its configuration. So the first events of a ready cluster follow the rules of its build,
+// and a later rise makes no node unready.
+func levelReached(config func() uint64, outboxes *outbox.Set) func(context.Context) error {
+	var reached atomic.Bool
+	return func(context.Context) error {
+		level := config()
+		if !reached.Load() && slices.ContainsFunc(outboxes.Stores(), func(s *outbox.Store) bool { return s.Level() < level }) {
+			return fmt.Errorf("the events are being raised to feature level %d", level)
+		}
+		reached.Store(reached.Load() || level > 0)
+		return nil
+	}
 }
 
 // levelInForce is the feature level that the cluster was raised to.

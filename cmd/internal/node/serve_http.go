@@ -41,6 +41,7 @@ func (n *Node) serveHTTP() error {
 		{Name: "master key file", Run: n.keys.ready},
 		{Name: "drained", Run: n.undrained},
 		{Name: "first account", Run: n.bootstrapped},
+		{Name: "feature level", Run: levelReached(n.levelInForce, n.outboxes)},
 	}
 	warnings := []api.Check{
 		{Name: "disk", Run: func(context.Context) error { return n.disk.state() }},
