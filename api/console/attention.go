@@ -78,6 +78,7 @@ func (o *overviewView) addAttention(v *visit) {
 	for _, w := range h.Webhooks {
 		a.Rows = append(a.Rows, v.webhookRow(w))
 	}
+	slices.SortStableFunc(a.Rows, func(x, y attentionRow) int { return slices.Index(byUrgency, x.Tone) - slices.Index(byUrgency, y.Tone) })
 	a.Rows = append(a.Rows, past...)
 	o.Attention = a
 }

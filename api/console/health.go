@@ -90,6 +90,9 @@ func showHealth(v *visit) (*answer, error) {
 	h.addCharts(series)
 	h.addWaiting(waiting)
 	h.addDead(dead)
+	if h.Profile == nil {
+		return v.show(h).under("Destinations", at("/destinations")), nil
+	}
 	a := v.show(h).under("Notification profiles", at("/profiles"))
 	return a.under(h.ProfileID, at("/profiles/{}", h.ProfileID)), nil
 }
