@@ -23,8 +23,8 @@ func (w *world) raiseTo(level uint64) {
 // INV dispatch-throttling-spares-schedule. Another dispatcher takes over after 5 seconds.
 func TestThrottling(t *testing.T) {
 	t.Parallel()
-	told := func(status int, seconds time.Duration) webhook.Result {
-		return webhook.Result{Class: webhook.ClassThrottled, StatusCode: status, RetryAfter: seconds * time.Second}
+	told := func(status int, seconds int) webhook.Result {
+		return webhook.Result{Class: webhook.ClassThrottled, StatusCode: status, RetryAfter: time.Duration(seconds) * time.Second}
 	}
 	type answers = []webhook.Result // the last one is repeated
 	fails := webhook.Result{Class: webhook.ClassTemporary, StatusCode: 500}

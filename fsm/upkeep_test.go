@@ -7,8 +7,20 @@ import "testing"
 func TestIsUpkeep(t *testing.T) {
 	t.Parallel()
 	for _, c := range []Command{
-		CreateSubscription{}, ReplaceSubscription{}, DeleteSubscription{}, CreateProfile{}, UpdateProfile{}, DeleteProfile{}, Together{},
-		CreateAccount{}, UpdateAccount{}, DeleteAccount{}, CreateKey{}, UpdateKey{}, CreateUser{}, RevokeToken{},
+		CreateSubscription{},
+		ReplaceSubscription{},
+		DeleteSubscription{},
+		CreateProfile{},
+		UpdateProfile{},
+		DeleteProfile{},
+		Together{},
+		CreateAccount{},
+		UpdateAccount{},
+		DeleteAccount{},
+		CreateKey{},
+		UpdateKey{},
+		CreateUser{},
+		RevokeToken{},
 	} {
 		if IsUpkeep([]byte{commandFormat, byte(c.tag())}) {
 			t.Errorf("%T is upkeep", c)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -145,7 +146,7 @@ func (s *source) check(n *yaml.Node, path []string) error {
 				!strings.HasPrefix(s.from(name, utf8.RuneCountInString(name.Value)), ":") {
 				return s.at(name, "%s has a word that is neither name nor value: put a space after each colon, and quotes around a value with a comma or braces", member)
 			}
-			inner = append(path[:len(path):len(path)], name.Value)
+			inner = append(slices.Clip(path), name.Value)
 		}
 		if err := s.check(c, inner); err != nil {
 			return err

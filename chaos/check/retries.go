@@ -3,6 +3,7 @@ package check
 import (
 	"fmt"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -98,7 +99,7 @@ func (j *retryJudge) run() {
 // follow judges the attempts under one webhook-id.
 func (j *retryJudge) follow(as []*arrival) {
 	earlier := j.earlier(as[0])
-	all, c := append(earlier[:len(earlier):len(earlier)], as...), course{j: j}
+	all, c := append(slices.Clip(earlier), as...), course{j: j}
 	for k, b := range all {
 		var s step
 		if k > 0 {

@@ -61,7 +61,9 @@ func (set *Set) Drops(ctx context.Context, p Plan) (each []int, all bool) {
 			}
 		}
 	}
-	slices.SortFunc(lanes, func(a, b storedLane) int { return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.Pending, b.Pending)) })
+	slices.SortFunc(lanes, func(a, b storedLane) int {
+		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.Pending, b.Pending))
+	})
 	for _, l := range lanes {
 		if !c.lane(ctx, l.store, l.LaneKey) {
 			return c.each, false

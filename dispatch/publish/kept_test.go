@@ -74,6 +74,7 @@ func TestPublish_kept(t *testing.T) {
 }
 
 func TestPublish_intake(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		level         uint64
 		profile       model.Profile

@@ -22,7 +22,7 @@ import (
 const (
 	secondFolder = "../released/testdata/033c351"
 	secondCursor = "AgAAAAAAAAAYGPSWbHQ7Dcmgaq90uluXsEaQ3eM"
-	secondSecret = "whsec_JkJe1lSu4pNLKUiRVxNOxRkIt0mhBP/SPje7OdQe6p2F" //nolint:gosec // of the test data
+	secondSecret = "whsec_JkJe1lSu4pNLKUiRVxNOxRkIt0mhBP/SPje7OdQe6p2F"
 )
 
 // TestReleased_secondState: all state files open as they are, and their digests are

@@ -69,7 +69,7 @@ func (n *Node) serveHTTP() error {
 		Reader: fsm.Shared{Store: n.store}, Older: n.store, Writer: n.writer, ReplayAudit: n.writer, Opener: n.keys.sealer, Cluster: founded{n.members, n.cluster, of.config, n.publisher.Current}, Fleet: all, EventGroups: n.eventGroups(), Backup: backups, EventsBackup: backups,
 		Events: tenantEvents{eventPlane{n.publisher, n.questions}, of}, Archive: tenantArchive{n.questions, of}, Watcher: tenantWatcher{n.questions, of}, Destinations: tenantDestinations{n.questions, of},
 		Resender: tenantResender{n.questions, of}, SentBodies: tenantBodies{n.questions, of},
-		Tester:   tester{n.store, n.keys.sealer, n.sender}, URLs: n.guard, SignOuts: signOutFile(filepath.Join(n.cfg.DataDir, signOutsFile)),
+		Tester: tester{n.store, n.keys.sealer, n.sender}, URLs: n.guard, SignOuts: signOutFile(filepath.Join(n.cfg.DataDir, signOutsFile)),
 		Ready: ready, Warnings: warnings, Alive: n.Alive, Gatherer: n.reg, Registerer: n.reg, TokenKey: n.keys.ring.Load().Derive(tokenLabel, tokenKeySize),
 		TokenKeys: func() [][]byte { return n.keys.tokenKeys(n.cluster.Now()) }, MasterKeys: rings, JoinTokens: joinTokens{n, n.writer}, Quotas: quotas{n.store, n.writer}, Changes: n.writer, SigningSecrets: signingSecrets{n.writer, n.store, n.keys.sealer},
 		Puller: n.servePulls(of), EventHealth: tenantHealth{n.questions, n.stats, of},
