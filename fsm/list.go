@@ -118,14 +118,12 @@ func newestOfAll(tx *bbolt.Tx, account string, page, size int) model.Page[model.
 
 // fitsSubscription reports of a row whether it names every value of the filter.
 func fitsSubscription(tx *bbolt.Tx, account string, f model.SubscriptionFilter, channel string) func([]byte) (place, bool) {
-	search, hooks := needleOf(f.Search), map[string]bool{}
-	inURL := func(profile []byte) bool {
-		hit, known := hooks[string(profile)]
-		if !known {
-			hit = search.in(textMember(tx.Bucket(profiles.rows).Get(key(account, string(profile))), "url"))
-			hooks[string(profile)] = hit
-		}
-		return hit
+	search, hooks, at := needleOf(f.Search), tx.Bucket(profiles.rows).Cursor(), prefix(account)
+	own := len(at)
+	inURL := func(profile []byte) bool { // one cursor and one key serve all rows
+		at = append(at[:own], profile...)
+		k, row := hooks.Seek(at)
+		return bytes.Equal(k, at) && search.in(textMember(row, "url"))
 	}
 	return func(row []byte) (created place, ok bool) {
 		hit := search.any()

@@ -182,7 +182,7 @@ func TestTogether_sequence(t *testing.T) {
 	var made []Command
 	for i := range 7 {
 		sub := testSub("a", fmt.Sprint("n", i), "p")
-		sub.Channel = []string{"SMS", "RCS"}[i%2]
+		sub.Channel, sub.Name = []string{"SMS", "RCS"}[i%2], "new"
 		made = append(made, CreateSubscription{Subscription: sub})
 	}
 	mustDo(t, s, steps(made...), CreateSubscription{head(epoch), testSub("a", "last", "p"), nil})
@@ -192,7 +192,7 @@ func TestTogether_sequence(t *testing.T) {
 		f       model.SubscriptionFilter
 		want    []string
 	}{
-		"all": {"", model.SubscriptionFilter{}, want}, "by profile": {"", model.SubscriptionFilter{ProfileID: "p"}, want}, "by search": {"", model.SubscriptionFilter{Search: "n"}, want[1:8]},
+		"all": {"", model.SubscriptionFilter{}, want}, "by profile": {"", model.SubscriptionFilter{ProfileID: "p"}, want}, "by search": {"", model.SubscriptionFilter{Search: "new"}, want[1:8]},
 		"one channel": {"SMS", model.SubscriptionFilter{}, []string{"last", "n6", "n4", "n2", "n0", "x"}},
 	} {
 		var paged, parts []string
