@@ -74,9 +74,10 @@ func newCrowdedPages(tb testing.TB, n int) *crowdedPages {
 	figures := crowdedFigures(tb, n)
 	figures.Index, figures.Config = table, store
 	questions := query.New(figures)
+	of := tenants{fsm.Shared{Store: store}, func() uint64 { return 0 }}
 	srv, err := api.New(api.Options{
 		Reader: store, Writer: struct{ api.ConfigWriter }{}, Cluster: quorum{}, Events: eventPlane{nil, questions}, Archive: questions, Watcher: questions, Destinations: questions, TokenKey: []byte(strings.Repeat("k", 32)),
-		Finder: finder{store, questions, tenants{fsm.Shared{Store: store}, func() uint64 { return 0 }}},
+		Finder: finder{store, questions, of}, EventHealth: tenantHealth{questions, figures.Stats, of},
 	})
 	if err != nil {
 		tb.Fatal(err)
@@ -164,7 +165,7 @@ func crowdedPaths(n int) map[string]string {
 		fmt.Sprintf("/destinations?sort=name&page=%d", n/50):             fmt.Sprintf(">p%05d<", last),
 		fmt.Sprintf("/destinations?sort=latency&window=1h&q=%05d", last): fmt.Sprintf(">p%05d<", last),
 		"/destinations?sort=backlog":                                     ">p00000<",
-		"/profiles/p00000/health":                                        "healthy",
+		"/profiles/p00000/health":                                        "nothing is wrong now",
 		"/subscriptions":                                                 fmt.Sprintf(">s%05d<", last),
 		fmt.Sprintf("/subscriptions?page=%d", n/50):                      ">s00000<",
 		fmt.Sprintf("/subscriptions?q=S%05d", last):                      fmt.Sprintf(">s%05d<", last),
