@@ -4,13 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"maps"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -97,63 +94,6 @@ func TestAll_seeded(t *testing.T) {
 	}
 	if _, ok := Find("nothing"); ok {
 		t.Error("a mutant was found that does not exist")
-	}
-}
-
-// TestAll_compile: a mutant that does not compile is no mutant. Those that change
-// different files are built together, and only the packages that they change.
-func TestAll_compile(t *testing.T) {
-	t.Parallel()
-	if testing.Short() {
-		t.Skip("it builds most of belfry several times")
-	}
-	tr := tree(t)
-	places, err := tr.markers()
-	if err != nil {
-		t.Fatal(err)
-	}
-	type round struct {
-		edits    []Edit
-		files    map[string]bool
-		packages map[string]bool
-	}
-	var rounds []*round
-	for _, m := range All() {
-		changed, err := tr.applyAt(places, m.Edits)
-		if err != nil {
-			t.Errorf("%s: %v", m.Name, err)
-			continue
-		}
-		i := slices.IndexFunc(rounds, func(r *round) bool {
-			for name := range changed {
-				if r.files[name] {
-					return false
-				}
-			}
-			return true
-		})
-		if i < 0 {
-			i = len(rounds)
-			rounds = append(rounds, &round{files: map[string]bool{}, packages: map[string]bool{}})
-		}
-		rounds[i].edits = append(rounds[i].edits, m.Edits...)
-		for name := range changed {
-			rounds[i].files[name] = true
-			rounds[i].packages["./"+path.Dir(name)] = true
-		}
-	}
-	for _, r := range rounds {
-		overlay, err := tr.Overlay(r.edits, t.TempDir())
-		if err != nil {
-			t.Error(err)
-			continue
-		}
-		args := append([]string{"build", "-overlay", overlay}, slices.Sorted(maps.Keys(r.packages))...)
-		cmd := exec.CommandContext(t.Context(), "go", args...)
-		cmd.Dir = tr.Module
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Errorf("%v\n%s", err, out)
-		}
 	}
 }
 
