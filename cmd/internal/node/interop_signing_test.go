@@ -161,7 +161,7 @@ func runIn(t *testing.T, dir, name string, args ...string) string {
 	ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer stop()
 	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off", "GOFLAGS=-mod=mod")
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off", "GOFLAGS=-mod=mod -trimpath")
 	var errs bytes.Buffer
 	cmd.Stderr = &errs
 	out, err := cmd.Output()
@@ -230,7 +230,7 @@ func TestInterop_signatures(t *testing.T) {
 			func(t *testing.T, dir string) {
 				t.Helper()
 				cmd := exec.CommandContext(t.Context(), "go", "mod", "tidy")
-				cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off", "GOFLAGS=-mod=mod")
+				cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off", "GOFLAGS=-mod=mod -trimpath")
 				if out, err := cmd.CombinedOutput(); err != nil {
 					t.Skipf("%s cannot be fetched: %s", library.module, bytes.TrimSpace(out))
 				}
