@@ -59,6 +59,7 @@ func TestInterop_accountsPage(t *testing.T) {
 		t.Fatalf("the page does not start a node:\n%s", blocks[0])
 	}
 	node := start(t, dir, []string{key[1], "BELFRY_API_ADDR=" + api, "BELFRY_PEER_ADDR=127.0.0.1:" + strconv.Itoa(port+100)}, strings.Fields(line[1])...)
+	node.waitFor(t, "node n1 is serving") // the key works
 	node.waitFor(t, "partitions assigned")
 
 	script := strings.NewReplacer("http://127.0.0.1:8600", "http://"+api, "http://127.0.0.1:9000", hook.URL).Replace("set -euo pipefail\n" + strings.Join(blocks[1:], "\n"))

@@ -31,6 +31,7 @@ func TestInterop_cliPage(t *testing.T) {
 		t.Fatalf("the page does not start a node:\n%s", blocks[0])
 	}
 	node := start(t, dir, []string{key[1], "BELFRY_API_ADDR=" + api, "BELFRY_PEER_ADDR=127.0.0.1:" + strconv.Itoa(port+100)}, strings.Fields(line[1])...)
+	node.waitFor(t, "node n1 is serving") // the key works
 	node.waitFor(t, "partitions assigned")
 
 	if err := os.Symlink(binary, filepath.Join(dir, "belfry")); err != nil {

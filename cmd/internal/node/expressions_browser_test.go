@@ -51,9 +51,9 @@ func TestBrowser_expressions(t *testing.T) {
 	u.Go(u.url() + "/console/events/odd")
 	u.See("cannot evaluate string > double")
 	u.Press(`main ol a[href^="/console/events/odd/"]`)
-	u.See(`"amount": "free"`)
+	u.See(`{"results":[{"amount":"free"}]}`)
 	c.must(u.node, http.MethodPut, "/subscriptions/1/profiles/dlr-hook", map[string]any{"transform": "[payload]"})
 	u.Go(u.url() + u.Path())
-	u.See("has changed since")
+	u.See(`{"results":[{"amount":"free"}]}`) // what was sent, not what the new transform makes
 	tab.Quiet(t, u.url(), "422 (Unprocessable Entity)")
 }
