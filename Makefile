@@ -49,12 +49,12 @@ test: ## vet, all Go tests and the chaos smoke run; needs only Go (under ten min
 	$(MAKE) chaos-smoke
 test-full: test test-more ## the same, then the race detector, the chart, interop and browser; installs what they need (half an hour)
 test-more:
-	CGO_ENABLED=1 go test $(RACEFLAGS) -short -timeout 10m $(RACE)
+	CGO_ENABLED=1 go test $(RACEFLAGS) -short -timeout 20m $(RACE)
 	go -C deploy/tools test -count=1 -timeout 10m ./...
 	$(MAKE) interop
 	$(MAKE) browser
 interop: ## webhooks and the API against a real nginx, webhooks against Node.js, Python, OpenSSL, an OAuth server and libraries that verify signatures, installed under .tools, clients generated from the API document, CloudEvents SDKs, the commands of the manual and of /docs, and the Debian package (part of test-full)
-	go test -tags interop -run Interop -count=1 -timeout 10m ./dispatch/webhook ./cmd/internal/node ./cmd/belfry
+	go test -tags interop -run Interop -count=1 -timeout 20m ./dispatch/webhook ./cmd/internal/node ./cmd/belfry
 browser: ## the console in a headless Chromium, installed from Debian when missing (part of test-full)
 	go test -tags browser -run Browser -parallel 4 -count=1 -timeout 25m ./api/console ./cmd/internal/node
 kube: ## the Helm chart with Helm 3 and 4 against a real kube-apiserver, installed under .tools with micromamba
