@@ -61,6 +61,13 @@ func (d *Dispatcher) leased() bool {
 	return ok && (until.IsZero() || time.Now().Before(until))
 }
 
+// owns reports whether the partition of an attempt is still this node's. The scheduler learns
+// of a new table later than the drain does, which gives the lease back when it sees it.
+func (d *Dispatcher) owns(a *attempt) bool {
+	slot := d.opts.Ownership.Table().Slots[a.request.deliveries[0].Partition]
+	return slot.Owner == d.opts.NodeID && slot.Epoch == a.epoch
+}
+
 // perform makes the attempt and determines its outcome.
 func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 	first := &a.request.deliveries[0]
@@ -82,7 +89,7 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 	dest, prepared := d.prepare(a, dest)
 	// INV dispatch-lease-required: no attempt starts without a lease. It is
 	// checked again here, and once more in the call that writes the request.
-	if !prepared || ctx.Err() != nil || !d.leased() {
+	if !prepared || ctx.Err() != nil || !d.leased() || !d.owns(a) {
 		a.unsent = true
 		return
 	}

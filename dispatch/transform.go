@@ -78,8 +78,7 @@ func (d *Dispatcher) prepare(a *attempt, dest *webhook.Destination) (_ *webhook.
 		return dest, true
 	}
 	now, err := d.destination(first)
-	slot := d.opts.Ownership.Table().Slots[first.Partition]
-	return now, err == nil && now.ProfileIndex == dest.ProfileIndex && now.CreatedIndex == dest.CreatedIndex && slot.Owner == d.opts.NodeID && slot.Epoch == a.epoch &&
+	return now, err == nil && now.ProfileIndex == dest.ProfileIndex && now.CreatedIndex == dest.CreatedIndex &&
 		!slices.ContainsFunc(a.request.deliveries, func(o outbox.Delivery) bool { return d.unsubscribed(&o) != "" })
 }
 
