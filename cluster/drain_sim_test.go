@@ -252,3 +252,36 @@ func TestDrain_noQuorum(t *testing.T) {
 		s.Close()
 	})
 }
+
+// TestDrain_reportsOvertake: INV cluster-reports-in-order. A node that is drained says twice
+// within a moment how it is, on two connections. Work that has left it does not come back
+// because the earlier word arrives later.
+func TestDrain_reportsOvertake(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3, changed(func(o *cluster.Options) {
+			o.Quiesce = func(context.Context) { time.Sleep(time.Millisecond) }
+		}))
+		s.leads("n1", "config")
+		s.Net.Delay("n2", "n1", 0, 20*time.Millisecond)
+		for round := range 20 {
+			var asked sync.WaitGroup
+			asked.Go(func() {
+				if err := s.drain("n1", "n2", true); err != nil {
+					t.Error(err)
+				}
+			})
+			var seen []string
+			for range 300 {
+				seen = append(seen, s.workers())
+				time.Sleep(time.Millisecond)
+			}
+			asked.Wait()
+			if got := slices.Compact(seen); !slices.Equal(got, []string{"n1n2n3", "n1n3"}) {
+				t.Errorf("round %d: work goes to %v, one after the other", round, got)
+			}
+			s.mustDrain("n1", "n2", false)
+		}
+		s.Close()
+	})
+}

@@ -61,6 +61,7 @@ type Node struct {
 	leaving  map[string]time.Time // until when a node gets no lease, as it is being removed
 	heard    map[string]peer      // by node id
 	levels   levels               // what this node had applied
+	reports  uint64               // how many this process has made
 	view     view                 // the leader's last member list
 	grants   []grant              // leases that wait for the local state
 	leaseEnd time.Time            // of the grants whose state this node has

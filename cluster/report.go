@@ -47,6 +47,20 @@ type nodeReport struct {
 	Known []string `json:"known,omitempty"`
 	// Self is what the sender knows about itself: its life and logs.
 	Self recollection `json:"self,omitzero"`
+	// Run names the process, and Number counts its reports; absent: their order is not known.
+	Run    string `json:"run,omitempty"`
+	Number uint64 `json:"number,omitempty"`
+}
+
+// latest returns the later of a report that arrives and the one before. Reports travel on
+// several connections and overtake each other.
+//
+// INV cluster-reports-in-order: what a process has reported is not undone by an earlier report.
+func latest(arrived, before nodeReport) nodeReport {
+	if arrived.Run == before.Run && arrived.Number < before.Number {
+		return before
+	}
+	return arrived
 }
 
 // reportReply is the answer. Granted grants a lease that began Behind before
@@ -138,7 +152,8 @@ func (n *Node) ownReport() nodeReport {
 	r.Self = n.ownRecollection()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	r.Draining, r.Drained = n.draining || n.quiet, n.drained
+	n.reports++
+	r.Run, r.Number, r.Draining, r.Drained = n.run, n.reports, n.draining || n.quiet, n.drained
 	n.levels.note(time.Now(), r.Applied)
 	return r
 }
@@ -350,6 +365,7 @@ func (n *Node) receive(r nodeReport) reportReply {
 	}
 	n.mu.Lock()
 	p, leaves, lags := n.heard[r.NodeID], n.leaves(r.NodeID), false
+	r = latest(r, p.report)
 	news := p.report.Draining != r.Draining || p.report.Drained != r.Drained || p.report.Ready != r.Ready || p.report.ServerID != r.ServerID
 	if isMember || p.report.ServerID != "" && p.report.ServerID == r.ServerID {
 		p.report, p.at, p.behind = r, now, n.levels.behind(now, r.Applied, p.behind)
