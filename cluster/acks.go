@@ -36,6 +36,9 @@ func (t *ackTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 		err := t.NetworkTransport.AppendEntries(id, target, args, resp)
 		if err == nil {
 			t.g.n.contacts.answered(id)
+			if isHeartbeat(args) {
+				t.g.n.trips.note(id, sent)
+			}
 			if resp.Success && resp.Term == args.Term {
 				t.g.support.note(args.Term)
 				t.acks.record(id, args.Term, sent)

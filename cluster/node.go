@@ -55,6 +55,7 @@ type Node struct {
 	clock    agreedClock
 	where    whereabouts
 	contacts contacts
+	trips    trips
 	memory   memory
 	mu       sync.Mutex
 	terms    map[string]leadership

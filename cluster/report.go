@@ -37,6 +37,8 @@ type nodeReport struct {
 	Applied     map[string]uint64 `json:"applied"`  // raft index by group
 	// WriteNs is how long its log takes to write, by group; absent: not known.
 	WriteNs map[string]int64 `json:"writeNs,omitempty"`
+	// TripNs is how long it would wait for a quorum as a leader; absent: not known.
+	TripNs int64 `json:"tripNs,omitempty"`
 	// Unfit: it should be given no group to lead, see Node.unfit.
 	Unfit bool `json:"unfit,omitempty"`
 	// Level is the feature level of its build; absent: 0.
@@ -141,7 +143,7 @@ func (n *Node) ownReport() nodeReport {
 	r := nodeReport{
 		NodeID: n.o.NodeID, ServerID: string(n.self), PeerAddress: n.trans.Addr(), APIAddress: n.o.APIAddress,
 		Ready: n.serves() == nil, Commands: n.groups[0].AppliedIndex(), Applied: map[string]uint64{}, WriteNs: map[string]int64{},
-		Level: n.o.Level, Unfit: n.unfit(), ClockNs: n.o.WallClock().UnixNano(),
+		Level: n.o.Level, Unfit: n.unfit(), ClockNs: n.o.WallClock().UnixNano(), TripNs: int64(n.trips.toQuorum(n.groups[0].otherVoters())),
 	}
 	for _, g := range n.all() {
 		r.Applied[g.name] = g.raft.AppliedIndex()
@@ -233,17 +235,25 @@ func (n *Node) tellLeader(ctx context.Context, leader string, r nodeReport) {
 }
 
 // tellOthers reports to the leaders of the other groups, which promote and remove
-// servers there. They grant no leases.
+// servers there. They grant no leases. While a node is slow to answer, it reports to all live
+// voters, to learn whether it would be a faster leader.
 func (n *Node) tellOthers(ctx context.Context, r nodeReport, first string) {
-	told := map[string]bool{first: true, n.o.NodeID: true}
+	to := map[string]bool{}
 	for _, g := range n.all()[1:] {
-		id, ok := g.Leader()
-		if !ok || told[id] {
-			continue
+		if id, ok := g.Leader(); ok {
+			to[id] = true
 		}
-		told[id] = true
-		if addr, ok := n.resolve(id); ok {
-			n.tell(ctx, addr, r)
+	}
+	if n.trips.longest(n.groups[0].otherVoters()) >= sluggish {
+		for _, m := range n.Members() {
+			to[m.NodeID] = to[m.NodeID] || m.Live && m.Voter
+		}
+	}
+	var calls sync.WaitGroup
+	defer calls.Wait()
+	for id, due := range to {
+		if addr, ok := n.resolve(id); ok && due && id != first && id != n.o.NodeID {
+			calls.Go(func() { n.tell(ctx, addr, r) })
 		}
 	}
 }
@@ -282,6 +292,7 @@ func (n *Node) tell(ctx context.Context, addr string, r nodeReport) (hint string
 		n.log.Warn("the answer to a report could not be read", "peer", addr, "error", err)
 		return ""
 	}
+	n.trips.note(raft.ServerID(a.ServerID), sent)
 	if a.ClockNs != 0 {
 		took := time.Since(sent)
 		n.clock.set(time.Unix(0, a.ClockNs).Add(took/2), sent.Add(took))

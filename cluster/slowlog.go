@@ -19,10 +19,10 @@ const (
 	// stallCheck how often it looks.
 	stalled    = 2 * time.Second
 	stallCheck = 100 * time.Millisecond
-	// sluggish is the usual write time of a leader's log above which it is compared
-	// with the others'. The leader transfers leadership when it is slowerBy times
-	// theirs in slowerLooks checks in a row, as their reports lag a little. If all disks
-	// are equally slow it stays.
+	// sluggish is the usual write time of a leader's log, or its round trip to a quorum, above
+	// which it is compared with the others'. The leader transfers leadership when it is
+	// slowerBy times theirs in slowerLooks checks in a row, as their reports lag a little. If
+	// all are equally slow it stays.
 	sluggish    = 50 * time.Millisecond
 	slowerBy    = 4
 	slowerLooks = 10
@@ -87,7 +87,7 @@ func (w *waiting) look(last, committed uint64) bool {
 
 // watchPace transfers leadership when the others answer this leader but commits are late
 // or do not happen, as its connections carry little more than heartbeats, and when its
-// disk is much slower than that of another node. INV cluster-transfer-when-slow.
+// disk or network is much slower than that of another node. INV cluster-transfer-when-slow.
 func (g *Group) watchPace(ctx context.Context) {
 	var w waiting
 	slower := 0 // checks in a row
@@ -108,7 +108,8 @@ func (g *Group) watchPace(ctx context.Context) {
 			g.log.Warn("commits are slow although the other nodes answer: check the network of this node; transferring leadership", "longer than", stalled.String())
 		} else {
 			choose = g.fasterTarget
-			g.log.Warn("raft log writes are much slower than on another node: check the disk of this node; transferring leadership", "usually", g.writes.usual(time.Now()).String())
+			g.log.Warn("raft log writes or round trips are much slower than on another node: check the disk and the network of this node; transferring leadership",
+				"write", g.writes.usual(time.Now()).String(), "round trip", g.n.trips.toQuorum(g.otherVoters()).String())
 		}
 		if err := g.transferTo(choose); err != nil {
 			g.log.Warn("leadership transfer failed", "error", err)
@@ -116,21 +117,25 @@ func (g *Group) watchPace(ctx context.Context) {
 	}
 }
 
-// fasterVoters returns the voters whose log writes are at least slowerBy times faster
-// than this node's, if those take sluggish or longer.
+// fasterVoters returns the voters whose log writes or round trips are much faster than
+// this node's.
 func (g *Group) fasterVoters() []raft.Server {
-	now := time.Now()
-	own := g.writes.usual(now)
-	//mutant:sluggish-leader
-	if own < sluggish {
-		return nil
-	}
-	others := g.otherVoters()
+	now, others := time.Now(), g.otherVoters()
+	write, trip := g.writes.usual(now), g.n.trips.toQuorum(others)
 	heard := g.n.reportsOf(others, now)
 	return slices.DeleteFunc(others, func(s raft.Server) bool {
-		theirs := time.Duration(heard[s.ID].report.WriteNs[g.name])
-		return theirs <= 0 || theirs*slowerBy > own
+		theirs := heard[s.ID].report
+		return !muchSlower(write, time.Duration(theirs.WriteNs[g.name])) && !muchSlower(trip, time.Duration(theirs.TripNs))
 	})
+}
+
+// muchSlower compares two times, of which 0 is not known.
+func muchSlower(own, theirs time.Duration) bool {
+	//mutant:sluggish-leader
+	if own < sluggish {
+		return false
+	}
+	return theirs > 0 && theirs*slowerBy <= own
 }
 
 func (g *Group) fasterTarget(term uint64, leads func() bool) (raft.Server, error) {

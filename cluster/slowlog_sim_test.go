@@ -2,6 +2,8 @@ package cluster_test
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -159,4 +161,90 @@ func TestSlowLog_sluggish(t *testing.T) {
 			s.Close()
 		})
 	})
+}
+
+// TestSlowLog_distant: INV cluster-transfer-when-slow, a leader that is far from nodes which are
+// close to each other hands over, under load too. Then changes are quick again, and the
+// others need not ask before they use their state.
+func TestSlowLog_distant(t *testing.T) {
+	t.Parallel()
+	for _, nodes := range []int{3, 5} {
+		for _, oneWay := range []time.Duration{30 * time.Millisecond, 100 * time.Millisecond, 200 * time.Millisecond} {
+			t.Run(fmt.Sprint(nodes, " nodes, ", oneWay), func(t *testing.T) {
+				t.Parallel()
+				synctest.Test(t, func(t *testing.T) { distantLeader(t, nodes, oneWay) })
+			})
+		}
+	}
+}
+
+func distantLeader(t *testing.T, nodes int, oneWay time.Duration) {
+	t.Helper()
+	const far = "n1"
+	s := newSim(t, nodes)
+	s.leads(far, "config")
+	s.leads(far, "events")
+	near := s.others(far)
+	for _, id := range near {
+		s.Net.Delay(far, id, oneWay, oneWay/10)
+		s.Net.Delay(id, far, oneWay, oneWay/10)
+	}
+	var proposals sync.WaitGroup
+	for range 60 { // three seconds
+		proposals.Go(func() { _, _, _ = s.config(near[0]).Propose(t.Context(), []byte("load")) }) // some are cut off
+		time.Sleep(50 * time.Millisecond)
+	}
+	for _, group := range []string{"config", "events"} {
+		begin := time.Now()
+		if s.propose(near[0], group, "quick"); time.Since(begin) > oneWay {
+			t.Errorf("a change of %s took %s; %s leads", group, time.Since(begin), s.WaitLeader(group))
+		}
+	}
+	proposals.Wait()
+	term := s.config(near[0]).Term()
+	for range 100 {
+		time.Sleep(100 * time.Millisecond)
+		if i := slices.IndexFunc(near, func(id string) bool { return !s.Node(id).Fresh() }); i >= 0 {
+			t.Fatalf("%s is not fresh", near[i])
+		}
+	}
+	if got := s.config(near[0]).Term(); got != term {
+		t.Errorf("term %d, want %d: leadership moved on", got, term)
+	}
+	s.Close()
+}
+
+// TestSlowLog_nobodyCloser: a leader stays where no other node would reach a quorum sooner.
+func TestSlowLog_nobodyCloser(t *testing.T) {
+	t.Parallel()
+	const oneWay = 50 * time.Millisecond
+	for name, slow := range map[string]func(s *sim){
+		"all are far": func(s *sim) { s.Net.Latency(oneWay, oneWay/2) },
+		"one follower is far": func(s *sim) {
+			s.Net.Delay("n3", "n1", 2*oneWay, 0)
+			s.Net.Delay("n3", "n2", 2*oneWay, 0)
+		},
+		"the other one is down": func(s *sim) {
+			s.Crash("n3")
+			s.Net.Delay("n1", "n2", 2*oneWay, 0)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				s := newSim(t, 3)
+				s.leads("n1", "config")
+				term := s.config("n1").Term()
+				slow(s)
+				for range 15 {
+					s.propose("n2", "config", "slow")
+					time.Sleep(time.Second)
+				}
+				if got := s.config("n1").Term(); got != term {
+					t.Errorf("term %d, want %d: somebody else led", got, term)
+				}
+				s.Close()
+			})
+		})
+	}
 }

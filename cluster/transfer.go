@@ -18,8 +18,8 @@ import (
 // leads again; it also picks followers that cannot win because they lack entries. Not
 // needed once both are fixed (hashicorp/raft issue 696, pull request 581).
 //
-// INV cluster-transfer-bounded: a transfer ends after twice the election timeout at most, and
-// if it fails this node keeps leading.
+// INV cluster-transfer-bounded: a transfer ends after twice the election timeout and its round
+// trips at most, and if it fails this node keeps leading.
 //
 //mutant:transfer-by-raft
 func (g *Group) transfer() error { return g.transferTo(g.target) }
@@ -89,7 +89,8 @@ func (g *Group) nextBest(term uint64, _ func() bool) (raft.Server, error) {
 	return best, nil
 }
 
-// target waits until a voter has the whole log, for an election timeout at most.
+// target waits until a voter has the whole log, for an election timeout and two round trips
+// at most.
 //
 // INV cluster-transfer-with-term: the target must have the first entry of the term. Raft appends it
 // after it has announced this node as the leader; until then a voter that lacks it seems
@@ -99,7 +100,7 @@ func (g *Group) target(term uint64, leads func() bool) (raft.Server, error) {
 }
 
 func (g *Group) targetAmong(voters func() []raft.Server, term uint64, leads func() bool) (raft.Server, error) {
-	ctx, cancel := context.WithTimeout(g.n.ctx, g.n.o.ElectionTimeout)
+	ctx, cancel := context.WithTimeout(g.n.ctx, g.n.o.ElectionTimeout+2*g.n.trips.toQuorum(g.otherVoters()))
 	defer cancel()
 	//mutant:target-without-the-term
 	if err := g.passBarrier(ctx, term); err != nil {
