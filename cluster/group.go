@@ -20,18 +20,19 @@ import (
 
 // Group is one raft group on this node. It is safe for concurrent use.
 type Group struct {
-	name    string
-	spec    GroupSpec
-	n       *Node
-	first   *Group // of the node; it may be this one
-	log     hclog.Logger
-	self    raft.ServerID
-	raft    *raft.Raft
-	machine *machine
-	acks    *acks
-	support support
-	gate    gate // of proposals to the local raft
-	// slowTransfer limits how often this node transfers leadership because of its disk.
+	name     string
+	spec     GroupSpec
+	n        *Node
+	first    *Group // of the node; it may be this one
+	log      hclog.Logger
+	self     raft.ServerID
+	raft     *raft.Raft
+	machine  *machine
+	acks     *acks
+	support  support
+	gate     gate // of proposals to the local raft
+	answered answered
+	// slowTransfer limits how often this node transfers leadership because it is slow.
 	slowTransfer seldom
 	// clockTransfer does the same for its clock, clockTold for the log line about others'.
 	clockTransfer, clockTold seldom

@@ -126,7 +126,11 @@ func (g *Group) tryPropose(ctx context.Context, cmd []byte) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	return decodeOutcome(reply)
+	o, err := decodeOutcome(reply)
+	if err == nil {
+		g.answered.note(leader, o.index)
+	}
+	return o, err
 }
 
 // apply proposes to the local raft.

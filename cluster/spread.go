@@ -149,7 +149,9 @@ func (s *spreading) step() (left time.Duration) {
 		if wait <= 0 || m.Commands >= s.request.Index {
 			return true
 		}
-		left = max(left, wait)
+		if !s.n.groups[0].answered.by(nodeOf(x.ID), s.request.Index) { // else it is asked only for its leases
+			left = max(left, wait)
+		}
 		// A call that fails costs the idle connections to all nodes, so a silent one is asked
 		// only when the leader has not ruled out that it has a lease.
 		if !s.asked[x.ID] && (m.Live || m.Leader || s.book != nil || time.Since(s.begin) >= spreadLook) {
@@ -245,6 +247,28 @@ func (n *Node) spreadReply(term uint64) spreadReply {
 		}
 	}
 	return a
+}
+
+// answered is the last proposal of this node that a leader has answered, and so applied.
+type answered struct {
+	mu     sync.Mutex
+	leader string
+	index  uint64
+}
+
+func (a *answered) note(leader string, index uint64) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if index > a.index {
+		a.leader, a.index = leader, index
+	}
+}
+
+// by reports whether that shows that a node has applied index.
+func (a *answered) by(nodeID string, index uint64) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.leader == nodeID && a.index >= index
 }
 
 // support is when this node last counted towards the quorum of a leader, as its follower

@@ -62,6 +62,25 @@ func TestSpread_lateFollower(t *testing.T) {
 	})
 }
 
+// TestSpread_distantLeader: the leader that has answered a change is not waited for again.
+func TestSpread_distantLeader(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const oneWay = 100 * time.Millisecond
+		s := newSim(t, 3)
+		time.Sleep(time.Second)
+		leader := s.WaitLeader("config")
+		near := s.others(leader)
+		for _, id := range near {
+			s.Net.Delay(id, leader, oneWay, 0)
+		}
+		if took := s.spread(near[0], "far"); took >= oneWay {
+			t.Errorf("the change waited %s", took)
+		}
+		s.Close()
+	})
+}
+
 // TestSpread_silentFollower: only the first change waits for a follower that falls silent. That
 // one is not fresh then, and Refresh brings it what it has missed or fails.
 func TestSpread_silentFollower(t *testing.T) {
