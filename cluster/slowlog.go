@@ -29,6 +29,8 @@ const (
 	// slowPause is the minimum time between two such transfers of a node: if all disks
 	// are slow, transfers would only make things worse.
 	slowPause = 30 * time.Second
+	// slowerPause takes its place when another node is known to be faster.
+	slowerPause = 5 * time.Second
 )
 
 // slowLog calls slow when a write takes longer than slowWrite, while it still runs.
@@ -100,7 +102,13 @@ func (g *Group) watchPace(ctx context.Context) {
 		if slower++; len(g.fasterVoters()) == 0 {
 			slower = 0
 		}
-		if !late && slower < slowerLooks || !g.slowTransfer.pass(time.Now()) {
+		pause := slowPause
+		if slower >= slowerLooks {
+			pause = slowerPause
+		} else if !late {
+			continue
+		}
+		if !g.slowTransfer.passAfter(pause, time.Now()) {
 			continue
 		}
 		choose := g.nextBest
@@ -118,14 +126,15 @@ func (g *Group) watchPace(ctx context.Context) {
 }
 
 // fasterVoters returns the voters whose log writes or round trips are much faster than
-// this node's.
+// this node's, and the two together too, so that leadership never comes back for the other.
 func (g *Group) fasterVoters() []raft.Server {
 	now, others := time.Now(), g.otherVoters()
 	write, trip := g.writes.usual(now), g.n.trips.toQuorum(others)
 	heard := g.n.reportsOf(others, now)
 	return slices.DeleteFunc(others, func(s raft.Server) bool {
-		theirs := heard[s.ID].report
-		return !muchSlower(write, time.Duration(theirs.WriteNs[g.name])) && !muchSlower(trip, time.Duration(theirs.TripNs))
+		r := heard[s.ID].report
+		theirWrite, theirTrip := time.Duration(r.WriteNs[g.name]), time.Duration(r.TripNs)
+		return !muchSlower(write, theirWrite) && !muchSlower(trip, theirTrip) || theirWrite+theirTrip >= write+trip
 	})
 }
 
@@ -156,9 +165,12 @@ func (g *Group) logSlow() {
 // seldom is a rate limit of one in slowPause. The zero value is ready to use.
 type seldom struct{ last atomic.Int64 }
 
-func (s *seldom) pass(now time.Time) bool {
+func (s *seldom) pass(now time.Time) bool { return s.passAfter(slowPause, now) }
+
+// passAfter is pass with another pause.
+func (s *seldom) passAfter(pause time.Duration, now time.Time) bool {
 	last := s.last.Load()
-	return (last == 0 || now.UnixNano()-last >= int64(slowPause)) && s.last.CompareAndSwap(last, now.UnixNano())
+	return (last == 0 || now.UnixNano()-last >= int64(pause)) && s.last.CompareAndSwap(last, now.UnixNano())
 }
 
 // within reports whether something has passed in the last d.

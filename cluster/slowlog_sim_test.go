@@ -248,3 +248,47 @@ func TestSlowLog_nobodyCloser(t *testing.T) {
 		})
 	}
 }
+
+// TestSlowLog_settles: leadership does not go back and forth between nodes with slow disks
+// and a distant one with a fast disk.
+func TestSlowLog_settles(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		s.leads("n1", "config")
+		term := s.config("n1").Term()
+		for _, id := range s.others("n3") {
+			s.Disk(id).Slow(140 * time.Millisecond)
+			s.Net.Delay("n3", id, 250*time.Millisecond, 0)
+		}
+		for begin := time.Now(); time.Since(begin) < 20*time.Second; {
+			_, _, _ = s.config("n1").Propose(t.Context(), []byte("slow")) // a transfer may cut one off
+		}
+		if got := s.config("n1").Term(); got > term+2 {
+			t.Errorf("%d elections", got-term)
+		}
+		s.Close()
+	})
+}
+
+// TestSlowLog_distantAgain: a node that has handed over and leads again soon after does not
+// stay for the long pause.
+func TestSlowLog_distantAgain(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		for round := range 2 {
+			s.leads("n1", "config")
+			for _, id := range s.others("n1") {
+				s.Net.Delay("n1", id, 100*time.Millisecond, 0)
+			}
+			time.Sleep(3 * time.Second)
+			if s.config("n1").IsLeader() {
+				t.Errorf("round %d: it leads on", round)
+			}
+			s.Net.Heal()
+			time.Sleep(3 * time.Second)
+		}
+		s.Close()
+	})
+}
