@@ -90,7 +90,7 @@ func (p *Publisher) sift(ctx context.Context, es []*event.Event) sifted {
 func (p *Publisher) evaluate(ctx context.Context, table *index.Table, v *sieve, n int) {
 	account := model.AccountOf(v.events[0].Account)
 	purpose := expr.ForPost
-	if v.events[0].Channel == event.ChannelOperator { // behind the account's posts, a notice would hold up those of all
+	if v.events[0].Channel == event.ChannelOperator { // a notice does not wait behind the account's posts
 		purpose = expr.ForPeople
 	}
 	work := p.opts.Processors.BeginPart(ctx, account, purpose, n)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -15,9 +16,11 @@ import (
 )
 
 const (
-	// maxNotices is how many notices wait to be published. They are about
-	// deliveries, not deliveries: beyond it they are dropped, counted and logged.
-	maxNotices = 4096
+	// maxNotices is how many notices of one account wait to be published, and maxAllNotices
+	// how many of all. They are about deliveries, not deliveries: beyond that they are dropped,
+	// counted and logged.
+	maxNotices    = 4096
+	maxAllNotices = 4 * maxNotices
 	// noticeTries and noticePause bound how long a notice is kept while the
 	// event group takes nothing.
 	noticeTries = 30
@@ -32,17 +35,23 @@ type publisher interface {
 // notices publishes belfry's notices to accounts as events of the channel
 // event.ChannelOperator. Without a subscription to it, such an event has no
 // deliveries and leaves no trace.
+//
+// INV node-notices-by-account: each account's notices go in order, and wait for no other's.
 type notices struct {
 	now     func() time.Time
 	log     hclog.Logger
-	queue   chan report.Notice
 	dropped prometheus.Counter
 	seldom  model.Seldom[string] // lines about those that were dropped, by account
+	begun   chan report.Notice   // the first of each account that is new in waiting; it has room for all
+
+	mu      sync.Mutex
+	waiting map[string][]report.Notice // by account; the first is being published
+	total   int
 }
 
 func newNotices(log hclog.Logger, reg prometheus.Registerer) *notices {
 	n := &notices{
-		now: time.Now, log: log.Named("notices"), queue: make(chan report.Notice, maxNotices),
+		now: time.Now, log: log.Named("notices"), begun: make(chan report.Notice, maxAllNotices), waiting: map[string][]report.Notice{},
 		seldom: model.Seldom[string]{Pause: time.Minute},
 		dropped: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "belfry_notices_dropped_total",
@@ -57,11 +66,38 @@ func newNotices(log hclog.Logger, reg prometheus.Registerer) *notices {
 
 // tell queues a notice. It does not block.
 func (n *notices) tell(x report.Notice) {
-	select {
-	case n.queue <- x:
-	default:
+	if !n.push(x) {
 		n.drop(x, "too many notices are waiting")
 	}
+}
+
+func (n *notices) push(x report.Notice) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	queue, known := n.waiting[x.Account]
+	if len(queue) >= maxNotices || n.total >= maxAllNotices {
+		return false
+	}
+	n.waiting[x.Account] = append(queue, x)
+	n.total++
+	if !known {
+		n.begun <- x
+	}
+	return true
+}
+
+// next forgets the first notice of an account, and returns the one after it.
+func (n *notices) next(account string) (report.Notice, bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.total--
+	queue := n.waiting[account][1:]
+	if len(queue) == 0 {
+		delete(n.waiting, account)
+		return report.Notice{}, false
+	}
+	n.waiting[account] = queue
+	return queue[0], true
 }
 
 // drop counts a dropped notice, and logs it once a minute and account.
@@ -75,14 +111,20 @@ func (n *notices) drop(x report.Notice, why string) {
 // run has p take them until ctx ends. What waits then is dropped: the next failure
 // of a destination is told by its next owner.
 func (n *notices) run(ctx context.Context, p publisher) error {
+	var accounts sync.WaitGroup
+	defer accounts.Wait()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case x := <-n.queue:
-			if err := n.publish(ctx, p, x); err != nil && ctx.Err() == nil {
-				n.drop(x, err.Error())
-			}
+		case x := <-n.begun:
+			accounts.Go(func() {
+				for ok := true; ok && ctx.Err() == nil; x, ok = n.next(x.Account) {
+					if err := n.publish(ctx, p, x); err != nil && ctx.Err() == nil {
+						n.drop(x, err.Error())
+					}
+				}
+			})
 		}
 	}
 }

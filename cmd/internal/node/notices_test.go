@@ -96,6 +96,48 @@ func TestNotices_limit(t *testing.T) {
 	if d := testutil.ToFloat64(n.dropped); d != 1 {
 		t.Errorf("one above: %v were dropped, want 1", d)
 	}
+	for i := range maxAllNotices - maxNotices {
+		n.tell(report.Notice{Account: fmt.Sprint("a", i)})
+	}
+	if d := testutil.ToFloat64(n.dropped); d != 1 {
+		t.Errorf("at the limit of all accounts %v more were dropped", d-1)
+	}
+	n.tell(report.Notice{Account: "last"})
+	if d := testutil.ToFloat64(n.dropped); d != 2 {
+		t.Errorf("one above that: %v more were dropped, want 1", d-1)
+	}
+}
+
+// slowPublisher takes ten seconds for an event of the account "slow", and tells the ids that it took.
+type slowPublisher chan string
+
+func (p slowPublisher) Publish(_ context.Context, es []*event.Event) ([]event.Receipt, error) {
+	if es[0].Account == "slow" {
+		time.Sleep(10 * time.Second)
+	}
+	p <- es[0].ID
+	return make([]event.Receipt, 1), nil
+}
+
+// TestNotices_byAccount: INV node-notices-by-account.
+func TestNotices_byAccount(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		p, n := make(slowPublisher), newNotices(hclog.NewNullLogger(), nil)
+		go func() { _ = n.run(t.Context(), p) }()
+		for range 2 { // an account begins again after its last notice
+			for _, x := range []report.Notice{{Account: "slow", ID: "s1"}, {Account: "slow", ID: "s2"}, {Account: "quick", ID: "q1"}, {Account: "quick", ID: "q2"}} {
+				n.tell(x)
+			}
+			if got := []string{<-p, <-p, <-p, <-p}; !slices.Equal(got, []string{"q1", "q2", "s1", "s2"}) {
+				t.Errorf("published %v", got)
+			}
+			synctest.Wait()
+			if n.total != 0 || len(n.waiting) != 0 {
+				t.Errorf("%d notices of %d accounts are left", n.total, len(n.waiting))
+			}
+		}
+	})
 }
 
 // fakeCertificates are a config that has nothing else: when certificates end, by
