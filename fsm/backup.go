@@ -54,7 +54,7 @@ func ReadBackup(r io.Reader, dir string, see func(model.View) error) (index uint
 }
 
 // FeatureLevel is the level that a build needs to use what the view has.
-func (v view) FeatureLevel() uint64 { return readUint(v.tx.Bucket(bCluster).Get(kFeature)) }
+func (v view) FeatureLevel() uint64 { return levelIn(v.tx) }
 
 // whileAlive writes to w until ctx ends.
 type whileAlive struct {

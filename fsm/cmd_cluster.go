@@ -72,7 +72,7 @@ func (c SetFeatureLevel) apply(t *txn) (any, error) {
 
 // level is the feature level in force: what a higher one allows is not to be
 // done.
-func (t *txn) level() uint64 { return readUint(t.tx.Bucket(bCluster).Get(kFeature)) }
+func (t *txn) level() uint64 { return levelIn(t.tx) }
 
 // answer encodes what a command returns.
 func answer(v any) []byte {

@@ -26,7 +26,7 @@ func ownQuotas(tx *bbolt.Tx, account string) model.Quotas {
 
 // quotaLimit is what a quota allows an account, or the cluster.
 func quotaLimit(tx *bbolt.Tx, l limits, account string, q model.Quota) int {
-	if readUint(tx.Bucket(bCluster).Get(kFeature)) < model.LevelTwo {
+	if levelIn(tx) < model.LevelTwo {
 		return l.released[q]
 	}
 	for _, of := range []string{account, ""} {

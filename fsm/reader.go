@@ -195,7 +195,7 @@ func (s *Store) DataKey(account string) (model.Sealed, bool) {
 // FeatureLevel is the level that the cluster was raised to, 0 at first.
 func (s *Store) FeatureLevel() (level uint64, err error) {
 	err = s.view(func(tx *bbolt.Tx) error {
-		level = readUint(tx.Bucket(bCluster).Get(kFeature))
+		level = levelIn(tx)
 		return nil
 	})
 	return level, err

@@ -87,7 +87,7 @@ func writeState(w io.Writer, tx *bbolt.Tx) (sum [32]byte, err error) {
 	h := sha256.New()
 	b := bufio.NewWriterSize(io.MultiWriter(w, h), 64<<10)
 	head := append([]byte(snapshotMagic), storeFormat)
-	if level := (view{tx: tx}).FeatureLevel(); level >= model.LevelThree {
+	if level := levelIn(tx); level >= model.LevelThree {
 		head = append(append([]byte(snapshotMagic), levelFormat), be64(level)...)
 	}
 	head = append(head, be64(readUint(tx.Bucket(bMeta).Get(kApplied)))...)
