@@ -283,8 +283,7 @@ func (k *importKind) neededSecret(object map[string]any) string {
 		switch at, needed := credentialsSecret(object); {
 		case lookAt(object, "credentials.grantType") == model.GrantRefreshToken:
 			return "credentials.refreshToken"
-		case at == "credentials.clientSecret" && (byHeader(object) || lookAt(object, "credentials.clientId") == nil):
-		case needed:
+		case needed && !withoutSecret(object):
 			return at
 		}
 	}

@@ -105,6 +105,8 @@ func TestCreate(t *testing.T) {
 	run(t, "", env, "create", "sub", "s", "--profile", "shop").expect(t, ExitUsage, "--channel is required")
 	run(t, `{"channel":"VIBER","events":["SEEN"]}`, env, "create", "sub", "s", "--file", "-").expect(t, ExitOK, "")
 	run(t, "", append(env, "BELFRY_SECRET=x"), "create", "sec", "h", "--type", "HMAC").expect(t, ExitOK, "")
+	run(t, "{type: OAUTH, credentials: {grantType: client_credentials}}", env, "create", "sec", "o", "--file", "-").expect(t, ExitOK, "")
+	run(t, "{type: OAUTH, credentials: {grantType: client_credentials, clientId: c}}", env, "create", "sec", "o", "--file", "-").expect(t, ExitUsage, "set BELFRY_SECRET")
 	pem := write(t, "c.pem", "-----BEGIN ENCRYPTED PRIVATE KEY-----")
 	run(t, "", append(env, "BELFRY_SECRET=x"), "create", "cert", "c", "--pem", pem).expect(t, ExitOK, "")
 	run(t, "a: 1\n---\na: 2\n", env, "create", "profile", "--file", "-").expect(t, ExitUsage, "more than one object")
@@ -116,6 +118,7 @@ POST /accounts/1/accounts/acme/users  {"password":"a long pass phrase","username
 POST /subscriptions/1/subscription/SMS  {"events":[],"profile":{"profileId":"shop"},"subscriptionId":"s"}
 POST /subscriptions/1/subscription/VIBER  {"events":["SEEN"],"subscriptionId":"s"}
 POST /subscriptions/1/security  {"authId":"h","credentials":{"secretKey":"x"},"type":"HMAC"}
+POST /subscriptions/1/security  {"authId":"o","credentials":{"grantType":"client_credentials"},"type":"OAUTH"}
 POST /subscriptions/1/certificates  {"certificateContent":"LS0tLS1CRUdJTiBFTkNSWVBURUQgUFJJVkFURSBLRVktLS0tLQ==","certificateId":"c","passphrase":"eA=="}
 `
 	if s.changes.String() != want {

@@ -38,7 +38,7 @@ func (s *newSecret) add(ctx context.Context, o *Options, k *kind, object, curren
 	if lookAt(object, at) != nil {
 		return nil
 	}
-	if !s.wanted() && (!needed || byHeader(current) && o.getenv(envNewSecret) == "") {
+	if !s.wanted() && (!needed || withoutSecret(current) && o.getenv(envNewSecret) == "") {
 		return nil
 	}
 	if at == "" {
@@ -65,11 +65,12 @@ func (s *newSecret) add(ctx context.Context, o *Options, k *kind, object, curren
 	return nil
 }
 
-// byHeader reports whether an OAuth client proves who it is by a header, and so needs no
-// client secret.
-func byHeader(setting map[string]any) bool {
+// withoutSecret reports whether an OAuth client has no id or proves who it is by a header, and
+// so needs no client secret.
+func withoutSecret(setting map[string]any) bool {
 	headers, _ := lookAt(setting, "credentials.headers").(map[string]any)
-	return lookAt(setting, "credentials.grantType") == model.GrantClientCredentials && slices.ContainsFunc(slices.Collect(maps.Keys(headers)), model.SecretHeader)
+	return lookAt(setting, "credentials.grantType") == model.GrantClientCredentials &&
+		(lookAt(setting, "credentials.clientId") == nil || slices.ContainsFunc(slices.Collect(maps.Keys(headers)), model.SecretHeader))
 }
 
 const passphraseMember = "passphrase"
