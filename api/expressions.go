@@ -36,9 +36,13 @@ func (r *request) expressionError(err error) error {
 
 const needsUpgrade = "needs all nodes to run this version of belfry: upgrade the others first"
 
+func (r *request) belowLevelThree() bool {
+	return r.s.o.FeatureLevel != nil && r.s.o.FeatureLevel() < model.LevelThree
+}
+
 // storedExpression is checkedExpression for one that every node has to evaluate.
 func storedExpression[X interface{ Check() error }](r *request, source string, as func(string) X, at string, v *model.Violations) string {
-	if level := r.s.o.FeatureLevel; level != nil && level() < model.LevelThree {
+	if r.belowLevelThree() {
 		return checkedExpression(r, source, func(source string) released { return released{as(source), source} }, at, v)
 	}
 	return checkedExpression(r, source, as, at, v)

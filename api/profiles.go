@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"reflect"
+	"time"
 
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
@@ -32,11 +33,11 @@ func (s *Server) listProfiles(r *request) error {
 		return err
 	}
 	if r.sorts() {
-		return answerSorted(r, l, profileWire, func(lists SortedLists, o model.Order) (model.Page[model.Profile], error) {
+		return answerSorted(r, l, r.profileWire, func(lists SortedLists, o model.Order) (model.Page[model.Profile], error) {
 			return lists.SortedProfiles(r.caller.account, f, o)
 		}, model.SortURL, model.SortHealth, model.SortLastDelivery)
 	}
-	return answerList(r, l, profileWire, func(page, size int) (model.Page[model.Profile], error) {
+	return answerList(r, l, r.profileWire, func(page, size int) (model.Page[model.Profile], error) {
 		return s.o.Reader.ListProfiles(r.caller.account, f, page, size)
 	}, func(o OlderLists, before uint64, size int) (model.Part[model.Profile], error) {
 		return o.ProfilesBefore(r.caller.account, f, before, size)
@@ -49,7 +50,7 @@ func (s *Server) getProfile(r *request) error {
 		return err
 	}
 	r.warnOfRegex(p.ID, p.ResponseRegex)
-	return r.object(p, profileWire(p))
+	return r.object(p, r.profileWire(p))
 }
 
 func (s *Server) createProfile(r *request) error {
@@ -346,6 +347,16 @@ func applyPatch(p *model.Profile, patch model.ProfilePatch) {
 		p.Retry = &retry
 	}
 	p.Disabled = given(patch.Enabled) && !patch.Enabled.Value
+}
+
+// profileWire leaves out when belfry disabled a profile while its events are not kept, as health
+// does. That tells pages not to promise them.
+func (r *request) profileWire(p model.Profile) profileOut {
+	out := profileWire(p)
+	if r.belowLevelThree() {
+		out.DisabledAt = time.Time{}
+	}
+	return out
 }
 
 // profileWire shows a profile with its defaults, and our additions only when

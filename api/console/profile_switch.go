@@ -25,6 +25,8 @@ func haltOf(p client.Profile) (word, effect string) {
 	switch {
 	case !enabled(p) && p.DisabledReason == "":
 		return "disabled", skipsEvents
+	case !enabled(p) && p.DisabledAt.IsZero(): // a node runs a version that keeps no events
+		return "disabled", sentence(p.DisabledReason) + ". " + skipsEvents
 	case !enabled(p) && p.Paused:
 		return "disabled", sentence(p.DisabledReason) + ". Events wait until the profile is enabled and resumed."
 	case !enabled(p):

@@ -7,6 +7,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
 func TestProfiles_pauseDisableAndReplay(t *testing.T) {
@@ -38,4 +39,13 @@ func TestProfiles_pauseDisableAndReplay(t *testing.T) {
 		t.Errorf("the replay leads to %q", to)
 	}
 	sameJSON(t, ranLast(t, api, "POST /events/1/replays"), `{"filter": {"profileId": "orders-hook", "from": "`+now.Format("2006-01-02T15:04:05Z07:00")+`"}}`)
+}
+
+func TestHaltOf_notKeptYet(t *testing.T) {
+	t.Parallel()
+	off := false
+	p := client.Profile{Enabled: &off, DisabledReason: model.ReasonGone}
+	if _, effect := haltOf(p); !strings.Contains(effect, "410 Gone. New events are skipped") {
+		t.Errorf("beside nodes that keep no events: %q", effect)
+	}
 }

@@ -121,6 +121,7 @@ func shop() account {
 	orders.ResponseRegex = `2\d\d`
 	crm := profileNamed("crm", "https://crm.shop.example/api/v2/notifications", "shop-hmac", "")
 	crm.Enabled, crm.DisabledReason, crm.DisabledBy = &off, "the webhook answered 410 Gone", model.SystemActor
+	crm.DisabledAt = now
 	until := now.Add(20 * time.Hour)
 	return account{
 		subs: map[string][]client.Subscription{
