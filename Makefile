@@ -24,7 +24,7 @@ export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
 GO_BUILD  = go build -ldflags '-X main.version=$(VERSION)'
 GENERATED = docs/configuration.md
 
-.PHONY: help build install dist image binaries bin/share run cluster test test-full test-more interop browser kube screenshots race sim chaos chaos-smoke drills mutants figures fuzz bench bench-check cover lint generate
+.PHONY: help build install dist image binaries bin/share run cluster test test-vet test-go test-full test-more interop browser kube screenshots race sim chaos chaos-smoke drills mutants figures fuzz bench bench-check cover lint generate
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-11s %s\n", $$1, $$2}' Makefile
 build: ## build bin/belfry
@@ -44,7 +44,12 @@ run: build ## one node with a webhook, sample events, and lines to copy (PORT=86
 cluster: build ## the same with three nodes (PORT=8600)
 	@bin/belfry demo --nodes 3 --port $(PORT)
 test: ## vet, all Go tests and the chaos smoke run; needs only Go (under ten minutes)
-	GOGC=300 go vet ./...
+	GOGC=300 go build ./...
+	$(MAKE) --no-print-directory -j2 test-vet test-go
+# Both use what is built by then, and vet takes the time in which tests wait.
+test-vet:
+	GOGC=300 nice -n 19 go vet ./...
+test-go:
 	GOGC=300 go test -vet=off -shuffle=on -timeout 10m ./...
 	$(MAKE) chaos-smoke
 test-full: test test-more ## the same, then the race detector, the chart, interop and browser; installs what they need (half an hour)
