@@ -213,11 +213,12 @@ func (c *scanning) delivery(i int) (bool, error) {
 	}
 	c.s.mu.Unlock()
 	found := false
-	err := deliveriesOf(c.tx, event, func(_ uint64, d *deliveryDisk) bool {
+	err := deliveriesOf(c.tx, event, func(seq uint64, d *deliveryDisk) bool {
 		c.s.mu.Lock()
 		x, ok := c.s.st.look(deliveryKey(d.id))
 		c.s.mu.Unlock()
-		found = ok && c.fits(x.p.status, &d.target)
+		// The file may still have a resolved delivery whose id a later one has.
+		found = ok && x.seq == seq && c.fits(x.p.status, &d.target)
 		return !found
 	})
 	return found, err

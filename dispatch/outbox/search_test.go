@@ -73,3 +73,28 @@ func TestLanes_bounded(t *testing.T) {
 		t.Errorf("backlog: got %d", got)
 	}
 }
+
+// TestScan_deliveryIDAgain: a resolved delivery that is still in the file does not take the
+// status of a later one with its id.
+func TestScan_deliveryIDAgain(t *testing.T) {
+	t.Parallel()
+	d := drive(t, openTest(t, Options{}))
+	accept := func(id string, targets ...Target) {
+		d.apply(&Accept{At: testEpoch, Events: []AcceptedEvent{{Event: event.Event{Account: "acme", ID: id, Channel: "SMS", Payload: []byte(`{}`)}, Targets: targets}}})
+	}
+	settle := func(status event.Status) {
+		d.apply(&Settle{At: testEpoch, Settlements: []Settlement{{DeliveryID: "again", Epoch: 1, Status: status, Attempt: 1, NextAt: testEpoch}}})
+	}
+	d.apply(&Claim{Owner: "n1", Epoch: 1})
+	accept("first", Target{DeliveryID: "again", ProfileID: "p"}, Target{DeliveryID: "stays", ProfileID: "q"})
+	if err := d.s.Flush(); err != nil {
+		t.Fatal(err)
+	}
+	settle(event.StatusDelivered)
+	accept("second", Target{DeliveryID: "again", ProfileID: "p"})
+	settle(event.StatusRetrying)
+	x, err := d.s.Scan("acme", &event.Filter{Status: event.StatusRetrying}, event.Ref{}, 10)
+	if err != nil || len(x.Refs) != 1 || x.Refs[0].EventID != "second" {
+		t.Errorf("found %+v, %v", x.Refs, err)
+	}
+}
