@@ -5,9 +5,12 @@ package console
 import (
 	"context"
 	"net/http"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/browsertest"
@@ -67,4 +70,45 @@ func TestBrowser_refusedTail(t *testing.T) {
 	}
 	b.sound(ctx, t)
 	b.Quiet(t, b.server.URL, "400 (Bad Request)")
+}
+
+// A slow answer to what was typed or chosen first does not take the place of the
+// answer to what came after it.
+func TestBrowser_latestInputWins(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		name, path, field, first, then, want string
+	}{
+		{"filter", "/subscriptions", "#f-q", "a", "ll-s", `location.search.includes("q=all-s") && !document.querySelector('#list a[href$="/calls"]')`},
+		{"channel", "/new-subscription", "#f-channel", kb.End, kb.Home + kb.ArrowDown, `!!document.querySelector('#events input[name="events"]')`},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			b := newBrowser(t)
+			c, u := newConsole(t, flowAPI()), b.ByKeyboard(t)
+			var asked atomic.Bool
+			held := make(chan struct{})
+			b.show(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if r.Header.Get("Hx-Request") == "" || asked.Swap(true) {
+					c.ServeHTTP(w, r)
+					return
+				}
+				close(held)
+				<-r.Context().Done()
+			}))
+			if err := b.open(b.Ctx, browsertest.Wide, tt.path); err != nil {
+				t.Fatal(err)
+			}
+			u.Until(`!document.querySelector("` + tt.field + `").focus()`)
+			u.Type(tt.first)
+			select {
+			case <-held:
+			case <-time.After(pageLife):
+				t.Fatal("the page asks for nothing")
+			}
+			u.Type(tt.then)
+			u.Until(tt.want)
+			b.quiet(t)
+		})
+	}
 }

@@ -238,6 +238,7 @@ func checkPage(tb testing.TB, c *Console, body string) {
 		}
 		described = append(described, strings.Fields(attr(n, "aria-describedby"))...)
 		checkElement(tb, n)
+		checkLatestWins(tb, n)
 		for _, a := range n.Attr {
 			if slices.Contains([]string{"href", "action", "src", "data-hx-get"}, a.Key) {
 				checkLink(tb, c, n, a.Val)
@@ -261,6 +262,15 @@ func checkPage(tb testing.TB, c *Console, body string) {
 		if isField(n) && !labels[attr(n, "id")] && attr(n, "aria-label") == "" && !inLabel(n) {
 			tb.Errorf("field %s has no label", attr(n, "name"))
 		}
+	}
+}
+
+// checkLatestWins: a request that a user triggers replaces the one before it.
+func checkLatestWins(tb testing.TB, n *html.Node) {
+	tb.Helper()
+	to := attr(n, "data-hx-get") + attr(n, "data-hx-post")
+	if to != "" && !strings.Contains(attr(n, "data-hx-trigger"), "blf-poll") && attr(n, "data-hx-sync") != "replace" {
+		tb.Errorf(`<%s> asks %s without data-hx-sync="replace"`, n.Data, to)
 	}
 }
 
