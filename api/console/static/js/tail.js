@@ -44,6 +44,7 @@ class Tail extends HTMLElement {
   #nodes = [];
   #find = "";
   #timer = 0;
+  #typing = 0;
   #drawn = 0; // when the table was changed
   #stop = null;
 
@@ -52,7 +53,7 @@ class Tail extends HTMLElement {
     this.querySelector("[data-fallback]")?.remove();
     this.pause = make("button", { type: "button", class: "button", onclick: () => this.#toggle() });
     const clear = make("button", { type: "button", class: "button quiet", onclick: () => this.#clear() }, icon("trash"), "Clear");
-    const find = make("input", { type: "search", "aria-label": "Search these rows", placeholder: "Search these rows", oninput: () => { this.#find = find.value.toLowerCase(); this.#redraw(); } });
+    const find = make("input", { type: "search", "aria-label": "Search these rows", placeholder: "Search these rows", oninput: () => this.#search(find.value) });
     this.state = make("span", { class: "tag" }, "connecting");
     this.note = make("span", { class: "note" });
     this.missing = make("div", { class: "banner warn", role: "status", hidden: true });
@@ -116,6 +117,12 @@ class Tail extends HTMLElement {
   #missing(nodes) {
     this.missing.hidden = !nodes.length;
     this.missing.replaceChildren(icon("warn"), make("div", {}, portal ? "Some events may be missing here for the moment." : `Results are incomplete: no response from ${nodes.join(", ")}.`));
+  }
+
+  // All rows are made again, so not for every key.
+  #search(text) {
+    clearTimeout(this.#typing);
+    this.#typing = setTimeout(() => { this.#find = text.toLowerCase(); this.#redraw(); }, every);
   }
 
   #fits(e) {
