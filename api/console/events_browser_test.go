@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 
@@ -50,52 +51,36 @@ func TestBrowser_tail(t *testing.T) {
 	b := newBrowser(t)
 	api := tailAPI{newFakeAPI(), make(chan string)}
 	b.show(newConsole(t, api))
-	ctx, cancel := context.WithTimeout(b.Ctx, pageLife)
-	defer cancel()
-	if err := b.open(ctx, browsertest.Wide, "/tail"); err != nil {
+	if err := b.open(b.Ctx, browsertest.Wide, "/tail"); err != nil {
 		t.Fatal(err)
 	}
+	u := b.ByKeyboard(t)
 	send := func(s string) {
 		t.Helper()
 		select {
 		case api.lines <- s:
-		case <-ctx.Done():
+		case <-time.After(pageLife):
 			t.Fatal("nobody reads the stream")
 		}
 	}
-	until := func(js string) {
-		t.Helper()
-		if _, err := chromedp.Run(ctx, chromedp.Poll[bool](js)); err != nil {
-			text, _ := chromedp.Run(ctx, chromedp.Evaluate[string](`document.querySelector("blf-tail").innerText.slice(0, 400)`))
-			t.Fatalf("%s: %v\n%s", js, err, text)
-		}
-	}
 	const rows, bar = `document.querySelectorAll("blf-tail tbody tr").length`, `document.querySelector(".ev-tail-bar").innerText`
-	press := func(selector string) {
-		t.Helper()
-		if err := chromedp.Do(ctx, chromedp.Focus(selector), chromedp.KeyEvent("\r")); err != nil {
-			t.Fatal(err)
-		}
-	}
 	send(tailLine(1))
-	until(rows + ` === 1 && document.querySelector("blf-tail tbody a").getAttribute("href") === "/console/events/e-1"`)
-	press(".ev-tail-bar button")
-	until(bar + `.includes("Resume")`)
+	u.Until(rows + ` === 1 && document.querySelector("blf-tail tbody a").getAttribute("href") === "/console/events/e-1"`)
+	u.Press(".ev-tail-bar button")
+	u.Until(bar + `.includes("Resume")`)
 	send(tailLine(2))
-	until(bar + `.includes("1 wait") && ` + rows + ` === 1`)
-	press(".ev-tail-bar button")
-	until(rows + ` === 2 && document.querySelector("blf-tail tbody a").innerText === "e-2"`)
+	u.Until(bar + `.includes("1 wait") && ` + rows + ` === 1`)
+	u.Press(".ev-tail-bar button")
+	u.Until(rows + ` === 2 && document.querySelector("blf-tail tbody a").innerText === "e-2"`)
 	for i := range 1100 {
 		send(tailLine(i + 3))
 	}
 	send("event: dropped\ndata: {\"dropped\":17}\n\n")
-	until(bar + `.includes("1,102 seen") && ` + bar + `.includes("the last 1,000 are kept") && ` + bar + `.includes("17 dropped") && ` + rows + ` === 1000`)
-	if err := chromedp.Do(ctx, chromedp.SendKeys(`.ev-tail-bar input`, "e-1102")); err != nil {
-		t.Fatal(err)
-	}
-	until(rows + ` === 1`)
+	u.Until(bar + `.includes("1,102 seen") && ` + bar + `.includes("the last 1,000 are kept") && ` + bar + `.includes("17 dropped") && ` + rows + ` === 1000`)
+	u.Fill(`.ev-tail-bar input`, "e-1102")
+	u.Until(rows + ` === 1`)
 	send("event: nodes\ndata: {\"unreachableNodes\":[\"n3\"]}\n\n")
-	until(`document.querySelector("blf-tail .banner").innerText.includes("n3")`)
+	u.Until(`document.querySelector("blf-tail .banner").innerText.includes("n3")`)
 	b.quiet(t)
 }
 

@@ -3,12 +3,8 @@
 package console
 
 import (
-	"context"
 	"encoding/json"
 	"testing"
-
-	"github.com/chromedp/chromedp"
-	"github.com/chromedp/chromedp/kb"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
@@ -39,108 +35,48 @@ func madeByFlow(t *testing.T, api *fakeAPI) {
 	}
 }
 
-// A subscription with its profile and authentication, by mouse: the events of
-// the channel come by themselves, and the preview loses nothing that was typed.
+// A subscription with its profile and authentication, by mouse and by the keyboard
+// alone: the events of the channel come by themselves, and the preview loses nothing
+// that was typed.
 func TestBrowser_createSubscription(t *testing.T) {
 	t.Parallel()
-	b := newBrowser(t)
-	api := flowAPI()
-	b.show(newConsole(t, api))
-	ctx, cancel := context.WithTimeout(b.Ctx, pageLife)
-	defer cancel()
-	if err := b.open(ctx, browsertest.Wide, "/subscriptions"); err != nil {
-		t.Fatal(err)
-	}
-	err := chromedp.Do(ctx,
-		chromedp.Click(`.head .button.primary`),
-		chromedp.WaitVisible(`#f-channel`), chromedp.SendKeys(`#f-channel`, "SMS"),
-		chromedp.WaitVisible(`input[name="events"][value="DELIVERY"]`), chromedp.Click(`input[name="events"][value="DELIVERY"]`),
-		chromedp.SendKeys(`#f-subscriptionId`, "fresh"),
-		chromedp.Click(`blf-rows button`),
-		chromedp.Click(`input[name="profileMode"][value="new"]`),
-		chromedp.WaitVisible(`#f-profile-profileId`), chromedp.SendKeys(`#f-profile-profileId`, "fresh-hook"), chromedp.SendKeys(`#f-profile-webhook-notifyUrl`, "https://example.com/hook"),
-		chromedp.Click(`input[name="profile.securityMode"][value="new"]`),
-		chromedp.WaitVisible(`#f-profile-security-authId`), chromedp.SendKeys(`#f-profile-security-authId`, "fresh-auth"),
-		chromedp.Click(`input[name="profile.security.type"][value="HMAC"]`),
-		chromedp.WaitVisible(`#f-profile-security-credentials-secretKey`), chromedp.SendKeys(`#f-profile-security-credentials-secretKey`, "a long secret"),
-		chromedp.Click(`button[value="preview"]`), chromedp.WaitVisible(`#review .tag.info`),
-	)
-	if err != nil {
-		t.Fatal(err)
-	}
-	rows, err := chromedp.Run(ctx, chromedp.Evaluate[int](`document.querySelectorAll(".tuple:not(.names)").length`))
-	if err != nil || rows != 2 {
-		t.Errorf("there are %d rows of criteria, want 2 (%v)", rows, err)
-	}
-	if err := chromedp.Do(ctx, chromedp.Click(`#subscription .button.primary`), chromedp.WaitVisible(`a[data-dialog]`)); err != nil {
-		t.Fatal(err)
-	}
-	madeByFlow(t, api)
-	b.quiet(t)
-}
-
-// The same by the keyboard alone.
-func TestBrowser_createSubscriptionByKeyboard(t *testing.T) {
-	t.Parallel()
-	b := newBrowser(t)
-	api := flowAPI()
-	b.show(newConsole(t, api))
-	ctx, cancel := context.WithTimeout(b.Ctx, pageLife)
-	defer cancel()
-	if err := b.open(ctx, browsertest.Wide, "/new-subscription"); err != nil {
-		t.Fatal(err)
-	}
-	press := func(keys string) {
-		t.Helper()
-		if err := chromedp.Do(ctx, chromedp.KeyEvent(keys)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	// until tabs to an element, and fails when it cannot be reached.
-	until := func(selector string) {
-		t.Helper()
-		for range 80 {
-			press("\t")
-			is, err := chromedp.Run(ctx, chromedp.Evaluate[bool](`document.activeElement.matches('`+selector+`')`))
-			if err != nil {
+	for _, way := range []string{"mouse", "keyboard"} {
+		t.Run(way, func(t *testing.T) {
+			t.Parallel()
+			b, api := newBrowser(t), flowAPI()
+			b.show(newConsole(t, api))
+			u := b.ByMouse(t)
+			if way == "keyboard" {
+				u = b.ByKeyboard(t)
+			}
+			if err := b.open(b.Ctx, browsertest.Wide, "/subscriptions"); err != nil {
 				t.Fatal(err)
 			}
-			if is {
-				return
+			u.Press(`.head .button.primary`)
+			u.See("Choose a channel to see its events.")
+			u.Choose(`#f-channel`, "SMS")
+			u.Tick(`input[name="events"][value="DELIVERY"]`)
+			u.Fill(`#f-subscriptionId`, "fresh")
+			u.Press(`blf-rows button`)
+			u.Tick(`input[name="profileMode"][value="new"]`)
+			u.Fill(`#f-profile-profileId`, "fresh-hook")
+			u.Fill(`#f-profile-webhook-notifyUrl`, "https://example.com/hook")
+			u.Tick(`input[name="profile.securityMode"][value="new"]`)
+			u.Fill(`#f-profile-security-authId`, "fresh-auth")
+			u.Tick(`input[name="profile.security.type"][value="HMAC"]`)
+			u.Fill(`#f-profile-security-credentials-secretKey`, "a long secret")
+			if way == "keyboard" {
+				u.Type("\r") // in a field it saves, and shows no preview
+			} else {
+				u.Press(`button[value="preview"]`)
+				u.Until(`!!document.querySelector("#review .tag.info") && document.querySelectorAll(".tuple:not(.names)").length === 2`)
+				u.Press(`#subscription .button.primary`)
 			}
-		}
-		t.Fatalf("the keyboard does not reach %s", selector)
+			u.Until(`!!document.querySelector("a[data-dialog]")`)
+			madeByFlow(t, api)
+			b.quiet(t)
+		})
 	}
-	until("#f-channel")
-	press("SMS")
-	if err := chromedp.Do(ctx, chromedp.WaitVisible(`input[name="events"][value="DELIVERY"]`)); err != nil {
-		t.Fatal(err)
-	}
-	until(`input[value="DELIVERY"]`)
-	press(" ")
-	until("#f-subscriptionId")
-	press("fresh")
-	until(`input[name="profileMode"]`)
-	press(kb.ArrowRight)
-	until("#f-profile-profileId")
-	press("fresh-hook")
-	until("#f-profile-webhook-notifyUrl")
-	press("https://example.com/hook")
-	until(`input[name="profile.securityMode"]`)
-	press(kb.ArrowRight)
-	press(kb.ArrowRight)
-	until("#f-profile-security-authId")
-	press("fresh-auth")
-	until(`input[name="profile.security.type"]`)
-	press(kb.ArrowRight)
-	until("#f-profile-security-credentials-secretKey")
-	press("a long secret")
-	press("\r")
-	if err := chromedp.Do(ctx, chromedp.WaitVisible(`a[data-dialog]`)); err != nil {
-		t.Fatal(err)
-	}
-	madeByFlow(t, api)
-	b.quiet(t)
 }
 
 // The list is filtered while one types, and the address says by what. The
@@ -151,22 +87,18 @@ func TestBrowser_filterAndDelete(t *testing.T) {
 	api := flowAPI()
 	api.set("DELETE /subscriptions/1/subscription/SMS/all-sms", created(client.Refs{}))
 	b.show(newConsole(t, api))
-	ctx, cancel := context.WithTimeout(b.Ctx, pageLife)
-	defer cancel()
-	if err := b.open(ctx, browsertest.Wide, "/subscriptions"); err != nil {
+	if err := b.open(b.Ctx, browsertest.Wide, "/subscriptions"); err != nil {
 		t.Fatal(err)
 	}
-	if err := chromedp.Do(ctx, chromedp.SendKeys(`#f-q`, "all-s"), chromedp.WaitNotPresent(`#list a[href$="/calls"]`)); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := chromedp.Run(ctx, chromedp.Poll[bool](`location.search.includes("q=all-s")`)); err != nil {
-		t.Fatalf("the address does not say what is searched for: %v", err)
-	}
-	err := chromedp.Do(ctx, chromedp.Click(`#list tbody th a`), chromedp.WaitVisible(`a[data-dialog]`), chromedp.Click(`a[data-dialog]`),
-		chromedp.WaitVisible(`dialog[open] #f-confirm`), chromedp.SendKeys(`dialog #f-confirm`, "all-sms\r"), chromedp.WaitVisible(`#f-q`))
-	if err != nil {
-		t.Fatal(err)
-	}
+	u := b.ByMouse(t)
+	u.Fill(`#f-q`, "all-s")
+	u.Until(`location.search.includes("q=all-s") && !document.querySelector('#list a[href$="/calls"]')`)
+	u.Press(`#list tbody th a`)
+	u.Until(`document.readyState === "complete" && !document.querySelector("#f-q")`)
+	u.Press(`a[data-dialog]`)
+	u.Fill(`dialog[open] #f-confirm`, "all-sms")
+	u.Type("\r")
+	u.Until(`!!document.querySelector("#f-q")`)
 	if n := len(api.seen("DELETE ")); n != 1 {
 		t.Errorf("%d deletions", n)
 	}

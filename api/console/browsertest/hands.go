@@ -87,7 +87,7 @@ func (h *Hands) Tick(selector string) {
 	h.tb.Fatalf("the arrows do not choose %s", selector)
 }
 
-// Fill replaces the text of a field.
+// Fill replaces the text of a field, and waits for what the page loads for it.
 func (h *Hands) Fill(selector, text string) {
 	h.tb.Helper()
 	if h.keyboard {
@@ -97,9 +97,11 @@ func (h *Hands) Fill(selector, text string) {
 	}
 	h.do(chromedp.KeyEvent("a", chromedp.KeyModifiers(2)), "select all of "+selector) // Ctrl
 	h.keys(kb.Delete + text)
+	h.answered(selector)
 }
 
-// Choose takes the option of a select whose text begins with text.
+// Choose takes the option of a select whose text begins with text, and waits for
+// what the page loads for it.
 func (h *Hands) Choose(selector, text string) {
 	h.tb.Helper()
 	if h.keyboard {
@@ -108,6 +110,23 @@ func (h *Hands) Choose(selector, text string) {
 		h.do(chromedp.Focus(selector), "focus "+selector)
 	}
 	h.keys(text)
+	h.answered(selector)
+}
+
+// isAnswered tells whether the page has the answer to what is in a field. A filter
+// asks when typing pauses, and writes what it has asked for into the address.
+const isAnswered = `(field => {
+  const asker = field?.closest("[data-hx-sync]");
+  if (!asker) return true;
+  const asked = !asker.dataset.hxReplaceUrl || new URLSearchParams(location.search).get(field.name) === field.value;
+  return asked && !asker.matches(".htmx-request");
+})(document.querySelector(%q))`
+
+// answered waits for what a field makes the page load. Until then the page may show
+// the answer to a part of the text, and lose a click when that is replaced.
+func (h *Hands) answered(selector string) {
+	h.tb.Helper()
+	h.await(fmt.Sprintf(isAnswered, selector), "the answer to "+selector)
 }
 
 // Type types into what has the focus.
