@@ -379,6 +379,22 @@ func TestAssets_order(t *testing.T) {
 	}
 }
 
+// A selector such as "a + b > *" makes Chromium style all later siblings again, with
+// everything in them, when one is added before them: all rows of the tail for each new one.
+func TestAssets_siblingSelectors(t *testing.T) {
+	t.Parallel()
+	a, err := loadAssets()
+	if err != nil {
+		t.Fatal(err)
+	}
+	costly := regexp.MustCompile(`.*[+~] [^,{()]*\* *[,{]`)
+	for _, name := range a.styles() {
+		for _, rule := range costly.FindAll(a.files[name].plain, -1) {
+			t.Errorf("%s: %s: name the elements, or use :not(:first-child)", name, rule)
+		}
+	}
+}
+
 // Weight: what a browser loads for a page, compressed.
 func TestAssets_weight(t *testing.T) {
 	t.Parallel()
