@@ -69,10 +69,11 @@ func TestBrowser_createSubscription(t *testing.T) {
 				u.Type("\r") // in a field it saves, and shows no preview
 			} else {
 				u.Press(`button[value="preview"]`)
-				u.Until(`!!document.querySelector("#review .tag.info") && document.querySelectorAll(".tuple:not(.names)").length === 2`)
+				u.Visible(`#review .tag.info`)
+				u.Until(`document.querySelectorAll(".tuple:not(.names)").length === 2`)
 				u.Press(`#subscription .button.primary`)
 			}
-			u.Until(`!!document.querySelector("a[data-dialog]")`)
+			u.Visible(`a[data-dialog]`)
 			madeByFlow(t, api)
 			b.quiet(t)
 		})
@@ -98,7 +99,7 @@ func TestBrowser_filterAndDelete(t *testing.T) {
 	u.Press(`a[data-dialog]`)
 	u.Fill(`dialog[open] #f-confirm`, "all-sms")
 	u.Type("\r")
-	u.Until(`!!document.querySelector("#f-q")`)
+	u.Visible(`#f-q`)
 	if n := len(api.seen("DELETE ")); n != 1 {
 		t.Errorf("%d deletions", n)
 	}

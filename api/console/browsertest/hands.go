@@ -141,6 +141,12 @@ func (h *Hands) See(text string) {
 	h.await(fmt.Sprintf(`document.readyState === "complete" && document.body.innerText.includes(%q)`, text), "the text "+text)
 }
 
+// Visible waits until the page shows an element.
+func (h *Hands) Visible(selector string) {
+	h.tb.Helper()
+	h.await(fmt.Sprintf(`!!document.querySelector(%q)?.checkVisibility()`, selector), selector)
+}
+
 // Until waits until a condition of the page's, in JavaScript, is true.
 func (h *Hands) Until(js string) {
 	h.tb.Helper()
