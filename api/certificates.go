@@ -53,19 +53,6 @@ type (
 	idOnlyCertificate struct {
 		CertificateID string `json:"certificateId"`
 	}
-
-	connectionTestIn struct {
-		CertificateID string `json:"certificateId"`
-		WebhookURL    string `json:"webhookUrl" api:"required"`
-	}
-
-	connectionTestOut struct {
-		CertificateID string   `json:"certificateId"`
-		WebhookURL    string   `json:"webhookUrl"`
-		Result        string   `json:"result"`
-		FailReasons   []string `json:"failReasons"`
-		Hint          string   `json:"hint,omitempty"`
-	}
 )
 
 // statusOf derives the status: EXPIRED by its dates, PROCESSING until every
@@ -189,41 +176,6 @@ func (s *Server) deleteCertificate(r *request) error {
 		return err
 	}
 	return r.json(http.StatusOK, idOnlyCertificate{CertificateID: id})
-}
-
-func (s *Server) testConnection(r *request) error {
-	var in connectionTestIn
-	if err := r.decode(&in); err != nil {
-		return err
-	}
-	var v model.Violations
-	checkNewID(&v, "certificateId", in.CertificateID)
-	in.WebhookURL = trimmed(in.WebhookURL)
-	if s.checkURL(in.WebhookURL, "webhookUrl", &v) {
-		if msg := model.CheckURL(in.WebhookURL, model.MaxURLLength); msg != "" {
-			v.Add("webhookUrl", "%s", msg)
-		}
-	}
-	if err := v.Err(); err != nil {
-		return err
-	}
-	if _, err := s.o.Reader.Certificate(r.caller.account, in.CertificateID); err != nil {
-		return err
-	}
-	if s.o.Tester == nil {
-		return model.Errorf(model.CodeUnavailable, "this node cannot test connections")
-	}
-	ctx, cancel := r.writeCtx()
-	defer cancel()
-	res, err := s.o.Tester.TestConnection(ctx, r.caller.account, in.CertificateID, in.WebhookURL)
-	if err != nil {
-		return err
-	}
-	out := connectionTestOut{CertificateID: in.CertificateID, WebhookURL: in.WebhookURL, Result: "FAIL", FailReasons: append([]string{}, res.FailReasons...), Hint: res.Hint}
-	if res.Success {
-		out.Result = "SUCCESS"
-	}
-	return r.json(http.StatusOK, out)
 }
 
 // decodeBase64 takes the standard and the URL alphabet, with or without

@@ -3,7 +3,6 @@ package api
 import (
 	"crypto"
 	"encoding/base64"
-	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -132,38 +131,6 @@ func chunks(s string, n int) func(func(string) bool) {
 		}
 		yield(s)
 	}
-}
-
-// The connection test tells what came of it with 200, and asks nobody when
-// the request is wrong.
-func TestConnectionTest(t *testing.T) {
-	t.Parallel()
-	const u, ok = certs + "/test/webhook", `{"certificateId":"cert-1","webhookUrl":"https://hooks.acme.example/in?x=1"}`
-	tester := &fakeTester{result: ConnectionTest{FailReasons: []string{"the server did not ask for a certificate"}, Hint: "ask its operator"}}
-	h := contractHarness(t, func(o *Options) { o.Tester = tester })
-	want := `{"certificateId":"cert-1","webhookUrl":"https://hooks.acme.example/in?x=1","result":"FAIL","failReasons":["the server did not ask for a certificate"],"hint":"ask its operator"}`
-	if got := h.must(t, "POST", u, keyManage, ok, 200); got != want {
-		t.Errorf("got %s\nwant %s", got, want)
-	}
-	for body, field := range map[string]string{
-		`{"webhookUrl":"https://a.example/"}`: "certificateId", `{"certificateId":"a/b","webhookUrl":"https://a.example/"}`: "certificateId", `{"certificateId":"cert-1"}`: "webhookUrl",
-		`{"certificateId":"cert-1","webhookUrl":""}`: "webhookUrl", `{"certificateId":"cert-1","webhookUrl":"ftp://a.example/"}`: "webhookUrl", `{"certificateId":"cert-1","webhookUrl":7}`: "webhookUrl",
-		`{"certificateId":"cert-1","webhookUrl":"https://a.example/` + strings.Repeat("x", model.MaxURLLength) + `"}`: "webhookUrl",
-	} {
-		if e := readContractError(t, h.must(t, "POST", u, keyManage, body, 400)); len(e.Errors[field]) != 1 {
-			t.Errorf("%.60s names %v, want %s", body, e.Errors, field)
-		}
-	}
-	h.must(t, "POST", u, keyOther, ok, 404)
-	if want := []string{"acme cert-1 https://hooks.acme.example/in?x=1"}; !slices.Equal(tester.calls, want) {
-		t.Errorf("tests made: %v, want %v", tester.calls, want)
-	}
-	tester.err = model.Errorf(model.CodeUnavailable, "the certificate is not on this node yet")
-	h.must(t, "POST", u, keyManage, ok, 503)
-	tester.err = errors.New("dial 10.0.0.1")
-	scenario{method: "POST", url: u, key: keyManage, body: ok, status: 500, hasNot: []string{"10.0.0.1"}}.on(t, h)
-	h = contractHarness(t, func(o *Options) { o.Tester = nil })
-	h.must(t, "POST", u, keyManage, ok, 503)
 }
 
 // The seven certificate operations share 100 requests a minute per account;

@@ -149,6 +149,9 @@ func clientConfig(t *testing.T, c *client.Client, m tried) {
 	if r := answerOf[client.ConnectionTest](t, m, "TestConnection")(c.TestConnection(ctx, "cert-2", "https://hooks.acme.example/in")); r.CertificateID != "cert-2" {
 		t.Errorf("TestConnection: %+v", r)
 	}
+	if r := answerOf[client.ConnectionTest](t, m, "TestConnectionFor")(c.TestConnectionFor(ctx, "cert-2", "https://hooks.acme.example/in", "")); r.CertificateID != "cert-2" {
+		t.Errorf("TestConnectionFor: %+v", r)
+	}
 
 	off := false
 	full := client.Profile{

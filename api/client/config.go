@@ -175,15 +175,6 @@ func (c *Client) DeleteCertificate(ctx context.Context, id string) error {
 	return c.del(ctx, path(certificatesPath, id))
 }
 
-// TestConnection makes the TLS handshake with a webhook and sends no event.
-func (c *Client) TestConnection(ctx context.Context, certificateID, webhookURL string) (ConnectionTest, error) {
-	in := struct {
-		CertificateID string `json:"certificateId,omitempty"`
-		WebhookURL    string `json:"webhookUrl"`
-	}{certificateID, webhookURL}
-	return post[ConnectionTest](ctx, c, certificatesPath+"/test/webhook", in)
-}
-
 func merge(a, b url.Values) url.Values {
 	maps.Copy(a, b)
 	return a

@@ -123,6 +123,9 @@ func methods() map[string]method {
 		"Confirm": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.Confirm(ctx, "p", "b"))
 		}, "POST /events/1/profiles/p/confirm", `{"cursor":"b"}`, `{"confirmed":2}`, event.Confirmation{Confirmed: 2}},
+		"TestConnectionFor": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.TestConnectionFor(ctx, "c", "https://x/", "p"))
+		}, "POST /subscriptions/1/certificates/test/webhook", `{"certificateId":"c","webhookUrl":"https://x/","profileId":"p"}`, `{"result":"SUCCESS"}`, ConnectionTest{Result: "SUCCESS"}},
 		"TestConnection": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.TestConnection(ctx, "c", "https://x/"))
 		}, "POST /subscriptions/1/certificates/test/webhook", `{"certificateId":"c","webhookUrl":"https://x/"}`, `{"result":"FAILED","failReasons":["a"],"hint":"h"}`, ConnectionTest{Result: "FAILED", FailReasons: []string{"a"}, Hint: "h"}},

@@ -154,25 +154,6 @@ func showCertificate(v *visit) (*answer, error) {
 	return v.certificateAnswer(v.show(view)), nil
 }
 
-// testCertificate makes the handshake with a webhook and shows what came of it.
-func testCertificate(v *visit) (*answer, error) {
-	f := v.form()
-	view, err := v.certificatePage(f)
-	if err != nil {
-		return nil, err
-	}
-	res, err := v.api.TestConnection(v.ctx(), view.CertificateID, f.Text("webhookUrl"))
-	if err != nil {
-		a, err := v.invalid(view, f, err, "webhookUrl")
-		if err != nil {
-			return nil, err
-		}
-		return v.certificateAnswer(a), nil
-	}
-	view.Test, view.OK = &res, res.Result == "SUCCESS"
-	return v.certificateAnswer(v.show(view)), nil
-}
-
 type certificateFormView struct{ Form *form }
 
 func newCertificate(v *visit) (*answer, error) {

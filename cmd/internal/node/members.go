@@ -8,8 +8,6 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/cluster"
 	"example.com/belfry/dispatch/partition"
-	"example.com/belfry/dispatch/webhook"
-	"example.com/belfry/fsm/model"
 )
 
 // members shows the cluster as the API and the duty of the partitions declare
@@ -124,32 +122,4 @@ func (c candidates) Members() []partition.Member {
 		out[i] = partition.Member(x)
 	}
 	return out
-}
-
-// tester makes the connection test with a stored certificate.
-type tester struct {
-	certificates configSource
-	opener       opener
-	sender       *webhook.Sender
-}
-
-var _ api.ConnectionTester = tester{}
-
-// TestConnection makes the handshake. CodeNotFound: there is no such
-// certificate.
-func (t tester) TestConnection(ctx context.Context, account, certificateID, url string) (api.ConnectionTest, error) {
-	c, err := t.certificates.Certificate(account, certificateID)
-	if err != nil {
-		return api.ConnectionTest{}, err
-	}
-	cert, err := clientCertificate(t.opener, c)
-	if err != nil {
-		return api.ConnectionTest{}, model.Errorf(model.CodeInternal, "the stored certificate cannot be used").WithCause(err)
-	}
-	got := t.sender.TestConnection(ctx, &webhook.Destination{
-		Account: account, URL: url, Certificate: cert, CertificateKey: certificateKey(c),
-		ConnectTimeout: model.DefaultConnectTimeoutMs * time.Millisecond,
-		ReadTimeout:    model.DefaultReadTimeoutMs * time.Millisecond,
-	})
-	return api.ConnectionTest{Success: got.Success, FailReasons: got.FailReasons, Hint: got.Hint}, nil
 }

@@ -149,26 +149,9 @@ func (r *resolver) resolve(account, profileID string) (*webhook.Destination, err
 	if err != nil {
 		return nil, err
 	}
-	e := p.Effective()
-	d := &webhook.Destination{
-		Account:           account,
-		ProfileID:         profileID,
-		Version:           p.UpdatedIndex,
-		CreatedIndex:      p.CreatedIndex,
-		ProfileIndex:      p.UpdatedIndex,
-		URL:               e.URL,
-		Pulled:            p.Pulls(),
-		ContentType:       e.ContentType,
-		ConnectTimeout:    time.Duration(e.ConnectTimeoutMs) * time.Millisecond,
-		ReadTimeout:       time.Duration(e.ReadTimeoutMs) * time.Millisecond,
-		Headers:           e.Headers,
-		ResponseRegex:     e.ResponseRegex,
-		ResponseBodyRegex: e.ResponseBodyRegex,
-		Transform:         expr.NewTransform(e.Transform),
-	}
-	d.MinTLS, d.MaxTLS = tlsRange(e.EnabledSSLProtocols)
-	if d.Authorities, err = authoritiesOf(p); err != nil {
-		return nil, fmt.Errorf("caCertificates of profile %s: %w", profileID, err)
+	d, err := destinationOf(p)
+	if err != nil {
+		return nil, err
 	}
 	d.Signing = r.signing(p.SigningOwner())
 	if p.SecurityID != "" {
@@ -190,6 +173,32 @@ func (r *resolver) resolve(account, profileID string) (*webhook.Destination, err
 		if err := r.attachCertificate(d, c); err != nil {
 			return nil, fmt.Errorf("certificate %s of profile %s: %w", p.CertificateID, profileID, err)
 		}
+	}
+	return d, nil
+}
+
+// destinationOf is what a profile says by itself, for deliveries and connection tests.
+func destinationOf(p model.Profile) (_ *webhook.Destination, err error) {
+	e := p.Effective()
+	d := &webhook.Destination{
+		Account:           p.Account,
+		ProfileID:         p.ID,
+		Version:           p.UpdatedIndex,
+		CreatedIndex:      p.CreatedIndex,
+		ProfileIndex:      p.UpdatedIndex,
+		URL:               e.URL,
+		Pulled:            p.Pulls(),
+		ContentType:       e.ContentType,
+		ConnectTimeout:    time.Duration(e.ConnectTimeoutMs) * time.Millisecond,
+		ReadTimeout:       time.Duration(e.ReadTimeoutMs) * time.Millisecond,
+		Headers:           e.Headers,
+		ResponseRegex:     e.ResponseRegex,
+		ResponseBodyRegex: e.ResponseBodyRegex,
+		Transform:         expr.NewTransform(e.Transform),
+	}
+	d.MinTLS, d.MaxTLS = tlsRange(e.EnabledSSLProtocols)
+	if d.Authorities, err = authoritiesOf(p); err != nil {
+		return nil, fmt.Errorf("caCertificates of profile %s: %w", p.ID, err)
 	}
 	return d, nil
 }

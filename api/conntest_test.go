@@ -1,0 +1,94 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"example.com/belfry/fsm/model"
+)
+
+// The connection test tells what came of it with 200, and asks nobody when
+// the request is wrong.
+func TestConnectionTest(t *testing.T) {
+	t.Parallel()
+	const u, ok = certs + "/test/webhook", `{"certificateId":"cert-1","webhookUrl":"https://hooks.acme.example/in?x=1"}`
+	tester := &fakeTester{result: ConnectionTest{FailReasons: []string{"the server did not ask for a certificate"}, Hint: "ask its operator"}}
+	h := contractHarness(t, func(o *Options) { o.Tester = tester })
+	want := `{"certificateId":"cert-1","webhookUrl":"https://hooks.acme.example/in?x=1","result":"FAIL","failReasons":["the server did not ask for a certificate"],"hint":"ask its operator"}`
+	if got := h.must(t, "POST", u, keyManage, ok, 200); got != want {
+		t.Errorf("got %s\nwant %s", got, want)
+	}
+	for body, field := range map[string]string{
+		`{"webhookUrl":"https://a.example/"}`: "certificateId", `{"certificateId":"a/b","webhookUrl":"https://a.example/"}`: "certificateId", `{"certificateId":"cert-1"}`: "webhookUrl",
+		`{"certificateId":"cert-1","webhookUrl":""}`: "webhookUrl", `{"certificateId":"cert-1","webhookUrl":"ftp://a.example/"}`: "webhookUrl", `{"certificateId":"cert-1","webhookUrl":7}`: "webhookUrl",
+		`{"certificateId":"cert-1","webhookUrl":"https://a.example/` + strings.Repeat("x", model.MaxURLLength) + `"}`: "webhookUrl",
+	} {
+		if e := readContractError(t, h.must(t, "POST", u, keyManage, body, 400)); len(e.Errors[field]) != 1 {
+			t.Errorf("%.60s names %v, want %s", body, e.Errors, field)
+		}
+	}
+	h.must(t, "POST", u, keyOther, ok, 404)
+	if want := []string{"acme cert-1 https://hooks.acme.example/in?x=1"}; !slices.Equal(tester.calls, want) {
+		t.Errorf("tests made: %v, want %v", tester.calls, want)
+	}
+	tester.err = model.Errorf(model.CodeUnavailable, "the certificate is not on this node yet")
+	h.must(t, "POST", u, keyManage, ok, 503)
+	tester.err = errors.New("dial 10.0.0.1")
+	scenario{method: "POST", url: u, key: keyManage, body: ok, status: 500, hasNot: []string{"10.0.0.1"}}.on(t, h)
+	h = contractHarness(t, func(o *Options) { o.Tester = nil })
+	h.must(t, "POST", u, keyManage, ok, 503)
+}
+
+// profileTester succeeds for profiles that leave the read timeout alone, and says in the
+// hint what it was given.
+type profileTester struct{ fakeTester }
+
+func (*profileTester) TestConnectionAs(_ context.Context, p model.Profile) (ConnectionTest, error) {
+	res := ConnectionTest{Success: p.ReadTimeoutMs == 0, Hint: strings.Join([]string{p.Account, p.ID, p.CertificateID, p.URL}, " ")}
+	if !res.Success {
+		res.FailReasons = []string{"too slow"}
+	}
+	return res, nil
+}
+
+// The test uses the settings of the profile that is named, or of those with the URL.
+func TestConnectionTest_profiles(t *testing.T) {
+	t.Parallel()
+	const u = certs + "/test/webhook"
+	h := contractHarness(t, func(o *Options) { o.Tester = &profileTester{fakeTester{result: ConnectionTest{Success: true, Hint: "no profile"}}} })
+	add := func(id, path, more string) {
+		h.must(t, "POST", profiles, keyManage, jsonf(`{"profileId":%q,"webhook":{"notifyUrl":%q}`, id, "https://t.example"+path)+more+"}", 201)
+	}
+	check := func(url, profile string, want ...string) {
+		t.Helper()
+		scenario{method: "POST", url: u, key: keyManage, body: jsonf(`{"certificateId":"cert-1","webhookUrl":%q,"profileId":%q}`, url, profile), status: 200, has: want}.on(t, h)
+	}
+	add("root", "", "")
+	add("plain", "/a", `,"readTimeout":2000`)
+	check("https://T.example:443/", "", `"SUCCESS"`, `"acme root cert-1 https://T.example:443/"`)
+	check("https://t.example/a", "", `"FAIL"`, `["too slow"]`)
+	check("https://t.example/a?x", "", "no profile")
+	check("https://t.example/a", "root", `"SUCCESS"`, `"acme root cert-1 https://t.example/a"`)
+	add("user", "/a", `,"clientCertificateId":"cert-1"`)
+	add("twin", "/a", `,"clientCertificateId":"cert-1"`)
+	check("https://t.example/a", "", `"SUCCESS"`)
+	add("slow", "/a", `,"clientCertificateId":"cert-1","readTimeout":2000`)
+	check("https://t.example/a", "", `"FAIL"`, `["profile slow: too slow"]`)
+
+	for i := range maxTestedSetups + 1 {
+		add(jsonf("p%d", i), "/b", jsonf(`,"connectTimeout":%d`, 1000+i))
+		got := h.must(t, "POST", u, keyManage, `{"certificateId":"cert-1","webhookUrl":"https://t.example/b"}`, 200)
+		if strings.Contains(got, "name another with profileId") != (i == maxTestedSetups) {
+			t.Errorf("%d settings: %s", i+1, got)
+		}
+	}
+
+	h.must(t, "POST", profiles, keyOther, `{"profileId":"foreign","webhook":{"notifyUrl":"https://t.example/c"}}`, 201)
+	check("https://t.example/c", "", "no profile")
+	for id, status := range map[string]int{"foreign": 404, "a/b": 400} {
+		h.must(t, "POST", u, keyManage, jsonf(`{"certificateId":"cert-1","webhookUrl":"https://t.example/c","profileId":%q}`, id), status)
+	}
+}
