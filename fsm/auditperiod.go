@@ -1,7 +1,10 @@
 package fsm
 
 import (
+	"bytes"
+	"cmp"
 	"iter"
+	"math"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -9,50 +12,179 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
+// ListAudit lists the records of the account that has the id now, from the newest to the oldest.
+func (s *Store) ListAudit(account string, page, size int) (model.Page[model.AuditRecord], error) {
+	return s.QueryAudit(model.AuditQuery{Account: account}, page, size)
+}
+
+// AuditBefore goes on with ListAudit at a place; 0 is the beginning. That is not
+// the number that the record has in its account.
+func (s *Store) AuditBefore(account string, before uint64, size int) (model.Part[model.AuditRecord], error) {
+	return s.QueryAuditBefore(model.AuditQuery{Account: account}, before, size)
+}
+
 // ListAuditIn is ListAudit for the records of a period.
-func (s *Store) ListAuditIn(account string, in model.Period, page, size int) (out model.Page[model.AuditRecord], err error) {
+func (s *Store) ListAuditIn(account string, in model.Period, page, size int) (model.Page[model.AuditRecord], error) {
+	return s.QueryAudit(model.AuditQuery{Account: account, In: in}, page, size)
+}
+
+// AuditInBefore is AuditBefore for the records of a period.
+func (s *Store) AuditInBefore(account string, in model.Period, before uint64, size int) (model.Part[model.AuditRecord], error) {
+	return s.QueryAuditBefore(model.AuditQuery{Account: account, In: in}, before, size)
+}
+
+// QueryAudit is ListAudit for the records that q selects.
+func (s *Store) QueryAudit(q model.AuditQuery, page, size int) (out model.Page[model.AuditRecord], err error) {
+	if err := checkPage(page, size); err != nil {
+		return out, err
+	}
 	err = s.view(func(tx *bbolt.Tx) error {
-		rows, err := chosen(page, size, auditIn(tx, account, in))
-		out = model.Page[model.AuditRecord]{Page: rows.Page, Size: rows.Size, Total: rows.Total}
-		for _, r := range rows.Items {
-			out.Items = append(out.Items, auditRecord(r.row))
+		l := selectAudit(tx, q)
+		p := newPager[model.AuditRecord](page, size, l.total())
+		if p.skip < p.page.Total {
+			for r := range l.before(endOfLog) {
+				if p.wants() {
+					p.page.Items = append(p.page.Items, l.record(r))
+				}
+				if p.full() {
+					break
+				}
+			}
 		}
-		return err
+		out = p.page
+		return nil
 	})
 	return out, err
 }
 
-// AuditInBefore is AuditBefore for the records of a period.
-func (s *Store) AuditInBefore(account string, in model.Period, before uint64, size int) (out model.Part[model.AuditRecord], err error) {
+// QueryAuditBefore is AuditBefore for the records that q selects.
+func (s *Store) QueryAuditBefore(q model.AuditQuery, before uint64, size int) (out model.Part[model.AuditRecord], err error) {
 	if err := checkPage(0, size); err != nil {
 		return out, err
 	}
+	out.Items = []model.AuditRecord{}
 	err = s.view(func(tx *bbolt.Tx) error {
-		for r := range auditIn(tx, account, in) {
-			out.Total++
-			switch {
-			case before != 0 && r.created >= place(before):
-			case len(out.Items) < size:
-				out.Items = append(out.Items, auditRecord(r.row))
-			case out.Next == 0:
+		l := selectAudit(tx, q)
+		for r := range l.before(cmp.Or(place(before), endOfLog)) {
+			if len(out.Items) == size {
 				out.Next = uint64(r.created) + 1
+				break
 			}
+			out.Items = append(out.Items, l.record(r))
+		}
+		if before == 0 || q.In != (model.Period{}) {
+			out.Total = l.total()
 		}
 		return nil
 	})
 	return out, err
 }
 
-// auditIn runs over the rows of a period, the newest first.
-func auditIn(tx *bbolt.Tx, account string, in model.Period) iter.Seq[found] {
+// endOfLog is behind every record.
+const endOfLog place = math.MaxUint64
+
+// auditBegins is where the records of the account with an id begin. Those before are of
+// deleted accounts.
+//
+// INV fsm-audit-own-life: an account's audit log has nothing from before it was created.
+func auditBegins(tx *bbolt.Tx, id string) place {
+	if id == model.DefaultAccount { // never deleted, and the cluster has records before it is there
+		return 0
+	}
+	if a, ok := accounts.get(tx, key(id)); ok {
+		return placeAt(a.CreatedIndex, 0)
+	}
+	return endOfLog
+}
+
+// auditRows runs over the records under an id from one place to before another, the newest first.
+func auditRows(tx *bbolt.Tx, id string, from, to place) iter.Seq[found] {
 	return func(yield func(found) bool) {
-		own := prefix(account)
-		for k, row := range scanBack(tx, bAudit, own) {
-			if created, ok := placeIn(k[len(own):]); ok && in.Has(auditTime(row)) && !yield(found{created, row}) {
+		log := sequence{scope: prefix(id), rows: tx.Bucket(bAudit).Cursor()}
+		for more := log.at(lastBefore(log.rows, seqKey(log.scope, to))); more && log.created >= from; more = log.at(log.rows.Prev()) {
+			if !yield(found{log.created, log.key}) {
 				return
 			}
 		}
 	}
+}
+
+// auditKeys runs over the keys of the same records, the oldest first.
+func auditKeys(tx *bbolt.Tx, id string, from, to place) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		c, end := tx.Bucket(bAudit).Cursor(), seqKey(prefix(id), to)
+		for k, _ := c.Seek(seqKey(prefix(id), from)); k != nil && bytes.Compare(k, end) < 0; k, _ = c.Next() {
+			if !yield(k) {
+				return
+			}
+		}
+	}
+}
+
+func countOf[T any](all iter.Seq[T]) (n int) {
+	for range all {
+		n++
+	}
+	return n
+}
+
+// auditSelection is the records of a query in one transaction.
+type auditSelection struct {
+	tx       *bbolt.Tx
+	q        model.AuditQuery
+	begins   place // see auditBegins
+	from, to place
+	deleted  []model.DeletedAccount // whose records are among them, the oldest first
+}
+
+func selectAudit(tx *bbolt.Tx, q model.AuditQuery) auditSelection {
+	l := auditSelection{tx: tx, q: q, begins: auditBegins(tx, q.Account), to: endOfLog}
+	switch q.Of {
+	case model.AuditOfCurrent:
+		l.from = l.begins
+		return l
+	case model.AuditOfDeleted:
+		l.to = l.begins
+	case model.AuditOfAll:
+	}
+	l.deleted = append(closedLogs(tx, q.Account), unclosedLogs(tx, q.Account, &deletions{})...)
+	return l
+}
+
+func (l auditSelection) before(end place) iter.Seq[found] {
+	return func(yield func(found) bool) {
+		for r := range auditRows(l.tx, l.q.Account, l.from, min(l.to, end)) {
+			if (l.q.In == (model.Period{}) || l.q.In.Has(auditTime(r.row))) && !yield(r) {
+				return
+			}
+		}
+	}
+}
+
+func (l auditSelection) total() (n int) {
+	id := l.q.Account
+	if l.q.In != (model.Period{}) {
+		return countOf(l.before(endOfLog))
+	}
+	for _, d := range l.deleted {
+		n += d.Records
+	}
+	if l.q.Of != model.AuditOfDeleted {
+		n += openRecords(l.tx, id) - countOf(auditKeys(l.tx, id, closedEnd(l.tx, id), l.begins))
+	}
+	return n
+}
+
+func (l auditSelection) record(x found) model.AuditRecord {
+	r := decodeRow[model.AuditRecord](bAudit, x.row)
+	maskChanges(r.Changes)
+	for _, d := range l.deleted {
+		if x.created < placeAt(d.End, 0) {
+			r.AccountDeletedAt = d.DeletedAt
+			break
+		}
+	}
+	return r
 }
 
 func auditTime(row []byte) (at time.Time) {
@@ -62,10 +194,4 @@ func auditTime(row []byte) (at time.Time) {
 		}
 	}
 	return at
-}
-
-func auditRecord(row []byte) model.AuditRecord {
-	r := decodeRow[model.AuditRecord](bAudit, row)
-	maskChanges(r.Changes)
-	return r
 }

@@ -163,6 +163,7 @@ func (c CreateAccount) apply(t *txn) (any, error) {
 	if t.tx.Bucket(bCluster).Get(kDeleted) != nil {
 		a.Generation = t.index
 	}
+	t.clearID(a.ID)
 	insert(t, accounts, &a)
 	t.changed(model.EntityAccount, a.ID, "", a.ID, false)
 	return a, nil
@@ -239,6 +240,7 @@ func (c DeleteAccount) apply(t *txn) (any, error) {
 			t.changed(model.EntityUser, u.Account, "", u.Username, true)
 		}
 	}
+	t.leave(a)
 	remove(t, accounts, &a)
 	t.putQuotas(a.ID, nil)
 	if t.level() >= model.LevelTwo { // the next one may get its id

@@ -90,6 +90,7 @@ const (
 	tagCreatePortalLink    tag = 130
 	tagUsePortalLink       tag = 131
 	tagRevokePortalLink    tag = 132
+	tagTidyAuditLogs       tag = 190
 )
 
 // Encode gives the form of c in the log: format, tag, JSON.
@@ -200,6 +201,8 @@ func decodeBody(t tag, body []byte) (Command, error) {
 		return decodeAs[UsePortalLink](body)
 	case tagRevokePortalLink:
 		return decodeAs[RevokePortalLink](body)
+	case tagTidyAuditLogs:
+		return decodeAs[TidyAuditLogs](body)
 	}
 	return nil, fmt.Errorf("command tag %d is not known to this version of belfry", t)
 }

@@ -365,6 +365,7 @@ func (r *reference) runRest(c Command) model.Code {
 		delete(r.accounts, c.ID)
 		delete(r.dataKeys, c.ID)
 		delete(r.quotas, c.ID)
+		delete(r.audit, c.ID) // INV fsm-audit-own-life
 	case Bootstrap:
 		exists := r.has("default")
 		if !exists || r.admins(func(string, refKey) bool { return false }) == 0 {

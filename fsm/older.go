@@ -268,31 +268,3 @@ func (s *Store) KeysBefore(account string, before uint64, size int) (model.Part[
 func (s *Store) UsersBefore(account string, before uint64, size int) (model.Part[model.User], error) {
 	return olderOf(s, users, prefix(account), before, size)
 }
-
-// AuditBefore goes on with ListAudit at a place; 0 is the beginning. That is not
-// the number that the record has in its account.
-func (s *Store) AuditBefore(account string, before uint64, size int) (out model.Part[model.AuditRecord], err error) {
-	if err := checkPage(0, size); err != nil {
-		return out, err
-	}
-	out.Items = []model.AuditRecord{}
-	log := sequence{scope: prefix(account)}
-	end := seqKey(log.scope, place(cmp.Or(before, math.MaxUint64)))
-	err = s.view(func(tx *bbolt.Tx) error {
-		log.rows = tx.Bucket(bAudit).Cursor()
-		for more := log.at(lastBefore(log.rows, end)); more; more = log.at(log.rows.Prev()) {
-			if len(out.Items) == size {
-				out.Next = uint64(log.created) + 1
-				break
-			}
-			r := decodeRow[model.AuditRecord](bAudit, log.key)
-			maskChanges(r.Changes)
-			out.Items = append(out.Items, r)
-		}
-		if before == 0 {
-			out.Total = int(readUint(tx.Bucket(bCount).Get(countKey("audit", log.scope)))) //nolint:gosec // bounded
-		}
-		return nil
-	})
-	return out, err
-}

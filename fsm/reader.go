@@ -160,32 +160,6 @@ func (s *Store) TokenRevoked(id string) bool {
 	return revoked
 }
 
-// ListAudit lists from the newest record to the oldest.
-func (s *Store) ListAudit(account string, page, size int) (out model.Page[model.AuditRecord], err error) {
-	if err := checkPage(page, size); err != nil {
-		return out, err
-	}
-	pre := prefix(account)
-	err = s.view(func(tx *bbolt.Tx) error {
-		p := newPager[model.AuditRecord](page, size, int(readUint(tx.Bucket(bCount).Get(countKey("audit", pre))))) //nolint:gosec // bounded
-		if p.skip < p.page.Total {
-			for _, v := range scanBack(tx, bAudit, pre) {
-				if p.wants() {
-					r := decodeRow[model.AuditRecord](bAudit, v)
-					maskChanges(r.Changes)
-					p.page.Items = append(p.page.Items, r)
-				}
-				if p.full() {
-					break
-				}
-			}
-		}
-		out = p.page
-		return nil
-	})
-	return out, err
-}
-
 // DataKey gives the wrapped data key of an account, for seal.NewSealer.
 func (s *Store) DataKey(account string) (model.Sealed, bool) {
 	a, err := s.Account(account)

@@ -218,13 +218,12 @@ func (t *txn) audit(account, action, object string) {
 		Index: t.recordNumber(pre), At: t.at(), Account: account, Actor: t.head.By.Name, ActorFrom: t.head.By.From,
 		RequestID: t.head.By.RequestID, Action: action, Object: object, Changes: changes, ChangesCut: cut,
 	}))
-	n := int(readUint(t.tx.Bucket(bCount).Get(countKey("audit", pre)))) //nolint:gosec // bounded by the limit
-	if n < t.limits.audit {
+	if openRecords(t.tx, account) < t.limits.audit {
 		t.bump("audit", pre, 1)
 		return
 	}
 	c := t.tx.Bucket(bAudit).Cursor()
-	oldest, _ := c.Seek(pre)
+	oldest, _ := c.Seek(seqKey(pre, closedEnd(t.tx, account)))
 	t.del(bAudit, bytes.Clone(oldest))
 }
 

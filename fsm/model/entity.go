@@ -388,6 +388,8 @@ type AuditRecord struct {
 	// Changes are the members that the command changed; ChangesCut: and more.
 	Changes    []AuditChange `json:"changes,omitempty"`
 	ChangesCut bool          `json:"changesCut,omitempty"`
+	// AccountDeletedAt is set when the record is read, if its account was deleted.
+	AccountDeletedAt time.Time `json:"-"`
 }
 
 // AuditMask stands for a secret in an AuditChange: that it is there, or that it
