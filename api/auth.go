@@ -279,7 +279,7 @@ func (a *authenticator) localToken(ctx context.Context, scheme, token string, re
 		if err == nil && cl.Generation > k.CreatedIndex {
 			return caller{}, errNotKnown
 		}
-		if err != nil || !cl.issuedFor(k.CreatedIndex) || cl.Version < k.TokensEnded {
+		if err != nil || !cl.issuedFor(k.CreatedIndex) || cl.Version < max(k.TokensEnded, k.History.Undone) {
 			return caller{}, notLetIn(err)
 		}
 		if err := a.usable(k, remote); err != nil {

@@ -34,9 +34,8 @@ type claims struct {
 	// Generation is the subject's CreatedIndex, so that a token of a deleted
 	// user does not work for a new one of the same name.
 	Generation uint64 `json:"gen,omitempty"`
-	// Version is the UpdatedIndex of the user who signed in, whom a later change
-	// signs out, or the TokensEnded of the key. 0: there is none, or it is a token of
-	// an earlier build.
+	// Version is the UpdatedIndex of the key, or of the user who signed in, whom a later
+	// change signs out. Earlier builds give the TokensEnded of the key, or 0.
 	Version uint64 `json:"ver,omitempty"`
 	// AccountVersion is the TokensEnded of the account.
 	AccountVersion uint64 `json:"acc,omitempty"`
@@ -85,7 +84,7 @@ func (t *tokenSigner) issueUser(a model.Account, u model.User, ttl time.Duration
 
 // issueKey makes a token for the key k of a.
 func (t *tokenSigner) issueKey(a model.Account, k model.Key, ttl time.Duration) string {
-	return t.begin(claims{Kind: tokenBearer, Subject: "key:" + k.ID, Generation: k.CreatedIndex, Version: k.TokensEnded, AccountVersion: a.TokensEnded}, ttl)
+	return t.begin(claims{Kind: tokenBearer, Subject: "key:" + k.ID, Generation: k.CreatedIndex, Version: k.UpdatedIndex, AccountVersion: a.TokensEnded}, ttl)
 }
 
 func (t *tokenSigner) begin(c claims, ttl time.Duration) string {

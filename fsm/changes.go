@@ -98,7 +98,7 @@ func rowName(versions ...map[string]json.RawMessage) string {
 // record has anyway, and derived or unreadable ones.
 var unsaid = map[string]bool{
 	"id": true, "account": true, "channel": true, "createdAt": true, "updatedAt": true, "createdIndex": true, "updatedIndex": true, "createdStep": true, "dataKey": true, "generation": true, "tokensEnded": true, "editedIndex": true, "chainPem": true,
-	"spentTokens": true, "refreshIssued": true,
+	"spentTokens": true, "refreshIssued": true, "grantedRate": true, "history": true,
 	"disabledBy": true, "disabledAt": true, "resumedAt": true,
 }
 

@@ -378,6 +378,8 @@ func (c CreateKey) apply(t *txn) (any, error) {
 	if err := t.grants(nil, k.Reach()); err != nil {
 		return nil, err
 	}
+	granted, limited := t.actorRate()
+	grantRate(&k, granted, limited)
 	return t.insertKey(k), nil
 }
 
@@ -423,7 +425,12 @@ func (c UpdateKey) apply(t *txn) (any, error) {
 	c.Patch.Name.ApplyTo(&k.Name)
 	c.Patch.Scopes.ApplyTo(&k.Scopes)
 	c.Patch.Disabled.ApplyTo(&k.Disabled)
-	c.Patch.RequestRate.ApplyTo(&k.RequestRate)
+	if c.Patch.RequestRate.Set {
+		granted := k.Rate().Granted
+		c.Patch.RequestRate.ApplyTo(&k.RequestRate)
+		_, limited := t.actorRate()
+		grantRate(&k, granted, limited)
+	}
 	if c.Patch.ExpiresMs.Set {
 		k.ExpiresAt = time.Time{}
 		if !c.Patch.ExpiresMs.Null {
@@ -454,6 +461,9 @@ func (c UpdateKey) apply(t *txn) (any, error) {
 	expired := !before.ExpiresAt.IsZero() && !before.ExpiresAt.After(t.at())
 	if t.level() >= model.LevelTwo && (expired || k.Disabled && !before.Disabled) {
 		k.TokensEnded = t.index
+	}
+	if t.level() >= model.LevelThree {
+		k.History.Note(before, k.Reach(), t.index)
 	}
 	update(t, keys, &k, created)
 	t.noteAdmin(k)
@@ -506,6 +516,7 @@ func (c CreateUser) apply(t *txn) (any, error) {
 	if err := t.grants(nil, u.Reach()); err != nil {
 		return nil, err
 	}
+	u.GrantedRate, _ = t.actorRate()
 	insert(t, users, &u)
 	t.changed(model.EntityUser, u.Account, "", u.Username, false)
 	return u, nil
@@ -531,6 +542,7 @@ func (c UpdateUser) apply(t *txn) (any, error) {
 	before := &was
 	if c.Patch.PasswordHash.Set {
 		before = nil // whoever sets the password becomes that user
+		u.GrantedRate, _ = t.actorRate()
 	}
 	c.Patch.PasswordHash.ApplyTo(&u.PasswordHash)
 	c.Patch.Scopes.ApplyTo(&u.Scopes)

@@ -169,7 +169,8 @@ func (t *txn) removeLink(l model.PortalLink) {
 // linkHolds reports whether a link counts at a time. It ends as a token of its creator
 // would, and with the tokens of its account.
 //
-// INV fsm-portal-link-follows-creator: a link opens nothing that its creator could not grant now.
+// INV fsm-portal-link-follows-creator: a link opens nothing that its creator could not grant now, and from
+// feature level three on nothing once that has been so.
 func linkHolds(tx *bbolt.Tx, l model.PortalLink, now time.Time) bool {
 	untouched := func(account string) bool {
 		a, found := accounts.get(tx, key(account))
@@ -182,8 +183,7 @@ func linkHolds(tx *bbolt.Tx, l model.PortalLink, now time.Time) bool {
 	case actorKey:
 		k, found := keys.get(tx, key(id))
 		usable := found && !k.Disabled && (k.ExpiresAt.IsZero() || now.Before(k.ExpiresAt)) && max(k.CreatedIndex, k.TokensEnded) < l.CreatedIndex
-		manages := slices.Contains(k.Scopes, model.ScopeAdminAccounts) || k.Account == l.Account && slices.Contains(k.Scopes, model.ScopeAccountsManage)
-		return usable && manages && k.Reach().Denies(model.Reach{Scopes: l.Scopes, ExpiresAt: now}) == "" && untouched(k.Account)
+		return usable && k.Backs(l) && untouched(k.Account)
 	case actorUser:
 		u, found := users.get(tx, key(id))
 		return found && u.UpdatedIndex < l.CreatedIndex && untouched(u.Account)

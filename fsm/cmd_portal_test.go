@@ -100,6 +100,53 @@ func TestPortalLink_ends(t *testing.T) {
 	}
 }
 
+// INV fsm-portal-link-follows-creator: a link ends with what it needs of its key, for good, and with
+// nothing else. Nobody uses it in between.
+func TestPortalLink_staysEnded(t *testing.T) {
+	t.Parallel()
+	const manage, read, write, admin = model.ScopeAccountsManage, model.ScopeEventsRead, model.ScopeEventsWrite, model.ScopeAdminAccounts
+	h := head(epoch)
+	scopes := func(s ...model.Scope) Command {
+		return UpdateKey{h, "shop", "own", model.KeyPatch{Scopes: model.Some(s)}}
+	}
+	from := func(ranges ...string) Command {
+		return UpdateKey{h, "shop", "own", model.KeyPatch{CIDRs: model.Some(ranges)}}
+	}
+	three, back := SetFeatureLevel{h, model.LevelThree}, scopes(manage, read, write)
+	s := withLink(t, "key:maker")
+	mustDo(t, s, CreateKey{h, testKey("shop", "own", manage, read, write)}, CreatePortalLink{inNameOf("key:own", epoch), testLink("shop", "own", epoch.Add(time.Hour))})
+	start := snapshotOf(t, s)
+	operator := func(s ...model.Scope) Command {
+		return UpdateKey{h, "staff", "maker", model.KeyPatch{Scopes: model.Some(s)}}
+	}
+	for name, tt := range map[string]struct {
+		link  string
+		then  []Command
+		holds bool
+	}{
+		"its scope":                   {"own", []Command{three, scopes(manage, write), back}, false},
+		"the scope that creates it":   {"own", []Command{three, scopes(read), back}, false},
+		"addresses":                   {"own", []Command{three, from("192.0.2.0/24"), from()}, false},
+		"taken before the upgrade":    {"own", []Command{scopes(read), three, back}, false},
+		"other accounts":              {"l", []Command{three, operator(manage, read), operator(admin)}, false},
+		"a scope that it lacks":       {"own", []Command{three, scopes(manage, read), back}, true},
+		"scopes that include its own": {"own", []Command{three, scopes(admin), back}, true},
+		"below level three":           {"own", []Command{scopes(read), back}, true},
+	} {
+		if err := restore(s, start); err != nil {
+			t.Fatal(err)
+		}
+		mustDo(t, s, tt.then...)
+		if _, err := s.PortalLink(tt.link, epoch); (err == nil) != tt.holds {
+			t.Errorf("%s: %v; want the link to hold: %t", name, err, tt.holds)
+		}
+		mustDo(t, s, CreatePortalLink{inNameOf("key:own", epoch), testLink("shop", "later", epoch.Add(time.Hour))})
+		if _, err := s.PortalLink("later", epoch); err != nil {
+			t.Errorf("%s: a new link: %v", name, err)
+		}
+	}
+}
+
 // portalCommand is a command of the model test.
 func (g *generator) portalCommand(h Header, account string) Command {
 	id := fmt.Sprint(account, g.IntN(2))

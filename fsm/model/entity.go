@@ -65,6 +65,10 @@ type Key struct {
 	// RequestRate is how many requests a second a node accepts with the key; 0: as many
 	// as with any other. From feature level two on.
 	RequestRate int `json:"requestRate,omitempty"`
+	// GrantedRate is the RequestRate that the operator allows, if somebody else has chosen
+	// another one. From feature level three on, as is History.
+	GrantedRate *int       `json:"grantedRate,omitempty"`
+	History     KeyHistory `json:"history,omitzero"`
 	Meta
 }
 
@@ -78,6 +82,9 @@ type User struct {
 	PasswordHash string  `json:"passwordHash"` // argon2id, PHC string form
 	Scopes       []Scope `json:"scopes"`
 	Disabled     bool    `json:"disabled,omitempty"`
+	// GrantedRate is the request rate that the operator allows whoever set the password; 0:
+	// the default. From feature level three on.
+	GrantedRate int `json:"grantedRate,omitempty"`
 	Meta
 }
 
