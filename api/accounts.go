@@ -30,32 +30,6 @@ func errNoAccount() error {
 	return model.Errorf(model.CodeNotFound, "there is no such account")
 }
 
-// account gives the account of the path: the caller's own, or for an operator
-// with admin:accounts any that exists.
-//
-// INV api-own-account: every access under /accounts/1 goes through here.
-func (r *request) account() (string, error) {
-	id := r.param("accountId")
-	if id == r.caller.account {
-		return id, nil
-	}
-	if !model.ScopeAdminAccounts.Allows(r.caller.scopes) {
-		return "", errNoAccount()
-	}
-	_, err := r.s.o.Reader.Account(id)
-	if model.CodeOf(err) == model.CodeNotFound && !r.route.read {
-		// Another node may have made it a moment ago.
-		if err := r.catchUp(); err != nil {
-			return "", err
-		}
-		_, err = r.s.o.Reader.Account(id)
-	}
-	if model.CodeOf(err) == model.CodeNotFound {
-		return "", errNoAccount()
-	}
-	return id, err
-}
-
 // named gives the state machine's field "id" its name on the wire.
 func named(err error, name string) error {
 	if e, ok := errors.AsType[*model.Error](err); ok && e.Field == "id" {
@@ -107,10 +81,7 @@ func (s *Server) createAccount(r *request) error {
 }
 
 func (s *Server) getAccount(r *request) error {
-	id, err := r.account()
-	if err != nil {
-		return err
-	}
+	id := r.caller.account
 	a, err := s.o.Reader.Account(id)
 	if err != nil {
 		return err
@@ -119,10 +90,7 @@ func (s *Server) getAccount(r *request) error {
 }
 
 func (s *Server) updateAccount(r *request) error {
-	id, err := r.account()
-	if err != nil {
-		return err
-	}
+	id := r.caller.account
 	var in accountPatchIn
 	if err := r.decode(&in); err != nil {
 		return err
@@ -145,10 +113,7 @@ func (s *Server) updateAccount(r *request) error {
 }
 
 func (s *Server) deleteAccount(r *request) error {
-	id, err := r.account()
-	if err != nil {
-		return err
-	}
+	id := r.caller.account
 	ctx, cancel, err := editCtx(r, func() (model.Account, error) { return s.o.Reader.Account(id) })
 	if err != nil {
 		return err

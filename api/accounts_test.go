@@ -156,7 +156,7 @@ func TestOwnLists_paging(t *testing.T) {
 		accountsPath:       {"accountId", []string{"c", "b", "a", "paged", accOther, accAcme, model.DefaultAccount}, 7},
 		account + "/keys":  {"name", []string{"c", "b", "a"}, 3},
 		account + "/users": {"username", []string{"c", "b", "a"}, 3},
-		account + "/audit": {"action", []string{"user.create", "key.create", "user.create", "key.create", "user.create", "key.create", "account.create"}, 7},
+		account + "/audit": {"action", []string{actionView, "user.create", "key.create", "user.create", "key.create", "user.create", "key.create", "account.create"}, 8},
 	} {
 		var seen []string
 		pages := (list.total + 1) / 2
@@ -194,7 +194,10 @@ func TestAudit(t *testing.T) {
 	if err := json.Unmarshal([]byte(h.must(t, "GET", accountsPath+"/new/audit", keyAdmin, "", 200)), &out); err != nil {
 		t.Fatal(err)
 	}
-	want := []auditOut{{Index: out.Results[0].Index, At: h.o.Now(), Actor: "key:" + id, ActorFrom: "192.0.2.1", RequestID: "req-7", Action: "account.create", Object: "new"}}
+	want := []auditOut{
+		{Index: out.Results[0].Index, At: h.o.Now(), Actor: "key:" + id, ActorFrom: "192.0.2.1", RequestID: out.Results[0].RequestID, Action: actionView, Object: "new"},
+		{Index: out.Results[0].Index - 1, At: h.o.Now(), Actor: "key:" + id, ActorFrom: "192.0.2.1", RequestID: "req-7", Action: "account.create", Object: "new"},
+	}
 	if diff := cmp.Diff(want, out.Results); diff != "" {
 		t.Error(diff)
 	}

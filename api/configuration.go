@@ -33,7 +33,8 @@ const (
 
 func (s *Server) configurationRoutes() []route {
 	return []route{{
-		method: http.MethodPut, path: configurationPath, scope: model.ScopeSubscriptionsManage, read: true, maxBody: MaxConfiguration, handle: s.applyConfiguration,
+		method: http.MethodPut, path: configurationPath, scope: model.ScopeSubscriptionsManage, read: true, maxBody: MaxConfiguration,
+		params: []string{paramDryRun}, handle: s.applyConfiguration,
 	}}
 }
 
@@ -90,7 +91,7 @@ type (
 // none. With dryRun it only says what would change. The ETag is of those changes: with
 // If-Match they are made only if they are still the same.
 func (s *Server) applyConfiguration(r *request) error {
-	dry, err := r.flagParam("dryRun")
+	dry, err := r.flagParam(paramDryRun)
 	if err != nil {
 		return err
 	}

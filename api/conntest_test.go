@@ -58,7 +58,9 @@ func (*profileTester) TestConnectionAs(_ context.Context, p model.Profile) (Conn
 func TestConnectionTest_profiles(t *testing.T) {
 	t.Parallel()
 	const u = certs + "/test/webhook"
-	h := contractHarness(t, func(o *Options) { o.Tester = &profileTester{fakeTester{result: ConnectionTest{Success: true, Hint: "no profile"}}} })
+	h := contractHarness(t, func(o *Options) {
+		o.Tester = &profileTester{fakeTester{result: ConnectionTest{Success: true, Hint: "no profile"}}}
+	})
 	add := func(id, path, more string) {
 		h.must(t, "POST", profiles, keyManage, jsonf(`{"profileId":%q,"webhook":{"notifyUrl":%q}`, id, "https://t.example"+path)+more+"}", 201)
 	}

@@ -44,10 +44,7 @@ func (k credentialKind[T, Out]) errMissing() error {
 // find returns the credentials of the path if they belong to the account of the path.
 func (k credentialKind[T, Out]) find(r *request) (T, error) {
 	var none T
-	account, err := r.account()
-	if err != nil {
-		return none, err
-	}
+	account := r.caller.account
 	found, err := k.read(r.param(k.param))
 	if model.CodeOf(err) == model.CodeNotFound || err == nil && k.account(found) != account {
 		return none, k.errMissing()
@@ -56,10 +53,7 @@ func (k credentialKind[T, Out]) find(r *request) (T, error) {
 }
 
 func (k credentialKind[T, Out]) list(r *request) error {
-	account, err := r.account()
-	if err != nil {
-		return err
-	}
+	account := r.caller.account
 	l, err := r.listing()
 	if err != nil {
 		return err
@@ -84,10 +78,7 @@ func (k credentialKind[T, Out]) get(r *request) error {
 }
 
 func (k credentialKind[T, Out]) delete(r *request) error {
-	account, err := r.account()
-	if err != nil {
-		return err
-	}
+	account := r.caller.account
 	ctx, cancel, err := editCtx(r, func() (T, error) { return k.find(r) })
 	if err != nil {
 		return err

@@ -19,7 +19,7 @@ func (s *Server) deadLetterRoutes() []route {
 	return []route{
 		{method: http.MethodGet, path: deadLettersPath, scope: model.ScopeEventsRead, handle: s.listDeadLetters},
 		{method: http.MethodGet, path: one, scope: model.ScopeEventsRead, handle: s.getDeadLetter},
-		{method: http.MethodPost, path: one + "/replay", scope: model.ScopeEventsResend, handle: s.replayDeadLetter},
+		{method: http.MethodPost, path: one + "/replay", scope: model.ScopeEventsResend, delivers: true, handle: s.replayDeadLetter},
 	}
 }
 
@@ -80,7 +80,7 @@ func (s *Server) listDeadLetters(r *request) error {
 	}
 	checkDeadFilter(&f, "", &p.v)
 	form := r.exportForm()
-	limit, before, account := p.exportLimit(form), p.deadCursor(), p.account()
+	limit, before, account := p.exportLimit(form), p.deadCursor(), r.caller.account
 	if err := p.err(); err != nil {
 		return err
 	}
@@ -146,10 +146,10 @@ func (s *Server) getDeadLetter(r *request) error {
 	if err != nil {
 		return err
 	}
-	account, err := r.onlyAccount()
-	if err != nil {
+	if err := r.noQuery(); err != nil {
 		return err
 	}
+	account := r.caller.account
 	id, err := r.deliveryID()
 	if err != nil {
 		return err
@@ -167,10 +167,10 @@ func (s *Server) replayDeadLetter(r *request) error {
 	if err != nil {
 		return err
 	}
-	account, err := r.onlyActiveAccount()
-	if err != nil {
+	if err := r.noQuery(); err != nil {
 		return err
 	}
+	account := r.caller.account
 	if err := r.noBody(); err != nil {
 		return err
 	}
@@ -180,7 +180,7 @@ func (s *Server) replayDeadLetter(r *request) error {
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if account != r.caller.account { // one that is not there leaves no record
+	if account != r.caller.own() { // one that is not there leaves no record
 		if _, err := archive.DeadLetter(ctx, account, id); err != nil {
 			return notFoundAs(err, errNoDeadLetter())
 		}

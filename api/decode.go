@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"encoding/json"
 	"math"
 	"reflect"
@@ -33,7 +34,7 @@ func (r *request) decode(dst any) error {
 	if len(d.ignored) > 0 {
 		r.header().Set(headerIgnoredMembers, strings.Join(d.ignored, ", "))
 	}
-	return err
+	return cmp.Or(r.agree(d.accounts), err)
 }
 
 // decodeJSON is decode without a request; strict refuses unknown members.
@@ -56,7 +57,9 @@ type decoder struct {
 	strict bool
 	// ignored are unknown members, fit for a header; at most maxIgnoredNames.
 	ignored []string
-	v       model.Violations
+	// accounts are the unknown members that name one.
+	accounts []accountName
+	v        model.Violations
 }
 
 var (
@@ -213,6 +216,10 @@ func (d *decoder) structure(dst reflect.Value, node any, path string) {
 	known := map[string]bool{}
 	d.fields(dst, o, path, known)
 	for _, name := range o.names {
+		if id := o.values[name]; !known[name] && id != nil && id != "" && meansAccount(name) {
+			text, _ := id.(string)
+			d.accounts = append(d.accounts, accountName{field: join(path, name), id: text})
+		}
 		switch {
 		case known[name]:
 		case d.strict:

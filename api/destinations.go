@@ -28,7 +28,7 @@ func (s *Server) listDestinations(r *request) error {
 		return model.Errorf(model.CodeUnavailable, "this node cannot show destinations yet: try again later")
 	}
 	p := r.strictQuery()
-	ids, account := p.ids("profileId", event.MaxDestinations), p.account()
+	ids, account := p.ids("profileId", event.MaxDestinations), r.caller.account
 	if err := p.err(); err != nil {
 		return err
 	}

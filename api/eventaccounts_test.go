@@ -28,7 +28,7 @@ func accountsHarness(t *testing.T) (*harness, *fakeEvents, *fakeArchive, *fakeWa
 
 // The routes that take accountId by the scopes of the caller: with admin:events, or
 // admin:accounts, beside the scope of the route another account is served, and to
-// everybody else the name is as unknown as any.
+// everybody else it is refused.
 func TestAuthorization_accountOfEvents(t *testing.T) {
 	t.Parallel()
 	const event, cloud = `{"accountId":"ACCOUNT","eventId":"e","channel":"SMS","event":"DELIVERY","payload":{}}`, `{"specversion":"1.0","id":"e","source":"s","type":"SMS.DELIVERY","accountid":"ACCOUNT","data":{}}`
@@ -41,11 +41,11 @@ func TestAuthorization_accountOfEvents(t *testing.T) {
 	}{
 		"post":        {"POST", eventsPath, typeJSON, event, model.ScopeEventsWrite, 202, 400, 400},
 		"post lines":  {"POST", eventsPath, typeNDJSON, event + "\n" + event, model.ScopeEventsWrite, 202, 400, 400},
-		"post cloud":  {"POST", eventsPath, typeCloudEvent, cloud, model.ScopeEventsWrite, 202, 202, 400}, // an attribute that is not known is ignored
-		"post clouds": {"POST", eventsPath, typeCloudBatch, "[" + cloud + "]", model.ScopeEventsWrite, 202, 202, 400},
+		"post cloud":  {"POST", eventsPath, typeCloudEvent, cloud, model.ScopeEventsWrite, 202, 400, 400},
+		"post clouds": {"POST", eventsPath, typeCloudBatch, "[" + cloud + "]", model.ScopeEventsWrite, 202, 400, 400},
 		"match":       {"POST", matchPath, typeJSON, event, model.ScopeEventsRead, 200, 400, 400},
 		"search":      {"GET", eventsPath + "?accountId=ACCOUNT", "", "", model.ScopeEventsRead, 200, 400, 200},
-		"one":         {"GET", eventsPath + "/e1?accountId=ACCOUNT", "", "", model.ScopeEventsRead, 200, 404, 404},
+		"one":         {"GET", eventsPath + "/e1?accountId=ACCOUNT", "", "", model.ScopeEventsRead, 200, 400, 404},
 		"tail":        {"GET", tailPath + "?accountId=ACCOUNT", "", "", model.ScopeEventsRead, 200, 400, 200},
 		"dead":        {"GET", deadLettersPath + "?accountId=ACCOUNT", "", "", model.ScopeEventsRead, 200, 400, 200},
 		"one dead":    {"GET", deadLettersPath + "/d1?accountId=ACCOUNT", "", "", model.ScopeEventsRead, 200, 400, 404},

@@ -41,8 +41,8 @@ func (s *Server) showEventHealth(r *request) error {
 		return model.Errorf(model.CodeUnavailable, "this node cannot show the health of deliveries yet: try again later")
 	}
 	p := r.strictQuery()
-	account, limit, all := p.account(), p.limit(), choice(p, "allAccounts", "true", "false") == "true"
-	if all && r.query.Has("accountId") {
+	account, limit, all := r.caller.account, p.limit(), choice(p, "allAccounts", "true", "false") == "true"
+	if all && r.query.Has(paramAccount) {
 		p.v.Add("allAccounts", "cannot be combined with accountId")
 	}
 	if err := p.err(); err != nil {
@@ -60,7 +60,7 @@ func (s *Server) showEventHealth(r *request) error {
 	}
 	h.Webhooks, h.Refusals, h.Unreachable = listOf(h.Webhooks), listOf(h.Refusals), listOf(h.Unreachable)
 	out := eventHealthOut{Health: h}
-	if account == r.caller.account && model.ScopeSubscriptionsRead.Allows(r.caller.scopes) {
+	if (r.caller.switchedFrom == "" || r.named.header) && model.ScopeSubscriptionsRead.Allows(r.caller.scopes) {
 		if out.ExpiredCertificates, out.ExpiringCertificates, err = s.endingCertificates(account); err != nil {
 			return err
 		}

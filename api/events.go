@@ -25,7 +25,7 @@ const (
 func (s *Server) eventRoutes() []route {
 	return []route{
 		{
-			method: http.MethodPost, path: eventsPath, scope: model.ScopeEventsWrite, maxBody: s.o.Limits.EventBody,
+			method: http.MethodPost, path: eventsPath, scope: model.ScopeEventsWrite, account: byEvent, delivers: true, maxBody: s.o.Limits.EventBody,
 			media: []string{typeJSON, typeNDJSON, typeCloudEvent, typeCloudBatch}, checksMedia: true, frequent: true, handle: s.publishEvents,
 		},
 		{method: http.MethodGet, path: eventsPath + "/{eventId}", scope: model.ScopeEventsRead, handle: s.getEvent},
@@ -65,7 +65,7 @@ func (s *Server) publishEvents(r *request) error {
 	if err := r.refresh(); err != nil {
 		return err
 	}
-	if err := r.checkAccounts(in.events); err != nil {
+	if err := r.admit(in.events); err != nil {
 		return in.publishError(err)
 	}
 	r.posted = in.events
@@ -247,11 +247,7 @@ func (s *Server) getEvent(r *request) error {
 	if msg := event.CheckID(id); msg != "" {
 		return model.Invalid("eventId", "%s", msg)
 	}
-	p := r.strictQuery()
-	account := p.account()
-	if err := p.wrong(); err != nil {
-		return err
-	}
+	account := r.caller.account
 	rec, err := plane.Event(r.ctx(), account, id)
 	if err != nil {
 		return notFoundAs(err, model.Errorf(model.CodeNotFound, "there is no such event, or it is no longer kept"))

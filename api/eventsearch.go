@@ -77,7 +77,7 @@ func (s *Server) searchEvents(r *request) error {
 	checkCatalogue(f.Channel, f.Name, "", &p.v)
 	checkRange(f.From, f.To, "", &p.v)
 	form := r.exportForm()
-	limit, after, account := p.exportLimit(form), p.eventCursor(), p.account()
+	limit, after, account := p.exportLimit(form), p.eventCursor(), r.caller.account
 	if err := p.err(); err != nil {
 		return err
 	}

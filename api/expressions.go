@@ -96,11 +96,10 @@ type evaluateIn struct {
 
 // evaluate tries a filter and a transform on recent events. It stores and sends nothing.
 func (s *Server) evaluate(r *request) error {
-	p := r.strictQuery()
-	account := p.account()
-	if err := p.err(); err != nil {
+	if err := r.noQuery(); err != nil {
 		return err
 	}
+	account := r.caller.account
 	var in evaluateIn
 	if err := r.decode(&in); err != nil {
 		return err

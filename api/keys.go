@@ -17,10 +17,7 @@ func (s *Server) keys() credentialKind[model.Key, keyOut] {
 func (s *Server) keyRoutes() []route { return s.keys().routes(s.createKey, s.updateKey) }
 
 func (s *Server) createKey(r *request) error {
-	account, err := r.account()
-	if err != nil {
-		return err
-	}
+	account := r.caller.account
 	var in keyIn
 	by, err := r.decodeCredentials(&in)
 	if err != nil {

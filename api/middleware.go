@@ -30,7 +30,8 @@ const (
 func notReached(echo.Context) error { return nil }
 
 // ServeHTTP runs one request through the chain: request id, recover, access
-// log, pages of other origins, body limit, authentication, scope, account, rates, ids, linearize, handler.
+// log, pages of other origins, body limit, authentication, scope, account, rates, ids, spelling,
+// linearize, audit record of a look, handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	start := s.o.Now()
 	r := &request{s: s, http: hr, w: &responseWriter{ResponseWriter: w, head: hr.Method == http.MethodHead}, id: requestID(hr)}
@@ -76,15 +77,20 @@ func (s *Server) chain(r *request) error {
 		if err := s.limits.allow(r.header(), r.caller, r.route.certificates); err != nil {
 			return err
 		}
-		if err := r.auditView(r.caller.account); err != nil {
-			return err
-		}
 	}
 	if err := r.checkPathIDs(); err != nil {
 		return err
 	}
+	if err := r.checkSpelling(); err != nil {
+		return err
+	}
 	if r.route.read {
 		if err := s.linearize(r); err != nil {
+			return err
+		}
+	}
+	if r.route.scope != scopePublic {
+		if err := r.openAccount(); err != nil {
 			return err
 		}
 	}
@@ -94,7 +100,7 @@ func (s *Server) chain(r *request) error {
 	return r.expressionError(r.route.handle(r))
 }
 
-// identify finds out who the caller is and whether the route is for them.
+// identify finds out who the caller is, whether the route is for them, and in which account.
 func (s *Server) identify(r *request) error {
 	if err := s.authenticate(r); err != nil {
 		return err
@@ -102,7 +108,7 @@ func (s *Server) identify(r *request) error {
 	if r.route.scope != scopeCaller && !r.route.scope.Allows(r.caller.scopes) {
 		return model.Errorf(model.CodeForbidden, "the scope %s is required", r.route.scope)
 	}
-	return r.switchAccount()
+	return r.resolveAccount()
 }
 
 // match finds the row of the table and decodes the path parameters.
@@ -203,14 +209,14 @@ func (r *request) badMedia() error {
 // linearize makes sure that a read sees every write acknowledged before it,
 // unless the caller asked for what this node has.
 func (s *Server) linearize(r *request) error {
-	switch vs := r.query["consistency"]; {
+	switch vs := r.query[paramConsistency]; {
 	case len(vs) == 0, len(vs) == 1 && vs[0] == "linearizable":
 		return r.catchUp()
 	case len(vs) == 1 && vs[0] == "stale":
 		r.showStaleness()
 		return nil
 	default:
-		return model.Invalid("consistency", "must be linearizable or stale")
+		return model.Invalid(paramConsistency, "must be linearizable or stale")
 	}
 }
 

@@ -32,10 +32,10 @@ func (s *Server) missedRoutes() []route {
 }
 
 func (s *Server) showMissed(r *request) error {
-	account, err := r.onlyAccount()
-	if err != nil {
+	if err := r.noQuery(); err != nil {
 		return err
 	}
+	account := r.caller.account
 	id := r.param("profileId")
 	if model.CheckID(id) != "" {
 		return errNoProfile()

@@ -21,7 +21,7 @@ const (
 
 func (s *Server) oauthRoutes() []route {
 	return []route{{
-		method: http.MethodPost, path: "/auth/1/oauth2/token", scope: scopePublic, media: []string{typeForm}, handle: s.issueBearer,
+		method: http.MethodPost, path: "/auth/1/oauth2/token", scope: scopePublic, looks: true, media: []string{typeForm}, handle: s.issueBearer,
 	}}
 }
 
@@ -58,6 +58,9 @@ func (s *Server) issueBearer(r *request) error {
 	}
 	if err != nil {
 		return err
+	}
+	if err := r.signsIn(k.Account, form); err != nil {
+		return r.oauthFail(oauthInvalidRequest, err.Error())
 	}
 	have := make([]string, len(k.Scopes))
 	for i, sc := range k.Scopes {

@@ -42,6 +42,9 @@ func (s *Server) changePassword(r *request) error {
 	if err != nil {
 		return err
 	}
+	if err := r.signsIn(u.Account, nil); err != nil {
+		return err
+	}
 	by := userCaller(u)
 	by.actor.From, by.actor.RequestID = remoteText(r.caller.remote), r.id
 	ctx, cancel := r.writeCtx()

@@ -77,7 +77,7 @@ func (s *Server) portalRoutes() []route {
 	return []route{
 		{method: http.MethodPost, path: portalLinksPath, scope: manage, handle: available(s.createPortalLink)},
 		{method: http.MethodDelete, path: portalLinksPath + "/{linkId}", scope: manage, handle: available(s.revokePortalLink)},
-		{method: http.MethodPost, path: portalSessionPath, scope: scopePublic, handle: available(s.openPortalSession)},
+		{method: http.MethodPost, path: portalSessionPath, scope: scopePublic, account: byCredentials, handle: available(s.openPortalSession)},
 	}
 }
 
@@ -106,9 +106,7 @@ func (s *Server) createPortalLink(r *request) error {
 // wantedPortalLink reads the link that the request asks for, if the caller may give it away.
 // byDefault: the request names no scopes.
 func (r *request) wantedPortalLink() (l model.PortalLink, byDefault bool, err error) {
-	if l.Account, err = r.account(); err != nil {
-		return l, false, err
-	}
+	l.Account = r.caller.account
 	var in portalLinkIn
 	by, err := r.decodeCredentials(&in)
 	if err != nil {
@@ -169,10 +167,7 @@ func checkReturnURL(v *model.Violations, raw string) {
 }
 
 func (s *Server) revokePortalLink(r *request) error {
-	account, err := r.account()
-	if err != nil {
-		return err
-	}
+	account := r.caller.account
 	id := r.param("linkId")
 	if model.CheckID(id) != "" {
 		return model.Errorf(model.CodeNotFound, "there is no such portal link")
@@ -196,6 +191,9 @@ func (s *Server) openPortalSession(r *request) error {
 	l, err := s.auth.portalLink(r.ctx(), id)
 	if err != nil || subtle.ConstantTimeCompare(hash, l.Hash) != 1 || l.Used {
 		return notLetIn(err)
+	}
+	if err := r.signsIn(l.Account, nil); err != nil {
+		return err
 	}
 	by := model.Actor{Name: subjectPortal + ":" + id, From: remoteText(r.caller.remote), RequestID: r.id}
 	ctx, cancel := r.writeCtx()

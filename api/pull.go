@@ -63,7 +63,7 @@ func (s *Server) poll(r *request) error {
 	defer leave()
 	ctx, cancel := context.WithCancel(ctx)
 	var recheck sync.WaitGroup
-	recheck.Go(func() { s.watchCaller(ctx, cancel, r, account) })
+	recheck.Go(func() { s.watchCaller(ctx, cancel, r) })
 	defer recheck.Wait()
 	defer cancel()
 	page, err := puller.Poll(ctx, account, r.param("profileId"), q)
@@ -85,15 +85,15 @@ func (r *request) pollQuery() (account string, q event.Poll, _ error) {
 	q.Limit = number("limit", event.DefaultPollEvents, 1, event.MaxPollEvents)
 	q.Wait = time.Duration(number("wait", int(event.DefaultPollWait.Seconds()), 0, int(event.MaxPollWait.Seconds()))) * time.Second
 	q.Signed = choice(p, "signed", "true", "false") == "true"
-	account = p.account()
+	account = r.caller.account
 	return account, q, p.err()
 }
 
 func (s *Server) confirm(r *request) error {
-	account, err := r.onlyAccount()
-	if err != nil {
+	if err := r.noQuery(); err != nil {
 		return err
 	}
+	account := r.caller.account
 	var in struct {
 		Cursor string `json:"cursor"`
 	}

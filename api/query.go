@@ -21,13 +21,14 @@ const (
 // queryReader reads the query of a route that knows all of its parameters: err
 // refuses the others, so that a filter with a typo does not select everything.
 type queryReader struct {
-	r      *request
-	v      model.Violations
-	known  map[string]bool
-	failed error // what was asked for a parameter could not be found out
+	r     *request
+	v     model.Violations
+	known map[string]bool
 }
 
-func (r *request) strictQuery() *queryReader { return &queryReader{r: r, known: map[string]bool{}} }
+func (r *request) strictQuery() *queryReader {
+	return &queryReader{r: r, known: map[string]bool{paramAccount: true}} // resolveAccount has read it
+}
 
 // noQuery refuses every parameter.
 func (r *request) noQuery() error { return r.strictQuery().err() }
@@ -117,12 +118,7 @@ func (p *queryReader) err() error {
 }
 
 // wrong says what is wrong with the parameters that were read.
-func (p *queryReader) wrong() error {
-	if p.failed != nil {
-		return p.failed
-	}
-	return p.v.Err()
-}
+func (p *queryReader) wrong() error { return p.v.Err() }
 
 // filter reads a filter that may come once. check says what is wrong with it,
 // or "". It gives "" for one that is not there or wrong.

@@ -66,8 +66,7 @@ func (r *request) quotasOf() (Quotas, string, error) {
 	if r.route.path == quotasPath {
 		return r.s.o.Quotas, "", nil
 	}
-	account, err := r.account()
-	return r.s.o.Quotas, account, err
+	return r.s.o.Quotas, r.caller.account, nil
 }
 
 func (s *Server) getQuotas(r *request) error {

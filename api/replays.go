@@ -43,7 +43,7 @@ func (r *request) auditReplay(ctx context.Context, account, action, id string) e
 func (s *Server) replayRoutes() []route {
 	const one = replaysPath + "/{replayId}"
 	return []route{
-		{method: http.MethodPost, path: replaysPath, scope: model.ScopeEventsResend, handle: s.startReplay},
+		{method: http.MethodPost, path: replaysPath, scope: model.ScopeEventsResend, delivers: true, handle: s.startReplay},
 		{method: http.MethodGet, path: replaysPath, scope: model.ScopeEventsRead, handle: s.listReplays},
 		{method: http.MethodGet, path: one, scope: model.ScopeEventsRead, handle: s.getReplay},
 		{method: http.MethodPost, path: one + "/cancel", scope: model.ScopeEventsResend, handle: s.cancelReplay},
@@ -129,10 +129,10 @@ func (s *Server) startReplay(r *request) error {
 	if err != nil {
 		return err
 	}
-	account, err := r.onlyActiveAccount()
-	if err != nil {
+	if err := r.noQuery(); err != nil {
 		return err
 	}
+	account := r.caller.account
 	var in replayIn
 	if err := r.decode(&in); err != nil {
 		return err
@@ -166,10 +166,10 @@ func (s *Server) listReplays(r *request) error {
 	if err != nil {
 		return err
 	}
-	account, err := r.onlyAccount()
-	if err != nil {
+	if err := r.noQuery(); err != nil {
 		return err
 	}
+	account := r.caller.account
 	jobs, err := archive.Replays(r.ctx(), account)
 	if err != nil {
 		return err
@@ -182,10 +182,10 @@ func (s *Server) getReplay(r *request) error {
 	if err != nil {
 		return err
 	}
-	account, err := r.onlyAccount()
-	if err != nil {
+	if err := r.noQuery(); err != nil {
 		return err
 	}
+	account := r.caller.account
 	id, err := r.replayID()
 	if err != nil {
 		return err
@@ -199,10 +199,10 @@ func (s *Server) cancelReplay(r *request) error {
 	if err != nil {
 		return err
 	}
-	account, err := r.onlyAccount()
-	if err != nil {
+	if err := r.noQuery(); err != nil {
 		return err
 	}
+	account := r.caller.account
 	if err := r.noBody(); err != nil {
 		return err
 	}
@@ -212,7 +212,7 @@ func (s *Server) cancelReplay(r *request) error {
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if account != r.caller.account { // what is not there or over leaves no record
+	if account != r.caller.own() { // what is not there or over leaves no record
 		if job, err := archive.ReplayJob(ctx, account, id); err != nil || job.State != event.ReplayRunning {
 			return r.replayJob(job, err)
 		}

@@ -25,6 +25,7 @@ type request struct {
 	params  map[string]string
 	query   url.Values
 	caller  caller
+	named   accountName    // what caller.account goes by; zero: the credentials
 	counted countedBody    // the body, once it may be read
 	posted  []*event.Event // its events, once their accounts are checked
 	// overShare is why its expressions were not checked.

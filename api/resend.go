@@ -21,8 +21,8 @@ type Resender interface {
 
 func (s *Server) resendRoutes() []route {
 	return []route{
-		{method: http.MethodPost, path: "/events/1/deliveries/{deliveryId}/resend", scope: model.ScopeEventsResend, handle: s.resendDelivery},
-		{method: http.MethodPost, path: "/events/1/profiles/{profileId}/retry", scope: model.ScopeEventsResend, handle: s.retryProfile},
+		{method: http.MethodPost, path: "/events/1/deliveries/{deliveryId}/resend", scope: model.ScopeEventsResend, delivers: true, params: []string{"eventId"}, handle: s.resendDelivery},
+		{method: http.MethodPost, path: "/events/1/profiles/{profileId}/retry", scope: model.ScopeEventsResend, delivers: true, handle: s.retryProfile},
 	}
 }
 
@@ -39,7 +39,7 @@ func (s *Server) resendDelivery(r *request) error {
 		return errNoResender()
 	}
 	p := r.strictQuery()
-	id, eventID, account := r.param("deliveryId"), p.text("eventId"), p.activeAccount()
+	id, eventID, account := r.param("deliveryId"), p.text("eventId"), r.caller.account
 	if err := p.err(); err != nil {
 		return err
 	}
@@ -65,10 +65,10 @@ func (s *Server) retryProfile(r *request) error {
 	if s.o.Resender == nil {
 		return errNoResender()
 	}
-	account, err := r.onlyActiveAccount()
-	if err != nil {
+	if err := r.noQuery(); err != nil {
 		return err
 	}
+	account := r.caller.account
 	if err := r.noBody(); err != nil {
 		return err
 	}

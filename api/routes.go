@@ -42,6 +42,16 @@ type route struct {
 	scope  model.Scope
 	// surface chooses the error model.
 	surface surface
+	// account says how a request names the account that it acts on; see taking.
+	account naming
+	// looks: changes nothing of an account, although it is no GET.
+	looks bool
+	// delivers: has something sent, which a disabled account cannot.
+	delivers bool
+	// deleted: with admin:accounts the path may name an account that does not exist.
+	deleted bool
+	// params are the query parameters of a change, for checkSpelling.
+	params []string
 	// read: the state must be current before handle runs.
 	read bool
 	// maxBody in bytes; 0: Limits.ConfigBody.
@@ -64,14 +74,31 @@ type route struct {
 // routes joins the tables of all surfaces.
 func (s *Server) routes() []route {
 	return slices.Concat(
-		s.documentRoutes(),
-		s.subscriptionRoutes(),
-		s.profileRoutes(),
-		s.securityRoutes(),
-		s.certificateRoutes(),
+		taking(noAccount, s.documentRoutes()),
+		taking(byHeader,
+			s.subscriptionRoutes(),
+			s.profileRoutes(),
+			s.securityRoutes(),
+			s.certificateRoutes(),
+		),
 		s.surfaceRoutes(),
 	)
 }
+
+// taking joins tables, and says how their rows take an account unless a row says so itself, or
+// has the account in its path.
+func taking(way naming, tables ...[]route) []route {
+	rows := slices.Concat(tables...)
+	for i := range rows {
+		if rows[i].accountInPath() {
+			def(&rows[i].account, byPath)
+		}
+		def(&rows[i].account, way)
+	}
+	return rows
+}
+
+func (rt *route) accountInPath() bool { return strings.Contains(rt.path, "{"+paramAccount+"}") }
 
 // register checks the rows and gives them to the router. Routes of the
 // contract also answer under the alias prefix.
@@ -86,6 +113,8 @@ func (s *Server) register(table []route) error {
 			return fmt.Errorf("api: route %s %s has unknown scope %s", r.method, r.path, r.scope)
 		case r.handle == nil || !strings.HasPrefix(r.path, "/"):
 			return fmt.Errorf("api: route %s %s is not complete", r.method, r.path)
+		case r.account == 0 || (r.account == byPath) != r.accountInPath():
+			return fmt.Errorf("api: route %s %s does not say how it takes its account", r.method, r.path)
 		case (r.surface == surfaceContract) != isContract(r.path):
 			return fmt.Errorf("api: route %s %s is on the wrong surface", r.method, r.path)
 		}

@@ -39,10 +39,12 @@ func TestRoutes_matchTheDocument(t *testing.T) {
 // INV api-route-has-scope: a route without a scope cannot be registered.
 func TestRegister_refusesIncompleteRows(t *testing.T) {
 	t.Parallel()
-	ok := route{method: "GET", path: "/x", scope: scopePublic, handle: func(*request) error { return nil }}
+	ok := route{method: "GET", path: "/x", scope: scopePublic, account: noAccount, handle: func(*request) error { return nil }}
 	tests := map[string]func(*route){
 		"no scope":      func(r *route) { r.scope = "" },
 		"unknown scope": func(r *route) { r.scope = "root" },
+		"no naming":     func(r *route) { r.account = 0 },
+		"path not read": func(r *route) { r.path = "/x/{accountId}" },
 		"no handler":    func(r *route) { r.handle = nil },
 		"no slash":      func(r *route) { r.path = "x" },
 		"wrong surface": func(r *route) { r.surface = surfaceContract },

@@ -29,7 +29,7 @@ func (s *Server) showSentBody(r *request) error {
 	if ref.WebhookID != "" && !r.query.Has("attempt") {
 		p.v.Add("attempt", "is required together with webhookId")
 	}
-	account := p.account()
+	account := r.caller.account
 	if err := p.err(); err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ const sessionPath = "/auth/1/session"
 
 func (s *Server) sessionRoutes() []route {
 	return []route{
-		{method: http.MethodPost, path: sessionPath, scope: scopePublic, handle: s.openSession},
+		{method: http.MethodPost, path: sessionPath, scope: scopePublic, account: byCredentials, looks: true, handle: s.openSession},
 		{method: http.MethodGet, path: sessionPath, scope: scopeCaller, frequent: true, handle: s.showSession},
 		{method: http.MethodPost, path: sessionPath + "/renewal", scope: scopeCaller, handle: s.renewSession},
 		{method: http.MethodDelete, path: sessionPath, scope: scopeCaller, endsSession: true, handle: s.endSession},
@@ -33,6 +33,9 @@ func (s *Server) openSession(r *request) error {
 	}
 	u, err := s.signIn(r, in.Username, in.Password.Reveal())
 	if err != nil {
+		return err
+	}
+	if err := r.signsIn(u.Account, nil); err != nil {
 		return err
 	}
 	return s.beginSession(r, u)

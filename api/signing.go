@@ -63,11 +63,7 @@ func (r *request) signingOf() (secrets SigningSecrets, account, profileID string
 	if r.s.o.SigningSecrets == nil {
 		return nil, "", "", model.Errorf(model.CodeUnavailable, "this node cannot show signing secrets yet: try again later")
 	}
-	if _, ofProfile := r.params["profileId"]; ofProfile {
-		return r.s.o.SigningSecrets, r.caller.account, r.param("profileId"), nil
-	}
-	account, err = r.account()
-	return r.s.o.SigningSecrets, account, "", err
+	return r.s.o.SigningSecrets, r.caller.account, r.param("profileId"), nil
 }
 
 // showSigning answers with the clear text (INV api-reveal-audited).

@@ -35,7 +35,7 @@ func (s *Server) tailEvents(r *request) error {
 	if err != nil {
 		return err
 	}
-	account, f, err := r.tailFilter()
+	f, err := r.tailFilter()
 	if err != nil {
 		return err
 	}
@@ -58,10 +58,10 @@ func (s *Server) tailEvents(r *request) error {
 	defer out.end()
 	ctx, cancel := context.WithCancel(ctx)
 	var recheck sync.WaitGroup
-	recheck.Go(func() { s.watchCaller(ctx, cancel, r, account) })
+	recheck.Go(func() { s.watchCaller(ctx, cancel, r) })
 	defer recheck.Wait()
 	defer cancel()
-	err = watcher.Tail(ctx, account, f, func(b event.TailBatch) error {
+	err = watcher.Tail(ctx, r.caller.account, f, func(b event.TailBatch) error {
 		// INV api-tail-ends: what comes after the end of a tail is not sent, even if the
 		// watcher has not noticed yet.
 		if err := ctx.Err(); err != nil {
@@ -75,8 +75,8 @@ func (s *Server) tailEvents(r *request) error {
 	return err
 }
 
-// tailFilter reads the query of a tail, and whose events it shows.
-func (r *request) tailFilter() (account string, _ event.TailFilter, _ error) {
+// tailFilter reads the query of a tail.
+func (r *request) tailFilter() (event.TailFilter, error) {
 	p := r.strictQuery()
 	f := event.TailFilter{
 		Kind: choice(p, "kind", event.TailAccepted, event.TailAttempt), Channel: p.text("channel"), Name: p.text("event"), Resource: p.text("resource"),
@@ -85,13 +85,12 @@ func (r *request) tailFilter() (account string, _ event.TailFilter, _ error) {
 		Status: choice(p, "status", deliveryStates...),
 	}
 	checkCatalogue(f.Channel, f.Name, "", &p.v)
-	account = p.account()
-	return account, f, p.err()
+	return f, p.err()
 }
 
 // watchCaller ends a tail of an account soon after its caller would not be let in
 // any more.
-func (s *Server) watchCaller(ctx context.Context, end context.CancelFunc, r *request, account string) {
+func (s *Server) watchCaller(ctx context.Context, end context.CancelFunc, r *request) {
 	t := time.NewTicker(tailRecheck)
 	defer t.Stop()
 	for {
@@ -101,12 +100,11 @@ func (s *Server) watchCaller(ctx context.Context, end context.CancelFunc, r *req
 		case <-t.C:
 		}
 		// A copy: the handler reads the caller meanwhile.
-		again := request{s: s, http: r.http, route: r.route, id: r.id, caller: caller{remote: r.caller.remote}}
+		again := request{s: s, http: r.http, route: r.route, id: r.id, query: r.query, caller: caller{remote: r.caller.remote}}
 		err := s.identify(&again)
 		code := model.CodeOf(err)
 		refused := code == model.CodeUnauthorized || code == model.CodeForbidden // who cannot be checked right now stays
-		lost := again.caller.account != r.caller.account || account != r.caller.account && !again.anyAccount()
-		if refused || err == nil && lost {
+		if refused || code == model.CodeInvalid || err == nil && again.caller.account != r.caller.account {
 			end()
 			return
 		}

@@ -40,10 +40,7 @@ func checkPasswordAt(v *model.Violations, field string, p model.Secret) {
 }
 
 func (s *Server) createUser(r *request) error {
-	account, err := r.account()
-	if err != nil {
-		return err
-	}
+	account := r.caller.account
 	var in userIn
 	by, err := r.decodeCredentials(&in)
 	if err != nil {

@@ -29,8 +29,11 @@ type view struct {
 	at      time.Time
 }
 
-// viewer is a caller in an account.
-type viewer struct{ actor, account string }
+// viewer is a caller in an account. created tells it from a deleted one with the same id.
+type viewer struct {
+	actor, account string
+	created        uint64
+}
 
 // views knows who was recorded lately, and keeps what could not be recorded yet.
 type views struct {
@@ -85,7 +88,8 @@ func (r *request) auditView(account string) error {
 	if s.o.ReplayAudit == nil || waiting >= maxWaitingViews {
 		return &model.Error{Code: model.CodeUnavailable, Message: "other accounts cannot be opened until this node can write the audit log: try again later", RetryAfter: 1}
 	}
-	if _, due := s.views.recent.Turn(viewer{v.by.Name, account}, 1, v.at); !due {
+	a, _ := s.o.Reader.Account(account) // a search may find what this node does not know yet
+	if _, due := s.views.recent.Turn(viewer{v.by.Name, account, a.CreatedIndex}, 1, v.at); !due {
 		return nil
 	}
 	if waiting > 0 || s.recordView(r.ctx(), v, account) != nil {

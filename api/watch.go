@@ -31,9 +31,9 @@ const testEventTimeout = 45 * time.Second
 
 func (s *Server) watchRoutes() []route {
 	return []route{
-		{method: http.MethodPost, path: matchPath, scope: model.ScopeEventsRead, handle: s.matchEvent},
-		{method: http.MethodPost, path: evaluatePath, scope: model.ScopeEventsRead, handle: s.evaluate},
-		{method: http.MethodPost, path: testEventPath, scope: model.ScopeEventsTest, handle: s.testProfile},
+		{method: http.MethodPost, path: matchPath, scope: model.ScopeEventsRead, account: byEvent, looks: true, handle: s.matchEvent},
+		{method: http.MethodPost, path: evaluatePath, scope: model.ScopeEventsRead, looks: true, handle: s.evaluate},
+		{method: http.MethodPost, path: testEventPath, scope: model.ScopeEventsTest, looks: true, delivers: true, handle: s.testProfile},
 		{method: http.MethodGet, path: statsPath, scope: model.ScopeEventsRead, handle: s.showStats},
 		{method: http.MethodGet, path: seriesPath, scope: model.ScopeEventsRead, frequent: true, handle: s.showSeries},
 	}
@@ -75,9 +75,6 @@ func (s *Server) matchEvent(r *request) error {
 	if err != nil {
 		return err
 	}
-	if err := r.auditView(e.Account); err != nil {
-		return err
-	}
 	rep, err := watcher.Match(r.ctx(), e)
 	if err != nil {
 		return err
@@ -113,7 +110,7 @@ func (r *request) decodeMatch(b []byte) (*event.Event, error) {
 	if err != nil {
 		return nil, eventError(err)
 	}
-	if err := r.checkAccounts(es); err != nil {
+	if err := r.admit(es); err != nil {
 		return nil, submission{single: true}.publishError(err)
 	}
 	return es[0], r.s.checkOverrides(es, true)
@@ -135,10 +132,10 @@ func (s *Server) testProfile(r *request) error {
 	if err != nil {
 		return err
 	}
-	account, err := r.onlyActiveAccount()
-	if err != nil {
+	if err := r.noQuery(); err != nil {
 		return err
 	}
+	account := r.caller.account
 	var in testEventIn
 	if err := r.decode(&in); err != nil {
 		return err
@@ -190,7 +187,7 @@ func (s *Server) showStats(r *request) error {
 	}
 	p := r.strictQuery()
 	window := p.window("window", defaultStatsWindow, minStatsWindow, maxStatsWindow)
-	chosen, account := p.statsChoice(), p.account()
+	chosen, account := p.statsChoice(), r.caller.account
 	if err := p.err(); err != nil {
 		return err
 	}
@@ -217,7 +214,7 @@ func (s *Server) showSeries(r *request) error {
 	}
 	p := r.strictQuery()
 	window := p.window("window", maxStatsWindow, minStatsWindow, maxStatsWindow)
-	profile, account := p.text("profileId"), p.account()
+	profile, account := p.text("profileId"), r.caller.account
 	if err := p.err(); err != nil {
 		return err
 	}

@@ -1,7 +1,6 @@
 package event
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
@@ -35,8 +34,8 @@ type cloudEvent struct {
 	version, id, source, kind      string
 	subject, partitionKey, payload string // payload: datacontenttype
 	data                           string // the attribute that data came in
-	account                        string
-	anyAccount                     bool // account counts
+	account, misnamedAccount       string
+	anyAccount                     bool
 	traces                         bool
 	count                          int
 }
@@ -94,10 +93,12 @@ func (c *cloudEvent) target(name string) (dst *string, extension bool) {
 	case "partitionkey":
 		return &c.partitionKey, true
 	case "accountid":
-		if !c.anyAccount {
+		return &c.account, true
+	case "account":
+		if !c.anyAccount { // an extension of the sender's own
 			return nil, true
 		}
-		return &c.account, true
+		return &c.misnamedAccount, true
 	default:
 		return nil, true
 	}
@@ -221,7 +222,12 @@ func (c *cloudEvent) finish(d *decoder) (*Event, *Error) {
 	if c.e.ID = cloudID(c.source, c.id); !strings.Contains(c.e.ID, " ") {
 		c.e.CloudEventID = c.id
 	}
-	c.e.Account = cmp.Or(c.account, c.e.Account)
+	if err := d.takeAccount(c.e, c.account, c.at+"/accountid"); err != nil {
+		return nil, err
+	}
+	if c.account == "" && c.misnamedAccount != "" && c.misnamedAccount != c.e.Account {
+		return nil, c.fault("account", "would be ignored: name the account in the attribute accountid")
+	}
 	return c.e, nil
 }
 

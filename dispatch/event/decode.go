@@ -59,9 +59,8 @@ const (
 // be set.
 type Options struct {
 	Account string
-	// AnyAccount lets an event name the account that it is of, in accountId. Else
-	// that is not a member of an event, and no attribute of a CloudEvent that is
-	// used. Whether there is such an account is for the caller to find out.
+	// AnyAccount lets an event name another account than Account, in accountId or
+	// the attribute accountid. Whether there is one is for the caller to find out.
 	AnyAccount bool
 	// Traces keeps the attributes traceparent and tracestate of a CloudEvent, unchecked.
 	Traces     bool
@@ -293,13 +292,11 @@ func (d *decoder) event(raw []byte, at string) (*Event, *Error) {
 		}
 		switch name {
 		case "accountId":
-			if !d.o.AnyAccount {
-				return false, nil
-			}
 			var account string
-			err := textOf(&account, v, where)
-			e.Account = cmp.Or(account, e.Account)
-			return true, err
+			if err := textOf(&account, v, where); err != nil {
+				return true, err
+			}
+			return true, d.takeAccount(e, account, where)
 		case "eventId":
 			return true, e.takeID(v, where)
 		case "occurredAt":
@@ -322,6 +319,14 @@ func (d *decoder) event(raw []byte, at string) (*Event, *Error) {
 		e.ID = d.o.NewID()
 	}
 	return e, nil
+}
+
+// takeAccount gives an event the account that it names, if any.
+func (d *decoder) takeAccount(e *Event, account, at string) *Error {
+	if e.Account = cmp.Or(account, e.Account); e.Account != d.o.Account && !d.o.AnyAccount {
+		return &Error{Pointer: at, Reason: "names another account than that of the credentials, which requires the scope admin:events: leave it out, or use other credentials"}
+	}
+	return nil
 }
 
 // textMember is where a plain text member goes, nil for other members.

@@ -335,10 +335,10 @@ func BenchmarkDecode(b *testing.B) {
 	}
 }
 
-// An event names its account only where Options say so; else it is of that of the
-// caller, and accountId no member.
+// An event names another account than the caller's only where Options say so.
 func TestDecode_account(t *testing.T) {
 	t.Parallel()
+	const foreign = "names another account than that of the credentials, which requires the scope admin:events: leave it out, or use other credentials"
 	own := `{"eventId":"1","channel":"SMS","event":"DELIVERY","payload":{}}`
 	with := func(account string) string { return `{"accountId":` + account + "," + own[1:] }
 	cloud := func(account string) string {
@@ -350,13 +350,18 @@ func TestDecode_account(t *testing.T) {
 		any        bool
 		want       string // accounts, or the error
 	}{
-		{"not allowed", with(`"b"`), FormJSON, false, "/accountId is not a member of an event"},
+		{"not allowed", with(`"b"`), FormJSON, false, "/accountId " + foreign},
+		{"own", with(`"a"`), FormJSON, false, "a "},
 		{"mixed", "[" + with(`"b"`) + "," + own + "," + with("null") + "," + with(`""`) + "]", FormJSON, true, "b a a a "},
 		{"lines", with(`"b"`) + "\n" + with(`"c"`), FormNDJSON, true, "b c "},
 		{"no text", with("7"), FormJSON, true, "/accountId must be a string"},
 		{"twice", `{"accountId":"b",` + with(`"c"`)[1:], FormJSON, true, "/accountId is given twice"},
 		{"too long", with(`"` + strings.Repeat("x", MaxFieldLength+1) + `"`), FormJSON, true, "/accountId must be at most 255 characters long"},
-		{"cloud, ignored", cloud(`"b"`), FormCloudEvent, false, "a "},
+		{"cloud, not allowed", cloud(`"b"`), FormCloudEvent, false, "/accountid " + foreign},
+		{"cloud, own", cloud(`"a"`), FormCloudEvent, false, "a "},
+		{"cloud, misnamed", cloud(`null,"account":"b"`), FormCloudEvent, true, "/account would be ignored: name the account in the attribute accountid"},
+		{"cloud, an extension beside the account", cloud(`"b","account":"c"`), FormCloudEvent, true, "b "},
+		{"cloud, an extension of a customer", cloud(`null,"account":"b"`), FormCloudEvent, false, "a "},
 		{"cloud", "[" + cloud(`"b"`) + "," + cloud("null") + "," + cloud("17") + "]", FormCloudBatch, true, "b a 17 "},
 		{"cloud, too long", cloud(`"` + strings.Repeat("x", MaxFieldLength+1) + `"`), FormCloudEvent, true, "/accountid must be at most 255 characters long"},
 	} {
@@ -374,10 +379,10 @@ func TestDecode_account(t *testing.T) {
 		}
 	}
 	header := map[string][]string{"Ce-Specversion": {"1.0"}, "Ce-Id": {"1"}, "Ce-Source": {"s"}, "Ce-Type": {"SMS.DELIVERY"}, "Ce-Accountid": {"b"}}
-	for anyAccount, want := range map[bool]string{false: "a", true: "b"} {
+	for _, anyAccount := range []bool{false, true} {
 		o := Options{Account: "a", AnyAccount: anyAccount, Known: func(string, string) Knowledge { return KnownEvent }}
-		if es, err := DecodeBinary(header, []byte("{}"), o); err != nil || es[0].Account != want {
-			t.Errorf("in headers, any account %t: %v, want account %q", anyAccount, err, want)
+		if es, err := DecodeBinary(header, []byte("{}"), o); (err == nil) != anyAccount || err == nil && es[0].Account != "b" {
+			t.Errorf("in headers, any account %t: %v", anyAccount, err)
 		}
 	}
 }
