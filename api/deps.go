@@ -182,8 +182,8 @@ type Watcher interface {
 	Series(ctx context.Context, account, profileID string, window time.Duration) (event.Series, error)
 }
 
-// ConnectionTester makes the TLS handshake of POST …/certificates/test/webhook
-// through the guarded dialer. It does not send an event.
+// ConnectionTester makes the test of POST …/certificates/test/webhook through the
+// guarded dialer, within a time limit of its own. It does not send an event.
 type ConnectionTester interface {
 	TestConnection(ctx context.Context, account, certificateID, url string) (ConnectionTest, error)
 }

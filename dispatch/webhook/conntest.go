@@ -1,21 +1,22 @@
 package webhook
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
-	"errors"
-	"net"
-	"os"
-	"strconv"
+	"fmt"
+	"net/http"
+	"strings"
 	"time"
 )
 
-// testRead is how long a connection test waits for the verdict on its
-// certificate: in TLS 1.3 the handshake is over before the receiver has seen it.
-const testRead = time.Second
+// maxTestDuration bounds a connection test, so that it ends before its caller gives up.
+const maxTestDuration = 20 * time.Second
+
+var errTestTooLong = temporary(ErrorTimeout, "timeout: the test has no answer after "+maxTestDuration.String(), hintTimeout)
 
 // ConnectionTest is the outcome of TestConnection. FailReasons and Hint are in
-// words for the owner of the webhook.
+// words for the owner of the webhook. With Success, Hint is what to know nevertheless.
 type ConnectionTest struct {
 	Success     bool
 	FailReasons []string
@@ -34,9 +35,9 @@ const (
 	hintName     = "Check the host name and its DNS records."
 	hintRefused  = "Check that the webhook is running and listens on this port."
 	hintTimeout  = "Check that firewalls let connections to this port pass, and that connectTimeout is long enough."
-	hintNoAsk    = "Turn the verification of client certificates (mutual TLS) on at the webhook's server."
 	hintLate     = "Let the webhook's server ask for client certificates in the TLS handshake and not for some paths only (IIS: \"Negotiate Client Certificate\" of the binding), or let the profile use TLS 1.2 only (enabledSSLProtocols)."
-	hintPaths    = "If it asks for some paths only, it does so when an event is delivered."
+	hintUsable   = "Have a certificate issued for client authentication (extendedKeyUsage clientAuth, keyUsage digitalSignature), and upload it with intermediates that are valid now."
+	hintBehind   = "Check that the application behind the webhook's server is running."
 	hintNewCert  = "Upload a new certificate under another id and let the profile refer to it."
 	hintUnknown  = "Have the webhook's server trust the authority that issued this client certificate, and upload the certificate with its intermediates."
 	hintRejected = "Check which client certificates the webhook's server accepts; its log says why it refused this one."
@@ -52,100 +53,158 @@ const (
 	hintOther    = "Look into the log of the webhook's server."
 )
 
-// TestConnection connects to d, shakes hands and says what is wrong. It sends
-// no event and no credentials but the client certificate.
+// What a connection test says when it succeeds.
+const (
+	noteUnasked = "The server did not ask for the client certificate. To have it checked, turn mutual TLS on at the webhook's server."
+	noteAlike   = "The server gives the same answer to a certificate that it cannot know."
+	noteStatus  = "The test's request, which is no event and has no credentials, was answered with %d. A test event of the profile shows whether events are accepted."
+)
+
+// TestConnection says whether a delivery to d would get through to the application. It
+// connects as Send does, and sends a request that is no event and has no credentials but
+// the client certificate.
+//
+// INV webhook-test-agrees: the receiver decides. What is wrong with a certificate explains
+// a refusal, and is none by itself.
 func (s *Sender) TestConnection(ctx context.Context, d *Destination) ConnectionTest {
-	if s.life.Err() != nil {
-		return testFailed(errClosed.text, "")
-	}
-	if d == nil {
-		return testFailed("there is no destination", hintURL)
-	}
-	u, f := s.permitted(d.URL)
-	if f != nil {
+	p, f := s.plan(d)
+	switch {
+	case f == nil:
+	case f.hint != "" || f == errClosed || d == nil:
 		return testFailed(f.text, f.hint)
-	}
-	ctx, cancel := context.WithTimeoutCause(ctx, connectTimeout(d), errConnectTimeout)
-	defer cancel()
-	address := net.JoinHostPort(u.Hostname(), strconv.Itoa(int(portOf(u))))
-	if u.Scheme == "http" {
-		return s.testPlain(ctx, address, d.Certificate != nil)
-	}
-	if f := checkCertificate(d, u, time.Now()); f != nil {
-		return testFailed(f.text, hintNewCert)
-	}
-	return s.testTLS(ctx, address, d)
-}
-
-func (s *Sender) testPlain(ctx context.Context, address string, certificate bool) ConnectionTest {
-	c, err := s.dialer.connect(ctx, address)
-	if err != nil {
-		return testError(ctx, err)
-	}
-	_ = c.Close()
-	if certificate {
+	case f.class == ClassAuth && !strings.HasPrefix(strings.ToLower(d.URL), "https:"):
 		return testFailed("the URL begins with http://: a client certificate needs TLS", hintScheme)
+	case f.class == ClassAuth:
+		return testFailed(f.text, hintNewCert)
+	default:
+		return testFailed(f.text, hintVersion)
 	}
-	return ConnectionTest{Success: true}
+	ctx, cancel := context.WithTimeoutCause(ctx, maxTestDuration, errTestTooLong)
+	defer cancel()
+	t := trial{probe: probe{s, p}}
+	if d.Certificate != nil {
+		t.chain = chainOf(d.Certificate)
+	}
+	t.got = t.probe.send(ctx)
+	return t.verdict(ctx)
 }
 
-func (s *Sender) testTLS(ctx context.Context, address string, d *Destination) ConnectionTest {
-	cfg := tlsConfig(d.Authorities.join(s.transports.authorities()), d.MinTLS, d.MaxTLS)
-	cfg.ClientSessionCache = nil // a resumed session would not show the certificate
-	asked := false
-	var unfit error // a server may shake hands all the same and refuse the request
-	cfg.GetClientCertificate = func(info *tls.CertificateRequestInfo) (*tls.Certificate, error) {
-		asked = true
-		if d.Certificate == nil {
-			return &tls.Certificate{}, nil
+// trial is a connection test whose request has been made.
+type trial struct {
+	probe probe
+	chain chain // empty: there is no client certificate
+	got   reply
+}
+
+func (t trial) verdict(ctx context.Context) ConnectionTest {
+	got := t.got
+	if got.unasked && t.wantedLate(ctx) {
+		return testFailed(errAskedLate.text, hintLate)
+	}
+	if got.failure != nil {
+		return t.unanswered(ctx)
+	}
+	answered := fmt.Sprintf("the receiver answered %d", got.status)
+	if got.namesRefusal() {
+		return t.refused(answered+": it does not accept the client certificate", hintRejected)
+	}
+	alike := got.asked && got.mayBeRefusal() && t.probe.asStranger(ctx).like(got)
+	if alike && t.doubtful() {
+		return t.refused(answered+", as it does to a certificate that it cannot know", hintRejected)
+	}
+	// These do not depend on method and credentials. A profile may take them for success.
+	if t.probe.plan.rules.judge(got.answer, time.Now()).ErrorClass == ErrorStatus {
+		switch got.status {
+		case http.StatusMovedPermanently, http.StatusPermanentRedirect:
+			return testFailed(answered+textRedirect, "Use the URL that the webhook has moved to.")
+		case http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+			return testFailed(answered+": the connection works, but the webhook is not available", hintBehind)
 		}
-		unfit = info.SupportsCertificate(d.Certificate)
-		return d.Certificate, nil
 	}
-	if d.MaxTLS != 0 && d.MaxTLS < cfg.MinVersion {
-		return testFailed("no version of TLS is enabled", hintVersion)
+	return ConnectionTest{Success: true, Hint: t.notes(alike)}
+}
+
+// wantedLate reports whether a receiver that did not ask for the certificate in a
+// handshake of TLS 1.3 has failed the request for want of it. With TLS 1.2 it can ask.
+func (t trial) wantedLate(ctx context.Context) bool {
+	got := t.got
+	res := Result{StatusCode: got.status}
+	if got.failure != nil {
+		res = got.failure.result()
 	}
-	c, err := s.dialer.connectTLS(ctx, address, cfg)
-	if err == nil {
-		defer func() { _ = c.Close() }()
-		err = verdict(ctx, c)
+	if !mayWantCertificate(&res) {
+		return false
+	}
+	if older := t.probe; older.plan.via.key.minTLS < tls.VersionTLS13 {
+		older.plan.via.key.maxTLS = tls.VersionTLS12
+		if other := older.send(ctx); other.asked || other.failure == nil {
+			return other.asked
+		}
+	}
+	// Apache has one page for all that it forbids itself.
+	return got.status == http.StatusForbidden && bytes.Contains(got.body, []byte("You don't have permission to access"))
+}
+
+// unanswered is the verdict on a request without an answer.
+func (t trial) unanswered(ctx context.Context) ConnectionTest {
+	f := t.got.failure
+	if f.where == ErrorReset && t.probe.plan.url.Scheme == "https" {
+		// The client is done with the handshake before the receiver has judged its
+		// certificate, and an alert gets lost when it crosses the request.
+		switch said := t.probe.listen(ctx); {
+		case said == nil:
+		case said.where == ErrorReset && t.got.asked:
+			return t.refused("TLS: the receiver closed the connection when it had seen the client certificate", hintRejected)
+		case said.where == ErrorTLS:
+			f = said
+		}
 	}
 	switch {
-	case err != nil && asked && d.Certificate == nil:
-		t := testError(ctx, err)
-		t.Hint = hintMissing
-		return t
-	case err != nil:
-		return testError(ctx, err)
-	case unfit != nil:
-		return testFailed("the server asks for a client certificate of other authorities than the one that issued this, or with another kind of key", hintUnknown)
+	case f == errNoAnswer:
+		return testFailed(f.text, hintBehind)
+	case !t.got.asked || f.where != ErrorTLS && f.where != ErrorReset:
+		return testFailed(f.text, f.hint)
+	case f.hint == hintUnknown, f.hint == hintNewCert:
+		return t.refused(f.text, f.hint)
 	}
-	if d.Certificate != nil && !asked {
-		if c.ConnectionState().Version == tls.VersionTLS13 {
-			return testFailed("the server did not ask for a client certificate in the handshake; with TLS 1.3 it cannot do so later", hintNoAsk+" "+hintLate)
-		}
-		return testFailed("the server did not ask for a client certificate in the handshake", hintNoAsk+" "+hintPaths)
-	}
-	return ConnectionTest{Success: true}
+	return t.refused(f.text, hintRejected)
 }
 
-// verdict waits for what the receiver says to the handshake. Silence is
-// consent: it waits for a request.
-func verdict(ctx context.Context, c *tls.Conn) error {
-	stop := context.AfterFunc(ctx, func() { _ = c.SetReadDeadline(time.Unix(1, 0)) })
-	defer stop()
-	if err := c.SetReadDeadline(time.Now().Add(testRead)); err != nil {
-		return err
-	}
-	if _, err := c.Read(make([]byte, 1)); err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
-		return err
-	}
-	return nil
+// doubtful reports whether an answer that every certificate gets is a refusal. It may as
+// well be that of an application which does not look at certificates and misses its
+// credentials, so something else has to speak for it.
+func (t trial) doubtful() bool {
+	got := t.got
+	return len(t.chain.flaws(time.Now())) > 0 || t.chain.foreignTo(got.authorities) || got.mentionsCertificate() ||
+		got.status == http.StatusForbidden && len(got.authorities) == 0
 }
 
-// testError finds the words for err. The dialer has described what came from
-// it; what the verdict returned is raw.
-func testError(ctx context.Context, err error) ConnectionTest {
-	f := describe(ctx, err, waiting)
-	return testFailed(f.text, f.hint)
+// refused adds to a refusal what may be its cause.
+func (t trial) refused(reason, hint string) ConnectionTest {
+	res := testFailed(reason, hint)
+	switch flaws := t.chain.flaws(time.Now()); {
+	case len(flaws) > 0:
+		res.FailReasons, res.Hint = append(res.FailReasons, flaws...), hintUsable
+	case t.chain.foreignTo(t.got.authorities):
+		res.FailReasons, res.Hint = append(res.FailReasons, "the chain that is sent leads to none of the authorities that the server names"), hintUnknown
+	}
+	return res
+}
+
+// notes are what to know of a test that has succeeded.
+func (t trial) notes(alike bool) string {
+	var notes []string
+	if len(t.chain) > 0 && !t.got.asked {
+		notes = append(notes, noteUnasked)
+	}
+	switch status := t.got.status; {
+	case alike:
+		notes = append(notes, fmt.Sprintf(noteStatus, status), noteAlike)
+	case status >= http.StatusMultipleChoices && status != http.StatusMethodNotAllowed && status != http.StatusNotImplemented:
+		notes = append(notes, fmt.Sprintf(noteStatus, status))
+	}
+	if flaws := t.chain.flaws(time.Now()); len(flaws) > 0 {
+		notes = append(notes, "A stricter server would refuse the certificate: "+strings.Join(flaws, "; ")+".")
+	}
+	return strings.Join(notes, " ")
 }

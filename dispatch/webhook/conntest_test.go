@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"net"
+	"net/http"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -42,12 +43,12 @@ func TestTestConnection_certificates(t *testing.T) {
 	}{
 		{"accepted", &good, noChange, "", ""},
 		{"unknown authority", &foreign, noChange, "TLS: the receiver refused: unknown certificate authority", hintUnknown},
-		{"usage", &wrongUsage, noChange, "TLS: the receiver refused: bad certificate", hintRejected},
+		{"usage", &wrongUsage, noChange, "TLS: the receiver refused: bad certificate", hintUsable},
 		{"refused by a rule", &good, func(c *tls.Config) {
 			c.VerifyConnection = func(tls.ConnectionState) error { return errors.New("not on the list") }
 		}, "TLS: the receiver refused: bad certificate", hintRejected},
 		{"none", nil, noChange, "TLS: the receiver refused: ", ""},
-		{"not asked for", &good, func(c *tls.Config) { c.ClientAuth = tls.NoClientCert }, "the server did not ask for a client certificate in the handshake", ""},
+		{"not asked for", &good, func(c *tls.Config) { c.ClientAuth = tls.NoClientCert }, "", noteUnasked},
 		{"none, not asked for", nil, func(c *tls.Config) { c.ClientAuth = tls.NoClientCert }, "", ""},
 		{"expired", &expired, noChange, "the client certificate has expired", hintNewCert},
 	} {
@@ -60,25 +61,112 @@ func TestTestConnection_certificates(t *testing.T) {
 				d.Certificate = tt.cert
 				ct := s.TestConnection(t.Context(), d)
 				if tt.reason == "" {
-					if !ct.Success || len(ct.FailReasons) > 0 || ct.Hint != "" {
+					if !ct.Success || len(ct.FailReasons) > 0 || ct.Hint != tt.hint {
 						t.Errorf("%+v", ct)
 					}
-				} else if ct.Success || len(ct.FailReasons) != 1 || !strings.HasPrefix(ct.FailReasons[0], tt.reason) || ct.Hint == "" || tt.hint != "" && ct.Hint != tt.hint {
+				} else if ct.Success || !strings.HasPrefix(ct.FailReasons[0], tt.reason) || ct.Hint == "" || tt.hint != "" && ct.Hint != tt.hint {
 					t.Errorf("%+v, want %q and %q", ct, tt.reason, tt.hint)
-				}
-				// No event was sent.
-				if n := len(r.Arrivals()); n > 0 {
-					t.Errorf("%d requests arrived", n)
 				}
 				// A delivery fares the same; its words may differ, since a
 				// receiver that closes on an unread request can lose its alert.
-				if tt.name == "not asked for" {
-					return
-				}
 				if res := send(t, s, d); (res.Class == ClassOK) != (tt.reason == "") {
 					t.Errorf("delivery: %+v", res)
 				}
 			})
+		}
+	}
+}
+
+// INV webhook-test-sends-nothing: also when deliveries have a connection and a session.
+func TestTestConnection_request(t *testing.T) {
+	t.Parallel()
+	ca := dispatchtest.NewCA(t)
+	cert := ca.Client(t, "acme")
+	r := mutual(t, ca, tls.VersionTLS13, func(*tls.Config) {})
+	s := newSender(t, r, local, trust(ca))
+	d := destination(r)
+	d.URL += "?a=1"
+	d.Certificate, d.Headers = &cert, map[string]string{"X-Key": "k"}
+	d.Auth = &Auth{Type: model.CredentialsBasic, Username: "u", Password: model.NewSecret("p")}
+	wantClass(t, send(t, s, d), ClassOK)
+	if ct := s.TestConnection(t.Context(), d); !ct.Success || ct.Hint != "" {
+		t.Errorf("%+v", ct)
+	}
+	delivery, got := r.Next(t), r.Next(t)
+	if got.Method != http.MethodOptions || got.Path != "/in?a=1" || len(got.Body) > 0 || len(got.Header) != 1 || got.Header.Get("User-Agent") != DefaultUserAgent ||
+		got.Conn == delivery.Conn || got.Proto != delivery.Proto || r.Unread() > 0 {
+		t.Errorf("%+v", got)
+	}
+}
+
+// INV webhook-test-agrees: the receiver lets every certificate through the handshake, and its
+// answers tell whether it refuses one.
+func TestTestConnection_answers(t *testing.T) {
+	t.Parallel()
+	ca := dispatchtest.NewCA(t)
+	good, foreign := ca.Client(t, "acme"), (*dispatchtest.CA)(nil).Client(t, "acme")
+	early := ca.Issue(t, &x509.Certificate{NotBefore: time.Now().Add(time.Hour), NotAfter: time.Now().Add(2 * time.Hour)})
+	say := func(status int, body string) answerOf { return answerOf{Status: status, Body: []byte(body)} }
+	nginx := say(400, "<head><title>400 The SSL certificate error</title></head>")
+	basic := answerOf{Status: 401, Header: http.Header{"Www-Authenticate": {"Basic"}}}
+	for name, tt := range map[string]struct {
+		cert           *tls.Certificate
+		ours, stranger answerOf
+		regex          string
+		success        bool
+		says           string
+	}{
+		"nginx's page":               {cert: &good, ours: nginx, says: "does not accept the client certificate"},
+		"495":                        {cert: &early, ours: say(495, ""), says: "is not valid before"},
+		"ordinary 400":               {cert: &foreign, ours: say(400, "no certificate number"), stranger: nginx, success: true, says: "answered with 400"},
+		"ordinary 403":               {cert: &foreign, ours: say(403, "no token"), stranger: say(403, "go away"), success: true, says: "answered with 403"},
+		"ordinary 404":               {cert: &foreign, ours: say(404, ""), stranger: say(404, ""), success: true, says: "answered with 404"},
+		"wants credentials":          {cert: &foreign, ours: basic, stranger: basic, success: true},
+		"alike, but nothing wrong":   {cert: &good, ours: say(401, ""), stranger: say(401, ""), success: true, says: noteAlike},
+		"alike and foreign":          {cert: &foreign, ours: say(403, "denied, id a1"), stranger: say(403, "denied, id 22f"), says: "none of the authorities"},
+		"alike and early":            {cert: &early, ours: say(401, ""), stranger: say(401, ""), says: "is not valid before"},
+		"alike, each with a reason":  {cert: &good, ours: say(403, "certificate revoked"), stranger: say(403, "unknown certificate"), says: "cannot know"},
+		"accepted despite its dates": {cert: &early, success: true, says: "A stricter server"},
+		"moved":                      {cert: &good, ours: say(308, ""), says: "redirects are not followed"},
+		"down":                       {cert: &good, ours: say(502, ""), says: hintBehind},
+		"down counts as success":     {cert: &good, ours: say(502, ""), regex: "^502$", success: true},
+		"hangs up on the request":    {cert: &good, ours: answerOf{Close: true}, says: "by the receiver"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := mutual(t, ca, tls.VersionTLS13, func(c *tls.Config) { c.ClientAuth = tls.RequestClientCert })
+			r.Script(tt.ours, tt.stranger)
+			d := destination(r)
+			d.Certificate, d.ResponseRegex = tt.cert, tt.regex
+			ct := newSender(t, r, local, trust(ca)).TestConnection(t.Context(), d)
+			if ct.Success != tt.success || !strings.Contains(strings.Join(append(ct.FailReasons, ct.Hint), " "), tt.says) {
+				t.Errorf("%+v", ct)
+			}
+		})
+	}
+}
+
+// A 403 of a receiver that has not asked is a refusal only if it asks with TLS 1.2.
+func TestTestConnection_unasked(t *testing.T) {
+	t.Parallel()
+	ca := dispatchtest.NewCA(t)
+	cert := ca.Client(t, "acme")
+	for _, asks := range []bool{false, true} {
+		r := mutual(t, ca, 0, func(c *tls.Config) {
+			older := c.Clone()
+			c.ClientAuth = tls.NoClientCert
+			c.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+				if asks && hello.SupportedVersions[0] == tls.VersionTLS12 {
+					return older, nil
+				}
+				return nil, nil
+			}
+		})
+		r.Always(answerOf{Status: 403})
+		d := destination(r)
+		d.Certificate = &cert
+		if ct := newSender(t, r, local, trust(ca)).TestConnection(t.Context(), d); ct.Success == asks || (ct.Hint == hintLate) != asks {
+			t.Errorf("asks with TLS 1.2: %t: %+v", asks, ct)
 		}
 	}
 }
@@ -136,8 +224,8 @@ func TestTestConnection_plain(t *testing.T) {
 	if ct := s.TestConnection(t.Context(), nil); ct.Success {
 		t.Errorf("%+v", ct)
 	}
-	if n := len(r.Arrivals()); n > 0 {
-		t.Errorf("%d requests arrived", n)
+	if n := len(r.Arrivals()); n != 1 {
+		t.Errorf("%d requests arrived, want that of the first test", n)
 	}
 }
 
@@ -157,6 +245,10 @@ func TestTestConnection_time(t *testing.T) {
 		defer cancel()
 		started = time.Now()
 		if ct := s.TestConnection(ctx, d); ct.Success || time.Since(started) != time.Second {
+			t.Errorf("%+v after %s", ct, time.Since(started))
+		}
+		d.ConnectTimeout, started = time.Minute, time.Now()
+		if ct := s.TestConnection(t.Context(), d); ct.Success || ct.FailReasons[0] != errTestTooLong.text || time.Since(started) != maxTestDuration {
 			t.Errorf("%+v after %s", ct, time.Since(started))
 		}
 		d.MaxTLS = tls.VersionTLS11

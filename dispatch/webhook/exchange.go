@@ -23,7 +23,7 @@ const (
 	maxUnwatchedBody = 16 << 10
 )
 
-// outgoing is one POST.
+// outgoing is one POST, or the request of a connection test.
 type outgoing struct {
 	url    *target
 	header http.Header
@@ -116,6 +116,9 @@ func (s *Sender) roundTrip(w *watch, rt *http.Transport, o *outgoing) (answer, *
 		w.taken.Store(true)
 	}
 	req.Header, req.Body, req.ContentLength = o.header, io.NopCloser(body), int64(len(o.body))
+	if req.Method != http.MethodPost {
+		req.Body = http.NoBody // the request of a connection test
+	}
 	req.Close = rt.DisableKeepAlives // else requests over HTTP/2 would share it
 	// RoundTrip and not Client.Do: nothing follows a redirect (INV webhook-no-redirect-no-proxy).
 	//mutant:redirect-followed

@@ -193,8 +193,7 @@ func (n *nginx) accepted(t *testing.T) {
 }
 
 // nginx lets every certificate through the handshake and answers the request
-// with 400. So the delivery fails, while a connection test, which makes no
-// request, is not told; if it objects, it must be to the certificate.
+// with 400. So the delivery fails, and the connection test objects to the certificate.
 func (n *nginx) refused(t *testing.T) {
 	t.Parallel()
 	foreign := newAuthority(t, nil, "others").client(t, "acme")
@@ -216,7 +215,7 @@ func (n *nginx) refused(t *testing.T) {
 				t.Errorf("%s: %+v", id, got)
 			}
 			ct := s.TestConnection(t.Context(), d)
-			if !ct.Success && (!strings.Contains(ct.FailReasons[0], "certificate") || !strings.Contains(ct.Hint, "certificate")) {
+			if ct.Success || !strings.Contains(ct.FailReasons[0], "certificate") || !strings.Contains(ct.Hint, "certificate") {
 				t.Errorf("%s: %+v", id, ct)
 			}
 			t.Logf("%s: %q, connection test %+v", id, res.Error, ct)

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"example.com/belfry/dispatch/webhook"
 )
@@ -45,25 +46,22 @@ func TestInterop_openssl(t *testing.T) {
 		for _, tt := range []struct {
 			name   string
 			cert   *tls.Certificate
-			reason string // a part of it; "": success
+			reason string // its beginning
 			hint   string
 		}{
-			{"good", &good, "", ""},
+			{"good", &good, "timeout while waiting for an answer", "application"}, // s_server answers nothing but GET
 			{"foreign", &foreign, "TLS: the receiver refused: unknown certificate authority", "trust the authority"},
 			{"usage", &usage, "TLS: the receiver refused: ", "certificate"},
 			{"none", nil, "TLS: the receiver refused: ", none},
 		} {
 			d := newDestination("https://" + address + "/in")
 			d.Certificate, d.MaxTLS = tt.cert, version
+			if tt.cert == &good {
+				d.ReadTimeout = time.Second / 2
+			}
 			ct := s.TestConnection(t.Context(), d)
 			t.Logf("%s %s: %+v", flag, tt.name, ct)
-			if tt.reason == "" {
-				if !ct.Success {
-					t.Errorf("%s %s: %+v", flag, tt.name, ct)
-				}
-				continue
-			}
-			if ct.Success || len(ct.FailReasons) != 1 || !strings.HasPrefix(ct.FailReasons[0], tt.reason) || ct.Hint == "" || !strings.Contains(ct.Hint, tt.hint) {
+			if ct.Success || !strings.HasPrefix(ct.FailReasons[0], tt.reason) || ct.Hint == "" || !strings.Contains(ct.Hint, tt.hint) {
 				t.Errorf("%s %s: %+v, want %q and %q", flag, tt.name, ct, tt.reason, tt.hint)
 			}
 			if res := send(t, s, d, tt.name); res.Class != webhook.ClassTemporary || res.StatusCode != 0 {

@@ -64,12 +64,22 @@ type route struct {
 	key         transportKey
 	certificate *tls.Certificate
 	authorities *Authorities
+	// witness is that of a connection test, whose transports are not kept: a connection
+	// or a session of a delivery would not show the certificate again. nil: none.
+	witness *witness
 }
 
 func (r route) transport(http1, single, second bool) *http.Transport {
 	key := r.key
 	key.http1, key.single, key.second = http1, single, second
-	return r.transports.find(key, r.certificate, r.authorities)
+	if r.witness == nil {
+		return r.transports.find(key, r.certificate, r.authorities)
+	}
+	cfg := tlsConfig(key, r.certificate, r.authorities.join(r.transports.authorities()))
+	r.witness.attend(cfg)
+	rt := r.transports.make(key, cfg)
+	r.witness.made = append(r.witness.made, rt)
+	return rt
 }
 
 // transports keeps the transports that were used last.
@@ -94,7 +104,7 @@ func newTransports(d *dialer, roots *x509.CertPool, most int) *transports {
 
 func (t *transports) get(key transportKey, cert *tls.Certificate, cas *Authorities) route {
 	key.authorities = cas.id()
-	return route{t, key, cert, cas}
+	return route{transports: t, key: key, certificate: cert, authorities: cas}
 }
 
 // find returns the transport of key. What it pushes out finishes its requests
@@ -106,7 +116,7 @@ func (t *transports) find(key transportKey, cert *tls.Certificate, cas *Authorit
 		t.mu.Unlock()
 		return e.Value.(*transportItem).rt
 	}
-	it := &transportItem{key, t.make(key, cert, cas)}
+	it := &transportItem{key, t.make(key, tlsConfig(key, cert, cas.join(t.roots)))}
 	t.items[key] = t.order.PushFront(it)
 	var evicted *http.Transport
 	if t.order.Len() > t.max {
@@ -156,14 +166,7 @@ func (t *transports) close() {
 	}
 }
 
-func (t *transports) make(key transportKey, cert *tls.Certificate, cas *Authorities) *http.Transport {
-	cfg := tlsConfig(cas.join(t.roots), key.minTLS, key.maxTLS)
-	if key.http1 {
-		cfg.NextProtos = []string{"http/1.1"}
-	}
-	if cert != nil {
-		cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return cert, nil }
-	}
+func (t *transports) make(key transportKey, cfg *tls.Config) *http.Transport {
 	bounded := func(ctx context.Context) (context.Context, context.CancelFunc) {
 		return context.WithTimeoutCause(ctx, key.connect, errConnectTimeout)
 	}
@@ -202,15 +205,16 @@ func (t *transports) make(key transportKey, cert *tls.Certificate, cas *Authorit
 	}
 }
 
-// tlsConfig always verifies the receiver.
+// tlsConfig is the TLS set-up of deliveries, token requests and connection tests. It
+// always verifies the receiver.
 //
 // The client certificate is not given as Certificates: crypto/tls would send
 // none, silently, where the receiver's list of authorities does not name its
 // issuer (INV webhook-complete-or-unsent).
-func tlsConfig(roots *x509.CertPool, minVersion, maxVersion uint16) *tls.Config {
-	return &tls.Config{
-		MinVersion: max(minVersion, tls.VersionTLS12),
-		MaxVersion: maxVersion,
+func tlsConfig(key transportKey, cert *tls.Certificate, roots *x509.CertPool) *tls.Config {
+	cfg := &tls.Config{
+		MinVersion: max(key.minTLS, tls.VersionTLS12),
+		MaxVersion: key.maxTLS,
 		RootCAs:    roots,
 		NextProtos: []string{"h2", "http/1.1"},
 		// Servers such as IIS ask for a client certificate when they have seen the path
@@ -218,4 +222,11 @@ func tlsConfig(roots *x509.CertPool, minVersion, maxVersion uint16) *tls.Config 
 		Renegotiation:      tls.RenegotiateFreelyAsClient,
 		ClientSessionCache: tls.NewLRUClientSessionCache(sessionCacheSize),
 	}
+	if key.http1 {
+		cfg.NextProtos = []string{"http/1.1"}
+	}
+	if cert != nil {
+		cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return cert, nil }
+	}
+	return cfg
 }
