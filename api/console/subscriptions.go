@@ -81,34 +81,42 @@ func oneText(f *form, name string) []string {
 	return nil
 }
 
-// lineMost is the length of a summary in a row.
-const lineMost = 160
+// A row names so many events, so many of each kind of filter, and so many characters of
+// an expression. The subscription's page has all.
+const (
+	namedMost      = 6
+	expressionMost = 300
+)
 
-// Takes are its events in one line.
+// several names the first of a list and counts the rest.
+func several(names []string, between string) string {
+	if len(names) > namedMost {
+		names = append(names[:namedMost:namedMost], number(len(names)-namedMost)+" more")
+	}
+	return strings.Join(names, between)
+}
+
+// Takes are its events in words.
 func (s channelSubscription) Takes() string {
 	var names []string
 	for _, e := range s.Events {
 		names = append(names, strings.ToLower(human(e.Event)))
 	}
-	return cmp.Or(clip(strings.Join(names, ", "), lineMost), "all events")
+	return cmp.Or(several(names, ", "), "all events")
 }
 
-// Only is what else it asks of an event, in one line; empty: nothing.
+// Only is what else it asks of an event, in words; empty: nothing.
 func (s channelSubscription) Only() string {
-	var parts []string
+	var criteria, parts []string
 	for _, c := range s.Criteria {
-		parts = append(parts, criterionText(c))
+		criteria = append(criteria, criterionText(c))
 	}
-	for _, x := range s.Resources {
-		parts = append(parts, "from "+x)
+	for _, p := range []chip{{"", several(criteria, " or ")}, {"from ", several(s.Resources, " or ")}, {"user ", several(s.Users, " or ")}, {"if ", clip(s.Filter, expressionMost)}} {
+		if p.Value != "" {
+			parts = append(parts, p.Name+p.Value)
+		}
 	}
-	for _, x := range s.Users {
-		parts = append(parts, "user "+x)
-	}
-	if s.Filter != "" {
-		parts = append(parts, "if "+s.Filter)
-	}
-	return clip(strings.Join(parts, "; "), lineMost)
+	return strings.Join(parts, "; ")
 }
 
 func eventText(e client.EventName) string {

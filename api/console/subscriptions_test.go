@@ -184,6 +184,22 @@ func TestSubscriptions_edit(t *testing.T) {
 	}
 }
 
+// A row has what the product page names: channel, events, profile id and filters.
+func TestSubscriptions_row(t *testing.T) {
+	t.Parallel()
+	api, _ := setupAPI()
+	holdsTexts(t, get(t, newConsole(t, api), "/subscriptions?q=orders-sms").Body.String(),
+		">SMS</td>", ">delivery, click, inbound message<", ">orders-hook<", ">application shop and entity eu or application shop and entity us; from ShopSender<")
+	for users, want := range map[string]string{
+		"a b c d e f":   "user a or b or c or d or e or f; if true",
+		"a b c d e f g": "user a or b or c or d or e or f or 1 more; if true",
+	} {
+		if got := (channelSubscription{Subscription: client.Subscription{Users: strings.Fields(users), Filter: "true"}}).Only(); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
 // The list filters by the API.
 func TestSubscriptions_filters(t *testing.T) {
 	t.Parallel()
