@@ -26,7 +26,9 @@ type bulkAction struct {
 	Unused string
 	// ToProfile: the question asks for a profile.
 	ToProfile bool
-	do        func(v *visit, f *form, key string) error
+	// users says what uses a row, and so stands in the action's way; nil: nothing can.
+	users func(r *reading, key string) (inUse, error)
+	do    func(v *visit, f *form, key string) error
 }
 
 func (l selectable) pathOf(a bulkAction) string {
@@ -65,14 +67,43 @@ type selectionView struct {
 	bulkAction
 	Form *form
 	Rows []selectedRow
+	// Kept were selected too, but are in use.
+	Kept []selectedRow
 	// Count is the number of rows in words.
 	Count, Cancel string
 }
 
-// selectedRow is a row, and why the action failed for it.
+// selectedRow is a row, and why the action failed for it or would fail.
 type selectedRow struct {
 	listRow
 	Error string
+	Users link
+}
+
+// inUse is how many objects use a row, what they are called, and the address of their list.
+type inUse struct {
+	n               int
+	one, many, href string
+}
+
+// sortOut sets apart the rows that are in use.
+func (v *visit) sortOut(a bulkAction, rows []selectedRow) (free, kept []selectedRow, _ error) {
+	if a.users == nil {
+		return rows, nil, nil
+	}
+	r := v.reading()
+	for _, row := range rows {
+		switch u, err := a.users(r, row.Key); {
+		case err != nil:
+			return nil, nil, err
+		case u.n > 0:
+			row.Users = link{plural(u.n, u.one, u.many), u.href}
+			kept = append(kept, row)
+		default:
+			free = append(free, row)
+		}
+	}
+	return free, kept, nil
 }
 
 func selectedOf(f *form) (rows []selectedRow) {
@@ -83,20 +114,29 @@ func selectedOf(f *form) (rows []selectedRow) {
 	return rows
 }
 
-// actOn asks when the list's form arrives, and acts when the question's does. Rows that
-// fail are asked about again, each with its reason.
+// actOn asks when the list's form arrives, and acts when the question's does. Rows in
+// use are named and left out of the question. Rows that fail are asked about again, each
+// with its reason.
 func (v *visit) actOn(l selectable, a bulkAction) (*answer, error) {
 	f, back := v.form(), v.keeping(at(l.path))
 	rows := selectedOf(f)
 	if len(rows) == 0 || len(rows) > pageSize {
 		return nil, model.Errorf(model.CodeInvalid, "select between 1 and %d %s", pageSize, l.many)
 	}
-	ask := func(rows []selectedRow, status int) *answer {
-		view := selectionView{bulkAction: a, Form: f, Rows: rows, Count: plural(len(rows), l.one, l.many), Cancel: back}
-		return &answer{status: status, title: a.Verb + " " + view.Count + "?", view: view, file: "selection.html"}
+	ask := func(rows []selectedRow, status int, kept ...selectedRow) *answer {
+		view := selectionView{bulkAction: a, Form: f, Rows: rows, Kept: kept, Count: plural(len(rows), l.one, l.many), Cancel: back}
+		title := a.Verb + " " + view.Count + "?"
+		if len(rows) == 0 {
+			title = "Nothing can be " + a.done
+		}
+		return &answer{status: status, title: title, view: view, file: "selection.html"}
 	}
 	if !f.Has("asked", "true") {
-		return ask(rows, http.StatusOK), nil
+		free, kept, err := v.sortOut(a, rows)
+		if err != nil {
+			return nil, err
+		}
+		return ask(free, http.StatusOK, kept...), nil
 	}
 	if a.Final && f.Text("confirm") != number(len(rows)) {
 		f.bad("confirm", "Type "+number(len(rows))+" to confirm.")

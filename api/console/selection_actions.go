@@ -18,13 +18,17 @@ func selectables() []selectable {
 			deleting("Their events are no longer delivered, and their pending deliveries are dropped.", "Also delete the profiles and authentication settings that this leaves unused", dropSubscription),
 		}},
 		{"/profiles", "profile", "profiles", setup, append(profileSwitches(),
-			deleting("Their pending deliveries are dropped. A profile that a subscription uses is not deleted.", "Also delete the authentication settings that this leaves unused", dropProfile),
+			deleting("Their pending deliveries are dropped.", "Also delete the authentication settings that this leaves unused", dropProfile).unless(subscriptionsThrough),
 		)},
 		{"/authentication", "authentication setting", "authentication settings", setup, []bulkAction{
-			deleting("Their secrets cannot be restored. A setting that a profile uses is not deleted.", "", func(v *visit, _ *form, id string) error { return v.api.DeleteSecurity(v.ctx(), id) }),
+			deleting("Their secrets cannot be restored.", "", func(v *visit, _ *form, id string) error { return v.api.DeleteSecurity(v.ctx(), id) }).unless(func(r *reading, id string) (inUse, error) {
+				return profilesUsing(r, client.ProfileFilter{AuthID: id}, list("/profiles", "authId", id))
+			}),
 		}},
 		{"/certificates", "certificate", "certificates", setup, []bulkAction{
-			deleting("Their private keys cannot be restored. A certificate that a profile uses is not deleted.", "", func(v *visit, _ *form, id string) error { return v.api.DeleteCertificate(v.ctx(), id) }),
+			deleting("Their private keys cannot be restored.", "", func(v *visit, _ *form, id string) error { return v.api.DeleteCertificate(v.ctx(), id) }).unless(func(r *reading, id string) (inUse, error) {
+				return profilesUsing(r, client.ProfileFilter{ClientCertificateID: id}, list("/profiles", "clientCertificateId", id))
+			}),
 		}},
 		{"/keys", "key", "keys", access, sparing(func(v *visit) string { return v.caller.KeyID }, append(
 			switching("Requests with them are refused until they are enabled again.", func(v *visit, id string, on bool) (any, error) {
@@ -54,6 +58,22 @@ func deleting(effect, unused string, del func(*visit, *form, string) error) bulk
 		}
 		return nil
 	}}
+}
+
+// unless is the action for the rows that nothing uses.
+func (a bulkAction) unless(users func(*reading, string) (inUse, error)) bulkAction {
+	a.users = users
+	return a
+}
+
+func subscriptionsThrough(r *reading, profileID string) (inUse, error) {
+	users, err := r.usersOf(profileID, 1)
+	return inUse{users.Total, "subscription", "subscriptions", list("/subscriptions", "profileId", profileID)}, err
+}
+
+func profilesUsing(r *reading, f client.ProfileFilter, href string) (inUse, error) {
+	users, err := r.profilesWith(f)
+	return inUse{users.Total, "profile", "profiles", href}, err
 }
 
 // switching makes Enable and Disable; effect is that of Disable.

@@ -19,7 +19,7 @@ func TestSelection(t *testing.T) {
 		status, changes  int
 		want             string
 	}{
-		{"asks first", "profiles/delete", "row=crm&row=calls", 200, 0, "Delete 2 profiles?"},
+		{"asks first", "subscriptions/delete", "row=SMS/all-sms&row=EMAIL/newsletter", 200, 0, "Delete 2 subscriptions?"},
 		{"wrong number", "profiles/delete", "row=crm&row=calls&asked=true&confirm=1", 422, 0, "Type 2 to confirm"},
 		{"one is gone", "profiles/delete", "row=gone&row=calls&asked=true&confirm=2", 303, 1, "Deleted 2 profiles."},
 		{"one is in use", "profiles/delete", "row=crm&row=calls&asked=true&confirm=2", 409, 2, "Deleted 1 profile. 1 failed"},
@@ -50,5 +50,26 @@ func TestSelection(t *testing.T) {
 				checkPage(t, c, res.Body.String())
 			}
 		})
+	}
+}
+
+// The question names what is in use and what uses it, and asks only about the rest.
+func TestSelection_inUse(t *testing.T) {
+	t.Parallel()
+	api, _ := setupAPI()
+	c := newConsole(t, api)
+	for _, tt := range []struct{ list, used, free, want, users string }{
+		{"profiles", "orders-hook", "spare", "Delete 1 profile?", `/console/subscriptions?profileId=orders-hook">2 subscriptions<`},
+		{"authentication", "shop-hmac", "partner-oauth", "Delete 1 authentication setting?", `/console/profiles?authId=shop-hmac">2 profiles<`},
+		{"certificates", "shop-client", "partner", "Delete 1 certificate?", `/console/profiles?clientCertificateId=shop-client">1 profile<`},
+		{"profiles", "crm", "calls", "Nothing can be deleted", `/console/subscriptions?profileId=calls">1 subscription<`},
+	} {
+		page := post(t, c, "/selected/"+tt.list+"/delete", url.Values{"row": {tt.used, tt.free}}).Body.String()
+		holdsTexts(t, page, tt.want, tt.users, "in use and stay")
+		asks := func(id string) bool { return strings.Contains(page, `name="row" value="`+id) }
+		if some := strings.HasPrefix(tt.want, "Delete"); asks(tt.used) || asks(tt.free) != some || strings.Contains(page, `name="confirm"`) != some {
+			t.Errorf("%s: the form has the wrong rows:\n%s", tt.list, page)
+		}
+		checkPage(t, c, page)
 	}
 }

@@ -160,6 +160,19 @@ func TestBrowser_dailyWork(t *testing.T) {
 		u.poses(list)
 	}
 
+	// Nothing of what a subscription takes is cut off.
+	u.c.must(u.node, http.MethodPost, "/subscriptions/1/subscription/APPLE_MESSAGES_FOR_BUSINESS", map[string]any{
+		"subscriptionId": "wide", "name": "Zurich", "events": []string{"DELIVERY", "INBOUND_MESSAGE"}, "criteria": []any{map[string]any{"applicationId": "shop", "entityId": "europe"}},
+		"filter":  `payload.status.groupName in ["UNDELIVERABLE", "REJECTED", "EXPIRED"] && payload.price.pricePerMessage > 0.01 && payload.to.startsWith("41")`,
+		"profile": map[string]any{"profileId": "delivery-reports-for-the-stores-in-switzerland", "webhook": map[string]any{"notifyUrl": u.hook.URL + "/zurich"}},
+	})
+	u.menu("subscriptions")
+	u.See(`application shop and entity europe; if payload.status`)
+	u.Until(`[...document.querySelectorAll("#list td:is(.channel, .events, .profile, .below), #list thead a")].every(c => c.scrollWidth <= c.clientWidth)`)
+	u.isSound()
+	u.poses("wide")
+	u.c.must(u.node, http.MethodDelete, "/subscriptions/1/subscription/APPLE_MESSAGES_FOR_BUSINESS/wide", nil)
+
 	// The rows that come first were on the last page.
 	u.Press(`a[href$="sort=health"]`)
 	first("shop-1")
@@ -208,6 +221,16 @@ func TestBrowser_dailyWork(t *testing.T) {
 	if a := u.c.do(u.node, http.MethodGet, "/subscriptions/1/profiles/store-4", nil); a.status != http.StatusNotFound {
 		t.Errorf("their profile: %s", a)
 	}
+
+	// Of all profiles on the first page, one is not in use.
+	u.menu("profiles")
+	u.Tick("input[data-all]")
+	u.Press("#selection .danger")
+	u.See("These 49 are in use and stay.")
+	u.isSound()
+	u.poses("delete-in-use")
+	u.Fill("#f-confirm", "1\r")
+	u.See("Deleted 1 profile.")
 	u.tab.Quiet(t, u.url(), "412 (Precondition Failed)")
 }
 
