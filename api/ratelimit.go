@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"example.com/belfry/dispatch/recent"
 	"example.com/belfry/fsm/model"
 )
 
@@ -57,24 +58,29 @@ func tooMany(wait time.Duration, text string) error {
 	return e
 }
 
-// buckets is a bounded map of token buckets in two generations: when the young
-// one is full the old one is forgotten. A forgotten bucket starts full again,
-// which errs on the caller's side.
+// buckets is a bounded map of token buckets. A forgotten bucket starts full again: it
+// would be by then, or there are too many, which errs on the caller's side.
 type buckets struct {
 	limit rate.Limit
 	burst int
-	half  int
 	now   func() time.Time
 	// name and window in seconds are what headers say of the limit.
 	name   string
 	window int
 
-	mu         sync.Mutex
-	young, old map[string]*rate.Limiter
+	mu sync.Mutex // makes one bucket for a key
+	of *recent.Map[string, *rate.Limiter]
 }
 
+// bucketIdle is how long an unused bucket is kept, unless it takes longer to fill.
+const bucketIdle = 10 * time.Second
+
 func newBuckets(limit rate.Limit, burst, size int, now func() time.Time) *buckets {
-	return &buckets{limit: limit, burst: burst, half: max(1, size/2), now: now, young: map[string]*rate.Limiter{}}
+	idle := bucketIdle
+	if limit > 0 {
+		idle = max(idle, time.Duration(float64(burst)/float64(limit)*float64(time.Second)))
+	}
+	return &buckets{limit: limit, burst: burst, now: now, of: recent.New[string, *rate.Limiter](size, idle)}
 }
 
 // The headers of draft-ietf-httpapi-ratelimit-headers. Each limit that a request
@@ -116,19 +122,10 @@ func (b *buckets) take(key string) time.Duration {
 func (b *buckets) use(key string, limit rate.Limit, burst int) (wait time.Duration, left float64) {
 	now := b.now()
 	b.mu.Lock()
-	l, ok := b.young[key]
-	if !ok {
-		if l, ok = b.old[key]; !ok {
-			l = rate.NewLimiter(limit, burst)
-		}
-		if len(b.young) >= b.half {
-			b.old, b.young = b.young, map[string]*rate.Limiter{}
-		}
-		b.young[key] = l
-	}
-	if l.Limit() != limit { // somebody has changed it
+	l, ok := b.of.Get(key)
+	if !ok || l.Limit() != limit { // or somebody has changed it
 		l = rate.NewLimiter(limit, burst)
-		b.young[key] = l
+		b.of.Put(key, l)
 	}
 	b.mu.Unlock()
 	res := l.ReserveN(now, 1)
@@ -136,11 +133,4 @@ func (b *buckets) use(key string, limit rate.Limit, burst int) (wait time.Durati
 		res.CancelAt(now)
 	}
 	return wait, l.TokensAt(now)
-}
-
-// size is how many buckets are kept.
-func (b *buckets) size() int {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return len(b.young) + len(b.old)
 }

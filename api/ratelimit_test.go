@@ -67,8 +67,8 @@ func TestBuckets_bounded(t *testing.T) {
 		if i%3 == 0 {
 			b.take("steady")
 		}
-		if b.size() > 10 {
-			t.Fatalf("%d buckets, the limit is 10", b.size())
+		if b.of.Len() > 10 {
+			t.Fatalf("%d buckets, the limit is 10", b.of.Len())
 		}
 	}
 	if b.take("steady") == 0 {

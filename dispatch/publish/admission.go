@@ -9,6 +9,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/recent"
 	"example.com/belfry/fsm/model"
 )
 
@@ -21,6 +22,8 @@ const (
 	// maxRates is how many accounts' rates are remembered. A forgotten one
 	// starts again with a full bucket.
 	maxRates = 10_000
+	// rateIdle is how long an unused one is kept, unless its bucket takes longer to fill.
+	rateIdle = 10 * time.Second
 	// backlogReserve is the fraction 1/n of MaxBacklog that may wait beyond it,
 	// for accounts below their share.
 	backlogReserve = 2
@@ -61,12 +64,13 @@ type admission struct {
 	Admission
 	backlog backlog
 
-	mu         sync.Mutex
-	young, old map[string]*rate.Limiter
+	mu    sync.Mutex // makes one bucket for an account
+	rates *recent.Map[string, *rate.Limiter]
 }
 
 func newAdmission(a Admission, b backlog) *admission {
-	return &admission{Admission: a, backlog: b, young: map[string]*rate.Limiter{}}
+	fills := event.MaxBatchEvents * time.Second / time.Duration(max(1, a.AccountRate))
+	return &admission{Admission: a, backlog: b, rates: recent.New[string, *rate.Limiter](maxRates, max(rateIdle, fills))}
 }
 
 // admit returns nil, or why a request is refused now. Its events may belong to
@@ -157,20 +161,14 @@ func partsOf(n int, account func(i int) string) []part {
 	return parts
 }
 
-// bucket returns the account's rate limiter. The map stays small because old
-// generations are forgotten.
+// bucket returns the account's rate limiter.
 func (g *admission) bucket(account string) *rate.Limiter {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	l := g.young[account]
-	if l == nil {
-		if l = g.old[account]; l == nil {
-			l = rate.NewLimiter(rate.Limit(g.AccountRate), max(g.AccountRate, event.MaxBatchEvents))
-		}
-		if len(g.young) >= maxRates/2 {
-			g.old, g.young = g.young, map[string]*rate.Limiter{}
-		}
-		g.young[account] = l
+	l, ok := g.rates.Get(account)
+	if !ok {
+		l = rate.NewLimiter(rate.Limit(g.AccountRate), max(g.AccountRate, event.MaxBatchEvents))
+		g.rates.Put(account, l)
 	}
 	return l
 }

@@ -103,7 +103,7 @@ func TestAdmission_rate(t *testing.T) {
 		for i := range 3 * maxRates {
 			must(fmt.Sprint("x", i), 1, "")
 		}
-		if n := len(g.young) + len(g.old); n > maxRates {
+		if n := g.rates.Len(); n > maxRates {
 			t.Errorf("%d rates are remembered, the limit is %d", n, maxRates)
 		}
 	})

@@ -195,8 +195,20 @@ func (r *Ring) follow(account string) *ring {
 		a = &ring{start: start, first: start, next: start, more: make(chan struct{})}
 		r.rings[account] = a
 		r.followed.Store(int64(len(r.rings)))
+		r.dropWhenIdle(account, a)
 	}
 	return a
+}
+
+// dropWhenIdle frees the ring also of an account that nothing is heard of again.
+func (r *Ring) dropWhenIdle(account string, a *ring) {
+	time.AfterFunc(r.idle, func() {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if r.of(account) == a {
+			r.dropWhenIdle(account, a)
+		}
+	})
 }
 
 // evict drops the account that was polled longest ago.

@@ -180,6 +180,10 @@ func TestRing_idle(t *testing.T) {
 		a.want(0) // begins anew, with numbers above the old ones
 		r.Append("acme", entry("1"))
 		a.want(0, "1")
+		time.Sleep(time.Minute)
+		if synctest.Wait(); r.followed.Load() != 0 {
+			t.Error("the entries of an account that has fallen silent are kept")
+		}
 	})
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"example.com/belfry/dispatch/recent"
 	"example.com/belfry/fsm/model"
 )
 
@@ -123,7 +124,7 @@ type Sender struct {
 	refusals   refusals
 	regexes    regexes
 	habits     habits
-	targets    targets
+	targets    *recent.Map[string, *target]
 
 	// life ends with Close; token requests, which no single attempt owns, end
 	// with it. Those that use up a refresh token end with ends, closeGrace later.
@@ -143,6 +144,7 @@ func NewSender(o SenderOptions) (*Sender, error) {
 	s := &Sender{opts: o, hmacHeader: http.CanonicalHeaderKey(o.HMACHeader), log: o.Logger, metrics: newMetrics(o.Registerer)}
 	s.dialer = &dialer{guard: o.Guard, lookup: o.LookupNetIP, dial: o.DialContext, blocked: s.metrics.blocked}
 	s.transports = newTransports(s.dialer, o.RootCAs, o.MaxTransports)
+	s.targets = recent.New[string, *target](maxTargets, targetIdle)
 	s.pools = &pools{dialer: s.dialer, known: map[string]*receiver{}}
 	s.life, s.end = context.WithCancel(context.Background())
 	s.ends, s.cut = context.WithCancel(context.Background())

@@ -4,12 +4,15 @@ import (
 	"context"
 	"net/http"
 	"net/url"
-	"sync"
 	"sync/atomic"
+	"time"
 )
 
-// maxTargets is how many URLs are kept parsed, before that starts anew.
-const maxTargets = 4096
+// At most maxTargets URLs are kept parsed, for targetIdle after their last use.
+const (
+	maxTargets = 8192
+	targetIdle = 30 * time.Second
+)
 
 // target is a URL that has passed the guard. Its addresses are judged again whenever
 // one is dialled.
@@ -20,17 +23,9 @@ type target struct {
 	http1  atomic.Bool   // its last answer came over HTTP/1
 }
 
-type targets struct {
-	mu    sync.RWMutex
-	known map[string]*target
-}
-
 // target is the URL to send to, if the guard lets it pass.
 func (s *Sender) target(raw string) (*target, *failure) {
-	s.targets.mu.RLock()
-	t := s.targets.known[raw]
-	s.targets.mu.RUnlock()
-	if t != nil {
+	if t, ok := s.targets.Get(raw); ok {
 		return t, nil
 	}
 	u, f := s.permitted(raw)
@@ -41,13 +36,8 @@ func (s *Sender) target(raw string) (*target, *failure) {
 	if err != nil {
 		return nil, failed(ClassTemporary, "the request cannot be made")
 	}
-	t = &target{URL: u, origin: u.Scheme + "://" + u.Host, post: post}
-	s.targets.mu.Lock()
-	defer s.targets.mu.Unlock()
-	if s.targets.known == nil || len(s.targets.known) >= maxTargets {
-		s.targets.known = map[string]*target{}
-	}
-	s.targets.known[raw] = t
+	t := &target{URL: u, origin: u.Scheme + "://" + u.Host, post: post}
+	s.targets.Put(raw, t)
 	return t, nil
 }
 

@@ -88,7 +88,7 @@ var noStorage = []string{"go.etcd.io/bbolt", "github.com/hashicorp/raft"}
 
 // rules are the layers of the module, and the only place that states them: add a
 // package here. Siblings (fsm, cluster, dispatch, api) share the leaves fsm/model,
-// fsm/datafile, dispatch/event and dispatch/expr, declare the interfaces they need, and meet in
+// fsm/datafile, dispatch/event, dispatch/expr and dispatch/recent, declare the interfaces they need, and meet in
 // cmd/internal/node.
 var rules = []rule{
 	{part: "fsm/model", stdOnly: true, why: "the vocabulary that every package shares"},
@@ -97,13 +97,14 @@ var rules = []rule{
 	{part: "fsm", not: []string{"math/rand", "math/rand/v2", "crypto/rand"}, why: "it declares Proposer and its observers, Apply is deterministic, and configuration in it would differ between nodes"},
 	{part: "cluster", may: []string{"fsm/model", "fsm/datafile"}, why: "it replicates bytes and does not know the commands; it takes an Options struct"},
 	{part: "dispatch/event", stdOnly: true},
+	{part: "dispatch/recent", stdOnly: true},
 	{part: "dispatch/expr", may: []string{"fsm/model", "dispatch/event"}, why: "the API checks what dispatch evaluates"},
 	{part: "dispatch/index", may: []string{"fsm/model", "dispatch/event", "dispatch/expr"}, stdOnly: true},
 	{part: "dispatch/outbox/idfile", may: []string{"fsm/datafile"}, stdOnly: true},
 	{part: "dispatch/query", may: []string{"fsm/model", "dispatch/event", "dispatch/expr", "dispatch/index", "dispatch/outbox", "dispatch/partition", "dispatch/stats", "dispatch/tail"}, why: "it declares the peers and parts of a node that it asks"},
 	{part: "dispatch", may: []string{"fsm/model", "fsm/datafile"}, why: "it reads the configuration through fsm/model and takes an Options struct"},
 	{part: "api/forwarded", stdOnly: true},
-	{part: "api", may: []string{"fsm/model", "dispatch/event", "dispatch/expr", "api/configfile"}, not: noStorage, why: "it declares the interfaces it needs in deps.go and takes an Options struct"},
+	{part: "api", may: []string{"fsm/model", "dispatch/event", "dispatch/expr", "dispatch/recent", "api/configfile"}, not: noStorage, why: "it declares the interfaces it needs in deps.go and takes an Options struct"},
 	{part: "api/client", may: []string{"fsm/model", "dispatch/event"}, not: noStorage},
 	{part: "api/configfile", may: []string{"fsm/model", "api/client"}, not: noStorage, why: "the command line and the console share the form of files"},
 	{part: "api/console", may: []string{"fsm/model", "dispatch/event", "api/client", "api/configfile", "api/forwarded"}, not: noStorage},
