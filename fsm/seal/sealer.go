@@ -70,9 +70,15 @@ func NewSealer(r *Ring, dataKey func(account string) (model.Sealed, bool)) *Seal
 // SetRing has the Sealer work with another ring from now on.
 func (s *Sealer) SetRing(r *Ring) {
 	s.ring.Store(r)
+	s.Forget() // a key that was taken out opens nothing any more
+}
+
+// Forget drops the data keys that are kept in the clear, those of deleted accounts
+// among them. The others are unwrapped again when they are needed.
+func (s *Sealer) Forget() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.cache = newCache() // a key that was taken out opens nothing any more
+	s.cache = newCache()
 }
 
 // master is the key that wraps new data keys: the one that wraps that of the

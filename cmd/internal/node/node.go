@@ -83,6 +83,7 @@ type Node struct {
 	ownership    *ownership
 	drainer      *drainer
 	waker        *waker
+	sweeper      *sweeper
 	members      members
 	guard        *webhook.Guard
 	sender       *webhook.Sender
@@ -242,7 +243,7 @@ func (n *Node) openStores() error {
 	go func() { looked <- boltfile.Check(attempts) }()
 	n.index, n.processors = index.New(), expr.NewProcessors(0, n.reg)
 	n.ownership = newOwnership()
-	n.waker = &waker{}
+	n.waker, n.sweeper = &waker{}, newSweeper()
 	n.notices = newNotices(n.log, n.reg)
 	destinations, accounts := newResolved(), newAccountChanges()
 	n.stats = stats.New(stats.Options{Registerer: n.reg})
@@ -251,7 +252,7 @@ func (n *Node) openStores() error {
 		Path:   filepath.Join(n.cfg.DataDir, "config.db"),
 		Logger: n.log.Named("fsm"),
 		// The order matters: see resolved and waker.
-		Observers: []fsm.Observer{destinations, n.index, n.ownership, accounts, &renewer{forget: n.stats.Forget}, n.waker},
+		Observers: []fsm.Observer{destinations, n.index, n.ownership, accounts, &renewer{forget: n.stats.Forget}, n.sweeper, n.waker},
 	})
 	if err != nil {
 		return err

@@ -87,6 +87,12 @@ func (n *Node) serveHTTP() error {
 	n.run("sign-outs without a quorum", srv.FinishSignOuts)
 	n.run("views of accounts without a quorum", srv.FinishViews)
 	n.run("figures of the other nodes", n.questions.Follow)
+	n.run("memory of deleted objects", func(ctx context.Context) error {
+		return n.sweeper.run(ctx, n.resolver, n.cluster.StateAge, func(exists existence) {
+			n.stats.Retain(exists)
+			n.keys.sealer.Forget()
+		})
+	})
 	n.run("reload of changed files", func(ctx context.Context) error { return n.reloads.watch(ctx, n.log) })
 	portal, err := portalOf(n.cfg)
 	if err != nil {

@@ -1,0 +1,62 @@
+package node
+
+import (
+	"context"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"example.com/belfry/fsm/model"
+)
+
+func TestSweeper(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, config := newSweeper(), &resolver{config: &fakeConfig{profiles: map[string]model.Profile{"kept": {}}}}
+		var age atomic.Int64
+		swept := make(chan string, 1000)
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		go func() {
+			_ = s.run(ctx, config, func() time.Duration { return time.Duration(age.Load()) }, func(exists existence) {
+				var gone []string
+				former := model.Account{ID: "acme", Generation: 7}.EventName()
+				for _, o := range [][2]string{{"acme", ""}, {"acme", "kept"}, {"acme", "p"}, {"bolt", "q"}, {former, ""}} {
+					if !exists(o[0], o[1]) {
+						gone = append(gone, model.AccountOf(o[0])+"/"+o[1])
+					}
+				}
+				swept <- strings.Join(gone, " ")
+			})
+		}()
+		after := func(d time.Duration, want string) {
+			t.Helper()
+			for len(swept) > 0 {
+				<-swept
+			}
+			time.Sleep(d)
+			synctest.Wait()
+			got := "no sweep"
+			if len(swept) > 0 {
+				got = <-swept
+			}
+			if got != want {
+				t.Errorf("%s, want %s", got, want)
+			}
+		}
+		s.Committed(nil, model.ChangeSet{Changes: []model.Change{{Entity: model.EntityProfile, Account: "acme", ID: "kept"}}})
+		after(sweepEvery, "no sweep")
+		age.Store(int64(time.Minute))
+		s.Committed(nil, model.ChangeSet{Changes: []model.Change{{Entity: model.EntityProfile, Account: "acme", ID: "p", Deleted: true}}})
+		after(sweepEvery, "no sweep")
+		age.Store(0)
+		after(sweepFor-2*sweepEvery, "acme/p acme/")
+		after(sweepEvery, "acme/p acme/")
+		after(time.Hour, "no sweep")
+		s.Restored(nil)
+		after(sweepEvery, "acme/p bolt/q acme/")
+		after(time.Hour, "no sweep")
+	})
+}
