@@ -58,7 +58,7 @@ func (s *Step) UnmarshalJSON(b []byte) error {
 
 var stepTags = map[tag]bool{
 	tagCreateSubscription: true, tagReplaceSubscription: true, tagDeleteSubscription: true, tagCreateProfile: true, tagUpdateProfile: true, tagDeleteProfile: true,
-	tagCreateSecurity: true, tagUpdateSecurity: true, tagDeleteSecurity: true, tagCreateCertificate: true, tagDeleteCertificate: true,
+	tagCreateSecurity: true, tagUpdateSecurity: true, tagDeleteSecurity: true, tagCreateCertificate: true, tagDeleteCertificate: true, tagRenewCertificate: true,
 }
 
 func (Together) tag() tag { return tagTogether }

@@ -90,6 +90,7 @@ const (
 	tagCreatePortalLink    tag = 130
 	tagUsePortalLink       tag = 131
 	tagRevokePortalLink    tag = 132
+	tagRenewCertificate    tag = 175
 	tagTidyAuditLogs       tag = 190
 )
 
@@ -143,6 +144,8 @@ func decodeBody(t tag, body []byte) (Command, error) {
 		return decodeAs[RenewToken](body)
 	case tagCreateCertificate:
 		return decodeAs[CreateCertificate](body)
+	case tagRenewCertificate:
+		return decodeAs[RenewCertificate](body)
 	case tagDeleteCertificate:
 		return decodeAs[DeleteCertificate](body)
 	case tagCreateAccount:

@@ -47,6 +47,7 @@ func examples() []Command {
 		AuditReveal{h, "a", "s"},
 		CreateCertificate{h, testCertificate("a", "c")},
 		DeleteCertificate{h, "a", "c"},
+		RenewCertificate{h, "a", "c", "d"},
 		CreateAccount{h, testAccount("a")},
 		UpdateAccount{h, "a", model.AccountPatch{Name: model.Some("n"), Disabled: model.Some(true)}},
 		DeleteAccount{h, "a"},

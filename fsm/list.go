@@ -274,7 +274,7 @@ func fitsSecurity(tx *bbolt.Tx, account string, f model.SecurityFilter) func([]b
 // ListCertificates lists from the newest to the oldest, or by id.
 func (s *Store) ListCertificates(account string, f model.CertificateFilter, page, size int) (out model.Page[model.Certificate], err error) {
 	pre := prefix(account)
-	if f.Search == "" && !f.SortByID && f.ExpiresBefore.IsZero() {
+	if f.Search == "" && !f.SortByID && f.ExpiresBefore.IsZero() && !f.InUse {
 		return newest(s, certificates, pre, page, size)
 	}
 	err = s.view(func(tx *bbolt.Tx) error {
@@ -292,7 +292,7 @@ func (s *Store) ListCertificates(account string, f model.CertificateFilter, page
 					k = v
 				}
 				id := bytes.TrimPrefix(k, pre)
-				if !search.in(id) {
+				if !search.in(id) || f.InUse && !certificateInUse(tx, account, string(id)) {
 					continue
 				}
 				if !f.ExpiresBefore.IsZero() {

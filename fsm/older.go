@@ -240,14 +240,15 @@ func (s *Store) CertificatesBefore(account string, f model.CertificateFilter, be
 		return out, err
 	}
 	search := needleOf(f.Search)
-	fits := func(row []byte) (created place, ok bool) {
-		if search.any() && f.ExpiresBefore.IsZero() {
-			return 0, true
-		}
-		c := decodeRow[model.Certificate](bCertificate, row)
-		return createdAt(&c.Meta), search.in([]byte(c.ID)) && (f.ExpiresBefore.IsZero() || c.ValidUntil.Before(f.ExpiresBefore))
-	}
 	err = s.view(func(tx *bbolt.Tx) error {
+		fits := func(row []byte) (created place, ok bool) {
+			if search.any() && f.ExpiresBefore.IsZero() && !f.InUse {
+				return 0, true
+			}
+			c := decodeRow[model.Certificate](bCertificate, row)
+			return createdAt(&c.Meta), search.in([]byte(c.ID)) && (f.ExpiresBefore.IsZero() || c.ValidUntil.Before(f.ExpiresBefore)) &&
+				(!f.InUse || certificateInUse(tx, account, c.ID))
+		}
 		out = certificates.older(certificates.inOrder(tx, [][]byte{prefix(account)}, place(before)), fits, size)
 		return nil
 	})

@@ -57,6 +57,7 @@ type limits struct {
 	quotas        model.Quotas // from there on, where nothing is set
 	tokens, audit int
 	portalLinks   int
+	renewed       int
 }
 
 func defaultLimits() limits {
@@ -65,7 +66,7 @@ func defaultLimits() limits {
 			model.QuotaAccounts: MaxAccounts, model.QuotaSubscriptions: MaxSubscriptions, model.QuotaProfiles: MaxProfiles, model.QuotaSecurity: MaxSecurity,
 			model.QuotaCertificates: MaxCertificates, model.QuotaKeys: MaxKeys, model.QuotaUsers: MaxUsers,
 		},
-		quotas: model.DefaultQuotas(), tokens: MaxRevokedTokens, audit: MaxAuditRecords, portalLinks: MaxPortalLinks,
+		quotas: model.DefaultQuotas(), tokens: MaxRevokedTokens, audit: MaxAuditRecords, portalLinks: MaxPortalLinks, renewed: MaxRenewed,
 	}
 }
 

@@ -192,6 +192,8 @@ type CertificateFilter struct {
 	// ExpiresBefore leaves out those that are still valid at this instant; zero:
 	// none.
 	ExpiresBefore time.Time
+	// InUse leaves out those that no profile uses.
+	InUse bool
 }
 
 // AccountPatch, KeyPatch and UserPatch change what an operator may change.

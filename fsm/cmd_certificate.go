@@ -1,0 +1,125 @@
+package fsm
+
+import (
+	"context"
+	"crypto/sha256"
+
+	"go.etcd.io/bbolt"
+
+	"example.com/belfry/fsm/model"
+)
+
+// MaxRenewed is how many profiles one renewal can move: a step each, and one that ends it.
+const MaxRenewed = MaxSteps - 1
+
+// RenewCertificate is the last step of a Together that moves profiles from one certificate to
+// another. It refuses while any still uses the old one, and records the renewal. Seen is
+// the version of the new one. It needs feature level three.
+//
+// INV fsm-renewal-complete: a renewal moves every profile that uses the certificate when it is
+// applied, or none.
+type RenewCertificate struct {
+	Header
+	Account string `json:"account"`
+	ID      string `json:"id"`
+	NewID   string `json:"newId"`
+}
+
+func (RenewCertificate) tag() tag { return tagRenewCertificate }
+
+func (c RenewCertificate) record() (account, action, object string) {
+	return c.Account, "certificate.renew", c.ID
+}
+
+func (c RenewCertificate) apply(t *txn) (any, error) {
+	if t.level() < model.LevelThree {
+		return nil, model.Errorf(model.CodeConflict, "this needs all nodes to run this version of belfry: upgrade the others first")
+	}
+	next, ok := certificates.get(t.tx, key(c.Account, c.NewID))
+	if !ok {
+		return nil, notFound("certificate", c.NewID)
+	}
+	if err := t.seen("certificate", c.NewID, next.Version()); err != nil {
+		return nil, err
+	}
+	if certificateInUse(t.tx, c.Account, c.ID) {
+		return nil, errRenewalOvertaken(c.ID)
+	}
+	t.notes = append(t.notes, model.AuditChange{Object: "certificate " + c.ID, Member: "renewedWith", After: cutValue(c.NewID)})
+	return nil, nil
+}
+
+func certificateInUse(tx *bbolt.Tx, account, id string) bool {
+	for range scan(tx, bRef, prefix(refCertificate, account, id)) {
+		return true
+	}
+	return false
+}
+
+func errRenewalOvertaken(id string) error {
+	return model.Errorf(model.CodeChanged, "somebody else has changed the profiles that use the certificate %s, so none was moved: try again", id)
+}
+
+// Renewal reads what moving all profiles from one certificate to another would change.
+func (w *Writer) Renewal(account, oldID, newID string) (out model.Renewal, err error) {
+	s := w.o.Store
+	err = s.view(func(tx *bbolt.Tx) error {
+		var ok bool
+		if out.Old, ok = certificates.get(tx, key(account, oldID)); !ok {
+			return notFound("certificate", oldID)
+		}
+		if out.New, ok = certificates.get(tx, key(account, newID)); !ok {
+			return model.Invalid("newCertificateId", "there is no certificate with this id: upload it first")
+		}
+		pre := prefix(refCertificate, account, oldID)
+		for k := range scan(tx, bRef, pre) {
+			if len(out.Profiles) == s.limits.renewed {
+				return model.Errorf(model.CodeTooLarge, "more than %s profiles use the certificate %s, and no more can be moved in one change: give some of them the new one first", grouped(s.limits.renewed), oldID)
+			}
+			p, _ := profiles.get(tx, key(account, string(k[len(pre):])))
+			out.Profiles = append(out.Profiles, renewed(p.Effective()))
+		}
+		return nil
+	})
+	return out, err
+}
+
+func renewed(p model.Profile) model.RenewedProfile {
+	out := model.RenewedProfile{ID: p.ID, Version: p.Version()}
+	if !p.Pulls() {
+		out.URL = p.URL
+		out.Connection = sha256.Sum256(encodeRow([]any{p.URL, p.EnabledSSLProtocols, p.CACertificates, p.ConnectTimeoutMs, p.ReadTimeoutMs, p.ResponseRegex}))
+	}
+	return out
+}
+
+// Renew gives all profiles of r its new certificate in one change, each as an ordinary update.
+// CodeChanged: r is out of date, and nothing was changed. Below feature level three a profile that
+// has begun to use the old certificate since r was read keeps it.
+func (w *Writer) Renew(ctx context.Context, by model.Actor, r model.Renewal) error {
+	level, err := w.o.Store.FeatureLevel()
+	switch {
+	case err != nil || len(r.Profiles) == 0:
+		return err
+	case level < model.LevelTwo:
+		return errLevelTwo()
+	}
+	account, c := r.Old.Account, Together{Header: w.head(by)}
+	var steps []preparedStep
+	for _, p := range r.Profiles {
+		steps = append(steps, preparedStep{at: "profile " + p.ID, Command: UpdateProfile{
+			Header: Header{Seen: p.Version}, Account: account, ID: p.ID, Patch: model.ProfilePatch{CertificateID: model.Some(r.New.ID)},
+		}})
+	}
+	if level >= model.LevelThree {
+		steps = append(steps, preparedStep{Command: RenewCertificate{Header: Header{Seen: r.New.Version()}, Account: account, ID: r.Old.ID, NewID: r.New.ID}})
+	}
+	for _, s := range steps {
+		c.Steps = append(c.Steps, Step{s.Command})
+	}
+	err = w.propose(ctx, c, nil)
+	if code := model.CodeOf(err); code == model.CodeChanged || code == model.CodeNotFound {
+		return errRenewalOvertaken(r.Old.ID)
+	}
+	return named(err, steps)
+}
