@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"time"
 
@@ -35,10 +36,11 @@ var expiryWarnings = []time.Duration{30 * 24 * time.Hour, 7 * 24 * time.Hour, 24
 // viewer shows the config. It is fsm.Store.
 type viewer interface {
 	WideView(fn func(model.WideView) error) error
+	ListProfiles(account string, f model.ProfileFilter, page, size int) (model.Page[model.Profile], error)
 }
 
 // expiry is the duty of the config leader that tells accounts of client
-// certificates, and of authorities of profiles, that end soon.
+// certificates in use, and of authorities of profiles, that end soon.
 type expiry struct {
 	config   viewer
 	tell     func(report.Notice)
@@ -68,10 +70,17 @@ func (x *expiry) Run(ctx context.Context, _ uint64) error {
 // look reads the certificates and not the accounts, most of which have none.
 func (x *expiry) look(now time.Time) error {
 	var due []report.Notice
+	type ending struct {
+		account, id string
+		due         []report.Notice
+	}
+	var certificates []ending
 	err := x.config.WideView(func(v model.WideView) error {
 		for c := range v.Certificates("") {
 			if a, ok := v.Account(c.Account); ok {
-				due = append(due, x.judge(now, a.EventName(), &c)...)
+				if due := x.judge(now, a.EventName(), &c); len(due) > 0 {
+					certificates = append(certificates, ending{c.Account, c.ID, due})
+				}
 			}
 		}
 		for p := range v.Trusting() {
@@ -81,7 +90,14 @@ func (x *expiry) look(now time.Time) error {
 		}
 		return nil
 	})
-	for _, n := range due {
+	var used []report.Notice
+	for _, c := range certificates {
+		users, failed := x.config.ListProfiles(c.account, model.ProfileFilter{CertificateID: c.id}, 0, 1)
+		if err = errors.Join(err, failed); users.Total > 0 {
+			used = append(used, c.due...)
+		}
+	}
+	for _, n := range append(used, due...) {
 		x.tell(n)
 	}
 	return err

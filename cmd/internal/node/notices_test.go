@@ -151,6 +151,14 @@ type certified struct{ fakeCertificates }
 
 func (f certified) WideView(fn func(model.WideView) error) error { return fn(f.fakeCertificates) }
 
+// ListProfiles finds a user of every certificate but c5.
+func (certified) ListProfiles(_ string, f model.ProfileFilter, _, _ int) (p model.Page[model.Profile], _ error) {
+	if f.CertificateID != "c5" {
+		p.Total = 1
+	}
+	return p, nil
+}
+
 func (f fakeCertificates) Account(id string) (model.Account, bool) {
 	_, ok := f.ends[id]
 	return model.Account{ID: id}, ok
@@ -194,7 +202,7 @@ func TestExpiry(t *testing.T) {
 	var told []string
 	x := &expiry{
 		config: certified{fakeCertificates{ends: map[string][]time.Time{
-			"a0": in(31*day, 30*day, 30*day+time.Second, 30*day-expiryLookback+time.Second, 30*day-expiryLookback),
+			"a0": in(31*day, 30*day, 30*day+time.Second, 30*day-expiryLookback+time.Second, 30*day-expiryLookback, 30*day),
 			"a1": in(7*day-time.Hour, day, -day),
 		}}},
 		tell: func(n report.Notice) { told = append(told, n.Account+" "+n.ID) }, log: hclog.NewNullLogger(),
