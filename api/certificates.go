@@ -17,7 +17,7 @@ func (s *Server) certificateRoutes() []route {
 		}
 		return r
 	}
-	return []route{
+	return append([]route{
 		row(http.MethodGet, list, true, func(r *request) error { return listCertificates(r, s.certificateDetails) }),
 		row(http.MethodPost, list, false, s.uploadCertificate),
 		row(http.MethodGet, status, true, func(r *request) error { return listCertificates(r, s.certificateStatus) }),
@@ -25,7 +25,7 @@ func (s *Server) certificateRoutes() []route {
 		row(http.MethodPost, list+"/test/webhook", true, s.testConnection),
 		row(http.MethodGet, one, true, func(r *request) error { return getCertificate(r, s.certificateDetails) }),
 		row(http.MethodDelete, one, false, s.deleteCertificate),
-	}
+	}, s.renewalRoutes()...)
 }
 
 type (
@@ -48,6 +48,7 @@ type (
 		ValidUntil    int64                   `json:"validUntil"` // Unix ms
 		Status        model.CertificateStatus `json:"certificateStatus"`
 		SerialNumber  string                  `json:"serialNumber"`
+		Fingerprint   string                  `json:"sha256Fingerprint,omitempty"`
 	}
 
 	idOnlyCertificate struct {
@@ -75,7 +76,7 @@ func (s *Server) certificateStatus(c model.Certificate) certificateStatusOut {
 func (s *Server) certificateDetails(c model.Certificate) certificateOut {
 	return certificateOut{
 		CertificateID: c.ID, IssuedBy: c.IssuedBy, IssuedTo: c.IssuedTo, ValidFrom: c.ValidFrom.UnixMilli(), ValidUntil: c.ValidUntil.UnixMilli(),
-		Status: s.statusOf(c), SerialNumber: c.SerialNumber,
+		Status: s.statusOf(c), SerialNumber: c.SerialNumber, Fingerprint: c.Fingerprint(),
 	}
 }
 
@@ -84,8 +85,12 @@ func listCertificates[W any](r *request, wire func(model.Certificate) W) error {
 	if err != nil {
 		return err
 	}
+	inUse, err := r.flagParam("inUse")
+	if err != nil {
+		return err
+	}
 	var v model.Violations
-	f := model.CertificateFilter{Search: r.search(&v), ExpiresBefore: r.timeFilter("expiresBefore", &v)}
+	f := model.CertificateFilter{InUse: inUse, Search: r.search(&v), ExpiresBefore: r.timeFilter("expiresBefore", &v)}
 	if q, ok := r.query["sortBy"]; ok {
 		f.SortByID = len(q) == 1 && q[0] == "CERTIFICATE_ID"
 		if !f.SortByID {

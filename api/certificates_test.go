@@ -22,7 +22,7 @@ func TestCertificate_uploadAndShow(t *testing.T) {
 		headers: map[string]string{"Location": certs + "/c"}, has: []string{`{"certificateId":"c","status":"READY"}`},
 	}.on(t, h)
 	want := `{"certificateId":"c","issuedBy":"CN=inter.acme.example,O=Acme\\, Ltd.,C=HR","issuedTo":"CN=leaf.acme.example,O=Acme\\, Ltd.,C=HR",` +
-		`"validFrom":1767225600000,"validUntil":1798761600000,"certificateStatus":"READY","serialNumber":"3"}`
+		`"validFrom":1767225600000,"validUntil":1798761600000,"certificateStatus":"READY","serialNumber":"3","sha256Fingerprint":"` + h.config.certs[path(accAcme, "c")].Fingerprint() + `"}`
 	if got := h.must(t, "GET", certs+"/c", keyRead, "", 200); got != want {
 		t.Errorf("got %s\nwant %s", got, want)
 	}

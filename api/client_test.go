@@ -83,6 +83,7 @@ func TestClient_everyMethod(t *testing.T) {
 	clientNode(t, c, m)
 	clientWatch(t, c, m)
 	clientRenews(t, h, m)
+	clientRenewal(t, m)
 	if who := answerOf[client.Caller](t, m, "AsAccount")(c.AsAccount(accOther).Session(t.Context())); who.AccountID != accOther || who.OwnAccountID == "" {
 		t.Errorf("in another account the caller is %+v", who)
 	}

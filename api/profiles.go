@@ -50,6 +50,7 @@ func (s *Server) getProfile(r *request) error {
 		return err
 	}
 	r.warnOfRegex(p.ID, p.ResponseRegex)
+	r.warnOfCertificate(p.ID)
 	return r.object(p, r.profileWire(p))
 }
 
@@ -69,6 +70,7 @@ func (s *Server) createProfile(r *request) error {
 	if err != nil {
 		return err
 	}
+	r.warnOfCertificate(refs.ProfileID)
 	r.header().Set("Location", contractPrefix+"/profiles/"+refs.ProfileID)
 	return r.json(http.StatusCreated, profileRef(refs.ProfileID, refs.SecurityID))
 }
@@ -104,6 +106,7 @@ func (s *Server) updateProfile(r *request) error {
 	}
 	patch.ResponseRegex.ApplyTo(&old.ResponseRegex)
 	r.warnOfRegex(refs.ProfileID, old.ResponseRegex)
+	r.warnOfCertificate(refs.ProfileID)
 	return r.json(http.StatusOK, s.offerReplay(refs, old, patch))
 }
 
@@ -353,6 +356,7 @@ func applyPatch(p *model.Profile, patch model.ProfilePatch) {
 // does. That tells pages not to promise them.
 func (r *request) profileWire(p model.Profile) profileOut {
 	out := profileWire(p)
+	out.CertificateProblem = r.certificateProblem(p)
 	if r.belowLevelThree() {
 		out.DisabledAt = time.Time{}
 	}

@@ -173,6 +173,8 @@ func samples() map[string]sample {
 		m["PUT "+own+what] = sample{url: acct + id, body: `{"disabled":true}`, status: 200, other: 404}
 		m["DELETE "+own+what] = sample{url: acct + id, status: 204, other: 404}
 	}
+	m["POST "+renewalPath] = sample{url: renewalOfOne, body: toFree, status: 200, other: 404}
+	m["POST "+renewalPath+"-test"] = sample{url: renewalOfOne + "-test", body: toFree, status: 200, other: 404}
 	m["POST "+portalLinksPath] = sample{url: acmeLinks, body: `{"expiresInSeconds":60}`, status: 201, other: 404, grants: model.DefaultPortalScopes()}
 	m["DELETE "+portalLinksPath+"/{linkId}"] = sample{url: acmeLinks + "/" + sampleLinkID, status: 204, other: 404}
 	m["POST "+portalSessionPath] = sample{body: `{"token":"` + sampleLinkToken + `"}`, status: 200, ownAuth: true}

@@ -181,6 +181,7 @@ func (s *Server) createSubscription(r *request) error {
 	if err != nil {
 		return err
 	}
+	r.warnOfCertificate(refs.ProfileID)
 	r.header().Set("Location", contractPrefix+"/subscription/"+c.Name+"/"+refs.SubscriptionID)
 	return r.json(http.StatusCreated, subscriptionRefs(refs))
 }

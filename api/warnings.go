@@ -18,12 +18,47 @@ const (
 
 // warnOfRegex warns of a responseRegex that takes failures for deliveries.
 func (r *request) warnOfRegex(profileID, responseRegex string) {
-	have := r.header().Values(headerWarning)
-	if len(have) > maxWarnings {
-		return
+	if len(r.header().Values(headerWarning)) <= maxWarnings { // the check takes time
+		r.warnOfProfile(profileID, model.ResponseRegexWarning(responseRegex))
 	}
-	warning := model.ResponseRegexWarning(responseRegex)
-	if warning == "" || model.CheckID(profileID) != "" {
+}
+
+// warnOfCertificate warns of a stored profile that cannot deliver with its client certificate.
+func (r *request) warnOfCertificate(profileID string) {
+	if p, err := r.s.o.Reader.Profile(r.caller.account, profileID); err == nil {
+		if c, ok := r.certificateOf(p); ok {
+			r.warnOfUse(p, c)
+		}
+	}
+}
+
+func (r *request) warnOfUse(p model.Profile, c model.Certificate) {
+	if problem := p.CertificateProblem(c, r.s.o.Now()); problem != "" {
+		r.warnOfProfile(p.ID, problem.Text(c.ID))
+	}
+}
+
+// certificateProblem says why a stored profile cannot deliver with its client certificate.
+func (r *request) certificateProblem(p model.Profile) model.CertificateProblem {
+	if c, ok := r.certificateOf(p); ok {
+		return p.CertificateProblem(c, r.s.o.Now())
+	}
+	return ""
+}
+
+// certificateOf reads the client certificate of a profile. One that cannot be read was deleted
+// after the profile was read, and is no reason for a warning.
+func (r *request) certificateOf(p model.Profile) (model.Certificate, bool) {
+	if p.CertificateID == "" {
+		return model.Certificate{}, false
+	}
+	c, err := r.s.o.Reader.Certificate(p.Account, p.CertificateID)
+	return c, err == nil
+}
+
+func (r *request) warnOfProfile(profileID, warning string) {
+	have := r.header().Values(headerWarning)
+	if warning == "" || len(have) > maxWarnings || model.CheckID(profileID) != "" {
 		return
 	}
 	switch warning = "profile " + url.PathEscape(profileID) + ": " + warning; {

@@ -69,6 +69,8 @@ type (
 		DisabledReason string `json:"disabledReason"`
 		DisabledBy     string `json:"disabledBy"`
 		DisabledAt     string `json:"disabledAt"`
+		// So may this; it has no effect.
+		CertificateProblem string `json:"clientCertificateProblem"`
 
 		Transform      model.Opt[string] `json:"transform"`
 		CACertificates model.Opt[string] `json:"caCertificates"` // PEM
@@ -182,6 +184,8 @@ type (
 		Paused         bool       `json:"paused,omitempty"`
 		Transform      string     `json:"transform,omitempty"`
 		CACertificates string     `json:"caCertificates,omitempty"` // PEM
+
+		CertificateProblem model.CertificateProblem `json:"clientCertificateProblem,omitempty"`
 	}
 
 	webhookOut struct {

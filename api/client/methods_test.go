@@ -126,6 +126,15 @@ func methods() map[string]method {
 		"TestConnectionFor": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.TestConnectionFor(ctx, "c", "https://x/", "p"))
 		}, "POST /subscriptions/1/certificates/test/webhook", `{"certificateId":"c","webhookUrl":"https://x/","profileId":"p"}`, `{"result":"SUCCESS"}`, ConnectionTest{Result: "SUCCESS"}},
+		"TestRenewal": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.TestRenewal(ctx, "a", "b"))
+		}, "POST /accounts/1/certificates/a/renewal-test", `{"newCertificateId":"b"}`, `{"result":"SUCCESS"}`, RenewalTest{Result: "SUCCESS"}},
+		"Renew": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.Renew(ctx, "a", "b", nil))
+		}, "POST /accounts/1/certificates/a/renewal-test", `{"newCertificateId":"b"}`, `{"result":"FAIL"}`, Renewal{Test: RenewalTest{Result: "FAIL"}}},
+		"MoveProfiles": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.MoveProfiles(ctx, "a", "b"))
+		}, "POST /accounts/1/certificates/a/renewal", `{"newCertificateId":"b"}`, `{"profileIds":["p"],"remaining":1}`, MovedProfiles{ProfileIDs: []string{"p"}, Remaining: 1}},
 		"TestConnection": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.TestConnection(ctx, "c", "https://x/"))
 		}, "POST /subscriptions/1/certificates/test/webhook", `{"certificateId":"c","webhookUrl":"https://x/"}`, `{"result":"FAILED","failReasons":["a"],"hint":"h"}`, ConnectionTest{Result: "FAILED", FailReasons: []string{"a"}, Hint: "h"}},

@@ -134,6 +134,8 @@ type (
 		Temporary bool               `json:"temporary,omitempty"`
 		// CACertificates are authorities that vouch for the webhook, in PEM form.
 		CACertificates string `json:"caCertificates,omitempty"`
+		// ClientCertificateProblem is in answers only, while the client certificate cannot work.
+		ClientCertificateProblem model.CertificateProblem `json:"clientCertificateProblem,omitempty"`
 	}
 
 	// ProfileUpdate changes a profile: zero members stay, model.Null clears.
@@ -215,6 +217,8 @@ type (
 		ValidUntil    int64  `json:"validUntil"` // Unix ms
 		Status        string `json:"certificateStatus"`
 		SerialNumber  string `json:"serialNumber"`
+		// SHA256Fingerprint is that of the leaf, as OpenSSL prints it.
+		SHA256Fingerprint string `json:"sha256Fingerprint,omitempty"`
 	}
 
 	// CertificateStatus is the short form of a certificate.

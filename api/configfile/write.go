@@ -80,7 +80,7 @@ func withoutDefaults(p client.Profile) client.Profile {
 	if p.Webhook != nil && *p.Webhook == (client.Webhook{}) { // of a pull profile
 		p.Webhook = nil
 	}
-	p.DisabledBy, p.DisabledAt = "", time.Time{}
+	p.DisabledBy, p.DisabledAt, p.ClientCertificateProblem = "", time.Time{}, ""
 	if p.DisabledReason != "" { // belfry did it, and whoever writes files did not
 		p.DisabledReason, p.Enabled = "", nil
 	}

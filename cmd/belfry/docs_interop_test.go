@@ -24,7 +24,7 @@ const docsOrder = `livez readyz metrics home docs getDocument
 create-subscription get-subscription get-subscriptions get-all-subscriptions
 create-security-settings get-security-setting get-security-settings update-security-settings
 create-profile get-profile get-profiles update-profile update-subscription
-upload-certificate get-certificate-details get-certificates-details-page get-certificate-status get-certificates-statuses-page test-connection-to-webhook delete-certificate
+upload-certificate get-certificate-details get-certificates-details-page get-certificate-status get-certificates-statuses-page test-connection-to-webhook testRenewal renewCertificate delete-certificate
 publishEvents getEvent searchEvents search matchEvent evaluateExpressions testProfile retryProfile getEventHealth getSigningSecret rotateSigningSecret showStats showSeries listDestinations tailEvents
 listDeadLetters getDeadLetter getSentBody getMissedEvents replayDeadLetter startReplay getReplay listReplays cancelReplay resendDelivery pollEvents confirmEvents
 createAccount getAccount listAccounts getClusterQuotas setClusterQuotas getAccountQuotas setAccountQuotas getAccountSigningSecret rotateAccountSigningSecret
@@ -41,6 +41,7 @@ var (
 	docsArticle = regexp.MustCompile(`(?s)<article id="([^"]+)">(.*?)</article>`)
 	docsCurl    = regexp.MustCompile(`(?s)<pre><code>(curl .*?)</code></pre>`)
 	docsSuccess = regexp.MustCompile(`<td>(2\d\d)</td>`)
+	docsUpload  = regexp.MustCompile(`"certificateContent": ?"(LS0t[^"]+)"`)
 	// docsMade finds what an answer says that later examples need.
 	docsMade = regexp.MustCompile(`"(keyId|deliveryId|replayId|linkId|cursor|url|token|key)":"([^"]+)"`)
 )
@@ -103,6 +104,9 @@ func TestInterop_docsPage(t *testing.T) {
 			if err == nil {
 				_, err = c.PublishRaw(t.Context(), "application/json", []byte(`{"channel":"MMS","event":"DELIVERY","payload":{}}`), false)
 			}
+		case "testRenewal":
+			upload := docsUpload.FindStringSubmatch(html.UnescapeString(page))
+			_, err = c.CreateCertificate(t.Context(), client.NewCertificate{CertificateID: "shop-client-2028", Content: upload[1], Passphrase: "c2VjcmV0"})
 		case "delete-subscription":
 			err = c.DeleteSubscription(t.Context(), "MMS", "polled")
 		case "delete-profile":

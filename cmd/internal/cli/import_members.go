@@ -51,7 +51,7 @@ type importKind struct {
 var importCertificates = &importKind{
 	name: "certificate", plural: "certificates", list: configfile.Certificates, id: "certificateId", path: "/subscriptions/1/certificates",
 	members: map[string]trait{
-		"certificateId": 0, "serialNumber": answered | compared, "issuedBy": answered, "issuedTo": answered, "validFrom": answered, "validUntil": answered, "certificateStatus": answered,
+		"certificateId": 0, "serialNumber": answered | compared, "issuedBy": answered, "issuedTo": answered, "validFrom": answered, "validUntil": answered, "certificateStatus": answered, "sha256Fingerprint": answered,
 		memberContent: uploaded, memberPassphrase: uploaded,
 	},
 }
@@ -82,7 +82,7 @@ var importProfiles = &importKind{
 		"maxBucketSize": defaulted, "windowSize": defaulted, "connectTimeout": defaulted, "readTimeout": defaulted,
 		"enabledSSLProtocols": unordered, "headers.*": concealed, "responseRegex": 0, "responseBodyRegex": 0, "rateLimit": 0, "transform": added,
 		"retry": added, "ordering": added, "enabled": added, "paused": added, "caCertificates": added,
-		"disabledReason": answered, "disabledBy": answered, "disabledAt": answered,
+		"disabledReason": answered, "disabledBy": answered, "disabledAt": answered, "clientCertificateProblem": answered,
 	},
 }
 

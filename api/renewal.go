@@ -1,0 +1,274 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"example.com/belfry/fsm/model"
+)
+
+const (
+	renewalPath = "/accounts/1/certificates/{certificateId}/renewal"
+
+	// maxRenewalTests is how many connections one request tests, and renewalTestsAtOnce how
+	// many of them at a time.
+	maxRenewalTests    = 1_000
+	renewalTestsAtOnce = 16
+	// renewalTestTime bounds all tests of a request, below the timeout of clients.
+	renewalTestTime = 20 * time.Second
+	// renewalsOfAccount and renewalsOfNode are how many requests may be testing at a time.
+	renewalsOfAccount = 2
+	renewalsOfNode    = 16
+)
+
+// The results of testing a certificate with the webhook of some profiles.
+const (
+	resultSuccess  = "SUCCESS"
+	resultFail     = "FAIL"
+	resultUntested = "UNTESTED"
+)
+
+// Renewals moves all profiles from one client certificate to another. Changes may implement it;
+// otherwise renewals answer 503.
+type Renewals interface {
+	// Renewal reads what would be moved. CodeNotFound: there is no old certificate.
+	Renewal(account, oldID, newID string) (model.Renewal, error)
+	// Renew moves all or none. CodeChanged: r is out of date.
+	Renew(ctx context.Context, by model.Actor, r model.Renewal) error
+}
+
+// renewer serves the renewal of client certificates.
+type renewer struct {
+	o       *Options
+	config  Renewals // nil: there are none
+	testing *places
+}
+
+func (s *Server) renewalRoutes() []route {
+	config, _ := s.o.Changes.(Renewals)
+	x := renewer{&s.o, config, newPlaces("renewal test", "wait until one is finished", renewalsOfAccount, renewalsOfNode)}
+	const manage = model.ScopeSubscriptionsManage
+	return []route{
+		{method: http.MethodPost, path: renewalPath + "-test", scope: manage, read: true, certificates: true, handle: x.test},
+		{method: http.MethodPost, path: renewalPath, scope: manage, read: true, certificates: true, handle: x.move},
+	}
+}
+
+type (
+	renewalIn struct {
+		NewCertificateID string `json:"newCertificateId" api:"required"`
+	}
+
+	renewalTestOut struct {
+		Result string              `json:"result"`
+		Tests  []renewalConnection `json:"tests"`
+	}
+
+	// renewalConnection is one test, which stands for all profiles that connect in the same way.
+	renewalConnection struct {
+		WebhookURL  string   `json:"webhookUrl"`
+		ProfileIDs  []string `json:"profileIds"`
+		Result      string   `json:"result"`
+		FailReasons []string `json:"failReasons"`
+		Hint        string   `json:"hint,omitempty"`
+	}
+
+	renewalOut struct {
+		ProfileIDs []string `json:"profileIds"`
+		Remaining  int      `json:"remaining"`
+	}
+)
+
+// read gives the renewal that a request names.
+func (x renewer) read(r *request) (model.Renewal, error) {
+	if x.config == nil {
+		return model.Renewal{}, model.Errorf(model.CodeUnavailable, "this node cannot renew certificates")
+	}
+	q := r.strictQuery() // a dryRun must not be ignored
+	q.one("consistency")
+	if err := q.err(); err != nil {
+		return model.Renewal{}, err
+	}
+	var in renewalIn
+	if err := r.decode(&in); err != nil {
+		return model.Renewal{}, err
+	}
+	id := r.param("certificateId")
+	if model.CheckID(id) != "" {
+		return model.Renewal{}, model.Errorf(model.CodeNotFound, "there is no certificate with this id")
+	}
+	var v model.Violations
+	checkNewID(&v, "newCertificateId", in.NewCertificateID)
+	if in.NewCertificateID == id {
+		v.Add("newCertificateId", "must be another certificate than the one that is renewed")
+	}
+	if err := v.Err(); err != nil {
+		return model.Renewal{}, err
+	}
+	return x.config.Renewal(r.caller.account, id, in.NewCertificateID)
+}
+
+// test tries the new certificate wherever the old one is used. The ETag is of what was tried.
+func (x renewer) test(r *request) error {
+	plan, err := x.read(r)
+	if err != nil {
+		return err
+	}
+	if x.o.Tester == nil {
+		return model.Errorf(model.CodeUnavailable, "this node cannot test connections")
+	}
+	ctx, leave, err := x.testing.enter(r.ctx(), plan.New.Account)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	out := renewalTestOut{Result: resultSuccess, Tests: connectionsOf(plan)}
+	x.tryAll(ctx, plan.New, out.Tests[:min(len(out.Tests), maxRenewalTests)])
+	worstFirst := []string{resultFail, resultUntested, resultSuccess}
+	slices.SortStableFunc(out.Tests, func(a, b renewalConnection) int {
+		return slices.Index(worstFirst, a.Result) - slices.Index(worstFirst, b.Result)
+	})
+	if len(out.Tests) > 0 {
+		out.Result = out.Tests[0].Result
+	}
+	r.header().Set(headerETag, etagOf(r.s.tokens.keys()[0], testedVersion(plan)))
+	return r.json(http.StatusOK, out)
+}
+
+// connectionsOf groups the profiles that deliver by how they connect.
+func connectionsOf(plan model.Renewal) []renewalConnection {
+	out, at := []renewalConnection{}, map[[sha256.Size]byte]int{}
+	for _, p := range plan.Profiles {
+		if p.URL == "" {
+			continue
+		}
+		if _, ok := at[p.Connection]; !ok {
+			at[p.Connection] = len(out)
+			out = append(out, renewalConnection{
+				WebhookURL: p.URL, Result: resultUntested, FailReasons: []string{"the limit of time or of tests for one renewal was reached"},
+				Hint: "Test the certificate with this URL by itself.",
+			})
+		}
+		c := &out[at[p.Connection]]
+		c.ProfileIDs = append(c.ProfileIDs, p.ID)
+	}
+	return out
+}
+
+// tryAll gives each connection its result, as far as the time allows.
+func (x renewer) tryAll(ctx context.Context, c model.Certificate, all []renewalConnection) {
+	ctx, cancel := context.WithTimeout(ctx, renewalTestTime)
+	defer cancel()
+	next := make(chan *renewalConnection, len(all))
+	for i := range all {
+		next <- &all[i]
+	}
+	close(next)
+	var wg sync.WaitGroup
+	for range min(len(all), renewalTestsAtOnce) {
+		wg.Go(func() {
+			for t := range next {
+				if ctx.Err() == nil {
+					x.try(ctx, c, t)
+				}
+			}
+		})
+	}
+	wg.Wait()
+}
+
+// connect tests c with the settings of the first profile of t.
+func (x renewer) connect(ctx context.Context, c model.Certificate, t *renewalConnection) (ConnectionTest, error) {
+	tester, ok := x.o.Tester.(ProfileTester)
+	if !ok {
+		return x.o.Tester.TestConnection(ctx, c.Account, c.ID, t.WebhookURL)
+	}
+	p, err := x.o.Reader.Profile(c.Account, t.ProfileIDs[0])
+	if err != nil {
+		return ConnectionTest{}, err
+	}
+	p.URL, p.CertificateID = t.WebhookURL, c.ID
+	return tester.TestConnectionAs(ctx, p)
+}
+
+func (x renewer) try(ctx context.Context, c model.Certificate, t *renewalConnection) {
+	res, err := x.connect(ctx, c, t)
+	switch {
+	case model.CodeOf(err) == model.CodeNotFound:
+		t.FailReasons, t.Hint = []string{"the profile or the certificate was deleted meanwhile"}, "Test again."
+	case err != nil:
+		x.o.Logger.Error("cannot test a client certificate", "account", c.Account, "certificate", c.ID, "error", err)
+		t.FailReasons, t.Hint = []string{"the test could not be started"}, "Test again."
+	case res.Success:
+		t.Result, t.FailReasons, t.Hint = resultSuccess, []string{}, res.Hint
+	case ctx.Err() == nil: // else it was cut short, which says nothing about the webhook
+		t.Result, t.FailReasons, t.Hint = resultFail, listOf(res.FailReasons), res.Hint
+	}
+}
+
+// testedVersion changes when a test would have to be repeated: with the new certificate and with
+// the connections, but not with other members of the profiles.
+func testedVersion(plan model.Renewal) uint64 {
+	var all [][]byte
+	for _, p := range plan.Profiles {
+		if p.URL != "" {
+			all = append(all, p.Connection[:])
+		}
+	}
+	slices.SortFunc(all, bytes.Compare)
+	sum := sha256.Sum256(binary.BigEndian.AppendUint64(slices.Concat(slices.CompactFunc(all, bytes.Equal)...), plan.New.Version()))
+	return binary.BigEndian.Uint64(sum[:])
+}
+
+// move gives all profiles the new certificate. With If-Match it does so only if they still connect
+// in the ways that were tested. What others change meanwhile is read again, and so kept.
+func (x renewer) move(r *request) error {
+	plan, err := x.read(r)
+	if err != nil {
+		return err
+	}
+	tested, err := r.ifMatch()
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(r.ctx(), applyTimeout)
+	defer cancel()
+	for try := 1; ; try++ {
+		if len(tested) > 0 && !r.fits(tested, testedVersion(plan)) {
+			return model.Errorf(model.CodeChanged, "the webhooks that get the certificate have changed since the test, so no profile was moved: test again")
+		}
+		if err = x.config.Renew(ctx, r.caller.actor, plan); err == nil {
+			return x.moved(r, plan)
+		}
+		if model.CodeOf(err) != model.CodeChanged || try == maxApplyTries {
+			return err
+		}
+		if err := r.catchUp(); err != nil {
+			return err
+		}
+		if plan, err = x.config.Renewal(plan.Old.Account, plan.Old.ID, plan.New.ID); err != nil {
+			return err
+		}
+	}
+}
+
+func (x renewer) moved(r *request, plan model.Renewal) error {
+	left, err := x.o.Reader.ListProfiles(plan.Old.Account, model.ProfileFilter{CertificateID: plan.Old.ID}, 0, 1)
+	if err != nil {
+		return err
+	}
+	out := renewalOut{ProfileIDs: []string{}, Remaining: left.Total}
+	for _, p := range plan.Profiles {
+		out.ProfileIDs = append(out.ProfileIDs, p.ID)
+		if p.URL != "" {
+			r.warnOfUse(model.Profile{ID: p.ID, URL: p.URL}, plan.New)
+		}
+	}
+	return r.json(http.StatusOK, out)
+}
