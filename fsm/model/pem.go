@@ -21,12 +21,12 @@ var pemLines = strings.NewReplacer("\ufeff", "", "\r\n", "\n", "\r", "\n")
 // What openssl makes PEM of.
 var (
 	errPKCS12 = errors.New(`is in PKCS#12 form (.p12, .pfx): make PEM of it with "openssl pkcs12 -in FILE -nodes -out FILE.pem"`)
-	errPKCS7  = errors.New(`is in PKCS#7 form (.p7b): make PEM of it with "openssl pkcs7 -print_certs -in FILE -out FILE.pem"; in binary form, add -inform der`)
+	errPKCS7  = errors.New(`is in PKCS#7 form (.p7b), but no certificate can be read of it: make PEM of it with "openssl pkcs7 -print_certs -in FILE -out FILE.pem"; in binary form, add -inform der`)
 	errJKS    = errors.New(`is a Java key store: make PKCS#12 of it with "keytool -importkeystore -srckeystore FILE -destkeystore FILE.p12 -deststoretype pkcs12", and PEM of that with openssl`)
 )
 
-// PEMBlocks returns every block of a PEM file, and certificates or a plain key in
-// DER form as blocks. Package pem alone passes over a
+// PEMBlocks returns every block of a PEM file, and the certificates of PKCS#7 and
+// certificates or a plain key in DER form as blocks. Package pem alone passes over a
 // block in silence when a byte order mark stands before it, when another file
 // without a last line end was put before it, when it is indented, and when it
 // is damaged. The last is an error here, as are forms that must be changed into
@@ -38,14 +38,22 @@ func PEMBlocks(text []byte) ([]*pem.Block, error) {
 		return derBlocks(text)
 	}
 	var blocks []*pem.Block
-	for {
+	read := 0
+	for ; ; read++ {
 		var b *pem.Block
 		if b, rest = pem.Decode(rest); b == nil {
 			break
 		}
+		// Microsoft's authority calls a PKCS#7 block CERTIFICATE.
+		if b.Type == "PKCS7" || b.Type == "CMS" || sequenceBegins(b.Bytes, startOfPKCS7) {
+			certs, err := pkcs7Blocks(b.Bytes)
+			if err != nil {
+				return nil, err
+			}
+			blocks = append(blocks, certs...)
+			continue
+		}
 		switch b.Type {
-		case "PKCS7", "CMS":
-			return nil, errPKCS7
 		case "X509 CERTIFICATE":
 			b.Type = pemCertificate
 		case "TRUSTED CERTIFICATE": // OpenSSL's, with its own notes behind the certificate
@@ -56,13 +64,54 @@ func PEMBlocks(text []byte) ([]*pem.Block, error) {
 		}
 		blocks = append(blocks, b)
 	}
-	if len(blocks) != begun {
-		return nil, fmt.Errorf("has %d PEM blocks of which only %d can be read: a line of the others is missing or changed", begun, len(blocks))
+	if read != begun {
+		return nil, fmt.Errorf("has %d PEM blocks of which only %d can be read: a line of the others is missing or changed", begun, read)
 	}
 	return blocks, nil
 }
 
 const pemCertificate = "CERTIFICATE"
+
+// What the outermost sequence of a file begins with: version 3, and the type signedData.
+const (
+	startOfPKCS12 = "\x02\x01\x03\x30"
+	startOfPKCS7  = "\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02"
+)
+
+// IsPKCS12 reports whether a file begins as PKCS#12 (.p12, .pfx) does.
+func IsPKCS12(file []byte) bool { return sequenceBegins(file, startOfPKCS12) }
+
+func sequenceBegins(der []byte, start string) bool {
+	if len(der) < 2 || der[0] != 0x30 {
+		return false
+	}
+	inner := der[2:]
+	if n := int(der[1]) - 0x80; n > 0 { // the length has n bytes of its own
+		inner = inner[min(n, len(inner)):]
+	}
+	return bytes.HasPrefix(inner, []byte(start))
+}
+
+// pkcs7Blocks are the certificates of a SignedData (RFC 2315, section 9.1).
+func pkcs7Blocks(ber []byte) ([]*pem.Block, error) {
+	var file struct {
+		Type   asn1.ObjectIdentifier
+		Signed struct {
+			Version          int
+			Digests, Content asn1.RawValue
+			Certificates     []asn1.RawValue `asn1:"tag:0"`
+		} `asn1:"tag:0,explicit"`
+	}
+	der, _ := DefiniteDER(ber)
+	if _, err := asn1.Unmarshal(der, &file); err != nil || len(file.Signed.Certificates) == 0 {
+		return nil, errPKCS7
+	}
+	var blocks []*pem.Block
+	for _, c := range file.Signed.Certificates {
+		blocks = append(blocks, &pem.Block{Type: pemCertificate, Bytes: c.FullBytes})
+	}
+	return blocks, nil
+}
 
 // derBlocks reads what is no PEM: nothing of it is no error.
 func derBlocks(der []byte) ([]*pem.Block, error) {
@@ -72,15 +121,11 @@ func derBlocks(der []byte) ([]*pem.Block, error) {
 	if len(der) < 2 || der[0] != 0x30 { // a sequence
 		return nil, nil
 	}
-	inner := der[2:]
-	if n := int(der[1]) - 0x80; n > 0 { // the length has n bytes of its own
-		inner = inner[min(n, len(inner)):]
-	}
 	switch {
-	case bytes.HasPrefix(inner, []byte{2, 1, 3, 0x30}):
+	case IsPKCS12(der):
 		return nil, errPKCS12
-	case bytes.HasPrefix(inner, []byte{6, 9, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 1, 7, 2}):
-		return nil, errPKCS7
+	case sequenceBegins(der, startOfPKCS7):
+		return pkcs7Blocks(der)
 	}
 	if certs, err := x509.ParseCertificates(der); err == nil {
 		var blocks []*pem.Block
