@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/belfry/api/certfile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -52,7 +53,7 @@ func parseCAs(text string) ([]model.CACertificate, error) {
 
 // caName names an authority; some have no subject.
 func caName(c *x509.Certificate) string {
-	if s := dn(c.RawSubject); s != "" {
+	if s := certfile.Name(c.RawSubject); s != "" {
 		return s
 	}
 	return "serial number " + c.SerialNumber.String()

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"net/http"
 
+	"example.com/belfry/api/certfile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -132,42 +133,19 @@ func (s *Server) uploadCertificate(r *request) error {
 	if err := r.decode(&in); err != nil {
 		return err
 	}
-	c, key, err := readCertificate(in.CertificateID, in.Content, in.Passphrase)
+	u, err := r.readCertificate(new(certfile.Reader), in.CertificateID, in.Content, in.Passphrase)
 	if err != nil {
 		return err
 	}
-	c.Account = r.caller.account
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if c, err = s.o.Writer.CreateCertificate(ctx, r.caller.actor, c, key); err != nil {
+	c, err := s.o.Writer.CreateCertificate(ctx, r.caller.actor, u.Certificate, u.Key)
+	if err != nil {
 		return err
 	}
+	r.warnOfUpload(u)
 	r.header().Set("Location", contractPrefix+"/certificates/"+c.ID)
 	return r.json(http.StatusCreated, s.certificateStatus(c))
-}
-
-// readCertificate reads the members of a new certificate.
-func readCertificate(id, pem string, phrase model.Secret) (c model.Certificate, key model.Secret, err error) {
-	var v model.Violations
-	checkNewID(&v, "certificateId", id)
-	if id == "status" || id == "test" {
-		v.Add("certificateId", "must not be status or test, which are paths of this API")
-	}
-	content, ok := decodeBase64(pem)
-	if !ok {
-		v.Add("certificateContent", "must be a PEM file in Base64")
-	}
-	passphrase, ok := decodeBase64(phrase.Reveal())
-	if !ok {
-		v.Add("passphrase", "must be Base64")
-	}
-	if err := v.Err(); err != nil {
-		return c, key, err
-	}
-	if c, key, err = parseCertificate(content, passphrase); err == nil {
-		c.ID = id
-	}
-	return c, key, err
 }
 
 func (s *Server) deleteCertificate(r *request) error {

@@ -1,11 +1,11 @@
 package api
 
 import (
-	"bytes"
 	"cmp"
 	"maps"
 	"slices"
 
+	"example.com/belfry/api/certfile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -14,6 +14,7 @@ type declared struct {
 	r       *request
 	ids     map[string]string // where each object is: kind and id
 	changes []model.ObjectChange
+	files   certfile.Reader
 	v       model.Violations
 	err     error // of the store
 }
@@ -118,7 +119,7 @@ func (d *declared) certificate(at string, in declaredCertificate) {
 		d.v.Add(at+".certificateContent", "must not be empty: there is no certificate %s yet", in.CertificateID)
 		return
 	}
-	c, key, err := readCertificate(in.CertificateID, in.Content, in.Passphrase)
+	u, err := r.readCertificate(&d.files, in.CertificateID, in.Content, in.Passphrase)
 	if err != nil {
 		e, _ := asError(err)
 		for _, x := range e.Violations() {
@@ -130,13 +131,13 @@ func (d *declared) certificate(at string, in declaredCertificate) {
 		return
 	}
 	if exists {
-		if !bytes.Equal(c.ChainPEM, old.ChainPEM) {
+		if !sameChain(u.Certificate.ChainPEM, old.ChainPEM) {
 			d.v.Add(at+".certificateContent", "is another certificate than the one that is stored, which cannot be changed: give the new one an id of its own, and name it in the profiles")
 		}
 		return
 	}
-	c.Account = r.caller.account
-	d.add(model.ObjectChange{At: at, Entity: model.EntityCertificate, ID: c.ID, Certificate: &model.CertificateDraft{Certificate: c, Key: key}})
+	r.warnOfUpload(u)
+	d.add(model.ObjectChange{At: at, Entity: model.EntityCertificate, ID: in.CertificateID, Certificate: &u.CertificateDraft})
 }
 
 func (d *declared) profile(at string, in profileIn) {

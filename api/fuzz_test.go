@@ -2,7 +2,6 @@ package api
 
 import (
 	"bytes"
-	"crypto"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -11,8 +10,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/youmark/pkcs8"
 
 	"example.com/belfry/fsm/model"
 )
@@ -62,26 +59,6 @@ func FuzzDecodeJSON(f *testing.F) {
 		again, err := parseJSON(encodeNode(tree))
 		if err != nil || !bytes.Equal(encodeNode(again), encodeNode(tree)) {
 			t.Errorf("%q is written as %q: %v", b, encodeNode(tree), err)
-		}
-	})
-}
-
-func FuzzParseCertificate(f *testing.F) {
-	x := fixtures()
-	leaf := certPEM(x.leaf)
-	f.Add([]byte(testPEM()), []byte(""))
-	f.Add([]byte(leaf+encryptedPEM(x.key, pkcs8.PBKDF2Opts{SaltSize: 8, IterationCount: 1, HMACHash: crypto.SHA256}, pkcs8.AES128CBC)), []byte("secret"))
-	f.Add([]byte(leaf+encryptedPEM(x.key, pkcs8.ScryptOpts{SaltSize: 8, CostParameter: 2, BlockSize: 1, ParallelizationParameter: 1}, pkcs8.TripleDESCBC)), []byte("secret"))
-	f.Add([]byte("-----BEGIN EC PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-256-CBC,00\n\nAAAA\n-----END EC PRIVATE KEY-----\n"+leaf), []byte("secret"))
-	f.Add([]byte("-----BEGIN ENCRYPTED PRIVATE KEY-----\nMAAwAA==\n-----END ENCRYPTED PRIVATE KEY-----\n"+leaf), []byte("x"))
-	f.Fuzz(func(t *testing.T, content, passphrase []byte) {
-		c, key, err := parseCertificate(content, passphrase)
-		if err != nil {
-			wantOurError(t, err)
-			return
-		}
-		if len(c.ChainPEM) == 0 || key.IsZero() || len(c.SerialNumber) > 50 || bytes.Contains(c.ChainPEM, []byte("PRIVATE")) {
-			t.Errorf("taken, but not complete: %+v", c)
 		}
 	})
 }

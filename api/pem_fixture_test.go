@@ -13,6 +13,8 @@ import (
 	"math/big"
 	"sync"
 	"time"
+
+	"github.com/youmark/pkcs8"
 )
 
 // fixture is a chain of three certificates, made once.
@@ -67,6 +69,16 @@ func pemBlock(typ string, der []byte) string {
 func certPEM(der []byte) string { return pemBlock("CERTIFICATE", der) }
 
 func keyPEM(key any) string { return pemBlock("PRIVATE KEY", must(x509.MarshalPKCS8PrivateKey(key))) }
+
+// selfSigned is a certificate of key by itself.
+func selfSigned(key crypto.Signer) string {
+	return certPEM(certificate(certTemplate("self", 7, true), nil, key.Public(), key))
+}
+
+// encryptedPEM is a PKCS#8 key encrypted with the passphrase "secret".
+func encryptedPEM(key any, kdf pkcs8.KDFOpts, cipher pkcs8.Cipher) string {
+	return pemBlock("ENCRYPTED PRIVATE KEY", must(pkcs8.MarshalPrivateKey(key, []byte("secret"), &pkcs8.Opts{Cipher: cipher, KDFOpts: kdf})))
+}
 
 // testPEM is a file that is taken: key, leaf, intermediate, root.
 func testPEM() string {

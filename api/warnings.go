@@ -57,12 +57,15 @@ func (r *request) certificateOf(p model.Profile) (model.Certificate, bool) {
 }
 
 func (r *request) warnOfProfile(profileID, warning string) {
-	have := r.header().Values(headerWarning)
-	if warning == "" || len(have) > maxWarnings || model.CheckID(profileID) != "" {
-		return
+	if warning != "" && model.CheckID(profileID) == "" {
+		r.warn("profile " + url.PathEscape(profileID) + ": " + warning)
 	}
-	switch warning = "profile " + url.PathEscape(profileID) + ": " + warning; {
-	case slices.Contains(have, warning):
+}
+
+// warn adds a warning in ASCII, once.
+func (r *request) warn(warning string) {
+	switch have := r.header().Values(headerWarning); {
+	case len(have) > maxWarnings, slices.Contains(have, warning):
 	case len(have) == maxWarnings:
 		r.header().Add(headerWarning, moreWarnings)
 	default:

@@ -3,12 +3,14 @@ package client
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 )
 
 type (
-	ignoredKey struct{}
-	removedKey struct{}
+	ignoredKey  struct{}
+	removedKey  struct{}
+	warningsKey struct{}
 )
 
 // KeepIgnored gives a context for creating or changing a subscription, a profile or a
@@ -24,7 +26,16 @@ func KeepRemoved(ctx context.Context, names *[]string) context.Context {
 	return context.WithValue(ctx, removedKey{}, names)
 }
 
+// KeepWarnings gives a context for a change: what the node warns of, such as a certificate
+// that has expired, is written to texts.
+func KeepWarnings(ctx context.Context, texts *[]string) context.Context {
+	return context.WithValue(ctx, warningsKey{}, texts)
+}
+
 func keepIgnored(ctx context.Context, resp *http.Response) {
+	if texts, ok := ctx.Value(warningsKey{}).(*[]string); ok {
+		*texts = slices.Clone(resp.Header.Values("Belfry-Warning"))
+	}
 	keepNames(ctx, ignoredKey{}, resp, "Belfry-Ignored-Members", "Belfry-Ignored-Events")
 	keepNames(ctx, removedKey{}, resp, "Belfry-Removed-Members")
 }

@@ -228,9 +228,10 @@ func (r *reader) content(n *yaml.Node, path []string, b []byte) (any, error) {
 	return text, nil
 }
 
-// plainPEM is the value of a text member. The one that the API takes in Base64 may be PEM.
+// plainPEM is the value of a text member. The one that the API takes in Base64 may be PEM, or a
+// binary file such as PKCS#12.
 func plainPEM(path []string, b []byte) string {
-	if last(path) == "certificateContent" && bytes.Contains(b, []byte("-----BEGIN")) {
+	if last(path) == "certificateContent" && (bytes.Contains(b, []byte("-----BEGIN")) || !utf8.Valid(b)) {
 		return base64.StdEncoding.EncodeToString(b)
 	}
 	return string(b)

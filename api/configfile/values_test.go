@@ -40,7 +40,7 @@ func jsonOf(t *testing.T, v any) string {
 // An object is the same in a configuration, alone, and as a request.
 func TestSet_oneReader(t *testing.T) {
 	t.Parallel()
-	values := map[string]string{"bom": "\ufeffmeant\r\n", "utf16": "\xff\xfem\x00e\x00\r\x00\n\x00", "pem": "\ufeff-----BEGIN X-----\n"}
+	values := map[string]string{"bom": "\ufeffmeant\r\n", "utf16": "\xff\xfem\x00e\x00\r\x00\n\x00", "pem": "\ufeff-----BEGIN X-----\n", "p12": "0\x82\x00\n"}
 	for text, want := range map[string]string{
 		`{headers: {A: 2024-06-20, B: 0123, C: 1.10, D: true, E: 1e3, F: 0x1F, enabled: true, data: 1}}`: `{"headers":{"A":"2024-06-20","B":"0123","C":"1.10","D":"true","E":"1e3","F":"0x1F","data":"1","enabled":"true"}}`,
 		`{resources: [0044, +4479, 12:30], users: [7], name: 2024-06-20T10:00:00+02:00}`:                 `{"name":"2024-06-20T10:00:00+02:00","resources":["0044","+4479","12:30"],"users":["7"]}`,
@@ -50,6 +50,7 @@ func TestSet_oneReader(t *testing.T) {
 		`{a: &a {x: a, y: a}, b: &b {<<: *a, y: b, z: b}, c: {z: c, <<: [*b, {w: w, x: no}]}}`:           `{"a":{"x":"a","y":"a"},"b":{"x":"a","y":"b","z":"b"},"c":{"w":"w","x":"a","y":"b","z":"c"}}`,
 		`{credentials: {password: {file: bom}, secretKey: {file: utf16}, clientSecret: {env: bom}}}`:     `{"credentials":{"clientSecret":"meant","password":"meant","secretKey":"me"}}`,
 		`{certificateContent: {file: pem}, passphrase: {file: bom}}`:                                     `{"certificateContent":"LS0tLS1CRUdJTiBYLS0tLS0K","passphrase":"bWVhbnQ="}`,
+		`{certificateContent: {file: p12}}`:                                                              `{"certificateContent":"MIIACg=="}`,
 		`{headers: {env: prod}, parameters: {file: x}}`:                                                  `{"headers":{"env":"prod"},"parameters":{"file":"x"}}`,
 	} {
 		s := beside(values)

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -152,43 +151,6 @@ func showCertificate(v *visit) (*answer, error) {
 		return nil, err
 	}
 	return v.certificateAnswer(v.show(view)), nil
-}
-
-type certificateFormView struct{ Form *form }
-
-func newCertificate(v *visit) (*answer, error) {
-	return v.show(certificateFormView{v.blank()}).under("Certificates", at("/certificates")), nil
-}
-
-func uploadCertificate(v *visit) (*answer, error) {
-	f := v.form()
-	content, err := v.upload("file")
-	if err != nil {
-		return nil, err
-	}
-	if len(content) == 0 {
-		content = []byte(f.Value("certificateContent"))
-	}
-	n := client.NewCertificate{CertificateID: f.Text("certificateId"), Content: base64.StdEncoding.EncodeToString(content)}
-	if p := f.Value("passphrase"); p != "" {
-		n.Passphrase = base64.StdEncoding.EncodeToString([]byte(p))
-	}
-	// The file has the private key.
-	f.forget("certificateContent", "passphrase")
-	view := certificateFormView{f}
-	if len(content) == 0 {
-		f.bad("certificateContent", "Choose a file or paste the certificate.")
-		return v.show(view).with(http.StatusUnprocessableEntity).under("Certificates", at("/certificates")), nil
-	}
-	c, err := v.api.CreateCertificate(v.ctx(), n)
-	if err != nil {
-		a, err := v.invalid(view, f, err, "certificateId", "certificateContent", "passphrase")
-		if err != nil {
-			return nil, err
-		}
-		return a.under("Certificates", at("/certificates")), nil
-	}
-	return v.done(at("/certificates/{}", c.CertificateID), "The certificate %s was uploaded. Profiles can use it as soon as it is READY.", c.CertificateID), nil
 }
 
 // upload is the content of a file that came with the form; nil without one.

@@ -29,6 +29,7 @@ func createCommand(o *Options) *cobra.Command {
 			}
 			var file string
 			var secret newSecret
+			var files certificateFiles
 			arg := "ID"
 			if x.k.arg != "" {
 				arg = strings.ToUpper(x.k.arg)
@@ -38,6 +39,9 @@ func createCommand(o *Options) *cobra.Command {
 				Args: x.atMostOne, ValidArgsFunction: cobra.NoFileCompletions,
 			}
 			registerOptions(x.o, x.r, cmd, x.k.members)
+			if x.k.uploaded {
+				files.register(cmd)
+			}
 			cmd.Flags().StringVar(&file, "file", "", objectFileHelp)
 			if x.k.secret != nil {
 				secret.register(cmd, false)
@@ -55,7 +59,12 @@ func createCommand(o *Options) *cobra.Command {
 				if err := secret.add(cmd.Context(), x.o, x.k, object, object); err != nil {
 					return err
 				}
-				return withoutReferences(x.files, x.create(cmd.Context(), object))
+				if x.k.uploaded {
+					if err := files.add(cmd.Context(), x.o, object); err != nil {
+						return err
+					}
+				}
+				return files.refusal(withoutReferences(x.files, x.create(cmd.Context(), object)))
 			}
 			return cmd
 		})
@@ -94,7 +103,7 @@ func (x *objects) read(cmd *cobra.Command, file string, stored bool) (map[string
 		}
 		delete(object, "channel")
 	}
-	return object, members(x.o, cmd.Flags(), x.k.members, object)
+	return object, members(cmd.Flags(), x.k.members, object)
 }
 
 func (x *objects) create(ctx context.Context, object map[string]any) error {

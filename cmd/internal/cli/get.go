@@ -63,7 +63,7 @@ func (x *objects) atMostOne(cmd *cobra.Command, args []string) error {
 
 func (x *objects) showList(cmd *cobra.Command, limit int) error {
 	ctx := cmd.Context()
-	q, err := parameters(x.o, cmd.Flags(), x.k.filters)
+	q, err := parameters(cmd.Flags(), x.k.filters)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"example.com/belfry/api/configfile"
 	"example.com/belfry/fsm/model"
@@ -56,7 +57,7 @@ func readImportSecrets(o *Options, path string) (importSecrets, error) {
 				if t&(concealed|uploaded) == 0 {
 					return nil, usage("--secrets %s: %s is not a secret of a %s", path, member, part.k.name)
 				}
-				text, err := part.given[id][member].read(o, filepath.Dir(path))
+				text, err := part.given[id][member].read(o, filepath.Dir(path), member == memberContent)
 				if err != nil {
 					return nil, usage("--secrets %s: %s of %s: %w", path, member, id, err)
 				}
@@ -70,7 +71,8 @@ func readImportSecrets(o *Options, path string) (importSecrets, error) {
 	return out, nil
 }
 
-func (s secretSource) read(o *Options, folder string) (string, error) {
+// read gives the secret. A file that may be binary keeps all its bytes.
+func (s secretSource) read(o *Options, folder string, binary bool) (string, error) {
 	switch {
 	case (s.Env == "") == (s.File == ""):
 		return "", errors.New("name either a variable with env or a file with file")
@@ -88,6 +90,9 @@ func (s secretSource) read(o *Options, folder string) (string, error) {
 		return "", err
 	}
 	text := strings.TrimRight(string(model.PlainText(b)), "\r\n")
+	if binary && !utf8.ValidString(text) {
+		text = string(b)
+	}
 	if text == "" {
 		return "", errors.New(s.File + " is empty")
 	}

@@ -26,6 +26,8 @@ type kind struct {
 	fixed []string
 	// once: an object can be made and deleted, and not changed.
 	once bool
+	// uploaded: create takes the files of a certificate.
+	uploaded bool
 	// replaced: an update takes whole objects.
 	replaced bool
 	// rows is the member of an answer that has a part of the list, for lists of events,
@@ -110,11 +112,11 @@ func kinds() []*kind {
 		},
 		{
 			name: "certificate", plural: "certificates", aliases: []string{"cert", "certs"},
-			path: "/subscriptions/1/certificates", id: "certificateId", once: true, secret: passphrase,
+			path: "/subscriptions/1/certificates", id: "certificateId", once: true, uploaded: true,
 			columns: []column{{"CERTIFICATE", "certificateId"}, {"STATUS", "certificateStatus"}, {"VALID UNTIL", "validUntil"}, {"ISSUED TO", "issuedTo"}},
 			filters: []option{search, {flag: "expires-before", at: "expiresBefore", form: formTime, help: "`TIME` before which it expires, such as 2026-12-31T00:00:00Z, or 720h from now"}},
-			members: []option{{flag: "pem", at: "certificateContent", form: formFile, help: "`FILE` with the certificate and its private key, in PEM form"}},
-			example: "certificate shop-client --pem client.pem",
+			members: []option{},
+			example: "certificate shop-client --cert shop.crt --private-key shop.key\n  belfry create certificate shop-client --cert shop.p12 --secret-file passphrase.txt",
 		},
 		{
 			name: "account", plural: "accounts", aliases: []string{"acc"},

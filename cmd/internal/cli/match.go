@@ -70,7 +70,7 @@ func matchCommand(o *Options) *cobra.Command {
 // givenAs are the members that flags name, in a type of the client.
 func givenAs[T any](o *Options, cmd *cobra.Command, options []option) (out T, err error) {
 	given := map[string]any{}
-	if err := members(o, cmd.Flags(), options, given); err != nil {
+	if err := members(cmd.Flags(), options, given); err != nil {
 		return out, err
 	}
 	b, err := json.Marshal(given)

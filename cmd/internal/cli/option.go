@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"encoding/base64"
 	"fmt"
 	"net/url"
 	"strings"
@@ -21,11 +20,7 @@ const (
 	formBool
 	formTime // or a duration from now on
 	formPast // or a duration until now
-	formFile // its content, in Base64
 )
-
-// maxMemberFile bounds a file whose content is a member, in bytes.
-const maxMemberFile = 1 << 20
 
 // option is a flag that stands for a member of an object or a parameter of a list.
 type option struct {
@@ -50,8 +45,6 @@ func registerOptions(o *Options, r *remote, cmd *cobra.Command, options []option
 		}
 		complete := cobra.NoFileCompletions
 		switch {
-		case x.form == formFile:
-			continue
 		case x.ids != "":
 			complete = completeIDs(o, r, kindByName(x.ids))
 		case x.values != nil:
@@ -62,7 +55,7 @@ func registerOptions(o *Options, r *remote, cmd *cobra.Command, options []option
 }
 
 // value is what somebody gave; nil: nothing.
-func (x option) value(o *Options, f *pflag.FlagSet) (any, error) {
+func (x option) value(f *pflag.FlagSet) (any, error) {
 	if !f.Changed(x.flag) {
 		return nil, nil //nolint:nilnil // as documented
 	}
@@ -78,19 +71,12 @@ func (x option) value(o *Options, f *pflag.FlagSet) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch x.form { //nolint:exhaustive // the others are text
-	case formTime, formPast:
+	if x.form == formTime || x.form == formPast {
 		t, err := readTime(text, time.Now(), x.form == formPast)
 		if err != nil {
 			return nil, usage("--%s %w", x.flag, err)
 		}
 		return t.UTC().Format(time.RFC3339Nano), nil
-	case formFile:
-		b, err := readLimited(o, text, maxMemberFile)
-		if err != nil {
-			return nil, usage("--%s: %w", x.flag, err)
-		}
-		return base64.StdEncoding.EncodeToString(b), nil
 	}
 	return text, nil
 }
@@ -111,9 +97,9 @@ func readTime(text string, now time.Time, past bool) (time.Time, error) {
 }
 
 // members are the objects of the options that were given.
-func members(o *Options, f *pflag.FlagSet, options []option, into map[string]any) error {
+func members(f *pflag.FlagSet, options []option, into map[string]any) error {
 	for _, x := range options {
-		v, err := x.value(o, f)
+		v, err := x.value(f)
 		if err != nil {
 			return err
 		}
@@ -125,10 +111,10 @@ func members(o *Options, f *pflag.FlagSet, options []option, into map[string]any
 }
 
 // parameters are the options that were given, for the query of a list.
-func parameters(o *Options, f *pflag.FlagSet, options []option) (url.Values, error) {
+func parameters(f *pflag.FlagSet, options []option) (url.Values, error) {
 	q := url.Values{}
 	for _, x := range options {
-		v, err := x.value(o, f)
+		v, err := x.value(f)
 		if err != nil {
 			return nil, err
 		}

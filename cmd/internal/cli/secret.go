@@ -1,9 +1,7 @@
 package cli
 
 import (
-	"bytes"
 	"context"
-	"encoding/base64"
 	"maps"
 	"slices"
 
@@ -58,9 +56,6 @@ func (s *newSecret) add(ctx context.Context, o *Options, k *kind, object, curren
 		}
 		text = secret.Reveal()
 	}
-	if at == passphraseMember {
-		text = base64.StdEncoding.EncodeToString([]byte(text))
-	}
 	put(object, at, text)
 	return nil
 }
@@ -71,13 +66,4 @@ func withoutSecret(setting map[string]any) bool {
 	headers, _ := lookAt(setting, "credentials.headers").(map[string]any)
 	return lookAt(setting, "credentials.grantType") == model.GrantClientCredentials &&
 		(lookAt(setting, "credentials.clientId") == nil || slices.ContainsFunc(slices.Collect(maps.Keys(headers)), model.SecretHeader))
-}
-
-const passphraseMember = "passphrase"
-
-// passphrase is what a certificate needs whose private key is encrypted.
-func passphrase(certificate map[string]any) (at string, needed bool) {
-	text, _ := certificate["certificateContent"].(string)
-	pem, _ := base64.StdEncoding.DecodeString(text) // the node says what is wrong with it
-	return passphraseMember, bytes.Contains(pem, []byte("ENCRYPTED"))
 }

@@ -1,4 +1,4 @@
-package api
+package certfile
 
 import (
 	"crypto"
@@ -14,6 +14,9 @@ import (
 var (
 	oidAES256CBC  = asn1.ObjectIdentifier{2, 16, 840, 1, 101, 3, 4, 1, 42}
 	oidAES256GCM  = asn1.ObjectIdentifier{2, 16, 840, 1, 101, 3, 4, 1, 46}
+	oidHMACSHA1   = asn1.ObjectIdentifier{1, 2, 840, 113549, 2, 7}
+	oidHMACSHA256 = asn1.ObjectIdentifier{1, 2, 840, 113549, 2, 9}
+	oidHMACSHA384 = asn1.ObjectIdentifier{1, 2, 840, 113549, 2, 10}
 	oidHMACSHA512 = asn1.ObjectIdentifier{1, 2, 840, 113549, 2, 11}
 )
 
@@ -52,8 +55,8 @@ func TestCheckEncryption(t *testing.T) {
 		change func(*bomb)
 		want   string
 	}{
-		"pbkdf2 at the limit": {oidPBKDF2, iterations(maxPBKDF2Iterations), nil, ok},
-		"pbkdf2 one above":    {oidPBKDF2, iterations(maxPBKDF2Iterations + 1), nil, work},
+		"pbkdf2 at the limit": {oidPBKDF2, iterations(maxIterations), nil, ok},
+		"pbkdf2 one above":    {oidPBKDF2, iterations(maxIterations + 1), nil, work},
 		"pbkdf2, 2^62":        {oidPBKDF2, iterations(huge), nil, work},
 		"pbkdf2, none":        {oidPBKDF2, iterations(0), nil, work},
 		"pbkdf2, negative":    {oidPBKDF2, iterations(-1), nil, work},
@@ -61,7 +64,8 @@ func TestCheckEncryption(t *testing.T) {
 			Salt []byte
 			N    int
 		}{make([]byte, 8), 2048}, nil, ok},
-		"pbkdf2, sha-512":            {oidPBKDF2, pbkdf2Params{Salt: make([]byte, 8), Iterations: 1, PRF: prf(oidHMACSHA512)}, nil, unsupported},
+		"pbkdf2, sha-512":            {oidPBKDF2, pbkdf2Params{Salt: make([]byte, 8), Iterations: 1, PRF: prf(oidHMACSHA512)}, nil, ok},
+		"pbkdf2, sha-384":            {oidPBKDF2, pbkdf2Params{Salt: make([]byte, 8), Iterations: 1, PRF: prf(oidHMACSHA384)}, nil, unsupported},
 		"salt at the limit":          {oidPBKDF2, pbkdf2Params{Salt: make([]byte, maxSaltBytes), Iterations: 1, PRF: prf(oidHMACSHA1)}, nil, ok},
 		"salt one above":             {oidPBKDF2, pbkdf2Params{Salt: make([]byte, maxSaltBytes+1), Iterations: 1, PRF: prf(oidHMACSHA1)}, nil, work},
 		"parameters of another type": {oidPBKDF2, "hello", nil, unsupported},
@@ -86,17 +90,17 @@ func TestCheckEncryption(t *testing.T) {
 		if tt.change != nil {
 			tt.change(&b)
 		}
-		switch err := checkEncryption(b.der()); {
+		switch _, err := sealedKey(b.der()); {
 		case tt.want != ok:
-			checkFieldError(t, err, atContent, tt.want)
-			if _, _, err := parseCertificate([]byte(pemBlock("ENCRYPTED PRIVATE KEY", b.der())+certPEM(fixtures().leaf)), []byte("secret")); err == nil || !strings.Contains(err.Error(), tt.want) {
-				t.Errorf("%s: parseCertificate = %v", name, err)
+			checkFieldError(t, err, MemberContent, tt.want)
+			if _, err := read(pemBlock("ENCRYPTED PRIVATE KEY", b.der())+certPEM(fixtures().leaf), "secret"); err == nil || !strings.Contains(err.Error(), tt.want) {
+				t.Errorf("%s: Read = %v", name, err)
 			}
 		case err != nil:
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if err := checkEncryption(append(bomb{scheme: oidPBES2, kdf: oidPBKDF2, cipher: oidAES256CBC, params: iterations(1), iv: make([]byte, 16), data: make([]byte, 32)}.der(), 0)); err == nil {
+	if _, err := sealedKey(append(bomb{scheme: oidPBES2, kdf: oidPBKDF2, cipher: oidAES256CBC, params: iterations(1), iv: make([]byte, 16), data: make([]byte, 32)}.der(), 0)); err == nil {
 		t.Error("bytes after the key are taken")
 	}
 }
@@ -109,7 +113,7 @@ func TestParseKey_atTheLimitOfWork(t *testing.T) {
 		"scrypt": pkcs8.ScryptOpts{SaltSize: 16, CostParameter: 1 << 15, BlockSize: 8, ParallelizationParameter: 1},
 		"pbkdf2": pkcs8.PBKDF2Opts{SaltSize: 16, IterationCount: 100_000, HMACHash: crypto.SHA256},
 	} {
-		if _, _, err := parseCertificate([]byte(encryptedPEM(f.key, kdf, pkcs8.AES256CBC)+certPEM(f.leaf)), []byte("secret")); err != nil {
+		if _, err := read(encryptedPEM(f.key, kdf, pkcs8.AES256CBC)+certPEM(f.leaf), "secret"); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -1,0 +1,63 @@
+package cli
+
+import (
+	"encoding/base64"
+	"encoding/pem"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"example.com/belfry/dispatch/dispatchtest"
+)
+
+// pkcs12Like begins as PKCS#12 does, and ends with a byte that is also a line end.
+const pkcs12Like = "\x30\x80\x02\x01\x03\x30\n"
+
+func TestCreate_certificateFiles(t *testing.T) {
+	t.Parallel()
+	der, key := dispatchtest.NewCA(t).Certificate().Raw, string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: []byte("key")}))
+	cert, keyFile, p12 := write(t, "c.der", string(der)), write(t, "c.key", key), write(t, "c.p12", pkcs12Like)
+	create := func(env []string, stdin string, args ...string) outcome {
+		return run(t, stdin, env, append([]string{"create", "cert", "c"}, args...)...)
+	}
+	s, env := scripted(t, nil)
+	secret := append([]string{"BELFRY_SECRET=x"}, env...)
+	create(secret, "", "--cert", cert, "--private-key", keyFile).expect(t, ExitOK, "")
+	create(env, "", "--cert", p12).expect(t, ExitOK, "")
+	create(secret, "", "--pem", p12).expect(t, ExitOK, "")
+	create(secret, "certificateContent: {file: "+p12+"}", "--file", "-").expect(t, ExitOK, "")
+	create(env, "x\n", "--cert", p12, "--secret-file", "-").expect(t, ExitOK, "")
+	body := func(content, more string) string {
+		return fmt.Sprintf(`POST /subscriptions/1/certificates  {"certificateContent":%q,"certificateId":"c"%s}`+"\n", base64.StdEncoding.EncodeToString([]byte(content)), more)
+	}
+	want := body(key+string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})), "") + body(pkcs12Like, "") + strings.Repeat(body(pkcs12Like, `,"passphrase":"eA=="`), 3)
+	if s.changes.String() != want {
+		t.Errorf("the node got\n%s\nwant\n%s", s.changes.String(), want)
+	}
+	create(env, "", "--private-key", keyFile).expect(t, ExitUsage, "with --cert")
+	create(env, "", "--cert", cert, "--private-key", cert).expect(t, ExitFailed, "--private-key "+cert+": contains no private key")
+
+	refusing := func(member string) []string {
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(http.StatusBadRequest)
+			_, _ = io.WriteString(w, `{"requestError":{"serviceException":{"text":"Bad request","validationErrors":{"`+member+`":["is refused"]}}}}`)
+		}))
+		t.Cleanup(node.Close)
+		return []string{"BELFRY_API_KEY=the-key", "BELFRY_URL=" + node.URL}
+	}
+	create(refusing("certificateContent"), "", "--cert", cert, "--private-key", keyFile).expect(t, ExitFailed, "belfry: --private-key "+keyFile+": is refused\n")
+	create(refusing("certificateContent"), "", "--pem", p12).expect(t, ExitFailed, "belfry: --pem "+p12+": is refused\n")
+	create(refusing("passphrase"), "", "--cert", p12).expect(t, ExitFailed, "belfry: BELFRY_SECRET or --secret-file: is refused\n")
+}
+
+func TestImportSecrets_binaryFile(t *testing.T) {
+	t.Parallel()
+	path := write(t, "c.p12", pkcs12Like)
+	if got, err := (secretSource{File: filepath.Base(path)}).read(&Options{}, filepath.Dir(path), true); got != pkcs12Like {
+		t.Errorf("%q, %v", got, err)
+	}
+}
