@@ -25,6 +25,8 @@ type caller struct {
 	keyID, username string
 	// requestRate is that of the key; 0: the node's.
 	requestRate int
+	// passwordHash is set when a password was used: the stored one that it fits.
+	passwordHash string
 	// claims is set when a session or bearer token was used.
 	claims *claims
 	// portal is set when a portal link has opened the session.
@@ -211,11 +213,29 @@ func (s *Server) byBasic(r *request, cred string) (caller, error) {
 	if !ok {
 		return caller{}, errUnauthorized()
 	}
-	u, err := s.signIn(r, name, password)
+	var u model.User
+	var err error
+	if r.caller.passwordHash == "" {
+		u, err = s.signIn(r, name, password)
+	} else {
+		u, err = s.auth.stillUser(name, r.caller.passwordHash)
+	}
 	if err != nil {
 		return caller{}, err
 	}
-	return userCaller(u), nil
+	c := userCaller(u)
+	c.passwordHash = u.PasswordHash
+	return c, nil
+}
+
+// stillUser checks a user again whose password the request has proven. That is no sign-in: it
+// computes no hash, and the wrong passwords of others do not hold it up.
+func (a *authenticator) stillUser(name, passwordHash string) (model.User, error) {
+	u, err := a.reader.User(name)
+	if err != nil || u.Disabled || u.PasswordHash != passwordHash {
+		return model.User{}, notLetIn(err)
+	}
+	return u, a.accountEnabled(u.Account)
 }
 
 // checkPassword proves a user's password and gives the row. An unknown user and a

@@ -38,9 +38,12 @@ func (s *Server) backupRoutes() []route {
 	return []route{{method: http.MethodGet, path: backupPath, scope: model.ScopeAdminCluster, read: true, handle: s.backUp}}
 }
 
+// eventsBackupScopes are what a backup with events needs beside the scope of its route.
+var eventsBackupScopes = []model.Scope{model.ScopeEventsRead, model.ScopeAdminAccounts}
+
 // withEvents refuses callers that may not read the events of all accounts.
 func (s *Server) withEvents(r *request) (func(context.Context, io.Writer) (uint64, error), error) {
-	for _, need := range []model.Scope{model.ScopeEventsRead, model.ScopeAdminAccounts} {
+	for _, need := range eventsBackupScopes {
 		if !need.Allows(r.caller.scopes) {
 			return nil, model.Errorf(model.CodeForbidden, "events=true requires the scope %s, because the backup then contains the events of all accounts", need)
 		}
@@ -76,7 +79,9 @@ func (s *Server) backUp(r *request) error {
 		return err
 	}
 	write := s.o.Backup.Backup
+	var need []model.Scope
 	if events {
+		need = eventsBackupScopes
 		if write, err = s.withEvents(r); err != nil {
 			return err
 		}
@@ -89,7 +94,10 @@ func (s *Server) backUp(r *request) error {
 	defer s.backingUp.Unlock()
 	ctx, cancel := context.WithTimeoutCause(r.ctx(), backupTime, fmt.Errorf("a backup takes up to %s", backupTime))
 	defer cancel()
-	w := &backupWriter{stream: newStream(r), left: s.o.Limits.BackupBytes}
+	// Not before each part: the writer may hold a transaction of the store that the check reads.
+	ctx, stop := r.whileAllowed(ctx, need...)
+	defer stop()
+	w := &backupWriter{stream: newStream(r), ended: func() error { return context.Cause(ctx) }, left: s.o.Limits.BackupBytes}
 	defer w.end()
 	index, err := write(ctx, w)
 	if err == nil {
@@ -109,12 +117,16 @@ func (s *Server) backUp(r *request) error {
 type backupWriter struct {
 	stream
 
+	ended func() error // why nothing more may be sent
 	left  int64
 	begun bool
 }
 
 // Write gives the client streamPatience for every part.
 func (w *backupWriter) Write(b []byte) (int, error) {
+	if err := w.ended(); err != nil {
+		return 0, err
+	}
 	if w.left -= int64(len(b)); w.left < 0 {
 		return 0, errBackupSize
 	}

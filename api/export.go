@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -125,7 +126,7 @@ func (r *request) look(ctx context.Context, x export, limit int) (exportPart, er
 	if err == nil && errors.Is(context.Cause(ctx), errGaveWay) {
 		err = errGaveWay
 	}
-	return part, err
+	return part, cmp.Or(err, r.recheck())
 }
 
 // exportLater is what an export is told that cannot begin now.
@@ -202,6 +203,8 @@ func (r *request) brokeOff(ctx context.Context, err error) string {
 		return errNoTurn.Error()
 	case ctx.Err() != nil:
 		return "an export takes up to " + exportTime.String()
+	case r.recheck() != nil:
+		return "the credentials no longer allow it"
 	case model.CodeOf(err) != model.CodeUnavailable:
 		r.s.log.Error("an export was aborted", "requestId", r.id, "error", err)
 	}

@@ -1,9 +1,9 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net/http"
-	"sync"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -61,13 +61,14 @@ func (s *Server) poll(r *request) error {
 		return err
 	}
 	defer leave()
-	ctx, cancel := context.WithCancel(ctx)
-	var recheck sync.WaitGroup
-	recheck.Go(func() { s.watchCaller(ctx, cancel, r) })
-	defer recheck.Wait()
-	defer cancel()
+	ctx, stop := r.whileAllowed(ctx)
+	defer stop()
 	page, err := puller.Poll(ctx, account, r.param("profileId"), q)
-	if err != nil {
+	if len(page.Events) > 0 && !s.auth.newcomers.fresh() { // it may have missed a revocation
+		err = cmp.Or(err, r.catchUp())
+	}
+	// Reading events does not take them: those of a refused poll come with the next one.
+	if err := cmp.Or(r.recheck(), err); err != nil {
 		return err
 	}
 	return r.json(http.StatusOK, page)

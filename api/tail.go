@@ -1,11 +1,10 @@
 package api
 
 import (
-	"context"
+	"cmp"
 	"encoding/json"
 	"net/http"
 	"slices"
-	"sync"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -17,12 +16,8 @@ const (
 	typeEventStream = "text/event-stream"
 )
 
-const (
-	// TailHeartbeat is the longest that a Watcher lets a tail be silent.
-	TailHeartbeat = 15 * time.Second
-	// tailRecheck is how long a tail outlives the credentials that opened it.
-	tailRecheck = 400 * time.Millisecond
-)
+// TailHeartbeat is the longest that a Watcher lets a tail be silent.
+const TailHeartbeat = 15 * time.Second
 
 func (s *Server) tailRoutes() []route {
 	return []route{{method: http.MethodGet, path: tailPath, scope: model.ScopeEventsRead, handle: s.tailEvents}}
@@ -56,15 +51,13 @@ func (s *Server) tailEvents(r *request) error {
 		return nil // the client is gone: there is nobody to tell
 	}
 	defer out.end()
-	ctx, cancel := context.WithCancel(ctx)
-	var recheck sync.WaitGroup
-	recheck.Go(func() { s.watchCaller(ctx, cancel, r) })
-	defer recheck.Wait()
-	defer cancel()
+	ctx, stop := r.whileAllowed(ctx)
+	defer stop()
 	err = watcher.Tail(ctx, r.caller.account, f, func(b event.TailBatch) error {
 		// INV api-tail-ends: what comes after the end of a tail is not sent, even if the
 		// watcher has not noticed yet.
-		if err := ctx.Err(); err != nil {
+		if err := cmp.Or(ctx.Err(), r.recheck()); err != nil {
+			stop()
 			return err
 		}
 		return out.batch(b)
@@ -86,29 +79,6 @@ func (r *request) tailFilter() (event.TailFilter, error) {
 	}
 	checkCatalogue(f.Channel, f.Name, "", &p.v)
 	return f, p.err()
-}
-
-// watchCaller ends a tail of an account soon after its caller would not be let in
-// any more.
-func (s *Server) watchCaller(ctx context.Context, end context.CancelFunc, r *request) {
-	t := time.NewTicker(tailRecheck)
-	defer t.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-t.C:
-		}
-		// A copy: the handler reads the caller meanwhile.
-		again := request{s: s, http: r.http, route: r.route, id: r.id, query: r.query, caller: caller{remote: r.caller.remote}}
-		err := s.identify(&again)
-		code := model.CodeOf(err)
-		refused := code == model.CodeUnauthorized || code == model.CodeForbidden // who cannot be checked right now stays
-		if refused || code == model.CodeInvalid || err == nil && again.caller.account != r.caller.account {
-			end()
-			return
-		}
-	}
 }
 
 // tailWriter writes the stream of a tail.
