@@ -23,8 +23,7 @@ type caller struct {
 	switchedFrom string
 	// keyID or username says which credentials were used.
 	keyID, username string
-	// requestRate is that of the key; 0: the node's.
-	requestRate int
+	rate            allowance
 	// passwordHash is set when a password was used: the stored one that it fits.
 	passwordHash string
 	// claims is set when a session or bearer token was used.
@@ -201,11 +200,13 @@ func (a *authenticator) byKey(ctx context.Context, key string, remote netip.Addr
 }
 
 func keyCaller(k model.Key) caller {
-	return caller{account: k.Account, actor: model.Actor{Name: "key:" + k.ID}, scopes: k.Scopes, keyID: k.ID, requestRate: k.RequestRate}
+	name := "key:" + k.ID
+	return caller{account: k.Account, actor: model.Actor{Name: name}, scopes: k.Scopes, keyID: k.ID, rate: allowance{k.Rate(), name}}
 }
 
 func userCaller(u model.User) caller {
-	return caller{account: u.Account, actor: model.Actor{Name: "user:" + u.Username}, scopes: u.Scopes, username: u.Username}
+	name := "user:" + u.Username
+	return caller{account: u.Account, actor: model.Actor{Name: name}, scopes: u.Scopes, username: u.Username, rate: allowance{u.Rate(), name}}
 }
 
 func (s *Server) byBasic(r *request, cred string) (caller, error) {

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"example.com/belfry/fsm/model"
@@ -77,7 +78,11 @@ func (f *fakeConfig) UpdateKey(_ context.Context, by model.Actor, account, id st
 		p.Name.ApplyTo(&k.Name)
 		p.Scopes.ApplyTo(&k.Scopes)
 		p.Disabled.ApplyTo(&k.Disabled)
+		granted := k.Rate().Granted
 		p.RequestRate.ApplyTo(&k.RequestRate)
+		if k.GrantedRate = &granted; p.RequestRate.Set && model.ScopeAdminAccounts.Allows(f.keys[strings.TrimPrefix(by.Name, "key:")].Scopes) {
+			k.GrantedRate = nil
+		}
 		if p.ExpiresMs.Set {
 			k.ExpiresAt = time.Time{}
 			if !p.ExpiresMs.Null {
@@ -90,6 +95,7 @@ func (f *fakeConfig) UpdateKey(_ context.Context, by model.Actor, account, id st
 		if expired := !before.ExpiresAt.IsZero() && !before.ExpiresAt.After(m.UpdatedAt); expired || k.Disabled && !before.Disabled {
 			k.TokensEnded = m.UpdatedIndex
 		}
+		k.History.Note(before, k.Reach(), m.UpdatedIndex)
 		k.UpdatedAt, k.UpdatedIndex = m.UpdatedAt, m.UpdatedIndex
 		f.keys[id] = k
 		return nil

@@ -26,7 +26,7 @@ func (s *Server) createKey(r *request) error {
 	var v model.Violations
 	checkName(&v, in.Name)
 	checkRequestRate(&v, in.RequestRate)
-	k := model.Key{Account: account, Name: in.Name, CIDRs: parseCIDRs(in.CIDRs, &v), Disabled: in.Disabled, RequestRate: in.RequestRate}
+	k := model.Key{Account: account, Name: in.Name, CIDRs: parseCIDRs(in.CIDRs, &v), Disabled: in.Disabled}
 	if in.ExpiresAt != nil {
 		k.ExpiresAt = s.expiry(&v, *in.ExpiresAt)
 	}
@@ -34,6 +34,9 @@ func (s *Server) createKey(r *request) error {
 		return err
 	}
 	if err := gives(by, nil, k.Reach()); err != nil {
+		return err
+	}
+	if k.RequestRate, err = r.newKeyRate(in.RequestRate); err != nil {
 		return err
 	}
 	var secret string
@@ -105,6 +108,9 @@ func (s *Server) updateKey(r *request) error {
 		return err
 	}
 	if err := gives(by, &before, after); err != nil {
+		return err
+	}
+	if err := r.mayChangeRate(k, in.RequestRate); err != nil {
 		return err
 	}
 	ctx, cancel, err := editCtx(r, func() (model.Key, error) { return s.keys().find(r) })

@@ -252,8 +252,8 @@ func TestToken_endsForGood(t *testing.T) {
 	}{
 		"disabled":          {key, `{"disabled":true}`, `{"disabled":false}`, 401},
 		"expired":           {key, "", `{"expiresAt":null}`, 401},
-		"fewer scopes":      {key, `{"scopes":["subscriptions:read"]}`, `{"scopes":["subscriptions:manage"]}`, 200},
-		"fewer addresses":   {key, `{"cidrs":["198.51.100.0/24"]}`, `{"cidrs":[]}`, 200},
+		"fewer scopes":      {key, `{"scopes":["subscriptions:read"]}`, `{"scopes":["subscriptions:manage"]}`, 401},
+		"fewer addresses":   {key, `{"cidrs":["198.51.100.0/24"]}`, `{"cidrs":[]}`, 401},
 		"account disabled":  {acme, `{"disabled":true}`, `{"disabled":false}`, 401},
 		"another name":      {key, `{"name":"shop"}`, `{"name":"till"}`, 200},
 		"more scopes":       {key, `{"scopes":["subscriptions:manage","events:read"]}`, `{}`, 200},

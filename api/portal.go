@@ -222,8 +222,12 @@ func (a *authenticator) byPortal(ctx context.Context, id string, cl *claims) (ca
 	if err != nil {
 		return caller{}, err
 	}
+	rate, err := a.portalAllowance(l)
+	if err != nil {
+		return caller{}, err
+	}
 	return caller{
-		account: l.Account, actor: model.Actor{Name: cl.Subject}, scopes: l.Scopes, claims: cl,
+		account: l.Account, actor: model.Actor{Name: cl.Subject}, scopes: l.Scopes, claims: cl, rate: rate,
 		portal: &portalOut{LinkID: id, AccountName: acct.Name, ProfileID: l.ProfileID, ReturnURL: l.ReturnURL},
 	}, nil
 }

@@ -32,7 +32,7 @@ func newRateLimits(l Limits, now func() time.Time) *rateLimits {
 
 // allow counts a request of the caller, and tells in h what is left.
 func (l *rateLimits) allow(h http.Header, c caller, certificates bool) error {
-	if wait := l.callers.countAt(h, c.actor.Name, c.requestRate); wait > 0 {
+	if wait := l.countCaller(h, c.rate); wait > 0 {
 		return tooMany(wait, "too many requests with these credentials")
 	}
 	if certificates {
