@@ -243,6 +243,7 @@ func (c DeleteAccount) apply(t *txn) (any, error) {
 	t.leave(a)
 	remove(t, accounts, &a)
 	t.putQuotas(a.ID, nil)
+	t.del(bCluster, key(kMismatches, a.ID))
 	if t.level() >= model.LevelTwo { // the next one may get its id
 		t.put(bCluster, kDeleted, be64(t.index))
 	}

@@ -91,6 +91,7 @@ const (
 	tagUsePortalLink       tag = 131
 	tagRevokePortalLink    tag = 132
 	tagRenewCertificate    tag = 175
+	tagCompareSecrets      tag = 185
 	tagTidyAuditLogs       tag = 190
 )
 
@@ -204,6 +205,8 @@ func decodeBody(t tag, body []byte) (Command, error) {
 		return decodeAs[UsePortalLink](body)
 	case tagRevokePortalLink:
 		return decodeAs[RevokePortalLink](body)
+	case tagCompareSecrets:
+		return decodeAs[CompareSecrets](body)
 	case tagTidyAuditLogs:
 		return decodeAs[TidyAuditLogs](body)
 	}

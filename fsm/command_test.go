@@ -77,6 +77,7 @@ func examples() []Command {
 		RevokeJoinToken{h, "j"},
 		SetEventGroups{h, 4, []model.Founder{{ServerID: "n1.0", Address: "n1:1"}}},
 		Together{h, []Step{{CreateSecurity{Security: sec}}, {DeleteProfile{Header{Seen: 7}, "a", "p"}}}},
+		CompareSecrets{h, "a", []Comparison{{"s", true}, {"t", false}}},
 		TidyAuditLogs{h, []string{"a"}, epoch},
 	}
 }

@@ -51,7 +51,10 @@ type WriterOptions struct {
 // Writer turns requests into commands: it stamps time and actor, seals
 // secrets, proposes and waits. Every method returns after the change is applied
 // on this node. It is safe for concurrent use.
-type Writer struct{ o WriterOptions }
+type Writer struct {
+	o     WriterOptions
+	asked lastAsked
+}
 
 // NewWriter makes a Writer. It panics when a required option is missing, which
 // is a programming error.

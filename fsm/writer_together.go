@@ -22,6 +22,9 @@ func (w *Writer) Together(ctx context.Context, by model.Actor, changes []model.O
 	if err := w.AllowsLevelTwo(); err != nil {
 		return nil, err
 	}
+	if err := w.mayCompare(ctx, by, changes); err != nil {
+		return nil, err
+	}
 	var steps []preparedStep
 	for _, c := range changes {
 		s, err := w.prepare(ctx, c)

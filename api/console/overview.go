@@ -118,7 +118,7 @@ func showOverview(v *visit) (*answer, error) {
 		p, err := v.api.Audit(v.ctx(), v.caller.AccountID, client.Read{Size: model.MaxPageSize})
 		if o.missing("the audit log", err) {
 			for _, r := range p.Results {
-				if r.Action != "account.view" && len(o.Recent) < recentMost { // a look is no change
+				if r.Action != "account.view" && r.Action != "security.mismatch" && len(o.Recent) < recentMost { // those are no changes
 					o.Recent = append(o.Recent, newAuditRow(r))
 				}
 			}

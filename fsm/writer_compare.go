@@ -1,0 +1,137 @@
+package fsm
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"go.etcd.io/bbolt"
+
+	"example.com/belfry/fsm/model"
+)
+
+// maxAsked is for how many pairs of actor and setting a node remembers the last comparison.
+const maxAsked = 20_000
+
+// mayCompare returns nil once the actor may learn which secrets of the changes are the stored
+// ones: the outcomes of Together tell that, and so do its refusals. CodeLimit: too many have
+// differed lately. The changes are of one account.
+//
+// Matches go through the log too: a right guess among many parallel ones would otherwise be the
+// one that is not refused.
+func (w *Writer) mayCompare(ctx context.Context, by model.Actor, changes []model.ObjectChange) error {
+	if limited, err := w.o.Store.limitsComparisons(by); !limited {
+		return err
+	}
+	c := CompareSecrets{Header: w.head(by)}
+	fresh := map[question]fingerprint{}
+	for _, change := range changes {
+		if change.SecurityPatch == nil {
+			continue
+		}
+		given, differs, err := w.compare(change)
+		if err != nil {
+			return inside(change.At, err)
+		}
+		if q := (question{by.Name, change.Account, change.ID}); given != (fingerprint{}) && !w.asked.repeats(q, given) {
+			fresh[q] = given
+			c.Account, c.Settings = change.Account, append(c.Settings, Comparison{change.ID, differs})
+		}
+	}
+	if len(fresh) == 0 {
+		return nil
+	}
+	err := w.propose(ctx, c, nil)
+	if model.CodeOf(err) == model.CodeUnknownOutcome { // of the count: the changes were not proposed
+		return &model.Error{Code: model.CodeUnavailable, Message: "the secrets cannot be compared without a quorum, and nothing was changed: try again", RetryAfter: 1}
+	}
+	if err == nil {
+		w.asked.remember(fresh)
+	}
+	return err
+}
+
+// fingerprint stands for the secrets that a change gives for stored ones; zero: it gives none.
+type fingerprint [sha256.Size]byte
+
+// compare reports whether a secret of a change would replace another one.
+func (w *Writer) compare(c model.ObjectChange) (given fingerprint, differs bool, _ error) {
+	old, err := w.o.Store.Security(c.Account, c.ID)
+	if err != nil {
+		return given, false, err
+	}
+	secrets := maps.Clone(c.SecurityPatch.Clear)
+	maps.DeleteFunc(secrets, func(f model.SecretField, x model.Opt[model.Secret]) bool {
+		_, stored := old.Secrets[f]
+		return !stored || !x.Set || x.Null
+	})
+	if len(secrets) == 0 {
+		return given, false, nil
+	}
+	h := sha256.New()
+	for _, f := range slices.Sorted(maps.Keys(secrets)) {
+		fmt.Fprintf(h, "%q%q", f, secrets[f].Value.Reveal())
+	}
+	if secrets, err = w.unspent(old, secrets); err != nil {
+		return given, false, err
+	}
+	same, err := w.stored(old, secrets)
+	return fingerprint(h.Sum(nil)), len(same) < len(secrets), err
+}
+
+// limitsComparisons is false for actors that may see the secrets anyway, and below feature level three.
+func (s *Store) limitsComparisons(by model.Actor) (limited bool, err error) {
+	err = s.view(func(tx *bbolt.Tx) error {
+		t := txn{tx: tx, head: Header{By: by}}
+		limited = t.level() >= model.LevelThree && !t.mayReveal()
+		if id, ok := strings.CutPrefix(by.Name, actorPortal); ok && limited {
+			l, _ := portalLink(tx, id)
+			limited = !model.ScopeSecurityReveal.Allows(l.Scopes)
+		}
+		return nil
+	})
+	return limited, err
+}
+
+// question is an actor's comparison with the secrets of a setting.
+type question struct{ actor, account, setting string }
+
+// lastAsked has the last comparison that each actor was allowed for each setting. Repeating it
+// tells nothing new, so it is not counted or refused: the guesses of others do not stop a job
+// that plans the same file again and again. The zero value is ready to use.
+type lastAsked struct {
+	mu         sync.Mutex
+	young, old map[question]fingerprint // when young is half full, old is forgotten
+}
+
+// repeats reports whether given is what was asked last. If not, that is forgotten.
+func (a *lastAsked) repeats(q question, given fingerprint) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	same := a.young[q] == given || a.old[q] == given
+	delete(a.young, q)
+	delete(a.old, q)
+	if same {
+		a.put(q, given)
+	}
+	return same
+}
+
+func (a *lastAsked) remember(all map[question]fingerprint) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for q, given := range all {
+		a.put(q, given)
+	}
+}
+
+func (a *lastAsked) put(q question, given fingerprint) {
+	if a.young == nil || len(a.young) >= maxAsked/2 {
+		a.old, a.young = a.young, map[question]fingerprint{}
+	}
+	a.young[q] = given
+}
