@@ -1,0 +1,79 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"example.com/belfry/api/client"
+)
+
+func testCommand(o *Options) *cobra.Command {
+	r := &remote{}
+	cmd := &cobra.Command{
+		Use: "test", Short: "Test a client certificate with a webhook", Args: noCommand,
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	r.register(cmd.PersistentFlags())
+	cmd.AddCommand(testCertificateCommand(o, r))
+	return cmd
+}
+
+func testCertificateCommand(o *Options, r *remote) *cobra.Command {
+	k := kindByName("certificate")
+	cmd := &cobra.Command{
+		Use: "certificate ID", Aliases: k.aliases, Short: "Say whether deliveries with a certificate would get through to a webhook",
+		Long: "The node connects as for a delivery and sends an OPTIONS request without credentials. No event is sent.\n" +
+			"The exit code is 1 if the test fails.",
+		Example: "  belfry test certificate shop-client --profile shop\n  belfry test certificate shop-client --webhook https://hooks.shop.example/belfry",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) != 1 {
+				return usage("%q takes the id of one certificate, got %d arguments", cmd.CommandPath(), len(args))
+			}
+			return nil
+		},
+		ValidArgsFunction: completeIDs(o, r, k),
+	}
+	webhook := cmd.Flags().String("webhook", "", "`URL` to test (default: that of --profile)")
+	profile := cmd.Flags().String("profile", "", "`ID` of the profile whose authorities, TLS versions and timeouts are used (default: the profiles with the URL)")
+	_ = cmd.RegisterFlagCompletionFunc("profile", completeIDs(o, r, kindByName("profile"))) // the flag exists
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *webhook == "" && *profile == "" {
+			return usage("name what to test the certificate with: --profile ID or --webhook URL")
+		}
+		c, err := r.client(o)
+		if err != nil {
+			return err
+		}
+		if *webhook == "" {
+			p, err := c.Profile(cmd.Context(), *profile, client.Read{})
+			if err != nil {
+				return err
+			}
+			if p.Pulls() || p.Webhook == nil {
+				return usage("the profile %s has no webhook: name one with --webhook URL", *profile)
+			}
+			*webhook = p.Webhook.NotifyURL
+		}
+		res, err := c.TestConnectionFor(cmd.Context(), args[0], *webhook, *profile)
+		if err != nil {
+			return err
+		}
+		err = r.print(o, res, func(w *tabwriter.Writer) {
+			fmt.Fprintln(w, harmless(res.Result+": "+res.WebhookURL))
+			for _, reason := range res.FailReasons {
+				fmt.Fprintln(w, "  "+harmless(reason))
+			}
+			if res.Hint != "" {
+				fmt.Fprintln(w, harmless(res.Hint))
+			}
+		})
+		if err == nil && res.Result != "SUCCESS" {
+			return errors.New("the connection test failed")
+		}
+		return err
+	}
+	return cmd
+}
