@@ -55,10 +55,6 @@ const (
 	headerAccount   = "Belfry-Account"
 )
 
-// beyondAccount are the paths that have their account in them, or are about none. The API refuses
-// another one in headerAccount.
-var beyondAccount = []string{"/accounts/1/accounts", "/accounts/1/quotas", "/cluster/", "/auth/1/password"}
-
 // streams are the values of Accept that ask for an answer of no known length.
 var streams = []string{"text/event-stream", string(client.CSV), string(client.NDJSON), client.BackupForm}
 
@@ -138,7 +134,7 @@ func (d *direct) incoming(req *http.Request, stale bool) *http.Request {
 	}
 	in.RequestURI, in.RemoteAddr = in.URL.RequestURI(), d.remote
 	in.Header.Set("User-Agent", d.agent)
-	if d.account != "" && in.Header.Get(headerAccount) == "" && !slices.ContainsFunc(beyondAccount, func(p string) bool { return strings.HasPrefix(in.URL.Path, p) }) {
+	if d.account != "" && in.Header.Get(headerAccount) == "" && !beyondAccount(in, d.account) {
 		in.Header.Set(headerAccount, d.account)
 	}
 	if in.Body == nil {

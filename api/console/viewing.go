@@ -3,8 +3,10 @@ package console
 import (
 	"cmp"
 	"html"
+	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 
 	"example.com/belfry/fsm/model"
@@ -17,7 +19,7 @@ const accountParam = "account"
 // identify asks the API who the caller is, in the account that the address names.
 // All later calls of the visit are made in that account.
 func (v *visit) identify() (err error) {
-	v.direct.account = strings.TrimSpace(v.query(accountParam))
+	v.direct.account = strings.TrimSpace(cmp.Or(v.query(accountParam), v.query("accountId"))) // the latter as in the API
 	if v.caller, err = v.api.Session(v.ctx()); err == nil || v.direct.account == "" {
 		return err
 	}
@@ -29,6 +31,18 @@ func (v *visit) identify() (err error) {
 	v.direct.account = ""
 	v.caller, err = v.api.Session(v.ctx())
 	return cmp.Or(err, refusal)
+}
+
+// beyondAccount reports whether a call has another account in its path, or changes what belongs
+// to none. The API would refuse it with the viewed account in headerAccount.
+func beyondAccount(req *http.Request, viewed string) bool {
+	const accounts = "/accounts/1/accounts"
+	path := req.URL.Path
+	if rest, ok := strings.CutPrefix(path, accounts+"/"); ok {
+		id, _, _ := strings.Cut(rest, "/")
+		return id != viewed
+	}
+	return req.Method != http.MethodGet && (strings.HasPrefix(path, "/cluster/") || slices.Contains([]string{accounts, "/accounts/1/quotas", "/auth/1/password"}, path))
 }
 
 // viewing reports whether the caller has opened another account than their own.

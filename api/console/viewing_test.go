@@ -2,6 +2,7 @@ package console
 
 import (
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
@@ -28,7 +29,7 @@ func TestViewing_everyScreen(t *testing.T) {
 		}
 		api.caller.AccountID = "operator"
 		c := newConsole(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Path != "/readyz" && r.Header.Get(headerAccount) == "" {
+			if r.URL.Path != "/readyz" && r.Header.Get(headerAccount) == "" && !strings.HasPrefix(r.URL.Path, "/accounts/1/accounts/") { // which names one
 				t.Errorf("%s calls %s in the caller's own account", f.path, r.URL)
 			}
 			api.ServeHTTP(w, r)
@@ -65,6 +66,27 @@ func leavesAccount(n *html.Node) string {
 		return "does not have exactly one field for the account"
 	}
 	return ""
+}
+
+// The viewed account is named in every call that takes it, and in no other.
+func TestViewing_namesOneAccount(t *testing.T) {
+	t.Parallel()
+	for call, want := range map[string]string{
+		"DELETE /subscriptions/1/profiles/p": "acme", "POST /events/1/events": "acme", "POST /accounts/1/accounts/acme/keys": "acme",
+		"PUT /accounts/1/accounts/bank": "", "GET /accounts/1/accounts/acme2/quotas": "", "POST /accounts/1/accounts": "", "PUT /accounts/1/quotas": "",
+		"POST /cluster/1/nodes/n1/drain": "", "PUT /auth/1/password": "",
+	} {
+		method, path, _ := strings.Cut(call, " ")
+		in := (&direct{account: "acme"}).incoming(httptest.NewRequestWithContext(t.Context(), method, path, nil), false)
+		if got := in.Header.Get(headerAccount); got != want {
+			t.Errorf("%s names %q, want %q", call, got, want)
+		}
+	}
+	api := newFakeAPI()
+	api.caller.AccountID = "operator"
+	if body := get(t, newConsole(t, api), "/profiles?accountId=acme").Body.String(); !strings.Contains(body, "Viewing <strong><bdi>ACME") {
+		t.Error("accountId in an address shows the caller's own account")
+	}
 }
 
 // INV console-form-of-account.
