@@ -42,7 +42,7 @@ type attempt struct {
 	rests    bool   // if it is a batch and refused, it waits for its next attempt
 	works    bool   // the receiver has accepted a request lately
 	down     bool   // or has failed too many in a row
-	reviewed uint64 // review.queue of the lane when the request was made
+	reviewed uint64 // that of the lane when the request was made
 
 	// The outcome.
 	unsent      bool // nothing was sent, and it does not count as an attempt
@@ -89,13 +89,14 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 	dest, prepared := d.prepare(a, dest)
 	// INV dispatch-lease-required: no attempt starts without a lease. It is
 	// checked again here, and once more in the call that writes the request.
-	if !prepared || ctx.Err() != nil || !d.leased() || !d.owns(a) {
+	permitted := func() bool { return d.leased() && !d.accountDisabled(first.Event.Account) }
+	if !prepared || ctx.Err() != nil || !permitted() || !d.owns(a) {
 		a.unsent = true
 		return
 	}
 	var refused atomic.Bool
 	a.request.permit = func() bool {
-		ok := d.leased()
+		ok := permitted()
 		refused.Store(!ok)
 		return ok
 	}
@@ -104,7 +105,7 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 	}
 	res := d.try(ctx, dest, err, &a.request, nil)
 	if refused.Load() {
-		a.unsent = true // the lease expired before there was a connection
+		a.unsent = true // the lease expired, or the account was disabled, before there was a connection
 		return
 	}
 	if ctx.Err() != nil && res.StatusCode == 0 && res.Class != webhook.ClassOK {
@@ -357,7 +358,7 @@ func (d *Dispatcher) record(a *attempt, dest *webhook.Destination, res webhook.R
 		sent = sentWith
 		d.showTail(o, s.Status, &seen)
 	}
-	if f := d.opts.Figures; f != nil {
+	if f := d.opts.Figures; f != nil && !d.replaced(a) {
 		first := &a.request.deliveries[0]
 		f.Attempt(first.Event.Account, first.Target.ProfileID, string(res.Class), res.Duration)
 		f.Deliveries(first.Event.Account, first.Target.ProfileID, a.settlements[0].Status, len(a.settlements))

@@ -54,8 +54,7 @@ type check struct {
 //
 //nolint:gochecknoglobals // a constant table
 var checks = []check{
-	{"pending deliveries still wanted", checkPendingWanted},
-	{"profile enabled and not paused", checkProfile},
+	{"account and profile enabled, and not paused", checkProfile},
 	{"profile pushes", checkPulled},
 	{"receiver takes requests", checkReceiver},
 	{"window", checkWindow},
@@ -69,20 +68,11 @@ var checks = []check{
 	{"rate limit", checkRateLimit},
 }
 
-// checkPendingWanted drops obsolete deliveries of a lane that will be blocked
-// for a while: they should not have to wait for the receiver.
-func checkPendingWanted(t *turn) decision {
-	_, paused := t.lane.paused(t.now)
-	//mutant:deleted-behind-a-wait
-	if paused || t.lane.review.recreated {
-		return decision{again: t.dropPending(t.lane, t.now)}
-	}
-	return ready
-}
-
 func checkProfile(t *turn) decision {
 	a := decision{until: t.now.Add(holdRecheck), long: true}
 	switch t.lane.settings.state {
+	case accountDisabled:
+		a.reason = event.BlockedAccountDisabled
 	case profileDisabled:
 		a.reason = event.BlockedDisabled
 	case profilePaused:
@@ -150,13 +140,16 @@ func checkDue(t *turn) decision {
 func checkWanted(t *turn) decision {
 	l := t.lane
 	index := l.settings.index
-	if l.review.queue == index && index != 0 {
+	if l.reviewed == index && index != 0 {
 		return ready
 	}
 	if slices.ContainsFunc(l.queue, func(d outbox.Delivery) bool { return d.ConfigIndex > index }) {
 		return decision{reason: event.BlockedConfigOld, until: t.now.Add(behindRecheck)}
 	}
-	l.review.queue = index
+	if t.historyCrowded() && slices.ContainsFunc(l.queue, func(d outbox.Delivery) bool { return t.orphaned(l, &d) != "" }) {
+		return decision{reason: event.BlockedNoSlot, until: t.now.Add(siftRecheck)}
+	}
+	l.reviewed = index
 	return decision{again: t.dropQueued(l, t.now)}
 }
 

@@ -217,6 +217,8 @@ type Dispatcher struct {
 	report  *report.Log
 	running context.Context // of Run: transforms that wait do not hold up a shutdown
 
+	deletions deletions
+
 	wake    chan struct{} // the config changed
 	asks    chan func(*scheduler)
 	claimed chan claim
@@ -257,9 +259,25 @@ func NewDispatcher(o DispatcherOptions) (*Dispatcher, error) {
 	}, nil
 }
 
-// ConfigChanged makes blocked lanes check the config again. It never blocks, so
-// an observer may call it on the apply goroutine.
+// ConfigChanged makes lanes check the config again, in which anything may have been
+// deleted. It never blocks, so an observer may call it on the apply goroutine.
 func (d *Dispatcher) ConfigChanged() {
+	d.deletions.add("")
+	d.wakeUp()
+}
+
+// Committed is ConfigChanged for known changes. Pending deliveries are read only if a
+// subscription or profile of their account, or the account, is deleted.
+func (d *Dispatcher) Committed(ch model.ChangeSet) {
+	for _, c := range ch.Changes {
+		if c.Deleted && (c.Entity == model.EntitySubscription || c.Entity == model.EntityProfile || c.Entity == model.EntityAccount) {
+			d.deletions.add(c.Account)
+		}
+	}
+	d.wakeUp()
+}
+
+func (d *Dispatcher) wakeUp() {
 	select {
 	case d.wake <- struct{}{}:
 	default:
@@ -308,7 +326,9 @@ func (d *Dispatcher) addPending(rec *event.Record, o *outbox.Delivery) {
 	view.Status, view.NextAttemptAt = o.Status, nil
 	switch {
 	case o.Status != event.StatusDead:
-		view.Reason = d.Orphaned(o)
+		if view.Reason = d.Orphaned(o); view.Reason == "" {
+			view.WaitReason = d.waitReason(o)
+		}
 	case o.Failure.Outcome == outcomeExpired, o.Failure.Outcome == outbox.OutcomeOverflow, o.Failure.Outcome == outbox.OutcomeDisabled:
 		view.Reason = o.Failure.Error
 	}

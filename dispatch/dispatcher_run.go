@@ -26,7 +26,7 @@ func (d *Dispatcher) Run(ctx context.Context) error {
 	defer timer.Stop()
 	s.reassign(ctx)
 	for ctx.Err() == nil {
-		if wait := s.schedule(); wait >= 0 {
+		if wait := sooner(s.siftStep(), s.schedule()); wait >= 0 {
 			timer.Reset(wait)
 		} else {
 			timer.Stop()
@@ -56,6 +56,14 @@ func (d *Dispatcher) Run(ctx context.Context) error {
 	}
 	s.drain(cancelSend, cancelSettle)
 	return nil
+}
+
+// sooner is the shorter of two waits, of which a negative one has no end.
+func sooner(a, b time.Duration) time.Duration {
+	if a < 0 || b < 0 {
+		return max(a, b)
+	}
+	return min(a, b)
 }
 
 // drain shuts down in order: requests, then settlements, then ownership.
@@ -170,8 +178,11 @@ func (s *scheduler) own(c claim) {
 		return
 	}
 	o.claimed = o.claimed.With(c.group)
-	for _, k := range s.d.opts.Groups.Store(c.group).Watch(c.partition) {
+	store := s.d.opts.Groups.Store(c.group)
+	store.Doubt(s.d.opts.Subscriptions.ConfigIndex())
+	for _, k := range store.Watch(c.partition) {
 		l := s.lane(k)
+		s.sift(l, false) // what was deleted before this node took over is not known
 		if c.inherited {
 			l.previous.unknown = l.previous.unknown.With(c.group)
 		}

@@ -26,7 +26,7 @@ func (s *scheduler) finish(a *attempt) {
 			s.readConfig(l, s.d.opts.Now())
 		}
 		//mutant:late-answer-holds-url
-		if !a.superseded() {
+		if !a.superseded() && l.settings.state != profileDeleted {
 			s.learn(a)
 			l.receiver.pause.extend(a.pause)
 			if a.pause.unauthorized {

@@ -57,12 +57,15 @@ func (d *Dispatcher) EndIncident(ctx context.Context, account, profileID string)
 // describe returns the state of a destination that has a lane or is failing.
 func (s *scheduler) describe(k outbox.LaneKey, now time.Time) (st event.DestinationState, ok bool) {
 	l, out := s.lanes[k], s.health.failing[k]
-	if out.failed > 0 {
-		current := &lane{key: k} // an idle lane is forgotten, and a waiting one may have old settings
-		s.d.readSettings(current)
-		if ok = current.settings.state != profileDeleted && out.of(current.settings.url, current.settings.created); ok && l == nil {
-			l = current
-		}
+	if l == nil && out.failed == 0 {
+		return st, false
+	}
+	current := &lane{key: k} // an idle lane is forgotten, and a waiting one may have old settings
+	if s.d.readSettings(current); current.settings.state == profileDeleted {
+		return st, false
+	}
+	if ok = out.of(current.settings.url, current.settings.created); ok && l == nil {
+		l = current
 	}
 	if l == nil {
 		return st, false
@@ -80,7 +83,7 @@ func (l *lane) state(now time.Time) event.DestinationState {
 	b, p := &l.receiver.breaker, &l.receiver.pause
 	st := event.DestinationState{
 		Partition: l.key.Partition, Breaker: event.BreakerClosed, Failed: b.inRow, Unanswered: b.mute,
-		Gone: p.gone, Disabled: l.settings.state == profileDisabled, Paused: l.settings.profile.Paused, Window: l.room(), WindowSize: l.settings.profile.WindowSize,
+		Gone: p.gone, Disabled: l.settings.state == profileDisabled || l.settings.profile.Disabled, Paused: l.settings.profile.Paused, Window: l.room(), WindowSize: l.settings.profile.WindowSize,
 		InFlight: l.inFlight, Queued: len(l.queue), RateLimit: l.settings.profile.RateLimit, Throttled: l.tokenWait(now) > 0,
 		Blocked: l.blocked.view(),
 	}

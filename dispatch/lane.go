@@ -37,7 +37,8 @@ type lane struct {
 	settings settings      // of the profile
 	receiver receiver      // what is known of the webhook
 	limiter  *rate.Limiter // nil: the profile has no rate limit
-	review   review        // of pending deliveries against the config
+	reviewed uint64        // config index that the queue was checked against; 0: check again
+	sifted   *sifted       // nil: it has not been read for obsolete deliveries
 	recovery recovery      // of scheduled retries
 	previous previousOwner // of the partition
 	pulled   pulled        // if the receiver polls

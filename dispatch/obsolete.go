@@ -1,14 +1,10 @@
 package dispatch
 
 import (
-	"slices"
 	"time"
-
-	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
@@ -25,22 +21,10 @@ const (
 	// lookPause is the minimum time between two checks of the config by paused
 	// lanes: there may be many lanes, and many changes.
 	lookPause = time.Second
-	// maxPendingReview is how many pending deliveries of a blocked lane are
+	// maxPendingReview is how many pending deliveries of a pull profile are
 	// checked at a time.
 	maxPendingReview = 256
-	// farOff is later than any delivery can be due.
-	farOff = 10 * 365 * 24 * time.Hour
 )
-
-// review is how far the deliveries of a lane have been checked against the
-// config.
-type review struct {
-	queue   uint64 // config index for the queue; 0: check again
-	pending uint64 // config index for the outbox, while the lane is blocked
-	// recreated: the profile was replaced by another with the same id, and
-	// deliveries for the earlier one may be pending.
-	recreated bool
-}
 
 // meant reports whether an object created at a config index is the one that a
 // delivery was matched with, not a later one with the same id.
@@ -60,6 +44,14 @@ func (s *scheduler) orphaned(l *lane, o *outbox.Delivery) string {
 		return orphanRecreated
 	}
 	return s.d.unsubscribed(o)
+}
+
+// obsolete is orphaned for a delivery that may be newer than this node's config.
+func (s *scheduler) obsolete(l *lane, o *outbox.Delivery) string {
+	if o.ConfigIndex > l.settings.index {
+		return ""
+	}
+	return s.orphaned(l, o)
 }
 
 func (d *Dispatcher) unsubscribed(o *outbox.Delivery) string {
@@ -112,12 +104,6 @@ func (d *Dispatcher) alive(account, channel string, ids []string, matchedAt uint
 	return d.opts.Subscriptions.Alive(account, channel, ids)
 }
 
-// accountGone reports whether an account is known to be gone.
-func (d *Dispatcher) accountGone(account string) bool {
-	r, ok := d.opts.Resolver.(AccountResolver)
-	return ok && model.CodeOf(r.Account(account)) == model.CodeNotFound
-}
-
 // tellGone reports that the webhook of a profile answered 410.
 func (d *Dispatcher) tellGone(account, profileID string, createdIndex uint64, url string) {
 	if d.opts.OnGone != nil {
@@ -131,6 +117,16 @@ func (d *Dispatcher) tellGone(account, profileID string, createdIndex uint64, ur
 	}
 }
 
+// replaced reports whether the profile of an attempt was deleted since that began, and another has its id.
+func (d *Dispatcher) replaced(a *attempt) bool {
+	if a.url == "" {
+		return false
+	}
+	first := &a.request.deliveries[0]
+	now, err := d.opts.Resolver.Resolve(first.Event.Account, first.Target.ProfileID)
+	return err == nil && now.CreatedIndex != a.created
+}
+
 // leftBehind reports whether the profile has ceased to deliver to the URL of an attempt since that began.
 func (d *Dispatcher) leftBehind(a *attempt) bool {
 	if a.url == "" {
@@ -139,54 +135,6 @@ func (d *Dispatcher) leftBehind(a *attempt) bool {
 	first := &a.request.deliveries[0]
 	p, err := d.opts.Resolver.Profile(first.Event.Account, first.Target.ProfileID)
 	return err == nil && p.CreatedIndex == a.created && (p.URL != a.url || p.Pulls())
-}
-
-// dropPending drops obsolete deliveries from the front of a blocked lane, once
-// for each config state, and reports whether there were any. It includes those
-// that wait for a retry, since the wait may be the receiver's own. The queue is
-// empty afterwards.
-//
-// It checks only the front, because a lane may have a large backlog and the
-// config changes often. The rest is dropped when its turn comes.
-func (s *scheduler) dropPending(l *lane, now time.Time) bool {
-	index := l.settings.index
-	if index == 0 || l.review.pending == index {
-		return false
-	}
-	s.returnQueue(l)
-	o := outbox.TakeOptions{Limit: maxPendingReview, MaxBytes: MaxBatchBytes, Order: l.settings.order}
-	b, err := s.take(l, now.Add(farOff), o)
-	if err != nil {
-		s.d.report.Tell(hclog.Error, report.Subject{What: outboxUnreadable}, 1, "error", err)
-		return false // checked when the wait is over
-	}
-	s.hold(l, b.Deliveries)
-	behind := slices.ContainsFunc(l.queue, func(d outbox.Delivery) bool { return d.ConfigIndex > index })
-	dropped := !behind && s.dropQueued(l, now)
-	l.review.recreated = dropped || behind
-	s.returnQueue(l)
-	//mutant:sifts-over-and-over
-	if !dropped && len(b.Deliveries) > 0 {
-		// Set this even if this node's config is behind: returning deliveries
-		// makes the lane ready, so it would be checked again at once,
-		// endlessly. A newer config has another index.
-		l.review.pending = index
-	}
-	return dropped
-}
-
-// reviewPending makes a paused lane check its pending deliveries again: some
-// returned to the outbox that were in flight or unsettled when the config
-// changed. l may be nil or forgotten.
-func (s *scheduler) reviewPending(l *lane, now time.Time) {
-	if l == nil || !s.live(l) {
-		return
-	}
-	//mutant:unsettled-never-sifted
-	if _, paused := l.paused(now); paused {
-		l.review.pending = 0
-		s.makeReady(l)
-	}
 }
 
 // dropQueued ends queued deliveries that are obsolete or too old, and reports

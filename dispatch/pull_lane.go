@@ -59,7 +59,7 @@ func checkPulled(t *turn) decision {
 	return decision{reason: event.BlockedAwaitingPoll}
 }
 
-// forgetWebhook drops what a lane has from the time when its profile pushed.
+// forgetWebhook drops what a lane has from the time when its profile pushed, or existed.
 func (s *scheduler) forgetWebhook(l *lane) {
 	s.returnQueue(l)
 	if l.receiver.breaker.open {
@@ -100,13 +100,13 @@ func (t *turn) sweep(group int) (next time.Time, _ error) {
 			ends = append(ends, t.d.expire([]outbox.Delivery{*o}, l.epoch, reasonUnconfirmed)...)
 		}
 	}
-	t.settlePulled(l, group, ends)
+	t.settleUntaken(l, group, ends)
 	return t.now.Add(groupRecheck), err // or when the settlements are answered
 }
 
-// settlePulled proposes the end of deliveries that were never taken. They count as held
+// settleUntaken proposes the end of deliveries that were never taken. They count as held
 // until the answer, so that nothing else ends or sends them meanwhile.
-func (s *scheduler) settlePulled(l *lane, group int, ends []outbox.Settlement) {
+func (s *scheduler) settleUntaken(l *lane, group int, ends []outbox.Settlement) {
 	if len(ends) == 0 {
 		return
 	}

@@ -115,7 +115,7 @@ func (c *concluding) propose(s *scheduler, group int, ds []outbox.Delivery) {
 			c.proposed = append(c.proposed, ds[i])
 		}
 	}
-	s.settlePulled(l, group, ends)
+	s.settleUntaken(l, group, ends)
 }
 
 // outcome describes the end of a delivery as that of an attempt.

@@ -50,7 +50,7 @@ func (p *Puller) Handlers() map[string]query.Handler {
 }
 
 // Poll returns the next events of a profile; none if q.Wait or ctx ends first.
-// CodeNotFound: there is no such profile. CodeConflict: it pushes, or is disabled.
+// CodeNotFound: there is no such profile. CodeConflict: it pushes, or it or its account is disabled.
 func (p *Puller) Poll(ctx context.Context, account, profileID string, q event.Poll) (event.PollPage, error) {
 	waiting, cancel := context.WithTimeout(ctx, q.Wait)
 	defer cancel()

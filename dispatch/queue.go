@@ -72,6 +72,9 @@ const laneLinger = 100 * time.Millisecond
 // limit is full, no failed batch is to be judged by what else was accepted, and its breaker is closed, or has been open for so long that
 // nobody seems to send there any more.
 func (s *scheduler) retire(l *lane, now time.Time) {
+	if l.sifted != nil && l.sifted.queued { // it is made ready afterwards
+		return
+	}
 	if l.limiter != nil && l.limiter.TokensAt(now) < float64(l.limiter.Burst()) {
 		s.wakeLane(l, now.Add(time.Second))
 		return
@@ -94,7 +97,7 @@ func (s *scheduler) retire(l *lane, now time.Time) {
 
 // hold queues deliveries taken from the outbox.
 func (s *scheduler) hold(l *lane, taken []outbox.Delivery) {
-	l.review.queue = 0
+	l.reviewed = 0
 	queue := taken[:0]
 	for _, d := range taken {
 		if _, known := s.have[d.ID]; known {

@@ -175,8 +175,8 @@ func (s *scheduler) putBack(a *attempt, members []outbox.Delivery) {
 	if len(l.queue) > 0 && l.queue[0].Group != a.request.group() {
 		s.returnQueue(l) // INV dispatch-queue-one-group
 	}
-	if l.review.queue != a.reviewed {
-		l.review.queue = 0
+	if l.reviewed != a.reviewed {
+		l.reviewed = 0
 	}
 	if len(l.queue) > 0 {
 		members = append(members, l.queue...)

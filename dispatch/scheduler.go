@@ -30,6 +30,7 @@ type scheduler struct {
 	held     pool // in deliveries
 	wakes    wakeHeap
 	health   health
+	sifter   sifter
 	queued   int // bytes of payload in the queues of all lanes
 	open     int // open breakers
 	// lookAt is when paused lanes may next check the config; lookLater: a check
@@ -167,6 +168,11 @@ func (s *scheduler) fresh() {
 				s.makeReady(s.lane(k))
 			}
 		}
+		for k := range store.Doubted() {
+			if o := s.owned[k.Partition]; o != nil && o.claimed.Has(g) {
+				s.sift(s.lane(k), false)
+			}
+		}
 		for k, u := range store.Urged() {
 			if l := s.lanes[k]; l != nil {
 				s.urge(l, u)
@@ -218,7 +224,6 @@ func (s *scheduler) offer(p *pool) {
 // answered handles the verdicts on settlements.
 func (s *scheduler) answered(g settledGroup) {
 	var back []string
-	now := s.d.opts.Now()
 	for i := range g.settlements {
 		id := g.settlements[i].DeliveryID
 		l := s.have[id]
@@ -234,7 +239,6 @@ func (s *scheduler) answered(g settledGroup) {
 		// not taken.
 		if g.verdicts[i] != outbox.Settled || !g.settlements[i].Status.Final() {
 			back = append(back, id)
-			s.reviewPending(l, now)
 		}
 		if l != nil && l.settings.profile.Pulls() {
 			s.pulledAnswered(l)
@@ -242,7 +246,7 @@ func (s *scheduler) answered(g settledGroup) {
 		if l != nil && g.settlements[i].Status == event.StatusRetrying {
 			s.noteRecorded(l, 1)
 		}
-		if l != nil && l.waits {
+		if l != nil && (l.waits || g.settlements[i].Status == event.StatusDropped) {
 			s.makeReady(l)
 		}
 	}

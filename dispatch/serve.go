@@ -80,7 +80,7 @@ func (s *scheduler) reserve(l *lane, q request) *attempt {
 	a := &attempt{
 		lane: l, epoch: l.epoch, request: q, retry: retry,
 		risky: l.receiver.breaker.failing() || retried(&q.deliveries[0]), large: q.size() > LargeRequest,
-		reviewed: l.review.queue, rests: s.d.opts.Now().Before(l.receiver.refusals.rest),
+		reviewed: l.reviewed, rests: s.d.opts.Now().Before(l.receiver.refusals.rest),
 		works: !l.receiver.breaker.probing() && l.receiver.refusals.works(s.d.opts.Now()), down: l.receiver.refusals.failed >= maxFailedRow,
 	}
 	l.inFlight++

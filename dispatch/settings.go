@@ -31,10 +31,11 @@ const (
 	profileDisabled
 	profilePaused
 	profileDeleted
+	accountDisabled // whatever its profile is, unless deleted
 )
 
 // triedLong reports whether the profile has been delivered to for as long as its policy keeps trying.
-// The time for which it was paused or disabled says nothing about its webhook.
+// The time for which it was paused, or it or its account disabled, says nothing about its webhook.
 func (s *settings) triedLong(now time.Time) bool {
 	return !s.profile.Halted() && overdue(s.profile.Retry, &outbox.Delivery{AcceptedAt: s.profile.ResumedAt}, now)
 }
@@ -51,8 +52,11 @@ var orders = map[model.Ordering]outbox.Order{
 // INV dispatch-pause-per-url: a Retry-After or an open breaker holds back only
 // requests to the URL where it was learned.
 func (s *scheduler) readConfig(l *lane, now time.Time) {
-	created, index := l.settings.created, l.settings.index
+	created, index, state := l.settings.created, l.settings.index, l.settings.state
 	if !s.d.readSettings(l) {
+		if l.settings.state == profileDeleted && state != profileDeleted {
+			s.forgetWebhook(l)
+		}
 		if l.receiver.pause.unauthorized && l.settings.index != index && s.d.setUpAnew(l) {
 			l.receiver.pause = pause{}
 			l.receiver.breaker.renew(now)
@@ -71,36 +75,47 @@ func (s *scheduler) readConfig(l *lane, now time.Time) {
 	if l.receiver.breaker.open {
 		s.breakers(-1)
 	}
-	l.receiver.breaker, l.review.recreated = breaker{}, true
+	l.receiver.breaker = breaker{}
 	delete(s.health.failing, l.key)
 }
 
 // setUpAnew reports whether the profile or the credentials have changed since the
 // receiver refused them.
 func (d *Dispatcher) setUpAnew(l *lane) bool {
-	profileID, _ := strings.CutPrefix(l.key.Destination, "p:")
-	dest, err := d.opts.Resolver.Resolve(l.key.Account, profileID)
+	dest, err := d.opts.Resolver.Resolve(l.key.Account, profileOf(l.key))
 	return err == nil && dest.Setup() != l.receiver.pause.setup
+}
+
+// profileOf is the profile of a lane; empty: it is that of a webhook.url given with events.
+func profileOf(k outbox.LaneKey) string {
+	if id, ok := strings.CutPrefix(k.Destination, "p:"); ok {
+		return id
+	}
+	return ""
+}
+
+// settingsOf reads the current settings of a destination.
+func (d *Dispatcher) settingsOf(k outbox.LaneKey) *settings {
+	l := &lane{key: k}
+	d.readSettings(l)
+	return &l.settings
 }
 
 // readSettings reads the settings only. It reports whether the URL or the
 // profile itself was replaced.
 func (d *Dispatcher) readSettings(l *lane) (moved bool) {
 	have := &l.settings
-	profileID, ok := strings.CutPrefix(l.key.Destination, "p:")
+	profileID := profileOf(l.key)
 	// Read this before the profile, which is then at least as new.
 	index := d.opts.Subscriptions.ConfigIndex()
 	if have.index == index && index != 0 {
 		return false
 	}
-	if !ok { // a webhook.url given with an event is valid while the account exists
-		have.profile, have.state, have.index = model.Profile{}.Effective(), profileActive, index
-		if d.accountGone(l.key.Account) {
-			have.state = profileDeleted
-		}
-		return false
+	var p model.Profile // a webhook.url given with an event has the defaults, while the account exists
+	account, err := d.readAccount(l.key.Account)
+	if err == nil && profileID != "" {
+		p, err = d.opts.Resolver.Profile(l.key.Account, profileID)
 	}
-	p, err := d.opts.Resolver.Profile(l.key.Account, profileID)
 	switch {
 	case model.CodeOf(err) == model.CodeNotFound:
 		have.profile, have.state = model.Profile{}.Effective(), profileDeleted
@@ -111,10 +126,16 @@ func (d *Dispatcher) readSettings(l *lane) (moved bool) {
 	default:
 		have.profile, have.state = p.Effective(), profileActive
 		have.profile.CACertificates = nil // the sender's, and large
-		if p.Disabled {
+		switch {
+		case account.Disabled:
+			have.state = accountDisabled
+		case p.Disabled:
 			have.state = profileDisabled
-		} else if p.Paused {
+		case p.Paused:
 			have.state = profilePaused
+		}
+		if at := enabledAt(&account); at.After(p.ResumedAt) {
+			have.profile.ResumedAt = at
 		}
 		if p.Pulls() {
 			have.profile.URL = "" // late answers from it say nothing
@@ -137,9 +158,10 @@ func (d *Dispatcher) readSettings(l *lane) (moved bool) {
 	return moved
 }
 
-// configChanged makes every lane with a disabled or paused profile, a paused receiver or only
+// configChanged makes every lane with a disabled account, a disabled or paused profile, a paused receiver or only
 // scheduled retries check the config again. The latter two do so at most once per lookPause.
 func (s *scheduler) configChanged() {
+	s.sifter.changed = true
 	now := s.d.opts.Now()
 	look := !now.Before(s.lookAt)
 	if look {
@@ -149,7 +171,7 @@ func (s *scheduler) configChanged() {
 		_, paused := l.paused(now)
 		paused = paused || l.settings.profile.Pulls() || l.blocked.reason == event.BlockedRetryLater // the URL or the delivery mode may have changed
 		switch {
-		case l.settings.state == profileDisabled, l.settings.state == profilePaused, l.receiver.pause.gone:
+		case l.settings.state == profileDisabled, l.settings.state == profilePaused, l.settings.state == accountDisabled, l.receiver.pause.gone:
 			if l.receiver.pause.gone { // 410; a Retry-After remains
 				l.receiver.pause = pause{}
 			}
@@ -161,7 +183,7 @@ func (s *scheduler) configChanged() {
 			s.makeReady(l)
 		case paused && !s.lookLater:
 			s.lookLater = true
-			time.AfterFunc(s.lookAt.Sub(now), s.d.ConfigChanged)
+			time.AfterFunc(s.lookAt.Sub(now), s.d.wakeUp)
 		}
 	}
 }

@@ -101,13 +101,12 @@ func TestDispatcher_retryAfterAndConfig(t *testing.T) {
 			w.d.ConfigChanged()
 		}, 0},
 		{"deleted and made anew", func(w *world) {
-			p := w.config.profiles["acme/p"]
 			w.config.edit(func() { delete(w.config.profiles, "acme/p") })
 			w.d.ConfigChanged()
 			pass(2 * time.Second)
-			w.config.edit(func() { w.config.profiles["acme/p"] = p })
+			w.recreate("p", rightURL)
 			w.accept("p", flatEvent(`{}`))
-		}, 1},
+		}, 0},
 		{"its subscription is deleted", func(w *world) { w.unsubscribe("sub-p") }, 0},
 		{"right after another change", func(w *world) {
 			w.profile("q", nil)

@@ -23,6 +23,9 @@ func (d *Dispatcher) Test(ctx context.Context, account, profileID, channel, name
 	if err != nil && model.CodeOf(err) == model.CodeNotFound {
 		return event.TestReport{}, model.Errorf(model.CodeNotFound, "there is no profile %q", profileID)
 	}
+	if d.accountDisabled(account) {
+		return event.TestReport{}, errAccountDisabled(account, "send a test event")
+	}
 	if dest != nil && dest.Pulled {
 		return event.TestReport{}, model.Errorf(model.CodeConflict, "the profile %q is polled, so there is no webhook to test: post an event and poll it", profileID)
 	}

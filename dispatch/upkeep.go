@@ -42,6 +42,8 @@ type UpkeepOptions struct {
 	Retention outbox.Retention
 	// EventIDs is how many settled event ids are remembered; 0: unchanged.
 	EventIDs int
+	// Disabled reports whether an account is, which makes its replay jobs wait. nil: none is.
+	Disabled func(account string) bool
 	Now      func() time.Time // the cluster's time; nil: time.Now
 	Logger   hclog.Logger     // nil: none
 }
@@ -131,6 +133,9 @@ func (u *Upkeep) look(ctx context.Context) error {
 		job := &jobs[i]
 		if job.Filter.Walks() {
 			continue // it needs the history of all nodes, see package query
+		}
+		if u.opts.Disabled != nil && u.opts.Disabled(job.Account) {
+			continue
 		}
 		id := job.Account + "/" + job.ID
 		l := u.rates[id]

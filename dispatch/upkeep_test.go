@@ -21,7 +21,9 @@ var testRetention = outbox.Retention{Age: 24 * time.Hour, Bytes: 1 << 30, Count:
 // lead runs the upkeep as the leader of a term; the result ends the term.
 func (w *world) lead(term uint64) (resign func()) {
 	w.t.Helper()
-	u, err := NewUpkeep(UpkeepOptions{Store: w.store, Proposer: w.group, Retention: testRetention})
+	u, err := NewUpkeep(UpkeepOptions{Store: w.store, Proposer: w.group, Retention: testRetention, Disabled: func(account string) bool {
+		return w.d != nil && w.d.accountDisabled(account)
+	}})
 	if err != nil {
 		w.t.Fatal(err)
 	}

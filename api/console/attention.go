@@ -100,6 +100,8 @@ func (v *visit) webhookRow(w event.WebhookHealth) attentionRow {
 	}
 	if w.Trouble == event.TroubleDisabled {
 		row.Since, row.Reason = w.DisabledAt, t.why
+	} else if w.AccountDisabled {
+		row.Reason = t.why
 	}
 	return row
 }

@@ -18,8 +18,12 @@ type destinationState struct {
 	Why string
 }
 
+const waitsForAccount = "Events wait until the account is enabled."
+
 // blockWords are the reasons why nothing is sent, for people.
 var blockWords = map[event.BlockReason]struct{ words, tone, why string }{
+	event.BlockedAccountDisabled: {"account disabled", "warn", waitsForAccount},
+
 	event.BlockedDisabled:     {"disabled", "warn", ""},
 	event.BlockedPaused:       {"paused", "warn", "Events wait until the profile is resumed."},
 	event.BlockedAwaitingPoll: {"awaiting poll", "info", "Events wait until the receiver polls and confirms them."},

@@ -203,6 +203,7 @@ func (h *healthView) addWaiting(read func() (client.EventList, error)) {
 func (h *healthView) addDead(read func() (client.DeadLetterList, error)) {
 	list, err := read()
 	if h.missing("the dead letters", err) {
-		h.Dead = list.DeadLetters
+		// Those of deleted subscriptions, or of an earlier profile with this id, say nothing about its health.
+		h.Dead = slices.DeleteFunc(list.DeadLetters, func(d client.DeadLetter) bool { return d.Unwanted != "" })
 	}
 }

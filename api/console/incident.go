@@ -35,6 +35,8 @@ type incident struct {
 	Next     *time.Time
 	Disabled bool
 	Paused   bool
+	// AccountDisabled is known only while something waits.
+	AccountDisabled bool
 }
 
 // incidents returns the cards of the profiles that are failing, in the given order.
@@ -115,6 +117,7 @@ func incidentOf(account string, d event.DestinationState) incident {
 	in := incident{
 		Account: account, ProfileID: d.ProfileID, Incident: *d.Incident, Quote: quoteOf(d.Incident.Response),
 		Remedy: remedyFor(*d.Incident), Waiting: d.Pending, Disabled: d.Disabled, Paused: d.Paused,
+		AccountDisabled: d.Blocked != nil && d.Blocked.Reason == event.BlockedAccountDisabled,
 	}
 	if in.StatusCode != 0 && in.ErrorClass == "status" {
 		in.Error = http.StatusText(in.StatusCode)

@@ -29,6 +29,8 @@ var troubleWords = map[event.Trouble]troubleWord{
 func wordsOf(w event.WebhookHealth) troubleWord {
 	t := troubleWords[w.Trouble]
 	switch {
+	case w.AccountDisabled && w.Trouble == event.TroublePaused:
+		t.word, t.why = "account disabled", waitsForAccount
 	case w.DisabledReason != "":
 		if t.tone, t.what, t.why = "bad", "Disabled automatically", sentence(w.DisabledReason)+"."; !w.DisabledAt.IsZero() { // else a version did it that keeps none
 			t.why += " Its events are kept as dead letters, to be replayed when it is enabled."
@@ -39,7 +41,7 @@ func wordsOf(w event.WebhookHealth) troubleWord {
 	return t
 }
 
-// stoppedByPerson reports whether somebody has paused or disabled a profile on purpose.
+// stoppedByPerson reports whether somebody has paused or disabled a profile, or its account, on purpose.
 func stoppedByPerson(w event.WebhookHealth) bool {
 	return w.Trouble == event.TroublePaused || w.Trouble == event.TroubleDisabled && w.DisabledReason == ""
 }

@@ -74,6 +74,7 @@ func TestVerdict_stopped(t *testing.T) {
 	for want, w := range map[string]event.WebhookHealth{
 		"answered 410 Gone. Its events are kept": {Trouble: event.TroubleDisabled, DisabledBy: "system", DisabledAt: now, DisabledReason: "the webhook answered 410 Gone"},
 		"New events are skipped":                 {Trouble: event.TroubleDisabled, DisabledBy: "user:ana", DisabledAt: now},
+		"until the account is enabled":           {Trouble: event.TroublePaused, AccountDisabled: true},
 		">paused<":                               {Trouble: event.TroublePaused},
 	} {
 		w.Account, w.ProfileID = "acme", "orders"

@@ -5,12 +5,6 @@ package mutant
 func foundInDispatch() []Mutant {
 	return []Mutant{
 		{
-			Name:    "sifts-over-and-over",
-			Bug:     "a lane that waits for its destination, and has deliveries newer than this node's config, is compared with that config in an endless loop",
-			Edits:   []Edit{{Part: "expr", New: "(!behind && $old)"}},
-			Killers: []Killer{unit("./dispatch", "TestDispatcher_siftsOnceWhileItsConfigIsBehind", `looks at the config again and again`)},
-		},
-		{
 			Name:    "unknown-not-repeated",
 			Bug:     "the publisher does not propose events again whose outcome is unknown, though the ids that the client gave them rule out duplicates",
 			Edits:   []Edit{{Part: "expr", New: never}},
@@ -37,7 +31,7 @@ func foundInDispatch() []Mutant {
 		{
 			Name:    "deleted-behind-a-wait",
 			Bug:     "deliveries of a deleted subscription stay pending while their destination waits for a Retry-After or its circuit breaker is open",
-			Edits:   []Edit{{Part: "expr", New: never}},
+			Edits:   []Edit{{New: "_ = l"}},
 			Killers: []Killer{unit("./dispatch", "TestDispatcher_retryAfterAndConfig", `its_subscription_is_deleted.*\n.*pending: got 50, want 0`)},
 		},
 		{

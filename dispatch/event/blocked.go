@@ -7,6 +7,8 @@ type BlockReason string
 
 // The reasons, in the order in which they are looked for.
 const (
+	BlockedAccountDisabled BlockReason = "account-disabled" // the account is
+
 	BlockedDisabled     BlockReason = "disabled"        // the profile is
 	BlockedPaused       BlockReason = "paused"          // the profile is
 	BlockedAwaitingPoll BlockReason = "awaiting-poll"   // the receiver has to poll and confirm
@@ -36,7 +38,7 @@ type Blocked struct {
 // BlockReasons lists them all.
 func BlockReasons() []BlockReason {
 	return []BlockReason{
-		BlockedDisabled, BlockedPaused, BlockedAwaitingPoll, BlockedGone, BlockedRetryAfter, BlockedUnauthorized, BlockedCircuitOpen, BlockedWindowFull, BlockedNoSlot,
+		BlockedAccountDisabled, BlockedDisabled, BlockedPaused, BlockedAwaitingPoll, BlockedGone, BlockedRetryAfter, BlockedUnauthorized, BlockedCircuitOpen, BlockedWindowFull, BlockedNoSlot,
 		BlockedRetryLater, BlockedOtherGroup, BlockedConfigOld, BlockedFirstTries, BlockedRateLimit, BlockedStorage,
 	}
 }

@@ -20,7 +20,7 @@ const (
 	TroubleFailing  Trouble = "FAILING"  // its last attempt failed
 	TroubleDegraded Trouble = "DEGRADED" // it accepts some deliveries; others wait for a retry or were given up
 	TroubleBacklog  Trouble = "BACKLOG"  // nothing failed, but deliveries have waited for BacklogAge
-	TroublePaused   Trouble = "PAUSED"   // the profile is; listed for as long as that lasts
+	TroublePaused   Trouble = "PAUSED"   // the profile is, or deliveries wait because the account is disabled; listed for as long as that lasts
 )
 
 // Health is what needs attention in one account, or in all.
@@ -59,6 +59,8 @@ type WebhookHealth struct {
 	Event        string    `json:"event,omitempty"`
 	// LastSuccessAt is zero if none is known of the last hour.
 	LastSuccessAt time.Time `json:"lastSuccessAt,omitzero"`
+	// AccountDisabled says that nothing is delivered before the account is enabled.
+	AccountDisabled bool `json:"accountDisabled,omitempty"`
 	// DisabledBy, DisabledAt and DisabledReason are those of a disabled profile. It has a reason
 	// if belfry disabled it; without one a person did, and its new events are skipped.
 	DisabledBy     string    `json:"disabledBy,omitempty"`

@@ -25,7 +25,10 @@ type Delivery struct {
 	Status          Status   `json:"status"`
 	// Reason is why the delivery ended, or will end, without another attempt: it is
 	// not wanted any more, waited too long, or its destination was full.
-	Reason        string     `json:"reason,omitempty"`
+	Reason string `json:"reason,omitempty"`
+	// WaitReason is why a pending delivery is not made, whatever NextAttemptAt says: its account is
+	// disabled, or its profile disabled or paused.
+	WaitReason    string     `json:"waitReason,omitempty"`
 	NextAttemptAt *time.Time `json:"nextAttemptAt,omitempty"`
 	Attempts      []Attempt  `json:"attempts"`
 	// FilterErrors says, by subscription id, why a filter could not decide and let the event pass.

@@ -57,7 +57,7 @@ func (t *Table) Halted(account string) iter.Seq2[string, string] {
 	}
 }
 
-// Switches is a number that changes when a profile of Halted does.
+// Switches is a number that changes when a profile of Halted does, when one is deleted, and with any account.
 func (t *Table) Switches() uint64 { return t.switches }
 
 // switched records whether a profile is disabled or paused. p is zero for one that was deleted.

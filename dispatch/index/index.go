@@ -66,6 +66,9 @@ func (x *Index) Committed(v model.View, ch model.ChangeSet) {
 			p, _ := v.Profile(c.Account, c.ID)
 			u.switched(c.Account, c.ID, &p)
 		}
+		if c.Entity == model.EntityAccount || c.Entity == model.EntityProfile && c.Deleted {
+			u.t.switches++
+		}
 	}
 	u.t.index = ch.Index
 	x.current.Store(&u.t)

@@ -112,6 +112,9 @@ func (st *state) join(r *row) {
 	l.all.push(r)
 	st.count(r, 1)
 	st.wakeAwaiting(l)
+	if st.watched[l.key.Partition] && r.matchedBefore(st.doubts.before) {
+		st.doubt(l)
+	}
 	if l.order == OrderKey && r.slot != 0 {
 		l.chain(r.slot).push(r)
 	}

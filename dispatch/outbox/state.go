@@ -183,6 +183,7 @@ type state struct {
 	watched   [model.Partitions]bool
 	freshList []*lane
 	urged     map[LaneKey]Urge
+	doubts    doubts
 	out       map[*row]struct{}           // rows with the flag taken
 	awaited   map[LaneKey][]chan struct{} // see Await
 }

@@ -421,11 +421,11 @@ func (s *Store) swap(next string) error {
 	s.dropFiles()
 	s.files = filesOf(st)
 	st.watched, st.dead.forgot, st.dead.cutAt = s.st.watched, s.st.dead.forgot, s.st.dead.cutAt
+	st.doubts.before = s.st.doubts.before
 	for p, on := range st.watched {
 		if on {
 			for _, l := range st.lanes[p] {
-				l.fresh = true
-				st.freshList = append(st.freshList, l)
+				st.doubt(l)
 			}
 		}
 	}

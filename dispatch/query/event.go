@@ -90,6 +90,9 @@ func mergeDelivery(dst *event.Delivery, src event.Delivery) {
 	if dst.Reason == "" && src.Status == dst.Status {
 		dst.Reason = src.Reason
 	}
+	if dst.WaitReason = cmp.Or(dst.WaitReason, src.WaitReason); dst.Status.Final() {
+		dst.WaitReason = ""
+	}
 	if dst.URL == "" {
 		dst.URL = src.URL
 	}

@@ -50,6 +50,9 @@ func (s *Service) Stats(ctx context.Context, account string, window time.Duratio
 		return st, err
 	}
 	addBacklog(&st, lanes)
+	st.Profiles = slices.DeleteFunc(st.Profiles, func(p event.ProfileStats) bool {
+		return s.deleted(stats.Webhook{Account: account, ProfileID: p.ProfileID})
+	})
 	return st, nil
 }
 

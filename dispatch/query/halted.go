@@ -51,12 +51,27 @@ func (s *Service) halted(account string) iter.Seq2[stats.Webhook, halt] {
 	}
 }
 
+// standing is what the config says of an account.
+type standing struct{ disabled, deleted bool }
+
+// account reads an account by its EventName.
+func (s *Service) account(name string) standing {
+	if s.o.Account == nil {
+		return standing{}
+	}
+	a, err := s.o.Account(model.AccountOf(name))
+	if model.CodeOf(err) == model.CodeNotFound || err == nil && a.EventName() != name {
+		return standing{deleted: true}
+	}
+	return standing{disabled: a.Disabled}
+}
+
 // keeps reports whether events are kept for profiles that belfry has disabled.
 func (s *Service) keeps() bool {
 	return s.o.Outbox == nil || s.o.Outbox.Store(0).Level() >= model.LevelThree
 }
 
-// switches changes when a profile is disabled, enabled, paused or resumed, which pages show at once.
+// switches changes when a profile is disabled, enabled, paused, resumed or deleted, and with an account, which pages show at once.
 func (s *Service) switches() uint64 {
 	if s.o.Index == nil {
 		return 0

@@ -63,3 +63,46 @@ func TestHealth_haltedProfiles(t *testing.T) {
 	set("shop", model.Profile{})
 	want("", 0, held, off)
 }
+
+// What is deleted leaves health before its deliveries are dropped, and a disabled account does not fail.
+func TestHealth_deletedAndDisabled(t *testing.T) {
+	t.Parallel()
+	c := newTwoNodes(t)
+	n, accounts, profileGone := c.peers["n1"], map[string]model.Account{}, ""
+	n.o.Index = index.New()
+	n.o.Account = func(id string) (model.Account, error) { a := accounts[id]; a.ID = id; return a, nil }
+	n.o.Profile = func(account, _ string) (p model.Profile, err error) {
+		if account == profileGone {
+			err = model.Errorf(model.CodeNotFound, "there is no such profile")
+		}
+		return p, err
+	}
+	for _, account := range []string{"down", "left", "namesake", "off"} {
+		c.pend(account, 0, 2)
+		n.o.Stats.Attempt(account, "p", "temporary", 0)
+	}
+	want := func(change model.Change, pending int, rows ...string) {
+		t.Helper()
+		n.o.Index.Committed(switchView{}, model.ChangeSet{Changes: []model.Change{change}})
+		h, err := n.Health("")
+		var got []string
+		for _, w := range h.Webhooks {
+			got = append(got, fmt.Sprint(w.Account, " ", w.Trouble, " ", w.AccountDisabled))
+		}
+		if err != nil || !slices.Equal(got, rows) || h.Pending != pending || h.Failing != len(rows)-1 {
+			t.Errorf("got %q, want %q: %+v, %v", got, rows, h, err)
+		}
+	}
+	accounts["off"] = model.Account{Disabled: true}
+	want(model.Change{Entity: model.EntityAccount}, 8, "down FAILING false", "left FAILING false", "namesake FAILING false", "off PAUSED true")
+	accounts["namesake"] = model.Account{Generation: 7}
+	want(model.Change{Entity: model.EntityAccount}, 6, "down FAILING false", "left FAILING false", "off PAUSED true")
+	profileGone = "left"
+	want(model.Change{Entity: model.EntityProfile, Deleted: true}, 4, "down FAILING false", "off PAUSED true")
+	if st, err := n.Stats(t.Context(), "left", time.Hour); err != nil || len(st.Profiles) > 0 {
+		t.Errorf("the figures list %+v, %v", st.Profiles, err)
+	}
+	if _, err := n.Retry(t.Context(), "off", "p"); model.CodeOf(err) != model.CodeConflict {
+		t.Errorf("try now: %v", err)
+	}
+}

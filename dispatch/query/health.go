@@ -52,10 +52,17 @@ func (s *Service) Health(account string) (event.Health, error) {
 func (s *Service) health(account string) (event.Health, error) {
 	h := event.Health{At: s.o.Now().UTC()}
 	s.addRefusals(&h, account)
-	if h.Unmatched = s.o.Stats.Matching.Stopped(h.At, account); len(h.Unmatched) > MaxHealth {
+	h.Unmatched = slices.DeleteFunc(s.o.Stats.Matching.Stopped(h.At, account), func(u event.Unmatching) bool { return s.account(u.Account).deleted })
+	if len(h.Unmatched) > MaxHealth {
 		h.Unmatched, h.Truncated = h.Unmatched[:MaxHealth], true
 	}
-	for i, c := range s.suspects(account) {
+	i := -1
+	for _, c := range s.suspects(account) {
+		// Of the many that are just busy, only those are looked up that may be listed.
+		if (i < maxAged || troubles[c.rank] != event.TroubleBacklog) && s.deleted(c.Webhook) {
+			continue
+		}
+		i++
 		h.Pending += c.pending
 		switch troubles[c.rank] {
 		case event.TroubleFailing:
@@ -109,13 +116,14 @@ type suspect struct {
 	lane    outbox.LaneSurvey // its worst
 	rank    int               // in troubles
 	halt    halt
+	account standing
 }
 
 // suspects returns them worst first.
 func (s *Service) suspects(account string) []*suspect {
 	latest, found := s.o.Stats.Latest(account), map[stats.Webhook]*suspect{}
 	for k, l := range latest {
-		if (l.Dead > 0 || l.Failing()) && !s.deleted(k) {
+		if l.Dead > 0 || l.Failing() {
 			found[k] = &suspect{Webhook: k, latest: l}
 		}
 	}
@@ -137,7 +145,16 @@ func (s *Service) suspects(account string) []*suspect {
 		}
 		found[k].halt = h
 	}
-	for _, c := range found {
+	accounts := map[string]standing{}
+	for k, c := range found {
+		var known bool
+		if c.account, known = accounts[k.Account]; !known {
+			c.account = s.account(k.Account)
+			accounts[k.Account] = c.account
+		}
+		if c.account.deleted || c.account.disabled && c.pending == 0 && c.halt.trouble == "" {
+			delete(found, k)
+		}
 		if c.rank = slices.Index(troubles, c.trouble()); c.halt.trouble == event.TroubleDisabled && c.halt.reason == "" {
 			c.rank = len(troubles) - 1
 		}
@@ -150,10 +167,17 @@ func (s *Service) suspects(account string) []*suspect {
 	})
 }
 
-// deleted reports whether the figures of a profile have outlived it.
+// deleted reports whether the figures or deliveries of a profile have outlived it.
 func (s *Service) deleted(w stats.Webhook) bool {
-	_, err := s.o.Config.Profile(model.AccountOf(w.Account), w.ProfileID)
-	return w.ProfileID != "" && model.CodeOf(err) == model.CodeNotFound
+	var err error
+	switch {
+	case w.ProfileID == "":
+	case s.o.Profile != nil:
+		_, err = s.o.Profile(w.Account, w.ProfileID)
+	case s.o.Config != nil:
+		_, err = s.o.Config.Profile(model.AccountOf(w.Account), w.ProfileID)
+	}
+	return model.CodeOf(err) == model.CodeNotFound
 }
 
 // trouble trusts the replicated outbox where the figures are silent: they reach back an
@@ -162,6 +186,8 @@ func (c *suspect) trouble() event.Trouble {
 	switch {
 	case c.halt.trouble != "":
 		return c.halt.trouble
+	case c.account.disabled:
+		return event.TroublePaused
 	case c.latest.Failing(), c.lane.Retrying && c.latest.Success.IsZero() && c.latest.Passed.IsZero():
 		return event.TroubleFailing
 	case c.lane.Retrying, c.latest.Dead > 0:
@@ -174,7 +200,7 @@ func (c *suspect) trouble() event.Trouble {
 func (c *suspect) describe() (event.WebhookHealth, error) {
 	w := event.WebhookHealth{
 		Account: c.Account, ProfileID: c.ProfileID, Trouble: troubles[c.rank], Pending: c.pending, Dead: max(c.latest.Dead, c.halt.missed), LastSuccessAt: c.latest.Success,
-		DisabledBy: c.halt.by, DisabledAt: c.halt.at, DisabledReason: c.halt.reason,
+		AccountDisabled: c.account.disabled, DisabledBy: c.halt.by, DisabledAt: c.halt.at, DisabledReason: c.halt.reason,
 	}
 	if c.pending == 0 {
 		return w, nil
@@ -198,6 +224,7 @@ func (s *Service) addRefusals(h *event.Health, account string) {
 			sums[r.Account] = sums[r.Account].Plus(r)
 		}
 	}
+	maps.DeleteFunc(sums, func(name string, _ event.Refusal) bool { return name != "" && s.account(name).deleted })
 	all := slices.SortedFunc(maps.Values(sums), func(a, b event.Refusal) int {
 		return cmp.Or(b.Requests-a.Requests, strings.Compare(a.Account, b.Account))
 	})

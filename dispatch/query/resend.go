@@ -214,6 +214,9 @@ func (s *Service) servePassed(ctx context.Context, q passedQuery) (none struct{}
 
 // orderOf returns the order of a profile's lane, or why nothing can be sent there now.
 func (s *Service) orderOf(account, profileID string) (outbox.Order, error) {
+	if s.account(account).disabled {
+		return 0, model.Errorf(model.CodeConflict, "the account %q is disabled: enable it first", model.AccountOf(account))
+	}
 	if profileID == "" {
 		return outbox.OrderNone, nil
 	}

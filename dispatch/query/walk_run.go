@@ -48,7 +48,9 @@ func (s *Service) RunReplays(ctx context.Context, group int, log hclog.Logger) {
 	defer walks.Wait()
 	running := map[string]context.CancelFunc{}
 	for ok := true; ok; ok = pause(ctx, walkInterval) {
-		jobs := slices.DeleteFunc(s.o.Outbox.Store(group).RunningReplays(), func(j event.ReplayJob) bool { return !j.Filter.Walks() })
+		jobs := slices.DeleteFunc(s.o.Outbox.Store(group).RunningReplays(), func(j event.ReplayJob) bool {
+			return !j.Filter.Walks() || s.account(j.Account).disabled // it goes on from its position
+		})
 		for id, cancel := range running {
 			if !slices.ContainsFunc(jobs, func(j event.ReplayJob) bool { return j.ID == id }) {
 				cancel()

@@ -54,7 +54,7 @@ func (h delivered) Lookup(account, eventID string) (event.Record, bool) {
 
 // stepsOf runs one job for each of some accounts over events of the given sizes, for a
 // minute, and returns the steps that resent something. Call it in a bubble.
-func stepsOf(t *testing.T, accounts, rate int, sizes []int) (steps []*outbox.Resend) {
+func stepsOf(t *testing.T, accounts, rate int, sizes []int, change ...func(*Options)) (steps []*outbox.Resend) {
 	t.Helper()
 	gs := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
 	gs.Logs[0].Set(func(c outbox.Command) (bool, error) {
@@ -68,6 +68,9 @@ func stepsOf(t *testing.T, accounts, rate int, sizes []int) (steps []*outbox.Res
 		Outbox: gs.Set, Deliveries: history, Attempts: history, Index: index.New(), Peers: func() []string { return nil },
 		Profile: func(string, string) (model.Profile, error) { return model.Profile{}, nil }, Room: func(string) error { return nil },
 	})
+	for _, f := range change {
+		f(&s.o)
+	}
 	for i := range accounts {
 		id := fmt.Sprint(i)
 		gs.Must(0, &outbox.StartReplay{At: time.Now(), Job: event.ReplayJob{ID: id, Account: id, Rate: rate, Filter: event.DeadFilter{Status: event.StatusDelivered}}})
@@ -109,4 +112,20 @@ func TestRunReplays_maxStepBytes(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRunReplays_disabledAccount(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		disabled := func(at time.Time) bool { return at.Sub(began) > 2*time.Second && at.Sub(began) < 30*time.Second }
+		steps := stepsOf(t, 1, 1, slices.Repeat([]int{1}, 10), func(o *Options) {
+			o.Account = func(id string) (model.Account, error) {
+				return model.Account{ID: id, Disabled: disabled(time.Now())}, nil
+			}
+		})
+		if len(steps) != 10 || slices.ContainsFunc(steps, func(r *outbox.Resend) bool { return disabled(r.At) }) {
+			t.Errorf("%d steps, want 10 and none while the account is disabled", len(steps))
+		}
+	})
 }

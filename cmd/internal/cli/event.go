@@ -123,6 +123,8 @@ func (r *remote) showDelivery(out io.Writer, d *event.Delivery, blocked *event.B
 		state += ": " + d.Reason
 	}
 	switch {
+	case d.WaitReason != "":
+		state += ", waits because " + harmless(d.WaitReason)
 	case blocked != nil && blocked.Until != nil && (blocked.Reason == event.BlockedCircuitOpen || blocked.Reason == event.BlockedRetryAfter):
 		state += fmt.Sprintf(", blocked (%s) until %s", blocked.Reason, r.showTime(*blocked.Until))
 	case blocked != nil && blocked.Reason != event.BlockedRetryLater:

@@ -62,7 +62,12 @@ func (r *remote) writeEventHealth(w *tabwriter.Writer, h client.EventHealth) {
 	for _, x := range h.Webhooks {
 		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\t%s\n", harmless(x.Account), harmless(cmp.Or(x.ProfileID, "(per-event URLs)")), harmless(string(x.Trouble)), x.Pending, x.Dead, r.showTime(x.WaitingSince))
 	}
+	told := map[string]bool{}
 	for _, x := range h.Webhooks {
+		if x.AccountDisabled && !told[x.Account] {
+			told[x.Account] = true
+			fmt.Fprintf(w, "\nThe account %s is disabled: its deliveries wait until it is enabled.\n", harmless(x.Account))
+		}
 		if x.Trouble == event.TroubleDisabled {
 			fmt.Fprintf(w, "\n%s\n", r.disabling(x))
 		}

@@ -40,6 +40,7 @@ func (n *Node) eventGroupSpec(group int) (cluster.GroupSpec, error) {
 		Groups: n.outboxes, Group: group, Now: func() time.Time { return n.cluster.Now() }, Logger: n.log,
 		Retention: outbox.Retention{Age: n.cfg.DeadLetterAge, Bytes: int64(n.cfg.DeadLetterBytes), Count: n.cfg.MaxDeadLetters},
 		EventIDs:  int(n.cfg.EventIDBytes / outbox.EventIDBytes),
+		Disabled:  func(account string) bool { return n.resolver.disabled(account) },
 	})
 	reserve := int64(n.cfg.MinFreeDisk)
 	if group > 0 {
