@@ -110,11 +110,15 @@ func (w *waker) busy(ctx context.Context) (int, error) {
 }
 
 // Committed wakes the dispatcher.
-func (w *waker) Committed(model.View, model.ChangeSet) {
+func (w *waker) Committed(_ model.View, ch model.ChangeSet) {
+	if d := w.of.Load(); d != nil {
+		d.Committed(ch)
+	}
+}
+
+// Restored wakes the dispatcher, which has to assume that anything was deleted.
+func (w *waker) Restored(model.View) {
 	if d := w.of.Load(); d != nil {
 		d.ConfigChanged()
 	}
 }
-
-// Restored wakes the dispatcher.
-func (w *waker) Restored(v model.View) { w.Committed(v, model.ChangeSet{}) }
