@@ -22,6 +22,8 @@ const (
 	replayInterval    = 100 * time.Millisecond
 	idleInterval      = time.Second
 	retentionInterval = time.Minute
+	// purgeInterval is the time between two searches for what deleted accounts have left.
+	purgeInterval = 15 * time.Second
 	// replayBurst: a job may replay this fraction 1/n of a second's worth at
 	// once.
 	replayBurst = 5
@@ -44,12 +46,15 @@ type UpkeepOptions struct {
 	EventIDs int
 	// Disabled reports whether an account is, which makes its replay jobs wait. nil: none is.
 	Disabled func(account string) bool
-	Now      func() time.Time // the cluster's time; nil: time.Now
-	Logger   hclog.Logger     // nil: none
+	// Deleted returns those accounts that are certainly deleted. nil: none is.
+	Deleted func(ctx context.Context, accounts []string) ([]string, error)
+	Now     func() time.Time // the cluster's time; nil: time.Now
+	Logger  hclog.Logger     // nil: none
 }
 
 // Upkeep is a duty of the event group's leader: it applies the configured
-// limits on dead letters and event ids, and drives the replay jobs.
+// limits on dead letters and event ids, drives the replay jobs, and removes both
+// of deleted accounts.
 //
 // INV dispatch-replay-progress-replicated: a replay job advances only by
 // commands that include its progress, so a new leader continues where the
@@ -60,6 +65,7 @@ type Upkeep struct {
 	rates  map[string]*rate.Limiter // of running jobs, by account and id
 	looked time.Time                // last check of the retention
 	asked  outbox.Retention         // at that check
+	purged time.Time                // when deleted accounts last had nothing left
 	failed model.Code
 }
 
@@ -114,7 +120,6 @@ func (u *Upkeep) Run(ctx context.Context, term uint64) error {
 }
 
 func (u *Upkeep) look(ctx context.Context) error {
-	var errs []error
 	retention, n := u.opts.Groups.Allowance(u.opts.Group, u.opts.Retention, u.opts.EventIDs)
 	if now := u.opts.Now(); now.Sub(u.looked) >= retentionInterval || retention != u.asked {
 		if err := u.retain(ctx, now, retention); err != nil {
@@ -127,6 +132,7 @@ func (u *Upkeep) look(ctx context.Context) error {
 			return err
 		}
 	}
+	errs := []error{u.purge(ctx)}
 	jobs := u.opts.Store.RunningReplays()
 	running := map[string]*rate.Limiter{}
 	for i := range jobs {
@@ -156,6 +162,22 @@ func (u *Upkeep) retain(ctx context.Context, now time.Time, r outbox.Retention) 
 		return nil
 	}
 	return u.propose(ctx, &outbox.Retain{At: now, Retention: r})
+}
+
+// purge removes dead letters and replay jobs of deleted accounts, a command's worth at each look.
+func (u *Upkeep) purge(ctx context.Context) error {
+	now := u.opts.Now()
+	if u.opts.Deleted == nil || now.Sub(u.purged).Abs() < purgeInterval || u.opts.Store.Level() < model.LevelThree {
+		return nil
+	}
+	asking, cancel := context.WithTimeout(ctx, DefaultProposeTimeout)
+	defer cancel()
+	deleted, err := u.opts.Deleted(asking, u.opts.Store.Keeping())
+	if len(deleted) == 0 {
+		u.purged = now
+		return err
+	}
+	return u.propose(ctx, &outbox.Purge{At: now, Accounts: deleted[:min(len(deleted), outbox.MaxPurgeAccounts)]})
 }
 
 // replay proposes the next dead letters of a job, as many as its rate allows.

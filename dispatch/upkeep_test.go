@@ -3,6 +3,7 @@ package dispatch
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -23,6 +24,8 @@ func (w *world) lead(term uint64) (resign func()) {
 	w.t.Helper()
 	u, err := NewUpkeep(UpkeepOptions{Store: w.store, Proposer: w.group, Retention: testRetention, Disabled: func(account string) bool {
 		return w.d != nil && w.d.accountDisabled(account)
+	}, Deleted: func(_ context.Context, accounts []string) ([]string, error) {
+		return slices.DeleteFunc(accounts, func(a string) bool { return w.config.Account(a) == nil }), nil
 	}})
 	if err != nil {
 		w.t.Fatal(err)

@@ -50,6 +50,11 @@ func (st *state) apply(c Command) any {
 			return err
 		}
 		return []byte{format}
+	case *Purge:
+		if err := st.purge(c); err != nil {
+			return err
+		}
+		return []byte{format}
 	case *Remember:
 		if err := st.setEventIDs(c); err != nil {
 			return err

@@ -36,6 +36,8 @@ const (
 	// are not in logs below feature level 3.
 	tagKept   byte = 15
 	tagMakeUp byte = 16
+	// tagPurge is not in logs below feature level 3 either.
+	tagPurge byte = 17
 )
 
 // Limits of a command's parts. They bound what a decoder allocates; proposers
@@ -52,7 +54,7 @@ const (
 var ErrUnknownCommand = errors.New("outbox: unknown command")
 
 // Command is one of *Accept, *Settle, *Claim, *Retain, *Revive, *StartReplay,
-// *CancelReplay, *Hasten, *Resend, *Raise, *Remember and *Fence.
+// *CancelReplay, *Hasten, *Resend, *Raise, *Remember, *Fence and *Purge.
 //
 //sumtype:decl
 type Command interface{ command() }
@@ -100,6 +102,8 @@ func Encode(c Command) []byte {
 		return codec.AppendUint([]byte{format, tagRaise}, c.Level)
 	case *Fence:
 		return appendFence([]byte{format, tagFence}, c)
+	case *Purge:
+		return appendPurge([]byte{format, tagPurge}, c)
 	case *Remember:
 		return appendRemember([]byte{format, tagRemember}, c)
 	}
@@ -145,6 +149,8 @@ func Decode(b []byte) (Command, error) {
 		c = raise
 	case tagFence:
 		c = readFence(r)
+	case tagPurge:
+		c = readPurge(r)
 	case tagRemember:
 		c = readRemember(r)
 	default:

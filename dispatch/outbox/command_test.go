@@ -87,6 +87,7 @@ func sampleCommands() map[string]Command {
 		}},
 		"fence":        &Fence{Group: 1, Count: 4},
 		"raise":        &Raise{Level: 2},
+		"purge":        &Purge{At: testEpoch, Accounts: []string{"acme", "bank"}},
 		"remember":     &Remember{At: testEpoch, EventIDs: 30_000_000},
 		"cancelReplay": &CancelReplay{At: testEpoch, Account: "acme", ID: "r1"},
 	}

@@ -13,7 +13,7 @@ func Stamp(cmd []byte) (at time.Time, ok bool) {
 		return at, false
 	}
 	switch cmd[1] {
-	case tagAccept, tagOverflow, tagKept, tagMakeUp, tagSettle, tagBundle, tagRetain, tagRevive, tagStart, tagCancel, tagRemember, tagHasten, tagResend:
+	case tagAccept, tagOverflow, tagKept, tagMakeUp, tagSettle, tagBundle, tagRetain, tagRevive, tagStart, tagCancel, tagRemember, tagPurge, tagHasten, tagResend:
 	default:
 		return at, false
 	}

@@ -41,6 +41,9 @@ func (n *Node) eventGroupSpec(group int) (cluster.GroupSpec, error) {
 		Retention: outbox.Retention{Age: n.cfg.DeadLetterAge, Bytes: int64(n.cfg.DeadLetterBytes), Count: n.cfg.MaxDeadLetters},
 		EventIDs:  int(n.cfg.EventIDBytes / outbox.EventIDBytes),
 		Disabled:  func(account string) bool { return n.resolver.disabled(account) },
+		Deleted: func(ctx context.Context, accounts []string) ([]string, error) {
+			return n.resolver.deletedAmong(ctx, accounts, func(ctx context.Context) error { return n.cluster.Group(groupConfig).Linearize(ctx) })
+		},
 	})
 	reserve := int64(n.cfg.MinFreeDisk)
 	if group > 0 {

@@ -1,6 +1,9 @@
 package node
 
 import (
+	"context"
+	"slices"
+
 	"example.com/belfry/dispatch"
 	"example.com/belfry/fsm/model"
 )
@@ -20,4 +23,17 @@ func (r *resolver) ReadAccount(account string) (model.Account, error) {
 func (r *resolver) disabled(account string) bool {
 	a, err := r.ReadAccount(account)
 	return err == nil && a.Disabled
+}
+
+// deletedAmong returns those accounts, by EventName, that are deleted. A node that is behind does
+// not know a new account either, so it catches up before it says so.
+func (r *resolver) deletedAmong(ctx context.Context, accounts []string, catchUp func(context.Context) error) ([]string, error) {
+	exists := func(account string) bool { return model.CodeOf(r.Account(account)) != model.CodeNotFound }
+	if accounts = slices.DeleteFunc(accounts, exists); len(accounts) == 0 {
+		return nil, nil
+	}
+	if err := catchUp(ctx); err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(accounts, exists), nil
 }
