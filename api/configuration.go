@@ -133,6 +133,7 @@ func (s *Server) applyConfiguration(r *request) error {
 			for i := range in.Profiles {
 				r.warnOfRegex(in.Profiles[i].ProfileID, in.Profiles[i].ResponseRegex.Value)
 			}
+			r.warnOfCertificates(in.Profiles, outcomes)
 			r.header().Set(headerETag, etagOf(r.s.tokens.keys()[0], plan))
 			return r.json(http.StatusOK, configurationOut{out})
 		}

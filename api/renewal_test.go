@@ -256,6 +256,7 @@ func TestWarnings_certificate(t *testing.T) {
 	}
 	const plain = `"webhook":{"notifyUrl":"HTTP://hooks.acme.example/in"}`
 	expired, early, noTLS := "profile p: "+model.ProblemExpired.Text("over"), "profile p: "+model.ProblemNotYetValid.Text("early"), "profile p: "+model.ProblemHTTP.Text("cert-1")
+	upload := uploadBody("fresh", testPEM(), "")
 	for _, tc := range []struct {
 		method, url, body string
 		status            int
@@ -269,6 +270,8 @@ func TestWarnings_certificate(t *testing.T) {
 		{http.MethodPut, profiles + "/p", `{"clientCertificateId":"cert-1"}`, 200, "", ""},
 		{http.MethodPut, profiles + "/p", `{` + plain + `}`, 200, noTLS, ""},
 		{http.MethodPut, profiles + "/p", `{"delivery":"PULL"}`, 200, "", ""},
+		{http.MethodPut, configurationPath + "?dryRun=true", `{"profiles":[{"profileId":"p","clientCertificateId":"over",` + hook + `}]}`, 200, expired, ""},
+		{http.MethodPut, configurationPath + "?dryRun=true", `{"certificates":[` + upload + `],"profiles":[{"profileId":"p","clientCertificateId":"fresh",` + plain + `}]}`, 200, "profile p: " + model.ProblemHTTP.Text("fresh"), ""},
 		{http.MethodDelete, profiles + "/p", "", 200, "", ""},
 		{http.MethodPost, subsSMS, `{"subscriptionId":"s","events":["DELIVERY"],"profile":{"profileId":"p","clientCertificateId":"early",` + hook + `}}`, 201, early, ""},
 		{http.MethodPost, "/accounts/1/certificates/early/renewal", `{"newCertificateId":"over"}`, 200, expired, ""},

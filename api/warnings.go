@@ -32,6 +32,28 @@ func (r *request) warnOfCertificate(profileID string) {
 	}
 }
 
+// warnOfCertificates is warnOfCertificate for the profiles of a configuration, which like their
+// certificates need not be stored yet.
+func (r *request) warnOfCertificates(in []profileIn, outcomes []model.ObjectOutcome) {
+	planned := map[string]model.Certificate{}
+	for _, o := range outcomes {
+		if c, ok := o.After.(model.Certificate); ok {
+			planned[c.ID] = c
+		}
+	}
+	for i := range in {
+		x := &in[i]
+		p := model.Profile{Account: r.caller.account, ID: x.ProfileID, Delivery: x.Delivery.Value, URL: trimmed(x.Webhook.Value.NotifyURL.Value), CertificateID: x.ClientCertificateID.Value}
+		c, ok := planned[p.CertificateID]
+		if !ok {
+			c, ok = r.certificateOf(p)
+		}
+		if ok {
+			r.warnOfUse(p, c)
+		}
+	}
+}
+
 func (r *request) warnOfUse(p model.Profile, c model.Certificate) {
 	if problem := p.CertificateProblem(c, r.s.o.Now()); problem != "" {
 		r.warnOfProfile(p.ID, problem.Text(c.ID))
