@@ -41,6 +41,8 @@ type lifetime struct {
 type certificateRow struct {
 	client.Certificate
 	Life lifetime
+	// Unused: it is known that no profile uses it.
+	Unused bool
 }
 
 func (v *visit) lifeOf(c client.Certificate) lifetime {
@@ -77,6 +79,9 @@ func (r certificateRow) StatusTone() string {
 	case model.CertificateReady:
 		return "ok"
 	case model.CertificateExpired:
+		if r.Unused {
+			return ""
+		}
 		return "bad"
 	case model.CertificateProcessing:
 	}
@@ -102,8 +107,9 @@ func listCertificates(v *visit) (*answer, error) {
 	}
 	view.Pager = pagerOf(p)
 	for _, c := range p.Results {
-		view.Rows = append(view.Rows, certificateRow{c, v.lifeOf(c)})
+		view.Rows = append(view.Rows, certificateRow{Certificate: c, Life: v.lifeOf(c)})
 	}
+	v.calmUnused(view.Rows)
 	return v.show(&view), nil
 }
 
@@ -130,7 +136,10 @@ func (v *visit) certificatePage(f *form) (certificateView, error) {
 	if err != nil {
 		return certificateView{}, err
 	}
-	view := certificateView{certificateRow: certificateRow{c, v.lifeOf(c)}, YAML: v.yaml(configfile.Objects{Certificates: []client.Certificate{c}}), Form: f, Users: users.first(usersShown), UsersTotal: users.Total, UsersHref: list("/profiles", "clientCertificateId", c.CertificateID), Picture: certificatePicture(c.CertificateID, users)}
+	view := certificateView{certificateRow: certificateRow{Certificate: c, Life: v.lifeOf(c)}, YAML: v.yaml(configfile.Objects{Certificates: []client.Certificate{c}}), Form: f, Users: users.first(usersShown), UsersTotal: users.Total, UsersHref: list("/profiles", "clientCertificateId", c.CertificateID), Picture: certificatePicture(c.CertificateID, users)}
+	if users.Total == 0 {
+		view.calm()
+	}
 	if f.Text("webhookUrl") == "" && users.Total > 0 && v.r.Method == http.MethodGet {
 		f.set("webhookUrl", urlOf(users.Rows[0]))
 	}

@@ -33,7 +33,7 @@ func fixtures() []fixture {
 		sessionFixtures(), portalFixtures(),
 		overviewFixtures(),
 		destinationFixtures(), incidentFixtures(),
-		setupFixtures(),
+		setupFixtures(), renewalFixtures(),
 		eventFixtures(), expressionFixtures(),
 		clusterFixtures(),
 		accountFixtures(), quotaFixtures(), keyFixtures(), userFixtures(), auditFixtures(), healthFixtures(),

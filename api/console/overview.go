@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"fmt"
-	"net/url"
 	"slices"
 	"time"
 
@@ -232,8 +231,7 @@ func rateTone(rate *float64) string {
 }
 
 func (o *overviewView) addCertificates(v *visit) {
-	until := v.c.now().Add(expiringWithin)
-	p, err := v.api.Certificates(v.ctx(), url.Values{"expiresBefore": {until.UTC().Format(time.RFC3339)}}, client.Read{Size: model.MaxPageSize})
+	p, err := v.endingCertificates(client.Read{})
 	if o.ExpiryRead = o.missing("the certificates", err); !o.ExpiryRead {
 		return
 	}

@@ -130,7 +130,7 @@ func funcs(a *assets) template.FuncMap {
 		"human":   human,
 		"channel": channelTitle,
 
-		"laxRegex": model.ResponseRegexWarning,
+		"laxRegex": model.ResponseRegexWarning, "certificateTrouble": troubleOfCertificate,
 		"fieldID": func(name string) string {
 			return fieldID(name)
 		},

@@ -41,7 +41,7 @@ func screens() []screen {
 		destinationScreens(), incidentScreens(),
 		eventScreens(),
 		paletteScreens(), stateScreens(),
-		subscriptionScreens(), profileScreens(), securityScreens(), signingScreens(), certificateScreens(), hierarchyScreens(),
+		subscriptionScreens(), profileScreens(), securityScreens(), signingScreens(), certificateScreens(), renewalScreens(), hierarchyScreens(),
 		pickerScreens(), proposalScreens(), selectionScreens(),
 		clusterScreens(),
 		accountScreens(), quotaScreens(), keyScreens(), userScreens(), auditScreens(), healthScreens(),

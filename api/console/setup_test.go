@@ -59,7 +59,11 @@ func (a account) behind(f *fakeAPI) {
 	for _, s := range a.settings[:min(len(a.settings), 20)] {
 		f.set("GET /subscriptions/1/security/"+s.AuthID, s)
 	}
-	f.set("GET /subscriptions/1/certificates", fitting(a.certs, func(q url.Values, c client.Certificate) bool { return searched(q, c.CertificateID) }))
+	f.set("GET /subscriptions/1/certificates", fitting(a.certs, func(q url.Values, c client.Certificate) bool {
+		end, _ := time.Parse(time.RFC3339, q.Get("expiresBefore"))
+		return searched(q, c.CertificateID) && (end.IsZero() || c.ValidUntil < end.UnixMilli()) &&
+			(!q.Has("inUse") || slices.ContainsFunc(a.profiles, func(p client.Profile) bool { return p.ClientCertificateID == c.CertificateID }))
+	}))
 	for _, c := range a.certs[:min(len(a.certs), 20)] {
 		f.set("GET /subscriptions/1/certificates/"+c.CertificateID, c)
 	}
@@ -151,7 +155,8 @@ func certificateNamed(id, status string, from, until int) client.Certificate {
 	const day = 24 * time.Hour
 	return client.Certificate{
 		CertificateID: id, IssuedBy: "CN=Example Issuing CA 3,O=Example", IssuedTo: "CN=" + id + ".shop.example", Status: status, SerialNumber: "297012845730118",
-		ValidFrom: now.Add(time.Duration(from) * day).UnixMilli(), ValidUntil: now.Add(time.Duration(until) * day).UnixMilli(),
+		SHA256Fingerprint: "BA:78:16:BF:8F:01:CF:EA:41:41:40:DE:5D:AE:22:23:B0:03:61:A3:96:17:7A:9C:B4:10:FF:61:F2:00:15:AD",
+		ValidFrom:         now.Add(time.Duration(from) * day).UnixMilli(), ValidUntil: now.Add(time.Duration(until) * day).UnixMilli(),
 	}
 }
 

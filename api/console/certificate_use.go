@@ -1,0 +1,67 @@
+package console
+
+import (
+	"net/url"
+	"slices"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/fsm/model"
+)
+
+// certificateTrouble is what pages say of a profile whose client certificate cannot work.
+type certificateTrouble struct {
+	Words, Text string
+	// Renewable: another certificate would help.
+	Renewable bool
+}
+
+// troubleOfCertificate is nil for a profile whose certificate can work.
+func troubleOfCertificate(p client.Profile) *certificateTrouble {
+	t := &certificateTrouble{Words: "unusable", Text: sentence(p.ClientCertificateProblem.Text(p.ClientCertificateID)) + ".", Renewable: true}
+	switch p.ClientCertificateProblem {
+	case "":
+		return nil
+	case model.ProblemExpired:
+		t.Words = "expired"
+	case model.ProblemNotYetValid:
+		t.Words = "not valid yet"
+	case model.ProblemHTTP:
+		t.Words, t.Renewable = "needs https", false
+	}
+	return t
+}
+
+// endingCertificates are those in use that have expired or will soon.
+func (v *visit) endingCertificates(r client.Read) (client.Page[client.Certificate], error) {
+	until := v.c.now().Add(expiringWithin).UTC().Format(time.RFC3339)
+	r.Size = model.MaxPageSize
+	return v.api.Certificates(v.ctx(), url.Values{"expiresBefore": {until}, "inUse": {"true"}}, r)
+}
+
+// calmUnused takes the warning colours off the certificates that end and that no profile uses.
+// Where that is not known they stay.
+func (v *visit) calmUnused(rows []certificateRow) {
+	ends := func(r certificateRow) bool {
+		return time.UnixMilli(r.ValidUntil).Sub(v.c.now()) < expiringWithin-time.Second
+	}
+	if !slices.ContainsFunc(rows, ends) {
+		return
+	}
+	used, err := v.endingCertificates(client.Read{Stale: true})
+	if err != nil || used.Paging.TotalResults > len(used.Results) {
+		return
+	}
+	for i, r := range rows {
+		if ends(r) && !slices.ContainsFunc(used.Results, func(c client.Certificate) bool { return c.CertificateID == r.CertificateID }) {
+			rows[i].calm()
+		}
+	}
+}
+
+// calm marks a certificate that no profile uses: its end is no reason for a warning.
+func (r *certificateRow) calm() {
+	if r.Unused = true; r.Life.Tone != "ok" {
+		r.Life.Tone = ""
+	}
+}
