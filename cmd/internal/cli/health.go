@@ -47,6 +47,9 @@ func healthCommand(o *Options) *cobra.Command {
 
 func (r *remote) writeEventHealth(w *tabwriter.Writer, h client.EventHealth) {
 	fmt.Fprintf(w, "Webhooks: %d failing, %d degraded. Pending deliveries: %d.\n", h.Failing, h.Degraded, h.Pending)
+	if h.ExpiredCertificates+h.ExpiringCertificates > 0 {
+		fmt.Fprintf(w, "Client certificates in use: %d expired, %d expiring within 30 days. See \"belfry get certificates --in-use\".\n", h.ExpiredCertificates, h.ExpiringCertificates)
+	}
 	if len(h.Unreachable) > 0 {
 		fmt.Fprintf(w, "The latest figures of these nodes are missing: %s.\n", harmless(strings.Join(h.Unreachable, ", ")))
 	}

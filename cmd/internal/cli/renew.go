@@ -1,0 +1,153 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"example.com/belfry/api/client"
+)
+
+// renewNames is how many profiles the row of a test names.
+const renewNames = 3
+
+// renewal is one run of "renew certificate".
+type renewal struct {
+	*objects
+	files            certificateFiles
+	force, deleteOld bool
+	oldID, newID     string
+}
+
+// renewalAnswer is what --output json shows.
+type renewalAnswer struct {
+	client.Renewal
+	Certificate client.Certificate `json:"newCertificate"`
+	OldDeleted  bool               `json:"oldDeleted"`
+}
+
+func renewCommand(o *Options) *cobra.Command {
+	return kindCommand(o, "renew", "Replace a client certificate in all profiles",
+		"Replace a client certificate in all profiles that use it, while deliveries go on.",
+		func(x *objects) *cobra.Command {
+			if x.k.name != "certificate" {
+				return nil
+			}
+			n := &renewal{objects: x}
+			cmd := &cobra.Command{
+				Use: "certificate OLD NEW", Short: "Replace a client certificate in all profiles",
+				Long: "Upload a certificate with the id NEW, test it with the webhook of every profile that uses OLD, and move all of them to it\n" +
+					"in one change. Without files, NEW is a certificate that is uploaded already. If a test fails, nothing is changed\n" +
+					"and the upload is taken back. On a terminal you are asked whether to delete OLD.",
+				Example: "  belfry renew certificate shop-2026 shop-2027 --cert shop.crt --private-key shop.key --delete-old",
+				Args: func(cmd *cobra.Command, args []string) error {
+					if len(args) != 2 || args[0] == args[1] {
+						return usage("%q takes the id of the old certificate and another id for the new one", cmd.CommandPath())
+					}
+					return nil
+				},
+				ValidArgsFunction: completeIDs(x.o, x.r, x.k),
+				RunE: func(cmd *cobra.Command, args []string) error {
+					n.oldID, n.newID = args[0], args[1]
+					return n.run(cmd.Context())
+				},
+			}
+			n.files.register(cmd)
+			cmd.Flags().BoolVar(&n.force, "force", false, "move the profiles even if a test fails")
+			cmd.Flags().BoolVar(&n.deleteOld, "delete-old", false, "delete OLD afterwards, without asking")
+			return cmd
+		})
+}
+
+func (n *renewal) run(ctx context.Context) (err error) {
+	if err := n.open(); err != nil {
+		return err
+	}
+	if _, err := n.client.Certificate(ctx, n.oldID, client.Read{}); err != nil {
+		return err
+	}
+	if n.files.given() {
+		upload, err := n.files.read(ctx, n.o, n.newID)
+		if err != nil {
+			return err
+		}
+		if _, err := n.client.CreateCertificate(ctx, upload); err != nil {
+			return n.files.refusal(err)
+		}
+	}
+	var out renewalAnswer
+	if out.Certificate, err = n.client.Certificate(ctx, n.newID, client.Read{}); err != nil {
+		return n.takeBack(ctx, err)
+	}
+	n.o.progress("testing the webhooks")
+	out.Renewal, err = n.client.Renew(ctx, n.oldID, n.newID, func(client.RenewalTest) bool { return n.force })
+	n.o.progress("")
+	if err != nil {
+		return n.takeBack(ctx, err)
+	}
+	if n.r.output == outputTable { // before the question
+		err = n.r.print(n.o, out, func(w *tabwriter.Writer) { n.write(w, out) })
+	}
+	switch {
+	case out.Moved == nil:
+		err = errors.Join(err, n.takeBack(ctx, errors.New("the new certificate did not pass every test, so no profile was moved; --force moves them anyway")))
+	case out.Moved.Remaining > 0:
+		err = errors.Join(err, fmt.Errorf("%s is still in use, by profiles that were given it meanwhile: run \"belfry renew certificate %[1]s %s\"", harmless(n.oldID), harmless(n.newID)))
+	case err == nil:
+		out.OldDeleted, err = n.offerDeletion(ctx)
+	}
+	if n.r.output != outputTable {
+		err = errors.Join(err, n.r.print(n.o, out, nil))
+	}
+	return err
+}
+
+// takeBack deletes what was uploaded for a renewal that has failed, so that the same command can
+// be given again, and adds to the reason what came of that. The node keeps one that is in use.
+func (n *renewal) takeBack(ctx context.Context, reason error) error {
+	if !n.files.given() {
+		return reason
+	}
+	if err := n.client.DeleteCertificate(context.WithoutCancel(ctx), n.newID); err != nil {
+		return fmt.Errorf("%w; the certificate %s stays uploaded: %s", withFields(reason), harmless(n.newID), err.Error())
+	}
+	return fmt.Errorf("%w; the upload of %s was taken back", withFields(reason), harmless(n.newID))
+}
+
+func (n *renewal) offerDeletion(ctx context.Context) (deleted bool, err error) {
+	id := harmless(n.oldID)
+	if !n.deleteOld && (!n.o.Terminal || n.confirm(ctx, []string{n.oldID}) != nil) {
+		return false, n.o.note("no profile uses %s; \"belfry delete certificate %s\" deletes it", id, id)
+	}
+	if err := n.client.DeleteCertificate(ctx, n.oldID); err != nil {
+		return false, fmt.Errorf("the profiles were moved, but %s was not deleted: %w", id, err)
+	}
+	return true, n.o.note("certificate %s was deleted", id)
+}
+
+func (n *renewal) write(w *tabwriter.Writer, a renewalAnswer) {
+	c := a.Certificate
+	fmt.Fprintf(w, "New certificate: %s, issued to %s\nSHA-256 fingerprint: %s\n", harmless(c.CertificateID), harmless(c.IssuedTo), harmless(c.SHA256Fingerprint))
+	if len(a.Test.Tests) > 0 {
+		fmt.Fprintln(w, "\nRESULT\tWEBHOOK\tPROFILES")
+	}
+	for _, t := range a.Test.Tests {
+		names := strings.Join(t.ProfileIDs[:min(len(t.ProfileIDs), renewNames)], ", ")
+		if more := len(t.ProfileIDs) - renewNames; more > 0 {
+			names += fmt.Sprintf(" and %d more", more)
+		}
+		fmt.Fprintf(w, "%s\t%s\t%s\n", harmless(t.Result), harmless(t.WebhookURL), harmless(names))
+	}
+	for _, t := range a.Test.Tests {
+		if len(t.FailReasons) > 0 {
+			fmt.Fprintf(w, "\n%s: %s\n  %s\n", harmless(t.WebhookURL), harmless(strings.Join(t.FailReasons, "; ")), harmless(t.Hint))
+		}
+	}
+	if a.Moved != nil {
+		fmt.Fprintf(w, "\nProfiles moved from %s to %s: %d\n", harmless(n.oldID), harmless(n.newID), len(a.Moved.ProfileIDs))
+	}
+}
