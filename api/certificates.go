@@ -18,12 +18,14 @@ func (s *Server) certificateRoutes() []route {
 		}
 		return r
 	}
+	test := row(http.MethodPost, list+"/test/webhook", true, s.testConnection)
+	test.looks = true
 	return append([]route{
 		row(http.MethodGet, list, true, func(r *request) error { return listCertificates(r, s.certificateDetails) }),
 		row(http.MethodPost, list, false, s.uploadCertificate),
 		row(http.MethodGet, status, true, func(r *request) error { return listCertificates(r, s.certificateStatus) }),
 		row(http.MethodGet, oneStatus, true, func(r *request) error { return getCertificate(r, s.certificateStatus) }),
-		row(http.MethodPost, list+"/test/webhook", true, s.testConnection),
+		test,
 		row(http.MethodGet, one, true, func(r *request) error { return getCertificate(r, s.certificateDetails) }),
 		row(http.MethodDelete, one, false, s.deleteCertificate),
 	}, s.renewalRoutes()...)

@@ -60,7 +60,7 @@ func (s *Server) showEventHealth(r *request) error {
 	}
 	h.Webhooks, h.Refusals, h.Unreachable = listOf(h.Webhooks), listOf(h.Refusals), listOf(h.Unreachable)
 	out := eventHealthOut{Health: h}
-	if (r.caller.switchedFrom == "" || r.named.header) && model.ScopeSubscriptionsRead.Allows(r.caller.scopes) {
+	if model.ScopeSubscriptionsRead.Allows(r.caller.scopes) {
 		if out.ExpiredCertificates, out.ExpiringCertificates, err = s.endingCertificates(account); err != nil {
 			return err
 		}

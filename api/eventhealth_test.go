@@ -34,11 +34,13 @@ func TestEventHealth(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	h.addKey(t, keyEvents, model.Key{Account: accOther, Scopes: []model.Scope{model.ScopeAdminEvents, model.ScopeEventsRead, model.ScopeSubscriptionsRead}})
 	found := []string{"hook.acme.example"}
 	for _, sc := range []scenario{
 		{key: keyFull, status: 200, has: []string{`"expiredCertificates":1`, `"expiringCertificates":1`}},
 		{key: keyAdmin, status: 200, hasNot: found},
-		{key: keyAdmin, url: "?accountId=acme", status: 200, has: found, hasNot: []string{"Certificates"}},
+		{key: keyAdmin, url: "?accountId=acme", status: 200, has: []string{found[0], `"expiredCertificates":1`}},
+		{key: keyEvents, url: "?accountId=acme", status: 200, has: found, hasNot: []string{"Certificates"}},
 		{key: keyAdmin, url: "?allAccounts=true&limit=200", status: 200, has: found},
 		{key: keyAdmin, url: "?limit=201", status: 400},
 		{key: keyAdmin, url: "?allAccounts=true&accountId=acme", status: 400},

@@ -213,7 +213,7 @@ func (n *namingTrial) refused(what string, got namingResult, statuses ...int) {
 func (n *namingTrial) served(what string, got namingResult, s sample, account string) {
 	n.t.Helper()
 	var want []string
-	if n.route.changes() && !strings.HasSuffix(n.route.path, "/test/webhook") {
+	if n.route.changes() {
 		want = []string{account}
 	} else if !slices.Contains(got.viewed, account) {
 		n.t.Errorf("%s: the audit log of %s does not tell of the look", what, account)

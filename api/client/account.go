@@ -8,11 +8,12 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// eventRoutes are the operations that ForAccount is for; ownRoutes know no account
-// but that of the credentials.
+// eventRoutes are the operations that ForAccount is for; ownRoutes and configurationPath
+// take no accountId.
 const (
-	eventRoutes = "/events/1/"
-	ownRoutes   = "/subscriptions/"
+	eventRoutes       = "/events/1/"
+	ownRoutes         = "/subscriptions/"
+	configurationPath = "/accounts/1/configuration"
 )
 
 // ForAccount is the same client for the events of another account: what it posts,
@@ -27,14 +28,23 @@ func (c *Client) ForAccount(id string) *Client {
 // AsAccount is the same client inside another account: every call reads and changes
 // what belongs to that one, as far as the scopes of the credentials allow. They need
 // admin:accounts or, for its events alone, admin:events. The audit log of the account names them.
+// A call or an event that names a further account is refused.
 func (c *Client) AsAccount(id string) *Client {
 	return &Client{bases: c.bases, auth: c.auth, http: c.http, retry: c.retry, onWarning: c.onWarning, as: []string{id}}
 }
 
-// switchAccount has a request made in the account of AsAccount.
-func (c *Client) switchAccount(req *http.Request) {
-	if c.as != nil {
+// switchAccount has a request for path made in the account of AsAccount, unless it changes what
+// belongs to none.
+func (c *Client) switchAccount(req *http.Request, path string) {
+	path, _, _ = strings.Cut(path, "?")
+	switch {
+	case req.Method != http.MethodGet && (strings.HasPrefix(path, "/cluster/") || path == accountsPath):
+	case c.as != nil:
 		req.Header["Belfry-Account"] = c.as
+	case c.account == "":
+	// The search takes no accountId, and older nodes ignore it for signing secrets.
+	case strings.HasPrefix(path, "/search/"), strings.HasPrefix(path, eventRoutes+"profiles/") && strings.HasSuffix(strings.TrimSuffix(path, "/rotate"), "/signing-secret"):
+		req.Header.Set("Belfry-Account", c.account)
 	}
 }
 
@@ -43,8 +53,8 @@ func (c *Client) about(k *call) error {
 	switch {
 	case c.account == "" || k.named:
 		return nil
-	case strings.HasPrefix(k.path, ownRoutes):
-		return model.Errorf(model.CodeInvalid, "a client from ForAccount can only use event routes: use credentials of the account %s instead", c.account)
+	case strings.HasPrefix(k.path, ownRoutes), strings.HasPrefix(k.path, configurationPath):
+		return model.Errorf(model.CodeInvalid, "a client from ForAccount can only use event routes: use AsAccount or credentials of the account %s instead", c.account)
 	case !strings.HasPrefix(k.path, eventRoutes):
 		return nil
 	case k.method == http.MethodPost && (k.path == eventsPath || k.path == matchPath):

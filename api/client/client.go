@@ -273,7 +273,7 @@ func (c *Client) try(ctx context.Context, base string, k call) (lost bool, err e
 	if auth != "" {
 		req.Header.Set("Authorization", auth)
 	}
-	c.switchAccount(req)
+	c.switchAccount(req, k.path)
 	if k.raw != nil {
 		req.Header.Set("Content-Type", k.contentType)
 	}

@@ -55,6 +55,6 @@ func (c *Client) configure(ctx context.Context, configuration any, q url.Values)
 	var out struct {
 		Changes []ConfigurationChange `json:"changes"`
 	}
-	err := c.do(ctx, call{method: http.MethodPut, path: "/accounts/1/configuration", query: q, in: configuration, out: &out})
+	err := c.do(ctx, call{method: http.MethodPut, path: configurationPath, query: q, in: configuration, out: &out})
 	return out.Changes, err
 }

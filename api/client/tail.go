@@ -70,7 +70,7 @@ func (c *Client) tail(ctx context.Context, base, target string, take func(event.
 	if c.auth != "" {
 		req.Header.Set("Authorization", c.auth)
 	}
-	c.switchAccount(req)
+	c.switchAccount(req, target)
 	req.Header.Set("Accept", "text/event-stream")
 	h := *c.http
 	h.Timeout = 0 // it would end the stream

@@ -61,6 +61,10 @@ func apiCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		// A context's account is only a default. That of the flag holds, or the node refuses the request.
+		if cmd.Flags().Changed("account") && r.account != "" && !strings.HasPrefix(path, "/events/") {
+			c = c.AsAccount(r.account)
+		}
 		var answer []byte
 		var ignored, removed []string
 		if err := c.Do(client.KeepRemoved(client.KeepIgnored(cmd.Context(), &ignored), &removed), method, path, body, &answer); err != nil {

@@ -64,6 +64,9 @@ func sendFile(ctx context.Context, o *Options, r *remote, name string, skip int)
 	if err != nil {
 		return err
 	}
+	if r.account != "" { // of the context
+		c = c.AsAccount(r.account)
+	}
 	ending := strings.ToLower(filepath.Ext(name))
 	lines := ending == ".ndjson" || ending == ".jsonl"
 	body, err := text.Peek(maxRequestBytes + 1)
