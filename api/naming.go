@@ -69,12 +69,9 @@ func (c *caller) own() string { return cmp.Or(c.switchedFrom, c.account) }
 // anyAccount reports whether the caller may reach the events of other accounts.
 func (r *request) anyAccount() bool { return model.ScopeAdminEvents.Allows(r.caller.scopes) }
 
-// accountNames finds all names in path, headers and query, those that the route takes first.
+// accountNames finds all names in path, headers and query, in an order that is always the same.
 func (r *request) accountNames() []accountName {
-	way, query := r.route.account, r.query
-	if query == nil {
-		query = r.http.URL.Query()
-	}
+	way := r.route.account
 	var names, others []accountName
 	add := func(field string, ids []string, taken bool) {
 		for _, id := range ids {
@@ -92,7 +89,7 @@ func (r *request) accountNames() []accountName {
 		taken := way != byCredentials && (way != noAccount || !r.route.changes())
 		names = append(names, accountName{field: headerAccount, id: id, taken: taken, header: true})
 	}
-	for name, ids := range query {
+	for name, ids := range r.query {
 		if meansAccount(name) {
 			add(name, ids, name == paramAccount && (way == byQuery || way == byEvent))
 		}
@@ -148,6 +145,8 @@ func (r *request) resolveAccount() error {
 }
 
 // mayEnter checks the right to another account. A refusal does not tell whether it exists.
+//
+// INV api-own-account, INV api-other-accounts-events: no other way leads into one.
 func (r *request) mayEnter(n accountName) error {
 	there, header := model.ScopesElsewhere(r.caller.scopes), r.http.Header[headerAccount]
 	switch {
@@ -239,8 +238,6 @@ func (r *request) openAccount() error {
 	look := accounts{r: r, current: r.route.read}
 	a, err := look.get(r.caller.account)
 	switch missing := model.CodeOf(err) == model.CodeNotFound; {
-	case missing && r.route.deleted:
-		return nil
 	case missing && r.route.account == byPath:
 		return errNoAccount()
 	case missing: // an empty name too: a script's unset variable must not select its own account

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -384,4 +385,40 @@ func TestViews_accountCreatedAgain(t *testing.T) {
 		}
 		h.must(t, "DELETE", accountsPath+"/again", keyAdmin, "", 204)
 	}
+}
+
+// The clients of another account name it on every route that is about one, or make no request.
+func TestNaming_client(t *testing.T) {
+	t.Parallel()
+	all := samples()
+	for _, r := range newHarness(t).table {
+		s := all[r.method+" "+r.path]
+		if s.token || r.account != byHeader && r.account != byQuery && r.account != byEvent {
+			continue
+		}
+		c, err := client.New(client.Options{BaseURLs: []string{"http://node"}, Key: model.NewSecret(keyAdmin), Transport: namesAccount{t, &r}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := c.AsAccount(accAcme).Do(t.Context(), r.method, s.url, nil, nil); err != nil {
+			t.Errorf("AsAccount, %s %s: %v", r.method, r.path, err)
+		}
+		if err := c.ForAccount(accAcme).Do(t.Context(), r.method, s.url, nil, nil); err != nil && r.account == byQuery {
+			t.Errorf("ForAccount, %s %s: %v", r.method, r.path, err)
+		}
+	}
+}
+
+// namesAccount is a node that wants acme named in a way that the route takes.
+type namesAccount struct {
+	t     *testing.T
+	route *route
+}
+
+func (n namesAccount) RoundTrip(req *http.Request) (*http.Response, error) {
+	names := (&request{http: req, route: n.route, query: req.URL.Query()}).accountNames()
+	if len(names) == 0 || slices.ContainsFunc(names, func(x accountName) bool { return !x.taken || x.id != accAcme }) {
+		n.t.Errorf("%s %s names %v", req.Method, req.URL, names)
+	}
+	return &http.Response{StatusCode: http.StatusNoContent, Body: http.NoBody}, nil
 }

@@ -163,7 +163,7 @@ func TestDocument_operations(t *testing.T) {
 		}
 		codes := []int{500}
 		if r.scope != scopePublic {
-			codes = append(codes, 401, 429)
+			codes = append(codes, 400, 401, 429)
 		}
 		if r.scope.Known() {
 			codes = append(codes, 403)
@@ -181,6 +181,14 @@ func TestDocument_operations(t *testing.T) {
 		}
 		if takes := op.Parameters.GetByInAndName("query", "consistency") != nil; takes != r.read {
 			t.Errorf("%s documents consistency: %v, the table reads: %v", what, takes, r.read)
+		}
+		if takes := op.Parameters.GetByInAndName("query", paramAccount) != nil; takes != (r.account == byQuery || r.account == byEvent) {
+			t.Errorf("%s documents the parameter accountId: %v, unlike the table", what, takes)
+		}
+		for _, p := range op.Parameters {
+			if name := p.Value.Name; r.changes() && p.Value.In == "query" && name != paramAccount && name != paramConsistency && !slices.Contains(r.params, name) {
+				t.Errorf("%s lacks %s in its params, so that other spellings of it are ignored", what, name)
+			}
 		}
 		if op.Summary == "" || len(op.Tags) != 1 {
 			t.Errorf("%s lacks a summary or a tag", what)

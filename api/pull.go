@@ -48,7 +48,7 @@ func (r *request) puller() (Puller, error) {
 // poll waits for events until the time is over, the caller loses its rights, or the node
 // is drained.
 func (s *Server) poll(r *request) error {
-	account, q, err := r.pollQuery()
+	q, err := r.pollQuery()
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (s *Server) poll(r *request) error {
 	defer leave()
 	ctx, stop := r.whileAllowed(ctx)
 	defer stop()
-	page, err := puller.Poll(ctx, account, r.param("profileId"), q)
+	page, err := puller.Poll(ctx, r.caller.account, r.param("profileId"), q)
 	if len(page.Events) > 0 && !s.auth.newcomers.fresh() { // it may have missed a revocation
 		err = cmp.Or(err, r.catchUp())
 	}
@@ -74,7 +74,7 @@ func (s *Server) poll(r *request) error {
 	return r.json(http.StatusOK, page)
 }
 
-func (r *request) pollQuery() (account string, q event.Poll, _ error) {
+func (r *request) pollQuery() (q event.Poll, _ error) {
 	p := r.strictQuery()
 	number := func(name string, def, lo, hi int) int {
 		if text, _ := p.one(name); text == "" {
@@ -86,8 +86,7 @@ func (r *request) pollQuery() (account string, q event.Poll, _ error) {
 	q.Limit = number("limit", event.DefaultPollEvents, 1, event.MaxPollEvents)
 	q.Wait = time.Duration(number("wait", int(event.DefaultPollWait.Seconds()), 0, int(event.MaxPollWait.Seconds()))) * time.Second
 	q.Signed = choice(p, "signed", "true", "false") == "true"
-	account = r.caller.account
-	return account, q, p.err()
+	return q, p.err()
 }
 
 func (s *Server) confirm(r *request) error {

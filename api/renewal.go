@@ -55,7 +55,7 @@ func (s *Server) renewalRoutes() []route {
 	x := renewer{&s.o, config, newPlaces("renewal test", "wait until one is finished", renewalsOfAccount, renewalsOfNode)}
 	const manage = model.ScopeSubscriptionsManage
 	return []route{
-		{method: http.MethodPost, path: renewalPath + "-test", scope: manage, read: true, certificates: true, handle: x.test},
+		{method: http.MethodPost, path: renewalPath + "-test", scope: manage, looks: true, read: true, certificates: true, handle: x.test},
 		{method: http.MethodPost, path: renewalPath, scope: manage, read: true, certificates: true, handle: x.move},
 	}
 }

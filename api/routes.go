@@ -48,8 +48,6 @@ type route struct {
 	looks bool
 	// delivers: has something sent, which a disabled account cannot.
 	delivers bool
-	// deleted: with admin:accounts the path may name an account that does not exist.
-	deleted bool
 	// params are the query parameters of a change, for checkSpelling.
 	params []string
 	// read: the state must be current before handle runs.

@@ -3,18 +3,20 @@ package client
 import (
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"example.com/belfry/fsm/model"
 )
 
-// eventRoutes are the operations that ForAccount is for; ownRoutes and configurationPath
-// take no accountId.
 const (
+	// eventRoutes are the operations that ForAccount is for.
 	eventRoutes       = "/events/1/"
-	ownRoutes         = "/subscriptions/"
 	configurationPath = "/accounts/1/configuration"
 )
+
+// ownRoutes are about an account, and take no accountId.
+var ownRoutes = []string{"/subscriptions/", configurationPath, "/accounts/1/certificates/"}
 
 // ForAccount is the same client for the events of another account: what it posts,
 // searches, watches, counts and sends again is of that one. The credentials need the
@@ -53,7 +55,7 @@ func (c *Client) about(k *call) error {
 	switch {
 	case c.account == "" || k.named:
 		return nil
-	case strings.HasPrefix(k.path, ownRoutes), strings.HasPrefix(k.path, configurationPath):
+	case slices.ContainsFunc(ownRoutes, func(p string) bool { return strings.HasPrefix(k.path, p) }):
 		return model.Errorf(model.CodeInvalid, "a client from ForAccount can only use event routes: use AsAccount or credentials of the account %s instead", c.account)
 	case !strings.HasPrefix(k.path, eventRoutes):
 		return nil

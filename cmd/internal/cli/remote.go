@@ -121,7 +121,7 @@ func (r *remote) clientFor(o *Options, path string) (*client.Client, error) {
 	switch {
 	case err != nil || r.account == "":
 		return c, err
-	case strings.HasPrefix(path, "/subscriptions/"), strings.HasPrefix(path, "/accounts/1/configuration"):
+	case strings.HasPrefix(path, "/subscriptions/"), strings.HasPrefix(path, "/accounts/1/configuration"), strings.HasPrefix(path, "/accounts/1/certificates/"):
 		return c.AsAccount(r.account), nil
 	}
 	return c.ForAccount(r.account), nil
