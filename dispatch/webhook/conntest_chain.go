@@ -26,6 +26,9 @@ func chainOf(c *tls.Certificate) chain {
 func (ch chain) flaws(now time.Time) []string {
 	var out []string
 	for i, c := range ch {
+		if ch.spare(c, now) {
+			continue
+		}
 		name := "the client certificate"
 		if i > 0 {
 			name = fmt.Sprintf("certificate %d of the chain (%s)", i+1, c.Subject)

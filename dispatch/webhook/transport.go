@@ -226,7 +226,9 @@ func tlsConfig(key transportKey, cert *tls.Certificate, roots *x509.CertPool) *t
 		cfg.NextProtos = []string{"http/1.1"}
 	}
 	if cert != nil {
-		cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return cert, nil }
+		cfg.GetClientCertificate = func(info *tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			return presented(cert, info.AcceptableCAs, time.Now()), nil
+		}
 	}
 	return cfg
 }
