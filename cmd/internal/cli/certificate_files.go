@@ -69,10 +69,13 @@ func (c *certificateFiles) passphrase(ctx context.Context, o *Options) (string, 
 	case o.getenv(envNewSecret) != "":
 		c.source = envNewSecret
 	case o.Terminal:
+		c.source = "passphrase"
 		return o.ask(ctx, "Passphrase: ", true)
 	case c.upload.PKCS12:
 		c.source = envNewSecret + " or --secret-file"
 		return "", nil
+	default:
+		return "", usage("the private key is encrypted: set %s to its passphrase, or name a file with --secret-file", envNewSecret)
 	}
 	secret, err := secretFrom(o, envNewSecret, "secret-file", c.secretFile)
 	return secret.Reveal(), err

@@ -38,6 +38,7 @@ func TestCreate_certificateFiles(t *testing.T) {
 	if s.changes.String() != want {
 		t.Errorf("the node got\n%s\nwant\n%s", s.changes.String(), want)
 	}
+	create(env, "", "--cert", cert, "--private-key", write(t, "e.key", strings.ReplaceAll(key, "PRIVATE", "ENCRYPTED PRIVATE"))).expect(t, ExitUsage, "is encrypted: set BELFRY_SECRET")
 	create(env, "", "--private-key", keyFile).expect(t, ExitUsage, "with --cert")
 	create(env, "", "--cert", cert, "--private-key", cert).expect(t, ExitFailed, "--private-key "+cert+": contains no private key")
 
