@@ -83,5 +83,12 @@ func (w *Writer) allowsTokenRequest(audience string, parameters map[string]strin
 	default:
 		return nil
 	}
-	return w.allowsMember(at(prefix, "credentials."+field))
+	if err := w.allowsMember(at(prefix, "credentials."+field)); err != nil {
+		return err
+	}
+	level, err := w.o.Store.FeatureLevel()
+	if err != nil {
+		return err
+	}
+	return allowsClientAuth(level, method, prefix)
 }

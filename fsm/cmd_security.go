@@ -126,6 +126,10 @@ func (c UpdateSecurity) apply(t *txn) (any, error) {
 	if err := v.Err(); err != nil {
 		return nil, err
 	}
+	// A node of an earlier version proposes any method, and refuses those that it does not know here.
+	if err := allowsClientAuth(t.level(), s.ClientAuthMethod, ""); err != nil {
+		return nil, err
+	}
 	if err := t.rebinds(old, s, c); err != nil {
 		return nil, err
 	}

@@ -7,14 +7,22 @@ import (
 )
 
 // The ways in which the client of an OAUTH setting authenticates at the token
-// endpoint, by their names in RFC 7591.
+// endpoint, by their names in RFC 7591 and RFC 8705.
 const (
 	ClientSecretBasic = "client_secret_basic" // in the header Authorization
 	ClientSecretPost  = "client_secret_post"  // in the form
+	// ClientSecretBasicUnencoded is ClientSecretBasic for endpoints that do not undo the
+	// encoding of RFC 6749, section 2.3.1. The name is ours. From feature level three on.
+	ClientSecretBasicUnencoded = "client_secret_basic_unencoded"
+	// TLSClientAuth is by the client certificate of the profile, without a secret. From
+	// feature level three on.
+	TLSClientAuth = "tls_client_auth"
 )
 
 // ClientAuthMethods returns what ClientAuthMethod may be.
-func ClientAuthMethods() []string { return []string{ClientSecretBasic, ClientSecretPost} }
+func ClientAuthMethods() []string {
+	return []string{ClientSecretBasic, ClientSecretPost, ClientSecretBasicUnencoded, TLSClientAuth}
+}
 
 const (
 	// MaxParameters is how many further parameters a token request can have.
@@ -39,6 +47,10 @@ func (v *Violations) tokenRequest(s Security, c path) {
 		v.Add(c.of("clientAuthMethod"), "must be one of %s, or absent for the one that the token endpoint takes", strings.Join(ClientAuthMethods(), ", "))
 	case s.ClientID == "":
 		v.Add(c.of("clientId"), "must be given with clientAuthMethod")
+	case s.ClientAuthMethod == ClientSecretBasicUnencoded && strings.Contains(s.ClientID, ":"):
+		v.Add(c.of("clientId"), "must not contain a colon with %s: use %s, which encodes it", ClientSecretBasicUnencoded, ClientSecretBasic)
+	case s.ClientAuthMethod == TLSClientAuth && strings.HasPrefix(strings.ToLower(s.TokenURL), "http:"):
+		v.Add(c.of("tokenUrl"), "must begin with https:// for %s: a client certificate needs TLS", TLSClientAuth)
 	}
 	if len(s.Parameters) > MaxParameters {
 		v.Add(c.of("parameters"), "must hold at most %d parameters", MaxParameters)
