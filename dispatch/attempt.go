@@ -231,6 +231,10 @@ func (d *Dispatcher) judge(a *attempt, res webhook.Result) {
 			}
 		}
 		at, t, again := plan(a.retry, f)
+		if !again && res.NewTokenIn > 0 {
+			at, again = withNewToken(a.retry, f, res.NewTokenIn)
+			t = f.throttled
+		}
 		switch a.parted = a.partsInstead(res, again); {
 		case a.parted:
 			status = event.StatusPending

@@ -32,8 +32,8 @@ const (
 	maxTokenBackoff = 30 * time.Second
 )
 
-// tokenKey names a security setting by its content, so that a changed setting
-// is another one and profiles that share a setting share its token.
+// tokenKey names a security setting as it was saved last, and a client certificate:
+// profiles that have both in common share a token.
 type tokenKey [sha256.Size]byte
 
 func (t *tokens) keyOf(d *Destination) tokenKey { return keyOf(d, t.shared(d)) }
@@ -58,6 +58,8 @@ func keyOf(d *Destination, shared bool) tokenKey {
 	if cas := d.Authorities.id(); cas != "" { // whom one profile trusts is no matter of another
 		add("authorities", cas)
 	}
+	// A token may be bound to the certificate that it was asked for with (RFC 8705, section 3).
+	add(certificateKey(d), strconv.FormatUint(a.Version, 10))
 	for _, name := range slices.Sorted(maps.Keys(a.Headers)) {
 		add("header", name, a.Headers[name].Reveal())
 	}
@@ -101,8 +103,8 @@ func (g *grant) usable(now time.Time) (usable, young bool) {
 
 // tokens keeps access tokens in memory, and nowhere else.
 //
-// INV webhook-token-per-setting: a token is used for the account and the setting it was issued
-// for, and is asked for once at a time.
+// INV webhook-token-per-setting: a token is used for the account, the version of the setting and
+// the client certificate that it was issued for, and is asked for once at a time.
 type tokens struct {
 	s      *Sender
 	max    int
@@ -199,6 +201,23 @@ func (t *tokens) drop(is issued) {
 	if g := t.grant(is.key); g.number == is.number {
 		g.access, g.refused = model.Secret{}, sumOf(is.access)
 	}
+}
+
+// doubt has a token replaced unless there is a newer one. It stays in use while the
+// endpoint gives no other.
+func (t *tokens) doubt(is issued) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if g := t.grant(is.key); g.number == is.number {
+		g.fresh, g.refused = 0, sumOf(is.access)
+	}
+}
+
+// lastFailure is that of the last token request; nil: it succeeded.
+func (t *tokens) lastFailure(key tokenKey) *failure {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.grant(key).failure
 }
 
 func checkOAuth(a *Auth) *failure {

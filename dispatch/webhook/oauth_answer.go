@@ -29,8 +29,8 @@ type tokenReply struct {
 }
 
 // tokenErrors are the codes of RFC 6749, section 5.2, of RFC 8707, section 2, and of
-// authorization servers that have their own. Nothing else of an error answer is
-// repeated: it might hold what was sent.
+// authorization servers that have their own. No other code is repeated: it might hold
+// what was sent.
 var tokenErrors = []string{
 	"invalid_request", "invalid_client", "invalid_grant", "unauthorized_client", "unsupported_grant_type", "invalid_scope", "invalid_target",
 	"access_denied", "server_error", "temporarily_unavailable", "slow_down", "interaction_required", "consent_required", "login_required",
@@ -45,6 +45,7 @@ type tokenAnswer struct {
 	RefreshToken json.RawMessage `json:"refresh_token"`
 	ExpiresIn    json.RawMessage `json:"expires_in"`
 	Error        json.RawMessage `json:"error"`
+	Description  json.RawMessage `json:"error_description"`
 }
 
 func parseToken(a answer) (tokenReply, *failure) {
@@ -96,7 +97,7 @@ func readToken(a answer) (r tokenAnswer, ok bool) {
 		b, _ := json.Marshal(form.Get(name)) // a string always encodes
 		return b
 	}
-	return tokenAnswer{form.Get("access_token"), quoted("token_type"), quoted("refresh_token"), quoted("expires_in"), quoted("error")}, true
+	return tokenAnswer{form.Get("access_token"), quoted("token_type"), quoted("refresh_token"), quoted("expires_in"), quoted("error"), quoted("error_description")}, true
 }
 
 // tokenError is the code of an error answer, if it is a known one.
@@ -116,6 +117,20 @@ func tokenError(a answer) string {
 func refusesClient(a answer) bool {
 	code := tokenError(a)
 	return code == "invalid_client" || code == "incorrect_client_credentials" || a.status == http.StatusUnauthorized && code != "invalid_grant"
+}
+
+// mayRefuseCredentials reports whether an error answer can be because of how the client
+// has shown who it is. Servers and their proxies have many ways to say that, so this
+// leaves out only what is known to be about something else.
+func mayRefuseCredentials(a answer) bool {
+	const nginxBadCertificate = 495
+	switch tokenError(a) {
+	case "invalid_client", "incorrect_client_credentials", "unauthorized_client", "invalid_request", "access_denied":
+		return true
+	case "":
+		return slices.Contains([]int{http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, nginxBadCertificate}, a.status)
+	}
+	return false
 }
 
 // text is the string that raw holds, or "".

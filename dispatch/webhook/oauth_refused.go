@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -8,6 +9,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"example.com/belfry/fsm/model"
 )
 
 // A webhook that refuses a fresh token too gets nothing, and costs no other token,
@@ -15,6 +18,14 @@ import (
 const (
 	minRefusedWait = 15 * time.Second
 	maxRefusedWait = 5 * time.Minute
+)
+
+// A 403 may be about the event as well as about the token, so deliveries go on, and only
+// new tokens wait: for a time that doubles from minForbiddenWait to maxRefusedWait while
+// they do not help, and for helpedWait after one that did.
+const (
+	minForbiddenWait = 5 * time.Second
+	helpedWait       = time.Second
 )
 
 // postWithToken sends r with an access token, and once more with a fresh one when
@@ -26,10 +37,21 @@ func (s *Sender) postWithToken(ctx context.Context, r *Request, p plan) Result {
 	}
 	hook := refuser{token.key, r.Destination.ProfileID, r.Destination.URL}
 	res := s.post(ctx, r, p, token.access)
-	if !refused(res) {
-		s.refusals.accepted(hook, res)
-		return res
+	if refused(res, http.StatusUnauthorized) {
+		return s.afterUnauthorized(ctx, r, p, hook, token, res)
 	}
+	s.refusals.accepted(hook, res)
+	if refused(res, http.StatusForbidden) {
+		return s.afterForbidden(ctx, r, p, hook, token, res)
+	}
+	if res.Class == ClassOK {
+		s.forbidden.took(hook, token, false)
+	}
+	return res
+}
+
+// afterUnauthorized goes on with an attempt whose token got a 401.
+func (s *Sender) afterUnauthorized(ctx context.Context, r *Request, p plan, hook refuser, token issued, res Result) Result {
 	left := s.refusals.add(hook, time.Now(), func() { s.tokens.drop(token) })
 	next, f := s.tokens.get(ctx, r.Destination)
 	switch {
@@ -40,7 +62,7 @@ func (s *Sender) postWithToken(ctx context.Context, r *Request, p plan) Result {
 		res.Pause = left
 		return res
 	}
-	if res = s.post(ctx, r, p, next.access); refused(res) {
+	if res = s.post(ctx, r, p, next.access); refused(res, http.StatusUnauthorized) {
 		res.Pause = left
 	} else {
 		s.refusals.accepted(hook, res)
@@ -48,9 +70,29 @@ func (s *Sender) postWithToken(ctx context.Context, r *Request, p plan) Result {
 	return res
 }
 
-func refused(res Result) bool {
-	return res.StatusCode == http.StatusUnauthorized && res.Class != ClassOK
+// afterForbidden goes on with an attempt whose token got a 403.
+func (s *Sender) afterForbidden(ctx context.Context, r *Request, p plan, hook refuser, token issued, res Result) Result {
+	s.forbidden.add(hook, time.Now(), func() { s.tokens.doubt(token) })
+	next, f := s.tokens.get(ctx, r.Destination)
+	if f == nil && next.access != token.access {
+		if res = s.post(ctx, r, p, next.access); res.Class == ClassOK {
+			s.forbidden.took(hook, next, true)
+		}
+		return res
+	}
+	if f = cmp.Or(f, s.tokens.lastFailure(token.key)); f != nil {
+		res.Error += "; " + f.text
+	}
+	switch {
+	case f == nil:
+		res.NewTokenIn = s.forbidden.staleFor(hook, token, time.Now())
+	case f.noAttempt(): // another node, or another certificate, has the turn
+		res.NewTokenIn = helpedWait
+	}
+	return res
 }
+
+func refused(res Result, status int) bool { return res.StatusCode == status && res.Class != ClassOK }
 
 // Setup names what people have configured of the webhook and its OAuth setting: a
 // pause because of refused tokens ends when it changes. Refresh tokens that an
@@ -72,14 +114,16 @@ type refuser struct {
 type refusal struct {
 	times int // in a row
 	until time.Time
+	took  model.Secret // the token that the webhook has accepted last, if any since
 }
 
-// refusals know the webhooks that have refused tokens and accepted none since.
+// refusals know the webhooks that have refused tokens with one status.
 //
-// INV webhook-refused-token-renewed-once: a webhook that answers 401 to every request
+// INV webhook-refused-token-renewed-once: a webhook that answers 401 or 403 to every request
 // costs one token request in a wait.
 type refusals struct {
-	max int
+	max   int
+	first time.Duration // of the waits
 
 	mu    sync.Mutex
 	items map[refuser]refusal
@@ -100,10 +144,39 @@ func (r *refusals) add(h refuser, now time.Time, drop func()) time.Duration {
 			clear(r.items) // costs some token requests
 		}
 	}
-	wait := min(minRefusedWait<<min(it.times, 10), maxRefusedWait)
-	r.items[h] = refusal{it.times + 1, now.Add(wait)}
+	if !it.took.IsZero() && now.Sub(it.until) >= maxRefusedWait { // it has been well for long
+		it.times = 0
+	}
+	wait := min(r.first<<min(it.times, 10), maxRefusedWait)
+	r.items[h] = refusal{times: it.times + 1, until: now.Add(wait)}
 	drop()
 	return wait
+}
+
+// took notes that a webhook has accepted a token; helped: for a request that it had refused
+// with the one before.
+func (r *refusals) took(h refuser, token issued, helped bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	it, known := r.items[h]
+	if !known {
+		return
+	}
+	if it.took = token.access; helped && it.times > 0 {
+		it.times, it.until = 0, time.Now().Add(helpedWait)
+	}
+	r.items[h] = it
+}
+
+// staleFor is what is left of the wait of a webhook that has accepted the token before: it
+// may have been revoked since. For other tokens it is 0.
+func (r *refusals) staleFor(h refuser, token issued, now time.Time) time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if it := r.items[h]; it.took == token.access {
+		return max(it.until.Sub(now), time.Millisecond)
+	}
+	return 0
 }
 
 // accepted forgets a webhook that has answered something else.

@@ -1,22 +1,97 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"net/http"
 	"net/url"
+	"slices"
+	"strings"
 
 	"example.com/belfry/fsm/model"
 )
 
-// textNewRefreshToken is what to do when a refresh token is not accepted.
-const textNewRefreshToken = ": the refresh token has expired, was revoked or was used elsewhere; give the security setting a new one"
+// What to do about a token request that was refused.
+const (
+	textNewRefreshToken = ": the refresh token has expired, was revoked or was used elsewhere; give the security setting a new one"
+	textEncoded         = "; client id and secret were URL-encoded, which changes characters such as + / =: if the endpoint does not decode them, set clientAuthMethod to " + model.ClientSecretBasicUnencoded
+	textUnencoded       = "; client id and secret were not URL-encoded: if the endpoint decodes characters such as + and %, set clientAuthMethod to " + model.ClientSecretBasic
+)
 
-// request asks the token endpoint, through the same guard as everything else. Where
-// the setting does not say how the client authenticates, and the endpoint does not
-// accept one way, it is asked once more in the other; method is the one to begin
-// with and, afterwards, the one that went well.
+// maxRefusalText is how many bytes say why token requests have failed, so that what to do
+// about it fits into the error of an attempt too.
+const maxRefusalText = 290
+
+// tokenOutcome is what came of asking a token endpoint.
+type tokenOutcome struct {
+	reply tokenReply
+	f     *failure // nil: there is a token
+	got   answer   // without a status where none came
+	hint  string   // what to do about f
+}
+
+// and adds the failure of another way of asking, unless it says the same.
+func (o tokenOutcome) and(way string, other tokenOutcome) tokenOutcome {
+	if other.f.text != o.f.text {
+		f := *o.f
+		f.text += "; " + way + ": " + strings.TrimPrefix(other.f.text, "the token endpoint ")
+		o.f = &f
+	}
+	o.hint = cmp.Or(o.hint, other.hint)
+	return o
+}
+
+// mayRefuseCertificate reports whether the request may have failed because it showed a
+// client certificate. With TLS 1.3 the refusal comes after the handshake, and can look
+// like any end of a connection.
+func (o tokenOutcome) mayRefuseCertificate() bool {
+	switch {
+	case o.f == nil || o.got.unasked:
+		return false
+	case o.got.status != 0:
+		return mayRefuseCredentials(o.got)
+	}
+	return o.f != errConnectTimeout && slices.Contains([]ErrorClass{ErrorTLS, ErrorConnect, ErrorReset, ErrorProtocol}, o.f.where)
+}
+
+// request asks the token endpoint, through the same guard as everything else, and shows
+// the client certificate of the profile if the endpoint wants one (RFC 8705). An endpoint
+// may ask for certificates for the sake of other clients, and refuse this one: it is then
+// asked without. That is not remembered, so that one failure does not end bound tokens.
 func (t *tokens) request(ctx context.Context, d *Destination, refresh model.Secret, method *string) (tokenReply, *failure) {
+	needed := d.Auth.ClientAuthMethod == model.TLSClientAuth
+	if needed && d.Certificate == nil {
+		return tokenReply{}, failed(ClassAuth, "the security setting uses %s, and the profile has no client certificate: give it one", model.TLSClientAuth)
+	}
+	bare := transportKey{connect: connectTimeout(d)}
+	key := bare
+	key.certificate = certificateKey(d)
+	o := t.authenticate(ctx, d, t.s.transports.get(key, d.Certificate, d.Authorities), refresh, method)
+	if shown := d.Certificate != nil && strings.HasPrefix(strings.ToLower(d.Auth.TokenURL), "https:"); shown && !needed && o.mayRefuseCertificate() {
+		without := t.authenticate(ctx, d, t.s.transports.get(bare, nil, d.Authorities), refresh, method)
+		switch {
+		case without.f == nil:
+			o = without
+		case tokenError(o.got) == "": // else the certificate got through, and the first answer counts
+			if tokenError(without.got) != "" {
+				o.hint = without.hint
+			}
+			o = o.and("without the client certificate", without)
+		}
+	}
+	if o.f == nil || o.f.noAttempt() {
+		return o.reply, o.f
+	}
+	f := *o.f
+	f.text = shorten(f.text, maxRefusalText) + o.hint
+	return tokenReply{}, &f
+}
+
+// authenticate asks over one route. Where the setting does not say how the client
+// authenticates, and the endpoint does not accept one way, it is asked once more in the
+// other; method is the one to begin with and, afterwards, the one that went well.
+func (t *tokens) authenticate(ctx context.Context, d *Destination, via route, refresh model.Secret, method *string) tokenOutcome {
 	a := d.Auth
 	first, other := a.ClientAuthMethod, ""
 	if first == "" {
@@ -28,17 +103,19 @@ func (t *tokens) request(ctx context.Context, d *Destination, refresh model.Secr
 			first, other = other, first
 		}
 	}
-	reply, again, f := t.requestAs(ctx, d, refresh, first)
-	if f != nil && again && other != "" {
-		if r, _, f := t.requestAs(ctx, d, refresh, other); f == nil {
-			*method = other
-			return r, nil
-		}
-	}
-	if f == nil {
+	o := t.requestAs(ctx, d, via, refresh, first)
+	if o.f == nil {
 		*method = first
 	}
-	return reply, f
+	if o.f == nil || other == "" || !refusesClient(o.got) {
+		return o
+	}
+	second := t.requestAs(ctx, d, via, refresh, other)
+	if second.f != nil {
+		return o.and("with "+other, second)
+	}
+	*method = other
+	return second
 }
 
 // setsAuthorization reports whether the headers of the setting authenticate the client.
@@ -51,39 +128,55 @@ func setsAuthorization(a *Auth) bool {
 	return false
 }
 
-// requestAs makes one token request; again: the client was not authenticated.
-func (t *tokens) requestAs(ctx context.Context, d *Destination, refresh model.Secret, method string) (reply tokenReply, again bool, _ *failure) {
+// requestAs makes one token request.
+func (t *tokens) requestAs(ctx context.Context, d *Destination, via route, refresh model.Secret, method string) (o tokenOutcome) {
 	outcome := tokenFailed
 	defer func() { t.s.metrics.tokenRequests.WithLabelValues(outcome).Inc() }()
 	u, f := t.s.target(d.Auth.TokenURL)
 	if f != nil {
 		outcome = tokenBlocked
-		return tokenReply{}, false, f
+		return tokenOutcome{f: f}
 	}
 	h, form, f := t.compose(d.Auth, refresh, method)
 	if f != nil {
-		return tokenReply{}, false, f
+		return tokenOutcome{f: f}
 	}
-	rt := t.s.transports.get(transportKey{connect: connectTimeout(d)}, nil, d.Authorities)
-	got, f := t.s.exchange(ctx, rt, &outgoing{
+	o.got, o.f = t.s.exchange(ctx, via, &outgoing{
 		url: u, header: h, body: []byte(form.Encode()), gap: tokenGap, limit: maxTokenBody + 1, decides: true,
 		alone: refresh != model.Secret{}, // a second use may revoke it
 	})
-	if f != nil {
-		if f.class == ClassBlocked {
+	if o.f != nil {
+		if o.f.class == ClassBlocked {
 			outcome = tokenBlocked
 		}
-		return tokenReply{}, false, f
+		return o
 	}
-	if reply, f = parseToken(got); f != nil {
-		outcome = tokenRefused
-		if d.Auth.GrantType == model.GrantRefreshToken && tokenError(got) == "invalid_grant" {
-			f.text += textNewRefreshToken
-		}
-		return tokenReply{}, refusesClient(got), f
+	if o.reply, o.f = parseToken(o.got); o.f == nil {
+		outcome = tokenOK
+		return o
 	}
-	outcome = tokenOK
-	return reply, false, nil
+	outcome = tokenRefused
+	if said := description(o.got, requestSecrets(d.Auth, u.URL, h, refresh)); said != "" {
+		o.f = failed(ClassAuth, `%s and said "%s"`, o.f.text, said)
+	}
+	o.hint = hintOf(d.Auth, method, o.got)
+	return o
+}
+
+// hintOf says what may help against an error answer.
+func hintOf(a *Auth, method string, got answer) string {
+	pair := a.ClientID + a.ClientSecret.Reveal()
+	switch {
+	case a.GrantType == model.GrantRefreshToken && tokenError(got) == "invalid_grant":
+		return textNewRefreshToken
+	case !mayRefuseCredentials(got):
+		return ""
+	case method == model.ClientSecretBasic && url.QueryEscape(pair) != pair:
+		return textEncoded
+	case method == model.ClientSecretBasicUnencoded && strings.ContainsAny(pair, "+%"):
+		return textUnencoded
+	}
+	return ""
 }
 
 // compose puts a token request together.
@@ -106,11 +199,17 @@ func (t *tokens) compose(a *Auth, refresh model.Secret, method string) (http.Hea
 		"client_id": a.ClientID, "client_secret": a.ClientSecret.Reveal(), "scope": a.Scope, "resource": a.Resource, "audience": a.Audience,
 		"username": a.Username, "password": a.Password.Reveal(), "refresh_token": refresh.Reveal(),
 	}
-	if method == model.ClientSecretBasic {
-		// RFC 6749, section 2.3.1: both are encoded as in a form first.
-		pair := url.QueryEscape(a.ClientID) + ":" + url.QueryEscape(a.ClientSecret.Reveal())
-		h.Set("Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(pair)))
+	basic := func(id, secret string) {
+		h.Set("Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(id+":"+secret)))
 		own["client_id"], own["client_secret"] = "", ""
+	}
+	switch method {
+	case model.ClientSecretBasic: // RFC 6749, section 2.3.1: both are encoded as in a form first
+		basic(url.QueryEscape(a.ClientID), url.QueryEscape(a.ClientSecret.Reveal()))
+	case model.ClientSecretBasicUnencoded:
+		basic(a.ClientID, a.ClientSecret.Reveal())
+	case model.TLSClientAuth:
+		own["client_secret"] = ""
 	}
 	for name, value := range own {
 		if value != "" {

@@ -116,6 +116,9 @@ func (t *tokens) taken(key tokenKey, got Token) (issued, *failure) {
 	if got.Error != "" {
 		g.failure = &failure{class: ClassAuth, where: got.ErrorClass, text: got.Error}
 		g.retryAt = now.Add(min(got.Retry, maxTokenBackoff))
+		if usable, _ := g.usable(now); usable {
+			return g.issued, nil
+		}
 		return issued{}, g.failure
 	}
 	t.number++
@@ -133,7 +136,7 @@ func (s *Sender) Token(ctx context.Context, d *Destination, refused TokenSum) To
 	t, key := s.tokens, s.tokens.keyOf(d)
 	t.mu.Lock()
 	if g := t.grant(key); refused != (TokenSum{}) && sumOf(g.access) == refused {
-		g.access = model.Secret{}
+		g.fresh = 0 // the webhooks of this node may still take it
 	}
 	t.mu.Unlock()
 	_, f, known := t.known(key, time.Now())
@@ -143,6 +146,9 @@ func (s *Sender) Token(ctx context.Context, d *Destination, refused TokenSum) To
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	g, now := t.grant(key), time.Now()
+	if f == nil && refused != (TokenSum{}) && sumOf(g.access) == refused {
+		f = g.failure // nil where the endpoint has issued the same token again
+	}
 	switch {
 	case f != nil && (f.noAttempt() || f == errClosed):
 		return Token{Later: true}

@@ -187,6 +187,7 @@ func TestOAuth_shared(t *testing.T) {
 			func(d *Destination) { d.Auth.Scope = "x" },
 			func(d *Destination) { d.Auth.ClientID, d.Auth.Scope = "cx", "" },
 			func(d *Destination) { d.Auth.Audience = "a" },
+			func(d *Destination) { d.Auth.Version = 2 }, // saved as it was
 			func(d *Destination) { d.Auth.Parameters = map[string]string{"a": "1"} },
 			func(d *Destination) { d.Auth.ClientAuthMethod = model.ClientSecretPost },
 			func(d *Destination) { d.Auth.Headers = map[string]model.Secret{"X": model.NewSecret("1")} },
@@ -256,7 +257,7 @@ func TestOAuth_backoff(t *testing.T) {
 		d := i.destination()
 		d.Auth.ClientAuthMethod = model.ClientSecretPost
 		for n, wait := range []int{1, 2, 4, 8, 16, 30, 30} {
-			wantError(t, send(t, s, d), ClassAuth, "token request: the token endpoint answered 401 (invalid_client)")
+			wantError(t, send(t, s, d), ClassAuth, "token request: the token endpoint answered 401 (invalid_client) and said \"secret ***\"")
 			i.want(t, n+1, 0, "")
 			time.Sleep(time.Duration(wait)*time.Second - 1)
 			wantClass(t, send(t, s, d), ClassAuth)
@@ -365,7 +366,7 @@ func TestOAuth_alwaysUnauthorized(t *testing.T) {
 func TestRefusals_bounded(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
-	r := refusals{max: 2, items: map[refuser]refusal{}}
+	r := refusals{max: 2, first: minRefusedWait, items: map[refuser]refusal{}}
 	for n, at := range []time.Duration{0, time.Second, minRefusedWait, minRefusedWait} {
 		r.add(refuser{url: fmt.Sprint(n)}, now.Add(at), func() {})
 		if len(r.items) > r.max {

@@ -121,7 +121,8 @@ type Sender struct {
 	transports *transports
 	pools      *pools
 	tokens     *tokens
-	refusals   refusals
+	refusals   refusals // with 401
+	forbidden  refusals // with 403
 	regexes    regexes
 	habits     habits
 	targets    *recent.Map[string, *target]
@@ -149,7 +150,8 @@ func NewSender(o SenderOptions) (*Sender, error) {
 	s.life, s.end = context.WithCancel(context.Background())
 	s.ends, s.cut = context.WithCancel(context.Background())
 	s.tokens = newTokens(s, o.MaxTokens)
-	s.refusals = refusals{max: o.MaxTokens, items: map[refuser]refusal{}}
+	s.refusals = refusals{max: o.MaxTokens, first: minRefusedWait, items: map[refuser]refusal{}}
+	s.forbidden = refusals{max: o.MaxTokens, first: minForbiddenWait, items: map[refuser]refusal{}}
 	return s, nil
 }
 

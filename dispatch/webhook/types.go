@@ -118,6 +118,9 @@ type Auth struct {
 	Audience, ClientAuthMethod string
 	Parameters                 map[string]string
 	RefreshIndex               uint64
+	// Version is that of the setting: it changes whenever somebody saves it, and access
+	// tokens of another one are not used.
+	Version uint64
 
 	// Headers holds OAUTH's extra token-request headers or CUSTOM's headers.
 	Headers map[string]model.Secret
@@ -155,9 +158,12 @@ type Result struct {
 	RetryAfter time.Duration // 0: none was given; capped by the sender
 	// Pause is for how long nothing else should be sent to the destination, because
 	// it refuses every access token.
-	Pause    time.Duration
-	Started  time.Time
-	Duration time.Duration
+	Pause time.Duration
+	// NewTokenIn is when another access token can be had, if the webhook has refused one
+	// that may be stale; else 0.
+	NewTokenIn time.Duration
+	Started    time.Time
+	Duration   time.Duration
 	// Timing is that of the request that decided; nil: nothing was sent.
 	Timing *event.Timing
 	// Body is the first KiB of the answer, its secrets masked.

@@ -66,6 +66,7 @@ type (
 	renewalConfig interface {
 		Profile(account, id string) (model.Profile, error)
 		Security(account, id string) (model.Security, error)
+		Certificate(account, id string) (model.Certificate, error)
 		FeatureLevel() (uint64, error)
 		AppliedIndex() uint64
 	}
@@ -98,6 +99,13 @@ func (r *renewals) Shared() bool {
 	return r.together.Load()
 }
 
+// sharesBound reports whether all nodes show a client certificate to a token endpoint. Until
+// then a node asks for such tokens itself; Begin keeps a refresh token to one at a time.
+func (r *renewals) sharesBound() bool {
+	level, err := r.config.FeatureLevel()
+	return err == nil && level >= model.LevelThree
+}
+
 // tokenQuery and tokenAnswer are what nodes say to each other about a token.
 type (
 	tokenQuery struct {
@@ -106,9 +114,12 @@ type (
 		Index          uint64           `json:"index"` // of the configuration that the setting is known from
 		ConnectTimeout time.Duration    `json:"connectTimeout"`
 		Refused        webhook.TokenSum `json:"refused"`
-		// Profile has the authorities that vouch for the token endpoint; empty: none but
-		// those of the node do.
+		// Profile has the authorities that vouch for the token endpoint, and the client
+		// certificate; empty: it has neither.
 		Profile string `json:"profile,omitempty"`
+		// Certificate is the CertificateKey of the one that the token is for; from feature
+		// level three on.
+		Certificate string `json:"certificate,omitempty"`
 	}
 
 	tokenAnswer struct {
@@ -126,11 +137,11 @@ type (
 func (r *renewals) Ask(ctx context.Context, d *webhook.Destination, refused webhook.TokenSum) (t webhook.Token, here bool, err error) {
 	slot := partition.Of(d.Account, d.AuthID)
 	owner := r.table().Slots[slot].Owner
-	if owner == r.self || owner == "" {
+	if owner == r.self || owner == "" || d.Certificate != nil && !r.sharesBound() {
 		return t, true, nil
 	}
-	q := tokenQuery{Account: d.Account, AuthID: d.AuthID, Index: d.Version, ConnectTimeout: d.ConnectTimeout, Refused: refused}
-	if d.Authorities != nil {
+	q := tokenQuery{Account: d.Account, AuthID: d.AuthID, Index: d.Version, ConnectTimeout: d.ConnectTimeout, Refused: refused, Certificate: d.CertificateKey}
+	if d.Authorities != nil || d.Certificate != nil {
 		q.Profile = d.ProfileID
 	}
 	body, err := json.Marshal(q)
@@ -200,6 +211,18 @@ func (r *renewals) tokenFor(ctx context.Context, q tokenQuery, sender *webhook.S
 		}
 		if d.Authorities, err = authoritiesOf(p); err != nil {
 			return tokenAnswer{}, err
+		}
+		if q.Certificate != "" {
+			c, err := r.config.Certificate(q.Account, p.CertificateID)
+			if err != nil {
+				return tokenAnswer{}, err
+			}
+			if d.CertificateKey = certificateKey(c); d.CertificateKey != q.Certificate {
+				return tokenAnswer{Later: true}, nil // the profile has another one by now
+			}
+			if d.Certificate, err = clientCertificate(r.sealer, c); err != nil {
+				return tokenAnswer{}, err
+			}
 		}
 	}
 	t := sender.Token(ctx, d, q.Refused)

@@ -32,6 +32,10 @@ func (o *oneSetting) Profile(string, string) (model.Profile, error) { return mod
 func (o *oneSetting) FeatureLevel() (uint64, error)                 { return model.LevelTwo, nil }
 func (o *oneSetting) AppliedIndex() uint64                          { return o.s.UpdatedIndex }
 
+func (o *oneSetting) Certificate(string, string) (model.Certificate, error) {
+	return model.Certificate{}, nil
+}
+
 func (o *oneSetting) RenewToken(_ context.Context, _ model.Actor, _, _ string, ifUpdated uint64, node string, next model.Secret) (uint64, error) {
 	if f := o.before; f != nil {
 		o.before = nil

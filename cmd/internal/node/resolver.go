@@ -305,7 +305,7 @@ func (r *resolver) auth(s model.Security) (*webhook.Auth, error) {
 		Scope:         s.Scope,
 		Resource:      s.Resource,
 
-		Audience: s.Audience, Parameters: s.Parameters, ClientAuthMethod: s.ClientAuthMethod, RefreshIndex: s.RefreshIndex,
+		Audience: s.Audience, Parameters: s.Parameters, ClientAuthMethod: s.ClientAuthMethod, RefreshIndex: s.RefreshIndex, Version: s.Version(),
 	}
 	named := map[model.SecretField]*model.Secret{
 		model.FieldPassword:          &a.Password,
