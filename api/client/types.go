@@ -182,7 +182,7 @@ type (
 		Resource                    string            `json:"resource,omitempty"`
 		Audience                    string            `json:"audience,omitempty"`
 		Parameters                  map[string]string `json:"parameters,omitempty"`       // further ones of the token request
-		ClientAuthMethod            string            `json:"clientAuthMethod,omitempty"` // client_secret_basic or client_secret_post; none: what the token endpoint takes
+		ClientAuthMethod            string            `json:"clientAuthMethod,omitempty"` // one of model.ClientAuthMethods; none: what the token endpoint takes
 		RefreshToken                string            `json:"refreshToken,omitempty"`
 		Headers                     map[string]string `json:"headers,omitempty"`
 	}

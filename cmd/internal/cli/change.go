@@ -170,6 +170,9 @@ func updateCommand(o *Options) *cobra.Command {
 			cmd := &cobra.Command{
 				Use: x.k.name + " ID", Short: "Change " + article(x.k), Args: x.exactlyOne, ValidArgsFunction: completeIDs(x.o, x.r, x.k),
 			}
+			if x.k.name == "security" {
+				cmd.Long = cmd.Short + ". The access tokens of an OAUTH setting are discarded on all nodes, also without any flag."
+			}
 			registerOptions(x.o, x.r, cmd, x.k.members)
 			cmd.Flags().StringVar(&file, "file", "", objectFileHelp)
 			if x.k.secret != nil {
@@ -195,7 +198,7 @@ func (x *objects) exactlyOne(cmd *cobra.Command, args []string) error {
 }
 
 func (x *objects) update(ctx context.Context, id string, change map[string]any, secret *newSecret) error {
-	if len(change) == 0 && !secret.wanted() {
+	if len(change) == 0 && !secret.wanted() && x.k.name != "security" { // saving that discards its access tokens
 		return usage("there is nothing to change: name members by flags or with --file")
 	}
 	if err := x.open(); err != nil {

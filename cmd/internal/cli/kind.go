@@ -107,6 +107,7 @@ func kinds() []*kind {
 				{flag: "token-url", at: "credentials.tokenUrl", help: "`URL` of the token endpoint, for OAUTH"},
 				{flag: "grant-type", at: "credentials.grantType", help: "client_credentials, password or refresh_token, for OAUTH"},
 				{flag: "client-id", at: "credentials.clientId", help: "client `ID`, for OAUTH"},
+				{flag: "client-auth-method", at: "credentials.clientAuthMethod", help: "`METHOD` for OAUTH: " + strings.Join(model.ClientAuthMethods(), ", "), values: model.ClientAuthMethods},
 			},
 			example: "security shop-hmac --type HMAC --algorithm HMAC_SHA_256 --secret-file shop.secret",
 		},
@@ -242,7 +243,7 @@ func credentialsSecret(s map[string]any) (at string, needed bool) {
 		if lookAt(s, "credentials.grantType") == "password" {
 			return "credentials.password", true
 		}
-		return "credentials.clientSecret", lookAt(s, "credentials.grantType") == "client_credentials"
+		return "credentials.clientSecret", lookAt(s, "credentials.grantType") == "client_credentials" && lookAt(s, "credentials.clientAuthMethod") != model.TLSClientAuth
 	}
 	return "", false
 }

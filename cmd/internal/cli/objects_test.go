@@ -106,7 +106,10 @@ func TestCreate(t *testing.T) {
 	run(t, `{"channel":"VIBER","events":["SEEN"]}`, env, "create", "sub", "s", "--file", "-").expect(t, ExitOK, "")
 	run(t, "", append(env, "BELFRY_SECRET=x"), "create", "sec", "h", "--type", "HMAC").expect(t, ExitOK, "")
 	run(t, "{type: OAUTH, credentials: {grantType: client_credentials}}", env, "create", "sec", "o", "--file", "-").expect(t, ExitOK, "")
-	run(t, "{type: OAUTH, credentials: {grantType: client_credentials, clientId: c}}", env, "create", "sec", "o", "--file", "-").expect(t, ExitUsage, "set BELFRY_SECRET")
+	run(t, "{type: OAUTH, credentials: {grantType: client_credentials, clientId: c}}", env, "create", "sec", "o", "--file", "-").expect(t, ExitOK, "without a client secret")
+	byMethod := []string{"create", "sec", "o", "--type", "OAUTH", "--grant-type", "client_credentials", "--client-id", "c", "--client-auth-method"}
+	run(t, "", env, append(byMethod, "client_secret_basic_unencoded")...).expect(t, ExitUsage, "set BELFRY_SECRET")
+	run(t, "", append(env, "BELFRY_SECRET=x"), append(byMethod, "tls_client_auth")...).expect(t, ExitOK, "")
 	pem := write(t, "c.pem", "-----BEGIN ENCRYPTED PRIVATE KEY-----")
 	run(t, "", append(env, "BELFRY_SECRET=x"), "create", "cert", "c", "--pem", pem).expect(t, ExitOK, "")
 	run(t, "a: 1\n---\na: 2\n", env, "create", "profile", "--file", "-").expect(t, ExitUsage, "more than one object")
@@ -119,6 +122,8 @@ POST /subscriptions/1/subscription/SMS  {"events":[],"profile":{"profileId":"sho
 POST /subscriptions/1/subscription/VIBER  {"events":["SEEN"],"subscriptionId":"s"}
 POST /subscriptions/1/security  {"authId":"h","credentials":{"secretKey":"x"},"type":"HMAC"}
 POST /subscriptions/1/security  {"authId":"o","credentials":{"grantType":"client_credentials"},"type":"OAUTH"}
+POST /subscriptions/1/security  {"authId":"o","credentials":{"clientId":"c","grantType":"client_credentials"},"type":"OAUTH"}
+POST /subscriptions/1/security  {"authId":"o","credentials":{"clientAuthMethod":"tls_client_auth","clientId":"c","grantType":"client_credentials"},"type":"OAUTH"}
 POST /subscriptions/1/certificates  {"certificateContent":"LS0tLS1CRUdJTiBFTkNSWVBURUQgUFJJVkFURSBLRVktLS0tLQ==","certificateId":"c","passphrase":"eA=="}
 `
 	if s.changes.String() != want {
@@ -138,11 +143,13 @@ func TestUpdate(t *testing.T) {
 	run(t, "name: null\n", env, "update", "sub", "s", "--event", "CLICK", "--file", "-").expect(t, ExitOK, "")
 	run(t, `{"rateLimit": null, "createdAt": "x", "profileId": "p"}`, env, "update", "profile", "p", "--enabled=false", "--file", "-").expect(t, ExitOK, "")
 	run(t, "", append(env, "BELFRY_SECRET=new"), "update", "security", "h", "--new-secret").expect(t, ExitOK, "")
+	run(t, "", env, "update", "security", "h").expect(t, ExitOK, "")
 	run(t, "", env, "update", "profile", "p").expect(t, ExitUsage, "nothing to change")
 	run(t, "", env, "update", "profile").expect(t, ExitUsage, "takes one id")
 	want := `PUT /subscriptions/1/subscription/SMS/s "v1" {"events":["CLICK"],"profile":{"profileId":"p"},"users":["u"]}
 PUT /subscriptions/1/profiles/p  {"enabled":false,"rateLimit":null}
 PUT /subscriptions/1/security/h "v1" {"credentials":{"secretKey":"new"}}
+PUT /subscriptions/1/security/h  {}
 `
 	if s.changes.String() != want {
 		t.Errorf("the node got\n%s\nwant\n%s", s.changes.String(), want)

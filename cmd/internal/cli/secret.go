@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -42,12 +43,21 @@ func (s *newSecret) add(ctx context.Context, o *Options, k *kind, object, curren
 	if at == "" {
 		return usage("the secrets of this type come with --file")
 	}
-	text := o.getenv(envNewSecret)
+	text, question := o.getenv(envNewSecret), "New secret ("+at+"): "
+	// The certificate of a profile can prove who an OAuth client is.
+	optional := !s.wanted() && at == "credentials.clientSecret" && lookAt(current, "credentials.clientAuthMethod") == nil
+	if optional {
+		question = "New secret (" + at + ", empty for none): "
+	}
 	if s.file == "" && text == "" && o.Terminal {
 		var err error
-		if text, err = o.askTwice(ctx, "New secret ("+at+"): "); err != nil {
+		if text, err = o.askTwice(ctx, question); err != nil {
 			return err
 		}
+	}
+	if optional && text == "" {
+		fmt.Fprintf(o.Stderr, "note: without a client secret the token endpoint must know the client by the certificate of a profile; a secret comes from %s or --secret-file\n", envNewSecret)
+		return nil
 	}
 	if s.file != "" || text == "" {
 		secret, err := secretFrom(o, envNewSecret, "secret-file", s.file)
