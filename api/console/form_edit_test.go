@@ -56,7 +56,7 @@ var (
 // INV console-untouched-stays: a form that is saved as it was opened writes nothing.
 func TestEdit_untouched(t *testing.T) {
 	t.Parallel()
-	for _, e := range []editable{editedSub, editedHook, editedRetries, editedOAuth, editedCustom, editedUser, editedKey, editedAcme} {
+	for _, e := range []editable{editedSub, editedHook, editedRetries, editedCustom, editedUser, editedKey, editedAcme} {
 		if status, page, sent := e.save(t, nil); status != http.StatusSeeOther || sent != "" {
 			t.Errorf("%s: %d, sent %s\n%s", e.page, status, sent, page)
 		}

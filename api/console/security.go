@@ -216,6 +216,9 @@ func changeSecurity(v *visit) (*answer, error) {
 			return err
 		})
 		if err == nil {
+			if u.Type == string(model.CredentialsOAuth) {
+				return v.done(at("/authentication/{}", id), "The authentication setting %s was saved. The next delivery gets a new access token.", id), nil
+			}
 			return v.done(at("/authentication/{}", id), "The authentication setting %s was saved.", id), nil
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/base64"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -30,7 +31,7 @@ func (s securityFields) N(name string) string { return s.Prefix + name }
 // SecretHint says what an empty secret means.
 func (s securityFields) SecretHint() string {
 	if s.Edit {
-		return "hint=Leave empty to keep the current one."
+		return "hint=Leave empty to keep the current one. Another type keeps no secrets."
 	}
 	return "hint=Stored encrypted and masked when shown."
 }
@@ -75,7 +76,30 @@ func (s securityFields) Grants() []option {
 
 // ClientAuth are the ways in which the client authenticates at the token endpoint.
 func (s securityFields) ClientAuth() []option {
-	return []option{{"", "Automatic"}, {model.ClientSecretPost, "Request body (client_secret_post)"}, {model.ClientSecretBasic, "HTTP Basic (client_secret_basic)"}}
+	return []option{
+		{"", "Automatic"},
+		{model.ClientSecretPost, "Request body (client_secret_post)"},
+		{model.ClientSecretBasic, "HTTP Basic (client_secret_basic)"},
+		{model.ClientSecretBasicUnencoded, "HTTP Basic, not URL-encoded"},
+		{model.TLSClientAuth, "Client certificate (tls_client_auth)"},
+	}
+}
+
+// offers reports whether the form shows a field of the credentials with the grant and the client
+// authentication that are chosen, as setup.css has it. What it hides is not stored.
+func offers(f *form, prefix, name string) bool {
+	if f.Text(prefix+"type") != string(model.CredentialsOAuth) {
+		return true
+	}
+	switch grant := f.Text(prefix + "credentials.grantType"); name {
+	case "username", "password":
+		return grant == model.GrantPassword
+	case "refreshToken":
+		return grant == model.GrantRefreshToken
+	case "clientSecret":
+		return f.Text(prefix+"credentials.clientAuthMethod") != model.TLSClientAuth
+	}
+	return true
 }
 
 // secretFields are the credentials that are never sent back.
@@ -104,7 +128,7 @@ func forgetSecrets(f *form, prefix string, edit bool) {
 	}
 	for _, n := range secretFields {
 		name := prefix + "credentials." + n
-		if f.Value(name) != "" {
+		if f.Value(name) != "" && offers(f, prefix, n) {
 			askAgain(name, model.SecretField(n))
 		}
 		f.forget(name)
@@ -159,14 +183,21 @@ func credentialsOf(s client.Security) client.Credentials {
 
 // securityOf is the setting that was typed, with the members of its type.
 func securityOf(f *form, prefix string) client.Security {
-	t := func(name string) string { return f.Text(prefix + "credentials." + name) }
-	secret := func(name string) string { return f.Value(prefix + "credentials." + name) }
+	offered := func(read func(string) string) func(string) string {
+		return func(name string) string {
+			if !offers(f, prefix, name) {
+				return ""
+			}
+			return read(prefix + "credentials." + name)
+		}
+	}
+	t, secret := offered(f.Text), offered(f.Value)
 	s := client.Security{AuthID: f.Text(prefix + "authId"), Type: f.Text(prefix + "type"), Hosts: f.Lines(prefix + "hosts"), Credentials: &client.Credentials{}}
 	switch model.CredentialsType(s.Type) {
 	case model.CredentialsBasic:
 		*s.Credentials = client.Credentials{Username: t("username"), Password: secret("password")}
 	case model.CredentialsHMAC:
-		*s.Credentials = client.Credentials{SecretKey: secret("secretKey"), Algorithm: t("algorithm"), HeaderName: t("headerName"), Encoding: t("encoding")}
+		*s.Credentials = client.Credentials{SecretKey: secret("secretKey"), Algorithm: cmp.Or(t("algorithm"), string(model.HMACSHA256)), HeaderName: t("headerName"), Encoding: t("encoding")}
 	case model.CredentialsOAuth:
 		*s.Credentials = client.Credentials{
 			TokenURL: t("tokenUrl"), GrantType: t("grantType"), ClientID: t("clientId"), ClientSecret: secret("clientSecret"), Scope: t("scope"), Resource: t("resource"),
@@ -201,10 +232,10 @@ type (
 		Audience     model.Opt[string]            `json:"audience,omitzero"`
 		Parameters   model.Opt[map[string]string] `json:"parameters,omitzero"`
 		ClientAuth   model.Opt[string]            `json:"clientAuthMethod,omitzero"`
-		Password     string                       `json:"password,omitempty"`
+		Password     model.Opt[string]            `json:"password,omitzero"`
 		SecretKey    string                       `json:"secretKey,omitempty"`
-		ClientSecret string                       `json:"clientSecret,omitempty"`
-		RefreshToken string                       `json:"refreshToken,omitempty"`
+		ClientSecret model.Opt[string]            `json:"clientSecret,omitzero"`
+		RefreshToken model.Opt[string]            `json:"refreshToken,omitzero"`
 		// PreviousUntil keeps the key that SecretKey replaces, until then.
 		PreviousUntil model.Opt[time.Time] `json:"previousSecretKeyValidUntil,omitzero"`
 	}
@@ -217,15 +248,48 @@ func (v *visit) editedSecurity(f *form, id string) (securityChange, error) {
 		return securityChange{}, err
 	}
 	if f.Text("type") != s.Type { // nothing of the earlier type stays
-		return changeOf(f), nil
+		u := changeOf(f)
+		headers := &u.Credentials.Headers
+		maps.DeleteFunc(headers.Value, func(_, value string) bool { return value == model.SecretMask })
+		if len(headers.Value) == 0 {
+			*headers = model.Opt[map[string]string]{}
+		}
+		return u, nil
 	}
-	return edited(f, securityChange{Type: s.Type}, func(f *form) { fillSecurity(f, s) }, changeOf), nil
+	u := edited(f, securityChange{Type: s.Type}, func(f *form) { fillSecurity(f, s) }, changeOf)
+	if s.Type == string(model.CredentialsOAuth) {
+		f.same = false // saving discards the access tokens
+		u.Credentials.clearHidden(f)
+	}
+	return u, nil
+}
+
+// clearHidden removes what does not belong to a grant or a client authentication that was just chosen.
+func (c *credentialsChange) clearHidden(f *form) {
+	for name, x := range map[string]struct {
+		member *model.Opt[string]
+		chosen bool
+	}{
+		"username": {&c.Username, c.GrantType.Set}, "password": {&c.Password, c.GrantType.Set},
+		"refreshToken": {&c.RefreshToken, c.GrantType.Set}, "clientSecret": {&c.ClientSecret, c.ClientAuth.Set},
+	} {
+		if x.chosen && !offers(f, "", name) {
+			*x.member = model.Null[string]()
+		}
+	}
+}
+
+// ifTyped leaves a secret as it is unless there is another one.
+func ifTyped(secret string) model.Opt[string] {
+	return model.Opt[string]{Set: secret != "", Value: secret}
 }
 
 func changeOf(f *form) securityChange {
 	s := securityOf(f, "")
 	c := s.Credentials
-	u := securityChange{Type: s.Type, Hosts: model.Null[[]string](), Credentials: credentialsChange{Password: c.Password, SecretKey: c.SecretKey, ClientSecret: c.ClientSecret, RefreshToken: c.RefreshToken}}
+	u := securityChange{Type: s.Type, Hosts: model.Null[[]string](), Credentials: credentialsChange{
+		Password: ifTyped(c.Password), SecretKey: c.SecretKey, ClientSecret: ifTyped(c.ClientSecret), RefreshToken: ifTyped(c.RefreshToken),
+	}}
 	if len(s.Hosts) > 0 {
 		u.Hosts = model.Some(s.Hosts)
 	}

@@ -448,10 +448,14 @@ func tripByForms(a tripAccount, u formUser, base string) {
 			a.t.Errorf("%s was not saved", o.form())
 		}
 	}
-	a.unwritten("saving a form as it was opened", func() {
+	saveAll := func(oauth bool) {
 		for _, o := range a.objects {
-			save(o, nil)
+			if (a.want[o.path()]["type"] == string(model.CredentialsOAuth)) == oauth {
+				save(o, nil)
+			}
 		}
-	})
+	}
+	saveAll(true) // that is written, to discard access tokens, and changes no member
+	a.unwritten("saving a form as it was opened", func() { saveAll(false) })
 	a.oneMember(func(o tripObject) { save(o, url.Values{o.kind.field: {o.kind.typed}}) })
 }

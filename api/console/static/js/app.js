@@ -6,6 +6,7 @@ import "./theme.js";
 import "./palette.js";
 import "./keys.js";
 import "./forms.js";
+import "./authtype.js";
 import "./picker.js";
 import "./proposals.js";
 import "./live.js";
