@@ -73,6 +73,7 @@ func (o *oidc) get(t *testing.T, path string) []byte {
 type delivery struct {
 	ID, Client, Scope, Aud, Sub, Token string
 	Status                             int
+	Bound                              bool // to a client certificate
 }
 
 // seen returns the token requests of the client as "grant status error", and
@@ -301,7 +302,7 @@ func (o *oidc) password(t *testing.T) {
 	t.Parallel()
 	d := o.destination("password", model.GrantPassword)
 	d.Auth.Username, d.Auth.Password = o.Username, model.NewSecret("zq7-wrong")
-	if res := send(t, newSender(t, nil), d, "password-1"); res.Class != webhook.ClassAuth || res.Error != "token request: the token endpoint answered 400 (invalid_grant)" {
+	if res := send(t, newSender(t, nil), d, "password-1"); res.Class != webhook.ClassAuth || res.Error != `token request: the token endpoint answered 400 (invalid_grant) and said "grant request is invalid"` {
 		t.Errorf("%+v", res)
 	}
 	d.Auth.Password = model.NewSecret(o.Password)

@@ -1,6 +1,7 @@
 // An authorization server (oidc-provider) and a webhook that asks it about
 // every token. Arguments: the module of oidc-provider, and the file to write
 // the addresses to once both listen.
+import { createHash, X509Certificate } from 'node:crypto';
 import { rename, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { pathToFileURL } from 'node:url';
@@ -23,6 +24,9 @@ const client = (id, grant, method = 'client_secret_post') => ({
   grant_types: [grant], response_types: [], redirect_uris: [], scope: `openid offline_access ${scope}`,
 });
 
+// The client certificate as a proxy in front has seen it.
+const certificateOf = (headers) => headers['x-certificate'] && new X509Certificate(decodeURIComponent(headers['x-certificate']));
+
 const authServer = createServer();
 const issuer = await listen(authServer);
 const provider = new Provider(issuer, {
@@ -33,11 +37,26 @@ const provider = new Provider(issuer, {
     client('rotated', 'refresh_token'),
     client('unrefreshed', 'refresh_token'),
     client('password', 'password'),
+    { ...client('bound', 'client_credentials'), tls_client_certificate_bound_access_tokens: true },
+    {
+      ...client('mutual', 'client_credentials', 'tls_client_auth'), client_secret: undefined,
+      tls_client_auth_subject_dn: 'CN=acme', tls_client_certificate_bound_access_tokens: true,
+    },
+    { ...client('encoded', 'client_credentials', 'client_secret_basic'), client_secret: 'a+b/c=' },
     // Only to ask about tokens.
     { ...client('webhook', 'client_credentials'), grant_types: [] },
   ],
   scopes: ['openid', 'offline_access', scope],
+  clientAuthMethods: ['client_secret_basic', 'client_secret_post', 'tls_client_auth'],
   features: {
+    mTLS: {
+      enabled: true,
+      certificateBoundAccessTokens: true,
+      tlsClientAuth: true,
+      getCertificate: (ctx) => certificateOf(ctx.headers),
+      certificateAuthorized: (ctx) => ctx.get('x-verify') === 'SUCCESS',
+      certificateSubjectMatches: (ctx, property, expected) => certificateOf(ctx.headers).subject === expected,
+    },
     devInteractions: { enabled: false },
     clientCredentials: { enabled: true },
     introspection: { enabled: true },
@@ -113,9 +132,12 @@ const hook = createServer(async (req, res) => {
   }
   const token = /^Bearer (.+)$/.exec(req.headers.authorization)?.[1] ?? '';
   const is = token ? await ask(token) : { active: false };
-  const status = is.active && is.aud === resource && is.scope === scope ? 200 : 401;
+  const shown = certificateOf(req.headers);
+  const bound = !is.cnf || (shown && is.cnf['x5t#S256'] === createHash('sha256').update(shown.raw).digest('base64url'));
+  const refusal = url.pathname === '/forbidding' ? 403 : 401;
+  const status = is.active && is.aud === resource && is.scope === scope && bound ? 200 : refusal;
   seen.deliveries.push({
-    id: req.headers['webhook-id'], status, client: is.client_id, scope: is.scope, aud: is.aud, sub: is.sub, token,
+    id: req.headers['webhook-id'], status, client: is.client_id, scope: is.scope, aud: is.aud, sub: is.sub, token, bound: !!is.cnf,
   });
   res.statusCode = status;
   res.end();
