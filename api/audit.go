@@ -23,17 +23,13 @@ type auditLog struct {
 }
 
 func (r *request) auditLog() (auditLog, error) {
-	account, err := r.account()
-	if err != nil {
-		return auditLog{}, err
-	}
 	var v model.Violations
 	in := model.Period{From: r.timeFilter("from", &v), To: r.timeFilter("to", &v)}
 	checkRange(in.From, in.To, "", &v)
 	if v.Empty() && in != (model.Period{}) && r.s.o.AuditPeriods == nil {
 		return auditLog{}, model.Errorf(model.CodeUnavailable, "this node cannot filter the audit log: leave from and to out")
 	}
-	return auditLog{&r.s.o, account, in}, v.Err()
+	return auditLog{&r.s.o, r.caller.account, in}, v.Err()
 }
 
 func (l auditLog) page(page, size int) (model.Page[model.AuditRecord], error) {

@@ -330,5 +330,3 @@ func (l *accounts) admit(id string) (wrong string, _ error) {
 
 // changes reports whether a request of the route may change something.
 func (rt *route) changes() bool { return rt.method != http.MethodGet && !rt.looks }
-
-func (r *request) account() (string, error) { return r.caller.account, nil }
