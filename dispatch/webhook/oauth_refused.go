@@ -24,7 +24,7 @@ const (
 // new tokens wait: for a time that doubles from minForbiddenWait to maxRefusedWait while
 // they do not help, and for helpedWait after one that did.
 const (
-	minForbiddenWait = 5 * time.Second
+	minForbiddenWait = 2 * time.Second
 	helpedWait       = time.Second
 )
 
