@@ -33,12 +33,9 @@ func Join(certificate File, more ...File) (Upload, error) {
 	var p parts
 	u := Upload{content: certificate.Content, field: certificate.Field}
 	if len(more) == 0 {
-		if _, err := p.add(u.content); err != nil || p.key == nil {
-			// Also a damaged block tells that there is a passphrase.
-			u.Encrypted = bytes.Contains(u.content, []byte("ENCRYPTED"))
-			return u, nil //nolint:nilerr // the node says what is wrong with it
-		}
-		u.Encrypted, u.PKCS12 = encrypted(p.key), p.key.Type == typePKCS12
+		_, _ = p.add(u.content) // the node says what is wrong with it
+		u.PKCS12 = p.key != nil && p.key.Type == typePKCS12
+		u.Encrypted = p.key != nil && encrypted(p.key) || p.key == nil && bytes.Contains(u.content, []byte("ENCRYPTED"))
 		return u, nil
 	}
 	for _, f := range append([]File{certificate}, more...) {
