@@ -45,3 +45,14 @@ func TestAccount_ofContext(t *testing.T) {
 		t.Errorf("the file is posted in the account %q", named.String())
 	}
 }
+
+func TestAccount_ofFile(t *testing.T) {
+	t.Parallel()
+	_, env := scripted(t, map[string]string{
+		"POST /accounts/1/accounts/acme/keys": `{"keyId":"of-acme","key":"blf_new"}`,
+		"POST /accounts/1/accounts/bank/keys": `{"keyId":"of-bank","key":"blf_new"}`,
+	})
+	const key = `{"accountId":"acme","scopes":["events:read"]}`
+	run(t, key, env, "create", "key", "ci", "--file", "-").expect(t, ExitOK, "of-acme")
+	run(t, key, env, "create", "key", "ci", "--file", "-", "--account", "bank").expect(t, ExitOK, "of-bank")
+}

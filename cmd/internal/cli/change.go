@@ -94,6 +94,10 @@ func (x *objects) read(cmd *cobra.Command, file string, stored bool) (map[string
 			return nil, err
 		}
 	}
+	// A key or user is of the account that its file names, unless --account puts it into another.
+	if account, ok := object["accountId"].(string); ok && x.r.account == "" && strings.Contains(x.k.path, "{account}") {
+		x.r.account = account
+	}
 	for _, name := range append([]string{"createdAt", "updatedAt"}, x.k.fixed...) {
 		delete(object, name)
 	}
