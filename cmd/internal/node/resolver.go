@@ -17,6 +17,11 @@ import (
 // anew; it bounds memory, not correctness.
 const maxResolved = 10_000
 
+// maxResolveTries is how often a profile is read when what it refers to is gone.
+const maxResolveTries = 4
+
+var errReferredGone = errors.New("a referred object was not read")
+
 // configSource is what the resolver reads.
 type configSource interface {
 	accountSource
@@ -133,6 +138,10 @@ func (r *resolver) Resolve(account, profileID string) (*webhook.Destination, err
 		return d, nil
 	}
 	d, err := r.resolve(account, profileID)
+	// Between two reads the profile may get another certificate or setting, and the old one be deleted.
+	for try := 1; errors.Is(err, errReferredGone) && try < maxResolveTries; try++ {
+		d, err = r.resolve(account, profileID)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -149,6 +158,12 @@ func (r *resolver) resolve(account, profileID string) (*webhook.Destination, err
 	if err != nil {
 		return nil, err
 	}
+	return r.join(p)
+}
+
+// join adds to a profile, which need not be stored like this, what it refers to.
+func (r *resolver) join(p model.Profile) (*webhook.Destination, error) {
+	account, profileID := p.Account, p.ID
 	d, err := destinationOf(p)
 	if err != nil {
 		return nil, err
@@ -241,7 +256,7 @@ func (r *resolver) signing(o model.SigningOwner) *webhook.Signing {
 // brokenReference hides the not-found code of a referred object: the hierarchy
 // forbids it, so it must not look as if the profile itself were gone.
 func brokenReference(err error) error {
-	return model.Errorf(model.CodeInternal, "referred object is missing").WithCause(err)
+	return model.Errorf(model.CodeInternal, "referred object is missing").WithCause(errors.Join(errReferredGone, err))
 }
 
 // attachCertificate parses the chain and opens the private key of c.
