@@ -82,11 +82,11 @@ func (s *Server) troublesOf(account string) (troubles map[string]event.Trouble, 
 }
 
 func (s *Server) endingCertificates(account string) (expired, expiring int, err error) {
-	soon, err := s.o.Reader.ListCertificates(account, model.CertificateFilter{ExpiresBefore: s.o.Now().Add(certificateWarning)}, 0, 1)
+	soon, err := s.o.Reader.ListCertificates(account, model.CertificateFilter{InUse: true, ExpiresBefore: s.o.Now().Add(certificateWarning)}, 0, 1)
 	if err != nil || soon.Total == 0 {
 		return 0, 0, err
 	}
-	over, err := s.o.Reader.ListCertificates(account, model.CertificateFilter{ExpiresBefore: s.o.Now()}, 0, 1)
+	over, err := s.o.Reader.ListCertificates(account, model.CertificateFilter{InUse: true, ExpiresBefore: s.o.Now()}, 0, 1)
 	return over.Total, max(soon.Total-over.Total, 0), err
 }
 

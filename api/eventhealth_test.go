@@ -28,13 +28,17 @@ func (f *fakeEventHealth) Refused(account, _, reason string) {
 func TestEventHealth(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, func(o *Options) { o.EventHealth = &fakeEventHealth{} })
-	for id, left := range map[string]time.Duration{"over": -time.Hour, "soon": certificateWarning - time.Hour, "late": certificateWarning + time.Hour} {
+	for id, left := range map[string]time.Duration{"unused": -time.Hour, "spare": time.Hour, "over": -time.Hour, "soon": certificateWarning - time.Hour, "late": certificateWarning + time.Hour} {
 		c := model.Certificate{Account: accAcme, ID: id, ValidUntil: h.o.Now().Add(left)}
 		if _, err := h.config.CreateCertificate(t.Context(), model.Actor{Name: "system"}, c, model.NewSecret("key")); err != nil {
 			t.Fatal(err)
 		}
 	}
 	h.addKey(t, keyEvents, model.Key{Account: accOther, Scopes: []model.Scope{model.ScopeAdminEvents, model.ScopeEventsRead, model.ScopeSubscriptionsRead}})
+	for _, id := range []string{"over", "soon", "late"} {
+		h.must(t, "POST", profiles, keyManage, jsonf(`{"profileId":%q,"clientCertificateId":%[1]q,%s}`, id, hook), 201)
+	}
+	scenario{method: "GET", url: certs + "?inUse=true", key: keyRead, status: 200, has: []string{`"totalResults":3`}}.on(t, h)
 	found := []string{"hook.acme.example"}
 	for _, sc := range []scenario{
 		{key: keyFull, status: 200, has: []string{`"expiredCertificates":1`, `"expiringCertificates":1`}},

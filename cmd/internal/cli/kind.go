@@ -74,7 +74,7 @@ func kinds() []*kind {
 		},
 		{
 			name: "profile", plural: "profiles", aliases: []string{"prof"},
-			path: "/subscriptions/1/profiles", id: "profileId", fixed: []string{"disabledReason", "disabledBy", "disabledAt"},
+			path: "/subscriptions/1/profiles", id: "profileId", fixed: []string{"disabledReason", "disabledBy", "disabledAt", "clientCertificateProblem"},
 			columns: []column{{"PROFILE", "profileId"}, {"WEBHOOK", "webhook.notifyUrl"}, {"SECURITY", "security.authId"}, {"CERTIFICATE", "clientCertificateId"}, {"ENABLED", "enabled"}, {"PAUSED", "paused"}},
 			filters: []option{
 				search,
@@ -115,7 +115,7 @@ func kinds() []*kind {
 			name: "certificate", plural: "certificates", aliases: []string{"cert", "certs"},
 			path: "/subscriptions/1/certificates", id: "certificateId", once: true, uploaded: true,
 			columns: []column{{"CERTIFICATE", "certificateId"}, {"STATUS", "certificateStatus"}, {"VALID UNTIL", "validUntil"}, {"ISSUED TO", "issuedTo"}},
-			filters: []option{search, {flag: "expires-before", at: "expiresBefore", form: formTime, help: "`TIME` before which it expires, such as 2026-12-31T00:00:00Z, or 720h from now"}},
+			filters: []option{search, {flag: "expires-before", at: "expiresBefore", form: formTime, help: "`TIME` before which it expires, such as 2026-12-31T00:00:00Z, or 720h from now"}, {flag: "in-use", at: "inUse", form: formBool, help: "only those that a profile uses"}},
 			members: []option{},
 			example: "certificate shop-client --cert shop.crt --private-key shop.key\n  belfry create certificate shop-client --cert shop.p12 --secret-file passphrase.txt",
 		},
