@@ -43,6 +43,14 @@ type Renewals interface {
 	Renew(ctx context.Context, by model.Actor, r model.Renewal) error
 }
 
+// TokenTester tries the token endpoint of a profile, which gets its client certificate too. A
+// ProfileTester may implement it.
+type TokenTester interface {
+	// TestTokenAs asks for the access token that a delivery of p would need, if any. p need
+	// not be stored like this.
+	TestTokenAs(ctx context.Context, p model.Profile) (ConnectionTest, error)
+}
+
 // renewer serves the renewal of client certificates.
 type renewer struct {
 	o       *Options
@@ -183,7 +191,7 @@ func (x renewer) tryAll(ctx context.Context, c model.Certificate, all []renewalC
 	wg.Wait()
 }
 
-// connect tests c with the settings of the first profile of t.
+// connect tests c, at the webhook and the token endpoint, with the settings of the first profile of t.
 func (x renewer) connect(ctx context.Context, c model.Certificate, t *renewalConnection) (ConnectionTest, error) {
 	tester, ok := x.o.Tester.(ProfileTester)
 	if !ok {
@@ -194,7 +202,13 @@ func (x renewer) connect(ctx context.Context, c model.Certificate, t *renewalCon
 		return ConnectionTest{}, err
 	}
 	p.URL, p.CertificateID = t.WebhookURL, c.ID
-	return tester.TestConnectionAs(ctx, p)
+	res, err := tester.TestConnectionAs(ctx, p)
+	if tokens, ok := tester.(TokenTester); ok && err == nil && res.Success && p.SecurityID != "" {
+		if token, err := tokens.TestTokenAs(ctx, p); err != nil || !token.Success {
+			return token, err
+		}
+	}
+	return res, err
 }
 
 func (x renewer) try(ctx context.Context, c model.Certificate, t *renewalConnection) {

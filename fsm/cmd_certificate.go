@@ -77,18 +77,22 @@ func (w *Writer) Renewal(account, oldID, newID string) (out model.Renewal, err e
 				return model.Errorf(model.CodeTooLarge, "more than %s profiles use the certificate %s, and no more can be moved in one change: give some of them the new one first", grouped(s.limits.renewed), oldID)
 			}
 			p, _ := profiles.get(tx, key(account, string(k[len(pre):])))
-			out.Profiles = append(out.Profiles, renewed(p.Effective()))
+			auth, _ := securities.get(tx, key(account, p.SecurityID))
+			out.Profiles = append(out.Profiles, renewed(p.Effective(), auth))
 		}
 		return nil
 	})
 	return out, err
 }
 
-func renewed(p model.Profile) model.RenewedProfile {
+func renewed(p model.Profile, auth model.Security) model.RenewedProfile {
+	if auth.Type != model.CredentialsOAuth { // only a token endpoint gets the certificate too
+		auth = model.Security{}
+	}
 	out := model.RenewedProfile{ID: p.ID, Version: p.Version()}
 	if !p.Pulls() {
 		out.URL = p.URL
-		out.Connection = sha256.Sum256(encodeRow([]any{p.URL, p.EnabledSSLProtocols, p.CACertificates, p.ConnectTimeoutMs, p.ReadTimeoutMs, p.ResponseRegex}))
+		out.Connection = sha256.Sum256(encodeRow([]any{p.URL, p.EnabledSSLProtocols, p.CACertificates, p.ConnectTimeoutMs, p.ReadTimeoutMs, p.ResponseRegex, auth.ID, auth.Version()}))
 	}
 	return out
 }

@@ -126,11 +126,21 @@ func TestRenew_overtaken(t *testing.T) {
 func TestRenewal(t *testing.T) {
 	t.Parallel()
 	w := renewalWriter(t, model.LevelThree)
+	for id, s := range map[string]model.Security{
+		"basic": {Type: model.CredentialsBasic, Username: "u"},
+		"oauth": {Type: model.CredentialsOAuth, GrantType: model.GrantPassword, Username: "u", ClientID: "c", TokenURL: "https://id.test/"},
+	} {
+		s.Account, s.ID = "default", id
+		_, err := w.CreateSecurity(t.Context(), actor, model.SecurityDraft{Security: s, Clear: map[model.SecretField]model.Secret{model.FieldPassword: model.NewSecret("p")}})
+		succeeds(t, err)
+	}
 	for _, tc := range []struct {
 		patch model.ProfilePatch
 		same  bool
 	}{
 		{model.ProfilePatch{RateLimit: model.Some(5), ConnectTimeoutMs: model.Some(model.DefaultConnectTimeoutMs)}, true},
+		{model.ProfilePatch{SecurityID: model.Some("oauth")}, false},
+		{model.ProfilePatch{SecurityID: model.Some("basic")}, true},
 		{model.ProfilePatch{EnabledSSLProtocols: model.Some([]string{"TLSv1.2"})}, false},
 		{model.ProfilePatch{EnabledSSLProtocols: model.Null[[]string]()}, true},
 		{model.ProfilePatch{CACertificates: model.Some([]model.CACertificate{{Subject: "CN=a", ValidUntil: epoch, DER: []byte("a")}})}, false},

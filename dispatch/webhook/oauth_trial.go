@@ -1,0 +1,19 @@
+package webhook
+
+import (
+	"context"
+
+	"example.com/belfry/fsm/model"
+)
+
+// TestToken asks for the access token that a delivery to d would need, and keeps it for that. It
+// succeeds without asking if d needs none, or if asking would use up a refresh token.
+func (s *Sender) TestToken(ctx context.Context, d *Destination) ConnectionTest {
+	if d.Auth == nil || d.Auth.Type != model.CredentialsOAuth || d.Auth.GrantType == model.GrantRefreshToken {
+		return ConnectionTest{Success: true}
+	}
+	if _, f := s.tokens.get(ctx, d); f != nil {
+		return testFailed(f.text, "The token endpoint of the authentication setting gets the certificate too: if it knows the client by that, register the new one there.")
+	}
+	return ConnectionTest{Success: true}
+}
