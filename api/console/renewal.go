@@ -99,9 +99,11 @@ var idDate = regexp.MustCompile(`[-_.]20\d\d(-\d\d){0,2}$`)
 
 func askRenewal(v *visit) (*answer, error) {
 	f, old := v.blank(), v.param("id")
-	if id := idDate.ReplaceAllString(old, "") + v.c.now().UTC().Format("-2006-01-02"); id != old && model.CheckID(id) == "" {
-		f.set("certificateId", id)
+	id := idDate.ReplaceAllString(old, "") + v.c.now().UTC().Format("-2006-01-02")
+	if id == old {
+		id += "-2"
 	}
+	f.set("certificateId", id)
 	view, err := v.renewalPage(f)
 	return v.renewalAnswer(v.show(view), err)
 }

@@ -36,9 +36,9 @@ func renewalFixtures() []fixture {
 		{screen: "/profiles/{id}", path: profile, kind: "expired", api: withProblem(model.ProblemExpired), want: []string{"shop-client has expired", renew}},
 		{screen: "/profiles/{id}", path: profile, kind: "early", api: withProblem(model.ProblemNotYetValid), want: []string{"is not valid yet"}},
 		{screen: "/profiles/{id}", path: profile, kind: "http", api: withProblem(model.ProblemHTTP), want: []string{"use an https URL"}, not: []string{renew}},
-		{screen: "/profiles", path: "/profiles", kind: "expired", api: withProblem(model.ProblemExpired), want: []string{">certificate expired<"}},
-		{screen: "/profiles", path: "/profiles", kind: "early", api: withProblem(model.ProblemNotYetValid), want: []string{">certificate not valid yet<"}},
-		{screen: "/profiles", path: "/profiles", kind: "http", api: withProblem(model.ProblemHTTP), want: []string{">certificate needs https<"}},
+		{screen: "/profiles", path: "/profiles", kind: "expired", api: withProblem(model.ProblemExpired), want: []string{"certificate </span>expired<"}},
+		{screen: "/profiles", path: "/profiles", kind: "early", api: withProblem(model.ProblemNotYetValid), want: []string{"certificate </span>not valid yet<"}},
+		{screen: "/profiles", path: "/profiles", kind: "http", api: withProblem(model.ProblemHTTP), want: []string{"certificate </span>needs https<"}},
 	}
 }
 
