@@ -55,7 +55,7 @@ func TestDispatcher_disabledAccountWaits(t *testing.T) {
 			w.t.Errorf("a test event: %v", err)
 		}
 		st, err := w.d.Destinations(w.t.Context(), "acme", []string{"p"})
-		if err != nil || len(st) != 1 || st[0].Blocked.Reason != event.BlockedAccountDisabled || st[0].Disabled || len(w.sender.requests()) != sent {
+		if err != nil || len(st) != 1 || st[0].Blocked.Reason != event.BlockedAccountDisabled || st[0].Blocked.Until != nil || st[0].Disabled || len(w.sender.requests()) != sent {
 			w.t.Fatalf("disabled: %+v, %v, %d requests", st, err, len(w.sender.requests())-sent)
 		}
 		if rec, _ := w.d.Lookup("acme", "e0101"); rec.Deliveries[0].WaitReason != waitsAccount {

@@ -106,7 +106,7 @@ func (b *blocked) view() *event.Blocked {
 		return nil
 	}
 	v := &event.Blocked{Reason: b.reason, Since: b.since.UTC()}
-	if !b.until.IsZero() {
+	if !b.until.IsZero() && b.reason != event.BlockedAccountDisabled { // that ends by no time
 		v.Until = utc(b.until)
 	}
 	return v

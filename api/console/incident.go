@@ -35,8 +35,6 @@ type incident struct {
 	Next     *time.Time
 	Disabled bool
 	Paused   bool
-	// AccountDisabled is known only while something waits.
-	AccountDisabled bool
 }
 
 // incidents returns the cards of the profiles that are failing, in the given order.
@@ -84,7 +82,8 @@ func (v *visit) cardsOf(account string, states []event.DestinationState) (cards 
 				missing = "the last attempt of " + d.ProfileID + ": " + err.Error()
 			}
 		}
-		if d.Incident != nil {
+		// Nothing can be tried for a disabled account, and its webhooks do not count as failing.
+		if d.Incident != nil && (d.Blocked == nil || d.Blocked.Reason != event.BlockedAccountDisabled) {
 			cards = append(cards, incidentOf(account, d))
 		}
 	}
@@ -117,7 +116,6 @@ func incidentOf(account string, d event.DestinationState) incident {
 	in := incident{
 		Account: account, ProfileID: d.ProfileID, Incident: *d.Incident, Quote: quoteOf(d.Incident.Response),
 		Remedy: remedyFor(*d.Incident), Waiting: d.Pending, Disabled: d.Disabled, Paused: d.Paused,
-		AccountDisabled: d.Blocked != nil && d.Blocked.Reason == event.BlockedAccountDisabled,
 	}
 	if in.StatusCode != 0 && in.ErrorClass == "status" {
 		in.Error = http.StatusText(in.StatusCode)

@@ -31,7 +31,23 @@ func incidentFixtures() []fixture {
 		inIncident(404, "<html>")(f)
 		f.caller.Scopes = []model.Scope{model.ScopeEventsRead}
 	}
+	disabled := func(f *fakeAPI) {
+		inIncident(503, "")(f)
+		f.set(healthRoute, event.Health{At: now, Pending: 141, Webhooks: []event.WebhookHealth{
+			{Account: f.caller.AccountID, ProfileID: "orders", Trouble: event.TroublePaused, AccountDisabled: true, Pending: 141, WaitingSince: now.Add(-time.Hour)},
+		}})
+		f.set("GET /events/1/destinations", event.DestinationStates{Destinations: []event.DestinationState{{
+			ProfileID: "orders", Pending: 141, Blocked: &event.Blocked{Reason: event.BlockedAccountDisabled, Since: now},
+			Incident: &event.Incident{Since: now.Add(-time.Hour), At: now, StatusCode: 503, ErrorClass: "status"},
+		}}})
+		f.set("GET /events/1/events/held", event.Record{Event: sampleEvent("held", "shop"), Deliveries: []event.Delivery{
+			{DeliveryID: "d-1", ProfileID: "orders", Status: event.StatusRetrying, NextAttemptAt: new(now), WaitReason: "its account is disabled", Attempts: []event.Attempt{{Attempt: 1, At: now, Outcome: "temporary", StatusCode: 503}}},
+		}})
+		f.set("GET /events/1/dead-letters", client.DeadLetterList{DeadLetters: []client.DeadLetter{{DeliveryID: "of-a-namesake", Event: sampleEvent("of-a-namesake", "shop"), Unwanted: "its profile was deleted"}}})
+	}
 	return []fixture{
+		{screen: screen, path: path, kind: "account disabled", api: disabled, want: []string{"until the account is enabled"}, not: []string{"Try now", "next try", "Failing since", "of-a-namesake"}},
+		{screen: "/events/{id}", path: "/events/held", kind: "account disabled", api: disabled, want: []string{"It waits because its account is disabled."}, not: []string{"Next attempt", "Send now"}},
 		{screen: screen, path: path, kind: "incident", api: inIncident(503, "database is down\n"+textUnicode), want: []string{
 			"Failing since", "503 ‘<bdi>database is down ", "141 waiting", "next try", "Try now", "Edit URL", "filter.status=UNDELIVERED",
 		}},
