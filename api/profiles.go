@@ -353,8 +353,12 @@ func applyPatch(p *model.Profile, patch model.ProfilePatch) {
 }
 
 // profileWire leaves out when belfry disabled a profile while its events are not kept, as health
-// does. That tells pages not to promise them.
+// does. That tells pages not to promise them. A header that cannot be decrypted is shown as the mask,
+// so that its profile can still be read and mended; its attempts say why they fail.
 func (r *request) profileWire(p model.Profile) profileOut {
+	if r.s.o.Opener != nil {
+		p, _ = p.Opened(r.s.o.Opener.Open)
+	}
 	out := profileWire(p)
 	out.CertificateProblem = r.certificateProblem(p)
 	if r.belowLevelThree() {

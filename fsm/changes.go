@@ -60,7 +60,8 @@ func compareRows(kind string, before, after []byte) []model.AuditChange {
 	maps.Copy(names, now)
 	var out []model.AuditChange
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		if unsaid[name] || bytes.Equal(old[name], now[name]) {
+		resealed := name == "headers" && !bytes.Equal(old["sealedHeaders"], now["sealedHeaders"]) // a secret one has another value
+		if unsaid[name] || bytes.Equal(old[name], now[name]) && !resealed {
 			continue
 		}
 		out = append(out, model.AuditChange{Object: object, Member: name, Before: memberText(name, old[name]), After: memberText(name, now[name])})
@@ -98,7 +99,7 @@ func rowName(versions ...map[string]json.RawMessage) string {
 // record has anyway, and derived or unreadable ones.
 var unsaid = map[string]bool{
 	"id": true, "account": true, "channel": true, "createdAt": true, "updatedAt": true, "createdIndex": true, "updatedIndex": true, "createdStep": true, "dataKey": true, "generation": true, "tokensEnded": true, "editedIndex": true, "chainPem": true,
-	"spentTokens": true, "refreshIssued": true, "grantedRate": true, "history": true,
+	"sealedHeaders": true, "spentTokens": true, "refreshIssued": true, "grantedRate": true, "history": true,
 	"disabledBy": true, "disabledAt": true, "resumedAt": true,
 }
 

@@ -324,6 +324,9 @@ func patchProfile(p model.Profile, c model.ProfilePatch) model.Profile {
 	c.RateLimit.ApplyTo(&p.RateLimit)
 	c.EnabledSSLProtocols.ApplyTo(&p.EnabledSSLProtocols)
 	c.Headers.ApplyTo(&p.Headers)
+	if c.Headers.Set {
+		p.SealedHeaders = c.SealedHeaders
+	}
 	c.ResponseRegex.ApplyTo(&p.ResponseRegex)
 	c.ResponseBodyRegex.ApplyTo(&p.ResponseBodyRegex)
 	c.Ordering.ApplyTo(&p.Ordering)

@@ -93,6 +93,7 @@ const (
 	tagRenewCertificate    tag = 175
 	tagCompareSecrets      tag = 185
 	tagTidyAuditLogs       tag = 190
+	tagSealHeaders         tag = 191
 )
 
 // Encode gives the form of c in the log: format, tag, JSON.
@@ -209,6 +210,8 @@ func decodeBody(t tag, body []byte) (Command, error) {
 		return decodeAs[CompareSecrets](body)
 	case tagTidyAuditLogs:
 		return decodeAs[TidyAuditLogs](body)
+	case tagSealHeaders:
+		return decodeAs[SealHeaders](body)
 	}
 	return nil, fmt.Errorf("command tag %d is not known to this version of belfry", t)
 }

@@ -79,6 +79,7 @@ func examples() []Command {
 		Together{h, []Step{{CreateSecurity{Security: sec}}, {DeleteProfile{Header{Seen: 7}, "a", "p"}}}},
 		CompareSecrets{h, "a", []Comparison{{"s", true}, {"t", false}}},
 		TidyAuditLogs{h, []string{"a"}, epoch},
+		SealHeaders{h, []SealedProfile{{"a", "p", 7, map[string]model.Sealed{"Cookie": model.Sealed("s")}}}, [][]byte{[]byte("k")}},
 	}
 }
 

@@ -197,8 +197,9 @@ func (w *Writer) newProfile(ctx context.Context, d model.ProfileDraft, path stri
 	if err := w.allowsPause(new(model.Some(d.Paused)), at(path, "paused")); err != nil {
 		return np, err
 	}
-	if d.Security == nil {
-		return np, nil
+	var err error
+	if np.Profile, err = w.sealProfile(ctx, d.Profile, path); err != nil || d.Security == nil {
+		return np, err
 	}
 	s, err := w.sealSecurity(ctx, *d.Security, at(path, "security"))
 	np.Security = &s
@@ -258,6 +259,10 @@ func (w *Writer) UpdateProfile(ctx context.Context, by model.Actor, account, id 
 		return model.Refs{}, err
 	}
 	if err := w.allowsPause(&p.Paused, "paused"); err != nil {
+		return model.Refs{}, err
+	}
+	p, err := w.sealProfilePatch(ctx, account, id, p)
+	if err != nil {
 		return model.Refs{}, err
 	}
 	return ask[model.Refs](ctx, w, UpdateProfile{Header: w.edit(ctx, by), Account: account, ID: id, Patch: p})

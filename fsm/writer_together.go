@@ -136,8 +136,14 @@ func (w *Writer) prepare(ctx context.Context, c model.ObjectChange) (preparedSte
 		}
 		s.Command, o.After = CreateSecurity{Security: x}, x
 	case c.Profile != nil:
-		s.Command, o.After = CreateProfile{NewProfile: NewProfile{Profile: *c.Profile}}, *c.Profile
-		err = w.allowsPause(new(model.Some(c.Profile.Paused)), "paused")
+		if err := w.allowsPause(new(model.Some(c.Profile.Paused)), "paused"); err != nil {
+			return s, err
+		}
+		x, err := w.sealProfile(ctx, *c.Profile, "")
+		if err != nil {
+			return s, err
+		}
+		s.Command, o.After = CreateProfile{NewProfile: NewProfile{Profile: x}}, *c.Profile
 	case c.Subscription != nil && c.Seen == 0:
 		s.Command, o.After = CreateSubscription{Subscription: *c.Subscription}, *c.Subscription
 	case c.Subscription != nil:
@@ -146,12 +152,15 @@ func (w *Writer) prepare(ctx context.Context, c model.ObjectChange) (preparedSte
 		now.Meta = old.Meta
 		return s.unless(ReplaceSubscription{Header: h, Subscription: *c.Subscription}, old, now, err)
 	case c.ProfilePatch != nil:
-		patch := *c.ProfilePatch
+		patch, err := w.sealProfilePatch(ctx, c.Account, c.ID, *c.ProfilePatch)
+		if err != nil {
+			return s, err
+		}
 		if err := w.allowsPause(&patch.Paused, "paused"); err != nil {
 			return s, err
 		}
 		old, err := w.o.Store.Profile(c.Account, c.ID)
-		return s.unless(UpdateProfile{Header: h, Account: c.Account, ID: c.ID, Patch: patch}, old, patchProfile(old, patch), err)
+		return s.unless(UpdateProfile{Header: h, Account: c.Account, ID: c.ID, Patch: patch}, w.opened(old), w.opened(patchProfile(old, patch)), err)
 	case c.SecurityPatch != nil:
 		return w.prepareSecurity(s, h, c)
 	default:

@@ -131,6 +131,8 @@ type ProfilePatch struct {
 	Transform Opt[string] `json:"transform,omitzero"`
 	// CACertificates are those of Profile; from feature level two on.
 	CACertificates Opt[[]CACertificate] `json:"caCertificates,omitzero"`
+	// SealedHeaders belong to Headers, as in Profile. The writer sets them.
+	SealedHeaders map[string]Sealed `json:"sealedHeaders,omitempty"`
 }
 
 // SubscriptionDraft is a new subscription. Exactly one of Profile (create it

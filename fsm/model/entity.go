@@ -288,6 +288,10 @@ type Profile struct {
 	ResponseRegex       string            `json:"responseRegex,omitempty"`
 	ResponseBodyRegex   string            `json:"responseBodyRegex,omitempty"`
 
+	// SealedHeaders has the values of the secret ones among Headers, where SecretMask stands for
+	// them; see Opened. From feature level three on.
+	SealedHeaders map[string]Sealed `json:"sealedHeaders,omitempty"`
+
 	Retry    *Retry   `json:"retry,omitempty"`
 	Ordering Ordering `json:"ordering,omitempty"`
 	Disabled bool     `json:"disabled,omitempty"`

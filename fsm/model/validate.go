@@ -107,9 +107,7 @@ func ValidateProfileURL(pr Profile, prefix string, maxURL int, v *Violations) {
 			v.Add(p.item("enabledSSLProtocols", i), "must not be named twice")
 		}
 	}
-	v.headers(p.of("headers"), slices.Sorted(maps.Keys(pr.Headers)), func(name string) (string, bool) {
-		return pr.Headers[name], true
-	})
+	ValidateHeaders(pr.Headers, prefix, v)
 	v.check(p.of("responseRegex"), checkRegex(pr.ResponseRegex))
 	v.check(p.of("responseBodyRegex"), checkRegex(pr.ResponseBodyRegex))
 	v.expression(p.of("transform"), pr.Transform)

@@ -140,6 +140,28 @@ func TestSecrets_neverLeak(t *testing.T) {
 		t.Errorf("reveal: %s", a)
 	}
 
+	// Secret headers of a profile are read back, and stored like the others.
+	profile := func(id, value string) map[string]any {
+		return map[string]any{"profileId": id, "webhook": map[string]any{"notifyUrl": h.URL}, "headers": map[string]string{"X-Api-Key": canary + value}}
+	}
+	for _, a := range []answer{
+		do(http.MethodPost, "/subscriptions/1/profiles", profile("keyed", "-1")),
+		do(http.MethodPost, "/subscriptions/1/subscription/MMS", map[string]any{"subscriptionId": "keyed", "events": []string{}, "profile": profile("inline", "-2")}),
+		do(http.MethodPut, "/subscriptions/1/profiles/keyed", profile("keyed", "-3")),
+		do(http.MethodPut, "/accounts/1/configuration", map[string]any{"profiles": []any{profile("keyed", "-4"), profile("applied", "-5")}}),
+		do(http.MethodPut, "/subscriptions/1/profiles/keyed", map[string]any{"paused": true}),
+		do(http.MethodGet, "/accounts/1/accounts/default/audit", nil),
+	} {
+		if a.status >= http.StatusMultipleChoices {
+			t.Errorf("a profile with a secret header: %s", a)
+		}
+	}
+	for _, path := range []string{"/subscriptions/1/profiles", "/subscriptions/1/profiles/keyed"} {
+		if a := c.do(n1, http.MethodGet, path, nil); !bytes.Contains(a.body, []byte(`"headers":{"X-Api-Key":"`+canary+`-4"}`)) {
+			t.Errorf("%s: %s", path, a)
+		}
+	}
+
 	if err := n1.snapshot(); err != nil {
 		t.Fatal(err)
 	}

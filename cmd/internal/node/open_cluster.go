@@ -103,6 +103,9 @@ func (n *Node) openCluster(ctx context.Context) error {
 	n.cluster.AddDuty(groupConfig, duty)
 	n.cluster.AddDuty(groupConfig, &expiry{config: n.store, tell: n.notices.tell, lookback: lookbackWithin(n.cfg.IdempotencyWindow), log: n.log})
 	n.cluster.AddDuty(groupConfig, &rewrapper{keys: n.keys, writer: n.writer, log: n.log})
+	logs := configLogs{own: n.cluster.Group(groupConfig), caller: n.cluster.Caller(), peers: n.members.others}
+	n.cluster.Handle(methodCutConfig, query.Answer(logs.cutOwn))
+	n.cluster.AddDuty(groupConfig, headerSealer{store: n.store, writer: n.writer, cutLogs: logs.cut, log: n.log})
 	n.cluster.AddDuty(groupConfig, &raiser{cluster: n.cluster, store: n.store, writer: n.writer, log: n.log})
 	n.temporaries = &temporaries{store: n.store, writer: n.writer, caller: n.cluster.Caller(), peers: n.members.others, log: n.log, polls: map[string]time.Time{}}
 	n.cluster.Handle(methodPolled, query.Answer(n.temporaries.recent))

@@ -1,0 +1,95 @@
+package fsm
+
+import (
+	"context"
+	"maps"
+
+	"example.com/belfry/fsm/model"
+)
+
+// sealsHeaders reports whether secret headers are sealed. A node that is behind must not take
+// them into the log in the clear, so it is brought up to date before it says no.
+func (w *Writer) sealsHeaders(ctx context.Context) (bool, error) {
+	if level, err := w.o.Store.FeatureLevel(); err != nil || level >= model.LevelThree {
+		return err == nil, err
+	}
+	ctx, cancel := w.bound(ctx)
+	defer cancel()
+	if err := w.o.CatchUp(ctx); err != nil {
+		return false, err
+	}
+	level, err := w.o.Store.FeatureLevel()
+	return level >= model.LevelThree, err
+}
+
+// sealProfile seals the secret headers of a new profile; path is where it is in the request.
+//
+// INV fsm-secret-headers-sealed: from feature level three on no value of a secret header is proposed
+// in the clear.
+func (w *Writer) sealProfile(ctx context.Context, p model.Profile, path string) (model.Profile, error) {
+	p.SealedHeaders = nil
+	if len(p.UnsealedHeaders()) == 0 {
+		return p, nil
+	}
+	if seals, err := w.sealsHeaders(ctx); !seals {
+		return p, err
+	}
+	if err := w.owner(ctx, p.Account); err != nil {
+		return p, err
+	}
+	return w.sealHeaders(p, model.Profile{}, path)
+}
+
+// sealProfilePatch seals the secret headers of a change.
+func (w *Writer) sealProfilePatch(ctx context.Context, account, id string, c model.ProfilePatch) (model.ProfilePatch, error) {
+	c.SealedHeaders = nil
+	p := model.Profile{Account: account, ID: id, Headers: c.Headers.Value}
+	if len(p.UnsealedHeaders()) == 0 {
+		return c, nil
+	}
+	if seals, err := w.sealsHeaders(ctx); !seals {
+		return c, err
+	}
+	old, err := find(ctx, w, func() (model.Profile, error) { return w.o.Store.Profile(account, id) })
+	if err != nil {
+		return c, err
+	}
+	p, err = w.sealHeaders(p, old, "")
+	c.Headers.Value, c.SealedHeaders = p.Headers, p.SealedHeaders
+	return c, err
+}
+
+// sealHeaders checks the headers of p, whose values Apply cannot see, and seals the secret ones.
+// The mask stands for the value that old has. A value that stays keeps its envelope, by which the
+// audit log knows that it is the same.
+func (w *Writer) sealHeaders(p, old model.Profile, path string) (model.Profile, error) {
+	var v model.Violations
+	model.ValidateHeaders(p.Headers, path, &v)
+	if err := v.Err(); err != nil {
+		return p, err
+	}
+	had, names := w.opened(old).Headers, p.UnsealedHeaders()
+	p.Headers, p.SealedHeaders = maps.Clone(p.Headers), make(map[string]model.Sealed, len(names))
+	for _, name := range names {
+		value := p.Headers[name]
+		if stored, ok := had[name]; ok && value == model.SecretMask {
+			value = stored
+		}
+		sealed, ok := old.SealedHeaders[name]
+		if !ok || value != had[name] {
+			var err error
+			if sealed, err = w.o.Sealer.Seal(p.Account, model.EntityProfile, p.ID, model.HeaderField(name), model.NewSecret(value)); err != nil {
+				return p, sealError(err)
+			}
+		}
+		p.Headers[name], p.SealedHeaders[name] = model.SecretMask, sealed
+	}
+	return p, nil
+}
+
+// opened is a profile as clients know it, to compare it. What cannot be decrypted stays the mask,
+// so that it can be kept or removed.
+func (w *Writer) opened(p model.Profile) model.Profile {
+	p, _ = p.Opened(w.o.Sealer.Open)
+	return p
+}
