@@ -17,33 +17,38 @@ type AuditPeriods interface {
 
 // auditLog is the records that a request asks for.
 type auditLog struct {
-	o       *Options
-	account string
-	in      model.Period
-}
-
-func (r *request) auditLog() (auditLog, error) {
-	var v model.Violations
-	in := model.Period{From: r.timeFilter("from", &v), To: r.timeFilter("to", &v)}
-	checkRange(in.From, in.To, "", &v)
-	if v.Empty() && in != (model.Period{}) && r.s.o.AuditPeriods == nil {
-		return auditLog{}, model.Errorf(model.CodeUnavailable, "this node cannot filter the audit log: leave from and to out")
-	}
-	return auditLog{&r.s.o, r.caller.account, in}, v.Err()
+	o *Options
+	q model.AuditQuery
 }
 
 func (l auditLog) page(page, size int) (model.Page[model.AuditRecord], error) {
-	if l.in == (model.Period{}) {
-		return l.o.Reader.ListAudit(l.account, page, size)
+	switch {
+	case l.q.Of != model.AuditOfCurrent:
+		return l.o.DeletedAccounts.QueryAudit(l.q, page, size)
+	case l.q.In != (model.Period{}):
+		return l.o.AuditPeriods.ListAuditIn(l.q.Account, l.q.In, page, size)
 	}
-	return l.o.AuditPeriods.ListAuditIn(l.account, l.in, page, size)
+	return l.o.Reader.ListAudit(l.q.Account, page, size)
 }
 
 func (l auditLog) older(o OlderLists, before uint64, size int) (model.Part[model.AuditRecord], error) {
-	if l.in == (model.Period{}) {
-		return o.AuditBefore(l.account, before, size)
+	switch {
+	case l.q.Of != model.AuditOfCurrent:
+		return l.o.DeletedAccounts.QueryAuditBefore(l.q, before, size)
+	case l.q.In != (model.Period{}):
+		return l.o.AuditPeriods.AuditInBefore(l.q.Account, l.q.In, before, size)
 	}
-	return l.o.AuditPeriods.AuditInBefore(l.account, l.in, before, size)
+	return o.AuditBefore(l.q.Account, before, size)
+}
+
+// hasDeleted reports whether there are records of deleted accounts among them.
+func (l auditLog) hasDeleted() (bool, error) {
+	if l.q.Of == model.AuditOfCurrent {
+		return false, nil
+	}
+	l.q.Of, l.q.In = model.AuditOfDeleted, model.Period{}
+	p, err := l.page(0, 1)
+	return p.Total > 0, err
 }
 
 func (s *Server) auditRoutes() []route {
@@ -52,12 +57,30 @@ func (s *Server) auditRoutes() []route {
 	}}
 }
 
-// listAudit shows who changed what in an account, newest first.
+// listAudit shows who changed what in an account, newest first. Whoever acts in the account
+// sees its own records only.
+//
+// INV api-deleted-audit-for-admins: the records of a deleted account need admin:accounts.
 func (s *Server) listAudit(r *request) error {
-	log, err := r.auditLog()
-	if err != nil {
+	q := model.AuditQuery{Account: r.caller.account}
+	if s.o.DeletedAccounts != nil && model.ScopeAdminAccounts.Allows(r.caller.scopes) && r.http.Header.Get(headerAccount) == "" {
+		q.Of = model.AuditOfAll
+	}
+	return s.answerAudit(r, q)
+}
+
+// answerAudit answers with those records of q that the request asks for.
+func (s *Server) answerAudit(r *request, q model.AuditQuery) error {
+	var v model.Violations
+	q.In = model.Period{From: r.timeFilter("from", &v), To: r.timeFilter("to", &v)}
+	checkRange(q.In.From, q.In.To, "", &v)
+	if err := v.Err(); err != nil {
 		return err
 	}
+	if q.In != (model.Period{}) && s.o.AuditPeriods == nil {
+		return model.Errorf(model.CodeUnavailable, "this node cannot filter the audit log: leave from and to out")
+	}
+	log := auditLog{&s.o, q}
 	if form := r.exportForm(); form != formPage {
 		return s.exportAudit(r, form, log)
 	}
@@ -81,9 +104,17 @@ func (s *Server) exportAudit(r *request, form exportForm, log auditLog) error {
 	if err := v.Err(); err != nil {
 		return err
 	}
-	number, last := 0, uint64(0)
+	marked, err := log.hasDeleted()
+	if err != nil {
+		return err
+	}
+	columns := []string{"at", "index", "actor", "actorFrom", "requestId", "action", "object", "member", "before", "after"}
+	if marked {
+		columns = append(columns, "accountDeletedAt")
+	}
+	number, seen := 0, map[[2]uint64]bool{} // every account numbers its own records
 	return r.export(export{
-		form: form, name: "audit", columns: []string{"at", "index", "actor", "actorFrom", "requestId", "action", "object", "member", "before", "after"},
+		form: form, name: "audit", columns: columns,
 		next: func(_ context.Context, limit int) (out exportPart, err error) {
 			p, err := log.page(number, model.MaxPageSize)
 			if err != nil {
@@ -91,15 +122,16 @@ func (s *Server) exportAudit(r *request, form exportForm, log auditLog) error {
 			}
 			number++
 			for _, a := range p.Items {
-				if last != 0 && a.Index >= last {
+				id := [2]uint64{a.Index, uint64(a.AccountDeletedAt.UnixMilli())} //nolint:gosec // only compared
+				if seen[id] {
 					continue
 				}
 				if len(out.rows) == limit {
 					out.more = true // it ends here
 					return out, nil
 				}
-				last = a.Index
-				out.rows = append(out.rows, exportRow{auditWire(a), auditLines(auditWire(a))})
+				seen[id] = true
+				out.rows = append(out.rows, exportRow{auditWire(a), auditLines(auditWire(a), marked)})
 			}
 			out.more = number*model.MaxPageSize < p.Total
 			return out, nil
@@ -107,13 +139,22 @@ func (s *Server) exportAudit(r *request, form exportForm, log auditLog) error {
 	})
 }
 
-func auditLines(a auditOut) (lines [][]string) {
+func auditLines(a auditOut, marked bool) (lines [][]string) {
 	begin := []string{cellOf(a.At), strconv.FormatUint(a.Index, 10), a.Actor, a.ActorFrom, a.RequestID, a.Action, a.Object}
 	for _, c := range a.Changes {
 		lines = append(lines, append(slices.Clip(begin), c.Member, c.Before, c.After))
 	}
 	if len(lines) == 0 {
 		lines = [][]string{append(begin, "", "", "")}
+	}
+	if marked {
+		deleted := ""
+		if !a.AccountDeletedAt.IsZero() {
+			deleted = cellOf(a.AccountDeletedAt)
+		}
+		for i := range lines {
+			lines[i] = append(lines[i], deleted)
+		}
 	}
 	return lines
 }

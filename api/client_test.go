@@ -80,6 +80,7 @@ func TestClient_everyMethod(t *testing.T) {
 	c, m := clientOf(t, h, keyEverything), tried{}
 	clientConfig(t, c, m)
 	clientAccounts(t, c, m)
+	clientDeleted(t, c, m)
 	clientNode(t, c, m)
 	clientWatch(t, c, m)
 	clientRenews(t, h, m)

@@ -175,6 +175,8 @@ func samples() map[string]sample {
 	}
 	m["POST "+renewalPath] = sample{url: renewalOfOne, body: toFree, status: 200, other: 404}
 	m["POST "+renewalPath+"-test"] = sample{url: renewalOfOne + "-test", body: toFree, status: 200, other: 404}
+	m["GET "+deletedAccountsPath] = sample{status: 200}
+	m["GET "+deletedAccountsPath+"/{deletedId}/audit"] = sample{url: deletedAccountsPath + "/acme/audit", status: 200}
 	m["POST "+portalLinksPath] = sample{url: acmeLinks, body: `{"expiresInSeconds":60}`, status: 201, other: 404, grants: model.DefaultPortalScopes()}
 	m["DELETE "+portalLinksPath+"/{linkId}"] = sample{url: acmeLinks + "/" + sampleLinkID, status: 204, other: 404}
 	m["POST "+portalSessionPath] = sample{body: `{"token":"` + sampleLinkToken + `"}`, status: 200, ownAuth: true}
@@ -218,7 +220,7 @@ func sampleHarness(t *testing.T) *harness {
 	watcher.report.Matched = []event.MatchedSubscription{{SubscriptionID: "sub-1"}}
 	states := event.DestinationStates{Destinations: []event.DestinationState{{ProfileID: "hook.acme.example", Breaker: event.BreakerClosed}}}
 	h := contractHarness(t, withPortal, func(o *Options) {
-		o.Puller = &fakePuller{}
+		o.Puller, o.DeletedAccounts = &fakePuller{}, fakeDeleted{}
 		o.Events, o.Archive, o.Watcher, o.Fleet, o.Destinations = events, archive, watcher, &fakeFleet{}, &fakeDestinations{only: accAcme, answer: states}
 		o.EventHealth = &fakeEventHealth{}
 		o.MasterKeys, o.JoinTokens, o.EventGroups = &fakeMasterKeys{}, &fakeJoinTokens{}, &fakeEventGroups{}

@@ -177,6 +177,10 @@ type Options struct {
 	MasterKeys MasterKeys
 	// AuditPeriods nil: the audit log answers from and to with 503.
 	AuditPeriods AuditPeriods
+	// DeletedAccounts nil: deleted accounts and their audit logs answer 503.
+	DeletedAccounts DeletedAccounts
+	// DeletedAuditAge is how long those logs are kept, for the list of them.
+	DeletedAuditAge time.Duration
 	// Quotas nil: quotas answer 503.
 	Quotas Quotas
 	// SigningSecrets nil: signing secrets answer 503.

@@ -36,6 +36,7 @@ func (s *Server) surfaceRoutes() []route {
 		),
 		taking(noAccount,
 			s.accountRoutes(),
+			s.deletedAccountRoutes(),
 			s.quotaRoutes(),
 			s.clusterRoutes(),
 			s.eventGroupRoutes(),

@@ -128,6 +128,8 @@ type (
 		Object    string           `json:"object"`
 		Changes   []auditChangeOut `json:"changes,omitempty"`
 		More      bool             `json:"moreChanges,omitempty"`
+
+		AccountDeletedAt time.Time `json:"accountDeletedAt,omitzero"`
 	}
 
 	auditChangeOut struct {
@@ -175,7 +177,7 @@ func userWire(u model.User) userOut {
 }
 
 func auditWire(a model.AuditRecord) auditOut {
-	out := auditOut{Index: a.Index, At: a.At, Actor: a.Actor, ActorFrom: a.ActorFrom, RequestID: a.RequestID, Action: a.Action, Object: a.Object, More: a.ChangesCut}
+	out := auditOut{Index: a.Index, At: a.At, Actor: a.Actor, ActorFrom: a.ActorFrom, RequestID: a.RequestID, Action: a.Action, Object: a.Object, More: a.ChangesCut, AccountDeletedAt: a.AccountDeletedAt}
 	for _, c := range a.Changes {
 		if name, ok := auditMembers[c.Member]; ok {
 			c.Member = name

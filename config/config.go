@@ -64,6 +64,7 @@ type Config struct {
 	LeaseTTL          time.Duration `flag:"lease-ttl" default:"1s" min:"100ms" max:"1m" help:"How long a node may continue to deliver without contact with the leader. Must be the same on every node and not below --heartbeat-timeout."`
 	SnapshotThreshold int           `flag:"snapshot-threshold" default:"8192" min:"16" max:"10000000" help:"Number of log entries after which a snapshot is taken and the log is truncated. The event group keeps its state on disk and does this after at most 256 entries."`
 	EventsLog         string        `flag:"events-log" default:"wal" enum:"wal,bolt" help:"Storage engine for the event group's log. It cannot be changed after the first start."`
+	DeletedAuditAge   time.Duration `flag:"deleted-audit-age" default:"2160h" min:"1m" max:"87600h" help:"How long the audit log of a deleted account stays readable for admin:accounts. Set it to the same value on every node: the leader's value applies."`
 
 	MaxEventBytes  Bytes `section:"Events" flag:"max-event-bytes" default:"256KiB" min:"1KiB" max:"1MiB" help:"Maximum size of an event, including its payload."`
 	MaxBodyBytes   Bytes `flag:"max-body-bytes" default:"4MiB" min:"1KiB" max:"64MiB" help:"Maximum size of a request body with events. Must not be below --max-event-bytes."`

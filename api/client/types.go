@@ -322,6 +322,8 @@ type (
 		Changes   []AuditChange `json:"changes,omitempty"`
 		// MoreChanges: more was changed than Changes lists.
 		MoreChanges bool `json:"moreChanges,omitempty"`
+		// AccountDeletedAt is set on the records of an account that was deleted.
+		AccountDeletedAt time.Time `json:"accountDeletedAt,omitzero"`
 	}
 	// AuditChange is a member that a change gave another value; empty: it had
 	// none. Secrets are dots.

@@ -67,6 +67,15 @@ func watchMethods() map[string]method {
 		"ExportAuditIn": {func(ctx context.Context, c *Client) (any, error) {
 			return written(func(w io.Writer) error { return c.ExportAuditIn(ctx, "a", model.Period{To: time.Unix(0, 0)}, CSV, w) })
 		}, "GET /accounts/1/accounts/a/audit?to=1970-01-01T00%3A00%3A00Z", "", "a,b\r\n", "a,b\r\n"},
+		"ExportDeletedAudit": {func(ctx context.Context, c *Client) (any, error) {
+			return written(func(w io.Writer) error { return c.ExportDeletedAudit(ctx, "a/b", model.Period{}, CSV, w) })
+		}, "GET /accounts/1/deleted-accounts/a%2Fb/audit", "", "a,b\r\n", "a,b\r\n"},
+		"DeletedAudit": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.DeletedAudit(ctx, "a", model.Period{From: time.Unix(0, 0)}, Read{}))
+		}, "GET /accounts/1/deleted-accounts/a/audit?from=1970-01-01T00%3A00%3A00Z", "", `{"results":[]}`, nil},
+		"DeletedAccounts": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.DeletedAccounts(ctx, Read{}))
+		}, "GET /accounts/1/deleted-accounts", "", `{"results":[]}`, nil},
 		"AuditIn": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.AuditIn(ctx, "a", model.Period{From: time.Unix(0, 0)}, Read{}))
 		}, "GET /accounts/1/accounts/a/audit?from=1970-01-01T00%3A00%3A00Z", "", `{"results":[]}`, nil},

@@ -196,6 +196,7 @@ func accountRemoval(v *visit) (confirmation, error) {
 		Question: "Delete the account " + a.AccountID + "?", Name: a.AccountID, Verb: "Delete the account", Cancel: at("/accounts/{}", a.AccountID),
 		Effects: []string{
 			fmt.Sprintf("%s and %s are deleted with it, and their sessions end.", plural(a.Keys, "key", "keys"), plural(a.Users, "user", "users")),
+			"Its audit log stays readable for administrators for a while, under Deleted accounts.",
 			"An account that still has subscriptions, profiles, authentication settings or certificates cannot be deleted.",
 		},
 	}

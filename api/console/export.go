@@ -76,6 +76,9 @@ func exportAudit(v *visit) (*answer, error) {
 		return v.redirect(address(at("/audit"), v.r.URL.Query())), nil
 	}
 	return v.download("audit", func(form client.ExportForm, w io.Writer) error {
+		if id := v.query("deleted"); id != "" {
+			return v.api.ExportDeletedAudit(v.ctx(), id, model.Period{From: from, To: to}, form, w)
+		}
 		return v.api.ExportAuditIn(v.ctx(), v.owned().Account, model.Period{From: from, To: to}, form, w)
 	})
 }

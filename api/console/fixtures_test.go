@@ -36,7 +36,7 @@ func fixtures() []fixture {
 		setupFixtures(), renewalFixtures(),
 		eventFixtures(), expressionFixtures(),
 		clusterFixtures(),
-		accountFixtures(), quotaFixtures(), keyFixtures(), userFixtures(), auditFixtures(), healthFixtures(),
+		accountFixtures(), quotaFixtures(), keyFixtures(), userFixtures(), auditFixtures(), deletedFixtures(), healthFixtures(),
 	)
 }
 

@@ -150,7 +150,18 @@ func kinds() []*kind {
 		{
 			name: "audit", plural: "audit-log",
 			path:    "/accounts/1/accounts/{account}/audit",
-			columns: []column{{"TIME", "at"}, {"ACTION", "action"}, {"OBJECT", "object"}, {"BY", "actor"}, {"FROM", "actorFrom"}},
+			columns: []column{{"TIME", "at"}, {"ACTION", "action"}, {"OBJECT", "object"}, {"BY", "actor"}, {"FROM", "actorFrom"}, {"ACCOUNT DELETED", "accountDeletedAt"}},
+			filters: timeRange(),
+		},
+		{
+			name: "deleted-account", plural: "deleted-accounts",
+			path:    "/accounts/1/deleted-accounts",
+			columns: []column{{"ACCOUNT", "accountId"}, {"NAME", "name"}, {"DELETED", "deletedAt"}, {"BY", "deletedBy"}, {"RECORDS", "records"}, {"KEPT UNTIL", "keptUntil"}},
+		},
+		{
+			name: "deleted-audit", plural: "deleted-account-audit-log",
+			path:    "/accounts/1/deleted-accounts/{account}/audit",
+			columns: []column{{"TIME", "at"}, {"ACTION", "action"}, {"OBJECT", "object"}, {"BY", "actor"}, {"FROM", "actorFrom"}, {"ACCOUNT DELETED", "accountDeletedAt"}},
 			filters: timeRange(),
 		},
 		{

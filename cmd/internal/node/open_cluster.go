@@ -106,6 +106,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 	logs := configLogs{own: n.cluster.Group(groupConfig), caller: n.cluster.Caller(), peers: n.members.others}
 	n.cluster.Handle(methodCutConfig, query.Answer(logs.cutOwn))
 	n.cluster.AddDuty(groupConfig, headerSealer{store: n.store, writer: n.writer, cutLogs: logs.cut, log: n.log})
+	n.cluster.AddDuty(groupConfig, auditKeeper{store: n.store, writer: n.writer, age: n.cfg.DeletedAuditAge})
 	n.cluster.AddDuty(groupConfig, &raiser{cluster: n.cluster, store: n.store, writer: n.writer, log: n.log})
 	n.temporaries = &temporaries{store: n.store, writer: n.writer, caller: n.cluster.Caller(), peers: n.members.others, log: n.log, polls: map[string]time.Time{}}
 	n.cluster.Handle(methodPolled, query.Answer(n.temporaries.recent))

@@ -77,6 +77,7 @@ func (n *Node) serveHTTP() error {
 		Limits:         api.Limits{EventBytes: int(n.cfg.MaxEventBytes), EventBody: int64(n.cfg.MaxBodyBytes), BatchEvents: n.cfg.MaxBatchEvents, KeyRequests: n.cfg.KeyRequestRate, IdleTimeout: n.cfg.APIIdleTimeout},
 		TrustedProxies: proxies, Origins: n.cfg.CORSOrigin, Metrics: api.MetricsAccess(n.cfg.Metrics),
 		Finder: finder{n.store, n.questions, of}, AuditPeriods: n.store, Drops: tenantDrops{n.outboxes, n.index, of}, Processors: n.processors, FeatureLevel: n.levelInForce,
+		DeletedAccounts: n.store, DeletedAuditAge: n.cfg.DeletedAuditAge,
 		PortalLinks: portalLinks{n.writer, n.store}, PortalOrigin: n.cfg.PortalURL,
 	})
 	if err != nil {

@@ -1,0 +1,72 @@
+package api
+
+import (
+	"net/http"
+	"time"
+
+	"example.com/belfry/fsm/model"
+)
+
+const deletedAccountsPath = "/accounts/1/deleted-accounts"
+
+// DeletedAccounts reads what is kept of deleted accounts: their audit logs.
+type DeletedAccounts interface {
+	ListDeletedAccounts(page, size int) (model.Page[model.DeletedAccount], error)
+	DeletedAccountsBefore(before uint64, size int) (model.Part[model.DeletedAccount], error)
+	QueryAudit(q model.AuditQuery, page, size int) (model.Page[model.AuditRecord], error)
+	QueryAuditBefore(q model.AuditQuery, before uint64, size int) (model.Part[model.AuditRecord], error)
+}
+
+type deletedAccountOut struct {
+	AccountID string    `json:"accountId"`
+	Name      string    `json:"name,omitempty"`
+	DeletedAt time.Time `json:"deletedAt"`
+	DeletedBy string    `json:"deletedBy,omitempty"`
+	Records   int       `json:"records"`
+	KeptUntil time.Time `json:"keptUntil"`
+}
+
+func (s *Server) deletedAccountRoutes() []route {
+	const admin = model.ScopeAdminAccounts
+	return []route{
+		{method: http.MethodGet, path: deletedAccountsPath, scope: admin, read: true, handle: s.listDeletedAccounts},
+		{method: http.MethodGet, path: deletedAccountsPath + "/{deletedId}/audit", scope: admin, read: true, handle: s.listDeletedAudit},
+	}
+}
+
+func errNoDeletedAccounts() error {
+	return model.Errorf(model.CodeUnavailable, "this node cannot show deleted accounts")
+}
+
+func (s *Server) listDeletedAccounts(r *request) error {
+	l, err := r.listing()
+	switch {
+	case err != nil:
+		return err
+	case s.o.DeletedAccounts == nil:
+		return errNoDeletedAccounts()
+	case r.belowLevelThree():
+		return model.Errorf(model.CodeConflict, "the list of deleted accounts needs all nodes to run this version of belfry: upgrade the others first")
+	}
+	return answerList(r, l, func(d model.DeletedAccount) deletedAccountOut {
+		return deletedAccountOut{AccountID: d.ID, Name: d.Name, DeletedAt: d.DeletedAt, DeletedBy: d.DeletedBy, Records: d.Records, KeptUntil: d.CreatedAt.Add(s.o.DeletedAuditAge)}
+	}, s.o.DeletedAccounts.ListDeletedAccounts, func(_ OlderLists, before uint64, size int) (model.Part[model.DeletedAccount], error) {
+		return s.o.DeletedAccounts.DeletedAccountsBefore(before, size)
+	})
+}
+
+// listDeletedAudit shows the records of the deleted accounts that had an id.
+func (s *Server) listDeletedAudit(r *request) error {
+	if s.o.DeletedAccounts == nil {
+		return errNoDeletedAccounts()
+	}
+	q := model.AuditQuery{Account: r.param("deletedId"), Of: model.AuditOfDeleted}
+	kept, err := s.o.DeletedAccounts.QueryAudit(q, 0, 1)
+	if err != nil {
+		return err
+	}
+	if kept.Total == 0 {
+		return model.Errorf(model.CodeNotFound, "no audit log of a deleted account with this id is kept")
+	}
+	return s.answerAudit(r, q)
+}
