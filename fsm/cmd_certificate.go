@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 
@@ -50,10 +51,9 @@ func (c RenewCertificate) apply(t *txn) (any, error) {
 }
 
 func certificateInUse(tx *bbolt.Tx, account, id string) bool {
-	for range scan(tx, bRef, prefix(refCertificate, account, id)) {
-		return true
-	}
-	return false
+	pre := prefix(refCertificate, account, id)
+	k, _ := tx.Bucket(bRef).Cursor().Seek(pre)
+	return bytes.HasPrefix(k, pre)
 }
 
 func errRenewalOvertaken(id string) error {

@@ -54,14 +54,15 @@ func (v *visit) calmUnused(rows []certificateRow) {
 	}
 	for i, r := range rows {
 		if ends(r) && !slices.ContainsFunc(used.Results, func(c client.Certificate) bool { return c.CertificateID == r.CertificateID }) {
-			rows[i].calm()
+			rows[i] = r.calmed()
 		}
 	}
 }
 
-// calm marks a certificate that no profile uses: its end is no reason for a warning.
-func (r *certificateRow) calm() {
+// calmed marks a certificate that no profile uses: its end is no reason for a warning.
+func (r certificateRow) calmed() certificateRow {
 	if r.Unused = true; r.Life.Tone != "ok" {
 		r.Life.Tone = ""
 	}
+	return r
 }

@@ -138,7 +138,7 @@ func (v *visit) certificatePage(f *form) (certificateView, error) {
 	}
 	view := certificateView{certificateRow: certificateRow{Certificate: c, Life: v.lifeOf(c)}, YAML: v.yaml(configfile.Objects{Certificates: []client.Certificate{c}}), Form: f, Users: users.first(usersShown), UsersTotal: users.Total, UsersHref: list("/profiles", "clientCertificateId", c.CertificateID), Picture: certificatePicture(c.CertificateID, users)}
 	if users.Total == 0 {
-		view.calm()
+		view.certificateRow = view.calmed()
 	}
 	if f.Text("webhookUrl") == "" && users.Total > 0 && v.r.Method == http.MethodGet {
 		f.set("webhookUrl", urlOf(users.Rows[0]))
