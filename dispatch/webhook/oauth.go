@@ -79,7 +79,8 @@ type issued struct {
 // grant is what is known of one setting. tokens.mu guards it.
 type grant struct {
 	issued
-	at time.Time // monotonic
+	user user
+	at   time.Time // monotonic
 	// fresh is for how long nobody looks for another one, life for how long it counts.
 	fresh, life time.Duration
 	refused     TokenSum     // the one that a webhook has refused last
@@ -127,16 +128,16 @@ func (t *tokens) get(ctx context.Context, d *Destination) (issued, *failure) {
 		return issued{}, f
 	}
 	key := t.keyOf(d)
-	return t.once(ctx, "renew", key, func() (issued, *failure) { return t.renew(key, d) })
+	return t.once(ctx, "renew", key, d, func() (issued, *failure) { return t.renew(key, d) })
 }
 
 // local returns a token from memory or from the endpoint.
 func (t *tokens) local(ctx context.Context, key tokenKey, d *Destination) (issued, *failure) {
-	return t.once(ctx, "fetch", key, func() (issued, *failure) { return t.fetch(key, d) })
+	return t.once(ctx, "fetch", key, d, func() (issued, *failure) { return t.fetch(key, d) })
 }
 
 // once has one do it for all who need the token at the same time.
-func (t *tokens) once(ctx context.Context, what string, key tokenKey, do func() (issued, *failure)) (issued, *failure) {
+func (t *tokens) once(ctx context.Context, what string, key tokenKey, d *Destination, do func() (issued, *failure)) (issued, *failure) {
 	if is, f, known := t.known(key, time.Now()); known {
 		return is, f
 	}
@@ -150,6 +151,9 @@ func (t *tokens) once(ctx context.Context, what string, key tokenKey, do func() 
 			return landed{is, f}, nil
 		}
 		is, f := do()
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.grant(key).user = user{d.Account, model.EntitySecurity, d.AuthID}
 		return landed{is, f}, nil
 	})
 	select {

@@ -253,7 +253,7 @@ func (s *Sender) plan(d *Destination) (plan, *failure) {
 	if d.MaxTLS != 0 && d.MaxTLS < max(d.MinTLS, tls.VersionTLS12) {
 		return plan{}, failed(ClassTemporary, "no version of TLS is enabled; nothing was sent")
 	}
-	return plan{u, re, s.transports.get(key, d.Certificate, d.Authorities), readTimeout(d)}, nil
+	return plan{u, re, s.transports.get(key, d.Certificate, d), readTimeout(d)}, nil
 }
 
 // checkCertificate refuses what would go out without the certificate that is

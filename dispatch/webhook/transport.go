@@ -11,6 +11,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"example.com/belfry/fsm/model"
 )
 
 const (
@@ -64,6 +66,7 @@ type route struct {
 	key         transportKey
 	certificate *tls.Certificate
 	authorities *Authorities
+	user        user
 	// witness is that of a connection test, whose transports are not kept: a connection
 	// or a session of a delivery would not show the certificate again. nil: none.
 	witness *witness
@@ -73,7 +76,7 @@ func (r route) transport(http1, single, second bool) *http.Transport {
 	key := r.key
 	key.http1, key.single, key.second = http1, single, second
 	if r.witness == nil {
-		return r.transports.find(key, r.certificate, r.authorities)
+		return r.transports.find(key, r)
 	}
 	cfg := tlsConfig(key, r.certificate, r.authorities.join(r.transports.authorities()))
 	r.witness.attend(cfg)
@@ -94,29 +97,34 @@ type transports struct {
 }
 
 type transportItem struct {
-	key transportKey
-	rt  *http.Transport
+	key  transportKey
+	rt   *http.Transport
+	user user
+	used time.Time
 }
 
 func newTransports(d *dialer, roots *x509.CertPool, most int) *transports {
 	return &transports{dialer: d, roots: roots, max: most, items: map[transportKey]*list.Element{}, order: list.New()}
 }
 
-func (t *transports) get(key transportKey, cert *tls.Certificate, cas *Authorities) route {
-	key.authorities = cas.id()
-	return route{transports: t, key: key, certificate: cert, authorities: cas}
+func (t *transports) get(key transportKey, cert *tls.Certificate, d *Destination) route {
+	key.authorities = d.Authorities.id()
+	return route{transports: t, key: key, certificate: cert, authorities: d.Authorities, user: user{d.Account, model.EntityProfile, d.ProfileID}}
 }
 
 // find returns the transport of key. What it pushes out finishes its requests
 // and closes its connections.
-func (t *transports) find(key transportKey, cert *tls.Certificate, cas *Authorities) *http.Transport {
+func (t *transports) find(key transportKey, r route) *http.Transport {
+	now := time.Now()
 	t.mu.Lock()
 	if e, ok := t.items[key]; ok {
 		t.order.MoveToFront(e)
+		it := e.Value.(*transportItem)
+		it.user, it.used = r.user, now
 		t.mu.Unlock()
-		return e.Value.(*transportItem).rt
+		return it.rt
 	}
-	it := &transportItem{key, t.make(key, tlsConfig(key, cert, cas.join(t.roots)))}
+	it := &transportItem{key, t.make(key, tlsConfig(key, r.certificate, r.authorities.join(t.roots))), r.user, now}
 	t.items[key] = t.order.PushFront(it)
 	var evicted *http.Transport
 	if t.order.Len() > t.max {
@@ -152,14 +160,19 @@ func (t *transports) trust(roots *x509.CertPool) {
 	t.close()
 }
 
-func (t *transports) close() {
+func (t *transports) close() { t.drop(func(*transportItem) bool { return true }) }
+
+// drop removes some transports, which finish their requests and close their connections.
+func (t *transports) drop(which func(*transportItem) bool) {
 	t.mu.Lock()
 	var all []*http.Transport
-	for e := t.order.Front(); e != nil; e = e.Next() {
-		all = append(all, e.Value.(*transportItem).rt)
+	for key, e := range t.items {
+		if it := e.Value.(*transportItem); which(it) {
+			all = append(all, it.rt)
+			t.order.Remove(e)
+			delete(t.items, key)
+		}
 	}
-	clear(t.items)
-	t.order.Init()
 	t.mu.Unlock()
 	for _, rt := range all {
 		rt.CloseIdleConnections()

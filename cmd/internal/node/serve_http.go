@@ -89,8 +89,9 @@ func (n *Node) serveHTTP() error {
 	n.run("views of accounts without a quorum", srv.FinishViews)
 	n.run("figures of the other nodes", n.questions.Follow)
 	n.run("memory of deleted objects", func(ctx context.Context) error {
-		return n.sweeper.run(ctx, n.resolver, n.cluster.StateAge, func(exists existence) {
-			n.stats.Retain(exists)
+		return n.sweeper.run(ctx, n.resolver.config, n.cluster.StateAge, func(exists existence) {
+			n.stats.Retain(exists.ofWebhook)
+			n.sender.Retain(exists.of)
 			n.keys.sealer.Forget()
 		})
 	})

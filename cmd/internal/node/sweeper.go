@@ -18,8 +18,8 @@ const (
 	sweepFor = 5 * time.Minute
 )
 
-// sweeper frees the memory that deleted accounts and profiles have used. It looks only at
-// accounts in which one of them was deleted lately.
+// sweeper frees the memory that deleted objects have used. It looks only at accounts in
+// which something was deleted lately.
 type sweeper struct {
 	mu       sync.Mutex
 	deleted  map[string]time.Time // the last deletion, by account id
@@ -30,16 +30,49 @@ var _ fsm.Observer = (*sweeper)(nil)
 
 func newSweeper() *sweeper { return &sweeper{deleted: map[string]time.Time{}} }
 
-// existence says whether a profile exists, or with the id "" its account, which is given by
-// its EventName.
-type existence = func(account, profileID string) bool
+// existence answers a sweep. What it was not to look at exists.
+type existence struct {
+	config configSource
+	due    map[string]time.Time // by account id
+	all    bool
+}
+
+func (x existence) looksAt(account string) bool {
+	_, due := x.due[account]
+	return due || x.all
+}
+
+// of says whether a profile or security setting of the account with that id exists.
+func (x existence) of(account string, kind model.Entity, id string) bool {
+	var err error
+	switch {
+	case !x.looksAt(account):
+	case kind == model.EntitySecurity:
+		_, err = x.config.Security(account, id)
+	default:
+		_, err = x.config.Profile(account, id)
+	}
+	return model.CodeOf(err) != model.CodeNotFound
+}
+
+// ofWebhook says whether the account with that EventName exists, and its profile if one is named.
+func (x existence) ofWebhook(account, profileID string) bool {
+	if !x.looksAt(model.AccountOf(account)) {
+		return true
+	}
+	id, err := currentAccount(x.config, account)
+	if err != nil || profileID == "" {
+		return model.CodeOf(err) != model.CodeNotFound
+	}
+	return x.of(id, model.EntityProfile, profileID)
+}
 
 // Committed notes deletions.
 func (s *sweeper) Committed(_ model.View, ch model.ChangeSet) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, c := range ch.Changes {
-		if c.Deleted && (c.Entity == model.EntityAccount || c.Entity == model.EntityProfile) {
+		if c.Deleted && c.Entity != model.EntitySubscription {
 			s.deleted[c.Account] = time.Now()
 		}
 	}
@@ -54,7 +87,7 @@ func (s *sweeper) Restored(model.View) {
 
 // run calls sweep while there may be something to let go of. It waits while the config
 // is not current: what is unknown then may be new.
-func (s *sweeper) run(ctx context.Context, config *resolver, age func() time.Duration, sweep func(existence)) error {
+func (s *sweeper) run(ctx context.Context, config configSource, age func() time.Duration, sweep func(existence)) error {
 	tick := time.NewTicker(sweepEvery)
 	defer tick.Stop()
 	for {
@@ -67,16 +100,7 @@ func (s *sweeper) run(ctx context.Context, config *resolver, age func() time.Dur
 			continue
 		}
 		if ids, all := s.due(); all || len(ids) > 0 {
-			sweep(func(account, profileID string) bool {
-				if _, due := ids[model.AccountOf(account)]; !due && !all {
-					return true
-				}
-				err := config.Account(account)
-				if err == nil && profileID != "" {
-					_, err = config.Profile(account, profileID)
-				}
-				return model.CodeOf(err) != model.CodeNotFound
-			})
+			sweep(existence{config, ids, all})
 		}
 	}
 }

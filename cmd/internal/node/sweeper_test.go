@@ -14,7 +14,7 @@ import (
 func TestSweeper(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s, config := newSweeper(), &resolver{config: &fakeConfig{profiles: map[string]model.Profile{"kept": {}}}}
+		s, config := newSweeper(), &fakeConfig{profiles: map[string]model.Profile{"kept": {}}, security: map[string]model.Security{"auth": {}}}
 		var age atomic.Int64
 		swept := make(chan string, 1000)
 		ctx, stop := context.WithCancel(t.Context())
@@ -24,9 +24,12 @@ func TestSweeper(t *testing.T) {
 				var gone []string
 				former := model.Account{ID: "acme", Generation: 7}.EventName()
 				for _, o := range [][2]string{{"acme", ""}, {"acme", "kept"}, {"acme", "p"}, {"bolt", "q"}, {former, ""}} {
-					if !exists(o[0], o[1]) {
+					if !exists.ofWebhook(o[0], o[1]) {
 						gone = append(gone, model.AccountOf(o[0])+"/"+o[1])
 					}
+				}
+				if !exists.of("acme", model.EntitySecurity, "auth") || exists.of("acme", model.EntitySecurity, "kept") {
+					t.Error("a setting is taken for a profile")
 				}
 				swept <- strings.Join(gone, " ")
 			})
