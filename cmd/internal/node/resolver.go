@@ -164,7 +164,8 @@ func (r *resolver) resolve(account, profileID string) (*webhook.Destination, err
 // join adds to a profile, which need not be stored like this, what it refers to.
 func (r *resolver) join(p model.Profile) (*webhook.Destination, error) {
 	account, profileID := p.Account, p.ID
-	if p, err = p.Opened(r.opener.Open); err != nil {
+	p, err := p.Opened(r.opener.Open)
+	if err != nil {
 		return nil, fmt.Errorf("profile %s: %w", profileID, err)
 	}
 	d, err := destinationOf(p)
