@@ -41,8 +41,8 @@ func TestAuthorization_accountOfEvents(t *testing.T) {
 	}{
 		"post":        {"POST", eventsPath, typeJSON, event, model.ScopeEventsWrite, 202, 400, 400},
 		"post lines":  {"POST", eventsPath, typeNDJSON, event + "\n" + event, model.ScopeEventsWrite, 202, 400, 400},
-		"post cloud":  {"POST", eventsPath, typeCloudEvent, cloud, model.ScopeEventsWrite, 202, 400, 400},
-		"post clouds": {"POST", eventsPath, typeCloudBatch, "[" + cloud + "]", model.ScopeEventsWrite, 202, 400, 400},
+		"post cloud":  {"POST", eventsPath, typeCloudEvent, cloud, model.ScopeEventsWrite, 202, 202, 400}, // a customer's extension is ignored
+		"post clouds": {"POST", eventsPath, typeCloudBatch, "[" + cloud + "]", model.ScopeEventsWrite, 202, 202, 400},
 		"match":       {"POST", matchPath, typeJSON, event, model.ScopeEventsRead, 200, 400, 400},
 		"search":      {"GET", eventsPath + "?accountId=ACCOUNT", "", "", model.ScopeEventsRead, 200, 400, 200},
 		"one":         {"GET", eventsPath + "/e1?accountId=ACCOUNT", "", "", model.ScopeEventsRead, 200, 400, 404},
@@ -90,6 +90,24 @@ func TestAuthorization_accountOfEvents(t *testing.T) {
 			}
 			ask(accOther, row.status, row.scope, model.ScopeAdminAccounts)
 		})
+	}
+}
+
+// A service of the platform that lacks admin:events is told so, and its customers' events
+// do not end up in the operator's account. An accountid of another meaning passes.
+func TestPublish_cloudAccountWithoutScope(t *testing.T) {
+	t.Parallel()
+	h, _, _, _ := accountsHarness(t)
+	const key = "key-of-a-service-for-tests"
+	h.addKey(t, key, model.Key{Account: model.DefaultAccount, Scopes: []model.Scope{model.ScopeEventsWrite}})
+	for id, status := range map[string]int{accOther: 400, "123456789012": 202} {
+		scenario{
+			method: "POST", url: eventsPath, key: key, header: map[string]string{"Content-Type": typeCloudEvent}, status: status, offSpec: true,
+			body: `{"specversion":"1.0","id":"1","source":"s","type":"SMS.DELIVERY","data":{},"accountid":"` + id + `"}`,
+		}.on(t, h)
+		scenario{method: "POST", url: eventsPath, key: key, body: "{}", status: status, offSpec: true, header: map[string]string{
+			"Content-Type": typeJSON, "Ce-Specversion": "1.0", "Ce-Id": "2", "Ce-Source": "s", "Ce-Type": "SMS.DELIVERY", "Ce-Accountid": id,
+		}}.on(t, h)
 	}
 }
 

@@ -92,7 +92,7 @@ func (r *request) submission() (submission, error) {
 		t = ""
 	}
 	o := event.Options{
-		Account: r.caller.account, AnyAccount: r.anyAccount(), ReceivedAt: r.s.o.Now().UTC(), MaxEventBytes: r.s.o.Limits.EventBytes, MaxEvents: r.s.o.Limits.BatchEvents,
+		Account: r.caller.account, AnyAccount: r.anyAccount(), IsAccount: r.meansOurs, ReceivedAt: r.s.o.Now().UTC(), MaxEventBytes: r.s.o.Limits.EventBytes, MaxEvents: r.s.o.Limits.BatchEvents,
 		Known: knownEvent, NewID: newEventID, Traces: r.s.o.Tracer != nil,
 	}
 	var form event.Form

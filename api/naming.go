@@ -99,7 +99,7 @@ func (r *request) accountNames() []accountName {
 		case name == headerAccount || !strings.Contains(name, "ccount") && !strings.HasPrefix(name, "Belfry"):
 		case name == headerCloudAccount && way == byEvent:
 			for _, id := range ids {
-				if id != "" { // as in a body, an empty attribute is none
+				if id != "" && (r.anyAccount() || r.meansOurs(id)) { // as in a body
 					others = append(others, accountName{field: "accountid", id: id, taken: true})
 				}
 			}
@@ -111,6 +111,13 @@ func (r *request) accountNames() []accountName {
 	}
 	slices.SortStableFunc(others, func(a, b accountName) int { return cmp.Compare(a.field, b.field) })
 	return append(names, others...)
+}
+
+// meansOurs reports whether the attribute accountid of a CloudEvent names an account, to a
+// caller without anyAccount. Senders have an extension of that name for accounts of their own,
+// and customers must not learn which ids exist: so it does only in the operator's account.
+func (r *request) meansOurs(id string) bool {
+	return r.caller.own() == model.DefaultAccount && r.s.hasAccount(id)
 }
 
 func (s *Server) hasAccount(id string) bool {

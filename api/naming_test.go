@@ -277,7 +277,12 @@ func (n *namingTrial) withName(s namedSample) {
 		for _, second := range taken {
 			n.refused(jsonf("%v, and otherwise by %v", w, second), n.send(operatorOf(accOther), s.with(w, accAcme).with(second, accOther)), 400)
 		}
-		n.refused(w.String()+" by a customer", n.send(keyCustomer, s.with(w, accAcme)), 400, 403)
+		switch got := n.send(keyCustomer, s.with(w, accAcme)); {
+		case w.header != headerCloudAccount:
+			n.refused(w.String()+" by a customer", got, 400, 403)
+		case got.Code != s.status || slices.Contains(slices.Concat(got.changed, got.viewed), accAcme): // to customers it is an extension of their own
+			n.t.Errorf("%v by a customer: %d, and %q changed", w, got.Code, got.changed)
+		}
 		n.refused(w.String()+" of nobody", n.send(operatorOf(accAcme), s.with(w, "nobody")), 400)
 		n.spared(w.String(), n.send(operatorOf(accAcme), s.with(w, accOther)), s.sample)
 		n.served(w.String(), n.send(operatorOf(accOther), s.with(w, accAcme)), s.sample, accAcme)

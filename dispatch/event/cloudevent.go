@@ -35,13 +35,13 @@ type cloudEvent struct {
 	subject, partitionKey, payload string // payload: datacontenttype
 	data                           string // the attribute that data came in
 	account, misnamedAccount       string
-	anyAccount                     bool
+	anyAccount, knowsAccounts      bool
 	traces                         bool
 	count                          int
 }
 
 func (d *decoder) newCloudEvent(at string) *cloudEvent {
-	return &cloudEvent{e: &Event{Account: d.o.Account, ReceivedAt: d.o.ReceivedAt, GivenID: true}, at: at, anyAccount: d.o.AnyAccount, traces: d.o.Traces}
+	return &cloudEvent{e: &Event{Account: d.o.Account, ReceivedAt: d.o.ReceivedAt, GivenID: true}, at: at, anyAccount: d.o.AnyAccount, knowsAccounts: d.o.IsAccount != nil, traces: d.o.Traces}
 }
 
 func (c *cloudEvent) fault(attribute, reason string) *Error {
@@ -93,6 +93,9 @@ func (c *cloudEvent) target(name string) (dst *string, extension bool) {
 	case "partitionkey":
 		return &c.partitionKey, true
 	case "accountid":
+		if !c.anyAccount && !c.knowsAccounts {
+			return nil, true
+		}
 		return &c.account, true
 	case "account":
 		if !c.anyAccount { // an extension of the sender's own
@@ -208,6 +211,9 @@ func (c *cloudEvent) takeBytes(name string, b []byte) *Error {
 
 // finish checks what was gathered and gives the event.
 func (c *cloudEvent) finish(d *decoder) (*Event, *Error) {
+	if c.account != "" && !c.anyAccount && !d.o.IsAccount(c.account) {
+		c.account = "" // an extension of the sender's own
+	}
 	if c.e.Resource == "" {
 		c.e.Resource = c.subject
 	}

@@ -62,6 +62,9 @@ type Options struct {
 	// AnyAccount lets an event name another account than Account, in accountId or
 	// the attribute accountid. Whether there is one is for the caller to find out.
 	AnyAccount bool
+	// IsAccount says which values of accountid are refused without AnyAccount; nil: none.
+	// The others are ignored, as CloudEvents requires of extensions.
+	IsAccount func(id string) bool
 	// Traces keeps the attributes traceparent and tracestate of a CloudEvent, unchecked.
 	Traces     bool
 	ReceivedAt time.Time

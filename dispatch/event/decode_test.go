@@ -358,6 +358,7 @@ func TestDecode_account(t *testing.T) {
 		{"twice", `{"accountId":"b",` + with(`"c"`)[1:], FormJSON, true, "/accountId is given twice"},
 		{"too long", with(`"` + strings.Repeat("x", MaxFieldLength+1) + `"`), FormJSON, true, "/accountId must be at most 255 characters long"},
 		{"cloud, not allowed", cloud(`"b"`), FormCloudEvent, false, "/accountid " + foreign},
+		{"cloud, no account of ours", cloud(`"123456789012"`), FormCloudEvent, false, "a "},
 		{"cloud, own", cloud(`"a"`), FormCloudEvent, false, "a "},
 		{"cloud, misnamed", cloud(`null,"account":"b"`), FormCloudEvent, true, "/account would be ignored: name the account in the attribute accountid"},
 		{"cloud, an extension beside the account", cloud(`"b","account":"c"`), FormCloudEvent, true, "b "},
@@ -366,6 +367,7 @@ func TestDecode_account(t *testing.T) {
 		{"cloud, too long", cloud(`"` + strings.Repeat("x", MaxFieldLength+1) + `"`), FormCloudEvent, true, "/accountid must be at most 255 characters long"},
 	} {
 		o := Options{Account: "a", AnyAccount: tc.any, Known: func(string, string) Knowledge { return KnownEvent }, NewID: func() string { return "new" }}
+		o.IsAccount = func(id string) bool { return len(id) == 1 }
 		es, err := Decode([]byte(tc.body), tc.form, o)
 		got := ""
 		for _, e := range es {
@@ -381,7 +383,7 @@ func TestDecode_account(t *testing.T) {
 	header := map[string][]string{"Ce-Specversion": {"1.0"}, "Ce-Id": {"1"}, "Ce-Source": {"s"}, "Ce-Type": {"SMS.DELIVERY"}, "Ce-Accountid": {"b"}}
 	for _, anyAccount := range []bool{false, true} {
 		o := Options{Account: "a", AnyAccount: anyAccount, Known: func(string, string) Knowledge { return KnownEvent }}
-		if es, err := DecodeBinary(header, []byte("{}"), o); (err == nil) != anyAccount || err == nil && es[0].Account != "b" {
+		if es, err := DecodeBinary(header, []byte("{}"), o); err != nil || (es[0].Account == "b") != anyAccount {
 			t.Errorf("in headers, any account %t: %v", anyAccount, err)
 		}
 	}
