@@ -122,7 +122,7 @@ func (s *Server) exportAudit(r *request, form exportForm, log auditLog) error {
 			}
 			number++
 			for _, a := range p.Items {
-				id := [2]uint64{a.Index, uint64(a.AccountDeletedAt.UnixMilli())} //nolint:gosec // only compared
+				id := [2]uint64{a.Index, uint64(a.AccountDeletedAt.UnixMilli())}
 				if seen[id] {
 					continue
 				}

@@ -13,9 +13,10 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// recreate deletes a profile with its subscription, if there is one, and creates
+// recreate deletes the profile p with its subscription, if there is one, and creates
 // both again with the same ids and that URL.
-func (w *world) recreate(id, url string) {
+func (w *world) recreate(url string) {
+	const id = "p"
 	w.config.edit(func() {
 		created := w.config.index + 1
 		p := model.Profile{Account: "acme", ID: id, URL: url}
@@ -112,7 +113,7 @@ func TestDispatcher_recreated(t *testing.T) {
 				tc.before(w)
 				old := len(w.sender.requests())
 				w.sender.script(nil)
-				w.recreate("p", tc.url)
+				w.recreate(tc.url)
 				if w.d == nil {
 					w.start()
 				}
@@ -194,12 +195,12 @@ func TestDispatcher_recreatedWhileInFlight(t *testing.T) {
 			<-answer
 			return webhook.Result{Class: webhook.ClassGone, StatusCode: 410}
 		})
-		w.recreate("p", wrongURL)
+		w.recreate(wrongURL)
 		first := w.config.ConfigIndex()
 		w.accept("p", flatEvent(`1`))
 		w.start()
 		pass(time.Second)
-		w.recreate("p", wrongURL)
+		w.recreate(wrongURL)
 		close(answer)
 		synctest.Wait()
 		w.accept("p", flatEvent(`2`))

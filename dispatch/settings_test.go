@@ -104,7 +104,7 @@ func TestDispatcher_retryAfterAndConfig(t *testing.T) {
 			w.config.edit(func() { delete(w.config.profiles, "acme/p") })
 			w.d.ConfigChanged()
 			pass(2 * time.Second)
-			w.recreate("p", rightURL)
+			w.recreate(rightURL)
 			w.accept("p", flatEvent(`{}`))
 		}, 0},
 		{"its subscription is deleted", func(w *world) { w.unsubscribe("sub-p") }, 0},

@@ -233,12 +233,12 @@ func TestDispatcher_lateFailureIsNotTheNamesakes(t *testing.T) {
 		f := &figured{}
 		w.opts.Figures = f
 		w.sender.script(func(ctx context.Context, _ int, _ *webhook.Request) webhook.Result { return hangs(ctx, time.Minute) })
-		w.recreate("p", wrongURL)
+		w.recreate(wrongURL)
 		w.accept("p", flatEvent(`1`))
 		w.start()
 		pass(time.Second)
 		w.sender.script(nil)
-		w.recreate("p", wrongURL)
+		w.recreate(wrongURL)
 		w.accept("p", flatEvent(`2`))
 		pass(time.Minute)
 		if w.wantPending(0); !slices.Equal(f.classes, []string{"ok"}) {

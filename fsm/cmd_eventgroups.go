@@ -79,7 +79,7 @@ func (w *Writer) SetEventGroups(ctx context.Context, by model.Actor, count int, 
 	if err := w.AllowsLevelTwo(); err != nil {
 		return err
 	}
-	guarded := *w
+	guarded := Writer{o: w.o}
 	guarded.o.Proposer = f
 	return guarded.propose(ctx, SetEventGroups{Header: w.head(by), Count: count, Founders: f.Founders()}, nil)
 }

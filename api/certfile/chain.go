@@ -129,7 +129,7 @@ func dates(c *x509.Certificate, now time.Time) string {
 }
 
 // Warnings say why servers will refuse the certificate at now, and what of the file is not sent.
-func (id Identity) Warnings(now time.Time) (out []string) {
+func (id *Identity) Warnings(now time.Time) (out []string) {
 	leaf := id.Chain[0]
 	if why := dates(leaf, now); why != "" {
 		out = append(out, fmt.Sprintf("%s %s, so servers refuse it", named(leaf), why))

@@ -79,8 +79,9 @@ func TestOAuth_forbiddenPace(t *testing.T) {
 	for _, others := range []bool{false, true} {
 		forbiddenTest(t, func(i *forbidding, s *Sender) {
 			t := i.t
-			for n, wait := range []time.Duration{2, 4, 8, 16, 32, 64, 128, 256, 300, 300} {
-				for k, left := range []time.Duration{wait * time.Second, 1} {
+			for n, seconds := range []int{2, 4, 8, 16, 32, 64, 128, 256, 300, 300} {
+				wait := time.Duration(seconds) * time.Second
+				for k, left := range []time.Duration{wait, 1} {
 					var due time.Duration
 					if others && k > 0 { // it has taken this token, which may be revoked by now
 						due = time.Millisecond

@@ -41,7 +41,7 @@ func exportDeadLettersCommand(o *Options) *cobra.Command {
 		if forms[form] == "" {
 			return usage("--format must be csv or ndjson, is %q", form)
 		}
-		filter, err := givenAs[event.DeadFilter](o, cmd, deadFilters())
+		filter, err := givenAs[event.DeadFilter](cmd, deadFilters())
 		if err != nil {
 			return err
 		}

@@ -28,7 +28,7 @@ func evaluateCommand(o *Options) *cobra.Command {
 	registerEventAccount(x.r, cmd)
 	x.r.register(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		given, err := givenAs[client.Expressions](o, cmd, options)
+		given, err := givenAs[client.Expressions](cmd, options)
 		if err != nil {
 			return err
 		}

@@ -23,7 +23,7 @@ func matchCommand(o *Options) *cobra.Command {
 	registerEventAccount(x.r, cmd)
 	x.r.register(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		members, err := givenAs[client.Event](o, cmd, options)
+		members, err := givenAs[client.Event](cmd, options)
 		if err != nil {
 			return err
 		}
@@ -68,7 +68,7 @@ func matchCommand(o *Options) *cobra.Command {
 }
 
 // givenAs are the members that flags name, in a type of the client.
-func givenAs[T any](o *Options, cmd *cobra.Command, options []option) (out T, err error) {
+func givenAs[T any](cmd *cobra.Command, options []option) (out T, err error) {
 	given := map[string]any{}
 	if err := members(cmd.Flags(), options, given); err != nil {
 		return out, err

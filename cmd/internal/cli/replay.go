@@ -47,7 +47,7 @@ func startReplayCommand(x *objects) *cobra.Command {
 	f.IntVar(&rate, "rate", 0, fmt.Sprintf("deliveries per second (default %d)", event.DefaultReplayRate))
 	f.BoolVar(&detach, "detach", false, "do not wait until it is done")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		filter, err := givenAs[event.DeadFilter](x.o, cmd, deadFilters())
+		filter, err := givenAs[event.DeadFilter](cmd, deadFilters())
 		if err != nil {
 			return err
 		}

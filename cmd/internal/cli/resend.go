@@ -49,7 +49,7 @@ func resendCommand(o *Options) *cobra.Command {
 	registerEventAccount(x.r, cmd)
 	x.r.register(f)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		if req.Filter, err = givenAs[event.DeadFilter](o, cmd, resendFilters()); err != nil {
+		if req.Filter, err = givenAs[event.DeadFilter](cmd, resendFilters()); err != nil {
 			return err
 		}
 		switch profile := req.Filter.ProfileID; {
