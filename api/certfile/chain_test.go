@@ -115,7 +115,7 @@ func TestIdentity_Warnings(t *testing.T) {
 		},
 	} {
 		leaf := issue("leaf", 1, nil, nil, change)
-		got := must(read(fileWith(leaf, leaf), "")).Warnings(today)
+		got := new(must(read(fileWith(leaf, leaf), ""))).Warnings(today)
 		if len(got) != min(1, len(says)) || slices.ContainsFunc(got, func(w string) bool { return !strings.Contains(w, says) }) {
 			t.Errorf("%q, want %q", got, says)
 		}
