@@ -50,8 +50,10 @@ func (s *Service) Stats(ctx context.Context, account string, window time.Duratio
 		return st, err
 	}
 	addBacklog(&st, lanes)
+	// A deletion takes the figures with it. What brings a profile back is its backlog, drops
+	// and late failures, so those that deliver need not be looked up.
 	st.Profiles = slices.DeleteFunc(st.Profiles, func(p event.ProfileStats) bool {
-		return s.deleted(stats.Webhook{Account: account, ProfileID: p.ProfileID})
+		return p.Delivered == 0 && s.deleted(stats.Webhook{Account: account, ProfileID: p.ProfileID})
 	})
 	return st, nil
 }

@@ -66,21 +66,21 @@ func (o *ownership) Restored(v model.View) {
 	}
 }
 
-// renewer lets the figures of a profile begin when it is created: an earlier one
-// of the same id may have some.
+// renewer lets the figures of a profile end when it is deleted, and begin when it is
+// created: the last attempts of an earlier one of the same id may have left some.
 type renewer struct {
 	forget func(account, profileID string)
 	seen   uint64 // config index; observers are called one at a time
 }
 
-// Committed drops the figures under the ids of new profiles.
+// Committed drops the figures under the ids of new and deleted profiles.
 func (r *renewer) Committed(v model.View, ch model.ChangeSet) {
 	for _, c := range ch.Changes {
-		if c.Entity != model.EntityProfile || c.Deleted {
+		if c.Entity != model.EntityProfile {
 			continue
 		}
 		p, ok := v.Profile(c.Account, c.ID)
-		if a, known := v.Account(c.Account); ok && known && p.CreatedIndex > r.seen {
+		if a, known := v.Account(c.Account); known && (!ok || p.CreatedIndex > r.seen) {
 			r.forget(a.EventName(), c.ID)
 		}
 	}
