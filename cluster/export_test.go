@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -41,6 +42,16 @@ func (g *Group) LastSnapshot() string { return g.raft.Stats()["last_snapshot_ind
 func (g *Group) HeartbeatForTest(nodeID string, term uint64) error {
 	s, _ := g.server(nodeID)
 	return g.trans.AppendEntries(s.ID, s.Address, &raft.AppendEntriesRequest{RPCHeader: g.rpcHeader(), Term: term}, &raft.AppendEntriesResponse{})
+}
+
+// ReceiveHeartbeatForTest has a follower take one of its leader, which raft needs a minute for;
+// beside gets its state then.
+func (g *Group) ReceiveHeartbeatForTest(leader *Group, beside func(state raft.RaftState)) {
+	req := &raft.AppendEntriesRequest{RPCHeader: leader.rpcHeader(), Term: leader.Term()}
+	g.inbox.heartbeat(raft.RPC{Command: req}, func(raft.RPC) {
+		time.Sleep(time.Minute)
+		beside(g.raft.State())
+	})
 }
 
 // ApplyForTest proposes to raft itself, whether this node leads or not.

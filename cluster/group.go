@@ -371,18 +371,22 @@ func (g *Group) passBarrier(ctx context.Context, term uint64) error {
 	return nil
 }
 
+// enter counts a call into raft in asked, unless the group is closing.
+func (g *Group) enter() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if !g.closing {
+		g.asked.Add(1)
+	}
+	return !g.closing
+}
+
 // ask sends a request to raft and delivers its answer. Raft never answers requests
 // that are queued when it shuts down, so close waits for the answers first: they take
 // no longer than the leader lease.
 func (g *Group) ask(request func() raft.Future) <-chan error {
 	done := make(chan error, 1)
-	g.mu.Lock()
-	closing := g.closing
-	if !closing {
-		g.asked.Add(1)
-	}
-	g.mu.Unlock()
-	if closing {
+	if !g.enter() {
 		done <- raft.ErrNotLeader
 		return done
 	}

@@ -3,6 +3,9 @@ package cluster_test
 import (
 	"testing"
 	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
 )
 
 // TestInbox_deposedByHeartbeat: INV cluster-heartbeat-by-followers, what is proposed to a leader that a
@@ -32,5 +35,22 @@ func TestInbox_deposedByHeartbeat(t *testing.T) {
 			}
 		}
 		s.Close()
+	})
+}
+
+// Raft panics if it is shut down while it handles a heartbeat outside its main loop.
+func TestInbox_closeWaitsForHeartbeat(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		leader := s.WaitLeader("config")
+		time.Sleep(time.Second) // the followers have heard of it
+		state := make(chan raft.RaftState, 1)
+		go s.config(s.others(leader)[0]).ReceiveHeartbeatForTest(s.config(leader), func(now raft.RaftState) { state <- now })
+		synctest.Wait()
+		s.Close()
+		if <-state == raft.Shutdown {
+			t.Error("raft was shut down under a heartbeat")
+		}
 	})
 }
