@@ -33,11 +33,9 @@ func TestBrowser_roundTrip(t *testing.T) {
 		u.Press("main form .button.primary")
 		u.See("was saved")
 	}
-	a.unwritten("saving a form as it was opened", func() {
-		for _, o := range a.objects {
-			u.Go(a.url + "/console" + o.form())
-			save()
-		}
+	a.savedAsOpened(func(o tripObject) {
+		u.Go(a.url + "/console" + o.form())
+		save()
 	})
 	a.objects = slices.DeleteFunc(a.objects, func(o tripObject) bool { return !strings.HasSuffix(o.id, "1") }) // some of each kind: a browser is slow
 	a.oneMember(func(o tripObject) {

@@ -448,14 +448,20 @@ func tripByForms(a tripAccount, u formUser, base string) {
 			a.t.Errorf("%s was not saved", o.form())
 		}
 	}
+	a.savedAsOpened(func(o tripObject) { save(o, nil) })
+	a.oneMember(func(o tripObject) { save(o, url.Values{o.kind.field: {o.kind.typed}}) })
+}
+
+// savedAsOpened wants that saving each form as it was opened writes nothing, but for an OAuth
+// setting: that is written to discard its access tokens, and no member changes.
+func (a tripAccount) savedAsOpened(save func(tripObject)) {
 	saveAll := func(oauth bool) {
 		for _, o := range a.objects {
 			if (a.want[o.path()]["type"] == string(model.CredentialsOAuth)) == oauth {
-				save(o, nil)
+				save(o)
 			}
 		}
 	}
-	saveAll(true) // that is written, to discard access tokens, and changes no member
+	saveAll(true)
 	a.unwritten("saving a form as it was opened", func() { saveAll(false) })
-	a.oneMember(func(o tripObject) { save(o, url.Values{o.kind.field: {o.kind.typed}}) })
 }
