@@ -182,7 +182,8 @@ func TestDocument_operations(t *testing.T) {
 		if takes := op.Parameters.GetByInAndName("query", "consistency") != nil; takes != r.read {
 			t.Errorf("%s documents consistency: %v, the table reads: %v", what, takes, r.read)
 		}
-		if takes := op.Parameters.GetByInAndName("query", paramAccount) != nil; takes != (r.account == byQuery || r.account == byEvent) {
+		// An operation's first query parameter changes its function in generated clients, so released ones say it in words.
+		if takes := op.Parameters.GetByInAndName("query", paramAccount) != nil || strings.Contains(op.Description, "?accountId="); takes != (r.account == byQuery || r.account == byEvent) {
 			t.Errorf("%s documents the parameter accountId: %v, unlike the table", what, takes)
 		}
 		for _, p := range op.Parameters {
