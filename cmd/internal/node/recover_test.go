@@ -2,10 +2,12 @@ package node
 
 import (
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -35,21 +37,41 @@ func (c *testCluster) recovered(i int) datadir.Recovered {
 	return r
 }
 
-// heldHook is a webhook that answers nothing before release is closed, and then
-// gives every body that comes.
-func heldHook(tb testing.TB) (address string, release chan struct{}, bodies chan string) {
+// heldHook is a webhook that answers nothing before release is closed, and then gives the
+// id of every message that comes. How many of them share a request is a matter of timing.
+func heldHook(tb testing.TB) (address string, release chan struct{}, messages chan string) {
 	tb.Helper()
-	release, bodies = make(chan struct{}), make(chan string, 10_000)
+	release, messages = make(chan struct{}), make(chan string, 10_000)
 	h := newHook(tb)
 	h.Always(dispatchtest.Answer{By: func(a dispatchtest.Arrival) dispatchtest.Answer {
+		var batch struct{ Results []struct{ MessageID string } }
+		if err := json.Unmarshal(a.Body, &batch); err != nil {
+			tb.Errorf("the webhook got %q: %v", a.Body, err)
+		}
 		select {
 		case <-release:
-			bodies <- string(a.Body)
+			for _, r := range batch.Results {
+				messages <- r.MessageID
+			}
 		case <-a.Gone:
 		}
 		return dispatchtest.Answer{}
 	}})
-	return h.URL, release, bodies
+	return h.URL, release, messages
+}
+
+// awaitMessages waits until a heldHook has given each of the ids.
+func awaitMessages(tb testing.TB, messages chan string, ids ...string) {
+	tb.Helper()
+	missing, timeout := slices.Clone(ids), time.After(30*time.Second)
+	for len(missing) > 0 {
+		select {
+		case got := <-messages:
+			missing = slices.DeleteFunc(missing, func(id string) bool { return id == got })
+		case <-timeout:
+			tb.Fatalf("of the messages %v, %v did not arrive in 30 s", ids, missing)
+		}
+	}
 }
 
 // TestRecover: the last node of three goes on alone with everything that it held,
@@ -58,11 +80,13 @@ func heldHook(tb testing.TB) (address string, release chan struct{}, bodies chan
 func TestRecover(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 3, func(cfg *config.Config) { cfg.DrainTimeout = 3 * time.Second })
-	url, release, bodies := heldHook(t)
+	url, release, messages := heldHook(t)
 	subscribe(c, c.nodes[0], "SMS", "dlr", url, "DELIVERY")
 	const events = 20
-	for i := range events {
-		c.must(c.nodes[i%3], http.MethodPost, "/events/1/events", smsReport(fmt.Sprint("e", i)))
+	ids := make([]string, events)
+	for i := range ids {
+		ids[i] = fmt.Sprint("e", i)
+		c.must(c.nodes[i%3], http.MethodPost, "/events/1/events", smsReport(ids[i]))
 	}
 	last := c.nodes[2]
 	c.eventually("the last node has the events", func() bool { return last.outboxes.Store(0).Stats().Pending == events })
@@ -79,10 +103,7 @@ func TestRecover(t *testing.T) {
 		t.Errorf("an event id that was taken: %s", a)
 	}
 	close(release)
-	got := map[string]bool{}
-	for len(got) < events {
-		got[arrival(t, bodies)] = true
-	}
+	awaitMessages(t, messages, ids...)
 
 	// One comes back while the new cluster is there, the other before.
 	_, err := startAgain(t, c.nodes[0])
@@ -115,8 +136,7 @@ func TestRecover(t *testing.T) {
 	c.nodes[0] = c.start(cfg)
 	c.waitVoters(2)
 	c.must(c.nodes[0], http.MethodPost, "/events/1/events", smsReport("after"))
-	for !strings.Contains(arrival(t, bodies), "after") { // some may arrive twice
-	}
+	awaitMessages(t, messages, "after")
 }
 
 func startAgain(tb testing.TB, n *testNode) (*Node, error) {

@@ -2,7 +2,6 @@ package node
 
 import (
 	"encoding/json"
-	"fmt"
 	"net"
 	"net/http"
 	"os"
@@ -105,11 +104,12 @@ func TestBackupEvents_node(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 1, func(cfg *config.Config) { cfg.DrainTimeout = 3 * time.Second })
 	old := c.nodes[0]
-	url, release, bodies := heldHook(t)
+	url, release, messages := heldHook(t)
 	subscribe(c, old, "SMS", "dlr", url, "DELIVERY")
-	for i := range 5 {
-		c.must(old, http.MethodPost, "/events/1/events", smsReport(fmt.Sprint("e", i)))
+	for _, id := range []string{"e0", "e1", "e2"} {
+		c.must(old, http.MethodPost, "/events/1/events", smsReport(id))
 	}
+	c.must(old, http.MethodPost, "/events/1/events", []any{smsReport("e3"), smsReport("e4")}) // they share a request
 	file := filepath.Join(t.TempDir(), "one.backup")
 	if err := os.WriteFile(file, c.must(old, http.MethodGet, "/cluster/1/backup?events=true", nil).body, 0o600); err != nil {
 		t.Fatal(err)
@@ -130,20 +130,5 @@ func TestBackupEvents_node(t *testing.T) {
 	}
 	c.nodes[0] = c.start(cfg)
 	close(release)
-	got := map[string]bool{}
-	for len(got) < 5 {
-		got[arrival(t, bodies)] = true
-	}
-}
-
-// arrival waits for the next body.
-func arrival(tb testing.TB, bodies chan string) string {
-	tb.Helper()
-	select {
-	case b := <-bodies:
-		return b
-	case <-time.After(30 * time.Second):
-		tb.Fatal("nothing arrived in 30 s")
-		return ""
-	}
+	awaitMessages(t, messages, "e0", "e1", "e2", "e3", "e4")
 }
