@@ -70,7 +70,7 @@ func (s *Server) testConnection(r *request) error {
 	if _, err := s.o.Reader.Certificate(account, in.CertificateID); err != nil {
 		return err
 	}
-	setups, err := in.setups(s.o.Reader, account)
+	setups, cut, err := in.setups(s.o.Reader, account)
 	if err != nil {
 		return err
 	}
@@ -86,6 +86,9 @@ func (s *Server) testConnection(r *request) error {
 	if err != nil {
 		return err
 	}
+	if cut {
+		res.Hint = strings.TrimSpace(fmt.Sprintf("%s More than %d profiles have a similar URL, and only the newest were searched for this one: name a profile with profileId.", res.Hint, maxTestCandidates))
+	}
 	out := connectionTestOut{CertificateID: in.CertificateID, WebhookURL: in.WebhookURL, Result: "FAIL", FailReasons: append([]string{}, res.FailReasons...), Hint: res.Hint}
 	if res.Success {
 		out.Result = "SUCCESS"
@@ -95,26 +98,25 @@ func (s *Server) testConnection(r *request) error {
 
 // setups returns the profiles whose settings the test uses, one for each that differ: the
 // one that is named, or else, of those with the URL, the ones that are most likely to
-// show the certificate.
-func (in connectionTestIn) setups(config ConfigReader, account string) ([]model.Profile, error) {
+// show the certificate. cut: not all profiles were searched.
+func (in connectionTestIn) setups(config ConfigReader, account string) (out []model.Profile, cut bool, _ error) {
 	if in.ProfileID != "" {
 		p, err := config.Profile(account, in.ProfileID)
-		return []model.Profile{p}, err
+		return []model.Profile{p}, false, err
 	}
-	found, err := profilesAt(config, account, in.WebhookURL, in.CertificateID)
+	found, cut, err := profilesAt(config, account, in.WebhookURL, in.CertificateID)
 	if err == nil && len(found) == 0 {
-		found, err = profilesAt(config, account, in.WebhookURL, "")
+		found, cut, err = profilesAt(config, account, in.WebhookURL, "")
 	}
 	if slices.ContainsFunc(found, func(p model.Profile) bool { return p.CertificateID != "" }) {
 		found = slices.DeleteFunc(found, func(p model.Profile) bool { return p.CertificateID == "" })
 	}
-	var out []model.Profile
 	for _, p := range found {
 		if len(out) <= maxTestedSetups && !slices.ContainsFunc(out, func(q model.Profile) bool { return connectAlike(p.Effective(), q.Effective()) }) {
 			out = append(out, p)
 		}
 	}
-	return out, err
+	return out, cut, err
 }
 
 // connectAlike reports whether the tests of two profiles would be the same.
@@ -125,19 +127,19 @@ func connectAlike(p, q model.Profile) bool {
 }
 
 // profilesAt returns the profiles that deliver to a URL, with that certificate if one is
-// named.
-func profilesAt(config ConfigReader, account, rawURL, certificateID string) ([]model.Profile, error) {
+// named. cut: there are more than maxTestCandidates to look at.
+func profilesAt(config ConfigReader, account, rawURL, certificateID string) (found []model.Profile, cut bool, _ error) {
 	want := webhookAddressOf(rawURL)
 	f := model.ProfileFilter{Search: want.host, CertificateID: certificateID}
 	if len(want.path) > 1 && strings.Contains(rawURL, want.path) {
 		f.Search = want.path // many webhooks may share a host
 	}
-	var found []model.Profile
 	for page := range maxTestCandidates / model.MaxPageSize {
 		got, err := config.ListProfiles(account, f, page, model.MaxPageSize)
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
+		cut = got.Total > maxTestCandidates
 		for _, p := range got.Items {
 			if !p.Pulls() && webhookAddressOf(p.URL) == want {
 				found = append(found, p)
@@ -147,7 +149,7 @@ func profilesAt(config ConfigReader, account, rawURL, certificateID string) ([]m
 			break
 		}
 	}
-	return found, nil
+	return found, cut, nil
 }
 
 // webhookAddress is the same for spellings of a URL that lead to the same request.

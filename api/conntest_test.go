@@ -94,3 +94,33 @@ func TestConnectionTest_profiles(t *testing.T) {
 		h.must(t, "POST", u, keyManage, jsonf(`{"certificateId":"cert-1","webhookUrl":"https://t.example/c","profileId":%q}`, id), status)
 	}
 }
+
+// similarProfiles is a config whose profiles share a host. Only the oldest has the path /.
+type similarProfiles struct {
+	ConfigReader
+	count int
+}
+
+func (c similarProfiles) ListProfiles(account string, _ model.ProfileFilter, page, size int) (model.Page[model.Profile], error) {
+	out := model.Page[model.Profile]{Page: page, Size: size, Total: c.count}
+	for i := page * size; i < min((page+1)*size, c.count); i++ {
+		p := model.Profile{Account: account, ID: jsonf("p%d", i), URL: jsonf("https://t.example/%d", i)}
+		if i == c.count-1 {
+			p.ID, p.URL = "oldest", "https://t.example/"
+		}
+		out.Items = append(out.Items, p)
+	}
+	return out, nil
+}
+
+// The answer says so when the profile with the URL may have been missed.
+func TestConnectionTest_manyProfiles(t *testing.T) {
+	t.Parallel()
+	for count, hint := range map[int]string{
+		maxTestCandidates:     `"acme oldest cert-1 https://t.example/"`,
+		maxTestCandidates + 1: `"More than 2000 profiles have a similar URL, and only the newest were searched for this one: name a profile with profileId."`,
+	} {
+		h := contractHarness(t, func(o *Options) { o.Tester, o.Reader = &profileTester{}, similarProfiles{o.Reader, count} })
+		scenario{method: "POST", url: certs + "/test/webhook", key: keyManage, body: `{"certificateId":"cert-1","webhookUrl":"https://t.example/"}`, status: 200, has: []string{hint}}.on(t, h)
+	}
+}
