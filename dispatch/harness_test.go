@@ -250,7 +250,7 @@ func (w *world) profileOf(account, id string, edit func(p *model.Profile)) {
 	}
 	w.config.edit(func() { w.config.profiles[account+"/"+id] = p })
 	if w.d != nil {
-		w.d.ConfigChanged()
+		w.d.Committed(model.ChangeSet{Changes: []model.Change{{Entity: model.EntityProfile, Account: account, ID: id}}})
 	}
 }
 

@@ -18,7 +18,7 @@ func TestDispatcher_unauthorizedAndConfig(t *testing.T) {
 	corrected, refreshed := auth, auth
 	corrected.Scope, refreshed.RefreshToken = "right", model.NewSecret("r2")
 	credentials := func(a webhook.Auth) func(w *world) {
-		return func(w *world) { w.config.authorize(a); w.d.ConfigChanged() }
+		return func(w *world) { w.config.authorize(a); w.d.Committed(model.ChangeSet{}) }
 	}
 	for _, tc := range []struct {
 		name   string
