@@ -124,15 +124,9 @@ func TestCluster_anyNodeServesEverything(t *testing.T) {
 	}
 	seen := map[string]int{}
 	for len(want) > 0 {
-		var body struct {
-			Results []struct{ MessageID string }
-		}
-		if err := json.Unmarshal(h.Next(t).Body, &body); err != nil {
-			t.Fatal(err)
-		}
-		for _, r := range body.Results {
-			seen[r.MessageID]++
-			delete(want, r.MessageID)
+		for _, id := range messageIDs(t, h.Next(t).Body) {
+			seen[id]++
+			delete(want, id)
 		}
 	}
 	for id, n := range seen {

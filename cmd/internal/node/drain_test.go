@@ -189,12 +189,8 @@ func TestCluster_drain(t *testing.T) {
 	seen := map[string]int{} // what has waited for the same webhook may come in one request
 	for len(seen) < 20*events {
 		r := h.Next(t)
-		var batch struct{ Results []struct{ MessageID string } }
-		if err := json.Unmarshal(r.Body, &batch); err != nil || len(batch.Results) == 0 {
-			t.Fatalf("%q: %v", r.Body, err)
-		}
-		for _, e := range batch.Results {
-			seen[r.Path+" "+e.MessageID]++
+		for _, id := range messageIDs(t, r.Body) {
+			seen[r.Path+" "+id]++
 		}
 	}
 	for id, n := range seen {

@@ -44,6 +44,19 @@ func smsReport(id string) map[string]any {
 	return map[string]any{"eventId": id, "channel": "SMS", "event": "DELIVERY", "payload": map[string]any{"messageId": id}}
 }
 
+// messageIDs returns the ids of the reports in the body of a webhook request.
+func messageIDs(tb testing.TB, body []byte) (ids []string) {
+	tb.Helper()
+	var batch struct{ Results []struct{ MessageID string } }
+	if err := json.Unmarshal(body, &batch); err != nil || len(batch.Results) == 0 {
+		tb.Fatalf("%q: %v", body, err)
+	}
+	for _, r := range batch.Results {
+		ids = append(ids, r.MessageID)
+	}
+	return ids
+}
+
 // TestNode_endToEnd is the story of the README: a delivery report travels from
 // a REST call through a subscription to a webhook, signed.
 func TestNode_endToEnd(t *testing.T) {

@@ -20,12 +20,12 @@ func TestRecover_eventIDs(t *testing.T) {
 	c := newTestCluster(t, 1)
 	n := c.nodes[0]
 	c.eventually("the level allows files", func() bool { return n.outboxes.Store(0).Level() >= model.LevelTwo })
-	url, release, messages := heldHook(t)
+	url, release, bodies := heldHook(t)
 	close(release)
 	subscribe(c, n, "SMS", "dlr", url, "DELIVERY")
 	for _, id := range []string{"a", "b", "c", "d"} {
 		c.must(n, http.MethodPost, "/events/1/events", smsReport(id))
-		awaitMessages(t, messages, id)
+		awaitMessages(t, bodies, id)
 	}
 	c.eventually("all is delivered", func() bool { return n.outboxes.Store(0).Stats().Pending == 0 })
 	c.stop(n)

@@ -2,7 +2,6 @@ package node
 
 import (
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -37,37 +36,32 @@ func (c *testCluster) recovered(i int) datadir.Recovered {
 	return r
 }
 
-// heldHook is a webhook that answers nothing before release is closed, and then gives the
-// id of every message that comes. How many of them share a request is a matter of timing.
-func heldHook(tb testing.TB) (address string, release chan struct{}, messages chan string) {
+// heldHook is a webhook that answers nothing before release is closed, and then
+// gives every body that comes.
+func heldHook(tb testing.TB) (address string, release chan struct{}, bodies chan []byte) {
 	tb.Helper()
-	release, messages = make(chan struct{}), make(chan string, 10_000)
+	release, bodies = make(chan struct{}), make(chan []byte, 10_000)
 	h := newHook(tb)
 	h.Always(dispatchtest.Answer{By: func(a dispatchtest.Arrival) dispatchtest.Answer {
-		var batch struct{ Results []struct{ MessageID string } }
-		if err := json.Unmarshal(a.Body, &batch); err != nil {
-			tb.Errorf("the webhook got %q: %v", a.Body, err)
-		}
 		select {
 		case <-release:
-			for _, r := range batch.Results {
-				messages <- r.MessageID
-			}
+			bodies <- a.Body
 		case <-a.Gone:
 		}
 		return dispatchtest.Answer{}
 	}})
-	return h.URL, release, messages
+	return h.URL, release, bodies
 }
 
-// awaitMessages waits until a heldHook has given each of the ids.
-func awaitMessages(tb testing.TB, messages chan string, ids ...string) {
+// awaitMessages waits until a heldHook has given each of the ids, however they are batched.
+func awaitMessages(tb testing.TB, bodies chan []byte, ids ...string) {
 	tb.Helper()
 	missing, timeout := slices.Clone(ids), time.After(30*time.Second)
 	for len(missing) > 0 {
 		select {
-		case got := <-messages:
-			missing = slices.DeleteFunc(missing, func(id string) bool { return id == got })
+		case body := <-bodies:
+			got := messageIDs(tb, body)
+			missing = slices.DeleteFunc(missing, func(id string) bool { return slices.Contains(got, id) })
 		case <-timeout:
 			tb.Fatalf("of the messages %v, %v did not arrive in 30 s", ids, missing)
 		}
@@ -80,7 +74,7 @@ func awaitMessages(tb testing.TB, messages chan string, ids ...string) {
 func TestRecover(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 3, func(cfg *config.Config) { cfg.DrainTimeout = 3 * time.Second })
-	url, release, messages := heldHook(t)
+	url, release, bodies := heldHook(t)
 	subscribe(c, c.nodes[0], "SMS", "dlr", url, "DELIVERY")
 	const events = 20
 	ids := make([]string, events)
@@ -103,7 +97,7 @@ func TestRecover(t *testing.T) {
 		t.Errorf("an event id that was taken: %s", a)
 	}
 	close(release)
-	awaitMessages(t, messages, ids...)
+	awaitMessages(t, bodies, ids...)
 
 	// One comes back while the new cluster is there, the other before.
 	_, err := startAgain(t, c.nodes[0])
@@ -136,7 +130,7 @@ func TestRecover(t *testing.T) {
 	c.nodes[0] = c.start(cfg)
 	c.waitVoters(2)
 	c.must(c.nodes[0], http.MethodPost, "/events/1/events", smsReport("after"))
-	awaitMessages(t, messages, "after")
+	awaitMessages(t, bodies, "after")
 }
 
 func startAgain(tb testing.TB, n *testNode) (*Node, error) {

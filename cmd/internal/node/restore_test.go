@@ -104,7 +104,7 @@ func TestBackupEvents_node(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 1, func(cfg *config.Config) { cfg.DrainTimeout = 3 * time.Second })
 	old := c.nodes[0]
-	url, release, messages := heldHook(t)
+	url, release, bodies := heldHook(t)
 	subscribe(c, old, "SMS", "dlr", url, "DELIVERY")
 	for _, id := range []string{"e0", "e1", "e2"} {
 		c.must(old, http.MethodPost, "/events/1/events", smsReport(id))
@@ -130,5 +130,5 @@ func TestBackupEvents_node(t *testing.T) {
 	}
 	c.nodes[0] = c.start(cfg)
 	close(release)
-	awaitMessages(t, messages, "e0", "e1", "e2", "e3", "e4")
+	awaitMessages(t, bodies, "e0", "e1", "e2", "e3", "e4")
 }
