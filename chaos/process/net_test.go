@@ -2,6 +2,7 @@ package process
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"net"
@@ -34,7 +35,7 @@ func newWire(t *testing.T) *wire {
 // newWireOf makes one with another way to tell who dials.
 func newWireOf(t *testing.T, dialer func(*Net) func(net.Conn) (string, error)) *wire {
 	t.Helper()
-	backend, err := net.Listen("tcp", "127.0.0.1:0")
+	backend, err := listenLow(loopback)
 	must(t, err)
 	w := &wire{t: t, net: newNet(1, nil), backend: backend}
 	w.net.dialer = dialer(w.net)
@@ -262,8 +263,9 @@ func (w *wire) wantRefused() {
 	wantReset(w.t, c)
 }
 
+// No test that closes a port is parallel. Another test could take the port, or start a process,
+// which keeps it open until its exec.
 func TestNet_deadNode(t *testing.T) {
-	t.Parallel()
 	w := newWire(t)
 	must(t, w.backend.Close())
 	w.wantRefused()
@@ -272,7 +274,6 @@ func TestNet_deadNode(t *testing.T) {
 // While the process behind it is away a port refuses, so that who dials knows
 // that nothing came of it; it opens when something listens again.
 func TestNet_refusesWhileDown(t *testing.T) {
-	t.Parallel()
 	w := newWire(t)
 	refused := func() {
 		t.Helper()
@@ -286,8 +287,9 @@ func TestNet_refusesWhileDown(t *testing.T) {
 	must(t, w.backend.Close())
 	must(t, w.net.down(w.node))
 	refused()
-	ended := make(chan struct{})
-	w.net.up(w.node, ended)
+	life, end := context.WithCancel(t.Context()) // a test that fails ends it too
+	defer end()
+	w.net.up(w.node, life.Done())
 	refused() // it is there, and does not listen yet
 	var err error
 	w.backend, err = net.Listen("tcp", backend)
@@ -300,7 +302,7 @@ func TestNet_refusesWhileDown(t *testing.T) {
 		_, err := net.Dial("tcp", w.node.peerProxy)
 		return errors.Is(err, syscall.ECONNREFUSED)
 	})
-	close(ended)
+	end()
 	must(t, w.net.down(w.node))
 	refused()
 }
@@ -319,17 +321,19 @@ func (w *wire) awaitOpen() {
 	}()
 	until(w.t, func() bool {
 		c, err := net.Dial("tcp", w.node.peerProxy)
-		if err == nil {
-			_ = c.Close()
+		if err != nil {
+			return false
 		}
-		return err == nil
+		defer func() { _ = c.Close() }()
+		must(w.t, c.SetReadDeadline(time.Now().Add(10*time.Second)))
+		_, err = c.Read(make([]byte, 1)) // the door accepts before it dials the backend
+		return errors.Is(err, io.EOF)
 	})
 }
 
 // Behind a cut nobody hears that a node is dead: the connection is neither made
 // nor refused.
 func TestNet_deadBehindCut(t *testing.T) {
-	t.Parallel()
 	w := newWire(t)
 	must(t, w.backend.Close())
 	must(t, w.net.down(w.node))
@@ -354,7 +358,6 @@ func TestNet_unknownDialer(t *testing.T) {
 }
 
 func TestNet_detach(t *testing.T) {
-	t.Parallel()
 	w := newWire(t)
 	a, b := w.dial(), w.accept()
 	send(t, a, "x")
