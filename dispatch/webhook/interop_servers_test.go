@@ -42,9 +42,11 @@ func all(t *testing.T, s *webhook.Sender, d *webhook.Destination, id string, eve
 	wait.Wait()
 }
 
-// nginx ends a connection after 1,000 requests.
-func (n *nginx) burst(t *testing.T) {
+// nginx ends a connection after 1,000 requests, and closes idle ones when the burst has
+// used up its worker_connections.
+func TestInterop_nginxBurst(t *testing.T) {
 	t.Parallel()
+	n := startNginx(t)
 	for _, server := range []string{"http1", "http2"} {
 		all(t, n.sender(t), n.destination(server, &n.good), "burst-"+server, burst, workers)
 		b, err := os.ReadFile(filepath.Join(n.dir, "access.log"))
@@ -60,8 +62,8 @@ func (n *nginx) burst(t *testing.T) {
 			}
 		}
 		twice := 0
-		for _, n := range seen {
-			twice += n - 1
+		for _, times := range seen {
+			twice += times - 1
 		}
 		t.Logf("%s: %d events over %d connections, %d of them twice", server, len(seen), len(connections), twice)
 		if len(seen) < burst-workers || twice > 0 { // the last ones may not be noted yet
