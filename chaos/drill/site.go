@@ -13,6 +13,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/chaos/process"
+	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/fsm/model"
 )
 
@@ -46,13 +47,12 @@ type Site struct {
 	tb    testing.TB
 	dir   string
 	nodes []*Node
-	ports map[int]bool
 }
 
 // New makes an empty site.
 func New(tb testing.TB) *Site {
 	tb.Helper()
-	s := &Site{tb: tb, dir: tb.TempDir(), ports: map[int]bool{}}
+	s := &Site{tb: tb, dir: tb.TempDir()}
 	tb.Cleanup(func() {
 		for _, n := range s.nodes {
 			n.Kill()
@@ -70,21 +70,7 @@ func (s *Site) Dir() string { return s.dir }
 // Address gives a free address on loopback that no other node of the site has.
 func (s *Site) Address() string {
 	s.tb.Helper()
-	for {
-		var lc net.ListenConfig
-		l, err := lc.Listen(s.tb.Context(), "tcp", "127.0.0.1:0")
-		if err != nil {
-			s.tb.Fatal(err)
-		}
-		addr := l.Addr().(*net.TCPAddr) //nolint:forcetypeassert // of a TCP listener
-		if err := l.Close(); err != nil {
-			s.tb.Fatal(err)
-		}
-		if !s.ports[addr.Port] {
-			s.ports[addr.Port] = true
-			return addr.String()
-		}
-	}
+	return dispatchtest.ReserveAddress(s.tb)
 }
 
 // Node makes a node that is not started: with its own data directory and

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"sync"
@@ -15,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"example.com/belfry/chaos/history"
+	"example.com/belfry/dispatch/dispatchtest"
 )
 
 // fakeNodes are nodes that answer as a handler says.
@@ -147,12 +147,7 @@ func TestClient_sendsOnce(t *testing.T) {
 
 func TestClient_goesToAnotherNode(t *testing.T) {
 	t.Parallel()
-	l, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	gone := "http://" + l.Addr().String()
-	_ = l.Close()
+	gone := "http://" + dispatchtest.ReserveAddress(t)
 	live := fakeNode(t, func(http.ResponseWriter, *http.Request) {})
 	e, _ := testEnv(t, fakeNodes{{ID: "gone", URL: gone}, {ID: "live", URL: live[0].URL}})
 	pinned, free := e.client("1", 0, true, e.admin()), e.client("2", 0, false, e.admin())

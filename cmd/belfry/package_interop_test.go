@@ -6,7 +6,6 @@ import (
 	"bufio"
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"os/exec"
 	"os/user"
@@ -106,12 +105,7 @@ func installPackage(t *testing.T, root, deb string) {
 // user in a directory of that user.
 func runMainJob(t *testing.T, binary string) {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	port := l.Addr().(*net.TCPAddr).Port
-	_ = l.Close()
+	port := freeBase(t, 1)
 	home := scratch(t)
 	c := exec.Command(binary, "demo", "--port", fmt.Sprint(port))
 	c.Dir, c.Env = home, []string{"HOME=" + home, "PATH=/usr/bin:/bin"}

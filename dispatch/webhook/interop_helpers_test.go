@@ -25,6 +25,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/webhook"
 )
 
@@ -128,17 +129,11 @@ func listens(t *testing.T, address string) bool {
 	return true
 }
 
-// freePorts returns ports of the loopback that nobody used just now.
-func freePorts(t *testing.T, n int) []int {
+func reservePorts(t *testing.T, n int) []int {
 	t.Helper()
-	var ports []int
-	for range n {
-		l, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		ports = append(ports, l.Addr().(*net.TCPAddr).Port)
+	ports := make([]int, n)
+	for i := range ports {
+		ports[i] = dispatchtest.ReservePort(t)
 	}
 	return ports
 }

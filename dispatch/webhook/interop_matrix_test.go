@@ -122,7 +122,7 @@ func (m *matrix) start(t *testing.T, s matrixServer) map[string]string {
 	first, _, _ := strings.Cut(string(version), "\n")
 	t.Log(first)
 	at := map[string]string{}
-	for i, port := range freePorts(t, len(s.setups)) {
+	for i, port := range reservePorts(t, len(s.setups)) {
 		at[s.setups[i]] = "127.0.0.1:" + strconv.Itoa(port)
 	}
 	var text bytes.Buffer

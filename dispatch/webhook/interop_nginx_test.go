@@ -62,7 +62,7 @@ func startNginx(t *testing.T) *nginx {
 	writePEM(t, filepath.Join(n.dir, "known.pem"), known.Certificate, known.PrivateKey)
 	writePEM(t, filepath.Join(n.dir, "unknown.pem"), unknown.Certificate, unknown.PrivateKey)
 
-	ports := freePorts(t, 5)
+	ports := reservePorts(t, 5)
 	servers := map[string]nginxServer{
 		"http1":   {ports[0], false, "TLSv1.2 TLSv1.3", "known.pem"},
 		"http2":   {ports[1], true, "TLSv1.2 TLSv1.3", "known.pem"},

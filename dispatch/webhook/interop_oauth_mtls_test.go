@@ -20,7 +20,7 @@ import (
 // behindNginx starts nginx in front of o, and returns its URLs by their ssl_verify_client.
 func (o *oidc) behindNginx(t *testing.T, servers, clients *authority) map[string]string {
 	t.Helper()
-	dir, server, free := t.TempDir(), servers.server(t), freePorts(t, 3)
+	dir, server, free := t.TempDir(), servers.server(t), reservePorts(t, 3)
 	writePEM(t, filepath.Join(dir, "server.pem"), server.Certificate, server.PrivateKey)
 	writePEM(t, filepath.Join(dir, "clients.pem"), [][]byte{clients.cert.Raw}, nil)
 	ports := map[string]int{"on": free[0], "optional": free[1], "optional_no_ca": free[2]}

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/webhook"
 )
 
@@ -33,7 +34,7 @@ func TestInterop_openssl(t *testing.T) {
 	})
 
 	for flag, version := range map[string]uint16{"-tls1_2": tls.VersionTLS12, "-tls1_3": tls.VersionTLS13} {
-		address := "127.0.0.1:" + strconv.Itoa(freePorts(t, 1)[0])
+		address := dispatchtest.ReserveAddress(t)
 		file := filepath.Join(dir, "server.pem")
 		alive := start(t, program, "s_server", "-accept", address, flag, "-cert", file, "-key", file,
 			"-CAfile", filepath.Join(dir, "clients.pem"), "-Verify", "3", "-verify_return_error", "-www")
@@ -86,7 +87,7 @@ func TestInterop_renegotiation(t *testing.T) {
 		cert   *tls.Certificate
 		status int
 	}{{&client, http.StatusOK}, {nil, http.StatusForbidden}} {
-		address := "127.0.0.1:" + strconv.Itoa(freePorts(t, 1)[0])
+		address := dispatchtest.ReserveAddress(t)
 		alive := start(t, program, "testdata/interop/late.py", address, filepath.Join(dir, "server.pem"), filepath.Join(dir, "clients.pem"))
 		poll(alive, t, "s_server is ready", func() bool { return listens(t, address) })
 		s := newSender(t, func(o *webhook.SenderOptions) { o.RootCAs = servers.pool() })

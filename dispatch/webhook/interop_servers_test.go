@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
@@ -97,7 +98,7 @@ func TestInterop_servers(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			port := strconv.Itoa(freePorts(t, 1)[0])
+			port := strconv.Itoa(dispatchtest.ReservePort(t))
 			address := "127.0.0.1:" + port
 			args := tt.args(need(t, tt.program), port)
 			alive := start(t, args[0], args[1:]...)

@@ -20,6 +20,7 @@ import (
 
 	"example.com/belfry/chaos/process"
 	"example.com/belfry/cluster"
+	"example.com/belfry/dispatch/dispatchtest"
 )
 
 // roleEnv makes the test binary a process of a reference.
@@ -93,7 +94,10 @@ func referenceOn(t *testing.T, rafts int) func(context.Context, []string) ([]str
 	t.Helper()
 	return func(ctx context.Context, webhooks []string) ([]string, func(), error) {
 		n := max(1, rafts)
-		addrs := freeAddresses(3 * n)
+		addrs := make([]string, 3*n)
+		for i := range addrs {
+			addrs[i] = dispatchtest.ReserveAddress(t)
+		}
 		r, urls := role{Dir: t.TempDir(), Webhooks: webhooks}, make([]string, n)
 		if rafts > 0 {
 			r.Groups = [][]string{addrs[n : 2*n], addrs[2*n:]}
@@ -110,13 +114,4 @@ func referenceOn(t *testing.T, rafts int) func(context.Context, []string) ([]str
 		}
 		return urls, func() {}, nil
 	}
-}
-
-func freeAddresses(n int) (addrs []string) {
-	for range n {
-		l := must(net.Listen("tcp", "127.0.0.1:0"))
-		defer l.Close()
-		addrs = append(addrs, l.Addr().String())
-	}
-	return addrs
 }

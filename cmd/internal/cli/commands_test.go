@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/fsm/seal"
 )
 
@@ -201,9 +202,8 @@ func TestSend_errors(t *testing.T) {
 	run(t, "", []string{key}, "send", "--url", url, "--file", file+"x").expect(t, ExitUsage, "--file: ")
 	run(t, "{", []string{key}, "send", "--url", url, "--channel", "SMS", "--event", "E", "--payload", "-").expect(t, ExitUsage, "is not JSON")
 	run(t, "{}", []string{key}, "send", "--url", url, "--channel", "SMS", "--payload", "-").expect(t, ExitUsage, "--channel and --event are required")
-	closed := httptest.NewServer(http.NotFoundHandler())
-	closed.Close()
-	run(t, "", []string{key}, "send", "--url", closed.URL, "--file", file).expect(t, ExitFailed, "no answer from "+closed.URL)
+	closed := "http://" + dispatchtest.ReserveAddress(t)
+	run(t, "", []string{key}, "send", "--url", closed, "--file", file).expect(t, ExitFailed, "no answer from "+closed)
 	odd, _ := ingest(t, http.StatusAccepted, "hello")
 	run(t, "", []string{key}, "send", "--url", odd, "--file", file).expect(t, ExitFailed, "not a list of receipts")
 }

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/belfry/dispatch/dispatchtest"
 )
 
 // at runs a command of a user with a config folder, who may sit at a terminal.
@@ -98,9 +100,8 @@ func TestContext(t *testing.T) {
 // A context without an answer is saved all the same.
 func TestContext_noNode(t *testing.T) {
 	t.Parallel()
-	closed := httptest.NewServer(http.NotFoundHandler())
-	closed.Close()
-	got := at(t, t.TempDir(), Options{Environ: []string{"BELFRY_API_KEY=k"}}, "context", "add", "x", "--url", closed.URL)
+	closed := "http://" + dispatchtest.ReserveAddress(t)
+	got := at(t, t.TempDir(), Options{Environ: []string{"BELFRY_API_KEY=k"}}, "context", "add", "x", "--url", closed)
 	got.expect(t, ExitOK, "could not confirm the key yet: no connection to")
 	if got.out != "context x is saved and in use\n" {
 		t.Errorf("printed %q", got.out)

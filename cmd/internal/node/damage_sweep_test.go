@@ -14,6 +14,7 @@ import (
 
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/dispatch/boltfile"
+	"example.com/belfry/dispatch/dispatchtest"
 )
 
 // whatIsStored is what the databases of a node say.
@@ -60,9 +61,7 @@ func TestOpenStores_damaged(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 1)
 	tn := c.nodes[0]
-	gone := newHook(t)
-	url := gone.URL
-	gone.Close()
+	url := "http://" + dispatchtest.ReserveAddress(t)
 	for i := range 3 {
 		subscribe(c, tn, "SMS", fmt.Sprint("s", i), fmt.Sprint(url, "/", i), "DELIVERY")
 	}

@@ -76,7 +76,7 @@ func newTestCluster(tb testing.TB, n int, change ...func(*config.Config)) *testC
 		cfg.ShutdownDelay = 0
 		cfg.NodeID = fmt.Sprintf("n%d", i+1)
 		cfg.DataDir = filepath.Join(c.root, cfg.NodeID)
-		cfg.APIAddr, cfg.PeerAddr = "127.0.0.1:0", "127.0.0.1:0"
+		cfg.APIAddr, cfg.PeerAddr = dispatchtest.ReserveAddress(tb), dispatchtest.ReserveAddress(tb)
 		cfg.Dev = true
 		cfg.AdminKey = model.NewSecret(testKey)
 		if i == 0 {

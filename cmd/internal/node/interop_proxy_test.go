@@ -74,12 +74,7 @@ func startProxy(t *testing.T, node string) (address string) {
 	program, dir := interopNginx(t), t.TempDir()
 	files := pems{t, dir}
 	cert, key := files.pair("proxy", dispatchtest.NewCA(t).Issue(t, nodeCertificate(30)))
-	l, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address = l.Addr().String()
-	_ = l.Close() // nginx takes the port
+	address = dispatchtest.ReserveAddress(t)
 	conf := files.file("nginx.conf", manualNginx(t, dir, address, node, cert, key))
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
 	cmd := exec.CommandContext(ctx, "timeout", "--kill-after=5", proxyLife, program, "-p", dir, "-c", conf)

@@ -16,6 +16,7 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/config"
+	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/seal"
@@ -140,7 +141,7 @@ func TestKeys_wrongFileAtStart(t *testing.T) {
 	c.nodes[0] = c.start(cfg)
 	c.waitVoters(1)
 
-	cfg.NodeID, cfg.DataDir, cfg.APIAddr, cfg.PeerAddr = "m1", filepath.Join(c.root, "m1"), "127.0.0.1:0", freeAddress(t)
+	cfg.NodeID, cfg.DataDir, cfg.APIAddr, cfg.PeerAddr = "m1", filepath.Join(c.root, "m1"), "127.0.0.1:0", dispatchtest.ReserveAddress(t)
 	o := datadir.RestoreOptions{Backup: file, NodeID: cfg.NodeID, DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr, MasterKeyFile: wrong}
 	if _, err := datadir.Restore(o); err == nil || !strings.Contains(err.Error(), "--master-key-file "+wrong+" does not fit the backup") {
 		t.Errorf("restored with %v", err)

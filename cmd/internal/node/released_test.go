@@ -19,6 +19,7 @@ import (
 
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/config"
+	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm"
@@ -113,7 +114,7 @@ func TestReleased_node(t *testing.T) {
 	dir := releasedNode(t, releasedFolder)
 	cfg := config.Default()
 	cfg.NodeID, cfg.DataDir, cfg.Dev, cfg.Bootstrap = "n1", dir, true, true
-	cfg.APIAddr, cfg.PeerAddr = "127.0.0.1:0", "127.0.0.1:0"
+	cfg.APIAddr, cfg.PeerAddr = dispatchtest.ReserveAddress(t), dispatchtest.ReserveAddress(t)
 	c := &testCluster{tb: t, log: &syncBuffer{}}
 	n := c.start(cfg)
 	defer c.stop(n)

@@ -10,6 +10,7 @@ import (
 
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/config"
+	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
@@ -67,7 +68,7 @@ func TestReleased_secondNode(t *testing.T) {
 			t.Parallel()
 			cfg := config.Default()
 			cfg.NodeID, cfg.DataDir, cfg.Bootstrap, cfg.AutoTLS, cfg.ShutdownDelay = "n1", releasedNode(t, secondFolder), true, true, 0
-			cfg.APIAddr, cfg.PeerAddr = "127.0.0.1:0", "127.0.0.1:0"
+			cfg.APIAddr, cfg.PeerAddr = dispatchtest.ReserveAddress(t), dispatchtest.ReserveAddress(t)
 			if from == "backup" {
 				cfg.MasterKeyFile, cfg.DataDir = filepath.Join(cfg.DataDir, datadir.MasterKeyFile), filepath.Join(t.TempDir(), "n1")
 				got, err := datadir.Restore(datadir.RestoreOptions{

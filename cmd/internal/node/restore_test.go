@@ -2,7 +2,6 @@ package node
 
 import (
 	"encoding/json"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -13,19 +12,8 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/config"
+	"example.com/belfry/dispatch/dispatchtest"
 )
-
-// freeAddress is one of loopback that nobody listens on.
-func freeAddress(tb testing.TB) string {
-	tb.Helper()
-	var lc net.ListenConfig
-	l, err := lc.Listen(tb.Context(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		tb.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
-	return l.Addr().String()
-}
 
 // TestRestore: a backup of a cluster becomes a new one with the same
 // configuration and secrets, which takes changes, delivers, and is joined.
@@ -49,7 +37,7 @@ func TestRestore(t *testing.T) {
 	c.stop(old)
 
 	cfg := old.cfg
-	cfg.NodeID, cfg.DataDir, cfg.APIAddr, cfg.PeerAddr = "m1", filepath.Join(t.TempDir(), "m1"), "127.0.0.1:0", freeAddress(t)
+	cfg.NodeID, cfg.DataDir, cfg.APIAddr, cfg.PeerAddr = "m1", filepath.Join(t.TempDir(), "m1"), "127.0.0.1:0", dispatchtest.ReserveAddress(t)
 	write(t, 0, cfg.DataDir, datadir.MasterKeyFile)
 	if err := os.WriteFile(filepath.Join(cfg.DataDir, datadir.MasterKeyFile), key, 0o600); err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/config"
+	"example.com/belfry/dispatch/dispatchtest"
 )
 
 // postMessage posts an event about the message m-<id>, and returns how many deliveries it has.
@@ -60,9 +61,8 @@ func TestCluster_search(t *testing.T) {
 	}
 	c.must(first, http.MethodPost, "/accounts/1/accounts", `{"accountId":"acme"}`)
 	subscribe(c, first, "SMS", "dlr", hook.URL, "DELIVERY")
-	down := newHook(t)
-	down.Close()
-	subscribe(c, first, "SMS", "in", down.URL+"/paused", "INBOUND_MESSAGE")
+	down := "http://" + dispatchtest.ReserveAddress(t)
+	subscribe(c, first, "SMS", "in", down+"/paused", "INBOUND_MESSAGE")
 	c.must(first, http.MethodPut, "/subscriptions/1/profiles/in-hook", `{"ordering":"STRICT","maxBucketSize":1}`)
 	postMessage(c, first, "default", "sent", "DELIVERY")
 	postMessage(c, first, "default", "tried", "INBOUND_MESSAGE")
@@ -80,9 +80,9 @@ func TestCluster_search(t *testing.T) {
 		wantListed(c, tn, "status=UNMATCHED", "lonely")
 	}
 	wantListed(c, first, "search="+url.QueryEscape(hook.URL), "sent")
-	wantListed(c, first, "search="+url.QueryEscape(down.URL+"/paused"), "tried", "waits")
+	wantListed(c, first, "search="+url.QueryEscape(down+"/paused"), "tried", "waits")
 	wantListed(c, first, "search="+url.QueryEscape(strings.TrimPrefix(hook.URL, "http://")), "sent")
-	wantListed(c, first, "search="+url.QueryEscape(strings.TrimPrefix(down.URL, "http://")+"/paused"), "tried", "waits")
+	wantListed(c, first, "search="+url.QueryEscape(strings.TrimPrefix(down, "http://")+"/paused"), "tried", "waits")
 	want("/subscriptions/1/subscription?search=/PAUSED", `"subscriptionId":"in"`)
 	want("/subscriptions/1/subscription/SMS?search=/paused&sortBy=NAME", `"totalResults":1`)
 	want("/search/1/results?q=m-theirs", `"accountId":"acme"`)
