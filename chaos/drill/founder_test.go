@@ -60,15 +60,18 @@ func TestDrill_lostFounder(t *testing.T) {
 func TestDrill_lostFounderAmongReleased(t *testing.T) {
 	s := New(t)
 	old := Released(t)
-	ns := []*Node{s.Node("n1", "--bootstrap")}
-	for _, name := range []string{"n2", "n3"} {
-		n := s.Node(name, "--join", ns[0].Peer)
-		n.Binary = old
-		ns = append(ns, n)
-	}
+	first := s.Node("n1", "--bootstrap")
+	ns := []*Node{first, s.Node("n2", "--join", first.Peer), s.Node("n3", "--join", first.Peer)}
+	// The released build founds the cluster: a new one of this build has a feature level
+	// at once that older nodes cannot join.
 	for _, n := range ns {
+		n.Binary = old
 		n.Start()
 	}
+	s.Voters(ns...)
+	first.Kill()
+	first.Binary = ""
+	first.Start()
 	s.Voters(ns...)
 	hook := s.Webhook()
 	s.Subscribe("reports", hook.URL())
