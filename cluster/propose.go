@@ -43,7 +43,7 @@ type outcome struct {
 //
 // INV cluster-retry-only-unappended: a command is sent again only on proof that it was not
 // appended. So the outcome is also unknown when the leader is silent and another one was
-// elected; Propose returns a heartbeat timeout after this node has learnt of it.
+// elected; Propose returns soon after this node has learnt of it (untilSuccessor).
 func (g *Group) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error) {
 	if len(cmd) > MaxCommand {
 		return 0, nil, model.Errorf(model.CodeTooLarge, "a command of %d bytes is over the limit of %d", len(cmd), MaxCommand)

@@ -13,11 +13,20 @@ var errSucceeded = errors.New("a new leader was elected before the previous one 
 // after this node has learnt of another leader, or of a later term of the same one: a
 // leader that hangs or was cut off leaves its connections open and may never answer. The
 // outcome of the request is unknown then.
+//
+// grace begins once this node has applied what it knows to be committed: the old leader
+// answers after applying the same entries, and a large command takes seconds.
 func (g *Group) untilSuccessor(ctx context.Context, leader string, grace time.Duration) (context.Context, context.CancelFunc) {
 	term := g.Term()
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
-		if g.awaitSuccessor(ctx, leader, term) && sleep(ctx, grace) {
+		if !g.awaitSuccessor(ctx, leader, term) {
+			return
+		}
+		if index, err := g.committed(); err == nil {
+			_ = g.keepUp(ctx, index) // if this node is stuck, the wait ends all the same
+		}
+		if sleep(ctx, grace) {
 			cancel(errSucceeded)
 		}
 	}()

@@ -120,3 +120,36 @@ func TestGroup_Propose_handedOver(t *testing.T) {
 		s.Close()
 	})
 }
+
+// TestGroup_Propose_slowToApply: a committed change that takes long to apply gets its
+// answer from the old leader, though another one was elected meanwhile.
+func TestGroup_Propose_slowToApply(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		old := s.WaitLeader("config")
+		at := s.others(old)[0]
+		s.propose(at, "config", "warm")
+		releaseOld, releaseOwn := s.ledger(old).hold(), s.ledger(at).hold()
+		answered := make(chan error, 1)
+		go func() {
+			_, _, err := s.config(at).Propose(t.Context(), []byte("large"))
+			answered <- err
+		}()
+		time.Sleep(2 * cluster.DefaultHeartbeat) // all nodes learn of the commit
+		s.Net.Isolate(old, s.Running()...)
+		s.Wait("the successor is known", func() bool {
+			now, ok := s.config(at).Leader()
+			return ok && now != old
+		})
+		s.Net.Heal()
+		time.Sleep(cluster.DefaultLeaderWait / 2)
+		releaseOwn()
+		time.Sleep(cluster.DefaultHeartbeat / 2) // no two nodes are equally fast
+		releaseOld()
+		if err := <-answered; err != nil {
+			t.Error(err)
+		}
+		s.Close()
+	})
+}
