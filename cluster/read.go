@@ -127,6 +127,10 @@ func (g *Group) serveRead(ctx context.Context, from string, body []byte) ([]byte
 	if err != nil {
 		return nil, err
 	}
+	// The index covers commands only: a removed node that has them all would count as caught up.
+	if _, ok := g.server(from); !ok {
+		return nil, unavailable("node " + from + " is not a member of group " + g.name)
+	}
 	if binary.BigEndian.Uint64(body) < index {
 		g.hints.tell(from, index)
 	}

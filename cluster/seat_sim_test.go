@@ -123,3 +123,30 @@ func TestReady_movesInTurn(t *testing.T) {
 		})
 	}
 }
+
+// TestReady_removedWhileDown: a node that was removed while it was down is never ready, though
+// raft may send it heartbeats for a moment after the removal.
+func TestReady_removedWhileDown(t *testing.T) {
+	t.Parallel()
+	for down := time.Second; down < 5*time.Second; down += 500 * time.Millisecond {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSim(t, 3)
+			s.leads("n1", "config")
+			s.leads("n1", "events")
+			s.Crash("n3")
+			time.Sleep(down) // the leader's pauses between attempts grow
+			if err := s.Node("n1").RemoveNode(t.Context(), "n3"); err != nil {
+				t.Fatal(err)
+			}
+			s.Start("n3")
+			s.Wait("n3 ends", func() bool {
+				if s.Node("n3").Ready(t.Context()) == nil {
+					t.Fatalf("n3 is ready after it was down for %s and removed", down)
+				}
+				over, _ := s.Over("n3")
+				return over
+			})
+			s.Close()
+		})
+	}
+}
