@@ -96,7 +96,7 @@ func TestCluster_anyNodeServesEverything(t *testing.T) {
 		subscribe(c, tn, channel, "dlr", h.URL+"/"+channel, "DELIVERY")
 		for _, reader := range c.nodes {
 			path := "/subscriptions/1/subscription/" + channel + "/dlr"
-			if a := c.do(reader, http.MethodGet, path, nil); a.status != 200 {
+			if a, _ := c.served(reader, http.MethodGet, path, nil); a.status != 200 {
 				t.Errorf("%s reads what %s wrote: %s", reader.cfg.NodeID, tn.cfg.NodeID, a)
 			}
 		}
@@ -227,7 +227,7 @@ func TestCluster_transferAndRemove(t *testing.T) {
 	c.eventually("the removed node is not listed", func() bool {
 		return !strings.Contains(string(c.must(left, http.MethodGet, "/cluster/1/nodes", nil).body), `"`+gone.cfg.NodeID+`"`)
 	})
-	if a := c.do(left, http.MethodDelete, "/cluster/1/nodes/"+gone.cfg.NodeID, nil); a.status != http.StatusNotFound {
+	if a, _ := c.served(left, http.MethodDelete, "/cluster/1/nodes/"+gone.cfg.NodeID, nil); a.status != http.StatusNotFound {
 		t.Errorf("removing it again: %s, want 404", a)
 	}
 }

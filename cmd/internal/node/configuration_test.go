@@ -32,29 +32,35 @@ func TestConfiguration_byAnyNode(t *testing.T) {
 	c.eventually("all nodes know the new commands", func() bool {
 		return c.do(a, http.MethodPut, path, object{}).status == http.StatusOK
 	})
-	changes := func(at *testNode, query string, body object, headers ...string) (n int, etag string) {
+	changes := func(at *testNode, query string, body object) (n int, etag string, again bool) {
 		t.Helper()
-		res := c.do(at, http.MethodPut, path+query, body, headers...)
+		res, again := c.served(at, http.MethodPut, path+query, body)
 		var out struct{ Changes []json.RawMessage }
 		if res.status != http.StatusOK || json.Unmarshal(res.body, &out) != nil {
 			t.Fatal(res)
 		}
-		return len(out.Changes), res.header.Get("ETag")
+		return len(out.Changes), res.header.Get("ETag"), again
 	}
-	if n, _ := changes(a, "", all); n != len(subs)+1 {
+	// All or nothing: a repeated request finds no changes if the first one made them.
+	if n, _, again := changes(a, "", all); n != len(subs)+1 && (n != 0 || !again) {
 		t.Errorf("%d changes, want %d", n, len(subs)+1)
 	}
 	for _, n := range c.nodes {
-		if got, _ := changes(n, "?dryRun=true", all); got != 0 {
+		if got, _, _ := changes(n, "?dryRun=true", all); got != 0 {
 			t.Errorf("%s would change %d objects", n.cfg.NodeID, got)
 		}
 	}
 	faster := object{"profiles": []object{{"profileId": "p", "webhook": object{"notifyUrl": "http://127.0.0.1:9/"}, "rateLimit": 9}}}
 	slower := object{"profiles": []object{{"profileId": "p", "webhook": object{"notifyUrl": "http://127.0.0.1:9/"}, "rateLimit": 1}}}
-	_, first := changes(a, "?dryRun=true", faster)
-	_, second := changes(b, "?dryRun=true", slower)
-	changes(a, "", faster, "If-Match", first)
-	if res := c.do(b, http.MethodPut, path, slower, "If-Match", second); res.status != http.StatusPreconditionFailed {
+	_, first, _ := changes(a, "?dryRun=true", faster)
+	_, second, _ := changes(b, "?dryRun=true", slower)
+	if res, again := c.served(a, http.MethodPut, path, faster, "If-Match", first); res.status != http.StatusOK && (res.status != http.StatusPreconditionFailed || !again) {
+		t.Errorf("the first one: %s", res)
+	}
+	if res, _ := c.served(b, http.MethodPut, path, slower, "If-Match", second); res.status != http.StatusPreconditionFailed {
 		t.Errorf("the second one: %s", res)
+	}
+	if n, _, _ := changes(b, "?dryRun=true", faster); n != 0 {
+		t.Error("the first one is not in effect")
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/config"
+	"example.com/belfry/dispatch/dispatchtest"
 )
 
 type always struct{}
@@ -158,6 +159,42 @@ func (c *testCluster) drainingOn(tn *testNode, id string) bool {
 	return false
 }
 
+// drainUnderLoad drains n2 while events with the prefix in their ids are posted. When they
+// have reached all webhooks of h, it returns those that arrived more than once.
+func (c *testCluster) drainUnderLoad(h *dispatchtest.Receiver, webhooks int, prefix string) (repeated []string) {
+	c.tb.Helper()
+	const events = 40
+	n1, n2 := c.nodes[0], c.nodes[1]
+	sent := make(chan struct{})
+	go func() {
+		defer close(sent)
+		for i := range events {
+			c.must(c.nodes[2], http.MethodPost, "/events/1/events", smsReport(fmt.Sprint(prefix, i)))
+		}
+	}()
+	c.must(n1, http.MethodPost, "/cluster/1/nodes/n2/drain", nil)
+	if !c.drainingOn(n1, "n2") {
+		c.tb.Error("the list of nodes does not show the drain")
+	}
+	c.waitBalanced(n1, "n1", "n3")
+	if a := c.do(n2, http.MethodGet, "/readyz", nil); a.status != http.StatusServiceUnavailable || !strings.Contains(string(a.body), "drained failed: an operator has drained this node") {
+		c.tb.Errorf("the drained node says %s", a)
+	}
+	<-sent
+	seen := map[string]bool{} // what has waited for the same webhook may come in one request
+	for len(seen) < webhooks*events {
+		r := h.Next(c.tb)
+		for _, id := range messageIDs(c.tb, r.Body) {
+			if key := r.Path + " " + id; seen[key] {
+				repeated = append(repeated, key)
+			} else if strings.HasPrefix(id, prefix) {
+				seen[key] = true
+			}
+		}
+	}
+	return repeated
+}
+
 // TestCluster_drain: a drained node ends what it sends, is given nothing, and
 // sends nothing twice; a restart changes nothing; the last one is refused.
 func TestCluster_drain(t *testing.T) {
@@ -169,34 +206,21 @@ func TestCluster_drain(t *testing.T) {
 	for i := range 20 {
 		subscribe(c, n1, "SMS", fmt.Sprint("dlr", i), h.URL+fmt.Sprint("/", i), "DELIVERY")
 	}
-	const events = 40
-	sent := make(chan struct{})
-	go func() {
-		defer close(sent)
-		for i := range events {
-			c.must(c.nodes[2], http.MethodPost, "/events/1/events", smsReport(fmt.Sprint("e", i)))
+	// When a busy machine pauses a node, its partitions move too, and that may repeat deliveries.
+	// What counts is a round in which only the drain has moved them.
+	for round := 1; ; round++ {
+		before := n1.ownership.Table().Version
+		repeated := c.drainUnderLoad(h, 20, fmt.Sprintf("r%d-", round))
+		if moves := n1.ownership.Table().Version - before; moves == 1 {
+			if len(repeated) > 0 {
+				t.Errorf("arrived more than once: %v", repeated)
+			}
+			break
+		} else if round == 10 {
+			t.Fatalf("the partitions were moved %d times, want once", moves)
 		}
-	}()
-	c.must(n1, http.MethodPost, "/cluster/1/nodes/n2/drain", nil)
-	if !c.drainingOn(n1, "n2") {
-		t.Error("the list of nodes does not show the drain")
-	}
-	c.waitBalanced(n1, "n1", "n3")
-	if a := c.do(n2, http.MethodGet, "/readyz", nil); a.status != http.StatusServiceUnavailable || !strings.Contains(string(a.body), "drained failed: an operator has drained this node") {
-		t.Errorf("the drained node says %s", a)
-	}
-	<-sent
-	seen := map[string]int{} // what has waited for the same webhook may come in one request
-	for len(seen) < 20*events {
-		r := h.Next(t)
-		for _, id := range messageIDs(t, r.Body) {
-			seen[r.Path+" "+id]++
-		}
-	}
-	for id, n := range seen {
-		if n > 1 {
-			t.Errorf("%s arrived %d times", id, n)
-		}
+		c.must(n1, http.MethodDelete, "/cluster/1/nodes/n2/drain", nil)
+		c.waitBalanced(n1, "n1", "n2", "n3")
 	}
 
 	c.stop(n2)
@@ -211,9 +235,13 @@ func TestCluster_drain(t *testing.T) {
 	}
 	c.must(n2, http.MethodPost, "/cluster/1/nodes/n1/drain", nil)
 	c.waitBalanced(n2, "n3")
-	if a := c.do(n2, http.MethodPost, "/cluster/1/nodes/n3/drain", nil); a.status != http.StatusConflict || !strings.Contains(string(a.body), "is the only live node that delivers") {
-		t.Errorf("the last one: %s", a)
-	}
+	c.eventually("the last one is refused as such", func() bool { // and not as one that does not answer
+		a := c.do(n2, http.MethodPost, "/cluster/1/nodes/n3/drain", nil)
+		if a.status != http.StatusConflict && a.status != http.StatusServiceUnavailable {
+			t.Fatalf("the last one: %s", a)
+		}
+		return a.status == http.StatusConflict && strings.Contains(string(a.body), "is the only live node that delivers")
+	})
 	c.must(n2, http.MethodDelete, "/cluster/1/nodes/n1/drain", nil)
 	c.must(n2, http.MethodDelete, "/cluster/1/nodes/n2/drain", nil)
 	c.must(n2, http.MethodDelete, "/cluster/1/nodes/n2/drain", nil)

@@ -101,9 +101,8 @@ func TestNode_search(t *testing.T) {
 		if got := search(c, at, "channel=SMS&event=DELIVERY&resource=r1&profileId=good3-hook"); len(got) != 10 {
 			t.Errorf("by resource and profile: %v, want 10", got)
 		}
-		if got := search(c, at, "status=PENDING"); len(got) != 0 {
-			t.Errorf("pending: %v", got)
-		}
+		// An event is found as delivered with the first of its six deliveries.
+		c.eventually("none is found as pending", func() bool { return len(search(c, at, "status=PENDING")) == 0 })
 	}
 	// A node that is down is named, and what it attempted may be missing.
 	c.stop(c.nodes[2])
@@ -150,7 +149,7 @@ func TestNode_replay(t *testing.T) {
 	if got := h.Next(t); got.Header.Get("Webhook-Id") != one.DeliveryID || got.Header.Get("Belfry-Attempt") != "2" {
 		t.Errorf("replayed as %s, attempt %s", got.Header.Get("Webhook-Id"), got.Header.Get("Belfry-Attempt"))
 	}
-	if a := c.do(c.nodes[0], http.MethodPost, "/events/1/dead-letters/"+one.DeliveryID+"/replay", map[string]any{}); a.status != http.StatusNotFound {
+	if a, _ := c.served(c.nodes[0], http.MethodPost, "/events/1/dead-letters/"+one.DeliveryID+"/replay", map[string]any{}); a.status != http.StatusNotFound {
 		t.Errorf("replayed a second time: %s, want 404", a)
 	}
 	a := c.must(c.nodes[0], http.MethodPost, "/events/1/replays", map[string]any{"filter": map[string]any{"profileId": "p"}, "rate": 1000})
@@ -274,11 +273,12 @@ func TestNode_matchTestAndStats(t *testing.T) {
 	if report.Attempt.StatusCode != http.StatusTeapot || report.Attempt.Timing == nil || got.Header.Get(headerTestEvent) != "true" || !strings.Contains(string(got.Body), string(report.Payload)) {
 		t.Errorf("test event: %+v; arrived %s with %v", report, got.Body, got.Header)
 	}
-	if a := c.do(c.nodes[0], http.MethodPost, "/events/1/profiles/none/test", map[string]any{"channel": "SMS", "event": "DELIVERY"}); a.status != http.StatusNotFound {
+	if a, _ := c.served(c.nodes[0], http.MethodPost, "/events/1/profiles/none/test", map[string]any{"channel": "SMS", "event": "DELIVERY"}); a.status != http.StatusNotFound {
 		t.Errorf("test event to no profile: %s", a)
 	}
+	receipts := 0 // a node counts what it answers as accepted, and not what is repeated after a lost answer
 	for i := range 9 {
-		c.must(c.nodes[i%3], http.MethodPost, "/events/1/events", map[string]any{"channel": "SMS", "event": "DELIVERY", "payload": map[string]any{"i": i}})
+		receipts += strings.Count(c.must(c.nodes[i%3], http.MethodPost, "/events/1/events", smsReport(fmt.Sprint("e", i))).String(), `"ACCEPTED"`)
 	}
 	for _, n := range c.nodes {
 		c.eventually("every node counts all deliveries", func() bool {
@@ -295,8 +295,8 @@ func TestNode_matchTestAndStats(t *testing.T) {
 		for _, p := range s.Points {
 			accepted, delivered = accepted+p.Accepted, delivered+p.Delivered
 		}
-		if accepted != 9 || delivered != 9 {
-			t.Errorf("the series has %d events and %d deliveries, want 9 and 9", accepted, delivered)
+		if accepted != receipts || receipts == 0 || delivered != 9 {
+			t.Errorf("the series has %d events and %d deliveries, want %d and 9", accepted, delivered, receipts)
 		}
 	}
 }

@@ -60,11 +60,14 @@ func newTestCluster(tb testing.TB, n int, change ...func(*config.Config)) *testC
 	tb.Helper()
 	c := &testCluster{tb: tb, root: tb.TempDir(), log: &syncBuffer{}}
 	tb.Cleanup(func() {
+		failed, out := tb.Failed(), c.log.String() // the lines of the stop would push out those of the failure
 		for _, tn := range c.nodes {
 			c.stop(tn)
 		}
-		if tb.Failed() && !testing.Short() {
-			out := c.log.String()
+		if !failed {
+			out = c.log.String()
+		}
+		if tb.Failed() {
 			if len(out) > 16<<10 {
 				out = "…" + out[len(out)-16<<10:]
 			}
@@ -231,19 +234,24 @@ func (c *testCluster) do(tn *testNode, method, path string, body any, headers ..
 
 var testClient = &http.Client{Timeout: 20 * time.Second}
 
-// must is do for requests that have to succeed. As a client should, it makes
-// a request again that is answered 503: on a busy machine a cluster changes its
-// leader without being asked. That it exists as an answer to a repeated POST, or
-// 404 to a repeated DELETE, says that the first was done.
-func (c *testCluster) must(tn *testNode, method, path string, body any) answer {
+// served is do for clusters of several nodes. As a client should, it makes a request
+// again that is answered 503: on a busy machine a cluster changes its leader without
+// being asked. If it did (again), an earlier one may have taken effect.
+func (c *testCluster) served(tn *testNode, method, path string, body any, headers ...string) (a answer, again bool) {
 	c.tb.Helper()
-	var a answer
-	again := false
 	c.eventually(method+" "+path+" is served", func() bool {
 		again = a.status == http.StatusServiceUnavailable
-		a = c.do(tn, method, path, body)
+		a = c.do(tn, method, path, body, headers...)
 		return a.status != http.StatusServiceUnavailable
 	})
+	return a, again
+}
+
+// must is served for requests that have to succeed. That it exists as an answer to a
+// repeated POST, or 404 to a repeated DELETE, says that the first was done.
+func (c *testCluster) must(tn *testNode, method, path string, body any) answer {
+	c.tb.Helper()
+	a, again := c.served(tn, method, path, body)
 	done := again && (method == http.MethodPost && strings.Contains(string(a.body), "exists") || method == http.MethodDelete && a.status == http.StatusNotFound)
 	if !done && (a.status < 200 || a.status > 299) {
 		c.tb.Fatalf("%s %s: %s", method, path, a)

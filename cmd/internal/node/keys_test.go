@@ -210,12 +210,15 @@ func TestKeys_rotation(t *testing.T) {
 	works := func(token string) {
 		t.Helper()
 		for _, tn := range c.nodes {
-			if a := c.do(tn, http.MethodGet, "/cluster/1/nodes", nil, "Authorization", token); a.status != 200 {
+			if a, _ := c.served(tn, http.MethodGet, "/cluster/1/nodes", nil, "Authorization", token); a.status != 200 {
 				t.Errorf("%s answers a token with %s", tn.cfg.NodeID, a)
 			}
 		}
 	}
-	rotate := func() answer { return c.do(c.nodes[1], http.MethodPost, "/cluster/1/master-keys/rotate", nil) }
+	rotate := func() answer {
+		a, _ := c.served(c.nodes[1], http.MethodPost, "/cluster/1/master-keys/rotate", nil)
+		return a
+	}
 
 	c.eventually("the cluster is at the newest feature level", func() bool {
 		level, err := c.nodes[1].store.FeatureLevel()

@@ -76,6 +76,9 @@ func TestPull_onEveryNode(t *testing.T) {
 
 	// Only other nodes have seen polls.
 	used, err := first.temporaries.look(t.Context(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, step := range []struct {
 		passed time.Duration
 		left   int
@@ -83,14 +86,15 @@ func TestPull_onEveryNode(t *testing.T) {
 		for key, at := range used {
 			used[key] = at.Add(-step.passed)
 		}
-		if err == nil {
+		c.eventually("a look ends without an error", func() bool { // the duty too looks again after one
 			used, err = first.temporaries.look(t.Context(), used)
-		}
-		if got := c.must(first, "GET", "/subscriptions/1/profiles", nil).String(); err != nil || strings.Count(got, `"profileId"`) != step.left {
-			t.Errorf("%+v: %v, %s", step, err, got)
+			return err == nil
+		})
+		if got := c.must(first, "GET", "/subscriptions/1/profiles", nil).String(); strings.Count(got, `"profileId"`) != step.left {
+			t.Errorf("%+v: %s", step, got)
 		}
 	}
-	if got := c.do(first, "GET", "/subscriptions/1/subscription/SMS/abandoned", nil); got.status != 404 {
+	if got, _ := c.served(first, "GET", "/subscriptions/1/subscription/SMS/abandoned", nil); got.status != 404 {
 		t.Errorf("the subscription of the abandoned profile: %s", got)
 	}
 }

@@ -33,7 +33,7 @@ func TestRecoverAdmin(t *testing.T) {
 	}
 	c.eventually("the node has answered", answered)
 	for _, tn := range c.nodes {
-		if a := c.do(tn, http.MethodGet, "/cluster/1/nodes", nil, "Authorization", "App "+key); a.status != http.StatusOK {
+		if a, _ := c.served(tn, http.MethodGet, "/cluster/1/nodes", nil, "Authorization", "App "+key); a.status != http.StatusOK {
 			t.Errorf("%s answers the key with %s", tn.cfg.NodeID, a)
 		}
 	}

@@ -15,7 +15,7 @@ const (
 // signIn opens a session at a node and gives its Authorization header.
 func (c *testCluster) signIn(tn *testNode, body string) string {
 	c.tb.Helper()
-	got := c.do(tn, http.MethodPost, sessionOfNode, body)
+	got, _ := c.served(tn, http.MethodPost, sessionOfNode, body)
 	var out struct {
 		Token string `json:"token"`
 	}
@@ -38,19 +38,15 @@ func TestCluster_sessionsEnd(t *testing.T) {
 	t.Parallel()
 	const ana = `{"username":"ana","password":"the-password-of-ana"`
 	c := newTestCluster(t, 3)
-	if got := c.do(c.nodes[0], http.MethodPost, usersOfNode, ana+`,"scopes":["subscriptions:read"]}`); got.status != http.StatusCreated {
-		t.Fatalf("a user: %d %s", got.status, got.body)
-	}
+	c.must(c.nodes[0], http.MethodPost, usersOfNode, ana+`,"scopes":["subscriptions:read"]}`)
 	old := c.signIn(c.nodes[0], ana+`}`)
 	for _, tn := range c.nodes {
-		if got := c.works(tn, old); got != http.StatusOK {
-			t.Errorf("%s says %d to a new session", tn.cfg.NodeID, got)
+		if got, _ := c.served(tn, http.MethodGet, sessionOfNode, nil, "Authorization", old); got.status != http.StatusOK {
+			t.Errorf("%s says %d to a new session", tn.cfg.NodeID, got.status)
 		}
 	}
 	for _, change := range []string{`{"disabled":true}`, `{"disabled":false}`} {
-		if got := c.do(c.nodes[1], http.MethodPut, usersOfNode+"/ana", change); got.status != http.StatusOK {
-			t.Fatalf("%s: %d %s", change, got.status, got.body)
-		}
+		c.must(c.nodes[1], http.MethodPut, usersOfNode+"/ana", change)
 	}
 	for _, tn := range c.nodes {
 		c.eventually("the session has ended on "+tn.cfg.NodeID, func() bool { return c.works(tn, old) == http.StatusUnauthorized })
