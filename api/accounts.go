@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -91,7 +92,7 @@ func (s *Server) getAccount(r *request) error {
 
 func (s *Server) updateAccount(r *request) error {
 	id := r.caller.account
-	var in accountPatchIn
+	var in wire.AccountUpdate
 	if err := r.decode(&in); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -139,7 +140,7 @@ func (s *Server) exportAudit(r *request, form exportForm, log auditLog) error {
 	})
 }
 
-func auditLines(a auditOut, marked bool) (lines [][]string) {
+func auditLines(a wire.AuditRecord, marked bool) (lines [][]string) {
 	begin := []string{cellOf(a.At), strconv.FormatUint(a.Index, 10), a.Actor, a.ActorFrom, a.RequestID, a.Action, a.Object}
 	for _, c := range a.Changes {
 		lines = append(lines, append(slices.Clip(begin), c.Member, c.Before, c.After))

@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -29,7 +30,7 @@ type caller struct {
 	// claims is set when a session or bearer token was used.
 	claims *claims
 	// portal is set when a portal link has opened the session.
-	portal *portalOut
+	portal wire.PortalSession
 }
 
 const (

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"example.com/belfry/api/certfile"
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -38,22 +39,6 @@ type (
 		Passphrase    model.Secret `json:"passphrase"`
 	}
 
-	certificateStatusOut struct {
-		CertificateID string                  `json:"certificateId"`
-		Status        model.CertificateStatus `json:"status"`
-	}
-
-	certificateOut struct {
-		CertificateID string                  `json:"certificateId"`
-		IssuedBy      string                  `json:"issuedBy"`
-		IssuedTo      string                  `json:"issuedTo"`
-		ValidFrom     int64                   `json:"validFrom"`  // Unix ms
-		ValidUntil    int64                   `json:"validUntil"` // Unix ms
-		Status        model.CertificateStatus `json:"certificateStatus"`
-		SerialNumber  string                  `json:"serialNumber"`
-		Fingerprint   string                  `json:"sha256Fingerprint,omitempty"`
-	}
-
 	idOnlyCertificate struct {
 		CertificateID string `json:"certificateId"`
 	}
@@ -72,18 +57,18 @@ func (s *Server) statusOf(c model.Certificate) model.CertificateStatus {
 	}
 }
 
-func (s *Server) certificateStatus(c model.Certificate) certificateStatusOut {
-	return certificateStatusOut{CertificateID: c.ID, Status: s.statusOf(c)}
+func (s *Server) certificateStatus(c model.Certificate) wire.CertificateStatus {
+	return wire.CertificateStatus{CertificateID: c.ID, Status: string(s.statusOf(c))}
 }
 
-func (s *Server) certificateDetails(c model.Certificate) certificateOut {
-	return certificateOut{
+func (s *Server) certificateDetails(c model.Certificate) wire.Certificate {
+	return wire.Certificate{
 		CertificateID: c.ID, IssuedBy: c.IssuedBy, IssuedTo: c.IssuedTo, ValidFrom: c.ValidFrom.UnixMilli(), ValidUntil: c.ValidUntil.UnixMilli(),
-		Status: s.statusOf(c), SerialNumber: c.SerialNumber, Fingerprint: c.Fingerprint(),
+		Status: string(s.statusOf(c)), SerialNumber: c.SerialNumber, SHA256Fingerprint: c.Fingerprint(),
 	}
 }
 
-func listCertificates[W any](r *request, wire func(model.Certificate) W) error {
+func listCertificates[W any](r *request, toWire func(model.Certificate) W) error {
 	l, err := r.listing()
 	if err != nil {
 		return err
@@ -115,19 +100,19 @@ func listCertificates[W any](r *request, wire func(model.Certificate) W) error {
 	if err := v.Err(); err != nil {
 		return err
 	}
-	return answerList(r, l, wire, func(page, size int) (model.Page[model.Certificate], error) {
+	return answerList(r, l, toWire, func(page, size int) (model.Page[model.Certificate], error) {
 		return r.s.o.Reader.ListCertificates(r.caller.account, f, page, size)
 	}, func(o OlderLists, before uint64, size int) (model.Part[model.Certificate], error) {
 		return o.CertificatesBefore(r.caller.account, f, before, size)
 	})
 }
 
-func getCertificate[W any](r *request, wire func(model.Certificate) W) error {
+func getCertificate[W any](r *request, toWire func(model.Certificate) W) error {
 	c, err := r.s.o.Reader.Certificate(r.caller.account, r.param("certificateId"))
 	if err != nil {
 		return err
 	}
-	return r.object(c, wire(c))
+	return r.object(c, toWire(c))
 }
 
 func (s *Server) uploadCertificate(r *request) error {

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"time"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -63,27 +64,7 @@ type (
 	}
 
 	configurationOut struct {
-		Changes []objectChangeOut `json:"changes"`
-	}
-
-	objectChangeOut struct {
-		Action  string            `json:"action"` // create, update, delete
-		Kind    string            `json:"kind"`
-		Channel string            `json:"channel,omitempty"`
-		ID      string            `json:"id"`
-		Members []memberChangeOut `json:"members,omitempty"`
-		// Dropped and DroppedMore are no part of the fingerprint: deliveries come and go.
-		Dropped     int  `json:"droppedDeliveries,omitempty"`
-		DroppedMore bool `json:"droppedMore,omitempty"`
-		version     uint64
-	}
-
-	memberChangeOut struct {
-		Member string `json:"member"`
-		// Before and After are JSON; absent: the member is not there.
-		Before any  `json:"before,omitempty"`
-		After  any  `json:"after,omitempty"`
-		Secret bool `json:"secret,omitempty"` // it has changed, and that is all that is said
+		Changes []wire.ConfigurationChange `json:"changes"`
 	}
 )
 
@@ -108,10 +89,10 @@ func (s *Server) applyConfiguration(r *request) error {
 	}
 	ctx, cancel := context.WithTimeout(r.ctx(), applyTimeout)
 	defer cancel()
-	var out []objectChangeOut
+	var out []wire.ConfigurationChange
 	var plan uint64
 	agree := func(o []model.ObjectOutcome) error {
-		plan = fingerprint(outcomesWire(o))
+		plan = fingerprint(o)
 		if len(seen) > 0 && !r.fits(seen, plan) {
 			return errOtherChanges()
 		}

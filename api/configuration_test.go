@@ -29,6 +29,12 @@ func changesIn(t *testing.T, body string) []string {
 	if err := json.Unmarshal([]byte(body), &out); err != nil {
 		t.Fatal(err)
 	}
+	value := func(raw json.RawMessage) (v any) {
+		if err := json.Unmarshal(raw, &v); raw != nil && err != nil {
+			t.Fatal(err)
+		}
+		return v
+	}
 	list := []string{}
 	for _, c := range out.Changes {
 		s := c.Action + " " + c.Kind + " " + c.ID
@@ -37,7 +43,7 @@ func changesIn(t *testing.T, body string) []string {
 				s += fmt.Sprintf(" %s!", m.Member)
 				continue
 			}
-			s += fmt.Sprintf(" %s:%v>%v", m.Member, m.Before, m.After)
+			s += fmt.Sprintf(" %s:%v>%v", m.Member, value(m.Before), value(m.After))
 		}
 		list = append(list, s)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -19,14 +20,14 @@ type Drops interface {
 }
 
 // planned is the answer about changes that are not made yet, with what they drop.
-func (r *request) planned(ctx context.Context, changes []model.ObjectOutcome) []objectChangeOut {
+func (r *request) planned(ctx context.Context, changes []model.ObjectOutcome) []wire.ConfigurationChange {
 	out := outcomesWire(changes)
 	if r.s.o.Drops == nil || !slices.ContainsFunc(changes, func(o model.ObjectOutcome) bool { return o.After == nil }) {
 		return out
 	}
 	each, all := r.s.o.Drops.Drops(ctx, r.caller.account, changes)
 	for i, o := range changes {
-		out[i].Dropped, out[i].DroppedMore = each[i], !all && o.After == nil && o.Entity == model.EntitySubscription
+		out[i].DroppedDeliveries, out[i].DroppedMore = each[i], !all && o.After == nil && o.Entity == model.EntitySubscription
 	}
 	return out
 }

@@ -2,8 +2,8 @@ package api
 
 import (
 	"net/http"
-	"time"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -15,15 +15,6 @@ type DeletedAccounts interface {
 	DeletedAccountsBefore(before uint64, size int) (model.Part[model.DeletedAccount], error)
 	QueryAudit(q model.AuditQuery, page, size int) (model.Page[model.AuditRecord], error)
 	QueryAuditBefore(q model.AuditQuery, before uint64, size int) (model.Part[model.AuditRecord], error)
-}
-
-type deletedAccountOut struct {
-	AccountID string    `json:"accountId"`
-	Name      string    `json:"name,omitempty"`
-	DeletedAt time.Time `json:"deletedAt"`
-	DeletedBy string    `json:"deletedBy,omitempty"`
-	Records   int       `json:"records"`
-	KeptUntil time.Time `json:"keptUntil"`
 }
 
 func (s *Server) deletedAccountRoutes() []route {
@@ -48,8 +39,8 @@ func (s *Server) listDeletedAccounts(r *request) error {
 	case r.belowLevelThree():
 		return model.Errorf(model.CodeConflict, "the list of deleted accounts needs all nodes to run this version of belfry: upgrade the others first")
 	}
-	return answerList(r, l, func(d model.DeletedAccount) deletedAccountOut {
-		return deletedAccountOut{AccountID: d.ID, Name: d.Name, DeletedAt: d.DeletedAt, DeletedBy: d.DeletedBy, Records: d.Records, KeptUntil: d.CreatedAt.Add(s.o.DeletedAuditAge)}
+	return answerList(r, l, func(d model.DeletedAccount) wire.DeletedAccount {
+		return wire.DeletedAccount{AccountID: d.ID, Name: d.Name, DeletedAt: d.DeletedAt, DeletedBy: d.DeletedBy, Records: d.Records, KeptUntil: d.CreatedAt.Add(s.o.DeletedAuditAge)}
 	}, s.o.DeletedAccounts.ListDeletedAccounts, func(_ OlderLists, before uint64, size int) (model.Part[model.DeletedAccount], error) {
 		return s.o.DeletedAccounts.DeletedAccountsBefore(before, size)
 	})

@@ -104,25 +104,6 @@ type Changes interface {
 	Together(ctx context.Context, by model.Actor, changes []model.ObjectChange, agree func([]model.ObjectOutcome) error, dry bool) ([]model.ObjectOutcome, error)
 }
 
-// NodeStatus is one row of GET /cluster/1/nodes.
-type NodeStatus struct {
-	NodeID       string `json:"nodeId"`
-	APIAddress   string `json:"apiAddress"`
-	PeerAddress  string `json:"peerAddress"`
-	Role         string `json:"role"` // LEADER or FOLLOWER
-	Voter        bool   `json:"voter"`
-	Live         bool   `json:"live"`
-	Draining     bool   `json:"draining"`
-	AppliedIndex uint64 `json:"appliedIndex"`
-}
-
-// PartitionStatus is one row of GET /cluster/1/partitions.
-type PartitionStatus struct {
-	Partition int    `json:"partition"`
-	Owner     string `json:"owner"`
-	Epoch     uint64 `json:"epoch"`
-}
-
 // Events is the event plane as the API sees it.
 type Events interface {
 	// Publish takes all events or none. Receipts are in the order of es; they

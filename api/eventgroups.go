@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -17,22 +18,6 @@ type EventGroups interface {
 	// Errors: CodeInvalid, CodeConflict for a lower number or while a node runs an older
 	// version, CodeUnavailable, CodeUnknownOutcome.
 	SetEventGroups(ctx context.Context, by model.Actor, count int) error
-}
-
-// EventGroup is one row of GET /cluster/1/event-groups.
-type EventGroup struct {
-	Group  string `json:"group"`
-	Leader string `json:"leader,omitempty"`
-	// Changing: it has not switched to the current number of groups yet.
-	Changing    bool `json:"changing"`
-	Pending     int  `json:"pending"`
-	DeadLetters int  `json:"deadLetters"`
-}
-
-type eventGroupsOut struct {
-	Count    int          `json:"count"`
-	MaxCount int          `json:"maxCount"`
-	Groups   []EventGroup `json:"groups"`
 }
 
 type eventGroupsIn struct {
@@ -61,7 +46,7 @@ func (s *Server) listEventGroups(r *request) error {
 	if err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, eventGroupsOut{len(groups), model.MaxEventGroups, groups})
+	return r.json(http.StatusOK, wire.EventGroups{len(groups), model.MaxEventGroups, groups})
 }
 
 func (s *Server) setEventGroups(r *request) error {

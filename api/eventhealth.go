@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -22,14 +23,6 @@ type EventHealth interface {
 	Health(account string, limit int) (event.Health, error)
 	// Refused notes a post with events of the account that was answered with 429 or 503.
 	Refused(account, code, reason string)
-}
-
-type eventHealthOut struct {
-	event.Health
-	// They are here, and not only in their list, because that has a low rate limit,
-	// which a page that stays open would use up.
-	ExpiredCertificates  int `json:"expiredCertificates,omitempty"`
-	ExpiringCertificates int `json:"expiringCertificates,omitempty"`
 }
 
 func (s *Server) eventHealthRoutes() []route {
@@ -59,7 +52,7 @@ func (s *Server) showEventHealth(r *request) error {
 		return err
 	}
 	h.Webhooks, h.Refusals, h.Unreachable = listOf(h.Webhooks), listOf(h.Refusals), listOf(h.Unreachable)
-	out := eventHealthOut{Health: h}
+	out := wire.EventHealth{Health: h}
 	if model.ScopeSubscriptionsRead.Allows(r.caller.scopes) {
 		if out.ExpiredCertificates, out.ExpiringCertificates, err = s.endingCertificates(account); err != nil {
 			return err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -81,7 +82,7 @@ func (s *Server) publishEvents(r *request) error {
 	if in.single && len(receipts) == 1 && receipts[0].Conflict {
 		return in.publishError(&model.Error{Code: model.CodeConflict, Field: "/0/eventId", Message: "was used before for an event with another content"})
 	}
-	return r.json(http.StatusAccepted, receiptsOut{Events: listOf(receipts)})
+	return r.json(http.StatusAccepted, wire.Receipts{Events: listOf(receipts)})
 }
 
 // submission reads the body in the form that the headers tell.

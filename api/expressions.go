@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/event"
 	catalogue "example.com/belfry/dispatch/event/sample"
 	"example.com/belfry/dispatch/expr"
@@ -84,23 +85,13 @@ func checkedExpression[X interface{ Check() error }](r *request, source string, 
 	return source
 }
 
-type evaluateIn struct {
-	Filter    string `json:"filter"`
-	Transform string `json:"transform"`
-
-	EventID   string `json:"eventId"`
-	Channel   string `json:"channel"`
-	Event     string `json:"event"`
-	ProfileID string `json:"profileId"`
-}
-
 // evaluate tries a filter and a transform on recent events. It stores and sends nothing.
 func (s *Server) evaluate(r *request) error {
 	if err := r.noQuery(); err != nil {
 		return err
 	}
 	account := r.caller.account
-	var in evaluateIn
+	var in wire.Expressions
 	if err := r.decode(&in); err != nil {
 		return err
 	}
@@ -131,7 +122,7 @@ func (s *Server) evaluate(r *request) error {
 }
 
 // recentEvents are the newest that fit or, for a channel without any, a sample.
-func (s *Server) recentEvents(r *request, account string, in evaluateIn) ([]event.Record, error) {
+func (s *Server) recentEvents(r *request, account string, in wire.Expressions) ([]event.Record, error) {
 	archive, err := s.archive()
 	if err != nil {
 		return nil, err

@@ -4,11 +4,12 @@ import (
 	"net/http"
 	"time"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
-func (s *Server) keys() credentialKind[model.Key, keyOut] {
-	return credentialKind[model.Key, keyOut]{
+func (s *Server) keys() credentialKind[model.Key, wire.Key] {
+	return credentialKind[model.Key, wire.Key]{
 		path: "keys", param: "keyId", missing: "there is no such key", account: func(k model.Key) string { return k.Account },
 		read: s.o.Reader.Key, page: s.o.Reader.ListKeys, older: OlderLists.KeysBefore, sorted: SortedLists.SortedKeys, remove: s.o.Writer.DeleteKey, wire: keyWire,
 	}
@@ -46,7 +47,7 @@ func (s *Server) createKey(r *request) error {
 	if k, err = s.o.Writer.CreateKey(ctx, r.caller.actor, k); err != nil {
 		return named(err, "keyId")
 	}
-	return s.keys().created(r, account, k.ID, keyCreatedOut{keyOut: keyWire(k), Key: secret})
+	return s.keys().created(r, account, k.ID, keyCreatedOut{Key: keyWire(k), Plaintext: secret})
 }
 
 // checkRequestRate takes 0 for the node's default.

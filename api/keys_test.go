@@ -35,17 +35,17 @@ func TestKey_life(t *testing.T) {
 		t.Fatalf("%d %v\n%s", res.Code, err, res.Body)
 	}
 	url := acmeKeys + "/" + made.KeyID
-	if id, _ := HashKey(made.Key); id != made.KeyID || !keyForm.MatchString(made.Key) || res.Header().Get("Location") != url {
-		t.Errorf("key %s of id %s at %s", made.Key, made.KeyID, res.Header().Get("Location"))
+	if id, _ := HashKey(made.Plaintext); id != made.KeyID || !keyForm.MatchString(made.Plaintext) || res.Header().Get("Location") != url {
+		t.Errorf("key %s of id %s at %s", made.Plaintext, made.KeyID, res.Header().Get("Location"))
 	}
 	want := `{"keyId":"` + made.KeyID + `","accountId":"acme","name":"Billing","scopes":["subscriptions:manage","events:write"],"expiresAt":"2026-11-23T12:00:00Z",` +
 		`"cidrs":["192.0.2.0/24","2001:db8::1/128"],"disabled":false,"createdAt":"2026-11-23T10:00:00Z","updatedAt":"2026-11-23T10:00:00Z"}`
 	if got := h.must(t, "GET", url, keyFull, "", 200); got != want {
 		t.Errorf("shown: %s\nwant %s", got, want)
 	}
-	h.must(t, "GET", profiles, made.Key, "", 200)
+	h.must(t, "GET", profiles, made.Plaintext, "", 200)
 
-	_, secret, _ := strings.Cut(strings.TrimPrefix(made.Key, keyPrefix), "_")
+	_, secret, _ := strings.Cut(strings.TrimPrefix(made.Plaintext, keyPrefix), "_")
 	row, err := h.config.Key(made.KeyID)
 	if err != nil {
 		t.Fatal(err)
@@ -76,16 +76,16 @@ func TestKey_life(t *testing.T) {
 		{`{}`, 200},
 	} {
 		h.must(t, "PUT", url, keyFull, step.body, 200)
-		if res := h.do(t, scenario{method: "GET", url: profiles, key: made.Key}); res.Code != step.status {
+		if res := h.do(t, scenario{method: "GET", url: profiles, key: made.Plaintext}); res.Code != step.status {
 			t.Errorf("after %s: %d, want %d", step.body, res.Code, step.status)
 		}
 	}
 	h.advance(3 * time.Hour) // past the time that was cleared
-	h.must(t, "GET", profiles, made.Key, "", 200)
+	h.must(t, "GET", profiles, made.Plaintext, "", 200)
 	h.must(t, "PUT", url, keyFull, `{"expiresAt":"2026-11-23T13:00:00.001Z"}`, 200)
-	h.must(t, "GET", profiles, made.Key, "", 200)
+	h.must(t, "GET", profiles, made.Plaintext, "", 200)
 	h.advance(time.Millisecond)
-	h.must(t, "GET", profiles, made.Key, "", 401)
+	h.must(t, "GET", profiles, made.Plaintext, "", 401)
 	h.must(t, "DELETE", url, keyFull, "", 204)
 	for _, method := range []string{"GET", "PUT", "DELETE"} {
 		h.must(t, method, url, keyFull, `{}`, 404)
@@ -132,7 +132,7 @@ func TestKey_expiry(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
 	made := h.createKey(t, `{"scopes":[]}`)
-	if made.ExpiresAt != nil {
+	if !made.ExpiresAt.IsZero() {
 		t.Errorf("without an end it ends %v", made.ExpiresAt)
 	}
 	scenario{method: "POST", url: acmeKeys, key: keyFull, body: `{"scopes":[],"expiresAt":null}`, offSpec: true, status: 201, hasNot: []string{"expiresAt"}}.on(t, h)

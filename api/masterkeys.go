@@ -22,38 +22,6 @@ type MasterKeys interface {
 	RotateMasterKey(ctx context.Context, by model.Actor) error
 }
 
-type (
-	// MasterKeyStatus is the answer of GET /cluster/1/master-keys. Nodes are in the
-	// order of their ids, Accounts in that of the numbers.
-	MasterKeyStatus struct {
-		// InUse is the number of the key that wraps the data keys of new accounts.
-		InUse       uint32           `json:"inUse"`
-		Nodes       []NodeMasterKeys `json:"nodes"`
-		Unreachable []string         `json:"unreachableNodes"`
-		// Accounts are all accounts by the key that wraps their data keys.
-		Accounts []MasterKeyUse `json:"accounts"`
-		// Damaged are accounts, up to 20, whose data key cannot be opened.
-		Damaged []string `json:"damagedAccounts"`
-	}
-	// NodeMasterKeys are the master keys of one node.
-	NodeMasterKeys struct {
-		NodeID string      `json:"nodeId"`
-		Keys   []MasterKey `json:"keys"`
-		// Problem is why the node does not use its file as it is now.
-		Problem string `json:"problem,omitempty"`
-	}
-	// MasterKey names a key. Two keys of one number are the same when Check is.
-	MasterKey struct {
-		Number uint32 `json:"number"`
-		Check  string `json:"check"`
-	}
-	// MasterKeyUse is how many accounts need a key.
-	MasterKeyUse struct {
-		Number   uint32 `json:"number"`
-		Accounts int    `json:"accounts"`
-	}
-)
-
 func (s *Server) masterKeyRoutes() []route {
 	const admin = model.ScopeAdminCluster
 	return []route{

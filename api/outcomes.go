@@ -10,17 +10,18 @@ import (
 	"reflect"
 	"strings"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
 // outcomesWire says what changes, with the names of the API.
-func outcomesWire(list []model.ObjectOutcome) []objectChangeOut {
-	out := make([]objectChangeOut, 0, len(list))
+func outcomesWire(list []model.ObjectOutcome) []wire.ConfigurationChange {
+	out := make([]wire.ConfigurationChange, 0, len(list))
 	for _, o := range list {
 		kind := map[model.Entity]string{
 			model.EntitySubscription: kindSubscriptions, model.EntityProfile: kindProfiles, model.EntitySecurity: kindSecurity, model.EntityCertificate: kindCertificates,
 		}[o.Entity]
-		c := objectChangeOut{Action: "update", Kind: kind, Channel: o.Channel, ID: o.ID}
+		c := wire.ConfigurationChange{Action: "update", Kind: kind, Channel: o.Channel, ID: o.ID}
 		switch {
 		case o.Before == nil:
 			c.Action = "create"
@@ -29,34 +30,36 @@ func outcomesWire(list []model.ObjectOutcome) []objectChangeOut {
 		default:
 			c.Members = membersChanged(o.Before, o.After)
 		}
-		if v, ok := o.Before.(versioned); ok {
-			c.version = v.Version()
-		}
 		out = append(out, c)
 	}
 	return out
 }
 
-// fingerprint is the same for the same changes of the same versions.
-func fingerprint(changes []objectChangeOut) uint64 {
+// fingerprint is the same for the same changes of the same versions. Dropped deliveries
+// are no part of it: they come and go.
+func fingerprint(list []model.ObjectOutcome) uint64 {
 	h := sha256.New()
-	for _, c := range changes {
+	for i, c := range outcomesWire(list) {
+		var version uint64
+		if v, ok := list[i].Before.(versioned); ok {
+			version = v.Version()
+		}
 		b, _ := json.Marshal(c) // strings, numbers and lists of them: cannot fail
-		fmt.Fprintf(h, "%d %d %s", c.version, len(b), b)
+		fmt.Fprintf(h, "%d %d %s", version, len(b), b)
 	}
 	return binary.BigEndian.Uint64(h.Sum(nil))
 }
 
-func membersChanged(before, after any) []memberChangeOut {
+func membersChanged(before, after any) []wire.MemberChange {
 	old, now := flatWire(before), flatWire(after)
-	var out []memberChangeOut
+	var out []wire.MemberChange
 	for _, name := range sortedMembers(old, now) {
-		m := memberChangeOut{Member: name, Before: old[name], After: now[name]}
-		if reflect.DeepEqual(m.Before, m.After) {
+		if reflect.DeepEqual(old[name], now[name]) {
 			continue
 		}
+		m := wire.MemberChange{Member: name, Before: rawJSON(old[name]), After: rawJSON(now[name])}
 		if header, ok := strings.CutPrefix(name, "headers."); ok && model.SecretHeader(header) {
-			m = memberChangeOut{Member: name, Secret: true}
+			m = wire.MemberChange{Member: name, Secret: true}
 		}
 		out = append(out, m)
 	}
@@ -76,25 +79,34 @@ func membersChanged(before, after any) []memberChangeOut {
 	maps.Copy(all, secrets(a))
 	for _, name := range sortedMembers(all, nil) {
 		if f, _ := all[name].(model.SecretField); !bytes.Equal(a.Secrets[f], b.Secrets[f]) {
-			out = append(out, memberChangeOut{Member: name, Secret: true})
+			out = append(out, wire.MemberChange{Member: name, Secret: true})
 		}
 	}
 	return out
 }
 
+// rawJSON encodes a value of flatWire; nil stays nil.
+func rawJSON(value any) json.RawMessage {
+	if value == nil {
+		return nil
+	}
+	b, _ := json.Marshal(value) // it came from JSON
+	return b
+}
+
 // flatWire gives the members of an object by their paths; lists are values. Secrets are
 // not among them.
 func flatWire(of any) map[string]any {
-	var wire any
+	var shown any
 	switch x := of.(type) {
 	case model.Subscription:
-		wire = subscriptionWith(x, "")
+		shown = subscriptionWith(x, "")
 	case model.Profile:
-		wire = profileWire(x)
+		shown = profileWire(x)
 	case model.Security:
-		wire = securityWire(x, func(model.SecretField) string { return "" })
+		shown = securityWire(x, func(model.SecretField) string { return "" })
 	}
-	b, _ := json.Marshal(wire) // as in every answer
+	b, _ := json.Marshal(shown) // as in every answer
 	var tree map[string]any
 	_ = json.Unmarshal(b, &tree)
 	flat := map[string]any{}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -56,13 +57,6 @@ type (
 	}
 	portalSessionIn struct {
 		Token model.Secret `json:"token" api:"required"`
-	}
-	// portalOut is what a session knows of the link that opened it.
-	portalOut struct {
-		LinkID      string `json:"linkId"`
-		AccountName string `json:"accountName,omitempty"`
-		ProfileID   string `json:"profileId,omitempty"`
-		ReturnURL   string `json:"returnUrl,omitempty"`
 	}
 )
 
@@ -228,6 +222,6 @@ func (a *authenticator) byPortal(ctx context.Context, id string, cl *claims) (ca
 	}
 	return caller{
 		account: l.Account, actor: model.Actor{Name: cl.Subject}, scopes: l.Scopes, claims: cl, rate: rate,
-		portal: &portalOut{LinkID: id, AccountName: acct.Name, ProfileID: l.ProfileID, ReturnURL: l.ReturnURL},
+		portal: wire.PortalSession{LinkID: id, AccountName: acct.Name, ProfileID: l.ProfileID, ReturnURL: l.ReturnURL},
 	}, nil
 }

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -72,25 +73,6 @@ type (
 	renewalIn struct {
 		NewCertificateID string `json:"newCertificateId" api:"required"`
 	}
-
-	renewalTestOut struct {
-		Result string              `json:"result"`
-		Tests  []renewalConnection `json:"tests"`
-	}
-
-	// renewalConnection is one test, which stands for all profiles that connect in the same way.
-	renewalConnection struct {
-		WebhookURL  string   `json:"webhookUrl"`
-		ProfileIDs  []string `json:"profileIds"`
-		Result      string   `json:"result"`
-		FailReasons []string `json:"failReasons"`
-		Hint        string   `json:"hint,omitempty"`
-	}
-
-	renewalOut struct {
-		ProfileIDs []string `json:"profileIds"`
-		Remaining  int      `json:"remaining"`
-	}
 )
 
 // read gives the renewal that a request names.
@@ -136,10 +118,10 @@ func (x renewer) test(r *request) error {
 		return err
 	}
 	defer leave()
-	out := renewalTestOut{Result: resultSuccess, Tests: connectionsOf(plan)}
+	out := wire.RenewalTest{Result: resultSuccess, Tests: connectionsOf(plan)}
 	x.tryAll(ctx, plan.New, out.Tests[:min(len(out.Tests), maxRenewalTests)])
 	worstFirst := []string{resultFail, resultUntested, resultSuccess}
-	slices.SortStableFunc(out.Tests, func(a, b renewalConnection) int {
+	slices.SortStableFunc(out.Tests, func(a, b wire.RenewalConnection) int {
 		return slices.Index(worstFirst, a.Result) - slices.Index(worstFirst, b.Result)
 	})
 	if len(out.Tests) > 0 {
@@ -150,15 +132,15 @@ func (x renewer) test(r *request) error {
 }
 
 // connectionsOf groups the profiles that deliver by how they connect.
-func connectionsOf(plan model.Renewal) []renewalConnection {
-	out, at := []renewalConnection{}, map[[sha256.Size]byte]int{}
+func connectionsOf(plan model.Renewal) []wire.RenewalConnection {
+	out, at := []wire.RenewalConnection{}, map[[sha256.Size]byte]int{}
 	for _, p := range plan.Profiles {
 		if p.URL == "" {
 			continue
 		}
 		if _, ok := at[p.Connection]; !ok {
 			at[p.Connection] = len(out)
-			out = append(out, renewalConnection{
+			out = append(out, wire.RenewalConnection{
 				WebhookURL: p.URL, Result: resultUntested, FailReasons: []string{"the limit of time or of tests for one renewal was reached"},
 				Hint: "Test the certificate with this URL by itself.",
 			})
@@ -170,10 +152,10 @@ func connectionsOf(plan model.Renewal) []renewalConnection {
 }
 
 // tryAll gives each connection its result, as far as the time allows.
-func (x renewer) tryAll(ctx context.Context, c model.Certificate, all []renewalConnection) {
+func (x renewer) tryAll(ctx context.Context, c model.Certificate, all []wire.RenewalConnection) {
 	ctx, cancel := context.WithTimeout(ctx, renewalTestTime)
 	defer cancel()
-	next := make(chan *renewalConnection, len(all))
+	next := make(chan *wire.RenewalConnection, len(all))
 	for i := range all {
 		next <- &all[i]
 	}
@@ -192,7 +174,7 @@ func (x renewer) tryAll(ctx context.Context, c model.Certificate, all []renewalC
 }
 
 // connect tests c, at the webhook and the token endpoint, with the settings of the first profile of t.
-func (x renewer) connect(ctx context.Context, c model.Certificate, t *renewalConnection) (ConnectionTest, error) {
+func (x renewer) connect(ctx context.Context, c model.Certificate, t *wire.RenewalConnection) (ConnectionTest, error) {
 	tester, ok := x.o.Tester.(ProfileTester)
 	if !ok {
 		return x.o.Tester.TestConnection(ctx, c.Account, c.ID, t.WebhookURL)
@@ -211,7 +193,7 @@ func (x renewer) connect(ctx context.Context, c model.Certificate, t *renewalCon
 	return res, err
 }
 
-func (x renewer) try(ctx context.Context, c model.Certificate, t *renewalConnection) {
+func (x renewer) try(ctx context.Context, c model.Certificate, t *wire.RenewalConnection) {
 	res, err := x.connect(ctx, c, t)
 	switch {
 	case model.CodeOf(err) == model.CodeNotFound:
@@ -277,7 +259,7 @@ func (x renewer) moved(r *request, plan model.Renewal) error {
 	if err != nil {
 		return err
 	}
-	out := renewalOut{ProfileIDs: []string{}, Remaining: left.Total}
+	out := wire.MovedProfiles{ProfileIDs: []string{}, Remaining: left.Total}
 	for _, p := range plan.Profiles {
 		out.ProfileIDs = append(out.ProfileIDs, p.ID)
 		if p.URL != "" {

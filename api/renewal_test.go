@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -167,7 +168,7 @@ func TestRenewal_refused(t *testing.T) {
 
 func renewalResults(t *testing.T, h *harness) map[string]int {
 	t.Helper()
-	var out renewalTestOut
+	var out wire.RenewalTest
 	if err := json.Unmarshal([]byte(h.must(t, "POST", renewalOfOne+"-test", keyManage, toFree, 200)), &out); err != nil {
 		t.Error(err)
 	}

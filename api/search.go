@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -48,18 +49,10 @@ func (s *Server) searchRoutes() []route {
 
 type (
 	resultsOut struct {
-		Objects     []objectFound `json:"objects"`
-		Events      []eventFound  `json:"events"`
-		More        []string      `json:"more,omitempty"`
-		Unreachable []string      `json:"unreachableNodes,omitempty"`
-	}
-	objectFound struct {
-		Kind      string `json:"kind"`
-		AccountID string `json:"accountId,omitempty"`
-		ID        string `json:"id"`
-		Channel   string `json:"channel,omitempty"`
-		Name      string `json:"name,omitempty"`
-		URL       string `json:"url,omitempty"`
+		Objects     []wire.FoundObject `json:"objects"`
+		Events      []eventFound       `json:"events"`
+		More        []string           `json:"more,omitempty"`
+		Unreachable []string           `json:"unreachableNodes,omitempty"`
 	}
 	eventFound struct {
 		AccountID string       `json:"accountId"`
@@ -84,7 +77,7 @@ func (s *Server) searchEverything(r *request) error {
 	}
 	p := r.strictQuery()
 	p.knows("limit")
-	q := searching{r: r, text: strings.TrimSpace(p.text("q")), out: resultsOut{Objects: []objectFound{}, Events: []eventFound{}}}
+	q := searching{r: r, text: strings.TrimSpace(p.text("q")), out: resultsOut{Objects: []wire.FoundObject{}, Events: []eventFound{}}}
 	if q.text == "" && p.v.Empty() {
 		p.v.Add("q", "is required: an id, a name, a phone number or a URL")
 	}
@@ -120,7 +113,7 @@ func (q *searching) add(kind string, found ...model.FoundObject) {
 		found, q.out.More = found[:q.limit], append(q.out.More, kind)
 	}
 	for _, o := range found {
-		q.out.Objects = append(q.out.Objects, objectFound{Kind: kind, AccountID: o.Account, ID: o.ID, Channel: o.Channel, Name: o.Name, URL: o.URL})
+		q.out.Objects = append(q.out.Objects, wire.FoundObject{Kind: kind, AccountID: o.Account, ID: o.ID, Channel: o.Channel, Name: o.Name, URL: o.URL})
 	}
 }
 

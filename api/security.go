@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -366,7 +367,7 @@ func secretPath(f model.SecretField) string {
 	return string(f)
 }
 
-func maskedSecurity(sec model.Security) securityOut {
+func maskedSecurity(sec model.Security) wire.Security {
 	return securityWire(sec, func(f model.SecretField) string {
 		if _, ok := sec.Secrets[f]; ok {
 			return model.SecretMask
@@ -376,8 +377,8 @@ func maskedSecurity(sec model.Security) securityOut {
 }
 
 // securityWire shows a setting with the secrets that show gives.
-func securityWire(sec model.Security, show func(model.SecretField) string) securityOut {
-	c := credentialsOut{
+func securityWire(sec model.Security, show func(model.SecretField) string) wire.Security {
+	c := wire.Credentials{
 		Username: sec.Username, Algorithm: string(sec.Algorithm), HeaderName: sec.HeaderName, Encoding: sec.Encoding,
 		TokenURL: sec.TokenURL, GrantType: sec.GrantType, ClientID: sec.ClientID, Scope: sec.Scope, Resource: sec.Resource,
 		Audience: sec.Audience, Parameters: sec.Parameters, ClientAuthMethod: sec.ClientAuthMethod,
@@ -386,7 +387,7 @@ func securityWire(sec model.Security, show func(model.SecretField) string) secur
 	}
 	if _, ok := sec.Secrets[model.FieldPreviousSecretKey]; ok { // a date that is stored without a previous key says nothing
 		until := sec.PreviousUntil.UTC()
-		c.PreviousUntil = &until
+		c.PreviousSecretKeyValidUntil = &until
 	}
 	for f := range sec.Secrets {
 		if name, ok := f.HeaderName(); ok {
@@ -396,5 +397,5 @@ func securityWire(sec model.Security, show func(model.SecretField) string) secur
 			c.Headers[name] = show(f)
 		}
 	}
-	return securityOut{AuthID: sec.ID, Type: string(sec.Type), Hosts: sec.Hosts, Credentials: c}
+	return wire.Security{AuthID: sec.ID, Type: string(sec.Type), Hosts: sec.Hosts, Credentials: &c}
 }

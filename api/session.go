@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -93,7 +94,7 @@ func (s *Server) renewSession(r *request) error {
 	switch {
 	case cl == nil:
 		return model.Errorf(model.CodeInvalid, "only tokens can be renewed: send one as Authorization: IBSSO <token> or Bearer <token>")
-	case r.caller.portal != nil:
+	case r.caller.portal.LinkID != "":
 		return model.Errorf(model.CodeInvalid, "a portal session cannot be renewed: open a new portal link")
 	case cl.SignedIn == 0:
 		return model.Errorf(model.CodeInvalid, "this token was issued by an earlier version and cannot be renewed: sign in again when it expires")
@@ -145,7 +146,7 @@ func (s *Server) showSession(r *request) error {
 		return err
 	}
 	c := r.caller
-	out := callerOut{AccountID: c.account, KeyID: c.keyID, Username: c.username, Scopes: listOf(c.scopes), Portal: c.portal}
+	out := wire.Caller{AccountID: c.account, KeyID: c.keyID, Username: c.username, Scopes: listOf(c.scopes), Portal: c.portal}
 	if c.switchedFrom != "" {
 		a, err := s.o.Reader.Account(c.account)
 		if err != nil {
@@ -154,9 +155,7 @@ func (s *Server) showSession(r *request) error {
 		out.OwnAccountID, out.AccountName = c.switchedFrom, a.Name
 	}
 	if c.claims != nil {
-		at := time.Unix(c.claims.Expires, 0).UTC()
-		end := s.sessionEnd(c.claims)
-		out.TokenExpiresAt, out.SessionEndsAt = &at, &end
+		out.TokenExpiresAt, out.SessionEndsAt = time.Unix(c.claims.Expires, 0).UTC(), s.sessionEnd(c.claims)
 	}
 	return r.json(http.StatusOK, out)
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -263,7 +264,7 @@ func TestSession_renewalAndEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	who := h.withBody(t, "IBSSO "+second.Token)
-	if who.SessionEndsAt == nil || !who.SessionEndsAt.Equal(second.SessionEndsAt) || !who.TokenExpiresAt.Equal(second.TokenExpiresAt) {
+	if who.SessionEndsAt.IsZero() || !who.SessionEndsAt.Equal(second.SessionEndsAt) || !who.TokenExpiresAt.Equal(second.TokenExpiresAt) {
 		t.Errorf("the session shows %+v, the renewal %+v", who, second)
 	}
 	scenario{method: "DELETE", url: sessionPath, header: map[string]string{"Authorization": first}, status: 204}.on(t, h)
@@ -280,13 +281,13 @@ func TestSession_renewalAndEnd(t *testing.T) {
 	old := h.tokens.seal(claims{ID: "old", Kind: tokenSession, Subject: "user:ana", Generation: cl.Generation, Expires: cl.Expires})
 	h.with(t, "IBSSO "+old, 200)
 	scenario{method: "POST", url: sessionPath + "/renewal", header: map[string]string{"Authorization": "IBSSO " + old}, status: 400, has: []string{"earlier version"}}.on(t, h)
-	if who := h.withBody(t, "IBSSO "+old); !who.SessionEndsAt.Equal(*who.TokenExpiresAt) {
+	if who := h.withBody(t, "IBSSO "+old); !who.SessionEndsAt.Equal(who.TokenExpiresAt) {
 		t.Errorf("it could be renewed: %+v", who)
 	}
 }
 
 // withBody asks who the credentials are.
-func (h *harness) withBody(t *testing.T, authorization string) (out callerOut) {
+func (h *harness) withBody(t *testing.T, authorization string) (out wire.Caller) {
 	t.Helper()
 	body := scenario{method: "GET", url: sessionPath, header: map[string]string{"Authorization": authorization}, status: 200}.on(t, h)
 	if err := json.Unmarshal([]byte(body), &out); err != nil {

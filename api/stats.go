@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -67,18 +68,9 @@ func (p *queryReader) statsChoice() statsChoice {
 	return c
 }
 
-// statsWire are the figures as they are sent.
-type statsWire struct {
-	event.Stats
-	// ProfilesFound counts the profiles that were asked for, ProfilesTotal all
-	// that have figures.
-	ProfilesFound int `json:"profilesFound"`
-	ProfilesTotal int `json:"profilesTotal"`
-}
-
 // of takes what was chosen; what came is not changed.
-func (c statsChoice) of(st event.Stats) statsWire {
-	w := statsWire{Stats: st, ProfilesTotal: len(st.Profiles)}
+func (c statsChoice) of(st event.Stats) wire.Stats {
+	w := wire.Stats{Stats: st, ProfilesTotal: len(st.Profiles)}
 	w.Total = profileStatsWire(st.Total)
 	w.Profiles = []event.ProfileStats{}
 	for _, p := range st.Profiles {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
 )
@@ -82,13 +83,13 @@ func (s *Server) listAllSubscriptions(r *request) error {
 	})
 }
 
-func listedSubscriptions[W any](r *request, l listing, channel string, f model.SubscriptionFilter, wire func(model.Subscription) W) error {
+func listedSubscriptions[W any](r *request, l listing, channel string, f model.SubscriptionFilter, toWire func(model.Subscription) W) error {
 	if r.sorts() {
-		return answerSorted(r, l, wire, func(lists SortedLists, o model.Order) (model.Page[model.Subscription], error) {
+		return answerSorted(r, l, toWire, func(lists SortedLists, o model.Order) (model.Page[model.Subscription], error) {
 			return lists.SortedSubscriptions(r.caller.account, channel, f, o)
 		}, model.SortChannel, model.SortURL, model.SortHealth, model.SortLastDelivery)
 	}
-	return answerList(r, l, wire, func(page, size int) (model.Page[model.Subscription], error) {
+	return answerList(r, l, toWire, func(page, size int) (model.Page[model.Subscription], error) {
 		return r.s.o.Reader.ListSubscriptions(r.caller.account, channel, f, page, size)
 	}, func(o OlderLists, before uint64, size int) (model.Part[model.Subscription], error) {
 		return o.SubscriptionsBefore(r.caller.account, channel, f, before, size)
@@ -133,14 +134,14 @@ func (s *Server) subscriptionWire(sub model.Subscription) subscriptionOut {
 func subscriptionWith(sub model.Subscription, authID string) subscriptionOut {
 	out := subscriptionOut{
 		SubscriptionID: sub.ID, Name: sub.Name, Profile: profileRef(sub.ProfileID, authID),
-		Events: make([]eventWire, len(sub.Events)), Criteria: make([]criterionWire, len(sub.Criteria)),
+		Events: make([]eventWire, len(sub.Events)), Criteria: make([]wire.Criterion, len(sub.Criteria)),
 		Resources: listOf(sub.Resources), Users: listOf(sub.Users), Filter: sub.Filter,
 	}
 	for i, e := range sub.Events {
 		out.Events[i] = eventWire{event: e.Event, format: e.Format}
 	}
 	for i, c := range sub.Criteria {
-		out.Criteria[i] = criterionWire(c)
+		out.Criteria[i] = wire.Criterion(c)
 	}
 	return out
 }

@@ -5,14 +5,15 @@ import (
 	"net/http"
 	"strings"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
 // Limits of new passwords, in characters.
 const minPasswordLength, maxPasswordLength = 12, 128
 
-func (s *Server) users() credentialKind[model.User, userOut] {
-	return credentialKind[model.User, userOut]{
+func (s *Server) users() credentialKind[model.User, wire.User] {
+	return credentialKind[model.User, wire.User]{
 		path: "users", param: "username", missing: "there is no such user", account: func(u model.User) string { return u.Account },
 		read: s.o.Reader.User, page: s.o.Reader.ListUsers, older: OlderLists.UsersBefore, sorted: SortedLists.SortedUsers, remove: s.o.Writer.DeleteUser, wire: userWire,
 	}

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -47,11 +48,6 @@ func (s *Server) watcher() (Watcher, error) {
 }
 
 type (
-	matchOut struct {
-		Matched   []event.MatchedSubscription   `json:"matched"`
-		Unmatched []event.UnmatchedSubscription `json:"unmatched"`
-		More      bool                          `json:"more"`
-	}
 	testEventIn struct {
 		Channel string `json:"channel" api:"required"`
 		Event   string `json:"event"   api:"required"`
@@ -79,7 +75,7 @@ func (s *Server) matchEvent(r *request) error {
 	if err != nil {
 		return err
 	}
-	out := matchOut{Matched: listOf(rep.Matched), Unmatched: make([]event.UnmatchedSubscription, len(rep.Unmatched)), More: rep.More}
+	out := wire.MatchReport{Matched: listOf(rep.Matched), Unmatched: make([]event.UnmatchedSubscription, len(rep.Unmatched)), More: rep.More}
 	for i, u := range rep.Unmatched {
 		u.Reasons = listOf(u.Reasons)
 		out.Unmatched[i] = u

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -28,16 +29,10 @@ type (
 	subscriptionMembers struct {
 		Name      model.Opt[string] `json:"name"`
 		Events    []eventWire       `json:"events" api:"required"`
-		Criteria  []criterionWire   `json:"criteria"`
+		Criteria  []wire.Criterion  `json:"criteria"`
 		Resources []string          `json:"resources"`
 		Users     []string          `json:"users"`
 		Filter    string            `json:"filter"` // an addition of ours
-	}
-
-	criterionWire struct {
-		ApplicationID        string `json:"applicationId,omitempty"`
-		EntityID             string `json:"entityId,omitempty"`
-		CallsConfigurationID string `json:"callsConfigurationId,omitempty"`
 	}
 
 	profileIn struct {
@@ -141,14 +136,14 @@ type (
 	}
 
 	subscriptionOut struct {
-		SubscriptionID string          `json:"subscriptionId"`
-		Name           string          `json:"name,omitempty"`
-		Profile        idOnlyProfile   `json:"profile"`
-		Events         []eventWire     `json:"events"`
-		Criteria       []criterionWire `json:"criteria"`
-		Resources      []string        `json:"resources"`
-		Users          []string        `json:"users"`
-		Filter         string          `json:"filter,omitempty"` // an addition of ours
+		SubscriptionID string           `json:"subscriptionId"`
+		Name           string           `json:"name,omitempty"`
+		Profile        idOnlyProfile    `json:"profile"`
+		Events         []eventWire      `json:"events"`
+		Criteria       []wire.Criterion `json:"criteria"`
+		Resources      []string         `json:"resources"`
+		Users          []string         `json:"users"`
+		Filter         string           `json:"filter,omitempty"` // an addition of ours
 	}
 
 	// channelSubscriptionOut is a subscription in a list over all channels.
@@ -191,35 +186,6 @@ type (
 	webhookOut struct {
 		NotifyURL   string `json:"notifyUrl"`
 		ContentType string `json:"contentType"`
-	}
-
-	securityOut struct {
-		AuthID      string         `json:"authId"`
-		Type        string         `json:"type"`
-		Hosts       []string       `json:"hosts,omitempty"` // an addition of ours
-		Credentials credentialsOut `json:"credentials"`
-	}
-
-	credentialsOut struct {
-		Username          string            `json:"username,omitempty"`
-		Password          string            `json:"password,omitempty"`
-		SecretKey         string            `json:"secretKey,omitempty"`
-		Algorithm         string            `json:"algorithm,omitempty"`
-		HeaderName        string            `json:"headerName,omitempty"`
-		Encoding          string            `json:"encoding,omitempty"`
-		PreviousSecretKey string            `json:"previousSecretKey,omitempty"`
-		PreviousUntil     *time.Time        `json:"previousSecretKeyValidUntil,omitempty"`
-		TokenURL          string            `json:"tokenUrl,omitempty"`
-		GrantType         string            `json:"grantType,omitempty"`
-		ClientID          string            `json:"clientId,omitempty"`
-		ClientSecret      string            `json:"clientSecret,omitempty"`
-		Scope             string            `json:"scope,omitempty"`
-		Resource          string            `json:"resource,omitempty"`
-		Audience          string            `json:"audience,omitempty"`         // an addition of ours
-		Parameters        map[string]string `json:"parameters,omitempty"`       // an addition of ours
-		ClientAuthMethod  string            `json:"clientAuthMethod,omitempty"` // an addition of ours
-		RefreshToken      string            `json:"refreshToken,omitempty"`
-		Headers           map[string]string `json:"headers,omitempty"`
 	}
 )
 

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"example.com/belfry/dispatch/event"
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -18,17 +18,6 @@ type (
 	}
 	sessionOut struct {
 		Token string `json:"token"`
-	}
-	callerOut struct {
-		AccountID      string        `json:"accountId"`
-		AccountName    string        `json:"accountName,omitempty"`
-		OwnAccountID   string        `json:"ownAccountId,omitempty"`
-		KeyID          string        `json:"keyId,omitempty"`
-		Username       string        `json:"username,omitempty"`
-		Scopes         []model.Scope `json:"scopes"`
-		TokenExpiresAt *time.Time    `json:"tokenExpiresAt,omitempty"`
-		SessionEndsAt  *time.Time    `json:"sessionEndsAt,omitempty"`
-		Portal         *portalOut    `json:"portal,omitempty"`
 	}
 	renewedOut struct {
 		Token          string    `json:"token"`
@@ -51,10 +40,6 @@ type (
 		AccountID string `json:"accountId" api:"required"`
 		Name      string `json:"name"`
 		Disabled  bool   `json:"disabled"`
-	}
-	accountPatchIn struct {
-		Name     model.Opt[string] `json:"name"`
-		Disabled model.Opt[bool]   `json:"disabled"`
 	}
 	accountOut struct {
 		AccountID string    `json:"accountId"`
@@ -80,22 +65,10 @@ type (
 		Disabled    model.Opt[bool]      `json:"disabled"`
 		RequestRate model.Opt[int]       `json:"requestRate"`
 	}
-	keyOut struct {
-		KeyID       string        `json:"keyId"`
-		AccountID   string        `json:"accountId"`
-		Name        string        `json:"name,omitempty"`
-		Scopes      []model.Scope `json:"scopes"`
-		ExpiresAt   *time.Time    `json:"expiresAt,omitempty"`
-		CIDRs       []string      `json:"cidrs"`
-		Disabled    bool          `json:"disabled"`
-		RequestRate int           `json:"requestRate,omitempty"`
-		CreatedAt   time.Time     `json:"createdAt"`
-		UpdatedAt   time.Time     `json:"updatedAt"`
-	}
 	// keyCreatedOut is the only answer that shows a key's secret.
 	keyCreatedOut struct {
-		keyOut
-		Key string `json:"key"`
+		wire.Key
+		Plaintext string `json:"key"`
 	}
 
 	userIn struct {
@@ -109,35 +82,6 @@ type (
 		Scopes   model.Opt[[]string]     `json:"scopes"`
 		Disabled model.Opt[bool]         `json:"disabled"`
 	}
-	userOut struct {
-		Username  string        `json:"username"`
-		AccountID string        `json:"accountId"`
-		Scopes    []model.Scope `json:"scopes"`
-		Disabled  bool          `json:"disabled"`
-		CreatedAt time.Time     `json:"createdAt"`
-		UpdatedAt time.Time     `json:"updatedAt"`
-	}
-
-	auditOut struct {
-		Index     uint64           `json:"index"`
-		At        time.Time        `json:"at"`
-		Actor     string           `json:"actor"`
-		ActorFrom string           `json:"actorFrom,omitempty"`
-		RequestID string           `json:"requestId,omitempty"`
-		Action    string           `json:"action"`
-		Object    string           `json:"object"`
-		Changes   []auditChangeOut `json:"changes,omitempty"`
-		More      bool             `json:"moreChanges,omitempty"`
-
-		AccountDeletedAt time.Time `json:"accountDeletedAt,omitzero"`
-	}
-
-	auditChangeOut struct {
-		Object string `json:"object"`
-		Member string `json:"member"`
-		Before string `json:"before,omitempty"`
-		After  string `json:"after,omitempty"`
-	}
 
 	nodesOut struct {
 		Nodes []NodeStatus `json:"nodes"`
@@ -145,24 +89,16 @@ type (
 	partitionsOut struct {
 		Partitions []PartitionStatus `json:"partitions"`
 	}
-
-	receiptsOut struct {
-		Events []event.Receipt `json:"events"`
-	}
 )
 
 func accountWire(a model.Account) accountOut {
 	return accountOut{AccountID: a.ID, Name: a.Name, Disabled: a.Disabled, CreatedAt: a.CreatedAt, UpdatedAt: a.UpdatedAt}
 }
 
-func keyWire(k model.Key) keyOut {
-	out := keyOut{
+func keyWire(k model.Key) wire.Key {
+	out := wire.Key{
 		KeyID: k.ID, AccountID: k.Account, Name: k.Name, Scopes: scopesWire(k.Scopes), CIDRs: make([]string, 0, len(k.CIDRs)),
-		Disabled: k.Disabled, RequestRate: k.RequestRate, CreatedAt: k.CreatedAt, UpdatedAt: k.UpdatedAt,
-	}
-	if !k.ExpiresAt.IsZero() {
-		at := k.ExpiresAt.UTC()
-		out.ExpiresAt = &at
+		ExpiresAt: k.ExpiresAt.UTC(), Disabled: k.Disabled, RequestRate: k.RequestRate, CreatedAt: k.CreatedAt, UpdatedAt: k.UpdatedAt,
 	}
 	for _, p := range k.CIDRs {
 		out.CIDRs = append(out.CIDRs, p.String())
@@ -170,19 +106,19 @@ func keyWire(k model.Key) keyOut {
 	return out
 }
 
-func userWire(u model.User) userOut {
-	return userOut{
+func userWire(u model.User) wire.User {
+	return wire.User{
 		Username: u.Username, AccountID: u.Account, Scopes: scopesWire(u.Scopes), Disabled: u.Disabled, CreatedAt: u.CreatedAt, UpdatedAt: u.UpdatedAt,
 	}
 }
 
-func auditWire(a model.AuditRecord) auditOut {
-	out := auditOut{Index: a.Index, At: a.At, Actor: a.Actor, ActorFrom: a.ActorFrom, RequestID: a.RequestID, Action: a.Action, Object: a.Object, More: a.ChangesCut, AccountDeletedAt: a.AccountDeletedAt}
+func auditWire(a model.AuditRecord) wire.AuditRecord {
+	out := wire.AuditRecord{Index: a.Index, At: a.At, Actor: a.Actor, ActorFrom: a.ActorFrom, RequestID: a.RequestID, Action: a.Action, Object: a.Object, MoreChanges: a.ChangesCut, AccountDeletedAt: a.AccountDeletedAt}
 	for _, c := range a.Changes {
 		if name, ok := auditMembers[c.Member]; ok {
 			c.Member = name
 		}
-		out.Changes = append(out.Changes, auditChangeOut(c))
+		out.Changes = append(out.Changes, wire.AuditChange(c))
 	}
 	return out
 }

@@ -5,7 +5,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"time"
 )
 
 // Nodes lists the members of the cluster.
@@ -81,97 +80,4 @@ func (c *Client) Digests(ctx context.Context, group, nodeID string) (Digests, er
 const (
 	GroupConfig = "config"
 	GroupEvents = "events"
-)
-
-type (
-	// ClusterHealth is how the nodes are. Unreachable ones did not answer. At is
-	// of the clock that the offsets refer to.
-	ClusterHealth struct {
-		At          time.Time    `json:"at"`
-		Nodes       []NodeHealth `json:"nodes"`
-		Unreachable []string     `json:"unreachableNodes"`
-	}
-	// NodeHealth is what a node says of itself.
-	NodeHealth struct {
-		NodeID        string    `json:"nodeId"`
-		Version       string    `json:"version"`
-		At            time.Time `json:"at"`
-		StartedAt     time.Time `json:"startedAt"`
-		UptimeSeconds float64   `json:"uptimeSeconds"`
-		Ready         bool      `json:"ready"`
-		NotReady      string    `json:"notReady,omitempty"` // why not
-		Warnings      []string  `json:"warnings,omitempty"` // what it cannot do although it is ready
-		Draining      bool      `json:"draining"`
-		Partitions    int       `json:"partitions"`
-		// ClockOffsetMs is how far its clock is ahead of that of the node that
-		// was asked, give or take ClockErrorMs; nil: it is that node.
-		ClockOffsetMs *float64      `json:"clockOffsetMs,omitempty"`
-		ClockErrorMs  *float64      `json:"clockErrorMs,omitempty"`
-		Groups        []GroupHealth `json:"groups"`
-		Disk          DiskHealth    `json:"disk"`
-		// Certificates are those that the node works with; empty: it has none, or is
-		// of an earlier version.
-		Certificates []CertificateHealth `json:"certificates,omitempty"`
-		// Kept is for how long things are kept; empty: the node is of an earlier version.
-		Kept []KeptHealth `json:"kept,omitempty"`
-	}
-	// KeptHealth is for how long something is kept: as configured, and now, which is
-	// less while there is no room for all.
-	KeptHealth struct {
-		What            string  `json:"what"` // eventIds, deadLetters or attempts
-		PromisedSeconds float64 `json:"promisedSeconds"`
-		Seconds         float64 `json:"seconds"`
-	}
-	// CertificateHealth is a certificate that a node shows to others, or the
-	// authority that it depends on.
-	CertificateHealth struct {
-		Use      string    `json:"use"` // peer, peerAuthority or api
-		Subject  string    `json:"subject"`
-		NotAfter time.Time `json:"notAfter"`
-		EndsSoon bool      `json:"endsSoon"`
-		Problem  string    `json:"problem,omitempty"` // why others refuse it
-	}
-	// GroupHealth is one raft group on one node.
-	GroupHealth struct {
-		Group         string `json:"group"`
-		Role          string `json:"role"` // LEADER, FOLLOWER or CANDIDATE
-		Leader        string `json:"leader,omitempty"`
-		Term          uint64 `json:"term"`
-		LastIndex     uint64 `json:"lastIndex"`
-		CommitIndex   uint64 `json:"commitIndex"`
-		AppliedIndex  uint64 `json:"appliedIndex"`
-		SnapshotIndex uint64 `json:"snapshotIndex"`
-		// Lag is nil when the leader did not answer, LeaderContactMs when the
-		// node has heard from none.
-		Lag             *uint64  `json:"lag,omitempty"`
-		LeaderContactMs *float64 `json:"leaderContactMs,omitempty"`
-	}
-	// DiskHealth is the file system of a node's data directory and what of it
-	// the node takes, in bytes.
-	DiskHealth struct {
-		TotalBytes    int64  `json:"totalBytes"`
-		FreeBytes     int64  `json:"freeBytes"`
-		MinFreeBytes  int64  `json:"minFreeBytes"`
-		RaftBytes     int64  `json:"raftBytes"`
-		ConfigBytes   int64  `json:"configBytes"`
-		OutboxBytes   int64  `json:"outboxBytes"`
-		AttemptsBytes int64  `json:"attemptsBytes"`
-		OtherBytes    int64  `json:"otherBytes"`
-		Error         string `json:"error,omitempty"`
-	}
-
-	// Digests are those of the nodes; unreachable ones did not answer.
-	Digests struct {
-		Digests     []Digest `json:"digests"`
-		Unreachable []string `json:"unreachableNodes"`
-	}
-	// Digest is that of a node's state after the command at Index: equal on all
-	// nodes at an equal index. Error is why there is none.
-	Digest struct {
-		NodeID string `json:"nodeId"`
-		Group  string `json:"group"`
-		Index  uint64 `json:"index"`
-		SHA256 string `json:"sha256,omitempty"`
-		Error  string `json:"error,omitempty"`
-	}
 )

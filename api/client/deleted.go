@@ -3,23 +3,11 @@ package client
 import (
 	"context"
 	"io"
-	"time"
 
 	"example.com/belfry/fsm/model"
 )
 
 const deletedAccountsPath = "/accounts/1/deleted-accounts"
-
-// DeletedAccount is an account that was deleted and whose audit log is still kept.
-type DeletedAccount struct {
-	AccountID string    `json:"accountId"`
-	Name      string    `json:"name,omitempty"`
-	DeletedAt time.Time `json:"deletedAt"`
-	DeletedBy string    `json:"deletedBy,omitempty"`
-	// Records is how many its audit log has, and KeptUntil when they are removed.
-	Records   int       `json:"records"`
-	KeptUntil time.Time `json:"keptUntil"`
-}
 
 // DeletedAccounts lists the deleted accounts whose audit logs are kept. It needs the scope
 // admin:accounts.

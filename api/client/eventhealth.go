@@ -4,18 +4,7 @@ import (
 	"context"
 	"net/url"
 	"strconv"
-
-	"example.com/belfry/dispatch/event"
 )
-
-// EventHealth is what needs attention.
-type EventHealth struct {
-	event.Health
-	// ExpiredCertificates and ExpiringCertificates (within 30 days) count the client
-	// certificates of the caller's account, for callers with subscriptions:read.
-	ExpiredCertificates  int `json:"expiredCertificates,omitempty"`
-	ExpiringCertificates int `json:"expiringCertificates,omitempty"`
-}
 
 // HealthFilter says what EventHealth is about; the zero value: the client's account.
 type HealthFilter struct {

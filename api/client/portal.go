@@ -28,14 +28,6 @@ type (
 		Scopes    []model.Scope `json:"scopes"`
 		ExpiresAt time.Time     `json:"expiresAt"`
 	}
-
-	// PortalSession is what a session knows of the link that opened it.
-	PortalSession struct {
-		LinkID      string `json:"linkId"`
-		AccountName string `json:"accountName"`
-		ProfileID   string `json:"profileId"`
-		ReturnURL   string `json:"returnUrl"`
-	}
 )
 
 // CreatePortalLink creates a link with which a customer enters the console of their account.

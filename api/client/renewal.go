@@ -10,35 +10,6 @@ import (
 // maxRenewalRounds is how often Renew tests while others change the profiles.
 const maxRenewalRounds = 3
 
-// RenewalTest is what the webhooks that get one client certificate say to another.
-type RenewalTest struct {
-	// Result is the worst of those of Tests, which come worst first.
-	Result string              `json:"result"`
-	Tests  []RenewalConnection `json:"tests"`
-	// ETag, given to MoveProfiles with IfMatch, has it move only what was tested.
-	ETag string `json:"-"`
-}
-
-// Passed reports whether every webhook was tested and accepts the certificate.
-func (t RenewalTest) Passed() bool { return t.Result == "SUCCESS" }
-
-// RenewalConnection is one connection test. It stands for all profiles with the same URL and
-// TLS settings.
-type RenewalConnection struct {
-	WebhookURL  string   `json:"webhookUrl"`
-	ProfileIDs  []string `json:"profileIds"`
-	Result      string   `json:"result"` // SUCCESS, FAIL or UNTESTED
-	FailReasons []string `json:"failReasons"`
-	Hint        string   `json:"hint,omitempty"`
-}
-
-// MovedProfiles are the profiles that were given another client certificate.
-type MovedProfiles struct {
-	ProfileIDs []string `json:"profileIds"`
-	// Remaining counts those that began to use the old one meanwhile, and still do.
-	Remaining int `json:"remaining"`
-}
-
 // Renewal is what came of Renew.
 type Renewal struct {
 	Test RenewalTest `json:"test"`

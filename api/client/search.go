@@ -28,17 +28,6 @@ type (
 		More        []string `json:"more,omitempty"`
 		Unreachable []string `json:"unreachableNodes,omitempty"`
 	}
-	// FoundObject is a result other than an event.
-	FoundObject struct {
-		// Kind is account, subscription, profile, security, certificate, key, user,
-		// replay, dead-letter or node.
-		Kind      string `json:"kind"`
-		AccountID string `json:"accountId,omitempty"`
-		ID        string `json:"id"`
-		Channel   string `json:"channel,omitempty"`
-		Name      string `json:"name,omitempty"`
-		URL       string `json:"url,omitempty"`
-	}
 	// FoundEvent is an event with its account.
 	FoundEvent struct {
 		AccountID string       `json:"accountId"`

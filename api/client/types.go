@@ -34,12 +34,6 @@ func (e *EventName) UnmarshalJSON(b []byte) error {
 }
 
 type (
-	// Criterion narrows a subscription.
-	Criterion struct {
-		ApplicationID        string `json:"applicationId,omitempty"`
-		EntityID             string `json:"entityId,omitempty"`
-		CallsConfigurationID string `json:"callsConfigurationId,omitempty"`
-	}
 
 	// Subscription is a subscription with its profile: by id alone to reuse
 	// one, in full to create it as well.
@@ -163,38 +157,6 @@ type (
 		CACertificates      model.Opt[string]            `json:"caCertificates,omitzero"`
 	}
 
-	// Credentials are those of a security setting; its type says which.
-	// Secrets come back masked unless they were revealed.
-	Credentials struct {
-		Username                    string            `json:"username,omitempty"`
-		Password                    string            `json:"password,omitempty"`
-		SecretKey                   string            `json:"secretKey,omitempty"`
-		Algorithm                   string            `json:"algorithm,omitempty"`
-		HeaderName                  string            `json:"headerName,omitempty"`
-		Encoding                    string            `json:"encoding,omitempty"`
-		PreviousSecretKey           string            `json:"previousSecretKey,omitempty"`
-		PreviousSecretKeyValidUntil *time.Time        `json:"previousSecretKeyValidUntil,omitempty"`
-		TokenURL                    string            `json:"tokenUrl,omitempty"`
-		GrantType                   string            `json:"grantType,omitempty"`
-		ClientID                    string            `json:"clientId,omitempty"`
-		ClientSecret                string            `json:"clientSecret,omitempty"`
-		Scope                       string            `json:"scope,omitempty"`
-		Resource                    string            `json:"resource,omitempty"`
-		Audience                    string            `json:"audience,omitempty"`
-		Parameters                  map[string]string `json:"parameters,omitempty"`       // further ones of the token request
-		ClientAuthMethod            string            `json:"clientAuthMethod,omitempty"` // one of model.ClientAuthMethods; none: what the token endpoint takes
-		RefreshToken                string            `json:"refreshToken,omitempty"`
-		Headers                     map[string]string `json:"headers,omitempty"`
-	}
-
-	// Security is an authentication setting.
-	Security struct {
-		AuthID      string       `json:"authId,omitempty"`
-		Type        string       `json:"type,omitempty"`  // BASIC, HMAC, OAUTH or CUSTOM
-		Hosts       []string     `json:"hosts,omitempty"` // that the credentials may go to; none: all
-		Credentials *Credentials `json:"credentials,omitempty"`
-	}
-
 	// Refs are the ids in the answer to a change.
 	Refs struct {
 		SubscriptionID string  `json:"subscriptionId"`
@@ -206,25 +168,6 @@ type (
 		CertificateID string `json:"certificateId,omitempty"`
 		Content       string `json:"certificateContent"` // base64
 		Passphrase    string `json:"passphrase,omitempty"`
-	}
-
-	// Certificate is a client certificate.
-	Certificate struct {
-		CertificateID string `json:"certificateId"`
-		IssuedBy      string `json:"issuedBy"`
-		IssuedTo      string `json:"issuedTo"`
-		ValidFrom     int64  `json:"validFrom"`  // Unix ms
-		ValidUntil    int64  `json:"validUntil"` // Unix ms
-		Status        string `json:"certificateStatus"`
-		SerialNumber  string `json:"serialNumber"`
-		// SHA256Fingerprint is that of the leaf, as OpenSSL prints it.
-		SHA256Fingerprint string `json:"sha256Fingerprint,omitempty"`
-	}
-
-	// CertificateStatus is the short form of a certificate.
-	CertificateStatus struct {
-		CertificateID string `json:"certificateId"`
-		Status        string `json:"status"` // PROCESSING, READY or EXPIRED
 	}
 
 	// ConnectionTest is the outcome of a connection test.
@@ -246,11 +189,6 @@ type (
 		CreatedAt time.Time `json:"createdAt,omitzero"`
 		UpdatedAt time.Time `json:"updatedAt,omitzero"`
 	}
-	// AccountUpdate changes an account: zero members stay, model.Null clears.
-	AccountUpdate struct {
-		Name     model.Opt[string] `json:"name,omitzero"`
-		Disabled model.Opt[bool]   `json:"disabled,omitzero"`
-	}
 
 	// NewKey is an API key to be made.
 	NewKey struct {
@@ -261,21 +199,6 @@ type (
 		Disabled  bool          `json:"disabled,omitempty"`
 		// RequestRate is how many requests per second a node accepts; 0: its default.
 		RequestRate int `json:"requestRate,omitempty"`
-	}
-	// Key is an API key. Secret is set only in the answer to CreateKey.
-	Key struct {
-		KeyID     string        `json:"keyId"`
-		AccountID string        `json:"accountId"`
-		Name      string        `json:"name,omitempty"`
-		Scopes    []model.Scope `json:"scopes"`
-		ExpiresAt time.Time     `json:"expiresAt,omitzero"`
-		CIDRs     []string      `json:"cidrs"`
-		Disabled  bool          `json:"disabled"`
-		// RequestRate is how many requests per second a node accepts; 0: its default.
-		RequestRate int          `json:"requestRate,omitempty"`
-		CreatedAt   time.Time    `json:"createdAt"`
-		UpdatedAt   time.Time    `json:"updatedAt"`
-		Secret      model.Secret `json:"-"`
 	}
 	// KeyUpdate changes a key: zero members stay, model.Null clears.
 	KeyUpdate struct {
@@ -294,80 +217,11 @@ type (
 		Scopes   []model.Scope `json:"scopes"`
 		Disabled bool          `json:"disabled,omitempty"`
 	}
-	// User signs in by name and password.
-	User struct {
-		Username  string        `json:"username"`
-		AccountID string        `json:"accountId"`
-		Scopes    []model.Scope `json:"scopes"`
-		Disabled  bool          `json:"disabled"`
-		CreatedAt time.Time     `json:"createdAt"`
-		UpdatedAt time.Time     `json:"updatedAt"`
-	}
 	// UserUpdate changes a user: zero members stay.
 	UserUpdate struct {
 		Password model.Opt[string]        `json:"password,omitzero"`
 		Scopes   model.Opt[[]model.Scope] `json:"scopes,omitzero"`
 		Disabled model.Opt[bool]          `json:"disabled,omitzero"`
-	}
-
-	// AuditRecord says who changed what.
-	AuditRecord struct {
-		Index     uint64        `json:"index"`
-		At        time.Time     `json:"at"`
-		Actor     string        `json:"actor"`
-		ActorFrom string        `json:"actorFrom"`
-		RequestID string        `json:"requestId"`
-		Action    string        `json:"action"`
-		Object    string        `json:"object"`
-		Changes   []AuditChange `json:"changes,omitempty"`
-		// MoreChanges: more was changed than Changes lists.
-		MoreChanges bool `json:"moreChanges,omitempty"`
-		// AccountDeletedAt is set on the records of an account that was deleted.
-		AccountDeletedAt time.Time `json:"accountDeletedAt,omitzero"`
-	}
-	// AuditChange is a member that a change gave another value; empty: it had
-	// none. Secrets are dots.
-	AuditChange struct {
-		Object string `json:"object"` // kind and id
-		Member string `json:"member"`
-		Before string `json:"before,omitempty"`
-		After  string `json:"after,omitempty"`
-	}
-
-	// Node is a member of the cluster.
-	Node struct {
-		NodeID       string `json:"nodeId"`
-		APIAddress   string `json:"apiAddress"`
-		PeerAddress  string `json:"peerAddress"`
-		Role         string `json:"role"` // LEADER or FOLLOWER
-		Voter        bool   `json:"voter"`
-		Live         bool   `json:"live"`
-		Draining     bool   `json:"draining"` // or about to stop
-		AppliedIndex uint64 `json:"appliedIndex"`
-	}
-	// Partition is a part of the event plane and its owner.
-	Partition struct {
-		Partition int    `json:"partition"`
-		Owner     string `json:"owner"`
-		Epoch     uint64 `json:"epoch"`
-	}
-
-	// Caller is who a request is made by: a key or a user.
-	Caller struct {
-		AccountID string        `json:"accountId"`
-		KeyID     string        `json:"keyId"`
-		Username  string        `json:"username"`
-		Scopes    []model.Scope `json:"scopes"`
-		// OwnAccountID is the account of the credentials and AccountName the name of
-		// AccountID. Both are empty unless AsAccount has switched to another account.
-		OwnAccountID string `json:"ownAccountId,omitempty"`
-		AccountName  string `json:"accountName,omitempty"`
-		// TokenExpiresAt is zero unless the credentials are a token.
-		TokenExpiresAt time.Time `json:"tokenExpiresAt"`
-		// SessionEndsAt is until when it can be renewed to last.
-		SessionEndsAt time.Time `json:"sessionEndsAt"`
-		// Portal is zero unless a portal link has opened the session.
-		Portal PortalSession `json:"portal,omitzero"`
 	}
 
 	// RenewedToken is a token that came of another one, of the same scheme.

@@ -110,13 +110,6 @@ type (
 		Rate   int              `json:"rate,omitempty"` // deliveries per second; 0: the server's default
 		All    bool             `json:"all,omitempty"`  // in place of a filter
 	}
-
-	// MatchReport says which deliveries an event would have.
-	MatchReport struct {
-		Matched   []event.MatchedSubscription   `json:"matched"`
-		Unmatched []event.UnmatchedSubscription `json:"unmatched"`
-		More      bool                          `json:"more"`
-	}
 )
 
 // SearchEvents lists the events that fit f, newest first.
@@ -214,15 +207,6 @@ type StatsFilter struct {
 	Sort string
 	// Page from 0 of Size profiles, 100 at most; Size 0: all.
 	Page, Size int
-}
-
-// Stats are the figures of deliveries.
-type Stats struct {
-	event.Stats
-	// ProfilesFound counts the profiles that fit the filter, ProfilesTotal all
-	// that have figures.
-	ProfilesFound int `json:"profilesFound"`
-	ProfilesTotal int `json:"profilesTotal"`
 }
 
 // Stats are figures of the deliveries of the last window; 0: the server's

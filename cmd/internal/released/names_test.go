@@ -67,21 +67,31 @@ func exportedNames(tb testing.TB, dir string) []string {
 		if err != nil {
 			tb.Fatal(err)
 		}
+		first := len(lines)
+		hidden := map[string]string{} // a type of an internal package: this package's name for it
 		for _, name := range pkg.Scope().Names() {
 			o := pkg.Scope().Lookup(name)
 			if !o.Exported() {
 				continue
 			}
 			as := strings.TrimPrefix(path, module+"/") + "." + name
-			if to, ok := types.Unalias(o.Type()).(*types.Named); ok && isAlias(o) && slices.Contains(own, to.Obj().Pkg().Path()) {
-				moved[typeText(to)] = as
+			if to, ok := types.Unalias(o.Type()).(*types.Named); ok && isAlias(o) {
+				if at := to.Obj().Pkg().Path(); slices.Contains(own, at) {
+					moved[typeText(to)] = as
+				} else if strings.Contains(at, "/internal/") {
+					hidden[typeText(to)] = as
+				}
 			}
 			lines = append(lines, describe(as, o)...)
+		}
+		// Other modules know such a type by its alias only, also in fields and methods.
+		for i := first; i < len(lines); i++ {
+			lines[i] = renamed(lines[i], hidden)
 		}
 	}
 	// A type with an alias has either name: it was moved, or another package names it too.
 	for _, line := range slices.Clone(lines) {
-		if aliased := typeName.ReplaceAllStringFunc(line, func(name string) string { return cmp.Or(moved[name], name) }); aliased != line {
+		if aliased := renamed(line, moved); aliased != line {
 			lines = append(lines, aliased)
 		}
 	}
@@ -91,6 +101,11 @@ func exportedNames(tb testing.TB, dir string) []string {
 
 // typeName finds the types of this module in the text of another one.
 var typeName = regexp.MustCompile(`[a-z][a-z0-9/]*\.[A-Z]\w*`)
+
+// renamed replaces the types in a line that have another name in names.
+func renamed(line string, names map[string]string) string {
+	return typeName.ReplaceAllStringFunc(line, func(name string) string { return cmp.Or(names[name], name) })
+}
 
 // describe gives the lines of an object and of what it has.
 func describe(name string, o types.Object) []string {

@@ -1,0 +1,100 @@
+package wire
+
+import "time"
+
+// ClusterHealth is the health of all nodes, ordered by node id.
+type ClusterHealth struct {
+	At          time.Time    `json:"at"` // of the clock that offsets refer to
+	Nodes       []NodeHealth `json:"nodes"`
+	Unreachable []string     `json:"unreachableNodes"`
+}
+
+// NodeHealth is what a node reports about itself, with its clock offset as measured
+// by the node that served the request.
+type NodeHealth struct {
+	NodeID    string    `json:"nodeId"`
+	Version   string    `json:"version"`
+	At        time.Time `json:"at"`
+	StartedAt time.Time `json:"startedAt"`
+	// UptimeSeconds is of the monotonic clock.
+	UptimeSeconds float64 `json:"uptimeSeconds"`
+	Ready         bool    `json:"ready"`
+	// NotReady is why not.
+	NotReady string `json:"notReady,omitempty"`
+	// Warnings are what it cannot do although it is ready: take events on a disk
+	// that is nearly full.
+	Warnings []string `json:"warnings,omitempty"`
+	Draining bool     `json:"draining"`
+	// Partitions is how many it owns, as it knows the table.
+	Partitions int `json:"partitions"`
+	// ClockOffsetMs is how far its clock is ahead, and ClockErrorMs by how
+	// much that may be wrong: half the time that the answer took. Absent: it
+	// is the clock of the node that asked.
+	ClockOffsetMs *float64      `json:"clockOffsetMs,omitempty"`
+	ClockErrorMs  *float64      `json:"clockErrorMs,omitempty"`
+	Groups        []GroupHealth `json:"groups"`
+	Disk          DiskHealth    `json:"disk"`
+	// Certificates are those that the node works with. Nodes of earlier versions
+	// say nothing of them.
+	Certificates []CertificateHealth `json:"certificates,omitempty"`
+	// Kept is for how long things are kept that go after a time, or earlier when
+	// there is no room. Nodes of earlier versions say nothing of it.
+	Kept []KeptHealth `json:"kept,omitempty"`
+}
+
+// KeptHealth is the configured and the actual retention of one kind of data.
+type KeptHealth struct {
+	What string `json:"what"` // eventIds, deadLetters or attempts
+	// PromisedSeconds is what was configured. Seconds is less while things go
+	// earlier because there is no room for all.
+	PromisedSeconds float64 `json:"promisedSeconds"`
+	Seconds         float64 `json:"seconds"`
+}
+
+// CertificateHealth is a certificate that a node presents, or the authority that it
+// depends on.
+type CertificateHealth struct {
+	Use     string `json:"use"` // peer, peerAuthority or api
+	Subject string `json:"subject"`
+	// NotAfter is when it ends, or the first of its chain.
+	NotAfter time.Time `json:"notAfter"`
+	// EndsSoon says that it is time to renew it.
+	EndsSoon bool `json:"endsSoon"`
+	// Problem is why others refuse it.
+	Problem string `json:"problem,omitempty"`
+}
+
+// GroupHealth is one raft group on one node. Indices count all entries of
+// the log.
+type GroupHealth struct {
+	Group         string `json:"group"`
+	Role          string `json:"role"` // LEADER, FOLLOWER or CANDIDATE
+	Leader        string `json:"leader,omitempty"`
+	Term          uint64 `json:"term"`
+	LastIndex     uint64 `json:"lastIndex"`
+	CommitIndex   uint64 `json:"commitIndex"`
+	AppliedIndex  uint64 `json:"appliedIndex"`
+	SnapshotIndex uint64 `json:"snapshotIndex"`
+	// Lag is how many committed entries it has not applied, as the leader
+	// counts. Absent: the leader did not answer.
+	Lag *uint64 `json:"lag,omitempty"`
+	// LeaderContactMs is how long ago it heard from the leader or, as the
+	// leader, from a quorum. Absent: never.
+	LeaderContactMs *float64 `json:"leaderContactMs,omitempty"`
+}
+
+// DiskHealth is the size of the file system of a node's data directory and how much
+// of it the node uses, in bytes.
+type DiskHealth struct {
+	TotalBytes int64 `json:"totalBytes"`
+	FreeBytes  int64 `json:"freeBytes"` // for the node's user
+	// MinFreeBytes is the free space below which it takes no events.
+	MinFreeBytes  int64 `json:"minFreeBytes"`
+	RaftBytes     int64 `json:"raftBytes"` // logs and snapshots
+	ConfigBytes   int64 `json:"configBytes"`
+	OutboxBytes   int64 `json:"outboxBytes"`
+	AttemptsBytes int64 `json:"attemptsBytes"`
+	OtherBytes    int64 `json:"otherBytes"`
+	// Error is why the disk could not be looked at, or not all of it.
+	Error string `json:"error,omitempty"`
+}
