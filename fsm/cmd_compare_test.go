@@ -151,7 +151,7 @@ func TestCompareSecrets_account(t *testing.T) {
 
 func TestLastAsked_bounded(t *testing.T) {
 	t.Parallel()
-	var a lastAsked
+	a := newLastAsked()
 	job, given := question{actor: "job"}, fingerprint{1}
 	a.remember(map[question]fingerprint{job: given})
 	for i := range maxAsked + 1 {
@@ -160,7 +160,7 @@ func TestLastAsked_bounded(t *testing.T) {
 			t.Fatal("a job that keeps coming is forgotten")
 		}
 	}
-	if n := len(a.young) + len(a.old); n > maxAsked {
+	if n := a.Len(); n > maxAsked {
 		t.Errorf("%d are remembered", n)
 	}
 }

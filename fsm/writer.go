@@ -65,7 +65,7 @@ func NewWriter(o WriterOptions) *Writer {
 	if o.Timeout == 0 {
 		o.Timeout = DefaultWriteTimeout
 	}
-	return &Writer{o: o}
+	return &Writer{o: o, asked: newLastAsked()}
 }
 
 func (w *Writer) head(by model.Actor) Header {

@@ -7,8 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 
+	lru "github.com/hashicorp/golang-lru/v2"
 	"go.etcd.io/bbolt"
 
 	"example.com/belfry/fsm/model"
@@ -102,36 +102,27 @@ type question struct{ actor, account, setting string }
 
 // lastAsked has the last comparison that each actor was allowed for each setting. Repeating it
 // tells nothing new, so it is not counted or refused: the guesses of others do not stop a job
-// that plans the same file again and again. The zero value is ready to use.
+// that plans the same file again and again.
 type lastAsked struct {
-	mu         sync.Mutex
-	young, old map[question]fingerprint // when young is half full, old is forgotten
+	*lru.Cache[question, fingerprint]
+}
+
+func newLastAsked() lastAsked {
+	c, _ := lru.New[question, fingerprint](maxAsked) // fails only for a size below 1
+	return lastAsked{c}
 }
 
 // repeats reports whether given is what was asked last. If not, that is forgotten.
-func (a *lastAsked) repeats(q question, given fingerprint) bool {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	same := a.young[q] == given || a.old[q] == given
-	delete(a.young, q)
-	delete(a.old, q)
-	if same {
-		a.put(q, given)
+func (a lastAsked) repeats(q question, given fingerprint) bool {
+	last, _ := a.Get(q)
+	if last != given {
+		a.Remove(q)
 	}
-	return same
+	return last == given
 }
 
-func (a *lastAsked) remember(all map[question]fingerprint) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
+func (a lastAsked) remember(all map[question]fingerprint) {
 	for q, given := range all {
-		a.put(q, given)
+		a.Add(q, given)
 	}
-}
-
-func (a *lastAsked) put(q question, given fingerprint) {
-	if a.young == nil || len(a.young) >= maxAsked/2 {
-		a.old, a.young = a.young, map[question]fingerprint{}
-	}
-	a.young[q] = given
 }

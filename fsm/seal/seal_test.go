@@ -269,3 +269,28 @@ func FuzzOpen(f *testing.F) {
 		}
 	})
 }
+
+// The cache is bounded, and accounts that come and go do not evict the key of a busy one.
+func TestSealer_cacheKeepsKeysInUse(t *testing.T) {
+	t.Parallel()
+	s, keys, _ := newTestSealer(t)
+	busy, err := s.key("a")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range maxCachedKeys + 1 {
+		other := fmt.Sprint("other-", i)
+		if keys[other], err = s.NewDataKey(other); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := s.key(other); err != nil {
+			t.Fatal(err)
+		}
+		if k, _ := s.key("a"); k != busy {
+			t.Fatalf("the busy account's key was unwrapped again after %d other accounts", i)
+		}
+	}
+	if n := s.cache.Len(); n != maxCachedKeys {
+		t.Errorf("%d keys are cached, want %d", n, maxCachedKeys)
+	}
+}

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/hashicorp/golang-lru/v2/simplelru"
+
 	"example.com/belfry/fsm/model"
 )
 
@@ -49,7 +51,7 @@ type Sealer struct {
 	dataKey func(account string) (model.Sealed, bool)
 
 	mu    sync.Mutex
-	cache map[string]*dataKey // by account
+	cache *simplelru.LRU[string, *dataKey] // by account
 }
 
 type dataKey struct {
@@ -78,7 +80,7 @@ func (s *Sealer) SetRing(r *Ring) {
 func (s *Sealer) Forget() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.cache = newCache()
+	s.cache.Purge()
 }
 
 // master is the key that wraps new data keys: the one that wraps that of the
@@ -96,7 +98,10 @@ func (s *Sealer) master() ringKey {
 	return r.newest()
 }
 
-func newCache() map[string]*dataKey { return make(map[string]*dataKey) }
+func newCache() *simplelru.LRU[string, *dataKey] {
+	c, _ := simplelru.NewLRU[string, *dataKey](maxCachedKeys, nil) // fails only for a size below 1
+	return c
+}
 
 // NewDataKey makes a random data key for account, wrapped by the master key that
 // the cluster uses; the first one by the newest of the ring. It becomes the
@@ -179,7 +184,7 @@ func (s *Sealer) key(account string) (*dataKey, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if k := s.cache[account]; k != nil && bytes.Equal(k.wrapped, wrapped) {
+	if k, ok := s.cache.Get(account); ok && bytes.Equal(k.wrapped, wrapped) {
 		return k, nil
 	}
 	plain, id, err := s.ring.Load().unwrap(account, wrapped)
@@ -191,11 +196,8 @@ func (s *Sealer) key(account string) (*dataKey, error) {
 	if err != nil {
 		return nil, ErrOpen
 	}
-	if len(s.cache) >= maxCachedKeys {
-		s.cache = newCache()
-	}
 	k := &dataKey{wrapped: bytes.Clone(wrapped), id: id, gcm: gcm, signing: signingKey(plain)}
-	s.cache[account] = k
+	s.cache.Add(account, k)
 	return k, nil
 }
 
