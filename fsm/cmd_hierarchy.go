@@ -281,7 +281,7 @@ func (c UpdateProfile) apply(t *txn) (any, error) {
 	if err := t.seen("profile", c.ID, old.Version()); err != nil {
 		return nil, err
 	}
-	p := patchProfile(old, c.Patch)
+	p := c.Patch.Apply(old)
 	t.switched(old, &p, c.Patch)
 	var v model.Violations
 	model.ValidateProfileURL(p, "", t.maxURL(), &v)
@@ -308,43 +308,6 @@ func (c UpdateProfile) apply(t *txn) (any, error) {
 	update(t, profiles, &p, old.Meta)
 	t.changed(model.EntityProfile, p.Account, "", p.ID, false)
 	return model.Refs{ProfileID: p.ID, SecurityID: p.SecurityID}, nil
-}
-
-func patchProfile(p model.Profile, c model.ProfilePatch) model.Profile {
-	c.Delivery.ApplyTo(&p.Delivery)
-	c.Temporary.ApplyTo(&p.Temporary)
-	c.URL.ApplyTo(&p.URL)
-	c.ContentType.ApplyTo(&p.ContentType)
-	c.SecurityID.ApplyTo(&p.SecurityID)
-	c.CertificateID.ApplyTo(&p.CertificateID)
-	c.MaxBucketSize.ApplyTo(&p.MaxBucketSize)
-	c.WindowSize.ApplyTo(&p.WindowSize)
-	c.ConnectTimeoutMs.ApplyTo(&p.ConnectTimeoutMs)
-	c.ReadTimeoutMs.ApplyTo(&p.ReadTimeoutMs)
-	c.RateLimit.ApplyTo(&p.RateLimit)
-	c.EnabledSSLProtocols.ApplyTo(&p.EnabledSSLProtocols)
-	c.Headers.ApplyTo(&p.Headers)
-	if c.Headers.Set {
-		p.SealedHeaders = c.SealedHeaders
-	}
-	c.ResponseRegex.ApplyTo(&p.ResponseRegex)
-	c.ResponseBodyRegex.ApplyTo(&p.ResponseBodyRegex)
-	c.Ordering.ApplyTo(&p.Ordering)
-	if c.Retry.Set {
-		p.Retry = nil
-		if !c.Retry.Null {
-			p.Retry = &c.Retry.Value
-		}
-	}
-	if c.Enabled.Set {
-		p.Disabled = !c.Enabled.Null && !c.Enabled.Value
-		p.DisabledReason = "" // whoever sets the switch gives the reason with it
-	}
-	c.DisabledReason.ApplyTo(&p.DisabledReason)
-	c.Paused.ApplyTo(&p.Paused)
-	c.Transform.ApplyTo(&p.Transform)
-	c.CACertificates.ApplyTo(&p.CACertificates)
-	return p
 }
 
 func (c DeleteProfile) apply(t *txn) (any, error) {

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"reflect"
+
 	"go.etcd.io/bbolt"
 
 	"example.com/belfry/fsm/model"
@@ -21,13 +23,47 @@ func (w *Writer) AllowsLevelTwo() error {
 
 // allowsMember is AllowsLevelTwo for a member of the request that the released build
 // does not know.
-func (w *Writer) allowsMember(field string) error {
-	err := w.AllowsLevelTwo()
-	if model.CodeOf(err) != model.CodeConflict {
+func (w *Writer) allowsMember(field string) error { return w.allowsFrom(model.LevelTwo, field) }
+
+// allowsFrom returns CodeConflict for a field of a request while the cluster is below its level.
+func (w *Writer) allowsFrom(needed uint64, field string) error {
+	level, err := w.o.Store.FeatureLevel()
+	if err != nil || level >= needed {
 		return err
 	}
 	return &model.Error{Code: model.CodeConflict, Field: field, Message: "needs all nodes to run this version of belfry: upgrade the others first"}
 }
+
+// allowsProfile rejects a new profile with a field that some node could not apply.
+func (w *Writer) allowsProfile(p *model.Profile, path string) error {
+	for _, f := range model.ProfileFields() {
+		if f.Level > 0 && !empty(f.Of(p)) {
+			if err := w.allowsFrom(f.Level, at(path, f.Name)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// allowsProfilePatch is allowsProfile for a patch. It drops a field that only clears what
+// cannot be set yet.
+func (w *Writer) allowsProfilePatch(c *model.ProfilePatch) error {
+	sets := c.Apply(model.Profile{})
+	for _, f := range model.ProfileFields() {
+		if f.Level == 0 || f.In(c).IsZero() {
+			continue
+		}
+		if err := w.allowsFrom(f.Level, f.Name); model.CodeOf(err) == model.CodeConflict && empty(f.Of(&sets)) {
+			f.In(c).SetZero()
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func empty(v reflect.Value) bool { return v.IsZero() || v.Kind() == reflect.Slice && v.Len() == 0 }
 
 // allowsExpression is allowsMember for a filter or a transform, if there is one.
 func (w *Writer) allowsExpression(source, field string) error {

@@ -32,23 +32,6 @@ func (t *txn) switched(old model.Profile, p *model.Profile, c model.ProfilePatch
 	}
 }
 
-// allowsPause refuses to pause a profile while a node could not apply that. Until then a
-// member that ends a pause is left out: there can be none.
-func (w *Writer) allowsPause(paused *model.Opt[bool], field string) error {
-	if !paused.Set {
-		return nil
-	}
-	level, err := w.o.Store.FeatureLevel()
-	switch {
-	case err != nil || level >= model.LevelThree:
-		return err
-	case paused.Value:
-		return &model.Error{Code: model.CodeConflict, Field: field, Message: "needs all nodes to run this version of belfry: upgrade the others first"}
-	}
-	*paused = model.Opt[bool]{}
-	return nil
-}
-
 // DisableGone disables a profile because a request to url was answered with 410, and reports
 // whether it did. createdIndex tells the profile from a later one with its id. A profile that is
 // disabled already, or no longer delivers there, stays as it is.

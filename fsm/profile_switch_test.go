@@ -85,8 +85,8 @@ func TestProfile_switchesBelowLevelThree(t *testing.T) {
 			t.Errorf("pause %d: %v", i, err)
 		}
 	}
-	resume := model.Some(false)
-	if err := w.allowsPause(&resume, "paused"); err != nil || resume.Set {
+	resume := model.ProfilePatch{Paused: model.Some(false)}
+	if err := w.allowsProfilePatch(&resume); err != nil || resume.Paused.Set {
 		t.Errorf("a member that older nodes do not know is proposed: %+v, %v", resume, err)
 	}
 	gone := disableGone(t, w, p, true)

@@ -181,20 +181,7 @@ func (w *Writer) owner(ctx context.Context, account string) error {
 
 func (w *Writer) newProfile(ctx context.Context, d model.ProfileDraft, path string) (NewProfile, error) {
 	np := NewProfile{Profile: d.Profile}
-	if err := w.allowsExpression(d.Transform, at(path, "transform")); err != nil {
-		return np, err
-	}
-	if d.Delivery != "" || d.Temporary {
-		if err := w.allowsMember(at(path, "delivery")); err != nil {
-			return np, err
-		}
-	}
-	if len(d.CACertificates) > 0 {
-		if err := w.allowsMember(at(path, "caCertificates")); err != nil {
-			return np, err
-		}
-	}
-	if err := w.allowsPause(new(model.Some(d.Paused)), at(path, "paused")); err != nil {
+	if err := w.allowsProfile(&d.Profile, path); err != nil {
 		return np, err
 	}
 	var err error
@@ -246,19 +233,7 @@ func (w *Writer) CreateProfile(ctx context.Context, by model.Actor, d model.Prof
 
 // UpdateProfile changes a profile: absent members stay, null clears.
 func (w *Writer) UpdateProfile(ctx context.Context, by model.Actor, account, id string, p model.ProfilePatch) (model.Refs, error) {
-	if err := added(w, &p.Transform, p.Transform.Value != "", "transform"); err != nil {
-		return model.Refs{}, err
-	}
-	if err := added(w, &p.Delivery, p.Delivery.Value != "", "delivery"); err != nil {
-		return model.Refs{}, err
-	}
-	if err := added(w, &p.Temporary, p.Temporary.Value, "temporary"); err != nil {
-		return model.Refs{}, err
-	}
-	if err := added(w, &p.CACertificates, len(p.CACertificates.Value) > 0, "caCertificates"); err != nil {
-		return model.Refs{}, err
-	}
-	if err := w.allowsPause(&p.Paused, "paused"); err != nil {
+	if err := w.allowsProfilePatch(&p); err != nil {
 		return model.Refs{}, err
 	}
 	p, err := w.sealProfilePatch(ctx, account, id, p)

@@ -136,7 +136,7 @@ func (w *Writer) prepare(ctx context.Context, c model.ObjectChange) (preparedSte
 		}
 		s.Command, o.After = CreateSecurity{Security: x}, x
 	case c.Profile != nil:
-		if err := w.allowsPause(new(model.Some(c.Profile.Paused)), "paused"); err != nil {
+		if err := w.allowsProfile(c.Profile, ""); err != nil {
 			return s, err
 		}
 		x, err := w.sealProfile(ctx, *c.Profile, "")
@@ -156,11 +156,11 @@ func (w *Writer) prepare(ctx context.Context, c model.ObjectChange) (preparedSte
 		if err != nil {
 			return s, err
 		}
-		if err := w.allowsPause(&patch.Paused, "paused"); err != nil {
+		if err := w.allowsProfilePatch(&patch); err != nil {
 			return s, err
 		}
 		old, err := w.o.Store.Profile(c.Account, c.ID)
-		return s.unless(UpdateProfile{Header: h, Account: c.Account, ID: c.ID, Patch: patch}, w.opened(old), w.opened(patchProfile(old, patch)), err)
+		return s.unless(UpdateProfile{Header: h, Account: c.Account, ID: c.ID, Patch: patch}, w.opened(old), w.opened(patch.Apply(old)), err)
 	case c.SecurityPatch != nil:
 		return w.prepareSecurity(s, h, c)
 	default:

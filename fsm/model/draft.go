@@ -2,6 +2,7 @@ package model
 
 import (
 	"encoding/json"
+	"reflect"
 	"time"
 )
 
@@ -32,6 +33,25 @@ func (o Opt[T]) ApplyTo(dst *T) {
 	*dst = zero
 	if !o.Null {
 		*dst = o.Value
+	}
+}
+
+// applyIfFits is ApplyTo for a dst of the right type, and does nothing for any other.
+func (o Opt[T]) applyIfFits(dst any) {
+	if p, ok := dst.(*T); ok {
+		o.ApplyTo(p)
+	}
+}
+
+// applyFields applies each Opt[T] in the struct patch to the T of the same name in the
+// struct that dst points to, if it has one.
+func applyFields(dst, patch any) {
+	to := reflect.ValueOf(dst).Elem()
+	for f, v := range reflect.ValueOf(patch).Fields() {
+		o, isOpt := reflect.TypeAssert[interface{ applyIfFits(dst any) }](v)
+		if field := to.FieldByName(f.Name); isOpt && field.IsValid() {
+			o.applyIfFits(field.Addr().Interface())
+		}
 	}
 }
 
@@ -100,39 +120,6 @@ type SecurityPatch struct {
 type ProfileDraft struct {
 	Profile
 	Security *SecurityDraft
-}
-
-// ProfilePatch changes a profile: absent members stay, null clears.
-type ProfilePatch struct {
-	// Delivery and Temporary are from feature level two on.
-	Delivery  Opt[DeliveryMode] `json:"delivery,omitzero"`
-	Temporary Opt[bool]         `json:"temporary,omitzero"`
-
-	URL                 Opt[string]            `json:"url,omitzero"`
-	ContentType         Opt[string]            `json:"contentType,omitzero"`
-	SecurityID          Opt[string]            `json:"securityId,omitzero"`
-	CertificateID       Opt[string]            `json:"certificateId,omitzero"`
-	MaxBucketSize       Opt[int]               `json:"maxBucketSize,omitzero"`
-	WindowSize          Opt[int]               `json:"windowSize,omitzero"`
-	ConnectTimeoutMs    Opt[int]               `json:"connectTimeoutMs,omitzero"`
-	ReadTimeoutMs       Opt[int]               `json:"readTimeoutMs,omitzero"`
-	RateLimit           Opt[int]               `json:"rateLimit,omitzero"`
-	EnabledSSLProtocols Opt[[]string]          `json:"enabledSslProtocols,omitzero"`
-	Headers             Opt[map[string]string] `json:"headers,omitzero"`
-	ResponseRegex       Opt[string]            `json:"responseRegex,omitzero"`
-	ResponseBodyRegex   Opt[string]            `json:"responseBodyRegex,omitzero"`
-	Retry               Opt[Retry]             `json:"retry,omitzero"`
-	Ordering            Opt[Ordering]          `json:"ordering,omitzero"`
-	Enabled             Opt[bool]              `json:"enabled,omitzero"` // null: enabled
-	DisabledReason      Opt[string]            `json:"disabledReason,omitzero"`
-	// Paused is from feature level three on.
-	Paused Opt[bool] `json:"paused,omitzero"`
-	// Transform is from feature level two on.
-	Transform Opt[string] `json:"transform,omitzero"`
-	// CACertificates are those of Profile; from feature level two on.
-	CACertificates Opt[[]CACertificate] `json:"caCertificates,omitzero"`
-	// SealedHeaders belong to Headers, as in Profile. The writer sets them.
-	SealedHeaders map[string]Sealed `json:"sealedHeaders,omitempty"`
 }
 
 // SubscriptionDraft is a new subscription. Exactly one of Profile (create it

@@ -91,11 +91,11 @@ func ValidateProfileURL(pr Profile, prefix string, maxURL int, v *Violations) {
 	if pr.CertificateID != "" {
 		v.check(p.of("clientCertificateId"), CheckID(pr.CertificateID))
 	}
-	v.number(p.of("maxBucketSize"), pr.MaxBucketSize, MinMaxBucketSize, MaxMaxBucketSize)
-	v.number(p.of("windowSize"), pr.WindowSize, MinWindowSize, MaxWindowSize)
-	v.number(p.of("connectTimeout"), pr.ConnectTimeoutMs, MinConnectTimeoutMs, MaxConnectTimeoutMs)
-	v.number(p.of("readTimeout"), pr.ReadTimeoutMs, MinReadTimeoutMs, MaxReadTimeoutMs)
-	v.number(p.of("rateLimit"), pr.RateLimit, MinRateLimit, MaxRateLimit)
+	for _, f := range profileFields {
+		if f.Max != 0 {
+			v.number(p.of(f.Name), int(f.Of(&pr).Int()), f.Min, f.Max)
+		}
+	}
 	for i, proto := range pr.EnabledSSLProtocols {
 		if i >= MaxListItems {
 			break // every further one is a repetition of one of the two
@@ -108,8 +108,11 @@ func ValidateProfileURL(pr Profile, prefix string, maxURL int, v *Violations) {
 		}
 	}
 	ValidateHeaders(pr.Headers, prefix, v)
-	v.check(p.of("responseRegex"), checkRegex(pr.ResponseRegex))
-	v.check(p.of("responseBodyRegex"), checkRegex(pr.ResponseBodyRegex))
+	for _, f := range profileFields {
+		if f.check != nil {
+			v.check(p.of(f.Name), f.check(f.Of(&pr).String()))
+		}
+	}
 	v.expression(p.of("transform"), pr.Transform)
 	if pr.Retry != nil {
 		validateRetry(*pr.Retry, p.of("retry"), v)
