@@ -10,6 +10,9 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/passhash"
+	"example.com/belfry/api/internal/ratelimit"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
@@ -28,7 +31,7 @@ type caller struct {
 	// passwordHash is set when a password was used: the stored one that it fits.
 	passwordHash string
 	// claims is set when a session or bearer token was used.
-	claims *claims
+	claims *authtoken.Claims
 	// portal is set when a portal link has opened the session.
 	portal wire.PortalSession
 }
@@ -62,16 +65,16 @@ type authenticator struct {
 	reader    ConfigReader
 	portal    PortalLinks
 	newcomers *newcomers
-	tokens    *tokenSigner
-	passwords *passwordChecker
+	tokens    *authtoken.Signer
+	passwords *passhash.Checker
 	// guesses slows down guessing while wrong passwords are answered with 503. They
 	// may be right ones, which must not be locked out once the node has caught up.
-	guesses *loginGuard
+	guesses *ratelimit.Logins
 	now     func() time.Time
 }
 
-func newAuthenticator(o Options, t *tokenSigner, cacheKey []byte) (*authenticator, error) {
-	p, err := newPasswordChecker(o.Limits.PasswordHashes, o.Now, cacheKey)
+func newAuthenticator(o Options, t *authtoken.Signer) (*authenticator, error) {
+	p, err := passhash.NewChecker(o.Limits.PasswordHashes, o.Now)
 	if err != nil {
 		return nil, err
 	}
@@ -243,14 +246,14 @@ func (a *authenticator) stillUser(name, passwordHash string) (model.User, error)
 // checkPassword proves a user's password and gives the row. An unknown user and a
 // wrong password get the same answer, after the same time.
 func (a *authenticator) checkPassword(ctx context.Context, remote netip.Addr, username, password string) (model.User, error) {
-	if a.guesses.allow(remote, username) > 0 && !a.newcomers.caughtUp() {
+	if a.guesses.Allow(remote, username) > 0 && !a.newcomers.caughtUp() {
 		return model.User{}, errCannotTell()
 	}
 	u, err := proven(ctx, a.newcomers, func() string { return "user:" + username }, func() (model.User, error) {
 		return a.localPassword(ctx, remote, username, password)
 	})
 	if model.CodeOf(err) == model.CodeUnavailable && !a.newcomers.caughtUp() {
-		a.guesses.failed(remote, username)
+		a.guesses.Failed(remote, username)
 	}
 	return u, err
 }
@@ -262,7 +265,7 @@ func (a *authenticator) localPassword(ctx context.Context, remote netip.Addr, us
 	if !known {
 		stored = ""
 	}
-	ok, err := a.passwords.check(ctx, network(remote).String(), username, password, stored)
+	ok, err := a.passwords.Check(ctx, ratelimit.Network(remote).String(), username, password, stored)
 	if err != nil {
 		return model.User{}, err
 	}
@@ -286,11 +289,11 @@ func (a *authenticator) byToken(ctx context.Context, scheme, token string, remot
 }
 
 func (a *authenticator) localToken(ctx context.Context, scheme, token string, remote netip.Addr) (caller, error) {
-	cl, ok := a.tokens.parse(token)
-	if !ok && unexpired(token, a.now()) {
+	cl, ok := a.tokens.Parse(token)
+	if !ok && authtoken.Unexpired(token, a.now()) {
 		return caller{}, errNotKnown
 	}
-	if !ok || (scheme == schemeSession) != (cl.Kind == tokenSession) || a.reader.TokenRevoked(cl.ID) {
+	if !ok || (scheme == schemeSession) != (cl.Kind == authtoken.Session) || a.reader.TokenRevoked(cl.ID) {
 		return caller{}, errUnauthorized()
 	}
 	var c caller
@@ -301,7 +304,7 @@ func (a *authenticator) localToken(ctx context.Context, scheme, token string, re
 		if err == nil && cl.Generation > k.CreatedIndex {
 			return caller{}, errNotKnown
 		}
-		if err != nil || !cl.issuedFor(k.CreatedIndex) || cl.Version < max(k.TokensEnded, k.History.Undone) {
+		if err != nil || !cl.IssuedFor(k.CreatedIndex) || cl.Version < max(k.TokensEnded, k.History.Undone) {
 			return caller{}, notLetIn(err)
 		}
 		if err := a.usable(k, remote); err != nil {
@@ -313,7 +316,7 @@ func (a *authenticator) localToken(ctx context.Context, scheme, token string, re
 		if err == nil && cl.Generation > u.CreatedIndex {
 			return caller{}, errNotKnown
 		}
-		if err != nil || u.Disabled || !cl.issuedFor(u.CreatedIndex) || cl.endedBy(u.Meta) {
+		if err != nil || u.Disabled || !cl.IssuedFor(u.CreatedIndex) || cl.EndedBy(u.Meta) {
 			return caller{}, notLetIn(err)
 		}
 		c = userCaller(u)

@@ -59,12 +59,12 @@ func TestProfile_authorities(t *testing.T) {
 		"junk":          {"-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n", "cannot be read"},
 	} {
 		answer := h.must(t, "PUT", profiles+"/p", keyManage, jsonf(`{"caCertificates":%s}`, encodeNode(x.text)), 400)
-		if e := readContractError(t, answer); len(e.Errors[atCAs]) != 1 || !strings.Contains(e.Errors[atCAs][0], x.says) || strings.Contains(answer, secret) {
+		if e := readContractError(t, answer); len(e.Errors["caCertificates"]) != 1 || !strings.Contains(e.Errors["caCertificates"][0], x.says) || strings.Contains(answer, secret) {
 			t.Errorf("%s: %s", name, answer)
 		}
 	}
 	answer := h.must(t, "POST", subsSMS, keyManage, jsonf(`{"subscriptionId":"s","events":[],"profile":{"profileId":"q",%s,"caCertificates":%s}}`, hook, encodeNode(key)), 400)
-	if e := readContractError(t, answer); len(e.Errors["profile."+atCAs]) != 1 {
+	if e := readContractError(t, answer); len(e.Errors["profile."+"caCertificates"]) != 1 {
 		t.Error(answer)
 	}
 	if got := get(); got != first {
@@ -89,7 +89,7 @@ func TestProfile_authoritiesLimit(t *testing.T) {
 		text.WriteString(selfSigned(ed25519.NewKeyFromSeed(seed)))
 	}
 	e := readContractError(t, h.must(t, "POST", profiles, keyManage, jsonf(`{"profileId":"q",%s,"caCertificates":%s}`, hook, encodeNode(text.String())), 400))
-	if len(e.Errors[atCAs]) != 1 || !strings.Contains(e.Errors[atCAs][0], "at most 32 certificates") {
+	if len(e.Errors["caCertificates"]) != 1 || !strings.Contains(e.Errors["caCertificates"][0], "at most 32 certificates") {
 		t.Errorf("%v", e.Errors)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/fsm/model"
 )
 
@@ -47,7 +48,7 @@ func (h *harness) authorization(t *testing.T, s sample, key string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	token := h.tokens.issue(tokenBearer, "key:"+id, row.CreatedIndex, time.Hour)
+	token := issue(h.tokens, authtoken.Bearer, "key:"+id, row.CreatedIndex, time.Hour)
 	return "Bearer " + token
 }
 
@@ -55,7 +56,7 @@ func (h *harness) authorization(t *testing.T, s sample, key string) string {
 func (h *harness) unauthorized(t *testing.T, s sample) map[string]string {
 	t.Helper()
 	basic := func(text string) string { return "Basic " + base64.StdEncoding.EncodeToString([]byte(text)) }
-	old := h.tokens.issue(tokenBearer, "key:none", 1, -time.Hour)
+	old := issue(h.tokens, authtoken.Bearer, "key:none", 1, -time.Hour)
 	return map[string]string{
 		"missing": "", "garbage": "App nonsense-nonsense-nonsense", "no scheme": keyAdmin, "scheme alone": "App", "unknown scheme": "Digest " + keyAdmin,
 		"basic garbage": "Basic %%%", "basic, no colon": basic("ana"),

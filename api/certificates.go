@@ -1,10 +1,9 @@
 package api
 
 import (
-	"encoding/base64"
 	"net/http"
 
-	"example.com/belfry/api/certfile"
+	"example.com/belfry/api/internal/certparse"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
@@ -120,7 +119,7 @@ func (s *Server) uploadCertificate(r *request) error {
 	if err := r.decode(&in); err != nil {
 		return err
 	}
-	u, err := r.readCertificate(new(certfile.Reader), in.CertificateID, in.Content, in.Passphrase)
+	u, err := r.readCertificate(new(certparse.Reader), in.CertificateID, in.Content, in.Passphrase)
 	if err != nil {
 		return err
 	}
@@ -146,15 +145,4 @@ func (s *Server) deleteCertificate(r *request) error {
 		return err
 	}
 	return r.json(http.StatusOK, idOnlyCertificate{CertificateID: id})
-}
-
-// decodeBase64 takes the standard and the URL alphabet, with or without
-// padding and line breaks; "" is nothing.
-func decodeBase64(s string) ([]byte, bool) {
-	for _, e := range []*base64.Encoding{base64.StdEncoding, base64.RawStdEncoding, base64.URLEncoding, base64.RawURLEncoding} {
-		if b, err := e.DecodeString(s); err == nil {
-			return b, true
-		}
-	}
-	return nil, false
 }

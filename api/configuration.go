@@ -115,7 +115,7 @@ func (s *Server) applyConfiguration(r *request) error {
 				r.warnOfRegex(in.Profiles[i].ProfileID, in.Profiles[i].ResponseRegex.Value)
 			}
 			r.warnOfCertificates(in.Profiles, outcomes)
-			r.header().Set(headerETag, etagOf(r.s.tokens.keys()[0], plan))
+			r.header().Set(headerETag, etagOf(r.s.tokens.Keys()[0], plan))
 			return r.json(http.StatusOK, configurationOut{out})
 		}
 		switch model.CodeOf(err) { //nolint:exhaustive // the others do not come of changes at the same time

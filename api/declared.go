@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"example.com/belfry/api/certfile"
+	"example.com/belfry/api/internal/certparse"
 	"example.com/belfry/fsm/model"
 )
 
@@ -14,7 +14,7 @@ type declared struct {
 	r       *request
 	ids     map[string]string // where each object is: kind and id
 	changes []model.ObjectChange
-	files   certfile.Reader
+	files   certparse.Reader
 	v       model.Violations
 	err     error // of the store
 }
@@ -131,7 +131,7 @@ func (d *declared) certificate(at string, in declaredCertificate) {
 		return
 	}
 	if exists {
-		if !sameChain(u.Certificate.ChainPEM, old.ChainPEM) {
+		if !certparse.SameChain(u.Certificate.ChainPEM, old.ChainPEM) {
 			d.v.Add(at+".certificateContent", "is another certificate than the one that is stored, which cannot be changed: give the new one an id of its own, and name it in the profiles")
 		}
 		return

@@ -35,7 +35,7 @@ type versioned interface{ Version() uint64 }
 
 // object answers with one object and the tag of its version.
 func (r *request) object(of versioned, wire any) error {
-	r.header().Set(headerETag, etagOf(r.s.tokens.keys()[0], of.Version()))
+	r.header().Set(headerETag, etagOf(r.s.tokens.Keys()[0], of.Version()))
 	return r.json(http.StatusOK, wire)
 }
 
@@ -114,7 +114,7 @@ func (r *request) fits(tags []string, version uint64) bool {
 		if tag == "*" {
 			return true
 		}
-		for _, key := range r.s.tokens.keys() {
+		for _, key := range r.s.tokens.Keys() {
 			if hmac.Equal([]byte(tag), []byte(etagOf(key, version))) {
 				return true
 			}

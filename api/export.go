@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/fsm/model"
 )
 
@@ -123,15 +124,15 @@ func (r *request) look(ctx context.Context, x export, limit int) (exportPart, er
 	}
 	defer r.s.looks.Give()
 	part, err := x.next(ctx, limit)
-	if err == nil && errors.Is(context.Cause(ctx), errGaveWay) {
-		err = errGaveWay
+	if err == nil && errors.Is(context.Cause(ctx), fairshare.ErrPreempted) {
+		err = fairshare.ErrPreempted
 	}
 	return part, cmp.Or(err, r.recheck())
 }
 
 // exportLater is what an export is told that cannot begin now.
 func exportLater(err error) error {
-	if errors.Is(err, errNoTurn) || errors.Is(err, errGaveWay) {
+	if errors.Is(err, errNoTurn) || errors.Is(err, fairshare.ErrPreempted) {
 		err = model.Errorf(model.CodeLimit, "the export could not start: %s", exportRemedy)
 	}
 	if e, ok := errors.AsType[*model.Error](err); ok && e.Code == model.CodeLimit {
@@ -146,7 +147,7 @@ func exportLater(err error) error {
 // INV api-export-complete: a file that lacks rows says so, and of an export that cannot
 // begin there is an error and no file.
 func (r *request) export(x export) error {
-	ctx, leave, err := r.s.exports.enter(r.ctx(), r.caller.account)
+	ctx, leave, err := r.s.exports.Acquire(r.ctx(), r.caller.account)
 	if err != nil {
 		return exportLater(err)
 	}
@@ -197,7 +198,7 @@ func (r *request) export(x export) error {
 // brokeOff says why an export with this context did not go on after err.
 func (r *request) brokeOff(ctx context.Context, err error) string {
 	switch {
-	case errors.Is(context.Cause(ctx), errGaveWay):
+	case errors.Is(context.Cause(ctx), fairshare.ErrPreempted):
 		return "the account had more than its share of exports on this node"
 	case errors.Is(err, errNoTurn):
 		return errNoTurn.Error()

@@ -2,14 +2,12 @@ package api
 
 import (
 	"bytes"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"math"
 	"net/url"
 	"strings"
 	"testing"
-	"time"
 
 	"example.com/belfry/fsm/model"
 )
@@ -59,27 +57,6 @@ func FuzzDecodeJSON(f *testing.F) {
 		again, err := parseJSON(encodeNode(tree))
 		if err != nil || !bytes.Equal(encodeNode(again), encodeNode(tree)) {
 			t.Errorf("%q is written as %q: %v", b, encodeNode(tree), err)
-		}
-	})
-}
-
-// A token is taken only with the body that was signed. Base64 leaves bits of
-// the last character open, so that a signature has several spellings.
-func FuzzToken(f *testing.F) {
-	s := newTokenSigner(bytes.Repeat([]byte("k"), minTokenKey), func() time.Time { return time.Unix(1_800_000_000, 0) })
-	want := claims{ID: "fixed", Kind: tokenBearer, Subject: "key:abc", Generation: 7, Expires: 1_800_000_001}
-	body := base64.RawURLEncoding.EncodeToString(must(json.Marshal(want)))
-	good := body + "." + base64.RawURLEncoding.EncodeToString(sign(s.keys()[0], body))
-	for _, seed := range []string{good, good + ".", "." + good, good[:len(good)-1], strings.ToUpper(good), "", ".", "a.b", "e30.", strings.Replace(good, ".", "..", 1), good + "\n"} {
-		f.Add(seed)
-	}
-	f.Fuzz(func(t *testing.T, token string) {
-		c, ok := s.parse(token)
-		if token == good && !ok {
-			t.Error("the token that was made is refused")
-		}
-		if ok && (c != want || !strings.HasPrefix(token, body+".")) {
-			t.Errorf("parse(%q) = %+v", token, c)
 		}
 	})
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/fsm/model"
 )
 
@@ -383,4 +384,14 @@ func mustPrefixes(list ...string) []netip.Prefix {
 		out[i] = netip.MustParsePrefix(s)
 	}
 	return out
+}
+
+// issue makes a token of subject ("key:<id>" or "user:<name>") whose row was created at generation.
+func issue(s *authtoken.Signer, kind, subject string, generation uint64, ttl time.Duration) string {
+	return s.Issue(authtoken.Claims{Kind: kind, Subject: subject, Generation: generation}, ttl)
+}
+
+// signer signs with a key that the server does not have.
+func (h *harness) signer(key []byte) *authtoken.Signer {
+	return &authtoken.Signer{Keys: func() [][]byte { return [][]byte{key} }, Now: h.o.Now}
 }

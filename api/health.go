@@ -25,8 +25,8 @@ func (s *Server) healthRoutes() []route {
 // while all other routes still answer. It is safe at any time.
 func (s *Server) SetDraining(draining bool) {
 	s.draining.Store(draining)
-	s.tails.drain(draining)
-	s.polls.drain(draining)
+	s.tails.Drain(draining)
+	s.polls.Drain(draining)
 }
 
 // livez answers 200 as long as the node works, be it slow or without a quorum.

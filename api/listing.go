@@ -123,7 +123,7 @@ func (r *request) sealWalk(w walk) string {
 	b := binary.AppendUvarint(nil, w.before)
 	b = binary.AppendUvarint(b, uint64(w.page))                                                    //nolint:gosec // never negative
 	b = binary.AppendUvarint(b, uint64(w.total))                                                   //nolint:gosec // never negative
-	return cursorText.EncodeToString(walkCipher(r.s.tokens.keys()[0]).Seal(nil, nil, b, r.list())) //nolint:gosec // the cipher makes the nonce
+	return cursorText.EncodeToString(walkCipher(r.s.tokens.Keys()[0]).Seal(nil, nil, b, r.list())) //nolint:gosec // the cipher makes the nonce
 }
 
 func (r *request) openWalk(text string) (w walk, ok bool) {
@@ -134,7 +134,7 @@ func (r *request) openWalk(text string) (w walk, ok bool) {
 	if err != nil {
 		return w, false
 	}
-	for _, key := range r.s.tokens.keys() {
+	for _, key := range r.s.tokens.Keys() {
 		b, err := walkCipher(key).Open(nil, nil, sealed, r.list())
 		if err != nil {
 			continue

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/fsm/model"
 )
 
@@ -62,11 +63,11 @@ func TestToken_keys(t *testing.T) {
 	one, two := bytes.Repeat([]byte("1"), minTokenKey), bytes.Repeat([]byte("2"), minTokenKey)
 	keys := [][]byte{one}
 	h := newHarness(t, func(o *Options) { o.TokenKeys = func() [][]byte { return keys } })
-	issue := func() string { return h.tokens.issue(tokenBearer, "key:k", 1, time.Hour) }
-	counts := func(token string) bool { _, ok := h.tokens.parse(token); return ok }
-	old := issue()
+	bearer := func() string { return issue(h.tokens, authtoken.Bearer, "key:k", 1, time.Hour) }
+	counts := func(token string) bool { _, ok := h.tokens.Parse(token); return ok }
+	old := bearer()
 	keys = [][]byte{two, one}
-	fresh := issue()
+	fresh := bearer()
 	if !counts(old) || !counts(fresh) {
 		t.Error("a token was refused though its key counts")
 	}

@@ -2,14 +2,10 @@ package api
 
 import (
 	"context"
-	"encoding/base64"
-	"encoding/json"
 	"errors"
-	"strings"
 	"time"
 
-	"golang.org/x/time/rate"
-
+	"example.com/belfry/api/internal/ratelimit"
 	"example.com/belfry/fsm/model"
 )
 
@@ -68,13 +64,14 @@ var errNotKnown = errors.New("the credentials are not known")
 type newcomers struct {
 	reader    ConfigReader
 	cluster   Cluster
-	each, all *buckets
+	each, all *ratelimit.Buckets
 }
 
 func newNewcomers(r ConfigReader, c Cluster, size int, now func() time.Time) *newcomers {
 	return &newcomers{
 		reader: r, cluster: c,
-		each: newBuckets(rate.Limit(subjectLooks), subjectLooks, size, now), all: newBuckets(rate.Limit(nodeLooks), nodeLooks, 1, now),
+		each: ratelimit.NewBuckets(ratelimit.Options{Quota: subjectLooks, Seconds: 1, Size: size, Now: now}),
+		all:  ratelimit.NewBuckets(ratelimit.Options{Quota: nodeLooks, Seconds: 1, Size: 1, Now: now}),
 	}
 }
 
@@ -144,7 +141,7 @@ func proven[T any](ctx context.Context, n *newcomers, subject func() string, che
 
 // catchUp asks the leader for the sake of a subject, unless that was done too often.
 func (n *newcomers) catchUp(ctx context.Context, subject string) (asked, current bool) {
-	if n.each.take(subject) > 0 || n.all.take("") > 0 {
+	if n.each.Take(subject) > 0 || n.all.Take("") > 0 {
 		return false, false
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
@@ -163,13 +160,4 @@ func (n *newcomers) fresh() bool {
 		return f.Fresh()
 	}
 	return n.caughtUp()
-}
-
-// unexpired reports whether a token has the form of ours and claims to hold still, whoever
-// signed it. A key that signs tokens is part of the state.
-func unexpired(token string, now time.Time) bool {
-	body, _, ok := strings.Cut(token, ".")
-	b, err := base64.RawURLEncoding.DecodeString(body)
-	var c claims
-	return ok && err == nil && json.Unmarshal(b, &c) == nil && now.Unix() < c.Expires
 }

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/fsm/model"
 )
 
@@ -15,10 +16,10 @@ import (
 func lagging(t *testing.T) (h *harness, key, session, bearer string) {
 	t.Helper()
 	h = userHarness(t)
-	session = "IBSSO " + h.tokens.issue(tokenSession, "user:ana", must(h.config.User("ana")).CreatedIndex, time.Hour)
+	session = "IBSSO " + issue(h.tokens, authtoken.Session, "user:ana", must(h.config.User("ana")).CreatedIndex, time.Hour)
 	id, _ := HashKey(keyRead)
 	row := must(h.config.Key(id))
-	bearer = "Bearer " + h.tokens.issue(tokenBearer, "key:"+id, row.CreatedIndex, time.Hour)
+	bearer = "Bearer " + issue(h.tokens, authtoken.Bearer, "key:"+id, row.CreatedIndex, time.Hour)
 	ana := must(h.config.User("ana"))
 	delete(h.config.keys, id)
 	delete(h.config.users, "ana")
@@ -67,7 +68,7 @@ func TestNewcomer_notAsked(t *testing.T) {
 	for name, authorization := range map[string]string{
 		"disabled": "App " + keyOff, "expired": "App " + keyExpired, "from elsewhere": "App " + keyElse,
 		"wrong password": basicOf("ana", "wrong"), "unknown user": basicOf("ben", "wrong"),
-		"forged token": "Bearer " + newTokenSigner(make([]byte, minTokenKey), h.o.Now).issue(tokenBearer, "key:k", 1, time.Hour),
+		"forged token": "Bearer " + issue(h.signer(make([]byte, minTokenKey)), authtoken.Bearer, "key:k", 1, time.Hour),
 	} {
 		h.show(t, authorization, 401)
 		if n := h.cluster.linearized; n != 0 {

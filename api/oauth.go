@@ -76,7 +76,7 @@ func (s *Server) issueBearer(r *request) error {
 	if err != nil {
 		return err
 	}
-	token := s.tokens.issueKey(acct, k, ttl)
+	token := s.tokens.IssueKey(acct, k, ttl)
 	return r.json(http.StatusOK, tokenOut{AccessToken: token, TokenType: "Bearer", ExpiresIn: int(ttl.Seconds()), Scope: strings.Join(have, " ")})
 }
 

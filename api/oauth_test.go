@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/fsm/model"
 )
 
@@ -225,15 +226,15 @@ func TestToken_forged(t *testing.T) {
 			c = 'B'
 		}
 		forged := token[:i] + string(c) + token[i+1:]
-		if _, ok := h.tokens.parse(forged); ok {
+		if _, ok := h.tokens.Parse(forged); ok {
 			t.Errorf("byte %d can be changed", i)
 		}
 	}
 	other := newHarness(t, func(o *Options) { o.TokenKey = []byte(strings.Repeat("x", minTokenKey)) })
 	other.with(t, "Bearer "+token, 401)
-	h.with(t, "Bearer "+h.tokens.issue(tokenBearer, "nobody", 1, time.Hour), 401)
-	h.with(t, "Bearer "+h.tokens.issue(tokenBearer, "key:none", 1, time.Hour), 401)
-	h.with(t, "IBSSO "+h.tokens.issue(tokenSession, "user:none", 1, time.Hour), 401)
+	h.with(t, "Bearer "+issue(h.tokens, authtoken.Bearer, "nobody", 1, time.Hour), 401)
+	h.with(t, "Bearer "+issue(h.tokens, authtoken.Bearer, "key:none", 1, time.Hour), 401)
+	h.with(t, "IBSSO "+issue(h.tokens, authtoken.Session, "user:none", 1, time.Hour), 401)
 	if _, err := New(Options{Reader: h.config, Writer: h.config, Cluster: h.cluster, TokenKey: make([]byte, minTokenKey-1)}); err == nil {
 		t.Error("a token key of 31 bytes is taken")
 	}

@@ -49,7 +49,7 @@ func (s *Server) changePassword(r *request) error {
 	by.actor.From, by.actor.RequestID = remoteText(r.caller.remote), r.id
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	hash, err := s.auth.passwords.hash(ctx, u.Account, in.NewPassword.Reveal())
+	hash, err := s.auth.passwords.Hash(ctx, u.Account, in.NewPassword.Reveal())
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
@@ -196,7 +197,7 @@ func (s *Server) openPortalSession(r *request) error {
 		return notFoundAs(err, errUnauthorized())
 	}
 	end := min(l.ExpiresAt.Unix(), s.o.Now().Add(s.o.Limits.SessionLimit).Unix())
-	return r.json(http.StatusOK, sessionOut{Token: s.tokens.seal(claims{ID: id, Kind: tokenSession, Subject: by.Name, Expires: end})})
+	return r.json(http.StatusOK, sessionOut{Token: s.tokens.Sign(authtoken.Claims{ID: id, Kind: authtoken.Session, Subject: by.Name, Expires: end})})
 }
 
 func (a *authenticator) portalLink(ctx context.Context, id string) (model.PortalLink, error) {
@@ -207,7 +208,7 @@ func (a *authenticator) portalLink(ctx context.Context, id string) (model.Portal
 }
 
 // byPortal is the caller of a portal session, as long as its link holds.
-func (a *authenticator) byPortal(ctx context.Context, id string, cl *claims) (caller, error) {
+func (a *authenticator) byPortal(ctx context.Context, id string, cl *authtoken.Claims) (caller, error) {
 	l, err := a.portalLink(ctx, id)
 	if err != nil {
 		return caller{}, notLetIn(err)

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"time"
 
+	"example.com/belfry/api/internal/certparse"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
 )
@@ -274,9 +275,9 @@ func (s *Server) profileMembers(r *request, in profileIn, prefix string, v *mode
 	if cas := emptyIsNull(in.CACertificates); cas.Set {
 		p.CACertificates = model.Null[[]model.CACertificate]()
 		if given(cas) {
-			parsed, err := parseCAs(cas.Value)
+			parsed, err := certparse.ParseCAs(cas.Value)
 			if err != nil {
-				v.Add(prefix+atCAs, "%s", err.Error())
+				v.Add(prefix+"caCertificates", "%s", err.Error())
 			}
 			p.CACertificates = model.Some(parsed)
 		}
@@ -376,7 +377,7 @@ func profileWire(p model.Profile) profileOut {
 		ProfileID: p.ID, Webhook: webhookOut{NotifyURL: e.URL, ContentType: e.ContentType}, Security: profileRef(p.ID, p.SecurityID).Security,
 		ClientCertificateID: p.CertificateID, MaxBucketSize: e.MaxBucketSize, WindowSize: e.WindowSize, ConnectTimeout: e.ConnectTimeoutMs, ReadTimeout: e.ReadTimeoutMs,
 		EnabledSSLProtocols: p.EnabledSSLProtocols, Headers: p.Headers, ResponseRegex: p.ResponseRegex, ResponseBodyRegex: p.ResponseBodyRegex, Transform: p.Transform,
-		RateLimit: p.RateLimit, Ordering: string(p.Ordering), DisabledReason: p.DisabledReason, Paused: p.Paused, CACertificates: casWire(p.CACertificates),
+		RateLimit: p.RateLimit, Ordering: string(p.Ordering), DisabledReason: p.DisabledReason, Paused: p.Paused, CACertificates: certparse.EncodeCAs(p.CACertificates),
 	}
 	out.DisabledBy, out.DisabledAt = p.Disabling()
 	if p.Retry != nil {

@@ -56,7 +56,7 @@ func (s *Server) poll(r *request) error {
 	if err != nil {
 		return err
 	}
-	ctx, leave, err := s.polls.enter(r.ctx(), r.caller.account)
+	ctx, leave, err := s.polls.Acquire(r.ctx(), r.caller.account)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
@@ -56,12 +57,12 @@ type TokenTester interface {
 type renewer struct {
 	o       *Options
 	config  Renewals // nil: there are none
-	testing *places
+	testing *fairshare.Slots
 }
 
 func (s *Server) renewalRoutes() []route {
 	config, _ := s.o.Changes.(Renewals)
-	x := renewer{&s.o, config, newPlaces("renewal test", "wait until one is finished", renewalsOfAccount, renewalsOfNode)}
+	x := renewer{&s.o, config, fairshare.NewSlots("renewal test", "wait until one is finished", renewalsOfAccount, renewalsOfNode)}
 	const manage = model.ScopeSubscriptionsManage
 	return []route{
 		{method: http.MethodPost, path: renewalPath + "-test", scope: manage, looks: true, read: true, certificates: true, handle: x.test},
@@ -113,7 +114,7 @@ func (x renewer) test(r *request) error {
 	if x.o.Tester == nil {
 		return model.Errorf(model.CodeUnavailable, "this node cannot test connections")
 	}
-	ctx, leave, err := x.testing.enter(r.ctx(), plan.New.Account)
+	ctx, leave, err := x.testing.Acquire(r.ctx(), plan.New.Account)
 	if err != nil {
 		return err
 	}
@@ -127,7 +128,7 @@ func (x renewer) test(r *request) error {
 	if len(out.Tests) > 0 {
 		out.Result = out.Tests[0].Result
 	}
-	r.header().Set(headerETag, etagOf(r.s.tokens.keys()[0], testedVersion(plan)))
+	r.header().Set(headerETag, etagOf(r.s.tokens.Keys()[0], testedVersion(plan)))
 	return r.json(http.StatusOK, out)
 }
 

@@ -21,15 +21,14 @@ type allowance struct {
 // A bucket starts full when its rate changes. So a rate that the customer has chosen has a
 // bucket of its own, in front of that of the operator's rate.
 func (l *rateLimits) countCaller(h http.Header, a allowance) time.Duration {
-	usual := l.callers.burst
-	limit, granted := a.Limit(usual), cmp.Or(a.Granted, usual)
+	limit, granted := a.Limit(l.usual), cmp.Or(a.Granted, l.usual)
 	if limit == granted {
-		return l.callers.countAt(h, a.of, limit)
+		return l.callers.Count(h, a.of, limit)
 	}
-	if wait := l.callers.countAt(h, "chosen "+a.of, limit); wait > 0 {
+	if wait := l.callers.Count(h, "chosen "+a.of, limit); wait > 0 {
 		return wait
 	}
-	return l.callers.countAt(http.Header{}, a.of, granted)
+	return l.callers.Count(nil, a.of, granted)
 }
 
 // portalAllowance has a portal session count as requests of the customer's key or user that

@@ -7,7 +7,6 @@ package api
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"net"
@@ -22,6 +21,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/api/forwarded"
+	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/fairshare"
+	"example.com/belfry/api/internal/ratelimit"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
@@ -269,20 +271,19 @@ type Server struct {
 	o        Options
 	log      hclog.Logger
 	auth     *authenticator
-	tokens   *tokenSigner
+	tokens   *authtoken.Signer
 	limits   *rateLimits
-	logins   *loginGuard
+	logins   *ratelimit.Logins
 	metrics  *metrics
-	tails    *places
-	polls    *places
+	tails    *fairshare.Slots
+	polls    *fairshare.Slots
 	signOuts *signOuts
 	views    *views
-	exports  *places
-	bodies   *bodies
+	exports  *fairshare.Slots
+	bodies   *fairshare.Bytes
 	sorting  *model.Turns
-	looks    *model.Turns               // of exports into their lists
-	refusals model.Seldom[refusedFor]   // lines of the log
-	docs     func() (*docsPages, error) // made at the first request
+	looks    *model.Turns             // of exports into their lists
+	refusals model.Seldom[refusedFor] // lines of the log
 	echo     *echo.Echo
 	table    []route
 	byPath   map[string]*route // method + " " + echo path
@@ -301,13 +302,12 @@ func New(o Options) (*Server, error) {
 	s := &Server{
 		o: o, log: o.Logger.Named("api"), echo: echo.New(), byPath: map[string]*route{}, refusals: model.Seldom[refusedFor]{Pause: refusalPause},
 	}
-	s.tokens = newTokenSigner(o.TokenKey, o.Now)
-	if o.TokenKeys != nil {
-		s.tokens.keys = o.TokenKeys
+	s.tokens = &authtoken.Signer{Keys: o.TokenKeys, Now: o.Now}
+	if o.TokenKeys == nil {
+		keys := [][]byte{slices.Clone(o.TokenKey)}
+		s.tokens.Keys = func() [][]byte { return keys }
 	}
-	var seed [32]byte
-	_, _ = rand.Read(seed[:]) // never fails
-	auth, err := newAuthenticator(o, s.tokens, seed[:])
+	auth, err := newAuthenticator(o, s.tokens)
 	if err != nil {
 		return nil, fmt.Errorf("api: %w", err)
 	}
@@ -315,19 +315,18 @@ func New(o Options) (*Server, error) {
 	s.limits = newRateLimits(o.Limits, o.Now)
 	s.logins = newLoginGuard(o.Limits, o.Now)
 	s.metrics = newMetrics(o.Registerer)
-	s.tails = newPlaces("live tail", "close one, use another node, or try again later", o.Limits.AccountTails, o.Limits.Tails)
-	s.polls = newPlaces("open poll", "poll each profile once at a time, or use another node", o.Limits.AccountPolls, o.Limits.Polls)
+	s.tails = fairshare.NewSlots("live tail", "close one, use another node, or try again later", o.Limits.AccountTails, o.Limits.Tails)
+	s.polls = fairshare.NewSlots("open poll", "poll each profile once at a time, or use another node", o.Limits.AccountPolls, o.Limits.Polls)
 	s.signOuts = newSignOuts(o.SignOuts, s.log)
 	s.views = newViews()
-	s.exports = newPlaces("export", exportRemedy, o.Limits.Exports, exportAccounts*o.Limits.Exports)
-	s.bodies = newBodies(o.Limits.BodyBytes)
+	s.exports = fairshare.NewSlots("export", exportRemedy, o.Limits.Exports, exportAccounts*o.Limits.Exports)
+	s.bodies = fairshare.NewBytes(o.Limits.BodyBytes)
 	s.sorting = model.NewTurns(maxSorting)
 	s.looks = model.NewTurns(o.Limits.Exports)
 	if err := s.register(s.routes()); err != nil {
 		return nil, err
 	}
 	s.methods = methodsOf(s.table)
-	s.docs = sync.OnceValues(func() (*docsPages, error) { return newDocs(openAPI, s.table, o.Version) })
 	return s, nil
 }
 

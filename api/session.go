@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
@@ -48,28 +49,28 @@ func (s *Server) beginSession(r *request, u model.User) error {
 	if err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, sessionOut{Token: s.tokens.issueUser(a, u, s.o.Limits.SessionLifetime)})
+	return r.json(http.StatusOK, sessionOut{Token: s.tokens.IssueUser(a, u, s.o.Limits.SessionLifetime)})
 }
 
 // signIn proves a password behind the guard against guessing.
 func (s *Server) signIn(r *request, username, password string) (model.User, error) {
 	remote := r.caller.remote
-	if wait := s.logins.allow(remote, username); wait > 0 {
+	if wait := s.logins.Allow(remote, username); wait > 0 {
 		return model.User{}, tooMany(wait, "too many failed sign-ins from this address: try again later")
 	}
 	u, err := s.auth.checkPassword(r.ctx(), remote, username, password)
 	switch {
 	case err == nil:
-		s.logins.succeeded(remote, username)
+		s.logins.Succeeded(remote, username)
 	case model.CodeOf(err) == model.CodeUnauthorized:
-		s.logins.failed(remote, username)
+		s.logins.Failed(remote, username)
 	}
 	return u, err
 }
 
 // sessionEnd is when the session of a token ends, however often it is renewed;
 // of one that cannot be, the end of the token.
-func (s *Server) sessionEnd(c *claims) time.Time {
+func (s *Server) sessionEnd(c *authtoken.Claims) time.Time {
 	end := time.Unix(c.Expires, 0).UTC()
 	if last := time.Unix(c.SignedIn, 0).UTC().Add(s.o.Limits.SessionLimit); c.SignedIn != 0 && last.After(end) {
 		return last
@@ -100,11 +101,11 @@ func (s *Server) renewSession(r *request) error {
 		return model.Errorf(model.CodeInvalid, "this token was issued by an earlier version and cannot be renewed: sign in again when it expires")
 	}
 	ttl := s.o.Limits.SessionLifetime
-	if cl.Kind == tokenBearer {
+	if cl.Kind == authtoken.Bearer {
 		ttl = s.o.Limits.BearerLifetime
 	}
 	end := s.sessionEnd(cl)
-	token, expires := s.tokens.renew(*cl, ttl, end)
+	token, expires := s.tokens.Renew(*cl, ttl, end)
 	return r.json(http.StatusOK, renewedOut{Token: token, TokenExpiresAt: expires, SessionEndsAt: end})
 }
 

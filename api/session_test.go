@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
@@ -272,13 +273,13 @@ func TestSession_renewalAndEnd(t *testing.T) {
 		h.with(t, a, 401)
 		scenario{method: "POST", url: sessionPath + "/renewal", header: map[string]string{"Authorization": a}, status: 401}.on(t, h)
 	}
-	cl, ok := h.tokens.parse(second.Token)
+	cl, ok := h.tokens.Parse(second.Token)
 	if until := h.config.revoked[cl.ID]; !ok || !until.Equal(second.SessionEndsAt) {
 		t.Errorf("it is remembered until %v, the session could last until %v", until, second.SessionEndsAt)
 	}
 
 	// A token of a build that did not know when its holder signed in.
-	old := h.tokens.seal(claims{ID: "old", Kind: tokenSession, Subject: "user:ana", Generation: cl.Generation, Expires: cl.Expires})
+	old := h.tokens.Sign(authtoken.Claims{ID: "old", Kind: authtoken.Session, Subject: "user:ana", Generation: cl.Generation, Expires: cl.Expires})
 	h.with(t, "IBSSO "+old, 200)
 	scenario{method: "POST", url: sessionPath + "/renewal", header: map[string]string{"Authorization": "IBSSO " + old}, status: 400, has: []string{"earlier version"}}.on(t, h)
 	if who := h.withBody(t, "IBSSO "+old); !who.SessionEndsAt.Equal(who.TokenExpiresAt) {

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/fsm/model"
 )
 
@@ -22,7 +23,7 @@ func TestSession_endsForGood(t *testing.T) {
 	first := signIn(t, h, "ana")
 	renewed := "IBSSO " + h.renewed(t, first)
 	u := must(h.config.User("ana"))
-	released := "IBSSO " + h.tokens.issue(tokenSession, "user:ana", u.CreatedIndex, time.Hour)
+	released := "IBSSO " + issue(h.tokens, authtoken.Session, "user:ana", u.CreatedIndex, time.Hour)
 	for _, token := range []string{first, renewed, released} {
 		other.with(t, token, 200)
 	}

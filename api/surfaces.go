@@ -46,7 +46,7 @@ func (s *Server) surfaceRoutes() []route {
 			s.backupRoutes(),
 			s.healthRoutes(),
 			s.metricsRoutes(),
-			s.docsRoutes(),
+			docsRoutes(&s.table, s.o.Version),
 		),
 	)
 }

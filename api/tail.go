@@ -34,7 +34,7 @@ func (s *Server) tailEvents(r *request) error {
 	if err != nil {
 		return err
 	}
-	ctx, leave, err := s.tails.enter(r.ctx(), r.caller.account)
+	ctx, leave, err := s.tails.Acquire(r.ctx(), r.caller.account)
 	if err != nil {
 		return err
 	}

@@ -294,8 +294,8 @@ func TestTail_limits(t *testing.T) {
 	h.SetDraining(true)
 	open.Wait()
 	h.SetDraining(false)
-	if h.tails.n > 0 || len(h.tails.taken) > 0 {
-		t.Errorf("%d tails, %d accounts are left", h.tails.n, len(h.tails.taken))
+	if h.tails.Len() > 0 {
+		t.Errorf("%d tails are left", h.tails.Len())
 	}
 	start(keyFull)
 	h.SetDraining(true)

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"net/http"
 	"strings"
 
@@ -59,7 +58,7 @@ func (s *Server) createUser(r *request) error {
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if u.PasswordHash, err = s.auth.passwords.hash(ctx, r.caller.account, in.Password.Reveal()); err != nil {
+	if u.PasswordHash, err = s.auth.passwords.Hash(ctx, r.caller.account, in.Password.Reveal()); err != nil {
 		return err
 	}
 	if u, err = s.o.Writer.CreateUser(ctx, r.caller.actor, u); err != nil {
@@ -119,7 +118,7 @@ func (s *Server) updateUser(r *request) error {
 	}
 	defer cancel()
 	if in.Password.Set {
-		hash, err := s.auth.passwords.hash(ctx, r.caller.account, in.Password.Value.Reveal())
+		hash, err := s.auth.passwords.Hash(ctx, r.caller.account, in.Password.Value.Reveal())
 		if err != nil {
 			return err
 		}
@@ -129,15 +128,4 @@ func (s *Server) updateUser(r *request) error {
 		return err
 	}
 	return r.json(http.StatusOK, userWire(u))
-}
-
-// hash makes the stored form of a new password in the same bounded queue as
-// checks of passwords.
-func (c *passwordChecker) hash(ctx context.Context, by, password string) (string, error) {
-	done, err := c.turn(ctx, by)
-	if err != nil {
-		return "", err
-	}
-	defer done()
-	return HashPassword(password), nil
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/api/internal/passhash"
 	"example.com/belfry/fsm/model"
 )
 
@@ -38,7 +39,7 @@ func TestUser_life(t *testing.T) {
 	h.must(t, "PUT", escaped, keyFull, `{"scopes":["events:read"]}`, 200)
 	h.with(t, basicOf(name, "another-"+password), 403)
 	h.must(t, "PUT", escaped, keyFull, `{"scopes":["subscriptions:manage"]}`, 200)
-	h.advance(passwordCacheTTL + time.Second)
+	h.advance(passhash.CacheTTL + time.Second)
 	h.with(t, basicOf(name, "another-"+password), 200)
 	h.must(t, "PUT", escaped, keyFull, `{"disabled":true}`, 200)
 	h.with(t, basicOf(name, "another-"+password), 401)
