@@ -11,9 +11,9 @@ import (
 // opened is what a text about scopes calls the things that routes are about, by the
 // last fixed part of their paths that is no verb of several.
 var opened = map[string]string{
-	"subscription": "subscriptions", "profiles": "profiles", "security": "security settings", "certificates": "certificates", "status": "certificates", "webhook": "certificates",
+	"subscription": "subscriptions", "profiles": "profiles", "security": "authentication settings", "certificates": "certificates", "status": "certificates", "webhook": "certificates",
 	"events": "events", "test": "test events", "dead-letters": "dead letters", "replay": "dead letters", "replays": "replays", "cancel": "cancel", "tail": "tail",
-	"match": "match", "evaluate": "match", "stats": "figures", "series": "figures", "destinations": "destinations",
+	"match": "match", "evaluate": "match", "stats": "statistics", "series": "statistics", "destinations": "destinations",
 	"poll": "polls", "confirm": "confirm",
 	"resend": "resend", "retry": "resend", "body": "deliveries", "missed": "dead letters",
 	"accounts": "account", "configuration": "subscriptions", "portal-links": "portal links", "keys": "keys", "users": "users", "audit": "audit log", "quotas": "quotas",

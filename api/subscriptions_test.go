@@ -134,8 +134,8 @@ func TestSubscription_profileOfACreate(t *testing.T) {
 		"new setting without type":      {`{"profileId":"new",` + hook + `,"security":{"authId":"s2","credentials":{}}}`, 400, `"profile.security.type"`},
 		"certificate that is not there": {`{"profileId":"new",` + hook + `,"clientCertificateId":"none"}`, 400, `"profile.clientCertificateId"`},
 		"no id":                         {`{}`, 400, `"profile.profileId"`},
-		"bad id":                        {`{"profileId":"a b",` + hook + `}`, 400, `"profile.profileId":["may hold only letters, digits and - _ . ~"]`},
-		"bad id of a setting":           {`{"profileId":"new",` + hook + `,"security":{"authId":"a/b"}}`, 400, `"profile.security.authId":["may hold only letters, digits and - _ . ~"]`},
+		"bad id":                        {`{"profileId":"a b",` + hook + `}`, 400, `"profile.profileId":["may contain only letters, digits and - _ . ~"]`},
+		"bad id of a setting":           {`{"profileId":"new",` + hook + `,"security":{"authId":"a/b"}}`, 400, `"profile.security.authId":["may contain only letters, digits and - _ . ~"]`},
 		"list":                          {`[]`, 400, `"profile":["must be an object"]`},
 		"null":                          {`null`, 400, `"profile":["must not be null or absent"]`},
 	}

@@ -44,7 +44,7 @@ func (t *txn) permit(by model.Actor) error {
 		usable = found && !a.Disabled
 	}
 	if !usable {
-		return model.Errorf(model.CodeUnauthorized, "the credentials were disabled or deleted before the change could be made")
+		return model.Errorf(model.CodeUnauthorized, "the API key or user was disabled or deleted before the change was applied")
 	}
 	return nil
 }

@@ -152,7 +152,7 @@ func (c CreateAccount) apply(t *txn) (any, error) {
 		return nil, model.Errorf(model.CodeInternal, "an account needs a data key")
 	}
 	if accounts.has(t.tx, key(a.ID)) {
-		return nil, &model.Error{Code: model.CodeExists, Field: "id", Message: "an account with this id exists"}
+		return nil, &model.Error{Code: model.CodeExists, Field: "id", Message: "an account with this id already exists"}
 	}
 	if err := t.room("", model.QuotaAccounts, "id"); err != nil {
 		return nil, err
@@ -203,7 +203,7 @@ func (c DeleteAccount) apply(t *txn) (any, error) {
 		return nil, err
 	}
 	if a.ID == model.DefaultAccount {
-		return nil, model.Errorf(model.CodeInUse, "the account %s cannot be deleted: it is the operator's own", a.ID)
+		return nil, model.Errorf(model.CodeInUse, "the account %s cannot be deleted: it is the operator account", a.ID)
 	}
 	pre := prefix(a.ID)
 	var owned []string
@@ -213,7 +213,7 @@ func (c DeleteAccount) apply(t *txn) (any, error) {
 	}{
 		{subscriptions.count(t.tx, pre), "subscriptions"},
 		{profiles.count(t.tx, pre), "profiles"},
-		{securities.count(t.tx, pre), "security settings"},
+		{securities.count(t.tx, pre), "authentication settings"},
 		{certificates.count(t.tx, pre), "certificates"},
 	} {
 		if o.n > 0 {
@@ -279,7 +279,7 @@ func (c Bootstrap) apply(t *txn) (any, error) {
 			return nil, model.Invalid("scopes", "the first key must hold %s and must not expire", model.ScopeAdminAccounts)
 		}
 		if keys.has(t.tx, key(k.ID)) {
-			return nil, &model.Error{Code: model.CodeExists, Field: "id", Message: "a key with this id exists"}
+			return nil, &model.Error{Code: model.CodeExists, Field: "id", Message: "a key with this id already exists"}
 		}
 	}
 	if !exists {

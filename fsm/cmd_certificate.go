@@ -57,7 +57,7 @@ func certificateInUse(tx *bbolt.Tx, account, id string) bool {
 }
 
 func errRenewalOvertaken(id string) error {
-	return model.Errorf(model.CodeChanged, "somebody else has changed the profiles that use the certificate %s, so none was moved: try again", id)
+	return model.Errorf(model.CodeChanged, "the profiles that use certificate %s were changed by another request, so none was moved: try again", id)
 }
 
 // Renewal reads what moving all profiles from one certificate to another would change.
@@ -74,7 +74,7 @@ func (w *Writer) Renewal(account, oldID, newID string) (out model.Renewal, err e
 		pre := prefix(refCertificate, account, oldID)
 		for k := range scan(tx, bRef, pre) {
 			if len(out.Profiles) == s.limits.renewed {
-				return model.Errorf(model.CodeTooLarge, "more than %s profiles use the certificate %s, and no more can be moved in one change: give some of them the new one first", grouped(s.limits.renewed), oldID)
+				return model.Errorf(model.CodeTooLarge, "more than %s profiles use certificate %s, which is too many to move at once: switch some of them to the new certificate first", grouped(s.limits.renewed), oldID)
 			}
 			p, _ := profiles.get(tx, key(account, string(k[len(pre):])))
 			auth, _ := securities.get(tx, key(account, p.SecurityID))

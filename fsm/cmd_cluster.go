@@ -63,7 +63,7 @@ func (c SetFeatureLevel) apply(t *txn) (any, error) {
 		panic(fmt.Sprintf("fsm: the cluster uses feature level %d, and this version of belfry supports only %d: run the version of the other nodes", c.Level, SupportedFeatureLevel))
 	}
 	if cur := t.level(); c.Level <= cur {
-		return nil, model.Errorf(model.CodeConflict, "the feature level is %d already", cur)
+		return nil, model.Errorf(model.CodeConflict, "the feature level is already %d", cur)
 	}
 	t.put(bCluster, kFeature, be64(c.Level))
 	t.changed(model.EntityFeature, "", "", "", false)

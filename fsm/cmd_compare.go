@@ -70,11 +70,11 @@ func (c CompareSecrets) apply(t *txn) (any, error) {
 		m = mismatches{Until: t.at().Add(MismatchWindow), Settings: map[string]int{}}
 	}
 	if m.All >= MaxAccountMismatches {
-		return nil, m.refusal(t.at(), "this account's security settings", MaxAccountMismatches)
+		return nil, m.refusal(t.at(), "this account's authentication settings", MaxAccountMismatches)
 	}
 	for _, s := range c.Settings {
 		if m.Settings[s.ID] >= MaxMismatches {
-			return nil, m.refusal(t.at(), "the security setting "+s.ID, MaxMismatches)
+			return nil, m.refusal(t.at(), "the authentication setting "+s.ID, MaxMismatches)
 		}
 	}
 	for _, s := range c.Settings {
@@ -91,7 +91,7 @@ func (c CompareSecrets) apply(t *txn) (any, error) {
 }
 
 func (m mismatches) refusal(now time.Time, of string, limit int) error {
-	e := model.Errorf(model.CodeLimit, "the secrets of %s have differed from those of configurations %d times, so they are not compared for up to %d minutes: "+
+	e := model.Errorf(model.CodeLimit, "submitted secrets did not match those of %s %d times, so comparisons are blocked for up to %d minutes: "+
 		"try again later, leave the secrets out, or use a key or user with the scope %s", of, limit, MismatchWindow/time.Minute, model.ScopeSecurityReveal)
 	e.RetryAfter = int((m.Until.Sub(now) + time.Second - 1) / time.Second)
 	return e

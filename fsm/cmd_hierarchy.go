@@ -99,7 +99,7 @@ func (c CreateSubscription) apply(t *txn) (any, error) {
 		return nil, err
 	}
 	if subscriptions.has(t.tx, subscriptions.key(&s)) {
-		return nil, &model.Error{Code: model.CodeExists, Field: "subscriptionId", Message: "a subscription with this id exists on this channel"}
+		return nil, &model.Error{Code: model.CodeExists, Field: "subscriptionId", Message: "a subscription with this id already exists on this channel"}
 	}
 	if err := t.room(s.Account, model.QuotaSubscriptions, "subscriptionId"); err != nil {
 		return nil, err
@@ -114,7 +114,7 @@ func (c CreateSubscription) apply(t *txn) (any, error) {
 	} else {
 		np := *c.Profile
 		if np.Profile.Account != s.Account || s.ProfileID != "" && s.ProfileID != np.Profile.ID {
-			return nil, model.Invalid("profile.profileId", "must be the id of the profile that is created")
+			return nil, model.Invalid("profile.profileId", "must be the id of the new profile")
 		}
 		if err := t.checkNewProfile(np, "profile"); err != nil {
 			return nil, err
@@ -218,14 +218,14 @@ func (t *txn) checkNewProfile(np NewProfile, path string) error {
 		return err
 	}
 	if profiles.has(t.tx, profiles.key(&p)) {
-		return &model.Error{Code: model.CodeExists, Field: at(path, "profileId"), Message: "a profile with this id exists: to use it, give its id and nothing else"}
+		return &model.Error{Code: model.CodeExists, Field: at(path, "profileId"), Message: "a profile with this id already exists: to reuse it, send only its id"}
 	}
 	if err := t.room(p.Account, model.QuotaProfiles, at(path, "profileId")); err != nil {
 		return err
 	}
 	if np.Security != nil {
 		if np.Security.Account != p.Account || p.SecurityID != "" && p.SecurityID != np.Security.ID {
-			return model.Invalid(at(path, "security.authId"), "must be the id of the setting that is created")
+			return model.Invalid(at(path, "security.authId"), "must be the id of the new authentication settings")
 		}
 		if err := t.checkNewSecurity(*np.Security, at(path, "security")); err != nil {
 			return err
@@ -244,7 +244,7 @@ func (t *txn) checkNewProfile(np NewProfile, path string) error {
 // referred checks that what a profile names exists.
 func (t *txn) referred(p model.Profile, path string) error {
 	if p.SecurityID != "" && !securities.has(t.tx, key(p.Account, p.SecurityID)) {
-		return model.Invalid(at(path, "security.authId"), "there are no security settings with this id")
+		return model.Invalid(at(path, "security.authId"), "there are no authentication settings with this id")
 	}
 	if p.CertificateID != "" && !certificates.has(t.tx, key(p.Account, p.CertificateID)) {
 		return model.Invalid(at(path, "clientCertificateId"), "there is no certificate with this id")

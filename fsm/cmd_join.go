@@ -74,7 +74,7 @@ func (c SetAuthority) apply(t *txn) (any, error) {
 		return nil, errLevelTwo()
 	}
 	if t.tx.Bucket(bCluster).Get(kAuthority) != nil {
-		return nil, model.Errorf(model.CodeConflict, "the cluster has an authority already")
+		return nil, model.Errorf(model.CodeConflict, "the cluster already has a certificate authority")
 	}
 	t.put(bCluster, kAuthority, encodeRow(c.Authority))
 	return nil, nil
@@ -91,7 +91,7 @@ func joinTokens(tx *bbolt.Tx) []model.JoinToken {
 func joinTokenKey(id string) []byte { return key(string(kJoinToken), id) }
 
 // ErrNoTokens refuses a join token where nodes have certificates of another authority.
-var ErrNoTokens = model.Errorf(model.CodeConflict, "nodes enter this cluster with certificates of your own authority (--peer-tls-cert) or with --dev, not by tokens: only nodes with --auto-tls create them")
+var ErrNoTokens = model.Errorf(model.CodeConflict, "join tokens require --auto-tls: nodes join this cluster with certificates from your own CA (--peer-tls-cert) or with --dev")
 
 func (c CreateJoinToken) apply(t *txn) (any, error) {
 	if t.level() < model.LevelTwo {
@@ -108,7 +108,7 @@ func (c CreateJoinToken) apply(t *txn) (any, error) {
 	case t.tx.Bucket(bCluster).Get(kAuthority) == nil:
 		return nil, ErrNoTokens
 	case slices.ContainsFunc(known, func(x model.JoinToken) bool { return x.ID == c.ID }):
-		return nil, model.Errorf(model.CodeConflict, "there is a join token %s already", c.ID)
+		return nil, model.Errorf(model.CodeConflict, "join token %s already exists", c.ID)
 	case len(known)-gone >= MaxJoinTokens:
 		return nil, model.Errorf(model.CodeLimit, "%d join tokens were created within a day: revoke those that are used or not needed", MaxJoinTokens)
 	}
@@ -129,14 +129,14 @@ func CheckJoinToken(x model.JoinToken, hash, nodeKey []byte, now time.Time) erro
 	case !bytes.Equal(x.Hash, hash):
 		return errNoJoinToken
 	case x.UsedBy != "" && !bytes.Equal(x.NodeKey, nodeKey):
-		return model.Errorf(model.CodeConflict, "the join token was used by node %s, and each lets one node in: %s", x.UsedBy, another)
+		return model.Errorf(model.CodeConflict, "the join token was already used by node %s, and a token admits only one node: %s", x.UsedBy, another)
 	case !now.Before(x.ExpiresAt):
-		return model.Errorf(model.CodeConflict, "the join token expired at %s, and it is %s by the clock of the cluster: %s", x.ExpiresAt.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339), another)
+		return model.Errorf(model.CodeConflict, "the join token expired at %s (the cluster's time is %s): %s", x.ExpiresAt.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339), another)
 	}
 	return nil
 }
 
-var errNoJoinToken = model.Errorf(model.CodeNotFound, "the join token is not known here: it was revoked, or expired long ago; create another one with \"belfry cluster token\"")
+var errNoJoinToken = model.Errorf(model.CodeNotFound, "unknown join token: it was revoked or expired long ago; create another one with \"belfry cluster token\"")
 
 func (c UseJoinToken) apply(t *txn) (any, error) {
 	v := t.tx.Bucket(bCluster).Get(joinTokenKey(c.ID))
@@ -166,7 +166,7 @@ func (s *Store) Authority() (a model.Authority, err error) {
 	err = s.view(func(tx *bbolt.Tx) error {
 		v := tx.Bucket(bCluster).Get(kAuthority)
 		if v == nil {
-			return model.Errorf(model.CodeNotFound, "the cluster has no authority of its own: its nodes have certificates of another (--peer-tls-cert)")
+			return model.Errorf(model.CodeNotFound, "the cluster has no built-in certificate authority: its nodes use certificates from an external CA (--peer-tls-cert)")
 		}
 		a = decodeRow[model.Authority](bCluster, v)
 		return nil

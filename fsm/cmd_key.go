@@ -49,7 +49,7 @@ func (t *txn) checkScopes(scopes []model.Scope) error {
 	level := t.level()
 	for i, s := range scopes {
 		if !s.Known() || s.Level() > level || slices.Contains(scopes[:i], s) {
-			return model.Invalid(fmt.Sprintf("scopes[%d]", i), "must be a scope, named once")
+			return model.Invalid(fmt.Sprintf("scopes[%d]", i), "must be a valid scope and must not be repeated")
 		}
 	}
 	return nil
@@ -86,7 +86,7 @@ func (c CreateKey) apply(t *txn) (any, error) {
 		return nil, err
 	}
 	if keys.has(t.tx, key(k.ID)) {
-		return nil, &model.Error{Code: model.CodeExists, Field: "id", Message: "a key with this id exists"}
+		return nil, &model.Error{Code: model.CodeExists, Field: "id", Message: "a key with this id already exists"}
 	}
 	if err := t.room(k.Account, model.QuotaKeys, "id"); err != nil {
 		return nil, err

@@ -62,7 +62,7 @@ func errLevelTwo() error {
 	return model.Errorf(model.CodeConflict, "this needs all nodes to run this version of belfry: upgrade the others first")
 }
 
-var errRewrapped = model.Errorf(model.CodeConflict, "the master key was changed meanwhile: check its state and try again")
+var errRewrapped = model.Errorf(model.CodeConflict, "the master key was changed by another request: check its status and try again")
 
 func (c RotateMasterKey) apply(t *txn) (any, error) {
 	a, ok := accounts.get(t.tx, key(model.DefaultAccount))

@@ -57,7 +57,7 @@ func (c RevokePortalLink) record() (account, action, object string) {
 	return c.Account, "portal.revoke", c.ID
 }
 
-var errNoPortalLink = model.Errorf(model.CodeNotFound, "there is no such portal link")
+var errNoPortalLink = model.Errorf(model.CodeNotFound, "portal link not found")
 
 func (c CreatePortalLink) apply(t *txn) (any, error) {
 	l := c.Link
@@ -65,7 +65,7 @@ func (c CreatePortalLink) apply(t *txn) (any, error) {
 		return nil, errLevelTwo()
 	}
 	if slices.ContainsFunc(l.Scopes, func(s model.Scope) bool { return s.Level() > t.level() }) {
-		return nil, model.Invalid("scopes", "must be scopes that all nodes know")
+		return nil, model.Invalid("scopes", "must be scopes that all nodes support")
 	}
 	if err := t.grants(nil, l.Reach()); err != nil {
 		return nil, err
@@ -78,9 +78,9 @@ func (c CreatePortalLink) apply(t *txn) (any, error) {
 	case l.ProfileID != "" && !profiles.has(t.tx, key(l.Account, l.ProfileID)):
 		return nil, model.Invalid("profileId", "is not a profile of this account: correct it, or leave it out")
 	case t.tx.Bucket(bCluster).Get(portalLinkKey(l.ID)) != nil:
-		return nil, model.Errorf(model.CodeExists, "there is a portal link %s already", l.ID)
+		return nil, model.Errorf(model.CodeExists, "portal link %s already exists", l.ID)
 	case t.unexpiredLinks(l.Account) >= t.limits.portalLinks:
-		return nil, model.Errorf(model.CodeQuota, "the account has %d portal links that have not expired, which is the limit: revoke some, and give new ones a shorter life", t.limits.portalLinks)
+		return nil, model.Errorf(model.CodeQuota, "the account has reached the limit of %d active portal links: revoke some, and use a shorter expiry for new ones", t.limits.portalLinks)
 	}
 	t.forgetExpiredLinks()
 	l.CreatedBy, l.CreatedIndex, l.Used = t.head.By.Name, t.index, false
@@ -201,7 +201,7 @@ func (s *Store) PortalLink(id string, now time.Time) (l model.PortalLink, err er
 		case !found:
 			return errNoPortalLink
 		case !linkHolds(tx, stored, now):
-			return model.Errorf(model.CodeUnauthorized, "the portal link has ended")
+			return model.Errorf(model.CodeUnauthorized, "the portal link has expired or was revoked")
 		}
 		l = stored
 		return nil

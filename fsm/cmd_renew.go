@@ -35,10 +35,10 @@ func (c RenewToken) apply(t *txn) (any, error) {
 	}
 	s, ok := securities.get(t.tx, key(c.Account, c.ID))
 	if !ok {
-		return nil, notFound("security setting", c.ID)
+		return nil, notFound("authentication setting", c.ID)
 	}
 	if c.IfUpdatedIndex != s.UpdatedIndex || s.Type != model.CredentialsOAuth || s.GrantType != model.GrantRefreshToken {
-		return nil, model.Errorf(model.CodeConflict, "the security setting %s was changed at the same time", c.ID)
+		return nil, model.Errorf(model.CodeConflict, "the authentication setting %s was changed by another request", c.ID)
 	}
 	if s.Renewing = c.Node; len(c.RefreshToken) > 0 {
 		t.spend(&s)

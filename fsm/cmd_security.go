@@ -99,7 +99,7 @@ func (c CreateSecurity) apply(t *txn) (any, error) {
 
 func (t *txn) checkNewSecurity(s model.Security, path string) error {
 	if securities.has(t.tx, securities.key(&s)) {
-		return &model.Error{Code: model.CodeExists, Field: at(path, "authId"), Message: "security settings with this id exist: to use them, give their id and nothing else"}
+		return &model.Error{Code: model.CodeExists, Field: at(path, "authId"), Message: "authentication settings with this id already exist: to reuse them, send only their id"}
 	}
 	return t.room(s.Account, model.QuotaSecurity, at(path, "authId"))
 }
@@ -112,13 +112,13 @@ func (t *txn) insertSecurity(s model.Security) {
 func (c UpdateSecurity) apply(t *txn) (any, error) {
 	old, ok := securities.get(t.tx, key(c.Account, c.ID))
 	if !ok {
-		return nil, notFound("security setting", c.ID)
+		return nil, notFound("authentication setting", c.ID)
 	}
-	if err := t.seen("security setting", c.ID, old.Version()); err != nil {
+	if err := t.seen("authentication setting", c.ID, old.Version()); err != nil {
 		return nil, err
 	}
 	if c.IfUpdatedIndex != 0 && c.IfUpdatedIndex != old.UpdatedIndex {
-		return nil, model.Errorf(model.CodeConflict, "the security setting %s was changed at the same time", c.ID)
+		return nil, model.Errorf(model.CodeConflict, "the authentication setting %s was changed by another request", c.ID)
 	}
 	var v model.Violations
 	s := patchSecurity(old, c.Patch, &v)
@@ -203,9 +203,9 @@ func patchSecurity(s model.Security, c model.SecurityPatch, v *model.Violations)
 func (c DeleteSecurity) apply(t *txn) (any, error) {
 	s, ok := securities.get(t.tx, key(c.Account, c.ID))
 	if !ok {
-		return nil, notFound("security setting", c.ID)
+		return nil, notFound("authentication setting", c.ID)
 	}
-	if err := t.seen("security setting", c.ID, s.Version()); err != nil {
+	if err := t.seen("authentication setting", c.ID, s.Version()); err != nil {
 		return nil, err
 	}
 	if err := t.unused(refSecurity, s.Account, s.ID, "profile"); err != nil {
@@ -218,7 +218,7 @@ func (c DeleteSecurity) apply(t *txn) (any, error) {
 
 func (c AuditReveal) apply(t *txn) (any, error) {
 	if !securities.has(t.tx, key(c.Account, c.ID)) {
-		return nil, notFound("security setting", c.ID)
+		return nil, notFound("authentication setting", c.ID)
 	}
 	return nil, nil
 }
@@ -236,9 +236,9 @@ func (c CreateCertificate) apply(t *txn) (any, error) {
 	case msg != "":
 		return nil, model.Invalid("certificateId", "%s", msg)
 	case len(x.ChainPEM) == 0 || len(x.Secrets[model.FieldPrivateKey]) == 0:
-		return nil, model.Invalid("certificateContent", "must hold a certificate and its key")
+		return nil, model.Invalid("certificateContent", "must contain a certificate and its private key")
 	case certificates.has(t.tx, certificates.key(&x)):
-		return nil, &model.Error{Code: model.CodeExists, Field: "certificateId", Message: "a certificate with this id exists"}
+		return nil, &model.Error{Code: model.CodeExists, Field: "certificateId", Message: "a certificate with this id already exists"}
 	}
 	if err := t.room(x.Account, model.QuotaCertificates, "certificateId"); err != nil {
 		return nil, err

@@ -83,11 +83,11 @@ func (t *txn) rotated(s model.Signing, until time.Time) (model.Signing, error) {
 	switch {
 	case until.IsZero():
 	case !until.After(t.at()):
-		return s, model.Invalid("previousSecretKeyValidUntil", "must be in the future, or null: then the previous secret stops signing at once")
+		return s, model.Invalid("previousSecretKeyValidUntil", "must be in the future, or null to stop signing with the previous secret immediately")
 	case until.Sub(t.at()) > model.MaxSigningOverlap:
 		return s, model.Invalid("previousSecretKeyValidUntil", "must be at most %d days from now", model.MaxSigningOverlap/(24*time.Hour))
 	case s.PreviousUntil.After(t.at()):
-		return s, model.Errorf(model.CodeConflict, "the secret was rotated a short time ago, and the previous one still signs until %s: wait until then, or rotate with previousSecretKeyValidUntil null, which ends both at once",
+		return s, model.Errorf(model.CodeConflict, "the secret was rotated recently and the previous one is valid until %s: wait until then, or set previousSecretKeyValidUntil to null to revoke both immediately",
 			s.PreviousUntil.UTC().Format(time.RFC3339))
 	}
 	next := model.Signing{Generation: s.Generation + 1, PreviousUntil: until.UTC()}

@@ -103,7 +103,7 @@ func (c Together) apply(t *txn) (any, error) {
 }
 
 func errManySteps(n int) error {
-	return model.Errorf(model.CodeTooLarge, "these are %s changes, and at most %s can be made together: make them in several parts", grouped(n), grouped(MaxSteps))
+	return model.Errorf(model.CodeTooLarge, "the request has %s changes, and the limit is %s: split it into several requests", grouped(n), grouped(MaxSteps))
 }
 
 // together is what the steps of a command have in common.
@@ -191,7 +191,7 @@ func (a *together) checkResult(t *txn) {
 		limit, used := quotaLimit(t.tx, t.limits, g.account, g.quota), quotaUsed(t.tx, g.account, g.quota)
 		if used > limit && used > g.used {
 			a.refuse(g.step, &model.Error{Code: model.CodeQuota, Field: g.field, Message: fmt.Sprintf(
-				"the account would have %s of %s %s: leave some out, or have an administrator raise the quota", grouped(used), grouped(limit), g.quota.Text())})
+				"the account would have %s of %s %s: remove some, or ask an administrator to raise the quota", grouped(used), grouped(limit), g.quota.Text())})
 		}
 	}
 }

@@ -30,7 +30,7 @@ func (c CreateUser) apply(t *txn) (any, error) {
 		return nil, err
 	}
 	if users.has(t.tx, key(u.Username)) {
-		return nil, &model.Error{Code: model.CodeExists, Field: "username", Message: "a user with this name exists"}
+		return nil, &model.Error{Code: model.CodeExists, Field: "username", Message: "a user with this name already exists"}
 	}
 	if err := t.room(u.Account, model.QuotaUsers, "username"); err != nil {
 		return nil, err

@@ -23,7 +23,7 @@ func (s *Store) FindObjects(ctx context.Context, q model.ObjectSearch) ([]model.
 	f := newFinder(q)
 	for !f.done {
 		if err := ctx.Err(); err != nil {
-			return nil, model.Errorf(model.CodeUnavailable, "the request ended before the search did").WithCause(err)
+			return nil, model.Errorf(model.CodeUnavailable, "the request ended before the search finished").WithCause(err)
 		}
 		if err := s.view(func(tx *bbolt.Tx) error { f.step(tx); return nil }); err != nil {
 			return nil, err

@@ -17,7 +17,7 @@ func bound(s model.Security, url, path string) error {
 		return nil
 	}
 	return model.Invalid(at(path, "webhook.notifyUrl"),
-		"must be on a host that the credentials of the security setting %s may go to: %s. Use one of them, another security setting, or add the host to this one", s.ID, model.HostsText(s.Hosts))
+		"must use a host that the authentication setting %s allows: %s. Use one of these hosts, choose another setting, or add the host to this one", s.ID, model.HostsText(s.Hosts))
 }
 
 func (t *txn) bound(p model.Profile, path string) error {
@@ -56,7 +56,7 @@ func (t *txn) reached(now model.Security) error {
 	pre, looks := prefix(refSecurity, now.Account, now.ID), 0
 	for k := range scan(t.tx, bRef, pre) {
 		if looks++; looks > maxBoundLooks {
-			return model.Invalid("hosts", "can be narrowed while at most %d profiles use the security setting: use another one for some of them", maxBoundLooks)
+			return model.Invalid("hosts", "can be restricted only while at most %d profiles use this authentication setting: move some of them to another one first", maxBoundLooks)
 		}
 		p, ok := profiles.get(t.tx, key(now.Account, string(k[len(pre):])))
 		if host := model.HostOf(p.URL); ok && p.URL != "" && !model.AllowsHost(now.Hosts, host) {

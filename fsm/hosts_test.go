@@ -50,7 +50,7 @@ func TestHosts_rules(t *testing.T) {
 		Hosts: model.Null[[]string](), PreviousUntilMs: model.Some(epoch.UnixMilli()), Sealed: secrets(model.FieldSecretKey, model.FieldPreviousSecretKey),
 	}}
 	const (
-		elsewhere = "must be on a host that the credentials of the security setting b may go to: hooks.shop.example. Use one of them, another security setting, or add the host to this one"
+		elsewhere = "must use a host that the authentication setting b allows: hooks.shop.example. Use one of these hosts, choose another setting, or add the host to this one"
 		stored    = "would send the stored credentials to a host that they are not bound to: include all secrets of the setting in the same request, or use a key or user with the scope security:reveal"
 	)
 	bound, used := setting("b", "hooks.shop.example"), CreateProfile{h, newProfile(to("q", "https://hooks.shop.example/in", "b"), nil)}
@@ -128,7 +128,7 @@ func TestHosts_profilesLimit(t *testing.T) {
 	fill(t, s, maxBoundLooks)
 	mustDo(t, s, narrow, widen)
 	fill(t, s, 1)
-	const want = "invalid hosts: can be narrowed while at most 10000 profiles use the security setting: use another one for some of them"
+	const want = "invalid hosts: can be restricted only while at most 10000 profiles use this authentication setting: move some of them to another one first"
 	if got := show(do(t, s, narrow)); got != want {
 		t.Errorf("got %q", got)
 	}

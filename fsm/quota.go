@@ -109,7 +109,7 @@ func (t *txn) room(account string, q model.Quota, field string) error {
 	if account == "" {
 		owner = "cluster"
 	}
-	e.Message = fmt.Sprintf("the %s has %s of %s %s: delete some, or have an administrator raise the quota", owner, grouped(used), grouped(limit), q.Text())
+	e.Message = fmt.Sprintf("the %s has %s of %s %s: delete some, or ask an administrator to raise the quota", owner, grouped(used), grouped(limit), q.Text())
 	return e
 }
 

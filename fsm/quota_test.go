@@ -41,7 +41,7 @@ func TestQuotas(t *testing.T) {
 	mustDo(t, s, set("a", model.Some(1)), set("a", model.Some(1)))
 	check("a", 1, 2, false)
 	check("default", 7, 0, true)
-	want := "quota profileId: the account has 2 of 1 profiles: delete some, or have an administrator raise the quota"
+	want := "quota profileId: the account has 2 of 1 profiles: delete some, or ask an administrator to raise the quota"
 	if got := show(do(t, s, CreateProfile{h, newProfile(testProfile("a", "r"), nil)})); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -113,7 +113,7 @@ func (s *Store) Profile(account, id string) (model.Profile, error) {
 
 // Security reads one security setting; its secrets are sealed.
 func (s *Store) Security(account, id string) (model.Security, error) {
-	return one(s, securities, "security setting", id, key(account, id))
+	return one(s, securities, "authentication setting", id, key(account, id))
 }
 
 // Certificate reads one certificate; its key is sealed.

@@ -77,8 +77,8 @@ func TestTogether_rules(t *testing.T) {
 		}, ""},
 		{"every refusal of a kind, and none that comes of it", nil, []Command{
 			CreateProfile{none, newProfile(onHost("p2", "x.test", "none"), nil)}, CreateProfile{none, newProfile(testProfile("a", "p"), nil)}, CreateSubscription{none, testSub("a", "x2", "p2"), nil},
-		}, "invalid step 0.security.authId: there are no security settings with this id; step 1.profileId: a profile with this id exists: to use it, give its id and nothing else"},
-		{"used by what stays", nil, []Command{DeleteSecurity{none, "a", "s"}}, "in_use step 0: the security setting s is used by the profile p"},
+		}, "invalid step 0.security.authId: there are no authentication settings with this id; step 1.profileId: a profile with this id already exists: to reuse it, send only its id"},
+		{"used by what stays", nil, []Command{DeleteSecurity{none, "a", "s"}}, "in_use step 0: the authentication setting s is used by the profile p"},
 		{
 			"a setting and its profile move to another host",
 			[]Command{CreateSecurity{h, boundTo("b", "old.test")}, CreateProfile{h, newProfile(onHost("pb", "old.test", "b"), nil)}},
@@ -95,15 +95,15 @@ func TestTogether_rules(t *testing.T) {
 			"only the profile does",
 			[]Command{CreateSecurity{h, boundTo("b", "old.test")}, CreateProfile{h, newProfile(onHost("pb", "old.test", "b"), nil)}},
 			[]Command{moved("pb", "new.test")},
-			"invalid step 0.webhook.notifyUrl: must be on a host that the credentials of the security setting b may go to: old.test. Use one of them, another security setting, or add the host to this one",
+			"invalid step 0.webhook.notifyUrl: must use a host that the authentication setting b allows: old.test. Use one of these hosts, choose another setting, or add the host to this one",
 		},
 		{"one for one in a full quota", []Command{quota(model.QuotaSubscriptions, 1)}, []Command{CreateSubscription{none, testSub("a", "x2", "p"), nil}, DeleteSubscription{none, "a", "SMS", "x"}}, ""},
-		{"one more than a quota", []Command{quota(model.QuotaSubscriptions, 1)}, []Command{CreateSubscription{none, testSub("a", "x2", "p"), nil}}, "quota step 0.subscriptionId: the account would have 2 of 1 subscriptions: leave some out, or have an administrator raise the quota"},
+		{"one more than a quota", []Command{quota(model.QuotaSubscriptions, 1)}, []Command{CreateSubscription{none, testSub("a", "x2", "p"), nil}}, "quota step 0.subscriptionId: the account would have 2 of 1 subscriptions: remove some, or ask an administrator to raise the quota"},
 		{"up to a quota", []Command{quota(model.QuotaSubscriptions, 2)}, []Command{CreateSubscription{none, testSub("a", "x2", "p"), nil}}, ""},
 		{"fewer than before, though above the quota", []Command{CreateSubscription{h, testSub("a", "y", "p"), nil}, CreateSubscription{h, testSub("a", "z", "p"), nil}, quota(model.QuotaSubscriptions, 1)}, []Command{
 			CreateSubscription{none, testSub("a", "x2", "p"), nil}, DeleteSubscription{none, "a", "SMS", "x"}, DeleteSubscription{none, "a", "SMS", "y"},
 		}, ""},
-		{"another version", nil, []Command{DeleteSubscription{Header{Seen: 1}, "a", "SMS", "x"}}, "changed step 0: the subscription x was changed since you read it: read it again, and decide whether your change still fits"},
+		{"another version", nil, []Command{DeleteSubscription{Header{Seen: 1}, "a", "SMS", "x"}}, "changed step 0: the subscription x was changed since you read it: fetch it again, review the changes and retry"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -169,7 +169,7 @@ func TestTogether_levelAndLimit(t *testing.T) {
 	if err := do(t, s, steps(many[1:]...)); model.CodeOf(err) != model.CodeNotFound {
 		t.Errorf("at the limit: %v", err)
 	}
-	if err := do(t, s, steps(many...)); model.CodeOf(err) != model.CodeTooLarge || !strings.Contains(err.Error(), "20,001 changes, and at most 20,000") {
+	if err := do(t, s, steps(many...)); model.CodeOf(err) != model.CodeTooLarge || !strings.Contains(err.Error(), "20,001 changes, and the limit is 20,000") {
 		t.Errorf("above: %v", err)
 	}
 }
@@ -394,7 +394,7 @@ func TestWriter_Together(t *testing.T) {
 		t.Fatal(err)
 	}
 	gone := []model.ObjectChange{{At: "prune security s", Entity: model.EntitySecurity, Account: "default", ID: "s", Seen: s.Version()}}
-	if _, err := w.Together(t.Context(), actor, gone, nil, true); shown(err) != "in_use prune security s: the security setting s is used by the profile p" {
+	if _, err := w.Together(t.Context(), actor, gone, nil, true); shown(err) != "in_use prune security s: the authentication setting s is used by the profile p" {
 		t.Errorf("got %v", shown(err))
 	}
 	bad := change(model.SecurityPatch{Clear: secret("line\nfeed")}, "securitySettings[4]")

@@ -179,7 +179,7 @@ func (t *txn) unused(kind, account, id, by string) error {
 	}
 	what := kind
 	if kind == refSecurity {
-		what = "security setting"
+		what = "authentication setting"
 	}
 	return model.Errorf(model.CodeInUse, "the %s %s is used by the %s %s%s", what, id, by, strings.Join(names, ", "), more)
 }
@@ -238,5 +238,5 @@ func (t *txn) seen(what, id string, version uint64) error {
 }
 
 func changedSince(what, id string) error {
-	return model.Errorf(model.CodeChanged, "the %s %s was changed since you read it: read it again, and decide whether your change still fits", what, id)
+	return model.Errorf(model.CodeChanged, "the %s %s was changed since you read it: fetch it again, review the changes and retry", what, id)
 }

@@ -97,7 +97,7 @@ func (w *Writer) propose(ctx context.Context, c Command, out any) error {
 		return err
 	}
 	if err := json.Unmarshal(resp, out); err != nil {
-		return model.Errorf(model.CodeInternal, "the answer of the state machine cannot be read").WithCause(err)
+		return model.Errorf(model.CodeInternal, "cannot read the result of the state machine").WithCause(err)
 	}
 	return nil
 }
@@ -305,7 +305,7 @@ func (w *Writer) UpdateSecurity(ctx context.Context, by model.Actor, account, id
 		}
 	}
 	// Nothing was changed: the client may try again.
-	return refs, model.Errorf(model.CodeUnavailable, "the security setting %s is being changed by others: try again", id).WithCause(err)
+	return refs, model.Errorf(model.CodeUnavailable, "the authentication setting %s is being changed by other requests: try again", id).WithCause(err)
 }
 
 // replacesKey reports whether a patch keeps the secret key that it replaces for a while.
@@ -381,7 +381,7 @@ func (w *Writer) sealKey(ctx context.Context, c model.Certificate, key model.Sec
 		return nil, err
 	}
 	if key.IsZero() {
-		return nil, model.Invalid("certificateContent", "must hold a certificate and its key")
+		return nil, model.Invalid("certificateContent", "must contain a certificate and its private key")
 	}
 	e, err := w.o.Sealer.Seal(c.Account, model.EntityCertificate, c.ID, model.FieldPrivateKey, key)
 	if err != nil {

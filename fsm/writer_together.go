@@ -47,7 +47,7 @@ func (w *Writer) Together(ctx context.Context, by model.Actor, changes []model.O
 		out = append(out, s.outcome)
 	}
 	if size := len(encodeRow(c.Steps)); size > maxStepsSize {
-		return nil, model.Errorf(model.CodeTooLarge, "these %s changes take %s bytes in the log, and at most %s can be written together", grouped(len(steps)), grouped(size), grouped(maxStepsSize))
+		return nil, model.Errorf(model.CodeTooLarge, "these %s changes take %s bytes, and the limit for one request is %s", grouped(len(steps)), grouped(size), grouped(maxStepsSize))
 	}
 	if agree != nil {
 		if err := agree(out); err != nil {

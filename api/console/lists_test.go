@@ -123,12 +123,12 @@ func TestSetup_hiddenFilter(t *testing.T) {
 	t.Parallel()
 	for path, field := range map[string]string{"/subscriptions?profileId=a+b": "profileId", "/profiles?authId=a+b": "authId", "/profiles?clientCertificateId=a+b": "clientCertificateId"} {
 		api, _ := setupAPI()
-		e := model.Invalid(field, "may hold only letters, digits and - _ . ~")
+		e := model.Invalid(field, "may contain only letters, digits and - _ . ~")
 		api.set("GET /subscriptions/1/subscription", e).set("GET /subscriptions/1/profiles", e)
 		c := newConsole(t, api)
 		res := get(t, c, path)
 		body := res.Body.String()
-		if res.Code != http.StatusUnprocessableEntity || !strings.Contains(body, "<code>"+field+"</code>: May hold only letters") || strings.Contains(body, `href="#f-`+field) {
+		if res.Code != http.StatusUnprocessableEntity || !strings.Contains(body, "<code>"+field+"</code>: May contain only letters") || strings.Contains(body, `href="#f-`+field) {
 			t.Errorf("%s: %d does not say what is wrong", path, res.Code)
 		}
 		checkPage(t, c, body)

@@ -83,7 +83,7 @@ func TestSubscriptions_createRefused(t *testing.T) {
 	t.Parallel()
 	api, _ := setupAPI()
 	var v model.Violations
-	v.Add("subscriptionId", "may hold only letters")
+	v.Add("subscriptionId", "may contain only letters")
 	v.Add("criteria[0].applicationId", "is too long")
 	v.Add("profile.webhook.notifyUrl", "must be a URL")
 	v.Add("profile.security.credentials.password", "must not be empty")
@@ -96,7 +96,7 @@ func TestSubscriptions_createRefused(t *testing.T) {
 	if res.Code != http.StatusUnprocessableEntity {
 		t.Fatalf("%d\n%s", res.Code, body)
 	}
-	for _, s := range []string{"May hold only letters", "Is too long", "Must be a URL", `value="a b"`, "typed-app", "typed-url", "X-Key: ", `id="f-profile-security-credentials-password-error"`, `id="criteria-error"`} {
+	for _, s := range []string{"May contain only letters", "Is too long", "Must be a URL", `value="a b"`, "typed-app", "typed-url", "X-Key: ", `id="f-profile-security-credentials-password-error"`, `id="criteria-error"`} {
 		if !strings.Contains(body, s) {
 			t.Errorf("the page lacks %q", s)
 		}

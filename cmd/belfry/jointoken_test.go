@@ -156,7 +156,7 @@ func TestCluster_byTokens(t *testing.T) {
 	c.send(t, 3, hook, "e-1")
 
 	again := c.serve(t, 4, "--join-token", token2)
-	if code := again.exit(t); code != 1 || !strings.Contains(again.out.String(), "the join token was used by node n2") {
+	if code := again.exit(t); code != 1 || !strings.Contains(again.out.String(), "the join token was already used by node n2") {
 		t.Errorf("a token that was used: exit %d\n%s", code, again.out)
 	}
 	n2.Signal(syscall.SIGTERM)

@@ -43,8 +43,8 @@ func (v *Violations) authorities(at string, cas []CACertificate) {
 	}
 	switch {
 	case len(cas) > MaxCACertificates:
-		v.Add(at, "must hold at most %d certificates: give the authorities of this webhook only, or have the operator add them for all webhooks with --webhook-ca", MaxCACertificates)
+		v.Add(at, "must contain at most %d certificates: include only the CAs of this webhook, or ask the operator to add them for all webhooks with --webhook-ca", MaxCACertificates)
 	case size > MaxCABytes:
-		v.Add(at, "must hold certificates of at most %d bytes together, without the Base64 of PEM", MaxCABytes)
+		v.Add(at, "must contain at most %d bytes of certificates in total (DER size)", MaxCABytes)
 	}
 }

@@ -128,9 +128,9 @@ const (
 func checkHeaderName(name string) string {
 	switch {
 	case name == "" || len(name) > MaxHeaderName:
-		return fmt.Sprintf("the name of a header must be between 1 and %d characters long", MaxHeaderName)
+		return fmt.Sprintf("a header name must be between 1 and %d characters long", MaxHeaderName)
 	case !isToken(name):
-		return "the name of a header may hold letters, digits and !#$%&'*+-.^_`|~ only"
+		return "a header name may contain only letters, digits and !#$%&'*+-.^_`|~"
 	case headerUses[strings.ToLower(name)] == setHere:
 		return msgSetHere
 	}
@@ -150,7 +150,7 @@ func checkHeaderValue(s string) string {
 // headers checks sorted names and the values that value knows.
 func (v *Violations) headers(at string, names []string, value func(string) (string, bool)) {
 	if len(names) > MaxHeaders {
-		v.Add(at, "must hold at most %d headers", MaxHeaders)
+		v.Add(at, "must contain at most %d headers", MaxHeaders)
 		return
 	}
 	seen := map[string]bool{}
@@ -162,7 +162,7 @@ func (v *Violations) headers(at string, names []string, value func(string) (stri
 		}
 		folded := strings.ToLower(name)
 		if seen[folded] {
-			v.Add(at+"."+name, "must not be named twice: names of headers do not depend on case")
+			v.Add(at+"."+name, "must not be repeated: header names are case-insensitive")
 		}
 		seen[folded] = true
 		if val, ok := value(name); ok {

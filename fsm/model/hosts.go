@@ -77,7 +77,7 @@ func (v *Violations) hosts(p path, hosts []string) {
 		case !isHost(h):
 			v.Add(p.item("hosts", i), "must be a host without scheme, port and path, such as hooks.example.com, *.example.com or 192.0.2.1; write an international name in its xn-- form")
 		case slices.Contains(hosts[:i], h):
-			v.Add(p.item("hosts", i), "must not be named twice")
+			v.Add(p.item("hosts", i), "must not be repeated")
 		}
 	}
 }

@@ -83,7 +83,7 @@ func TestValidateSecurity_hosts(t *testing.T) {
 		{most, ""},
 		{append(most, "one.more"), "hosts must have at most 64 items"},
 		{[]string{"hooks.example.com", "*.example.com", "localhost", "my_host.internal", "xn--bcher-kva.example", "192.0.2.1", "2001:db8::1", label + ".example"}, ""},
-		{[]string{"a.example", "b.example", "a.example"}, "hosts[2] must not be named twice"},
+		{[]string{"a.example", "b.example", "a.example"}, "hosts[2] must not be repeated"},
 		{[]string{label + "a.example"}, "hosts[0] " + form},
 		{[]string{"a.example", "https://b.example"}, "hosts[1] " + form},
 		{[]string{"a.example:443"}, "hosts[0] " + form},

@@ -24,7 +24,7 @@ func CheckID(id string) string {
 	}
 	for i := range len(id) {
 		if !unreserved(id[i]) {
-			return "may hold only letters, digits and - _ . ~"
+			return "may contain only letters, digits and - _ . ~"
 		}
 	}
 	return ""

@@ -20,9 +20,9 @@ var pemLines = strings.NewReplacer("\ufeff", "", "\r\n", "\n", "\r", "\n")
 
 // What openssl makes PEM of.
 var (
-	errPKCS12 = errors.New(`is in PKCS#12 form (.p12, .pfx): make PEM of it with "openssl pkcs12 -in FILE -nodes -out FILE.pem"`)
-	errPKCS7  = errors.New(`is in PKCS#7 form (.p7b), but no certificate can be read of it: make PEM of it with "openssl pkcs7 -print_certs -in FILE -out FILE.pem"; in binary form, add -inform der`)
-	errJKS    = errors.New(`is a Java key store: make PKCS#12 of it with "keytool -importkeystore -srckeystore FILE -destkeystore FILE.p12 -deststoretype pkcs12", and PEM of that with openssl`)
+	errPKCS12 = errors.New(`is in PKCS#12 form (.p12, .pfx): convert it to PEM with "openssl pkcs12 -in FILE -nodes -out FILE.pem"`)
+	errPKCS7  = errors.New(`is in PKCS#7 form (.p7b), but contains no readable certificate: convert it to PEM with "openssl pkcs7 -print_certs -in FILE -out FILE.pem"; add -inform der if the file is binary`)
+	errJKS    = errors.New(`is a Java key store: convert it to PKCS#12 with "keytool -importkeystore -srckeystore FILE -destkeystore FILE.p12 -deststoretype pkcs12", then to PEM with openssl`)
 )
 
 // PEMBlocks returns every block of a PEM file, and the certificates of PKCS#7 and
@@ -65,7 +65,7 @@ func PEMBlocks(text []byte) ([]*pem.Block, error) {
 		blocks = append(blocks, b)
 	}
 	if read != begun {
-		return nil, fmt.Errorf("has %d PEM blocks of which only %d can be read: a line of the others is missing or changed", begun, read)
+		return nil, fmt.Errorf("has %d PEM blocks, but only %d can be read: the others have a missing or damaged line", begun, read)
 	}
 	return blocks, nil
 }

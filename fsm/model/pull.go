@@ -49,7 +49,7 @@ func (v *Violations) delivery(p path, pr Profile, maxURL int) {
 	case DeliveryPull:
 	case "", DeliveryPush:
 		if pr.Temporary {
-			v.Add(p.of("temporary"), "requires the delivery PULL, because polls keep a temporary profile alive")
+			v.Add(p.of("temporary"), "requires delivery PULL, because polls keep a temporary profile alive")
 		}
 	default:
 		v.Add(p.of("delivery"), "must be PUSH or PULL")

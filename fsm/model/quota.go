@@ -63,14 +63,14 @@ func DefaultQuotas() Quotas {
 // Text is what the quota counts, for people.
 func (q Quota) Text() string {
 	if q == QuotaSecurity {
-		return "security settings"
+		return "authentication settings"
 	}
 	return string(q)
 }
 
 // ValidateQuotas checks a change of the quotas of an account, or of the cluster.
 func ValidateQuotas(p QuotaPatch, ofCluster bool, v *Violations) {
-	known, what := AccountQuotas(), "is not a quota of an account"
+	known, what := AccountQuotas(), "is not an account quota"
 	if ofCluster {
 		known, what = ClusterQuotas(), "is not a quota"
 	}

@@ -51,7 +51,7 @@ func (p CertificateProblem) Text(certificateID string) string {
 	case ProblemExpired:
 		return subject + " has expired, so nothing can be delivered: renew it"
 	case ProblemNotYetValid:
-		return subject + " is not valid yet, so the webhook will refuse it: use another one until it is"
+		return subject + " is not valid yet, so the webhook will reject it: use another certificate until then"
 	case ProblemHTTP:
 		return subject + " cannot be presented to an http URL, so nothing can be delivered: use an https URL, or no certificate"
 	}

@@ -46,5 +46,5 @@ func ResponseRegexWarning(responseRegex string) string {
 	if len(accepted) > named {
 		list += " and " + strconv.Itoa(len(accepted)-named) + " more"
 	}
-	return "responseRegex accepts status " + list + ": such an answer counts as delivered and is not retried. Remove the pattern to accept only 2xx, or narrow it, as in ^2"
+	return "responseRegex accepts status " + list + ": such a response counts as delivered and is not retried. Remove the pattern to accept only 2xx, or narrow it, as in ^2"
 }

@@ -25,9 +25,9 @@ func SigningKey(secret Secret) (key []byte, problem string) {
 		return key, ""
 	case strings.ContainsAny(encoded, "-_"):
 		// Some libraries skip these two characters and come to another key.
-		return nil, "begins with " + SigningPrefix + ", and what follows has - or _, which the libraries of Standard Webhooks do not read: write base64 with + and /"
+		return nil, "begins with " + SigningPrefix + ", but the rest contains - or _, which Standard Webhooks libraries cannot decode: use base64 with + and /"
 	}
-	return nil, "begins with " + SigningPrefix + ", and what follows is not base64: correct it, or use a secret that begins otherwise"
+	return nil, "begins with " + SigningPrefix + ", but the rest is not base64: correct it, or use a secret without this prefix"
 }
 
 // CheckNewCredentials records what of the credentials of s could not be sent or

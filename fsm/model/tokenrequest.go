@@ -44,16 +44,16 @@ func (v *Violations) tokenRequest(s Security, c path) {
 	switch {
 	case s.ClientAuthMethod == "":
 	case !slices.Contains(ClientAuthMethods(), s.ClientAuthMethod):
-		v.Add(c.of("clientAuthMethod"), "must be one of %s, or absent for the one that the token endpoint takes", strings.Join(ClientAuthMethods(), ", "))
+		v.Add(c.of("clientAuthMethod"), "must be one of %s, or omitted to detect it automatically", strings.Join(ClientAuthMethods(), ", "))
 	case s.ClientID == "":
-		v.Add(c.of("clientId"), "must be given with clientAuthMethod")
+		v.Add(c.of("clientId"), "is required with clientAuthMethod")
 	case s.ClientAuthMethod == ClientSecretBasicUnencoded && strings.Contains(s.ClientID, ":"):
 		v.Add(c.of("clientId"), "must not contain a colon with %s: use %s, which encodes it", ClientSecretBasicUnencoded, ClientSecretBasic)
 	case s.ClientAuthMethod == TLSClientAuth && strings.HasPrefix(strings.ToLower(s.TokenURL), "http:"):
 		v.Add(c.of("tokenUrl"), "must begin with https:// for %s: a client certificate needs TLS", TLSClientAuth)
 	}
 	if len(s.Parameters) > MaxParameters {
-		v.Add(c.of("parameters"), "must hold at most %d parameters", MaxParameters)
+		v.Add(c.of("parameters"), "must contain at most %d parameters", MaxParameters)
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Parameters)) {
@@ -61,11 +61,11 @@ func (v *Violations) tokenRequest(s Security, c path) {
 		lower := strings.ToLower(name)
 		switch msg := CheckText(name, 1, MaxTextLength); {
 		case msg != "":
-			v.Add(c.of("parameters"), "the name of a parameter %s", msg)
+			v.Add(c.of("parameters"), "a parameter name %s", msg)
 		case slices.Contains(ownParameters, lower):
-			v.Add(at, "is set by belfry: use the member of the credentials that is made for it")
+			v.Add(at, "is set by belfry: use the corresponding field of credentials")
 		case slices.ContainsFunc(secretParameters, func(part string) bool { return strings.Contains(lower, part) }) && !strings.HasSuffix(lower, "_type"):
-			v.Add(at, "would be stored in the clear, and its name is that of a secret: use clientSecret, password or headers")
+			v.Add(at, "looks like a secret, but parameters are stored unencrypted: use clientSecret, password or headers")
 		default:
 			v.check(at, CheckText(s.Parameters[name], 0, MaxParameterValue))
 		}

@@ -39,7 +39,7 @@ func ValidateSubscription(s Subscription, prefix string, v *Violations) {
 	v.check(p.of("subscriptionId"), CheckID(s.ID))
 	ch, known := ChannelByName(s.Channel)
 	if !known {
-		v.Add(p.of("channel"), "must be one of the channels of the catalogue")
+		v.Add(p.of("channel"), "must be a channel from the catalogue")
 	}
 	if s.Name != "" {
 		v.check(p.of("name"), CheckText(s.Name, 1, MaxTextLength))
@@ -104,7 +104,7 @@ func ValidateProfileURL(pr Profile, prefix string, maxURL int, v *Violations) {
 		case proto != "TLSv1.2" && proto != "TLSv1.3":
 			v.Add(p.item("enabledSSLProtocols", i), "must be TLSv1.2 or TLSv1.3")
 		case slices.Contains(pr.EnabledSSLProtocols[:i], proto):
-			v.Add(p.item("enabledSSLProtocols", i), "must not be named twice")
+			v.Add(p.item("enabledSSLProtocols", i), "must not be repeated")
 		}
 	}
 	ValidateHeaders(pr.Headers, prefix, v)
@@ -131,11 +131,11 @@ func validateRetry(r Retry, prefix string, v *Violations) {
 	switch r.Policy {
 	case RetryInfobip, RetryStandard:
 		if len(r.Schedule) > 0 {
-			v.Add(p.of("schedule"), "is for the policy custom only")
+			v.Add(p.of("schedule"), "is allowed only with the custom policy")
 		}
 	case RetryCustom:
 		if n := len(r.Schedule); n < 1 || n > MaxRetrySchedule {
-			v.Add(p.of("schedule"), "must hold between 1 and %d waits in seconds", MaxRetrySchedule)
+			v.Add(p.of("schedule"), "must contain between 1 and %d delays in seconds", MaxRetrySchedule)
 			break
 		}
 		for i, s := range r.Schedule {
@@ -200,13 +200,13 @@ func ValidateSecurity(s Security, plain map[SecretField]Secret, prefix string, v
 			v.Add(c.of("encoding"), "must be hex or base64")
 		}
 		if has(FieldPreviousSecretKey) && s.PreviousUntil.IsZero() {
-			v.Add(c.of("previousSecretKeyValidUntil"), "must be given with a previous secret key")
+			v.Add(c.of("previousSecretKeyValidUntil"), "is required with a previous secret key")
 		}
 	case CredentialsOAuth:
 		validateOAuth(s, c, need, v)
 	case CredentialsCustom:
 		if len(secretHeaders(s, plain)) == 0 {
-			v.Add(c.of("headers"), "must name at least one header")
+			v.Add(c.of("headers"), "must contain at least one header")
 		}
 	default:
 		v.Add(p.of("type"), "must be one of BASIC, HMAC, OAUTH, CUSTOM")
@@ -355,15 +355,15 @@ func CheckURL(raw string, maxLen int) string {
 	case u.Scheme != "http" && u.Scheme != "https":
 		return "must begin with https:// or http://"
 	case u.Opaque != "" || u.Hostname() == "":
-		return "must name a host"
+		return "must include a host"
 	case u.User != nil:
-		return "must not contain a user name or password: use security settings"
+		return "must not contain a user name or password: use authentication settings"
 	case u.Fragment != "" || strings.Contains(raw, "#"):
 		return "must not contain a fragment"
 	}
 	if port := u.Port(); port != "" || strings.HasSuffix(u.Host, ":") {
 		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-			return "must name a port between 1 and 65535"
+			return "must have a port between 1 and 65535"
 		}
 	}
 	return ""

@@ -129,9 +129,9 @@ func (f Fit) Err() error {
 	case len(f.Missing) > 0:
 		return fmt.Errorf("it lacks %s", describe(f.Missing))
 	case f.opened == 0 && f.lost == 0 && f.DamagedCount+len(f.Other) > 0:
-		return errors.New("it opens none of the stored secrets, so it belongs to another cluster")
+		return errors.New("it cannot decrypt any stored secret, so it belongs to another cluster")
 	case len(f.Other) > 0:
-		return fmt.Errorf("it has another key than the cluster in the place of %s", describe(f.Other))
+		return fmt.Errorf("it has a different key than the cluster for %s", describe(f.Other))
 	}
 	return nil
 }

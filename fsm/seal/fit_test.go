@@ -90,7 +90,7 @@ func TestRing_Fit(t *testing.T) {
 		},
 		{"a key that is lost", without(t, two, "1 lost\n", "1"), join(wrap(one, "a", "d"), wrap(two, "b")), "", Fit{Uses: []Use{{1, 2}, {2, 1}}}},
 		{
-			"another second key", rotated(t, one), join(wrap(one, "a"), wrap(two, "b", "c")), "it has another key than the cluster in the place of master key 2, which 2 accounts need",
+			"another second key", rotated(t, one), join(wrap(one, "a"), wrap(two, "b", "c")), "it has a different key than the cluster for master key 2, which 2 accounts need",
 			Fit{Uses: []Use{{1, 1}, {2, 2}}, Other: []Use{{2, 2}}},
 		},
 		{"one damaged", one, join(wrap(one, "a", "b"), damaged), "", Fit{Uses: []Use{{1, 3}}, Damaged: []string{"bad"}, DamagedCount: 1}},

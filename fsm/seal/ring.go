@@ -57,7 +57,7 @@ func (r *Ring) Rotated() (*Ring, error) {
 	}
 	next := r.last() + 1
 	if next == 0 {
-		return nil, errors.New("the numbers of the key ring are used up")
+		return nil, errors.New("the key ring has no key numbers left")
 	}
 	key := make([]byte, keySize)
 	_, _ = rand.Read(key) // never fails: crypto/rand stops the program instead
@@ -122,7 +122,7 @@ func ParseRing(b []byte) (*Ring, error) {
 		}
 		switch {
 		case r.last() >= k.id:
-			return nil, fmt.Errorf("line %d: the numbers of the keys must ascend", line)
+			return nil, fmt.Errorf("line %d: key numbers must be in ascending order", line)
 		case len(r.keys)+len(r.lost) >= MaxRingKeys:
 			return nil, fmt.Errorf("line %d: a key ring holds at most %d keys", line, MaxRingKeys)
 		}

@@ -196,7 +196,7 @@ func TestParseRing_errors(t *testing.T) {
 		{"no key", ringHeader, "holds no key"},
 		{"short", ringHeader + "\n1 AAAA", "line 2: a key must be the base64 of 32 bytes"},
 		{"zero", ringHeader + "\n0 " + key, "number of a key"},
-		{"repeated", ringHeader + "\n1 " + key + "\n1 " + key, "line 3: the numbers of the keys must ascend"},
+		{"repeated", ringHeader + "\n1 " + key + "\n1 " + key, "line 3: key numbers must be in ascending order"},
 		{"no number", ringHeader + "\n" + key, "is written as"},
 		{"one too many", ringHeader + "\n" + many.String(), "at most 64 keys"},
 		{"too large", strings.Repeat("#", MaxRingSize+1), "at most 16384 bytes"},

@@ -117,7 +117,7 @@ func TestRead(t *testing.T) {
 		"passphrase that was not Base64": {content: encryptedPEM(f.key, pbkdf2, pkcs8.AES256CBC) + leaf, passphrase: "\xb1\xe7", field: MemberPassphrase, says: "in Base64"},
 		"one byte too many":              {content: keyPEM(f.key) + leaf + strings.Repeat("#", maxContentBytes), field: MemberContent, says: "65536 bytes"},
 		"certificate of a large key":     {content: keyPEM(f.key) + leaf + certPEM(largeRSA(maxRSABits+1)), field: MemberContent, says: "more than 8192 bits"},
-		"key cut short":                  {content: keyPEM(f.key)[:60] + "\n" + leaf, field: MemberContent, says: "2 PEM blocks of which only 1 can be read"},
+		"key cut short":                  {content: keyPEM(f.key)[:60] + "\n" + leaf, field: MemberContent, says: "2 PEM blocks, but only 1 can be read"},
 		"byte order mark before":         {content: "\ufeff" + keyPEM(f.key) + leaf, chain: 1},
 		"no line end between":            {content: strings.TrimSpace(leaf) + strings.TrimSpace(keyPEM(f.key)), chain: 1},
 		"null bytes and binary before":   {content: "\x00\xff\xfe\n" + keyPEM(f.key), field: MemberContent, says: "no certificate"},

@@ -91,7 +91,7 @@ func TestCheckCertificates(t *testing.T) {
 		"for clients only":         {cert: with(func(c *x509.Certificate) { c.ExtKeyUsage = both[1:] }), roots: roots, says: []string{"extended key usage serverAuth"}, api: "extended key usage serverAuth"},
 		"name of another":          {cert: nodeCertificate(60), roots: roots, advertise: "n2.internal:8700", says: []string{"does not contain n2.internal, the name by which peers dial"}},
 		"for nothing, and a name":  {cert: with(func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageCodeSigning} }), roots: roots, advertise: "n2:1", says: []string{"clientAuth", "serverAuth", "n2"}, api: "serverAuth"},
-		"an authority that is cut": {cert: nodeCertificate(60), roots: roots[:len(roots)-90], says: []string{"2 PEM blocks of which only 1 can be read"}},
+		"an authority that is cut": {cert: nodeCertificate(60), roots: roots[:len(roots)-90], says: []string{"2 PEM blocks, but only 1 can be read"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -166,7 +166,7 @@ func TestAdmit(t *testing.T) {
 func TestJoinTokens_otherCertificates(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 1)
-	if a := c.do(c.nodes[0], http.MethodPost, "/cluster/1/join-tokens", nil); a.status != http.StatusConflict || !strings.Contains(string(a.body), "only nodes with --auto-tls create them") {
+	if a := c.do(c.nodes[0], http.MethodPost, "/cluster/1/join-tokens", nil); a.status != http.StatusConflict || !strings.Contains(string(a.body), "join tokens require --auto-tls") {
 		t.Error(a)
 	}
 }

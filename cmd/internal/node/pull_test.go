@@ -19,7 +19,7 @@ func TestPullProfile_rules(t *testing.T) {
 	for _, step := range []struct{ method, path, body, want string }{
 		{"POST", list, `{"profileId":"p","delivery":"pull"}`, "must be PUSH or PULL"},
 		{"POST", list, `{"profileId":"p","delivery":"PUSH"}`, "webhook.notifyUrl"},
-		{"POST", list, `{"profileId":"p","temporary":true,"webhook":{"notifyUrl":"http://127.0.0.1:9/"}}`, "requires the delivery PULL"},
+		{"POST", list, `{"profileId":"p","temporary":true,"webhook":{"notifyUrl":"http://127.0.0.1:9/"}}`, "requires delivery PULL"},
 		{"POST", list, `{"profileId":"p","delivery":"PULL","retry":{"maxAge":60}}`, "201 "},
 		{"GET", one, "", `"delivery":"PULL"`},
 		{"POST", "/events/1/profiles/p/test", `{"channel":"SMS","event":"DELIVERY"}`, "no webhook to test"},
