@@ -39,8 +39,8 @@ type grouping struct {
 	// frontier marks the deliveries that a previous owner may have sent alone.
 	// They go alone.
 	frontier outbox.Frontier
-	refused  map[string]struct{} // webhook-ids of batches that go in parts
-	bucket   int                 // deliveries in a part, at most
+	refused  idSet // webhook-ids of batches that go in parts
+	bucket   int   // deliveries in a part, at most
 }
 
 // takeBatch takes the next request from a lane's queue: deliveries that were

@@ -42,8 +42,8 @@ func (s *scheduler) bundled(a *attempt, v outbox.Verdict) {
 	s.unbundle(a)
 	l, members := a.lane, a.request.deliveries
 	if v == outbox.Settled && s.live(l) {
-		if _, refused := l.receiver.refusals.batches[members[0].WebhookID]; refused {
-			l.receiver.refusals.notePart(a.request.webhookID)
+		if l.receiver.refusals.batches.has(members[0].WebhookID) {
+			l.receiver.refusals.parts.add(a.request.webhookID)
 		}
 		for i := range members {
 			members[i].WebhookID = a.request.webhookID

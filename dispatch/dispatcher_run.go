@@ -2,7 +2,6 @@ package dispatch
 
 import (
 	"context"
-	"maps"
 	"time"
 
 	"example.com/belfry/dispatch/outbox"
@@ -234,7 +233,7 @@ func (s *scheduler) halt(p int) {
 			store.Unwatch(p)
 		}
 	}
-	maps.DeleteFunc(s.health.failing, func(k outbox.LaneKey, _ outage) bool { return k.Partition == p })
+	s.health.failing.RemoveFunc(func(k outbox.LaneKey, _ outage) bool { return k.Partition == p })
 	o.claimed, o.halted = 0, true
 }
 

@@ -4,6 +4,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/cache"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
@@ -18,8 +19,8 @@ const (
 	profileUnread    = "the profile could not be read; its deliveries wait"
 )
 
-// maxFailing is how many failing destinations are remembered. Beyond that all
-// are forgotten.
+// maxFailing is how many failing destinations are remembered. Beyond that the one
+// whose last failure is oldest is evicted.
 const maxFailing = 10_000
 
 // health keeps the consecutive failed attempts of each destination, to show them, and to log
@@ -27,7 +28,7 @@ const maxFailing = 10_000
 // lane is forgotten. It belongs to the goroutine of the lanes.
 type health struct {
 	log     *report.Log
-	failing map[outbox.LaneKey]outage
+	failing cache.LRU[outbox.LaneKey, outage]
 }
 
 // outage is a run of failed attempts.
@@ -59,15 +60,12 @@ func (o *outage) with(a *attempt) outage {
 // again.
 func (h *health) answered(a *attempt, opened, closed bool) {
 	k := a.lane.key
-	before := h.failing[k]
+	before, _ := h.failing.Peek(k)
 	failed := before.failed
 	if a.result.Class == webhook.ClassOK {
-		delete(h.failing, k)
+		h.failing.Remove(k)
 	} else {
-		if len(h.failing) >= maxFailing {
-			clear(h.failing)
-		}
-		h.failing[k] = before.with(a)
+		h.failing.Add(k, before.with(a))
 	}
 	first := &a.request.deliveries[0]
 	account, t, res := first.Event.Account, first.Target, a.result

@@ -51,12 +51,13 @@ func (d *Dispatcher) Destinations(ctx context.Context, account string, profileID
 func (d *Dispatcher) EndIncident(ctx context.Context, account, profileID string) error {
 	to := outbox.Target{ProfileID: profileID}.Destination()
 	k := outbox.LaneKey{Partition: partition.Of(account, to), Account: account, Destination: to}
-	return d.ask(ctx, func(s *scheduler) { delete(s.health.failing, k) })
+	return d.ask(ctx, func(s *scheduler) { s.health.failing.Remove(k) })
 }
 
 // describe returns the state of a destination that has a lane or is failing.
 func (s *scheduler) describe(k outbox.LaneKey, now time.Time) (st event.DestinationState, ok bool) {
-	l, out := s.lanes[k], s.health.failing[k]
+	l := s.lanes[k]
+	out, _ := s.health.failing.Peek(k)
 	if l == nil && out.failed == 0 {
 		return st, false
 	}

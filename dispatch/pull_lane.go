@@ -66,7 +66,7 @@ func (s *scheduler) forgetWebhook(l *lane) {
 		s.breakers(-1)
 	}
 	l.receiver = receiver{}
-	delete(s.health.failing, l.key)
+	s.health.failing.Remove(l.key)
 }
 
 // sweep ends the obsolete and the expired deliveries at the front of the lane in an event

@@ -66,7 +66,7 @@ func (s *scheduler) noteRecovery(a *attempt, now time.Time) {
 	if r.probe = probe && a.parted; a.result.Class != webhook.ClassOK {
 		return
 	}
-	switch out := s.health.failing[l.key]; {
+	switch out, _ := s.health.failing.Peek(l.key); {
 	case probe:
 		s.wantRelease(l, 0)
 	case out.failed >= outageFailures && now.Sub(out.Since) >= outageLength && now.Sub(r.last) >= recoveryPause:

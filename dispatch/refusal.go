@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/cache"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 )
@@ -39,8 +40,8 @@ const (
 // alone. Such a request is no attempt: retry policies count only answers to an
 // event that is alone, or to a batch that was not split.
 type refusals struct {
-	batches map[string]struct{} // webhook-ids of batches that have to be split
-	parts   map[string]struct{} // and of parts that have not been answered yet
+	batches idSet // webhook-ids of batches that have to be split
+	parts   idSet // and of parts that have not been answered yet
 	// row counts the requests refused since a batch was refused, without an
 	// accepted one in between. Until there is one, requests go one at a time.
 	row    int
@@ -57,6 +58,25 @@ type refusals struct {
 	// until is when the last batch that may be split has had its next attempt: a lane
 	// that is idle before remembers what else was accepted.
 	until time.Time
+}
+
+// idSet is an LRU set of up to maxRefused webhook-ids. The zero value is empty and
+// allocates nothing, since most lanes never add one.
+type idSet struct{ ids cache.LRU[string, struct{}] }
+
+func (s *idSet) has(id string) bool { return s.ids.LRU != nil && s.ids.Contains(id) }
+
+func (s *idSet) add(id string) {
+	if s.ids.LRU == nil {
+		s.ids = cache.New[string, struct{}](maxRefused, nil)
+	}
+	s.ids.Add(id, struct{}{})
+}
+
+func (s *idSet) remove(id string) {
+	if s.has(id) {
+		s.ids.Remove(id)
+	}
 }
 
 // works reports whether the receiver has accepted a request lately.
@@ -104,21 +124,12 @@ func (a *attempt) partsInstead(res webhook.Result, again bool) bool {
 //
 // INV dispatch-splitting-opens-no-breaker.
 func (r *refusals) splitting(a *attempt) bool {
-	_, part := r.parts[a.request.webhookID]
-	return a.parted || part && !a.down && mayFailByContent(a.result)
-}
-
-// notePart remembers a request that was recorded as a part of another.
-func (r *refusals) notePart(webhookID string) {
-	if r.parts == nil || len(r.parts) >= maxRefused {
-		r.parts = map[string]struct{}{}
-	}
-	r.parts[webhookID] = struct{}{}
+	return a.parted || r.parts.has(a.request.webhookID) && !a.down && mayFailByContent(a.result)
 }
 
 // learn counts refusals in a row.
 func (r *refusals) learn(a *attempt, now time.Time) {
-	delete(r.parts, a.request.webhookID)
+	r.parts.remove(a.request.webhookID)
 	if r.last != a.request.webhookID {
 		r.failed, r.last = r.failed+1, a.request.webhookID
 	}
@@ -160,11 +171,7 @@ func (s *scheduler) part(a *attempt) {
 		s.release(members)
 		return
 	}
-	r := &l.receiver.refusals
-	if r.batches == nil || len(r.batches) >= maxRefused {
-		r.batches = map[string]struct{}{}
-	}
-	r.batches[a.request.webhookID] = struct{}{}
+	l.receiver.refusals.batches.add(a.request.webhookID)
 	s.d.opts.Groups.Store(a.request.group()).ReadMarks(members)
 	s.putBack(a, members)
 }
@@ -191,9 +198,8 @@ func (s *scheduler) putBack(a *attempt, members []outbox.Delivery) {
 // again in parts, each under a webhook-id of its own, until the event that is
 // refused is alone.
 func (g *grouping) partOf(n int, recorded, now string) int {
-	_, refused := g.refused[recorded]
 	switch {
-	case recorded == "" || now == recorded && !refused:
+	case recorded == "" || now == recorded && !g.refused.has(recorded):
 		return n
 	case now == recorded:
 		n /= 2

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/cache"
 	"example.com/belfry/dispatch/outbox"
 )
 
@@ -77,7 +78,7 @@ func newScheduler(sendCtx context.Context, d *Dispatcher, settle *settlers) *sch
 		risky: pool{kind: poolRisky, max: max(1, n/riskyShare)},
 		large: pool{kind: poolLarge, max: max(1, n/largeShare)},
 		held:  pool{kind: poolHeld, max: d.opts.MaxUnsettled},
-		have:  map[string]*lane{}, bundling: map[*attempt]struct{}{}, health: health{d.report, map[outbox.LaneKey]outage{}}, settle: settle,
+		have:  map[string]*lane{}, bundling: map[*attempt]struct{}{}, health: health{d.report, cache.New[outbox.LaneKey, outage](maxFailing, nil)}, settle: settle,
 		toRelease: map[outbox.LaneKey]time.Duration{},
 		sends: workers{next: make(chan *attempt), do: func(a *attempt) {
 			d.perform(sendCtx, a)

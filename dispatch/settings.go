@@ -76,7 +76,7 @@ func (s *scheduler) readConfig(l *lane, now time.Time) {
 		s.breakers(-1)
 	}
 	l.receiver.breaker = breaker{}
-	delete(s.health.failing, l.key)
+	s.health.failing.Remove(l.key)
 }
 
 // setUpAnew reports whether the profile or the credentials have changed since the

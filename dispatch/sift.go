@@ -1,7 +1,6 @@
 package dispatch
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -161,7 +160,7 @@ func (s *scheduler) siftDeleted() {
 			s.sift(l, true)
 		}
 	}
-	maps.DeleteFunc(s.health.failing, func(k outbox.LaneKey, _ outage) bool {
+	s.health.failing.RemoveFunc(func(k outbox.LaneKey, _ outage) bool {
 		return concerns(k) && s.d.settingsOf(k).state == profileDeleted
 	})
 }

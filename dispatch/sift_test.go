@@ -96,8 +96,8 @@ func TestDispatcher_deletedWhereverItWaits(t *testing.T) {
 				pass(time.Minute) // for the request in flight
 				w.wantPending(0)
 				_ = w.d.ask(w.t.Context(), func(s *scheduler) {
-					if len(s.lanes)+len(s.health.failing)+s.open+len(w.sender.requests()) != sent {
-						w.t.Errorf("left: %d lanes, %d failing, %d breakers; %d more requests", len(s.lanes), len(s.health.failing), s.open, len(w.sender.requests())-sent)
+					if len(s.lanes)+s.health.failing.Len()+s.open+len(w.sender.requests()) != sent {
+						w.t.Errorf("left: %d lanes, %d failing, %d breakers; %d more requests", len(s.lanes), s.health.failing.Len(), s.open, len(w.sender.requests())-sent)
 					}
 				})
 			})

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/recent"
+	"example.com/belfry/dispatch/internal/cache"
 	"example.com/belfry/fsm/model"
 )
 
@@ -65,12 +65,12 @@ type admission struct {
 	backlog backlog
 
 	mu    sync.Mutex // makes one bucket for an account
-	rates *recent.Map[string, *rate.Limiter]
+	rates *cache.Expiring[string, *rate.Limiter]
 }
 
 func newAdmission(a Admission, b backlog) *admission {
 	fills := event.MaxBatchEvents * time.Second / time.Duration(max(1, a.AccountRate))
-	return &admission{Admission: a, backlog: b, rates: recent.New[string, *rate.Limiter](maxRates, max(rateIdle, fills))}
+	return &admission{Admission: a, backlog: b, rates: cache.NewExpiring[string, *rate.Limiter](maxRates, max(rateIdle, fills))}
 }
 
 // admit returns nil, or why a request is refused now. Its events may belong to
@@ -168,7 +168,7 @@ func (g *admission) bucket(account string) *rate.Limiter {
 	l, ok := g.rates.Get(account)
 	if !ok {
 		l = rate.NewLimiter(rate.Limit(g.AccountRate), max(g.AccountRate, event.MaxBatchEvents))
-		g.rates.Put(account, l)
+		g.rates.Add(account, l)
 	}
 	return l
 }

@@ -1,7 +1,6 @@
 package stats
 
 import (
-	"container/list"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -79,8 +78,7 @@ func (r *Recorder) eachSlot(account string, visit func(*pair, *slot)) {
 	if account == "" {
 		pairs = r.allPairs()
 	}
-	for _, e := range pairs {
-		p := e.Value.(*pair)
+	for _, p := range pairs {
 		r.mu.Lock()
 		for _, s := range &p.ring {
 			if s != nil && s.minute >= first {
@@ -91,12 +89,8 @@ func (r *Recorder) eachSlot(account string, visit func(*pair, *slot)) {
 	}
 }
 
-func (r *Recorder) allPairs() []*list.Element {
+func (r *Recorder) allPairs() []*pair {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	all := make([]*list.Element, 0, r.order.Len())
-	for e := r.order.Front(); e != nil; e = e.Next() {
-		all = append(all, e)
-	}
-	return all
+	return r.order.Values()
 }

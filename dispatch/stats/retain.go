@@ -10,8 +10,8 @@ import (
 // copies too. exists is asked without a lock, and with the profile "" about an account.
 func (r *Recorder) Retain(exists func(account, profileID string) bool) {
 	for _, c := range r.runs() {
-		for _, e := range c.allPairs() {
-			k := e.Value.(*pair).key
+		for _, p := range c.allPairs() {
+			k := p.key
 			asked := k.profile
 			if asked == ofAccount {
 				asked = ""

@@ -1,7 +1,6 @@
 package stats
 
 import (
-	"container/list"
 	"maps"
 	"slices"
 	"time"
@@ -66,8 +65,7 @@ func (r *Recorder) Series(account, profileID string, window time.Duration) Minut
 	now := r.opts.Now()
 	first, last := minuteOf(since(now.Add(-window), now)), minuteOf(now)
 	sums := map[int64]*sum{}
-	for _, e := range r.pairsOf(account, profileID) {
-		p := e.Value.(*pair)
+	for _, p := range r.pairsOf(account, profileID) {
 		// Pair by pair, so that attempts do not wait for all of them.
 		r.mu.Lock()
 		for minute := first; minute <= last; minute++ {
@@ -90,7 +88,7 @@ func (r *Recorder) Series(account, profileID string, window time.Duration) Minut
 }
 
 // pairsOf returns the pair of one profile, or all of an account for "".
-func (r *Recorder) pairsOf(account, profileID string) []*list.Element {
+func (r *Recorder) pairsOf(account, profileID string) []*pair {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	h := r.accounts[account]
@@ -102,7 +100,7 @@ func (r *Recorder) pairsOf(account, profileID string) []*list.Element {
 	case h.pairs[profileID] == nil:
 		return nil
 	default:
-		return []*list.Element{h.pairs[profileID]}
+		return []*pair{h.pairs[profileID]}
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/cache"
 )
 
 // Defaults of Options.
@@ -27,13 +28,13 @@ type Options struct {
 // Ring holds the latest entries of the accounts that are followed. All methods
 // may be called from any goroutine.
 type Ring struct {
-	size, accounts int
-	idle           time.Duration
+	size int
+	idle time.Duration
 
 	followed atomic.Int64 // number of rings, which makes Wanted cheap without any
 
 	mu    sync.Mutex
-	rings map[string]*ring
+	rings cache.LRU[string, *ring] // in the order of their last Poll
 }
 
 // ring is the entries of one account. Entry number n is at index n modulo size.
@@ -49,13 +50,14 @@ type ring struct {
 
 // New returns a Ring that follows no account yet.
 func New(o Options) *Ring {
-	r := &Ring{size: o.Size, accounts: o.Accounts, idle: o.Idle, rings: map[string]*ring{}}
+	r := &Ring{size: o.Size, idle: o.Idle}
 	if r.size <= 0 {
 		r.size = DefaultSize
 	}
-	if r.accounts <= 0 {
-		r.accounts = DefaultAccounts
+	if o.Accounts <= 0 {
+		o.Accounts = DefaultAccounts
 	}
+	r.rings = cache.New(o.Accounts, r.dropped)
 	if r.idle <= 0 {
 		r.idle = DefaultIdle
 	}
@@ -75,19 +77,19 @@ func (r *Ring) Wanted(account string) bool {
 
 // of returns the account's ring; nil: it is not followed. The caller holds mu.
 func (r *Ring) of(account string) *ring {
-	a := r.rings[account]
+	a, _ := r.rings.Peek(account)
 	if a != nil && time.Since(a.asked) >= r.idle {
-		r.drop(account)
+		r.rings.Remove(account)
 		return nil
 	}
 	return a
 }
 
-func (r *Ring) drop(account string) {
-	r.rings[account].gone = true
-	close(r.rings[account].more)
-	delete(r.rings, account)
-	r.followed.Store(int64(len(r.rings)))
+// dropped wakes the readers of a ring that was evicted or has expired.
+func (r *Ring) dropped(_ string, a *ring) {
+	a.gone = true
+	close(a.more)
+	r.followed.Store(int64(r.rings.Len()))
 }
 
 // Append adds an entry if the account is followed, and replaces the oldest one
@@ -149,6 +151,7 @@ func (r *Ring) Poll(ctx context.Context, account string, f event.TailFilter, sin
 			if a.gone { // evicted: the next Poll starts again
 				return nil
 			}
+			r.rings.Get(account) // marks it as used
 			switch {
 			case since == 0 || since > a.next:
 				since = a.next
@@ -185,16 +188,13 @@ func (r *Ring) follow(account string) *ring {
 	now := time.Now()
 	a := r.of(account)
 	if a == nil {
-		if len(r.rings) >= r.accounts {
-			r.evict()
-		}
 		// Numbers start at the current time, so that those of an earlier ring,
 		// or of the previous process, are lower.
 		start := uint64(now.UnixMicro()) * 1024
 		start -= start % uint64(r.size) //nolint:gosec // positive
 		a = &ring{start: start, first: start, next: start, more: make(chan struct{})}
-		r.rings[account] = a
-		r.followed.Store(int64(len(r.rings)))
+		r.rings.Add(account, a)
+		r.followed.Store(int64(r.rings.Len()))
 		r.dropWhenIdle(account, a)
 	}
 	return a
@@ -209,17 +209,6 @@ func (r *Ring) dropWhenIdle(account string, a *ring) {
 			r.dropWhenIdle(account, a)
 		}
 	})
-}
-
-// evict drops the account that was polled longest ago.
-func (r *Ring) evict() {
-	oldest := ""
-	for name, a := range r.rings {
-		if oldest == "" || a.asked.Before(r.rings[oldest].asked) {
-			oldest = name
-		}
-	}
-	r.drop(oldest)
 }
 
 // matches applies the filter to an entry.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/cache"
 	"example.com/belfry/fsm/model"
 )
 
@@ -22,8 +23,7 @@ const (
 	bodyLimit = 64 << 10
 	// keptBody is how much of an answer a Result keeps.
 	keptBody = event.MaxResponse
-	// maxRegexes is how many compiled expressions are kept before the cache
-	// starts anew.
+	// maxRegexes is how many compiled expressions are cached.
 	maxRegexes = 1024
 )
 
@@ -101,7 +101,11 @@ func parseRetryAfter(value string, now time.Time) (wait time.Duration, given boo
 // regexes keeps compiled expressions, which many attempts share.
 type regexes struct {
 	mu    sync.Mutex
-	cache map[string]*regexp.Regexp
+	cache cache.LRU[string, *regexp.Regexp]
+}
+
+func newRegexes() *regexes {
+	return &regexes{cache: cache.New[string, *regexp.Regexp](maxRegexes, nil)}
 }
 
 func (c *regexes) get(name, expr string) (*regexp.Regexp, *failure) {
@@ -110,17 +114,14 @@ func (c *regexes) get(name, expr string) (*regexp.Regexp, *failure) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if re, ok := c.cache[expr]; ok {
+	if re, ok := c.cache.Get(expr); ok {
 		return re, nil
 	}
 	re, err := regexp.Compile(expr)
 	if err != nil {
 		return nil, failed(ClassTemporary, "%s is not a regular expression in RE2 syntax; nothing was sent", name)
 	}
-	if c.cache == nil || len(c.cache) >= maxRegexes {
-		c.cache = map[string]*regexp.Regexp{}
-	}
-	c.cache[expr] = re
+	c.cache.Add(expr, re)
 	return re, nil
 }
 

@@ -39,7 +39,7 @@ func TestClassify_truthTable(t *testing.T) {
 		// A regex that matches every status makes a success of it, one that
 		// matches none makes none.
 		for expr, ok := range map[string]bool{"[1-5][0-9]{2}": true, "^$": false} {
-			re, f := (&regexes{}).get("responseRegex", expr)
+			re, f := newRegexes().get("responseRegex", expr)
 			if f != nil {
 				t.Fatal(f)
 			}
@@ -96,7 +96,7 @@ func TestRules_judge(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			re, f := (&regexes{}).rules(&Destination{ResponseRegex: tt.status, ResponseBodyRegex: tt.body})
+			re, f := newRegexes().rules(&Destination{ResponseRegex: tt.status, ResponseBodyRegex: tt.body})
 			if f != nil {
 				t.Fatal(f)
 			}
@@ -130,17 +130,21 @@ func TestRules_judge(t *testing.T) {
 
 func TestRegexes(t *testing.T) {
 	t.Parallel()
-	c := &regexes{}
+	c := newRegexes()
 	for i := range maxRegexes {
 		if _, f := c.get("responseRegex", "^"+strconv.Itoa(i)+"$"); f != nil {
 			t.Fatal(f)
 		}
 	}
-	if len(c.cache) != maxRegexes {
-		t.Errorf("%d expressions are kept, want %d", len(c.cache), maxRegexes)
+	if c.cache.Len() != maxRegexes {
+		t.Errorf("%d expressions are kept, want %d", c.cache.Len(), maxRegexes)
 	}
-	if _, f := c.get("responseRegex", "^one more$"); f != nil || len(c.cache) != 1 {
-		t.Errorf("one above the limit: %d are kept, %v", len(c.cache), f)
+	inUse, _ := c.get("responseRegex", "^0$")
+	if _, f := c.get("responseRegex", "^one more$"); f != nil || c.cache.Len() != maxRegexes || c.cache.Contains("^1$") {
+		t.Errorf("one above the limit: %d are kept, %v", c.cache.Len(), f)
+	}
+	if again, _ := c.get("responseRegex", "^0$"); again != inUse {
+		t.Error("an expression in use was evicted")
 	}
 	_, f := c.rules(&Destination{ResponseBodyRegex: "(secret"})
 	if f == nil || f.class != ClassTemporary || f.text != "responseBodyRegex is not a regular expression in RE2 syntax; nothing was sent" {

@@ -64,7 +64,7 @@ func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, 
 	ctx = context.WithValue(ctx, poolKey{}, pool)
 	untaken, lost := 0, false
 	for {
-		h := s.habits.of(receiver)
+		h := s.quirks.get(receiver)
 		// The first repetition may find a kept connection; what fails again goes over
 		// one that nobody has used.
 		single := o.alone || h.single || lost || untaken > 1
@@ -76,9 +76,9 @@ func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, 
 		case end == endUntaken && untaken < maxUntaken:
 			untaken++
 		case end == endHTTP1 && !h.http1:
-			s.habits.learn(receiver, habit{http1: true})
+			s.quirks.add(receiver, quirks{http1: true})
 		case end == endGarbled && !lost:
-			s.habits.learn(receiver, habit{single: true})
+			s.quirks.add(receiver, quirks{single: true})
 			lost = true
 		case end == endLost && !lost:
 			lost = true

@@ -275,29 +275,29 @@ type writerBuffer []byte
 func (b *writerBuffer) Write(p []byte) (int, error) { *b = append(*b, p...); return len(p), nil }
 
 // That a receiver wants HTTP/1.1 is found out again after a while.
-func TestHabits(t *testing.T) {
+func TestQuirkCache(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		var h habits
-		h.learn("https://a", habit{http1: true})
-		h.learn("https://a", habit{single: true})
-		time.Sleep(habitLife - 1)
-		if got := h.of("https://a"); !got.http1 || !got.single || h.of("https://b") != (habit{}) {
+		h := newQuirkCache()
+		h.add("https://a", quirks{http1: true})
+		h.add("https://a", quirks{single: true})
+		time.Sleep(quirksTTL - 1)
+		if got := h.get("https://a"); !got.http1 || !got.single || h.get("https://b") != (quirks{}) {
 			t.Errorf("got %+v", got)
 		}
 		time.Sleep(time.Nanosecond)
-		if got := h.of("https://a"); got != (habit{}) || len(h.known) != 0 {
-			t.Errorf("after %s: %+v", habitLife, got)
+		if got := h.get("https://a"); got != (quirks{}) || h.byOrigin.Len() != 0 {
+			t.Errorf("after %s: %+v", quirksTTL, got)
 		}
-		for i := range maxHabits {
-			h.learn(strconv.Itoa(i), habit{http1: true})
+		for i := range maxQuirks {
+			h.add(strconv.Itoa(i), quirks{http1: true})
 		}
-		if !h.of("0").http1 {
+		if !h.get("0").http1 {
 			t.Error("forgotten at the limit")
 		}
-		h.learn("one more", habit{http1: true})
-		if len(h.known) != 1 || !h.of("one more").http1 {
-			t.Errorf("above the limit: %d are known", len(h.known))
+		h.add("one more", quirks{http1: true})
+		if h.byOrigin.Len() != maxQuirks || !h.get("one more").http1 || !h.get("0").http1 || h.get("1").http1 {
+			t.Errorf("above the limit: %d are known", h.byOrigin.Len())
 		}
 	})
 }

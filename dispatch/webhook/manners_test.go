@@ -196,7 +196,7 @@ func TestExchange_manners(t *testing.T) {
 				if len(ids) != workers*each || twice > 0 && !tt.repeated {
 					t.Errorf("%d requests arrived, want %d; %d of them again", len(ids), workers*each, twice)
 				}
-				t.Logf("%d repeated; %+v", twice, s.habits.known)
+				t.Logf("%d repeated; %+v", twice, s.quirks.byOrigin.Values())
 			})
 		}
 	}

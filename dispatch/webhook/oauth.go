@@ -1,7 +1,6 @@
 package webhook
 
 import (
-	"container/list"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -13,6 +12,7 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
+	"example.com/belfry/dispatch/internal/cache"
 	"example.com/belfry/fsm/model"
 )
 
@@ -108,17 +108,11 @@ func (g *grant) usable(now time.Time) (usable, young bool) {
 // the client certificate that it was issued for, and is asked for once at a time.
 type tokens struct {
 	s      *Sender
-	max    int
 	flight singleflight.Group
 
 	mu     sync.Mutex
 	number uint64
-	items  map[tokenKey]*list.Element // of *grant
-	order  *list.List                 // front: used last
-}
-
-func newTokens(s *Sender, most int) *tokens {
-	return &tokens{s: s, max: most, items: map[tokenKey]*list.Element{}, order: list.New()}
+	grants cache.LRU[tokenKey, *grant]
 }
 
 // get returns a token, from memory, from the node that renews it, or from the
@@ -184,16 +178,10 @@ func (t *tokens) known(key tokenKey, now time.Time) (is issued, f *failure, know
 
 // grant finds or makes the record of a setting. The caller holds mu.
 func (t *tokens) grant(key tokenKey) *grant {
-	if e, ok := t.items[key]; ok {
-		t.order.MoveToFront(e)
-		return e.Value.(*grant)
-	}
-	g := &grant{}
-	t.items[key] = t.order.PushFront(g)
-	g.key = key
-	if t.order.Len() > t.max {
-		old := t.order.Remove(t.order.Back()).(*grant)
-		delete(t.items, old.key)
+	g, ok := t.grants.Get(key)
+	if !ok {
+		g = &grant{issued: issued{key: key}}
+		t.grants.Add(key, g)
 	}
 	return g
 }

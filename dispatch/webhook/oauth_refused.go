@@ -5,11 +5,11 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
-	"maps"
 	"net/http"
 	"sync"
 	"time"
 
+	"example.com/belfry/dispatch/internal/cache"
 	"example.com/belfry/fsm/model"
 )
 
@@ -122,11 +122,14 @@ type refusal struct {
 // INV webhook-refused-token-renewed-once: a webhook that answers 401 or 403 to every request
 // costs one token request in a wait.
 type refusals struct {
-	max   int
 	first time.Duration // of the waits
 
 	mu    sync.Mutex
-	items map[refuser]refusal
+	items cache.LRU[refuser, refusal]
+}
+
+func newRefusals(size int, first time.Duration) *refusals {
+	return &refusals{first: first, items: cache.New[refuser, refusal](size, nil)}
 }
 
 // add notes that a webhook has refused a token, and returns what is left of its wait.
@@ -134,21 +137,15 @@ type refusals struct {
 func (r *refusals) add(h refuser, now time.Time, drop func()) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	it, known := r.items[h]
+	it, _ := r.items.Get(h)
 	if now.Before(it.until) {
 		return it.until.Sub(now)
-	}
-	if !known && len(r.items) >= r.max {
-		maps.DeleteFunc(r.items, func(_ refuser, x refusal) bool { return !now.Before(x.until) })
-		if len(r.items) >= r.max {
-			clear(r.items) // costs some token requests
-		}
 	}
 	if !it.took.IsZero() && now.Sub(it.until) >= maxRefusedWait { // it has been well for long
 		it.times = 0
 	}
 	wait := min(r.first<<min(it.times, 10), maxRefusedWait)
-	r.items[h] = refusal{times: it.times + 1, until: now.Add(wait)}
+	r.items.Add(h, refusal{times: it.times + 1, until: now.Add(wait)})
 	drop()
 	return wait
 }
@@ -158,14 +155,14 @@ func (r *refusals) add(h refuser, now time.Time, drop func()) time.Duration {
 func (r *refusals) took(h refuser, token issued, helped bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	it, known := r.items[h]
+	it, known := r.items.Get(h)
 	if !known {
 		return
 	}
 	if it.took = token.access; helped && it.times > 0 {
 		it.times, it.until = 0, time.Now().Add(helpedWait)
 	}
-	r.items[h] = it
+	r.items.Add(h, it)
 }
 
 // staleFor is what is left of the wait of a webhook that has accepted the token before: it
@@ -173,7 +170,7 @@ func (r *refusals) took(h refuser, token issued, helped bool) {
 func (r *refusals) staleFor(h refuser, token issued, now time.Time) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if it := r.items[h]; it.took == token.access {
+	if it, _ := r.items.Peek(h); it.took == token.access {
 		return max(it.until.Sub(now), time.Millisecond)
 	}
 	return 0
@@ -186,5 +183,5 @@ func (r *refusals) accepted(h refuser, res Result) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	delete(r.items, h)
+	r.items.Remove(h)
 }

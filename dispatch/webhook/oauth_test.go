@@ -363,14 +363,25 @@ func TestOAuth_alwaysUnauthorized(t *testing.T) {
 	})
 }
 
+// One account's rejected tokens do not end the wait of another account's webhook.
+func TestRefusals_keepsEntriesInUse(t *testing.T) {
+	t.Parallel()
+	now, r, other := time.Now(), newRefusals(4, minRefusedWait), refuser{profile: "other"}
+	r.add(other, now, func() {})
+	for n := range 20 {
+		r.add(refuser{url: fmt.Sprint(n)}, now, func() {})
+		r.add(other, now, func() { t.Fatalf("evicted by webhook %d", n) })
+	}
+}
+
 func TestRefusals_bounded(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
-	r := refusals{max: 2, first: minRefusedWait, items: map[refuser]refusal{}}
+	r := newRefusals(2, minRefusedWait)
 	for n, at := range []time.Duration{0, time.Second, minRefusedWait, minRefusedWait} {
 		r.add(refuser{url: fmt.Sprint(n)}, now.Add(at), func() {})
-		if len(r.items) > r.max {
-			t.Errorf("%d refusals are known after %d", len(r.items), n+1)
+		if r.items.Len() > 2 {
+			t.Errorf("%d refusals are known after %d", r.items.Len(), n+1)
 		}
 	}
 	if left := r.add(refuser{url: "3"}, now.Add(minRefusedWait+1), func() { t.Error("the last one is forgotten") }); left != minRefusedWait-1 {

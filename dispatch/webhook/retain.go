@@ -1,8 +1,6 @@
 package webhook
 
 import (
-	"container/list"
-	"maps"
 	"slices"
 	"time"
 
@@ -26,14 +24,14 @@ func (s *Sender) Retain(exists func(account string, kind model.Entity, id string
 			gone[u] = !exists(u.account, u.kind, u.id)
 		}
 	}
-	s.transports.drop(func(it *transportItem) bool {
-		own := it.key.certificate != "" || it.key.authorities != "" // the others serve everybody
+	s.transports.drop(func(key transportKey, it *transportItem) bool {
+		own := key.certificate != "" || key.authorities != "" // the others serve everybody
 		return own && gone[it.user] || time.Since(it.used) > idleTimeout
 	})
 	dropped := s.tokens.forget(gone)
-	for _, r := range []*refusals{&s.refusals, &s.forbidden} {
+	for _, r := range []*refusals{s.refusals, s.forbidden} {
 		r.mu.Lock()
-		maps.DeleteFunc(r.items, func(h refuser, _ refusal) bool { return dropped[h.key] })
+		r.items.RemoveFunc(func(h refuser, _ refusal) bool { return dropped[h.key] })
 		r.mu.Unlock()
 	}
 }
@@ -41,8 +39,8 @@ func (s *Sender) Retain(exists func(account string, kind model.Entity, id string
 func (t *transports) users() (all []user) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, e := range t.items {
-		all = append(all, e.Value.(*transportItem).user)
+	for _, it := range t.items.Values() {
+		all = append(all, it.user)
 	}
 	return all
 }
@@ -50,8 +48,8 @@ func (t *transports) users() (all []user) {
 func (t *tokens) users() (all []user) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, e := range t.items {
-		all = append(all, e.Value.(*grant).user)
+	for _, g := range t.grants.Values() {
+		all = append(all, g.user)
 	}
 	return all
 }
@@ -60,11 +58,8 @@ func (t *tokens) forget(gone map[user]bool) map[tokenKey]bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	dropped := map[tokenKey]bool{}
-	maps.DeleteFunc(t.items, func(key tokenKey, e *list.Element) bool {
-		if gone[e.Value.(*grant).user] {
-			t.order.Remove(e)
-			dropped[key] = true
-		}
+	t.grants.RemoveFunc(func(key tokenKey, g *grant) bool {
+		dropped[key] = gone[g.user]
 		return dropped[key]
 	})
 	return dropped

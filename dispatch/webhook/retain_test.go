@@ -23,8 +23,8 @@ func TestSender_Retain(t *testing.T) {
 		retain := func(transports, tokens int) {
 			t.Helper()
 			s.Retain(func(account string, _ model.Entity, id string) bool { return account == "acme" && id == "kept" })
-			if s.transports.size() != transports || len(s.tokens.items) != tokens || s.tokens.order.Len() != tokens {
-				t.Errorf("%d transports and %d tokens, want %d and %d", s.transports.size(), len(s.tokens.items), transports, tokens)
+			if s.transports.size() != transports || s.tokens.grants.Len() != tokens {
+				t.Errorf("%d transports and %d tokens, want %d and %d", s.transports.size(), s.tokens.grants.Len(), transports, tokens)
 			}
 		}
 		time.Sleep(idleTimeout)

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -15,7 +16,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"example.com/belfry/dispatch/recent"
+	"example.com/belfry/dispatch/internal/cache"
 	"example.com/belfry/fsm/model"
 )
 
@@ -90,15 +91,9 @@ func (o *SenderOptions) validate() error {
 	if !model.ValidHeader("User-Agent", o.UserAgent) {
 		return errors.New("webhook: the user agent cannot be sent in a header")
 	}
-	if o.MaxTransports == 0 {
-		o.MaxTransports = DefaultMaxTransports
-	}
-	if o.MaxTokens == 0 {
-		o.MaxTokens = DefaultMaxTokens
-	}
-	if o.MaxAttemptDuration == 0 {
-		o.MaxAttemptDuration = DefaultMaxAttemptDuration
-	}
+	o.MaxTransports = cmp.Or(o.MaxTransports, DefaultMaxTransports)
+	o.MaxTokens = cmp.Or(o.MaxTokens, DefaultMaxTokens)
+	o.MaxAttemptDuration = cmp.Or(o.MaxAttemptDuration, DefaultMaxAttemptDuration)
 	if o.LookupNetIP == nil {
 		o.LookupNetIP = net.DefaultResolver.LookupNetIP
 	}
@@ -121,11 +116,11 @@ type Sender struct {
 	transports *transports
 	pools      *pools
 	tokens     *tokens
-	refusals   refusals // with 401
-	forbidden  refusals // with 403
-	regexes    regexes
-	habits     habits
-	targets    *recent.Map[string, *target]
+	refusals   *refusals // with 401
+	forbidden  *refusals // with 403
+	regexes    *regexes
+	quirks     *quirkCache
+	targets    *cache.Expiring[string, *target]
 
 	// life ends with Close; token requests, which no single attempt owns, end
 	// with it. Those that use up a refresh token end with ends, closeGrace later.
@@ -144,14 +139,15 @@ func NewSender(o SenderOptions) (*Sender, error) {
 	}
 	s := &Sender{opts: o, hmacHeader: http.CanonicalHeaderKey(o.HMACHeader), log: o.Logger, metrics: newMetrics(o.Registerer)}
 	s.dialer = &dialer{guard: o.Guard, lookup: o.LookupNetIP, dial: o.DialContext, blocked: s.metrics.blocked}
-	s.transports = newTransports(s.dialer, o.RootCAs, o.MaxTransports)
-	s.targets = recent.New[string, *target](maxTargets, targetIdle)
+	s.transports = &transports{dialer: s.dialer, roots: o.RootCAs, items: cache.New[transportKey, *transportItem](o.MaxTransports, nil)}
+	s.targets = cache.NewExpiring[string, *target](maxTargets, targetIdle)
+	s.regexes, s.quirks = newRegexes(), newQuirkCache()
 	s.pools = &pools{dialer: s.dialer, known: map[string]*receiver{}}
 	s.life, s.end = context.WithCancel(context.Background())
 	s.ends, s.cut = context.WithCancel(context.Background())
-	s.tokens = newTokens(s, o.MaxTokens)
-	s.refusals = refusals{max: o.MaxTokens, first: minRefusedWait, items: map[refuser]refusal{}}
-	s.forbidden = refusals{max: o.MaxTokens, first: minForbiddenWait, items: map[refuser]refusal{}}
+	s.tokens = &tokens{s: s, grants: cache.New[tokenKey, *grant](o.MaxTokens, nil)}
+	s.refusals = newRefusals(o.MaxTokens, minRefusedWait)
+	s.forbidden = newRefusals(o.MaxTokens, minForbiddenWait)
 	return s, nil
 }
 

@@ -37,7 +37,7 @@ func (s *Sender) target(raw string) (*target, *failure) {
 		return nil, failed(ClassTemporary, "the request cannot be made")
 	}
 	t := &target{URL: u, origin: u.Scheme + "://" + u.Host, post: post}
-	s.targets.Put(raw, t)
+	s.targets.Add(raw, t)
 	return t, nil
 }
 

@@ -1,7 +1,6 @@
 package webhook
 
 import (
-	"container/list"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -12,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/belfry/dispatch/internal/cache"
 	"example.com/belfry/fsm/model"
 )
 
@@ -88,23 +88,16 @@ func (r route) transport(http1, single, second bool) *http.Transport {
 // transports keeps the transports that were used last.
 type transports struct {
 	dialer *dialer
-	max    int
 
 	mu    sync.Mutex
 	roots *x509.CertPool
-	items map[transportKey]*list.Element // of *transportItem
-	order *list.List                     // front: used last
+	items cache.LRU[transportKey, *transportItem]
 }
 
 type transportItem struct {
-	key  transportKey
 	rt   *http.Transport
 	user user
 	used time.Time
-}
-
-func newTransports(d *dialer, roots *x509.CertPool, most int) *transports {
-	return &transports{dialer: d, roots: roots, max: most, items: map[transportKey]*list.Element{}, order: list.New()}
 }
 
 func (t *transports) get(key transportKey, cert *tls.Certificate, d *Destination) route {
@@ -117,24 +110,17 @@ func (t *transports) get(key transportKey, cert *tls.Certificate, d *Destination
 func (t *transports) find(key transportKey, r route) *http.Transport {
 	now := time.Now()
 	t.mu.Lock()
-	if e, ok := t.items[key]; ok {
-		t.order.MoveToFront(e)
-		it := e.Value.(*transportItem)
+	if it, ok := t.items.Get(key); ok {
 		it.user, it.used = r.user, now
 		t.mu.Unlock()
 		return it.rt
 	}
-	it := &transportItem{key, t.make(key, tlsConfig(key, r.certificate, r.authorities.join(t.roots))), r.user, now}
-	t.items[key] = t.order.PushFront(it)
-	var evicted *http.Transport
-	if t.order.Len() > t.max {
-		old := t.order.Remove(t.order.Back()).(*transportItem)
-		delete(t.items, old.key)
-		evicted = old.rt
-	}
+	it := &transportItem{t.make(key, tlsConfig(key, r.certificate, r.authorities.join(t.roots))), r.user, now}
+	_, oldest, _ := t.items.GetOldest()
+	evicted := t.items.Add(key, it)
 	t.mu.Unlock()
-	if evicted != nil {
-		evicted.CloseIdleConnections()
+	if evicted { // not in a callback: closing a connection may block, and mu is held there
+		oldest.rt.CloseIdleConnections()
 	}
 	return it.rt
 }
@@ -142,7 +128,7 @@ func (t *transports) find(key transportKey, r route) *http.Transport {
 func (t *transports) size() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return len(t.items)
+	return t.items.Len()
 }
 
 func (t *transports) authorities() *x509.CertPool {
@@ -160,19 +146,19 @@ func (t *transports) trust(roots *x509.CertPool) {
 	t.close()
 }
 
-func (t *transports) close() { t.drop(func(*transportItem) bool { return true }) }
+func (t *transports) close() { t.drop(func(transportKey, *transportItem) bool { return true }) }
 
 // drop removes some transports, which finish their requests and close their connections.
-func (t *transports) drop(which func(*transportItem) bool) {
+func (t *transports) drop(which func(transportKey, *transportItem) bool) {
 	t.mu.Lock()
 	var all []*http.Transport
-	for key, e := range t.items {
-		if it := e.Value.(*transportItem); which(it) {
+	t.items.RemoveFunc(func(key transportKey, it *transportItem) bool {
+		drop := which(key, it)
+		if drop {
 			all = append(all, it.rt)
-			t.order.Remove(e)
-			delete(t.items, key)
 		}
-	}
+		return drop
+	})
 	t.mu.Unlock()
 	for _, rt := range all {
 		rt.CloseIdleConnections()
