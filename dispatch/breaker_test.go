@@ -11,6 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/breaker"
+	"example.com/belfry/dispatch/internal/window"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
@@ -23,76 +25,6 @@ func deliveriesOf(es ...event.Event) []outbox.Delivery {
 		ds[i] = outbox.Delivery{ID: fmt.Sprint("d", i), Event: e}
 	}
 	return ds
-}
-
-func TestBreaker_opens(t *testing.T) {
-	t.Parallel()
-	type step struct {
-		n          int // times
-		ok, silent bool
-	}
-	for _, tc := range []struct {
-		name  string
-		steps []step
-		gap   time.Duration
-		want  bool
-	}{
-		{"four unanswered in a row", []step{{4, false, true}}, 0, false},
-		{"five unanswered in a row", []step{{5, false, true}}, 0, true},
-		{"a success between", []step{{4, false, true}, {1, true, false}, {4, false, true}}, 0, false},
-		{"an answer between", []step{{4, false, true}, {1, false, false}, {4, false, true}}, 0, false},
-		{"19 failures of 19", []step{{19, false, false}}, 0, false},
-		{"20 failures of 20", []step{{20, false, false}}, 0, true},
-		{"9 of 20", []step{{11, true, false}, {9, false, false}}, 0, false},
-		{"10 of 20", []step{{10, true, false}, {10, false, false}}, 0, true},
-		{"20 failures in more than a minute and a half", []step{{20, false, false}}, 5 * time.Second, false},
-	} {
-		t.Run(tc.name, func(t *testing.T) {
-			t.Parallel()
-			var b breaker
-			now := time.Unix(1000, 0)
-			for _, s := range tc.steps {
-				for range s.n {
-					now = now.Add(tc.gap)
-					if s.ok {
-						b.success(now)
-					} else {
-						b.failure(now, now, s.silent)
-					}
-				}
-			}
-			if b.open != tc.want {
-				t.Errorf("open: got %v, want %v", b.open, tc.want)
-			}
-		})
-	}
-}
-
-func TestBreaker_openTimeDoublesUpToItsLimit(t *testing.T) {
-	t.Parallel()
-	var b breaker
-	now := time.Unix(1000, 0)
-	for range breakerUnanswered {
-		b.failure(now, now, true)
-	}
-	var got []time.Duration
-	for range 8 {
-		if !b.blocked(b.until.Add(-1)) || b.blocked(b.until) {
-			t.Fatalf("blocked until %v: not exactly", b.until)
-		}
-		got = append(got, b.until.Sub(now))
-		b.failure(now, now, true) // began before: says nothing new
-		now = b.until
-		b.failure(now, now, true)
-	}
-	const s = time.Second
-	want := []time.Duration{5 * s, 10 * s, 20 * s, 40 * s, 80 * s, 160 * s, 300 * s, 300 * s}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("open times (-want +got):\n%s", diff)
-	}
-	if !b.success(now) || b.open || b.failing() {
-		t.Error("a success did not close it")
-	}
 }
 
 // INV dispatch-breaker-single-probe: while a destination is down, events wait
@@ -126,8 +58,8 @@ func TestDispatcher_breaker(t *testing.T) {
 		for burst < len(log) && log[burst].at.Before(log[burst-1].at.Add(5*time.Second)) {
 			burst++
 		}
-		if burst != breakerUnanswered {
-			t.Errorf("before the breaker opened: got %d requests, want %d", burst, breakerUnanswered)
+		if burst != breaker.MaxUnanswered {
+			t.Errorf("before the breaker opened: got %d requests, want %d", burst, breaker.MaxUnanswered)
 		}
 		var gaps []time.Duration
 		for i, s := range log[burst:] {
@@ -219,41 +151,10 @@ func TestDispatcher_windowAdapts(t *testing.T) {
 		if share := float64(refused) / float64(len(seen)); share > 1.0/3 {
 			t.Errorf("%.0f %% of the requests were refused", 100*share)
 		}
-		if seen[0] != 1 || slices.Max(seen[:firstWindow]) > firstWindow {
-			t.Errorf("the window did not begin with %d: %v", firstWindow, seen[:firstWindow])
+		if seen[0] != 1 || slices.Max(seen[:window.Initial]) > window.Initial {
+			t.Errorf("the window did not begin with %d: %v", window.Initial, seen[:window.Initial])
 		}
 	})
-}
-
-func TestWindow_growsBackToItsBound(t *testing.T) {
-	t.Parallel()
-	var w window
-	now := time.Unix(1000, 0)
-	for got := firstWindow; got <= 20; got++ {
-		if w.limit(20) != got {
-			t.Fatalf("after %d answers: got %d, want %d", got-firstWindow, w.limit(20), got)
-		}
-		w.grow(20)
-	}
-	w.cut(20, now, now.Add(time.Second))
-	w.cut(20, now, now.Add(2*time.Second)) // began before the cut: the same sign
-	if got := w.limit(20); got != 10 {
-		t.Fatalf("after one cut: got %d, want 10", got)
-	}
-	for range 10 {
-		now = now.Add(10 * time.Second)
-		w.cut(20, now, now)
-	}
-	if got := w.limit(20); got != 1 {
-		t.Fatalf("after ten more: got %d, want 1", got)
-	}
-	n := 0
-	for ; !w.open && n < 1000; n++ {
-		w.grow(20)
-	}
-	if n < 150 || n > 250 || w.limit(20) != 20 {
-		t.Errorf("back at %d after %d successes, want 20 after about 20*20/2", w.limit(20), n)
-	}
 }
 
 // Age goes on while the breaker is open: what is too old by then is given up

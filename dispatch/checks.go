@@ -33,7 +33,7 @@ type blocked struct {
 type decision struct {
 	reason event.BlockReason // why nothing can start now
 	until  time.Time         // when to check again; zero: the lane is notified
-	slot   *pool             // the lane waits for a slot of this pool
+	slot   *slotPool         // the lane waits for a slot of this pool
 	long   bool              // return the queue to the outbox meanwhile
 
 	again bool // the check did some work; run all of them again
@@ -106,14 +106,14 @@ func checkWindow(t *turn) decision {
 	switch {
 	case t.lane.inFlight < t.lane.room():
 		return ready
-	case t.lane.receiver.breaker.probing():
+	case t.lane.receiver.breaker.Open:
 		return decision{reason: event.BlockedCircuitOpen} // a probe is under way
 	}
 	return decision{reason: event.BlockedWindowFull}
 }
 
 func checkRetrySlot(t *turn) decision {
-	if t.lane.receiver.breaker.failing() && !t.risky.admits(t.lane.account, 1) {
+	if t.lane.receiver.breaker.Failing() && !t.lane.admitted(&t.risky) {
 		return decision{reason: event.BlockedNoSlot, slot: &t.risky}
 	}
 	return ready
@@ -121,7 +121,7 @@ func checkRetrySlot(t *turn) decision {
 
 // checkDue ensures that the queue has something to send.
 func checkDue(t *turn) decision {
-	l, freshOnly := t.lane, !t.risky.admits(t.lane.account, 1)
+	l, freshOnly := t.lane, !t.lane.admitted(&t.risky)
 	if len(l.queue) > 0 && retried(&l.queue[0]) && freshOnly {
 		t.returnQueue(l)
 	}
@@ -154,7 +154,7 @@ func checkWanted(t *turn) decision {
 }
 
 func checkLargeSlot(t *turn) decision {
-	if t.small = !t.large.admits(t.lane.account, 1); t.small && !t.lane.smallFirst() {
+	if t.small = !t.lane.admitted(&t.large); t.small && !t.lane.smallFirst() {
 		return decision{reason: event.BlockedNoSlot, slot: &t.large}
 	}
 	return ready
@@ -169,7 +169,7 @@ func formRequest(t *turn) decision {
 	head := &l.queue[0]
 	l.batches = model.Batches(head.Event.Channel, head.Event.Name)
 	t.request, t.rest = takeBatch(l.queue, grouping{
-		limit: min(l.settings.profile.MaxBucketSize, max(1, t.held.room(l.account))), maxBytes: maxBytes,
+		limit: min(l.settings.profile.MaxBucketSize, max(1, t.held.Room(&l.account.slots))), maxBytes: maxBytes,
 		inOrder: l.settings.order == outbox.OrderStrict, frontier: l.previous.frontier[head.Group],
 		refused: l.receiver.refusals.batches, bucket: l.settings.profile.MaxBucketSize,
 	})
@@ -178,7 +178,7 @@ func formRequest(t *turn) decision {
 }
 
 func checkHeldSlots(t *turn) decision {
-	if t.lane.members = len(t.request.deliveries); !t.held.admits(t.lane.account, t.lane.members) {
+	if t.lane.ticket.Deliveries = len(t.request.deliveries); !t.lane.admitted(&t.held) {
 		return decision{reason: event.BlockedNoSlot, slot: &t.held}
 	}
 	return ready

@@ -76,18 +76,18 @@ func (s *scheduler) drain(cancelSend, cancelSettle context.CancelFunc) {
 	}
 	timeout := time.NewTimer(s.d.opts.DrainTimeout)
 	defer timeout.Stop()
-	for s.all.used > 0 {
+	for s.all.Used() > 0 {
 		select {
 		case a := <-s.d.results:
 			s.finish(a)
 		case g := <-s.d.settled:
 			s.answered(g)
 		case <-timeout.C:
-			s.d.log.Warn("requests in flight did not end in time, aborting them", "requests", s.all.used)
+			s.d.log.Warn("requests in flight did not end in time, aborting them", "requests", s.all.Used())
 			cancelSend()
 		}
 	}
-	s.sends.stop()
+	s.sends.Stop()
 	left := s.settle.finish()
 	timeout.Reset(s.d.opts.DrainTimeout)
 	for running := true; running; {

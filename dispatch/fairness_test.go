@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/window"
 	"example.com/belfry/dispatch/share"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
@@ -195,7 +196,7 @@ func TestDispatcher_largeRequestsGetAnEighthOfTheSlots(t *testing.T) {
 		for i := range 30 {
 			p := fmt.Sprint("p", i)
 			w.profile(p, nil)
-			w.accept(p, many(firstWindow, large)...)
+			w.accept(p, many(window.Initial, large)...)
 		}
 		for _, p := range []string{"r", "s"} {
 			w.profile(p, nil)
@@ -226,51 +227,5 @@ func TestRequest_largeLimit(t *testing.T) {
 		if got := q.size() > LargeRequest; got != want {
 			t.Errorf("%d bytes: large %v, want %v", size, got, want)
 		}
-	}
-}
-
-func TestPool_turns(t *testing.T) {
-	t.Parallel()
-	p := &pool{kind: poolAll, max: 100}
-	a, b := &account{name: "a"}, &account{name: "b"}
-	for i := range 3 {
-		p.push(&lane{account: a, epoch: uint64(i)})
-	}
-	one := &lane{account: b, epoch: 10}
-	p.push(one)
-	p.push(one) // is there already
-	var got []int
-	for l := p.next(); l != nil; l = p.next() {
-		got = append(got, int(l.epoch))
-	}
-	if want := []int{0, 10, 1, 2}; !slices.Equal(got, want) {
-		t.Errorf("turns: got %v, want %v", got, want)
-	}
-}
-
-// INV dispatch-fair-slots: at the limit of its share an account waits, and
-// others go on.
-func TestPool_share(t *testing.T) {
-	t.Parallel()
-	p := &pool{kind: poolAll, max: 10}
-	hog, other := &account{name: "hog"}, &account{name: "other"}
-	n := 0
-	for p.admits(hog, 1) {
-		p.take(hog, 1)
-		n++
-	}
-	if n != 8 {
-		t.Errorf("one account alone: got %d of 10 slots, want 8", n)
-	}
-	if !p.admits(other, 1) {
-		t.Error("another account gets no slot")
-	}
-	p.push(&lane{account: hog})
-	if p.next() != nil {
-		t.Error("the account over its share got a turn")
-	}
-	p.take(hog, -1)
-	if p.next() == nil {
-		t.Error("after a slot came free the account got none")
 	}
 }

@@ -1,6 +1,8 @@
 package dispatch
 
 import (
+	"net/http"
+
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
@@ -63,15 +65,15 @@ func (s *scheduler) learn(a *attempt) {
 	switch {
 	case notSent(res):
 	case overloaded(res):
-		r.window.cut(bound, res.Started, now)
-		if opened = res.Class == webhook.ClassTemporary && !r.refusals.splitting(a) && r.breaker.failure(now, res.Started, unanswered(res)); opened {
+		r.window.Cut(bound, res.Started, now)
+		if opened = res.Class == webhook.ClassTemporary && !r.refusals.splitting(a) && r.breaker.Failure(now, res.Started, unanswered(res)); opened {
 			s.breakers(1)
 			s.d.tellState(a, event.NoticeFailing, res)
 		}
 	default:
 		l.answered = now
-		r.window.grow(bound)
-		if closed = r.breaker.success(now); closed {
+		r.window.Grow(bound)
+		if closed = r.breaker.Success(now); closed {
 			s.breakers(-1)
 			s.d.tellState(a, event.NoticeRecovered, res)
 		}
@@ -81,4 +83,29 @@ func (s *scheduler) learn(a *attempt) {
 	}
 	s.noteRecovery(a, now)
 	s.health.answered(a, opened, closed)
+}
+
+// overloaded reports whether a result means that the destination is down or
+// overloaded: no answer, 408, 429 or 5xx. Everything else concerns the request.
+func overloaded(res webhook.Result) bool {
+	switch res.Class { //nolint:exhaustive // the other classes are no answers, or good ones
+	case webhook.ClassThrottled:
+		return true
+	case webhook.ClassTemporary:
+		return unanswered(res) || res.StatusCode >= http.StatusInternalServerError ||
+			res.StatusCode == http.StatusRequestTimeout || res.StatusCode == http.StatusTooManyRequests
+	default:
+		return false
+	}
+}
+
+// unanswered reports whether the receiver said nothing at all.
+func unanswered(res webhook.Result) bool {
+	return res.Class == webhook.ClassTemporary && res.StatusCode == 0
+}
+
+// notSent reports whether nothing was sent, so nothing was learned about the
+// receiver.
+func notSent(res webhook.Result) bool {
+	return res.Class == "" || res.Class == webhook.ClassAuth || res.Class == webhook.ClassBlocked || res.ErrorClass == webhook.ErrorTransform
 }

@@ -83,17 +83,17 @@ func (s *scheduler) describe(k outbox.LaneKey, now time.Time) (st event.Destinat
 func (l *lane) state(now time.Time) event.DestinationState {
 	b, p := &l.receiver.breaker, &l.receiver.pause
 	st := event.DestinationState{
-		Partition: l.key.Partition, Breaker: event.BreakerClosed, Failed: b.inRow, Unanswered: b.mute,
+		Partition: l.key.Partition, Breaker: event.BreakerClosed, Failed: b.Failures, Unanswered: b.Unanswered,
 		Gone: p.gone, Disabled: l.settings.state == profileDisabled || l.settings.profile.Disabled, Paused: l.settings.profile.Paused, Window: l.room(), WindowSize: l.settings.profile.WindowSize,
 		InFlight: l.inFlight, Queued: len(l.queue), RateLimit: l.settings.profile.RateLimit, Throttled: l.tokenWait(now) > 0,
 		Blocked: l.blocked.view(),
 	}
-	if b.open {
+	if b.Open {
 		st.Breaker = event.BreakerHalfOpen
-		if b.blocked(now) {
+		if b.Blocked(now) {
 			st.Breaker = event.BreakerOpen
 		}
-		st.BreakerUntil = utc(b.until)
+		st.BreakerUntil = utc(b.ProbeAt)
 	}
 	if now.Before(p.until) {
 		st.HeldUntil = utc(p.until)

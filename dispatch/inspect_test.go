@@ -11,6 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/breaker"
+	"example.com/belfry/dispatch/internal/window"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/dispatch/webhook"
@@ -72,24 +74,24 @@ func TestDispatcher_destinations(t *testing.T) {
 		if s := w.state(); s != nil {
 			t.Fatalf("before anything was sent the state is %+v", s)
 		}
-		w.acceptInPlace(breakerUnanswered)
+		w.acceptInPlace(breaker.MaxUnanswered)
 		pass(time.Second)
 		s := w.state()
-		if s == nil || s.Breaker != event.BreakerOpen || s.BreakerUntil == nil || s.Unanswered != breakerUnanswered || s.Failed != breakerUnanswered || s.Window != 1 || s.WindowSize != 7 ||
+		if s == nil || s.Breaker != event.BreakerOpen || s.BreakerUntil == nil || s.Unanswered != breaker.MaxUnanswered || s.Failed != breaker.MaxUnanswered || s.Window != 1 || s.WindowSize != 7 ||
 			s.RateLimit != 100 || s.HeldUntil != nil || s.InFlight != 0 || s.Disabled || s.Gone {
-			t.Fatalf("after %d attempts without an answer the state is %+v", breakerUnanswered, s)
+			t.Fatalf("after %d attempts without an answer the state is %+v", breaker.MaxUnanswered, s)
 		}
-		if left := time.Until(*s.BreakerUntil); left <= 0 || left > minBreakerOpen {
+		if left := time.Until(*s.BreakerUntil); left <= 0 || left > breaker.MinOpen {
 			t.Errorf("the breaker ends in %s", left)
 		}
-		pass(minBreakerOpen)
+		pass(breaker.MinOpen)
 		if s = w.state(); s == nil || s.Breaker != event.BreakerHalfOpen || s.BreakerUntil == nil {
 			t.Errorf("after its time the state is %+v", s)
 		}
 		class, status = webhook.ClassOK, 200
 		w.acceptInPlace(1)
 		pass(time.Second)
-		if s = w.state(); s == nil || s.Breaker != event.BreakerClosed || s.BreakerUntil != nil || s.Failed+s.Unanswered != 0 || s.Window < firstWindow {
+		if s = w.state(); s == nil || s.Breaker != event.BreakerClosed || s.BreakerUntil != nil || s.Failed+s.Unanswered != 0 || s.Window < window.Initial {
 			t.Errorf("after a success the state is %+v", s)
 		}
 		class, status, after = webhook.ClassThrottled, 429, 30
@@ -120,9 +122,9 @@ func TestDispatcher_busy(t *testing.T) {
 		w.start()
 		pass(time.Second)
 		w.busy(0)
-		w.acceptInPlace(firstWindow)
-		w.busy(firstWindow)
-		if s := w.state(); s == nil || s.InFlight != firstWindow {
+		w.acceptInPlace(window.Initial)
+		w.busy(window.Initial)
+		if s := w.state(); s == nil || s.InFlight != window.Initial {
 			t.Errorf("the state is %+v", s)
 		}
 		settled := make(chan struct{})
@@ -135,7 +137,7 @@ func TestDispatcher_busy(t *testing.T) {
 			}
 		})
 		pass(5 * time.Second)
-		w.busy(firstWindow)
+		w.busy(window.Initial)
 		close(settled)
 		pass(5 * time.Second)
 		w.busy(0)

@@ -5,6 +5,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"example.com/belfry/dispatch/internal/pool"
 	"example.com/belfry/dispatch/outbox"
 )
 
@@ -25,14 +26,13 @@ type lane struct {
 	size     int               // bytes of payload in queue
 	inFlight int               // requests, including those being bundled
 	bundling int
-	members  int  // of the request that waits for poolHeld
 	batches  bool // the last event's family allows several per request
 	waits    bool // the last Take left deliveries that wait for another event group
 
 	blocked  blocked       // why it starts nothing; zero: not blocked
 	answered time.Time     // when the receiver last answered
 	wakeAt   time.Time     // when the scheduler checks again; zero: when notified
-	wants    [pools]bool   // it waits in the account's queue for that pool
+	ticket   pool.Ticket   // its place in the queues for slots
 	trial    trialTurn     // of a first request
 	settings settings      // of the profile
 	receiver receiver      // what is known of the webhook
@@ -51,12 +51,18 @@ type previousOwner struct {
 	frontier map[int]outbox.Frontier
 }
 
+// await queues the lane for a slot of p.
+func (l *lane) await(p *slotPool) { p.Enqueue(&l.account.slots, &l.ticket, l) }
+
+// admitted reports whether p has slots for the lane's next request.
+func (l *lane) admitted(p *slotPool) bool { return p.Admits(&l.account.slots, l.ticket.Deliveries) }
+
 // room is how many requests the lane may have in flight.
 func (l *lane) room() int {
-	if l.receiver.breaker.probing() || l.receiver.refusals.row > 0 {
+	if l.receiver.breaker.Open || l.receiver.refusals.row > 0 {
 		return 1
 	}
-	return l.receiver.window.limit(l.settings.profile.WindowSize)
+	return l.receiver.window.Limit(l.settings.profile.WindowSize)
 }
 
 // reserveToken takes a token of the rate limit, or returns how long to wait for

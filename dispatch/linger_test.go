@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/dispatch/internal/window"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
@@ -22,7 +23,7 @@ func TestLane_keepsItsWindowBetweenBursts(t *testing.T) {
 		for _, tt := range []struct {
 			idle time.Duration
 			want int
-		}{{laneLinger - 1, 20}, {laneLinger, firstWindow}} {
+		}{{laneLinger - 1, 20}, {laneLinger, window.Initial}} {
 			pass(time.Second + tt.idle)
 			before := len(w.sender.requests())
 			w.accept("p", many(20, flatEvent(`{}`))...)

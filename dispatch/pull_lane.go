@@ -62,7 +62,7 @@ func checkPulled(t *turn) decision {
 // forgetWebhook drops what a lane has from the time when its profile pushed, or existed.
 func (s *scheduler) forgetWebhook(l *lane) {
 	s.returnQueue(l)
-	if l.receiver.breaker.open {
+	if l.receiver.breaker.Open {
 		s.breakers(-1)
 	}
 	l.receiver = receiver{}

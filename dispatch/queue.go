@@ -6,6 +6,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/breaker"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/model"
@@ -38,7 +39,7 @@ func (s *scheduler) fetch(l *lane, now time.Time, freshOnly bool) decision {
 		s.wakeLane(l, now.Add(groupRecheck))
 	}
 	if b.Held {
-		s.risky.push(l)
+		l.await(&s.risky)
 	}
 	switch {
 	case len(l.queue) > 0:
@@ -88,7 +89,7 @@ func (s *scheduler) retire(l *lane, now time.Time) {
 		return
 	}
 	b := &l.receiver.breaker
-	if end := b.until.Add(maxBreakerOpen); b.open && now.Before(end) {
+	if end := b.ProbeAt.Add(breaker.MaxOpen); b.Open && now.Before(end) {
 		s.wakeLane(l, end)
 		return
 	}

@@ -3,13 +3,16 @@ package dispatch
 import (
 	"crypto/sha256"
 	"time"
+
+	"example.com/belfry/dispatch/internal/breaker"
+	"example.com/belfry/dispatch/internal/window"
 )
 
 // receiver is what this node has learned about a webhook. It is reset when the
 // profile gets another URL.
 type receiver struct {
-	window   window
-	breaker  breaker
+	window   window.Window
+	breaker  breaker.Breaker
 	pause    pause
 	refusals refusals
 }
@@ -34,8 +37,8 @@ func (p *pause) extend(by pause) {
 // that, or is down.
 func (l *lane) paused(now time.Time) (until time.Time, paused bool) {
 	until = l.receiver.pause.until
-	if b := &l.receiver.breaker; b.blocked(now) && b.until.After(until) {
-		until = b.until
+	if b := &l.receiver.breaker; b.Blocked(now) && b.ProbeAt.After(until) {
+		until = b.ProbeAt
 	}
 	return until, now.Before(until)
 }

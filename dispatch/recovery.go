@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/breaker"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
@@ -17,7 +18,7 @@ const (
 	// A success ends an outage if at least outageFailures attempts failed in a row
 	// before it, the first at least outageLength ago.
 	outageFailures = 3
-	outageLength   = minBreakerOpen
+	outageLength   = breaker.MinOpen
 	// recoveryPause is the minimum time between two releases of a lane that nobody asked
 	// for. Events that make a receiver fail must not be released again and again.
 	recoveryPause = 10 * time.Minute
@@ -52,8 +53,8 @@ func (s *scheduler) urge(l *lane, u outbox.Urge) {
 	if !l.receiver.pause.gone {
 		l.receiver.pause = pause{}
 	}
-	if b := &l.receiver.breaker; b.open {
-		b.until = s.d.opts.Now()
+	if b := &l.receiver.breaker; b.Open {
+		b.ProbeAt = s.d.opts.Now()
 	}
 	l.recovery.probe = l.recovery.probe || u == outbox.UrgeProbe
 	s.makeReady(l)

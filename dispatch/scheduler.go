@@ -8,6 +8,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/cache"
+	"example.com/belfry/dispatch/internal/pool"
 	"example.com/belfry/dispatch/outbox"
 )
 
@@ -15,6 +16,27 @@ import (
 // while they are blocked. Beyond it, a lane that becomes blocked returns its
 // queue to the outbox.
 const MaxShelf = 16 << 20
+
+const (
+	// riskyShare and largeShare are the fractions 1/n of all slots for retries
+	// and failing destinations, and for large requests.
+	riskyShare = 5
+	largeShare = 8
+	// LargeRequest is the body size in bytes above which a request counts as
+	// large.
+	LargeRequest = 64 << 10
+)
+
+// slotPool is a pool of slots that lanes wait for.
+type slotPool = pool.Pool[*lane]
+
+// account is one account with lanes. Only the scheduler's goroutine touches it.
+type account struct {
+	name   string
+	lanes  int // lanes with this account
+	slots  pool.Account[*lane]
+	trials trials
+}
 
 // scheduler decides which lane starts the next request. Fairness is decided
 // here and nowhere else: accounts take turns, the lanes of an account take
@@ -25,10 +47,10 @@ type scheduler struct {
 	groups   int // event groups in which those are being claimed
 	lanes    map[outbox.LaneKey]*lane
 	accounts map[string]*account
-	all      pool // its ring holds the lanes that may have something to start
-	risky    pool
-	large    pool
-	held     pool // in deliveries
+	all      slotPool // queues the lanes that may have something to start
+	risky    slotPool
+	large    slotPool
+	held     slotPool // in deliveries
 	wakes    wakeHeap
 	health   health
 	sifter   sifter
@@ -59,7 +81,7 @@ type scheduler struct {
 
 	settle *settlers
 	claims sync.WaitGroup
-	sends  workers
+	sends  *pool.Workers[attempt]
 }
 
 // ownedPartition is a partition that the table assigns to this node.
@@ -74,16 +96,16 @@ func newScheduler(sendCtx context.Context, d *Dispatcher, settle *settlers) *sch
 	n := d.opts.MaxInFlight
 	return &scheduler{
 		d: d, owned: map[int]*ownedPartition{}, lanes: map[outbox.LaneKey]*lane{}, accounts: map[string]*account{},
-		all:   pool{kind: poolAll, max: n},
-		risky: pool{kind: poolRisky, max: max(1, n/riskyShare)},
-		large: pool{kind: poolLarge, max: max(1, n/largeShare)},
-		held:  pool{kind: poolHeld, max: d.opts.MaxUnsettled},
+		all:   slotPool{Kind: pool.All, Size: n},
+		risky: slotPool{Kind: pool.Retries, Size: max(1, n/riskyShare)},
+		large: slotPool{Kind: pool.Large, Size: max(1, n/largeShare)},
+		held:  slotPool{Kind: pool.Deliveries, Size: d.opts.MaxUnsettled},
 		have:  map[string]*lane{}, bundling: map[*attempt]struct{}{}, health: health{d.report, cache.New[outbox.LaneKey, outage](maxFailing, nil)}, settle: settle,
 		toRelease: map[outbox.LaneKey]time.Duration{},
-		sends: workers{next: make(chan *attempt), do: func(a *attempt) {
+		sends: pool.NewWorkers(func(a *attempt) {
 			d.perform(sendCtx, a)
 			d.results <- a
-		}},
+		}),
 	}
 }
 
@@ -109,7 +131,7 @@ func (s *scheduler) forget(l *lane) {
 	delete(s.lanes, l.key)
 	l.account.lanes--
 	s.leave(l.account)
-	if l.receiver.breaker.open {
+	if l.receiver.breaker.Open {
 		s.breakers(-1)
 	}
 	s.d.metrics.lanes.Set(float64(len(s.lanes)))
@@ -117,7 +139,7 @@ func (s *scheduler) forget(l *lane) {
 
 // leave forgets an account without lanes or requests.
 func (s *scheduler) leave(a *account) {
-	if a.lanes == 0 && a.used[poolAll] == 0 && s.accounts[a.name] == a {
+	if a.lanes == 0 && a.slots.Idle() && s.accounts[a.name] == a {
 		delete(s.accounts, a.name)
 	}
 }
@@ -131,7 +153,7 @@ func (s *scheduler) live(l *lane) bool { return s.lanes[l.key] == l }
 
 func (s *scheduler) makeReady(l *lane) {
 	if s.live(l) {
-		s.all.push(l)
+		l.await(&s.all)
 	}
 }
 
@@ -187,17 +209,17 @@ func (s *scheduler) fresh() {
 func (s *scheduler) schedule() time.Duration {
 	now := s.d.opts.Now()
 	wait := s.wakeDue(now)
-	for s.all.used < s.all.max && s.unsettled < s.d.opts.MaxUnsettled && s.settling < MaxSettling {
+	for s.all.Used() < s.all.Size && s.unsettled < s.d.opts.MaxUnsettled && s.settling < MaxSettling {
 		s.offer(&s.risky)
 		s.offer(&s.large)
 		s.offer(&s.held)
-		if s.all.ring.len() == 0 {
+		if !s.all.Waiting() {
 			break
 		}
 		if !s.d.leased() {
 			return leaseRecheck
 		}
-		l := s.all.next()
+		l := s.all.Next()
 		if l == nil {
 			return wait // the end of a request triggers the next check
 		}
@@ -205,8 +227,8 @@ func (s *scheduler) schedule() time.Duration {
 			s.makeReady(l)
 		}
 	}
-	if s.all.ring.len() == 0 {
-		if wait = s.wakeDue(now); s.all.ring.len() > 0 { // serving lanes scheduled checks
+	if !s.all.Waiting() {
+		if wait = s.wakeDue(now); s.all.Waiting() { // serving lanes scheduled checks
 			return 0
 		}
 	}
@@ -214,9 +236,9 @@ func (s *scheduler) schedule() time.Duration {
 }
 
 // offer gives a free slot of the pool to the next lane that waits for one.
-func (s *scheduler) offer(p *pool) {
-	if p.used < p.max {
-		if l := p.next(); l != nil {
+func (s *scheduler) offer(p *slotPool) {
+	if p.Used() < p.Size {
+		if l := p.Next(); l != nil {
 			s.makeReady(l)
 		}
 	}

@@ -38,7 +38,7 @@ func (s *scheduler) serve(l *lane, now time.Time) (again bool) {
 func (s *scheduler) block(l *lane, a decision, now time.Time) {
 	switch {
 	case a.reason == event.BlockedCircuitOpen:
-		l.blocked.since = l.receiver.breaker.opened // a failed probe changes nothing
+		l.blocked.since = l.receiver.breaker.OpenedAt // a failed probe changes nothing
 	case l.blocked.reason != a.reason:
 		l.blocked.since = now
 	}
@@ -47,7 +47,7 @@ func (s *scheduler) block(l *lane, a decision, now time.Time) {
 		s.wakeLane(l, a.until)
 	}
 	if a.slot != nil {
-		a.slot.push(l)
+		l.await(a.slot)
 	}
 	if a.long || s.queued > MaxShelf {
 		s.returnQueue(l)
@@ -67,7 +67,7 @@ func (s *scheduler) begin(t *turn) {
 		s.bundle(a)
 	} else {
 		a.try(t.now)
-		s.sends.start(a)
+		s.sends.Start(a)
 	}
 }
 
@@ -79,21 +79,21 @@ func (s *scheduler) reserve(l *lane, q request) *attempt {
 	}
 	a := &attempt{
 		lane: l, epoch: l.epoch, request: q, retry: retry,
-		risky: l.receiver.breaker.failing() || retried(&q.deliveries[0]), large: q.size() > LargeRequest,
+		risky: l.receiver.breaker.Failing() || retried(&q.deliveries[0]), large: q.size() > LargeRequest,
 		reviewed: l.reviewed, rests: s.d.opts.Now().Before(l.receiver.refusals.rest),
-		works: !l.receiver.breaker.probing() && l.receiver.refusals.works(s.d.opts.Now()), down: l.receiver.refusals.failed >= maxFailedRow,
+		works: !l.receiver.breaker.Open && l.receiver.refusals.works(s.d.opts.Now()), down: l.receiver.refusals.failed >= maxFailedRow,
 	}
 	l.inFlight++
 	for _, p := range s.poolsOf(a) {
-		p.take(l.account, a.slots(p))
+		p.Acquire(&l.account.slots, len(q.deliveries))
 	}
 	s.count(len(q.deliveries))
-	s.d.metrics.inFlight.Set(float64(s.all.used))
+	s.d.metrics.inFlight.Set(float64(s.all.Used()))
 	return a
 }
 
-func (s *scheduler) poolsOf(a *attempt) []*pool {
-	ps := append(make([]*pool, 0, pools), &s.all, &s.held)
+func (s *scheduler) poolsOf(a *attempt) []*slotPool {
+	ps := append(make([]*slotPool, 0, 4), &s.all, &s.held)
 	if a.risky {
 		ps = append(ps, &s.risky)
 	}
@@ -103,19 +103,11 @@ func (s *scheduler) poolsOf(a *attempt) []*pool {
 	return ps
 }
 
-// slots is how many slots of a pool the attempt holds.
-func (a *attempt) slots(p *pool) int {
-	if p.kind == poolHeld {
-		return len(a.request.deliveries)
-	}
-	return 1
-}
-
 // unreserve returns the slots, but leaves the count of unsettled deliveries.
 func (s *scheduler) unreserve(a *attempt) {
 	a.lane.inFlight--
 	for _, p := range s.poolsOf(a) {
-		p.take(a.lane.account, -a.slots(p))
+		p.Release(&a.lane.account.slots, len(a.request.deliveries))
 	}
-	s.d.metrics.inFlight.Set(float64(s.all.used))
+	s.d.metrics.inFlight.Set(float64(s.all.Used()))
 }

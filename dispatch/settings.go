@@ -8,6 +8,8 @@ import (
 	"golang.org/x/time/rate"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/breaker"
+	"example.com/belfry/dispatch/internal/window"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/model"
@@ -59,23 +61,23 @@ func (s *scheduler) readConfig(l *lane, now time.Time) {
 		}
 		if l.receiver.pause.unauthorized && l.settings.index != index && s.d.setUpAnew(l) {
 			l.receiver.pause = pause{}
-			l.receiver.breaker.renew(now)
+			l.receiver.breaker.Retarget(now)
 		}
 		return
 	}
 	//mutant:retry-after-outlives-url
-	l.receiver.pause, l.receiver.window = pause{}, window{}
+	l.receiver.pause, l.receiver.window = pause{}, window.Window{}
 	l.receiver.refusals = refusals{}
 	if l.settings.created == created {
 		s.wantRelease(l, 0)
 		//mutant:breaker-outlives-its-url
-		l.receiver.breaker.renew(now)
+		l.receiver.breaker.Retarget(now)
 		return
 	}
-	if l.receiver.breaker.open {
+	if l.receiver.breaker.Open {
 		s.breakers(-1)
 	}
-	l.receiver.breaker = breaker{}
+	l.receiver.breaker = breaker.Breaker{}
 	s.health.failing.Remove(l.key)
 }
 

@@ -306,30 +306,6 @@ func TestDispatcher_breakerAndConfig(t *testing.T) {
 	}
 }
 
-func TestBreaker_renew(t *testing.T) {
-	t.Parallel()
-	var b breaker
-	now := time.Unix(1000, 0)
-	for range breakerUnanswered - 1 {
-		b.failure(now, now, true)
-	}
-	b.renew(now)
-	if b.failing() || b.failure(now, now, true) {
-		t.Error("failures of another URL count")
-	}
-	for range breakerUnanswered {
-		b.failure(now, now, true)
-	}
-	b.renew(now)
-	if b.blocked(now) || !b.probing() {
-		t.Error("after it was renewed an open breaker does not let one probe go")
-	}
-	b.failure(now, now, true)
-	if !b.blocked(now.Add(2*minBreakerOpen-1)) || b.blocked(now.Add(2*minBreakerOpen)) {
-		t.Errorf("after the first probe failed it is closed until %v", b.until)
-	}
-}
-
 // impatient ends a test that would never end: whoever looks at the config over
 // and over leaves virtual time where it is.
 type impatient struct {

@@ -1,6 +1,10 @@
 package dispatch
 
-import "time"
+import (
+	"time"
+
+	"example.com/belfry/dispatch/internal/pool"
+)
 
 const (
 	// firstTrials is how many requests an account may initially have in flight
@@ -28,7 +32,7 @@ type trials struct {
 	underway int
 	window   int       // 0: firstTrials
 	at       time.Time // when the next one beyond the window may start
-	waiting  fifo[*lane]
+	waiting  pool.Queue[*lane]
 }
 
 // trialTurn is a lane's place in the queue for first requests.
@@ -42,7 +46,7 @@ func (t *trials) limit() int { return max(t.window, firstTrials) }
 // untried reports whether nothing is known about the lane's destination.
 func (l *lane) untried() bool {
 	r := &l.receiver
-	return r.window.size == 0 && !r.window.open && !r.breaker.failing() && !r.breaker.open
+	return r.window.Unused() && !r.breaker.Failing() && !r.breaker.Open
 }
 
 // mayTry reports whether the limit on trials lets a request of l start. If not,
@@ -54,8 +58,8 @@ func (s *scheduler) mayTry(l *lane, now time.Time) bool {
 		return true
 	}
 	if !l.trial.waits {
-		l.trial.waits, l.trial.at = true, t.at.Add(time.Duration(t.waiting.len())*trialPause)
-		t.waiting.push(l)
+		l.trial.waits, l.trial.at = true, t.at.Add(time.Duration(t.waiting.Len())*trialPause)
+		t.waiting.Push(l)
 	}
 	if l.trial.at.Before(t.at) {
 		l.trial.at = t.at // others were notified first
@@ -66,8 +70,8 @@ func (s *scheduler) mayTry(l *lane, now time.Time) bool {
 // leave removes l from the head of the queue. Elsewhere it stays and is
 // notified once in vain.
 func (t *trials) leave(l *lane) {
-	if l.trial.waits && t.waiting.first() == l {
-		t.waiting.pop()
+	if l.trial.waits && t.waiting.First() == l {
+		t.waiting.Pop()
 		l.trial.waits = false
 	}
 }
@@ -97,8 +101,8 @@ func (s *scheduler) tried(a *attempt) {
 	default:
 		t.window = min(t.limit()+1, s.d.opts.MaxInFlight)
 	}
-	for n := t.limit() - t.underway; n > 0 && t.waiting.len() > 0; n-- {
-		l := t.waiting.pop()
+	for n := t.limit() - t.underway; n > 0 && t.waiting.Len() > 0; n-- {
+		l := t.waiting.Pop()
 		l.trial.waits = false
 		s.makeReady(l)
 	}

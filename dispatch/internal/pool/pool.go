@@ -1,0 +1,148 @@
+// Package pool has the dispatcher's pools: request slots, which accounts share
+// fairly, and the goroutines that send the requests.
+package pool
+
+import "example.com/belfry/dispatch/share"
+
+// Kind identifies a pool. A request takes one slot of All, one of Deliveries for
+// each delivery, and one of each other pool that applies to it.
+type Kind int
+
+// The kinds of pools.
+const (
+	All        Kind = iota
+	Retries         // and all requests to failing destinations
+	Large           // requests with large bodies
+	Deliveries      // deliveries in flight
+	kinds
+)
+
+// Account is the state of one account in all pools. T is what waits for slots.
+type Account[T any] struct {
+	used    [kinds]int
+	waiting [kinds]Queue[waiter[T]]
+}
+
+// Idle reports whether the account has no request in flight.
+func (a *Account[T]) Idle() bool { return a.used[All] == 0 }
+
+// Ticket is the state of one waiter in all pools.
+type Ticket struct {
+	// Deliveries is the size of its next request.
+	Deliveries int
+	queued     [kinds]bool
+}
+
+type waiter[T any] struct {
+	value  T
+	ticket *Ticket
+}
+
+// Pool is a number of slots that accounts share. It is not safe for concurrent use.
+//
+// INV dispatch-fair-slots: an account gets a slot only while it holds less than
+// share.Factor times the free ones, so no account takes the last ones.
+type Pool[T any] struct {
+	Kind Kind
+	Size int
+
+	used int
+	ring Queue[*Account[T]] // the accounts that have waiters
+}
+
+// Used returns the number of slots in use.
+func (p *Pool[T]) Used() int { return p.used }
+
+// Waiting reports whether anything waits for a slot.
+func (p *Pool[T]) Waiting() bool { return p.ring.Len() > 0 }
+
+// Room returns how many more slots the account may take.
+func (p *Pool[T]) Room(a *Account[T]) int { return share.Room(a.used[p.Kind], p.used, p.Size) }
+
+// Admits reports whether the account may start a request with that many
+// deliveries. An unused pool admits a request of any size.
+func (p *Pool[T]) Admits(a *Account[T], deliveries int) bool {
+	return p.cost(deliveries) <= p.Room(a) || p.used == 0
+}
+
+// Acquire takes the slots for a request with that many deliveries.
+func (p *Pool[T]) Acquire(a *Account[T], deliveries int) {
+	p.used += p.cost(deliveries)
+	a.used[p.Kind] += p.cost(deliveries)
+}
+
+// Release returns the slots that Acquire took.
+func (p *Pool[T]) Release(a *Account[T], deliveries int) {
+	p.used -= p.cost(deliveries)
+	a.used[p.Kind] -= p.cost(deliveries)
+}
+
+func (p *Pool[T]) cost(deliveries int) int {
+	if p.Kind == Deliveries {
+		return deliveries
+	}
+	return 1
+}
+
+// Enqueue adds v to its account's queue, unless its ticket is queued already.
+func (p *Pool[T]) Enqueue(a *Account[T], t *Ticket, v T) {
+	if t.queued[p.Kind] {
+		return
+	}
+	t.queued[p.Kind] = true
+	if a.waiting[p.Kind].Len() == 0 {
+		p.ring.Push(a)
+	}
+	a.waiting[p.Kind].Push(waiter[T]{v, t})
+}
+
+// Next dequeues the next waiter, round-robin over accounts and in FIFO order within
+// each. It skips accounts above their share; there are few, since each holds slots.
+// It returns the zero T if no waiter may have a slot.
+func (p *Pool[T]) Next() (v T) {
+	for range p.ring.Len() {
+		a := p.ring.Pop()
+		q := &a.waiting[p.Kind]
+		if !p.Admits(a, q.First().ticket.Deliveries) {
+			p.ring.Push(a)
+			continue
+		}
+		w := q.Pop()
+		w.ticket.queued[p.Kind] = false
+		if q.Len() > 0 {
+			p.ring.Push(a)
+		}
+		return w.value
+	}
+	return v
+}
+
+// Queue is a FIFO queue that releases memory as it drains.
+type Queue[T any] struct {
+	items []T
+	head  int
+}
+
+// Len returns the number of items.
+func (q *Queue[T]) Len() int { return len(q.items) - q.head }
+
+// First returns the oldest item.
+func (q *Queue[T]) First() T { return q.items[q.head] }
+
+// Push appends an item.
+func (q *Queue[T]) Push(v T) { q.items = append(q.items, v) }
+
+// Pop removes and returns the oldest item.
+func (q *Queue[T]) Pop() T {
+	var zero T
+	v := q.items[q.head]
+	q.items[q.head] = zero
+	q.head++
+	switch {
+	case q.head == len(q.items):
+		q.items, q.head = q.items[:0], 0
+	case q.head > 64 && q.head > len(q.items)/2:
+		q.items, q.head = append(make([]T, 0, q.Len()), q.items[q.head:]...), 0
+	}
+	return v
+}
