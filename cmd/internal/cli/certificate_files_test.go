@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -53,12 +52,4 @@ func TestCreate_certificateFiles(t *testing.T) {
 	create(refusing("certificateContent"), "", "--cert", cert, "--private-key", keyFile).expect(t, ExitFailed, "belfry: --private-key "+keyFile+": is refused\n")
 	create(refusing("certificateContent"), "", "--pem", p12).expect(t, ExitFailed, "belfry: --pem "+p12+": is refused\n")
 	create(refusing("passphrase"), "", "--cert", p12).expect(t, ExitFailed, "belfry: BELFRY_SECRET or --secret-file: is refused\n")
-}
-
-func TestImportSecrets_binaryFile(t *testing.T) {
-	t.Parallel()
-	path := write(t, "c.p12", pkcs12Like)
-	if got, err := (secretSource{File: filepath.Base(path)}).read(&Options{}, filepath.Dir(path), true); got != pkcs12Like {
-		t.Errorf("%q, %v", got, err)
-	}
 }

@@ -5,13 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/configfile"
+	"example.com/belfry/cmd/internal/apiobject"
 	"example.com/belfry/fsm/model"
 )
 
@@ -231,7 +231,7 @@ func (x *objects) update(ctx context.Context, id string, change map[string]any, 
 
 // updateOnce reads an object if the change depends on it, and changes that version.
 func (x *objects) updateOnce(ctx context.Context, path string, change map[string]any, secret *newSecret) error {
-	if !x.k.replaced && !secret.wanted() && !needsStored(change) {
+	if !x.k.replaced && !secret.wanted() && !apiobject.NeedsStored(change) {
 		return x.send(ctx, "PUT", path, change, nil)
 	}
 	var tag string
@@ -240,38 +240,20 @@ func (x *objects) updateOnce(ctx context.Context, path string, change map[string
 		return err
 	}
 	if secret.wanted() {
-		if err := secret.add(ctx, x.o, x.k, change, merge(current, change)); err != nil {
+		if err := secret.add(ctx, x.o, x.k, change, apiobject.Merge(current, change)); err != nil {
 			return err
 		}
 	}
 	if x.k.replaced {
-		change = merge(current, change)
+		change = apiobject.Merge(current, change)
 		delete(change, x.k.id)
 		if p, ok := change["profile"].(map[string]any); ok {
 			change["profile"] = map[string]any{"profileId": p["profileId"]}
 		}
 	} else {
-		change = completed(change, current)
+		change = apiobject.Complete(change, current)
 	}
 	return x.send(client.IfMatch(ctx, tag), "PUT", path, change, nil)
-}
-
-// merge is an object after a change, as RFC 7386 has it.
-func merge(object, change map[string]any) map[string]any {
-	out := map[string]any{}
-	maps.Copy(out, object)
-	for name, v := range change {
-		old, _ := out[name].(map[string]any)
-		switch v := v.(type) {
-		case nil:
-			delete(out, name)
-		case map[string]any:
-			out[name] = merge(old, v)
-		default:
-			out[name] = v
-		}
-	}
-	return out
 }
 
 func deleteCommand(o *Options) *cobra.Command {

@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"example.com/belfry/api/configfile"
+	"example.com/belfry/cmd/internal/apiobject"
 )
 
 // defaultEvents is how many rows a list of events shows, unless somebody asks for more.
@@ -99,7 +100,7 @@ func (x *objects) showList(cmd *cobra.Command, limit int) error {
 		}
 		var cells []string
 		for _, c := range x.k.columns {
-			cells = append(cells, x.r.cell(c.at, lookAt(object, c.at)))
+			cells = append(cells, x.r.cell(c.at, apiobject.Get(object, c.at)))
 		}
 		if err := l.add(raw, cells...); err != nil {
 			return err

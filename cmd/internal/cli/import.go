@@ -1,17 +1,20 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/time/rate"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/cmd/internal/importer"
 	"example.com/belfry/config"
 )
 
@@ -89,25 +92,22 @@ func runImport(ctx context.Context, o *Options, r *remote, x importFlags) error 
 	if strings.TrimRight(x.from, "/") == url {
 		return usage("--from and --url are the same server")
 	}
-	secrets, err := readImportSecrets(o, x.secrets)
+	read := func(path string, limit int64) ([]byte, error) { return readLimited(o, path, limit) }
+	secrets, err := importer.SecretReader{ReadFile: read, Getenv: o.getenv}.Read(x.secrets)
 	if err != nil {
-		return err
+		return usage("--secrets: %w", err)
 	}
-	wait := func(ctx context.Context, d time.Duration) error { return importPause(ctx, o, d) }
-	m := &importer{
-		from:    &contractReader{c: from, pace: rate.NewLimiter(rate.Limit(x.rate), 1), sleep: wait, most: maxImported},
-		to:      &contractReader{c: to, pace: rate.NewLimiter(rate.Inf, 1), sleep: wait, most: maxImported},
-		secrets: secrets, overwrite: x.overwrite, dryRun: x.dryRun,
-		report: newImportReport(x.from, url, x.dryRun),
-	}
-	broken := m.run(ctx)
-	if err := r.print(o, m.report, func(w *tabwriter.Writer) { m.report.table(w) }); err != nil {
+	report, broken := importer.Run(ctx, importer.Options{
+		From: from, To: to, FromURL: x.from, ToURL: url, Rate: x.rate, Secrets: secrets, Overwrite: x.overwrite, DryRun: x.dryRun,
+		Sleep: func(ctx context.Context, d time.Duration) error { return importPause(ctx, o, d) },
+	})
+	if err := r.print(o, report, func(w *tabwriter.Writer) { writeImportReport(w, report) }); err != nil {
 		return err
 	}
 	if broken != nil {
 		return fmt.Errorf("the import ended early: %w; run the command again to continue", broken)
 	}
-	return m.report.verdict()
+	return report.Err()
 }
 
 // client makes the client of the other server. What is for belfry, such as its key and
@@ -148,5 +148,75 @@ func importPause(ctx context.Context, o *Options, d time.Duration) error {
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
+	}
+}
+
+// writeImportReport prints the counts, then everything that needs attention.
+func writeImportReport(w io.Writer, r *importer.Report) {
+	if r.DryRun {
+		fmt.Fprint(w, "Dry run: nothing was changed.\n\n")
+	}
+	fmt.Fprintln(w, "KIND\tCREATED\tOVERWRITTEN\tUNCHANGED\tDIFFERENT\tSECRET MISSING\tBLOCKED\tREFUSED\tONLY HERE")
+	for _, c := range r.Counts {
+		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d\n", c.Kind, c.Created, c.Overwritten, c.Unchanged, c.Different, c.SecretMissing, c.Blocked, c.Refused, c.OnlyHere)
+	}
+	writeImportProblems(w, r)
+	if r.Unchecked != "" {
+		fmt.Fprintf(w, "\nThe changes were not checked: %s\n", harmless(r.Unchecked))
+	}
+	for _, text := range r.Warnings {
+		fmt.Fprintf(w, "\nWarning: %s\n", harmless(text))
+	}
+	for _, u := range r.Unread {
+		fmt.Fprintf(w, "\nNot read: %s: %s\n", u.What, harmless(u.Reason))
+	}
+	if len(r.Ignored) > 0 {
+		fmt.Fprintf(w, "\nUNKNOWN TO %s\tKIND\tOBJECTS\n", strings.ToUpper(r.Target()))
+		for _, m := range r.Ignored {
+			fmt.Fprintf(w, "%s\t%s\t%d\n", harmless(m.Field), m.Kind, m.Objects)
+		}
+	}
+	if len(r.ChannelsNotThere) > 0 {
+		fmt.Fprintf(w, "\nChannels that the source server does not have: %s\n", strings.Join(r.ChannelsNotThere, ", "))
+	}
+	writeSecretHints(w, r)
+}
+
+// writeSecretHints says where missing secrets can be entered.
+func writeSecretHints(w io.Writer, r *importer.Report) {
+	first := true
+	for _, x := range []struct{ kind, page string }{{"security", "new-authentication"}, {"certificate", "new-certificate"}} {
+		if !slices.ContainsFunc(r.Objects, func(it importer.Object) bool { return it.State == importer.StateSecretMissing && it.Kind == x.kind }) {
+			continue
+		}
+		if r.Foreign {
+			fmt.Fprintln(w, "\nAdd the missing secrets to a --secrets file. Then run the command again.")
+			return
+		}
+		if first {
+			fmt.Fprintln(w, "\nAdd the missing secrets to a --secrets file, or create these objects with \"belfry create\" or in the console. Then run the command again.")
+			first = false
+		}
+		fmt.Fprintf(w, "  %s/console/%s\n", r.To, x.page)
+	}
+}
+
+// writeImportProblems lists the objects that do not match the source.
+func writeImportProblems(w io.Writer, r *importer.Report) {
+	first := true
+	for _, it := range r.Objects {
+		if it.State == importer.StateCreated || it.State == importer.StateOverwritten || it.State == importer.StateOnlyHere {
+			continue
+		}
+		if first {
+			fmt.Fprintln(w, "\nSTATE\tKIND\tCHANNEL\tID\tMEMBERS\tREASON")
+			first = false
+		}
+		reason := it.Reason
+		if it.Unused {
+			reason += "; no profile needs it"
+		}
+		state := map[string]string{importer.StateSecretMissing: "secret missing"}[it.State]
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", cmp.Or(state, it.State), it.Kind, cmp.Or(it.Channel, "-"), harmless(it.ID), cmp.Or(harmless(strings.Join(it.Fields, ", ")), "-"), cmp.Or(harmless(reason), "-"))
 	}
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"strings"
 
+	"example.com/belfry/cmd/internal/apiobject"
 	"example.com/belfry/fsm/model"
 )
 
@@ -96,7 +97,7 @@ func kinds() []*kind {
 		},
 		{
 			name: "security", plural: "security-settings", aliases: []string{"sec", "security-setting"},
-			path: "/subscriptions/1/security", id: "authId", secret: credentialsSecret,
+			path: "/subscriptions/1/security", id: "authId", secret: apiobject.SecretField,
 			columns: []column{{"SECURITY", "authId"}, {"TYPE", "type"}, {"HOSTS", "hosts"}},
 			filters: []option{search, {flag: "unused", at: "unused", form: formBool, help: "only those that no profile uses"}},
 			members: []option{
@@ -240,21 +241,4 @@ func channelNames() (out []string) {
 		out = append(out, c.Name)
 	}
 	return out
-}
-
-// credentialsSecret is the secret of a security setting of the usual kind; others come
-// in a file.
-func credentialsSecret(s map[string]any) (at string, needed bool) {
-	switch lookAt(s, "type") {
-	case "BASIC":
-		return "credentials.password", true
-	case "HMAC":
-		return "credentials.secretKey", true
-	case "OAUTH":
-		if lookAt(s, "credentials.grantType") == "password" {
-			return "credentials.password", true
-		}
-		return "credentials.clientSecret", lookAt(s, "credentials.grantType") == "client_credentials" && lookAt(s, "credentials.clientAuthMethod") != model.TLSClientAuth
-	}
-	return "", false
 }

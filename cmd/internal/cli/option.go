@@ -3,11 +3,12 @@ package cli
 import (
 	"fmt"
 	"net/url"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"example.com/belfry/cmd/internal/apiobject"
 )
 
 // form is how the value of an option is written.
@@ -104,7 +105,7 @@ func members(f *pflag.FlagSet, options []option, into map[string]any) error {
 			return err
 		}
 		if v != nil {
-			put(into, x.at, v)
+			apiobject.Set(into, x.at, v)
 		}
 	}
 	return nil
@@ -127,29 +128,4 @@ func parameters(f *pflag.FlagSet, options []option) (url.Values, error) {
 		}
 	}
 	return q, nil
-}
-
-// lookAt finds a member by its path, such as webhook.notifyUrl; nil: there is none.
-func lookAt(object map[string]any, at string) any {
-	name, rest, deeper := strings.Cut(at, ".")
-	if !deeper {
-		return object[name]
-	}
-	inner, _ := object[name].(map[string]any)
-	return lookAt(inner, rest)
-}
-
-// put sets a member by its path.
-func put(object map[string]any, at string, value any) {
-	name, rest, deeper := strings.Cut(at, ".")
-	if !deeper {
-		object[name] = value
-		return
-	}
-	inner, ok := object[name].(map[string]any)
-	if !ok {
-		inner = map[string]any{}
-		object[name] = inner
-	}
-	put(inner, rest, value)
 }

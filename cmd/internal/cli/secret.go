@@ -3,12 +3,10 @@ package cli
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/spf13/cobra"
 
-	"example.com/belfry/fsm/model"
+	"example.com/belfry/cmd/internal/apiobject"
 )
 
 const envNewSecret = "BELFRY_SECRET"
@@ -34,10 +32,10 @@ func (s *newSecret) add(ctx context.Context, o *Options, k *kind, object, curren
 		return nil
 	}
 	at, needed := k.secret(current)
-	if lookAt(object, at) != nil {
+	if apiobject.Get(object, at) != nil {
 		return nil
 	}
-	if !s.wanted() && (!needed || withoutSecret(current) && o.getenv(envNewSecret) == "") {
+	if !s.wanted() && (!needed || apiobject.NoClientSecret(current) && o.getenv(envNewSecret) == "") {
 		return nil
 	}
 	if at == "" {
@@ -45,7 +43,7 @@ func (s *newSecret) add(ctx context.Context, o *Options, k *kind, object, curren
 	}
 	text, question := o.getenv(envNewSecret), "New secret ("+at+"): "
 	// The certificate of a profile can prove who an OAuth client is.
-	optional := !s.wanted() && at == "credentials.clientSecret" && lookAt(current, "credentials.clientAuthMethod") == nil
+	optional := !s.wanted() && at == "credentials.clientSecret" && apiobject.Get(current, "credentials.clientAuthMethod") == nil
 	if optional {
 		question = "New secret (" + at + ", empty for none): "
 	}
@@ -66,14 +64,6 @@ func (s *newSecret) add(ctx context.Context, o *Options, k *kind, object, curren
 		}
 		text = secret.Reveal()
 	}
-	put(object, at, text)
+	apiobject.Set(object, at, text)
 	return nil
-}
-
-// withoutSecret reports whether an OAuth client has no id or proves who it is by a header, and
-// so needs no client secret.
-func withoutSecret(setting map[string]any) bool {
-	headers, _ := lookAt(setting, "credentials.headers").(map[string]any)
-	return lookAt(setting, "credentials.grantType") == model.GrantClientCredentials &&
-		(lookAt(setting, "credentials.clientId") == nil || slices.ContainsFunc(slices.Collect(maps.Keys(headers)), model.SecretHeader))
 }

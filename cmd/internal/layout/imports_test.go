@@ -115,6 +115,8 @@ var rules = []rule{
 	{part: "cmd/belfry", may: []string{"cmd/internal/cli", "cmd/internal/node"}},
 	{part: "cmd/internal/node", may: []string{"fsm", "cluster", "dispatch", "api", "config"}},
 	{part: "cmd/internal/cli", may: []string{"config", "fsm/model", "fsm/seal", "dispatch/event", "cmd/internal", "api/client", "api/certfile", "api/configfile"}},
+	{part: "cmd/internal/importer", may: []string{"fsm/model", "cmd/internal/apiobject", "api/client", "api/configfile"}},
+	{part: "cmd/internal/apiobject", may: []string{"fsm/model"}, stdOnly: true},
 	{part: "cmd/internal/demo", may: []string{"fsm/model", "dispatch/event/sample", "cmd/internal/signature", "api/client"}},
 	{part: "cmd/internal/bench", may: []string{"fsm/model", "dispatch/event", "api/client"}, why: "it measures from outside"},
 	{part: "cmd/internal/signature", may: []string{"fsm/model"}, stdOnly: true},

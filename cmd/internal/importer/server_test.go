@@ -1,4 +1,4 @@
-package cli
+package importer
 
 import (
 	"context"
@@ -10,47 +10,41 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
-
-	"example.com/belfry/api/client"
 )
 
 // reader reads from s; it notes its waits and does not wait.
-func reader(tb testing.TB, s *contractServer) (r *contractReader, waits *[]time.Duration) {
+func reader(tb testing.TB, s *contractServer) (r *server, waits *[]time.Duration) {
 	tb.Helper()
-	c, err := client.New(client.Options{BaseURLs: []string{s.URL}, Key: client.Secret(s.key)})
-	if err != nil {
-		tb.Fatal(err)
-	}
 	waits = &[]time.Duration{}
-	return &contractReader{c: c, pace: rate.NewLimiter(rate.Inf, 1), most: 400, sleep: func(_ context.Context, d time.Duration) error {
+	return &server{c: s.client(tb), limiter: rate.NewLimiter(rate.Inf, 1), maxObjects: 400, sleep: func(_ context.Context, d time.Duration) error {
 		*waits = append(*waits, d)
 		return nil
 	}}, waits
 }
 
-func profiles(tb testing.TB, n int) *contractServer {
+func withProfiles(tb testing.TB, n int) *contractServer {
 	tb.Helper()
 	s := newContractServer(tb, fromTestKey)
 	for i := range n {
-		s.add(tb, importProfiles.path, fmt.Sprintf(`{"profileId":"p%d"}`, i))
+		s.add(tb, profiles.path, fmt.Sprintf(`{"profileId":"p%d"}`, i))
 	}
 	return s
 }
 
 // What exists all the time comes once, whatever is created or deleted between two pages.
-func TestContractReader_changingList(t *testing.T) {
+func TestServer_changingList(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(s *contractServer, request int){
-		"created": func(s *contractServer, n int) { s.add(t, importProfiles.path, fmt.Sprintf(`{"profileId":"new%d"}`, n)) },
+		"created": func(s *contractServer, n int) { s.add(t, profiles.path, fmt.Sprintf(`{"profileId":"new%d"}`, n)) },
 		"deleted": func(s *contractServer, n int) {
 			if n == 1 || n == 4 {
-				s.lists[importProfiles.path] = s.lists[importProfiles.path][1:]
+				s.lists[profiles.path] = s.lists[profiles.path][1:]
 			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, n := profiles(t, 350), 0
+			s, n := withProfiles(t, 350), 0
 			s.before = func(http.ResponseWriter, *http.Request) bool {
 				if n++; n > 1 {
 					change(s, n-1)
@@ -58,7 +52,7 @@ func TestContractReader_changingList(t *testing.T) {
 				return false
 			}
 			r, _ := reader(t, s)
-			list, err := r.all(t.Context(), importProfiles.path, importProfiles.id)
+			list, err := r.all(t.Context(), profiles.path, profiles.id)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -73,29 +67,29 @@ func TestContractReader_changingList(t *testing.T) {
 			}
 		})
 	}
-	s := profiles(t, 399)
+	s := withProfiles(t, 399)
 	s.before = func(http.ResponseWriter, *http.Request) bool {
-		s.lists[importProfiles.path] = s.lists[importProfiles.path][1:]
+		s.lists[profiles.path] = s.lists[profiles.path][1:]
 		return false
 	}
 	r, _ := reader(t, s)
-	if _, err := r.all(t.Context(), importProfiles.path, importProfiles.id); err == nil || !strings.Contains(err.Error(), "run the command again later") {
+	if _, err := r.all(t.Context(), profiles.path, profiles.id); err == nil || !strings.Contains(err.Error(), "run the command again later") {
 		t.Errorf("a list that always shrinks: %v", err)
 	}
 }
 
-func TestContractReader_limits(t *testing.T) {
+func TestServer_limits(t *testing.T) {
 	t.Parallel()
 	for n, ok := range map[int]bool{400: true, 401: false} {
-		r, _ := reader(t, profiles(t, n))
-		if list, err := r.all(t.Context(), importProfiles.path, importProfiles.id); ok != (err == nil) || ok && len(list) != n {
+		r, _ := reader(t, withProfiles(t, n))
+		if list, err := r.all(t.Context(), profiles.path, profiles.id); ok != (err == nil) || ok && len(list) != n {
 			t.Errorf("%d objects: %d, %v", n, len(list), err)
 		}
 	}
 }
 
 // A server that has enough is left alone for as long as it asks for.
-func TestContractReader_waits(t *testing.T) {
+func TestServer_waits(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		status  int
@@ -114,7 +108,7 @@ func TestContractReader_waits(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, n := profiles(t, 150), 0
+			s, n := withProfiles(t, 150), 0
 			s.before = func(w http.ResponseWriter, _ *http.Request) bool {
 				if n++; n == 1 || n > 1+tt.times {
 					return false
@@ -126,16 +120,16 @@ func TestContractReader_waits(t *testing.T) {
 				return true
 			}
 			r, waits := reader(t, s)
-			_, err := r.all(t.Context(), importProfiles.path, importProfiles.id)
+			_, err := r.all(t.Context(), profiles.path, profiles.id)
 			if !slices.Equal(*waits, tt.want) || (err == nil) != (tt.message == "") || err != nil && !strings.Contains(err.Error(), tt.message) {
 				t.Errorf("waited %v, %v", *waits, err)
 			}
 		})
 	}
-	s := profiles(t, 1)
+	s := withProfiles(t, 1)
 	r, waits := reader(t, s)
 	s.Close()
-	if _, err := r.all(t.Context(), importProfiles.path, importProfiles.id); err == nil || len(*waits) > 0 {
+	if _, err := r.all(t.Context(), profiles.path, profiles.id); err == nil || len(*waits) > 0 {
 		t.Errorf("a server that never answered: waited %v, %v", *waits, err)
 	}
 }

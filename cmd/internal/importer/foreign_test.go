@@ -1,4 +1,4 @@
-package cli
+package importer
 
 import (
 	"fmt"
@@ -35,13 +35,13 @@ func (s *contractServer) bodies() *[]string {
 }
 
 // INV cli-import-keeps-own.
-func TestImport_keepsOwnMembers(t *testing.T) {
+func TestImport_keepsOwnFields(t *testing.T) {
 	t.Parallel()
 	from, to := newContractServer(t, fromTestKey), belfryServer(t, toTestKey)
-	from.add(t, importSubscriptions.path+"SMS", `{"subscriptionId":"s","name":"new","events":[],"profile":{"profileId":"p"}}`)
-	to.add(t, importSubscriptions.path+"SMS", `{"subscriptionId":"s","users":["u"],"events":[],"profile":{"profileId":"p"},"filter":"true"}`)
+	from.add(t, subscriptions.path+"SMS", `{"subscriptionId":"s","name":"new","events":[],"profile":{"profileId":"p"}}`)
+	to.add(t, subscriptions.path+"SMS", `{"subscriptionId":"s","users":["u"],"events":[],"profile":{"profileId":"p"},"filter":"true"}`)
 	sent := to.bodies()
-	move(t, from, to, ExitOK, "", "--overwrite")
+	move(t, from, to, "", overwrite)
 	if want := []string{`{"events":[],"filter":"true","name":"new","profile":{"profileId":"p"}}`}; !slices.Equal(*sent, want) {
 		t.Errorf("%q", *sent)
 	}
@@ -58,9 +58,9 @@ func TestImport_neededSecrets(t *testing.T) {
 		{"tenant", `"client_credentials","clientId":"c","headers":{"X-Tenant":"7"}`},
 		{"refresh", `"refresh_token"`},
 	} {
-		from.add(t, importSecurity.path, `{"authId":"`+x[0]+`","type":"OAUTH","credentials":{"grantType":`+x[1]+`}}`)
+		from.add(t, security.path, `{"authId":"`+x[0]+`","type":"OAUTH","credentials":{"grantType":`+x[1]+`}}`)
 	}
-	r := move(t, from, to, ExitOK, "")
+	r := move(t, from, to, "")
 	if got := r.states(); got != "security header created\nsecurity no-client created\nsecurity tenant secretMissing credentials.clientSecret\nsecurity refresh secretMissing credentials.refreshToken" {
 		t.Error(got)
 	}
@@ -72,25 +72,25 @@ func TestImport_wayBack(t *testing.T) {
 	from, to := belfryServer(t, fromTestKey), newContractServer(t, toTestKey)
 	to.channels("SMS")
 	const hook = `"webhook":{"notifyUrl":"https://x.example"}`
-	from.add(t, importSecurity.path, `{"authId":"same","type":"BASIC","hosts":["x.example"],"credentials":{"username":"u","password":"********"}}`,
+	from.add(t, security.path, `{"authId":"same","type":"BASIC","hosts":["x.example"],"credentials":{"username":"u","password":"********"}}`,
 		`{"authId":"other","type":"BASIC","credentials":{"username":"new","password":"********"}}`)
-	to.add(t, importSecurity.path, `{"authId":"same","type":"BASIC","credentials":{"username":"u"}}`, `{"authId":"other","type":"BASIC","credentials":{"username":"u","password":"***"}}`)
-	from.add(t, importProfiles.path, `{"profileId":"old",`+hook+`,"windowSize":20,"headers":{"X-Key":"k"}}`, `{"profileId":"new",`+hook+`,"ordering":"KEY","enabled":false,"disabledReason":"410"}`,
+	to.add(t, security.path, `{"authId":"same","type":"BASIC","credentials":{"username":"u"}}`, `{"authId":"other","type":"BASIC","credentials":{"username":"u","password":"***"}}`)
+	from.add(t, profiles.path, `{"profileId":"old",`+hook+`,"windowSize":20,"headers":{"X-Key":"k"}}`, `{"profileId":"new",`+hook+`,"ordering":"KEY","enabled":false,"disabledReason":"410"}`,
 		`{"profileId":"listen","delivery":"PULL","temporary":true}`, `{"profileId":"pull","delivery":"PULL"}`)
-	to.add(t, importProfiles.path, `{"profileId":"old",`+hook+`,"headers":{"X-Key":"***"}}`)
+	to.add(t, profiles.path, `{"profileId":"old",`+hook+`,"headers":{"X-Key":"***"}}`)
 	sub := func(id, profile, more string) string {
 		return `{"subscriptionId":"` + id + `","events":[],"profile":{"profileId":"` + profile + `"}` + more + `}`
 	}
-	from.add(t, importSubscriptions.path+"SMS", sub("old", "old", `,"filter":"true"`), sub("new", "new", ""), sub("narrow", "new", `,"filter":"false"`), sub("listen", "listen", ""))
-	to.add(t, importSubscriptions.path+"SMS", sub("old", "old", ""))
-	from.add(t, importSubscriptions.path+"VKONTAKTE", sub("vk", "new", ""))
-	from.add(t, importSubscriptions.path+"BELFRY", sub("notices", "new", ""))
+	from.add(t, subscriptions.path+"SMS", sub("old", "old", `,"filter":"true"`), sub("new", "new", ""), sub("narrow", "new", `,"filter":"false"`), sub("listen", "listen", ""))
+	to.add(t, subscriptions.path+"SMS", sub("old", "old", ""))
+	from.add(t, subscriptions.path+"VKONTAKTE", sub("vk", "new", ""))
+	from.add(t, subscriptions.path+"BELFRY", sub("notices", "new", ""))
 	sent := to.bodies()
 	const states = "security other different credentials.username\nprofile new created\nprofile pull refused delivery\nsubscription new created\nsubscription narrow refused filter\nsubscription vk refused"
-	if r := move(t, from, to, ExitFailed, "objects missing 3, different 1", "--overwrite", "--dry-run"); r.states() != states || r.Unchecked == "" {
+	if r := move(t, from, to, "objects missing 3, different 1", overwrite, dryRun); r.states() != states || r.Unchecked == "" {
 		t.Errorf("dry run: %q\n%s", r.Unchecked, r.states())
 	}
-	r := move(t, from, to, ExitFailed, "the target does not yet have", "--overwrite")
+	r := move(t, from, to, "the target does not match", overwrite)
 	if got := r.states(); got != states {
 		t.Error(got)
 	}
@@ -104,14 +104,14 @@ func TestImport_wayBack(t *testing.T) {
 	}
 }
 
-// A dry run has belfry judge each object with those that it needs, and counts quotas.
-func TestImport_rehearsal(t *testing.T) {
+// A dry run has belfry check each object with those that it needs, and counts quotas.
+func TestImport_dryRun(t *testing.T) {
 	t.Parallel()
 	from, to := newContractServer(t, fromTestKey), belfryServer(t, toTestKey)
-	from.add(t, importSecurity.path, `{"authId":"a","type":"BASIC"`+`,"credentials":{"username":"u","password":"p-in-the-clear"}}`)
-	from.add(t, importProfiles.path, `{"profileId":"bad"}`, `{"profileId":"p","security":{"authId":"a"}}`)
+	from.add(t, security.path, `{"authId":"a","type":"BASIC"`+`,"credentials":{"username":"u","password":"p-in-the-clear"}}`)
+	from.add(t, profiles.path, `{"profileId":"bad"}`, `{"profileId":"p","security":{"authId":"a"}}`)
 	for _, x := range [][2]string{{"blocked", "bad"}, {"one", "p"}, {"two", "p"}} {
-		from.add(t, importSubscriptions.path+"SMS", `{"subscriptionId":"`+x[0]+`","profile":{"profileId":"`+x[1]+`"}}`)
+		from.add(t, subscriptions.path+"SMS", `{"subscriptionId":"`+x[0]+`","profile":{"profileId":"`+x[1]+`"}}`)
 	}
 	var last string
 	to.before = func(w http.ResponseWriter, r *http.Request) bool {
@@ -131,7 +131,7 @@ func TestImport_rehearsal(t *testing.T) {
 		}
 		return true
 	}
-	r := move(t, from, to, ExitFailed, "objects missing 3", "--dry-run")
+	r := move(t, from, to, "objects missing 3", dryRun)
 	if got := r.states(); got != "security a created\nprofile bad refused\nprofile p created\nsubscription blocked blocked\nsubscription one created\nsubscription two refused" || r.Unchecked != "" || len(to.changes) > 0 {
 		t.Fatalf("%q, %v\n%s", r.Unchecked, to.changes, got)
 	}

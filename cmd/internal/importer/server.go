@@ -1,0 +1,178 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/fsm/model"
+)
+
+const (
+	// maxObjects limits the objects in one list.
+	maxObjects = 1_000_000
+	// maxPasses limits how often a list is reread because it shrank.
+	maxPasses = 5
+	// maxReadTries limits the attempts of one request.
+	maxReadTries = 8
+	// firstReadWait doubles up to maxReadWait between tries, if the server names no time.
+	firstReadWait, maxReadWait = time.Second, 30 * time.Second
+	// maxRetryAfter is the longest time that a server may ask for.
+	maxRetryAfter = 15 * time.Minute
+)
+
+// errListChanged means that no pass read the whole list.
+var errListChanged = fmt.Errorf("objects were deleted during each of %d attempts to read the list: run the command again later", maxPasses)
+
+// server is the source or the target. Only the routes of the contract are assumed.
+type server struct {
+	c       *client.Client
+	limiter *rate.Limiter
+	// sleep waits before a retry.
+	sleep      func(ctx context.Context, d time.Duration) error
+	maxObjects int // in one list
+	responded  bool
+}
+
+type listPage struct {
+	Results []map[string]any `json:"results"`
+	Paging  struct {
+		TotalPages   int `json:"totalPages"`
+		TotalResults int `json:"totalResults"`
+	} `json:"paging"`
+}
+
+// all returns a whole list, which is never nil. An object that exists throughout is
+// returned exactly once, even if others are created or deleted meanwhile.
+func (r *server) all(ctx context.Context, path, id string) ([]map[string]any, error) {
+	for range maxPasses {
+		list, whole, err := r.pass(ctx, path, id)
+		if err != nil || whole {
+			return list, err
+		}
+	}
+	return nil, errListChanged
+}
+
+// pass reads a list once. New objects push others to a later page, where they are seen
+// again. Deleted ones pull others to a page that was read: the list is not whole then.
+func (r *server) pass(ctx context.Context, path, id string) (_ []map[string]any, whole bool, err error) {
+	seen, list := map[string]bool{}, []map[string]any{}
+	first, last, shrunk := 0, 0, false
+	for page := 0; ; page++ {
+		p, err := r.page(ctx, path, page)
+		if err != nil {
+			return nil, false, err
+		}
+		for _, it := range p.Results {
+			key, _ := it[id].(string)
+			if key == "" {
+				return nil, false, fmt.Errorf("an object has no %s: the server does not implement the /subscriptions/1 API", id)
+			}
+			if !seen[key] {
+				seen[key] = true
+				list = append(list, it)
+			}
+		}
+		if len(list) > r.maxObjects {
+			return nil, false, fmt.Errorf("there are more than %d objects", r.maxObjects)
+		}
+		if page == 0 {
+			first = p.Paging.TotalResults
+		}
+		shrunk = shrunk || p.Paging.TotalResults < last
+		last = p.Paging.TotalResults
+		if len(p.Results) == 0 || page+1 >= p.Paging.TotalPages {
+			return list, !shrunk && len(list) >= first, nil
+		}
+	}
+}
+
+// page requests one page, and retries while the server is overloaded.
+func (r *server) page(ctx context.Context, path string, page int) (listPage, error) {
+	q := url.Values{"page": {strconv.Itoa(page)}, "size": {strconv.Itoa(model.MaxPageSize)}}
+	wait := firstReadWait
+	for try := 1; ; try++ {
+		if err := r.limiter.Wait(ctx); err != nil {
+			return listPage{}, err
+		}
+		var p listPage
+		err := r.c.Do(ctx, http.MethodGet, path+"?"+q.Encode(), nil, &p)
+		if err == nil {
+			r.responded = true
+			return p, nil
+		}
+		if try == maxReadTries || ctx.Err() != nil || !r.retryable(err) {
+			return p, err
+		}
+		d := retryAfter(err, wait)
+		wait = min(2*wait, maxReadWait)
+		if d > maxRetryAfter {
+			return p, fmt.Errorf("%w; the server asked to wait %s: run the command again then", err, d)
+		}
+		if err := r.sleep(ctx, d); err != nil {
+			return p, err
+		}
+	}
+}
+
+// retryable reports whether an error may be temporary. If a server has never responded,
+// its URL is more likely wrong.
+func (r *server) retryable(err error) bool {
+	e, ok := errors.AsType[*model.Error](err)
+	if !ok {
+		return false
+	}
+	if e.Code == model.CodeLimit {
+		return true
+	}
+	return r.responded && (e.Code == model.CodeUnavailable || e.Code == model.CodeUnknownOutcome || e.Code == model.CodeInternal)
+}
+
+// retryAfter is the wait that a server asks for, or other if it names none.
+func retryAfter(err error, other time.Duration) time.Duration {
+	if e, ok := errors.AsType[*model.Error](err); ok && e.RetryAfter > 0 {
+		return time.Duration(min(e.RetryAfter, 1<<30)) * time.Second
+	}
+	return other
+}
+
+// write makes one change, and retries only if the server certainly did not apply it.
+func (r *server) write(ctx context.Context, method, path string, body map[string]any) error {
+	for n := 1; ; n++ {
+		if err := r.limiter.Wait(ctx); err != nil {
+			return err
+		}
+		err := r.c.Do(ctx, method, path, body, nil)
+		code := model.CodeOf(err)
+		wait := retryAfter(err, min(maxReadWait, firstReadWait<<(n-1)))
+		if err == nil || n == maxReadTries || code != model.CodeLimit && code != model.CodeUnavailable || wait > maxRetryAfter {
+			return err
+		}
+		if err := r.sleep(ctx, wait); err != nil {
+			return err
+		}
+	}
+}
+
+// isUnknownPath reports whether a server may not have the list or the operation that was asked for.
+func isUnknownPath(err error) bool {
+	code := model.CodeOf(err)
+	return err != nil && (code == model.CodeInvalid || code == model.CodeNotFound)
+}
+
+// errorText is the status and full text of an error response, in one line.
+func errorText(err error) string {
+	if e, ok := errors.AsType[*client.StatusError](err); ok {
+		return fmt.Sprintf("%d: %s", e.Status, e.Text)
+	}
+	return strings.ReplaceAll(strings.TrimSpace(err.Error()), "\n", "; ")
+}
