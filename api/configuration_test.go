@@ -164,9 +164,8 @@ func TestConfiguration_everyMember(t *testing.T) {
 	}
 	for _, whole := range []any{wholeProfile(profileIn{}, model.Profile{Disabled: true}), wholeCredentials(credentialsIn{})} {
 		v := reflect.ValueOf(whole)
-		for i := range v.NumField() {
-			f := v.Type().Field(i)
-			if isOpt(f.Type) && !kept[f.Name] && !kept[v.Type().Name()+"."+f.Name] && !v.Field(i).FieldByName("Set").Bool() {
+		for _, f := range reflect.VisibleFields(v.Type()) {
+			if isOpt(f.Type) && !kept[f.Name] && !kept[v.Type().Name()+"."+f.Name] && !v.FieldByIndex(f.Index).FieldByName("Set").Bool() {
 				t.Errorf("%s.%s stays as it is stored when a file does not name it", v.Type().Name(), f.Name)
 			}
 		}

@@ -3,9 +3,11 @@ package api
 import (
 	"cmp"
 	"maps"
+	"reflect"
 	"slices"
 
 	"example.com/belfry/api/internal/certparse"
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -185,10 +187,11 @@ func (d *declared) profile(at string, in profileIn) {
 // out. Nobody can see that, and an export would differ from what it was made of.
 func keepDefaults(p *model.ProfilePatch, old model.Profile) {
 	keepDefault(&p.ContentType, old.ContentType, model.DefaultContentType)
-	keepDefault(&p.MaxBucketSize, old.MaxBucketSize, model.DefaultMaxBucketSize)
-	keepDefault(&p.WindowSize, old.WindowSize, model.DefaultWindowSize)
-	keepDefault(&p.ConnectTimeoutMs, old.ConnectTimeoutMs, model.DefaultConnectTimeoutMs)
-	keepDefault(&p.ReadTimeoutMs, old.ReadTimeoutMs, model.DefaultReadTimeoutMs)
+	for _, f := range wire.PlainFields {
+		if o, ok := reflect.TypeAssert[*model.Opt[int]](f.In(p).Addr()); ok && f.Default != 0 {
+			keepDefault(o, int(f.Of(&old).Int()), f.Default)
+		}
+	}
 }
 
 func keepDefault[T comparable](o *model.Opt[T], old, usual T) {
@@ -200,24 +203,16 @@ func keepDefault[T comparable](o *model.Opt[T], old, usual T) {
 // wholeProfile is a profile of which nothing stays. One that belfry has disabled, because its
 // webhook answered 410, is enabled only if that is said.
 func wholeProfile(in profileIn, old model.Profile) profileIn {
-	if !in.Webhook.Set {
-		in.Webhook = model.Null[webhookIn]()
+	enabled := in.Enabled
+	for _, o := range in.opts() {
+		if set := o.FieldByName("Set"); !set.Bool() {
+			set.SetBool(true)
+			o.FieldByName("Null").SetBool(true)
+		}
 	}
 	in.Webhook.Value.ContentType = cleared(in.Webhook.Value.ContentType)
-	in.Delivery, in.Temporary, in.Paused = cleared(in.Delivery), cleared(in.Temporary), cleared(in.Paused)
-	in.Security, in.ClientCertificateID = cleared(in.Security), cleared(in.ClientCertificateID)
-	for _, o := range []*model.Opt[int]{&in.MaxBucketSize, &in.WindowSize, &in.ConnectTimeout, &in.ReadTimeout, &in.RateLimit} {
-		*o = cleared(*o)
-	}
-	in.EnabledSSLProtocols, in.Headers = cleared(in.EnabledSSLProtocols), cleared(in.Headers)
-	in.ResponseRegex, in.ResponseBodyRegex, in.Transform = cleared(in.ResponseRegex), cleared(in.ResponseBodyRegex), cleared(in.Transform)
-	in.Retry, in.Ordering, in.CACertificates = cleared(in.Retry), cleared(in.Ordering), cleared(in.CACertificates)
-	switch disabled := given(in.Enabled) && !in.Enabled.Value; {
-	case disabled == old.Disabled: // the reason stays too
-		in.Enabled = model.Opt[bool]{}
-	case !in.Enabled.Set && old.DisabledReason != "":
-	default:
-		in.Enabled = cleared(in.Enabled)
+	if disabled := given(enabled) && !enabled.Value; disabled == old.Disabled || !enabled.Set && old.DisabledReason != "" {
+		in.Enabled = model.Opt[bool]{} // the reason stays too
 	}
 	return in
 }

@@ -239,7 +239,7 @@ func (d *decoder) fields(dst reflect.Value, o *object, path string, known map[st
 			continue
 		}
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if name == "" || name == "-" {
+		if name == "" || name == "-" || known[name] { // a field hides an embedded one that follows it
 			continue
 		}
 		known[name] = true

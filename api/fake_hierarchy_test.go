@@ -123,15 +123,7 @@ func (f *fakeConfig) UpdateProfile(_ context.Context, by model.Actor, account, i
 		if !ok {
 			return model.Errorf(model.CodeNotFound, "there is no profile %s", id)
 		}
-		disabled, reason := o.Disabled, o.DisabledReason
-		if p.Retry.Null {
-			o.Retry = nil
-		}
-		applyPatch(&o, p)
-		p.SecurityID.ApplyTo(&o.SecurityID)
-		if o.DisabledReason = ""; !p.Enabled.Set {
-			o.Disabled, o.DisabledReason = disabled, reason
-		}
+		o = p.Apply(o)
 		var v model.Violations
 		model.ValidateProfile(o, "", &v)
 		if err := v.Err(); err != nil {

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"net/http"
 	"reflect"
+	"slices"
 	"time"
 
 	"example.com/belfry/api/internal/certparse"
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
 )
@@ -126,10 +128,18 @@ func (s *Server) deleteProfile(r *request) error {
 
 // reuse reports whether the profile of a subscription is its id alone.
 func (p *profileIn) reuse() bool {
-	return !given(p.Webhook) && !given(p.Security) && !given(p.ClientCertificateID) && !given(p.MaxBucketSize) && !given(p.Delivery) && !given(p.Temporary) &&
-		!given(p.WindowSize) && !given(p.ConnectTimeout) && !given(p.ReadTimeout) && !given(p.EnabledSSLProtocols) &&
-		!given(p.Headers) && !given(p.ResponseRegex) && !given(p.ResponseBodyRegex) && !given(p.RateLimit) && !given(p.Transform) &&
-		!given(p.Retry) && !given(p.Ordering) && !given(p.Enabled) && !given(p.Paused) && !given(p.CACertificates)
+	return !slices.ContainsFunc(p.opts(), func(o reflect.Value) bool { return o.FieldByName("Set").Bool() && !o.FieldByName("Null").Bool() })
+}
+
+// opts returns the fields of p that are a model.Opt.
+func (p *profileIn) opts() (all []reflect.Value) {
+	v := reflect.ValueOf(p).Elem()
+	for _, f := range reflect.VisibleFields(v.Type()) {
+		if !f.Anonymous && f.Type.Kind() == reflect.Struct {
+			all = append(all, v.FieldByIndex(f.Index))
+		}
+	}
+	return all
 }
 
 // echoesDisabling reports whether p repeats an answer about a profile that belfry had disabled. Nobody
@@ -157,7 +167,7 @@ func (s *Server) profileDraft(r *request, in profileIn, prefix string, v *model.
 		in.Webhook.Value.NotifyURL = emptyIsNull(in.Webhook.Value.NotifyURL)
 	}
 	typedURL(&in, prefix, v)
-	applyPatch(&d.Profile, s.profileMembers(r, in, prefix, v))
+	d.Profile = s.profileMembers(r, in, prefix, v).Apply(d.Profile)
 	if in.echoesDisabling() {
 		d.DisabledReason = model.ReasonGone // the copy keeps its events too
 	}
@@ -203,7 +213,7 @@ func (s *Server) profilePatch(r *request, in profileIn, old model.Profile, v *mo
 	switch {
 	case in.echoesDisabling():
 		p.Enabled = model.Opt[bool]{}
-	case reflect.DeepEqual(in, profileIn{ProfileID: in.ProfileID, Enabled: model.Some(false)}):
+	case reflect.DeepEqual(in, profileIn{ProfileID: in.ProfileID, ProfileUpdate: wire.ProfileUpdate{Enabled: model.Some(false)}}):
 		p.DisabledReason = model.Null[string]() // said by itself, it is meant also if belfry has disabled the profile
 	}
 	switch {
@@ -224,8 +234,7 @@ func (s *Server) profilePatch(r *request, in profileIn, old model.Profile, v *mo
 		checkNewID(v, "security.authId", in.Security.Value.AuthID)
 		p.SecurityID = model.Some(in.Security.Value.AuthID)
 	}
-	probe := model.Profile{Account: model.DefaultAccount, ID: "probe", Delivery: old.Delivery, URL: placeholderURL}
-	applyPatch(&probe, p)
+	probe := p.Apply(model.Profile{Account: model.DefaultAccount, ID: "probe", Delivery: old.Delivery, URL: placeholderURL})
 	probe.SecurityID = ""
 	model.ValidateProfile(probe, "", v)
 	return p
@@ -234,26 +243,13 @@ func (s *Server) profilePatch(r *request, in profileIn, old model.Profile, v *mo
 // profileMembers maps the members that create and update share.
 func (s *Server) profileMembers(r *request, in profileIn, prefix string, v *model.Violations) model.ProfilePatch {
 	p := model.ProfilePatch{
-		Delivery: in.Delivery, Temporary: in.Temporary,
-		CertificateID: emptyIsNull(in.ClientCertificateID),
-		MaxBucketSize: in.MaxBucketSize, WindowSize: in.WindowSize, ConnectTimeoutMs: in.ConnectTimeout, ReadTimeoutMs: in.ReadTimeout, RateLimit: in.RateLimit,
-		EnabledSSLProtocols: in.EnabledSSLProtocols, Headers: in.Headers,
-		ResponseRegex: in.ResponseRegex, ResponseBodyRegex: in.ResponseBodyRegex, Enabled: in.Enabled, Paused: in.Paused,
+		Delivery: in.Delivery, Temporary: in.Temporary, CertificateID: emptyIsNull(in.ClientCertificateID),
+		EnabledSSLProtocols: in.EnabledSSLProtocols, Headers: in.Headers, Enabled: in.Enabled, Paused: in.Paused,
 	}
-	// The entity reads 0 as "not set", so a 0 that was given is caught here.
-	for _, n := range []struct {
-		name   string
-		value  model.Opt[int]
-		lo, hi int
-	}{
-		{"maxBucketSize", in.MaxBucketSize, model.MinMaxBucketSize, model.MaxMaxBucketSize},
-		{"windowSize", in.WindowSize, model.MinWindowSize, model.MaxWindowSize},
-		{"connectTimeout", in.ConnectTimeout, model.MinConnectTimeoutMs, model.MaxConnectTimeoutMs},
-		{"readTimeout", in.ReadTimeout, model.MinReadTimeoutMs, model.MaxReadTimeoutMs},
-		{"rateLimit", in.RateLimit, model.MinRateLimit, model.MaxRateLimit},
-	} {
-		if given(n.value) && n.value.Value == 0 {
-			v.Add(prefix+n.name, "must be between %d and %d", n.lo, n.hi)
+	for _, f := range wire.PlainFields {
+		f.In(&p).Set(f.Update(&in.ProfileUpdate))
+		if f.In(&p).Interface() == model.Some(0) { // a profile reads 0 as "not set", so it is caught here
+			v.Add(prefix+f.Name, "must be between %d and %d", f.Min, f.Max)
 		}
 	}
 	if given(in.Webhook) {
@@ -326,33 +322,6 @@ func emptyIsNull(o model.Opt[string]) model.Opt[string] {
 	return o
 }
 
-// applyPatch gives p the members of patch that a profile holds itself.
-func applyPatch(p *model.Profile, patch model.ProfilePatch) {
-	patch.Delivery.ApplyTo(&p.Delivery)
-	patch.Temporary.ApplyTo(&p.Temporary)
-	patch.URL.ApplyTo(&p.URL)
-	patch.ContentType.ApplyTo(&p.ContentType)
-	patch.CertificateID.ApplyTo(&p.CertificateID)
-	patch.MaxBucketSize.ApplyTo(&p.MaxBucketSize)
-	patch.WindowSize.ApplyTo(&p.WindowSize)
-	patch.ConnectTimeoutMs.ApplyTo(&p.ConnectTimeoutMs)
-	patch.ReadTimeoutMs.ApplyTo(&p.ReadTimeoutMs)
-	patch.RateLimit.ApplyTo(&p.RateLimit)
-	patch.EnabledSSLProtocols.ApplyTo(&p.EnabledSSLProtocols)
-	patch.Headers.ApplyTo(&p.Headers)
-	patch.ResponseRegex.ApplyTo(&p.ResponseRegex)
-	patch.ResponseBodyRegex.ApplyTo(&p.ResponseBodyRegex)
-	patch.Transform.ApplyTo(&p.Transform)
-	patch.Paused.ApplyTo(&p.Paused)
-	patch.Ordering.ApplyTo(&p.Ordering)
-	patch.CACertificates.ApplyTo(&p.CACertificates)
-	if given(patch.Retry) {
-		retry := patch.Retry.Value
-		p.Retry = &retry
-	}
-	p.Disabled = given(patch.Enabled) && !patch.Enabled.Value
-}
-
 // profileWire leaves out when belfry disabled a profile while its events are not kept, as health
 // does. That tells pages not to promise them. A header that cannot be decrypted is shown as the mask,
 // so that its profile can still be read and mended; its attempts say why they fail.
@@ -361,7 +330,7 @@ func (r *request) profileWire(p model.Profile) profileOut {
 		p, _ = p.Opened(r.s.o.Opener.Open)
 	}
 	out := profileWire(p)
-	out.CertificateProblem = r.certificateProblem(p)
+	out.ClientCertificateProblem = r.certificateProblem(p)
 	if r.belowLevelThree() {
 		out.DisabledAt = time.Time{}
 	}
@@ -372,16 +341,19 @@ func (r *request) profileWire(p model.Profile) profileOut {
 // they were set.
 func profileWire(p model.Profile) profileOut {
 	e := p.Effective()
-	out := profileOut{
-		Delivery: string(p.Delivery), Temporary: p.Temporary,
-		ProfileID: p.ID, Webhook: webhookOut{NotifyURL: e.URL, ContentType: e.ContentType}, Security: profileRef(p.ID, p.SecurityID).Security,
-		ClientCertificateID: p.CertificateID, MaxBucketSize: e.MaxBucketSize, WindowSize: e.WindowSize, ConnectTimeout: e.ConnectTimeoutMs, ReadTimeout: e.ReadTimeoutMs,
-		EnabledSSLProtocols: p.EnabledSSLProtocols, Headers: p.Headers, ResponseRegex: p.ResponseRegex, ResponseBodyRegex: p.ResponseBodyRegex, Transform: p.Transform,
-		RateLimit: p.RateLimit, Ordering: string(p.Ordering), DisabledReason: p.DisabledReason, Paused: p.Paused, CACertificates: certparse.EncodeCAs(p.CACertificates),
+	out := profileOut{ProfileID: p.ID, Webhook: webhookOut{NotifyURL: e.URL, ContentType: e.ContentType}, Profile: wire.Profile{
+		Delivery: p.Delivery, Temporary: p.Temporary, ClientCertificateID: p.CertificateID, EnabledSSLProtocols: p.EnabledSSLProtocols, Headers: p.Headers,
+		Transform: p.Transform, Ordering: string(p.Ordering), DisabledReason: p.DisabledReason, Paused: p.Paused, CACertificates: certparse.EncodeCAs(p.CACertificates),
+	}}
+	for _, f := range wire.PlainFields {
+		f.Shown(&out.Profile).Set(f.Of(&e))
+	}
+	if p.SecurityID != "" {
+		out.Security = &wire.Security{AuthID: p.SecurityID}
 	}
 	out.DisabledBy, out.DisabledAt = p.Disabling()
 	if p.Retry != nil {
-		out.Retry = &retryWire{Policy: string(p.Retry.Policy), Schedule: p.Retry.Schedule, MaxAttempts: p.Retry.MaxAttempts, MaxAge: p.Retry.MaxAgeSeconds}
+		out.Retry = &wire.RetryPolicy{Policy: string(p.Retry.Policy), Schedule: p.Retry.Schedule, MaxAttempts: p.Retry.MaxAttempts, MaxAge: p.Retry.MaxAgeSeconds}
 	}
 	if p.Disabled {
 		out.Enabled = new(bool)

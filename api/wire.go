@@ -35,40 +35,20 @@ type (
 		Filter    string            `json:"filter"` // an addition of ours
 	}
 
+	// profileIn hides the fields of ProfileUpdate that the server needs in more detail.
 	profileIn struct {
-		ProfileID           string                       `json:"profileId"`
-		Webhook             model.Opt[webhookIn]         `json:"webhook"`
-		Security            model.Opt[securityIn]        `json:"security"`
-		ClientCertificateID model.Opt[string]            `json:"clientCertificateId"`
-		MaxBucketSize       model.Opt[int]               `json:"maxBucketSize"`
-		WindowSize          model.Opt[int]               `json:"windowSize"`
-		ConnectTimeout      model.Opt[int]               `json:"connectTimeout"`
-		ReadTimeout         model.Opt[int]               `json:"readTimeout"`
-		EnabledSSLProtocols model.Opt[[]string]          `json:"enabledSSLProtocols"`
-		Headers             model.Opt[map[string]string] `json:"headers"`
-		ResponseRegex       model.Opt[string]            `json:"responseRegex"`
-		ResponseBodyRegex   model.Opt[string]            `json:"responseBodyRegex"`
-		RateLimit           model.Opt[int]               `json:"rateLimit"`
+		ProfileID string                `json:"profileId"`
+		Webhook   model.Opt[webhookIn]  `json:"webhook"`
+		Security  model.Opt[securityIn] `json:"security"`
+		Retry     model.Opt[retryIn]    `json:"retry"`
+		wire.ProfileUpdate
 
-		// Additions of ours, for receivers that poll.
-		Delivery  model.Opt[model.DeliveryMode] `json:"delivery"`
-		Temporary model.Opt[bool]               `json:"temporary"`
-
-		// Additions of ours.
-		Retry    model.Opt[retryWire] `json:"retry"`
-		Ordering model.Opt[string]    `json:"ordering"`
-		Enabled  model.Opt[bool]      `json:"enabled"`
-		Paused   model.Opt[bool]      `json:"paused"`
-
-		// What answers say of a disabled profile may be sent back; see echoesDisabling.
+		// What responses say of a disabled profile may be sent back; see echoesDisabling.
 		DisabledReason string `json:"disabledReason"`
 		DisabledBy     string `json:"disabledBy"`
 		DisabledAt     string `json:"disabledAt"`
 		// So may this; it has no effect.
 		CertificateProblem string `json:"clientCertificateProblem"`
-
-		Transform      model.Opt[string] `json:"transform"`
-		CACertificates model.Opt[string] `json:"caCertificates"` // PEM
 	}
 
 	webhookIn struct {
@@ -76,11 +56,8 @@ type (
 		ContentType model.Opt[string] `json:"contentType"`
 	}
 
-	retryWire struct {
-		Policy      string  `json:"policy"`
-		Schedule    []int64 `json:"schedule,omitempty"`
-		MaxAttempts int     `json:"maxAttempts,omitempty"`
-		MaxAge      int64   `json:"maxAge,omitempty"` // seconds
+	retryIn struct {
+		wire.RetryPolicy
 		// MaxAgeSeconds is another name for MaxAge in requests.
 		MaxAgeSeconds int64 `json:"maxAgeSeconds,omitempty"`
 	}
@@ -152,35 +129,11 @@ type (
 		subscriptionOut
 	}
 
+	// profileOut has a webhook even if it is empty, as the contract requires.
 	profileOut struct {
-		ProfileID           string            `json:"profileId"`
-		Webhook             webhookOut        `json:"webhook"`
-		Security            *idOnlySecurity   `json:"security,omitempty"`
-		ClientCertificateID string            `json:"clientCertificateId,omitempty"`
-		MaxBucketSize       int               `json:"maxBucketSize"`
-		WindowSize          int               `json:"windowSize"`
-		ConnectTimeout      int               `json:"connectTimeout"`
-		ReadTimeout         int               `json:"readTimeout"`
-		EnabledSSLProtocols []string          `json:"enabledSSLProtocols,omitempty"`
-		Headers             map[string]string `json:"headers,omitempty"`
-		ResponseRegex       string            `json:"responseRegex,omitempty"`
-		ResponseBodyRegex   string            `json:"responseBodyRegex,omitempty"`
-		RateLimit           int               `json:"rateLimit,omitempty"`
-
-		// Additions of ours, shown only when they were set.
-		Delivery       string     `json:"delivery,omitempty"`
-		Temporary      bool       `json:"temporary,omitempty"`
-		Retry          *retryWire `json:"retry,omitempty"`
-		Ordering       string     `json:"ordering,omitempty"`
-		Enabled        *bool      `json:"enabled,omitempty"`
-		DisabledReason string     `json:"disabledReason,omitempty"`
-		DisabledBy     string     `json:"disabledBy,omitempty"`
-		DisabledAt     time.Time  `json:"disabledAt,omitzero"`
-		Paused         bool       `json:"paused,omitempty"`
-		Transform      string     `json:"transform,omitempty"`
-		CACertificates string     `json:"caCertificates,omitempty"` // PEM
-
-		CertificateProblem model.CertificateProblem `json:"clientCertificateProblem,omitempty"`
+		ProfileID string     `json:"profileId"`
+		Webhook   webhookOut `json:"webhook"`
+		wire.Profile
 	}
 
 	webhookOut struct {

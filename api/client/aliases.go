@@ -37,6 +37,10 @@ type (
 // These types describe the configuration of an account.
 type (
 	Criterion           = wire.Criterion
+	Profile             = wire.Profile
+	ProfileUpdate       = wire.ProfileUpdate
+	Webhook             = wire.Webhook
+	RetryPolicy         = wire.RetryPolicy
 	Security            = wire.Security
 	Credentials         = wire.Credentials
 	ConfigurationChange = wire.ConfigurationChange

@@ -8,13 +8,9 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/fsm/model"
 )
 
 const pullPath = "/events/1/profiles"
-
-// Pulls reports whether the receiver polls for the events of p.
-func (p Profile) Pulls() bool { return p.Delivery == model.DeliveryPull }
 
 // Poll returns the next events of a pull profile. They come again until they are confirmed.
 // q.Wait is rounded up to seconds, and added to the Timeout of the HTTPClient.

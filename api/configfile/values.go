@@ -25,11 +25,19 @@ type reader struct {
 
 // notText are the members of requests that are numbers or true and false, with [] behind a
 // list of them. All others are text, also when they look like something else.
-var notText = map[string]bool{
-	"maxBucketSize": true, "windowSize": true, "connectTimeout": true, "readTimeout": true, "rateLimit": true, "enabled": true, "paused": true, "temporary": true,
-	"schedule[]": true, "maxAttempts": true, "maxAge": true, "maxAgeSeconds": true,
+var notText = withProfileNumbers(map[string]bool{
+	"enabled": true, "paused": true, "temporary": true, "schedule[]": true, "maxAttempts": true, "maxAge": true, "maxAgeSeconds": true,
 	"disabled": true, "requestRate": true, "expiresInSeconds": true, "count": true, "notify": true, "rate": true, "all": true,
 	"accounts": true, "subscriptions": true, "profiles": true, "securitySettings": true, "certificates": true, "keys": true, "users": true,
+})
+
+func withProfileNumbers(names map[string]bool) map[string]bool {
+	for _, f := range model.ProfileFields() {
+		if f.Max != 0 {
+			names[f.Name] = true
+		}
+	}
+	return names
 }
 
 // anyNames reports whether people choose the names of the members of an object.

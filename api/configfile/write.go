@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -65,11 +66,9 @@ func (o Objects) YAML() ([]byte, error) {
 
 // withoutDefaults leaves out what belfry would put in.
 func withoutDefaults(p client.Profile) client.Profile {
-	for v, def := range map[*int]int{
-		&p.MaxBucketSize: model.DefaultMaxBucketSize, &p.WindowSize: model.DefaultWindowSize, &p.ConnectTimeout: model.DefaultConnectTimeoutMs, &p.ReadTimeout: model.DefaultReadTimeoutMs,
-	} {
-		if *v == def {
-			*v = 0
+	for _, f := range wire.PlainFields {
+		if v := f.Shown(&p); v.Interface() == f.Default {
+			v.SetZero()
 		}
 	}
 	if p.Webhook != nil && p.Webhook.ContentType == model.DefaultContentType {
@@ -91,13 +90,13 @@ type writer struct {
 	names map[string]bool // of variables
 }
 
-func list[T any](w *writer, top *yaml.Node, kind, comment string, items []T, wire func(T) (v any, id string)) error {
+func list[T any](w *writer, top *yaml.Node, kind, comment string, items []T, form func(T) (v any, id string)) error {
 	if len(items) == 0 {
 		return nil
 	}
 	seq := &yaml.Node{Kind: yaml.SequenceNode}
 	for _, it := range items {
-		v, id := wire(it)
+		v, id := form(it)
 		b, err := json.Marshal(v)
 		if err != nil {
 			return fmt.Errorf("write %s %s: %w", kind, id, err)

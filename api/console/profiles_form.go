@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -82,8 +84,11 @@ func (p profileFields) Protocols() []option { return options("TLSv1.2", "TLSv1.3
 // profileFieldNames are the fields for the API's errors.
 func profileFieldNames(prefix string) []string {
 	names := []string{
-		"profileId", "delivery", "webhook.notifyUrl", "webhook.contentType", "securityMode", "useSecurity", "clientCertificateId", "maxBucketSize", "windowSize", "connectTimeout", "readTimeout",
-		"rateLimit", "enabledSSLProtocols", "headers", "responseRegex", "responseBodyRegex", "retry.policy", "retry.schedule", "retry.maxAttempts", "retry.maxAge", "ordering", "enabled", "transform", fieldCAs,
+		"profileId", "delivery", "webhook.notifyUrl", "webhook.contentType", "securityMode", "useSecurity", "clientCertificateId", "enabledSSLProtocols", "headers",
+		"retry.policy", "retry.schedule", "retry.maxAttempts", "retry.maxAge", "ordering", "enabled", "transform", fieldCAs,
+	}
+	for _, f := range wire.PlainFields {
+		names = append(names, f.Name)
 	}
 	for i, n := range names {
 		names[i] = prefix + n
@@ -143,15 +148,15 @@ func fillProfile(f *form, p client.Profile) {
 		f.set("useSecurity", id)
 	}
 	f.set("clientCertificateId", p.ClientCertificateID)
-	number("maxBucketSize", p.MaxBucketSize)
-	number("windowSize", p.WindowSize)
-	number("connectTimeout", p.ConnectTimeout)
-	number("readTimeout", p.ReadTimeout)
-	number("rateLimit", p.RateLimit)
+	for _, field := range wire.PlainFields {
+		if v := field.Shown(&p); v.CanInt() {
+			number(field.Name, int(v.Int()))
+		} else {
+			f.set(field.Name, v.String())
+		}
+	}
 	f.set("enabledSSLProtocols", p.EnabledSSLProtocols...)
 	f.setPairs("headers", p.Headers)
-	f.set("responseRegex", p.ResponseRegex)
-	f.set("responseBodyRegex", p.ResponseBodyRegex)
 	f.set("ordering", p.Ordering)
 	f.set("enabled", strconv.FormatBool(enabled(p)))
 	f.set("transform", p.Transform)
@@ -186,11 +191,15 @@ func profileOf(f *form, prefix string) client.Profile {
 	p := client.Profile{
 		Delivery:  f.delivery(prefix),
 		ProfileID: f.Text(prefix + "profileId"), Webhook: &client.Webhook{NotifyURL: f.Text(prefix + "webhook.notifyUrl"), ContentType: f.Text(prefix + "webhook.contentType")},
-		ClientCertificateID: f.Text(prefix + "clientCertificateId"), MaxBucketSize: f.number(prefix + "maxBucketSize"), WindowSize: f.number(prefix + "windowSize"),
-		ConnectTimeout: f.number(prefix + "connectTimeout"), ReadTimeout: f.number(prefix + "readTimeout"), RateLimit: f.number(prefix + "rateLimit"),
-		EnabledSSLProtocols: f.Values(prefix + "enabledSSLProtocols"), Headers: f.headers(prefix + "headers"),
-		ResponseRegex: f.verbatim(prefix + "responseRegex"), ResponseBodyRegex: f.verbatim(prefix + "responseBodyRegex"), Ordering: f.Text(prefix + "ordering"),
-		CACertificates: f.Text(prefix + fieldCAs), Transform: expression(f, prefix+"transform"),
+		ClientCertificateID: f.Text(prefix + "clientCertificateId"), EnabledSSLProtocols: f.Values(prefix + "enabledSSLProtocols"), Headers: f.headers(prefix + "headers"),
+		Ordering: f.Text(prefix + "ordering"), CACertificates: f.Text(prefix + fieldCAs), Transform: expression(f, prefix+"transform"),
+	}
+	for _, field := range wire.PlainFields {
+		if v := field.Shown(&p); v.CanInt() {
+			v.SetInt(int64(f.number(prefix + field.Name)))
+		} else {
+			v.SetString(f.verbatim(prefix + field.Name))
+		}
 	}
 	if !on {
 		p.Enabled = &on
@@ -232,10 +241,15 @@ func profileChange(f *form) client.ProfileUpdate {
 	}
 	u := client.ProfileUpdate{
 		Webhook: model.Some(*p.Webhook), Security: model.Null[client.Security](), ClientCertificateID: orNull(p.ClientCertificateID),
-		MaxBucketSize: orNull(p.MaxBucketSize), WindowSize: orNull(p.WindowSize), ConnectTimeout: orNull(p.ConnectTimeout), ReadTimeout: orNull(p.ReadTimeout), RateLimit: orNull(p.RateLimit),
 		EnabledSSLProtocols: model.Null[[]string](), Headers: model.Null[map[string]string](), Retry: model.Null[client.RetryPolicy](),
-		ResponseRegex: orNull(p.ResponseRegex), ResponseBodyRegex: orNull(p.ResponseBodyRegex), Ordering: orNull(p.Ordering), Enabled: model.Some(enabled(p)),
-		CACertificates: orNull(p.CACertificates), Transform: orNull(p.Transform),
+		Ordering: orNull(p.Ordering), Enabled: model.Some(enabled(p)), CACertificates: orNull(p.CACertificates), Transform: orNull(p.Transform),
+	}
+	for _, field := range wire.PlainFields {
+		if v := field.Shown(&p); v.CanInt() {
+			field.Update(&u).Set(reflect.ValueOf(orNull(int(v.Int()))))
+		} else {
+			field.Update(&u).Set(reflect.ValueOf(orNull(v.String())))
+		}
 	}
 	if u.Delivery = orNull(p.Delivery); !p.Pulls() {
 		u.Temporary = model.Null[bool]()

@@ -13,7 +13,7 @@ var scopeTexts = map[Scope]string{
 	ScopeSecurityReveal:      "Reveal signing secrets and, together with subscriptions:read, the secrets of authentication settings.",
 	ScopeSigningReveal:       "Reveal profile and account signing secrets, but not the secrets of authentication settings.",
 	ScopeEventsWrite:         "Post events and test events, confirm polled events, resend deliveries and dead letters, start and cancel replays.",
-	ScopeEventsRead:          "View events with their payloads, including the live tail and polls. View deliveries, webhook responses, dead letters, replays, statistics and destination health, and preview matches.",
+	ScopeEventsRead:          "View events with their payloads, including the live tail and polls. View deliveries, webhook responses, dead letters, replays, statistics and the health of destinations, and preview matches.",
 	ScopeEventsTest:          "Send test events to profiles and view the webhook responses.",
 	ScopeEventsConfirm:       "Confirm polled events so that they are not delivered again.",
 	ScopeEventsResend:        "Resend deliveries and dead letters, start and cancel replays, without posting events.",
