@@ -88,23 +88,23 @@ func accessFixturesOf(path, empty string, one ...string) []fixture {
 func accountFixtures() []fixture {
 	one := accessOf("Acme Ltd", 2)
 	return append(accessFixturesOf("/accounts", "No accounts yet", "acc-1", "billing-1", "disabled"),
-		fixture{screen: "/new-account", path: "/new-account", kind: "one", want: []string{"Create the account"}},
+		fixture{screen: "/new-account", path: "/new-account", kind: "one", want: []string{"Create account"}},
 		fixture{screen: "/accounts/{account}", path: "/accounts/acme", kind: "one", api: one, want: []string{"Acme Ltd", "2 keys", "2 users", "your account"}},
 		fixture{screen: "/accounts/{account}", path: "/accounts/acme", kind: "unicode", api: accessOf(textUnicode, 1)},
-		fixture{screen: "/accounts/{account}/signing-secret/rotate", path: "/accounts/acme/signing-secret/rotate", kind: "one", api: one, want: []string{"One week"}},
+		fixture{screen: "/accounts/{account}/signing-secret/rotate", path: "/accounts/acme/signing-secret/rotate", kind: "one", api: one, want: []string{"7 days"}},
 		fixture{screen: "/accounts/{account}/edit", path: "/accounts/acme/edit", kind: "one", api: one, want: []string{"Acme Ltd", "your own account"}},
-		fixture{screen: "/accounts/{account}/delete", path: "/accounts/acme/delete", kind: "one", api: one, want: []string{"2 keys and 2 users are deleted with it", "signed in with this account"}},
+		fixture{screen: "/accounts/{account}/delete", path: "/accounts/acme/delete", kind: "one", api: one, want: []string{"2 keys and 2 users will also be deleted", "signed in with this account"}},
 	)
 }
 
 func keyFixtures() []fixture {
 	one := accessOf("billing", 4)
-	return append(accessFixturesOf("/keys", "No keys yet", "billing-0", "expires in 5 d 0 h", "disabled", "expired", "192.0.2.0/24"),
+	return append(accessFixturesOf("/keys", "No API keys yet", "billing-0", "expires in 5 d 0 h", "disabled", "expired", "192.0.2.0/24"),
 		fixture{screen: "/new-key", path: "/new-key", kind: "one", want: []string{"events:write: Post events", "Expires at (UTC)"}},
-		fixture{screen: "/keys/{key}", path: "/keys/k1", kind: "one", api: one, want: []string{"billing", "events:write", "anywhere"}},
+		fixture{screen: "/keys/{key}", path: "/keys/k1", kind: "one", api: one, want: []string{"billing", "events:write", "Any address."}},
 		fixture{screen: "/keys/{key}", path: "/keys/k1", kind: "unicode", api: accessOf(textUnicode, 1)},
 		fixture{screen: "/keys/{key}/edit", path: "/keys/k1/edit", kind: "one", api: one, want: []string{`value="billing"`, "Save"}},
-		fixture{screen: "/keys/{key}/delete", path: "/keys/k1/delete", kind: "one", api: one, want: []string{"Delete the key billing?"}},
+		fixture{screen: "/keys/{key}/delete", path: "/keys/k1/delete", kind: "one", api: one, want: []string{"Delete key billing?"}},
 	)
 }
 
@@ -113,9 +113,9 @@ func userFixtures() []fixture {
 	return append(accessFixturesOf("/users", "No users yet", "billing-0", "disabled", "subscriptions:manage"),
 		fixture{screen: "/new-user", path: "/new-user", kind: "one", want: []string{"12 to 128 characters"}},
 		fixture{screen: "/users/{user}", path: "/users/ana", kind: "one", api: one, want: []string{"ana", ">you<", "events:read"}},
-		fixture{screen: "/users/{user}/edit", path: "/users/ana/edit", kind: "one", api: one, want: []string{"This is you"}},
-		fixture{screen: "/users/{user}/password", path: "/users/ana/password", kind: "one", api: one, want: []string{"Repeat the new password"}},
-		fixture{screen: "/users/{user}/delete", path: "/users/ana/delete", kind: "one", api: one, want: []string{"Delete the user ana?", "You are signed in as this user"}},
+		fixture{screen: "/users/{user}/edit", path: "/users/ana/edit", kind: "one", api: one, want: []string{"This is your own user"}},
+		fixture{screen: "/users/{user}/password", path: "/users/ana/password", kind: "one", api: one, want: []string{"Confirm new password"}},
+		fixture{screen: "/users/{user}/delete", path: "/users/ana/delete", kind: "one", api: one, want: []string{"Delete user ana?", "You are signed in as this user"}},
 	)
 }
 
@@ -228,7 +228,7 @@ func TestKeys_edit(t *testing.T) {
 			api := newFakeAPI().set("PUT /accounts/1/accounts/acme/keys/k1", old).set(accountsRoute+"/acme/keys/k1", tt.key)
 			api.caller.Scopes = []model.Scope{model.ScopeAccountsManage, model.ScopeEventsWrite, model.ScopeEventsRead}
 			c := newConsole(t, api)
-			if strings.Contains(get(t, c, "/keys/k1/edit").Body.String(), "so you can only disable or delete it") != (name == "stronger") {
+			if strings.Contains(get(t, c, "/keys/k1/edit").Body.String(), "You can only disable or delete it") != (name == "stronger") {
 				t.Error("the form is the wrong one")
 			}
 			wantRedirect(t, post(t, c, "/keys/k1/edit", tt.form), Prefix+"/keys/k1")

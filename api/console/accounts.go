@@ -137,7 +137,7 @@ func createAccount(v *visit) (*answer, error) {
 	if err != nil {
 		return v.invalid(v.accountForm(f), f, err, "accountId", "name")
 	}
-	return v.done(at("/accounts/{}", a.AccountID), "The account %s was created. Add a key or a user so that it can be used.", a.AccountID), nil
+	return v.done(at("/accounts/{}", a.AccountID), "The account %s was created. Add an API key or a user to start using it.", a.AccountID), nil
 }
 
 func fillAccount(f *form, a client.Account) {
@@ -193,10 +193,10 @@ func accountRemoval(v *visit) (confirmation, error) {
 		return confirmation{}, err
 	}
 	k := confirmation{
-		Question: "Delete the account " + a.AccountID + "?", Name: a.AccountID, Verb: "Delete the account", Cancel: at("/accounts/{}", a.AccountID),
+		Question: "Delete account " + a.AccountID + "?", Name: a.AccountID, Verb: "Delete account", Cancel: at("/accounts/{}", a.AccountID),
 		Effects: []string{
-			fmt.Sprintf("%s and %s are deleted with it, and their sessions end.", plural(a.Keys, "key", "keys"), plural(a.Users, "user", "users")),
-			"Its audit log stays readable for administrators for a while, under Deleted accounts.",
+			fmt.Sprintf("%s and %s will also be deleted, and their sessions will end.", plural(a.Keys, "key", "keys"), plural(a.Users, "user", "users")),
+			"Administrators can read its audit log under Deleted accounts for a limited time.",
 			"An account that still has subscriptions, profiles, authentication settings or certificates cannot be deleted.",
 		},
 	}

@@ -68,9 +68,9 @@ func phasesOf(a *event.Attempt) []phase {
 	known := t.DNSMs + t.ConnectMs + t.TLSMs + t.FirstByteMs
 	total := max(float64(a.DurationMs), known, 0.001)
 	out := []phase{
-		{Name: "Name (DNS)", Class: "dns", Ms: t.DNSMs},
-		{Name: "Connection (TCP)", Class: "tcp", Ms: t.ConnectMs},
-		{Name: "Handshake (TLS)", Class: "tls", Ms: t.TLSMs},
+		{Name: "DNS lookup", Class: "dns", Ms: t.DNSMs},
+		{Name: "TCP connection", Class: "tcp", Ms: t.ConnectMs},
+		{Name: "TLS handshake", Class: "tls", Ms: t.TLSMs},
 		{Name: "First byte", Class: "first", Ms: t.FirstByteMs},
 		{Name: "Other", Class: "rest", Ms: max(0, total-known)},
 	}
@@ -193,7 +193,7 @@ func (v *visit) rebuild(e *event.Event, d *event.Delivery, a *event.Attempt) wir
 	}
 	if !known {
 		w.Partial = true
-		w.Notes = append(w.Notes, "The payload is shown as it was posted. The transform that it was sent with has changed since, or cannot be read.")
+		w.Notes = append(w.Notes, "Showing the original payload. The transform used for this attempt has changed or could not be loaded.")
 	}
 	w.Curl, w.Shown = w.curl(), showBody(w.contentType, w.Body)
 	return w
@@ -211,22 +211,22 @@ func (w *wireRequest) addSent(e *event.Event, a *event.Attempt) {
 		w.secret(f.Name, strings.ReplaceAll(f.Value, maskedByAPI, masked), shellValue(f))
 	}
 	if w.Kept {
-		w.Notes = append(w.Notes, "Headers and body are those that were sent, byte for byte.")
+		w.Notes = append(w.Notes, "Headers and body are shown exactly as sent.")
 	} else {
-		w.Notes = append(w.Notes, "The headers are those that were sent. The body is rebuilt from the event.")
+		w.Notes = append(w.Notes, "Headers are shown as sent. The body is rebuilt from the event.")
 	}
 	if secrets {
-		w.Notes = append(w.Notes, "Secrets are masked; they are not stored with an attempt.")
+		w.Notes = append(w.Notes, "Secrets are masked and are not stored with attempts.")
 	}
 	if a.HeadersCut {
-		w.Notes = append(w.Notes, "Some request or response headers are missing: there were more, or longer ones, than are kept.")
+		w.Notes = append(w.Notes, "Some request or response headers exceeded the storage limit and are not shown.")
 	}
 	if t := headerOf(a.RequestHeaders, "Content-Type"); t != "" {
 		w.contentType = t
 	}
 	if strings.HasPrefix(w.contentType, event.ContentTypeXML) && !w.toXML(e) {
 		w.Partial, w.contentType = true, event.ContentTypeJSON
-		w.Notes = append(w.Notes, "It was sent as XML and is shown as JSON because it no longer has an XML form. Signatures cover the bytes that were sent.")
+		w.Notes = append(w.Notes, "The body was sent as XML but can now only be shown as JSON. Signatures apply to the original XML.")
 	}
 }
 
@@ -279,9 +279,9 @@ func signatureOf(fs []event.HeaderField) string {
 // guess adds what the profile as it is now would send.
 func (v *visit) guess(w *wireRequest, e *event.Event, d *event.Delivery, a *event.Attempt) {
 	if a.Timing == nil {
-		w.Notes = append(w.Notes, "Nothing was sent. The headers are those that the current profile would produce.")
+		w.Notes = append(w.Notes, "The request was not sent. Headers are based on the current profile.")
 	} else {
-		w.Notes = append(w.Notes, "The headers of this attempt were not kept. These are rebuilt from the event and the current profile.")
+		w.Notes = append(w.Notes, "Headers were not stored for this attempt. They are rebuilt from the event and the current profile.")
 	}
 	p := v.profileOf(d.ProfileID)
 	contentType := event.ContentTypeJSON
@@ -311,7 +311,7 @@ func (v *visit) guess(w *wireRequest, e *event.Event, d *event.Delivery, a *even
 	case p != nil:
 		w.addProfile(p)
 	case d.ProfileID != "":
-		w.Notes = append(w.Notes, "The profile can no longer be read, so its headers and authentication are not shown.")
+		w.Notes = append(w.Notes, "The profile could not be loaded, so its headers and authentication are not shown.")
 	}
 }
 
@@ -369,7 +369,7 @@ func (w *wireRequest) addProfile(p *client.Profile) {
 	case "HMAC":
 		w.addHMAC(c)
 	}
-	w.Notes = append(w.Notes, "Secrets are masked. The authentication shown is that of the current setting.")
+	w.Notes = append(w.Notes, "Secrets are masked. Authentication is based on the current setting.")
 }
 
 // hmacNames are the names of the HMAC algorithms in the header and in openssl.

@@ -53,7 +53,7 @@ func (o *overviewView) addAttention(v *visit) {
 		limit = attentionMost
 	}
 	h := v.health(limit)
-	if !o.missing("the state of deliveries", h.err) {
+	if !o.missing("delivery status", h.err) {
 		return
 	}
 	cards := v.worstCards(slices.Clone(h.Webhooks)) // before the rows: health may learn from them
@@ -62,11 +62,11 @@ func (o *overviewView) addAttention(v *visit) {
 	var past []attentionRow
 	for _, r := range h.Refusals {
 		row := attentionRow{
-			Account: r.Account, Name: cmp.Or(r.AccountName, r.Account), Tone: "bad", Trouble: "refused",
-			What: plural(r.Requests, "request", "requests") + " with events refused", Since: r.Since, Reason: v.refusalReason(r),
+			Account: r.Account, Name: cmp.Or(r.AccountName, r.Account), Tone: "bad", Trouble: "rejected",
+			What: plural(r.Requests, "request", "requests") + " to publish events rejected", Since: r.Since, Reason: v.refusalReason(r),
 		}
 		if h.At.Sub(r.LastAt) > refusingFor {
-			row.Tone, row.Trouble = "warn", "was refused"
+			row.Tone, row.Trouble = "warn", "rejected earlier"
 			past = append(past, row)
 			continue
 		}

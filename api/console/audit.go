@@ -14,7 +14,7 @@ func auditScreens() []screen {
 	}, {
 		path: "/deleted-accounts", file: "deleted_accounts.html", title: "Deleted accounts", scope: model.ScopeAdminAccounts, get: listDeletedAccounts,
 	}, {
-		path: "/deleted-accounts/{id}", file: "audit.html", title: "Audit log of a deleted account", scope: model.ScopeAdminAccounts, get: listAudit,
+		path: "/deleted-accounts/{id}", file: "audit.html", title: "Deleted account audit log", scope: model.ScopeAdminAccounts, get: listAudit,
 	}}
 }
 

@@ -63,6 +63,6 @@ func (v *visit) takeAuthorities(f *form) error {
 func forgetKeys(f *form, prefix string) {
 	if s := f.Value(prefix + fieldCAs); s != "" && !strings.Contains(s, "-----BEGIN ") || strings.Contains(s, "PRIVATE KEY") {
 		f.forget(prefix + fieldCAs)
-		f.bad(prefix+fieldCAs, "Enter the certificates again: what may hold a private key is not sent back to the browser.")
+		f.bad(prefix+fieldCAs, "Enter the certificates again. The field was cleared because it may have contained a private key.")
 	}
 }

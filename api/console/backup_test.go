@@ -18,7 +18,7 @@ func TestBackup_download(t *testing.T) {
 	api := newFakeAPI().set("GET /cluster/1/backup", octets("\x00bytes of a backup"))
 	clusterOf(threeNodes()...)(api)
 	c := newConsole(t, api)
-	if body := get(t, c, "/cluster").Body.String(); !strings.Contains(body, Prefix+"/cluster/backup") || !strings.Contains(body, "Download a backup") {
+	if body := get(t, c, "/cluster").Body.String(); !strings.Contains(body, Prefix+"/cluster/backup") || !strings.Contains(body, "Download backup") {
 		t.Error("the page of the cluster has no button")
 	}
 	res := get(t, c, "/cluster/backup")

@@ -235,7 +235,7 @@ func TestBrowser_keyboard(t *testing.T) {
 		t.Errorf("the first stop is %q, not the skip link", got)
 	}
 	press("?")
-	if got := value(`document.querySelector("dialog[open]")?.innerText || ""`); !strings.Contains(got, "Keyboard") {
+	if got := value(`document.querySelector("dialog[open]")?.innerText || ""`); !strings.Contains(got, "Keyboard shortcuts") {
 		t.Errorf("? shows %q", got)
 	}
 	press("\x1b")

@@ -25,9 +25,9 @@ func troubleOfCertificate(p client.Profile) *certificateTrouble {
 	case model.ProblemExpired:
 		t.Words = "expired"
 	case model.ProblemNotYetValid:
-		t.Words = "not valid yet"
+		t.Words = "not yet valid"
 	case model.ProblemHTTP:
-		t.Words, t.Renewable = "needs https", false
+		t.Words, t.Renewable = "requires HTTPS", false
 	}
 	return t
 }

@@ -23,7 +23,7 @@ func certificateScreens() []screen {
 			path: "/certificates", file: "certificates.html", title: "Certificates", scope: read,
 			nav: &navItem{group: navSubscriptions, label: "Certificates", icon: "cert", key: 'c', order: 4}, get: listCertificates,
 		},
-		{path: "/new-certificate", file: "certificate_form.html", title: "Upload a certificate", scope: manage, get: newCertificate, post: uploadCertificate},
+		{path: "/new-certificate", file: "certificate_form.html", title: "Upload certificate", scope: manage, get: newCertificate, post: uploadCertificate},
 		{path: "/certificates/{id}", file: "certificate.html", title: "Certificate", scope: read, get: showCertificate, post: testCertificate, postScope: manage, anytime: true},
 		{path: "/certificates/{id}/delete", file: "setup_delete.html", title: "Delete", scope: manage, get: askDeleteCertificate, post: deleteCertificate},
 	}
@@ -180,7 +180,7 @@ func (v *visit) upload(name string) ([]byte, error) {
 }
 
 func certificateQuestion(id string) confirmation {
-	return confirmation{Question: "Delete the certificate " + id + "?", Name: id, Verb: "Delete the certificate", Cancel: at("/certificates/{}", id)}
+	return confirmation{Question: "Delete certificate " + id + "?", Name: id, Verb: "Delete certificate", Cancel: at("/certificates/{}", id)}
 }
 
 func askDeleteCertificate(v *visit) (*answer, error) {
@@ -194,8 +194,8 @@ func askDeleteCertificate(v *visit) (*answer, error) {
 		return nil, err
 	}
 	k := certificateQuestion(c.CertificateID)
-	k.Effects = []string{"Its private key is deleted for good: to restore it, upload it again.", "No profile uses it, so deliveries are not affected."}
-	refuse(&k, users, list("/profiles", "clientCertificateId", c.CertificateID), "shows this certificate to its webhook", "show this certificate to their webhooks")
+	k.Effects = []string{"The private key is permanently deleted. To use the certificate again, upload it again.", "No profiles use it, so deliveries are not affected."}
+	refuse(&k, users, list("/profiles", "clientCertificateId", c.CertificateID), "certificate")
 	return v.ask(k, certificatePicture(c.CertificateID, users)), nil
 }
 

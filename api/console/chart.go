@@ -45,7 +45,7 @@ func chartsOf(s event.Series, withAccepted bool) []chart {
 		flow.Title = "Events and deliveries per second"
 		flow.Columns = append(flow.Columns, chartColumn{"Accepted", "info", false})
 	}
-	took := chart{Title: "Latency of attempts", Unit: " ms", Columns: []chartColumn{{"p50", "info", true}, {"p90", "warn", false}, {"p99", "bad", false}}}
+	took := chart{Title: "Attempt latency", Unit: " ms", Columns: []chartColumn{{"p50", "info", true}, {"p90", "warn", false}, {"p99", "bad", false}}}
 	// The last minute has only begun. Its rates would look like a slump, so they are
 	// drawn only if there is nothing else; its latencies are as good as any.
 	points := s.Points

@@ -18,10 +18,10 @@ func clusterScreens() []screen {
 			nav: &navItem{group: navCluster, label: "Nodes", icon: "nodes", key: 'n', order: 1},
 		},
 		{path: "/cluster/transfer", file: "confirm.html", title: "Transfer leadership", scope: admin, get: askTransfer, post: transferLeadership},
-		{path: "/cluster/nodes/{node}/drain", file: "confirm.html", title: "Drain a node", scope: admin, get: askDrain, post: drainNode},
-		{path: "/cluster/nodes/{node}/undrain", file: "confirm.html", title: "End the drain of a node", scope: admin, get: askUndrain, post: undrainNode},
+		{path: "/cluster/nodes/{node}/drain", file: "confirm.html", title: "Drain node", scope: admin, get: askDrain, post: drainNode},
+		{path: "/cluster/nodes/{node}/undrain", file: "confirm.html", title: "Undrain node", scope: admin, get: askUndrain, post: undrainNode},
 		{path: "/cluster/digests", file: "digests.html", title: "Compare node states", scope: admin, get: showDigests},
-		{path: "/cluster/nodes/{node}/remove", file: "confirm.html", title: "Remove a node", scope: admin, get: askRemoveNode, post: removeNode},
+		{path: "/cluster/nodes/{node}/remove", file: "confirm.html", title: "Remove node", scope: admin, get: askRemoveNode, post: removeNode},
 	}...)
 }
 
@@ -214,22 +214,22 @@ func (h clusterHealth) quorum() int { return h.voters/2 + 1 }
 
 func (c *clusterView) tiles() []tile {
 	h := c.health
-	leader := tile{Label: "Leader", Value: h.leader, Note: "orders every change", Tone: "ok"}
+	leader := tile{Label: "Leader", Value: h.leader, Note: "coordinates all changes", Tone: "ok"}
 	if h.leader == "" {
-		leader = tile{Label: "Leader", Value: "none", Note: "changes are not possible", Tone: "bad"}
+		leader = tile{Label: "Leader", Value: "none", Note: "changes unavailable", Tone: "bad"}
 	}
-	voters := tile{Label: "Voters live", Value: fmt.Sprintf("%d of %d", h.live, h.voters), Tone: "ok"}
+	voters := tile{Label: "Live voters", Value: fmt.Sprintf("%d of %d", h.live, h.voters), Tone: "ok"}
 	switch spare := h.live - h.quorum(); {
 	case spare < 0:
 		voters.Tone, voters.Note = "bad", fmt.Sprintf("%d needed", h.quorum())
 	case spare == 0 && h.voters > 1:
-		voters.Tone, voters.Note = "warn", "no node may fail now"
+		voters.Tone, voters.Note = "warn", "cannot tolerate a node failure"
 	case spare == 0:
 		voters.Note = "a single node has no redundancy"
 	default:
-		voters.Note = plural(spare, "node may fail", "nodes may fail")
+		voters.Note = "tolerates " + plural(spare, "node failure", "node failures")
 	}
-	lag := tile{Label: "Replication lag", Value: plural(h.lag, "entry", "entries"), Note: "largest among the live nodes"}
+	lag := tile{Label: "Replication lag", Value: plural(h.lag, "entry", "entries"), Note: "maximum across live nodes"}
 	parts := tile{Label: "Partitions", Value: number(len(c.Slots)), Note: "all have a live owner"}
 	if c.Orphans > 0 {
 		parts.Note, parts.Tone = fmt.Sprintf("%d without an owner", c.Orphans), "warn"
@@ -246,7 +246,7 @@ func transfer(v *visit) (confirmation, error) {
 	h := healthOf(nodes)
 	k := confirmation{
 		Question: "Transfer leadership?", Verb: "Transfer leadership", Cancel: at("/cluster"),
-		Effects: []string{"The most up-to-date node becomes the leader.", "Changes pause for a moment; nothing that was acknowledged is lost.", "Deliveries continue."},
+		Effects: []string{"The most up-to-date node becomes the leader.", "Changes pause briefly. No acknowledged changes are lost.", "Deliveries continue."},
 	}
 	switch {
 	case v.outage != "":
@@ -254,7 +254,7 @@ func transfer(v *visit) (confirmation, error) {
 	case h.live < 2:
 		k.Refused = "There is no other live voter to take over."
 	case h.leader != "":
-		k.Effects = slices.Insert(k.Effects, 0, "Now "+h.leader+" leads.")
+		k.Effects = slices.Insert(k.Effects, 0, "The current leader is "+h.leader+".")
 	}
 	return k, nil
 }
@@ -286,20 +286,20 @@ func removal(v *visit) (confirmation, error) {
 		return confirmation{}, err
 	}
 	n, h := nodes[i], healthOf(nodes)
-	k := confirmation{Question: "Remove the node " + id + "?", Name: id, Verb: "Remove the node", Cancel: at("/cluster")}
-	k.Effects = []string{"Its partitions move to the other nodes.", "It cannot rejoin with its old data: replace it with a new node."}
+	k := confirmation{Question: "Remove node " + id + "?", Name: id, Verb: "Remove node", Cancel: at("/cluster")}
+	k.Effects = []string{"Its partitions move to the other nodes.", "It cannot rejoin with its old data. Replace it with a new node."}
 	if n.Voter {
 		left := h.voters - 1
 		k.Effects = append(k.Effects, fmt.Sprintf("%s will remain, of which %d must be live.", plural(left, "voter", "voters"), left/2+1))
 	}
 	if n.Live {
-		k.Effects = append(k.Effects, "It is live now: it finishes the requests in flight, then stops.")
+		k.Effects = append(k.Effects, "The node is running. It will finish in-flight requests, then stop.")
 	}
 	switch {
 	case v.outage != "":
 		k.Refused = "This node has no quorum: " + v.outage + "."
 	case len(nodes) == 1:
-		k.Refused = "It is the only node."
+		k.Refused = "You cannot remove the only node."
 	}
 	return k, nil
 }

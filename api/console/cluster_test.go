@@ -48,10 +48,10 @@ func clusterFixtures() []fixture {
 	}
 	named := func(name string) func(*fakeAPI) { return clusterOf(member(name, true, 1)) }
 	fs := []fixture{
-		{screen: "/cluster", path: "/cluster", kind: "empty", api: clusterOf(), want: []string{"does not know any members yet", "readyz?verbose"}},
+		{screen: "/cluster", path: "/cluster", kind: "empty", api: clusterOf(), want: []string{"has not joined a cluster yet", "readyz?verbose"}},
 		{
 			screen: "/cluster", path: "/cluster", kind: "one", api: clusterOf(threeNodes()...),
-			want: []string{"this node", "Leader", "has 2 of at most 8", "events-1", "changing", "2 of 3", "no node may fail now", "21 without an owner", "64 partitions: n1 (A) owns 22, n2 (B) owns 21, n3 (C) owns 21", "not reachable", "30\u202f345"},
+			want: []string{"this node", "Leader", "has 2 of a maximum of 8", "events-1", "changing", "2 of 3", "cannot tolerate a node failure", "21 without an owner", "64 partitions: n1 (A) owns 22, n2 (B) owns 21, n3 (C) owns 21", "unreachable", "30\u202f345"},
 		},
 		{screen: "/cluster", path: "/cluster", kind: "many", api: clusterOf(crowd...), want: []string{"node-39", "node-26 (27) owns 1"}},
 		{screen: "/cluster", path: "/cluster", kind: "unicode", api: named(textUnicode)},
@@ -59,15 +59,15 @@ func clusterFixtures() []fixture {
 		{screen: "/cluster", path: "/cluster", kind: "long", api: named(longText)},
 		{
 			screen: "/cluster", path: "/cluster", kind: "outage", api: func(f *fakeAPI) { clusterOf(threeNodes()...)(f); f.noQuorum = true },
-			want: []string{"Read only.", `shows data from <span data-age="42000">42 s ago`, "Leader", `data-href="/console/cluster/transfer" role="link" aria-disabled="true"`}, not: []string{` href="/console/cluster/transfer"`, ` href="/console/cluster/nodes`},
+			want: []string{"Read-only.", `shows data from <span data-age="42000">42 s ago`, "Leader", `data-href="/console/cluster/transfer" role="link" aria-disabled="true"`}, not: []string{` href="/console/cluster/transfer"`, ` href="/console/cluster/nodes`},
 		},
-		{screen: "/cluster/transfer", path: "/cluster/transfer", kind: "one", api: clusterOf(threeNodes()...), want: []string{"Now n1 leads.", "Transfer leadership"}},
+		{screen: "/cluster/transfer", path: "/cluster/transfer", kind: "one", api: clusterOf(threeNodes()...), want: []string{"The current leader is n1.", "Transfer leadership"}},
 		{screen: "/cluster/transfer", path: "/cluster/transfer", kind: "alone", api: clusterOf(member("n1", true, 1)), want: []string{"no other live voter"}},
 		{
 			screen: "/cluster/nodes/{node}/remove", path: "/cluster/nodes/n3/remove", kind: "one", api: clusterOf(threeNodes()...),
-			want: []string{"Remove the node n3?", "2 voters will remain, of which 2 must be live"}, not: []string{"It is live now"},
+			want: []string{"Remove node n3?", "2 voters will remain, of which 2 must be live"}, not: []string{"The node is running"},
 		},
-		{screen: "/cluster/nodes/{node}/remove", path: "/cluster/nodes/n2/remove", kind: "live", api: clusterOf(threeNodes()...), want: []string{"then stops"}},
+		{screen: "/cluster/nodes/{node}/remove", path: "/cluster/nodes/n2/remove", kind: "live", api: clusterOf(threeNodes()...), want: []string{"then stop."}},
 		{screen: "/cluster/nodes/{node}/remove", path: "/cluster/nodes/n9/remove", kind: "unknown", api: clusterOf(threeNodes()...), status: http.StatusNotFound},
 	}
 	return append(fs, drainFixtures()...)

@@ -16,6 +16,6 @@ func TestCertificates_connectionOfProfile(t *testing.T) {
 	c := newConsole(t, api)
 	body := post(t, c, "/certificates/shop-client", url.Values{"webhookUrl": {"https://x.example"}, "profileId": {"orders-hook"}}).Body.String()
 	sameJSON(t, ranLast(t, api, call), `{"certificateId": "shop-client", "webhookUrl": "https://x.example", "profileId": "orders-hook"}`)
-	holdsTexts(t, body, "The connection works", "It did &lt;not&gt; ask.")
+	holdsTexts(t, body, "Connection successful", "It did &lt;not&gt; ask.")
 	checkPage(t, c, body)
 }

@@ -132,7 +132,7 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	asked := *r
 	asked.Host = c.proxies.Client(r).Host
 	if err := c.origin.Check(&asked); err != nil {
-		http.Error(w, "This form was sent by another site.", http.StatusForbidden)
+		http.Error(w, "This form was submitted from another site.", http.StatusForbidden)
 		return
 	}
 	if r.Body != nil {

@@ -46,7 +46,7 @@ type deadRow struct {
 func deadRowOf(d client.DeadLetter) deadRow {
 	words, _ := outcome(d.Failure.Outcome)
 	if d.Failure.Outcome == "temporary" {
-		words = "Kept failing"
+		words = "Retries exhausted"
 	}
 	return deadRow{DeadLetter: d, Name: destinationOf(d.ProfileID), Words: words}
 }
@@ -131,5 +131,5 @@ func replayDeadLetter(v *visit) (*answer, error) {
 	if s := v.form().Value("back"); s != "" {
 		back = localPath(s)
 	}
-	return v.done(back, "The delivery %s is pending again.", id), nil
+	return v.done(back, "The delivery %s was queued for replay.", id), nil
 }

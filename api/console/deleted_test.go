@@ -25,9 +25,9 @@ func deletedOf(name string, n int) func(*fakeAPI) {
 
 func deletedFixtures() []fixture {
 	const list, one = "/deleted-accounts", "/deleted-accounts/{id}"
-	const words = "of the account that was deleted on "
+	const words = "account deleted on "
 	return []fixture{
-		{screen: list, path: list, kind: "empty", api: deletedOf("", 0), want: []string{"No audit logs of deleted accounts", "curl"}},
+		{screen: list, path: list, kind: "empty", api: deletedOf("", 0), want: []string{"No deleted accounts", "curl"}},
 		{screen: list, path: list, kind: "one", api: deletedOf("Shop Ltd", 2), want: []string{"Shop Ltd", `href="/console/deleted-accounts/shop-1"`, "2 records"}},
 		{screen: list, path: list + "?page=3", kind: "many", api: deletedOf("p", 200), want: []string{"shop-149", "page 3 of 4"}},
 		{screen: list, path: list, kind: "long", api: deletedOf(longText, 2)},

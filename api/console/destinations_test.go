@@ -21,17 +21,17 @@ func destinationFixtures() []fixture {
 		}
 	}
 	return []fixture{
-		{screen: "/destinations", path: "/destinations", kind: "empty", api: list("", 0), want: []string{"Nothing was sent in this period", "curl"}},
+		{screen: "/destinations", path: "/destinations", kind: "empty", api: list("", 0), want: []string{"No deliveries in this period", "curl"}},
 		{screen: "/destinations", path: "/destinations", kind: "one", api: list("orders", 12), want: []string{"orders0", "100 %", "12 entries"}, not: []string{"100.00 %"}},
 		{screen: "/destinations", path: "/destinations?q=none", kind: "nothing", api: list("orders", 2), want: []string{"No matching destinations"}},
 		{screen: "/destinations", path: "/destinations?sort=name&page=2", kind: "many", api: list("p", 10_000), want: []string{"51–100 of 10\u202f000"}},
 		{screen: "/destinations", path: "/destinations", kind: "unicode", api: list(textUnicode, 2)},
 		{screen: "/destinations", path: "/destinations", kind: "rtl", api: list(textRTL, 2)},
 		{screen: "/destinations", path: "/destinations", kind: "long", api: list(longText, 2)},
-		{screen: "/destinations", path: "/destinations?q=long", kind: "refused", status: http.StatusUnprocessableEntity, want: []string{`value="long"`, `id="f-q-error"`, "Must be shorter"}, not: []string{"Nothing was sent", `id="list" data-hx-get`}, api: func(f *fakeAPI) {
+		{screen: "/destinations", path: "/destinations?q=long", kind: "refused", status: http.StatusUnprocessableEntity, want: []string{`value="long"`, `id="f-q-error"`, "Must be shorter"}, not: []string{"No deliveries in this period", `id="list" data-hx-get`}, api: func(f *fakeAPI) {
 			f.set("GET /events/1/stats", model.Invalid("/search", "must be shorter"))
 		}},
-		{screen: "/destinations", path: "/destinations?page=9", kind: "beyond", api: list("orders", 2), want: []string{"This page is empty"}, not: []string{"No destination has"}},
+		{screen: "/destinations", path: "/destinations?page=9", kind: "beyond", api: list("orders", 2), want: []string{"This page is empty"}, not: []string{"No deliveries in this period"}},
 	}
 }
 

@@ -18,27 +18,27 @@ type destinationState struct {
 	Why string
 }
 
-const waitsForAccount = "Events wait until the account is enabled."
+const waitsForAccount = "Deliveries stay pending until the account is enabled."
 
 // blockWords are the reasons why nothing is sent, for people.
 var blockWords = map[event.BlockReason]struct{ words, tone, why string }{
 	event.BlockedAccountDisabled: {"account disabled", "warn", waitsForAccount},
 
 	event.BlockedDisabled:     {"disabled", "warn", ""},
-	event.BlockedPaused:       {"paused", "warn", "Events wait until the profile is resumed."},
-	event.BlockedAwaitingPoll: {"awaiting poll", "info", "Events wait until the receiver polls and confirms them."},
-	event.BlockedGone:         {"gone", "bad", "It answered 410."},
-	event.BlockedRetryAfter:   {"asked to wait", "warn", "The receiver asked for a pause (Retry-After)."},
-	event.BlockedUnauthorized: {"unauthorized", "bad", "It answers 401 to every access token."},
+	event.BlockedPaused:       {"paused", "warn", "Deliveries stay pending until the profile is resumed."},
+	event.BlockedAwaitingPoll: {"awaiting poll", "info", "Events stay pending until the receiver polls and confirms them."},
+	event.BlockedGone:         {"gone", "bad", "The endpoint returned 410."},
+	event.BlockedRetryAfter:   {"throttled", "warn", "The endpoint requested a delay (Retry-After)."},
+	event.BlockedUnauthorized: {"unauthorized", "bad", "The endpoint returns 401 for every access token."},
 	event.BlockedCircuitOpen:  {"circuit open", "bad", ""},
-	event.BlockedWindowFull:   {"busy", "info", "The limit of concurrent requests is reached."},
-	event.BlockedNoSlot:       {"queued", "info", "As many requests of this kind as possible are being sent."},
+	event.BlockedWindowFull:   {"busy", "info", "The concurrent request limit was reached."},
+	event.BlockedNoSlot:       {"queued", "info", "The service is at its concurrency limit for this type of request."},
 	event.BlockedRetryLater:   {"retry scheduled", "warn", ""},
-	event.BlockedOtherGroup:   {"queued", "info", "To keep their order, these deliveries wait for those in another event group."},
-	event.BlockedConfigOld:    {"queued", "info", "Delivery is waiting for the latest configuration."},
-	event.BlockedFirstTries:   {"queued", "info", "First requests to webhooks that have not answered yet are limited."},
-	event.BlockedRateLimit:    {"rate limited", "info", "Requests are held back by the profile's rate limit."},
-	event.BlockedStorage:      {"storage error", "bad", "Pending deliveries cannot be read. The operator's log has the reason."},
+	event.BlockedOtherGroup:   {"queued", "info", "To preserve ordering, deliveries in another event group are sent first."},
+	event.BlockedConfigOld:    {"queued", "info", "Deliveries resume when the latest configuration is loaded."},
+	event.BlockedFirstTries:   {"queued", "info", "Requests to endpoints that have not responded yet are limited."},
+	event.BlockedRateLimit:    {"rate limited", "info", "The profile's rate limit was reached."},
+	event.BlockedStorage:      {"storage error", "bad", "Pending deliveries cannot be read. Ask the operator to check the logs."},
 }
 
 // stateOf says what matters most of a destination: why nothing is sent to it, or
@@ -61,7 +61,7 @@ func stateOf(d event.DestinationState) destinationState {
 	if s.Why == "" && d.Failed > 0 {
 		s.Why = plural(d.Failed, "attempt", "attempts") + " failed in a row"
 		if d.Unanswered > 0 {
-			s.Why += fmt.Sprintf(", the last %d without an answer", d.Unanswered)
+			s.Why += fmt.Sprintf(", the last %d without a response", d.Unanswered)
 		}
 		s.Why += "."
 	}

@@ -21,14 +21,14 @@ func TestStateOf(t *testing.T) {
 	}{
 		"well":      {event.DestinationState{Breaker: event.BreakerClosed}, "healthy", "ok", false, ""},
 		"failing":   {event.DestinationState{Failed: 1}, "failing", "warn", false, "1 attempt failed in a row."},
-		"half-open": {event.DestinationState{Breaker: event.BreakerHalfOpen, BreakerUntil: &at, Failed: 7, Unanswered: 5}, "circuit open", "bad", false, "7 attempts failed in a row, the last 5 without an answer."},
+		"half-open": {event.DestinationState{Breaker: event.BreakerHalfOpen, BreakerUntil: &at, Failed: 7, Unanswered: 5}, "circuit open", "bad", false, "7 attempts failed in a row, the last 5 without a response."},
 		"open":      {event.DestinationState{Breaker: event.BreakerOpen, BreakerUntil: &at, Failed: 20}, "circuit open", "bad", true, "20 attempts failed in a row."},
-		"held":      {event.DestinationState{Breaker: event.BreakerOpen, BreakerUntil: &now, HeldUntil: &at, Failed: 3}, "asked to wait", "warn", true, "The receiver asked for a pause (Retry-After)."},
-		"throttled": {event.DestinationState{Throttled: true}, "rate limited", "info", false, "Requests are held back by the profile's rate limit."},
+		"held":      {event.DestinationState{Breaker: event.BreakerOpen, BreakerUntil: &now, HeldUntil: &at, Failed: 3}, "throttled", "warn", true, "The endpoint requested a delay (Retry-After)."},
+		"throttled": {event.DestinationState{Throttled: true}, "rate limited", "info", false, "The profile's rate limit was reached."},
 		"disabled":  {event.DestinationState{Disabled: true, HeldUntil: &at}, "disabled", "warn", false, ""},
 		"retrying":  {event.DestinationState{Failed: 1, Blocked: &event.Blocked{Reason: event.BlockedRetryLater, Since: now, Until: &at}}, "retry scheduled", "warn", true, "1 attempt failed in a row."},
-		"busy":      {event.DestinationState{Throttled: true, Blocked: &event.Blocked{Reason: event.BlockedWindowFull}}, "busy", "info", false, "The limit of concurrent requests is reached."},
-		"gone":      {event.DestinationState{Gone: true, Disabled: true, HeldUntil: &at, Failed: 2}, "gone", "bad", false, "It answered 410."},
+		"busy":      {event.DestinationState{Throttled: true, Blocked: &event.Blocked{Reason: event.BlockedWindowFull}}, "busy", "info", false, "The concurrent request limit was reached."},
+		"gone":      {event.DestinationState{Gone: true, Disabled: true, HeldUntil: &at, Failed: 2}, "gone", "bad", false, "The endpoint returned 410."},
 	} {
 		s := stateOf(tc.d)
 		if s.Words != tc.words || s.Tone != tc.tone || (s.Until != nil) != tc.until || s.Why != tc.why {
@@ -48,7 +48,7 @@ func TestHealth_destination(t *testing.T) {
 		Blocked: &event.Blocked{Reason: event.BlockedCircuitOpen, Since: now.Add(-5 * time.Minute), Until: &at},
 	}}, Unreachable: []string{"n3"}})
 	body := get(t, newConsole(t, api), "/profiles/orders/health").Body.String()
-	for _, want := range []string{"circuit open", "2026-11-26T11:55:00", "next try", "2026-11-26T12:00:05", "9 attempts failed in a row, the last 5 without an answer", "1 of 8", "n2", "destination states of 1 node that could not be reached"} {
+	for _, want := range []string{"circuit open", "2026-11-26T11:55:00", "next attempt", "2026-11-26T12:00:05", "9 attempts failed in a row, the last 5 without a response", "1 of 8", "n2", "destination states from 1 unreachable node"} {
 		if !strings.Contains(body, want) {
 			t.Errorf("the page lacks %q", want)
 		}
@@ -57,7 +57,7 @@ func TestHealth_destination(t *testing.T) {
 		t.Errorf("asked by %v", calls)
 	}
 	api.set("GET /events/1/destinations", event.DestinationStates{})
-	if body = get(t, newConsole(t, api), "/profiles/orders/health").Body.String(); !strings.Contains(body, "Nothing is pending and there are no problems") {
+	if body = get(t, newConsole(t, api), "/profiles/orders/health").Body.String(); !strings.Contains(body, "No pending deliveries or issues") {
 		t.Error("a destination of which nothing is known is not said so")
 	}
 	api.set("GET /events/1/destinations", model.Errorf(model.CodeUnavailable, "this node cannot show destinations yet: try again later"))

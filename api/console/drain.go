@@ -16,11 +16,11 @@ func drain(v *visit) (confirmation, error) {
 	}
 	n := nodes[i]
 	k := confirmation{
-		Question: "Drain the node " + n.NodeID + "?", Verb: "Drain the node", Cancel: at("/cluster"),
+		Question: "Drain node " + n.NodeID + "?", Verb: "Drain node", Cancel: at("/cluster"),
 		Effects: []string{
-			"It finishes the requests in flight, then its partitions move to the other nodes. Nothing is lost, and nothing is sent twice unless a request hangs.",
-			"It stays a voting member, answers requests and may lead. Load balancers that check /readyz stop sending it traffic.",
-			"It stays drained after a restart, until you end the drain.",
+			"The node finishes in-flight requests, then its partitions move to the other nodes. Nothing is lost, and nothing is sent twice unless a request hangs.",
+			"It remains a voter, serves requests and can be the leader. Load balancers that check /readyz stop sending it traffic.",
+			"It stays drained, even after a restart, until you undrain it.",
 		},
 	}
 	others := 0
@@ -33,13 +33,13 @@ func drain(v *visit) (confirmation, error) {
 	case v.outage != "":
 		k.Refused = "This node has no quorum: " + v.outage + "."
 	case n.Draining:
-		k.Refused = "It is already drained or shutting down."
+		k.Refused = "The node is already drained or shutting down."
 	case !n.Live:
-		k.Refused = "It does not respond. The other nodes take over its partitions automatically."
+		k.Refused = "The node is not responding. The other nodes take over its partitions automatically."
 	case others == 0:
 		k.Refused = "No other live node would be left to deliver events."
 	default:
-		k.Effects = append(k.Effects, fmt.Sprintf("%s will be left to deliver.", plural(others, "node", "nodes")))
+		k.Effects = append(k.Effects, fmt.Sprintf("%s will continue delivering events.", plural(others, "node", "nodes")))
 	}
 	return k, nil
 }
@@ -51,14 +51,14 @@ func undrain(v *visit) (confirmation, error) {
 		return confirmation{}, err
 	}
 	k := confirmation{
-		Question: "End the drain of the node " + nodes[i].NodeID + "?", Verb: "End the drain", Cancel: at("/cluster"),
-		Effects: []string{"It gets its share of the partitions back and delivers again.", "Its /readyz reports ready again."},
+		Question: "Undrain node " + nodes[i].NodeID + "?", Verb: "Undrain node", Cancel: at("/cluster"),
+		Effects: []string{"The node takes back its share of partitions and resumes deliveries.", "Its /readyz reports ready again."},
 	}
 	switch {
 	case v.outage != "":
 		k.Refused = "This node has no quorum: " + v.outage + "."
 	case !nodes[i].Live:
-		k.Refused = "It does not respond."
+		k.Refused = "The node is not responding."
 	}
 	return k, nil
 }
@@ -72,7 +72,7 @@ func (v *visit) nodeOfPath() ([]client.Node, int, error) {
 	}
 	i := slices.IndexFunc(nodes, func(n client.Node) bool { return n.NodeID == id })
 	if i < 0 {
-		return nil, 0, model.Errorf(model.CodeNotFound, "there is no node %s", id)
+		return nil, 0, model.Errorf(model.CodeNotFound, "node %s not found", id)
 	}
 	return nodes, i, nil
 }
@@ -93,7 +93,7 @@ func drainNode(v *visit) (*answer, error) {
 	if err := v.api.DrainNode(v.ctx(), v.param("node")); err != nil {
 		return v.refused(k, err)
 	}
-	return v.done(at("/cluster"), "The node %s is draining; its partitions move within a few seconds.", v.param("node")), nil
+	return v.done(at("/cluster"), "The node %s is draining. Its partitions will move within a few seconds.", v.param("node")), nil
 }
 
 func askUndrain(v *visit) (*answer, error) {

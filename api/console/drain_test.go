@@ -61,27 +61,27 @@ func drainFixtures() []fixture {
 	return []fixture{
 		{
 			screen: "/cluster", path: "/cluster", kind: "drained", api: clusterOf(drainedNodes()...),
-			want: []string{"drained", "End drain", "an operator has drained this node", "1 d 2 h", "40.0 GiB of 100 GiB free", "raft logs and snapshots 130 MiB", "900 ms ahead, within 1.5 ms", "Candidate", "2\u202f000", "120 ms ago"},
+			want: []string{"drained", "Undrain", "an operator has drained this node", "1 d 2 h", "40.0 GiB of 100 GiB free", "raft logs and snapshots 130 MiB", "900 ms ahead, within 1.5 ms", "Candidate", "2\u202f000", "120 ms ago"},
 		},
 		{
-			screen: "/cluster", path: "/cluster", kind: "no health", want: []string{"could not be read", "n1", "Leader"}, not: []string{"Raft groups"},
+			screen: "/cluster", path: "/cluster", kind: "no health", want: []string{"Could not load node health", "n1", "Leader"}, not: []string{"Raft groups"},
 			api: func(f *fakeAPI) {
 				clusterOf(threeNodes()...)(f)
 				f.set("GET /cluster/1/health", model.Errorf(model.CodeUnavailable, "this node cannot query the other nodes yet: try again later"))
 			},
 		},
-		{screen: "/cluster/nodes/{node}/drain", path: "/cluster/nodes/n2/drain", kind: "one", api: clusterOf(threeNodes()...), want: []string{"Drain the node n2?", "1 node will be left to deliver", "nothing is sent twice"}},
+		{screen: "/cluster/nodes/{node}/drain", path: "/cluster/nodes/n2/drain", kind: "one", api: clusterOf(threeNodes()...), want: []string{"Drain node n2?", "1 node will continue delivering", "nothing is sent twice"}},
 		{screen: "/cluster/nodes/{node}/drain", path: "/cluster/nodes/n2/drain", kind: "already", api: clusterOf(drainedNodes()...), want: []string{"already drained"}},
-		{screen: "/cluster/nodes/{node}/drain", path: "/cluster/nodes/n3/drain", kind: "silent", api: clusterOf(threeNodes()...), want: []string{"It does not respond"}},
+		{screen: "/cluster/nodes/{node}/drain", path: "/cluster/nodes/n3/drain", kind: "silent", api: clusterOf(threeNodes()...), want: []string{"The node is not responding"}},
 		{screen: "/cluster/nodes/{node}/drain", path: "/cluster/nodes/n1/drain", kind: "last", api: clusterOf(member("n1", true, 1)), want: []string{"No other live node would be left"}},
 		{screen: "/cluster/nodes/{node}/drain", path: "/cluster/nodes/n9/drain", kind: "unknown", api: clusterOf(threeNodes()...), status: http.StatusNotFound},
-		{screen: "/cluster/nodes/{node}/undrain", path: "/cluster/nodes/n2/undrain", kind: "one", api: clusterOf(drainedNodes()...), want: []string{"End the drain of the node n2?", "its share of the partitions"}},
+		{screen: "/cluster/nodes/{node}/undrain", path: "/cluster/nodes/n2/undrain", kind: "one", api: clusterOf(drainedNodes()...), want: []string{"Undrain node n2?", "its share of partitions"}},
 		{
-			screen: "/cluster/digests", path: "/cluster/digests", kind: "one", want: []string{"All nodes have the same state.", "equal to 1 other", sum("a")},
+			screen: "/cluster/digests", path: "/cluster/digests", kind: "one", want: []string{"All nodes have the same state.", "matches 1 node", sum("a")},
 			api: withDigests(client.Digest{NodeID: "n1", Index: 7, SHA256: sum("a")}, client.Digest{NodeID: "n2", Index: 7, SHA256: sum("a")}),
 		},
 		{
-			screen: "/cluster/digests", path: "/cluster/digests", kind: "different", want: []string{"One of them is damaged", "differs from 1 node", "no other node is at this index", "it took longer than 5s"},
+			screen: "/cluster/digests", path: "/cluster/digests", kind: "different", want: []string{"One is corrupted", "differs from 1 node", "no other node is at this index", "it took longer than 5s"},
 			api: withDigests(client.Digest{NodeID: "n1", Index: 7, SHA256: sum("a")}, client.Digest{NodeID: "n2", Index: 7, SHA256: sum("b")},
 				client.Digest{NodeID: "n3", Index: 8, SHA256: sum("c")}, client.Digest{NodeID: textUnicode, Error: "it took longer than 5s"}),
 		},
@@ -145,8 +145,8 @@ func TestClockOf(t *testing.T) {
 		off, wrong  *float64
 		words, tone string
 	}{
-		{nil, nil, "the reference for the others", ""},
-		{ms(1), ms(1.5), "the same, within 1.5 ms", "ok"},
+		{nil, nil, "reference clock", ""},
+		{ms(1), ms(1.5), "in sync, within 1.5 ms", "ok"},
 		{ms(-80), ms(1.5), "80 ms behind, within 1.5 ms", "ok"},
 		{ms(501.5), ms(1.5), "502 ms ahead, within 1.5 ms", "ok"},
 		{ms(502), ms(1.5), "502 ms ahead, within 1.5 ms", "warn"},

@@ -149,5 +149,5 @@ func findAttempt(rec *event.Record, delivery, number, webhookID string) (*event.
 			}
 		}
 	}
-	return nil, 0, model.Errorf(model.CodeNotFound, "there is no such attempt, it is no longer kept, or it cannot be read right now")
+	return nil, 0, model.Errorf(model.CodeNotFound, "attempt not found: it may have expired or be temporarily unavailable")
 }

@@ -21,8 +21,8 @@ func eventScreens() []screen {
 		{path: "/events/{id}", file: "event.html", title: "Event", scope: model.ScopeEventsRead, get: showEvent},
 		{path: "/events/{id}/deliveries/{delivery}/{attempt}", file: "attempt.html", title: "Attempt", scope: model.ScopeEventsRead, scripts: signatureScripts, get: showAttempt},
 		{
-			path: "/signature", file: "signature.html", title: "Verify a signature", scope: model.ScopeEventsRead, scripts: signatureScripts, form: true,
-			nav: &navItem{group: navEvents, label: "Verify a signature", icon: "shield", order: 7}, get: showSignature,
+			path: "/signature", file: "signature.html", title: "Verify signature", scope: model.ScopeEventsRead, scripts: signatureScripts, form: true,
+			nav: &navItem{group: navEvents, label: "Verify signature", icon: "shield", order: 7}, get: showSignature,
 		},
 	}, tailScreens(), exportScreens(), deadLetterScreens(), replayScreens(), testEventScreens(), matchScreens(), expressionScreens())
 }
@@ -198,7 +198,7 @@ func timeField(f *form, name string) time.Time {
 
 // withinOptions are the ranges of time of a list.
 var withinOptions = []option{
-	{"", "Any time"}, {"15m", "In the last 15 minutes"}, {"1h", "In the last hour"}, {"24h", "In the last day"}, {"168h", "In the last 7 days"},
+	{"", "Any time"}, {"15m", "Last 15 minutes"}, {"1h", "Last hour"}, {"24h", "Last 24 hours"}, {"168h", "Last 7 days"},
 }
 
 // channelOptions are the channels of the catalogue behind a choice of none.
@@ -236,12 +236,12 @@ func eventNames(channel string) []string {
 var outcomes = map[string]struct{ words, tone string }{
 	"ok":        {"Delivered", "ok"},
 	"temporary": {"Failed", "warn"},
-	"throttled": {"Receiver asked for a pause", "warn"},
-	"gone":      {"Receiver answered 410 Gone", "bad"},
-	"auth":      {"No usable credentials", "bad"},
+	"throttled": {"Throttled by endpoint", "warn"},
+	"gone":      {"Endpoint returned 410 Gone", "bad"},
+	"auth":      {"Credentials error", "bad"},
 	"blocked":   {"Address not allowed", "bad"},
 	"expired":   {"Expired", "bad"},
-	"disabled":  {"Kept while the profile was disabled", "warn"},
+	"disabled":  {"Profile disabled", "warn"},
 }
 
 // outcome gives the words and the tone of an attempt's class.
@@ -260,7 +260,7 @@ func attemptOutcome(d *event.Delivery, i int) (words, tone string) {
 	switch {
 	case i < len(d.Attempts)-1 || class == "ok":
 	case d.Status == event.StatusDead:
-		words, tone = words+", given up", "bad"
+		words, tone = words+", no more retries", "bad"
 	case d.Status == event.StatusRetrying && d.Reason == "" && class == "temporary":
 		words += ", will retry"
 	}
@@ -269,20 +269,20 @@ func attemptOutcome(d *event.Delivery, i int) (words, tone string) {
 
 // errorMeanings say what an error class means.
 var errorMeanings = map[string]string{
-	"dns":      "The host name has no address, or the DNS resolver did not respond.",
+	"dns":      "The hostname could not be resolved, or the DNS resolver did not respond.",
 	"connect":  "The TCP connection was refused or timed out.",
-	"tls":      "The TLS handshake failed. Check the certificates of both sides.",
-	"timeout":  "The receiver did not respond in time.",
-	"reset":    "The receiver closed the connection before the response was complete.",
+	"tls":      "The TLS handshake failed. Check the server and client certificates.",
+	"timeout":  "The endpoint did not respond in time.",
+	"reset":    "The endpoint closed the connection before the response was complete.",
 	"protocol": "The response is not valid HTTP, or its headers are too large.",
-	"status":   "The status code does not count as success.",
+	"status":   "The endpoint returned an unsuccessful status code.",
 	"body":     "The response body does not match the profile's regular expression.",
 	"auth":     "Credentials are missing or unusable, or no access token could be obtained.",
 	"blocked":  "Requests to this address are not allowed.",
 	"config":   "The profile's settings cannot be used.",
-	"cut":      "The attempt was interrupted on the sender's side.",
+	"cut":      "The attempt was interrupted on our side.",
 
-	"transform": "Nothing was sent. Correct the profile's transform: it applies to the next attempt.",
+	"transform": "The request was not sent. Fix the profile's transform. The change applies to the next attempt.",
 }
 
 // destinationOf names where a delivery goes.

@@ -167,11 +167,11 @@ func searchFixtures() []fixture {
 	}
 	named := list(1, textUnicode)
 	return []fixture{
-		{screen: "/events", path: "/events", kind: "empty", api: list(0, ""), want: []string{"No events yet", "curl", "Send a test event"}},
+		{screen: "/events", path: "/events", kind: "empty", api: list(0, ""), want: []string{"No events yet", "curl", "Send test event"}},
 		{screen: "/events", path: "/events?channel=SMS&profileId=orders", kind: "nothing", api: list(0, ""), want: []string{"No matching events", "Show all events"}},
 		{screen: "/events", path: "/events", kind: "one", api: list(12, "shop", "n3"), want: []string{"order-0", "1 dead", "1 retrying", "n3", "Results are incomplete"}},
 		{screen: "/events", path: "/events", kind: "many", api: list(10_000, "shop"), want: []string{"cursor=50", "Older"}},
-		{screen: "/events", path: "/events?cursor=9950", kind: "end", api: list(10_000, "shop"), want: []string{"order-9999", "the end of the list", "Newest"}},
+		{screen: "/events", path: "/events?cursor=9950", kind: "end", api: list(10_000, "shop"), want: []string{"order-9999", "No more results", "Newest"}},
 		{screen: "/events", path: "/events", kind: "unicode", api: named},
 		{screen: "/events", path: "/events", kind: "rtl", api: list(3, textRTL)},
 		{screen: "/events", path: "/events", kind: "long", api: list(3, longText)},
@@ -216,11 +216,11 @@ func oneEventFixtures() []fixture {
 		{screen: "/events/{id}", path: "/events/order-1", kind: "rtl", api: record(textRTL)},
 		{screen: "/events/{id}", path: "/events/order-1", kind: "long", api: record(longText)},
 		{screen: attempt, path: "/events/order-1/deliveries/d-1/2", kind: "one", api: record("shop"), want: []string{
-			"Receiver asked for a pause", "Handshake (TLS)", "18 ms", "1.1 s", "Belfry-Attempt", `{"results":[`, "X-Tenant", "Basic " + masked, "$WEBHOOK_PASSWORD", `value="SHA512=164b7a7bfcf819e2"`, "Previous attempt", "Next attempt", "overloaded",
-			"Service Unavailable", "Set-Cookie", "The headers are those that were sent", "Some request or response headers",
+			"Throttled by endpoint", "TLS handshake", "18 ms", "1.1 s", "Belfry-Attempt", `{"results":[`, "X-Tenant", "Basic " + masked, "$WEBHOOK_PASSWORD", `value="SHA512=164b7a7bfcf819e2"`, "Previous attempt", "Next attempt", "overloaded",
+			"Service Unavailable", "Set-Cookie", "Headers are shown as sent", "Some request or response headers",
 		}, not: []string{"CANARY"}},
-		{screen: attempt, path: "/events/order-1/deliveries/d-1/3", kind: "reused", api: record(textRTL), want: []string{"An open connection was reused", "SHA512=" + masked, "openssl dgst -sha512", "The headers of this attempt were not kept"}, not: []string{"Handshake (TLS)", "CANARY"}},
-		{screen: attempt, path: "/events/order-1/deliveries/d-3/1", kind: "unicode", api: record(textUnicode), want: []string{"Nothing was sent", "There was no response", "The TCP connection was refused or timed out", `name="deliveryId" value="d-3"`}},
+		{screen: attempt, path: "/events/order-1/deliveries/d-1/3", kind: "reused", api: record(textRTL), want: []string{"An existing connection was reused", "SHA512=" + masked, "openssl dgst -sha512", "Headers were not stored for this attempt"}, not: []string{"TLS handshake", "CANARY"}},
+		{screen: attempt, path: "/events/order-1/deliveries/d-3/1", kind: "unicode", api: record(textUnicode), want: []string{"The request was not sent", "No response received", "The TCP connection was refused or timed out", `name="deliveryId" value="d-3"`}},
 		{screen: attempt, path: "/events/order-1/deliveries/d-1/2", kind: "long", api: record(longText)},
 	}
 }
@@ -236,7 +236,7 @@ func deadFixtures() []fixture {
 		{screen: "/dead-letters", path: "/dead-letters", kind: "empty", api: list(0, ""), want: []string{"No dead letters", "curl"}},
 		{screen: "/dead-letters", path: "/dead-letters?profileId=orders", kind: "nothing", api: list(0, ""), want: []string{"No matching dead letters"}},
 		{screen: "/dead-letters", path: "/dead-letters?profileId=orders&channel=SMS", kind: "one", api: list(7, "orders"), want: []string{
-			"d-6", "Kept failing", "/new-replay?filter.channel=SMS&filter.profileId=orders", "/dead-letters/d-0/replay",
+			"d-6", "Retries exhausted", "/new-replay?filter.channel=SMS&filter.profileId=orders", "/dead-letters/d-0/replay",
 		}},
 		{screen: "/dead-letters", path: "/dead-letters", kind: "many", api: list(10_000, "orders"), want: []string{"cursor=50"}},
 		{screen: "/dead-letters", path: "/dead-letters", kind: "unicode", api: list(2, textUnicode)},
@@ -268,9 +268,9 @@ func replayFixtures() []fixture {
 		{screen: "/replays", path: "/replays", kind: "rtl", api: list(2, textRTL)},
 		{screen: "/replays/{id}", path: "/replays/r-1", kind: "one", api: list(1, "orders"), want: []string{"3\u202f011", "2 min 59 s left", "/replays/r-1/cancel", "blf-poll"}},
 		{screen: "/replays/{id}", path: "/replays/r-2", kind: "done", api: list(1, textUnicode), not: []string{"/cancel", "blf-poll"}},
-		{screen: "/replays/{id}/cancel", path: "/replays/r-1/cancel", kind: "one", api: list(1, "orders"), want: []string{"stays so"}},
-		{screen: "/replays/{id}/cancel", path: "/replays/r-2/cancel", kind: "over", api: list(1, "orders"), want: []string{"It is over already"}},
-		{screen: "/new-replay", path: "/new-replay?filter.profileId=orders&filter.from=2026-11-25T12:00:00Z", kind: "one", api: dead, want: []string{"At least 200 dead letters fit now", `value="2026-11-25T12:00"`, `value="100"`}},
+		{screen: "/replays/{id}/cancel", path: "/replays/r-1/cancel", kind: "one", api: list(1, "orders"), want: []string{"already replayed are not affected"}},
+		{screen: "/replays/{id}/cancel", path: "/replays/r-2/cancel", kind: "over", api: list(1, "orders"), want: []string{"The replay has already ended"}},
+		{screen: "/new-replay", path: "/new-replay?filter.profileId=orders&filter.from=2026-11-25T12:00:00Z", kind: "one", api: dead, want: []string{"At least 200 matching dead letters", `value="2026-11-25T12:00"`, `value="100"`}},
 	}
 }
 
@@ -283,16 +283,16 @@ func testEventFixtures() []fixture {
 	}
 	odd := client.MatchReport{Unmatched: []event.UnmatchedSubscription{{SubscriptionID: textUnicode, ProfileID: textRTL, Reasons: []string{textUnicode}}}}
 	return []fixture{
-		{screen: "/test-event", path: "/test-event", kind: "one", want: []string{"WHATSAPP", "/test-event/SMS/INBOUND_MESSAGE", "sent by the service itself"}},
+		{screen: "/test-event", path: "/test-event", kind: "one", want: []string{"WHATSAPP", "/test-event/SMS/INBOUND_MESSAGE", "system events"}},
 		{screen: "/test-event", path: "/test-event?q=whatsapp+inbound", kind: "found", want: []string{"/test-event/WHATSAPP/INBOUND_MESSAGE"}, not: []string{"/test-event/SMS/"}},
 		{screen: "/test-event", path: "/test-event?q=" + url.QueryEscape(textUnicode), kind: "empty", want: []string{"No matching events"}},
 		{screen: "/test-event/{channel}/{event}", path: "/test-event/SMS/INBOUND_MESSAGE", kind: "one", api: profiles, want: []string{"belfry-test-sms-inbound-message", "Publish", "orders"}},
 		{screen: "/test-event/{channel}/{event}", path: "/test-event/BELFRY/delivery.dead", kind: "reserved", api: profiles, want: []string{"cannot be published"}, not: []string{"Publish</button>"}},
 		{screen: "/match", path: "/match", kind: "empty", want: []string{"curl"}},
 		{screen: "/match", path: "/match?channel=SMS&event=DELIVERY&applicationId=shop", kind: "one", api: match(sampleMatch), want: []string{
-			"It goes to 2 subscriptions", "shop-sms", "the profile is disabled", "no criterion names the application shop", "There are more",
+			"2 matching subscriptions", "shop-sms", "the profile is disabled", "no criterion names the application shop", "More non-matching subscriptions",
 		}},
-		{screen: "/match", path: "/match?channel=SMS&event=DELIVERY", kind: "unicode", api: match(odd), want: []string{"It goes nowhere"}},
-		{screen: "/match", path: "/match?channel=ZALO&event=DELIVERY", kind: "none", api: match(client.MatchReport{}), want: []string{"no subscriptions to the channel"}},
+		{screen: "/match", path: "/match?channel=SMS&event=DELIVERY", kind: "unicode", api: match(odd), want: []string{"No matching subscriptions"}},
+		{screen: "/match", path: "/match?channel=ZALO&event=DELIVERY", kind: "none", api: match(client.MatchReport{}), want: []string{"has no subscriptions"}},
 	}
 }

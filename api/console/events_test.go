@@ -202,7 +202,7 @@ func TestReplays_start(t *testing.T) {
 		{url.Values{"filter.profileId": {"orders"}, "filter.to": {"2026-11-26T10:00"}, "rate": {"7"}}, Prefix + "/replays/r-9", `{"filter":{"profileId":"orders","to":"2026-11-26T10:00:00Z","status":"DEAD"},"rate":7}`},
 		{url.Values{"all": {"true"}, "rate": {"7"}}, Prefix + "/replays/r-9", `{"rate":7,"all":true}`},
 		{url.Values{"rate": {"7"}}, "the whole account", ""},
-		{url.Values{"all": {"true"}, "filter.channel": {"SMS"}, "rate": {"7"}}, "does not go together", ""},
+		{url.Values{"all": {"true"}, "filter.channel": {"SMS"}, "rate": {"7"}}, "Cannot be combined with filters", ""},
 		{url.Values{"all": {"true"}, "rate": {"0"}}, "between 1 and 10000", ""},
 		{url.Values{"filter.from": {"soon"}, "rate": {"1"}}, "Enter a time", ""},
 	} {
@@ -258,7 +258,7 @@ func TestTestEvent_publish(t *testing.T) {
 	checkPage(t, c, res.Body.String())
 	before := len(api.seen("POST /events/1/events"))
 	res = post(t, c, path, url.Values{"payload": {`{"a":`}})
-	if res.Code != http.StatusUnprocessableEntity || !strings.Contains(res.Body.String(), "This is not valid JSON") || !strings.Contains(res.Body.String(), `{&#34;a&#34;:`) {
+	if res.Code != http.StatusUnprocessableEntity || !strings.Contains(res.Body.String(), "Enter valid JSON") || !strings.Contains(res.Body.String(), `{&#34;a&#34;:`) {
 		t.Errorf("not JSON: %d\n%s", res.Code, res.Body)
 	}
 	if len(api.seen("POST /events/1/events")) != before {
@@ -272,7 +272,7 @@ func TestTestEvent_preview(t *testing.T) {
 	c := newConsole(t, api)
 	res := post(t, c, "/test-event/SMS/DELIVERY/preview", url.Values{"applicationId": {"shop"}, "payload": {`{"kept":1}`}})
 	body := res.Body.String()
-	if res.Code != http.StatusOK || !strings.Contains(body, "It goes to 2 subscriptions") || !strings.Contains(body, "kept") || !strings.Contains(body, `value="shop"`) {
+	if res.Code != http.StatusOK || !strings.Contains(body, "2 matching subscriptions") || !strings.Contains(body, "kept") || !strings.Contains(body, `value="shop"`) {
 		t.Errorf("%d\n%s", res.Code, body)
 	}
 	checkPage(t, c, body)
@@ -288,7 +288,7 @@ func TestTestEvent_profile(t *testing.T) {
 	c := newConsole(t, api)
 	res := post(t, c, "/test-event/SMS/DELIVERY/profile", url.Values{"profileId": {"orders"}, "payload": {"{}"}})
 	body := res.Body.String()
-	if res.Code != http.StatusOK || !strings.Contains(body, "Result of the test") || !strings.Contains(body, "overloaded") || !strings.Contains(body, "Handshake (TLS)") {
+	if res.Code != http.StatusOK || !strings.Contains(body, "Test result for") || !strings.Contains(body, "overloaded") || !strings.Contains(body, "TLS handshake") {
 		t.Errorf("%d\n%s", res.Code, body)
 	}
 	checkPage(t, c, body)
@@ -302,8 +302,8 @@ func TestEvents_missing(t *testing.T) {
 	t.Parallel()
 	c := newConsole(t, newFakeAPI().set("GET /events/1/events/order-1", sampleRecord("order-1", "shop")))
 	for path, want := range map[string]string{
-		"/events/order-1/deliveries/d-1/9": "There is no such attempt", "/events/order-1/deliveries/d-1/x": "There is no such attempt",
-		"/events/order-1/deliveries/d-9/1": "There is no such attempt", "/events/order-2": "Not found", "/test-event/SMS/NOTHING": "There is no such event in the catalogue",
+		"/events/order-1/deliveries/d-1/9": "Attempt not found", "/events/order-1/deliveries/d-1/x": "Attempt not found",
+		"/events/order-1/deliveries/d-9/1": "Attempt not found", "/events/order-2": "Not found", "/test-event/SMS/NOTHING": "Event type not found",
 	} {
 		if res := get(t, c, path); res.Code != http.StatusNotFound || !strings.Contains(res.Body.String(), want) {
 			t.Errorf("%s: %d\n%s", path, res.Code, res.Body)

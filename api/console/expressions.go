@@ -14,7 +14,7 @@ const evaluatePath = "/events/1/evaluate"
 
 func expressionScreens() []screen {
 	return []screen{{
-		path: "/expressions", file: "expressions.html", title: "Try a filter or transform", scope: model.ScopeEventsRead, anytime: true,
+		path: "/expressions", file: "expressions.html", title: "Test a filter or transform", scope: model.ScopeEventsRead, anytime: true,
 		get:  func(v *visit) (*answer, error) { return v.tryExpressions(v.filters("channel", "filter", "transform")) },
 		post: func(v *visit) (*answer, error) { return v.tryExpressions(v.form()) },
 	}}

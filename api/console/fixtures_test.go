@@ -69,9 +69,9 @@ func sessionFixtures() []fixture {
 		return func(f *fakeAPI) { f.caller.Scopes = scopes }
 	}
 	return []fixture{
-		{screen: "/users", path: "/users", kind: "forbidden", api: may(model.ScopeEventsRead), status: http.StatusForbidden, want: []string{"Not allowed", "accounts:manage"}},
-		{screen: "/", path: "/nowhere", kind: "nowhere", status: http.StatusNotFound, want: []string{"There is no such page"}},
-		{screen: "/password", path: "/password", kind: "one", want: []string{"Change your password", "Current password"}},
+		{screen: "/users", path: "/users", kind: "forbidden", api: may(model.ScopeEventsRead), status: http.StatusForbidden, want: []string{"Access denied", "accounts:manage"}},
+		{screen: "/", path: "/nowhere", kind: "nowhere", status: http.StatusNotFound, want: []string{"This page does not exist"}},
+		{screen: "/password", path: "/password", kind: "one", want: []string{"Change password", "Current password"}},
 		{screen: "/settings", path: "/settings", kind: "one", want: []string{"Display settings", `value="dark"`}},
 	}
 }
@@ -135,7 +135,7 @@ func overviewFixtures() []fixture {
 		}
 	}
 	return []fixture{
-		{screen: "/", path: "/", kind: "empty", api: base, want: []string{"Nothing has been delivered yet", "curl"}},
+		{screen: "/", path: "/", kind: "empty", api: base, want: []string{"No deliveries yet", "curl"}},
 		{screen: "/", path: "/", kind: "one", api: named("orders", 1), want: []string{"orders0", "expires in 9 d 0 h", "40.0 GiB of 100 GiB free", `<span class="tag info">profile update</span>`, "31\u202f234 attempts"}},
 		{screen: "/", path: "/", kind: "many", api: named("p", 10_000), want: []string{"p0", "expires in 9 d 0 h", "And 180 more"}},
 		{screen: "/", path: "/", kind: "unicode", api: named(textUnicode, 1)},

@@ -159,7 +159,7 @@ func (v *visit) invalid(view any, f *form, err error, fields ...string) (*answer
 		f.Problem = "Nothing was changed: " + e.Message
 	case model.CodeUnknownOutcome:
 		f.proposed = nil // with the same ids a second try cannot create a second object
-		f.Problem = "It is not known whether the change was made: " + e.Message + ". Check before you submit it again."
+		f.Problem = "The change may or may not have been saved: " + e.Message + ". Check before you submit it again."
 	default:
 		return nil, err
 	}

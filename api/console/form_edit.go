@@ -130,7 +130,7 @@ func (f *form) setPairs(name string, pairs map[string]string) {
 func (f *form) pairs(name, kind string, parse func(string) (entry, string)) (out map[string]string) {
 	for _, e := range f.entries(name, parse) {
 		if _, twice := out[e.name]; twice {
-			f.bad(name, "The "+kind+" "+e.name+" is there twice.")
+			f.bad(name, "The "+kind+" "+e.name+" is listed more than once.")
 		}
 		if out == nil {
 			out = map[string]string{}
@@ -152,7 +152,7 @@ func (f *form) parameters(name string) map[string]string {
 		case strings.Contains(line, ": "):
 			return pairOf(line, ": ", "parameter")
 		case strings.Count(line, ":") > 1:
-			return entry{}, "Put a space after the colon that ends the name, as in urn:example:tenant: 7."
+			return entry{}, "Add a space after the colon that follows the name, as in urn:example:tenant: 7."
 		}
 		return pairOf(line, ":", "parameter")
 	})
@@ -161,7 +161,7 @@ func (f *form) parameters(name string) map[string]string {
 func pairOf(line, separator, kind string) (entry, string) {
 	name, value, ok := strings.Cut(line, separator)
 	if name = strings.TrimSpace(name); !ok || name == "" {
-		return entry{}, "Type one " + kind + " a line, as Name: value."
+		return entry{}, "Enter one " + kind + " per line, as Name: value."
 	}
 	return entry{name: name, value: strings.TrimSpace(value)}, ""
 }

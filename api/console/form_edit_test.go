@@ -111,10 +111,10 @@ func TestEdit_nothingVanishes(t *testing.T) {
 	}{
 		"delays, default policy": {editedHook, url.Values{"retry.schedule": {"5s 1m"}}, "retry.schedule", "only with the retry policy custom"},
 		"delays, another policy": {editedRetries, url.Values{"retry.policy": {"standard"}, "retry.schedule": {"9s"}}, "retry.schedule", "only with the retry policy custom"},
-		"unknown event":          {editedSub, url.Values{"formats": {"DELIVERED JSON"}}, "formats", "no event of this channel"},
-		"unclear parameter":      {editedOAuth, url.Values{"credentials.parameters": {"urn:example:tenant:7"}}, "credentials.parameters", "Put a space after the colon"},
-		"a secret after errors":  {editedOAuth, url.Values{"credentials.parameters": {"x"}, "credentials.clientSecret": {"s3cret"}}, "credentials.clientSecret", "Enter it again"},
-		"headers after errors":   {editedOAuth, url.Values{"credentials.parameters": {"x"}, "credentials.headers": {"K: s3cret"}}, "credentials.headers", "Enter it again"},
+		"unknown event":          {editedSub, url.Values{"formats": {"DELIVERED JSON"}}, "formats", "not an event in this channel"},
+		"unclear parameter":      {editedOAuth, url.Values{"credentials.parameters": {"urn:example:tenant:7"}}, "credentials.parameters", "Add a space after the colon"},
+		"a secret after errors":  {editedOAuth, url.Values{"credentials.parameters": {"x"}, "credentials.clientSecret": {"s3cret"}}, "credentials.clientSecret", "Enter this secret again"},
+		"headers after errors":   {editedOAuth, url.Values{"credentials.parameters": {"x"}, "credentials.headers": {"K: s3cret"}}, "credentials.headers", "Enter this secret again"},
 		"not entered again":      {editedCustom, url.Values{"credentials.headers": {"K: "}}, "credentials.headers", "Enter the value of the header K"},
 		"DER after errors":       {editedHook, url.Values{"rateLimit": {"1,000"}, fieldCAs: {"s3cret"}}, fieldCAs, "Enter the certificates again"},
 	} {

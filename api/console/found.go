@@ -102,7 +102,7 @@ func (v *visit) alsoFound(text string, list *client.EventList) ([]result, error)
 
 // moreEvents leads to the event lists of the accounts in which something was found.
 func (v *visit) moreEvents(text string, found []client.FoundEvent) (lists []result) {
-	list := result{Kind: "Screen", Label: "All events with “" + text + "”", Href: address(at("/events"), url.Values{"q": {text}})}
+	list := result{Kind: "Page", Label: "All events with “" + text + "”", Href: address(at("/events"), url.Values{"q": {text}})}
 	for _, f := range found {
 		if r := v.resultIn(f.AccountID, list); !slices.Contains(lists, r) {
 			lists = append(lists, r)

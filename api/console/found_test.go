@@ -27,7 +27,7 @@ func TestSearch_results(t *testing.T) {
 		return append(more, `"/console/?account=shop"`, `"/console/profiles/or%2Fders"`, `"/console/subscriptions/SMS/s?account=shop"`, `"/console/events/e%2F1?account=shop"`)
 	}
 	for path, wants := range map[string][]string{
-		"/palette.json":     {`{"kind":"Screen","label":"Overview","href":"/console/","key":"o"}`},
+		"/palette.json":     {`{"kind":"Page","label":"Overview","href":"/console/","key":"o"}`},
 		"/palette.json?q=x": links("no subscription matched", "may be missing", `/console/events?q=x\u0026account=shop`),
 		"/events?q=x":       links("No matching events in this list", "&lt;b&gt;Shop"),
 		"/events/lonely":    {"wants &lt;b&gt;", "/console/subscriptions/SMS/s"},
@@ -63,7 +63,7 @@ func TestEvents_foundBehindBacklog(t *testing.T) {
 	listed, older := client.EventSummary{Event: event.Event{ID: "listed"}}, client.EventSummary{Event: event.Event{ID: "older"}}
 	api := newFakeAPI().set("GET /events/1/events", client.EventList{Events: []client.EventSummary{listed}, NextCursor: "c"}).
 		set("GET /search/1/results", client.SearchResults{Events: []client.FoundEvent{{AccountID: "acme", Event: listed}, {AccountID: "acme", Event: older}}})
-	_, also, _ := strings.Cut(get(t, newConsole(t, api), "/events?q=x").Body.String(), "Also found")
+	_, also, _ := strings.Cut(get(t, newConsole(t, api), "/events?q=x").Body.String(), "Other results")
 	if !strings.Contains(also, "/events/older") || strings.Contains(also, "/events/listed") {
 		t.Errorf("also found: %s", also)
 	}

@@ -108,7 +108,7 @@ func (h *healthView) missing(what string, err error) bool {
 // that is fine too.
 func (h *healthView) addStats(v *visit, read func() (client.Stats, error)) {
 	st, err := read()
-	if !h.missing("the statistics", err) {
+	if !h.missing("statistics", err) {
 		return
 	}
 	var p event.ProfileStats
@@ -145,19 +145,19 @@ func (h *healthView) state(p event.ProfileStats) (words, tone string) {
 	case h.Profile != nil && h.Profile.Pulls():
 		return pullState(p)
 	case p.Attempts == 0 && p.Backlog == 0:
-		return "Nothing was sent and nothing is pending.", "info"
+		return "No recent or pending deliveries.", "info"
 	case h.Verdict.Well && p.Attempts == 0:
-		return "Deliveries are waiting for their first attempt.", "info"
+		return "Deliveries are pending their first attempt.", "info"
 	case h.Verdict.Well && ok < p.Attempts:
-		return "Some attempts failed in this period, but nothing is wrong now.", "ok"
+		return "Some attempts failed in this period. There are no current issues.", "ok"
 	case p.Attempts == 0:
-		return "No attempts were made; pending deliveries are waiting for their next attempt.", "warn"
+		return "No attempts in this period. Deliveries are pending their next attempt.", "warn"
 	case ok == 0:
-		return "Every attempt failed.", "bad"
+		return "All attempts failed.", "bad"
 	case ok < p.Attempts && rateTone(p.SuccessRate) != "ok":
 		return "Some attempts failed.", "warn"
 	}
-	return "Deliveries succeed.", "ok"
+	return "Deliveries are succeeding.", "ok"
 }
 
 func (h *healthView) addNow(v *visit) {
@@ -176,14 +176,14 @@ func (h *healthView) addNow(v *visit) {
 
 func (h *healthView) addCharts(read func() (event.Series, error)) {
 	s, err := read()
-	if h.missing("the statistics over time", err) {
+	if h.missing("chart data", err) {
 		h.Charts = chartsOf(s, false)
 	}
 }
 
 func (h *healthView) addWaiting(read func() (client.EventList, error)) {
 	list, err := read()
-	if !h.missing("the pending deliveries", err) {
+	if !h.missing("pending deliveries", err) {
 		return
 	}
 	for _, e := range list.Events {
@@ -193,7 +193,7 @@ func (h *healthView) addWaiting(read func() (client.EventList, error)) {
 			}
 			words, _ := outcome(d.LastOutcome)
 			if d.LastStatusCode != 0 {
-				words = fmt.Sprintf("answered %d", d.LastStatusCode)
+				words = fmt.Sprintf("returned %d", d.LastStatusCode)
 			}
 			h.Waiting = append(h.Waiting, waiting{EventID: e.ID, Channel: e.Channel, Name: e.Name, DeliverySummary: d, Words: words})
 		}
@@ -202,7 +202,7 @@ func (h *healthView) addWaiting(read func() (client.EventList, error)) {
 
 func (h *healthView) addDead(read func() (client.DeadLetterList, error)) {
 	list, err := read()
-	if h.missing("the dead letters", err) {
+	if h.missing("dead letters", err) {
 		// Those of deleted subscriptions, or of an earlier profile with this id, say nothing about its health.
 		h.Dead = slices.DeleteFunc(list.DeadLetters, func(d client.DeadLetter) bool { return d.Unwanted != "" })
 	}

@@ -51,9 +51,9 @@ func healthFixtures() []fixture {
 	const path = "/profiles/{id}/health"
 	return []fixture{
 		{screen: path, path: "/profiles/orders/health", kind: "one", api: busy("orders", 0), want: []string{
-			"Some attempts failed", "94.00 %", "answered 503", "/events/ev-7", "/dead-letters/d9", "the receiver answered 500 orders", "8 requests at a time", "at most 50 /s", "blf-chart",
+			"Some attempts failed", "94.00 %", "returned 503", "/events/ev-7", "/dead-letters/d9", "the receiver answered 500 orders", "8 concurrent requests", "50 requests/s", "blf-chart",
 		}, not: []string{"of-another"}},
-		{screen: path, path: "/profiles/orders/health?window=1h", kind: "empty", api: base("orders"), want: []string{"Nothing was sent and nothing is pending", "No deliveries were given up"}},
+		{screen: path, path: "/profiles/orders/health?window=1h", kind: "empty", api: base("orders"), want: []string{"No recent or pending deliveries", "No dead letters"}},
 		{screen: path, path: "/profiles/orders/health?window=bad", kind: "many", api: busy("orders", 10_000)},
 		{screen: path, path: at("/profiles/{}/health", textUnicode)[len(Prefix):], kind: "unicode", api: busy(textUnicode, 0)},
 		{screen: path, path: at("/profiles/{}/health", textRTL)[len(Prefix):], kind: "rtl", api: busy(textRTL, 0)},
@@ -94,7 +94,7 @@ func TestHealth_asks(t *testing.T) {
 	healthFixtures()[0].api(api)
 	api.caller.Scopes = []model.Scope{model.ScopeEventsRead}
 	res := get(t, newConsole(t, api), "/profiles/orders/health?window=15m")
-	if res.Code != http.StatusOK || strings.Contains(res.Body.String(), "at most 50 /s") {
+	if res.Code != http.StatusOK || strings.Contains(res.Body.String(), "50 requests/s") {
 		t.Fatalf("%d\n%s", res.Code, res.Body)
 	}
 	calls := api.seen("GET /events/1/stats")

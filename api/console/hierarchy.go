@@ -100,7 +100,7 @@ func (r *reading) looseSettings(q string) ([]node, error) {
 	}
 	var out []node
 	for _, s := range p.Results {
-		out = append(out, node{Kind: kindAuthentication, ID: s.AuthID, Note: "used by no profile", Href: at("/authentication/{}", s.AuthID)})
+		out = append(out, node{Kind: kindAuthentication, ID: s.AuthID, Note: "not in use", Href: at("/authentication/{}", s.AuthID)})
 	}
 	return out, nil
 }

@@ -55,7 +55,7 @@ func (v *visit) incidents(account string, profileIDs ...string) (cards []inciden
 		}
 	}
 	if cards, missing = v.cardsOf(account, states); len(st.Unreachable) > 0 && len(states) < len(ids) {
-		missing = "the state of some webhooks, so a failure may not be shown"
+		missing = "the status of some webhooks, so failures may be missing"
 	}
 	return cards, missing
 }

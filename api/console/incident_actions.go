@@ -19,7 +19,7 @@ const (
 
 func incidentScreens() []screen {
 	return []screen{
-		{path: "/profiles/{id}/retry", title: "Try now", scope: model.ScopeEventsResend, post: tryNow},
+		{path: "/profiles/{id}/retry", title: "Retry now", scope: model.ScopeEventsResend, post: tryNow},
 		{path: "/profiles/{id}/url", file: "profile_url.html", title: "Edit URL", scope: model.ScopeSubscriptionsManage, get: askURL, post: changeURL},
 		{path: "/events/{id}/resend", title: "Resend", scope: model.ScopeEventsResend, post: resendDelivery},
 	}
@@ -37,7 +37,7 @@ func tryNow(v *visit) (*answer, error) {
 	case err != nil:
 		return nil, err
 	case pending == 0:
-		return v.done(back, "Nothing is waiting for %s.", id), nil
+		return v.done(back, "No pending deliveries for %s.", id), nil
 	}
 	for look := 0; known && look < tryLooks; look++ {
 		select {
@@ -50,12 +50,12 @@ func tryNow(v *visit) (*answer, error) {
 		switch now, known = v.destination(ctx, id); {
 		case !known:
 		case now.Incident == nil && now.Pending < pending:
-			return v.done(back, "The webhook of %s works again: %s released.", id, plural(pending, "delivery was", "deliveries were")), nil
+			return v.done(back, "The retry for %s succeeded. %s queued to send now.", id, plural(pending, "delivery was", "deliveries were")), nil
 		case now.Incident != nil && (before.Incident == nil || now.Incident.At.After(before.Incident.At)):
-			return v.warn(back, "The webhook of %s was tried and is still failing. Its deliveries keep waiting.", id), nil
+			return v.warn(back, "The retry for %s failed. Its deliveries are still pending.", id), nil
 		}
 	}
-	return v.warn(back, "The webhook of %s is being tried. If that succeeds, everything that waits is sent.", id), nil
+	return v.warn(back, "Retrying %s. If the attempt succeeds, all pending deliveries are sent.", id), nil
 }
 
 // destination reads the state of a webhook, which is zero if all is well.
@@ -110,9 +110,9 @@ func changeURL(v *visit) (*answer, error) {
 	case err != nil:
 		return v.invalid(urlView{f, id}, f, err, fieldURL)
 	case !enabled(p):
-		return v.done(at("/profiles/{}", id), "The URL was saved. Enable the profile to send what is waiting."), nil
+		return v.done(at("/profiles/{}", id), "The URL was saved. Enable the profile to send pending deliveries."), nil
 	}
-	return v.done(at("/profiles/{}", id), "The URL was saved. Waiting deliveries are sent there now."), nil
+	return v.done(at("/profiles/{}", id), "The URL was saved. Pending deliveries are being sent to the new URL."), nil
 }
 
 func resendDelivery(v *visit) (*answer, error) {
@@ -122,7 +122,7 @@ func resendDelivery(v *visit) (*answer, error) {
 	case err != nil:
 		return nil, err
 	case resent.PreviousStatus.Final():
-		return v.done(at("/events/{}", id), "The delivery was queued to be sent again."), nil
+		return v.done(at("/events/{}", id), "The delivery was queued for resending."), nil
 	}
 	return v.done(at("/events/{}", id), "The delivery is being sent now."), nil
 }

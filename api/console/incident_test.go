@@ -46,13 +46,13 @@ func incidentFixtures() []fixture {
 		f.set("GET /events/1/dead-letters", client.DeadLetterList{DeadLetters: []client.DeadLetter{{DeliveryID: "of-a-namesake", Event: sampleEvent("of-a-namesake", "shop"), Unwanted: "its profile was deleted"}}})
 	}
 	return []fixture{
-		{screen: screen, path: path, kind: "account disabled", api: disabled, want: []string{"until the account is enabled"}, not: []string{"Try now", "next try", "Failing since", "of-a-namesake"}},
-		{screen: "/events/{id}", path: "/events/held", kind: "account disabled", api: disabled, want: []string{"It waits because its account is disabled."}, not: []string{"Next attempt", "Send now"}},
+		{screen: screen, path: path, kind: "account disabled", api: disabled, want: []string{"until the account is enabled"}, not: []string{"Retry now", "next attempt", "Failing since", "of-a-namesake"}},
+		{screen: "/events/{id}", path: "/events/held", kind: "account disabled", api: disabled, want: []string{"Pending because its account is disabled."}, not: []string{"Next attempt", "Send now"}},
 		{screen: screen, path: path, kind: "incident", api: inIncident(503, "database is down\n"+textUnicode), want: []string{
-			"Failing since", "503 ‘<bdi>database is down ", "141 waiting", "next try", "Try now", "Edit URL", "filter.status=UNDELIVERED",
+			"Failing since", "503 ‘<bdi>database is down ", "141 pending", "next attempt", "Retry now", "Edit URL", "filter.status=UNDELIVERED",
 		}},
-		{screen: screen, path: path, kind: "reader", api: reader, want: []string{"Not Found", "Nothing answers at /wrong/sms."}, not: []string{"Try now", "Edit URL"}},
-		{screen: screen, path: path, kind: "recalled", api: inIncident(0, ""), want: []string{"Failed at", "Bad Gateway", "Try now"}},
+		{screen: screen, path: path, kind: "reader", api: reader, want: []string{"Not Found", "No endpoint was found at /wrong/sms."}, not: []string{"Retry now", "Edit URL"}},
+		{screen: screen, path: path, kind: "recalled", api: inIncident(0, ""), want: []string{"Failed at", "Bad Gateway", "Retry now"}},
 		{screen: "/profiles/{id}/url", path: "/profiles/orders/url", kind: "one", api: inIncident(0, ""), want: []string{"example.com/hook"}},
 	}
 }

@@ -167,7 +167,7 @@ func createKey(v *visit) (*answer, error) {
 	if err != nil {
 		return v.invalid(view, f, err, keyFields...)
 	}
-	a := v.show(keyCreated{k, o, k.Secret.Reveal()}).titled("Your new key").with(http.StatusCreated)
+	a := v.show(keyCreated{k, o, k.Secret.Reveal()}).titled("API key created").with(http.StatusCreated)
 	a.file = "key_created.html"
 	return o.above(a, "API keys", "/keys"), nil
 }
@@ -265,11 +265,11 @@ func keyRemoval(v *visit) (confirmation, error) {
 	}
 	name := titleOf(k.Name, k.KeyID)
 	c := confirmation{
-		Question: "Delete the key " + name + "?", Name: name, Verb: "Delete the key", Cancel: o.At("/keys/{}", k.KeyID),
-		Effects: []string{"Requests with it, and with tokens created from it, are refused immediately on every node.", "It cannot be restored. To block it temporarily, disable it instead."},
+		Question: "Delete key " + name + "?", Name: name, Verb: "Delete key", Cancel: o.At("/keys/{}", k.KeyID),
+		Effects: []string{"The key and all tokens created from it stop working immediately on every node.", "This cannot be undone. To block the key temporarily, disable it instead."},
 	}
 	if k.KeyID == v.caller.KeyID {
-		c.Effects = append(c.Effects, "You are signed in with this key: you will be signed out.")
+		c.Effects = append(c.Effects, "You are signed in with this key and will be signed out.")
 	}
 	return c, nil
 }

@@ -34,12 +34,12 @@ func TestSetup_referrers(t *testing.T) {
 	busy(300).behind(api)
 	c := newConsole(t, api)
 	for path, want := range map[string][]string{
-		"/authentication/shared":          {">p0000<", ">p0019<", "All 300", `href="/console/profiles?authId=shared"`, "260 more profiles are not shown"},
-		"/authentication/shared/delete":   {"300 profiles authenticate", ">280 more<", `href="/console/profiles?authId=shared"`},
-		"/certificates/client":            {">p0019<", "All 300", `href="/console/profiles?clientCertificateId=client"`},
-		"/certificates/client/delete":     {"300 profiles show", ">280 more<", `href="/console/profiles?clientCertificateId=client"`},
-		"/profiles/p0000":                 {"All 300", `href="/console/subscriptions?profileId=p0000"`, ">292 more<"},
-		"/profiles/p0000/delete":          {"300 subscriptions go", ">all 300<", `href="/console/subscriptions?profileId=p0000"`},
+		"/authentication/shared":          {">p0000<", ">p0019<", "View all 300", `href="/console/profiles?authId=shared"`, "260 more profiles are not shown"},
+		"/authentication/shared/delete":   {"setting is used by 300 profiles", ">280 more<", `href="/console/profiles?authId=shared"`},
+		"/certificates/client":            {">p0019<", "View all 300", `href="/console/profiles?clientCertificateId=client"`},
+		"/certificates/client/delete":     {"certificate is used by 300 profiles", ">280 more<", `href="/console/profiles?clientCertificateId=client"`},
+		"/profiles/p0000":                 {"View all 300", `href="/console/subscriptions?profileId=p0000"`, ">292 more<"},
+		"/profiles/p0000/delete":          {"is used by 300 subscriptions", ">View all 300<", `href="/console/subscriptions?profileId=p0000"`},
 		"/profiles/p0000/test":            {"EMAIL DELIVERY", "SMS DELIVERY"},
 		"/subscriptions/SMS/s0010/delete": {"299 other subscriptions use", ">s0010<"},
 		"/hierarchy":                      {">292 more<", "1–40 of 300"},
@@ -91,15 +91,15 @@ func TestSetup_filters(t *testing.T) {
 	api, _ := setupAPI()
 	c := newConsole(t, api)
 	for path, want := range map[string][]string{
-		"/profiles?authId=shop-hmac":                 {">orders-hook<", ">crm<", `name="authId" value="shop-hmac"`, "Only profiles with the authentication setting"},
-		"/profiles?clientCertificateId=shop-client":  {">orders-hook<", `name="clientCertificateId" value="shop-client"`, "Only profiles with the certificate"},
+		"/profiles?authId=shop-hmac":                 {">orders-hook<", ">crm<", `name="authId" value="shop-hmac"`, "Showing profiles that use authentication setting"},
+		"/profiles?clientCertificateId=shop-client":  {">orders-hook<", `name="clientCertificateId" value="shop-client"`, "Showing profiles that use certificate"},
 		"/profiles?authId=shop-hmac&q=crm":           {">crm<", `href="/console/profiles?q=crm"`},
 		"/profiles?authId=archive-basic&q=crm":       {"No matching profiles.", "Show all"},
 		"/authentication?q=OAuth":                    {">partner-oauth<"},
 		"/certificates?q=2025":                       {">shop-client-2025<"},
 		"/subscriptions?profileId=crm&channel=EMAIL": {">newsletter<", `name="profileId" value="crm"`},
 		"/hierarchy?q=newsletter":                    {"Profile crm", "Authentication shop-hmac"},
-		"/hierarchy?q=partner":                       {"Authentication partner-oauth used by no profile"},
+		"/hierarchy?q=partner":                       {"Authentication partner-oauth not in use"},
 		"/hierarchy?q=orders":                        {"Profile orders-hook"},
 	} {
 		body := get(t, c, path).Body.String()
@@ -153,7 +153,7 @@ func TestHierarchy_search(t *testing.T) {
 		t.Errorf("%d profiles are drawn, want %d", n, drawnMost)
 	}
 	body = get(t, c, "/hierarchy?q=s00042").Body.String()
-	if n := strings.Count(body, `class="node profile"`); n != 1 || !strings.Contains(body, "Profile p00042") || strings.Contains(body, "not all of their") {
+	if n := strings.Count(body, `class="node profile"`); n != 1 || !strings.Contains(body, "Profile p00042") || strings.Contains(body, "Some of their profiles") {
 		t.Errorf("one subscription fits, %d profiles are drawn", n)
 	}
 	gone := newFakeAPI()

@@ -12,7 +12,7 @@ import (
 type nodeCertificate struct{ NodeID, Label, Words, Tone string }
 
 // certificateUses are the labels of what nodes use certificates for.
-var certificateUses = map[string]string{"peer": "Peer certificate", "peerAuthority": "Peer authority", "api": "API certificate"}
+var certificateUses = map[string]string{"peer": "Peer certificate", "peerAuthority": "Peer CA", "api": "API certificate"}
 
 // firstNodeCertificate finds the one that others refuse, or else the one that ends
 // first; nil: there is none.
@@ -24,7 +24,7 @@ func firstNodeCertificate(now time.Time, h client.ClusterHealth) (found *nodeCer
 				continue
 			}
 			first = &c
-			found = &nodeCertificate{NodeID: n.NodeID, Label: cmp.Or(certificateUses[c.Use], c.Use), Words: "ends in " + duration(c.NotAfter.Sub(now)), Tone: "ok"}
+			found = &nodeCertificate{NodeID: n.NodeID, Label: cmp.Or(certificateUses[c.Use], c.Use), Words: "expires in " + duration(c.NotAfter.Sub(now)), Tone: "ok"}
 			switch {
 			case c.Problem != "":
 				found.Words, found.Tone = c.Problem, "bad"

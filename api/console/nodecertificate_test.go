@@ -20,10 +20,10 @@ func TestOverview_nodeCertificate(t *testing.T) {
 		n1, n2 []client.CertificateHealth
 		want   nodeCertificate
 	}{
-		"all fine":        {[]client.CertificateHealth{fine}, []client.CertificateHealth{cert("api", 50, false, "")}, nodeCertificate{"n2", "API certificate", "ends in 50 d 0 h", "ok"}},
-		"one ends soon":   {[]client.CertificateHealth{fine, soon}, []client.CertificateHealth{fine}, nodeCertificate{"n1", "Peer authority", "ends in 90 d 0 h", "warn"}},
+		"all fine":        {[]client.CertificateHealth{fine}, []client.CertificateHealth{cert("api", 50, false, "")}, nodeCertificate{"n2", "API certificate", "expires in 50 d 0 h", "ok"}},
+		"one ends soon":   {[]client.CertificateHealth{fine, soon}, []client.CertificateHealth{fine}, nodeCertificate{"n1", "Peer CA", "expires in 90 d 0 h", "warn"}},
 		"one is refused":  {[]client.CertificateHealth{fine, soon}, []client.CertificateHealth{refused, soon}, nodeCertificate{"n2", "API certificate", "it lacks a name", "bad"}},
-		"an unknown use":  {[]client.CertificateHealth{cert("else", 1, true, "")}, nil, nodeCertificate{"n1", "else", "ends in 1 d 0 h", "warn"}},
+		"an unknown use":  {[]client.CertificateHealth{cert("else", 1, true, "")}, nil, nodeCertificate{"n1", "else", "expires in 1 d 0 h", "warn"}},
 		"earlier version": {nil, nil, nodeCertificate{}},
 	} {
 		var o overviewView

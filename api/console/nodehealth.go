@@ -54,7 +54,7 @@ type groupHealth struct {
 func (c *clusterView) addHealth(v *visit) {
 	h, err := v.clusterHealth()
 	if err != nil {
-		c.Missing = "The health of the nodes could not be read: " + err.Error()
+		c.Missing = "Could not load node health: " + err.Error()
 		return
 	}
 	c.Unreachable = h.Unreachable
@@ -76,7 +76,7 @@ func diskOf(d client.DiskHealth) diskView {
 	switch {
 	case d.FreeBytes < d.MinFreeBytes:
 		out.Tone = "bad"
-		out.Free += ": events are refused below " + bytesOf(d.MinFreeBytes)
+		out.Free += ": events are rejected below " + bytesOf(d.MinFreeBytes)
 	case d.FreeBytes < 2*d.MinFreeBytes, d.FreeBytes < d.TotalBytes/diskWarnParts:
 		out.Tone = "warn"
 	}
@@ -95,7 +95,7 @@ func diskOf(d client.DiskHealth) diskView {
 // answers the page.
 func clockOf(n client.NodeHealth) (words, tone string) {
 	if n.ClockOffsetMs == nil {
-		return "the reference for the others", ""
+		return "reference clock", ""
 	}
 	wrong := 0.0
 	if n.ClockErrorMs != nil {
@@ -103,7 +103,7 @@ func clockOf(n client.NodeHealth) (words, tone string) {
 	}
 	off := math.Abs(*n.ClockOffsetMs)
 	if off <= wrong {
-		return "the same, within " + milliseconds(wrong), "ok"
+		return "in sync, within " + milliseconds(wrong), "ok"
 	}
 	side := "ahead"
 	if *n.ClockOffsetMs < 0 {
@@ -172,7 +172,7 @@ func showDigests(v *visit) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	states := []option{{client.GroupConfig, "The configuration"}, {client.GroupEvents, "Pending deliveries and dead letters"}}
+	states := []option{{client.GroupConfig, "Configuration"}, {client.GroupEvents, "Pending deliveries and dead letters"}}
 	for _, g := range events.Added() {
 		states = append(states, option{g.Group, "Pending deliveries and dead letters in " + g.Group})
 	}
@@ -213,7 +213,7 @@ func (g *digestGroup) compare(ds []client.Digest) {
 			row.Same, row.Tone = fmt.Sprintf("differs from %s", plural(other, "node", "nodes")), "bad"
 			differ++
 		case same > 0:
-			row.Same, row.Tone = fmt.Sprintf("equal to %s", plural(same, "other", "others")), "ok"
+			row.Same, row.Tone = fmt.Sprintf("matches %s", plural(same, "node", "nodes")), "ok"
 			equal++
 		default:
 			row.Same = "no other node is at this index"
@@ -223,7 +223,7 @@ func (g *digestGroup) compare(ds []client.Digest) {
 	}
 	switch {
 	case differ > 0:
-		g.Tone, g.Result = "bad", "Nodes at the same index have different states. One of them is damaged: stop the one that differs from most others, and let it rejoin with an empty data directory."
+		g.Tone, g.Result = "bad", "Nodes at the same index have different states. One is corrupted. Stop the node that differs from the majority, then rejoin it with an empty data directory."
 	case equal > 0 && alone == 0 && len(g.Unreachable) == 0 && equal == len(ds):
 		g.Tone, g.Result = "ok", "All nodes have the same state."
 	case equal > 0:

@@ -108,14 +108,14 @@ func showOverview(v *visit) (*answer, error) {
 	}
 	if operator {
 		h, err := health()
-		o.missing("the node disks", err)
+		o.missing("node disks", err)
 		o.addCluster(v, h.Unreachable)
 		o.addDisk(h)
 		o.Certificate = firstNodeCertificate(v.c.now(), h)
 	}
 	if v.can(model.ScopeAuditRead) {
 		p, err := v.api.Audit(v.ctx(), v.caller.AccountID, client.Read{Size: model.MaxPageSize})
-		if o.missing("the audit log", err) {
+		if o.missing("audit log", err) {
 			for _, r := range p.Results {
 				if r.Action != "account.view" && r.Action != "security.mismatch" && len(o.Recent) < recentMost { // those are no changes
 					o.Recent = append(o.Recent, newAuditRow(r))
@@ -136,7 +136,7 @@ func (o *overviewView) missing(what string, err error) bool {
 
 func (o *overviewView) addStats(v *visit, read func() (client.Stats, error)) {
 	st, err := read()
-	if !o.missing("the delivery statistics", err) {
+	if !o.missing("delivery statistics", err) {
 		return
 	}
 	o.Stats = &st.Stats
@@ -157,7 +157,7 @@ func (o *overviewView) addStats(v *visit, read func() (client.Stats, error)) {
 // figures.
 func (o *overviewView) addSeries(read func() (event.Series, error)) {
 	s, err := read()
-	if !o.missing("the statistics of the last hour", err) {
+	if !o.missing("statistics for the last hour", err) {
 		return
 	}
 	o.Series = &s
@@ -171,10 +171,10 @@ func (o *overviewView) addSeries(read func() (event.Series, error)) {
 	t := tile{Label: "Accepted", Value: perSecond(float64(accepted) / overviewWindow.Seconds()), Note: plural(accepted, "event", "events")}
 	o.Tiles = append([]tile{t}, o.Tiles...)
 	of := map[string]func(event.SeriesPoint) int64{
-		"Accepted":  func(p event.SeriesPoint) int64 { return p.Accepted },
-		"Delivered": func(p event.SeriesPoint) int64 { return p.Delivered },
-		"Retried":   func(p event.SeriesPoint) int64 { return p.Retried },
-		"Given up":  func(p event.SeriesPoint) int64 { return p.Dead },
+		"Accepted":     func(p event.SeriesPoint) int64 { return p.Accepted },
+		"Delivered":    func(p event.SeriesPoint) int64 { return p.Delivered },
+		"Retried":      func(p event.SeriesPoint) int64 { return p.Retried },
+		"Dead letters": func(p event.SeriesPoint) int64 { return p.Dead },
 	}
 	for i := range o.Tiles {
 		if pick := of[o.Tiles[i].Label]; pick != nil {
@@ -189,10 +189,10 @@ func healthTiles(t event.ProfileStats, now time.Time) []tile {
 	tiles := []tile{
 		{Label: "Delivered", Value: perSecond(t.RatePerSecond), Note: plural(t.Delivered, "delivery", "deliveries")},
 		{Label: "Success", Value: percent(t.SuccessRate), Note: plural(t.Attempts, "attempt", "attempts"), Tone: rateTone(t.SuccessRate)},
-		{Label: "Latency p50", Value: "–", Note: "of an attempt"},
-		{Label: "Backlog", Value: number(t.Backlog), Note: "nothing waits"},
-		{Label: "Retried", Value: number(t.Retried), Note: "postponed"},
-		{Label: "Given up", Value: number(t.Dead), Note: "dead letters"},
+		{Label: "Latency p50", Value: "–", Note: "per attempt"},
+		{Label: "Backlog", Value: number(t.Backlog), Note: "No pending deliveries"},
+		{Label: "Retried", Value: number(t.Retried), Note: "retries scheduled"},
+		{Label: "Dead letters", Value: number(t.Dead), Note: "no longer retried"},
 	}
 	if q := t.LatencyMs; q != nil {
 		tiles[2].Value, tiles[2].Note = milliseconds(q.P50), "p99 "+milliseconds(q.P99)
@@ -232,7 +232,7 @@ func rateTone(rate *float64) string {
 
 func (o *overviewView) addCertificates(v *visit) {
 	p, err := v.endingCertificates(client.Read{})
-	if o.ExpiryRead = o.missing("the certificates", err); !o.ExpiryRead {
+	if o.ExpiryRead = o.missing("certificates", err); !o.ExpiryRead {
 		return
 	}
 	for _, k := range p.Results {
@@ -251,12 +251,12 @@ func (o *overviewView) addCertificates(v *visit) {
 // addFresh finds out whether there is anything yet.
 func (o *overviewView) addFresh(v *visit) {
 	p, err := v.api.Profiles(v.ctx(), client.ProfileFilter{}, client.Read{Size: 1})
-	o.Fresh = o.missing("the profiles", err) && p.Paging.TotalResults == 0
+	o.Fresh = o.missing("profiles", err) && p.Paging.TotalResults == 0
 }
 
 func (o *overviewView) addCluster(v *visit, unreachable []string) {
 	nodes, err := v.api.Nodes(v.ctx())
-	if o.missing("the nodes", err) {
+	if o.missing("nodes", err) {
 		o.Nodes = nodes
 	}
 	var first, last uint64
@@ -277,7 +277,7 @@ func (o *overviewView) addCluster(v *visit, unreachable []string) {
 		last = max(last, n.AppliedIndex)
 	}
 	o.Lag = last - first
-	if ps, err := v.api.Partitions(v.ctx()); o.missing("the partitions", err) {
+	if ps, err := v.api.Partitions(v.ctx()); o.missing("partitions", err) {
 		o.Partitions = len(ps)
 	}
 }

@@ -45,14 +45,14 @@ func (v *visit) paletteOf(text string, found *client.SearchResults) paletteAnswe
 		if kind == "event" {
 			out.Results = append(out.Results, v.moreEvents(text, found.Events)...)
 		} else {
-			out.Note = "Only the best matches are shown. Type more to narrow them down."
+			out.Note = "Showing top matches. Keep typing to narrow the results."
 		}
 	}
 	if slices.Contains(found.More, "event") && len(found.Events) < foundMost {
-		out.Note = "Not all pending events were searched. An account's event list goes on through the rest."
+		out.Note = "Not all pending events were searched. Use the account's Events page to search the rest."
 	}
 	if len(found.Unreachable) > 0 {
-		out.Note = "Some events may be missing: a server did not answer."
+		out.Note = "Some events may be missing: a server did not respond."
 	}
 	return out
 }
@@ -61,12 +61,12 @@ func (v *visit) paletteOf(text string, found *client.SearchResults) paletteAnswe
 func (v *visit) screenResults() (entries []result) {
 	for _, g := range v.c.menu(v.caller.Scopes, "") {
 		for _, it := range g.Items {
-			entries = append(entries, result{Kind: "Screen", Label: it.Label, Href: it.Href, Key: it.Key})
+			entries = append(entries, result{Kind: "Page", Label: it.Label, Href: it.Href, Key: it.Key})
 		}
 	}
 	for _, s := range v.c.screens {
 		if s.nav == nil && s.file != "" && !s.public && v.finds(&s) && !strings.Contains(s.path, "{") && s.allows(v.caller.Scopes) {
-			entries = append(entries, result{Kind: "Screen", Label: s.title, Href: Prefix + s.path})
+			entries = append(entries, result{Kind: "Page", Label: s.title, Href: Prefix + s.path})
 		}
 	}
 	return entries

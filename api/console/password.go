@@ -5,7 +5,7 @@ import (
 )
 
 func passwordScreens() []screen {
-	return []screen{{path: "/password", only: operators, file: "password.html", title: "Change your password", form: true, get: askOwnPassword, post: changeOwnPassword}}
+	return []screen{{path: "/password", only: operators, file: "password.html", title: "Change password", form: true, get: askOwnPassword, post: changeOwnPassword}}
 }
 
 // ownPassword is the form in which users change their own password. Name is empty
@@ -33,7 +33,7 @@ func changeOwnPassword(v *visit) (*answer, error) {
 	token, err := v.api.ChangePassword(v.ctx(), view.Name, present, password)
 	switch {
 	case model.CodeOf(err) == model.CodeUnauthorized:
-		return refuse("present", "is wrong")
+		return refuse("present", "is incorrect")
 	case err != nil:
 		return v.invalid(view, f, err, "newPassword")
 	}

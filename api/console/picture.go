@@ -142,7 +142,7 @@ func pictureOf(p client.Profile, users beginning[channelSubscription], about foc
 func pictureOfUsed(n node, users beginning[client.Profile], all string) *picture {
 	s := scene{profiles: users.Rows, about: focus{n.Kind, n.ID}}
 	if users.Total == 0 {
-		n.Note = "used by no profile"
+		n.Note = "not in use"
 		s.loose = []node{n}
 	}
 	p := draw(s)

@@ -163,7 +163,7 @@ func TestPortal_door(t *testing.T) {
 	}{
 		"preview":         {method: "GET", status: 200, has: "Continue"},
 		"HEAD":            {method: "HEAD", cookie: window, status: 200},
-		"no cookies":      {method: "POST", status: 200, has: "Open a new tab"},
+		"no cookies":      {method: "POST", status: 200, has: "Open in new tab"},
 		"another site":    {method: "POST", cookie: window, site: "cross-site", status: 403},
 		"click":           {method: "POST", cookie: window, status: 303, uses: 1, has: testToken + "; Path=/portal/link1/; Max-Age=3600; HttpOnly; SameSite=Lax"},
 		"click in iframe": {method: "POST", cookie: frame, status: 303, uses: 1, has: testToken + "; Path=/portal/link1/; Max-Age=3600; HttpOnly; Secure; SameSite=None; Partitioned"},

@@ -31,7 +31,7 @@ func forCustomer(resp *http.Response) error {
 	if resp.StatusCode >= http.StatusInternalServerError {
 		code, detail := model.Code(resp.Header.Get(headerCode)), "the service is temporarily unavailable"
 		if code == model.CodeUnknownOutcome {
-			detail = "the service did not answer in time"
+			detail = "the service did not respond in time"
 		}
 		if body, err = json.Marshal(map[string]any{"code": code, "detail": detail}); err != nil {
 			return fmt.Errorf("reword an error of the API: %w", err)
@@ -55,7 +55,7 @@ func (v *visit) internalText() string {
 	if v.inPortal() {
 		return "Something went wrong on our side. If it happens again, contact support."
 	}
-	return "Something went wrong on this node. See its log for the reason."
+	return "Something went wrong on this node. Check the node's log for details."
 }
 
 // unreached names what a page lacks because some nodes did not answer.
@@ -63,5 +63,5 @@ func (v *visit) unreached(what string, nodes int) string {
 	if v.inPortal() {
 		return "part of the " + what
 	}
-	return fmt.Sprintf("%s of %s that could not be reached", what, plural(nodes, "node", "nodes"))
+	return fmt.Sprintf("%s from %s", what, plural(nodes, "unreachable node", "unreachable nodes"))
 }

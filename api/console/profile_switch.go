@@ -7,7 +7,7 @@ import (
 )
 
 // skipsEvents is what a person has to know before disabling a profile.
-const skipsEvents = "New events are skipped and cannot be sent later. Pending deliveries wait."
+const skipsEvents = "New events are skipped and cannot be sent later. Pending deliveries are kept."
 
 func switchScreens() []screen {
 	const manage = model.ScopeSubscriptionsManage
@@ -28,11 +28,11 @@ func haltOf(p client.Profile) (word, effect string) {
 	case !enabled(p) && p.DisabledAt.IsZero(): // a node runs a version that keeps no events
 		return "disabled", sentence(p.DisabledReason) + ". " + skipsEvents
 	case !enabled(p) && p.Paused:
-		return "disabled", sentence(p.DisabledReason) + ". Events wait until the profile is enabled and resumed."
+		return "disabled", sentence(p.DisabledReason) + ". Deliveries stay pending until the profile is enabled and resumed."
 	case !enabled(p):
-		return "disabled", sentence(p.DisabledReason) + ". New events are kept as dead letters, to be replayed when the profile is enabled."
+		return "disabled", sentence(p.DisabledReason) + ". New events are kept as dead letters. You can replay them after you enable the profile."
 	case p.Paused:
-		return "paused", "Events wait, new ones too, until the profile is resumed."
+		return "paused", "New and existing deliveries stay pending until the profile is resumed."
 	}
 	return "", ""
 }
@@ -76,7 +76,7 @@ func askDisableProfile(v *visit) (*answer, error) {
 		return nil, err
 	}
 	k := confirmation{
-		Question: "Disable the profile " + p.ProfileID + "?", Verb: "Disable and skip new events", Cancel: at("/profiles/{}", p.ProfileID),
+		Question: "Disable profile " + p.ProfileID + "?", Verb: "Disable and skip new events", Cancel: at("/profiles/{}", p.ProfileID),
 		Effects: []string{skipsEvents, "To keep new events, pause the profile instead."},
 	}
 	return v.confirm(k).under("Notification profiles", at("/profiles")).under(p.ProfileID, k.Cancel), nil
@@ -102,7 +102,7 @@ func pauseProfile(v *visit) (*answer, error) {
 	if paused {
 		return v.done(at("/profiles/{}", id), "The profile %s is paused.", id), nil
 	}
-	return v.done(at("/profiles/{}", id), "The profile %s is resumed.", id), nil
+	return v.done(at("/profiles/{}", id), "The profile %s was resumed.", id), nil
 }
 
 func replayMissed(v *visit) (*answer, error) {
@@ -112,13 +112,13 @@ func replayMissed(v *visit) (*answer, error) {
 		return nil, err
 	}
 	if m.DeadLetters == 0 {
-		return v.warn(at("/profiles/{}", id), "The profile %s has no missed events left: they were replayed already, or are no longer kept.", id), nil
+		return v.warn(at("/profiles/{}", id), "The profile %s has no missed events. They were already replayed or have expired.", id), nil
 	}
 	job, err := v.api.StartReplay(v.ctx(), client.ReplayRequest{Filter: m.Filter})
 	if err != nil {
 		return nil, err
 	}
-	return v.done(at("/replays/{}", job.ID), "The replay has begun."), nil
+	return v.done(at("/replays/{}", job.ID), "The replay has started."), nil
 }
 
 // profileSwitches are the actions on a selection of profiles that stop and start their deliveries.
@@ -130,9 +130,9 @@ func profileSwitches() []bulkAction {
 		}
 	}
 	return []bulkAction{
-		{Verb: "Pause", done: "paused", Icon: "pause", Effect: "Their events wait, new ones too, until they are resumed.", do: set(client.ProfileUpdate{Paused: model.Some(true)})},
-		{Verb: "Resume", done: "resumed", Icon: "play", Effect: "What has waited is delivered.", do: set(client.ProfileUpdate{Paused: model.Some(false)})},
-		{Verb: "Enable", done: "enabled", Icon: "check", Effect: "They get new events again. Where events were kept after a 410, the page of the profile offers to replay them.", do: set(client.ProfileUpdate{Enabled: model.Some(true)})},
+		{Verb: "Pause", done: "paused", Icon: "pause", Effect: "New and existing deliveries stay pending until the profiles are resumed.", do: set(client.ProfileUpdate{Paused: model.Some(true)})},
+		{Verb: "Resume", done: "resumed", Icon: "play", Effect: "Pending deliveries will be sent.", do: set(client.ProfileUpdate{Paused: model.Some(false)})},
+		{Verb: "Enable", done: "enabled", Icon: "check", Effect: "The profiles will receive new events again. You can replay events missed after a 410 from each profile's page.", do: set(client.ProfileUpdate{Enabled: model.Some(true)})},
 		{Verb: "Disable", done: "disabled", Icon: "warn", Effect: skipsEvents + " To keep new events, pause the profiles instead.", do: set(client.ProfileUpdate{Enabled: model.Some(false)})},
 	}
 }

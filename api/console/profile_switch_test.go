@@ -18,8 +18,8 @@ func TestProfiles_pauseDisableAndReplay(t *testing.T) {
 	api.set("PUT /subscriptions/1/profiles/orders-hook", created(client.Profile{})).set("POST /events/1/replays", created(event.ReplayJob{ID: "r1"}))
 	c := newConsole(t, api)
 	for page, texts := range map[string][]string{
-		"/profiles/crm":                 {"Disabled by <bdi>belfry", "kept as dead letters", "Missed so far: 680"},
-		"/profiles/orders-hook":         {"680 events were missed", "Replay them", "Pause"},
+		"/profiles/crm":                 {"Disabled by <bdi>belfry", "kept as dead letters", "Missed events: 680"},
+		"/profiles/orders-hook":         {"680 events were missed", "Replay missed events", "Pause"},
 		"/profiles/orders-hook/disable": {"cannot be sent later", "pause the profile instead"},
 	} {
 		body := get(t, c, page).Body.String()

@@ -22,7 +22,7 @@ func profileScreens() []screen {
 		{path: "/new-profile", file: "profile_form.html", title: "New notification profile", scope: manage, get: newProfile, post: createProfile},
 		{path: "/profiles/{id}", file: "profile.html", title: "Notification profile", scope: read, get: showProfile},
 		{path: "/profiles/{id}/edit", file: "profile_form.html", title: "Edit profile", scope: manage, get: editProfile, post: changeProfile},
-		{path: "/profiles/{id}/test", file: "profile_test.html", title: "Send a test event", scope: model.ScopeEventsTest, get: askProfileTest, post: sendProfileTest, anytime: true},
+		{path: "/profiles/{id}/test", file: "profile_test.html", title: "Send test event", scope: model.ScopeEventsTest, get: askProfileTest, post: sendProfileTest, anytime: true},
 		{path: "/profiles/{id}/delete", file: "setup_delete.html", title: "Delete", scope: manage, get: askDeleteProfile, post: deleteProfile},
 	}...)
 }
@@ -124,18 +124,18 @@ func knobsOf(p client.Profile) []knob {
 		}
 		return s
 	}
-	rate := "no limit"
+	rate := "none"
 	if p.RateLimit > 0 {
 		rate = number(p.RateLimit) + " requests/s"
 	}
 	knobs := []knob{
 		{"Content type", or(p.Webhook.ContentType, model.DefaultContentType), ""},
-		{"Window", plural(p.WindowSize, "request", "requests") + " at a time", ""},
-		{"Rate", rate, ""},
-		{"Bucket", "up to " + plural(p.MaxBucketSize, "event", "events") + " in a request", ""},
+		{"Window size", plural(p.WindowSize, "concurrent request", "concurrent requests"), ""},
+		{"Rate limit", rate, ""},
+		{"Batch size", "up to " + plural(p.MaxBucketSize, "event", "events") + " per request", ""},
 		{"Connect timeout", milliseconds(float64(p.ConnectTimeout)), ""},
 		{"Read timeout", milliseconds(float64(p.ReadTimeout)), ""},
-		{"TLS", or(strings.Join(p.EnabledSSLProtocols, ", "), "TLSv1.2, TLSv1.3"), ""},
+		{"TLS versions", or(strings.Join(p.EnabledSSLProtocols, ", "), "TLSv1.2, TLSv1.3"), ""},
 		{"Ordering", or(strings.ToLower(p.Ordering), "none"), ""},
 		retryKnob(p.Retry),
 	}
@@ -149,7 +149,7 @@ func knobsOf(p client.Profile) []knob {
 }
 
 func retryKnob(r *client.RetryPolicy) knob {
-	k := knob{"Retry", "infobip", ""}
+	k := knob{"Retry policy", "infobip", ""}
 	if r == nil {
 		return k
 	}
@@ -287,7 +287,7 @@ func profileQuestion(v *visit) (confirmation, *picture, error) {
 		return confirmation{}, nil, err
 	}
 	k := confirmation{
-		Question: "Delete the profile " + p.ProfileID + "?", Name: p.ProfileID, Verb: "Delete the profile", Cancel: at("/profiles/{}", p.ProfileID),
+		Question: "Delete profile " + p.ProfileID + "?", Name: p.ProfileID, Verb: "Delete profile", Cancel: at("/profiles/{}", p.ProfileID),
 		Effects: []string{"Its pending deliveries are dropped."},
 	}
 	auth, err := r.lastUse(p)
@@ -296,20 +296,20 @@ func profileQuestion(v *visit) (confirmation, *picture, error) {
 	}
 	k.Unused = leftovers{auth: auth}.offer()
 	if id := authOf(p); id != auth {
-		k.Effects = append(k.Effects, "The authentication setting "+id+" stays, for other profiles.")
+		k.Effects = append(k.Effects, "The authentication setting "+id+" is kept for other profiles.")
 	}
 	if p.ClientCertificateID != "" {
-		k.Effects = append(k.Effects, "The certificate "+p.ClientCertificateID+" stays.")
+		k.Effects = append(k.Effects, "The certificate "+p.ClientCertificateID+" is kept.")
 	}
 	if users.Total > 0 {
 		k.Effects = nil
-		k.Refused = "A subscription cannot be without a profile, and " + plural(users.Total, "subscription goes", "subscriptions go") + " through this one. Give them another profile, or delete them first:"
+		k.Refused = "This profile is used by " + plural(users.Total, "subscription", "subscriptions") + ". Move them to another profile or delete them first:"
 	}
 	for _, s := range users.Rows {
 		k.Referrers = append(k.Referrers, link{s.Channel + " · " + s.SubscriptionID, s.Href()})
 	}
 	if users.Total > len(users.Rows) {
-		k.Referrers = append(k.Referrers, link{"all " + number(users.Total), list("/subscriptions", "profileId", p.ProfileID)})
+		k.Referrers = append(k.Referrers, link{"View all " + number(users.Total), list("/subscriptions", "profileId", p.ProfileID)})
 	}
 	return k, pictureOf(p, users, focus{kindProfile, p.ProfileID}), nil
 }
@@ -324,7 +324,7 @@ func askDeleteProfile(v *visit) (*answer, error) {
 
 func deleteProfile(v *visit) (*answer, error) {
 	id := v.param("id")
-	k := confirmation{Question: "Delete the profile " + id + "?", Name: id, Verb: "Delete the profile", Cancel: at("/profiles/{}", id)}
+	k := confirmation{Question: "Delete profile " + id + "?", Name: id, Verb: "Delete profile", Cancel: at("/profiles/{}", id)}
 	return v.erase(k, at("/profiles"), "The profile "+id+" was deleted.", func() error { return v.api.DeleteProfile(v.ctx(), id) })
 }
 
@@ -407,7 +407,7 @@ func askProfileTest(v *visit) (*answer, error) {
 
 func (v *visit) profileTestAnswer(a *answer) *answer {
 	id := v.param("id")
-	return a.titled("Send a test event to %s", id).under("Notification profiles", at("/profiles")).under(id, at("/profiles/{}", id))
+	return a.titled("Send test event to %s", id).under("Notification profiles", at("/profiles")).under(id, at("/profiles/{}", id))
 }
 
 func sendProfileTest(v *visit) (*answer, error) {

@@ -232,7 +232,7 @@ func TestSecurity_reveal(t *testing.T) {
 		t.Error("the page shows the secret, or does not offer to")
 	}
 	body := post(t, c, "/authentication/archive-basic/reveal", nil).Body.String()
-	if !strings.Contains(body, "clear-text") || !strings.Contains(body, "shown only once") {
+	if !strings.Contains(body, "clear-text") || !strings.Contains(body, "visible on this page only") {
 		t.Errorf("the secret is not shown:\n%s", body)
 	}
 	checkPage(t, c, body)
@@ -321,7 +321,7 @@ func TestCertificates_connection(t *testing.T) {
 	c := newConsole(t, api)
 	body := post(t, c, "/certificates/shop-client", url.Values{"webhookUrl": {"https://x.example"}}).Body.String()
 	sameJSON(t, ranLast(t, api, "POST /subscriptions/1/certificates/test/webhook"), `{"certificateId": "shop-client", "webhookUrl": "https://x.example"}`)
-	for _, s := range []string{"The connection failed", "unknown &lt;authority&gt;", "send the chain"} {
+	for _, s := range []string{"Connection failed", "unknown &lt;authority&gt;", "send the chain"} {
 		if !strings.Contains(body, s) {
 			t.Errorf("the page lacks %q", s)
 		}

@@ -10,7 +10,7 @@ import (
 
 // Deliveries are the ways in which events reach their receiver.
 func (p profileFields) Deliveries() []option {
-	return []option{{string(model.DeliveryPush), "Push: send them to a webhook"}, {string(model.DeliveryPull), "Pull: the receiver polls"}}
+	return []option{{string(model.DeliveryPush), "Push: send events to a webhook"}, {string(model.DeliveryPull), "Pull: the receiver polls for events"}}
 }
 
 // delivery is the mode that was chosen. Push is the default, and is left unsaid.
@@ -28,9 +28,9 @@ func pullKnobs(p client.Profile) []knob {
 		age = time.Duration(p.Retry.MaxAge) * time.Second
 	}
 	knobs := []knob{
-		{"Mode", "pull", ""},
-		{"Ordering", "as accepted", ""},
-		{"Maximum age", duration(age), "until an unconfirmed event becomes a dead letter"},
+		{"Delivery mode", "pull", ""},
+		{"Ordering", "in the order accepted", ""},
+		{"Maximum age", duration(age), "before an unconfirmed event becomes a dead letter"},
 	}
 	if p.Temporary {
 		knobs = append(knobs, knob{"Temporary", "deleted with its subscriptions", "after " + duration(model.TemporaryIdle) + " without a poll"})
@@ -44,9 +44,9 @@ func pullState(p event.ProfileStats) (words, tone string) {
 	case p.Dead > 0:
 		return "Some events became dead letters before they were confirmed.", "bad"
 	case p.Delivered > 0:
-		return "The receiver polls and confirms events.", "ok"
+		return "The receiver is polling and confirming events.", "ok"
 	case p.Backlog > 0:
-		return "Events are waiting for the receiver, which has confirmed none in this time.", "warn"
+		return "Events are pending. The receiver has not confirmed any in this period.", "warn"
 	}
-	return "Nothing was confirmed and nothing is pending.", "info"
+	return "No confirmed or pending events.", "info"
 }

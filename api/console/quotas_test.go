@@ -32,7 +32,7 @@ func quotaFixtures() []fixture {
 	cluster := func(f *fakeAPI) { f.set(clusterQuotas, quotasOf(3)) }
 	return []fixture{
 		{screen: "/accounts/{account}", path: "/accounts/acme", kind: "own", api: func(f *fakeAPI) { f.caller.Scopes = []model.Scope{model.ScopeSubscriptionsRead}; one(f) }, want: []string{"Notification profiles", "100\u202f000", "more than the quota allows", "A cluster administrator"}},
-		{screen: "/accounts/{account}/quotas", path: "/accounts/acme/quotas", kind: "one", api: one, want: []string{"Quotas of", `placeholder="100000"`, `value="1"`, "2 in use"}},
+		{screen: "/accounts/{account}/quotas", path: "/accounts/acme/quotas", kind: "one", api: one, want: []string{"Quotas for", `placeholder="100000"`, `value="1"`, "2 in use"}},
 		{screen: "/quotas", path: "/quotas", kind: "one", api: cluster, want: []string{"Default quotas", "3 in use"}},
 	}
 }
@@ -69,7 +69,7 @@ func TestQuotas_changedMeanwhile(t *testing.T) {
 	api := newFakeAPI().set("GET /accounts/1/quotas", client.Quotas{model.QuotaProfiles: {Limit: 7}}).set("PUT /accounts/1/quotas", client.Quotas{})
 	c := newConsole(t, api)
 	page := post(t, c, "/quotas", url.Values{"etag": {"profiles=5"}, "profiles": {"9"}}).Body.String()
-	holdsTexts(t, page, "Somebody else has changed this", `Notification profiles: <bdi class="mono">7`, `value="9"`)
+	holdsTexts(t, page, "Someone else changed this", `Notification profiles: <bdi class="mono">7`, `value="9"`)
 	_, version, _ := strings.Cut(page, `name="etag" value="`)
 	version, _, _ = strings.Cut(version, `"`)
 	post(t, c, "/quotas", url.Values{"etag": {strings.ReplaceAll(version, "&amp;", "&")}, "profiles": {"9"}})

@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"net/url"
 
@@ -32,7 +33,7 @@ func remedyOf(profileID, webhookURL string, a *event.Attempt) remedy {
 }
 
 func remedyFor(in event.Incident) remedy {
-	host, path := "its host", "this URL"
+	host, path := "the host", "this URL"
 	if u, err := url.Parse(in.URL); err == nil && u.Host != "" {
 		host, path = u.Host, cmp.Or(u.Path, "/")
 	}
@@ -40,25 +41,25 @@ func remedyFor(in event.Incident) remedy {
 	case "status":
 		return remedyForStatus(in.StatusCode, path)
 	case "dns":
-		return editURL("No address was found for " + host + ". Check the spelling and the DNS record.")
+		return editURL("Could not resolve " + host + ". Check the spelling and the DNS record.")
 	case "connect":
-		return editURL("Nothing answers at " + host + ". Check that the server is running and that its firewall allows the connection.")
+		return editURL("Could not connect to " + host + ". Check that the server is running and that its firewall allows the connection.")
 	case "blocked":
 		return editURL("Requests to " + host + " are not allowed. Use a public address, or ask the operator to allow this one.")
 	case "protocol", "reset":
-		return editURL("No complete HTTP response came from " + host + ". Check the port, the scheme and the server's log.")
+		return editURL("No valid HTTP response from " + host + ". Check the port, the scheme and the server's logs.")
 	case "tls":
-		return editSettings("No secure connection to " + host + " could be made. Check its certificate and the profile's TLS settings.")
+		return editSettings("Could not establish a TLS connection to " + host + ". Check its certificate and the profile's TLS settings.")
 	case "timeout":
-		return editSettings("The webhook is too slow. Have it respond before it processes the events, or raise the read timeout.")
+		return editSettings("The request timed out. Return a response before processing the events, or increase the read timeout.")
 	case "body":
-		return editSettings("The response does not match the profile's pattern. Change one or the other.")
+		return editSettings("The response body does not match the profile's pattern. Update the pattern or the endpoint.")
 	case "auth":
 		return editSettings("The credentials could not be used. Check the profile's authentication setting.")
 	case "transform":
-		return editSettings("The profile's transform fails for an event. Correct it, then try again.")
+		return editSettings("The profile's transform failed for an event. Fix it, then retry.")
 	case "config":
-		return editSettings("Nothing can be sent until the profile's settings are corrected.")
+		return editSettings("The profile's settings are invalid. Fix them to resume deliveries.")
 	}
 	return remedy{}
 }
@@ -66,27 +67,27 @@ func remedyFor(in event.Incident) remedy {
 func remedyForStatus(status int, path string) remedy {
 	switch status {
 	case http.StatusNotFound:
-		return editURL("Nothing answers at " + path + ".")
+		return editURL("No endpoint was found at " + path + ". Check the URL.")
 	case http.StatusMethodNotAllowed:
-		return editURL("POST requests are not accepted at " + path + ".")
+		return editURL("The endpoint at " + path + " does not accept POST requests. Check the URL.")
 	case http.StatusGone:
-		return editURL("The webhook at " + path + " was removed. Enter its new URL, then enable the profile and replay what it has missed.")
+		return editURL("The endpoint at " + path + " was removed. Enter its new URL, then enable the profile and replay missed events.")
 	case http.StatusUnauthorized, http.StatusForbidden:
-		return editSettings("The webhook denies access. Check the profile's credentials and the signing secret that the receiver uses.")
+		return editSettings("The endpoint denied access. Check the profile's credentials and the endpoint's signing secret.")
 	case http.StatusRequestEntityTooLarge:
-		return editSettings("The request is too large for the webhook. Send smaller batches, or raise the receiver's limit.")
+		return editSettings("The request is too large. Reduce the batch size, or increase the endpoint's size limit.")
 	case http.StatusUnsupportedMediaType:
-		return editSettings("The webhook expects another content type.")
+		return editSettings("The endpoint does not accept this content type. Change it in the profile.")
 	case http.StatusTooManyRequests:
-		return editSettings("The webhook gets more requests than it accepts. Lower the profile's rate limit.")
+		return editSettings("The endpoint is receiving too many requests. Lower the profile's rate limit.")
 	}
 	switch status / 100 {
 	case 2:
-		return editSettings("The status does not match the profile's pattern. Change one or the other.")
+		return editSettings("The status code does not match the profile's pattern. Update the pattern or the endpoint.")
 	case 3:
-		return editURL("The webhook at " + path + " redirects, and redirects are not followed. Enter the final URL.")
+		return editURL("The endpoint at " + path + " returned a redirect. Redirects are not followed. Enter the final URL.")
 	case 4:
-		return remedy{Text: "The webhook rejects the request. Its response or its log should say why."}
+		return remedy{Text: "The endpoint rejected the request. Check its response or logs for the reason."}
 	}
-	return remedy{Text: "The server behind " + path + " reports a problem of its own. Check its log, then try again."}
+	return remedy{Text: fmt.Sprintf("The server returned %d for %s. Check its logs, then retry.", status, path)}
 }

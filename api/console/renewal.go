@@ -126,7 +126,7 @@ func renewCertificate(v *visit) (*answer, error) {
 		f.forget(fieldPasted, fieldPassphrase)
 		err = model.Invalid(fieldNewCertificate, "must be empty when a new certificate is uploaded")
 	case id == view.Old.CertificateID:
-		err = model.Invalid(fieldNewCertificate, "must be another certificate than the one that is renewed")
+		err = model.Invalid(fieldNewCertificate, "must differ from the certificate being renewed")
 	}
 	var c client.Certificate
 	if err == nil {
@@ -136,7 +136,7 @@ func renewCertificate(v *visit) (*answer, error) {
 	case uploaded: // whatever follows, the page has to say that it is there
 		c.CertificateID = id
 	case model.CodeOf(err) == model.CodeNotFound:
-		err = model.Invalid(fieldNewCertificate, "there is no certificate with this id")
+		err = model.Invalid(fieldNewCertificate, "no certificate found with this ID")
 		fallthrough
 	case err != nil:
 		return v.renewalAnswer(v.invalid(view, f, err, append(slices.Clone(uploadFields), fieldNewCertificate)...))
@@ -167,7 +167,7 @@ func (r *renewalView) renew(v *visit) (err error) {
 		if model.CodeOf(err) != model.CodeChanged {
 			return err
 		}
-		r.Warnings = "The profiles were changed after the test, so it was repeated."
+		r.Warnings = "The profiles changed after the test, so the test was run again."
 	}
 	r.Renewal, err = v.api.Renew(v.ctx(), oldID, newID, nil)
 	return err

@@ -32,13 +32,13 @@ func renewalFixtures() []fixture {
 		{screen: "/certificates/{id}", path: "/certificates/shop-client", kind: "fingerprint", api: shop().behind, want: []string{fingerprint, renew}},
 		{screen: "/certificates/{id}", path: "/certificates/shop-client-2025", kind: "unused", api: shop().behind, want: []string{"expired 35 days ago"}, not: []string{`class="tag bad"`}},
 		{screen: "/certificates", path: "/certificates", kind: "unused", api: shop().behind, want: []string{fingerprint, renew, "not in use"}, not: []string{`class="tag bad"`}},
-		{screen: "/", path: "/", kind: "unused certificates", api: shop().behind, want: []string{"None in use within 30 days"}},
+		{screen: "/", path: "/", kind: "unused certificates", api: shop().behind, want: []string{"No certificates in use expire within 30 days"}},
 		{screen: "/profiles/{id}", path: profile, kind: "expired", api: withProblem(model.ProblemExpired), want: []string{"shop-client has expired", renew}},
 		{screen: "/profiles/{id}", path: profile, kind: "early", api: withProblem(model.ProblemNotYetValid), want: []string{"is not valid yet"}},
 		{screen: "/profiles/{id}", path: profile, kind: "http", api: withProblem(model.ProblemHTTP), want: []string{"use an https URL"}, not: []string{renew}},
 		{screen: "/profiles", path: "/profiles", kind: "expired", api: withProblem(model.ProblemExpired), want: []string{"certificate </span>expired<"}},
-		{screen: "/profiles", path: "/profiles", kind: "early", api: withProblem(model.ProblemNotYetValid), want: []string{"certificate </span>not valid yet<"}},
-		{screen: "/profiles", path: "/profiles", kind: "http", api: withProblem(model.ProblemHTTP), want: []string{"certificate </span>needs https<"}},
+		{screen: "/profiles", path: "/profiles", kind: "early", api: withProblem(model.ProblemNotYetValid), want: []string{"certificate </span>not yet valid<"}},
+		{screen: "/profiles", path: "/profiles", kind: "http", api: withProblem(model.ProblemHTTP), want: []string{"certificate </span>requires HTTPS<"}},
 	}
 }
 
@@ -51,7 +51,7 @@ func TestRenewal(t *testing.T) {
 	moved := client.MovedProfiles{ProfileIDs: []string{"a", "b"}}
 	upload := url.Values{"certificateId": {"partner"}, "certificateContent": {"-----BEGIN canary"}, "passphrase": {"canary"}}
 	named, anyway := url.Values{fieldNewCertificate: {"partner"}}, url.Values{fieldNewCertificate: {"partner"}, fieldAnyway: {`"tested"`}}
-	const deleteOld = "Delete the old certificate"
+	const deleteOld = "Delete old certificate"
 	for name, tc := range map[string]struct {
 		form               url.Values
 		upload, test, move any
@@ -60,13 +60,13 @@ func TestRenewal(t *testing.T) {
 		want  []string
 	}{
 		"passed":         {upload, nil, passed, moved, [3]int{1, 1, 1}, []string{"2 profiles were moved", "and 2 more", deleteOld}},
-		"failed":         {upload, nil, failed, moved, [3]int{1, 1, 0}, []string{"No profile was moved", "for 2 profiles", "unknown &lt;authority&gt;", "stays uploaded", `name="anyway" value="&#34;tested&#34;"`}},
-		"anyway":         {anyway, nil, failed, moved, [3]int{0, 0, 1}, []string{"2 profiles were moved", "refuse it fail", deleteOld}},
-		"changed since":  {anyway, nil, failed, model.Errorf(model.CodeChanged, "changed"), [3]int{0, 1, 1}, []string{"it was repeated", "No profile was moved"}},
-		"one is left":    {named, nil, passed, client.MovedProfiles{ProfileIDs: []string{"a"}, Remaining: 1}, [3]int{0, 1, 1}, []string{"1 profile has begun to use it"}},
-		"no test":        {upload, nil, model.Errorf(model.CodeLimit, "too many"), moved, [3]int{1, 1, 0}, []string{"Too many", "stays uploaded"}},
+		"failed":         {upload, nil, failed, moved, [3]int{1, 1, 0}, []string{"No profiles were moved", "for 2 profiles", "unknown &lt;authority&gt;", "The certificate is saved", `name="anyway" value="&#34;tested&#34;"`}},
+		"anyway":         {anyway, nil, failed, moved, [3]int{0, 0, 1}, []string{"2 profiles were moved", "reject it will fail", deleteOld}},
+		"changed since":  {anyway, nil, failed, model.Errorf(model.CodeChanged, "changed"), [3]int{0, 1, 1}, []string{"the test was run again", "No profiles were moved"}},
+		"one is left":    {named, nil, passed, client.MovedProfiles{ProfileIDs: []string{"a"}, Remaining: 1}, [3]int{0, 1, 1}, []string{"1 profile has started using it"}},
+		"no test":        {upload, nil, model.Errorf(model.CodeLimit, "too many"), moved, [3]int{1, 1, 0}, []string{"Too many", "The certificate is saved"}},
 		"upload refused": {upload, model.Invalid("certificateId", "is taken"), passed, moved, [3]int{1, 0, 0}, []string{`id="f-certificateId-error"`}},
-		"unknown":        {url.Values{fieldNewCertificate: {"none"}}, nil, passed, moved, [3]int{}, []string{"There is no certificate with this id"}},
+		"unknown":        {url.Values{fieldNewCertificate: {"none"}}, nil, passed, moved, [3]int{}, []string{"No certificate found with this ID"}},
 		"both":           {url.Values{fieldNewCertificate: {"partner"}, "certificateContent": {"canary"}}, nil, passed, moved, [3]int{}, []string{"Must be empty"}},
 	} {
 		api, _ := setupAPI()

@@ -18,7 +18,7 @@ func replayScreens() []screen {
 			path: "/replays", file: "replays.html", title: "Replays", scope: model.ScopeEventsRead,
 			nav: &navItem{group: navEvents, label: "Replays", icon: "replay", key: 'r', order: 4}, get: listReplays,
 		},
-		{path: "/new-replay", file: "new_replay.html", title: "Resend deliveries", scope: model.ScopeEventsResend, get: newReplay, post: startReplay},
+		{path: "/new-replay", file: "new_replay.html", title: "New replay", scope: model.ScopeEventsResend, get: newReplay, post: startReplay},
 		{path: "/replays/{id}", file: "replay.html", title: "Replay", scope: model.ScopeEventsRead, get: showReplay},
 		{path: "/replays/{id}/cancel", file: "confirm.html", title: "Cancel", scope: model.ScopeEventsResend, get: askCancelReplay, post: cancelReplay},
 	}
@@ -71,7 +71,7 @@ func filterWords(f event.DeadFilter) string {
 	add("event", f.Name)
 	add("id", f.EventID)
 	if len(parts) == 0 {
-		return "every dead letter"
+		return "all dead letters"
 	}
 	return strings.Join(parts, ", ")
 }
@@ -119,9 +119,9 @@ type newReplayView struct {
 
 // replayStatuses are what a replay can select.
 var replayStatuses = []option{
-	{"", "Given up (dead letters)"},
-	{event.StatusUndelivered, "Waiting or given up"},
-	{string(event.StatusRetrying), "Waiting for a retry"},
+	{"", "Dead letters"},
+	{event.StatusUndelivered, "Pending or dead letters"},
+	{string(event.StatusRetrying), "Retrying"},
 	{string(event.StatusDelivered), "Delivered"},
 	{event.StatusAny, "Any"},
 }
@@ -156,11 +156,11 @@ func (v *visit) countDead(filter event.DeadFilter) string {
 	case err != nil:
 		return ""
 	case list.NextCursor != "":
-		return "At least " + plural(len(list.DeadLetters), "dead letter fits", "dead letters fit") + " now."
+		return "At least " + plural(len(list.DeadLetters), "matching dead letter", "matching dead letters") + "."
 	case len(list.DeadLetters) == 0:
-		return "No dead letter fits now."
+		return "No matching dead letters."
 	}
-	return plural(len(list.DeadLetters), "dead letter fits", "dead letters fit") + " now."
+	return plural(len(list.DeadLetters), "matching dead letter", "matching dead letters") + "."
 }
 
 // replayRequest reads the form and notes at its fields what is wrong.
@@ -173,7 +173,7 @@ func (v *visit) replayRequest(f *form) client.ReplayRequest {
 	if s := f.Text("rate"); s != "" {
 		n, err := strconv.Atoi(s)
 		if err != nil || n < 1 || n > event.MaxReplayRate {
-			f.bad("rate", fmt.Sprintf("This must be a whole number between 1 and %d.", event.MaxReplayRate))
+			f.bad("rate", fmt.Sprintf("Enter a whole number between 1 and %d.", event.MaxReplayRate))
 		}
 		req.Rate = n
 	}
@@ -186,9 +186,9 @@ func startReplay(v *visit) (*answer, error) {
 	req := v.replayRequest(f)
 	switch empty := req.Filter == (event.DeadFilter{Status: req.Filter.Status}); {
 	case empty && !req.All:
-		f.bad("all", "Narrow it down above, or confirm here that you mean the whole account.")
+		f.bad("all", "Set a filter above, or check this box to include the whole account.")
 	case !empty && req.All:
-		f.bad("all", "This does not go together with a choice above: leave the fields empty, or take this away.")
+		f.bad("all", "Cannot be combined with filters. Clear the filters or uncheck this box.")
 	}
 	if f.Failed() {
 		return v.show(view).with(http.StatusUnprocessableEntity).under("Replays", at("/replays")), nil
@@ -202,16 +202,16 @@ func startReplay(v *visit) (*answer, error) {
 		return v.invalid(view, f, err, replayFields...)
 	}
 	if job.Total == 0 {
-		return v.warn(at("/replays/{}", job.ID), "No matching delivery was found so far. If you expected some, check the status and the time range."), nil
+		return v.warn(at("/replays/{}", job.ID), "No matching deliveries found yet. If you expected some, check the status and the time range."), nil
 	}
-	return v.done(at("/replays/{}", job.ID), "The replay has begun."), nil
+	return v.done(at("/replays/{}", job.ID), "The replay has started."), nil
 }
 
 func (v *visit) cancelQuestion() confirmation {
 	id := v.param("id")
 	return confirmation{
-		Question: "Cancel the replay " + id + "?", Verb: "Cancel the replay", Cancel: at("/replays/{}", id),
-		Effects: []string{"What it has sent again so far stays so.", "The other deliveries stay as they are, and can be replayed later."},
+		Question: "Cancel replay " + id + "?", Verb: "Cancel replay", Cancel: at("/replays/{}", id),
+		Effects: []string{"Deliveries that were already replayed are not affected.", "The remaining deliveries are unchanged. You can replay them later."},
 	}
 }
 
@@ -222,7 +222,7 @@ func askCancelReplay(v *visit) (*answer, error) {
 	}
 	k := v.cancelQuestion()
 	if j.State != event.ReplayRunning {
-		k.Refused = "It is over already."
+		k.Refused = "The replay has already ended."
 	}
 	return v.confirm(k).under("Replays", at("/replays")), nil
 }
@@ -237,7 +237,7 @@ func cancelReplay(v *visit) (*answer, error) {
 		return v.refused(k, err)
 	}
 	if j.State == event.ReplayDone {
-		return v.done(at("/replays/{}", j.ID), "The replay was done before it could be cancelled."), nil
+		return v.done(at("/replays/{}", j.ID), "The replay finished before it could be cancelled."), nil
 	}
 	return v.done(at("/replays/{}", j.ID), "The replay was cancelled."), nil
 }

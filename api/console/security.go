@@ -17,12 +17,12 @@ func securityScreens() []screen {
 	return []screen{
 		{
 			path: "/authentication", file: "securities.html", title: "Authentication settings", scope: read,
-			nav: &navItem{group: navSubscriptions, label: "Authentication", icon: "key", key: 'a', order: 3}, get: listSecurity,
+			nav: &navItem{group: navSubscriptions, label: "Authentication settings", icon: "key", key: 'a', order: 3}, get: listSecurity,
 		},
 		{path: "/new-authentication", file: "security_form.html", title: "New authentication setting", scope: manage, get: newSecurity, post: createSecurity},
 		{path: "/authentication/{id}", file: "security.html", title: "Authentication setting", scope: read, get: showSecurity},
-		{path: "/authentication/{id}/edit", file: "security_form.html", title: "Edit authentication", scope: manage, get: editSecurity, post: changeSecurity},
-		{path: "/authentication/{id}/rotate", file: "security_rotate.html", title: "Replace the secret key", scope: manage, get: askRotate, post: rotateSecurity},
+		{path: "/authentication/{id}/edit", file: "security_form.html", title: "Edit authentication setting", scope: manage, get: editSecurity, post: changeSecurity},
+		{path: "/authentication/{id}/rotate", file: "security_rotate.html", title: "Rotate secret key", scope: manage, get: askRotate, post: rotateSecurity},
 		{path: "/authentication/{id}/reveal", file: "security.html", title: "Authentication setting", scope: model.ScopeSecurityReveal, post: revealSecurity},
 		{path: "/authentication/{id}/delete", file: "setup_delete.html", title: "Delete", scope: manage, get: askDeleteSecurity, post: deleteSecurity},
 	}
@@ -72,7 +72,7 @@ func credentialRows(s client.Security) []credential {
 	c := credentialsOf(s)
 	rows := []credential{
 		{"Allowed hosts", strings.Join(s.Hosts, ", "), false},
-		{"User name", c.Username, false},
+		{"Username", c.Username, false},
 		{"Password", c.Password, true},
 		{"Secret key", c.SecretKey, true},
 		{"Algorithm", c.Algorithm, false},
@@ -80,8 +80,8 @@ func credentialRows(s client.Security) []credential {
 		{"Encoding", c.Encoding, false},
 		{"Previous secret key", c.PreviousSecretKey, true},
 		{"Token URL", c.TokenURL, false},
-		{"Grant", c.GrantType, false},
-		{"Client id", c.ClientID, false},
+		{"Grant type", c.GrantType, false},
+		{"Client ID", c.ClientID, false},
 		{"Client secret", c.ClientSecret, true},
 		{"Scope", c.Scope, false},
 		{"Resource", c.Resource, false},
@@ -246,13 +246,13 @@ const overlapDefault = "24h"
 
 func (v *visit) rotatePage(f *form) rotateView {
 	return rotateView{Form: f, ID: v.param("id"), Overlaps: []option{
-		{"", "No overlap: receivers must already have the new key"}, {"1h", "One hour"}, {overlapDefault, "One day"}, {"168h", "One week"}, {"720h", "30 days"},
+		{"", "No overlap: endpoints must already have the new key"}, {"1h", "1 hour"}, {overlapDefault, "1 day"}, {"168h", "7 days"}, {"720h", "30 days"},
 	}}
 }
 
 func (v *visit) rotateAnswer(a *answer) *answer {
 	id := v.param("id")
-	return a.titled("Replace the key of %s", id).under("Authentication settings", at("/authentication")).under(id, at("/authentication/{}", id))
+	return a.titled("Rotate secret key for %s", id).under("Authentication settings", at("/authentication")).under(id, at("/authentication/{}", id))
 }
 
 func askRotate(v *visit) (*answer, error) {
@@ -261,7 +261,7 @@ func askRotate(v *visit) (*answer, error) {
 		return nil, err
 	}
 	if s.Type != string(model.CredentialsHMAC) {
-		return nil, model.Errorf(model.CodeInvalid, "only HMAC settings have a key that can be replaced this way: edit the setting instead")
+		return nil, model.Errorf(model.CodeInvalid, "only HMAC keys can be rotated: edit the authentication setting instead")
 	}
 	f := v.blank()
 	f.set("overlap", overlapDefault)
@@ -281,7 +281,7 @@ func rotateSecurity(v *visit) (*answer, error) {
 	if s := f.Text("overlap"); s != "" {
 		d, err := time.ParseDuration(s)
 		if err != nil || !has(view.Overlaps, s) {
-			return nil, model.Errorf(model.CodeInvalid, "choose one of the offered overlaps")
+			return nil, model.Errorf(model.CodeInvalid, "select one of the listed overlap periods")
 		}
 		until := v.c.now().Add(d).UTC().Truncate(time.Second)
 		u.Credentials.PreviousUntil, view.Until = model.Some(until), &until
@@ -296,7 +296,7 @@ func rotateSecurity(v *visit) (*answer, error) {
 		return v.rotateAnswer(a), nil
 	}
 	if view.Secret == "" {
-		return v.done(at("/authentication/{}", view.ID), "The secret key of %s was replaced.", view.ID), nil
+		return v.done(at("/authentication/{}", view.ID), "The secret key of %s was rotated.", view.ID), nil
 	}
 	view.Done = true
 	return v.rotateAnswer(v.show(view)), nil
@@ -313,21 +313,17 @@ func askDeleteSecurity(v *visit) (*answer, error) {
 		return nil, err
 	}
 	k := securityQuestion(s.AuthID)
-	k.Effects = []string{"Its secrets are deleted: the setting cannot be restored.", "No profile uses it, so deliveries are not affected."}
-	refuse(&k, users, list("/profiles", "authId", s.AuthID), "authenticates its requests with this setting", "authenticate their requests with this setting")
+	k.Effects = []string{"Its secrets are permanently deleted. This cannot be undone.", "No profiles use it, so deliveries are not affected."}
+	refuse(&k, users, list("/profiles", "authId", s.AuthID), "authentication setting")
 	return v.ask(k, securityPicture(s.AuthID, users)), nil
 }
 
 // refuse says that profiles are in the way; all is the list of them.
-func refuse(k *confirmation, users beginning[client.Profile], all, one, many string) {
+func refuse(k *confirmation, users beginning[client.Profile], all, kind string) {
 	if users.Total == 0 {
 		return
 	}
-	what := "One profile " + one
-	if users.Total > 1 {
-		what = number(users.Total) + " profiles " + many
-	}
-	k.Effects, k.Refused = nil, what+". Give them another, or none, first:"
+	k.Effects, k.Refused = nil, "This "+kind+" is used by "+plural(users.Total, "profile", "profiles")+". Remove it from these profiles first:"
 	for _, p := range users.first(usersShown) {
 		k.Referrers = append(k.Referrers, link{p.ProfileID, at("/profiles/{}", p.ProfileID)})
 	}
@@ -337,7 +333,7 @@ func refuse(k *confirmation, users beginning[client.Profile], all, one, many str
 }
 
 func securityQuestion(id string) confirmation {
-	return confirmation{Question: "Delete the authentication setting " + id + "?", Name: id, Verb: "Delete the setting", Cancel: at("/authentication/{}", id)}
+	return confirmation{Question: "Delete authentication setting " + id + "?", Name: id, Verb: "Delete authentication setting", Cancel: at("/authentication/{}", id)}
 }
 
 func deleteSecurity(v *visit) (*answer, error) {

@@ -31,7 +31,7 @@ func (s securityFields) N(name string) string { return s.Prefix + name }
 // SecretHint says what an empty secret means.
 func (s securityFields) SecretHint() string {
 	if s.Edit {
-		return "hint=Leave empty to keep the current one. Another type keeps no secrets."
+		return "hint=Leave empty to keep the current value. Changing the type clears all secrets."
 	}
 	return "hint=Stored encrypted and masked when shown."
 }
@@ -40,7 +40,7 @@ func (s securityFields) SecretHint() string {
 func (s securityFields) HostsHint() string {
 	hint := "hint=Credentials are only sent to these hosts. One per line; *.example.com allows all subdomains. Leave empty to allow any host."
 	if s.Edit {
-		hint += " To add hosts, enter all secrets again or have the scope security:reveal."
+		hint += " Adding a host requires the security:reveal scope, or entering all secrets again."
 	}
 	return hint
 }
@@ -48,7 +48,7 @@ func (s securityFields) HostsHint() string {
 // Types, Algorithms, Encodings and Grants are the choices of a setting.
 func (s securityFields) Types() []option {
 	return []option{
-		{string(model.CredentialsBasic), "Basic: user name and password"},
+		{string(model.CredentialsBasic), "Basic: username and password"},
 		{string(model.CredentialsHMAC), "HMAC: signed requests"},
 		{string(model.CredentialsOAuth), "OAuth 2: access token"},
 		{string(model.CredentialsCustom), "Custom: secret headers"},
@@ -123,7 +123,7 @@ func forgetSecrets(f *form, prefix string, edit bool) {
 	inUse := prefix == "" || f.Text(strings.TrimSuffix(prefix, "security.")+"securityMode") == modeNew
 	askAgain := func(name string, secret model.SecretField) {
 		if inUse && model.BelongsTo(secret, model.CredentialsType(f.Text(prefix+"type"))) && len(f.Errors(name)) == 0 {
-			f.bad(name, "Enter it again: secrets are not sent back to the browser.")
+			f.bad(name, "Enter this secret again. It was cleared for security.")
 		}
 	}
 	for _, n := range secretFields {

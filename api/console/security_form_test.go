@@ -82,7 +82,7 @@ func TestSecurityForm_anotherGrant(t *testing.T) {
 	}
 	// A field that is hidden is not asked for again.
 	_, page, _ := e.save(t, credentialValues("parameters", "x", "refreshToken", "hidden"))
-	if strings.Contains(page, "Enter it again") || !strings.Contains(page, "Type one parameter a line") {
+	if strings.Contains(page, "Enter this secret again") || !strings.Contains(page, "Enter one parameter per line") {
 		t.Errorf("the form after an error:\n%s", page)
 	}
 }

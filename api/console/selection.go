@@ -127,7 +127,7 @@ func (v *visit) actOn(l selectable, a bulkAction) (*answer, error) {
 		view := selectionView{bulkAction: a, Form: f, Rows: rows, Kept: kept, Count: plural(len(rows), l.one, l.many), Cancel: back}
 		title := a.Verb + " " + view.Count + "?"
 		if len(rows) == 0 {
-			title = "Nothing can be " + a.done
+			title = "No " + l.many + " can be " + a.done
 		}
 		return &answer{status: status, title: title, view: view, file: "selection.html"}
 	}
@@ -153,7 +153,7 @@ func (v *visit) actOn(l selectable, a bulkAction) (*answer, error) {
 		return v.done(back, "%s", result), nil
 	}
 	f.forget("confirm")
-	f.bad("", result+" "+number(len(left))+" failed, for the reasons below.")
+	f.bad("", result+" "+number(len(left))+" failed. See the errors below.")
 	return ask(left, http.StatusConflict), nil
 }
 
@@ -163,7 +163,7 @@ func (v *visit) each(a bulkAction, f *form, rows []selectedRow) (left []selected
 	var err error
 	for _, row := range rows {
 		if code := model.CodeOf(err); code == model.CodeUnavailable || code == model.CodeUnknownOutcome {
-			row.Error = "Not tried."
+			row.Error = "Not attempted."
 		} else if err = a.do(v, f, row.Key); err != nil {
 			row.Error = sentence(err.Error())
 		}

@@ -14,11 +14,11 @@ func selectables() []selectable {
 	const setup, access = model.ScopeSubscriptionsManage, model.ScopeAccountsManage
 	return []selectable{
 		{"/subscriptions", "subscription", "subscriptions", setup, []bulkAction{
-			{Verb: "Move", done: "moved", Icon: "hook", Effect: "From now on their events go to another profile. Deliveries that already wait stay with the old one.", ToProfile: true, do: moveSubscription},
-			deleting("Their events are no longer delivered, and their pending deliveries are dropped.", "Also delete the profiles and authentication settings that this leaves unused", dropSubscription),
+			{Verb: "Move", done: "moved", Icon: "hook", Effect: "New events go to the selected profile. Pending deliveries stay with the current profile.", ToProfile: true, do: moveSubscription},
+			deleting("Their events are no longer delivered, and their pending deliveries are dropped.", "Also delete profiles and authentication settings that become unused", dropSubscription),
 		}},
 		{"/profiles", "profile", "profiles", setup, append(profileSwitches(),
-			deleting("Their pending deliveries are dropped.", "Also delete the authentication settings that this leaves unused", dropProfile).unless(subscriptionsThrough),
+			deleting("Their pending deliveries are dropped.", "Also delete authentication settings that become unused", dropProfile).unless(subscriptionsThrough),
 		)},
 		{"/authentication", "authentication setting", "authentication settings", setup, []bulkAction{
 			deleting("Their secrets cannot be restored.", "", func(v *visit, _ *form, id string) error { return v.api.DeleteSecurity(v.ctx(), id) }).unless(func(r *reading, id string) (inUse, error) {
@@ -31,19 +31,19 @@ func selectables() []selectable {
 			}),
 		}},
 		{"/keys", "key", "keys", access, sparing(func(v *visit) string { return v.caller.KeyID }, append(
-			switching("Requests with them are refused until they are enabled again.", func(v *visit, id string, on bool) (any, error) {
+			switching("Requests with these keys are rejected while they are disabled.", func(v *visit, id string, on bool) (any, error) {
 				return v.api.UpdateKey(v.ctx(), v.caller.AccountID, id, client.KeyUpdate{Disabled: model.Some(!on)})
 			}),
-			deleting("Programs that use them are refused at once.", "", func(v *visit, _ *form, id string) error { return v.api.DeleteKey(v.ctx(), v.caller.AccountID, id) }),
+			deleting("These keys stop working immediately.", "", func(v *visit, _ *form, id string) error { return v.api.DeleteKey(v.ctx(), v.caller.AccountID, id) }),
 		))},
 		{"/users", "user", "users", access, sparing(func(v *visit) string { return v.caller.Username }, append(
-			switching("They are signed out and cannot sign in until they are enabled again.", func(v *visit, name string, on bool) (any, error) {
+			switching("These users are signed out and cannot sign in while they are disabled.", func(v *visit, name string, on bool) (any, error) {
 				return v.api.UpdateUser(v.ctx(), v.caller.AccountID, name, client.UserUpdate{Disabled: model.Some(!on)})
 			}),
-			deleting("They are signed out at once.", "", func(v *visit, _ *form, name string) error { return v.api.DeleteUser(v.ctx(), v.caller.AccountID, name) }),
+			deleting("These users are signed out immediately.", "", func(v *visit, _ *form, name string) error { return v.api.DeleteUser(v.ctx(), v.caller.AccountID, name) }),
 		))},
 		{"/accounts", "account", "accounts", model.ScopeAdminAccounts, sparing((*visit).ownAccount,
-			switching("Their keys and users are refused and their deliveries are paused until they are enabled again.", func(v *visit, id string, on bool) (any, error) {
+			switching("While these accounts are disabled, their API keys and users have no access and their deliveries are paused.", func(v *visit, id string, on bool) (any, error) {
 				return v.api.UpdateAccount(v.ctx(), id, client.AccountUpdate{Disabled: model.Some(!on)})
 			}),
 		)},
@@ -85,7 +85,7 @@ func switching(effect string, set func(v *visit, key string, on bool) (any, erro
 		}
 	}
 	return []bulkAction{
-		{Verb: "Enable", done: "enabled", Icon: "play", Effect: "They work again at once.", do: to(true)},
+		{Verb: "Enable", done: "enabled", Icon: "play", Effect: "Access is restored immediately.", do: to(true)},
 		{Verb: "Disable", done: "disabled", Icon: "pause", Effect: effect, do: to(false)},
 	}
 }
@@ -98,7 +98,7 @@ func sparing(own func(*visit) string, actions []bulkAction) []bulkAction {
 		}
 		actions[i].do = func(v *visit, f *form, key string) error {
 			if key == own(v) {
-				return model.Errorf(model.CodeConflict, "this would sign you out: do it on its own page if you mean to")
+				return model.Errorf(model.CodeConflict, "this would sign you out: use its details page instead")
 			}
 			return a.do(v, f, key)
 		}
@@ -114,7 +114,7 @@ func (v *visit) checkTarget(f *form) {
 			return
 		}
 	}
-	f.bad("useProfile", "There is no profile with this id. Choose one of the suggestions.")
+	f.bad("useProfile", "No profile found with this ID. Choose one of the suggestions.")
 }
 
 func moveSubscription(v *visit, f *form, key string) error {
@@ -160,7 +160,7 @@ func (v *visit) dropUnused(f *form, l leftovers) error {
 		return nil
 	}
 	if kept, err := v.sweep(l); err != nil && model.CodeOf(err) != model.CodeInUse {
-		return fmt.Errorf("it was deleted, but not its %s: %w", kept, err)
+		return fmt.Errorf("deleted, but its %s could not be deleted: %w", kept, err)
 	}
 	return nil
 }

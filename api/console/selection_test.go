@@ -23,9 +23,9 @@ func TestSelection(t *testing.T) {
 		{"wrong number", "profiles/delete", "row=crm&row=calls&asked=true&confirm=1", 422, 0, "Type 2 to confirm"},
 		{"one is gone", "profiles/delete", "row=gone&row=calls&asked=true&confirm=2", 303, 1, "Deleted 2 profiles."},
 		{"one is in use", "profiles/delete", "row=crm&row=calls&asked=true&confirm=2", 409, 2, "Deleted 1 profile. 1 failed"},
-		{"no leader", "profiles/disable", "row=crm&row=calls&asked=true", 409, 1, "Not tried."},
+		{"no leader", "profiles/disable", "row=crm&row=calls&asked=true", 409, 1, "Not attempted."},
 		{"a shared profile stays", "subscriptions/delete", "row=EMAIL/newsletter&asked=true&confirm=1&unused=true", 303, 2, "Deleted 1 subscription."},
-		{"misspelt profile", "subscriptions/move", "row=EMAIL/newsletter&asked=true&useProfile=cals", 422, 0, "no profile with this id"},
+		{"misspelt profile", "subscriptions/move", "row=EMAIL/newsletter&asked=true&useProfile=cals", 422, 0, "No profile found with this ID"},
 		{"own user", "users/disable", "row=ana&asked=true", 409, 0, "would sign you out"},
 		{"own account", "accounts/disable", "row=acme&asked=true", 409, 0, "would sign you out"},
 		{"nothing", "profiles/enable", "", 422, 0, "between 1 and 50"},
@@ -62,10 +62,10 @@ func TestSelection_inUse(t *testing.T) {
 		{"profiles", "orders-hook", "spare", "Delete 1 profile?", `/console/subscriptions?profileId=orders-hook">2 subscriptions<`},
 		{"authentication", "shop-hmac", "partner-oauth", "Delete 1 authentication setting?", `/console/profiles?authId=shop-hmac">2 profiles<`},
 		{"certificates", "shop-client", "partner", "Delete 1 certificate?", `/console/profiles?clientCertificateId=shop-client">1 profile<`},
-		{"profiles", "crm", "calls", "Nothing can be deleted", `/console/subscriptions?profileId=calls">1 subscription<`},
+		{"profiles", "crm", "calls", "No profiles can be deleted", `/console/subscriptions?profileId=calls">1 subscription<`},
 	} {
 		page := post(t, c, "/selected/"+tt.list+"/delete", url.Values{"row": {tt.used, tt.free}}).Body.String()
-		holdsTexts(t, page, tt.want, tt.users, "in use and stay")
+		holdsTexts(t, page, tt.want, tt.users, "in use and will not be deleted")
 		asks := func(id string) bool { return strings.Contains(page, `name="row" value="`+id) }
 		if some := strings.HasPrefix(tt.want, "Delete"); asks(tt.used) || asks(tt.free) != some || strings.Contains(page, `name="confirm"`) != some {
 			t.Errorf("%s: the form has the wrong rows:\n%s", tt.list, page)

@@ -147,9 +147,9 @@ func signIn(v *visit) (*answer, error) {
 	if err != nil {
 		switch model.CodeOf(err) { //nolint:exhaustive // the others are not about what was typed
 		case model.CodeUnauthorized, model.CodeInvalid, model.CodeLimit, model.CodeForbidden:
-			f.Problem = "Wrong or expired credentials."
+			f.Problem = "Invalid or expired credentials."
 			if model.CodeOf(err) == model.CodeLimit {
-				f.Problem = "Too many failed sign-ins. Wait a few minutes, then try again."
+				f.Problem = "Too many failed sign-in attempts. Wait a few minutes, then try again."
 			}
 			return v.show(view).with(http.StatusUnprocessableEntity), nil
 		}
@@ -222,7 +222,7 @@ type settingsView struct {
 
 var (
 	themes = []option{{"auto", "System default"}, {"light", "Light"}, {"dark", "Dark"}}
-	clocks = []option{{"utc", "UTC"}, {"local", "Browser's local time"}, {"relative", "Relative to now"}}
+	clocks = []option{{"utc", "UTC"}, {"local", "Local time"}, {"relative", "Relative"}}
 )
 
 func showSettings(v *visit) (*answer, error) {

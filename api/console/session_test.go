@@ -71,7 +71,7 @@ func TestSignIn_wrong(t *testing.T) {
 		{"way": {"password"}, "username": {"ana"}, "password": {"wrong-canary"}},
 	} {
 		res := send(t, c, "POST", "/sign-in", form, nil)
-		if res.Code != http.StatusUnprocessableEntity || !strings.Contains(res.Body.String(), "Wrong or expired credentials") || len(res.Result().Cookies()) > 0 {
+		if res.Code != http.StatusUnprocessableEntity || !strings.Contains(res.Body.String(), "Invalid or expired credentials") || len(res.Result().Cookies()) > 0 {
 			t.Errorf("%v: %d\n%s", form, res.Code, res.Body)
 		}
 		if strings.Contains(res.Body.String(), "canary") {
@@ -105,7 +105,7 @@ func TestSignOut(t *testing.T) {
 			t.Errorf("%s: %d, cookies %v", name, res.Code, got)
 		}
 		page := send(t, newConsole(t, api), "GET", strings.TrimPrefix(res.Header().Get("Location"), Prefix), nil, nil)
-		if says := strings.Contains(page.Body.String(), "as soon as there is one"); page.Code != http.StatusOK || says != (answer != nil) {
+		if says := strings.Contains(page.Body.String(), "until quorum is restored"); page.Code != http.StatusOK || says != (answer != nil) {
 			t.Errorf("%s: %d, the page says that other nodes do not know: %v", name, page.Code, says)
 		}
 	}
@@ -206,7 +206,7 @@ func TestOutage(t *testing.T) {
 	c := newConsole(t, api)
 	res := get(t, c, "/")
 	body := res.Body.String()
-	for _, want := range []string{"Read only.", "group config has no leader", `This page shows data from <span data-age="42000">42 s ago`, "orders0"} {
+	for _, want := range []string{"Read-only.", "group config has no leader", `This page shows data from <span data-age="42000">42 s ago`, "orders0"} {
 		if !strings.Contains(body, want) {
 			t.Errorf("the page lacks %q", want)
 		}
@@ -254,7 +254,7 @@ func TestOutage_between(t *testing.T) {
 		return paged([]client.Profile{{ProfileID: "p"}})(r)
 	})
 	body := get(t, newConsole(t, api), "/").Body.String()
-	if !strings.Contains(body, `The leader did not answer. This page shows data from <span data-age="42000">42 s ago`) {
+	if !strings.Contains(body, `The leader did not respond. This page shows data from <span data-age="42000">42 s ago`) {
 		t.Errorf("the page does not say that it is old\n%s", body)
 	}
 }
@@ -318,7 +318,7 @@ func TestSession_ends(t *testing.T) {
 	for left, want := range map[time.Duration]bool{time.Hour: false, 5 * time.Minute: false, 299 * time.Second: true} {
 		api := newFakeAPI()
 		api.caller.TokenExpiresAt = now.Add(left)
-		if got := strings.Contains(get(t, newConsole(t, api), "/settings").Body.String(), "Your session ends in 4 min 59 s."); got != want {
+		if got := strings.Contains(get(t, newConsole(t, api), "/settings").Body.String(), "Your session expires in 4 min 59 s."); got != want {
 			t.Errorf("with %s left: said %v", left, got)
 		}
 	}
@@ -414,8 +414,8 @@ func TestOutage_formKept(t *testing.T) {
 		{"/new-profile", url.Values{"profileId": {"fresh"}, "webhook.notifyUrl": {"https://example.com/fresh"}, "profile.securityMode": {"none"}}, []string{`value="fresh"`, `value="https://example.com/fresh"`, "Nothing was changed: this node has no quorum: group config has no leader"}, "", http.StatusServiceUnavailable},
 		{"/subscriptions/SMS/orders-sms/edit", url.Values{"name": {"Another"}, "useProfile": {"orders-hook"}}, []string{`value="Another"`, "Nothing was changed: this node has no quorum"}, "", http.StatusServiceUnavailable},
 		{"/subscriptions/SMS/orders-sms/delete", url.Values{"confirm": {"orders-sms"}}, []string{`value="orders-sms"`, "Nothing was changed: this node has no quorum"}, "", http.StatusServiceUnavailable},
-		{"/profiles/orders-hook/enabled", url.Values{"enabled": {"false"}}, []string{"Not available", "This node has no quorum: group config has no leader"}, "", http.StatusServiceUnavailable},
-		{"/new-subscription", url.Values{"channel": {"SMS"}, "events": {"CLICK"}, "step": {"preview"}, "useProfile": {"orders-hook"}}, []string{"Read only."}, "/events/1/match", http.StatusOK},
+		{"/profiles/orders-hook/enabled", url.Values{"enabled": {"false"}}, []string{"Service unavailable", "This node has no quorum: group config has no leader"}, "", http.StatusServiceUnavailable},
+		{"/new-subscription", url.Values{"channel": {"SMS"}, "events": {"CLICK"}, "step": {"preview"}, "useProfile": {"orders-hook"}}, []string{"Read-only."}, "/events/1/match", http.StatusOK},
 	} {
 		api, _ := setupAPI()
 		api.noQuorum = true

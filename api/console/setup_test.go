@@ -195,7 +195,7 @@ var setupLists = []struct{ path, empty, one, many string }{
 	{"/profiles", "No profiles yet", "orders-hook", "p00000"},
 	{"/authentication", "No authentication settings yet", "shop-hmac", "a00000"},
 	{"/certificates", "No certificates yet", "shop-client-2025", "c00000"},
-	{"/hierarchy", "Nothing to show yet", "Profile orders-hook", "p00000"},
+	{"/hierarchy", "No subscriptions yet", "Profile orders-hook", "p00000"},
 }
 
 func setupFixtures() []fixture {
@@ -245,19 +245,19 @@ func setupFixtures() []fixture {
 	one("/profiles/{id}/edit", "/profiles/orders-hook/edit", "X-Source: belfry", "5s 30s 5m 1h")
 	one("/profiles/{id}/disable", "/profiles/orders-hook/disable", "cannot be sent later")
 	one("/profiles/{id}/test", "/profiles/orders-hook/test", "SMS DELIVERY")
-	one("/profiles/{id}/delete", "/profiles/orders-hook/delete", "This is not possible now", "SMS · orders-sms", "WHATSAPP · orders-whatsapp")
-	one("/profiles/{id}/signing-secret/rotate", "/profiles/orders-hook/signing-secret/rotate", "One week")
+	one("/profiles/{id}/delete", "/profiles/orders-hook/delete", "This action is not available", "SMS · orders-sms", "WHATSAPP · orders-whatsapp")
+	one("/profiles/{id}/signing-secret/rotate", "/profiles/orders-hook/signing-secret/rotate", "7 days")
 	one("/new-authentication", "/new-authentication", "HMAC_SHA_512")
-	one("/authentication/{id}", "/authentication/shop-hmac", model.SecretMask, "Requests are signed with two keys", "crm")
-	also("/authentication/{id}", "/authentication/partner-oauth", "oauth", "X-Tenant", "used by no profile")
+	one("/authentication/{id}", "/authentication/shop-hmac", model.SecretMask, "signed with both the new and the previous key", "crm")
+	also("/authentication/{id}", "/authentication/partner-oauth", "oauth", "X-Tenant", "not in use")
 	one("/authentication/{id}/edit", "/authentication/partner-oauth/edit", "X-Tenant: "+model.SecretMask)
-	one("/authentication/{id}/rotate", "/authentication/shop-hmac/rotate", "One week")
-	one("/authentication/{id}/delete", "/authentication/shop-hmac/delete", "2 profiles authenticate their requests")
-	one("/new-certificate", "/new-certificate", "PEM file")
-	one("/certificates/{id}", "/certificates/shop-client", "expires in 65 days", "Test a connection", "orders-hook")
-	also("/certificates/{id}", "/certificates/partner", "processing", "Not every node has it yet")
+	one("/authentication/{id}/rotate", "/authentication/shop-hmac/rotate", "7 days")
+	one("/authentication/{id}/delete", "/authentication/shop-hmac/delete", "This authentication setting is used by 2 profiles")
+	one("/new-certificate", "/new-certificate", "PEM, DER")
+	one("/certificates/{id}", "/certificates/shop-client", "expires in 65 days", "Test connection", "orders-hook")
+	also("/certificates/{id}", "/certificates/partner", "processing", "The certificate is being replicated")
 	one("/certificates/{id}/delete", "/certificates/shop-client-2025/delete", "upload it again")
-	also("/certificates/{id}/delete", "/certificates/shop-client/delete", "used", "One profile shows this certificate to its webhook")
+	also("/certificates/{id}/delete", "/certificates/shop-client/delete", "used", "This certificate is used by 1 profile")
 	for _, text := range []struct{ kind, s string }{{"unicode", textUnicode}, {"rtl", textRTL}} {
 		id := at("/{}", text.s)[len(Prefix):]
 		for screen, path := range map[string]string{

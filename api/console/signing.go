@@ -11,9 +11,9 @@ func signingScreens() []screen {
 	const ofProfile, ofAccount, reveal = "/profiles/{id}/signing-secret", "/accounts/{account}/signing-secret", model.ScopeSigningReveal
 	return []screen{
 		{path: ofProfile + "/reveal", file: "signing.html", title: "Signing secret", scope: reveal, post: revealSigning},
-		{path: ofProfile + "/rotate", file: "signing.html", title: "Rotate the signing secret", scope: model.ScopeSubscriptionsManage, get: ifShown(askRotateSigning), post: ifShown(rotateSigning)},
+		{path: ofProfile + "/rotate", file: "signing.html", title: "Rotate signing secret", scope: model.ScopeSubscriptionsManage, get: ifShown(askRotateSigning), post: ifShown(rotateSigning)},
 		{path: ofAccount + "/reveal", file: "signing.html", title: "Signing secret", scope: reveal, post: revealSigning},
-		{path: ofAccount + "/rotate", file: "signing.html", title: "Rotate the signing secret", scope: model.ScopeAccountsManage, get: ifShown(askRotateSigning), post: ifShown(rotateSigning)},
+		{path: ofAccount + "/rotate", file: "signing.html", title: "Rotate signing secret", scope: model.ScopeAccountsManage, get: ifShown(askRotateSigning), post: ifShown(rotateSigning)},
 	}
 }
 
@@ -36,9 +36,9 @@ func ifShown(handle func(*visit) (*answer, error)) func(*visit) (*answer, error)
 		case v.can(model.ScopeSigningReveal):
 			return handle(v)
 		case v.inPortal():
-			return nil, model.Errorf(model.CodeForbidden, "your access does not include seeing the new secret, so it cannot be rotated here")
+			return nil, model.Errorf(model.CodeForbidden, "you cannot rotate this secret because you do not have permission to view it")
 		default:
-			return nil, model.Errorf(model.CodeForbidden, "the scope %s is required, to see the new secret", model.ScopeSigningReveal)
+			return nil, model.Errorf(model.CodeForbidden, "the scope %s is required to view the new secret", model.ScopeSigningReveal)
 		}
 	}
 }
@@ -80,13 +80,13 @@ func revealSigning(v *visit) (*answer, error) {
 	if view.SigningSecret, err = show(v.ctx(), view.Name); err != nil {
 		return nil, err
 	}
-	return view.under(v.show(view).titled("Signing secret of %s", view.Name)), nil
+	return view.under(v.show(view).titled("Signing secret for %s", view.Name)), nil
 }
 
 func (v *visit) rotateSigningPage(f *form) signingView {
 	view := v.signingOf()
 	view.Form, view.Overlaps = f, v.rotatePage(f).Overlaps
-	view.Overlaps[0].Label = "No overlap: the previous secret stops signing at once"
+	view.Overlaps[0].Label = "No overlap: stop using the previous secret immediately"
 	return view
 }
 
@@ -94,7 +94,7 @@ func askRotateSigning(v *visit) (*answer, error) {
 	f := v.blank()
 	f.set("overlap", overlapDefault)
 	view := v.rotateSigningPage(f)
-	return view.under(v.show(view).titled("Rotate the signing secret of %s", view.Name)), nil
+	return view.under(v.show(view).titled("Rotate signing secret for %s", view.Name)), nil
 }
 
 func rotateSigning(v *visit) (*answer, error) {
@@ -104,7 +104,7 @@ func rotateSigning(v *visit) (*answer, error) {
 	if s := f.Text("overlap"); s != "" {
 		d, err := time.ParseDuration(s)
 		if err != nil || !has(view.Overlaps, s) {
-			return nil, model.Errorf(model.CodeInvalid, "choose one of the offered overlaps")
+			return nil, model.Errorf(model.CodeInvalid, "select one of the listed overlap periods")
 		}
 		until = v.c.now().Add(d).UTC().Truncate(time.Second)
 	}
@@ -117,7 +117,7 @@ func rotateSigning(v *visit) (*answer, error) {
 		if err != nil {
 			return nil, err
 		}
-		return view.under(a.titled("Rotate the signing secret of %s", view.Name)), nil
+		return view.under(a.titled("Rotate signing secret for %s", view.Name)), nil
 	}
-	return v.done(view.Back, "The signing secret of %s was rotated. Reveal it to pass it on to the receivers.", view.Name), nil
+	return v.done(view.Back, "The signing secret of %s was rotated. Reveal the new secret and update your endpoints.", view.Name), nil
 }

@@ -80,7 +80,7 @@ func (s *statusLine) addReadiness() {
 	why := sentence(s.v.c.readiness(s.v.ctx()).refusing)
 	if s.v.outage != "" {
 		why = "This node has no quorum: " + s.v.outage
-		s.add("warn", "", "Read only.", "Changes are not possible now")
+		s.add("warn", "", "Read-only.", "Changes are temporarily unavailable")
 	}
 	if s.refusing = why != ""; !s.refusing {
 		return
@@ -88,7 +88,7 @@ func (s *statusLine) addReadiness() {
 	if !s.Operator {
 		why = unavailable
 	}
-	s.add("bad", "", "Events are being refused.", why)
+	s.add("bad", "", "Events are being rejected.", why)
 }
 
 // refusalReason is why events were refused, in words that the caller may read.
@@ -106,11 +106,11 @@ func (s *statusLine) addDeliveries() {
 	v, all := s.v, s.v.overseesAll()
 	h := v.health(0)
 	if h.err != nil {
-		s.add("warn", "", "The state of deliveries is unknown.", "")
+		s.add("warn", "", "Delivery status is unknown.", "")
 		return
 	}
 	if len(h.Unreachable) > 0 && !slices.ContainsFunc(s.Items, func(i statusItem) bool { return i.Tone != "ok" }) {
-		s.add("warn", "", "The latest figures may be incomplete.", "")
+		s.add("warn", "", "Recent metrics may be incomplete.", "")
 	}
 	s.addRefusals(h.Health, all)
 	s.addUnmatched(h.Unmatched, all)
@@ -123,12 +123,12 @@ func (s *statusLine) addDeliveries() {
 	case h.Degraded > 0:
 		s.add("warn", at("/"), "Some deliveries to "+plural(h.Degraded, "webhook", "webhooks")+" have failed.", "")
 	case slices.ContainsFunc(h.Webhooks, func(w event.WebhookHealth) bool { return w.Pending > 0 }):
-		s.add("warn", at("/"), "Deliveries are delayed.", number(h.Pending)+" waiting")
+		s.add("warn", at("/"), "Deliveries are delayed.", number(h.Pending)+" pending")
 	case h.Disabled > 0:
 	case all:
-		s.add("ok", "", "No webhook is failing in any account.", "")
+		s.add("ok", "", "No failing webhooks in any account.", "")
 	default:
-		s.add("ok", "", "No webhook is failing.", "")
+		s.add("ok", "", "No failing webhooks.", "")
 	}
 	if n := h.ExpiredCertificates; n > 0 {
 		s.add("bad", at("/certificates"), plural(n, "client certificate has", "client certificates have")+" expired.", "")
@@ -146,11 +146,11 @@ func (s *statusLine) addRefusals(h event.Health, all bool) {
 	worst, whose := current[0], ""
 	switch {
 	case len(current) > 1 || worst.Account == "":
-		whose = " of several accounts"
+		whose = " for multiple accounts"
 	case all:
-		whose = " of " + cmp.Or(worst.AccountName, worst.Account)
+		whose = " for " + cmp.Or(worst.AccountName, worst.Account)
 	}
-	s.add("bad", at("/"), "Events"+whose+" are being refused.", s.v.refusalReason(worst))
+	s.add("bad", at("/"), "Events"+whose+" are being rejected.", s.v.refusalReason(worst))
 }
 
 func (s *statusLine) addUnmatched(kinds []event.Unmatching, all bool) {
@@ -160,11 +160,11 @@ func (s *statusLine) addUnmatched(kinds []event.Unmatching, all bool) {
 	worst, whose := kinds[0], ""
 	switch {
 	case slices.ContainsFunc(kinds, func(u event.Unmatching) bool { return u.Account != worst.Account }):
-		whose = " of several accounts"
+		whose = " for multiple accounts"
 	case all:
-		whose = " of " + cmp.Or(worst.AccountName, worst.Account)
+		whose = " for " + cmp.Or(worst.AccountName, worst.Account)
 	}
-	s.add("warn", at("/"), "Events"+whose+" have stopped matching a subscription.", "")
+	s.add("warn", at("/"), "Events"+whose+" no longer match any subscription.", "")
 }
 
 func (s *statusLine) addNodes() {
@@ -172,7 +172,7 @@ func (s *statusLine) addNodes() {
 	h, healthErr := v.fleetHealth()
 	nodes, err := v.api.Nodes(v.ctx())
 	if err != nil || healthErr != nil {
-		s.add("warn", cluster, "The state of the nodes is unknown.", "")
+		s.add("warn", cluster, "Node status is unknown.", "")
 		return
 	}
 	var down []string

@@ -38,5 +38,5 @@ func TestBrowser_losesItsNode(t *testing.T) {
 	api.set("GET /auth/1/session", model.Errorf(model.CodeUnauthorized, "expired"))
 	b.show(c)
 	u.See("Your session has ended.")
-	u.See("Nothing delivered since")
+	u.See("No successful deliveries since")
 }

@@ -49,21 +49,21 @@ func TestStatus(t *testing.T) {
 		answer             any
 		operator, customer string // the tone, and a part of the line
 	}{
-		{"", nil, "ok 3 nodes are up", "ok No webhook is failing."},
-		{healthRoute, troubled("p"), "bad 1 webhook is failing", "bad refused. The account sends more than 100 events per second."},
+		{"", nil, "ok 3 nodes are up", "ok No failing webhooks."},
+		{healthRoute, troubled("p"), "bad 1 webhook is failing", "bad rejected. The account sends more than 100 events per second."},
 		{healthRoute, event.Health{Degraded: 2}, "warn to 2 webhooks", "warn to 2 webhooks"},
 		{healthRoute, event.Health{Webhooks: troubled("p").Webhooks[1:]}, "warn delayed", "warn delayed"},
-		{healthRoute, refused(refusingFor), "bad Events of bank are being refused. There is no leader", "bad temporarily unavailable"},
-		{healthRoute, refused(refusingFor + time.Second), "ok in any account", "ok No webhook"},
+		{healthRoute, refused(refusingFor), "bad Events for bank are being rejected. There is no leader", "bad temporarily unavailable"},
+		{healthRoute, refused(refusingFor + time.Second), "ok in any account", "ok No failing webhooks"},
 		{healthRoute, event.Health{Unreachable: []string{"n2"}}, "warn incomplete", "warn incomplete"},
 		{healthRoute, client.EventHealth{ExpiringCertificates: 1}, "warn certificate expires", "warn certificate expires"},
 		{healthRoute, client.EventHealth{ExpiredCertificates: 2}, "bad have expired", "bad have expired"},
 		{healthRoute, model.Errorf(model.CodeUnavailable, "no"), "warn is unknown", "warn is unknown"},
-		{fleetRoute, model.Errorf(model.CodeUnavailable, "no"), "warn is unknown", "ok No webhook"},
-		{fleetRoute, client.ClusterHealth{Unreachable: []string{"n2"}}, "bad 1 of 3 nodes down: n2", "ok No webhook"},
-		{fleetRoute, client.ClusterHealth{Nodes: []client.NodeHealth{ending}}, "warn API certificate of n2: ends in 3 d", "ok No webhook"},
-		{"GET /readyz", check("cluster", "error", "no leader"), "bad refused. This node has no quorum: no leader", "bad Read only"},
-		{"GET /readyz", check("disk", "warning", "the node's disk is full"), "bad disk is full", "bad Events are being refused"},
+		{fleetRoute, model.Errorf(model.CodeUnavailable, "no"), "warn is unknown", "ok No failing webhooks"},
+		{fleetRoute, client.ClusterHealth{Unreachable: []string{"n2"}}, "bad 1 of 3 nodes down: n2", "ok No failing webhooks"},
+		{fleetRoute, client.ClusterHealth{Nodes: []client.NodeHealth{ending}}, "warn API certificate of n2: expires in 3 d", "ok No failing webhooks"},
+		{"GET /readyz", check("cluster", "error", "no leader"), "bad rejected. This node has no quorum: no leader", "bad Read-only"},
+		{"GET /readyz", check("disk", "warning", "the node's disk is full"), "bad disk is full", "bad Events are being rejected"},
 	} {
 		for i, want := range []string{tt.operator, tt.customer} {
 			api, customer := newFakeAPI().set(tt.route, tt.answer), i == 1
@@ -88,7 +88,7 @@ func TestOverview_allAccounts(t *testing.T) {
 		if got := api.seen(healthRoute)[0].Query; got != query {
 			t.Errorf("%s asks for %s, want %s", path, got, query)
 		}
-		if !regexp.MustCompile(`(?s)12 requests with events refused.*Nothing delivered since.*10:00:00.*orders/health\?account=shop.*Deliveries waiting`).MatchString(body) {
+		if !regexp.MustCompile(`(?s)12 requests to publish events rejected.*No successful deliveries since.*10:00:00.*orders/health\?account=shop.*Deliveries delayed`).MatchString(body) {
 			t.Errorf("%s does not list the worst first:\n%s", path, body)
 		}
 	}

@@ -20,7 +20,7 @@ func subscriptionScreens() []screen {
 			path: "/subscriptions", file: "subscriptions.html", title: "Subscriptions", scope: read,
 			nav: &navItem{group: navSubscriptions, label: "Subscriptions", icon: "rules", key: 's', order: 1}, get: listSubscriptions,
 		},
-		{path: "/new-subscription", file: "subscription_form.html", title: "Create a subscription", scope: manage, get: newSubscription, post: createSubscription, scripts: scripts},
+		{path: "/new-subscription", file: "subscription_form.html", title: "New subscription", scope: manage, get: newSubscription, post: createSubscription, scripts: scripts},
 		{path: one, file: "subscription.html", title: "Subscription", scope: read, get: showSubscription},
 		{path: one + "/edit", file: "subscription_form.html", title: "Edit subscription", scope: manage, get: editSubscription, post: changeSubscription, scripts: scripts},
 		{path: one + "/delete", file: "setup_delete.html", title: "Delete", scope: manage, get: askDeleteSubscription, post: deleteSubscription},
@@ -234,7 +234,7 @@ func sampleOf(s channelSubscription) url.Values {
 }
 
 func subscriptionQuestion(channel, id string) confirmation {
-	return confirmation{Question: "Delete the subscription " + id + " of " + channel + "?", Name: id, Verb: "Delete the subscription", Cancel: at("/subscriptions/{}/{}", channel, id)}
+	return confirmation{Question: "Delete subscription " + id + " in " + channel + "?", Name: id, Verb: "Delete subscription", Cancel: at("/subscriptions/{}/{}", channel, id)}
 }
 
 func askDeleteSubscription(v *visit) (*answer, error) {
@@ -252,11 +252,11 @@ func askDeleteSubscription(v *visit) (*answer, error) {
 	}
 	k := subscriptionQuestion(s.Channel, s.SubscriptionID)
 	if s.Name != "" {
-		k.Question = "Delete the subscription “" + clip(s.Name, 80) + "”?"
+		k.Question = "Delete subscription “" + clip(s.Name, 80) + "”?"
 	}
-	k.Effects = []string{"Events of " + s.Channel + " are no longer delivered to it. Its pending deliveries are dropped."}
+	k.Effects = []string{"It stops receiving " + s.Channel + " events. Its pending deliveries are dropped."}
 	if n := users.Total - 1; n > 0 {
-		k.Effects = append(k.Effects, "The profile "+p.ProfileID+" stays: "+plural(n, "other subscription uses", "other subscriptions use")+" it.")
+		k.Effects = append(k.Effects, "The profile "+p.ProfileID+" is kept: "+plural(n, "other subscription uses", "other subscriptions use")+" it.")
 	} else {
 		auth, err := r.lastUse(p)
 		if err != nil {

@@ -156,7 +156,7 @@ func formatsOf(f *form, channel string) []entry {
 			return entry{}, "Enter one event and format per line, such as INBOUND_MESSAGE MO_JSON_2."
 		}
 		if c, ok := model.ChannelByName(channel); ok && !c.Has(words[0]) {
-			return entry{}, clip(words[0], nodeText) + " is no event of this channel: use one of those above."
+			return entry{}, clip(words[0], nodeText) + " is not an event in this channel. Use one of the events listed above."
 		}
 		return entry{name: words[0], value: words[1]}, ""
 	})
@@ -244,7 +244,7 @@ func createSubscription(v *visit) (*answer, error) {
 	if _, ok := model.ChannelByName(channel); !ok {
 		f.bad("channel", "Choose a channel.")
 		if w := s.Profile.Webhook; w != nil && w.NotifyURL == "" && !s.Profile.Pulls() { // the API cannot be asked without a channel
-			f.bad("profile.webhook.notifyUrl", "Enter the URL that events are sent to.")
+			f.bad("profile.webhook.notifyUrl", "Enter a webhook URL.")
 		}
 	}
 	var err error

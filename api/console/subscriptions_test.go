@@ -142,7 +142,7 @@ func TestSubscriptions_steps(t *testing.T) {
 	form.Set("step", "preview")
 	preview := post(t, c, "/new-subscription", form).Body.String()
 	sameJSON(t, ranLast(t, api, "POST /events/1/match"), `{"channel": "SMS", "event": "CLICK", "applicationId": "shop", "resource": "Sender", "payload": null}`)
-	if !strings.Contains(preview, "all-sms") || !strings.Contains(preview, "1 other subscription matches") || !strings.Contains(preview, "the profile is disabled") {
+	if !strings.Contains(preview, "all-sms") || !strings.Contains(preview, "1 other subscription also receives") || !strings.Contains(preview, "the profile is disabled") {
 		t.Errorf("the preview does not say what matches:\n%s", preview)
 	}
 	if strings.Contains(body+preview, "typed-secret") {
@@ -304,7 +304,7 @@ func TestSubscriptions_errorsNameTheirFields(t *testing.T) {
 	t.Parallel()
 	api, _ := setupAPI()
 	res := post(t, newConsole(t, api), "/new-subscription", url.Values{"profileMode": {"new"}, "profile.windowSize": {"x"}})
-	holdsTexts(t, res.Body.String(), `<ul><li><a href="#f-channel">Channel: Choose`, "Webhook URL: Enter the URL", "Window: Type a whole number.</a></li></ul>")
+	holdsTexts(t, res.Body.String(), `<ul><li><a href="#f-channel">Channel: Choose`, "Webhook URL: Enter a webhook URL", "Window size: Type a whole number.</a></li></ul>")
 }
 
 func TestSubscriptions_testEventIsOneThatIsTaken(t *testing.T) {

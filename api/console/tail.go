@@ -89,7 +89,7 @@ func streamTail(v *visit) (*answer, error) {
 	req.Header.Set("Accept", "text/event-stream")
 	resp, err := v.direct.RoundTrip(req)
 	if err != nil {
-		return nil, model.Errorf(model.CodeUnavailable, "the stream does not start").WithCause(err)
+		return nil, model.Errorf(model.CodeUnavailable, "could not start the stream").WithCause(err)
 	}
 	defer func() { _ = resp.Body.Close() }()
 	h := v.w.Header()

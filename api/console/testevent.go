@@ -15,8 +15,8 @@ func testEventScreens() []screen {
 	const one = "/test-event/{channel}/{event}"
 	return []screen{
 		{
-			path: "/test-event", file: "catalogue.html", title: "Send a test event", scope: model.ScopeEventsWrite, form: true,
-			nav: &navItem{group: navEvents, label: "Send a test event", icon: "send", key: 'x', order: 5}, get: showCatalogue,
+			path: "/test-event", file: "catalogue.html", title: "Send test event", scope: model.ScopeEventsWrite, form: true,
+			nav: &navItem{group: navEvents, label: "Send test event", icon: "send", key: 'x', order: 5}, get: showCatalogue,
 		},
 		{path: one, file: "test_event.html", title: "Test event", scope: model.ScopeEventsWrite, get: showTestEvent, post: publishTestEvent},
 		{path: one + "/preview", scope: model.ScopeEventsRead, anytime: true, get: backToTestEvent, post: previewTestEvent},
@@ -102,7 +102,7 @@ func showTestEvent(v *visit) (*answer, error) {
 func (v *visit) testEvent(f *form) (*testEventView, error) {
 	c, ok := model.ChannelByName(v.param("channel"))
 	if !ok || !c.Has(v.param("event")) {
-		return nil, model.Errorf(model.CodeNotFound, "there is no such event in the catalogue")
+		return nil, model.Errorf(model.CodeNotFound, "event type not found")
 	}
 	view := &testEventView{Form: f, Channel: c.Name, Event: v.param("event"), Reserved: c.Reserved}
 	f.set("channel", view.Channel)
@@ -121,7 +121,7 @@ func (v *visit) testEvent(f *form) (*testEventView, error) {
 func (v *visit) testPage(view *testEventView) *answer {
 	a := v.show(view)
 	a.file = "test_event.html"
-	return a.titled("%s %s", view.Channel, view.Event).under("Send a test event", at("/test-event"))
+	return a.titled("%s %s", view.Channel, view.Event).under("Send test event", at("/test-event"))
 }
 
 // badTest answers with the form and what is wrong with it.
@@ -159,7 +159,7 @@ func publishTestEvent(v *visit) (*answer, error) {
 	}
 	payload := f.Text("payload")
 	if !json.Valid([]byte(payload)) {
-		f.bad("payload", "This is not valid JSON.")
+		f.bad("payload", "Enter valid JSON.")
 		return v.testPage(view).with(http.StatusUnprocessableEntity), nil
 	}
 	e := eventOf(f)
@@ -174,7 +174,7 @@ func publishTestEvent(v *visit) (*answer, error) {
 		return v.badTest(view, err)
 	}
 	if len(receipts) != 1 {
-		return nil, model.Errorf(model.CodeUnknownOutcome, "the answer is for %d events in place of one", len(receipts))
+		return nil, model.Errorf(model.CodeUnknownOutcome, "the response contains %d events instead of one", len(receipts))
 	}
 	r := receipts[0]
 	if r.Deliveries == 0 {
@@ -184,9 +184,9 @@ func publishTestEvent(v *visit) (*answer, error) {
 				Channel: e.Channel, Name: e.Event, ApplicationID: e.ApplicationID, EntityID: e.EntityID, CallsConfigurationID: e.CallsConfigurationID, Resource: e.Resource, User: e.User,
 			})
 		}
-		return v.done(why, "The event %s was accepted, but no subscription matches it. Here is why.", r.EventID), nil
+		return v.done(why, "The event %s was accepted, but no subscription matches it. See the reasons below.", r.EventID), nil
 	}
-	return v.done(at("/events/{}", r.EventID), "The event was accepted; it goes to %s.", plural(r.Deliveries, "webhook", "webhooks")), nil
+	return v.done(at("/events/{}", r.EventID), "The event was accepted and queued for %s.", plural(r.Deliveries, "webhook", "webhooks")), nil
 }
 
 // tryProfile sends a sample of the event to one profile, past its

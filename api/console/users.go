@@ -18,7 +18,7 @@ func userScreens() []screen {
 		{path: "/new-user", file: "user_form.html", title: "New user", scope: manage, get: newUser, post: createUser},
 		{path: "/users/{user}", file: "user.html", title: "User", scope: manage, get: showUser},
 		{path: "/users/{user}/edit", file: "user_form.html", title: "Edit user", scope: manage, get: editUser, post: updateUser},
-		{path: "/users/{user}/password", file: "user_password.html", title: "Change the password", scope: manage, get: editPassword, post: updatePassword},
+		{path: "/users/{user}/password", file: "user_password.html", title: "Change password", scope: manage, get: editPassword, post: updatePassword},
 		{path: "/users/{user}/delete", file: "confirm.html", title: "Delete user", scope: manage, get: askDeleteUser, post: deleteUser},
 	}
 }
@@ -182,11 +182,11 @@ func userRemoval(v *visit) (confirmation, userView, error) {
 		return confirmation{}, u, err
 	}
 	k := confirmation{
-		Question: "Delete the user " + u.Username + "?", Name: u.Username, Verb: "Delete the user", Cancel: u.At("/users/{}", u.Username),
-		Effects: []string{"The user is signed out everywhere and cannot sign in again.", "Everything the user created stays, and so does the audit log."},
+		Question: "Delete user " + u.Username + "?", Name: u.Username, Verb: "Delete user", Cancel: u.At("/users/{}", u.Username),
+		Effects: []string{"The user is signed out everywhere and cannot sign in again.", "Objects the user created and audit log entries are kept."},
 	}
 	if u.Current {
-		k.Effects = append(k.Effects, "You are signed in as this user: you will be signed out.")
+		k.Effects = append(k.Effects, "You are signed in as this user and will be signed out.")
 	}
 	return k, u, nil
 }

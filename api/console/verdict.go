@@ -18,11 +18,11 @@ const healthLag = 10 * time.Second
 type troubleWord struct{ word, tone, what, why string }
 
 var troubleWords = map[event.Trouble]troubleWord{
-	event.TroubleFailing:  {"failing", "bad", "Nothing delivered", "The last attempt failed."},
-	event.TroubleDegraded: {"degraded", "warn", "Some deliveries have failed", "Some deliveries wait for a retry or were given up."},
-	event.TroubleBacklog:  {"backlog", "warn", "Deliveries waiting", "Nothing failed, but deliveries have waited for longer than is usual."},
-	event.TroublePaused:   {"paused", "warn", "Deliveries held", "Events wait until the profile is resumed."},
-	event.TroubleDisabled: {"disabled", "warn", "Disabled", "New events are skipped, and cannot be sent later."},
+	event.TroubleFailing:  {"failing", "bad", "No successful deliveries", "The last attempt failed."},
+	event.TroubleDegraded: {"degraded", "warn", "Some deliveries have failed", "Some deliveries are pending a retry or became dead letters."},
+	event.TroubleBacklog:  {"backlog", "warn", "Deliveries delayed", "No failures, but deliveries have been pending longer than usual."},
+	event.TroublePaused:   {"paused", "warn", "Deliveries paused", "Deliveries stay pending until the profile is resumed."},
+	event.TroubleDisabled: {"disabled", "warn", "Disabled", "New events are skipped and cannot be sent later."},
 }
 
 // wordsOf says the trouble of a webhook, with who disabled it and why.
@@ -33,7 +33,7 @@ func wordsOf(w event.WebhookHealth) troubleWord {
 		t.word, t.why = "account disabled", waitsForAccount
 	case w.DisabledReason != "":
 		if t.tone, t.what, t.why = "bad", "Disabled automatically", sentence(w.DisabledReason)+"."; !w.DisabledAt.IsZero() { // else a version did it that keeps none
-			t.why += " Its events are kept as dead letters, to be replayed when it is enabled."
+			t.why += " New events are kept as dead letters. You can replay them after you enable the profile."
 		}
 	case w.DisabledBy != "":
 		t.what += " by " + w.DisabledBy
@@ -187,7 +187,7 @@ func (w webhooks) Of(profileID string) (out verdict) {
 	case out.State != nil && out.State.Held():
 		out.Words, out.Tone, out.Why = out.State.Words, out.State.Tone, out.State.Why
 	case !heard: // INV console-no-false-green
-		out.Words, out.Why = "unknown", "Its current state could not be read."
+		out.Words, out.Why = "unknown", "Could not load the current status."
 	case last.DeliveredAt.IsZero() || last.Failing():
 		out.Words, out.Why = "idle", "No recent deliveries."
 	default:

@@ -15,7 +15,7 @@ import (
 func TestPages_oneHealth(t *testing.T) {
 	t.Parallel()
 	failing := regexp.MustCompile(`webhooks? (is|are) failing|>failing<|Failing since|The last attempt failed`)
-	well := regexp.MustCompile(`No (webhook|destination)[^.<]* is failing|No failing|>healthy<|no problems|Deliveries succeed|nothing is wrong`)
+	well := regexp.MustCompile(`No failing|>healthy<|or issues|Deliveries are succeeding|no current issues`)
 	listed := func(account string) event.Health {
 		return event.Health{At: now, Failing: 1, Webhooks: []event.WebhookHealth{{Account: account, ProfileID: "orders", Trouble: event.TroubleFailing}}}
 	}
@@ -58,7 +58,7 @@ func TestPages_oneHealth(t *testing.T) {
 func TestAttemptOutcome(t *testing.T) {
 	t.Parallel()
 	for status, want := range map[event.Status]string{
-		event.StatusRetrying: "Failed, will retry", event.StatusDead: "Failed, given up", event.StatusDropped: "Failed", event.StatusPending: "Failed",
+		event.StatusRetrying: "Failed, will retry", event.StatusDead: "Failed, no more retries", event.StatusDropped: "Failed", event.StatusPending: "Failed",
 	} {
 		d := event.Delivery{Status: status, Attempts: []event.Attempt{{Outcome: "temporary"}, {Outcome: "temporary"}}}
 		first, _ := attemptOutcome(&d, 0)
@@ -72,7 +72,7 @@ func TestAttemptOutcome(t *testing.T) {
 func TestVerdict_stopped(t *testing.T) {
 	t.Parallel()
 	for want, w := range map[string]event.WebhookHealth{
-		"answered 410 Gone. Its events are kept": {Trouble: event.TroubleDisabled, DisabledBy: "system", DisabledAt: now, DisabledReason: "the webhook answered 410 Gone"},
+		"answered 410 Gone. New events are kept": {Trouble: event.TroubleDisabled, DisabledBy: "system", DisabledAt: now, DisabledReason: "the webhook answered 410 Gone"},
 		"New events are skipped":                 {Trouble: event.TroubleDisabled, DisabledBy: "user:ana", DisabledAt: now},
 		"until the account is enabled":           {Trouble: event.TroublePaused, AccountDisabled: true},
 		">paused<":                               {Trouble: event.TroublePaused},
@@ -94,7 +94,7 @@ func TestOverview_stoppedMatching(t *testing.T) {
 	api := newFakeAPI().set(healthRoute, event.Health{At: now, Unmatched: []event.Unmatching{{Account: "bank", AccountName: "Northbank", Channel: "SMS", Event: "DELIVERY", Events: 680, Since: now}}})
 	api.caller.Scopes = []model.Scope{model.ScopeEventsRead, model.ScopeAdminAccounts}
 	page := get(t, newConsole(t, api), "/").Body.String()
-	for _, want := range []string{`"status warn"`, "Events of Northbank have stopped matching", `status=UNMATCHED&amp;account=bank">680 events matched no subscription`} {
+	for _, want := range []string{`"status warn"`, "Events for Northbank no longer match", `status=UNMATCHED&amp;account=bank">680 events matched no subscription`} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the overview lacks %q", want)
 		}

@@ -17,7 +17,7 @@ const fieldVersion = "etag"
 // storedValue is a field of a form whose object has another value by now.
 type storedValue struct{ Name, Value string }
 
-const changedText = "Somebody else has changed this since you opened the page. What you typed is still here: save again to replace their version, or cancel to keep it."
+const changedText = "Someone else changed this after you opened the page. Your edits are still in the form. Save again to overwrite their changes, or cancel to keep them."
 
 // save makes a change of the object that the form was opened for. If somebody else has
 // changed that since, the form says what is stored, which fill puts into another one,

@@ -32,7 +32,7 @@ func TestEdit_changedMeanwhile(t *testing.T) {
 	if res.Code != http.StatusPreconditionFailed {
 		t.Fatalf("got %d", res.Code)
 	}
-	for _, want := range []string{"Somebody else has changed this", "Webhook URL: <bdi class=\"mono\">https://two.example/</bdi>", `value="https://one.example/"`, `value="99"`} {
+	for _, want := range []string{"Someone else changed this", "Webhook URL: <bdi class=\"mono\">https://two.example/</bdi>", `value="https://one.example/"`, `value="99"`} {
 		if !strings.Contains(body, want) {
 			t.Errorf("the page lacks %s", want)
 		}

@@ -25,7 +25,7 @@ func (v *visit) identify() (err error) {
 	}
 	refusal := err
 	if model.CodeOf(err) == model.CodeInvalid {
-		refusal = model.Errorf(model.CodeNotFound, "there is no account with this id")
+		refusal = model.Errorf(model.CodeNotFound, "no account found with this ID")
 	}
 	// The page that says so is one of the caller's own account.
 	v.direct.account = ""

@@ -110,7 +110,7 @@ func TestViewing_refused(t *testing.T) {
 	t.Parallel()
 	api := newFakeAPI()
 	c := newConsole(t, api)
-	if res := get(t, c, "/profiles?account=nobody"); res.Code != http.StatusNotFound || !strings.Contains(res.Body.String(), "no account with this id") {
+	if res := get(t, c, "/profiles?account=nobody"); res.Code != http.StatusNotFound || !strings.Contains(res.Body.String(), "No account found with this ID") {
 		t.Errorf("an unknown account: %d\n%s", res.Code, res.Body)
 	}
 	api.caller.Scopes = []model.Scope{model.ScopeSubscriptionsRead}

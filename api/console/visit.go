@@ -182,7 +182,7 @@ func (v *visit) mayVisit() error {
 	}
 	if need != "" && !v.can(need) {
 		if v.inPortal() {
-			return model.Errorf(model.CodeForbidden, "your access does not include this")
+			return model.Errorf(model.CodeForbidden, "you do not have permission to do this")
 		}
 		return model.Errorf(model.CodeForbidden, "the scope %s is required", need)
 	}
@@ -204,7 +204,7 @@ func (v *visit) checkPost() error {
 		return model.Errorf(model.CodeInvalid, "the form could not be read")
 	}
 	if !v.screen.public && !equal(v.r.PostFormValue(csrfField), v.formToken(v.caller.AccountID)) {
-		return model.Errorf(model.CodeForbidden, "the form belongs to another session or account: go back, reload the page and submit it again")
+		return model.Errorf(model.CodeForbidden, "the form belongs to another session or account: go back, reload the page and try again")
 	}
 	if v.outage != "" && !v.screen.anytime {
 		v.direct.refuse = "this node has no quorum: " + v.outage
@@ -258,19 +258,19 @@ type problem struct {
 }
 
 var problems = map[model.Code]problem{
-	model.CodeInvalid:        {http.StatusUnprocessableEntity, "That did not work", "Go back and correct the fields named above.", false},
+	model.CodeInvalid:        {http.StatusUnprocessableEntity, "Invalid request", "Go back and correct the fields listed above.", false},
 	model.CodeNotFound:       {http.StatusNotFound, "Not found", "It may have been deleted, or belong to another account.", false},
-	model.CodeForbidden:      {http.StatusForbidden, "Not allowed", "Ask an administrator of your account for more scopes.", false},
+	model.CodeForbidden:      {http.StatusForbidden, "Access denied", "Ask an account administrator for the required scopes.", false},
 	model.CodeUnauthorized:   {http.StatusUnauthorized, "Not signed in", "", false},
-	model.CodeExists:         {http.StatusConflict, "Already exists", "Choose another id.", false},
+	model.CodeExists:         {http.StatusConflict, "Already exists", "Choose a different ID.", false},
 	model.CodeInUse:          {http.StatusConflict, "In use", "Remove the objects that use it first.", false},
 	model.CodeConflict:       {http.StatusConflict, "Conflict", "Reload the page to see the current state.", false},
-	model.CodeChanged:        {http.StatusPreconditionFailed, "Changed by somebody else", "Reload the page to see the current state.", false},
-	model.CodeLimit:          {http.StatusTooManyRequests, "Too many requests", "Wait a moment.", true},
+	model.CodeChanged:        {http.StatusPreconditionFailed, "Changed by someone else", "Reload the page to see the current state.", false},
+	model.CodeLimit:          {http.StatusTooManyRequests, "Too many requests", "Wait a moment, then try again.", true},
 	model.CodeQuota:          {http.StatusUnprocessableEntity, "Quota reached", "Delete objects that are no longer needed, or ask the operator to raise the quota.", false},
-	model.CodeTooLarge:       {http.StatusRequestEntityTooLarge, "Too large", "Send less data.", false},
-	model.CodeUnavailable:    {http.StatusServiceUnavailable, "Not available", "The cluster may be choosing a leader. Nothing was changed.", true},
-	model.CodeUnknownOutcome: {http.StatusServiceUnavailable, "Outcome unknown", "The change may or may not have been made: check before you try again.", false},
+	model.CodeTooLarge:       {http.StatusRequestEntityTooLarge, "Request too large", "Reduce the size and try again.", false},
+	model.CodeUnavailable:    {http.StatusServiceUnavailable, "Service unavailable", "The cluster may be electing a leader. Nothing was changed.", true},
+	model.CodeUnknownOutcome: {http.StatusServiceUnavailable, "Outcome unknown", "The change may or may not have been saved. Check before you try again.", false},
 	model.CodeInternal:       {http.StatusInternalServerError, "Something went wrong", "", true},
 }
 
@@ -281,7 +281,7 @@ func notFound(v *visit) (*answer, error) {
 	if err := v.identify(); err != nil && v.caller.AccountID == "" || v.caller.Portal.LinkID != v.link() {
 		return nil, errSignIn
 	}
-	return nil, model.Errorf(model.CodeNotFound, "There is no such page.")
+	return nil, model.Errorf(model.CodeNotFound, "This page does not exist.")
 }
 
 // answer writes what came of the visit.

@@ -47,7 +47,7 @@ func TestBrowser_renewal(t *testing.T) {
 		u.See("shop has expired")
 		u.poses("renewal-" + id + "-profile")
 		u.Press(`main a[href$="/shop/renew"]`)
-		u.See("Profiles that will move")
+		u.See("Affected profiles")
 		u.poses("renewal-" + id + "-form")
 		file := filepath.Join(t.TempDir(), "client.pem")
 		u.succeeds(os.WriteFile(file, clientFile(t, ca.Client(t, id)), 0o600))
@@ -66,7 +66,7 @@ func TestBrowser_renewal(t *testing.T) {
 		u.See("The certificate " + id + " was deleted")
 	}
 
-	renew("foreign", dispatchtest.NewCA(t), "No profile was moved")
+	renew("foreign", dispatchtest.NewCA(t), "No profiles were moved")
 	deleteIt("foreign")
 	renew("next", hook.ca, "2 profiles were moved to next")
 	u.Until(`!document.querySelector("#state").textContent.includes("has expired")`) // nothing uses it

@@ -76,14 +76,14 @@ func (u consoleUser) signsIn(key string) {
 		u.See("Sign in with an API key")
 		u.Fill("#f-key", key)
 		u.Press("form:has(#f-key) button")
-		u.See("Nothing has been delivered yet")
+		u.See("No deliveries yet")
 		u.Press("details.menu > summary")
 		u.Press(".menu-body form button")
 	}
 	u.See("Sign in with an API key")
 	u.Fill("#f-key", key)
 	u.Type("\r")
-	u.See("Nothing has been delivered yet")
+	u.See("No deliveries yet")
 }
 
 // subscribes makes a subscription with its profile and its authentication in
@@ -104,7 +104,7 @@ func (u consoleUser) subscribes(t *testing.T) {
 	u.Tick(`input[name="profile.security.type"][value="HMAC"]`)
 	u.Fill("#f-profile-security-credentials-secretKey", "a secret of the shop")
 	u.Press(`button[value="preview"]`)
-	u.See("No other subscription matches it.")
+	u.See("No other subscriptions match this event.")
 	u.Press("#subscription .actions .button.primary")
 	u.See("The subscription orders was created.")
 
@@ -135,7 +135,7 @@ func (u consoleUser) publishes(t *testing.T) {
 	u.Until(`document.querySelectorAll(".ev-chip").length < 10`)
 	u.Press(`a[href="/console/test-event/SMS/DELIVERY"]`)
 	u.Press(`.ev-test .button.primary`)
-	u.See("it goes to 1 webhook")
+	u.See("queued for 1 webhook")
 }
 
 // editsAndIsRefused has the profile try once, and is told that it cannot be
@@ -149,13 +149,13 @@ func (u consoleUser) editsAndIsRefused() {
 	u.Fill("#f-retry-schedule", "1s")
 	u.Fill("#f-retry-maxAttempts", "999999")
 	u.Press("main form .button.primary")
-	u.See("Please look at these fields again") // a wrong number is said at its field
+	u.See("Fix the following errors") // a wrong number is said at its field
 	u.Fill("#f-retry-maxAttempts", "1")
 	u.Press("main form .button.primary")
 	u.See("The profile shop was saved.")
 	u.Press(`a[data-dialog][href$="/delete"]`)
 	u.Until(`!!document.querySelector("dialog[open]")`)
-	u.See("This is not possible now.")
+	u.See("This action is not available.")
 	u.Press("dialog .actions a")
 	u.Until(`!document.querySelector("dialog[open]")`)
 }
@@ -174,13 +174,13 @@ func (u consoleUser) findsAndReplays(t *testing.T) {
 	u.See("Dead letter")
 	page := u.Path()
 	u.Press(".ev-timeline a")
-	u.See("Where the time went")
-	u.See("Send it yourself")
+	u.See("Timing")
+	u.See("Reproduce with curl")
 	u.Press(".crumbs li:nth-child(2) a")
 	u.at(page)
 	u.hook.Script(dispatchtest.Answer{Status: http.StatusBadRequest})
 	u.Press(`form[action$="/resend"] button`)
-	u.See("queued to be sent again")
+	u.See("queued for resending")
 	u.hook.Next(t)
 	u.See("Attempt 2")
 
@@ -214,7 +214,7 @@ func (u consoleUser) follows() {
 	u.Press(".ev-tail-bar button") // Pause
 	u.See("Resume")
 	post("tail-2")
-	u.See("2 waiting")
+	u.See("2 new")
 	u.Press(".ev-tail-bar button")
 	u.Until(rows + ` === 4`)
 	u.Fill(".ev-tail-bar input", "tail-1")
@@ -331,9 +331,9 @@ func TestBrowser_outage(t *testing.T) {
 	c.stop(c.nodes[0])
 	c.stop(c.nodes[1])
 	c.eventually("the survivor knows that it is alone", func() bool { return c.do(survivor, http.MethodGet, "/readyz", nil).status != http.StatusOK })
-	reader.See("Read only.")
+	reader.See("Read-only.")
 	reader.Until(`!document.querySelector('main a[href$="/remove"], main a[href$="/transfer"]') && !!document.querySelector('a[data-href$="/transfer"][aria-disabled="true"][aria-describedby="state"]')`)
-	typist.See("Read only.")
+	typist.See("Read-only.")
 	typist.Until(`document.querySelector("#subscription .button.primary").disabled && document.querySelector("#f-name").value === "Orders of the shop"`)
 	for _, u := range users {
 		u.readsDuringOutage()
@@ -346,13 +346,13 @@ func TestBrowser_outage(t *testing.T) {
 
 	// Both look at pages that were made during the outage.
 	reader.menu("cluster")
-	reader.See("Read only.")
+	reader.See("Read-only.")
 	typist.Fill("#f-name", "Orders since the outage")
 	c.restart(0)
 	c.restart(1)
-	reader.Until(`!document.body.innerText.includes("Read only.") && !!document.querySelector('main a[href$="/transfer"]:not([aria-disabled])') && !document.querySelector("main [data-href]")`)
-	typist.See("Changes are possible again")
-	typist.Until(`!document.querySelector("#subscription .button.primary").disabled && !document.body.innerText.includes("Read only.")`)
+	reader.Until(`!document.body.innerText.includes("Read-only.") && !!document.querySelector('main a[href$="/transfer"]:not([aria-disabled])') && !document.querySelector("main [data-href]")`)
+	typist.See("You can make changes again")
+	typist.Until(`!document.querySelector("#subscription .button.primary").disabled && !document.body.innerText.includes("Read-only.")`)
 	typist.saves("Orders since the outage")
 	for _, u := range users {
 		u.tab.Quiet(t, u.url(), "503 (Service Unavailable)") // a form that came too early
@@ -375,7 +375,7 @@ func (u consoleUser) saves(name string) {
 	u.c.tb.Helper()
 	for range 5 {
 		u.Press("#subscription .actions .button.primary")
-		u.Until(`document.readyState === "complete" && ["orders was saved.", "Nothing was changed", "It is not known"].some(s => document.querySelector("main")?.innerText.includes(s))`)
+		u.Until(`document.readyState === "complete" && ["orders was saved.", "Nothing was changed", "may or may not have been saved"].some(s => document.querySelector("main")?.innerText.includes(s))`)
 		if strings.Contains(u.Text("main"), "was saved.") {
 			u.See(name)
 			return
@@ -390,12 +390,12 @@ func (u consoleUser) saves(name string) {
 func (u consoleUser) readsDuringOutage() {
 	u.c.tb.Helper()
 	u.menu("cluster")
-	u.See("Read only.")
+	u.See("Read-only.")
 	u.Until(`document.querySelectorAll('main a.button[aria-disabled="true"]').length > 0 && !document.querySelector('a[href$="/remove"], a[href$="/transfer"]')`)
 	u.menu("subscriptions")
 	u.Press(`#list a[href="/console/subscriptions/SMS/orders"]`)
 	u.See("This page shows data")
 	u.Press(`a[href="/console/subscriptions/SMS/orders/edit"]`)
-	u.See("Changes are not possible now")
+	u.See("Changes are temporarily unavailable")
 	u.Until(`document.querySelector("#subscription .button.primary").disabled`)
 }

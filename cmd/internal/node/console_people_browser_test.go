@@ -39,9 +39,9 @@ func TestBrowser_supportRole(t *testing.T) {
 	u.signsInAs("default", "nadia", "events:read", "admin:events")
 
 	u.See("2 webhooks are failing.")
-	u.See("Events of Northbank have stopped matching")
+	u.See("Events for Northbank no longer match")
 	u.See("database is down")
-	if all := u.Text("main"); regexp.MustCompile(`No \w+ [\w ]*is failing|Edit URL|Try now`).MatchString(all) {
+	if all := u.Text("main"); regexp.MustCompile(`No failing|Edit URL|Retry now`).MatchString(all) {
 		t.Errorf("the overview says: %s", all)
 	}
 	u.keepsPictures(t, "role-1-all")
@@ -60,7 +60,7 @@ func TestBrowser_supportRole(t *testing.T) {
 	u.keepsPictures(t, "role-3-health")
 	u.tab.Quiet(t, u.url())
 	u.Go(u.url() + "/console/audit?account=acme")
-	u.See("Not allowed")
+	u.See("Access denied")
 	if log := c.must(u.node, http.MethodGet, "/accounts/1/accounts/acme/audit", nil).String(); !strings.Contains(log, "nadia") {
 		t.Errorf("the audit log does not name support: %s", log)
 	}
@@ -99,7 +99,7 @@ func TestBrowser_customerVerifies(t *testing.T) {
 	u.Go(u.url() + "/console/events/short")
 	u.See("2 delivered")
 	u.Press(`.ev-branch:has(h3 a[href$="north"]) .ev-step a`)
-	u.See("byte for byte.")
+	u.See("exactly as sent.")
 	u.See("This request contained several events.")
 	u.Fill("#v-secret", secret)
 	u.Press("[data-check] button")

@@ -102,7 +102,7 @@ func TestBrowser_supportAtNight(t *testing.T) {
 	u.Press("form:has(#f-username) button")
 
 	u.See("2 webhooks are failing.")
-	u.Until(`/^Acme.*Nothing delivered since \d.*SMS · Delivery.*reports\s+7\s/s.test(document.querySelector("#attention tbody tr").innerText)`)
+	u.Until(`/^Acme.*No successful deliveries since \d.*SMS · Delivery.*reports\s+7\s/s.test(document.querySelector("#attention tbody tr").innerText)`)
 	u.See("database is down")
 	if all := u.Text("#attention") + u.Text("#state"); strings.Contains(all, "Northbank") || strings.Contains(all, "node") {
 		t.Errorf("support reads of a customer who is well, or of nodes: %s", all)
@@ -177,7 +177,7 @@ func TestBrowser_operator(t *testing.T) {
 
 	c.stop(second)
 	u.See("2 of 3 nodes down")
-	u.See("Events are being refused. This node has no quorum")
+	u.See("Events are being rejected. This node has no quorum")
 	u.See("This page shows data from")
 	figures()
 	u.keepsPictures(t, "operator-4-two-down")

@@ -24,7 +24,7 @@ func TestBrowser_incident(t *testing.T) {
 	u.Go(u.url() + "/console/subscriptions/SMS/reports")
 	u.Fill("#f-key", testKey)
 	u.Type("\r")
-	u.See("Nothing answers at /wrong/sms.")
+	u.See("No endpoint was found at /wrong/sms.")
 	u.Press(`.incident a[data-dialog]`)
 	u.Fill(`dialog input[type=url]`, u.hook.URL+"/sms")
 	u.Type("\r")

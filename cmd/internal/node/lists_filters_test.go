@@ -51,7 +51,7 @@ func TestNode_filtersAtTheirLimit(t *testing.T) {
 			if code != http.StatusUnprocessableEntity || !refusedFor(body, f.name, "255 ") {
 				t.Errorf("%d characters: %d without what is wrong at the field\n%s", len(most)+1, code, said(body))
 			}
-			if !strings.Contains(body, `value="`+most+`x"`) || strings.Contains(body, "That did not work") || strings.Contains(body, "<tbody>") {
+			if !strings.Contains(body, `value="`+most+`x"`) || strings.Contains(body, "Invalid request") || strings.Contains(body, "<tbody>") {
 				t.Errorf("%s: what was typed is gone, or there is a list\n%s", f.path, said(body))
 			}
 		})

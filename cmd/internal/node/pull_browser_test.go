@@ -40,7 +40,7 @@ func TestBrowser_pull(t *testing.T) {
 	}
 	c.must(u.node, "POST", "/events/1/profiles/nightly/confirm", map[string]string{"cursor": page.Cursor})
 	for path, text := range map[string]string{
-		"events/polled": "Polled and confirmed", "events/pushed": "Waiting for the receiver", "profiles/nightly/health": "polls and confirms events",
+		"events/polled": "Polled and confirmed", "events/pushed": "Pending until the receiver", "profiles/nightly/health": "is polling and confirming events",
 		"subscriptions": "polled from nightly",
 	} {
 		u.Go(u.url() + "/console/" + path)

@@ -33,7 +33,7 @@ func TestBrowser_search(t *testing.T) {
 	u.Press(".palette-open")
 	u.Type("+49 155 5010 0001\r")
 	u.at("/console/events/lonely")
-	u.See("There are no subscriptions to the channel SMS")
+	u.See("Channel SMS has no subscriptions")
 
 	// Times are typed in the zone that is shown, and sent in UTC.
 	u.Go(u.url() + "/console/events?from=2026-01-31T20:00")

@@ -10,7 +10,7 @@ class Copy extends HTMLElement {
       const copied = await this.#copy(this.getAttribute("value"));
       button.replaceChildren(icon(copied ? "check" : "warn"));
       button.focus();
-      say(copied ? "Copied" : "The browser does not allow copying");
+      say(copied ? "Copied" : "Your browser blocked copying");
       setTimeout(() => button.replaceChildren(icon("copy")), 1500);
     });
     this.append(button);

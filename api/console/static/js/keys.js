@@ -41,8 +41,8 @@ class Keys extends HTMLElement {
     if (!this.dialog) {
       const row = (keys, text) => [make("dt", {}, ...keys.flatMap((k, i) => i ? [" ", make("kbd", {}, k)] : [make("kbd", {}, k)])), make("dd", {}, text)];
       this.dialog = make("dialog", { class: "sheet", "aria-labelledby": "blf-keys-title" },
-        make("h2", { id: "blf-keys-title" }, "Keyboard"),
-        make("dl", {}, ...row(["/"], "Search this page"), ...row(["Ctrl", "K"], "Go to a page or object"), ...row(["?"], "This help"),
+        make("h2", { id: "blf-keys-title" }, "Keyboard shortcuts"),
+        make("dl", {}, ...row(["/"], "Search this page"), ...row(["Ctrl", "K"], "Go to a page or object"), ...row(["?"], "Show shortcuts"),
           ...rowKeys.flatMap(([key, text]) => row([key], text)),
           ...this.#links().flatMap((a) => row(["g", a.dataset.key], a.textContent.trim())), ...row(["Esc"], "Close a dialog or menu")),
         make("form", { method: "dialog" }, make("button", { class: "button" }, "Close")));

@@ -34,7 +34,7 @@ function take(next) {
   if (out !== was) say(part("items").textContent);
   if (out) document.getElementById("recovered")?.remove();
   else if (was && !document.getElementById("live")) {
-    line.after(make("div", { id: "recovered", class: "banner ok" }, icon("check"), make("div", {}, "Changes are possible again. Reload the page to see current data.")));
+    line.after(make("div", { id: "recovered", class: "banner ok" }, icon("check"), make("div", {}, "You can make changes again. Reload the page to see current data.")));
   }
 }
 

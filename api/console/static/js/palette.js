@@ -45,7 +45,7 @@ class Palette extends HTMLElement {
     open.addEventListener("click", () => this.open());
     this.input = make("input", {
       type: "text", role: "combobox", "aria-label": "Search", "aria-expanded": "true", "aria-controls": "blf-palette-list", maxlength: maxText,
-      "aria-autocomplete": "list", autocomplete: "off", spellcheck: "false", placeholder: "Message id, phone number, URL, name…",
+      "aria-autocomplete": "list", autocomplete: "off", spellcheck: "false", placeholder: "Message ID, phone number, URL, name…",
     });
     this.list = make("ul", { role: "listbox", id: "blf-palette-list", "aria-label": "Results" });
     this.note = make("p", { class: "note", role: "status" });
@@ -112,7 +112,7 @@ class Palette extends HTMLElement {
     const answers = ["screens", ...parts].map((part) => this.#answers[part]);
     if (answers.some((a) => !a)) return "Searching…";
     const notes = [...new Set(answers.map((a) => a.note).filter(Boolean))].join(" ");
-    return notes || this.#shown.length ? notes : "No matches. To find an event, enter a whole id, or at least the last 7 digits of a phone number.";
+    return notes || this.#shown.length ? notes : "No matches. To find an event, enter a full ID, or at least the last 7 digits of a phone number.";
   }
 
   #key(e) {

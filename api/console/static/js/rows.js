@@ -4,7 +4,7 @@ const boxes = () => [...document.querySelectorAll('tbody input[form="selection"]
 const linkOf = (row) => row.querySelector("th a[href]") ?? row.querySelector("a[href]");
 
 /** What the keys of rowKey do, for the help. */
-export const rowKeys = [["j", "Next row"], ["k", "Previous row"], ["Enter", "Open the row"], ["e", "Edit the row"], ["x", "Select the row"], ["a", "Actions for the selected rows"]];
+export const rowKeys = [["j", "Next row"], ["k", "Previous row"], ["Enter", "Open row"], ["e", "Edit row"], ["x", "Select row"], ["a", "Actions for selected rows"]];
 
 /** Acts on a key. The current row is the one with the focus, so Enter and Tab work as ever. */
 export function rowKey(key) {

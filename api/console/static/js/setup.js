@@ -5,7 +5,7 @@ import { icon, make } from "./dom.js";
 class Rows extends HTMLElement {
   connectedCallback() {
     if (this.firstChild) return;
-    const button = make("button", { type: "button", class: "button small" }, icon("plus"), "Another row");
+    const button = make("button", { type: "button", class: "button small" }, icon("plus"), "Add row");
     button.addEventListener("click", () => {
       const rows = document.getElementById(this.getAttribute("for"));
       const row = rows.lastElementChild.cloneNode(true);

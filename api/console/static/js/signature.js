@@ -22,7 +22,7 @@ function readings(body) {
   return [
     { text: body, note: "" },
     { text: body.replace(/\n$/, ""), note: "without its trailing line break" },
-    { text: body.trim(), note: "without leading and trailing white space" },
+    { text: body.trim(), note: "without leading and trailing whitespace" },
     { text: body.replace(/\n/g, "\r\n"), note: "with CRLF line endings" },
   ].filter((r, i, all) => all.findIndex((o) => o.text === r.text) === i);
 }

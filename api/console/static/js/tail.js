@@ -53,14 +53,14 @@ class Tail extends HTMLElement {
     this.querySelector("[data-fallback]")?.remove();
     this.pause = make("button", { type: "button", class: "button", onclick: () => this.#toggle() });
     const clear = make("button", { type: "button", class: "button quiet", onclick: () => this.#clear() }, icon("trash"), "Clear");
-    const find = make("input", { type: "search", "aria-label": "Search these rows", placeholder: "Search these rows", oninput: () => this.#search(find.value) });
+    const find = make("input", { type: "search", "aria-label": "Filter rows", placeholder: "Filter rows", oninput: () => this.#search(find.value) });
     this.state = make("span", { class: "tag" }, "connecting");
     this.note = make("span", { class: "note" });
     this.missing = make("div", { class: "banner warn", role: "status", hidden: true });
     this.rows = make("tbody");
     this.hint = make("p", { class: "calm ev-pad" }, icon("tail"), make("span", {}, "Waiting for events. Send a test event to see one here."));
     this.table = make("div", { class: "scroll ev-tail-rows", tabindex: "0", role: "region", "aria-label": "Events and attempts, newest first", hidden: true },
-      make("table", { class: "stack ev-list" }, make("thead", {}, make("tr", {}, ...["Time", "What", "Event", "Id", "Destination"].map((h) => make("th", { scope: "col" }, h)))), this.rows));
+      make("table", { class: "stack ev-list" }, make("thead", {}, make("tr", {}, ...["Time", "Type", "Event", "ID", "Destination"].map((h) => make("th", { scope: "col" }, h)))), this.rows));
     this.append(make("div", { class: "ev-tail-bar" }, this.pause, clear, find, this.state, this.note), this.missing, this.hint, this.table);
     this.#label();
     this.#stop = new AbortController();
@@ -74,10 +74,10 @@ class Tail extends HTMLElement {
       let text = "The stream ended. Reconnecting.";
       try {
         const answer = await fetch(this.getAttribute("src"), { headers: { Accept: "text/event-stream" }, signal, redirect: "manual", cache: "no-store" });
-        if (answer.type === "opaqueredirect") return this.#say("bad", "Your session has ended: reload the page to sign in.");
+        if (answer.type === "opaqueredirect") return this.#say("bad", "Your session has ended. Reload the page to sign in.");
         if (!answer.ok || !answer.headers.get("Content-Type")?.startsWith("text/event-stream")) {
           const problem = await answer.json().catch(() => ({}));
-          text = problem.errors?.map(refused).join("; ") || problem.detail || `The server answered ${answer.status}.`;
+          text = problem.errors?.map(refused).join("; ") || problem.detail || `The server returned ${answer.status}.`;
           if (answer.status === 400 || answer.status === 403) return this.#say("bad", text);
         } else {
           tries = 0;
@@ -86,7 +86,7 @@ class Tail extends HTMLElement {
         }
       } catch {
         if (signal.aborted) return;
-        text = "The server does not respond. Reconnecting.";
+        text = "The server is not responding. Reconnecting.";
       }
       this.#say("warn", text);
       await new Promise((done) => { setTimeout(done, patience[Math.min(tries, patience.length - 1)]); });
@@ -116,7 +116,7 @@ class Tail extends HTMLElement {
 
   #missing(nodes) {
     this.missing.hidden = !nodes.length;
-    this.missing.replaceChildren(icon("warn"), make("div", {}, portal ? "Some events may be missing here for the moment." : `Results are incomplete: no response from ${nodes.join(", ")}.`));
+    this.missing.replaceChildren(icon("warn"), make("div", {}, portal ? "Some events may be temporarily missing." : `Results are incomplete: no response from ${nodes.join(", ")}.`));
   }
 
   // All rows are made again, so not for every key.
@@ -154,10 +154,10 @@ class Tail extends HTMLElement {
 
   #count() {
     const { seen, dropped, forgotten } = this.#counts;
-    const parts = [`${number.format(seen)} seen`];
-    if (forgotten) parts.push(`the last ${number.format(most)} are kept`);
+    const parts = [`${number.format(seen)} received`];
+    if (forgotten) parts.push(`last ${number.format(most)} kept`);
     if (dropped) parts.push(`${number.format(dropped)} dropped: too many to show`);
-    if (this.#paused && this.#fresh) parts.push(`${number.format(Math.min(this.#fresh, most))} waiting`);
+    if (this.#paused && this.#fresh) parts.push(`${number.format(Math.min(this.#fresh, most))} new`);
     this.note.textContent = parts.join(" · ");
   }
 
@@ -166,11 +166,11 @@ class Tail extends HTMLElement {
     const kept = a || e.deliveries > 0; // what is owed to nobody is not kept
     const what = a
       ? [make("span", { class: `tag ${tones[e.status] || ""}` }, (e.status || "").toLowerCase()), " ", make("span", { class: "note" }, `attempt ${a.attempt}`, a.statusCode ? ` · ${a.statusCode}` : "", ` · ${a.durationMs} ms`)]
-      : [make("span", { class: "tag" }, "accepted"), " ", make("span", { class: "note" }, kept ? (e.deliveries === 1 ? "1 delivery" : `${e.deliveries} deliveries`) : "goes nowhere: no subscription fits")];
+      : [make("span", { class: "tag" }, "accepted"), " ", make("span", { class: "note" }, kept ? (e.deliveries === 1 ? "1 delivery" : `${e.deliveries} deliveries`) : "no matching subscriptions")];
     if (a?.error) what.push(make("br"), make("span", { class: "note" }, make("bdi", {}, a.error)));
     return make("tr", {},
       make("td", { "data-label": "Time" }, make("blf-time", {}, make("time", { datetime: e.at }))),
-      make("td", { class: "ev-for", "data-label": "What" }, ...what),
+      make("td", { class: "ev-for", "data-label": "Type" }, ...what),
       make("td", { "data-label": "Event" }, make("bdi", {}, e.event), make("br"), make("span", { class: "note" }, make("bdi", {}, e.channel))),
       make("th", { scope: "row", class: "mono ev-for" }, kept ? make("a", { href: stay(this.getAttribute("event") + encodeURIComponent(e.eventId)) }, make("bdi", {}, e.eventId)) : make("bdi", {}, e.eventId)),
       make("td", { class: "ev-for", "data-label": "Destination" }, e.profileId ? make("bdi", {}, e.profileId) : make("span", { class: "none" }, a ? "Per-event URL" : "–")));
@@ -185,7 +185,7 @@ class Tail extends HTMLElement {
     this.#label();
     if (this.#paused) this.#count();
     else this.#redraw();
-    say(this.#paused ? "Paused" : "Live again");
+    say(this.#paused ? "Paused" : "Resumed");
   }
 
   #clear() {

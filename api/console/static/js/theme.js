@@ -12,8 +12,8 @@ class Theme extends HTMLElement {
     const now = () => document.documentElement.dataset.theme || "auto";
     const show = () => {
       button.replaceChildren(icon(icons[now()]));
-      button.setAttribute("aria-label", `Colours: ${names[now()]}. Change`);
-      button.title = `Colours: ${names[now()]}`;
+      button.setAttribute("aria-label", `Theme: ${names[now()]}. Change`);
+      button.title = `Theme: ${names[now()]}`;
     };
     button.addEventListener("click", () => {
       const next = order[(order.indexOf(now()) + 1) % order.length];
@@ -21,7 +21,7 @@ class Theme extends HTMLElement {
       else document.documentElement.dataset.theme = next;
       remember("theme", next);
       show();
-      say(`Colours: ${names[next]}`);
+      say(`Theme: ${names[next]}`);
       document.dispatchEvent(new CustomEvent("blf:theme"));
     });
     show();

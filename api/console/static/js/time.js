@@ -47,8 +47,8 @@ const showAll = () => document.querySelectorAll("blf-time").forEach((t) => t.sho
 setInterval(() => { if (document.documentElement.dataset.clock === "relative" && !document.hidden) showAll(); }, 10_000);
 document.addEventListener("htmx:after:swap", showAll);
 
-const clocks = { utc: "UTC", local: "Local", relative: "Ago" };
-const names = { utc: "UTC", local: "local time", relative: "time relative to now" };
+const clocks = { utc: "UTC", local: "Local", relative: "Relative" };
+const names = { utc: "UTC", local: "local time", relative: "relative time" };
 
 /** <blf-clock>: the button that changes how times are shown. */
 class Clock extends HTMLElement {
