@@ -47,7 +47,7 @@ func TestImport(t *testing.T) {
 	t.Parallel()
 	const profiles = "/subscriptions/1/profiles"
 	from, _ := listServer(t, fromTestKey, map[string]string{
-		"/subscriptions/1/security": `{"authId":"s","type":"BASIC","credentials":{"username":"u","password":"***"}}`, profiles: `{"profileId":"p","rateLimit":2}`,
+		"/subscriptions/1/security": `{"authId":"s","type":"BASIC","credentials":{"username":"u","password":"***"}}`, profiles: `{"profileId":"p","security":{"authId":"s"}}`,
 	})
 	to, changes := listServer(t, toTestKey, map[string]string{profiles: `{"profileId":"p","rateLimit":1}`})
 	env := []string{envAPIKey + "=" + toTestKey, envURL + "=" + to, envFromKey + "=" + fromTestKey, "SHOP_KEY=the-secret-of-the-shop"}
