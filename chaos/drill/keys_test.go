@@ -98,7 +98,7 @@ func TestDrill_wrongKeyFile(t *testing.T) {
 
 	second := s.Node("n2", "--join", first.Peer, "--master-key-file", wrong)
 	second.Start()
-	refuses(t, second, "--master-key-file "+wrong+" does not fit the cluster")
+	refuses(t, second, "--master-key-file "+wrong+" does not match the cluster")
 	s.Voters(first) // nothing has changed
 	second.Flags[len(second.Flags)-1] = right
 	second.Start()
@@ -109,7 +109,7 @@ func TestDrill_wrongKeyFile(t *testing.T) {
 	}
 	second.Flags[len(second.Flags)-1] = wrong
 	second.Start()
-	refuses(t, second, "--master-key-file "+wrong+" does not fit the cluster")
+	refuses(t, second, "--master-key-file "+wrong+" does not match the cluster")
 	second.Flags[len(second.Flags)-1] = right
 	second.Start()
 	s.Voters(first, second)
@@ -124,12 +124,12 @@ func TestDrill_wrongKeyFile(t *testing.T) {
 	second.Kill()
 	third := s.Node("m1", "--bootstrap", "--master-key-file", wrong)
 	restore := []string{"backup", "restore", "--file", backup, "--node-id", third.Name, "--data-dir", third.Dir, "--peer-addr", third.Peer}
-	if out, ok := command(t, third, AdminKey, append(restore, "--master-key-file", wrong)...); ok || !strings.Contains(out, wrong+" does not fit the backup") {
+	if out, ok := command(t, third, AdminKey, append(restore, "--master-key-file", wrong)...); ok || !strings.Contains(out, wrong+" does not match the backup") {
 		t.Error("a backup was restored with the wrong master key file")
 	}
 	mustCommand(t, third, restore...)
 	third.Start()
-	refuses(t, third, "--master-key-file "+wrong+" does not fit the cluster")
+	refuses(t, third, "--master-key-file "+wrong+" does not match the cluster")
 	third.Flags[len(third.Flags)-1] = right
 	third.Start()
 	s.Voters(third)
@@ -159,7 +159,7 @@ func TestDrill_wrongKeyFileAtReleased(t *testing.T) {
 	load := s.Load("reports", first)
 	second := s.Node("n2", "--join", first.Peer, "--master-key-file", wrong)
 	second.Start()
-	refuses(t, second, "--master-key-file "+wrong+" does not fit the cluster")
+	refuses(t, second, "--master-key-file "+wrong+" does not match the cluster")
 	s.Voters(first)
 	second.Wipe()
 	second.Flags[len(second.Flags)-1] = right

@@ -16,6 +16,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.com/belfry/api"
+	"example.com/belfry/cmd/internal/node/internal/keyring"
+	"example.com/belfry/config"
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
@@ -69,7 +71,7 @@ func benchAccounts(b *testing.B, n int) {
 	}
 	b.Cleanup(func() { _ = store.Close() }) // it is thrown away
 	forAll(b, n, "open", func() error { return open() })
-	table, accounts := index.New(), newAccountChanges()
+	table, accounts := index.New(), keyring.NewChanges()
 	before := liveHeap()
 	forAll(b, n, "index", func() error {
 		return store.View(func(v model.View) error { table.Restored(v); return nil })
@@ -81,10 +83,18 @@ func benchAccounts(b *testing.B, n int) {
 	if err := open(table, accounts); err != nil {
 		b.Fatal(err)
 	}
-	keys := newKeyring(masterKeyFile{}, ring, store, accounts, hclog.NewNullLogger())
+	keyPath := filepath.Join(b.TempDir(), "master.keys")
+	if err := seal.WriteRing(keyPath, ring); err != nil {
+		b.Fatal(err)
+	}
+	file, err := keyring.ReadFile(config.Config{MasterKeyFile: keyPath})
+	if err != nil {
+		b.Fatal(err)
+	}
+	keys := keyring.New(keyring.Options{File: file, Store: store, Changes: accounts, Logger: hclog.NewNullLogger()})
 	forAll(b, n, "keys", func() error {
-		keys.touched()
-		return keys.check(ring)
+		accounts.Restored(nil) // or the check would be skipped
+		return keys.Check()
 	})
 	benchOneAccount(b, store, table, n)
 	benchWholeState(b, store, n)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/belfry/api"
+	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -86,17 +87,7 @@ func (n *Node) bootstrap(ctx context.Context) error {
 
 // upToDate waits for a leader, and for what was committed before.
 func (n *Node) upToDate(ctx context.Context) error {
-	for {
-		err := n.members.Linearize(ctx)
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return err
-		case <-time.After(leaderPause):
-		}
-	}
+	return job.Retry(ctx, leaderPause, n.members.Linearize)
 }
 
 var errNoAccount = errors.New("the first account and its key are still being created")

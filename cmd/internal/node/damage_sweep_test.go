@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/cmd/internal/node/internal/keyring"
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/dispatchtest"
 )
@@ -37,10 +38,11 @@ func openAll(t *testing.T, tn *testNode) (is whatIsStored, err error) {
 			t.Errorf("close: %v", cerr)
 		}
 	}()
-	if err := nd.loadKeys(); err != nil {
+	keys, err := keyring.ReadFile(tn.cfg)
+	if err != nil {
 		t.Fatal(err)
 	}
-	if err := datadir.Opened(tn.cfg.DataDir, nd.openStores); err != nil {
+	if err := datadir.Opened(tn.cfg.DataDir, func() error { return nd.openStores(keys) }); err != nil {
 		return is, err
 	}
 	is.configIndex, is.outboxIndex = nd.store.AppliedIndex(), nd.outboxes.Store(0).AppliedIndex()

@@ -192,7 +192,7 @@ func (n *Node) newFleet(ready, warnings []api.Check) *fleet {
 			NodeID: n.cfg.NodeID, Version: n.version, StartedAt: n.began.UTC(), UptimeSeconds: time.Since(n.began).Seconds(),
 			Ready: true, Partitions: n.ownership.owned(n.cfg.NodeID), Disk: disk.disk(ctx), Groups: groupsHealth(n.cluster.Health(), time.Now()),
 		}
-		h.Draining, h.Certificates, h.Kept = n.cluster.Drained(), n.certificates.health(), n.kept()
+		h.Draining, h.Certificates, h.Kept = n.cluster.Drained(), n.certificates.Health(), n.kept()
 		for _, c := range ready {
 			if err := c.Run(ctx); err != nil && h.Ready {
 				h.Ready, h.NotReady = false, err.Error()

@@ -15,6 +15,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/cmd/internal/node/internal/keyring"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/fsm"
@@ -64,7 +65,7 @@ func (c *testCluster) refused(cfg config.Config) error {
 	case <-ctx.Done():
 		c.tb.Errorf("%s runs", cfg.NodeID)
 	}
-	if nd.keys.fits.Load() {
+	if nd.keys.Ready(ctx) == nil {
 		c.tb.Errorf("%s could have been ready", cfg.NodeID)
 	}
 	if err := nd.Stop(ctx); err != nil {
@@ -115,7 +116,7 @@ func TestKeys_wrongFileAtJoinOfOlderMembers(t *testing.T) {
 	t.Parallel()
 	right, wrong := keyFile(t), keyFile(t)
 	c := newTestCluster(t, 1, withKeys(right))
-	c.nodes[0].cluster.Handle(methodKeySample, nil)
+	c.nodes[0].cluster.Handle(keyring.MethodSample, nil)
 	cfg := c.nodes[0].cfg
 	cfg.NodeID, cfg.DataDir, cfg.APIAddr, cfg.PeerAddr = "n2", filepath.Join(c.root, "n2"), "127.0.0.1:0", "127.0.0.1:0"
 	cfg.Bootstrap, cfg.Join, cfg.MasterKeyFile = false, []string{c.nodes[0].PeerAddr()}, wrong
@@ -143,7 +144,7 @@ func TestKeys_wrongFileAtStart(t *testing.T) {
 
 	cfg.NodeID, cfg.DataDir, cfg.APIAddr, cfg.PeerAddr = "m1", filepath.Join(c.root, "m1"), "127.0.0.1:0", dispatchtest.ReserveAddress(t)
 	o := datadir.RestoreOptions{Backup: file, NodeID: cfg.NodeID, DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr, MasterKeyFile: wrong}
-	if _, err := datadir.Restore(o); err == nil || !strings.Contains(err.Error(), "--master-key-file "+wrong+" does not fit the backup") {
+	if _, err := datadir.Restore(o); err == nil || !strings.Contains(err.Error(), "--master-key-file "+wrong+" does not match the backup") {
 		t.Errorf("restored with %v", err)
 	} else if _, err := os.Stat(cfg.DataDir); !os.IsNotExist(err) {
 		t.Errorf("the data directory was touched: %v", err)
@@ -324,7 +325,7 @@ func TestKeys_damagedAccount(t *testing.T) {
 		t.Fatal(err)
 	}
 	group := c.nodes[0].cluster.Group(groupConfig)
-	w := fsm.NewWriter(fsm.WriterOptions{Proposer: group, Sealer: damagedKey{c.nodes[0].keys.sealer, k}, Store: c.nodes[0].store, Now: time.Now, CatchUp: group.Linearize})
+	w := fsm.NewWriter(fsm.WriterOptions{Proposer: group, Sealer: damagedKey{c.nodes[0].keys.Sealer(), k}, Store: c.nodes[0].store, Now: time.Now, CatchUp: group.Linearize})
 	if _, err := w.CreateAccount(t.Context(), system, model.Account{ID: "bad"}); err != nil {
 		t.Fatal(err)
 	}

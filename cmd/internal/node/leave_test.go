@@ -1,37 +1,13 @@
 package node
 
 import (
-	"context"
 	"io"
 	"net/http"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"example.com/belfry/config"
 )
-
-// The wait is as long as configured, leaves the rest of the stop its time, and
-// ends at once when the stop has to hurry.
-func TestLeaving_wait(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		for _, c := range []struct{ delay, most, hurry, want time.Duration }{
-			{5 * time.Second, 15 * time.Second, time.Minute, 5 * time.Second},
-			{5 * time.Second, 500 * time.Millisecond, time.Minute, 500 * time.Millisecond},
-			{5 * time.Second, 15 * time.Second, time.Second, time.Second},
-			{0, 15 * time.Second, time.Minute, 0},
-		} {
-			ctx, cancel := context.WithTimeout(t.Context(), c.hurry)
-			begin := time.Now()
-			(&leaving{delay: c.delay, most: c.most}).wait(ctx)
-			cancel()
-			if d := time.Since(begin); d != c.want {
-				t.Errorf("%+v: waited %s", c, d)
-			}
-		}
-	})
-}
 
 // A node that is told to stop says so, still serves, and has clients leave the
 // connections that they keep.

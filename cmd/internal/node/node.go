@@ -24,6 +24,10 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/cluster"
 	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/cmd/internal/node/internal/adminkey"
+	"example.com/belfry/cmd/internal/node/internal/keyring"
+	"example.com/belfry/cmd/internal/node/internal/lifecycle"
+	"example.com/belfry/cmd/internal/node/internal/nodetls"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/attemptlog"
@@ -37,7 +41,6 @@ import (
 	"example.com/belfry/dispatch/tail"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm"
-	"example.com/belfry/fsm/seal"
 )
 
 // Options says what a node is made of.
@@ -60,11 +63,10 @@ type Node struct {
 	began   time.Time // of Start
 
 	closers      closers
-	reloads      reloads
-	pulse        pulse
+	reloader     lifecycle.Reloader
+	watchdog     lifecycle.Watchdog
 	failed       atomic.Bool // a part has ended by itself
-	certificates *ownCertificates
-	ownTLS       *ownTLS // nil: certificates of another authority, or none
+	certificates *nodetls.Certificates
 	done         chan error
 	index        *index.Index
 	processors   *expr.Processors
@@ -75,9 +77,7 @@ type Node struct {
 	descriptors  descriptors
 	disk         *diskWatch
 	cluster      *cluster.Node
-	keyFile      masterKeyFile
-	firstRing    *seal.Ring // of keyFile at the start; nil: a --dev node has none yet
-	keys         *keyring
+	keys         *keyring.Keyring
 	writer       *fsm.Writer
 	resolver     *resolver
 	ownership    *ownership
@@ -146,6 +146,20 @@ func (n *Node) BootstrapKey() (string, bool) { return n.bootstrapKey, n.bootstra
 // use then: Stop it.
 func (n *Node) Done() <-chan error { return n.done }
 
+// Alive returns nil while the node works, even if it is slow or without a
+// quorum. The error names a part that hangs, which only a restart can fix.
+func (n *Node) Alive() error { return n.watchdog.Alive() }
+
+// Reload has every part of the node read its files again. A part whose files
+// cannot be used keeps what it has, and the error says why.
+func (n *Node) Reload(ctx context.Context) error { return n.reloader.Reload(ctx) }
+
+// OnReload has run called at every Reload, and when one of the files has
+// changed. Call it before Start.
+func (n *Node) OnReload(name string, run func(ctx context.Context) error, files ...string) {
+	n.reloader.Add(name, run, files...)
+}
+
 // Start opens the node and returns when it serves. When it fails, everything
 // it had opened is closed again. ctx bounds the start, not the life of the node.
 func (n *Node) Start(ctx context.Context) error {
@@ -160,11 +174,12 @@ func (n *Node) Start(ctx context.Context) error {
 
 // The straight line below is long on purpose: it is the order in which a node
 // comes up, and splitting it would hide that order.
-func (n *Node) start(ctx context.Context) error {
-	if err := n.prepareOwnTLS(ctx); err != nil {
+func (n *Node) start(ctx context.Context) (err error) {
+	if n.cfg, err = nodetls.Prepare(ctx, n.cfg, n.log); err != nil {
 		return err
 	}
-	if err := n.loadKeys(); err != nil {
+	keyFile, err := keyring.ReadFile(n.cfg)
+	if err != nil {
 		return err
 	}
 	if err := os.MkdirAll(n.cfg.DataDir, 0o700); err != nil {
@@ -173,8 +188,8 @@ func (n *Node) start(ctx context.Context) error {
 	if err := datadir.CheckRecovery(n.cfg.DataDir); err != nil {
 		return err
 	}
-	rejoin := rejoinUnless(n.cfg.RejoinUnless)
-	if err := rejoin.prepare(n.cfg.DataDir, n.log); err != nil {
+	rejoin := datadir.RejoinUnless(n.cfg.RejoinUnless)
+	if err := rejoin.Prepare(n.cfg.DataDir, n.log); err != nil {
 		return err
 	}
 	if err := n.openCertificates(); err != nil {
@@ -186,14 +201,16 @@ func (n *Node) start(ctx context.Context) error {
 	if err := boltfile.RewriteEnds(n.cfg.DataDir, datadir.KeptPrefix); err != nil {
 		return err
 	}
-	if err := datadir.Opened(n.cfg.DataDir, n.openStores); err != nil {
+	if err := datadir.Opened(n.cfg.DataDir, func() error { return n.openStores(keyFile) }); err != nil {
 		return err
 	}
-	if err := n.keys.check(n.keys.ring.Load()); err != nil {
+	if err := n.keys.Check(); err != nil {
 		return err
 	}
-	if err := n.renewFirst(); err != nil {
-		return err
+	if n.cfg.AutoTLS && n.keys.Ring() != nil {
+		if err := n.renewer().RenewAtStart(); err != nil {
+			return err
+		}
 	}
 	n.run("outbox writer", n.outboxes.Run)
 	n.run("attempt log writer", n.attempts.Run)
@@ -203,7 +220,7 @@ func (n *Node) start(ctx context.Context) error {
 		return err
 	}
 	if rejoin != "" {
-		n.run("--rejoin-unless", func(ctx context.Context) error { return rejoin.run(ctx, n.cluster.Ready) })
+		n.run("--rejoin-unless", func(ctx context.Context) error { return rejoin.Run(ctx, n.cluster.Ready) })
 	}
 	n.watchDisk()
 	n.watchDescriptors()
@@ -220,17 +237,17 @@ func (n *Node) start(ctx context.Context) error {
 	if err := n.bootstrap(ctx); err != nil {
 		return err
 	}
-	if err := n.keepOwnTLS(ctx); err != nil {
+	if err := n.startRenewer(ctx); err != nil {
 		return err
 	}
 	n.begun.Store(true)
-	requests := &recovery{path: filepath.Join(n.cfg.DataDir, adminRequestFile), nodeID: n.cfg.NodeID, config: n.store, writer: n.writer, now: n.cluster.Now, log: n.log}
-	n.run("admin key requests", requests.run)
+	requests := adminkey.Watcher{DataDir: n.cfg.DataDir, NodeID: n.cfg.NodeID, Store: n.store, Writer: n.writer, Now: n.cluster.Now, Logger: n.log}
+	n.run("admin key requests", requests.Run)
 	return nil
 }
 
 // openStores opens what lies in the data directory.
-func (n *Node) openStores() error {
+func (n *Node) openStores(keyFile keyring.File) error {
 	if err := datadir.CheckFiles(n.cfg.DataDir); err != nil {
 		return err
 	}
@@ -245,7 +262,7 @@ func (n *Node) openStores() error {
 	n.ownership = newOwnership()
 	n.waker, n.sweeper = &waker{}, newSweeper()
 	n.notices = newNotices(n.log, n.reg)
-	destinations, accounts := newResolved(), newAccountChanges()
+	destinations, accounts := newResolved(), keyring.NewChanges()
 	n.stats = stats.New(stats.Options{Registerer: n.reg})
 	n.tail = tail.New(tail.Options{})
 	store, err := fsm.Open(fsm.Options{
@@ -259,8 +276,8 @@ func (n *Node) openStores() error {
 	}
 	n.closers.add("config store", func(context.Context) error { return store.Close() })
 	n.store = store
-	n.keys = newKeyring(n.keyFile, n.firstRing, store, accounts, n.log)
-	n.resolver = &resolver{fsm.Shared{Store: store}, n.keys.sealer, destinations}
+	n.keys = keyring.New(keyring.Options{File: keyFile, Store: store, Changes: accounts, Logger: n.log})
+	n.resolver = &resolver{fsm.Shared{Store: store}, n.keys.Sealer(), destinations}
 
 	first, err := outbox.Open(outbox.Options{
 		Path: filepath.Join(n.cfg.DataDir, "outbox.db"), MemoryBytes: int(n.cfg.MemoryBudget), IdempotencyWindow: n.cfg.IdempotencyWindow,
@@ -318,16 +335,6 @@ func (n *Node) run(name string, part func(context.Context) error) {
 // away, hands leadership over, finishes and settles what is in flight, and
 // closes everything. It is bounded by ctx and may be called twice.
 func (n *Node) Stop(ctx context.Context) error { return n.closers.close(ctx, n.log) }
-
-// listen binds addr and says what to do when it is taken.
-func listen(ctx context.Context, flag, addr string) (net.Listener, error) {
-	var lc net.ListenConfig
-	l, err := lc.Listen(ctx, "tcp", addr)
-	if err != nil {
-		return nil, fmt.Errorf("%s: cannot listen on %s: %w; choose another address with %s", flag, addr, err, flag)
-	}
-	return l, nil
-}
 
 // serve runs an HTTP server until its closer shuts it down, which waits for
 // the requests that are under way.

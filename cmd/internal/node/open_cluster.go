@@ -8,6 +8,9 @@ import (
 
 	"example.com/belfry/cluster"
 	"example.com/belfry/cluster/raftstore"
+	"example.com/belfry/cmd/internal/node/internal/keyring"
+	"example.com/belfry/cmd/internal/node/internal/nodetls"
+	"example.com/belfry/cmd/internal/node/internal/preflight"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/dispatch/query"
 	"example.com/belfry/fsm"
@@ -39,14 +42,14 @@ func closeListener(l net.Listener) func(context.Context) error {
 // openCluster binds the API and admin addresses, which the other nodes are told
 // or no webhook may reach, and opens the raft groups and the peer port.
 func (n *Node) openCluster(ctx context.Context) error {
-	l, err := listen(ctx, "--api-addr", n.cfg.APIAddr)
+	l, err := preflight.Listen(ctx, "--api-addr", n.cfg.APIAddr)
 	if err != nil {
 		return err
 	}
 	n.apiListener, n.apiAddr = l, l.Addr().String()
 	n.closers.add("API listener", closeListener(l))
 	if n.cfg.AdminAddr != "" {
-		if n.adminListener, err = listen(ctx, "--admin-addr", n.cfg.AdminAddr); err != nil {
+		if n.adminListener, err = preflight.Listen(ctx, "--admin-addr", n.cfg.AdminAddr); err != nil {
 			return err
 		}
 		n.adminAddr = n.adminListener.Addr().String()
@@ -74,25 +77,25 @@ func (n *Node) openCluster(ctx context.Context) error {
 		HeartbeatTimeout: n.cfg.HeartbeatTimeout, ElectionTimeout: n.cfg.ElectionTimeout, LeaseTTL: n.cfg.LeaseTTL,
 		Level: model.FeatureLevel, InForce: n.levelInForce,
 		BeforeJoin: func(ctx context.Context, member string) error {
-			return n.keys.beforeJoin(ctx, member, n.cluster.AskAddress)
+			return n.keys.BeforeJoin(ctx, member, n.cluster.AskAddress)
 		},
 		Quiesce: n.drainer.quiesce, Logger: n.log, Registerer: n.reg,
 	}
-	o.TLS = peerTLS(n.cfg)
+	o.TLS = nodetls.PeerTLS(n.cfg)
 	if n.cfg.AutoTLS {
-		o.Newcomer, o.Estranged = n.admit, errEstranged
+		o.Newcomer, o.Estranged = n.admit, nodetls.ErrLostData
 	}
 	if n.cluster, err = cluster.Open(ctx, o); err != nil {
 		return err
 	}
 	n.closers.add("raft groups", func(context.Context) error { return n.cluster.Close() })
-	n.cluster.Handle(methodKeySample, query.Answer(n.keys.serveSample))
+	n.cluster.Handle(keyring.MethodSample, n.keys.SampleHandler())
 	if err := n.cluster.Superseded(ctx); err != nil {
 		return err
 	}
 	n.members = members{n.cluster, n.ownership}
 	group := n.cluster.Group(groupConfig)
-	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: keyedProposer{everywhere{group, n.cluster}, n.keys}, Sealer: n.keys.sealer, Store: n.store, Now: n.cluster.Now, CatchUp: group.Linearize})
+	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: keyring.Proposer{Next: everywhere{group, n.cluster}, Keys: n.keys}, Sealer: n.keys.Sealer(), Store: n.store, Now: n.cluster.Now, CatchUp: group.Linearize})
 	duty, err := partition.NewDuty(partition.DutyOptions{
 		Members: candidates{n.cluster}, Tables: n.ownership, Proposer: n.writer,
 		Changed: n.cluster.CandidatesChanged(), Logger: n.log, Registerer: n.reg,
@@ -102,7 +105,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 	}
 	n.cluster.AddDuty(groupConfig, duty)
 	n.cluster.AddDuty(groupConfig, &expiry{config: n.store, tell: n.notices.tell, lookback: lookbackWithin(n.cfg.IdempotencyWindow), log: n.log})
-	n.cluster.AddDuty(groupConfig, &rewrapper{keys: n.keys, writer: n.writer, log: n.log})
+	n.cluster.AddDuty(groupConfig, keyring.Rewrapper{Keys: n.keys, Writer: n.writer, Logger: n.log})
 	logs := configLogs{own: n.cluster.Group(groupConfig), caller: n.cluster.Caller(), peers: n.members.others}
 	n.cluster.Handle(methodCutConfig, query.Answer(logs.cutOwn))
 	n.cluster.AddDuty(groupConfig, headerSealer{store: n.store, writer: n.writer, cutLogs: logs.cut, log: n.log})

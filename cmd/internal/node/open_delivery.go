@@ -9,6 +9,9 @@ import (
 
 	"github.com/google/uuid"
 
+	"example.com/belfry/cmd/internal/node/internal/keyring"
+	"example.com/belfry/cmd/internal/node/internal/lifecycle"
+	"example.com/belfry/cmd/internal/node/internal/nodetls"
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/publish"
@@ -51,8 +54,8 @@ func (n *Node) openDelivery() (err error) {
 	}
 	n.run("names of the nodes", names.Run)
 	shared := n.newRenewals()
-	seen := sumOf([]string{n.cfg.WebhookCA})
-	roots, err := webhookAuthorities(n.cfg.WebhookCA)
+	seen := lifecycle.Checksum(n.cfg.WebhookCA)
+	roots, err := nodetls.WebhookCAs(n.cfg.WebhookCA)
 	if err != nil {
 		return fmt.Errorf("--webhook-ca: %w", err)
 	}
@@ -64,14 +67,20 @@ func (n *Node) openDelivery() (err error) {
 		return err
 	}
 	if n.cfg.WebhookCA != "" {
-		n.reloads.addSince(seen, "webhook authorities", n.reloadWebhookCA, n.cfg.WebhookCA)
+		n.reloader.AddSince(seen, "webhook authorities", func(context.Context) error {
+			roots, err := nodetls.WebhookCAs(n.cfg.WebhookCA)
+			if err == nil {
+				n.sender.UseAuthorities(roots)
+			}
+			return err
+		}, n.cfg.WebhookCA)
 	}
 	n.closers.add("webhook connections", func(context.Context) error { return n.sender.Close() })
 	n.cluster.Handle(methodToken, query.Answer(shared.serve(n.sender)))
 
 	if n.dispatcher, err = dispatch.NewDispatcher(dispatch.DispatcherOptions{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Groups: n.outboxes, Attempts: n.attempts, Sender: n.sender, Resolver: n.resolver,
-		Subscriptions: n.index, Lease: gate{keyedLease{n.cluster, n.keys}, n.drainer}, Ownership: n.ownership, OnWebhookGone: n.disableGone,
+		Subscriptions: n.index, Lease: gate{keyring.Lease{Next: n.cluster, Keys: n.keys}, n.drainer}, Ownership: n.ownership, OnWebhookGone: n.disableGone,
 		OnNotice: n.notices.tell, Figures: n.stats, Tail: n.tail, Tracer: n.tracer, Processors: n.processors,
 		MaxInFlight: n.cfg.DeliverySlots, SettleSpacing: dispatch.SettleSpacing, DrainTimeout: n.cfg.DrainTimeout / inFlightShare,
 		Registerer: n.reg, Logger: n.log,

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
+	"encoding/pem"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -14,10 +15,10 @@ import (
 	"time"
 
 	"example.com/belfry/cluster/authority"
-	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/cmd/internal/node/internal/nodetls"
 	"example.com/belfry/config"
+	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"
-	"example.com/belfry/fsm/seal"
 )
 
 func ownTLSOnly(c *config.Config) { c.Dev, c.AutoTLS, c.APITLS = false, true, "cert" }
@@ -25,18 +26,33 @@ func ownTLSOnly(c *config.Config) { c.Dev, c.AutoTLS, c.APITLS = false, true, "c
 // age gives the node a certificate that was issued so long ago.
 func (n *testNode) age(t *testing.T, d time.Duration) {
 	t.Helper()
-	a, err := n.ownTLS.authorityOf()
-	if err != nil {
-		t.Fatal(err)
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
 	}
-	if err := n.ownTLS.issue(a, time.Now().Add(-d)); err != nil {
-		t.Fatal(err)
-	}
+	stored, err := n.store.Authority()
+	check(err)
+	caKey, err := n.keys.Sealer().Open(model.DefaultAccount, model.EntityAuthority, stored.ID, model.FieldPrivateKey, stored.Key)
+	check(err)
+	ca, err := authority.Open(stored.Certificate, caKey)
+	check(err)
+	key, err := authority.NewKey()
+	check(err)
+	request, err := authority.Request(n.Node.cfg.NodeID, []string{"localhost", "127.0.0.1", "::1"}, key)
+	check(err)
+	cert, err := ca.Issue(request, time.Now().Add(-d))
+	check(err)
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	check(err)
+	text := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
+	check(datafile.Write(n.Node.cfg.OwnCertificate(), append(text, certPEM(&x509.Certificate{Raw: cert}, ca.Certificate)...)))
 }
 
 func (n *testNode) certificateEnd(t *testing.T) time.Time {
 	t.Helper()
-	c, err := peerTLS(n.Node.cfg).Read()
+	c, err := nodetls.PeerTLS(n.Node.cfg).Read()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,15 +67,16 @@ func TestOwnTLS_renews(t *testing.T) {
 	n := c.nodes[0]
 	fresh := time.Now().Add(authority.NodeLifetime - time.Minute)
 	n.age(t, authority.RenewAfter-2*time.Hour)
-	if renewed, err := n.ownTLS.renew(time.Now()); renewed || err != nil {
-		t.Errorf("renewed too early: %v", err)
+	n.renewer().Renew(t.Context())
+	if end := n.certificateEnd(t); !end.Before(fresh) || strings.Contains(c.log.String(), "cannot renew") {
+		t.Errorf("renewed too early, or failed: it ends %s", end)
 	}
 	n.age(t, authority.RenewAfter)
-	n.renewOwn(t.Context())
+	n.renewer().Renew(t.Context())
 	if end := n.certificateEnd(t); end.Before(fresh) {
 		t.Errorf("the certificate was not renewed, it ends %s", end)
 	}
-	if h := n.certificates.health(); len(h) != 2 || h[0].Problem != "" || h[0].NotAfter.Before(fresh) {
+	if h := n.certificates.Health(); len(h) != 2 || h[0].Problem != "" || h[0].NotAfter.Before(fresh) {
 		t.Errorf("the node works with %+v", h)
 	}
 	n.age(t, authority.NodeLifetime+time.Hour)
@@ -67,7 +84,7 @@ func TestOwnTLS_renews(t *testing.T) {
 	if end := c.nodes[0].certificateEnd(t); end.Before(fresh) {
 		t.Errorf("a certificate that had ended was not renewed, it ends %s", end)
 	}
-	if _, err := os.Stat(c.nodes[0].ownTLS.path(caKeyFile)); err == nil {
+	if _, err := os.Stat(filepath.Join(n.cfg.OwnTLSDir(), "ca.key")); err == nil {
 		t.Error("the key of the authority is still in a file")
 	}
 }
@@ -92,7 +109,7 @@ func TestOwnTLS_renewsForAPI(t *testing.T) {
 	}()
 	shown := func() *x509.Certificate {
 		t.Helper()
-		ca, err := os.ReadFile(nd.ownTLS.path(caFile))
+		ca, err := os.ReadFile(filepath.Join(cfg.OwnTLSDir(), "ca.pem"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -107,7 +124,7 @@ func TestOwnTLS_renewsForAPI(t *testing.T) {
 	}
 	first := shown()
 	(&testNode{Node: nd}).age(t, authority.RenewAfter)
-	nd.renewOwn(t.Context())
+	nd.renewer().Renew(t.Context())
 	if now := shown(); now.Equal(first) || now.NotAfter.Before(first.NotAfter) {
 		t.Errorf("the API shows a certificate until %s, and showed one until %s", now.NotAfter, first.NotAfter)
 	}
@@ -136,7 +153,7 @@ func TestAdmit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		b, err := json.Marshal(enrollment{NodeID: "n2", Secret: []byte(secret), Request: r})
+		b, err := json.Marshal(map[string]any{"nodeId": "n2", "secret": []byte(secret), "request": r})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -152,7 +169,7 @@ func TestAdmit(t *testing.T) {
 	}
 	first := question(token.Secret().Reveal())
 	for range 2 {
-		var e enrolled
+		var e struct{ Members []string }
 		if a, err := n.admit(t.Context(), first); err != nil || json.Unmarshal(a, &e) != nil || !slices.Equal(e.Members, []string{n.PeerAddr()}) {
 			t.Errorf("%+v, %v", e, err)
 		}
@@ -168,31 +185,6 @@ func TestJoinTokens_otherCertificates(t *testing.T) {
 	c := newTestCluster(t, 1)
 	if a := c.do(c.nodes[0], http.MethodPost, "/cluster/1/join-tokens", nil); a.status != http.StatusConflict || !strings.Contains(string(a.body), "join tokens require --auto-tls") {
 		t.Error(a)
-	}
-}
-
-// No master key is ever overwritten.
-func TestOwnTLS_keepMasterKeys(t *testing.T) {
-	t.Parallel()
-	o := &ownTLS{cfg: config.Config{DataDir: t.TempDir()}}
-	ring, err := seal.NewRing()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for range 2 { // the second time it is there
-		if err := o.keepMasterKeys(ring.Bytes()); err != nil {
-			t.Fatal(err)
-		}
-	}
-	more, err := ring.Rotated()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := o.keepMasterKeys(more.Bytes()); err == nil || !strings.Contains(err.Error(), "has other keys than the cluster") {
-		t.Errorf("got %v", err)
-	}
-	if r, err := seal.LoadRing(filepath.Join(o.cfg.DataDir, datadir.MasterKeyFile)); err != nil || len(r.Keys()) != 1 {
-		t.Errorf("the file was changed: %v", err)
 	}
 }
 

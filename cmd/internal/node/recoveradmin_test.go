@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"example.com/belfry/fsm/model"
 )
@@ -18,6 +17,7 @@ import (
 func TestRecoverAdmin(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 2)
+	const adminRequestFile = "admin-key.request"
 	dir := c.nodes[1].cfg.DataDir
 	if _, _, err := RequestAdminKey(dir); err != nil { // replaced by the next one
 		t.Fatal(err)
@@ -55,54 +55,6 @@ func TestRecoverAdmin(t *testing.T) {
 }
 
 type auditRow struct{ Actor, ActorFrom, Action string }
-
-// A request that others could have written, or of long ago, makes no key.
-func TestRecoverAdmin_refused(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	path := filepath.Join(dir, adminRequestFile)
-	r := &recovery{path: path}
-	put := func(at time.Time, mode os.FileMode) {
-		t.Helper()
-		b, err := json.Marshal(adminRequest{ID: "k", Hash: make([]byte, 32), At: at})
-		if err == nil {
-			err = os.WriteFile(path, b, mode)
-		}
-		if err == nil {
-			err = os.Chmod(path, mode)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	refused := func(want string, stays bool) {
-		t.Helper()
-		if err := r.look(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, want %q", err, want)
-		}
-		if _, err := os.Lstat(path); (err == nil) != stays {
-			t.Errorf("%s: the request is there: %t", want, err == nil)
-		}
-	}
-	if err := r.look(t.Context()); err != nil {
-		t.Errorf("without a request: %v", err)
-	}
-	put(time.Now(), 0o620)
-	refused("only its owner can access", true)
-	put(time.Now().Add(-adminRequestCounts-time.Minute), 0o600)
-	refused("expired after 1h0m0s and is deleted", false)
-	if err := os.WriteFile(path, []byte(strings.Repeat("x", maxAdminRequest+1)), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	refused("it cannot be read", true)
-	if err := os.Rename(path, path+".real"); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Symlink(path+".real", path); err != nil {
-		t.Fatal(err)
-	}
-	refused("too many levels of symbolic links", true)
-}
 
 // An operator who has disabled the account of the keys gets in again too.
 func TestRecoverAdmin_disabledAccount(t *testing.T) {

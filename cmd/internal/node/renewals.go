@@ -85,7 +85,7 @@ var _ webhook.Renewals = (*renewals)(nil)
 
 func (n *Node) newRenewals() *renewals {
 	return &renewals{
-		self: n.cfg.NodeID, table: n.ownership.Table, config: n.store, writer: n.writer, sealer: n.keys.sealer, current: n.members.Linearize,
+		self: n.cfg.NodeID, table: n.ownership.Table, config: n.store, writer: n.writer, sealer: n.keys.Sealer(), current: n.members.Linearize,
 		auth: n.resolver.auth, caller: n.cluster.Caller(), used: map[settingKey]bool{}, foreign: map[settingKey]foreignNote{},
 	}
 }

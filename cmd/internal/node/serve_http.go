@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/http/pprof"
 	"net/netip"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -16,6 +15,9 @@ import (
 	"example.com/belfry/api/console"
 	"example.com/belfry/api/forwarded"
 	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/cmd/internal/node/internal/keyring"
+	"example.com/belfry/cmd/internal/node/internal/lifecycle"
+	"example.com/belfry/cmd/internal/node/internal/signouts"
 	"example.com/belfry/dispatch/query"
 	"example.com/belfry/fsm"
 )
@@ -38,7 +40,7 @@ func (n *Node) serveHTTP() error {
 	ready := []api.Check{
 		{Name: "cluster", Run: n.cluster.Ready},
 		{Name: "config", Run: func(context.Context) error { return n.publisher.Current() }},
-		{Name: "master key file", Run: n.keys.ready},
+		{Name: "master key file", Run: n.keys.Ready},
 		{Name: "drained", Run: n.undrained},
 		{Name: "first account", Run: n.bootstrapped},
 		{Name: "feature level", Run: levelReached(n.levelInForce, n.outboxes)},
@@ -50,10 +52,10 @@ func (n *Node) serveHTTP() error {
 	all := n.newFleet(ready, warnings)
 	n.cluster.Handle(methodHealth, query.Answer(all.serveHealth))
 	n.cluster.Handle(methodDigest, query.Answer(all.serveDigest))
-	rings := &masterKeys{
-		self: n.cfg.NodeID, keys: n.keys, writer: n.writer, current: n.members.Linearize, caller: n.cluster.Caller(), peers: n.members.others, now: n.cluster.Now,
+	rotator := keyring.Rotator{
+		NodeID: n.cfg.NodeID, Keys: n.keys, Writer: n.writer, CatchUp: n.members.Linearize, Caller: n.cluster.Caller(), Peers: n.members.others, Now: n.cluster.Now,
 	}
-	n.cluster.Handle(methodKeys, query.Answer(rings.own))
+	n.cluster.Handle(keyring.MethodStatus, query.Answer(rotator.Status))
 	of := tenants{fsm.Shared{Store: n.store}, n.index.ConfigIndex}
 	proxies := make(forwarded.Proxies, len(n.cfg.TrustedProxy))
 	for i, s := range n.cfg.TrustedProxy {
@@ -66,12 +68,12 @@ func (n *Node) serveHTTP() error {
 	backups := datadir.Backups{Store: n.store, Outbox: n.outboxes}
 	srv, err := api.New(api.Options{
 		Sorted: n.store, Activities: tenantActivities{n.questions, of},
-		Reader: fsm.Shared{Store: n.store}, Older: n.store, Writer: n.writer, ReplayAudit: n.writer, Opener: n.keys.sealer, Cluster: founded{n.members, n.cluster, of.config, n.publisher.Current}, Fleet: all, EventGroups: n.eventGroups(), Backup: backups, EventsBackup: backups,
+		Reader: fsm.Shared{Store: n.store}, Older: n.store, Writer: n.writer, ReplayAudit: n.writer, Opener: n.keys.Sealer(), Cluster: founded{n.members, n.cluster, of.config, n.publisher.Current}, Fleet: all, EventGroups: n.eventGroups(), Backup: backups, EventsBackup: backups,
 		Events: tenantEvents{eventPlane{n.publisher, n.questions}, of}, Archive: tenantArchive{n.questions, of}, Watcher: tenantWatcher{n.questions, of}, Destinations: tenantDestinations{n.questions, of},
 		Resender: tenantResender{n.questions, of}, SentBodies: tenantBodies{n.questions, of},
-		Tester: tester{n.store, n.keys.sealer, n.sender}, URLs: n.guard, SignOuts: signOutFile(filepath.Join(n.cfg.DataDir, signOutsFile)),
-		Ready: ready, Warnings: warnings, Alive: n.Alive, Gatherer: n.reg, Registerer: n.reg, TokenKey: n.keys.ring.Load().Derive(tokenLabel, tokenKeySize),
-		TokenKeys: func() [][]byte { return n.keys.tokenKeys(n.cluster.Now()) }, MasterKeys: rings, JoinTokens: joinTokens{n, n.writer}, Quotas: quotas{n.store, n.writer}, Changes: n.writer, SigningSecrets: signingSecrets{n.writer, n.store, n.keys.sealer},
+		Tester: tester{n.store, n.keys.Sealer(), n.sender}, URLs: n.guard, SignOuts: signouts.In(n.cfg.DataDir),
+		Ready: ready, Warnings: warnings, Alive: n.Alive, Gatherer: n.reg, Registerer: n.reg, TokenKey: n.keys.DerivedTokenKey(),
+		TokenKeys: func() [][]byte { return n.keys.TokenKeys(n.cluster.Now()) }, MasterKeys: rotator, JoinTokens: n.joinTokens(), Quotas: quotas{n.store, n.writer}, Changes: n.writer, SigningSecrets: signingSecrets{n.writer, n.store, n.keys.Sealer()},
 		Puller: n.servePulls(of), EventHealth: tenantHealth{n.questions, n.stats, of},
 		Logger: n.log, Version: n.version, Now: n.cluster.Now, Tracer: n.tracer,
 		Limits:         api.Limits{EventBytes: int(n.cfg.MaxEventBytes), EventBody: int64(n.cfg.MaxBodyBytes), BatchEvents: n.cfg.MaxBatchEvents, KeyRequests: n.cfg.KeyRequestRate, IdleTimeout: n.cfg.APIIdleTimeout},
@@ -92,10 +94,10 @@ func (n *Node) serveHTTP() error {
 		return n.sweeper.run(ctx, n.resolver.config, n.cluster.StateAge, func(exists existence) {
 			n.stats.Retain(exists.ofWebhook)
 			n.sender.Retain(exists.of)
-			n.keys.sealer.Forget()
+			n.keys.Sealer().Forget()
 		})
 	})
-	n.run("reload of changed files", func(ctx context.Context) error { return n.reloads.watch(ctx, n.log) })
+	n.run("reload of changed files", func(ctx context.Context) error { return n.reloader.Watch(ctx, n.log) })
 	portal, err := portalOf(n.cfg)
 	if err != nil {
 		return err
@@ -104,23 +106,23 @@ func (n *Node) serveHTTP() error {
 	if err != nil {
 		return err
 	}
-	leave := &leaving{delay: n.cfg.ShutdownDelay, most: n.cfg.DrainTimeout / leavePartsOf}
+	shutdown := &lifecycle.ShutdownDelay{Delay: n.cfg.ShutdownDelay, DrainTimeout: n.cfg.DrainTimeout}
 	server := srv.HTTPServer(n.apiAddr)
-	server.Handler, server.TLSConfig = leave.handler(withConsole(srv, pages)), n.certificates.serverTLS()
+	server.Handler, server.TLSConfig = shutdown.Handler(withConsole(srv, pages)), n.certificates.ServerTLS()
 	n.serve("API", server, func() error {
 		if server.TLSConfig != nil {
 			return server.ServeTLS(n.apiListener, "", "")
 		}
 		return server.Serve(n.apiListener)
 	})
-	n.pulse.add("the API", func(ctx context.Context) { askNothing(ctx, server.Handler) })
-	n.pulse.add("the cluster", func(context.Context) { n.cluster.Health() })
-	n.pulse.add("the dispatcher", func(ctx context.Context) { _, _ = n.dispatcher.Busy(ctx) })
-	n.run("pulse", n.pulse.run)
+	n.watchdog.Add("the API", func(ctx context.Context) { lifecycle.ProbeAPI(ctx, server.Handler) })
+	n.watchdog.Add("the cluster", func(context.Context) { n.cluster.Health() })
+	n.watchdog.Add("the dispatcher", func(ctx context.Context) { _, _ = n.dispatcher.Busy(ctx) })
+	n.run("watchdog", n.watchdog.Run)
 	n.closers.add("readiness", func(ctx context.Context) error {
 		srv.SetDraining(true)
 		if n.begun.Load() && !n.failed.Load() { // else it is of no use to anybody
-			leave.wait(ctx)
+			shutdown.Wait(ctx)
 		}
 		return nil
 	})
@@ -153,6 +155,3 @@ func (n *Node) serveAdmin() {
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: adminHeaderTimeout}
 	n.serve("admin", server, func() error { return server.Serve(n.adminListener) })
 }
-
-// ConfigurationSchema is the JSON schema of configuration files, for the command line.
-func ConfigurationSchema() ([]byte, error) { return api.ConfigurationSchema() }

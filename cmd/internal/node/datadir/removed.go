@@ -1,20 +1,63 @@
 package datadir
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/cluster"
+	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/fsm/datafile"
 )
 
-// ForgetRemoved deletes what a removed node has of its cluster, so that it starts like a
+// readyPause is the time between two checks whether the node is a ready member.
+const readyPause = 100 * time.Millisecond
+
+// RejoinUnless is the file of --rejoin-unless, or empty. It distinguishes a process
+// manager's restart of a node that was just removed, which must stay out, from a start
+// in a new place, such as the pod of a set that was scaled up again.
+type RejoinUnless string
+
+// Prepare turns a removed node into a new one, unless the file exists.
+func (file RejoinUnless) Prepare(dataDir string, log hclog.Logger) error {
+	if file == "" {
+		return nil
+	}
+	switch there, err := exists(string(file)); {
+	case err != nil:
+		return fmt.Errorf("--rejoin-unless: %w", err)
+	case there:
+		return nil
+	}
+	forgot, err := forgetRemoved(dataDir)
+	if forgot {
+		log.Info("this node was removed from the cluster; it has deleted its old data and joins as a new one")
+	}
+	return err
+}
+
+// Run creates the file as soon as the node is a ready member, and returns when ctx ends.
+// A node that was removed while it was down never becomes ready.
+func (file RejoinUnless) Run(ctx context.Context, ready func(context.Context) error) error {
+	if job.Retry(ctx, readyPause, ready) == nil {
+		if err := datafile.Write(string(file), nil); err != nil {
+			return fmt.Errorf("create the file: %w; choose a path in a directory that the node can write to", err)
+		}
+	}
+	<-ctx.Done()
+	return nil
+}
+
+// forgetRemoved deletes what a removed node has of its cluster, so that it starts like a
 // new one, and reports whether it did. It leaves every other directory as it is. The mark of the
 // removal goes last, so no node starts on what an interruption leaves.
-func ForgetRemoved(dir string) (bool, error) {
+func forgetRemoved(dir string) (bool, error) {
 	mark, removed := cluster.RemovalMark(dir)
 	if !removed {
 		return false, nil

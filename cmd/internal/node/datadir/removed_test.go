@@ -29,7 +29,7 @@ func TestForgetRemoved(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		did, err := ForgetRemoved(dir)
+		did, err := forgetRemoved(dir)
 		entries, _ := os.ReadDir(dir)
 		var left []string
 		for _, e := range entries {

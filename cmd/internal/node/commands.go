@@ -1,0 +1,29 @@
+package node
+
+import (
+	"context"
+
+	"example.com/belfry/api"
+	"example.com/belfry/cmd/internal/node/internal/adminkey"
+	"example.com/belfry/cmd/internal/node/internal/nodetls"
+	"example.com/belfry/cmd/internal/node/internal/preflight"
+	"example.com/belfry/config"
+)
+
+// This file has what the command line needs without a running node.
+
+// CheckMachine checks the data directory and the addresses of a configuration, see preflight.Check.
+func CheckMachine(ctx context.Context, c config.Config) (warnings []string, err error) {
+	return preflight.Check(ctx, c)
+}
+
+// CheckCertificates checks the certificates of a configuration, see nodetls.Check.
+func CheckCertificates(c config.Config) (warnings []string, err error) { return nodetls.Check(c) }
+
+// RequestAdminKey asks the node of a data directory for an admin key, see adminkey.Request.
+func RequestAdminKey(dataDir string) (key string, done func() bool, err error) {
+	return adminkey.Request(dataDir)
+}
+
+// ConfigurationSchema returns the JSON schema of configuration files.
+func ConfigurationSchema() ([]byte, error) { return api.ConfigurationSchema() }

@@ -1,0 +1,69 @@
+// Package signouts stores the sign-outs that no quorum has confirmed yet, so that they
+// survive a restart.
+package signouts
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"example.com/belfry/api"
+	"example.com/belfry/fsm/datafile"
+)
+
+const (
+	// fileName exists in the data directory while sign-outs are pending.
+	fileName = "signouts.json"
+	// signOutsFormat is its version.
+	signOutsFormat = 1
+)
+
+// File is the path of the file. It holds no secrets: a token cannot be made from its id.
+type File string
+
+var _ api.SignOutStore = File("")
+
+// In returns the file of a data directory.
+func In(dataDir string) File { return File(filepath.Join(dataDir, fileName)) }
+
+type content struct {
+	Format   int           `json:"format"`
+	SignOuts []api.SignOut `json:"signOuts"`
+}
+
+// Load returns nothing when there is no file.
+func (f File) Load() ([]api.SignOut, error) {
+	b, err := os.ReadFile(string(f))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	var stored content
+	if err := json.Unmarshal(b, &stored); err != nil {
+		return nil, fmt.Errorf("%s is damaged: %w", f, err)
+	}
+	if stored.Format != signOutsFormat {
+		return nil, fmt.Errorf("%s has format %d, which this version of belfry does not support", f, stored.Format)
+	}
+	return stored.SignOuts, nil
+}
+
+// Save replaces the file atomically, or removes it if there are no sign-outs.
+func (f File) Save(all []api.SignOut) error {
+	if len(all) == 0 {
+		if err := os.Remove(string(f)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return datafile.SyncDir(filepath.Dir(string(f)))
+	}
+	b, err := json.Marshal(content{signOutsFormat, all})
+	if err != nil {
+		return err
+	}
+	return datafile.Write(string(f), b)
+}

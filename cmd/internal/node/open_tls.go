@@ -1,0 +1,53 @@
+package node
+
+import (
+	"context"
+
+	"example.com/belfry/cluster/transport"
+	"example.com/belfry/cmd/internal/node/internal/nodetls"
+	"example.com/belfry/fsm/model"
+)
+
+// openCertificates loads the certificates of the peer port and the API.
+func (n *Node) openCertificates() (err error) {
+	if n.certificates, err = nodetls.Load(nodetls.Options{
+		Config: n.cfg, Reloader: &n.reloader, Logger: n.log, Registerer: n.reg,
+		UseForPeers: func(c *transport.Credentials) { n.cluster.UseCredentials(c) }, // the cluster is opened later
+	}); err != nil {
+		return err
+	}
+	n.run("certificate expiry", n.certificates.Run)
+	return nil
+}
+
+func (n *Node) renewer() nodetls.Renewer {
+	return nodetls.Renewer{Config: n.cfg, Store: n.store, Sealer: n.keys.Sealer(), Certificates: n.certificates, Logger: n.log}
+}
+
+// startRenewer stores the CA in a new cluster, and keeps the certificate of --auto-tls renewed.
+func (n *Node) startRenewer(ctx context.Context) error {
+	if !n.cfg.AutoTLS {
+		return nil
+	}
+	r := n.renewer()
+	ctx, cancel := context.WithTimeout(ctx, bootstrapTimeout)
+	defer cancel()
+	if err := r.StoreCA(ctx, n.writer, n.upToDate); err != nil {
+		return err
+	}
+	r.Renew(ctx) // before Start returns: a restored cluster has a different CA
+	n.run("certificate renewal", r.Run)
+	return nil
+}
+
+func (n *Node) joinTokens() nodetls.JoinTokens {
+	return nodetls.JoinTokens{NodeID: n.cfg.NodeID, AutoTLS: n.cfg.AutoTLS, Store: n.store, Writer: n.writer, Keys: n.keys, Cluster: n.cluster, Logger: n.log}
+}
+
+// admit serves nodes with a join token. The peer port is open before the parts that this needs.
+func (n *Node) admit(ctx context.Context, request []byte) ([]byte, error) {
+	if !n.begun.Load() {
+		return nil, model.Errorf(model.CodeUnavailable, "that node is still starting")
+	}
+	return n.joinTokens().Admit(ctx, request)
+}
