@@ -14,14 +14,21 @@ const (
 	accountPath  = accountsPath + "/{accountId}"
 )
 
-func (s *Server) accountRoutes() []route {
+// accountHandler serves accounts.
+type accountHandler struct {
+	reader ConfigReader
+	writer ConfigWriter
+	lists  *lister
+}
+
+func (h *accountHandler) routes() []route {
 	const admin = model.ScopeAdminAccounts
 	return []route{
-		{method: http.MethodGet, path: accountsPath, scope: admin, read: true, handle: s.listAccounts},
-		{method: http.MethodPost, path: accountsPath, scope: admin, handle: s.createAccount},
-		{method: http.MethodGet, path: accountPath, scope: scopeCaller, read: true, handle: s.getAccount},
-		{method: http.MethodPut, path: accountPath, scope: admin, handle: s.updateAccount},
-		{method: http.MethodDelete, path: accountPath, scope: admin, handle: s.deleteAccount},
+		{method: http.MethodGet, path: accountsPath, scope: admin, read: true, handle: h.listAccounts},
+		{method: http.MethodPost, path: accountsPath, scope: admin, handle: h.createAccount},
+		{method: http.MethodGet, path: accountPath, scope: scopeCaller, read: true, handle: h.getAccount},
+		{method: http.MethodPut, path: accountPath, scope: admin, handle: h.updateAccount},
+		{method: http.MethodDelete, path: accountPath, scope: admin, handle: h.deleteAccount},
 	}
 }
 
@@ -47,18 +54,18 @@ func checkName(v *model.Violations, name string) {
 	}
 }
 
-func (s *Server) listAccounts(r *request) error {
-	l, err := r.listing()
+func (h *accountHandler) listAccounts(r *request) error {
+	l, err := h.lists.listing(r)
 	if err != nil {
 		return err
 	}
 	if r.sorts() {
 		return answerSorted(r, l, accountWire, SortedLists.SortedAccounts)
 	}
-	return answerList(r, l, accountWire, s.o.Reader.ListAccounts, OlderLists.AccountsBefore)
+	return answerList(r, l, accountWire, h.reader.ListAccounts, OlderLists.AccountsBefore)
 }
 
-func (s *Server) createAccount(r *request) error {
+func (h *accountHandler) createAccount(r *request) error {
 	var in accountIn
 	if err := r.decode(&in); err != nil {
 		return err
@@ -73,7 +80,7 @@ func (s *Server) createAccount(r *request) error {
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	a, err := s.o.Writer.CreateAccount(ctx, r.caller.actor, model.Account{ID: in.AccountID, Name: in.Name, Disabled: in.Disabled})
+	a, err := h.writer.CreateAccount(ctx, r.caller.actor, model.Account{ID: in.AccountID, Name: in.Name, Disabled: in.Disabled})
 	if err != nil {
 		return named(err, "accountId")
 	}
@@ -81,16 +88,16 @@ func (s *Server) createAccount(r *request) error {
 	return r.json(http.StatusCreated, accountWire(a))
 }
 
-func (s *Server) getAccount(r *request) error {
+func (h *accountHandler) getAccount(r *request) error {
 	id := r.caller.account
-	a, err := s.o.Reader.Account(id)
+	a, err := h.reader.Account(id)
 	if err != nil {
 		return err
 	}
 	return r.object(a, accountWire(a))
 }
 
-func (s *Server) updateAccount(r *request) error {
+func (h *accountHandler) updateAccount(r *request) error {
 	id := r.caller.account
 	var in wire.AccountUpdate
 	if err := r.decode(&in); err != nil {
@@ -101,26 +108,26 @@ func (s *Server) updateAccount(r *request) error {
 	if err := v.Err(); err != nil {
 		return err
 	}
-	ctx, cancel, err := editCtx(r, func() (model.Account, error) { return s.o.Reader.Account(id) })
+	ctx, cancel, err := editCtx(r, func() (model.Account, error) { return h.reader.Account(id) })
 	if err != nil {
 		return err
 	}
 	defer cancel()
-	a, err := s.o.Writer.UpdateAccount(ctx, r.caller.actor, id, model.AccountPatch{Name: in.Name, Disabled: in.Disabled})
+	a, err := h.writer.UpdateAccount(ctx, r.caller.actor, id, model.AccountPatch{Name: in.Name, Disabled: in.Disabled})
 	if err != nil {
 		return err
 	}
 	return r.json(http.StatusOK, accountWire(a))
 }
 
-func (s *Server) deleteAccount(r *request) error {
+func (h *accountHandler) deleteAccount(r *request) error {
 	id := r.caller.account
-	ctx, cancel, err := editCtx(r, func() (model.Account, error) { return s.o.Reader.Account(id) })
+	ctx, cancel, err := editCtx(r, func() (model.Account, error) { return h.reader.Account(id) })
 	if err != nil {
 		return err
 	}
 	defer cancel()
-	if err := s.o.Writer.DeleteAccount(ctx, r.caller.actor, id); err != nil {
+	if err := h.writer.DeleteAccount(ctx, r.caller.actor, id); err != nil {
 		return err
 	}
 	return r.empty()

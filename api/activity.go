@@ -17,14 +17,14 @@ type Activities interface {
 
 // askActivity starts to ask the nodes, so that one that hangs is waited for only once.
 // add waits for the answers and adds them to the states.
-func (s *Server) askActivity(ctx context.Context, account string, profileIDs []string) (add func(*event.DestinationStates)) {
+func (h *destinationHandler) askActivity(ctx context.Context, account string, profileIDs []string) (add func(*event.DestinationStates)) {
 	var latest map[string]event.Activity
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		if s.o.Activities != nil {
+		if h.activities != nil {
 			// The states name the nodes that are away; one of an earlier release is not.
-			latest, _ = s.o.Activities.Activity(ctx, account, profileIDs)
+			latest, _ = h.activities.Activity(ctx, account, profileIDs)
 		}
 	}()
 	return func(st *event.DestinationStates) {

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"time"
 
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
@@ -18,26 +19,26 @@ type AuditPeriods interface {
 
 // auditLog is the records that a request asks for.
 type auditLog struct {
-	o *Options
+	h *auditHandler
 	q model.AuditQuery
 }
 
 func (l auditLog) page(page, size int) (model.Page[model.AuditRecord], error) {
 	switch {
 	case l.q.Of != model.AuditOfCurrent:
-		return l.o.DeletedAccounts.QueryAudit(l.q, page, size)
+		return l.h.deleted.QueryAudit(l.q, page, size)
 	case l.q.In != (model.Period{}):
-		return l.o.AuditPeriods.ListAuditIn(l.q.Account, l.q.In, page, size)
+		return l.h.periods.ListAuditIn(l.q.Account, l.q.In, page, size)
 	}
-	return l.o.Reader.ListAudit(l.q.Account, page, size)
+	return l.h.reader.ListAudit(l.q.Account, page, size)
 }
 
 func (l auditLog) older(o OlderLists, before uint64, size int) (model.Part[model.AuditRecord], error) {
 	switch {
 	case l.q.Of != model.AuditOfCurrent:
-		return l.o.DeletedAccounts.QueryAuditBefore(l.q, before, size)
+		return l.h.deleted.QueryAuditBefore(l.q, before, size)
 	case l.q.In != (model.Period{}):
-		return l.o.AuditPeriods.AuditInBefore(l.q.Account, l.q.In, before, size)
+		return l.h.periods.AuditInBefore(l.q.Account, l.q.In, before, size)
 	}
 	return o.AuditBefore(l.q.Account, before, size)
 }
@@ -52,9 +53,20 @@ func (l auditLog) hasDeleted() (bool, error) {
 	return p.Total > 0, err
 }
 
-func (s *Server) auditRoutes() []route {
+// auditHandler serves audit logs and deleted accounts.
+type auditHandler struct {
+	reader    ConfigReader
+	periods   AuditPeriods
+	deleted   DeletedAccounts
+	retention time.Duration
+	lists     *lister
+	exports   *exporter
+	level     featureLevel
+}
+
+func (h *auditHandler) routes() []route {
 	return []route{{
-		method: http.MethodGet, path: accountPath + "/audit", scope: model.ScopeAuditRead, read: true, handle: s.listAudit,
+		method: http.MethodGet, path: accountPath + "/audit", scope: model.ScopeAuditRead, read: true, handle: h.listAudit,
 	}}
 }
 
@@ -62,30 +74,30 @@ func (s *Server) auditRoutes() []route {
 // sees its own records only.
 //
 // INV api-deleted-audit-for-admins: the records of a deleted account need admin:accounts.
-func (s *Server) listAudit(r *request) error {
+func (h *auditHandler) listAudit(r *request) error {
 	q := model.AuditQuery{Account: r.caller.account}
-	if s.o.DeletedAccounts != nil && model.ScopeAdminAccounts.Allows(r.caller.scopes) && r.http.Header.Get(headerAccount) == "" {
+	if h.deleted != nil && model.ScopeAdminAccounts.Allows(r.caller.scopes) && r.http.Header.Get(headerAccount) == "" {
 		q.Of = model.AuditOfAll
 	}
-	return s.answerAudit(r, q)
+	return h.answerAudit(r, q)
 }
 
 // answerAudit answers with those records of q that the request asks for.
-func (s *Server) answerAudit(r *request, q model.AuditQuery) error {
+func (h *auditHandler) answerAudit(r *request, q model.AuditQuery) error {
 	var v model.Violations
 	q.In = model.Period{From: r.timeFilter("from", &v), To: r.timeFilter("to", &v)}
 	checkRange(q.In.From, q.In.To, "", &v)
 	if err := v.Err(); err != nil {
 		return err
 	}
-	if q.In != (model.Period{}) && s.o.AuditPeriods == nil {
+	if q.In != (model.Period{}) && h.periods == nil {
 		return model.Errorf(model.CodeUnavailable, "this node cannot filter the audit log: leave from and to out")
 	}
-	log := auditLog{&s.o, q}
+	log := auditLog{h, q}
 	if form := r.exportForm(); form != formPage {
-		return s.exportAudit(r, form, log)
+		return h.exportAudit(r, form, log)
 	}
-	l, err := r.listing()
+	l, err := h.lists.listing(r)
 	if err != nil {
 		return err
 	}
@@ -95,11 +107,11 @@ func (s *Server) answerAudit(r *request, q model.AuditQuery) error {
 // exportAudit sends the records of an account, a line for every member that was
 // changed. Those that come meanwhile move the pages, so a record that was seen
 // is passed over.
-func (s *Server) exportAudit(r *request, form exportForm, log auditLog) error {
+func (h *auditHandler) exportAudit(r *request, form exportForm, log auditLog) error {
 	var v model.Violations
 	for _, name := range []string{"page", "size", "cursor"} {
 		if r.query.Has(name) {
-			v.Add(name, "cannot be combined with an export, which has up to %d rows", s.o.Limits.ExportRows)
+			v.Add(name, "cannot be combined with an export, which has up to %d rows", h.exports.maxRows)
 		}
 	}
 	if err := v.Err(); err != nil {
@@ -114,7 +126,7 @@ func (s *Server) exportAudit(r *request, form exportForm, log auditLog) error {
 		columns = append(columns, "accountDeletedAt")
 	}
 	number, seen := 0, map[[2]uint64]bool{} // every account numbers its own records
-	return r.export(export{
+	return h.exports.send(r, export{
 		form: form, name: "audit", columns: columns,
 		next: func(_ context.Context, limit int) (out exportPart, err error) {
 			p, err := log.page(number, model.MaxPageSize)

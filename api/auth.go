@@ -67,23 +67,28 @@ type authenticator struct {
 	newcomers *newcomers
 	tokens    *authtoken.Signer
 	passwords *passhash.Checker
+	signOuts  *signOuts
+	logins    *ratelimit.Logins
 	// guesses slows down guessing while wrong passwords are answered with 503. They
 	// may be right ones, which must not be locked out once the node has caught up.
 	guesses *ratelimit.Logins
 	now     func() time.Time
 }
 
-func newAuthenticator(o Options, t *authtoken.Signer) (*authenticator, error) {
+func newAuthenticator(o Options, t *authtoken.Signer, out *signOuts) (*authenticator, error) {
 	p, err := passhash.NewChecker(o.Limits.PasswordHashes, o.Now)
 	if err != nil {
 		return nil, err
 	}
 	n := newNewcomers(o.Reader, o.Cluster, o.Limits.RateBuckets, o.Now)
-	return &authenticator{reader: o.Reader, portal: o.PortalLinks, newcomers: n, tokens: t, passwords: p, guesses: newLoginGuard(o.Limits, o.Now), now: o.Now}, nil
+	return &authenticator{
+		reader: o.Reader, portal: o.PortalLinks, newcomers: n, tokens: t, passwords: p, signOuts: out,
+		logins: newLoginGuard(o.Limits, o.Now), guesses: newLoginGuard(o.Limits, o.Now), now: o.Now,
+	}, nil
 }
 
 // authenticate fills r.caller from the Authorization header.
-func (s *Server) authenticate(r *request) error {
+func (a *authenticator) authenticate(r *request) error {
 	hs := r.http.Header.Values("Authorization")
 	if len(hs) != 1 {
 		return errUnauthorized()
@@ -96,11 +101,11 @@ func (s *Server) authenticate(r *request) error {
 	var err error
 	switch scheme {
 	case schemeApp:
-		c, err = s.auth.byKey(r.ctx(), cred, r.caller.remote)
+		c, err = a.byKey(r.ctx(), cred, r.caller.remote)
 	case schemeBasic:
-		c, err = s.byBasic(r, cred)
+		c, err = a.byBasic(r, cred)
 	case schemeSession, schemeBearer:
-		c, err = s.auth.byToken(r.ctx(), scheme, cred, r.caller.remote)
+		c, err = a.byToken(r.ctx(), scheme, cred, r.caller.remote)
 	default:
 		err = errUnauthorized()
 	}
@@ -108,7 +113,7 @@ func (s *Server) authenticate(r *request) error {
 		return err
 	}
 	// Ending it once more is how a client learns whether it has ended everywhere.
-	if c.claims != nil && s.signOuts.has(c.claims.ID) && !r.route.endsSession {
+	if c.claims != nil && a.signOuts.has(c.claims.ID) && !r.route.endsSession {
 		return errUnauthorized()
 	}
 	c.remote = r.caller.remote
@@ -213,7 +218,7 @@ func userCaller(u model.User) caller {
 	return caller{account: u.Account, actor: model.Actor{Name: name}, scopes: u.Scopes, username: u.Username, rate: allowance{u.Rate(), name}}
 }
 
-func (s *Server) byBasic(r *request, cred string) (caller, error) {
+func (a *authenticator) byBasic(r *request, cred string) (caller, error) {
 	name, password, ok := splitBasic(cred)
 	if !ok {
 		return caller{}, errUnauthorized()
@@ -221,9 +226,9 @@ func (s *Server) byBasic(r *request, cred string) (caller, error) {
 	var u model.User
 	var err error
 	if r.caller.passwordHash == "" {
-		u, err = s.signIn(r, name, password)
+		u, err = a.signIn(r, name, password)
 	} else {
-		u, err = s.auth.stillUser(name, r.caller.passwordHash)
+		u, err = a.stillUser(name, r.caller.passwordHash)
 	}
 	if err != nil {
 		return caller{}, err
@@ -334,4 +339,20 @@ func (a *authenticator) localToken(ctx context.Context, scheme, token string, re
 	}
 	c.claims = &cl
 	return c, nil
+}
+
+// signIn proves a password behind the guard against guessing.
+func (a *authenticator) signIn(r *request, username, password string) (model.User, error) {
+	remote := r.caller.remote
+	if wait := a.logins.Allow(remote, username); wait > 0 {
+		return model.User{}, tooMany(wait, "too many failed sign-ins from this address: try again later")
+	}
+	u, err := a.checkPassword(r.ctx(), remote, username, password)
+	switch {
+	case err == nil:
+		a.logins.Succeeded(remote, username)
+	case model.CodeOf(err) == model.CodeUnauthorized:
+		a.logins.Failed(remote, username)
+	}
+	return u, err
 }

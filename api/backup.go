@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"sync"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/fsm/model"
 )
@@ -34,21 +37,31 @@ type EventsBackup interface {
 	BackupEvents(ctx context.Context, current func(context.Context) error, w io.Writer) (index uint64, err error)
 }
 
-func (s *Server) backupRoutes() []route {
-	return []route{{method: http.MethodGet, path: backupPath, scope: model.ScopeAdminCluster, read: true, handle: s.backUp}}
+// backupHandler serves backups.
+type backupHandler struct {
+	config   Backup
+	events   EventsBackup
+	now      func() time.Time
+	maxBytes int64
+	log      hclog.Logger
+	running  sync.Mutex // held while a backup is made
+}
+
+func (h *backupHandler) routes() []route {
+	return requires(h.config, "backups are not available on this node yet: try again later", []route{{method: http.MethodGet, path: backupPath, scope: model.ScopeAdminCluster, read: true, handle: h.backUp}})
 }
 
 // eventsBackupScopes are what a backup with events needs beside the scope of its route.
 var eventsBackupScopes = []model.Scope{model.ScopeEventsRead, model.ScopeAdminAccounts}
 
 // withEvents refuses callers that may not read the events of all accounts.
-func (s *Server) withEvents(r *request) (func(context.Context, io.Writer) (uint64, error), error) {
+func (h *backupHandler) withEvents(r *request) (func(context.Context, io.Writer) (uint64, error), error) {
 	for _, need := range eventsBackupScopes {
 		if !need.Allows(r.caller.scopes) {
 			return nil, model.Errorf(model.CodeForbidden, "events=true requires the scope %s, because the backup then contains the events of all accounts", need)
 		}
 	}
-	if s.o.EventsBackup == nil {
+	if h.events == nil {
 		return nil, model.Errorf(model.CodeUnavailable, "this node cannot back up events yet: try again later")
 	}
 	current := func(context.Context) error { return r.catchUp() }
@@ -56,7 +69,7 @@ func (s *Server) withEvents(r *request) (func(context.Context, io.Writer) (uint6
 		current = func(context.Context) error { return nil }
 	}
 	return func(ctx context.Context, w io.Writer) (uint64, error) {
-		return s.o.EventsBackup.BackupEvents(ctx, current, w)
+		return h.events.BackupEvents(ctx, current, w)
 	}, nil
 }
 
@@ -65,10 +78,7 @@ var errBackupSize = errors.New("the backup is larger than the limit")
 // backUp sends a backup as a file, one at a time. An error before its first
 // byte is an answer; later the connection is broken off, so that the client
 // learns that the file is not whole.
-func (s *Server) backUp(r *request) error {
-	if s.o.Backup == nil {
-		return model.Errorf(model.CodeUnavailable, "this node cannot make backups yet: try again later")
-	}
+func (h *backupHandler) backUp(r *request) error {
 	p := r.strictQuery()
 	p.knows("consistency", "events")
 	if err := p.err(); err != nil {
@@ -78,37 +88,37 @@ func (s *Server) backUp(r *request) error {
 	if err != nil {
 		return err
 	}
-	write := s.o.Backup.Backup
+	write := h.config.Backup
 	var need []model.Scope
 	if events {
 		need = eventsBackupScopes
-		if write, err = s.withEvents(r); err != nil {
+		if write, err = h.withEvents(r); err != nil {
 			return err
 		}
 	}
-	if !s.backingUp.TryLock() {
+	if !h.running.TryLock() {
 		e := model.Errorf(model.CodeLimit, "this node is already making a backup: try again when it is finished")
 		e.RetryAfter = 10
 		return e
 	}
-	defer s.backingUp.Unlock()
+	defer h.running.Unlock()
 	ctx, cancel := context.WithTimeoutCause(r.ctx(), backupTime, fmt.Errorf("a backup takes up to %s", backupTime))
 	defer cancel()
 	// Not before each part: the writer may hold a transaction of the store that the check reads.
 	ctx, stop := r.whileAllowed(ctx, need...)
 	defer stop()
-	w := &backupWriter{stream: newStream(r), ended: func() error { return context.Cause(ctx) }, left: s.o.Limits.BackupBytes}
+	w := &backupWriter{stream: newStream(r), now: h.now, ended: func() error { return context.Cause(ctx) }, left: h.maxBytes}
 	defer w.end()
 	index, err := write(ctx, w)
 	if err == nil {
-		s.log.Info("a backup was made", "requestId", r.id, "index", index, "bytes", s.o.Limits.BackupBytes-w.left)
+		h.log.Info("a backup was made", "requestId", r.id, "index", index, "bytes", h.maxBytes-w.left)
 		return nil
 	}
 	if !w.begun {
 		return err
 	}
 	if r.ctx().Err() == nil {
-		s.log.Error("a backup was aborted", "requestId", r.id, "error", err)
+		h.log.Error("a backup was aborted", "requestId", r.id, "error", err)
 	}
 	panic(http.ErrAbortHandler)
 }
@@ -118,6 +128,7 @@ type backupWriter struct {
 	stream
 
 	ended func() error // why nothing more may be sent
+	now   func() time.Time
 	left  int64
 	begun bool
 }
@@ -134,7 +145,7 @@ func (w *backupWriter) Write(b []byte) (int, error) {
 		w.begun = true
 		h := w.r.header()
 		h.Set("Content-Type", typeBackup)
-		h.Set("Content-Disposition", `attachment; filename="belfry-`+w.r.s.o.Now().UTC().Format("20060102T150405Z")+`.backup"`)
+		h.Set("Content-Disposition", `attachment; filename="belfry-`+w.now().UTC().Format("20060102T150405Z")+`.backup"`)
 		w.r.w.WriteHeader(http.StatusOK)
 	}
 	if w.r.http.Method == http.MethodHead {

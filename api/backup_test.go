@@ -65,12 +65,22 @@ func TestBackup(t *testing.T) {
 // One backup is made at a time; whoever comes meanwhile is told when to come.
 func TestBackup_oneAtATime(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t, func(o *Options) { o.Backup = fakeBackup{"x"} })
-	h.backingUp.Lock()
-	(scenario{method: "GET", url: backupPath, key: keyAdmin, status: 429, headers: map[string]string{"Retry-After": "10"}}).on(t, h)
-	h.backingUp.Unlock()
+	var h *harness
+	h = newHarness(t, func(o *Options) {
+		o.Backup = interruptedBackup(func() {
+			(scenario{method: "GET", url: backupPath, key: keyAdmin, status: 429, headers: map[string]string{"Retry-After": "10"}}).on(t, h)
+		})
+	})
 	h.must(t, "GET", backupPath, keyAdmin, "", 200)
 	h.must(t, "GET", backupPath, keyAdmin, "", 200)
+}
+
+// interruptedBackup is called while a backup is being made.
+type interruptedBackup func()
+
+func (b interruptedBackup) Backup(ctx context.Context, w io.Writer) (uint64, error) {
+	b()
+	return fakeBackup{"x"}.Backup(ctx, w)
 }
 
 // A backup that fails before it begins is an error; one that breaks off, or is

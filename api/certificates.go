@@ -2,13 +2,25 @@ package api
 
 import (
 	"net/http"
+	"time"
 
 	"example.com/belfry/api/internal/certparse"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
-func (s *Server) certificateRoutes() []route {
+// certificateHandler serves client certificates and their connection test.
+type certificateHandler struct {
+	reader  ConfigReader
+	writer  ConfigWriter
+	cluster Cluster
+	tester  ConnectionTester
+	now     func() time.Time
+	lists   *lister
+	drafts  *drafter
+}
+
+func (h *certificateHandler) routes() []route {
 	const list = contractPrefix + "/certificates"
 	const one, status, oneStatus = list + "/{certificateId}", list + "/status", list + "/status/{certificateId}"
 	row := func(method, path string, read bool, handle func(*request) error) route {
@@ -18,17 +30,17 @@ func (s *Server) certificateRoutes() []route {
 		}
 		return r
 	}
-	test := row(http.MethodPost, list+"/test/webhook", true, s.testConnection)
+	test := row(http.MethodPost, list+"/test/webhook", true, h.testConnection)
 	test.looks = true
-	return append([]route{
-		row(http.MethodGet, list, true, func(r *request) error { return listCertificates(r, s.certificateDetails) }),
-		row(http.MethodPost, list, false, s.uploadCertificate),
-		row(http.MethodGet, status, true, func(r *request) error { return listCertificates(r, s.certificateStatus) }),
-		row(http.MethodGet, oneStatus, true, func(r *request) error { return getCertificate(r, s.certificateStatus) }),
+	return []route{
+		row(http.MethodGet, list, true, func(r *request) error { return listCertificates(h, r, h.certificateDetails) }),
+		row(http.MethodPost, list, false, h.uploadCertificate),
+		row(http.MethodGet, status, true, func(r *request) error { return listCertificates(h, r, h.certificateStatus) }),
+		row(http.MethodGet, oneStatus, true, func(r *request) error { return getCertificate(h, r, h.certificateStatus) }),
 		test,
-		row(http.MethodGet, one, true, func(r *request) error { return getCertificate(r, s.certificateDetails) }),
-		row(http.MethodDelete, one, false, s.deleteCertificate),
-	}, s.renewalRoutes()...)
+		row(http.MethodGet, one, true, func(r *request) error { return getCertificate(h, r, h.certificateDetails) }),
+		row(http.MethodDelete, one, false, h.deleteCertificate),
+	}
 }
 
 type (
@@ -45,30 +57,30 @@ type (
 
 // statusOf derives the status: EXPIRED by its dates, PROCESSING until every
 // voter has it.
-func (s *Server) statusOf(c model.Certificate) model.CertificateStatus {
+func (h *certificateHandler) statusOf(c model.Certificate) model.CertificateStatus {
 	switch {
-	case s.o.Now().After(c.ValidUntil):
+	case h.now().After(c.ValidUntil):
 		return model.CertificateExpired
-	case !s.o.Cluster.AppliedEverywhere(c.CreatedIndex):
+	case !h.cluster.AppliedEverywhere(c.CreatedIndex):
 		return model.CertificateProcessing
 	default:
 		return model.CertificateReady
 	}
 }
 
-func (s *Server) certificateStatus(c model.Certificate) wire.CertificateStatus {
-	return wire.CertificateStatus{CertificateID: c.ID, Status: string(s.statusOf(c))}
+func (h *certificateHandler) certificateStatus(c model.Certificate) wire.CertificateStatus {
+	return wire.CertificateStatus{CertificateID: c.ID, Status: string(h.statusOf(c))}
 }
 
-func (s *Server) certificateDetails(c model.Certificate) wire.Certificate {
+func (h *certificateHandler) certificateDetails(c model.Certificate) wire.Certificate {
 	return wire.Certificate{
 		CertificateID: c.ID, IssuedBy: c.IssuedBy, IssuedTo: c.IssuedTo, ValidFrom: c.ValidFrom.UnixMilli(), ValidUntil: c.ValidUntil.UnixMilli(),
-		Status: string(s.statusOf(c)), SerialNumber: c.SerialNumber, SHA256Fingerprint: c.Fingerprint(),
+		Status: string(h.statusOf(c)), SerialNumber: c.SerialNumber, SHA256Fingerprint: c.Fingerprint(),
 	}
 }
 
-func listCertificates[W any](r *request, toWire func(model.Certificate) W) error {
-	l, err := r.listing()
+func listCertificates[W any](h *certificateHandler, r *request, toWire func(model.Certificate) W) error {
+	l, err := h.lists.listing(r)
 	if err != nil {
 		return err
 	}
@@ -100,48 +112,48 @@ func listCertificates[W any](r *request, toWire func(model.Certificate) W) error
 		return err
 	}
 	return answerList(r, l, toWire, func(page, size int) (model.Page[model.Certificate], error) {
-		return r.s.o.Reader.ListCertificates(r.caller.account, f, page, size)
+		return h.reader.ListCertificates(r.caller.account, f, page, size)
 	}, func(o OlderLists, before uint64, size int) (model.Part[model.Certificate], error) {
 		return o.CertificatesBefore(r.caller.account, f, before, size)
 	})
 }
 
-func getCertificate[W any](r *request, toWire func(model.Certificate) W) error {
-	c, err := r.s.o.Reader.Certificate(r.caller.account, r.param("certificateId"))
+func getCertificate[W any](h *certificateHandler, r *request, toWire func(model.Certificate) W) error {
+	c, err := h.reader.Certificate(r.caller.account, r.param("certificateId"))
 	if err != nil {
 		return err
 	}
 	return r.object(c, toWire(c))
 }
 
-func (s *Server) uploadCertificate(r *request) error {
+func (h *certificateHandler) uploadCertificate(r *request) error {
 	var in certificateIn
 	if err := r.decode(&in); err != nil {
 		return err
 	}
-	u, err := r.readCertificate(new(certparse.Reader), in.CertificateID, in.Content, in.Passphrase)
+	u, err := h.drafts.readCertificate(r, new(certparse.Reader), in.CertificateID, in.Content, in.Passphrase)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	c, err := s.o.Writer.CreateCertificate(ctx, r.caller.actor, u.Certificate, u.Key)
+	c, err := h.writer.CreateCertificate(ctx, r.caller.actor, u.Certificate, u.Key)
 	if err != nil {
 		return err
 	}
 	r.warnOfUpload(u)
 	r.header().Set("Location", contractPrefix+"/certificates/"+c.ID)
-	return r.json(http.StatusCreated, s.certificateStatus(c))
+	return r.json(http.StatusCreated, h.certificateStatus(c))
 }
 
-func (s *Server) deleteCertificate(r *request) error {
+func (h *certificateHandler) deleteCertificate(r *request) error {
 	id := r.param("certificateId")
-	ctx, cancel, err := editCtx(r, func() (model.Certificate, error) { return s.o.Reader.Certificate(r.caller.account, id) })
+	ctx, cancel, err := editCtx(r, func() (model.Certificate, error) { return h.reader.Certificate(r.caller.account, id) })
 	if err != nil {
 		return err
 	}
 	defer cancel()
-	if err := s.o.Writer.DeleteCertificate(ctx, r.caller.actor, r.caller.account, id); err != nil {
+	if err := h.writer.DeleteCertificate(ctx, r.caller.actor, r.caller.account, id); err != nil {
 		return err
 	}
 	return r.json(http.StatusOK, idOnlyCertificate{CertificateID: id})

@@ -16,7 +16,7 @@ type upload struct {
 }
 
 // readCertificate reads the members of a new certificate. PEM is also taken as it is, without Base64.
-func (r *request) readCertificate(files *certparse.Reader, certificateID, text string, phrase model.Secret) (upload, error) {
+func (dr *drafter) readCertificate(r *request, files *certparse.Reader, certificateID, text string, phrase model.Secret) (upload, error) {
 	var v model.Violations
 	checkNewID(&v, "certificateId", certificateID)
 	if certificateID == "status" || certificateID == "test" {
@@ -36,7 +36,7 @@ func (r *request) readCertificate(files *certparse.Reader, certificateID, text s
 	if err := v.Err(); err != nil {
 		return upload{}, err
 	}
-	now := r.s.o.Now()
+	now := dr.now()
 	id, err := files.Read(content, passphrase, now)
 	if err != nil {
 		return upload{}, err

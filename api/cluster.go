@@ -10,15 +10,18 @@ import (
 
 const drainPath = "/cluster/1/nodes/{nodeId}/drain"
 
-func (s *Server) clusterRoutes() []route {
+// clusterHandler serves nodes, partitions and leadership.
+type clusterHandler struct{ cluster Cluster }
+
+func (h *clusterHandler) routes() []route {
 	const admin = model.ScopeAdminCluster
 	return []route{
-		{method: http.MethodGet, path: "/cluster/1/nodes", scope: admin, handle: s.listNodes},
-		{method: http.MethodGet, path: "/cluster/1/partitions", scope: admin, handle: s.listPartitions},
-		{method: http.MethodPost, path: "/cluster/1/leader/transfer", scope: admin, handle: s.transferLeader},
-		{method: http.MethodDelete, path: "/cluster/1/nodes/{nodeId}", scope: admin, handle: s.removeNode},
-		{method: http.MethodPost, path: drainPath, scope: admin, handle: func(r *request) error { return s.setDraining(r, true) }},
-		{method: http.MethodDelete, path: drainPath, scope: admin, handle: func(r *request) error { return s.setDraining(r, false) }},
+		{method: http.MethodGet, path: "/cluster/1/nodes", scope: admin, handle: h.listNodes},
+		{method: http.MethodGet, path: "/cluster/1/partitions", scope: admin, handle: h.listPartitions},
+		{method: http.MethodPost, path: "/cluster/1/leader/transfer", scope: admin, handle: h.transferLeader},
+		{method: http.MethodDelete, path: "/cluster/1/nodes/{nodeId}", scope: admin, handle: h.removeNode},
+		{method: http.MethodPost, path: drainPath, scope: admin, handle: func(r *request) error { return h.setDraining(r, true) }},
+		{method: http.MethodDelete, path: drainPath, scope: admin, handle: func(r *request) error { return h.setDraining(r, false) }},
 	}
 }
 
@@ -41,14 +44,14 @@ func (r *request) showStaleness() {
 }
 
 // listNodes answers without a quorum too, like listPartitions.
-func (s *Server) listNodes(r *request) error {
+func (h *clusterHandler) listNodes(r *request) error {
 	r.showStaleness()
-	return r.json(http.StatusOK, nodesOut{Nodes: listOf(s.o.Cluster.Nodes())})
+	return r.json(http.StatusOK, nodesOut{Nodes: listOf(h.cluster.Nodes())})
 }
 
-func (s *Server) listPartitions(r *request) error {
+func (h *clusterHandler) listPartitions(r *request) error {
 	r.showStaleness()
-	return r.json(http.StatusOK, partitionsOut{Partitions: listOf(s.o.Cluster.Partitions())})
+	return r.json(http.StatusOK, partitionsOut{Partitions: listOf(h.cluster.Partitions())})
 }
 
 // listOf never gives null.
@@ -61,26 +64,26 @@ func listOf[T any](in []T) []T {
 
 // transferLeader moves leadership to a node of the cluster's choice. It
 // answers when another node leads.
-func (s *Server) transferLeader(r *request) error {
+func (h *clusterHandler) transferLeader(r *request) error {
 	if err := r.noBody(); err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if err := s.o.Cluster.TransferLeadership(ctx); err != nil {
+	if err := h.cluster.TransferLeadership(ctx); err != nil {
 		return err
 	}
 	return r.empty()
 }
 
-func (s *Server) removeNode(r *request) error {
+func (h *clusterHandler) removeNode(r *request) error {
 	id := r.param("nodeId")
-	if !s.knowsNode(id) {
+	if !knowsNode(h.cluster, id) {
 		return errNoNode()
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if err := s.o.Cluster.RemoveNode(ctx, id); err != nil {
+	if err := h.cluster.RemoveNode(ctx, id); err != nil {
 		return err
 	}
 	return r.empty()
@@ -88,19 +91,19 @@ func (s *Server) removeNode(r *request) error {
 
 // setDraining answers when the node has noted it. Its partitions move after
 // that.
-func (s *Server) setDraining(r *request, on bool) error {
+func (h *clusterHandler) setDraining(r *request, on bool) error {
 	if on {
 		if err := r.noBody(); err != nil {
 			return err
 		}
 	}
 	id := r.param("nodeId")
-	if !s.knowsNode(id) {
+	if !knowsNode(h.cluster, id) {
 		return errNoNode()
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if err := s.o.Cluster.SetDraining(ctx, id, on); err != nil {
+	if err := h.cluster.SetDraining(ctx, id, on); err != nil {
 		return err
 	}
 	return r.empty()

@@ -32,10 +32,20 @@ const (
 	kindSubscriptions = "subscriptions"
 )
 
-func (s *Server) configurationRoutes() []route {
+// configurationHandler serves changes of an account's whole configuration.
+type configurationHandler struct {
+	reader  ConfigReader
+	older   OlderLists
+	changes Changes
+	drops   Drops
+	drafts  *drafter
+	certs   *certificateWarner
+}
+
+func (h *configurationHandler) routes() []route {
 	return []route{{
 		method: http.MethodPut, path: configurationPath, scope: model.ScopeSubscriptionsManage, read: true, maxBody: MaxConfiguration,
-		params: []string{paramDryRun}, handle: s.applyConfiguration,
+		params: []string{paramDryRun}, handle: h.applyConfiguration,
 	}}
 }
 
@@ -71,15 +81,15 @@ type (
 // applyConfiguration makes the objects of an account what the body says, all of them or
 // none. With dryRun it only says what would change. The ETag is of those changes: with
 // If-Match they are made only if they are still the same.
-func (s *Server) applyConfiguration(r *request) error {
+func (h *configurationHandler) applyConfiguration(r *request) error {
 	dry, err := r.flagParam(paramDryRun)
 	if err != nil {
 		return err
 	}
-	if s.o.Changes == nil {
+	if h.changes == nil {
 		return model.Errorf(model.CodeUnavailable, "this node cannot apply configurations")
 	}
-	in, err := r.configuration()
+	in, err := h.configuration(r)
 	if err != nil {
 		return err
 	}
@@ -96,15 +106,15 @@ func (s *Server) applyConfiguration(r *request) error {
 		if len(seen) > 0 && !r.fits(seen, plan) {
 			return errOtherChanges()
 		}
-		out = r.planned(ctx, o)
+		out = h.planned(ctx, r, o)
 		return nil
 	}
 	for try := 1; ; try++ {
-		changes, err := r.wanted(in)
+		changes, err := h.wanted(r, in)
 		if err != nil {
 			return err
 		}
-		outcomes, err := s.o.Changes.Together(ctx, r.caller.actor, changes, agree, dry)
+		outcomes, err := h.changes.Together(ctx, r.caller.actor, changes, agree, dry)
 		if err == nil {
 			for _, o := range outcomes {
 				if !dry {
@@ -114,8 +124,8 @@ func (s *Server) applyConfiguration(r *request) error {
 			for i := range in.Profiles {
 				r.warnOfRegex(in.Profiles[i].ProfileID, in.Profiles[i].ResponseRegex.Value)
 			}
-			r.warnOfCertificates(in.Profiles, outcomes)
-			r.header().Set(headerETag, etagOf(r.s.tokens.Keys()[0], plan))
+			h.certs.warnOfCertificates(r, in.Profiles, outcomes)
+			r.setETag(plan)
 			return r.json(http.StatusOK, configurationOut{out})
 		}
 		switch model.CodeOf(err) { //nolint:exhaustive // the others do not come of changes at the same time
@@ -136,7 +146,7 @@ func errOtherChanges() error {
 	return model.Errorf(model.CodeChanged, "somebody else has changed the configuration since the dry run, so other changes would be made now: look at them first")
 }
 
-func (r *request) configuration() (in configurationIn, err error) {
+func (h *configurationHandler) configuration(r *request) (in configurationIn, err error) {
 	b, err := r.body()
 	if err != nil {
 		return in, err
@@ -151,8 +161,8 @@ func (r *request) configuration() (in configurationIn, err error) {
 }
 
 // wanted compares a configuration with what there is, and gives the changes between them.
-func (r *request) wanted(in configurationIn) ([]model.ObjectChange, error) {
-	d := declared{r: r, ids: map[string]string{}}
+func (h *configurationHandler) wanted(r *request, in configurationIn) ([]model.ObjectChange, error) {
+	d := declared{h: h, r: r, ids: map[string]string{}}
 	for i, x := range in.Security {
 		d.security(index(kindSecurity, i), x)
 	}

@@ -47,7 +47,7 @@ type (
 	}
 )
 
-func (s *Server) testConnection(r *request) error {
+func (h *certificateHandler) testConnection(r *request) error {
 	var in connectionTestIn
 	if err := r.decode(&in); err != nil {
 		return err
@@ -58,7 +58,7 @@ func (s *Server) testConnection(r *request) error {
 		checkNewID(&v, "profileId", in.ProfileID)
 	}
 	in.WebhookURL = trimmed(in.WebhookURL)
-	if s.checkURL(in.WebhookURL, "webhookUrl", &v) {
+	if h.drafts.checkURL(in.WebhookURL, "webhookUrl", &v) {
 		if msg := model.CheckURL(in.WebhookURL, model.MaxURLLength); msg != "" {
 			v.Add("webhookUrl", "%s", msg)
 		}
@@ -67,21 +67,21 @@ func (s *Server) testConnection(r *request) error {
 		return err
 	}
 	account := r.caller.account
-	if _, err := s.o.Reader.Certificate(account, in.CertificateID); err != nil {
+	if _, err := h.reader.Certificate(account, in.CertificateID); err != nil {
 		return err
 	}
-	setups, cut, err := in.setups(s.o.Reader, account)
+	setups, cut, err := in.setups(h.reader, account)
 	if err != nil {
 		return err
 	}
-	if s.o.Tester == nil {
+	if h.tester == nil {
 		return model.Errorf(model.CodeUnavailable, "this node cannot test connections")
 	}
 	var res ConnectionTest
-	if t, ok := s.o.Tester.(ProfileTester); ok && len(setups) > 0 {
+	if t, ok := h.tester.(ProfileTester); ok && len(setups) > 0 {
 		res, err = in.testAll(r.ctx(), t, setups)
 	} else {
-		res, err = s.o.Tester.TestConnection(r.ctx(), account, in.CertificateID, in.WebhookURL)
+		res, err = h.tester.TestConnection(r.ctx(), account, in.CertificateID, in.WebhookURL)
 	}
 	if err != nil {
 		return err

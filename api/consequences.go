@@ -20,12 +20,12 @@ type Drops interface {
 }
 
 // planned is the answer about changes that are not made yet, with what they drop.
-func (r *request) planned(ctx context.Context, changes []model.ObjectOutcome) []wire.ConfigurationChange {
+func (h *configurationHandler) planned(ctx context.Context, r *request, changes []model.ObjectOutcome) []wire.ConfigurationChange {
 	out := outcomesWire(changes)
-	if r.s.o.Drops == nil || !slices.ContainsFunc(changes, func(o model.ObjectOutcome) bool { return o.After == nil }) {
+	if h.drops == nil || !slices.ContainsFunc(changes, func(o model.ObjectOutcome) bool { return o.After == nil }) {
 		return out
 	}
-	each, all := r.s.o.Drops.Drops(ctx, r.caller.account, changes)
+	each, all := h.drops.Drops(ctx, r.caller.account, changes)
 	for i, o := range changes {
 		out[i].DroppedDeliveries, out[i].DroppedMore = each[i], !all && o.After == nil && o.Entity == model.EntitySubscription
 	}

@@ -13,6 +13,7 @@ import (
 type credentialKind[T versioned, Out any] struct {
 	path, param string // "keys", "keyId"
 	missing     string // answer for one that does not exist or belongs to another account
+	lists       *lister
 	account     func(T) string
 	read        func(id string) (T, error)
 	page        func(account string, page, size int) (model.Page[T], error)
@@ -54,7 +55,7 @@ func (k credentialKind[T, Out]) find(r *request) (T, error) {
 
 func (k credentialKind[T, Out]) list(r *request) error {
 	account := r.caller.account
-	l, err := r.listing()
+	l, err := k.lists.listing(r)
 	if err != nil {
 		return err
 	}
@@ -100,19 +101,19 @@ func (k credentialKind[T, Out]) created(r *request, account, id string, out any)
 }
 
 // decodeCredentials reads the body, then what the caller may give away.
-func (r *request) decodeCredentials(in any) (by model.Reach, err error) {
+func (r *request) decodeCredentials(config ConfigReader, in any) (by model.Reach, err error) {
 	if err := r.decode(in); err != nil {
 		return model.Reach{}, err
 	}
-	return r.reach()
+	return r.caller.reach(config)
 }
 
 // grantChange is grant for an update: scopes that are absent stay as they are.
-func (r *request) grantChange(in model.Opt[[]string], after *model.Reach, v *model.Violations) (model.Opt[[]model.Scope], error) {
+func (c *caller) grantChange(in model.Opt[[]string], after *model.Reach, v *model.Violations) (model.Opt[[]model.Scope], error) {
 	if !in.Set {
 		return model.Opt[[]model.Scope]{}, nil
 	}
-	scopes, err := r.grant(in.Value, v)
+	scopes, err := c.grant(in.Value, v)
 	if err != nil {
 		return model.Opt[[]model.Scope]{}, err
 	}
@@ -122,9 +123,9 @@ func (r *request) grantChange(in model.Opt[[]string], after *model.Reach, v *mod
 
 // mayChange reports what is wrong with an update, and refuses one of credentials
 // with scopes that the caller lacks, unless it only disables them.
-func (r *request) mayChange(v *model.Violations, held []model.Scope, onlyDisables bool) error {
+func (c *caller) mayChange(v *model.Violations, held []model.Scope, onlyDisables bool) error {
 	if err := v.Err(); err != nil || onlyDisables {
 		return err
 	}
-	return r.holds(held)
+	return c.holds(held)
 }

@@ -14,13 +14,20 @@ import (
 
 const deadLettersPath = "/events/1/dead-letters"
 
-func (s *Server) deadLetterRoutes() []route {
+// deadLetterHandler serves dead letters.
+type deadLetterHandler struct {
+	archive Archive
+	exports *exporter
+	audit   *views
+}
+
+func (h *deadLetterHandler) routes() []route {
 	const one = deadLettersPath + "/{deliveryId}"
-	return []route{
-		{method: http.MethodGet, path: deadLettersPath, scope: model.ScopeEventsRead, handle: s.listDeadLetters},
-		{method: http.MethodGet, path: one, scope: model.ScopeEventsRead, handle: s.getDeadLetter},
-		{method: http.MethodPost, path: one + "/replay", scope: model.ScopeEventsResend, delivers: true, handle: s.replayDeadLetter},
-	}
+	return requires(h.archive, noArchive, []route{
+		{method: http.MethodGet, path: deadLettersPath, scope: model.ScopeEventsRead, handle: h.listDeadLetters},
+		{method: http.MethodGet, path: one, scope: model.ScopeEventsRead, noQuery: true, handle: h.getDeadLetter},
+		{method: http.MethodPost, path: one + "/replay", scope: model.ScopeEventsResend, delivers: true, noQuery: true, handle: h.replayDeadLetter},
+	})
 }
 
 type (
@@ -69,27 +76,23 @@ func checkDeadFilter(f *event.DeadFilter, at string, v *model.Violations) {
 
 // listDeadLetters lists the dead letters of an account that fit, from the
 // youngest to the oldest.
-func (s *Server) listDeadLetters(r *request) error {
-	archive, err := s.archive()
-	if err != nil {
-		return err
-	}
+func (h *deadLetterHandler) listDeadLetters(r *request) error {
 	p := r.strictQuery()
 	f := event.DeadFilter{
 		ProfileID: p.text("profileId"), Channel: p.text("channel"), Name: p.text("event"), EventID: p.text("eventId"), From: p.time("from"), To: p.time("to"),
 	}
 	checkDeadFilter(&f, "", &p.v)
 	form := r.exportForm()
-	limit, before, account := p.exportLimit(form), p.deadCursor(), r.caller.account
+	limit, before, account := h.exports.limit(p, form), p.deadCursor(), r.caller.account
 	if err := p.err(); err != nil {
 		return err
 	}
 	if form != formPage {
-		return r.export(exportOfDead(form, before, func(ctx context.Context, before time.Time, limit int) (event.DeadPage, error) {
-			return archive.DeadLetters(ctx, account, f, before, limit)
+		return h.exports.send(r, exportOfDead(form, before, func(ctx context.Context, before time.Time, limit int) (event.DeadPage, error) {
+			return h.archive.DeadLetters(ctx, account, f, before, limit)
 		}))
 	}
-	page, err := archive.DeadLetters(r.ctx(), account, f, before, limit)
+	page, err := h.archive.DeadLetters(r.ctx(), account, f, before, limit)
 	if err != nil {
 		return err
 	}
@@ -129,7 +132,7 @@ func exportOfDead(form exportForm, before time.Time, look func(context.Context, 
 
 // deliveryID is the id in the path; one that no delivery can have is not
 // asked for.
-func (r *request) deliveryID() (string, error) {
+func (h *deadLetterHandler) deliveryID(r *request) (string, error) {
 	id := r.param("deliveryId")
 	if event.CheckID(id) != "" {
 		return "", errNoDeadLetter()
@@ -141,20 +144,13 @@ func errNoDeadLetter() error {
 	return model.Errorf(model.CodeNotFound, "there is no dead letter for this delivery: it was not given up, was replayed, or is no longer kept")
 }
 
-func (s *Server) getDeadLetter(r *request) error {
-	archive, err := s.archive()
-	if err != nil {
-		return err
-	}
-	if err := r.noQuery(); err != nil {
-		return err
-	}
+func (h *deadLetterHandler) getDeadLetter(r *request) error {
 	account := r.caller.account
-	id, err := r.deliveryID()
+	id, err := h.deliveryID(r)
 	if err != nil {
 		return err
 	}
-	d, err := archive.DeadLetter(r.ctx(), account, id)
+	d, err := h.archive.DeadLetter(r.ctx(), account, id)
 	if err != nil {
 		return notFoundAs(err, errNoDeadLetter())
 	}
@@ -162,33 +158,26 @@ func (s *Server) getDeadLetter(r *request) error {
 }
 
 // replayDeadLetter sends one dead letter again, as the delivery that it was.
-func (s *Server) replayDeadLetter(r *request) error {
-	archive, err := s.archive()
-	if err != nil {
-		return err
-	}
-	if err := r.noQuery(); err != nil {
-		return err
-	}
+func (h *deadLetterHandler) replayDeadLetter(r *request) error {
 	account := r.caller.account
 	if err := r.noBody(); err != nil {
 		return err
 	}
-	id, err := r.deliveryID()
+	id, err := h.deliveryID(r)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
 	if account != r.caller.own() { // one that is not there leaves no record
-		if _, err := archive.DeadLetter(ctx, account, id); err != nil {
+		if _, err := h.archive.DeadLetter(ctx, account, id); err != nil {
 			return notFoundAs(err, errNoDeadLetter())
 		}
 	}
-	if err := r.auditReplay(ctx, account, "deadletter.replay", id); err != nil {
+	if err := h.audit.auditReplay(ctx, r, account, "deadletter.replay", id); err != nil {
 		return err
 	}
-	if err := archive.Replay(ctx, account, id); err != nil {
+	if err := h.archive.Replay(ctx, account, id); err != nil {
 		return notFoundAs(err, errNoDeadLetter())
 	}
 	return r.json(http.StatusAccepted, deliveryOut{DeliveryID: id})

@@ -13,6 +13,7 @@ import (
 
 // declared turns the objects of a configuration into changes of what is stored.
 type declared struct {
+	h       *configurationHandler
 	r       *request
 	ids     map[string]string // where each object is: kind and id
 	changes []model.ObjectChange
@@ -57,14 +58,13 @@ func (d *declared) inside(at string, check func(v *model.Violations)) {
 }
 
 func (d *declared) security(at string, in securityIn) {
-	s := d.r.s
-	old, exists, ok := take(d, at, "authId", kindSecurity, in.AuthID, func() (model.Security, error) { return s.o.Reader.Security(d.r.caller.account, in.AuthID) })
+	old, exists, ok := take(d, at, "authId", kindSecurity, in.AuthID, func() (model.Security, error) { return d.h.reader.Security(d.r.caller.account, in.AuthID) })
 	if !ok {
 		return
 	}
 	c := model.ObjectChange{At: at, Entity: model.EntitySecurity, ID: in.AuthID}
 	if !exists {
-		x := s.securityDraft(d.r, in, at+".", &d.v)
+		x := d.h.drafts.securityDraft(d.r, in, at+".", &d.v)
 		c.Security = &x
 		d.add(c)
 		return
@@ -82,8 +82,8 @@ func (d *declared) security(at string, in securityIn) {
 		if u := &creds.TokenURL; given(*u) && t == model.CredentialsOAuth && old.TokenURL != u.Value {
 			typedAddress(&u.Value, "credentials.tokenUrl", v)
 		}
-		p := s.securityPatch(t, creds, v)
-		s.checkNewCredentials(old, t, p, v)
+		p := d.h.drafts.securityPatch(t, creds, v)
+		checkNewCredentials(old, t, p, v)
 		p.Type, p.Hosts = model.Some(t), hostsOf(cleared(in.Hosts))
 		c.SecurityPatch, c.Seen = &p, old.Version()
 	})
@@ -112,7 +112,7 @@ func wholeCredentials(in credentialsIn) credentialsIn {
 func (d *declared) certificate(at string, in declaredCertificate) {
 	r := d.r
 	old, exists, ok := take(d, at, "certificateId", kindCertificates, in.CertificateID, func() (model.Certificate, error) {
-		return r.s.o.Reader.Certificate(r.caller.account, in.CertificateID)
+		return d.h.reader.Certificate(r.caller.account, in.CertificateID)
 	})
 	switch {
 	case !ok, exists && in.Content == "":
@@ -121,7 +121,7 @@ func (d *declared) certificate(at string, in declaredCertificate) {
 		d.v.Add(at+".certificateContent", "must not be empty: there is no certificate %s yet", in.CertificateID)
 		return
 	}
-	u, err := r.readCertificate(&d.files, in.CertificateID, in.Content, in.Passphrase)
+	u, err := d.h.drafts.readCertificate(r, &d.files, in.CertificateID, in.Content, in.Passphrase)
 	if err != nil {
 		e, _ := asError(err)
 		for _, x := range e.Violations() {
@@ -143,8 +143,8 @@ func (d *declared) certificate(at string, in declaredCertificate) {
 }
 
 func (d *declared) profile(at string, in profileIn) {
-	s, account := d.r.s, d.r.caller.account
-	old, exists, ok := take(d, at, "profileId", kindProfiles, in.ProfileID, func() (model.Profile, error) { return s.o.Reader.Profile(account, in.ProfileID) })
+	account := d.r.caller.account
+	old, exists, ok := take(d, at, "profileId", kindProfiles, in.ProfileID, func() (model.Profile, error) { return d.h.reader.Profile(account, in.ProfileID) })
 	if !ok {
 		return
 	}
@@ -166,7 +166,7 @@ func (d *declared) profile(at string, in profileIn) {
 	}
 	c := model.ObjectChange{At: at, Entity: model.EntityProfile, ID: in.ProfileID}
 	if !exists {
-		x := s.profileDraft(d.r, in, at+".", &d.v).Profile
+		x := d.h.drafts.profileDraft(d.r, in, at+".", &d.v).Profile
 		c.Profile = &x
 		d.add(c)
 		return
@@ -175,7 +175,7 @@ func (d *declared) profile(at string, in profileIn) {
 		if in.Webhook.Value.NotifyURL.Value != old.URL {
 			typedURL(&in, "", v)
 		}
-		p := s.profilePatch(d.r, wholeProfile(in, old), old, v)
+		p := d.h.drafts.profilePatch(d.r, wholeProfile(in, old), old, v)
 		keepDefaults(&p, old)
 		model.CheckNewHeaders(p.Headers.Value, old.Headers, "", v)
 		c.ProfilePatch, c.Seen = &p, old.Version()
@@ -225,7 +225,7 @@ func (d *declared) subscription(at string, in declaredSubscriptionIn) {
 		return
 	}
 	old, exists, ok := take(d, at, "subscriptionId", kindSubscriptions+" "+in.Channel, in.SubscriptionID, func() (model.Subscription, error) {
-		return r.s.o.Reader.Subscription(r.caller.account, in.Channel, in.SubscriptionID)
+		return d.h.reader.Subscription(r.caller.account, in.Channel, in.SubscriptionID)
 	})
 	if !ok {
 		return
@@ -240,7 +240,7 @@ func (d *declared) subscription(at string, in declaredSubscriptionIn) {
 		if v.Err() != nil {
 			return
 		}
-		x := r.subscription(channel, in.subscriptionMembers, in.SubscriptionID, old, v)
+		x := d.h.drafts.subscription(r, channel, in.subscriptionMembers, in.SubscriptionID, old, v)
 		checkNewID(v, "profile.profileId", in.Profile.ProfileID)
 		x.ProfileID = in.Profile.ProfileID
 		if c.Subscription = &x; exists {
@@ -252,7 +252,7 @@ func (d *declared) subscription(at string, in declaredSubscriptionIn) {
 
 // prune deletes what the configuration does not have of a kind.
 func (d *declared) prune(kind, at string) error {
-	account, o := d.r.caller.account, d.r.s.o.Older
+	account, o := d.r.caller.account, d.h.older
 	if o == nil {
 		return model.Errorf(model.CodeUnavailable, "this node cannot go through whole lists")
 	}

@@ -17,11 +17,11 @@ type DeletedAccounts interface {
 	QueryAuditBefore(q model.AuditQuery, before uint64, size int) (model.Part[model.AuditRecord], error)
 }
 
-func (s *Server) deletedAccountRoutes() []route {
+func (h *auditHandler) deletedAccountRoutes() []route {
 	const admin = model.ScopeAdminAccounts
 	return []route{
-		{method: http.MethodGet, path: deletedAccountsPath, scope: admin, read: true, handle: s.listDeletedAccounts},
-		{method: http.MethodGet, path: deletedAccountsPath + "/{deletedId}/audit", scope: admin, read: true, handle: s.listDeletedAudit},
+		{method: http.MethodGet, path: deletedAccountsPath, scope: admin, read: true, handle: h.listDeletedAccounts},
+		{method: http.MethodGet, path: deletedAccountsPath + "/{deletedId}/audit", scope: admin, read: true, handle: h.listDeletedAudit},
 	}
 }
 
@@ -29,35 +29,35 @@ func errNoDeletedAccounts() error {
 	return model.Errorf(model.CodeUnavailable, "this node cannot show deleted accounts")
 }
 
-func (s *Server) listDeletedAccounts(r *request) error {
-	l, err := r.listing()
+func (h *auditHandler) listDeletedAccounts(r *request) error {
+	l, err := h.lists.listing(r)
 	switch {
 	case err != nil:
 		return err
-	case s.o.DeletedAccounts == nil:
+	case h.deleted == nil:
 		return errNoDeletedAccounts()
-	case r.belowLevelThree():
+	case h.level.belowThree():
 		return model.Errorf(model.CodeConflict, "the list of deleted accounts needs all nodes to run this version of belfry: upgrade the others first")
 	}
 	return answerList(r, l, func(d model.DeletedAccount) wire.DeletedAccount {
-		return wire.DeletedAccount{AccountID: d.ID, Name: d.Name, DeletedAt: d.DeletedAt, DeletedBy: d.DeletedBy, Records: d.Records, KeptUntil: d.CreatedAt.Add(s.o.DeletedAuditAge)}
-	}, s.o.DeletedAccounts.ListDeletedAccounts, func(_ OlderLists, before uint64, size int) (model.Part[model.DeletedAccount], error) {
-		return s.o.DeletedAccounts.DeletedAccountsBefore(before, size)
+		return wire.DeletedAccount{AccountID: d.ID, Name: d.Name, DeletedAt: d.DeletedAt, DeletedBy: d.DeletedBy, Records: d.Records, KeptUntil: d.CreatedAt.Add(h.retention)}
+	}, h.deleted.ListDeletedAccounts, func(_ OlderLists, before uint64, size int) (model.Part[model.DeletedAccount], error) {
+		return h.deleted.DeletedAccountsBefore(before, size)
 	})
 }
 
 // listDeletedAudit shows the records of the deleted accounts that had an id.
-func (s *Server) listDeletedAudit(r *request) error {
-	if s.o.DeletedAccounts == nil {
+func (h *auditHandler) listDeletedAudit(r *request) error {
+	if h.deleted == nil {
 		return errNoDeletedAccounts()
 	}
 	q := model.AuditQuery{Account: r.param("deletedId"), Of: model.AuditOfDeleted}
-	kept, err := s.o.DeletedAccounts.QueryAudit(q, 0, 1)
+	kept, err := h.deleted.QueryAudit(q, 0, 1)
 	if err != nil {
 		return err
 	}
 	if kept.Total == 0 {
 		return model.Errorf(model.CodeNotFound, "no audit log of a deleted account with this id is kept")
 	}
-	return s.answerAudit(r, q)
+	return h.answerAudit(r, q)
 }

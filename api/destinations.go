@@ -19,21 +19,24 @@ type Destinations interface {
 	Destinations(ctx context.Context, account string, profileIDs []string) (event.DestinationStates, error)
 }
 
-func (s *Server) destinationRoutes() []route {
-	return []route{{method: http.MethodGet, path: destinationsPath, scope: model.ScopeEventsRead, frequent: true, handle: s.listDestinations}}
+// destinationHandler serves the states of destinations.
+type destinationHandler struct {
+	destinations Destinations
+	activities   Activities
 }
 
-func (s *Server) listDestinations(r *request) error {
-	if s.o.Destinations == nil {
-		return model.Errorf(model.CodeUnavailable, "this node cannot show destinations yet: try again later")
-	}
+func (h *destinationHandler) routes() []route {
+	return requires(h.destinations, "destinations are not available on this node yet: try again later", []route{{method: http.MethodGet, path: destinationsPath, scope: model.ScopeEventsRead, frequent: true, handle: h.listDestinations}})
+}
+
+func (h *destinationHandler) listDestinations(r *request) error {
 	p := r.strictQuery()
 	ids, account := p.ids("profileId", event.MaxDestinations), r.caller.account
 	if err := p.err(); err != nil {
 		return err
 	}
-	addActivity := s.askActivity(r.ctx(), account, ids)
-	st, err := s.o.Destinations.Destinations(r.ctx(), account, ids)
+	addActivity := h.askActivity(r.ctx(), account, ids)
+	st, err := h.destinations.Destinations(r.ctx(), account, ids)
 	addActivity(&st)
 	if err != nil {
 		return err

@@ -24,7 +24,7 @@ var configurationSchema = sync.OnceValues(func() ([]byte, error) { return config
 // not change it.
 func ConfigurationSchema() ([]byte, error) { return configurationSchema() }
 
-func (s *Server) documentRoutes() []route {
+func documentRoutes() []route {
 	file := func(path, media string, read func() ([]byte, error)) route {
 		return route{method: http.MethodGet, path: path, scope: scopePublic, quiet: true, handle: func(r *request) error {
 			b, err := read()

@@ -33,9 +33,13 @@ func etagOf(key []byte, version uint64) string {
 // versioned is an object that knows its version.
 type versioned interface{ Version() uint64 }
 
+func (r *request) setETag(version uint64) {
+	r.header().Set(headerETag, etagOf(r.s.tokens.Keys()[0], version))
+}
+
 // object answers with one object and the tag of its version.
 func (r *request) object(of versioned, wire any) error {
-	r.header().Set(headerETag, etagOf(r.s.tokens.Keys()[0], of.Version()))
+	r.setETag(of.Version())
 	return r.json(http.StatusOK, wire)
 }
 

@@ -24,32 +24,38 @@ type eventGroupsIn struct {
 	Count int `json:"count" api:"required"`
 }
 
-func (s *Server) eventGroupRoutes() []route {
+// eventGroupHandler serves event groups.
+type eventGroupHandler struct {
+	fleet  Fleet
+	groups EventGroups
+}
+
+func (h *eventGroupHandler) routes() []route {
 	const admin = model.ScopeAdminCluster
 	return []route{
-		{method: http.MethodGet, path: eventGroupsPath, scope: admin, handle: s.listEventGroups},
-		{method: http.MethodPut, path: eventGroupsPath, scope: admin, handle: s.setEventGroups},
+		{method: http.MethodGet, path: eventGroupsPath, scope: admin, handle: h.listEventGroups},
+		{method: http.MethodPut, path: eventGroupsPath, scope: admin, handle: h.setEventGroups},
 	}
 }
 
-func (s *Server) eventGroups() ([]EventGroup, error) {
-	if s.o.EventGroups == nil {
+func (h *eventGroupHandler) eventGroups() ([]EventGroup, error) {
+	if h.groups == nil {
 		return nil, model.Errorf(model.CodeUnavailable, "this node cannot show its event groups")
 	}
-	return s.o.EventGroups.EventGroups()
+	return h.groups.EventGroups()
 }
 
 // listEventGroups answers without a quorum too.
-func (s *Server) listEventGroups(r *request) error {
+func (h *eventGroupHandler) listEventGroups(r *request) error {
 	r.showStaleness()
-	groups, err := s.eventGroups()
+	groups, err := h.eventGroups()
 	if err != nil {
 		return err
 	}
 	return r.json(http.StatusOK, wire.EventGroups{len(groups), model.MaxEventGroups, groups})
 }
 
-func (s *Server) setEventGroups(r *request) error {
+func (h *eventGroupHandler) setEventGroups(r *request) error {
 	var in eventGroupsIn
 	if err := r.decode(&in); err != nil {
 		return err
@@ -57,29 +63,28 @@ func (s *Server) setEventGroups(r *request) error {
 	if err := (model.EventGroups{}).Allows(in.Count); err != nil {
 		return err
 	}
-	have, err := s.eventGroups()
+	have, err := h.eventGroups()
 	if err == nil && in.Count > len(have) {
-		err = s.roomForGroups(r.ctx())
+		err = h.roomForGroups(r.ctx())
 	}
 	if err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if err := s.o.EventGroups.SetEventGroups(ctx, r.caller.actor, in.Count); err != nil {
+	if err := h.groups.SetEventGroups(ctx, r.caller.actor, in.Count); err != nil {
 		return err
 	}
-	return s.listEventGroups(r)
+	return h.listEventGroups(r)
 }
 
 // roomForGroups refuses while a disk is nearly full: every node creates files for a new
 // group at once, and stops if it cannot.
-func (s *Server) roomForGroups(ctx context.Context) error {
-	fleet, err := s.fleet()
-	if err != nil {
-		return err
+func (h *eventGroupHandler) roomForGroups(ctx context.Context) error {
+	if h.fleet == nil {
+		return model.Errorf(model.CodeUnavailable, noFleet)
 	}
-	for _, n := range fleet.Health(ctx).Nodes {
+	for _, n := range h.fleet.Health(ctx).Nodes {
 		if n.Disk.TotalBytes > 0 && n.Disk.FreeBytes < n.Disk.MinFreeBytes {
 			return model.Errorf(model.CodeConflict, "the disk of node %s is nearly full, and each event group needs files of its own: make room first", n.NodeID)
 		}

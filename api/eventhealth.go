@@ -25,14 +25,18 @@ type EventHealth interface {
 	Refused(account, code, reason string)
 }
 
-func (s *Server) eventHealthRoutes() []route {
-	return []route{{method: http.MethodGet, path: eventHealthPath, scope: model.ScopeEventsRead, frequent: true, handle: s.showEventHealth}}
+// eventHealthHandler serves the health of deliveries.
+type eventHealthHandler struct {
+	reader ConfigReader
+	health EventHealth
+	now    func() time.Time
 }
 
-func (s *Server) showEventHealth(r *request) error {
-	if s.o.EventHealth == nil {
-		return model.Errorf(model.CodeUnavailable, "this node cannot show the health of deliveries yet: try again later")
-	}
+func (h *eventHealthHandler) routes() []route {
+	return requires(h.health, "delivery health is not available on this node yet: try again later", []route{{method: http.MethodGet, path: eventHealthPath, scope: model.ScopeEventsRead, frequent: true, handle: h.showEventHealth}})
+}
+
+func (h *eventHealthHandler) showEventHealth(r *request) error {
 	p := r.strictQuery()
 	account, limit, all := r.caller.account, p.limit(), choice(p, "allAccounts", "true", "false") == "true"
 	if all && r.query.Has(paramAccount) {
@@ -47,14 +51,14 @@ func (s *Server) showEventHealth(r *request) error {
 			return model.Errorf(model.CodeForbidden, "the scope %s is required to see all accounts", model.ScopeAdminEvents)
 		}
 	}
-	h, err := s.o.EventHealth.Health(of, limit)
+	state, err := h.health.Health(of, limit)
 	if err != nil {
 		return err
 	}
-	h.Webhooks, h.Refusals, h.Unreachable = listOf(h.Webhooks), listOf(h.Refusals), listOf(h.Unreachable)
-	out := wire.EventHealth{Health: h}
+	state.Webhooks, state.Refusals, state.Unreachable = listOf(state.Webhooks), listOf(state.Refusals), listOf(state.Unreachable)
+	out := wire.EventHealth{Health: state}
 	if model.ScopeSubscriptionsRead.Allows(r.caller.scopes) {
-		if out.ExpiredCertificates, out.ExpiringCertificates, err = s.endingCertificates(account); err != nil {
+		if out.ExpiredCertificates, out.ExpiringCertificates, err = h.endingCertificates(account); err != nil {
 			return err
 		}
 	}
@@ -62,11 +66,11 @@ func (s *Server) showEventHealth(r *request) error {
 }
 
 // troublesOf has the troubles of an account's webhooks by profile; complete: of all that have one.
-func (s *Server) troublesOf(account string) (troubles map[string]event.Trouble, complete bool, err error) {
-	if s.o.EventHealth == nil {
+func (ls *lister) troublesOf(account string) (troubles map[string]event.Trouble, complete bool, err error) {
+	if ls.health == nil {
 		return nil, false, nil
 	}
-	h, err := s.o.EventHealth.Health(account, MaxSearch)
+	h, err := ls.health.Health(account, MaxSearch)
 	troubles = map[string]event.Trouble{}
 	for _, w := range h.Webhooks {
 		troubles[w.ProfileID] = w.Trouble
@@ -74,12 +78,12 @@ func (s *Server) troublesOf(account string) (troubles map[string]event.Trouble, 
 	return troubles, !h.Truncated, err
 }
 
-func (s *Server) endingCertificates(account string) (expired, expiring int, err error) {
-	soon, err := s.o.Reader.ListCertificates(account, model.CertificateFilter{InUse: true, ExpiresBefore: s.o.Now().Add(certificateWarning)}, 0, 1)
+func (h *eventHealthHandler) endingCertificates(account string) (expired, expiring int, err error) {
+	soon, err := h.reader.ListCertificates(account, model.CertificateFilter{InUse: true, ExpiresBefore: h.now().Add(certificateWarning)}, 0, 1)
 	if err != nil || soon.Total == 0 {
 		return 0, 0, err
 	}
-	over, err := s.o.Reader.ListCertificates(account, model.CertificateFilter{InUse: true, ExpiresBefore: s.o.Now()}, 0, 1)
+	over, err := h.reader.ListCertificates(account, model.CertificateFilter{InUse: true, ExpiresBefore: h.now()}, 0, 1)
 	return over.Total, max(soon.Total-over.Total, 0), err
 }
 

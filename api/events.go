@@ -8,36 +8,45 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/google/uuid"
 
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
 )
 
 const (
+	noEvents       = "this node does not accept events yet: try again, or use another node"
 	eventsPath     = "/events/1/events"
 	typeNDJSON     = "application/x-ndjson"
 	typeCloudEvent = "application/cloudevents+json"
 	typeCloudBatch = "application/cloudevents-batch+json"
 )
 
-func (s *Server) eventRoutes() []route {
-	return []route{
-		{
-			method: http.MethodPost, path: eventsPath, scope: model.ScopeEventsWrite, account: byEvent, delivers: true, maxBody: s.o.Limits.EventBody,
-			media: []string{typeJSON, typeNDJSON, typeCloudEvent, typeCloudBatch}, checksMedia: true, frequent: true, handle: s.publishEvents,
-		},
-		{method: http.MethodGet, path: eventsPath + "/{eventId}", scope: model.ScopeEventsRead, handle: s.getEvent},
-	}
+// eventHandler serves the publishing of events, and shows single ones.
+type eventHandler struct {
+	reader        ConfigReader
+	events        Events
+	tracer        Tracer
+	urls          URLPolicy
+	processors    *expr.Processors
+	now           func() time.Time
+	maxBody       int64
+	maxEventBytes int
+	maxEvents     int
 }
 
-func (s *Server) events() (Events, error) {
-	if s.o.Events == nil {
-		return nil, model.Errorf(model.CodeUnavailable, "this node does not accept events yet: try again, or use another node")
-	}
-	return s.o.Events, nil
+func (h *eventHandler) routes() []route {
+	return requires(h.events, noEvents, []route{
+		{
+			method: http.MethodPost, path: eventsPath, scope: model.ScopeEventsWrite, account: byEvent, delivers: true, maxBody: h.maxBody,
+			media: []string{typeJSON, typeNDJSON, typeCloudEvent, typeCloudBatch}, checksMedia: true, frequent: true, handle: h.publishEvents,
+		},
+		{method: http.MethodGet, path: eventsPath + "/{eventId}", scope: model.ScopeEventsRead, handle: h.getEvent},
+	})
 }
 
 // submission is a request to publish, taken apart.
@@ -49,16 +58,12 @@ type submission struct {
 
 // publishEvents takes one event, an array or lines of them: all or none, but
 // for those of a list whose id belongs to another event.
-func (s *Server) publishEvents(r *request) error {
-	plane, err := s.events()
-	if err != nil {
-		return err
-	}
+func (h *eventHandler) publishEvents(r *request) error {
 	adopt := func([]*event.Event) {}
-	if s.o.Tracer != nil {
-		adopt, r.endSpan = s.o.Tracer.Post(r.http, r.caller.account)
+	if h.tracer != nil {
+		adopt, r.endSpan = h.tracer.Post(r.http, r.caller.account)
 	}
-	in, err := r.submission()
+	in, err := h.submission(r)
 	if err != nil {
 		return err
 	}
@@ -70,12 +75,12 @@ func (s *Server) publishEvents(r *request) error {
 		return in.publishError(err)
 	}
 	r.posted = in.events
-	if err := s.checkOverrides(in.events, in.single); err != nil {
+	if err := checkOverrides(h.urls, in.events, in.single); err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	receipts, err := plane.Publish(ctx, in.events)
+	receipts, err := h.events.Publish(ctx, in.events)
 	if err != nil {
 		return in.publishError(err)
 	}
@@ -86,15 +91,15 @@ func (s *Server) publishEvents(r *request) error {
 }
 
 // submission reads the body in the form that the headers tell.
-func (r *request) submission() (submission, error) {
+func (h *eventHandler) submission(r *request) (submission, error) {
 	media := r.http.Header.Get("Content-Type")
 	t, _, err := mime.ParseMediaType(media)
 	if err != nil {
 		t = ""
 	}
 	o := event.Options{
-		Account: r.caller.account, AnyAccount: r.anyAccount(), IsAccount: r.meansOurs, ReceivedAt: r.s.o.Now().UTC(), MaxEventBytes: r.s.o.Limits.EventBytes, MaxEvents: r.s.o.Limits.BatchEvents,
-		Known: knownEvent, NewID: newEventID, Traces: r.s.o.Tracer != nil,
+		Account: r.caller.account, AnyAccount: r.anyAccount(), IsAccount: r.meansOurs, ReceivedAt: h.now().UTC(), MaxEventBytes: h.maxEventBytes, MaxEvents: h.maxEvents,
+		Known: knownEvent, NewID: newEventID, Traces: h.tracer != nil,
 	}
 	var form event.Form
 	in := submission{}
@@ -104,7 +109,7 @@ func (r *request) submission() (submission, error) {
 	case t == typeCloudBatch:
 		form, in.cloud = event.FormCloudBatch, true
 	case event.Binary(r.http.Header):
-		return r.binarySubmission(media, o)
+		return h.binarySubmission(r, media, o)
 	case t == typeNDJSON:
 		form = event.FormNDJSON
 	case t == typeJSON || r.http.ContentLength == 0: // an empty body is complained about as such
@@ -128,7 +133,7 @@ func (r *request) submission() (submission, error) {
 
 // binarySubmission reads a CloudEvent whose attributes are headers. The
 // Content-Type is that of its data then.
-func (r *request) binarySubmission(media string, o event.Options) (submission, error) {
+func (h *eventHandler) binarySubmission(r *request, media string, o event.Options) (submission, error) {
 	if media != "" && (!event.JSONMedia(media) || strings.HasPrefix(strings.ToLower(media), "application/cloudevents")) {
 		return submission{}, model.Errorf(codeMediaType, "the Content-Type of a CloudEvent in binary mode must be application/json or end in +json")
 	}
@@ -184,15 +189,15 @@ func eventError(err error) error {
 
 // checkOverrides asks the policy about the URLs that came with the events. The
 // dialer asks again, after DNS.
-func (s *Server) checkOverrides(es []*event.Event, single bool) error {
-	if s.o.URLs == nil {
+func checkOverrides(urls URLPolicy, es []*event.Event, single bool) error {
+	if urls == nil {
 		return nil
 	}
 	for i, e := range es {
 		if e.Webhook == nil || e.Webhook.URL == "" {
 			continue
 		}
-		err := s.o.URLs.CheckURL(e.Webhook.URL)
+		err := urls.CheckURL(e.Webhook.URL)
 		if err == nil {
 			continue
 		}
@@ -239,21 +244,17 @@ func (in submission) pointer(p string) string {
 }
 
 // getEvent shows an event with its deliveries and their attempts.
-func (s *Server) getEvent(r *request) error {
-	plane, err := s.events()
-	if err != nil {
-		return err
-	}
+func (h *eventHandler) getEvent(r *request) error {
 	id := r.param("eventId")
 	if msg := event.CheckID(id); msg != "" {
 		return model.Invalid("eventId", "%s", msg)
 	}
 	account := r.caller.account
-	rec, err := plane.Event(r.ctx(), account, id)
+	rec, err := h.events.Event(r.ctx(), account, id)
 	if err != nil {
 		return notFoundAs(err, model.Errorf(model.CodeNotFound, "there is no such event, or it is no longer kept"))
 	}
-	if rec, err = s.withFilterErrors(r, account, recordWire(rec)); err != nil {
+	if rec, err = h.withFilterErrors(r, account, recordWire(rec)); err != nil {
 		return err
 	}
 	return r.json(http.StatusOK, rec)

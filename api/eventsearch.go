@@ -17,18 +17,16 @@ var deliveryStates = []event.Status{
 	event.StatusPending, event.StatusRetrying, event.StatusDelivered, event.StatusDead, event.StatusDropped,
 }
 
-func (s *Server) eventSearchRoutes() []route {
-	return []route{
-		{method: http.MethodGet, path: eventsPath, scope: model.ScopeEventsRead, handle: s.searchEvents},
-		{method: http.MethodGet, path: "/events/1/deliveries/{deliveryId}/body", scope: model.ScopeEventsRead, handle: s.showSentBody},
-	}
+// eventSearchHandler serves the list of events.
+type eventSearchHandler struct {
+	archive Archive
+	exports *exporter
 }
 
-func (s *Server) archive() (Archive, error) {
-	if s.o.Archive == nil {
-		return nil, model.Errorf(model.CodeUnavailable, "this node cannot show events yet: try again later")
-	}
-	return s.o.Archive, nil
+func (h *eventSearchHandler) routes() []route {
+	return requires(h.archive, noArchive, []route{
+		{method: http.MethodGet, path: eventsPath, scope: model.ScopeEventsRead, handle: h.searchEvents},
+	})
 }
 
 type (
@@ -61,11 +59,7 @@ type (
 )
 
 // searchEvents lists the events of an account that fit, newest first.
-func (s *Server) searchEvents(r *request) error {
-	archive, err := s.archive()
-	if err != nil {
-		return err
-	}
+func (h *eventSearchHandler) searchEvents(r *request) error {
 	p := r.strictQuery()
 	f := event.Filter{
 		EventID: p.text("eventId"), Search: strings.TrimSpace(p.text("search")),
@@ -77,16 +71,16 @@ func (s *Server) searchEvents(r *request) error {
 	checkCatalogue(f.Channel, f.Name, "", &p.v)
 	checkRange(f.From, f.To, "", &p.v)
 	form := r.exportForm()
-	limit, after, account := p.exportLimit(form), p.eventCursor(), r.caller.account
+	limit, after, account := h.exports.limit(p, form), p.eventCursor(), r.caller.account
 	if err := p.err(); err != nil {
 		return err
 	}
 	if form != formPage {
-		return r.export(exportOfEvents(form, after, func(ctx context.Context, after event.Ref, limit int) (event.Page, error) {
-			return archive.Search(ctx, account, f, after, limit)
+		return h.exports.send(r, exportOfEvents(form, after, func(ctx context.Context, after event.Ref, limit int) (event.Page, error) {
+			return h.archive.Search(ctx, account, f, after, limit)
 		}))
 	}
-	page, err := archive.Search(r.ctx(), account, f, after, limit)
+	page, err := h.archive.Search(r.ctx(), account, f, after, limit)
 	if err != nil {
 		return err
 	}
@@ -167,3 +161,5 @@ func summaryWire(rec event.Record) eventSummary {
 	}
 	return out
 }
+
+const noArchive = "event history is not available on this node yet: try again later"

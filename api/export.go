@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/fsm/model"
 )
@@ -71,6 +73,15 @@ type export struct {
 	next func(ctx context.Context, limit int) (exportPart, error)
 }
 
+// exporter sends lists as files, and shares the node among the accounts that do so.
+type exporter struct {
+	slots   *fairshare.Slots // running exports
+	turns   *model.Turns     // their reads
+	maxRows int
+	now     func() time.Time
+	log     hclog.Logger
+}
+
 // exportForm reads the Accept header: the form that it names with the highest
 // weight. What names none of them gets a page.
 func (r *request) exportForm() exportForm {
@@ -99,14 +110,14 @@ func (r *request) exportForm() exportForm {
 	return best
 }
 
-// exportLimit is what stands in place of limit in an export, which has rows of
+// limit is what stands in place of limit in an export, which has rows of
 // its own number.
-func (p *queryReader) exportLimit(form exportForm) int {
+func (ex *exporter) limit(p *queryReader, form exportForm) int {
 	if form == formPage {
 		return p.limit()
 	}
 	if _, given := p.one("limit"); given {
-		p.v.Add("limit", "cannot be combined with an export, which has up to %d rows", p.r.s.o.Limits.ExportRows)
+		p.v.Add("limit", "cannot be combined with an export, which has up to %d rows", ex.maxRows)
 	}
 	return 0
 }
@@ -116,13 +127,13 @@ var errNoTurn = errors.New("the node is busy with other exports")
 
 // look gives the next rows when it is the account's turn: a reader that is slow
 // holds up nobody.
-func (r *request) look(ctx context.Context, x export, limit int) (exportPart, error) {
+func (ex *exporter) look(ctx context.Context, r *request, x export, limit int) (exportPart, error) {
 	turn, cancel := context.WithTimeoutCause(ctx, exportTurn, errNoTurn)
 	defer cancel()
-	if r.s.looks.Take(turn, r.caller.account) != nil {
+	if ex.turns.Take(turn, r.caller.account) != nil {
 		return exportPart{}, context.Cause(turn)
 	}
-	defer r.s.looks.Give()
+	defer ex.turns.Give()
 	part, err := x.next(ctx, limit)
 	if err == nil && errors.Is(context.Cause(ctx), fairshare.ErrPreempted) {
 		err = fairshare.ErrPreempted
@@ -141,21 +152,21 @@ func exportLater(err error) error {
 	return err
 }
 
-// export sends a list as a file, part by part, so that no more than a part is
+// send sends a list as a file, part by part, so that no more than a part is
 // in memory. What is not in it is said in its last line.
 //
 // INV api-export-complete: a file that lacks rows says so, and of an export that cannot
 // begin there is an error and no file.
-func (r *request) export(x export) error {
-	ctx, leave, err := r.s.exports.Acquire(r.ctx(), r.caller.account)
+func (ex *exporter) send(r *request, x export) error {
+	ctx, leave, err := ex.slots.Acquire(r.ctx(), r.caller.account)
 	if err != nil {
 		return exportLater(err)
 	}
 	defer leave()
 	ctx, cancel := context.WithTimeout(ctx, exportTime)
 	defer cancel()
-	left := r.s.o.Limits.ExportRows
-	part, err := r.look(ctx, x, min(left, MaxSearch))
+	left := ex.maxRows
+	part, err := ex.look(ctx, r, x, min(left, MaxSearch))
 	if err != nil {
 		return exportLater(err)
 	}
@@ -165,7 +176,7 @@ func (r *request) export(x export) error {
 	}
 	h := r.header()
 	h.Set("Content-Type", string(x.form)+"; charset=utf-8")
-	h.Set("Content-Disposition", `attachment; filename="belfry-`+x.name+"-"+r.s.o.Now().UTC().Format("20060102T150405Z")+ending+`"`)
+	h.Set("Content-Disposition", `attachment; filename="belfry-`+x.name+"-"+ex.now().UTC().Format("20060102T150405Z")+ending+`"`)
 	r.w.WriteHeader(http.StatusOK)
 	if r.http.Method == http.MethodHead {
 		return nil
@@ -182,21 +193,21 @@ func (r *request) export(x export) error {
 		case !part.more:
 			return out.finish("", "")
 		case left <= 0:
-			return out.finish(fmt.Sprintf("an export has up to %d rows", r.s.o.Limits.ExportRows), part.cursor)
+			return out.finish(fmt.Sprintf("an export has up to %d rows", ex.maxRows), part.cursor)
 		}
 		at := part.cursor
-		if part, err = r.look(ctx, x, min(left, MaxSearch)); err == nil {
+		if part, err = ex.look(ctx, r, x, min(left, MaxSearch)); err == nil {
 			continue
 		}
 		if r.ctx().Err() != nil {
 			return nil // as above
 		}
-		return out.finish(r.brokeOff(ctx, err), at)
+		return out.finish(ex.brokeOff(ctx, r, err), at)
 	}
 }
 
 // brokeOff says why an export with this context did not go on after err.
-func (r *request) brokeOff(ctx context.Context, err error) string {
+func (ex *exporter) brokeOff(ctx context.Context, r *request, err error) string {
 	switch {
 	case errors.Is(context.Cause(ctx), fairshare.ErrPreempted):
 		return "the account had more than its share of exports on this node"
@@ -207,7 +218,7 @@ func (r *request) brokeOff(ctx context.Context, err error) string {
 	case r.recheck() != nil:
 		return "the credentials no longer allow it"
 	case model.CodeOf(err) != model.CodeUnavailable:
-		r.s.log.Error("an export was aborted", "requestId", r.id, "error", err)
+		ex.log.Error("an export was aborted", "requestId", r.id, "error", err)
 	}
 	return "the node could not continue"
 }
@@ -282,7 +293,7 @@ type incomplete struct {
 func (w *exportWriter) object(v any) {
 	b, err := json.Marshal(v)
 	if err != nil {
-		w.r.s.log.Error("cannot encode a row of an export", "requestId", w.r.id, "error", err)
+		w.log.Error("cannot encode a row of an export", "requestId", w.r.id, "error", err)
 		return
 	}
 	w.buf.Write(b)

@@ -75,7 +75,7 @@ func TestExport_givesWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := &turnsArchive{fakeArchive: newFakeArchive()}
 		h := newHarness(t, func(o *Options) { o.Archive, o.Limits.Exports, o.Now = a, 2, nil })
-		h.exports = fairshare.NewSlots("export", exportRemedy, 2, 2)
+		h.exports.slots = fairshare.NewSlots("export", exportRemedy, 2, 2)
 		got := exportsOf(t, h, 1100*time.Millisecond, keyFull, keyFull, otherKey)
 		const incomplete = "# incomplete: the account had more than its share of exports on this node; the list goes on with cursor="
 		for i, cut := range []bool{false, true, false} {
@@ -91,7 +91,7 @@ func TestExport_noTurn(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		h := newHarness(t, func(o *Options) { o.Archive, o.Limits.Exports, o.Now = newFakeArchive(), 1, nil })
-		if err := h.looks.Take(t.Context(), "greedy"); err != nil {
+		if err := h.exports.turns.Take(t.Context(), "greedy"); err != nil {
 			t.Fatal(err)
 		}
 		start := time.Now()
@@ -99,7 +99,7 @@ func TestExport_noTurn(t *testing.T) {
 		if took := time.Since(start); took != exportTurn {
 			t.Errorf("it waited for %v, want %v", took, exportTurn)
 		}
-		h.looks.Give()
+		h.exports.turns.Give()
 		h.must(t, "GET", eventsPath, keyFull, "", 200)
 	})
 }

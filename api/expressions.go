@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/event"
@@ -37,16 +38,17 @@ func (r *request) expressionError(err error) error {
 
 const needsUpgrade = "needs all nodes to run this version of belfry: upgrade the others first"
 
-func (r *request) belowLevelThree() bool {
-	return r.s.o.FeatureLevel != nil && r.s.o.FeatureLevel() < model.LevelThree
-}
+// featureLevel is Options.FeatureLevel.
+type featureLevel func() uint64
+
+func (l featureLevel) belowThree() bool { return l != nil && l() < model.LevelThree }
 
 // storedExpression is checkedExpression for one that every node has to evaluate.
-func storedExpression[X interface{ Check() error }](r *request, source string, as func(string) X, at string, v *model.Violations) string {
-	if r.belowLevelThree() {
-		return checkedExpression(r, source, func(source string) released { return released{as(source), source} }, at, v)
+func storedExpression[X interface{ Check() error }](dr *drafter, r *request, source string, as func(string) X, at string, v *model.Violations) string {
+	if dr.level.belowThree() {
+		return checkedExpression(dr.processors, r, source, func(source string) released { return released{as(source), source} }, at, v)
 	}
-	return checkedExpression(r, source, as, at, v)
+	return checkedExpression(dr.processors, r, source, as, at, v)
 }
 
 // released is an expression that nodes of the released build must understand too.
@@ -64,7 +66,7 @@ func (x released) Check() error {
 }
 
 // checkedExpression returns a filter or a transform as it is stored: empty if it is blank or refused.
-func checkedExpression[X interface{ Check() error }](r *request, source string, as func(string) X, at string, v *model.Violations) string {
+func checkedExpression[X interface{ Check() error }](processors *expr.Processors, r *request, source string, as func(string) X, at string, v *model.Violations) string {
 	if strings.TrimSpace(source) == "" {
 		return ""
 	}
@@ -74,7 +76,7 @@ func checkedExpression[X interface{ Check() error }](r *request, source string, 
 	}
 	err := r.overShare
 	if err == nil {
-		work := r.s.o.Processors.Begin(r.ctx(), r.caller.account, expr.ForPeople)
+		work := processors.Begin(r.ctx(), r.caller.account, expr.ForPeople)
 		defer func() { r.overShare = work.End() }()
 		err = work.Check(as(source))
 	}
@@ -85,19 +87,28 @@ func checkedExpression[X interface{ Check() error }](r *request, source string, 
 	return source
 }
 
+// evaluateHandler serves previews of filters and transforms.
+type evaluateHandler struct {
+	events     Events
+	archive    Archive
+	processors *expr.Processors
+	now        func() time.Time
+}
+
+func (h *evaluateHandler) routes() []route {
+	return []route{{method: http.MethodPost, path: evaluatePath, scope: model.ScopeEventsRead, looks: true, noQuery: true, handle: h.evaluate}}
+}
+
 // evaluate tries a filter and a transform on recent events. It stores and sends nothing.
-func (s *Server) evaluate(r *request) error {
-	if err := r.noQuery(); err != nil {
-		return err
-	}
+func (h *evaluateHandler) evaluate(r *request) error {
 	account := r.caller.account
 	var in wire.Expressions
 	if err := r.decode(&in); err != nil {
 		return err
 	}
 	var v model.Violations
-	filter := expr.NewFilter(checkedExpression(r, in.Filter, expr.NewFilter, "filter", &v))
-	transform := expr.NewTransform(checkedExpression(r, in.Transform, expr.NewTransform, "transform", &v))
+	filter := expr.NewFilter(checkedExpression(h.processors, r, in.Filter, expr.NewFilter, "filter", &v))
+	transform := expr.NewTransform(checkedExpression(h.processors, r, in.Transform, expr.NewTransform, "transform", &v))
 	if strings.TrimSpace(in.Filter+in.Transform) == "" {
 		v.Add("filter", "is required unless there is a transform")
 	}
@@ -105,12 +116,12 @@ func (s *Server) evaluate(r *request) error {
 	if err := v.Err(); err != nil {
 		return err
 	}
-	records, err := s.recentEvents(r, account, in)
+	records, err := h.recentEvents(r, account, in)
 	if err != nil {
 		return err
 	}
 	out := event.Evaluations{Results: make([]event.Evaluation, len(records)), WebhookIDSuffix: transform.WebhookID("")}
-	work := s.o.Processors.Begin(r.ctx(), account, expr.ForPeople)
+	work := h.processors.Begin(r.ctx(), account, expr.ForPeople)
 	defer work.End() //nolint:errcheck // in case of a panic
 	for i := range records {
 		out.Results[i] = evaluation(work, filter, transform, &records[i].Event)
@@ -122,21 +133,20 @@ func (s *Server) evaluate(r *request) error {
 }
 
 // recentEvents are the newest that fit or, for a channel without any, a sample.
-func (s *Server) recentEvents(r *request, account string, in wire.Expressions) ([]event.Record, error) {
-	archive, err := s.archive()
-	if err != nil {
-		return nil, err
+func (h *evaluateHandler) recentEvents(r *request, account string, in wire.Expressions) ([]event.Record, error) {
+	if h.archive == nil {
+		return nil, model.Errorf(model.CodeUnavailable, noArchive)
 	}
 	f := event.Filter{EventID: in.EventID, Channel: in.Channel, Name: in.Event, ProfileID: in.ProfileID}
-	page, err := archive.Search(r.ctx(), account, f, event.Ref{}, maxEvaluated)
+	page, err := h.archive.Search(r.ctx(), account, f, event.Ref{}, maxEvaluated)
 	if err != nil {
 		return nil, err
 	}
 	channel, known := model.ChannelByName(in.Channel)
 	if len(page.Records) > 0 || in.EventID != "" || !known {
-		return s.withPayloads(r, account, page.Records)
+		return h.withPayloads(r, account, page.Records)
 	}
-	name, now := cmp.Or(in.Event, channel.Events[0]), s.o.Now().UTC()
+	name, now := cmp.Or(in.Event, channel.Events[0]), h.now().UTC()
 	if in.Event == "" && channel.Has("DELIVERY") {
 		name = "DELIVERY"
 	}
@@ -144,15 +154,14 @@ func (s *Server) recentEvents(r *request, account string, in wire.Expressions) (
 }
 
 // withPayloads reads the events of a list whole, and leaves out those that are no longer kept.
-func (s *Server) withPayloads(r *request, account string, listed []event.Record) ([]event.Record, error) {
-	plane, err := s.events()
-	if err != nil {
-		return nil, err
+func (h *evaluateHandler) withPayloads(r *request, account string, listed []event.Record) ([]event.Record, error) {
+	if h.events == nil {
+		return nil, model.Errorf(model.CodeUnavailable, noEvents)
 	}
 	whole, errs := make([]event.Record, len(listed)), make([]error, len(listed))
 	var all sync.WaitGroup // a node that hangs is waited for once
 	for i := range listed {
-		all.Go(func() { whole[i], errs[i] = plane.Event(r.ctx(), account, listed[i].ID) })
+		all.Go(func() { whole[i], errs[i] = h.events.Event(r.ctx(), account, listed[i].ID) })
 	}
 	all.Wait()
 	for _, err := range errs {
@@ -181,14 +190,14 @@ func evaluation(work *expr.Work, filter *expr.Filter, transform *expr.Transform,
 
 // withFilterErrors says which filters let an event pass because they could not decide. That is
 // not stored: those that have not changed since are evaluated again.
-func (s *Server) withFilterErrors(r *request, account string, rec event.Record) (event.Record, error) {
-	work := s.o.Processors.Begin(r.ctx(), account, expr.ForPeople)
+func (h *eventHandler) withFilterErrors(r *request, account string, rec event.Record) (event.Record, error) {
+	work := h.processors.Begin(r.ctx(), account, expr.ForPeople)
 	defer work.End() //nolint:errcheck // in case of a panic
 	in := work.Input(&rec.Event)
 	for i := range rec.Deliveries {
 		d := &rec.Deliveries[i]
 		for _, id := range d.SubscriptionIDs {
-			sub, err := s.o.Reader.Subscription(account, rec.Channel, id)
+			sub, err := h.reader.Subscription(account, rec.Channel, id)
 			if err != nil || sub.UpdatedAt.After(rec.ReceivedAt) {
 				continue
 			}

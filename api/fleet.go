@@ -27,42 +27,30 @@ type Fleet interface {
 	Digests(ctx context.Context, group, nodeID string) ClusterDigests
 }
 
-func (s *Server) fleetRoutes() []route {
+// fleetHandler serves the health and digests of all nodes.
+type fleetHandler struct {
+	cluster Cluster
+	fleet   Fleet
+}
+
+func (h *fleetHandler) routes() []route {
 	const admin = model.ScopeAdminCluster
-	return []route{
-		{method: http.MethodGet, path: "/cluster/1/health", scope: admin, handle: s.showHealth},
-		{method: http.MethodGet, path: "/cluster/1/digests", scope: admin, handle: s.listDigests},
-	}
+	return requires(h.fleet, noFleet, []route{
+		{method: http.MethodGet, path: "/cluster/1/health", scope: admin, noQuery: true, handle: h.showHealth},
+		{method: http.MethodGet, path: "/cluster/1/digests", scope: admin, handle: h.listDigests},
+	})
 }
 
-func (s *Server) fleet() (Fleet, error) {
-	if s.o.Fleet == nil {
-		return nil, model.Errorf(model.CodeUnavailable, "this node cannot query the other nodes yet: try again later")
+func (h *fleetHandler) showHealth(r *request) error {
+	out := h.fleet.Health(r.ctx())
+	out.Nodes, out.Unreachable = listOf(out.Nodes), listOf(out.Unreachable)
+	for i := range out.Nodes {
+		out.Nodes[i].Groups = listOf(out.Nodes[i].Groups)
 	}
-	return s.o.Fleet, nil
+	return r.json(http.StatusOK, out)
 }
 
-func (s *Server) showHealth(r *request) error {
-	fleet, err := s.fleet()
-	if err != nil {
-		return err
-	}
-	if err := r.noQuery(); err != nil {
-		return err
-	}
-	h := fleet.Health(r.ctx())
-	h.Nodes, h.Unreachable = listOf(h.Nodes), listOf(h.Unreachable)
-	for i := range h.Nodes {
-		h.Nodes[i].Groups = listOf(h.Nodes[i].Groups)
-	}
-	return r.json(http.StatusOK, h)
-}
-
-func (s *Server) listDigests(r *request) error {
-	fleet, err := s.fleet()
-	if err != nil {
-		return err
-	}
+func (h *fleetHandler) listDigests(r *request) error {
 	p := r.strictQuery()
 	group := choice(p, "group", stateNames()...)
 	id := p.text("nodeId")
@@ -72,15 +60,17 @@ func (s *Server) listDigests(r *request) error {
 	if group == "" {
 		group = GroupConfig
 	}
-	if id != "" && !s.knowsNode(id) {
+	if id != "" && !knowsNode(h.cluster, id) {
 		return errNoNode()
 	}
-	d := fleet.Digests(r.ctx(), group, id)
+	d := h.fleet.Digests(r.ctx(), group, id)
 	return r.json(http.StatusOK, ClusterDigests{listOf(d.Digests), listOf(d.Unreachable)})
 }
 
-func (s *Server) knowsNode(id string) bool {
-	return slices.ContainsFunc(s.o.Cluster.Nodes(), func(n NodeStatus) bool { return n.NodeID == id })
+func knowsNode(c Cluster, id string) bool {
+	return slices.ContainsFunc(c.Nodes(), func(n NodeStatus) bool { return n.NodeID == id })
 }
 
 func errNoNode() error { return model.Errorf(model.CodeNotFound, "there is no such node") }
+
+const noFleet = "this node cannot query the other nodes yet: try again later"

@@ -11,7 +11,7 @@ import (
 //
 // INV api-no-escalation: no credentials are made or changed to reach further than those of
 // the caller: by scopes, addresses or dates.
-func (r *request) grant(in []string, v *model.Violations) ([]model.Scope, error) {
+func (c *caller) grant(in []string, v *model.Violations) ([]model.Scope, error) {
 	out := make([]model.Scope, 0, len(in))
 	seen := map[string]bool{}
 	var lacking error
@@ -22,7 +22,7 @@ func (r *request) grant(in []string, v *model.Violations) ([]model.Scope, error)
 			v.Add(element("scopes", i), "is not a scope")
 		case seen[name]:
 			v.Add(element("scopes", i), "is given twice")
-		case !sc.MayGrant(r.caller.scopes):
+		case !sc.MayGrant(c.scopes):
 			lacking = &model.Error{Code: model.CodeForbidden, Field: element("scopes", i), Message: "cannot be granted by a caller that does not have it"}
 		}
 		seen[name] = true
@@ -36,9 +36,9 @@ func (r *request) grant(in []string, v *model.Violations) ([]model.Scope, error)
 
 // holds refuses to touch credentials that can do more than the caller: who
 // sets the password of a stronger user becomes that user.
-func (r *request) holds(scopes []model.Scope) error {
+func (c *caller) holds(scopes []model.Scope) error {
 	for _, sc := range scopes {
-		if !sc.MayGrant(r.caller.scopes) {
+		if !sc.MayGrant(c.scopes) {
 			return model.Errorf(model.CodeForbidden, "these credentials have the scope %s, which the caller does not have: the caller can only disable or delete them", sc)
 		}
 	}
@@ -47,15 +47,15 @@ func (r *request) holds(scopes []model.Scope) error {
 
 // reach is what the credentials of the caller open, as far as this node knows. The
 // state machine looks again when the change is made.
-func (r *request) reach() (model.Reach, error) {
-	if r.caller.keyID != "" {
-		k, err := r.s.o.Reader.Key(r.caller.keyID)
+func (c *caller) reach(config ConfigReader) (model.Reach, error) {
+	if c.keyID != "" {
+		k, err := config.Key(c.keyID)
 		if err != nil {
 			return model.Reach{}, notLetIn(err)
 		}
 		return k.Reach(), nil
 	}
-	u, err := r.s.o.Reader.User(r.caller.username)
+	u, err := config.User(c.username)
 	if err != nil {
 		return model.Reach{}, notLetIn(err)
 	}

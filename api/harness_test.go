@@ -395,3 +395,17 @@ func issue(s *authtoken.Signer, kind, subject string, generation uint64, ttl tim
 func (h *harness) signer(key []byte) *authtoken.Signer {
 	return &authtoken.Signer{Keys: func() [][]byte { return [][]byte{key} }, Now: h.o.Now}
 }
+
+// rebuilt is h with a new server over the same state, with other options.
+func (h *harness) rebuilt(tb testing.TB, change func(*Options)) *harness {
+	tb.Helper()
+	o := h.o
+	o.Registerer = nil
+	change(&o)
+	s, err := New(o)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	h.Server = s
+	return h
+}

@@ -7,16 +7,25 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
 // checkTimeout bounds the readiness checks of one request together.
 const checkTimeout = 2 * time.Second
 
-func (s *Server) healthRoutes() []route {
+// healthHandler serves the liveness and readiness probes.
+type healthHandler struct {
+	checks   []Check
+	warnings []Check
+	alive    func() error
+	draining *atomic.Bool
+}
+
+func (h *healthHandler) routes() []route {
 	return []route{
-		{method: http.MethodGet, path: "/livez", scope: scopePublic, quiet: true, handle: s.livez},
-		{method: http.MethodGet, path: "/readyz", scope: scopePublic, quiet: true, handle: s.readyz},
+		{method: http.MethodGet, path: "/livez", scope: scopePublic, quiet: true, handle: h.livez},
+		{method: http.MethodGet, path: "/readyz", scope: scopePublic, quiet: true, handle: h.readyz},
 	}
 }
 
@@ -30,9 +39,9 @@ func (s *Server) SetDraining(draining bool) {
 }
 
 // livez answers 200 as long as the node works, be it slow or without a quorum.
-func (s *Server) livez(r *request) error {
-	if s.o.Alive != nil {
-		if hangs := s.o.Alive(); hangs != nil {
+func (h *healthHandler) livez(r *request) error {
+	if h.alive != nil {
+		if hangs := h.alive(); hangs != nil {
 			r.write(http.StatusServiceUnavailable, "text/plain; charset=utf-8", []byte("failed: "+hangs.Error()+"\n"))
 			return nil //nolint:nilerr // it is the answer
 		}
@@ -55,8 +64,8 @@ type (
 	}
 )
 
-func (s *Server) readyz(r *request) error {
-	out := s.ready(r.ctx())
+func (h *healthHandler) readyz(r *request) error {
+	out := h.check(r.ctx())
 	status := http.StatusOK
 	if out.Status != "ok" {
 		status = http.StatusServiceUnavailable
@@ -89,19 +98,19 @@ func (s *Server) readyz(r *request) error {
 
 var errDraining = errors.New("the node is being drained and will stop")
 
-// ready runs every check at once, within checkTimeout together.
-func (s *Server) ready(ctx context.Context) readyOut {
+// check runs every check at once, within checkTimeout together.
+func (h *healthHandler) check(ctx context.Context) readyOut {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	drain := Check{Name: "draining", Run: func(context.Context) error {
-		if s.draining.Load() {
+		if h.draining.Load() {
 			return errDraining
 		}
 		return nil
 	}}
-	checks := append([]Check{drain}, s.o.Ready...)
+	checks := append([]Check{drain}, h.checks...)
 	decide := len(checks)
-	checks = append(checks, s.o.Warnings...)
+	checks = append(checks, h.warnings...)
 	out := readyOut{Status: "ok", Checks: make([]readyCheck, len(checks))}
 	var wg sync.WaitGroup
 	for i, c := range checks {

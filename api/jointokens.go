@@ -41,41 +41,29 @@ func joinTokenToWire(t model.JoinToken) wireJoinToken {
 	return wireJoinToken{TokenID: t.ID, CreatedAt: t.CreatedAt, CreatedBy: t.CreatedBy, ExpiresAt: t.ExpiresAt, UsedBy: t.UsedBy}
 }
 
-func (s *Server) joinTokenRoutes() []route {
+// joinTokenHandler serves join tokens.
+type joinTokenHandler struct{ tokens JoinTokens }
+
+func (h *joinTokenHandler) routes() []route {
 	const admin = model.ScopeAdminCluster
-	return []route{
-		{method: http.MethodGet, path: authorityPath, scope: admin, read: true, handle: s.showAuthority},
-		{method: http.MethodGet, path: joinTokensPath, scope: admin, read: true, handle: s.listJoinTokens},
-		{method: http.MethodPost, path: joinTokensPath, scope: model.ScopeAdminAccounts, handle: s.createJoinToken},
-		{method: http.MethodDelete, path: joinTokensPath + "/{tokenId}", scope: admin, handle: s.revokeJoinToken},
-	}
+	return requires(h.tokens, "join tokens are not available on this node yet: try again later", []route{
+		{method: http.MethodGet, path: authorityPath, scope: admin, read: true, handle: h.showAuthority},
+		{method: http.MethodGet, path: joinTokensPath, scope: admin, read: true, handle: h.listJoinTokens},
+		{method: http.MethodPost, path: joinTokensPath, scope: model.ScopeAdminAccounts, handle: h.createJoinToken},
+		{method: http.MethodDelete, path: joinTokensPath + "/{tokenId}", scope: admin, handle: h.revokeJoinToken},
+	})
 }
 
-func (s *Server) joinTokens() (JoinTokens, error) {
-	if s.o.JoinTokens == nil {
-		return nil, model.Errorf(model.CodeUnavailable, "this node cannot let others in yet: try again later")
-	}
-	return s.o.JoinTokens, nil
-}
-
-func (s *Server) showAuthority(r *request) error {
-	tokens, err := s.joinTokens()
-	if err != nil {
-		return err
-	}
-	pem, err := tokens.Authority()
+func (h *joinTokenHandler) showAuthority(r *request) error {
+	pem, err := h.tokens.Authority()
 	if err != nil {
 		return err
 	}
 	return r.json(http.StatusOK, map[string]string{"certificate": pem})
 }
 
-func (s *Server) listJoinTokens(r *request) error {
-	tokens, err := s.joinTokens()
-	if err != nil {
-		return err
-	}
-	ts, err := tokens.JoinTokens()
+func (h *joinTokenHandler) listJoinTokens(r *request) error {
+	ts, err := h.tokens.JoinTokens()
 	if err != nil {
 		return err
 	}
@@ -88,17 +76,13 @@ func (s *Server) listJoinTokens(r *request) error {
 
 // createJoinToken answers with a token. A node gets the master keys with it, which
 // open everything: so does model.ScopeAdminAccounts.
-func (s *Server) createJoinToken(r *request) error {
-	tokens, err := s.joinTokens()
-	if err != nil {
-		return err
-	}
+func (h *joinTokenHandler) createJoinToken(r *request) error {
 	if err := r.noBody(); err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	t, secret, err := tokens.CreateJoinToken(ctx, r.caller.actor)
+	t, secret, err := h.tokens.CreateJoinToken(ctx, r.caller.actor)
 	if err != nil {
 		return err
 	}
@@ -107,14 +91,10 @@ func (s *Server) createJoinToken(r *request) error {
 	return r.json(http.StatusCreated, out)
 }
 
-func (s *Server) revokeJoinToken(r *request) error {
-	tokens, err := s.joinTokens()
-	if err != nil {
-		return err
-	}
+func (h *joinTokenHandler) revokeJoinToken(r *request) error {
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if err := tokens.RevokeJoinToken(ctx, r.caller.actor, r.param("tokenId")); err != nil {
+	if err := h.tokens.RevokeJoinToken(ctx, r.caller.actor, r.param("tokenId")); err != nil {
 		return err
 	}
 	return r.empty()

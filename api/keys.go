@@ -8,19 +8,28 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-func (s *Server) keys() credentialKind[model.Key, wire.Key] {
+// keyHandler serves API keys.
+type keyHandler struct {
+	reader      ConfigReader
+	writer      ConfigWriter
+	now         func() time.Time
+	defaultRate int
+	lists       *lister
+}
+
+func (h *keyHandler) kind() credentialKind[model.Key, wire.Key] {
 	return credentialKind[model.Key, wire.Key]{
 		path: "keys", param: "keyId", missing: "there is no such key", account: func(k model.Key) string { return k.Account },
-		read: s.o.Reader.Key, page: s.o.Reader.ListKeys, older: OlderLists.KeysBefore, sorted: SortedLists.SortedKeys, remove: s.o.Writer.DeleteKey, wire: keyWire,
+		lists: h.lists, read: h.reader.Key, page: h.reader.ListKeys, older: OlderLists.KeysBefore, sorted: SortedLists.SortedKeys, remove: h.writer.DeleteKey, wire: keyWire,
 	}
 }
 
-func (s *Server) keyRoutes() []route { return s.keys().routes(s.createKey, s.updateKey) }
+func (h *keyHandler) routes() []route { return h.kind().routes(h.createKey, h.updateKey) }
 
-func (s *Server) createKey(r *request) error {
+func (h *keyHandler) createKey(r *request) error {
 	account := r.caller.account
 	var in keyIn
-	by, err := r.decodeCredentials(&in)
+	by, err := r.decodeCredentials(h.reader, &in)
 	if err != nil {
 		return err
 	}
@@ -29,25 +38,25 @@ func (s *Server) createKey(r *request) error {
 	checkRequestRate(&v, in.RequestRate)
 	k := model.Key{Account: account, Name: in.Name, CIDRs: parseCIDRs(in.CIDRs, &v), Disabled: in.Disabled}
 	if in.ExpiresAt != nil {
-		k.ExpiresAt = s.expiry(&v, *in.ExpiresAt)
+		k.ExpiresAt = h.expiry(&v, *in.ExpiresAt)
 	}
-	if k.Scopes, err = r.grant(in.Scopes, &v); err != nil {
+	if k.Scopes, err = r.caller.grant(in.Scopes, &v); err != nil {
 		return err
 	}
 	if err := gives(by, nil, k.Reach()); err != nil {
 		return err
 	}
-	if k.RequestRate, err = r.newKeyRate(in.RequestRate); err != nil {
+	if k.RequestRate, err = h.newKeyRate(r, in.RequestRate); err != nil {
 		return err
 	}
 	var secret string
 	secret, k.ID, k.Hash = NewKey()
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if k, err = s.o.Writer.CreateKey(ctx, r.caller.actor, k); err != nil {
+	if k, err = h.writer.CreateKey(ctx, r.caller.actor, k); err != nil {
 		return named(err, "keyId")
 	}
-	return s.keys().created(r, account, k.ID, keyCreatedOut{Key: keyWire(k), Plaintext: secret})
+	return h.kind().created(r, account, k.ID, keyCreatedOut{Key: keyWire(k), Plaintext: secret})
 }
 
 // checkRequestRate takes 0 for the node's default.
@@ -59,10 +68,10 @@ func checkRequestRate(v *model.Violations, n int) {
 
 // expiry refuses a time that has passed and one that cannot be shown: the year
 // counts in UTC, as it will be written.
-func (s *Server) expiry(v *model.Violations, at time.Time) time.Time {
+func (h *keyHandler) expiry(v *model.Violations, at time.Time) time.Time {
 	at = at.UTC().Truncate(time.Millisecond)
 	switch {
-	case !at.After(s.o.Now()):
+	case !at.After(h.now()):
 		v.Add("expiresAt", "must be in the future")
 	case at.Year() > 9999:
 		v.Add("expiresAt", "must be before the year 10000")
@@ -70,13 +79,13 @@ func (s *Server) expiry(v *model.Violations, at time.Time) time.Time {
 	return at
 }
 
-func (s *Server) updateKey(r *request) error {
-	k, err := s.keys().find(r)
+func (h *keyHandler) updateKey(r *request) error {
+	k, err := h.kind().find(r)
 	if err != nil {
 		return err
 	}
 	var in keyPatchIn
-	by, err := r.decodeCredentials(&in)
+	by, err := r.decodeCredentials(h.reader, &in)
 	if err != nil {
 		return err
 	}
@@ -90,7 +99,7 @@ func (s *Server) updateKey(r *request) error {
 		after.ExpiresAt = time.Time{}
 		p.ExpiresMs = model.Opt[int64]{Set: true, Null: in.ExpiresAt.Null}
 		if !in.ExpiresAt.Null {
-			after.ExpiresAt = s.expiry(&v, in.ExpiresAt.Value)
+			after.ExpiresAt = h.expiry(&v, in.ExpiresAt.Value)
 			p.ExpiresMs.Value = after.ExpiresAt.UnixMilli()
 		}
 	}
@@ -101,25 +110,25 @@ func (s *Server) updateKey(r *request) error {
 			p.CIDRs.Value = append(p.CIDRs.Value, c.String())
 		}
 	}
-	if p.Scopes, err = r.grantChange(in.Scopes, &after, &v); err != nil {
+	if p.Scopes, err = r.caller.grantChange(in.Scopes, &after, &v); err != nil {
 		return err
 	}
 	onlyDisables := in.Disabled.Value && !in.Name.Set && !in.Scopes.Set && !in.ExpiresAt.Set && !in.CIDRs.Set && !in.RequestRate.Set
-	if err := r.mayChange(&v, k.Scopes, onlyDisables); err != nil {
+	if err := r.caller.mayChange(&v, k.Scopes, onlyDisables); err != nil {
 		return err
 	}
 	if err := gives(by, &before, after); err != nil {
 		return err
 	}
-	if err := r.mayChangeRate(k, in.RequestRate); err != nil {
+	if err := h.mayChangeRate(r, k, in.RequestRate); err != nil {
 		return err
 	}
-	ctx, cancel, err := editCtx(r, func() (model.Key, error) { return s.keys().find(r) })
+	ctx, cancel, err := editCtx(r, func() (model.Key, error) { return h.kind().find(r) })
 	if err != nil {
 		return err
 	}
 	defer cancel()
-	if k, err = s.o.Writer.UpdateKey(ctx, r.caller.actor, k.Account, k.ID, p); err != nil {
+	if k, err = h.writer.UpdateKey(ctx, r.caller.actor, k.Account, k.ID, p); err != nil {
 		return err
 	}
 	return r.json(http.StatusOK, keyWire(k))

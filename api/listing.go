@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/fsm/model"
 )
 
@@ -27,9 +28,20 @@ type OlderLists interface {
 	AuditBefore(account string, before uint64, size int) (model.Part[model.AuditRecord], error)
 }
 
+// lister pages and sorts the lists of stored objects.
+type lister struct {
+	older      OlderLists
+	health     EventHealth
+	activities Activities
+	sorted     SortedLists
+	tokens     *authtoken.Signer
+	turns      *model.Turns // of sorting
+}
+
 // listing says which part of a list a request asks for: a page by its number, or
 // with a cursor what comes after another part.
 type listing struct {
+	lists      *lister
 	page, size int
 	cursor     bool
 	at         walk
@@ -44,9 +56,9 @@ type walk struct {
 }
 
 // listing reads page, size and cursor.
-func (r *request) listing() (listing, error) {
+func (ls *lister) listing(r *request) (listing, error) {
 	page, size, err := r.page()
-	l := listing{page: page, size: size, cursor: r.query.Has("cursor")}
+	l := listing{lists: ls, page: page, size: size, cursor: r.query.Has("cursor")}
 	if err != nil || !l.cursor {
 		return l, err
 	}
@@ -56,35 +68,35 @@ func (r *request) listing() (listing, error) {
 	}
 	if text := r.filter("cursor", func(string) string { return "" }, &v); text != "" {
 		var ok bool
-		if l.at, ok = r.openWalk(text); !ok {
+		if l.at, ok = ls.openWalk(r, text); !ok {
 			v.Add("cursor", "must be the nextCursor of the previous page of this list; start again with an empty cursor")
 		}
 	}
-	if v.Err() == nil && r.s.o.Older == nil {
+	if v.Err() == nil && ls.older == nil {
 		return l, model.Errorf(model.CodeUnavailable, "this node cannot go on with a list: leave cursor out")
 	}
 	return l, v.Err()
 }
 
 // answerList answers with the part of a list that was asked for.
-func answerList[T, W any](r *request, l listing, wire func(T) W, page func(page, size int) (model.Page[T], error), older func(o OlderLists, before uint64, size int) (model.Part[T], error)) error {
+func answerList[T, W any](r *request, l listing, toWire func(T) W, page func(page, size int) (model.Page[T], error), older func(o OlderLists, before uint64, size int) (model.Part[T], error)) error {
 	if !l.cursor {
 		p, err := page(l.page, l.size)
 		if err != nil {
 			return err
 		}
-		return r.json(http.StatusOK, envelope(p, wire))
+		return r.json(http.StatusOK, envelope(p, toWire))
 	}
-	part, err := older(r.s.o.Older, l.at.before, l.size)
+	part, err := older(l.lists.older, l.at.before, l.size)
 	if err != nil {
 		return err
 	}
 	if l.at.before == 0 {
 		l.at.total = part.Total
 	}
-	out := envelope(model.Page[T]{Items: part.Items, Page: l.at.page, Size: l.size, Total: l.at.total}, wire)
+	out := envelope(model.Page[T]{Items: part.Items, Page: l.at.page, Size: l.size, Total: l.at.total}, toWire)
 	if part.Next != 0 {
-		out.Paging.NextCursor = r.sealWalk(walk{part.Next, l.at.page + 1, l.at.total})
+		out.Paging.NextCursor = l.lists.sealWalk(r, walk{part.Next, l.at.page + 1, l.at.total})
 	}
 	return r.json(http.StatusOK, out)
 }
@@ -111,7 +123,7 @@ func walkCipher(tokenKey []byte) cipher.AEAD {
 }
 
 // list names the list of the request, so that the cursor of another is refused.
-func (r *request) list() []byte {
+func (ls *lister) list(r *request) []byte {
 	parts := []string{r.caller.account, r.route.path}
 	for _, name := range slices.Sorted(maps.Keys(r.params)) {
 		parts = append(parts, r.params[name])
@@ -119,14 +131,14 @@ func (r *request) list() []byte {
 	return []byte(strings.Join(parts, "\x00"))
 }
 
-func (r *request) sealWalk(w walk) string {
+func (ls *lister) sealWalk(r *request, w walk) string {
 	b := binary.AppendUvarint(nil, w.before)
-	b = binary.AppendUvarint(b, uint64(w.page))                                                    //nolint:gosec // never negative
-	b = binary.AppendUvarint(b, uint64(w.total))                                                   //nolint:gosec // never negative
-	return cursorText.EncodeToString(walkCipher(r.s.tokens.Keys()[0]).Seal(nil, nil, b, r.list())) //nolint:gosec // the cipher makes the nonce
+	b = binary.AppendUvarint(b, uint64(w.page))                                                     //nolint:gosec // never negative
+	b = binary.AppendUvarint(b, uint64(w.total))                                                    //nolint:gosec // never negative
+	return cursorText.EncodeToString(walkCipher(ls.tokens.Keys()[0]).Seal(nil, nil, b, ls.list(r))) //nolint:gosec // the cipher makes the nonce
 }
 
-func (r *request) openWalk(text string) (w walk, ok bool) {
+func (ls *lister) openWalk(r *request, text string) (w walk, ok bool) {
 	if len(text) > maxWalk {
 		return w, false
 	}
@@ -134,8 +146,8 @@ func (r *request) openWalk(text string) (w walk, ok bool) {
 	if err != nil {
 		return w, false
 	}
-	for _, key := range r.s.tokens.Keys() {
-		b, err := walkCipher(key).Open(nil, nil, sealed, r.list())
+	for _, key := range ls.tokens.Keys() {
+		b, err := walkCipher(key).Open(nil, nil, sealed, ls.list(r))
 		if err != nil {
 			continue
 		}

@@ -135,7 +135,7 @@ func TestLists_cursorRefused(t *testing.T) {
 	for _, name := range []string{"sortBy=CERTIFICATE_ID", "direction=DESC"} {
 		h.must(t, "GET", certs+"?cursor=&"+name, keyRead, "", 400)
 	}
-	h.o.Older = nil
+	h = h.rebuilt(t, func(o *Options) { o.Older = nil })
 	h.must(t, "GET", profiles+"?cursor=", keyRead, "", 503)
 	h.must(t, "GET", profiles, keyRead, "", 200)
 }

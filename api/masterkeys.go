@@ -22,30 +22,19 @@ type MasterKeys interface {
 	RotateMasterKey(ctx context.Context, by model.Actor) error
 }
 
-func (s *Server) masterKeyRoutes() []route {
+// masterKeyHandler serves master keys.
+type masterKeyHandler struct{ keys MasterKeys }
+
+func (h *masterKeyHandler) routes() []route {
 	const admin = model.ScopeAdminCluster
-	return []route{
-		{method: http.MethodGet, path: masterKeysPath, scope: admin, handle: s.showMasterKeys},
-		{method: http.MethodPost, path: rotatePath, scope: admin, handle: s.rotateMasterKey},
-	}
+	return requires(h.keys, "master keys are not available on this node yet: try again later", []route{
+		{method: http.MethodGet, path: masterKeysPath, scope: admin, noQuery: true, handle: h.showMasterKeys},
+		{method: http.MethodPost, path: rotatePath, scope: admin, handle: h.rotateMasterKey},
+	})
 }
 
-func (s *Server) masterKeys() (MasterKeys, error) {
-	if s.o.MasterKeys == nil {
-		return nil, model.Errorf(model.CodeUnavailable, "this node cannot check master keys yet: try again later")
-	}
-	return s.o.MasterKeys, nil
-}
-
-func (s *Server) showMasterKeys(r *request) error {
-	keys, err := s.masterKeys()
-	if err != nil {
-		return err
-	}
-	if err := r.noQuery(); err != nil {
-		return err
-	}
-	st, err := keys.MasterKeys(r.ctx())
+func (h *masterKeyHandler) showMasterKeys(r *request) error {
+	st, err := h.keys.MasterKeys(r.ctx())
 	if err != nil {
 		return err
 	}
@@ -58,17 +47,13 @@ func (s *Server) showMasterKeys(r *request) error {
 
 // rotateMasterKey answers when the new key is in use. The accounts that are there
 // follow, which GET shows.
-func (s *Server) rotateMasterKey(r *request) error {
-	keys, err := s.masterKeys()
-	if err != nil {
-		return err
-	}
+func (h *masterKeyHandler) rotateMasterKey(r *request) error {
 	if err := r.noBody(); err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if err := keys.RotateMasterKey(ctx, r.caller.actor); err != nil {
+	if err := h.keys.RotateMasterKey(ctx, r.caller.actor); err != nil {
 		return err
 	}
 	return r.empty()

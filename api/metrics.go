@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"example.com/belfry/fsm/model"
@@ -25,9 +26,9 @@ const (
 	MetricsOff  MetricsAccess = "off"  // nobody
 )
 
-func (s *Server) metricsRoutes() []route {
+func metricsRoutes(access MetricsAccess, gatherer prometheus.Gatherer, log hclog.Logger) []route {
 	scope := scopePublic
-	switch s.o.Metrics {
+	switch access {
 	case MetricsOpen:
 	case MetricsKey:
 		scope = model.ScopeAdminCluster
@@ -39,9 +40,9 @@ func (s *Server) metricsRoutes() []route {
 	handle := func(*request) error {
 		return model.Errorf(model.CodeUnavailable, "this node has no metrics")
 	}
-	if s.o.Gatherer != nil {
-		h := promhttp.HandlerFor(s.o.Gatherer, promhttp.HandlerOpts{
-			ErrorLog:          s.log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Warn}),
+	if gatherer != nil {
+		h := promhttp.HandlerFor(gatherer, promhttp.HandlerOpts{
+			ErrorLog:          log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Warn}),
 			ErrorHandling:     promhttp.ContinueOnError,
 			EnableOpenMetrics: true,
 		})

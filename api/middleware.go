@@ -97,12 +97,20 @@ func (s *Server) chain(r *request) error {
 	if err := r.checkMedia(); err != nil {
 		return err
 	}
+	if r.route.unavailable != "" {
+		return model.Errorf(model.CodeUnavailable, "%s", r.route.unavailable)
+	}
+	if r.route.noQuery {
+		if err := r.strictQuery().err(); err != nil {
+			return err
+		}
+	}
 	return r.expressionError(r.route.handle(r))
 }
 
 // identify finds out who the caller is, whether the route is for them, and in which account.
 func (s *Server) identify(r *request) error {
-	if err := s.authenticate(r); err != nil {
+	if err := s.auth.authenticate(r); err != nil {
 		return err
 	}
 	if r.route.scope != scopeCaller && !r.route.scope.Allows(r.caller.scopes) {

@@ -27,29 +27,26 @@ type (
 	}
 )
 
-func (s *Server) missedRoutes() []route {
-	return []route{{method: http.MethodGet, path: "/events/1/profiles/{profileId}/missed", scope: model.ScopeEventsRead, handle: s.showMissed}}
+func (h *profileHandler) missedRoutes() []route {
+	return []route{{method: http.MethodGet, path: "/events/1/profiles/{profileId}/missed", scope: model.ScopeEventsRead, noQuery: true, handle: h.showMissed}}
 }
 
-func (s *Server) showMissed(r *request) error {
-	if err := r.noQuery(); err != nil {
-		return err
-	}
+func (h *profileHandler) showMissed(r *request) error {
 	account := r.caller.account
 	id := r.param("profileId")
 	if model.CheckID(id) != "" {
 		return errNoProfile()
 	}
-	p, err := s.o.Reader.Profile(account, id)
+	p, err := h.reader.Profile(account, id)
 	if err != nil {
 		return notFoundAs(err, errNoProfile())
 	}
-	return r.json(http.StatusOK, s.missed(p))
+	return r.json(http.StatusOK, h.missed(p))
 }
 
-func (s *Server) missed(p model.Profile) (out missedOut) {
-	if of, ok := s.o.Resender.(MissedEvents); ok {
-		out.Missed = of.Missed(p.Account, p.ID, p.CreatedAt)
+func (h *profileHandler) missed(p model.Profile) (out missedOut) {
+	if h.missedEvents != nil {
+		out.Missed = h.missedEvents.Missed(p.Account, p.ID, p.CreatedAt)
 	}
 	if out.DeadLetters > 0 {
 		out.ReplayURL = replaysPath
@@ -58,10 +55,10 @@ func (s *Server) missed(p model.Profile) (out missedOut) {
 }
 
 // offerReplay is the answer to a change of a profile. If that enabled it, it says what there is to replay.
-func (s *Server) offerReplay(refs model.Refs, old model.Profile, patch model.ProfilePatch) updatedProfile {
+func (h *profileHandler) offerReplay(refs model.Refs, old model.Profile, patch model.ProfilePatch) updatedProfile {
 	out := updatedProfile{idOnlyProfile: profileRef(refs.ProfileID, refs.SecurityID)}
 	if patch.Enabled.Set && (patch.Enabled.Null || patch.Enabled.Value) {
-		out.Missed = s.missed(old)
+		out.Missed = h.missed(old)
 		out.Missed.Filter.To = time.Time{} // this node may not have the last ones yet
 	}
 	return out

@@ -256,7 +256,7 @@ func (r *request) openAccount() error {
 	case r.route.changes() && !r.named.header:
 		return nil // changes have records of their own
 	}
-	return r.auditView(a.ID)
+	return r.s.views.auditView(r, a.ID)
 }
 
 // checkUnreadBody looks for an account in the body of a GET or DELETE, which no handler reads.
@@ -332,7 +332,7 @@ func (l *accounts) admit(id string) (wrong string, _ error) {
 	case l.r.route.changes():
 		return "", nil
 	}
-	return "", l.r.auditView(id)
+	return "", l.r.s.views.auditView(l.r, id)
 }
 
 // changes reports whether a request of the route may change something.

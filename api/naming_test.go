@@ -167,7 +167,7 @@ func (n *namingTrial) send(key string, s namedSample) (out namingResult) {
 	if n.h == nil {
 		n.h = sampleHarness(n.t)
 		d := dispatched{n.h.o.Resender, n.h.o.Puller, map[string]int{}}
-		n.h.o.Resender, n.h.o.Puller = d, d
+		n.h = n.h.rebuilt(n.t, func(o *Options) { o.Resender, o.Puller = d, d })
 		n.h.addKey(n.t, operatorOf(accAcme), model.Key{Account: accAcme, Scopes: model.AllScopes()})
 		n.h.addKey(n.t, operatorOf(accOther), model.Key{Account: accOther, Scopes: model.AllScopes()})
 		n.h.addKey(n.t, keyCustomer, model.Key{Account: accOther, Scopes: slices.DeleteFunc(model.AllScopes(), func(s model.Scope) bool {
@@ -175,7 +175,7 @@ func (n *namingTrial) send(key string, s namedSample) (out namingResult) {
 		})})
 	}
 	h := n.h
-	h.views = newViews() // each look is the first
+	*h.views = *newViews(h.o, h.Server.log) // each look is the first
 	req := httptest.NewRequestWithContext(n.t.Context(), n.route.method, s.url, strings.NewReader(s.body))
 	maps.Copy(req.Header, s.header)
 	req.Header.Set("Content-Type", cmp.Or(s.media, typeJSON))

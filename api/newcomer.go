@@ -43,7 +43,7 @@ func (r *request) refresh() error {
 	}
 	r.http = r.http.WithContext(ctx)
 	acting := r.caller // maybe in another account
-	err = r.s.authenticate(r)
+	err = r.s.auth.authenticate(r)
 	r.caller = acting
 	return err
 }

@@ -19,48 +19,48 @@ const (
 	oauthInvalidScope   = "invalid_scope"
 )
 
-func (s *Server) oauthRoutes() []route {
+func (h *sessionHandler) oauthRoutes() []route {
 	return []route{{
-		method: http.MethodPost, path: "/auth/1/oauth2/token", scope: scopePublic, looks: true, media: []string{typeForm}, handle: s.issueBearer,
+		method: http.MethodPost, path: "/auth/1/oauth2/token", scope: scopePublic, looks: true, media: []string{typeForm}, handle: h.issueBearer,
 	}}
 }
 
 // issueBearer answers the client_credentials grant: the client's id is the id
 // of an API key, its secret the whole key.
-func (s *Server) issueBearer(r *request) error {
+func (h *sessionHandler) issueBearer(r *request) error {
 	b, err := r.body()
 	if err != nil {
 		return err
 	}
 	form, err := url.ParseQuery(string(b))
 	if err != nil {
-		return r.oauthFail(oauthInvalidRequest, "the form is not correctly encoded")
+		return h.oauthFail(r, oauthInvalidRequest, "the form is not correctly encoded")
 	}
 	for _, name := range []string{"grant_type", "client_id", "client_secret", "scope"} {
 		if len(form[name]) > 1 {
-			return r.oauthFail(oauthInvalidRequest, name+" is given twice")
+			return h.oauthFail(r, oauthInvalidRequest, name+" is given twice")
 		}
 	}
 	switch form.Get("grant_type") {
 	case "client_credentials":
 	case "":
-		return r.oauthFail(oauthInvalidRequest, "grant_type is missing: set it to client_credentials")
+		return h.oauthFail(r, oauthInvalidRequest, "grant_type is missing: set it to client_credentials")
 	default:
-		return r.oauthFail(oauthGrantType, "grant_type must be client_credentials")
+		return h.oauthFail(r, oauthGrantType, "grant_type must be client_credentials")
 	}
-	id, secret, ok := r.clientCredentials(form)
+	id, secret, ok := h.clientCredentials(r, form)
 	if !ok {
-		return r.oauthFail(oauthInvalidRequest, "send client_id and client_secret once, either in the form or with Basic authentication")
+		return h.oauthFail(r, oauthInvalidRequest, "send client_id and client_secret once, either in the form or with Basic authentication")
 	}
-	k, err := s.auth.checkKey(r.ctx(), secret, r.caller.remote)
+	k, err := h.auth.checkKey(r.ctx(), secret, r.caller.remote)
 	if model.CodeOf(err) == model.CodeUnauthorized || err == nil && k.ID != id {
-		return r.oauthFail(oauthInvalidClient, "client_id or client_secret is wrong or expired")
+		return h.oauthFail(r, oauthInvalidClient, "client_id or client_secret is wrong or expired")
 	}
 	if err != nil {
 		return err
 	}
 	if err := r.signsIn(k.Account, form); err != nil {
-		return r.oauthFail(oauthInvalidRequest, err.Error())
+		return h.oauthFail(r, oauthInvalidRequest, err.Error())
 	}
 	have := make([]string, len(k.Scopes))
 	for i, sc := range k.Scopes {
@@ -68,21 +68,21 @@ func (s *Server) issueBearer(r *request) error {
 	}
 	for sc := range strings.FieldsSeq(form.Get("scope")) {
 		if !slices.Contains(have, sc) {
-			return r.oauthFail(oauthInvalidScope, "the key does not have all requested scopes")
+			return h.oauthFail(r, oauthInvalidScope, "the key does not have all requested scopes")
 		}
 	}
-	ttl := s.o.Limits.BearerLifetime
-	acct, err := s.auth.enabledAccount(k.Account)
+	ttl := h.bearerLifetime
+	acct, err := h.auth.enabledAccount(k.Account)
 	if err != nil {
 		return err
 	}
-	token := s.tokens.IssueKey(acct, k, ttl)
+	token := h.tokens.IssueKey(acct, k, ttl)
 	return r.json(http.StatusOK, tokenOut{AccessToken: token, TokenType: "Bearer", ExpiresIn: int(ttl.Seconds()), Scope: strings.Join(have, " ")})
 }
 
 // clientCredentials takes the credentials from exactly one place. In Basic
 // they are form-encoded (RFC 6749, section 2.3.1).
-func (r *request) clientCredentials(form url.Values) (id, secret string, ok bool) {
+func (h *sessionHandler) clientCredentials(r *request, form url.Values) (id, secret string, ok bool) {
 	id, secret = form.Get("client_id"), form.Get("client_secret")
 	hs := r.http.Header.Values("Authorization")
 	if len(hs) == 0 {
@@ -105,7 +105,7 @@ func (r *request) clientCredentials(form url.Values) (id, secret string, ok bool
 }
 
 // oauthFail answers in the form that OAuth2 clients read.
-func (r *request) oauthFail(code, text string) error {
+func (h *sessionHandler) oauthFail(r *request, code, text string) error {
 	status := http.StatusBadRequest
 	if code == oauthInvalidClient {
 		status = http.StatusUnauthorized

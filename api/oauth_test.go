@@ -173,7 +173,7 @@ func TestToken_twoHeaders(t *testing.T) {
 	r := &request{s: h.Server, http: mustRequest(t, "POST", tokenPath)}
 	r.http.Header.Add("Authorization", basicOf("a", "b"))
 	r.http.Header.Add("Authorization", basicOf("a", "b"))
-	if _, _, ok := r.clientCredentials(url.Values{}); ok {
+	if _, _, ok := new(sessionHandler).clientCredentials(r, url.Values{}); ok {
 		t.Error("two Authorization headers are taken")
 	}
 }

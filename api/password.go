@@ -10,8 +10,8 @@ const passwordPath = "/auth/1/password"
 
 // The route is public like that of signing in: the password in the body proves who
 // asks.
-func (s *Server) passwordRoutes() []route {
-	return []route{{method: http.MethodPut, path: passwordPath, scope: scopePublic, handle: s.changePassword}}
+func (h *sessionHandler) passwordRoutes() []route {
+	return []route{{method: http.MethodPut, path: passwordPath, scope: scopePublic, handle: h.changePassword}}
 }
 
 type passwordIn struct {
@@ -22,7 +22,7 @@ type passwordIn struct {
 
 // changePassword gives users another password without anybody's help. It ends the
 // sessions of the user, so the answer has the token of a new one.
-func (s *Server) changePassword(r *request) error {
+func (h *sessionHandler) changePassword(r *request) error {
 	var in passwordIn
 	if err := r.decode(&in); err != nil {
 		return err
@@ -38,7 +38,7 @@ func (s *Server) changePassword(r *request) error {
 	if in.Username == "" || in.Password.IsZero() || len(in.Username) > maxUsername || len(in.Password.Reveal()) > maxPassword {
 		return errUnauthorized()
 	}
-	u, err := s.signIn(r, in.Username, in.Password.Reveal())
+	u, err := h.auth.signIn(r, in.Username, in.Password.Reveal())
 	if err != nil {
 		return err
 	}
@@ -49,12 +49,12 @@ func (s *Server) changePassword(r *request) error {
 	by.actor.From, by.actor.RequestID = remoteText(r.caller.remote), r.id
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	hash, err := s.auth.passwords.Hash(ctx, u.Account, in.NewPassword.Reveal())
+	hash, err := h.auth.passwords.Hash(ctx, u.Account, in.NewPassword.Reveal())
 	if err != nil {
 		return err
 	}
-	if u, err = s.o.Writer.UpdateUser(ctx, by.actor, u.Account, u.Username, model.UserPatch{PasswordHash: model.Some(hash)}); err != nil {
+	if u, err = h.writer.UpdateUser(ctx, by.actor, u.Account, u.Username, model.UserPatch{PasswordHash: model.Some(hash)}); err != nil {
 		return err
 	}
-	return s.beginSession(r, u)
+	return h.beginSession(r, u)
 }

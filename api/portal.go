@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/belfry/api/forwarded"
 	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
@@ -61,23 +62,29 @@ type (
 	}
 )
 
-func (s *Server) portalRoutes() []route {
-	const manage = model.ScopeAccountsManage
-	available := func(handle func(*request) error) func(*request) error {
-		if s.o.PortalLinks == nil {
-			return func(*request) error { return model.Errorf(model.CodeUnavailable, "this node has no portal") }
-		}
-		return handle
-	}
-	return []route{
-		{method: http.MethodPost, path: portalLinksPath, scope: manage, handle: available(s.createPortalLink)},
-		{method: http.MethodDelete, path: portalLinksPath + "/{linkId}", scope: manage, handle: available(s.revokePortalLink)},
-		{method: http.MethodPost, path: portalSessionPath, scope: scopePublic, account: byCredentials, handle: available(s.openPortalSession)},
-	}
+// portalHandler serves portal links and opens their sessions.
+type portalHandler struct {
+	reader       ConfigReader
+	links        PortalLinks
+	origin       string
+	proxies      forwarded.Proxies
+	now          func() time.Time
+	auth         *authenticator
+	tokens       *authtoken.Signer
+	sessionLimit time.Duration
 }
 
-func (s *Server) createPortalLink(r *request) error {
-	l, byDefault, err := r.wantedPortalLink()
+func (h *portalHandler) routes() []route {
+	const manage = model.ScopeAccountsManage
+	return requires(h.links, "the portal is not available on this node", []route{
+		{method: http.MethodPost, path: portalLinksPath, scope: manage, handle: h.createPortalLink},
+		{method: http.MethodDelete, path: portalLinksPath + "/{linkId}", scope: manage, handle: h.revokePortalLink},
+		{method: http.MethodPost, path: portalSessionPath, scope: scopePublic, account: byCredentials, handle: h.openPortalSession},
+	})
+}
+
+func (h *portalHandler) createPortalLink(r *request) error {
+	l, byDefault, err := h.wantedPortalLink(r)
 	if err != nil {
 		return err
 	}
@@ -85,25 +92,25 @@ func (s *Server) createPortalLink(r *request) error {
 	key, l.ID, l.Hash = NewKey()
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	err = s.o.PortalLinks.CreatePortalLink(ctx, r.caller.actor, l)
+	err = h.links.CreatePortalLink(ctx, r.caller.actor, l)
 	if e, ok := errors.AsType[*model.Error](err); ok && byDefault && e.Code == model.CodeConflict && e.Field == "scopes" {
 		l.Scopes = model.DefaultPortalScopes() // some nodes do not know the others
-		err = s.o.PortalLinks.CreatePortalLink(ctx, r.caller.actor, l)
+		err = h.links.CreatePortalLink(ctx, r.caller.actor, l)
 	}
 	if err != nil {
 		return err
 	}
-	origin := cmp.Or(s.o.PortalOrigin, s.o.TrustedProxies.Client(r.http).Origin())
+	origin := cmp.Or(h.origin, h.proxies.Client(r.http).Origin())
 	address := origin + "/portal/" + l.ID + "/open?token=" + portalPrefix + strings.TrimPrefix(key, keyPrefix)
 	return r.json(http.StatusCreated, portalLinkOut{URL: address, LinkID: l.ID, Scopes: l.Scopes, ExpiresAt: l.ExpiresAt})
 }
 
 // wantedPortalLink reads the link that the request asks for, if the caller may give it away.
 // byDefault: the request names no scopes.
-func (r *request) wantedPortalLink() (l model.PortalLink, byDefault bool, err error) {
+func (h *portalHandler) wantedPortalLink(r *request) (l model.PortalLink, byDefault bool, err error) {
 	l.Account = r.caller.account
 	var in portalLinkIn
-	by, err := r.decodeCredentials(&in)
+	by, err := r.decodeCredentials(h.reader, &in)
 	if err != nil {
 		return l, false, err
 	}
@@ -116,11 +123,11 @@ func (r *request) wantedPortalLink() (l model.PortalLink, byDefault bool, err er
 		v.Add("profileId", "%s", msg)
 	}
 	checkReturnURL(&v, in.ReturnURL)
-	if l.Scopes, err = r.grantPortal(in.Scopes, &v); err != nil {
+	if l.Scopes, err = r.caller.grantPortal(in.Scopes, &v); err != nil {
 		return l, false, err
 	}
 	l.ProfileID, l.ReturnURL = in.ProfileID, in.ReturnURL
-	l.ExpiresAt = r.s.o.Now().Add(time.Duration(seconds) * time.Second).UTC().Truncate(time.Millisecond)
+	l.ExpiresAt = h.now().Add(time.Duration(seconds) * time.Second).UTC().Truncate(time.Millisecond)
 	switch by.Denies(l.Reach()) {
 	case model.ReachScopes:
 		return l, false, &model.Error{Code: model.CodeForbidden, Field: "scopes", Message: "must name scopes that the caller has: it lacks some of the default ones"}
@@ -135,9 +142,9 @@ func (r *request) wantedPortalLink() (l model.PortalLink, byDefault bool, err er
 // grantPortal is grant for a portal link; nil asks for the default scopes.
 //
 // INV api-portal-confined: a portal session reaches no other account, and creates no credentials.
-func (r *request) grantPortal(names *[]string, v *model.Violations) ([]model.Scope, error) {
+func (c *caller) grantPortal(names *[]string, v *model.Violations) ([]model.Scope, error) {
 	if names == nil {
-		return model.DefaultPortalScopesOf(r.caller.scopes), v.Err()
+		return model.DefaultPortalScopesOf(c.scopes), v.Err()
 	}
 	if len(*names) == 0 {
 		v.Add("scopes", "must have at least one scope")
@@ -147,7 +154,7 @@ func (r *request) grantPortal(names *[]string, v *model.Violations) ([]model.Sco
 			v.Add(element("scopes", i), "is administrative, so a portal link cannot have it: create a user or a key instead")
 		}
 	}
-	return r.grant(*names, v)
+	return c.grant(*names, v)
 }
 
 func checkReturnURL(v *model.Violations, raw string) {
@@ -161,7 +168,7 @@ func checkReturnURL(v *model.Violations, raw string) {
 	}
 }
 
-func (s *Server) revokePortalLink(r *request) error {
+func (h *portalHandler) revokePortalLink(r *request) error {
 	account := r.caller.account
 	id := r.param("linkId")
 	if model.CheckID(id) != "" {
@@ -169,7 +176,7 @@ func (s *Server) revokePortalLink(r *request) error {
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if err := s.o.PortalLinks.RevokePortalLink(ctx, r.caller.actor, account, id); err != nil {
+	if err := h.links.RevokePortalLink(ctx, r.caller.actor, account, id); err != nil {
 		return err
 	}
 	return r.empty()
@@ -177,13 +184,13 @@ func (s *Server) revokePortalLink(r *request) error {
 
 // openPortalSession uses a link up and answers with a token of the scheme IBSSO. Nothing
 // is proposed for a caller who does not have the secret of an unused link.
-func (s *Server) openPortalSession(r *request) error {
+func (h *portalHandler) openPortalSession(r *request) error {
 	var in portalSessionIn
 	if err := r.decode(&in); err != nil {
 		return err
 	}
 	id, hash := HashKey(keyPrefix + strings.TrimPrefix(in.Token.Reveal(), portalPrefix))
-	l, err := s.auth.portalLink(r.ctx(), id)
+	l, err := h.auth.portalLink(r.ctx(), id)
 	if err != nil || subtle.ConstantTimeCompare(hash, l.Hash) != 1 || l.Used {
 		return notLetIn(err)
 	}
@@ -193,11 +200,11 @@ func (s *Server) openPortalSession(r *request) error {
 	by := model.Actor{Name: subjectPortal + ":" + id, From: remoteText(r.caller.remote), RequestID: r.id}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if err := s.o.PortalLinks.UsePortalLink(ctx, by, l.Account, id); err != nil {
+	if err := h.links.UsePortalLink(ctx, by, l.Account, id); err != nil {
 		return notFoundAs(err, errUnauthorized())
 	}
-	end := min(l.ExpiresAt.Unix(), s.o.Now().Add(s.o.Limits.SessionLimit).Unix())
-	return r.json(http.StatusOK, sessionOut{Token: s.tokens.Sign(authtoken.Claims{ID: id, Kind: authtoken.Session, Subject: by.Name, Expires: end})})
+	end := min(l.ExpiresAt.Unix(), h.now().Add(h.sessionLimit).Unix())
+	return r.json(http.StatusOK, sessionOut{Token: h.tokens.Sign(authtoken.Claims{ID: id, Kind: authtoken.Session, Subject: by.Name, Expires: end})})
 }
 
 func (a *authenticator) portalLink(ctx context.Context, id string) (model.PortalLink, error) {

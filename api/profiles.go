@@ -13,20 +13,32 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-func (s *Server) profileRoutes() []route {
+// profileHandler serves notification profiles, and the events that they missed.
+type profileHandler struct {
+	reader       ConfigReader
+	writer       ConfigWriter
+	opener       Opener
+	lists        *lister
+	drafts       *drafter
+	certs        *certificateWarner
+	level        featureLevel
+	missedEvents MissedEvents
+}
+
+func (h *profileHandler) routes() []route {
 	const list, one = contractPrefix + "/profiles", contractPrefix + "/profiles/{profileId}"
 	const manage, read = model.ScopeSubscriptionsManage, model.ScopeSubscriptionsRead
 	return []route{
-		{method: http.MethodGet, path: list, scope: read, surface: surfaceContract, read: true, handle: s.listProfiles},
-		{method: http.MethodPost, path: list, scope: manage, surface: surfaceContract, handle: s.createProfile},
-		{method: http.MethodGet, path: one, scope: read, surface: surfaceContract, read: true, handle: s.getProfile},
-		{method: http.MethodPut, path: one, scope: manage, surface: surfaceContract, handle: s.updateProfile},
-		{method: http.MethodDelete, path: one, scope: manage, surface: surfaceContract, handle: s.deleteProfile},
+		{method: http.MethodGet, path: list, scope: read, surface: surfaceContract, read: true, handle: h.listProfiles},
+		{method: http.MethodPost, path: list, scope: manage, surface: surfaceContract, handle: h.createProfile},
+		{method: http.MethodGet, path: one, scope: read, surface: surfaceContract, read: true, handle: h.getProfile},
+		{method: http.MethodPut, path: one, scope: manage, surface: surfaceContract, handle: h.updateProfile},
+		{method: http.MethodDelete, path: one, scope: manage, surface: surfaceContract, handle: h.deleteProfile},
 	}
 }
 
-func (s *Server) listProfiles(r *request) error {
-	l, err := r.listing()
+func (h *profileHandler) listProfiles(r *request) error {
+	l, err := h.lists.listing(r)
 	if err != nil {
 		return err
 	}
@@ -36,90 +48,90 @@ func (s *Server) listProfiles(r *request) error {
 		return err
 	}
 	if r.sorts() {
-		return answerSorted(r, l, r.profileWire, func(lists SortedLists, o model.Order) (model.Page[model.Profile], error) {
+		return answerSorted(r, l, h.profileWire, func(lists SortedLists, o model.Order) (model.Page[model.Profile], error) {
 			return lists.SortedProfiles(r.caller.account, f, o)
 		}, model.SortURL, model.SortHealth, model.SortLastDelivery)
 	}
-	return answerList(r, l, r.profileWire, func(page, size int) (model.Page[model.Profile], error) {
-		return s.o.Reader.ListProfiles(r.caller.account, f, page, size)
+	return answerList(r, l, h.profileWire, func(page, size int) (model.Page[model.Profile], error) {
+		return h.reader.ListProfiles(r.caller.account, f, page, size)
 	}, func(o OlderLists, before uint64, size int) (model.Part[model.Profile], error) {
 		return o.ProfilesBefore(r.caller.account, f, before, size)
 	})
 }
 
-func (s *Server) getProfile(r *request) error {
-	p, err := s.o.Reader.Profile(r.caller.account, r.param("profileId"))
+func (h *profileHandler) getProfile(r *request) error {
+	p, err := h.reader.Profile(r.caller.account, r.param("profileId"))
 	if err != nil {
 		return err
 	}
 	r.warnOfRegex(p.ID, p.ResponseRegex)
-	r.warnOfCertificate(p.ID)
-	return r.object(p, r.profileWire(p))
+	h.certs.warnOfCertificate(r, p.ID)
+	return r.object(p, h.profileWire(p))
 }
 
-func (s *Server) createProfile(r *request) error {
+func (h *profileHandler) createProfile(r *request) error {
 	var in profileIn
 	if err := r.decode(&in); err != nil {
 		return err
 	}
 	var v model.Violations
-	d := s.profileDraft(r, in, "", &v)
+	d := h.drafts.profileDraft(r, in, "", &v)
 	if err := v.Err(); err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	refs, err := s.o.Writer.CreateProfile(ctx, r.caller.actor, d)
+	refs, err := h.writer.CreateProfile(ctx, r.caller.actor, d)
 	if err != nil {
 		return err
 	}
-	r.warnOfCertificate(refs.ProfileID)
+	h.certs.warnOfCertificate(r, refs.ProfileID)
 	r.header().Set("Location", contractPrefix+"/profiles/"+refs.ProfileID)
 	return r.json(http.StatusCreated, profileRef(refs.ProfileID, refs.SecurityID))
 }
 
-func (s *Server) updateProfile(r *request) error {
+func (h *profileHandler) updateProfile(r *request) error {
 	var in profileIn
 	if err := r.decode(&in); err != nil {
 		return err
 	}
 	var v model.Violations
-	old, err := s.o.Reader.Profile(r.caller.account, r.param("profileId"))
+	old, err := h.reader.Profile(r.caller.account, r.param("profileId"))
 	if err != nil {
 		old = model.Profile{} // the update says why
 	}
 	if old.URL != in.Webhook.Value.NotifyURL.Value {
 		typedURL(&in, "", &v)
 	}
-	patch := s.profilePatch(r, in, old, &v)
+	patch := h.drafts.profilePatch(r, in, old, &v)
 	if len(patch.Headers.Value) > 0 {
 		model.CheckNewHeaders(patch.Headers.Value, old.Headers, "", &v)
 	}
 	if err := v.Err(); err != nil {
 		return err
 	}
-	ctx, cancel, err := editCtx(r, func() (model.Profile, error) { return s.o.Reader.Profile(r.caller.account, r.param("profileId")) })
+	ctx, cancel, err := editCtx(r, func() (model.Profile, error) { return h.reader.Profile(r.caller.account, r.param("profileId")) })
 	if err != nil {
 		return err
 	}
 	defer cancel()
-	refs, err := s.o.Writer.UpdateProfile(ctx, r.caller.actor, r.caller.account, r.param("profileId"), patch)
+	refs, err := h.writer.UpdateProfile(ctx, r.caller.actor, r.caller.account, r.param("profileId"), patch)
 	if err != nil {
 		return err
 	}
 	patch.ResponseRegex.ApplyTo(&old.ResponseRegex)
 	r.warnOfRegex(refs.ProfileID, old.ResponseRegex)
-	r.warnOfCertificate(refs.ProfileID)
-	return r.json(http.StatusOK, s.offerReplay(refs, old, patch))
+	h.certs.warnOfCertificate(r, refs.ProfileID)
+	return r.json(http.StatusOK, h.offerReplay(refs, old, patch))
 }
 
-func (s *Server) deleteProfile(r *request) error {
-	ctx, cancel, err := editCtx(r, func() (model.Profile, error) { return s.o.Reader.Profile(r.caller.account, r.param("profileId")) })
+func (h *profileHandler) deleteProfile(r *request) error {
+	ctx, cancel, err := editCtx(r, func() (model.Profile, error) { return h.reader.Profile(r.caller.account, r.param("profileId")) })
 	if err != nil {
 		return err
 	}
 	defer cancel()
-	refs, err := s.o.Writer.DeleteProfile(ctx, r.caller.actor, r.caller.account, r.param("profileId"))
+	refs, err := h.writer.DeleteProfile(ctx, r.caller.actor, r.caller.account, r.param("profileId"))
 	if err != nil {
 		return err
 	}
@@ -156,7 +168,7 @@ func (p *profileIn) pulls(old model.Profile) bool {
 
 // profileDraft turns a full definition into a draft and checks it. prefix is
 // where in the body the profile stands.
-func (s *Server) profileDraft(r *request, in profileIn, prefix string, v *model.Violations) model.ProfileDraft {
+func (dr *drafter) profileDraft(r *request, in profileIn, prefix string, v *model.Violations) model.ProfileDraft {
 	d := model.ProfileDraft{Profile: model.Profile{Account: r.caller.account, ID: in.ProfileID}}
 	if msg := model.CheckID(in.ProfileID); msg != "" {
 		v.Add(prefix+"profileId", "%s", msg)
@@ -167,7 +179,7 @@ func (s *Server) profileDraft(r *request, in profileIn, prefix string, v *model.
 		in.Webhook.Value.NotifyURL = emptyIsNull(in.Webhook.Value.NotifyURL)
 	}
 	typedURL(&in, prefix, v)
-	d.Profile = s.profileMembers(r, in, prefix, v).Apply(d.Profile)
+	d.Profile = dr.profileMembers(r, in, prefix, v).Apply(d.Profile)
 	if in.echoesDisabling() {
 		d.DisabledReason = model.ReasonGone // the copy keeps its events too
 	}
@@ -176,7 +188,7 @@ func (s *Server) profileDraft(r *request, in profileIn, prefix string, v *model.
 		d.URL = placeholderURL
 	}
 	if given(in.Security) {
-		s.profileSecurity(r, &d, in.Security.Value, prefix+"security.", v)
+		dr.profileSecurity(r, &d, in.Security.Value, prefix+"security.", v)
 	}
 	model.ValidateProfile(d.Profile, prefix, v)
 	model.CheckNewHeaders(d.Headers, nil, prefix, v)
@@ -190,7 +202,7 @@ const placeholderURL = "https://belfry.invalid/"
 
 // profileSecurity is the security member of a full definition: an id alone
 // names an existing setting, anything more defines a new one.
-func (s *Server) profileSecurity(r *request, d *model.ProfileDraft, in securityIn, prefix string, v *model.Violations) {
+func (dr *drafter) profileSecurity(r *request, d *model.ProfileDraft, in securityIn, prefix string, v *model.Violations) {
 	if !given(in.Type) && !given(in.Credentials) {
 		if in.AuthID == "" {
 			v.Add(prefix+"authId", "must not be empty") // the profile's validation takes "" for none
@@ -198,18 +210,18 @@ func (s *Server) profileSecurity(r *request, d *model.ProfileDraft, in securityI
 		d.SecurityID = in.AuthID
 		return
 	}
-	sd := s.securityDraft(r, in, prefix, v)
+	sd := dr.securityDraft(r, in, prefix, v)
 	d.Security = &sd
 }
 
 // profilePatch turns the body of an update into a patch: absent members stay,
 // null clears. What is given is checked by the rules of a whole profile.
-func (s *Server) profilePatch(r *request, in profileIn, old model.Profile, v *model.Violations) model.ProfilePatch {
+func (dr *drafter) profilePatch(r *request, in profileIn, old model.Profile, v *model.Violations) model.ProfilePatch {
 	pulls := in.pulls(old)
 	if pulls {
 		in.Webhook.Value.NotifyURL = emptyIsNull(in.Webhook.Value.NotifyURL)
 	}
-	p := s.profileMembers(r, in, "", v)
+	p := dr.profileMembers(r, in, "", v)
 	switch {
 	case in.echoesDisabling():
 		p.Enabled = model.Opt[bool]{}
@@ -241,7 +253,7 @@ func (s *Server) profilePatch(r *request, in profileIn, old model.Profile, v *mo
 }
 
 // profileMembers maps the members that create and update share.
-func (s *Server) profileMembers(r *request, in profileIn, prefix string, v *model.Violations) model.ProfilePatch {
+func (dr *drafter) profileMembers(r *request, in profileIn, prefix string, v *model.Violations) model.ProfilePatch {
 	p := model.ProfilePatch{
 		Delivery: in.Delivery, Temporary: in.Temporary, CertificateID: emptyIsNull(in.ClientCertificateID),
 		EnabledSSLProtocols: in.EnabledSSLProtocols, Headers: in.Headers, Enabled: in.Enabled, Paused: in.Paused,
@@ -255,7 +267,7 @@ func (s *Server) profileMembers(r *request, in profileIn, prefix string, v *mode
 	if given(in.Webhook) {
 		w := in.Webhook.Value
 		p.URL, p.ContentType = w.NotifyURL, emptyIsNull(w.ContentType)
-		if given(w.NotifyURL) && !s.checkURL(w.NotifyURL.Value, prefix+"webhook.notifyUrl", v) {
+		if given(w.NotifyURL) && !dr.checkURL(w.NotifyURL.Value, prefix+"webhook.notifyUrl", v) {
 			p.URL = model.Some(placeholderURL)
 		}
 	}
@@ -266,7 +278,7 @@ func (s *Server) profileMembers(r *request, in profileIn, prefix string, v *mode
 		}
 	}
 	if in.Transform.Set {
-		p.Transform = emptyIsNull(model.Some(storedExpression(r, in.Transform.Value, expr.NewTransform, prefix+"transform", v)))
+		p.Transform = emptyIsNull(model.Some(storedExpression(dr, r, in.Transform.Value, expr.NewTransform, prefix+"transform", v)))
 	}
 	if cas := emptyIsNull(in.CACertificates); cas.Set {
 		p.CACertificates = model.Null[[]model.CACertificate]()
@@ -296,23 +308,6 @@ func (s *Server) profileMembers(r *request, in profileIn, prefix string, v *mode
 	return p
 }
 
-// checkURL asks the policy about a URL and reports whether it may be saved.
-func (s *Server) checkURL(raw, at string, v *model.Violations) bool {
-	if raw == "" {
-		v.Add(at, "must not be empty")
-		return false
-	}
-	if s.o.URLs == nil {
-		return true
-	}
-	if err := s.o.URLs.CheckURL(raw); err != nil {
-		e, _ := asError(err)
-		v.Add(at, "%s", e.Message)
-		return false
-	}
-	return true
-}
-
 // emptyIsNull reads "" as null: the contract gives these members no least
 // length.
 func emptyIsNull(o model.Opt[string]) model.Opt[string] {
@@ -325,13 +320,13 @@ func emptyIsNull(o model.Opt[string]) model.Opt[string] {
 // profileWire leaves out when belfry disabled a profile while its events are not kept, as health
 // does. That tells pages not to promise them. A header that cannot be decrypted is shown as the mask,
 // so that its profile can still be read and mended; its attempts say why they fail.
-func (r *request) profileWire(p model.Profile) profileOut {
-	if r.s.o.Opener != nil {
-		p, _ = p.Opened(r.s.o.Opener.Open)
+func (h *profileHandler) profileWire(p model.Profile) profileOut {
+	if h.opener != nil {
+		p, _ = p.Opened(h.opener.Open)
 	}
 	out := profileWire(p)
-	out.ClientCertificateProblem = r.certificateProblem(p)
-	if r.belowLevelThree() {
+	out.ClientCertificateProblem = h.certs.certificateProblem(p)
+	if h.level.belowThree() {
 		out.DisabledAt = time.Time{}
 	}
 	return out

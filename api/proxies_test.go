@@ -47,14 +47,14 @@ func TestProxy_wrongPasswords(t *testing.T) {
 		}
 	}
 	for range 100 {
-		h.logins.Failed(netip.MustParseAddr(stranger), "somebody")
+		h.auth.logins.Failed(netip.MustParseAddr(stranger), "somebody")
 	}
 	if got := h.ask(t, "POST", "", customer, right); got != 200 {
 		t.Errorf("the customer gets %d", got)
 	}
 	// Others at the customer's own address do not lock them out either.
 	for range 100 {
-		h.logins.Failed(netip.MustParseAddr(customer), "somebody")
+		h.auth.logins.Failed(netip.MustParseAddr(customer), "somebody")
 	}
 	if got := h.ask(t, "POST", "", customer, right); got != 200 {
 		t.Errorf("the customer gets %d after failures of others at the address", got)

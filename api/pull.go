@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -27,44 +28,51 @@ type Puller interface {
 	Confirm(ctx context.Context, account, profileID, cursor string) (event.Confirmation, error)
 }
 
-func (s *Server) pullRoutes() []route {
+// pullHandler serves polls and their confirmations.
+type pullHandler struct {
+	puller Puller
+	audit  *views
+	polls  *fairshare.Slots
+	fresh  func() bool
+}
+
+func (h *pullHandler) routes() []route {
 	return []route{
-		{method: http.MethodGet, path: pollPath, scope: model.ScopeEventsRead, frequent: true, handle: s.poll},
-		{method: http.MethodPost, path: confirmPath, scope: model.ScopeEventsConfirm, frequent: true, handle: s.confirm},
+		{method: http.MethodGet, path: pollPath, scope: model.ScopeEventsRead, frequent: true, handle: h.poll},
+		{method: http.MethodPost, path: confirmPath, scope: model.ScopeEventsConfirm, frequent: true, noQuery: true, handle: h.confirm},
 	}
 }
 
-// puller returns the Puller once this node knows the latest state of the profile.
-func (r *request) puller() (Puller, error) {
-	if r.s.o.Puller == nil {
-		return nil, model.Errorf(model.CodeUnavailable, "this node cannot serve pull profiles yet: try again later")
+// ready returns once this node knows the latest state of the profile.
+func (h *pullHandler) ready(r *request) error {
+	if h.puller == nil {
+		return model.Errorf(model.CodeUnavailable, "polling is not available on this node yet: try again later")
 	}
 	if model.CheckID(r.param("profileId")) != "" { // INV api-ids-checked
-		return nil, model.Errorf(model.CodeNotFound, "there is no profile with this id")
+		return model.Errorf(model.CodeNotFound, "there is no profile with this id")
 	}
-	return r.s.o.Puller, r.catchUp()
+	return r.catchUp()
 }
 
 // poll waits for events until the time is over, the caller loses its rights, or the node
 // is drained.
-func (s *Server) poll(r *request) error {
-	q, err := r.pollQuery()
+func (h *pullHandler) poll(r *request) error {
+	q, err := h.pollQuery(r)
 	if err != nil {
 		return err
 	}
-	puller, err := r.puller()
-	if err != nil {
+	if err := h.ready(r); err != nil {
 		return err
 	}
-	ctx, leave, err := s.polls.Acquire(r.ctx(), r.caller.account)
+	ctx, leave, err := h.polls.Acquire(r.ctx(), r.caller.account)
 	if err != nil {
 		return err
 	}
 	defer leave()
 	ctx, stop := r.whileAllowed(ctx)
 	defer stop()
-	page, err := puller.Poll(ctx, r.caller.account, r.param("profileId"), q)
-	if len(page.Events) > 0 && !s.auth.newcomers.fresh() { // it may have missed a revocation
+	page, err := h.puller.Poll(ctx, r.caller.account, r.param("profileId"), q)
+	if len(page.Events) > 0 && !h.fresh() { // it may have missed a revocation
 		err = cmp.Or(err, r.catchUp())
 	}
 	// Reading events does not take them: those of a refused poll come with the next one.
@@ -74,7 +82,7 @@ func (s *Server) poll(r *request) error {
 	return r.json(http.StatusOK, page)
 }
 
-func (r *request) pollQuery() (q event.Poll, _ error) {
+func (h *pullHandler) pollQuery(r *request) (q event.Poll, _ error) {
 	p := r.strictQuery()
 	number := func(name string, def, lo, hi int) int {
 		if text, _ := p.one(name); text == "" {
@@ -89,10 +97,7 @@ func (r *request) pollQuery() (q event.Poll, _ error) {
 	return q, p.err()
 }
 
-func (s *Server) confirm(r *request) error {
-	if err := r.noQuery(); err != nil {
-		return err
-	}
+func (h *pullHandler) confirm(r *request) error {
 	account := r.caller.account
 	var in struct {
 		Cursor string `json:"cursor"`
@@ -103,16 +108,15 @@ func (s *Server) confirm(r *request) error {
 	if in.Cursor == "" {
 		return model.Invalid("cursor", "is required: pass the cursor of the last poll whose events you have processed")
 	}
-	puller, err := r.puller()
-	if err != nil {
+	if err := h.ready(r); err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if err := r.auditReplay(ctx, account, "events.confirm", r.param("profileId")); err != nil {
+	if err := h.audit.auditReplay(ctx, r, account, "events.confirm", r.param("profileId")); err != nil {
 		return err
 	}
-	done, err := puller.Confirm(ctx, account, r.param("profileId"), in.Cursor)
+	done, err := h.puller.Confirm(ctx, account, r.param("profileId"), in.Cursor)
 	if err != nil {
 		return err
 	}

@@ -30,9 +30,6 @@ func (r *request) strictQuery() *queryReader {
 	return &queryReader{r: r, known: map[string]bool{paramAccount: true}} // resolveAccount has read it
 }
 
-// noQuery refuses every parameter.
-func (r *request) noQuery() error { return r.strictQuery().err() }
-
 // one gives a parameter that may come once.
 func (p *queryReader) one(name string) (value string, given bool) {
 	p.known[name] = true

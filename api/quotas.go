@@ -24,14 +24,17 @@ type Quotas interface {
 	SetQuotas(ctx context.Context, by model.Actor, account string, p model.QuotaPatch) ([]model.QuotaUse, error)
 }
 
-func (s *Server) quotaRoutes() []route {
+// quotaHandler serves quotas.
+type quotaHandler struct{ quotas Quotas }
+
+func (h *quotaHandler) routes() []route {
 	const admin = model.ScopeAdminAccounts
-	return []route{
-		{method: http.MethodGet, path: quotasPath, scope: admin, read: true, handle: s.getQuotas},
-		{method: http.MethodPut, path: quotasPath, scope: admin, handle: s.setQuotas},
-		{method: http.MethodGet, path: accountQuotasPath, scope: scopeCaller, read: true, handle: s.getQuotas},
-		{method: http.MethodPut, path: accountQuotasPath, scope: admin, handle: s.setQuotas},
-	}
+	return requires(h.quotas, "quotas are not available on this node", []route{
+		{method: http.MethodGet, path: quotasPath, scope: admin, read: true, handle: h.getQuotas},
+		{method: http.MethodPut, path: quotasPath, scope: admin, handle: h.setQuotas},
+		{method: http.MethodGet, path: accountQuotasPath, scope: scopeCaller, read: true, handle: h.getQuotas},
+		{method: http.MethodPut, path: accountQuotasPath, scope: admin, handle: h.setQuotas},
+	})
 }
 
 // quotaOut is one quota. Used is absent where a default says what accounts may
@@ -59,33 +62,24 @@ func quotasWire(account string, qs []model.QuotaUse) map[model.Quota]quotaOut {
 }
 
 // quotasOf gives whose quotas a request is about; empty: the cluster's.
-func (r *request) quotasOf() (Quotas, string, error) {
-	if r.s.o.Quotas == nil {
-		return nil, "", model.Errorf(model.CodeUnavailable, "this node cannot show quotas")
-	}
+func (h *quotaHandler) quotasOf(r *request) string {
 	if r.route.path == quotasPath {
-		return r.s.o.Quotas, "", nil
+		return ""
 	}
-	return r.s.o.Quotas, r.caller.account, nil
+	return r.caller.account
 }
 
-func (s *Server) getQuotas(r *request) error {
-	quotas, account, err := r.quotasOf()
-	if err != nil {
-		return err
-	}
-	qs, err := quotas.Quotas(account)
+func (h *quotaHandler) getQuotas(r *request) error {
+	account := h.quotasOf(r)
+	qs, err := h.quotas.Quotas(account)
 	if err != nil {
 		return err
 	}
 	return r.json(http.StatusOK, quotasWire(account, qs))
 }
 
-func (s *Server) setQuotas(r *request) error {
-	quotas, account, err := r.quotasOf()
-	if err != nil {
-		return err
-	}
+func (h *quotaHandler) setQuotas(r *request) error {
+	account := h.quotasOf(r)
 	var in model.QuotaPatch
 	if err := r.decode(&in); err != nil {
 		return err
@@ -97,7 +91,7 @@ func (s *Server) setQuotas(r *request) error {
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	qs, err := quotas.SetQuotas(ctx, r.caller.actor, account, in)
+	qs, err := h.quotas.SetQuotas(ctx, r.caller.actor, account, in)
 	if err != nil {
 		return err
 	}

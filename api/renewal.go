@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
@@ -53,20 +55,21 @@ type TokenTester interface {
 	TestTokenAs(ctx context.Context, p model.Profile) (ConnectionTest, error)
 }
 
-// renewer serves the renewal of client certificates.
-type renewer struct {
-	o       *Options
-	config  Renewals // nil: there are none
-	testing *fairshare.Slots
+// renewalHandler serves the renewal of client certificates.
+type renewalHandler struct {
+	reader   ConfigReader
+	tester   ConnectionTester
+	certs    *certificateWarner
+	logger   hclog.Logger
+	renewals Renewals
+	testing  *fairshare.Slots
 }
 
-func (s *Server) renewalRoutes() []route {
-	config, _ := s.o.Changes.(Renewals)
-	x := renewer{&s.o, config, fairshare.NewSlots("renewal test", "wait until one is finished", renewalsOfAccount, renewalsOfNode)}
+func (h *renewalHandler) routes() []route {
 	const manage = model.ScopeSubscriptionsManage
 	return []route{
-		{method: http.MethodPost, path: renewalPath + "-test", scope: manage, looks: true, read: true, certificates: true, handle: x.test},
-		{method: http.MethodPost, path: renewalPath, scope: manage, read: true, certificates: true, handle: x.move},
+		{method: http.MethodPost, path: renewalPath + "-test", scope: manage, looks: true, read: true, certificates: true, handle: h.test},
+		{method: http.MethodPost, path: renewalPath, scope: manage, read: true, certificates: true, handle: h.move},
 	}
 }
 
@@ -77,8 +80,8 @@ type (
 )
 
 // read gives the renewal that a request names.
-func (x renewer) read(r *request) (model.Renewal, error) {
-	if x.config == nil {
+func (h *renewalHandler) read(r *request) (model.Renewal, error) {
+	if h.renewals == nil {
 		return model.Renewal{}, model.Errorf(model.CodeUnavailable, "this node cannot renew certificates")
 	}
 	q := r.strictQuery() // a dryRun must not be ignored
@@ -102,25 +105,25 @@ func (x renewer) read(r *request) (model.Renewal, error) {
 	if err := v.Err(); err != nil {
 		return model.Renewal{}, err
 	}
-	return x.config.Renewal(r.caller.account, id, in.NewCertificateID)
+	return h.renewals.Renewal(r.caller.account, id, in.NewCertificateID)
 }
 
 // test tries the new certificate wherever the old one is used. The ETag is of what was tried.
-func (x renewer) test(r *request) error {
-	plan, err := x.read(r)
+func (h *renewalHandler) test(r *request) error {
+	plan, err := h.read(r)
 	if err != nil {
 		return err
 	}
-	if x.o.Tester == nil {
+	if h.tester == nil {
 		return model.Errorf(model.CodeUnavailable, "this node cannot test connections")
 	}
-	ctx, leave, err := x.testing.Acquire(r.ctx(), plan.New.Account)
+	ctx, leave, err := h.testing.Acquire(r.ctx(), plan.New.Account)
 	if err != nil {
 		return err
 	}
 	defer leave()
 	out := wire.RenewalTest{Result: resultSuccess, Tests: connectionsOf(plan)}
-	x.tryAll(ctx, plan.New, out.Tests[:min(len(out.Tests), maxRenewalTests)])
+	h.tryAll(ctx, plan.New, out.Tests[:min(len(out.Tests), maxRenewalTests)])
 	worstFirst := []string{resultFail, resultUntested, resultSuccess}
 	slices.SortStableFunc(out.Tests, func(a, b wire.RenewalConnection) int {
 		return slices.Index(worstFirst, a.Result) - slices.Index(worstFirst, b.Result)
@@ -128,7 +131,7 @@ func (x renewer) test(r *request) error {
 	if len(out.Tests) > 0 {
 		out.Result = out.Tests[0].Result
 	}
-	r.header().Set(headerETag, etagOf(r.s.tokens.Keys()[0], testedVersion(plan)))
+	r.setETag(testedVersion(plan))
 	return r.json(http.StatusOK, out)
 }
 
@@ -153,7 +156,7 @@ func connectionsOf(plan model.Renewal) []wire.RenewalConnection {
 }
 
 // tryAll gives each connection its result, as far as the time allows.
-func (x renewer) tryAll(ctx context.Context, c model.Certificate, all []wire.RenewalConnection) {
+func (h *renewalHandler) tryAll(ctx context.Context, c model.Certificate, all []wire.RenewalConnection) {
 	ctx, cancel := context.WithTimeout(ctx, renewalTestTime)
 	defer cancel()
 	next := make(chan *wire.RenewalConnection, len(all))
@@ -166,7 +169,7 @@ func (x renewer) tryAll(ctx context.Context, c model.Certificate, all []wire.Ren
 		wg.Go(func() {
 			for t := range next {
 				if ctx.Err() == nil {
-					x.try(ctx, c, t)
+					h.try(ctx, c, t)
 				}
 			}
 		})
@@ -175,12 +178,12 @@ func (x renewer) tryAll(ctx context.Context, c model.Certificate, all []wire.Ren
 }
 
 // connect tests c, at the webhook and the token endpoint, with the settings of the first profile of t.
-func (x renewer) connect(ctx context.Context, c model.Certificate, t *wire.RenewalConnection) (ConnectionTest, error) {
-	tester, ok := x.o.Tester.(ProfileTester)
+func (h *renewalHandler) connect(ctx context.Context, c model.Certificate, t *wire.RenewalConnection) (ConnectionTest, error) {
+	tester, ok := h.tester.(ProfileTester)
 	if !ok {
-		return x.o.Tester.TestConnection(ctx, c.Account, c.ID, t.WebhookURL)
+		return h.tester.TestConnection(ctx, c.Account, c.ID, t.WebhookURL)
 	}
-	p, err := x.o.Reader.Profile(c.Account, t.ProfileIDs[0])
+	p, err := h.reader.Profile(c.Account, t.ProfileIDs[0])
 	if err != nil {
 		return ConnectionTest{}, err
 	}
@@ -194,13 +197,13 @@ func (x renewer) connect(ctx context.Context, c model.Certificate, t *wire.Renew
 	return res, err
 }
 
-func (x renewer) try(ctx context.Context, c model.Certificate, t *wire.RenewalConnection) {
-	res, err := x.connect(ctx, c, t)
+func (h *renewalHandler) try(ctx context.Context, c model.Certificate, t *wire.RenewalConnection) {
+	res, err := h.connect(ctx, c, t)
 	switch {
 	case model.CodeOf(err) == model.CodeNotFound:
 		t.FailReasons, t.Hint = []string{"the profile or the certificate was deleted meanwhile"}, "Test again."
 	case err != nil:
-		x.o.Logger.Error("cannot test a client certificate", "account", c.Account, "certificate", c.ID, "error", err)
+		h.logger.Error("cannot test a client certificate", "account", c.Account, "certificate", c.ID, "error", err)
 		t.FailReasons, t.Hint = []string{"the test could not be started"}, "Test again."
 	case res.Success:
 		t.Result, t.FailReasons, t.Hint = resultSuccess, []string{}, res.Hint
@@ -225,8 +228,8 @@ func testedVersion(plan model.Renewal) uint64 {
 
 // move gives all profiles the new certificate. With If-Match it does so only if they still connect
 // in the ways that were tested. What others change meanwhile is read again, and so kept.
-func (x renewer) move(r *request) error {
-	plan, err := x.read(r)
+func (h *renewalHandler) move(r *request) error {
+	plan, err := h.read(r)
 	if err != nil {
 		return err
 	}
@@ -240,8 +243,8 @@ func (x renewer) move(r *request) error {
 		if len(tested) > 0 && !r.fits(tested, testedVersion(plan)) {
 			return model.Errorf(model.CodeChanged, "the webhooks that get the certificate have changed since the test, so no profile was moved: test again")
 		}
-		if err = x.config.Renew(ctx, r.caller.actor, plan); err == nil {
-			return x.moved(r, plan)
+		if err = h.renewals.Renew(ctx, r.caller.actor, plan); err == nil {
+			return h.moved(r, plan)
 		}
 		if model.CodeOf(err) != model.CodeChanged || try == maxApplyTries {
 			return err
@@ -249,14 +252,14 @@ func (x renewer) move(r *request) error {
 		if err := r.catchUp(); err != nil {
 			return err
 		}
-		if plan, err = x.config.Renewal(plan.Old.Account, plan.Old.ID, plan.New.ID); err != nil {
+		if plan, err = h.renewals.Renewal(plan.Old.Account, plan.Old.ID, plan.New.ID); err != nil {
 			return err
 		}
 	}
 }
 
-func (x renewer) moved(r *request, plan model.Renewal) error {
-	left, err := x.o.Reader.ListProfiles(plan.Old.Account, model.ProfileFilter{CertificateID: plan.Old.ID}, 0, 1)
+func (h *renewalHandler) moved(r *request, plan model.Renewal) error {
+	left, err := h.reader.ListProfiles(plan.Old.Account, model.ProfileFilter{CertificateID: plan.Old.ID}, 0, 1)
 	if err != nil {
 		return err
 	}
@@ -264,7 +267,7 @@ func (x renewer) moved(r *request, plan model.Renewal) error {
 	for _, p := range plan.Profiles {
 		out.ProfileIDs = append(out.ProfileIDs, p.ID)
 		if p.URL != "" {
-			r.warnOfUse(model.Profile{ID: p.ID, URL: p.URL}, plan.New)
+			h.certs.warnOfUse(r, model.Profile{ID: p.ID, URL: p.URL}, plan.New)
 		}
 	}
 	return r.json(http.StatusOK, out)

@@ -25,29 +25,21 @@ type ReplayAudit interface {
 	AuditReplay(ctx context.Context, by model.Actor, account, action, id string) error
 }
 
-// auditReplay records what the caller is about to do in another account; an
-// account's own replays say themselves who began them.
-//
-// INV api-replay-audited: nothing of another account is sent again before its audit log says by
-// whom.
-func (r *request) auditReplay(ctx context.Context, account, action, id string) error {
-	switch {
-	case account == r.caller.own():
-		return nil
-	case r.s.o.ReplayAudit == nil:
-		return model.Errorf(model.CodeUnavailable, "this node cannot write the audit log yet: try again later")
-	}
-	return r.s.o.ReplayAudit.AuditReplay(ctx, r.caller.actor, account, action, id)
+// replayHandler serves replays.
+type replayHandler struct {
+	reader  ConfigReader
+	archive Archive
+	audit   *views
 }
 
-func (s *Server) replayRoutes() []route {
+func (h *replayHandler) routes() []route {
 	const one = replaysPath + "/{replayId}"
-	return []route{
-		{method: http.MethodPost, path: replaysPath, scope: model.ScopeEventsResend, delivers: true, handle: s.startReplay},
-		{method: http.MethodGet, path: replaysPath, scope: model.ScopeEventsRead, handle: s.listReplays},
-		{method: http.MethodGet, path: one, scope: model.ScopeEventsRead, handle: s.getReplay},
-		{method: http.MethodPost, path: one + "/cancel", scope: model.ScopeEventsResend, handle: s.cancelReplay},
-	}
+	return requires(h.archive, noArchive, []route{
+		{method: http.MethodPost, path: replaysPath, scope: model.ScopeEventsResend, delivers: true, noQuery: true, handle: h.startReplay},
+		{method: http.MethodGet, path: replaysPath, scope: model.ScopeEventsRead, noQuery: true, handle: h.listReplays},
+		{method: http.MethodGet, path: one, scope: model.ScopeEventsRead, noQuery: true, handle: h.getReplay},
+		{method: http.MethodPost, path: one + "/cancel", scope: model.ScopeEventsResend, noQuery: true, handle: h.cancelReplay},
+	})
 }
 
 type (
@@ -86,21 +78,21 @@ func (in *replayIn) check() error {
 
 // checkReplayProfile refuses a misspelt profile. The dead letters of a deleted one can be
 // replayed, which drops them.
-func (r *request) checkReplayProfile(ctx context.Context, archive Archive, account string, f event.DeadFilter) error {
+func (h *replayHandler) checkReplayProfile(ctx context.Context, r *request, account string, f event.DeadFilter) error {
 	if f.ProfileID == "" {
 		return nil
 	}
-	_, err := r.s.o.Reader.Profile(account, f.ProfileID)
+	_, err := h.reader.Profile(account, f.ProfileID)
 	if model.CodeOf(err) == model.CodeNotFound { // it may have been created through another node just now
 		if err = r.catchUp(); err == nil {
-			_, err = r.s.o.Reader.Profile(account, f.ProfileID)
+			_, err = h.reader.Profile(account, f.ProfileID)
 		}
 	}
 	if model.CodeOf(err) != model.CodeNotFound {
 		return err
 	}
 	if !f.Walks() {
-		if may, err := mayHaveDeadLetters(ctx, archive, account, f.ProfileID); may || err != nil {
+		if may, err := mayHaveDeadLetters(ctx, h.archive, account, f.ProfileID); may || err != nil {
 			return err
 		}
 	}
@@ -124,14 +116,7 @@ func mayHaveDeadLetters(ctx context.Context, archive Archive, account, profileID
 }
 
 // startReplay makes a job that sends deliveries again.
-func (s *Server) startReplay(r *request) error {
-	archive, err := s.archive()
-	if err != nil {
-		return err
-	}
-	if err := r.noQuery(); err != nil {
-		return err
-	}
+func (h *replayHandler) startReplay(r *request) error {
 	account := r.caller.account
 	var in replayIn
 	if err := r.decode(&in); err != nil {
@@ -142,14 +127,14 @@ func (s *Server) startReplay(r *request) error {
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if err := r.checkReplayProfile(ctx, archive, account, in.Filter); err != nil {
+	if err := h.checkReplayProfile(ctx, r, account, in.Filter); err != nil {
 		return err
 	}
 	id := newEventID()
-	if err := r.auditReplay(ctx, account, "replay.start", id); err != nil {
+	if err := h.audit.auditReplay(ctx, r, account, "replay.start", id); err != nil {
 		return err
 	}
-	job, err := archive.StartReplay(ctx, event.ReplayJob{
+	job, err := h.archive.StartReplay(ctx, event.ReplayJob{
 		Account: account, ID: id, Filter: in.Filter, Rate: *in.Rate, CreatedBy: r.caller.actor.Name,
 	})
 	if err != nil {
@@ -161,70 +146,51 @@ func (s *Server) startReplay(r *request) error {
 
 // listReplays shows the jobs of the account, newest first. There are at most
 // event.MaxReplays of them.
-func (s *Server) listReplays(r *request) error {
-	archive, err := s.archive()
-	if err != nil {
-		return err
-	}
-	if err := r.noQuery(); err != nil {
-		return err
-	}
+func (h *replayHandler) listReplays(r *request) error {
 	account := r.caller.account
-	jobs, err := archive.Replays(r.ctx(), account)
+	jobs, err := h.archive.Replays(r.ctx(), account)
 	if err != nil {
 		return err
 	}
 	return r.json(http.StatusOK, replaysOut{Replays: listOf(jobs)})
 }
 
-func (s *Server) getReplay(r *request) error {
-	archive, err := s.archive()
-	if err != nil {
-		return err
-	}
-	if err := r.noQuery(); err != nil {
-		return err
-	}
+func (h *replayHandler) getReplay(r *request) error {
 	account := r.caller.account
-	id, err := r.replayID()
+	id, err := h.replayID(r)
 	if err != nil {
 		return err
 	}
-	return r.replayJob(archive.ReplayJob(r.ctx(), account, id))
+	job, err := h.archive.ReplayJob(r.ctx(), account, id)
+	return h.replayJob(r, job, err)
 }
 
 // cancelReplay ends a job; one that is over stays as it is.
-func (s *Server) cancelReplay(r *request) error {
-	archive, err := s.archive()
-	if err != nil {
-		return err
-	}
-	if err := r.noQuery(); err != nil {
-		return err
-	}
+func (h *replayHandler) cancelReplay(r *request) error {
 	account := r.caller.account
 	if err := r.noBody(); err != nil {
 		return err
 	}
-	id, err := r.replayID()
+	id, err := h.replayID(r)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
 	if account != r.caller.own() { // what is not there or over leaves no record
-		if job, err := archive.ReplayJob(ctx, account, id); err != nil || job.State != event.ReplayRunning {
-			return r.replayJob(job, err)
+		if job, err := h.archive.ReplayJob(ctx, account, id); err != nil || job.State != event.ReplayRunning {
+			return h.replayJob(r, job, err)
 		}
 	}
-	if err := r.auditReplay(ctx, account, "replay.cancel", id); err != nil {
+	if err := h.audit.auditReplay(ctx, r, account, "replay.cancel", id); err != nil {
 		return err
 	}
-	return r.replayJob(archive.CancelReplay(ctx, account, id))
+	job, err := h.archive.CancelReplay(ctx, account, id)
+	return h.replayJob(r, job, err)
 }
 
 // replayJob answers with a job.
-func (r *request) replayJob(job event.ReplayJob, err error) error {
+func (h *replayHandler) replayJob(r *request, job event.ReplayJob, err error) error {
 	if err != nil {
 		return notFoundAs(err, errNoReplay())
 	}
@@ -232,7 +198,7 @@ func (r *request) replayJob(job event.ReplayJob, err error) error {
 }
 
 // replayID is the id in the path; one that no job can have is not asked for.
-func (r *request) replayID() (string, error) {
+func (h *replayHandler) replayID(r *request) (string, error) {
 	id := r.param("replayId")
 	if model.CheckID(id) != "" {
 		return "", errNoReplay()

@@ -59,8 +59,8 @@ func (a *authenticator) portalAllowance(l model.PortalLink) (allowance, error) {
 // That of a caller who is held to less is the caller's.
 //
 // INV api-rate-granted: only admin:accounts raises a request rate above the operator's.
-func (r *request) newKeyRate(wanted int) (int, error) {
-	usual := r.s.o.Limits.KeyRequests
+func (h *keyHandler) newKeyRate(r *request, wanted int) (int, error) {
+	usual := h.defaultRate
 	switch ceiling := r.caller.rate.Ceiling(usual); {
 	case model.ScopeAdminAccounts.Allows(r.caller.scopes):
 	case wanted > ceiling:
@@ -72,8 +72,8 @@ func (r *request) newKeyRate(wanted int) (int, error) {
 }
 
 // mayChangeRate refuses to raise the rate of a key beyond the operator's.
-func (r *request) mayChangeRate(k model.Key, wanted model.Opt[int]) error {
-	usual := r.s.o.Limits.KeyRequests
+func (h *keyHandler) mayChangeRate(r *request, k model.Key, wanted model.Opt[int]) error {
+	usual := h.defaultRate
 	most := max(k.Rate().Limit(usual), k.Rate().Ceiling(usual))
 	if !wanted.Set || wanted.Value == k.RequestRate || cmp.Or(wanted.Value, usual) <= most || model.ScopeAdminAccounts.Allows(r.caller.scopes) {
 		return nil

@@ -19,25 +19,24 @@ type Resender interface {
 	Retry(ctx context.Context, account, profileID string) (pending int, err error)
 }
 
-func (s *Server) resendRoutes() []route {
-	return []route{
-		{method: http.MethodPost, path: "/events/1/deliveries/{deliveryId}/resend", scope: model.ScopeEventsResend, delivers: true, params: []string{"eventId"}, handle: s.resendDelivery},
-		{method: http.MethodPost, path: "/events/1/profiles/{profileId}/retry", scope: model.ScopeEventsResend, delivers: true, handle: s.retryProfile},
-	}
+// resendHandler serves resends and immediate retries.
+type resendHandler struct {
+	resender Resender
+	audit    *views
+}
+
+func (h *resendHandler) routes() []route {
+	return requires(h.resender, "this node cannot resend deliveries yet: try again later", []route{
+		{method: http.MethodPost, path: "/events/1/deliveries/{deliveryId}/resend", scope: model.ScopeEventsResend, delivers: true, params: []string{"eventId"}, handle: h.resendDelivery},
+		{method: http.MethodPost, path: "/events/1/profiles/{profileId}/retry", scope: model.ScopeEventsResend, delivers: true, noQuery: true, handle: h.retryProfile},
+	})
 }
 
 type retryOut struct {
 	Pending int `json:"pending"`
 }
 
-func errNoResender() error {
-	return model.Errorf(model.CodeUnavailable, "this node cannot resend deliveries yet: try again later")
-}
-
-func (s *Server) resendDelivery(r *request) error {
-	if s.o.Resender == nil {
-		return errNoResender()
-	}
+func (h *resendHandler) resendDelivery(r *request) error {
 	p := r.strictQuery()
 	id, eventID, account := r.param("deliveryId"), p.text("eventId"), r.caller.account
 	if err := p.err(); err != nil {
@@ -51,23 +50,17 @@ func (s *Server) resendDelivery(r *request) error {
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if err := r.auditReplay(ctx, account, "delivery.resend", id); err != nil {
+	if err := h.audit.auditReplay(ctx, r, account, "delivery.resend", id); err != nil {
 		return err
 	}
-	resent, err := s.o.Resender.Resend(ctx, account, id, eventID)
+	resent, err := h.resender.Resend(ctx, account, id, eventID)
 	if err != nil {
 		return err
 	}
 	return r.json(http.StatusAccepted, resent)
 }
 
-func (s *Server) retryProfile(r *request) error {
-	if s.o.Resender == nil {
-		return errNoResender()
-	}
-	if err := r.noQuery(); err != nil {
-		return err
-	}
+func (h *resendHandler) retryProfile(r *request) error {
 	account := r.caller.account
 	if err := r.noBody(); err != nil {
 		return err
@@ -78,10 +71,10 @@ func (s *Server) retryProfile(r *request) error {
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if err := r.auditReplay(ctx, account, "profile.retry", id); err != nil {
+	if err := h.audit.auditReplay(ctx, r, account, "profile.retry", id); err != nil {
 		return err
 	}
-	pending, err := s.o.Resender.Retry(ctx, account, id)
+	pending, err := h.resender.Retry(ctx, account, id)
 	if err != nil {
 		return notFoundAs(err, errNoProfile())
 	}

@@ -66,21 +66,11 @@ type route struct {
 	frequent bool
 	// endsSession: takes tokens whose end waits for a quorum.
 	endsSession bool
-	handle      func(*request) error
-}
-
-// routes joins the tables of all surfaces.
-func (s *Server) routes() []route {
-	return slices.Concat(
-		taking(noAccount, s.documentRoutes()),
-		taking(byHeader,
-			s.subscriptionRoutes(),
-			s.profileRoutes(),
-			s.securityRoutes(),
-			s.certificateRoutes(),
-		),
-		s.surfaceRoutes(),
-	)
+	// unavailable is the message of a 503, when this node lacks what handle needs; see requires.
+	unavailable string
+	// noQuery: every query parameter but the account is rejected.
+	noQuery bool
+	handle  func(*request) error
 }
 
 // taking joins tables, and says how their rows take an account unless a row says so itself, or
@@ -160,4 +150,14 @@ func echoPath(p string) string {
 // hasBody reports whether requests of this method carry a body.
 func hasBody(method string) bool {
 	return method == http.MethodPost || method == http.MethodPut || method == http.MethodPatch
+}
+
+// requires makes routes return 503 with the message if their dependency, an interface, is nil.
+func requires(dependency any, message string, routes []route) []route {
+	if dependency == nil {
+		for i := range routes {
+			routes[i].unavailable = message
+		}
+	}
+	return routes
 }

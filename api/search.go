@@ -42,9 +42,18 @@ var searchedEntities = []struct {
 	{model.EntityUser, model.ScopeAccountsManage},
 }
 
+// searchHandler serves the search across objects and events.
+type searchHandler struct {
+	reader  ConfigReader
+	cluster Cluster
+	archive Archive
+	finder  Finder
+	audit   *views
+}
+
 // The route does not wait for a leader: people search most when something is down.
-func (s *Server) searchRoutes() []route {
-	return []route{{method: http.MethodGet, path: searchPath, scope: scopeCaller, frequent: true, handle: s.searchEverything}}
+func (h *searchHandler) routes() []route {
+	return requires(h.finder, "search is not available on this node yet: try again later", []route{{method: http.MethodGet, path: searchPath, scope: scopeCaller, frequent: true, handle: h.searchEverything}})
 }
 
 type (
@@ -64,6 +73,7 @@ type (
 //
 // INV api-search-within-scopes: a search finds only what its caller could read.
 type searching struct {
+	h          *searchHandler
 	r          *request
 	text       string
 	limit      int
@@ -71,13 +81,10 @@ type searching struct {
 	out        resultsOut
 }
 
-func (s *Server) searchEverything(r *request) error {
-	if s.o.Finder == nil {
-		return model.Errorf(model.CodeUnavailable, "this node cannot search yet: try again later")
-	}
+func (h *searchHandler) searchEverything(r *request) error {
 	p := r.strictQuery()
 	p.knows("limit")
-	q := searching{r: r, text: strings.TrimSpace(p.text("q")), out: resultsOut{Objects: []wire.FoundObject{}, Events: []eventFound{}}}
+	q := searching{h: h, r: r, text: strings.TrimSpace(p.text("q")), out: resultsOut{Objects: []wire.FoundObject{}, Events: []eventFound{}}}
 	if q.text == "" && p.v.Empty() {
 		p.v.Add("q", "is required: an id, a name, a phone number or a URL")
 	}
@@ -122,7 +129,7 @@ func (q *searching) objects() error {
 		if !q.may(kind.scope) {
 			continue
 		}
-		found, err := q.r.s.o.Finder.FindObjects(q.r.ctx(), model.ObjectSearch{
+		found, err := q.h.finder.FindObjects(q.r.ctx(), model.ObjectSearch{
 			Entity: kind.entity, Account: q.r.caller.account, Everywhere: q.everywhere, Text: q.text, Limit: q.limit + 1,
 		})
 		if err != nil {
@@ -139,7 +146,7 @@ func (q *searching) account() error {
 	if q.everywhere || !q.r.anyAccount() || !q.may(model.ScopeEventsRead) || q.text == q.r.caller.account || model.CheckID(q.text) != "" {
 		return nil
 	}
-	a, err := q.r.s.o.Reader.Account(q.text)
+	a, err := q.h.reader.Account(q.text)
 	if err == nil {
 		q.add(string(model.EntityAccount), model.FoundObject{Account: a.ID, ID: a.ID, Name: a.Name})
 	}
@@ -162,10 +169,10 @@ func (q *searching) deadLetter() error {
 
 // byID finds something of the caller's account whose whole id is the text.
 func (q *searching) byID(kind string, read func(Archive) error) error {
-	if !q.may(model.ScopeEventsRead) || q.r.s.o.Archive == nil || model.CheckID(q.text) != "" {
+	if !q.may(model.ScopeEventsRead) || q.h.archive == nil || model.CheckID(q.text) != "" {
 		return nil
 	}
-	err := read(q.r.s.o.Archive)
+	err := read(q.h.archive)
 	if err == nil {
 		q.add(kind, model.FoundObject{Account: q.r.caller.account, ID: q.text})
 	}
@@ -177,7 +184,7 @@ func (q *searching) nodes() error {
 		return nil
 	}
 	var found []model.FoundObject
-	for _, n := range q.r.s.o.Cluster.Nodes() {
+	for _, n := range q.h.cluster.Nodes() {
 		if q.occursIn(n.NodeID) {
 			found = append(found, model.FoundObject{ID: n.NodeID})
 		}
@@ -194,9 +201,9 @@ func (q *searching) events() error {
 	if q.r.anyAccount() {
 		account = event.AnyAccount
 	}
-	found, err := q.r.s.o.Finder.FindEvents(q.r.ctx(), account, q.text, q.limit)
+	found, err := q.h.finder.FindEvents(q.r.ctx(), account, q.text, q.limit)
 	for _, rec := range found.Records {
-		if err := q.r.auditView(rec.Account); err != nil {
+		if err := q.h.audit.auditView(q.r, rec.Account); err != nil {
 			return err
 		}
 		q.out.Events = append(q.out.Events, eventFound{rec.Account, summaryWire(rec)})

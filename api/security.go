@@ -10,21 +10,30 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-func (s *Server) securityRoutes() []route {
+// securityHandler serves authentication settings.
+type securityHandler struct {
+	reader ConfigReader
+	writer ConfigWriter
+	opener Opener
+	lists  *lister
+	drafts *drafter
+}
+
+func (h *securityHandler) routes() []route {
 	const list, one = contractPrefix + "/security", contractPrefix + "/security/{authId}"
 	const manage, read = model.ScopeSubscriptionsManage, model.ScopeSubscriptionsRead
 	// An update is a read too: which members count depends on the stored type.
 	return []route{
-		{method: http.MethodGet, path: list, scope: read, surface: surfaceContract, read: true, handle: s.listSecurity},
-		{method: http.MethodPost, path: list, scope: manage, surface: surfaceContract, handle: s.createSecurity},
-		{method: http.MethodGet, path: one, scope: read, surface: surfaceContract, read: true, handle: s.getSecurity},
-		{method: http.MethodPut, path: one, scope: manage, surface: surfaceContract, read: true, handle: s.updateSecurity},
-		{method: http.MethodDelete, path: one, scope: manage, surface: surfaceContract, handle: s.deleteSecurity},
+		{method: http.MethodGet, path: list, scope: read, surface: surfaceContract, read: true, handle: h.listSecurity},
+		{method: http.MethodPost, path: list, scope: manage, surface: surfaceContract, handle: h.createSecurity},
+		{method: http.MethodGet, path: one, scope: read, surface: surfaceContract, read: true, handle: h.getSecurity},
+		{method: http.MethodPut, path: one, scope: manage, surface: surfaceContract, read: true, handle: h.updateSecurity},
+		{method: http.MethodDelete, path: one, scope: manage, surface: surfaceContract, handle: h.deleteSecurity},
 	}
 }
 
-func (s *Server) listSecurity(r *request) error {
-	l, err := r.listing()
+func (h *securityHandler) listSecurity(r *request) error {
+	l, err := h.lists.listing(r)
 	if err != nil {
 		return err
 	}
@@ -43,13 +52,13 @@ func (s *Server) listSecurity(r *request) error {
 		}, model.SortType)
 	}
 	return answerList(r, l, maskedSecurity, func(page, size int) (model.Page[model.Security], error) {
-		return s.o.Reader.ListSecurity(r.caller.account, f, page, size)
+		return h.reader.ListSecurity(r.caller.account, f, page, size)
 	}, func(o OlderLists, before uint64, size int) (model.Part[model.Security], error) {
 		return o.SecurityBefore(r.caller.account, f, before, size)
 	})
 }
 
-func (s *Server) getSecurity(r *request) error {
+func (h *securityHandler) getSecurity(r *request) error {
 	reveal, err := r.flagParam("reveal")
 	if err != nil {
 		return err
@@ -57,27 +66,27 @@ func (s *Server) getSecurity(r *request) error {
 	if reveal && !model.ScopeSecurityReveal.Allows(r.caller.scopes) {
 		return model.Errorf(model.CodeForbidden, "reveal=true needs the scope %s", model.ScopeSecurityReveal)
 	}
-	sec, err := s.o.Reader.Security(r.caller.account, r.param("authId"))
+	sec, err := h.reader.Security(r.caller.account, r.param("authId"))
 	if err != nil {
 		return err
 	}
 	if !reveal {
 		return r.object(sec, maskedSecurity(sec))
 	}
-	return s.revealSecurity(r, sec)
+	return h.revealSecurity(r, sec)
 }
 
 // revealSecurity answers with the clear text, after the audit record of it is
 // committed.
 //
 // INV api-reveal-audited: no clear text leaves before its record.
-func (s *Server) revealSecurity(r *request, sec model.Security) error {
-	if s.o.Opener == nil {
+func (h *securityHandler) revealSecurity(r *request, sec model.Security) error {
+	if h.opener == nil {
 		return model.Errorf(model.CodeUnavailable, "this node cannot open secrets")
 	}
 	plain := map[model.SecretField]string{}
 	for field, sealed := range sec.Secrets {
-		secret, err := s.o.Opener.Open(sec.Account, model.EntitySecurity, sec.ID, field, sealed)
+		secret, err := h.opener.Open(sec.Account, model.EntitySecurity, sec.ID, field, sealed)
 		if err != nil {
 			return errors.Join(errors.New("cannot open a secret for reveal"), err)
 		}
@@ -85,25 +94,25 @@ func (s *Server) revealSecurity(r *request, sec model.Security) error {
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if err := s.o.Writer.AuditReveal(ctx, r.caller.actor, r.caller.account, sec.ID); err != nil {
+	if err := h.writer.AuditReveal(ctx, r.caller.actor, r.caller.account, sec.ID); err != nil {
 		return err
 	}
 	return r.object(sec, securityWire(sec, func(f model.SecretField) string { return plain[f] }))
 }
 
-func (s *Server) createSecurity(r *request) error {
+func (h *securityHandler) createSecurity(r *request) error {
 	var in securityIn
 	if err := r.decode(&in); err != nil {
 		return err
 	}
 	var v model.Violations
-	d := s.securityDraft(r, in, "", &v)
+	d := h.drafts.securityDraft(r, in, "", &v)
 	if err := v.Err(); err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	refs, err := s.o.Writer.CreateSecurity(ctx, r.caller.actor, d)
+	refs, err := h.writer.CreateSecurity(ctx, r.caller.actor, d)
 	if err != nil {
 		return err
 	}
@@ -111,7 +120,7 @@ func (s *Server) createSecurity(r *request) error {
 	return r.json(http.StatusCreated, idOnlySecurity{AuthID: refs.SecurityID})
 }
 
-func (s *Server) updateSecurity(r *request) error {
+func (h *securityHandler) updateSecurity(r *request) error {
 	var in securityIn
 	if err := r.decode(&in); err != nil {
 		return err
@@ -124,7 +133,7 @@ func (s *Server) updateSecurity(r *request) error {
 		v.Add("type", "must not be null")
 	} else {
 		// Which members count depends on the type there is. Apply checks again.
-		old, err := s.o.Reader.Security(r.caller.account, r.param("authId"))
+		old, err := h.reader.Security(r.caller.account, r.param("authId"))
 		if err != nil {
 			return err
 		}
@@ -135,16 +144,16 @@ func (s *Server) updateSecurity(r *request) error {
 	}
 	if u := &in.Credentials.Value.TokenURL; given(*u) && t == model.CredentialsOAuth {
 		// One that the released build has stored comes back as it is.
-		if old, err := s.o.Reader.Security(r.caller.account, r.param("authId")); err != nil || old.TokenURL != u.Value {
+		if old, err := h.reader.Security(r.caller.account, r.param("authId")); err != nil || old.TokenURL != u.Value {
 			typedAddress(&u.Value, "credentials.tokenUrl", &v)
 		}
 	}
-	p := s.securityPatch(t, in.Credentials.Value, &v)
-	old, err := s.o.Reader.Security(r.caller.account, r.param("authId"))
+	p := h.drafts.securityPatch(t, in.Credentials.Value, &v)
+	old, err := h.reader.Security(r.caller.account, r.param("authId"))
 	if err != nil {
 		old = model.Security{} // the update says why
 	}
-	s.checkNewCredentials(old, t, p, &v)
+	checkNewCredentials(old, t, p, &v)
 	p.Hosts = hostsOf(in.Hosts)
 	if given(in.Type) {
 		p.Type = model.Some(t)
@@ -152,12 +161,12 @@ func (s *Server) updateSecurity(r *request) error {
 	if err := v.Err(); err != nil {
 		return err
 	}
-	ctx, cancel, err := editCtx(r, func() (model.Security, error) { return s.o.Reader.Security(r.caller.account, r.param("authId")) })
+	ctx, cancel, err := editCtx(r, func() (model.Security, error) { return h.reader.Security(r.caller.account, r.param("authId")) })
 	if err != nil {
 		return err
 	}
 	defer cancel()
-	refs, err := s.o.Writer.UpdateSecurity(ctx, r.caller.actor, r.caller.account, r.param("authId"), p)
+	refs, err := h.writer.UpdateSecurity(ctx, r.caller.actor, r.caller.account, r.param("authId"), p)
 	if err != nil {
 		return err
 	}
@@ -165,7 +174,7 @@ func (s *Server) updateSecurity(r *request) error {
 }
 
 // checkNewCredentials checks what a patch brings to a setting, which is of type t then.
-func (s *Server) checkNewCredentials(old model.Security, t model.CredentialsType, p model.SecurityPatch, v *model.Violations) {
+func checkNewCredentials(old model.Security, t model.CredentialsType, p model.SecurityPatch, v *model.Violations) {
 	plain := make(map[model.SecretField]model.Secret, len(p.Clear))
 	for field, o := range p.Clear {
 		if given(o) {
@@ -175,13 +184,13 @@ func (s *Server) checkNewCredentials(old model.Security, t model.CredentialsType
 	model.CheckNewCredentials(model.Security{Type: t, HeaderName: p.HeaderName.Value}, plain, old, "", v)
 }
 
-func (s *Server) deleteSecurity(r *request) error {
-	ctx, cancel, err := editCtx(r, func() (model.Security, error) { return s.o.Reader.Security(r.caller.account, r.param("authId")) })
+func (h *securityHandler) deleteSecurity(r *request) error {
+	ctx, cancel, err := editCtx(r, func() (model.Security, error) { return h.reader.Security(r.caller.account, r.param("authId")) })
 	if err != nil {
 		return err
 	}
 	defer cancel()
-	refs, err := s.o.Writer.DeleteSecurity(ctx, r.caller.actor, r.caller.account, r.param("authId"))
+	refs, err := h.writer.DeleteSecurity(ctx, r.caller.actor, r.caller.account, r.param("authId"))
 	if err != nil {
 		return err
 	}
@@ -204,7 +213,7 @@ func credentialsType(v *model.Violations, at, s string) model.CredentialsType {
 }
 
 // securityDraft turns a full definition into a draft and checks it.
-func (s *Server) securityDraft(r *request, in securityIn, prefix string, v *model.Violations) model.SecurityDraft {
+func (dr *drafter) securityDraft(r *request, in securityIn, prefix string, v *model.Violations) model.SecurityDraft {
 	d := model.SecurityDraft{Security: model.Security{Account: r.caller.account, ID: in.AuthID}, Clear: map[model.SecretField]model.Secret{}}
 	hostsOf(in.Hosts).ApplyTo(&d.Hosts)
 	bad := false
@@ -252,7 +261,7 @@ func (s *Server) securityDraft(r *request, in securityIn, prefix string, v *mode
 	model.ValidateSecurity(d.Security, d.Clear, prefix, v)
 	model.CheckNewCredentials(d.Security, d.Clear, model.Security{}, prefix, v)
 	if d.TokenURL != "" && sameLength(before, *v) {
-		s.checkURL(d.TokenURL, prefix+"credentials.tokenUrl", v)
+		dr.checkURL(d.TokenURL, prefix+"credentials.tokenUrl", v)
 	}
 	return d
 }
@@ -272,7 +281,7 @@ func violations(v model.Violations) []model.FieldError {
 
 // securityPatch maps given credentials of type t to a patch. A mask leaves the
 // secret that is stored.
-func (s *Server) securityPatch(t model.CredentialsType, in credentialsIn, v *model.Violations) model.SecurityPatch {
+func (dr *drafter) securityPatch(t model.CredentialsType, in credentialsIn, v *model.Violations) model.SecurityPatch {
 	m := membersOf(t, in)
 	p := model.SecurityPatch{
 		Username: m.username, HeaderName: m.headerName, Encoding: m.encoding, TokenURL: m.tokenURL, GrantType: m.grantType,
@@ -305,7 +314,7 @@ func (s *Server) securityPatch(t model.CredentialsType, in credentialsIn, v *mod
 		}
 	}
 	if given(m.tokenURL) {
-		s.checkURL(m.tokenURL.Value, "credentials.tokenUrl", v)
+		dr.checkURL(m.tokenURL.Value, "credentials.tokenUrl", v)
 	}
 	return p
 }

@@ -16,10 +16,10 @@ type SentBodies interface {
 	Body(ctx context.Context, account string, ref event.AttemptRef) (event.SentBody, error)
 }
 
-func (s *Server) showSentBody(r *request) error {
-	if s.o.SentBodies == nil {
-		return model.Errorf(model.CodeUnavailable, "this node cannot show requests yet: try again later")
-	}
+// sentBodyHandler serves the bodies of attempts.
+type sentBodyHandler struct{ bodies SentBodies }
+
+func (h *sentBodyHandler) showSentBody(r *request) error {
 	p := r.strictQuery()
 	p.knows("attempt")
 	ref := event.AttemptRef{
@@ -36,9 +36,13 @@ func (s *Server) showSentBody(r *request) error {
 	if event.CheckID(ref.DeliveryID) != "" {
 		return model.Errorf(model.CodeNotFound, "there is no such delivery, or it is no longer kept")
 	}
-	sent, err := s.o.SentBodies.Body(r.ctx(), account, ref)
+	sent, err := h.bodies.Body(r.ctx(), account, ref)
 	if err != nil {
 		return err
 	}
 	return r.json(http.StatusOK, sent)
+}
+
+func (h *sentBodyHandler) routes() []route {
+	return requires(h.bodies, "request bodies are not available on this node yet: try again later", []route{{method: http.MethodGet, path: "/events/1/deliveries/{deliveryId}/body", scope: model.ScopeEventsRead, handle: h.showSentBody}})
 }

@@ -12,7 +12,6 @@ import (
 	"net"
 	"net/http"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -23,7 +22,6 @@ import (
 	"example.com/belfry/api/forwarded"
 	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/api/internal/fairshare"
-	"example.com/belfry/api/internal/ratelimit"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
@@ -273,24 +271,20 @@ type Server struct {
 	auth     *authenticator
 	tokens   *authtoken.Signer
 	limits   *rateLimits
-	logins   *ratelimit.Logins
 	metrics  *metrics
 	tails    *fairshare.Slots
 	polls    *fairshare.Slots
 	signOuts *signOuts
 	views    *views
-	exports  *fairshare.Slots
+	exports  *exporter
 	bodies   *fairshare.Bytes
-	sorting  *model.Turns
-	looks    *model.Turns             // of exports into their lists
 	refusals model.Seldom[refusedFor] // lines of the log
 	echo     *echo.Echo
 	table    []route
 	byPath   map[string]*route // method + " " + echo path
 	methods  string            // of all routes
 
-	draining  atomic.Bool
-	backingUp sync.Mutex // held while a backup is made
+	draining atomic.Bool
 }
 
 // New makes a Server. It fails when an option is missing or a route of the
@@ -307,22 +301,22 @@ func New(o Options) (*Server, error) {
 		keys := [][]byte{slices.Clone(o.TokenKey)}
 		s.tokens.Keys = func() [][]byte { return keys }
 	}
-	auth, err := newAuthenticator(o, s.tokens)
+	s.signOuts = newSignOuts(o, s.log)
+	auth, err := newAuthenticator(o, s.tokens, s.signOuts)
 	if err != nil {
 		return nil, fmt.Errorf("api: %w", err)
 	}
 	s.auth = auth
 	s.limits = newRateLimits(o.Limits, o.Now)
-	s.logins = newLoginGuard(o.Limits, o.Now)
 	s.metrics = newMetrics(o.Registerer)
 	s.tails = fairshare.NewSlots("live tail", "close one, use another node, or try again later", o.Limits.AccountTails, o.Limits.Tails)
 	s.polls = fairshare.NewSlots("open poll", "poll each profile once at a time, or use another node", o.Limits.AccountPolls, o.Limits.Polls)
-	s.signOuts = newSignOuts(o.SignOuts, s.log)
-	s.views = newViews()
-	s.exports = fairshare.NewSlots("export", exportRemedy, o.Limits.Exports, exportAccounts*o.Limits.Exports)
+	s.views = newViews(o, s.log)
+	s.exports = &exporter{
+		slots: fairshare.NewSlots("export", exportRemedy, o.Limits.Exports, exportAccounts*o.Limits.Exports),
+		turns: model.NewTurns(o.Limits.Exports), maxRows: o.Limits.ExportRows, now: o.Now, log: s.log,
+	}
 	s.bodies = fairshare.NewBytes(o.Limits.BodyBytes)
-	s.sorting = model.NewTurns(maxSorting)
-	s.looks = model.NewTurns(o.Limits.Exports)
 	if err := s.register(s.routes()); err != nil {
 		return nil, err
 	}

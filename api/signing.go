@@ -32,14 +32,21 @@ type SigningSecrets interface {
 	RotateSigning(ctx context.Context, by model.Actor, account, profileID string, previousUntil time.Time) (model.Signing, error)
 }
 
-func (s *Server) signingRoutes() []route {
+// signingHandler serves signing secrets.
+type signingHandler struct {
+	reader  ConfigReader
+	secrets SigningSecrets
+	now     func() time.Time
+}
+
+func (h *signingHandler) routes() []route {
 	const reveal = model.ScopeSigningReveal
-	return []route{
-		{method: http.MethodGet, path: profileSigningPath, scope: reveal, read: true, handle: s.showSigning},
-		{method: http.MethodPost, path: profileSigningPath + "/rotate", scope: model.ScopeSubscriptionsManage, handle: s.rotateSigning},
-		{method: http.MethodGet, path: accountSigningPath, scope: reveal, read: true, handle: s.showSigning},
-		{method: http.MethodPost, path: accountSigningPath + "/rotate", scope: model.ScopeAccountsManage, handle: s.rotateSigning},
-	}
+	return requires(h.secrets, "signing secrets are not available on this node yet: try again later", []route{
+		{method: http.MethodGet, path: profileSigningPath, scope: reveal, read: true, handle: h.showSigning},
+		{method: http.MethodPost, path: profileSigningPath + "/rotate", scope: model.ScopeSubscriptionsManage, handle: h.rotateSigning},
+		{method: http.MethodGet, path: accountSigningPath, scope: reveal, read: true, handle: h.showSigning},
+		{method: http.MethodPost, path: accountSigningPath + "/rotate", scope: model.ScopeAccountsManage, handle: h.rotateSigning},
+	})
 }
 
 type (
@@ -58,25 +65,14 @@ type (
 	}
 )
 
-// signingOf gives whose secret a request is about.
-func (r *request) signingOf() (secrets SigningSecrets, account, profileID string, err error) {
-	if r.s.o.SigningSecrets == nil {
-		return nil, "", "", model.Errorf(model.CodeUnavailable, "this node cannot show signing secrets yet: try again later")
-	}
-	return r.s.o.SigningSecrets, r.caller.account, r.param("profileId"), nil
-}
-
 // showSigning answers with the clear text (INV api-reveal-audited).
-func (s *Server) showSigning(r *request) error {
-	secrets, account, profileID, err := r.signingOf()
+func (h *signingHandler) showSigning(r *request) error {
+	account, profileID := r.caller.account, r.param("profileId")
+	inUse, err := h.signsItself(account, profileID)
 	if err != nil {
 		return err
 	}
-	inUse, err := s.signsItself(account, profileID)
-	if err != nil {
-		return err
-	}
-	got, err := secrets.SigningSecrets(account, profileID)
+	got, err := h.secrets.SigningSecrets(account, profileID)
 	switch {
 	case model.CodeOf(err) == model.CodeNotFound:
 		return err
@@ -85,11 +81,11 @@ func (s *Server) showSigning(r *request) error {
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if err := secrets.AuditSigning(ctx, r.caller.actor, account, profileID); err != nil {
+	if err := h.secrets.AuditSigning(ctx, r.caller.actor, account, profileID); err != nil {
 		return err
 	}
 	out := signingOut{SecretKey: got.Secret.Reveal(), InUse: inUse}
-	if !got.Previous.IsZero() && got.PreviousUntil.After(s.o.Now()) {
+	if !got.Previous.IsZero() && got.PreviousUntil.After(h.now()) {
 		out.PreviousSecretKey, out.PreviousUntil = got.Previous.Reveal(), &got.PreviousUntil
 	}
 	return r.json(http.StatusOK, out)
@@ -97,24 +93,21 @@ func (s *Server) showSigning(r *request) error {
 
 // signsItself reports whether deliveries are signed with the secret of a profile, and
 // not with that of its HMAC setting.
-func (s *Server) signsItself(account, profileID string) (bool, error) {
+func (h *signingHandler) signsItself(account, profileID string) (bool, error) {
 	if profileID == "" {
 		return true, nil
 	}
-	p, err := s.o.Reader.Profile(account, profileID)
+	p, err := h.reader.Profile(account, profileID)
 	if err != nil || p.SecurityID == "" || p.Pulls() {
 		return true, err
 	}
-	sec, err := s.o.Reader.Security(account, p.SecurityID)
+	sec, err := h.reader.Security(account, p.SecurityID)
 	return sec.Type != model.CredentialsHMAC, err
 }
 
 // rotateSigning does not answer with the new secret: that is for those who may see it.
-func (s *Server) rotateSigning(r *request) error {
-	secrets, account, profileID, err := r.signingOf()
-	if err != nil {
-		return err
-	}
+func (h *signingHandler) rotateSigning(r *request) error {
+	account, profileID := r.caller.account, r.param("profileId")
 	var in signingIn
 	if b, err := r.body(); err != nil {
 		return err
@@ -123,7 +116,7 @@ func (s *Server) rotateSigning(r *request) error {
 			return err
 		}
 	}
-	until := s.o.Now().Add(signingOverlap)
+	until := h.now().Add(signingOverlap)
 	if in.PreviousUntil.Set {
 		if until = in.PreviousUntil.Value; !in.PreviousUntil.Null && until.IsZero() {
 			return model.Invalid("previousSecretKeyValidUntil", "must be in the future, or null")
@@ -131,7 +124,7 @@ func (s *Server) rotateSigning(r *request) error {
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	now, err := secrets.RotateSigning(ctx, r.caller.actor, account, profileID, until)
+	now, err := h.secrets.RotateSigning(ctx, r.caller.actor, account, profileID, until)
 	if err != nil {
 		return err
 	}

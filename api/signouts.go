@@ -42,21 +42,24 @@ type signOut struct {
 // signOuts has them. This node refuses their tokens meanwhile, also after a
 // restart.
 type signOuts struct {
-	store  SignOutStore // nil: memory alone
-	log    hclog.Logger
-	saving sync.Mutex // held while they are written
+	writer  ConfigWriter
+	timeout time.Duration // of a write
+	now     func() time.Time
+	store   SignOutStore // nil: memory alone
+	log     hclog.Logger
+	saving  sync.Mutex // held while they are written
 
 	mu      sync.Mutex
 	waiting map[string]signOut
 	wake    chan struct{} // has an element when there is something to do
 }
 
-func newSignOuts(store SignOutStore, log hclog.Logger) *signOuts {
-	s := &signOuts{store: store, log: log, waiting: map[string]signOut{}, wake: make(chan struct{}, 1)}
-	if store == nil {
+func newSignOuts(opts Options, log hclog.Logger) *signOuts {
+	s := &signOuts{writer: opts.Writer, timeout: opts.Limits.WriteTimeout, now: opts.Now, store: opts.SignOuts, log: log, waiting: map[string]signOut{}, wake: make(chan struct{}, 1)}
+	if s.store == nil {
 		return s
 	}
-	all, err := store.Load()
+	all, err := s.store.Load()
 	if err != nil {
 		log.Error("cannot read sign-outs from before the restart: sessions that were ended without a quorum may work until they expire", "error", err)
 	}
@@ -132,7 +135,7 @@ func (s *Server) FinishSignOuts(ctx context.Context) error {
 			return ctx.Err()
 		case <-s.signOuts.wake:
 		}
-		for s.finishSignOuts(ctx) {
+		for s.signOuts.finish(ctx) {
 			select {
 			case <-ctx.Done():
 				return ctx.Err()
@@ -142,17 +145,17 @@ func (s *Server) FinishSignOuts(ctx context.Context) error {
 	}
 }
 
-// finishSignOuts tries each once and reports whether some are left.
-func (s *Server) finishSignOuts(ctx context.Context) (left bool) {
+// finish tries each once and reports whether some are left.
+func (s *signOuts) finish(ctx context.Context) (left bool) {
 	some := false
 	defer func() {
 		if some {
-			s.signOuts.save()
+			s.save()
 		}
 	}()
-	for _, o := range s.signOuts.all() {
-		if !s.o.Now().Before(o.Token.Until) {
-			some = s.signOuts.done(o.Token.ID) || some // its tokens are out of date
+	for _, o := range s.all() {
+		if !s.now().Before(o.Token.Until) {
+			some = s.done(o.Token.ID) || some // its tokens are out of date
 			continue
 		}
 		if o.refused {
@@ -161,22 +164,22 @@ func (s *Server) finishSignOuts(ctx context.Context) (left bool) {
 		err := s.revoke(ctx, o)
 		switch {
 		case err == nil:
-			some = s.signOuts.done(o.Token.ID) || some
+			some = s.done(o.Token.ID) || some
 		case unconfirmed(err):
 			return true // the others would wait for the same
 		default:
 			s.log.Warn("cannot end a session on the other nodes; this node refuses it", "account", o.Account, "actor", o.Actor.Name, "error", err)
 			o.refused = true
-			s.signOuts.add(o)
+			s.add(o)
 		}
 	}
 	return false
 }
 
-func (s *Server) revoke(ctx context.Context, o signOut) error {
-	ctx, cancel := context.WithTimeout(ctx, s.o.Limits.WriteTimeout)
+func (s *signOuts) revoke(ctx context.Context, o signOut) error {
+	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
-	return s.o.Writer.RevokeToken(ctx, o.Actor, o.Account, o.Token)
+	return s.writer.RevokeToken(ctx, o.Actor, o.Account, o.Token)
 }
 
 // unconfirmed reports whether a change may work later, or has already.

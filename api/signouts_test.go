@@ -89,7 +89,7 @@ func TestSignOut_withoutQuorum(t *testing.T) {
 func TestSignOuts_limit(t *testing.T) {
 	t.Parallel()
 	named := func(id string) signOut { return signOut{SignOut: SignOut{Token: model.RevokedToken{ID: id}}} }
-	s := newSignOuts(nil, nil)
+	s := newSignOuts(Options{}, nil)
 	for i := range maxSignOuts {
 		if !s.add(named(strconv.Itoa(i))) {
 			t.Fatalf("sign-out %d is refused", i)

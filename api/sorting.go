@@ -25,16 +25,16 @@ func (r *request) sorts() bool { return r.query.Has("sortBy") }
 
 // answerSorted answers with a page of a sorted list. keys are those that the list
 // has besides name and creation.
-func answerSorted[T, W any](r *request, l listing, wire func(T) W, page func(SortedLists, model.Order) (model.Page[T], error), keys ...model.SortKey) error {
-	o, err := r.order(l, append(keys, model.SortName, model.SortCreated))
+func answerSorted[T, W any](r *request, l listing, toWire func(T) W, page func(SortedLists, model.Order) (model.Page[T], error), keys ...model.SortKey) error {
+	o, err := l.lists.order(r, l, append(keys, model.SortName, model.SortCreated))
 	if err != nil {
 		return err
 	}
-	p, err := inTurn(r, func() (model.Page[T], error) { return page(r.s.o.Sorted, o) })
+	p, err := inTurn(r, l.lists.turns, func() (model.Page[T], error) { return page(l.lists.sorted, o) })
 	if err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, envelope(p, wire))
+	return r.json(http.StatusOK, envelope(p, toWire))
 }
 
 // Sorting holds a whole list in memory: maxSorting lists are sorted at a time, and
@@ -44,18 +44,18 @@ const (
 	sortingWait = 10 * time.Second
 )
 
-func inTurn[T any](r *request, sort func() (T, error)) (none T, _ error) {
+func inTurn[T any](r *request, turns *model.Turns, sort func() (T, error)) (none T, _ error) {
 	ctx, cancel := context.WithTimeout(r.ctx(), sortingWait)
 	defer cancel()
-	if r.s.sorting.Take(ctx, r.caller.account) != nil {
+	if turns.Take(ctx, r.caller.account) != nil {
 		return none, model.Errorf(model.CodeLimit, "this node is busy sorting other lists: try again, or leave sortBy out")
 	}
-	defer r.s.sorting.Give()
+	defer turns.Give()
 	return sort()
 }
 
 // order reads sortBy and direction.
-func (r *request) order(l listing, keys []model.SortKey) (model.Order, error) {
+func (ls *lister) order(r *request, l listing, keys []model.SortKey) (model.Order, error) {
 	q := r.strictQuery()
 	o := model.Order{By: choice(q, "sortBy", keys...), Descending: choice(q, "direction", "ASC", "DESC") == "DESC", Page: l.page, Size: l.size}
 	if l.cursor {
@@ -65,19 +65,19 @@ func (r *request) order(l listing, keys []model.SortKey) (model.Order, error) {
 	switch err := q.wrong(); {
 	case err != nil:
 		return o, err
-	case r.s.o.Sorted == nil || byActivity && r.s.o.Activities == nil:
+	case ls.sorted == nil || byActivity && ls.activities == nil:
 		return o, model.Errorf(model.CodeUnavailable, "this node cannot sort lists: leave sortBy out")
 	case !byActivity:
 		return o, nil
 	case !model.ScopeEventsRead.Allows(r.caller.scopes):
 		return o, model.Errorf(model.CodeForbidden, "sortBy=%s needs the scope %s", o.By, model.ScopeEventsRead)
 	}
-	latest, _ := r.s.o.Activities.Activity(r.ctx(), r.caller.account, nil) // what only an absent node knows sorts as idle
+	latest, _ := ls.activities.Activity(r.ctx(), r.caller.account, nil) // what only an absent node knows sorts as idle
 	if o.By == model.SortLastDelivery {
 		o.Rank = func(id string, _ bool) int64 { return latest[id].DeliveredAt.UnixMicro() }
 		return o, nil
 	}
-	troubles, complete, err := r.s.troublesOf(r.caller.account)
+	troubles, complete, err := ls.troublesOf(r.caller.account)
 	o.Rank = func(id string, disabled bool) int64 {
 		trouble := troubles[id]
 		if trouble == "" && !complete && latest[id].Failing() {

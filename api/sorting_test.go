@@ -13,14 +13,15 @@ import (
 func TestInTurn_refusesBeyondTheLimit(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r := &request{s: &Server{sorting: model.NewTurns(maxSorting)}, http: httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil)}
+		r := &request{http: httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil)}
+		turns := model.NewTurns(maxSorting)
 		began, sorting := time.Now(), 0
 		var another func() (int, error)
 		another = func() (int, error) {
 			sorting++
-			return inTurn(r, another)
+			return inTurn(r, turns, another)
 		}
-		if _, err := inTurn(r, another); model.CodeOf(err) != model.CodeLimit || sorting != maxSorting || time.Since(began) != sortingWait {
+		if _, err := inTurn(r, turns, another); model.CodeOf(err) != model.CodeLimit || sorting != maxSorting || time.Since(began) != sortingWait {
 			t.Errorf("%d sorted at once; then after %s: %v", sorting, time.Since(began), err)
 		}
 	})

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net/http"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 const (
@@ -17,12 +19,15 @@ const (
 // stream writes an answer part by part. It is used by one goroutine at a time.
 type stream struct {
 	r      *request
+	log    hclog.Logger
 	rc     *http.ResponseController
 	buf    bytes.Buffer
 	broken bool // the reader is gone or too slow
 }
 
-func newStream(r *request) stream { return stream{r: r, rc: http.NewResponseController(r.w)} }
+func newStream(r *request) stream {
+	return stream{r: r, log: r.s.log, rc: http.NewResponseController(r.w)}
+}
 
 // deadline gives the reader d from now, or as long as it likes for 0. A writer
 // without a connection has no deadlines and needs none.

@@ -18,7 +18,16 @@ const (
 	maxCallsConfigID     = 128
 )
 
-func (s *Server) subscriptionRoutes() []route {
+// subscriptionHandler serves subscriptions.
+type subscriptionHandler struct {
+	reader ConfigReader
+	writer ConfigWriter
+	lists  *lister
+	drafts *drafter
+	certs  *certificateWarner
+}
+
+func (h *subscriptionHandler) routes() []route {
 	const all = contractPrefix + "/subscription"
 	const list, one = all + "/{channel}", all + "/{channel}/{subscriptionId}"
 	row := func(method, path string, handle func(*request) error) route {
@@ -29,18 +38,18 @@ func (s *Server) subscriptionRoutes() []route {
 		return r
 	}
 	return []route{
-		row(http.MethodGet, all, s.listAllSubscriptions), // an addition of ours
-		row(http.MethodGet, list, s.listSubscriptions),
-		row(http.MethodPost, list, s.createSubscription),
-		row(http.MethodGet, one, s.getSubscription),
-		row(http.MethodPut, one, s.updateSubscription),
-		row(http.MethodDelete, one, s.deleteSubscription),
+		row(http.MethodGet, all, h.listAllSubscriptions), // an addition of ours
+		row(http.MethodGet, list, h.listSubscriptions),
+		row(http.MethodPost, list, h.createSubscription),
+		row(http.MethodGet, one, h.getSubscription),
+		row(http.MethodPut, one, h.updateSubscription),
+		row(http.MethodDelete, one, h.deleteSubscription),
 	}
 }
 
 // channel is the channel of the path. One that is not in the catalogue is a
 // malformed request: the contract publishes the list as an enum.
-func (r *request) channel() (model.Channel, error) {
+func (h *subscriptionHandler) channel(r *request) (model.Channel, error) {
 	c, ok := model.ChannelByName(r.param("channel"))
 	if !ok {
 		return c, model.Invalid("channel", "is not a known channel")
@@ -48,49 +57,49 @@ func (r *request) channel() (model.Channel, error) {
 	return c, nil
 }
 
-func (s *Server) listSubscriptions(r *request) error {
-	c, err := r.channel()
+func (h *subscriptionHandler) listSubscriptions(r *request) error {
+	c, err := h.channel(r)
 	if err != nil {
 		return err
 	}
-	l, err := r.listing()
+	l, err := h.lists.listing(r)
 	if err != nil {
 		return err
 	}
 	var v model.Violations
-	f := r.subscriptionFilter(c.Name, &v)
+	f := h.subscriptionFilter(r, c.Name, &v)
 	if err := v.Err(); err != nil {
 		return err
 	}
-	return listedSubscriptions(r, l, c.Name, f, s.subscriptionWire)
+	return listedSubscriptions(h, r, l, c.Name, f, h.subscriptionWire)
 }
 
 // listAllSubscriptions lists those of all channels. Unlike the published lists
 // it knows all of its parameters: one with a typo must not select everything.
-func (s *Server) listAllSubscriptions(r *request) error {
-	l, err := r.listing()
+func (h *subscriptionHandler) listAllSubscriptions(r *request) error {
+	l, err := h.lists.listing(r)
 	if err != nil {
 		return err
 	}
 	q := r.strictQuery()
 	q.knows("page", "size", "cursor", "sortBy", "direction", "consistency", "search", "profileId", "event", "applicationId", "entityId", "callsConfigurationId", "resource", "user")
-	f := r.subscriptionFilter("", &q.v)
+	f := h.subscriptionFilter(r, "", &q.v)
 	if err := q.err(); err != nil {
 		return err
 	}
-	return listedSubscriptions(r, l, "", f, func(sub model.Subscription) channelSubscriptionOut {
-		return channelSubscriptionOut{Channel: sub.Channel, subscriptionOut: s.subscriptionWire(sub)}
+	return listedSubscriptions(h, r, l, "", f, func(sub model.Subscription) channelSubscriptionOut {
+		return channelSubscriptionOut{Channel: sub.Channel, subscriptionOut: h.subscriptionWire(sub)}
 	})
 }
 
-func listedSubscriptions[W any](r *request, l listing, channel string, f model.SubscriptionFilter, toWire func(model.Subscription) W) error {
+func listedSubscriptions[W any](h *subscriptionHandler, r *request, l listing, channel string, f model.SubscriptionFilter, toWire func(model.Subscription) W) error {
 	if r.sorts() {
 		return answerSorted(r, l, toWire, func(lists SortedLists, o model.Order) (model.Page[model.Subscription], error) {
 			return lists.SortedSubscriptions(r.caller.account, channel, f, o)
 		}, model.SortChannel, model.SortURL, model.SortHealth, model.SortLastDelivery)
 	}
 	return answerList(r, l, toWire, func(page, size int) (model.Page[model.Subscription], error) {
-		return r.s.o.Reader.ListSubscriptions(r.caller.account, channel, f, page, size)
+		return h.reader.ListSubscriptions(r.caller.account, channel, f, page, size)
 	}, func(o OlderLists, before uint64, size int) (model.Part[model.Subscription], error) {
 		return o.SubscriptionsBefore(r.caller.account, channel, f, before, size)
 	})
@@ -98,7 +107,7 @@ func listedSubscriptions[W any](r *request, l listing, channel string, f model.S
 
 // subscriptionFilter reads the filters of a list of one channel, or of all
 // when channel is empty.
-func (r *request) subscriptionFilter(channel string, v *model.Violations) model.SubscriptionFilter {
+func (h *subscriptionHandler) subscriptionFilter(r *request, channel string, v *model.Violations) model.SubscriptionFilter {
 	f := model.SubscriptionFilter{
 		Search: r.search(v), ProfileID: r.idFilter("profileId", v),
 		Event:                 r.filter("event", func(s string) string { return model.CheckText(s, 1, model.MaxIDLength) }, v),
@@ -114,20 +123,20 @@ func (r *request) subscriptionFilter(channel string, v *model.Violations) model.
 	return f
 }
 
-func (s *Server) getSubscription(r *request) error {
-	c, err := r.channel()
+func (h *subscriptionHandler) getSubscription(r *request) error {
+	c, err := h.channel(r)
 	if err != nil {
 		return err
 	}
-	sub, err := s.o.Reader.Subscription(r.caller.account, c.Name, r.param("subscriptionId"))
+	sub, err := h.reader.Subscription(r.caller.account, c.Name, r.param("subscriptionId"))
 	if err != nil {
 		return err
 	}
-	return r.object(sub, s.subscriptionWire(sub))
+	return r.object(sub, h.subscriptionWire(sub))
 }
 
-func (s *Server) subscriptionWire(sub model.Subscription) subscriptionOut {
-	return subscriptionWith(sub, s.authOf(sub.Account, sub.ProfileID))
+func (h *subscriptionHandler) subscriptionWire(sub model.Subscription) subscriptionOut {
+	return subscriptionWith(sub, h.authOf(sub.Account, sub.ProfileID))
 }
 
 // subscriptionWith is a subscription whose profile has the security setting authID.
@@ -147,16 +156,16 @@ func subscriptionWith(sub model.Subscription, authID string) subscriptionOut {
 }
 
 // authOf is the security setting of a profile, or empty.
-func (s *Server) authOf(account, profileID string) string {
-	p, err := s.o.Reader.Profile(account, profileID)
+func (h *subscriptionHandler) authOf(account, profileID string) string {
+	p, err := h.reader.Profile(account, profileID)
 	if err != nil {
 		return "" // deleted since the subscription was read
 	}
 	return p.SecurityID
 }
 
-func (s *Server) createSubscription(r *request) error {
-	c, err := r.channel()
+func (h *subscriptionHandler) createSubscription(r *request) error {
+	c, err := h.channel(r)
 	if err != nil {
 		return err
 	}
@@ -165,12 +174,12 @@ func (s *Server) createSubscription(r *request) error {
 		return err
 	}
 	var v model.Violations
-	d := model.SubscriptionDraft{Subscription: r.subscription(c, in.subscriptionMembers, in.SubscriptionID, model.Subscription{}, &v)}
+	d := model.SubscriptionDraft{Subscription: h.drafts.subscription(r, c, in.subscriptionMembers, in.SubscriptionID, model.Subscription{}, &v)}
 	if in.Profile.reuse() {
 		checkNewID(&v, "profile.profileId", in.Profile.ProfileID)
 		d.ProfileID = in.Profile.ProfileID
 	} else {
-		p := s.profileDraft(r, in.Profile, "profile.", &v)
+		p := h.drafts.profileDraft(r, in.Profile, "profile.", &v)
 		d.Profile = &p
 	}
 	if err := v.Err(); err != nil {
@@ -178,17 +187,17 @@ func (s *Server) createSubscription(r *request) error {
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	refs, err := s.o.Writer.CreateSubscription(ctx, r.caller.actor, d)
+	refs, err := h.writer.CreateSubscription(ctx, r.caller.actor, d)
 	if err != nil {
 		return err
 	}
-	r.warnOfCertificate(refs.ProfileID)
+	h.certs.warnOfCertificate(r, refs.ProfileID)
 	r.header().Set("Location", contractPrefix+"/subscription/"+c.Name+"/"+refs.SubscriptionID)
 	return r.json(http.StatusCreated, subscriptionRefs(refs))
 }
 
-func (s *Server) updateSubscription(r *request) error {
-	c, err := r.channel()
+func (h *subscriptionHandler) updateSubscription(r *request) error {
+	c, err := h.channel(r)
 	if err != nil {
 		return err
 	}
@@ -197,22 +206,22 @@ func (s *Server) updateSubscription(r *request) error {
 		return err
 	}
 	var v model.Violations
-	old, err := s.o.Reader.Subscription(r.caller.account, c.Name, r.param("subscriptionId"))
+	old, err := h.reader.Subscription(r.caller.account, c.Name, r.param("subscriptionId"))
 	if err != nil {
 		old = model.Subscription{} // the writer says so, after the body was checked
 	}
-	sub := r.subscription(c, in.subscriptionMembers, r.param("subscriptionId"), old, &v)
+	sub := h.drafts.subscription(r, c, in.subscriptionMembers, r.param("subscriptionId"), old, &v)
 	checkNewID(&v, "profile.profileId", in.Profile.ProfileID)
 	sub.ProfileID = in.Profile.ProfileID
 	if err := v.Err(); err != nil {
 		return err
 	}
-	ctx, cancel, err := editCtx(r, func() (model.Subscription, error) { return s.o.Reader.Subscription(r.caller.account, c.Name, sub.ID) })
+	ctx, cancel, err := editCtx(r, func() (model.Subscription, error) { return h.reader.Subscription(r.caller.account, c.Name, sub.ID) })
 	if err != nil {
 		return err
 	}
 	defer cancel()
-	refs, err := s.o.Writer.ReplaceSubscription(ctx, r.caller.actor, sub)
+	refs, err := h.writer.ReplaceSubscription(ctx, r.caller.actor, sub)
 	if err != nil {
 		return err
 	}
@@ -220,19 +229,19 @@ func (s *Server) updateSubscription(r *request) error {
 	return r.json(http.StatusOK, subscriptionRefs(refs))
 }
 
-func (s *Server) deleteSubscription(r *request) error {
-	c, err := r.channel()
+func (h *subscriptionHandler) deleteSubscription(r *request) error {
+	c, err := h.channel(r)
 	if err != nil {
 		return err
 	}
 	ctx, cancel, err := editCtx(r, func() (model.Subscription, error) {
-		return s.o.Reader.Subscription(r.caller.account, c.Name, r.param("subscriptionId"))
+		return h.reader.Subscription(r.caller.account, c.Name, r.param("subscriptionId"))
 	})
 	if err != nil {
 		return err
 	}
 	defer cancel()
-	refs, err := s.o.Writer.DeleteSubscription(ctx, r.caller.actor, r.caller.account, c.Name, r.param("subscriptionId"))
+	refs, err := h.writer.DeleteSubscription(ctx, r.caller.actor, r.caller.account, c.Name, r.param("subscriptionId"))
 	if err != nil {
 		return err
 	}
@@ -245,7 +254,7 @@ func subscriptionRefs(refs model.Refs) idOnlySubscription {
 
 // subscription turns the body of a create or update into an entity, without
 // its profile, and checks it. What old has already is taken as it is.
-func (r *request) subscription(c model.Channel, in subscriptionMembers, id string, old model.Subscription, v *model.Violations) model.Subscription {
+func (dr *drafter) subscription(r *request, c model.Channel, in subscriptionMembers, id string, old model.Subscription, v *model.Violations) model.Subscription {
 	sub := model.Subscription{
 		Account: r.caller.account, Channel: c.Name, ID: id, Name: in.Name.Value,
 		Resources: typedList(in.Resources, old.Resources, "resources", v), Users: typedList(in.Users, old.Users, "users", v),
@@ -262,15 +271,15 @@ func (r *request) subscription(c model.Channel, in subscriptionMembers, id strin
 		}
 		sub.Criteria = append(sub.Criteria, model.Criterion(t))
 	}
-	sub.Events = r.events(c, in.Events, v)
-	sub.Filter = storedExpression(r, in.Filter, expr.NewFilter, "filter", v)
+	sub.Events = dr.events(r, c, in.Events, v)
+	sub.Filter = storedExpression(dr, r, in.Filter, expr.NewFilter, "filter", v)
 	model.ValidateSubscription(sub, "", v)
 	return sub
 }
 
 // events keeps what the channel knows, names the rest in a header, and refuses
 // a list of which nothing would be left: empty means all events.
-func (r *request) events(c model.Channel, in []eventWire, v *model.Violations) []model.EventRef {
+func (dr *drafter) events(r *request, c model.Channel, in []eventWire, v *model.Violations) []model.EventRef {
 	if len(in) > maxListItems {
 		v.Add("events", "must not have more than %d items", maxListItems)
 		return nil

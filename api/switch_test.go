@@ -140,12 +140,12 @@ func TestViews_withoutQuorum(t *testing.T) {
 	}
 	scenario{method: "GET", url: profiles, key: keySupport, header: inAccount(accAcme), status: 200}.on(t, h)
 	scenario{method: "GET", url: profiles, key: keySupport, header: inAccount(accOther), status: 503}.on(t, h)
-	if !h.finishViews(t.Context()) || !strings.Contains(h.log.String(), "another account was opened") {
+	if !h.views.finish(t.Context()) || !strings.Contains(h.log.String(), "another account was opened") {
 		t.Fatalf("the view neither waits nor is in the log:\n%s", h.log)
 	}
 	trail.err = nil
 	h.advance(time.Minute)
-	if h.finishViews(t.Context()) {
+	if h.views.finish(t.Context()) {
 		t.Fatal("views are left")
 	}
 	scenario{method: "GET", url: profiles, key: keySupport, header: inAccount(accOther), status: 200}.on(t, h)

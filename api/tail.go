@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -19,30 +20,31 @@ const (
 // TailHeartbeat is the longest that a Watcher lets a tail be silent.
 const TailHeartbeat = 15 * time.Second
 
-func (s *Server) tailRoutes() []route {
-	return []route{{method: http.MethodGet, path: tailPath, scope: model.ScopeEventsRead, handle: s.tailEvents}}
+// tailHandler serves live tails.
+type tailHandler struct {
+	watcher Watcher
+	tails   *fairshare.Slots
+}
+
+func (h *tailHandler) routes() []route {
+	return requires(h.watcher, noWatcher, []route{{method: http.MethodGet, path: tailPath, scope: model.ScopeEventsRead, handle: h.tailEvents}})
 }
 
 // tailEvents streams what happens to the account's events until the client
 // goes, stops reading, loses its rights, or the node is drained.
-func (s *Server) tailEvents(r *request) error {
-	watcher, err := s.watcher()
+func (h *tailHandler) tailEvents(r *request) error {
+	f, err := h.tailFilter(r)
 	if err != nil {
 		return err
 	}
-	f, err := r.tailFilter()
-	if err != nil {
-		return err
-	}
-	ctx, leave, err := s.tails.Acquire(r.ctx(), r.caller.account)
+	ctx, leave, err := h.tails.Acquire(r.ctx(), r.caller.account)
 	if err != nil {
 		return err
 	}
 	defer leave()
 	out := tailWriter{stream: newStream(r)}
-	h := r.header()
-	h.Set("Content-Type", typeEventStream)
-	h.Set("X-Accel-Buffering", "no")
+	r.header().Set("Content-Type", typeEventStream)
+	r.header().Set("X-Accel-Buffering", "no")
 	r.w.WriteHeader(http.StatusOK)
 	if r.http.Method == http.MethodHead {
 		return nil
@@ -53,7 +55,7 @@ func (s *Server) tailEvents(r *request) error {
 	defer out.end()
 	ctx, stop := r.whileAllowed(ctx)
 	defer stop()
-	err = watcher.Tail(ctx, r.caller.account, f, func(b event.TailBatch) error {
+	err = h.watcher.Tail(ctx, r.caller.account, f, func(b event.TailBatch) error {
 		// INV api-tail-ends: what comes after the end of a tail is not sent, even if the
 		// watcher has not noticed yet.
 		if err := cmp.Or(ctx.Err(), r.recheck()); err != nil {
@@ -69,7 +71,7 @@ func (s *Server) tailEvents(r *request) error {
 }
 
 // tailFilter reads the query of a tail.
-func (r *request) tailFilter() (event.TailFilter, error) {
+func (h *tailHandler) tailFilter(r *request) (event.TailFilter, error) {
 	p := r.strictQuery()
 	f := event.TailFilter{
 		Kind: choice(p, "kind", event.TailAccepted, event.TailAttempt), Channel: p.text("channel"), Name: p.text("event"), Resource: p.text("resource"),
@@ -115,7 +117,7 @@ func (w *tailWriter) batch(b event.TailBatch) error {
 func (w *tailWriter) entry(name string, data any) {
 	b, err := json.Marshal(data)
 	if err != nil {
-		w.r.s.log.Error("cannot encode an entry of a live tail", "requestId", w.r.id, "error", err)
+		w.log.Error("cannot encode an entry of a live tail", "requestId", w.r.id, "error", err)
 		return
 	}
 	w.buf.WriteString("event: " + name + "\ndata: ")

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 
+	"example.com/belfry/api/internal/passhash"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
@@ -11,14 +12,22 @@ import (
 // Limits of new passwords, in characters.
 const minPasswordLength, maxPasswordLength = 12, 128
 
-func (s *Server) users() credentialKind[model.User, wire.User] {
+// userHandler serves users.
+type userHandler struct {
+	reader    ConfigReader
+	writer    ConfigWriter
+	lists     *lister
+	passwords *passhash.Checker
+}
+
+func (h *userHandler) kind() credentialKind[model.User, wire.User] {
 	return credentialKind[model.User, wire.User]{
 		path: "users", param: "username", missing: "there is no such user", account: func(u model.User) string { return u.Account },
-		read: s.o.Reader.User, page: s.o.Reader.ListUsers, older: OlderLists.UsersBefore, sorted: SortedLists.SortedUsers, remove: s.o.Writer.DeleteUser, wire: userWire,
+		lists: h.lists, read: h.reader.User, page: h.reader.ListUsers, older: OlderLists.UsersBefore, sorted: SortedLists.SortedUsers, remove: h.writer.DeleteUser, wire: userWire,
 	}
 }
 
-func (s *Server) userRoutes() []route { return s.users().routes(s.createUser, s.updateUser) }
+func (h *userHandler) routes() []route { return h.kind().routes(h.createUser, h.updateUser) }
 
 func checkUsername(v *model.Violations, name string) {
 	switch msg := model.CheckText(name, 1, model.MaxTextLength); {
@@ -39,10 +48,10 @@ func checkPasswordAt(v *model.Violations, field string, p model.Secret) {
 	}
 }
 
-func (s *Server) createUser(r *request) error {
+func (h *userHandler) createUser(r *request) error {
 	account := r.caller.account
 	var in userIn
-	by, err := r.decodeCredentials(&in)
+	by, err := r.decodeCredentials(h.reader, &in)
 	if err != nil {
 		return err
 	}
@@ -50,7 +59,7 @@ func (s *Server) createUser(r *request) error {
 	checkUsername(&v, in.Username)
 	checkNewPassword(&v, in.Password)
 	u := model.User{Account: account, Username: in.Username, Disabled: in.Disabled}
-	if u.Scopes, err = r.grant(in.Scopes, &v); err != nil {
+	if u.Scopes, err = r.caller.grant(in.Scopes, &v); err != nil {
 		return err
 	}
 	if err := givesUser(by, nil, u.Reach()); err != nil {
@@ -58,35 +67,35 @@ func (s *Server) createUser(r *request) error {
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if u.PasswordHash, err = s.auth.passwords.Hash(ctx, r.caller.account, in.Password.Reveal()); err != nil {
+	if u.PasswordHash, err = h.passwords.Hash(ctx, r.caller.account, in.Password.Reveal()); err != nil {
 		return err
 	}
-	if u, err = s.o.Writer.CreateUser(ctx, r.caller.actor, u); err != nil {
-		return r.notTold(err, account, in.Username)
+	if u, err = h.writer.CreateUser(ctx, r.caller.actor, u); err != nil {
+		return h.notTold(r, err, account, in.Username)
 	}
-	return s.users().created(r, account, u.Username, userWire(u))
+	return h.kind().created(r, account, u.Username, userWire(u))
 }
 
 // notTold is err, unless it tells the caller that another account has a user of this
 // name. That it cannot be used is all that can be said: names are unique over all
 // accounts, because Basic authentication names none.
-func (r *request) notTold(err error, account, name string) error {
+func (h *userHandler) notTold(r *request, err error, account, name string) error {
 	if model.CodeOf(err) != model.CodeExists || model.ScopeAdminAccounts.Allows(r.caller.scopes) {
 		return err
 	}
-	if u, lost := r.s.o.Reader.User(name); lost == nil && u.Account == account {
+	if u, lost := h.reader.User(name); lost == nil && u.Account == account {
 		return err
 	}
 	return &model.Error{Code: model.CodeConflict, Field: "username", Message: "is not available: choose a different one, such as an e-mail address"}
 }
 
-func (s *Server) updateUser(r *request) error {
-	u, err := s.users().find(r)
+func (h *userHandler) updateUser(r *request) error {
+	u, err := h.kind().find(r)
 	if err != nil {
 		return err
 	}
 	var in userPatchIn
-	by, err := r.decodeCredentials(&in)
+	by, err := r.decodeCredentials(h.reader, &in)
 	if err != nil {
 		return err
 	}
@@ -102,29 +111,29 @@ func (s *Server) updateUser(r *request) error {
 		checkNewPassword(&v, in.Password.Value)
 		before = nil // whoever sets the password becomes that user
 	}
-	if p.Scopes, err = r.grantChange(in.Scopes, &after, &v); err != nil {
+	if p.Scopes, err = r.caller.grantChange(in.Scopes, &after, &v); err != nil {
 		return err
 	}
 	onlyDisables := in.Disabled.Value && !in.Password.Set && !in.Scopes.Set
-	if err := r.mayChange(&v, u.Scopes, onlyDisables); err != nil {
+	if err := r.caller.mayChange(&v, u.Scopes, onlyDisables); err != nil {
 		return err
 	}
 	if err := givesUser(by, before, after); err != nil {
 		return err
 	}
-	ctx, cancel, err := editCtx(r, func() (model.User, error) { return s.users().find(r) })
+	ctx, cancel, err := editCtx(r, func() (model.User, error) { return h.kind().find(r) })
 	if err != nil {
 		return err
 	}
 	defer cancel()
 	if in.Password.Set {
-		hash, err := s.auth.passwords.Hash(ctx, r.caller.account, in.Password.Value.Reveal())
+		hash, err := h.passwords.Hash(ctx, r.caller.account, in.Password.Value.Reveal())
 		if err != nil {
 			return err
 		}
 		p.PasswordHash = model.Some(hash)
 	}
-	if u, err = s.o.Writer.UpdateUser(ctx, r.caller.actor, u.Account, u.Username, p); err != nil {
+	if u, err = h.writer.UpdateUser(ctx, r.caller.actor, u.Account, u.Username, p); err != nil {
 		return err
 	}
 	return r.json(http.StatusOK, userWire(u))

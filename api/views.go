@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"example.com/belfry/fsm/model"
 )
 
@@ -37,6 +39,11 @@ type viewer struct {
 
 // views knows who was recorded lately, and keeps what could not be recorded yet.
 type views struct {
+	reader ConfigReader
+	audit  ReplayAudit // nil: other accounts cannot be opened
+	now    func() time.Time
+	log    hclog.Logger
+
 	recent model.Seldom[viewer]
 	wake   chan struct{} // has an element when something waits
 
@@ -44,8 +51,8 @@ type views struct {
 	waiting []view // oldest first
 }
 
-func newViews() *views {
-	return &views{recent: model.Seldom[viewer]{Pause: viewPause}, wake: make(chan struct{}, 1)}
+func newViews(o Options, log hclog.Logger) *views {
+	return &views{reader: o.Reader, audit: o.ReplayAudit, now: o.Now, log: log, recent: model.Seldom[viewer]{Pause: viewPause}, wake: make(chan struct{}, 1)}
 }
 
 // next returns the oldest view that waits, and how many do.
@@ -79,30 +86,30 @@ func (vs *views) pop() {
 //
 // INV api-view-audited: whoever opens another account is named in its audit log, or in
 // the node's log until that can be written.
-func (r *request) auditView(account string) error {
+func (vs *views) auditView(r *request, account string) error {
 	if account == r.caller.own() {
 		return nil
 	}
-	s, v := r.s, view{r.caller.actor, account, r.s.o.Now()}
-	_, waiting := s.views.next()
-	if s.o.ReplayAudit == nil || waiting >= maxWaitingViews {
+	v := view{r.caller.actor, account, vs.now()}
+	_, waiting := vs.next()
+	if vs.audit == nil || waiting >= maxWaitingViews {
 		return &model.Error{Code: model.CodeUnavailable, Message: "other accounts cannot be opened until this node can write the audit log: try again later", RetryAfter: 1}
 	}
-	a, _ := s.o.Reader.Account(account) // a search may find what this node does not know yet
-	if _, due := s.views.recent.Turn(viewer{v.by.Name, account, a.CreatedIndex}, 1, v.at); !due {
+	a, _ := vs.reader.Account(account) // a search may find what this node does not know yet
+	if _, due := vs.recent.Turn(viewer{v.by.Name, account, a.CreatedIndex}, 1, v.at); !due {
 		return nil
 	}
-	if waiting > 0 || s.recordView(r.ctx(), v, account) != nil {
-		s.log.Warn("another account was opened; its audit log will say so as soon as it can be written", "account", account, "actor", v.by.Name, "requestId", r.id)
-		s.views.push(v)
+	if waiting > 0 || vs.record(r.ctx(), v, account) != nil {
+		vs.log.Warn("another account was opened; its audit log will say so as soon as it can be written", "account", account, "actor", v.by.Name, "requestId", r.id)
+		vs.push(v)
 	}
 	return nil
 }
 
-func (s *Server) recordView(ctx context.Context, v view, object string) error {
+func (vs *views) record(ctx context.Context, v view, object string) error {
 	ctx, cancel := context.WithTimeout(ctx, viewPatience)
 	defer cancel()
-	return s.o.ReplayAudit.AuditReplay(ctx, v.by, v.account, actionView, object)
+	return vs.audit.AuditReplay(ctx, v.by, v.account, actionView, object)
 }
 
 // FinishViews tells the audit log who opened other accounts while it could not be
@@ -110,7 +117,7 @@ func (s *Server) recordView(ctx context.Context, v view, object string) error {
 func (s *Server) FinishViews(ctx context.Context) error {
 	for {
 		var again <-chan time.Time
-		if s.finishViews(ctx) {
+		if s.views.finish(ctx) {
 			again = time.After(viewPatience)
 		}
 		select {
@@ -122,15 +129,30 @@ func (s *Server) FinishViews(ctx context.Context) error {
 	}
 }
 
-// finishViews records them in order and reports whether some are left.
-func (s *Server) finishViews(ctx context.Context) (left bool) {
-	for v, n := s.views.next(); n > 0; v, n = s.views.next() {
+// finish records them in order and reports whether some are left.
+func (vs *views) finish(ctx context.Context) (left bool) {
+	for v, n := vs.next(); n > 0; v, n = vs.next() {
 		// The record itself is dated when it is written.
-		err := s.recordView(ctx, v, v.account+" at "+v.at.UTC().Format(time.RFC3339))
+		err := vs.record(ctx, v, v.account+" at "+v.at.UTC().Format(time.RFC3339))
 		if err != nil && model.CodeOf(err) != model.CodeNotFound { // else the account was deleted
 			return true
 		}
-		s.views.pop()
+		vs.pop()
 	}
 	return false
+}
+
+// auditReplay records what the caller is about to do in another account; an
+// account's own replays say themselves who began them.
+//
+// INV api-replay-audited: nothing of another account is sent again before its audit log says by
+// whom.
+func (vs *views) auditReplay(ctx context.Context, r *request, account, action, id string) error {
+	switch {
+	case account == r.caller.own():
+		return nil
+	case vs.audit == nil:
+		return model.Errorf(model.CodeUnavailable, "this node cannot write the audit log yet: try again later")
+	}
+	return vs.audit.AuditReplay(ctx, r.caller.actor, account, action, id)
 }

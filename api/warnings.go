@@ -3,6 +3,7 @@ package api
 import (
 	"net/url"
 	"slices"
+	"time"
 
 	"example.com/belfry/fsm/model"
 )
@@ -23,18 +24,24 @@ func (r *request) warnOfRegex(profileID, responseRegex string) {
 	}
 }
 
+// certificateWarner finds profiles that cannot deliver with their client certificate.
+type certificateWarner struct {
+	reader ConfigReader
+	now    func() time.Time
+}
+
 // warnOfCertificate warns of a stored profile that cannot deliver with its client certificate.
-func (r *request) warnOfCertificate(profileID string) {
-	if p, err := r.s.o.Reader.Profile(r.caller.account, profileID); err == nil {
-		if c, ok := r.certificateOf(p); ok {
-			r.warnOfUse(p, c)
+func (w *certificateWarner) warnOfCertificate(r *request, profileID string) {
+	if p, err := w.reader.Profile(r.caller.account, profileID); err == nil {
+		if c, ok := w.certificateOf(p); ok {
+			w.warnOfUse(r, p, c)
 		}
 	}
 }
 
 // warnOfCertificates is warnOfCertificate for the profiles of a configuration, which like their
 // certificates need not be stored yet.
-func (r *request) warnOfCertificates(in []profileIn, outcomes []model.ObjectOutcome) {
+func (w *certificateWarner) warnOfCertificates(r *request, in []profileIn, outcomes []model.ObjectOutcome) {
 	planned := map[string]model.Certificate{}
 	for _, o := range outcomes {
 		if c, ok := o.After.(model.Certificate); ok {
@@ -46,35 +53,35 @@ func (r *request) warnOfCertificates(in []profileIn, outcomes []model.ObjectOutc
 		p := model.Profile{Account: r.caller.account, ID: x.ProfileID, Delivery: x.Delivery.Value, URL: trimmed(x.Webhook.Value.NotifyURL.Value), CertificateID: x.ClientCertificateID.Value}
 		c, ok := planned[p.CertificateID]
 		if !ok {
-			c, ok = r.certificateOf(p)
+			c, ok = w.certificateOf(p)
 		}
 		if ok {
-			r.warnOfUse(p, c)
+			w.warnOfUse(r, p, c)
 		}
 	}
 }
 
-func (r *request) warnOfUse(p model.Profile, c model.Certificate) {
-	if problem := p.CertificateProblem(c, r.s.o.Now()); problem != "" {
+func (w *certificateWarner) warnOfUse(r *request, p model.Profile, c model.Certificate) {
+	if problem := p.CertificateProblem(c, w.now()); problem != "" {
 		r.warnOfProfile(p.ID, problem.Text(c.ID))
 	}
 }
 
 // certificateProblem says why a stored profile cannot deliver with its client certificate.
-func (r *request) certificateProblem(p model.Profile) model.CertificateProblem {
-	if c, ok := r.certificateOf(p); ok {
-		return p.CertificateProblem(c, r.s.o.Now())
+func (w *certificateWarner) certificateProblem(p model.Profile) model.CertificateProblem {
+	if c, ok := w.certificateOf(p); ok {
+		return p.CertificateProblem(c, w.now())
 	}
 	return ""
 }
 
 // certificateOf reads the client certificate of a profile. One that cannot be read was deleted
 // after the profile was read, and is no reason for a warning.
-func (r *request) certificateOf(p model.Profile) (model.Certificate, bool) {
+func (w *certificateWarner) certificateOf(p model.Profile) (model.Certificate, bool) {
 	if p.CertificateID == "" {
 		return model.Certificate{}, false
 	}
-	c, err := r.s.o.Reader.Certificate(p.Account, p.CertificateID)
+	c, err := w.reader.Certificate(p.Account, p.CertificateID)
 	return c, err == nil
 }
 

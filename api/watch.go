@@ -13,6 +13,7 @@ import (
 )
 
 const (
+	noWatcher     = "live events are not available on this node yet: try again later"
 	matchPath     = "/events/1/match"
 	testEventPath = "/events/1/profiles/{profileId}/test"
 	statsPath     = "/events/1/stats"
@@ -30,21 +31,22 @@ const (
 // its request, such as an access token. It is below Limits.SendTimeout.
 const testEventTimeout = 45 * time.Second
 
-func (s *Server) watchRoutes() []route {
-	return []route{
-		{method: http.MethodPost, path: matchPath, scope: model.ScopeEventsRead, account: byEvent, looks: true, handle: s.matchEvent},
-		{method: http.MethodPost, path: evaluatePath, scope: model.ScopeEventsRead, looks: true, handle: s.evaluate},
-		{method: http.MethodPost, path: testEventPath, scope: model.ScopeEventsTest, looks: true, delivers: true, handle: s.testProfile},
-		{method: http.MethodGet, path: statsPath, scope: model.ScopeEventsRead, handle: s.showStats},
-		{method: http.MethodGet, path: seriesPath, scope: model.ScopeEventsRead, frequent: true, handle: s.showSeries},
-	}
+// watchHandler serves match previews, test events and statistics.
+type watchHandler struct {
+	watcher       Watcher
+	urls          URLPolicy
+	now           func() time.Time
+	maxEventBytes int
+	rates         *rateLimits
 }
 
-func (s *Server) watcher() (Watcher, error) {
-	if s.o.Watcher == nil {
-		return nil, model.Errorf(model.CodeUnavailable, "this node cannot show live events yet: try again later")
-	}
-	return s.o.Watcher, nil
+func (h *watchHandler) routes() []route {
+	return requires(h.watcher, noWatcher, []route{
+		{method: http.MethodPost, path: matchPath, scope: model.ScopeEventsRead, account: byEvent, looks: true, noQuery: true, handle: h.matchEvent},
+		{method: http.MethodPost, path: testEventPath, scope: model.ScopeEventsTest, looks: true, delivers: true, noQuery: true, handle: h.testProfile},
+		{method: http.MethodGet, path: statsPath, scope: model.ScopeEventsRead, handle: h.showStats},
+		{method: http.MethodGet, path: seriesPath, scope: model.ScopeEventsRead, frequent: true, handle: h.showSeries},
+	})
 }
 
 type (
@@ -55,23 +57,16 @@ type (
 )
 
 // matchEvent says which deliveries an event would have, without publishing it.
-func (s *Server) matchEvent(r *request) error {
-	watcher, err := s.watcher()
-	if err != nil {
-		return err
-	}
-	if err := r.noQuery(); err != nil {
-		return err
-	}
+func (h *watchHandler) matchEvent(r *request) error {
 	b, err := r.body()
 	if err != nil {
 		return err
 	}
-	e, err := r.decodeMatch(b)
+	e, err := h.decodeMatch(r, b)
 	if err != nil {
 		return err
 	}
-	rep, err := watcher.Match(r.ctx(), e)
+	rep, err := h.watcher.Match(r.ctx(), e)
 	if err != nil {
 		return err
 	}
@@ -85,7 +80,7 @@ func (s *Server) matchEvent(r *request) error {
 
 // decodeMatch reads one event by the rules of publishing. Only filters depend on
 // its payload, so it may be left out.
-func (r *request) decodeMatch(b []byte) (*event.Event, error) {
+func (h *watchHandler) decodeMatch(r *request, b []byte) (*event.Event, error) {
 	tree, err := parseJSON(b)
 	if err != nil {
 		return nil, err
@@ -101,7 +96,7 @@ func (r *request) decodeMatch(b []byte) (*event.Event, error) {
 		o.values["payload"] = &object{}
 	}
 	es, err := event.Decode(encodeNode(o), event.FormJSON, event.Options{
-		Account: r.caller.account, AnyAccount: r.anyAccount(), ReceivedAt: r.s.o.Now().UTC(), MaxEventBytes: r.s.o.Limits.EventBytes, Known: knownToMatch, NewID: newEventID,
+		Account: r.caller.account, AnyAccount: r.anyAccount(), ReceivedAt: h.now().UTC(), MaxEventBytes: h.maxEventBytes, Known: knownToMatch, NewID: newEventID,
 	})
 	if err != nil {
 		return nil, eventError(err)
@@ -109,7 +104,7 @@ func (r *request) decodeMatch(b []byte) (*event.Event, error) {
 	if err := r.admit(es); err != nil {
 		return nil, submission{single: true}.publishError(err)
 	}
-	return es[0], r.s.checkOverrides(es, true)
+	return es[0], checkOverrides(h.urls, es, true)
 }
 
 // knownToMatch knows the reserved channel too: who subscribes to it may ask
@@ -123,14 +118,7 @@ func knownToMatch(channel, name string) event.Knowledge {
 
 // testProfile makes one attempt to deliver a sample, and reports it whatever
 // came of it.
-func (s *Server) testProfile(r *request) error {
-	watcher, err := s.watcher()
-	if err != nil {
-		return err
-	}
-	if err := r.noQuery(); err != nil {
-		return err
-	}
+func (h *watchHandler) testProfile(r *request) error {
 	account := r.caller.account
 	var in testEventIn
 	if err := r.decode(&in); err != nil {
@@ -153,12 +141,12 @@ func (s *Server) testProfile(r *request) error {
 	if model.CheckID(id) != "" {
 		return errNoProfile()
 	}
-	if err := s.limits.allowTest(r.header(), r.caller); err != nil {
+	if err := h.rates.allowTest(r.header(), r.caller); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(r.ctx(), testEventTimeout)
 	defer cancel()
-	rep, err := watcher.TestProfile(ctx, account, id, in.Channel, in.Event)
+	rep, err := h.watcher.TestProfile(ctx, account, id, in.Channel, in.Event)
 	if err != nil {
 		if model.CodeOf(err) == model.CodeNotFound {
 			return errNoProfile()
@@ -176,18 +164,14 @@ func errNoProfile() error {
 }
 
 // showStats gives figures of an account's deliveries.
-func (s *Server) showStats(r *request) error {
-	watcher, err := s.watcher()
-	if err != nil {
-		return err
-	}
+func (h *watchHandler) showStats(r *request) error {
 	p := r.strictQuery()
 	window := p.window("window", defaultStatsWindow, minStatsWindow, maxStatsWindow)
 	chosen, account := p.statsChoice(), r.caller.account
 	if err := p.err(); err != nil {
 		return err
 	}
-	st, err := watcher.Stats(r.ctx(), account, window)
+	st, err := h.watcher.Stats(r.ctx(), account, window)
 	if err != nil {
 		return err
 	}
@@ -203,18 +187,14 @@ func profileStatsWire(ps event.ProfileStats) event.ProfileStats {
 }
 
 // showSeries gives the same figures minute by minute.
-func (s *Server) showSeries(r *request) error {
-	watcher, err := s.watcher()
-	if err != nil {
-		return err
-	}
+func (h *watchHandler) showSeries(r *request) error {
 	p := r.strictQuery()
 	window := p.window("window", maxStatsWindow, minStatsWindow, maxStatsWindow)
 	profile, account := p.text("profileId"), r.caller.account
 	if err := p.err(); err != nil {
 		return err
 	}
-	series, err := watcher.Series(r.ctx(), account, profile, window)
+	series, err := h.watcher.Series(r.ctx(), account, profile, window)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,34 @@
+package api
+
+import (
+	"time"
+
+	"example.com/belfry/dispatch/expr"
+	"example.com/belfry/fsm/model"
+)
+
+// drafter turns request bodies into validated drafts and patches,
+// for single requests and configurations alike.
+type drafter struct {
+	urls       URLPolicy
+	processors *expr.Processors
+	now        func() time.Time
+	level      featureLevel
+}
+
+// checkURL asks the policy about a URL and reports whether it may be saved.
+func (dr *drafter) checkURL(raw, at string, v *model.Violations) bool {
+	if raw == "" {
+		v.Add(at, "must not be empty")
+		return false
+	}
+	if dr.urls == nil {
+		return true
+	}
+	if err := dr.urls.CheckURL(raw); err != nil {
+		e, _ := asError(err)
+		v.Add(at, "%s", e.Message)
+		return false
+	}
+	return true
+}
