@@ -13,7 +13,7 @@ DESTDIR  ?=
 DIST     ?= dist
 ARCHS    ?= amd64 arm64
 # Packages whose concurrency the race detector looks at in "make test-full".
-RACE     ?= ./cluster/... ./dispatch/... ./fsm/... ./api/... ./config/... ./cmd/internal/node ./cmd/internal/demo/... ./cmd/internal/cli/...
+RACE     ?= ./cluster/... ./dispatch/... ./fsm/... ./api/... ./config/... ./cmd/internal/node ./cmd/internal/node/internal/... ./cmd/internal/demo/... ./cmd/internal/cli/...
 # Without raft itself: its log lines race with changes of members (hashicorp/raft issue 681).
 RACEFLAGS = -race -gcflags=github.com/hashicorp/raft=-race=false
 TOOLS     = $(CURDIR)/.tools

@@ -41,14 +41,14 @@ func (k *Keyring) TokenKeys(now time.Time) [][]byte {
 	}
 	var out [][]byte
 	signs := -1
-	for i, x := range *known {
+	for _, x := range *known {
 		if !x.until.IsZero() && !now.Before(x.until) {
 			continue
 		}
 		if !now.Before(x.from) {
 			signs = len(out)
 		}
-		out = append(out, (*known)[i].key)
+		out = append(out, x.key)
 	}
 	if signs > 0 {
 		out[0], out[signs] = out[signs], out[0]

@@ -2,6 +2,7 @@ package nodetls
 
 import (
 	"context"
+	"crypto/ecdsa"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
@@ -102,10 +103,8 @@ func (f autoFiles) belongsToCluster() bool {
 	return f.has(membersFile) || !f.has(caKeyFile) || !missing(filepath.Join(f.cfg.DataDir, "founded"))
 }
 
+// tokenOfOtherCluster is false for a missing or malformed token.
 func (f autoFiles) tokenOfOtherCluster() bool {
-	if f.cfg.JoinToken.IsZero() {
-		return false
-	}
 	t, err := authority.ParseToken(f.cfg.JoinToken)
 	own, readErr := PeerTLS(f.cfg).Read()
 	return err == nil && readErr == nil && authority.Pin(own.Authorities[0].Raw) != t.Authority
@@ -141,20 +140,20 @@ func (f autoFiles) issue(a *authority.Authority, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	der, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		return err
-	}
-	return f.write(der, cert, a.Certificate.Raw)
+	return f.write(key, cert, a.Certificate.Raw)
 }
 
 // write writes the certificate with its key and CA. They share one file, so they
 // always match.
-func (f autoFiles) write(key, cert, ca []byte) error {
+func (f autoFiles) write(key *ecdsa.PrivateKey, cert, ca []byte) error {
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	if err != nil {
+		return err
+	}
 	if err := datafile.Write(f.path(caFile), encodePEM("CERTIFICATE", ca)); err != nil {
 		return err
 	}
-	return datafile.Write(f.cfg.OwnCertificate(), slices.Concat(encodePEM("PRIVATE KEY", key), encodePEM("CERTIFICATE", cert), encodePEM("CERTIFICATE", ca)))
+	return datafile.Write(f.cfg.OwnCertificate(), slices.Concat(encodePEM("PRIVATE KEY", der), encodePEM("CERTIFICATE", cert), encodePEM("CERTIFICATE", ca)))
 }
 
 func encodePEM(kind string, der []byte) []byte {

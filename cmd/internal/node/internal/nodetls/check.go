@@ -29,14 +29,12 @@ const (
 func Check(c config.Config) (warnings []string, err error) {
 	now := time.Now()
 	var errs []error
-	report := func(flag string, found []api.CertificateHealth, readErr error) {
-		if readErr != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", flag, readErr))
-		}
+	fail := func(flag string, err error) { errs = append(errs, fmt.Errorf("%s: %w", flag, err)) }
+	report := func(flag string, found ...api.CertificateHealth) {
 		for _, f := range found {
 			switch {
 			case f.Problem != "":
-				errs = append(errs, fmt.Errorf("%s: %s", flag, f.Problem))
+				fail(flag, errors.New(f.Problem))
 			case f.EndsSoon:
 				warnings = append(warnings, fmt.Sprintf("%s: the certificate %s expires on %s, in %s: renew it", flag, f.Subject, formatTime(f.NotAfter), f.NotAfter.Sub(now).Round(time.Minute)))
 			}
@@ -49,26 +47,24 @@ func Check(c config.Config) (warnings []string, err error) {
 	}
 	// With --auto-tls the first start creates the certificate.
 	if t := PeerTLS(c); t != nil && (!c.AutoTLS || !missing(c.OwnCertificate())) {
-		creds, err := t.Read()
-		var found []api.CertificateHealth
-		if err == nil {
-			found = checkPeer(creds, peerHost(c), now)
+		if creds, err := t.Read(); err != nil {
+			fail("--peer-tls-cert", err)
+		} else {
+			report("--peer-tls-cert", checkPeer(creds, peerHost(c), now)...)
 		}
-		report("--peer-tls-cert", found, err)
 	}
 	if c.APITLSCert != "" {
-		pair, err := transport.ReadKeyPair(c.APITLSCert, c.APITLSKey)
-		var found []api.CertificateHealth
-		if err == nil {
-			found = []api.CertificateHealth{checkAPI(&pair, now)}
+		if pair, err := transport.ReadKeyPair(c.APITLSCert, c.APITLSKey); err != nil {
+			fail("--api-tls-cert", err)
+		} else {
 			if w := checkAPIName(c, pair.Leaf); w != "" {
 				warnings = append(warnings, "--api-tls-cert: "+w)
 			}
+			report("--api-tls-cert", checkAPI(&pair, now))
 		}
-		report("--api-tls-cert", found, err)
 	}
 	if _, err := WebhookCAs(c.WebhookCA); err != nil {
-		report("--webhook-ca", nil, err)
+		fail("--webhook-ca", err)
 	}
 	return warnings, errors.Join(errs...)
 }

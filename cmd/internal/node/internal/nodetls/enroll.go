@@ -18,6 +18,7 @@ import (
 
 	"example.com/belfry/cluster/authority"
 	"example.com/belfry/cluster/transport"
+	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
 	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"
@@ -110,12 +111,8 @@ func (f autoFiles) joinKey() (*ecdsa.PrivateKey, error) {
 func askMembers(ctx context.Context, token authority.Token, request []byte) ([]byte, error) {
 	var reasons []string
 	for try := range enrollTries {
-		if try > 0 {
-			select {
-			case <-time.After(enrollPause):
-			case <-ctx.Done():
-				return nil, context.Cause(ctx)
-			}
+		if try > 0 && !job.Sleep(ctx, enrollPause) {
+			return nil, context.Cause(ctx)
 		}
 		reasons = nil
 		final := true
@@ -140,10 +137,6 @@ func askMembers(ctx context.Context, token authority.Token, request []byte) ([]b
 
 // save writes the response to files. The node belongs to the cluster once all of them exist.
 func (f autoFiles) save(e enrollResponse, key *ecdsa.PrivateKey) error {
-	der, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		return err
-	}
 	if err := removeAll(f.cfg.OwnCertificate()); err != nil { // from a CA that no cluster uses
 		return err
 	}
@@ -153,7 +146,7 @@ func (f autoFiles) save(e enrollResponse, key *ecdsa.PrivateKey) error {
 	if err := datafile.Write(f.path(membersFile), []byte(strings.Join(e.Members, "\n")+"\n")); err != nil {
 		return err
 	}
-	return f.write(der, e.Certificate, e.Authority)
+	return f.write(key, e.Certificate, e.Authority)
 }
 
 func removeAll(paths ...string) error {
