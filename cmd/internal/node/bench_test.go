@@ -18,6 +18,7 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	"example.com/belfry/cluster"
+	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/seal"
@@ -221,10 +222,10 @@ func rawRaft(b *testing.B) (leader *raft.Raft, cmd []byte) {
 	w := fsm.NewWriter(fsm.WriterOptions{Proposer: rec, Sealer: seal.NewSealer(ring, stores[at].DataKey), Store: stores[at], Now: time.Now, CatchUp: func(context.Context) error { return nil }})
 	account := model.Account{ID: model.DefaultAccount, Name: "Default"}
 	key := model.Key{Account: account.ID, ID: "k", Name: "k", Hash: bytes.Repeat([]byte{1}, 32), Scopes: model.ScopesAt(0)}
-	if err := w.Bootstrap(b.Context(), system, account, key); err != nil {
+	if err := w.Bootstrap(b.Context(), job.System, account, key); err != nil {
 		b.Fatal(err)
 	}
-	if _, err := w.CreateProfile(b.Context(), system, model.ProfileDraft{Profile: model.Profile{Account: account.ID, ID: "p", URL: "http://127.0.0.1:9/"}}); err != nil {
+	if _, err := w.CreateProfile(b.Context(), job.System, model.ProfileDraft{Profile: model.Profile{Account: account.ID, ID: "p", URL: "http://127.0.0.1:9/"}}); err != nil {
 		b.Fatal(err)
 	}
 	by := model.Actor{Name: "system", From: "127.0.0.1", RequestID: "0195c0de-0000-7000-8000-000000000000"}

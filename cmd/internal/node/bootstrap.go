@@ -2,11 +2,11 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
 	"example.com/belfry/api"
+	"example.com/belfry/cmd/internal/node/internal/consistency"
 	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/fsm/model"
 )
@@ -63,8 +63,8 @@ func (n *Node) bootstrap(ctx context.Context) error {
 	}
 	// First the level: the key gets the scopes that it allows. A cluster whose other
 	// members have not reported yet, or run an older build, is raised later.
-	first := raiser{cluster: n.cluster, store: n.store, writer: n.writer, log: n.log}
-	if err := first.raise(ctx); !passing(err) {
+	first := n.levelRaiser()
+	if err := first.Raise(ctx); !job.Transient(err) {
 		return fmt.Errorf("raise the feature level: %w", err)
 	}
 	made := ""
@@ -75,7 +75,7 @@ func (n *Node) bootstrap(ctx context.Context) error {
 	} else {
 		id, hash = api.HashKey(n.cfg.AdminKey.Reveal())
 	}
-	err := n.writer.Bootstrap(ctx, system,
+	err := n.writer.Bootstrap(ctx, job.System,
 		model.Account{ID: model.DefaultAccount, Name: "Default"},
 		model.Key{Account: model.DefaultAccount, ID: id, Name: "first admin key", Hash: hash, Scopes: model.ScopesAt(n.levelInForce())})
 	if err != nil {
@@ -90,13 +90,11 @@ func (n *Node) upToDate(ctx context.Context) error {
 	return job.Retry(ctx, leaderPause, n.members.Linearize)
 }
 
-var errNoAccount = errors.New("the first account and its key are still being created")
-
 // bootstrapped is a check of readiness: a node that begins a cluster answers
 // before there is a key that it could know.
 func (n *Node) bootstrapped(context.Context) error {
 	if !n.begun.Load() {
-		return errNoAccount
+		return consistency.ErrNoAccount
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"crypto/x509"
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
@@ -62,7 +63,12 @@ func TestSecrets_neverLeak(t *testing.T) {
 		return a
 	}
 
-	chain, key := selfSigned(t)
+	cert := dispatchtest.NewCA(t).Client(t, "canary")
+	key, err := x509.MarshalPKCS8PrivateKey(cert.PrivateKey)
+	if err != nil {
+		t.Fatal(err)
+	}
+	chain := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Certificate[0]})
 	certPEM := append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), chain...)
 	credentials := map[string]map[string]any{
 		"BASIC":  {"username": "u", "password": canary + "-basic"},
@@ -168,7 +174,7 @@ func TestSecrets_neverLeak(t *testing.T) {
 	c.stop(n1)
 	check("the log", []byte(c.log.String()))
 	files := 0
-	err := filepath.WalkDir(c.root, func(path string, d fs.DirEntry, err error) error {
+	err = filepath.WalkDir(c.root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}

@@ -2,143 +2,58 @@ package node
 
 import (
 	"context"
-	"errors"
 	"time"
 
-	"example.com/belfry/api"
 	"example.com/belfry/cluster"
+	"example.com/belfry/cmd/internal/node/internal/eventgroup"
+	"example.com/belfry/cmd/internal/node/internal/tenant"
+	"example.com/belfry/cmd/internal/node/internal/upkeep"
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
 )
 
-// addedGroups opens the event groups after the first when the cluster asks for them.
-type addedGroups struct {
-	store    *fsm.Store
-	outboxes *outbox.Set
-	spec     func(group int) (cluster.GroupSpec, error)
-}
-
-// Founders implements cluster.AddedGroups.
-func (a addedGroups) Founders() ([][]model.Founder, error) {
-	groups, err := a.store.EventGroups()
-	return groups.Added, err
-}
-
-// Open implements cluster.AddedGroups.
-func (a addedGroups) Open(i int) (cluster.GroupSpec, error) {
-	if _, err := a.outboxes.Add(); err != nil {
-		return cluster.GroupSpec{}, err
-	}
-	return a.spec(i + 1)
-}
-
 // eventGroupSpec describes the raft group of an open outbox. n.cluster may not be set yet.
 func (n *Node) eventGroupSpec(group int) (cluster.GroupSpec, error) {
-	upkeep, err := dispatch.NewUpkeep(dispatch.UpkeepOptions{
+	cleanup, err := dispatch.NewUpkeep(dispatch.UpkeepOptions{
 		Groups: n.outboxes, Group: group, Now: func() time.Time { return n.cluster.Now() }, Logger: n.log,
 		Retention: outbox.Retention{Age: n.cfg.DeadLetterAge, Bytes: int64(n.cfg.DeadLetterBytes), Count: n.cfg.MaxDeadLetters},
 		EventIDs:  int(n.cfg.EventIDBytes / outbox.EventIDBytes),
-		Disabled:  func(account string) bool { return n.resolver.disabled(account) },
+		Disabled: func(account string) bool {
+			a, err := n.resolver.ReadAccount(account)
+			return err == nil && a.Disabled
+		},
 		Deleted: func(ctx context.Context, accounts []string) ([]string, error) {
-			return n.resolver.deletedAmong(ctx, accounts, func(ctx context.Context) error { return n.cluster.Group(groupConfig).Linearize(ctx) })
+			return tenant.Deleted(ctx, n.resolver.Config, accounts, func(ctx context.Context) error { return n.cluster.Group(groupConfig).Linearize(ctx) })
 		},
 	})
-	reserve := int64(n.cfg.MinFreeDisk)
-	if group > 0 {
-		reserve /= addedSegmentShare
-	}
 	return cluster.GroupSpec{
-		Name: model.EventGroupName(group), FSM: &roomySnapshots{Store: n.outboxes.Store(group), usage: n.outboxes.FileUsage, dir: n.cfg.DataDir, min: n.cfg.MinFreeDisk},
-		Stamp: outbox.Stamp, Log: n.cfg.EventsLog, SegmentBytes: segmentBytes(reserve), DurableFSM: true, Marks: true,
+		Name: model.EventGroupName(group), FSM: n.dataDir().GuardSnapshots(n.outboxes.Store(group), n.outboxes.FileUsage),
+		Stamp: outbox.Stamp, Log: n.cfg.EventsLog, SegmentBytes: n.dataDir().SegmentBytes(group), DurableFSM: true, Marks: true,
 		SnapshotThreshold: uint64(min(n.cfg.SnapshotThreshold, marksEvery)), SnapshotInterval: markInterval, MaxAppend: eventsAppend, //nolint:gosec // config bounds it
-		Balanced: true, Duties: []cluster.Duty{upkeep, replayDuty{n, group}, configFollower{n.store, n.outboxes, group}},
+		Balanced: true, Duties: []cluster.Duty{cleanup, replayDuty{n, group}, upkeep.ConfigFollower{Store: n.store, Outboxes: n.outboxes, Group: group}},
 	}, err
 }
 
-// eventProposers returns the proposers of all event groups that there may be.
-func (n *Node) eventProposers() func(group int) outbox.Proposer {
-	var all [model.MaxEventGroups]outbox.Proposer
-	for g := range all {
-		all[g] = eventProposer{n, model.EventGroupName(g)}
+func (n *Node) eventGroups() eventgroup.Admin {
+	return eventgroup.Admin{Cluster: n.cluster, Store: n.store, Writer: n.writer, Outboxes: n.outboxes}
+}
+
+// replayDuty runs the replay jobs of an event group that need the history of all nodes.
+type replayDuty struct {
+	n     *Node
+	group int
+}
+
+// Name implements cluster.Duty.
+func (replayDuty) Name() string { return "replays" }
+
+// Run implements cluster.Duty. A node may lead before it can ask the others.
+func (d replayDuty) Run(ctx context.Context, _ uint64) error {
+	select {
+	case <-d.n.canAsk:
+		d.n.questions.RunReplays(ctx, d.group, d.n.log)
+	case <-ctx.Done():
 	}
-	return func(group int) outbox.Proposer { return all[group] }
-}
-
-// eventProposer proposes to an event group, which may be about to be opened.
-type eventProposer struct {
-	n    *Node
-	name string
-}
-
-// Propose implements outbox.Proposer.
-func (p eventProposer) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error) {
-	g, err := p.n.cluster.AwaitGroup(ctx, p.name)
-	if err != nil {
-		return 0, nil, err
-	}
-	return g.Propose(ctx, cmd)
-}
-
-// eventGroups shows the event groups as the API and the roomKeeper declare them.
-type eventGroups struct {
-	cluster  *cluster.Node
-	store    *fsm.Store
-	writer   *fsm.Writer
-	outboxes *outbox.Set
-}
-
-func (n *Node) eventGroups() eventGroups {
-	return eventGroups{n.cluster, n.store, n.writer, n.outboxes}
-}
-
-// EventGroups implements api.EventGroups.
-func (e eventGroups) EventGroups() ([]api.EventGroup, error) {
-	groups, err := e.store.EventGroups()
-	if err != nil {
-		return nil, err
-	}
-	out := make([]api.EventGroup, groups.Count())
-	open := e.cluster.Health()[1:]
-	for g := range out {
-		row := &out[g]
-		row.Group, row.Changing = model.EventGroupName(g), true
-		if g < len(open) {
-			store := e.outboxes.Store(g)
-			st := store.Stats()
-			row.Leader, row.Pending, row.DeadLetters, row.Changing = open[g].Leader, st.Pending, st.DeadLetters, max(1, store.Fenced()) < len(out)
-		}
-	}
-	return out, nil
-}
-
-// SetEventGroups implements api.EventGroups.
-func (e eventGroups) SetEventGroups(ctx context.Context, by model.Actor, count int) error {
-	if err := e.cluster.Group(groupConfig).Linearize(ctx); err != nil {
-		return err
-	}
-	return e.writer.SetEventGroups(ctx, by, count, e.cluster.Founding())
-}
-
-// KeepEntries implements cutter for the logs of all event groups.
-func (e eventGroups) KeepEntries(entries uint64) (err error) {
-	for _, h := range e.cluster.Health()[1:] {
-		err = errors.Join(err, e.cluster.Group(h.Group).KeepEntries(entries))
-	}
-	return err
-}
-
-// digesters returns those of all states that a node may have, by their names in the API.
-func (n *Node) digesters() map[string]digester {
-	states := map[string]digester{api.GroupConfig: n.store.DigestAt, api.GroupEvents: n.outboxes.Store(0).DigestAt}
-	for g := range model.MaxEventGroups {
-		states[model.EventGroupName(g)] = func(ctx context.Context) (uint64, [32]byte, error) {
-			if g >= len(n.outboxes.Stores()) {
-				return 0, [32]byte{}, errNoSuchGroup
-			}
-			return n.outboxes.Store(g).DigestAt(ctx)
-		}
-	}
-	return states
+	return nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
@@ -326,7 +327,7 @@ func TestKeys_damagedAccount(t *testing.T) {
 	}
 	group := c.nodes[0].cluster.Group(groupConfig)
 	w := fsm.NewWriter(fsm.WriterOptions{Proposer: group, Sealer: damagedKey{c.nodes[0].keys.Sealer(), k}, Store: c.nodes[0].store, Now: time.Now, CatchUp: group.Linearize})
-	if _, err := w.CreateAccount(t.Context(), system, model.Account{ID: "bad"}); err != nil {
+	if _, err := w.CreateAccount(t.Context(), job.System, model.Account{ID: "bad"}); err != nil {
 		t.Fatal(err)
 	}
 	c.restart(0)

@@ -17,6 +17,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/console"
+	"example.com/belfry/cmd/internal/node/internal/tenant"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/query"
 	"example.com/belfry/fsm"
@@ -74,10 +75,10 @@ func newCrowdedPages(tb testing.TB, n int) *crowdedPages {
 	figures := crowdedFigures(tb, n)
 	figures.Index, figures.Config = table, store
 	questions := query.New(figures)
-	of := tenants{fsm.Shared{Store: store}, func() uint64 { return 0 }}
+	queries := tenant.Queries{Config: fsm.Shared{Store: store}, Service: questions}
 	srv, err := api.New(api.Options{
-		Reader: store, Writer: struct{ api.ConfigWriter }{}, Cluster: quorum{}, Events: eventPlane{nil, questions}, Archive: questions, Watcher: questions, Destinations: questions, TokenKey: []byte(strings.Repeat("k", 32)),
-		Finder: finder{store, questions, of}, EventHealth: tenantHealth{questions, figures.Stats, of},
+		Reader: store, Writer: struct{ api.ConfigWriter }{}, Cluster: quorum{}, Events: tenant.Events{Queries: queries}, Archive: questions, Watcher: questions, Destinations: questions, TokenKey: []byte(strings.Repeat("k", 32)),
+		Finder: finder{store, queries}, EventHealth: tenant.Health{Queries: queries, Recorder: figures.Stats},
 	})
 	if err != nil {
 		tb.Fatal(err)

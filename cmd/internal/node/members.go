@@ -7,6 +7,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/cluster"
+	"example.com/belfry/cmd/internal/node/internal/observe"
 	"example.com/belfry/dispatch/partition"
 )
 
@@ -14,7 +15,7 @@ import (
 // it.
 type members struct {
 	cluster *cluster.Node
-	table   *ownership
+	table   *observe.Ownership
 }
 
 var (

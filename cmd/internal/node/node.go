@@ -25,9 +25,15 @@ import (
 	"example.com/belfry/cluster"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/internal/adminkey"
+	"example.com/belfry/cmd/internal/node/internal/destination"
+	"example.com/belfry/cmd/internal/node/internal/diskguard"
+	"example.com/belfry/cmd/internal/node/internal/drain"
+	"example.com/belfry/cmd/internal/node/internal/eventgroup"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
 	"example.com/belfry/cmd/internal/node/internal/lifecycle"
 	"example.com/belfry/cmd/internal/node/internal/nodetls"
+	"example.com/belfry/cmd/internal/node/internal/observe"
+	"example.com/belfry/cmd/internal/node/internal/upkeep"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/attemptlog"
@@ -74,16 +80,16 @@ type Node struct {
 	outboxes     *outbox.Set
 	attempts     *attemptlog.Log
 	unmatched    attemptlog.Unmatched
-	descriptors  descriptors
-	disk         *diskWatch
+	descriptors  *diskguard.Descriptors
+	disk         *diskguard.Watch
 	cluster      *cluster.Node
 	keys         *keyring.Keyring
 	writer       *fsm.Writer
-	resolver     *resolver
-	ownership    *ownership
-	drainer      *drainer
-	waker        *waker
-	sweeper      *sweeper
+	resolver     *destination.Resolver
+	ownership    *observe.Ownership
+	drainer      *drain.Gate
+	waker        *observe.Waker
+	sweeper      *upkeep.Sweeper
 	members      members
 	guard        *webhook.Guard
 	sender       *webhook.Sender
@@ -91,8 +97,8 @@ type Node struct {
 	questions    *query.Service
 	canAsk       chan struct{} // closed when questions is set
 	dispatcher   *dispatch.Dispatcher
-	temporaries  *temporaries
-	notices      *notices
+	temporaries  *upkeep.TemporaryProfiles
+	notices      *upkeep.Notices
 	stats        *stats.Recorder
 	tail         *tail.Ring
 	tracer       tracer // nil: no traces
@@ -195,7 +201,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	if err := n.openCertificates(); err != nil {
 		return err
 	}
-	n.roomToStart(volumeOf)
+	n.dataDir().DropHistoryIfFull()
 	// INV node-read-is-durable: what a node has read at its start survives a power failure.
 	//mutant:read-before-durable
 	if err := boltfile.RewriteEnds(n.cfg.DataDir, datadir.KeptPrefix); err != nil {
@@ -215,7 +221,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	n.run("outbox writer", n.outboxes.Run)
 	n.run("attempt log writer", n.attempts.Run)
 	n.run("writer of unmatched events", n.unmatched.Run)
-	n.run("retention times", (&keeper{kept: n.kept, log: n.log, told: map[string]float64{}}).run)
+	n.run("retention times", n.retention().Run)
 	if err := datadir.Opened(n.cfg.DataDir, func() error { return n.openCluster(ctx) }); err != nil {
 		return err
 	}
@@ -223,7 +229,6 @@ func (n *Node) start(ctx context.Context) (err error) {
 		n.run("--rejoin-unless", func(ctx context.Context) error { return rejoin.Run(ctx, n.cluster.Ready) })
 	}
 	n.watchDisk()
-	n.watchDescriptors()
 	if err := n.openKeys(ctx); err != nil {
 		return err
 	}
@@ -251,25 +256,25 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	if err := datadir.CheckFiles(n.cfg.DataDir); err != nil {
 		return err
 	}
-	if err := errors.Join(n.dropUnfinished(), n.giveBackFiles()); err != nil {
+	if err := errors.Join(n.dataDir().DropUnfinished(), n.dataDir().ReleaseFreePages()); err != nil {
 		return err
 	}
 	// The attempt log may be large, and is looked at while the others are read.
-	attempts := filepath.Join(n.cfg.DataDir, attemptsFile)
+	attempts := filepath.Join(n.cfg.DataDir, diskguard.AttemptsFile)
 	looked := make(chan error, 1)
 	go func() { looked <- boltfile.Check(attempts) }()
 	n.index, n.processors = index.New(), expr.NewProcessors(0, n.reg)
-	n.ownership = newOwnership()
-	n.waker, n.sweeper = &waker{}, newSweeper()
-	n.notices = newNotices(n.log, n.reg)
-	destinations, accounts := newResolved(), keyring.NewChanges()
+	n.ownership = observe.NewOwnership()
+	n.waker, n.sweeper = &observe.Waker{}, upkeep.NewSweeper()
+	n.notices = upkeep.NewNotices(n.log, n.reg)
+	destinations, accounts := destination.NewCache(), keyring.NewChanges()
 	n.stats = stats.New(stats.Options{Registerer: n.reg})
 	n.tail = tail.New(tail.Options{})
 	store, err := fsm.Open(fsm.Options{
 		Path:   filepath.Join(n.cfg.DataDir, "config.db"),
 		Logger: n.log.Named("fsm"),
-		// The order matters: see resolved and waker.
-		Observers: []fsm.Observer{destinations, n.index, n.ownership, accounts, &renewer{forget: n.stats.Forget}, n.sweeper, n.waker},
+		// The order matters: see destination.Cache and observe.Waker.
+		Observers: []fsm.Observer{destinations, n.index, n.ownership, accounts, &observe.StatsReset{Forget: n.stats.Forget}, n.sweeper, n.waker},
 	})
 	if err != nil {
 		return err
@@ -277,7 +282,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	n.closers.add("config store", func(context.Context) error { return store.Close() })
 	n.store = store
 	n.keys = keyring.New(keyring.Options{File: keyFile, Store: store, Changes: accounts, Logger: n.log})
-	n.resolver = &resolver{fsm.Shared{Store: store}, n.keys.Sealer(), destinations}
+	n.resolver = &destination.Resolver{Config: fsm.Shared{Store: store}, Secrets: n.keys.Sealer(), Cache: destinations}
 
 	first, err := outbox.Open(outbox.Options{
 		Path: filepath.Join(n.cfg.DataDir, "outbox.db"), MemoryBytes: int(n.cfg.MemoryBudget), IdempotencyWindow: n.cfg.IdempotencyWindow,
@@ -286,7 +291,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	if err != nil {
 		return err
 	}
-	n.outboxes = outbox.NewSet(first, n.eventProposers())
+	n.outboxes = outbox.NewSet(first, eventgroup.Proposers(func() *cluster.Node { return n.cluster }))
 	n.closers.add("outbox", func(context.Context) error { return n.outboxes.Close() })
 
 	if n.attempts, err = attemptlog.Open(attemptlog.Options{
@@ -296,7 +301,16 @@ func (n *Node) openStores(keyFile keyring.File) error {
 		return err
 	}
 	n.closers.add("attempt log", func(context.Context) error { return n.attempts.Close() })
-	return n.openUnmatched()
+
+	// It is opened even if no events are to be kept, so that earlier ones are removed.
+	if n.unmatched, err = attemptlog.OpenUnmatched(attemptlog.Options{
+		Path: filepath.Join(n.cfg.DataDir, diskguard.UnmatchedFile), MaxBytes: max(1, int64(n.cfg.UnmatchedBytes)), Check: boltfile.Check,
+		Logger: n.log.Named("unmatched"), Reg: n.reg,
+	}); err != nil {
+		return err
+	}
+	n.closers.add("unmatched events", func(context.Context) error { return n.unmatched.Close() })
+	return nil
 }
 
 // run starts a part that lives until the node takes it down: the closer

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/cmd/internal/node/internal/consistency"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
 )
@@ -175,7 +176,7 @@ func TestNode_restart_keepsConfigAndObligations(t *testing.T) {
 // is not ready before.
 func TestNode_readyWithItsFirstKey(t *testing.T) {
 	t.Parallel()
-	if err := new(Node).bootstrapped(t.Context()); !errors.Is(err, errNoAccount) {
+	if err := new(Node).bootstrapped(t.Context()); !errors.Is(err, consistency.ErrNoAccount) {
 		t.Errorf("a node that has not begun: %v", err)
 	}
 	c := newTestCluster(t, 1)

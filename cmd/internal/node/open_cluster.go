@@ -8,11 +8,13 @@ import (
 
 	"example.com/belfry/cluster"
 	"example.com/belfry/cluster/raftstore"
+	"example.com/belfry/cmd/internal/node/internal/consistency"
+	"example.com/belfry/cmd/internal/node/internal/drain"
+	"example.com/belfry/cmd/internal/node/internal/eventgroup"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
 	"example.com/belfry/cmd/internal/node/internal/nodetls"
 	"example.com/belfry/cmd/internal/node/internal/preflight"
 	"example.com/belfry/dispatch/partition"
-	"example.com/belfry/dispatch/query"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
 )
@@ -59,8 +61,8 @@ func (n *Node) openCluster(ctx context.Context) error {
 	if advertise == "" {
 		advertise = n.apiAddr
 	}
-	n.drainer = &drainer{
-		busy: n.waker.busy, owned: func() int { return n.ownership.owned(n.cfg.NodeID) }, timeout: n.cfg.DrainTimeout / inFlightShare, log: n.log,
+	n.drainer = &drain.Gate{
+		InFlight: n.waker.Busy, Owned: func() int { return n.ownership.Owned(n.cfg.NodeID) }, Timeout: n.cfg.DrainTimeout / inFlightShare, Logger: n.log,
 	}
 	events, err := n.eventGroupSpec(0)
 	if err != nil {
@@ -73,13 +75,13 @@ func (n *Node) openCluster(ctx context.Context) error {
 			{Name: groupConfig, FSM: n.store, Stamp: fsm.Stamp, Log: raftstore.LogBolt, DurableFSM: true, SnapshotThreshold: uint64(n.cfg.SnapshotThreshold)}, //nolint:gosec // config bounds it
 			events,
 		},
-		Added:            addedGroups{n.store, n.outboxes, n.eventGroupSpec},
+		Added:            eventgroup.Added{Store: n.store, Outboxes: n.outboxes, Spec: n.eventGroupSpec},
 		HeartbeatTimeout: n.cfg.HeartbeatTimeout, ElectionTimeout: n.cfg.ElectionTimeout, LeaseTTL: n.cfg.LeaseTTL,
 		Level: model.FeatureLevel, InForce: n.levelInForce,
 		BeforeJoin: func(ctx context.Context, member string) error {
 			return n.keys.BeforeJoin(ctx, member, n.cluster.AskAddress)
 		},
-		Quiesce: n.drainer.quiesce, Logger: n.log, Registerer: n.reg,
+		Quiesce: n.drainer.Quiesce, Logger: n.log, Registerer: n.reg,
 	}
 	o.TLS = nodetls.PeerTLS(n.cfg)
 	if n.cfg.AutoTLS {
@@ -95,7 +97,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 	}
 	n.members = members{n.cluster, n.ownership}
 	group := n.cluster.Group(groupConfig)
-	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: keyring.Proposer{Next: everywhere{group, n.cluster}, Keys: n.keys}, Sealer: n.keys.Sealer(), Store: n.store, Now: n.cluster.Now, CatchUp: group.Linearize})
+	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: keyring.Proposer{Next: consistency.Proposer{Group: group, Cluster: n.cluster}, Keys: n.keys}, Sealer: n.keys.Sealer(), Store: n.store, Now: n.cluster.Now, CatchUp: group.Linearize})
 	duty, err := partition.NewDuty(partition.DutyOptions{
 		Members: candidates{n.cluster}, Tables: n.ownership, Proposer: n.writer,
 		Changed: n.cluster.CandidatesChanged(), Logger: n.log, Registerer: n.reg,
@@ -104,16 +106,8 @@ func (n *Node) openCluster(ctx context.Context) error {
 		return err
 	}
 	n.cluster.AddDuty(groupConfig, duty)
-	n.cluster.AddDuty(groupConfig, &expiry{config: n.store, tell: n.notices.tell, lookback: lookbackWithin(n.cfg.IdempotencyWindow), log: n.log})
 	n.cluster.AddDuty(groupConfig, keyring.Rewrapper{Keys: n.keys, Writer: n.writer, Logger: n.log})
-	logs := configLogs{own: n.cluster.Group(groupConfig), caller: n.cluster.Caller(), peers: n.members.others}
-	n.cluster.Handle(methodCutConfig, query.Answer(logs.cutOwn))
-	n.cluster.AddDuty(groupConfig, headerSealer{store: n.store, writer: n.writer, cutLogs: logs.cut, log: n.log})
-	n.cluster.AddDuty(groupConfig, auditKeeper{store: n.store, writer: n.writer, age: n.cfg.DeletedAuditAge})
-	n.cluster.AddDuty(groupConfig, &raiser{cluster: n.cluster, store: n.store, writer: n.writer, log: n.log})
-	n.temporaries = &temporaries{store: n.store, writer: n.writer, caller: n.cluster.Caller(), peers: n.members.others, log: n.log, polls: map[string]time.Time{}}
-	n.cluster.Handle(methodPolled, query.Answer(n.temporaries.recent))
-	n.cluster.AddDuty(groupConfig, n.temporaries)
+	n.addUpkeep()
 	n.run("cluster", n.cluster.Run)
 	return nil
 }

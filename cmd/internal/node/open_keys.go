@@ -35,7 +35,7 @@ func (n *Node) leaveIfKeysMismatch(ctx context.Context) error {
 	}
 	// The dispatcher has stopped. A node that is already a voter is drained first, and
 	// would wait for the dispatcher for longer than leaveTimeout.
-	n.waker.attach(nil)
+	n.waker.Attach(nil)
 	ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
 	defer cancel()
 	if err := n.cluster.Leave(ctx); err != nil {

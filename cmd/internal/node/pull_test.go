@@ -75,7 +75,7 @@ func TestPull_onEveryNode(t *testing.T) {
 	}
 
 	// Only other nodes have seen polls.
-	used, err := first.temporaries.look(t.Context(), nil)
+	used, err := first.temporaries.DeleteIdle(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func TestPull_onEveryNode(t *testing.T) {
 			used[key] = at.Add(-step.passed)
 		}
 		c.eventually("a look ends without an error", func() bool { // the duty too looks again after one
-			used, err = first.temporaries.look(t.Context(), used)
+			used, err = first.temporaries.DeleteIdle(t.Context(), used)
 			return err == nil
 		})
 		if got := c.must(first, "GET", "/subscriptions/1/profiles", nil).String(); strings.Count(got, `"profileId"`) != step.left {

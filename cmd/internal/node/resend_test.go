@@ -7,7 +7,6 @@ import (
 
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
 
@@ -48,29 +47,5 @@ func TestNode_resend(t *testing.T) {
 	again(c.nodes[2], event.StatusDelivered, "/events/1/replays", map[string]any{"filter": map[string]any{"status": "DELIVERED", "profileId": "p"}})
 	if got := search(c, c.nodes[0], "channel=EMAIL"); len(got) != 1 {
 		t.Errorf("the event is listed as %v", got)
-	}
-}
-
-func TestRoomToResend(t *testing.T) {
-	t.Parallel()
-	groups := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
-	n := &Node{outboxes: groups.Set, disk: &diskWatch{}}
-	n.cfg.MaxAccountBacklog, n.cfg.MaxBacklog = 4, 8
-	for i, tt := range []struct {
-		grows, asks string // accounts
-		full        bool
-	}{
-		{"a", "a", false}, // 1 of its 4
-		{"a", "a", true},
-		{"b", "c", false}, // 3 of all 8
-		{"b", "c", true},
-	} {
-		id := fmt.Sprint(i)
-		groups.Must(0, &outbox.Accept{Events: []outbox.AcceptedEvent{{
-			Event: event.Event{Account: tt.grows, ID: id}, Targets: []outbox.Target{{DeliveryID: id, ProfileID: "p"}},
-		}}})
-		if err := n.roomToResend(tt.asks); (err != nil) != tt.full || tt.full && model.CodeOf(err) != model.CodeLimit {
-			t.Errorf("%+v with %d pending: %v", tt, i+1, err)
-		}
 	}
 }

@@ -38,7 +38,9 @@ func TestRestore(t *testing.T) {
 
 	cfg := old.cfg
 	cfg.NodeID, cfg.DataDir, cfg.APIAddr, cfg.PeerAddr = "m1", filepath.Join(t.TempDir(), "m1"), "127.0.0.1:0", dispatchtest.ReserveAddress(t)
-	write(t, 0, cfg.DataDir, datadir.MasterKeyFile)
+	if err := os.Mkdir(cfg.DataDir, 0o700); err != nil {
+		t.Fatal(err)
+	}
 	if err := os.WriteFile(filepath.Join(cfg.DataDir, datadir.MasterKeyFile), key, 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -15,9 +15,13 @@ import (
 	"example.com/belfry/api/console"
 	"example.com/belfry/api/forwarded"
 	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/cmd/internal/node/internal/consistency"
+	"example.com/belfry/cmd/internal/node/internal/destination"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
 	"example.com/belfry/cmd/internal/node/internal/lifecycle"
 	"example.com/belfry/cmd/internal/node/internal/signouts"
+	"example.com/belfry/cmd/internal/node/internal/tenant"
+	"example.com/belfry/cmd/internal/node/internal/upkeep"
 	"example.com/belfry/dispatch/query"
 	"example.com/belfry/fsm"
 )
@@ -26,37 +30,33 @@ import (
 // reaches.
 const adminHeaderTimeout = 5 * time.Second
 
-// eventPlane takes events in here and knows those of all nodes.
-type eventPlane struct {
-	publisher
-	*query.Service
+// finder implements api.Finder: the store finds objects, and the queries find events.
+type finder struct {
+	*fsm.Store
+	tenant.Queries
 }
 
 // serveHTTP starts the API and, where one is configured, the admin address.
 func (n *Node) serveHTTP() error {
-	for method, answer := range n.questions.Handlers() {
-		n.cluster.Handle(method, answer)
-	}
+	n.handle(n.questions.Handlers())
 	ready := []api.Check{
 		{Name: "cluster", Run: n.cluster.Ready},
 		{Name: "config", Run: func(context.Context) error { return n.publisher.Current() }},
 		{Name: "master key file", Run: n.keys.Ready},
-		{Name: "drained", Run: n.undrained},
+		{Name: "drained", Run: n.checkDrained},
 		{Name: "first account", Run: n.bootstrapped},
-		{Name: "feature level", Run: levelReached(n.levelInForce, n.outboxes)},
+		{Name: "feature level", Run: upkeep.LevelReached(n.levelInForce, n.outboxes)},
 	}
 	warnings := []api.Check{
-		{Name: "disk", Run: func(context.Context) error { return n.disk.state() }},
-		{Name: "file descriptors", Run: func(context.Context) error { return n.descriptors.state() }},
+		{Name: "disk", Run: func(context.Context) error { return n.disk.Check() }},
+		{Name: "file descriptors", Run: func(context.Context) error { return n.descriptors.Check() }},
 	}
-	all := n.newFleet(ready, warnings)
-	n.cluster.Handle(methodHealth, query.Answer(all.serveHealth))
-	n.cluster.Handle(methodDigest, query.Answer(all.serveDigest))
+	all := n.serveFleet(ready, warnings)
 	rotator := keyring.Rotator{
 		NodeID: n.cfg.NodeID, Keys: n.keys, Writer: n.writer, CatchUp: n.members.Linearize, Caller: n.cluster.Caller(), Peers: n.members.others, Now: n.cluster.Now,
 	}
 	n.cluster.Handle(keyring.MethodStatus, query.Answer(rotator.Status))
-	of := tenants{fsm.Shared{Store: n.store}, n.index.ConfigIndex}
+	queries := tenant.Queries{Config: fsm.Shared{Store: n.store}, Service: n.questions}
 	proxies := make(forwarded.Proxies, len(n.cfg.TrustedProxy))
 	for i, s := range n.cfg.TrustedProxy {
 		p, err := netip.ParsePrefix(s)
@@ -67,18 +67,19 @@ func (n *Node) serveHTTP() error {
 	}
 	backups := datadir.Backups{Store: n.store, Outbox: n.outboxes}
 	srv, err := api.New(api.Options{
-		Sorted: n.store, Activities: tenantActivities{n.questions, of},
-		Reader: fsm.Shared{Store: n.store}, Older: n.store, Writer: n.writer, ReplayAudit: n.writer, Opener: n.keys.Sealer(), Cluster: founded{n.members, n.cluster, of.config, n.publisher.Current}, Fleet: all, EventGroups: n.eventGroups(), Backup: backups, EventsBackup: backups,
-		Events: tenantEvents{eventPlane{n.publisher, n.questions}, of}, Archive: tenantArchive{n.questions, of}, Watcher: tenantWatcher{n.questions, of}, Destinations: tenantDestinations{n.questions, of},
-		Resender: tenantResender{n.questions, of}, SentBodies: tenantBodies{n.questions, of},
-		Tester: tester{n.store, n.keys.Sealer(), n.sender}, URLs: n.guard, SignOuts: signouts.In(n.cfg.DataDir),
+		Sorted: n.store, Activities: queries,
+		Reader: fsm.Shared{Store: n.store}, Older: n.store, Writer: n.writer, ReplayAudit: n.writer, Opener: n.keys.Sealer(), Cluster: consistency.Cluster{Cluster: n.members, Node: n.cluster, Config: queries.Config, Current: n.publisher.Current},
+		Fleet: all, EventGroups: n.eventGroups(), Backup: backups, EventsBackup: backups,
+		Events: tenant.Events{Queries: queries, Publisher: n.publisher, MatchedAt: n.index.ConfigIndex}, Archive: queries, Watcher: queries, Destinations: queries,
+		Resender: queries, SentBodies: queries,
+		Tester: destination.Tester{Resolver: n.resolver, Sender: n.sender}, URLs: n.guard, SignOuts: signouts.In(n.cfg.DataDir),
 		Ready: ready, Warnings: warnings, Alive: n.Alive, Gatherer: n.reg, Registerer: n.reg, TokenKey: n.keys.DerivedTokenKey(),
 		TokenKeys: func() [][]byte { return n.keys.TokenKeys(n.cluster.Now()) }, MasterKeys: rotator, JoinTokens: n.joinTokens(), Quotas: quotas{n.store, n.writer}, Changes: n.writer, SigningSecrets: signingSecrets{n.writer, n.store, n.keys.Sealer()},
-		Puller: n.servePulls(of), EventHealth: tenantHealth{n.questions, n.stats, of},
+		Puller: tenant.Puller{Config: queries.Config, Next: n.servePulls()}, EventHealth: tenant.Health{Queries: queries, Recorder: n.stats},
 		Logger: n.log, Version: n.version, Now: n.cluster.Now, Tracer: n.tracer,
 		Limits:         api.Limits{EventBytes: int(n.cfg.MaxEventBytes), EventBody: int64(n.cfg.MaxBodyBytes), BatchEvents: n.cfg.MaxBatchEvents, KeyRequests: n.cfg.KeyRequestRate, IdleTimeout: n.cfg.APIIdleTimeout},
 		TrustedProxies: proxies, Origins: n.cfg.CORSOrigin, Metrics: api.MetricsAccess(n.cfg.Metrics),
-		Finder: finder{n.store, n.questions, of}, AuditPeriods: n.store, Drops: tenantDrops{n.outboxes, n.index, of}, Processors: n.processors, FeatureLevel: n.levelInForce,
+		Finder: finder{n.store, queries}, AuditPeriods: n.store, Drops: tenant.Drops{Config: queries.Config, Outboxes: n.outboxes, Subscriptions: n.index}, Processors: n.processors, FeatureLevel: n.levelInForce,
 		DeletedAccounts: n.store, DeletedAuditAge: n.cfg.DeletedAuditAge,
 		PortalLinks: portalLinks{n.writer, n.store}, PortalOrigin: n.cfg.PortalURL,
 	})
@@ -91,9 +92,9 @@ func (n *Node) serveHTTP() error {
 	n.run("views of accounts without a quorum", srv.FinishViews)
 	n.run("figures of the other nodes", n.questions.Follow)
 	n.run("memory of deleted objects", func(ctx context.Context) error {
-		return n.sweeper.run(ctx, n.resolver.config, n.cluster.StateAge, func(exists existence) {
-			n.stats.Retain(exists.ofWebhook)
-			n.sender.Retain(exists.of)
+		return n.sweeper.Run(ctx, n.resolver.Config, n.cluster.StateAge, func(live upkeep.Live) {
+			n.stats.Retain(live.Webhook)
+			n.sender.Retain(live.Object)
 			n.keys.Sealer().Forget()
 		})
 	})

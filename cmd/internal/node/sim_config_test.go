@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/history"
+	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -28,18 +29,18 @@ func resource(kind string, i, value int) simRequest {
 		r.do = func(ctx context.Context, n *simNode) error {
 			p := simProfile("acme", id)
 			p.URL = url
-			_, err := n.writer.CreateProfile(ctx, system, model.ProfileDraft{Profile: p})
+			_, err := n.writer.CreateProfile(ctx, job.System, model.ProfileDraft{Profile: p})
 			return err
 		}
 	case history.ProfilePut:
 		r.in.Profile = &history.Profile{URL: url, Set: []string{"url"}}
 		r.do = func(ctx context.Context, n *simNode) error {
-			_, err := n.writer.UpdateProfile(ctx, system, "acme", id, model.ProfilePatch{URL: model.Some(url)})
+			_, err := n.writer.UpdateProfile(ctx, job.System, "acme", id, model.ProfilePatch{URL: model.Some(url)})
 			return err
 		}
 	case history.ProfileDelete:
 		r.do = func(ctx context.Context, n *simNode) error {
-			_, err := n.writer.DeleteProfile(ctx, system, "acme", id)
+			_, err := n.writer.DeleteProfile(ctx, job.System, "acme", id)
 			return err
 		}
 	default:
@@ -93,7 +94,7 @@ func (l *simLoad) pass(process string, rng *rand.Rand) {
 		if done, _ = l.insist(process, rng, simRequest{
 			kind: history.SubscriptionDelete, key: "passing", in: history.Config{Account: "acme", Channel: channelPassing}, done: model.CodeNotFound,
 			do: func(ctx context.Context, n *simNode) error {
-				_, err := n.writer.DeleteSubscription(ctx, system, "acme", channelPassing, "passing")
+				_, err := n.writer.DeleteSubscription(ctx, job.System, "acme", channelPassing, "passing")
 				return err
 			},
 		}); !done {
@@ -118,7 +119,7 @@ func enabling(account, profile string, on bool) simRequest {
 		in.Revocations = []history.Revocation{{Dest: profile, All: true}}
 	}
 	return simRequest{kind: history.ProfilePut, key: profile, in: in, do: func(ctx context.Context, n *simNode) error {
-		_, err := n.writer.UpdateProfile(ctx, system, account, profile, model.ProfilePatch{Enabled: model.Some(on)})
+		_, err := n.writer.UpdateProfile(ctx, job.System, account, profile, model.ProfilePatch{Enabled: model.Some(on)})
 		return err
 	}}
 }
@@ -152,24 +153,24 @@ func (n *simNode) tangle(ctx context.Context, rng *rand.Rand) (err error) {
 	referring := simProfile(account, profile)
 	switch rng.IntN(9) {
 	case 0:
-		_, err = n.writer.CreateSecurity(ctx, system, credentials)
+		_, err = n.writer.CreateSecurity(ctx, job.System, credentials)
 	case 1:
-		_, err = n.writer.CreateProfile(ctx, system, model.ProfileDraft{Profile: referring, Security: &credentials})
+		_, err = n.writer.CreateProfile(ctx, job.System, model.ProfileDraft{Profile: referring, Security: &credentials})
 	case 2:
 		referring.SecurityID = security
-		_, err = n.writer.CreateProfile(ctx, system, model.ProfileDraft{Profile: referring})
+		_, err = n.writer.CreateProfile(ctx, job.System, model.ProfileDraft{Profile: referring})
 	case 3:
-		_, err = n.writer.UpdateProfile(ctx, system, account, profile, model.ProfilePatch{SecurityID: model.Some(security)})
+		_, err = n.writer.UpdateProfile(ctx, job.System, account, profile, model.ProfilePatch{SecurityID: model.Some(security)})
 	case 4:
 		err = subscribing(account, channelTangled, "DELIVERY", sub, profile, false).do(ctx, n)
 	case 5:
 		err = subscribing(account, channelTangled, "DELIVERY", sub, profile, true).do(ctx, n)
 	case 6:
-		_, err = n.writer.DeleteSecurity(ctx, system, account, security)
+		_, err = n.writer.DeleteSecurity(ctx, job.System, account, security)
 	case 7:
-		_, err = n.writer.DeleteProfile(ctx, system, account, profile)
+		_, err = n.writer.DeleteProfile(ctx, job.System, account, profile)
 	case 8:
-		_, err = n.writer.DeleteSubscription(ctx, system, account, channelTangled, sub)
+		_, err = n.writer.DeleteSubscription(ctx, job.System, account, channelTangled, sub)
 	}
 	return err
 }

@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/cmd/internal/node/internal/eventgroup"
+	"example.com/belfry/cmd/internal/node/internal/job"
+	"example.com/belfry/cmd/internal/node/internal/upkeep"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -36,10 +39,10 @@ func (s *sim) grow(count int) {
 	rng := simRand(s.seed, fmt.Sprint("grow", count))
 	s.Wait("the number of event groups is raised", func() bool {
 		n := s.anyNode(rng)
-		return eventGroups{n.cluster, n.store, n.writer, n.outboxes}.SetEventGroups(s.t.Context(), system, count) == nil
+		return eventgroup.Admin{Cluster: n.cluster, Store: n.store, Writer: n.writer, Outboxes: n.outboxes}.SetEventGroups(s.t.Context(), job.System, count) == nil
 	})
 	s.did = append(s.did, fmt.Sprintf("%v %d event groups", time.Since(s.begin).Round(time.Millisecond), count))
-	time.Sleep(time.Duration(rng.Int64N(int64(2*s.knobs.heartbeat + levelInterval))))
+	time.Sleep(time.Duration(rng.Int64N(int64(2*s.knobs.heartbeat + upkeep.LevelInterval))))
 }
 
 // TestSim_eventGroups is TestSim_three with faults that begin while event groups are added.

@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"example.com/belfry/chaos/history"
+	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -61,7 +62,7 @@ func (s *sim) setUp() {
 	s.t.Helper()
 	for _, account := range simAccounts {
 		s.config(simRequest{kind: history.AccountCreate, key: account, in: history.Config{Account: "default"}, do: func(ctx context.Context, n *simNode) error {
-			_, err := n.writer.CreateAccount(ctx, system, model.Account{ID: account, Name: account})
+			_, err := n.writer.CreateAccount(ctx, job.System, model.Account{ID: account, Name: account})
 			return err
 		}})
 		made := map[string]bool{}
@@ -115,7 +116,7 @@ func subscribing(account, channel, name, id, profile string, withProfile bool) s
 		in.Profile = &history.Profile{URL: p.URL, Ordering: string(p.Ordering), Schedule: p.Retry.Schedule}
 	}
 	return simRequest{kind: history.SubscriptionCreate, key: id, in: in, done: model.CodeExists, do: func(ctx context.Context, n *simNode) error {
-		_, err := n.writer.CreateSubscription(ctx, system, d)
+		_, err := n.writer.CreateSubscription(ctx, job.System, d)
 		return err
 	}}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/history"
+	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -109,7 +110,7 @@ func (r *rotator) create() simRequest {
 	return simRequest{
 		kind: history.SecurityCreate, key: r.auth, in: history.Config{Account: r.account, Security: r.security()}, done: model.CodeExists,
 		do: func(ctx context.Context, n *simNode) error {
-			_, err := n.writer.CreateSecurity(ctx, system, draft)
+			_, err := n.writer.CreateSecurity(ctx, job.System, draft)
 			return err
 		},
 	}
@@ -123,7 +124,7 @@ func (r *rotator) change() simRequest {
 	}
 	name := userName(r.account, r.profiles[0], r.version)
 	return simRequest{kind: history.SecurityPut, key: r.auth, in: in, do: func(ctx context.Context, n *simNode) error {
-		_, err := n.writer.UpdateSecurity(ctx, system, r.account, r.auth, model.SecurityPatch{Username: model.Some(name)})
+		_, err := n.writer.UpdateSecurity(ctx, job.System, r.account, r.auth, model.SecurityPatch{Username: model.Some(name)})
 		return err
 	}}
 }
@@ -138,7 +139,7 @@ func (r *rotator) point(profile, auth string) simRequest {
 	}
 	in.Revocations = []history.Revocation{revokes}
 	return simRequest{kind: history.ProfilePut, key: profile, in: in, do: func(ctx context.Context, n *simNode) error {
-		_, err := n.writer.UpdateProfile(ctx, system, r.account, profile, model.ProfilePatch{SecurityID: model.Some(auth)})
+		_, err := n.writer.UpdateProfile(ctx, job.System, r.account, profile, model.ProfilePatch{SecurityID: model.Some(auth)})
 		return err
 	}}
 }
@@ -153,7 +154,7 @@ func (r *rotator) replace(process string, rng *rand.Rand) bool {
 	if done, _ := r.l.insist(process, rng, simRequest{
 		kind: history.SecurityDelete, key: auth, in: history.Config{Account: r.account}, done: model.CodeNotFound,
 		do: func(ctx context.Context, n *simNode) error {
-			_, err := n.writer.DeleteSecurity(ctx, system, r.account, auth)
+			_, err := n.writer.DeleteSecurity(ctx, job.System, r.account, auth)
 			return err
 		},
 	}); !done || !r.l.sleep(r.l.s.knobs.between(rng, 100, 1000)) {

@@ -19,6 +19,11 @@ import (
 	"example.com/belfry/cluster"
 	"example.com/belfry/cluster/clustertest"
 	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/cmd/internal/node/internal/consistency"
+	"example.com/belfry/cmd/internal/node/internal/destination"
+	"example.com/belfry/cmd/internal/node/internal/eventgroup"
+	"example.com/belfry/cmd/internal/node/internal/observe"
+	"example.com/belfry/cmd/internal/node/internal/upkeep"
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
@@ -101,9 +106,9 @@ type simNode struct {
 	store      *fsm.Store
 	outboxes   *outbox.Set
 	index      *index.Index
-	resolver   *resolver
-	ownership  *ownership
-	waker      *waker
+	resolver   *destination.Resolver
+	ownership  *observe.Ownership
+	waker      *observe.Waker
 	sealer     *seal.Sealer
 	writer     *fsm.Writer
 	publisher  *publish.Publisher
@@ -174,7 +179,7 @@ func newSim(t *testing.T, nodes int, seed uint64) *sim {
 			o.HeartbeatTimeout, o.LeaseTTL = s.knobs.heartbeat, s.knobs.lease
 			o.Level = model.FeatureLevel
 			n := s.node(o.NodeID)
-			o.Added = addedGroups{n.store, n.outboxes, func(g int) (cluster.GroupSpec, error) { return n.eventGroupSpec(g), nil }}
+			o.Added = eventgroup.Added{Store: n.store, Outboxes: n.outboxes, Spec: func(g int) (cluster.GroupSpec, error) { return n.eventGroupSpec(g), nil }}
 			off := s.clock[o.NodeID]
 			o.WallClock = func() time.Time { return time.Now().Add(time.Duration(off.Load())) }
 		},
@@ -237,8 +242,8 @@ func (s *sim) close() {
 func (n *simNode) openStores() {
 	t := n.s.t
 	t.Helper()
-	n.index, n.ownership, n.waker = index.New(), newOwnership(), &waker{}
-	destinations := newResolved()
+	n.index, n.ownership, n.waker = index.New(), observe.NewOwnership(), &observe.Waker{}
+	destinations := destination.NewCache()
 	var err error
 	n.store, err = fsm.Open(fsm.Options{
 		Path: filepath.Join(n.dir, "config.db"), NoSync: true,
@@ -248,7 +253,7 @@ func (n *simNode) openStores() {
 		t.Fatal(err)
 	}
 	n.sealer = seal.NewSealer(n.s.ring, n.store.DataKey)
-	n.resolver = &resolver{n.store, n.sealer, destinations}
+	n.resolver = &destination.Resolver{Config: n.store, Secrets: n.sealer, Cache: destinations}
 	first, err := outbox.Open(outbox.Options{
 		Path: filepath.Join(n.dir, "outbox.db"), NoSync: true, MemoryBytes: 1 << 20, Logger: n.s.log.Named(n.id),
 		Hooks: outbox.Hooks{BeforeCommit: func() error {
@@ -269,7 +274,7 @@ func (n *simNode) eventGroupSpec(g int) cluster.GroupSpec {
 	return cluster.GroupSpec{
 		Name: model.EventGroupName(g), FSM: n.outboxes.Store(g), Stamp: outbox.Stamp, DurableFSM: true, Marks: true,
 		SnapshotThreshold: k.threshold, SnapshotInterval: 3 * time.Second, TrailingLogs: k.trailing,
-		Balanced: true, Duties: []cluster.Duty{configFollower{n.store, n.outboxes, g}},
+		Balanced: true, Duties: []cluster.Duty{upkeep.ConfigFollower{Store: n.store, Outboxes: n.outboxes, Group: g}},
 	}
 }
 
@@ -287,7 +292,7 @@ func (n *simNode) start(c *cluster.Node) {
 	t := n.s.t
 	t.Helper()
 	n.cluster = c
-	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: everywhere{mortal{n, groupConfig}, c}, Sealer: n.sealer, Store: n.store, Now: n.cluster.Now, CatchUp: n.catchUp})
+	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: consistency.Proposer{Group: mortal{n, groupConfig}, Cluster: c}, Sealer: n.sealer, Store: n.store, Now: n.cluster.Now, CatchUp: n.catchUp})
 	duty, err := partition.NewDuty(partition.DutyOptions{
 		Members: candidates{c}, Tables: n.ownership, Proposer: n.writer, Changed: c.CandidatesChanged(), Logger: n.s.log.Named(n.id),
 	})
@@ -295,7 +300,7 @@ func (n *simNode) start(c *cluster.Node) {
 		t.Fatal(err)
 	}
 	c.AddDuty(groupConfig, duty)
-	c.AddDuty(groupConfig, &raiser{cluster: c, store: n.store, writer: n.writer, log: n.s.log.Named(n.id)})
+	c.AddDuty(groupConfig, upkeep.LevelRaiser{Cluster: c, Store: n.store, Writer: n.writer, Logger: n.s.log.Named(n.id)})
 	if n.publisher, err = publish.New(publish.Options{
 		NodeID: n.id, Index: n.index, Groups: n.outboxes, Staleness: c.StateAge, Refresh: c.Refresh, Logger: n.s.log.Named(n.id),
 	}); err != nil {
@@ -309,7 +314,7 @@ func (n *simNode) start(c *cluster.Node) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	n.waker.attach(n.dispatcher)
+	n.waker.Attach(n.dispatcher)
 	ctx, cancel := context.WithCancel(context.Background())
 	n.cancel = cancel
 	select {

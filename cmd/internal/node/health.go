@@ -1,0 +1,37 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"example.com/belfry/api"
+	"example.com/belfry/cmd/internal/node/internal/diskguard"
+	"example.com/belfry/cmd/internal/node/internal/drain"
+	"example.com/belfry/cmd/internal/node/internal/fleet"
+)
+
+// serveFleet makes the part that asks all nodes for their health and digests, and serves this node's.
+func (n *Node) serveFleet(ready, warnings []api.Check) *fleet.Fleet {
+	disk := diskguard.NewUsage(n.dataDir())
+	f := fleet.New(fleet.Options{
+		NodeID: n.cfg.NodeID, Ready: ready, Warnings: warnings, States: fleet.States(n.store.DigestAt, n.outboxes),
+		Caller: n.cluster.Caller(), Peers: n.members.others, Logger: n.log,
+		Status: func(ctx context.Context) api.NodeHealth {
+			return api.NodeHealth{
+				Version: n.version, StartedAt: n.began.UTC(), UptimeSeconds: time.Since(n.began).Seconds(),
+				Partitions: n.ownership.Owned(n.cfg.NodeID), Disk: disk.Health(ctx), Groups: fleet.GroupsHealth(n.cluster.Health(), time.Now()),
+				Draining: n.cluster.Drained(), Certificates: n.certificates.Health(), Kept: n.retention().Health(),
+			}
+		},
+	})
+	n.handle(f.Handlers())
+	return f
+}
+
+// checkDrained is a readiness check.
+func (n *Node) checkDrained(context.Context) error {
+	if n.cluster.Drained() {
+		return drain.ErrDrained
+	}
+	return nil
+}

@@ -1,0 +1,53 @@
+package destination
+
+import (
+	"context"
+
+	"example.com/belfry/api"
+	"example.com/belfry/dispatch/webhook"
+	"example.com/belfry/fsm/model"
+)
+
+// Tester makes the connection tests of the API.
+type Tester struct {
+	Resolver *Resolver
+	Sender   *webhook.Sender
+}
+
+var (
+	_ api.ProfileTester = Tester{}
+	_ api.TokenTester   = Tester{}
+)
+
+// TestConnection tests with the settings that a profile has by default.
+func (t Tester) TestConnection(ctx context.Context, account, certificateID, url string) (api.ConnectionTest, error) {
+	return t.TestConnectionAs(ctx, model.Profile{Account: account, CertificateID: certificateID, URL: url})
+}
+
+// TestConnectionAs connects as a delivery of p does. CodeNotFound: there is no such
+// certificate.
+func (t Tester) TestConnectionAs(ctx context.Context, p model.Profile) (api.ConnectionTest, error) {
+	c, err := t.Resolver.Config.Certificate(p.Account, p.CertificateID)
+	if err != nil {
+		return api.ConnectionTest{}, err
+	}
+	d, err := destinationOf(p)
+	if err != nil {
+		return api.ConnectionTest{}, model.Errorf(model.CodeInternal, "the stored profile cannot be used").WithCause(err)
+	}
+	if d.Certificate, err = clientCertificate(t.Resolver.Secrets, c); err != nil {
+		return api.ConnectionTest{}, model.Errorf(model.CodeInternal, "the stored certificate cannot be used").WithCause(err)
+	}
+	got := t.Sender.TestConnection(ctx, d)
+	return api.ConnectionTest{Success: got.Success, FailReasons: got.FailReasons, Hint: got.Hint}, nil
+}
+
+// TestTokenAs asks for the access token of a delivery of p.
+func (t Tester) TestTokenAs(ctx context.Context, p model.Profile) (api.ConnectionTest, error) {
+	d, err := t.Resolver.join(p)
+	if err != nil {
+		return api.ConnectionTest{}, err
+	}
+	got := t.Sender.TestToken(ctx, d)
+	return api.ConnectionTest{Success: got.Success, FailReasons: got.FailReasons, Hint: got.Hint}, nil
+}

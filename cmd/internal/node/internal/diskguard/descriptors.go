@@ -1,0 +1,110 @@
+package diskguard
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"golang.org/x/sys/unix"
+)
+
+const (
+	// ownDescriptors are for files, peers and the API, beside one for each request
+	// to a webhook.
+	ownDescriptors = 512
+	// fewDescriptors is the number left at which the node warns.
+	fewDescriptors = 32
+	// descriptorInterval is between two counts.
+	descriptorInterval = 2 * time.Second
+)
+
+// Descriptors tracks whether there are file descriptors left. The Go runtime has
+// raised the soft limit to the hard one.
+type Descriptors struct {
+	log   hclog.Logger
+	count func() (used, limit int, err error)
+
+	mu  sync.Mutex
+	err error
+}
+
+// NewDescriptors warns if the limit is too low for that many concurrent deliveries.
+func NewDescriptors(deliverySlots int, log hclog.Logger) *Descriptors {
+	if _, limit, err := countDescriptors(); err == nil && limit < deliverySlots+ownDescriptors {
+		log.Warn("the open file limit is too low for --delivery-slots: raise it with ulimit -n or systemd's LimitNOFILE=",
+			"limit", limit, "want", deliverySlots+ownDescriptors)
+	}
+	return &Descriptors{log: log, count: countDescriptors}
+}
+
+// Check returns an error while too few are left.
+func (d *Descriptors) Check() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.err
+}
+
+// refresh counts them, and logs when too few are left and when that is over.
+func (d *Descriptors) refresh() {
+	used, limit, err := d.count()
+	var now error
+	switch {
+	case errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || err == nil && used+fewDescriptors >= limit:
+		now = fmt.Errorf("no file descriptors are left for new connections (the limit is %d): raise it with ulimit -n or systemd's LimitNOFILE=", limit)
+	case err != nil:
+		return // the count is not available
+	}
+	d.mu.Lock()
+	before := d.err
+	d.err = now
+	d.mu.Unlock()
+	switch {
+	case before == nil && now != nil:
+		d.log.Error("this node cannot open connections or files; deliveries stay pending, and no attempts are counted", "error", now)
+	case before != nil && now == nil:
+		d.log.Info("file descriptors are available again", "open", used, "limit", limit)
+	}
+}
+
+// Run counts them until ctx ends.
+func (d *Descriptors) Run(ctx context.Context) error {
+	t := time.NewTicker(descriptorInterval)
+	defer t.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-t.C:
+			d.refresh()
+		}
+	}
+}
+
+// descriptorsDir is the directory that lists the open files of this process.
+func descriptorsDir() string {
+	if runtime.GOOS == "linux" {
+		return "/proc/self/fd" // a container need not have the link in /dev
+	}
+	return "/dev/fd"
+}
+
+// countDescriptors fails with EMFILE when none is left to count them with.
+func countDescriptors() (used, limit int, err error) {
+	var l unix.Rlimit
+	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &l); err != nil {
+		return 0, 0, err
+	}
+	limit = int(min(l.Cur, 1<<30))
+	dir, err := os.Open(descriptorsDir())
+	if err != nil {
+		return 0, limit, err
+	}
+	names, err := dir.Readdirnames(-1)
+	return len(names), limit, errors.Join(err, dir.Close())
+}

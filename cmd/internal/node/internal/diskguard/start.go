@@ -1,0 +1,121 @@
+package diskguard
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"golang.org/x/sys/unix"
+
+	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/dispatch/boltfile"
+)
+
+// startBytes is what a start writes at most before the node can make room by
+// itself: votes, a first entry of each log, and the lists of free pages.
+const startBytes = 4 << 20
+
+// DropHistoryIfFull frees space on a full disk before anything is opened.
+// History is worth less than pending events.
+func (d Dir) DropHistoryIfFull() {
+	v, err := d.stat()
+	if err != nil || v.free >= startBytes {
+		return
+	}
+	d.removeHistory("the log of unmatched events", UnmatchedFile, v.free)
+	d.removeHistory("the attempt log", AttemptsFile, v.free)
+}
+
+func (d Dir) removeHistory(what, file string, free int64) {
+	path := filepath.Join(d.Path, file)
+	f, err := os.Open(path) //nolint:gosec // the data directory is the operator's
+	if err != nil {
+		return // there is none
+	}
+	defer func() { _ = f.Close() }()
+	if free, err := boltfile.Lock(f, unix.LOCK_EX); !free || err != nil {
+		return // a running node has it open, which the start will report
+	}
+	if err := os.Remove(path); err != nil {
+		d.Logger.Warn("the disk is full, and "+what+" cannot be removed", "path", path, "error", err)
+		return
+	}
+	d.Logger.Warn("the disk is full: removed "+what+", so that the node can start; no delivery is lost", "path", path, "freeBytes", free)
+}
+
+// DropUnfinished removes what a killed process left half-written: snapshots, which raft
+// ignores forever, and a received state. They may be as large as the whole backlog.
+func (d Dir) DropUnfinished() error {
+	for owner, left := range map[string]string{"outbox.db": datadir.OutboxFiles + ".restore", "raft/*/raft.db": "snapshots/*.tmp"} {
+		owners, err := filepath.Glob(filepath.Join(d.Path, owner))
+		if err != nil {
+			return err
+		}
+		for _, path := range owners {
+			if err := dropBeside(path, left); err != nil {
+				return fmt.Errorf("remove unfinished files beside %s: %w", path, err)
+			}
+		}
+	}
+	return nil
+}
+
+// dropBeside removes what fits the pattern beside a file, unless a process has that
+// open.
+func dropBeside(owner, pattern string) error {
+	left, err := filepath.Glob(filepath.Join(filepath.Dir(owner), pattern))
+	if err != nil || len(left) == 0 {
+		return err
+	}
+	f, err := os.Open(owner) //nolint:gosec // the data directory is the operator's
+	if err != nil {
+		return err
+	}
+	defer func() { _ = f.Close() }() // and with it the lock
+	if free, err := boltfile.Lock(f, unix.LOCK_EX); !free {
+		return err
+	}
+	for _, path := range left {
+		if err := os.RemoveAll(path); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ReleaseFreePages returns the free pages of all databases to a nearly full file system,
+// including those that must not be touched while the node runs. The files must be synced.
+func (d Dir) ReleaseFreePages() error {
+	v, err := d.stat()
+	if err != nil || v.free >= d.lowMark() {
+		return nil //nolint:nilerr // a write will show it
+	}
+	for _, pattern := range []string{"config.db", datadir.OutboxFiles, "raft/*/raft.db"} {
+		paths, err := filepath.Glob(filepath.Join(d.Path, pattern))
+		if err != nil {
+			return err
+		}
+		for _, path := range paths {
+			switch err := releaseFreePages(path); {
+			case errors.Is(err, errors.ErrUnsupported):
+				return nil
+			case err != nil:
+				d.Logger.Warn("cannot return free pages to the file system", "file", path, "error", err)
+			}
+		}
+	}
+	return nil
+}
+
+func releaseFreePages(path string) error {
+	f, err := os.OpenFile(path, os.O_RDWR, 0) //nolint:gosec // the data directory is the operator's
+	if err != nil {
+		return err
+	}
+	defer func() { _ = f.Close() }() // and with it the lock
+	if free, err := boltfile.Lock(f, unix.LOCK_EX); !free {
+		return err
+	}
+	return boltfile.SweepFile(f)
+}

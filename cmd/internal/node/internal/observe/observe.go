@@ -1,0 +1,119 @@
+// Package observe passes commits of the configuration on to the parts that deliver.
+// Its types implement fsm.Observer.
+package observe
+
+import (
+	"context"
+	"sync/atomic"
+
+	"example.com/belfry/dispatch"
+	"example.com/belfry/fsm/model"
+)
+
+// Ownership is the partition table as this node has applied it, for the
+// dispatcher and for the leader's duty.
+type Ownership struct {
+	table   atomic.Pointer[model.PartitionTable]
+	changed chan struct{}
+}
+
+// NewOwnership returns an Ownership with an empty table.
+func NewOwnership() *Ownership {
+	o := &Ownership{changed: make(chan struct{}, 1)}
+	o.table.Store(&model.PartitionTable{})
+	return o
+}
+
+// Table returns the current table.
+func (o *Ownership) Table() model.PartitionTable { return *o.table.Load() }
+
+// Changed has a value whenever the table may have changed.
+func (o *Ownership) Changed() <-chan struct{} { return o.changed }
+
+// Owned reports how many partitions a node owns.
+func (o *Ownership) Owned(nodeID string) int {
+	n := 0
+	for _, s := range o.table.Load().Slots {
+		if s.Owner == nodeID {
+			n++
+		}
+	}
+	return n
+}
+
+// Committed takes over a new table.
+func (o *Ownership) Committed(v model.View, ch model.ChangeSet) {
+	for _, c := range ch.Changes {
+		if c.Entity == model.EntityPartitions {
+			o.Restored(v)
+			return
+		}
+	}
+}
+
+// Restored takes over the table of the restored state.
+func (o *Ownership) Restored(v model.View) {
+	t := v.Partitions()
+	o.table.Store(&t)
+	select {
+	case o.changed <- struct{}{}:
+	default:
+	}
+}
+
+// StatsReset drops the statistics of a profile when it is deleted, and when it is
+// created: the last attempts of an earlier one with the same id may have left some.
+type StatsReset struct {
+	Forget func(account, profileID string)
+
+	seen uint64 // config index; observers are called one at a time
+}
+
+// Committed drops the statistics under the ids of new and deleted profiles.
+func (r *StatsReset) Committed(v model.View, ch model.ChangeSet) {
+	for _, c := range ch.Changes {
+		if c.Entity != model.EntityProfile {
+			continue
+		}
+		p, ok := v.Profile(c.Account, c.ID)
+		if a, known := v.Account(c.Account); known && (!ok || p.CreatedIndex > r.seen) {
+			r.Forget(a.EventName(), c.ID)
+		}
+	}
+	r.seen = ch.Index
+}
+
+// Restored records the config index: which profiles are new is not known.
+func (r *StatsReset) Restored(v model.View) { r.seen = v.Index() }
+
+// Waker stands in for the dispatcher towards parts that are opened before it: the config
+// store, which reports changes, and the cluster, which may drain the node. It must be the
+// last observer, so that everything that the dispatcher reads is current.
+type Waker struct {
+	of atomic.Pointer[dispatch.Dispatcher]
+}
+
+// Attach sets the dispatcher once it exists, or nil once it has stopped.
+func (w *Waker) Attach(d *dispatch.Dispatcher) { w.of.Store(d) }
+
+// Busy returns how many requests are in flight.
+func (w *Waker) Busy(ctx context.Context) (int, error) {
+	if d := w.of.Load(); d != nil {
+		return d.Busy(ctx)
+	}
+	return 0, nil
+}
+
+// Committed wakes the dispatcher.
+func (w *Waker) Committed(_ model.View, ch model.ChangeSet) {
+	if d := w.of.Load(); d != nil {
+		d.Committed(ch)
+	}
+}
+
+// Restored wakes the dispatcher, which has to assume that anything was deleted.
+func (w *Waker) Restored(model.View) {
+	if d := w.of.Load(); d != nil {
+		d.ConfigChanged()
+	}
+}

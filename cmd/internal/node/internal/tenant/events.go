@@ -1,0 +1,69 @@
+package tenant
+
+import (
+	"context"
+	"slices"
+	"strconv"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// Events implements api.Events.
+type Events struct {
+	Queries
+
+	Publisher interface {
+		Publish(ctx context.Context, es []*event.Event) ([]event.Receipt, error)
+	}
+	// MatchedAt returns the config index at which events are matched.
+	MatchedAt func() uint64
+}
+
+// Publish implements api.Events. It rejects the whole request while one of its accounts is
+// newer than MatchedAt: the event would be matched against a config without the account.
+func (t Events) Publish(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
+	names := map[string]string{}
+	var renamed []*event.Event
+	for i, e := range es {
+		name, known := names[e.Account]
+		if !known {
+			a, err := t.Config.Account(e.Account)
+			switch {
+			case model.CodeOf(err) == model.CodeNotFound || err == nil && a.CreatedIndex > t.MatchedAt():
+				return nil, unknownAccount(es, i)
+			case err != nil:
+				return nil, err
+			}
+			name = a.EventName()
+			names[e.Account] = name
+		}
+		if name == e.Account {
+			continue
+		}
+		if renamed == nil {
+			renamed = slices.Clone(es)
+		}
+		of := *e // the caller's has the id
+		of.Account = name
+		renamed[i] = &of
+	}
+	if renamed != nil {
+		es = renamed
+	}
+	receipts, err := t.Publisher.Publish(ctx, es)
+	if err == nil {
+		t.Service.CountMatches(es, receipts)
+	}
+	return receipts, err
+}
+
+// unknownAccount rejects a request because of the account of one event. It names that
+// event if the request has events of several accounts.
+func unknownAccount(es []*event.Event, at int) error {
+	err := &model.Error{Code: model.CodeUnavailable, Message: "the account was deleted, or has not reached this node yet", RetryAfter: 1}
+	if slices.ContainsFunc(es, func(e *event.Event) bool { return e.Account != es[at].Account }) {
+		err.Field = "/" + strconv.Itoa(at) + "/accountId"
+	}
+	return err
+}

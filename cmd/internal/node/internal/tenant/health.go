@@ -1,0 +1,50 @@
+package tenant
+
+import (
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/stats"
+	"example.com/belfry/fsm/model"
+)
+
+// Health implements api.EventHealth.
+type Health struct {
+	Queries
+
+	Recorder *stats.Recorder
+}
+
+// Refused counts a refusal.
+func (t Health) Refused(account, code, reason string) {
+	t.Recorder.Refused(t.name(account), code, reason)
+}
+
+// Health gives the accounts their ids and names, and leaves out deleted ones.
+func (t Health) Health(account string, limit int) (event.Health, error) {
+	if account != "" {
+		account = t.name(account)
+	}
+	h, err := t.Service.Health(account)
+	h.Truncated = h.Truncated || len(h.Webhooks) > limit || len(h.Refusals) > limit || len(h.Unmatched) > limit
+	h.Webhooks = firstKept(h.Webhooks, limit, func(w *event.WebhookHealth) bool { return t.identify(&w.Account, &w.AccountName) })
+	h.Refusals = firstKept(h.Refusals, limit, func(r *event.Refusal) bool { return r.Account == "" || t.identify(&r.Account, &r.AccountName) })
+	h.Unmatched = firstKept(h.Unmatched, limit, func(u *event.Unmatching) bool { return t.identify(&u.Account, &u.AccountName) })
+	return h, err
+}
+
+// identify replaces an EventName with the id of its account and sets the account's name.
+// It returns false if the account was deleted.
+func (t Health) identify(account, name *string) bool {
+	a, err := Lookup(t.Config, *account)
+	*account, *name = model.AccountOf(*account), a.Name
+	return model.CodeOf(err) != model.CodeNotFound
+}
+
+// firstKept returns copies of the first entries that keep agrees to, as it left them.
+func firstKept[T any](all []T, limit int, keep func(*T) bool) (kept []T) {
+	for _, x := range all {
+		if len(kept) < limit && keep(&x) {
+			kept = append(kept, x)
+		}
+	}
+	return kept
+}

@@ -1,0 +1,54 @@
+package node
+
+import (
+	"example.com/belfry/cmd/internal/node/internal/diskguard"
+	"example.com/belfry/cmd/internal/node/internal/upkeep"
+	"example.com/belfry/dispatch/query"
+	"example.com/belfry/fsm/model"
+)
+
+func (n *Node) dataDir() diskguard.Dir {
+	return diskguard.Dir{Path: n.cfg.DataDir, Reserve: n.cfg.MinFreeDisk, Logger: n.log}
+}
+
+func (n *Node) retention() diskguard.Retention {
+	return diskguard.Retention{Outboxes: n.outboxes, Attempts: n.attempts, Logger: n.log}
+}
+
+// watchDisk starts to watch disk space and file descriptors.
+func (n *Node) watchDisk() {
+	n.disk = diskguard.NewWatch(n.dataDir(), n.outboxes.FileUsage, n.reg)
+	reclaimer := &diskguard.Reclaimer{
+		Dir: n.dataDir(), Outbox: n.outboxes, Attempts: n.attempts, MaxAttempts: int64(n.cfg.AttemptLogBytes),
+		Unmatched: n.unmatched, MaxUnmatched: int64(n.cfg.UnmatchedBytes), KeepEntries: n.eventGroups().KeepEntries,
+	}
+	n.run("disk", reclaimer.Run)
+	n.descriptors = diskguard.NewDescriptors(n.cfg.DeliverySlots, n.log)
+	n.run("file descriptors", n.descriptors.Run)
+}
+
+// addUpkeep gives the config leader its periodic jobs.
+func (n *Node) addUpkeep() {
+	logs := upkeep.ConfigLogs{Own: n.cluster.Group(groupConfig), Caller: n.cluster.Caller(), Peers: n.members.others}
+	n.cluster.Handle(upkeep.MethodTruncate, query.Answer(logs.TruncateOwn))
+	n.temporaries = &upkeep.TemporaryProfiles{Store: n.store, Writer: n.writer, Caller: n.cluster.Caller(), Peers: n.members.others, Logger: n.log}
+	n.cluster.Handle(upkeep.MethodPolled, query.Answer(n.temporaries.RecentPolls))
+	n.cluster.AddDuty(groupConfig, &upkeep.Expiry{Config: n.store, Notify: n.notices.Notify, IdempotencyWindow: n.cfg.IdempotencyWindow, Logger: n.log})
+	n.cluster.AddDuty(groupConfig, upkeep.HeaderSealer{Store: n.store, Writer: n.writer, TruncateLogs: logs.Truncate, Logger: n.log})
+	n.cluster.AddDuty(groupConfig, upkeep.AuditRetention{Store: n.store, Writer: n.writer, Age: n.cfg.DeletedAuditAge})
+	n.cluster.AddDuty(groupConfig, n.levelRaiser())
+	n.cluster.AddDuty(groupConfig, n.temporaries)
+}
+
+func (n *Node) levelRaiser() upkeep.LevelRaiser {
+	return upkeep.LevelRaiser{Cluster: n.cluster, Store: n.store, Writer: n.writer, Logger: n.log}
+}
+
+// levelInForce is the feature level that the cluster was raised to.
+func (n *Node) levelInForce() uint64 {
+	level, err := n.store.FeatureLevel()
+	if err != nil { // the node is stopping and takes nobody in
+		return model.FeatureLevel
+	}
+	return level
+}
