@@ -9,7 +9,7 @@ import (
 )
 
 // formatRow is a row of the table of formats: version, file and constant.
-var formatRow = regexp.MustCompile("\\| ([\\w-]+) \\| `([\\w/]+\\.go)` `(\\w+)` \\| \\w+ \\|$")
+var formatRow = regexp.MustCompile("\\| ([\\w-]+) \\| `([\\w/]+\\.go)` `(\\w+)` \\| [\\w.]+ \\|$")
 
 // TestFormats: docs/formats.md says which version of each format is written. Who
 // changes one keeps reading the versions before: TestReleased_state and its
