@@ -63,7 +63,7 @@ func (o *overviewView) addAttention(v *visit) {
 	for _, r := range h.Refusals {
 		row := attentionRow{
 			Account: r.Account, Name: cmp.Or(r.AccountName, r.Account), Tone: "bad", Trouble: "rejected",
-			What: plural(r.Requests, "request", "requests") + " to publish events rejected", Since: r.Since, Reason: v.refusalReason(r),
+			What: plural(r.Requests, "publish request", "publish requests") + " rejected", Since: r.Since, Reason: v.refusalReason(r),
 		}
 		if h.At.Sub(r.LastAt) > refusingFor {
 			row.Tone, row.Trouble = "warn", "rejected earlier"

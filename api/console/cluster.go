@@ -252,7 +252,7 @@ func transfer(v *visit) (confirmation, error) {
 	case v.outage != "":
 		k.Refused = "This node has no quorum: " + v.outage + "."
 	case h.live < 2:
-		k.Refused = "There is no other live voter to take over."
+		k.Refused = "No other live voter can take over."
 	case h.leader != "":
 		k.Effects = slices.Insert(k.Effects, 0, "The current leader is "+h.leader+".")
 	}

@@ -62,7 +62,7 @@ func clusterFixtures() []fixture {
 			want: []string{"Read-only.", `shows data from <span data-age="42000">42 s ago`, "Leader", `data-href="/console/cluster/transfer" role="link" aria-disabled="true"`}, not: []string{` href="/console/cluster/transfer"`, ` href="/console/cluster/nodes`},
 		},
 		{screen: "/cluster/transfer", path: "/cluster/transfer", kind: "one", api: clusterOf(threeNodes()...), want: []string{"The current leader is n1.", "Transfer leadership"}},
-		{screen: "/cluster/transfer", path: "/cluster/transfer", kind: "alone", api: clusterOf(member("n1", true, 1)), want: []string{"no other live voter"}},
+		{screen: "/cluster/transfer", path: "/cluster/transfer", kind: "alone", api: clusterOf(member("n1", true, 1)), want: []string{"No other live voter"}},
 		{
 			screen: "/cluster/nodes/{node}/remove", path: "/cluster/nodes/n3/remove", kind: "one", api: clusterOf(threeNodes()...),
 			want: []string{"Remove node n3?", "2 voters will remain, of which 2 must be live"}, not: []string{"The node is running"},

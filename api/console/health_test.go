@@ -51,7 +51,7 @@ func healthFixtures() []fixture {
 	const path = "/profiles/{id}/health"
 	return []fixture{
 		{screen: path, path: "/profiles/orders/health", kind: "one", api: busy("orders", 0), want: []string{
-			"Some attempts failed", "94.00 %", "returned 503", "/events/ev-7", "/dead-letters/d9", "the receiver answered 500 orders", "8 concurrent requests", "50 requests/s", "blf-chart",
+			"Some attempts failed", "94.00 %", "returned 503", "/events/ev-7", "/dead-letters/d9", "the receiver answered 500 orders", "<dd>8 requests<", "50 requests/s", "blf-chart",
 		}, not: []string{"of-another"}},
 		{screen: path, path: "/profiles/orders/health?window=1h", kind: "empty", api: base("orders"), want: []string{"No recent or pending deliveries", "No dead letters"}},
 		{screen: path, path: "/profiles/orders/health?window=bad", kind: "many", api: busy("orders", 10_000)},

@@ -46,7 +46,7 @@ func (v *visit) incidents(account string, profileIDs ...string) (cards []inciden
 	}
 	st := v.webhooks(account, ids)
 	if st.err != nil {
-		return nil, "webhook states: " + st.err.Error()
+		return nil, "destination states: " + st.err.Error()
 	}
 	var states []event.DestinationState
 	for _, id := range ids {

@@ -229,6 +229,6 @@ func (g *digestGroup) compare(ds []client.Digest) {
 	case equal > 0:
 		g.Tone, g.Result = "info", strings.TrimSpace(fmt.Sprintf("%s at the same index have the same state; the others could not be compared.", plural(equal, "node", "nodes")))
 	default:
-		g.Tone, g.Result = "info", "No two nodes were at the same index, so nothing could be compared. Reload to try again."
+		g.Tone, g.Result = "info", "No two nodes were at the same index, so their states could not be compared. Reload to try again."
 	}
 }

@@ -69,7 +69,7 @@ func filterWords(f event.DeadFilter) string {
 	add("profile", f.ProfileID)
 	add("channel", f.Channel)
 	add("event", f.Name)
-	add("id", f.EventID)
+	add("event ID", f.EventID)
 	if len(parts) == 0 {
 		return "all dead letters"
 	}

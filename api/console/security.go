@@ -17,7 +17,7 @@ func securityScreens() []screen {
 	return []screen{
 		{
 			path: "/authentication", file: "securities.html", title: "Authentication settings", scope: read,
-			nav: &navItem{group: navSubscriptions, label: "Authentication settings", icon: "key", key: 'a', order: 3}, get: listSecurity,
+			nav: &navItem{group: navSubscriptions, label: "Authentication", icon: "key", key: 'a', order: 3}, get: listSecurity,
 		},
 		{path: "/new-authentication", file: "security_form.html", title: "New authentication setting", scope: manage, get: newSecurity, post: createSecurity},
 		{path: "/authentication/{id}", file: "security.html", title: "Authentication setting", scope: read, get: showSecurity},

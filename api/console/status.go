@@ -146,9 +146,9 @@ func (s *statusLine) addRefusals(h event.Health, all bool) {
 	worst, whose := current[0], ""
 	switch {
 	case len(current) > 1 || worst.Account == "":
-		whose = " for multiple accounts"
+		whose = " from multiple accounts"
 	case all:
-		whose = " for " + cmp.Or(worst.AccountName, worst.Account)
+		whose = " from " + cmp.Or(worst.AccountName, worst.Account)
 	}
 	s.add("bad", at("/"), "Events"+whose+" are being rejected.", s.v.refusalReason(worst))
 }
@@ -160,9 +160,9 @@ func (s *statusLine) addUnmatched(kinds []event.Unmatching, all bool) {
 	worst, whose := kinds[0], ""
 	switch {
 	case slices.ContainsFunc(kinds, func(u event.Unmatching) bool { return u.Account != worst.Account }):
-		whose = " for multiple accounts"
+		whose = " from multiple accounts"
 	case all:
-		whose = " for " + cmp.Or(worst.AccountName, worst.Account)
+		whose = " from " + cmp.Or(worst.AccountName, worst.Account)
 	}
 	s.add("warn", at("/"), "Events"+whose+" no longer match any subscription.", "")
 }

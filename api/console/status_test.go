@@ -53,7 +53,7 @@ func TestStatus(t *testing.T) {
 		{healthRoute, troubled("p"), "bad 1 webhook is failing", "bad rejected. The account sends more than 100 events per second."},
 		{healthRoute, event.Health{Degraded: 2}, "warn to 2 webhooks", "warn to 2 webhooks"},
 		{healthRoute, event.Health{Webhooks: troubled("p").Webhooks[1:]}, "warn delayed", "warn delayed"},
-		{healthRoute, refused(refusingFor), "bad Events for bank are being rejected. There is no leader", "bad temporarily unavailable"},
+		{healthRoute, refused(refusingFor), "bad Events from bank are being rejected. There is no leader", "bad temporarily unavailable"},
 		{healthRoute, refused(refusingFor + time.Second), "ok in any account", "ok No failing webhooks"},
 		{healthRoute, event.Health{Unreachable: []string{"n2"}}, "warn incomplete", "warn incomplete"},
 		{healthRoute, client.EventHealth{ExpiringCertificates: 1}, "warn certificate expires", "warn certificate expires"},
@@ -88,7 +88,7 @@ func TestOverview_allAccounts(t *testing.T) {
 		if got := api.seen(healthRoute)[0].Query; got != query {
 			t.Errorf("%s asks for %s, want %s", path, got, query)
 		}
-		if !regexp.MustCompile(`(?s)12 requests to publish events rejected.*No successful deliveries since.*10:00:00.*orders/health\?account=shop.*Deliveries delayed`).MatchString(body) {
+		if !regexp.MustCompile(`(?s)12 publish requests rejected.*No successful deliveries since.*10:00:00.*orders/health\?account=shop.*Deliveries delayed`).MatchString(body) {
 			t.Errorf("%s does not list the worst first:\n%s", path, body)
 		}
 	}

@@ -94,7 +94,7 @@ func TestOverview_stoppedMatching(t *testing.T) {
 	api := newFakeAPI().set(healthRoute, event.Health{At: now, Unmatched: []event.Unmatching{{Account: "bank", AccountName: "Northbank", Channel: "SMS", Event: "DELIVERY", Events: 680, Since: now}}})
 	api.caller.Scopes = []model.Scope{model.ScopeEventsRead, model.ScopeAdminAccounts}
 	page := get(t, newConsole(t, api), "/").Body.String()
-	for _, want := range []string{`"status warn"`, "Events for Northbank no longer match", `status=UNMATCHED&amp;account=bank">680 events matched no subscription`} {
+	for _, want := range []string{`"status warn"`, "Events from Northbank no longer match", `status=UNMATCHED&amp;account=bank">680 events matched no subscription`} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the overview lacks %q", want)
 		}

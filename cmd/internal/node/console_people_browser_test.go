@@ -39,7 +39,7 @@ func TestBrowser_supportRole(t *testing.T) {
 	u.signsInAs("default", "nadia", "events:read", "admin:events")
 
 	u.See("2 webhooks are failing.")
-	u.See("Events for Northbank no longer match")
+	u.See("Events from Northbank no longer match")
 	u.See("database is down")
 	if all := u.Text("main"); regexp.MustCompile(`No failing|Edit URL|Retry now`).MatchString(all) {
 		t.Errorf("the overview says: %s", all)
