@@ -36,6 +36,12 @@ type finder struct {
 	tenant.Queries
 }
 
+// quotas implements api.Quotas: the store reads them, and the writer changes them.
+type quotas struct {
+	*fsm.Store
+	*fsm.Writer
+}
+
 // serveHTTP starts the API and, where one is configured, the admin address.
 func (n *Node) serveHTTP() error {
 	n.handle(n.questions.Handlers())

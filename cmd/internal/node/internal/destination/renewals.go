@@ -153,7 +153,14 @@ func (r *Renewals) Ask(ctx context.Context, d *webhook.Destination, refused webh
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go r.whileOwner(ctx, slot, owner, cancel)
+	go func() { // when the partition has moved, its former owner may not respond any more
+		defer cancel()
+		for job.Sleep(ctx, ownerCheckInterval) {
+			if r.o.Partitions().Slots[slot].Owner != owner {
+				return
+			}
+		}
+	}()
 	reply, err := r.o.Caller.Call(ctx, owner, MethodToken, body)
 	if err != nil {
 		return t, false, err
@@ -167,24 +174,6 @@ func (r *Renewals) Ask(ctx context.Context, d *webhook.Destination, refused webh
 		t.Access, err = r.o.Sealer.Open(d.Account, model.EntitySecurity, d.AuthID, fieldAccessToken, a.Access)
 	}
 	return t, false, err
-}
-
-// whileOwner calls cancel when the partition has another owner: the one that was
-// asked may not answer any more.
-func (r *Renewals) whileOwner(ctx context.Context, slot int, owner string, cancel func()) {
-	tick := time.NewTicker(ownerCheckInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			if r.o.Partitions().Slots[slot].Owner != owner {
-				cancel()
-				return
-			}
-		case <-ctx.Done():
-			return
-		}
-	}
 }
 
 // Handler serves MethodToken with the tokens of a sender.

@@ -12,6 +12,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
+
+	"example.com/belfry/cmd/internal/node/internal/job"
 )
 
 const (
@@ -74,24 +76,10 @@ func (d *Descriptors) refresh() {
 
 // Run counts them until ctx ends.
 func (d *Descriptors) Run(ctx context.Context) error {
-	t := time.NewTicker(descriptorInterval)
-	defer t.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-t.C:
-			d.refresh()
-		}
+	for job.Sleep(ctx, descriptorInterval) {
+		d.refresh()
 	}
-}
-
-// descriptorsDir is the directory that lists the open files of this process.
-func descriptorsDir() string {
-	if runtime.GOOS == "linux" {
-		return "/proc/self/fd" // a container need not have the link in /dev
-	}
-	return "/dev/fd"
+	return nil
 }
 
 // countDescriptors fails with EMFILE when none is left to count them with.
@@ -101,7 +89,11 @@ func countDescriptors() (used, limit int, err error) {
 		return 0, 0, err
 	}
 	limit = int(min(l.Cur, 1<<30))
-	dir, err := os.Open(descriptorsDir())
+	path := "/dev/fd"
+	if runtime.GOOS == "linux" {
+		path = "/proc/self/fd" // a container need not have the link in /dev
+	}
+	dir, err := os.Open(path)
 	if err != nil {
 		return 0, limit, err
 	}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/boltfile"
 )
@@ -79,17 +80,10 @@ type Reclaimer struct {
 
 // Run reclaims space until ctx ends.
 func (r *Reclaimer) Run(ctx context.Context) error {
-	t := time.NewTimer(diskInterval)
-	defer t.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case now := <-t.C:
-			r.reclaim(now)
-		}
-		t.Reset(r.Dir.interval(r.free))
+	for pause := diskInterval; job.Sleep(ctx, pause); pause = r.Dir.interval(r.free) {
+		r.reclaim(time.Now())
 	}
+	return nil
 }
 
 // reclaim does one round.
@@ -123,8 +117,15 @@ func (r *Reclaimer) reclaim(now time.Time) {
 	if isLow {
 		least = giveBackLow
 	}
-	r.limitAttempts(v.free, low, least)
-	r.limitUnmatched(v.free, low, least)
+	// The attempt log may keep what it has and take what is free beyond low.
+	floor := int64(0)
+	if v.free >= reserve/scarceShare {
+		floor = reserve / historyShare
+	}
+	r.limit("attempt log", r.Attempts, least, func(has int64) int64 { return min(r.MaxAttempts, max(floor, has+v.free-low)) })
+	if r.Unmatched != nil { // they have no part of the reserve, and leave the attempt log as much as they take
+		r.limit("unmatched events", r.Unmatched, least, func(has int64) int64 { return min(r.MaxUnmatched, (has+v.free-low)/2) })
+	}
 	r.truncateLogs(now, v.free, reserve)
 }
 
@@ -150,40 +151,18 @@ func (r *Reclaimer) giveBack(what string, u boltfile.Usage, err error, least int
 	}
 }
 
-// limitAttempts lets the attempt log have what it has and what is free beyond low.
-func (r *Reclaimer) limitAttempts(free, low, least int64) {
-	u, err := r.Attempts.Usage()
+// limit bounds a history by what it has now, and returns its free pages.
+func (r *Reclaimer) limit(what string, h History, least int64, bound func(has int64) int64) {
+	u, err := h.Usage()
 	if err == nil {
-		floor := int64(0)
-		if reserve := int64(r.Dir.Reserve); free >= reserve/scarceShare {
-			floor = reserve / historyShare
-		}
-		err = r.Attempts.Limit(min(r.MaxAttempts, max(floor, u.Records+u.Spare+free-low)))
+		err = h.Limit(bound(u.Records + u.Spare))
 	}
 	if err != nil {
-		r.Dir.Logger.Warn("cannot shrink the attempt log to the free disk space", "error", err)
+		r.Dir.Logger.Warn("cannot shrink the "+what+" to the free disk space", "error", err)
 		return
 	}
-	u, err = r.Attempts.Usage()
-	r.giveBack("attempt log", u.Usage, err, least, r.Attempts.GiveBack)
-}
-
-// limitUnmatched is limitAttempts for events without deliveries, which have no part of the
-// reserve, and leave the attempt log as much of what is free as they take.
-func (r *Reclaimer) limitUnmatched(free, low, least int64) {
-	if r.Unmatched == nil {
-		return
-	}
-	u, err := r.Unmatched.Usage()
-	if err == nil {
-		err = r.Unmatched.Limit(min(r.MaxUnmatched, (u.Records+u.Spare+free-low)/2))
-	}
-	if err != nil {
-		r.Dir.Logger.Warn("cannot shrink the log of unmatched events to the free disk space", "error", err)
-		return
-	}
-	u, err = r.Unmatched.Usage()
-	r.giveBack("unmatched events", u.Usage, err, least, r.Unmatched.GiveBack)
+	u, err = h.Usage()
+	r.giveBack(what, u.Usage, err, least, h.GiveBack)
 }
 
 // truncateLogs keeps the raft logs short while room is scarce. Followers that are behind

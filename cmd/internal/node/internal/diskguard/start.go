@@ -29,19 +29,28 @@ func (d Dir) DropHistoryIfFull() {
 
 func (d Dir) removeHistory(what, file string, free int64) {
 	path := filepath.Join(d.Path, file)
-	f, err := os.Open(path) //nolint:gosec // the data directory is the operator's
+	// Without the lock there is no such file, or a running node has it, which the start will report.
+	_ = ifUnused(path, os.O_RDONLY, func(*os.File) error {
+		if err := os.Remove(path); err != nil {
+			d.Logger.Warn("the disk is full, and "+what+" cannot be removed", "path", path, "error", err)
+		} else {
+			d.Logger.Warn("the disk is full: removed "+what+", so that the node can start; no delivery is lost", "path", path, "freeBytes", free)
+		}
+		return nil
+	})
+}
+
+// ifUnused calls fn with the locked file, unless another process has it open.
+func ifUnused(path string, flag int, fn func(*os.File) error) error {
+	f, err := os.OpenFile(path, flag, 0) //nolint:gosec // the data directory is the operator's
 	if err != nil {
-		return // there is none
+		return err
 	}
-	defer func() { _ = f.Close() }()
+	defer func() { _ = f.Close() }() // and with it the lock
 	if free, err := boltfile.Lock(f, unix.LOCK_EX); !free || err != nil {
-		return // a running node has it open, which the start will report
+		return err
 	}
-	if err := os.Remove(path); err != nil {
-		d.Logger.Warn("the disk is full, and "+what+" cannot be removed", "path", path, "error", err)
-		return
-	}
-	d.Logger.Warn("the disk is full: removed "+what+", so that the node can start; no delivery is lost", "path", path, "freeBytes", free)
+	return fn(f)
 }
 
 // DropUnfinished removes what a killed process left half-written: snapshots, which raft
@@ -68,20 +77,14 @@ func dropBeside(owner, pattern string) error {
 	if err != nil || len(left) == 0 {
 		return err
 	}
-	f, err := os.Open(owner) //nolint:gosec // the data directory is the operator's
-	if err != nil {
-		return err
-	}
-	defer func() { _ = f.Close() }() // and with it the lock
-	if free, err := boltfile.Lock(f, unix.LOCK_EX); !free {
-		return err
-	}
-	for _, path := range left {
-		if err := os.RemoveAll(path); err != nil {
-			return err
+	return ifUnused(owner, os.O_RDONLY, func(*os.File) error {
+		for _, path := range left {
+			if err := os.RemoveAll(path); err != nil {
+				return err
+			}
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // ReleaseFreePages returns the free pages of all databases to a nearly full file system,
@@ -97,7 +100,7 @@ func (d Dir) ReleaseFreePages() error {
 			return err
 		}
 		for _, path := range paths {
-			switch err := releaseFreePages(path); {
+			switch err := ifUnused(path, os.O_RDWR, boltfile.SweepFile); {
 			case errors.Is(err, errors.ErrUnsupported):
 				return nil
 			case err != nil:
@@ -106,16 +109,4 @@ func (d Dir) ReleaseFreePages() error {
 		}
 	}
 	return nil
-}
-
-func releaseFreePages(path string) error {
-	f, err := os.OpenFile(path, os.O_RDWR, 0) //nolint:gosec // the data directory is the operator's
-	if err != nil {
-		return err
-	}
-	defer func() { _ = f.Close() }() // and with it the lock
-	if free, err := boltfile.Lock(f, unix.LOCK_EX); !free {
-		return err
-	}
-	return boltfile.SweepFile(f)
 }

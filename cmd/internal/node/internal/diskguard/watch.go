@@ -29,9 +29,8 @@ const (
 
 // Watch decides whether there is space for more events.
 type Watch struct {
-	dir Dir
-	// spare is how much of what the outbox has allocated is free for events.
-	spare   func() int64
+	dir     Dir
+	outbox  func() (boltfile.Usage, error)
 	now     func() time.Time
 	refused prometheus.Counter
 
@@ -44,14 +43,19 @@ type Watch struct {
 // NewWatch returns a Watch of dir and registers its metrics. Free pages of the
 // outbox count as space for events.
 func NewWatch(dir Dir, outbox func() (boltfile.Usage, error), reg prometheus.Registerer) *Watch {
-	w := &Watch{dir: dir, now: time.Now, spare: func() int64 {
-		u, err := outbox()
-		if err != nil {
-			return 0
-		}
-		return u.Spare
-	}}
-	w.register(reg)
+	w := &Watch{dir: dir, outbox: outbox, now: time.Now}
+	w.refused = prometheus.NewCounter(prometheus.CounterOpts{
+		Name: "belfry_disk_refused_total", Help: "Requests with events rejected because this node's disk was nearly full.",
+	})
+	reg.MustRegister(
+		w.refused,
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "belfry_disk_free_bytes", Help: "Free space in the file system of the data directory.",
+		}, func() float64 { return float64(w.volume().free) }),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "belfry_disk_reserve_bytes", Help: "Free space below which this node accepts no events (--min-free-disk).",
+		}, func() float64 { return float64(w.dir.Reserve) }),
+	)
 	return w
 }
 
@@ -99,9 +103,12 @@ func (w *Watch) refresh() {
 
 // lacks returns what a volume has too little of, or "".
 func (w *Watch) lacks(v volume, refusing bool) string {
-	// The event log and the history need new space, however many free pages the
-	// outbox has. So those may make up half of the reserve at most.
-	free, need := v.free+min(w.spare(), v.free), int64(w.dir.Reserve)
+	free, need := v.free, int64(w.dir.Reserve)
+	if u, err := w.outbox(); err == nil {
+		// The event log and the history need new space, however many free pages the
+		// outbox has. So those may make up half of the reserve at most.
+		free += min(u.Spare, v.free)
+	}
 	if refusing {
 		need += need / resumeShare
 	}
@@ -122,22 +129,6 @@ func (w *Watch) volume() volume {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.last
-}
-
-// register makes the metrics.
-func (w *Watch) register(reg prometheus.Registerer) {
-	w.refused = prometheus.NewCounter(prometheus.CounterOpts{
-		Name: "belfry_disk_refused_total", Help: "Requests with events rejected because this node's disk was nearly full.",
-	})
-	reg.MustRegister(
-		w.refused,
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "belfry_disk_free_bytes", Help: "Free space in the file system of the data directory.",
-		}, func() float64 { return float64(w.volume().free) }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "belfry_disk_reserve_bytes", Help: "Free space below which this node accepts no events (--min-free-disk).",
-		}, func() float64 { return float64(w.dir.Reserve) }),
-	)
 }
 
 // interval is how long to wait between two checks when free bytes are left.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/dispatch"
 )
 
@@ -77,12 +78,8 @@ func (g *Gate) Quiesce(ctx context.Context) {
 func until(ctx context.Context, limit time.Duration, ok func() bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	tick := time.NewTicker(quietCheck)
-	defer tick.Stop()
 	for !ok() {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if !job.Sleep(ctx, quietCheck) {
 			return false
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/model"
@@ -155,9 +156,7 @@ func (n *Notices) publish(ctx context.Context, p Publisher, x report.Notice) err
 		if try == noticeTries {
 			return err
 		}
-		select {
-		case <-time.After(noticePause):
-		case <-ctx.Done():
+		if !job.Sleep(ctx, noticePause) {
 			return ctx.Err()
 		}
 	}

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"example.com/belfry/cmd/internal/node/internal/destination"
+	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/cmd/internal/node/internal/tenant"
 	"example.com/belfry/dispatch/publish"
-	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
 )
 
@@ -27,8 +27,6 @@ type Sweeper struct {
 	deleted  map[string]time.Time // the last deletion, by account id
 	restored bool                 // anything may have been deleted
 }
-
-var _ fsm.Observer = (*Sweeper)(nil)
 
 // NewSweeper returns a Sweeper, which must observe the configuration.
 func NewSweeper() *Sweeper { return &Sweeper{deleted: map[string]time.Time{}} }
@@ -91,14 +89,7 @@ func (s *Sweeper) Restored(model.View) {
 // Run calls sweep while there may be something to free. It waits while the config
 // is not current: what is unknown then may be new.
 func (s *Sweeper) Run(ctx context.Context, config destination.Config, age func() time.Duration, sweep func(Live)) error {
-	tick := time.NewTicker(sweepEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
+	for job.Sleep(ctx, sweepEvery) {
 		if age() > publish.DefaultMaxStaleness {
 			continue
 		}
@@ -106,6 +97,7 @@ func (s *Sweeper) Run(ctx context.Context, config destination.Config, age func()
 			sweep(Live{config, ids, all})
 		}
 	}
+	return nil
 }
 
 // due returns the accounts to look at.

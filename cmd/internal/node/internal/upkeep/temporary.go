@@ -73,20 +73,14 @@ func (t *TemporaryProfiles) Name() string { return "temporary profiles" }
 
 // Run checks every minute until ctx ends. A new leader gives every profile the full time.
 func (t *TemporaryProfiles) Run(ctx context.Context, _ uint64) error {
-	tick := time.NewTicker(temporaryInterval)
-	defer tick.Stop()
 	var used map[string]time.Time
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return nil
-		}
+	for job.Sleep(ctx, temporaryInterval) {
 		var err error
 		if used, err = t.DeleteIdle(ctx, used); err != nil && ctx.Err() == nil {
 			t.Logger.Warn("cannot delete abandoned temporary profiles, will retry in a minute", "error", err)
 		}
 	}
+	return nil
 }
 
 // DeleteIdle deletes the abandoned profiles. It takes and returns when each was last known to be
