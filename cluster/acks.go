@@ -48,7 +48,7 @@ func (t *ackTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 		}
 		t.g.n.contacts.failed(id, err)
 		//mutant:append-waits-double
-		if isHeartbeat(args) || !sleep(t.g.n.ctx, appendRetry) || !t.g.feeds(id, args.Term) {
+		if isHeartbeat(args) || !sleep(t.g.n.tasks.ctx, appendRetry) || !t.g.feeds(id, args.Term) {
 			return err
 		}
 		*resp = raft.AppendEntriesResponse{}
@@ -66,7 +66,7 @@ func (g *Group) feeds(id raft.ServerID, term uint64) bool {
 	if !g.started.Load() || g.raft.State() != raft.Leader || g.raft.CurrentTerm() != term {
 		return false
 	}
-	return slices.ContainsFunc(g.servers(), func(s raft.Server) bool { return s.ID == id })
+	return hasServer(g.servers(), id)
 }
 
 type ack struct {

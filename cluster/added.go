@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
+
+	"github.com/hashicorp/raft"
 
 	"example.com/belfry/fsm/model"
 )
@@ -21,9 +24,16 @@ type AddedGroups interface {
 	Open(i int) (GroupSpec, error)
 }
 
-// all returns the open groups. The slice must not be changed.
-func (n *Node) all() []*Group {
-	if groups := n.open.Load(); groups != nil {
+// groupSet is the open raft groups of a node: those of Options.Groups, then the added ones.
+type groupSet struct {
+	groups  atomic.Pointer[[]*Group]
+	count   indexWaiter
+	opening chan struct{} // a lock, held while groups are opened or stopped
+}
+
+// all returns the groups. The slice must not be changed.
+func (s *groupSet) all() []*Group {
+	if groups := s.groups.Load(); groups != nil {
 		return *groups
 	}
 	return nil
@@ -31,14 +41,14 @@ func (n *Node) all() []*Group {
 
 // final is all for a node that is closed or disabled: it waits for a group that is being
 // opened, after which there are no more.
-func (n *Node) final() []*Group {
-	n.opening <- struct{}{}
-	defer func() { <-n.opening }()
-	return n.all()
+func (s *groupSet) final() []*Group {
+	s.opening <- struct{}{}
+	defer func() { <-s.opening }()
+	return s.all()
 }
 
-func (n *Node) find(name string) *Group {
-	for _, g := range n.all() {
+func (s *groupSet) find(name string) *Group {
+	for _, g := range s.all() {
 		if g.name == name {
 			return g
 		}
@@ -46,20 +56,33 @@ func (n *Node) find(name string) *Group {
 	return nil
 }
 
+func (s *groupSet) trackers() (trackers []*logTracker) {
+	for _, g := range s.all() {
+		trackers = append(trackers, g.tracker)
+	}
+	return trackers
+}
+
+// votesInAll reports whether a server has its vote in every group, as far as
+// this node knows.
+func (s *groupSet) votesInAll(id raft.ServerID) bool {
+	return !slices.ContainsFunc(s.all(), func(g *Group) bool { return !votes(g.servers(), id) })
+}
+
 // AwaitGroup returns a group that this node has opened or is about to. Errors:
 // CodeUnavailable after LeaderWait or the end of ctx.
 func (n *Node) AwaitGroup(ctx context.Context, name string) (*Group, error) {
-	if g := n.find(name); g != nil {
+	if g := n.open.find(name); g != nil {
 		return g, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, n.o.LeaderWait)
 	defer cancel()
 	for {
-		have := n.opened.index()
-		if g := n.find(name); g != nil {
+		have := n.open.count.index()
+		if g := n.open.find(name); g != nil {
 			return g, nil
 		}
-		if err := n.opened.wait(ctx, have+1); err != nil {
+		if err := n.open.count.wait(ctx, have+1); err != nil {
 			return nil, unavailable("this node has not opened group " + name + " yet").WithCause(err)
 		}
 	}
@@ -67,14 +90,14 @@ func (n *Node) AwaitGroup(ctx context.Context, name string) (*Group, error) {
 
 // list makes a group that was just opened a part of the node.
 func (n *Node) list(g *Group) {
-	groups := append(slices.Clone(n.all()), g)
-	n.open.Store(&groups)
+	groups := append(slices.Clone(n.open.all()), g)
+	n.open.groups.Store(&groups)
 	g.listed.Store(true)
 	n.Handle(methodPropose+g.name, g.servePropose)
 	n.Handle(methodRead+g.name, g.serveRead)
 	n.Handle(methodTransfer+g.name, g.serveTransfer)
-	n.background(g.keepNotes)
-	n.opened.set(uint64(len(groups)))
+	n.tasks.spawn(func() { g.tracker.syncLoop(n.tasks.ctx) })
+	n.open.count.set(uint64(len(groups)))
 }
 
 // hasAdded reports whether all groups that the local state lists are open.
@@ -83,14 +106,14 @@ func (n *Node) hasAdded() bool {
 		return true
 	}
 	added, err := n.o.Added.Founders()
-	return err == nil && len(n.all()) >= len(n.groups)+len(added)
+	return err == nil && len(n.open.all()) >= len(n.groups)+len(added)
 }
 
 // openAdded opens the groups that the local state lists and that are not open yet.
 func (n *Node) openAdded() error {
-	n.opening <- struct{}{}
-	defer func() { <-n.opening }()
-	if n.o.Added == nil || n.ctx.Err() != nil || n.isDisabled() {
+	n.open.opening <- struct{}{}
+	defer func() { <-n.open.opening }()
+	if n.o.Added == nil || n.tasks.ctx.Err() != nil || n.identity.isDisabled() {
 		return nil // a node that has stopped opens nothing
 	}
 	added, err := n.o.Added.Founders()
@@ -100,7 +123,7 @@ func (n *Node) openAdded() error {
 	if total := len(n.groups) + len(added); total > MaxGroups {
 		return fmt.Errorf("the cluster has %d raft groups, and the limit is %d", total, MaxGroups)
 	}
-	for i := len(n.all()) - len(n.groups); i < len(added); i++ {
+	for i := len(n.open.all()) - len(n.groups); i < len(added); i++ {
 		spec, err := n.o.Added.Open(i)
 		if err != nil {
 			return err
@@ -126,10 +149,10 @@ func (n *Node) runGroups(ctx context.Context) {
 	for running := 0; ; {
 		seen := first.AppliedIndex()
 		if err := n.openAdded(); err != nil {
-			n.end(err)
+			n.tasks.fail(err)
 			return
 		}
-		for _, g := range n.all()[running:] {
+		for _, g := range n.open.all()[running:] {
 			wg.Go(func() { g.lead(ctx) })
 			wg.Go(func() { g.catchUp(ctx) })
 			wg.Go(func() { g.watchPace(ctx) })

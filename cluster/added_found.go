@@ -24,10 +24,8 @@ type Founding struct {
 // new groups.
 func (n *Node) Founding() Founding {
 	f := Founding{n: n}
-	for _, s := range n.groups[0].servers() {
-		if s.Suffrage == raft.Voter {
-			f.founders = append(f.founders, model.Founder{ServerID: string(s.ID), Address: string(s.Address)})
-		}
+	for _, s := range votersIn(n.groups[0].servers()) {
+		f.founders = append(f.founders, model.Founder{ServerID: string(s.ID), Address: string(s.Address)})
 	}
 	return f
 }
@@ -47,10 +45,7 @@ type foundRequest struct {
 // entry that adds it. Nodes that were removed before could never elect its first leader.
 func (f Founding) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error) {
 	n, g := f.n, f.n.groups[0]
-	body, err := json.Marshal(foundRequest{f.founders, cmd})
-	if err != nil {
-		return 0, nil, fmt.Errorf("encode the request: %w", err)
-	}
+	body := mustJSON(foundRequest{f.founders, cmd})
 	var reply []byte
 	if err := g.untilLeader(ctx, func() (err error) {
 		switch leader, ok := g.Leader(); {

@@ -44,7 +44,7 @@ func (n *Node) balance(ctx context.Context) {
 // node that leads the most acts, so that two do not choose the same target.
 func (n *Node) surplus() (g *Group, to raft.Server) {
 	led := map[string]int{}
-	for _, x := range n.all() {
+	for _, x := range n.open.all() {
 		if !x.spec.Balanced {
 			continue
 		}
@@ -82,5 +82,5 @@ func (n *Node) unfit() bool {
 	if ahead, known := n.ClockAhead(); known && ahead.Abs() > MaxClockSkew {
 		return true
 	}
-	return slices.ContainsFunc(n.all(), func(g *Group) bool { return g.slowTransfer.within(unfitFor) })
+	return slices.ContainsFunc(n.open.all(), func(g *Group) bool { return g.slowTransfer.within(unfitFor) })
 }

@@ -4,108 +4,41 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"example.com/belfry/cluster/internal/clock"
 )
 
 // MaxClockSkew is how far a wall clock may be from those of the other nodes before it
 // is considered wrong. State machines go by the times in their commands: one that is
 // stamped days ahead would expire everything with a retention time.
-const MaxClockSkew = time.Minute
+const MaxClockSkew = clock.MaxSkew
 
 // clockCheck is how often a leader checks its clock.
 const clockCheck = 500 * time.Millisecond
 
-// agreedClock is the time that the members agree on, extrapolated with this node's
-// monotonic clock.
-type agreedClock struct {
-	mu   sync.Mutex
-	wall time.Time // agreed at that instant
-	at   time.Time // on the monotonic clock; zero: nothing is known
-}
-
-func (c *agreedClock) set(wall, at time.Time) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.wall, c.at = wall.Round(0), at
-}
-
-// ahead is how far a wall clock that shows own now is ahead of the agreed time.
-func (c *agreedClock) ahead(own time.Time) (d time.Duration, known bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.at.IsZero() {
-		return 0, false
-	}
-	return own.Round(0).Sub(c.wall.Add(time.Since(c.at))), true
-}
-
 // Now is the time for everything that other nodes will read: the wall clock of
 // this node or, while that is further than MaxClockSkew from what the members
 // agree on, what they agree on.
-func (n *Node) Now() time.Time {
-	own := n.o.WallClock()
-	if d, known := n.clock.ahead(own); known && d.Abs() > MaxClockSkew {
-		return own.Add(-d)
-	}
-	return own
-}
+func (n *Node) Now() time.Time { return n.clock.Now() }
 
 // ClockAhead is how far this node's wall clock is ahead of what the members
 // agree on; known is false before the first answer of a leader.
-func (n *Node) ClockAhead() (d time.Duration, known bool) { return n.clock.ahead(n.o.WallClock()) }
+func (n *Node) ClockAhead() (d time.Duration, known bool) { return n.clock.Ahead() }
 
-// agree returns how far the clock of this leader is ahead of the median of the members'
-// clocks, which no minority can move. Of two in the middle the one that is nearer to
-// its own counts. known reports whether a majority has reported.
-func (n *Node) agree(servers []raft.Server) (ahead time.Duration, known bool) {
-	now, own := time.Now(), n.o.WallClock()
-	offsets, voters := []time.Duration{0}, 1
-	heard := n.reportsOf(servers, now)
-	told := 1
-	for _, s := range servers {
-		if s.ID == n.self || s.Suffrage != raft.Voter {
-			continue
-		}
-		voters++
-		p, ok := heard[s.ID]
-		if !ok {
-			continue
-		}
-		if told++; p.report.ClockNs != 0 { // the released build tells none
-			offsets = append(offsets, p.clockAhead(own, now))
-		}
+// clockReadings returns the wall clocks of these servers, from their reports.
+func (g *Group) clockReadings(servers []raft.Server) []clock.Reading {
+	heard := g.n.reportsOf(servers, time.Now())
+	readings := make([]clock.Reading, len(servers))
+	for i, s := range servers {
+		readings[i] = heard[s.ID].clock()
 	}
-	slices.Sort(offsets)
-	median := offsets[(len(offsets)-1)/2]
-	if other := offsets[len(offsets)/2]; other.Abs() < median.Abs() {
-		median = other
-	}
-	// Reports are up to a lease old, so clocks that are wrong one after the other can look like
-	// a majority. A median that no second clock confirms does not replace the agreed time.
-	reported := len(offsets)
-	near := slices.DeleteFunc(offsets, func(d time.Duration) bool { return (d - median).Abs() > MaxClockSkew })
-	if voters > 2 && reported > 1 && len(near) == 1 && n.clock.known() {
-		return 0, false
-	}
-	return -median, 2*told > voters
+	return readings
 }
 
-// clockAhead is how far the wall clock of a peer is ahead of one that shows own now. The
-// report is extrapolated on the monotonic clock: a difference taken when it came would
-// make all peers seem to have followed a leap of this node's clock.
-func (p *peer) clockAhead(own, now time.Time) time.Duration {
-	return time.Unix(0, p.report.ClockNs).Add(now.Sub(p.at)).Sub(own.Round(0))
-}
-
-// noteClock updates the agreed time from the members' reports, at the leader.
-func (n *Node) noteClock(servers []raft.Server) {
-	if ahead, known := n.agree(servers); known {
-		n.clock.set(n.o.WallClock().Add(-ahead), time.Now())
-	}
-}
+func (p peer) clock() clock.Reading { return clock.Reading{UnixNano: p.report.ClockNs, At: p.at} }
 
 // stampedWell has the leader refuse a command whose time is too far from the agreed
 // one: it was not appended, and its proposer retries with a new time. The leader takes
@@ -118,8 +51,8 @@ func (g *Group) stampedWell(cmd []byte) error {
 	if !ok {
 		return nil
 	}
-	if _, known := g.n.clock.ahead(at); !known {
-		if g.n.noteClock(g.servers()); !g.n.clock.known() {
+	if !g.n.clock.Known() {
+		if g.n.clock.Update(g.clockReadings(g.otherVoters())); !g.n.clock.Known() {
 			return unavailable("the leader was elected a moment ago and does not know the clocks of the other nodes yet")
 		}
 	}
@@ -132,12 +65,6 @@ func (g *Group) stampedWell(cmd []byte) error {
 	return nil
 }
 
-func (c *agreedClock) known() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return !c.at.IsZero()
-}
-
 // watchClock keeps the agreed time of a leader, and has it hand over while its
 // own clock is the wrong one.
 //
@@ -147,14 +74,14 @@ func (g *Group) watchClock(ctx context.Context) {
 	wrong := false
 	for sleep(ctx, clockCheck) {
 		if g == g.n.groups[0] {
-			wrong = g.n.tellClock(wrong)
+			wrong = g.n.logClock(wrong)
 		}
 		if !g.IsLeader() {
 			continue
 		}
-		servers := g.servers()
-		g.n.noteClock(servers)
-		ahead, known := g.n.agree(servers)
+		readings := g.clockReadings(g.otherVoters())
+		g.n.clock.Update(readings)
+		ahead, known := g.n.clock.AheadOfMedian(readings)
 		if !known || ahead.Abs() <= MaxClockSkew || len(g.clocksLike(ahead)) == 0 || !g.clockTransfer.pass(time.Now()) {
 			continue
 		}
@@ -167,17 +94,15 @@ func (g *Group) watchClock(ctx context.Context) {
 	}
 }
 
-// tellClock logs once that the clock of this node is wrong, and once that it is
-// correct again.
-func (n *Node) tellClock(wrong bool) bool {
-	ahead, known := n.ClockAhead()
-	switch now := known && ahead.Abs() > MaxClockSkew; {
-	case now && !wrong:
+// logClock logs when the clock of this node becomes wrong or correct, and reports whether it
+// is wrong.
+func (n *Node) logClock(wasWrong bool) bool {
+	ahead, _ := n.clock.Ahead()
+	wrong := ahead.Abs() > MaxClockSkew
+	if wrong && !wasWrong {
 		n.log.Warn("the clock of this node is wrong: set it, for example with NTP; until then this node uses the time of the other nodes", "ahead", ahead.Round(time.Second).String())
-		return true
-	case wrong && !now:
+	} else if wasWrong && !wrong {
 		n.log.Info("the clock of this node is correct again")
-		return false
 	}
 	return wrong
 }
@@ -189,7 +114,7 @@ func (g *Group) clocksLike(ahead time.Duration) []raft.Server {
 	heard := g.n.reportsOf(others, time.Now())
 	others = slices.DeleteFunc(others, func(s raft.Server) bool {
 		p, ok := heard[s.ID]
-		return !ok || (p.clockAhead(g.n.o.WallClock(), time.Now())+ahead).Abs() > MaxClockSkew
+		return !ok || (p.clock().Ahead(g.n.o.WallClock(), time.Now())+ahead).Abs() > MaxClockSkew
 	})
 	slices.SortFunc(others, func(a, b raft.Server) int { return cmp.Compare(a.ID, b.ID) })
 	return others

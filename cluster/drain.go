@@ -3,23 +3,14 @@ package cluster
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"time"
 
-	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"
 )
 
 const (
 	methodDrain     = "drain"      // sent to the leader
 	methodDrainSelf = "drain.self" // sent to the node itself
-
-	// drainedFile in the data directory says that an operator drained the node.
-	drainedFile = "drained"
 )
 
 // drainRequest has a node drained (On), or takes that back.
@@ -38,11 +29,7 @@ type drainRequest struct {
 // live voter would be left that takes work, CodeUnavailable, CodeUnknownOutcome.
 func (n *Node) SetDrained(ctx context.Context, nodeID string, drained bool) error {
 	g, r := n.groups[0], drainRequest{nodeID, drained}
-	body, err := json.Marshal(r)
-	if err != nil {
-		return fmt.Errorf("encode the request: %w", err)
-	}
-	err = g.until(ctx, n.o.LeaderWait+n.o.LeaseTTL, func() error {
+	err := g.until(ctx, n.o.LeaderWait+n.o.LeaseTTL, func() error {
 		if g.IsLeader() {
 			return g.changing(ctx, func() error { return n.drain(r) })
 		}
@@ -50,7 +37,7 @@ func (n *Node) SetDrained(ctx context.Context, nodeID string, drained bool) erro
 		if !ok || leader == n.o.NodeID {
 			return errNoLeader
 		}
-		_, err := n.trans.Query(ctx, leader, methodDrain, body)
+		_, err := n.trans.Query(ctx, leader, methodDrain, mustJSON(r))
 		return err
 	})
 	if err == nil {
@@ -120,13 +107,9 @@ func (n *Node) tellDrained(r drainRequest) (report nodeReport, err error) {
 		err = n.setDrained(r.On)
 		return n.ownReport(), err
 	}
-	body, err := json.Marshal(r)
-	if err != nil {
-		return report, fmt.Errorf("encode the request: %w", err)
-	}
-	ctx, cancel := context.WithTimeout(n.ctx, changeTimeout)
+	ctx, cancel := context.WithTimeout(n.tasks.ctx, changeTimeout)
 	defer cancel()
-	reply, err := n.trans.Query(ctx, r.NodeID, methodDrainSelf, body)
+	reply, err := n.trans.Query(ctx, r.NodeID, methodDrainSelf, mustJSON(r))
 	if err != nil {
 		return report, err
 	}
@@ -154,11 +137,15 @@ func (n *Node) setDrained(on bool) error {
 	if n.Drained() == on {
 		return nil
 	}
-	if n.o.DataDir != "" {
-		if err := markDrained(n.o.DataDir, on); err != nil {
-			n.log.Error("cannot save whether this node is drained", "error", err)
-			return model.Errorf(model.CodeInternal, "node %s cannot write to its data directory: check its disk", n.o.NodeID).WithCause(err)
-		}
+	var err error
+	if on {
+		err = n.markers.write(drainedFile, timestamp())
+	} else {
+		err = n.markers.remove(drainedFile)
+	}
+	if err != nil {
+		n.log.Error("cannot save whether this node is drained", "error", err)
+		return model.Errorf(model.CodeInternal, "node %s cannot write to its data directory: check its disk", n.o.NodeID).WithCause(err)
 	}
 	n.mu.Lock()
 	n.drained, n.quiet = on, on && n.o.Quiesce == nil
@@ -167,9 +154,9 @@ func (n *Node) setDrained(on bool) error {
 		n.endQuiesce = nil
 	}
 	if on && n.o.Quiesce != nil {
-		ctx, cancel := context.WithCancel(n.ctx)
+		ctx, cancel := context.WithCancel(n.tasks.ctx)
 		n.endQuiesce = cancel
-		if !n.background(func() { n.quiesce(ctx) }) {
+		if !n.tasks.spawn(func() { n.quiesce(ctx) }) {
 			cancel()
 		}
 	}
@@ -187,32 +174,6 @@ func (n *Node) quiesce(ctx context.Context) {
 	}
 	n.mu.Unlock()
 	n.reportNow()
-}
-
-func markDrained(dir string, on bool) error {
-	path := filepath.Join(dir, drainedFile)
-	if on {
-		return datafile.Write(path, []byte(time.Now().UTC().Format(time.RFC3339)+"\n"))
-	}
-	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
-}
-
-// wasDrained reports whether the data directory says so.
-func wasDrained(dir string) (bool, error) {
-	if dir == "" {
-		return false, nil
-	}
-	switch _, err := os.Stat(filepath.Join(dir, drainedFile)); {
-	case err == nil:
-		return true, nil
-	case errors.Is(err, fs.ErrNotExist):
-		return false, nil
-	default:
-		return false, fmt.Errorf("check whether the node is drained: %w", err)
-	}
 }
 
 // awaitDrained waits until the list of members here shows what was asked for, a

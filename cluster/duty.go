@@ -86,15 +86,3 @@ func (g *Group) serveTerm(ctx context.Context, term uint64, duties []Duty) {
 		}
 	}
 }
-
-// sleep waits for d or ctx and reports whether ctx is still alive.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}

@@ -74,10 +74,12 @@ func (g *Group) AddressForTest(nodeID string) string {
 }
 
 // UnprovenForTest is what the transport calls when a peer's certificate is refused.
-func (n *Node) UnprovenForTest() { n.unproven() }
+func (n *Node) UnprovenForTest() { n.boot.handshakeFailed() }
 
 // NoteClockForTest is a leader's regular check of the clocks.
-func (n *Node) NoteClockForTest() { n.noteClock(n.groups[0].servers()) }
+func (n *Node) NoteClockForTest() {
+	n.clock.Update(n.groups[0].clockReadings(n.groups[0].otherVoters()))
+}
 
 // VotesForTest reports whether a node has a vote in the raft configuration.
 func (g *Group) VotesForTest(nodeID string) bool {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"example.com/belfry/cluster/internal/watermark"
 	"example.com/belfry/cluster/raftstore"
 	"example.com/belfry/cluster/transport"
 	"example.com/belfry/fsm/model"
@@ -39,8 +41,7 @@ type Group struct {
 	stamp                    func(cmd []byte) (time.Time, bool) // see GroupSpec.Stamp
 	writes                   pace                               // of its log
 	stores                   raftstore.Stores
-	notes                    *notes // log positions of the servers
-	noteFailed               atomic.Bool
+	tracker                  *logTracker
 	trans                    *raft.NetworkTransport
 	metrics                  *groupMetrics
 
@@ -58,10 +59,10 @@ type Group struct {
 	config chan struct{}
 	// started: raft may be asked for its configuration.
 	started atomic.Bool
-	// listed: Node.all includes it, so the node's memory covers its log.
+	// listed: Node.open includes it, so the rollbackGuard covers its log.
 	listed atomic.Bool
-	// seated: see Node.seated.
-	seated atomic.Bool
+	// voteConfirmed: see voteCheck.
+	voteConfirmed atomic.Bool
 	// late: it was added after this node had become ready.
 	late bool
 
@@ -96,7 +97,7 @@ func (n *Node) openGroup(spec GroupSpec, founders []model.Founder) (g *Group, er
 	if g.first = g; len(n.groups) > 0 {
 		g.first = n.groups[0]
 	} else {
-		n.where.servers = g.servers
+		n.discovery.group = g
 	}
 	g.leaderReads.run, g.reads.run = g.leaderRead, g.read
 	g.support.at = time.Now()
@@ -117,10 +118,11 @@ func (n *Node) openGroup(spec GroupSpec, founders []model.Founder) (g *Group, er
 			g = nil
 		}
 	}()
-	if g.notes, err = readNotes(g.stores.Notes); err != nil {
+	g.tracker = &logTracker{group: g, self: g.self, log: log}
+	if g.tracker.marks, err = watermark.Open(g.stores.Notes); err != nil {
 		return nil, err
 	}
-	g.stores.Log = &peakLog{g.stores.Log, g.notePeak}
+	g.stores.Log = &watermark.PeakLog{LogStore: g.stores.Log, Record: g.tracker.recordPeak}
 	//mutant:written-after-a-failure
 	g.stores.Log = &slowLog{LogStore: raftstore.NewFailStopLog(g.stores.Log, g.logFailed), slow: g.logSlow, writes: &g.writes}
 	conf := raft.DefaultConfig()
@@ -160,7 +162,7 @@ func (n *Node) openGroup(spec GroupSpec, founders []model.Founder) (g *Group, er
 		return nil, fmt.Errorf("start raft: %w; %w", err, raftstore.ErrDamaged)
 	}
 	g.started.Store(true)
-	g.seated.Store(g.hasSeat()) // from an earlier start, or as a founder
+	g.voteConfirmed.Store(g.votesAtOwnAddress()) // from an earlier start, or as a founder
 	g.raft.RegisterObserver(raft.NewObserver(nil, false, func(*raft.Observation) bool {
 		g.notify()
 		return false
@@ -169,10 +171,19 @@ func (n *Node) openGroup(spec GroupSpec, founders []model.Founder) (g *Group, er
 	return g, nil
 }
 
+// bootstrap makes this node the only member of the group.
+func (g *Group) bootstrap() error {
+	first := raft.Configuration{Servers: []raft.Server{{ID: g.self, Address: g.trans.LocalAddr()}}}
+	if err := <-g.ask(func() raft.Future { return g.raft.BootstrapCluster(first) }); err != nil {
+		return fmt.Errorf("create raft group %s: %w", g.name, err)
+	}
+	return nil
+}
+
 // logFailed has Run end, as this node cannot store entries any more.
 func (g *Group) logFailed(err error) {
 	g.log.Error("cannot write the raft log; this node stops", "error", err)
-	g.n.end(fmt.Errorf("raft group %s: %w", g.name, err))
+	g.n.tasks.fail(fmt.Errorf("raft group %s: %w", g.name, err))
 }
 
 // ServerAddr makes raft dial a server by its identity and not only by its
@@ -182,7 +193,13 @@ func (g *Group) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	if id == g.self { // raft asks for it with every answer, also before this node is a member
 		return self, nil
 	}
-	addr := g.addressOf(id)
+	var addr string
+	// The configuration of the first group is the first to have a new address.
+	if s, ok := serverIn(g.first.servers(), id); ok {
+		addr = g.n.discovery.address(s)
+	} else if s, ok := serverIn(g.servers(), id); ok {
+		addr = g.n.discovery.address(s)
+	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if addr != "" {
@@ -239,11 +256,9 @@ func (g *Group) awaitAnswers() {
 		defer close(done)
 		g.asked.Wait()
 	}()
-	t := time.NewTimer(2 * g.n.o.HeartbeatTimeout)
-	defer t.Stop()
 	select {
 	case <-done:
-	case <-t.C:
+	case <-time.After(2 * g.n.o.HeartbeatTimeout):
 		_ = g.trans.Close() // again in close, where errors count
 		g.trans.CloseStreams()
 		<-done
@@ -293,7 +308,7 @@ func (g *Group) WaitApplied(ctx context.Context, index uint64) error {
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	defer context.AfterFunc(g.n.ctx, func() { cancel(errStopping) })()
+	defer context.AfterFunc(g.n.tasks.ctx, func() { cancel(errStopping) })()
 	return g.machine.applied.wait(ctx, index)
 }
 
@@ -324,6 +339,21 @@ func (g *Group) server(nodeID string) (raft.Server, bool) {
 		}
 	}
 	return raft.Server{}, false
+}
+
+// lastPosition returns the end of this node's log, or of its snapshot.
+func (g *Group) lastPosition() watermark.Position {
+	stats := g.raft.Stats()
+	end := func(of string) (p watermark.Position) {
+		var termErr, indexErr error
+		p.Term, termErr = strconv.ParseUint(stats[of+"_term"], 10, 64)
+		p.Index, indexErr = strconv.ParseUint(stats[of+"_index"], 10, 64)
+		if err := errors.Join(termErr, indexErr); err != nil { // raft writes numbers
+			panic(err)
+		}
+		return p
+	}
+	return watermark.Max(end("last_log"), end("last_snapshot"))
 }
 
 // Snapshot takes a snapshot now, if there is anything new.

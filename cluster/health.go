@@ -31,7 +31,7 @@ type GroupHealth struct {
 // Health returns the state of the groups on this node, in the order of Options.Groups
 // and Options.Added. It makes no calls.
 func (n *Node) Health() []GroupHealth {
-	groups := n.all()
+	groups := n.open.all()
 	out := make([]GroupHealth, len(groups))
 	for i, g := range groups {
 		out[i] = g.health()

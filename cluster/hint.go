@@ -103,7 +103,7 @@ func (h *hints) tell(waiting string, index uint64) {
 	}
 	h.mu.Unlock()
 	for _, run := range start {
-		h.g.n.background(run)
+		h.g.n.tasks.spawn(run)
 	}
 }
 
@@ -131,7 +131,7 @@ func (h *hints) next(f *hinted, done hint) (x hint, wait time.Duration, ok bool)
 // run sends hints to one follower until it has the last one.
 func (h *hints) run(s raft.Server, f *hinted) {
 	var done hint // told, or given up
-	for tries := 0; h.g.n.ctx.Err() == nil; {
+	for tries := 0; h.g.n.tasks.ctx.Err() == nil; {
 		x, wait, ok := h.next(f, done)
 		if !ok {
 			return
@@ -147,7 +147,7 @@ func (h *hints) run(s raft.Server, f *hinted) {
 		if known {
 			h.learnt(s.ID, x.index)
 		} else {
-			sleep(h.g.n.ctx, hintPause)
+			sleep(h.g.n.tasks.ctx, hintPause)
 		}
 		if tries++; known || err != nil || tries >= hintTries {
 			done, tries = x, 0

@@ -64,7 +64,7 @@ func (x *inbox) close() {
 func (x *inbox) heartbeat(rpc raft.RPC, beside func(raft.RPC)) {
 	req, ok := rpc.Command.(*raft.AppendEntriesRequest)
 	//mutant:heartbeats-beside-the-loop
-	if g := x.g; ok && g.started.Load() && g.raft.State() == raft.Follower && g.raft.CurrentTerm() == req.Term && g.n.memory.heardFrom(raft.ServerID(req.ID)) {
+	if g := x.g; ok && g.started.Load() && g.raft.State() == raft.Follower && g.raft.CurrentTerm() == req.Term && g.n.rollback.heardFrom(raft.ServerID(req.ID)) {
 		// Raft's shutdown does not wait for it, and it would write the term to a closed store.
 		if g.enter() {
 			defer g.asked.Done()

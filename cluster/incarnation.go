@@ -16,6 +16,9 @@ import (
 	"example.com/belfry/fsm/datafile"
 )
 
+// castagnoli is the polynomial of all checksums here.
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
 // incarnationFile holds the random name of a data directory.
 const incarnationFile = "incarnation"
 

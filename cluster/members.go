@@ -5,8 +5,6 @@ import (
 	"context"
 	"slices"
 	"time"
-
-	"github.com/hashicorp/raft"
 )
 
 // Roles of a member.
@@ -52,12 +50,7 @@ type Candidate struct {
 func (n *Node) silence() time.Duration { return n.o.LeaseTTL * 3 / reportsPerLease }
 func (n *Node) slack() time.Duration   { return n.o.LeaseTTL / 10 }
 
-func (n *Node) candidatesChanged() {
-	select {
-	case n.memberCh <- struct{}{}:
-	default:
-	}
-}
+func (n *Node) candidatesChanged() { offer(n.memberCh, struct{}{}) }
 
 // CandidatesChanged has a value when the result of Candidates may have changed.
 func (n *Node) CandidatesChanged() <-chan struct{} { return n.memberCh }
@@ -66,8 +59,7 @@ func (n *Node) CandidatesChanged() <-chan struct{} { return n.memberCh }
 // ones. Only the leader of the first group may use it, in a Duty.
 func (n *Node) Candidates() []Candidate {
 	g := n.groups[0]
-	// Raft's own list is not to be changed.
-	servers := slices.DeleteFunc(slices.Clone(g.servers()), func(s raft.Server) bool { return s.Suffrage != raft.Voter })
+	servers := votersIn(g.servers())
 	n.mu.Lock()
 	led := n.terms[g.name]
 	n.mu.Unlock()
@@ -123,8 +115,8 @@ func (n *Node) leaderView(now time.Time) []Member {
 		id := nodeOf(s.ID)
 		p := n.heard[id]
 		m := Member{
-			NodeID: id, PeerAddress: n.whereIs(s), APIAddress: p.report.APIAddress, Leader: id == n.o.NodeID,
-			Voter: n.votesInAll(s.ID), Draining: p.report.Draining, Drained: p.report.Drained, Commands: p.report.Commands,
+			NodeID: id, PeerAddress: n.discovery.address(s), APIAddress: p.report.APIAddress, Leader: id == n.o.NodeID,
+			Voter: n.open.votesInAll(s.ID), Draining: p.report.Draining, Drained: p.report.Drained, Commands: p.report.Commands,
 			Live: p.report.ServerID == string(s.ID) && now.Sub(p.at) <= n.o.LeaseTTL,
 		}
 		members = append(members, m)
@@ -152,7 +144,7 @@ func (n *Node) Members() []Member {
 	for _, s := range g.servers() {
 		id := nodeOf(s.ID)
 		if !slices.ContainsFunc(members, func(m Member) bool { return m.NodeID == id }) {
-			members = append(members, Member{NodeID: id, PeerAddress: n.whereIs(s), Voter: n.votesInAll(s.ID)})
+			members = append(members, Member{NodeID: id, PeerAddress: n.discovery.address(s), Voter: n.open.votesInAll(s.ID)})
 		}
 	}
 	for i := range members {

@@ -41,15 +41,7 @@ type joinRequest struct {
 	Level       uint64   `json:"level,omitempty"` // feature level of its build
 }
 
-func (n *Node) groupNames() []string {
-	names := make([]string, 0, len(n.groups))
-	for _, g := range n.groups {
-		names = append(names, g.name)
-	}
-	return names
-}
-
-// join asks the nodes at its entrances in turn until the cluster has admitted this
+// join asks the nodes at its join addresses in turn until the cluster has admitted this
 // node. A member asks nobody, unless a leader does not know it: the entry that added it
 // may have been lost with the previous leader. It never asks again later, as that would
 // undo its removal (INV cluster-removed-node-ends).
@@ -57,7 +49,7 @@ func (n *Node) join(ctx context.Context, fail context.CancelCauseFunc) {
 	if founder, err := n.Founder(ctx); founder || err != nil { // Run has the error too
 		return
 	}
-	addrs := n.entrances()
+	addrs := n.boot.joinAddresses()
 	if len(addrs) == 0 {
 		return
 	}
@@ -106,9 +98,9 @@ func (n *Node) join(ctx context.Context, fail context.CancelCauseFunc) {
 // joinThrough asks the node at a peer address to admit this one.
 func (n *Node) joinThrough(ctx context.Context, addr string) error {
 	// A node of an older build does not understand the question.
-	switch a, err := n.ask(ctx, addr, ""); {
+	switch a, err := n.peers.status(ctx, addr, ""); {
 	case err != nil:
-	case a.Run == n.run:
+	case a.Run == n.peers.run:
 		return unavailable("this is the address of this node itself")
 	case !a.Member:
 		return unavailable("the node there does not belong to a cluster yet either")
@@ -116,13 +108,10 @@ func (n *Node) joinThrough(ctx context.Context, addr string) error {
 	if err := n.beforeJoin(ctx, addr); err != nil {
 		return err
 	}
-	body, err := json.Marshal(joinRequest{NodeID: n.o.NodeID, ServerID: string(n.self), PeerAddress: n.trans.Addr(), Groups: n.groupNames(), Level: n.o.Level})
-	if err != nil { // strings always encode
-		panic(err)
-	}
+	body := mustJSON(joinRequest{NodeID: n.o.NodeID, ServerID: string(n.self), PeerAddress: n.trans.Addr(), Groups: n.o.groupNames(), Level: n.o.Level})
 	ctx, cancel := context.WithTimeout(ctx, 2*changeTimeout)
 	defer cancel()
-	_, err = n.trans.QueryAddr(ctx, addr, methodJoin, body)
+	_, err := n.trans.QueryAddr(ctx, addr, methodJoin, body)
 	return err
 }
 
@@ -158,19 +147,15 @@ func (n *Node) serveJoin(ctx context.Context, _ string, body []byte) ([]byte, er
 			return nil, errNoLeader
 		}
 		r.Hops++
-		fwd, err := json.Marshal(r)
-		if err != nil {
-			return nil, err
-		}
-		return n.trans.Query(ctx, leader, methodJoin, fwd)
+		return n.trans.Query(ctx, leader, methodJoin, mustJSON(r))
 	}
-	if !slices.Equal(r.Groups, n.groupNames()) {
-		return nil, model.Errorf(model.CodeInvalid, "the cluster has the raft groups %v and node %s has %v: give all nodes the same settings", n.groupNames(), r.NodeID, r.Groups)
+	if !slices.Equal(r.Groups, n.o.groupNames()) {
+		return nil, model.Errorf(model.CodeInvalid, "the cluster has the raft groups %v and node %s has %v: give all nodes the same settings", n.o.groupNames(), r.NodeID, r.Groups)
 	}
 	if err := n.admitsLevel(r); err != nil {
 		return nil, err
 	}
-	who, err := n.trans.QueryAddr(ctx, r.PeerAddress, methodPing, nil)
+	who, err := n.peers.ping(ctx, r.PeerAddress)
 	if err != nil {
 		return nil, model.Errorf(model.CodeInvalid, "node %s cannot be reached at %s: set --peer-advertise to an address that the other nodes can dial", r.NodeID, r.PeerAddress)
 	}
@@ -189,7 +174,7 @@ func (g *Group) changing(ctx context.Context, f func() error) error {
 		return unavailable("another membership change is in progress").WithCause(ctx.Err())
 	}
 	done := make(chan error, 1)
-	started := g.n.background(func() {
+	started := g.n.tasks.spawn(func() {
 		defer func() { <-g.config }()
 		done <- f()
 	})
@@ -230,7 +215,7 @@ func (g *Group) admit(r joinRequest) error {
 			continue
 		}
 		// The new node has just answered there, so s is down or elsewhere.
-		if err := g.readdress(s, awayAddress(s.ID)); err != nil {
+		if err := g.readdress(s, placeholder(s.ID)); err != nil {
 			return err
 		}
 	}
@@ -302,7 +287,7 @@ func (n *Node) RemoveNode(ctx context.Context, nodeID string) error {
 			_, err := n.trans.Call(ctx, leader, methodRemove, []byte(nodeID))
 			return err
 		})
-		if model.CodeOf(err) != model.CodeUnavailable || ctx.Err() != nil || n.ctx.Err() != nil || !n.leavesSoon(nodeID) || time.Now().After(patience) {
+		if model.CodeOf(err) != model.CodeUnavailable || ctx.Err() != nil || n.tasks.ctx.Err() != nil || !n.leavesSoon(nodeID) || time.Now().After(patience) {
 			return err
 		}
 	}
@@ -407,11 +392,11 @@ func (n *Node) releasedElsewhere(id raft.ServerID) error {
 		return err
 	}
 	want := n.groups[0].servers()
-	for _, g := range n.all()[1:] {
+	for _, g := range n.open.all()[1:] {
 		if leader, ok := g.Leader(); !ok {
 			return unavailable("group " + g.name + " has no leader at the moment, so the node cannot be removed from it")
 		} else if leader == nodeOf(id) {
-			ctx, cancel := context.WithTimeout(n.ctx, changeTimeout)
+			ctx, cancel := context.WithTimeout(n.tasks.ctx, changeTimeout)
 			err := n.TransferLeadership(ctx, g.name)
 			cancel()
 			if err != nil && model.CodeOf(err) != model.CodeConflict {
@@ -427,16 +412,6 @@ func (n *Node) releasedElsewhere(id raft.ServerID) error {
 		}
 	}
 	return nil
-}
-
-func votes(servers []raft.Server, id raft.ServerID) bool {
-	return slices.ContainsFunc(servers, func(s raft.Server) bool { return s.ID == id && s.Suffrage == raft.Voter })
-}
-
-// votesInAll reports whether a server has its vote in every group, as far as
-// this node knows.
-func (n *Node) votesInAll(id raft.ServerID) bool {
-	return !slices.ContainsFunc(n.all(), func(g *Group) bool { return !votes(g.servers(), id) })
 }
 
 // TransferLeadership transfers the leadership of the group to another node; it can be
@@ -467,12 +442,12 @@ func (g *Group) serveTransfer(context.Context, string, []byte) ([]byte, error) {
 // another voter. It is for a node that is stopping.
 func (n *Node) HandOver(ctx context.Context) error {
 	var errs []error
-	for _, g := range n.all() {
+	for _, g := range n.open.all() {
 		if !g.IsLeader() {
 			continue
 		}
 		done := make(chan error, 1)
-		n.background(func() { done <- g.transfer() })
+		n.tasks.spawn(func() { done <- g.transfer() })
 		select {
 		case err := <-done:
 			if model.CodeOf(err) != model.CodeConflict {

@@ -13,50 +13,40 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"example.com/belfry/cluster/internal/clock"
 	"example.com/belfry/cluster/transport"
 )
 
 // ErrRemoved is what Run returns when the cluster has removed this node.
 var ErrRemoved = errors.New("this node was removed from the cluster; to join again, empty its data directory and start it with --join")
 
-// removedFile in the data directory says when the node was removed, and its second
-// line, if any, is the error of the next start.
-const removedFile = "removed"
-
 // Node is this node's part of the cluster. It is safe for concurrent use.
 type Node struct {
-	o       Options
-	log     hclog.Logger
-	self    raft.ServerID
-	trans   *transport.Transport
-	metrics *nodeMetrics
-	groups  []*Group // of Options.Groups; the leader of the first leads the cluster
-	known   bool     // this node belonged to a cluster when it was opened
-	origin  Origin
-	run     string // random, of this process
-
-	open     atomic.Pointer[[]*Group] // groups, then the added ones
-	opened   indexWaiter              // how many those are
-	opening  chan struct{}            // a lock, held while groups are opened or stopped
-	wasReady atomic.Bool
-
-	founding founding
+	o        Options
+	log      hclog.Logger
+	self     raft.ServerID
+	trans    *transport.Transport
+	metrics  *nodeMetrics
+	groups   []*Group // of Options.Groups; the leader of the first leads the cluster
+	open     groupSet // groups, then the added ones
+	origin   Origin
+	markers  markers
 	reasons  reasons
+	tasks    tasks
+	wasReady atomic.Bool
+	kick     chan struct{} // a report is due now
 
-	ctx    context.Context //nolint:containedctx // the life of the node, from Open to Close
-	cancel context.CancelFunc
-	life   sync.Mutex // of closed and background
-	closed bool
-	wg     sync.WaitGroup
-	kick   chan struct{} // a report is due now
-	broken chan error    // has a value when the node cannot go on
+	peers     peerClient
+	boot      bootstrapper
+	discovery discovery
+	rollback  rollbackGuard
+	identity  identityCheck
+	votes     voteCheck
+	clock     clock.Clock
+	contacts  contacts
+	trips     trips
 
 	drainMu  sync.Mutex // of setDrained; taken before mu
-	clock    agreedClock
-	where    whereabouts
-	contacts contacts
-	trips    trips
-	memory   memory
 	mu       sync.Mutex
 	terms    map[string]leadership
 	leaving  map[string]time.Time // until when a node gets no lease, as it is being removed
@@ -66,7 +56,6 @@ type Node struct {
 	view     view                 // the leader's last member list
 	grants   []grant              // leases that wait for the local state
 	leaseEnd time.Time            // of the grants whose state this node has
-	disabled error                // see disable
 	draining bool                 // it is about to stop, and wants no work
 	drained  bool                 // by an operator
 	quiet    bool                 // it is drained and has nothing in flight
@@ -86,6 +75,32 @@ type leadership struct {
 	voters []raft.ServerID // of the first group, at that moment
 }
 
+// newNode connects the parts of a node. Open adds the transport and the groups.
+func newNode(o Options, self raft.ServerID) *Node {
+	n := &Node{
+		o: o, log: o.Logger, self: self, markers: markers(o.DataDir), reasons: newReasons(o.Logger),
+		open: groupSet{opening: make(chan struct{}, 1)}, tasks: tasks{failed: make(chan error, 1)},
+		peers: peerClient{self: self, run: rand.Text()}, clock: clock.Clock{Wall: o.WallClock}, contacts: contacts{log: o.Logger},
+		terms: map[string]leadership{}, heard: map[string]peer{}, leaving: map[string]time.Time{},
+		kick: make(chan struct{}, 1), changed: make(chan struct{}), memberCh: make(chan struct{}, 1),
+	}
+	n.boot = bootstrapper{
+		o: o, peers: &n.peers, tasks: &n.tasks, reasons: &n.reasons, markers: n.markers,
+		decided: make(chan struct{}), called: make(chan caller, 1), rejected: make(chan struct{}, 1), claims: map[string]receivedClaim{},
+	}
+	n.discovery = discovery{
+		log: o.Logger, join: o.Join, timeout: o.LeaseTTL, peers: &n.peers, tasks: &n.tasks,
+		probed: map[string]time.Time{}, answered: map[raft.ServerID]time.Time{},
+	}
+	n.rollback = rollbackGuard{
+		log: o.Logger, timeout: o.LeaseTTL, peers: &n.peers, tasks: &n.tasks,
+		logs: n.open.trackers, address: n.discovery.address, ownReport: n.ownReport,
+	}
+	n.identity = identityCheck{o: o, peers: &n.peers, groups: &n.open}
+	n.votes = voteCheck{peers: &n.peers, groups: &n.open, members: n.Members}
+	return n
+}
+
 // Open starts the raft groups and the peer port. The node takes part in
 // elections and answers peers at once; it reports, joins and does its duties
 // only while Run runs.
@@ -95,7 +110,7 @@ func Open(ctx context.Context, o Options) (n *Node, err error) {
 	}
 	incarnation := o.Incarnation
 	if o.DataDir != "" {
-		if err := wasRemoved(o.DataDir); err != nil {
+		if err := markers(o.DataDir).checkRemoved(); err != nil {
 			return nil, err
 		}
 	}
@@ -104,21 +119,16 @@ func Open(ctx context.Context, o Options) (n *Node, err error) {
 			return nil, err
 		}
 	}
-	n = &Node{
-		o: o, log: o.Logger, self: serverID(o.NodeID, incarnation),
-		terms: map[string]leadership{}, heard: map[string]peer{}, leaving: map[string]time.Time{},
-		opening: make(chan struct{}, 1), run: rand.Text(), founding: newFounding(), reasons: newReasons(o.Logger),
-		kick: make(chan struct{}, 1), broken: make(chan error, 1), changed: make(chan struct{}), memberCh: make(chan struct{}, 1),
-	}
-	n.contacts.log = n.log
-	if n.drained, err = wasDrained(o.DataDir); err != nil {
-		return nil, err
+	n = newNode(o, serverID(o.NodeID, incarnation))
+	if n.drained, err = n.markers.exists(drainedFile); err != nil {
+		return nil, fmt.Errorf("check whether the node is drained: %w", err)
 	}
 	n.quiet = n.drained // it does nothing yet
 	if n.origin, err = readOrigin(o.DataDir); err != nil {
 		return nil, err
 	}
-	n.ctx, n.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	n.boot.recovered = len(n.origin.Servers) > 0
+	n.tasks.ctx, n.tasks.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	n.metrics = newMetrics(o.Registerer, n)
 	opened := n // a return with an error has set n to nil
 	defer func() {
@@ -127,18 +137,15 @@ func Open(ctx context.Context, o Options) (n *Node, err error) {
 			n = nil
 		}
 	}()
-	names := make([]string, 0, len(o.Groups))
-	for _, g := range o.Groups {
-		names = append(names, g.Name)
-	}
 	n.trans, err = transport.Open(transport.Options{
-		NodeID: o.NodeID, ServerID: string(n.self), Listen: o.PeerListen, Advertise: o.PeerAdvertise, Groups: names, TLS: o.TLS, Newcomer: o.Newcomer,
-		Misdirected: n.misdirected, Unproven: n.unproven, Resolve: n.resolve, Network: o.Network, Logger: n.log.Named("peers"), Observe: n.metrics.call,
+		NodeID: o.NodeID, ServerID: string(n.self), Listen: o.PeerListen, Advertise: o.PeerAdvertise, Groups: o.groupNames(), TLS: o.TLS, Newcomer: o.Newcomer,
+		Misdirected: n.boot.misdirected, Unproven: n.boot.handshakeFailed, Resolve: n.resolve, Network: o.Network, Logger: n.log.Named("peers"), Observe: n.metrics.call,
 	})
 	if err != nil {
 		return nil, err
 	}
-	if err := n.stillCalled(); err != nil {
+	n.peers.trans = n.trans
+	if err := n.boot.checkConflict(); err != nil {
 		return nil, err
 	}
 	for _, spec := range o.Groups {
@@ -146,17 +153,17 @@ func Open(ctx context.Context, o Options) (n *Node, err error) {
 		if err != nil {
 			return nil, err
 		}
-		n.groups = append(n.groups, g)
+		n.groups, n.boot.groups = append(n.groups, g), append(n.boot.groups, g)
 		n.list(g)
 	}
 	if err := n.openAdded(); err != nil {
 		return nil, err
 	}
-	n.known = len(n.groups[0].servers()) > 0
+	member := len(n.groups[0].servers()) > 0
 	// Only a vote proves it: the entry that adds a server may be lost with its
 	// leader, but it gets its vote only after that entry is committed.
 	n.wasIn = votes(n.groups[0].servers(), n.self)
-	if !n.known && !o.Bootstrap && len(o.Join) == 0 {
+	if !member && !o.Bootstrap && len(o.Join) == 0 {
 		return nil, errors.New("this data directory belongs to no cluster: start the first node with --bootstrap and the others with --join ADDRESS")
 	}
 	n.Handle(methodReport, n.serveReport)
@@ -166,14 +173,18 @@ func Open(ctx context.Context, o Options) (n *Node, err error) {
 	n.Handle(methodDrain, n.serveDrain)
 	n.Handle(methodDrainSelf, n.serveDrainSelf)
 	n.Handle(methodFound, n.serveFound)
-	n.Handle(methodStanding, n.serveStanding)
-	n.Handle(methodSeats, n.serveSeats)
+	n.Handle(methodStatus, n.boot.serveStatus)
+	n.Handle(methodVotes, n.votes.serve)
 	n.Handle(methodSpread, n.serveSpread)
-	n.identify(ctx)
-	n.background(n.resolveFounding)
-	n.remember()
+	n.identity.atStart(ctx)
+	n.tasks.spawn(func() { n.boot.run(n.tasks.ctx, member, n.identity.isDisabled()) })
+	n.rollback.start(!member)
 	return n, nil
 }
+
+// Founder waits until it is decided whether this node created its cluster, now or at
+// an earlier start, or joins one that others created.
+func (n *Node) Founder(ctx context.Context) (bool, error) { return n.boot.wait(ctx) }
 
 // Run reports to the leaders, joins the cluster if asked to, and runs the duties of
 // the groups that this node leads, until ctx ends (then it returns nil) or the node
@@ -183,7 +194,7 @@ func (n *Node) Run(ctx context.Context) error {
 	whole := ctx
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	if n.isDisabled() {
+	if n.identity.isDisabled() {
 		cancel(errDisabled)
 	}
 	var wg sync.WaitGroup
@@ -191,7 +202,7 @@ func (n *Node) Run(ctx context.Context) error {
 	wg.Go(func() { n.balance(ctx) })
 	wg.Go(func() {
 		select {
-		case err := <-n.broken:
+		case err := <-n.tasks.failed:
 			cancel(err)
 		case <-ctx.Done():
 		}
@@ -199,7 +210,7 @@ func (n *Node) Run(ctx context.Context) error {
 	wg.Go(func() { n.report(ctx, cancel) })
 	wg.Go(func() { n.join(ctx, cancel) })
 	wg.Go(func() { n.watchSuccessor(ctx) })
-	wg.Go(func() { n.watchIdentity(ctx, cancel) })
+	wg.Go(func() { n.identity.watch(ctx, cancel) })
 	wg.Go(func() { n.watchSize(ctx) })
 	wg.Wait()
 	cause := context.Cause(ctx)
@@ -216,40 +227,24 @@ func (n *Node) Run(ctx context.Context) error {
 // Close stops the groups and the peer port and waits for their goroutines. It does
 // not transfer leadership; see Drain and TransferLeadership.
 func (n *Node) Close() error {
-	n.life.Lock()
-	if n.closed {
-		n.life.Unlock()
+	if !n.tasks.stop() {
 		return nil
 	}
-	n.closed = true
-	n.life.Unlock()
-	n.cancel()
 	var errs []error
-	for _, g := range slices.Backward(n.final()) {
+	for _, g := range slices.Backward(n.open.final()) {
 		errs = append(errs, g.close())
 	}
 	if n.trans != nil {
 		errs = append(errs, n.trans.Close())
 	}
-	n.wg.Wait()
+	n.tasks.wg.Wait()
 	return errors.Join(errs...)
-}
-
-// background runs f unless the node is closed; Close waits for it.
-func (n *Node) background(f func()) bool {
-	n.life.Lock()
-	defer n.life.Unlock()
-	if n.closed {
-		return false
-	}
-	n.wg.Go(f)
-	return true
 }
 
 // Group returns the group of that name. It panics if no such group is open; for added
 // groups see AwaitGroup.
 func (n *Node) Group(name string) *Group {
-	if g := n.find(name); g != nil {
+	if g := n.open.find(name); g != nil {
 		return g
 	}
 	panic("cluster: no raft group " + name)
@@ -263,6 +258,10 @@ func (n *Node) PeerAddr() string { return n.trans.Addr() }
 
 // Caller calls other nodes.
 func (n *Node) Caller() transport.Caller { return n.trans }
+
+// UseCredentials has every further connection with a peer work with c. No open
+// connection ends.
+func (n *Node) UseCredentials(c *transport.Credentials) { n.trans.UseCredentials(c) }
 
 // AskAddress calls a method of the node at a peer address, for a node that is not a
 // member yet and knows no ids. The method may run twice; errors are those of
@@ -280,7 +279,7 @@ func (n *Node) Handle(method string, h transport.Handler) { n.trans.Handle(metho
 func (n *Node) resolve(nodeID string) (string, bool) {
 	for _, g := range n.groups {
 		if s, ok := g.server(nodeID); ok {
-			addr := n.whereIs(s)
+			addr := n.discovery.address(s)
 			return addr, addr != ""
 		}
 	}
@@ -312,6 +311,14 @@ func (g *Group) catchUp(ctx context.Context) {
 	}
 }
 
+func (g *Group) isCaughtUp() bool { return g.caughtUp.Load() }
+
+// catchUpAgain is for a group whose data were rolled back while the node ran.
+func (g *Group) catchUpAgain() {
+	g.caughtUp.Store(false)
+	g.n.tasks.spawn(func() { g.catchUp(g.n.tasks.ctx) })
+}
+
 // Ready returns nil when this node knows the leader of every group, has applied what was
 // committed when it started, and the other members count it as a voter in every group, at
 // its address. Until they have done so once, it asks them.
@@ -319,15 +326,15 @@ func (n *Node) Ready(ctx context.Context) error {
 	if err := n.serves(); err != nil {
 		return err
 	}
-	return n.seated(ctx)
+	return n.votes.confirm(ctx)
 }
 
 // serves is Ready without the votes. It is enough to ask for a lease.
 func (n *Node) serves() error {
-	if err := n.fault(); err != nil {
+	if err := n.identity.disabled.Load(); err != nil {
 		return err
 	}
-	for _, g := range n.all() {
+	for _, g := range n.open.all() {
 		switch _, ok := g.Leader(); {
 		case g.late && !g.caughtUp.Load(): // or all nodes would lose their leases during its first election
 		case !g.member():

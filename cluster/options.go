@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -107,9 +108,13 @@ type Options struct {
 	// Newcomer answers nodes that have no certificate yet; nil: there is nothing for
 	// them.
 	Newcomer transport.Newcomer
-	// Estranged, when it is set, ends a node that would make a cluster and is called by
-	// one that does not accept its certificate: there is a cluster then, which it
-	// cannot join by itself. nil: it waits until that has been mended.
+	// CertificateRejected, when set, is the error that stops a node that is about to create
+	// a cluster when a caller rejects its certificate: a cluster exists then, which the node
+	// cannot join by itself. nil: it waits until the certificates are fixed.
+	CertificateRejected error
+	// Estranged is the former name of CertificateRejected.
+	//
+	// Deprecated: use CertificateRejected.
 	Estranged error
 	// Groups are the raft groups; the leader of the first is the leader of
 	// the cluster. All nodes must have the same.
@@ -179,12 +184,13 @@ func (o *Options) validate() error {
 			return err
 		}
 	}
-	o.HeartbeatTimeout = orElse(o.HeartbeatTimeout, DefaultHeartbeat)
-	o.ElectionTimeout = orElse(o.ElectionTimeout, o.HeartbeatTimeout)
-	o.FounderWait = orElse(o.FounderWait, max(DefaultFounderWait, 2*o.ElectionTimeout+dialSlack))
-	o.CommitTimeout = orElse(o.CommitTimeout, defaultCommitTimeout)
-	o.LeaseTTL = orElse(o.LeaseTTL, DefaultLeaseTTL)
-	o.LeaderWait = orElse(o.LeaderWait, DefaultLeaderWait)
+	o.CertificateRejected = cmp.Or(o.CertificateRejected, o.Estranged)
+	o.HeartbeatTimeout = cmp.Or(o.HeartbeatTimeout, DefaultHeartbeat)
+	o.ElectionTimeout = cmp.Or(o.ElectionTimeout, o.HeartbeatTimeout)
+	o.FounderWait = cmp.Or(o.FounderWait, max(DefaultFounderWait, 2*o.ElectionTimeout+dialSlack))
+	o.CommitTimeout = cmp.Or(o.CommitTimeout, defaultCommitTimeout)
+	o.LeaseTTL = cmp.Or(o.LeaseTTL, DefaultLeaseTTL)
+	o.LeaderWait = cmp.Or(o.LeaderWait, DefaultLeaderWait)
 	for _, d := range []time.Duration{o.HeartbeatTimeout, o.FounderWait, o.CommitTimeout, o.LeaseTTL, o.LeaderWait} {
 		if d < 0 {
 			return fmt.Errorf("a time of %s is negative", d)
@@ -222,24 +228,23 @@ func (g *GroupSpec) validate() error {
 	if _, ok := g.FSM.(flusher); g.Marks && (!ok || !g.DurableFSM) {
 		return fmt.Errorf("raft group %s: marks need a durable state machine with Flush() error", g.Name)
 	}
-	g.Log = orElse(g.Log, raftstore.LogBolt)
+	g.Log = cmp.Or(g.Log, raftstore.LogBolt)
 	if g.Log != raftstore.LogBolt && g.Log != raftstore.LogWAL {
 		return fmt.Errorf("raft group %s: log %q must be %s or %s", g.Name, g.Log, raftstore.LogBolt, raftstore.LogWAL)
 	}
 	if g.SnapshotInterval < 0 {
 		return fmt.Errorf("raft group %s: the snapshot interval %s is negative", g.Name, g.SnapshotInterval)
 	}
-	g.SnapshotThreshold = orElse(g.SnapshotThreshold, defaultSnapshotThreshold)
-	g.SnapshotInterval = orElse(g.SnapshotInterval, defaultSnapshotInterval)
-	g.TrailingLogs = orElse(g.TrailingLogs, defaultTrailingLogs)
-	g.MaxAppend = orElse(g.MaxAppend, defaultMaxAppend)
+	g.SnapshotThreshold = cmp.Or(g.SnapshotThreshold, defaultSnapshotThreshold)
+	g.SnapshotInterval = cmp.Or(g.SnapshotInterval, defaultSnapshotInterval)
+	g.TrailingLogs = cmp.Or(g.TrailingLogs, defaultTrailingLogs)
+	g.MaxAppend = cmp.Or(g.MaxAppend, defaultMaxAppend)
 	return nil
 }
 
-func orElse[T comparable](v, def T) T {
-	var zero T
-	if v == zero {
-		return def
+func (o *Options) groupNames() (names []string) {
+	for _, g := range o.Groups {
+		names = append(names, g.Name)
 	}
-	return v
+	return names
 }

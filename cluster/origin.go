@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -105,10 +106,7 @@ func (n *Node) Superseded(ctx context.Context) error {
 
 // askAround asks the other members for which which is true, in parallel.
 func (n *Node) askAround(ctx context.Context, which func(raft.ServerID) bool) {
-	body, err := json.Marshal(n.ownReport())
-	if err != nil { // strings and numbers always encode
-		panic(err)
-	}
+	r := n.ownReport()
 	ctx, cancel := context.WithTimeout(ctx, n.o.LeaseTTL)
 	defer cancel()
 	var wg sync.WaitGroup
@@ -117,13 +115,13 @@ func (n *Node) askAround(ctx context.Context, which func(raft.ServerID) bool) {
 			continue
 		}
 		wg.Go(func() {
-			var a reportReply
-			if reply, err := n.trans.QueryAddr(ctx, n.whereIs(s), methodReport, body); err != nil || json.Unmarshal(reply, &a) != nil {
+			a, err := n.peers.report(ctx, n.discovery.address(s), r)
+			if err != nil {
 				return // it is down, or another program: neither counts
 			}
 			n.mu.Lock()
 			defer n.mu.Unlock()
-			n.successor = orElse(n.successor, a.Successor)
+			n.successor = cmp.Or(n.successor, a.Successor)
 		})
 	}
 	wg.Wait()
@@ -138,7 +136,7 @@ func (n *Node) wasSuperseded() error {
 		return nil
 	}
 	err := fmt.Errorf("%s: %w", why, ErrSuperseded)
-	return errors.Join(err, n.markRemoved(err.Error()))
+	return errors.Join(err, n.markers.writeRemoved(err.Error()))
 }
 
 // watchSuccessor keeps asking the members that are silent: one of them may be the first
@@ -167,19 +165,4 @@ func (n *Node) silent(id raft.ServerID) bool {
 		}
 	}
 	return false
-}
-
-// wasRemoved refuses a data directory whose node was removed from its cluster.
-func wasRemoved(dir string) error {
-	b, err := os.ReadFile(filepath.Join(dir, removedFile)) //nolint:gosec // the data directory is the operator's
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return fmt.Errorf("check whether the node was removed: %w", err)
-	}
-	if _, why, ok := strings.Cut(strings.TrimSpace(string(b)), "\n"); ok {
-		return errors.New(why)
-	}
-	return ErrRemoved
 }

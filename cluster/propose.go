@@ -94,7 +94,7 @@ func (g *Group) until(ctx context.Context, limit time.Duration, try func() error
 		case <-ctx.Done():
 			again.Stop()
 			return e
-		case <-g.n.ctx.Done():
+		case <-g.n.tasks.ctx.Done():
 			again.Stop()
 			return e
 		}
@@ -191,11 +191,7 @@ func encodeOutcome(o outcome) []byte {
 		if !ok { // apply makes only these
 			e = model.Errorf(model.CodeInternal, "internal error")
 		}
-		kind = frameError
-		var err error
-		if payload, err = json.Marshal(e); err != nil { // strings and ints always encode
-			panic(err)
-		}
+		kind, payload = frameError, mustJSON(e)
 	}
 	b := make([]byte, 0, frameHead+len(payload))
 	b = append(b, kind)

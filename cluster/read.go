@@ -160,7 +160,7 @@ func (r *rounds) join(ctx context.Context, n *Node) (uint64, error) {
 	}
 	my := r.next
 	if !r.running {
-		if r.running = n.background(func() { r.loop(n) }); !r.running {
+		if r.running = n.tasks.spawn(func() { r.loop(n) }); !r.running {
 			r.mu.Unlock()
 			return 0, errStopping
 		}
@@ -185,7 +185,7 @@ func (r *rounds) loop(n *Node) {
 			return
 		}
 		r.mu.Unlock()
-		ctx, cancel := context.WithTimeout(n.ctx, n.o.LeaderWait)
+		ctx, cancel := context.WithTimeout(n.tasks.ctx, n.o.LeaderWait)
 		my.index, my.err = r.run(ctx)
 		cancel()
 		close(my.done)

@@ -18,7 +18,7 @@ type reasons struct {
 	log hclog.Logger
 
 	mu   sync.Mutex
-	why  map[string]string // no more addresses than Options.Join and Node.entrances have
+	why  map[string]string // no more addresses than bootstrapper.joinAddresses has
 	said map[string]string // by warn
 }
 

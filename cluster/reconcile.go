@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -41,32 +40,35 @@ func (g *Group) reconcile(ctx context.Context) error {
 	have := g.servers()
 	if g != first {
 		want := first.servers()
-		if !slices.ContainsFunc(want, func(s raft.Server) bool { return s.ID == g.self }) {
+		if !hasServer(want, g.self) {
 			return nil // this node knows too little of the first group
 		}
 		for _, s := range have {
-			if slices.ContainsFunc(want, func(w raft.Server) bool { return w.ID == s.ID }) {
+			if hasServer(want, s.ID) {
 				continue
 			}
 			// The local replica may be behind.
 			if err := first.Linearize(ctx); err != nil {
 				return err
 			}
-			if slices.ContainsFunc(first.servers(), func(w raft.Server) bool { return w.ID == s.ID }) {
+			if hasServer(first.servers(), s.ID) {
 				return nil
 			}
 			return g.change(func() raft.Future { return g.raft.RemoveServer(s.ID, 0, changeTimeout) })
 		}
 		// Addresses first: a new server may have the former address of another.
-		if s, to, ok := nextMove(have, func(s raft.Server) string { return addressIn(want, s) }); ok {
+		if s, to, ok := nextMove(have, func(s raft.Server) string {
+			w, _ := serverIn(want, s.ID)
+			return string(w.Address)
+		}); ok {
 			return g.readdress(s, to)
 		}
 		for _, w := range want {
-			if !slices.ContainsFunc(have, func(s raft.Server) bool { return s.ID == w.ID }) {
+			if !hasServer(have, w.ID) {
 				return g.change(func() raft.Future { return g.raft.AddNonvoter(w.ID, w.Address, 0, changeTimeout) })
 			}
 		}
-	} else if s, to, ok := nextMove(have, g.n.whereIs); ok {
+	} else if s, to, ok := nextMove(have, g.n.discovery.address); ok {
 		return g.readdress(s, to)
 	}
 	return g.promote(have)
@@ -83,16 +85,6 @@ func (n *Node) reportsOf(servers []raft.Server, now time.Time) map[raft.ServerID
 		}
 	}
 	return heard
-}
-
-// addressIn returns the address of a server in a configuration.
-func addressIn(servers []raft.Server, s raft.Server) string {
-	for _, w := range servers {
-		if w.ID == s.ID {
-			return string(w.Address)
-		}
-	}
-	return ""
 }
 
 // promote gives a vote to a server that has caught up.
@@ -146,5 +138,5 @@ func nextMove(have []raft.Server, where func(raft.Server) string) (s raft.Server
 	if len(inTheWay) == 0 {
 		return raft.Server{}, "", false
 	}
-	return inTheWay[0], awayAddress(inTheWay[0].ID), true
+	return inTheWay[0], placeholder(inTheWay[0].ID), true
 }

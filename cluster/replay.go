@@ -54,7 +54,7 @@ func Replay(ctx context.Context, o ReplayOptions, group string, fsm raft.FSM) (r
 	if !ok {
 		return r, fmt.Errorf("raft group %s: a durable state machine needs AppliedIndex() uint64", group)
 	}
-	if wasRemoved(o.DataDir) != nil {
+	if markers(o.DataDir).checkRemoved() != nil {
 		return r, fmt.Errorf("the node of %s was removed from the cluster and lacks later changes: recover a node that was still a member", o.DataDir)
 	}
 	dir := filepath.Join(o.DataDir, "raft", group)

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,7 +13,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -21,6 +21,9 @@ const (
 	// refusalsUntilRemoved is how many times in a row the leader must say that this
 	// node is not a member before the node believes it.
 	refusalsUntilRemoved = 3
+	// gossipPer, times the number of members, is how often the leader tells each how far
+	// the others' logs were: in small clusters with every report.
+	gossipPer = 50 * time.Millisecond
 )
 
 // nodeReport is what a node sends to leaders several times per lease. A ready report
@@ -47,8 +50,8 @@ type nodeReport struct {
 	ClockNs int64 `json:"clockNs,omitempty"`
 	// Known are addresses of other members, from a node that looks for the leader.
 	Known []string `json:"known,omitempty"`
-	// Self is what the sender knows about itself: its life and logs.
-	Self recollection `json:"self,omitzero"`
+	// Self is the generation and the log positions of the sender.
+	Self logSummary `json:"self,omitzero"`
 	// Run names the process, and Number counts its reports; absent: their order is not known.
 	Run    string `json:"run,omitempty"`
 	Number uint64 `json:"number,omitempty"`
@@ -85,9 +88,9 @@ type reportReply struct {
 	// ServerID is that of the answering node, Yours what it knows of the reporting one,
 	// and Others, sometimes from a leader, what it knows of the rest. Absent: its build
 	// records nothing.
-	ServerID string                  `json:"serverId,omitempty"`
-	Yours    *recollection           `json:"yours,omitempty"`
-	Others   map[string]recollection `json:"others,omitempty"`
+	ServerID string                `json:"serverId,omitempty"`
+	Yours    *logSummary           `json:"yours,omitempty"`
+	Others   map[string]logSummary `json:"others,omitempty"`
 }
 
 // peer is what this node heard from another.
@@ -121,10 +124,8 @@ func (n *Node) leads(group string, term uint64) time.Time {
 	l := n.terms[group]
 	if l.term != term {
 		l = leadership{term: term, since: time.Now()}
-		for _, s := range servers {
-			if s.Suffrage == raft.Voter {
-				l.voters = append(l.voters, s.ID)
-			}
+		for _, s := range votersIn(servers) {
+			l.voters = append(l.voters, s.ID)
 		}
 		n.terms[group] = l
 	}
@@ -132,12 +133,7 @@ func (n *Node) leads(group string, term uint64) time.Time {
 }
 
 // reportNow has the next report sent at once.
-func (n *Node) reportNow() {
-	select {
-	case n.kick <- struct{}{}:
-	default:
-	}
-}
+func (n *Node) reportNow() { offer(n.kick, struct{}{}) }
 
 func (n *Node) ownReport() nodeReport {
 	r := nodeReport{
@@ -145,17 +141,17 @@ func (n *Node) ownReport() nodeReport {
 		Ready: n.serves() == nil, Commands: n.groups[0].AppliedIndex(), Applied: map[string]uint64{}, WriteNs: map[string]int64{},
 		Level: n.o.Level, Unfit: n.unfit(), ClockNs: n.o.WallClock().UnixNano(), TripNs: int64(n.trips.toQuorum(n.groups[0].otherVoters())),
 	}
-	for _, g := range n.all() {
+	for _, g := range n.open.all() {
 		r.Applied[g.name] = g.raft.AppliedIndex()
 		if d := g.writes.usual(time.Now()); d > 0 {
 			r.WriteNs[g.name] = int64(d)
 		}
 	}
-	r.Self = n.ownRecollection()
+	r.Self = n.rollback.ownSummary()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.reports++
-	r.Run, r.Number, r.Draining, r.Drained = n.run, n.reports, n.draining || n.quiet, n.drained
+	r.Run, r.Number, r.Draining, r.Drained = n.peers.run, n.reports, n.draining || n.quiet, n.drained
 	n.levels.note(time.Now(), r.Applied)
 	return r
 }
@@ -174,13 +170,13 @@ func (n *Node) report(ctx context.Context, fail context.CancelCauseFunc) {
 		leader, known := n.groups[0].Leader()
 		switch {
 		case known && leader == n.o.NodeID:
-			n.where.search.over()
+			n.discovery.endSearch()
 			n.take(time.Now(), n.receive(r))
 		case known:
-			n.where.search.over()
+			n.discovery.endSearch()
 			n.tellLeader(ctx, leader, r)
 		default: // ask all known nodes; their answers name the leader
-			n.seek(ctx, turn, r)
+			n.discovery.search(turn, r, func(addr string, r nodeReport) string { return n.tell(ctx, addr, r) })
 			turn++
 		}
 		select {
@@ -198,7 +194,7 @@ func (n *Node) report(ctx context.Context, fail context.CancelCauseFunc) {
 		}
 		if n.removed() {
 			n.log.Error("this node was removed from the cluster")
-			fail(errors.Join(ErrRemoved, n.markRemoved("")))
+			fail(errors.Join(ErrRemoved, n.markers.writeRemoved("")))
 			return
 		}
 		select {
@@ -239,7 +235,7 @@ func (n *Node) tellLeader(ctx context.Context, leader string, r nodeReport) {
 // voters, to learn whether it would be a faster leader.
 func (n *Node) tellOthers(ctx context.Context, r nodeReport, first string) {
 	to := map[string]bool{}
-	for _, g := range n.all()[1:] {
+	for _, g := range n.open.all()[1:] {
 		if id, ok := g.Leader(); ok {
 			to[id] = true
 		}
@@ -258,26 +254,9 @@ func (n *Node) tellOthers(ctx context.Context, r nodeReport, first string) {
 	}
 }
 
-// addresses returns where to ask for the leader.
-func (n *Node) addresses() []string {
-	servers := n.groups[0].servers()
-	addrs := append(slices.Clone(n.o.Join), n.addressesOf(servers)...)
-	for _, s := range servers { // a node may be back where it was
-		if !isAway(s.Address) {
-			addrs = append(addrs, string(s.Address))
-		}
-	}
-	slices.Sort(addrs)
-	addrs = slices.Compact(addrs)
-	return slices.DeleteFunc(addrs, func(a string) bool { return a == n.trans.Addr() })
-}
-
 // tell sends one report and returns the address of the leader, if the answer has it.
 func (n *Node) tell(ctx context.Context, addr string, r nodeReport) (hint string) {
-	body, err := json.Marshal(r)
-	if err != nil { // strings and numbers always encode
-		panic(err)
-	}
+	body := mustJSON(r)
 	ctx, cancel := context.WithTimeout(ctx, n.o.LeaseTTL)
 	defer cancel()
 	sent := time.Now()
@@ -295,20 +274,25 @@ func (n *Node) tell(ctx context.Context, addr string, r nodeReport) (hint string
 	n.trips.note(raft.ServerID(a.ServerID), sent)
 	if a.ClockNs != 0 {
 		took := time.Since(sent)
-		n.clock.set(time.Unix(0, a.ClockNs).Add(took/2), sent.Add(took))
+		n.clock.Set(time.Unix(0, a.ClockNs).Add(took/2), sent.Add(took))
 	}
 	n.take(sent, a)
-	n.takeMemory(a)
+	if a.Yours != nil {
+		n.rollback.check(raft.ServerID(a.ServerID), a.Yours)
+	}
+	for id, s := range a.Others {
+		n.rollback.record(raft.ServerID(id), s)
+	}
 	if len(a.Known) == 0 { // a build that does not say where it is
 		a.Known = []string{addr}
 	}
-	n.lookAt(a.Known...)
+	n.discovery.verify(a.Known...)
 	return a.LeaderAddress
 }
 
 // take handles the answer to a report that was sent at sent.
 func (n *Node) take(sent time.Time, a reportReply) {
-	ours := n.ofOurCluster(a)
+	ours := n.discovery.sameCluster(raft.ServerID(a.ServerID))
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if a.Granted {
@@ -321,7 +305,7 @@ func (n *Node) take(sent time.Time, a reportReply) {
 	} else {
 		n.metrics.reports.WithLabelValues("refused").Inc()
 	}
-	n.successor = orElse(n.successor, a.Successor)
+	n.successor = cmp.Or(n.successor, a.Successor)
 	switch {
 	case a.Stranger && !ours && n.wasIn: // the answering node may lead another cluster
 	case a.Stranger:
@@ -343,13 +327,6 @@ func (n *Node) removed() bool {
 	return n.wasIn && n.refused >= refusalsUntilRemoved
 }
 
-func (n *Node) markRemoved(why string) error {
-	if n.o.DataDir == "" {
-		return nil
-	}
-	return datafile.Write(n.o.DataDir+"/"+removedFile, []byte(strings.TrimSpace(time.Now().UTC().Format(time.RFC3339)+"\n"+why)+"\n"))
-}
-
 // serveReport answers the report of another node.
 func (n *Node) serveReport(_ context.Context, _ string, body []byte) ([]byte, error) {
 	var r nodeReport
@@ -358,8 +335,42 @@ func (n *Node) serveReport(_ context.Context, _ string, body []byte) ([]byte, er
 	}
 	a := n.receive(r)
 	a.Known, a.Successor = append(a.Known, n.trans.Addr()), n.origin.superseded(r.ServerID)
-	n.tellMemory(r, &a)
+	n.addWatermarks(r, &a)
 	return json.Marshal(a)
+}
+
+// addWatermarks adds to the reply to a report what this node has recorded of its sender and,
+// as the leader, of the others, so that more than one node knows it.
+func (n *Node) addWatermarks(r nodeReport, a *reportReply) {
+	sender := raft.ServerID(r.ServerID)
+	known := n.rollback.summaryOf(sender)
+	known.Terms = map[string]uint64{}
+	for _, g := range n.open.all() {
+		known.Terms[g.name] = g.raft.CurrentTerm()
+	}
+	a.ServerID, a.Yours = string(n.self), &known
+	servers := n.groups[0].servers()
+	if !hasServer(servers, sender) {
+		return
+	}
+	n.rollback.record(sender, r.Self)
+	n.mu.Lock()
+	p := n.heard[r.NodeID]
+	due := a.Members != nil && time.Since(p.told) >= time.Duration(len(servers))*gossipPer
+	if due {
+		p.told = time.Now()
+		n.heard[r.NodeID] = p
+	}
+	n.mu.Unlock()
+	if !due {
+		return
+	}
+	a.Others = map[string]logSummary{string(n.self): n.rollback.ownSummary()}
+	for _, s := range servers {
+		if s.ID != n.self && s.ID != sender {
+			a.Others[string(s.ID)] = n.rollback.summaryOf(s.ID)
+		}
+	}
 }
 
 // receive records a report and, on the leader of the cluster, answers it with a lease
@@ -398,11 +409,11 @@ func (n *Node) receive(r nodeReport) reportReply {
 		n.candidatesChanged()
 	}
 	if isMember {
-		n.lookAt(r.PeerAddress)
+		n.discovery.verify(r.PeerAddress)
 	}
-	n.lookAt(r.Known...)
+	n.discovery.verify(r.Known...)
 	if !leading {
-		a := reportReply{Known: n.addressesOf(g.servers())}
+		a := reportReply{Known: n.discovery.addresses()}
 		if id, ok := g.Leader(); ok && id != n.o.NodeID {
 			a.Leader = id
 			a.LeaderAddress, _ = n.resolve(id)
@@ -418,7 +429,7 @@ func (n *Node) receive(r nodeReport) reportReply {
 		return reportReply{Stranger: !leaves && g.barrier.Load() == term}
 	}
 	a := reportReply{Members: n.leaderView(now)}
-	if n.clock.known() {
+	if n.clock.Known() {
 		a.ClockNs = n.Now().UnixNano()
 	}
 	// Before the barrier of its term the leader may lack what an earlier one has

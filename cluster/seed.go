@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -59,7 +60,7 @@ func seed(o SeedOptions, group string, index uint64, magic [8]byte, write func(i
 	if err != nil {
 		return err
 	}
-	stores, err := raftstore.Open(raftstore.Options{Dir: filepath.Join(o.DataDir, "raft", group), Log: orElse(o.Log, raftstore.LogBolt), Logger: o.Logger})
+	stores, err := raftstore.Open(raftstore.Options{Dir: filepath.Join(o.DataDir, "raft", group), Log: cmp.Or(o.Log, raftstore.LogBolt), Logger: o.Logger})
 	if err != nil {
 		return err
 	}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"time"
-
-	"github.com/hashicorp/raft"
 )
 
 const (
@@ -20,10 +18,10 @@ const (
 // watchSize has the leader warn about a number of voters that costs more than it gains,
 // once for each such number.
 func (n *Node) watchSize(ctx context.Context) {
-	said := n.voters()
+	said := len(votersIn(n.groups[0].servers()))
 	now, since := said, time.Now()
 	for sleep(ctx, adviceCheck) {
-		if v := n.voters(); v != now {
+		if v := len(votersIn(n.groups[0].servers())); v != now {
 			now, since = v, time.Now()
 		}
 		if now == said || time.Since(since) < adviceAfter {
@@ -34,15 +32,6 @@ func (n *Node) watchSize(ctx context.Context) {
 			n.log.Warn(advice, "voters", now)
 		}
 	}
-}
-
-func (n *Node) voters() (v int) {
-	for _, s := range n.groups[0].servers() {
-		if s.Suffrage == raft.Voter {
-			v++
-		}
-	}
-	return v
 }
 
 // sizeAdvice returns what is wrong with a number of voters, or "".

@@ -78,7 +78,7 @@ func (n *Node) Spread(ctx context.Context, index uint64) error {
 	s := &spreading{
 		n: n, request: spreadRequest{index, g.Term()}, begin: time.Now(), lasts: n.freshFor() + n.freshFor()/10,
 		answers: make(chan spreadAnswer, len(servers)), asked: map[raft.ServerID]bool{}, earlier: map[raft.ServerID]time.Time{},
-		open: slices.DeleteFunc(slices.Clone(servers), func(s raft.Server) bool { return s.ID == n.self }),
+		open: without(servers, n.self),
 	}
 	s.take(spreadAnswer{n.self, n.spreadReply(s.request.Term), time.Now()})
 	for {
@@ -94,7 +94,7 @@ func (n *Node) Spread(ctx context.Context, index uint64) error {
 		case <-look.C:
 		case <-ctx.Done():
 			err = context.Cause(ctx)
-		case <-n.ctx.Done():
+		case <-n.tasks.ctx.Done():
 			err = errStopping
 		}
 		look.Stop()
@@ -156,7 +156,7 @@ func (s *spreading) step() (left time.Duration) {
 		// only when the leader has not ruled out that it has a lease.
 		if !s.asked[x.ID] && (m.Live || m.Leader || s.book != nil || time.Since(s.begin) >= spreadLook) {
 			s.asked[x.ID] = true
-			s.n.background(func() { s.ask(x.ID) })
+			s.n.tasks.spawn(func() { s.ask(x.ID) })
 		}
 		return false
 	})
@@ -198,13 +198,9 @@ func (s *spreading) earlierLeaders() time.Time {
 
 // ask delivers the answer of a server, if it gives one. Older builds give none.
 func (s *spreading) ask(id raft.ServerID) {
-	ctx, cancel := context.WithTimeout(s.n.ctx, s.lasts)
+	ctx, cancel := context.WithTimeout(s.n.tasks.ctx, s.lasts)
 	defer cancel()
-	body, err := json.Marshal(s.request)
-	if err != nil { // numbers always encode
-		panic(err)
-	}
-	reply, err := s.n.trans.Query(ctx, nodeOf(id), methodSpread, body)
+	reply, err := s.n.trans.Query(ctx, nodeOf(id), methodSpread, mustJSON(s.request))
 	a := spreadAnswer{from: id, at: time.Now()}
 	if err == nil && json.Unmarshal(reply, &a.spreadReply) == nil {
 		s.answers <- a

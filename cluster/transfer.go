@@ -57,7 +57,7 @@ func (g *Group) transferTo(choose func(term uint64, leads func() bool) (raft.Ser
 		case <-changed:
 		case <-giveUp.C:
 			return errNotLeader.WithCause(errors.New("the transfer target did not become leader in time"))
-		case <-g.n.ctx.Done():
+		case <-g.n.tasks.ctx.Done():
 			return errStopping
 		}
 	}
@@ -68,15 +68,7 @@ func (g *Group) rpcHeader() raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(g.self), Addr: g.trans.EncodePeer(g.self, g.trans.LocalAddr())}
 }
 
-func (g *Group) otherVoters() []raft.Server {
-	var others []raft.Server
-	for _, s := range g.servers() { // raft's own list: not to be changed
-		if s.Suffrage == raft.Voter && s.ID != g.self {
-			others = append(others, s)
-		}
-	}
-	return others
-}
+func (g *Group) otherVoters() []raft.Server { return without(votersIn(g.servers()), g.self) }
 
 // nextBest returns the voter that has most of the log, which must include everything
 // committed. The others can elect it, as none has more. Entries that only this node has
@@ -100,7 +92,7 @@ func (g *Group) target(term uint64, leads func() bool) (raft.Server, error) {
 }
 
 func (g *Group) targetAmong(voters func() []raft.Server, term uint64, leads func() bool) (raft.Server, error) {
-	ctx, cancel := context.WithTimeout(g.n.ctx, g.n.o.ElectionTimeout+2*g.n.trips.toQuorum(g.otherVoters()))
+	ctx, cancel := context.WithTimeout(g.n.tasks.ctx, g.n.o.ElectionTimeout+2*g.n.trips.toQuorum(g.otherVoters()))
 	defer cancel()
 	//mutant:target-without-the-term
 	if err := g.passBarrier(ctx, term); err != nil {
@@ -117,7 +109,7 @@ func (g *Group) targetAmong(voters func() []raft.Server, term uint64, leads func
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			if g.n.ctx.Err() != nil {
+			if g.n.tasks.ctx.Err() != nil {
 				return raft.Server{}, errStopping
 			}
 			return raft.Server{}, errNotLeader.WithCause(errors.New("no other node has the whole log"))

@@ -41,7 +41,7 @@ func (t *trips) recent(servers []raft.Server) []time.Duration {
 	for id, x := range t.last {
 		if time.Since(x.sent) > tripAge {
 			delete(t.last, id)
-		} else if slices.ContainsFunc(servers, func(s raft.Server) bool { return s.ID == id }) {
+		} else if hasServer(servers, id) {
 			took = append(took, x.took)
 		}
 	}

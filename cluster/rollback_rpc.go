@@ -6,10 +6,12 @@ import (
 	"strings"
 
 	"github.com/hashicorp/raft"
+
+	"example.com/belfry/cluster/internal/watermark"
 )
 
-// errForgot is what other nodes get until this one knows what it had acknowledged.
-var errForgot = errors.New("this node is still asking the other nodes how much of the log it had acknowledged")
+// errUnverified is what other nodes get until this one knows what it had acknowledged.
+var errUnverified = errors.New("this node is still asking the other nodes how much of the log it had acknowledged")
 
 // matched records that a follower has the entries of a request. It is called before
 // raft counts the follower towards the commit.
@@ -17,24 +19,24 @@ var errForgot = errors.New("this node is still asking the other nodes how much o
 // INV cluster-memory-noted-first: an acknowledgement is recorded before it counts.
 func (t *ackTransport) matched(id raft.ServerID, req *raft.AppendEntriesRequest) {
 	if !isHeartbeat(req) {
-		t.g.note(noteLog, id, endOf(req))
+		t.g.tracker.record(watermark.Log, id, endOf(req))
 		t.g.hints.learnt(id, min(req.LeaderCommitIndex, endOf(req).Index))
 	}
 	t.acks.matched(id, req)
 }
 
 // endOf returns the position of the last entry of a request.
-func endOf(req *raft.AppendEntriesRequest) position {
+func endOf(req *raft.AppendEntriesRequest) watermark.Position {
 	if n := len(req.Entries); n > 0 {
-		return position{req.Entries[n-1].Term, req.Entries[n-1].Index}
+		return watermark.Position{Term: req.Entries[n-1].Term, Index: req.Entries[n-1].Index}
 	}
-	return position{req.PrevLogTerm, req.PrevLogEntry}
+	return watermark.Position{Term: req.PrevLogTerm, Index: req.PrevLogEntry}
 }
 
-// refuses answers a raft request that this node must not handle yet; see memory.
+// refuses answers a raft request that this node must not handle yet; see rollbackGuard.
 func (g *Group) refuses(rpc raft.RPC) bool {
-	if !g.n.memory.open.Load() || !g.listed.Load() {
-		rpc.Respond(nil, errForgot)
+	if !g.n.rollback.started.Load() || !g.listed.Load() {
+		rpc.Respond(nil, errUnverified)
 		return true
 	}
 	switch req := rpc.Command.(type) {
@@ -43,7 +45,7 @@ func (g *Group) refuses(rpc raft.RPC) bool {
 			return true
 		}
 		if !isHeartbeat(req) { // a leader has stored what it sends, and counts towards the commit itself
-			g.note(noteLog, raft.ServerID(req.ID), endOf(req))
+			g.tracker.record(watermark.Log, raft.ServerID(req.ID), endOf(req))
 		}
 	case *raft.InstallSnapshotRequest:
 		return g.refusesFrom(rpc, req.RPCHeader)
@@ -51,7 +53,7 @@ func (g *Group) refuses(rpc raft.RPC) bool {
 		if g.refusesFrom(rpc, req.RPCHeader) {
 			return true
 		}
-		ok, higher := g.mayElect(req.Term, position{req.LastLogTerm, req.LastLogIndex})
+		ok, higher := g.n.rollback.mayElect(g.tracker, req.Term, req.LastLogTerm, req.LastLogIndex)
 		if !ok {
 			rpc.Respond(&raft.RequestVoteResponse{RPCHeader: g.rpcHeader(), Term: max(higher, g.raft.CurrentTerm())}, nil)
 		}
@@ -60,14 +62,15 @@ func (g *Group) refuses(rpc raft.RPC) bool {
 		if g.refusesFrom(rpc, req.RPCHeader) {
 			return true
 		}
-		ok, higher := g.mayElect(req.Term, position{req.LastLogTerm, req.LastLogIndex})
+		ok, higher := g.n.rollback.mayElect(g.tracker, req.Term, req.LastLogTerm, req.LastLogIndex)
 		if !ok {
 			rpc.Respond(&raft.RequestPreVoteResponse{RPCHeader: g.rpcHeader(), Term: max(higher, g.raft.CurrentTerm())}, nil)
 		}
 		return !ok
 	case *raft.TimeoutNowRequest:
-		if ok, _ := g.mayElect(g.raft.CurrentTerm()+1, g.reached()); !ok {
-			rpc.Respond(nil, errForgot)
+		term, own := g.raft.CurrentTerm()+1, g.tracker.reached()
+		if ok, _ := g.n.rollback.mayElect(g.tracker, term, own.Term, own.Index); !ok {
+			rpc.Respond(nil, errUnverified)
 			return true
 		}
 	}
@@ -77,19 +80,19 @@ func (g *Group) refuses(rpc raft.RPC) bool {
 // refusesFrom refuses a server that has not said yet what it knows of this node, and asks it.
 func (g *Group) refusesFrom(rpc raft.RPC, from raft.RPCHeader) bool {
 	id := raft.ServerID(from.ID)
-	if id == g.self || g.n.memory.heardFrom(id) {
+	if id == g.self || g.n.rollback.heardFrom(id) {
 		return false
 	}
 	if _, addr, ok := strings.Cut(string(from.Addr), "@"); ok { // see ServerAddr
-		g.n.askRecall(addr)
+		g.n.rollback.ask(addr)
 	}
-	rpc.Respond(nil, errForgot)
+	rpc.Respond(nil, errUnverified)
 	return true
 }
 
 // RequestVote asks for a vote, unless this node must not lead yet.
 func (t *ackTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	ok, higher := t.g.mayElect(args.Term, position{args.LastLogTerm, args.LastLogIndex})
+	ok, higher := t.g.n.rollback.mayElect(t.g.tracker, args.Term, args.LastLogTerm, args.LastLogIndex)
 	if !ok {
 		resp.Term = max(args.Term, higher)
 		return nil
@@ -99,10 +102,10 @@ func (t *ackTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, 
 
 // RequestPreVote asks whether a vote would be granted. A node that must not lead yet
 // asks too, but counts no answer as a vote: the request is how members of an earlier
-// cluster are noticed, see misdirected.
+// cluster are noticed, see bootstrapper.misdirected.
 func (t *ackTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	err := t.NetworkTransport.RequestPreVote(id, target, args, resp)
-	if ok, higher := t.g.mayElect(args.Term, position{args.LastLogTerm, args.LastLogIndex}); err == nil && !ok {
+	if ok, higher := t.g.n.rollback.mayElect(t.g.tracker, args.Term, args.LastLogTerm, args.LastLogIndex); err == nil && !ok {
 		resp.Term, resp.Granted = max(resp.Term, higher), false
 	}
 	return err
@@ -112,7 +115,7 @@ func (t *ackTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddres
 func (t *ackTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
 	err := t.NetworkTransport.InstallSnapshot(id, target, args, resp, data)
 	if err == nil && resp.Success {
-		t.g.note(noteLog, id, position{args.LastLogTerm, args.LastLogIndex})
+		t.g.tracker.record(watermark.Log, id, watermark.Position{Term: args.LastLogTerm, Index: args.LastLogIndex})
 	}
 	return err
 }

@@ -3,9 +3,6 @@ package cluster
 import (
 	"errors"
 	"net"
-	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -21,9 +18,6 @@ const (
 	callerWait = time.Second
 	// soloVoters is up to how many voters a cluster ends with its founder.
 	soloVoters = 2
-	// calledFile in the data directory says that this node has stopped because an
-	// earlier cluster called it.
-	calledFile = "called"
 )
 
 // caller is a member of a cluster that this node belonged to before it lost its disk.
@@ -34,47 +28,39 @@ type caller struct {
 
 // misdirected handles raft streams for another server. One for another incarnation of
 // this node proves that the node was a member of the caller's cluster.
-func (n *Node) misdirected(serverID string, c net.Conn) {
-	if nodeOf(raft.ServerID(serverID)) != n.o.NodeID {
+func (b *bootstrapper) misdirected(serverID string, c net.Conn) {
+	if nodeOf(raft.ServerID(serverID)) != b.o.NodeID {
 		return
 	}
 	select {
-	case <-n.founding.decided:
-		if n.marked(foundedFile) && len(n.origin.Servers) == 0 { // a recovered cluster answers its old members instead
-			n.disown(callerOf(c))
+	case <-b.decided:
+		if b.markers.has(foundedFile) && !b.recovered { // a recovered cluster answers its old members instead
+			b.stopForConflict(callerOf(c))
 		}
 	default:
-		if len(n.founding.called) == 0 {
-			select {
-			case n.founding.called <- callerOf(c):
-			default:
-			}
+		if len(b.called) == 0 {
+			offer(b.called, callerOf(c))
 		}
 	}
 }
 
-// unproven is called for callers that fail the TLS handshake over certificates.
-func (n *Node) unproven() {
-	select {
-	case n.founding.refused <- struct{}{}:
-	default:
-	}
-}
+// handshakeFailed is called for callers that fail the TLS handshake over certificates.
+func (b *bootstrapper) handshakeFailed() { offer(b.rejected, struct{}{}) }
 
-// disown stops a node that created its cluster while all members of its earlier one were
-// down, as there would be two clusters. If the new cluster has grown so far that it would
+// stopForConflict stops a node that created its cluster while all members of its earlier one
+// were down, as there would be two clusters. If the new cluster has grown so far that it would
 // continue without this node, the conflict is only logged.
-func (n *Node) disown(c caller) {
-	servers := n.groups[0].servers()
-	if c.id == "" || len(servers) == 0 || slices.ContainsFunc(servers, func(s raft.Server) bool { return s.ID == c.id }) {
+func (b *bootstrapper) stopForConflict(c caller) {
+	servers := b.groups[0].servers()
+	if c.id == "" || len(servers) == 0 || hasServer(servers, c.id) {
 		return
 	}
 	err := errTwoClusters(c)
-	if voters := slices.DeleteFunc(slices.Clone(servers), func(s raft.Server) bool { return s.Suffrage != raft.Voter }); len(voters) > soloVoters {
-		n.reasons.warn(string(c.id), err.Error())
+	if len(votersIn(servers)) > soloVoters {
+		b.reasons.warn(string(c.id), err.Error())
 		return
 	}
-	n.end(errors.Join(err, n.mark(calledFile, string(c.id)+" "+c.addr+"\n")))
+	b.tasks.fail(errors.Join(err, b.markers.write(calledFile, string(c.id)+" "+c.addr)))
 }
 
 func errTwoClusters(c caller) error {
@@ -82,17 +68,17 @@ func errTwoClusters(c caller) error {
 		"to keep the earlier cluster, empty the data directory of this node and start it again; to keep the new one, stop the members of the earlier one and empty their data directories", nodeOf(c.id), c.addr)
 }
 
-// stillCalled keeps a node that stopped because of an earlier cluster from serving while
+// checkConflict keeps a node that stopped because of an earlier cluster from serving while
 // that cluster calls.
-func (n *Node) stillCalled() error {
-	if !n.marked(calledFile) {
+func (b *bootstrapper) checkConflict() error {
+	if !b.markers.has(calledFile) {
 		return nil
 	}
 	select {
-	case c := <-n.founding.called:
+	case c := <-b.called:
 		return errTwoClusters(c)
-	case <-time.After(n.o.FounderWait):
-		return os.Remove(filepath.Join(n.o.DataDir, calledFile))
+	case <-time.After(b.o.FounderWait):
+		return b.markers.remove(calledFile)
 	}
 }
 
@@ -102,8 +88,6 @@ func callerOf(c net.Conn) caller {
 	in.conn <- c
 	t := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{Stream: in, Timeout: callerWait, Logger: hclog.NewNullLogger()})
 	defer func() { _ = t.Close() }()
-	wait := time.NewTimer(callerWait)
-	defer wait.Stop()
 	select {
 	case rpc := <-t.Consumer():
 		if r, ok := rpc.Command.(raft.WithRPCHeader); ok {
@@ -111,7 +95,7 @@ func callerOf(c net.Conn) caller {
 			_, addr, _ := strings.Cut(string(h.Addr), "@") // see transport.RaftAddress
 			return caller{raft.ServerID(h.ID), addr}
 		}
-	case <-wait.C:
+	case <-time.After(callerWait):
 	}
 	return caller{}
 }
