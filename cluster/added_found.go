@@ -65,7 +65,7 @@ func (f Founding) Propose(ctx context.Context, cmd []byte) (uint64, []byte, erro
 		return 0, nil, err
 	}
 	if err := g.keepUp(ctx, o.index); err != nil {
-		return o.index, nil, model.Errorf(model.CodeUnknownOutcome, "the change is committed but this node has not caught up with it").WithCause(err)
+		return o.index, nil, model.Errorf(model.CodeUnknownOutcome, "the change is committed, but this node has not applied it yet").WithCause(err)
 	}
 	return o.index, o.resp, o.err
 }
@@ -78,7 +78,7 @@ func (n *Node) serveFound(ctx context.Context, from string, body []byte) ([]byte
 	var reply []byte
 	if err := n.Unchanging(ctx, func() (err error) {
 		if !slices.Equal(r.Founders, n.Founding().founders) {
-			return model.Errorf(model.CodeConflict, "the members of the cluster have just changed: try again")
+			return model.Errorf(model.CodeConflict, "the cluster membership has just changed: try again")
 		}
 		reply, err = n.groups[0].servePropose(ctx, from, r.Command)
 		return err

@@ -134,7 +134,7 @@ func (b *bootstrapper) decide(ctx context.Context, member, disabled bool) (found
 			if b.o.CertificateRejected != nil {
 				return false, b.o.CertificateRejected
 			}
-			b.reasons.say(b.peers.addr(), "another node connects to this one, and one of them rejects the certificate of the other. It may belong to a cluster that this node was a member of, so no new cluster is created: check --peer-tls-cert and --peer-tls-ca on both")
+			b.reasons.say(b.peers.addr(), "the TLS handshake with another node failed because a certificate was rejected. This node may have been a member of that node's cluster, so it does not create a new one: check --peer-tls-cert and --peer-tls-ca on both nodes")
 		case <-time.After(b.o.FounderWait):
 			return b.create()
 		case <-ctx.Done():
@@ -238,12 +238,12 @@ func (b *bootstrapper) poll(ctx context.Context, claim string) pollResult {
 		switch a := replies[i]; {
 		case errs[i] != nil:
 			r.missing++
-			b.reasons.say(addr, "a new cluster is created only when every node in --join says that it has none, and this one does not answer ("+reason(errs[i])+"): start it, or remove it from --join")
+			b.reasons.say(addr, "a new cluster is created only after every node in --join confirms that it has none, and this one does not respond ("+reason(errs[i])+"): start it, or remove it from --join")
 		case a.Run == own.Run && a.ServerID == own.ServerID:
 			r.self = i
 		case nodeOf(raft.ServerID(a.ServerID)) == b.o.NodeID:
 			r.missing++
-			b.reasons.say(addr, "another node answers there with the same --node-id "+b.o.NodeID+": give each node its own")
+			b.reasons.say(addr, "the node at this address also has --node-id "+b.o.NodeID+": give each node a unique id")
 		case a.Member:
 			r.member = addr
 		default:
@@ -258,7 +258,7 @@ func (b *bootstrapper) poll(ctx context.Context, claim string) pollResult {
 func (b *bootstrapper) serveStatus(_ context.Context, _ string, body []byte) ([]byte, error) {
 	var r statusRequest
 	if err := json.Unmarshal(body, &r); err != nil {
-		return nil, model.Errorf(model.CodeInvalid, "the question could not be read")
+		return nil, model.Errorf(model.CodeInvalid, "the request could not be read")
 	}
 	servers := len(b.groups[0].servers())
 	b.mu.Lock()
@@ -322,7 +322,7 @@ func (b *bootstrapper) joinAt(addrs ...string) error {
 	b.found = addrs
 	b.mu.Unlock()
 	if err := b.markers.remove(foundedFile); err != nil {
-		return fmt.Errorf("remove the mark of a cluster that was not created: %w", err)
+		return fmt.Errorf("remove the marker file of a cluster that was not created: %w", err)
 	}
 	return b.markers.write(entersFile, strings.Join(addrs, "\n"))
 }

@@ -64,8 +64,8 @@ func (b *bootstrapper) stopForConflict(c caller) {
 }
 
 func errTwoClusters(c caller) error {
-	return model.Errorf(model.CodeConflict, "node %s at %s belongs to the cluster that this node was a member of before it lost its data, and this node has created a new one since: "+
-		"to keep the earlier cluster, empty the data directory of this node and start it again; to keep the new one, stop the members of the earlier one and empty their data directories", nodeOf(c.id), c.addr)
+	return model.Errorf(model.CodeConflict, "there are two clusters: this node lost its data and created a new one, but node %s at %s still belongs to the earlier one. "+
+		"To keep the earlier cluster, empty the data directory of this node and restart it. To keep the new one, stop the members of the earlier one and empty their data directories", nodeOf(c.id), c.addr)
 }
 
 // checkConflict keeps a node that stopped because of an earlier cluster from serving while

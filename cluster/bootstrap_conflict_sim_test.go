@@ -43,7 +43,7 @@ func TestFounder_othersDown(t *testing.T) {
 
 		s.Start("n2")
 		err := s.Ended("n1")
-		if model.CodeOf(err) != model.CodeConflict || !strings.Contains(err.Error(), "node n2 at n2:1 belongs to the cluster that this node was a member of") {
+		if model.CodeOf(err) != model.CodeConflict || !strings.Contains(err.Error(), "created a new one, but node n2 at n2:1 still belongs to the earlier one") {
 			t.Errorf("the founder ended with %v", err)
 		}
 		_, _ = s.Over("n1")

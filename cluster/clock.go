@@ -53,12 +53,12 @@ func (g *Group) stampedWell(cmd []byte) error {
 	}
 	if !g.n.clock.Known() {
 		if g.n.clock.Update(g.clockReadings(g.otherVoters())); !g.n.clock.Known() {
-			return unavailable("the leader was elected a moment ago and does not know the clocks of the other nodes yet")
+			return unavailable("the leader was just elected and has not compared the clocks of the nodes yet")
 		}
 	}
 	if d := at.Sub(g.n.Now().Round(0)); d.Abs() > MaxClockSkew {
 		if g.clockTold.pass(time.Now()) {
-			g.log.Warn("refused a change because the clock of the node that proposed it is wrong", "ahead", d.Round(time.Second).String())
+			g.log.Warn("rejected a change because the clock of the node that proposed it is wrong", "ahead", d.Round(time.Second).String())
 		}
 		return unavailable("the clock of the node that proposed this change is off by more than " + MaxClockSkew.String() + ": set it, for example with NTP")
 	}

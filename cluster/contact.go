@@ -47,7 +47,7 @@ func (c *contacts) failed(id raft.ServerID, why error) {
 	o.last = now
 	if !o.told && now.Sub(o.since) >= outageTold {
 		o.told = true
-		c.log.Warn("a node does not answer the leader", "node", nodeOf(id), "for", now.Sub(o.since).Round(time.Millisecond).String(), "error", why)
+		c.log.Warn("a node is not responding to the leader", "node", nodeOf(id), "for", now.Sub(o.since).Round(time.Millisecond).String(), "error", why)
 	}
 }
 
@@ -62,6 +62,6 @@ func (c *contacts) answered(id raft.ServerID) {
 	}
 	delete(c.out, id)
 	if o.told && now.Sub(o.last) <= outageStale {
-		c.log.Info("a node answers the leader again", "node", nodeOf(id), "after", now.Sub(o.since).Round(time.Millisecond).String())
+		c.log.Info("a node is responding to the leader again", "node", nodeOf(id), "after", now.Sub(o.since).Round(time.Millisecond).String())
 	}
 }

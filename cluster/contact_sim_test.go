@@ -26,7 +26,7 @@ func TestContacts(t *testing.T) {
 		for _, c := range []struct {
 			away time.Duration
 			want []string
-		}{{time.Second / 2, nil}, {time.Minute, []string{"does not answer the leader: node=n3 for=1", "answers the leader again: node=n3 after="}}} {
+		}{{time.Second / 2, nil}, {time.Minute, []string{"is not responding to the leader: node=n3 for=1", "is responding to the leader again: node=n3 after="}}} {
 			log.clear()
 			s.Crash("n3")
 			for begin := time.Now(); time.Since(begin) < c.away; time.Sleep(c.away / 50) {

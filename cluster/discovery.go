@@ -232,10 +232,10 @@ func (d *discovery) warnIfOverdue() {
 	slices.Sort(missing) // the members are in the order in which they joined
 	reachable, needed := len(voters)-len(missing), len(voters)/2+1
 	if reachable >= needed {
-		d.log.Error("the cluster has no leader although enough nodes answer: check their logs", "for", searchWarnAfter, "answer", reachable, "of", len(voters))
+		d.log.Error("the cluster has no leader although enough nodes are reachable: check their logs", "for", searchWarnAfter, "answer", reachable, "of", len(voters))
 		return
 	}
-	d.log.Error("the cluster has no leader, as too few of its nodes can be reached: start those that are down; "+
+	d.log.Error("the cluster has no leader because too few nodes are reachable: start the nodes that are down; "+
 		"if nodes have new addresses, start this one with --join and the peer address of a running one",
 		"for", searchWarnAfter, "found", reachable, "of", len(voters), "needed", needed, "missing", strings.Join(missing, ", "), "join", strings.Join(d.join, ","))
 }

@@ -86,18 +86,18 @@ func (n *Node) drain(r drainRequest) error {
 	case target == nil:
 		return model.Errorf(model.CodeNotFound, "the cluster has no node %q", r.NodeID)
 	case fresh && (!target.Live || r.On && workers == 0):
-		return unavailable("the leader was elected a moment ago and does not know yet which nodes are live")
+		return unavailable("the leader was just elected and does not know yet which nodes are live")
 	case !target.Live:
-		return model.Errorf(model.CodeConflict, "node %s does not answer, so there is nothing to drain: the other nodes take over its deliveries by themselves", r.NodeID)
+		return model.Errorf(model.CodeConflict, "node %s is not responding, so there is nothing to drain: the other nodes take over its deliveries automatically", r.NodeID)
 	case r.On && workers == 0:
-		return model.Errorf(model.CodeConflict, "node %s is the only live node that delivers: start another one, or end the drain of one, first", r.NodeID)
+		return model.Errorf(model.CodeConflict, "node %s is the only live node that delivers: first start another node, or end the drain of one", r.NodeID)
 	}
 	report, err := n.tellDrained(r)
 	if err != nil {
 		return err
 	}
 	n.receive(report)
-	n.log.Info("an operator changed the drain of a node", "node", r.NodeID, "drained", r.On)
+	n.log.Info("an operator started or ended the drain of a node", "node", r.NodeID, "drained", r.On)
 	return nil
 }
 
@@ -114,7 +114,7 @@ func (n *Node) tellDrained(r drainRequest) (report nodeReport, err error) {
 		return report, err
 	}
 	if err := json.Unmarshal(reply, &report); err != nil || report.NodeID != r.NodeID {
-		return report, model.Errorf(model.CodeUnknownOutcome, "the answer of node %s could not be read", r.NodeID)
+		return report, model.Errorf(model.CodeUnknownOutcome, "the response of node %s could not be read", r.NodeID)
 	}
 	return report, nil
 }

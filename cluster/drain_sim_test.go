@@ -181,7 +181,7 @@ func TestDrain_restart(t *testing.T) {
 		if err := s.drain("n3", "n2", true); model.CodeOf(err) != model.CodeConflict {
 			t.Errorf("the last one that lives: %v", err)
 		}
-		if err := s.drain("n2", "n1", true); model.CodeOf(err) != model.CodeConflict || !strings.Contains(err.Error(), "node n1 does not answer") {
+		if err := s.drain("n2", "n1", true); model.CodeOf(err) != model.CodeConflict || !strings.Contains(err.Error(), "node n1 is not responding") {
 			t.Errorf("one that does not answer: %v", err)
 		}
 		s.mustDrain("n3", "n3", false)

@@ -54,10 +54,10 @@ func (g *Group) lead(ctx context.Context) {
 func (g *Group) serveTerm(ctx context.Context, term uint64, duties []Duty) {
 	g.n.leads(g.name, term)
 	if err := g.passBarrier(ctx, term); err != nil {
-		g.log.Debug("lost leadership before taking it up", "term", term, "error", err)
+		g.log.Debug("lost leadership before starting the leader's tasks", "term", term, "error", err)
 		return
 	}
-	g.log.Info("this node leads", "term", term)
+	g.log.Info("this node is now the leader", "term", term)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var wg sync.WaitGroup
@@ -75,7 +75,7 @@ func (g *Group) serveTerm(ctx context.Context, term uint64, duties []Duty) {
 	for {
 		changed := g.LeaderChanged()
 		if g.raft.State() != raft.Leader || g.raft.CurrentTerm() != term {
-			g.log.Info("this node does not lead any more", "term", term)
+			g.log.Info("this node is no longer the leader", "term", term)
 			cancel()
 			return
 		}

@@ -77,7 +77,7 @@ type Group struct {
 
 var (
 	errNotLeader = unavailable("this node is not the leader")
-	errNoQuorum  = unavailable("no quorum of the cluster answers")
+	errNoQuorum  = unavailable("a quorum of the cluster is not reachable")
 	errNoLeader  = unavailable("no leader is known")
 	errStopping  = unavailable("this node is stopping")
 )
@@ -182,7 +182,7 @@ func (g *Group) bootstrap() error {
 
 // logFailed has Run end, as this node cannot store entries any more.
 func (g *Group) logFailed(err error) {
-	g.log.Error("cannot write the raft log; this node stops", "error", err)
+	g.log.Error("cannot write the raft log; this node is stopping", "error", err)
 	g.n.tasks.fail(fmt.Errorf("raft group %s: %w", g.name, err))
 }
 

@@ -13,7 +13,7 @@ import (
 const duplicateInterval = 2 * time.Second
 
 // errDisabled ends what Run does when the node has been disabled.
-var errDisabled = errors.New("this node takes no part in its cluster")
+var errDisabled = errors.New("this node has stopped participating in its cluster")
 
 // identityCheck disables a node whose data directory belongs to another node, or is a copy
 // that runs beside its original.
@@ -28,7 +28,7 @@ type identityCheck struct {
 func (c *identityCheck) atStart(ctx context.Context) {
 	for _, s := range c.groups.all()[0].servers() {
 		if s.ID != c.peers.self && incarnationOf(s.ID) == incarnationOf(c.peers.self) && c.o.Incarnation == "" { // names given by Options need not be unique
-			c.disable(model.Errorf(model.CodeConflict, "the data directory belongs to node %s, and this one was started with --node-id %s: start it with --node-id %[1]s, or with an empty --data-dir", nodeOf(s.ID), c.o.NodeID))
+			c.disable(model.Errorf(model.CodeConflict, "the data directory belongs to node %s, but this node was started with --node-id %s: start it with --node-id %[1]s, or with an empty --data-dir", nodeOf(s.ID), c.o.NodeID))
 			return
 		}
 	}
@@ -47,7 +47,7 @@ func (c *identityCheck) findDuplicate(ctx context.Context) {
 	}
 	for _, addr := range addrs {
 		if a, err := c.peers.status(ctx, addr, ""); err == nil && a.ServerID == string(c.peers.self) && a.Run != c.peers.run {
-			c.disable(model.Errorf(model.CodeConflict, "another process runs as this node, %s, at %s, on a copy of its data directory: stop one of the two, and start it with another --node-id and an empty --data-dir", c.o.NodeID, addr))
+			c.disable(model.Errorf(model.CodeConflict, "another process is running as node %s at %s, on a copy of this data directory: stop one of the two, and restart it with a different --node-id and an empty --data-dir", c.o.NodeID, addr))
 			return
 		}
 	}
@@ -68,7 +68,7 @@ func (c *identityCheck) watch(ctx context.Context, cancel context.CancelCauseFun
 // why.
 func (c *identityCheck) disable(why *model.Error) {
 	c.disabled.Store(why)
-	c.o.Logger.Error("this node takes no part in its cluster", "reason", why.Error())
+	c.o.Logger.Error("this node has stopped participating in its cluster", "reason", why.Error())
 	for _, g := range c.groups.final() {
 		if err := g.stop(); err != nil {
 			c.o.Logger.Error("a raft group could not be stopped", "group", g.name, "error", err)

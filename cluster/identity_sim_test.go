@@ -75,7 +75,7 @@ func TestIdentity(t *testing.T) {
 
 		n, _, stop = onDisk(t, net, "web1", "a", original)
 		twin, log, stopTwin := onDisk(t, net, "web1", "b", duplicate)
-		wants(twin, log, "another process runs as this node, web1, at a:1, on a copy of its data directory")
+		wants(twin, log, "another process is running as node web1 at a:1, on a copy of this data directory")
 		if _, _, err := n.Group("config").Propose(t.Context(), []byte("x")); err != nil {
 			t.Errorf("the original takes no changes: %v", err)
 		}

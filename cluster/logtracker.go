@@ -36,7 +36,7 @@ type logTracker struct {
 // record raises a watermark. After a failed write it lasts only as long as the process.
 func (t *logTracker) record(kind watermark.Kind, id raft.ServerID, p watermark.Position) {
 	if err := t.marks.Raise(kind, id, p, t.group.servers); err != nil && t.failed.CompareAndSwap(false, true) {
-		t.log.Error("cannot save how long the logs of other nodes are, so after a restart this node cannot tell whether they lost data: check its disk", "error", err)
+		t.log.Error("cannot save the log positions of other nodes, so after a restart this node cannot detect that they lost data: check its disk", "error", err)
 	}
 }
 
@@ -57,7 +57,7 @@ func (t *logTracker) reached() watermark.Position {
 func (t *logTracker) syncLoop(ctx context.Context) {
 	for sleep(ctx, watermarkSyncInterval) {
 		if err := t.marks.Sync(); err != nil && t.failed.CompareAndSwap(false, true) {
-			t.log.Error("cannot sync how long the logs of other nodes are, so after a power failure this node cannot tell whether they lost data: check its disk", "error", err)
+			t.log.Error("cannot sync the log positions of other nodes, so after a power failure this node cannot detect that they lost data: check its disk", "error", err)
 		}
 	}
 }

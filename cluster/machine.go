@@ -151,7 +151,7 @@ func readSnapshotHeader(r io.Reader) (snapshotHead, error) {
 	}
 	magic := [8]byte(b[:8])
 	if magic != snapshotMagic && magic != markMagic {
-		return snapshotHead{}, errors.New("this is not a snapshot of belfry, or one of a newer version")
+		return snapshotHead{}, errors.New("this is not a belfry snapshot, or it was written by a newer version")
 	}
 	return snapshotHead{index: binary.BigEndian.Uint64(b[8:]), mark: magic == markMagic}, nil
 }
@@ -187,7 +187,7 @@ func skipRestore(fsm durable, s raftstore.Stores) (bool, error) {
 	// INV cluster-state-behind-log: a state machine is never ahead of its log, as it would
 	// skip different entries with the same indices.
 	if have > last {
-		return false, fmt.Errorf("the state is at index %d but the raft log ends at %d: the data directory was put together from two; empty it and let the node join again", have, last)
+		return false, fmt.Errorf("the state is at index %d but the raft log ends at %d: the data directory mixes files from two different copies; empty it and let the node join again", have, last)
 	}
 	return skip, nil
 }

@@ -103,7 +103,7 @@ func (n *Node) joinThrough(ctx context.Context, addr string) error {
 	case a.Run == n.peers.run:
 		return unavailable("this is the address of this node itself")
 	case !a.Member:
-		return unavailable("the node there does not belong to a cluster yet either")
+		return unavailable("the node at this address does not belong to a cluster yet either")
 	}
 	if err := n.beforeJoin(ctx, addr); err != nil {
 		return err
@@ -160,7 +160,7 @@ func (n *Node) serveJoin(ctx context.Context, _ string, body []byte) ([]byte, er
 		return nil, model.Errorf(model.CodeInvalid, "node %s cannot be reached at %s: set --peer-advertise to an address that the other nodes can dial", r.NodeID, r.PeerAddress)
 	}
 	if string(who) != r.ServerID {
-		return nil, model.Errorf(model.CodeInvalid, "another node than %[2]s answers at %[1]s: set --peer-advertise of %[2]s to its own address", r.PeerAddress, r.NodeID)
+		return nil, model.Errorf(model.CodeInvalid, "the node at %[1]s is not %[2]s: set --peer-advertise of %[2]s to its own address", r.PeerAddress, r.NodeID)
 	}
 	return nil, g.changing(ctx, func() error { return g.admit(r) })
 }
@@ -205,7 +205,7 @@ func (g *Group) admit(r joinRequest) error {
 		if g.n.mayHoldLease(r.NodeID) {
 			return unavailable("node " + r.NodeID + " may still hold a lease from before it lost its data: it can join when that has expired")
 		}
-		g.log.Warn("a node came back with an empty data directory; removing its earlier incarnation", "node", r.NodeID, "old", old.ID, "new", r.ServerID)
+		g.log.Warn("a node came back with an empty data directory; removing its earlier membership", "node", r.NodeID, "old", old.ID, "new", r.ServerID)
 		if err := g.change(func() raft.Future { return g.raft.RemoveServer(old.ID, 0, changeTimeout) }); err != nil {
 			return err
 		}
@@ -222,7 +222,7 @@ func (g *Group) admit(r joinRequest) error {
 	if len(g.servers()) >= MaxMembers {
 		return model.Errorf(model.CodeLimit, "the cluster has %d nodes, which is the limit: remove one first", MaxMembers)
 	}
-	g.log.Info("a node joins", "node", r.NodeID, "address", r.PeerAddress)
+	g.log.Info("a node is joining", "node", r.NodeID, "address", r.PeerAddress)
 	return g.change(func() raft.Future {
 		return g.raft.AddNonvoter(raft.ServerID(r.ServerID), raft.ServerAddress(r.PeerAddress), 0, changeTimeout)
 	})
@@ -331,10 +331,10 @@ func (g *Group) expel(nodeID string) error {
 		}
 	}
 	if s.Suffrage == raft.Voter && live < voters/2+1 && time.Since(g.n.leads(g.name, g.raft.CurrentTerm())) < g.n.o.LeaseTTL {
-		return unavailable("the leader was elected a moment ago and does not know yet which nodes are live")
+		return unavailable("the leader was just elected and does not know yet which nodes are live")
 	}
 	if s.Suffrage == raft.Voter && (voters == 0 || live < voters/2+1) {
-		return model.Errorf(model.CodeConflict, "without node %s only %d of %d nodes would be live, which is no quorum: start the others or remove dead ones first", nodeID, live, voters)
+		return model.Errorf(model.CodeConflict, "without node %s only %d of %d nodes would be live, which is not a quorum: first start the other nodes, or remove those that are down", nodeID, live, voters)
 	}
 	if s.Suffrage == raft.Voter && working == 0 {
 		return model.Errorf(model.CodeConflict, "without node %s only drained nodes would be left, and none would deliver: end the drain of one first", nodeID)
@@ -378,7 +378,7 @@ func (n *Node) relieve(s raft.Server) error {
 			return err
 		}
 	}
-	return unavailable("node " + id + " is being drained and still finishes what is in flight: try again in a few seconds, or end its drain to keep it")
+	return unavailable("node " + id + " is being drained and still has requests in flight: try again in a few seconds, or end its drain to keep it")
 }
 
 // releasedElsewhere returns nil when the other groups keep working without a server

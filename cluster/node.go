@@ -164,7 +164,7 @@ func Open(ctx context.Context, o Options) (n *Node, err error) {
 	// leader, but it gets its vote only after that entry is committed.
 	n.wasIn = votes(n.groups[0].servers(), n.self)
 	if !member && !o.Bootstrap && len(o.Join) == 0 {
-		return nil, errors.New("this data directory belongs to no cluster: start the first node with --bootstrap and the others with --join ADDRESS")
+		return nil, errors.New("this data directory does not belong to a cluster: start the first node with --bootstrap and the others with --join ADDRESS")
 	}
 	n.Handle(methodReport, n.serveReport)
 	n.Handle(methodPing, n.servePing)

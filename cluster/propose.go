@@ -57,7 +57,7 @@ func (g *Group) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error)
 		return 0, nil, err
 	}
 	if err := g.keepUp(ctx, o.index); err != nil {
-		return o.index, nil, model.Errorf(model.CodeUnknownOutcome, "the change is committed but this node has not caught up with it").WithCause(err)
+		return o.index, nil, model.Errorf(model.CodeUnknownOutcome, "the change is committed, but this node has not applied it yet").WithCause(err)
 	}
 	return o.index, o.resp, o.err
 }
@@ -201,7 +201,7 @@ func encodeOutcome(o outcome) []byte {
 
 func decodeOutcome(b []byte) (outcome, error) {
 	if len(b) < frameHead || b[0] > frameError {
-		return outcome{}, model.Errorf(model.CodeUnknownOutcome, "the leader's answer could not be read")
+		return outcome{}, model.Errorf(model.CodeUnknownOutcome, "the leader's response could not be read")
 	}
 	o := outcome{index: binary.BigEndian.Uint64(b[1:frameHead])}
 	if b[0] == frameOK {
@@ -212,7 +212,7 @@ func decodeOutcome(b []byte) (outcome, error) {
 	}
 	e := new(model.Error)
 	if err := json.Unmarshal(b[frameHead:], e); err != nil || e.Code == "" {
-		return outcome{}, model.Errorf(model.CodeUnknownOutcome, "the leader's answer could not be read").WithCause(err)
+		return outcome{}, model.Errorf(model.CodeUnknownOutcome, "the leader's response could not be read").WithCause(err)
 	}
 	o.err = e
 	return o, nil

@@ -45,10 +45,10 @@ func (g *Group) read(ctx context.Context) (index uint64, err error) {
 		defer cancel()
 		reply, err := g.n.trans.Query(ctx, leader, methodRead+g.name, body)
 		if err != nil {
-			return unavailable("the leader did not answer").WithCause(err)
+			return unavailable("the leader did not respond").WithCause(err)
 		}
 		if len(reply) != 8 {
-			return model.Errorf(model.CodeInternal, "the leader's answer could not be read")
+			return model.Errorf(model.CodeInternal, "the leader's response could not be read")
 		}
 		index = binary.BigEndian.Uint64(reply)
 		return nil

@@ -55,7 +55,7 @@ func Replay(ctx context.Context, o ReplayOptions, group string, fsm raft.FSM) (r
 		return r, fmt.Errorf("raft group %s: a durable state machine needs AppliedIndex() uint64", group)
 	}
 	if markers(o.DataDir).checkRemoved() != nil {
-		return r, fmt.Errorf("the node of %s was removed from the cluster and lacks later changes: recover a node that was still a member", o.DataDir)
+		return r, fmt.Errorf("%s belongs to a node that was removed from the cluster, so later changes are missing: recover a node that was still a member", o.DataDir)
 	}
 	dir := filepath.Join(o.DataDir, "raft", group)
 	if _, err := os.Stat(dir); err != nil {
@@ -98,7 +98,7 @@ func (r *Replayed) has(nodeID, incarnation string) error {
 			return fmt.Errorf("the data directory belongs to node %s, not to %s", nodeOf(raft.ServerID(s)), nodeID)
 		}
 	}
-	return fmt.Errorf("node %s was not a member of the cluster with this data directory: recover one that was", nodeID)
+	return fmt.Errorf("node %s was not a member of the cluster with this data directory: recover a node that was a member", nodeID)
 }
 
 // replay restores the newest snapshot if the state needs it, and applies the log.

@@ -188,7 +188,7 @@ func (n *Node) report(ctx context.Context, fail context.CancelCauseFunc) {
 		default:
 		}
 		if err := n.wasSuperseded(); err != nil {
-			n.log.Error("this node stops", "error", err)
+			n.log.Error("this node is stopping", "error", err)
 			fail(err)
 			return
 		}
@@ -268,7 +268,7 @@ func (n *Node) tell(ctx context.Context, addr string, r nodeReport) (hint string
 	var a reportReply
 	if err := json.Unmarshal(reply, &a); err != nil {
 		n.metrics.reports.WithLabelValues("lost").Inc()
-		n.log.Warn("the answer to a report could not be read", "peer", addr, "error", err)
+		n.log.Warn("the response to a status report could not be read", "peer", addr, "error", err)
 		return ""
 	}
 	n.trips.note(raft.ServerID(a.ServerID), sent)
@@ -438,7 +438,7 @@ func (n *Node) receive(r nodeReport) reportReply {
 		//mutant:lease-on-what-is-applied
 		commands, err := g.committed()
 		if err != nil {
-			g.log.Warn("cannot grant leases, as the raft log cannot be read", "error", err)
+			g.log.Warn("cannot grant leases because the raft log cannot be read", "error", err)
 			return a
 		}
 		a.Granted, a.BehindNs, a.Commands = true, max(0, now.Sub(quorum).Nanoseconds()), commands

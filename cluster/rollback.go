@@ -30,8 +30,8 @@ const (
 // ErrPutBack is what Run returns when the data of this node were restored to a time at
 // which it was the whole cluster. It has elected itself since, in a term that the others
 // may have used too, so its log cannot be repaired.
-var ErrPutBack = errors.New("the data directory of this node is older than its cluster, as after its machine or disk was restored from a snapshot: " +
-	"empty it and start the node with --join and the peer address of another one")
+var ErrPutBack = errors.New("the data directory of this node is older than its cluster, probably because its machine or disk was restored from a snapshot: " +
+	"empty it and start the node with --join and the peer address of another node")
 
 // rollbackGuard detects that this node's data directory was rolled back, as when its machine
 // is restored from a snapshot, and keeps the node out of elections until that is safe. Such a
@@ -162,7 +162,7 @@ func (r *rollbackGuard) check(from raft.ServerID, s *logSummary) {
 		r.terms[group] = max(r.terms[group], term)
 	}
 	if lost && !r.rolledBack {
-		r.log.Warn("the data of this node went back in time, as after its machine or disk was restored from a snapshot: it fetches what it lacks from the other nodes, and until then votes only for nodes that have it",
+		r.log.Warn("the data of this node was rolled back, probably because its machine or disk was restored from a snapshot: it fetches the missing entries from the other nodes, and until then votes only for nodes that have them",
 			"told by", nodeOf(from))
 		r.rolledBack = true
 		if r.soleVoter {
@@ -256,8 +256,8 @@ func (r *rollbackGuard) verify(voters int, missing []raft.Server) bool {
 			for _, s := range missing {
 				ids = append(ids, nodeOf(s.ID))
 			}
-			r.log.Error("this node has lost entries that it had acknowledged, and the nodes that may have them do not answer: start them; "+
-				"if they are lost for good, belfry recover makes a new cluster from the remaining data", "missing", strings.Join(ids, ", "))
+			r.log.Error("this node has lost entries that it had acknowledged, and the nodes that may have them are not responding: start them; "+
+				"if they are permanently lost, use belfry recover to create a new cluster from the remaining data", "missing", strings.Join(ids, ", "))
 		}
 		return false
 	}

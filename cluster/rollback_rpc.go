@@ -11,7 +11,7 @@ import (
 )
 
 // errUnverified is what other nodes get until this one knows what it had acknowledged.
-var errUnverified = errors.New("this node is still asking the other nodes how much of the log it had acknowledged")
+var errUnverified = errors.New("this node is still checking its log position with the other nodes")
 
 // matched records that a follower has the entries of a request. It is called before
 // raft counts the follower towards the commit.

@@ -20,7 +20,7 @@ const seedTerm = 1
 var (
 	keyCurrentTerm = []byte("CurrentTerm") // raft's name of it
 
-	errNotEmpty = errors.New("the data directory is in use by a cluster: name an empty one")
+	errNotEmpty = errors.New("the data directory is in use by a cluster: use an empty one")
 )
 
 // SeedOptions describe the only node of a new cluster that starts with a given state.

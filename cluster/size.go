@@ -40,7 +40,7 @@ func sizeAdvice(voters int) string {
 	case voters > enoughVoters:
 		return fmt.Sprintf("the cluster has %d voters, and every change waits for %d of them: %d are enough to survive the failure of two, so remove the others", voters, voters/2+1, enoughVoters)
 	case voters > 0 && voters%2 == 0:
-		return fmt.Sprintf("the cluster has %d voters, which survive the failure of no more nodes than %d do: add a node, or remove one", voters, voters-1)
+		return fmt.Sprintf("the cluster has %d voters, which tolerate no more node failures than %d would: add a node, or remove one", voters, voters-1)
 	default:
 		return ""
 	}

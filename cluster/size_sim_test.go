@@ -51,7 +51,7 @@ func TestSizeAdvice(t *testing.T) {
 		said("voters", 0)
 		s.Add("n4")
 		s.WaitVoters(4)
-		said("the cluster has 4 voters, which survive the failure of no more nodes than 3 do", 1)
+		said("the cluster has 4 voters, which tolerate no more node failures than 3 would", 1)
 		if err := s.Node(s.WaitLeader("config")).TransferLeadership(t.Context(), "config"); err != nil {
 			t.Fatal(err)
 		}

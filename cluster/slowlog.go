@@ -113,7 +113,7 @@ func (g *Group) watchPace(ctx context.Context) {
 		}
 		choose := g.nextBest
 		if late {
-			g.log.Warn("commits are slow although the other nodes answer: check the network of this node; transferring leadership", "longer than", stalled.String())
+			g.log.Warn("commits are slow although the other nodes respond: check the network of this node; transferring leadership", "longer than", stalled.String())
 		} else {
 			choose = g.fasterTarget
 			g.log.Warn("raft log writes or round trips are much slower than on another node: check the disk and the network of this node; transferring leadership",

@@ -210,7 +210,7 @@ func (s *spreading) ask(id raft.ServerID) {
 func (n *Node) serveSpread(ctx context.Context, _ string, body []byte) ([]byte, error) {
 	var r spreadRequest
 	if err := json.Unmarshal(body, &r); err != nil {
-		return nil, model.Errorf(model.CodeInvalid, "the question could not be read")
+		return nil, model.Errorf(model.CodeInvalid, "the request could not be read")
 	}
 	if err := n.groups[0].keepUp(ctx, r.Index); err != nil {
 		return nil, unavailable("this node has not caught up with the leader in time").WithCause(err)

@@ -7,7 +7,7 @@ import (
 )
 
 // errSucceeded ends the wait for a leader that has been replaced.
-var errSucceeded = errors.New("a new leader was elected before the previous one answered")
+var errSucceeded = errors.New("a new leader was elected before the previous one responded")
 
 // untilSuccessor returns a context for a request to the given leader. It ends grace
 // after this node has learnt of another leader, or of a later term of the same one: a

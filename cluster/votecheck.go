@@ -76,7 +76,7 @@ func (c *voteCheck) confirm(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, voteCheckTimeout)
 	defer cancel()
 	if !first.voteConfirmed.Load() && !c.answersAt(ctx, string(own[first.name])) {
-		return fmt.Errorf("the cluster still has this node at its former address; if that lasts, the leader cannot reach it at %s: check --peer-advertise", c.peers.addr())
+		return fmt.Errorf("the cluster still lists this node at its previous address; if this persists, the leader cannot reach it at %s: check --peer-advertise", c.peers.addr())
 	}
 	servers := first.servers()
 	errs := make([]error, len(servers))

@@ -22,15 +22,15 @@ import (
 // no flag, unless the tag says so, and are never printed; reload says what becomes of a change while a node runs. The first
 // field of a section carries its title.
 type Config struct {
-	NodeID    string       `section:"Node" flag:"node-id" arg:"ID" help:"Name of this node. It must be unique in the cluster and never change. 1 to 64 of A-Z a-z 0-9 - _ ."`
+	NodeID    string       `section:"Node" flag:"node-id" arg:"ID" help:"Name of this node. It must be unique in the cluster and never change. 1 to 64 characters of A-Z a-z 0-9 - _ ."`
 	DataDir   string       `flag:"data-dir" arg:"DIR" help:"Directory for everything the node stores. It is created if it does not exist."`
 	Bootstrap bool         `flag:"bootstrap" reload:"first" help:"Create a new cluster. To start several nodes together, give all of them --bootstrap and the same --join addresses: the first node listed creates the cluster once all others have confirmed that they have none. Ignored once the node belongs to a cluster."`
 	Join      []string     `flag:"join" reload:"first" arg:"HOST:PORT" help:"Peer address of a cluster member to join or, with --bootstrap, of each node of the new cluster. Can be repeated. Ignored once the node belongs to a cluster."`
-	AutoTLS   bool         `flag:"auto-tls" help:"Use certificates that the cluster issues to its nodes itself. With --bootstrap, this node creates the authority for them and the master key; the others enter with --join-token, which implies it, and which none of them needs again."`
-	JoinToken model.Secret `flag:"join-token" reload:"first" arg:"TOKEN" secret:"flag" help:"Enter a cluster with a token of \"belfry cluster token\", or with the one in a file: @FILE. All users of the machine can see command lines; the token lets one node in, once, within an hour. Ignored once the node belongs to the cluster."`
+	AutoTLS   bool         `flag:"auto-tls" help:"Let the cluster issue the certificates of its nodes. With --bootstrap, this node creates the certificate authority and the master key. Other nodes join with --join-token, which implies --auto-tls and is needed only once."`
+	JoinToken model.Secret `flag:"join-token" reload:"first" arg:"TOKEN" secret:"flag" help:"Join token from \"belfry cluster token\", or @FILE to read it from a file. A token admits one node, once, within an hour. Command lines are visible to all users of the machine. Ignored once the node belongs to the cluster."`
 	Dev       bool         `flag:"dev" help:"Development mode: loopback addresses only, peers without TLS, webhooks to loopback and private addresses allowed, master key created in the data directory."`
 
-	RejoinUnless string `flag:"rejoin-unless" arg:"FILE" help:"A node that was removed from its cluster deletes its old data at the start and joins again, unless this file exists. The node creates the file once it is ready. In Kubernetes, put it in an emptyDir: then a new pod joins, and a restarted container stays out. Needs --join."`
+	RejoinUnless string `flag:"rejoin-unless" arg:"FILE" help:"If this node was removed from its cluster, delete its old data at startup and rejoin, unless this file exists. The node creates the file once it is ready. In Kubernetes, put it in an emptyDir: then a new pod joins, and a restarted container stays out. Needs --join."`
 
 	APIAddr       string `section:"Addresses" flag:"api-addr" arg:"HOST:PORT" default:"127.0.0.1:8600" help:"Listen address for the API, console, documentation, metrics and health checks."`
 	PeerAddr      string `flag:"peer-addr" arg:"HOST:PORT" default:"127.0.0.1:8700" help:"Listen address for the other nodes of the cluster."`
@@ -38,25 +38,25 @@ type Config struct {
 	PeerAdvertise string `flag:"peer-advertise" arg:"HOST:PORT" help:"Peer address that other nodes connect to. Default: --peer-addr. Required if that is a wildcard such as 0.0.0.0."`
 	AdminAddr     string `flag:"admin-addr" arg:"HOST:PORT" help:"Listen address for pprof and metrics without authentication. Empty: off. Use a loopback address."`
 
-	MasterKeyFile string       `section:"Keys and TLS" flag:"master-key-file" arg:"FILE" help:"Master key ring that protects stored secrets, the same on every node. Create it with \"belfry keys create\". Required without --dev and --auto-tls, which create master.keys in the data directory if this is not given."`
+	MasterKeyFile string       `section:"Keys and TLS" flag:"master-key-file" arg:"FILE" help:"Master key ring that protects stored secrets, the same on every node. Create it with \"belfry keys create\". Required unless --dev or --auto-tls is set; these create master.keys in the data directory by default."`
 	AdminKey      model.Secret `flag:"admin-key" reload:"first" secret:"true" help:"First admin API key of account \"default\", at least 16 characters. Only used at bootstrap; without it, a key is generated and printed once."`
 	AdminKeyFile  string       `flag:"admin-key-file" reload:"first" arg:"FILE" help:"File with the first admin API key, instead of BELFRY_ADMIN_KEY."`
-	PeerTLSCert   string       `flag:"peer-tls-cert" arg:"FILE" help:"PEM certificate chain of this node for peer traffic. Required without --dev and --auto-tls, except for a single node with a loopback peer address."`
+	PeerTLSCert   string       `flag:"peer-tls-cert" arg:"FILE" help:"PEM certificate chain of this node for peer traffic. Required unless --dev or --auto-tls is set, or the node runs alone with a loopback peer address."`
 	PeerTLSKey    string       `flag:"peer-tls-key" arg:"FILE" help:"PEM private key of --peer-tls-cert."`
-	PeerTLSCA     string       `flag:"peer-tls-ca" arg:"FILE" help:"PEM certificates of the authority that signed the nodes' certificates. Other peers are refused."`
-	APITLS        string       `flag:"api-tls" default:"cert" enum:"cert,auto" help:"Certificate of the API: that of --api-tls-cert, if there is one, or with --auto-tls also one of the cluster's authority, which clients trust with --ca."`
+	PeerTLSCA     string       `flag:"peer-tls-ca" arg:"FILE" help:"PEM certificates of the authority that signed the nodes' certificates. Other peers are rejected."`
+	APITLS        string       `flag:"api-tls" default:"cert" enum:"cert,auto" help:"Source of the API's certificate. cert: --api-tls-cert, if it is set. auto: the cluster's certificate authority, which clients trust with --ca; needs --auto-tls."`
 	APITLSCert    string       `flag:"api-tls-cert" arg:"FILE" help:"PEM certificate chain of the API. Empty: plain HTTP, for use behind a proxy that terminates TLS."`
 	APITLSKey     string       `flag:"api-tls-key" arg:"FILE" help:"PEM private key of --api-tls-cert."`
 
 	TrustedProxy   []string      `section:"Proxies and metrics" flag:"trusted-proxy" arg:"CIDR" help:"Network of proxies in front of the API. Only their Forwarded and X-Forwarded-For, -Proto and -Host headers are trusted. Can be repeated. Must be the same on every node."`
-	CORSOrigin     []string      `flag:"cors-origin" arg:"ORIGIN" help:"Origin, such as https://app.example.com, whose web pages may call the API from a browser; * for every origin. Can be repeated. Pages need a key or token of their own: they cannot use a visitor's session in the console. Not for /metrics."`
+	CORSOrigin     []string      `flag:"cors-origin" arg:"ORIGIN" help:"Origin, such as https://app.example.com, whose web pages may call the API from a browser; * allows every origin. Can be repeated. Pages need their own API key or token and cannot use a visitor's console session. Does not apply to /metrics."`
 	APIIdleTimeout time.Duration `flag:"api-idle-timeout" default:"2m" min:"1s" max:"1h" help:"How long the API keeps an idle connection open. Set it higher than the idle timeout of your load balancer."`
-	Metrics        string        `flag:"metrics" default:"open" enum:"open,key,off" help:"Who may read /metrics at --api-addr: everybody, keys with the scope admin:cluster, or nobody. At --admin-addr they are always readable."`
+	Metrics        string        `flag:"metrics" default:"open" enum:"open,key,off" help:"Who may read /metrics at --api-addr: anyone (open), API keys with the scope admin:cluster (key), or no one (off). Metrics are always readable at --admin-addr."`
 
 	PortalName        string   `section:"Customer portal" flag:"portal-name" arg:"NAME" help:"Name of your platform, which customers see in the portal. Set this and the next four to the same value on every node."`
-	PortalColor       string   `flag:"portal-color" arg:"#RRGGBB" help:"Colour of the portal's links and buttons. It is darkened or lightened as far as text needs to stay readable."`
+	PortalColor       string   `flag:"portal-color" arg:"#RRGGBB" help:"Colour of the portal's links and buttons. It is darkened or lightened if needed to keep text readable."`
 	PortalLogo        string   `flag:"portal-logo" arg:"FILE" help:"Logo of the portal: an SVG, PNG, JPEG, GIF or WebP image of at most 256 KiB."`
-	PortalURL         string   `flag:"portal-url" arg:"ORIGIN" help:"Address at which customers reach the portal, such as https://webhooks.example.com. Default: the one at which a link was requested."`
+	PortalURL         string   `flag:"portal-url" arg:"ORIGIN" help:"Address at which customers reach the portal, such as https://webhooks.example.com. Default: the address at which the portal link was requested."`
 	PortalFrameOrigin []string `flag:"portal-frame-origin" arg:"ORIGIN" help:"Origin, such as https://app.example.com or https://*.example.com, whose pages may show the portal in an iframe. Can be repeated."`
 
 	HeartbeatTimeout  time.Duration `section:"Cluster" flag:"heartbeat-timeout" default:"300ms" min:"50ms" max:"1m" help:"How long a follower waits for a heartbeat from the leader before it starts an election."`
@@ -72,19 +72,19 @@ type Config struct {
 
 	IdempotencyWindow time.Duration `flag:"idempotency-window" default:"24h" min:"1m" max:"720h" help:"How long an eventId is remembered to recognize duplicates."`
 	EventIDBytes      Bytes         `flag:"event-id-bytes" default:"5GiB" min:"64MiB" max:"1TiB" help:"Disk space for remembered eventIds: 50 bytes each, plus 2 bytes of memory. When it is full, the oldest are forgotten before --idempotency-window has passed. The leader's value applies."`
-	AccountEventRate  int           `flag:"account-event-rate" default:"20000" min:"1" max:"10000000" help:"Maximum number of events per second that this node accepts from one account. More are answered with 429."`
-	KeyRequestRate    int           `flag:"key-request-rate" default:"100000" min:"1" max:"10000000" help:"Maximum number of requests per second, of all kinds, that this node accepts with one key or from one user. More are answered with 429."`
-	MaxAccountBacklog int           `flag:"max-account-backlog" default:"2000000" min:"1" max:"100000000" help:"Maximum number of pending deliveries of one account. When it is reached, events for destinations that already have their equal share are answered with 429."`
-	MaxBacklog        int           `flag:"max-backlog" default:"4000000" min:"1" max:"100000000" help:"Maximum number of pending deliveries of all accounts. Each uses about 70 bytes of memory on every node, or 150 with an orderingKey or after a first attempt. When it is reached, accounts that already have their share are answered with 429; the others may exceed it by half."`
-	MinFreeDisk       Bytes         `flag:"min-free-disk" default:"512MiB" min:"0B" max:"1TiB" help:"Minimum free space in the file system of --data-dir. Below it, this node answers events with 503; configuration changes are still accepted."`
+	AccountEventRate  int           `flag:"account-event-rate" default:"20000" min:"1" max:"10000000" help:"Maximum number of events per second that this node accepts from one account. Requests above the limit return 429."`
+	KeyRequestRate    int           `flag:"key-request-rate" default:"100000" min:"1" max:"10000000" help:"Maximum number of requests per second, of all kinds, that this node accepts from one API key or user. Requests above the limit return 429."`
+	MaxAccountBacklog int           `flag:"max-account-backlog" default:"2000000" min:"1" max:"100000000" help:"Maximum number of pending deliveries of one account. When it is reached, events for destinations that already have their equal share are rejected with 429."`
+	MaxBacklog        int           `flag:"max-backlog" default:"4000000" min:"1" max:"100000000" help:"Maximum number of pending deliveries of all accounts. Each uses about 70 bytes of memory on every node, or 150 with an orderingKey or after a first attempt. When it is reached, events of accounts that already have their share are rejected with 429; other accounts may exceed the limit by 50%."`
+	MinFreeDisk       Bytes         `flag:"min-free-disk" default:"512MiB" min:"0B" max:"1TiB" help:"Minimum free space in the file system of --data-dir. Below it, this node rejects events with 503; configuration changes are still accepted."`
 	DeadLetterAge     time.Duration `flag:"dead-letter-age" default:"336h" min:"1m" max:"8760h" help:"How long dead letters are kept. Set this and the next two to the same value on every node: the leader's values apply."`
 	DeadLetterBytes   Bytes         `flag:"dead-letter-bytes" default:"1GiB" min:"1MiB" max:"1TiB" help:"Maximum space for dead letters with their events. When it is full, the account that uses the most loses its oldest dead letter."`
 	MaxDeadLetters    int           `flag:"max-dead-letters" default:"100000" min:"1" max:"10000000" help:"Maximum number of dead letters. When there are more, the account that has the most loses its oldest one."`
 	DeliverySlots     int           `section:"Delivery" flag:"delivery-slots" default:"512" min:"1" max:"65536" help:"Maximum number of concurrent webhook requests on this node."`
 	MemoryBudget      Bytes         `flag:"memory-budget" default:"32MiB" min:"1MiB" max:"64GiB" help:"Memory for the events of pending deliveries. The rest stays on disk."`
-	EgressAllow       []string      `flag:"egress-allow" arg:"CIDR" help:"Private or special-purpose network that webhooks may use. Can be repeated. The node's own addresses are always refused."`
+	EgressAllow       []string      `flag:"egress-allow" arg:"CIDR" help:"Private or special-purpose network that webhooks may use. Can be repeated. The node's own addresses are always blocked."`
 	EgressPorts       []uint16      `flag:"egress-ports" arg:"PORT" help:"Ports that webhooks may use. Empty: all ports."`
-	WebhookCA         string        `flag:"webhook-ca" arg:"FILE" help:"PEM certificates of private authorities that webhooks and token endpoints may have their certificates from, in addition to those of the system."`
+	WebhookCA         string        `flag:"webhook-ca" arg:"FILE" help:"PEM certificates of private certificate authorities to trust for webhooks and token endpoints, in addition to those of the system."`
 	HMACHeader        string        `flag:"hmac-header" arg:"NAME" default:"X-Ib-Hmac-Signature" help:"Header of the HMAC signature, for authentication settings that do not set their own."`
 	HMACEncoding      string        `flag:"hmac-encoding" default:"hex" enum:"hex,base64" help:"Encoding of the HMAC signature, for authentication settings that do not set their own."`
 	AttemptLogAge     time.Duration `flag:"attempt-log-age" default:"168h" min:"1m" max:"8760h" help:"How long delivery attempts are kept on the node that made them."`
@@ -92,7 +92,7 @@ type Config struct {
 	UnmatchedBytes    Bytes         `flag:"unmatched-bytes" default:"256MiB" min:"0B" max:"1TiB" help:"Maximum disk space for events that matched no subscription, which the accepting node keeps for a day. When it is full, accounts that use more than their equal share lose their oldest ones. 0 keeps none."`
 
 	DrainTimeout  time.Duration `section:"Process" flag:"drain-timeout" default:"30s" min:"1s" max:"10m" help:"Maximum time for a graceful shutdown, in which requests in flight finish and leadership is transferred. A second signal stops the node immediately."`
-	ShutdownDelay time.Duration `flag:"shutdown-delay" default:"5s" min:"0s" max:"5m" help:"How long a node keeps serving after a stop signal while /readyz answers 503, so that load balancers can stop sending to it. Counts towards --drain-timeout, of which it uses at most half. Default with --dev: 0."`
+	ShutdownDelay time.Duration `flag:"shutdown-delay" default:"5s" min:"0s" max:"5m" help:"How long a node keeps serving after a stop signal while /readyz returns 503, so that load balancers can stop sending to it. Counts towards --drain-timeout, of which it uses at most half. Default with --dev: 0."`
 	LogLevel      string        `flag:"log-level" reload:"taken" default:"info" enum:"trace,debug,info,warn,error" help:"Minimum severity of logged messages."`
 	LogFormat     string        `flag:"log-format" default:"auto" enum:"auto,text,json" help:"Format of the log on standard error. auto: text on a terminal, otherwise JSON."`
 }

@@ -60,7 +60,7 @@ type Loader struct {
 // Parse the flags before Load.
 func Bind(fs *pflag.FlagSet) *Loader {
 	l := &Loader{flags: fs, typed: Default(), values: map[string]*flagValue{}}
-	fs.StringVar(&l.file, fileFlag, "", "YAML `FILE` with the same settings; unknown keys are refused ["+fileEnv+"]")
+	fs.StringVar(&l.file, fileFlag, "", "YAML `FILE` with the same settings; unknown keys are rejected ["+fileEnv+"]")
 	for i := range table {
 		f := &table[i]
 		if f.hidden {
@@ -232,7 +232,7 @@ func (o *Loaded) readFile(path string) error {
 		return reason(err)
 	}
 	if err := datafile.CheckPrivate(path, st); err != nil {
-		return fmt.Errorf("contains %s and %w; or use a variable or a file of its own", name, err)
+		return fmt.Errorf("contains %s and %w; or use an environment variable or a separate file", name, err)
 	}
 	return nil
 }

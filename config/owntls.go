@@ -18,7 +18,7 @@ func (c Config) OwnCertificate() string { return filepath.Join(c.OwnTLSDir(), "n
 // readJoinToken takes the token from its file.
 func (o *Loaded) readJoinToken() error {
 	if o.Config.JoinToken.IsZero() && o.sources["join-token"] == SourceFlag {
-		return errors.New("--join-token is empty: see whether \"belfry cluster token\" has printed a token, or omit the flag")
+		return errors.New("--join-token is empty: check that \"belfry cluster token\" printed a token, or omit the flag")
 	}
 	path, ok := strings.CutPrefix(o.Config.JoinToken.Reveal(), "@")
 	if !ok {
@@ -56,17 +56,17 @@ func (v *validator) ownTLS() {
 	auto := c.AutoTLS || !c.JoinToken.IsZero()
 	switch {
 	case auto && c.Dev:
-		v.add(name, "and --dev exclude each other: with --dev, nodes have no certificates and enter with --join")
+		v.add(name, "cannot be used with --dev: in development mode, nodes have no certificates and use --join")
 	case auto && c.PeerTLSCert+c.PeerTLSKey+c.PeerTLSCA != "":
-		v.add(name, "and --peer-tls-cert, --peer-tls-key, --peer-tls-ca exclude each other: use either the certificates that the cluster issues, or your own")
+		v.add(name, "cannot be used with --peer-tls-cert, --peer-tls-key or --peer-tls-ca: use either the certificates that the cluster issues or your own")
 	}
 	if c.APITLS != "auto" {
 		return
 	}
 	if !auto {
-		v.add("--api-tls auto", "needs --auto-tls: the certificate is of the cluster's own authority")
+		v.add("--api-tls auto", "needs --auto-tls: the cluster's own certificate authority issues the certificate")
 	}
 	if c.APITLSCert+c.APITLSKey != "" {
-		v.add("--api-tls auto", "and --api-tls-cert exclude each other: keep one of them")
+		v.add("--api-tls auto", "cannot be used with --api-tls-cert: keep one of them")
 	}
 }

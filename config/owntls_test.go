@@ -78,11 +78,11 @@ func TestValidate_ownTLS(t *testing.T) {
 		"--auto-tls --peer-addr=10.0.0.1:8700":                       "",
 		"--auto-tls --api-tls=auto":                                  "",
 		"--join-token=x --peer-addr=10.0.0.1:8700":                   "",
-		"--auto-tls --dev":                                           "--auto-tls and --dev exclude each other: with --dev, nodes have no certificates and enter with --join",
-		"--join-token=x --dev":                                       "--join-token and --dev exclude each other: with --dev, nodes have no certificates and enter with --join",
-		"--auto-tls --peer-tls-ca=x":                                 "--peer-tls-cert and --peer-tls-key is required too: --peer-tls-cert, --peer-tls-key, --peer-tls-ca belong together; --auto-tls and --peer-tls-cert, --peer-tls-key, --peer-tls-ca exclude each other: use either the certificates that the cluster issues, or your own",
-		"--dev --api-tls=auto":                                       "--api-tls auto needs --auto-tls: the certificate is of the cluster's own authority",
-		"--auto-tls --api-tls=auto --api-tls-cert=x --api-tls-key=x": "--api-tls auto and --api-tls-cert exclude each other: keep one of them",
+		"--auto-tls --dev":                                           "--auto-tls cannot be used with --dev: in development mode, nodes have no certificates and use --join",
+		"--join-token=x --dev":                                       "--join-token cannot be used with --dev: in development mode, nodes have no certificates and use --join",
+		"--auto-tls --peer-tls-ca=x":                                 "--peer-tls-cert and --peer-tls-key is also required: --peer-tls-cert, --peer-tls-key, --peer-tls-ca must be set together; --auto-tls cannot be used with --peer-tls-cert, --peer-tls-key or --peer-tls-ca: use either the certificates that the cluster issues or your own",
+		"--dev --api-tls=auto":                                       "--api-tls auto needs --auto-tls: the cluster's own certificate authority issues the certificate",
+		"--auto-tls --api-tls=auto --api-tls-cert=x --api-tls-key=x": "--api-tls auto cannot be used with --api-tls-cert: keep one of them",
 	} {
 		l, err := load(t, append(strings.Fields(args), "--node-id=n1", "--data-dir="+t.TempDir()), nil)
 		if err != nil {

@@ -68,14 +68,14 @@ file, and the file over the default. A list is replaced as a whole.
 
 - Durations are written as `+"`300ms`, `30s`, `24h`"+`; sizes as `+"`256KiB`, `4MiB`, `1GiB`"+`.
 - A list is written with commas in the environment, as a YAML list in the file, and as a repeated flag (or with commas).
-- The file is refused when it holds an unknown key, a key twice or a value of the wrong kind. An empty environment variable counts as not given.
-- Quotes and white space around a value are removed. A value that only a shell or a template would replace (`+"`~`, `$NAME`, `${NAME}`"+`) is refused,
+- The file is rejected if it has an unknown key, a duplicate key or a value of the wrong type. An empty environment variable counts as unset.
+- Quotes and white space around a value are removed. A value that only a shell or a template would expand (`+"`~`, `$NAME`, `${NAME}`"+`) is rejected,
   unless it names a file or directory that exists.
-- `+"`belfry config check`"+` says whether a node can start with a configuration on this machine, as this user, `+"`belfry config print --sources`"+` shows what is in force and where each value
+- `+"`belfry config check`"+` checks that a node can start with a configuration on this machine, as this user. `+"`belfry config print --sources`"+` shows the effective values and where each
   comes from. Secrets are never printed.
 
-**Reload.** On SIGHUP a node reads the configuration file and the files that it names again, and by itself a few seconds after they have changed. The table says which settings
-it takes over while it runs; the log names the changed ones that need a restart. What cannot be used changes nothing, and the log says why.
+**Reload.** A node reloads the configuration file and the files that it names on SIGHUP, and automatically a few seconds after they change. The table says which settings
+a reload applies; the log lists changed settings that need a restart. An invalid file or value changes nothing, and the log says why.
 `)
 	section := ""
 	for i := range table {

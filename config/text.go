@@ -61,11 +61,11 @@ func misread(s string, place bool) string {
 	case strings.ContainsAny(firstAndLast(s), quotes):
 		return "begins or ends with a quotation mark: write the value without quotes"
 	case templates.MatchString(s):
-		return "contains a variable such as ${NAME} that nothing has replaced: write the value itself"
+		return "contains an unexpanded variable such as ${NAME}: write the value itself"
 	case place && variables.MatchString(s):
-		return "contains a variable such as $NAME that nothing has replaced: write the value itself"
+		return "contains an unexpanded variable such as $NAME: write the value itself"
 	case place && homes.MatchString(s):
-		return "begins with ~, which only a shell replaces: write the whole path"
+		return "begins with ~, which only a shell expands: write the full path"
 	}
 	return ""
 }
@@ -92,10 +92,10 @@ func copied(file string) string {
 		n++
 		line = strings.Trim(line, "\t\r\n")
 		if r := invisible(line); r != 0 {
-			return fmt.Sprintf("; line %d contains the invisible character U+%04X: replace it by a space or remove it", n, r)
+			return fmt.Sprintf("; line %d contains the invisible character U+%04X: replace it with a space or remove it", n, r)
 		}
 		if strings.HasPrefix(line, "```") {
-			return fmt.Sprintf("; line %d is a mark of Markdown: remove it", n)
+			return fmt.Sprintf("; line %d is a Markdown code fence: remove it", n)
 		}
 	}
 	return ""
@@ -146,11 +146,11 @@ func Key(text []byte) (string, error) {
 	s := unwrap(string(model.PlainText(text)))
 	switch {
 	case strings.ContainsAny(s, "\r\n"):
-		return "", errors.New("has more than one line: keep the key alone")
+		return "", errors.New("has more than one line: keep only the key")
 	case assignments.MatchString(s):
-		return "", errors.New("has the form NAME=VALUE: keep the value alone")
+		return "", errors.New("has the form NAME=VALUE: keep only the value")
 	case templates.MatchString(s) && strings.ContainsAny(s[len(s)-1:], "})"):
-		return "", errors.New("is a variable such as ${NAME} that nothing has replaced: write the key itself")
+		return "", errors.New("is an unexpanded variable such as ${NAME}: write the key itself")
 	case strings.ContainsFunc(s, func(r rune) bool { return r <= ' ' || r >= 0x7f }):
 		return "", errors.New("must be printable ASCII without spaces, because it is sent in a header")
 	}

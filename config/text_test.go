@@ -47,10 +47,10 @@ func TestLoad_misread(t *testing.T) {
 		{"DATA_DIR", `"/var/lib/belfry`, "quotation mark"},
 		{"DATA_DIR", "/var/lib/\u200bbelfry", "invisible character U+200B"},
 		{"DATA_DIR", "/var/lib/my\u00a0belfry", "invisible character U+00A0"},
-		{"API_ADDR", "$(POD_IP):8600", "BELFRY_API_ADDR contains a variable"},
-		{"JOIN", "$HOST:8700", "BELFRY_JOIN contains a variable"},
+		{"API_ADDR", "$(POD_IP):8600", "BELFRY_API_ADDR contains an unexpanded variable"},
+		{"JOIN", "$HOST:8700", "BELFRY_JOIN contains an unexpanded variable"},
 		{"MASTER_KEY_FILE", "~/master.keys", "BELFRY_MASTER_KEY_FILE begins with ~"},
-		{"ADMIN_KEY", "${ADMIN_KEY_OF_BELFRY}", "BELFRY_ADMIN_KEY: is a variable"},
+		{"ADMIN_KEY", "${ADMIN_KEY_OF_BELFRY}", "BELFRY_ADMIN_KEY: is an unexpanded variable"},
 		{"ADMIN_KEY", "“choose-a-long-key-0123”", "BELFRY_ADMIN_KEY: must be printable ASCII"},
 	} {
 		if _, err := load(t, nil, []string{"BELFRY_" + c.variable + "=" + c.value}); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -79,7 +79,7 @@ func TestParseFile_copied(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"nodeId: n1\ndataDir:\u00a0data\nlogLevel: info\n": "line 2 contains the invisible character U+00A0",
-		"```yaml\nnodeId: n1\n```\n":                       "line 1 is a mark of Markdown",
+		"```yaml\nnodeId: n1\n```\n":                       "line 1 is a Markdown code fence",
 	} {
 		if _, err := parseFile(new(Config), []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", text, err)

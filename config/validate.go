@@ -64,15 +64,15 @@ func (v *validator) add(name, format string, args ...any) {
 func (v *validator) node() {
 	switch {
 	case v.c.NodeID == "":
-		v.add("--node-id", "is required: give every node a name of its own, such as n1")
+		v.add("--node-id", "is required: give every node a unique name, such as n1")
 	case !nodeIDPattern.MatchString(v.c.NodeID) || v.c.NodeID == "." || v.c.NodeID == "..":
-		v.add("--node-id", "must be 1 to 64 of A-Z a-z 0-9 - _ .")
+		v.add("--node-id", "must be 1 to 64 characters of A-Z a-z 0-9 - _ .")
 	}
 	if v.c.DataDir == "" {
-		v.add("--data-dir", "is required: name a directory that belongs to this node alone")
+		v.add("--data-dir", "is required: specify a directory that only this node uses")
 	}
 	if v.c.RejoinUnless != "" && (len(v.c.Join) == 0 || v.c.AutoTLS || !v.c.JoinToken.IsZero()) {
-		v.add("--rejoin-unless", "needs --join and certificates of your own: with --auto-tls a removed node needs a new token")
+		v.add("--rejoin-unless", "needs --join and your own certificates: with --auto-tls a removed node needs a new token")
 	}
 }
 
@@ -176,7 +176,7 @@ func (v *validator) together(names []string, values ...string) {
 		}
 	}
 	if given > 0 && given < len(values) {
-		v.add(strings.Join(missing, " and "), "is required too: %s belong together", strings.Join(names, ", "))
+		v.add(strings.Join(missing, " and "), "is also required: %s must be set together", strings.Join(names, ", "))
 	}
 }
 
@@ -201,10 +201,10 @@ func (v *validator) keysAndTLS() {
 		return
 	}
 	if c.MasterKeyFile == "" {
-		v.add("--master-key-file", `is required without --dev and --auto-tls: make a file with "belfry keys create --out FILE", keep a copy, and give every node the same`)
+		v.add("--master-key-file", `is required unless --dev or --auto-tls is set: create a file with "belfry keys create --out FILE", keep a copy, and use the same file on every node`)
 	}
 	if c.PeerTLSCert+c.PeerTLSKey+c.PeerTLSCA == "" && v.hasPeers() {
-		v.add("--peer-tls-cert, --peer-tls-key and --peer-tls-ca", "are required without --dev and --auto-tls, except for a single node with a loopback --peer-addr")
+		v.add("--peer-tls-cert, --peer-tls-key and --peer-tls-ca", "are required unless --dev or --auto-tls is set, or the node runs alone with a loopback --peer-addr")
 	}
 }
 
@@ -274,7 +274,7 @@ func (v *validator) origins() {
 		default:
 			port := map[string]string{"http": ":80", "https": ":443"}[u.Scheme] // which they leave out
 			if sent := u.Scheme + "://" + strings.TrimSuffix(strings.ToLower(u.Host), port); o != sent {
-				v.add("--cors-origin", "must be what browsers send: write %q as %s", clip(o), sent)
+				v.add("--cors-origin", "must match what browsers send: write %q as %s", clip(o), sent)
 			}
 		}
 	}

@@ -145,7 +145,7 @@ func TestDrill_quietLog(t *testing.T) {
 	ns[2].Start()
 	s.Voters(ns...)
 	log := ns[0].Log() + ns[1].Log()
-	if gone, back := strings.Count(log, "does not answer the leader"), strings.Count(log, "answers the leader again"); gone < 1 || gone > 2 || back != gone { // there are two raft groups, and may be two leaders
+	if gone, back := strings.Count(log, "is not responding to the leader"), strings.Count(log, "is responding to the leader again"); gone < 1 || gone > 2 || back != gone { // there are two raft groups, and may be two leaders
 		t.Errorf("%d lines say that it is gone and %d that it is back, want one of each leader", gone, back)
 	}
 	load.Settled(hook)

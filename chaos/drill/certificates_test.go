@@ -199,7 +199,7 @@ func TestDrill_authority(t *testing.T) {
 	replace(t, filepath.Join(dirs[2], "ca.pem"), old.pem()+next.pem())
 	ns[2].Start()
 	s.Wait("the others refuse the old authority", func() bool {
-		return strings.Contains(ns[0].Log()+ns[1].Log(), "refused a peer connection")
+		return strings.Contains(ns[0].Log()+ns[1].Log(), "rejected a peer connection")
 	})
 	next.give(dirs[2])
 	s.Voters(ns...)

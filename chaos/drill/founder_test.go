@@ -129,7 +129,7 @@ func TestDrill_lostFounderAlone(t *testing.T) {
 	ns[0].Ready()
 	ns[1].Start()
 	for range 2 {
-		if code := ns[0].ExitCode(); code == 0 || !strings.Contains(ns[0].Log(), "has created a new one since") {
+		if code := ns[0].ExitCode(); code == 0 || !strings.Contains(ns[0].Log(), "this node lost its data and created a new one") {
 			t.Errorf("it ended with %d", code)
 		}
 		ns[0].Start()
@@ -167,7 +167,7 @@ func TestDrill_mistakenIdentity(t *testing.T) {
 	ns[1].Start()
 	s.Voters(ns...)
 	twin.Start()
-	twin.says("another process runs as this node, n2,")
+	twin.says("another process is running as node n2 at")
 	s.For(3 * time.Second)
 	s.Voters(ns...)
 	load.Settled(hook)
@@ -231,7 +231,7 @@ func TestDrill_evenVoters(t *testing.T) {
 	s.Subscribe("reports", hook.URL())
 	load := s.Load("reports", ns...)
 	told := func() int {
-		return strings.Count(ns[0].Log()+ns[1].Log(), "the cluster has 2 voters, which survive the failure of no more nodes than 1 do")
+		return strings.Count(ns[0].Log()+ns[1].Log(), "the cluster has 2 voters, which tolerate no more node failures than 1 would")
 	}
 	s.Wait("the log says so", func() bool { return told() > 0 })
 	s.For(3 * time.Second)

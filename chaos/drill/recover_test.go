@@ -89,7 +89,7 @@ func TestDrill_lostMajority(t *testing.T) {
 		n.Start()
 	}
 	for _, n := range lost {
-		if code := n.ExitCode(); code == 0 || !strings.Contains(n.Log(), "earlier incarnation of the cluster") {
+		if code := n.ExitCode(); code == 0 || !strings.Contains(n.Log(), "the old cluster, which the recovery replaced") {
 			t.Errorf("%s ends with %d", n.Name, code)
 		}
 		n.Wipe()

@@ -99,7 +99,7 @@ func moved(who, where any) bool {
 			Name:    "hand-over-not-answered",
 			Bug:     "a forwarded change is given up as soon as the next leader is known, though the old one, which has handed over, is about to answer",
 			Edits:   []Edit{{Part: "expr 3/3", New: "0"}},
-			Killers: []Killer{group("TestGroup_Propose_handedOver$", `the answer of the peer at .* was lost|the answer did not come`)},
+			Killers: []Killer{group("TestGroup_Propose_handedOver$", `the response of the peer at .* was lost|the answer did not come`)},
 		},
 		{
 			Name: "transfer-by-raft",

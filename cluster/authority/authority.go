@@ -73,7 +73,7 @@ func Open(certificate []byte, key model.Secret) (*Authority, error) {
 	k, err := x509.ParsePKCS8PrivateKey([]byte(key.Reveal()))
 	signer, ok := k.(*ecdsa.PrivateKey)
 	if err != nil || !ok || !signer.PublicKey.Equal(cert.PublicKey) {
-		return nil, errors.New("the key of the cluster's authority does not fit its certificate")
+		return nil, errors.New("the key of the cluster's certificate authority does not match its certificate")
 	}
 	return &Authority{cert, signer}, nil
 }
@@ -92,7 +92,7 @@ func (a *Authority) Issue(request []byte, now time.Time) ([]byte, error) {
 		err = r.CheckSignature()
 	}
 	if err != nil {
-		return nil, model.Errorf(model.CodeInvalid, "the request for a certificate cannot be used: %v", err)
+		return nil, model.Errorf(model.CodeInvalid, "the certificate request is invalid: %v", err)
 	}
 	if n := len(r.DNSNames) + len(r.IPAddresses); n > MaxNames+1 {
 		return nil, model.Errorf(model.CodeInvalid, "a certificate may have %d names and addresses, not %d", MaxNames, n-1)

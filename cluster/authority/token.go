@@ -56,7 +56,7 @@ func (t Token) Encode() model.Secret {
 	return model.NewSecret(tokenPrefix + base64.RawURLEncoding.EncodeToString(append(b, sum[:sumSize]...)))
 }
 
-var errMangled = errors.New("is damaged: copy the whole token once more, as one line, or create a new one with \"belfry cluster token\"")
+var errMangled = errors.New("is damaged: copy the whole token again, as one line, or create a new one with \"belfry cluster token\"")
 
 // ParseToken reads what Encode gave. Quotes, white space and line breaks, which
 // terminals and chats add, are no part of it. Errors complete a sentence that

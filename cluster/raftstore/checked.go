@@ -235,7 +235,7 @@ func (s *checkedStable) check() error {
 	case term < had.term:
 		return Damaged(s.path, fmt.Errorf("its term is %d and was %d", term, had.term))
 	case voted < had.voteTerm:
-		return Damaged(s.path, fmt.Errorf("its last vote is of term %d and was of term %d", voted, had.voteTerm))
+		return Damaged(s.path, fmt.Errorf("its last vote is for term %d, but was for term %d", voted, had.voteTerm))
 	case voted == had.voteTerm && had.candidate != 0 && candidateChecksum(candidate) != had.candidate:
 		return Damaged(s.path, fmt.Errorf("its vote of term %d is for another candidate", voted))
 	}

@@ -28,7 +28,7 @@ func Damaged(path string, why error) error {
 // guarded calls read, which reads files under path, and turns a panic over what
 // they hold into an error.
 func guarded(path string, read func() error) error {
-	return datafile.Guard(read, func(reason any) error { return Damaged(path, fmt.Errorf("it makes no sense: %v", reason)) })
+	return datafile.Guard(read, func(reason any) error { return Damaged(path, fmt.Errorf("its content is invalid: %v", reason)) })
 }
 
 // castagnoli finds every error of one bit, and of any number of bits within 32.

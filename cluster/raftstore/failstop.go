@@ -11,7 +11,7 @@ import (
 // ErrLogFailed is what Run returns, wrapped, when the log of a raft group could
 // not be written. The node may be started again on the same data directory once
 // its disk can be written.
-var ErrLogFailed = errors.New("the raft log could not be written: see to the disk of this node (space, errors) and start it again")
+var ErrLogFailed = errors.New("the raft log could not be written: check the disk of this node for free space and errors, then restart the node")
 
 // FailStopLog refuses all writes after one that failed.
 //

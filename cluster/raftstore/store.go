@@ -109,7 +109,7 @@ func Open(o Options) (s Stores, err error) {
 	}
 	notes, err := os.OpenFile(filepath.Join(o.Dir, notesFile), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
-		return Stores{}, fmt.Errorf("open what is known of other nodes: %w", err)
+		return Stores{}, fmt.Errorf("open the log positions of other nodes: %w", err)
 	}
 	opened.add(notes.Close)
 	s = Stores{Stable: stable, Snapshots: snapshots, Notes: notes, Close: opened.close}

@@ -149,7 +149,7 @@ func (t *Transport) do(ctx context.Context, rt *http.Transport, to peer, method 
 		}
 		return nil, e
 	default:
-		return nil, model.Errorf(model.CodeUnknownOutcome, "a peer answered with status %d", resp.StatusCode)
+		return nil, model.Errorf(model.CodeUnknownOutcome, "a peer returned status %d", resp.StatusCode)
 	}
 }
 
@@ -160,7 +160,7 @@ func (t *Transport) lost(sent bool, addr string, err error) error {
 	if !sent {
 		return model.Errorf(model.CodeUnavailable, "the peer at %s cannot be reached", addr).WithCause(cause)
 	}
-	return model.Errorf(model.CodeUnknownOutcome, "the answer of the peer at %s was lost", addr).WithCause(cause)
+	return model.Errorf(model.CodeUnknownOutcome, "the response of the peer at %s was lost", addr).WithCause(cause)
 }
 
 // serve answers calls from peers.
@@ -179,7 +179,7 @@ func (t *Transport) serve(w http.ResponseWriter, r *http.Request) {
 	}
 	// INV transport-answered-by-named-node: a node may have another one's former address.
 	if to := r.Header.Get(headerTo); to != "" && to != t.o.NodeID {
-		t.fail(w, model.Errorf(model.CodeUnavailable, "node %s was called and node %s answers at its address", to, t.o.NodeID))
+		t.fail(w, model.Errorf(model.CodeUnavailable, "a call for node %s reached node %s instead", to, t.o.NodeID))
 		return
 	}
 	if !ok || h == nil || r.Method != http.MethodPost {

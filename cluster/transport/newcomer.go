@@ -69,7 +69,7 @@ func (t *Transport) receive(c net.Conn) {
 	if err != nil {
 		e, ok := errors.AsType[*model.Error](err)
 		if !ok {
-			t.log.Error("a newcomer could not be answered", "err", err)
+			t.log.Error("cannot serve the request of a joining node", "err", err)
 			e = model.Errorf(model.CodeInternal, "internal error")
 		}
 		t.log.Warn("refused a newcomer", "remote", c.RemoteAddr().String(), "reason", e.Message)
@@ -80,7 +80,7 @@ func (t *Transport) receive(c net.Conn) {
 	}
 	_ = c.SetDeadline(time.Now().Add(HandshakeTimeout))
 	if _, err := c.Write(append([]byte{kind}, frame(answer)...)); err != nil {
-		t.log.Warn("the answer did not reach a newcomer", "remote", c.RemoteAddr().String(), "err", err)
+		t.log.Warn("the response did not reach a joining node", "remote", c.RemoteAddr().String(), "err", err)
 	}
 }
 
@@ -133,7 +133,7 @@ func AskPinned(ctx context.Context, network Network, addr string, pin [sha256.Si
 		if e, ok := errors.AsType[*model.Error](err); ok {
 			return nil, e.WithCause(ErrStranger)
 		}
-		return nil, model.Errorf(model.CodeUnavailable, "no connection by TLS: %v", err).WithCause(err)
+		return nil, model.Errorf(model.CodeUnavailable, "the TLS handshake failed: %v", err).WithCause(err)
 	}
 	if _, err = c.Write(frame(question)); err != nil {
 		return nil, model.Errorf(model.CodeUnavailable, "the connection was lost: %v", err).WithCause(err)
@@ -145,14 +145,14 @@ func AskPinned(ctx context.Context, network Network, addr string, pin [sha256.Si
 		answer, err = readFrame(c)
 	}
 	if err != nil {
-		return nil, model.Errorf(model.CodeUnavailable, "the answer was lost: %v", err).WithCause(err)
+		return nil, model.Errorf(model.CodeUnavailable, "the response was lost: %v", err).WithCause(err)
 	}
 	if kind[0] == answerOK {
 		return answer, nil
 	}
 	e := new(model.Error)
 	if err := json.Unmarshal(answer, e); err != nil || e.Code == "" {
-		return nil, model.Errorf(model.CodeUnavailable, "the answer cannot be read")
+		return nil, model.Errorf(model.CodeUnavailable, "the response cannot be read")
 	}
 	return nil, e
 }
@@ -160,22 +160,22 @@ func AskPinned(ctx context.Context, network Network, addr string, pin [sha256.Si
 // verifyPinned checks that a node is of the authority.
 func verifyPinned(s tls.ConnectionState, pin [sha256.Size]byte, now time.Time) error {
 	if s.NegotiatedProtocol != newcomerProtocol {
-		return model.Errorf(model.CodeConflict, "the node there takes no tokens: it runs an older version of belfry, or with certificates of its own (--peer-tls-cert)")
+		return model.Errorf(model.CodeConflict, "the node at this address does not accept join tokens: it runs an older version of belfry, or uses --peer-tls-cert")
 	}
 	i := slices.IndexFunc(s.PeerCertificates, func(c *x509.Certificate) bool { return sha256.Sum256(c.Raw) == pin })
 	if i < 0 {
-		return model.Errorf(model.CodeConflict, "the node there belongs to another cluster than the token: create one with \"belfry cluster token\" at the cluster that this node is to enter")
+		return model.Errorf(model.CodeConflict, "the join token is for a different cluster than the node at this address: run \"belfry cluster token\" on the cluster that you want to join")
 	}
 	leaf, ca := s.PeerCertificates[0], s.PeerCertificates[i]
 	roots := x509.NewCertPool()
 	roots.AddCert(ca)
 	_, err := leaf.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}})
 	if e, ok := errors.AsType[x509.CertificateInvalidError](err); ok && e.Reason == x509.Expired {
-		return model.Errorf(model.CodeConflict, "the certificate of the node there is valid from %s to %s, and the clock of this machine says %s: set the clock",
+		return model.Errorf(model.CodeConflict, "the certificate of the node at this address is valid from %s to %s, but the clock of this machine shows %s: set the clock",
 			leaf.NotBefore.UTC().Format(time.RFC3339), leaf.NotAfter.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 	}
 	if err != nil {
-		return model.Errorf(model.CodeConflict, "the certificate of the node there is not of the authority that the token names: %v", err)
+		return model.Errorf(model.CodeConflict, "the certificate of the node at this address was not issued by the certificate authority in the join token: %v", err)
 	}
 	return nil
 }

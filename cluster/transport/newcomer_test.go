@@ -75,8 +75,8 @@ func TestNewcomer(t *testing.T) {
 		want     string
 	}{
 		"refused":         {server.Addr(), pin, "refuse", model.CodeInvalid, "not you"},
-		"another cluster": {server.Addr(), wrong, "hello", model.CodeConflict, "belongs to another cluster than the token"},
-		"an older node":   {old.Addr(), pin, "hello", model.CodeConflict, "takes no tokens"},
+		"another cluster": {server.Addr(), wrong, "hello", model.CodeConflict, "the join token is for a different cluster"},
+		"an older node":   {old.Addr(), pin, "hello", model.CodeConflict, "does not accept join tokens"},
 		"the clock":       {expired.Addr(), pin, "hello", model.CodeConflict, "set the clock"},
 		"nobody":          {"127.0.0.1:1", pin, "hello", model.CodeUnavailable, "cannot be reached"},
 		"too much":        {server.Addr(), pin, strings.Repeat("x", MaxNewcomer+1), model.CodeUnavailable, "was lost"},

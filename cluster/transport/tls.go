@@ -66,10 +66,10 @@ func ReadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	}
 	i := slices.IndexFunc(blocks, func(b *pem.Block) bool { return strings.HasSuffix(b.Type, "PRIVATE KEY") })
 	if i < 0 {
-		return tls.Certificate{}, fmt.Errorf("%s holds no private key", keyFile)
+		return tls.Certificate{}, fmt.Errorf("%s contains no private key", keyFile)
 	}
 	if blocks[i].Type == "ENCRYPTED PRIVATE KEY" || blocks[i].Headers["DEK-Info"] != "" {
-		return tls.Certificate{}, fmt.Errorf("the key in %s is encrypted: a node reads it without a passphrase, so store it decrypted", keyFile)
+		return tls.Certificate{}, fmt.Errorf("the key in %s is encrypted: a node cannot ask for a passphrase, so store it decrypted", keyFile)
 	}
 	one := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: chain[0].Raw})
 	pair, first := tls.X509KeyPair(one, pem.EncodeToMemory(blocks[i]))
@@ -113,7 +113,7 @@ func ReadCertificates(file string) ([]*x509.Certificate, error) {
 		out = append(out, c)
 	}
 	if len(out) == 0 {
-		return nil, fmt.Errorf("%s holds no certificate", file)
+		return nil, fmt.Errorf("%s contains no certificate", file)
 	}
 	return out, nil
 }

@@ -291,7 +291,7 @@ func (t *Transport) route(raw net.Conn) {
 	if cfg := t.tls.Load(); cfg != nil {
 		tc := tls.Server(c, cfg.server)
 		if err := tc.HandshakeContext(ctx); err != nil {
-			t.log.Warn("refused a peer connection", "remote", c.RemoteAddr().String(), "err", err)
+			t.log.Warn("rejected a peer connection", "remote", c.RemoteAddr().String(), "err", err)
 			if t.o.Unproven != nil && overCertificates(err) {
 				t.o.Unproven()
 			}
@@ -305,7 +305,7 @@ func (t *Transport) route(raw net.Conn) {
 	}
 	kind, group, target, err := readPrefix(conn)
 	if err != nil {
-		t.log.Debug("refused a peer connection", "remote", c.RemoteAddr().String(), "err", err)
+		t.log.Debug("rejected a peer connection", "remote", c.RemoteAddr().String(), "err", err)
 		return
 	}
 	if err := c.SetDeadline(time.Time{}); err != nil {
