@@ -85,7 +85,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 	}
 	o.TLS = nodetls.PeerTLS(n.cfg)
 	if n.cfg.AutoTLS {
-		o.Newcomer, o.Estranged = n.admit, nodetls.ErrLostData
+		o.Newcomer, o.CertificateRejected = n.admit, nodetls.ErrLostData
 	}
 	if n.cluster, err = cluster.Open(ctx, o); err != nil {
 		return err
