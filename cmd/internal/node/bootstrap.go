@@ -27,19 +27,8 @@ func (n *Node) founds(ctx context.Context) (bool, error) {
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	decided := make(chan struct{})
-	defer close(decided)
-	go func() {
-		select {
-		case err := <-n.done:
-			select {
-			case n.done <- err: // it is for whoever waits for the end of the node
-			default:
-			}
-			cancel(err)
-		case <-decided:
-		}
-	}()
+	stop := context.AfterFunc(n.failure, func() { cancel(context.Cause(n.failure)) })
+	defer stop()
 	return n.cluster.Founder(ctx)
 }
 

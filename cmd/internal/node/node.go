@@ -21,7 +21,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
-	"example.com/belfry/api"
 	"example.com/belfry/cluster"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/internal/adminkey"
@@ -71,7 +70,8 @@ type Node struct {
 	closers      closers
 	reloader     lifecycle.Reloader
 	watchdog     lifecycle.Watchdog
-	failed       atomic.Bool // a part has ended by itself
+	failure      context.Context // ends with the error of a part that has ended by itself
+	fail         context.CancelCauseFunc
 	certificates *nodetls.Certificates
 	done         chan error
 	index        *index.Index
@@ -102,7 +102,6 @@ type Node struct {
 	stats        *stats.Recorder
 	tail         *tail.Ring
 	tracer       tracer // nil: no traces
-	api          *api.Server
 
 	apiListener, adminListener net.Listener // adminListener is nil without --admin-addr
 	apiAddr, adminAddr         string
@@ -132,7 +131,9 @@ func New(o Options) (*Node, error) {
 	})
 	info.Set(1)
 	reg.MustRegister(info)
-	return &Node{canAsk: make(chan struct{}), cfg: o.Config, log: o.Logger, version: o.Version, listen: o.FounderWait, reg: reg, done: make(chan error, 1)}, nil
+	n := &Node{canAsk: make(chan struct{}), cfg: o.Config, log: o.Logger, version: o.Version, listen: o.FounderWait, reg: reg, done: make(chan error, 1)}
+	n.failure, n.fail = context.WithCancelCause(context.Background())
+	return n, nil
 }
 
 // APIAddr is the address the API listens on.
@@ -328,9 +329,9 @@ func (n *Node) run(name string, part func(context.Context) error) {
 		if err == nil {
 			err = errors.New("stopped unexpectedly")
 		}
-		n.failed.Store(true)
+		n.fail(datadir.WithRemedy(fmt.Errorf("%s: %w", name, err), n.cfg.DataDir))
 		select {
-		case n.done <- datadir.WithRemedy(fmt.Errorf("%s: %w", name, err), n.cfg.DataDir):
+		case n.done <- context.Cause(n.failure):
 		default: // the first one is the cause
 		}
 	}()

@@ -92,7 +92,6 @@ func (n *Node) serveHTTP() error {
 	if err != nil {
 		return err
 	}
-	n.api = srv
 	n.serveAdmin()
 	n.run("sign-outs without a quorum", srv.FinishSignOuts)
 	n.run("views of accounts without a quorum", srv.FinishViews)
@@ -128,7 +127,7 @@ func (n *Node) serveHTTP() error {
 	n.run("watchdog", n.watchdog.Run)
 	n.closers.add("readiness", func(ctx context.Context) error {
 		srv.SetDraining(true)
-		if n.begun.Load() && !n.failed.Load() { // else it is of no use to anybody
+		if n.begun.Load() && n.failure.Err() == nil { // else it is of no use to anybody
 			shutdown.Wait(ctx)
 		}
 		return nil
