@@ -85,7 +85,7 @@ func drainFixtures() []fixture {
 			api: withDigests(client.Digest{NodeID: "n1", Index: 7, SHA256: sum("a")}, client.Digest{NodeID: "n2", Index: 7, SHA256: sum("b")},
 				client.Digest{NodeID: "n3", Index: 8, SHA256: sum("c")}, client.Digest{NodeID: textUnicode, Error: "it took longer than 5s"}),
 		},
-		{screen: "/cluster/digests", path: "/cluster/digests", kind: "alone", want: []string{"nothing could be compared"}, api: withDigests(client.Digest{NodeID: "n1", Index: 7, SHA256: sum("a")})},
+		{screen: "/cluster/digests", path: "/cluster/digests", kind: "alone", want: []string{"their states could not be compared"}, api: withDigests(client.Digest{NodeID: "n1", Index: 7, SHA256: sum("a")})},
 		{screen: "/cluster/digests", path: "/cluster/digests", kind: "missing", want: []string{"cannot query the other nodes yet"}, api: func(f *fakeAPI) {
 			f.set("GET /cluster/1/event-groups", twoEventGroups())
 			f.set("GET /cluster/1/digests", model.Errorf(model.CodeUnavailable, "this node cannot query the other nodes yet: try again later"))
