@@ -119,11 +119,11 @@ func TestPublish_pointers(t *testing.T) {
 	}
 	with := func(member string) string { return strings.Replace(least, `{`, `{`+member+`,`, 1) }
 	for name, tt := range map[string]struct{ event, pointer, text string }{
-		"reserved channel":  {strings.NewReplacer("SMS", "BELFRY", "DELIVERY", "delivery.dead").Replace(least), "/channel", "is reserved for what belfry itself tells"},
-		"unknown member":    {with(`"colour":"` + canary + `"`), "/colour", "is not a member of an event"},
-		"another case":      {with(`"EventId":"x"`), "/EventId", "is not a member of an event"},
-		"below":             {with(`"webhook":{"retries":1}`), "/webhook/retries", "is not a member of an event"},
-		"unknown channel":   {strings.Replace(least, "SMS", canary, 1), "/channel", "is not a channel of the catalogue"},
+		"reserved channel":  {strings.NewReplacer("SMS", "BELFRY", "DELIVERY", "delivery.dead").Replace(least), "/channel", "is reserved for belfry's own events"},
+		"unknown member":    {with(`"colour":"` + canary + `"`), "/colour", "is not a known event field"},
+		"another case":      {with(`"EventId":"x"`), "/EventId", "is not a known event field"},
+		"below":             {with(`"webhook":{"retries":1}`), "/webhook/retries", "is not a known event field"},
+		"unknown channel":   {strings.Replace(least, "SMS", canary, 1), "/channel", "is not a known channel"},
 		"unknown event":     {strings.Replace(least, "DELIVERY", canary, 1), "/event", "is not an event of this channel"},
 		"no payload":        {`{"channel":"SMS","event":"DELIVERY"}`, "/payload", "must not be null or absent"},
 		"payload of a list": {strings.Replace(least, `{}`, `[]`, 1), "/payload", "must be an object"},
@@ -181,7 +181,7 @@ func TestPublish_limits(t *testing.T) {
 	h.publish(t, typeJSON, list(3), 202)
 	h.publish(t, ndjson, strings.Repeat(least+"\n", 3), 202)
 	for media, body := range map[string]string{typeJSON: list(4), ndjson: strings.Repeat(least+"\n", 4)} {
-		if _, at := refusal(t, h.publish(t, media, body, 400)); at["/3"] != "is one event too many: a request may hold 3" {
+		if _, at := refusal(t, h.publish(t, media, body, 400)); at["/3"] != "exceeds the maximum number of events per request: 3" {
 			t.Errorf("%s: four events of three: %v", media, at)
 		}
 	}

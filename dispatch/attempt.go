@@ -284,7 +284,7 @@ func settlements(ds []outbox.Delivery, epoch uint64, s outbox.Settlement, attemp
 
 // outdated gives up deliveries that are older than their profile allows.
 func (d *Dispatcher) outdated(ds []outbox.Delivery, epoch uint64) []outbox.Settlement {
-	return d.expire(ds, epoch, "it waited longer than the retry policy of its profile allows")
+	return d.expire(ds, epoch, "it was pending for longer than the profile's retry policy allows")
 }
 
 // expire makes dead letters of deliveries without another attempt.

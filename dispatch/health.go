@@ -12,11 +12,11 @@ import (
 
 // Log messages about the health of webhooks.
 const (
-	webhookFails     = "a webhook fails"
-	webhookDown      = "a webhook is down: its deliveries wait, and one request at a time tries whether it is back"
-	webhookBack      = "a webhook works again"
+	webhookFails     = "a webhook is failing"
+	webhookDown      = "a webhook is down: its circuit breaker is open, and deliveries stay pending until a probe succeeds"
+	webhookBack      = "a webhook has recovered"
 	outboxUnreadable = "deliveries could not be read from the outbox, will retry"
-	profileUnread    = "the profile could not be read; its deliveries wait"
+	profileUnread    = "the profile could not be read; its deliveries stay pending"
 )
 
 // maxFailing is how many failing destinations are remembered. Beyond that the one

@@ -61,7 +61,7 @@ func TestDispatcher_log(t *testing.T) {
 		w.opts.Logger = hclog.New(&hclog.LoggerOptions{Output: log, JSONFormat: true})
 		answer := func(class webhook.Class, status int) {
 			w.sender.script(func(context.Context, int, *webhook.Request) webhook.Result {
-				return webhook.Result{Class: class, StatusCode: status, Error: "the receiver answered", Body: []byte(canary)}
+				return webhook.Result{Class: class, StatusCode: status, Error: "the server returned", Body: []byte(canary)}
 			})
 		}
 		check := func(want ...string) {
@@ -78,7 +78,7 @@ func TestDispatcher_log(t *testing.T) {
 			w.accept("p", flatEvent(`1`))
 			pass(time.Second)
 		}
-		check("deliveries became dead letters profile=p deliveries=1", "a webhook fails profile=p status=400")
+		check("deliveries became dead letters profile=p deliveries=1", "a webhook is failing profile=p status=400")
 		pass(time.Minute)
 		w.accept("p", flatEvent(`1`))
 		pass(time.Second)
@@ -86,12 +86,12 @@ func TestDispatcher_log(t *testing.T) {
 		w.sender.script(nil)
 		w.accept("p", many(30, flatEvent(`1`))...)
 		pass(time.Second)
-		check("a webhook works again profile=p failed_attempts=31")
+		check("a webhook has recovered profile=p failed_attempts=31")
 
 		answer(webhook.ClassTemporary, 0) // no answer
 		w.accept("https://else.example.org/?key="+canary, many(30, flatEvent(`1`))...)
 		pass(time.Minute)
-		check("a webhook fails webhook_url_at=else.example.org status=0",
+		check("a webhook is failing webhook_url_at=else.example.org status=0",
 			webhookDown+" webhook_url_at=else.example.org status=0")
 	})
 }

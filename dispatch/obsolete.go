@@ -13,8 +13,8 @@ import (
 const (
 	orphanAccount   = "its account was deleted"
 	orphanProfile   = "its profile was deleted"
-	orphanRecreated = "its profile was deleted; the profile that has this id now was created after the event was accepted"
-	orphanUnmatched = "the subscriptions that it was for were deleted after the event was accepted"
+	orphanRecreated = "its profile was deleted; the current profile with this id was created after the event was accepted"
+	orphanUnmatched = "its subscriptions were deleted after the event was accepted"
 )
 
 const (

@@ -40,10 +40,10 @@ func (p *Puller) page(ctx context.Context, account, profileID string, q event.Po
 		return event.PollPage{}, err
 	}
 	if p.o.OnPoll(pg.of); pg.of.Disabled {
-		return event.PollPage{}, model.Errorf(model.CodeConflict, "the profile %q is disabled: enable it to poll the events that wait", profileID)
+		return event.PollPage{}, model.Errorf(model.CodeConflict, "the profile %q is disabled: enable it to poll its pending events", profileID)
 	}
 	if p.d.accountDisabled(account) {
-		return event.PollPage{}, errAccountDisabled(account, "poll the events that wait")
+		return event.PollPage{}, errAccountDisabled(account, "poll its pending events")
 	}
 	if pg.cursor, err = parseCursor(pg.of, "after", q.After); err != nil {
 		return event.PollPage{}, err

@@ -34,7 +34,7 @@ type concluding struct {
 }
 
 func errUnsettled(cause error) error {
-	return model.Errorf(model.CodeUnknownOutcome, "not all events were settled in time: repeat the request").WithCause(cause)
+	return model.Errorf(model.CodeUnknownOutcome, "not all events were confirmed in time: retry the request").WithCause(cause)
 }
 
 // conclude returns when none of the deliveries is pending any more, with the number that

@@ -112,7 +112,7 @@ func (p *Puller) catchUp(ctx context.Context, account string) error {
 			return err
 		}
 	}
-	return &model.Error{Code: model.CodeUnavailable, Message: "this node is still opening an event group: repeat the request", RetryAfter: 1}
+	return &model.Error{Code: model.CodeUnavailable, Message: "this node is still opening an event group: retry the request", RetryAfter: 1}
 }
 
 // conclude has the owner of the partition carry out c, and waits for one if there is none.

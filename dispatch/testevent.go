@@ -27,7 +27,7 @@ func (d *Dispatcher) Test(ctx context.Context, account, profileID, channel, name
 		return event.TestReport{}, errAccountDisabled(account, "send a test event")
 	}
 	if dest != nil && dest.Pulled {
-		return event.TestReport{}, model.Errorf(model.CodeConflict, "the profile %q is polled, so there is no webhook to test: post an event and poll it", profileID)
+		return event.TestReport{}, model.Errorf(model.CodeConflict, "the profile %q uses polling, so there is no webhook to test: post an event and poll it", profileID)
 	}
 	id := "test-" + uuid.Must(uuid.NewV7()).String() // fails only without randomness, which never happens
 	now := d.opts.Now().UTC()

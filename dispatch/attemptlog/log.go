@@ -254,7 +254,7 @@ func (l *Log) begin(cause error) error {
 	case errors.Is(cause, berrors.ErrDatabaseNotOpen): // an earlier begin had no room
 		return l.openFile()
 	case errors.Is(cause, errOlder):
-		why = "the attempt log is of an older layout"
+		why = "the attempt log has an older format"
 	case errors.Is(cause, syscall.ENOSPC) || errors.Is(cause, syscall.EDQUOT):
 		why = "the disk is full"
 	}
@@ -262,14 +262,14 @@ func (l *Log) begin(cause error) error {
 		if err := os.Remove(l.opts.Path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return errors.Join(cause, err)
 		}
-		l.log.Warn(why+": the attempt log was removed and a new one is begun; no delivery is lost by it", "path", l.opts.Path)
+		l.log.Warn(why+": the attempt log was removed and a new one was started; no deliveries were lost", "path", l.opts.Path)
 		return l.openFile()
 	}
 	aside := fmt.Sprintf("%s.corrupt-%d", l.opts.Path, l.opts.Now().UnixNano())
 	if err := os.Rename(l.opts.Path, aside); err != nil {
 		return errors.Join(cause, err)
 	}
-	l.log.Error("the attempt log is damaged: it was moved aside and a new one is begun; no delivery is lost by it",
+	l.log.Error("the attempt log is damaged: it was moved aside and a new one was started; no deliveries were lost",
 		"error", cause, "movedTo", aside)
 	return l.openFile()
 }

@@ -231,7 +231,7 @@ func TestOpen_olderLayout(t *testing.T) {
 	note(l, "acme", "e1", 1)
 	wantIDs(t, l, "acme", event.Filter{}, "e1")
 	files, err := filepath.Glob(path + "*")
-	if err != nil || len(files) != 1 || !strings.Contains(said.String(), "older layout") {
+	if err != nil || len(files) != 1 || !strings.Contains(said.String(), "older format") {
 		t.Errorf("%v, %v, log: %s", files, err, &said)
 	}
 }

@@ -55,7 +55,7 @@ func (c *cloudEvent) next(name string) *Error {
 	}
 	ok := name != "" && !strings.ContainsFunc(name, func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
 	if !ok && name != "data_base64" {
-		return c.fault(shownName(name), "is not a name of an attribute: a to z and 0 to 9")
+		return c.fault(shownName(name), "is not a valid attribute name: use only a to z and 0 to 9")
 	}
 	return nil
 }
@@ -168,7 +168,7 @@ func attributeText(v []byte, extension bool) (text string, ok bool) {
 // takeMember takes the payload out of data or data_base64.
 func (c *cloudEvent) takeMember(name string, v []byte) *Error {
 	if c.data != "" {
-		return c.fault(name, "must not stand beside "+c.data)
+		return c.fault(name, "cannot be used together with "+c.data)
 	}
 	c.data = name
 	if name == "data" {
@@ -204,7 +204,7 @@ func (c *cloudEvent) takeBytes(name string, b []byte) *Error {
 	}
 	end := s.i
 	if s.space(); s.i < len(b) {
-		return c.fault(name, "goes on after its JSON value, near byte "+strconv.Itoa(s.i))
+		return c.fault(name, "has extra data after its JSON value, near byte "+strconv.Itoa(s.i))
 	}
 	return c.e.takePayload(b[start:end], c.at+"/"+name)
 }
@@ -232,7 +232,7 @@ func (c *cloudEvent) finish(d *decoder) (*Event, *Error) {
 		return nil, err
 	}
 	if c.account == "" && c.misnamedAccount != "" && c.misnamedAccount != c.e.Account {
-		return nil, c.fault("account", "would be ignored: name the account in the attribute accountid")
+		return nil, c.fault("account", "is not supported: set the account in the attribute accountid")
 	}
 	return c.e, nil
 }
@@ -246,7 +246,7 @@ func (c *cloudEvent) checkContext() *Error {
 	case len(c.id) > MaxIDLength:
 		return c.fault("id", "must be at most "+strconv.Itoa(MaxIDLength)+" bytes long")
 	case !printable(c.id):
-		return c.fault("id", "may hold printable characters only")
+		return c.fault("id", "must contain only printable characters")
 	case c.source == "":
 		return c.fault("source", absent)
 	case len(c.source) > MaxURLLength:
@@ -291,16 +291,16 @@ func (c *cloudEvent) checkType(known func(channel, event string) Knowledge) *Err
 	}
 	channel, name, ok := strings.Cut(c.kind, ".")
 	if !ok || channel == "" || name == "" {
-		return c.fault("type", "must be channel and event with a dot between them, such as SMS.DELIVERY")
+		return c.fault("type", "must have the form CHANNEL.EVENT, such as SMS.DELIVERY")
 	}
 	c.e.Channel, c.e.Name = channel, name
 	switch known(channel, name) {
 	case UnknownChannel:
-		return c.fault("type", "does not begin with a channel of the catalogue")
+		return c.fault("type", "does not begin with a known channel")
 	case UnknownEvent:
 		return c.fault("type", "does not name an event of this channel")
 	case ReservedChannel:
-		return c.fault("type", "names a channel that is reserved for what belfry itself tells")
+		return c.fault("type", "uses a channel that is reserved for belfry's own events")
 	case KnownEvent:
 	}
 	return nil

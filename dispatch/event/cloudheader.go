@@ -68,7 +68,7 @@ func (c *cloudEvent) takeHeader(name string, values []string) *Error {
 		return err
 	}
 	if name == "data_base64" {
-		return c.fault(name, "is not a name of an attribute: a to z and 0 to 9")
+		return c.fault(name, "is not a valid attribute name: use only a to z and 0 to 9")
 	}
 	if len(values) != 1 {
 		return c.fault(name, "is given twice")

@@ -112,7 +112,7 @@ func Decode(body []byte, form Form, o Options) ([]*Event, error) {
 	}
 	d.space()
 	if d.i == len(body) {
-		return nil, &Error{Reason: "is empty; it must hold at least one event"}
+		return nil, &Error{Reason: "is empty; it must contain at least one event"}
 	}
 	var err *Error
 	switch {
@@ -132,7 +132,7 @@ func Decode(body []byte, form Form, o Options) ([]*Event, error) {
 	}
 	d.space()
 	if d.i < len(body) {
-		return nil, &Error{Reason: "goes on after its JSON value, near byte " + strconv.Itoa(d.i)}
+		return nil, &Error{Reason: "has extra data after its JSON value, near byte " + strconv.Itoa(d.i)}
 	}
 	return d.events, nil
 }
@@ -150,14 +150,14 @@ func (d *decoder) room() *Error {
 	if len(d.events) < d.o.MaxEvents {
 		return nil
 	}
-	return &Error{Pointer: d.item(), Reason: "is one event too many: a request may hold " + strconv.Itoa(d.o.MaxEvents)}
+	return &Error{Pointer: d.item(), Reason: "exceeds the maximum number of events per request: " + strconv.Itoa(d.o.MaxEvents)}
 }
 
 func (d *decoder) array() *Error {
 	d.i++
 	d.space()
 	if d.peek() == ']' {
-		return &Error{Reason: "is an empty array; it must hold at least one event"}
+		return &Error{Reason: "is an empty array; it must contain at least one event"}
 	}
 	for {
 		if err := d.room(); err != nil {
@@ -259,7 +259,7 @@ func members(raw []byte, at string, take func(name string, value []byte) (known 
 			return err
 		}
 		if !known {
-			return &Error{Pointer: at + "/" + shownName(name), Reason: "is not a member of an event"}
+			return &Error{Pointer: at + "/" + shownName(name), Reason: "is not a known event field"}
 		}
 		s.space()
 		s.take(',')
@@ -327,7 +327,7 @@ func (d *decoder) event(raw []byte, at string) (*Event, *Error) {
 // takeAccount gives an event the account that it names, if any.
 func (d *decoder) takeAccount(e *Event, account, at string) *Error {
 	if e.Account = cmp.Or(account, e.Account); e.Account != d.o.Account && !d.o.AnyAccount {
-		return &Error{Pointer: at, Reason: "names another account than that of the credentials, which requires the scope admin:events: leave it out, or use other credentials"}
+		return &Error{Pointer: at, Reason: "is not the account of the credentials, which requires the scope admin:events: omit it, or use other credentials"}
 	}
 	return nil
 }
@@ -372,11 +372,11 @@ func (d *decoder) complete(e *Event, at string) *Error {
 	}
 	switch d.o.Known(e.Channel, e.Name) {
 	case UnknownChannel:
-		return &Error{Pointer: at + "/channel", Reason: "is not a channel of the catalogue"}
+		return &Error{Pointer: at + "/channel", Reason: "is not a known channel"}
 	case UnknownEvent:
 		return &Error{Pointer: at + "/event", Reason: "is not an event of this channel"}
 	case ReservedChannel:
-		return &Error{Pointer: at + "/channel", Reason: "is reserved for what belfry itself tells"}
+		return &Error{Pointer: at + "/channel", Reason: "is reserved for belfry's own events"}
 	case KnownEvent:
 	}
 	return nil

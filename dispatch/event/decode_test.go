@@ -113,14 +113,14 @@ func TestDecode_refuses(t *testing.T) {
 		{"broken UTF-8", FormJSON, "{\"channel\":\"\xff\"}", "", "UTF-8"},
 		{"cut off", FormJSON, `{"channel":"SMS"`, "", "near byte 16"},
 		{"cut off array", FormJSON, "[" + least, "", "near byte"},
-		{"trailing", FormJSON, least + "{}", "", "goes on"},
+		{"trailing", FormJSON, least + "{}", "", "extra data"},
 		{"trailing comma", FormJSON, "[" + least + ",]", "/1", "must be an object"},
 		{"two on a line", FormNDJSON, least + least, "/0", "line of its own"},
 		{"over a line", FormNDJSON, least + "\n{\"channel\":\n\"SMS\"}", "/1", "near byte"},
 		{"array in lines", FormNDJSON, "[" + least + "]", "/0", "must be an object"},
-		{"unknown member", FormJSON, "[" + least + "," + least + "," + least + "," + with(`"foo":"canary"`) + "]", "/3/foo", "not a member"},
-		{"unknown member of webhook", FormJSON, with(`"webhook":{"f/o~o":1}`), "/webhook/f~1o~0o", "not a member"},
-		{"other case", FormJSON, with(`"User":"canary"`), "/User", "not a member"},
+		{"unknown member", FormJSON, "[" + least + "," + least + "," + least + "," + with(`"foo":"canary"`) + "]", "/3/foo", "not a known event field"},
+		{"unknown member of webhook", FormJSON, with(`"webhook":{"f/o~o":1}`), "/webhook/f~1o~0o", "not a known event field"},
+		{"other case", FormJSON, with(`"User":"canary"`), "/User", "not a known event field"},
 		{"twice", FormJSON, with(`"user":"canary","user":"b"`), "/user", "twice"},
 		{"twice, escaped", FormJSON, with(`"user":"canary","\u0075ser":"b"`), "/user", "twice"},
 		{"no channel", FormJSON, `{"event":"DELIVERY","payload":{}}`, "/channel", "absent"},
@@ -128,7 +128,7 @@ func TestDecode_refuses(t *testing.T) {
 		{"no payload", FormJSON, `{"channel":"SMS","event":"DELIVERY"}`, "/payload", "absent"},
 		{"null payload", FormJSON, `{"channel":"SMS","event":"DELIVERY","payload":null}`, "/payload", "absent"},
 		{"array payload", FormJSON, `{"channel":"SMS","event":"DELIVERY","payload":[]}`, "/payload", "must be an object"},
-		{"unknown channel", FormJSON, `{"channel":"canary","event":"DELIVERY","payload":{}}`, "/channel", "catalogue"},
+		{"unknown channel", FormJSON, `{"channel":"canary","event":"DELIVERY","payload":{}}`, "/channel", "known channel"},
 		{"unknown event", FormJSON, `[{"channel":"SMS","event":"canary","payload":{}}]`, "/0/event", "not an event of this channel"},
 		{"number for text", FormJSON, with(`"user":7`), "/user", "must be a string"},
 		{"too long", FormJSON, with(`"resource":"` + long + `"`), "/resource", "at most 255"},
@@ -147,7 +147,7 @@ func TestDecode_refuses(t *testing.T) {
 		{"webhook: notify", FormJSON, with(`"webhook":{"notify":"canary"}`), "/webhook/notify", "true or false"},
 		{"webhook: form", FormJSON, with(`"webhook":{"contentType":"text/canary"}`), "/webhook/contentType", "must be application/json or application/xml"},
 		{"webhook: parameters", FormJSON, with(`"webhook":{"contentType":"application/xml; canary"}`), "/webhook/contentType", "must be application/json or application/xml"},
-		{"reserved", FormJSON, `{"channel":"BELFRY","event":"canary","payload":{}}`, "/channel", "reserved for what belfry itself tells"},
+		{"reserved", FormJSON, `{"channel":"BELFRY","event":"canary","payload":{}}`, "/channel", "reserved for belfry's own events"},
 		{"webhook: scheme", FormJSON, with(`"webhook":{"url":"ftp://canary"}`), "/webhook/url", "http or https"},
 		{"webhook: relative", FormJSON, with(`"webhook":{"url":"/canary"}`), "/webhook/url", "absolute"},
 		{"webhook: user", FormJSON, with(`"webhook":{"url":"https://u:canary@a.example/"}`), "/webhook/url", "password"},
@@ -338,7 +338,7 @@ func BenchmarkDecode(b *testing.B) {
 // An event names another account than the caller's only where Options say so.
 func TestDecode_account(t *testing.T) {
 	t.Parallel()
-	const foreign = "names another account than that of the credentials, which requires the scope admin:events: leave it out, or use other credentials"
+	const foreign = "is not the account of the credentials, which requires the scope admin:events: omit it, or use other credentials"
 	own := `{"eventId":"1","channel":"SMS","event":"DELIVERY","payload":{}}`
 	with := func(account string) string { return `{"accountId":` + account + "," + own[1:] }
 	cloud := func(account string) string {
@@ -360,7 +360,7 @@ func TestDecode_account(t *testing.T) {
 		{"cloud, not allowed", cloud(`"b"`), FormCloudEvent, false, "/accountid " + foreign},
 		{"cloud, no account of ours", cloud(`"123456789012"`), FormCloudEvent, false, "a "},
 		{"cloud, own", cloud(`"a"`), FormCloudEvent, false, "a "},
-		{"cloud, misnamed", cloud(`null,"account":"b"`), FormCloudEvent, true, "/account would be ignored: name the account in the attribute accountid"},
+		{"cloud, misnamed", cloud(`null,"account":"b"`), FormCloudEvent, true, "/account is not supported: set the account in the attribute accountid"},
 		{"cloud, an extension beside the account", cloud(`"b","account":"c"`), FormCloudEvent, true, "b "},
 		{"cloud, an extension of a customer", cloud(`null,"account":"b"`), FormCloudEvent, false, "a "},
 		{"cloud", "[" + cloud(`"b"`) + "," + cloud("null") + "," + cloud("17") + "]", FormCloudBatch, true, "b a 17 "},

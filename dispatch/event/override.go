@@ -88,7 +88,7 @@ func CheckURL(s string) string {
 		return "must be an absolute http or https URL"
 	}
 	if u.User != nil {
-		return "must not contain a user name or password; use a security setting"
+		return "must not contain a user name or password; use authentication settings"
 	}
 	if strings.ContainsRune(s, '#') {
 		return "must not contain a fragment"

@@ -38,13 +38,13 @@ func checkText(s string) string {
 func CheckID(id string) string {
 	switch {
 	case id == "":
-		return "must not be empty; leave it out to have one made"
+		return "must not be empty; omit it to have one generated"
 	case len(id) > MaxIDLength:
 		return "must be at most " + strconv.Itoa(MaxIDLength) + " bytes long"
 	case id == "." || id == "..":
 		return "must not be . or .."
 	case !printable(id):
-		return "may hold printable characters only"
+		return "must contain only printable characters"
 	}
 	return ""
 }

@@ -48,7 +48,7 @@ func guardCalls(step interpreter.InterpretableV2) (interpreter.InterpretableV2, 
 		// The price needs the size of the pattern, and nothing needs its text any more.
 		c.run, c.args = plainly(run), []interpreter.InterpretableV2{c.args[0], interpreter.NewConstValue(c.id, types.Int(size))}
 	case strings.HasPrefix(c.name, "yaml."):
-		return nil, errors.New(c.name + " is not available, because its work has no bound: use json.encode and json.parse")
+		return nil, errors.New(c.name + " is not available, because its cost is unbounded: use json.encode and json.parse")
 	default:
 		if c.run = library()[c.name]; c.run == nil {
 			return step, nil

@@ -37,7 +37,7 @@ func (p *program) check() (*cel.Type, error) {
 	}
 	for _, path := range paths(checked.NativeRep()) {
 		if path[0] == varEvent && !slices.Contains(eventMembers, path[1]) {
-			return nil, fmt.Errorf("event has no member %s: it has %s", shorten(path[1], maxShownValue), strings.Join(eventMembers, ", "))
+			return nil, fmt.Errorf("event has no field %s: its fields are %s", shorten(path[1], maxShownValue), strings.Join(eventMembers, ", "))
 		}
 	}
 	p.once.Do(p.compile)
@@ -137,7 +137,7 @@ func firstIssue(issues *cel.Issues) error {
 func issue(first *cel.Error) error {
 	text, _, _ := strings.Cut(first.Message, " expecting {") // all tokens of the grammar
 	if strings.HasPrefix(text, "undeclared reference") {
-		text += ": members begin with payload. or event., and strings are quoted"
+		text += ": fields begin with payload. or event., and strings must be quoted"
 	}
 	if at := first.Location; at.Line() > 0 {
 		text = fmt.Sprintf("line %d, column %d: %s", at.Line(), at.Column()+1, text)

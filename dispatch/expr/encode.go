@@ -59,11 +59,11 @@ func (w *encoder) value(v ref.Val) (err error) {
 		return w.value(v.ConvertToType(types.StringType))
 	case types.String, types.Int, types.Uint, types.Double, types.Bool, types.Bytes, types.Timestamp:
 		if w.scalars.Encode(v.Value()) != nil {
-			return fmt.Errorf("JSON cannot hold the value %v", v)
+			return fmt.Errorf("JSON cannot represent the value %v", v)
 		}
 		w.out.Truncate(w.out.Len() - len("\n"))
 	default:
-		return fmt.Errorf("JSON cannot hold a value of type %s", v.Type().TypeName())
+		return fmt.Errorf("JSON cannot represent a value of type %s", v.Type().TypeName())
 	}
 	if w.out.Len() > MaxResultBytes {
 		return fmt.Errorf("its result is larger than %d bytes", MaxResultBytes)

@@ -90,8 +90,8 @@ func TestCheck(t *testing.T) {
 	t.Parallel()
 	for _, c := range [][2]string{
 		{`payload.a = 1`, "line 1, column 11"},
-		{`status == "x"`, "members begin with payload."},
-		{`event.name == "x"`, "event has no member name: it has eventId, channel, event,"},
+		{`status == "x"`, "fields begin with payload."},
+		{`event.name == "x"`, "event has no field name: its fields are eventId, channel, event,"},
 		{`1 + 1`, "must be true or false"},
 		{`payload.a / 100.0 == "5"`, "no matching overload"},
 		{`payload.a / 100.0 == 5 && size(payload.b) == "5"`, "no matching overload"},
@@ -129,9 +129,9 @@ var transforms = []struct{ source, want, err string }{
 	{`{payload.tags[1]: 1, payload.tags[0]: [], "z": {}}`, `{"z":{},"a":[],"b":1}`, ""},
 	{`payload.price.map(k, k) + {3: 0, 1: 0, 2: 0}.map(k, k)`, `["pricePerMessage","currency",1,2,3]`, ""},
 	{`[b"a", duration("90s"), {6: "six"}[payload.status.id], "a,b".split(",")]`, `["YQ==","90s","six",["a","b"]]`, ""},
-	{`{"a": payload.none}`, "", "no such key: none: for a member that only some events have"},
-	{`{"a": 1.0 / 0.0}`, "", "JSON cannot hold the value +Inf"},
-	{`{"a": int}`, "", "JSON cannot hold"},
+	{`{"a": payload.none}`, "", "no such key: none: for a field that only some events have"},
+	{`{"a": 1.0 / 0.0}`, "", "JSON cannot represent the value +Inf"},
+	{`{"a": int}`, "", "JSON cannot represent"},
 	{`{1: 2}`, "", "not a string"},
 }
 
@@ -212,7 +212,7 @@ func TestCost(t *testing.T) {
 		}
 	}
 	_, err := f.Passes(in)
-	wantError(t, "one filter more", err, "steps together")
+	wantError(t, "one filter more", err, "steps in total")
 }
 
 func BenchmarkExpensive(b *testing.B) {

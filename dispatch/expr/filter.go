@@ -14,7 +14,7 @@ const (
 	maxShownValue   = 60 // bytes
 )
 
-var errEventCost = fmt.Errorf("the filters of this event take more than %d steps together: simplify them, or narrow their subscriptions by events and criteria", MaxEventCost)
+var errEventCost = fmt.Errorf("the filters for this event need more than %d steps in total: simplify them, or narrow their subscriptions by events and criteria", MaxEventCost)
 
 // Filter is the filter of a subscription. It is safe for concurrent use.
 type Filter struct{ program program }

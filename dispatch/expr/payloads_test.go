@@ -146,7 +146,7 @@ func TestTransform_results(t *testing.T) {
 		}
 	}
 	_, err := NewTransform(`[payload.x.trim()]`).Run(posted(payload))
-	wantError(t, "null", err, "x is null: for a member that only some events have")
+	wantError(t, "null", err, "x is null: for a field that only some events have")
 }
 
 // INV expr-released-stays-valid.

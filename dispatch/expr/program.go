@@ -78,7 +78,7 @@ func parse(env *cel.Env, source string) (*cel.Ast, error) {
 		return nil, err
 	}
 	if len(ast.MatchDescendants(ast.NavigateAST(parsed.NativeRep()), ast.KindMatcher(ast.StructKind))) > 0 {
-		return nil, errors.New(`cannot make protobuf messages: write a map, such as {"id": payload.messageId}`)
+		return nil, errors.New(`cannot create protobuf messages: write a map, such as {"id": payload.messageId}`)
 	}
 	meterLoops(parsed.NativeRep())
 	return parsed, nil
@@ -152,7 +152,7 @@ func (p *program) run(in *Input) (ref.Val, error) {
 	}
 	if cancelled, ok := errors.AsType[interpreter.EvalCancelledError](err); ok && cancelled.Cause == interpreter.CostLimitExceeded {
 		in.cost += p.maxCost
-		err = fmt.Errorf("it takes more than %d steps for this event: use fewer loops, or shorter lists and strings", p.maxCost)
+		err = fmt.Errorf("it needs more than %d steps for this event: use fewer loops, or shorter lists and strings", p.maxCost)
 	} else {
 		in.cost += cost
 	}

@@ -35,7 +35,7 @@ func (t *Transform) Check() error {
 	}
 	result, err := t.program.check()
 	if err == nil && result.Kind() == types.BoolKind {
-		return errors.New(`must make a payload, such as {"id": payload.messageId}: a condition belongs in the filter of a subscription`)
+		return errors.New(`must return a payload, such as {"id": payload.messageId}: a condition belongs in the filter of a subscription`)
 	}
 	return err
 }
@@ -55,7 +55,7 @@ func (t *Transform) Run(in *Input) (json.RawMessage, error) {
 	case err == nil:
 		return in.encode(out)
 	case missing(err):
-		return nil, fmt.Errorf(`%w: for a member that only some events have, write payload.?name.orValue("")`, err)
+		return nil, fmt.Errorf(`%w: for a field that only some events have, write payload.?name.orValue("")`, err)
 	}
 	return nil, err
 }

@@ -163,12 +163,12 @@ func (w *Work) wait(begun bool) error {
 }
 
 func (w *Work) ended() error {
-	return model.Errorf(model.CodeUnavailable, "the request ended while the expressions of account %q waited for their turn", w.account).WithCause(w.ctx.Err())
+	return model.Errorf(model.CodeUnavailable, "the request ended while the expressions of account %q were queued", w.account).WithCause(w.ctx.Err())
 }
 
 func (w *Work) refused() error {
 	w.p.refusals.Inc()
-	e := model.Errorf(model.CodeLimit, "the filters and transforms of account %q need more than its share of this node's processors: simplify them, or try again later with less at once", w.account)
+	e := model.Errorf(model.CodeLimit, "the filters and transforms of account %q exceed its share of CPU on this node: simplify them, or retry later with fewer events", w.account)
 	e.RetryAfter = 5
 	return e
 }

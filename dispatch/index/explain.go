@@ -32,7 +32,7 @@ func (f *Filters) Explain(s *model.Subscription, e *event.Event) (reasons []stri
 		return []string{"account: belongs to another account"} // do not reveal anything about it
 	}
 	if s.Channel != e.Channel {
-		reasons = append(reasons, "channel: wants "+s.Channel+"; this is "+e.Channel)
+		reasons = append(reasons, "channel: expected "+s.Channel+"; got "+e.Channel)
 	}
 	if r := explainEvents(s.Events, e.Name); r != "" {
 		reasons = append(reasons, r)
@@ -64,7 +64,7 @@ func explainEvents(refs []model.EventRef, name string) string {
 	if len(names) == 0 || slices.Contains(names, name) {
 		return ""
 	}
-	return "events: wants " + several(names, ", ") + "; this is " + name
+	return "events: expected " + several(names, ", ") + "; got " + name
 }
 
 func explainCriteria(cs []model.Criterion, e *event.Event) string {
@@ -84,7 +84,7 @@ func explainCriteria(cs []model.Criterion, e *event.Event) string {
 	if has == "" {
 		has = "none of them"
 	}
-	return "criteria: wants " + several(wants, " or ") + "; this has " + has
+	return "criteria: expected " + several(wants, " or ") + "; got " + has
 }
 
 // tuple names the members of c that are set.
@@ -108,7 +108,7 @@ func explainList(part string, wanted []string, value string) string {
 	for i, w := range wanted {
 		quoted[i] = orNone(w)
 	}
-	return part + ": wants " + several(quoted, ", ") + "; this has " + orNone(value)
+	return part + ": expected " + several(quoted, ", ") + "; got " + orNone(value)
 }
 
 // orNone quotes a value; an empty one stands for an event without one.

@@ -27,29 +27,29 @@ func TestExplain_sentences(t *testing.T) {
 	}{
 		"matches": {func(*model.Subscription) {}, e, nil},
 		"account": {func(s *model.Subscription) { s.Account, s.Users = "other", []string{"secret"} }, e, []string{"account: belongs to another account"}},
-		"channel": {func(s *model.Subscription) { s.Channel = "EMAIL" }, e, []string{"channel: wants EMAIL; this is SMS"}},
-		"events":  {func(s *model.Subscription) { s.Events = refs("DELIVERY", "SEEN") }, e, []string{"events: wants DELIVERY, SEEN; this is CLICK"}},
+		"channel": {func(s *model.Subscription) { s.Channel = "EMAIL" }, e, []string{"channel: expected EMAIL; got SMS"}},
+		"events":  {func(s *model.Subscription) { s.Events = refs("DELIVERY", "SEEN") }, e, []string{"events: expected DELIVERY, SEEN; got CLICK"}},
 		"two formats": {func(s *model.Subscription) {
 			s.Events = []model.EventRef{{Event: "SEEN", Format: "A"}, {Event: "SEEN", Format: "B"}}
-		}, e, []string{"events: wants SEEN; this is CLICK"}},
-		"at the limit":  {func(s *model.Subscription) { s.Events = refs("A", "B", "C", "D", "E") }, e, []string{"events: wants A, B, C, D, E; this is CLICK"}},
-		"one above":     {func(s *model.Subscription) { s.Events = refs("A", "B", "C", "D", "E", "F") }, e, []string{"events: wants A, B, C, D, E and 1 more; this is CLICK"}},
+		}, e, []string{"events: expected SEEN; got CLICK"}},
+		"at the limit":  {func(s *model.Subscription) { s.Events = refs("A", "B", "C", "D", "E") }, e, []string{"events: expected A, B, C, D, E; got CLICK"}},
+		"one above":     {func(s *model.Subscription) { s.Events = refs("A", "B", "C", "D", "E", "F") }, e, []string{"events: expected A, B, C, D, E and 1 more; got CLICK"}},
 		"open criteria": {func(s *model.Subscription) { s.Criteria = []model.Criterion{{ApplicationID: "x"}, {}} }, e, nil},
 		"criteria": {
 			func(s *model.Subscription) {
 				s.Criteria = []model.Criterion{{ApplicationID: "shop", EntityID: "eu"}, {CallsConfigurationID: "c"}}
 			},
 			e,
-			[]string{`criteria: wants applicationId "shop" with entityId "eu" or callsConfigurationId "c"; this has applicationId "shop"`},
+			[]string{`criteria: expected applicationId "shop" with entityId "eu" or callsConfigurationId "c"; got applicationId "shop"`},
 		},
-		"criteria, none": {func(s *model.Subscription) { s.Criteria = []model.Criterion{{EntityID: "eu"}} }, bare, []string{`criteria: wants entityId "eu"; this has none of them`}},
-		"resources":      {func(s *model.Subscription) { s.Resources = []string{"a, b", ""} }, e, []string{`resources: wants "a, b", none; this has "Acme"`}},
-		"users":          {func(s *model.Subscription) { s.Users = []string{"ana"} }, e, []string{`users: wants "ana"; this has none`}},
+		"criteria, none": {func(s *model.Subscription) { s.Criteria = []model.Criterion{{EntityID: "eu"}} }, bare, []string{`criteria: expected entityId "eu"; got none of them`}},
+		"resources":      {func(s *model.Subscription) { s.Resources = []string{"a, b", ""} }, e, []string{`resources: expected "a, b", none; got "Acme"`}},
+		"users":          {func(s *model.Subscription) { s.Users = []string{"ana"} }, e, []string{`users: expected "ana"; got none`}},
 		"several parts": {
 			func(s *model.Subscription) {
 				s.Events, s.Resources, s.Users = refs("SEEN"), []string{"r"}, []string{"u"}
 			}, e,
-			[]string{"events: wants SEEN; this is CLICK", `resources: wants "r"; this has "Acme"`, `users: wants "u"; this has none`},
+			[]string{"events: expected SEEN; got CLICK", `resources: expected "r"; got "Acme"`, `users: expected "u"; got none`},
 		},
 	} {
 		s := model.Subscription{Account: "acme", Channel: "SMS", ID: "s", ProfileID: "p"}

@@ -113,19 +113,19 @@ func (g *admission) admit(es []*event.Event, strict bool) error {
 func (g *admission) admitPart(now time.Time, p part, strict bool) (*rate.Reservation, *model.Error) {
 	switch own, all := g.backlog.Backlog(p.account); {
 	case strict && own >= g.MaxAccountBacklog:
-		return nil, refuse(backlogWait, "%d deliveries of this account wait already, the limit is %d", own, g.MaxAccountBacklog)
+		return nil, refuse(backlogWait, "%d deliveries are pending for this account; the limit is %d", own, g.MaxAccountBacklog)
 	case strict && all >= g.MaxBacklog, all >= g.MaxBacklog+g.MaxBacklog/backlogReserve:
 		// No figures: they would reveal the backlog of other accounts.
 		// Operators have the metrics.
-		return nil, refuse(backlogWait, "the cluster has as many deliveries waiting as it may")
+		return nil, refuse(backlogWait, "the cluster has reached its limit of pending deliveries")
 	}
 	r := g.bucket(p.account).ReserveN(now, p.n)
 	if !r.OK() {
-		return nil, refuse(1, "%d events at once are more than the limit of %d per second", p.n, g.AccountRate)
+		return nil, refuse(1, "%d events in one request exceed the rate limit of %d per second", p.n, g.AccountRate)
 	}
 	if wait := r.DelayFrom(now); wait > 0 {
 		r.CancelAt(now)
-		return nil, refuse(int(math.Ceil(wait.Seconds())), "the account sends more than %d events per second to this node", g.AccountRate)
+		return nil, refuse(int(math.Ceil(wait.Seconds())), "the account exceeded its rate limit of %d events per second on this node", g.AccountRate)
 	}
 	return r, nil
 }

@@ -58,7 +58,7 @@ func (p *Publisher) sameEvent(ctx context.Context, e *event.Event, digest [16]by
 	case model.CodeOf(err) == model.CodeNotFound:
 		return false, nil
 	case err != nil:
-		return false, unavailable("the event that had the same id first cannot be read").WithCause(err)
+		return false, unavailable("the earlier event with the same id could not be read").WithCause(err)
 	}
 	was := event.Digest(&first.Event)
 	return [16]byte(was[:16]) == digest && event.Identity(&first.Event) == identity, nil

@@ -21,7 +21,7 @@ import (
 // request: about ten seconds. A single event always fits.
 const MaxFilterCost = 200 * expr.MaxEventCost
 
-const filterFailed = "a filter could not be evaluated, so the event passed it; the event's record says why"
+const filterFailed = "a filter could not be evaluated, so the event was treated as a match; see the event's record for the error"
 
 // sifted is a request whose filters have been evaluated.
 type sifted struct {
@@ -103,9 +103,9 @@ func (p *Publisher) evaluate(ctx context.Context, table *index.Table, v *sieve, 
 		switch v.err, _ = errors.AsType[*model.Error](work.Err()); {
 		case v.err != nil:
 		case cost > MaxFilterCost:
-			v.err = model.Errorf(model.CodeTooLarge, "the filters of account %q take more than %d steps for its events in this request: split it, or simplify them", account, MaxFilterCost)
+			v.err = model.Errorf(model.CodeTooLarge, "the filters of account %q need more than %d steps for its events in this request: split the request, or simplify the filters", account, MaxFilterCost)
 		case targets > MaxTargets:
-			v.err = model.Errorf(model.CodeTooLarge, "the events of account %q in this request come to more than %d deliveries; split it", account, MaxTargets)
+			v.err = model.Errorf(model.CodeTooLarge, "the events of account %q in this request create more than %d deliveries; split the request", account, MaxTargets)
 		}
 		if v.err != nil {
 			return
@@ -156,9 +156,9 @@ func (s *sifted) refusal(err error) error {
 	}
 	switch {
 	case model.CodeOf(err) == model.CodeUnknownOutcome:
-		e.Code, e.Message = model.CodeUnknownOutcome, e.Message+"; its events were not accepted, those of the other accounts may have been"
+		e.Code, e.Message = model.CodeUnknownOutcome, e.Message+"; this account's events were rejected, but those of the other accounts may have been accepted"
 	case err == nil && len(s.events) > 0:
-		e.Code, e.Message = model.CodeUnknownOutcome, e.Message+"; its events were not accepted, those of the other accounts were"
+		e.Code, e.Message = model.CodeUnknownOutcome, e.Message+"; this account's events were rejected, but those of the other accounts were accepted"
 	}
 	return &e
 }

@@ -23,7 +23,7 @@ func (p *Publisher) await(ctx context.Context, s *proposal) answer {
 	case <-ctx.Done():
 	}
 	if p.withdraw(s) {
-		return answer{err: unavailable("the request ended before its events were on their way").WithCause(ctx.Err())}
+		return answer{err: unavailable("the request ended before its events were submitted").WithCause(ctx.Err())}
 	}
 	// The events have been proposed together with those of other callers, so
 	// the proposal continues without this caller.
@@ -32,7 +32,7 @@ func (p *Publisher) await(ctx context.Context, s *proposal) answer {
 		return a
 	default:
 		return answer{err: model.Errorf(model.CodeUnknownOutcome,
-			"the request ended before its outcome was known; events with an eventId of yours may be sent again").WithCause(ctx.Err())}
+			"the request ended before its outcome was known; you can safely resend events that have your own eventId").WithCause(ctx.Err())}
 	}
 }
 
@@ -223,7 +223,7 @@ func (p *Publisher) propose(ctx context.Context, group []*proposal) {
 	if err == nil {
 		if results, err = outbox.DecodeResults(resp); err == nil && len(results) != len(c.Events) {
 			results = nil
-			err = model.Errorf(model.CodeUnknownOutcome, "the outcome is not known: the answer does not fit the events")
+			err = model.Errorf(model.CodeUnknownOutcome, "the outcome is not known: the commit result does not match the events")
 		}
 	}
 	err = p.outcome(err)
@@ -276,7 +276,7 @@ func (p *Publisher) outcome(err error) error {
 	case "", model.CodeUnavailable, model.CodeUnknownOutcome:
 		return err
 	default:
-		p.log.Error("a group of events got an answer that does not belong to it", "error", err)
+		p.log.Error("the commit result of a group of events does not match its events", "error", err)
 		return model.Errorf(model.CodeUnknownOutcome, "the outcome is not known").WithCause(err)
 	}
 }

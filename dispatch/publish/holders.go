@@ -32,19 +32,19 @@ func (s *proposal) holders() []holder {
 func (p *Publisher) roomy(size load, hs []holder) error {
 	why := ""
 	if p.held.events+size.events > p.opts.MaxQueuedEvents || p.held.bytes+size.bytes > p.opts.MaxQueuedBytes {
-		why = "this node has as many events on their way as it may"
+		why = "this node has reached its limit of events in progress"
 	}
 	for _, h := range hs {
 		own := p.of[h.account]
 		if p.held.events > 0 && (h.events > share.Room(own.events, p.held.events, p.opts.MaxQueuedEvents) ||
 			h.bytes > share.Room(own.bytes, p.held.bytes, p.opts.MaxQueuedBytes)) {
-			why = "the account has its share of the events that this node may have on their way"
+			why = "the account has reached its share of the events in progress on this node"
 		}
 	}
 	if why == "" {
 		return nil
 	}
-	e := model.Errorf(model.CodeLimit, "%s; send them again a little later", why)
+	e := model.Errorf(model.CodeLimit, "%s; retry shortly", why)
 	e.RetryAfter = 1
 	return e
 }

@@ -25,7 +25,7 @@ func (p *Publisher) judge(ctx context.Context, q *matched) (err error) {
 	rest := q.propose
 	for n := 0; err == nil && rest != nil && len(rest.events) > 0; n++ {
 		if n == maxJudgements+len(p.opts.Groups.Stores())-1 {
-			err = &model.Error{Code: model.CodeLimit, Message: "other requests use the same event ids at the same time; send them one after the other", RetryAfter: 1}
+			err = &model.Error{Code: model.CodeLimit, Message: "concurrent requests use the same event ids; send them one at a time", RetryAfter: 1}
 			break
 		}
 		rest, err = p.round(ctx, q, rest)
@@ -35,7 +35,7 @@ func (p *Publisher) judge(ctx context.Context, q *matched) (err error) {
 	}
 	if err != nil && q.stored && model.CodeOf(err) != model.CodeUnknownOutcome {
 		return model.Errorf(model.CodeUnknownOutcome,
-			"some of the events may have been accepted and others not; events with an eventId of yours may be sent again").WithCause(err)
+			"some of the events may have been accepted; you can safely resend events that have your own eventId").WithCause(err)
 	}
 	return err
 }

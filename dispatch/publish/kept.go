@@ -76,7 +76,7 @@ func (p *Publisher) makeUp(ctx context.Context, q *matched) error {
 	for _, s := range parts {
 		if err := p.proposeMakeUp(ctx, q, s); err != nil {
 			return model.Errorf(model.CodeUnknownOutcome,
-				"some of the events may have been accepted and others not; events with an eventId of yours may be sent again").WithCause(err)
+				"some of the events may have been accepted; you can safely resend events that have your own eventId").WithCause(err)
 		}
 	}
 	return nil
@@ -95,7 +95,7 @@ func (p *Publisher) proposeMakeUp(ctx context.Context, q *matched, s *proposal) 
 	}
 	results, err := outbox.DecodeResults(resp)
 	if err != nil || len(results) != len(s.events) {
-		return model.Errorf(model.CodeUnknownOutcome, "the answer does not fit the events").WithCause(err)
+		return model.Errorf(model.CodeUnknownOutcome, "the commit result does not match the events").WithCause(err)
 	}
 	for j, r := range results {
 		if r.Status == event.Accepted {

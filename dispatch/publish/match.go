@@ -62,7 +62,7 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 		default:
 			found = s.match(found[:0], e)
 			if targets+len(found) > MaxTargets {
-				return nil, tooLarge("the events of this request come to more than %d deliveries", MaxTargets)
+				return nil, tooLarge("the events of this request create more than %d deliveries", MaxTargets)
 			}
 			address(&a, table, found, level)
 		}
@@ -75,7 +75,7 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 		q.propose.at = append(q.propose.at, i)
 		q.propose.events = append(q.propose.events, a)
 		if q.propose.bytes += commandSize(&a); q.propose.bytes > MaxRequestBytes {
-			return nil, tooLarge("the events of this request with their deliveries take more than %d bytes", MaxRequestBytes)
+			return nil, tooLarge("the events of this request and their deliveries exceed %d bytes", MaxRequestBytes)
 		}
 	}
 	return q, nil
@@ -129,7 +129,7 @@ func (g givenIDs) add(i int, e *event.Event, identity [32]byte) (first int, same
 }
 
 func tooLarge(format string, limit int) error {
-	return model.Errorf(model.CodeTooLarge, format+"; split it", limit)
+	return model.Errorf(model.CodeTooLarge, format+"; split the request", limit)
 }
 
 const (

@@ -149,17 +149,17 @@ func (g *admission) refuseFull(targets []outbox.Target, pending []int, own int) 
 	if n := len(targets) - 1; n > 0 {
 		others = fmt.Sprintf(" (and %d others)", n)
 	}
-	limit := "whose limit is " + strconv.Itoa(g.MaxAccountBacklog)
+	limit := "the account's limit is " + strconv.Itoa(g.MaxAccountBacklog)
 	if own < g.MaxAccountBacklog { // without the share, which would reveal the backlog of others
-		limit = "which has its share of what the cluster may have waiting"
+		limit = "the account has reached its share of what the cluster can hold"
 	}
-	return refuse(backlogWait, "%d deliveries wait for %s%s, of %d that wait in the account, %s: if it is down, repair it or correct the URL; if the profile is paused or not enabled, resume or enable it",
+	return refuse(backlogWait, "%d deliveries are pending for %s%s, out of %d in the account, and %s: if the webhook is down, fix it or correct the URL; if the profile is paused or not enabled, resume or enable it",
 		pending[most], name, others, own, limit)
 }
 
 // overflowError is the reason given in dead letters that overflowed.
 func (g *admission) overflowError() string {
-	return fmt.Sprintf("too many deliveries waited for this destination: it had its share of what the account may have waiting, which is %d at most", g.MaxAccountBacklog)
+	return fmt.Sprintf("too many deliveries were pending for this destination: it reached its share of the account's limit of %d", g.MaxAccountBacklog)
 }
 
 // spilled reports the deliveries of an accepted request that became dead

@@ -68,7 +68,7 @@ func (f fakeShares) PendingIn(account string, keys []outbox.LaneKey) (destinatio
 // together 160.
 func TestAdmission_spill(t *testing.T) {
 	t.Parallel()
-	const account, share = "whose limit is 100", "its share of what the cluster may have waiting"
+	const account, share = "the account's limit is 100", "its share of what the cluster can hold"
 	hog := map[string]int{"down": 90, "fine": 0}
 	for _, tc := range []struct {
 		name    string
@@ -171,7 +171,7 @@ func TestPublish_overflow(t *testing.T) {
 		}
 		_, err := d.publish(sms("SEEN", "", `{}`))
 		d.wantError(err, model.CodeLimit)
-		if e, _ := errors.AsType[*model.Error](err); e.RetryAfter != backlogWait || !strings.Contains(e.Message, `10 deliveries wait for the webhook of profile "down"`) {
+		if e, _ := errors.AsType[*model.Error](err); e.RetryAfter != backlogWait || !strings.Contains(e.Message, `10 deliveries are pending for the webhook of profile "down"`) {
 			t.Errorf("refused with %q and Retry-After %d", e.Message, e.RetryAfter)
 		}
 		if got := d.must(sms("DELIVERY", "", `{}`)); got != "ACCEPTED/1" {
@@ -195,7 +195,7 @@ func TestPublish_overflow(t *testing.T) {
 			t.Fatalf("dead letters of the event for both: %d, %v", len(page.DeadLetters), err)
 		}
 		dead := page.DeadLetters[0]
-		if dead.ProfileID != "down" || dead.Failure.Outcome != "overflow" || dead.Attempts != 0 || !strings.Contains(dead.Failure.Error, "which is 10 at most") {
+		if dead.ProfileID != "down" || dead.Failure.Outcome != "overflow" || dead.Attempts != 0 || !strings.Contains(dead.Failure.Error, "the account's limit of 10") {
 			t.Errorf("dead letter %+v", dead)
 		}
 		if len(notices) != 2 || notices[0].Name != event.NoticeDead || notices[0].ProfileID != "down" || notices[0].Fields["outcome"] != "overflow" {

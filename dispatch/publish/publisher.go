@@ -355,7 +355,7 @@ func (p *Publisher) showTail(es []*event.Event, receipts []event.Receipt) {
 // else CodeUnavailable.
 func (p *Publisher) Current() error {
 	if p.opts.Staleness != nil && p.opts.Staleness() > p.opts.MaxStaleness {
-		return unavailable("this node has not heard from the cluster lately, so its subscriptions may be out of date")
+		return unavailable("this node has lost contact with the cluster, so its subscriptions may be out of date")
 	}
 	return nil
 }
@@ -363,7 +363,7 @@ func (p *Publisher) Current() error {
 // publish also returns the number of new deliveries.
 func (p *Publisher) publish(ctx context.Context, s *sifted) ([]event.Receipt, int, error) {
 	if ctx.Err() != nil {
-		return nil, 0, unavailable("the request ended before its events were looked at").WithCause(ctx.Err())
+		return nil, 0, unavailable("the request ended before its events were processed").WithCause(ctx.Err())
 	}
 	if err := p.Current(); err != nil {
 		return nil, 0, err

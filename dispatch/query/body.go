@@ -41,7 +41,7 @@ func (s *Service) Body(ctx context.Context, account string, ref event.AttemptRef
 		ctx, cancel := context.WithTimeout(ctx, Timeout)
 		defer cancel()
 		if silent := Gather(ctx, s.o.Caller, []string{a.NodeID}, methodBody, q, func(b []byte) { body = b }); len(silent) > 0 {
-			err = model.Errorf(model.CodeUnavailable, "the node that made the attempt (%s) does not answer: try again when it is back", a.NodeID)
+			err = model.Errorf(model.CodeUnavailable, "the node that made the attempt (%s) is unreachable: try again when it is back", a.NodeID)
 		}
 	}
 	if err == nil && body == nil {

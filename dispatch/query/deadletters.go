@@ -36,7 +36,7 @@ func (s *Service) judge(d *event.DeadLetter) {
 }
 
 func noDeadLetter(id string) error {
-	return model.Errorf(model.CodeNotFound, "there is no dead letter of delivery %q: it was replayed already, or its retention is over", id)
+	return model.Errorf(model.CodeNotFound, "there is no dead letter of delivery %q: it was already replayed, or has expired", id)
 }
 
 // Replay sends one dead letter again.
@@ -65,7 +65,7 @@ func (s *Service) revive(ctx context.Context, group int, account, deliveryID str
 	case vs[0] == outbox.Superseded:
 		return noDeadLetter(deliveryID)
 	case vs[0] == outbox.Exhausted:
-		return model.Errorf(model.CodeQuota, "the delivery was attempted %d times and more: it cannot be replayed any more", outbox.MaxReplayAttempt)
+		return model.Errorf(model.CodeQuota, "the delivery has reached the limit of %d attempts and cannot be replayed", outbox.MaxReplayAttempt)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ func (s *Service) findDelivery(ctx context.Context, account, deliveryID, eventID
 	}
 	if len(unreachable) > 0 {
 		return event.Record{}, nil, model.Errorf(model.CodeUnavailable,
-			"the delivery was not found, but may be in the history of a node that does not answer (%s): try again when it is back", strings.Join(unreachable, ", "))
+			"the delivery was not found, but may be in the history of an unreachable node (%s): try again when it is back", strings.Join(unreachable, ", "))
 	}
 	return event.Record{}, nil, model.Errorf(model.CodeNotFound, "there is no such delivery, or it is no longer kept")
 }

@@ -83,7 +83,7 @@ func (s *Service) find(ctx context.Context, q scanQuery) (sources []event.Hits, 
 	pending, errOutbox := s.findPending(ctx, q)
 	others.Wait()
 	if ctx.Err() != nil {
-		return nil, nil, model.Errorf(model.CodeUnavailable, "the request ended before the search did").WithCause(ctx.Err())
+		return nil, nil, model.Errorf(model.CodeUnavailable, "the request ended before the search finished").WithCause(ctx.Err())
 	}
 	return slices.Concat(sources, logged, pending), unreachable, errors.Join(errLogs, errOutbox)
 }

@@ -88,11 +88,11 @@ func (s *Service) Missed(account, profileID string, since time.Time) event.Misse
 func (s *Service) haltNote(p *model.Profile) string {
 	switch {
 	case p.Paused:
-		return "the profile is paused: the event waits until it is resumed"
+		return "the profile is paused: the event stays pending until the profile is resumed"
 	case !p.Disabled:
 		return ""
 	case !s.keeps():
-		return "belfry has disabled the profile, and the event is skipped: it is kept only once all nodes run this version"
+		return "belfry has disabled the profile, and the event is skipped: such events are kept only after all nodes are upgraded to this version"
 	}
 	return "belfry has disabled the profile: the event is kept as a dead letter, to be replayed when the profile is enabled"
 }

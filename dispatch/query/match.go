@@ -36,7 +36,7 @@ func (s *Service) Match(ctx context.Context, e *event.Event) (r event.MatchRepor
 			matched[id] = true
 			note := note
 			if err := filters.Failed[id]; err != nil {
-				note = "the filter could not be evaluated, so the event passes it: " + err.Error()
+				note = "the filter could not be evaluated, so the event is treated as a match: " + err.Error()
 			}
 			r.Matched = append(r.Matched, event.MatchedSubscription{SubscriptionID: id, ProfileID: t.ProfileID, Note: note})
 		}

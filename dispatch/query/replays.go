@@ -31,7 +31,7 @@ func (s *Service) StartReplay(ctx context.Context, job event.ReplayJob) (whole e
 			part, err = s.job(ctx, group, &outbox.StartReplay{At: s.o.Now(), Job: job})
 		}
 		if err != nil && group > 0 {
-			err = model.Errorf(model.CodeUnknownOutcome, "replay %s has started, but may leave out the newer dead letters: start another one when it has finished", job.ID).WithCause(err)
+			err = model.Errorf(model.CodeUnknownOutcome, "replay %s has started, but may skip the newer dead letters: start another one when it has finished", job.ID).WithCause(err)
 		}
 		if err != nil {
 			return event.ReplayJob{}, err

@@ -118,11 +118,11 @@ func (s *Service) addCopy(e *outbox.ResentEvent, rec *event.Record, d *event.Del
 	case d.Status == event.StatusDropped:
 		return cannotResend("it was dropped, because its profile or subscriptions were deleted")
 	case !hasPayloadOf(rec, d):
-		return cannotResend("its event id was used again, and the history shows the payload of the other event")
+		return cannotResend("its event id was reused, and the history has the payload of the other event")
 	case len(e.Event.Payload) == 0:
 		return cannotResend("its payload is no longer kept")
 	case attemptsOf(d) > outbox.MaxReplayAttempt:
-		return cannotResend("it was attempted too often")
+		return cannotResend("it has reached the limit of attempts")
 	}
 	if d.ProfileID != "" {
 		p, err := s.o.Profile(e.Event.Account, d.ProfileID)
@@ -130,7 +130,7 @@ func (s *Service) addCopy(e *outbox.ResentEvent, rec *event.Record, d *event.Del
 			return err
 		}
 		if p.CreatedAt.After(e.AcceptedAt) {
-			return cannotResend("its profile was deleted; the profile that has this id now was created after the event was accepted")
+			return cannotResend("its profile was deleted; the current profile with this id was created after the event was accepted")
 		}
 	}
 	if len(t.SubscriptionIDs) > 0 {
@@ -157,7 +157,7 @@ func (s *Service) sameSubscriptions(e *outbox.ResentEvent, ids []string) (same [
 		}
 	}
 	if len(same) == 0 {
-		return nil, cannotResend("its subscriptions were deleted; those that have their ids now were created after the event was accepted")
+		return nil, cannotResend("its subscriptions were deleted; the current subscriptions with these ids were created after the event was accepted")
 	}
 	return same, nil
 }
@@ -228,7 +228,7 @@ func (s *Service) orderOf(account, profileID string) (outbox.Order, error) {
 	case p.Paused:
 		return 0, model.Errorf(model.CodeConflict, "the profile %q is paused: resume it first", profileID)
 	case p.Pulls():
-		return 0, model.Errorf(model.CodeConflict, "the profile %q has no webhook: what waits for it comes with the next poll", profileID)
+		return 0, model.Errorf(model.CodeConflict, "the profile %q uses polling: its pending events are returned by the next poll", profileID)
 	case p.Ordering == model.OrderingKey:
 		return outbox.OrderKey, nil
 	case p.Ordering == model.OrderingStrict:

@@ -85,7 +85,7 @@ func reasonsAt(accepted time.Time, sub *model.Meta, profile *model.Profile, now 
 	case len(now) > 0:
 		return now
 	case profile.Intake() == model.IntakeKeep:
-		return []string{"profile: belfry had disabled it, and not all nodes could keep its events yet; enable it and post the event again"}
+		return []string{"profile: belfry had disabled it, and not all nodes supported keeping its events yet; enable it and post the event again"}
 	default:
 		since = "the subscription had not taken effect yet"
 	}

@@ -52,7 +52,7 @@ func (l *Log) Tell(level hclog.Level, s Subject, n int, args ...any) {
 // How deliveries end without success.
 const (
 	DeliveriesDead     = "deliveries became dead letters"
-	DeliveriesOverflow = "deliveries became dead letters at once: too many waited for their destination"
+	DeliveriesOverflow = "deliveries became dead letters at once: the backlog of their destination was full"
 	DeliveriesKept     = "events are kept as dead letters: belfry has disabled their profile"
 	DeliveriesDropped  = "deliveries were dropped"
 )

@@ -241,7 +241,10 @@ func (r *Recorder) evict(limit int, total func() int, of func(*held) int) {
 	share := keep / len(r.accounts)
 	pairs := r.order.Values() // oldest first
 	for _, p := range pairs[:len(pairs)-1] {
-		if total() > keep && of(r.accounts[p.key.account]) > share {
+		if total() <= keep {
+			break
+		}
+		if of(r.accounts[p.key.account]) > share {
 			r.order.Remove(p.key)
 			r.evicted.Inc()
 		}

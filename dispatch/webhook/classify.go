@@ -62,7 +62,7 @@ func (r rules) judge(a answer, now time.Time) Result {
 	case r.status != nil && res.Class == ClassOK:
 		res.Class, res.ErrorClass, res.Error = ClassTemporary, ErrorStatus, "the status "+code+" does not match responseRegex"
 	case res.Class != ClassOK:
-		res.ErrorClass, res.Error = ErrorStatus, "the receiver answered "+code
+		res.ErrorClass, res.Error = ErrorStatus, "the server returned "+code
 		if a.status >= 300 && a.status <= 399 {
 			res.Error += textRedirect
 		}
@@ -77,7 +77,7 @@ func (r rules) judge(a answer, now time.Time) Result {
 	case a.broken != nil:
 		res.Class, res.ErrorClass, res.Error = ClassTemporary, a.broken.where, a.broken.text
 	case !r.body.Match(a.body):
-		res.Class, res.ErrorClass, res.Error = ClassTemporary, ErrorBody, "the body of the answer does not match responseBodyRegex"
+		res.Class, res.ErrorClass, res.Error = ClassTemporary, ErrorBody, "the response body does not match responseBodyRegex"
 	}
 	return res
 }

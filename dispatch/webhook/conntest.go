@@ -13,7 +13,7 @@ import (
 // maxTestDuration bounds a connection test, so that it ends before its caller gives up.
 const maxTestDuration = 20 * time.Second
 
-var errTestTooLong = temporary(ErrorTimeout, "timeout: the test has no answer after "+maxTestDuration.String(), hintTimeout)
+var errTestTooLong = temporary(ErrorTimeout, "timeout: no response after "+maxTestDuration.String(), hintTimeout)
 
 // ConnectionTest is the outcome of TestConnection. FailReasons and Hint are in
 // words for the owner of the webhook. With Success, Hint is what to know nevertheless.
@@ -29,35 +29,35 @@ func testFailed(reason, hint string) ConnectionTest {
 
 // The hints of a connection test.
 const (
-	hintGuard    = "Use a public address. The operator can permit private networks and ports."
-	hintURL      = "Correct the URL: absolute, http or https, without user name and fragment."
-	hintScheme   = "Use an https URL: a client certificate is shown in the TLS handshake, which http does not have."
+	hintGuard    = "Use a public address, or ask the operator to allow this network and port."
+	hintURL      = "Use an absolute http or https URL without a username or fragment."
+	hintScheme   = "Use an https URL. Client certificates are sent in the TLS handshake."
 	hintName     = "Check the host name and its DNS records."
 	hintRefused  = "Check that the webhook is running and listens on this port."
-	hintTimeout  = "Check that firewalls let connections to this port pass, and that connectTimeout is long enough."
-	hintLate     = "Let the webhook's server ask for client certificates in the TLS handshake and not for some paths only (IIS: \"Negotiate Client Certificate\" of the binding), or let the profile use TLS 1.2 only (enabledSSLProtocols)."
-	hintUsable   = "Have a certificate issued for client authentication (extendedKeyUsage clientAuth, keyUsage digitalSignature), and upload it with intermediates that are valid now."
-	hintBehind   = "Check that the application behind the webhook's server is running."
-	hintNewCert  = "Upload a new certificate under another id and let the profile refer to it."
-	hintUnknown  = "Have the webhook's server trust the authority that issued this client certificate, and upload the certificate with its intermediates."
-	hintRejected = "Check which client certificates the webhook's server accepts; its log says why it refused this one."
-	hintMissing  = "The server wants a client certificate that it can use: name one, and check its key type and usage."
-	hintServer   = "Have the webhook's server send its whole chain, from an authority that this service trusts."
-	hintIssuer   = "Have the webhook's server send its whole chain. If its authority is a private one, add its certificate to caCertificates of the profile, or have the operator add it with --webhook-ca."
-	hintNames    = "Have a certificate issued for the webhook's server that has the host name as subjectAltName: the common name does not count."
-	hintHost     = "Use the host name that the certificate of the webhook's server was issued for."
-	hintDates    = "Renew the certificate of the webhook's server."
-	hintVersion  = "Enable TLS 1.2 or TLS 1.3 at the webhook's server, and in the profile what the server offers."
-	hintNoTLS    = "Check the port: it does not speak TLS. For a plain connection use an http URL."
-	hintClosed   = "Look into the log of the webhook's server: it closed the connection."
-	hintOther    = "Look into the log of the webhook's server."
+	hintTimeout  = "Check that firewalls allow connections to this port and that connectTimeout is long enough."
+	hintLate     = "Configure the server to request client certificates in the TLS handshake, not per path (IIS: \"Negotiate Client Certificate\" on the binding), or limit the profile to TLS 1.2 (enabledSSLProtocols)."
+	hintUsable   = "Get a certificate for client authentication (extendedKeyUsage clientAuth, keyUsage digitalSignature), and upload it with valid intermediate certificates."
+	hintBehind   = "Check that the application behind the server is running."
+	hintNewCert  = "Upload a new certificate with a different ID and select it in the profile."
+	hintUnknown  = "Configure the server to trust the CA that issued this client certificate, and upload the certificate with its intermediates."
+	hintRejected = "Check which client certificates the server accepts. Its log shows why it rejected this one."
+	hintMissing  = "The server requires a client certificate. Select one, and check its key type and key usage."
+	hintServer   = "Configure the server to send its full certificate chain, issued by a CA that this service trusts."
+	hintIssuer   = "Configure the server to send its full certificate chain. If it uses a private CA, add the CA certificate to the profile's caCertificates, or ask the operator to add it with --webhook-ca."
+	hintNames    = "Get a server certificate that lists the host name in subjectAltName. The common name is ignored."
+	hintHost     = "Use the host name that the server's certificate was issued for."
+	hintDates    = "Renew the server's certificate."
+	hintVersion  = "Enable TLS 1.2 or TLS 1.3 on the server, and enable the same version in the profile."
+	hintNoTLS    = "This port does not use TLS. Check the port, or use an http URL for an unencrypted connection."
+	hintClosed   = "The server closed the connection. Check its log."
+	hintOther    = "Check the server's log."
 )
 
 // What a connection test says when it succeeds.
 const (
-	noteUnasked = "The server did not ask for the client certificate. To have it checked, turn mutual TLS on at the webhook's server."
-	noteAlike   = "The server gives the same answer to a certificate that it cannot know."
-	noteStatus  = "The test's request, which is no event and has no credentials, was answered with %d. A test event of the profile shows whether events are accepted."
+	noteUnasked = "The server did not request the client certificate. Enable mutual TLS on the server to verify it."
+	noteAlike   = "The server returns the same response for an unknown certificate."
+	noteStatus  = "The server returned %d for the test request, which has no event and no credentials. Send a test event to check whether it accepts events."
 )
 
 // TestConnection says whether a delivery to d would get through to the application. It
@@ -73,7 +73,7 @@ func (s *Sender) TestConnection(ctx context.Context, d *Destination) ConnectionT
 	case f.hint != "" || f == errClosed || d == nil:
 		return testFailed(f.text, f.hint)
 	case f.class == ClassAuth && !strings.HasPrefix(strings.ToLower(d.URL), "https:"):
-		return testFailed("the URL begins with http://: a client certificate needs TLS", hintScheme)
+		return testFailed("the URL begins with http://: a client certificate requires TLS", hintScheme)
 	case f.class == ClassAuth:
 		return testFailed(f.text, hintNewCert)
 	default:
@@ -104,19 +104,19 @@ func (t trial) verdict(ctx context.Context) ConnectionTest {
 	if got.failure != nil {
 		return t.unanswered(ctx)
 	}
-	answered := fmt.Sprintf("the receiver answered %d", got.status)
+	answered := fmt.Sprintf("the server returned %d", got.status)
 	if got.namesRefusal() {
 		return t.refused(answered+": it does not accept the client certificate", hintRejected)
 	}
 	alike := got.asked && got.mayBeRefusal() && t.probe.asStranger(ctx).like(got)
 	if alike && t.doubtful() {
-		return t.refused(answered+", as it does to a certificate that it cannot know", hintRejected)
+		return t.refused(answered+", the same as for an unknown certificate", hintRejected)
 	}
 	// These do not depend on method and credentials. A profile may take them for success.
 	if t.probe.plan.rules.judge(got.answer, time.Now()).ErrorClass == ErrorStatus {
 		switch got.status {
 		case http.StatusMovedPermanently, http.StatusPermanentRedirect:
-			return testFailed(answered+textRedirect, "Use the URL that the webhook has moved to.")
+			return testFailed(answered+textRedirect, "Use the URL that the server redirects to.")
 		case http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 			return testFailed(answered+": the connection works, but the webhook is not available", hintBehind)
 		}
@@ -154,7 +154,7 @@ func (t trial) unanswered(ctx context.Context) ConnectionTest {
 		switch said := t.probe.listen(ctx); {
 		case said == nil:
 		case said.where == ErrorReset && t.got.asked:
-			return t.refused("TLS: the receiver closed the connection when it had seen the client certificate", hintRejected)
+			return t.refused("TLS: the server closed the connection after receiving the client certificate", hintRejected)
 		case said.where == ErrorTLS:
 			f = said
 		}
@@ -186,7 +186,7 @@ func (t trial) refused(reason, hint string) ConnectionTest {
 	case len(flaws) > 0:
 		res.FailReasons, res.Hint = append(res.FailReasons, flaws...), hintUsable
 	case t.chain.foreignTo(t.got.authorities):
-		res.FailReasons, res.Hint = append(res.FailReasons, "the chain that is sent leads to none of the authorities that the server names"), hintUnknown
+		res.FailReasons, res.Hint = append(res.FailReasons, "the certificate chain does not lead to any CA that the server accepts"), hintUnknown
 	}
 	return res
 }
@@ -204,7 +204,7 @@ func (t trial) notes(alike bool) string {
 		notes = append(notes, fmt.Sprintf(noteStatus, status))
 	}
 	if flaws := t.chain.flaws(time.Now()); len(flaws) > 0 {
-		notes = append(notes, "A stricter server would refuse the certificate: "+strings.Join(flaws, "; ")+".")
+		notes = append(notes, "A stricter server would reject the certificate: "+strings.Join(flaws, "; ")+".")
 	}
 	return strings.Join(notes, " ")
 }

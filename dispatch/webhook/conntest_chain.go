@@ -43,7 +43,7 @@ func (ch chain) flaws(now time.Time) []string {
 			out = append(out, name+" is not for client authentication: its extended key usage lacks clientAuth")
 		}
 		if i == 0 && c.KeyUsage != 0 && c.KeyUsage&x509.KeyUsageDigitalSignature == 0 {
-			out = append(out, name+" may not sign: its key usage lacks digitalSignature")
+			out = append(out, name+" cannot be used for signing: its key usage lacks digitalSignature")
 		}
 	}
 	return out

@@ -112,7 +112,7 @@ func (p probe) asStranger(ctx context.Context) reply {
 		der, err = x509.CreateCertificate(rand.Reader, t, t, key.Public(), key)
 	}
 	if err != nil {
-		return reply{failure: failed(ClassTemporary, "no certificate can be made")}
+		return reply{failure: failed(ClassTemporary, "the test certificate could not be created")}
 	}
 	p.plan.via.certificate = &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 	return p.send(ctx)

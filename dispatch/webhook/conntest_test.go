@@ -42,12 +42,12 @@ func TestTestConnection_certificates(t *testing.T) {
 		hint   string
 	}{
 		{"accepted", &good, noChange, "", ""},
-		{"unknown authority", &foreign, noChange, "TLS: the receiver refused: unknown certificate authority", hintUnknown},
-		{"usage", &wrongUsage, noChange, "TLS: the receiver refused: bad certificate", hintUsable},
+		{"unknown authority", &foreign, noChange, "TLS: the server rejected the connection: unknown certificate authority", hintUnknown},
+		{"usage", &wrongUsage, noChange, "TLS: the server rejected the connection: bad certificate", hintUsable},
 		{"refused by a rule", &good, func(c *tls.Config) {
 			c.VerifyConnection = func(tls.ConnectionState) error { return errors.New("not on the list") }
-		}, "TLS: the receiver refused: bad certificate", hintRejected},
-		{"none", nil, noChange, "TLS: the receiver refused: ", ""},
+		}, "TLS: the server rejected the connection: bad certificate", hintRejected},
+		{"none", nil, noChange, "TLS: the server rejected the connection: ", ""},
 		{"not asked for", &good, func(c *tls.Config) { c.ClientAuth = tls.NoClientCert }, "", noteUnasked},
 		{"none, not asked for", nil, func(c *tls.Config) { c.ClientAuth = tls.NoClientCert }, "", ""},
 		{"expired", &expired, noChange, "the client certificate has expired", hintNewCert},
@@ -118,19 +118,19 @@ func TestTestConnection_answers(t *testing.T) {
 	}{
 		"nginx's page":               {cert: &good, ours: nginx, says: "does not accept the client certificate"},
 		"495":                        {cert: &early, ours: say(495, ""), says: "is not valid before"},
-		"ordinary 400":               {cert: &foreign, ours: say(400, "no certificate number"), stranger: nginx, success: true, says: "answered with 400"},
-		"ordinary 403":               {cert: &foreign, ours: say(403, "no token"), stranger: say(403, "go away"), success: true, says: "answered with 403"},
-		"ordinary 404":               {cert: &foreign, ours: say(404, ""), stranger: say(404, ""), success: true, says: "answered with 404"},
+		"ordinary 400":               {cert: &foreign, ours: say(400, "no certificate number"), stranger: nginx, success: true, says: "returned 400"},
+		"ordinary 403":               {cert: &foreign, ours: say(403, "no token"), stranger: say(403, "go away"), success: true, says: "returned 403"},
+		"ordinary 404":               {cert: &foreign, ours: say(404, ""), stranger: say(404, ""), success: true, says: "returned 404"},
 		"wants credentials":          {cert: &foreign, ours: basic, stranger: basic, success: true},
 		"alike, but nothing wrong":   {cert: &good, ours: say(401, ""), stranger: say(401, ""), success: true, says: noteAlike},
-		"alike and foreign":          {cert: &foreign, ours: say(403, "denied, id a1"), stranger: say(403, "denied, id 22f"), says: "none of the authorities"},
+		"alike and foreign":          {cert: &foreign, ours: say(403, "denied, id a1"), stranger: say(403, "denied, id 22f"), says: "does not lead to any CA"},
 		"alike and early":            {cert: &early, ours: say(401, ""), stranger: say(401, ""), says: "is not valid before"},
-		"alike, each with a reason":  {cert: &good, ours: say(403, "certificate revoked"), stranger: say(403, "unknown certificate"), says: "cannot know"},
+		"alike, each with a reason":  {cert: &good, ours: say(403, "certificate revoked"), stranger: say(403, "unknown certificate"), says: "the same as for an unknown certificate"},
 		"accepted despite its dates": {cert: &early, success: true, says: "A stricter server"},
 		"moved":                      {cert: &good, ours: say(308, ""), says: "redirects are not followed"},
 		"down":                       {cert: &good, ours: say(502, ""), says: hintBehind},
 		"down counts as success":     {cert: &good, ours: say(502, ""), regex: "^502$", success: true},
-		"hangs up on the request":    {cert: &good, ours: answerOf{Close: true}, says: "by the receiver"},
+		"hangs up on the request":    {cert: &good, ours: answerOf{Close: true}, says: "by the server"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -188,7 +188,7 @@ func TestCertificate_failsClosed(t *testing.T) {
 		"key without certificate": {func(d *Destination) { d.Certificate, d.CertificateKey = nil, "acme/c/1" }, "the client certificate or its private key is missing"},
 		"no private key":          {func(d *Destination) { d.Certificate = &tls.Certificate{Certificate: cert.Certificate} }, "the client certificate or its private key is missing"},
 		"no chain":                {func(d *Destination) { d.Certificate = &tls.Certificate{PrivateKey: cert.PrivateKey} }, "the client certificate or its private key is missing"},
-		"http":                    {func(d *Destination) { d.Certificate = &leafless; d.URL = r.URL }, "a client certificate can be used with https only"},
+		"http":                    {func(d *Destination) { d.Certificate = &leafless; d.URL = r.URL }, "a client certificate requires an https URL"},
 		"expired":                 {func(d *Destination) { d.Certificate = &expired }, "the client certificate has expired"},
 	} {
 		d := destination(r)
@@ -214,11 +214,11 @@ func TestTestConnection_plain(t *testing.T) {
 		t.Errorf("%+v", ct)
 	}
 	d.Certificate = &cert
-	if ct := s.TestConnection(t.Context(), d); ct.Success || ct.FailReasons[0] != "the URL begins with http://: a client certificate needs TLS" || ct.Hint != hintScheme {
+	if ct := s.TestConnection(t.Context(), d); ct.Success || ct.FailReasons[0] != "the URL begins with http://: a client certificate requires TLS" || ct.Hint != hintScheme {
 		t.Errorf("%+v", ct)
 	}
 	d.URL = strings.Replace(d.URL, "http:", "https:", 1)
-	if ct := s.TestConnection(t.Context(), d); ct.Success || ct.FailReasons[0] != "TLS: the receiver does not speak TLS on this port" || ct.Hint != hintNoTLS {
+	if ct := s.TestConnection(t.Context(), d); ct.Success || ct.FailReasons[0] != "TLS: the server does not use TLS on this port" || ct.Hint != hintNoTLS {
 		t.Errorf("%+v", ct)
 	}
 	if ct := s.TestConnection(t.Context(), nil); ct.Success {

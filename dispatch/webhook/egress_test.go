@@ -295,14 +295,14 @@ func TestDialer_errors(t *testing.T) {
 			want  string
 			after time.Duration
 		}{
-			{fault: fault{lookup: &net.DNSError{IsNotFound: true, Name: "hooks.example", Server: "10.0.0.53"}}, want: "the name of the host cannot be resolved: it does not exist"},
-			{fault: fault{lookup: &net.DNSError{IsTimeout: true, Server: "10.0.0.53"}}, want: "timeout while resolving the name of the host"},
-			{fault: fault{lookup: errors.New("10.0.0.53 says no")}, want: "the name of the host cannot be resolved"},
+			{fault: fault{lookup: &net.DNSError{IsNotFound: true, Name: "hooks.example", Server: "10.0.0.53"}}, want: "the host name cannot be resolved: it does not exist"},
+			{fault: fault{lookup: &net.DNSError{IsTimeout: true, Server: "10.0.0.53"}}, want: "timeout while resolving the host name"},
+			{fault: fault{lookup: errors.New("10.0.0.53 says no")}, want: "the host name cannot be resolved"},
 			{fault: fault{hangs: true}, want: "timeout while connecting", after: 300 * time.Millisecond},
 			{want: "timeout while connecting", after: 300 * time.Millisecond},
 			{fault: fault{dial: &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}}, want: "connection refused"},
 			{fault: fault{dial: &net.OpError{Op: "dial", Err: syscall.ENETUNREACH}}, want: "the host cannot be reached"},
-			{fault: fault{dial: &net.OpError{Op: "dial", Err: syscall.ECONNRESET}}, want: "connection reset by the receiver"},
+			{fault: fault{dial: &net.OpError{Op: "dial", Err: syscall.ECONNRESET}}, want: "connection reset by the server"},
 			{fault: fault{dial: errors.New("dial 8.8.8.8: strange")}, want: "connection failed"},
 		} {
 			now.Store(&tt.fault)

@@ -69,16 +69,16 @@ const textBlocked = "destination is not permitted by the egress policy of this s
 var (
 	errBlocked        = &failure{ClassBlocked, ErrorBlocked, textBlocked, hintGuard}
 	errConnectTimeout = temporary(ErrorConnect, "timeout while connecting", hintTimeout)
-	errNoAnswer       = temporary(ErrorTimeout, "timeout while waiting for an answer", hintTimeout)
-	errSlowAnswer     = temporary(ErrorTimeout, "timeout while reading the answer", hintTimeout)
+	errNoAnswer       = temporary(ErrorTimeout, "timeout while waiting for a response", hintTimeout)
+	errSlowAnswer     = temporary(ErrorTimeout, "timeout while reading the response", hintTimeout)
 	errTooLong        = temporary(ErrorTimeout, "the attempt took too long", "")
-	errDrained        = temporary(ErrorCut, "the rest of the answer is of no interest", "")
+	errDrained        = temporary(ErrorCut, "the rest of the response was discarded", "")
 	errClosed         = temporary(ErrorCut, "the sender is closed", "")
-	errClosedEarly    = temporary(ErrorReset, "connection closed by the receiver before it answered", hintClosed)
-	errRefusedUnread  = temporary(ErrorReset, "the receiver refused the request before it had read it", hintOther)
-	errCutOff         = temporary(ErrorCut, "the attempt was cut off", "")
-	errAskedLate      = temporary(ErrorTLS, "TLS: the receiver asked for the client certificate after the handshake, which cannot be answered with TLS 1.3", hintLate)
-	errNoSocket       = temporary(ErrorCut, "the sender has no file descriptor left for a connection", "Try again later, or have the operator raise the limit of open files.")
+	errClosedEarly    = temporary(ErrorReset, "connection closed by the server before it responded", hintClosed)
+	errRefusedUnread  = temporary(ErrorReset, "the server rejected the request without reading it", hintOther)
+	errCutOff         = temporary(ErrorCut, "the attempt was canceled", "")
+	errAskedLate      = temporary(ErrorTLS, "TLS: the server requested the client certificate after the handshake, which is not supported with TLS 1.3", hintLate)
+	errNoSocket       = temporary(ErrorCut, "the sender ran out of file descriptors", "Try again later, or ask the operator to raise the open file limit.")
 )
 
 // stage is how far a request came.
@@ -117,7 +117,7 @@ func describe(ctx context.Context, err error, at stage) *failure {
 		return errClosedEarly
 	case reading:
 	}
-	return temporary(ErrorProtocol, "the answer is not valid HTTP, or its headers exceed "+strconv.Itoa(maxHeaderBytes>>10)+" KiB", "")
+	return temporary(ErrorProtocol, "the response is not valid HTTP, or its headers exceed "+strconv.Itoa(maxHeaderBytes>>10)+" KiB", "")
 }
 
 func describeNet(err error, at stage) *failure {
@@ -132,16 +132,16 @@ func describeNet(err error, at stage) *failure {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return temporary(ErrorConnect, "connection refused", hintRefused)
 	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE), errors.Is(err, syscall.ECONNABORTED):
-		return temporary(closed, "connection reset by the receiver", hintClosed)
+		return temporary(closed, "connection reset by the server", hintClosed)
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
 		return temporary(ErrorConnect, "the host cannot be reached", hintTimeout)
 	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.DeadlineExceeded), isNet && netErr.Timeout():
 		return [...]*failure{connecting: errConnectTimeout, waiting: errNoAnswer, reading: errSlowAnswer}[at]
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed), errors.Is(err, io.ErrClosedPipe):
 		return temporary(closed, [...]string{
-			connecting: "connection closed by the receiver",
-			waiting:    "connection closed by the receiver before it answered",
-			reading:    "connection closed by the receiver in the middle of the answer",
+			connecting: "connection closed by the server",
+			waiting:    "connection closed by the server before it responded",
+			reading:    "connection closed by the server during the response",
 		}[at], hintClosed)
 	}
 	return nil
@@ -155,12 +155,12 @@ func describeDNS(err error) *failure {
 		case strings.Contains(e.Err, syscall.EMFILE.Error()), strings.Contains(e.Err, syscall.ENFILE.Error()):
 			return errNoSocket
 		case e.IsNotFound:
-			return temporary(ErrorDNS, "the name of the host cannot be resolved: it does not exist", hintName)
+			return temporary(ErrorDNS, "the host name cannot be resolved: it does not exist", hintName)
 		case e.IsTimeout:
-			return temporary(ErrorDNS, "timeout while resolving the name of the host", hintName)
+			return temporary(ErrorDNS, "timeout while resolving the host name", hintName)
 		}
 	}
-	return temporary(ErrorDNS, "the name of the host cannot be resolved", hintName)
+	return temporary(ErrorDNS, "the host name cannot be resolved", hintName)
 }
 
 // describeHandshake turns the error of a TLS handshake into words. What has no
@@ -170,14 +170,14 @@ func describeHandshake(ctx context.Context, err error) *failure {
 		if f := describeNet(err, connecting); f != nil {
 			return temporary(ErrorTLS, "TLS: the handshake failed: "+f.text, f.hint)
 		}
-		return temporary(ErrorTLS, "TLS: the handshake failed: no enabled version or algorithm in common, or an answer that is not valid", hintVersion)
+		return temporary(ErrorTLS, "TLS: the handshake failed: no common TLS version or cipher, or an invalid response", hintVersion)
 	}
 	return describe(ctx, err, connecting).during(ErrorTLS)
 }
 
 // textUnasked is added to the failures of receivers that may want the client
 // certificate too late.
-const textUnasked = "; it did not ask for the client certificate in the handshake, and with TLS 1.3 it cannot do so later"
+const textUnasked = "; the server did not request the client certificate in the handshake, and cannot request it later with TLS 1.3"
 
 // mayWantCertificate reports whether a receiver that misses the client certificate
 // fails like this: IIS resets the connection or answers 500, others 401 or 403.
@@ -195,30 +195,30 @@ func mayWantCertificate(r *Result) bool {
 const textRedirect = ": redirects are not followed; configure the URL that it redirects to"
 
 // textAuthority is in attempts, where nobody sees the hint.
-const textAuthority = "TLS: the certificate of the receiver is signed by an unknown authority: have its server send the full chain, with the intermediate certificates; if the authority is a private one, add its certificate to caCertificates of the profile"
+const textAuthority = "TLS: the server certificate is signed by an unknown authority: configure the server to send the full chain, including intermediate certificates; for a private CA, add its certificate to the profile's caCertificates"
 
 // describeTLS returns nil for what is no matter of TLS.
 func describeTLS(err error) *failure {
 	if alert, ok := remoteAlert(err); ok {
-		return temporary(ErrorTLS, "TLS: the receiver refused: "+strings.TrimPrefix(tls.AlertError(alert).Error(), "tls: "), alertHint(alert))
+		return temporary(ErrorTLS, "TLS: the server rejected the connection: "+strings.TrimPrefix(tls.AlertError(alert).Error(), "tls: "), alertHint(alert))
 	}
 	if e, ok := errors.AsType[x509.HostnameError](err); ok {
 		if c := e.Certificate; c != nil && len(c.DNSNames)+len(c.IPAddresses) == 0 {
-			return temporary(ErrorTLS, "TLS: the certificate of the receiver names no host: it has no subjectAltName", hintNames)
+			return temporary(ErrorTLS, "TLS: the server certificate has no host name in subjectAltName", hintNames)
 		}
-		return temporary(ErrorTLS, "TLS: the certificate of the receiver is for another host name", hintHost)
+		return temporary(ErrorTLS, "TLS: the server certificate is for a different host name", hintHost)
 	}
 	if e, ok := errors.AsType[x509.CertificateInvalidError](err); ok && e.Reason == x509.Expired {
-		return temporary(ErrorTLS, "TLS: the certificate of the receiver has expired or is not valid yet", hintDates)
+		return temporary(ErrorTLS, "TLS: the server certificate has expired or is not valid yet", hintDates)
 	}
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return temporary(ErrorTLS, textAuthority, hintIssuer)
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return temporary(ErrorTLS, "TLS: the certificate of the receiver is not valid", hintServer)
+		return temporary(ErrorTLS, "TLS: the server certificate is not valid", hintServer)
 	}
 	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
-		return temporary(ErrorTLS, "TLS: the receiver does not speak TLS on this port", hintNoTLS)
+		return temporary(ErrorTLS, "TLS: the server does not use TLS on this port", hintNoTLS)
 	}
 	return nil
 }

@@ -26,21 +26,21 @@ func TestDescribe(t *testing.T) {
 	}{
 		{op(syscall.ECONNREFUSED), connecting, "connection refused", ErrorConnect},
 		{op(syscall.EHOSTUNREACH), connecting, "the host cannot be reached", ErrorConnect},
-		{op(syscall.EPIPE), waiting, "connection reset by the receiver", ErrorReset},
-		{op(syscall.ECONNABORTED), reading, "connection reset by the receiver", ErrorReset},
+		{op(syscall.EPIPE), waiting, "connection reset by the server", ErrorReset},
+		{op(syscall.ECONNABORTED), reading, "connection reset by the server", ErrorReset},
 		{op(os.ErrDeadlineExceeded), connecting, "timeout while connecting", ErrorConnect},
-		{op(os.ErrDeadlineExceeded), waiting, "timeout while waiting for an answer", ErrorTimeout},
-		{op(context.DeadlineExceeded), reading, "timeout while reading the answer", ErrorTimeout},
-		{op(io.EOF), connecting, "connection closed by the receiver", ErrorConnect},
-		{io.ErrUnexpectedEOF, waiting, "connection closed by the receiver before it answered", ErrorReset},
-		{net.ErrClosed, reading, "connection closed by the receiver in the middle of the answer", ErrorReset},
+		{op(os.ErrDeadlineExceeded), waiting, "timeout while waiting for a response", ErrorTimeout},
+		{op(context.DeadlineExceeded), reading, "timeout while reading the response", ErrorTimeout},
+		{op(io.EOF), connecting, "connection closed by the server", ErrorConnect},
+		{io.ErrUnexpectedEOF, waiting, "connection closed by the server before it responded", ErrorReset},
+		{net.ErrClosed, reading, "connection closed by the server during the response", ErrorReset},
 		{errors.New(leak), connecting, "connection failed", ErrorConnect},
-		{errors.New(leak), waiting, "connection closed by the receiver before it answered", ErrorReset},
-		{errors.New(leak), reading, "the answer is not valid HTTP, or its headers exceed 32 KiB", ErrorProtocol},
-		{x509.HostnameError{Host: leak, Certificate: &x509.Certificate{DNSNames: []string{leak}}}, connecting, "TLS: the certificate of the receiver is for another host name", ErrorTLS},
+		{errors.New(leak), waiting, "connection closed by the server before it responded", ErrorReset},
+		{errors.New(leak), reading, "the response is not valid HTTP, or its headers exceed 32 KiB", ErrorProtocol},
+		{x509.HostnameError{Host: leak, Certificate: &x509.Certificate{DNSNames: []string{leak}}}, connecting, "TLS: the server certificate is for a different host name", ErrorTLS},
 		{op(os.NewSyscallError("socket", syscall.EMFILE)), connecting, errNoSocket.text, ErrorCut},
 		{op(os.NewSyscallError("socket", syscall.ENFILE)), connecting, errNoSocket.text, ErrorCut},
-		{fmt.Errorf("%s: %w", leak, errNoAnswer), connecting, "timeout while waiting for an answer", ErrorTimeout},
+		{fmt.Errorf("%s: %w", leak, errNoAnswer), connecting, "timeout while waiting for a response", ErrorTimeout},
 	} {
 		f := describe(t.Context(), tt.err, tt.at)
 		if f.text != tt.want || f.Error() != f.text || f.class != ClassTemporary || f.where != tt.where || strings.Contains(f.text, leak) {
@@ -51,9 +51,9 @@ func TestDescribe(t *testing.T) {
 		err  error
 		want string
 	}{
-		{op(io.EOF), "TLS: the handshake failed: connection closed by the receiver"},
-		{op(syscall.ECONNRESET), "TLS: the handshake failed: connection reset by the receiver"},
-		{errors.New(leak), "TLS: the handshake failed: no enabled version or algorithm in common, or an answer that is not valid"},
+		{op(io.EOF), "TLS: the handshake failed: connection closed by the server"},
+		{op(syscall.ECONNRESET), "TLS: the handshake failed: connection reset by the server"},
+		{errors.New(leak), "TLS: the handshake failed: no common TLS version or cipher, or an invalid response"},
 		{x509.UnknownAuthorityError{}, textAuthority},
 	} {
 		if f := describeHandshake(t.Context(), tt.err); f.text != tt.want || f.where != ErrorTLS || f.hint == "" {

@@ -37,7 +37,7 @@ func TestSend_permit(t *testing.T) {
 				ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{WroteHeaders: func() { leased.Store(false) }})
 				req := request(destination(r))
 				req.Permit = leased.Load
-				wantError(t, s.Send(ctx, req), ClassTemporary, "the attempt was cut off")
+				wantError(t, s.Send(ctx, req), ClassTemporary, "the attempt was canceled")
 				synctest.Wait() // whatever was written has been read
 				if n := len(r.Arrivals()); n != sent {
 					t.Errorf("%d requests arrived, want %d", n, sent)

@@ -186,10 +186,10 @@ func (g *Guard) CheckURL(raw string) error {
 
 // Messages of CheckURL that the tests know.
 const (
-	msgAddress = "must be an address that this node may reach: loopback, private, link-local and other special addresses are not permitted; the operator can allow networks"
-	msgPort    = "must use one of the ports that the operator permits"
+	msgAddress = "must be a public address: loopback, private, link-local and other special addresses are not permitted unless the operator allows their network"
+	msgPort    = "must use a port that the operator allows"
 	msgIPv4    = "must write an IPv4 address as four decimal numbers"
-	msgASCII   = "must name the host in ASCII letters, digits, hyphens and dots; write an international name in its xn-- form"
+	msgASCII   = "must have a host name of ASCII letters, digits, hyphens and dots; write an international name in its xn-- form"
 )
 
 // parse returns the URL, or what is wrong with it.
@@ -242,7 +242,7 @@ func literal(host string) (netip.Addr, string) {
 		a, err := netip.ParseAddr(host)
 		switch {
 		case err != nil || a.Zone() != "":
-			return netip.Addr{}, "must name a valid IPv6 address, without a zone"
+			return netip.Addr{}, "must have a valid IPv6 address, without a zone"
 		case a.Is4In6():
 			return netip.Addr{}, msgIPv4
 		}
@@ -250,12 +250,12 @@ func literal(host string) (netip.Addr, string) {
 	}
 	name := strings.TrimSuffix(host, ".")
 	if name == "" || len(name) > maxHostLength {
-		return netip.Addr{}, fmt.Sprintf("must name a host of at most %d characters", maxHostLength)
+		return netip.Addr{}, fmt.Sprintf("must have a host name of at most %d characters", maxHostLength)
 	}
 	last := ""
 	for last = range strings.SplitSeq(name, ".") {
 		if last == "" || len(last) > maxLabelLength {
-			return netip.Addr{}, fmt.Sprintf("must name a host whose parts have between 1 and %d characters", maxLabelLength)
+			return netip.Addr{}, fmt.Sprintf("must have a host name whose labels have between 1 and %d characters", maxLabelLength)
 		}
 		if strings.ContainsFunc(last, notHostRune) {
 			return netip.Addr{}, msgASCII

@@ -38,7 +38,7 @@ func (s *Sender) header(r *Request, at time.Time, bearer model.Secret) (http.Hea
 		for name, value := range source {
 			canonical := http.CanonicalHeaderKey(name)
 			if !model.ValidHeader(name, value) {
-				return nil, failed(ClassTemporary, "a configured header has a name or a value that cannot be sent")
+				return nil, failed(ClassTemporary, "a configured header has an invalid name or value")
 			}
 			if i == 1 { // about the event: ids and names in any language
 				value = model.HeaderText(value)
@@ -63,7 +63,7 @@ func (s *Sender) header(r *Request, at time.Time, bearer model.Secret) (http.Hea
 		contentType = model.DefaultContentType
 	}
 	if !model.ValidHeader("Content-Type", contentType) || !model.ValidHeader(headerID, r.WebhookID) {
-		return nil, failed(ClassTemporary, "the content type or the webhook id cannot be sent")
+		return nil, failed(ClassTemporary, "the content type or the webhook-id is not a valid header value")
 	}
 	h.Set("Content-Type", contentType)
 	h.Set(headerID, r.WebhookID)
@@ -94,10 +94,10 @@ func (s *Sender) authenticate(h http.Header, r *Request, at time.Time, bearer mo
 	switch a.Type {
 	case model.CredentialsBasic:
 		if a.Username == "" || a.Password.IsZero() {
-			return failed(ClassAuth, "the security setting lacks its user name or password")
+			return failed(ClassAuth, "the authentication settings have no username or password")
 		}
 		if strings.Contains(a.Username, ":") {
-			return failed(ClassAuth, "a user name with a colon cannot be sent in Basic authentication")
+			return failed(ClassAuth, "a username for Basic authentication must not contain a colon")
 		}
 		h.Set("Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(a.Username+":"+a.Password.Reveal())))
 	case model.CredentialsHMAC:
@@ -109,16 +109,16 @@ func (s *Sender) authenticate(h http.Header, r *Request, at time.Time, bearer mo
 		h.Set("Authorization", "Bearer "+bearer.Reveal())
 	case model.CredentialsCustom:
 		if len(a.Headers) == 0 {
-			return failed(ClassAuth, "the security setting lacks its headers")
+			return failed(ClassAuth, "the authentication settings have no headers")
 		}
 		for name, value := range a.Headers {
 			if value.IsZero() || !model.ValidHeader(name, value.Reveal()) || model.ReservedHeader(name) {
-				return failed(ClassAuth, "a header of the security setting is empty or cannot be sent")
+				return failed(ClassAuth, "a header in the authentication settings is empty or invalid")
 			}
 			h.Set(name, model.HeaderValue(value.Reveal()))
 		}
 	default:
-		return failed(ClassAuth, "the type of the security setting is unknown to this version")
+		return failed(ClassAuth, "this version does not support the type of the authentication settings")
 	}
 	return nil
 }
@@ -126,7 +126,7 @@ func (s *Sender) authenticate(h http.Header, r *Request, at time.Time, bearer mo
 func (s *Sender) sign(h http.Header, r *Request, at time.Time, name string) *failure {
 	a := r.Destination.Auth
 	if a.SecretKey.IsZero() {
-		return failed(ClassAuth, "the security setting lacks its secret key")
+		return failed(ClassAuth, "the authentication settings have no secret key")
 	}
 	encoding := a.Encoding
 	if encoding == "" {
@@ -141,7 +141,7 @@ func (s *Sender) sign(h http.Header, r *Request, at time.Time, name string) *fai
 		return f
 	}
 	if !model.ValidHeader(name, value) || model.ReservedHeader(name) {
-		return failed(ClassAuth, "the header of the HMAC signature has a name that cannot be sent")
+		return failed(ClassAuth, "the name of the HMAC signature header is invalid")
 	}
 	h.Set(name, value)
 	h.Set(headerSignature, standard)

@@ -23,7 +23,7 @@ func TestSend_boundCredentials(t *testing.T) {
 		d := destination(r)
 		d.Auth = &a
 		a.Hosts = []string{"hooks.shop.example"}
-		wantError(t, send(t, s, d), ClassAuth, "the credentials of the security setting must not go to this host: they are bound to others; nothing was sent")
+		wantError(t, send(t, s, d), ClassAuth, "the authentication settings are restricted to other hosts; nothing was sent")
 		if n := len(r.Arrivals()); n != 0 {
 			t.Fatalf("%s: %d requests arrived", a.Type, n)
 		}

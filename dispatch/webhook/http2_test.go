@@ -187,7 +187,7 @@ func TestExchange_http2Endings(t *testing.T) {
 		{name: "refuses as often as it may", sent: 1, on: reset(http2.ErrCodeRefusedStream, maxUntaken), got: []string{"h2 1", "h2 1", "h2 2", "h2 3", "h2 4", "h2 5"}},
 		{
 			name: "refuses once more", sent: 1, on: reset(http2.ErrCodeRefusedStream, maxUntaken+1), got: []string{"h2 1", "h2 1", "h2 2", "h2 3", "h2 4", "h2 5"},
-			err: "the receiver refused the request before it had read it",
+			err: "the server rejected the request without reading it",
 		},
 		{name: "fails one", sent: 1, on: reset(http2.ErrCodeInternal, 1), got: []string{"h2 1"}, err: errClosedEarly.text},
 		{name: "closes a new connection", sent: 1, on: func(*http2.Framer, int, int, uint32) bool { return false }, got: []string{"h2 1"}, err: errClosedEarly.text},

@@ -87,7 +87,7 @@ func newMatrix(t *testing.T) *matrix {
 		return c
 	}
 	m.chainless = alone(known.client(t, "acme"))
-	const unnamed = "none of the authorities"
+	const unnamed = "does not lead to any CA"
 	m.samples = []sampleCertificate{
 		{"ECDSA", root.client(t, "acme"), ""},
 		{"RSA", withRSA, ""},

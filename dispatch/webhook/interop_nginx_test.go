@@ -213,7 +213,7 @@ func (n *nginx) refused(t *testing.T) {
 			s, id := n.sender(t), "refused-"+name+"-"+server
 			d := n.destination(server, tt.cert)
 			res := send(t, s, d, id)
-			if res.Class != webhook.ClassTemporary || res.StatusCode != http.StatusBadRequest || res.Error != "the receiver answered 400" {
+			if res.Class != webhook.ClassTemporary || res.StatusCode != http.StatusBadRequest || res.Error != "the server returned 400" {
 				t.Errorf("%s: %+v", id, res)
 			}
 			if got := n.logged(t, id, 1)[0]; !strings.HasPrefix(got.Verify, tt.verify) || got.Status != "400" {
@@ -252,7 +252,7 @@ func (n *nginx) unknownServer(t *testing.T) {
 	t.Parallel()
 	s := n.sender(t)
 	d := n.destination("unknown", &n.good)
-	const want = "TLS: the certificate of the receiver is signed by an unknown authority: have its server send the full chain, with the intermediate certificates; if the authority is a private one, add its certificate to caCertificates of the profile"
+	const want = "TLS: the server certificate is signed by an unknown authority: configure the server to send the full chain, including intermediate certificates; for a private CA, add its certificate to the profile's caCertificates"
 	if res := send(t, s, d, "unknown"); res.Class != webhook.ClassTemporary || res.Error != want {
 		t.Errorf("%+v", res)
 	}

@@ -85,12 +85,12 @@ func TestInterop_oauthMutualTLS(t *testing.T) {
 	o.want(t, "mutual", []string{granted, granted}, 200, 200)
 	d := to("mutual", "optional", &other)
 	d.Auth.ClientAuthMethod = model.TLSClientAuth
-	refused(d, "another subject", `answered 401 (invalid_client) and said "client authentication failed"`)
+	refused(d, "another subject", `returned 401 (invalid_client) and said "client authentication failed"`)
 
 	// nginx answers 400 to a certificate that it does not know, also where it needs none.
 	wantOK(t, send(t, s, to("plain", "optional", &stranger), "plain"))
 	o.want(t, "plain", []string{granted}, 200)
-	refused(to("plain", "on", &stranger), "an unknown certificate", "the token endpoint answered 400")
+	refused(to("plain", "on", &stranger), "an unknown certificate", "the token endpoint returned 400")
 
 	// This server decodes the secret, as RFC 6749 says.
 	d = to("encoded", "optional", nil)

@@ -220,12 +220,12 @@ func (o *oidc) refused(t *testing.T) {
 		text          string // the beginning of it
 		answer        string
 	}{
-		"client secret": {"wrong", model.GrantClientCredentials, func(a *webhook.Auth) { a.ClientSecret = model.NewSecret(wrong) }, "token request: the token endpoint answered 401 (invalid_client)", "client_credentials 401 invalid_client"},
-		"client":        {wrong, model.GrantClientCredentials, func(*webhook.Auth) {}, "token request: the token endpoint answered 401 (invalid_client)", "client_credentials 401 invalid_client"},
-		"grant":         {"ungranted", model.GrantRefreshToken, func(a *webhook.Auth) { a.RefreshToken = model.NewSecret(wrong) }, "token request: the token endpoint answered 400 (invalid_request)", "refresh_token 400 invalid_request"},
-		"refresh token": {"unrefreshed", model.GrantRefreshToken, func(a *webhook.Auth) { a.RefreshToken = model.NewSecret(wrong) }, "token request: the token endpoint answered 400 (invalid_grant)", "refresh_token 400 invalid_grant"},
-		"scope":         {"scope", model.GrantClientCredentials, func(*webhook.Auth) {}, "token request: the token endpoint answered 400 (invalid_scope)", "client_credentials 400 invalid_scope"},
-		"resource":      {"resource", model.GrantClientCredentials, func(a *webhook.Auth) { a.Resource = "https://other.example/" + wrong }, "token request: the token endpoint answered 400", "client_credentials 400 invalid_target"},
+		"client secret": {"wrong", model.GrantClientCredentials, func(a *webhook.Auth) { a.ClientSecret = model.NewSecret(wrong) }, "token request: the token endpoint returned 401 (invalid_client)", "client_credentials 401 invalid_client"},
+		"client":        {wrong, model.GrantClientCredentials, func(*webhook.Auth) {}, "token request: the token endpoint returned 401 (invalid_client)", "client_credentials 401 invalid_client"},
+		"grant":         {"ungranted", model.GrantRefreshToken, func(a *webhook.Auth) { a.RefreshToken = model.NewSecret(wrong) }, "token request: the token endpoint returned 400 (invalid_request)", "refresh_token 400 invalid_request"},
+		"refresh token": {"unrefreshed", model.GrantRefreshToken, func(a *webhook.Auth) { a.RefreshToken = model.NewSecret(wrong) }, "token request: the token endpoint returned 400 (invalid_grant)", "refresh_token 400 invalid_grant"},
+		"scope":         {"scope", model.GrantClientCredentials, func(*webhook.Auth) {}, "token request: the token endpoint returned 400 (invalid_scope)", "client_credentials 400 invalid_scope"},
+		"resource":      {"resource", model.GrantClientCredentials, func(a *webhook.Auth) { a.Resource = "https://other.example/" + wrong }, "token request: the token endpoint returned 400", "client_credentials 400 invalid_target"},
 	} {
 		d := o.destination(tt.client, tt.grant)
 		tt.change(d.Auth)
@@ -291,7 +291,7 @@ func (o *oidc) refreshToken(t *testing.T) {
 		t.Error("a refresh token is not a new one")
 	}
 	d.Auth.RefreshToken = model.NewSecret(first)
-	if res := send(t, sender(), d, "rotated-4"); res.Class != webhook.ClassAuth || !strings.HasPrefix(res.Error, "token request: the token endpoint answered 400 (invalid_grant)") {
+	if res := send(t, sender(), d, "rotated-4"); res.Class != webhook.ClassAuth || !strings.HasPrefix(res.Error, "token request: the token endpoint returned 400 (invalid_grant)") {
 		t.Errorf("%+v", res)
 	}
 	ok := "refresh_token 200"
@@ -302,7 +302,7 @@ func (o *oidc) password(t *testing.T) {
 	t.Parallel()
 	d := o.destination("password", model.GrantPassword)
 	d.Auth.Username, d.Auth.Password = o.Username, model.NewSecret("zq7-wrong")
-	if res := send(t, newSender(t, nil), d, "password-1"); res.Class != webhook.ClassAuth || res.Error != `token request: the token endpoint answered 400 (invalid_grant) and said "grant request is invalid"` {
+	if res := send(t, newSender(t, nil), d, "password-1"); res.Class != webhook.ClassAuth || res.Error != `token request: the token endpoint returned 400 (invalid_grant) and said "grant request is invalid"` {
 		t.Errorf("%+v", res)
 	}
 	d.Auth.Password = model.NewSecret(o.Password)

@@ -50,10 +50,10 @@ func TestInterop_openssl(t *testing.T) {
 			reason string // its beginning
 			hint   string
 		}{
-			{"good", &good, "timeout while waiting for an answer", "application"}, // s_server answers nothing but GET
-			{"foreign", &foreign, "TLS: the receiver refused: unknown certificate authority", "trust the authority"},
-			{"usage", &usage, "TLS: the receiver refused: ", "certificate"},
-			{"none", nil, "TLS: the receiver refused: ", none},
+			{"good", &good, "timeout while waiting for a response", "application"}, // s_server answers nothing but GET
+			{"foreign", &foreign, "TLS: the server rejected the connection: unknown certificate authority", "trust the CA"},
+			{"usage", &usage, "TLS: the server rejected the connection: ", "certificate"},
+			{"none", nil, "TLS: the server rejected the connection: ", none},
 		} {
 			d := newDestination("https://" + address + "/in")
 			d.Certificate, d.MaxTLS = tt.cert, version

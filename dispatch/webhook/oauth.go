@@ -213,19 +213,19 @@ func (t *tokens) lastFailure(key tokenKey) *failure {
 }
 
 func checkOAuth(a *Auth) *failure {
-	missing := func(what string) *failure { return failed(ClassAuth, "the security setting lacks its %s", what) }
+	missing := func(what string) *failure { return failed(ClassAuth, "the authentication settings have no %s", what) }
 	switch a.GrantType {
 	case model.GrantClientCredentials:
 	case model.GrantPassword:
 		if a.Username == "" || a.Password.IsZero() {
-			return missing("user name or password")
+			return missing("username or password")
 		}
 	case model.GrantRefreshToken:
 		if a.RefreshToken.IsZero() {
 			return missing("refresh token")
 		}
 	default:
-		return failed(ClassAuth, "the grant type of the security setting is unknown to this version")
+		return failed(ClassAuth, "this version does not support the grant type of the authentication settings")
 	}
 	if a.TokenURL == "" {
 		return missing("token URL")

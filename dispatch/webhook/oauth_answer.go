@@ -50,7 +50,7 @@ type tokenAnswer struct {
 
 func parseToken(a answer) (tokenReply, *failure) {
 	if a.status < 200 || a.status > 299 {
-		text := "the token endpoint answered " + strconv.Itoa(a.status)
+		text := "the token endpoint returned " + strconv.Itoa(a.status)
 		if code := tokenError(a); code != "" {
 			text += " (" + code + ")"
 		}
@@ -63,14 +63,14 @@ func parseToken(a answer) (tokenReply, *failure) {
 		return tokenReply{}, a.broken
 	}
 	if len(a.body) > maxTokenBody {
-		return tokenReply{}, failed(ClassAuth, "the answer of the token endpoint exceeds %d KiB", maxTokenBody>>10)
+		return tokenReply{}, failed(ClassAuth, "the token response exceeds %d KiB", maxTokenBody>>10)
 	}
 	r, ok := readToken(a)
 	if code := tokenError(a); code != "" && r.AccessToken == "" {
-		return tokenReply{}, failed(ClassAuth, "the token endpoint answered %d with the error %s", a.status, code)
+		return tokenReply{}, failed(ClassAuth, "the token endpoint returned %d with the error %s", a.status, code)
 	}
 	if !ok || r.AccessToken == "" || !model.ValidHeader("Authorization", r.AccessToken) {
-		return tokenReply{}, failed(ClassAuth, "the answer of the token endpoint holds no access token")
+		return tokenReply{}, failed(ClassAuth, "the token response contains no access token")
 	}
 	if !isBearer(text(r.TokenType)) {
 		return tokenReply{}, failed(ClassAuth, "the token endpoint issues tokens of a type other than Bearer")

@@ -82,7 +82,7 @@ func TestOAuth_tokenPerCertificate(t *testing.T) {
 		t.Errorf("tls_client_auth sends %s and %v", last.Body, last.Header)
 	}
 	wantError(t, send(t, x.s, x.destination(nil, model.TLSClientAuth)), ClassAuth,
-		"token request: the security setting uses tls_client_auth, and the profile has no client certificate: give it one")
+		"token request: the authentication settings use tls_client_auth, but the profile has no client certificate: add one")
 }
 
 // An endpoint that refuses the certificate and needs none is asked without it.
@@ -105,9 +105,9 @@ func TestOAuth_certificateRefused(t *testing.T) {
 		"by a page":           {asks: tls.RequestClientCert, c: &stranger, with: page, token: "nobody"},
 		"as an unknown one":   {asks: tls.RequestClientCert, c: &stranger, with: invalid("invalid_client"), token: "nobody"},
 		"and required":        {asks: tls.RequireAndVerifyClientCert, c: &stranger, says: "token request: "},
-		"and a wrong secret":  {asks: tls.RequestClientCert, c: &stranger, with: page, without: invalid("invalid_client"), says: "answered 400; without the client certificate: answered 400 (invalid_client)"},
-		"and it is the proof": {asks: tls.RequestClientCert, c: &stranger, method: model.TLSClientAuth, with: page, says: "answered 400"},
-		"not: out of order":   {asks: tls.RequestClientCert, c: &known, with: answerOf{Status: 503}, says: "answered 503"},
+		"and a wrong secret":  {asks: tls.RequestClientCert, c: &stranger, with: page, without: invalid("invalid_client"), says: "returned 400; without the client certificate: returned 400 (invalid_client)"},
+		"and it is the proof": {asks: tls.RequestClientCert, c: &stranger, method: model.TLSClientAuth, with: page, says: "returned 400"},
+		"not: out of order":   {asks: tls.RequestClientCert, c: &known, with: answerOf{Status: 503}, says: "returned 503"},
 		"not: a wrong grant":  {asks: tls.RequestClientCert, c: &known, with: invalid("invalid_grant"), says: "(invalid_grant)"},
 	} {
 		for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {

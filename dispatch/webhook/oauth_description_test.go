@@ -64,15 +64,15 @@ func TestDescription(t *testing.T) {
 // The attempt names the encoding where that may be the cause, and the other method mends it.
 func TestOAuth_encoding(t *testing.T) {
 	t.Parallel()
-	const refused = `token request: the token endpoint answered 401 (invalid_client) and said "no ***"`
+	const refused = `token request: the token endpoint returned 401 (invalid_client) and said "no ***"`
 	for name, tt := range map[string]struct {
 		secret, method, takes, want string
 	}{
 		"encoded":            {"a+b/c=", model.ClientSecretBasic, "a+b/c=", refused + textEncoded},
 		"other characters":   {"a b!ö", model.ClientSecretBasic, "a b!ö", refused + textEncoded},
-		"both ways":          {"a+b/c=", "", "a+b/c=", `token request: the token endpoint answered 401 (invalid_client) and said "use Basic"; with client_secret_basic: answered 401 (invalid_client) and said "no ***"` + textEncoded},
+		"both ways":          {"a+b/c=", "", "a+b/c=", `token request: the token endpoint returned 401 (invalid_client) and said "use Basic"; with client_secret_basic: returned 401 (invalid_client) and said "no ***"` + textEncoded},
 		"nothing to encode":  {"a-b_c.~", model.ClientSecretBasic, "other", refused},
-		"in the body":        {"a+b/c=", model.ClientSecretPost, "a+b/c=", `token request: the token endpoint answered 401 (invalid_client) and said "use Basic"`},
+		"in the body":        {"a+b/c=", model.ClientSecretPost, "a+b/c=", `token request: the token endpoint returned 401 (invalid_client) and said "use Basic"`},
 		"unencoded":          {"a+b/c=:%", model.ClientSecretBasicUnencoded, "a+b/c=:%", ""},
 		"unencoded, wrongly": {"a+b/c=", model.ClientSecretBasicUnencoded, "a%2Bb%2Fc%3D", refused + textUnencoded},
 	} {
@@ -97,7 +97,7 @@ func TestOAuth_encoding(t *testing.T) {
 		})
 	}
 	// The history keeps 512 bytes of an error.
-	if n := len("the receiver answered 403; token request: ") + maxRefusalText + max(len(textEncoded), len(textUnencoded), len(textNewRefreshToken)); n > 512 {
+	if n := len("the server returned 403; token request: ") + maxRefusalText + max(len(textEncoded), len(textUnencoded), len(textNewRefreshToken)); n > 512 {
 		t.Errorf("an error can have %d bytes", n)
 	}
 }

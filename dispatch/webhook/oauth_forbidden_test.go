@@ -117,7 +117,7 @@ func TestOAuth_forbiddenKeepsToken(t *testing.T) {
 			wantClass(t, send(t, senders[k], d), ClassOK)
 			n.set(func() { n.answer = func() answerOf { return answerOf{Status: 500} } })
 			n.Script(answerOf{Status: http.StatusForbidden})
-			wantError(t, send(t, senders[k], d), ClassTemporary, "the receiver answered 403; token request: the token endpoint answered 500")
+			wantError(t, send(t, senders[k], d), ClassTemporary, "the server returned 403; token request: the token endpoint returned 500")
 			for _, s := range senders {
 				wantClass(t, send(t, s, d), ClassOK)
 			}

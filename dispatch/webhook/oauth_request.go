@@ -14,7 +14,7 @@ import (
 
 // What to do about a token request that was refused.
 const (
-	textNewRefreshToken = ": the refresh token has expired, was revoked or was used elsewhere; give the security setting a new one"
+	textNewRefreshToken = ": the refresh token has expired, was revoked or was used elsewhere; enter a new one in the authentication settings"
 	textEncoded         = "; client id and secret were URL-encoded, which changes characters such as + / =: if the endpoint does not decode them, set clientAuthMethod to " + model.ClientSecretBasicUnencoded
 	textUnencoded       = "; client id and secret were not URL-encoded: if the endpoint decodes characters such as + and %, set clientAuthMethod to " + model.ClientSecretBasic
 )
@@ -62,7 +62,7 @@ func (o tokenOutcome) mayRefuseCertificate() bool {
 func (t *tokens) request(ctx context.Context, d *Destination, refresh model.Secret, method *string) (tokenReply, *failure) {
 	needed := d.Auth.ClientAuthMethod == model.TLSClientAuth
 	if needed && d.Certificate == nil {
-		return tokenReply{}, failed(ClassAuth, "the security setting uses %s, and the profile has no client certificate: give it one", model.TLSClientAuth)
+		return tokenReply{}, failed(ClassAuth, "the authentication settings use %s, but the profile has no client certificate: add one", model.TLSClientAuth)
 	}
 	bare := transportKey{connect: connectTimeout(d)}
 	key := bare
@@ -184,7 +184,7 @@ func (t *tokens) compose(a *Auth, refresh model.Secret, method string) (http.Hea
 	h := http.Header{"Accept": {"application/json"}, "User-Agent": {t.s.opts.UserAgent}}
 	for name, value := range a.Headers {
 		if !model.ValidHeader(name, value.Reveal()) {
-			return nil, nil, failed(ClassAuth, "a header of the security setting cannot be sent")
+			return nil, nil, failed(ClassAuth, "a header in the authentication settings is invalid")
 		}
 		if canonical := http.CanonicalHeaderKey(name); !model.ReservedHeader(canonical) {
 			h[canonical] = []string{model.HeaderValue(value.Reveal())}

@@ -66,9 +66,9 @@ type Renewals interface {
 
 // What is no attempt, because a node has to come back or to end its work first.
 var (
-	errNoRenewer = temporary(ErrorCut, "the server that renews the access token of the security setting cannot be reached", "Try again in a few seconds.")
-	errRenewing  = temporary(ErrorCut, "the refresh token of the security setting is in use for another renewal, or cannot be read", "Try again in a few seconds.")
-	errNotStored = temporary(ErrorCut, "the new refresh token of the security setting could not be stored", "Try again when changes can be saved again.")
+	errNoRenewer = temporary(ErrorCut, "the access token could not be renewed: the instance that renews it is unreachable", "Try again in a few seconds.")
+	errRenewing  = temporary(ErrorCut, "the refresh token is in use by another renewal, or could not be read", "Try again in a few seconds.")
+	errNotStored = temporary(ErrorCut, "the new refresh token could not be stored", "Try again when the service accepts changes.")
 )
 
 // noAttempt reports whether f says nothing of webhook and authorization server.
@@ -182,7 +182,7 @@ func (t *tokens) store(d *Destination, used, next model.Secret) *failure {
 		case <-timer.C:
 		case <-t.s.ends.Done():
 			timer.Stop()
-			t.s.log.Error("a new refresh token could not be stored before the node stopped, and is lost; if the token endpoint refuses the old one, give the security setting another one",
+			t.s.log.Error("a new refresh token could not be stored before the node stopped, and is lost; if the token endpoint rejects the old one, enter a new one in the authentication settings",
 				"account", d.Account, "setting", d.AuthID, "error", err)
 			return errNotStored
 		}

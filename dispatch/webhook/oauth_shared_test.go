@@ -206,7 +206,7 @@ func TestRenewals_refused(t *testing.T) {
 		for range 3 {
 			for _, s := range senders {
 				res := send(t, s, n.destination(model.GrantRefreshToken))
-				wantError(t, res, ClassAuth, "token request: the token endpoint answered 400 (invalid_grant)"+textNewRefreshToken)
+				wantError(t, res, ClassAuth, "token request: the token endpoint returned 400 (invalid_grant)"+textNewRefreshToken)
 			}
 		}
 		n.want(t, 1, 0, "")

@@ -149,7 +149,7 @@ func TestOAuth_life(t *testing.T) {
 		try(4, 6, "t2")
 		time.Sleep(20*time.Second - minTokenBackoff)
 		res := send(t, s, d)
-		wantError(t, res, ClassAuth, "token request: the token endpoint answered 500")
+		wantError(t, res, ClassAuth, "token request: the token endpoint returned 500")
 		i.want(t, 5, 6, "t2")
 
 		// Without expires_in it lives for five minutes.
@@ -214,7 +214,7 @@ func TestOAuth_cancelled(t *testing.T) {
 		time.AfterFunc(time.Second, cancel)
 		var wg sync.WaitGroup
 		wg.Go(func() {
-			wantError(t, s.Send(ctx, request(i.destination())), ClassAuth, "token request: the attempt was cut off")
+			wantError(t, s.Send(ctx, request(i.destination())), ClassAuth, "token request: the attempt was canceled")
 		})
 		synctest.Wait()
 		wg.Go(func() { wantClass(t, send(t, s, i.destination()), ClassOK) })
@@ -232,7 +232,7 @@ func TestOAuth_hangs(t *testing.T) {
 		i.On("/token", answerOf{Hang: true})
 		d := i.destination()
 		res := send(t, s, d)
-		wantError(t, res, ClassAuth, "token request: timeout while waiting for an answer")
+		wantError(t, res, ClassAuth, "token request: timeout while waiting for a response")
 		if res.Duration != tokenGap {
 			t.Errorf("took %s", res.Duration)
 		}
@@ -257,7 +257,7 @@ func TestOAuth_backoff(t *testing.T) {
 		d := i.destination()
 		d.Auth.ClientAuthMethod = model.ClientSecretPost
 		for n, wait := range []int{1, 2, 4, 8, 16, 30, 30} {
-			wantError(t, send(t, s, d), ClassAuth, "token request: the token endpoint answered 401 (invalid_client) and said \"secret ***\"")
+			wantError(t, send(t, s, d), ClassAuth, "token request: the token endpoint returned 401 (invalid_client) and said \"secret ***\"")
 			i.want(t, n+1, 0, "")
 			time.Sleep(time.Duration(wait)*time.Second - 1)
 			wantClass(t, send(t, s, d), ClassAuth)
@@ -292,7 +292,7 @@ func TestOAuth_unauthorized(t *testing.T) {
 		// Twice refused is refused.
 		i.issue("")
 		i.Script(answerOf{Status: 401}, answerOf{Status: 401})
-		wantError(t, send(t, s, d), ClassTemporary, "the receiver answered 401")
+		wantError(t, send(t, s, d), ClassTemporary, "the server returned 401")
 		i.want(t, 3, 5, "t3")
 		time.Sleep(minRefusedWait)
 
@@ -300,7 +300,7 @@ func TestOAuth_unauthorized(t *testing.T) {
 		i.On("/token", answerOf{Status: 500})
 		i.Script(answerOf{Status: 401})
 		res = send(t, s, d)
-		wantError(t, res, ClassTemporary, "the receiver answered 401; token request: the token endpoint answered 500")
+		wantError(t, res, ClassTemporary, "the server returned 401; token request: the token endpoint returned 500")
 		if res.StatusCode != http.StatusUnauthorized {
 			t.Errorf("%+v", res)
 		}

@@ -13,7 +13,7 @@ func (s *Sender) TestToken(ctx context.Context, d *Destination) ConnectionTest {
 		return ConnectionTest{Success: true}
 	}
 	if _, f := s.tokens.get(ctx, d); f != nil {
-		return testFailed(f.text, "The token endpoint of the authentication setting gets the certificate too: if it knows the client by that, register the new one there.")
+		return testFailed(f.text, "The certificate is also sent to the token endpoint. If the endpoint identifies the client by its certificate, register the new one there.")
 	}
 	return ConnectionTest{Success: true}
 }

@@ -31,32 +31,32 @@ func TestSend_badReceivers(t *testing.T) {
 		text   string
 		after  time.Duration
 	}{
-		{name: "hangs", answer: answerOf{Hang: true}, class: ClassTemporary, text: "timeout while waiting for an answer", after: gap},
+		{name: "hangs", answer: answerOf{Hang: true}, class: ClassTemporary, text: "timeout while waiting for a response", after: gap},
 		{name: "just in time", answer: answerOf{Delay: gap - time.Millisecond}, class: ClassOK, status: 200, after: gap - time.Millisecond},
-		{name: "too late", answer: answerOf{Delay: gap + time.Millisecond}, class: ClassTemporary, text: "timeout while waiting for an answer", after: gap},
-		{name: "closes", answer: answerOf{Close: true}, class: ClassTemporary, text: "connection closed by the receiver before it answered"},
-		{name: "speaks no HTTP", answer: answerOf{Raw: "220 mail.example ESMTP\r\n"}, class: ClassTemporary, text: "the answer is not valid HTTP, or its headers exceed 32 KiB"},
+		{name: "too late", answer: answerOf{Delay: gap + time.Millisecond}, class: ClassTemporary, text: "timeout while waiting for a response", after: gap},
+		{name: "closes", answer: answerOf{Close: true}, class: ClassTemporary, text: "connection closed by the server before it responded"},
+		{name: "speaks no HTTP", answer: answerOf{Raw: "220 mail.example ESMTP\r\n"}, class: ClassTemporary, text: "the response is not valid HTTP, or its headers exceed 32 KiB"},
 		{name: "headers within the limit", answer: answerOf{Header: http.Header{"X-Big": {strings.Repeat("x", maxHeaderBytes-200)}}}, class: ClassOK, status: 200},
-		{name: "headers too large", answer: answerOf{Header: http.Header{"X-Big": {strings.Repeat("x", maxHeaderBytes)}}}, class: ClassTemporary, text: "the answer is not valid HTTP, or its headers exceed 32 KiB"},
+		{name: "headers too large", answer: answerOf{Header: http.Header{"X-Big": {strings.Repeat("x", maxHeaderBytes)}}}, class: ClassTemporary, text: "the response is not valid HTTP, or its headers exceed 32 KiB"},
 		{name: "drips a header", answer: answerOf{DripHeader: true, Drip: time.Second}, class: ClassTemporary, text: "the attempt took too long", after: DefaultMaxAttemptDuration},
-		{name: "drips a header too slowly", answer: answerOf{DripHeader: true, Drip: gap + time.Second}, class: ClassTemporary, text: "timeout while reading the answer", after: gap},
+		{name: "drips a header too slowly", answer: answerOf{DripHeader: true, Drip: gap + time.Second}, class: ClassTemporary, text: "timeout while reading the response", after: gap},
 		{name: "drips a body that decides nothing", answer: answerOf{Drip: 100 * time.Millisecond}, class: ClassOK, status: 200, after: drainTimeout},
 		{name: "drips a body that decides", answer: answerOf{Drip: time.Second}, body: "ok", class: ClassTemporary, status: 200, text: "the attempt took too long", after: DefaultMaxAttemptDuration},
-		{name: "drips a body with long pauses", answer: answerOf{Drip: gap + time.Second}, body: "ok", class: ClassTemporary, status: 200, text: "timeout while reading the answer", after: gap},
+		{name: "drips a body with long pauses", answer: answerOf{Drip: gap + time.Second}, body: "ok", class: ClassTemporary, status: 200, text: "timeout while reading the response", after: gap},
 		{name: "drips and gets through", answer: answerOf{Body: []byte("it is ok"), Drip: gap - time.Second}, body: "ok", class: ClassOK, status: 200, after: 8 * (gap - time.Second)},
-		{name: "breaks off", answer: answerOf{Body: []byte("ok"), Truncate: true}, body: "ok", class: ClassTemporary, status: 200, text: "connection closed by the receiver in the middle of the answer"},
+		{name: "breaks off", answer: answerOf{Body: []byte("ok"), Truncate: true}, body: "ok", class: ClassTemporary, status: 200, text: "connection closed by the server during the response"},
 		{name: "breaks off where nobody looks", answer: answerOf{Body: []byte("ok"), Truncate: true}, class: ClassOK, status: 200},
 		{name: "huge body that decides nothing", answer: answerOf{BodySize: 1 << 30}, class: ClassOK, status: 200},
 		{name: "huge body that decides", answer: answerOf{Body: []byte("ok"), BodySize: 1 << 30}, body: "ok", class: ClassOK, status: 200},
 		{name: "match at the limit", answer: answerOf{Body: []byte(strings.Repeat("x", bodyLimit-2) + "ok")}, body: "ok", class: ClassOK, status: 200},
-		{name: "match beyond the limit", answer: answerOf{Body: []byte(strings.Repeat("x", bodyLimit-1) + "ok")}, body: "ok", class: ClassTemporary, status: 200, text: "the body of the answer does not match responseBodyRegex"},
-		{name: "redirects", answer: answerOf{Status: 307, Header: http.Header{"Location": {"http://127.0.0.1/"}}}, class: ClassTemporary, status: 307, text: "the receiver answered 307: redirects are not followed; configure the URL that it redirects to"},
-		{name: "redirects to a file", answer: answerOf{Status: 302, Header: http.Header{"Location": {"file:///etc/passwd"}}}, class: ClassTemporary, status: 302, text: "the receiver answered 302: redirects are not followed; configure the URL that it redirects to"},
-		{name: "switches protocols", answer: answerOf{Raw: "HTTP/1.1 101 Switching Protocols\r\nUpgrade: x\r\nConnection: Upgrade\r\n\r\n"}, class: ClassTemporary, status: 101, text: "the receiver answered 101"},
-		{name: "many early answers", answer: answerOf{Raw: strings.Repeat("HTTP/1.1 103 Early Hints\r\nLink: </"+strings.Repeat("x", 1000)+">\r\n\r\n", 100)}, class: ClassTemporary, text: "the answer is not valid HTTP, or its headers exceed 32 KiB"},
-		{name: "compresses", answer: answerOf{Header: http.Header{"Content-Encoding": {"gzip"}}, Body: []byte("\x1f\x8bok")}, body: "^\x1f", class: ClassTemporary, status: 200, text: "the body of the answer does not match responseBodyRegex"},
-		{name: "throttles", answer: answerOf{Status: 429, Header: http.Header{"Retry-After": {"30"}}}, class: ClassThrottled, status: 429, text: "the receiver answered 429"},
-		{name: "is gone", answer: answerOf{Status: 410}, class: ClassGone, status: 410, text: "the receiver answered 410"},
+		{name: "match beyond the limit", answer: answerOf{Body: []byte(strings.Repeat("x", bodyLimit-1) + "ok")}, body: "ok", class: ClassTemporary, status: 200, text: "the response body does not match responseBodyRegex"},
+		{name: "redirects", answer: answerOf{Status: 307, Header: http.Header{"Location": {"http://127.0.0.1/"}}}, class: ClassTemporary, status: 307, text: "the server returned 307: redirects are not followed; configure the URL that it redirects to"},
+		{name: "redirects to a file", answer: answerOf{Status: 302, Header: http.Header{"Location": {"file:///etc/passwd"}}}, class: ClassTemporary, status: 302, text: "the server returned 302: redirects are not followed; configure the URL that it redirects to"},
+		{name: "switches protocols", answer: answerOf{Raw: "HTTP/1.1 101 Switching Protocols\r\nUpgrade: x\r\nConnection: Upgrade\r\n\r\n"}, class: ClassTemporary, status: 101, text: "the server returned 101"},
+		{name: "many early answers", answer: answerOf{Raw: strings.Repeat("HTTP/1.1 103 Early Hints\r\nLink: </"+strings.Repeat("x", 1000)+">\r\n\r\n", 100)}, class: ClassTemporary, text: "the response is not valid HTTP, or its headers exceed 32 KiB"},
+		{name: "compresses", answer: answerOf{Header: http.Header{"Content-Encoding": {"gzip"}}, Body: []byte("\x1f\x8bok")}, body: "^\x1f", class: ClassTemporary, status: 200, text: "the response body does not match responseBodyRegex"},
+		{name: "throttles", answer: answerOf{Status: 429, Header: http.Header{"Retry-After": {"30"}}}, class: ClassThrottled, status: 429, text: "the server returned 429"},
+		{name: "is gone", answer: answerOf{Status: 410}, class: ClassGone, status: 410, text: "the server returned 410"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -107,7 +107,7 @@ func TestSend_cancelled(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(time.Second, cancel)
 		res := s.Send(ctx, request(destination(r)))
-		wantError(t, res, ClassTemporary, "the attempt was cut off")
+		wantError(t, res, ClassTemporary, "the attempt was canceled")
 		if res.StatusCode != 0 || res.Duration != time.Second || res.Started.IsZero() {
 			t.Errorf("got %+v", res)
 		}
@@ -143,7 +143,7 @@ func TestSend_receiverDoesNotRead(t *testing.T) {
 		r := newMemory(t)
 		s := newSender(t, r, func(o *SenderOptions) { o.DialContext = deaf })
 		res := s.Send(t.Context(), &Request{Destination: destination(r), WebhookID: "a", Body: bytes.Repeat([]byte("x"), 1<<20)})
-		wantError(t, res, ClassTemporary, "timeout while waiting for an answer")
+		wantError(t, res, ClassTemporary, "timeout while waiting for a response")
 		if res.Duration != 10*time.Second {
 			t.Errorf("took %s", res.Duration)
 		}
@@ -156,11 +156,11 @@ func TestSend_sockets(t *testing.T) {
 	r := dispatchtest.New(t, dispatchtest.Options{})
 	s := newSender(t, r, local)
 	r.Script(answerOf{Reset: true})
-	wantError(t, send(t, s, destination(r)), ClassTemporary, "connection reset by the receiver")
+	wantError(t, send(t, s, destination(r)), ClassTemporary, "connection reset by the server")
 	wantError(t, send(t, s, &Destination{URL: "http://127.0.0.1:1/"}), ClassTemporary, "connection refused")
 	d := destination(r)
 	d.URL = strings.Replace(d.URL, "http:", "https:", 1)
-	wantError(t, send(t, s, d), ClassTemporary, "TLS: the receiver does not speak TLS on this port")
+	wantError(t, send(t, s, d), ClassTemporary, "TLS: the server does not use TLS on this port")
 	d.URL = strings.Replace(r.URL, "127.0.0.1", "localhost", 1)
 	wantClass(t, send(t, s, d), ClassOK)
 }

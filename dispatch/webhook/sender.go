@@ -236,7 +236,7 @@ func (s *Sender) plan(d *Destination) (plan, *failure) {
 	}
 	// INV webhook-bound-hosts: credentials go to the hosts that they are bound to, or nowhere.
 	if d.Auth != nil && !model.AllowsHost(d.Auth.Hosts, model.NormalHost(u.Hostname())) {
-		return plan{}, failed(ClassAuth, "the credentials of the security setting must not go to this host: they are bound to others; nothing was sent")
+		return plan{}, failed(ClassAuth, "the authentication settings are restricted to other hosts; nothing was sent")
 	}
 	if f := checkCertificate(d, u.URL, time.Now()); f != nil {
 		return plan{}, f
@@ -247,7 +247,7 @@ func (s *Sender) plan(d *Destination) (plan, *failure) {
 	}
 	key := transportKey{certificate: certificateKey(d), minTLS: d.MinTLS, maxTLS: d.MaxTLS, connect: connectTimeout(d)}
 	if d.MaxTLS != 0 && d.MaxTLS < max(d.MinTLS, tls.VersionTLS12) {
-		return plan{}, failed(ClassTemporary, "no version of TLS is enabled; nothing was sent")
+		return plan{}, failed(ClassTemporary, "no TLS version is enabled; nothing was sent")
 	}
 	return plan{u, re, s.transports.get(key, d.Certificate, d), readTimeout(d)}, nil
 }
@@ -261,7 +261,7 @@ func checkCertificate(d *Destination, u *url.URL, now time.Time) *failure {
 	case d.Certificate == nil || len(d.Certificate.Certificate) == 0 || d.Certificate.PrivateKey == nil:
 		return failed(ClassAuth, "the client certificate or its private key is missing")
 	case u.Scheme != "https":
-		return failed(ClassAuth, "a client certificate can be used with https only")
+		return failed(ClassAuth, "a client certificate requires an https URL")
 	}
 	if leaf := leafOf(d.Certificate); leaf != nil && now.After(leaf.NotAfter) {
 		return failed(ClassAuth, "the client certificate has expired")

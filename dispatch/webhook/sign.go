@@ -48,7 +48,7 @@ func hashOf(a model.HMACAlgorithm) (name string, newHash func() hash.Hash) {
 func bodySignature(a model.HMACAlgorithm, encoding string, secret model.Secret, body []byte) (string, *failure) {
 	name, newHash := hashOf(a)
 	if newHash == nil {
-		return "", failed(ClassAuth, "the HMAC algorithm of the security setting is unknown")
+		return "", failed(ClassAuth, "the HMAC algorithm in the authentication settings is not supported")
 	}
 	mac := hmac.New(newHash, []byte(secret.Reveal()))
 	mac.Write(body)
@@ -58,7 +58,7 @@ func bodySignature(a model.HMACAlgorithm, encoding string, secret model.Secret, 
 	case encodingBase64:
 		return name + "=" + base64.StdEncoding.EncodeToString(sum), nil
 	}
-	return "", failed(ClassAuth, "the HMAC encoding of the security setting is unknown")
+	return "", failed(ClassAuth, "the HMAC encoding in the authentication settings is not supported")
 }
 
 // standardSignature is the value of webhook-signature under the keys of an HMAC
@@ -66,7 +66,7 @@ func bodySignature(a model.HMACAlgorithm, encoding string, secret model.Secret, 
 func standardSignature(a *Auth, id string, at time.Time, body []byte) (string, *failure) {
 	key, problem := model.SigningKey(a.SecretKey)
 	if problem != "" {
-		return "", failed(ClassAuth, "the secret key of the security setting %s", problem)
+		return "", failed(ClassAuth, "the secret key in the authentication settings %s", problem)
 	}
 	// A previous one that does not decode could not have signed anything before.
 	previous, _ := model.SigningKey(a.PreviousSecretKey)

@@ -34,7 +34,7 @@ func (s *Sender) target(raw string) (*target, *failure) {
 	}
 	post, err := http.NewRequestWithContext(context.Background(), http.MethodPost, u.String(), nil)
 	if err != nil {
-		return nil, failed(ClassTemporary, "the request cannot be made")
+		return nil, failed(ClassTemporary, "the request could not be created")
 	}
 	t := &target{URL: u, origin: u.Scheme + "://" + u.Host, post: post}
 	s.targets.Add(raw, t)

@@ -235,7 +235,7 @@ func TestTransport_versions(t *testing.T) {
 			if (res.Class == ClassOK) != tt.ok {
 				t.Errorf("%+v: %+v", tt, res)
 			}
-			if !tt.ok && res.Error != "TLS: the receiver refused: protocol version not supported" {
+			if !tt.ok && res.Error != "TLS: the server rejected the connection: protocol version not supported" {
 				t.Errorf("%+v: error %q", tt, res.Error)
 			}
 		}
@@ -274,11 +274,11 @@ func TestTransport_serverCertificate(t *testing.T) {
 		want string
 	}{
 		"good":    {ca.Server(t, "hooks.example"), ""},
-		"name":    {ca.Server(t, "other.example"), "TLS: the certificate of the receiver is for another host name"},
+		"name":    {ca.Server(t, "other.example"), "TLS: the server certificate is for a different host name"},
 		"unknown": {other.Server(t, "hooks.example"), textAuthority},
-		"no name": {ca.Issue(t, &x509.Certificate{Subject: pkix.Name{CommonName: "hooks.example"}}), "TLS: the certificate of the receiver names no host: it has no subjectAltName"},
-		"expired": {expired, "TLS: the certificate of the receiver has expired or is not valid yet"},
-		"usage":   {ca.Issue(t, &x509.Certificate{DNSNames: []string{"hooks.example"}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}), "TLS: the certificate of the receiver is not valid"},
+		"no name": {ca.Issue(t, &x509.Certificate{Subject: pkix.Name{CommonName: "hooks.example"}}), "TLS: the server certificate has no host name in subjectAltName"},
+		"expired": {expired, "TLS: the server certificate has expired or is not valid yet"},
+		"usage":   {ca.Issue(t, &x509.Certificate{DNSNames: []string{"hooks.example"}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}), "TLS: the server certificate is not valid"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -363,7 +363,7 @@ func TestExchange_repeats(t *testing.T) {
 				d.Headers = map[string]string{"Idempotency-Key": "k", "X-Idempotency-Key": "k"}
 				wantClass(t, send(t, s, d), ClassOK)
 				takes.Store(left)
-				wantError(t, send(t, s, d), ClassTemporary, "connection reset by the receiver")
+				wantError(t, send(t, s, d), ClassTemporary, "connection reset by the server")
 				if len(r.Arrivals()) != 1 || dials < 2 || dials > 3 {
 					t.Errorf("%d arrived over %d connections, want 1", len(r.Arrivals()), dials)
 				}
@@ -479,7 +479,7 @@ func TestExchange_http2(t *testing.T) {
 		go func() { results <- s.Send(context.Background(), request(at("/endless", "ok"))) }()
 		// Others move on the same connection; this stream does not.
 		res := send(t, s, at("/hang", ""))
-		wantError(t, res, ClassTemporary, "timeout while waiting for an answer")
+		wantError(t, res, ClassTemporary, "timeout while waiting for a response")
 		if res.Duration != 10*time.Second {
 			t.Errorf("took %s", res.Duration)
 		}

@@ -28,7 +28,7 @@ func TestBrowser_expressions(t *testing.T) {
 	u.Type("\r")
 	u.Fill("#f-filter", "price > 0.05")
 	u.Press(`[data-hx-target="#tried-filter"]`)
-	u.See("members begin with payload.")
+	u.See("fields begin with payload.")
 	u.Fill("#f-filter", "payload.price > 0.05")
 	u.Press(`[data-hx-target="#tried-filter"]`)
 	u.See("1 of 2 events")

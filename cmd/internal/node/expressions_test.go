@@ -34,7 +34,7 @@ func TestNode_filterAndTransform(t *testing.T) {
 	}
 	wants("PUT", sub, filtered(`payload.price >`), "line 1, column 16")
 	wants("PUT", sub, filtered("true"+strings.Repeat(" ", model.MaxExpressionLength-3)), "4096 bytes")
-	wants("PUT", profile, object{"transform": `{id: 1}`}, "strings are quoted")
+	wants("PUT", profile, object{"transform": `{id: 1}`}, "strings must be quoted")
 	wants("POST", "/events/1/evaluate", object{"channel": "SMS"}, "is required")
 	wants("POST", "/events/1/evaluate", object{"channel": "SMS", "filter": `has(payload.status)`}, `[{"channel":"SMS","event":"DELIVERY","passes":true}]`)
 	c.eventually("the feature level", func() bool {

@@ -91,7 +91,7 @@ func TestCluster_search(t *testing.T) {
 	}
 	want("/search/1/results?q=m-waits", `"eventId":"waits"`)
 	want("/search/1/results?q=/paused", `"id":"in-hook"`)
-	want("/events/1/events/lonely", `"reasons":["events: wants DELIVERY; this is CLICK"]`)
+	want("/events/1/events/lonely", `"reasons":["events: expected DELIVERY; got CLICK"]`)
 
 	c.must(first, http.MethodDelete, "/accounts/1/accounts/acme", nil)
 	c.must(first, http.MethodPost, "/accounts/1/accounts", `{"accountId":"acme"}`)
