@@ -88,7 +88,7 @@ var noStorage = []string{"go.etcd.io/bbolt", "github.com/hashicorp/raft"}
 
 // rules are the layers of the module, and the only place that states them: add a
 // package here. Siblings (fsm, cluster, dispatch, api) share the leaves fsm/model,
-// fsm/datafile, dispatch/event, dispatch/expr and dispatch/recent, declare the interfaces they need, and meet in
+// fsm/datafile, dispatch/event and dispatch/expr, declare the interfaces they need, and meet in
 // cmd/internal/node.
 var rules = []rule{
 	{part: "fsm/model", stdOnly: true, why: "the vocabulary that every package shares"},
@@ -97,7 +97,6 @@ var rules = []rule{
 	{part: "fsm", not: []string{"math/rand", "math/rand/v2", "crypto/rand"}, why: "it declares Proposer and its observers, Apply is deterministic, and configuration in it would differ between nodes"},
 	{part: "cluster", may: []string{"fsm/model", "fsm/datafile"}, why: "it replicates bytes and does not know the commands; it takes an Options struct"},
 	{part: "dispatch/event", stdOnly: true},
-	{part: "dispatch/recent", stdOnly: true},
 	{part: "dispatch/expr", may: []string{"fsm/model", "dispatch/event"}, why: "the API checks what dispatch evaluates"},
 	{part: "dispatch/index", may: []string{"fsm/model", "dispatch/event", "dispatch/expr"}, stdOnly: true},
 	{part: "dispatch/outbox/idfile", may: []string{"fsm/datafile"}, stdOnly: true},
