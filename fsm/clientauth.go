@@ -8,5 +8,5 @@ func allowsClientAuth(level uint64, method, prefix string) error {
 	if level >= model.LevelThree || method != model.ClientSecretBasicUnencoded && method != model.TLSClientAuth {
 		return nil
 	}
-	return &model.Error{Code: model.CodeConflict, Field: at(prefix, "credentials.clientAuthMethod"), Message: "needs all nodes to run this version of belfry: upgrade the others first"}
+	return errUpgradeFirst(at(prefix, "credentials.clientAuthMethod"))
 }

@@ -48,10 +48,7 @@ func (TidyAuditLogs) tag() tag { return tagTidyAuditLogs }
 func (TidyAuditLogs) record() (account, action, object string) { return "", "", "" }
 
 func (c TidyAuditLogs) apply(t *txn) (any, error) {
-	switch {
-	case t.level() < model.LevelThree:
-		return nil, errLevelTwo()
-	case len(c.Close) > maxClosedLogs:
+	if len(c.Close) > maxClosedLogs {
 		return nil, model.Errorf(model.CodeLimit, "one command closes the audit logs of at most %d ids", maxClosedLogs)
 	}
 	t.forgetLogs(c.ForgetBefore)

@@ -33,9 +33,6 @@ func (c RenewCertificate) record() (account, action, object string) {
 }
 
 func (c RenewCertificate) apply(t *txn) (any, error) {
-	if t.level() < model.LevelThree {
-		return nil, model.Errorf(model.CodeConflict, "this needs all nodes to run this version of belfry: upgrade the others first")
-	}
 	next, ok := certificates.get(t.tx, key(c.Account, c.NewID))
 	if !ok {
 		return nil, notFound("certificate", c.NewID)
@@ -106,7 +103,7 @@ func (w *Writer) Renew(ctx context.Context, by model.Actor, r model.Renewal) err
 	case err != nil || len(r.Profiles) == 0:
 		return err
 	case level < model.LevelTwo:
-		return errLevelTwo()
+		return errUpgradeFirst("")
 	}
 	account, c := r.Old.Account, Together{Header: w.head(by)}
 	var steps []preparedStep

@@ -56,9 +56,6 @@ func (c CompareSecrets) record() (account, action, object string) {
 // INV fsm-guesses-bounded: whether a comparison is refused depends on earlier ones alone, not
 // on its result.
 func (c CompareSecrets) apply(t *txn) (any, error) {
-	if t.level() < model.LevelThree {
-		return nil, model.Errorf(model.CodeConflict, "this needs all nodes to run this version of belfry: upgrade the others first")
-	}
 	if err := t.account(c.Account); err != nil {
 		return nil, err
 	}

@@ -25,9 +25,6 @@ func (c SetEventGroups) record() (account, action, object string) {
 }
 
 func (c SetEventGroups) apply(t *txn) (any, error) {
-	if t.level() < model.LevelTwo {
-		return nil, errLevelTwo()
-	}
 	groups := readEventGroups(t.tx)
 	if err := groups.Allows(c.Count); err != nil {
 		return nil, err
@@ -74,9 +71,6 @@ type Founding interface {
 func (w *Writer) SetEventGroups(ctx context.Context, by model.Actor, count int, f Founding) error {
 	groups, err := w.o.Store.EventGroups()
 	if err != nil || count == groups.Count() {
-		return err
-	}
-	if err := w.AllowsLevelTwo(); err != nil {
 		return err
 	}
 	guarded := Writer{o: w.o}

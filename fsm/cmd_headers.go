@@ -44,10 +44,7 @@ func (SealHeaders) record() (account, action, object string) { return "", "", ""
 
 // apply answers how many profiles it has left out.
 func (c SealHeaders) apply(t *txn) (any, error) {
-	switch {
-	case t.level() < model.LevelThree:
-		return nil, errLevelTwo()
-	case len(c.Profiles)+len(c.Records) > maxSealedRows:
+	if len(c.Profiles)+len(c.Records) > maxSealedRows {
 		return nil, model.Errorf(model.CodeLimit, "one command seals the headers in at most %d rows", maxSealedRows)
 	}
 	missed := 0

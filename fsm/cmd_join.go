@@ -70,9 +70,6 @@ func (c RevokeJoinToken) record() (account, action, object string) {
 }
 
 func (c SetAuthority) apply(t *txn) (any, error) {
-	if t.level() < model.LevelTwo {
-		return nil, errLevelTwo()
-	}
 	if t.tx.Bucket(bCluster).Get(kAuthority) != nil {
 		return nil, model.Errorf(model.CodeConflict, "the cluster already has a certificate authority")
 	}
@@ -94,9 +91,6 @@ func joinTokenKey(id string) []byte { return key(string(kJoinToken), id) }
 var ErrNoTokens = model.Errorf(model.CodeConflict, "join tokens require --auto-tls: nodes join this cluster with certificates from your own CA (--peer-tls-cert) or with --dev")
 
 func (c CreateJoinToken) apply(t *txn) (any, error) {
-	if t.level() < model.LevelTwo {
-		return nil, errLevelTwo()
-	}
 	known, gone := joinTokens(t.tx), 0
 	old := func(x model.JoinToken) bool { return t.at().Sub(x.ExpiresAt) > joinTokenKept }
 	for _, x := range known {

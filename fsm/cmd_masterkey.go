@@ -57,18 +57,11 @@ func (c RewrapDataKeys) record() (account, action, object string) {
 	return model.DefaultAccount, "masterkey.rewrap", fmt.Sprint(c.Master)
 }
 
-// errLevelTwo refuses commands that nodes of the released build cannot apply.
-func errLevelTwo() error {
-	return model.Errorf(model.CodeConflict, "this needs all nodes to run this version of belfry: upgrade the others first")
-}
-
 var errRewrapped = model.Errorf(model.CodeConflict, "the master key was changed by another request: check its status and try again")
 
 func (c RotateMasterKey) apply(t *txn) (any, error) {
 	a, ok := accounts.get(t.tx, key(model.DefaultAccount))
 	switch {
-	case t.level() < model.LevelTwo:
-		return nil, errLevelTwo()
 	case !ok || !bytes.Equal(a.DataKey, c.Was):
 		return nil, errRewrapped
 	case len(c.DataKey) == 0 || len(c.TokenKeys) == 0:
@@ -82,9 +75,6 @@ func (c RotateMasterKey) apply(t *txn) (any, error) {
 }
 
 func (c RewrapDataKeys) apply(t *txn) (any, error) {
-	if t.level() < model.LevelTwo {
-		return nil, errLevelTwo()
-	}
 	if len(c.Keys) > MaxRewrapped {
 		return nil, model.Errorf(model.CodeLimit, "one command rewraps at most %d data keys", MaxRewrapped)
 	}

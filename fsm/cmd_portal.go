@@ -61,9 +61,6 @@ var errNoPortalLink = model.Errorf(model.CodeNotFound, "portal link not found")
 
 func (c CreatePortalLink) apply(t *txn) (any, error) {
 	l := c.Link
-	if t.level() < model.LevelTwo {
-		return nil, errLevelTwo()
-	}
 	if slices.ContainsFunc(l.Scopes, func(s model.Scope) bool { return s.Level() > t.level() }) {
 		return nil, model.Invalid("scopes", "must be scopes that all nodes support")
 	}
@@ -227,16 +224,10 @@ func (w *Writer) CreatePortalLink(ctx context.Context, by model.Actor, l model.P
 
 // UsePortalLink uses a link up. CodeNotFound: it was used already, or is gone.
 func (w *Writer) UsePortalLink(ctx context.Context, by model.Actor, account, id string) error {
-	if err := w.AllowsLevelTwo(); err != nil {
-		return err
-	}
 	return w.propose(ctx, UsePortalLink{Header: w.head(by), Account: account, ID: id}, nil)
 }
 
 // RevokePortalLink ends a link and its session. CodeNotFound: the account has no such link.
 func (w *Writer) RevokePortalLink(ctx context.Context, by model.Actor, account, id string) error {
-	if err := w.AllowsLevelTwo(); err != nil {
-		return err
-	}
 	return w.propose(ctx, RevokePortalLink{Header: w.head(by), Account: account, ID: id}, nil)
 }

@@ -161,11 +161,14 @@ func (g *generator) portalCommand(h Header, account string) Command {
 
 // ofPortal answers for the commands of portal links in the model test.
 func (r *reference) ofPortal(c any) model.Code {
+	if r.level < model.LevelTwo {
+		return model.CodeConflict
+	}
 	switch c := c.(type) {
 	case CreatePortalLink:
 		_, taken := r.links[c.Link.ID]
 		switch {
-		case r.level < model.LevelTwo || r.accounts[c.Link.Account]:
+		case r.accounts[c.Link.Account]:
 			return model.CodeConflict
 		case !r.has(c.Link.Account):
 			return model.CodeNotFound

@@ -27,9 +27,6 @@ func (c SetQuotas) record() (account, action, object string) {
 }
 
 func (c SetQuotas) apply(t *txn) (any, error) {
-	if t.level() < model.LevelTwo {
-		return nil, errLevelTwo()
-	}
 	if c.Account != "" {
 		if err := t.account(c.Account); err != nil {
 			return nil, err

@@ -30,9 +30,6 @@ func (RenewToken) tag() tag { return tagRenewToken }
 func (RenewToken) record() (account, action, object string) { return "", "", "" }
 
 func (c RenewToken) apply(t *txn) (any, error) {
-	if t.level() < model.LevelTwo {
-		return nil, errLevelTwo()
-	}
 	s, ok := securities.get(t.tx, key(c.Account, c.ID))
 	if !ok {
 		return nil, notFound("authentication setting", c.ID)

@@ -1,7 +1,5 @@
 package fsm
 
-import "example.com/belfry/fsm/model"
-
 // AuditReplay records that a caller of another account opened this one, had its deliveries
 // sent again, or cancelled that. None of this changes the configuration.
 type AuditReplay struct {
@@ -16,8 +14,5 @@ func (AuditReplay) tag() tag { return tagAuditReplay }
 func (c AuditReplay) record() (account, action, object string) { return c.Account, c.Action, c.ID }
 
 func (c AuditReplay) apply(t *txn) (any, error) {
-	if t.level() < model.LevelTwo {
-		return nil, errLevelTwo()
-	}
 	return nil, t.account(c.Account)
 }

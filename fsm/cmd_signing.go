@@ -46,9 +46,6 @@ func signingRecord(account, profileID, verb string) (of, action, object string) 
 }
 
 func (c RotateSigning) apply(t *txn) (any, error) {
-	if t.level() < model.LevelTwo {
-		return nil, errLevelTwo()
-	}
 	if c.ProfileID == "" {
 		a, ok := accounts.get(t.tx, key(c.Account))
 		if !ok {
@@ -101,9 +98,6 @@ func (t *txn) rotated(s model.Signing, until time.Time) (model.Signing, error) {
 }
 
 func (c AuditSigning) apply(t *txn) (any, error) {
-	if t.level() < model.LevelTwo {
-		return nil, errLevelTwo()
-	}
 	if c.ProfileID != "" && !profiles.has(t.tx, key(c.Account, c.ProfileID)) {
 		return nil, notFound("profile", c.ProfileID)
 	}
@@ -115,9 +109,6 @@ func (c AuditSigning) apply(t *txn) (any, error) {
 // CodeConflict: the one before that still signs, or a node runs a version that does
 // not know of this.
 func (w *Writer) RotateSigning(ctx context.Context, by model.Actor, account, profileID string, previousUntil time.Time) (model.Signing, error) {
-	if err := w.AllowsLevelTwo(); err != nil {
-		return model.Signing{}, err
-	}
 	return ask[model.Signing](ctx, w, RotateSigning{Header: w.head(by), Account: account, ProfileID: profileID, PreviousUntil: previousUntil.UTC().Truncate(time.Millisecond)})
 }
 
@@ -125,9 +116,6 @@ func (w *Writer) RotateSigning(ctx context.Context, by model.Actor, account, pro
 // id that of the account. CodeConflict: a node runs a version that does not know of
 // this.
 func (w *Writer) AuditSigning(ctx context.Context, by model.Actor, account, profileID string) error {
-	if err := w.AllowsLevelTwo(); err != nil {
-		return err
-	}
 	return w.propose(ctx, AuditSigning{Header: w.head(by), Account: account, ProfileID: profileID}, nil)
 }
 

@@ -67,10 +67,7 @@ func (Together) tag() tag { return tagTogether }
 func (Together) record() (account, action, object string) { return "", "", "" }
 
 func (c Together) apply(t *txn) (any, error) {
-	switch {
-	case t.level() < model.LevelTwo:
-		return nil, errLevelTwo()
-	case len(c.Steps) > MaxSteps:
+	if len(c.Steps) > MaxSteps {
 		return nil, errManySteps(len(c.Steps))
 	}
 	all := &together{sum: t.sum, changes: len(t.changes), writes: t.writes}
@@ -83,7 +80,7 @@ func (c Together) apply(t *txn) (any, error) {
 		}
 		t.step, t.head.Seen, t.rows, t.rowsCut, t.notes = uint16(i), s.header().Seen, nil, false, nil
 		writes := t.writes
-		if _, err := s.apply(t); err != nil {
+		if _, err := t.apply(s.Command); err != nil {
 			if t.writes > writes {
 				panic(fmt.Sprintf("fsm: command %d wrote before it was refused", s.tag()))
 			}

@@ -96,6 +96,59 @@ const (
 	tagSealHeaders         tag = 191
 )
 
+// commands says how each command is decoded, and from which feature level it may be
+// proposed and applied: a node that does not know a command stops at it.
+var commands = map[tag]struct {
+	decode func(body []byte) (Command, error)
+	level  uint64
+}{
+	tagCreateSubscription:  {decodeAs[CreateSubscription], 0},
+	tagReplaceSubscription: {decodeAs[ReplaceSubscription], 0},
+	tagDeleteSubscription:  {decodeAs[DeleteSubscription], 0},
+	tagCreateProfile:       {decodeAs[CreateProfile], 0},
+	tagUpdateProfile:       {decodeAs[UpdateProfile], 0},
+	tagDeleteProfile:       {decodeAs[DeleteProfile], 0},
+	tagCreateSecurity:      {decodeAs[CreateSecurity], 0},
+	tagUpdateSecurity:      {decodeAs[UpdateSecurity], 0},
+	tagDeleteSecurity:      {decodeAs[DeleteSecurity], 0},
+	tagAuditReveal:         {decodeAs[AuditReveal], 0},
+	tagRenewToken:          {decodeAs[RenewToken], model.LevelTwo},
+	tagCreateCertificate:   {decodeAs[CreateCertificate], 0},
+	tagRenewCertificate:    {decodeAs[RenewCertificate], model.LevelThree},
+	tagDeleteCertificate:   {decodeAs[DeleteCertificate], 0},
+	tagCreateAccount:       {decodeAs[CreateAccount], 0},
+	tagUpdateAccount:       {decodeAs[UpdateAccount], 0},
+	tagDeleteAccount:       {decodeAs[DeleteAccount], 0},
+	tagBootstrap:           {decodeAs[Bootstrap], 0},
+	tagCreateKey:           {decodeAs[CreateKey], 0},
+	tagUpdateKey:           {decodeAs[UpdateKey], 0},
+	tagDeleteKey:           {decodeAs[DeleteKey], 0},
+	tagCreateUser:          {decodeAs[CreateUser], 0},
+	tagUpdateUser:          {decodeAs[UpdateUser], 0},
+	tagDeleteUser:          {decodeAs[DeleteUser], 0},
+	tagRevokeToken:         {decodeAs[RevokeToken], 0},
+	tagSetPartitions:       {decodeAs[SetPartitions], 0},
+	tagSetFeatureLevel:     {decodeAs[SetFeatureLevel], 0},
+	tagRotateMasterKey:     {decodeAs[RotateMasterKey], model.LevelTwo},
+	tagRewrapDataKeys:      {decodeAs[RewrapDataKeys], model.LevelTwo},
+	tagSetQuotas:           {decodeAs[SetQuotas], model.LevelTwo},
+	tagSetAuthority:        {decodeAs[SetAuthority], model.LevelTwo},
+	tagCreateJoinToken:     {decodeAs[CreateJoinToken], model.LevelTwo},
+	tagUseJoinToken:        {decodeAs[UseJoinToken], model.LevelTwo},
+	tagRevokeJoinToken:     {decodeAs[RevokeJoinToken], model.LevelTwo},
+	tagSetEventGroups:      {decodeAs[SetEventGroups], model.LevelTwo},
+	tagAuditReplay:         {decodeAs[AuditReplay], model.LevelTwo},
+	tagRotateSigning:       {decodeAs[RotateSigning], model.LevelTwo},
+	tagAuditSigning:        {decodeAs[AuditSigning], model.LevelTwo},
+	tagTogether:            {decodeAs[Together], model.LevelTwo},
+	tagCreatePortalLink:    {decodeAs[CreatePortalLink], model.LevelTwo},
+	tagUsePortalLink:       {decodeAs[UsePortalLink], model.LevelTwo},
+	tagRevokePortalLink:    {decodeAs[RevokePortalLink], model.LevelTwo},
+	tagCompareSecrets:      {decodeAs[CompareSecrets], model.LevelThree},
+	tagTidyAuditLogs:       {decodeAs[TidyAuditLogs], model.LevelThree},
+	tagSealHeaders:         {decodeAs[SealHeaders], model.LevelThree},
+}
+
 // Encode gives the form of c in the log: format, tag, JSON.
 func Encode(c Command) ([]byte, error) {
 	body, err := json.Marshal(c)
@@ -121,99 +174,11 @@ func Decode(b []byte) (Command, error) {
 }
 
 func decodeBody(t tag, body []byte) (Command, error) {
-	switch t {
-	case tagCreateSubscription:
-		return decodeAs[CreateSubscription](body)
-	case tagReplaceSubscription:
-		return decodeAs[ReplaceSubscription](body)
-	case tagDeleteSubscription:
-		return decodeAs[DeleteSubscription](body)
-	case tagCreateProfile:
-		return decodeAs[CreateProfile](body)
-	case tagUpdateProfile:
-		return decodeAs[UpdateProfile](body)
-	case tagDeleteProfile:
-		return decodeAs[DeleteProfile](body)
-	case tagCreateSecurity:
-		return decodeAs[CreateSecurity](body)
-	case tagUpdateSecurity:
-		return decodeAs[UpdateSecurity](body)
-	case tagDeleteSecurity:
-		return decodeAs[DeleteSecurity](body)
-	case tagAuditReveal:
-		return decodeAs[AuditReveal](body)
-	case tagRenewToken:
-		return decodeAs[RenewToken](body)
-	case tagCreateCertificate:
-		return decodeAs[CreateCertificate](body)
-	case tagRenewCertificate:
-		return decodeAs[RenewCertificate](body)
-	case tagDeleteCertificate:
-		return decodeAs[DeleteCertificate](body)
-	case tagCreateAccount:
-		return decodeAs[CreateAccount](body)
-	case tagUpdateAccount:
-		return decodeAs[UpdateAccount](body)
-	case tagDeleteAccount:
-		return decodeAs[DeleteAccount](body)
-	case tagBootstrap:
-		return decodeAs[Bootstrap](body)
-	case tagCreateKey:
-		return decodeAs[CreateKey](body)
-	case tagUpdateKey:
-		return decodeAs[UpdateKey](body)
-	case tagDeleteKey:
-		return decodeAs[DeleteKey](body)
-	case tagCreateUser:
-		return decodeAs[CreateUser](body)
-	case tagUpdateUser:
-		return decodeAs[UpdateUser](body)
-	case tagDeleteUser:
-		return decodeAs[DeleteUser](body)
-	case tagRevokeToken:
-		return decodeAs[RevokeToken](body)
-	case tagSetPartitions:
-		return decodeAs[SetPartitions](body)
-	case tagSetFeatureLevel:
-		return decodeAs[SetFeatureLevel](body)
-	case tagRotateMasterKey:
-		return decodeAs[RotateMasterKey](body)
-	case tagRewrapDataKeys:
-		return decodeAs[RewrapDataKeys](body)
-	case tagSetQuotas:
-		return decodeAs[SetQuotas](body)
-	case tagSetAuthority:
-		return decodeAs[SetAuthority](body)
-	case tagCreateJoinToken:
-		return decodeAs[CreateJoinToken](body)
-	case tagUseJoinToken:
-		return decodeAs[UseJoinToken](body)
-	case tagRevokeJoinToken:
-		return decodeAs[RevokeJoinToken](body)
-	case tagSetEventGroups:
-		return decodeAs[SetEventGroups](body)
-	case tagAuditReplay:
-		return decodeAs[AuditReplay](body)
-	case tagRotateSigning:
-		return decodeAs[RotateSigning](body)
-	case tagAuditSigning:
-		return decodeAs[AuditSigning](body)
-	case tagTogether:
-		return decodeAs[Together](body)
-	case tagCreatePortalLink:
-		return decodeAs[CreatePortalLink](body)
-	case tagUsePortalLink:
-		return decodeAs[UsePortalLink](body)
-	case tagRevokePortalLink:
-		return decodeAs[RevokePortalLink](body)
-	case tagCompareSecrets:
-		return decodeAs[CompareSecrets](body)
-	case tagTidyAuditLogs:
-		return decodeAs[TidyAuditLogs](body)
-	case tagSealHeaders:
-		return decodeAs[SealHeaders](body)
+	c, ok := commands[t]
+	if !ok {
+		return nil, fmt.Errorf("command tag %d is not known to this version of belfry", t)
 	}
-	return nil, fmt.Errorf("command tag %d is not known to this version of belfry", t)
+	return c.decode(body)
 }
 
 var errTrailing = errors.New("trailing data")

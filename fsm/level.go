@@ -11,27 +11,39 @@ import (
 // levelIn is the feature level that the cluster was raised to.
 func levelIn(tx *bbolt.Tx) uint64 { return readUint(tx.Bucket(bCluster).Get(kFeature)) }
 
+// apply applies a command, unless the cluster is below its feature level.
+func (t *txn) apply(c Command) (any, error) {
+	if t.level() < commands[c.tag()].level {
+		return nil, errUpgradeFirst("")
+	}
+	return c.apply(t)
+}
+
+// errUpgradeFirst rejects a field of a request, or with "" the whole request, that some node
+// could not apply.
+func errUpgradeFirst(field string) error {
+	message := "needs all nodes to run this version of belfry: upgrade the others first"
+	if field == "" {
+		message = "this " + message
+	}
+	return &model.Error{Code: model.CodeConflict, Field: field, Message: message}
+}
+
 // AllowsLevelTwo keeps from the log what nodes of the released build would stop
 // at: CodeConflict while the cluster has any.
-func (w *Writer) AllowsLevelTwo() error {
-	level, err := w.o.Store.FeatureLevel()
-	if err == nil && level < model.LevelTwo {
-		err = errLevelTwo()
-	}
-	return err
-}
+func (w *Writer) AllowsLevelTwo() error { return w.allowsFrom(model.LevelTwo, "") }
 
 // allowsMember is AllowsLevelTwo for a member of the request that the released build
 // does not know.
 func (w *Writer) allowsMember(field string) error { return w.allowsFrom(model.LevelTwo, field) }
 
-// allowsFrom returns CodeConflict for a field of a request while the cluster is below its level.
+// allowsFrom returns errUpgradeFirst while the cluster is below a feature level.
 func (w *Writer) allowsFrom(needed uint64, field string) error {
 	level, err := w.o.Store.FeatureLevel()
 	if err != nil || level >= needed {
 		return err
 	}
-	return &model.Error{Code: model.CodeConflict, Field: field, Message: "needs all nodes to run this version of belfry: upgrade the others first"}
+	return errUpgradeFirst(field)
 }
 
 // allowsProfile rejects a new profile with a field that some node could not apply.

@@ -16,9 +16,12 @@ type refJoin struct {
 
 // ofJoining answers for the commands by which nodes enter.
 func (r *reference) ofJoining(c any) model.Code {
+	if r.level < model.LevelTwo {
+		return model.CodeConflict
+	}
 	switch c := c.(type) {
 	case SetAuthority:
-		if _, ok := r.joins[""]; ok || r.level < model.LevelTwo {
+		if _, ok := r.joins[""]; ok {
 			return model.CodeConflict
 		}
 		r.joins[""] = refJoin{}

@@ -299,7 +299,7 @@ func (t *txn) run(l *raft.Log) any {
 	var res any
 	//mutant:actor-not-looked-up
 	if err = t.permit(t.head.By); err == nil {
-		res, err = c.apply(t)
+		res, err = t.apply(c)
 	}
 	if err != nil {
 		if t.writes > 0 {

@@ -80,6 +80,11 @@ func (w *Writer) edit(ctx context.Context, by model.Actor) Header {
 }
 
 func (w *Writer) propose(ctx context.Context, c Command, out any) error {
+	if level := commands[c.tag()].level; level > 0 {
+		if err := w.allowsFrom(level, ""); err != nil {
+			return err
+		}
+	}
 	if c.header().Seen != 0 {
 		if err := w.allowsMember("If-Match"); err != nil {
 			return err
@@ -485,9 +490,6 @@ func (w *Writer) Bootstrap(ctx context.Context, by model.Actor, acct model.Accou
 // cluster, and gives them as they are then. CodeConflict: a node runs a version
 // that does not know of this.
 func (w *Writer) SetQuotas(ctx context.Context, by model.Actor, account string, p model.QuotaPatch) ([]model.QuotaUse, error) {
-	if err := w.AllowsLevelTwo(); err != nil {
-		return nil, err
-	}
 	return ask[[]model.QuotaUse](ctx, w, SetQuotas{Header: w.head(by), Account: account, Patch: p})
 }
 
@@ -510,9 +512,6 @@ func (w *Writer) SetFeatureLevel(ctx context.Context, by model.Actor, level uint
 // operator's account, wrapped with it, and replaces was. CodeConflict: something
 // else has replaced it, or a node runs a version that does not know of this.
 func (w *Writer) RotateMasterKey(ctx context.Context, by model.Actor, master uint32, was, dataKey model.Sealed, tokens []model.TokenKey) error {
-	if err := w.AllowsLevelTwo(); err != nil {
-		return err
-	}
 	return w.propose(ctx, RotateMasterKey{Header: w.head(by), Master: master, Was: was, DataKey: dataKey, TokenKeys: tokens}, nil)
 }
 
@@ -520,9 +519,6 @@ func (w *Writer) RotateMasterKey(ctx context.Context, by model.Actor, master uin
 // key, at most MaxRewrapped. Those that have changed since are left alone;
 // CodeConflict: all have.
 func (w *Writer) RewrapDataKeys(ctx context.Context, by model.Actor, master uint32, keys []RewrappedKey) error {
-	if err := w.AllowsLevelTwo(); err != nil {
-		return err
-	}
 	return w.propose(ctx, RewrapDataKeys{Header: w.head(by), Master: master, Keys: keys}, nil)
 }
 
@@ -530,8 +526,5 @@ func (w *Writer) RewrapDataKeys(ctx context.Context, by model.Actor, master uint
 // that: what was done is action, to the replay or delivery of the id. CodeConflict:
 // a node runs a version that does not know of this.
 func (w *Writer) AuditReplay(ctx context.Context, by model.Actor, account, action, id string) error {
-	if err := w.AllowsLevelTwo(); err != nil {
-		return err
-	}
 	return w.propose(ctx, AuditReplay{Header: w.head(by), Account: account, Action: action, ID: id}, nil)
 }

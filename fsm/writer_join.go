@@ -21,25 +21,16 @@ func (w *Writer) SetAuthority(ctx context.Context, by model.Actor, a model.Autho
 
 // CreateJoinToken stores the hash of a new token's secret.
 func (w *Writer) CreateJoinToken(ctx context.Context, by model.Actor, id string, hash []byte) (model.JoinToken, error) {
-	if err := w.AllowsLevelTwo(); err != nil {
-		return model.JoinToken{}, err
-	}
 	return ask[model.JoinToken](ctx, w, CreateJoinToken{Header: w.head(by), ID: id, Hash: hash})
 }
 
 // UseJoinToken lets a node in by a token, once. CodeNotFound and CodeConflict say why
 // it cannot be used.
 func (w *Writer) UseJoinToken(ctx context.Context, by model.Actor, id string, hash []byte, nodeID string, nodeKey []byte) error {
-	if err := w.AllowsLevelTwo(); err != nil {
-		return err
-	}
 	return w.propose(ctx, UseJoinToken{Header: w.head(by), ID: id, Hash: hash, NodeID: nodeID, NodeKey: nodeKey}, nil)
 }
 
 // RevokeJoinToken ends a token.
 func (w *Writer) RevokeJoinToken(ctx context.Context, by model.Actor, id string) error {
-	if err := w.AllowsLevelTwo(); err != nil {
-		return err
-	}
 	return w.propose(ctx, RevokeJoinToken{Header: w.head(by), ID: id}, nil)
 }
