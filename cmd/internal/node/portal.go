@@ -3,22 +3,16 @@ package node
 import (
 	"fmt"
 	"os"
-	"time"
 
 	"example.com/belfry/api/console"
 	"example.com/belfry/config"
 	"example.com/belfry/fsm"
-	"example.com/belfry/fsm/model"
 )
 
 // portalLinks reads links in the store and changes them through the writer.
 type portalLinks struct {
 	*fsm.Writer
-	store *fsm.Store
-}
-
-func (p portalLinks) PortalLink(id string, now time.Time) (model.PortalLink, error) {
-	return p.store.PortalLink(id, now)
+	*fsm.Store
 }
 
 // portalOf reads the settings of the portal, with the file of its logo.

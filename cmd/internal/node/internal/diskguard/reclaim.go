@@ -158,7 +158,7 @@ func (r *Reclaimer) limit(what string, h History, least int64, bound func(has in
 		err = h.Limit(bound(u.Records + u.Spare))
 	}
 	if err != nil {
-		r.Dir.Logger.Warn("cannot shrink the "+what+" to the free disk space", "error", err)
+		r.Dir.Logger.Warn("cannot limit the "+what+" to the free disk space", "error", err)
 		return
 	}
 	u, err = h.Usage()
