@@ -107,12 +107,7 @@ func save(o *Options, r *remote, out string, download func(*os.File) error) (err
 func checkCommand(o *Options) *cobra.Command {
 	return &cobra.Command{
 		Use: "verify FILE", Short: "Check that a backup is complete",
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return usage("%q takes the name of one file, got %d arguments", cmd.CommandPath(), len(args))
-			}
-			return nil
-		},
+		Args: takes(1, "one file name"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			c, err := o.CheckBackup(args[0])
 			if err != nil {

@@ -172,7 +172,7 @@ func updateCommand(o *Options) *cobra.Command {
 			var file string
 			var secret newSecret
 			cmd := &cobra.Command{
-				Use: x.k.name + " ID", Short: "Change " + article(x.k), Args: x.exactlyOne, ValidArgsFunction: completeIDs(x.o, x.r, x.k),
+				Use: x.k.name + " ID", Short: "Change " + article(x.k), Args: takes(1, "one ID"), ValidArgsFunction: completeIDs(x.o, x.r, x.k),
 			}
 			if x.k.name == "security" {
 				cmd.Long = cmd.Short + ". The access tokens of an OAUTH setting are discarded on all nodes, also without any flag."
@@ -192,13 +192,6 @@ func updateCommand(o *Options) *cobra.Command {
 			}
 			return cmd
 		})
-}
-
-func (x *objects) exactlyOne(cmd *cobra.Command, args []string) error {
-	if len(args) != 1 {
-		return usage("%q takes one id, got %d arguments; see \"%s --help\"", cmd.CommandPath(), len(args), cmd.CommandPath())
-	}
-	return nil
 }
 
 func (x *objects) update(ctx context.Context, id string, change map[string]any, secret *newSecret) error {

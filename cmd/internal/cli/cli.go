@@ -221,6 +221,16 @@ func noCommand(cmd *cobra.Command, args []string) error {
 	return usage("%s; see \"%s --help\"", msg, cmd.CommandPath())
 }
 
+// takes requires exactly n arguments, which what describes.
+func takes(n int, what string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) != n {
+			return usage("%q takes %s, got %s; see \"%[1]s --help\"", cmd.CommandPath(), what, count(len(args), "argument"))
+		}
+		return nil
+	}
+}
+
 func versionCommand(o *Options) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",

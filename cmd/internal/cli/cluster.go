@@ -34,21 +34,17 @@ func clusterCommand(o *Options) *cobra.Command {
 func nodesCommand(o *Options, r *remote) *cobra.Command {
 	return &cobra.Command{
 		Use: "nodes", Short: "List the nodes with role, state, lag, partitions and disk", Args: noCommand,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := r.client(o)
+		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+			nodes, err := c.Nodes(ctx)
 			if err != nil {
 				return err
 			}
-			nodes, err := c.Nodes(cmd.Context())
-			if err != nil {
-				return err
-			}
-			h, err := c.ClusterHealth(cmd.Context())
+			h, err := c.ClusterHealth(ctx)
 			if err != nil {
 				return err
 			}
 			return printNodes(o, r, nodes, h)
-		},
+		}),
 	}
 }
 
@@ -100,18 +96,14 @@ func digestsCommand(o *Options, r *remote) *cobra.Command {
 		Use: "digests", Short: "Compare the states of the nodes",
 		Long: "Have every node compute a checksum of its whole state. Nodes at the same index must have the same digest. Fails if\nthey differ or if no two nodes could be compared.",
 		Args: noCommand,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := r.client(o)
-			if err != nil {
-				return err
-			}
-			groups, err := stateNames(cmd.Context(), c)
+		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+			groups, err := stateNames(ctx, c)
 			if err != nil {
 				return err
 			}
 			found := map[string]client.Digests{}
 			for _, group := range groups {
-				if found[group], err = c.Digests(cmd.Context(), group, ""); err != nil {
+				if found[group], err = c.Digests(ctx, group, ""); err != nil {
 					return err
 				}
 			}
@@ -124,7 +116,7 @@ func digestsCommand(o *Options, r *remote) *cobra.Command {
 				errs = append(errs, compareDigests(group, found[group]))
 			}
 			return errors.Join(errs...)
-		},
+		}),
 	}
 }
 
@@ -167,22 +159,18 @@ func drainCommand(o *Options, r *remote) *cobra.Command {
 		Long: "The node finishes its requests in flight, then its partitions move to the others. It stays a member, also when it starts\n" +
 			"again, until \"belfry cluster undrain\". Returns when it has no partitions any more.",
 		Example: "  belfry cluster drain n2 && ssh n2 reboot",
-		Args:    oneNode, ValidArgsFunction: completeNodes(o, r),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := r.client(o)
-			if err != nil {
-				return err
-			}
-			if err := c.DrainNode(cmd.Context(), args[0]); err != nil {
+		Args:    takes(1, "one node ID"), ValidArgsFunction: completeNodes(o, r),
+		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, args []string) error {
+			if err := c.DrainNode(ctx, args[0]); err != nil {
 				return err
 			}
 			if wait > 0 {
-				if err := awaitEmpty(cmd.Context(), o, c, args[0], wait); err != nil {
+				if err := awaitEmpty(ctx, o, c, args[0], wait); err != nil {
 					return err
 				}
 			}
 			return r.done(o, "%s is drained", args[0])
-		},
+		}),
 	}
 	cmd.Flags().DurationVar(&wait, "wait", time.Minute, "`DURATION` to wait for the partitions to move; 0: do not wait")
 	return cmd
@@ -232,39 +220,24 @@ func removeCommand(o *Options, r *remote) *cobra.Command {
 // on makes a command that does one thing to one node.
 func (r *remote) on(o *Options, use, short, done string, do func(*client.Client, context.Context, string) error) *cobra.Command {
 	return &cobra.Command{
-		Use: use, Short: short, Args: oneNode, ValidArgsFunction: completeNodes(o, r),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := r.client(o)
-			if err != nil {
-				return err
-			}
-			if err := do(c, cmd.Context(), args[0]); err != nil {
+		Use: use, Short: short, Args: takes(1, "one node ID"), ValidArgsFunction: completeNodes(o, r),
+		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, args []string) error {
+			if err := do(c, ctx, args[0]); err != nil {
 				return err
 			}
 			return r.done(o, done, args[0])
-		},
+		}),
 	}
 }
 
 func transferCommand(o *Options, r *remote) *cobra.Command {
 	return &cobra.Command{
 		Use: "transfer", Short: "Transfer leadership to another node", Args: noCommand,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := r.client(o)
-			if err != nil {
-				return err
-			}
-			if err := c.TransferLeadership(cmd.Context()); err != nil {
+		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+			if err := c.TransferLeadership(ctx); err != nil {
 				return err
 			}
 			return r.done(o, "leadership was transferred")
-		},
+		}),
 	}
-}
-
-func oneNode(cmd *cobra.Command, args []string) error {
-	if len(args) != 1 {
-		return usage("%q takes the id of one node, got %d arguments; see \"%s --help\"", cmd.CommandPath(), len(args), cmd.CommandPath())
-	}
-	return nil
 }

@@ -2,10 +2,13 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
+
+	"example.com/belfry/api/client"
 )
 
 func tokenCommand(o *Options, r *remote) *cobra.Command {
@@ -17,12 +20,8 @@ func tokenCommand(o *Options, r *remote) *cobra.Command {
 		Example: "  belfry cluster token --url http://n1.internal:8600\n" +
 			"  belfry cluster token > token && scp token n2:    # there: belfry serve --join-token @token …",
 		Args: noCommand,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := r.client(o)
-			if err != nil {
-				return err
-			}
-			t, err := c.CreateJoinToken(cmd.Context())
+		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+			t, err := c.CreateJoinToken(ctx)
 			if err != nil {
 				return err
 			}
@@ -31,7 +30,7 @@ func tokenCommand(o *Options, r *remote) *cobra.Command {
 				return err
 			}
 			return o.note("One node can join with it until %s: belfry serve --join-token TOKEN …", r.showTime(t.ExpiresAt))
-		},
+		}),
 	}
 	cmd.AddCommand(tokenListCommand(o, r), tokenRevokeCommand(o, r))
 	return cmd
@@ -40,12 +39,8 @@ func tokenCommand(o *Options, r *remote) *cobra.Command {
 func tokenListCommand(o *Options, r *remote) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List the join tokens of the last day", Args: noCommand,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := r.client(o)
-			if err != nil {
-				return err
-			}
-			ts, err := c.JoinTokens(cmd.Context())
+		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+			ts, err := c.JoinTokens(ctx)
 			if err != nil {
 				return err
 			}
@@ -56,29 +51,20 @@ func tokenListCommand(o *Options, r *remote) *cobra.Command {
 				}
 			}
 			return l.end()
-		},
+		}),
 	}
 }
 
 func tokenRevokeCommand(o *Options, r *remote) *cobra.Command {
 	return &cobra.Command{
 		Use: "revoke TOKEN", Short: "Revoke a join token, by the id that \"list\" shows",
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return usage("%q takes the id of one token, got %d arguments; \"belfry cluster token list\" shows the ids", cmd.CommandPath(), len(args))
-			}
-			return nil
-		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := r.client(o)
-			if err != nil {
-				return err
-			}
-			if err := c.RevokeJoinToken(cmd.Context(), args[0]); err != nil {
+		Args: takes(1, "one token ID from \"belfry cluster token list\""),
+		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, args []string) error {
+			if err := c.RevokeJoinToken(ctx, args[0]); err != nil {
 				return err
 			}
 			return r.done(o, "the join token %s is revoked", args[0])
-		},
+		}),
 	}
 }
 
@@ -89,16 +75,12 @@ func caCommand(o *Options, r *remote) *cobra.Command {
 			"in the data directory of every node: take it from there when you cannot trust the API yet.",
 		Example: "  belfry cluster ca > belfry-ca.pem",
 		Args:    noCommand,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := r.client(o)
-			if err != nil {
-				return err
-			}
-			pem, err := c.Authority(cmd.Context())
+		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+			pem, err := c.Authority(ctx)
 			if err != nil {
 				return err
 			}
 			return r.print(o, map[string]string{"certificate": pem}, func(w *tabwriter.Writer) { fmt.Fprint(w, pem) })
-		},
+		}),
 	}
 }

@@ -27,13 +27,8 @@ func testCertificateCommand(o *Options, r *remote) *cobra.Command {
 		Use: "certificate ID", Aliases: k.aliases, Short: "Say whether deliveries with a certificate would get through to a webhook",
 		Long: "The node connects as for a delivery and sends an OPTIONS request without credentials. No event is sent.\n" +
 			"The exit code is 1 if the test fails.",
-		Example: "  belfry test certificate shop-client --profile shop\n  belfry test certificate shop-client --webhook https://hooks.shop.example/belfry",
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return usage("%q takes the id of one certificate, got %d arguments", cmd.CommandPath(), len(args))
-			}
-			return nil
-		},
+		Example:           "  belfry test certificate shop-client --profile shop\n  belfry test certificate shop-client --webhook https://hooks.shop.example/belfry",
+		Args:              takes(1, "one certificate ID"),
 		ValidArgsFunction: completeIDs(o, r, k),
 	}
 	webhook := cmd.Flags().String("webhook", "", "`URL` to test (default: that of --profile)")

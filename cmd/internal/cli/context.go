@@ -43,7 +43,7 @@ func addContextCommand(o *Options) *cobra.Command {
 		Long: "Save a context; one of the same name is replaced. The API key stays in the file that --key-file names. Without\n" +
 			"--key-file it comes from " + envAPIKey + " or is asked for, and is saved in a file that only you can read.",
 		Example: "  belfry context add production --url https://belfry.example:8600 --key-file ~/production.key",
-		Args:    oneName,
+		Args:    takes(1, "one name"),
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
@@ -137,7 +137,7 @@ func (c *savedContext) check(ctx context.Context, o *Options, key string) (warni
 
 func useContextCommand(o *Options) *cobra.Command {
 	return &cobra.Command{
-		Use: "use NAME", Short: "Use another context from now on", Args: oneName, ValidArgsFunction: completeContexts(o),
+		Use: "use NAME", Short: "Use another context from now on", Args: takes(1, "one name"), ValidArgsFunction: completeContexts(o),
 		RunE: func(_ *cobra.Command, args []string) error {
 			saved, err := loadContexts(o)
 			if err != nil {
@@ -157,7 +157,7 @@ func useContextCommand(o *Options) *cobra.Command {
 
 func removeContextCommand(o *Options) *cobra.Command {
 	return &cobra.Command{
-		Use: "remove NAME", Short: "Forget a context, and its key if that was saved with it", Args: oneName, ValidArgsFunction: completeContexts(o),
+		Use: "remove NAME", Short: "Forget a context, and its key if that was saved with it", Args: takes(1, "one name"), ValidArgsFunction: completeContexts(o),
 		RunE: func(_ *cobra.Command, args []string) error {
 			saved, err := loadContexts(o)
 			if err != nil {
@@ -221,11 +221,4 @@ func completeContexts(o *Options) cobra.CompletionFunc {
 		}
 		return slices.Sorted(maps.Keys(saved.Contexts)), cobra.ShellCompDirectiveNoFileComp
 	}
-}
-
-func oneName(cmd *cobra.Command, args []string) error {
-	if len(args) != 1 {
-		return usage("%q takes one name, got %d arguments; see \"%s --help\"", cmd.CommandPath(), len(args), cmd.CommandPath())
-	}
-	return nil
 }

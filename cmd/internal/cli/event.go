@@ -21,7 +21,7 @@ func eventCommand(o *Options) *cobra.Command {
 		Use: "event ID", Short: "Show what became of an event: its deliveries and every attempt",
 		Long:    "Show an event with its deliveries, their attempts and what the webhooks answered, or why no subscription matched. \"belfry search\" finds ids.",
 		Example: "  belfry event order-4711",
-		Args:    x.exactlyOne, ValidArgsFunction: completeIDs(o, x.r, x.k),
+		Args:    takes(1, "one ID"), ValidArgsFunction: completeIDs(o, x.r, x.k),
 	}
 	registerEventAccount(x.r, cmd)
 	x.r.register(cmd.Flags())

@@ -51,12 +51,8 @@ func keyStatusCommand(o *Options) *cobra.Command {
 		Short: "Show which master keys the nodes have and which are needed",
 		Long:  "Ask every node for its master keys, by number, and count the accounts that need each. The API key needs the scope\nadmin:cluster; it comes from " + envAPIKey + " or --key-file.",
 		Args:  noCommand,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := r.client(o)
-			if err != nil {
-				return err
-			}
-			st, err := c.MasterKeys(cmd.Context())
+		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+			st, err := c.MasterKeys(ctx)
 			if err != nil {
 				return err
 			}
@@ -67,7 +63,7 @@ func keyStatusCommand(o *Options) *cobra.Command {
 				return fmt.Errorf("the data keys of these accounts cannot be opened: %s", strings.Join(st.Damaged, ", "))
 			}
 			return nil
-		},
+		}),
 	}
 	r.register(cmd.Flags())
 	return cmd
@@ -130,19 +126,15 @@ func rotateKeysCommand(o *Options) *cobra.Command {
 			envAPIKey + " or --key-file.",
 		Example: "  belfry keys add --file /etc/belfry/master.keys    # then copy the file to the other nodes\n  belfry keys rotate",
 		Args:    noCommand,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := r.client(o)
+		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+			before, err := c.MasterKeys(ctx)
 			if err != nil {
 				return err
 			}
-			before, err := c.MasterKeys(cmd.Context())
-			if err != nil {
+			if err := c.RotateMasterKey(ctx); err != nil {
 				return err
 			}
-			if err := c.RotateMasterKey(cmd.Context()); err != nil {
-				return err
-			}
-			st, err := awaitRewrapped(cmd.Context(), c, wait)
+			st, err := awaitRewrapped(ctx, c, wait)
 			if err != nil {
 				return err
 			}
@@ -150,7 +142,7 @@ func rotateKeysCommand(o *Options) *cobra.Command {
 				return r.done(o, "master key %d is the newest and already in use; \"belfry keys add\" creates a new one", st.InUse)
 			}
 			return r.done(o, "master key %d is in use and no account needs an older one: you can remove older keys from the file on every node", st.InUse)
-		},
+		}),
 	}
 	r.register(cmd.Flags())
 	cmd.Flags().DurationVar(&wait, "wait", time.Minute, "`DURATION` to wait for the accounts to follow")

@@ -49,6 +49,7 @@ func kinds() []*kind {
 	search := option{flag: "search", at: "search", help: "`TEXT` that the id or another column has"}
 	disabled := option{flag: "disabled", at: "disabled", form: formBool, help: "refuse and deliver nothing for it; --disabled=false ends that"}
 	scopes := option{flag: "scope", at: "scopes", form: formTexts, help: "`SCOPE` that is granted; repeat for several", values: scopeNames}
+	audit := []column{{"TIME", "at"}, {"ACTION", "action"}, {"OBJECT", "object"}, {"BY", "actor"}, {"FROM", "actorFrom"}, {"ACCOUNT DELETED", "accountDeletedAt"}}
 	return []*kind{
 		{
 			name: "subscription", plural: "subscriptions", aliases: []string{"sub", "subs"},
@@ -151,8 +152,7 @@ func kinds() []*kind {
 		{
 			name: "audit", plural: "audit-log",
 			path:    "/accounts/1/accounts/{account}/audit",
-			columns: []column{{"TIME", "at"}, {"ACTION", "action"}, {"OBJECT", "object"}, {"BY", "actor"}, {"FROM", "actorFrom"}, {"ACCOUNT DELETED", "accountDeletedAt"}},
-			filters: timeRange(),
+			columns: audit, filters: timeRange(),
 		},
 		{
 			name: "deleted-account", plural: "deleted-accounts",
@@ -162,8 +162,7 @@ func kinds() []*kind {
 		{
 			name: "deleted-audit", plural: "deleted-account-audit-log",
 			path:    "/accounts/1/deleted-accounts/{account}/audit",
-			columns: []column{{"TIME", "at"}, {"ACTION", "action"}, {"OBJECT", "object"}, {"BY", "actor"}, {"FROM", "actorFrom"}, {"ACCOUNT DELETED", "accountDeletedAt"}},
-			filters: timeRange(),
+			columns: audit, filters: timeRange(),
 		},
 		{
 			name: "event", plural: "events", aliases: []string{"ev"},

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"text/tabwriter"
 	"time"
@@ -28,12 +29,7 @@ func portalLinkCommand(o *Options, r *remote) *cobra.Command {
 		Long: "Print a link for a customer. Whoever opens it first gets into the account, so treat it as a password.\n" +
 			"Needs the scope admin:accounts, or accounts:manage for your own account.",
 		Example: "  belfry portal link acme\n  belfry portal link acme --expires-in 24h --scope subscriptions:read,events:read",
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return usage("%q takes the id of one account, got %d arguments", cmd.CommandPath(), len(args))
-			}
-			return nil
-		},
+		Args:    takes(1, "one account ID"),
 	}
 	var want client.PortalLinkRequest
 	f := cmd.Flags()
@@ -71,21 +67,12 @@ func portalLinkCommand(o *Options, r *remote) *cobra.Command {
 func portalRevokeCommand(o *Options, r *remote) *cobra.Command {
 	return &cobra.Command{
 		Use: "revoke ACCOUNT LINK", Short: "End a link and its session, by the id that follows /portal/ in its URL",
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 2 {
-				return usage("%q takes the ids of an account and a link, got %d arguments", cmd.CommandPath(), len(args))
-			}
-			return nil
-		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := r.client(o)
-			if err != nil {
-				return err
-			}
-			if err := c.RevokePortalLink(cmd.Context(), args[0], args[1]); err != nil {
+		Args: takes(2, "an account ID and a link ID"),
+		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, args []string) error {
+			if err := c.RevokePortalLink(ctx, args[0], args[1]); err != nil {
 				return err
 			}
 			return r.done(o, "the portal link %s is revoked", args[1])
-		},
+		}),
 	}
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 
@@ -100,6 +102,17 @@ func (r *remote) client(o *Options) (*client.Client, error) {
 		return nil, usage("--url: %s", strings.TrimPrefix(err.Error(), "client: "))
 	}
 	return c, nil
+}
+
+// withClient makes the RunE of a command that begins by connecting to the node.
+func (r *remote) withClient(o *Options, run func(ctx context.Context, c *client.Client, args []string) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		c, err := r.client(o)
+		if err != nil {
+			return err
+		}
+		return run(cmd.Context(), c, args)
+	}
 }
 
 // clientIn is client inside the account that the command is about.

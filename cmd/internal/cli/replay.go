@@ -92,7 +92,7 @@ func (x *objects) startReplay(ctx context.Context, req client.ReplayRequest, det
 }
 
 func followReplayCommand(x *objects) *cobra.Command {
-	cmd := &cobra.Command{Use: "follow ID", Short: "Wait until a replay is done", Args: x.exactlyOne, ValidArgsFunction: completeIDs(x.o, x.r, x.k)}
+	cmd := &cobra.Command{Use: "follow ID", Short: "Wait until a replay is done", Args: takes(1, "one ID"), ValidArgsFunction: completeIDs(x.o, x.r, x.k)}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := x.open(); err != nil {
 			return err
@@ -105,7 +105,7 @@ func followReplayCommand(x *objects) *cobra.Command {
 func cancelReplayCommand(x *objects) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "cancel ID", Short: "Cancel a replay", Long: "What was replayed before stays pending or delivered.",
-		Args: x.exactlyOne, ValidArgsFunction: completeIDs(x.o, x.r, x.k),
+		Args: takes(1, "one ID"), ValidArgsFunction: completeIDs(x.o, x.r, x.k),
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := x.open(); err != nil {

@@ -208,9 +208,9 @@ func (s *fileSender) send(ctx context.Context, events *eventFile) error {
 		} else if err == nil && ctx.Err() != nil {
 			err = errInterrupted
 		}
-		s.progress(false)
+		s.progress()
 	}
-	s.progress(true)
+	s.o.progress("")
 	return s.summary(err)
 }
 
@@ -334,7 +334,7 @@ func (s *fileSender) try(ctx, requests context.Context, events []fileEvent) ([]e
 		if time.Since(began)+wait > sendPatience {
 			return nil, ends(sendFailure(s.r.node(s.o), err))
 		}
-		s.status("%s; trying again", oneLine(sendFailure(s.r.node(s.o), err).Error()))
+		s.o.progress("%s; trying again", oneLine(sendFailure(s.r.node(s.o), err).Error()))
 		t := time.NewTimer(wait)
 		select {
 		case <-t.C:
@@ -425,18 +425,15 @@ func (s *fileSender) summary(err error) error {
 }
 
 // progress shows how far it is, where somebody can see it.
-func (s *fileSender) progress(end bool) {
-	switch {
-	case !s.o.terminal():
-	case end:
-		fmt.Fprint(s.o.Stderr, clearLine)
-	case time.Since(s.told) > progressPause:
-		s.told = time.Now()
-		if s.size > 0 {
-			s.status("%d events, %d %% of %s", s.done, min(100, s.read.n*100/s.size), s.name)
-		} else {
-			s.status("%d events", s.done)
-		}
+func (s *fileSender) progress() {
+	if time.Since(s.told) <= progressPause {
+		return
+	}
+	s.told = time.Now()
+	if s.size > 0 {
+		s.o.progress("%d events, %d%% of %s", s.done, min(100, s.read.n*100/s.size), s.name)
+	} else {
+		s.o.progress("%d events", s.done)
 	}
 }
 
@@ -444,12 +441,6 @@ const (
 	clearLine     = "\r\x1b[K"
 	progressPause = 200 * time.Millisecond
 )
-
-func (s *fileSender) status(format string, args ...any) {
-	if s.o.terminal() {
-		fmt.Fprintf(s.o.Stderr, clearLine+format, args...)
-	}
-}
 
 // countingReader knows how much was read.
 type countingReader struct {
