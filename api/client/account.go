@@ -60,7 +60,7 @@ func (c *Client) about(k *call) error {
 	case !strings.HasPrefix(k.path, eventRoutes):
 		return nil
 	case k.method == http.MethodPost && (k.path == eventsPath || k.path == matchPath):
-		return model.Errorf(model.CodeInvalid, "a raw body must name the account itself, in accountId: send it with a client that is not from ForAccount")
+		return model.Errorf(model.CodeInvalid, "a client from ForAccount cannot send a raw body: use another client and set accountId in the body")
 	}
 	sep := "?"
 	if strings.Contains(k.path, sep) {

@@ -92,7 +92,7 @@ type Client struct {
 // New makes a Client.
 func New(o Options) (*Client, error) {
 	if len(o.BaseURLs) == 0 {
-		return nil, errors.New("client: Options needs a base URL")
+		return nil, errors.New("client: Options.BaseURLs is required")
 	}
 	c := &Client{retry: o.Retry, onWarning: o.OnWarning}
 	for _, b := range o.BaseURLs {
@@ -364,9 +364,9 @@ func noAnswer(base string, sent bool, err error) (lost bool, _ error) {
 		if ue, ok := errors.AsType[*url.Error](err); ok {
 			reason = ue.Err // without the URL, whose query is nobody's business
 		}
-		return false, model.Errorf(model.CodeUnavailable, "no connection to %s: %v", base, reason).WithCause(err)
+		return false, model.Errorf(model.CodeUnavailable, "cannot connect to %s: %v", base, reason).WithCause(err)
 	}
-	return true, model.Errorf(model.CodeUnknownOutcome, "no response from %s: the request may or may not have been carried out", base).WithCause(err)
+	return true, model.Errorf(model.CodeUnknownOutcome, "no response from %s: the request may or may not have been applied", base).WithCause(err)
 }
 
 // statusCodes is what an answer means that names no code: it came from
@@ -426,7 +426,7 @@ func errorOf(resp *http.Response, body []byte) error {
 		}
 	}
 	if e.Message == "" {
-		e.Message = "the node answered " + resp.Status
+		e.Message = "the server returned " + resp.Status
 	}
 	return e.WithCause(statusError(resp.StatusCode, &a, body))
 }

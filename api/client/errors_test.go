@@ -43,16 +43,16 @@ func TestErrors_decoded(t *testing.T) {
 		"contract of another server": {reply{status: 404, body: `{"requestError":{"serviceException":{"messageId":"NOT_FOUND","text":"Not here"}}}`}, want{model.CodeNotFound, "Not here", nil, 0}},
 		"oauth":                      {reply{status: 401, body: `{"error":"invalid_client","error_description":"wrong"}`}, want{model.CodeUnauthorized, "wrong", nil, 0}},
 		"oauth, no text":             {reply{status: 400, body: `{"error":"invalid_scope"}`}, want{model.CodeInvalid, "invalid_scope", nil, 0}},
-		"page of a proxy":            {reply{status: 403, body: "<html>"}, want{model.CodeForbidden, "the node answered 403 Forbidden", nil, 0}},
-		"error that is an object":    {reply{status: 404, body: `{"error":{"code":404}}`}, want{model.CodeNotFound, "the node answered 404 Not Found", nil, 0}},
-		"nothing":                    {reply{status: 500}, want{model.CodeInternal, "the node answered 500 Internal Server Error", nil, 0}},
-		"bad gateway":                {reply{status: 502}, want{model.CodeUnknownOutcome, "the node answered 502 Bad Gateway", nil, 0}},
-		"unavailable, no code":       {reply{status: 503, header: map[string]string{"Retry-After": "3"}}, want{model.CodeUnknownOutcome, "the node answered 503 Service Unavailable", nil, 3}},
-		"gateway timeout":            {reply{status: 504}, want{model.CodeUnknownOutcome, "the node answered 504 Gateway Timeout", nil, 0}},
-		"date to retry after":        {reply{status: 429, header: map[string]string{"Retry-After": "Wed, 21 Oct 2026 07:28:00 GMT"}}, want{model.CodeLimit, "the node answered 429 Too Many Requests", nil, 0}},
-		"negative retry after":       {reply{status: 429, header: map[string]string{"Retry-After": "-7"}}, want{model.CodeLimit, "the node answered 429 Too Many Requests", nil, 0}},
-		"method":                     {reply{status: 405}, want{model.CodeInvalid, "the node answered 405 Method Not Allowed", nil, 0}},
-		"media type":                 {reply{status: 415}, want{model.CodeInvalid, "the node answered 415 Unsupported Media Type", nil, 0}},
+		"page of a proxy":            {reply{status: 403, body: "<html>"}, want{model.CodeForbidden, "the server returned 403 Forbidden", nil, 0}},
+		"error that is an object":    {reply{status: 404, body: `{"error":{"code":404}}`}, want{model.CodeNotFound, "the server returned 404 Not Found", nil, 0}},
+		"nothing":                    {reply{status: 500}, want{model.CodeInternal, "the server returned 500 Internal Server Error", nil, 0}},
+		"bad gateway":                {reply{status: 502}, want{model.CodeUnknownOutcome, "the server returned 502 Bad Gateway", nil, 0}},
+		"unavailable, no code":       {reply{status: 503, header: map[string]string{"Retry-After": "3"}}, want{model.CodeUnknownOutcome, "the server returned 503 Service Unavailable", nil, 3}},
+		"gateway timeout":            {reply{status: 504}, want{model.CodeUnknownOutcome, "the server returned 504 Gateway Timeout", nil, 0}},
+		"date to retry after":        {reply{status: 429, header: map[string]string{"Retry-After": "Wed, 21 Oct 2026 07:28:00 GMT"}}, want{model.CodeLimit, "the server returned 429 Too Many Requests", nil, 0}},
+		"negative retry after":       {reply{status: 429, header: map[string]string{"Retry-After": "-7"}}, want{model.CodeLimit, "the server returned 429 Too Many Requests", nil, 0}},
+		"method":                     {reply{status: 405}, want{model.CodeInvalid, "the server returned 405 Method Not Allowed", nil, 0}},
+		"media type":                 {reply{status: 415}, want{model.CodeInvalid, "the server returned 415 Unsupported Media Type", nil, 0}},
 	} {
 		c, s := newScripted(t, Retry{}, []reply{tt.reply})
 		_, err := c.CreateProfile(t.Context(), Profile{ProfileID: testKey})
@@ -73,7 +73,7 @@ func TestRedirects_refused(t *testing.T) {
 	for _, status := range []int{301, 302, 303, 307, 308, 304} {
 		c, s := newScripted(t, Retry{Attempts: 3}, []reply{{status: status, header: map[string]string{"Location": "http://evil.example/"}}}, nil)
 		_, err := c.Profile(t.Context(), "p", Read{})
-		if e := asError(t, err); e.Code != model.CodeInternal || !strings.Contains(e.Message, fmt.Sprint("the node answered ", status)) {
+		if e := asError(t, err); e.Code != model.CodeInternal || !strings.Contains(e.Message, fmt.Sprint("the server returned ", status)) {
 			t.Errorf("%d: %v", status, err)
 		}
 		_, err = c.CreateProfile(t.Context(), Profile{})

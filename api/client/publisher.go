@@ -163,7 +163,7 @@ func noRoom(ctx context.Context) error {
 	if errors.Is(err, ErrClosed) {
 		return err
 	}
-	return model.Errorf(model.CodeLimit, "the queue of the publisher is full: no node takes events, or they come faster than they are taken").WithCause(err)
+	return model.Errorf(model.CodeLimit, "the publisher's queue is full: no node is accepting events, or they are published faster than they are accepted").WithCause(err)
 }
 
 // Close posts what is queued and stops the Publisher. If ctx ends first, the rest is
@@ -180,7 +180,7 @@ func (p *Publisher) Close(ctx context.Context) error {
 	case <-ctx.Done():
 		p.cancel()
 		<-p.ended
-		return fmt.Errorf("events were given up before they were accepted: %w", ctx.Err())
+		return fmt.Errorf("the publisher closed before all events were accepted: %w", ctx.Err())
 	}
 }
 
@@ -268,7 +268,7 @@ func (p *Publisher) send(batch []queued) ([]Receipt, error) {
 	var out wire.Receipts
 	err := p.c.do(p.ctx, call{method: http.MethodPost, path: eventsPath, raw: body, contentType: "application/json", out: &out, named: true, repeatable: true})
 	if err == nil && len(out.Events) != len(batch) {
-		err = model.Errorf(model.CodeInternal, "the node answered %d events with %d receipts", len(batch), len(out.Events))
+		err = model.Errorf(model.CodeInternal, "sent %d events, but the server returned %d receipts", len(batch), len(out.Events))
 	}
 	return out.Events, err
 }

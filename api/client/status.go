@@ -17,7 +17,7 @@ type StatusError struct {
 
 // Error gives status and text.
 func (e *StatusError) Error() string {
-	return fmt.Sprintf("the node answered %d: %s", e.Status, e.Text)
+	return fmt.Sprintf("the server returned %d: %s", e.Status, e.Text)
 }
 
 // statusError makes one line of an answer in any error model, and of any other

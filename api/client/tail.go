@@ -23,7 +23,7 @@ const (
 	maxTailLine = 1 << 20
 )
 
-var errSilent = errors.New("the node has been silent for too long")
+var errSilent = errors.New("the stream timed out: no data from the node")
 
 // Tail calls take with each entry as it happens, alone in its batch, and with
 // what was dropped; Unreachable is the set that holds then. It returns the

@@ -192,7 +192,7 @@ func TestTail_silenceAndEnd(t *testing.T) {
 		none := func(event.TailBatch) error { return nil }
 		start := time.Now()
 		err := c.Tail(t.Context(), event.TailFilter{}, none)
-		if took, want := time.Since(start), 3*(tailSilence-time.Second)+tailSilence; model.CodeOf(err) != model.CodeUnavailable || !strings.Contains(err.Error(), "silent") || took != want {
+		if took, want := time.Since(start), 3*(tailSilence-time.Second)+tailSilence; model.CodeOf(err) != model.CodeUnavailable || !strings.Contains(err.Error(), "the stream timed out") || took != want {
 			t.Errorf("%v after %v, want %v", err, took, want)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

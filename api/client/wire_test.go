@@ -98,9 +98,9 @@ func TestWire_sentOrNot(t *testing.T) {
 		again bool
 		text  string
 	}{
-		"refused":        {"http://nobody", true, "no connection to http://nobody: connection refused"},
-		"no answer":      {"http://hole", true, "no connection to http://hole: "},
-		"no TLS":         {"https://plain", true, "no connection to https://plain: "},
+		"refused":        {"http://nobody", true, "cannot connect to http://nobody: connection refused"},
+		"no answer":      {"http://hole", true, "cannot connect to http://hole: "},
+		"no TLS":         {"https://plain", true, "cannot connect to https://plain: "},
 		"cut":            {"http://cut", false, "no response from http://cut: the request may"},
 		"cut in the end": {"http://half", false, "no response from http://half: the request may"},
 		"silent":         {"http://silent", false, "no response from http://silent: the request may"},

@@ -166,8 +166,8 @@ func TestSet_places(t *testing.T) {
 	for pointer, want := range map[string]string{
 		"/profiles/0": "a.yaml:2: profile a: x", "/profiles/1/webhook/notifyUrl": "c.yaml:4: profile b: webhook.notifyUrl x", "/profiles/2/webhook/notifyUrl": "c.yaml:4: profile 12: webhook.notifyUrl x",
 		"/profiles/1/windowSize": "c.yaml:2: profile b: windowSize x", "/profiles/9": "profiles.9: x", "/prune": "prune: x", "body": "body: x",
-		"/profiles/1/caCertificates": "c.yaml:2: profile b: caCertificates x", "/securitySettings/0/credentials/password": "c.yaml:9: security setting s: credentials.password is needed: env PW is not set",
-		"/securitySettings/0/hosts/1": "c.yaml:8: security setting s: hosts[1] x",
+		"/profiles/1/caCertificates": "c.yaml:2: profile b: caCertificates x", "/securitySettings/0/credentials/password": "c.yaml:9: authentication settings s: credentials.password is required, but env PW is not set",
+		"/securitySettings/0/hosts/1": "c.yaml:8: authentication settings s: hosts[1] x",
 	} {
 		if got := s.Explain(pointer, "x"); got != want {
 			t.Errorf("%s: got %q, want %q", pointer, got, want)
@@ -191,10 +191,10 @@ func TestSet_refuses(t *testing.T) {
 	for _, tt := range []struct{ name, text, want string }{
 		{"syntax", "profiles: [", "f.yaml: line 1"},
 		{"a list", "- profileId: p", "f.yaml:1: must have securitySettings"},
-		{"unknown kind", "profiles: []\nprofile: []", `f.yaml:2: "profile" is not known`},
+		{"unknown kind", "profiles: []\nprofile: []", `f.yaml:2: unknown section "profile"`},
 		{"no list", "profiles: {profileId: p}", "f.yaml:1: profiles must be a list"},
 		{"no object", "profiles:\n- p", "f.yaml:2: must be an object of profiles"},
-		{"twice", "profiles:\n- profileId: p\n  profileId: q", "f.yaml:3: profileId is there twice"},
+		{"twice", "profiles:\n- profileId: p\n  profileId: q", "f.yaml:3: duplicate key profileId"},
 		{"a URL that is not set", "profiles:\n- webhook: {notifyUrl: {env: HOOK}}", "f.yaml:2: webhook.notifyUrl: env HOOK is not set"},
 		{"depth", deep, "nested deeper than 16 levels"},
 		{"billion laughs", lol, "more than 500000 values"},

@@ -94,7 +94,7 @@ func (r *reader) objects(m member) error {
 	case kind == "$schema", strings.HasPrefix(kind, extension):
 		return nil
 	case !slices.Contains(Kinds(), kind):
-		return r.file.at(m.name, "%q is not known: a file has %s", kind, strings.Join(Kinds(), ", "))
+		return r.file.at(m.name, "unknown section %q: expected %s", kind, strings.Join(Kinds(), ", "))
 	}
 	r.s.named[kind] = true
 	list, err := r.enter(m.value, nil, 0)
@@ -131,7 +131,7 @@ func (s *Set) Object(file string, b []byte) (map[string]any, error) {
 	}
 	members, ok := v.(map[string]any)
 	if !ok {
-		return nil, fmt.Errorf("%s is no object in YAML or JSON", file)
+		return nil, fmt.Errorf("%s is not a YAML or JSON object", file)
 	}
 	return members, nil
 }
@@ -151,7 +151,7 @@ func (s *Set) single(file string, b []byte) (any, error) {
 		return nil, err
 	}
 	if len(src.documents) > 1 {
-		return nil, src.at(src.documents[1], "has more than one object: give each a file")
+		return nil, src.at(src.documents[1], "has more than one object: put each in its own file")
 	}
 	r := reader{s: s, file: src}
 	return r.value(src.documents[0], nil, false, 0)
@@ -165,10 +165,10 @@ func Plain(file string, b []byte, into any) error {
 		return err
 	}
 	if len(src.documents) > 1 {
-		return src.at(src.documents[1], "has more than one object: give each a file")
+		return src.at(src.documents[1], "has more than one object: put each in its own file")
 	}
 	if err := src.documents[0].Decode(into); err != nil {
-		return fmt.Errorf("%s: %sdoes not have the form that is expected", file, errorLine.FindString(err.Error()))
+		return fmt.Errorf("%s: %shas an unexpected structure", file, errorLine.FindString(err.Error()))
 	}
 	return nil
 }
@@ -243,14 +243,14 @@ func (s *Set) Explain(pointer, message string) string {
 	if member = strings.TrimPrefix(member, "."); member != "" {
 		message = member + " " + message
 		if kind, to, ok := reference(n, []string{member}); ok && slices.Contains(s.unset, kind+" "+to) {
-			message = fmt.Sprintf("%s is needed: %s %s is not set", member, kind, to)
+			message = fmt.Sprintf("%s is required, but %s %s is not set", member, kind, to)
 		}
 	}
 	return fmt.Sprintf("%s:%d: %s %s: %s", o.file, n.Line, one[parts[0]], o.name(parts[0]), message)
 }
 
 // one is how people call one object of a kind.
-var one = map[string]string{SecuritySettings: "security setting", Certificates: "certificate", Profiles: "profile", Subscriptions: "subscription"}
+var one = map[string]string{SecuritySettings: "authentication settings", Certificates: "certificate", Profiles: "profile", Subscriptions: "subscription"}
 
 // One is how people call one object of a kind.
 func One(kind string) string { return one[kind] }

@@ -50,7 +50,7 @@ func (r *reader) refer(n *yaml.Node, path []string, kind, to string) (any, error
 	}
 	switch {
 	case !secret(path) && !found:
-		return nil, r.file.at(n, "%s: %s %s is not set, or there is no such file", member, kind, to)
+		return nil, r.file.at(n, "%s: %s %s is not set or does not exist", member, kind, to)
 	case !secret(path):
 	case !found || len(b) == 0:
 		r.s.unset = append(r.s.unset, kind+" "+to)

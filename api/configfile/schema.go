@@ -22,7 +22,7 @@ func Schema(openapi []byte) ([]byte, error) {
 		return nil, err
 	}
 	m := maker{from: doc.Components.Schemas, definitions: map[string]any{refDefinition: map[string]any{
-		"description": "A value that is not in the file: {env: NAME} or {file: path}, which is relative to the file.", "type": "object",
+		"description": "A reference to an external value: {env: NAME}, or {file: path} relative to this file.", "type": "object",
 		"properties": map[string]any{refEnv: map[string]any{"type": "string"}, refFile: map[string]any{"type": "string"}}, "additionalProperties": false, "minProperties": 1, "maxProperties": 1,
 	}}}
 	top, ok := m.object(m.named("Configuration")).(map[string]any)

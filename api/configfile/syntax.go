@@ -45,7 +45,7 @@ func parse(name string, b []byte) (*source, error) {
 			}
 			line++
 		}
-		return nil, fmt.Errorf("%s:%d: is not UTF-8: save the file in that encoding", name, line)
+		return nil, fmt.Errorf("%s:%d: invalid UTF-8: save the file as UTF-8", name, line)
 	}
 	if json.Valid(b) {
 		n, err := Node(b)
@@ -96,10 +96,10 @@ func (s *source) syntaxError(b []byte, err error) error {
 	lineAt := func(offset int) int { return 1 + len(lineBreak.FindAllIndex(b[:max(offset, 0)], -1)) }
 	problem := strings.TrimPrefix(err.Error(), "yaml: ")
 	if e, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(b, new(any))); ok && strings.HasSuffix(strings.ToLower(s.name), ".json") {
-		return fmt.Errorf("%s: line %d: is not valid JSON: check the commas, quotes and brackets there", s.name, lineAt(int(e.Offset)-1))
+		return fmt.Errorf("%s: line %d: invalid JSON: check the commas, quotes and brackets", s.name, lineAt(int(e.Offset)-1))
 	}
 	if m := unknownAlias.FindStringSubmatch(problem); m != nil {
-		problem = fmt.Sprintf("line %d: * begins an alias, and there is no such anchor", lineAt(bytes.Index(b, []byte("*"+m[1]))))
+		problem = fmt.Sprintf("line %d: * starts an alias, but no such anchor is defined", lineAt(bytes.Index(b, []byte("*"+m[1]))))
 	}
 	if at := oddSpace.FindIndex(b); at != nil {
 		return fmt.Errorf("%s: %s; line %d has a tab or a no-break space where YAML needs ordinary spaces", s.name, problem, lineAt(at[0]))
@@ -108,7 +108,7 @@ func (s *source) syntaxError(b []byte, err error) error {
 		return fmt.Errorf("%s: %s; check the indentation, and %s", s.name, problem, quoteRemedy)
 	}
 	if at := unprintable.FindIndex(b); at != nil {
-		return fmt.Errorf("%s: line %d: has a control character: remove it", s.name, lineAt(at[0]))
+		return fmt.Errorf("%s: line %d: remove the control character", s.name, lineAt(at[0]))
 	}
 	return fmt.Errorf("%s: line 1: %s; %s", s.name, problem, quoteRemedy)
 }
@@ -132,11 +132,11 @@ func (s *source) check(n *yaml.Node, path []string) error {
 	}
 	switch tagged := n.Style&yaml.TaggedStyle != 0; {
 	case tagged && !knownTags[n.Tag], !tagged && n.Kind == yaml.ScalarNode && strings.HasPrefix(begins, "!"):
-		return s.at(n, "%s begins with !, which YAML takes for a tag: put the value in quotes, or write {env: NAME} or {file: path} to take it from elsewhere", member)
+		return s.at(n, "%s begins with !, which YAML reads as a tag: put the value in quotes, or write {env: NAME} or {file: path} to read it from a variable or file", member)
 	case blank && n.Anchor != "":
-		return s.at(n, "%s begins with &, which YAML takes for an anchor: put the value in quotes", member)
+		return s.at(n, "%s begins with &, which YAML reads as an anchor: put the value in quotes", member)
 	case blank && secret(path) && len(begins) > 1 && begins[0] == '#' && begins[1] != ' ':
-		return s.at(n, "%s begins with #, which YAML takes for a comment: put the value in quotes", member)
+		return s.at(n, "%s begins with #, which YAML reads as a comment: put the value in quotes", member)
 	}
 	for i, c := range n.Content {
 		inner := path
@@ -144,7 +144,7 @@ func (s *source) check(n *yaml.Node, path []string) error {
 			name := n.Content[i-1]
 			if n.Style&yaml.FlowStyle != 0 && name.Kind == yaml.ScalarNode && name.Style == 0 && isNull(c) && c.Value == "" &&
 				!strings.HasPrefix(s.from(name, utf8.RuneCountInString(name.Value)), ":") {
-				return s.at(name, "%s has a word that is neither name nor value: put a space after each colon, and quotes around a value with a comma or braces", member)
+				return s.at(name, "%s has text that is neither a key nor a value: put a space after each colon, and quotes around a value with a comma or braces", member)
 			}
 			inner = append(slices.Clip(path), name.Value)
 		}

@@ -137,13 +137,13 @@ func (r *reader) members(n *yaml.Node, path []string, depth int) ([]member, erro
 		}
 		switch {
 		case name.Kind != yaml.ScalarNode:
-			return nil, r.file.at(name, "must be the name of a member: %s", quoteRemedy)
+			return nil, r.file.at(name, "must be a field name: %s", quoteRemedy)
 		case name.Tag == "!!merge" && value.Kind == yaml.SequenceNode:
 			merged = append(merged, value.Content...)
 		case name.Tag == "!!merge":
 			merged = append(merged, value)
 		case has[name.Value]:
-			return nil, r.file.at(name, "%s is there twice", name.Value)
+			return nil, r.file.at(name, "duplicate key %s", name.Value)
 		default:
 			has[name.Value] = true
 			out = append(out, member{name, value})
@@ -204,7 +204,7 @@ func (r *reader) scalar(n *yaml.Node, path []string, item bool) (any, error) {
 	}
 	if secret(path) && placeholder.MatchString(n.Value) {
 		r.s.warnings = append(r.s.warnings, r.file.at(n,
-			"%s looks like a variable, ${NAME}, but is stored as it is written: write {env: NAME} to take it from the environment", strings.Join(path, ".")).Error())
+			"%s looks like a variable, ${NAME}, but is stored literally: use {env: NAME} to read it from the environment", strings.Join(path, ".")).Error())
 	}
 	return plainPEM(path, []byte(n.Value)), nil
 }
@@ -231,7 +231,7 @@ func (r *reader) content(n *yaml.Node, path []string, b []byte) (any, error) {
 	}
 	text := plainPEM(path, model.PlainText(b))
 	if !utf8.ValidString(text) {
-		return nil, r.file.at(n, "%s is not text in UTF-8: save it in that encoding", strings.Join(path, "."))
+		return nil, r.file.at(n, "%s is not UTF-8 text: save it as UTF-8", strings.Join(path, "."))
 	}
 	return text, nil
 }

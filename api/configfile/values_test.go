@@ -117,7 +117,7 @@ func TestSet_Request(t *testing.T) {
 func TestSet_misreadings(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"filter: !has(payload.canary)":                "f:2: filter begins with !, which YAML takes for a tag: put the value in quotes",
+		"filter: !has(payload.canary)":                "f:2: filter begins with !, which YAML reads as a tag: put the value in quotes",
 		"filter: ! has(payload.canary)":               "f:2: filter begins with !",
 		"filter: &f ! has(payload.canary)":            "f:2: filter begins with !",
 		"filter: !!has(payload.canary)":               "f:2: filter begins with !",
@@ -127,16 +127,16 @@ func TestSet_misreadings(t *testing.T) {
 		"password: !canary":                           "f:2: password begins with !",
 		"password: !vault |\n  canary":                "f:2: password begins with !",
 		"events: !include [canary]":                   "f:2: events begins with !",
-		"password: *canary":                           "f: line 2: * begins an alias",
+		"password: *canary":                           "f: line 2: * starts an alias",
 		"password: &canary":                           "f:2: password begins with &",
 		"password: #canary":                           "f:2: password begins with #",
 		"password: \"canary":                          "f: line 2: ",
 		"password: {{ canary }}":                      "f:2: ",
-		"password: can\x01ary":                        "f: line 2: has a control character",
-		"password: canary\xe9":                        "f:2: is not UTF-8",
-		"password: {file: latin}":                     "f:2: password is not text in UTF-8",
-		"credentials: {password: a,canary}":           "f:2: credentials has a word that is neither name nor value",
-		"credentials: {username: u, password:canary}": "f:2: credentials has a word that is neither name nor value",
+		"password: can\x01ary":                        "f: line 2: remove the control character",
+		"password: canary\xe9":                        "f:2: invalid UTF-8",
+		"password: {file: latin}":                     "f:2: password is not UTF-8 text",
+		"credentials: {password: a,canary}":           "f:2: credentials has text that is neither a key nor a value",
+		"credentials: {username: u, password:canary}": "f:2: credentials has text that is neither a key nor a value",
 		"a:\n\tb: canary":                             "line 3 has a tab or a no-break space",
 		"a:\u00a0canary\nb: c":                        "line 2 has a tab or a no-break space",
 		"<<: canary":                                  "f:2: the merge key << must have an object",
@@ -149,11 +149,11 @@ func TestSet_misreadings(t *testing.T) {
 			t.Errorf("%s: got %v, want %s", text, err, want)
 		}
 	}
-	if _, err := beside(nil).Object("f.JSON", []byte("{\n\"a\": \"\\/\",\n\"password\": \"canary\" \"b\"}")); err == nil || err.Error() != "f.JSON: line 3: is not valid JSON: check the commas, quotes and brackets there" {
+	if _, err := beside(nil).Object("f.JSON", []byte("{\n\"a\": \"\\/\",\n\"password\": \"canary\" \"b\"}")); err == nil || err.Error() != "f.JSON: line 3: invalid JSON: check the commas, quotes and brackets" {
 		t.Error(err)
 	}
 	var into map[string]map[string]string
-	if err := Plain("f", []byte("a: {}\nb: canary"), &into); err == nil || err.Error() != "f: line 2: does not have the form that is expected" {
+	if err := Plain("f", []byte("a: {}\nb: canary"), &into); err == nil || err.Error() != "f: line 2: has an unexpected structure" {
 		t.Error(err)
 	}
 }

@@ -47,7 +47,7 @@ func TestListen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, line := range []string{"SMS DELIVERY a verified status=200", "nothing answers at", "retrying", "skipped", "EMAIL OPEN c verified status=200"} {
+	for _, line := range []string{"SMS DELIVERY a verified status=200", "so events stay pending", "retrying", "skipped", "EMAIL OPEN c verified status=200"} {
 		p.waitFor(t, line)
 	}
 	for _, want := range []string{`{"results":[{"n":1}]}`, `{"n":2}`, `{"n":2}`, `{"n":2}`, `{"n":3}`} {

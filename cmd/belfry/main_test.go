@@ -170,7 +170,7 @@ func TestServe_bootstrapKey(t *testing.T) {
 	api := fmt.Sprintf("127.0.0.1:%d", base)
 	args := []string{"serve", "--node-id", "n1", "--data-dir", "n1", "--api-addr", api, "--peer-addr", fmt.Sprintf("127.0.0.1:%d", base+100), "--bootstrap", "--dev"}
 	p := start(t, dir, []string{"BELFRY_ADMIN_KEY="}, args...)
-	p.waitFor(t, "shown once")
+	p.waitFor(t, "will not be shown again")
 	p.waitFor(t, "blf_")
 	_, rest, _ := strings.Cut(p.out.String(), "blf_")
 	key := "blf_" + strings.Fields(rest)[0]
@@ -183,7 +183,7 @@ func TestServe_bootstrapKey(t *testing.T) {
 	}
 	again := start(t, dir, []string{"BELFRY_ADMIN_KEY="}, args...)
 	again.waitFor(t, "is serving")
-	if strings.Contains(again.out.String(), "shown once") {
+	if strings.Contains(again.out.String(), "will not be shown again") {
 		t.Error("the second start made another key")
 	}
 	if code, body := get(t, "http://"+api+"/subscriptions/1/profiles", key); code != http.StatusOK {
@@ -206,8 +206,8 @@ func TestServe_refuses(t *testing.T) {
 		args []string
 		want string
 	}{
-		{"api port", []string{"--api-addr", taken, "--peer-addr", free}, taken + " is taken by another program: stop that, or choose another address with --api-addr"},
-		{"peer port", []string{"--api-addr", free, "--peer-addr", taken}, taken + " is taken by another program: stop that, or choose another address with --peer-addr"},
+		{"api port", []string{"--api-addr", taken, "--peer-addr", free}, taken + " is already in use: stop the other program, or choose another address with --api-addr"},
+		{"peer port", []string{"--api-addr", free, "--peer-addr", taken}, taken + " is already in use: stop the other program, or choose another address with --peer-addr"},
 		{"public address", []string{"--api-addr", "0.0.0.0:8600"}, "--api-addr must be a loopback address"},
 	}
 	for _, tt := range tests {
@@ -242,7 +242,7 @@ func TestDemo_keepAndInterrupt(t *testing.T) {
 	dir, port := t.TempDir(), strconv.Itoa(freeBase(t, 1))
 	for _, keep := range []string{"--keep=false", "--keep=true"} {
 		p := start(t, dir, nil, "demo", "--port", port, keep)
-		p.waitFor(t, "Ctrl-C ends it.")
+		p.waitFor(t, "Press Ctrl-C to stop.")
 		for _, want := range []string{"documentation  http://127.0.0.1:" + port + "/docs", "API key        demo-", "curl -s"} {
 			if !strings.Contains(p.out.String(), want) {
 				t.Errorf("%q is not printed:\n%s", want, p.out)

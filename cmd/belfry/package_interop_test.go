@@ -132,7 +132,7 @@ func runMainJob(t *testing.T, binary string) {
 	var said strings.Builder
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		fmt.Fprintln(&said, lines.Text())
-		if strings.HasPrefix(lines.Text(), "Lines to copy") {
+		if strings.HasPrefix(lines.Text(), "Try these commands") {
 			_ = c.Process.Signal(os.Interrupt)
 		}
 	}

@@ -99,7 +99,7 @@ func (o *Options) Validate() error {
 		{"rounds", o.Rounds, 1, MaxObjects},
 	} {
 		if f.n < f.lo || f.n > f.hi {
-			return fmt.Errorf("--%s must be between %d and %d, is %d", f.flag, f.lo, f.hi, f.n)
+			return fmt.Errorf("--%s must be between %d and %d, got %d", f.flag, f.lo, f.hi, f.n)
 		}
 	}
 	switch {

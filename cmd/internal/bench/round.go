@@ -62,7 +62,7 @@ func (b *bench) round(ctx context.Context, s *subject, d time.Duration) (Round, 
 	case r.Accepted == 0:
 		return r, fmt.Errorf("%s accepted no event: %s", s.name, r.Refusal)
 	case r.Delivered == 0:
-		return r, fmt.Errorf("no webhook arrived at %s: name an address that the nodes can reach with --listen or --advertise", b.receiver.url)
+		return r, fmt.Errorf("no webhook arrived at %s: specify an address that the nodes can reach with --listen or --advertise", b.receiver.url)
 	}
 	return r, nil
 }

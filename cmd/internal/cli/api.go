@@ -21,20 +21,20 @@ func apiCommand(o *Options) *cobra.Command {
 	var file string
 	r := &remote{}
 	cmd := &cobra.Command{
-		Use: "api [METHOD] PATH", Short: "Make any request of the API",
-		Long: "Make a request with the key of the context and print the answer. The method is GET, or POST with --file, unless it is\n" +
-			"named. The node lists all operations at /docs.",
+		Use: "api [METHOD] PATH", Short: "Make an authenticated API request",
+		Long: "Make an authenticated API request and print the response. The default method is GET, or POST with\n" +
+			"--file. Each node lists all operations at /docs.",
 		Example: "  belfry api '/events/1/stats?window=1h'\n" +
 			"  echo 'users: 20' | belfry api PUT /accounts/1/accounts/acme/quotas --file -",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 || len(args) > 2 || !strings.HasPrefix(args[len(args)-1], "/") || len(args) == 2 && !slices.Contains(apiMethods, args[0]) {
-				return usage("%q needs a path such as /events/1/stats, after GET, POST, PUT or DELETE if one is named", cmd.CommandPath())
+				return usage("%q takes a path such as /events/1/stats, optionally preceded by GET, POST, PUT or DELETE", cmd.CommandPath())
 			}
 			return nil
 		},
 		ValidArgsFunction: cobra.FixedCompletions(apiMethods, cobra.ShellCompDirectiveNoFileComp),
 	}
-	cmd.Flags().StringVar(&file, "file", "", "`FILE` with the body, in YAML or JSON; - is the standard input")
+	cmd.Flags().StringVar(&file, "file", "", "`FILE` with the request body in YAML or JSON; - for standard input")
 	registerAccount(r, cmd)
 	r.register(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -71,7 +71,7 @@ func apiCommand(o *Options) *cobra.Command {
 			return withoutReferences(files, err)
 		}
 		if len(removed) > 0 {
-			err = o.note("removed, because the body does not have it: %s", harmless(strings.Join(removed, ", ")))
+			err = o.note("removed fields that the request body omitted: %s", harmless(strings.Join(removed, ", ")))
 		}
 		if err := errors.Join(err, noteIgnored(o, files, ignored)); err != nil {
 			return err

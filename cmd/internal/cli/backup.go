@@ -23,10 +23,11 @@ type RestoreOptions struct {
 func backupCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup",
-		Short: "Save, check and restore the configuration of a cluster, and its events",
-		Long: "A backup has all accounts, keys, users, subscriptions, profiles, security settings, certificates and audit logs\n" +
-			"as of one moment. Secrets are in it as they are stored, sealed: to use them takes the master key file, which is\n" +
-			"not in it. Pending events, dead letters and event ids are in it only with \"save --events\".",
+		Short: "Save, verify and restore backups",
+		Long: "A backup is a snapshot of all accounts, API keys, users, subscriptions, profiles, authentication\n" +
+			"settings, certificates and audit logs. Secrets stay encrypted. To read them you need the master key\n" +
+			"file, which is not part of the backup.\n\n" +
+			"Pending deliveries, dead letters and event IDs are included only with \"save --events\".",
 		Args: noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -40,14 +41,14 @@ func saveCommand(o *Options) *cobra.Command {
 	r := &remote{}
 	cmd := &cobra.Command{
 		Use:   "save",
-		Short: "Download a backup from a running cluster, and check it",
-		Long: "Download a backup through any node. The API key needs the scope admin:cluster; it comes from " + envAPIKey + "\n" +
-			"or --key-file. The file is there when it is whole and checked, or not at all.",
+		Short: "Download and verify a backup",
+		Long: "Download a backup from any node. The file is created only if the backup is complete and verified.\n\n" +
+			"Requires an API key with the admin:cluster scope, from " + envAPIKey + " or --key-file.",
 		Example: "  belfry backup save --out belfry-$(date +%F).backup",
 		Args:    noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if out == "" {
-				return usage("--out is required: name the file to write")
+				return usage("--out is required: specify the file to write")
 			}
 			c, err := r.client(o)
 			if err != nil {
@@ -67,15 +68,15 @@ func saveCommand(o *Options) *cobra.Command {
 	}
 	r.register(cmd.Flags())
 	cmd.Flags().StringVar(&out, "out", "", "`FILE` to write; it must not exist")
-	cmd.Flags().BoolVar(&events, "events", false, "include pending deliveries, dead letters and event ids; requires the scopes events:read and admin:accounts")
-	cmd.Flags().BoolVar(&stale, "stale", false, "accept the state of this node even without a quorum")
+	cmd.Flags().BoolVar(&events, "events", false, "include pending deliveries, dead letters and event IDs; requires the events:read and admin:accounts scopes")
+	cmd.Flags().BoolVar(&stale, "stale", false, "back up this node's state even without a quorum")
 	return cmd
 }
 
 // save downloads beside the file, checks what came, and gives it its name.
 func save(o *Options, r *remote, out string, download func(*os.File) error) (err error) {
 	if _, err := os.Lstat(out); err == nil {
-		return usage("--out %s exists already and is not overwritten: choose another name", out)
+		return usage("--out %s already exists: choose another name", out)
 	}
 	part := out + ".part"
 	f, err := os.OpenFile(part, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600) //nolint:gosec // the path is the caller's own argument
@@ -124,10 +125,11 @@ func restoreCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore",
 		Short: "Create the first node of a new cluster from a backup",
-		Long: "Check a backup and make an empty data directory that of a node which has its configuration. Then start that node\n" +
-			"with the same --node-id and --data-dir, with --bootstrap and the master key file of the old cluster, and let\n" +
-			"further nodes join it. Without events in the backup nothing is owed then; with them, what was delivered since is\n" +
-			"delivered again.",
+		Long: "Verify a backup and restore it into an empty data directory. Then start the node with the same\n" +
+			"--node-id and --data-dir, with --bootstrap, and with the master key file of the old cluster. Other\n" +
+			"nodes can then join it.\n\n" +
+			"If the backup has no events, the new cluster starts with no pending deliveries. If it has events,\n" +
+			"those delivered after the backup was taken are delivered again.",
 		Example: "  belfry backup restore --file belfry.backup --node-id n1 --data-dir /var/lib/belfry --peer-addr 10.0.0.1:8700 --master-key-file /etc/belfry/master.keys",
 		Args:    noCommand,
 		RunE: func(*cobra.Command, []string) error {
@@ -146,10 +148,10 @@ func restoreCommand(o *Options) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
-	f.StringVar(&r.Backup, "file", "", "`FILE` of the backup")
-	f.StringVar(&r.NodeID, "node-id", "", "`ID` that the node will be started with")
-	f.StringVar(&r.DataDir, "data-dir", "", "`DIR`ectory to make; empty or not there")
+	f.StringVar(&r.Backup, "file", "", "backup `FILE` to restore")
+	f.StringVar(&r.NodeID, "node-id", "", "`ID` of the new node")
+	f.StringVar(&r.DataDir, "data-dir", "", "data `DIR` to create; must be empty or not exist")
 	f.StringVar(&r.PeerAddress, "peer-addr", "", "`HOST:PORT` at which other nodes will reach the node")
-	f.StringVar(&r.MasterKeyFile, "master-key-file", "", "`FILE` that the node will be started with: refuse a backup whose secrets it does not open")
+	f.StringVar(&r.MasterKeyFile, "master-key-file", "", "master key `FILE` of the new node; the restore fails if it cannot decrypt the backup's secrets")
 	return cmd
 }

@@ -21,7 +21,7 @@ func TestBackup_save(t *testing.T) {
 	if st, err := os.Stat(out); err != nil || st.Mode().Perm() != 0o600 {
 		t.Errorf("mode %v, %v", st.Mode(), err)
 	}
-	run(t, "", env, "backup", "save", "--out", out).expect(t, ExitUsage, "exists already and is not overwritten")
+	run(t, "", env, "backup", "save", "--out", out).expect(t, ExitUsage, "already exists: choose another name")
 	run(t, "", env, "backup", "save", "--out", out+"2", "--stale").expect(t, ExitOK, "")
 	if got := run(t, "", env, "backup", "save", "--out", out+"e", "--events"); got.code != ExitOK ||
 		got.out != "wrote "+out+"e: the configuration after entry 7 and the events after entry 50 (12 deliveries pending, 3 dead letters); keep it separate from the master key file\n" {
@@ -51,7 +51,7 @@ func TestBackup_verify(t *testing.T) {
 	}
 	run(t, "", nil, "backup", "verify", half).expect(t, ExitFailed, half+": it is truncated")
 	run(t, "", nil, "backup", "verify", half+"x").expect(t, ExitFailed, "no such file")
-	run(t, "", nil, "backup", "verify").expect(t, ExitUsage, "takes the name of one file")
+	run(t, "", nil, "backup", "verify").expect(t, ExitUsage, "takes one file name")
 }
 
 func TestBackup_restore(t *testing.T) {

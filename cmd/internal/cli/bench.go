@@ -28,9 +28,10 @@ func benchCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "bench",
 		Short: "Measure throughput and latency of a running cluster",
-		Long: "Posts events, receives their webhooks, and counts lost and repeated ones by id. It creates accounts of its own\n" +
-			"and deletes them afterwards, so the key needs the scope admin:accounts. The nodes must be able and allowed\n" +
-			"to reach --listen. The exit code is 1 if a delivery was lost.",
+		Long: "Post events, receive their webhooks, and count lost and duplicate deliveries by ID. The command\n" +
+			"creates temporary accounts and deletes them afterwards, so the API key requires the admin:accounts\n" +
+			"scope. The nodes must be able and allowed to reach --listen.\n\n" +
+			"Exits with 1 if a delivery was lost.",
 		Example: "  belfry bench --connections 64 --spread --reference\n  belfry bench --rate 200 --hanging 1000 --listen 10.0.0.9:9000",
 		Args:    noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
@@ -61,28 +62,28 @@ func benchCommand(o *Options) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.IntVar(&b.Connections, "connections", 16, "requests in flight")
-	f.IntVar(&b.Rate, "rate", 0, "events a second (default: as many as are accepted)")
-	f.IntVar(&b.Batch, "batch", 1, "events in a request")
-	f.IntVar(&b.Payload, "payload", 1024, "`BYTES` of a payload")
+	f.IntVar(&b.Connections, "connections", 16, "number of concurrent requests")
+	f.IntVar(&b.Rate, "rate", 0, "events per second (default: as many as are accepted)")
+	f.IntVar(&b.Batch, "batch", 1, "events per request")
+	f.IntVar(&b.Payload, "payload", 1024, "payload size in `BYTES`")
 	f.BoolVar(&b.EventIDs, "event-ids", false, "give every event an eventId")
 	f.BoolVar(&b.Spread, "spread", false, "post to all nodes, not only to --url")
-	f.IntVar(&b.Accounts, "accounts", 1, "accounts that post in turns")
-	f.IntVar(&b.Destinations, "destinations", 1, "webhooks of each account")
-	f.IntVar(&b.FanOut, "fan-out", 0, "webhooks that get each event (default: all of its account)")
+	f.IntVar(&b.Accounts, "accounts", 1, "number of accounts, which post in turn")
+	f.IntVar(&b.Destinations, "destinations", 1, "endpoints per account")
+	f.IntVar(&b.FanOut, "fan-out", 0, "endpoints that receive each event (default: all of the account)")
 	f.IntVar(&b.Bucket, "bucket", 1, "maxBucketSize of the profiles")
 	f.IntVar(&b.Window, "window", 200, "windowSize of the profiles")
-	f.IntVar(&b.Subscriptions, "subscriptions", 0, "further subscriptions, which match nothing")
-	f.IntVar(&b.Hanging, "hanging", 0, "further webhooks, which never answer")
-	f.IntVar(&b.Pending, "pending", 0, "events that wait for a disabled profile meanwhile")
-	f.DurationVar(&b.Duration, "duration", 5*time.Second, "how long a round posts")
+	f.IntVar(&b.Subscriptions, "subscriptions", 0, "additional subscriptions that match no event")
+	f.IntVar(&b.Hanging, "hanging", 0, "additional endpoints that never respond")
+	f.IntVar(&b.Pending, "pending", 0, "events to keep pending for a disabled profile during the run")
+	f.DurationVar(&b.Duration, "duration", 5*time.Second, "how long to post events in each round")
 	f.IntVar(&b.Rounds, "rounds", 3, "rounds after the warm-up")
-	f.DurationVar(&b.Patience, "patience", 15*time.Second, "time without an arrival after which the rest counts as lost")
+	f.DurationVar(&b.Patience, "patience", 15*time.Second, "how long to wait for the next delivery before counting the rest as lost")
 	f.StringVar(&b.Listen, "listen", "127.0.0.1:0", "`HOST:PORT` of the receiver")
-	f.StringVar(&b.Advertise, "advertise", "", "`URL` of the receiver for the nodes (default: that of --listen)")
-	f.BoolVar(&b.Pull, "pull", false, "take turns with rounds in which the same profiles are polled, and print ratios")
-	f.BoolVar(&reference, "reference", false, "take turns with a program on this machine that only syncs and forwards, and print ratios")
-	f.StringVar(&dir, "reference-dir", ".", "`DIR` for the file of that program; choose the disk of the nodes")
+	f.StringVar(&b.Advertise, "advertise", "", "`URL` at which the nodes reach the receiver (default: the address of --listen)")
+	f.BoolVar(&b.Pull, "pull", false, "alternate with rounds that poll the same profiles, and print the ratios")
+	f.BoolVar(&reference, "reference", false, "alternate with a local reference program that only syncs and forwards, and print the ratios")
+	f.StringVar(&dir, "reference-dir", ".", "`DIR` for the reference program's file; use the same disk as the nodes")
 	f.BoolVar(&b.Keep, "keep", false, "do not delete the accounts afterwards")
 	r.register(f)
 	cmd.AddCommand(referenceCommand(o))

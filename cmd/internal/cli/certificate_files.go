@@ -24,11 +24,11 @@ type certificateFiles struct {
 
 func (c *certificateFiles) register(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&c.cert, "cert", "", "`FILE` with the certificate: PEM, DER, PKCS#7 (.p7b) or PKCS#12 (.p12, .pfx); it may have the key and the chain too")
-	f.StringVar(&c.key, "private-key", "", "`FILE` with the certificate's private key, PEM or DER, if that is not in --cert")
-	f.StringVar(&c.chain, "chain", "", "`FILE` with the certificates of its issuers, if they are not in --cert")
-	f.StringVar(&c.pem, "pem", "", "`FILE` as for --cert, which is the same flag")
-	f.StringVar(&c.secretFile, "secret-file", "", "`FILE` with the passphrase, in place of "+envNewSecret+"; - is the standard input")
+	f.StringVar(&c.cert, "cert", "", "certificate `FILE`: PEM, DER, PKCS#7 (.p7b) or PKCS#12 (.p12, .pfx); may include the private key and chain")
+	f.StringVar(&c.key, "private-key", "", "private key `FILE` in PEM or DER, if --cert does not include it")
+	f.StringVar(&c.chain, "chain", "", "`FILE` with the issuer certificates, if --cert does not include them")
+	f.StringVar(&c.pem, "pem", "", "certificate `FILE`; an alias of --cert")
+	f.StringVar(&c.secretFile, "secret-file", "", "`FILE` with the passphrase, instead of "+envNewSecret+"; - for standard input")
 }
 
 // given reports whether a flag names a file of a certificate.
@@ -37,7 +37,7 @@ func (c *certificateFiles) given() bool { return c.cert+c.pem+c.key+c.chain != "
 // read makes the request of the files and of the passphrase, which it may ask for.
 func (c *certificateFiles) read(ctx context.Context, o *Options, id string) (n client.NewCertificate, err error) {
 	if (c.cert == "") == (c.pem == "") {
-		return n, usage("name the file with the certificate once, with --cert")
+		return n, usage("specify exactly one certificate file, with --cert")
 	}
 	var files []certfile.File
 	for _, x := range []struct{ flag, path string }{{"--cert", c.cert}, {"--pem", c.pem}, {"--private-key", c.key}, {"--chain", c.chain}} {
@@ -75,7 +75,7 @@ func (c *certificateFiles) passphrase(ctx context.Context, o *Options) (string, 
 		c.source = envNewSecret + " or --secret-file"
 		return "", nil
 	default:
-		return "", usage("the private key is encrypted: set %s to its passphrase, or name a file with --secret-file", envNewSecret)
+		return "", usage("the private key is encrypted: set %s to its passphrase, or use --secret-file", envNewSecret)
 	}
 	secret, err := secretFrom(o, envNewSecret, "secret-file", c.secretFile)
 	return secret.Reveal(), err

@@ -18,11 +18,11 @@ import (
 // maxUpdates is how often an update is tried while others change the same object.
 const maxUpdates = 5
 
-const objectFileHelp = "`FILE` with members of the object in YAML or JSON, with the names of the API; - is the standard input. Flags win"
+const objectFileHelp = "`FILE` with the object's API fields in YAML or JSON; - for standard input. Flags take precedence"
 
 func createCommand(o *Options) *cobra.Command {
 	return kindCommand(o, "create", "Create an object",
-		"Create an object of flags, of a file or of both. Secrets come from "+envNewSecret+", a file or a prompt.",
+		"Create an object from flags, a file or both. Secrets come from "+envNewSecret+", a file or a prompt.",
 		func(x *objects) *cobra.Command {
 			if x.k.members == nil {
 				return nil
@@ -71,7 +71,7 @@ func createCommand(o *Options) *cobra.Command {
 }
 
 func article(k *kind) string {
-	words := map[string]string{"account": "an account", "key": "an API key", "security": "a security setting", "certificate": "a client certificate"}
+	words := map[string]string{"account": "an account", "key": "an API key", "security": "authentication settings", "certificate": "a client certificate"}
 	if w, ok := words[k.name]; ok {
 		return w
 	}
@@ -141,7 +141,7 @@ func (x *objects) create(ctx context.Context, object map[string]any) error {
 	if key, ok := answer["key"].(string); ok {
 		// Alone on the output, so that it can go into a file.
 		_, err := fmt.Fprintln(x.o.Stdout, key)
-		return errors.Join(err, x.o.note("%s; this is the only time that it is shown", done))
+		return errors.Join(err, x.o.note("%s; save it now, it will not be shown again", done))
 	}
 	return x.r.done(x.o, "%s", done)
 }
@@ -159,12 +159,13 @@ func noteIgnored(o *Options, files *configfile.Set, names []string) error {
 	if len(names) == 0 {
 		return nil
 	}
-	return o.note("ignored, because there is no such member or event: %s", harmless(files.Conceal("", strings.Join(names, ", "))))
+	return o.note("ignored unknown fields or events: %s", harmless(files.Conceal("", strings.Join(names, ", "))))
 }
 
 func updateCommand(o *Options) *cobra.Command {
-	return kindCommand(o, "update", "Change an object",
-		"Change the members that flags or a file name; the others stay. In a file, null clears a member.",
+	return kindCommand(o, "update", "Update an object",
+		"Update the fields given by flags or in a file. Other fields are unchanged. In a file, null clears a\n"+
+			"field.",
 		func(x *objects) *cobra.Command {
 			if x.k.members == nil || x.k.once {
 				return nil
@@ -172,10 +173,10 @@ func updateCommand(o *Options) *cobra.Command {
 			var file string
 			var secret newSecret
 			cmd := &cobra.Command{
-				Use: x.k.name + " ID", Short: "Change " + article(x.k), Args: takes(1, "one ID"), ValidArgsFunction: completeIDs(x.o, x.r, x.k),
+				Use: x.k.name + " ID", Short: "Update " + article(x.k), Args: takes(1, "one ID"), ValidArgsFunction: completeIDs(x.o, x.r, x.k),
 			}
 			if x.k.name == "security" {
-				cmd.Long = cmd.Short + ". The access tokens of an OAUTH setting are discarded on all nodes, also without any flag."
+				cmd.Long = cmd.Short + ". For OAUTH, this also discards cached access tokens on all nodes, even if no flag is given."
 			}
 			registerOptions(x.o, x.r, cmd, x.k.members)
 			cmd.Flags().StringVar(&file, "file", "", objectFileHelp)
@@ -196,7 +197,7 @@ func updateCommand(o *Options) *cobra.Command {
 
 func (x *objects) update(ctx context.Context, id string, change map[string]any, secret *newSecret) error {
 	if len(change) == 0 && !secret.wanted() && x.k.name != "security" { // saving that discards its access tokens
-		return usage("there is nothing to change: name members by flags or with --file")
+		return usage("nothing to update: set fields with flags or --file")
 	}
 	if err := x.open(); err != nil {
 		return err
@@ -251,7 +252,7 @@ func (x *objects) updateOnce(ctx context.Context, path string, change map[string
 
 func deleteCommand(o *Options) *cobra.Command {
 	return kindCommand(o, "delete", "Delete objects",
-		"Delete objects by their ids. What others still use is not deleted, and the message names them.",
+		"Delete objects by ID. An object that is still in use is not deleted; the error lists what uses it.",
 		func(x *objects) *cobra.Command {
 			if x.k.members == nil {
 				return nil
@@ -261,12 +262,12 @@ func deleteCommand(o *Options) *cobra.Command {
 				Use: x.k.name + " ID...", Short: "Delete " + x.k.many(), ValidArgsFunction: completeIDs(x.o, x.r, x.k),
 				Args: func(cmd *cobra.Command, args []string) error {
 					if len(args) == 0 {
-						return usage("%q needs the id of what to delete", cmd.CommandPath())
+						return usage("%q takes at least one ID", cmd.CommandPath())
 					}
 					return nil
 				},
 			}
-			cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
+			cmd.Flags().BoolVar(&yes, "yes", false, "skip the confirmation prompt")
 			cmd.RunE = func(cmd *cobra.Command, args []string) error {
 				if err := x.open(); err != nil {
 					return err
@@ -297,7 +298,7 @@ func deleteCommand(o *Options) *cobra.Command {
 // confirm asks before something is deleted.
 func (x *objects) confirm(ctx context.Context, ids []string) error {
 	if !x.o.Terminal {
-		return usage("this cannot be asked without a terminal: confirm with --yes")
+		return usage("cannot prompt for confirmation without a terminal: use --yes")
 	}
 	answer, err := x.o.ask(ctx, fmt.Sprintf("Delete %s %s at %s? (yes/no) ", x.k.name, harmless(strings.Join(ids, ", ")), x.r.node(x.o)), false)
 	if err != nil || answer != "yes" && answer != "y" {

@@ -179,8 +179,9 @@ func command(o *Options) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "belfry",
 		Short: "Event subscriptions and webhook delivery that survive the loss of a machine",
-		Long: "belfry keeps subscriptions of customers to events, takes events from services and delivers them to\n" +
-			"webhooks at least once. One binary, one to five nodes, no database beside it.",
+		Long: "belfry stores your customers' event subscriptions, accepts events from your services and delivers\n" +
+			"them to webhooks at least once. It is a single binary that runs on one to five nodes and needs no\n" +
+			"external database.",
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		Args:          noCommand,
@@ -211,9 +212,9 @@ func noCommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	msg := fmt.Sprintf("%q is not a command of %q", args[0], cmd.CommandPath())
+	msg := fmt.Sprintf("unknown command %q for %q", args[0], cmd.CommandPath())
 	if !cmd.HasSubCommands() {
-		msg = fmt.Sprintf("%q takes no argument, got %q", cmd.CommandPath(), args[0])
+		msg = fmt.Sprintf("%q takes no arguments, got %q", cmd.CommandPath(), args[0])
 	}
 	if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
 		msg += "; did you mean " + strings.Join(near, " or ") + "?"

@@ -227,16 +227,16 @@ func TestRun_usage(t *testing.T) {
 		args []string
 		want string
 	}{
-		{[]string{"serv"}, `"serv" is not a command of "belfry"; did you mean serve?`},
-		{[]string{"serve", "extra"}, `"belfry serve" takes no argument, got "extra"`},
+		{[]string{"serv"}, `unknown command "serv" for "belfry"; did you mean serve?`},
+		{[]string{"serve", "extra"}, `"belfry serve" takes no arguments, got "extra"`},
 		{[]string{"serve", "--nope"}, `unknown flag: --nope; see "belfry serve --help"`},
-		{[]string{"config", "chek"}, `"chek" is not a command of "belfry config"`},
+		{[]string{"config", "chek"}, `unknown command "chek" for "belfry config"`},
 		{[]string{"serve"}, "--node-id is required"},
 		{[]string{"serve", "--lease-ttl", "soon"}, "must be a duration"},
 		{[]string{"serve", "--config", "/does/not/exist"}, "no such file"},
 		{[]string{"keys", "create"}, "--out is required"},
-		{[]string{"send"}, "give either --file"},
-		{[]string{"send", "--file", "x", "--account", "a"}, "--account goes with --payload"},
+		{[]string{"send"}, "specify either --file"},
+		{[]string{"send", "--file", "x", "--account", "a"}, "--account requires --payload"},
 		{[]string{"verify-signature"}, "set BELFRY_WEBHOOK_SECRET"},
 		{[]string{"demo", "--nodes", "6"}, "--nodes must be between 1 and 5"},
 	}
@@ -399,7 +399,7 @@ func TestServe_portTaken(t *testing.T) {
 		n.startErr = errors.Join(errors.New("open the cluster"), taken)
 		s := startServe(t, n, flagName, l.Addr().String())
 		code := <-s.code
-		want := l.Addr().String() + " is taken by another program: stop that, or choose another address with " + flagName
+		want := l.Addr().String() + " is already in use: stop the other program, or choose another address with " + flagName
 		if code != ExitUsage || !strings.Contains(s.err.String(), want) {
 			t.Errorf("exit %d: %q, want %q", code, s.err.String(), want)
 		}

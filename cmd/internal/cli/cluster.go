@@ -19,9 +19,9 @@ const waitEvery = 200 * time.Millisecond
 func clusterCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cluster",
-		Short: "Show, drain, remove and let in the nodes of a cluster",
-		Long: "Ask any node about the cluster, or have it change something. The API key needs the scope admin:cluster; it\n" +
-			"comes from " + envAPIKey + " or --key-file.",
+		Short: "Manage the nodes of a cluster",
+		Long: "Inspect or change the cluster through any of its nodes.\n\n" +
+			"Requires an API key with the admin:cluster scope, from " + envAPIKey + " or --key-file.",
 		Args: noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -93,8 +93,9 @@ func stateOf(n client.Node, h client.NodeHealth, known bool) string {
 
 func digestsCommand(o *Options, r *remote) *cobra.Command {
 	return &cobra.Command{
-		Use: "digests", Short: "Compare the states of the nodes",
-		Long: "Have every node compute a checksum of its whole state. Nodes at the same index must have the same digest. Fails if\nthey differ or if no two nodes could be compared.",
+		Use: "digests", Short: "Check that all nodes have the same state",
+		Long: "Compare checksums of each node's entire state. Nodes at the same log index must have the same\n" +
+			"digest. Fails if they differ, or if no two nodes could be compared.",
 		Args: noCommand,
 		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			groups, err := stateNames(ctx, c)
@@ -155,9 +156,10 @@ func compareDigests(group string, d client.Digests) error {
 func drainCommand(o *Options, r *remote) *cobra.Command {
 	var wait time.Duration
 	cmd := &cobra.Command{
-		Use: "drain NODE", Short: "Move the deliveries of a node to the others, for maintenance",
-		Long: "The node finishes its requests in flight, then its partitions move to the others. It stays a member, also when it starts\n" +
-			"again, until \"belfry cluster undrain\". Returns when it has no partitions any more.",
+		Use: "drain NODE", Short: "Move a node's deliveries to the other nodes, for maintenance",
+		Long: "The node finishes its requests in flight, then its partitions move to the other nodes. It remains a\n" +
+			"member, and stays drained across restarts until you run \"belfry cluster undrain\". The command\n" +
+			"returns when the node has no partitions left.",
 		Example: "  belfry cluster drain n2 && ssh n2 reboot",
 		Args:    takes(1, "one node ID"), ValidArgsFunction: completeNodes(o, r),
 		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, args []string) error {
@@ -172,7 +174,7 @@ func drainCommand(o *Options, r *remote) *cobra.Command {
 			return r.done(o, "%s is drained", args[0])
 		}),
 	}
-	cmd.Flags().DurationVar(&wait, "wait", time.Minute, "`DURATION` to wait for the partitions to move; 0: do not wait")
+	cmd.Flags().DurationVar(&wait, "wait", time.Minute, "`DURATION` to wait for the partitions to move; 0 to return immediately")
 	return cmd
 }
 
@@ -208,12 +210,13 @@ func awaitEmpty(ctx context.Context, o *Options, c *client.Client, id string, li
 }
 
 func undrainCommand(o *Options, r *remote) *cobra.Command {
-	return r.on(o, "undrain NODE", "End the drain of a node", "%s delivers again", (*client.Client).UndrainNode)
+	return r.on(o, "undrain NODE", "Let a drained node deliver again", "%s is no longer drained", (*client.Client).UndrainNode)
 }
 
 func removeCommand(o *Options, r *remote) *cobra.Command {
-	cmd := r.on(o, "remove NODE", "Take a node out of the cluster for good", "%s was removed", (*client.Client).RemoveNode)
-	cmd.Long = "A node that runs ends what is in flight, and then stops by itself. It cannot come back with its old data directory."
+	cmd := r.on(o, "remove NODE", "Permanently remove a node from the cluster", "%s was removed", (*client.Client).RemoveNode)
+	cmd.Long = "A running node finishes its requests in flight and then stops. It cannot rejoin with its old data\n" +
+		"directory."
 	return cmd
 }
 

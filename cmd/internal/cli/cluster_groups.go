@@ -19,16 +19,17 @@ func groupsCommand(o *Options, r *remote) *cobra.Command {
 	var wait time.Duration
 	var count int
 	cmd := &cobra.Command{
-		Use: "groups [N]", Short: "List the event groups, or raise their number to N",
-		Long: fmt.Sprintf("Event groups are the raft groups that store events. Each account's new events go to one of them, and their leaders\n"+
-			"are spread over the nodes. N is at most %d and cannot be lowered again. Returns when the new groups are in use.", model.MaxEventGroups),
+		Use: "groups [N]", Short: "List the event groups, or increase their number to N",
+		Long: fmt.Sprintf("Event groups are the Raft groups that store events. Each account's new events go to one group, and\n"+
+			"the groups' leaders are spread across the nodes. N can be at most %d and cannot be decreased later.\n"+
+			"The command returns when the new groups are in use.", model.MaxEventGroups),
 		Example: "  belfry cluster groups 4",
 		Args: func(cmd *cobra.Command, args []string) (err error) {
 			if len(args) > 0 {
 				count, err = strconv.Atoi(args[0])
 			}
 			if err != nil || len(args) > 1 {
-				return usage("%q takes the number of event groups or nothing, got %q", cmd.CommandPath(), strings.Join(args, " "))
+				return usage("%q takes an optional number of event groups, got %q", cmd.CommandPath(), strings.Join(args, " "))
 			}
 			return nil
 		},
@@ -50,7 +51,7 @@ func groupsCommand(o *Options, r *remote) *cobra.Command {
 			return r.print(o, groups, func(w *tabwriter.Writer) { groupsTable(w, groups) })
 		},
 	}
-	cmd.Flags().DurationVar(&wait, "wait", time.Minute, "`DURATION` to wait for the new groups; 0: do not wait")
+	cmd.Flags().DurationVar(&wait, "wait", time.Minute, "`DURATION` to wait for the new groups; 0 to return immediately")
 	return cmd
 }
 

@@ -13,12 +13,13 @@ import (
 
 func tokenCommand(o *Options, r *remote) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "token", Short: "Create a token with which one new node can join",
-		Long: "Print a token for \"belfry serve --join-token\". It lets one node in, once, within an hour. The node gets the master keys\n" +
-			"with it and can read and change everything, so treat it as a password. Needs a cluster whose first node was started with\n" +
-			"--auto-tls, and an API key with the scope admin:accounts.",
+		Use: "token", Short: "Create a join token for a new node",
+		Long: "Print a token for \"belfry serve --join-token\". The token admits one node and expires after an hour.\n" +
+			"Treat it like a password: the node receives the master keys and can read and change everything.\n\n" +
+			"Requires a cluster whose first node was started with --auto-tls, and an API key with the\n" +
+			"admin:accounts scope.",
 		Example: "  belfry cluster token --url http://n1.internal:8600\n" +
-			"  belfry cluster token > token && scp token n2:    # there: belfry serve --join-token @token …",
+			"  belfry cluster token > token && scp token n2:    # on n2: belfry serve --join-token @token …",
 		Args: noCommand,
 		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			t, err := c.CreateJoinToken(ctx)
@@ -29,7 +30,7 @@ func tokenCommand(o *Options, r *remote) *cobra.Command {
 			if err := r.print(o, answer, func(w *tabwriter.Writer) { fmt.Fprintln(w, t.Token.Reveal()) }); err != nil {
 				return err
 			}
-			return o.note("One node can join with it until %s: belfry serve --join-token TOKEN …", r.showTime(t.ExpiresAt))
+			return o.note("The token admits one node and expires at %s. On that node, run: belfry serve --join-token TOKEN …", r.showTime(t.ExpiresAt))
 		}),
 	}
 	cmd.AddCommand(tokenListCommand(o, r), tokenRevokeCommand(o, r))
@@ -38,7 +39,7 @@ func tokenCommand(o *Options, r *remote) *cobra.Command {
 
 func tokenListCommand(o *Options, r *remote) *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Short: "List the join tokens of the last day", Args: noCommand,
+		Use: "list", Short: "List join tokens from the last 24 hours", Args: noCommand,
 		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			ts, err := c.JoinTokens(ctx)
 			if err != nil {
@@ -57,22 +58,23 @@ func tokenListCommand(o *Options, r *remote) *cobra.Command {
 
 func tokenRevokeCommand(o *Options, r *remote) *cobra.Command {
 	return &cobra.Command{
-		Use: "revoke TOKEN", Short: "Revoke a join token, by the id that \"list\" shows",
+		Use: "revoke TOKEN", Short: "Revoke a join token by the ID that \"list\" shows",
 		Args: takes(1, "one token ID from \"belfry cluster token list\""),
 		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, args []string) error {
 			if err := c.RevokeJoinToken(ctx, args[0]); err != nil {
 				return err
 			}
-			return r.done(o, "the join token %s is revoked", args[0])
+			return r.done(o, "join token %s was revoked", args[0])
 		}),
 	}
 }
 
 func caCommand(o *Options, r *remote) *cobra.Command {
 	return &cobra.Command{
-		Use: "ca", Short: "Print the certificate of the authority that issues those of the nodes",
-		Long: "Print it in PEM form, for the --ca of other commands and for clients of an API with --api-tls auto. It is also tls/ca.pem\n" +
-			"in the data directory of every node: take it from there when you cannot trust the API yet.",
+		Use: "ca", Short: "Print the cluster's CA certificate",
+		Long: "Print the certificate of the CA that issues the node certificates, in PEM format. Use it with --ca\n" +
+			"and in clients of an API that runs with --api-tls auto. If you cannot trust the API yet, copy\n" +
+			"tls/ca.pem from any node's data directory instead.",
 		Example: "  belfry cluster ca > belfry-ca.pem",
 		Args:    noCommand,
 		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {

@@ -16,8 +16,8 @@ func TestCluster_token(t *testing.T) {
 		"GET /cluster/1/authority":         {`{"certificate":"-----BEGIN\n"}`},
 	})
 	for _, c := range []struct{ args, out, err string }{
-		{"token", "belfry-join-1-x\n", "One node can join with it until 2026-01-02T04:04:05Z: belfry serve --join-token TOKEN …\n"},
-		{"token revoke j1", "the join token j1 is revoked\n", ""},
+		{"token", "belfry-join-1-x\n", "The token admits one node and expires at 2026-01-02T04:04:05Z. On that node, run: belfry serve --join-token TOKEN …\n"},
+		{"token revoke j1", "join token j1 was revoked\n", ""},
 		{"ca", "-----BEGIN\n", ""},
 	} {
 		if got := n.run(t, append(strings.Fields(c.args), "--utc")...); got.code != ExitOK || got.out != c.out || got.err != c.err {
@@ -31,5 +31,5 @@ func TestCluster_token(t *testing.T) {
 	if got = n.run(t, "token", "--output", "json"); !strings.Contains(got.out, `"token": "belfry-join-1-x"`) {
 		t.Errorf("JSON: %q", got.out)
 	}
-	n.run(t, "token", "revoke").expect(t, ExitUsage, "takes the id of one token")
+	n.run(t, "token", "revoke").expect(t, ExitUsage, "takes one token ID")
 }

@@ -106,7 +106,7 @@ func TestCluster_drain(t *testing.T) {
 		want string
 	}{
 		{[]string{"drain", "n2", "--wait", "0"}, "n2 is drained\n"},
-		{[]string{"undrain", "n2"}, "n2 delivers again\n"},
+		{[]string{"undrain", "n2"}, "n2 is no longer drained\n"},
 		{[]string{"remove", "n2"}, "n2 was removed\n"},
 		{[]string{"transfer"}, "leadership was transferred\n"},
 	} {
@@ -159,10 +159,10 @@ func TestCluster_digests(t *testing.T) {
 func TestCluster_usage(t *testing.T) {
 	t.Parallel()
 	for _, args := range [][]string{{"drain"}, {"drain", "n1", "n2"}, {"undrain"}, {"remove"}} {
-		run(t, "", []string{envAPIKey + "=a-key-of-sixteen"}, append([]string{"cluster"}, args...)...).expect(t, ExitUsage, "takes the id of one node")
+		run(t, "", []string{envAPIKey + "=a-key-of-sixteen"}, append([]string{"cluster"}, args...)...).expect(t, ExitUsage, "takes one node ID")
 	}
 	run(t, "", nil, "cluster", "nodes").expect(t, ExitUsage, "set BELFRY_API_KEY")
-	run(t, "", nil, "cluster", "node").expect(t, ExitUsage, `is not a command of "belfry cluster"; did you mean nodes?`)
+	run(t, "", nil, "cluster", "node").expect(t, ExitUsage, `unknown command "node" for "belfry cluster"; did you mean nodes?`)
 	run(t, "", []string{envAPIKey + "=a-key-of-sixteen"}, "cluster", "nodes", "--url", "localhost").expect(t, ExitUsage, "--url: ")
 }
 
@@ -180,5 +180,5 @@ func TestCluster_groups(t *testing.T) {
 		}
 	}
 	n.run(t, "groups", "3", "--wait", "1ms").expect(t, ExitFailed, "not all are in use after 1ms")
-	n.run(t, "groups", "many").expect(t, ExitUsage, "takes the number of event groups")
+	n.run(t, "groups", "many").expect(t, ExitUsage, "takes an optional number of event groups")
 }

@@ -44,7 +44,7 @@ func TestKeysCreate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	run(t, "", nil, "keys", "create", "--out", path).expect(t, ExitUsage, "exists already and is not overwritten")
+	run(t, "", nil, "keys", "create", "--out", path).expect(t, ExitUsage, "already exists: choose another name")
 	if after, err := os.ReadFile(path); err != nil || string(after) != string(before) {
 		t.Error("the existing file was changed")
 	}
@@ -90,7 +90,7 @@ func TestConfigCheck(t *testing.T) {
 	run(t, "", nil, "config", "check", "--node-id", "n1", "--data-dir", "d", "--master-key-file", cert).expect(t, ExitUsage, "--master-key-file: ")
 	run(t, "", nil, "config", "check", "--node-id", "n1").expect(t, ExitUsage, "--data-dir is required")
 	run(t, "", nil, "config", "check", "--node-id", "n1", "--dev", "--data-dir", t.TempDir()).expect(t, ExitOK, "add --bootstrap for the first node")
-	run(t, "", nil, "config", "check", "--node-id", "n1", "--dev", "--data-dir", cert).expect(t, ExitUsage, "is a file: name a directory")
+	run(t, "", nil, "config", "check", "--node-id", "n1", "--dev", "--data-dir", cert).expect(t, ExitUsage, "is a file, not a directory")
 }
 
 func TestConfigPrint(t *testing.T) {
@@ -157,7 +157,7 @@ func TestSend_files(t *testing.T) {
 	if err := os.Truncate(large, 1<<40); err != nil {
 		t.Fatal(err)
 	}
-	run(t, "", []string{key}, "send", "--url", url, "--file", large).expect(t, ExitUsage, "line 1: is longer than a request, which has 4 MiB")
+	run(t, "", []string{key}, "send", "--url", url, "--file", large).expect(t, ExitUsage, "line 1: exceeds the request limit of 4 MiB")
 	run(t, "", []string{key}, "send", "--url", url, "--channel", "SMS", "--event", "E", "--payload", large).expect(t, ExitUsage, "is larger than")
 	run(t, "", []string{"BELFRY_API_KEY=“the-key”"}, "send", "--url", url, "--file", "-").expect(t, ExitUsage, "BELFRY_API_KEY: must be printable ASCII")
 	run(t, "", nil, "send", "--url", url, "--file", "-", "--key-file", write(t, "k", "BELFRY_API_KEY=x\n")).expect(t, ExitUsage, "NAME=VALUE")
@@ -195,15 +195,15 @@ func TestSend_errors(t *testing.T) {
 	url, _ := ingest(t, http.StatusBadRequest, `{"title":"Bad Request","detail":"an event is wrong","errors":[{"pointer":"/0/channel","detail":"is not a channel of the catalogue"}]}`)
 	key := "BELFRY_API_KEY=the-key"
 	file := write(t, "e.json", "[{}]")
-	run(t, "", []string{key}, "send", "--url", url, "--file", file).expect(t, ExitFailed, "the node answered 400: Bad Request; an event is wrong; /0/channel is not a channel of the catalogue")
-	run(t, "", nil, "send", "--url", url, "--file", file).expect(t, ExitUsage, "set BELFRY_API_KEY, or name a file with --key-file")
+	run(t, "", []string{key}, "send", "--url", url, "--file", file).expect(t, ExitFailed, "the server returned 400: Bad Request; an event is wrong; /0/channel is not a channel of the catalogue")
+	run(t, "", nil, "send", "--url", url, "--file", file).expect(t, ExitUsage, "set BELFRY_API_KEY or use --key-file")
 	run(t, "", nil, "send", "--url", url, "--file", file, "--key-file", write(t, "k", "\n")).expect(t, ExitUsage, "is empty")
 	run(t, "", []string{key}, "send", "--url", "localhost", "--file", file).expect(t, ExitUsage, "--url: the address of a node")
 	run(t, "", []string{key}, "send", "--url", url, "--file", file+"x").expect(t, ExitUsage, "--file: ")
-	run(t, "{", []string{key}, "send", "--url", url, "--channel", "SMS", "--event", "E", "--payload", "-").expect(t, ExitUsage, "is not JSON")
+	run(t, "{", []string{key}, "send", "--url", url, "--channel", "SMS", "--event", "E", "--payload", "-").expect(t, ExitUsage, "is not valid JSON")
 	run(t, "{}", []string{key}, "send", "--url", url, "--channel", "SMS", "--payload", "-").expect(t, ExitUsage, "--channel and --event are required")
 	closed := "http://" + dispatchtest.ReserveAddress(t)
-	run(t, "", []string{key}, "send", "--url", closed, "--file", file).expect(t, ExitFailed, "no answer from "+closed)
+	run(t, "", []string{key}, "send", "--url", closed, "--file", file).expect(t, ExitFailed, "no response from "+closed)
 	odd, _ := ingest(t, http.StatusAccepted, "hello")
 	run(t, "", []string{key}, "send", "--url", odd, "--file", file).expect(t, ExitFailed, "not a list of receipts")
 }
@@ -216,7 +216,7 @@ func TestVerifySignature(t *testing.T) {
 	env := []string{"BELFRY_WEBHOOK_SECRET=Jefe"}
 	got := run(t, jefe, env, "verify-signature", "-H", hmacLine)
 	got.expect(t, ExitOK, "")
-	if got.out != "X-Ib-Hmac-Signature: ok\nStandard Webhooks: not there\n" {
+	if got.out != "X-Ib-Hmac-Signature: ok\nStandard Webhooks: not present\n" {
 		t.Errorf("printed %q", got.out)
 	}
 	got = run(t, jefe+"!", env, "verify-signature", "-H", hmacLine)
@@ -236,7 +236,7 @@ func TestVerifySignature(t *testing.T) {
 	}
 	got = run(t, "", nil, append(std, "--at", "2021-02-25T15:02:10Z")...)
 	got.expect(t, ExitOK, "")
-	if got.out != "X-Ib-Hmac-Signature: not there\nStandard Webhooks: ok\n" {
+	if got.out != "X-Ib-Hmac-Signature: not present\nStandard Webhooks: ok\n" {
 		t.Errorf("printed %q", got.out)
 	}
 	run(t, "", nil, std...).expect(t, ExitFailed, "do not trust the request") // long ago

@@ -21,7 +21,7 @@ func configCommand(o *Options) *cobra.Command {
 	}
 	cmd.AddCommand(configPrintCommand(o), configCheckCommand(o), &cobra.Command{
 		Use:   "docs",
-		Short: "Print the reference of all settings, in Markdown",
+		Short: "Print the settings reference in Markdown",
 		Args:  noCommand,
 		RunE:  func(*cobra.Command, []string) error { return config.WriteDocs(o.Stdout) },
 	})
@@ -33,8 +33,9 @@ func configPrintCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "print",
 		Short: "Print the effective configuration as a configuration file",
-		Long:  "Print the result of flags, environment and file. The output can be used as a configuration file. Secrets are not printed.",
-		Args:  noCommand,
+		Long: "Print the configuration that results from flags, environment variables and the configuration file.\n" +
+			"You can use the output as a configuration file. Secrets are omitted.",
+		Args: noCommand,
 	}
 	cmd.Flags().SortFlags = false
 	cmd.Flags().BoolVar(&sources, "sources", false, "show where each value comes from")
@@ -53,8 +54,10 @@ func configCheckCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check",
 		Short: "Check the configuration",
-		Long:  "Check all that a start needs: values and combinations, the key and certificate files they name, whether this user can write to the data directory, and whether the addresses are free. It starts and changes nothing.",
-		Args:  noCommand,
+		Long: "Check that a node could start with this configuration: values and their combinations, key and\n" +
+			"certificate files, write access to the data directory, and free addresses. Nothing is started or\n" +
+			"changed.",
+		Args: noCommand,
 	}
 	cmd.Flags().SortFlags = false
 	l := config.Bind(cmd.Flags())
@@ -84,7 +87,7 @@ func checkStart(ctx context.Context, o *Options, c config.Config) (warnings []st
 	case err != nil:
 		errs = append(errs, fmt.Errorf("--data-dir: %w", err))
 	case !st.IsDir():
-		errs = append(errs, fmt.Errorf("--data-dir: %s is a file: name a directory", c.DataDir))
+		errs = append(errs, fmt.Errorf("--data-dir: %s is a file, not a directory", c.DataDir))
 	}
 	fileForData := len(errs) > 0
 	if err := checkFirstStart(c); err != nil && len(errs) == 0 {

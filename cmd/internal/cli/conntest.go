@@ -13,7 +13,7 @@ import (
 func testCommand(o *Options) *cobra.Command {
 	r := &remote{}
 	cmd := &cobra.Command{
-		Use: "test", Short: "Test a client certificate with a webhook", Args: noCommand,
+		Use: "test", Short: "Test a client certificate against an endpoint", Args: noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	r.register(cmd.PersistentFlags())
@@ -24,19 +24,20 @@ func testCommand(o *Options) *cobra.Command {
 func testCertificateCommand(o *Options, r *remote) *cobra.Command {
 	k := kindByName("certificate")
 	cmd := &cobra.Command{
-		Use: "certificate ID", Aliases: k.aliases, Short: "Say whether deliveries with a certificate would get through to a webhook",
-		Long: "The node connects as for a delivery and sends an OPTIONS request without credentials. No event is sent.\n" +
-			"The exit code is 1 if the test fails.",
+		Use: "certificate ID", Aliases: k.aliases, Short: "Test whether an endpoint accepts a client certificate",
+		Long: "The node connects as it would for a delivery and sends an OPTIONS request without credentials. No\n" +
+			"event is sent.\n\n" +
+			"Exits with 1 if the test fails.",
 		Example:           "  belfry test certificate shop-client --profile shop\n  belfry test certificate shop-client --webhook https://hooks.shop.example/belfry",
 		Args:              takes(1, "one certificate ID"),
 		ValidArgsFunction: completeIDs(o, r, k),
 	}
-	webhook := cmd.Flags().String("webhook", "", "`URL` to test (default: that of --profile)")
-	profile := cmd.Flags().String("profile", "", "`ID` of the profile whose authorities, TLS versions and timeouts are used (default: the profiles with the URL)")
+	webhook := cmd.Flags().String("webhook", "", "webhook `URL` to test (default: the URL of --profile)")
+	profile := cmd.Flags().String("profile", "", "`ID` of the profile whose CA certificates, TLS versions and timeouts to use (default: the profiles with this URL)")
 	_ = cmd.RegisterFlagCompletionFunc("profile", completeIDs(o, r, kindByName("profile"))) // the flag exists
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *webhook == "" && *profile == "" {
-			return usage("name what to test the certificate with: --profile ID or --webhook URL")
+			return usage("--profile or --webhook is required")
 		}
 		c, err := r.client(o)
 		if err != nil {
@@ -48,7 +49,7 @@ func testCertificateCommand(o *Options, r *remote) *cobra.Command {
 				return err
 			}
 			if p.Pulls() || p.Webhook == nil {
-				return usage("the profile %s has no webhook: name one with --webhook URL", *profile)
+				return usage("profile %s has no webhook URL: specify one with --webhook", *profile)
 			}
 			*webhook = p.Webhook.NotifyURL
 		}

@@ -26,6 +26,6 @@ func TestTestCertificate(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	test("c --profile pull").expect(t, ExitUsage, "has no webhook")
-	test("c").expect(t, ExitUsage, "--profile ID or --webhook URL")
-	test("--profile shop").expect(t, ExitUsage, "the id of one certificate")
+	test("c").expect(t, ExitUsage, "--profile or --webhook is required")
+	test("--profile shop").expect(t, ExitUsage, "one certificate ID")
 }

@@ -24,10 +24,11 @@ const contextCheck = 5 * time.Second
 func contextCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "context",
-		Short: "Save the address and key of clusters, and choose between them",
-		Long: "A context is the address of a cluster with an API key and, if needed, an account and the certificate of an\n" +
-			"authority. Commands use the current one; --context or " + envContext + " name another one. Other flags and BELFRY_*\n" +
-			"variables win over it. With an address other than its own, a context counts only if it is named.",
+		Short: "Save cluster URLs and API keys, and switch between them",
+		Long: "A context stores a cluster's URL and an API key, and optionally an account and a CA certificate.\n" +
+			"Commands use the current context, unless --context or " + envContext + " selects another one.\n\n" +
+			"Other flags and BELFRY_* variables override the context. If they specify a different URL, the\n" +
+			"context is used only if you select it explicitly.",
 		Args: noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -39,20 +40,21 @@ func addContextCommand(o *Options) *cobra.Command {
 	r := &remote{}
 	cmd := &cobra.Command{
 		Use:   "add NAME",
-		Short: "Save a context, and use it from now on",
-		Long: "Save a context; one of the same name is replaced. The API key stays in the file that --key-file names. Without\n" +
-			"--key-file it comes from " + envAPIKey + " or is asked for, and is saved in a file that only you can read.",
+		Short: "Save a context and make it the current one",
+		Long: "Save a context, replacing any with the same name. With --key-file, the context refers to that file.\n" +
+			"Otherwise the API key is read from " + envAPIKey + " or a prompt, and saved in a file that only you\n" +
+			"can read.",
 		Example: "  belfry context add production --url https://belfry.example:8600 --key-file ~/production.key",
 		Args:    takes(1, "one name"),
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
 	r.registerNode(f)
-	f.StringVar(&r.account, "account", "", "`ID` of the account to work on, if not the key's own")
+	f.StringVar(&r.account, "account", "", "`ID` of the account to use instead of the API key's own")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name := args[0]
 		if msg := model.CheckID(name); msg != "" {
-			return usage("the name of a context %s", msg)
+			return usage("the context name %s", msg)
 		}
 		saved, err := loadContexts(o)
 		if err != nil {
@@ -87,10 +89,10 @@ func addContextCommand(o *Options) *cobra.Command {
 		if err := saved.save(o); err != nil {
 			return err
 		}
-		if err := r.done(o, "context %s is saved and in use", name); err != nil || warning == nil {
+		if err := r.done(o, "context %s was saved and is now in use", name); err != nil || warning == nil {
 			return err
 		}
-		return o.note("the node could not confirm the key yet: %s", oneLine(warning.Error()))
+		return o.note("could not verify the API key yet: %s", oneLine(warning.Error()))
 	}
 	return cmd
 }
@@ -105,7 +107,7 @@ func newKey(ctx context.Context, o *Options) (string, error) {
 		}
 	}
 	if text == "" {
-		return "", usage("set %s, or name a file with --key-file", envAPIKey)
+		return "", usage("set %s or use --key-file", envAPIKey)
 	}
 	key, err := config.Key([]byte(text))
 	if err != nil {
@@ -137,7 +139,7 @@ func (c *savedContext) check(ctx context.Context, o *Options, key string) (warni
 
 func useContextCommand(o *Options) *cobra.Command {
 	return &cobra.Command{
-		Use: "use NAME", Short: "Use another context from now on", Args: takes(1, "one name"), ValidArgsFunction: completeContexts(o),
+		Use: "use NAME", Short: "Switch to another context", Args: takes(1, "one name"), ValidArgsFunction: completeContexts(o),
 		RunE: func(_ *cobra.Command, args []string) error {
 			saved, err := loadContexts(o)
 			if err != nil {
@@ -157,7 +159,7 @@ func useContextCommand(o *Options) *cobra.Command {
 
 func removeContextCommand(o *Options) *cobra.Command {
 	return &cobra.Command{
-		Use: "remove NAME", Short: "Forget a context, and its key if that was saved with it", Args: takes(1, "one name"), ValidArgsFunction: completeContexts(o),
+		Use: "remove NAME", Short: "Remove a context and any API key saved with it", Args: takes(1, "one name"), ValidArgsFunction: completeContexts(o),
 		RunE: func(_ *cobra.Command, args []string) error {
 			saved, err := loadContexts(o)
 			if err != nil {
@@ -179,7 +181,7 @@ func removeContextCommand(o *Options) *cobra.Command {
 					return err
 				}
 			}
-			return (&remote{}).done(o, "context %s is removed", args[0])
+			return (&remote{}).done(o, "context %s was removed", args[0])
 		},
 	}
 }

@@ -46,7 +46,7 @@ func TestContext(t *testing.T) {
 	at(t, dir, Options{}, "context", "add", "one", "--url", one).expect(t, ExitUsage, "set BELFRY_API_KEY")
 	at(t, dir, Options{Environ: []string{"BELFRY_API_KEY=wrong"}}, "context", "add", "one", "--url", one).expect(t, ExitFailed, "")
 	at(t, dir, Options{Stdin: strings.NewReader("key-one\n"), Terminal: true}, "context", "add", "one", "--url", one+"/", "--account", "default").expect(t, ExitOK, "API key: ")
-	at(t, dir, Options{}, "context", "add", "../x", "--url", one, "--key-file", keyFile).expect(t, ExitUsage, "the name of a context")
+	at(t, dir, Options{}, "context", "add", "../x", "--url", one, "--key-file", keyFile).expect(t, ExitUsage, "the context name")
 	at(t, dir, Options{Environ: []string{"BELFRY_API_KEY=wrong"}}, "context", "add", "one", "--url", one).expect(t, ExitFailed, "") // the old one stays
 	at(t, dir, Options{Environ: []string{"BELFRY_CONTEXT=two"}}, "context", "add", "two", "--url", two, "--key-file", keyFile).expect(t, ExitOK, "")
 	for _, file := range []string{"contexts.yaml", "one.key"} {
@@ -76,7 +76,7 @@ func TestContext(t *testing.T) {
 	if want := "App key-two;App key-two;App key-one;App key-two;"; keysTwo() != want {
 		t.Errorf("the second node saw %s, want %s", keysTwo(), want)
 	}
-	at(t, dir, Options{}, append(get, "--context", "three")...).expect(t, ExitUsage, `there is no context "three"`)
+	at(t, dir, Options{}, append(get, "--context", "three")...).expect(t, ExitUsage, `context "three" not found`)
 
 	list := at(t, dir, Options{}, "context", "list", "--output", "json")
 	if !strings.Contains(list.out, `"name": "one",`+"\n    \"current\": true,\n    \"url\": \""+one+`",`) || strings.Contains(list.out, "key-one") || strings.Contains(list.out, "account") {
@@ -84,7 +84,7 @@ func TestContext(t *testing.T) {
 	}
 	at(t, dir, Options{}, "context", "remove", "one").expect(t, ExitOK, "")
 	at(t, dir, Options{}, "context", "remove", "two").expect(t, ExitOK, "")
-	at(t, dir, Options{}, "context", "remove", "two").expect(t, ExitUsage, "there is no context")
+	at(t, dir, Options{}, "context", "remove", "two").expect(t, ExitUsage, `context "two" not found`)
 	if _, err := os.Stat(filepath.Join(dir, "one.key")); err == nil {
 		t.Error("the saved key is still there")
 	}
@@ -94,7 +94,7 @@ func TestContext(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "contexts.yaml"), []byte("now: x\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	at(t, dir, Options{}, get...).expect(t, ExitUsage, "cannot be read")
+	at(t, dir, Options{}, get...).expect(t, ExitUsage, "cannot read contexts from")
 }
 
 // A context without an answer is saved all the same.
@@ -102,8 +102,8 @@ func TestContext_noNode(t *testing.T) {
 	t.Parallel()
 	closed := "http://" + dispatchtest.ReserveAddress(t)
 	got := at(t, t.TempDir(), Options{Environ: []string{"BELFRY_API_KEY=k"}}, "context", "add", "x", "--url", closed)
-	got.expect(t, ExitOK, "could not confirm the key yet: no connection to")
-	if got.out != "context x is saved and in use\n" {
+	got.expect(t, ExitOK, "could not verify the API key yet: cannot connect to")
+	if got.out != "context x was saved and is now in use\n" {
 		t.Errorf("printed %q", got.out)
 	}
 }

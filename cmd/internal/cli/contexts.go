@@ -49,7 +49,7 @@ func loadContexts(o *Options) (savedContexts, error) {
 		err = dec.Decode(&out)
 	}
 	if err != nil {
-		return out, usage("the contexts in %s cannot be read: %w", file, err)
+		return out, usage("cannot read contexts from %s: %w", file, err)
 	}
 	return out, nil
 }
@@ -66,7 +66,7 @@ func (s savedContexts) save(o *Options) error {
 // writePrivate writes a file of the user's config folder that nobody else may read.
 func writePrivate(o *Options, name string, b []byte) error {
 	if o.ConfigDir == "" {
-		return errors.New("there is no folder for settings of this user: set HOME or XDG_CONFIG_HOME")
+		return errors.New("cannot find your configuration directory: set HOME or XDG_CONFIG_HOME")
 	}
 	if err := os.MkdirAll(o.ConfigDir, 0o700); err != nil {
 		return err
@@ -134,5 +134,5 @@ func (r *remote) settle(o *Options) error {
 
 // unknownContext is the error of a command for a context that does not exist.
 func unknownContext(name string) error {
-	return usage("there is no context %q; \"belfry context list\" shows them", name)
+	return usage("context %q not found; see \"belfry context list\"", name)
 }

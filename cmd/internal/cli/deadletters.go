@@ -14,8 +14,9 @@ import (
 
 func deadLettersCommand(o *Options) *cobra.Command {
 	x := &objects{o: o, r: &remote{}, k: kindByName("dead-letter")}
-	cmd := x.getCommand("dead-letters [ID]", "List deliveries that were given up, show or export them")
-	cmd.Long = "List the deliveries that were given up, newest first, or show one with its event. \"belfry replay\" delivers them again."
+	cmd := x.getCommand("dead-letters [ID]", "List, show or export dead letters")
+	cmd.Long = "Dead letters are deliveries that are no longer retried. List them, newest first, or show one with\n" +
+		"its event. Use \"belfry replay\" to deliver them again."
 	registerEventAccount(x.r, cmd)
 	x.r.register(cmd.Flags())
 	cmd.AddCommand(exportDeadLettersCommand(o))
@@ -26,20 +27,20 @@ func exportDeadLettersCommand(o *Options) *cobra.Command {
 	var form, out string
 	x := &objects{o: o, r: &remote{}, k: kindByName("dead-letter")}
 	cmd := &cobra.Command{
-		Use: "export", Short: "Write all dead letters into a file",
-		Long:    "Write all dead letters that fit the flags as CSV, which spreadsheets open, or as one JSON object per line.",
+		Use: "export", Short: "Export dead letters to a file",
+		Long:    "Export all dead letters that match the flags, as CSV or as one JSON object per line.",
 		Example: "  belfry dead-letters export --profile shop --out dead.csv",
 		Args:    noCommand,
 	}
 	registerOptions(o, x.r, cmd, deadFilters())
-	cmd.Flags().StringVar(&form, "format", "csv", "csv or ndjson")
-	cmd.Flags().StringVar(&out, "out", "", "`FILE` to write; it must not exist (default: the standard output)")
+	cmd.Flags().StringVar(&form, "format", "csv", "file format: csv or ndjson")
+	cmd.Flags().StringVar(&out, "out", "", "`FILE` to write; it must not exist (default: standard output)")
 	registerEventAccount(x.r, cmd)
 	x.r.register(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		forms := map[string]client.ExportForm{"csv": client.CSV, "ndjson": client.NDJSON}
 		if forms[form] == "" {
-			return usage("--format must be csv or ndjson, is %q", form)
+			return usage("--format must be csv or ndjson, got %q", form)
 		}
 		filter, err := givenAs[event.DeadFilter](cmd, deadFilters())
 		if err != nil {

@@ -31,7 +31,7 @@ const (
 
 func debugCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "debug", Short: "Collect what support needs to find a fault", Args: noCommand,
+		Use: "debug", Short: "Collect diagnostics for support", Args: noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(bundleCommand(o))
@@ -45,15 +45,16 @@ func bundleCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "bundle",
 		Short: "Write the state of all nodes to an archive for support",
-		Long: "Ask every node how it is, and write the answers to a .tar.gz: members, health, partitions, readiness and metrics.\n" +
-			"It has no secrets, and nothing of accounts, subscriptions or events. Add logs with --add, and look at them before\n" +
-			"you pass them on. Nodes that do not answer are named in errors.txt. The API key needs the scope admin:cluster.",
+		Long: "Write the members, health, partitions, readiness and metrics of all nodes to a .tar.gz file. It\n" +
+			"contains no secrets and no account, subscription or event data. Nodes that do not respond are listed\n" +
+			"in errors.txt. You can include logs with --add; review them before you share the archive.\n\n" +
+			"Requires an API key with the admin:cluster scope.",
 		Args: noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return writeBundle(cmd.Context(), o, &r, out, add) },
 	}
 	r.register(cmd.Flags())
 	cmd.Flags().StringVar(&out, "out", "", "`FILE` to write; it must not exist (default belfry-debug-TIME.tar.gz)")
-	cmd.Flags().StringArrayVar(&add, "add", nil, "`FILE` to include, such as a log; of a large one, the last 64 MiB. Can be repeated")
+	cmd.Flags().StringArrayVar(&add, "add", nil, "`FILE` to include, such as a log (the last 64 MiB at most); can be repeated")
 	return cmd
 }
 
@@ -100,7 +101,7 @@ func writeBundle(ctx context.Context, o *Options, r *remote, out string, add []s
 	out = cmp.Or(out, name+".tar.gz")
 	f, err := os.OpenFile(out, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600) //nolint:gosec // the path is the caller's own argument
 	if errors.Is(err, os.ErrExist) {
-		return usage("--out %s exists already and is not overwritten: choose another name", out)
+		return usage("--out %s already exists: choose another name", out)
 	}
 	if err != nil {
 		return fmt.Errorf("--out: %w", err)

@@ -84,7 +84,7 @@ func TestDebugBundle(t *testing.T) {
 	if added != "a line\n" {
 		t.Errorf("added is %q", added)
 	}
-	bundle().expect(t, ExitUsage, "exists already")
+	bundle().expect(t, ExitUsage, "already exists")
 	if err := os.Remove(out); err != nil {
 		t.Fatal(err)
 	}

@@ -13,18 +13,18 @@ func demoCommand(o *Options) *cobra.Command {
 	do := demo.Options{}
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "Start nodes on loopback and show events arriving at a webhook",
-		Long: "Start one or three development nodes and a webhook receiver on loopback, make subscriptions, post sample events of\n" +
-			"many channels, and print what arrives with its signature checked. Then it stays up until Ctrl-C.\n" +
-			"Each start begins with empty data, unless --keep is given.",
+		Short: "Run a local demo that delivers sample events to a webhook",
+		Long: "Start development nodes and a webhook receiver on loopback, create subscriptions, and post sample\n" +
+			"events on many channels. The demo verifies and prints each delivery, then keeps running until you\n" +
+			"press Ctrl-C. It starts with empty data unless you pass --keep.",
 		Args: noCommand,
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
 	f.IntVar(&do.Nodes, "nodes", 1, "number of nodes, 1 to 5")
-	f.IntVar(&do.Port, "port", demo.DefaultPort, "port of the first node's API; the next ones follow, peers are 100 above")
+	f.IntVar(&do.Port, "port", demo.DefaultPort, "API port of the first node; other nodes use the next ports, and peer ports are 100 higher")
 	f.StringVar(&do.DataDir, "data-dir", "", "`DIR` for the nodes' data and logs (default data/run, data/cluster for several nodes)")
-	f.BoolVar(&do.Keep, "keep", false, "go on with the data of the last time")
+	f.BoolVar(&do.Keep, "keep", false, "keep the data from the previous run")
 	f.BoolVar(&do.Exit, "exit-after-demo", false, "stop when all events have arrived")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		do.Out, do.Launch, do.Fast = o.Stdout, o.Launch, o.Fast

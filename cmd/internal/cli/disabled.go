@@ -23,14 +23,14 @@ func (r *remote) disabling(x event.WebhookHealth) string {
 	if x.DisabledReason == "" {
 		return text + ". New events are skipped and cannot be sent later."
 	}
-	return text + ": " + harmless(x.DisabledReason) + ". Correct its URL and enable it; that offers to replay what was kept."
+	return text + ": " + harmless(x.DisabledReason) + ". Fix its URL and enable it; you can then replay the missed events."
 }
 
 // noteSwitch says what follows from a change that disabled or enabled a profile: that events are
 // skipped, or how to replay those that it has missed. The change is made, so it never fails.
 func noteSwitch(ctx context.Context, o *Options, r *remote, c *client.Client, profileID string, enabled bool) {
 	if !enabled {
-		_ = o.note("while a person has profile %s disabled, its new events are skipped and cannot be sent later; --paused keeps them", harmless(profileID))
+		_ = o.note("while profile %s is disabled manually, its new events are skipped and cannot be sent later; use --paused to keep them", harmless(profileID))
 		return
 	}
 	m, err := c.Missed(ctx, profileID)
@@ -41,7 +41,7 @@ func noteSwitch(ctx context.Context, o *Options, r *remote, c *client.Client, pr
 	if r.account != "" {
 		command += " --account " + shellWord(r.account)
 	}
-	_ = o.note("profile %s has missed events since its webhook answered 410 (dead letters: %d); to send them, run\n  %s", harmless(profileID), m.DeadLetters, command)
+	_ = o.note("profile %s has missed events since its endpoint returned 410 (dead letters: %d); to send them, run\n  %s", harmless(profileID), m.DeadLetters, command)
 }
 
 // noteSwitches is noteSwitch for the changes of a configuration.

@@ -11,16 +11,17 @@ import (
 func evaluateCommand(o *Options) *cobra.Command {
 	x := &objects{o: o, r: &remote{}, k: kindByName("event")}
 	options := []option{
-		{flag: "filter", at: "filter", help: "CEL expression, as in a subscription"},
-		{flag: "transform", at: "transform", help: "CEL expression, as in a profile"},
+		{flag: "filter", at: "filter", help: "subscription filter to evaluate, in CEL"},
+		{flag: "transform", at: "transform", help: "profile transform to evaluate, in CEL"},
 		{flag: "channel", at: "channel", help: "only events of this channel", values: channelNames},
 		{flag: "event", at: "event", help: "only events with this name"},
 		{flag: "event-id", at: "eventId", help: "only this event"},
-		{flag: "profile", at: "profileId", help: "only events that went to this profile"},
+		{flag: "profile", at: "profileId", help: "only events sent to this profile"},
 	}
 	cmd := &cobra.Command{
-		Use: "evaluate", Short: "Try a filter or a transform on recent events",
-		Long:    "Nothing is stored or sent. A channel without recent events is tried with a sample.",
+		Use: "evaluate", Short: "Preview a filter or transform on recent events",
+		Long: "Preview a filter or transform on recent events. If the channel has none, a sample event is used.\n" +
+			"Nothing is stored or sent.",
 		Example: `  belfry evaluate --channel SMS --filter 'payload.status.groupName == "REJECTED"'`,
 		Args:    noCommand,
 	}
@@ -45,7 +46,7 @@ func evaluateCommand(o *Options) *cobra.Command {
 		case x.r.output != outputTable:
 			return x.r.print(o, tried, nil)
 		case len(tried.Results) == 0:
-			return o.note("there are no such events; with --channel, a sample is used")
+			return o.note("no matching events; add --channel to use a sample event")
 		}
 		t := newTable(o.Stdout, o.width(), "EVENT", "PASSES", "RESULT")
 		for _, r := range tried.Results {

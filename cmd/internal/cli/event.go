@@ -18,8 +18,9 @@ import (
 func eventCommand(o *Options) *cobra.Command {
 	x := &objects{o: o, r: &remote{}, k: kindByName("event")}
 	cmd := &cobra.Command{
-		Use: "event ID", Short: "Show what became of an event: its deliveries and every attempt",
-		Long:    "Show an event with its deliveries, their attempts and what the webhooks answered, or why no subscription matched. \"belfry search\" finds ids.",
+		Use: "event ID", Short: "Show an event with its deliveries and attempts",
+		Long: "Show an event with its deliveries, their attempts and the endpoints' responses, or why no\n" +
+			"subscription matched. Use \"belfry search\" to find event IDs.",
 		Example: "  belfry event order-4711",
 		Args:    takes(1, "one ID"), ValidArgsFunction: completeIDs(o, x.r, x.k),
 	}
@@ -99,7 +100,7 @@ func (r *remote) showEvent(out io.Writer, e *event.Record, blocked map[string]ev
 		b.WriteString("\nNo deliveries: " + whyUnmatched(e))
 	}
 	if len(e.Unreachable) > 0 {
-		fmt.Fprintf(&b, "\nAttempts may be missing: no answer from %s.\n", strings.Join(e.Unreachable, ", "))
+		fmt.Fprintf(&b, "\nAttempts may be missing: no response from %s.\n", strings.Join(e.Unreachable, ", "))
 	}
 	if _, err := io.WriteString(out, b.String()); err != nil {
 		return err
@@ -124,7 +125,7 @@ func (r *remote) showDelivery(out io.Writer, d *event.Delivery, blocked *event.B
 	}
 	switch {
 	case d.WaitReason != "":
-		state += ", waits because " + harmless(d.WaitReason)
+		state += ", pending because " + harmless(d.WaitReason)
 	case blocked != nil && blocked.Until != nil && (blocked.Reason == event.BlockedCircuitOpen || blocked.Reason == event.BlockedRetryAfter):
 		state += fmt.Sprintf(", blocked (%s) until %s", blocked.Reason, r.showTime(*blocked.Until))
 	case blocked != nil && blocked.Reason != event.BlockedRetryLater:
@@ -132,7 +133,7 @@ func (r *remote) showDelivery(out io.Writer, d *event.Delivery, blocked *event.B
 	case d.NextAttemptAt != nil:
 		state += ", next attempt " + r.showTime(*d.NextAttemptAt)
 	}
-	to := "the webhook of the event"
+	to := "the event's own webhook URL"
 	if d.ProfileID != "" {
 		to = "profile " + d.ProfileID + " (subscription " + strings.Join(d.SubscriptionIDs, ", ") + ")"
 	}
@@ -142,7 +143,7 @@ func (r *remote) showDelivery(out io.Writer, d *event.Delivery, blocked *event.B
 	}
 	for _, id := range d.SubscriptionIDs {
 		if why := d.FilterErrors[id]; why != "" {
-			at += harmless("  the filter of "+id+" could not be evaluated, so the event passed it: "+why) + "\n"
+			at += harmless("  the filter of "+id+" could not be evaluated and was treated as a match: "+why) + "\n"
 		}
 	}
 	if _, err := fmt.Fprintf(out, "\nDelivery %s to %s\n%s  %s\n", harmless(d.DeliveryID), harmless(to), at, harmless(state)); err != nil {
@@ -169,7 +170,7 @@ func (r *remote) showDelivery(out io.Writer, d *event.Delivery, blocked *event.B
 func resultOf(a *event.Attempt) string {
 	result := cmp.Or(a.Error, a.Outcome)
 	if a.Response != "" && a.Error != "" {
-		result += "; it answered: " + strings.Join(strings.Fields(a.Response), " ")
+		result += "; response: " + strings.Join(strings.Fields(a.Response), " ")
 	}
 	return result
 }

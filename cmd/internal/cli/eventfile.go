@@ -67,7 +67,7 @@ func newEventFile(in *bufio.Reader, lines bool) (*eventFile, error) {
 		return f, nil
 	}
 	if !f.array && !bytes.HasPrefix(start, []byte{'{'}) {
-		return nil, errors.New("it must hold events as JSON: one, an array, or one per line")
+		return nil, errors.New("expected JSON: one event, an array of events, or one event per line")
 	}
 	f.text = &textReader{in: in, limit: maxValue}
 	f.dec = json.NewDecoder(f.text)
@@ -111,12 +111,12 @@ func (f *eventFile) end() error {
 	case err != nil:
 		return f.broken(err)
 	}
-	return fmt.Errorf("line %d: something follows the array", f.text.lineAt(f.dec.InputOffset()))
+	return fmt.Errorf("line %d: unexpected data after the array", f.text.lineAt(f.dec.InputOffset()))
 }
 
 func (f *eventFile) broken(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		err = errors.New("the file ends too early")
+		err = errors.New("unexpected end of file")
 	}
 	rest, _ := io.ReadAll(f.dec.Buffered())
 	space := len(rest) - len(bytes.TrimLeft(rest, " \t\r\n"))
@@ -141,7 +141,7 @@ func (f *eventFile) nextLine() (fileEvent, error) {
 		if line = bytes.TrimSpace(line); len(line) > 0 {
 			e := fileEvent{line: f.line, json: bytes.Clone(line)}
 			if !json.Valid(line) {
-				e.wrong = "is not JSON"
+				e.wrong = "is not valid JSON"
 			}
 			return e, nil
 		}
@@ -151,7 +151,7 @@ func (f *eventFile) nextLine() (fileEvent, error) {
 	}
 }
 
-var errLong = fmt.Errorf("is longer than a request, which has %d MiB", maxValue>>20)
+var errLong = fmt.Errorf("exceeds the request limit of %d MiB", maxValue>>20)
 
 // textReader counts lines, and reads no more than one value may have.
 type textReader struct {

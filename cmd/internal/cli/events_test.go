@@ -26,15 +26,15 @@ Accepted  2026-11-23T10:00:00Z
 Resource  A\u001b[2J
 Payload   {"a":1}
 
-Attempts may be missing: no answer from n2.
+Attempts may be missing: no response from n2.
 
 Delivery d-1 to profile shop (subscription s)
   https://x/
   RETRYING, next attempt 2026-11-23T10:05:00Z
   ATTEMPT  AT                    TOOK  STATUS  RESULT
-  1        2026-11-23T10:00:00Z  1.2s  503     the receiver answered 503; it answered: come back
+  1        2026-11-23T10:00:00Z  1.2s  503     the receiver answered 503; response: come back
 
-Delivery d-2 to the webhook of the event
+Delivery d-2 to the event's own webhook URL
   https://y/
   DROPPED: its profile was deleted
 
@@ -60,14 +60,14 @@ func TestMatch(t *testing.T) {
 	t.Parallel()
 	s, env := scripted(t, map[string]string{"POST /events/1/match": `{"matched":[{"subscriptionId":"a","profileId":"p","note":"disabled"}],"unmatched":[{"subscriptionId":"b","profileId":"p","reasons":["x","y"]}],"more":true}`})
 	got := run(t, "", env, "match", "--channel", "SMS", "--event", "DELIVERY", "--user", "u", "--account", "acme")
-	got.expect(t, ExitOK, "there are more")
+	got.expect(t, ExitOK, "more non-matching")
 	if want := "SUBSCRIPTION  PROFILE  MATCHES  WHY\na             p        yes      disabled\nb             p        no       x; y\n"; got.out != want {
 		t.Errorf("printed\n%s", got.out)
 	}
 	if want := `"channel":"SMS","event":"DELIVERY","user":"u"`; !strings.Contains(s.changes.String(), want) || !strings.Contains(s.changes.String(), `"accountId":"acme"`) {
 		t.Errorf("posted %s", s.changes.String())
 	}
-	run(t, `{"n":1}`, env, "match", "--channel", "SMS", "--event", "DELIVERY", "--payload", "-").expect(t, ExitOK, "there are more")
+	run(t, `{"n":1}`, env, "match", "--channel", "SMS", "--event", "DELIVERY", "--payload", "-").expect(t, ExitOK, "more non-matching")
 	if !strings.Contains(s.changes.String(), `"payload":{"n":1}`) {
 		t.Errorf("posted %s", s.changes.String())
 	}
@@ -88,8 +88,8 @@ func TestReplay(t *testing.T) {
 		code int
 		want string
 	}{
-		{"start", ExitUsage, "say which dead letters to replay"},
-		{"start --all --profile p", ExitUsage, "say which dead letters to replay"},
+		{"start", ExitUsage, "specify exactly one of: delivery IDs"},
+		{"start --all --profile p", ExitUsage, "specify exactly one of: delivery IDs"},
 		{"start --from yesterday --profile p", ExitUsage, "--from must be a time"},
 		{"start --profile p --from 2026-11-23T10:00:00Z --rate 7", ExitOK, "replay r-1 is DONE: 3 of 5 dead letters are pending again"},
 		{"start --all --detach", ExitOK, "replay r-1 is RUNNING"},
@@ -123,12 +123,12 @@ func TestGet_events(t *testing.T) {
 		"GET /events/1/replays?":                         `{"replays":[]}`,
 	})
 	got := run(t, "", env, "get", "events")
-	got.expect(t, ExitOK, "no answer from n3")
+	got.expect(t, ExitOK, "no response from n3")
 	if !strings.Contains(got.out, "DEAD, DELIVERED\n") {
 		t.Errorf("printed %s", got.out)
 	}
 	got = run(t, "", env, "dead-letters", "--profile", "p", "--limit", "1")
-	got.expect(t, ExitOK, "there are more")
+	got.expect(t, ExitOK, "more results are available")
 	if strings.Contains(got.out, "d-2") {
 		t.Errorf("printed %s", got.out)
 	}
@@ -149,7 +149,7 @@ func TestExportAll(t *testing.T) {
 		"ndjson": {[]string{
 			"{\"id\":1}\n{\"incomplete\":{\"reason\":\"r\",\"nextCursor\":\"c1\"}}\n", "{\"id\":2}\n",
 		}, "{\"id\":1}\n{\"id\":2}\n", ""},
-		"nodes are missing": {[]string{"\"id\"\r\n\"1\"\r\n\"# incomplete: no answer from n2\"\r\n"}, "\"id\"\r\n\"1\"\r\n", "the file is incomplete: no answer from n2"},
+		"nodes are missing": {[]string{"\"id\"\r\n\"1\"\r\n\"# incomplete: no response from n2\"\r\n"}, "\"id\"\r\n\"1\"\r\n", "the file is incomplete: no response from n2"},
 		"empty":             {[]string{""}, "", ""},
 		"only headings":     {[]string{"\"id\"\r\n"}, "\"id\"\r\n", ""},
 	} {
@@ -194,8 +194,8 @@ func TestAPI(t *testing.T) {
 		{"GET /metrics", "", ExitOK, "belfry_up 1\n"},
 		{"PUT /accounts/1/quotas --file - --output yaml", "users: 20", ExitOK, "users: {}\n"},
 		{"/x --file -", "[1]", ExitOK, "{}\n"},
-		{"stats", "", ExitUsage, "needs a path such as /events/1/stats"},
-		{"PATCH /x", "", ExitUsage, "needs a path such as /events/1/stats"},
+		{"stats", "", ExitUsage, "takes a path such as /events/1/stats"},
+		{"PATCH /x", "", ExitUsage, "takes a path such as /events/1/stats"},
 	} {
 		got := run(t, c.stdin, env, append([]string{"api"}, strings.Fields(c.args)...)...)
 		if got.code != c.code || c.code == ExitOK && got.out != c.want || !strings.Contains(got.out+got.err, c.want) {

@@ -39,9 +39,9 @@ func noteReading(o *Options, set *configfile.Set, stays bool) error {
 	case unset == "":
 		return nil
 	case stays:
-		return o.note("not set, so that what is stored stays: %s", harmless(unset))
+		return o.note("not set, so the stored values are kept: %s", harmless(unset))
 	}
-	return usage("--file needs secrets that are not set: %s", unset)
+	return usage("--file refers to secrets that are not set: %s", unset)
 }
 
 // withoutReferences is an error of a node without the values that came by reference.
@@ -88,7 +88,7 @@ func (f *fileFinder) add(path string) error {
 	}
 	found, err := f.folder(path)
 	if err == nil && !found {
-		err = fmt.Errorf("%s has no file whose name ends with .yaml, .yml or .json", path)
+		err = fmt.Errorf("%s contains no .yaml, .yml or .json files", path)
 	}
 	return err
 }
@@ -114,7 +114,7 @@ func (f *fileFinder) file(path string) error {
 		return nil
 	}
 	if f.files = append(f.files, path); len(f.files) > maxConfigurationFiles {
-		return fmt.Errorf("--file leads to more than %d files", maxConfigurationFiles)
+		return fmt.Errorf("--file matches more than %d files", maxConfigurationFiles)
 	}
 	return nil
 }
@@ -134,7 +134,7 @@ func (f *fileFinder) folder(folder string) (found bool, err error) {
 		st, err := os.Stat(path)
 		switch {
 		case err != nil && (wanted || f.whole):
-			return false, fmt.Errorf("%w: if it is a link, mend or remove it", err)
+			return false, fmt.Errorf("%w: if it is a link, fix or remove it", err)
 		case err != nil:
 			continue
 		case !st.IsDir() && wanted:

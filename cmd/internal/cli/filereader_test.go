@@ -37,7 +37,7 @@ func TestFiles_links(t *testing.T) {
 	}
 	link("mount/gone", "nowhere")
 	run(t, "", env, args...).expect(t, ExitOK, "")
-	run(t, "", env, append(args, "--prune")...).expect(t, ExitUsage, "mend or remove it")
+	run(t, "", env, append(args, "--prune")...).expect(t, ExitUsage, "fix or remove it")
 }
 
 // All commands read a file in the same way.
@@ -92,7 +92,7 @@ func TestApply_plan(t *testing.T) {
 	_, env := scripted(t, map[string]string{comparePath: `{"changes":[{"action":"update","kind":"subscriptions","channel":"SMS","id":"f","members":[{"member":"filter","after":"a \u003e 1 \u0026\u0026 b"}]},
 		{"action":"delete","kind":"subscriptions","channel":"SMS","id":"s","droppedDeliveries":22,"droppedMore":true},{"action":"delete","kind":"profiles","id":"p","droppedDeliveries":1}]}`})
 	got := run(t, "profiles: []", env, "apply", "-f", "-", "--prune")
-	got.expect(t, ExitUsage, "this deletes 2 objects and 23 or more pending deliveries")
+	got.expect(t, ExitUsage, "this would delete 2 objects and 23 or more pending deliveries")
 	const want = `~ subscription SMS/f
     filter: (none) → "a > 1 && b"
 - subscription SMS/s
@@ -138,7 +138,7 @@ func TestSend_namesLines(t *testing.T) {
 	_, env := scripted(t, map[string]string{"POST /events/1/events": `!{"title":"Invalid","detail":"/1/channel: is none","errors":[{"pointer":"/1/channel","detail":"is none"}]}`})
 	for _, text := range []string{"{}\n\n{}\n{}", "[\n{},\n{\n}]"} {
 		got := run(t, text, env, "send", "--file", "-")
-		if want := "belfry: no event was taken, because of line 3: the node answered 409: Invalid; /1/channel is none\n"; got.err != want {
+		if want := "belfry: no events were accepted because of line 3: the server returned 409: Invalid; /1/channel is none\n"; got.err != want {
 			t.Errorf("%q: %s", text, got.err)
 		}
 	}

@@ -30,9 +30,10 @@ func exportCommand(o *Options) *cobra.Command {
 	var r remote
 	cmd := &cobra.Command{
 		Use:   "export",
-		Short: "Print the configuration of the account as a file",
-		Long: "Print the security settings, certificates, profiles and subscriptions of the account as YAML, for \"belfry diff\" and\n" +
-			"\"belfry apply\". Secrets are references, such as {env: SHOP_SECRET_KEY}: they stay as they are stored where the variable is not set.",
+		Short: "Export the account's configuration as YAML",
+		Long: "Print the account's authentication settings, certificates, profiles and subscriptions as YAML, for\n" +
+			"use with \"belfry diff\" and \"belfry apply\". Secrets are exported as references, such as {env:\n" +
+			"SHOP_SECRET_KEY}. If the variable is not set when you apply the file, the stored secret is kept.",
 		Example: "  belfry export > shop.yaml",
 		Args:    noCommand,
 	}
@@ -118,7 +119,8 @@ func diffCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "diff",
 		Short: "Show what applying configuration files would change",
-		Long:  "Show what \"belfry apply\" would create, update and delete. The exit code is 0 if that is nothing, 1 if there are differences, and 2 if they cannot be told.",
+		Long: "Show what \"belfry apply\" would create, update and delete.\n\n" +
+			"Exits with 0 if there are no differences, 1 if there are, and 2 on error.",
 		Example: "  belfry diff --file shop.yaml\n" +
 			"  belfry diff --file profiles/ --file subscriptions/ --prune",
 		Args: noCommand,
@@ -156,9 +158,10 @@ func applyCommand(o *Options) *cobra.Command {
 	var yes, schema bool
 	cmd := &cobra.Command{
 		Use:   "apply",
-		Short: "Make the configuration what files say",
-		Long: "Create and update security settings, certificates, profiles and subscriptions so that they are as the files say: all of\n" +
-			"them or none. Objects that are not in the files stay, unless --prune is given. \"belfry export\" makes a first file.",
+		Short: "Apply configuration files",
+		Long: "Create and update authentication settings, certificates, profiles and subscriptions to match the\n" +
+			"files. Either all changes are applied or none. Objects that are not in the files are kept, unless\n" +
+			"you pass --prune. Use \"belfry export\" to create a first file.",
 		Example: "  belfry apply --file shop.yaml\n" +
 			"  belfry apply --file shop.yaml --prune --yes",
 		Args: noCommand,
@@ -166,8 +169,8 @@ func applyCommand(o *Options) *cobra.Command {
 	registerAccount(&r, cmd)
 	r.register(cmd.Flags())
 	f.register(cmd)
-	cmd.Flags().BoolVar(&yes, "yes", false, "delete without asking")
-	cmd.Flags().BoolVar(&schema, "schema", false, "print the JSON schema of the files, for editors, and do nothing else")
+	cmd.Flags().BoolVar(&yes, "yes", false, "delete without a confirmation prompt")
+	cmd.Flags().BoolVar(&schema, "schema", false, "print the JSON schema of the files, for editors, and exit")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if schema && o.ConfigurationSchema != nil {
 			b, err := o.ConfigurationSchema()
@@ -215,7 +218,7 @@ func applySet(ctx context.Context, o *Options, r *remote, c *client.Client, set 
 			what += " and " + dropped
 		}
 		if !o.Terminal {
-			return usage("this deletes %s: repeat the command with --yes if it should", what)
+			return usage("this would delete %s: run the command again with --yes to confirm", what)
 		}
 		answer, err := o.ask(ctx, fmt.Sprintf("Delete %s? Type yes: ", what), false)
 		if err != nil {
@@ -336,13 +339,13 @@ type configurationFlags struct {
 }
 
 func (f *configurationFlags) register(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVarP(&f.files, "file", "f", nil, "`FILE` or folder with YAML files, several times for several; - is the standard input")
-	cmd.Flags().BoolVar(&f.prune, "prune", false, "delete what the files do not have, of the kinds of objects that they name")
+	cmd.Flags().StringArrayVarP(&f.files, "file", "f", nil, "YAML `FILE` or directory; - for standard input; can be repeated")
+	cmd.Flags().BoolVar(&f.prune, "prune", false, "delete objects that are not in the files, for each kind that the files list")
 }
 
 func (f *configurationFlags) read(o *Options) (*configfile.Set, error) {
 	if len(f.files) == 0 {
-		return nil, errors.New("name a file with --file; \"belfry export\" makes one")
+		return nil, errors.New("--file is required; use \"belfry export\" to create one")
 	}
 	found := fileFinder{whole: f.prune}
 	for _, path := range f.files {

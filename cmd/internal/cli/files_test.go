@@ -36,8 +36,8 @@ func TestDiff_exitCodes(t *testing.T) {
 			t.Errorf("%s: code %d, printed %q and %q", tt.answer, got.code, got.out, got.err)
 		}
 	}
-	run(t, "", nil, "diff").expect(t, ExitUsage, "name a file with --file")
-	run(t, "profile: []", []string{"BELFRY_API_KEY=k"}, "diff", "-f", "-").expect(t, ExitUsage, `-:1: "profile" is not known`)
+	run(t, "", nil, "diff").expect(t, ExitUsage, "--file is required")
+	run(t, "profile: []", []string{"BELFRY_API_KEY=k"}, "diff", "-f", "-").expect(t, ExitUsage, `-:1: unknown section "profile"`)
 }
 
 // sent are the requests of a line, with If-Match and the body.
@@ -65,7 +65,7 @@ func TestApply_deletes(t *testing.T) {
 	const gone = `{"changes":[{"action":"delete","kind":"profiles","id":"old"}]}`
 	file := configurationFile(t, "none.yaml", "profiles: []\n")
 	s, env := scripted(t, map[string]string{comparePath: gone, applyPath: gone})
-	run(t, "", env, "apply", "--file", file, "--prune").expect(t, ExitUsage, "this deletes 1 object: repeat the command with --yes")
+	run(t, "", env, "apply", "--file", file, "--prune").expect(t, ExitUsage, "this would delete 1 object: run the command again with --yes")
 	if len(sent(s, applyPath)) > 0 {
 		t.Error("it was deleted")
 	}

@@ -20,7 +20,7 @@ const defaultEvents = 50
 
 func getCommand(o *Options) *cobra.Command {
 	return kindCommand(o, "get", "List objects, or show one",
-		"List the objects of a kind, newest first, or show one with all its members. Secrets are masked.",
+		"List the objects of a kind, newest first, or show one with all its fields. Secrets are masked.",
 		func(x *objects) *cobra.Command {
 			use, short := x.k.name+" [ID]", "List "+x.k.many()+", or show one"
 			if x.k.id == "" {
@@ -42,7 +42,7 @@ func (x *objects) getCommand(use, short string) *cobra.Command {
 	}
 	registerOptions(x.o, x.r, cmd, x.k.filters)
 	x.sort.register(cmd, x.k)
-	cmd.Flags().IntVar(&limit, "limit", limit, "show the newest `N`; 0: all")
+	cmd.Flags().IntVar(&limit, "limit", limit, "show only the newest `N`; 0 for all")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := x.open(); err != nil {
 			return err
@@ -57,7 +57,7 @@ func (x *objects) getCommand(use, short string) *cobra.Command {
 
 func (x *objects) atMostOne(cmd *cobra.Command, args []string) error {
 	if len(args) > 1 || len(args) == 1 && x.k.id == "" {
-		return usage("%q shows one object or the list, got %d arguments; see \"%s --help\"", cmd.CommandPath(), len(args), cmd.CommandPath())
+		return usage("too many arguments for %q: got %d; see \"%s --help\"", cmd.CommandPath(), len(args), cmd.CommandPath())
 	}
 	return nil
 }
@@ -92,7 +92,7 @@ func (x *objects) showList(cmd *cobra.Command, limit int) error {
 			if err := l.end(); err != nil {
 				return err
 			}
-			return x.o.note("there are more: --limit 0 shows all")
+			return x.o.note("more results are available: use --limit 0 to show all")
 		}
 		object := map[string]any{}
 		if err := json.Unmarshal(raw, &object); err != nil {

@@ -16,13 +16,14 @@ func healthCommand(o *Options) *cobra.Command {
 	var f client.HealthFilter
 	r := &remote{}
 	cmd := &cobra.Command{
-		Use: "health", Short: "List failing webhooks, backlogs and refused events",
-		Long:    "List failing webhooks, backlogs, refused events and those that have stopped matching, worst first.\nFor the nodes, see \"belfry cluster\".",
+		Use: "health", Short: "List failing endpoints, backlogs and rejected events",
+		Long: "List failing endpoints, backlogs, rejected events and event types that no longer match a\n" +
+			"subscription, worst first. For node health, see \"belfry cluster\".",
 		Example: "  belfry health --all-accounts",
 		Args:    noCommand,
 	}
-	cmd.Flags().BoolVar(&f.AllAccounts, "all-accounts", false, "look at every account; needs the scope admin:events")
-	cmd.Flags().IntVar(&f.Limit, "limit", 50, "`NUMBER` of webhooks to list, and of refusals; at most 200")
+	cmd.Flags().BoolVar(&f.AllAccounts, "all-accounts", false, "include all accounts; requires the admin:events scope")
+	cmd.Flags().IntVar(&f.Limit, "limit", 50, "maximum `NUMBER` of endpoints and of rejections to list, up to 200")
 	registerEventAccount(r, cmd)
 	r.register(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -51,7 +52,7 @@ func (r *remote) writeEventHealth(w *tabwriter.Writer, h client.EventHealth) {
 		fmt.Fprintf(w, "Client certificates in use: %d expired, %d expiring within 30 days. See \"belfry get certificates --in-use\".\n", h.ExpiredCertificates, h.ExpiringCertificates)
 	}
 	if len(h.Unreachable) > 0 {
-		fmt.Fprintf(w, "The latest figures of these nodes are missing: %s.\n", harmless(strings.Join(h.Unreachable, ", ")))
+		fmt.Fprintf(w, "Recent statistics are missing from these nodes: %s.\n", harmless(strings.Join(h.Unreachable, ", ")))
 	}
 	if len(h.Refusals) > 0 {
 		fmt.Fprintln(w, "\nACCOUNT\tREFUSED POSTS\tLAST\tREASON")
@@ -69,7 +70,7 @@ func (r *remote) writeEventHealth(w *tabwriter.Writer, h client.EventHealth) {
 	for _, x := range h.Webhooks {
 		if x.AccountDisabled && !told[x.Account] {
 			told[x.Account] = true
-			fmt.Fprintf(w, "\nThe account %s is disabled: its deliveries wait until it is enabled.\n", harmless(x.Account))
+			fmt.Fprintf(w, "\nAccount %s is disabled. Its deliveries stay pending until it is enabled.\n", harmless(x.Account))
 		}
 		if x.Trouble == event.TroubleDisabled {
 			fmt.Fprintf(w, "\n%s\n", r.disabling(x))
@@ -82,6 +83,6 @@ func (r *remote) writeEventHealth(w *tabwriter.Writer, h client.EventHealth) {
 		fmt.Fprintf(w, "%s\t%s\t%d\t%s\n", harmless(x.Account), harmless(x.Channel+" "+x.Event), x.Events, r.showTime(x.Since))
 	}
 	if h.Truncated {
-		fmt.Fprintln(w, "\nOnly the worst are listed.")
+		fmt.Fprintln(w, "\nOnly the most severe problems are listed.")
 	}
 }

@@ -19,7 +19,7 @@ func TestHealth_allAccounts(t *testing.T) {
 	defer node.Close()
 	env := []string{envURL + "=" + node.URL, envAPIKey + "=key-of-the-operator"}
 	got := strings.Join(strings.Fields(run(t, "", env, "health", "--all-accounts").out), " ")
-	for _, want := range []string{"1 failing", "acme shop FAILING 141", "too fast", "missing: n2"} {
+	for _, want := range []string{"1 failing", "acme shop FAILING 141", "too fast", "missing from these nodes: n2"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)
 		}

@@ -39,19 +39,20 @@ func importCommand(o *Options) *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:   "import",
-		Short: "Copy the configuration of an account from another server",
-		Long: "Read the client certificates, security settings, profiles and subscriptions of an account from a server that speaks\n" +
-			"the API under /subscriptions/1, and create them in the account of the API key at --url. The key of the other server\n" +
-			"comes from " + envFromKey + " or --from-key-file and is sent to no other.\n\n" +
-			"Ids stay. What exists already is left as it is, so the command can be repeated: after an interruption, and to take\n" +
-			"over what has changed. Nothing is created without a secret that the other server does not show; name such secrets\n" +
-			"in a file for --secrets:\n\n" +
+		Short: "Import an account's configuration from another server",
+		Long: "Copy an account's client certificates, authentication settings, profiles and subscriptions from a\n" +
+			"server that implements the /subscriptions/1 API into the account of the API key at --url. The API\n" +
+			"key of the source server is read from " + envFromKey + " or --from-key-file, and is sent only to that\n" +
+			"server.\n\n" +
+			"IDs are preserved and existing objects are left unchanged, so you can run the command again to\n" +
+			"resume an import or to pick up changes. An object is skipped if it needs a secret that the source\n" +
+			"server does not return. List such secrets in a --secrets file:\n\n" +
 			"  security:\n" +
 			"    shop-basic: {password: {env: SHOP_PASSWORD}}\n" +
 			"    shop-hmac: {secretKey: {file: hmac.key}}\n" +
 			"  certificates:\n" +
 			"    shop-client: {certificateContent: {file: client.pem}}\n\n" +
-			"Exits with 0 only if all that is used there is here, and equal.",
+			"Exits with 0 only if every object in use on the source server exists here and matches.",
 		Example: "  belfry import --from https://old.example --from-key-file old.key --dry-run\n" +
 			"  belfry import --from https://old.example --from-key-file old.key --secrets secrets.yaml",
 		Args: noCommand,
@@ -59,13 +60,13 @@ func importCommand(o *Options) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
-	f.StringVar(&x.from, "from", "", "`URL` of the other server")
-	f.StringVar(&x.fromKeyFile, "from-key-file", "", "`FILE` with the API key of the other server, in place of "+envFromKey)
-	f.StringVar(&x.fromCA, "from-ca", "", "`FILE` with the certificate of the only authority to trust for --from (default: those of the system)")
-	f.StringVar(&x.secrets, "secrets", "", "`FILE` in YAML that says where secrets are that the other server does not show")
-	f.BoolVar(&x.overwrite, "overwrite", false, "change what differs here to what it is there; secrets are written again")
-	f.BoolVar(&x.dryRun, "dry-run", false, "only report what would be done")
-	f.IntVar(&x.rate, "rate", defaultImportRate, "most requests a second to the other server, `N`")
+	f.StringVar(&x.from, "from", "", "`URL` of the source server")
+	f.StringVar(&x.fromKeyFile, "from-key-file", "", "`FILE` with the source server's API key, instead of "+envFromKey)
+	f.StringVar(&x.fromCA, "from-ca", "", "`FILE` with the only CA certificate to trust for --from (default: the system's CAs)")
+	f.StringVar(&x.secrets, "secrets", "", "YAML `FILE` that locates the secrets that the source server does not return")
+	f.BoolVar(&x.overwrite, "overwrite", false, "update objects that differ from the source, and write their secrets again")
+	f.BoolVar(&x.dryRun, "dry-run", false, "show what would be done without changing anything")
+	f.IntVar(&x.rate, "rate", defaultImportRate, "send at most `N` requests per second to the source server")
 	r.register(f)
 	return cmd
 }
@@ -73,7 +74,7 @@ func importCommand(o *Options) *cobra.Command {
 func runImport(ctx context.Context, o *Options, r *remote, x importFlags) error {
 	switch {
 	case x.from == "":
-		return usage("--from is required: name the URL of the other server")
+		return usage("--from is required: specify the URL of the source server")
 	case x.rate < 1 || x.rate > maxImportRate:
 		return usage("--rate must be between 1 and %d", maxImportRate)
 	}
@@ -86,7 +87,7 @@ func runImport(ctx context.Context, o *Options, r *remote, x importFlags) error 
 		return err
 	}
 	if r.account != "" {
-		return usage("import writes to the account of the API key: use a key of the account %s, and a context without an account", r.account)
+		return usage("import writes to the API key's own account: use a key of account %s and a context without an account", r.account)
 	}
 	url := strings.TrimRight(r.node(o), "/")
 	if strings.TrimRight(x.from, "/") == url {
@@ -119,7 +120,7 @@ func (x *importFlags) client(o *Options) (*client.Client, error) {
 	}
 	text, err := config.Key([]byte(key.Reveal()))
 	if err != nil {
-		return nil, usage("the API key of the other server %w", err)
+		return nil, usage("the source server's API key %w", err)
 	}
 	opts := client.Options{BaseURLs: []string{x.from}, Key: client.Secret(text)}
 	if x.fromCA != "" {
@@ -129,7 +130,7 @@ func (x *importFlags) client(o *Options) (*client.Client, error) {
 	}
 	c, err := client.New(opts)
 	if errors.Is(err, client.ErrCredentials) {
-		return nil, usage("the API key of the other server contains characters that are not allowed in a header")
+		return nil, usage("the source server's API key contains characters that are not allowed in a header")
 	}
 	if err != nil {
 		return nil, usage("--from: %s", strings.TrimPrefix(err.Error(), "client: "))

@@ -75,7 +75,7 @@ func TestImport_refusals(t *testing.T) {
 	env := []string{envAPIKey + "=" + toTestKey, envURL + "=" + to}
 	imp := []string{"import", "--from", from}
 	run(t, "", env, "import").expect(t, ExitUsage, "--from is required")
-	run(t, "", env, imp...).expect(t, ExitUsage, "set "+envFromKey+", or name a file with --from-key-file")
+	run(t, "", env, imp...).expect(t, ExitUsage, "set "+envFromKey+" or use --from-key-file")
 	withKey := append(env, envFromKey+"=a-wrong-key-of-32-characters")
 	run(t, "", withKey, imp...).expect(t, ExitFailed, "Invalid login details; run the command again to continue")
 	run(t, "", withKey, append(imp, "--url", from+"/")...).expect(t, ExitUsage, "are the same server")

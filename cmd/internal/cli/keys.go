@@ -13,24 +13,26 @@ import (
 func keysCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "keys",
-		Short: "Create and rotate the master keys that protect stored secrets; recover from a lost admin key",
+		Short: "Manage master keys and recover admin access",
 		Args:  noCommand,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	var out string
 	create := &cobra.Command{
-		Use:     "create",
-		Short:   "Write a new master key file",
-		Long:    "Write a master key file that only its owner may read. Every node of a cluster needs the same file.\nWithout it no stored secret can be read, so keep a copy separate from the backups. An existing file is not changed.",
+		Use:   "create",
+		Short: "Create a master key file",
+		Long: "Create a master key file that only its owner can read. Master keys encrypt stored secrets, and every\n" +
+			"node of a cluster needs the same file. Secrets cannot be read without it, so keep a copy separate\n" +
+			"from your backups. An existing file is never overwritten.",
 		Example: "  belfry keys create --out /etc/belfry/master.keys",
 		Args:    noCommand,
 		RunE: func(*cobra.Command, []string) error {
 			if out == "" {
-				return usage("--out is required: name the file to write")
+				return usage("--out is required: specify the file to write")
 			}
 			if _, err := seal.CreateRing(out); err != nil {
 				if errors.Is(err, fs.ErrExist) {
-					return usage("--out %s exists already and is not overwritten: choose another name", out)
+					return usage("--out %s already exists: choose another name", out)
 				}
 				return fmt.Errorf("--out: %w", err)
 			}

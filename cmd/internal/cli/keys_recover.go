@@ -13,22 +13,23 @@ func recoverAdminCommand(o *Options) *cobra.Command {
 	var wait time.Duration
 	cmd := &cobra.Command{
 		Use:   "recover-admin",
-		Short: "Get a new admin key, on the machine of a node, when all others are lost",
-		Long: "Ask the node whose data directory this is for a new admin key of the account \"default\", with all scopes. Run it on the\n" +
-			"machine of any node, as root or as the user of the node, while the node runs; no other node has to stop. A node that is\n" +
-			"stopped makes the key when it starts within the hour. The key lasts for 24 hours: make a lasting one with it. The audit\n" +
-			"log says when it was made and on which node.",
+		Short: "Create a new admin key when all others are lost",
+		Long: "Create an admin key with all scopes for the account \"default\". Run this on the machine of any node,\n" +
+			"as root or as the node's user. No node has to stop. If the node is not running, it creates the key\n" +
+			"if you start it within an hour.\n\n" +
+			"The key expires after 24 hours, so use it to create a permanent one. The audit log records when and\n" +
+			"on which node it was created.",
 		Example: "  belfry keys recover-admin --data-dir /var/lib/belfry",
 		Args:    noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if dir == "" {
-				return usage("--data-dir is required: name the data directory of the node on this machine")
+				return usage("--data-dir is required: specify the data directory of the node on this machine")
 			}
 			key, answered, err := o.RequestAdminKey(dir)
 			if err != nil {
 				return err
 			}
-			if _, err := fmt.Fprintf(o.Stdout, "New admin key of account \"default\". It is shown once and stored nowhere:\n  %s\n", key); err != nil {
+			if _, err := fmt.Fprintf(o.Stdout, "New admin key of account \"default\". Save it now, it will not be shown again:\n  %s\n", key); err != nil {
 				return err
 			}
 			late := time.After(wait)
@@ -47,7 +48,7 @@ func recoverAdminCommand(o *Options) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
-	f.StringVar(&dir, "data-dir", "", "data `DIR`ectory of the node")
+	f.StringVar(&dir, "data-dir", "", "data `DIR` of the node")
 	f.DurationVar(&wait, "wait", 30*time.Second, "`DURATION` to wait for the node")
 	return cmd
 }

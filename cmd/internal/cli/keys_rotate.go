@@ -21,17 +21,18 @@ func addKeyCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "add",
 		Short: "Add a new master key to a master key file",
-		Long: "Append a new key to the file; the existing keys stay. Do this once, on one machine, and copy the file to\n" +
-			"all nodes: they take it over by themselves. The new key is used from \"belfry keys rotate\" on.",
+		Long: "Append a new key to the file and keep the existing ones. Do this once, on one machine, then copy the\n" +
+			"file to all nodes. They load it automatically. The new key is used after you run \"belfry keys\n" +
+			"rotate\".",
 		Example: "  belfry keys add --file /etc/belfry/master.keys",
 		Args:    noCommand,
 		RunE: func(*cobra.Command, []string) error {
 			if file == "" {
-				return usage("--file is required: name the master key file")
+				return usage("--file is required: specify the master key file")
 			}
 			number, err := seal.AddKey(file)
 			if errors.Is(err, fs.ErrNotExist) {
-				return usage("--file: %w; \"belfry keys create\" makes a new one", err)
+				return usage("--file: %w; use \"belfry keys create\" to create one", err)
 			}
 			if err != nil {
 				return fmt.Errorf("--file: %w", err)
@@ -49,8 +50,9 @@ func keyStatusCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show which master keys the nodes have and which are needed",
-		Long:  "Ask every node for its master keys, by number, and count the accounts that need each. The API key needs the scope\nadmin:cluster; it comes from " + envAPIKey + " or --key-file.",
-		Args:  noCommand,
+		Long: "List each node's master keys by number, and how many accounts need each key.\n\n" +
+			"Requires an API key with the admin:cluster scope, from " + envAPIKey + " or --key-file.",
+		Args: noCommand,
 		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			st, err := c.MasterKeys(ctx)
 			if err != nil {
@@ -60,7 +62,7 @@ func keyStatusCommand(o *Options) *cobra.Command {
 				return err
 			}
 			if len(st.Damaged) > 0 {
-				return fmt.Errorf("the data keys of these accounts cannot be opened: %s", strings.Join(st.Damaged, ", "))
+				return fmt.Errorf("cannot decrypt the data keys of these accounts: %s", strings.Join(st.Damaged, ", "))
 			}
 			return nil
 		}),
@@ -78,7 +80,7 @@ func masterKeysTable(w *tabwriter.Writer, st client.MasterKeys) {
 		for _, k := range n.Keys {
 			text := fmt.Sprint(k.Number)
 			if other, ok := checks[k.Number]; ok && other != k.Check {
-				text += " (another key than on " + st.Nodes[0].NodeID + ")"
+				text += " (differs from the key on " + st.Nodes[0].NodeID + ")"
 			} else if !ok {
 				checks[k.Number] = k.Check
 				all = append(all, k.Number)
@@ -101,7 +103,7 @@ func masterKeysTable(w *tabwriter.Writer, st client.MasterKeys) {
 	}
 	slices.Sort(all)
 	for _, number := range all {
-		state := "not needed: can be taken out of the files"
+		state := "not needed: can be removed from the files"
 		switch {
 		case number == st.InUse:
 			state = "in use"
@@ -120,10 +122,10 @@ func rotateKeysCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rotate",
 		Short: "Switch the cluster to the newest master key",
-		Long: "Have the cluster wrap the data keys of all accounts with the newest master key, while it runs. Every node must have that\n" +
-			"key in its file; if one has not, nothing changes and the message names it. Stored secrets, API keys and sessions stay\n" +
-			"valid. The old key can be taken out of the files afterwards. The API key needs the scope admin:cluster; it comes from\n" +
-			envAPIKey + " or --key-file.",
+		Long: "Re-encrypt the data keys of all accounts with the newest master key, without downtime. Every node\n" +
+			"must have that key in its file; otherwise nothing changes and the error names the node. Stored\n" +
+			"secrets, API keys and sessions stay valid. Afterwards you can remove the old key from the files.\n\n" +
+			"Requires an API key with the admin:cluster scope, from " + envAPIKey + " or --key-file.",
 		Example: "  belfry keys add --file /etc/belfry/master.keys    # then copy the file to the other nodes\n  belfry keys rotate",
 		Args:    noCommand,
 		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
@@ -145,7 +147,7 @@ func rotateKeysCommand(o *Options) *cobra.Command {
 		}),
 	}
 	r.register(cmd.Flags())
-	cmd.Flags().DurationVar(&wait, "wait", time.Minute, "`DURATION` to wait for the accounts to follow")
+	cmd.Flags().DurationVar(&wait, "wait", time.Minute, "`DURATION` to wait for all accounts to switch")
 	return cmd
 }
 

@@ -9,7 +9,7 @@ import (
 func TestKeys_add(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "keys")
-	run(t, "", nil, "keys", "add", "--file", file).expect(t, ExitUsage, "\"belfry keys create\" makes a new one")
+	run(t, "", nil, "keys", "add", "--file", file).expect(t, ExitUsage, "\"belfry keys create\" to create one")
 	run(t, "", nil, "keys", "create", "--out", file).expect(t, ExitOK, "")
 	if got := run(t, "", nil, "keys", "add", "--file", file); got.code != ExitOK || !strings.HasPrefix(got.out, "added master key 2 to "+file) {
 		t.Errorf("%+v", got)
@@ -29,8 +29,8 @@ func TestKeys_status(t *testing.T) {
 		rows = append(rows, strings.Join(strings.Fields(line), " "))
 	}
 	want := []string{
-		"NODE MASTER KEYS PROBLEM", "n1 1, 2, 3", "n2 2, 3 (another key than on n1) no file", "n3 - no response", "",
-		"KEY ACCOUNTS STATE", "1 0 not needed: can be taken out of the files", "2 5 in use", `3 0 new: run "belfry keys rotate" when every node has it`,
+		"NODE MASTER KEYS PROBLEM", "n1 1, 2, 3", "n2 2, 3 (differs from the key on n1) no file", "n3 - no response", "",
+		"KEY ACCOUNTS STATE", "1 0 not needed: can be removed from the files", "2 5 in use", `3 0 new: run "belfry keys rotate" when every node has it`,
 	}
 	if strings.Join(rows, "\n") != strings.Join(want, "\n") {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(rows, "\n"), strings.Join(want, "\n"))

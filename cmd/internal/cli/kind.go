@@ -39,16 +39,18 @@ type kind struct {
 }
 
 // many is the plural in a sentence.
-func (k *kind) many() string { return strings.ReplaceAll(k.plural, "-", " ") }
+func (k *kind) many() string {
+	return strings.NewReplacer("-", " ", "security", "authentication").Replace(k.plural)
+}
 
 // column is a heading and the member below it.
 type column struct{ heading, at string }
 
 // kinds are all of them, in the order of the help.
 func kinds() []*kind {
-	search := option{flag: "search", at: "search", help: "`TEXT` that the id or another column has"}
-	disabled := option{flag: "disabled", at: "disabled", form: formBool, help: "refuse and deliver nothing for it; --disabled=false ends that"}
-	scopes := option{flag: "scope", at: "scopes", form: formTexts, help: "`SCOPE` that is granted; repeat for several", values: scopeNames}
+	search := option{flag: "search", at: "search", help: "`TEXT` to find in the ID or another column"}
+	disabled := option{flag: "disabled", at: "disabled", form: formBool, help: "reject its requests and, for an account, stop deliveries; undo with --disabled=false"}
+	scopes := option{flag: "scope", at: "scopes", form: formTexts, help: "`SCOPE` to grant; can be repeated", values: scopeNames}
 	audit := []column{{"TIME", "at"}, {"ACTION", "action"}, {"OBJECT", "object"}, {"BY", "actor"}, {"FROM", "actorFrom"}, {"ACCOUNT DELETED", "accountDeletedAt"}}
 	return []*kind{
 		{
@@ -57,19 +59,19 @@ func kinds() []*kind {
 			columns: []column{{"SUBSCRIPTION", "subscriptionId"}, {"CHANNEL", "channel"}, {"EVENTS", "events"}, {"PROFILE", "profile.profileId"}, {"NAME", "name"}},
 			filters: []option{
 				search,
-				{flag: "profile", at: "profileId", help: "`ID` of the profile that it uses", ids: "profile"},
-				{flag: "event", at: "event", help: "event that it takes, such as DELIVERY"},
-				{flag: "application-id", at: "applicationId", form: formTexts, help: "application that it names"},
-				{flag: "entity-id", at: "entityId", form: formTexts, help: "entity that it names"},
-				{flag: "resource", at: "resource", form: formTexts, help: "resource that it names"},
-				{flag: "user", at: "user", form: formTexts, help: "user that it names"},
+				{flag: "profile", at: "profileId", help: "filter by profile `ID`", ids: "profile"},
+				{flag: "event", at: "event", help: "filter by event, such as DELIVERY"},
+				{flag: "application-id", at: "applicationId", form: formTexts, help: "filter by application ID"},
+				{flag: "entity-id", at: "entityId", form: formTexts, help: "filter by entity ID"},
+				{flag: "resource", at: "resource", form: formTexts, help: "filter by resource"},
+				{flag: "user", at: "user", form: formTexts, help: "filter by user"},
 			},
 			members: []option{
-				{flag: "name", at: "name", help: "name, for people"},
-				{flag: "event", at: "events", form: formTexts, help: "event to deliver, such as DELIVERY; repeat for several, leave it out for all"},
-				{flag: "profile", at: "profile.profileId", help: "`ID` of the profile that the events are delivered to", ids: "profile"},
-				{flag: "resource", at: "resources", form: formTexts, help: "deliver only events of this resource; repeat for several"},
-				{flag: "user", at: "users", form: formTexts, help: "deliver only events of this user; repeat for several"},
+				{flag: "name", at: "name", help: "display name"},
+				{flag: "event", at: "events", form: formTexts, help: "event to deliver, such as DELIVERY; can be repeated; omit for all events"},
+				{flag: "profile", at: "profile.profileId", help: "`ID` of the profile to deliver events to", ids: "profile"},
+				{flag: "resource", at: "resources", form: formTexts, help: "deliver only events of this resource; can be repeated"},
+				{flag: "user", at: "users", form: formTexts, help: "deliver only events of this user; can be repeated"},
 				{flag: "filter", at: "filter", help: "deliver only events for which this CEL expression is true"},
 			},
 			example: "subscription reports --channel SMS --event DELIVERY --profile shop",
@@ -80,19 +82,19 @@ func kinds() []*kind {
 			columns: []column{{"PROFILE", "profileId"}, {"WEBHOOK", "webhook.notifyUrl"}, {"SECURITY", "security.authId"}, {"CERTIFICATE", "clientCertificateId"}, {"ENABLED", "enabled"}, {"PAUSED", "paused"}},
 			filters: []option{
 				search,
-				{flag: "security", at: "authId", help: "`ID` of the security setting that it uses", ids: "security"},
-				{flag: "certificate", at: "clientCertificateId", help: "`ID` of the client certificate that it uses", ids: "certificate"},
+				{flag: "security", at: "authId", help: "filter by authentication settings `ID`", ids: "security"},
+				{flag: "certificate", at: "clientCertificateId", help: "filter by client certificate `ID`", ids: "certificate"},
 			},
 			members: []option{
-				{flag: "webhook", at: "webhook.notifyUrl", help: "`URL` that events are delivered to"},
-				{flag: "delivery", at: "delivery", help: "PUSH to the webhook, or PULL: the receiver polls", values: func() []string { return []string{"PUSH", "PULL"} }},
-				{flag: "security", at: "security.authId", help: "`ID` of the security setting to use", ids: "security"},
+				{flag: "webhook", at: "webhook.notifyUrl", help: "`URL` to deliver events to"},
+				{flag: "delivery", at: "delivery", help: "delivery mode: PUSH to the webhook URL, or PULL for polling", values: func() []string { return []string{"PUSH", "PULL"} }},
+				{flag: "security", at: "security.authId", help: "`ID` of the authentication settings to use", ids: "security"},
 				{flag: "certificate", at: "clientCertificateId", help: "`ID` of the client certificate to use", ids: "certificate"},
-				{flag: "rate-limit", at: "rateLimit", form: formNumber, help: "requests per second at most"},
-				{flag: "transform", at: "transform", help: "CEL expression that makes the payload to send"},
-				{flag: "ordering", at: "ordering", help: "NONE, KEY or STRICT", values: func() []string { return []string{"NONE", "KEY", "STRICT"} }},
-				{flag: "enabled", at: "enabled", form: formBool, help: "deliver events; with --enabled=false new ones are skipped and cannot be sent later, see --paused"},
-				{flag: "paused", at: "paused", form: formBool, help: "keep events waiting, new ones too; --paused=false sends them"},
+				{flag: "rate-limit", at: "rateLimit", form: formNumber, help: "maximum requests per second"},
+				{flag: "transform", at: "transform", help: "CEL expression that builds the payload to send"},
+				{flag: "ordering", at: "ordering", help: "delivery order: NONE, KEY or STRICT", values: func() []string { return []string{"NONE", "KEY", "STRICT"} }},
+				{flag: "enabled", at: "enabled", form: formBool, help: "enable deliveries; with --enabled=false, new events are skipped and cannot be sent later (see --paused)"},
+				{flag: "paused", at: "paused", form: formBool, help: "pause deliveries and keep events pending; --paused=false resumes them"},
 			},
 			example: "profile shop --webhook https://hooks.shop.example/belfry",
 		},
@@ -102,9 +104,9 @@ func kinds() []*kind {
 			columns: []column{{"SECURITY", "authId"}, {"TYPE", "type"}, {"HOSTS", "hosts"}},
 			filters: []option{search, {flag: "unused", at: "unused", form: formBool, help: "only those that no profile uses"}},
 			members: []option{
-				{flag: "type", at: "type", help: "BASIC, HMAC, OAUTH or CUSTOM", values: func() []string { return []string{"BASIC", "HMAC", "OAUTH", "CUSTOM"} }},
-				{flag: "host", at: "hosts", form: formTexts, help: "`HOST` that the credentials may be sent to; repeat for several"},
-				{flag: "username", at: "credentials.username", help: "user name, for BASIC"},
+				{flag: "type", at: "type", help: "authentication type: BASIC, HMAC, OAUTH or CUSTOM", values: func() []string { return []string{"BASIC", "HMAC", "OAUTH", "CUSTOM"} }},
+				{flag: "host", at: "hosts", form: formTexts, help: "`HOST` that the credentials may be sent to; can be repeated"},
+				{flag: "username", at: "credentials.username", help: "username, for BASIC"},
 				{flag: "algorithm", at: "credentials.algorithm", help: "algorithm, such as HMAC_SHA_256, for HMAC"},
 				{flag: "token-url", at: "credentials.tokenUrl", help: "`URL` of the token endpoint, for OAUTH"},
 				{flag: "grant-type", at: "credentials.grantType", help: "client_credentials, password or refresh_token, for OAUTH"},
@@ -117,7 +119,7 @@ func kinds() []*kind {
 			name: "certificate", plural: "certificates", aliases: []string{"cert", "certs"},
 			path: "/subscriptions/1/certificates", id: "certificateId", once: true, uploaded: true,
 			columns: []column{{"CERTIFICATE", "certificateId"}, {"STATUS", "certificateStatus"}, {"VALID UNTIL", "validUntil"}, {"ISSUED TO", "issuedTo"}},
-			filters: []option{search, {flag: "expires-before", at: "expiresBefore", form: formTime, help: "`TIME` before which it expires, such as 2026-12-31T00:00:00Z, or 720h from now"}, {flag: "in-use", at: "inUse", form: formBool, help: "only those that a profile uses"}},
+			filters: []option{search, {flag: "expires-before", at: "expiresBefore", form: formTime, help: "only those that expire before this `TIME`, such as 2026-12-31T00:00:00Z, or 720h from now"}, {flag: "in-use", at: "inUse", form: formBool, help: "only those that a profile uses"}},
 			members: []option{},
 			example: "certificate shop-client --cert shop.crt --private-key shop.key\n  belfry create certificate shop-client --cert shop.p12 --secret-file passphrase.txt",
 		},
@@ -125,7 +127,7 @@ func kinds() []*kind {
 			name: "account", plural: "accounts", aliases: []string{"acc"},
 			path: "/accounts/1/accounts", id: "accountId",
 			columns: []column{{"ACCOUNT", "accountId"}, {"NAME", "name"}, {"DISABLED", "disabled"}, {"CREATED", "createdAt"}},
-			members: []option{{flag: "name", at: "name", help: "name, for people"}, disabled},
+			members: []option{{flag: "name", at: "name", help: "display name"}, disabled},
 			example: "account acme --name \"Acme Ltd\"",
 		},
 		{
@@ -134,9 +136,9 @@ func kinds() []*kind {
 			columns: []column{{"KEY", "keyId"}, {"NAME", "name"}, {"SCOPES", "scopes"}, {"EXPIRES", "expiresAt"}, {"DISABLED", "disabled"}},
 			members: []option{
 				scopes,
-				{flag: "expires", at: "expiresAt", form: formTime, help: "`TIME` at which it ends, such as 2026-12-31T00:00:00Z, or 720h from now"},
-				{flag: "cidr", at: "cidrs", form: formTexts, help: "`NETWORK` from which it can be used; repeat for several"},
-				{flag: "request-rate", at: "requestRate", form: formNumber, help: "requests per second that each node takes; 0: the default"},
+				{flag: "expires", at: "expiresAt", form: formTime, help: "expiry `TIME`, such as 2026-12-31T00:00:00Z, or 720h from now"},
+				{flag: "cidr", at: "cidrs", form: formTexts, help: "`NETWORK` that may use the key, in CIDR notation; can be repeated"},
+				{flag: "request-rate", at: "requestRate", form: formNumber, help: "rate limit in requests per second on each node; 0 for the default"},
 				disabled,
 			},
 			example: "key event-service --scope events:write > service.key",
@@ -169,10 +171,10 @@ func kinds() []*kind {
 			path: "/events/1/events", id: "eventId", rows: "events", part: 200,
 			columns: []column{{"EVENT", "eventId"}, {"ACCEPTED", "acceptedAt"}, {"CHANNEL", "channel"}, {"NAME", "event"}, {"DELIVERIES", "deliveries"}},
 			filters: append(append(eventOptions(),
-				option{flag: "status", at: "status", help: "status of a delivery: PENDING, RETRYING, DELIVERED, DEAD or DROPPED; UNMATCHED for events without one"},
-				option{flag: "search", at: "search", help: "whole value to find, such as a message id, a phone number or a webhook URL"},
-				option{flag: "profile", at: "profileId", help: "`ID` of the profile of a delivery", ids: "profile"},
-				option{flag: "subscription", at: "subscriptionId", help: "`ID` of the subscription of a delivery", ids: "subscription"},
+				option{flag: "status", at: "status", help: "delivery status: PENDING, RETRYING, DELIVERED, DEAD or DROPPED; UNMATCHED for events without deliveries"},
+				option{flag: "search", at: "search", help: "exact value to find, such as a message ID, phone number or webhook URL"},
+				option{flag: "profile", at: "profileId", help: "filter by profile `ID`", ids: "profile"},
+				option{flag: "subscription", at: "subscriptionId", help: "filter by subscription `ID`", ids: "subscription"},
 			), timeRange()...),
 		},
 		{
@@ -202,9 +204,9 @@ func kindByName(name string) *kind {
 func eventOptions() []option {
 	return []option{
 		{flag: "channel", at: "channel", help: "channel, such as SMS", values: channelNames},
-		{flag: "event", at: "event", help: "event of the channel, such as DELIVERY"},
-		{flag: "application-id", at: "applicationId", help: "application of the event"},
-		{flag: "entity-id", at: "entityId", help: "entity of the event"},
+		{flag: "event", at: "event", help: "event name, such as DELIVERY"},
+		{flag: "application-id", at: "applicationId", help: "application ID of the event"},
+		{flag: "entity-id", at: "entityId", help: "entity ID of the event"},
 		{flag: "resource", at: "resource", help: "resource of the event, such as a sender name"},
 		{flag: "user", at: "user", help: "user of the event"},
 		{flag: "ordering-key", at: "orderingKey", help: "ordering key of the event"},
@@ -216,15 +218,15 @@ func deadFilters() []option {
 	return append([]option{
 		{flag: "profile", at: "profileId", help: "`ID` of the profile", ids: "profile"},
 		{flag: "channel", at: "channel", help: "channel, such as SMS", values: channelNames},
-		{flag: "event", at: "event", help: "event of the channel, such as DELIVERY"},
+		{flag: "event", at: "event", help: "event name, such as DELIVERY"},
 		{flag: "event-id", at: "eventId", help: "`ID` of the event"},
 	}, timeRange()...)
 }
 
 func timeRange() []option {
 	return []option{
-		{flag: "from", at: "from", form: formPast, help: "`TIME` of the oldest, such as 2026-12-31T00:00:00Z, or 2h for two hours ago"},
-		{flag: "to", at: "to", form: formPast, help: "`TIME` before which all are, in the same form"},
+		{flag: "from", at: "from", form: formPast, help: "start `TIME`, such as 2026-12-31T00:00:00Z, or 2h for two hours ago"},
+		{flag: "to", at: "to", form: formPast, help: "end `TIME` (exclusive), in the same format as --from"},
 	}
 }
 

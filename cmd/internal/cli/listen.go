@@ -50,10 +50,13 @@ func listenCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "listen",
 		Short: "Receive events on this machine and forward them to a local webhook",
-		Long: "Subscribes for as long as it runs, prints each event, verifies its signature and posts it to --forward as a webhook\n" +
-			"would get it. It polls, so the nodes need not reach this machine. Events wait while nothing answers at --forward.\n" +
-			"Ctrl-C deletes its profile and subscriptions; if it is killed, the cluster does so after about 5 minutes.\n" +
-			"The key needs the scopes subscriptions:manage and events:read, and signing:reveal to show the signing secret.",
+		Long: "Subscribe to events, then verify, print and forward each one to --forward exactly as a webhook would\n" +
+			"receive it. The command polls, so the nodes do not need to reach this machine. Events stay pending\n" +
+			"while --forward is unreachable.\n\n" +
+			"Ctrl-C deletes the temporary profile and its subscriptions. If the command is killed, the cluster\n" +
+			"deletes them after about 5 minutes.\n\n" +
+			"Requires the subscriptions:manage and events:read scopes, and signing:reveal to show the signing\n" +
+			"secret.",
 		Example: "  belfry listen --forward http://localhost:3000/hook\n  belfry listen --channel SMS --event DELIVERY --output json",
 		Args:    noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -65,10 +68,10 @@ func listenCommand(o *Options) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&l.forward, "forward", "", "`URL` to post the events to (default: only print them)")
-	f.StringSliceVar(&l.channels, "channel", nil, "channel, such as SMS; repeat for several (default: all)")
-	f.StringSliceVar(&l.events, "event", nil, "event, such as DELIVERY; repeat for several (default: all)")
-	f.StringVar(&l.profileID, "profile", "", "`ID` of an existing pull profile to poll and confirm; its secret and its events last between runs")
-	f.IntVar(&l.attempts, "attempts", 5, "skip an event after this many responses other than 2xx; 0, the default with --profile: never")
+	f.StringSliceVar(&l.channels, "channel", nil, "channel, such as SMS; can be repeated (default: all)")
+	f.StringSliceVar(&l.events, "event", nil, "event, such as DELIVERY; can be repeated (default: all)")
+	f.StringVar(&l.profileID, "profile", "", "`ID` of an existing pull profile to poll and confirm; its secret and pending events persist between runs")
+	f.IntVar(&l.attempts, "attempts", 5, "skip an event after this many non-2xx responses; 0, the default with --profile, never skips")
 	l.register(f)
 	return cmd
 }
@@ -80,7 +83,7 @@ func (l *listener) run(ctx context.Context) (err error) {
 	case l.attempts < 0:
 		return usage("--attempts must not be negative")
 	case l.profileID != "" && len(l.channels)+len(l.events) > 0:
-		return usage("--profile gets the events of its own subscriptions: leave out --channel and --event")
+		return usage("--profile cannot be combined with --channel or --event: the profile's subscriptions select the events")
 	}
 	if l.api, err = l.client(l.o); err != nil {
 		return err
@@ -117,7 +120,7 @@ func (l *listener) subscribe(ctx context.Context) ([]client.ChannelSubscription,
 func (l *listener) wanted() (subscriptions []client.ChannelSubscription, _ error) {
 	for _, name := range l.channels {
 		if _, ok := model.ChannelByName(name); !ok {
-			return nil, usage("--channel %q is not in the catalogue; channels are in capitals, such as SMS", name)
+			return nil, usage("unknown --channel %q; channel names are uppercase, such as SMS", name)
 		}
 	}
 	channels := slices.DeleteFunc(slices.Clone(model.Channels()), func(c model.Channel) bool {
@@ -125,7 +128,7 @@ func (l *listener) wanted() (subscriptions []client.ChannelSubscription, _ error
 	})
 	for _, name := range l.events {
 		if !slices.ContainsFunc(channels, func(c model.Channel) bool { return c.Has(name) }) {
-			return nil, usage("--event %q is not an event of these channels; events are in capitals, such as DELIVERY", name)
+			return nil, usage("unknown --event %q for these channels; event names are uppercase, such as DELIVERY", name)
 		}
 	}
 	for _, c := range channels {
@@ -153,7 +156,7 @@ func (l *listener) unsubscribe(ctx context.Context, subscriptions []client.Chann
 	if gone() {
 		return nil
 	}
-	return fmt.Errorf("cannot delete the profile %s; the cluster will in about 5 minutes: %w", l.profileID, err)
+	return fmt.Errorf("cannot delete profile %s (the cluster will delete it in about 5 minutes): %w", l.profileID, err)
 }
 
 // greet checks that the profile can be polled, and shows its signing secret.
@@ -163,14 +166,14 @@ func (l *listener) greet(ctx context.Context) error {
 	}
 	switch s, err := l.api.SigningSecret(ctx, l.profileID); {
 	case model.CodeOf(err) == model.CodeForbidden:
-		fmt.Fprintln(l.o.Stderr, "Signatures are not verified, because the key lacks the scope signing:reveal.")
+		fmt.Fprintln(l.o.Stderr, "Signatures are not verified because the API key lacks the signing:reveal scope.")
 	case err != nil:
 		return err
 	default:
 		l.secret = s.SecretKey
 		fmt.Fprintln(l.o.Stderr, "Signing secret:", harmless(l.secret.Reveal()))
 	}
-	fmt.Fprintf(l.o.Stderr, "Listening with the profile %s. Ctrl-C ends it.\n", l.profileID)
+	fmt.Fprintf(l.o.Stderr, "Listening with profile %s. Press Ctrl-C to stop.\n", l.profileID)
 	return nil
 }
 
@@ -183,13 +186,13 @@ func (l *listener) listen(ctx context.Context) error {
 			l.trouble = ""
 			continue
 		case code == model.CodeNotFound:
-			return fmt.Errorf("the profile %s was deleted, as temporary ones are after 5 minutes without a poll: start again", l.profileID)
+			return fmt.Errorf("profile %s was deleted (temporary profiles expire after 5 minutes without a poll): run the command again", l.profileID)
 		case errors.Is(err, errRefused): // its line says so
 		case code != model.CodeUnavailable && code != model.CodeUnknownOutcome && code != model.CodeLimit:
 			return err
 		case err.Error() != l.trouble:
 			l.trouble = err.Error()
-			fmt.Fprintf(l.o.Stderr, "%s; trying again every %s\n", harmless(l.trouble), listenPause)
+			fmt.Fprintf(l.o.Stderr, "%s; retrying every %s\n", harmless(l.trouble), listenPause)
 		}
 		select {
 		case <-time.After(listenPause):

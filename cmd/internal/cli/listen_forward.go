@@ -22,7 +22,7 @@ const (
 	maxForwardResponse = 200
 )
 
-var errRefused = errors.New("the application refused the event")
+var errRefused = errors.New("the application rejected the event")
 
 // heard is what "belfry listen" prints of an event.
 type heard struct {
@@ -44,7 +44,7 @@ func (f *forwarded) refused() bool { return f != nil && f.StatusCode/100 != 2 }
 // handle verifies, forwards and prints an event. After an error it must not be confirmed.
 func (l *listener) handle(ctx context.Context, e *event.Polled) (err error) {
 	if e.Request == nil {
-		return fmt.Errorf("the event %q came without its signed request", e.ID)
+		return fmt.Errorf("event %q arrived without its signed request", e.ID)
 	}
 	header := http.Header{"User-Agent": {"belfry/" + l.o.Version}}
 	for name, value := range e.Request.Headers {
@@ -53,12 +53,12 @@ func (l *listener) handle(ctx context.Context, e *event.Polled) (err error) {
 	h := heard{Polled: e, Verified: !l.secret.IsZero()}
 	if h.Verified {
 		if err := signature.Standard(header, l.secret, []byte(e.Request.Body), time.Now()); err != nil {
-			return fmt.Errorf("the event %q was not forwarded: %w; check this machine's clock, and start again if the secret was rotated", e.ID, err)
+			return fmt.Errorf("event %q was not forwarded: %w; check this machine's clock, or restart the command if the secret was rotated", e.ID, err)
 		}
 	}
 	if l.forward != "" {
 		if h.Forwarded, err = l.post(ctx, header, e.Request.Body); err != nil {
-			return model.Errorf(model.CodeUnavailable, "events wait, because nothing answers at %s: %v", l.forward, err)
+			return model.Errorf(model.CodeUnavailable, "cannot reach %s, so events stay pending: %v", l.forward, err)
 		}
 	}
 	if h.Forwarded.refused() {

@@ -45,7 +45,7 @@ func (o *Options) openLog(level, format string) hclog.Logger {
 	}
 	o.jsonLog = hclog.New(lo)
 	if failed != nil {
-		o.jsonLog.Warn("what is written beside the log, such as the reason of a crash, will not be JSON", "error", failed)
+		o.jsonLog.Warn("other output on standard error, such as a crash report, will not be JSON", "error", failed)
 	}
 	return o.jsonLog
 }

@@ -11,15 +11,16 @@ import (
 
 func matchCommand(o *Options) *cobra.Command {
 	x := &objects{o: o, r: &remote{}, k: kindByName("event")}
-	options := append(eventOptions(), option{flag: "calls-configuration-id", at: "callsConfigurationId", help: "calls configuration of the event"})
+	options := append(eventOptions(), option{flag: "calls-configuration-id", at: "callsConfigurationId", help: "calls configuration ID of the event"})
 	cmd := &cobra.Command{
-		Use: "match", Short: "Show which subscriptions an event would match, and why others would not",
-		Long:    "Nothing is published. Subscriptions of the event's channel are listed, those that match first.",
+		Use: "match", Short: "Preview which subscriptions match an event",
+		Long: "List the subscriptions of the event's channel, matches first, with the reason for each mismatch. No\n" +
+			"event is published.",
 		Example: "  belfry match --channel SMS --event DELIVERY --resource ShopSender",
 		Args:    noCommand,
 	}
 	registerOptions(o, x.r, cmd, options)
-	payload := cmd.Flags().String("payload", "", "`FILE` with the payload of the event, for filters; - is the standard input")
+	payload := cmd.Flags().String("payload", "", "`FILE` with the event payload, for filters; - for standard input")
 	registerEventAccount(x.r, cmd)
 	x.r.register(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -62,7 +63,7 @@ func matchCommand(o *Options) *cobra.Command {
 		if err := t.flush(); err != nil || !m.More {
 			return err
 		}
-		return o.note("there are more subscriptions that do not match")
+		return o.note("more non-matching subscriptions are not shown")
 	}
 	return cmd
 }

@@ -56,11 +56,11 @@ func kindCommand(o *Options, verb, short, long string, sub func(*objects) *cobra
 }
 
 func registerAccount(r *remote, cmd *cobra.Command) {
-	cmd.Flags().StringVar(&r.account, "account", "", "`ID` of the account, if not the key's own; needs the scope admin:accounts")
+	cmd.Flags().StringVar(&r.account, "account", "", "`ID` of the account to use instead of the API key's own; requires the admin:accounts scope")
 }
 
 func registerEventAccount(r *remote, cmd *cobra.Command) {
-	cmd.Flags().StringVar(&r.account, "account", "", "`ID` of the account whose events are meant, if not the key's own; needs the scope admin:events")
+	cmd.Flags().StringVar(&r.account, "account", "", "`ID` of the account to use instead of the API key's own; requires the admin:events scope")
 }
 
 // open connects to the node, as the account that is meant.
@@ -111,7 +111,7 @@ func (x *objects) one(ctx context.Context, id string) (string, error) {
 	}
 	switch len(in) {
 	case 0:
-		return "", model.Errorf(model.CodeNotFound, "there is no subscription %s", id)
+		return "", model.Errorf(model.CodeNotFound, "subscription %s not found", id)
 	case 1:
 		return path + "/" + url.PathEscape(in[0]) + "/" + url.PathEscape(id), nil
 	}
@@ -163,7 +163,7 @@ func (x *objects) parts(ctx context.Context, path string, q url.Values) iter.Seq
 			}
 			if len(away) > 0 && !told {
 				told = true
-				if err := x.o.note("the list may lack something: no answer from %s", strings.Join(away, ", ")); err != nil {
+				if err := x.o.note("the list may be incomplete: no response from %s", strings.Join(away, ", ")); err != nil {
 					yield(nil, err)
 					return
 				}

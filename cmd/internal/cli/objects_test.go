@@ -70,12 +70,12 @@ func TestGet_list(t *testing.T) {
 			t.Errorf("%s: printed\n%s\nwant\n%s", form, got.out, want)
 		}
 	}
-	run(t, "", env, "get", "prof", "--search", "o", "--limit", "1").expect(t, ExitOK, "there are more")
+	run(t, "", env, "get", "prof", "--search", "o", "--limit", "1").expect(t, ExitOK, "more results are available")
 	if got := run(t, "", env, "get", "profile", "one", "--utc"); got.out != "profileId: one\ncreatedAt: 2026-11-23T10:00:00Z\n" {
 		t.Errorf("printed %q, %s", got.out, got.err)
 	}
 	run(t, "", env, "get", "profile", "none").expect(t, ExitFailed, "no answer to")
-	run(t, "", env, "get", "profile", "a", "b").expect(t, ExitUsage, "shows one object or the list")
+	run(t, "", env, "get", "profile", "a", "b").expect(t, ExitUsage, "too many arguments")
 }
 
 func TestCreate(t *testing.T) {
@@ -92,14 +92,14 @@ func TestCreate(t *testing.T) {
 		"POST /accounts/1/accounts/nobody/keys?x=no": "",
 	})
 	run(t, "profileId: other\nrateLimit: 5\nwebhook: {notifyUrl: 'http://old/', contentType: text/plain}\ndisabledReason: x\n", env,
-		"create", "profile", "shop", "--file", "-", "--webhook", "https://x/").expect(t, ExitOK, "no such member or event: ignored")
+		"create", "profile", "shop", "--file", "-", "--webhook", "https://x/").expect(t, ExitOK, "unknown fields or events: ignored")
 	key := run(t, "", env, "create", "key", "ci", "--scope", "events:write,events:read")
-	key.expect(t, ExitOK, "the only time that it is shown")
+	key.expect(t, ExitOK, "it will not be shown again")
 	if key.out != "blf_new\n" {
 		t.Errorf("the output has %q, want the key alone", key.out)
 	}
 	run(t, "a long pass phrase\n", env, "create", "user", "dev", "--account", "acme", "--secret-file", "-").expect(t, ExitOK, "")
-	run(t, "", env, "create", "user", "dev", "--account", "acme").expect(t, ExitUsage, "set BELFRY_SECRET, or name a file with --secret-file")
+	run(t, "", env, "create", "user", "dev", "--account", "acme").expect(t, ExitUsage, "set BELFRY_SECRET or use --secret-file")
 	run(t, "", env, "create", "sub", "s", "--channel", "SMS", "--profile", "shop").expect(t, ExitOK, "")
 	run(t, "", env, "create", "sub", "s", "--profile", "shop").expect(t, ExitUsage, "--channel is required")
 	run(t, `{"channel":"VIBER","events":["SEEN"]}`, env, "create", "sub", "s", "--file", "-").expect(t, ExitOK, "")
@@ -112,7 +112,7 @@ func TestCreate(t *testing.T) {
 	pem := write(t, "c.pem", "-----BEGIN ENCRYPTED PRIVATE KEY-----")
 	run(t, "", append(env, "BELFRY_SECRET=x"), "create", "cert", "c", "--pem", pem).expect(t, ExitOK, "")
 	run(t, "a: 1\n---\na: 2\n", env, "create", "profile", "--file", "-").expect(t, ExitUsage, "more than one object")
-	run(t, "[]", env, "create", "profile", "--file", "-").expect(t, ExitUsage, "is no object in YAML or JSON")
+	run(t, "[]", env, "create", "profile", "--file", "-").expect(t, ExitUsage, "is not a YAML or JSON object")
 	run(t, "", env, "create", "key", "--expires", "soon").expect(t, ExitUsage, "--expires must be a time")
 	want := `POST /subscriptions/1/profiles  {"profileId":"shop","rateLimit":5,"webhook":{"contentType":"text/plain","notifyUrl":"https://x/"}}
 POST /accounts/1/accounts/a%2Fb/keys  {"name":"ci","scopes":["events:write","events:read"]}
@@ -143,8 +143,8 @@ func TestUpdate(t *testing.T) {
 	run(t, `{"rateLimit": null, "createdAt": "x", "profileId": "p"}`, env, "update", "profile", "p", "--enabled=false", "--file", "-").expect(t, ExitOK, "")
 	run(t, "", append(env, "BELFRY_SECRET=new"), "update", "security", "h", "--new-secret").expect(t, ExitOK, "")
 	run(t, "", env, "update", "security", "h").expect(t, ExitOK, "")
-	run(t, "", env, "update", "profile", "p").expect(t, ExitUsage, "nothing to change")
-	run(t, "", env, "update", "profile").expect(t, ExitUsage, "takes one id")
+	run(t, "", env, "update", "profile", "p").expect(t, ExitUsage, "nothing to update")
+	run(t, "", env, "update", "profile").expect(t, ExitUsage, "takes one ID")
 	want := `PUT /subscriptions/1/subscription/SMS/s "v1" {"events":["CLICK"],"profile":{"profileId":"p"},"users":["u"]}
 PUT /subscriptions/1/profiles/p  {"enabled":false,"rateLimit":null}
 PUT /subscriptions/1/security/h "v1" {"credentials":{"secretKey":"new"}}
@@ -187,7 +187,7 @@ func TestDelete(t *testing.T) {
 	t.Parallel()
 	s, env := scripted(t, map[string]string{"DELETE /subscriptions/1/profiles/used": `!{"detail":"the profile used is used by the subscription SMS/s"}`})
 	del := []string{"delete", "profile", "p"}
-	run(t, "", env, del...).expect(t, ExitUsage, "confirm with --yes")
+	run(t, "", env, del...).expect(t, ExitUsage, "use --yes")
 	no := at(t, "", Options{Environ: env, Stdin: strings.NewReader("no\n"), Terminal: true}, del...)
 	if no.code != ExitFailed || !strings.Contains(no.err, "Delete profile p at http") || !strings.Contains(no.err, "nothing was deleted") {
 		t.Errorf("exit %d: %s", no.code, no.err)

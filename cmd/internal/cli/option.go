@@ -92,7 +92,7 @@ func readTime(text string, now time.Time, past bool) (time.Time, error) {
 	}
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {
-		return t, fmt.Errorf("must be a time such as 2026-12-31T00:00:00Z or a duration such as 2h, is %q", text)
+		return t, fmt.Errorf("must be a time such as 2026-12-31T00:00:00Z or a duration such as 2h, got %q", text)
 	}
 	return t, nil
 }

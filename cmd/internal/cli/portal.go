@@ -25,24 +25,25 @@ func portalCommand(o *Options) *cobra.Command {
 
 func portalLinkCommand(o *Options, r *remote) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "link ACCOUNT", Short: "Print a link that opens the console of one account, once",
-		Long: "Print a link for a customer. Whoever opens it first gets into the account, so treat it as a password.\n" +
-			"Needs the scope admin:accounts, or accounts:manage for your own account.",
+		Use: "link ACCOUNT", Short: "Create a single-use portal link for an account",
+		Long: "Print a single-use portal link for a customer. Treat it like a password: whoever opens it first gets\n" +
+			"access to the account.\n\n" +
+			"Requires the admin:accounts scope, or accounts:manage for your own account.",
 		Example: "  belfry portal link acme\n  belfry portal link acme --expires-in 24h --scope subscriptions:read,events:read",
 		Args:    takes(1, "one account ID"),
 	}
 	var want client.PortalLinkRequest
 	f := cmd.Flags()
-	life := f.Duration("expires-in", time.Hour, "when the link and its session end, at most 168h")
+	life := f.Duration("expires-in", time.Hour, "time until the link and its session expire, at most 168h")
 	scopes := f.StringSlice("scope", nil, "`SCOPE` of the session; can be repeated (default subscriptions:manage,events:read,events:test, and signing:reveal,events:resend if you can grant them)")
 	f.StringVar(&want.ProfileID, "profile", "", "`ID` of the profile to show first")
 	f.StringVar(&want.ReturnURL, "return-url", "", "`URL` of the link back to your application")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if want.ExpiresInSeconds = int(*life / time.Second); want.ExpiresInSeconds < 1 {
-			return usage("--expires-in must be at least 1s, is %s", *life)
+			return usage("--expires-in must be at least 1s, got %s", *life)
 		}
 		if f.Changed("scope") && len(*scopes) == 0 {
-			return usage("--scope is empty: name a scope, or leave it out for the default ones")
+			return usage("--scope is empty: specify a scope, or omit the flag to use the default scopes")
 		}
 		for _, s := range *scopes {
 			want.Scopes = append(want.Scopes, model.Scope(s))
@@ -59,20 +60,20 @@ func portalLinkCommand(o *Options, r *remote) *cobra.Command {
 		if err := r.print(o, answer, func(w *tabwriter.Writer) { fmt.Fprintln(w, l.URL.Reveal()) }); err != nil {
 			return err
 		}
-		return o.note("It works once, until %s. To end it sooner: belfry portal revoke %s %s", r.showTime(l.ExpiresAt), args[0], l.LinkID)
+		return o.note("The link works once and expires at %s. To revoke it: belfry portal revoke %s %s", r.showTime(l.ExpiresAt), args[0], l.LinkID)
 	}
 	return cmd
 }
 
 func portalRevokeCommand(o *Options, r *remote) *cobra.Command {
 	return &cobra.Command{
-		Use: "revoke ACCOUNT LINK", Short: "End a link and its session, by the id that follows /portal/ in its URL",
+		Use: "revoke ACCOUNT LINK", Short: "Revoke a link and its session, by the ID after /portal/ in its URL",
 		Args: takes(2, "an account ID and a link ID"),
 		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, args []string) error {
 			if err := c.RevokePortalLink(ctx, args[0], args[1]); err != nil {
 				return err
 			}
-			return r.done(o, "the portal link %s is revoked", args[1])
+			return r.done(o, "portal link %s was revoked", args[1])
 		}),
 	}
 }

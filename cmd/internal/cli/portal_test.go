@@ -18,10 +18,10 @@ func TestPortal(t *testing.T) {
 	if got := portal("link acme --scope events:read"); got.code != ExitOK || got.out != "https://a.example/portal/l1/open?token=t\n" || !strings.Contains(got.err, "revoke acme l1") {
 		t.Errorf("link: %+v", got)
 	}
-	if got := portal("revoke acme l1"); got.code != ExitOK || got.out != "the portal link l1 is revoked\n" {
+	if got := portal("revoke acme l1"); got.code != ExitOK || got.out != "portal link l1 was revoked\n" {
 		t.Errorf("revoke: %+v", got)
 	}
-	portal("link").expect(t, ExitUsage, "the id of one account")
+	portal("link").expect(t, ExitUsage, "one account ID")
 	portal("link acme --expires-in 0s").expect(t, ExitUsage, "at least 1s")
 	portal("link acme --scope=").expect(t, ExitUsage, "--scope is empty")
 }

@@ -60,13 +60,14 @@ func recoverCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "recover",
 		Short: "Turn the last remaining node into a new single-node cluster",
-		Long: "For a cluster that has lost most of its nodes for good. Run it on a stopped node that is left. The new cluster has\n" +
-			"all that this node holds: configuration, pending events, dead letters and event ids. Missing may be what only the\n" +
-			"lost nodes had: changes and events of the last moments, and their records of attempts.\n" +
-			"Wipe the data directories of all other nodes first: those that reach the new cluster stop, but a majority of the\n" +
-			"old nodes that cannot reach it would go on as the old cluster.\n" +
-			"It works on copies; the old files are kept in the data directory. An interrupted recovery is continued by the same\n" +
-			"command.",
+		Long: "Recover a cluster that has permanently lost a majority of its nodes. Run this on a surviving node\n" +
+			"while it is stopped. The new cluster has everything this node has: configuration, pending\n" +
+			"deliveries, dead letters and event IDs. Data that only the lost nodes had is missing: possibly the\n" +
+			"most recent changes and events, and their attempt records.\n\n" +
+			"First wipe the data directories of all other nodes. Old nodes that reach the new cluster stop, but a\n" +
+			"majority that cannot reach it would keep running as the old cluster.\n\n" +
+			"The command works on copies and keeps the old files in the data directory. If it is interrupted, run\n" +
+			"it again to continue.",
 		Example: "  belfry recover --node-id n3 --data-dir /var/lib/belfry --peer-addr 10.0.0.3:8700",
 		Args:    noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -76,7 +77,7 @@ func recoverCommand(o *Options) *cobra.Command {
 				}
 			}
 			if !yes && !o.Terminal {
-				return usage("this cannot be asked without a terminal: wipe the other nodes, then confirm with --yes")
+				return usage("cannot prompt for confirmation without a terminal: wipe the other nodes, then use --yes")
 			}
 			r.Agree = func(c Contents) error {
 				if err := tellContents(o, r.NodeID, c); err != nil || yes {
@@ -89,16 +90,16 @@ func recoverCommand(o *Options) *cobra.Command {
 				return err
 			}
 			_, err = fmt.Fprintf(o.Stdout, "%s is the only member of a new cluster. Start it as before, and let other nodes join it with an empty data\n"+
-				"directory and a token of \"belfry cluster token\", or --join %s. The old files are in %s: delete them when the new cluster works.\n", r.NodeID, r.PeerAddress, kept)
+				"directory and a token from \"belfry cluster token\", or --join %s. The old files are in %s: delete them when the new cluster works.\n", r.NodeID, r.PeerAddress, kept)
 			return err
 		},
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
 	f.StringVar(&r.NodeID, "node-id", "", "`ID` of the node")
-	f.StringVar(&r.DataDir, "data-dir", "", "`DIR`ectory of the node")
+	f.StringVar(&r.DataDir, "data-dir", "", "data `DIR` of the node")
 	f.StringVar(&r.PeerAddress, "peer-addr", "", "`HOST:PORT` at which other nodes will reach the node")
-	f.BoolVar(&yes, "yes", false, "do not ask: the other nodes are wiped or gone for good")
+	f.BoolVar(&yes, "yes", false, "skip the prompt: confirm that all other nodes are wiped or permanently lost")
 	return cmd
 }
 
@@ -108,7 +109,7 @@ func tellContents(o *Options, id string, c Contents) error {
 		_, err = fmt.Fprintln(o.Stdout, "Pending deliveries to webhooks created by the missing changes are dropped.")
 	}
 	if err == nil && c.MissingGroups > 0 {
-		_, err = fmt.Fprintf(o.Stdout, "It has received nothing of %d of the event groups: whatever those had accepted is lost.\n", c.MissingGroups)
+		_, err = fmt.Fprintf(o.Stdout, "It has no data for %d of the event groups. Events that those groups accepted are lost.\n", c.MissingGroups)
 	}
 	return err
 }
@@ -116,8 +117,8 @@ func tellContents(o *Options, id string, c Contents) error {
 // agree asks whether the old cluster is over.
 func agree(ctx context.Context, o *Options) error {
 	if _, err := fmt.Fprint(o.Stdout, "Data that only the lost nodes had may be missing: the most recent changes and events, and their attempt records.\n"+
-		"A majority of the old nodes that cannot reach the new cluster would go on as the old one.\n"+
-		"Are all other nodes wiped, or gone for good? (yes/no) "); err != nil {
+		"A majority of the old nodes that cannot reach the new cluster would keep running as the old cluster.\n"+
+		"Are all other nodes wiped or permanently lost? (yes/no) "); err != nil {
 		return err
 	}
 	answer := make(chan string, 1)

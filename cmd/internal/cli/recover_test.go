@@ -39,7 +39,7 @@ func TestRecover(t *testing.T) {
 	for _, answer := range []string{"no\n", "y\n", "\n", "", strings.Repeat(" ", maxAnswer) + "yes\n"} {
 		recoverWith(t, answer, true, c, all...).expect(t, ExitFailed, "nothing was changed")
 	}
-	recoverWith(t, "yes\n", false, c, all...).expect(t, ExitUsage, "confirm with --yes")
+	recoverWith(t, "yes\n", false, c, all...).expect(t, ExitUsage, "use --yes")
 	for i := 0; i < len(all); i += 2 {
 		recoverWith(t, "", false, c, append(append([]string{"--yes"}, all[:i]...), all[i+2:]...)...).expect(t, ExitUsage, all[i]+" is required")
 	}

@@ -18,7 +18,7 @@ func reload(ctx context.Context, n Reloader, log hclog.Logger) {
 	ctx, cancel := context.WithTimeout(ctx, reloadTimeout)
 	defer cancel()
 	if err := n.Reload(ctx); err != nil {
-		log.Error("reloaded, but not everything can be used; the node goes on with what it has of that", "error", oneLine(err.Error()))
+		log.Error("reload partly failed; the node keeps the previous values for what failed", "error", oneLine(err.Error()))
 		return
 	}
 	log.Info("reloaded")
@@ -45,7 +45,7 @@ func (s *settings) reload(context.Context) error {
 		s.inForce.LogLevel = next.LogLevel
 	}
 	if names := s.inForce.NeedRestart(next); len(names) > 0 {
-		s.log.Warn("settings have changed that need a restart", "settings", strings.Join(names, ", "))
+		s.log.Warn("some changed settings require a restart", "settings", strings.Join(names, ", "))
 	}
 	return nil
 }

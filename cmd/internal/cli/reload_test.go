@@ -65,7 +65,7 @@ func TestServe_reload(t *testing.T) {
 		t.Error("the new log level is not in force")
 	}
 	write("logLevel: loud\n")
-	n.err = errors.New("certificates: the key does not fit")
+	n.err = errors.New("certificates: the key does not match")
 	reload()
 	stop()
 	select {
@@ -79,7 +79,7 @@ func TestServe_reload(t *testing.T) {
 	if len(n.files) != 1 || n.files[0] != file {
 		t.Errorf("files to watch: %q", n.files)
 	}
-	for _, want := range []string{`"settings":"--admin-addr, --drain-timeout"`, `"@message":"reloaded"`, "--log-level must be one of", "the key does not fit"} {
+	for _, want := range []string{`"settings":"--admin-addr, --drain-timeout"`, `"@message":"reloaded"`, "--log-level must be one of", "the key does not match"} {
 		if !strings.Contains(errOut.String(), want) {
 			t.Errorf("%q is not told:\n%s", want, errOut.String())
 		}

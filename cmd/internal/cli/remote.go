@@ -53,19 +53,19 @@ type remote struct {
 func (r *remote) register(f *pflag.FlagSet) {
 	f.SortFlags = false
 	r.registerNode(f)
-	f.StringVar(&r.context, "context", "", "`NAME` of a saved context to use, in place of the current one ["+envContext+"]")
+	f.StringVar(&r.context, "context", "", "`NAME` of a saved context to use instead of the current one ["+envContext+"]")
 	r.registerOutput(f)
 }
 
 // registerNode adds the flags that a context can have.
 func (r *remote) registerNode(f *pflag.FlagSet) {
 	f.StringVar(&r.url, "url", "", "`URL` of any node (default "+defaultURL+") ["+envURL+"]")
-	f.StringVar(&r.keyFile, "key-file", "", "`FILE` with the API key, in place of "+envAPIKey)
-	f.StringVar(&r.caFile, "ca", "", "`FILE` with the certificate of the only authority to trust (default: those of the system) ["+envCA+"]")
+	f.StringVar(&r.keyFile, "key-file", "", "`FILE` with the API key, instead of "+envAPIKey)
+	f.StringVar(&r.caFile, "ca", "", "`FILE` with the only CA certificate to trust (default: the system's CAs) ["+envCA+"]")
 }
 
 func (r *remote) registerOutput(f *pflag.FlagSet) {
-	f.StringVar(&r.output, "output", outputTable, "`FORM` of the output: table (text for people), json or yaml")
+	f.StringVar(&r.output, "output", outputTable, "`FORM` of the output: table, json or yaml")
 	f.BoolVar(&r.utc, "utc", false, "show times in UTC instead of the local time zone")
 }
 
@@ -77,13 +77,13 @@ func (r *remote) client(o *Options) (*client.Client, error) {
 	switch r.output {
 	case "", outputTable, outputJSON, outputYAML:
 	default:
-		return nil, usage("--output must be table, json or yaml, is %q", r.output)
+		return nil, usage("--output must be table, json or yaml, got %q", r.output)
 	}
 	if err := r.settle(o); err != nil {
 		return nil, err
 	}
 	if r.keyFile == "" && o.getenv(envAPIKey) == "" {
-		return nil, usage("set %s, or name a file with --key-file; \"belfry context add\" saves it for later", envAPIKey)
+		return nil, usage("set %s or use --key-file; use \"belfry context add\" to save the key", envAPIKey)
 	}
 	key, err := apiKeyFrom(o, r.keyFile)
 	if err != nil {
@@ -160,7 +160,7 @@ func authorities(o *Options, name, file string) (*x509.CertPool, error) {
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(model.PlainText(b)) {
-		return nil, usage("%s %s holds no certificate in PEM form", name, file)
+		return nil, usage("%s %s contains no PEM certificate", name, file)
 	}
 	return roots, nil
 }
@@ -168,7 +168,7 @@ func authorities(o *Options, name, file string) (*x509.CertPool, error) {
 // trustRemedy adds to an error of TLS what to do about it.
 func trustRemedy(err error) error {
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
-		return fmt.Errorf("%w; name the certificate of the node's authority with --ca FILE", err)
+		return fmt.Errorf("%w; pass the node's CA certificate with --ca FILE", err)
 	}
 	return err
 }

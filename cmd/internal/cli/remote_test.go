@@ -25,9 +25,9 @@ func TestRemote_authority(t *testing.T) {
 
 	run(t, "", env, append(transfer, "--ca", ca)...).expect(t, ExitOK, "")
 	run(t, "", append(env, envCA+"="+ca), transfer...).expect(t, ExitOK, "")
-	run(t, "", env, transfer...).expect(t, ExitFailed, "name the certificate of the node's authority with --ca FILE")
+	run(t, "", env, transfer...).expect(t, ExitFailed, "pass the node's CA certificate with --ca FILE")
 	run(t, "", env, append(transfer, "--ca", other)...).expect(t, ExitFailed, "--ca FILE")
-	run(t, "", env, append(transfer, "--ca", write(t, "x", "no"))...).expect(t, ExitUsage, "holds no certificate in PEM form")
+	run(t, "", env, append(transfer, "--ca", write(t, "x", "no"))...).expect(t, ExitUsage, "contains no PEM certificate")
 	run(t, "", env, append(transfer, "--ca", filepath.Join(t.TempDir(), "none"))...).expect(t, ExitUsage, "--ca: ")
 	large := write(t, "large.pem", "")
 	if err := os.Truncate(large, maxCA+1); err != nil {

@@ -32,7 +32,7 @@ type renewalAnswer struct {
 
 func renewCommand(o *Options) *cobra.Command {
 	return kindCommand(o, "renew", "Replace a client certificate in all profiles",
-		"Replace a client certificate in all profiles that use it, while deliveries go on.",
+		"Replace a client certificate in all profiles that use it, without interrupting deliveries.",
 		func(x *objects) *cobra.Command {
 			if x.k.name != "certificate" {
 				return nil
@@ -40,13 +40,14 @@ func renewCommand(o *Options) *cobra.Command {
 			n := &renewal{objects: x}
 			cmd := &cobra.Command{
 				Use: "certificate OLD NEW", Short: "Replace a client certificate in all profiles",
-				Long: "Upload a certificate with the id NEW, test it with the webhook of every profile that uses OLD, and move all of them to it\n" +
-					"in one change. Without files, NEW is a certificate that is uploaded already. If a test fails, nothing is changed\n" +
-					"and the upload is taken back. On a terminal you are asked whether to delete OLD.",
+				Long: "Upload a certificate with the ID NEW, test it against the endpoint of every profile that uses OLD,\n" +
+					"and move all those profiles to it in one change. Without files, NEW must already be uploaded. If a\n" +
+					"test fails, nothing changes and the upload is deleted. In a terminal, you are asked whether to\n" +
+					"delete OLD.",
 				Example: "  belfry renew certificate shop-2026 shop-2027 --cert shop.crt --private-key shop.key --delete-old",
 				Args: func(cmd *cobra.Command, args []string) error {
 					if len(args) != 2 || args[0] == args[1] {
-						return usage("%q takes the id of the old certificate and another id for the new one", cmd.CommandPath())
+						return usage("%q takes two different IDs: the old certificate and the new one", cmd.CommandPath())
 					}
 					return nil
 				},
@@ -58,7 +59,7 @@ func renewCommand(o *Options) *cobra.Command {
 			}
 			n.files.register(cmd)
 			cmd.Flags().BoolVar(&n.force, "force", false, "move the profiles even if a test fails")
-			cmd.Flags().BoolVar(&n.deleteOld, "delete-old", false, "delete OLD afterwards, without asking")
+			cmd.Flags().BoolVar(&n.deleteOld, "delete-old", false, "delete OLD afterwards without a confirmation prompt")
 			return cmd
 		})
 }
@@ -83,7 +84,7 @@ func (n *renewal) run(ctx context.Context) (err error) {
 	if out.Certificate, err = n.client.Certificate(ctx, n.newID, client.Read{}); err != nil {
 		return n.takeBack(ctx, err)
 	}
-	n.o.progress("testing the webhooks")
+	n.o.progress("testing the endpoints")
 	out.Renewal, err = n.client.Renew(ctx, n.oldID, n.newID, func(client.RenewalTest) bool { return n.force })
 	n.o.progress("")
 	if err != nil {
@@ -96,7 +97,7 @@ func (n *renewal) run(ctx context.Context) (err error) {
 	case out.Moved == nil:
 		err = errors.Join(err, n.takeBack(ctx, errors.New("the new certificate did not pass every test, so no profile was moved; --force moves them anyway")))
 	case out.Moved.Remaining > 0:
-		err = errors.Join(err, fmt.Errorf("%s is still in use, by profiles that were given it meanwhile: run \"belfry renew certificate %[1]s %s\"", harmless(n.oldID), harmless(n.newID)))
+		err = errors.Join(err, fmt.Errorf("%s is still used by profiles that switched to it during the renewal: run \"belfry renew certificate %[1]s %s\"", harmless(n.oldID), harmless(n.newID)))
 	case err == nil:
 		out.OldDeleted, err = n.offerDeletion(ctx)
 	}
@@ -113,15 +114,15 @@ func (n *renewal) takeBack(ctx context.Context, reason error) error {
 		return reason
 	}
 	if err := n.client.DeleteCertificate(context.WithoutCancel(ctx), n.newID); err != nil {
-		return fmt.Errorf("%w; the certificate %s stays uploaded: %s", withFields(reason), harmless(n.newID), err.Error())
+		return fmt.Errorf("%w; could not delete the uploaded certificate %s: %s", withFields(reason), harmless(n.newID), err.Error())
 	}
-	return fmt.Errorf("%w; the upload of %s was taken back", withFields(reason), harmless(n.newID))
+	return fmt.Errorf("%w; the uploaded certificate %s was deleted", withFields(reason), harmless(n.newID))
 }
 
 func (n *renewal) offerDeletion(ctx context.Context) (deleted bool, err error) {
 	id := harmless(n.oldID)
 	if !n.deleteOld && (!n.o.Terminal || n.confirm(ctx, []string{n.oldID}) != nil) {
-		return false, n.o.note("no profile uses %s; \"belfry delete certificate %s\" deletes it", id, id)
+		return false, n.o.note("no profile uses %s; to delete it, run \"belfry delete certificate %s\"", id, id)
 	}
 	if err := n.client.DeleteCertificate(ctx, n.oldID); err != nil {
 		return false, fmt.Errorf("the profiles were moved, but %s was not deleted: %w", id, err)

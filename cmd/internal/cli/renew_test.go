@@ -25,13 +25,13 @@ func TestRenew(t *testing.T) {
 		code          int
 		changes, want string
 	}{
-		{"old", "", 0, ExitUsage, "", "another id for the new one"},
+		{"old", "", 0, ExitUsage, "", "takes two different IDs"},
 		{"none new --cert FILE", "", 0, ExitFailed, "", "404"},
-		{"old new --cert FILE", "", 0, ExitOK, "POST certificates, " + moved, `"belfry delete certificate old" deletes it`},
+		{"old new --cert FILE", "", 0, ExitOK, "POST certificates, " + moved, `to delete it, run "belfry delete certificate old"`},
 		{"old new --delete-old", "", 0, ExitOK, moved + ", DELETE old", "SUCCESS  https://a.example/  a, b, c and 1 more"},
 		{"old new --delete-old --output json", "", 0, ExitOK, moved + ", DELETE old", `"oldDeleted": true`},
-		{"old new --delete-old", "", 1, ExitFailed, moved, "old is still in use"},
-		{"old new --cert FILE --delete-old", "FAIL", 0, ExitFailed, "POST certificates, " + tested + ", DELETE new", "the upload of new was taken back"},
+		{"old new --delete-old", "", 1, ExitFailed, moved, "old is still used"},
+		{"old new --cert FILE --delete-old", "FAIL", 0, ExitFailed, "POST certificates, " + tested + ", DELETE new", "the uploaded certificate new was deleted"},
 		{"old new", "UNTESTED", 0, ExitFailed, tested, "SHA-256 fingerprint: AB:CD"},
 		{"old new --force", "FAIL", 0, ExitOK, moved, "Profiles moved from old to new: 2"},
 	} {

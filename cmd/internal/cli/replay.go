@@ -14,8 +14,8 @@ import (
 func replayCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "replay", Short: "Deliver dead letters again",
-		Long: "Start a replay of dead letters, follow it or cancel it. \"belfry get replays\" lists them. The cluster does the work: it\n" +
-			"goes on when this command ends.",
+		Long: "Start, follow or cancel a replay of dead letters. Replays run in the cluster and continue after this\n" +
+			"command exits. Use \"belfry get replays\" to list them.",
 		Args: noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -35,9 +35,9 @@ func startReplayCommand(x *objects) *cobra.Command {
 		rate        int
 	)
 	cmd := &cobra.Command{
-		Use: "start [DELIVERY...]", Short: "Replay dead letters, by their ids or by what they have in common",
-		Long: "Replay single dead letters by the ids of their deliveries, or all that fit the flags. Of these the progress is shown\n" +
-			"until they are all pending again.",
+		Use: "start [DELIVERY...]", Short: "Replay dead letters by ID or by filter",
+		Long: "Replay individual dead letters by delivery ID, or all that match the flags. With flags, the command\n" +
+			"shows progress until all of them are pending again.",
 		Example:           "  belfry replay start --profile shop --from 2h\n  belfry replay start --all --rate 10",
 		ValidArgsFunction: completeIDs(x.o, x.r, kindByName("dead-letter")),
 	}
@@ -45,7 +45,7 @@ func startReplayCommand(x *objects) *cobra.Command {
 	f := cmd.Flags()
 	f.BoolVar(&all, "all", false, "replay all dead letters of the account")
 	f.IntVar(&rate, "rate", 0, fmt.Sprintf("deliveries per second (default %d)", event.DefaultReplayRate))
-	f.BoolVar(&detach, "detach", false, "do not wait until it is done")
+	f.BoolVar(&detach, "detach", false, "return without waiting for the replay to finish")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		filter, err := givenAs[event.DeadFilter](cmd, deadFilters())
 		if err != nil {
@@ -59,7 +59,7 @@ func startReplayCommand(x *objects) *cobra.Command {
 			}
 		}
 		if given != 1 {
-			return usage("say which dead letters to replay: either by their ids, by flags such as --profile, or with --all")
+			return usage("specify exactly one of: delivery IDs, filters such as --profile, or --all")
 		}
 		if err := x.open(); err != nil {
 			return err
@@ -104,7 +104,7 @@ func followReplayCommand(x *objects) *cobra.Command {
 
 func cancelReplayCommand(x *objects) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "cancel ID", Short: "Cancel a replay", Long: "What was replayed before stays pending or delivered.",
+		Use: "cancel ID", Short: "Cancel a replay", Long: "Cancel a replay. Deliveries that were already replayed are not affected.",
 		Args: takes(1, "one ID"), ValidArgsFunction: completeIDs(x.o, x.r, x.k),
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -128,7 +128,7 @@ func (x *objects) follow(ctx context.Context, id string) error {
 		switch {
 		case ctx.Err() != nil:
 			x.o.progress("")
-			return fmt.Errorf("the replay goes on: \"belfry replay follow %s\" shows it, \"belfry replay cancel %s\" ends it", id, id)
+			return fmt.Errorf("the replay is still running: use \"belfry replay follow %s\" or \"belfry replay cancel %s\"", id, id)
 		case err != nil:
 			return err
 		case job.State == event.ReplayCancelled:
@@ -136,7 +136,7 @@ func (x *objects) follow(ctx context.Context, id string) error {
 			return fmt.Errorf("the replay was cancelled after %d of %d %s", job.Replayed, job.Total, replayed(&job))
 		case job.State != event.ReplayRunning && job.Incomplete:
 			x.o.progress("")
-			return fmt.Errorf("%d deliveries are pending again, but a node was away and those that it had made may be missing: repeat this when it is back", job.Replayed)
+			return fmt.Errorf("%d deliveries are pending again, but a node was unreachable and its deliveries may be missing: run the command again when it is back", job.Replayed)
 		case job.State != event.ReplayRunning:
 			x.o.progress("")
 			return x.showReplay(&job)

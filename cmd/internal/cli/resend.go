@@ -22,7 +22,7 @@ func resendFilters() []option {
 	}
 	return append(slices.DeleteFunc(deadFilters(), func(x option) bool { return x.form == formPast }),
 		option{flag: "status", at: "status", help: "only deliveries with this `STATUS`: " + strings.Join(statuses(), ", ") + " (default UNDELIVERED)", values: statuses},
-		option{flag: "from", at: "from", help: "only events accepted since this `TIME`, or a duration ago; with --status DEAD, given up since then", form: formPast},
+		option{flag: "from", at: "from", help: "only events accepted since this `TIME`, or a duration ago; with --status DEAD, dead letters created since then", form: formPast},
 		option{flag: "to", at: "to", help: "only those before this `TIME`, or a duration ago", form: formPast},
 	)
 }
@@ -34,9 +34,10 @@ func resendCommand(o *Options) *cobra.Command {
 	)
 	x := &objects{o: o, r: &remote{}, k: kindByName("replay")}
 	cmd := &cobra.Command{
-		Use: "resend [DELIVERY...]", Short: "Send waiting deliveries now, or delivered and dead ones again",
-		Long: "Resend single deliveries by their ids, which \"belfry event\" shows, or all that match the flags, oldest first. The latter\n" +
-			"is a replay: the cluster does the work, and \"belfry replay\" follows or cancels it.",
+		Use: "resend [DELIVERY...]", Short: "Send pending deliveries now, or resend delivered and dead ones",
+		Long: "Resend individual deliveries by ID (see \"belfry event\"), or all that match the flags, oldest first.\n" +
+			"With flags, this starts a replay in the cluster, which you can follow or cancel with \"belfry\n" +
+			"replay\".",
 		Example: "  belfry resend 019ab5c0-7e11-7c3a-9d52-6f1b2a8c4e07\n  belfry resend --profile shop --status DELIVERED --from 2h\n" +
 			"  belfry resend --profile shop --try",
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -44,8 +45,8 @@ func resendCommand(o *Options) *cobra.Command {
 	registerOptions(o, x.r, cmd, resendFilters())
 	f := cmd.Flags()
 	f.IntVar(&req.Rate, "rate", 0, fmt.Sprintf("deliveries per second (default %d)", event.DefaultReplayRate))
-	f.BoolVar(&detach, "detach", false, "do not wait until it is done")
-	f.BoolVar(&probe, "try", false, "send one waiting request of --profile now, and the rest only if it succeeds")
+	f.BoolVar(&detach, "detach", false, "return without waiting for the replay to finish")
+	f.BoolVar(&probe, "try", false, "send one pending request of --profile now, and the rest only if it succeeds")
 	registerEventAccount(x.r, cmd)
 	x.r.register(f)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
@@ -54,9 +55,9 @@ func resendCommand(o *Options) *cobra.Command {
 		}
 		switch profile := req.Filter.ProfileID; {
 		case (len(args) > 0) == (req.Filter != event.DeadFilter{}):
-			return usage("say what to resend: either ids of deliveries, or flags such as --profile and --status")
+			return usage("specify either delivery IDs or filters such as --profile and --status")
 		case probe && (profile == "" || req.Filter != event.DeadFilter{ProfileID: profile}):
-			return usage("--try takes --profile and no other filter")
+			return usage("--try requires --profile and no other filter")
 		}
 		switch err := x.open(); {
 		case err != nil:
@@ -101,8 +102,8 @@ func (x *objects) tryProfile(ctx context.Context, id string) error {
 	case x.r.output != outputTable:
 		return x.r.print(x.o, map[string]int{"pending": pending}, nil)
 	case pending == 0:
-		return x.r.done(x.o, "nothing is waiting for %s", harmless(id))
+		return x.r.done(x.o, "no pending deliveries for %s", harmless(id))
 	default:
-		return x.r.done(x.o, "trying the webhook of %s now; if that succeeds, all that waits (%d) is sent", harmless(id), pending)
+		return x.r.done(x.o, "trying the endpoint of %s now; if it succeeds, all pending deliveries (%d) are sent", harmless(id), pending)
 	}
 }

@@ -16,13 +16,13 @@ func TestResend(t *testing.T) {
 		code          int
 		request, want string
 	}{
-		{"", ExitUsage, "", "say what to resend"},
-		{"d-1 --profile p", ExitUsage, "", "say what to resend"},
-		{"--try --status ANY", ExitUsage, "", "--try takes --profile"},
+		{"", ExitUsage, "", "specify either delivery IDs"},
+		{"d-1 --profile p", ExitUsage, "", "specify either delivery IDs"},
+		{"--try --status ANY", ExitUsage, "", "--try requires --profile"},
 		{"d-1", ExitOK, "deliveries/d-1/resend", "d-1 was DEAD and is pending again"},
-		{"--profile p --try", ExitOK, "profiles/p/retry", "all that waits (7)"},
+		{"--profile p --try", ExitOK, "profiles/p/retry", "all pending deliveries (7)"},
 		{"--profile p --detach", ExitOK, `replays{"filter":{"profileId":"p","status":"UNDELIVERED"}}`, "2 of 2 deliveries"},
-		{"--status delivered --rate 5", ExitFailed, `replays{"filter":{"status":"DELIVERED"},"rate":5}`, "a node was away"},
+		{"--status delivered --rate 5", ExitFailed, `replays{"filter":{"status":"DELIVERED"},"rate":5}`, "a node was unreachable"},
 	} {
 		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if body, _ := io.ReadAll(r.Body); r.Method == http.MethodPost && r.URL.Path+string(body) != "/events/1/"+c.request {

@@ -14,17 +14,18 @@ func searchCommand(o *Options) *cobra.Command {
 	x := &objects{o: o, r: &remote{}, k: kindByName("event")}
 	var search client.Search
 	cmd := &cobra.Command{
-		Use: "search TEXT", Short: "Find events and objects by message id, phone number, id, name or URL",
-		Long: "Events are found by a whole value, such as a message id, or by a phone number in any notation; objects by a part of their id, name or URL. " +
-			"With the scope admin:accounts all accounts are searched, with admin:events the events of all.",
+		Use: "search TEXT", Short: "Find events and objects by message ID, phone number, ID, name or URL",
+		Long: "Find events by an exact value, such as a message ID, or by a phone number in any format. Find\n" +
+			"objects by part of their ID, name or URL.\n\n" +
+			"The admin:accounts scope searches the objects of all accounts, and admin:events their events.",
 		Example: "  belfry search sms-7301-1\n  belfry search +49 155 5010 0001",
 		Args:    cobra.ArbitraryArgs,
 	}
-	cmd.Flags().IntVar(&search.Limit, "limit", 10, "results of each kind at most, up to 50")
+	cmd.Flags().IntVar(&search.Limit, "limit", 10, "maximum results of each kind, up to 50")
 	x.r.register(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if search.Text = strings.Join(args, " "); search.Text == "" {
-			return usage("say what to search for: a message id, a phone number, an id, a name or a URL")
+			return usage("specify what to search for: a message ID, phone number, ID, name or URL")
 		}
 		if err := x.open(); err != nil {
 			return err
@@ -56,7 +57,7 @@ func (r *remote) showResults(o *Options, found *client.SearchResults) error {
 	}
 	var notes []string
 	if len(found.Objects)+len(found.Events) == 0 {
-		notes = append(notes, "nothing found")
+		notes = append(notes, "no results")
 	} else if err := t.flush(); err != nil {
 		return err
 	}
@@ -64,7 +65,7 @@ func (r *remote) showResults(o *Options, found *client.SearchResults) error {
 		notes = append(notes, "there may be more ("+strings.Join(found.More, ", ")+`): raise --limit, or use "belfry get" with --search`)
 	}
 	if len(found.Unreachable) > 0 {
-		notes = append(notes, "events may be missing: no answer from "+strings.Join(found.Unreachable, ", "))
+		notes = append(notes, "events may be missing: no response from "+strings.Join(found.Unreachable, ", "))
 	}
 	if len(notes) == 0 {
 		return nil

@@ -18,9 +18,9 @@ type newSecret struct {
 }
 
 func (s *newSecret) register(cmd *cobra.Command, update bool) {
-	cmd.Flags().StringVar(&s.file, "secret-file", "", "`FILE` with the password, key or passphrase, in place of "+envNewSecret+"; - is the standard input")
+	cmd.Flags().StringVar(&s.file, "secret-file", "", "`FILE` with the password, key or passphrase, instead of "+envNewSecret+"; - for standard input")
 	if update {
-		cmd.Flags().BoolVar(&s.ask, "new-secret", false, "replace the password or key; it is in "+envNewSecret+" or asked for")
+		cmd.Flags().BoolVar(&s.ask, "new-secret", false, "replace the password or key with one from "+envNewSecret+" or a prompt")
 	}
 }
 
@@ -39,7 +39,7 @@ func (s *newSecret) add(ctx context.Context, o *Options, k *kind, object, curren
 		return nil
 	}
 	if at == "" {
-		return usage("the secrets of this type come with --file")
+		return usage("secrets of this type must be set with --file")
 	}
 	text, question := o.getenv(envNewSecret), "New secret ("+at+"): "
 	// The certificate of a profile can prove who an OAuth client is.
@@ -54,7 +54,7 @@ func (s *newSecret) add(ctx context.Context, o *Options, k *kind, object, curren
 		}
 	}
 	if optional && text == "" {
-		fmt.Fprintf(o.Stderr, "note: without a client secret the token endpoint must know the client by the certificate of a profile; a secret comes from %s or --secret-file\n", envNewSecret)
+		fmt.Fprintf(o.Stderr, "note: without a client secret, the token endpoint must identify the client by the profile's certificate; to set a secret, use %s or --secret-file\n", envNewSecret)
 		return nil
 	}
 	if s.file != "" || text == "" {

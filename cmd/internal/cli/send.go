@@ -36,28 +36,29 @@ func sendCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "send",
 		Short: "Post events to a node",
-		Long: "Post one event made of flags, or a file with one event, an array or lines of them.\n" +
-			"The API key comes from " + envAPIKey + " or --key-file. Prints the receipts.\n\n" +
-			"A file with more than 1,000 events or 4 MiB is sent in several requests, in its order. Events that are refused\n" +
-			"are named with their lines, and the others taken. A terminal shows the progress in place of the receipts.",
+		Long: "Post one event built from flags, or a file with one event, an array of events or one event per line,\n" +
+			"and print the receipts. The API key is read from " + envAPIKey + " or --key-file.\n\n" +
+			"A file with more than 1,000 events or 4 MiB is sent in order, in several requests. Rejected events\n" +
+			"are reported by line number, and the others are accepted. A terminal shows progress instead of\n" +
+			"receipts.",
 		Example: "  echo '{\"messageId\":\"m-1\"}' | belfry send --channel SMS --event DELIVERY --payload -\n" +
 			"  belfry send --file events.ndjson",
 		Args: noCommand,
 	}
 	f := cmd.Flags()
 	r.register(f)
-	f.StringVar(&file, "file", "", "`FILE` with whole events; - is the standard input")
-	f.IntVar(&skip, "skip", 0, "leave out the first `N` events of --file, which an interrupted command has sent")
-	f.StringVar(&payload, "payload", "", "`FILE` with the payload of one event; - is the standard input")
+	f.StringVar(&file, "file", "", "`FILE` with complete events; - for standard input")
+	f.IntVar(&skip, "skip", 0, "skip the first `N` events of --file, to resume an interrupted send")
+	f.StringVar(&payload, "payload", "", "`FILE` with the payload of one event; - for standard input")
 	f.StringVar(&e.Channel, "channel", "", "channel of the event, such as SMS")
 	f.StringVar(&e.Event, "event", "", "name of the event, such as DELIVERY")
-	f.StringVar(&e.AccountID, "account", "", "`ID` of the account that the event is of, if not the key's own; needs the scope admin:events")
-	f.StringVar(&e.EventID, "event-id", "", "id of the event; sending it again does no harm")
-	f.StringVar(&e.ApplicationID, "application-id", "", "application of the event")
-	f.StringVar(&e.EntityID, "entity-id", "", "entity of the event")
+	f.StringVar(&e.AccountID, "account", "", "`ID` of the account to use instead of the API key's own; requires the admin:events scope")
+	f.StringVar(&e.EventID, "event-id", "", "event ID, which makes it safe to send the event again")
+	f.StringVar(&e.ApplicationID, "application-id", "", "application ID of the event")
+	f.StringVar(&e.EntityID, "entity-id", "", "entity ID of the event")
 	f.StringVar(&e.Resource, "resource", "", "resource of the event, such as a sender name")
 	f.StringVar(&e.User, "user", "", "user of the event")
-	f.StringVar(&e.OrderingKey, "ordering-key", "", "events with the same key can be kept in order")
+	f.StringVar(&e.OrderingKey, "ordering-key", "", "key that groups events for ordered delivery")
 	f.BoolVar(&noNotify, "no-notify", false, "deliver nothing (webhook.notify false)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if noNotify {
@@ -65,11 +66,11 @@ func sendCommand(o *Options) *cobra.Command {
 		}
 		switch {
 		case (file == "") == (payload == ""):
-			return usage("give either --file with whole events, or --channel, --event and --payload for one")
+			return usage("specify either --file, or --channel, --event and --payload")
 		case file != "" && e.AccountID != "": // the events would be of the key's own account
-			return usage("--account goes with --payload: in a file each event names its account in accountId")
+			return usage("--account requires --payload: in a file, set accountId on each event")
 		case file == "" && skip != 0:
-			return usage("--skip goes with --file")
+			return usage("--skip requires --file")
 		case skip < 0:
 			return usage("--skip must be 0 or more")
 		case file != "":
@@ -109,7 +110,7 @@ type sentEvent struct {
 // sendBody makes the body of one event.
 func sendBody(o *Options, payload string, e sentEvent) (body []byte, err error) {
 	if e.Channel == "" || e.Event == "" {
-		return nil, usage("--channel and --event are required beside --payload")
+		return nil, usage("--channel and --event are required with --payload")
 	}
 	if e.Payload, err = readPayload(o, payload); err != nil {
 		return nil, err
@@ -124,7 +125,7 @@ func readPayload(o *Options, file string) (json.RawMessage, error) {
 		return nil, usage("--payload: %w", err)
 	}
 	if b = model.PlainText(b); !json.Valid(b) {
-		return nil, usage("--payload: %s is not JSON", file)
+		return nil, usage("--payload: %s is not valid JSON", file)
 	}
 	return b, nil
 }
@@ -173,7 +174,7 @@ func secretFrom(o *Options, env, flag, file string) (model.Secret, error) {
 		if v := o.getenv(env); v != "" {
 			return model.NewSecret(v), nil
 		}
-		return model.Secret{}, usage("set %s, or name a file with --%s", env, flag)
+		return model.Secret{}, usage("set %s or use --%s", env, flag)
 	}
 	b, err := readLimited(o, file, maxKeyFile)
 	if err != nil {
@@ -193,12 +194,12 @@ func sendFailure(node string, err error) error {
 		return e
 	}
 	if e, ok := errors.AsType[*neturl.Error](err); ok {
-		return fmt.Errorf("no answer from %s: %w", strings.TrimSuffix(node, "/"), e.Err)
+		return fmt.Errorf("no response from %s: %w", strings.TrimSuffix(node, "/"), e.Err)
 	}
 	_, noJSON := errors.AsType[*json.SyntaxError](err)
 	_, otherJSON := errors.AsType[*json.UnmarshalTypeError](err)
 	if noJSON || otherJSON {
-		return fmt.Errorf("the answer is not a list of receipts: %w", errors.Unwrap(err))
+		return fmt.Errorf("the response is not a list of receipts: %w", errors.Unwrap(err))
 	}
 	return err
 }

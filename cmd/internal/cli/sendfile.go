@@ -124,7 +124,7 @@ func wrongLines(text []byte, lines bool, wrong map[int]string) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "no event was taken, because of " + strings.Join(slices.Compact(names), ", ") + ": "
+	return "no events were accepted because of " + strings.Join(slices.Compact(names), ", ") + ": "
 }
 
 // post sends one event and prints its receipt.
@@ -150,7 +150,7 @@ func received(o *Options, r *remote, receipts []event.Receipt) error {
 	if len(taken) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%d events were refused, because other events have their eventId: %s", len(taken), strings.Join(taken[:min(len(taken), maxNamed)], ", "))
+	return fmt.Errorf("%d events were rejected because their eventId belongs to a different event: %s", len(taken), strings.Join(taken[:min(len(taken), maxNamed)], ", "))
 }
 
 func printReceipts(o *Options, r *remote, receipts []event.Receipt) error {
@@ -267,7 +267,7 @@ func (s *fileSender) isDone(e fileEvent) { s.done, s.line = e.n+1, e.line }
 
 func (s *fileSender) postAll(ctx, requests context.Context, events []fileEvent) error {
 	if s.refused > maxRefused {
-		return fmt.Errorf("more than %d events were refused", maxRefused)
+		return fmt.Errorf("more than %d events were rejected", maxRefused)
 	}
 	if len(events) == 0 {
 		return nil
@@ -313,7 +313,7 @@ func (s *fileSender) try(ctx, requests context.Context, events []fileEvent) ([]e
 	began, unsure := time.Now(), false
 	ends := func(err error) error {
 		if unsure {
-			return fmt.Errorf("%w; lines %d to %d may have been taken", err, events[0].line, events[len(events)-1].line)
+			return fmt.Errorf("%w; lines %d to %d may have been accepted", err, events[0].line, events[len(events)-1].line)
 		}
 		return err
 	}
@@ -334,7 +334,7 @@ func (s *fileSender) try(ctx, requests context.Context, events []fileEvent) ([]e
 		if time.Since(began)+wait > sendPatience {
 			return nil, ends(sendFailure(s.r.node(s.o), err))
 		}
-		s.o.progress("%s; trying again", oneLine(sendFailure(s.r.node(s.o), err).Error()))
+		s.o.progress("%s; retrying", oneLine(sendFailure(s.r.node(s.o), err).Error()))
 		t := time.NewTimer(wait)
 		select {
 		case <-t.C:
@@ -401,12 +401,12 @@ func withID(raw []byte) []byte {
 
 // summary says what became of the file. err is why it ended.
 func (s *fileSender) summary(err error) error {
-	sum := fmt.Sprintf("%d events were taken", s.taken)
+	sum := fmt.Sprintf("%d events were accepted", s.taken)
 	if !errors.Is(err, io.EOF) {
 		sum = fmt.Sprintf("%v; %s, up to line %d; send the rest with --skip %d", err, sum, s.line, s.done)
 	}
 	if s.refused > 0 {
-		sum += fmt.Sprintf("; %d were refused", s.refused)
+		sum += fmt.Sprintf("; %d were rejected", s.refused)
 		slices.SortFunc(s.named, func(a, b refusedEvent) int { return cmp.Compare(a.line, b.line) })
 		for i, e := range s.named {
 			sum += fmt.Sprintf("%s line %d: %s", ":;"[min(i, 1):][:1], e.line, e.why)

@@ -143,7 +143,7 @@ func TestSendFile_long(t *testing.T) {
 				o := run(t, in, []string{"BELFRY_API_KEY=k"}, "send", "--url", k.serve(t), "--file", file)
 				o.expect(t, ExitOK, "")
 				if !slices.Equal(k.order, numbers(n)) || strings.Count(o.out, "\n") != n {
-					t.Errorf("%d events were taken, or in another order, with %d lines of receipts", len(k.order), strings.Count(o.out, "\n"))
+					t.Errorf("%d events were accepted, or in another order, with %d lines of receipts", len(k.order), strings.Count(o.out, "\n"))
 				}
 			})
 		}
@@ -167,16 +167,16 @@ func TestSendFile_refused(t *testing.T) {
 		return ""
 	})
 	o := run(t, "", []string{"BELFRY_API_KEY=k"}, "send", "--url", k.serve(t), "--file", write(t, "events.json", text))
-	o.expect(t, ExitFailed, "1496 events were taken; 4 were refused: line 4: channel is not a channel of the catalogue; line 8: is not JSON; "+
+	o.expect(t, ExitFailed, "1496 events were accepted; 4 were rejected: line 4: channel is not a channel of the catalogue; line 8: is not valid JSON; "+
 		`line 1201: channel is not a channel of the catalogue; line 1401: another event has the eventId "same"`)
 	if !slices.Equal(k.order, numbers(n, 3, 7, 1200, 1400)) {
-		t.Errorf("%d events were taken, or in another order", len(k.order))
+		t.Errorf("%d events were accepted, or in another order", len(k.order))
 	}
 	run(t, "", []string{"BELFRY_API_KEY=k"}, "send", "--url", k.serve(t), "--file", write(t, "two.json", `[{"eventId":"a","n":1},{"eventId":"a","n":2}]`)).
-		expect(t, ExitFailed, `1 events were refused, because other events have their eventId: "a"`)
+		expect(t, ExitFailed, `1 events were rejected because their eventId belongs to a different event: "a"`)
 	none := &taker{most: 1000}
 	run(t, numbered(3000, "lines", func(int) string { return `{"channel":"NONE"}` }), []string{"BELFRY_API_KEY=k"}, "send", "--url", none.serve(t), "--file", "-").
-		expect(t, ExitFailed, "more than 1000 events were refused")
+		expect(t, ExitFailed, "more than 1000 events were rejected")
 }
 
 // Who interrupts it learns how to go on, and nothing is missing or there twice.
@@ -193,12 +193,12 @@ func TestSendFile_interrupted(t *testing.T) {
 	url, file := k.serve(t), write(t, "events.ndjson", numbered(n, "lines", nil))
 	var out, errOut lockedBuffer
 	code := Run(ctx, Options{Stdout: &out, Stderr: &errOut, Environ: []string{"BELFRY_API_KEY=k"}}, []string{"send", "--url", url, "--file", file})
-	if said := errOut.String(); code != ExitFailed || !strings.Contains(said, "interrupted; 2000 events were taken, up to line 2000; send the rest with --skip 2000") {
+	if said := errOut.String(); code != ExitFailed || !strings.Contains(said, "interrupted; 2000 events were accepted, up to line 2000; send the rest with --skip 2000") {
 		t.Errorf("exit %d: %s", code, said)
 	}
 	run(t, "", []string{"BELFRY_API_KEY=k"}, "send", "--url", url, "--file", file, "--skip", "2000").expect(t, ExitOK, "")
 	if !slices.Equal(k.order, numbers(n)) {
-		t.Errorf("%d events were taken, or in another order", len(k.order))
+		t.Errorf("%d events were accepted, or in another order", len(k.order))
 	}
 }
 
@@ -206,14 +206,14 @@ func TestSendFile_interrupted(t *testing.T) {
 func TestSendFile_broken(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ text, want string }{
-		{strings.TrimSuffix(numbered(1500, "array", nil), "]"), "line 1501: the file ends too early; 1500 events were taken"},
-		{numbered(1500, "array", nil) + "{}", "something follows the array; 1500 events were taken"},
-		{numbered(1500, "indented", nil) + "x", "line 6001: invalid character 'x' looking for beginning of value; 1500 events were taken"},
+		{strings.TrimSuffix(numbered(1500, "array", nil), "]"), "line 1501: unexpected end of file; 1500 events were accepted"},
+		{numbered(1500, "array", nil) + "{}", "unexpected data after the array; 1500 events were accepted"},
+		{numbered(1500, "indented", nil) + "x", "line 6001: invalid character 'x' looking for beginning of value; 1500 events were accepted"},
 	} {
 		k := &taker{most: 1000}
 		run(t, c.text, []string{"BELFRY_API_KEY=k"}, "send", "--url", k.serve(t), "--file", "-").expect(t, ExitFailed, c.want)
 	}
-	run(t, strings.Repeat("x", maxRequestBytes+1), []string{"BELFRY_API_KEY=k"}, "send", "--file", "-").expect(t, ExitUsage, "it must hold events as JSON")
-	run(t, "{}", []string{"BELFRY_API_KEY=k"}, "send", "--payload", "-", "--skip", "1").expect(t, ExitUsage, "--skip goes with --file")
+	run(t, strings.Repeat("x", maxRequestBytes+1), []string{"BELFRY_API_KEY=k"}, "send", "--file", "-").expect(t, ExitUsage, "expected JSON: one event, an array of events")
+	run(t, "{}", []string{"BELFRY_API_KEY=k"}, "send", "--payload", "-", "--skip", "1").expect(t, ExitUsage, "--skip requires --file")
 	run(t, "{}", []string{"BELFRY_API_KEY=k"}, "send", "--file", "-", "--skip", "-1").expect(t, ExitUsage, "--skip must be 0 or more")
 }

@@ -29,12 +29,13 @@ func serveCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   serveName,
 		Short: "Run a node",
-		Long: "Run a node until SIGINT or SIGTERM. The first signal stops it gracefully, the second at once.\n" +
-			"SIGHUP has it read its files again: settings, keys and certificates.\n" +
-			"Every flag can also be given as a BELFRY_ variable and in the file of --config; flags win, then variables.",
+		Long: "Run a node until SIGINT or SIGTERM. The first signal stops it gracefully, and a second one\n" +
+			"immediately. SIGHUP reloads settings, keys and certificates from their files.\n\n" +
+			"Every flag can also be set with a BELFRY_ variable or in the --config file. Flags take precedence\n" +
+			"over variables, and variables over the file.",
 		Example: "  belfry serve --node-id n1 --data-dir data/n1 --bootstrap --dev    # to try it out on this machine\n" +
 			"  belfry serve --node-id n1 --data-dir data/n1 --bootstrap --auto-tls\n" +
-			"  belfry serve --node-id n2 --data-dir data/n2 --api-addr 127.0.0.1:8601 --peer-addr 127.0.0.1:8701 --join-token TOKEN    # of \"belfry cluster token\"",
+			"  belfry serve --node-id n2 --data-dir data/n2 --api-addr 127.0.0.1:8601 --peer-addr 127.0.0.1:8701 --join-token TOKEN    # from \"belfry cluster token\"",
 		Args: noCommand,
 	}
 	cmd.Flags().SortFlags = false
@@ -106,7 +107,7 @@ func serve(ctx context.Context, o *Options, l *config.Loader, loaded config.Load
 			manager.ready(serving)
 		case <-ctx.Done():
 			manager.stopping(cfg.DrainTimeout)
-			log.Info("stopping; a second signal stops at once", "at_most", cfg.DrainTimeout.String())
+			log.Info("stopping; a second signal stops immediately", "at_most", cfg.DrainTimeout.String())
 			return stop(ctx, o, n, cfg.DrainTimeout)
 		case err := <-n.Done():
 			manager.stopping(cfg.DrainTimeout)
@@ -125,7 +126,7 @@ func checkFirstStart(cfg config.Config) error {
 		return usage("--data-dir: %w", err)
 	}
 	if len(entries) == 0 {
-		return usage("--data-dir %s is empty, so this is a first start: add --bootstrap for the first node of a new cluster, or --join-token TOKEN or --join HOST:PORT to enter one", cfg.DataDir)
+		return usage("--data-dir %s is empty, so this is a first start: add --bootstrap for the first node of a new cluster, or --join-token TOKEN or --join HOST:PORT to join an existing one", cfg.DataDir)
 	}
 	return nil
 }
@@ -187,7 +188,7 @@ func announce(o *Options, cfg config.Config, n Node) {
 		fmt.Fprintf(o.Stdout, "  admin  http://%s\n", a)
 	}
 	if key, made := n.BootstrapKey(); made {
-		fmt.Fprintf(o.Stdout, "\nFirst admin key of account \"default\". It is shown once and stored nowhere:\n  %s\n", key)
+		fmt.Fprintf(o.Stdout, "\nFirst admin key of account \"default\". Save it now, it will not be shown again:\n  %s\n", key)
 		if cfg.AutoTLS {
 			file := cmp.Or(cfg.MasterKeyFile, filepath.Join(cfg.DataDir, "master.keys"))
 			fmt.Fprintf(o.Stdout, "\nThe master key is in %s. Keep a copy separate from the backups: without it no stored secret can be read.\n", file)
@@ -206,7 +207,7 @@ func explain(cfg config.Config, err error) error {
 	}
 	for flag, addr := range map[string]string{"--api-addr": cfg.APIAddr, "--peer-addr": cfg.PeerAddr, "--admin-addr": cfg.AdminAddr} {
 		if samePort(addr, op.Addr.String()) {
-			return usage("%s is taken by another program: stop that, or choose another address with %s", op.Addr, flag)
+			return usage("%s is already in use: stop the other program, or choose another address with %s", op.Addr, flag)
 		}
 	}
 	return err

@@ -38,7 +38,7 @@ func newSupervisor(o *Options, log hclog.Logger) *supervisor {
 	}
 	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: path, Net: "unixgram"}) // "@" begins an abstract name here too
 	if err != nil {
-		log.Warn("the service manager is not told how the node is", "error", err)
+		log.Warn("cannot report the node's status to the service manager", "error", err)
 		return s
 	}
 	s.conn = conn
@@ -75,7 +75,7 @@ func (s *supervisor) reloading() {
 	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &now); err != nil {
 		s.log.Debug("the monotonic clock cannot be read", "error", err)
 	}
-	s.tell("RELOADING=1", "MONOTONIC_USEC="+strconv.FormatInt(now.Nano()/int64(time.Microsecond), 10), "STATUS=reading its files again")
+	s.tell("RELOADING=1", "MONOTONIC_USEC="+strconv.FormatInt(now.Nano()/int64(time.Microsecond), 10), "STATUS=reloading")
 }
 
 // stopping asks for the time that the stop may take.
@@ -101,8 +101,8 @@ func (s *supervisor) watch(ctx context.Context, n Node) {
 		if err == nil {
 			s.tell("WATCHDOG=1")
 		} else if !hangs {
-			s.log.Error("the node hangs; the service manager is left to restart it", "error", err)
-			s.tell("STATUS=hangs: " + oneLine(err.Error()))
+			s.log.Error("the node is unresponsive; waiting for the service manager to restart it", "error", err)
+			s.tell("STATUS=unresponsive: " + oneLine(err.Error()))
 		}
 		hangs = err != nil
 		select {

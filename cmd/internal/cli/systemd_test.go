@@ -96,7 +96,7 @@ func TestServe_notifies(t *testing.T) {
 		expect("RELOADING=1\n", "MONOTONIC_USEC=")
 		expect("READY=1\n")
 		n.hangs.Store(true)
-		expect("STATUS=hangs: the dispatcher has not answered")
+		expect("STATUS=unresponsive: the dispatcher has not answered")
 		n.hangs.Store(false)
 		if m := next(); m != "WATCHDOG=1" { // nothing else has come, so there was none while it hung
 			t.Errorf("%s: got %q", name, m)

@@ -26,26 +26,26 @@ func tailCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "tail",
 		Short: "Show events and delivery attempts as they happen",
-		Long: "Follow the events that the account's services post and the attempts to deliver them, on all nodes, from now on.\n" +
-			"The API key comes from " + envAPIKey + " or --key-file. Ctrl-C ends it.",
+		Long: "Stream the account's new events and delivery attempts from all nodes. Press Ctrl-C to stop. The API\n" +
+			"key is read from " + envAPIKey + " or --key-file.",
 		Example: "  belfry tail --channel SMS --status RETRYING",
 		Args:    noCommand,
 	}
 	fs := cmd.Flags()
 	r.register(fs)
-	fs.StringVar(&r.account, "account", "", "`ID` of the account whose events are shown, if not the key's own; needs the scope admin:events")
-	fs.StringVar(&kind, "kind", "", "accepted or attempt; both when not given")
+	fs.StringVar(&r.account, "account", "", "`ID` of the account to use instead of the API key's own; requires the admin:events scope")
+	fs.StringVar(&kind, "kind", "", "kind of entry to show: accepted or attempt (default: both)")
 	fs.StringVar(&f.Channel, "channel", "", "channel, such as SMS")
-	fs.StringVar(&f.Name, "event", "", "event of the channel, such as DELIVERY")
+	fs.StringVar(&f.Name, "event", "", "event name, such as DELIVERY")
 	fs.StringVar(&f.Resource, "resource", "", "resource of the event")
-	fs.StringVar(&f.ApplicationID, "application-id", "", "application of the event")
-	fs.StringVar(&f.EntityID, "entity-id", "", "entity of the event")
+	fs.StringVar(&f.ApplicationID, "application-id", "", "application ID of the event")
+	fs.StringVar(&f.EntityID, "entity-id", "", "entity ID of the event")
 	fs.StringVar(&f.User, "user", "", "user of the event")
 	fs.StringVar(&f.OrderingKey, "ordering-key", "", "ordering key of the event")
-	fs.StringVar(&f.ProfileID, "profile", "", "notification profile")
-	fs.StringVar(&f.SubscriptionID, "subscription", "", "subscription")
+	fs.StringVar(&f.ProfileID, "profile", "", "filter by profile ID")
+	fs.StringVar(&f.SubscriptionID, "subscription", "", "filter by subscription ID")
 	fs.StringVar(&status, "status", "", "status after the attempt: DELIVERED, RETRYING, DEAD or DROPPED")
-	fs.BoolVar(&asJSON, "json", false, "one JSON object per line, as the API sends it; the same as --output json")
+	fs.BoolVar(&asJSON, "json", false, "print one JSON object per line; the same as --output json")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		f.Kind, f.Status = event.TailKind(kind), event.Status(status)
 		c, err := r.client(o)

@@ -19,7 +19,7 @@ import (
 const maxAnswerLine = 4 << 10
 
 // errNoAnswer is the error of a question that nobody answered.
-var errNoAnswer = errors.New("nobody answered")
+var errNoAnswer = errors.New("no input received")
 
 // harmless shows text of users as it is, but for characters that would steer the
 // terminal or hide what stands beside them: these become escapes.
@@ -142,9 +142,9 @@ func (o *Options) askTwice(ctx context.Context, question string) (string, error)
 	if err != nil {
 		return "", err
 	}
-	again, err := o.ask(ctx, "The same again: ", true)
+	again, err := o.ask(ctx, "Repeat to confirm: ", true)
 	if err == nil && text != again {
-		err = usage("the two are not the same: try again")
+		err = usage("the entries do not match: try again")
 	}
 	return text, err
 }

@@ -22,19 +22,20 @@ func verifyCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify-signature",
 		Short: "Check the signature of a webhook request",
-		Long: "Check the HMAC header and the Standard Webhooks headers of a request that a webhook received, over its exact body.\n" +
-			"At least one of them must be there, and none may be wrong. The secret comes from " + envSecret + " or --secret-file.",
+		Long: "Verify the HMAC header and the Standard Webhooks headers of a webhook request against its exact\n" +
+			"body. At least one signature must be present, and all that are present must be valid. The secret is\n" +
+			"read from " + envSecret + " or --secret-file.",
 		Example: "  belfry verify-signature --secret-file secret --body body.json -H 'X-Ib-Hmac-Signature: SHA256=…'",
 		Args:    noCommand,
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
-	f.StringArrayVarP(&lines, "header", "H", nil, "`NAME: VALUE` of the request; may be given several times")
-	f.StringVar(&body, "body", "-", "`FILE` with the exact body; - is the standard input")
-	f.StringVar(&secretFile, "secret-file", "", "`FILE` with the secret key, in place of "+envSecret)
-	f.StringVar(&algorithm, "algorithm", "HMAC_SHA_256", "algorithm of the security setting")
+	f.StringArrayVarP(&lines, "header", "H", nil, "request header as `NAME: VALUE`; can be repeated")
+	f.StringVar(&body, "body", "-", "`FILE` with the exact body; - for standard input")
+	f.StringVar(&secretFile, "secret-file", "", "`FILE` with the secret key, instead of "+envSecret)
+	f.StringVar(&algorithm, "algorithm", "HMAC_SHA_256", "HMAC algorithm of the authentication settings")
 	f.StringVar(&hmacHeader, "hmac-header", signature.DefaultHeader, "header of the HMAC signature")
-	f.StringVar(&at, "at", "", "`TIME` of arrival (RFC 3339), for requests of the past; default now")
+	f.StringVar(&at, "at", "", "`TIME` the request arrived (RFC 3339), for verifying past requests (default: now)")
 	cmd.RunE = func(*cobra.Command, []string) error {
 		h, err := parseHeaders(lines)
 		if err != nil {
@@ -66,7 +67,7 @@ func verifyCommand(o *Options) *cobra.Command {
 	return cmd
 }
 
-var errAbsent = errors.New("not there")
+var errAbsent = errors.New("not present")
 
 type verdict struct {
 	name string

@@ -204,7 +204,7 @@ func (d *show) checkPorts(ctx context.Context) error {
 					target = "cluster"
 				}
 				other := d.o.Port + 1000
-				return usage("cannot listen on %s (%v): stop the program that has it, or choose other ports with \"make %s PORT=%d\" (%s demo --port %d)",
+				return usage("cannot listen on %s (%v): stop the program that is using it, or choose other ports with \"make %s PORT=%d\" (%s demo --port %d)",
 					addr, cause(err), target, other, d.o.Command, other)
 			}
 			if err := l.Close(); err != nil {
@@ -272,7 +272,7 @@ func (d *show) start(ctx context.Context) error {
 			}
 		}
 		if votes != len(d.nodes) {
-			return fmt.Errorf("%d of %d nodes vote", votes, len(d.nodes))
+			return fmt.Errorf("%d of %d nodes are voters", votes, len(d.nodes))
 		}
 		return nil
 	})
@@ -293,7 +293,7 @@ func (d *show) poll(ctx context.Context, n *node, ask func() error) error {
 		}
 		select {
 		case <-n.proc.Done():
-			return fmt.Errorf("it ended; the last lines of %s:\n%s", n.log, tail(n.log))
+			return fmt.Errorf("it exited; the last lines of %s:\n%s", n.log, tail(n.log))
 		case <-ctx.Done():
 			return fmt.Errorf("%w; see %s", err, n.log)
 		case <-tick.C:
@@ -334,7 +334,7 @@ func (d *show) tell(ctx context.Context, hook *receiver, settings []setting, byC
 	if err := configure(ctx, d.nodes[0].client, hook.url, settings, byChannel, ss); err != nil {
 		return err
 	}
-	d.out.printf("  %s on as many channels made, for a webhook on %s", plural(len(byChannel), "subscription"), hook.url)
+	d.out.printf("  created %s, one per channel, for a webhook at %s", plural(len(byChannel), "subscription"), hook.url)
 	clients := make([]*client.Client, len(d.nodes))
 	for i, n := range d.nodes {
 		clients[i] = n.client
@@ -344,7 +344,7 @@ func (d *show) tell(ctx context.Context, hook *receiver, settings []setting, byC
 			return err
 		}
 	}
-	d.out.printf("  %s posted; this is what arrives:\n", plural(len(ss), "event"))
+	d.out.printf("  posted %s; the webhook received:\n", plural(len(ss), "event"))
 	if err := post(ctx, clients, hook, ss); err != nil {
 		return err
 	}
@@ -353,10 +353,10 @@ func (d *show) tell(ctx context.Context, hook *receiver, settings []setting, byC
 	select {
 	case <-hook.complete:
 	case <-ctx.Done():
-		return fmt.Errorf("not arrived: %s; see the logs in %s", strings.Join(hook.missing(), ", "), d.o.DataDir)
+		return fmt.Errorf("not delivered: %s; see the logs in %s", strings.Join(hook.missing(), ", "), d.o.DataDir)
 	}
 	if n := hook.failures(); n > 0 {
-		return fmt.Errorf("%s did not verify", plural(n, "request"))
+		return fmt.Errorf("%s failed verification", plural(n, "request"))
 	}
 	d.out.printf("\nAll %d events have arrived, and every signature was verified.\n", len(ss))
 	return nil
@@ -382,11 +382,11 @@ func (d *show) outro(ctx context.Context) {
 		d.clusterHints(ctx)
 	}
 	auth := "-H 'Authorization: App " + d.key + "'"
-	d.out.printf("\nLines to copy:")
+	d.out.printf("\nTry these commands:")
 	d.out.printf("  curl -s %s %s/subscriptions/1/subscription/SMS", auth, base)
 	d.out.printf("  curl -s %s -H 'Content-Type: application/json' %s/events/1/events \\\n    -d '{\"eventId\":\"hello-1\",\"channel\":\"SMS\",\"event\":\"DELIVERY\",\"payload\":{\"messageId\":\"hello-1\"}}'", auth, base)
 	d.out.printf("  curl -s %s %s/events/1/events/hello-1", auth, base)
-	d.out.printf("\nWhat you post is printed here when it arrives. Ctrl-C ends it.")
+	d.out.printf("\nEvents that you post are printed here when they arrive. Press Ctrl-C to stop.")
 }
 
 // clusterHints says how to kill a node, bring it back and add one.
@@ -402,15 +402,15 @@ func (d *show) clusterHints(ctx context.Context) {
 		d.out.printf("  %s  %-8s  http://%s  process %d", n.id, roles[n.id], n.api, n.proc.PID())
 	}
 	last := d.nodes[len(d.nodes)-1]
-	d.out.printf("\nKill a node, also the leader, and post to another one; nothing that was accepted is lost:")
+	d.out.printf("\nKill any node, even the leader, and post to another one. No accepted event is lost:")
 	d.out.printf("  kill -9 %d", last.proc.PID())
-	d.out.printf("Bring it back; it catches up:")
+	d.out.printf("Restart it, and it catches up:")
 	d.out.printf("  %s", d.commandLine(last))
 	if len(d.nodes) < MaxNodes {
 		d.out.printf("Add a node:")
 		d.out.printf("  %s", d.commandLine(d.planNode(len(d.nodes))))
 	}
-	d.out.printf("Nodes that you start by hand are yours to stop.")
+	d.out.printf("The demo does not stop nodes that you start yourself.")
 }
 
 func (d *show) commandLine(n *node) string { return d.o.Command + " " + strings.Join(n.args, " ") }
@@ -436,10 +436,10 @@ func (d *show) wait(ctx context.Context) error {
 			return nil
 		case n := <-gone:
 			left--
-			d.out.printf("  node %s has ended", n.id)
+			d.out.printf("  node %s has exited", n.id)
 		}
 	}
-	return errors.New("every node has ended; see the logs in " + d.o.DataDir)
+	return errors.New("all nodes have exited; see the logs in " + d.o.DataDir)
 }
 
 // stop ends the nodes, gracefully unless Fast is closed or time runs out.
@@ -464,7 +464,7 @@ func (d *show) stopNode(n *node) {
 			return
 		case <-d.o.Fast:
 		case <-timeout.C:
-			d.out.printf("  node %s does not end and is killed", n.id)
+			d.out.printf("  node %s did not stop in time; killing it", n.id)
 		}
 	}
 	if err := n.proc.Kill(); err != nil {

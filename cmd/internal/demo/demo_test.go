@@ -365,7 +365,7 @@ func TestRun_staysUp(t *testing.T) {
 	go func() {
 		ended <- Run(ctx, Options{Launch: w.launcher(t), Nodes: 3, Port: port, DataDir: dir, Out: out, Command: "bin/belfry"})
 	}()
-	out.waitFor(t, "Ctrl-C ends it.")
+	out.waitFor(t, "Press Ctrl-C to stop.")
 	key, err := os.ReadFile(filepath.Join(dir, keyFile))
 	if err != nil {
 		t.Fatal(err)
@@ -397,7 +397,7 @@ func TestRun_staysUp(t *testing.T) {
 	_ = resp.Body.Close()
 	out.waitFor(t, `{"messageId":"hello-1"}`)
 	_ = w.nodes[2].Kill()
-	out.waitFor(t, "node n3 has ended")
+	out.waitFor(t, "node n3 has exited")
 	cancel()
 	if err := <-ended; err != nil {
 		t.Errorf("after Ctrl-C: %v", err)
@@ -411,8 +411,8 @@ func TestRun_failures(t *testing.T) {
 		want string
 	}{
 		{"a node that does not start", func(w *world) { w.dead = true }, "a line of the log"},
-		{"wrong signatures", func(w *world) { w.corrupt = "demo-hmac-512" }, "not arrived: "},
-		{"nothing arrives", func(w *world) { w.mute = true }, "not arrived: "},
+		{"wrong signatures", func(w *world) { w.corrupt = "demo-hmac-512" }, "not delivered: "},
+		{"nothing arrives", func(w *world) { w.mute = true }, "not delivered: "},
 	}
 	for _, tt := range tests {
 		w, out := newWorld(), newBuffer()
@@ -462,7 +462,7 @@ func TestRun_refuses(t *testing.T) {
 	}{
 		{"taken port", Options{Port: taken}, fmt.Sprintf("cannot listen on 127.0.0.1:%d", taken)},
 		{"taken port, advice", Options{Port: taken}, fmt.Sprintf("make run PORT=%d", taken+1000)},
-		{"foreign directory", Options{Port: freePort(t, 1), DataDir: foreign}, "no demo made"},
+		{"foreign directory", Options{Port: freePort(t, 1), DataDir: foreign}, "the demo did not create"},
 		{"nodes at the limit plus one", Options{Nodes: MaxNodes + 1}, "--nodes must be between 1 and 5"},
 		{"negative nodes", Options{Nodes: -1}, "--nodes must be"},
 		{"port too large", Options{Port: 65535 - peerOffset - MaxNodes + 1}, "--port must be"},

@@ -33,7 +33,7 @@ func openDir(path, shape string, keep bool) (*dir, error) {
 		return nil, fmt.Errorf("--data-dir: %w", err)
 	}
 	if _, err := os.Lstat(name); len(entries) > 0 && errors.Is(err, os.ErrNotExist) {
-		return nil, usage("--data-dir %s holds something that no demo made: name another directory", path)
+		return nil, usage("--data-dir %s contains files that the demo did not create: choose another directory", path)
 	}
 	marker, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600) //nolint:gosec // the caller's own directory
 	if err != nil {
@@ -49,7 +49,7 @@ func openDir(path, shape string, keep bool) (*dir, error) {
 
 func (d *dir) take(path, shape string, keep bool, entries []os.DirEntry) error {
 	if err := syscall.Flock(int(d.marker.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		return usage("--data-dir %s is in use by another demo: end that, or name another directory", path)
+		return usage("--data-dir %s is in use by another demo: stop it, or choose another directory", path)
 	}
 	const most = 256
 	b, err := io.ReadAll(io.LimitReader(d.marker, most))
@@ -59,7 +59,7 @@ func (d *dir) take(path, shape string, keep bool, entries []os.DirEntry) error {
 	before := strings.TrimSpace(string(b))
 	if keep {
 		if before != "" && before != shape {
-			return usage("--keep: the data in %s is that of a demo with %s, not %s: give the same --nodes and --port, or leave --keep away", path, before, shape)
+			return usage("--keep: the data in %s is from a demo with %s, not %s: use the same --nodes and --port, or omit --keep", path, before, shape)
 		}
 	} else {
 		for _, e := range entries {

@@ -112,7 +112,7 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		r.mu.Lock()
 		r.failed++
 		r.mu.Unlock()
-		r.out.printf("  ✗ %-15s refused: %v", channel, err)
+		r.out.printf("  ✗ %-15s rejected: %v", channel, err)
 		w.WriteHeader(http.StatusUnauthorized)
 		return
 	}
@@ -163,7 +163,7 @@ func (r *receiver) arrived(channel, webhookID, verdict string, body []byte) {
 		case known:
 			r.out.printf("  ✓ %-15s %-20s %s, %d ms after it was posted%s", channel, name, verdict, after.Milliseconds(), again)
 		default:
-			r.out.printf("  ✓ %-15s %-20s %s%s  %s", channel, "(an event of yours)", verdict, again, short(e))
+			r.out.printf("  ✓ %-15s %-20s %s%s  %s", channel, "(your event)", verdict, again, short(e))
 		}
 	}
 	// After the lines: who waits for the last arrival prints next.

@@ -139,7 +139,7 @@ func post(ctx context.Context, nodes []*client.Client, r *receiver, ss []Sample)
 			return fmt.Errorf("post events: %w", err)
 		}
 		if len(out.Events) != len(body) {
-			return fmt.Errorf("%d events were posted and %d receipts came back", len(body), len(out.Events))
+			return fmt.Errorf("posted %d events but received %d receipts", len(body), len(out.Events))
 		}
 		for _, e := range out.Events {
 			if e.Status != "ACCEPTED" || e.Deliveries != 1 {

@@ -52,19 +52,19 @@ var algorithms = map[string]struct {
 
 // ErrMismatch says that a signature is well formed and not that of the body
 // under the given secret.
-var ErrMismatch = errors.New("does not fit the body: another secret was used, or the body was changed on the way")
+var ErrMismatch = errors.New("does not match the body: the secret is different, or the body was modified in transit")
 
 // Basic checks Authorization: Basic.
 func Basic(h http.Header, username string, password model.Secret) error {
 	r := http.Request{Header: h}
 	u, p, ok := r.BasicAuth()
 	if !ok {
-		return errors.New("there is no Authorization: Basic header")
+		return errors.New("the Authorization: Basic header is missing")
 	}
 	sameUser := subtle.ConstantTimeCompare([]byte(u), []byte(username))
 	samePassword := subtle.ConstantTimeCompare([]byte(p), []byte(password.Reveal()))
 	if sameUser&samePassword != 1 {
-		return errors.New("the user name or the password is another one")
+		return errors.New("the username or password does not match")
 	}
 	return nil
 }
@@ -75,11 +75,11 @@ func Basic(h http.Header, username string, password model.Secret) error {
 func HMAC(h http.Header, header, algorithm string, secret model.Secret, body []byte) error {
 	alg, ok := algorithms[algorithm]
 	if !ok {
-		return fmt.Errorf("the algorithm %q is none of HMAC_MD5, HMAC_SHA_1, HMAC_SHA_224, HMAC_SHA_256, HMAC_SHA_384, HMAC_SHA_512", algorithm)
+		return fmt.Errorf("the algorithm %q is not one of HMAC_MD5, HMAC_SHA_1, HMAC_SHA_224, HMAC_SHA_256, HMAC_SHA_384, HMAC_SHA_512", algorithm)
 	}
 	value := h.Get(header)
 	if value == "" {
-		return fmt.Errorf("there is no %s header", header)
+		return fmt.Errorf("the %s header is missing", header)
 	}
 	prefix, sig, ok := strings.Cut(value, "=")
 	if !ok || prefix != alg.prefix {
@@ -107,19 +107,19 @@ func HMAC(h http.Header, header, algorithm string, secret model.Secret, body []b
 func Standard(h http.Header, secret model.Secret, body []byte, now time.Time) error {
 	id, ts, sigs := h.Get(HeaderID), h.Get(HeaderTimestamp), h.Get(HeaderSignature)
 	if id == "" || ts == "" || sigs == "" {
-		return errors.New("webhook-id, webhook-timestamp and webhook-signature must all be there")
+		return errors.New("webhook-id, webhook-timestamp and webhook-signature are all required")
 	}
 	sec, err := strconv.ParseInt(ts, 10, 64)
 	if err != nil {
 		return errors.New("webhook-timestamp must be a number of seconds")
 	}
 	if d := now.Sub(time.Unix(sec, 0)); d < -Tolerance || d > Tolerance {
-		return fmt.Errorf("webhook-timestamp is more than %s away from this clock", Tolerance)
+		return fmt.Errorf("webhook-timestamp differs from this machine's clock by more than %s", Tolerance)
 	}
 	key := []byte(secret.Reveal())
 	if enc, ok := strings.CutPrefix(secret.Reveal(), "whsec_"); ok {
 		if key, err = base64.RawStdEncoding.DecodeString(strings.TrimRight(enc, "=")); err != nil {
-			return errors.New("the secret begins with whsec_ and is not base64 behind it")
+			return errors.New("the secret is not valid base64 after whsec_")
 		}
 	}
 	mac := hmac.New(sha256.New, key)

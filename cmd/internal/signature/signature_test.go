@@ -51,10 +51,10 @@ func TestHMAC_refuses(t *testing.T) {
 	t.Parallel()
 	secret := model.NewSecret("CANARY-secret")
 	for want, h := range map[string]http.Header{
-		"there is no X-Ib-Hmac-Signature": headers(),
-		"must begin with SHA256=":         headers(DefaultHeader, "SHA512=00"),
-		"neither hex nor base64":          headers(DefaultHeader, "SHA256=zz!"),
-		"does not fit the body":           headers(DefaultHeader, "SHA256="+strings.Repeat("0", 64)),
+		"the X-Ib-Hmac-Signature header is missing": headers(),
+		"must begin with SHA256=":                   headers(DefaultHeader, "SHA512=00"),
+		"neither hex nor base64":                    headers(DefaultHeader, "SHA256=zz!"),
+		"does not match the body":                   headers(DefaultHeader, "SHA256="+strings.Repeat("0", 64)),
 	} {
 		err := HMAC(h, DefaultHeader, "HMAC_SHA_256", secret, []byte("x"))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "CANARY") {
@@ -87,11 +87,11 @@ func TestStandard(t *testing.T) {
 		{"second of two", with("v1,AAAA v1a,xyz " + vector), at, body, ""},
 		{"clock at the limit", with(vector), at.Add(Tolerance), body, ""},
 		{"clock behind at the limit", with(vector), at.Add(-Tolerance), body, ""},
-		{"clock above the limit", with(vector), at.Add(Tolerance + time.Second), body, "more than 5m0s away"},
-		{"clock behind above the limit", with(vector), at.Add(-Tolerance - time.Second), body, "more than 5m0s away"},
-		{"another body", with(vector), at, []byte("{}"), "does not fit"},
-		{"another version only", with("v2," + vector[3:]), at, body, "does not fit"},
-		{"no signature", headers(HeaderID, "a", HeaderTimestamp, "1"), at, body, "must all be there"},
+		{"clock above the limit", with(vector), at.Add(Tolerance + time.Second), body, "by more than 5m0s"},
+		{"clock behind above the limit", with(vector), at.Add(-Tolerance - time.Second), body, "by more than 5m0s"},
+		{"another body", with(vector), at, []byte("{}"), "does not match"},
+		{"another version only", with("v2," + vector[3:]), at, body, "does not match"},
+		{"no signature", headers(HeaderID, "a", HeaderTimestamp, "1"), at, body, "are all required"},
 		{"bad timestamp", headers(HeaderID, "a", HeaderTimestamp, "now", HeaderSignature, vector), at, body, "must be a number"},
 	}
 	for _, tt := range tests {

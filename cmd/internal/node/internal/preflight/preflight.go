@@ -59,7 +59,7 @@ func addressError(flag, addr string, err error) error {
 	_, port, _ := net.SplitHostPort(addr)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
-		return fmt.Errorf("%s is taken by another program: stop that, or choose another address with %s", addr, flag)
+		return fmt.Errorf("%s is already in use: stop the other program, or choose another address with %s", addr, flag)
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
 		return fmt.Errorf("%s: %s is not an address of this machine: \"ip address\" lists its addresses", flag, addr)
 	case errors.Is(err, syscall.EACCES):

@@ -30,7 +30,7 @@ func TestCheck(t *testing.T) {
 		want   []string
 	}{
 		"nothing":      {func(*config.Config) {}, nil},
-		"taken":        {func(c *config.Config) { c.APIAddr, c.PeerAddr = taken, taken }, []string{taken + " is taken by another program", "--api-addr", "--peer-addr"}},
+		"taken":        {func(c *config.Config) { c.APIAddr, c.PeerAddr = taken, taken }, []string{taken + " is already in use", "--api-addr", "--peer-addr"}},
 		"another's":    {func(c *config.Config) { c.AdminAddr = "192.0.2.1:8602" }, []string{"--admin-addr: 192.0.2.1:8602 is not an address of this machine"}},
 		"below a file": {func(c *config.Config) { c.DataDir = filepath.Join(fileIn(t, t.TempDir(), "file"), "data") }, []string{"--data-dir: this user cannot write to "}},
 		"half restored": {func(c *config.Config) {
@@ -80,7 +80,7 @@ func TestCheck_running(t *testing.T) {
 	if err := state.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Check(t.Context(), c); err == nil || !strings.Contains(err.Error(), "is taken by another program") {
+	if _, err := Check(t.Context(), c); err == nil || !strings.Contains(err.Error(), "is already in use") {
 		t.Errorf("after its end: %v", err)
 	}
 }
