@@ -17,7 +17,6 @@ const watermarkSyncInterval = time.Second
 // trackedGroup is what the rollbackGuard needs of a raft group.
 type trackedGroup interface {
 	Name() string
-	Term() uint64
 	servers() []raft.Server
 	lastPosition() watermark.Position
 	isCaughtUp() bool
