@@ -138,12 +138,8 @@ func (d *Dispatcher) destination(o *outbox.Delivery) (*webhook.Destination, erro
 	if o.Target.ProfileID != "" {
 		return d.opts.Resolver.Resolve(o.Event.Account, o.Target.ProfileID)
 	}
-	contentType := o.Target.ContentType
-	if contentType == "" {
-		contentType = model.DefaultContentType
-	}
 	dest := &webhook.Destination{
-		Account: o.Event.Account, Version: 1, URL: o.Target.URL, ContentType: contentType,
+		Account: o.Event.Account, Version: 1, URL: o.Target.URL, ContentType: cmp.Or(o.Target.ContentType, model.DefaultContentType),
 		ConnectTimeout: model.DefaultConnectTimeoutMs * time.Millisecond,
 		ReadTimeout:    model.DefaultReadTimeoutMs * time.Millisecond,
 	}

@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -188,15 +189,9 @@ func (o *DispatcherOptions) validate() error {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	if o.MaxInFlight == 0 {
-		o.MaxInFlight = DefaultMaxInFlight
-	}
-	if o.MaxUnsettled == 0 {
-		o.MaxUnsettled = DefaultMaxUnsettled
-	}
-	if o.DrainTimeout == 0 {
-		o.DrainTimeout = DefaultDrainTimeout
-	}
+	o.MaxInFlight = cmp.Or(o.MaxInFlight, DefaultMaxInFlight)
+	o.MaxUnsettled = cmp.Or(o.MaxUnsettled, DefaultMaxUnsettled)
+	o.DrainTimeout = cmp.Or(o.DrainTimeout, DefaultDrainTimeout)
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()
 	}

@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/webhook"
@@ -29,21 +30,22 @@ var classes = []webhook.Class{
 // NewMetrics creates the dispatcher's metrics and registers them; reg may be
 // nil.
 func NewMetrics(reg prometheus.Registerer) *Metrics {
+	with := promauto.With(reg)
 	gauge := func(name, help string) prometheus.Gauge {
-		return prometheus.NewGauge(prometheus.GaugeOpts{Name: "belfry_dispatch_" + name, Help: help})
+		return with.NewGauge(prometheus.GaugeOpts{Name: "belfry_dispatch_" + name, Help: help})
 	}
 	counter := func(name, help string) prometheus.Counter {
-		return prometheus.NewCounter(prometheus.CounterOpts{Name: "belfry_dispatch_" + name, Help: help})
+		return with.NewCounter(prometheus.CounterOpts{Name: "belfry_dispatch_" + name, Help: help})
 	}
 	m := &Metrics{
-		attempts: prometheus.NewCounterVec(prometheus.CounterOpts{
+		attempts: with.NewCounterVec(prometheus.CounterOpts{
 			Name: "belfry_dispatch_attempts_total", Help: "Requests to webhooks by outcome.",
 		}, []string{"outcome"}),
-		seconds: prometheus.NewHistogram(prometheus.HistogramOpts{
+		seconds: with.NewHistogram(prometheus.HistogramOpts{
 			Name: "belfry_dispatch_attempt_seconds", Help: "Duration of a request to a webhook.",
 			Buckets: []float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30},
 		}),
-		deliveries: prometheus.NewCounterVec(prometheus.CounterOpts{
+		deliveries: with.NewCounterVec(prometheus.CounterOpts{
 			Name: "belfry_dispatch_deliveries_total", Help: "Delivery outcomes by resulting status.",
 		}, []string{"status"}),
 		inFlight:   gauge("in_flight", "Requests to webhooks in flight."),
@@ -51,7 +53,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		lanes:      gauge("lanes", "Destinations that this node is delivering to."),
 		partitions: gauge("partitions", "Partitions that this node has claimed."),
 		breakers:   gauge("breakers_open", "Destinations with an open circuit breaker, which get one probe at a time."),
-		settleBatch: prometheus.NewHistogram(prometheus.HistogramOpts{
+		settleBatch: with.NewHistogram(prometheus.HistogramOpts{
 			Name: "belfry_dispatch_settle_batch_size", Help: "Delivery outcomes committed per command.",
 			Buckets: []float64{1, 2, 4, 8, 16, 32, 64, 128, 256, 512},
 		}),
@@ -63,10 +65,6 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	}
 	for _, s := range []event.Status{event.StatusRetrying, event.StatusDelivered, event.StatusDead, event.StatusDropped} {
 		m.deliveries.WithLabelValues(string(s))
-	}
-	if reg != nil {
-		reg.MustRegister(m.attempts, m.seconds, m.deliveries, m.inFlight, m.unsettled, m.lanes, m.partitions, m.breakers,
-			m.settleBatch, m.settleErrors, m.fenced)
 	}
 	return m
 }

@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"mime"
 	"strings"
 
@@ -22,10 +23,7 @@ const MaxXMLBytes = 4 * MaxBatchBytes
 func (q *request) render(contentType string) (body []byte, mediaType string) {
 	media, params, err := mime.ParseMediaType(contentType)
 	if err != nil || media != event.ContentTypeXML {
-		if contentType == "" {
-			contentType = model.DefaultContentType
-		}
-		return q.body(), contentType
+		return q.body(), cmp.Or(contentType, model.DefaultContentType)
 	}
 	first := &q.deliveries[0].Event
 	root, item, ok := model.XMLForm(first.Channel, first.Name)

@@ -7,6 +7,7 @@ package attemptlog
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -85,10 +86,10 @@ func (o *Options) validate() error {
 	if o.MaxAge < 0 || o.MaxBytes < 0 || o.Interval < 0 || o.Sync < 0 {
 		return errors.New("attemptlog: Options must not be negative")
 	}
-	o.MaxAge = orDefault(o.MaxAge, DefaultMaxAge)
-	o.MaxBytes = orDefault(o.MaxBytes, DefaultMaxBytes)
-	o.Interval = orDefault(o.Interval, DefaultInterval)
-	o.Sync = orDefault(o.Sync, DefaultSync)
+	o.MaxAge = cmp.Or(o.MaxAge, DefaultMaxAge)
+	o.MaxBytes = cmp.Or(o.MaxBytes, DefaultMaxBytes)
+	o.Interval = cmp.Or(o.Interval, DefaultInterval)
+	o.Sync = cmp.Or(o.Sync, DefaultSync)
 	if o.Now == nil {
 		o.Now = time.Now
 	}
@@ -99,14 +100,6 @@ func (o *Options) validate() error {
 		o.Logger = hclog.NewNullLogger()
 	}
 	return nil
-}
-
-func orDefault[T comparable](v, d T) T {
-	var zero T
-	if v == zero {
-		return d
-	}
-	return v
 }
 
 // Entry is one record: an attempt of one delivery, its end, or both.

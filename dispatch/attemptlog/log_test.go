@@ -79,7 +79,7 @@ func sampleEntry(n int) Entry {
 }
 
 // encoded is the record of an entry of the event e1.
-func encoded(e Entry) []byte { return encodeEntry(&e, headersOf("e1", &e)) }
+func encoded(e Entry) []byte { return appendEntry(nil, &e, headersOf("e1", &e)) }
 
 func lookup(t *testing.T, l *Log, account, id string) (event.Record, bool) {
 	t.Helper()
@@ -183,7 +183,7 @@ func TestLog_boundedByAge(t *testing.T) {
 func TestLog_boundedByBytes(t *testing.T) {
 	t.Parallel()
 	entry := sampleEntry(1)
-	one := int64(1+len(encodeEvent(sampleEvent("e100"), accepted))+overhead) + int64(1+len(encodeEntry(&entry, headersOf("e100", &entry)))+overhead) +
+	one := int64(1+len(appendEvent(nil, sampleEvent("e100"), accepted))+overhead) + int64(1+len(appendEntry(nil, &entry, headersOf("e100", &entry)))+overhead) +
 		int64(len(timeKey("acme", accepted, "e100"))+listOverhead)
 	l := open(t, Options{MaxBytes: 3 * one})
 	for i := range 5 {
@@ -364,13 +364,13 @@ func TestLog_runWrites(t *testing.T) {
 
 func FuzzRecords(f *testing.F) {
 	f.Add(encoded(sampleEntry(1)))
-	f.Add(encodeEvent(sampleEvent("e"), accepted))
+	f.Add(appendEvent(nil, sampleEvent("e"), accepted))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if e, headers, err := decodeEntry(b); err == nil && !bytes.Equal(encodeEntry(&e, headers), b) {
+		if e, headers, err := decodeEntry(b); err == nil && !bytes.Equal(appendEntry(nil, &e, headers), b) {
 			t.Errorf("entry %x", b)
 		}
 		if e, at, err := decodeEvent(b); err == nil {
-			if !bytes.Equal(encodeEvent(&e, at), b) {
+			if !bytes.Equal(appendEvent(nil, &e, at), b) {
 				t.Errorf("event %x", b)
 			}
 			if head, headAt, err := decodeHead(b); err != nil || head.ID != e.ID || !headAt.Equal(at) || head.Payload != nil {

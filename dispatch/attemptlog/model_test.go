@@ -49,14 +49,14 @@ func (s *modelSegment) add(it modelItem) {
 	name := modelName{it.event.Account, it.event.ID}
 	if _, ok := s.events[name]; !ok {
 		s.events[name], s.numbers[name] = it, s.next
-		s.uses[name.account] += int64(1 + len(encodeEvent(&it.event, it.entry.AcceptedAt)) + overhead)
+		s.uses[name.account] += int64(1 + len(appendEvent(nil, &it.event, it.entry.AcceptedAt)) + overhead)
 		if at := it.entry.AcceptedAt; !at.IsZero() {
 			s.uses[name.account] += int64(len(timeKey(name.account, at, name.id)) + listOverhead)
 		}
 		s.next++
 	}
 	distance := len(codec.AppendUint(nil, uint64(s.next-s.numbers[name])))
-	s.uses[name.account] += int64(distance + len(encodeEntry(&it.entry, headersOf(it.event.ID, &it.entry))) + overhead)
+	s.uses[name.account] += int64(distance + len(appendEntry(nil, &it.entry, headersOf(it.event.ID, &it.entry))) + overhead)
 	s.next++
 	s.items = append(s.items, it)
 }

@@ -35,12 +35,8 @@ func splitRecord(v []byte) (distance uint64, rec []byte) {
 	return distance, v[n:]
 }
 
-// encodeEvent puts the payload last, because it may be large and a search does
+// appendEvent puts the payload last, because it may be large and a search does
 // not read it.
-func encodeEvent(e *event.Event, acceptedAt time.Time) []byte {
-	return appendEvent(make([]byte, 0, len(e.Payload)+512), e, acceptedAt)
-}
-
 func appendEvent(b []byte, e *event.Event, acceptedAt time.Time) []byte {
 	head := *e
 	head.Payload = nil
@@ -133,11 +129,7 @@ func isOf(rec []byte, account, id string) (bool, error) {
 	return string(a) == account && string(i) == id, nil
 }
 
-// encodeEntry puts the headers last, because a search does not read them.
-func encodeEntry(e *Entry, headers []byte) []byte {
-	return appendEntry(make([]byte, 0, 256), e, headers)
-}
-
+// appendEntry puts the headers last, because a search does not read them.
 func appendEntry(b []byte, e *Entry, headers []byte) []byte {
 	b = append(b, format)
 	for _, s := range [...]string{e.DeliveryID, e.ProfileID, e.URL, string(e.Status)} {

@@ -31,7 +31,7 @@ func flush(t *testing.T, l *Log) {
 func TestSegment_bytes(t *testing.T) {
 	t.Parallel()
 	entry := sampleEntry(1)
-	one := int64(1+len(encodeEvent(sampleEvent("e5"), accepted))+overhead) + int64(1+len(encodeEntry(&entry, headersOf("e5", &entry)))+overhead) +
+	one := int64(1+len(appendEvent(nil, sampleEvent("e5"), accepted))+overhead) + int64(1+len(appendEntry(nil, &entry, headersOf("e5", &entry)))+overhead) +
 		int64(len(timeKey("acme", accepted, "e5"))+listOverhead)
 	for over, want := range []int{1, 2} {
 		l := open(t, Options{MaxBytes: 3*one*segmentsPerBytes + segmentsPerBytes - 1})

@@ -1,6 +1,7 @@
 package attemptlog
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -17,7 +18,7 @@ type Unmatched struct{ *Log }
 
 // OpenUnmatched is Open for events without deliveries.
 func OpenUnmatched(o Options) (Unmatched, error) {
-	o.MaxAge, o.unmatched = orDefault(o.MaxAge, UnmatchedAge), true
+	o.MaxAge, o.unmatched = cmp.Or(o.MaxAge, UnmatchedAge), true
 	l, err := Open(o)
 	return Unmatched{l}, err
 }

@@ -1,6 +1,7 @@
 package event
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
@@ -214,12 +215,8 @@ func (c *cloudEvent) finish(d *decoder) (*Event, *Error) {
 	if c.account != "" && !c.anyAccount && !d.o.IsAccount(c.account) {
 		c.account = "" // an extension of the sender's own
 	}
-	if c.e.Resource == "" {
-		c.e.Resource = c.subject
-	}
-	if c.e.OrderingKey == "" {
-		c.e.OrderingKey = c.partitionKey
-	}
+	c.e.Resource = cmp.Or(c.e.Resource, c.subject)
+	c.e.OrderingKey = cmp.Or(c.e.OrderingKey, c.partitionKey)
 	for _, check := range []func() *Error{c.checkContext, c.checkTexts, func() *Error { return c.checkType(d.o.Known) }, c.checkData} {
 		if err := check(); err != nil {
 			return nil, err

@@ -57,21 +57,10 @@ func deliverable(contentType string) bool {
 }
 
 func urlOf(dst *string, v []byte, where string) *Error {
-	if isNull(v) {
+	if string(v) == `""` {
 		return nil
 	}
-	if v[0] != '"' {
-		return &Error{Pointer: where, Reason: "must be a string"}
-	}
-	s := unquote(v)
-	if s == "" {
-		return nil
-	}
-	if msg := CheckURL(s); msg != "" {
-		return &Error{Pointer: where, Reason: msg}
-	}
-	*dst = s
-	return nil
+	return stringOf(dst, v, where, CheckURL)
 }
 
 // CheckURL says what is wrong with the shape of a webhook URL, or "". Whether

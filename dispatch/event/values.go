@@ -8,7 +8,10 @@ import (
 	"unicode/utf8"
 )
 
-func textOf(dst *string, v []byte, where string) *Error {
+func textOf(dst *string, v []byte, where string) *Error { return stringOf(dst, v, where, checkText) }
+
+// stringOf sets dst to a JSON string that check has nothing against. null leaves dst as it is.
+func stringOf(dst *string, v []byte, where string, check func(string) string) *Error {
 	if isNull(v) {
 		return nil
 	}
@@ -16,7 +19,7 @@ func textOf(dst *string, v []byte, where string) *Error {
 		return &Error{Pointer: where, Reason: "must be a string"}
 	}
 	s := unquote(v)
-	if msg := checkText(s); msg != "" {
+	if msg := check(s); msg != "" {
 		return &Error{Pointer: where, Reason: msg}
 	}
 	*dst = s
@@ -54,18 +57,8 @@ func printable(s string) bool {
 }
 
 func (e *Event) takeID(v []byte, where string) *Error {
-	if isNull(v) {
-		return nil
-	}
-	if v[0] != '"' {
-		return &Error{Pointer: where, Reason: "must be a string"}
-	}
-	id := unquote(v)
-	if msg := CheckID(id); msg != "" {
-		return &Error{Pointer: where, Reason: msg}
-	}
-	e.ID, e.GivenID = id, true
-	return nil
+	e.GivenID = !isNull(v)
+	return stringOf(&e.ID, v, where, CheckID)
 }
 
 func timeOf(dst *time.Time, v []byte, where string) *Error {

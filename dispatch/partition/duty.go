@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -56,12 +57,8 @@ func (o *DutyOptions) validate() error {
 	case o.Interval < 0, o.ProposeTimeout < 0:
 		return errors.New("partition: DutyOptions must not be negative")
 	}
-	if o.Interval == 0 {
-		o.Interval = DefaultInterval
-	}
-	if o.ProposeTimeout == 0 {
-		o.ProposeTimeout = DefaultProposeTimeout
-	}
+	o.Interval = cmp.Or(o.Interval, DefaultInterval)
+	o.ProposeTimeout = cmp.Or(o.ProposeTimeout, DefaultProposeTimeout)
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()
 	}

@@ -34,10 +34,13 @@ func (p *Publisher) judge(ctx context.Context, q *matched) (err error) {
 		err = p.makeUp(ctx, q)
 	}
 	if err != nil && q.stored && model.CodeOf(err) != model.CodeUnknownOutcome {
-		return model.Errorf(model.CodeUnknownOutcome,
-			"some of the events may have been accepted; you can safely resend events that have your own eventId").WithCause(err)
+		return partlyAccepted(err)
 	}
 	return err
+}
+
+func partlyAccepted(cause error) error {
+	return model.Errorf(model.CodeUnknownOutcome, "some of the events may have been accepted; you can safely resend events that have your own eventId").WithCause(cause)
 }
 
 // round proposes events to the groups of their accounts, all at once, and returns those

@@ -75,8 +75,7 @@ func (p *Publisher) makeUp(ctx context.Context, q *matched) error {
 	}
 	for _, s := range parts {
 		if err := p.proposeMakeUp(ctx, q, s); err != nil {
-			return model.Errorf(model.CodeUnknownOutcome,
-				"some of the events may have been accepted; you can safely resend events that have your own eventId").WithCause(err)
+			return partlyAccepted(err)
 		}
 	}
 	return nil

@@ -2,6 +2,7 @@ package publish
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
@@ -31,30 +32,31 @@ type metrics struct {
 }
 
 func newMetrics(reg prometheus.Registerer) *metrics {
+	with := promauto.With(reg)
 	m := &metrics{
-		events: prometheus.NewCounterVec(prometheus.CounterOpts{
+		events: with.NewCounterVec(prometheus.CounterOpts{
 			Name: "belfry_publish_events_total", Help: "Published events by outcome.",
 		}, []string{"outcome"}),
-		deliveries: prometheus.NewCounter(prometheus.CounterOpts{
+		deliveries: with.NewCounter(prometheus.CounterOpts{
 			Name: "belfry_publish_deliveries_total", Help: "Deliveries of accepted events.",
 		}),
-		overflowed: prometheus.NewCounter(prometheus.CounterOpts{
+		overflowed: with.NewCounter(prometheus.CounterOpts{
 			Name: "belfry_publish_overflowed_total", Help: "Deliveries of accepted events that became dead letters at once because the backlog of their destination was full.",
 		}),
-		kept: prometheus.NewCounter(prometheus.CounterOpts{
+		kept: with.NewCounter(prometheus.CounterOpts{
 			Name: "belfry_publish_kept_total", Help: "Deliveries of accepted events that became dead letters at once because belfry had disabled their profile.",
 		}),
-		filterErrors: prometheus.NewCounter(prometheus.CounterOpts{
+		filterErrors: with.NewCounter(prometheus.CounterOpts{
 			Name: "belfry_publish_filter_errors_total", Help: "Times that the filter of a subscription could not be evaluated, so that the event passed it.",
 		}),
-		queued: prometheus.NewGauge(prometheus.GaugeOpts{
+		queued: with.NewGauge(prometheus.GaugeOpts{
 			Name: "belfry_publish_queued_events", Help: "Events admitted but not answered yet.",
 		}),
-		group: prometheus.NewHistogram(prometheus.HistogramOpts{
+		group: with.NewHistogram(prometheus.HistogramOpts{
 			Name: "belfry_publish_group_events", Help: "Events per log entry.",
 			Buckets: []float64{1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024},
 		}),
-		seconds: prometheus.NewHistogram(prometheus.HistogramOpts{
+		seconds: with.NewHistogram(prometheus.HistogramOpts{
 			Name: "belfry_publish_seconds", Help: "Duration of publishing, from matching until the quorum has acknowledged the events.",
 			Buckets: []float64{.0005, .001, .002, .005, .01, .02, .05, .1, .25, .5, 1, 2.5, 5, 10},
 		}),
@@ -63,9 +65,6 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		outcomeAccepted, outcomeUnmatched, outcomeDuplicate, outcomeConflict, outcomeRefused, outcomeUnknown,
 	} {
 		m.events.WithLabelValues(o)
-	}
-	if reg != nil {
-		reg.MustRegister(m.events, m.deliveries, m.overflowed, m.kept, m.filterErrors, m.queued, m.group, m.seconds)
 	}
 	return m
 }

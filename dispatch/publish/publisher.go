@@ -1,6 +1,7 @@
 package publish
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -136,42 +137,24 @@ func (o *Options) validate() error {
 	case o.Index == nil, o.Proposer == nil, o.Outbox == nil:
 		return errors.New("publish: Options lacks a collaborator")
 	}
-	for _, d := range []struct {
-		v   *time.Duration
-		def time.Duration
-	}{
-		{&o.MaxStaleness, DefaultMaxStaleness},
-		{&o.IdempotencyWindow, DefaultIdempotencyWindow},
-		{&o.GroupDelay, DefaultGroupDelay},
-		{&o.ProposeTimeout, DefaultProposeTimeout},
-	} {
-		if *d.v == 0 {
-			*d.v = d.def
-		}
-		if *d.v < 0 {
-			return errors.New("publish: Options must not be negative")
-		}
+	a := &o.Admission
+	if min(o.MaxStaleness, o.IdempotencyWindow, o.GroupDelay, o.ProposeTimeout) < 0 ||
+		min(o.MaxGroupEvents, o.MaxGroupBytes, o.MaxGroups, o.MaxQueuedEvents, o.MaxQueuedBytes) < 0 ||
+		min(a.AccountRate, a.MaxAccountBacklog, a.MaxBacklog) < 0 {
+		return errors.New("publish: Options must not be negative")
 	}
-	for _, n := range []struct {
-		v   *int
-		def int
-	}{
-		{&o.MaxGroupEvents, DefaultMaxGroupEvents},
-		{&o.MaxGroupBytes, DefaultMaxGroupBytes},
-		{&o.MaxGroups, DefaultMaxGroups},
-		{&o.MaxQueuedEvents, DefaultMaxQueuedEvents},
-		{&o.MaxQueuedBytes, DefaultMaxQueuedBytes},
-		{&o.Admission.AccountRate, DefaultAccountRate},
-		{&o.Admission.MaxAccountBacklog, DefaultMaxAccountBacklog},
-		{&o.Admission.MaxBacklog, DefaultMaxBacklog},
-	} {
-		if *n.v == 0 {
-			*n.v = n.def
-		}
-		if *n.v < 0 {
-			return errors.New("publish: Options must not be negative")
-		}
-	}
+	o.MaxStaleness = cmp.Or(o.MaxStaleness, DefaultMaxStaleness)
+	o.IdempotencyWindow = cmp.Or(o.IdempotencyWindow, DefaultIdempotencyWindow)
+	o.GroupDelay = cmp.Or(o.GroupDelay, DefaultGroupDelay)
+	o.ProposeTimeout = cmp.Or(o.ProposeTimeout, DefaultProposeTimeout)
+	o.MaxGroupEvents = cmp.Or(o.MaxGroupEvents, DefaultMaxGroupEvents)
+	o.MaxGroupBytes = cmp.Or(o.MaxGroupBytes, DefaultMaxGroupBytes)
+	o.MaxGroups = cmp.Or(o.MaxGroups, DefaultMaxGroups)
+	o.MaxQueuedEvents = cmp.Or(o.MaxQueuedEvents, DefaultMaxQueuedEvents)
+	o.MaxQueuedBytes = cmp.Or(o.MaxQueuedBytes, DefaultMaxQueuedBytes)
+	a.AccountRate = cmp.Or(a.AccountRate, DefaultAccountRate)
+	a.MaxAccountBacklog = cmp.Or(a.MaxAccountBacklog, DefaultMaxAccountBacklog)
+	a.MaxBacklog = cmp.Or(a.MaxBacklog, DefaultMaxBacklog)
 	if o.MaxQueuedEvents < event.MaxBatchEvents || o.MaxQueuedBytes < MaxRequestBytes {
 		return errors.New("publish: Options.MaxQueuedEvents and MaxQueuedBytes must have room for one request")
 	}

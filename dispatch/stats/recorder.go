@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/cache"
@@ -121,14 +122,11 @@ func New(o Options) *Recorder {
 	r := &Recorder{
 		opts: o, accounts: map[string]*held{},
 		run: rand.Text(), copies: map[string]*Recorder{}, refusals: refusals{of: map[string]event.Refusal{}},
-		evicted: prometheus.NewCounter(prometheus.CounterOpts{
+		evicted: promauto.With(o.Registerer).NewCounter(prometheus.CounterOpts{
 			Name: "belfry_stats_evicted_total", Help: "Profiles whose statistics were dropped because there were too many.",
 		}),
 	}
 	r.order = cache.New(math.MaxInt, r.dropped)
-	if o.Registerer != nil {
-		o.Registerer.MustRegister(r.evicted)
-	}
 	return r
 }
 

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"encoding/base64"
 	"net/http"
 	"strconv"
@@ -58,10 +59,7 @@ func (s *Sender) header(r *Request, at time.Time, bearer model.Secret) (http.Hea
 	if h.Get("User-Agent") == "" {
 		h.Set("User-Agent", s.opts.UserAgent)
 	}
-	contentType := d.ContentType
-	if contentType == "" {
-		contentType = model.DefaultContentType
-	}
+	contentType := cmp.Or(d.ContentType, model.DefaultContentType)
 	if !model.ValidHeader("Content-Type", contentType) || !model.ValidHeader(headerID, r.WebhookID) {
 		return nil, failed(ClassTemporary, "the content type or the webhook-id is not a valid header value")
 	}
@@ -128,11 +126,7 @@ func (s *Sender) sign(h http.Header, r *Request, at time.Time, name string) *fai
 	if a.SecretKey.IsZero() {
 		return failed(ClassAuth, "the authentication settings have no secret key")
 	}
-	encoding := a.Encoding
-	if encoding == "" {
-		encoding = s.opts.HMACEncoding
-	}
-	value, f := bodySignature(a.Algorithm, encoding, a.SecretKey, r.Body)
+	value, f := bodySignature(a.Algorithm, cmp.Or(a.Encoding, s.opts.HMACEncoding), a.SecretKey, r.Body)
 	if f != nil {
 		return f
 	}

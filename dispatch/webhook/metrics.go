@@ -1,6 +1,11 @@
 package webhook
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"strconv"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+)
 
 // Outcomes of token requests; the set is closed.
 const (
@@ -18,15 +23,16 @@ type metrics struct {
 }
 
 func newMetrics(reg prometheus.Registerer) *metrics {
+	with := promauto.With(reg)
 	m := &metrics{
-		connections: prometheus.NewCounterVec(prometheus.CounterOpts{
+		connections: with.NewCounterVec(prometheus.CounterOpts{
 			Name: "belfry_webhook_connections_total",
 			Help: "Connections used for requests to webhooks and token endpoints, by whether they were reused.",
 		}, []string{"reused"}),
-		tokenRequests: prometheus.NewCounterVec(prometheus.CounterOpts{
+		tokenRequests: with.NewCounterVec(prometheus.CounterOpts{
 			Name: "belfry_webhook_token_requests_total", Help: "Requests for OAuth access tokens by outcome.",
 		}, []string{"outcome"}),
-		blocked: prometheus.NewCounter(prometheus.CounterOpts{
+		blocked: with.NewCounter(prometheus.CounterOpts{
 			Name: "belfry_webhook_blocked_total", Help: "Connections and URLs blocked by the egress guard.",
 		}),
 	}
@@ -36,16 +42,9 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	for _, o := range []string{tokenOK, tokenRefused, tokenFailed, tokenBlocked} {
 		m.tokenRequests.WithLabelValues(o)
 	}
-	if reg != nil {
-		reg.MustRegister(m.connections, m.tokenRequests, m.blocked)
-	}
 	return m
 }
 
 func (m *metrics) connection(reused bool) {
-	label := "false"
-	if reused {
-		label = "true"
-	}
-	m.connections.WithLabelValues(label).Inc()
+	m.connections.WithLabelValues(strconv.FormatBool(reused)).Inc()
 }

@@ -96,7 +96,7 @@ func (t *tokens) authenticate(ctx context.Context, d *Destination, via route, re
 	first, other := a.ClientAuthMethod, ""
 	if first == "" {
 		first = model.ClientSecretPost
-		if hasSecret := a.ClientID != "" && !a.ClientSecret.IsZero(); hasSecret && !setsAuthorization(a) {
+		if hasSecret := a.ClientID != "" && !a.ClientSecret.IsZero(); hasSecret && !ofSetting(a, "Authorization") {
 			other = model.ClientSecretBasic
 		}
 		if other != "" && *method == other {
@@ -116,16 +116,6 @@ func (t *tokens) authenticate(ctx context.Context, d *Destination, via route, re
 	}
 	*method = other
 	return second
-}
-
-// setsAuthorization reports whether the headers of the setting authenticate the client.
-func setsAuthorization(a *Auth) bool {
-	for name := range a.Headers {
-		if http.CanonicalHeaderKey(name) == "Authorization" {
-			return true
-		}
-	}
-	return false
 }
 
 // requestAs makes one token request.

@@ -72,9 +72,7 @@ func (o *SenderOptions) validate() error {
 	if o.MaxTransports < 0 || o.MaxTokens < 0 || o.MaxAttemptDuration < 0 {
 		return errors.New("webhook: SenderOptions must not be negative")
 	}
-	if o.HMACHeader == "" {
-		o.HMACHeader = DefaultHMACHeader
-	}
+	o.HMACHeader = cmp.Or(o.HMACHeader, DefaultHMACHeader)
 	if !model.ValidHeader(o.HMACHeader, "") || model.ReservedHeader(o.HMACHeader) {
 		return errors.New("webhook: the header of the HMAC signature must be the name of a header that belfry does not set otherwise")
 	}
@@ -85,9 +83,7 @@ func (o *SenderOptions) validate() error {
 	default:
 		return errors.New("webhook: the encoding of the HMAC signature must be hex or base64")
 	}
-	if o.UserAgent == "" {
-		o.UserAgent = DefaultUserAgent
-	}
+	o.UserAgent = cmp.Or(o.UserAgent, DefaultUserAgent)
 	if !model.ValidHeader("User-Agent", o.UserAgent) {
 		return errors.New("webhook: the user agent cannot be sent in a header")
 	}

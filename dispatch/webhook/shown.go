@@ -18,15 +18,7 @@ import (
 func (s *Sender) showHeaders(res *Result, r *Request, sent, got http.Header, m *masker) {
 	var cut [2]bool
 	res.RequestHeaders, cut[0] = shown(sent, func(name, value string) string { return s.shownRequest(r, name, value, m) })
-	res.ResponseHeaders, cut[1] = shown(got, func(name, value string) string {
-		switch {
-		case model.SecretHeader(name):
-			return masked
-		case m.harmless(name, value):
-			return value
-		}
-		return m.text(value)
-	})
+	res.ResponseHeaders, cut[1] = shown(got, m.header)
 	res.HeadersCut = cut[0] || cut[1]
 }
 
@@ -45,6 +37,13 @@ func (s *Sender) shownRequest(r *Request, name, value string, m *masker) string 
 		return masked
 	case ours, name == "User-Agent" && value == s.opts.UserAgent, model.ReservedHeader(name), name == s.signatureHeader(a): // made here, and no secret
 		return value
+	}
+	return m.header(name, value)
+}
+
+// header is the value of somebody else's header as people may see it.
+func (m *masker) header(name, value string) string {
+	switch {
 	case model.SecretHeader(name):
 		return masked
 	case m.harmless(name, value):
@@ -53,7 +52,7 @@ func (s *Sender) shownRequest(r *Request, name, value string, m *masker) string 
 	return m.text(value)
 }
 
-// ofSetting reports whether a CUSTOM setting sends a header of this name.
+// ofSetting reports whether the setting has a header of this name.
 func ofSetting(a *Auth, canonical string) bool {
 	for name := range a.Headers {
 		if http.CanonicalHeaderKey(name) == canonical {

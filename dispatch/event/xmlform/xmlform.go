@@ -140,50 +140,36 @@ func (w *writer) value(dec *json.Decoder, name string, t json.Token) {
 	w.close(name)
 }
 
+// token returns the next token; nil after a failure.
+func (w *writer) token(dec *json.Decoder) json.Token {
+	if w.err != nil {
+		return nil
+	}
+	t, err := dec.Token()
+	if err != nil {
+		w.fail()
+	}
+	return t
+}
+
 func (w *writer) members(dec *json.Decoder) {
 	for w.err == nil && dec.More() {
-		key, err := dec.Token()
-		if err != nil {
-			w.fail()
-			return
-		}
-		k, _ := key.(string)
-		name := Name(k)
-		t, err := dec.Token()
-		if err != nil {
-			w.fail()
-			return
-		}
-		if t == json.Delim('[') {
-			w.items(dec, name)
+		key, _ := w.token(dec).(string)
+		if t := w.token(dec); t == json.Delim('[') {
+			w.items(dec, Name(key))
 		} else {
-			w.value(dec, name, t)
+			w.value(dec, Name(key), t)
 		}
 	}
-	w.end(dec)
+	w.token(dec) // the closing brace
 }
 
 // items writes the items of a list as elements of one name.
 func (w *writer) items(dec *json.Decoder, name string) {
 	for w.err == nil && dec.More() {
-		t, err := dec.Token()
-		if err != nil {
-			w.fail()
-			return
-		}
-		w.value(dec, name, t)
+		w.value(dec, name, w.token(dec))
 	}
-	w.end(dec)
-}
-
-// end takes the bracket that More stopped at.
-func (w *writer) end(dec *json.Decoder) {
-	if w.err != nil {
-		return
-	}
-	if _, err := dec.Token(); err != nil {
-		w.fail()
-	}
+	w.token(dec) // the closing bracket
 }
 
 // Name makes an element name of a key. Letters, digits, "_", "-" and "." of
