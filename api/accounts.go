@@ -71,9 +71,7 @@ func (h *accountHandler) createAccount(r *request) error {
 		return err
 	}
 	var v model.Violations
-	if msg := model.CheckID(in.AccountID); msg != "" {
-		v.Add("accountId", "%s", msg)
-	}
+	checkNewID(&v, "accountId", in.AccountID)
 	checkName(&v, in.Name)
 	if err := v.Err(); err != nil {
 		return err

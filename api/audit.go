@@ -91,7 +91,7 @@ func (h *auditHandler) answerAudit(r *request, q model.AuditQuery) error {
 		return err
 	}
 	if q.In != (model.Period{}) && h.periods == nil {
-		return model.Errorf(model.CodeUnavailable, "this node cannot filter the audit log: leave from and to out")
+		return model.Errorf(model.CodeUnavailable, "this node cannot filter the audit log: omit from and to")
 	}
 	log := auditLog{h, q}
 	if form := r.exportForm(); form != formPage {
@@ -111,7 +111,7 @@ func (h *auditHandler) exportAudit(r *request, form exportForm, log auditLog) er
 	var v model.Violations
 	for _, name := range []string{"page", "size", "cursor"} {
 		if r.query.Has(name) {
-			v.Add(name, "cannot be combined with an export, which has up to %d rows", h.exports.maxRows)
+			v.Add(name, "cannot be used with an export, which returns up to %d rows", h.exports.maxRows)
 		}
 	}
 	if err := v.Err(); err != nil {

@@ -47,7 +47,7 @@ const (
 // errUnauthorized is the one answer to missing and wrong credentials, so that
 // it does not tell a known name from an unknown one.
 func errUnauthorized() error {
-	return model.Errorf(model.CodeUnauthorized, "the credentials are missing, wrong or expired")
+	return model.Errorf(model.CodeUnauthorized, "the credentials are missing, invalid or expired")
 }
 
 // notLetIn is errUnauthorized, unless err says that nobody can tell right now.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/fsm/model"
 )
 
@@ -41,13 +42,13 @@ func TestProfile_authorities(t *testing.T) {
 		"a DER file in Base64":  {base64.StdEncoding.EncodeToString(block.Bytes) + "\n", first},
 		"none":                  {"", ""},
 	} {
-		h.must(t, "PUT", profiles+"/p", keyManage, jsonf(`{"caCertificates":%s}`, encodeNode(x.text)), 200)
+		h.must(t, "PUT", profiles+"/p", keyManage, jsonf(`{"caCertificates":%s}`, strictjson.Encode(x.text)), 200)
 		if got := get(); got != x.want {
 			t.Errorf("%s: %q", name, got)
 		}
 	}
 
-	h.must(t, "PUT", profiles+"/p", keyManage, jsonf(`{"caCertificates":%s}`, encodeNode(first)), 200)
+	h.must(t, "PUT", profiles+"/p", keyManage, jsonf(`{"caCertificates":%s}`, strictjson.Encode(first)), 200)
 	pkcs12 := base64.StdEncoding.EncodeToString(append([]byte{0x30, 0x82, 1, 0, 2, 1, 3, 0x30}, make([]byte, 252)...))
 	for name, x := range map[string]struct{ text, says string }{
 		"a key alone":   {key, "contains a private key"},
@@ -58,12 +59,12 @@ func TestProfile_authorities(t *testing.T) {
 		"a request":     {"-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----\n", "not a certificate"},
 		"junk":          {"-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n", "cannot be read"},
 	} {
-		answer := h.must(t, "PUT", profiles+"/p", keyManage, jsonf(`{"caCertificates":%s}`, encodeNode(x.text)), 400)
+		answer := h.must(t, "PUT", profiles+"/p", keyManage, jsonf(`{"caCertificates":%s}`, strictjson.Encode(x.text)), 400)
 		if e := readContractError(t, answer); len(e.Errors["caCertificates"]) != 1 || !strings.Contains(e.Errors["caCertificates"][0], x.says) || strings.Contains(answer, secret) {
 			t.Errorf("%s: %s", name, answer)
 		}
 	}
-	answer := h.must(t, "POST", subsSMS, keyManage, jsonf(`{"subscriptionId":"s","events":[],"profile":{"profileId":"q",%s,"caCertificates":%s}}`, hook, encodeNode(key)), 400)
+	answer := h.must(t, "POST", subsSMS, keyManage, jsonf(`{"subscriptionId":"s","events":[],"profile":{"profileId":"q",%s,"caCertificates":%s}}`, hook, strictjson.Encode(key)), 400)
 	if e := readContractError(t, answer); len(e.Errors["profile."+"caCertificates"]) != 1 {
 		t.Error(answer)
 	}
@@ -84,11 +85,11 @@ func TestProfile_authoritiesLimit(t *testing.T) {
 		seed := make([]byte, ed25519.SeedSize)
 		seed[0] = byte(i)
 		if i == model.MaxCACertificates {
-			h.must(t, "POST", profiles, keyManage, jsonf(`{"profileId":"p",%s,"caCertificates":%s}`, hook, encodeNode(text.String())), 201)
+			h.must(t, "POST", profiles, keyManage, jsonf(`{"profileId":"p",%s,"caCertificates":%s}`, hook, strictjson.Encode(text.String())), 201)
 		}
 		text.WriteString(selfSigned(ed25519.NewKeyFromSeed(seed)))
 	}
-	e := readContractError(t, h.must(t, "POST", profiles, keyManage, jsonf(`{"profileId":"q",%s,"caCertificates":%s}`, hook, encodeNode(text.String())), 400))
+	e := readContractError(t, h.must(t, "POST", profiles, keyManage, jsonf(`{"profileId":"q",%s,"caCertificates":%s}`, hook, strictjson.Encode(text.String())), 400))
 	if len(e.Errors["caCertificates"]) != 1 || !strings.Contains(e.Errors["caCertificates"][0], "at most 32 certificates") {
 		t.Errorf("%v", e.Errors)
 	}

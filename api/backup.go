@@ -102,7 +102,7 @@ func (h *backupHandler) backUp(r *request) error {
 		return e
 	}
 	defer h.running.Unlock()
-	ctx, cancel := context.WithTimeoutCause(r.ctx(), backupTime, fmt.Errorf("a backup takes up to %s", backupTime))
+	ctx, cancel := context.WithTimeoutCause(r.ctx(), backupTime, fmt.Errorf("the backup exceeded the time limit of %s", backupTime))
 	defer cancel()
 	// Not before each part: the writer may hold a transaction of the store that the check reads.
 	ctx, stop := r.whileAllowed(ctx, need...)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/fsm/model"
 )
 
@@ -86,7 +87,7 @@ func TestBadInput_everyWritingOperation(t *testing.T) {
 		"byte order mark behind": "{}\ufeff", "raw control": "{\"a\":\"" + canary + "\n\"}", "closing": `}`, "name of a number": `{1:2}`,
 		"list": `["` + canary + `"]`, "string": `"` + canary + `"`, "number": `7`, "null": `null`, "true": `true`, "33 levels": deep(33),
 		"given twice": `{"a":"` + canary + `","a":1}`, "given twice below": `{"x":{"` + strings.Repeat("n", 100) + `":1,"` + strings.Repeat("n", 100) + `":2}}`,
-		"too many values": `{"a":` + repeat("0", maxJSONMembers) + `}`,
+		"too many values": `{"a":` + repeat("0", strictjson.MaxValues) + `}`,
 	}
 	for _, r := range jsonWriters(newHarness(t)) {
 		t.Run(r.method+" "+r.path, func(t *testing.T) {
@@ -177,7 +178,7 @@ func TestDecode_limits(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
 	body := func(pad string) string { return `{"profileId":"p",` + hook + `,"ignored":` + pad + `}` }
-	list := strings.Repeat("[", maxJSONDepth-1) + strings.Repeat("]", maxJSONDepth-1)
+	list := strings.Repeat("[", strictjson.MaxDepth-1) + strings.Repeat("]", strictjson.MaxDepth-1)
 	h.must(t, "POST", profiles, keyManage, body(list), 201)
 	h.must(t, "POST", profiles, keyManage, strings.Replace(body("["+list+"]"), `"p"`, `"q"`, 1), 400)
 	fits := defaultConfigBody - len(body(`""`))
@@ -221,7 +222,7 @@ func TestSlowBody(t *testing.T) {
 		}
 		start := time.Now()
 		answer, err := io.ReadAll(client)
-		if err != nil || !strings.HasPrefix(string(answer), "HTTP/1.1 400 ") || !strings.Contains(string(answer), "did not arrive in time") {
+		if err != nil || !strings.HasPrefix(string(answer), "HTTP/1.1 400 ") || !strings.Contains(string(answer), "timed out reading") {
 			t.Errorf("answer %q, %v", answer, err)
 		}
 		if took := time.Since(start); took < 30*time.Second || took > time.Minute {

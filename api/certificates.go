@@ -105,7 +105,7 @@ func listCertificates[W any](h *certificateHandler, r *request, toWire func(mode
 	}
 	for _, name := range []string{"sortBy", "direction"} {
 		if l.cursor && r.query.Has(name) {
-			v.Add(name, "cannot be combined with cursor, which lists from the newest to the oldest")
+			v.Add(name, "cannot be combined with cursor, which always lists the newest first")
 		}
 	}
 	if err := v.Err(); err != nil {

@@ -20,7 +20,7 @@ func (dr *drafter) readCertificate(r *request, files *certparse.Reader, certific
 	var v model.Violations
 	checkNewID(&v, "certificateId", certificateID)
 	if certificateID == "status" || certificateID == "test" {
-		v.Add("certificateId", "must not be status or test, which are paths of this API")
+		v.Add("certificateId", "must not be status or test: these names are reserved")
 	}
 	content, ok := []byte(text), true
 	if !strings.Contains(text, "-----BEGIN ") {

@@ -30,6 +30,6 @@ func TestCertificate_forms(t *testing.T) {
 	old := certTemplate("Müller", 4, false)
 	old.NotBefore, old.NotAfter = time.Unix(0, 0), time.Unix(1, 0)
 	body := uploadBody("old", keyPEM(f.key)+certPEM(certificate(old, f.inter, f.key.Public(), f.interKey)), "")
-	const warning = `certificate old: "CN=M\C3\BCller.acme.example,O=Acme\, Ltd.,C=HR" expired on 1970-01-01T00:00:01Z, so servers refuse it`
+	const warning = `certificate old: "CN=M\C3\BCller.acme.example,O=Acme\, Ltd.,C=HR" expired on 1970-01-01T00:00:01Z, so servers reject it`
 	scenario{method: "POST", url: certs, key: keyManage, body: body, status: 201, headers: map[string]string{headerWarning: warning}}.on(t, h)
 }

@@ -3,9 +3,9 @@ package api
 import (
 	"context"
 	"net/http"
-	"reflect"
 	"time"
 
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
@@ -143,7 +143,7 @@ func (h *configurationHandler) applyConfiguration(r *request) error {
 }
 
 func errOtherChanges() error {
-	return model.Errorf(model.CodeChanged, "somebody else has changed the configuration since the dry run, so other changes would be made now: look at them first")
+	return model.Errorf(model.CodeChanged, "the configuration has changed since the dry run, so different changes would be made: review them in a new dry run")
 }
 
 func (h *configurationHandler) configuration(r *request) (in configurationIn, err error) {
@@ -151,13 +151,12 @@ func (h *configurationHandler) configuration(r *request) (in configurationIn, er
 	if err != nil {
 		return in, err
 	}
-	tree, err := parseJSONOf(b, maxConfigurationValues)
+	tree, err := strictjson.Parse(b, maxConfigurationValues)
 	if err != nil {
 		return in, err
 	}
-	d := decoder{strict: true}
-	d.into(reflect.ValueOf(&in).Elem(), tree, "")
-	return in, d.v.Err()
+	_, err = strictjson.Decode(tree, &in, true)
+	return in, err
 }
 
 // wanted compares a configuration with what there is, and gives the changes between them.

@@ -129,9 +129,9 @@ func TestConfiguration_refused(t *testing.T) {
 			"subscriptions":[{"channel":"sms","subscriptionId":"a","events":[],"profile":{"profileId":"p"}},{"channel":"SMS","subscriptionId":"b/c","events":[],"profile":{"profileId":"p"}},
 			{"channel":"SMS","subscriptionId":"d","events":["SEEN"],"profile":{"profileId":"p"}}],
 			"certificates":[{"certificateId":"c"}],"prune":["users"]}`, 400, []string{
-			`/securitySettings/0/type`, `/securitySettings/1/credentials/password","detail":"is the mask`, `/profiles/0/webhook/notifyUrl`, `/profiles/1/webhook/notifyUrl`, `/profiles/1/headers/X-Api-Key`,
-			`/profiles/2/profileId","detail":"is there twice: see profiles[0]`, `/profiles/3/security","detail":"must have authId only`, `/subscriptions/0/channel`, `/subscriptions/1/subscriptionId`,
-			`/subscriptions/2/events/0","detail":"is no event of channel SMS, which has`, `/certificates/0/certificateContent","detail":"must not be empty: there is no certificate c yet`, `/prune/0`,
+			`/securitySettings/0/type`, `/securitySettings/1/credentials/password","detail":"is a masked value`, `/profiles/0/webhook/notifyUrl`, `/profiles/1/webhook/notifyUrl`, `/profiles/1/headers/X-Api-Key`,
+			`/profiles/2/profileId","detail":"is a duplicate of profiles[0]`, `/profiles/3/security","detail":"must contain only authId`, `/subscriptions/0/channel`, `/subscriptions/1/subscriptionId`,
+			`/subscriptions/2/events/0","detail":"is not an event of channel SMS; valid events:`, `/certificates/0/certificateContent","detail":"must not be empty: there is no certificate c yet`, `/prune/0`,
 		}},
 		{"unknown member", `{"profiles":[{"profileId":"p","webhok":{}}]}`, 400, []string{`/profiles/0/webhok","detail":"is not a known field`}},
 		{"unknown profile", `{"subscriptions":[{"channel":"SMS","subscriptionId":"a","events":[],"profile":{"profileId":"none"}}]}`, 400, []string{`/subscriptions/0","detail"`, "there is no profile"}},
@@ -165,7 +165,7 @@ func TestConfiguration_everyMember(t *testing.T) {
 	for _, whole := range []any{wholeProfile(profileIn{}, model.Profile{Disabled: true}), wholeCredentials(credentialsIn{})} {
 		v := reflect.ValueOf(whole)
 		for _, f := range reflect.VisibleFields(v.Type()) {
-			if isOpt(f.Type) && !kept[f.Name] && !kept[v.Type().Name()+"."+f.Name] && !v.FieldByIndex(f.Index).FieldByName("Set").Bool() {
+			if strings.HasPrefix(f.Type.Name(), "Opt[") && !kept[f.Name] && !kept[v.Type().Name()+"."+f.Name] && !v.FieldByIndex(f.Index).FieldByName("Set").Bool() {
 				t.Errorf("%s.%s stays as it is stored when a file does not name it", v.Type().Name(), f.Name)
 			}
 		}

@@ -87,7 +87,7 @@ func (h *certificateHandler) testConnection(r *request) error {
 		return err
 	}
 	if cut {
-		res.Hint = strings.TrimSpace(fmt.Sprintf("%s More than %d profiles have a similar URL, and only the newest were searched for this one: name a profile with profileId.", res.Hint, maxTestCandidates))
+		res.Hint = strings.TrimSpace(fmt.Sprintf("%s More than %d profiles have a similar URL, and only the newest were searched. Specify a profile with profileId.", res.Hint, maxTestCandidates))
 	}
 	out := connectionTestOut{CertificateID: in.CertificateID, WebhookURL: in.WebhookURL, Result: "FAIL", FailReasons: append([]string{}, res.FailReasons...), Hint: res.Hint}
 	if res.Success {
@@ -190,7 +190,7 @@ func (in connectionTestIn) testAll(ctx context.Context, t ProfileTester, setups 
 		all = results[0]
 	}
 	if len(setups) > len(tested) {
-		all.Hint = strings.TrimSpace(fmt.Sprintf("%s The profiles with this URL have more than %d different settings, and only those of the newest were tested: name another with profileId.", all.Hint, maxTestedSetups))
+		all.Hint = strings.TrimSpace(fmt.Sprintf("%s The profiles with this URL have more than %d different settings, and only the newest were tested. Use profileId to test another.", all.Hint, maxTestedSetups))
 	}
 	return all, nil
 }

@@ -83,7 +83,7 @@ func TestConnectionTest_profiles(t *testing.T) {
 	for i := range maxTestedSetups + 1 {
 		add(jsonf("p%d", i), "/b", jsonf(`,"connectTimeout":%d`, 1000+i))
 		got := h.must(t, "POST", u, keyManage, `{"certificateId":"cert-1","webhookUrl":"https://t.example/b"}`, 200)
-		if strings.Contains(got, "name another with profileId") != (i == maxTestedSetups) {
+		if strings.Contains(got, "Use profileId to test another") != (i == maxTestedSetups) {
 			t.Errorf("%d settings: %s", i+1, got)
 		}
 	}
@@ -118,7 +118,7 @@ func TestConnectionTest_manyProfiles(t *testing.T) {
 	t.Parallel()
 	for count, hint := range map[int]string{
 		maxTestCandidates:     `"acme oldest cert-1 https://t.example/"`,
-		maxTestCandidates + 1: `"More than 2000 profiles have a similar URL, and only the newest were searched for this one: name a profile with profileId."`,
+		maxTestCandidates + 1: `"More than 2000 profiles have a similar URL, and only the newest were searched. Specify a profile with profileId."`,
 	} {
 		h := contractHarness(t, func(o *Options) { o.Tester, o.Reader = &profileTester{}, similarProfiles{o.Reader, count} })
 		scenario{method: "POST", url: certs + "/test/webhook", key: keyManage, body: `{"certificateId":"cert-1","webhookUrl":"https://t.example/"}`, status: 200, has: []string{hint}}.on(t, h)

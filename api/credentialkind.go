@@ -45,9 +45,8 @@ func (k credentialKind[T, Out]) errMissing() error {
 // find returns the credentials of the path if they belong to the account of the path.
 func (k credentialKind[T, Out]) find(r *request) (T, error) {
 	var none T
-	account := r.caller.account
 	found, err := k.read(r.param(k.param))
-	if model.CodeOf(err) == model.CodeNotFound || err == nil && k.account(found) != account {
+	if model.CodeOf(err) == model.CodeNotFound || err == nil && k.account(found) != r.caller.account {
 		return none, k.errMissing()
 	}
 	return found, err
@@ -79,17 +78,13 @@ func (k credentialKind[T, Out]) get(r *request) error {
 }
 
 func (k credentialKind[T, Out]) delete(r *request) error {
-	account := r.caller.account
 	ctx, cancel, err := editCtx(r, func() (T, error) { return k.find(r) })
 	if err != nil {
 		return err
 	}
 	defer cancel()
-	if err := k.remove(ctx, r.caller.actor, account, r.param(k.param)); err != nil {
-		if model.CodeOf(err) == model.CodeNotFound {
-			return k.errMissing()
-		}
-		return err
+	if err := k.remove(ctx, r.caller.actor, r.caller.account, r.param(k.param)); err != nil {
+		return notFoundAs(err, k.errMissing())
 	}
 	return r.empty()
 }

@@ -141,16 +141,15 @@ func (h *deadLetterHandler) deliveryID(r *request) (string, error) {
 }
 
 func errNoDeadLetter() error {
-	return model.Errorf(model.CodeNotFound, "there is no dead letter for this delivery: it was not given up, was replayed, or is no longer kept")
+	return model.Errorf(model.CodeNotFound, "there is no dead letter for this delivery: it has not failed permanently, was replayed, or has expired")
 }
 
 func (h *deadLetterHandler) getDeadLetter(r *request) error {
-	account := r.caller.account
 	id, err := h.deliveryID(r)
 	if err != nil {
 		return err
 	}
-	d, err := h.archive.DeadLetter(r.ctx(), account, id)
+	d, err := h.archive.DeadLetter(r.ctx(), r.caller.account, id)
 	if err != nil {
 		return notFoundAs(err, errNoDeadLetter())
 	}

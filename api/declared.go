@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"example.com/belfry/api/internal/certparse"
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
@@ -36,7 +37,7 @@ func take[T any](d *declared, at, idMember, kind, id string, read func() (T, err
 		return old, false, false
 	}
 	if first, twice := d.ids[kind+" "+id]; twice {
-		d.v.Add(at+"."+idMember, "is there twice: see %s", first)
+		d.v.Add(at+"."+idMember, "is a duplicate of %s", first)
 		return old, false, false
 	}
 	d.ids[kind+" "+id] = at
@@ -134,7 +135,7 @@ func (d *declared) certificate(at string, in declaredCertificate) {
 	}
 	if exists {
 		if !certparse.SameChain(u.Certificate.ChainPEM, old.ChainPEM) {
-			d.v.Add(at+".certificateContent", "is another certificate than the one that is stored, which cannot be changed: give the new one an id of its own, and name it in the profiles")
+			d.v.Add(at+".certificateContent", "differs from the stored certificate, which cannot be changed: give the new certificate a new id and use that in the profiles")
 		}
 		return
 	}
@@ -149,7 +150,7 @@ func (d *declared) profile(at string, in profileIn) {
 		return
 	}
 	if x := in.Security.Value; given(x.Type) || given(x.Credentials) || given(x.Hosts) {
-		d.v.Add(at+".security", "must have authId only: define the setting in %s", kindSecurity)
+		d.v.Add(at+".security", "must contain only authId: define the authentication settings in %s", kindSecurity)
 		return
 	}
 	// A mask stands for the value that is stored, as it does for the secrets of settings.
@@ -160,7 +161,7 @@ func (d *declared) profile(at string, in profileIn) {
 		}
 		stored, ok := old.Headers[name]
 		if !ok {
-			d.v.Add(join(at+".headers", name), "is the mask: a new header needs the value itself")
+			d.v.Add(strictjson.Join(at+".headers", name), "is a masked value: a new header needs the real value")
 		}
 		in.Headers.Value[name] = stored
 	}
@@ -221,7 +222,7 @@ func (d *declared) subscription(at string, in declaredSubscriptionIn) {
 	r := d.r
 	channel, ok := model.ChannelByName(in.Channel)
 	if !ok {
-		d.v.Add(at+".channel", "must be one of the channels of the catalogue, such as SMS")
+		d.v.Add(at+".channel", "must be a known channel, such as SMS")
 		return
 	}
 	old, exists, ok := take(d, at, "subscriptionId", kindSubscriptions+" "+in.Channel, in.SubscriptionID, func() (model.Subscription, error) {
@@ -234,7 +235,7 @@ func (d *declared) subscription(at string, in declaredSubscriptionIn) {
 	d.inside(at, func(v *model.Violations) {
 		for i, e := range in.Events {
 			if name := trimmed(e.event); !channel.Has(e.event) && !channel.Has(name) {
-				v.Add(index("events", i), "is no event of channel %s, which has %s", channel.Name, shortList(channel.Events))
+				v.Add(index("events", i), "is not an event of channel %s; valid events: %s", channel.Name, shortList(channel.Events))
 			}
 		}
 		if v.Err() != nil {
@@ -254,7 +255,7 @@ func (d *declared) subscription(at string, in declaredSubscriptionIn) {
 func (d *declared) prune(kind, at string) error {
 	account, o := d.r.caller.account, d.h.older
 	if o == nil {
-		return model.Errorf(model.CodeUnavailable, "this node cannot go through whole lists")
+		return model.Errorf(model.CodeUnavailable, "prune is not available on this node")
 	}
 	switch kind {
 	case kindSubscriptions:

@@ -37,7 +37,7 @@ func (h *auditHandler) listDeletedAccounts(r *request) error {
 	case h.deleted == nil:
 		return errNoDeletedAccounts()
 	case h.level.belowThree():
-		return model.Errorf(model.CodeConflict, "the list of deleted accounts needs all nodes to run this version of belfry: upgrade the others first")
+		return model.Errorf(model.CodeConflict, "listing deleted accounts requires all nodes to run this version of belfry: upgrade the other nodes first")
 	}
 	return answerList(r, l, func(d model.DeletedAccount) wire.DeletedAccount {
 		return wire.DeletedAccount{AccountID: d.ID, Name: d.Name, DeletedAt: d.DeletedAt, DeletedBy: d.DeletedBy, Records: d.Records, KeptUntil: d.CreatedAt.Add(h.retention)}
@@ -57,7 +57,7 @@ func (h *auditHandler) listDeletedAudit(r *request) error {
 		return err
 	}
 	if kept.Total == 0 {
-		return model.Errorf(model.CodeNotFound, "no audit log of a deleted account with this id is kept")
+		return model.Errorf(model.CodeNotFound, "there is no audit log for a deleted account with this id")
 	}
 	return h.answerAudit(r, q)
 }

@@ -24,7 +24,7 @@ func (r *request) decoded(body io.ReadCloser, limit int64) (io.ReadCloser, error
 		return http.MaxBytesReader(r.w.ResponseWriter, &gzipBody{ReadCloser: body}, limit), nil
 	default:
 		r.header().Set("Accept-Encoding", "gzip")
-		return nil, model.Errorf(codeMediaType, "the Content-Encoding must be gzip, or the header left away")
+		return nil, model.Errorf(codeMediaType, "the Content-Encoding must be gzip, or omitted")
 	}
 }
 
@@ -51,7 +51,7 @@ func (g *gzipBody) Read(p []byte) (int, error) {
 func unpackError(err error) error {
 	_, corrupt := errors.AsType[flate.CorruptInputError](err)
 	if corrupt || errors.Is(err, gzip.ErrHeader) || errors.Is(err, gzip.ErrChecksum) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return model.Errorf(model.CodeInvalid, "the body is not whole or not gzip, as its Content-Encoding says")
+		return model.Errorf(model.CodeInvalid, "the Content-Encoding is gzip, but the body is truncated or not valid gzip")
 	}
 	return err
 }

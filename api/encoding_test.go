@@ -42,9 +42,9 @@ func TestContentEncoding(t *testing.T) {
 		{"byte order mark", "gzip", zipped(t, "\ufeff"+body(0)), 201, "", ""},
 		{"at the limit", "gzip", zipped(t, body(fits)), 201, "", ""},
 		{"above the limit", "gzip", zipped(t, body(fits+1)), 400, model.CodeTooLarge, "262144 bytes"},
-		{"not gzip", "gzip", body(0), 400, model.CodeInvalid, "not gzip"},
-		{"cut", "gzip", whole[:len(whole)-9], 400, model.CodeInvalid, "not whole"},
-		{"damaged", "gzip", whole[:20] + "\xff\xff\xff\xff" + whole[24:], 400, model.CodeInvalid, "not whole or not gzip"},
+		{"not gzip", "gzip", body(0), 400, model.CodeInvalid, "not valid gzip"},
+		{"cut", "gzip", whole[:len(whole)-9], 400, model.CodeInvalid, "truncated"},
+		{"damaged", "gzip", whole[:20] + "\xff\xff\xff\xff" + whole[24:], 400, model.CodeInvalid, "truncated or not valid gzip"},
 		{"Brotli", "br", "x", 400, codeMediaType, "Content-Encoding must be gzip"},
 		{"twice", "gzip, gzip", whole, 400, codeMediaType, "Content-Encoding must be gzip"},
 	} {

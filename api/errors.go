@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"encoding/xml"
 	"errors"
+	"iter"
 	"mime"
 	"net/http"
 	"strconv"
@@ -187,20 +188,31 @@ func pointer(path string) string {
 	return "/" + strings.NewReplacer("].", "/", "][", "/", "[", "/", "]", "", ".", "/").Replace(s)
 }
 
+// accepted yields the media types of an Accept header with their weights.
+func accepted(accept string) iter.Seq2[string, float64] {
+	return func(yield func(string, float64) bool) {
+		for part := range strings.SplitSeq(accept, ",") {
+			t, params, err := mime.ParseMediaType(strings.TrimSpace(part))
+			if err != nil {
+				continue
+			}
+			q := 1.0
+			if s, ok := params["q"]; ok {
+				if q, err = strconv.ParseFloat(s, 64); err != nil {
+					continue
+				}
+			}
+			if !yield(t, q) {
+				return
+			}
+		}
+	}
+}
+
 // prefersXML reports whether an Accept header ranks XML above JSON.
 func prefersXML(accept string) bool {
 	best := map[string]float64{}
-	for part := range strings.SplitSeq(accept, ",") {
-		t, params, err := mime.ParseMediaType(strings.TrimSpace(part))
-		if err != nil {
-			continue
-		}
-		q := 1.0
-		if s, ok := params["q"]; ok {
-			if q, err = strconv.ParseFloat(s, 64); err != nil {
-				continue
-			}
-		}
+	for t, q := range accepted(accept) {
 		switch t {
 		case typeXML, "text/xml":
 			best["xml"] = max(best["xml"], q)

@@ -79,7 +79,7 @@ func (r *request) matched(read func() (uint64, error)) (uint64, error) {
 		case again && model.CodeOf(err) == model.CodeNotFound:
 			return 0, err
 		case again && err == nil:
-			return 0, model.Errorf(model.CodeChanged, "the object was changed since you read it: read it again, and decide whether your change still fits")
+			return 0, model.Errorf(model.CodeChanged, "the object was changed since you read it: read it again, then reapply your change if you still need it")
 		case err != nil && model.CodeOf(err) != model.CodeNotFound:
 			return 0, err
 		}
@@ -97,7 +97,7 @@ func (r *request) ifMatch() ([]string, error) {
 	}
 	tags := strings.SplitN(list, ",", maxIfMatch+1)
 	if len(tags) > maxIfMatch {
-		return nil, model.Invalid(headerIfMatch, "must not name more than %d tags", maxIfMatch)
+		return nil, model.Invalid(headerIfMatch, "must not contain more than %d ETags", maxIfMatch)
 	}
 	return tags, nil
 }

@@ -130,7 +130,7 @@ func TestPublish_accounts(t *testing.T) {
 	}
 	asked := h.cluster.linearized
 	at := post(typeJSON, "["+of(`"acme"`)+","+of(`"gone"`)+","+of(`"off"`)+","+of(`"gone too"`)+","+of(`"gone"`)+","+of(`"lost"`)+"]", 400)
-	if len(at) != 5 || !strings.Contains(at["/1/accountId"], "does not exist") || !strings.Contains(at["/2/accountId"], "is disabled: enable it") || len(plane.events) != 1 {
+	if len(at) != 5 || !strings.Contains(at["/1/accountId"], "does not exist") || !strings.Contains(at["/2/accountId"], "disabled account: enable it") || len(plane.events) != 1 {
 		t.Errorf("refused with %v; %d events are known, want 1", at, len(plane.events))
 	}
 	if n := h.cluster.linearized - asked; n != 1 {

@@ -86,7 +86,7 @@ func (h *eventGroupHandler) roomForGroups(ctx context.Context) error {
 	}
 	for _, n := range h.fleet.Health(ctx).Nodes {
 		if n.Disk.TotalBytes > 0 && n.Disk.FreeBytes < n.Disk.MinFreeBytes {
-			return model.Errorf(model.CodeConflict, "the disk of node %s is nearly full, and each event group needs files of its own: make room first", n.NodeID)
+			return model.Errorf(model.CodeConflict, "the disk of node %s is nearly full, and each event group needs its own files: free up disk space first", n.NodeID)
 		}
 	}
 	return nil

@@ -107,7 +107,7 @@ func (r *request) countRefusal(e *model.Error) {
 	for _, posted := range r.posted {
 		reason := e.Message
 		if about != "" && posted.Account != about {
-			reason = "they were posted together with other events that were refused"
+			reason = "they were in the same request as other events that were rejected"
 		}
 		if !told[posted.Account] {
 			told[posted.Account] = true

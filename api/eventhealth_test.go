@@ -69,7 +69,7 @@ func TestEventHealth_refusalsByAccount(t *testing.T) {
 	const of = `{"accountId":%q,"channel":"SMS","event":"DELIVERY","payload":{}}`
 	h.must(t, "POST", eventsPath, keyAdmin, jsonf("["+of+","+of+","+of+"]", accOther, accAcme, accAcme), 429)
 	h.must(t, "POST", eventsPath, keyAdmin, `{}`, 400)
-	if want := []string{"other: they were posted together with other events that were refused", "acme: 77 deliveries wait"}; !slices.Equal(health.refused, want) {
+	if want := []string{"other: they were in the same request as other events that were rejected", "acme: 77 deliveries wait"}; !slices.Equal(health.refused, want) {
 		t.Errorf("noted %q, want %q", health.refused, want)
 	}
 }

@@ -85,7 +85,7 @@ func (h *eventHandler) publishEvents(r *request) error {
 		return in.publishError(err)
 	}
 	if in.single && len(receipts) == 1 && receipts[0].Conflict {
-		return in.publishError(&model.Error{Code: model.CodeConflict, Field: "/0/eventId", Message: "was used before for an event with another content"})
+		return in.publishError(&model.Error{Code: model.CodeConflict, Field: "/0/eventId", Message: "was already used for an event with different content"})
 	}
 	return r.json(http.StatusAccepted, wire.Receipts{Events: listOf(receipts)})
 }
@@ -169,13 +169,8 @@ func newEventID() string {
 // eventError turns a complaint of the decoder into ours.
 func eventError(err error) error {
 	e, ok := errors.AsType[*event.Error](err)
-	switch {
-	case !ok:
+	if !ok {
 		return err
-	case e.TooLarge && e.Pointer == "":
-		return model.Errorf(model.CodeTooLarge, "%s", e.Error())
-	case e.TooLarge:
-		return &model.Error{Code: model.CodeTooLarge, Field: e.Pointer, Message: e.Reason}
 	}
 	code := model.CodeInvalid
 	if e.TooLarge {

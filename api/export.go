@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"mime"
 	"net/http"
 	"strconv"
 	"strings"
@@ -86,17 +85,7 @@ type exporter struct {
 // weight. What names none of them gets a page.
 func (r *request) exportForm() exportForm {
 	best, weight := formPage, 0.0
-	for part := range strings.SplitSeq(r.http.Header.Get("Accept"), ",") {
-		t, params, err := mime.ParseMediaType(strings.TrimSpace(part))
-		if err != nil {
-			continue
-		}
-		q := 1.0
-		if s, ok := params["q"]; ok {
-			if q, err = strconv.ParseFloat(s, 64); err != nil {
-				continue
-			}
-		}
+	for t, q := range accepted(r.http.Header.Get("Accept")) {
 		form := exportForm(t)
 		if t == typeJSON {
 			form = formPage
@@ -117,7 +106,7 @@ func (ex *exporter) limit(p *queryReader, form exportForm) int {
 		return p.limit()
 	}
 	if _, given := p.one("limit"); given {
-		p.v.Add("limit", "cannot be combined with an export, which has up to %d rows", ex.maxRows)
+		p.v.Add("limit", "cannot be used with an export, which returns up to %d rows", ex.maxRows)
 	}
 	return 0
 }
@@ -214,9 +203,9 @@ func (ex *exporter) brokeOff(ctx context.Context, r *request, err error) string 
 	case errors.Is(err, errNoTurn):
 		return errNoTurn.Error()
 	case ctx.Err() != nil:
-		return "an export takes up to " + exportTime.String()
+		return "an export is limited to " + exportTime.String()
 	case r.recheck() != nil:
-		return "the credentials no longer allow it"
+		return "the credentials no longer permit this export"
 	case model.CodeOf(err) != model.CodeUnavailable:
 		ex.log.Error("an export was aborted", "requestId", r.id, "error", err)
 	}

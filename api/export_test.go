@@ -204,7 +204,7 @@ func TestExport_breaksOff(t *testing.T) {
 		{"at the beginning", &longArchive{n: 500, broken: 1, err: model.Errorf(model.CodeUnavailable, "no node answers")}, 503, "no node answers"},
 		{"later", &longArchive{n: 500, broken: 2, err: model.Errorf(model.CodeUnavailable, "no node answers")}, 200, `"# incomplete: the node could not continue; the list goes on with cursor=`},
 		{"with a secret", &longArchive{n: 500, broken: 3, err: errors.New(canary)}, 200, `"# incomplete: the node could not continue; the list goes on with cursor=`},
-		{"too slow", &longArchive{n: 500, perPage: 1, slow: exportTime / 2}, 200, `"# incomplete: an export takes up to 2m0s; the list goes on with cursor=`},
+		{"too slow", &longArchive{n: 500, perPage: 1, slow: exportTime / 2}, 200, `"# incomplete: an export is limited to 2m0s; the list goes on with cursor=`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()

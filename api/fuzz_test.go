@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/fsm/model"
 )
 
@@ -42,9 +43,10 @@ func FuzzDecodeJSON(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, b []byte, strict bool) {
 		for _, dst := range []any{&subscriptionIn{}, &profileIn{}, &securityIn{}, &certificateIn{}, &keyPatchIn{}} {
-			wantOurError(t, decodeJSON(b, dst, strict))
+			_, err := strictjson.Unmarshal(b, dst, strict)
+			wantOurError(t, err)
 		}
-		tree, err := parseJSON(b)
+		tree, err := strictjson.Parse(b, strictjson.MaxValues)
 		if err != nil {
 			wantOurError(t, err)
 			return
@@ -54,9 +56,9 @@ func FuzzDecodeJSON(f *testing.F) {
 		if !json.Valid(b) {
 			t.Fatalf("taken, but not JSON: %q", b)
 		}
-		again, err := parseJSON(encodeNode(tree))
-		if err != nil || !bytes.Equal(encodeNode(again), encodeNode(tree)) {
-			t.Errorf("%q is written as %q: %v", b, encodeNode(tree), err)
+		again, err := strictjson.Parse(strictjson.Encode(tree), strictjson.MaxValues)
+		if err != nil || !bytes.Equal(strictjson.Encode(again), strictjson.Encode(tree)) {
+			t.Errorf("%q is written as %q: %v", b, strictjson.Encode(tree), err)
 		}
 	})
 }

@@ -19,11 +19,11 @@ func (c *caller) grant(in []string, v *model.Violations) ([]model.Scope, error) 
 		sc := model.Scope(name)
 		switch {
 		case !sc.Known():
-			v.Add(element("scopes", i), "is not a scope")
+			v.Add(index("scopes", i), "is not a valid scope")
 		case seen[name]:
-			v.Add(element("scopes", i), "is given twice")
+			v.Add(index("scopes", i), "is given twice")
 		case !sc.MayGrant(c.scopes):
-			lacking = &model.Error{Code: model.CodeForbidden, Field: element("scopes", i), Message: "cannot be granted by a caller that does not have it"}
+			lacking = &model.Error{Code: model.CodeForbidden, Field: index("scopes", i), Message: "cannot be granted, because the caller does not have this scope"}
 		}
 		seen[name] = true
 		out = append(out, sc)

@@ -96,7 +96,7 @@ func (h *healthHandler) readyz(r *request) error {
 	return nil
 }
 
-var errDraining = errors.New("the node is being drained and will stop")
+var errDraining = errors.New("the node is draining and will stop")
 
 // check runs every check at once, within checkTimeout together.
 func (h *healthHandler) check(ctx context.Context) readyOut {

@@ -186,7 +186,7 @@ func TestKey_refused(t *testing.T) {
 		}
 	}
 	p, at := refusal(t, h.must(t, "POST", acmeKeys, keyFull, `{"scopes":["events:read","admin:accounts"]}`, 403))
-	if p.Code != model.CodeForbidden || at["/scopes/1"] != "cannot be granted by a caller that does not have it" {
+	if p.Code != model.CodeForbidden || at["/scopes/1"] != "cannot be granted, because the caller does not have this scope" {
 		t.Errorf("a scope that the caller lacks: %+v", p)
 	}
 	other, _ := HashKey(keyOther)

@@ -64,7 +64,7 @@ func (ls *lister) listing(r *request) (listing, error) {
 	}
 	var v model.Violations
 	if r.query.Has("page") {
-		v.Add("page", "cannot be combined with cursor, which goes on where the previous page ended")
+		v.Add("page", "cannot be combined with cursor, which continues from the previous page")
 	}
 	if text := r.filter("cursor", func(string) string { return "" }, &v); text != "" {
 		var ok bool
@@ -73,7 +73,7 @@ func (ls *lister) listing(r *request) (listing, error) {
 		}
 	}
 	if v.Err() == nil && ls.older == nil {
-		return l, model.Errorf(model.CodeUnavailable, "this node cannot go on with a list: leave cursor out")
+		return l, model.Errorf(model.CodeUnavailable, "this node does not support cursors: omit cursor")
 	}
 	return l, v.Err()
 }

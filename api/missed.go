@@ -32,12 +32,11 @@ func (h *profileHandler) missedRoutes() []route {
 }
 
 func (h *profileHandler) showMissed(r *request) error {
-	account := r.caller.account
 	id := r.param("profileId")
 	if model.CheckID(id) != "" {
 		return errNoProfile()
 	}
-	p, err := h.reader.Profile(account, id)
+	p, err := h.reader.Profile(r.caller.account, id)
 	if err != nil {
 		return notFoundAs(err, errNoProfile())
 	}

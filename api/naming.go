@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -42,16 +43,16 @@ const (
 func (n naming) remedy() string {
 	switch n {
 	case byHeader:
-		return "name the account in the header " + headerAccount
+		return "specify the account in the header " + headerAccount
 	case byQuery, byEvent:
-		return "name the account in the query parameter " + paramAccount + " or the header " + headerAccount
+		return "specify the account in the query parameter " + paramAccount + " or the header " + headerAccount
 	case byPath:
-		return "name the account in the path only"
+		return "specify the account in the path only"
 	case byCredentials:
-		return "leave it out, as the credentials say which account it is"
+		return "omit it, because the credentials determine the account"
 	case noAccount:
 	}
-	return "leave it out, as this operation is not about one account"
+	return "omit it, because this operation does not apply to a single account"
 }
 
 // accountName is one place of a request that names an account.
@@ -78,7 +79,7 @@ func (r *request) accountNames() []accountName {
 			if taken {
 				names = append(names, accountName{field: field, id: id, taken: true})
 			} else {
-				others = append(others, accountName{field: join("", field), id: id})
+				others = append(others, accountName{field: strictjson.SafeName(field), id: id})
 			}
 		}
 	}
@@ -164,7 +165,7 @@ func (r *request) mayEnter(n accountName) error {
 	case r.route.account == byPath:
 		return errNoAccount()
 	case !r.anyAccount():
-		return model.Invalid(n.field, "names another account than that of the credentials, which requires the scope %s: leave it out, or use other credentials", model.ScopeAdminEvents)
+		return model.Invalid(n.field, "differs from the account of the credentials, which requires the scope %s: omit it, or use other credentials", model.ScopeAdminEvents)
 	case !r.route.openTo(there):
 		return errClosedAccount()
 	}
@@ -172,7 +173,7 @@ func (r *request) mayEnter(n accountName) error {
 }
 
 func errClosedAccount() error {
-	return model.Errorf(model.CodeForbidden, "the scope %s is required to open another account; %s opens its events only", model.ScopeAdminAccounts, model.ScopeAdminEvents)
+	return model.Errorf(model.CodeForbidden, "the scope %s is required to access another account; %s gives access to its events only", model.ScopeAdminAccounts, model.ScopeAdminEvents)
 }
 
 // openTo reports whether a route answers in another account to the scopes that count there.
@@ -199,7 +200,7 @@ func (r *request) agree(names []accountName) error {
 		case n.header && r.route.account == noAccount && !model.ScopeAdminAccounts.Allows(r.caller.scopes):
 			return errClosedAccount()
 		default:
-			return model.Invalid(n.field, "names an account, but would be ignored here: %s", r.route.account.remedy())
+			return model.Invalid(n.field, "specifies an account, but would be ignored here: %s", r.route.account.remedy())
 		}
 	}
 	return nil
@@ -213,7 +214,7 @@ func (r *request) disagreement(field string) string {
 	case field == other:
 		return "is given more than once, with different accounts: send it once"
 	}
-	return "names another account than " + other + " does: leave one of them out"
+	return "specifies a different account than " + other + ": omit one of them"
 }
 
 // signsIn refuses a request that names another account than that of the credentials which its
@@ -223,14 +224,14 @@ func (r *request) signsIn(account string, form map[string][]string) error {
 	for _, name := range slices.Sorted(maps.Keys(form)) {
 		if meansAccount(name) {
 			for _, id := range form[name] {
-				names = append(names, accountName{field: join("", name), id: id})
+				names = append(names, accountName{field: strictjson.SafeName(name), id: id})
 			}
 		}
 	}
 	for _, n := range names {
 		// Clients that work in another account send the header with every request, also for their token.
 		if n.id != account && (!n.header || r.route.changes()) {
-			return model.Invalid(n.field, "names another account than that of the credentials: %s", byCredentials.remedy())
+			return model.Invalid(n.field, "differs from the account of the credentials: %s", byCredentials.remedy())
 		}
 	}
 	return nil
@@ -252,7 +253,7 @@ func (r *request) openAccount() error {
 	case err != nil:
 		return err
 	case a.Disabled && r.route.delivers:
-		return model.Invalid(r.named.field, "names an account that is disabled: enable it first")
+		return model.Invalid(r.named.field, "refers to a disabled account: enable it first")
 	case r.route.changes() && !r.named.header:
 		return nil // changes have records of their own
 	}
@@ -268,8 +269,19 @@ func (r *request) checkUnreadBody() error {
 	if err != nil {
 		return err
 	}
-	d, _ := decodeInto(b, &struct{}{}, false) // what is no JSON object names no account
-	return r.agree(d.accounts)
+	unknown, _ := strictjson.Unmarshal(b, &struct{}{}, false) // what is no JSON object names no account
+	return r.agree(accountFields(unknown))
+}
+
+// accountFields returns the unknown fields of a body that name an account.
+func accountFields(unknown []strictjson.Unknown) (names []accountName) {
+	for _, u := range unknown {
+		if u.Value != nil && u.Value != "" && meansAccount(u.Name) {
+			id, _ := u.Value.(string)
+			names = append(names, accountName{field: u.Path, id: id})
+		}
+	}
+	return names
 }
 
 // admit checks the accounts that the events of a body name, each at its place in the request.
@@ -324,11 +336,11 @@ func (l *accounts) admit(id string) (wrong string, _ error) {
 	}
 	switch a, err := l.get(id); {
 	case model.CodeOf(err) == model.CodeNotFound:
-		return "names an account that does not exist: correct it, or create the account first", nil
+		return "refers to an account that does not exist: correct it, or create the account first", nil
 	case err != nil:
 		return "", err
 	case a.Disabled:
-		return "names an account that is disabled: enable it, or leave its events out", nil
+		return "refers to a disabled account: enable it, or omit its events", nil
 	case l.r.route.changes():
 		return "", nil
 	}

@@ -52,7 +52,7 @@ func (r *request) refresh() error {
 // does not have.
 func errCannotTell() error {
 	e := &model.Error{
-		Code: model.CodeUnavailable, Message: "this node does not know the credentials and cannot ask the leader right now: try again, or use another node", RetryAfter: 1,
+		Code: model.CodeUnavailable, Message: "this node cannot verify the credentials because it cannot reach the leader right now: try again, or use another node", RetryAfter: 1,
 	}
 	return e.WithCause(errNotKnown)
 }

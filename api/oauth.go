@@ -54,7 +54,7 @@ func (h *sessionHandler) issueBearer(r *request) error {
 	}
 	k, err := h.auth.checkKey(r.ctx(), secret, r.caller.remote)
 	if model.CodeOf(err) == model.CodeUnauthorized || err == nil && k.ID != id {
-		return h.oauthFail(r, oauthInvalidClient, "client_id or client_secret is wrong or expired")
+		return h.oauthFail(r, oauthInvalidClient, "client_id or client_secret is invalid or expired")
 	}
 	if err != nil {
 		return err

@@ -28,7 +28,7 @@ func (h *sessionHandler) changePassword(r *request) error {
 		return err
 	}
 	var v model.Violations
-	checkPasswordAt(&v, "newPassword", in.NewPassword)
+	checkNewPassword(&v, "newPassword", in.NewPassword)
 	if in.NewPassword.Reveal() == in.Password.Reveal() {
 		v.Add("newPassword", "must differ from the current password")
 	}

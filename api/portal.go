@@ -130,11 +130,11 @@ func (h *portalHandler) wantedPortalLink(r *request) (l model.PortalLink, byDefa
 	l.ExpiresAt = h.now().Add(time.Duration(seconds) * time.Second).UTC().Truncate(time.Millisecond)
 	switch by.Denies(l.Reach()) {
 	case model.ReachScopes:
-		return l, false, &model.Error{Code: model.CodeForbidden, Field: "scopes", Message: "must name scopes that the caller has: it lacks some of the default ones"}
+		return l, false, &model.Error{Code: model.CodeForbidden, Field: "scopes", Message: "is required, because the caller lacks some of the default scopes: list scopes that the caller has"}
 	case model.ReachCIDRs:
 		return l, false, model.Errorf(model.CodeForbidden, "a portal link works from any address, so a key with address ranges can only create one if it has the scope admin:accounts")
 	case model.ReachExpiresAt:
-		return l, false, &model.Error{Code: model.CodeForbidden, Field: "expiresInSeconds", Message: "must not reach beyond the expiry of the caller's own key"}
+		return l, false, &model.Error{Code: model.CodeForbidden, Field: "expiresInSeconds", Message: "must not extend beyond the expiry of the caller's own key"}
 	}
 	return l, in.Scopes == nil, nil
 }
@@ -151,7 +151,7 @@ func (c *caller) grantPortal(names *[]string, v *model.Violations) ([]model.Scop
 	}
 	for i, name := range *names {
 		if s := model.Scope(name); s.Known() && !slices.Contains(model.PortalScopes(), s) {
-			v.Add(element("scopes", i), "is administrative, so a portal link cannot have it: create a user or a key instead")
+			v.Add(index("scopes", i), "is an administrative scope, which a portal link cannot have: create a user or an API key instead")
 		}
 	}
 	return c.grant(*names, v)
@@ -169,14 +169,13 @@ func checkReturnURL(v *model.Violations, raw string) {
 }
 
 func (h *portalHandler) revokePortalLink(r *request) error {
-	account := r.caller.account
 	id := r.param("linkId")
 	if model.CheckID(id) != "" {
 		return model.Errorf(model.CodeNotFound, "there is no such portal link")
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if err := h.links.RevokePortalLink(ctx, r.caller.actor, account, id); err != nil {
+	if err := h.links.RevokePortalLink(ctx, r.caller.actor, r.caller.account, id); err != nil {
 		return err
 	}
 	return r.empty()

@@ -82,7 +82,7 @@ func TestPortal_create(t *testing.T) {
 		{keyAdmin, `{"expiresInSeconds":604801}`, 400, "/expiresInSeconds"},
 		{keyAdmin, `{"expiresInSeconds":0}`, 400, "/expiresInSeconds"},
 		{keyAdmin, `{"scopes":[]}`, 400, "at least one"},
-		{keyAdmin, `{"scopes":["events"]}`, 400, "is not a scope"},
+		{keyAdmin, `{"scopes":["events"]}`, 400, "is not a valid scope"},
 		{keyAdmin, `{"scopes":["accounts:manage"]}`, 400, "administrative"},
 		{keyAdmin, `{"scopes":["admin:accounts"]}`, 400, "administrative"},
 		{keyAdmin, `{"scopes":["admin:events"]}`, 400, "administrative"},

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -33,41 +34,19 @@ func (r *request) strictQuery() *queryReader {
 // one gives a parameter that may come once.
 func (p *queryReader) one(name string) (value string, given bool) {
 	p.known[name] = true
-	switch vs := p.r.query[name]; len(vs) {
-	case 0:
-		return "", false
-	case 1:
-		return vs[0], true
-	default:
-		p.v.Add(name, "must appear only once")
-		return "", false
-	}
+	return p.r.once(name, &p.v)
 }
 
 // text gives a parameter that must have a value when it is there.
 func (p *queryReader) text(name string) string {
-	s, ok := p.one(name)
-	if !ok {
-		return ""
-	}
-	if msg := model.CheckText(s, 1, event.MaxFieldLength); msg != "" {
-		p.v.Add(name, "%s", msg)
-		return ""
-	}
-	return s
+	p.knows(name)
+	return p.r.filter(name, func(s string) string { return model.CheckText(s, 1, event.MaxFieldLength) }, &p.v)
 }
 
 // time gives an instant; zero when it is not there.
 func (p *queryReader) time(name string) time.Time {
-	s, ok := p.one(name)
-	if !ok {
-		return time.Time{}
-	}
-	t, msg := instant(s)
-	if msg != "" {
-		p.v.Add(name, "%s", msg)
-	}
-	return t
+	p.knows(name)
+	return p.r.timeFilter(name, &p.v)
 }
 
 // instant reads a time, or says what is wrong with it.
@@ -108,7 +87,7 @@ func (p *queryReader) knows(names ...string) {
 func (p *queryReader) err() error {
 	for _, name := range slices.Sorted(maps.Keys(p.r.query)) {
 		if !p.known[name] {
-			p.v.Add(join("", name), "is not a known parameter")
+			p.v.Add(strictjson.SafeName(name), "is not a known parameter")
 		}
 	}
 	return p.wrong()
@@ -120,19 +99,27 @@ func (p *queryReader) wrong() error { return p.v.Err() }
 // filter reads a filter that may come once. check says what is wrong with it,
 // or "". It gives "" for one that is not there or wrong.
 func (r *request) filter(name string, check func(string) string, v *model.Violations) string {
-	switch vs := r.query[name]; len(vs) {
-	case 0:
-		return ""
-	case 1:
-		if msg := check(vs[0]); msg != "" {
-			v.Add(name, "%s", msg)
-			return ""
-		}
-		return vs[0]
-	default:
-		v.Add(name, "must appear only once")
+	s, given := r.once(name, v)
+	if !given {
 		return ""
 	}
+	if msg := check(s); msg != "" {
+		v.Add(name, "%s", msg)
+		return ""
+	}
+	return s
+}
+
+// once reads a parameter that must not be repeated.
+func (r *request) once(name string, v *model.Violations) (value string, given bool) {
+	vs := r.query[name]
+	if len(vs) > 1 {
+		v.Add(name, "must appear only once")
+	}
+	if len(vs) != 1 {
+		return "", false
+	}
+	return vs[0], true
 }
 
 // MaxSearchText is the length of what a list is searched for, in characters.
@@ -173,7 +160,7 @@ func checkCatalogue(channel, name, at string, v *model.Violations) {
 	default:
 		switch c, ok := model.ChannelByName(channel); {
 		case !ok:
-			v.Add(at+"channel", "is not a channel of the catalogue")
+			v.Add(at+"channel", "is not a known channel")
 		case name != "" && !c.Has(name):
 			v.Add(at+"event", "is not an event of this channel")
 		}
@@ -188,13 +175,7 @@ func checkRange(from, to time.Time, at string, v *model.Violations) {
 }
 
 // noBody takes a body that is absent or an empty object.
-func (r *request) noBody() error {
-	b, err := r.body()
-	if err != nil || len(b) == 0 {
-		return err
-	}
-	return decodeJSON(b, &struct{}{}, true)
-}
+func (r *request) noBody() error { return r.decodeOptional(&struct{}{}) }
 
 // window gives a length of time, as a Go duration or in seconds.
 func (p *queryReader) window(name string, def, lo, hi time.Duration) time.Duration {

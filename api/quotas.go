@@ -54,7 +54,7 @@ func quotasWire(account string, qs []model.QuotaUse) map[model.Quota]quotaOut {
 			o.Used = &q.Used
 		}
 		if q.Used > q.Limit {
-			o.Note = "the account is over this quota: existing objects stay, new ones are refused"
+			o.Note = "the account is over this quota: existing objects are kept, new ones are rejected"
 		}
 		out[q.Quota] = o
 	}

@@ -34,7 +34,7 @@ func TestQuotas(t *testing.T) {
 		{quotasPath, `{}`, `{"limit":10,"default":true}`, `{"limit":10,"used":2,"default":true}`},
 		{quotasPath, `{"profiles":7}`, `{"limit":7,"default":false}`, `{"limit":7,"used":2,"default":true}`},
 		{own, `{"profiles":2,"keys":0}`, `{"limit":7,"default":false}`, `{"limit":2,"used":2,"default":false}`},
-		{own, `{"profiles":1}`, `{"limit":7,"default":false}`, `{"limit":1,"used":2,"default":false,"note":"the account is over this quota: existing objects stay, new ones are refused"}`},
+		{own, `{"profiles":1}`, `{"limit":7,"default":false}`, `{"limit":1,"used":2,"default":false,"note":"the account is over this quota: existing objects are kept, new ones are rejected"}`},
 		{own, `{"profiles":null}`, `{"limit":7,"default":false}`, `{"limit":7,"used":2,"default":true}`},
 		{quotasPath, `{"profiles":null}`, `{"limit":10,"default":true}`, `{"limit":10,"used":2,"default":true}`},
 	} {

@@ -130,7 +130,7 @@ func TestExport_rechecked(t *testing.T) {
 	a.meanwhile = func() { h.deleteKey(t, accAcme, keyFull) }
 	scenario{
 		method: "GET", url: "/events/1/events", key: keyFull, header: asked(formNDJSON), status: 200,
-		has: []string{`"e-1"`, `"reason":"the credentials no longer allow it","nextCursor"`}, hasNot: []string{`"e-2"`},
+		has: []string{`"e-1"`, `"reason":"the credentials no longer permit this export","nextCursor"`}, hasNot: []string{`"e-2"`},
 	}.on(t, h)
 }
 

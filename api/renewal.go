@@ -100,7 +100,7 @@ func (h *renewalHandler) read(r *request) (model.Renewal, error) {
 	var v model.Violations
 	checkNewID(&v, "newCertificateId", in.NewCertificateID)
 	if in.NewCertificateID == id {
-		v.Add("newCertificateId", "must be another certificate than the one that is renewed")
+		v.Add("newCertificateId", "must differ from the certificate that is being renewed")
 	}
 	if err := v.Err(); err != nil {
 		return model.Renewal{}, err
@@ -145,8 +145,8 @@ func connectionsOf(plan model.Renewal) []wire.RenewalConnection {
 		if _, ok := at[p.Connection]; !ok {
 			at[p.Connection] = len(out)
 			out = append(out, wire.RenewalConnection{
-				WebhookURL: p.URL, Result: resultUntested, FailReasons: []string{"the limit of time or of tests for one renewal was reached"},
-				Hint: "Test the certificate with this URL by itself.",
+				WebhookURL: p.URL, Result: resultUntested, FailReasons: []string{"the renewal reached its time limit or its maximum number of tests"},
+				Hint: "Test the certificate with this URL separately.",
 			})
 		}
 		c := &out[at[p.Connection]]
@@ -201,7 +201,7 @@ func (h *renewalHandler) try(ctx context.Context, c model.Certificate, t *wire.R
 	res, err := h.connect(ctx, c, t)
 	switch {
 	case model.CodeOf(err) == model.CodeNotFound:
-		t.FailReasons, t.Hint = []string{"the profile or the certificate was deleted meanwhile"}, "Test again."
+		t.FailReasons, t.Hint = []string{"the profile or the certificate was deleted during the test"}, "Test again."
 	case err != nil:
 		h.logger.Error("cannot test a client certificate", "account", c.Account, "certificate", c.ID, "error", err)
 		t.FailReasons, t.Hint = []string{"the test could not be started"}, "Test again."
@@ -241,7 +241,7 @@ func (h *renewalHandler) move(r *request) error {
 	defer cancel()
 	for try := 1; ; try++ {
 		if len(tested) > 0 && !r.fits(tested, testedVersion(plan)) {
-			return model.Errorf(model.CodeChanged, "the webhooks that get the certificate have changed since the test, so no profile was moved: test again")
+			return model.Errorf(model.CodeChanged, "the endpoints that use the certificate have changed since the test, so no profile was updated: test again")
 		}
 		if err = h.renewals.Renew(ctx, r.caller.actor, plan); err == nil {
 			return h.moved(r, plan)

@@ -144,7 +144,7 @@ func TestRenewal_refused(t *testing.T) {
 	for _, suffix := range []string{"", "-test"} {
 		for _, sc := range []scenario{
 			{body: `{}`, status: 400},
-			{body: `{"newCertificateId":"cert-1"}`, status: 400, has: []string{"another certificate"}},
+			{body: `{"newCertificateId":"cert-1"}`, status: 400, has: []string{"must differ from the certificate"}},
 			{body: `{"newCertificateId":"none"}`, status: 400, has: []string{"newCertificateId"}},
 			{body: `{"newCertificateId":"cert-free","dryRun":true}`, status: 400},
 			{body: toFree, url: "/accounts/1/certificates/a%20b/renewal", status: 404},

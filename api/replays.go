@@ -58,12 +58,12 @@ func (in *replayIn) check() error {
 	var v model.Violations
 	checkDeadFilter(&in.Filter, "filter.", &v)
 	if s := in.Filter.Status; s != "" && !slices.Contains(event.ReplayStatuses(), s) {
-		v.Add("filter.status", "must be DEAD, PENDING, RETRYING, DELIVERED, UNDELIVERED or ANY; dropped deliveries have no destination any more")
+		v.Add("filter.status", "must be DEAD, PENDING, RETRYING, DELIVERED, UNDELIVERED or ANY; dropped deliveries no longer have a destination")
 	}
 	in.Filter.From, in.Filter.To = in.Filter.From.UTC(), in.Filter.To.UTC()
 	switch empty := in.Filter == (event.DeadFilter{}); {
 	case empty && !in.All: // a filter that was lost on the way must not select everything
-		v.Add("filter", `must select something: send "all": true in its place to replay every dead letter`)
+		v.Add("filter", `must not be empty: to replay every dead letter, send "all": true instead`)
 	case !empty && in.All:
 		v.Add("all", "cannot be combined with a filter")
 	}
@@ -147,8 +147,7 @@ func (h *replayHandler) startReplay(r *request) error {
 // listReplays shows the jobs of the account, newest first. There are at most
 // event.MaxReplays of them.
 func (h *replayHandler) listReplays(r *request) error {
-	account := r.caller.account
-	jobs, err := h.archive.Replays(r.ctx(), account)
+	jobs, err := h.archive.Replays(r.ctx(), r.caller.account)
 	if err != nil {
 		return err
 	}
@@ -156,12 +155,11 @@ func (h *replayHandler) listReplays(r *request) error {
 }
 
 func (h *replayHandler) getReplay(r *request) error {
-	account := r.caller.account
 	id, err := h.replayID(r)
 	if err != nil {
 		return err
 	}
-	job, err := h.archive.ReplayJob(r.ctx(), account, id)
+	job, err := h.archive.ReplayJob(r.ctx(), r.caller.account, id)
 	return h.replayJob(r, job, err)
 }
 

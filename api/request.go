@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -9,7 +10,9 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -85,9 +88,36 @@ func (r *request) body() ([]byte, error) {
 		return nil, e
 	}
 	if ne, ok := errors.AsType[net.Error](err); ok && ne.Timeout() {
-		return nil, model.Errorf(model.CodeInvalid, "the body did not arrive in time")
+		return nil, model.Errorf(model.CodeInvalid, "timed out reading the request body")
 	}
 	return nil, model.Errorf(model.CodeInvalid, "the body could not be read completely").WithCause(err)
+}
+
+// decode reads the body into dst, a pointer to a struct with json tags. Unknown fields are
+// ignored on the contract and rejected elsewhere.
+func (r *request) decode(dst any) error {
+	b, err := r.body()
+	if err != nil {
+		return err
+	}
+	unknown, err := strictjson.Unmarshal(b, dst, r.route.surface == surfaceOwn)
+	var ignored []string
+	for _, u := range unknown[:min(len(unknown), maxIgnoredNames)] {
+		ignored = append(ignored, headerName(u.Path))
+	}
+	if len(ignored) > 0 {
+		r.header().Set(headerIgnoredMembers, strings.Join(ignored, ", "))
+	}
+	return cmp.Or(r.agree(accountFields(unknown)), err)
+}
+
+// decodeOptional is decode for a body that may be absent. It rejects unknown fields.
+func (r *request) decodeOptional(dst any) error {
+	b, err := r.body()
+	if err == nil && len(b) > 0 {
+		_, err = strictjson.Unmarshal(b, dst, true)
+	}
+	return err
 }
 
 func (r *request) tooLarge() error {
@@ -103,15 +133,11 @@ func (r *request) page() (page, size int, err error) {
 }
 
 func (r *request) intParam(name string, def, lo, hi int, v *model.Violations) int {
-	vs, ok := r.query[name]
-	if !ok {
+	s, given := r.once(name, v)
+	if !given {
 		return def
 	}
-	if len(vs) > 1 {
-		v.Add(name, "must appear only once")
-		return def
-	}
-	n, err := strconv.Atoi(vs[0])
+	n, err := strconv.Atoi(s)
 	if err != nil || n < lo || n > hi {
 		if hi == 1<<31-1 {
 			v.Add(name, "must be a whole number of at least %d", lo)

@@ -82,7 +82,7 @@ func (h *keyHandler) mayChangeRate(r *request, k model.Key, wanted model.Opt[int
 }
 
 func errRateAbove(most int) error {
-	e := model.Errorf(model.CodeForbidden, "must be between 1 and %d requests per second: a higher rate needs the scope %s", most, model.ScopeAdminAccounts)
+	e := model.Errorf(model.CodeForbidden, "must be between 1 and %d requests per second: a higher rate requires the scope %s", most, model.ScopeAdminAccounts)
 	e.Field = "requestRate"
 	return e
 }

@@ -38,7 +38,7 @@ func TestResend(t *testing.T) {
 		{"deliveries/d2/resend", "", 404, "no such delivery"},
 		{"profiles/prof-1/retry", "", 202, `{"pending":141}`},
 		{"replays", `{"filter":{"status":"ANY"}}`, 202, `"status":"ANY"`},
-		{"replays", `{"filter":{"status":"DROPPED"}}`, 400, "no destination"},
+		{"replays", `{"filter":{"status":"DROPPED"}}`, 400, "no longer have a destination"},
 		{"replays", `{"filter":{"status":"ANY","profileId":"porf-1"}}`, 400, "check the spelling"},
 	} {
 		if got := h.must(t, "POST", "/events/1/"+tt.path, keyFull, tt.body, tt.status); !strings.Contains(got, tt.want) {

@@ -2,10 +2,12 @@ package api
 
 import (
 	"errors"
+	"maps"
 	"net/http"
 	"slices"
 	"time"
 
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
@@ -64,7 +66,7 @@ func (h *securityHandler) getSecurity(r *request) error {
 		return err
 	}
 	if reveal && !model.ScopeSecurityReveal.Allows(r.caller.scopes) {
-		return model.Errorf(model.CodeForbidden, "reveal=true needs the scope %s", model.ScopeSecurityReveal)
+		return model.Errorf(model.CodeForbidden, "reveal=true requires the scope %s", model.ScopeSecurityReveal)
 	}
 	sec, err := h.reader.Security(r.caller.account, r.param("authId"))
 	if err != nil {
@@ -82,7 +84,7 @@ func (h *securityHandler) getSecurity(r *request) error {
 // INV api-reveal-audited: no clear text leaves before its record.
 func (h *securityHandler) revealSecurity(r *request, sec model.Security) error {
 	if h.opener == nil {
-		return model.Errorf(model.CodeUnavailable, "this node cannot open secrets")
+		return model.Errorf(model.CodeUnavailable, "this node cannot decrypt secrets")
 	}
 	plain := map[model.SecretField]string{}
 	for field, sealed := range sec.Secrets {
@@ -241,7 +243,7 @@ func (dr *drafter) securityDraft(r *request, in securityIn, prefix string, v *mo
 			continue
 		}
 		if o.Value.Reveal() == model.SecretMask {
-			v.Add(prefix+"credentials."+secretPath(field), "is the mask: a new setting needs the secret itself")
+			v.Add(prefix+"credentials."+secretPath(field), "is a masked value: new authentication settings need the real secret")
 		}
 		d.Clear[field] = o.Value
 	}
@@ -257,19 +259,13 @@ func (dr *drafter) securityDraft(r *request, in securityIn, prefix string, v *mo
 	if given(m.previousUntil) && given(m.secrets[model.FieldPreviousSecretKey]) { // as in an update
 		d.PreviousUntil = m.previousUntil.Value.UTC()
 	}
-	before := *v
+	before := len(violations(*v))
 	model.ValidateSecurity(d.Security, d.Clear, prefix, v)
 	model.CheckNewCredentials(d.Security, d.Clear, model.Security{}, prefix, v)
-	if d.TokenURL != "" && sameLength(before, *v) {
+	if d.TokenURL != "" && len(violations(*v)) == before {
 		dr.checkURL(d.TokenURL, prefix+"credentials.tokenUrl", v)
 	}
 	return d
-}
-
-// sameLength reports whether no violation was added between a and b.
-func sameLength(a, b model.Violations) bool {
-	ea, eb := violations(a), violations(b)
-	return len(ea) == len(eb)
 }
 
 func violations(v model.Violations) []model.FieldError {
@@ -305,12 +301,7 @@ func (dr *drafter) securityPatch(t model.CredentialsType, in credentialsIn, v *m
 	if m.headers.Set {
 		p.Headers = model.Null[[]string]()
 		if given(m.headers) {
-			names := make([]string, 0, len(m.headers.Value))
-			for name := range m.headers.Value {
-				names = append(names, name)
-			}
-			slices.Sort(names)
-			p.Headers = model.Some(names)
+			p.Headers = model.Some(listOf(slices.Sorted(maps.Keys(m.headers.Value))))
 		}
 	}
 	if given(m.tokenURL) {
@@ -371,7 +362,7 @@ func emptySecret(o model.Opt[model.Secret]) model.Opt[model.Secret] {
 // secretPath is the JSON path of a secret field below credentials.
 func secretPath(f model.SecretField) string {
 	if name, ok := f.HeaderName(); ok {
-		return join("headers", name)
+		return strictjson.Join("headers", name)
 	}
 	return string(f)
 }

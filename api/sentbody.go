@@ -29,14 +29,13 @@ func (h *sentBodyHandler) showSentBody(r *request) error {
 	if ref.WebhookID != "" && !r.query.Has("attempt") {
 		p.v.Add("attempt", "is required together with webhookId")
 	}
-	account := r.caller.account
 	if err := p.err(); err != nil {
 		return err
 	}
 	if event.CheckID(ref.DeliveryID) != "" {
 		return model.Errorf(model.CodeNotFound, "there is no such delivery, or it is no longer kept")
 	}
-	sent, err := h.bodies.Body(r.ctx(), account, ref)
+	sent, err := h.bodies.Body(r.ctx(), r.caller.account, ref)
 	if err != nil {
 		return err
 	}

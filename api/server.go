@@ -197,11 +197,11 @@ type Options struct {
 	Activities Activities
 	// Sorted nil: lists with sortBy answer 503.
 	Sorted SortedLists
-	// ReplayAudit nil: other accounts than the caller's answer 503.
 	// SentBodies nil: the bodies of attempts answer 503.
 	SentBodies SentBodies
 	// Resender nil: resends answer 503.
-	Resender     Resender
+	Resender Resender
+	// ReplayAudit nil: other accounts than the caller's answer 503.
 	ReplayAudit  ReplayAudit
 	Backup       Backup           // nil: backups answer 503
 	EventsBackup EventsBackup     // nil: those with events do
@@ -310,7 +310,7 @@ func New(o Options) (*Server, error) {
 	s.limits = newRateLimits(o.Limits, o.Now)
 	s.metrics = newMetrics(o.Registerer)
 	s.tails = fairshare.NewSlots("live tail", "close one, use another node, or try again later", o.Limits.AccountTails, o.Limits.Tails)
-	s.polls = fairshare.NewSlots("open poll", "poll each profile once at a time, or use another node", o.Limits.AccountPolls, o.Limits.Polls)
+	s.polls = fairshare.NewSlots("open poll", "use one poll per profile at a time, or use another node", o.Limits.AccountPolls, o.Limits.Polls)
 	s.views = newViews(o, s.log)
 	s.exports = &exporter{
 		slots: fairshare.NewSlots("export", exportRemedy, o.Limits.Exports, exportAccounts*o.Limits.Exports),

@@ -109,12 +109,8 @@ func (h *signingHandler) signsItself(account, profileID string) (bool, error) {
 func (h *signingHandler) rotateSigning(r *request) error {
 	account, profileID := r.caller.account, r.param("profileId")
 	var in signingIn
-	if b, err := r.body(); err != nil {
+	if err := r.decodeOptional(&in); err != nil {
 		return err
-	} else if len(b) > 0 {
-		if err := decodeJSON(b, &in, true); err != nil {
-			return err
-		}
 	}
 	until := h.now().Add(signingOverlap)
 	if in.PreviousUntil.Set {

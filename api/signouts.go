@@ -3,6 +3,8 @@ package api
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -119,11 +121,7 @@ func (s *signOuts) done(id string) bool {
 func (s *signOuts) all() []signOut {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	list := make([]signOut, 0, len(s.waiting))
-	for _, o := range s.waiting {
-		list = append(list, o)
-	}
-	return list
+	return slices.Collect(maps.Values(s.waiting))
 }
 
 // FinishSignOuts ends sessions on every node whose end could not be confirmed
@@ -168,7 +166,7 @@ func (s *signOuts) finish(ctx context.Context) (left bool) {
 		case unconfirmed(err):
 			return true // the others would wait for the same
 		default:
-			s.log.Warn("cannot end a session on the other nodes; this node refuses it", "account", o.Account, "actor", o.Actor.Name, "error", err)
+			s.log.Warn("cannot end a session on the other nodes; this node rejects its token", "account", o.Account, "actor", o.Actor.Name, "error", err)
 			o.refused = true
 			s.add(o)
 		}

@@ -48,7 +48,7 @@ func inTurn[T any](r *request, turns *model.Turns, sort func() (T, error)) (none
 	ctx, cancel := context.WithTimeout(r.ctx(), sortingWait)
 	defer cancel()
 	if turns.Take(ctx, r.caller.account) != nil {
-		return none, model.Errorf(model.CodeLimit, "this node is busy sorting other lists: try again, or leave sortBy out")
+		return none, model.Errorf(model.CodeLimit, "this node is busy sorting other lists: try again, or omit sortBy")
 	}
 	defer turns.Give()
 	return sort()
@@ -59,18 +59,18 @@ func (ls *lister) order(r *request, l listing, keys []model.SortKey) (model.Orde
 	q := r.strictQuery()
 	o := model.Order{By: choice(q, "sortBy", keys...), Descending: choice(q, "direction", "ASC", "DESC") == "DESC", Page: l.page, Size: l.size}
 	if l.cursor {
-		q.v.Add("sortBy", "cannot be combined with cursor, which lists from the newest to the oldest")
+		q.v.Add("sortBy", "cannot be combined with cursor, which always lists the newest first")
 	}
 	byActivity := o.By == model.SortHealth || o.By == model.SortLastDelivery
 	switch err := q.wrong(); {
 	case err != nil:
 		return o, err
 	case ls.sorted == nil || byActivity && ls.activities == nil:
-		return o, model.Errorf(model.CodeUnavailable, "this node cannot sort lists: leave sortBy out")
+		return o, model.Errorf(model.CodeUnavailable, "this node cannot sort lists: omit sortBy")
 	case !byActivity:
 		return o, nil
 	case !model.ScopeEventsRead.Allows(r.caller.scopes):
-		return o, model.Errorf(model.CodeForbidden, "sortBy=%s needs the scope %s", o.By, model.ScopeEventsRead)
+		return o, model.Errorf(model.CodeForbidden, "sortBy=%s requires the scope %s", o.By, model.ScopeEventsRead)
 	}
 	latest, _ := ls.activities.Activity(r.ctx(), r.caller.account, nil) // what only an absent node knows sorts as idle
 	if o.By == model.SortLastDelivery {

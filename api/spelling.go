@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode"
 
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/fsm/model"
 )
 
@@ -69,9 +70,9 @@ func (r *request) checkSpelling() error {
 		switch i := slices.IndexFunc(known, like); {
 		case slices.Contains(known, name):
 		case i >= 0:
-			v.Add(join("", name), "is not a known parameter, and would be ignored: write %s", known[i])
+			v.Add(strictjson.SafeName(name), "is not a known parameter and would be ignored: use %s", known[i])
 		case like(paramDryRun) && !slices.Equal(r.query[name], []string{"false"}):
-			v.Add(join("", name), "would be ignored, as this operation has no dry run: leave it out to make the change")
+			v.Add(strictjson.SafeName(name), "is not supported by this operation: omit it to make the change")
 		}
 	}
 	return v.Err()

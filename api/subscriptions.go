@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
@@ -304,7 +305,7 @@ func (dr *drafter) events(r *request, c model.Channel, in []eventWire, v *model.
 		return out
 	}
 	if len(ignored) == len(in) {
-		v.Add("events", "contains no event of channel %s, which has %s. An empty list means all events", c.Name, shortList(c.Events))
+		v.Add("events", "contains no event of channel %s; valid events: %s. An empty list means all events", c.Name, shortList(c.Events))
 		return nil
 	}
 	if len(ignored) > maxIgnoredNames {
@@ -319,10 +320,7 @@ const maxListItems = 255
 
 // headerName makes a name that a client sent fit for a response header.
 func headerName(s string) string {
-	if len(s) > maxShownName {
-		s = s[:maxShownName]
-	}
-	return strings.NewReplacer(",", "?", " ", "?").Replace(safeName(s))
+	return strings.NewReplacer(",", "?", " ", "?").Replace(strictjson.SafeName(s))
 }
 
 func shortList(names []string) string {

@@ -59,7 +59,7 @@ func TestSwitch(t *testing.T) {
 		{method: "GET", url: profiles, key: keySupport, header: inAccount("nobody"), status: 400, has: []string{headerAccount}},
 		{method: "GET", url: sessionPath, key: keySupport, header: inAccount(accOther), status: 200, has: []string{`"accountId":"other"`, `"accountName":"Other Ltd"`, `"ownAccountId":"default"`}},
 		{method: "GET", url: sessionPath, key: keySupport, status: 200, hasNot: []string{"ownAccountId", "accountName"}},
-		{method: "POST", url: eventsPath, key: keyAdmin, header: inAccount(accOther), body: `{}`, status: 400, has: []string{"is disabled"}},
+		{method: "POST", url: eventsPath, key: keyAdmin, header: inAccount(accOther), body: `{}`, status: 400, has: []string{"refers to a disabled account"}},
 	} {
 		sc.on(t, h)
 	}

@@ -40,9 +40,7 @@ func checkUsername(v *model.Violations, name string) {
 	}
 }
 
-func checkNewPassword(v *model.Violations, p model.Secret) { checkPasswordAt(v, "password", p) }
-
-func checkPasswordAt(v *model.Violations, field string, p model.Secret) {
+func checkNewPassword(v *model.Violations, field string, p model.Secret) {
 	if msg := model.CheckText(p.Reveal(), minPasswordLength, maxPasswordLength); msg != "" {
 		v.Add(field, "%s", msg)
 	}
@@ -57,7 +55,7 @@ func (h *userHandler) createUser(r *request) error {
 	}
 	var v model.Violations
 	checkUsername(&v, in.Username)
-	checkNewPassword(&v, in.Password)
+	checkNewPassword(&v, "password", in.Password)
 	u := model.User{Account: account, Username: in.Username, Disabled: in.Disabled}
 	if u.Scopes, err = r.caller.grant(in.Scopes, &v); err != nil {
 		return err
@@ -108,7 +106,7 @@ func (h *userHandler) updateUser(r *request) error {
 	case in.Password.Null:
 		v.Add("password", "must not be null")
 	case in.Password.Set:
-		checkNewPassword(&v, in.Password.Value)
+		checkNewPassword(&v, "password", in.Password.Value)
 		before = nil // whoever sets the password becomes that user
 	}
 	if p.Scopes, err = r.caller.grantChange(in.Scopes, &after, &v); err != nil {

@@ -100,7 +100,7 @@ func (vs *views) auditView(r *request, account string) error {
 		return nil
 	}
 	if waiting > 0 || vs.record(r.ctx(), v, account) != nil {
-		vs.log.Warn("another account was opened; its audit log will say so as soon as it can be written", "account", account, "actor", v.by.Name, "requestId", r.id)
+		vs.log.Warn("another account was opened; this will be recorded as soon as its audit log can be written", "account", account, "actor", v.by.Name, "requestId", r.id)
 		vs.push(v)
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
@@ -81,21 +82,21 @@ func (h *watchHandler) matchEvent(r *request) error {
 // decodeMatch reads one event by the rules of publishing. Only filters depend on
 // its payload, so it may be left out.
 func (h *watchHandler) decodeMatch(r *request, b []byte) (*event.Event, error) {
-	tree, err := parseJSON(b)
+	tree, err := strictjson.Parse(b, strictjson.MaxValues)
 	if err != nil {
 		return nil, err
 	}
-	o, ok := tree.(*object)
+	o, ok := tree.(*strictjson.Object)
 	if !ok {
 		return nil, model.Invalid("body", "must be an object")
 	}
-	if node, given := o.values["payload"]; node == nil {
+	if node, given := o.Values["payload"]; node == nil {
 		if !given {
-			o.names = append(o.names, "payload")
+			o.Names = append(o.Names, "payload")
 		}
-		o.values["payload"] = &object{}
+		o.Values["payload"] = &strictjson.Object{}
 	}
-	es, err := event.Decode(encodeNode(o), event.FormJSON, event.Options{
+	es, err := event.Decode(strictjson.Encode(o), event.FormJSON, event.Options{
 		Account: r.caller.account, AnyAccount: r.anyAccount(), ReceivedAt: h.now().UTC(), MaxEventBytes: h.maxEventBytes, Known: knownToMatch, NewID: newEventID,
 	})
 	if err != nil {
@@ -119,7 +120,6 @@ func knownToMatch(channel, name string) event.Knowledge {
 // testProfile makes one attempt to deliver a sample, and reports it whatever
 // came of it.
 func (h *watchHandler) testProfile(r *request) error {
-	account := r.caller.account
 	var in testEventIn
 	if err := r.decode(&in); err != nil {
 		return err
@@ -146,12 +146,9 @@ func (h *watchHandler) testProfile(r *request) error {
 	}
 	ctx, cancel := context.WithTimeout(r.ctx(), testEventTimeout)
 	defer cancel()
-	rep, err := h.watcher.TestProfile(ctx, account, id, in.Channel, in.Event)
+	rep, err := h.watcher.TestProfile(ctx, r.caller.account, id, in.Channel, in.Event)
 	if err != nil {
-		if model.CodeOf(err) == model.CodeNotFound {
-			return errNoProfile()
-		}
-		return err
+		return notFoundAs(err, errNoProfile())
 	}
 	if len(bytes.TrimSpace(rep.Payload)) == 0 {
 		rep.Payload = []byte("null")

@@ -5,11 +5,12 @@ import (
 	"strings"
 	"time"
 
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
-// The wire types of the config API. Requests are decoded by decode.go; a
+// The wire types of the config API. Requests are decoded by strictjson; a
 // member that can be null or absent with different meanings is an Opt.
 type (
 	subscriptionIn struct {
@@ -148,20 +149,20 @@ type eventWire struct {
 	object        bool
 }
 
-// decodeNode takes both forms.
-func (e *eventWire) decodeNode(node any, at string, v *model.Violations) {
+// UnmarshalNode takes both forms.
+func (e *eventWire) UnmarshalNode(node any, at string, v *model.Violations) {
 	switch n := node.(type) {
 	case string:
 		if n == "" {
 			v.Add(at, "must not be empty")
 		}
 		*e = eventWire{event: n}
-	case *object:
+	case *strictjson.Object:
 		e.object = true
 		for name, dst := range map[string]*string{"event": &e.event, "format": &e.format} {
-			s, ok := n.values[name].(string)
+			s, ok := n.Values[name].(string)
 			if !ok || s == "" {
-				v.Add(join(at, name), "must be a non-empty string")
+				v.Add(strictjson.Join(at, name), "must be a non-empty string")
 			}
 			*dst = s
 		}
@@ -173,9 +174,9 @@ func (e *eventWire) decodeNode(node any, at string, v *model.Violations) {
 // MarshalJSON writes the form that was given.
 func (e *eventWire) MarshalJSON() ([]byte, error) {
 	if e.format == "" {
-		return encodeNode(e.event), nil
+		return strictjson.Encode(e.event), nil
 	}
-	return encodeNode(&object{names: []string{"event", "format"}, values: map[string]any{"event": e.event, "format": e.format}}), nil
+	return strictjson.Encode(&strictjson.Object{Names: []string{"event", "format"}, Values: map[string]any{"event": e.event, "format": e.format}}), nil
 }
 
 func profileRef(profileID, authID string) idOnlyProfile {

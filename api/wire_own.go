@@ -2,7 +2,6 @@ package api
 
 import (
 	"net/netip"
-	"strconv"
 	"time"
 
 	"example.com/belfry/api/internal/wire"
@@ -97,7 +96,7 @@ func accountWire(a model.Account) accountOut {
 
 func keyWire(k model.Key) wire.Key {
 	out := wire.Key{
-		KeyID: k.ID, AccountID: k.Account, Name: k.Name, Scopes: scopesWire(k.Scopes), CIDRs: make([]string, 0, len(k.CIDRs)),
+		KeyID: k.ID, AccountID: k.Account, Name: k.Name, Scopes: listOf(k.Scopes), CIDRs: make([]string, 0, len(k.CIDRs)),
 		ExpiresAt: k.ExpiresAt.UTC(), Disabled: k.Disabled, RequestRate: k.RequestRate, CreatedAt: k.CreatedAt, UpdatedAt: k.UpdatedAt,
 	}
 	for _, p := range k.CIDRs {
@@ -108,7 +107,7 @@ func keyWire(k model.Key) wire.Key {
 
 func userWire(u model.User) wire.User {
 	return wire.User{
-		Username: u.Username, AccountID: u.Account, Scopes: scopesWire(u.Scopes), Disabled: u.Disabled, CreatedAt: u.CreatedAt, UpdatedAt: u.UpdatedAt,
+		Username: u.Username, AccountID: u.Account, Scopes: listOf(u.Scopes), Disabled: u.Disabled, CreatedAt: u.CreatedAt, UpdatedAt: u.UpdatedAt,
 	}
 }
 
@@ -131,14 +130,6 @@ var auditMembers = map[string]string{
 	"passwordHash": "password", "hash": "key",
 }
 
-// scopesWire never gives null.
-func scopesWire(s []model.Scope) []model.Scope {
-	if s == nil {
-		return []model.Scope{}
-	}
-	return s
-}
-
 // maxCIDRs bounds the address ranges of one key.
 const maxCIDRs = 64
 
@@ -159,13 +150,10 @@ func parseCIDRs(in []string, v *model.Violations) []netip.Prefix {
 			}
 		}
 		if err != nil || !p.IsValid() || p.Addr().Is4In6() {
-			v.Add(element("cidrs", i), "must be an address or a range such as 192.0.2.0/24 or 2001:db8::/32")
+			v.Add(index("cidrs", i), "must be an address or a range such as 192.0.2.0/24 or 2001:db8::/32")
 			continue
 		}
 		out = append(out, p.Masked())
 	}
 	return out
 }
-
-// element is the path of one item of a list.
-func element(at string, i int) string { return at + "[" + strconv.Itoa(i) + "]" }

@@ -30,7 +30,7 @@ func ParseCAs(text string) ([]model.CACertificate, error) {
 	var out []model.CACertificate
 	for _, b := range blocks {
 		if strings.HasSuffix(b.Type, "PRIVATE KEY") {
-			return nil, errors.New("contains a private key, which was not stored: give the certificates alone")
+			return nil, errors.New("contains a private key, which was not stored: provide only the certificates")
 		}
 		if b.Type != "CERTIFICATE" {
 			return nil, errors.New("contains a PEM block that is not a certificate")
@@ -44,7 +44,7 @@ func ParseCAs(text string) ([]model.CACertificate, error) {
 		}
 	}
 	if len(out) == 0 {
-		return nil, errors.New("contains no certificate: give it in PEM form, with the lines BEGIN CERTIFICATE and END CERTIFICATE")
+		return nil, errors.New("contains no certificate: provide it in PEM format, with the lines BEGIN CERTIFICATE and END CERTIFICATE")
 	}
 	return out, nil
 }

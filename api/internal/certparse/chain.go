@@ -19,10 +19,10 @@ func identify(certs []*x509.Certificate, key any, now time.Time) (Identity, erro
 	leaf := leafOf(certs, key)
 	signer, err := checkKey(key)
 	if e, ok := errors.AsType[*model.Error](err); ok {
-		return Identity{}, refuse("%s, and have the certificate %s issued for that", e.Message, named(cmp.Or(leaf, likelyLeaf(certs))))
+		return Identity{}, refuse("%s, and have the certificate %s reissued for the new key", e.Message, named(cmp.Or(leaf, likelyLeaf(certs))))
 	}
 	if leaf == nil {
-		return Identity{}, refuse("contains a private key that does not match any of the certificates: %s was issued for another key; take the one that its request was made with", named(likelyLeaf(certs)))
+		return Identity{}, refuse("contains a private key that does not match any of the certificates: %s was issued for another key; use the key from its signing request", named(likelyLeaf(certs)))
 	}
 	id := Identity{Key: signer, Others: slices.DeleteFunc(slices.Clone(certs), leaf.Equal)}
 	if id.follow(leaf, now); len(id.Chain) > maxChain {
@@ -30,7 +30,7 @@ func identify(certs []*x509.Certificate, key any, now time.Time) (Identity, erro
 	}
 	for _, c := range id.Others {
 		if !ofKey(c, key) && issued(leaf, c) {
-			return Identity{}, refuse("contains the private key of the authority %s: take that of the certificate %s, which it issued", named(leaf), named(c))
+			return Identity{}, refuse("contains the private key of the certificate authority %s: use the key of the client certificate %s instead", named(leaf), named(c))
 		}
 	}
 	return id, nil
@@ -132,18 +132,18 @@ func dates(c *x509.Certificate, now time.Time) string {
 func (id *Identity) Warnings(now time.Time) (out []string) {
 	leaf := id.Chain[0]
 	if why := dates(leaf, now); why != "" {
-		out = append(out, fmt.Sprintf("%s %s, so servers refuse it", named(leaf), why))
+		out = append(out, fmt.Sprintf("%s %s, so servers reject it", named(leaf), why))
 	}
 	if len(leaf.ExtKeyUsage)+len(leaf.UnknownExtKeyUsage) > 0 && !slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageClientAuth) {
-		out = append(out, named(leaf)+" is not for client authentication (its extended key usage lacks clientAuth), so most servers refuse it")
+		out = append(out, named(leaf)+" is not for client authentication (its extended key usage lacks clientAuth), so most servers reject it")
 	}
 	if leaf.KeyUsage != 0 && leaf.KeyUsage&x509.KeyUsageDigitalSignature == 0 {
-		out = append(out, named(leaf)+" is not for signatures (its key usage lacks digitalSignature), so most servers refuse it")
+		out = append(out, named(leaf)+" is not for signatures (its key usage lacks digitalSignature), so most servers reject it")
 	}
 	// Behind the first way to a root come those that only some servers need.
 	for i := 1; i < len(id.Chain) && !selfIssued(id.Chain[i-1]) && issued(id.Chain[i], id.Chain[i-1]); i++ {
 		if why := dates(id.Chain[i], now); why != "" {
-			out = append(out, fmt.Sprintf("its issuer %s %s, so servers that have no other version of it refuse the chain", named(id.Chain[i]), why))
+			out = append(out, fmt.Sprintf("its issuer %s %s, so servers that have no other version of it reject the chain", named(id.Chain[i]), why))
 			break
 		}
 	}

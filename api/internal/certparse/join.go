@@ -42,7 +42,7 @@ func Join(certificate File, more ...File) (Upload, error) {
 		had := p.key != nil
 		n, err := p.add(f.Content)
 		if err == nil && n == 0 {
-			err = refuse("contains no certificate and no private key: take a file in PEM, DER, PKCS#7 or PKCS#12 form")
+			err = refuse("contains no certificate and no private key: use a file in PEM, DER, PKCS#7 or PKCS#12 format")
 		}
 		if err != nil {
 			return u, Upload{field: f.Field}.Refusal(err, "")
@@ -53,7 +53,7 @@ func Join(certificate File, more ...File) (Upload, error) {
 	}
 	switch {
 	case p.key == nil: // the first of the others is meant to have it
-		return u, model.Invalid(more[0].Field, "contains no private key, and no other file has that of the certificate %s: add the key that its request was made with", named(likelyLeaf(p.certs)))
+		return u, model.Invalid(more[0].Field, "contains no private key, and no other file has the key of the certificate %s: add the key from its signing request", named(likelyLeaf(p.certs)))
 	case len(p.certs) == 0 && p.key.Type != typePKCS12:
 		return u, Upload{field: certificate.Field}.Refusal(errNoCertificate(), "")
 	}

@@ -65,9 +65,9 @@ func wrongPassphrase(what string, passphrase []byte) error {
 	hint := ""
 	switch {
 	case !utf8.Valid(passphrase):
-		hint = ": it is no text in UTF-8; the API takes it in Base64"
+		hint = ": it is not valid UTF-8; the API expects it in Base64"
 	case strings.TrimSpace(string(passphrase)) != string(passphrase):
-		hint = ": it begins or ends with a space or a line end"
+		hint = ": it begins or ends with a space or a line break"
 	}
 	return model.Invalid(MemberPassphrase, "does not decrypt %s%s", what, hint)
 }

@@ -95,7 +95,7 @@ func (r *Reader) openPKCS12(ber, passphrase []byte, beside []*x509.Certificate) 
 		s.certs = append(s.certs, certBag(c))
 	}
 	if strings.ContainsFunc(string(passphrase), func(r rune) bool { return utf16.RuneLen(r) > 1 }) {
-		return nil, nil, model.Invalid(MemberPassphrase, "has a character that PKCS#12 does not provide for, such as an emoji: export the file with another passphrase")
+		return nil, nil, model.Invalid(MemberPassphrase, "has a character that PKCS#12 does not support, such as an emoji: export the file with another passphrase")
 	}
 	var key any
 	var certs []*x509.Certificate
@@ -124,7 +124,7 @@ func (s *store) read(file pfx) error {
 		return errDamaged()
 	}
 	if len(contents) > maxContents {
-		return refuse("is a PKCS#12 file of more than %d parts: export the key and its chain alone", maxContents)
+		return refuse("is a PKCS#12 file of more than %d parts: export only the key and its chain", maxContents)
 	}
 	if err := s.spend(checkMAC(file.MAC)); err != nil {
 		return err
@@ -194,7 +194,7 @@ func (s *store) spend(iterations int, err error) error {
 	case s.iterations > maxFileIterations:
 		return refuse("is encrypted with key derivations that are too expensive together: export it with at most %d iterations in all", maxFileIterations)
 	case s.reader.iterations > maxRequestIterations:
-		return refuse("is too expensive to decrypt with the other PKCS#12 files, which may take %d iterations in all: leave out the content of certificates that exist", maxRequestIterations)
+		return refuse("is too expensive to decrypt with the other PKCS#12 files, which may take %d iterations in all: omit the content of existing certificates", maxRequestIterations)
 	}
 	return nil
 }

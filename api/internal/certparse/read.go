@@ -78,7 +78,7 @@ func (r *Reader) open(p *parts, passphrase []byte) (any, error) {
 	case p.key == nil && len(p.certs) == 0:
 		return nil, refuse("contains no PEM block and is neither DER nor PKCS#12: send a certificate and its private key")
 	case p.key == nil:
-		return nil, refuse("contains no private key for the certificate %s: add the key that its request was made with", named(likelyLeaf(p.certs)))
+		return nil, refuse("contains no private key for the certificate %s: add the key from its signing request", named(likelyLeaf(p.certs)))
 	case p.key.Type != typePKCS12 && len(p.certs) == 0:
 		return nil, errNoCertificate()
 	case p.key.Type != typePKCS12:
@@ -103,7 +103,7 @@ func errNoCertificate() error {
 }
 
 func errTwoKeys() error {
-	return refuse("must contain exactly one private key: leave out all but that of the client certificate")
+	return refuse("must contain exactly one private key: keep only the key of the client certificate")
 }
 
 // parts are what files hold, each thing once.
@@ -132,7 +132,7 @@ func (p *parts) add(file []byte) (int, error) {
 			}
 			p.key = b
 		case strings.HasSuffix(b.Type, "CERTIFICATE REQUEST"):
-			err = refuse("contains a certificate request, which is neither a certificate nor a private key: take the certificate that the authority issued for it")
+			err = refuse("contains a certificate request, which is neither a certificate nor a private key: use the certificate that the authority issued for it")
 		default:
 			err = refuse("contains a PEM block that is neither a certificate nor a private key")
 		}
@@ -160,7 +160,7 @@ func (p *parts) addCertificate(der []byte) error {
 		return refuse("contains the certificate %s, whose serial number has more than %d bits", named(c), maxSerialBits)
 	}
 	if p.certs = append(p.certs, c); len(p.certs) > maxCertificates {
-		return refuse("must contain at most %d certificates: leave out those that are no issuers of the client certificate", maxCertificates)
+		return refuse("must contain at most %d certificates: remove those that are not issuers of the client certificate", maxCertificates)
 	}
 	return nil
 }

@@ -1,7 +1,8 @@
-package api
+// Package strictjson decodes request bodies. Unlike encoding/json it matches names exactly, rejects
+// duplicate fields, limits depth and size, and reports the exact path of an error but never a value.
+package strictjson
 
 import (
-	"cmp"
 	"encoding/json"
 	"math"
 	"reflect"
@@ -12,54 +13,39 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// nodeDecoder is a wire type that has more than one JSON form.
-type nodeDecoder interface {
-	// decodeNode fills the receiver from a node of the tree and records what
-	// is wrong with it at path.
-	decodeNode(node any, path string, v *model.Violations)
+// Unmarshaler is a type with more than one JSON form.
+type Unmarshaler interface {
+	// UnmarshalNode fills the receiver from a node of the tree, and adds errors at path to v.
+	UnmarshalNode(node any, path string, v *model.Violations)
 }
 
-// decode reads the body into dst, a pointer to a struct (or slice) with json
-// tags. Every type error and every missing required member is named; unknown
-// members are ignored on the contract and refused elsewhere.
-func (r *request) decode(dst any) error {
-	b, err := r.body()
-	if err != nil {
-		return err
-	}
-	if r.route.surface == surfaceOwn {
-		return decodeJSON(b, dst, true)
-	}
-	d, err := decodeInto(b, dst, false)
-	if len(d.ignored) > 0 {
-		r.header().Set(headerIgnoredMembers, strings.Join(d.ignored, ", "))
-	}
-	return cmp.Or(r.agree(d.accounts), err)
+// Unknown is a field of the input that the target does not have.
+type Unknown struct {
+	Path, Name string
+	Value      any
 }
 
-// decodeJSON is decode without a request; strict refuses unknown members.
-func decodeJSON(b []byte, dst any, strict bool) error {
-	_, err := decodeInto(b, dst, strict)
-	return err
-}
-
-func decodeInto(b []byte, dst any, strict bool) (decoder, error) {
+// Decode fills the value that dst points to from a tree, by its json tags. The error names every
+// wrong type and missing required field. Unknown fields are errors if strict, and returned otherwise.
+func Decode(tree, dst any, strict bool) ([]Unknown, error) {
 	d := decoder{strict: strict}
-	tree, err := parseJSON(b)
-	if err != nil {
-		return d, err
-	}
 	d.into(reflect.ValueOf(dst).Elem(), tree, "")
-	return d, d.v.Err()
+	return d.unknown, d.v.Err()
+}
+
+// Unmarshal is Parse with MaxValues, followed by Decode.
+func Unmarshal(b []byte, dst any, strict bool) ([]Unknown, error) {
+	tree, err := Parse(b, MaxValues)
+	if err != nil {
+		return nil, err
+	}
+	return Decode(tree, dst, strict)
 }
 
 type decoder struct {
-	strict bool
-	// ignored are unknown members, fit for a header; at most maxIgnoredNames.
-	ignored []string
-	// accounts are the unknown members that name one.
-	accounts []accountName
-	v        model.Violations
+	strict  bool
+	unknown []Unknown
+	v       model.Violations
 }
 
 var (
@@ -79,14 +65,14 @@ func (d *decoder) into(dst reflect.Value, node any, path string) {
 		d.into(dst.FieldByName("Value"), node, path)
 		return
 	}
-	if nd, ok := reflect.TypeAssert[nodeDecoder](dst.Addr()); ok {
+	if nd, ok := reflect.TypeAssert[Unmarshaler](dst.Addr()); ok {
 		if node != nil {
-			nd.decodeNode(node, path, &d.v)
+			nd.UnmarshalNode(node, path, &d.v)
 		}
 		return
 	}
 	if dst.Type() == typeRaw {
-		dst.SetBytes(encodeNode(node))
+		dst.SetBytes(Encode(node))
 		return
 	}
 	if node == nil {
@@ -146,7 +132,7 @@ func (d *decoder) kind(dst reflect.Value, node any, path string) {
 	case reflect.Struct:
 		d.structure(dst, node, path)
 	default:
-		panic("api: wire type of kind " + dst.Kind().String())
+		panic("strictjson: cannot decode into kind " + dst.Kind().String())
 	}
 }
 
@@ -188,49 +174,45 @@ func (d *decoder) slice(dst reflect.Value, node any, path string) {
 }
 
 func (d *decoder) mapping(dst reflect.Value, node any, path string) {
-	o, ok := node.(*object)
+	o, ok := node.(*Object)
 	if !ok {
 		d.wrong(path, "an object")
 		return
 	}
-	out := reflect.MakeMapWithSize(dst.Type(), len(o.names))
-	for _, name := range o.names {
+	out := reflect.MakeMapWithSize(dst.Type(), len(o.Names))
+	for _, name := range o.Names {
 		v := reflect.New(dst.Type().Elem()).Elem()
-		at := join(path, name)
-		if o.values[name] == nil && !isOpt(v.Type()) {
+		at := Join(path, name)
+		if o.Values[name] == nil && !isOpt(v.Type()) {
 			d.v.Add(at, "must not be null")
 			continue
 		}
-		d.into(v, o.values[name], at)
+		d.into(v, o.Values[name], at)
 		out.SetMapIndex(reflect.ValueOf(name).Convert(dst.Type().Key()), v)
 	}
 	dst.Set(out)
 }
 
 func (d *decoder) structure(dst reflect.Value, node any, path string) {
-	o, ok := node.(*object)
+	o, ok := node.(*Object)
 	if !ok {
 		d.wrong(path, "an object")
 		return
 	}
 	known := map[string]bool{}
 	d.fields(dst, o, path, known)
-	for _, name := range o.names {
-		if id := o.values[name]; !known[name] && id != nil && id != "" && meansAccount(name) {
-			text, _ := id.(string)
-			d.accounts = append(d.accounts, accountName{field: join(path, name), id: text})
-		}
+	for _, name := range o.Names {
 		switch {
 		case known[name]:
 		case d.strict:
-			d.v.Add(join(path, name), "is not a known field")
-		case len(d.ignored) < maxIgnoredNames:
-			d.ignored = append(d.ignored, headerName(join(path, name)))
+			d.v.Add(Join(path, name), "is not a known field")
+		default:
+			d.unknown = append(d.unknown, Unknown{Join(path, name), name, o.Values[name]})
 		}
 	}
 }
 
-func (d *decoder) fields(dst reflect.Value, o *object, path string, known map[string]bool) {
+func (d *decoder) fields(dst reflect.Value, o *Object, path string, known map[string]bool) {
 	t := dst.Type()
 	for i := range t.NumField() {
 		f := t.Field(i)
@@ -243,13 +225,13 @@ func (d *decoder) fields(dst reflect.Value, o *object, path string, known map[st
 			continue
 		}
 		known[name] = true
-		node, present := o.values[name]
+		node, present := o.Values[name]
 		if f.Tag.Get("api") == "required" && node == nil {
-			d.v.Add(join(path, name), "must not be null or absent")
+			d.v.Add(Join(path, name), "must not be null or absent")
 			continue
 		}
 		if present {
-			d.into(dst.Field(i), node, join(path, name))
+			d.into(dst.Field(i), node, Join(path, name))
 		}
 	}
 }
@@ -278,16 +260,16 @@ func wholeNumber(n json.Number) (int64, bool) {
 	return int64(f), true
 }
 
-// encodeNode turns a node of the tree back into JSON.
-func encodeNode(node any) []byte {
+// Encode turns a node of the tree back into JSON.
+func Encode(node any) []byte {
 	switch n := node.(type) {
-	case *object:
+	case *Object:
 		out := []byte{'{'}
-		for i, name := range n.names {
+		for i, name := range n.Names {
 			if i > 0 {
 				out = append(out, ',')
 			}
-			out = append(append(append(out, encodeNode(name)...), ':'), encodeNode(n.values[name])...)
+			out = append(append(append(out, Encode(name)...), ':'), Encode(n.Values[name])...)
 		}
 		return append(out, '}')
 	case []any:
@@ -296,7 +278,7 @@ func encodeNode(node any) []byte {
 			if i > 0 {
 				out = append(out, ',')
 			}
-			out = append(out, encodeNode(v)...)
+			out = append(out, Encode(v)...)
 		}
 		return append(out, ']')
 	default:

@@ -1,4 +1,4 @@
-package api
+package strictjson
 
 import (
 	"bytes"
@@ -11,31 +11,29 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
+// These are the limits of a body.
 const (
-	maxJSONDepth   = 32
-	maxJSONMembers = 20_000 // values in one body of the config API
+	MaxDepth  = 32
+	MaxValues = 20_000
 )
 
-// object is a JSON object with the order of its members kept, so that
-// complaints come in the order of the body.
-type object struct {
-	names  []string
-	values map[string]any
+// Object is a JSON object that keeps the order of its fields, so that
+// errors come in the order of the body.
+type Object struct {
+	Names  []string
+	Values map[string]any
 }
 
 // treeReader builds a bounded tree of nil, bool, string, json.Number, []any
-// and *object.
+// and *Object.
 type treeReader struct {
 	dec         *json.Decoder
 	count, most int
 }
 
-// parseJSON reads exactly one JSON value. Its errors name positions and paths,
-// never values.
-func parseJSON(b []byte) (any, error) { return parseJSONOf(b, maxJSONMembers) }
-
-// parseJSONOf is parseJSON with another limit of values.
-func parseJSONOf(b []byte, most int) (any, error) {
+// Parse reads exactly one JSON value with at most so many values in it. Errors name positions and
+// paths, never values.
+func Parse(b []byte, most int) (any, error) {
 	if len(bytes.TrimSpace(b)) == 0 {
 		return nil, model.Errorf(model.CodeInvalid, "the body is empty: send a JSON value")
 	}
@@ -70,8 +68,8 @@ func (t *treeReader) value(path string, depth int) (any, error) {
 	if !ok {
 		return tok, nil
 	}
-	if depth >= maxJSONDepth {
-		return nil, model.Errorf(model.CodeInvalid, "the body is nested deeper than %d levels", maxJSONDepth)
+	if depth >= MaxDepth {
+		return nil, model.Errorf(model.CodeInvalid, "the body is nested deeper than %d levels", MaxDepth)
 	}
 	switch d {
 	case '{':
@@ -98,7 +96,7 @@ func (t *treeReader) value(path string, depth int) (any, error) {
 }
 
 func (t *treeReader) object(path string, depth int) (any, error) {
-	o := &object{values: map[string]any{}}
+	o := &Object{Values: map[string]any{}}
 	for t.dec.More() {
 		tok, err := t.dec.Token()
 		if err != nil {
@@ -108,16 +106,16 @@ func (t *treeReader) object(path string, depth int) (any, error) {
 		if !ok {
 			return nil, t.syntax()
 		}
-		at := join(path, name)
-		if _, dup := o.values[name]; dup {
+		at := Join(path, name)
+		if _, dup := o.Values[name]; dup {
 			return nil, model.Invalid(at, "is given twice")
 		}
 		v, err := t.value(at, depth+1)
 		if err != nil {
 			return nil, err
 		}
-		o.names = append(o.names, name)
-		o.values[name] = v
+		o.Names = append(o.Names, name)
+		o.Values[name] = v
 	}
 	if _, err := t.dec.Token(); err != nil {
 		return nil, t.syntax()
@@ -125,24 +123,18 @@ func (t *treeReader) object(path string, depth int) (any, error) {
 	return o, nil
 }
 
-// maxShownName bounds a member name in an answer.
-const maxShownName = 64
-
-// join appends a member to a path. A name that is long or not plain is cut or
-// replaced: names come from the client and end in our answers.
-func join(path, name string) string {
-	if len(name) > maxShownName {
-		name = name[:maxShownName]
-	}
-	name = safeName(name)
+// Join appends a field to a path. Names come from the client and end up in responses, so they
+// pass through SafeName.
+func Join(path, name string) string {
 	if path == "" {
-		return name
+		return SafeName(name)
 	}
-	return path + "." + name
+	return path + "." + SafeName(name)
 }
 
-func safeName(s string) string {
-	b := []byte(s)
+// SafeName cuts a name to 64 bytes and replaces all but printable ASCII.
+func SafeName(s string) string {
+	b := []byte(s[:min(len(s), 64)])
 	for i, c := range b {
 		if c < 0x20 || c >= 0x7f {
 			b[i] = '?'
