@@ -77,13 +77,28 @@ var security = &kind{
 
 var profiles = &kind{
 	name: "profile", plural: "profiles", list: configfile.Profiles, id: "profileId", path: "/subscriptions/1/profiles",
-	fields: map[string]trait{
+	fields: withPlainFields(map[string]trait{
 		"profileId": 0, "delivery": extension, "temporary": extension, "webhook.notifyUrl": 0, "webhook.contentType": defaulted, "security.authId": 0, "clientCertificateId": 0,
-		"maxBucketSize": defaulted, "windowSize": defaulted, "connectTimeout": defaulted, "readTimeout": defaulted,
-		"enabledSSLProtocols": unordered, "headers.*": sensitive, "responseRegex": 0, "responseBodyRegex": 0, "rateLimit": 0, "transform": extension,
+		"enabledSSLProtocols": unordered, "headers.*": sensitive, "transform": extension,
 		"retry": extension, "ordering": extension, "enabled": extension, "paused": extension, "caCertificates": extension,
 		"disabledReason": readOnly, "disabledBy": readOnly, "disabledAt": readOnly, "clientCertificateProblem": readOnly,
-	},
+	}),
+}
+
+// withPlainFields adds the plain fields of a profile. Those with a feature level are not in the contract.
+func withPlainFields(fields map[string]trait) map[string]trait {
+	for _, f := range model.ProfileFields() {
+		switch {
+		case !f.Plain:
+		case f.Level > 0:
+			fields[f.Name] = extension
+		case f.Default != 0:
+			fields[f.Name] = defaulted
+		default:
+			fields[f.Name] = 0
+		}
+	}
+	return fields
 }
 
 var subscriptions = &kind{

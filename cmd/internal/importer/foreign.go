@@ -19,7 +19,7 @@ func (r *server) isBelfry(ctx context.Context) (bool, error) {
 	return err == nil, err
 }
 
-// defaults are the values of fields that were never set.
+// defaults are the values of the contract's fields that were never set.
 var defaults = map[string]any{
 	"webhook.contentType": model.DefaultContentType, "maxBucketSize": model.DefaultMaxBucketSize, "windowSize": model.DefaultWindowSize,
 	"connectTimeout": model.DefaultConnectTimeoutMs, "readTimeout": model.DefaultReadTimeoutMs,
