@@ -12,6 +12,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
@@ -254,6 +255,16 @@ func versionLine(o *Options) string {
 		}
 	}
 	return fmt.Sprintf("belfry %s%s %s %s/%s", o.Version, revision, runtime.Version(), runtime.GOOS, runtime.GOARCH)
+}
+
+// sleep waits for d, or returns the error of ctx if that ends first.
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 // readLimited reads a file, or the standard input for "-".

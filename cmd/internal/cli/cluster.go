@@ -43,13 +43,9 @@ func nodesCommand(o *Options, r *remote) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printNodes(o, r, nodes, h)
+			return r.print(o, map[string]any{"nodes": nodes, "health": h.Nodes}, func(w *tabwriter.Writer) { nodesTable(w, nodes, h) })
 		}),
 	}
-}
-
-func printNodes(o *Options, r *remote, nodes []client.Node, h client.ClusterHealth) error {
-	return r.print(o, map[string]any{"nodes": nodes, "health": h.Nodes}, func(w *tabwriter.Writer) { nodesTable(w, nodes, h) })
 }
 
 func nodesTable(w *tabwriter.Writer, nodes []client.Node, h client.ClusterHealth) {
@@ -198,9 +194,7 @@ func awaitEmpty(ctx context.Context, o *Options, c *client.Client, id string, li
 			}
 			o.progress("%d partitions left", owned)
 		}
-		select {
-		case <-time.After(waitEvery):
-		case <-ctx.Done():
+		if sleep(ctx, waitEvery) != nil {
 			if !known {
 				return fmt.Errorf("%s is draining, but it is not known whether its partitions have moved: %w", id, err)
 			}

@@ -79,9 +79,7 @@ func awaitGroups(ctx context.Context, o *Options, c *client.Client, count int, l
 			return groups, nil
 		}
 		o.progress("waiting for the new groups")
-		select {
-		case <-time.After(waitEvery):
-		case <-ctx.Done():
+		if sleep(ctx, waitEvery) != nil {
 			return groups, fmt.Errorf("the cluster has %d event groups, but not all are in use after %s: the change continues once a majority of the nodes is up; see \"belfry cluster nodes\"", count, limit)
 		}
 	}

@@ -34,7 +34,6 @@ func exportAll(o *Options, to io.Writer, part func(cursor string, w io.Writer) e
 		rows += w.lines
 		if next == "" || next == cursor {
 			if missing != "" {
-				o.progress("")
 				return fmt.Errorf("the file is incomplete: %s", missing)
 			}
 			return nil

@@ -225,7 +225,7 @@ func applySet(ctx context.Context, o *Options, r *remote, c *client.Client, set 
 			return err
 		}
 		if strings.TrimSpace(answer) != "yes" {
-			return errors.New("nothing was changed")
+			return errNotAgreed
 		}
 	}
 	if changes, err = c.ApplyConfiguration(client.IfMatch(ctx, tag), body); err != nil {

@@ -100,7 +100,11 @@ func runImport(ctx context.Context, o *Options, r *remote, x importFlags) error 
 	}
 	report, broken := importer.Run(ctx, importer.Options{
 		From: from, To: to, FromURL: x.from, ToURL: url, Rate: x.rate, Secrets: secrets, Overwrite: x.overwrite, DryRun: x.dryRun,
-		Sleep: func(ctx context.Context, d time.Duration) error { return importPause(ctx, o, d) },
+		Sleep: func(ctx context.Context, d time.Duration) error {
+			o.progress("the server is busy: continuing in %s", d)
+			defer o.progress("")
+			return sleep(ctx, d)
+		},
 	})
 	if err := r.print(o, report, func(w *tabwriter.Writer) { writeImportReport(w, report) }); err != nil {
 		return err
@@ -136,20 +140,6 @@ func (x *importFlags) client(o *Options) (*client.Client, error) {
 		return nil, usage("--from: %s", strings.TrimPrefix(err.Error(), "client: "))
 	}
 	return c, nil
-}
-
-// importPause waits, and says so where somebody watches.
-func importPause(ctx context.Context, o *Options, d time.Duration) error {
-	o.progress("the server is busy: continuing in %s", d)
-	defer o.progress("")
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
 
 // writeImportReport prints the counts, then everything that needs attention.

@@ -166,9 +166,7 @@ func awaitRewrapped(ctx context.Context, c *client.Client, limit time.Duration) 
 		if err == nil && left <= len(st.Damaged) {
 			return st, nil
 		}
-		select {
-		case <-time.After(waitEvery):
-		case <-ctx.Done():
+		if sleep(ctx, waitEvery) != nil {
 			if err != nil {
 				return st, fmt.Errorf("the new master key is in use, but it is not known whether all accounts use it yet: %w", err)
 			}

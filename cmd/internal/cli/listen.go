@@ -194,10 +194,7 @@ func (l *listener) listen(ctx context.Context) error {
 			l.trouble = err.Error()
 			fmt.Fprintf(l.o.Stderr, "%s; retrying every %s\n", harmless(l.trouble), listenPause)
 		}
-		select {
-		case <-time.After(listenPause):
-		case <-ctx.Done():
-		}
+		_ = sleep(ctx, listenPause) // the next round checks ctx
 	}
 	return nil
 }

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -127,25 +126,19 @@ func (x *objects) follow(ctx context.Context, id string) error {
 		job, err := x.client.Replay(ctx, id)
 		switch {
 		case ctx.Err() != nil:
-			x.o.progress("")
 			return fmt.Errorf("the replay is still running: use \"belfry replay follow %s\" or \"belfry replay cancel %s\"", id, id)
 		case err != nil:
 			return err
 		case job.State == event.ReplayCancelled:
-			x.o.progress("")
 			return fmt.Errorf("the replay was cancelled after %d of %d %s", job.Replayed, job.Total, replayed(&job))
 		case job.State != event.ReplayRunning && job.Incomplete:
-			x.o.progress("")
 			return fmt.Errorf("%d deliveries are pending again, but a node was unreachable and its deliveries may be missing: run the command again when it is back", job.Replayed)
 		case job.State != event.ReplayRunning:
 			x.o.progress("")
 			return x.showReplay(&job)
 		}
 		x.o.progress("%d of %d %s replayed", job.Replayed, job.Total, replayed(&job))
-		select {
-		case <-time.After(waitEvery):
-		case <-ctx.Done():
-		}
+		_ = sleep(ctx, waitEvery) // the next round checks ctx
 	}
 }
 

@@ -87,7 +87,11 @@ func sendCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return post(cmd.Context(), o, &r, c, body)
+		receipts, err := c.PublishRaw(cmd.Context(), jsonType, body, false)
+		if err != nil {
+			return sendFailure(r.node(o), err)
+		}
+		return received(o, &r, receipts)
 	}
 	return cmd
 }

@@ -127,15 +127,6 @@ func wrongLines(text []byte, lines bool, wrong map[int]string) string {
 	return "no events were accepted because of " + strings.Join(slices.Compact(names), ", ") + ": "
 }
 
-// post sends one event and prints its receipt.
-func post(ctx context.Context, o *Options, r *remote, c *client.Client, body []byte) error {
-	receipts, err := c.PublishRaw(ctx, jsonType, body, false)
-	if err != nil {
-		return sendFailure(r.node(o), err)
-	}
-	return received(o, r, receipts)
-}
-
 // received prints the receipts of one request; conflicts are an error.
 func received(o *Options, r *remote, receipts []event.Receipt) error {
 	if err := printReceipts(o, r, receipts); err != nil {
@@ -335,11 +326,7 @@ func (s *fileSender) try(ctx, requests context.Context, events []fileEvent) ([]e
 			return nil, ends(sendFailure(s.r.node(s.o), err))
 		}
 		s.o.progress("%s; retrying", oneLine(sendFailure(s.r.node(s.o), err).Error()))
-		t := time.NewTimer(wait)
-		select {
-		case <-t.C:
-		case <-ctx.Done():
-			t.Stop()
+		if sleep(ctx, wait) != nil {
 			return nil, ends(errInterrupted)
 		}
 	}

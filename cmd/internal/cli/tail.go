@@ -33,7 +33,7 @@ func tailCommand(o *Options) *cobra.Command {
 	}
 	fs := cmd.Flags()
 	r.register(fs)
-	fs.StringVar(&r.account, "account", "", "`ID` of the account to use instead of the API key's own; requires the admin:events scope")
+	registerEventAccount(&r, cmd)
 	fs.StringVar(&kind, "kind", "", "kind of entry to show: accepted or attempt (default: both)")
 	fs.StringVar(&f.Channel, "channel", "", "channel, such as SMS")
 	fs.StringVar(&f.Name, "event", "", "event name, such as DELIVERY")
@@ -77,10 +77,8 @@ func follow(ctx context.Context, c *client.Client, f event.TailFilter, take func
 		if err != nil {
 			return err
 		}
-		select {
-		case <-time.After(tailPause):
-		case <-ctx.Done():
-			return nil
+		if sleep(ctx, tailPause) != nil {
+			return nil //nolint:nilerr // ended as asked
 		}
 	}
 }
