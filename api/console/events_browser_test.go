@@ -69,14 +69,14 @@ func TestBrowser_tail(t *testing.T) {
 	u.Press(".ev-tail-bar button")
 	u.Until(bar + `.includes("Resume")`)
 	send(tailLine(2))
-	u.Until(bar + `.includes("1 wait") && ` + rows + ` === 1`)
+	u.Until(bar + `.includes("1 new") && ` + rows + ` === 1`)
 	u.Press(".ev-tail-bar button")
 	u.Until(rows + ` === 2 && document.querySelector("blf-tail tbody a").innerText === "e-2"`)
 	for i := range 1100 {
 		send(tailLine(i + 3))
 	}
 	send("event: dropped\ndata: {\"dropped\":17}\n\n")
-	u.Until(bar + `.includes("1,102 seen") && ` + bar + `.includes("the last 1,000 are kept") && ` + bar + `.includes("17 dropped") && ` + rows + ` === 1000`)
+	u.Until(bar + `.includes("1,102 received") && ` + bar + `.includes("last 1,000 kept") && ` + bar + `.includes("17 dropped") && ` + rows + ` === 1000`)
 	u.Fill(`.ev-tail-bar input`, "e-1102")
 	u.Until(rows + ` === 1`)
 	send("event: nodes\ndata: {\"unreachableNodes\":[\"n3\"]}\n\n")
