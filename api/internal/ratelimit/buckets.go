@@ -19,6 +19,10 @@ const (
 	headerRate   = "Ratelimit"        // r requests remain, and in t seconds there are q again
 )
 
+// idle is how long a full bucket is kept. Busy callers with high quotas refill between two requests,
+// and must not allocate a new bucket for each.
+const idle = 10 * time.Second
+
 // Options configures Buckets.
 type Options struct {
 	Name    string // of the limit, in headers
@@ -73,7 +77,7 @@ func (b *Buckets) take(key string, limit rate.Limit, burst int) (wait time.Durat
 	defer b.mu.Unlock()
 	l, ok := b.of.Get(key)
 	if !ok || l.Limit() != limit { // the key's quota has changed
-		b.dropFull(now)
+		b.dropIdle(now)
 		l = rate.NewLimiter(limit, burst)
 		b.of.Add(key, l)
 	}
@@ -84,10 +88,10 @@ func (b *Buckets) take(key string, limit rate.Limit, burst int) (wait time.Durat
 	return wait, l.TokensAt(now)
 }
 
-// dropFull frees the oldest buckets that have refilled, since a new one is the same. This way
-// deleted keys and accounts leave nothing behind.
-func (b *Buckets) dropFull(now time.Time) {
-	for _, l, ok := b.of.GetOldest(); ok && l.TokensAt(now) >= float64(l.Burst()); _, l, ok = b.of.GetOldest() {
+// dropIdle frees the oldest buckets that have been full for a while, since a new one is the same.
+// This way deleted keys and accounts leave nothing behind.
+func (b *Buckets) dropIdle(now time.Time) {
+	for _, l, ok := b.of.GetOldest(); ok && l.TokensAt(now.Add(-idle)) >= float64(l.Burst()); _, l, ok = b.of.GetOldest() {
 		b.of.RemoveOldest()
 	}
 }
