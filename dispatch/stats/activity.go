@@ -20,9 +20,13 @@ func (r *Recorder) Activity(account string, profileIDs []string) (out []event.Ac
 		profileIDs = slices.Collect(maps.Keys(h.pairs))
 	}
 	for _, id := range profileIDs {
-		if p := h.pairs[id]; p != nil && id != "" && id != ofAccount {
+		if e := h.pairs[id]; e != nil && id != "" && id != ofAccount {
+			p := e.Value.(*pair)
 			out = append(out, event.Activity{ProfileID: id, DeliveredAt: p.deliveredAt.UTC(), FailedAt: p.failedAt.UTC()})
 		}
 	}
 	return out
 }
+
+// inUse is the pair of the last call of slot. The caller holds mu.
+func (r *Recorder) inUse() *pair { return r.order.Front().Value.(*pair) }

@@ -146,7 +146,7 @@ func (r *Recorder) Keep(ch Changes) {
 				*figures[f[0]] = f[1]
 			}
 		}
-		p := c.inUse
+		p := c.inUse()
 		p.deliveredAt, p.failedAt = s.later(p.deliveredAt, s.okAt), s.later(p.failedAt, s.failedAt)
 	}
 	c.version = max(c.version, ch.Version)
@@ -172,7 +172,9 @@ func (r *Recorder) copyOf(run string, minute int64) *Recorder {
 func (r *Recorder) empty() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.order.Purge()
+	r.order.Init()
+	clear(r.accounts)
+	r.slots = 0
 }
 
 // RunID names the run of r.

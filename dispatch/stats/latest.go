@@ -92,5 +92,9 @@ func (r *Recorder) eachSlot(account string, visit func(*pair, *slot)) {
 func (r *Recorder) allPairs() []*pair {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.order.Values()
+	all := make([]*pair, 0, r.order.Len())
+	for e := r.order.Front(); e != nil; e = e.Next() {
+		all = append(all, e.Value.(*pair))
+	}
+	return all
 }

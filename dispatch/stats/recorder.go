@@ -1,8 +1,8 @@
 package stats
 
 import (
+	"container/list"
 	"crypto/rand"
-	"math"
 	"slices"
 	"sync"
 	"time"
@@ -11,7 +11,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/cache"
 )
 
 // Defaults of Options and limits.
@@ -55,11 +54,9 @@ type Recorder struct {
 	// newest is the last minute of a copy, guarded by the mu of the Recorder that keeps it.
 	newest int64
 
-	mu sync.Mutex // guards what follows
-	// order has all pairs. It has no limit of its own: evict picks what to drop.
-	order cache.LRU[pairKey, *pair]
-	inUse *pair // of the last call of slotAt
-	slots int   // allocated, of all pairs
+	mu    sync.Mutex // guards what follows
+	order *list.List // of *pair, most recently used first
+	slots int        // allocated, of all pairs
 	// accounts has the pairs and slots of each account.
 	accounts map[string]*held
 	version  uint64               // counts the changes
@@ -68,7 +65,7 @@ type Recorder struct {
 
 // held is an account's pairs by profile, and the number of their slots.
 type held struct {
-	pairs map[string]*pair
+	pairs map[string]*list.Element
 	slots int
 }
 
@@ -119,15 +116,13 @@ func New(o Options) *Recorder {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	r := &Recorder{
-		opts: o, accounts: map[string]*held{},
+	return &Recorder{
+		opts: o, order: list.New(), accounts: map[string]*held{},
 		run: rand.Text(), copies: map[string]*Recorder{}, refusals: refusals{of: map[string]event.Refusal{}},
 		evicted: promauto.With(o.Registerer).NewCounter(prometheus.CounterOpts{
 			Name: "belfry_stats_evicted_total", Help: "Profiles whose statistics were dropped because there were too many.",
 		}),
 	}
-	r.order = cache.New(math.MaxInt, r.dropped)
-	return r
 }
 
 func minuteOf(t time.Time) int64 { return t.Unix() / int64(slotLength/time.Second) }
@@ -145,7 +140,7 @@ func (r *Recorder) Attempt(account, profileID, class string, took time.Duration)
 	if class == classOK {
 		s.okAt = instantOf(now)
 	} else {
-		s.failedAt, r.inUse.failedAt = instantOf(now), now
+		s.failedAt, r.inUse().failedAt = instantOf(now), now
 	}
 }
 
@@ -171,7 +166,7 @@ func (r *Recorder) Deliveries(account, profileID string, status event.Status, n 
 	switch add := uint32(n); status { //nolint:gosec // deliveries of one request are few
 	case event.StatusDelivered:
 		s.delivered += add
-		r.inUse.deliveredAt = now
+		r.inUse().deliveredAt = now
 	case event.StatusRetrying:
 		s.retried += add
 	case event.StatusDead:
@@ -193,16 +188,27 @@ func (r *Recorder) slot(account, profile string, minute int64) *slot {
 // slotAt returns the slot of a pair, and creates it if needed. The caller holds
 // mu.
 func (r *Recorder) slotAt(account, profile string, minute int64) *slot {
-	p, ok := r.order.Get(pairKey{account, profile})
-	if !ok {
-		p = r.newPair(pairKey{account, profile})
+	h := r.accounts[account]
+	if h == nil {
+		h = &held{pairs: map[string]*list.Element{}}
+		r.accounts[account] = h
 	}
-	r.inUse = p
+	e := h.pairs[profile]
+	if e == nil {
+		e = r.order.PushFront(&pair{key: pairKey{account, profile}})
+		h.pairs[profile] = e
+		if r.order.Len() > r.opts.MaxPairs {
+			r.evict(r.opts.MaxPairs, r.order.Len, func(h *held) int { return len(h.pairs) })
+		}
+	} else {
+		r.order.MoveToFront(e)
+	}
+	p := e.Value.(*pair)
 	at := p.place(minute)
 	switch {
 	case *at == nil:
 		*at = &slot{}
-		r.accounts[account].slots++
+		h.slots++
 		if r.slots++; r.slots > r.opts.MaxSlots && r.order.Len() > 1 {
 			r.evict(r.opts.MaxSlots, func() int { return r.slots }, func(h *held) int { return h.slots })
 		}
@@ -213,50 +219,36 @@ func (r *Recorder) slotAt(account, profile string, minute int64) *slot {
 	return *at
 }
 
-func (r *Recorder) newPair(k pairKey) *pair {
-	if r.accounts[k.account] == nil {
-		r.accounts[k.account] = &held{pairs: map[string]*pair{}}
-	}
-	p := &pair{key: k}
-	r.accounts[k.account].pairs[k.profile] = p
-	if r.order.Add(k, p); r.order.Len() > r.opts.MaxPairs {
-		r.evict(r.opts.MaxPairs, r.order.Len, func(h *held) int { return len(h.pairs) })
-	}
-	return p
-}
-
 // headroom is the fraction 1/n of a limit that evict frees. It may walk over all pairs, which
 // must not happen for every event when more accounts are active than there is room for.
 const headroom = 64
 
 // evict drops the least recently used pairs of the accounts above their equal
-// share, but never the one in use, which is the newest. The caller holds mu.
+// share, but never the one in use, which is at the front. The caller holds mu.
 //
 // INV stats-fair-share: an account within its share of pairs and slots loses no
 // figures to others.
 func (r *Recorder) evict(limit int, total func() int, of func(*held) int) {
 	keep := limit - limit/headroom
 	share := keep / len(r.accounts)
-	pairs := r.order.Values() // oldest first
-	for _, p := range pairs[:len(pairs)-1] {
-		if total() <= keep {
-			break
-		}
-		if of(r.accounts[p.key.account]) > share {
-			r.order.Remove(p.key)
+	for e := r.order.Back(); e != r.order.Front() && total() > keep; {
+		newer := e.Prev()
+		if of(r.accounts[e.Value.(*pair).key.account]) > share {
+			r.drop(e)
 			r.evicted.Inc()
 		}
+		e = newer
 	}
 	if total() > limit { // only the pair in use is above its share
-		r.order.RemoveOldest()
+		r.drop(r.order.Back())
 		r.evicted.Inc()
 	}
 }
 
-// dropped updates the accounts when a pair leaves order.
-func (r *Recorder) dropped(k pairKey, p *pair) {
-	h := r.accounts[k.account]
-	delete(h.pairs, k.profile)
+func (r *Recorder) drop(e *list.Element) {
+	p := r.order.Remove(e).(*pair)
+	h := r.accounts[p.key.account]
+	delete(h.pairs, p.key.profile)
 	for _, s := range p.ring {
 		if s != nil {
 			r.slots--
@@ -264,7 +256,7 @@ func (r *Recorder) dropped(k pairKey, p *pair) {
 		}
 	}
 	if len(h.pairs) == 0 {
-		delete(r.accounts, k.account)
+		delete(r.accounts, p.key.account)
 	}
 }
 
@@ -279,7 +271,9 @@ func (r *Recorder) Forget(account, profileID string) {
 func (r *Recorder) forget(account, profileID string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.order.Remove(pairKey{account, profileID})
+	if h := r.accounts[account]; h != nil && h.pairs[profileID] != nil {
+		r.drop(h.pairs[profileID])
+	}
 }
 
 // Snapshot sums up an account's figures within the window, from the beginning

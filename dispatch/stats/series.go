@@ -1,8 +1,6 @@
 package stats
 
 import (
-	"maps"
-	"slices"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -88,20 +86,19 @@ func (r *Recorder) Series(account, profileID string, window time.Duration) Minut
 }
 
 // pairsOf returns the pair of one profile, or all of an account for "".
-func (r *Recorder) pairsOf(account, profileID string) []*pair {
+func (r *Recorder) pairsOf(account, profileID string) (pairs []*pair) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	h := r.accounts[account]
-	switch {
+	switch h := r.accounts[account]; {
 	case h == nil:
-		return nil
 	case profileID == "":
-		return slices.Collect(maps.Values(h.pairs))
-	case h.pairs[profileID] == nil:
-		return nil
-	default:
-		return []*pair{h.pairs[profileID]}
+		for _, e := range h.pairs {
+			pairs = append(pairs, e.Value.(*pair))
+		}
+	case h.pairs[profileID] != nil:
+		pairs = append(pairs, h.pairs[profileID].Value.(*pair))
 	}
+	return pairs
 }
 
 // Series returns one point for every minute of a window, empty ones included.
