@@ -220,7 +220,11 @@ func TestAudit_changes(t *testing.T) {
 	got := auditWire(model.AuditRecord{ChangesCut: true, Changes: []model.AuditChange{
 		{Object: "profile orders", Member: "url", Before: "a", After: "b"}, {Object: "user ana", Member: "passwordHash", After: model.AuditMask}, {Object: "profile orders", Member: "rateLimit", After: "5"},
 	}})
-	want := []wire.AuditChange{{"profile orders", "webhook.notifyUrl", "a", "b"}, {"user ana", "password", "", model.AuditMask}, {"profile orders", "rateLimit", "", "5"}}
+	want := []wire.AuditChange{
+		{Object: "profile orders", Member: "webhook.notifyUrl", Before: "a", After: "b"},
+		{Object: "user ana", Member: "password", After: model.AuditMask},
+		{Object: "profile orders", Member: "rateLimit", After: "5"},
+	}
 	if diff := cmp.Diff(want, got.Changes); diff != "" || !got.MoreChanges {
 		t.Errorf("more %t\n%s", got.MoreChanges, diff)
 	}

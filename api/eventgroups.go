@@ -52,7 +52,7 @@ func (h *eventGroupHandler) listEventGroups(r *request) error {
 	if err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, wire.EventGroups{len(groups), model.MaxEventGroups, groups})
+	return r.json(http.StatusOK, wire.EventGroups{Count: len(groups), MaxCount: model.MaxEventGroups, Groups: groups})
 }
 
 func (h *eventGroupHandler) setEventGroups(r *request) error {

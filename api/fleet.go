@@ -64,7 +64,7 @@ func (h *fleetHandler) listDigests(r *request) error {
 		return errNoNode()
 	}
 	d := h.fleet.Digests(r.ctx(), group, id)
-	return r.json(http.StatusOK, ClusterDigests{listOf(d.Digests), listOf(d.Unreachable)})
+	return r.json(http.StatusOK, ClusterDigests{Digests: listOf(d.Digests), Unreachable: listOf(d.Unreachable)})
 }
 
 func knowsNode(c Cluster, id string) bool {

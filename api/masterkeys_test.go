@@ -32,8 +32,8 @@ func TestMasterKeys(t *testing.T) {
 		t.Errorf("nothing is %s", got)
 	}
 	f.status = MasterKeyStatus{
-		InUse: 2, Nodes: []NodeMasterKeys{{NodeID: "n1", Keys: []MasterKey{{1, "aa"}, {2, "bb"}}}, {NodeID: "n2", Problem: "no"}}, Unreachable: []string{"n3"},
-		Accounts: []MasterKeyUse{{1, 3}}, Damaged: []string{"a"},
+		InUse: 2, Nodes: []NodeMasterKeys{{NodeID: "n1", Keys: []MasterKey{{Number: 1, Check: "aa"}, {Number: 2, Check: "bb"}}}, {NodeID: "n2", Problem: "no"}}, Unreachable: []string{"n3"},
+		Accounts: []MasterKeyUse{{Number: 1, Accounts: 3}}, Damaged: []string{"a"},
 	}
 	want := `{"inUse":2,"nodes":[{"nodeId":"n1","keys":[{"number":1,"check":"aa"},{"number":2,"check":"bb"}]},{"nodeId":"n2","keys":[],"problem":"no"}],` +
 		`"unreachableNodes":["n3"],"accounts":[{"number":1,"accounts":3}],"damagedAccounts":["a"]}`

@@ -112,7 +112,7 @@ func methods() map[string]method {
 		"CertificateStatuses": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.CertificateStatuses(ctx, nil, Read{}))
 		}, "GET /subscriptions/1/certificates/status", "", page, nil},
-		"CertificateStatus": {func(ctx context.Context, c *Client) (any, error) { return with(c.CertificateStatus(ctx, "c", Read{})) }, "GET /subscriptions/1/certificates/status/c", "", `{"certificateId":"c","status":"READY"}`, CertificateStatus{"c", "READY"}},
+		"CertificateStatus": {func(ctx context.Context, c *Client) (any, error) { return with(c.CertificateStatus(ctx, "c", Read{})) }, "GET /subscriptions/1/certificates/status/c", "", `{"certificateId":"c","status":"READY"}`, CertificateStatus{CertificateID: "c", Status: "READY"}},
 		"CreateCertificate": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.CreateCertificate(ctx, NewCertificate{"c", "AA==", "p"}))
 		}, "POST /subscriptions/1/certificates", `{"certificateId":"c","certificateContent":"AA==","passphrase":"p"}`, "", nil},
@@ -219,7 +219,7 @@ func methods() map[string]method {
 		"Audit":      {func(ctx context.Context, c *Client) (any, error) { return with(c.Audit(ctx, "a/b", stale)) }, "GET " + account + "/audit" + read, "", page, nil},
 
 		"Nodes":      {func(ctx context.Context, c *Client) (any, error) { return with(c.Nodes(ctx)) }, "GET /cluster/1/nodes", "", `{"nodes":[{"nodeId":"n1","voter":true}]}`, []Node{{NodeID: "n1", Voter: true}}},
-		"Partitions": {func(ctx context.Context, c *Client) (any, error) { return with(c.Partitions(ctx)) }, "GET /cluster/1/partitions", "", `{"partitions":[{"partition":3,"owner":"n1","epoch":2}]}`, []Partition{{3, "n1", 2}}},
+		"Partitions": {func(ctx context.Context, c *Client) (any, error) { return with(c.Partitions(ctx)) }, "GET /cluster/1/partitions", "", `{"partitions":[{"partition":3,"owner":"n1","epoch":2}]}`, []Partition{{Partition: 3, Owner: "n1", Epoch: 2}}},
 		"Backup": {func(ctx context.Context, c *Client) (any, error) {
 			var b bytes.Buffer
 			err := c.Backup(ctx, true, &b)
@@ -239,12 +239,15 @@ func methods() map[string]method {
 		"Digests": {
 			func(ctx context.Context, c *Client) (any, error) { return with(c.Digests(ctx, GroupConfig, "n 1")) }, "GET /cluster/1/digests?group=config&nodeId=n+1", "",
 			`{"digests":[{"nodeId":"n1","group":"config","index":7,"sha256":"ab"}],"unreachableNodes":["n2"]}`,
-			Digests{[]Digest{{NodeID: "n1", Group: "config", Index: 7, SHA256: "ab"}}, []string{"n2"}},
+			Digests{Digests: []Digest{{NodeID: "n1", Group: "config", Index: 7, SHA256: "ab"}}, Unreachable: []string{"n2"}},
 		},
 		"MasterKeys": {
 			func(ctx context.Context, c *Client) (any, error) { return with(c.MasterKeys(ctx)) }, "GET /cluster/1/master-keys", "",
 			`{"inUse":2,"nodes":[{"nodeId":"n1","keys":[{"number":2,"check":"ab"}],"problem":"x"}],"unreachableNodes":["n2"],"accounts":[{"number":1,"accounts":3}],"damagedAccounts":["a"]}`,
-			MasterKeys{2, []NodeMasterKeys{{"n1", []MasterKey{{2, "ab"}}, "x"}}, []string{"n2"}, []MasterKeyUse{{1, 3}}, []string{"a"}},
+			MasterKeys{
+				InUse: 2, Nodes: []NodeMasterKeys{{NodeID: "n1", Keys: []MasterKey{{Number: 2, Check: "ab"}}, Problem: "x"}},
+				Unreachable: []string{"n2"}, Accounts: []MasterKeyUse{{Number: 1, Accounts: 3}}, Damaged: []string{"a"},
+			},
 		},
 		"Authority": {func(ctx context.Context, c *Client) (any, error) { return with(c.Authority(ctx)) }, "GET /cluster/1/authority", "", `{"certificate":"pem"}`, "pem"},
 		"CreatePortalLink": {func(ctx context.Context, c *Client) (any, error) {
@@ -268,7 +271,7 @@ func methods() map[string]method {
 		"EventGroups": {
 			func(ctx context.Context, c *Client) (any, error) { return with(c.EventGroups(ctx)) }, "GET /cluster/1/event-groups", "",
 			`{"count":1,"maxCount":8,"groups":[{"group":"events-0","leader":"n1","pending":3}]}`,
-			EventGroups{1, 8, []EventGroup{{Group: "events-0", Leader: "n1", Pending: 3}}},
+			EventGroups{Count: 1, MaxCount: 8, Groups: []EventGroup{{Group: "events-0", Leader: "n1", Pending: 3}}},
 		},
 		"SetEventGroups":     {func(ctx context.Context, c *Client) (any, error) { return with(c.SetEventGroups(ctx, 4)) }, "PUT /cluster/1/event-groups", `{"count":4}`, `{"count":4}`, EventGroups{Count: 4}},
 		"RotateMasterKey":    {func(ctx context.Context, c *Client) (any, error) { return alone(c.RotateMasterKey(ctx)) }, "POST /cluster/1/master-keys/rotate", "", "", nil},
