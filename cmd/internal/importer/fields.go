@@ -63,7 +63,7 @@ const (
 )
 
 var security = &kind{
-	name: "security", plural: "security settings", list: configfile.SecuritySettings, id: "authId", path: "/subscriptions/1/security",
+	name: "security", plural: "authentication settings", list: configfile.SecuritySettings, id: "authId", path: "/subscriptions/1/security",
 	fields: map[string]trait{
 		"authId": 0, "type": 0, "hosts": extension | unordered,
 		"credentials.username": 0, "credentials.algorithm": 0, "credentials.tokenUrl": 0, "credentials.grantType": 0,

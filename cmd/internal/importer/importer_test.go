@@ -370,7 +370,7 @@ func TestImport_unreadList(t *testing.T) {
 	if got := r.states(); !strings.Contains(got, "profile hook created\nprofile signed blocked") || strings.Contains(got, StateOnlyHere) {
 		t.Errorf("%s", got)
 	}
-	if got := fmt.Sprint(r.Unread); got != "[{security settings 403: Forbidden}]" {
+	if got := fmt.Sprint(r.Unread); got != "[{authentication settings 403: Forbidden}]" {
 		t.Errorf("unread %s", got)
 	}
 }
