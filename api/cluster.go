@@ -18,9 +18,9 @@ func (h *clusterHandler) routes() []route {
 	return []route{
 		{method: http.MethodGet, path: "/cluster/1/nodes", scope: admin, handle: h.listNodes},
 		{method: http.MethodGet, path: "/cluster/1/partitions", scope: admin, handle: h.listPartitions},
-		{method: http.MethodPost, path: "/cluster/1/leader/transfer", scope: admin, handle: h.transferLeader},
+		{method: http.MethodPost, path: "/cluster/1/leader/transfer", scope: admin, noBody: true, handle: h.transferLeader},
 		{method: http.MethodDelete, path: "/cluster/1/nodes/{nodeId}", scope: admin, handle: h.removeNode},
-		{method: http.MethodPost, path: drainPath, scope: admin, handle: func(r *request) error { return h.setDraining(r, true) }},
+		{method: http.MethodPost, path: drainPath, scope: admin, noBody: true, handle: func(r *request) error { return h.setDraining(r, true) }},
 		{method: http.MethodDelete, path: drainPath, scope: admin, handle: func(r *request) error { return h.setDraining(r, false) }},
 	}
 }
@@ -65,9 +65,6 @@ func listOf[T any](in []T) []T {
 // transferLeader moves leadership to a node of the cluster's choice. It
 // answers when another node leads.
 func (h *clusterHandler) transferLeader(r *request) error {
-	if err := r.noBody(); err != nil {
-		return err
-	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
 	if err := h.cluster.TransferLeadership(ctx); err != nil {
@@ -92,11 +89,6 @@ func (h *clusterHandler) removeNode(r *request) error {
 // setDraining answers when the node has noted it. Its partitions move after
 // that.
 func (h *clusterHandler) setDraining(r *request, on bool) error {
-	if on {
-		if err := r.noBody(); err != nil {
-			return err
-		}
-	}
 	id := r.param("nodeId")
 	if !knowsNode(h.cluster, id) {
 		return errNoNode()

@@ -26,7 +26,7 @@ func (h *deadLetterHandler) routes() []route {
 	return requires(h.archive, noArchive, []route{
 		{method: http.MethodGet, path: deadLettersPath, scope: model.ScopeEventsRead, handle: h.listDeadLetters},
 		{method: http.MethodGet, path: one, scope: model.ScopeEventsRead, noQuery: true, handle: h.getDeadLetter},
-		{method: http.MethodPost, path: one + "/replay", scope: model.ScopeEventsResend, delivers: true, noQuery: true, handle: h.replayDeadLetter},
+		{method: http.MethodPost, path: one + "/replay", scope: model.ScopeEventsResend, delivers: true, noQuery: true, noBody: true, handle: h.replayDeadLetter},
 	})
 }
 
@@ -130,24 +130,14 @@ func exportOfDead(form exportForm, before time.Time, look func(context.Context, 
 	}
 }
 
-// deliveryID is the id in the path; one that no delivery can have is not
-// asked for.
-func (h *deadLetterHandler) deliveryID(r *request) (string, error) {
-	id := r.param("deliveryId")
-	if event.CheckID(id) != "" {
-		return "", errNoDeadLetter()
-	}
-	return id, nil
-}
-
 func errNoDeadLetter() error {
 	return model.Errorf(model.CodeNotFound, "there is no dead letter for this delivery: it has not failed permanently, was replayed, or has expired")
 }
 
 func (h *deadLetterHandler) getDeadLetter(r *request) error {
-	id, err := h.deliveryID(r)
-	if err != nil {
-		return err
+	id := r.param("deliveryId")
+	if event.CheckID(id) != "" {
+		return errNoDeadLetter()
 	}
 	d, err := h.archive.DeadLetter(r.ctx(), r.caller.account, id)
 	if err != nil {
@@ -159,12 +149,9 @@ func (h *deadLetterHandler) getDeadLetter(r *request) error {
 // replayDeadLetter sends one dead letter again, as the delivery that it was.
 func (h *deadLetterHandler) replayDeadLetter(r *request) error {
 	account := r.caller.account
-	if err := r.noBody(); err != nil {
-		return err
-	}
-	id, err := h.deliveryID(r)
-	if err != nil {
-		return err
+	id := r.param("deliveryId")
+	if event.CheckID(id) != "" {
+		return errNoDeadLetter()
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"example.com/belfry/api/internal/certparse"
 	"example.com/belfry/api/internal/strictjson"
@@ -259,25 +260,25 @@ func (d *declared) prune(kind, at string) error {
 	}
 	switch kind {
 	case kindSubscriptions:
-		return others(d, func(x model.Subscription) string { return kindSubscriptions + " " + x.Channel + " " + x.ID }, func(x model.Subscription) model.ObjectChange {
+		return others(d, kindSubscriptions, func(x model.Subscription) model.ObjectChange {
 			return model.ObjectChange{Entity: model.EntitySubscription, Channel: x.Channel, ID: x.ID, Seen: x.Version()}
 		}, func(before uint64) (model.Part[model.Subscription], error) {
 			return o.SubscriptionsBefore(account, "", model.SubscriptionFilter{}, before, model.MaxPageSize)
 		})
 	case kindProfiles:
-		return others(d, func(x model.Profile) string { return kindProfiles + " " + x.ID }, func(x model.Profile) model.ObjectChange {
+		return others(d, kindProfiles, func(x model.Profile) model.ObjectChange {
 			return model.ObjectChange{Entity: model.EntityProfile, ID: x.ID, Seen: x.Version()}
 		}, func(before uint64) (model.Part[model.Profile], error) {
 			return o.ProfilesBefore(account, model.ProfileFilter{}, before, model.MaxPageSize)
 		})
 	case kindSecurity:
-		return others(d, func(x model.Security) string { return kindSecurity + " " + x.ID }, func(x model.Security) model.ObjectChange {
+		return others(d, kindSecurity, func(x model.Security) model.ObjectChange {
 			return model.ObjectChange{Entity: model.EntitySecurity, ID: x.ID, Seen: x.Version()}
 		}, func(before uint64) (model.Part[model.Security], error) {
 			return o.SecurityBefore(account, model.SecurityFilter{}, before, model.MaxPageSize)
 		})
 	case kindCertificates:
-		return others(d, func(x model.Certificate) string { return kindCertificates + " " + x.ID }, func(x model.Certificate) model.ObjectChange {
+		return others(d, kindCertificates, func(x model.Certificate) model.ObjectChange {
 			return model.ObjectChange{Entity: model.EntityCertificate, ID: x.ID, Seen: x.Version()}
 		}, func(before uint64) (model.Part[model.Certificate], error) {
 			return o.CertificatesBefore(account, model.CertificateFilter{}, before, model.MaxPageSize)
@@ -288,19 +289,18 @@ func (d *declared) prune(kind, at string) error {
 }
 
 // others deletes the objects of a list that the configuration does not have.
-func others[T any](d *declared, name func(T) string, deletion func(T) model.ObjectChange, part func(before uint64) (model.Part[T], error)) error {
+func others[T any](d *declared, kind string, deletion func(T) model.ObjectChange, part func(before uint64) (model.Part[T], error)) error {
 	for before, more := uint64(0), true; more; more = before != 0 {
 		p, err := part(before)
 		if err != nil {
 			return err
 		}
 		for _, x := range p.Items {
-			if _, stays := d.ids[name(x)]; stays {
-				continue
-			}
 			c := deletion(x)
-			c.At = "prune"
-			d.add(c)
+			if _, stays := d.ids[strings.TrimSpace(kind+" "+c.Channel)+" "+c.ID]; !stays {
+				c.At = "prune"
+				d.add(c)
+			}
 		}
 		before = p.Next
 	}

@@ -24,19 +24,24 @@ var configurationSchema = sync.OnceValues(func() ([]byte, error) { return config
 // not change it.
 func ConfigurationSchema() ([]byte, error) { return configurationSchema() }
 
+// documentRoute serves a public document. read may add headers.
+func documentRoute(path, media string, read func(http.Header) ([]byte, error)) route {
+	return route{method: http.MethodGet, path: path, scope: scopePublic, quiet: true, handle: func(r *request) error {
+		b, err := read(r.header())
+		if err != nil {
+			return err
+		}
+		r.header().Set("Cache-Control", "no-cache")
+		r.write(http.StatusOK, media, b)
+		return nil
+	}}
+}
+
 func documentRoutes() []route {
-	file := func(path, media string, read func() ([]byte, error)) route {
-		return route{method: http.MethodGet, path: path, scope: scopePublic, quiet: true, handle: func(r *request) error {
-			b, err := read()
-			if err != nil {
-				return err
-			}
-			r.header().Set("Cache-Control", "no-cache")
-			r.write(http.StatusOK, media, b)
-			return nil
-		}}
+	return []route{
+		documentRoute("/openapi.yaml", "application/yaml", func(http.Header) ([]byte, error) { return openAPI, nil }),
+		documentRoute("/configuration.schema.json", "application/schema+json", func(http.Header) ([]byte, error) { return ConfigurationSchema() }),
 	}
-	return []route{file("/openapi.yaml", "application/yaml", func() ([]byte, error) { return openAPI, nil }), file("/configuration.schema.json", "application/schema+json", ConfigurationSchema)}
 }
 
 // docsRoutes serves the home page and /docs, rendered from table at the first request.
@@ -50,18 +55,15 @@ func docsRoutes(table *[]route, version string) []route {
 		return apidocs.Render(openAPI, routes, version)
 	})
 	page := func(path string, body func(*apidocs.Pages) []byte) route {
-		return route{method: http.MethodGet, path: path, scope: scopePublic, quiet: true, handle: func(r *request) error {
+		return documentRoute(path, "text/html; charset=utf-8", func(h http.Header) ([]byte, error) {
 			pages, err := render()
 			if err != nil {
-				return err
+				return nil, err
 			}
-			h := r.header()
 			h.Set("Content-Security-Policy", pages.Policy)
 			h.Set("Referrer-Policy", "no-referrer")
-			h.Set("Cache-Control", "no-cache")
-			r.write(http.StatusOK, "text/html; charset=utf-8", body(pages))
-			return nil
-		}}
+			return body(pages), nil
+		})
 	}
 	return []route{page("/", func(p *apidocs.Pages) []byte { return p.Home }), page("/docs", func(p *apidocs.Pages) []byte { return p.Docs })}
 }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"time"
 
 	"example.com/belfry/fsm/model"
@@ -70,9 +71,7 @@ func gives(by model.Reach, before *model.Reach, after model.Reach) error {
 		return nil
 	}
 	refuse := func(field, format string, args ...any) error {
-		e := model.Errorf(model.CodeForbidden, format, args...)
-		e.Field = field
-		return e
+		return &model.Error{Code: model.CodeForbidden, Field: field, Message: fmt.Sprintf(format, args...)}
 	}
 	switch by.Denies(after) {
 	case model.ReachScopes:

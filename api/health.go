@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"strings"
@@ -72,12 +71,7 @@ func (h *healthHandler) readyz(r *request) error {
 		r.header().Set("Retry-After", "1")
 	}
 	if strings.Contains(r.http.Header.Get("Accept"), typeJSON) {
-		b, err := json.Marshal(out)
-		if err != nil {
-			return err
-		}
-		r.write(status, typeJSON, b)
-		return nil
+		return r.json(status, out)
 	}
 	var text strings.Builder
 	_, verbose := r.query["verbose"]

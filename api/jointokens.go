@@ -49,7 +49,7 @@ func (h *joinTokenHandler) routes() []route {
 	return requires(h.tokens, "join tokens are not available on this node yet: try again later", []route{
 		{method: http.MethodGet, path: authorityPath, scope: admin, read: true, handle: h.showAuthority},
 		{method: http.MethodGet, path: joinTokensPath, scope: admin, read: true, handle: h.listJoinTokens},
-		{method: http.MethodPost, path: joinTokensPath, scope: model.ScopeAdminAccounts, handle: h.createJoinToken},
+		{method: http.MethodPost, path: joinTokensPath, scope: model.ScopeAdminAccounts, noBody: true, handle: h.createJoinToken},
 		{method: http.MethodDelete, path: joinTokensPath + "/{tokenId}", scope: admin, handle: h.revokeJoinToken},
 	})
 }
@@ -77,9 +77,6 @@ func (h *joinTokenHandler) listJoinTokens(r *request) error {
 // createJoinToken answers with a token. A node gets the master keys with it, which
 // open everything: so does model.ScopeAdminAccounts.
 func (h *joinTokenHandler) createJoinToken(r *request) error {
-	if err := r.noBody(); err != nil {
-		return err
-	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
 	t, secret, err := h.tokens.CreateJoinToken(ctx, r.caller.actor)

@@ -29,7 +29,7 @@ func (h *masterKeyHandler) routes() []route {
 	const admin = model.ScopeAdminCluster
 	return requires(h.keys, "master keys are not available on this node yet: try again later", []route{
 		{method: http.MethodGet, path: masterKeysPath, scope: admin, noQuery: true, handle: h.showMasterKeys},
-		{method: http.MethodPost, path: rotatePath, scope: admin, handle: h.rotateMasterKey},
+		{method: http.MethodPost, path: rotatePath, scope: admin, noBody: true, handle: h.rotateMasterKey},
 	})
 }
 
@@ -48,9 +48,6 @@ func (h *masterKeyHandler) showMasterKeys(r *request) error {
 // rotateMasterKey answers when the new key is in use. The accounts that are there
 // follow, which GET shows.
 func (h *masterKeyHandler) rotateMasterKey(r *request) error {
-	if err := r.noBody(); err != nil {
-		return err
-	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
 	if err := h.keys.RotateMasterKey(ctx, r.caller.actor); err != nil {

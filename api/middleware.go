@@ -105,6 +105,11 @@ func (s *Server) chain(r *request) error {
 			return err
 		}
 	}
+	if r.route.noBody {
+		if err := r.decodeOptional(&struct{}{}); err != nil {
+			return err
+		}
+	}
 	return r.expressionError(r.route.handle(r))
 }
 

@@ -119,8 +119,8 @@ func (h *portalHandler) wantedPortalLink(r *request) (l model.PortalLink, byDefa
 	if seconds < 1 || seconds > maxPortalSeconds {
 		v.Add("expiresInSeconds", "must be between 1 and %d (7 days)", maxPortalSeconds)
 	}
-	if msg := model.CheckID(in.ProfileID); in.ProfileID != "" && msg != "" {
-		v.Add("profileId", "%s", msg)
+	if in.ProfileID != "" {
+		checkNewID(&v, "profileId", in.ProfileID)
 	}
 	checkReturnURL(&v, in.ReturnURL)
 	if l.Scopes, err = r.caller.grantPortal(in.Scopes, &v); err != nil {

@@ -90,11 +90,8 @@ func (p *queryReader) err() error {
 			p.v.Add(strictjson.SafeName(name), "is not a known parameter")
 		}
 	}
-	return p.wrong()
+	return p.v.Err()
 }
-
-// wrong says what is wrong with the parameters that were read.
-func (p *queryReader) wrong() error { return p.v.Err() }
 
 // filter reads a filter that may come once. check says what is wrong with it,
 // or "". It gives "" for one that is not there or wrong.
@@ -173,9 +170,6 @@ func checkRange(from, to time.Time, at string, v *model.Violations) {
 		v.Add(at+"to", "must be after from")
 	}
 }
-
-// noBody takes a body that is absent or an empty object.
-func (r *request) noBody() error { return r.decodeOptional(&struct{}{}) }
 
 // window gives a length of time, as a Go duration or in seconds.
 func (p *queryReader) window(name string, def, lo, hi time.Duration) time.Duration {

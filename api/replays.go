@@ -38,7 +38,7 @@ func (h *replayHandler) routes() []route {
 		{method: http.MethodPost, path: replaysPath, scope: model.ScopeEventsResend, delivers: true, noQuery: true, handle: h.startReplay},
 		{method: http.MethodGet, path: replaysPath, scope: model.ScopeEventsRead, noQuery: true, handle: h.listReplays},
 		{method: http.MethodGet, path: one, scope: model.ScopeEventsRead, noQuery: true, handle: h.getReplay},
-		{method: http.MethodPost, path: one + "/cancel", scope: model.ScopeEventsResend, noQuery: true, handle: h.cancelReplay},
+		{method: http.MethodPost, path: one + "/cancel", scope: model.ScopeEventsResend, noQuery: true, noBody: true, handle: h.cancelReplay},
 	})
 }
 
@@ -155,9 +155,9 @@ func (h *replayHandler) listReplays(r *request) error {
 }
 
 func (h *replayHandler) getReplay(r *request) error {
-	id, err := h.replayID(r)
-	if err != nil {
-		return err
+	id := r.param("replayId")
+	if model.CheckID(id) != "" {
+		return errNoReplay()
 	}
 	job, err := h.archive.ReplayJob(r.ctx(), r.caller.account, id)
 	return h.replayJob(r, job, err)
@@ -166,12 +166,9 @@ func (h *replayHandler) getReplay(r *request) error {
 // cancelReplay ends a job; one that is over stays as it is.
 func (h *replayHandler) cancelReplay(r *request) error {
 	account := r.caller.account
-	if err := r.noBody(); err != nil {
-		return err
-	}
-	id, err := h.replayID(r)
-	if err != nil {
-		return err
+	id := r.param("replayId")
+	if model.CheckID(id) != "" {
+		return errNoReplay()
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
@@ -193,15 +190,6 @@ func (h *replayHandler) replayJob(r *request, job event.ReplayJob, err error) er
 		return notFoundAs(err, errNoReplay())
 	}
 	return r.json(http.StatusOK, job)
-}
-
-// replayID is the id in the path; one that no job can have is not asked for.
-func (h *replayHandler) replayID(r *request) (string, error) {
-	id := r.param("replayId")
-	if model.CheckID(id) != "" {
-		return "", errNoReplay()
-	}
-	return id, nil
 }
 
 func errNoReplay() error {

@@ -28,7 +28,7 @@ type resendHandler struct {
 func (h *resendHandler) routes() []route {
 	return requires(h.resender, "this node cannot resend deliveries yet: try again later", []route{
 		{method: http.MethodPost, path: "/events/1/deliveries/{deliveryId}/resend", scope: model.ScopeEventsResend, delivers: true, params: []string{"eventId"}, handle: h.resendDelivery},
-		{method: http.MethodPost, path: "/events/1/profiles/{profileId}/retry", scope: model.ScopeEventsResend, delivers: true, noQuery: true, handle: h.retryProfile},
+		{method: http.MethodPost, path: "/events/1/profiles/{profileId}/retry", scope: model.ScopeEventsResend, delivers: true, noQuery: true, noBody: true, handle: h.retryProfile},
 	})
 }
 
@@ -42,7 +42,7 @@ func (h *resendHandler) resendDelivery(r *request) error {
 	if err := p.err(); err != nil {
 		return err
 	}
-	if err := r.noBody(); err != nil {
+	if err := r.decodeOptional(&struct{}{}); err != nil {
 		return err
 	}
 	if event.CheckID(id) != "" {
@@ -62,9 +62,6 @@ func (h *resendHandler) resendDelivery(r *request) error {
 
 func (h *resendHandler) retryProfile(r *request) error {
 	account := r.caller.account
-	if err := r.noBody(); err != nil {
-		return err
-	}
 	id := r.param("profileId")
 	if model.CheckID(id) != "" {
 		return errNoProfile()

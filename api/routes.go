@@ -68,9 +68,9 @@ type route struct {
 	endsSession bool
 	// unavailable is the message of a 503, when this node lacks what handle needs; see requires.
 	unavailable string
-	// noQuery: every query parameter but the account is rejected.
-	noQuery bool
-	handle  func(*request) error
+	// noQuery rejects every query parameter but the account, noBody every body but {}.
+	noQuery, noBody bool
+	handle          func(*request) error
 }
 
 // taking joins tables, and says how their rows take an account unless a row says so itself, or

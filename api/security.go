@@ -128,31 +128,26 @@ func (h *securityHandler) updateSecurity(r *request) error {
 		return err
 	}
 	var v model.Violations
-	t := model.CredentialsType("")
-	if given(in.Type) {
+	var t model.CredentialsType
+	old, unread := h.reader.Security(r.caller.account, r.param("authId"))
+	switch {
+	case given(in.Type):
 		t = credentialsType(&v, "type", in.Type.Value)
-	} else if in.Type.Null {
+	case in.Type.Null:
 		v.Add("type", "must not be null")
-	} else {
-		// Which members count depends on the type there is. Apply checks again.
-		old, err := h.reader.Security(r.caller.account, r.param("authId"))
-		if err != nil {
-			return err
-		}
+	case unread != nil:
+		return unread
+	default: // which members count depends on the type there is; Apply checks again
 		t = old.Type
 	}
 	if in.Credentials.Null {
 		v.Add("credentials", "must not be null")
 	}
-	if u := &in.Credentials.Value.TokenURL; given(*u) && t == model.CredentialsOAuth {
-		// One that the released build has stored comes back as it is.
-		if old, err := h.reader.Security(r.caller.account, r.param("authId")); err != nil || old.TokenURL != u.Value {
-			typedAddress(&u.Value, "credentials.tokenUrl", &v)
-		}
+	if u := &in.Credentials.Value.TokenURL; given(*u) && t == model.CredentialsOAuth && (unread != nil || old.TokenURL != u.Value) {
+		typedAddress(&u.Value, "credentials.tokenUrl", &v) // one that the released build has stored comes back as it is
 	}
 	p := h.drafts.securityPatch(t, in.Credentials.Value, &v)
-	old, err := h.reader.Security(r.caller.account, r.param("authId"))
-	if err != nil {
+	if unread != nil {
 		old = model.Security{} // the update says why
 	}
 	checkNewCredentials(old, t, p, &v)

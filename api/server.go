@@ -151,56 +151,45 @@ func def[T comparable](v *T, d T) {
 }
 
 // Options says what a Server works with. Reader, Writer and Cluster must be
-// set; TokenKey must have at least 32 bytes and be the same on every node.
+// set; TokenKey must have at least 32 bytes and be the same on every node. Routes that need
+// another dependency return 503 while it is nil, unless its comment says otherwise.
 type Options struct {
-	Reader  ConfigReader
-	Writer  ConfigWriter
-	Older   OlderLists // nil: lists with a cursor answer 503
-	Opener  Opener     // nil: ?reveal=true answers 503
-	Cluster Cluster
-	Events  Events  // nil: publishing and showing one event answer 503
-	Archive Archive // nil: searches, dead letters and replays answer 503
-	Watcher Watcher // nil: the tail, matches, test events and figures answer 503
-	Fleet   Fleet   // nil: health and digests of all nodes answer 503
-	Finder  Finder  // nil: the search for everything answers 503
-	Tracer  Tracer  // nil: no traces
-	Puller  Puller  // nil: polls and confirmations answer 503
-	// JoinTokens nil: join tokens answer 503.
-	JoinTokens JoinTokens
-	// PortalLinks nil: portal links answer 503.
+	Reader      ConfigReader
+	Writer      ConfigWriter
+	Older       OlderLists // nil: lists with a cursor answer 503
+	Opener      Opener     // nil: ?reveal=true answers 503
+	Cluster     Cluster
+	Events      Events  // nil: publishing and showing one event answer 503
+	Archive     Archive // nil: searches, dead letters and replays answer 503
+	Watcher     Watcher // nil: the tail, matches, test events and figures answer 503
+	Fleet       Fleet   // nil: health and digests of all nodes answer 503
+	Finder      Finder  // nil: the search for everything answers 503
+	Tracer      Tracer  // nil: no traces
+	Puller      Puller  // nil: polls and confirmations answer 503
+	JoinTokens  JoinTokens
 	PortalLinks PortalLinks
 	// PortalOrigin is what portal links begin with; empty: the origin of the request.
 	PortalOrigin string
-	// EventGroups nil: event groups answer 503.
-	EventGroups EventGroups
-	// MasterKeys nil: the master keys of the nodes answer 503.
-	MasterKeys MasterKeys
+	EventGroups  EventGroups
+	MasterKeys   MasterKeys
 	// AuditPeriods nil: the audit log answers from and to with 503.
-	AuditPeriods AuditPeriods
-	// DeletedAccounts nil: deleted accounts and their audit logs answer 503.
+	AuditPeriods    AuditPeriods
 	DeletedAccounts DeletedAccounts
-	// DeletedAuditAge is how long those logs are kept, for the list of them.
+	// DeletedAuditAge is how long the audit logs of deleted accounts are kept.
 	DeletedAuditAge time.Duration
-	// Quotas nil: quotas answer 503.
-	Quotas Quotas
-	// SigningSecrets nil: signing secrets answer 503.
-	SigningSecrets SigningSecrets
-	// EventHealth nil: the health of deliveries answers 503.
-	EventHealth EventHealth
-	// Changes nil: configurations cannot be applied, which answers 503.
-	Changes Changes
+	Quotas          Quotas
+	SigningSecrets  SigningSecrets
+	EventHealth     EventHealth
+	Changes         Changes
 	// Drops nil: the changes of a configuration count no pending deliveries.
-	Drops Drops
-	// Destinations nil: the states of destinations answer 503.
+	Drops        Drops
 	Destinations Destinations
 	// Activities nil: the states of destinations have no activity.
 	Activities Activities
 	// Sorted nil: lists with sortBy answer 503.
-	Sorted SortedLists
-	// SentBodies nil: the bodies of attempts answer 503.
+	Sorted     SortedLists
 	SentBodies SentBodies
-	// Resender nil: resends answer 503.
-	Resender Resender
+	Resender   Resender
 	// ReplayAudit nil: other accounts than the caller's answer 503.
 	ReplayAudit  ReplayAudit
 	Backup       Backup           // nil: backups answer 503

@@ -28,7 +28,7 @@ func (h *sessionHandler) routes() []route {
 	return []route{
 		{method: http.MethodPost, path: sessionPath, scope: scopePublic, account: byCredentials, looks: true, handle: h.openSession},
 		{method: http.MethodGet, path: sessionPath, scope: scopeCaller, frequent: true, noQuery: true, handle: h.showSession},
-		{method: http.MethodPost, path: sessionPath + "/renewal", scope: scopeCaller, noQuery: true, handle: h.renewSession},
+		{method: http.MethodPost, path: sessionPath + "/renewal", scope: scopeCaller, noQuery: true, noBody: true, handle: h.renewSession},
 		{method: http.MethodDelete, path: sessionPath, scope: scopeCaller, endsSession: true, handle: h.endSession},
 	}
 }
@@ -81,9 +81,6 @@ func (h *sessionHandler) sessionEnd(c *authtoken.Claims) time.Time {
 // INV api-session-renewal: a token is renewed only while it works, and no token of a session
 // outlives SessionLimit or the end of any of them by endSession.
 func (h *sessionHandler) renewSession(r *request) error {
-	if err := r.noBody(); err != nil {
-		return err
-	}
 	cl := r.caller.claims
 	switch {
 	case cl == nil:

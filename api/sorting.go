@@ -62,7 +62,7 @@ func (ls *lister) order(r *request, l listing, keys []model.SortKey) (model.Orde
 		q.v.Add("sortBy", "cannot be combined with cursor, which always lists the newest first")
 	}
 	byActivity := o.By == model.SortHealth || o.By == model.SortLastDelivery
-	switch err := q.wrong(); {
+	switch err := q.v.Err(); {
 	case err != nil:
 		return o, err
 	case ls.sorted == nil || byActivity && ls.activities == nil:

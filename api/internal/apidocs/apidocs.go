@@ -144,54 +144,27 @@ func Render(openAPI []byte, table []Route, version string) (*Pages, error) {
 	sum := sha256.Sum256([]byte(docsCSS))
 	out := &Pages{Policy: "default-src 'none'; style-src 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) +
 		"'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"}
-	for _, home := range []bool{true, false} {
+	for home, page := range map[bool]*[]byte{true: &out.Home, false: &out.Docs} {
 		p.Home = home
 		var b bytes.Buffer
 		if err := tpl.Execute(&b, p); err != nil {
 			return nil, fmt.Errorf("docs.html: %w", err)
 		}
-		if home {
-			out.Home = b.Bytes()
-		} else {
-			out.Docs = b.Bytes()
-		}
+		*page = b.Bytes()
 	}
 	return out, nil
 }
 
-func docGroups(file *docFile, types *docTypes, table []Route) []docGroup {
-	groups := map[string]*docGroup{}
-	order := make([]string, 0, len(file.Tags))
-	group := func(name string) *docGroup {
-		if g, ok := groups[name]; ok {
-			return g
+// docGroups sorts the operations under their first tag. Tests compare table and document.
+func docGroups(file *docFile, types *docTypes, table []Route) (out []docGroup) {
+	for _, tag := range file.Tags {
+		g := docGroup{Name: tag.Name, ID: strings.ReplaceAll(strings.ToLower(tag.Name), " ", "-"), Description: tag.Description}
+		for _, r := range table {
+			if op := file.Paths[r.Path][strings.ToLower(r.Method)]; len(op.Tags) > 0 && op.Tags[0] == tag.Name {
+				g.Operations = append(g.Operations, docOperationOf(file, types, &r, op))
+			}
 		}
-		g := &docGroup{Name: name, ID: strings.ReplaceAll(strings.ToLower(name), " ", "-")}
-		groups[name] = g
-		order = append(order, name)
-		return g
-	}
-	for _, t := range file.Tags {
-		group(t.Name).Description = t.Description
-	}
-	for i := range table {
-		r := &table[i]
-		op, ok := file.Paths[r.Path][strings.ToLower(r.Method)]
-		if !ok {
-			continue // a test compares table and document
-		}
-		name := "Other"
-		if len(op.Tags) > 0 {
-			name = op.Tags[0]
-		}
-		g := group(name)
-		g.Operations = append(g.Operations, docOperationOf(file, types, r, op))
-	}
-	out := make([]docGroup, 0, len(order))
-	for _, name := range order {
-		if len(groups[name].Operations) > 0 {
-			out = append(out, *groups[name])
-		}
+		out = append(out, g)
 	}
 	return out
 }
@@ -248,7 +221,7 @@ func docForms(types *docTypes, body docBody) []docForm {
 			f.Rows = types.rows(m.Schema)
 		}
 		if all := m.all(); len(all) > 0 {
-			f.Example = jsonOf(&all[0].Value)
+			f.Example = jsonOf(&all[0].Value.Value)
 		}
 		out = append(out, f)
 	}

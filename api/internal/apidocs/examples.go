@@ -13,11 +13,10 @@ const lineLength = 80
 
 type (
 	docMedia struct {
-		Schema   docSchema      `yaml:"schema"`
-		Example  yaml.Node      `yaml:"example"`
-		Examples docExampleList `yaml:"examples"`
+		Schema   docSchema               `yaml:"schema"`
+		Example  yaml.Node               `yaml:"example"`
+		Examples ordered[docExampleNode] `yaml:"examples"`
 	}
-	docExampleList []docExampleNode
 	docExampleNode struct {
 		Summary string    `yaml:"summary"`
 		Value   yaml.Node `yaml:"value"`
@@ -26,24 +25,12 @@ type (
 	docExample struct{ Summary, Text string }
 )
 
-// UnmarshalYAML takes the examples in their order.
-func (l *docExampleList) UnmarshalYAML(n *yaml.Node) error {
-	for i := 1; i < len(n.Content); i += 2 {
-		var one docExampleNode
-		if err := n.Content[i].Decode(&one); err != nil {
-			return err
-		}
-		*l = append(*l, one)
-	}
-	return nil
-}
-
 // all are the examples of a body, or nothing.
-func (m *docMedia) all() docExampleList {
+func (m *docMedia) all() ordered[docExampleNode] {
 	if m.Example.IsZero() {
 		return m.Examples
 	}
-	return docExampleList{{Value: m.Example}}
+	return ordered[docExampleNode]{{Value: docExampleNode{Value: m.Example}}}
 }
 
 // curls are commands that work: one for each example body, or one without a body.
@@ -52,7 +39,7 @@ func curls(r *Route, params []docParam, body docBody) []docExample {
 	for _, form := range body.forms() {
 		media := body.Content[form]
 		for _, e := range media.all() {
-			out = append(out, docExample{e.Summary, curl(r, params, form, &e.Value)})
+			out = append(out, docExample{e.Value.Summary, curl(r, params, form, &e.Value.Value)})
 		}
 	}
 	if len(out) == 0 {

@@ -16,53 +16,53 @@ const schemaRefs = "#/components/schemas/"
 // The parts of a schema that the page shows.
 type (
 	docSchema struct {
-		Ref         string      `yaml:"$ref"`
-		Type        string      `yaml:"type"`
-		Format      string      `yaml:"format"`
-		Description string      `yaml:"description"`
-		Nullable    bool        `yaml:"nullable"`
-		Enum        []any       `yaml:"enum"`
-		Default     any         `yaml:"default"`
-		Required    []string    `yaml:"required"`
-		Properties  docFields   `yaml:"properties"`
-		Items       *docSchema  `yaml:"items"`
-		Values      docValues   `yaml:"additionalProperties"`
-		AllOf       []docSchema `yaml:"allOf"`
-		OneOf       []docSchema `yaml:"oneOf"`
-		Minimum     *float64    `yaml:"minimum"`
-		Maximum     *float64    `yaml:"maximum"`
-		MinLength   int         `yaml:"minLength"`
-		MaxLength   int         `yaml:"maxLength"`
-		MinItems    int         `yaml:"minItems"`
-		MaxItems    int         `yaml:"maxItems"`
-		MaxFields   int         `yaml:"maxProperties"`
-		Channels    docChannels `yaml:"x-channels"`
-	}
-	// docFields keeps the order of the document.
-	docFields []docField
-	docField  struct {
-		Name   string
-		Schema docSchema
+		Ref         string              `yaml:"$ref"`
+		Type        string              `yaml:"type"`
+		Format      string              `yaml:"format"`
+		Description string              `yaml:"description"`
+		Nullable    bool                `yaml:"nullable"`
+		Enum        []any               `yaml:"enum"`
+		Default     any                 `yaml:"default"`
+		Required    []string            `yaml:"required"`
+		Properties  ordered[docSchema]  `yaml:"properties"`
+		Items       *docSchema          `yaml:"items"`
+		Values      docValues           `yaml:"additionalProperties"`
+		AllOf       []docSchema         `yaml:"allOf"`
+		OneOf       []docSchema         `yaml:"oneOf"`
+		Minimum     *float64            `yaml:"minimum"`
+		Maximum     *float64            `yaml:"maximum"`
+		MinLength   int                 `yaml:"minLength"`
+		MaxLength   int                 `yaml:"maxLength"`
+		MinItems    int                 `yaml:"minItems"`
+		MaxItems    int                 `yaml:"maxItems"`
+		MaxFields   int                 `yaml:"maxProperties"`
+		Channels    ordered[docChannel] `yaml:"x-channels"`
 	}
 	// docValues is the schema of fields with any name; in the document it may also be
 	// true or false.
-	docValues   struct{ Schema *docSchema }
-	docChannels []docChannel
-	docChannel  struct {
-		Name    string
+	docValues  struct{ Schema *docSchema }
+	docChannel struct {
 		Formats bool     `yaml:"formats"`
 		Events  []string `yaml:"events"`
 	}
 )
 
-// UnmarshalYAML takes the fields in their order.
-func (m *docFields) UnmarshalYAML(n *yaml.Node) error {
+// ordered is a YAML mapping that keeps the order of the document.
+type ordered[T any] []entry[T]
+
+type entry[T any] struct {
+	Name  string
+	Value T
+}
+
+// UnmarshalYAML appends the entries in order.
+func (o *ordered[T]) UnmarshalYAML(n *yaml.Node) error {
 	for i := 0; i+1 < len(n.Content); i += 2 {
-		one := docField{Name: n.Content[i].Value}
-		if err := n.Content[i+1].Decode(&one.Schema); err != nil {
+		e := entry[T]{Name: n.Content[i].Value}
+		if err := n.Content[i+1].Decode(&e.Value); err != nil {
 			return err
 		}
-		*m = append(*m, one)
+		*o = append(*o, e)
 	}
 	return nil
 }
@@ -73,19 +73,6 @@ func (v *docValues) UnmarshalYAML(n *yaml.Node) error {
 		return nil
 	}
 	return n.Decode(&v.Schema)
-}
-
-// UnmarshalYAML takes the channels in their order.
-func (c *docChannels) UnmarshalYAML(n *yaml.Node) error {
-	for i := 0; i+1 < len(n.Content); i += 2 {
-		one := docChannel{}
-		if err := n.Content[i+1].Decode(&one); err != nil {
-			return err
-		}
-		one.Name = n.Content[i].Value
-		*c = append(*c, one)
-	}
-	return nil
 }
 
 // What the template gets of schemas.
@@ -107,7 +94,7 @@ type (
 		Name, Text string
 		Rows       []docRow
 		Values     []string
-		Channels   []docChannel
+		Channels   ordered[docChannel]
 	}
 )
 
@@ -144,8 +131,8 @@ func (d *docTypes) resolve(s docSchema) docSchema {
 	for _, part := range s.AllOf {
 		p := d.resolve(part)
 		p.Required = append(slices.Clone(p.Required), s.Required...)
-		more := slices.DeleteFunc(slices.Clone(p.Properties), func(m docField) bool {
-			return slices.ContainsFunc(s.Properties, func(had docField) bool { return had.Name == m.Name })
+		more := slices.DeleteFunc(slices.Clone(p.Properties), func(m entry[docSchema]) bool {
+			return slices.ContainsFunc(s.Properties, func(had entry[docSchema]) bool { return had.Name == m.Name })
 		})
 		p.Properties = append(slices.Clone(s.Properties), more...)
 		p.Nullable = s.Nullable || p.Nullable
@@ -176,13 +163,13 @@ func (d *docTypes) rows(s docSchema) []docRow {
 func (d *docTypes) fields(prefix string, s docSchema) []docRow {
 	var out []docRow
 	for _, m := range s.Properties {
-		row := d.row(prefix+m.Name, m.Schema)
+		row := d.row(prefix+m.Name, m.Value)
 		row.Required = slices.Contains(s.Required, m.Name)
 		out = append(out, row)
 		if row.linked() {
 			continue
 		}
-		inner := d.resolve(m.Schema)
+		inner := d.resolve(m.Value)
 		if inner.Type == "array" && inner.Items != nil {
 			out = append(out, d.fields(prefix+m.Name+"[].", d.resolve(*inner.Items))...)
 		} else {
