@@ -109,8 +109,8 @@ func TestEdit_nothingVanishes(t *testing.T) {
 		typed       url.Values
 		field, says string
 	}{
-		"delays, default policy": {editedHook, url.Values{"retry.schedule": {"5s 1m"}}, "retry.schedule", "only with the retry policy custom"},
-		"delays, another policy": {editedRetries, url.Values{"retry.policy": {"standard"}, "retry.schedule": {"9s"}}, "retry.schedule", "only with the retry policy custom"},
+		"delays, default policy": {editedHook, url.Values{"retry.schedule": {"5s 1m"}}, "retry.schedule", "require the custom retry policy"},
+		"delays, another policy": {editedRetries, url.Values{"retry.policy": {"standard"}, "retry.schedule": {"9s"}}, "retry.schedule", "require the custom retry policy"},
 		"unknown event":          {editedSub, url.Values{"formats": {"DELIVERED JSON"}}, "formats", "not an event in this channel"},
 		"unclear parameter":      {editedOAuth, url.Values{"credentials.parameters": {"urn:example:tenant:7"}}, "credentials.parameters", "Add a space after the colon"},
 		"a secret after errors":  {editedOAuth, url.Values{"credentials.parameters": {"x"}, "credentials.clientSecret": {"s3cret"}}, "credentials.clientSecret", "Enter this secret again"},

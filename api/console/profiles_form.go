@@ -66,7 +66,7 @@ func (p profileFields) ContentTypes() []option { return options("application/jso
 
 // Policies are the retry policies.
 func (p profileFields) Policies() []option {
-	return []option{{"", "Default (infobip)"}, {string(model.RetryInfobip), "infobip: the contract's schedule"}, {string(model.RetryStandard), "standard: exponential"}, {string(model.RetryCustom), "custom: the waits below"}}
+	return []option{{"", "Default (infobip)"}, {string(model.RetryInfobip), "infobip: Infobip-compatible schedule"}, {string(model.RetryStandard), "standard: exponential backoff"}, {string(model.RetryCustom), "custom: your own delays"}}
 }
 
 // Orderings are what order deliveries keep.
@@ -287,9 +287,9 @@ func (f *form) number(name string) int {
 	n, err := strconv.Atoi(s)
 	switch {
 	case err != nil:
-		f.bad(name, "Type a whole number.")
+		f.bad(name, "Enter a whole number.")
 	case n == 0: // the API takes it for "not set" of a member that cannot be 0
-		f.bad(name, "Type a number above 0, or leave it empty for the default.")
+		f.bad(name, "Enter a number greater than 0, or leave empty for the default.")
 	}
 	return n
 }
@@ -302,7 +302,7 @@ func (f *form) retry(prefix string) *client.RetryPolicy {
 			r.Schedule = append(r.Schedule, f.seconds(prefix+"retry.schedule", s))
 		}
 	} else if name := prefix + "retry.schedule"; f.Text(name) != "" && !f.untouched(name) { // those of a policy that is given up go with it
-		f.bad(name, "These delays apply only with the retry policy custom: choose it, or empty this field.")
+		f.bad(name, "Custom delays require the custom retry policy. Select it, or clear this field.")
 	}
 	if r.Policy == "" {
 		if r.MaxAttempts == 0 && r.MaxAge == 0 {
@@ -323,7 +323,7 @@ func (f *form) seconds(name, s string) int64 {
 	}
 	d, err := time.ParseDuration(s)
 	if err != nil || d%time.Second != 0 {
-		f.bad(name, fmt.Sprintf("%q is not a duration: type seconds, or 30s, 5m, 24h.", clip(s, nodeText)))
+		f.bad(name, fmt.Sprintf("%q is not a valid duration. Enter seconds, or a value such as 30s, 5m or 24h.", clip(s, nodeText)))
 		return 0
 	}
 	return int64(d / time.Second)

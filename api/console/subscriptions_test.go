@@ -304,7 +304,7 @@ func TestSubscriptions_errorsNameTheirFields(t *testing.T) {
 	t.Parallel()
 	api, _ := setupAPI()
 	res := post(t, newConsole(t, api), "/new-subscription", url.Values{"profileMode": {"new"}, "profile.windowSize": {"x"}})
-	holdsTexts(t, res.Body.String(), `<ul><li><a href="#f-channel">Channel: Choose`, "Webhook URL: Enter a webhook URL", "Window size: Type a whole number.</a></li></ul>")
+	holdsTexts(t, res.Body.String(), `<ul><li><a href="#f-channel">Channel: Choose`, "Webhook URL: Enter a webhook URL", "Window size: Enter a whole number.</a></li></ul>")
 }
 
 func TestSubscriptions_testEventIsOneThatIsTaken(t *testing.T) {
