@@ -34,11 +34,8 @@ func (s *Store) AuditInBefore(account string, in model.Period, before uint64, si
 }
 
 // QueryAudit is ListAudit for the records that q selects.
-func (s *Store) QueryAudit(q model.AuditQuery, page, size int) (out model.Page[model.AuditRecord], err error) {
-	if err := checkPage(page, size); err != nil {
-		return out, err
-	}
-	err = s.view(func(tx *bbolt.Tx) error {
+func (s *Store) QueryAudit(q model.AuditQuery, page, size int) (model.Page[model.AuditRecord], error) {
+	return readPage(s, page, size, func(tx *bbolt.Tx) model.Page[model.AuditRecord] {
 		l := selectAudit(tx, q)
 		p := newPager[model.AuditRecord](page, size, l.total())
 		if p.skip < p.page.Total {
@@ -51,20 +48,15 @@ func (s *Store) QueryAudit(q model.AuditQuery, page, size int) (out model.Page[m
 				}
 			}
 		}
-		out = p.page
-		return nil
+		return p.page
 	})
-	return out, err
 }
 
 // QueryAuditBefore is AuditBefore for the records that q selects.
-func (s *Store) QueryAuditBefore(q model.AuditQuery, before uint64, size int) (out model.Part[model.AuditRecord], err error) {
-	if err := checkPage(0, size); err != nil {
-		return out, err
-	}
-	out.Items = []model.AuditRecord{}
-	err = s.view(func(tx *bbolt.Tx) error {
+func (s *Store) QueryAuditBefore(q model.AuditQuery, before uint64, size int) (model.Part[model.AuditRecord], error) {
+	return readPage(s, 0, size, func(tx *bbolt.Tx) model.Part[model.AuditRecord] {
 		l := selectAudit(tx, q)
+		out := model.Part[model.AuditRecord]{Items: []model.AuditRecord{}}
 		for r := range l.before(cmp.Or(place(before), endOfLog)) {
 			if len(out.Items) == size {
 				out.Next = uint64(r.created) + 1
@@ -75,9 +67,8 @@ func (s *Store) QueryAuditBefore(q model.AuditQuery, before uint64, size int) (o
 		if before == 0 || q.In != (model.Period{}) {
 			out.Total = l.total()
 		}
-		return nil
+		return out
 	})
-	return out, err
 }
 
 // endOfLog is behind every record.
@@ -188,10 +179,6 @@ func (l auditSelection) record(x found) model.AuditRecord {
 }
 
 func auditTime(row []byte) (at time.Time) {
-	for name, value := range members(row) {
-		if string(name) == "at" && at.UnmarshalJSON(value) == nil {
-			break
-		}
-	}
+	_ = at.UnmarshalJSON(rawMember(row, "at")) // zero for a record without a time
 	return at
 }

@@ -162,19 +162,14 @@ func (c CreateAccount) apply(t *txn) (any, error) {
 	}
 	t.clearID(a.ID)
 	insert(t, accounts, &a)
-	t.changed(model.EntityAccount, a.ID, "", a.ID, false)
 	return a, nil
 }
 
 func (c UpdateAccount) apply(t *txn) (any, error) {
-	a, ok := accounts.get(t.tx, key(c.ID))
-	if !ok {
-		return nil, notFound("account", c.ID)
-	}
-	if err := t.seen("account", c.ID, a.Version()); err != nil {
+	a, err := target(t, accounts, c.ID)
+	if err != nil {
 		return nil, err
 	}
-	created := a.Meta
 	wasDisabled := a.Disabled
 	c.Patch.Name.ApplyTo(&a.Name)
 	c.Patch.Disabled.ApplyTo(&a.Disabled)
@@ -189,17 +184,13 @@ func (c UpdateAccount) apply(t *txn) (any, error) {
 			a.TokensEnded = t.index
 		}
 	}
-	update(t, accounts, &a, created)
-	t.changed(model.EntityAccount, a.ID, "", a.ID, false)
+	update(t, accounts, &a, a.Meta)
 	return a, nil
 }
 
 func (c DeleteAccount) apply(t *txn) (any, error) {
-	a, ok := accounts.get(t.tx, key(c.ID))
-	if !ok {
-		return nil, notFound("account", c.ID)
-	}
-	if err := t.seen("account", c.ID, a.Version()); err != nil {
+	a, err := target(t, accounts, c.ID)
+	if err != nil {
 		return nil, err
 	}
 	if a.ID == model.DefaultAccount {
@@ -234,7 +225,6 @@ func (c DeleteAccount) apply(t *txn) (any, error) {
 	for _, name := range t.listed(bUserSeq, pre) {
 		if u, ok := users.get(t.tx, name); ok {
 			remove(t, users, &u)
-			t.changed(model.EntityUser, u.Account, "", u.Username, true)
 		}
 	}
 	t.leave(a)
@@ -244,7 +234,6 @@ func (c DeleteAccount) apply(t *txn) (any, error) {
 	if t.level() >= model.LevelTwo { // the next one may get its id
 		t.put(bCluster, kDeleted, be64(t.index))
 	}
-	t.changed(model.EntityAccount, a.ID, "", a.ID, true)
 	return nil, nil
 }
 
@@ -284,7 +273,6 @@ func (c Bootstrap) apply(t *txn) (any, error) {
 	}
 	if !exists {
 		insert(t, accounts, &a)
-		t.changed(model.EntityAccount, a.ID, "", a.ID, false)
 	}
 	if needKey {
 		t.insertKey(k)

@@ -253,12 +253,11 @@ func unclosedIDs(tx *bbolt.Tx, from []byte) (ids []string, next []byte) {
 // ForgetAuditLogs removes the audit logs of accounts that were deleted longer ago than age.
 func (w *Writer) ForgetAuditLogs(ctx context.Context, age time.Duration) error {
 	for {
-		c, due := TidyAuditLogs{Header: w.head(model.Actor{Name: model.SystemActor})}, false
+		c := TidyAuditLogs{Header: w.head(model.Actor{Name: model.SystemActor})}
 		c.ForgetBefore = c.At.Add(-age)
-		err := w.o.Store.view(func(tx *bbolt.Tx) error {
+		due, err := read(w.o.Store, func(tx *bbolt.Tx) bool {
 			d, ok := oldestClosed(tx)
-			due = ok && d.CreatedAt.Before(c.ForgetBefore)
-			return nil
+			return ok && d.CreatedAt.Before(c.ForgetBefore)
 		})
 		if err != nil || !due {
 			return err

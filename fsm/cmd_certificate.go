@@ -33,11 +33,7 @@ func (c RenewCertificate) record() (account, action, object string) {
 }
 
 func (c RenewCertificate) apply(t *txn) (any, error) {
-	next, ok := certificates.get(t.tx, key(c.Account, c.NewID))
-	if !ok {
-		return nil, notFound("certificate", c.NewID)
-	}
-	if err := t.seen("certificate", c.NewID, next.Version()); err != nil {
+	if _, err := target(t, certificates, c.Account, c.NewID); err != nil {
 		return nil, err
 	}
 	if certificateInUse(t.tx, c.Account, c.ID) {

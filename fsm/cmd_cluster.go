@@ -46,15 +46,12 @@ func (c SetPartitions) apply(t *txn) (any, error) {
 		return nil, model.Invalid("version", "must be higher than %d", c.PrevVersion)
 	}
 	t.put(bCluster, kPartitions, encodeRow(c.Table))
-	t.changed(model.EntityPartitions, "", "", "", false)
+	t.changes = append(t.changes, model.Change{Entity: model.EntityPartitions})
 	return nil, nil
 }
 
 func readPartitions(tx *bbolt.Tx) model.PartitionTable {
-	var p model.PartitionTable
-	if v := tx.Bucket(bCluster).Get(kPartitions); v != nil {
-		p = decodeRow[model.PartitionTable](bCluster, v)
-	}
+	p, _ := rowAt[model.PartitionTable](tx, bCluster, kPartitions)
 	return p
 }
 
@@ -66,7 +63,7 @@ func (c SetFeatureLevel) apply(t *txn) (any, error) {
 		return nil, model.Errorf(model.CodeConflict, "the feature level is already %d", cur)
 	}
 	t.put(bCluster, kFeature, be64(c.Level))
-	t.changed(model.EntityFeature, "", "", "", false)
+	t.changes = append(t.changes, model.Change{Entity: model.EntityFeature})
 	return nil, nil
 }
 

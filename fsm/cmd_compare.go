@@ -59,10 +59,7 @@ func (c CompareSecrets) apply(t *txn) (any, error) {
 	if err := t.account(c.Account); err != nil {
 		return nil, err
 	}
-	var m mismatches
-	if row := t.tx.Bucket(bCluster).Get(key(kMismatches, c.Account)); row != nil {
-		m = decodeRow[mismatches](bCluster, row)
-	}
+	m, _ := rowAt[mismatches](t.tx, bCluster, key(kMismatches, c.Account))
 	if !t.at().Before(m.Until) {
 		m = mismatches{Until: t.at().Add(MismatchWindow), Settings: map[string]int{}}
 	}

@@ -39,21 +39,13 @@ func (c SetEventGroups) apply(t *txn) (any, error) {
 	return nil, nil
 }
 
-func readEventGroups(tx *bbolt.Tx) (groups model.EventGroups) {
-	if v := tx.Bucket(bCluster).Get(kEventGroups); v != nil {
-		groups = decodeRow[model.EventGroups](bCluster, v)
-	}
+func readEventGroups(tx *bbolt.Tx) model.EventGroups {
+	groups, _ := rowAt[model.EventGroups](tx, bCluster, kEventGroups)
 	return groups
 }
 
 // EventGroups returns the event groups of the cluster.
-func (s *Store) EventGroups() (groups model.EventGroups, err error) {
-	err = s.view(func(tx *bbolt.Tx) error {
-		groups = readEventGroups(tx)
-		return nil
-	})
-	return groups, err
-}
+func (s *Store) EventGroups() (model.EventGroups, error) { return read(s, readEventGroups) }
 
 // EventGroups implements model.WideView.
 func (v view) EventGroups() model.EventGroups { return readEventGroups(v.tx) }

@@ -123,8 +123,7 @@ func (c CreateSubscription) apply(t *txn) (any, error) {
 		refs.ProfileID, refs.SecurityID = np.Profile.ID, t.insertProfile(np)
 	}
 	insert(t, subscriptions, &s)
-	t.link(refProfile, s.Account, s.ProfileID, s.Channel+"\x00"+s.ID)
-	t.changed(model.EntitySubscription, s.Account, s.Channel, s.ID, false)
+	t.relink(refProfile, s.Account, s.Channel+"\x00"+s.ID, "", s.ProfileID)
 	return refs, nil
 }
 
@@ -138,11 +137,8 @@ func (t *txn) referredProfile(s model.Subscription) (model.Profile, error) {
 
 func (c ReplaceSubscription) apply(t *txn) (any, error) {
 	s := c.Subscription
-	old, ok := subscriptions.get(t.tx, subscriptions.key(&s))
-	if !ok {
-		return nil, notFound("subscription", s.ID)
-	}
-	if err := t.seen("subscription", s.ID, old.Version()); err != nil {
+	old, err := target(t, subscriptions, s.Account, s.Channel, s.ID)
+	if err != nil {
 		return nil, err
 	}
 	var v model.Violations
@@ -154,27 +150,19 @@ func (c ReplaceSubscription) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.ProfileID != old.ProfileID {
-		t.unlink(refProfile, s.Account, old.ProfileID, s.Channel+"\x00"+s.ID)
-		t.link(refProfile, s.Account, s.ProfileID, s.Channel+"\x00"+s.ID)
-	}
+	t.relink(refProfile, s.Account, s.Channel+"\x00"+s.ID, old.ProfileID, s.ProfileID)
 	update(t, subscriptions, &s, old.Meta)
-	t.changed(model.EntitySubscription, s.Account, s.Channel, s.ID, false)
 	return model.Refs{SubscriptionID: s.ID, ProfileID: p.ID, SecurityID: p.SecurityID}, nil
 }
 
 func (c DeleteSubscription) apply(t *txn) (any, error) {
-	s, ok := subscriptions.get(t.tx, key(c.Account, c.Channel, c.ID))
-	if !ok {
-		return nil, notFound("subscription", c.ID)
-	}
-	if err := t.seen("subscription", c.ID, s.Version()); err != nil {
+	s, err := target(t, subscriptions, c.Account, c.Channel, c.ID)
+	if err != nil {
 		return nil, err
 	}
 	p, _ := profiles.get(t.tx, key(s.Account, s.ProfileID))
 	remove(t, subscriptions, &s)
-	t.unlink(refProfile, s.Account, s.ProfileID, s.Channel+"\x00"+s.ID)
-	t.changed(model.EntitySubscription, s.Account, s.Channel, s.ID, true)
+	t.relink(refProfile, s.Account, s.Channel+"\x00"+s.ID, s.ProfileID, "")
 	return model.Refs{SubscriptionID: s.ID, ProfileID: s.ProfileID, SecurityID: p.SecurityID}, nil
 }
 
@@ -267,18 +255,14 @@ func (t *txn) insertProfile(np NewProfile) string {
 		p.Signing.RotatedAt = t.at()
 	}
 	insert(t, profiles, &p)
-	t.link(refSecurity, p.Account, p.SecurityID, p.ID)
-	t.link(refCertificate, p.Account, p.CertificateID, p.ID)
-	t.changed(model.EntityProfile, p.Account, "", p.ID, false)
+	t.relink(refSecurity, p.Account, p.ID, "", p.SecurityID)
+	t.relink(refCertificate, p.Account, p.ID, "", p.CertificateID)
 	return p.SecurityID
 }
 
 func (c UpdateProfile) apply(t *txn) (any, error) {
-	old, ok := profiles.get(t.tx, key(c.Account, c.ID))
-	if !ok {
-		return nil, notFound("profile", c.ID)
-	}
-	if err := t.seen("profile", c.ID, old.Version()); err != nil {
+	old, err := target(t, profiles, c.Account, c.ID)
+	if err != nil {
 		return nil, err
 	}
 	p := c.Patch.Apply(old)
@@ -297,33 +281,22 @@ func (c UpdateProfile) apply(t *txn) (any, error) {
 		}
 	}
 	t.sends(p)
-	if p.SecurityID != old.SecurityID {
-		t.unlink(refSecurity, p.Account, old.SecurityID, p.ID)
-		t.link(refSecurity, p.Account, p.SecurityID, p.ID)
-	}
-	if p.CertificateID != old.CertificateID {
-		t.unlink(refCertificate, p.Account, old.CertificateID, p.ID)
-		t.link(refCertificate, p.Account, p.CertificateID, p.ID)
-	}
+	t.relink(refSecurity, p.Account, p.ID, old.SecurityID, p.SecurityID)
+	t.relink(refCertificate, p.Account, p.ID, old.CertificateID, p.CertificateID)
 	update(t, profiles, &p, old.Meta)
-	t.changed(model.EntityProfile, p.Account, "", p.ID, false)
 	return model.Refs{ProfileID: p.ID, SecurityID: p.SecurityID}, nil
 }
 
 func (c DeleteProfile) apply(t *txn) (any, error) {
-	p, ok := profiles.get(t.tx, key(c.Account, c.ID))
-	if !ok {
-		return nil, notFound("profile", c.ID)
-	}
-	if err := t.seen("profile", c.ID, p.Version()); err != nil {
+	p, err := target(t, profiles, c.Account, c.ID)
+	if err != nil {
 		return nil, err
 	}
 	if err := t.unused(refProfile, p.Account, p.ID, "subscription"); err != nil {
 		return nil, err
 	}
 	remove(t, profiles, &p)
-	t.unlink(refSecurity, p.Account, p.SecurityID, p.ID)
-	t.unlink(refCertificate, p.Account, p.CertificateID, p.ID)
-	t.changed(model.EntityProfile, p.Account, "", p.ID, true)
+	t.relink(refSecurity, p.Account, p.ID, p.SecurityID, "")
+	t.relink(refCertificate, p.Account, p.ID, p.CertificateID, "")
 	return model.Refs{ProfileID: p.ID, SecurityID: p.SecurityID}, nil
 }

@@ -133,11 +133,10 @@ func CheckJoinToken(x model.JoinToken, hash, nodeKey []byte, now time.Time) erro
 var errNoJoinToken = model.Errorf(model.CodeNotFound, "unknown join token: it was revoked or expired long ago; create another one with \"belfry cluster token\"")
 
 func (c UseJoinToken) apply(t *txn) (any, error) {
-	v := t.tx.Bucket(bCluster).Get(joinTokenKey(c.ID))
-	if v == nil {
+	x, ok := rowAt[model.JoinToken](t.tx, bCluster, joinTokenKey(c.ID))
+	if !ok {
 		return nil, errNoJoinToken
 	}
-	x := decodeRow[model.JoinToken](bCluster, v)
 	if err := CheckJoinToken(x, c.Hash, c.NodeKey, t.at()); err != nil {
 		return nil, err
 	}
@@ -158,22 +157,18 @@ func (c RevokeJoinToken) apply(t *txn) (any, error) {
 // CodeNotFound: it has none, as the nodes have certificates of another.
 func (s *Store) Authority() (a model.Authority, err error) {
 	err = s.view(func(tx *bbolt.Tx) error {
-		v := tx.Bucket(bCluster).Get(kAuthority)
-		if v == nil {
+		var ok bool
+		if a, ok = rowAt[model.Authority](tx, bCluster, kAuthority); !ok {
 			return model.Errorf(model.CodeNotFound, "the cluster has no built-in certificate authority: its nodes use certificates from an external CA (--peer-tls-cert)")
 		}
-		a = decodeRow[model.Authority](bCluster, v)
 		return nil
 	})
 	return a, err
 }
 
 // JoinTokens lists the join tokens, the newest first.
-func (s *Store) JoinTokens() (ts []model.JoinToken, err error) {
-	err = s.view(func(tx *bbolt.Tx) error {
-		ts = joinTokens(tx)
-		return nil
-	})
+func (s *Store) JoinTokens() ([]model.JoinToken, error) {
+	ts, err := read(s, joinTokens)
 	slices.SortFunc(ts, func(a, b model.JoinToken) int { return b.CreatedAt.Compare(a.CreatedAt) })
 	return ts, err
 }

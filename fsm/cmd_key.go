@@ -102,7 +102,6 @@ func (c CreateKey) apply(t *txn) (any, error) {
 func (t *txn) insertKey(k model.Key) model.Key {
 	insert(t, keys, &k)
 	t.noteAdmin(k)
-	t.changed(model.EntityKey, k.Account, "", k.ID, false)
 	return k
 }
 
@@ -117,15 +116,15 @@ func (t *txn) noteAdmin(k model.Key) {
 func (t *txn) removeKey(k model.Key) {
 	remove(t, keys, &k)
 	t.del(bAdminKey, key(k.ID))
-	t.changed(model.EntityKey, k.Account, "", k.ID, true)
 }
 
+// ownKey is target for an API key, whose row key does not name the account.
 func (t *txn) ownKey(account, id string) (model.Key, error) {
 	k, ok := keys.get(t.tx, key(id))
 	if !ok || k.Account != account {
 		return k, notFound("key", id)
 	}
-	return k, nil
+	return k, t.seen("key", id, k.Version())
 }
 
 func (c UpdateKey) apply(t *txn) (any, error) {
@@ -133,10 +132,7 @@ func (c UpdateKey) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := t.seen("key", c.ID, k.Version()); err != nil {
-		return nil, err
-	}
-	created, before := k.Meta, k.Reach()
+	before := k.Reach()
 	protected := protects(k)
 	c.Patch.Name.ApplyTo(&k.Name)
 	c.Patch.Scopes.ApplyTo(&k.Scopes)
@@ -181,18 +177,14 @@ func (c UpdateKey) apply(t *txn) (any, error) {
 	if t.level() >= model.LevelThree {
 		k.History.Note(before, k.Reach(), t.index)
 	}
-	update(t, keys, &k, created)
+	update(t, keys, &k, k.Meta)
 	t.noteAdmin(k)
-	t.changed(model.EntityKey, k.Account, "", k.ID, false)
 	return k, nil
 }
 
 func (c DeleteKey) apply(t *txn) (any, error) {
 	k, err := t.ownKey(c.Account, c.ID)
 	if err != nil {
-		return nil, err
-	}
-	if err := t.seen("key", c.ID, k.Version()); err != nil {
 		return nil, err
 	}
 	if err := t.keepsAdmin(func(o model.Key) bool { return o.ID != k.ID }); err != nil {

@@ -103,17 +103,14 @@ func (t *txn) rewrap(a model.Account, dataKey model.Sealed) {
 	a.DataKey = dataKey
 	t.put(bAccount, key(a.ID), encodeRow(&a))
 	t.rows, t.rowsCut = nil, false // nothing that the audit log could show
-	t.changed(model.EntityAccount, a.ID, "", a.ID, false)
+	report(t, accounts, &a, false)
 }
 
 // TokenKeys are the keys that sign tokens, sealed, from the oldest to the newest.
 // There are none until the master key is changed for the first time.
-func (s *Store) TokenKeys() (ks []model.TokenKey, err error) {
-	err = s.view(func(tx *bbolt.Tx) error {
-		if v := tx.Bucket(bCluster).Get(kTokenKeys); v != nil {
-			ks = decodeRow[[]model.TokenKey](bCluster, v)
-		}
-		return nil
+func (s *Store) TokenKeys() ([]model.TokenKey, error) {
+	return read(s, func(tx *bbolt.Tx) []model.TokenKey {
+		ks, _ := rowAt[[]model.TokenKey](tx, bCluster, kTokenKeys)
+		return ks
 	})
-	return ks, err
 }

@@ -115,11 +115,7 @@ func (c RevokePortalLink) apply(t *txn) (any, error) {
 func portalLinkKey(id string) []byte { return key(string(kPortalLink), id) }
 
 func portalLink(tx *bbolt.Tx, id string) (model.PortalLink, bool) {
-	v := tx.Bucket(bCluster).Get(portalLinkKey(id))
-	if v == nil {
-		return model.PortalLink{}, false
-	}
-	return decodeRow[model.PortalLink](bCluster, v), true
+	return rowAt[model.PortalLink](tx, bCluster, portalLinkKey(id))
 }
 
 // allAccounts stands for the account in the order of all links.

@@ -30,9 +30,9 @@ func (RenewToken) tag() tag { return tagRenewToken }
 func (RenewToken) record() (account, action, object string) { return "", "", "" }
 
 func (c RenewToken) apply(t *txn) (any, error) {
-	s, ok := securities.get(t.tx, key(c.Account, c.ID))
-	if !ok {
-		return nil, notFound("authentication setting", c.ID)
+	s, err := securities.need(t.tx, c.Account, c.ID)
+	if err != nil {
+		return nil, err
 	}
 	if c.IfUpdatedIndex != s.UpdatedIndex || s.Type != model.CredentialsOAuth || s.GrantType != model.GrantRefreshToken {
 		return nil, model.Errorf(model.CodeConflict, "the authentication setting %s was changed by another request", c.ID)
@@ -42,7 +42,6 @@ func (c RenewToken) apply(t *txn) (any, error) {
 		s.Secrets[model.FieldRefreshToken] = c.RefreshToken
 	}
 	revise(t, securities, &s, s.Meta, s.Version())
-	t.changed(model.EntitySecurity, s.Account, "", s.ID, false)
 	return s.Meta, nil
 }
 

@@ -106,15 +106,11 @@ func (t *txn) checkNewSecurity(s model.Security, path string) error {
 
 func (t *txn) insertSecurity(s model.Security) {
 	insert(t, securities, &s)
-	t.changed(model.EntitySecurity, s.Account, "", s.ID, false)
 }
 
 func (c UpdateSecurity) apply(t *txn) (any, error) {
-	old, ok := securities.get(t.tx, key(c.Account, c.ID))
-	if !ok {
-		return nil, notFound("authentication setting", c.ID)
-	}
-	if err := t.seen("authentication setting", c.ID, old.Version()); err != nil {
+	old, err := target(t, securities, c.Account, c.ID)
+	if err != nil {
 		return nil, err
 	}
 	if c.IfUpdatedIndex != 0 && c.IfUpdatedIndex != old.UpdatedIndex {
@@ -139,7 +135,6 @@ func (c UpdateSecurity) apply(t *txn) (any, error) {
 	given(&s, c.Patch)
 	t.asks(old, s)
 	update(t, securities, &s, old.Meta)
-	t.changed(model.EntitySecurity, s.Account, "", s.ID, false)
 	return model.Refs{SecurityID: s.ID}, nil
 }
 
@@ -201,18 +196,14 @@ func patchSecurity(s model.Security, c model.SecurityPatch, v *model.Violations)
 }
 
 func (c DeleteSecurity) apply(t *txn) (any, error) {
-	s, ok := securities.get(t.tx, key(c.Account, c.ID))
-	if !ok {
-		return nil, notFound("authentication setting", c.ID)
-	}
-	if err := t.seen("authentication setting", c.ID, s.Version()); err != nil {
+	s, err := target(t, securities, c.Account, c.ID)
+	if err != nil {
 		return nil, err
 	}
 	if err := t.unused(refSecurity, s.Account, s.ID, "profile"); err != nil {
 		return nil, err
 	}
 	remove(t, securities, &s)
-	t.changed(model.EntitySecurity, s.Account, "", s.ID, true)
 	return model.Refs{SecurityID: s.ID}, nil
 }
 
@@ -244,22 +235,17 @@ func (c CreateCertificate) apply(t *txn) (any, error) {
 		return nil, err
 	}
 	insert(t, certificates, &x)
-	t.changed(model.EntityCertificate, x.Account, "", x.ID, false)
 	return x.Meta, nil
 }
 
 func (c DeleteCertificate) apply(t *txn) (any, error) {
-	x, ok := certificates.get(t.tx, key(c.Account, c.ID))
-	if !ok {
-		return nil, notFound("certificate", c.ID)
-	}
-	if err := t.seen("certificate", c.ID, x.Version()); err != nil {
+	x, err := target(t, certificates, c.Account, c.ID)
+	if err != nil {
 		return nil, err
 	}
 	if err := t.unused(refCertificate, x.Account, x.ID, "profile"); err != nil {
 		return nil, err
 	}
 	remove(t, certificates, &x)
-	t.changed(model.EntityCertificate, x.Account, "", x.ID, true)
 	return nil, nil
 }

@@ -47,28 +47,24 @@ func signingRecord(account, profileID, verb string) (of, action, object string) 
 
 func (c RotateSigning) apply(t *txn) (any, error) {
 	if c.ProfileID == "" {
-		a, ok := accounts.get(t.tx, key(c.Account))
-		if !ok {
-			return nil, notFound("account", c.Account)
+		a, err := accounts.need(t.tx, c.Account)
+		if err != nil {
+			return nil, err
 		}
-		var err error
 		if a.Signing, err = t.rotated(a.Signing, c.PreviousUntil); err != nil {
 			return nil, err
 		}
 		update(t, accounts, &a, a.Meta)
-		t.changed(model.EntityAccount, a.ID, "", a.ID, false)
 		return a.Signing, nil
 	}
-	p, ok := profiles.get(t.tx, key(c.Account, c.ProfileID))
-	if !ok {
-		return nil, notFound("profile", c.ProfileID)
+	p, err := profiles.need(t.tx, c.Account, c.ProfileID)
+	if err != nil {
+		return nil, err
 	}
-	var err error
 	if p.Signing, err = t.rotated(p.Signing, c.PreviousUntil); err != nil {
 		return nil, err
 	}
 	update(t, profiles, &p, p.Meta)
-	t.changed(model.EntityProfile, p.Account, "", p.ID, false)
 	return p.Signing, nil
 }
 

@@ -40,16 +40,16 @@ func (c CreateUser) apply(t *txn) (any, error) {
 	}
 	u.GrantedRate, _ = t.actorRate()
 	insert(t, users, &u)
-	t.changed(model.EntityUser, u.Account, "", u.Username, false)
 	return u, nil
 }
 
+// ownUser is ownKey for a user.
 func (t *txn) ownUser(account, name string) (model.User, error) {
 	u, ok := users.get(t.tx, key(name))
 	if !ok || u.Account != account {
 		return u, notFound("user", name)
 	}
-	return u, nil
+	return u, t.seen("user", name, u.Version())
 }
 
 func (c UpdateUser) apply(t *txn) (any, error) {
@@ -57,10 +57,7 @@ func (c UpdateUser) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := t.seen("user", c.Username, u.Version()); err != nil {
-		return nil, err
-	}
-	created, was := u.Meta, u.Reach()
+	was := u.Reach()
 	before := &was
 	if c.Patch.PasswordHash.Set {
 		before = nil // whoever sets the password becomes that user
@@ -75,8 +72,7 @@ func (c UpdateUser) apply(t *txn) (any, error) {
 	if err := t.grants(before, u.Reach()); err != nil {
 		return nil, err
 	}
-	update(t, users, &u, created)
-	t.changed(model.EntityUser, u.Account, "", u.Username, false)
+	update(t, users, &u, u.Meta)
 	return u, nil
 }
 
@@ -85,11 +81,7 @@ func (c DeleteUser) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := t.seen("user", c.Username, u.Version()); err != nil {
-		return nil, err
-	}
 	remove(t, users, &u)
-	t.changed(model.EntityUser, u.Account, "", u.Username, true)
 	return nil, nil
 }
 
@@ -127,6 +119,6 @@ func (c RevokeToken) apply(t *txn) (any, error) {
 	if by := 1 - len(old); by != 0 {
 		t.bump("token", nil, by)
 	}
-	t.changed(model.EntityToken, c.Account, "", c.Token.ID, false)
+	t.changes = append(t.changes, model.Change{Entity: model.EntityToken, Account: c.Account, ID: c.Token.ID})
 	return nil, nil
 }

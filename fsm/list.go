@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"iter"
+	"math"
 	"slices"
 
 	"go.etcd.io/bbolt"
@@ -30,10 +31,7 @@ func filtered[T any](tb table[T], rows iter.Seq[[]byte], fits func(row []byte) (
 	}
 	slices.SortFunc(all, func(a, b found) int { return cmp.Compare(b.created, a.created) })
 	p := newPager[T](page, size, len(all))
-	for _, x := range all[min(p.skip, len(all)):] {
-		if p.full() {
-			break
-		}
+	for _, x := range all[p.skip:min(p.skip+size, len(all))] {
 		p.page.Items = append(p.page.Items, decodeRow[T](tb.rows, x.row))
 	}
 	return p.page
@@ -72,29 +70,23 @@ func (t table[T]) referring(tx *bbolt.Tx, kind, account, target string, rest ...
 
 // ListSubscriptions lists a channel, or all of them when channel is empty, from
 // the newest to the oldest.
-func (s *Store) ListSubscriptions(account, channel string, f model.SubscriptionFilter, page, size int) (out model.Page[model.Subscription], err error) {
+func (s *Store) ListSubscriptions(account, channel string, f model.SubscriptionFilter, page, size int) (model.Page[model.Subscription], error) {
 	if channel != "" && f.IsZero() {
 		return newest(s, subscriptions, prefix(account, channel), page, size)
-	}
-	if err := checkPage(page, size); err != nil {
-		return out, err
 	}
 	var within []string
 	if channel != "" {
 		within = []string{channel}
 	}
-	err = s.view(func(tx *bbolt.Tx) error {
+	return readPage(s, page, size, func(tx *bbolt.Tx) model.Page[model.Subscription] {
 		switch {
 		case f.IsZero():
-			out = newestOfAll(tx, account, page, size)
+			return newestOfAll(tx, account, page, size)
 		case f.ProfileID != "":
-			out = filtered(subscriptions, subscriptions.referring(tx, refProfile, account, f.ProfileID, within...), fitsSubscription(tx, account, f, channel), page, size)
-		default:
-			out = filtered(subscriptions, subscriptions.below(tx, prefix(append([]string{account}, within...)...)), fitsSubscription(tx, account, f, channel), page, size)
+			return filtered(subscriptions, subscriptions.referring(tx, refProfile, account, f.ProfileID, within...), fitsSubscription(tx, account, f, channel), page, size)
 		}
-		return nil
+		return filtered(subscriptions, subscriptions.below(tx, prefix(append([]string{account}, within...)...)), fitsSubscription(tx, account, f, channel), page, size)
 	})
-	return out, err
 }
 
 // newestOfAll merges the sequences of an account's channels.
@@ -183,14 +175,11 @@ func holdsAll(list []byte, wants []string) bool {
 }
 
 // ListProfiles lists from the newest to the oldest.
-func (s *Store) ListProfiles(account string, f model.ProfileFilter, page, size int) (out model.Page[model.Profile], err error) {
+func (s *Store) ListProfiles(account string, f model.ProfileFilter, page, size int) (model.Page[model.Profile], error) {
 	if f == (model.ProfileFilter{}) {
 		return newest(s, profiles, prefix(account), page, size)
 	}
-	if err := checkPage(page, size); err != nil {
-		return out, err
-	}
-	err = s.view(func(tx *bbolt.Tx) error {
+	return readPage(s, page, size, func(tx *bbolt.Tx) model.Page[model.Profile] {
 		rows := profiles.below(tx, prefix(account))
 		switch {
 		case f.SecurityID != "":
@@ -198,10 +187,8 @@ func (s *Store) ListProfiles(account string, f model.ProfileFilter, page, size i
 		case f.CertificateID != "":
 			rows = profiles.referring(tx, refCertificate, account, f.CertificateID)
 		}
-		out = filtered(profiles, rows, fitsProfile(f), page, size)
-		return nil
+		return filtered(profiles, rows, fitsProfile(f), page, size)
 	})
-	return out, err
 }
 
 func fitsProfile(f model.ProfileFilter) func([]byte) (place, bool) {
@@ -230,18 +217,13 @@ func fitsProfile(f model.ProfileFilter) func([]byte) (place, bool) {
 }
 
 // ListSecurity lists from the newest to the oldest.
-func (s *Store) ListSecurity(account string, f model.SecurityFilter, page, size int) (out model.Page[model.Security], err error) {
+func (s *Store) ListSecurity(account string, f model.SecurityFilter, page, size int) (model.Page[model.Security], error) {
 	if f == (model.SecurityFilter{}) {
 		return newest(s, securities, prefix(account), page, size)
 	}
-	if err := checkPage(page, size); err != nil {
-		return out, err
-	}
-	err = s.view(func(tx *bbolt.Tx) error {
-		out = filtered(securities, securities.below(tx, prefix(account)), fitsSecurity(tx, account, f), page, size)
-		return nil
+	return readPage(s, page, size, func(tx *bbolt.Tx) model.Page[model.Security] {
+		return filtered(securities, securities.below(tx, prefix(account)), fitsSecurity(tx, account, f), page, size)
 	})
-	return out, err
 }
 
 func fitsSecurity(tx *bbolt.Tx, account string, f model.SecurityFilter) func([]byte) (place, bool) {
@@ -278,6 +260,9 @@ func (s *Store) ListCertificates(account string, f model.CertificateFilter, page
 		return newest(s, certificates, pre, page, size)
 	}
 	err = s.view(func(tx *bbolt.Tx) error {
+		if err := checkPage(page, size); err != nil {
+			return err
+		}
 		walk, bucket := scanBack, bCertificateSeq
 		if f.SortByID {
 			bucket = bCertificate
@@ -286,33 +271,28 @@ func (s *Store) ListCertificates(account string, f model.CertificateFilter, page
 			}
 		}
 		search := needleOf(f.Search)
-		ids, err := chosen(page, size, func(yield func(string) bool) {
-			for k, v := range walk(tx, bucket, pre) {
-				if !f.SortByID {
-					k = v
-				}
-				id := bytes.TrimPrefix(k, pre)
-				if !search.in(id) || f.InUse && !certificateInUse(tx, account, string(id)) {
+		p := newPager[model.Certificate](page, size, math.MaxInt)
+		p.page.Total = 0 // counted below
+		for k, v := range walk(tx, bucket, pre) {
+			if !f.SortByID {
+				k = v
+			}
+			id := bytes.TrimPrefix(k, pre)
+			if !search.in(id) || f.InUse && !certificateInUse(tx, account, string(id)) {
+				continue
+			}
+			if !f.ExpiresBefore.IsZero() {
+				if c, _ := certificates.get(tx, k); !c.ValidUntil.Before(f.ExpiresBefore) {
 					continue
 				}
-				if !f.ExpiresBefore.IsZero() {
-					if c, _ := certificates.get(tx, key(account, string(id))); !c.ValidUntil.Before(f.ExpiresBefore) {
-						continue
-					}
-				}
-				if !yield(string(id)) {
-					return
-				}
 			}
-		})
-		if err != nil {
-			return err
+			p.page.Total++
+			if p.wants() {
+				c, _ := certificates.get(tx, k)
+				p.page.Items = append(p.page.Items, c)
+			}
 		}
-		out = model.Page[model.Certificate]{Items: []model.Certificate{}, Page: ids.Page, Size: ids.Size, Total: ids.Total}
-		for _, id := range ids.Items {
-			c, _ := certificates.get(tx, key(account, id))
-			out.Items = append(out.Items, c)
-		}
+		out = p.page
 		return nil
 	})
 	return out, err

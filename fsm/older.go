@@ -147,29 +147,21 @@ func sorted(rows iter.Seq[[]byte], fits func(row []byte) (created place, ok bool
 func everything([]byte) (created place, ok bool) { return 0, true }
 
 // olderOf reads a part of a list that has no filters.
-func olderOf[T any](s *Store, tb table[T], scope []byte, before uint64, size int) (out model.Part[T], err error) {
+func olderOf[T any](s *Store, tb table[T], scope []byte, before uint64, size int) (model.Part[T], error) {
 	if before == 0 {
 		return tb.first(newest(s, tb, scope, 0, size))
 	}
-	if err := checkPage(0, size); err != nil {
-		return out, err
-	}
-	err = s.view(func(tx *bbolt.Tx) error {
-		out = tb.older(tb.inOrder(tx, [][]byte{scope}, place(before)), everything, size)
-		return nil
+	return readPage(s, 0, size, func(tx *bbolt.Tx) model.Part[T] {
+		return tb.older(tb.inOrder(tx, [][]byte{scope}, place(before)), everything, size)
 	})
-	return out, err
 }
 
 // SubscriptionsBefore goes on with ListSubscriptions at a place; 0 is the beginning.
-func (s *Store) SubscriptionsBefore(account, channel string, f model.SubscriptionFilter, before uint64, size int) (out model.Part[model.Subscription], err error) {
+func (s *Store) SubscriptionsBefore(account, channel string, f model.SubscriptionFilter, before uint64, size int) (model.Part[model.Subscription], error) {
 	if before == 0 {
 		return subscriptions.first(s.ListSubscriptions(account, channel, f, 0, size))
 	}
-	if err := checkPage(0, size); err != nil {
-		return out, err
-	}
-	err = s.view(func(tx *bbolt.Tx) error {
+	return readPage(s, 0, size, func(tx *bbolt.Tx) model.Part[model.Subscription] {
 		var within []string
 		scopes := channelsOf(tx, prefix(account))
 		if channel != "" {
@@ -182,21 +174,16 @@ func (s *Store) SubscriptionsBefore(account, channel string, f model.Subscriptio
 				rows = few
 			}
 		}
-		out = subscriptions.older(rows, fits, size)
-		return nil
+		return subscriptions.older(rows, fits, size)
 	})
-	return out, err
 }
 
 // ProfilesBefore goes on with ListProfiles at a place; 0 is the beginning.
-func (s *Store) ProfilesBefore(account string, f model.ProfileFilter, before uint64, size int) (out model.Part[model.Profile], err error) {
+func (s *Store) ProfilesBefore(account string, f model.ProfileFilter, before uint64, size int) (model.Part[model.Profile], error) {
 	if before == 0 {
 		return profiles.first(s.ListProfiles(account, f, 0, size))
 	}
-	if err := checkPage(0, size); err != nil {
-		return out, err
-	}
-	err = s.view(func(tx *bbolt.Tx) error {
+	return readPage(s, 0, size, func(tx *bbolt.Tx) model.Part[model.Profile] {
 		fits := fitsProfile(f)
 		rows := profiles.inOrder(tx, [][]byte{prefix(account)}, place(before))
 		for _, by := range []struct{ kind, id string }{{refSecurity, f.SecurityID}, {refCertificate, f.CertificateID}} {
@@ -208,39 +195,29 @@ func (s *Store) ProfilesBefore(account string, f model.ProfileFilter, before uin
 				break
 			}
 		}
-		out = profiles.older(rows, fits, size)
-		return nil
+		return profiles.older(rows, fits, size)
 	})
-	return out, err
 }
 
 // SecurityBefore goes on with ListSecurity at a place; 0 is the beginning.
-func (s *Store) SecurityBefore(account string, f model.SecurityFilter, before uint64, size int) (out model.Part[model.Security], err error) {
+func (s *Store) SecurityBefore(account string, f model.SecurityFilter, before uint64, size int) (model.Part[model.Security], error) {
 	if before == 0 {
 		return securities.first(s.ListSecurity(account, f, 0, size))
 	}
-	if err := checkPage(0, size); err != nil {
-		return out, err
-	}
-	err = s.view(func(tx *bbolt.Tx) error {
-		out = securities.older(securities.inOrder(tx, [][]byte{prefix(account)}, place(before)), fitsSecurity(tx, account, f), size)
-		return nil
+	return readPage(s, 0, size, func(tx *bbolt.Tx) model.Part[model.Security] {
+		return securities.older(securities.inOrder(tx, [][]byte{prefix(account)}, place(before)), fitsSecurity(tx, account, f), size)
 	})
-	return out, err
 }
 
 // CertificatesBefore goes on with ListCertificates at a place; 0 is the
 // beginning. The list is never sorted by id.
-func (s *Store) CertificatesBefore(account string, f model.CertificateFilter, before uint64, size int) (out model.Part[model.Certificate], err error) {
+func (s *Store) CertificatesBefore(account string, f model.CertificateFilter, before uint64, size int) (model.Part[model.Certificate], error) {
 	f.SortByID, f.Descending = false, false
 	if before == 0 {
 		return certificates.first(s.ListCertificates(account, f, 0, size))
 	}
-	if err := checkPage(0, size); err != nil {
-		return out, err
-	}
 	search := needleOf(f.Search)
-	err = s.view(func(tx *bbolt.Tx) error {
+	return readPage(s, 0, size, func(tx *bbolt.Tx) model.Part[model.Certificate] {
 		fits := func(row []byte) (created place, ok bool) {
 			if search.any() && f.ExpiresBefore.IsZero() && !f.InUse {
 				return 0, true
@@ -249,10 +226,8 @@ func (s *Store) CertificatesBefore(account string, f model.CertificateFilter, be
 			return createdAt(&c.Meta), search.in([]byte(c.ID)) && (f.ExpiresBefore.IsZero() || c.ValidUntil.Before(f.ExpiresBefore)) &&
 				(!f.InUse || certificateInUse(tx, account, c.ID))
 		}
-		out = certificates.older(certificates.inOrder(tx, [][]byte{prefix(account)}, place(before)), fits, size)
-		return nil
+		return certificates.older(certificates.inOrder(tx, [][]byte{prefix(account)}, place(before)), fits, size)
 	})
-	return out, err
 }
 
 // AccountsBefore goes on with ListAccounts at a place; 0 is the beginning.

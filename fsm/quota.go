@@ -18,10 +18,8 @@ func quotaKey(account string) []byte {
 
 // ownQuotas are those that are set for an account, or for the cluster.
 func ownQuotas(tx *bbolt.Tx, account string) model.Quotas {
-	if v := tx.Bucket(bCluster).Get(quotaKey(account)); v != nil {
-		return decodeRow[model.Quotas](bCluster, v)
-	}
-	return nil
+	qs, _ := rowAt[model.Quotas](tx, bCluster, quotaKey(account))
+	return qs
 }
 
 // quotaLimit is what a quota allows an account, or the cluster.

@@ -6,14 +6,28 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// one reads a row or answers CodeNotFound.
-func one[T any](s *Store, tb table[T], what, id string, k []byte) (v T, err error) {
+// read returns what fn finds in a read transaction.
+func read[T any](s *Store, fn func(*bbolt.Tx) T) (out T, err error) {
 	err = s.view(func(tx *bbolt.Tx) error {
-		var ok bool
-		if v, ok = tb.get(tx, k); !ok {
-			return notFound(what, id)
-		}
+		out = fn(tx)
 		return nil
+	})
+	return out, err
+}
+
+// readPage is read for a page of a list, whose number and size it checks first.
+func readPage[T any](s *Store, page, size int, fn func(*bbolt.Tx) T) (out T, err error) {
+	if err := checkPage(page, size); err != nil {
+		return out, err
+	}
+	return read(s, fn)
+}
+
+// one reads a row or answers CodeNotFound.
+func one[T any](s *Store, tb table[T], keyParts ...string) (v T, err error) {
+	err = s.view(func(tx *bbolt.Tx) error {
+		v, err = tb.need(tx, keyParts...)
+		return err
 	})
 	return v, err
 }
@@ -56,11 +70,8 @@ func (p *pager[T]) wants() bool {
 
 // newest lists a scope from the newest row to the oldest. It decodes the rows
 // of the page only.
-func newest[T any](s *Store, tb table[T], scope []byte, page, size int) (out model.Page[T], err error) {
-	if err := checkPage(page, size); err != nil {
-		return out, err
-	}
-	err = s.view(func(tx *bbolt.Tx) error {
+func newest[T any](s *Store, tb table[T], scope []byte, page, size int) (model.Page[T], error) {
+	return readPage(s, page, size, func(tx *bbolt.Tx) model.Page[T] {
 		p := newPager[T](page, size, tb.count(tx, scope))
 		if p.skip < p.page.Total {
 			rows := scanBack(tx, tb.seq, scope)
@@ -77,53 +88,33 @@ func newest[T any](s *Store, tb table[T], scope []byte, page, size int) (out mod
 				}
 			}
 		}
-		out = p.page
-		return nil
+		return p.page
 	})
-	return out, err
-}
-
-// chosen lists the rows that match, in the order of rows, and counts them all.
-func chosen[T any](page, size int, rows func(yield func(T) bool)) (model.Page[T], error) {
-	if err := checkPage(page, size); err != nil {
-		return model.Page[T]{}, err
-	}
-	const unknown = int(^uint(0) >> 1)
-	p := newPager[T](page, size, unknown)
-	n := 0
-	for v := range rows {
-		n++
-		if p.wants() {
-			p.page.Items = append(p.page.Items, v)
-		}
-	}
-	p.page.Total = n
-	return p.page, nil
 }
 
 // Subscription reads one subscription.
 func (s *Store) Subscription(account, channel, id string) (model.Subscription, error) {
-	return one(s, subscriptions, "subscription", id, key(account, channel, id))
+	return one(s, subscriptions, account, channel, id)
 }
 
 // Profile reads one profile.
 func (s *Store) Profile(account, id string) (model.Profile, error) {
-	return one(s, profiles, "profile", id, key(account, id))
+	return one(s, profiles, account, id)
 }
 
 // Security reads one security setting; its secrets are sealed.
 func (s *Store) Security(account, id string) (model.Security, error) {
-	return one(s, securities, "authentication setting", id, key(account, id))
+	return one(s, securities, account, id)
 }
 
 // Certificate reads one certificate; its key is sealed.
 func (s *Store) Certificate(account, id string) (model.Certificate, error) {
-	return one(s, certificates, "certificate", id, key(account, id))
+	return one(s, certificates, account, id)
 }
 
 // Account reads one account.
 func (s *Store) Account(id string) (model.Account, error) {
-	return one(s, accounts, "account", id, key(id))
+	return one(s, accounts, id)
 }
 
 // ListAccounts lists from the newest to the oldest.
@@ -132,7 +123,7 @@ func (s *Store) ListAccounts(page, size int) (model.Page[model.Account], error) 
 }
 
 // Key reads one API key of any account.
-func (s *Store) Key(id string) (model.Key, error) { return one(s, keys, "key", id, key(id)) }
+func (s *Store) Key(id string) (model.Key, error) { return one(s, keys, id) }
 
 // ListKeys lists from the newest to the oldest.
 func (s *Store) ListKeys(account string, page, size int) (model.Page[model.Key], error) {
@@ -141,7 +132,7 @@ func (s *Store) ListKeys(account string, page, size int) (model.Page[model.Key],
 
 // User reads one user of any account.
 func (s *Store) User(username string) (model.User, error) {
-	return one(s, users, "user", username, key(username))
+	return one(s, users, username)
 }
 
 // ListUsers lists from the newest to the oldest.
@@ -152,12 +143,8 @@ func (s *Store) ListUsers(account string, page, size int) (model.Page[model.User
 // TokenRevoked reports whether a token was ended early. It fails closed: a
 // store that cannot be read calls every token revoked.
 func (s *Store) TokenRevoked(id string) bool {
-	revoked := true
-	_ = s.view(func(tx *bbolt.Tx) error { // the answer is "revoked" then
-		revoked = tx.Bucket(bToken).Get(key(id)) != nil
-		return nil
-	})
-	return revoked
+	revoked, err := read(s, func(tx *bbolt.Tx) bool { return tx.Bucket(bToken).Get(key(id)) != nil })
+	return revoked || err != nil
 }
 
 // DataKey gives the wrapped data key of an account, for seal.NewSealer.
@@ -167,10 +154,4 @@ func (s *Store) DataKey(account string) (model.Sealed, bool) {
 }
 
 // FeatureLevel is the level that the cluster was raised to, 0 at first.
-func (s *Store) FeatureLevel() (level uint64, err error) {
-	err = s.view(func(tx *bbolt.Tx) error {
-		level = levelIn(tx)
-		return nil
-	})
-	return level, err
-}
+func (s *Store) FeatureLevel() (uint64, error) { return read(s, levelIn) }

@@ -126,60 +126,66 @@ func readUint(b []byte) uint64 {
 // that created them, so that a page of a list decodes the rows it shows only.
 type table[T any] struct {
 	name      string
+	noun      string // what errors call a row
 	rows, seq []byte
 	key       func(*T) []byte
 	scope     func(*T) []byte // what a list of it runs over
 	total     func(*T) []byte // what its quota counts over; nil: as scope
 	meta      func(*T) *model.Meta
-}
-
-func within[T any](account func(*T) string) func(*T) []byte {
-	return func(v *T) []byte { return prefix(account(v)) }
+	// id names a row to observers, whose model.Entity is name; nil: they are not told.
+	id func(*T) (account, channel, id string)
 }
 
 var (
 	accounts = table[model.Account]{
-		name: "account", rows: bAccount, seq: bAccountSeq,
+		name: "account", noun: "account", rows: bAccount, seq: bAccountSeq,
 		key:   func(a *model.Account) []byte { return key(a.ID) },
 		scope: func(*model.Account) []byte { return nil },
 		meta:  func(a *model.Account) *model.Meta { return &a.Meta },
+		id:    func(a *model.Account) (_, _, _ string) { return a.ID, "", a.ID },
 	}
 	keys = table[model.Key]{
-		name: "key", rows: bKey, seq: bKeySeq,
+		name: "key", noun: "key", rows: bKey, seq: bKeySeq,
 		key:   func(k *model.Key) []byte { return key(k.ID) },
-		scope: within(func(k *model.Key) string { return k.Account }),
+		scope: func(k *model.Key) []byte { return prefix(k.Account) },
 		meta:  func(k *model.Key) *model.Meta { return &k.Meta },
+		id:    func(k *model.Key) (_, _, _ string) { return k.Account, "", k.ID },
 	}
 	users = table[model.User]{
-		name: "user", rows: bUser, seq: bUserSeq,
+		name: "user", noun: "user", rows: bUser, seq: bUserSeq,
 		key:   func(u *model.User) []byte { return key(u.Username) },
-		scope: within(func(u *model.User) string { return u.Account }),
+		scope: func(u *model.User) []byte { return prefix(u.Account) },
 		meta:  func(u *model.User) *model.Meta { return &u.Meta },
+		id:    func(u *model.User) (_, _, _ string) { return u.Account, "", u.Username },
 	}
 	securities = table[model.Security]{
-		name: "security", rows: bSecurity, seq: bSecuritySeq,
+		name: "security", noun: "authentication setting", rows: bSecurity, seq: bSecuritySeq,
 		key:   func(s *model.Security) []byte { return key(s.Account, s.ID) },
-		scope: within(func(s *model.Security) string { return s.Account }),
+		scope: func(s *model.Security) []byte { return prefix(s.Account) },
 		meta:  func(s *model.Security) *model.Meta { return &s.Meta },
+		id:    func(s *model.Security) (_, _, _ string) { return s.Account, "", s.ID },
 	}
 	certificates = table[model.Certificate]{
-		name: "certificate", rows: bCertificate, seq: bCertificateSeq,
+		name: "certificate", noun: "certificate", rows: bCertificate, seq: bCertificateSeq,
 		key:   func(c *model.Certificate) []byte { return key(c.Account, c.ID) },
-		scope: within(func(c *model.Certificate) string { return c.Account }),
+		scope: func(c *model.Certificate) []byte { return prefix(c.Account) },
 		meta:  func(c *model.Certificate) *model.Meta { return &c.Meta },
+		id:    func(c *model.Certificate) (_, _, _ string) { return c.Account, "", c.ID },
 	}
 	profiles = table[model.Profile]{
-		name: "profile", rows: bProfile, seq: bProfileSeq,
+		name: "profile", noun: "profile", rows: bProfile, seq: bProfileSeq,
 		key:   func(p *model.Profile) []byte { return key(p.Account, p.ID) },
-		scope: within(func(p *model.Profile) string { return p.Account }),
+		scope: func(p *model.Profile) []byte { return prefix(p.Account) },
 		meta:  func(p *model.Profile) *model.Meta { return &p.Meta },
+		id:    func(p *model.Profile) (_, _, _ string) { return p.Account, "", p.ID },
 	}
 	subscriptions = table[model.Subscription]{
-		name: "subscription", rows: bSubscription, seq: bSubscriptionSeq,
+		name: "subscription", noun: "subscription", rows: bSubscription, seq: bSubscriptionSeq,
 		key:   func(s *model.Subscription) []byte { return key(s.Account, s.Channel, s.ID) },
 		scope: func(s *model.Subscription) []byte { return prefix(s.Account, s.Channel) },
-		total: within(func(s *model.Subscription) string { return s.Account }),
+		total: func(s *model.Subscription) []byte { return prefix(s.Account) },
 		meta:  func(s *model.Subscription) *model.Meta { return &s.Meta },
+		id:    func(s *model.Subscription) (_, _, _ string) { return s.Account, s.Channel, s.ID },
 	}
 )
 
@@ -201,15 +207,25 @@ func encodeRow(v any) []byte {
 	return b
 }
 
+// rowAt decodes a row of any bucket; it is zero if there is none.
+func rowAt[T any](tx *bbolt.Tx, bucket, k []byte) (row T, ok bool) {
+	if v := tx.Bucket(bucket).Get(k); v != nil {
+		return decodeRow[T](bucket, v), true
+	}
+	return row, false
+}
+
 func (t table[T]) has(tx *bbolt.Tx, k []byte) bool { return tx.Bucket(t.rows).Get(k) != nil }
 
-func (t table[T]) get(tx *bbolt.Tx, k []byte) (T, bool) {
-	v := tx.Bucket(t.rows).Get(k)
-	if v == nil {
-		var zero T
-		return zero, false
+func (t table[T]) get(tx *bbolt.Tx, k []byte) (T, bool) { return rowAt[T](tx, t.rows, k) }
+
+// need is get with CodeNotFound for a row that is not there. The last part of the key is its id.
+func (t table[T]) need(tx *bbolt.Tx, keyParts ...string) (T, error) {
+	v, ok := t.get(tx, key(keyParts...))
+	if !ok {
+		return v, notFound(t.noun, keyParts[len(keyParts)-1])
 	}
-	return decodeRow[T](t.rows, v), true
+	return v, nil
 }
 
 // all runs over the rows below pre in key order.
@@ -268,11 +284,7 @@ func scanBack(tx *bbolt.Tx, bucket, pre []byte) iter.Seq2[[]byte, []byte] {
 			// All prefixes end with 0: the next one up is the same with a 1.
 			end := bytes.Clone(pre)
 			end[len(end)-1]++
-			if after, _ := c.Seek(end); after == nil {
-				k, v = c.Last()
-			} else {
-				k, v = c.Prev()
-			}
+			k, v = lastBefore(c, end)
 		}
 		for ; k != nil && bytes.HasPrefix(k, pre); k, v = c.Prev() {
 			if !yield(k, v) {

@@ -60,9 +60,8 @@ func (s *Store) SortedUsers(account string, o model.Order) (model.Page[model.Use
 // sortedScope sorts a list that has no filter.
 func sortedScope[T any](s *Store, tb table[T], scope []byte, o model.Order) (model.Page[T], error) {
 	return sortedPage(s, tb, o, func(tx *bbolt.Tx, so *sorter) error {
-		rows := tx.Bucket(tb.rows)
-		for created, k := range tb.before(tx, [][]byte{scope}, 0) {
-			if err := so.addRow(found{created, rows.Get(k)}); err != nil {
+		for x := range tb.inOrder(tx, [][]byte{scope}, 0) {
+			if err := so.addRow(x); err != nil {
 				return err
 			}
 		}
@@ -82,8 +81,7 @@ func sortedPage[T any](s *Store, tb table[T], o model.Order, collect func(*bbolt
 		}
 		slices.SortFunc(so.rows, so.compare)
 		p := newPager[T](o.Page, o.Size, len(so.rows))
-		rest := so.rows[min(p.skip, len(so.rows)):]
-		for _, x := range rest[:min(o.Size, len(rest))] {
+		for _, x := range so.rows[p.skip:min(p.skip+o.Size, len(so.rows))] {
 			p.page.Items = append(p.page.Items, decodeRow[T](tb.rows, x.row))
 		}
 		out = p.page

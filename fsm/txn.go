@@ -106,8 +106,12 @@ func (t *txn) bump(name string, scope []byte, by int) {
 	t.put(bCount, k, be64(uint64(n))) //nolint:gosec // never negative: rows are counted as they come and go
 }
 
-func (t *txn) changed(e model.Entity, account, channel, id string, deleted bool) {
-	t.changes = append(t.changes, model.Change{Entity: e, Account: account, Channel: channel, ID: id, Deleted: deleted})
+// report notes for the observers that a row was written or deleted.
+func report[T any](t *txn, tb table[T], v *T, deleted bool) {
+	if tb.id != nil {
+		account, channel, id := tb.id(v)
+		t.changes = append(t.changes, model.Change{Entity: model.Entity(tb.name), Account: account, Channel: channel, ID: id, Deleted: deleted})
+	}
 }
 
 // insert stamps and stores a new row. At most one row of a table is created by one step
@@ -122,6 +126,7 @@ func insert[T any](t *txn, tb table[T], v *T) {
 	if tb.total != nil {
 		t.bump(tb.name, tb.total(v), 1)
 	}
+	report(t, tb, v, false)
 }
 
 // update stores a changed row, keeping what says when it was created.
@@ -132,6 +137,7 @@ func revise[T any](t *txn, tb table[T], v *T, created model.Meta, edited uint64)
 	m := tb.meta(v)
 	*m = model.Meta{CreatedAt: created.CreatedAt, UpdatedAt: t.at(), CreatedIndex: created.CreatedIndex, UpdatedIndex: t.index, CreatedStep: created.CreatedStep, EditedIndex: edited}
 	t.put(tb.rows, tb.key(v), encodeRow(v))
+	report(t, tb, v, false)
 }
 
 func remove[T any](t *txn, tb table[T], v *T) {
@@ -141,17 +147,19 @@ func remove[T any](t *txn, tb table[T], v *T) {
 	if tb.total != nil {
 		t.bump(tb.name, tb.total(v), -1)
 	}
+	report(t, tb, v, true)
 }
 
-func (t *txn) link(kind, account, target, referrer string) {
-	if target != "" {
-		t.put(bRef, key(kind, account, target, referrer), nil)
+// relink moves a reference from one object to another. An empty id is no object.
+func (t *txn) relink(kind, account, referrer, from, to string) {
+	if from == to {
+		return
 	}
-}
-
-func (t *txn) unlink(kind, account, target, referrer string) {
-	if target != "" {
-		t.del(bRef, key(kind, account, target, referrer))
+	if from != "" {
+		t.del(bRef, key(kind, account, from, referrer))
+	}
+	if to != "" {
+		t.put(bRef, key(kind, account, to, referrer), nil)
 	}
 }
 
@@ -186,7 +194,7 @@ func (t *txn) unused(kind, account, id, by string) error {
 
 func (t *txn) account(id string) error {
 	if !accounts.has(t.tx, key(id)) {
-		return model.Errorf(model.CodeNotFound, "there is no account %s", id)
+		return notFound("account", id)
 	}
 	return nil
 }
@@ -228,15 +236,20 @@ func (t *txn) audit(account, action, object string) {
 	t.del(bAudit, bytes.Clone(oldest))
 }
 
+// target reads the row that a command is about, which must be in the version that its sender saw.
+func target[T interface{ Version() uint64 }](t *txn, tb table[T], keyParts ...string) (T, error) {
+	v, err := tb.need(t.tx, keyParts...)
+	if err != nil {
+		return v, err
+	}
+	return v, t.seen(tb.noun, keyParts[len(keyParts)-1], v.Version())
+}
+
 // seen refuses a change that was made for another version of an object. Lists, forms
 // and files may be old when they are sent.
 func (t *txn) seen(what, id string, version uint64) error {
 	if t.head.Seen == 0 || t.head.Seen == version {
 		return nil
 	}
-	return changedSince(what, id)
-}
-
-func changedSince(what, id string) error {
 	return model.Errorf(model.CodeChanged, "the %s %s was changed since you read it: fetch it again, review the changes and retry", what, id)
 }

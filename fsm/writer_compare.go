@@ -84,17 +84,16 @@ func (w *Writer) compare(c model.ObjectChange) (given fingerprint, differs bool,
 }
 
 // limitsComparisons is false for actors that may see the secrets anyway, and below feature level three.
-func (s *Store) limitsComparisons(by model.Actor) (limited bool, err error) {
-	err = s.view(func(tx *bbolt.Tx) error {
+func (s *Store) limitsComparisons(by model.Actor) (bool, error) {
+	return read(s, func(tx *bbolt.Tx) bool {
 		t := txn{tx: tx, head: Header{By: by}}
-		limited = t.level() >= model.LevelThree && !t.mayReveal()
+		limited := t.level() >= model.LevelThree && !t.mayReveal()
 		if id, ok := strings.CutPrefix(by.Name, actorPortal); ok && limited {
 			l, _ := portalLink(tx, id)
-			limited = !model.ScopeSecurityReveal.Allows(l.Scopes)
+			return !model.ScopeSecurityReveal.Allows(l.Scopes)
 		}
-		return nil
+		return limited
 	})
-	return limited, err
 }
 
 // question is an actor's comparison with the secrets of a setting.
