@@ -1,13 +1,11 @@
 package seal
 
 import (
-	"cmp"
-	"crypto/hkdf"
-	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 
@@ -28,11 +26,7 @@ type KeyInfo struct {
 func (r *Ring) Keys() []KeyInfo {
 	out := make([]KeyInfo, len(r.keys))
 	for i, k := range r.keys {
-		b, err := hkdf.Key(sha256.New, k.key, []byte("belfry derive v1"), "key check", checkLen)
-		if err != nil {
-			panic("seal: check value: " + err.Error())
-		}
-		out[i] = KeyInfo{k.id, hex.EncodeToString(b)}
+		out[i] = KeyInfo{k.id, hex.EncodeToString(k.derive("key check", checkLen))}
 	}
 	return out
 }
@@ -84,13 +78,14 @@ func (r *Ring) Fit(dataKeys iter.Seq2[string, model.Sealed]) Fit {
 		}
 		t.all++
 		if plain, _, err := r.unwrap(account, wrapped); err == nil {
-			wipe(plain)
+			clear(plain)
 			t.opened++
 		} else if len(t.failed) < maxNamedAccounts {
 			t.failed = append(t.failed, account)
 		}
 	}
-	for master, t := range by {
+	for _, master := range slices.Sorted(maps.Keys(by)) {
+		t := by[master]
 		use := Use{master, t.all}
 		f.Uses = append(f.Uses, use)
 		f.opened += t.opened
@@ -105,9 +100,6 @@ func (r *Ring) Fit(dataKeys iter.Seq2[string, model.Sealed]) Fit {
 		default:
 			noteDamaged(&f, t.all-t.opened, t.failed...)
 		}
-	}
-	for _, us := range [][]Use{f.Uses, f.Missing, f.Other} {
-		slices.SortFunc(us, func(a, b Use) int { return cmp.Compare(a.Master, b.Master) })
 	}
 	slices.Sort(f.Damaged)
 	return f

@@ -254,7 +254,11 @@ func (r *Ring) Derive(label string, n int) []byte {
 	if n < 1 || n > MaxDerived {
 		panic("seal: Derive makes 1 to " + strconv.Itoa(MaxDerived) + " bytes")
 	}
-	b, err := hkdf.Key(sha256.New, r.keys[0].key, []byte("belfry derive v1"), label, n)
+	return r.keys[0].derive(label, n)
+}
+
+func (k ringKey) derive(label string, n int) []byte {
+	b, err := hkdf.Key(sha256.New, k.key, []byte("belfry derive v1"), label, n)
 	if err != nil {
 		panic("seal: derive: " + err.Error())
 	}

@@ -61,10 +61,11 @@ type dataKey struct {
 	signing []byte // what signing secrets are derived from, see signing.go
 }
 
-// NewSealer makes a Sealer. The function dataKey gives the wrapped data key of
+// NewSealer makes a Sealer. The function wrapped gives the wrapped data key of
 // an account; its answer is not kept beyond the next change of it.
-func NewSealer(r *Ring, dataKey func(account string) (model.Sealed, bool)) *Sealer {
-	s := &Sealer{dataKey: dataKey, cache: newCache()}
+func NewSealer(r *Ring, wrapped func(account string) (model.Sealed, bool)) *Sealer {
+	cache, _ := simplelru.NewLRU[string, *dataKey](maxCachedKeys, nil) // fails only for a size below 1
+	s := &Sealer{dataKey: wrapped, cache: cache}
 	s.ring.Store(r)
 	return s
 }
@@ -98,17 +99,12 @@ func (s *Sealer) master() ringKey {
 	return r.newest()
 }
 
-func newCache() *simplelru.LRU[string, *dataKey] {
-	c, _ := simplelru.NewLRU[string, *dataKey](maxCachedKeys, nil) // fails only for a size below 1
-	return c
-}
-
 // NewDataKey makes a random data key for account, wrapped by the master key that
 // the cluster uses; the first one by the newest of the ring. It becomes the
 // account's once it is stored as Account.DataKey.
 func (s *Sealer) NewDataKey(account string) (model.Sealed, error) {
 	var plain [keySize]byte
-	defer wipe(plain[:])
+	defer clear(plain[:])
 	var id [dekIDLen]byte
 	_, _ = rand.Read(id[:]) // never fails
 	_, _ = rand.Read(plain[:])
@@ -127,7 +123,7 @@ func (s *Sealer) Rewrap(account string, wrapped model.Sealed, master uint32) (mo
 	if err != nil {
 		return nil, err
 	}
-	defer wipe(plain)
+	defer clear(plain)
 	return k.wrap(account, id, plain), nil
 }
 
@@ -172,7 +168,7 @@ func (s *Sealer) Open(account string, kind model.Entity, id string, field model.
 	if err != nil {
 		return model.Secret{}, ErrOpen
 	}
-	defer wipe(b)
+	defer clear(b)
 	return model.NewSecret(string(b)), nil
 }
 
@@ -191,7 +187,7 @@ func (s *Sealer) key(account string) (*dataKey, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer wipe(plain)
+	defer clear(plain)
 	gcm, err := newGCM(plain)
 	if err != nil {
 		return nil, ErrOpen
@@ -244,10 +240,4 @@ func additional(parts ...string) []byte {
 		b = append(b, p...)
 	}
 	return b
-}
-
-func wipe(b []byte) {
-	for i := range b {
-		b[i] = 0
-	}
 }

@@ -64,6 +64,6 @@ func (k *dataKey) signingSecret(o model.SigningOwner, generation uint64) model.S
 	if err != nil {
 		panic("seal: derive a signing secret: " + err.Error())
 	}
-	defer wipe(b)
+	defer clear(b)
 	return model.NewSecret(model.SigningPrefix + base64.StdEncoding.EncodeToString(b))
 }
