@@ -133,11 +133,12 @@ func (c RevokeToken) record() (account, action, object string) {
 	return c.Account, "token.revoke", c.Token.ID
 }
 
-func checkAccount(a model.Account) error {
-	if msg := model.CheckID(a.ID); msg != "" {
+// checkNames checks the id and the name of an account or an API key.
+func checkNames(id, name string) error {
+	if msg := model.CheckID(id); msg != "" {
 		return model.Invalid("id", "%s", msg)
 	}
-	if msg := model.CheckText(a.Name, 0, model.MaxTextLength); msg != "" {
+	if msg := model.CheckText(name, 0, model.MaxTextLength); msg != "" {
 		return model.Invalid("name", "%s", msg)
 	}
 	return nil
@@ -145,7 +146,7 @@ func checkAccount(a model.Account) error {
 
 func (c CreateAccount) apply(t *txn) (any, error) {
 	a := c.Account
-	if err := checkAccount(a); err != nil {
+	if err := checkNames(a.ID, a.Name); err != nil {
 		return nil, err
 	}
 	if len(a.DataKey) == 0 {
@@ -173,7 +174,7 @@ func (c UpdateAccount) apply(t *txn) (any, error) {
 	wasDisabled := a.Disabled
 	c.Patch.Name.ApplyTo(&a.Name)
 	c.Patch.Disabled.ApplyTo(&a.Disabled)
-	if err := checkAccount(a); err != nil {
+	if err := checkNames(a.ID, a.Name); err != nil {
 		return nil, err
 	}
 	if a.Disabled && !wasDisabled {
@@ -196,19 +197,10 @@ func (c DeleteAccount) apply(t *txn) (any, error) {
 	if a.ID == model.DefaultAccount {
 		return nil, model.Errorf(model.CodeInUse, "the account %s cannot be deleted: it is the operator account", a.ID)
 	}
-	pre := prefix(a.ID)
 	var owned []string
-	for _, o := range []struct {
-		n    int
-		what string
-	}{
-		{subscriptions.count(t.tx, pre), "subscriptions"},
-		{profiles.count(t.tx, pre), "profiles"},
-		{securities.count(t.tx, pre), "authentication settings"},
-		{certificates.count(t.tx, pre), "certificates"},
-	} {
-		if o.n > 0 {
-			owned = append(owned, fmt.Sprintf("%d %s", o.n, o.what))
+	for _, q := range []model.Quota{model.QuotaSubscriptions, model.QuotaProfiles, model.QuotaSecurity, model.QuotaCertificates} {
+		if n := quotaUsed(t.tx, a.ID, q); n > 0 {
+			owned = append(owned, fmt.Sprintf("%d %s", n, q.Text()))
 		}
 	}
 	if len(owned) > 0 {
@@ -217,12 +209,12 @@ func (c DeleteAccount) apply(t *txn) (any, error) {
 	if err := t.keepsAdmin(func(k model.Key) bool { return k.Account != a.ID }); err != nil {
 		return nil, err
 	}
-	for _, id := range t.listed(bKeySeq, pre) {
+	for _, id := range t.listed(bKeySeq, prefix(a.ID)) {
 		if k, ok := keys.get(t.tx, id); ok {
 			t.removeKey(k)
 		}
 	}
-	for _, name := range t.listed(bUserSeq, pre) {
+	for _, name := range t.listed(bUserSeq, prefix(a.ID)) {
 		if u, ok := users.get(t.tx, name); ok {
 			remove(t, users, &u)
 		}
@@ -252,7 +244,7 @@ func (t *txn) listed(seq, pre []byte) [][]byte {
 // in its environment must not bring back a key that was deleted since.
 func (c Bootstrap) apply(t *txn) (any, error) {
 	a, k := c.Account, c.Key
-	if err := checkAccount(a); err != nil {
+	if err := checkNames(a.ID, a.Name); err != nil {
 		return nil, err
 	}
 	exists := accounts.has(t.tx, key(a.ID))

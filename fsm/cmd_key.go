@@ -59,11 +59,8 @@ func (t *txn) checkScopes(scopes []model.Scope) error {
 const MaxCIDRs = 64
 
 func (t *txn) checkKey(k model.Key) error {
-	if msg := model.CheckID(k.ID); msg != "" {
-		return model.Invalid("id", "%s", msg)
-	}
-	if msg := model.CheckText(k.Name, 0, model.MaxTextLength); msg != "" {
-		return model.Invalid("name", "%s", msg)
+	if err := checkNames(k.ID, k.Name); err != nil {
+		return err
 	}
 	if len(k.Hash) != sha256.Size {
 		return model.Errorf(model.CodeInternal, "the hash of a key has %d bytes", sha256.Size)

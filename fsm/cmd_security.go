@@ -143,24 +143,11 @@ func patchSecurity(s model.Security, c model.SecurityPatch, v *model.Violations)
 		// Nothing of the old type stays: the new credentials must be complete.
 		s = model.Security{Account: s.Account, ID: s.ID, Hosts: s.Hosts, Meta: s.Meta}
 	}
-	c.Type.ApplyTo(&s.Type)
-	c.Hosts.ApplyTo(&s.Hosts)
+	c.ApplyFields(&s)
 	s.Secrets = maps.Clone(s.Secrets)
 	if s.Secrets == nil {
 		s.Secrets = map[model.SecretField]model.Sealed{}
 	}
-	c.Username.ApplyTo(&s.Username)
-	c.Algorithm.ApplyTo(&s.Algorithm)
-	c.HeaderName.ApplyTo(&s.HeaderName)
-	c.Encoding.ApplyTo(&s.Encoding)
-	c.TokenURL.ApplyTo(&s.TokenURL)
-	c.GrantType.ApplyTo(&s.GrantType)
-	c.ClientID.ApplyTo(&s.ClientID)
-	c.Scope.ApplyTo(&s.Scope)
-	c.Resource.ApplyTo(&s.Resource)
-	c.Audience.ApplyTo(&s.Audience)
-	c.Parameters.ApplyTo(&s.Parameters)
-	c.ClientAuthMethod.ApplyTo(&s.ClientAuthMethod)
 	if c.PreviousUntilMs.Set {
 		s.PreviousUntil = time.Time{}
 		if c.PreviousUntilMs.Null {

@@ -85,19 +85,6 @@ func (w *Writer) allowsExpression(source, field string) error {
 	return w.allowsMember(field)
 }
 
-// added is allowsMember for a member of a patch. While the cluster has nodes of the
-// released build, one that takes away what cannot be there is left out.
-func added[T any](w *Writer, o *model.Opt[T], gives bool, field string) error {
-	if !o.Set {
-		return nil
-	}
-	err := w.allowsMember(field)
-	if !gives && model.CodeOf(err) == model.CodeConflict {
-		*o, err = model.Opt[T]{}, nil
-	}
-	return err
-}
-
 // allowsScopes refuses scopes that nodes of the released build do not know, with
 // the reason: CodeConflict while the cluster has any.
 func (w *Writer) allowsScopes(scopes []model.Scope) error {

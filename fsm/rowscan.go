@@ -160,17 +160,15 @@ func holds(list []byte, want string) bool {
 
 // dataKeyOf is the data key of an account's row.
 func dataKeyOf(row []byte) model.Sealed {
-	for name, value := range members(row) {
-		if string(name) != "dataKey" {
-			continue
-		}
-		b, err := base64.StdEncoding.AppendDecode(nil, text(value))
-		if err != nil {
-			damaged()
-		}
-		return b
+	value := rawMember(row, "dataKey")
+	if value == nil {
+		return nil
 	}
-	return nil
+	b, err := base64.StdEncoding.AppendDecode(nil, text(value))
+	if err != nil {
+		damaged()
+	}
+	return b
 }
 
 // needle is what a search looks for. Case does not count, by Unicode's simple

@@ -438,8 +438,12 @@ func (w *Writer) UpdateKey(ctx context.Context, by model.Actor, account, id stri
 	if err := w.allowsScopes(p.Scopes.Value); err != nil {
 		return model.Key{}, err
 	}
-	if err := added(w, &p.RequestRate, p.RequestRate.Value != 0, "requestRate"); err != nil {
-		return model.Key{}, err
+	if p.RequestRate.Set {
+		if err := w.allowsMember("requestRate"); model.CodeOf(err) == model.CodeConflict && p.RequestRate.Value == 0 {
+			p.RequestRate = model.Opt[int]{} // it only clears what cannot be set yet
+		} else if err != nil {
+			return model.Key{}, err
+		}
 	}
 	return ask[model.Key](ctx, w, UpdateKey{Header: w.edit(ctx, by), Account: account, ID: id, Patch: p})
 }

@@ -115,6 +115,10 @@ type SecurityPatch struct {
 	Sealed map[SecretField]Opt[Sealed] `json:"sealed,omitempty"`
 }
 
+// ApplyFields applies the fields that Security has under the same name. Secrets, headers and
+// PreviousUntilMs are left to the caller.
+func (c SecurityPatch) ApplyFields(s *Security) { applyFields(s, c) }
+
 // ProfileDraft is a new profile. With Security set the setting is created in
 // the same command; with Profile.SecurityID set it must exist.
 type ProfileDraft struct {
