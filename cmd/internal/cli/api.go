@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/fsm/model"
 )
 
 var apiMethods = []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodDelete}
@@ -35,8 +36,7 @@ func apiCommand(o *Options) *cobra.Command {
 		ValidArgsFunction: cobra.FixedCompletions(apiMethods, cobra.ShellCompDirectiveNoFileComp),
 	}
 	cmd.Flags().StringVar(&file, "file", "", "`FILE` with the request body in YAML or JSON; - for standard input")
-	registerAccount(r, cmd)
-	r.register(cmd.Flags())
+	r.registerWithAccount(cmd, model.ScopeAdminAccounts)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		method, path := http.MethodGet, args[len(args)-1]
 		var body any

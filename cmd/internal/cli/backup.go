@@ -21,18 +21,14 @@ type RestoreOptions struct {
 }
 
 func backupCommand(o *Options) *cobra.Command {
-	cmd := &cobra.Command{
+	return group(&cobra.Command{
 		Use:   "backup",
 		Short: "Save, verify and restore backups",
 		Long: "A backup is a snapshot of all accounts, API keys, users, subscriptions, profiles, authentication\n" +
 			"settings, certificates and audit logs. Secrets stay encrypted. To read them you need the master key\n" +
 			"file, which is not part of the backup.\n\n" +
 			"Pending deliveries, dead letters and event IDs are included only with \"save --events\".",
-		Args: noCommand,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-	}
-	cmd.AddCommand(saveCommand(o), checkCommand(o), restoreCommand(o))
-	return cmd
+	}, saveCommand(o), checkCommand(o), restoreCommand(o))
 }
 
 func saveCommand(o *Options) *cobra.Command {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -30,10 +31,7 @@ func createCommand(o *Options) *cobra.Command {
 			var file string
 			var secret newSecret
 			var files certificateFiles
-			arg := "ID"
-			if x.k.arg != "" {
-				arg = strings.ToUpper(x.k.arg)
-			}
+			arg := strings.ToUpper(cmp.Or(x.k.arg, "id"))
 			cmd := &cobra.Command{
 				Use: x.k.name + " [" + arg + "]", Short: "Create " + article(x.k), Example: "  belfry create " + x.k.example,
 				Args: x.atMostOne, ValidArgsFunction: cobra.NoFileCompletions,
@@ -51,10 +49,8 @@ func createCommand(o *Options) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				if len(args) == 1 && x.k.arg != "" {
-					object[x.k.arg] = args[0]
-				} else if len(args) == 1 {
-					object[x.k.id] = args[0]
+				if len(args) == 1 {
+					object[cmp.Or(x.k.arg, x.k.id)] = args[0]
 				}
 				if err := secret.add(cmd.Context(), x.o, x.k, object, object); err != nil {
 					return err
@@ -72,10 +68,7 @@ func createCommand(o *Options) *cobra.Command {
 
 func article(k *kind) string {
 	words := map[string]string{"account": "an account", "key": "an API key", "security": "authentication settings", "certificate": "a client certificate"}
-	if w, ok := words[k.name]; ok {
-		return w
-	}
-	return "a " + k.name
+	return cmp.Or(words[k.name], "a "+k.name)
 }
 
 // read makes an object of a file and of flags; stored says that the node has it already.
@@ -102,9 +95,7 @@ func (x *objects) read(cmd *cobra.Command, file string, stored bool) (map[string
 		delete(object, name)
 	}
 	if channel, ok := object["channel"].(string); ok && strings.HasSuffix(x.k.path, "{channel}") {
-		if x.channel == "" {
-			x.channel = channel
-		}
+		x.channel = cmp.Or(x.channel, channel)
 		delete(object, "channel")
 	}
 	return object, members(cmd.Flags(), x.k.members, object)
@@ -206,16 +197,14 @@ func (x *objects) update(ctx context.Context, id string, change map[string]any, 
 	if err != nil {
 		return err
 	}
-	for try := 1; ; try++ {
+	for range maxUpdates {
 		// What others change meanwhile is kept: the change is made to their object then.
-		err := x.updateOnce(ctx, path, change, secret)
-		if model.CodeOf(err) == model.CodeChanged && try < maxUpdates {
-			continue
+		if err = x.updateOnce(ctx, path, change, secret); model.CodeOf(err) != model.CodeChanged {
+			break
 		}
-		if err != nil {
-			return err
-		}
-		break
+	}
+	if err != nil {
+		return err
 	}
 	if enabled, ok := change["enabled"]; ok && x.k.name == "profile" {
 		defer noteSwitch(ctx, x.o, x.r, x.client, id, enabled != false)
@@ -268,10 +257,7 @@ func deleteCommand(o *Options) *cobra.Command {
 				},
 			}
 			cmd.Flags().BoolVar(&yes, "yes", false, "skip the confirmation prompt")
-			cmd.RunE = func(cmd *cobra.Command, args []string) error {
-				if err := x.open(); err != nil {
-					return err
-				}
+			cmd.RunE = x.opened(func(cmd *cobra.Command, args []string) error {
 				if !yes {
 					if err := x.confirm(cmd.Context(), args); err != nil {
 						return err
@@ -290,7 +276,7 @@ func deleteCommand(o *Options) *cobra.Command {
 					}
 				}
 				return nil
-			}
+			})
 			return cmd
 		})
 }

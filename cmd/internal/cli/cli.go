@@ -4,6 +4,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -112,18 +113,10 @@ type Options struct {
 }
 
 func (o *Options) fill() {
-	if o.Version == "" {
-		o.Version = "dev"
-	}
-	if o.Stdin == nil {
-		o.Stdin = strings.NewReader("")
-	}
-	if o.Stdout == nil {
-		o.Stdout = io.Discard
-	}
-	if o.Stderr == nil {
-		o.Stderr = io.Discard
-	}
+	o.Version = cmp.Or(o.Version, "dev")
+	o.Stdin = cmp.Or[io.Reader](o.Stdin, strings.NewReader(""))
+	o.Stdout = cmp.Or(o.Stdout, io.Discard)
+	o.Stderr = cmp.Or(o.Stderr, io.Discard)
 }
 
 // getenv returns a variable of Environ; the last one counts.
@@ -177,7 +170,7 @@ func Root() *cobra.Command {
 }
 
 func command(o *Options) *cobra.Command {
-	root := &cobra.Command{
+	root := group(&cobra.Command{
 		Use:   "belfry",
 		Short: "Event subscriptions and webhook delivery that survive the loss of a machine",
 		Long: "belfry stores your customers' event subscriptions, accepts events from your services and delivers\n" +
@@ -185,9 +178,7 @@ func command(o *Options) *cobra.Command {
 			"external database.",
 		SilenceUsage:  true,
 		SilenceErrors: true,
-		Args:          noCommand,
-		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-	}
+	})
 	root.Version = o.Version // makes --version
 	root.SetVersionTemplate(versionLine(o) + "\n")
 	root.Flags().BoolP("version", "v", false, "print the version")
@@ -205,6 +196,14 @@ func command(o *Options) *cobra.Command {
 	)
 	completeShared(o, root)
 	return root
+}
+
+// group makes cmd a command that only holds others, and prints its help when it is run.
+func group(cmd *cobra.Command, subs ...*cobra.Command) *cobra.Command {
+	cmd.Args = noCommand
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
+	cmd.AddCommand(subs...)
+	return cmd
 }
 
 // noCommand refuses arguments: on a command that only holds others, an

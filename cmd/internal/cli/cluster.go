@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"text/tabwriter"
 	"time"
 
@@ -17,14 +18,12 @@ import (
 const waitEvery = 200 * time.Millisecond
 
 func clusterCommand(o *Options) *cobra.Command {
-	cmd := &cobra.Command{
+	cmd := group(&cobra.Command{
 		Use:   "cluster",
 		Short: "Manage the nodes of a cluster",
 		Long: "Inspect or change the cluster through any of its nodes.\n\n" +
 			"Requires an API key with the admin:cluster scope, from " + envAPIKey + " or --key-file.",
-		Args: noCommand,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-	}
+	})
 	r := &remote{}
 	r.register(cmd.PersistentFlags())
 	cmd.AddCommand(nodesCommand(o, r), groupsCommand(o, r), digestsCommand(o, r), drainCommand(o, r), undrainCommand(o, r), transferCommand(o, r), removeCommand(o, r), tokenCommand(o, r), caCommand(o, r))
@@ -183,12 +182,7 @@ func awaitEmpty(ctx context.Context, o *Options, c *client.Client, id string, li
 	for {
 		ps, err := c.Partitions(ctx)
 		if err == nil {
-			owned, known = 0, true
-			for _, x := range ps {
-				if x.Owner == id {
-					owned++
-				}
-			}
+			owned, known = len(slices.DeleteFunc(ps, func(p client.Partition) bool { return p.Owner != id })), true
 			if owned == 0 {
 				return nil
 			}

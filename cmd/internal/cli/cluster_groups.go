@@ -34,22 +34,18 @@ func groupsCommand(o *Options, r *remote) *cobra.Command {
 			return nil
 		},
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := r.client(o)
-			if err != nil {
-				return err
-			}
+		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, args []string) (err error) {
 			var groups client.EventGroups
 			if len(args) == 0 {
-				groups, err = c.EventGroups(cmd.Context())
-			} else if groups, err = c.SetEventGroups(cmd.Context(), count); err == nil && wait > 0 {
-				groups, err = awaitGroups(cmd.Context(), o, c, count, wait)
+				groups, err = c.EventGroups(ctx)
+			} else if groups, err = c.SetEventGroups(ctx, count); err == nil && wait > 0 {
+				groups, err = awaitGroups(ctx, o, c, count, wait)
 			}
 			if err != nil {
 				return err
 			}
 			return r.print(o, groups, func(w *tabwriter.Writer) { groupsTable(w, groups) })
-		},
+		}),
 	}
 	cmd.Flags().DurationVar(&wait, "wait", time.Minute, "`DURATION` to wait for the new groups; 0 to return immediately")
 	return cmd

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"encoding/json"
+	"io"
 	"net/url"
 	"strings"
 	"time"
@@ -53,12 +54,11 @@ func completeNodes(o *Options, r *remote) cobra.CompletionFunc {
 // message would end up in the command line.
 func completeIDs(o *Options, r *remote, k *kind) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
-		x := &objects{o: o, r: r, k: k}
 		ctx, cancel := context.WithTimeout(cmd.Context(), completionTime)
 		defer cancel()
 		quiet := *o
-		quiet.Stderr, x.o = nil, &quiet
-		quiet.fill()
+		quiet.Stderr = io.Discard
+		x := &objects{o: &quiet, r: r, k: k}
 		if x.open() != nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}

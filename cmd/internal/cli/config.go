@@ -13,19 +13,15 @@ import (
 )
 
 func configCommand(o *Options) *cobra.Command {
-	cmd := &cobra.Command{
+	return group(&cobra.Command{
 		Use:   "config",
 		Short: "Check and print the configuration",
-		Args:  noCommand,
-		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-	}
-	cmd.AddCommand(configPrintCommand(o), configCheckCommand(o), &cobra.Command{
+	}, configPrintCommand(o), configCheckCommand(o), &cobra.Command{
 		Use:   "docs",
 		Short: "Print the settings reference in Markdown",
 		Args:  noCommand,
 		RunE:  func(*cobra.Command, []string) error { return config.WriteDocs(o.Stdout) },
 	})
-	return cmd
 }
 
 func configPrintCommand(o *Options) *cobra.Command {

@@ -12,10 +12,7 @@ import (
 
 func testCommand(o *Options) *cobra.Command {
 	r := &remote{}
-	cmd := &cobra.Command{
-		Use: "test", Short: "Test a client certificate against an endpoint", Args: noCommand,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-	}
+	cmd := group(&cobra.Command{Use: "test", Short: "Test a client certificate against an endpoint"})
 	r.register(cmd.PersistentFlags())
 	cmd.AddCommand(testCertificateCommand(o, r))
 	return cmd

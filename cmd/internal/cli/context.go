@@ -22,18 +22,14 @@ import (
 const contextCheck = 5 * time.Second
 
 func contextCommand(o *Options) *cobra.Command {
-	cmd := &cobra.Command{
+	return group(&cobra.Command{
 		Use:   "context",
 		Short: "Save cluster URLs and API keys, and switch between them",
 		Long: "A context stores a cluster's URL and an API key, and optionally an account and a CA certificate.\n" +
 			"Commands use the current context, unless --context or " + envContext + " selects another one.\n\n" +
 			"Other flags and BELFRY_* variables override the context. If they specify a different URL, the\n" +
 			"context is used only if you select it explicitly.",
-		Args: noCommand,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-	}
-	cmd.AddCommand(addContextCommand(o), useContextCommand(o), listContextsCommand(o), removeContextCommand(o))
-	return cmd
+	}, addContextCommand(o), useContextCommand(o), listContextsCommand(o), removeContextCommand(o))
 }
 
 func addContextCommand(o *Options) *cobra.Command {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -98,37 +99,24 @@ func (r *remote) settle(o *Options) error {
 	if err != nil {
 		return err
 	}
-	name := r.context
-	if name == "" {
-		name = o.getenv(envContext)
-	}
-	named := name != ""
-	if !named {
-		name = saved.Current
-	}
-	c, ok := saved.Contexts[name]
-	if !ok {
-		if named {
-			return unknownContext(name)
-		}
-		return nil
-	}
-	node := r.url
-	if node == "" {
-		node = o.getenv(envURL)
-	}
-	if node != "" && strings.TrimRight(node, "/") != c.URL && !named {
+	named := cmp.Or(r.context, o.getenv(envContext))
+	c, ok := saved.Contexts[cmp.Or(named, saved.Current)]
+	node := cmp.Or(r.url, o.getenv(envURL))
+	switch {
+	case !ok && named != "":
+		return unknownContext(named)
+	case !ok, named == "" && node != "" && strings.TrimRight(node, "/") != c.URL:
 		return nil
 	}
 	fill := func(to *string, env, from string) {
-		if *to == "" && (env == "" || o.getenv(env) == "") {
+		if *to == "" && o.getenv(env) == "" {
 			*to = from
 		}
 	}
 	fill(&r.url, envURL, c.URL)
 	fill(&r.keyFile, envAPIKey, c.KeyFile)
 	fill(&r.caFile, envCA, c.CA)
-	fill(&r.account, "", c.Account)
+	r.account = cmp.Or(r.account, c.Account)
 	return nil
 }
 

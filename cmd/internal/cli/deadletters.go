@@ -10,6 +10,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
 func deadLettersCommand(o *Options) *cobra.Command {
@@ -17,8 +18,7 @@ func deadLettersCommand(o *Options) *cobra.Command {
 	cmd := x.getCommand("dead-letters [ID]", "List, show or export dead letters")
 	cmd.Long = "Dead letters are deliveries that are no longer retried. List them, newest first, or show one with\n" +
 		"its event. Use \"belfry replay\" to deliver them again."
-	registerEventAccount(x.r, cmd)
-	x.r.register(cmd.Flags())
+	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.AddCommand(exportDeadLettersCommand(o))
 	return cmd
 }
@@ -35,8 +35,7 @@ func exportDeadLettersCommand(o *Options) *cobra.Command {
 	registerOptions(o, x.r, cmd, deadFilters())
 	cmd.Flags().StringVar(&form, "format", "csv", "file format: csv or ndjson")
 	cmd.Flags().StringVar(&out, "out", "", "`FILE` to write; it must not exist (default: standard output)")
-	registerEventAccount(x.r, cmd)
-	x.r.register(cmd.Flags())
+	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		forms := map[string]client.ExportForm{"csv": client.CSV, "ndjson": client.NDJSON}
 		if forms[form] == "" {

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"archive/tar"
-	"bytes"
 	"cmp"
 	"compress/gzip"
 	"context"
@@ -30,12 +29,7 @@ const (
 )
 
 func debugCommand(o *Options) *cobra.Command {
-	cmd := &cobra.Command{
-		Use: "debug", Short: "Collect diagnostics for support", Args: noCommand,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-	}
-	cmd.AddCommand(bundleCommand(o))
-	return cmd
+	return group(&cobra.Command{Use: "debug", Short: "Collect diagnostics for support"}, bundleCommand(o))
 }
 
 func bundleCommand(o *Options) *cobra.Command {
@@ -58,37 +52,38 @@ func bundleCommand(o *Options) *cobra.Command {
 	return cmd
 }
 
-// bundle is an archive in the making. What cannot be had is noted in errors.
+// bundle is an archive in the making. What cannot be had is noted in errors. A failure
+// to write it is kept in err, and ends it.
 type bundle struct {
 	tar    *tar.Writer
 	dir    string
 	at     time.Time
 	files  int
 	errors []string
+	err    error
 }
 
-func (b *bundle) add(name string, content []byte) error {
+func (b *bundle) add(name string, content []byte) {
 	b.files++
-	h := &tar.Header{Name: path.Join(b.dir, name), Mode: 0o600, Size: int64(len(content)), ModTime: b.at}
-	if err := b.tar.WriteHeader(h); err != nil {
-		return err
+	if b.err == nil {
+		b.err = b.tar.WriteHeader(&tar.Header{Name: path.Join(b.dir, name), Mode: 0o600, Size: int64(len(content)), ModTime: b.at})
 	}
-	_, err := b.tar.Write(content)
-	return err
+	if b.err == nil {
+		_, b.err = b.tar.Write(content)
+	}
 }
 
 // addJSON adds what a node answered, or notes why it did not.
-func addJSON[T any](ctx context.Context, b *bundle, name string, ask func(context.Context) (T, error)) (T, error) {
+func addJSON[T any](ctx context.Context, b *bundle, name string, ask func(context.Context) (T, error)) T {
 	answer, err := ask(ctx)
 	if err != nil {
 		b.errors = append(b.errors, name+": "+err.Error())
-		return answer, nil //nolint:nilerr // it is noted
+		return answer
 	}
 	text, err := json.MarshalIndent(answer, "", "  ")
-	if err != nil {
-		return answer, err
-	}
-	return answer, b.add(name, append(text, '\n'))
+	b.err = cmp.Or(b.err, err)
+	b.add(name, append(text, '\n'))
+	return answer
 }
 
 func writeBundle(ctx context.Context, o *Options, r *remote, out string, add []string) (err error) {
@@ -134,21 +129,12 @@ func writeBundle(ctx context.Context, o *Options, r *remote, out string, add []s
 
 func (b *bundle) fill(ctx context.Context, o *Options, r *remote, c *client.Client, add []string) error {
 	about := fmt.Sprintf("%s\ncollected %s through %s\n", versionLine(o), b.at.Format(time.RFC3339), r.node(o))
-	if err := b.add("about.txt", []byte(about)); err != nil {
-		return err
-	}
+	b.add("about.txt", []byte(about))
 	patient, cancel := context.WithTimeout(ctx, bundlePatience)
 	defer cancel()
-	nodes, err := addJSON(patient, b, "nodes.json", c.Nodes)
-	if err != nil {
-		return err
-	}
-	if _, err := addJSON(patient, b, "health.json", c.ClusterHealth); err != nil {
-		return err
-	}
-	if _, err := addJSON(patient, b, "partitions.json", c.Partitions); err != nil {
-		return err
-	}
+	nodes := addJSON(patient, b, "nodes.json", c.Nodes)
+	addJSON(patient, b, "health.json", c.ClusterHealth)
+	addJSON(patient, b, "partitions.json", c.Partitions)
 	for _, n := range nodes {
 		if err := b.addNode(ctx, o, r, n); err != nil {
 			return err
@@ -159,10 +145,10 @@ func (b *bundle) fill(ctx context.Context, o *Options, r *remote, c *client.Clie
 			return fmt.Errorf("--add: %w", err)
 		}
 	}
-	if len(b.errors) == 0 {
-		return nil
+	if len(b.errors) > 0 {
+		b.add("errors.txt", []byte(strings.Join(b.errors, "\n")+"\n"))
 	}
-	return b.add("errors.txt", []byte(strings.Join(b.errors, "\n")+"\n"))
+	return b.err
 }
 
 // addNode asks a node itself, at the address that it advertises.
@@ -181,15 +167,13 @@ func (b *bundle) addNode(ctx context.Context, o *Options, r *remote, n client.No
 	ctx, cancel := context.WithTimeout(ctx, bundlePatience)
 	defer cancel()
 	dir := "nodes/" + n.NodeID
-	if _, err := addJSON(ctx, b, dir+"/ready.json", c.Ready); err != nil {
-		return err
-	}
-	metrics, err := c.Metrics(ctx)
-	if err != nil {
+	addJSON(ctx, b, dir+"/ready.json", c.Ready)
+	if metrics, err := c.Metrics(ctx); err != nil {
 		b.errors = append(b.errors, dir+"/metrics.txt: "+err.Error())
-		return nil
+	} else {
+		b.add(dir+"/metrics.txt", metrics)
 	}
-	return b.add(dir+"/metrics.txt", metrics)
+	return b.err
 }
 
 // addFile adds the end of a file of this machine.
@@ -211,9 +195,10 @@ func (b *bundle) addFile(name string) error {
 			return err
 		}
 	}
-	var content bytes.Buffer
-	if _, err := io.Copy(&content, io.LimitReader(f, maxBundleFile)); err != nil {
+	content, err := io.ReadAll(io.LimitReader(f, maxBundleFile))
+	if err != nil {
 		return err
 	}
-	return b.add(fmt.Sprintf("added/%d-%s", b.files, filepath.Base(name)), content.Bytes())
+	b.add(fmt.Sprintf("added/%d-%s", b.files, filepath.Base(name)), content)
+	return b.err
 }

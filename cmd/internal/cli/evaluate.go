@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/fsm/model"
 )
 
 func evaluateCommand(o *Options) *cobra.Command {
@@ -26,8 +27,7 @@ func evaluateCommand(o *Options) *cobra.Command {
 		Args:    noCommand,
 	}
 	registerOptions(o, x.r, cmd, options)
-	registerEventAccount(x.r, cmd)
-	x.r.register(cmd.Flags())
+	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		given, err := givenAs[client.Expressions](cmd, options)
 		if err != nil {
@@ -57,9 +57,7 @@ func evaluateCommand(o *Options) *cobra.Command {
 			if failure := cmp.Or(r.FilterError, r.TransformError); failure != "" {
 				result = "error: " + failure
 			}
-			if err := t.row(cmp.Or(r.EventID, "(sample)"), passes, result); err != nil {
-				return err
-			}
+			_ = t.row(cmp.Or(r.EventID, "(sample)"), passes, result) // flush has the error
 		}
 		return t.flush()
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
 func eventCommand(o *Options) *cobra.Command {
@@ -24,12 +25,8 @@ func eventCommand(o *Options) *cobra.Command {
 		Example: "  belfry event order-4711",
 		Args:    takes(1, "one ID"), ValidArgsFunction: completeIDs(o, x.r, x.k),
 	}
-	registerEventAccount(x.r, cmd)
-	x.r.register(cmd.Flags())
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := x.open(); err != nil {
-			return err
-		}
+	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
+	cmd.RunE = x.opened(func(cmd *cobra.Command, args []string) error {
 		e, err := x.client.Event(cmd.Context(), args[0])
 		if err != nil {
 			return err
@@ -38,7 +35,7 @@ func eventCommand(o *Options) *cobra.Command {
 			return x.r.print(o, e, nil)
 		}
 		return x.r.showEvent(o.Stdout, &e, x.blocked(cmd.Context(), &e), o.width())
-	}
+	})
 	return cmd
 }
 
@@ -78,16 +75,12 @@ func (r *remote) showEvent(out io.Writer, e *event.Record, blocked map[string]ev
 	add("Type", strings.TrimSpace(e.Channel+" "+e.Name+" "+e.Format))
 	add("Accepted", r.showTime(cmp.Or(e.AcceptedAt, e.ReceivedAt)))
 	add("Occurred", r.showTime(e.OccurredAt))
-	for _, m := range []struct{ name, value string }{
-		{"Application", e.ApplicationID},
-		{"Entity", e.EntityID},
-		{"Calls configuration", e.CallsConfigurationID},
-		{"Resource", e.Resource},
-		{"User", e.User},
-		{"Ordering key", e.OrderingKey},
-	} {
-		add(m.name, m.value)
-	}
+	add("Application", e.ApplicationID)
+	add("Entity", e.EntityID)
+	add("Calls configuration", e.CallsConfigurationID)
+	add("Resource", e.Resource)
+	add("User", e.User)
+	add("Ordering key", e.OrderingKey)
 	var payload bytes.Buffer
 	if json.Compact(&payload, e.Payload) == nil {
 		add("Payload", payload.String())
@@ -159,9 +152,7 @@ func (r *remote) showDelivery(out io.Writer, d *event.Delivery, blocked *event.B
 			status = fmt.Sprint(a.StatusCode)
 		}
 		took := (time.Duration(a.DurationMs) * time.Millisecond).String()
-		if err := t.row(fmt.Sprintf("  %d", a.Attempt), r.showTime(a.At), took, status, resultOf(&a)); err != nil {
-			return err
-		}
+		_ = t.row(fmt.Sprintf("  %d", a.Attempt), r.showTime(a.At), took, status, resultOf(&a)) // flush has the error
 	}
 	return t.flush()
 }

@@ -37,8 +37,7 @@ func exportCommand(o *Options) *cobra.Command {
 		Example: "  belfry export > shop.yaml",
 		Args:    noCommand,
 	}
-	registerAccount(&r, cmd)
-	r.register(cmd.Flags())
+	r.registerWithAccount(cmd, model.ScopeAdminAccounts)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, err := r.clientIn(o)
 		if err != nil {
@@ -79,29 +78,23 @@ func withoutTemporary(o configfile.Objects) configfile.Objects {
 func noFile(string, string) ([]byte, error) { return nil, fs.ErrNotExist }
 
 func exported(ctx context.Context, c *client.Client) (out configfile.Objects, err error) {
-	if out.Security, err = collect(client.All(ctx, func(ctx context.Context, r client.Read) (client.Page[client.Security], error) {
-		return c.SecuritySettings(ctx, client.SecurityFilter{}, r)
-	})); err != nil {
+	if out.Security, err = collect(ctx, c.SecuritySettings, client.SecurityFilter{}); err != nil {
 		return out, err
 	}
-	if out.Certificates, err = collect(client.All(ctx, func(ctx context.Context, r client.Read) (client.Page[client.Certificate], error) {
-		return c.Certificates(ctx, nil, r)
-	})); err != nil {
+	if out.Certificates, err = collect(ctx, c.Certificates, nil); err != nil {
 		return out, err
 	}
-	if out.Profiles, err = collect(client.All(ctx, func(ctx context.Context, r client.Read) (client.Page[client.Profile], error) {
-		return c.Profiles(ctx, client.ProfileFilter{}, r)
-	})); err != nil {
+	if out.Profiles, err = collect(ctx, c.Profiles, client.ProfileFilter{}); err != nil {
 		return out, err
 	}
-	out.Subscriptions, err = collect(client.All(ctx, func(ctx context.Context, r client.Read) (client.Page[client.ChannelSubscription], error) {
-		return c.AllSubscriptions(ctx, client.Filter{}, r)
-	}))
+	out.Subscriptions, err = collect(ctx, c.AllSubscriptions, client.Filter{})
 	return out, err
 }
 
-func collect[T any](items func(yield func(T, error) bool)) (out []T, err error) {
-	for it, err := range items {
+// collect reads all pages of a list.
+func collect[T, F any](ctx context.Context, list func(context.Context, F, client.Read) (client.Page[T], error), filter F) (out []T, err error) {
+	page := func(ctx context.Context, r client.Read) (client.Page[T], error) { return list(ctx, filter, r) }
+	for it, err := range client.All(ctx, page) {
 		if err != nil {
 			return nil, err
 		}
@@ -125,8 +118,7 @@ func diffCommand(o *Options) *cobra.Command {
 			"  belfry diff --file profiles/ --file subscriptions/ --prune",
 		Args: noCommand,
 	}
-	registerAccount(&r, cmd)
-	r.register(cmd.Flags())
+	r.registerWithAccount(cmd, model.ScopeAdminAccounts)
 	f.register(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		set, err := f.read(o)
@@ -166,8 +158,7 @@ func applyCommand(o *Options) *cobra.Command {
 			"  belfry apply --file shop.yaml --prune --yes",
 		Args: noCommand,
 	}
-	registerAccount(&r, cmd)
-	r.register(cmd.Flags())
+	r.registerWithAccount(cmd, model.ScopeAdminAccounts)
 	f.register(cmd)
 	cmd.Flags().BoolVar(&yes, "yes", false, "delete without a confirmation prompt")
 	cmd.Flags().BoolVar(&schema, "schema", false, "print the JSON schema of the files, for editors, and exit")

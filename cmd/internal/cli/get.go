@@ -43,15 +43,12 @@ func (x *objects) getCommand(use, short string) *cobra.Command {
 	registerOptions(x.o, x.r, cmd, x.k.filters)
 	x.sort.register(cmd, x.k)
 	cmd.Flags().IntVar(&limit, "limit", limit, "show only the newest `N`; 0 for all")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := x.open(); err != nil {
-			return err
-		}
+	cmd.RunE = x.opened(func(cmd *cobra.Command, args []string) error {
 		if len(args) == 1 {
 			return x.show(cmd, args[0])
 		}
 		return x.showList(cmd, limit)
-	}
+	})
 	return cmd
 }
 
@@ -173,29 +170,18 @@ func (x *objects) show(cmd *cobra.Command, id string) error {
 	if x.r.output != outputTable {
 		return x.r.print(x.o, raw, nil)
 	}
-	text, err := x.r.detail(raw)
+	doc, err := configfile.Node(raw) // for people: YAML, with times as a table has them
 	if err != nil {
 		return err
 	}
-	_, err = x.o.Stdout.Write(text)
-	return err
-}
-
-// detail is an object for people: its YAML, with times as a table has them.
-func (r *remote) detail(raw json.RawMessage) ([]byte, error) {
-	doc, err := configfile.Node(raw)
-	if err != nil {
-		return nil, err
-	}
 	blockStyle(doc)
-	r.localTimes(doc)
+	x.r.localTimes(doc)
 	var b bytes.Buffer
-	y := yaml.NewEncoder(&b)
-	y.SetIndent(2)
-	if err := y.Encode(doc); err != nil {
-		return nil, err
+	if err := encodeYAML(&b, doc); err != nil {
+		return err
 	}
-	return harmlessLines(b.Bytes()), nil
+	_, err = x.o.Stdout.Write(harmlessLines(b.Bytes()))
+	return err
 }
 
 func (r *remote) localTimes(n *yaml.Node) {

@@ -10,6 +10,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
 func healthCommand(o *Options) *cobra.Command {
@@ -24,8 +25,7 @@ func healthCommand(o *Options) *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&f.AllAccounts, "all-accounts", false, "include all accounts; requires the admin:events scope")
 	cmd.Flags().IntVar(&f.Limit, "limit", 50, "maximum `NUMBER` of endpoints and of rejections to list, up to 200")
-	registerEventAccount(r, cmd)
-	r.register(cmd.Flags())
+	r.registerWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if f.AllAccounts && r.account != "" {
 			return usage("--all-accounts cannot be combined with --account")

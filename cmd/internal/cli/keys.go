@@ -11,12 +11,6 @@ import (
 )
 
 func keysCommand(o *Options) *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "keys",
-		Short: "Manage master keys and recover admin access",
-		Args:  noCommand,
-		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-	}
 	var out string
 	create := &cobra.Command{
 		Use:   "create",
@@ -41,6 +35,5 @@ func keysCommand(o *Options) *cobra.Command {
 		},
 	}
 	create.Flags().StringVar(&out, "out", "", "`FILE` to write; it must not exist")
-	cmd.AddCommand(create, addKeyCommand(o), rotateKeysCommand(o), keyStatusCommand(o), recoverAdminCommand(o))
-	return cmd
+	return group(&cobra.Command{Use: "keys", Short: "Manage master keys and recover admin access"}, create, addKeyCommand(o), rotateKeysCommand(o), keyStatusCommand(o), recoverAdminCommand(o))
 }

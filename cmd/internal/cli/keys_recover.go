@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -32,14 +34,11 @@ func recoverAdminCommand(o *Options) *cobra.Command {
 			if _, err := fmt.Fprintf(o.Stdout, "New admin key of account \"default\". Save it now, it will not be shown again:\n  %s\n", key); err != nil {
 				return err
 			}
-			late := time.After(wait)
+			ctx, cancel := context.WithTimeout(cmd.Context(), wait)
+			defer cancel()
 			for !answered() {
-				select {
-				case <-time.After(waitEvery):
-				case <-late:
-					return errors.New("the node has not created the key yet: start it within the hour or check its log. The key works once the node has a quorum")
-				case <-cmd.Context().Done():
-					return cmd.Context().Err()
+				if sleep(ctx, waitEvery) != nil {
+					return cmp.Or(cmd.Context().Err(), errors.New("the node has not created the key yet: start it within the hour or check its log. The key works once the node has a quorum"))
 				}
 			}
 			_, err = fmt.Fprintln(o.Stdout, "It works now and expires in 24 hours: use it to create a permanent key.")

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -26,19 +25,15 @@ func (l *list) add(object any, cells ...string) error {
 	l.n++
 	switch l.form {
 	case outputJSON:
-		b, err := json.Marshal(object)
+		b, err := json.MarshalIndent(object, "  ", "  ")
 		if err != nil {
 			return err
 		}
-		var out bytes.Buffer
-		if out.WriteString(",\n  "); l.n == 1 {
-			out.Reset()
-			out.WriteString("[\n  ")
+		before := ",\n  "
+		if l.n == 1 {
+			before = "[\n  "
 		}
-		if err := json.Indent(&out, b, "  ", "  "); err != nil {
-			return err
-		}
-		_, err = l.o.Stdout.Write(harmlessLines(out.Bytes()))
+		_, err = l.o.Stdout.Write(append([]byte(before), harmlessLines(b)...))
 		return err
 	case outputYAML:
 		return writeYAML(l.o.Stdout, []any{object})

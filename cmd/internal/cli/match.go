@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/fsm/model"
 )
 
 func matchCommand(o *Options) *cobra.Command {
@@ -21,8 +22,7 @@ func matchCommand(o *Options) *cobra.Command {
 	}
 	registerOptions(o, x.r, cmd, options)
 	payload := cmd.Flags().String("payload", "", "`FILE` with the event payload, for filters; - for standard input")
-	registerEventAccount(x.r, cmd)
-	x.r.register(cmd.Flags())
+	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		members, err := givenAs[client.Event](cmd, options)
 		if err != nil {
@@ -48,14 +48,10 @@ func matchCommand(o *Options) *cobra.Command {
 		}
 		t := newTable(o.Stdout, o.width(), "SUBSCRIPTION", "PROFILE", "MATCHES", "WHY")
 		for _, s := range m.Matched {
-			if err := t.row(s.SubscriptionID, s.ProfileID, "yes", s.Note); err != nil {
-				return err
-			}
+			_ = t.row(s.SubscriptionID, s.ProfileID, "yes", s.Note) // flush has the error
 		}
 		for _, s := range m.Unmatched {
-			if err := t.row(s.SubscriptionID, s.ProfileID, "no", strings.Join(s.Reasons, "; ")); err != nil {
-				return err
-			}
+			_ = t.row(s.SubscriptionID, s.ProfileID, "no", strings.Join(s.Reasons, "; "))
 		}
 		if len(m.Matched)+len(m.Unmatched) == 0 {
 			return o.note("the channel has no subscriptions")

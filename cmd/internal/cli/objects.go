@@ -28,10 +28,7 @@ type objects struct {
 
 // kindCommand makes the command of a verb, with one below it for every kind that has it.
 func kindCommand(o *Options, verb, short, long string, sub func(*objects) *cobra.Command) *cobra.Command {
-	cmd := &cobra.Command{
-		Use: verb, Short: short, Long: long, Args: noCommand,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-	}
+	cmd := group(&cobra.Command{Use: verb, Short: short, Long: long})
 	for _, k := range kinds() {
 		x := &objects{o: o, r: &remote{}, k: k}
 		c := sub(x)
@@ -45,9 +42,9 @@ func kindCommand(o *Options, verb, short, long string, sub func(*objects) *cobra
 		}
 		switch {
 		case strings.Contains(k.path, "{account}"), strings.HasPrefix(k.path, "/subscriptions/"):
-			registerAccount(x.r, c)
+			x.r.registerAccount(c.Flags(), model.ScopeAdminAccounts)
 		case strings.HasPrefix(k.path, "/events/"):
-			registerEventAccount(x.r, c)
+			x.r.registerAccount(c.Flags(), model.ScopeAdminEvents)
 		}
 		x.r.register(c.Flags())
 		cmd.AddCommand(c)
@@ -55,18 +52,20 @@ func kindCommand(o *Options, verb, short, long string, sub func(*objects) *cobra
 	return cmd
 }
 
-func registerAccount(r *remote, cmd *cobra.Command) {
-	cmd.Flags().StringVar(&r.account, "account", "", "`ID` of the account to use instead of the API key's own; requires the admin:accounts scope")
-}
-
-func registerEventAccount(r *remote, cmd *cobra.Command) {
-	cmd.Flags().StringVar(&r.account, "account", "", "`ID` of the account to use instead of the API key's own; requires the admin:events scope")
-}
-
 // open connects to the node, as the account that is meant.
 func (x *objects) open() (err error) {
 	x.client, err = x.r.clientFor(x.o, x.k.path)
 	return err
+}
+
+// opened makes the RunE of a command that begins with open.
+func (x *objects) opened(run func(cmd *cobra.Command, args []string) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		if err := x.open(); err != nil {
+			return err
+		}
+		return run(cmd, args)
+	}
 }
 
 // list is the path of the list.

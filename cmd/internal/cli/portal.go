@@ -14,10 +14,7 @@ import (
 
 func portalCommand(o *Options) *cobra.Command {
 	r := &remote{}
-	cmd := &cobra.Command{
-		Use: "portal", Short: "Create and revoke links to a customer's portal", Args: noCommand,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-	}
+	cmd := group(&cobra.Command{Use: "portal", Short: "Create and revoke links to a customer's portal"})
 	r.register(cmd.PersistentFlags())
 	cmd.AddCommand(portalLinkCommand(o, r), portalRevokeCommand(o, r))
 	return cmd

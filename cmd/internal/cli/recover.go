@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -121,17 +120,10 @@ func agree(ctx context.Context, o *Options) error {
 		"Are all other nodes wiped or permanently lost? (yes/no) "); err != nil {
 		return err
 	}
-	answer := make(chan string, 1)
-	go func() { // nothing can end a read from a terminal
-		line, _ := bufio.NewReader(io.LimitReader(o.Stdin, maxAnswer)).ReadString('\n') // without an answer it is no
-		answer <- strings.TrimSpace(line)
-	}()
-	select {
-	case a := <-answer:
-		if a == "yes" {
-			return nil
-		}
-	case <-ctx.Done():
+	short := *o // reads no more than maxAnswer
+	short.Stdin = io.LimitReader(o.Stdin, maxAnswer)
+	if answer, _ := short.ask(ctx, "", false); strings.TrimSpace(answer) != "yes" { // without an answer it is no
+		return errNotAgreed
 	}
-	return errNotAgreed
+	return nil
 }

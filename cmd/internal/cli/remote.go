@@ -57,6 +57,16 @@ func (r *remote) register(f *pflag.FlagSet) {
 	r.registerOutput(f)
 }
 
+// registerWithAccount is register for a command about an account.
+func (r *remote) registerWithAccount(cmd *cobra.Command, needs model.Scope) {
+	r.registerAccount(cmd.Flags(), needs)
+	r.register(cmd.Flags())
+}
+
+func (r *remote) registerAccount(f *pflag.FlagSet, needs model.Scope) {
+	f.StringVar(&r.account, "account", "", "`ID` of the account to use instead of the API key's own; requires the "+string(needs)+" scope")
+}
+
 // registerNode adds the flags that a context can have.
 func (r *remote) registerNode(f *pflag.FlagSet) {
 	f.StringVar(&r.url, "url", "", "`URL` of any node (default "+defaultURL+") ["+envURL+"]")
@@ -228,6 +238,10 @@ func writeYAML(w io.Writer, answer any) error {
 		return err
 	}
 	blockStyle(doc)
+	return encodeYAML(w, doc)
+}
+
+func encodeYAML(w io.Writer, doc *yaml.Node) error {
 	y := yaml.NewEncoder(w)
 	y.SetIndent(2)
 	return errors.Join(y.Encode(doc), y.Close())

@@ -8,21 +8,19 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
 func replayCommand(o *Options) *cobra.Command {
-	cmd := &cobra.Command{
+	cmd := group(&cobra.Command{
 		Use: "replay", Short: "Deliver dead letters again",
 		Long: "Start, follow or cancel a replay of dead letters. Replays run in the cluster and continue after this\n" +
 			"command exits. Use \"belfry get replays\" to list them.",
-		Args: noCommand,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-	}
+	})
 	for _, sub := range []func(*objects) *cobra.Command{startReplayCommand, followReplayCommand, cancelReplayCommand} {
 		x := &objects{o: o, r: &remote{}, k: kindByName("replay")}
 		c := sub(x)
-		registerEventAccount(x.r, c)
-		x.r.register(c.Flags())
+		x.r.registerWithAccount(c, model.ScopeAdminEvents)
 		cmd.AddCommand(c)
 	}
 	return cmd
@@ -91,32 +89,24 @@ func (x *objects) startReplay(ctx context.Context, req client.ReplayRequest, det
 }
 
 func followReplayCommand(x *objects) *cobra.Command {
-	cmd := &cobra.Command{Use: "follow ID", Short: "Wait until a replay is done", Args: takes(1, "one ID"), ValidArgsFunction: completeIDs(x.o, x.r, x.k)}
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := x.open(); err != nil {
-			return err
-		}
-		return x.follow(cmd.Context(), args[0])
+	return &cobra.Command{
+		Use: "follow ID", Short: "Wait until a replay is done", Args: takes(1, "one ID"), ValidArgsFunction: completeIDs(x.o, x.r, x.k),
+		RunE: x.opened(func(cmd *cobra.Command, args []string) error { return x.follow(cmd.Context(), args[0]) }),
 	}
-	return cmd
 }
 
 func cancelReplayCommand(x *objects) *cobra.Command {
-	cmd := &cobra.Command{
+	return &cobra.Command{
 		Use: "cancel ID", Short: "Cancel a replay", Long: "Cancel a replay. Deliveries that were already replayed are not affected.",
 		Args: takes(1, "one ID"), ValidArgsFunction: completeIDs(x.o, x.r, x.k),
+		RunE: x.opened(func(cmd *cobra.Command, args []string) error {
+			job, err := x.client.CancelReplay(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return x.showReplay(&job)
+		}),
 	}
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := x.open(); err != nil {
-			return err
-		}
-		job, err := x.client.CancelReplay(cmd.Context(), args[0])
-		if err != nil {
-			return err
-		}
-		return x.showReplay(&job)
-	}
-	return cmd
 }
 
 // follow waits for the end of a replay, and fails if that is not its success.

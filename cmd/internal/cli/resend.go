@@ -10,6 +10,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
 // resendFilters are the members of a replay's filter.
@@ -47,8 +48,7 @@ func resendCommand(o *Options) *cobra.Command {
 	f.IntVar(&req.Rate, "rate", 0, fmt.Sprintf("deliveries per second (default %d)", event.DefaultReplayRate))
 	f.BoolVar(&detach, "detach", false, "return without waiting for the replay to finish")
 	f.BoolVar(&probe, "try", false, "send one pending request of --profile now, and the rest only if it succeeds")
-	registerEventAccount(x.r, cmd)
-	x.r.register(f)
+	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if req.Filter, err = givenAs[event.DeadFilter](cmd, resendFilters()); err != nil {
 			return err

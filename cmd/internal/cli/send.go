@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -80,9 +81,7 @@ func sendCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if e.AccountID == "" {
-			e.AccountID = r.account
-		}
+		e.AccountID = cmp.Or(e.AccountID, r.account)
 		body, err := sendBody(o, payload, e)
 		if err != nil {
 			return err

@@ -153,26 +153,23 @@ func stop(ctx context.Context, o *Options, n Node, drain time.Duration) error {
 	defer cancel()
 	stopped := make(chan error, 1)
 	go func() { stopped <- n.Stop(stopCtx) }()
-	var late <-chan time.Time
-	fast := o.Fast
-	for {
+	var err error
+	select {
+	case err = <-stopped:
+	case <-o.Fast:
 		select {
-		case err := <-stopped:
-			// Not by what this loop has seen: the node may have heard of it first.
-			if closed(o.Fast) {
-				return errors.Join(errFast, err)
-			}
-			if err != nil {
-				return fmt.Errorf("stop: %w", err)
-			}
-			return nil
-		case <-fast:
-			fast = nil
-			late = time.After(fastStop)
-		case <-late:
-			return errFast
+		case err = <-stopped:
+		case <-time.After(fastStop):
 		}
 	}
+	// Not by which case was taken: the node may have heard of it first.
+	if closed(o.Fast) {
+		return errors.Join(errFast, err)
+	}
+	if err != nil {
+		return fmt.Errorf("stop: %w", err)
+	}
+	return nil
 }
 
 // announce says where the node can be reached, on standard output.

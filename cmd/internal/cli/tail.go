@@ -11,6 +11,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
 // tailPause is between two streams, when a node ended the first.
@@ -33,7 +34,7 @@ func tailCommand(o *Options) *cobra.Command {
 	}
 	fs := cmd.Flags()
 	r.register(fs)
-	registerEventAccount(&r, cmd)
+	r.registerAccount(fs, model.ScopeAdminEvents)
 	fs.StringVar(&kind, "kind", "", "kind of entry to show: accepted or attempt (default: both)")
 	fs.StringVar(&f.Channel, "channel", "", "channel, such as SMS")
 	fs.StringVar(&f.Name, "event", "", "event name, such as DELIVERY")
@@ -52,9 +53,7 @@ func tailCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if r.account != "" {
-			c = c.ForAccount(r.account)
-		}
+		c = c.ForAccount(r.account)
 		show := r.showEntry
 		switch {
 		case asJSON || r.output == outputJSON:
@@ -70,11 +69,7 @@ func tailCommand(o *Options) *cobra.Command {
 // follow tails until ctx ends; a stream that a node ended is begun again.
 func follow(ctx context.Context, c *client.Client, f event.TailFilter, take func(event.TailBatch) error) error {
 	for {
-		err := c.Tail(ctx, f, take)
-		if ctx.Err() != nil {
-			return nil //nolint:nilerr // ended as asked
-		}
-		if err != nil {
+		if err := c.Tail(ctx, f, take); err != nil && ctx.Err() == nil {
 			return err
 		}
 		if sleep(ctx, tailPause) != nil {
