@@ -20,7 +20,7 @@ var ownRoutes = []string{"/subscriptions/", configurationPath, "/accounts/1/cert
 
 // ForAccount is the same client for the events of another account: what it posts,
 // searches, watches, counts and sends again is of that one. The credentials need the
-// scope admin:events. Subscriptions, profiles, security settings and certificates of
+// scope admin:events. Subscriptions, profiles, authentication settings and certificates of
 // other accounts are out of its reach, and those of the credentials' own are refused,
 // so that the two are not mistaken for each other.
 func (c *Client) ForAccount(id string) *Client {

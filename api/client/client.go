@@ -6,6 +6,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -104,11 +105,7 @@ func New(o Options) (*Client, error) {
 	}
 	switch {
 	case !o.Token.IsZero():
-		scheme := o.TokenScheme
-		if scheme == "" {
-			scheme = "IBSSO"
-		}
-		c.auth = scheme + " " + o.Token.Reveal()
+		c.auth = cmp.Or(o.TokenScheme, "IBSSO") + " " + o.Token.Reveal()
 	case !o.Key.IsZero():
 		c.auth = "App " + o.Key.Reveal()
 	}
@@ -248,41 +245,41 @@ func (c *Client) wait(ctx context.Context, round int, err error) bool {
 			d = time.Duration(e.RetryAfter) * time.Second
 		}
 	}
-	t := time.NewTimer(min(d, c.retry.MaxWait))
-	defer t.Stop()
 	select {
-	case <-t.C:
+	case <-time.After(min(d, c.retry.MaxWait)):
 		return true
 	case <-ctx.Done():
 		return false
 	}
 }
 
-// try sends one request to one node. lost says that the request went out and
-// no answer came back.
-func (c *Client) try(ctx context.Context, base string, k call) (lost bool, err error) {
-	ctx, sent := c.watch(ctx)
+// request makes the request of a call to one node.
+func (c *Client) request(ctx context.Context, base string, k call) (*http.Request, error) {
 	req, err := http.NewRequestWithContext(ctx, k.method, base+k.path, bytes.NewReader(k.raw))
 	if err != nil {
-		return false, fmt.Errorf("%s %s: %w", k.method, k.path, err)
+		return nil, err
 	}
-	auth := c.auth
-	if k.auth != "" {
-		auth = k.auth
-	}
-	if auth != "" {
+	if auth := cmp.Or(k.auth, c.auth); auth != "" {
 		req.Header.Set("Authorization", auth)
 	}
 	c.switchAccount(req, k.path)
 	if k.raw != nil {
 		req.Header.Set("Content-Type", k.contentType)
 	}
-	if k.accept == "" {
-		k.accept = "application/json"
-	}
-	req.Header.Set("Accept", k.accept)
+	req.Header.Set("Accept", cmp.Or(k.accept, "application/json"))
 	if k.ifMatch != "" && k.method != http.MethodGet {
 		req.Header.Set("If-Match", k.ifMatch)
+	}
+	return req, nil
+}
+
+// try sends one request to one node. lost says that the request went out and
+// no answer came back.
+func (c *Client) try(ctx context.Context, base string, k call) (lost bool, err error) {
+	ctx, sent := c.watch(ctx)
+	req, err := c.request(ctx, base, k)
+	if err != nil {
+		return false, fmt.Errorf("%s %s: %w", k.method, k.path, err)
 	}
 	h := *c.http
 	if h.Timeout > 0 {
@@ -402,11 +399,9 @@ type answer struct {
 func errorOf(resp *http.Response, body []byte) error {
 	var a answer
 	_ = json.Unmarshal(body, &a) // another form than ours leaves a empty
-	e := &model.Error{Code: model.Code(resp.Header.Get("Belfry-Error-Code"))}
-	for _, code := range []model.Code{a.Code, statusCodes[resp.StatusCode], model.CodeInternal} {
-		if e.Code == "" {
-			e.Code = code
-		}
+	e := &model.Error{
+		Code:    cmp.Or(model.Code(resp.Header.Get("Belfry-Error-Code")), a.Code, statusCodes[resp.StatusCode], model.CodeInternal),
+		Message: cmp.Or(a.Detail, a.Request.Service.Text, a.OAuthDescription, a.OAuth, a.Title, "the server returned "+resp.Status),
 	}
 	if n, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil && n > 0 {
 		e.RetryAfter = n
@@ -420,23 +415,13 @@ func errorOf(resp *http.Response, body []byte) error {
 		}
 	}
 	slices.SortStableFunc(e.Fields, func(x, y model.FieldError) int { return strings.Compare(x.Field, y.Field) })
-	for _, text := range []string{a.Detail, a.Request.Service.Text, a.OAuthDescription, a.OAuth, a.Title} {
-		if e.Message == "" {
-			e.Message = text
-		}
-	}
-	if e.Message == "" {
-		e.Message = "the server returned " + resp.Status
-	}
 	return e.WithCause(statusError(resp.StatusCode, &a, body))
 }
 
 // path joins parts, each percent-encoded, behind a fixed prefix.
 func path(prefix string, parts ...string) string {
-	var b strings.Builder
-	b.WriteString(prefix)
 	for _, p := range parts {
-		b.WriteString("/" + url.PathEscape(p))
+		prefix += "/" + url.PathEscape(p)
 	}
-	return b.String()
+	return prefix
 }

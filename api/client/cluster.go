@@ -51,14 +51,12 @@ const BackupForm = "application/octet-stream"
 // restore". stale: as the node has it, also without a quorum. An answer that
 // breaks off is an error. Only ctx bounds the time for it.
 func (c *Client) Backup(ctx context.Context, stale bool, w io.Writer) error {
-	return c.do(ctx, call{method: http.MethodGet, path: "/cluster/1/backup", query: Read{Stale: stale}.query(), accept: BackupForm, out: w, repeatable: true})
+	return c.export(ctx, "/cluster/1/backup", Read{Stale: stale}.query(), BackupForm, w)
 }
 
 // BackupEvents is Backup with pending events, dead letters and event ids.
 func (c *Client) BackupEvents(ctx context.Context, stale bool, w io.Writer) error {
-	q := Read{Stale: stale}.query()
-	q.Set("events", "true")
-	return c.do(ctx, call{method: http.MethodGet, path: "/cluster/1/backup", query: q, accept: BackupForm, out: w, repeatable: true})
+	return c.export(ctx, "/cluster/1/backup", set(Read{Stale: stale}.query(), "events", "true"), BackupForm, w)
 }
 
 // ClusterHealth shows how every node is, as the nodes say.
@@ -69,11 +67,7 @@ func (c *Client) ClusterHealth(ctx context.Context) (ClusterHealth, error) {
 // Digests sums up the state of a group, GroupConfig, GroupEvents or an EventGroup,
 // on every node, or on one; "" is every. It reads the whole state of each.
 func (c *Client) Digests(ctx context.Context, group, nodeID string) (Digests, error) {
-	q := url.Values{"group": {group}}
-	if nodeID != "" {
-		q.Set("nodeId", nodeID)
-	}
-	return get[Digests](ctx, c, "/cluster/1/digests", q)
+	return get[Digests](ctx, c, "/cluster/1/digests", set(url.Values{"group": {group}}, "nodeId", nodeID))
 }
 
 // GroupConfig and GroupEvents are what Digests sums up.

@@ -108,7 +108,7 @@ func (c *Client) DeleteProfile(ctx context.Context, id string) error {
 	return c.del(ctx, path(profilesPath, id))
 }
 
-// SecuritySettings lists the security settings, masked.
+// SecuritySettings lists the authentication settings, masked.
 func (c *Client) SecuritySettings(ctx context.Context, f SecurityFilter, r Read) (Page[Security], error) {
 	q := set(r.query(), "search", f.Search)
 	if f.Unused {

@@ -47,8 +47,5 @@ func (c *Client) ExportAudit(ctx context.Context, account string, form ExportFor
 }
 
 func (c *Client) export(ctx context.Context, p string, q url.Values, form ExportForm, w io.Writer) error {
-	if len(q) > 0 {
-		p += "?" + q.Encode()
-	}
-	return c.do(ctx, call{method: http.MethodGet, path: p, accept: string(form), out: w, repeatable: true})
+	return c.do(ctx, call{method: http.MethodGet, path: p, query: q, accept: string(form), out: w})
 }

@@ -63,16 +63,11 @@ func (c *Client) IssueToken(ctx context.Context, keyID string, key model.Secret)
 		Scope       string `json:"scope"`
 	}
 	// The token endpoint takes the credentials from one place only.
-	bare := c.bare()
+	bare := &Client{bases: c.bases, http: c.http, retry: c.retry}
 	err := bare.do(ctx, call{
 		method: http.MethodPost, path: "/auth/1/oauth2/token", raw: []byte(form.Encode()), contentType: "application/x-www-form-urlencoded", out: &out, repeatable: true,
 	})
 	return Token{AccessToken: model.NewSecret(out.AccessToken), ExpiresIn: time.Duration(out.ExpiresIn) * time.Second, Scope: out.Scope}, err
-}
-
-// bare is the same client without credentials.
-func (c *Client) bare() *Client {
-	return &Client{bases: c.bases, http: c.http, retry: c.retry}
 }
 
 // Accounts lists all accounts.

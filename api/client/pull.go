@@ -10,8 +10,6 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-const pullPath = "/events/1/profiles"
-
 // Poll returns the next events of a pull profile. They come again until they are confirmed.
 // q.Wait is rounded up to seconds, and added to the Timeout of the HTTPClient.
 func (c *Client) Poll(ctx context.Context, profileID string, q event.Poll) (page event.PollPage, err error) {
@@ -23,13 +21,13 @@ func (c *Client) Poll(ctx context.Context, profileID string, q event.Poll) (page
 	if q.Signed {
 		query.Set("signed", "true")
 	}
-	err = c.do(ctx, call{method: http.MethodGet, path: path(pullPath, profileID, "poll"), query: query, out: &page, waits: time.Duration(seconds) * time.Second})
+	err = c.do(ctx, call{method: http.MethodGet, path: path(eventProfilesPath, profileID, "poll"), query: query, out: &page, waits: time.Duration(seconds) * time.Second})
 	return page, err
 }
 
 // Confirm marks all events up to the cursor of a poll as delivered. It is safe to repeat.
 func (c *Client) Confirm(ctx context.Context, profileID, cursor string) (done event.Confirmation, err error) {
 	in := map[string]string{"cursor": cursor}
-	err = c.do(ctx, call{method: http.MethodPost, path: path(pullPath, profileID, "confirm"), in: in, out: &done, repeatable: true})
+	err = c.do(ctx, call{method: http.MethodPost, path: path(eventProfilesPath, profileID, "confirm"), in: in, out: &done, repeatable: true})
 	return done, err
 }

@@ -11,11 +11,7 @@ import (
 // Resend sends a waiting delivery now, and a delivered or dead one again. eventID may be
 // empty; it saves the server a search.
 func (c *Client) Resend(ctx context.Context, deliveryID, eventID string) (resent event.Resent, err error) {
-	to := path("/events/1/deliveries", deliveryID, "resend")
-	if eventID != "" {
-		to += "?eventId=" + url.QueryEscape(eventID)
-	}
-	err = c.do(ctx, call{method: http.MethodPost, path: to, out: &resent})
+	err = c.do(ctx, call{method: http.MethodPost, path: path("/events/1/deliveries", deliveryID, "resend"), query: set(url.Values{}, "eventId", eventID), out: &resent})
 	return resent, err
 }
 
@@ -25,6 +21,6 @@ func (c *Client) RetryProfile(ctx context.Context, profileID string) (pending in
 	var out struct {
 		Pending int `json:"pending"`
 	}
-	err = c.do(ctx, call{method: http.MethodPost, path: path(testEventsPath, profileID, "retry"), out: &out, repeatable: true})
+	err = c.do(ctx, call{method: http.MethodPost, path: path(eventProfilesPath, profileID, "retry"), out: &out, repeatable: true})
 	return out.Pending, err
 }

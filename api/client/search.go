@@ -38,9 +38,6 @@ type (
 // Search finds objects and events that the credentials may read: with the scope
 // admin:accounts those of all accounts.
 func (c *Client) Search(ctx context.Context, s Search) (SearchResults, error) {
-	q := url.Values{"q": {s.Text}}
-	if s.Only != "" {
-		q.Set("only", s.Only)
-	}
+	q := set(url.Values{"q": {s.Text}}, "only", s.Only)
 	return get[SearchResults](ctx, c, "/search/1/results", Part{Limit: s.Limit}.add(q))
 }

@@ -10,15 +10,9 @@ import (
 
 // SentBody returns the body of an attempt's request, byte for byte as it was signed.
 func (c *Client) SentBody(ctx context.Context, ref event.AttemptRef) (event.SentBody, error) {
-	q := url.Values{}
-	if ref.EventID != "" {
-		q.Set("eventId", ref.EventID)
-	}
+	q := set(url.Values{}, "eventId", ref.EventID, "webhookId", ref.WebhookID)
 	if ref.Attempt != 0 {
 		q.Set("attempt", strconv.Itoa(ref.Attempt))
-	}
-	if ref.WebhookID != "" {
-		q.Set("webhookId", ref.WebhookID)
 	}
 	return get[event.SentBody](ctx, c, path("/events/1/deliveries", ref.DeliveryID, "body"), q)
 }

@@ -21,13 +21,13 @@ type SigningSecret struct {
 // SigningSecret shows the secret that signs the deliveries of a profile. It needs the
 // scope signing:reveal and leaves a record in the audit log.
 func (c *Client) SigningSecret(ctx context.Context, profileID string) (SigningSecret, error) {
-	return c.signingSecret(ctx, path(signingPath, profileID, "signing-secret"))
+	return c.signingSecret(ctx, path(eventProfilesPath, profileID, "signing-secret"))
 }
 
 // RotateSigningSecret gives a profile another secret. Requests are signed with the one
 // before too until previousUntil; the zero time: not any more.
 func (c *Client) RotateSigningSecret(ctx context.Context, profileID string, previousUntil time.Time) error {
-	return c.rotateSigning(ctx, path(signingPath, profileID, "signing-secret", "rotate"), previousUntil)
+	return c.rotateSigning(ctx, path(eventProfilesPath, profileID, "signing-secret", "rotate"), previousUntil)
 }
 
 // AccountSigningSecret is SigningSecret for what an account has sent to the webhook.url
@@ -40,8 +40,6 @@ func (c *Client) AccountSigningSecret(ctx context.Context, account string) (Sign
 func (c *Client) RotateAccountSigningSecret(ctx context.Context, account string, previousUntil time.Time) error {
 	return c.rotateSigning(ctx, path(accountsPath, account, "signing-secret", "rotate"), previousUntil)
 }
-
-const signingPath = "/events/1/profiles"
 
 func (c *Client) signingSecret(ctx context.Context, at string) (SigningSecret, error) {
 	type answer struct {

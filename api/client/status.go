@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -23,16 +24,11 @@ func (e *StatusError) Error() string {
 // statusError makes one line of an answer in any error model, and of any other
 // text.
 func statusError(status int, a *answer, body []byte) *StatusError {
-	var parts []string
 	detail := a.Detail
 	if len(a.Errors) > 0 && a.Errors[0].Detail != "" && strings.HasSuffix(detail, a.Errors[0].Detail) {
 		detail = "" // it repeats the first of the errors
 	}
-	for _, p := range []string{a.Request.Service.Text, a.Title, detail} {
-		if p != "" {
-			parts = append(parts, p)
-		}
-	}
+	parts := slices.DeleteFunc([]string{a.Request.Service.Text, a.Title, detail}, func(p string) bool { return p == "" })
 	violations := a.Request.Service.Errors
 	for _, field := range slices.Sorted(maps.Keys(violations)) {
 		if text := strings.Join(violations[field], ", "); !strings.Contains(a.Request.Service.Text, field+" "+text) { // else it is said already
@@ -42,11 +38,7 @@ func statusError(status int, a *answer, body []byte) *StatusError {
 	for _, e := range a.Errors {
 		parts = append(parts, strings.TrimSpace(e.Pointer+" "+e.Detail))
 	}
-	text := strings.Join(parts, "; ")
-	if text == "" {
-		text = string(body)
-	}
-	return &StatusError{status, oneLine(text)}
+	return &StatusError{status, oneLine(cmp.Or(strings.Join(parts, "; "), string(body)))}
 }
 
 // oneLine makes a foreign text fit for a terminal.
@@ -61,8 +53,5 @@ func oneLine(s string) string {
 	if len(s) > most {
 		s = s[:most] + "…"
 	}
-	if s = strings.Join(strings.Fields(s), " "); s == "" {
-		return "(no text)"
-	}
-	return s
+	return cmp.Or(strings.Join(strings.Fields(s), " "), "(no text)")
 }

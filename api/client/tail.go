@@ -39,7 +39,7 @@ func (c *Client) Tail(ctx context.Context, f event.TailFilter, take func(event.T
 	if len(q) > 0 {
 		target += "?" + q.Encode()
 	}
-	k := call{method: http.MethodGet, path: target}
+	k := call{method: http.MethodGet, path: target, accept: "text/event-stream"}
 	if err := c.about(&k); err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (c *Client) Tail(ctx context.Context, f event.TailFilter, take func(event.T
 	for i := range c.bases {
 		at := (first + i) % len(c.bases)
 		var open bool
-		open, err = c.tail(ctx, c.bases[at], k.path, take)
+		open, err = c.tail(ctx, c.bases[at], k, take)
 		code := model.CodeOf(err)
 		if open || ctx.Err() != nil || code != model.CodeUnavailable && code != model.CodeUnknownOutcome {
 			c.last.Store(int64(at))
@@ -58,20 +58,15 @@ func (c *Client) Tail(ctx context.Context, f event.TailFilter, take func(event.T
 }
 
 // tail reads the stream of one node. open says that there was one.
-func (c *Client) tail(ctx context.Context, base, target string, take func(event.TailBatch) error) (open bool, _ error) {
+func (c *Client) tail(ctx context.Context, base string, k call, take func(event.TailBatch) error) (open bool, _ error) {
 	live, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	silence := time.AfterFunc(tailSilence, func() { cancel(errSilent) })
 	defer silence.Stop()
-	req, err := http.NewRequestWithContext(live, http.MethodGet, base+target, nil)
+	req, err := c.request(live, base, k)
 	if err != nil {
 		return false, fmt.Errorf("GET %s: %w", tailPath, err)
 	}
-	if c.auth != "" {
-		req.Header.Set("Authorization", c.auth)
-	}
-	c.switchAccount(req, target)
-	req.Header.Set("Accept", "text/event-stream")
 	h := *c.http
 	h.Timeout = 0 // it would end the stream
 	resp, err := h.Do(req)

@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	deadLettersPath = "/events/1/dead-letters"
-	replaysPath     = "/events/1/replays"
-	tailPath        = "/events/1/tail"
-	matchPath       = "/events/1/match"
-	statsPath       = "/events/1/stats"
-	testEventsPath  = "/events/1/profiles"
+	deadLettersPath   = "/events/1/dead-letters"
+	replaysPath       = "/events/1/replays"
+	tailPath          = "/events/1/tail"
+	matchPath         = "/events/1/match"
+	statsPath         = "/events/1/stats"
+	eventProfilesPath = "/events/1/profiles"
 )
 
 // Part says which part of a long list is read.
@@ -32,10 +32,7 @@ func (p Part) add(q url.Values) url.Values {
 	if p.Limit > 0 {
 		q.Set("limit", strconv.Itoa(p.Limit))
 	}
-	if p.Cursor != "" {
-		q.Set("cursor", p.Cursor)
-	}
-	return q
+	return set(q, "cursor", p.Cursor)
 }
 
 // queryOf turns a filter into parameters: its members have the same names and
@@ -176,7 +173,7 @@ func (c *Client) TestProfile(ctx context.Context, profileID, channel, name strin
 		Channel string `json:"channel"`
 		Event   string `json:"event"`
 	}{channel, name}
-	return post[event.TestReport](ctx, c, path(testEventsPath, profileID, "test"), in)
+	return post[event.TestReport](ctx, c, path(eventProfilesPath, profileID, "test"), in)
 }
 
 // Series are the figures minute by minute, of one profile or of all for "";
@@ -186,10 +183,7 @@ func (c *Client) Series(ctx context.Context, profileID string, window time.Durat
 	if window > 0 {
 		q.Set("window", window.String())
 	}
-	if profileID != "" {
-		q.Set("profileId", profileID)
-	}
-	return get[event.Series](ctx, c, statsPath+"/series", q)
+	return get[event.Series](ctx, c, statsPath+"/series", set(q, "profileId", profileID))
 }
 
 // Destinations are what the nodes know of the webhooks of profiles, from 1 to
@@ -216,14 +210,9 @@ func (c *Client) Stats(ctx context.Context, window time.Duration, f StatsFilter)
 	if window > 0 {
 		q.Set("window", window.String())
 	}
-	for name, value := range map[string]string{"profileId": f.ProfileID, "search": f.Search, "sort": f.Sort} {
-		if value != "" {
-			q.Set(name, value)
-		}
-	}
 	if f.Size > 0 {
 		q.Set("size", strconv.Itoa(f.Size))
 		q.Set("page", strconv.Itoa(f.Page))
 	}
-	return get[Stats](ctx, c, statsPath, q)
+	return get[Stats](ctx, c, statsPath, set(q, "profileId", f.ProfileID, "search", f.Search, "sort", f.Sort))
 }
