@@ -73,7 +73,7 @@ func TestTable_derivedNames(t *testing.T) {
 		"lease-ttl":     {"BELFRY_LEASE_TTL", "leaseTtl"},
 		"dev":           {"BELFRY_DEV", "dev"},
 	} {
-		i := slices.IndexFunc(table, func(f field) bool { return f.flag == flag })
+		i := slices.IndexFunc(table, func(f *field) bool { return f.flag == flag })
 		if i < 0 {
 			t.Fatalf("no --%s", flag)
 		}
@@ -119,8 +119,7 @@ func TestLoad_shutdownDelay(t *testing.T) {
 // Every field can be set by each of its sources, with the same outcome.
 func TestLoad_everyFieldFromEverySource(t *testing.T) {
 	t.Parallel()
-	for i := range table {
-		f := &table[i]
+	for _, f := range table {
 		if f.flag == "admin-key-file" {
 			continue // TestLoad_adminKeyFile
 		}
@@ -359,8 +358,8 @@ func TestLoad_warnings(t *testing.T) {
 func TestLoaded_WriteYAML_roundTrip(t *testing.T) {
 	t.Parallel()
 	var env []string
-	for i := range table {
-		if f := &table[i]; !f.secret && f.flag != "admin-key-file" {
+	for _, f := range table {
+		if !f.secret && f.flag != "admin-key-file" {
 			env = append(env, f.env+"="+sample(f))
 		}
 	}

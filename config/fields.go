@@ -81,13 +81,13 @@ var (
 // table is computed once from the type; it is never changed.
 var table = buildTable(reflect.TypeFor[Config]())
 
-func buildTable(t reflect.Type) []field {
-	var fs []field
+func buildTable(t reflect.Type) []*field {
+	var fs []*field
 	section := ""
 	for i := range t.NumField() {
 		sf := t.Field(i)
 		section = cmp.Or(sf.Tag.Get("section"), section)
-		f := field{
+		f := &field{
 			index: i, section: section, flag: sf.Tag.Get("flag"), arg: sf.Tag.Get("arg"), help: sf.Tag.Get("help"),
 			def: sf.Tag.Get("default"), min: sf.Tag.Get("min"), max: sf.Tag.Get("max"),
 			secret: sf.Tag.Get("secret") != "", hidden: sf.Tag.Get("secret") == "true", reload: sf.Tag.Get("reload"), typ: sf.Type,
@@ -196,15 +196,13 @@ func (f *field) setScalar(v reflect.Value, text string) error {
 		v.SetInt(int64(b))
 		return nil
 	case typeSecret:
-		if !f.hidden { // a token: who uses it knows its form
-			v.Set(reflect.ValueOf(model.NewSecret(text)))
-			return nil
+		if f.hidden { // else a token: who uses it knows its form
+			var err error
+			if text, err = Key([]byte(text)); err != nil {
+				return err
+			}
 		}
-		key, err := Key([]byte(text))
-		if err != nil {
-			return err
-		}
-		v.Set(reflect.ValueOf(model.NewSecret(key)))
+		v.Set(reflect.ValueOf(model.NewSecret(text)))
 		return nil
 	}
 	switch v.Kind() { //nolint:exhaustive // the kinds that Config has; the tests set every field

@@ -1,6 +1,8 @@
 package config
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -50,24 +52,21 @@ type Loaded struct {
 
 // Loader joins defaults, file, environment and flags. Make it with Bind.
 type Loader struct {
-	file   string
-	typed  Config
-	flags  *pflag.FlagSet
-	values map[string]*flagValue
+	file  string
+	typed Config
+	flags *pflag.FlagSet
 }
 
 // Bind registers a flag for every field that may have one, and --config.
 // Parse the flags before Load.
 func Bind(fs *pflag.FlagSet) *Loader {
-	l := &Loader{flags: fs, typed: Default(), values: map[string]*flagValue{}}
+	l := &Loader{flags: fs, typed: Default()}
 	fs.StringVar(&l.file, fileFlag, "", "YAML `FILE` with the same settings; unknown keys are rejected ["+fileEnv+"]")
-	for i := range table {
-		f := &table[i]
+	for _, f := range table {
 		if f.hidden {
 			continue
 		}
 		v := &flagValue{field: f, config: &l.typed}
-		l.values[f.flag] = v
 		pf := fs.VarPF(v, f.flag, "", f.help+" ["+f.env+"]")
 		if f.typ.Kind() == reflect.Bool {
 			pf.NoOptDefVal = "true"
@@ -110,10 +109,7 @@ func (v *flagValue) Type() string {
 
 // File is the configuration file that Load reads, or empty.
 func (l *Loader) File(environ []string) string {
-	if l.file != "" {
-		return l.file
-	}
-	return unwrapPath(lookup(environ)[fileEnv])
+	return cmp.Or(l.file, unwrapPath(lookup(environ)[fileEnv]))
 }
 
 // Load joins the sources: default < file < environment < flag. environ has the
@@ -127,8 +123,7 @@ func (l *Loader) Load(environ []string) (Loaded, error) {
 			return Loaded{}, fmt.Errorf("--%s %s: %w", fileFlag, path, err)
 		}
 	}
-	for i := range table {
-		f := &table[i]
+	for _, f := range table {
 		text, ok := env[f.env]
 		if !ok || unwrap(text) == "" {
 			continue
@@ -138,8 +133,7 @@ func (l *Loader) Load(environ []string) (Loaded, error) {
 		}
 		out.sources[f.flag] = SourceEnv
 	}
-	for i := range table {
-		f := &table[i]
+	for _, f := range table {
 		if f.hidden || !l.flags.Changed(f.flag) {
 			continue
 		}
@@ -239,7 +233,7 @@ func (o *Loaded) readFile(path string) error {
 
 // parseFile sets the fields that b names and returns their flag names.
 func parseFile(c *Config, b []byte) ([]string, error) {
-	dec := yaml.NewDecoder(strings.NewReader(string(b)))
+	dec := yaml.NewDecoder(bytes.NewReader(b))
 	var doc yaml.Node
 	if err := dec.Decode(&doc); err != nil {
 		if errors.Is(err, io.EOF) {
@@ -262,10 +256,11 @@ func parseFile(c *Config, b []byte) ([]string, error) {
 	var set []string
 	for i := 0; i+1 < len(root.Content); i += 2 {
 		k, v := root.Content[i], root.Content[i+1]
-		f, ok := fieldByKey(k.Value)
-		if !ok || k.Kind != yaml.ScalarNode {
+		at := slices.IndexFunc(table, func(f *field) bool { return f.key == k.Value })
+		if at < 0 || k.Kind != yaml.ScalarNode {
 			return nil, fmt.Errorf("line %d: unknown key %q%s", k.Line, clip(k.Value), suggestion(k.Value))
 		}
+		f := table[at]
 		if first, dup := seen[f.key]; dup {
 			return nil, fmt.Errorf("line %d: %s is given twice, first on line %d", k.Line, f.key, first)
 		}
@@ -314,14 +309,6 @@ func plainScalar(n *yaml.Node) error {
 	return nil
 }
 
-func fieldByKey(key string) (*field, bool) {
-	i := slices.IndexFunc(table, func(f field) bool { return f.key == key })
-	if i < 0 {
-		return nil, false
-	}
-	return &table[i], true
-}
-
 // clip bounds what of a foreign text is repeated in a message.
 func clip(s string) string {
 	const most = 64
@@ -337,9 +324,9 @@ func suggestion(key string) string {
 		return strings.ToLower(strings.NewReplacer("-", "", "_", "", ".", "").Replace(s))
 	}
 	best, bestDistance := "", 3
-	for i := range table {
-		if d := distance(flat(clip(key)), flat(table[i].key)); d < bestDistance {
-			best, bestDistance = table[i].key, d
+	for _, f := range table {
+		if d := distance(flat(clip(key)), flat(f.key)); d < bestDistance {
+			best, bestDistance = f.key, d
 		}
 	}
 	if best == "" {
@@ -358,11 +345,11 @@ func distance(a, b string) int {
 		diagonal := row[0]
 		row[0] = i + 1
 		for j := range len(b) {
-			next := min(row[j]+1, row[j+1]+1, diagonal)
+			replace := diagonal
 			if a[i] != b[j] {
-				next = min(row[j]+1, row[j+1]+1, diagonal+1)
+				replace++
 			}
-			diagonal, row[j+1] = row[j+1], next
+			diagonal, row[j+1] = row[j+1], min(row[j]+1, row[j+1]+1, replace)
 		}
 	}
 	return row[len(b)]
@@ -386,7 +373,7 @@ func unknownVariables(env map[string]string) []string {
 	var out []string
 	for k := range env {
 		known := slices.Contains(otherVariables, k) ||
-			slices.ContainsFunc(table, func(f field) bool { return f.env == k }) ||
+			slices.ContainsFunc(table, func(f *field) bool { return f.env == k }) ||
 			// Kubernetes makes these for a service called belfry.
 			strings.HasPrefix(k, "BELFRY_SERVICE_") || k == "BELFRY_PORT" || strings.HasPrefix(k, "BELFRY_PORT_")
 		if !known {

@@ -2,6 +2,7 @@ package config
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"io"
 	"strconv"
@@ -14,8 +15,7 @@ import (
 func (o *Loaded) WriteYAML(w io.Writer, sources bool) error {
 	b := bufio.NewWriter(w)
 	section := ""
-	for i := range table {
-		f := &table[i]
+	for _, f := range table {
 		if f.section != section {
 			if section != "" {
 				fmt.Fprintln(b)
@@ -35,12 +35,7 @@ func (o *Loaded) WriteYAML(w io.Writer, sources bool) error {
 	return b.Flush()
 }
 
-func (o *Loaded) source(f *field) Source {
-	if s, ok := o.sources[f.flag]; ok {
-		return s
-	}
-	return SourceDefault
-}
+func (o *Loaded) source(f *field) Source { return cmp.Or(o.sources[f.flag], SourceDefault) }
 
 func yamlValue(f *field, c *Config) string {
 	es := f.entries(c)
@@ -78,8 +73,7 @@ file, and the file over the default. A list is replaced as a whole.
 a reload applies; the log lists changed settings that need a restart. An invalid file or value changes nothing, and the log says why.
 `)
 	section := ""
-	for i := range table {
-		f := &table[i]
+	for _, f := range table {
 		if f.section != section {
 			section = f.section
 			fmt.Fprintf(b, "\n## %s\n\n", section)

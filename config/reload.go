@@ -11,8 +11,7 @@ const reloadTaken = "taken"
 // node cannot take over.
 func (c Config) NeedRestart(next Config) []string {
 	var names []string
-	for i := range table {
-		f := &table[i]
+	for _, f := range table {
 		if f.reload == "" && !slices.Equal(f.entries(&c), f.entries(&next)) {
 			names = append(names, f.name())
 		}

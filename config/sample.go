@@ -21,8 +21,7 @@ func WriteSample(w io.Writer, set map[string]string) error {
 `)
 	section := ""
 	defaults := Default()
-	for i := range table {
-		f := &table[i]
+	for _, f := range table {
 		if f.section != section {
 			section = f.section
 			fmt.Fprintf(b, "\n\n### %s\n", section)

@@ -105,8 +105,7 @@ func copied(file string) string {
 // path that exists under such a name is used, with a warning.
 func (o *Loaded) checkTexts() error {
 	var found ValidationErrors
-	for i := range table {
-		f := &table[i]
+	for _, f := range table {
 		if f.secret || o.sources[f.flag] == "" {
 			continue
 		}

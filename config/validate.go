@@ -33,9 +33,9 @@ var (
 // the system choose.
 func (c Config) Validate() error {
 	v := &validator{c: &c}
-	for i := range table {
-		if err := table[i].inRange(&c); err != nil {
-			v.add(table[i].name(), "%v", err)
+	for _, f := range table {
+		if err := f.inRange(&c); err != nil {
+			v.add(f.name(), "%v", err)
 		}
 	}
 	v.node()
@@ -95,19 +95,13 @@ func splitAddr(addr string) (host string, port int, msg string) {
 // loopback reports whether a host can only be reached from this machine. A
 // name other than localhost is not looked up: it may change.
 func loopback(host string) bool {
-	if host == "localhost" {
-		return true
-	}
 	a, err := netip.ParseAddr(host)
-	return err == nil && a.Unmap().IsLoopback()
+	return host == "localhost" || err == nil && a.Unmap().IsLoopback()
 }
 
 func wildcard(host string) bool {
-	if host == "" {
-		return true
-	}
 	a, err := netip.ParseAddr(host)
-	return err == nil && a.IsUnspecified()
+	return host == "" || err == nil && a.IsUnspecified()
 }
 
 type namedAddr struct {
@@ -166,16 +160,13 @@ func (v *validator) advertise(prefix, addr, advertise string) {
 
 // together asks for all or none of some files.
 func (v *validator) together(names []string, values ...string) {
-	given := 0
 	var missing []string
 	for i, f := range values {
-		if f != "" {
-			given++
-		} else {
+		if f == "" {
 			missing = append(missing, names[i])
 		}
 	}
-	if given > 0 && given < len(values) {
+	if len(missing) > 0 && len(missing) < len(values) {
 		v.add(strings.Join(missing, " and "), "is also required: %s must be set together", strings.Join(names, ", "))
 	}
 }

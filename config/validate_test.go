@@ -146,8 +146,7 @@ func TestConfig_Validate(t *testing.T) {
 // Every bounded field accepts its bounds and refuses what lies just outside.
 func TestConfig_Validate_bounds(t *testing.T) {
 	t.Parallel()
-	for i := range table {
-		f := &table[i]
+	for _, f := range table {
 		if f.min == "" {
 			continue
 		}
