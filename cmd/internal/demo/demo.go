@@ -76,9 +76,7 @@ func (o *Options) fill() error {
 	o.Port = cmp.Or(o.Port, DefaultPort)
 	o.Command = cmp.Or(o.Command, "belfry")
 	o.arriveTimeout = cmp.Or(o.arriveTimeout, arriveTimeout)
-	if o.Out == nil {
-		o.Out = io.Discard
-	}
+	o.Out = cmp.Or(o.Out, io.Discard)
 	if o.DataDir == "" {
 		o.DataDir = filepath.Join("data", "run")
 		if o.Nodes > 1 {
@@ -128,7 +126,9 @@ func Run(ctx context.Context, o Options) error {
 		return err
 	}
 	d := &show{o: o, out: &printer{out: o.Out}}
-	d.plan()
+	for i := range o.Nodes {
+		d.nodes = append(d.nodes, d.planNode(i))
+	}
 	if err := d.checkPorts(ctx); err != nil {
 		return err
 	}
@@ -166,13 +166,7 @@ func Run(ctx context.Context, o Options) error {
 	return d.wait(ctx)
 }
 
-// plan lays out ids, addresses and command lines.
-func (d *show) plan() {
-	for i := range d.o.Nodes {
-		d.nodes = append(d.nodes, d.planNode(i))
-	}
-}
-
+// planNode lays out the id, addresses and command line of a node.
 func (d *show) planNode(i int) *node {
 	id := "n" + strconv.Itoa(i+1)
 	n := &node{
@@ -284,8 +278,7 @@ func (d *show) start(ctx context.Context) error {
 
 // poll asks until ask returns nil, the node ends, or ctx does.
 func (d *show) poll(ctx context.Context, n *node, ask func() error) error {
-	tick := time.NewTicker(pollEvery)
-	defer tick.Stop()
+	tick := time.Tick(pollEvery)
 	for {
 		err := ask()
 		if err == nil {
@@ -296,7 +289,7 @@ func (d *show) poll(ctx context.Context, n *node, ask func() error) error {
 			return fmt.Errorf("it exited; the last lines of %s:\n%s", n.log, tail(n.log))
 		case <-ctx.Done():
 			return fmt.Errorf("%w; see %s", err, n.log)
-		case <-tick.C:
+		case <-tick:
 		}
 	}
 }
@@ -308,22 +301,12 @@ func tail(path string) string {
 	if err != nil {
 		return err.Error()
 	}
-	if len(b) > most {
-		b = b[len(b)-most:]
-	}
-	return strings.TrimSpace(string(b))
+	return strings.TrimSpace(string(b[max(0, len(b)-most):]))
 }
 
-type member struct {
-	NodeID string `json:"nodeId"`
-	Role   string `json:"role"`
-	Voter  bool   `json:"voter"`
-	Live   bool   `json:"live"`
-}
-
-func (d *show) members(ctx context.Context) ([]member, error) {
+func (d *show) members(ctx context.Context) ([]client.Node, error) {
 	var out struct {
-		Nodes []member `json:"nodes"`
+		Nodes []client.Node `json:"nodes"`
 	}
 	err := ask(ctx, d.nodes[0].client, http.MethodGet, "/cluster/1/nodes", nil, &out)
 	return out.Nodes, err
@@ -417,25 +400,21 @@ func (d *show) commandLine(n *node) string { return d.o.Command + " " + strings.
 
 // wait stays up until ctx ends, or no node is left.
 func (d *show) wait(ctx context.Context) error {
-	gone := make(chan *node)
+	gone := make(chan *node, len(d.nodes))
 	for _, n := range d.nodes {
 		go func() {
 			select {
 			case <-n.proc.Done():
-				select {
-				case gone <- n:
-				case <-ctx.Done():
-				}
+				gone <- n
 			case <-ctx.Done():
 			}
 		}()
 	}
-	for left := len(d.nodes); left > 0; {
+	for range d.nodes {
 		select {
 		case <-ctx.Done():
 			return nil
 		case n := <-gone:
-			left--
 			d.out.printf("  node %s has exited", n.id)
 		}
 	}
@@ -446,10 +425,9 @@ func (d *show) wait(ctx context.Context) error {
 func (d *show) stop() {
 	var wg sync.WaitGroup
 	for _, n := range d.nodes {
-		if n.proc == nil {
-			continue
+		if n.proc != nil {
+			wg.Go(func() { d.stopNode(n) })
 		}
-		wg.Go(func() { d.stopNode(n) })
 	}
 	wg.Wait()
 	d.out.printf("stopped")
@@ -457,13 +435,11 @@ func (d *show) stop() {
 
 func (d *show) stopNode(n *node) {
 	if err := n.proc.Interrupt(); err == nil {
-		timeout := time.NewTimer(stopTimeout)
-		defer timeout.Stop()
 		select {
 		case <-n.proc.Done():
 			return
 		case <-d.o.Fast:
-		case <-timeout.C:
+		case <-time.After(stopTimeout):
 			d.out.printf("  node %s did not stop in time; killing it", n.id)
 		}
 	}

@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -34,12 +35,12 @@ type receiver struct {
 	// settings holds the security setting of each path's last part.
 	settings map[string]setting
 
-	mu       sync.Mutex
-	open     map[string][]arrivalKey // payload → what waits for it
-	waiting  int
-	complete chan struct{}   // closed when nothing waits any more
-	seen     map[string]bool // webhook ids
-	failed   int             // requests that did not verify
+	mu        sync.Mutex
+	open      map[string][]arrivalKey // payload → what waits for it
+	complete  chan struct{}           // closed when nothing waits any more
+	completed sync.Once
+	seen      map[string]bool // webhook ids
+	failed    int             // requests that did not verify
 }
 
 type arrivalKey struct {
@@ -70,7 +71,6 @@ func (r *receiver) expect(ss []Sample, now time.Time) {
 	for _, s := range ss {
 		k := s.Channel + " " + s.payload
 		r.open[k] = append(r.open[k], arrivalKey{s.Event, now})
-		r.waiting++
 	}
 }
 
@@ -169,24 +169,20 @@ func (r *receiver) arrived(channel, webhookID, verdict string, body []byte) {
 	// After the lines: who waits for the last arrival prints next.
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.waiting == 0 && len(r.open) == 0 {
-		select {
-		case <-r.complete:
-		default:
-			close(r.complete)
-		}
+	if len(r.open) == 0 {
+		r.completed.Do(func() { close(r.complete) })
 	}
 }
 
 // take strikes one payload off the list of what is expected.
 func (r *receiver) take(channel string, payload json.RawMessage, now time.Time) (event string, after time.Duration, known bool) {
-	c, err := compact(payload)
-	if err != nil {
+	var c bytes.Buffer
+	if json.Compact(&c, payload) != nil {
 		return "", 0, false
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	k := channel + " " + string(c)
+	k := channel + " " + c.String()
 	as := r.open[k]
 	if len(as) == 0 {
 		return "", 0, false
@@ -194,7 +190,6 @@ func (r *receiver) take(channel string, payload json.RawMessage, now time.Time) 
 	if r.open[k] = as[1:]; len(as) == 1 {
 		delete(r.open, k)
 	}
-	r.waiting--
 	return as[0].event, now.Sub(as[0].posted), true
 }
 

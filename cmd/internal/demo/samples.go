@@ -1,7 +1,6 @@
 package demo
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -37,14 +36,6 @@ func Samples() ([]Sample, error) {
 func (s Sample) withID(id string) json.RawMessage {
 	head := fmt.Sprintf(`{"eventId":%q,`, id)
 	return slices.Concat([]byte(head), s.body[1:])
-}
-
-func compact(b []byte) ([]byte, error) {
-	var out bytes.Buffer
-	if err := json.Compact(&out, b); err != nil {
-		return nil, err
-	}
-	return out.Bytes(), nil
 }
 
 // channels returns the channels of the samples in their order, each once.

@@ -17,7 +17,7 @@ import (
 
 const hookPrefix = "/hooks/"
 
-// newSettings makes the security settings of this run.
+// newSettings makes the authentication settings of this run.
 func newSettings() []setting {
 	return []setting{
 		{authID: "demo-hmac-256", algorithm: "HMAC_SHA_256", secret: model.NewSecret(rand.Text())},
@@ -43,7 +43,7 @@ func assign(channels []string, settings []setting) map[string]setting {
 	return out
 }
 
-// configure makes security settings, profiles and subscriptions, or brings
+// configure makes authentication settings, profiles and subscriptions, or brings
 // those of the last time up to date.
 func configure(ctx context.Context, c *client.Client, hookURL string, settings []setting, byChannel map[string]setting, ss []Sample) error {
 	for _, s := range settings {
@@ -113,12 +113,6 @@ func put(ctx context.Context, c *client.Client, path, idName, id string, body ma
 	return nil
 }
 
-type receipt struct {
-	EventID    string `json:"eventId"`
-	Status     string `json:"status"`
-	Deliveries int    `json:"deliveries"`
-}
-
 // post sends the samples as one array per node, all at once.
 func post(ctx context.Context, nodes []*client.Client, r *receiver, ss []Sample) error {
 	run := strings.ToLower(rand.Text()[:8])
@@ -133,7 +127,7 @@ func post(ctx context.Context, nodes []*client.Client, r *receiver, ss []Sample)
 			continue
 		}
 		var out struct {
-			Events []receipt `json:"events"`
+			Events []client.Receipt `json:"events"`
 		}
 		if err := ask(ctx, nodes[i], http.MethodPost, "/events/1/events", body, &out); err != nil {
 			return fmt.Errorf("post events: %w", err)

@@ -70,8 +70,8 @@ func (m *importer) run(ctx context.Context) error {
 	m.present, m.used = map[*kind]map[string]bool{}, map[*kind]map[string]bool{certificates: {}, security: {}}
 	lists := map[*kind][]map[string]any{}
 	for _, k := range []*kind{certificates, security, profiles} {
-		var err error
-		if lists[k], err = m.read(ctx, k, k.path, k.plural); err != nil {
+		list, err := m.from.all(ctx, k.path, k.id)
+		if lists[k], err = m.readable(list, err, k.plural); err != nil {
 			return err
 		}
 	}
@@ -150,11 +150,6 @@ func (m *importer) copySubscriptions(ctx context.Context) error {
 		m.report.Unread = append(m.report.Unread, UnreadList{subscriptions.plural, "the source server has none of belfry's channels"})
 	}
 	return nil
-}
-
-func (m *importer) read(ctx context.Context, k *kind, path, what string) ([]map[string]any, error) {
-	list, err := m.from.all(ctx, path, k.id)
-	return m.readable(list, err, what)
 }
 
 // readable records a list that the source does not return. The import continues, and
