@@ -24,7 +24,6 @@ type Totals struct {
 	Deliveries int64
 	Duplicates int64 // of Deliveries
 	Violations int
-	costs      []cost
 	index      Index
 }
 
@@ -49,7 +48,6 @@ func NewTotals(runs []*Run) Totals {
 			t.judge(&r.Verdicts[i])
 		}
 	}
-	t.costs = t.index.costs()
 	return t
 }
 
@@ -97,7 +95,7 @@ func (t *Totals) Write(w io.Writer) error {
 	}
 	_, _ = fmt.Fprintln(tw)
 	_, _ = fmt.Fprintln(tw, "fault\tn\tno change p50\tp99\tmost\tno event p50\tp99\tmost")
-	for _, c := range t.costs {
+	for _, c := range t.index.costs() {
 		row := []string{c.Name + " " + c.Kind, fmt.Sprint(c.N)}
 		for _, d := range []int64{c.Changes, c.RareChanges, c.MostChanges, c.Events, c.RareEvents, c.MostEvents} {
 			row = append(row, time.Duration(d).Round(10*time.Millisecond).String())

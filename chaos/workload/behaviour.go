@@ -4,11 +4,14 @@ import (
 	"compress/gzip"
 	"context"
 	"errors"
+	"hash/fnv"
 	"io"
 	"net"
 	"net/http"
 	"strconv"
 	"time"
+
+	"example.com/belfry/chaos/history"
 )
 
 // behaviour is how one request is answered. The zero value is an empty 200.
@@ -24,6 +27,18 @@ type behaviour struct {
 	drip    time.Duration // between the bytes of an endless body
 	size    int64         // bytes of the body
 	bomb    bool          // the body is size zeros, compressed
+}
+
+// failing answers the first attempts of one request in so many, chosen by its id, with 500.
+func failing(oneIn uint32, attempts int) func(history.Arrived) behaviour {
+	return func(a history.Arrived) behaviour {
+		h := fnv.New32a()
+		_, _ = h.Write([]byte(a.WebhookID))
+		if a.Attempt <= attempts && h.Sum32()%oneIn == 0 {
+			return behaviour{name: "500x" + strconv.Itoa(attempts), status: http.StatusInternalServerError}
+		}
+		return behaviour{}
+	}
 }
 
 var (

@@ -2,6 +2,7 @@ package workload
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -124,11 +125,7 @@ func (c *client) build(ctx context.Context, base string, r request) (*http.Reque
 	if err != nil {
 		return nil, err
 	}
-	key := c.key
-	if r.key != "" {
-		key = r.key
-	}
-	req.Header.Set("Authorization", "App "+key)
+	req.Header.Set("Authorization", "App "+cmp.Or(r.key, c.key))
 	req.Header.Set("Accept", "application/json")
 	if body != nil {
 		req.Header.Set("Content-Type", "application/json")
@@ -197,12 +194,8 @@ func reason(body []byte) string {
 		} `json:"requestError"`
 	}
 	_ = json.Unmarshal(body, &w) // another form leaves it empty
-	for _, s := range []string{w.Detail, w.Request.Service.Text, string(body)} {
-		if s != "" {
-			return s[:min(len(s), maxErrorLen)]
-		}
-	}
-	return ""
+	s := cmp.Or(w.Detail, w.Request.Service.Text, string(body))
+	return s[:min(len(s), maxErrorLen)]
 }
 
 // note writes the history of a. out counts only when it is OK.

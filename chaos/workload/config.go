@@ -150,6 +150,30 @@ func (c *client) change(ctx context.Context, kind, key string, in history.Config
 	return a
 }
 
+// create insists on a change that creates an object.
+func (c *client) create(ctx context.Context, kind, key string, in history.Config) error {
+	return c.insist(ctx, func() answer {
+		a := c.change(ctx, kind, key, in)
+		if a.code == codeExists {
+			a.outcome = history.OK // by the try before, whose answer was lost
+		}
+		return a
+	})
+}
+
+// unsubscribe deletes the SMS subscription of a destination, which must get nothing afterwards.
+func (c *client) unsubscribe(ctx context.Context, dest string) answer {
+	return c.change(ctx, history.SubscriptionDelete, dest, history.Config{
+		Account: c.account, Channel: channelSMS, Revocations: []history.Revocation{{Dest: dest, All: true}},
+	})
+}
+
+// leave insists on unsubscribe, so that subscriptions do not add up, and reports whether it
+// succeeded. If not, the history says why.
+func (c *client) leave(ctx context.Context, dest string) bool {
+	return c.insist(ctx, func() answer { return c.unsubscribe(ctx, dest) }) == nil
+}
+
 func (c *client) createBody(what, key string, in history.Config) any {
 	switch what {
 	case whatProfile:
@@ -164,7 +188,8 @@ func (c *client) createBody(what, key string, in history.Config) any {
 	case whatSecurity:
 		return authWire{AuthID: key, Type: in.Security.Type, Credentials: credentials(key, *in.Security)}
 	case whatCertificate:
-		return certificateWire{CertificateID: key, Content: c.e.certificate()}
+		content, _ := c.e.certificate() // belfry refuses an empty one, which the history shows
+		return certificateWire{CertificateID: key, Content: content}
 	}
 	return map[string]string{"accountId": key, "name": key}
 }

@@ -28,22 +28,15 @@ const (
 // letters, gets well, and then they are sent again, some one by one and the
 // rest by a job. Each round has a destination of its own.
 type deadLetters struct {
-	*env
-	account Account
-	sink    *sink
-	open    switchable // by destination
+	tenant
+	open switchable // by destination
 }
 
-func newDeadLetters(e *env) Workload { return &deadLetters{env: e} }
+func newDeadLetters(e *env) Workload { return &deadLetters{tenant: tenant{env: e}} }
 
 // SetUp implements Workload.
 func (w *deadLetters) SetUp(ctx context.Context) error {
-	var err error
-	if w.sink, err = w.newSink(ctx, w.behave); err != nil {
-		return err
-	}
-	w.account, err = w.makeAccount(ctx, "w8", channelSMS)
-	return err
+	return w.begin(ctx, w.behave, channelSMS)
 }
 
 // behave refuses the failing events of a destination that is not open.

@@ -24,24 +24,17 @@ const (
 //
 // A subscription with a change of unknown outcome is left behind.
 type fanout struct {
-	*env
-	account Account
-	sink    *sink
-	apps    []string
+	tenant
+	apps []string
 }
 
 func newFanout(e *env) Workload {
-	return &fanout{env: e, apps: []string{"app0", "app1", "app2", "app3"}}
+	return &fanout{tenant: tenant{env: e}, apps: []string{"app0", "app1", "app2", "app3"}}
 }
 
 // SetUp implements Workload.
 func (w *fanout) SetUp(ctx context.Context) error {
-	var err error
-	if w.sink, err = w.newSink(ctx, nil); err != nil {
-		return err
-	}
-	w.account, err = w.makeAccount(ctx, "w4", channelSMS)
-	return err
+	return w.begin(ctx, nil, channelSMS)
 }
 
 // Run implements Workload.
@@ -84,7 +77,7 @@ func (w *fanout) live(ctx context.Context, c *client, dest string) {
 	if a := c.change(ctx, history.SubscriptionCreate, dest, in); a.outcome == history.Fail {
 		return
 	} else if !a.ok() {
-		w.leave(ctx, c, dest)
+		c.leave(ctx, dest)
 		return
 	}
 	interval := every(fanoutSlots, fanoutChanges)
@@ -104,17 +97,17 @@ func (w *fanout) live(ctx context.Context, c *client, dest string) {
 				Revocations: []history.Revocation{{Dest: dest, URLBelow: url}},
 			})
 		default:
-			a = w.remove(ctx, c, dest)
+			a = c.unsubscribe(ctx, dest)
 			if a.ok() {
 				return
 			}
 		}
 		if a.outcome == history.Unknown {
-			w.leave(ctx, c, dest)
+			c.leave(ctx, dest)
 			return
 		}
 	}
-	w.leave(ctx, c, dest)
+	c.leave(ctx, dest)
 }
 
 // criteria lets two of the applications through, or all, and now and then none,
@@ -128,16 +121,4 @@ func (w *fanout) criteria(c *client, dest string) *history.Subscription {
 		s.Applications = []string{w.apps[i], w.apps[(i+1)%len(w.apps)]}
 	}
 	return s
-}
-
-func (w *fanout) remove(ctx context.Context, c *client, dest string) answer {
-	return c.change(ctx, history.SubscriptionDelete, dest, history.Config{
-		Account: w.account.ID, Channel: channelSMS, Revocations: []history.Revocation{{Dest: dest, All: true}},
-	})
-}
-
-// leave deletes a subscription if that can be done, so that they do not
-// add up.
-func (w *fanout) leave(ctx context.Context, c *client, dest string) {
-	_ = c.insist(ctx, func() answer { return w.remove(ctx, c, dest) }) // the history says what came of it
 }

@@ -22,21 +22,14 @@ const (
 // The producers stay with their nodes and do not wait for long for a change, so a node that
 // holds up the one who subscribes does not hold them up.
 type firstEvent struct {
-	*env
-	account Account
-	sink    *sink
+	tenant
 }
 
-func newFirstEvent(e *env) Workload { return &firstEvent{env: e} }
+func newFirstEvent(e *env) Workload { return &firstEvent{tenant: tenant{env: e}} }
 
 // SetUp implements Workload.
 func (w *firstEvent) SetUp(ctx context.Context) error {
-	var err error
-	if w.sink, err = w.newSink(ctx, nil); err != nil {
-		return err
-	}
-	w.account, err = w.makeAccount(ctx, w.name, channelSMS)
-	return err
+	return w.begin(ctx, nil, channelSMS)
 }
 
 // Run implements Workload.
@@ -108,12 +101,7 @@ func (w *firstEvent) live(ctx context.Context, c *client, dest string, interval 
 			return
 		}
 	}
-	err := c.insist(ctx, func() answer {
-		return c.change(ctx, history.SubscriptionDelete, dest, history.Config{
-			Account: w.account.ID, Channel: channelSMS, Revocations: []history.Revocation{{Dest: dest, All: true}},
-		})
-	})
-	if err == nil { // else the history says what came of it
+	if c.leave(ctx, dest) {
 		tell()
 	}
 }

@@ -91,26 +91,20 @@ const destBadTLS = "w7-bad-tls"
 // hostile is W7: one destination for each way to answer badly, and events
 // that go to one each.
 type hostile struct {
-	*env
-	account Account
-	sink    *sink
+	tenant
 	scripts map[string]script
 	good    switchable
 }
 
-func newHostile(e *env) Workload { return &hostile{env: e, scripts: scripts()} }
+func newHostile(e *env) Workload { return &hostile{tenant: tenant{env: e}, scripts: scripts()} }
 
 // SetUp implements Workload.
 func (w *hostile) SetUp(ctx context.Context) error {
-	var err error
-	if w.sink, err = w.newSink(ctx, w.behave); err != nil {
+	if err := w.begin(ctx, w.behave, channelSMS); err != nil {
 		return err
 	}
 	badTLS, err := w.serveBadTLS(ctx)
 	if err != nil {
-		return err
-	}
-	if w.account, err = w.makeAccount(ctx, "w7", channelSMS); err != nil {
 		return err
 	}
 	c := w.client("setup", 0, false, w.account)
@@ -150,11 +144,7 @@ func (w *hostile) Run(ctx context.Context) error {
 	for i, name := range names {
 		s := w.stream(w.account, name, i, false, channelSMS)
 		s.app = name
-		producers = append(producers, func() {
-			for s.pace(ctx, interval) {
-				s.post(ctx, 1)
-			}
-		})
+		producers = append(producers, func() { s.flow(ctx, interval, 1) })
 	}
 	all(producers...)
 	return nil
@@ -171,9 +161,7 @@ func (w *hostile) Finish(ctx context.Context) error {
 	w.good.set("", true)
 	c := w.client("finish", 0, false, w.account)
 	for _, name := range forever {
-		dest := "w7-" + name
-		in := history.Config{Account: w.account.ID, Channel: channelSMS, Revocations: []history.Revocation{{Dest: dest, All: true}}}
-		_ = c.insist(ctx, func() answer { return c.change(ctx, history.SubscriptionDelete, dest, in) }) // the history says what came of it
+		c.leave(ctx, "w7-"+name)
 	}
 	return w.settled(ctx)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"example.com/belfry/chaos/history"
@@ -56,14 +57,7 @@ func (w *ingest) SetUp(ctx context.Context) error {
 // shortSchedule keeps a delivery alive for some minutes of faults: ten waits of
 // one second, then of five.
 func shortSchedule() []int64 {
-	s := make([]int64, 0, 60)
-	for range 10 {
-		s = append(s, 1)
-	}
-	for range 50 {
-		s = append(s, 5)
-	}
-	return s
+	return slices.Concat(slices.Repeat([]int64{1}, 10), slices.Repeat([]int64{5}, 50))
 }
 
 // subscribe makes a subscription with a profile of the same name.
@@ -72,14 +66,7 @@ func (c *client) subscribe(ctx context.Context, a Account, channel, dest string,
 		Account: a.ID, Channel: channel, Profile: p,
 		Subscription: &history.Subscription{Events: []string{eventDelivery}, Applications: applications, Profile: dest},
 	}
-	err := c.insist(ctx, func() answer {
-		ans := c.change(ctx, history.SubscriptionCreate, dest, in)
-		if ans.code == codeExists {
-			ans.outcome = history.OK // by the try before, whose answer was lost
-		}
-		return ans
-	})
-	if err != nil {
+	if err := c.create(ctx, history.SubscriptionCreate, dest, in); err != nil {
 		return fmt.Errorf("subscribe %s: %w", dest, err)
 	}
 	return nil

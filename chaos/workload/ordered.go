@@ -3,7 +3,6 @@ package workload
 import (
 	"context"
 	"fmt"
-	"hash/fnv"
 
 	"example.com/belfry/chaos/history"
 )
@@ -20,20 +19,14 @@ const (
 // key, and to one that keeps the order of all. A part of the requests fails, so
 // that what comes after must wait.
 type ordered struct {
-	*env
-	account Account
-	sink    *sink
+	tenant
 }
 
-func newOrdered(e *env) Workload { return &ordered{env: e} }
+func newOrdered(e *env) Workload { return &ordered{tenant: tenant{env: e}} }
 
 // SetUp implements Workload.
 func (w *ordered) SetUp(ctx context.Context) error {
-	var err error
-	if w.sink, err = w.newSink(ctx, w.behave); err != nil {
-		return err
-	}
-	if w.account, err = w.makeAccount(ctx, "w6", channelSMS, channelMMS); err != nil {
+	if err := w.begin(ctx, failing(50, 1), channelSMS, channelMMS); err != nil {
 		return err
 	}
 	c := w.client("setup", 0, false, w.account)
@@ -47,16 +40,6 @@ func (w *ordered) SetUp(ctx context.Context) error {
 	return w.settle(ctx, w.account)
 }
 
-// behave refuses one request in fifty, by its id, the first time.
-func (w *ordered) behave(a history.Arrived) behaviour {
-	h := fnv.New32a()
-	_, _ = h.Write([]byte(a.WebhookID))
-	if a.Attempt <= 1 && h.Sum32()%50 == 0 {
-		return behaviour{name: "500x1", status: 500}
-	}
-	return behaviour{}
-}
-
 // Run implements Workload.
 func (w *ordered) Run(ctx context.Context) error {
 	var producers []func()
@@ -65,11 +48,7 @@ func (w *ordered) Run(ctx context.Context) error {
 		for _, channel := range []string{channelSMS, channelMMS} {
 			s := w.stream(w.account, fmt.Sprintf("%s-%d", channel, i+1), i, i%2 == 0, channel)
 			s.keys = orderedKeys
-			producers = append(producers, func() {
-				for s.pace(ctx, interval) {
-					s.post(ctx, orderedBatch)
-				}
-			})
+			producers = append(producers, func() { s.flow(ctx, interval, orderedBatch) })
 		}
 	}
 	all(producers...)

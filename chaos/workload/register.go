@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"sync"
 	"sync/atomic"
 
 	"example.com/belfry/chaos/history"
@@ -244,24 +243,6 @@ func (w *hierarchy) put(ctx context.Context, c *client, epoch string, in history
 		in.Subscription = &history.Subscription{Events: []string{eventDelivery}, Profile: c.profileID(epoch)}
 		c.change(ctx, history.SubscriptionPut, c.subscriptionID(epoch), in)
 	}
-}
-
-// certificate is the content of every certificate that is uploaded.
-func (e *env) certificate() string {
-	e.mu.Lock()
-	once := e.content
-	if once == nil {
-		once = sync.OnceValue(func() string {
-			text, err := uploadContent()
-			if err != nil {
-				return "" // belfry refuses it, which the history shows
-			}
-			return text
-		})
-		e.content = once
-	}
-	e.mu.Unlock()
-	return once()
 }
 
 // createKey makes an API key with every scope of an account. Its name is in

@@ -3,7 +3,6 @@ package workload
 import (
 	"context"
 	"fmt"
-	"hash/fnv"
 	"time"
 
 	"example.com/belfry/chaos/history"
@@ -22,31 +21,14 @@ const (
 //
 // The versions of a destination only grow, also from one setting to the next.
 type revocation struct {
-	*env
-	account Account
-	sink    *sink
+	tenant
 }
 
-func newRevocation(e *env) Workload { return &revocation{env: e} }
+func newRevocation(e *env) Workload { return &revocation{tenant: tenant{env: e}} }
 
 // SetUp implements Workload.
 func (w *revocation) SetUp(ctx context.Context) error {
-	var err error
-	if w.sink, err = w.newSink(ctx, w.behave); err != nil {
-		return err
-	}
-	w.account, err = w.makeAccount(ctx, "w5", channelSMS)
-	return err
-}
-
-// behave fails the first two attempts of one request in five.
-func (w *revocation) behave(a history.Arrived) behaviour {
-	h := fnv.New32a()
-	_, _ = h.Write([]byte(a.WebhookID))
-	if a.Attempt <= 2 && h.Sum32()%5 == 0 {
-		return behaviour{name: "500x2", status: 500}
-	}
-	return behaviour{}
+	return w.begin(ctx, failing(5, 2), channelSMS)
 }
 
 // Run implements Workload.
@@ -65,11 +47,7 @@ func (w *revocation) Run(ctx context.Context) error {
 	nodes := len(w.o.Target.Nodes())
 	for i := range nodes {
 		s := w.stream(w.account, fmt.Sprint(i+1), i, true, channelSMS)
-		clients = append(clients, func() {
-			for s.pace(ctx, every(nodes, revocationEvents)) {
-				s.post(ctx, 1)
-			}
-		})
+		clients = append(clients, func() { s.flow(ctx, every(nodes, revocationEvents), 1) })
 	}
 	all(clients...)
 	return nil
@@ -121,9 +99,7 @@ func (d *guarded) live(ctx context.Context, interval time.Duration) {
 			a.outcome = history.OK // the next version makes it clear again
 		}
 	}
-	in = d.config()
-	in.Channel, in.Revocations = channelSMS, []history.Revocation{{Dest: d.dest, All: true}}
-	_ = d.insist(ctx, func() answer { return d.change(ctx, history.SubscriptionDelete, d.dest, in) }) // the history says what came of it
+	d.leave(ctx, d.dest)
 }
 
 // rotate gives the setting its next version.

@@ -95,6 +95,13 @@ func (s *stream) post(ctx context.Context, n int) bool {
 	}
 }
 
+// flow posts n events at each turn until ctx ends.
+func (s *stream) flow(ctx context.Context, interval time.Duration, n int) {
+	for s.pace(ctx, interval) {
+		s.post(ctx, n)
+	}
+}
+
 // once sends the encoded events one time and records it.
 func (s *stream) once(ctx context.Context, in history.Post) answer {
 	a := s.send(ctx, request{method: http.MethodPost, path: eventsPath, body: s.body, change: true})

@@ -125,20 +125,19 @@ type env struct {
 	name string
 	o    Options
 	rec  *history.Recorder
+	// certificate is the content of every certificate that is uploaded, made when it is first needed.
+	certificate func() (string, error)
 
 	mu       sync.Mutex
 	accounts []Account
 	closers  []func() error
-	content  func() string // of certificates, made when it is first needed
 }
 
 func newEnv(name string, o Options) (*env, error) {
 	if o.Target == nil || len(o.Target.Nodes()) == 0 {
 		return nil, errors.New("workload: Options needs a target with nodes")
 	}
-	if o.Host == "" {
-		o.Host = defaultHost
-	}
+	o.Host = cmp.Or(o.Host, defaultHost)
 	if o.Timeout <= 0 {
 		o.Timeout = defaultTimeout
 	}
@@ -150,7 +149,7 @@ func newEnv(name string, o Options) (*env, error) {
 	if err != nil {
 		return nil, fmt.Errorf("workload %s: %w", name, err)
 	}
-	return &env{name: name, o: o, rec: rec}, nil
+	return &env{name: name, o: o, rec: rec, certificate: sync.OnceValues(uploadContent)}, nil
 }
 
 // Name implements Workload.
@@ -229,13 +228,7 @@ func every(n int, rate float64) time.Duration {
 func (e *env) makeAccount(ctx context.Context, id string, channels ...string) (Account, error) {
 	c := e.client("account-"+id, 0, false, e.admin())
 	a := Account{ID: id, Channels: channels}
-	err := c.insist(ctx, func() answer {
-		ans := c.change(ctx, history.AccountCreate, id, history.Config{Account: adminAccount})
-		if ans.code == codeExists {
-			ans.outcome = history.OK // by the try before, whose answer was lost
-		}
-		return ans
-	})
+	err := c.create(ctx, history.AccountCreate, id, history.Config{Account: adminAccount})
 	if err != nil {
 		return a, fmt.Errorf("make account %s: %w", id, err)
 	}
@@ -255,6 +248,22 @@ func (e *env) makeAccount(ctx context.Context, id string, channels ...string) (A
 	defer e.mu.Unlock()
 	e.accounts = append(e.accounts, a)
 	return a, nil
+}
+
+// tenant is a workload with one account, which has its name, and one receiver.
+type tenant struct {
+	*env
+	account Account
+	sink    *sink
+}
+
+// begin starts the receiver and makes the account.
+func (t *tenant) begin(ctx context.Context, behave func(history.Arrived) behaviour, channels ...string) (err error) {
+	if t.sink, err = t.newSink(ctx, behave); err != nil {
+		return err
+	}
+	t.account, err = t.makeAccount(ctx, t.name, channels...)
+	return err
 }
 
 // admin is the account of Options.AdminKey.
