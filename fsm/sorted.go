@@ -60,8 +60,9 @@ func (s *Store) SortedUsers(account string, o model.Order) (model.Page[model.Use
 // sortedScope sorts a list that has no filter.
 func sortedScope[T any](s *Store, tb table[T], scope []byte, o model.Order) (model.Page[T], error) {
 	return sortedPage(s, tb, o, func(tx *bbolt.Tx, so *sorter) error {
-		for x := range tb.inOrder(tx, [][]byte{scope}, 0) {
-			if err := so.addRow(x); err != nil {
+		rows := tx.Bucket(tb.rows)
+		for created, k := range tb.before(tx, [][]byte{scope}, 0) {
+			if err := so.addRow(found{created, rows.Get(k)}); err != nil {
 				return err
 			}
 		}
