@@ -36,7 +36,7 @@ func TestBrowser_incident(t *testing.T) {
 	u.See("503 ‘database is down’ · 1 pending · next attempt")
 	u.Go(u.url() + "/console/")
 	u.Press(".incident button")
-	u.Until(`[...document.querySelectorAll(".banner.warn")].some((b) => b.textContent.includes("tried"))`)
+	u.Until(`[...document.querySelectorAll(".banner.warn")].some((b) => /The retry for .* failed|Retrying /.test(b.textContent))`)
 	u.hook.Next(t)
 
 	u.Go(u.url() + "/console/events/e")
