@@ -2,21 +2,35 @@ package api
 
 import "example.com/belfry/api/internal/wire"
 
-// These are the responses of /cluster/1, which the dependencies in Options provide.
 type (
-	NodeStatus        = wire.Node
-	PartitionStatus   = wire.Partition
-	EventGroup        = wire.EventGroup
-	ClusterDigests    = wire.Digests
-	NodeDigest        = wire.Digest
-	MasterKeyStatus   = wire.MasterKeys
-	NodeMasterKeys    = wire.NodeMasterKeys
-	MasterKey         = wire.MasterKey
-	MasterKeyUse      = wire.MasterKeyUse
-	ClusterHealth     = wire.ClusterHealth
-	NodeHealth        = wire.NodeHealth
-	KeptHealth        = wire.KeptHealth
+	// NodeStatus is a member of the cluster.
+	NodeStatus = wire.Node
+	// PartitionStatus is a group of destinations and the node that delivers to them.
+	PartitionStatus = wire.Partition
+	// EventGroup is one raft group that stores events.
+	EventGroup = wire.EventGroup
+	// ClusterDigests are the state digests of the nodes, ordered by node id.
+	ClusterDigests = wire.Digests
+	// NodeDigest is the SHA-256, in hex, of a group's state after the command at Index, with secrets sealed.
+	NodeDigest = wire.Digest
+	// MasterKeyStatus lists the master keys of the nodes, ordered by node id, and the accounts that need them, ordered by key number.
+	MasterKeyStatus = wire.MasterKeys
+	// NodeMasterKeys are the master keys of one node.
+	NodeMasterKeys = wire.NodeMasterKeys
+	// MasterKey identifies a key.
+	MasterKey = wire.MasterKey
+	// MasterKeyUse is how many accounts need a key.
+	MasterKeyUse = wire.MasterKeyUse
+	// ClusterHealth is the health of all nodes, ordered by node id.
+	ClusterHealth = wire.ClusterHealth
+	// NodeHealth is what a node reports about itself, with its clock offset as measured by the node that served the request.
+	NodeHealth = wire.NodeHealth
+	// KeptHealth is the configured and the actual retention of one kind of data.
+	KeptHealth = wire.KeptHealth
+	// CertificateHealth is a certificate that a node presents, or the authority that it depends on.
 	CertificateHealth = wire.CertificateHealth
-	GroupHealth       = wire.GroupHealth
-	DiskHealth        = wire.DiskHealth
+	// GroupHealth is one raft group on one node.
+	GroupHealth = wire.GroupHealth
+	// DiskHealth is the size of the file system of a node's data directory and how much of it the node uses, in bytes.
+	DiskHealth = wire.DiskHealth
 )

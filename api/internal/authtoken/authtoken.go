@@ -22,7 +22,7 @@ const (
 )
 
 // domain separates our signatures from other uses of the key.
-const domain = "belfry token v1\x00" //nolint:gosec // a label, not a secret
+const domain = "belfry token v1\x00"
 
 // Claims is what a token says. It holds no scopes: those of the subject at the
 // time of the request count.
