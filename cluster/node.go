@@ -128,7 +128,7 @@ func Open(ctx context.Context, o Options) (n *Node, err error) {
 		return nil, err
 	}
 	n.boot.recovered = len(n.origin.Servers) > 0
-	n.tasks.ctx, n.tasks.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	n.tasks.start(ctx)
 	n.metrics = newMetrics(o.Registerer, n)
 	opened := n // a return with an error has set n to nil
 	defer func() {

@@ -18,6 +18,11 @@ type tasks struct {
 	stopped bool
 }
 
+// start gives the tasks a context with the values of ctx, which only stop ends.
+func (t *tasks) start(ctx context.Context) {
+	t.ctx, t.cancel = context.WithCancel(context.WithoutCancel(ctx))
+}
+
 // spawn runs f in the background and reports true, unless the node is closed.
 func (t *tasks) spawn(f func()) bool {
 	t.mu.Lock()

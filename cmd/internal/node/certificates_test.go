@@ -51,13 +51,13 @@ func (p pems) file(name, text string) string {
 	return path
 }
 
-// pair writes a certificate, what is to follow it in the file, and its key.
-func (p pems) pair(name string, c tls.Certificate, chain ...*x509.Certificate) (cert, key string) {
+// pair writes a certificate and its key.
+func (p pems) pair(name string, c tls.Certificate) (cert, key string) {
 	der, err := x509.MarshalPKCS8PrivateKey(c.PrivateKey)
 	if err != nil {
 		p.tb.Fatal(err)
 	}
-	return p.file(name+".pem", certPEM(append([]*x509.Certificate{c.Leaf}, chain...)...)),
+	return p.file(name+".pem", certPEM(c.Leaf)),
 		p.file(name+".key", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})))
 }
 

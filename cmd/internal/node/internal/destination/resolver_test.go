@@ -159,8 +159,9 @@ func TestResolver_Resolve(t *testing.T) {
 	}
 }
 
-func edit(c *Cache, entity model.Entity, account string) {
-	c.Committed(nil, model.ChangeSet{Changes: []model.Change{{Entity: entity, Account: account}}})
+// edit commits a change to the account "a".
+func edit(c *Cache, entity model.Entity) {
+	c.Committed(nil, model.ChangeSet{Changes: []model.Change{{Entity: entity, Account: "a"}}})
 }
 
 // INV node-destination-current.
@@ -176,7 +177,7 @@ func TestResolver_forgetsWhatACommitChanged(t *testing.T) {
 	}
 
 	cfg.profiles["p"] = model.Profile{ID: "p", URL: "http://new.test/"}
-	edit(r.Cache, model.EntityProfile, "a")
+	edit(r.Cache, model.EntityProfile)
 	d, err := r.Resolve("a", "p")
 	if err != nil || d.URL != "http://new.test/" {
 		t.Fatalf("after a commit: %v, %v; want the new URL", d, err)
@@ -184,8 +185,8 @@ func TestResolver_forgetsWhatACommitChanged(t *testing.T) {
 
 	// A commit that lands while a resolution runs: the old answer may be used
 	// by that one attempt, which began before, but is not kept.
-	edit(r.Cache, model.EntityProfile, "a")
-	cfg.onRead = func() { cfg.onRead = nil; edit(r.Cache, model.EntityProfile, "a") }
+	edit(r.Cache, model.EntityProfile)
+	cfg.onRead = func() { cfg.onRead = nil; edit(r.Cache, model.EntityProfile) }
 	if _, err := r.Resolve("a", "p"); err != nil {
 		t.Fatal(err)
 	}
@@ -221,10 +222,10 @@ func TestResolver_keepsOtherAccounts(t *testing.T) {
 	}
 	wantMisses("the start", "a@7/p", "a@7/q", "b/p", "b/unsigned")
 	for _, entity := range []model.Entity{model.EntityProfile, model.EntitySecurity, model.EntityCertificate, model.EntityAccount} {
-		edit(r.Cache, entity, "a")
+		edit(r.Cache, entity)
 		wantMisses(fmt.Sprint("an edit of ", entity), "a@7/p", "a@7/q", "b/unsigned")
 	}
-	edit(r.Cache, model.EntitySubscription, "a")
+	edit(r.Cache, model.EntitySubscription)
 	wantMisses("an edit of a subscription")
 	r.Cache.Committed(nil, model.ChangeSet{Changes: []model.Change{{Entity: model.EntityProfile, Account: "a"}, {Entity: model.EntityProfile, Account: "b"}}})
 	wantMisses("a commit to both accounts", "a@7/p", "a@7/q", "b/p", "b/unsigned")
@@ -289,7 +290,7 @@ func TestResolver_signing(t *testing.T) {
 	if own == nil || own != r.Signing("a") {
 		t.Errorf("the account's secret is %v, and not kept", own)
 	}
-	edit(r.Cache, model.EntityProfile, "a")
+	edit(r.Cache, model.EntityProfile)
 	if own == r.Signing("a") {
 		t.Error("it is kept beyond a commit")
 	}
