@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// "Try now" looks tryLooks times, tryPause apart, for the outcome.
+	// "Retry now" looks tryLooks times, tryPause apart, for the outcome.
 	tryLooks = 10
 	tryPause = 200 * time.Millisecond
 

@@ -24,7 +24,7 @@ const (
 type span struct{ from, to int64 }
 
 // released reports whether a documented cause explains that b came before it was due,
-// which was at the latest at due. No workload uses Try now, tests or resends.
+// which was at the latest at due. No workload uses Retry now, tests or resends.
 func (j *retryJudge) released(a, b *arrival, due int64) bool {
 	if slices.ContainsFunc(j.d.arrivals, func(i int32) bool {
 		x := &j.h.arrivals[i]
