@@ -51,7 +51,7 @@ var meanings = map[model.Code]meaning{
 	model.CodeLimit:          {429, 429, "TOO_MANY_REQUESTS", "Too many requests", ""},
 	model.CodeQuota:          {400, 400, "BAD_REQUEST", "Quota reached", ""},
 	model.CodeConflict:       {400, 409, "BAD_REQUEST", "Conflict", ""},
-	model.CodeChanged:        {412, 412, "PRECONDITION_FAILED", "Changed by somebody else", ""},
+	model.CodeChanged:        {412, 412, "PRECONDITION_FAILED", "Precondition failed", ""},
 	model.CodeTooLarge:       {400, 413, "BAD_REQUEST", "Too large", ""},
 	model.CodeUnavailable:    {503, 503, "SERVICE_UNAVAILABLE", "Temporarily unavailable", ""},
 	model.CodeUnknownOutcome: {503, 503, "SERVICE_UNAVAILABLE", "Outcome unknown", ""},

@@ -369,5 +369,5 @@ func unmarshalOctets(der []byte, v any) bool {
 }
 
 func errDamaged() error {
-	return refuse(`is a PKCS#12 file that cannot be read: if "openssl pkcs12 -legacy -in FILE -nodes -out FILE.pem" reads it, take that file`)
+	return refuse(`is a PKCS#12 file that cannot be read: if "openssl pkcs12 -legacy -in FILE -nodes -out FILE.pem" can read it, use that file`)
 }

@@ -58,7 +58,7 @@ func (w *writer) Write(p []byte) (int, error) {
 // quotes, and of errors their first part.
 func own(msg string) string {
 	if strings.HasPrefix(msg, unsolicited) {
-		return "a receiver sent more than its answer, or an answer that nobody had asked for; the connection was closed"
+		return "an endpoint sent unexpected data outside of a response; the connection was closed"
 	}
 	if i := strings.IndexAny(msg, "\"`'\n"); i >= 0 {
 		msg = msg[:i]

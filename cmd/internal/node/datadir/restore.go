@@ -48,7 +48,7 @@ func Restore(o RestoreOptions) (c Contents, err error) {
 			return nil
 		}
 		if err := keys.Fit(dataKeys(v)).Err(); err != nil {
-			return fmt.Errorf("--master-key-file %s does not match the backup: %w; name the master key file of the cluster that the backup is of", o.MasterKeyFile, err)
+			return fmt.Errorf("--master-key-file %s does not match the backup: %w; use the master key file of the cluster that made the backup", o.MasterKeyFile, err)
 		}
 		return nil
 	}); err != nil {
