@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -85,4 +87,14 @@ func (n *Node) NoteClockForTest() {
 func (g *Group) VotesForTest(nodeID string) bool {
 	s, ok := g.server(nodeID)
 	return ok && s.Suffrage == raft.Voter
+}
+
+// ReportUnansweredForTest has another node serve a report of this one and drops the reply. The
+// generation of this node first gets the highest random part.
+func (n *Node) ReportUnansweredForTest(ctx context.Context, to *Node) error {
+	n.rollback.mu.Lock()
+	n.rollback.generation.Index = math.MaxUint64
+	n.rollback.mu.Unlock()
+	_, err := to.serveReport(ctx, n.o.NodeID, mustJSON(n.ownReport()))
+	return err
 }

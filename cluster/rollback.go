@@ -126,7 +126,11 @@ func (r *rollbackGuard) record(id raft.ServerID, s logSummary) {
 		return
 	}
 	logs := r.logs()
-	logs[0].record(watermark.Generation, id, s.Generation)
+	// INV cluster-memory-first-generation: a second generation with the same number is that of a
+	// restored copy. The first one is the proof of that, and must outlast replies that get lost.
+	if s.Generation.Term > logs[0].marks.Get(watermark.Generation, id).Term {
+		logs[0].record(watermark.Generation, id, s.Generation)
+	}
 	for _, t := range logs {
 		t.record(watermark.Log, id, s.Logs[t.group.Name()])
 	}

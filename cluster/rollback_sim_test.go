@@ -42,43 +42,59 @@ func (s *sim) has(n int) {
 // TestReverted_away: a node is put back to an earlier state while the only other
 // one that had what it forgot is down, and a third comes back that was away. The
 // two would be a quorum. They wait for the one that knows, and nothing is lost.
+// INV cluster-memory-first-generation.
 func TestReverted_away(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		s := newSim(t, 3)
-		s.fill("n1", 0, 20)
-		s.Crash("n3")
-		old := s.Disk("n3").Copy()
-		s.Start("n3")
-		s.WaitVoters(3)
-		s.Crash("n2")
-		s.fill("n1", 20, 30) // by n1 and n3
-		s.Crash("n3")
-		s.Revert("n3", old)
-		s.Crash("n1")
-		s.Start("n2")
-		s.Start("n3")
-		for begin := time.Now(); time.Since(begin) < 30*time.Second; time.Sleep(10 * time.Millisecond) {
-			for _, id := range s.Running() {
-				for _, g := range []string{"config", "events"} {
-					if s.Node(id).Group(g).IsLeader() {
-						t.Fatalf("%s leads %s without what was acknowledged", id, g)
-					}
+	for _, replyLost := range []bool{false, true} {
+		t.Run(fmt.Sprint("the first reply is lost: ", replyLost), func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) { revertWhileAway(t, replyLost) })
+		})
+	}
+}
+
+func revertWhileAway(t *testing.T, replyLost bool) {
+	t.Helper()
+	s := newSim(t, 3)
+	s.fill("n1", 0, 20)
+	s.Crash("n3")
+	old := s.Disk("n3").Copy()
+	s.Start("n3")
+	s.WaitVoters(3)
+	s.Crash("n2")
+	s.fill("n1", 20, 30) // by n1 and n3
+	s.Crash("n3")
+	s.Revert("n3", old)
+	s.Crash("n1")
+	s.Net.Isolate("n3")
+	s.Start("n2")
+	s.Start("n3")
+	if replyLost {
+		if err := s.Node("n3").ReportUnansweredForTest(t.Context(), s.Node("n2")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.Net.Heal()
+	for begin := time.Now(); time.Since(begin) < 30*time.Second; time.Sleep(10 * time.Millisecond) {
+		for _, id := range s.Running() {
+			for _, g := range []string{"config", "events"} {
+				if s.Node(id).Group(g).IsLeader() {
+					t.Fatalf("%s leads %s without what was acknowledged", id, g)
 				}
 			}
 		}
-		s.Start("n1")
-		s.WaitVoters(3)
-		s.has(50)
-		// It is as good as any other from then on.
-		s.Crash("n2")
-		s.fill("n3", 50, 5)
-		s.Crash("n1")
-		s.Start("n2")
-		s.WaitVoters(2)
-		s.has(55)
-		s.Close()
-	})
+	}
+	s.Start("n1")
+	s.WaitVoters(3)
+	s.has(50)
+	// It is as good as any other from then on.
+	s.Crash("n2")
+	s.fill("n3", 50, 5)
+	s.Crash("n1")
+	s.Start("n2")
+	s.WaitVoters(2)
+	s.has(55)
+	s.Close()
 }
 
 // TestReverted_follower: a node that was put back while the others went on gets
