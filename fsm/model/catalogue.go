@@ -14,8 +14,14 @@ type Channel struct {
 	// Reserved channels carry what belfry itself tells. Anybody may subscribe to
 	// them; nobody can publish to them.
 	Reserved bool
-	// Events holds the event names in alphabetical order.
+	// Events holds the event names in alphabetical order, declared and archived ones too.
 	Events []string
+
+	// Own channels are the platform's; the others are built in.
+	Own bool
+	// Declared is what the platform has declared: all of an own channel, and its
+	// additions to a built-in one. Its events are in alphabetical order.
+	Declared ChannelSpec
 }
 
 // channelBelfry is the reserved channel. Its events have names of another
@@ -100,20 +106,12 @@ func buildCatalogue(rows []struct {
 	return cs
 }
 
-// Channels returns the catalogue in alphabetical order. The caller must not
+// Channels returns the built-in channels in alphabetical order. The caller must not
 // change it.
 func Channels() []Channel { return catalogue }
 
-// ChannelByName finds a channel by its exact, case-sensitive name.
-func ChannelByName(name string) (Channel, bool) {
-	i, ok := slices.BinarySearchFunc(catalogue, name, func(c Channel, n string) int {
-		return strings.Compare(c.Name, n)
-	})
-	if !ok {
-		return Channel{}, false
-	}
-	return catalogue[i], true
-}
+// ChannelByName finds a built-in channel by its exact, case-sensitive name.
+func ChannelByName(name string) (Channel, bool) { return (*Catalogue)(nil).Channel(name) }
 
 // Has reports whether the channel knows the event.
 func (c Channel) Has(event string) bool {

@@ -109,6 +109,15 @@ type Profile struct {
 	// CACertificates are authorities that vouch for the webhook and the token endpoint,
 	// beside those of the node. From feature level two on.
 	CACertificates []CACertificate `json:"caCertificates,omitempty"`
+
+	// Envelope, ComputedHeaders, UserAgent and HeaderPrefix are from feature level three on.
+	Envelope string `json:"envelope,omitempty"`
+	// ComputedHeaders are CEL expressions over the event, by header name.
+	ComputedHeaders map[string]string `json:"computedHeaders,omitempty"`
+	UserAgent       string            `json:"userAgent,omitempty"`
+	// HeaderPrefix replaces "Belfry-" in the names of the headers that describe a request.
+	HeaderPrefix string `json:"headerPrefix,omitempty"`
+
 	Meta
 }
 

@@ -23,6 +23,16 @@ type (
 		MaxAge      int64   `json:"maxAge,omitempty"` // seconds
 	}
 
+	// ProfileSigning says how the requests of a profile are signed, besides the Standard
+	// Webhooks headers.
+	ProfileSigning struct {
+		Scheme string `json:"scheme,omitempty"`
+		// Secret is one that the receiver already has; empty: belfry makes one. Responses mask it.
+		Secret string `json:"secret,omitempty"`
+		// Header is another name for the scheme's signature header.
+		Header string `json:"header,omitempty"`
+	}
+
 	// Profile is a notification profile. Zero fields are left out.
 	Profile struct {
 		ProfileID           string            `json:"profileId,omitempty"`
@@ -56,6 +66,16 @@ type (
 		Temporary bool               `json:"temporary,omitempty"`
 		// CACertificates are authorities that vouch for the webhook, in PEM form.
 		CACertificates string `json:"caCertificates,omitempty"`
+
+		Signing *ProfileSigning `json:"signing,omitempty"`
+		// Envelope is RESULTS, the default, or NONE, which sends every payload alone and as it is.
+		Envelope string `json:"envelope,omitempty"`
+		// ComputedHeaders are CEL expressions over the event, by header name.
+		ComputedHeaders map[string]string `json:"computedHeaders,omitempty"`
+		UserAgent       string            `json:"userAgent,omitempty"`
+		// HeaderPrefix replaces "Belfry-" in the names of the headers that describe a request; NONE omits them.
+		HeaderPrefix string `json:"headerPrefix,omitempty"`
+
 		// ClientCertificateProblem is in responses only, while the client certificate cannot work.
 		ClientCertificateProblem model.CertificateProblem `json:"clientCertificateProblem,omitempty"`
 	}
@@ -83,6 +103,12 @@ type (
 		Paused              model.Opt[bool]              `json:"paused,omitzero"`
 		Transform           model.Opt[string]            `json:"transform,omitzero"`
 		CACertificates      model.Opt[string]            `json:"caCertificates,omitzero"`
+
+		Signing         model.Opt[ProfileSigning]    `json:"signing,omitzero"`
+		Envelope        model.Opt[string]            `json:"envelope,omitzero"`
+		ComputedHeaders model.Opt[map[string]string] `json:"computedHeaders,omitzero"`
+		UserAgent       model.Opt[string]            `json:"userAgent,omitzero"`
+		HeaderPrefix    model.Opt[string]            `json:"headerPrefix,omitzero"`
 	}
 )
 

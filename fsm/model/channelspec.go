@@ -1,0 +1,122 @@
+package model
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+)
+
+// EventType is an event that the platform has declared.
+type EventType struct {
+	Name        string `json:"name"`
+	Description string `json:"description,omitempty"`
+	// Example is a payload, and Schema a JSON Schema of all payloads.
+	Example json.RawMessage `json:"example,omitempty"`
+	Schema  json.RawMessage `json:"schema,omitempty"`
+	// Batched payloads are elements of a "results" array. Others go out alone, as they are.
+	Batched bool `json:"batched,omitempty"`
+	// Validate rejects events whose payload does not match Schema.
+	Validate bool `json:"validate,omitempty"`
+	// Archived types can no longer be posted or newly subscribed to. Subscriptions keep
+	// them, and searches find their events.
+	Archived bool `json:"archived,omitempty"`
+}
+
+// ChannelSpec is a channel as the platform declares it: one of its own, or its additions to a
+// built-in one. From feature level three on.
+type ChannelSpec struct {
+	Name        string `json:"name"`
+	Description string `json:"description,omitempty"`
+	// Hidden channels work, but the console and the portal do not offer them.
+	Hidden bool `json:"hidden,omitempty"`
+	// Archived archives all events of an own channel.
+	Archived bool        `json:"archived,omitempty"`
+	Events   []EventType `json:"events,omitempty"`
+}
+
+// Type finds an event that the platform has declared. Built-in events have no type.
+func (c Channel) Type(event string) (EventType, bool) {
+	i, ok := slices.BinarySearchFunc(c.Declared.Events, event, func(t EventType, name string) int {
+		return strings.Compare(t.Name, name)
+	})
+	if !ok {
+		return EventType{}, false
+	}
+	return c.Declared.Events[i], true
+}
+
+// Archived reports whether the event, or the whole channel, is archived.
+func (c Channel) Archived(event string) bool {
+	t, _ := c.Type(event)
+	return t.Archived || c.Declared.Archived
+}
+
+// EventPrefix returns what precedes the "*" that ends an event pattern such as "invoice.*".
+// A pattern covers every event of an own channel whose name begins with that.
+func EventPrefix(pattern string) (prefix string, isPattern bool) {
+	return strings.CutSuffix(pattern, "*")
+}
+
+// Catalogue is the built-in channels together with what the platform has declared. It never
+// changes. A nil Catalogue has the built-in channels alone.
+type Catalogue struct {
+	channels []Channel
+	// owners lists the own channels that have an event which is not archived, by its name.
+	owners map[string][]string
+}
+
+// NewCatalogue adds specs, which must have distinct names, to the built-in channels.
+func NewCatalogue(specs []ChannelSpec) *Catalogue {
+	c := &Catalogue{channels: slices.Clone(catalogue), owners: map[string][]string{}}
+	for _, spec := range specs {
+		i, builtIn := findChannel(c.channels, spec.Name)
+		if !builtIn {
+			c.channels = slices.Insert(c.channels, i, Channel{Name: spec.Name, Own: true})
+		}
+		ch := &c.channels[i]
+		spec.Events = slices.SortedFunc(slices.Values(spec.Events), func(a, b EventType) int { return strings.Compare(a.Name, b.Name) })
+		names := slices.Clone(ch.Events)
+		for _, t := range spec.Events {
+			names = append(names, t.Name)
+		}
+		slices.Sort(names)
+		ch.Declared, ch.Events = spec, slices.Compact(names)
+	}
+	for _, ch := range c.channels {
+		for _, t := range ch.Declared.Events {
+			if ch.Own && !t.Archived && !ch.Declared.Archived {
+				c.owners[t.Name] = append(c.owners[t.Name], ch.Name)
+			}
+		}
+	}
+	return c
+}
+
+// Channels returns all channels in alphabetical order. The caller must not change them.
+func (c *Catalogue) Channels() []Channel {
+	if c == nil {
+		return catalogue
+	}
+	return c.channels
+}
+
+// Channel finds a channel by its exact, case-sensitive name.
+func (c *Catalogue) Channel(name string) (Channel, bool) {
+	i, ok := findChannel(c.Channels(), name)
+	if !ok {
+		return Channel{}, false
+	}
+	return c.Channels()[i], true
+}
+
+// OwnChannelsWith names the own channels to which the event can be posted, in alphabetical order.
+func (c *Catalogue) OwnChannelsWith(event string) []string {
+	if c == nil {
+		return nil
+	}
+	return c.owners[event]
+}
+
+func findChannel(sorted []Channel, name string) (int, bool) {
+	return slices.BinarySearchFunc(sorted, name, func(c Channel, n string) int { return strings.Compare(c.Name, n) })
+}
