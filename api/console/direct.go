@@ -108,7 +108,7 @@ func (d *direct) refused(req *http.Request) (*http.Response, error) {
 
 // readsConfig reports whether the API knows ?consistency for a request.
 func readsConfig(req *http.Request) bool {
-	return req.Method == http.MethodGet && (strings.HasPrefix(req.URL.Path, "/subscriptions/1/") || strings.HasPrefix(req.URL.Path, "/accounts/1/"))
+	return req.Method == http.MethodGet && (strings.HasPrefix(req.URL.Path, "/subscriptions/1/") || strings.HasPrefix(req.URL.Path, "/accounts/1/") || strings.HasPrefix(req.URL.Path, "/catalogue/1/"))
 }
 
 func (d *direct) once(req *http.Request, stale bool) (*http.Response, error) {

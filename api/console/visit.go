@@ -35,8 +35,9 @@ type visit struct {
 	// outage says why writes cannot work; empty: they can.
 	outage string
 	// fleetErr is why the nodes could not be asked, so that the status line does not ask again.
-	fleetErr   error
-	pageHealth pageHealth
+	fleetErr      error
+	pageHealth    pageHealth
+	pageCatalogue pageCatalogue
 }
 
 func (v *visit) ctx() context.Context { return v.r.Context() }
