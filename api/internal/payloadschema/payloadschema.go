@@ -1,0 +1,229 @@
+// Package payloadschema checks event payloads against the JSON Schema of their event type.
+//
+// A schema stands alone: no reference is ever fetched or read from a file. Without "$schema" it
+// is of draft 2020-12. The work of compiling and of checking is limited.
+package payloadschema
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+	"strconv"
+	"strings"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+	"github.com/santhosh-tekuri/jsonschema/v6"
+)
+
+// Limits of the work that a schema can cause.
+const (
+	// MaxObjects limits the JSON objects of a schema: the time to compile grows with their square.
+	MaxObjects = 10_000
+	// MaxDepth limits the nesting of a schema or a payload.
+	MaxDepth = 128
+	// MaxDigits limits the length and the exponent of a number, as numbers are compared exactly.
+	MaxDigits = 1000
+	// BaseSteps, and StepsPerByte for each byte of a payload, limit how often a subschema is
+	// applied to a value. References can make that exponential in the size of either.
+	BaseSteps    = 50_000
+	StepsPerByte = 2
+
+	maxIdle   = 8    // compiled copies of a schema that are kept
+	maxCached = 1024 // schemas in a Cache
+)
+
+// base is the address of every schema, against which its references are resolved.
+const base = "schema:///"
+
+// Schema is a compiled schema. It is safe for concurrent use.
+type Schema struct {
+	doc any
+	// The library has no state per check in which to count steps, so each check has a copy to itself.
+	idle chan *metered
+}
+
+// metered is a compiled schema that gives up when it has no steps left.
+type metered struct {
+	root  *jsonschema.Schema
+	steps int
+}
+
+// Compile reads a schema. Its error is an *Error with a pointer into the schema.
+func Compile(schema json.RawMessage) (*Schema, error) {
+	doc, objects, err := parse(schema)
+	if err != nil {
+		return nil, err
+	}
+	if objects > MaxObjects {
+		return nil, &Error{Reason: fmt.Sprintf("must contain at most %d objects", MaxObjects)}
+	}
+	s := &Schema{doc: doc, idle: make(chan *metered, maxIdle)}
+	m, err := s.compile()
+	if err != nil {
+		return nil, err
+	}
+	s.idle <- m
+	return s, nil
+}
+
+func (s *Schema) compile() (*metered, error) {
+	c := jsonschema.NewCompiler()
+	c.DefaultDraft(jsonschema.Draft2020)
+	// INV payloadschema-loads-nothing: the default loader reads files. This one knows no scheme.
+	c.UseLoader(jsonschema.SchemeURLLoader{})
+	if err := c.AddResource(base, s.doc); err != nil {
+		return nil, schemaError(err)
+	}
+	root, err := c.Compile(base)
+	if err != nil {
+		return nil, schemaError(err)
+	}
+	m := &metered{root: root}
+	m.meter(reflect.ValueOf(root), map[*jsonschema.Schema]bool{})
+	return m, nil
+}
+
+var errSteps = errors.New("no steps left")
+
+// meter makes every subschema below v count a step. It does so as a "format", which is the only
+// hook that the library calls before it descends, and whose failure ends the descent.
+func (m *metered) meter(v reflect.Value, seen map[*jsonschema.Schema]bool) {
+	if !v.IsValid() || !v.CanInterface() {
+		return
+	}
+	if s, ok := v.Interface().(*jsonschema.Schema); ok && v.Kind() == reflect.Pointer {
+		if s == nil || seen[s] {
+			return
+		}
+		seen[s] = true
+		s.Format = m.counting(s.Format)
+	}
+	switch k := v.Kind(); {
+	case k == reflect.Pointer || k == reflect.Interface:
+		m.meter(v.Elem(), seen)
+	case k == reflect.Struct:
+		for i := range v.NumField() {
+			m.meter(v.Field(i), seen)
+		}
+	case k == reflect.Slice || k == reflect.Map:
+		for _, item := range v.Seq2() {
+			m.meter(item, seen)
+		}
+	}
+}
+
+func (m *metered) counting(format *jsonschema.Format) *jsonschema.Format {
+	if format == nil {
+		format = &jsonschema.Format{Validate: func(any) error { return nil }}
+	}
+	return &jsonschema.Format{Name: format.Name, Validate: func(v any) error {
+		if m.steps--; m.steps < 0 {
+			return errSteps
+		}
+		return format.Validate(v)
+	}}
+}
+
+// Check returns nil if the payload matches, and else an *Error with a pointer into the payload.
+func (s *Schema) Check(payload []byte) error {
+	v, _, err := parse(payload)
+	if err != nil {
+		return err
+	}
+	var m *metered
+	select {
+	case m = <-s.idle:
+	default:
+		if m, err = s.compile(); err != nil {
+			return err
+		}
+	}
+	m.steps = BaseSteps + StepsPerByte*len(payload)
+	err = m.root.Validate(v)
+	spent := m.steps < 0
+	select {
+	case s.idle <- m:
+	default:
+	}
+	if spent { // whatever the result: "not" turns a failure into a match
+		return &Error{Reason: "is too complex to validate: simplify the schema of the event type, or turn off validate"}
+	}
+	if failure, ok := errors.AsType[*jsonschema.ValidationError](err); ok {
+		return explain(failure)
+	}
+	return err
+}
+
+// parse reads a JSON value within the limits, and counts its objects.
+func parse(b []byte) (v any, objects int, err error) {
+	if v, err = jsonschema.UnmarshalJSON(bytes.NewReader(b)); err != nil {
+		return nil, 0, &Error{Reason: "must be valid JSON"}
+	}
+	if e := measure(v, 0, &objects); e != nil {
+		return nil, 0, e
+	}
+	return v, objects, nil
+}
+
+func measure(v any, depth int, objects *int) *Error {
+	if depth > MaxDepth {
+		return &Error{Reason: fmt.Sprintf("must be nested at most %d levels deep", MaxDepth)}
+	}
+	switch v := v.(type) {
+	case map[string]any:
+		*objects++
+		for name, member := range v {
+			if e := measure(member, depth+1, objects); e != nil {
+				return at([]string{name}, e.Reason).before(e.Pointer)
+			}
+		}
+	case []any:
+		for i, item := range v {
+			if e := measure(item, depth+1, objects); e != nil {
+				return at([]string{strconv.Itoa(i)}, e.Reason).before(e.Pointer)
+			}
+		}
+	case json.Number:
+		exponent := 0
+		if i := strings.IndexAny(string(v), "eE"); i >= 0 {
+			exponent, _ = strconv.Atoi(string(v[i+1:])) // out of range, it is the largest or the smallest int
+		}
+		if len(v) > MaxDigits || exponent > MaxDigits || exponent < -MaxDigits {
+			return &Error{Reason: fmt.Sprintf("must have at most %d digits and an exponent of at most %[1]d", MaxDigits)}
+		}
+	}
+	return nil
+}
+
+// Cache keeps the schemas that were used last. It is safe for concurrent use.
+type Cache struct{ schemas *lru.Cache[source, *Schema] }
+
+// source identifies the text of a schema by where it is, so that a hit does not have to read it.
+type source struct {
+	first  *byte
+	length int
+}
+
+// NewCache returns an empty cache.
+func NewCache() *Cache {
+	schemas, _ := lru.New[source, *Schema](maxCached) // fails only for a size below 1
+	return &Cache{schemas}
+}
+
+// Compile is the function Compile for a schema whose bytes never change, like those of a catalogue.
+func (c *Cache) Compile(schema json.RawMessage) (*Schema, error) {
+	if len(schema) == 0 {
+		return Compile(schema)
+	}
+	key := source{&schema[0], len(schema)}
+	if s, ok := c.schemas.Get(key); ok {
+		return s, nil
+	}
+	s, err := Compile(schema)
+	if err == nil {
+		c.schemas.Add(key, s)
+	}
+	return s, err
+}
