@@ -97,6 +97,9 @@ func (a *authenticator) authenticate(r *request) error {
 	if !ok {
 		return errUnauthorized()
 	}
+	if scheme == schemeBearer && len(cred) >= MinAdminKey && !authtoken.WellFormed(cred) {
+		scheme = schemeApp // most SDKs and tools send API keys this way
+	}
 	var c caller
 	var err error
 	switch scheme {

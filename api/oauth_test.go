@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/fsm/model"
 )
@@ -284,4 +286,19 @@ func TestToken_endsForGood(t *testing.T) {
 			}
 		})
 	}
+}
+
+// An API key opens the same with either word before it, and is no token for that.
+func TestBearer_takesAPIKeys(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	for key, status := range map[string]int{keyManage: 200, keyAdmin: 200, keyOff: 401, keyExpired: 401, keyManage + "x": 401, "e30." + keyManage: 401} {
+		h.with(t, "App "+key, status)
+		h.with(t, "bearer "+key, status)
+		h.with(t, "IBSSO "+key, 401)
+	}
+	if asApp, asBearer := h.withBody(t, "App "+keyManage), h.withBody(t, "Bearer "+keyManage); !cmp.Equal(asApp, asBearer) {
+		t.Errorf("the caller differs: %s", cmp.Diff(asApp, asBearer))
+	}
+	scenario{method: "POST", url: sessionPath + "/renewal", header: map[string]string{"Authorization": "Bearer " + keyManage}, status: 400}.on(t, h)
 }

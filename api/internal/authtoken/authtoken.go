@@ -127,8 +127,21 @@ func sign(key []byte, body string) []byte {
 // Unexpired reports whether a token is well-formed and not expired, whoever signed it.
 // A node that lags may not have the key yet.
 func Unexpired(token string, now time.Time) bool {
+	c, ok := unverified(token)
+	return ok && now.Unix() < c.Expires
+}
+
+// WellFormed reports whether s has the form of a token, which no API key has.
+func WellFormed(s string) bool {
+	c, ok := unverified(s)
+	return ok && (c.Kind == Session || c.Kind == Bearer)
+}
+
+func unverified(token string) (c Claims, ok bool) {
 	body, _, ok := strings.Cut(token, ".")
+	if !ok {
+		return c, false
+	}
 	b, err := base64.RawURLEncoding.DecodeString(body)
-	var c Claims
-	return ok && err == nil && json.Unmarshal(b, &c) == nil && now.Unix() < c.Expires
+	return c, err == nil && json.Unmarshal(b, &c) == nil
 }
