@@ -47,6 +47,7 @@ type Set struct {
 	objects  map[string][]object
 	named    map[string]bool // kinds that a file has, also without objects
 	values   int
+	payloads int // bytes of examples and schemas
 	unset    []string
 	warnings []string
 	taken    []taken

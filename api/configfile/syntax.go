@@ -25,6 +25,7 @@ type source struct {
 	name      string
 	documents []*yaml.Node // those that are not empty
 	lines     [][]rune     // of YAML; nil for JSON
+	lenient   bool         // what check finds is no error
 }
 
 // lineBreak is what the YAML parser counts lines by.
@@ -36,6 +37,10 @@ var lineBreak = regexp.MustCompile("\r\n|[\r\n\u0085\u2028\u2029]")
 // INV configfile-errors-no-values: an error names file, line and member, and repeats no value.
 func parse(name string, b []byte) (*source, error) {
 	s := &source{name: name}
+	return s, s.parse(b)
+}
+
+func (s *source) parse(b []byte) error {
 	b = model.PlainText(b)
 	if !utf8.Valid(b) {
 		line := 1
@@ -45,12 +50,12 @@ func parse(name string, b []byte) (*source, error) {
 			}
 			line++
 		}
-		return nil, fmt.Errorf("%s:%d: invalid UTF-8: save the file as UTF-8", name, line)
+		return fmt.Errorf("%s:%d: invalid UTF-8: save the file as UTF-8", s.name, line)
 	}
 	if json.Valid(b) {
 		n, err := Node(b)
 		s.add(n)
-		return s, err
+		return err
 	}
 	for _, line := range lineBreak.Split(string(b), -1) {
 		s.lines = append(s.lines, []rune(line))
@@ -59,12 +64,12 @@ func parse(name string, b []byte) (*source, error) {
 		var doc yaml.Node
 		switch err := d.Decode(&doc); {
 		case errors.Is(err, io.EOF):
-			return s, nil
+			return nil
 		case err != nil:
-			return nil, s.syntaxError(b, err)
+			return s.syntaxError(b, err)
 		}
-		if err := s.check(doc.Content[0], nil); err != nil {
-			return nil, err
+		if err := s.check(doc.Content[0], nil); err != nil && !s.lenient {
+			return err
 		}
 		s.add(doc.Content[0])
 	}

@@ -1,0 +1,114 @@
+package configfile
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+
+	"go.yaml.in/yaml/v3"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/configfile/internal/openapi"
+	"example.com/belfry/fsm/model"
+)
+
+// MaxOpenAPI is the largest OpenAPI document that is read, in bytes.
+const MaxOpenAPI = 128 << 20
+
+// OpenAPINames lists where OpenAPIEvents can take names from: the keys of the webhooks, which is
+// the default, their operationId, or GitHub's event and action as in issues.opened. Besides
+// these, "field:NAME" takes the only value that the payload's field NAME may have.
+func OpenAPINames() []string {
+	return []string{openapi.NamesKey, openapi.NamesOperationID, openapi.NamesGitHub}
+}
+
+// OpenAPIEvents reads event types from the webhooks of an OpenAPI document in JSON or YAML. Each
+// has a schema that needs no other file. Nothing is fetched: warnings name what was left out.
+func OpenAPIEvents(file string, b []byte, names string) (events []client.EventType, warnings []string, err error) {
+	if len(b) > MaxOpenAPI {
+		return nil, nil, fmt.Errorf("%s is larger than %d MiB", file, MaxOpenAPI>>20)
+	}
+	if b = model.PlainText(b); !json.Valid(b) {
+		// Other tools have accepted the document, so the rules for configuration files do not hold.
+		src := &source{name: file, lenient: true}
+		if err := src.parse(b); err != nil {
+			return nil, nil, err
+		}
+		if b = []byte("{}"); len(src.documents) > 0 {
+			r := reader{s: &Set{}, file: src}
+			if b, err = r.payload(src.documents[0]); err != nil {
+				return nil, nil, err
+			}
+		}
+	}
+	types, warnings, err := openapi.Read(b, names)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s: %w", file, err)
+	}
+	for _, t := range types {
+		events = append(events, client.EventType{EventType: t})
+	}
+	for i, w := range warnings {
+		warnings[i] = file + ": " + w
+	}
+	return events, warnings, nil
+}
+
+// payload reads a node that may be any JSON value, and keeps the order of its members. Payloads
+// are bounded by their size, not by MaxValues.
+func (r *reader) payload(n *yaml.Node) (json.RawMessage, error) {
+	var b bytes.Buffer
+	err := r.writePayload(&b, n, 0)
+	r.s.payloads += b.Len()
+	return b.Bytes(), err
+}
+
+func (r *reader) writePayload(b *bytes.Buffer, n *yaml.Node, depth int) error {
+	switch {
+	case r.s.payloads+b.Len() > MaxOpenAPI:
+		return r.file.at(n, "the examples and schemas take more than %d MiB", MaxOpenAPI>>20)
+	case depth > maxPayloadDepth:
+		return r.file.at(n, "is nested deeper than %d levels", maxPayloadDepth)
+	}
+	path := []string{"payload"}
+	switch n.Kind { //nolint:exhaustive // a document is in no other node
+	case yaml.AliasNode:
+		return r.writePayload(b, n.Alias, depth+1)
+	case yaml.SequenceNode:
+		b.WriteByte('[')
+		for i, item := range n.Content {
+			if i > 0 {
+				b.WriteByte(',')
+			}
+			if err := r.writePayload(b, item, depth+1); err != nil {
+				return err
+			}
+		}
+		return b.WriteByte(']')
+	case yaml.MappingNode:
+		members, err := r.members(n, path, depth)
+		if err != nil {
+			return err
+		}
+		b.WriteByte('{')
+		for i, m := range members {
+			if i > 0 {
+				b.WriteByte(',')
+			}
+			writeScalar(b, m.name.Value)
+			b.WriteByte(':')
+			if err := r.writePayload(b, m.value, depth+1); err != nil {
+				return err
+			}
+		}
+		return b.WriteByte('}')
+	}
+	v, err := r.scalar(n, path, false)
+	writeScalar(b, v)
+	return err
+}
+
+func writeScalar(b *bytes.Buffer, v any) {
+	text, _ := json.Marshal(v) // nil, a bool, a string or a valid number
+	b.Write(text)
+}
