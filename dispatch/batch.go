@@ -56,7 +56,7 @@ type grouping struct {
 // A batch that was refused is split, see partOf.
 func takeBatch(queue []outbox.Delivery, g grouping) (request, []outbox.Delivery) {
 	head := &queue[0]
-	if !model.Batches(head.Event.Channel, head.Event.Name) || g.frontier.Holds(head) {
+	if !head.Event.Batches() || g.frontier.Holds(head) {
 		return request{deliveries: queue[:1:1], webhookID: newWebhookID(queue[:1])}, queue[1:]
 	}
 	size := overhead(head) + len(head.Event.Payload)
@@ -137,7 +137,7 @@ func (q *request) bundle(epoch uint64) outbox.Bundle {
 func groupBytes(queue []outbox.Delivery, i int) int {
 	head := &queue[i]
 	n := overhead(head) + len(head.Event.Payload)
-	if head.WebhookID == "" || !model.Batches(head.Event.Channel, head.Event.Name) {
+	if head.WebhookID == "" || !head.Event.Batches() {
 		return n
 	}
 	for j := range queue {
@@ -159,7 +159,7 @@ func (q *request) size() int {
 
 func sameFamily(a, b *outbox.Delivery) bool {
 	return a.Event.Channel == b.Event.Channel && a.Event.Name == b.Event.Name && a.Event.Counted == b.Event.Counted &&
-		a.Event.Format == b.Event.Format && a.Target.ContentType == b.Target.ContentType
+		a.Event.Batches() == b.Event.Batches() && a.Event.Format == b.Event.Format && a.Target.ContentType == b.Target.ContentType
 }
 
 // newWebhookID is the delivery's own id if it travels alone, else a hash of the
@@ -179,7 +179,7 @@ func newWebhookID(ds []outbox.Delivery) string {
 // body is the payload itself or, for families that batch, a list of results.
 func (q *request) body() []byte {
 	first := &q.deliveries[0].Event
-	if !model.Batches(first.Channel, first.Name) {
+	if !first.Batches() {
 		return first.Payload
 	}
 	return first.Results(q.payloads()...)

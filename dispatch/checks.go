@@ -6,7 +6,6 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/fsm/model"
 )
 
 // turn is a lane's chance to start its next request.
@@ -167,7 +166,7 @@ func formRequest(t *turn) decision {
 		maxBytes = LargeRequest
 	}
 	head := &l.queue[0]
-	l.batches = model.Batches(head.Event.Channel, head.Event.Name)
+	l.batches = head.Event.Batches()
 	t.request, t.rest = takeBatch(l.queue, grouping{
 		limit: min(l.settings.profile.MaxBucketSize, max(1, t.held.Room(&l.account.slots))), maxBytes: maxBytes,
 		inOrder: l.settings.order == outbox.OrderStrict, frontier: l.previous.frontier[head.Group],

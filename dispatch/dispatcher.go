@@ -133,6 +133,8 @@ type DispatcherOptions struct {
 	Proposer      Proposer
 	// Groups replaces Outbox and Proposer where there may be several event groups.
 	Groups *outbox.Set
+	// Catalogue returns the current event types, for test events. nil: the built-in ones.
+	Catalogue func() *model.Catalogue
 
 	// OnGone is called when a receiver answered 410, to disable the profile. It
 	// runs on its own goroutine and may block for a while; Run waits for it.

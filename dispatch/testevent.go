@@ -31,13 +31,18 @@ func (d *Dispatcher) Test(ctx context.Context, account, profileID, channel, name
 	}
 	id := "test-" + uuid.Must(uuid.NewV7()).String() // fails only without randomness, which never happens
 	now := d.opts.Now().UTC()
+	var catalogue *model.Catalogue
+	if d.opts.Catalogue != nil {
+		catalogue = d.opts.Catalogue()
+	}
 	o := outbox.Delivery{
 		ID: id, AcceptedAt: now, Target: outbox.Target{DeliveryID: id, ProfileID: profileID},
 		Event: event.Event{
 			Account: account, ID: id, Channel: channel, Name: name, OccurredAt: now, ReceivedAt: now,
-			Payload: sample.Payload(channel, name), Counted: d.levelThree(d.opts.Groups.Home(account)),
+			Payload: sample.Of(catalogue, channel, name), Counted: d.levelThree(d.opts.Groups.Home(account)),
 		},
 	}
+	o.Event.Declare(catalogue)
 	q := &request{deliveries: []outbox.Delivery{o}, webhookID: id}
 	report := event.TestReport{Payload: o.Event.Payload}
 	if dest != nil {

@@ -183,7 +183,7 @@ func (v *visit) addHeaders(w *wireRequest, e *event.Event, d *event.Delivery, a 
 func (v *visit) rebuild(e *event.Event, d *event.Delivery, a *event.Attempt) wireRequest {
 	e, known := v.asSent(e, d, a)
 	w := wireRequest{URL: d.URL, Body: string(e.Payload), contentType: event.ContentTypeJSON}
-	if model.Batches(e.Channel, e.Name) {
+	if e.Batches() {
 		w.Body = string(e.Results(e.Payload))
 	}
 	v.addHeaders(&w, e, d, a)

@@ -1,7 +1,7 @@
 // Package event is the vocabulary of the event plane: the event that platform
 // services post, its receipt, and the view of its deliveries and attempts.
 //
-// It is a leaf: it imports the standard library only. It decodes and checks
+// It is a leaf: it imports the standard library and fsm/model only. It decodes and checks
 // what comes in (see Decode), and of HTTP it knows what the headers of a
 // CloudEvent say, and nothing of storage and matching.
 package event
@@ -55,6 +55,10 @@ type Event struct {
 	// Counted: requests with this event have counts beside their results. The outbox sets
 	// it on acceptance, so that no upgrade changes the body behind a webhook-id.
 	Counted bool `json:"counted,omitempty"`
+	// Declared: its type is one that the platform has declared, and was Batched or not when
+	// the event was accepted. See Batches.
+	Declared bool `json:"declared,omitempty"`
+	Batched  bool `json:"batched,omitempty"`
 
 	Payload json.RawMessage `json:"payload"`
 }

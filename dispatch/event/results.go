@@ -50,7 +50,7 @@ func (e *Event) ResultsOverhead(n int) int { return len(resultsOpen) + len(e.aft
 
 func (e *Event) afterResults(n int) string {
 	c := countsOf(e.Channel, e.Name)
-	if !e.Counted || c == (counts{}) {
+	if !e.Counted || e.Declared || c == (counts{}) {
 		return resultsClose
 	}
 	return `],"` + c.sent + `":` + strconv.Itoa(n) + `,"` + c.pending + `":0}`

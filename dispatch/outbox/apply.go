@@ -231,7 +231,7 @@ func (st *state) newAccepted(now int64, configIndex uint64, e *AcceptedEvent, re
 	if st.level >= model.LevelThree {
 		now = st.lastAt
 		st.lastAt++
-		e.Event.Counted = event.HasCounts(e.Event.Channel, e.Event.Name)
+		e.Event.Counted = !e.Event.Declared && event.HasCounts(e.Event.Channel, e.Event.Name)
 	}
 	return st.newEvent(now, configIndex, e, ref)
 }

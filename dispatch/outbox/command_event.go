@@ -11,6 +11,10 @@ const (
 	flagTrace   = 2 // a trace follows; from feature level 2 on
 	flagCounted = 4 // from feature level 3 on
 	flagCloudID = 8 // the id of a CloudEvent follows, behind a trace; from feature level 3 on
+	// Types are declared from level 3 of the config group on. Every member can read these
+	// two by then, even if the outbox has yet to be raised.
+	flagDeclared = 16
+	flagBatched  = 32
 )
 
 // AppendEvent appends the binary form of an event, payload included.
@@ -30,6 +34,12 @@ func AppendEvent(b []byte, e *event.Event) []byte {
 	}
 	if e.CloudEventID != "" {
 		flags |= flagCloudID
+	}
+	if e.Declared {
+		flags |= flagDeclared
+	}
+	if e.Batched {
+		flags |= flagBatched
 	}
 	if e.Trace.Parent == "" {
 		b = append(b, flags)
@@ -62,8 +72,9 @@ func ReadEvent(r *codec.Reader) event.Event {
 	} {
 		*s = r.String(maxString)
 	}
-	flags := r.Int(flagGivenID | flagTrace | flagCounted | flagCloudID)
+	flags := r.Int(flagGivenID | flagTrace | flagCounted | flagCloudID | flagDeclared | flagBatched)
 	e.GivenID, e.Counted = flags&flagGivenID != 0, flags&flagCounted != 0
+	e.Declared, e.Batched = flags&flagDeclared != 0, flags&flagBatched != 0
 	if flags&flagTrace != 0 {
 		if e.Trace = (event.Trace{Parent: r.String(maxString), State: r.String(maxString)}); e.Trace.Parent == "" {
 			r.Fail()

@@ -96,7 +96,7 @@ var rules = []rule{
 	{part: "fsm/seal", may: []string{"fsm/model", "fsm/datafile"}},
 	{part: "fsm", not: []string{"math/rand", "math/rand/v2", "crypto/rand"}, why: "it declares Proposer and its observers, Apply is deterministic, and configuration in it would differ between nodes"},
 	{part: "cluster", may: []string{"fsm/model", "fsm/datafile"}, why: "it replicates bytes and does not know the commands; it takes an Options struct"},
-	{part: "dispatch/event", stdOnly: true},
+	{part: "dispatch/event", may: []string{"fsm/model"}, stdOnly: true},
 	{part: "dispatch/expr", may: []string{"fsm/model", "dispatch/event"}, why: "the API checks what dispatch evaluates"},
 	{part: "dispatch/index", may: []string{"fsm/model", "dispatch/event", "dispatch/expr"}, stdOnly: true},
 	{part: "dispatch/outbox/idfile", may: []string{"fsm/datafile"}, stdOnly: true},

@@ -1,6 +1,7 @@
 // Package sample holds example events: hand-written ones of many families, as
 // files, and a plausible payload of every event of the catalogue. Its shapes
-// follow the contract, its values are made up. A leaf: standard library only.
+// follow the contract, its values are made up. A type that the platform has declared
+// brings its own example.
 package sample
 
 import (
@@ -10,6 +11,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"example.com/belfry/fsm/model"
 )
 
 //go:embed files/*.json
@@ -73,6 +76,21 @@ func parse(b []byte) (Event, error) {
 // IDPrefix begins the messageId of every Payload, so that nobody takes a test
 // for the real thing.
 const IDPrefix = "belfry-test-"
+
+// Of is the payload of a test event: for a declared type its example as it is, or {} if it has
+// none, and else Payload.
+func Of(c *model.Catalogue, channel, name string) json.RawMessage {
+	ch, _ := c.Channel(channel)
+	t, declared := ch.Type(name)
+	if !declared {
+		return Payload(channel, name)
+	}
+	var b bytes.Buffer
+	if json.Compact(&b, t.Example) != nil || b.String() == "null" {
+		return json.RawMessage("{}")
+	}
+	return b.Bytes()
+}
 
 // Payload is a payload of the event that says of itself that it is a test: the
 // hand-written one with another id, or one made by its family. It is the same
