@@ -1,33 +1,23 @@
 package model
 
 import (
-	"encoding/base64"
 	"strings"
+
+	"example.com/belfry/fsm/model/scheme"
 )
 
 // SigningPrefix marks a secret key in the serialised form of Standard Webhooks.
-const SigningPrefix = "whsec_"
+const SigningPrefix = scheme.SecretPrefix
 
 // SigningKey returns the key with which a secret signs webhook-signature: what
 // base64 says behind whsec_, with or without its padding, and the characters of any other secret.
 // Without a key, problem says what is wrong with the secret.
 func SigningKey(secret Secret) (key []byte, problem string) {
-	encoded, ok := strings.CutPrefix(secret.Reveal(), SigningPrefix)
-	if !ok {
-		return []byte(secret.Reveal()), ""
-	}
-	key, err := base64.StdEncoding.DecodeString(encoded)
+	key, err := scheme.KeyPrefixed.Of(secret.Reveal())
 	if err != nil {
-		key, err = base64.RawStdEncoding.DecodeString(encoded)
+		return nil, err.Error()
 	}
-	switch {
-	case err == nil && len(key) > 0:
-		return key, ""
-	case strings.ContainsAny(encoded, "-_"):
-		// Some libraries skip these two characters and come to another key.
-		return nil, "begins with " + SigningPrefix + ", but the rest contains - or _, which Standard Webhooks libraries cannot decode: use base64 with + and /"
-	}
-	return nil, "begins with " + SigningPrefix + ", but the rest is not base64: correct it, or use a secret without this prefix"
+	return key, ""
 }
 
 // CheckNewCredentials records what of the credentials of s could not be sent or
