@@ -106,6 +106,8 @@ type Profile struct {
 	Transform string `json:"transform,omitempty"`
 	// Signing is from feature level two on.
 	Signing Signing `json:"signing,omitzero"`
+	// Signature is from feature level three on.
+	Signature SigningScheme `json:"signature,omitzero"`
 	// CACertificates are authorities that vouch for the webhook and the token endpoint,
 	// beside those of the node. From feature level two on.
 	CACertificates []CACertificate `json:"caCertificates,omitempty"`
