@@ -31,7 +31,7 @@ type templates struct {
 }
 
 // shared are parsed into every screen's set.
-var shared = []string{"layout.html", "partials.html", "fields.html", "lists.html", "setup.html", "events_parts.html", "incident.html", "portal_parts.html"}
+var shared = []string{"layout.html", "partials.html", "fields.html", "lists.html", "setup.html", "events_parts.html", "incident.html", "portal_parts.html", "event_tree.html"}
 
 // loadTemplates reads the embedded templates once for the process.
 var loadTemplates = sync.OnceValues(newTemplates)
