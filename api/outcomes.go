@@ -58,7 +58,7 @@ func membersChanged(before, after any) []wire.MemberChange {
 			continue
 		}
 		m := wire.MemberChange{Member: name, Before: rawJSON(old[name]), After: rawJSON(now[name])}
-		if header, ok := strings.CutPrefix(name, "headers."); ok && model.SecretHeader(header) {
+		if field, header, _ := strings.Cut(name, "."); (field == "headers" || field == "computedHeaders") && model.SecretHeader(header) {
 			m = wire.MemberChange{Member: name, Secret: true}
 		}
 		out = append(out, m)

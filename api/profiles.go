@@ -2,12 +2,14 @@ package api
 
 import (
 	"cmp"
+	"maps"
 	"net/http"
 	"reflect"
 	"slices"
 	"time"
 
 	"example.com/belfry/api/internal/certparse"
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
@@ -280,6 +282,16 @@ func (dr *drafter) profileMembers(r *request, in profileIn, prefix string, v *mo
 	if in.Transform.Set {
 		p.Transform = emptyIsNull(model.Some(storedExpression(dr, r, in.Transform.Value, expr.NewTransform, prefix+"transform", v)))
 	}
+	if p.ComputedHeaders = in.ComputedHeaders; len(in.ComputedHeaders.Value) <= model.MaxHeaders { // more are rejected with the profile
+		for _, name := range slices.Sorted(maps.Keys(in.ComputedHeaders.Value)) {
+			if source := in.ComputedHeaders.Value[name]; len(source) <= model.MaxExpressionLength { // and so is a longer one
+				checkedExpression(dr.processors, r, source, expr.NewHeader, strictjson.Join(prefix+"computedHeaders", name), v)
+			}
+		}
+	}
+	if in.HeaderPrefix == model.Some("") {
+		v.Add(prefix+"headerPrefix", model.MsgEmptyPrefix)
+	}
 	if cas := emptyIsNull(in.CACertificates); cas.Set {
 		p.CACertificates = model.Null[[]model.CACertificate]()
 		if given(cas) {
@@ -293,19 +305,28 @@ func (dr *drafter) profileMembers(r *request, in profileIn, prefix string, v *mo
 	if in.Retry.Set {
 		p.Retry = model.Null[model.Retry]()
 		if given(in.Retry) {
-			t := in.Retry.Value
-			if t.MaxAge != 0 && t.MaxAgeSeconds != 0 && t.MaxAge != t.MaxAgeSeconds {
-				v.Add(prefix+"retry.maxAgeSeconds", "must not differ from maxAge: both are the same setting")
-			}
-			if t.Policy == "" && cmp.Or(t.MaxAge, t.MaxAgeSeconds) != 0 { // all that a pull profile needs
-				t.Policy = string(model.RetryInfobip)
-			}
-			p.Retry = model.Some(model.Retry{
-				Policy: model.RetryPolicy(t.Policy), Schedule: t.Schedule, MaxAttempts: t.MaxAttempts, MaxAgeSeconds: cmp.Or(t.MaxAge, t.MaxAgeSeconds),
-			})
+			p.Retry = model.Some(retryOf(in.Retry.Value, prefix, v))
 		}
 	}
 	return p
+}
+
+func retryOf(in retryIn, prefix string, v *model.Violations) model.Retry {
+	if in.MaxAge != 0 && in.MaxAgeSeconds != 0 && in.MaxAge != in.MaxAgeSeconds {
+		v.Add(prefix+"retry.maxAgeSeconds", "must not differ from maxAge: both are the same setting")
+	}
+	r := model.Retry{Policy: model.RetryPolicy(in.Policy), Schedule: in.Schedule, MaxAttempts: in.MaxAttempts, MaxAgeSeconds: cmp.Or(in.MaxAge, in.MaxAgeSeconds)}
+	if r.Policy == "" && r.MaxAgeSeconds != 0 { // all that a pull profile needs
+		r.Policy = model.RetryInfobip
+	}
+	return r
+}
+
+func retryWire(r *model.Retry) *wire.RetryPolicy {
+	if r == nil {
+		return nil
+	}
+	return &wire.RetryPolicy{Policy: string(r.Policy), Schedule: r.Schedule, MaxAttempts: r.MaxAttempts, MaxAge: r.MaxAgeSeconds}
 }
 
 // emptyIsNull reads "" as null: the contract gives these members no least
@@ -347,9 +368,7 @@ func profileWire(p model.Profile) profileOut {
 		out.Security = &wire.Security{AuthID: p.SecurityID}
 	}
 	out.DisabledBy, out.DisabledAt = p.Disabling()
-	if p.Retry != nil {
-		out.Retry = &wire.RetryPolicy{Policy: string(p.Retry.Policy), Schedule: p.Retry.Schedule, MaxAttempts: p.Retry.MaxAttempts, MaxAge: p.Retry.MaxAgeSeconds}
-	}
+	out.Retry, out.ComputedHeaders = retryWire(e.Retry), p.ComputedHeaders
 	if p.Disabled {
 		out.Enabled = new(bool)
 	}

@@ -136,7 +136,7 @@ func cutValue(s string) string {
 // of the released build have them, so it is done again when they are read.
 func maskChanges(changes []model.AuditChange) {
 	for i := range changes {
-		if c := &changes[i]; c.Member == "headers" {
+		if c := &changes[i]; c.Member == "headers" || c.Member == "computedHeaders" {
 			c.Before, c.After = model.MaskHeaders(c.Before), model.MaskHeaders(c.After)
 		}
 	}

@@ -1,6 +1,10 @@
 package fsm
 
 import (
+	"cmp"
+	"maps"
+	"slices"
+
 	"example.com/belfry/fsm/model"
 )
 
@@ -197,6 +201,10 @@ func (t *txn) maxURL() int {
 // comes with it; path is where the profile is in the request.
 func (t *txn) checkNewProfile(np NewProfile, path string) error {
 	p := np.Profile
+	if err := t.allowsProfile(&p, path); err != nil {
+		return err
+	}
+	p.Defaults = readDefaults(t.tx)
 	var v model.Violations
 	model.ValidateProfileURL(p, path, t.maxURL(), &v)
 	if np.Security != nil {
@@ -218,7 +226,7 @@ func (t *txn) checkNewProfile(np NewProfile, path string) error {
 		if err := t.checkNewSecurity(*np.Security, at(path, "security")); err != nil {
 			return err
 		}
-		if err := bound(*np.Security, p.URL, path); err != nil {
+		if err := cmp.Or(bound(*np.Security, p.URL, path), apart(*np.Security, p, path)); err != nil {
 			return err
 		}
 		p.SecurityID = ""
@@ -226,7 +234,7 @@ func (t *txn) checkNewProfile(np NewProfile, path string) error {
 	if err := t.referred(p, path); err != nil {
 		return err
 	}
-	return t.bound(p, path)
+	return cmp.Or(t.bound(p, path), t.apart(p, path))
 }
 
 // referred checks that what a profile names exists.
@@ -244,6 +252,7 @@ func (t *txn) referred(p model.Profile, path string) error {
 // profile's setting.
 func (t *txn) insertProfile(np NewProfile) string {
 	p := np.Profile
+	p.Defaults = readDefaults(t.tx)
 	if np.Security != nil {
 		p.SecurityID = np.Security.ID
 		t.insertSecurity(*np.Security)
@@ -266,6 +275,9 @@ func (c UpdateProfile) apply(t *txn) (any, error) {
 		return nil, err
 	}
 	p := c.Patch.Apply(old)
+	if err := t.allowsProfile(&p, ""); err != nil {
+		return nil, err
+	}
 	t.switched(old, &p, c.Patch)
 	var v model.Violations
 	model.ValidateProfileURL(p, "", t.maxURL(), &v)
@@ -280,11 +292,34 @@ func (c UpdateProfile) apply(t *txn) (any, error) {
 			return nil, err
 		}
 	}
+	if p.SecurityID != old.SecurityID || !maps.Equal(p.ComputedHeaders, old.ComputedHeaders) {
+		if err := t.apart(p, ""); err != nil {
+			return nil, err
+		}
+	}
 	t.sends(p)
 	t.relink(refSecurity, p.Account, p.ID, old.SecurityID, p.SecurityID)
 	t.relink(refCertificate, p.Account, p.ID, old.CertificateID, p.CertificateID)
 	update(t, profiles, &p, old.Meta)
 	return model.Refs{ProfileID: p.ID, SecurityID: p.SecurityID}, nil
+}
+
+// apart rejects a computed header that the authentication setting of the profile would replace.
+func apart(s model.Security, p model.Profile, path string) error {
+	for _, name := range slices.Sorted(maps.Keys(p.ComputedHeaders)) {
+		if s.SetsHeader(name) {
+			return model.Invalid(at(path, "computedHeaders."+name), "is set by the authentication setting %s: use another name", s.ID)
+		}
+	}
+	return nil
+}
+
+func (t *txn) apart(p model.Profile, path string) error {
+	if len(p.ComputedHeaders) == 0 {
+		return nil
+	}
+	s, _ := securities.get(t.tx, key(p.Account, p.SecurityID))
+	return apart(s, p, path)
 }
 
 func (c DeleteProfile) apply(t *txn) (any, error) {

@@ -48,14 +48,29 @@ func (w *Writer) allowsFrom(needed uint64, field string) error {
 
 // allowsProfile rejects a new profile with a field that some node could not apply.
 func (w *Writer) allowsProfile(p *model.Profile, path string) error {
+	level, err := w.o.Store.FeatureLevel()
+	if err != nil {
+		return err
+	}
+	return profileWithin(level, p, path)
+}
+
+// profileWithin returns errUpgradeFirst for the first field of p that needs a higher feature level.
+func profileWithin(level uint64, p *model.Profile, path string) error {
 	for _, f := range model.ProfileFields() {
-		if f.Level > 0 && !empty(f.Of(p)) {
-			if err := w.allowsFrom(f.Level, at(path, f.Name)); err != nil {
-				return err
-			}
+		if f.Level > level && !empty(f.Of(p)) {
+			return errUpgradeFirst(at(path, f.Name))
 		}
 	}
+	if level < model.LevelThree && model.IsForm(p.ContentType) {
+		return errUpgradeFirst(at(path, "webhook.contentType"))
+	}
 	return nil
+}
+
+// allowsProfile is the writer's check in Apply, for the fields that no release knows.
+func (t *txn) allowsProfile(p *model.Profile, path string) error {
+	return profileWithin(max(t.level(), model.LevelTwo), p, path)
 }
 
 // allowsProfilePatch is allowsProfile for a patch. It drops a field that only clears what
@@ -72,10 +87,12 @@ func (w *Writer) allowsProfilePatch(c *model.ProfilePatch) error {
 			return err
 		}
 	}
-	return nil
+	return w.allowsProfile(&sets, "")
 }
 
-func empty(v reflect.Value) bool { return v.IsZero() || v.Kind() == reflect.Slice && v.Len() == 0 }
+func empty(v reflect.Value) bool {
+	return v.IsZero() || (v.Kind() == reflect.Slice || v.Kind() == reflect.Map) && v.Len() == 0
+}
 
 // allowsExpression is allowsMember for a filter or a transform, if there is one.
 func (w *Writer) allowsExpression(source, field string) error {

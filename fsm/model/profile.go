@@ -119,6 +119,8 @@ type Profile struct {
 	UserAgent       string            `json:"userAgent,omitempty"`
 	// HeaderPrefix replaces "Belfry-" in the names of the headers that describe a request.
 	HeaderPrefix string `json:"headerPrefix,omitempty"`
+	// Defaults were the platform's when the profile was created; see Effective. Apply sets them.
+	Defaults ProfileDefaults `json:"defaults,omitzero"`
 
 	Meta
 }
@@ -155,6 +157,12 @@ type ProfilePatch struct {
 	CACertificates Opt[[]CACertificate] `json:"caCertificates,omitzero"`
 	// SealedHeaders belong to Headers, as in Profile. The writer sets them.
 	SealedHeaders map[string]Sealed `json:"sealedHeaders,omitempty"`
+
+	// Envelope, ComputedHeaders, UserAgent and HeaderPrefix are from feature level three on.
+	Envelope        Opt[string]            `json:"envelope,omitzero"`
+	ComputedHeaders Opt[map[string]string] `json:"computedHeaders,omitzero"`
+	UserAgent       Opt[string]            `json:"userAgent,omitzero"`
+	HeaderPrefix    Opt[string]            `json:"headerPrefix,omitzero"`
 }
 
 // profileFields has the rules of the fields of a profile. The API, its client, the
@@ -172,6 +180,10 @@ var profileFields = []ProfileField{
 	{goName: "Temporary", Name: "temporary", Level: LevelTwo},
 	{goName: "CACertificates", Name: "caCertificates", Level: LevelTwo},
 	{goName: "Paused", Name: "paused", Level: LevelThree},
+	{goName: "Envelope", Name: "envelope", Plain: true, Level: LevelThree, check: checkEnvelope},
+	{goName: "ComputedHeaders", Name: "computedHeaders", Level: LevelThree},
+	{goName: "UserAgent", Name: "userAgent", Plain: true, Level: LevelThree, check: checkUserAgent},
+	{goName: "HeaderPrefix", Name: "headerPrefix", Plain: true, Level: LevelThree, check: checkHeaderPrefix},
 }
 
 // ProfileField describes a field that Profile and ProfilePatch both have.
@@ -202,8 +214,9 @@ func (f ProfileField) In(c *ProfilePatch) reflect.Value {
 	return reflect.ValueOf(c).Elem().FieldByName(f.goName)
 }
 
-// Effective returns a copy of p with the documented defaults filled in.
+// Effective returns a copy of p with its recorded defaults and the documented ones filled in.
 func (p Profile) Effective() Profile {
+	p.Defaults.fill(&p)
 	for _, f := range profileFields {
 		if f.Default != 0 && f.Of(&p).IsZero() {
 			f.Of(&p).SetInt(int64(f.Default))

@@ -1,6 +1,9 @@
 package model
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // DeliveryMode says how the events of a profile reach their receiver.
 type DeliveryMode string
@@ -24,16 +27,20 @@ func (p Profile) Pulls() bool { return p.Delivery == DeliveryPull }
 
 // PullAge is how long an event of p may stay unconfirmed before it becomes a dead letter.
 func (p Profile) PullAge() time.Duration {
-	if p.Retry == nil || p.Retry.MaxAgeSeconds == 0 {
-		return DefaultPullAge
+	return cmp.Or(p.maxAge(), DefaultPullAge)
+}
+
+func (p Profile) maxAge() time.Duration {
+	if r := cmp.Or(p.Retry, p.Defaults.Retry); r != nil {
+		return time.Duration(r.MaxAgeSeconds) * time.Second
 	}
-	return time.Duration(p.Retry.MaxAgeSeconds) * time.Second
+	return 0
 }
 
 // PullEnd is when an event of p that has waited since then becomes a dead letter. The default age
 // is for a receiver that does not poll, so it begins again when a pause ends; a maxAge does not.
 func (p Profile) PullEnd(since time.Time) time.Time {
-	if (p.Retry == nil || p.Retry.MaxAgeSeconds == 0) && p.ResumedAt.After(since) {
+	if p.maxAge() == 0 && p.ResumedAt.After(since) {
 		since = p.ResumedAt
 	}
 	return since.Add(p.PullAge())

@@ -2,7 +2,6 @@ package model
 
 import (
 	"maps"
-	"mime"
 	"net/url"
 	"regexp"
 	"slices"
@@ -114,6 +113,7 @@ func ValidateProfileURL(pr Profile, prefix string, maxURL int, v *Violations) {
 		}
 	}
 	v.expression(p.of("transform"), pr.Transform)
+	v.shape(p, pr)
 	if pr.Retry != nil {
 		validateRetry(*pr.Retry, p.of("retry"), v)
 	}
@@ -376,8 +376,8 @@ func checkContentType(s string) string {
 	if msg := CheckText(s, 1, MaxTextLength); msg != "" {
 		return msg
 	}
-	if t, _, err := mime.ParseMediaType(s); err != nil || t != "application/json" && t != "application/xml" {
-		return "must be application/json or application/xml"
+	if t := mediaType(s); t != "application/json" && t != "application/xml" && t != ContentTypeForm {
+		return "must be application/json, application/xml or " + ContentTypeForm
 	}
 	return ""
 }

@@ -1,0 +1,38 @@
+package model
+
+import (
+	"cmp"
+)
+
+// ProfileDefaults are the platform's values for the fields that a profile does not set. A profile
+// records them when it is created, so later ones do not change it. From feature level three on.
+type ProfileDefaults struct {
+	Retry        *Retry `json:"retry,omitempty"`
+	UserAgent    string `json:"userAgent,omitempty"`
+	HeaderPrefix string `json:"headerPrefix,omitempty"`
+}
+
+// ValidateDefaults records what is wrong with d, by the names of the wire.
+func ValidateDefaults(d ProfileDefaults, prefix string, v *Violations) {
+	p := path(prefix)
+	if d.Retry != nil {
+		validateRetry(*d.Retry, p.of("retry"), v)
+	}
+	v.check(p.of("userAgent"), checkUserAgent(d.UserAgent))
+	v.check(p.of("headerPrefix"), checkHeaderPrefix(d.HeaderPrefix))
+}
+
+// fill gives the fields of p that are not set the values of d.
+func (d ProfileDefaults) fill(p *Profile) {
+	p.Retry = cmp.Or(p.Retry, d.Retry)
+	p.UserAgent = cmp.Or(p.UserAgent, d.UserAgent)
+	p.HeaderPrefix = cmp.Or(p.HeaderPrefix, d.HeaderPrefix)
+}
+
+// Explicit is Effective with the built-in values spelled out where the platform can have defaults.
+// A profile that is created with these fields behaves like p, whatever the defaults are.
+func (p Profile) Explicit() Profile {
+	p = p.Effective()
+	ProfileDefaults{Retry: &Retry{Policy: RetryInfobip}, UserAgent: DefaultUserAgent, HeaderPrefix: DefaultHeaderPrefix}.fill(&p)
+	return p
+}
