@@ -161,7 +161,7 @@ func (h *configurationHandler) configuration(r *request) (in configurationIn, er
 
 // wanted compares a configuration with what there is, and gives the changes between them.
 func (h *configurationHandler) wanted(r *request, in configurationIn) ([]model.ObjectChange, error) {
-	d := declared{h: h, r: r, ids: map[string]string{}}
+	d := declared{h: h, r: r, ids: map[string]string{}, catalogue: r.catalogue()}
 	for i, x := range in.Security {
 		d.security(index(kindSecurity, i), x)
 	}

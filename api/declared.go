@@ -19,9 +19,11 @@ type declared struct {
 	r       *request
 	ids     map[string]string // where each object is: kind and id
 	changes []model.ObjectChange
-	files   certparse.Reader
-	v       model.Violations
-	err     error // of the store
+	// catalogue is as it will be after the changes.
+	catalogue *model.Catalogue
+	files     certparse.Reader
+	v         model.Violations
+	err       error // of the store
 }
 
 // add notes a change, unless the object was there before.
@@ -221,7 +223,7 @@ func wholeProfile(in profileIn, old model.Profile) profileIn {
 
 func (d *declared) subscription(at string, in declaredSubscriptionIn) {
 	r := d.r
-	channel, ok := model.ChannelByName(in.Channel)
+	channel, ok := d.catalogue.Channel(in.Channel)
 	if !ok {
 		d.v.Add(at+".channel", "must be a known channel, such as SMS")
 		return
@@ -235,8 +237,8 @@ func (d *declared) subscription(at string, in declaredSubscriptionIn) {
 	c := model.ObjectChange{At: at, Entity: model.EntitySubscription, Channel: in.Channel, ID: in.SubscriptionID}
 	d.inside(at, func(v *model.Violations) {
 		for i, e := range in.Events {
-			if name := trimmed(e.event); !channel.Has(e.event) && !channel.Has(name) {
-				v.Add(index("events", i), "is not an event of channel %s; valid events: %s", channel.Name, shortList(channel.Events))
+			if wrong := checkSubscribable(channel, trimmed(e.event)); wrong != "" {
+				v.Add(index("events", i), "%s", wrong)
 			}
 		}
 		if v.Err() != nil {

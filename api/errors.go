@@ -234,7 +234,7 @@ func notFoundAs(err, none error) error {
 
 func (r *request) writeJSON(status int, contentType string, v any) {
 	marshal := json.Marshal
-	if status == http.StatusOK && strings.HasPrefix(r.routePath(), "/events/1/") {
+	if status == http.StatusOK && (strings.HasPrefix(r.routePath(), "/events/1/") || strings.HasPrefix(r.routePath(), cataloguePrefix)) {
 		marshal = event.Marshal
 	}
 	b, err := marshal(v)

@@ -77,6 +77,7 @@ func (s *Server) routes() []route {
 		taking(noAccount,
 			(&accountHandler{reader: o.Reader, writer: o.Writer, lists: lists}).routes(),
 			audit.deletedAccountRoutes(),
+			(&catalogueHandler{channels: o.Channels}).routes(),
 			(&quotaHandler{quotas: o.Quotas}).routes(),
 			(&clusterHandler{cluster: o.Cluster}).routes(),
 			(&eventGroupHandler{fleet: o.Fleet, groups: o.EventGroups}).routes(),

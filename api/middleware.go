@@ -187,7 +187,7 @@ func safeMethod(m string) string {
 // limitBody refuses a body that says it is too large before reading any of it
 // and bounds all others.
 func (r *request) limitBody() error {
-	limit := r.route.maxBody
+	limit := r.maxBody()
 	if !hasBody(r.http.Method) {
 		limit = r.s.o.Limits.ConfigBody
 	}

@@ -120,8 +120,15 @@ func (r *request) decodeOptional(dst any) error {
 	return err
 }
 
+func (r *request) maxBody() int64 {
+	if r.route.moreBody == nil {
+		return r.route.maxBody
+	}
+	return r.route.maxBody + r.route.moreBody(r)
+}
+
 func (r *request) tooLarge() error {
-	return model.Errorf(model.CodeTooLarge, "the body is larger than the limit of %d bytes", r.route.maxBody)
+	return model.Errorf(model.CodeTooLarge, "the body is larger than the limit of %d bytes", r.maxBody())
 }
 
 // page reads the page and size parameters of a list.

@@ -54,6 +54,8 @@ type route struct {
 	read bool
 	// maxBody in bytes; 0: Limits.ConfigBody.
 	maxBody int64
+	// moreBody is what a request may have beyond maxBody; nil: nothing.
+	moreBody func(*request) int64
 	// media are the accepted content types of a body; nil: JSON.
 	media []string
 	// checksMedia: handle checks the content type itself.

@@ -178,9 +178,12 @@ type Options struct {
 	// DeletedAuditAge is how long the audit logs of deleted accounts are kept.
 	DeletedAuditAge time.Duration
 	Quotas          Quotas
-	SigningSecrets  SigningSecrets
-	EventHealth     EventHealth
-	Changes         Changes
+	// Catalogue returns the current catalogue; nil: the built-in channels alone.
+	Catalogue      func() *model.Catalogue
+	Channels       Channels
+	SigningSecrets SigningSecrets
+	EventHealth    EventHealth
+	Changes        Changes
 	// Drops nil: the changes of a configuration count no pending deliveries.
 	Drops        Drops
 	Destinations Destinations

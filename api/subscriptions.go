@@ -35,6 +35,8 @@ func (h *subscriptionHandler) routes() []route {
 		r := route{method: method, path: path, scope: model.ScopeSubscriptionsManage, surface: surfaceContract, handle: handle}
 		if method == http.MethodGet {
 			r.scope, r.read = model.ScopeSubscriptionsRead, true
+		} else if hasBody(method) {
+			r.moreBody = roomForNames
 		}
 		return r
 	}
@@ -48,10 +50,21 @@ func (h *subscriptionHandler) routes() []route {
 	}
 }
 
+// maxNamesBody is room for the longest names of all events of a channel, in indented JSON.
+const maxNamesBody = 1 << 20
+
+// roomForNames raises the limit of a body, except on channels that have only built-in events.
+func roomForNames(r *request) int64 {
+	if c, ok := r.catalogue().Channel(r.param("channel")); ok && c.MaxSubscribed() == model.MaxListItems {
+		return 0
+	}
+	return maxNamesBody
+}
+
 // channel is the channel of the path. One that is not in the catalogue is a
 // malformed request: the contract publishes the list as an enum.
 func (h *subscriptionHandler) channel(r *request) (model.Channel, error) {
-	c, ok := model.ChannelByName(r.param("channel"))
+	c, ok := r.channelWith(r.param("channel"))
 	if !ok {
 		return c, model.Invalid("channel", "is not a known channel")
 	}
@@ -119,9 +132,24 @@ func (h *subscriptionHandler) subscriptionFilter(r *request, channel string, v *
 		Users:                 r.textParams("user", model.MaxIDLength, v),
 	}
 	if f.Event != "" {
-		checkCatalogue(channel, f.Event, "", v)
+		checkEventFilter(r.catalogue(), channel, f.Event, v)
 	}
 	return f
+}
+
+// checkEventFilter refuses an event that the channel, or with "" every channel, does not have. Own
+// channels take patterns too.
+func checkEventFilter(catalogue *model.Catalogue, channel, event string, v *model.Violations) {
+	takes := func(c model.Channel) bool {
+		return (channel == "" || c.Name == channel) && (c.Has(event) || c.Own && model.CheckEventPattern(event) == "")
+	}
+	switch {
+	case slices.ContainsFunc(catalogue.Channels(), takes):
+	case channel == "":
+		v.Add("event", "is not an event of any channel")
+	default:
+		v.Add("event", "is not an event of this channel")
+	}
 }
 
 func (h *subscriptionHandler) getSubscription(r *request) error {
@@ -174,6 +202,7 @@ func (h *subscriptionHandler) createSubscription(r *request) error {
 	if err := r.decode(&in); err != nil {
 		return err
 	}
+	c = withEvents(r, c, in.Events)
 	var v model.Violations
 	d := model.SubscriptionDraft{Subscription: h.drafts.subscription(r, c, in.subscriptionMembers, in.SubscriptionID, model.Subscription{}, &v)}
 	if in.Profile.reuse() {
@@ -206,6 +235,7 @@ func (h *subscriptionHandler) updateSubscription(r *request) error {
 	if err := r.decode(&in); err != nil {
 		return err
 	}
+	c = withEvents(r, c, in.Events)
 	var v model.Violations
 	old, err := h.reader.Subscription(r.caller.account, c.Name, r.param("subscriptionId"))
 	if err != nil {
@@ -274,31 +304,59 @@ func (dr *drafter) subscription(r *request, c model.Channel, in subscriptionMemb
 	}
 	sub.Events = dr.events(r, c, in.Events, v)
 	sub.Filter = storedExpression(dr, r, in.Filter, expr.NewFilter, "filter", v)
-	model.ValidateSubscription(sub, "", v)
+	model.ValidateSubscriptionOn(c, len(c.Declared.Events), sub, "", v)
 	return sub
 }
 
-// events keeps what the channel knows, names the rest in a header, and refuses
-// a list of which nothing would be left: empty means all events.
+// withEvents is the channel with those of the events that were declared a moment ago.
+func withEvents(r *request, c model.Channel, events []eventWire) model.Channel {
+	names := make([]string, len(events))
+	for i, e := range events {
+		names[i] = e.event
+	}
+	if now, ok := r.channelWith(c.Name, names...); ok {
+		return now
+	}
+	return c
+}
+
+// checkSubscribable says what is wrong with a name or pattern in the events of a subscription, or "".
+func checkSubscribable(c model.Channel, event string) string {
+	switch {
+	case c.Has(event):
+		return ""
+	case c.Own && strings.Contains(event, "*"):
+		return model.CheckEventPattern(event)
+	case len(c.Events) == 0:
+		return "is not an event of channel " + c.Name + ", which has none yet"
+	}
+	return "is not an event of channel " + c.Name + "; valid events: " + shortList(c.Events)
+}
+
+// events keeps what the channel knows. An own channel refuses the rest. A built-in one names it in
+// a header, and refuses a list of which nothing would be left: empty means all events.
 func (dr *drafter) events(r *request, c model.Channel, in []eventWire, v *model.Violations) []model.EventRef {
-	if len(in) > maxListItems {
-		v.Add("events", "must not have more than %d items", maxListItems)
+	if len(in) > c.MaxSubscribed() {
+		v.Add("events", "must not have more than %d items", c.MaxSubscribed())
 		return nil
 	}
 	var out []model.EventRef
 	var ignored []string
+	taken := map[model.EventRef]bool{}
 	for i, e := range in {
 		if !c.Has(e.event) {
 			e.event = trimmed(e.event)
 		}
 		ref := model.EventRef{Event: e.event, Format: e.format}
-		switch {
+		switch wrong := checkSubscribable(c, e.event); {
 		case e.object && !c.FormatAware:
 			v.Add(index("events", i), "must be an event name: channel %s has no formats", c.Name)
-		case !c.Has(e.event):
+		case wrong != "" && c.Own:
+			v.Add(index("events", i), "%s", wrong)
+		case wrong != "":
 			ignored = append(ignored, headerName(e.event))
-		case !slices.Contains(out, ref):
-			out = append(out, ref)
+		case !taken[ref]:
+			out, taken[ref] = append(out, ref), true
 		}
 	}
 	if len(ignored) == 0 {
@@ -314,9 +372,6 @@ func (dr *drafter) events(r *request, c model.Channel, in []eventWire, v *model.
 	r.header().Set(headerIgnored, strings.Join(ignored, ", "))
 	return out
 }
-
-// maxListItems is the contract's limit of every list of a subscription.
-const maxListItems = 255
 
 // headerName makes a name that a client sent fit for a response header.
 func headerName(s string) string {

@@ -97,9 +97,7 @@ func (c CreateSubscription) apply(t *txn) (any, error) {
 	if err := t.account(s.Account); err != nil {
 		return nil, err
 	}
-	var v model.Violations
-	model.ValidateSubscription(s, "", &v)
-	if err := v.Err(); err != nil {
+	if err := t.checkSubscribed(s, nil); err != nil {
 		return nil, err
 	}
 	if subscriptions.has(t.tx, subscriptions.key(&s)) {
@@ -127,6 +125,7 @@ func (c CreateSubscription) apply(t *txn) (any, error) {
 		refs.ProfileID, refs.SecurityID = np.Profile.ID, t.insertProfile(np)
 	}
 	insert(t, subscriptions, &s)
+	t.recount(s.Channel, nil, &s)
 	t.relink(refProfile, s.Account, s.Channel+"\x00"+s.ID, "", s.ProfileID)
 	return refs, nil
 }
@@ -145,9 +144,7 @@ func (c ReplaceSubscription) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	var v model.Violations
-	model.ValidateSubscription(s, "", &v)
-	if err := v.Err(); err != nil {
+	if err := t.checkSubscribed(s, &old); err != nil {
 		return nil, err
 	}
 	p, err := t.referredProfile(s)
@@ -156,6 +153,7 @@ func (c ReplaceSubscription) apply(t *txn) (any, error) {
 	}
 	t.relink(refProfile, s.Account, s.Channel+"\x00"+s.ID, old.ProfileID, s.ProfileID)
 	update(t, subscriptions, &s, old.Meta)
+	t.recount(s.Channel, &old, &s)
 	return model.Refs{SubscriptionID: s.ID, ProfileID: p.ID, SecurityID: p.SecurityID}, nil
 }
 
@@ -166,6 +164,7 @@ func (c DeleteSubscription) apply(t *txn) (any, error) {
 	}
 	p, _ := profiles.get(t.tx, key(s.Account, s.ProfileID))
 	remove(t, subscriptions, &s)
+	t.recount(s.Channel, &s, nil)
 	t.relink(refProfile, s.Account, s.Channel+"\x00"+s.ID, s.ProfileID, "")
 	return model.Refs{SubscriptionID: s.ID, ProfileID: s.ProfileID, SecurityID: p.SecurityID}, nil
 }

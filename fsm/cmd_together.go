@@ -16,8 +16,8 @@ import (
 // MaxSteps is how many changes one command can make together.
 const MaxSteps = 20_000
 
-// Together makes several changes of subscriptions, profiles, security settings and
-// certificates: all of them or none. It needs feature level two.
+// Together makes several changes of subscriptions, profiles, security settings, certificates
+// and channels: all of them or none. It needs feature level two.
 //
 // The steps are ordinary commands with their rules and audit records. Rules about
 // several objects, and quotas, hold for the result.
@@ -59,6 +59,7 @@ func (s *Step) UnmarshalJSON(b []byte) error {
 var stepTags = map[tag]bool{
 	tagCreateSubscription: true, tagReplaceSubscription: true, tagDeleteSubscription: true, tagCreateProfile: true, tagUpdateProfile: true, tagDeleteProfile: true,
 	tagCreateSecurity: true, tagUpdateSecurity: true, tagDeleteSecurity: true, tagCreateCertificate: true, tagDeleteCertificate: true, tagRenewCertificate: true,
+	tagChangeChannel: true, tagDeleteChannel: true,
 }
 
 func (Together) tag() tag { return tagTogether }

@@ -94,6 +94,8 @@ const (
 	tagCompareSecrets      tag = 185
 	tagTidyAuditLogs       tag = 190
 	tagSealHeaders         tag = 191
+	tagChangeChannel       tag = 200
+	tagDeleteChannel       tag = 201
 )
 
 // commands says how each command is decoded, and from which feature level it may be
@@ -147,6 +149,8 @@ var commands = map[tag]struct {
 	tagCompareSecrets:      {decodeAs[CompareSecrets], model.LevelThree},
 	tagTidyAuditLogs:       {decodeAs[TidyAuditLogs], model.LevelThree},
 	tagSealHeaders:         {decodeAs[SealHeaders], model.LevelThree},
+	tagChangeChannel:       {decodeAs[ChangeChannel], model.LevelThree},
+	tagDeleteChannel:       {decodeAs[DeleteChannel], model.LevelThree},
 }
 
 // Encode gives the form of c in the log: format, tag, JSON.

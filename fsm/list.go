@@ -83,9 +83,9 @@ func (s *Store) ListSubscriptions(account, channel string, f model.SubscriptionF
 		case f.IsZero():
 			return newestOfAll(tx, account, page, size)
 		case f.ProfileID != "":
-			return filtered(subscriptions, subscriptions.referring(tx, refProfile, account, f.ProfileID, within...), fitsSubscription(tx, account, f, channel), page, size)
+			return filtered(subscriptions, subscriptions.referring(tx, refProfile, account, f.ProfileID, within...), fitsSubscription(tx, s.Catalogue(), account, f, channel), page, size)
 		}
-		return filtered(subscriptions, subscriptions.below(tx, prefix(append([]string{account}, within...)...)), fitsSubscription(tx, account, f, channel), page, size)
+		return filtered(subscriptions, subscriptions.below(tx, prefix(append([]string{account}, within...)...)), fitsSubscription(tx, s.Catalogue(), account, f, channel), page, size)
 	})
 }
 
@@ -109,7 +109,7 @@ func newestOfAll(tx *bbolt.Tx, account string, page, size int) model.Page[model.
 }
 
 // fitsSubscription reports of a row whether it names every value of the filter.
-func fitsSubscription(tx *bbolt.Tx, account string, f model.SubscriptionFilter, channel string) func([]byte) (place, bool) {
+func fitsSubscription(tx *bbolt.Tx, catalogue *model.Catalogue, account string, f model.SubscriptionFilter, channel string) func([]byte) (place, bool) {
 	search, hooks, at := needleOf(f.Search), tx.Bucket(profiles.rows).Cursor(), prefix(account)
 	own := len(at)
 	inURL := func(profile []byte) bool { // one cursor and one key serve all rows
@@ -146,24 +146,32 @@ func fitsSubscription(tx *bbolt.Tx, account string, f model.SubscriptionFilter, 
 				created |= place(number(value))
 			}
 		}
-		fits := hit && takes(f.Event, in, events) &&
+		fits := hit && takes(catalogue, f.Event, in, events) &&
 			namesAll(criteria, "applicationId", f.ApplicationIDs) && namesAll(criteria, "entityId", f.EntityIDs) &&
 			namesAll(criteria, "callsConfigurationId", f.CallsConfigurationIDs) && holdsAll(resources, f.Resources) && holdsAll(users, f.Users)
 		return created, fits
 	}
 }
 
-// takes reports whether a subscription of the channel takes an event: it names
-// it, or it names none and the channel has it. An empty event always fits.
-func takes(event string, channel, events []byte) bool {
-	switch {
-	case event == "":
+// takes reports whether a subscription of the channel takes an event: it names it, or the
+// channel has it and the subscription has a pattern for it or names none. A pattern stands for
+// itself and for every event that it covers. An empty event always fits.
+func takes(catalogue *model.Catalogue, event string, channel, events []byte) bool {
+	if event == "" || names(events, "event", event) {
 		return true
-	case events == nil:
-		c, _ := model.ChannelByName(string(channel))
-		return c.Has(event)
 	}
-	return names(events, "event", event)
+	c, _ := catalogue.Channel(string(channel))
+	if events == nil {
+		return c.Shares("*", event)
+	}
+	if c.Own {
+		for ref := range elements(events) {
+			if c.Shares(string(textMember(ref, "event")), event) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func namesAll(criteria []byte, member string, wants []string) bool {

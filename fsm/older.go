@@ -167,7 +167,7 @@ func (s *Store) SubscriptionsBefore(account, channel string, f model.Subscriptio
 		if channel != "" {
 			within, scopes = []string{channel}, [][]byte{prefix(account, channel)}
 		}
-		fits := fitsSubscription(tx, account, f, channel)
+		fits := fitsSubscription(tx, s.Catalogue(), account, f, channel)
 		rows := subscriptions.inOrder(tx, scopes, place(before))
 		if f.ProfileID != "" {
 			if few, ok := sorted(subscriptions.referring(tx, refProfile, account, f.ProfileID, within...), fits, place(before)); ok {

@@ -152,6 +152,10 @@ func (s *Store) install(db *bbolt.DB, tmp string) error {
 		}
 		db.NoSync, db.NoGrowSync = false, false
 	}
+	var catalogue *model.Catalogue
+	if err := db.View(func(tx *bbolt.Tx) error { catalogue = readCatalogue(tx, nil, nil); return nil }); err != nil {
+		return err
+	}
 	s.mu.Lock()
 	if s.closed {
 		s.mu.Unlock()
@@ -163,6 +167,7 @@ func (s *Store) install(db *bbolt.DB, tmp string) error {
 	}
 	old := s.file
 	s.file = &file{db: db, uses: 1}
+	s.catalogue.Store(catalogue)
 	s.decoded.Store(&decoded{}) // nobody can read the new file before the unlock
 	s.mu.Unlock()
 	if err := s.release(old); err != nil {

@@ -24,7 +24,7 @@ func (s *Store) SortedSubscriptions(account, channel string, f model.Subscriptio
 			rows := tx.Bucket(profiles.rows)
 			so.through = func(row []byte) []byte { return rows.Get(key(account, string(textMember(row, "profileId")))) }
 		}
-		return so.add(subscriptions.below(tx, scope), fitsSubscription(tx, account, f, channel))
+		return so.add(subscriptions.below(tx, scope), fitsSubscription(tx, s.Catalogue(), account, f, channel))
 	})
 }
 

@@ -64,6 +64,8 @@ type Store struct {
 	limits  limits
 	applied atomic.Uint64
 	decoded atomic.Pointer[decoded]
+	// catalogue is replaced before the state that it belongs to can be read.
+	catalogue atomic.Pointer[model.Catalogue]
 
 	// beforeCommit and afterCommit are crash points for tests.
 	beforeCommit, afterCommit func()
@@ -107,6 +109,7 @@ func Open(o Options) (*Store, error) {
 	found := false
 	err = db.View(func(tx *bbolt.Tx) error {
 		s.applied.Store(readUint(tx.Bucket(bMeta).Get(kApplied)))
+		s.catalogue.Store(readCatalogue(tx, nil, nil))
 		if found = s.applied.Load() > 0; found {
 			s.restored(tx)
 		}
@@ -269,6 +272,9 @@ func (s *Store) ApplyBatch(ls []*raft.Log) []any {
 	must(putSum(tx, t.sum, applied))
 	if s.beforeCommit != nil {
 		s.beforeCommit()
+	}
+	if t.redeclared != nil {
+		s.catalogue.Store(readCatalogue(tx, s.Catalogue(), t.redeclared))
 	}
 	s.decoded.Store(nil)
 	must(tx.Commit()) // INV fsm-atomic-batch: data and applied index reach the disk together

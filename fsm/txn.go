@@ -49,6 +49,8 @@ type txn struct {
 	sum     uint64              // of all rows, see filesum.go
 	step    uint16              // of the command, if it has several
 	all     *together           // what the steps of a command have in common; nil: it has none
+
+	redeclared redeclared // by the batch
 }
 
 // limits are the bounds as variables, so that tests reach them.
@@ -58,6 +60,7 @@ type limits struct {
 	tokens, audit int
 	portalLinks   int
 	renewed       int
+	catalogue     catalogueLimits
 }
 
 func defaultLimits() limits {
@@ -67,6 +70,7 @@ func defaultLimits() limits {
 			model.QuotaCertificates: MaxCertificates, model.QuotaKeys: MaxKeys, model.QuotaUsers: MaxUsers,
 		},
 		quotas: model.DefaultQuotas(), tokens: MaxRevokedTokens, audit: MaxAuditRecords, portalLinks: MaxPortalLinks, renewed: MaxRenewed,
+		catalogue: catalogueLimits{model.MaxOwnChannels, model.MaxChannelEvents, model.MaxCatalogueEvents, model.MaxChannelSize, model.MaxCatalogueSize},
 	}
 }
 

@@ -78,6 +78,7 @@ type preparedStep struct {
 var stepOrder = map[tag]int{
 	tagCreateCertificate: 1, tagCreateSecurity: 2, tagUpdateSecurity: 3, tagCreateProfile: 4, tagUpdateProfile: 5, tagCreateSubscription: 6, tagReplaceSubscription: 7,
 	tagDeleteSubscription: 8, tagDeleteProfile: 9, tagDeleteSecurity: 10, tagDeleteCertificate: 11,
+	tagChangeChannel: 0, tagDeleteChannel: 12,
 }
 
 // inside puts the fields of an error behind the place of their object.
@@ -123,6 +124,8 @@ func (w *Writer) prepare(ctx context.Context, c model.ObjectChange) (preparedSte
 	h, o := Header{Seen: c.Seen}, &s.outcome
 	var err error
 	switch {
+	case c.Entity == model.EntityChannel:
+		return Channels{w}.step(s, h, c)
 	case c.Certificate != nil:
 		x := c.Certificate.Certificate
 		if x.Secrets, err = w.sealKey(ctx, x, c.Certificate.Key); err != nil {

@@ -41,15 +41,19 @@ func (c Catalogue) Channels(ctx context.Context, r Read) ([]Channel, error) {
 	return page.Results, err
 }
 
-// Load returns the result of Channels in the form for lookups.
+// Load returns the result of Channels in the form for lookups. Of a node of an older release it
+// returns nil, which has the built-in channels.
 func (c Catalogue) Load(ctx context.Context, r Read) (*model.Catalogue, error) {
 	channels, err := c.Channels(ctx, r)
-	if err != nil {
+	if model.CodeOf(err) == model.CodeNotFound {
+		return nil, nil //nolint:nilnil // a nil Catalogue is the built-in one
+	} else if err != nil {
 		return nil, err
 	}
 	specs := make([]model.ChannelSpec, len(channels))
 	for i, ch := range channels {
 		specs[i] = ch.Spec()
+		specs[i].Own = !ch.BuiltIn
 	}
 	return model.NewCatalogue(specs), nil
 }

@@ -28,7 +28,8 @@ import (
 )
 
 const (
-	// MaxAnswer is how much of an answer is read, in bytes.
+	// MaxAnswer is how much of an answer is read, in bytes. One with channels may have
+	// model.MaxCatalogueSize more.
 	MaxAnswer = 16 << 20
 	// DefaultTimeout bounds one try when Options brings no HTTPClient.
 	DefaultTimeout = 30 * time.Second
@@ -300,12 +301,16 @@ func (c *Client) try(ctx context.Context, base string, k call) (lost bool, err e
 		}
 		return false, nil
 	}
-	b, err := io.ReadAll(io.LimitReader(resp.Body, MaxAnswer+1))
+	most := MaxAnswer
+	if strings.HasPrefix(k.path, channelsPath) {
+		most += model.MaxCatalogueSize
+	}
+	b, err := io.ReadAll(io.LimitReader(resp.Body, int64(most)+1))
 	if err != nil {
 		return noAnswer(base, true, err)
 	}
-	if len(b) > MaxAnswer {
-		return false, fmt.Errorf("%s %s: the response is larger than %d bytes", k.method, k.path, MaxAnswer)
+	if len(b) > most {
+		return false, fmt.Errorf("%s %s: the response is larger than %d bytes", k.method, k.path, most)
 	}
 	if k.anyStatus != nil {
 		*k.anyStatus = resp.StatusCode

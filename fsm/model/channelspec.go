@@ -32,6 +32,32 @@ type ChannelSpec struct {
 	// Archived archives all events of an own channel.
 	Archived bool        `json:"archived,omitempty"`
 	Events   []EventType `json:"events,omitempty"`
+	// Own keeps a channel the platform's own when a later release builds in one of its name.
+	Own bool `json:"-"`
+	// Version is the log index of the last change.
+	Version uint64 `json:"-"`
+}
+
+// UndeclaredVersion is the version of a built-in channel of which nothing was ever declared.
+const UndeclaredVersion = 1
+
+// Version changes whenever the channel or one of its event types does.
+func (c Channel) Version() uint64 { return max(c.Declared.Version, UndeclaredVersion) }
+
+// BuiltIn reports whether the channel has the event without its being declared.
+func (c Channel) BuiltIn(event string) bool {
+	_, declared := c.Type(event)
+	return !declared && c.Has(event)
+}
+
+// MaxSubscribed is how many events one subscription can name.
+func (c Channel) MaxSubscribed() int { return c.maxSubscribed(len(c.Declared.Events)) }
+
+func (c Channel) maxSubscribed(declared int) int {
+	if c.Own {
+		return MaxChannelEvents
+	}
+	return MaxListItems + declared
 }
 
 // Type finds an event that the platform has declared. Built-in events have no type.
@@ -57,6 +83,20 @@ func EventPrefix(pattern string) (prefix string, isPattern bool) {
 	return strings.CutSuffix(pattern, "*")
 }
 
+// Shares reports whether the channel has an event that both cover. Each is a name or a pattern.
+func (c Channel) Shares(a, b string) bool {
+	short, shortOpen := EventPrefix(a)
+	long, longOpen := EventPrefix(b)
+	if len(short) > len(long) || len(short) == len(long) && !shortOpen {
+		short, shortOpen, long, longOpen = long, longOpen, short, shortOpen
+	}
+	if short != long && (!shortOpen || !strings.HasPrefix(long, short)) {
+		return false
+	}
+	i, found := slices.BinarySearch(c.Events, long)
+	return found && !longOpen || longOpen && c.Own && i < len(c.Events) && strings.HasPrefix(c.Events[i], long)
+}
+
 // Catalogue is the built-in channels together with what the platform has declared. It never
 // changes. A nil Catalogue has the built-in channels alone.
 type Catalogue struct {
@@ -72,9 +112,11 @@ func NewCatalogue(specs []ChannelSpec) *Catalogue {
 		i, builtIn := findChannel(c.channels, spec.Name)
 		if !builtIn {
 			c.channels = slices.Insert(c.channels, i, Channel{Name: spec.Name, Own: true})
+		} else if spec.Own {
+			c.channels[i] = Channel{Name: spec.Name, Own: true}
 		}
 		ch := &c.channels[i]
-		spec.Events = slices.SortedFunc(slices.Values(spec.Events), func(a, b EventType) int { return strings.Compare(a.Name, b.Name) })
+		spec.Events = slices.SortedFunc(slices.Values(spec.Events), byName)
 		names := slices.Clone(ch.Events)
 		for _, t := range spec.Events {
 			names = append(names, t.Name)
@@ -90,6 +132,20 @@ func NewCatalogue(specs []ChannelSpec) *Catalogue {
 		}
 	}
 	return c
+}
+
+func byName(a, b EventType) int { return strings.Compare(a.Name, b.Name) }
+
+// With returns the catalogue as it would be after a change.
+func (c *Catalogue) With(change ChannelChange) *Catalogue {
+	old, _ := c.Channel(change.Name)
+	specs := []ChannelSpec{change.Apply(old.Declared)}
+	for _, ch := range c.Channels() {
+		if ch.Declared.Name != "" && ch.Name != change.Name {
+			specs = append(specs, ch.Declared)
+		}
+	}
+	return NewCatalogue(specs)
 }
 
 // Channels returns all channels in alphabetical order. The caller must not change them.

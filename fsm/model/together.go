@@ -17,6 +17,8 @@ type ObjectChange struct {
 	Profile       *Profile
 	ProfilePatch  *ProfilePatch
 	Subscription  *Subscription // new, or in the place of the one there is
+	// ChannelChange is for EntityChannel, whose ID is the name of the channel.
+	ChannelChange *ChannelChange
 }
 
 // CertificateDraft is a new certificate with its private key (PKCS#8 DER).
@@ -30,7 +32,7 @@ type ObjectOutcome struct {
 	Entity      Entity
 	Account     string
 	Channel, ID string
-	// Before and After are the object: a Certificate, Security, Profile or Subscription,
-	// or nil where it does not exist.
+	// Before and After are the object: a Certificate, Security, Profile, Subscription or
+	// ChannelSpec, or nil where it does not exist.
 	Before, After any
 }

@@ -34,9 +34,16 @@ const (
 // top. Whether the profile exists and whether the channel knows the events is
 // not shape and is not checked here.
 func ValidateSubscription(s Subscription, prefix string, v *Violations) {
+	ch, _ := ChannelByName(s.Channel)
+	ValidateSubscriptionOn(ch, 0, s, prefix, v)
+}
+
+// ValidateSubscriptionOn is ValidateSubscription on a channel of any catalogue, with so many
+// declared event types. The zero Channel is an unknown one.
+func ValidateSubscriptionOn(ch Channel, declared int, s Subscription, prefix string, v *Violations) {
 	p := path(prefix)
 	v.check(p.of("subscriptionId"), CheckID(s.ID))
-	ch, known := ChannelByName(s.Channel)
+	known := ch.Name != ""
 	if !known {
 		v.Add(p.of("channel"), "must be a channel from the catalogue")
 	}
@@ -46,10 +53,15 @@ func ValidateSubscription(s Subscription, prefix string, v *Violations) {
 	if s.ProfileID != "" {
 		v.check(p.of("profile.profileId"), CheckID(s.ProfileID))
 	}
-	if v.listSize(p.of("events"), len(s.Events)) {
+	if most := ch.maxSubscribed(declared); len(s.Events) > most {
+		v.Add(p.of("events"), "must have at most %d items", most)
+	} else {
 		for i, e := range s.Events {
 			at := p.item("events", i)
 			v.check(at, CheckText(e.Event, 1, MaxTextLength))
+			if ch.Own && strings.Contains(e.Event, "*") {
+				v.check(at, CheckEventPattern(e.Event))
+			}
 			if e.Format == "" {
 				continue
 			}

@@ -51,6 +51,8 @@ const (
 	EntityPartitions   Entity = "partitions"
 	EntityFeature      Entity = "feature"
 	EntityAuthority    Entity = "authority"
+	// EntityChannel is a channel of the catalogue with its event types.
+	EntityChannel Entity = "channel"
 )
 
 // Change is one object that a command created, changed or deleted.

@@ -15,6 +15,8 @@ import (
 const (
 	MaxDepth  = 32
 	MaxValues = 20_000
+	// MaxSchemaDepth is the depth of a body with JSON Schemas, which nest twice as deep as payloads.
+	MaxSchemaDepth = 128
 )
 
 // Object is a JSON object that keeps the order of its fields, so that
@@ -27,20 +29,25 @@ type Object struct {
 // treeReader builds a bounded tree of nil, bool, string, json.Number, []any
 // and *Object.
 type treeReader struct {
-	dec         *json.Decoder
-	count, most int
+	dec                  *json.Decoder
+	count, most, deepest int
 }
 
 // Parse reads exactly one JSON value with at most so many values in it. Errors name positions and
 // paths, never values.
-func Parse(b []byte, most int) (any, error) {
+func Parse(b []byte, most int) (any, error) { return parse(b, most, MaxDepth) }
+
+// ParseDeep is Parse with MaxSchemaDepth.
+func ParseDeep(b []byte, most int) (any, error) { return parse(b, most, MaxSchemaDepth) }
+
+func parse(b []byte, most, deepest int) (any, error) {
 	if len(bytes.TrimSpace(b)) == 0 {
 		return nil, model.Errorf(model.CodeInvalid, "the body is empty: send a JSON value")
 	}
 	if !utf8.Valid(b) {
 		return nil, model.Errorf(model.CodeInvalid, "the body is not valid UTF-8")
 	}
-	t := treeReader{dec: json.NewDecoder(bytes.NewReader(b)), most: most}
+	t := treeReader{dec: json.NewDecoder(bytes.NewReader(b)), most: most, deepest: deepest}
 	t.dec.UseNumber()
 	v, err := t.value("", 0)
 	if err != nil {
@@ -68,8 +75,8 @@ func (t *treeReader) value(path string, depth int) (any, error) {
 	if !ok {
 		return tok, nil
 	}
-	if depth >= MaxDepth {
-		return nil, model.Errorf(model.CodeInvalid, "the body is nested deeper than %d levels", MaxDepth)
+	if depth >= t.deepest {
+		return nil, model.Errorf(model.CodeInvalid, "the body is nested deeper than %d levels", t.deepest)
 	}
 	switch d {
 	case '{':

@@ -1,0 +1,264 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"net/http"
+	"regexp"
+	"slices"
+
+	"example.com/belfry/api/internal/payloadschema"
+	"example.com/belfry/api/internal/strictjson"
+	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/fsm/model"
+)
+
+const (
+	cataloguePrefix = "/catalogue/1/"
+	channelsPath    = cataloguePrefix + "channels"
+	channelPath     = channelsPath + "/{channel}"
+
+	// maxChannelBody is the size of a command. A value takes two bytes at least.
+	maxChannelBody   = 4 << 20
+	maxChannelValues = maxChannelBody / 2
+)
+
+// Channels changes the catalogue. Errors are those of ConfigWriter, and CodeConflict while a
+// node runs an older version.
+type Channels interface {
+	// Change declares a channel or changes a part of it.
+	Change(ctx context.Context, by model.Actor, c model.ChannelChange) error
+	// Delete deletes an own channel, or all that was declared of a built-in one.
+	Delete(ctx context.Context, by model.Actor, name string) error
+}
+
+// catalogueHandler serves the channels of the catalogue.
+type catalogueHandler struct{ channels Channels }
+
+func (h *catalogueHandler) routes() []route {
+	const admin = model.ScopeAdminAccounts
+	return slices.Concat([]route{
+		{method: http.MethodGet, path: channelsPath, scope: scopeCaller, read: true, handle: h.listChannels},
+		{method: http.MethodGet, path: channelPath, scope: scopeCaller, read: true, handle: h.getChannel},
+	}, requires(h.channels, "the catalogue cannot be changed on this node", []route{
+		// Changes read too: they are checked against what is declared.
+		{method: http.MethodPut, path: channelPath, scope: admin, read: true, maxBody: maxChannelBody, handle: h.putChannel},
+		{method: http.MethodPatch, path: channelPath, scope: admin, read: true, maxBody: maxChannelBody, handle: h.updateChannel},
+		{method: http.MethodDelete, path: channelPath, scope: admin, handle: h.deleteChannel},
+	}))
+}
+
+// catalogue is the catalogue as this node has it.
+func (r *request) catalogue() *model.Catalogue {
+	if r.s.o.Catalogue == nil {
+		return nil
+	}
+	return r.s.o.Catalogue()
+}
+
+// channelWith finds a channel. If it or one of the events is unknown, this node catches up first,
+// because another may have acknowledged it a moment ago.
+func (r *request) channelWith(name string, events ...string) (model.Channel, bool) {
+	c, ok := r.catalogue().Channel(name)
+	missing := !ok || slices.ContainsFunc(events, func(event string) bool {
+		_, isPattern := model.EventPrefix(event)
+		return !isPattern && !c.Has(event)
+	})
+	if missing && r.s.o.Catalogue != nil && r.catchUp() == nil {
+		return r.catalogue().Channel(name)
+	}
+	return c, ok
+}
+
+// summary reads the parameter that leaves out examples and schemas.
+func summary(q *queryReader) bool {
+	q.knows(paramConsistency)
+	return choice(q, "view", "full", "summary") == "summary"
+}
+
+// channelWire is a channel with the events that are wanted; nil: all.
+func channelWire(c model.Channel, summary bool, wanted []string) wire.Channel {
+	d := c.Declared
+	out := wire.Channel{Name: c.Name, Description: d.Description, Hidden: d.Hidden, Archived: d.Archived, BuiltIn: !c.Own, Events: []wire.EventType{}}
+	for _, name := range c.Events {
+		if wanted != nil && !slices.Contains(wanted, name) {
+			continue
+		}
+		t, declared := c.Type(name)
+		if !declared {
+			t = model.EventType{Name: name, Batched: model.Batches(c.Name, name)}
+		}
+		if summary {
+			t.Example, t.Schema = nil, nil
+		}
+		out.Events = append(out.Events, wire.EventType{EventType: t, BuiltIn: !declared})
+	}
+	return out
+}
+
+func (h *catalogueHandler) listChannels(r *request) error {
+	q := r.strictQuery()
+	short := summary(q)
+	if err := q.err(); err != nil {
+		return err
+	}
+	var out struct {
+		Results []wire.Channel `json:"results"`
+	}
+	for _, c := range r.catalogue().Channels() {
+		out.Results = append(out.Results, channelWire(c, short, nil))
+	}
+	return r.json(http.StatusOK, out)
+}
+
+// stored is the channel of the path.
+func (h *catalogueHandler) stored(r *request) (model.Channel, error) {
+	c, ok := r.catalogue().Channel(r.param("channel"))
+	if !ok {
+		return c, model.Errorf(model.CodeNotFound, "there is no channel with this name")
+	}
+	return c, nil
+}
+
+func (h *catalogueHandler) getChannel(r *request) error {
+	q := r.strictQuery()
+	q.knows("event")
+	short, events := summary(q), r.textParams("event", model.MaxEventName, &q.v)
+	if err := q.err(); err != nil {
+		return err
+	}
+	return h.answer(r, short, events)
+}
+
+func (h *catalogueHandler) answer(r *request, summary bool, events []string) error {
+	c, err := h.stored(r)
+	if err != nil {
+		return err
+	}
+	return r.object(c, channelWire(c, summary, events))
+}
+
+func (h *catalogueHandler) decode(r *request, dst any) error {
+	b, err := r.body()
+	if err != nil {
+		return err
+	}
+	tree, err := strictjson.ParseDeep(b, maxChannelValues)
+	if err == nil {
+		_, err = strictjson.Decode(tree, dst, true)
+	}
+	return err
+}
+
+func (h *catalogueHandler) putChannel(r *request) error {
+	var in wire.Channel
+	if err := h.decode(r, &in); err != nil {
+		return err
+	}
+	if in.Name != "" && in.Name != r.param("channel") {
+		return model.Invalid("name", "must be the name in the path, or absent: a channel cannot be renamed")
+	}
+	in.Name = r.param("channel")
+	if err := h.change(r, in.Spec().Change(), in.Events); err != nil {
+		return err
+	}
+	return h.answer(r, false, nil)
+}
+
+// updateChannel answers with the summary, because a large channel is sent in many parts.
+func (h *catalogueHandler) updateChannel(r *request) error {
+	var in wire.ChannelUpdate
+	if err := h.decode(r, &in); err != nil {
+		return err
+	}
+	c := model.ChannelChange{Name: r.param("channel"), Description: in.Description, Hidden: in.Hidden, Archived: in.Archived, Remove: in.Remove}
+	if err := h.change(r, c, in.Events); err != nil {
+		return err
+	}
+	return h.answer(r, true, nil)
+}
+
+func (h *catalogueHandler) change(r *request, c model.ChannelChange, events []wire.EventType) error {
+	var v model.Violations
+	c = channelChange(r.catalogue(), c, events, &v)
+	if err := v.Err(); err != nil {
+		return err
+	}
+	ctx, cancel, err := editCtx(r, func() (model.Channel, error) { return h.stored(r) })
+	if err != nil {
+		return err
+	}
+	defer cancel()
+	return h.channels.Change(ctx, r.caller.actor, c)
+}
+
+func (h *catalogueHandler) deleteChannel(r *request) error {
+	ctx, cancel, err := editCtx(r, func() (model.Channel, error) { return h.stored(r) })
+	if err != nil {
+		return err
+	}
+	defer cancel()
+	if err := h.channels.Delete(ctx, r.caller.actor, r.param("channel")); err != nil {
+		return err
+	}
+	return r.empty()
+}
+
+// channelChange gives c the events of a request and checks it. It drops the events that a
+// response has marked as built in.
+func channelChange(catalogue *model.Catalogue, c model.ChannelChange, events []wire.EventType, v *model.Violations) model.ChannelChange {
+	old, _ := catalogue.Channel(c.Name)
+	c.Events = nil
+	places := map[string]string{} // in the request, by the place in c
+	for i, e := range events {
+		if e.BuiltIn {
+			if !old.BuiltIn(e.Name) {
+				v.Add(index("events", i)+".builtIn", "must be absent: the channel has no built-in event type with this name")
+			}
+			continue
+		}
+		e.Example, e.Schema = unlessNull(e.Example), unlessNull(e.Schema)
+		places[index("events", len(c.Events))] = index("events", i)
+		c.Events = append(c.Events, e.EventType)
+	}
+	var found model.Violations
+	catalogue.CheckChange(c, &found)
+	for i, t := range c.Events {
+		if t.Validate && found.Empty() {
+			checkValidated(t, index("events", i), &found)
+		}
+	}
+	moved := func(s string) string {
+		return eventPlace.ReplaceAllStringFunc(s, func(at string) string { return cmp.Or(places[at], at) })
+	}
+	for _, x := range violations(found) {
+		v.Add(moved(x.Field), "%s", moved(x.Message))
+	}
+	return c
+}
+
+var eventPlace = regexp.MustCompile(`^events\[\d+]|events\[\d+]$`)
+
+func unlessNull(raw json.RawMessage) json.RawMessage {
+	if string(raw) == "null" {
+		return nil
+	}
+	return raw
+}
+
+// checkValidated checks an event type whose schema decides about payloads. Apply cannot, because
+// versions of the library may disagree.
+func checkValidated(t model.EventType, at string, v *model.Violations) {
+	schema, err := payloadschema.Compile(t.Schema)
+	if err != nil {
+		v.Add(at+".schema", "cannot be used with validate: %s", err)
+		return
+	}
+	if t.Example == nil {
+		return
+	}
+	if err := schema.Check(t.Example); err != nil {
+		v.Add(at+".example", "does not match the schema: %s", err)
+	}
+}
