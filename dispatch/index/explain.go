@@ -34,7 +34,7 @@ func (f *Filters) Explain(s *model.Subscription, e *event.Event) (reasons []stri
 	if s.Channel != e.Channel {
 		reasons = append(reasons, "channel: expected "+s.Channel+"; got "+e.Channel)
 	}
-	if r := explainEvents(s.Events, e.Name); r != "" {
+	if r := explainEvents(s, e.Name); r != "" {
 		reasons = append(reasons, r)
 	}
 	if r := explainCriteria(s.Criteria, e); r != "" {
@@ -54,15 +54,16 @@ func (f *Filters) Explain(s *model.Subscription, e *event.Event) (reasons []stri
 	return reasons
 }
 
-func explainEvents(refs []model.EventRef, name string) string {
-	var names []string
-	for _, r := range refs {
-		if !slices.Contains(names, r.Event) { // two formats of one event are one entry
-			names = append(names, r.Event)
-		}
-	}
-	if len(names) == 0 || slices.Contains(names, name) {
+func explainEvents(s *model.Subscription, name string) string {
+	if len(s.Events) == 0 || slices.ContainsFunc(s.Events, func(r model.EventRef) bool { return selectorOf(s.Channel, r.Event).covers(name) }) {
 		return ""
+	}
+	var names []string
+	seen := map[string]bool{}
+	for _, r := range s.Events {
+		if !seen[r.Event] { // two formats of one event are one entry
+			names, seen[r.Event] = append(names, r.Event), true
+		}
 	}
 	return "events: expected " + several(names, ", ") + "; got " + name
 }

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
@@ -87,7 +88,8 @@ func (c *config) scan(e *event.Event) []Target {
 		}
 		names := len(s.Events) == 0
 		for _, r := range s.Events {
-			names = names || r.Event == e.Name
+			prefix, isPattern := strings.CutSuffix(r.Event, "*")
+			names = names || r.Event == e.Name || isPattern && s.Channel == "BILLING" && strings.HasPrefix(e.Name, prefix)
 		}
 		criteria := len(s.Criteria) == 0
 		for _, t := range s.Criteria {
@@ -145,7 +147,21 @@ func (r source) list(kind string, n int) []string {
 }
 
 func (r source) account() string { return r.of("account", 3) }
-func (r source) channel() string { return []string{"SMS", "EMAIL"}[r.n(2)] }
+func (r source) channel() string { return []string{"SMS", "BILLING"}[r.n(2)] }
+
+// name is the name of an event. Some are the beginning of others.
+func (r source) name() string {
+	return []string{"EVENT0", "EVENT1", "EVENT17", "a", "a.b", "a.b.c", "a.c", "a/b"}[r.n(8)]
+}
+
+// item is a name, or a pattern that ends anywhere in one.
+func (r source) item() string {
+	name := r.name()
+	if r.n(2) == 0 {
+		return name
+	}
+	return name[:r.n(len(name)+1)] + "*"
+}
 
 func (r source) subscription() model.Subscription {
 	s := model.Subscription{
@@ -153,10 +169,10 @@ func (r source) subscription() model.Subscription {
 		Resources: r.list("r", 4), Users: r.list("u", 4),
 	}
 	for range r.n(4) {
-		s.Events = append(s.Events, model.EventRef{Event: r.of("EVENT", 4), Format: r.maybe("F", 2)})
+		s.Events = append(s.Events, model.EventRef{Event: r.item(), Format: r.maybe("F", 2)})
 	}
-	if r.n(30) == 0 {
-		for i := range 60 {
+	if r.n(10) == 0 {
+		for i := range []int{maxScanned - 1, 60, 300}[r.n(3)] {
 			s.Events = append(s.Events, model.EventRef{Event: "EVENT" + strconv.Itoa(i)})
 		}
 	}
@@ -170,7 +186,7 @@ func (r source) subscription() model.Subscription {
 
 func (r source) event() *event.Event {
 	return &event.Event{
-		Account: r.account(), Channel: r.channel(), Name: r.of("EVENT", 5),
+		Account: r.account(), Channel: r.channel(), Name: r.name(),
 		ApplicationID: r.maybe("a", 5), EntityID: r.maybe("e", 5), CallsConfigurationID: r.maybe("c", 4),
 		Resource: r.maybe("r", 5), User: r.maybe("u", 5),
 	}

@@ -1,6 +1,7 @@
 package index
 
 import (
+	"cmp"
 	"hash/maphash"
 	"slices"
 	"sync"
@@ -148,7 +149,7 @@ func (u *update) own(sh *shard, ref uint32) *shard {
 	}
 	c := *sh
 	c.edit = u.edit
-	c.patterns = slices.Clone(sh.patterns)
+	c.patterns, c.cuts = slices.Clone(sh.patterns), slices.Clone(sh.cuts)
 	u.t.shards.set(u.edit, ref, &c)
 	return &c
 }
@@ -160,8 +161,9 @@ func (u *update) add(sh *shard, rec filtered) {
 	u.x.keys = u.x.packer.postings(u.t.hash, u.x.keys[:0])
 	for _, k := range u.x.keys {
 		sh.entries.insert(u.edit, entry{k.hash, ref})
-		sh.count(k.pattern, 1)
+		sh.patterns = count(sh.patterns, k.pattern, 1)
 	}
+	sh.countCuts(u.x.packer.events, 1)
 	sh.size++
 	u.t.size++
 }
@@ -172,25 +174,40 @@ func (u *update) take(sh *shard, rec record, ref uint32) {
 	u.x.keys = u.x.packer.postings(u.t.hash, u.x.keys[:0])
 	for _, k := range u.x.keys {
 		sh.entries.remove(u.edit, entry{k.hash, ref})
-		sh.count(k.pattern, -1)
+		sh.patterns = count(sh.patterns, k.pattern, -1)
 	}
+	sh.countCuts(u.x.packer.events, -1)
 	sh.entries.remove(u.edit, entry{u.t.hash.idKey(rec.id()), ref})
 	sh.records.drop(u.edit, ref)
 	sh.size--
 	u.t.size--
 }
 
-func (s *shard) count(p pattern, n int) {
-	for i := range s.patterns {
-		if pc := &s.patterns[i]; pc.pattern == p {
-			pc.count += n
-			if pc.count == 0 {
-				s.patterns = slices.Delete(s.patterns, i, i+1)
-			}
-			return
+// countCuts counts the prefixes of a subscription in or out.
+func (s *shard) countCuts(events []selector, n int32) {
+	for _, e := range events {
+		if e.prefix {
+			s.cuts = count(s.cuts, cutOf(e.text), n)
 		}
 	}
-	s.patterns = append(s.patterns, patternCount{p, n})
+}
+
+// counted is a key that is in use, and how often.
+type counted[K cmp.Ordered] struct {
+	key   K
+	count int32
+}
+
+// count adds n to a key of a sorted list, which has no key with a count of zero.
+func count[K cmp.Ordered](list []counted[K], key K, n int32) []counted[K] {
+	i, found := slices.BinarySearchFunc(list, key, func(c counted[K], key K) int { return cmp.Compare(c.key, key) })
+	if !found {
+		list = slices.Insert(list, i, counted[K]{key: key})
+	}
+	if list[i].count += n; list[i].count == 0 {
+		return slices.Delete(list, i, i+1)
+	}
+	return list
 }
 
 func sortRecords(rs []record) { slices.SortFunc(rs, compareRecords) }

@@ -306,7 +306,7 @@ func contents(t *testing.T, table *Table) map[string]any {
 			t.Errorf("%q: %d postings are missing, %d entries for %d records and postings", s.name, len(wanted), entries, total)
 		}
 		for _, pc := range s.patterns {
-			patterns[pc.pattern] -= pc.count
+			patterns[pc.key] -= int(pc.count)
 		}
 		for pat, n := range patterns {
 			if n != 0 {
@@ -314,7 +314,7 @@ func contents(t *testing.T, table *Table) map[string]any {
 			}
 		}
 		slices.Sort(records)
-		out[s.name] = records
+		out[s.name], out[s.name+" cuts"] = records, fmt.Sprint(s.cuts)
 	})
 	var off []string
 	table.halted.root.walk(func(e entry) { off = append(off, fmt.Sprint(table.profiles.at(e.ref))) })

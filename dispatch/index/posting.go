@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// maxPostings bounds the postings of one subscription. It is above the longest
-// list, so that one list can always be part of the key.
+// maxPostings bounds the postings of one subscription, unless it has more events. It is
+// above the longest other list, so that any one list can be part of the key.
 const maxPostings = 256
 
 // pattern says which members of an event are part of a key.
@@ -20,6 +20,8 @@ const (
 	byCalls
 	byResource
 	byUser
+	// byPrefix comes with byEvent, and makes that the beginning of the name.
+	byPrefix
 
 	// byID marks the entry that finds a subscription by its id.
 	byID pattern = 1 << 7
@@ -81,11 +83,12 @@ const (
 // room for them too; of equals the choice with the fewest combinations.
 func (p *packer) keyed() int {
 	sizes := [...]int{len(p.events), len(p.users), len(p.resources), len(p.criteria)}
+	limit := max(maxPostings, len(p.events))
 	best, bestScore, bestN := 0, -1, 0
 	for groups := range groupsAll + 1 {
 		n, score := 1, 0
 		for i, size := range sizes {
-			if groups&(1<<i) == 0 || n > maxPostings {
+			if groups&(1<<i) == 0 || n > limit {
 				continue
 			}
 			n *= max(size, 1)
@@ -96,7 +99,7 @@ func (p *packer) keyed() int {
 				}
 			}
 		}
-		if n <= maxPostings && (score > bestScore || score == bestScore && n < bestN) {
+		if n <= limit && (score > bestScore || score == bestScore && n < bestN) {
 			best, bestScore, bestN = groups, score, n
 		}
 	}
@@ -114,7 +117,11 @@ func (p *packer) postings(h hasher, dst []posting) []posting {
 	users := group(groups&groupUsers != 0, p.users)
 	var one pattern
 	for i := range max(len(events), 1) {
-		one = set(one, &v, h, 0, events, i)
+		if len(events) > 0 {
+			if v[0], one = h.text(events[i].text), byEvent; events[i].prefix {
+				one |= byPrefix
+			}
+		}
 		for j := range max(len(resources), 1) {
 			one = set(one, &v, h, 4, resources, j)
 			for k := range max(len(users), 1) {
@@ -143,7 +150,7 @@ func (p *packer) postings(h hasher, dst []posting) []posting {
 }
 
 // group is the list when it is part of the key.
-func group(keyed bool, list []string) []string {
+func group[T any](keyed bool, list []T) []T {
 	if !keyed {
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 
 // record is a subscription in packed form: texts with their length before
 // them, lists with their count before them, in the order id, profile, the config
-// index at which it was created, events, criteria (three texts each), resources,
+// index at which it was created, events (see appendSelectors), criteria (three texts each), resources,
 // users. Lists are sorted and without repetitions, so equal subscriptions are
 // equal strings.
 type record string
@@ -63,7 +63,7 @@ func (r record) matches(e *event.Event) bool {
 	_, s := text(string(r))
 	_, s = text(s)
 	_, s = number(s)
-	ok, s := contains(s, e.Name)
+	ok, s := selects(s, e.Name)
 	if !ok {
 		return false
 	}
@@ -103,7 +103,7 @@ func contains(s, v string) (ok bool, rest string) {
 // packer packs and unpacks subscriptions. It keeps its buffers.
 type packer struct {
 	buf       []byte
-	events    []string
+	events    []selector
 	criteria  []model.Criterion
 	resources []string
 	users     []string
@@ -116,7 +116,7 @@ func (p *packer) pack(s *model.Subscription) record {
 	b = appendText(b, s.ID)
 	b = appendText(b, s.ProfileID)
 	b = binary.AppendUvarint(b, s.CreatedIndex)
-	b = appendList(b, p.events)
+	b = appendSelectors(b, p.events)
 	b = binary.AppendUvarint(b, uint64(len(p.criteria)))
 	for _, c := range p.criteria {
 		b = appendText(b, c.ApplicationID)
@@ -133,9 +133,9 @@ func (p *packer) pack(s *model.Subscription) record {
 func (p *packer) normalize(s *model.Subscription) {
 	p.events = p.events[:0]
 	for _, e := range s.Events {
-		p.events = append(p.events, e.Event)
+		p.events = append(p.events, selectorOf(s.Channel, e.Event))
 	}
-	p.events = sorted(p.events)
+	p.events = disjoint(p.events)
 	p.resources = sorted(append(p.resources[:0], s.Resources...))
 	p.users = sorted(append(p.users[:0], s.Users...))
 	p.criteria = append(p.criteria[:0], s.Criteria...)
@@ -188,7 +188,7 @@ func (p *packer) unpack(r record) {
 	_, s := text(string(r))
 	_, s = text(s)
 	_, s = number(s)
-	p.events, s = readList(p.events[:0], s)
+	p.events, s = readSelectors(p.events[:0], s)
 	n, s := number(s)
 	p.criteria = p.criteria[:0]
 	for range n {

@@ -40,15 +40,10 @@ type shard struct {
 	name     string // packed account and channel
 	entries  trie
 	records  pool[filtered]
-	patterns []patternCount
+	patterns []counted[pattern] // of its postings
+	cuts     []counted[cut]     // of its prefixes
 	size     int
 	edit     *edit
-}
-
-// patternCount counts the postings with a pattern.
-type patternCount struct {
-	pattern pattern
-	count   int
 }
 
 // ConfigIndex is the index of the config state that the table shows.
@@ -151,7 +146,7 @@ func (t *Table) MatchWith(dst []Target, e *event.Event, f *Filters) []Target {
 func (s *shard) candidates(found []record, h hasher, e *event.Event, f *Filters) []record {
 	var used pattern
 	for _, pc := range s.patterns {
-		used |= pc.pattern
+		used |= pc.key
 	}
 	var v values
 	has := byEvent | byResource | byUser
@@ -164,18 +159,27 @@ func (s *shard) candidates(found []record, h hasher, e *event.Event, f *Filters)
 			v[i] = h.text(*t)
 		}
 	}
-	for _, pc := range s.patterns {
-		if pc.pattern&^has != 0 {
-			continue
-		}
-		hash := v.key(pc.pattern)
-		for _, en := range s.entries.find(hash) {
-			if en.hash != hash {
+	lookUp := func(kind pattern) {
+		for _, pc := range s.patterns {
+			if pc.key&^has != kind {
 				continue
 			}
-			if r := s.records.at(en.ref); r.matches(e) && (r.filter == nil || f.pass(r, e)) {
-				found = append(found, r.record)
+			hash := v.key(pc.key)
+			for _, en := range s.entries.find(hash) {
+				if en.hash != hash {
+					continue
+				}
+				if r := s.records.at(en.ref); r.matches(e) && (r.filter == nil || f.pass(r, e)) {
+					found = append(found, r.record)
+				}
 			}
+		}
+	}
+	lookUp(0)
+	for _, c := range s.cuts {
+		if prefix := c.key.of(e.Name); prefix != "" {
+			v[0] = h.text(prefix)
+			lookUp(byPrefix)
 		}
 	}
 	return found
