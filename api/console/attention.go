@@ -86,7 +86,7 @@ func (o *overviewView) addAttention(v *visit) {
 func unmatchedRow(u event.Unmatching) attentionRow {
 	return attentionRow{
 		Account: u.Account, Name: cmp.Or(u.AccountName, u.Account), Tone: "warn", Trouble: "unmatched", Since: u.Since,
-		What: plural(u.Events, "event", "events") + " matched no subscription", Reason: channelTitle(u.Channel) + " · " + human(u.Event),
+		What: plural(u.Events, "event", "events") + " matched no subscription", Reason: channelTitle(u.Channel) + " · " + eventTitle(u.Channel, u.Event),
 		Href: address(at("/events"), url.Values{"status": {event.OnlyUnmatched}, "channel": {u.Channel}, "event": {u.Event}}),
 	}
 }

@@ -27,6 +27,9 @@ const Prefix = "/console"
 // fits, twice.
 const maxForm = 1 << 20
 
+// maxEventsForm bounds a form that can name every event of a channel, with the longest names, escaped.
+const maxEventsForm = 4 << 20
+
 // Options of New. API must be set.
 type Options struct {
 	// API answers the public API of this node; requests are made to it directly.
@@ -134,9 +137,6 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err := c.origin.Check(&asked); err != nil {
 		http.Error(w, "This form was submitted from another site.", http.StatusForbidden)
 		return
-	}
-	if r.Body != nil {
-		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
 	}
 	c.mux.ServeHTTP(w, r)
 }

@@ -26,12 +26,11 @@ var deadNames = []string{"eventId", "channel", "event", "profileId", "within", "
 
 // deadLettersView is the list of dead letters.
 type deadLettersView struct {
-	Form             *form
-	Channels, Within []option
-	EventNames       []string
-	Letters          []deadRow
-	Pager            pager
-	More, Filtered   bool
+	Form           *form
+	Within         []option
+	Letters        []deadRow
+	Pager          pager
+	More, Filtered bool
 	// Bulk is where those that fit are sent again together.
 	Bulk string
 	// Export writes what fits into a file.
@@ -54,7 +53,7 @@ func deadRowOf(d client.DeadLetter) deadRow {
 func listDeadLetters(v *visit) (*answer, error) {
 	f := v.filters(deadNames...)
 	view := deadLettersView{
-		Form: f, Channels: channelOptions("All channels"), Within: withinOptions, EventNames: eventNames(f.Text("channel")),
+		Form: f, Within: withinOptions,
 		More: anySet(f, "from", "to"), Filtered: anySet(f, deadNames...),
 	}
 	filter := v.deadFilter(f)

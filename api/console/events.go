@@ -36,12 +36,11 @@ var moreFilters = []string{"profileId", "subscriptionId", "applicationId", "enti
 
 // searchView is the list of events.
 type searchView struct {
-	Form                       *form
-	Channels, Statuses, Within []option
-	EventNames                 []string
-	Events                     []eventRow
-	Pager                      pager
-	Unreachable                []string
+	Form             *form
+	Statuses, Within []option
+	Events           []eventRow
+	Pager            pager
+	Unreachable      []string
 	// More: one of the folded filters is set. Filtered: any filter is.
 	More, Filtered bool
 	// Export writes what fits into a file.
@@ -74,7 +73,7 @@ type statusCount struct {
 func searchEvents(v *visit) (*answer, error) {
 	f := v.filters(searchNames...)
 	view := searchView{
-		Form: f, Channels: channelOptions("All channels"), Statuses: append(statusOptions(), option{event.OnlyUnmatched, "Unmatched"}), Within: withinOptions, EventNames: eventNames(f.Text("channel")),
+		Form: f, Statuses: append(statusOptions(), option{event.OnlyUnmatched, "Unmatched"}), Within: withinOptions,
 		More: anySet(f, moreFilters...), Filtered: anySet(f, searchNames...),
 	}
 	filter := v.eventFilter(f)
@@ -201,35 +200,12 @@ var withinOptions = []option{
 	{"", "Any time"}, {"15m", "Last 15 minutes"}, {"1h", "Last hour"}, {"24h", "Last 24 hours"}, {"168h", "Last 7 days"},
 }
 
-// channelOptions are the channels of the catalogue behind a choice of none.
-func channelOptions(none string) []option {
-	out := []option{{"", none}}
-	for _, c := range model.Channels() {
-		out = append(out, option{c.Name, c.Name})
-	}
-	return out
-}
-
 func statusOptions() []option {
 	out := []option{{"", "All statuses"}}
 	for _, s := range statuses {
 		out = append(out, option{string(s), human(s)})
 	}
 	return out
-}
-
-// eventNames are the events of a channel, or of all when there is no such
-// channel, in alphabetical order.
-func eventNames(channel string) []string {
-	if c, ok := model.ChannelByName(channel); ok {
-		return c.Events
-	}
-	var all []string
-	for _, c := range model.Channels() {
-		all = append(all, c.Events...)
-	}
-	slices.Sort(all)
-	return slices.Compact(all)
 }
 
 // outcomes are the classes of attempts in words.

@@ -14,7 +14,7 @@ const evaluatePath = "/events/1/evaluate"
 
 func expressionScreens() []screen {
 	return []screen{{
-		path: "/expressions", file: "expressions.html", title: "Test a filter or transform", scope: model.ScopeEventsRead, anytime: true,
+		path: "/expressions", file: "expressions.html", title: "Test a filter or transform", scope: model.ScopeEventsRead, anytime: true, maxBody: maxEventsForm,
 		get:  func(v *visit) (*answer, error) { return v.tryExpressions(v.filters("channel", "filter", "transform")) },
 		post: func(v *visit) (*answer, error) { return v.tryExpressions(v.form()) },
 	}}
@@ -23,11 +23,10 @@ func expressionScreens() []screen {
 // expressionsView is what a filter and a transform make of recent events. The forms of
 // subscriptions and profiles show its results in place.
 type expressionsView struct {
-	Form     *form
-	Channels []option
-	Tried    bool
-	Results  []event.Evaluation
-	Passed   int
+	Form    *form
+	Tried   bool
+	Results []event.Evaluation
+	Passed  int
 }
 
 // expression is the text of a field with the line ends that it had before a browser sent it.
@@ -43,12 +42,12 @@ func (v *visit) tryExpressions(f *form) (*answer, error) {
 		Channel: cmp.Or(f.Text("channel"), v.query("channel")),
 		Filter:  expression(f, "filter"), Transform: cmp.Or(expression(f, "transform"), expression(f, "profile.transform")),
 	}
-	if events := f.Values("events"); len(events) == 1 {
+	if events := f.Values("events"); len(events) == 1 && !strings.HasSuffix(events[0], "*") {
 		x.Event = events[0]
 	}
 	f.set("channel", x.Channel)
 	f.set("transform", x.Transform)
-	view := &expressionsView{Form: f, Channels: channelOptions("All channels"), Tried: x.Filter+x.Transform != ""}
+	view := &expressionsView{Form: f, Tried: x.Filter+x.Transform != ""}
 	if !view.Tried {
 		return v.show(view), nil
 	}

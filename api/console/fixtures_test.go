@@ -34,7 +34,7 @@ func fixtures() []fixture {
 		overviewFixtures(),
 		destinationFixtures(), incidentFixtures(),
 		setupFixtures(), renewalFixtures(),
-		eventFixtures(), expressionFixtures(),
+		eventFixtures(), expressionFixtures(), ownChannelFixtures(),
 		clusterFixtures(),
 		accountFixtures(), quotaFixtures(), keyFixtures(), userFixtures(), auditFixtures(), deletedFixtures(), healthFixtures(),
 	)

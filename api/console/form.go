@@ -90,18 +90,25 @@ func (f *form) Text(name string) string {
 // Values are all values of a field with several that are not empty. Those that the form was
 // opened with come first and keep their order, which a browser does not.
 func (f *form) Values(name string) (out []string) {
+	var opened []string
 	if f.opened != nil {
-		out = append(out, f.opened.values[name]...)
+		opened = f.opened.values[name]
 	}
-	for _, s := range f.values[name] {
-		if f.opened == nil || !f.opened.Has(name, s) {
+	had, has := setOf(opened), setOf(f.values[name])
+	for i, s := range slices.Concat(opened, f.values[name]) {
+		if s != "" && has[s] && (i < len(opened) || !had[s]) {
 			out = append(out, s)
 		}
 	}
-	if out = slices.DeleteFunc(out, func(s string) bool { return s == "" || !f.Has(name, s) }); len(out) == 0 {
-		return nil
-	}
 	return out
+}
+
+func setOf(values []string) map[string]bool {
+	set := make(map[string]bool, len(values))
+	for _, s := range values {
+		set[s] = true
+	}
+	return set
 }
 
 // Has reports whether a field has a value: that a box is checked.

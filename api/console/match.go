@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/dispatch/event/sample"
 	"example.com/belfry/fsm/model"
 )
 
@@ -21,10 +20,8 @@ var matchNames = []string{"channel", "event", "applicationId", "entityId", "call
 // matchView says which subscriptions an event would go to, and why not to the
 // others.
 type matchView struct {
-	Form       *form
-	Channels   []option
-	EventNames []string
-	Report     *matchReport
+	Form   *form
+	Report *matchReport
 }
 
 // matchReport is what the parts of templates show of a report.
@@ -40,7 +37,7 @@ func (r *matchReport) Empty() bool { return len(r.Matched)+len(r.Unmatched) == 0
 // sent to somebody.
 func showMatch(v *visit) (*answer, error) {
 	f := v.filters(matchNames...)
-	view := matchView{Form: f, Channels: channelOptions("Choose a channel"), EventNames: eventNames(f.Text("channel"))}
+	view := matchView{Form: f}
 	if !anySet(f, matchNames...) {
 		return v.show(&view), nil
 	}
@@ -56,7 +53,10 @@ func showMatch(v *visit) (*answer, error) {
 func (v *visit) match(f *form) (*matchReport, error) {
 	e := eventOf(f)
 	if typed := f.Text("payload"); typed == "" {
-		e.Payload = sample.Payload(e.Channel, e.Event)
+		var err error
+		if e.Payload, err = v.samplePayload(e.Channel, e.Event); err != nil {
+			return nil, err
+		}
 	} else if e.Payload = []byte(typed); !json.Valid([]byte(typed)) {
 		return nil, model.Invalid("payload", "is not valid JSON")
 	}

@@ -353,20 +353,29 @@ func (v *visit) profileTestPage(f *form) (profileTestView, error) {
 	if err != nil {
 		return profileTestView{}, err
 	}
-	if f.Text("event") == "" && len(users.Rows) > 0 {
-		f.set("event", users.Rows[0].testEvent())
+	cat, err := v.catalogue()
+	if err != nil {
+		return profileTestView{}, err
 	}
-	used, err := r.channelsOf(p.ProfileID, users)
+	channel, name, _ := strings.Cut(f.Text("event"), " ")
+	taken := strings.Fields(name)
+	if channel == "" && len(users.Rows) > 0 {
+		channel, taken = users.Rows[0].Channel, users.Rows[0].eventList()
+	}
+	if c, ok := cat.Channel(channel); ok && firstEvent(c, taken...) != "" {
+		f.set("event", channel+" "+firstEvent(c, taken...))
+	}
+	used, err := r.channelsOf(cat, p.ProfileID, users)
 	if err != nil {
 		return profileTestView{}, err
 	}
 	view := profileTestView{Form: f, ID: p.ProfileID, URL: urlOf(p)}
-	for _, c := range model.Channels() {
+	for _, c := range offeredChannels(cat, sortedKeys(used)...) {
 		if !used[c.Name] && (c.Reserved || len(used) > 0) {
 			continue
 		}
-		for _, e := range c.Events {
-			view.Events = append(view.Events, option{c.Name + " " + e, channelTitle(c.Name) + " · " + human(e)})
+		for _, e := range offeredEvents(c) {
+			view.Events = append(view.Events, option{c.Name + " " + e, channelTitle(c.Name) + " · " + eventTitle(c.Name, e)})
 		}
 	}
 	return view, nil
@@ -374,7 +383,7 @@ func (v *visit) profileTestPage(f *form) (profileTestView, error) {
 
 // channelsOf are the channels of the subscriptions that go through a profile; users
 // are the first of them.
-func (r *reading) channelsOf(profileID string, users beginning[channelSubscription]) (map[string]bool, error) {
+func (r *reading) channelsOf(cat *model.Catalogue, profileID string, users beginning[channelSubscription]) (map[string]bool, error) {
 	used := map[string]bool{}
 	for _, s := range users.Rows {
 		used[s.Channel] = true
@@ -382,7 +391,8 @@ func (r *reading) channelsOf(profileID string, users beginning[channelSubscripti
 	if users.Total == len(users.Rows) {
 		return used, nil
 	}
-	for _, ch := range channelNames() {
+	for _, c := range cat.Channels() {
+		ch := c.Name
 		if used[ch] {
 			continue
 		}

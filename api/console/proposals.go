@@ -18,7 +18,7 @@ import (
 // proposalScreens tell js/proposals.js which ids a form would get if it were saved now.
 func proposalScreens() []screen {
 	of := func(path string, scope model.Scope, propose func(*visit, *form)) screen {
-		return screen{path: path + "/ids", scope: scope, anytime: true, post: func(v *visit) (*answer, error) {
+		return screen{path: path + "/ids", scope: scope, anytime: true, maxBody: maxEventsForm, post: func(v *visit) (*answer, error) {
 			f, ids := v.form(), map[string]string{}
 			propose(v, f)
 			for _, name := range f.proposed {

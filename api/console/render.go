@@ -129,6 +129,7 @@ func funcs(a *assets) template.FuncMap {
 		"lower":   strings.ToLower,
 		"human":   human,
 		"channel": channelTitle,
+		"event":   eventTitle,
 
 		"laxRegex": model.ResponseRegexWarning, "certificateTrouble": troubleOfCertificate,
 		"fieldID": func(name string) string {

@@ -108,10 +108,8 @@ func showReplay(v *visit) (*answer, error) {
 
 // newReplayView is the form that starts a replay.
 type newReplayView struct {
-	Form       *form
-	Channels   []option
-	Statuses   []option
-	EventNames []string
+	Form     *form
+	Statuses []option
 	// Count says how many dead letters the filter selects now; empty: it was
 	// not asked, or could not be known.
 	Count string
@@ -143,7 +141,7 @@ func newReplay(v *visit) (*answer, error) {
 }
 
 func (v *visit) replayForm(f *form) *newReplayView {
-	return &newReplayView{Form: f, Statuses: replayStatuses, Channels: channelOptions("All channels"), EventNames: eventNames(f.Text("filter.channel"))}
+	return &newReplayView{Form: f, Statuses: replayStatuses}
 }
 
 // countMost is how many dead letters are counted for a preview.

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"slices"
 
 	"example.com/belfry/fsm/model"
@@ -27,6 +28,8 @@ type screen struct {
 	anytime bool
 	// form: the screen shows no list, so that it needs no fixtures of one.
 	form bool
+	// maxBody bounds its form, in bytes; 0: maxForm.
+	maxBody int64
 	// scripts are further modules of static/js, by name.
 	scripts []string
 
@@ -122,6 +125,8 @@ func (c *Console) menu(scopes []model.Scope, at string) []menuGroup {
 
 // page reports whether the screen shows a page, or takes a form.
 func (s *screen) page() bool { return s.file != "" || s.post != nil }
+
+func (s *screen) bodyLimit() int64 { return cmp.Or(s.maxBody, maxForm) }
 
 // allows reports whether a caller with these scopes may see the screen.
 func (s *screen) allows(scopes []model.Scope) bool { return s.scope == "" || s.scope.Allows(scopes) }

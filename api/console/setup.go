@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/fsm/model"
 )
 
 // reading reads several lists of one page with one question to the leader: the
@@ -53,7 +52,20 @@ func (s channelSubscription) TestHref() string {
 	return address(at("/profiles/{}/test", s.Profile.ProfileID), url.Values{"event": {s.testEvent()}})
 }
 
-func (s channelSubscription) testEvent() string { return s.Channel + " " + sampleOf(s).Get("event") }
+// testEvent is the channel with the first event or pattern of the subscription, which the test page
+// resolves. The platform's channels need its catalogue for that.
+func (s channelSubscription) testEvent() string {
+	return s.Channel + " " + sampleOf(nil, s).Get("event")
+}
+
+// eventList are the names and patterns of the subscription's events.
+func (s channelSubscription) eventList() []string {
+	names := make([]string, len(s.Events))
+	for i, e := range s.Events {
+		names[i] = e.Event
+	}
+	return names
+}
 
 // subscriptions is one page of those of a channel, or of all when channel is
 // empty.
@@ -73,15 +85,6 @@ func (r *reading) subscriptions(channel string, f client.Filter, part client.Rea
 	}
 	out.Paging = p.Paging
 	return out, err
-}
-
-// channelNames are all channels, in alphabetical order.
-func channelNames() []string {
-	var out []string
-	for _, c := range model.Channels() {
-		out = append(out, c.Name)
-	}
-	return out
 }
 
 // usersOf are the first n subscriptions that go through a profile.
@@ -190,6 +193,9 @@ var channelTitles = map[string]string{
 func channelTitle(name string) string {
 	if s, ok := channelTitles[name]; ok {
 		return s
+	}
+	if name != strings.ToUpper(name) { // the platform has chosen its spelling
+		return name
 	}
 	return human(name)
 }

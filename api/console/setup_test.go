@@ -25,7 +25,11 @@ type account struct {
 // behind sets the answers of the API to the account, lists and single objects.
 func (a account) behind(f *fakeAPI) {
 	all := []client.ChannelSubscription{}
-	for _, c := range channelNames() {
+	channels := setOf(sortedKeys(a.subs))
+	for _, c := range model.Channels() {
+		channels[c.Name] = true
+	}
+	for _, c := range sortedKeys(channels) {
 		subs := a.subs[c]
 		for _, s := range subs {
 			all = append(all, client.ChannelSubscription{Channel: c, Subscription: s})

@@ -14,15 +14,15 @@ import (
 func subscriptionScreens() []screen {
 	const read, manage = model.ScopeSubscriptionsRead, model.ScopeSubscriptionsManage
 	const one = "/subscriptions/{channel}/{id}"
-	scripts := []string{"js/setup.js"}
+	scripts := []string{"js/setup.js", "js/eventtree.js"}
 	return []screen{
 		{
 			path: "/subscriptions", file: "subscriptions.html", title: "Subscriptions", scope: read,
 			nav: &navItem{group: navSubscriptions, label: "Subscriptions", icon: "rules", key: 's', order: 1}, get: listSubscriptions,
 		},
-		{path: "/new-subscription", file: "subscription_form.html", title: "New subscription", scope: manage, get: newSubscription, post: createSubscription, scripts: scripts},
+		{path: "/new-subscription", file: "subscription_form.html", title: "New subscription", scope: manage, get: newSubscription, post: createSubscription, scripts: scripts, maxBody: maxEventsForm},
 		{path: one, file: "subscription.html", title: "Subscription", scope: read, get: showSubscription},
-		{path: one + "/edit", file: "subscription_form.html", title: "Edit subscription", scope: manage, get: editSubscription, post: changeSubscription, scripts: scripts},
+		{path: one + "/edit", file: "subscription_form.html", title: "Edit subscription", scope: manage, get: editSubscription, post: changeSubscription, scripts: scripts, maxBody: maxEventsForm},
 		{path: one + "/delete", file: "setup_delete.html", title: "Delete", scope: manage, get: askDeleteSubscription, post: deleteSubscription},
 	}
 }
@@ -48,20 +48,25 @@ type chip struct{ Name, Value string }
 func listSubscriptions(v *visit) (*answer, error) {
 	f := v.filters(subscriptionFilters...)
 	view := subscriptionsView{Tabs: setupTabs("/subscriptions"), Filter: f, Channels: []option{{"", "All channels"}}, Events: []option{{"", "All events"}}}
-	for _, name := range channelNames() {
-		view.Channels = append(view.Channels, option{name, channelTitle(name)})
+	cat, err := v.catalogue()
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range cat.Channels() {
+		if !c.Declared.Hidden || c.Name == f.Text("channel") {
+			view.Channels = append(view.Channels, option{c.Name, channelTitle(c.Name)})
+		}
 	}
 	// What the selects do not offer is not chosen: the event of another channel
 	// stays in the form when the channel changes.
 	channel, event := f.Text("channel"), f.Text("event")
-	if _, known := model.ChannelByName(channel); !known {
+	if _, known := cat.Channel(channel); !known {
 		channel = ""
 	}
-	events := eventNames(channel)
-	if !slices.Contains(events, event) {
+	if !slices.ContainsFunc(cat.Channels(), func(c model.Channel) bool { return (channel == "" || c.Name == channel) && c.Has(event) }) {
 		event = ""
 	}
-	view.Events = append(view.Events, options(events...)...)
+	view.Events = append(view.Events, options(eventNames(cat, channel)...)...)
 	found, err := v.reading().subscriptions(channel, client.Filter{
 		Search: f.Text("q"), Event: event, ProfileID: f.Text("profileId"),
 		ApplicationIDs: oneText(f, "applicationId"), EntityIDs: oneText(f, "entityId"), Resources: oneText(f, "resource"), Users: oneText(f, "user"),
@@ -100,7 +105,10 @@ func several(names []string, between string) string {
 func (s channelSubscription) Takes() string {
 	var names []string
 	for _, e := range s.Events {
-		names = append(names, strings.ToLower(human(e.Event)))
+		if builtIn(s.Channel, e.Event) {
+			e.Event = strings.ToLower(human(e.Event))
+		}
+		names = append(names, e.Event)
 	}
 	return cmp.Or(several(names, ", "), "all events")
 }
@@ -154,8 +162,10 @@ func criterionText(c client.Criterion) string {
 // subscriptionView is the page of a subscription.
 type subscriptionView struct {
 	channelSubscription
-	YAML                 string // for files
-	EventTexts, Criteria []string
+	YAML     string // for files
+	Criteria []string
+	// Taken are the first of its events, and MoreTaken the others.
+	Taken, MoreTaken []takenEvent
 	// Profile as it is now; ProfileError says why it could not be read.
 	Through client.Profile
 	URL     string
@@ -168,16 +178,34 @@ type subscriptionView struct {
 	Incidents incidentList
 }
 
+// takenEvent is an entry of a subscription's events.
+type takenEvent struct {
+	Text              string
+	Pattern, Archived bool
+}
+
+// takenMost is how many events the page of a subscription shows unfolded.
+const takenMost = 60
+
 func showSubscription(v *visit) (*answer, error) {
 	r := v.reading()
 	s, p, err := r.subscription()
 	if err != nil {
 		return nil, err
 	}
-	view := subscriptionView{channelSubscription: s, YAML: v.yaml(configfile.Objects{Subscriptions: []client.ChannelSubscription{{Channel: s.Channel, Subscription: s.Subscription}}}), Through: p, URL: urlOf(p), On: enabled(p), CanMatch: v.can(model.ScopeEventsRead), MatchHref: address(at("/match"), sampleOf(s))}
+	cat, err := v.catalogue()
+	if err != nil {
+		return nil, err
+	}
+	view := subscriptionView{channelSubscription: s, YAML: v.yaml(configfile.Objects{Subscriptions: []client.ChannelSubscription{{Channel: s.Channel, Subscription: s.Subscription}}}), Through: p, URL: urlOf(p), On: enabled(p), CanMatch: v.can(model.ScopeEventsRead), MatchHref: address(at("/match"), sampleOf(cat, s))}
 	view.Halt.Word, view.Halt.Effect = haltOf(p)
+	channel, _ := cat.Channel(s.Channel)
 	for _, e := range s.Events {
-		view.EventTexts = append(view.EventTexts, eventText(e))
+		_, pattern := model.EventPrefix(e.Event)
+		view.Taken = append(view.Taken, takenEvent{eventText(e), pattern, channel.Archived(e.Event)})
+	}
+	if len(view.Taken) > takenMost {
+		view.Taken, view.MoreTaken = view.Taken[:takenMost], view.Taken[takenMost:]
 	}
 	for _, c := range s.Criteria {
 		view.Criteria = append(view.Criteria, criterionText(c))
@@ -207,7 +235,7 @@ func (r *reading) subscription() (channelSubscription, client.Profile, error) {
 }
 
 // sampleOf is an event that fits a subscription, by the names of the API.
-func sampleOf(s channelSubscription) url.Values {
+func sampleOf(cat *model.Catalogue, s channelSubscription) url.Values {
 	q := url.Values{"channel": {s.Channel}}
 	set := func(name, value string) {
 		if value != "" {
@@ -216,9 +244,9 @@ func sampleOf(s channelSubscription) url.Values {
 	}
 	if len(s.Events) > 0 {
 		q.Set("event", s.Events[0].Event)
-	} else if c, ok := model.ChannelByName(s.Channel); ok {
-		q.Set("event", c.Events[0])
 	}
+	c, _ := cat.Channel(s.Channel)
+	set("event", firstEvent(c, s.eventList()...))
 	if len(s.Criteria) > 0 {
 		set("applicationId", s.Criteria[0].ApplicationID)
 		set("entityId", s.Criteria[0].EntityID)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/eventtree"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -24,12 +25,15 @@ type subscriptionForm struct {
 	FormatAware bool
 	Channels    []option
 	Events      []option
-	Tuples      []tuple
-	Profiles    choice
-	Fields      profileFields
-	Preview     *matchPreview
-	CanMatch    bool
-	Cancel      string
+	// Own channels have a Tree in the place of Events, and take patterns.
+	Own      bool
+	Tree     []eventtree.Node
+	Tuples   []tuple
+	Profiles choice
+	Fields   profileFields
+	Preview  *matchPreview
+	CanMatch bool
+	Cancel   string
 }
 
 // tuple is one row of criteria as it was typed.
@@ -64,7 +68,7 @@ const (
 
 // subscriptionFields are the fields for the API's errors.
 func subscriptionFields() []string {
-	return append([]string{"channel", "subscriptionId", "name", "events", "formats", "criteria", "resources", "users", "filter", "useProfile"}, profileFieldNames("profile.")...)
+	return append([]string{"channel", "subscriptionId", "name", "events", "patterns", "formats", "criteria", "resources", "users", "filter", "useProfile"}, profileFieldNames("profile.")...)
 }
 
 // subscriptionPage makes the page with what was typed.
@@ -76,12 +80,11 @@ func (v *visit) subscriptionPage(f *form, edit bool) (*subscriptionForm, error) 
 	if edit {
 		view.Channel, view.Cancel = v.param("channel"), at("/subscriptions/{}/{}", v.param("channel"), view.ID)
 	}
-	for _, c := range model.Channels() {
-		view.Channels = append(view.Channels, option{c.Name, channelTitle(c.Name)})
+	cat, err := v.catalogue()
+	if err != nil {
+		return nil, err
 	}
-	if c, ok := model.ChannelByName(view.Channel); ok {
-		view.Known, view.FormatAware, view.Events = true, c.FormatAware, options(c.Events...)
-	}
+	view.offer(cat)
 	view.Tuples = tuplesOf(f)
 	r := v.reading()
 	ps, err := v.api.Profiles(v.ctx(), client.ProfileFilter{}, r.part(0, pickedMost))
@@ -148,31 +151,11 @@ func criteriaOf(f *form) (out []client.Criterion) {
 	return out
 }
 
-// formatsOf are the events with a format. The API would leave out one that the channel lacks.
-func formatsOf(f *form, channel string) []entry {
-	return f.entries("formats", func(line string) (entry, string) {
-		words := strings.Fields(line)
-		if len(words) != 2 {
-			return entry{}, "Enter one event and format per line, such as INBOUND_MESSAGE MO_JSON_2."
-		}
-		if c, ok := model.ChannelByName(channel); ok && !c.Has(words[0]) {
-			return entry{}, clip(words[0], nodeText) + " is not an event in this channel. Use one of the events listed above."
-		}
-		return entry{name: words[0], value: words[1]}, ""
-	})
-}
-
 // subscriptionOf is what was typed, with the profile it goes through.
-func subscriptionOf(f *form, edit bool) client.Subscription {
+func subscriptionOf(f *form, cat *model.Catalogue, edit bool) client.Subscription {
 	s := client.Subscription{
-		SubscriptionID: f.Text("subscriptionId"), Name: f.Text("name"), Events: []client.EventName{}, Criteria: criteriaOf(f), Resources: f.Lines("resources"), Users: f.Lines("users"),
+		SubscriptionID: f.Text("subscriptionId"), Name: f.Text("name"), Events: eventsOf(f, channelOf(cat, f.Text("channel"))), Criteria: criteriaOf(f), Resources: f.Lines("resources"), Users: f.Lines("users"),
 		Filter: expression(f, "filter"),
-	}
-	for _, e := range f.Values("events") {
-		s.Events = append(s.Events, client.EventName{Event: e})
-	}
-	for _, e := range formatsOf(f, f.Text("channel")) {
-		s.Events = append(s.Events, client.EventName{Event: e.name, Format: e.value})
 	}
 	if !edit && f.Text("profileMode") == modeNew {
 		s.Profile = profileOf(f, "profile.")
@@ -197,6 +180,9 @@ func fillSubscription(f *form, s channelSubscription) {
 		} else {
 			formats = append(formats, entry{e.Event + " " + e.Format, e.Event, e.Format})
 		}
+	}
+	if len(s.Events) == 0 && channelOf(nil, s.Channel).Own {
+		names = []string{eventtree.All}
 	}
 	f.set("events", names...)
 	f.setEntries("formats", formats)
@@ -230,6 +216,7 @@ func newSubscription(v *visit) (*answer, error) {
 // The steps that the form can be sent for without being saved.
 const (
 	stepShow    = "show"    // the events of the channel, another row
+	stepSearch  = "search"  // the events that fit, without scripts
 	stepPreview = "preview" // what an event would go to
 )
 
@@ -238,16 +225,19 @@ func createSubscription(v *visit) (*answer, error) {
 	if step := f.Text("step"); step != "" {
 		return v.subscriptionStep(f, step, false)
 	}
+	cat, err := v.catalogue()
+	if err != nil {
+		return nil, err
+	}
 	v.proposeSubscription(f)
-	s := subscriptionOf(f, false)
+	s := subscriptionOf(f, cat, false)
 	channel := f.Text("channel")
-	if _, ok := model.ChannelByName(channel); !ok {
+	if _, ok := cat.Channel(channel); !ok {
 		f.bad("channel", "Choose a channel.")
 		if w := s.Profile.Webhook; w != nil && w.NotifyURL == "" && !s.Profile.Pulls() { // the API cannot be asked without a channel
 			f.bad("profile.webhook.notifyUrl", "Enter a webhook URL.")
 		}
 	}
-	var err error
 	if !f.Failed() {
 		var refs client.Refs
 		if refs, err = v.api.CreateSubscription(v.ctx(), channel, s); err == nil {
@@ -287,7 +277,11 @@ func (v *visit) subscriptionAgain(f *form, edit bool, err error) (*answer, error
 // adds to it. Secrets have to be typed again, so scripts take of the answer
 // only what is new.
 func (v *visit) subscriptionStep(f *form, step string, edit bool) (*answer, error) {
-	draft := channelSubscription{f.Text("channel"), subscriptionOf(f, edit)}
+	cat, err := v.catalogue()
+	if err != nil {
+		return nil, err
+	}
+	draft := channelSubscription{f.Text("channel"), subscriptionOf(f, cat, edit)}
 	f.errors, f.order = map[string][]string{}, nil // nothing is saved, so nothing is wrong yet
 	forgetSecrets(f, "profile.security.", false)
 	forgetKeys(f, "profile.")
@@ -299,7 +293,7 @@ func (v *visit) subscriptionStep(f *form, step string, edit bool) (*answer, erro
 		draft.Channel, draft.SubscriptionID = view.Channel, view.ID
 	}
 	if step == stepPreview {
-		view.Preview = v.preview(draft)
+		view.Preview = v.preview(cat, draft)
 	}
 	a := v.show(view).under("Subscriptions", at("/subscriptions"))
 	if edit {
@@ -309,16 +303,21 @@ func (v *visit) subscriptionStep(f *form, step string, edit bool) (*answer, erro
 }
 
 // preview asks what an event that fits the draft goes to already.
-func (v *visit) preview(draft channelSubscription) *matchPreview {
+func (v *visit) preview(cat *model.Catalogue, draft channelSubscription) *matchPreview {
 	p := &matchPreview{New: draft.SubscriptionID}
 	if p.New == "" {
 		p.New = "the new subscription"
 	}
-	if _, ok := model.ChannelByName(draft.Channel); !ok {
+	c, ok := cat.Channel(draft.Channel)
+	if !ok {
 		p.Error = "Choose a channel first."
 		return p
 	}
-	q := sampleOf(draft)
+	if firstEvent(c, draft.eventList()...) == "" {
+		p.Error = "No event type in this channel matches the selected events yet."
+		return p
+	}
+	q := sampleOf(cat, draft)
 	p.Event = q.Get("event")
 	for _, c := range []chip{{"application", "applicationId"}, {"entity", "entityId"}, {"calls configuration", "callsConfigurationId"}, {"sender", "resource"}, {"user", "user"}} {
 		if value := q.Get(c.Value); value != "" {
@@ -358,18 +357,21 @@ func (v *visit) editedSubscription(f *form, channel, id string) (client.Subscrip
 	if err != nil {
 		return s, err
 	}
+	cat, err := v.catalogue()
+	if err != nil {
+		return s, err
+	}
 	s.SubscriptionID, s.Profile = "", client.Profile{ProfileID: s.Profile.ProfileID}
 	f.set("channel", channel)
 	f.forget("subscriptionId")
-	return edited(f, s, func(f *form) { fillSubscription(f, channelSubscription{channel, s}) }, func(f *form) client.Subscription { return subscriptionOf(f, true) }), nil
+	return edited(f, s, func(f *form) { fillSubscription(f, channelSubscription{channel, s}) }, func(f *form) client.Subscription { return subscriptionOf(f, cat, true) }), nil
 }
 
 func changeSubscription(v *visit) (*answer, error) {
-	f := v.form()
+	f, channel, id := v.form(), v.param("channel"), v.param("id")
 	if step := f.Text("step"); step != "" {
 		return v.subscriptionStep(f, step, true)
 	}
-	channel, id := v.param("channel"), v.param("id")
 	s, err := v.editedSubscription(f, channel, id)
 	if err == nil && !f.Failed() {
 		err = v.save(f, func(ctx context.Context) error {

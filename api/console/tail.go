@@ -33,9 +33,8 @@ var tailKinds = []option{{"", "Events and attempts"}, {"accepted", "Accepted eve
 
 // tailView is the page around the stream.
 type tailView struct {
-	Form                      *form
-	Kinds, Channels, Statuses []option
-	EventNames                []string
+	Form            *form
+	Kinds, Statuses []option
 	// Src is where the stream comes from; Command shows the same in a terminal.
 	Src, Command string
 	More         bool
@@ -44,7 +43,7 @@ type tailView struct {
 func showTail(v *visit) (*answer, error) {
 	f := v.filters(tailNames...)
 	return v.show(tailView{
-		Form: f, Kinds: tailKinds, Channels: channelOptions("All channels"), Statuses: statusOptions(), EventNames: eventNames(f.Text("channel")),
+		Form: f, Kinds: tailKinds, Statuses: statusOptions(),
 		Src: address(at("/tail/stream"), tailQuery(f)), Command: tailCommand(f), More: anySet(f, tailNames[4:]...),
 	}), nil
 }

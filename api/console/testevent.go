@@ -7,7 +7,6 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/event/sample"
 	"example.com/belfry/fsm/model"
 )
 
@@ -34,19 +33,30 @@ type catalogueChannel struct {
 	Name     string
 	Reserved bool
 	Events   []string
+	// More is how many further events fit.
+	More int
 }
+
+// testableMost is how many events of a channel the page offers at a time.
+const testableMost = 200
 
 func showCatalogue(v *visit) (*answer, error) {
 	words := strings.Fields(strings.ToUpper(v.query("q")))
+	cat, err := v.catalogue()
+	if err != nil {
+		return nil, err
+	}
 	var view catalogueView
-	for _, c := range model.Channels() {
+	for _, c := range offeredChannels(cat) {
 		row := catalogueChannel{Name: c.Name, Reserved: c.Reserved}
-		for _, e := range c.Events {
+		for _, e := range offeredEvents(c) {
 			if fitsWords(strings.ToUpper(c.Name+" "+e+" "+human(e)), words) {
 				row.Events = append(row.Events, e)
 			}
 		}
 		if view.Found += len(row.Events); len(row.Events) > 0 {
+			row.More = max(0, len(row.Events)-testableMost)
+			row.Events = row.Events[:len(row.Events)-row.More]
 			view.Channels = append(view.Channels, row)
 		}
 	}
@@ -66,9 +76,10 @@ func fitsWords(text string, words []string) bool {
 type testEventView struct {
 	Form           *form
 	Channel, Event string
-	// Reserved: the node itself tells it, so it cannot be published.
-	Reserved bool
-	Profiles []option
+	Description    string
+	// Reserved: the node itself tells it. Such an event cannot be published, nor can an archived one.
+	Reserved, Archived bool
+	Profiles           []option
 	// Report and Tested are the answers to a preview and to a test.
 	Report *matchReport
 	Tested *testedProfile
@@ -92,19 +103,31 @@ func showTestEvent(v *visit) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f.Value("payload") == "" {
-		f.set("payload", prettyJSON(sample.Payload(view.Channel, view.Event)))
+	return v.testPage(view), view.fillPayload(v)
+}
+
+// fillPayload puts a sample into an empty field.
+func (t *testEventView) fillPayload(v *visit) error {
+	if t.Form.Value("payload") != "" {
+		return nil
 	}
-	return v.testPage(view), nil
+	payload, err := v.samplePayload(t.Channel, t.Event)
+	t.Form.set("payload", prettyJSON(payload))
+	return err
 }
 
 // testEvent begins the view of the event in the address.
 func (v *visit) testEvent(f *form) (*testEventView, error) {
-	c, ok := model.ChannelByName(v.param("channel"))
+	cat, err := v.catalogue()
+	if err != nil {
+		return nil, err
+	}
+	c, ok := cat.Channel(v.param("channel"))
 	if !ok || !c.Has(v.param("event")) {
 		return nil, model.Errorf(model.CodeNotFound, "event type not found")
 	}
-	view := &testEventView{Form: f, Channel: c.Name, Event: v.param("event"), Reserved: c.Reserved}
+	t, _ := c.Type(v.param("event"))
+	view := &testEventView{Form: f, Channel: c.Name, Event: v.param("event"), Description: t.Description, Reserved: c.Reserved, Archived: c.Archived(t.Name)}
 	f.set("channel", view.Channel)
 	f.set("event", view.Event)
 	if v.can(model.ScopeSubscriptionsRead) {
@@ -202,8 +225,8 @@ func tryProfile(v *visit) (*answer, error) {
 		f.bad("profileId", "Choose a profile.")
 		return v.testPage(view).with(http.StatusUnprocessableEntity), nil
 	}
-	if f.Value("payload") == "" {
-		f.set("payload", prettyJSON(sample.Payload(view.Channel, view.Event)))
+	if err := view.fillPayload(v); err != nil {
+		return nil, err
 	}
 	rep, err := v.api.TestProfile(v.ctx(), id, view.Channel, view.Event)
 	if err != nil {

@@ -124,6 +124,9 @@ func at(pattern string, values ...string) string {
 // answer.
 func (c *Console) handler(s *screen, handle func(*visit) (*answer, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
+		if r.Body != nil {
+			r.Body = http.MaxBytesReader(w, r.Body, s.bodyLimit())
+		}
 		from := c.proxies.Client(r)
 		v := &visit{c: c, w: w, r: r, from: from, screen: s, session: sessionOf(r), direct: &direct{api: c.api, remote: from.Remote, agent: "belfry-console"}}
 		v.direct.customer = v.inPortal()
@@ -194,12 +197,14 @@ func (v *visit) mayVisit() error {
 // cannot work now gets to its screen, which shows it again with what was typed:
 // the change itself is refused on its way to the API.
 func (v *visit) checkPost() error {
-	err := v.r.ParseMultipartForm(maxForm)
-	if errors.Is(err, http.ErrNotMultipart) {
-		err = v.r.ParseForm()
+	err := v.r.ParseForm() // first, because ParseMultipartForm drops its error
+	if err == nil {
+		if err = v.r.ParseMultipartForm(v.screen.bodyLimit()); errors.Is(err, http.ErrNotMultipart) {
+			err = nil
+		}
 	}
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
-		return model.Errorf(model.CodeTooLarge, "the form is larger than %d KiB", maxForm>>10)
+		return model.Errorf(model.CodeTooLarge, "the form is larger than %d KiB", v.screen.bodyLimit()>>10)
 	}
 	if err != nil {
 		return model.Errorf(model.CodeInvalid, "the form could not be read")
