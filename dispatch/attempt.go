@@ -138,15 +138,28 @@ func (d *Dispatcher) destination(o *outbox.Delivery) (*webhook.Destination, erro
 	if o.Target.ProfileID != "" {
 		return d.opts.Resolver.Resolve(o.Event.Account, o.Target.ProfileID)
 	}
+	defaults, err := d.defaults()
+	if err != nil {
+		return nil, err
+	}
 	dest := &webhook.Destination{
 		Account: o.Event.Account, Version: 1, URL: o.Target.URL, ContentType: cmp.Or(o.Target.ContentType, model.DefaultContentType),
 		ConnectTimeout: model.DefaultConnectTimeoutMs * time.Millisecond,
 		ReadTimeout:    model.DefaultReadTimeoutMs * time.Millisecond,
+		UserAgent:      defaults.UserAgent, HeaderPrefix: defaults.HeaderPrefix,
 	}
 	if r, ok := d.opts.Resolver.(SigningResolver); ok {
 		dest.Signing = r.Signing(o.Event.Account)
 	}
 	return dest, nil
+}
+
+// defaults are what deliveries without a profile have in place of its settings.
+func (d *Dispatcher) defaults() (model.ProfileDefaults, error) {
+	if r, ok := d.opts.Resolver.(DefaultsResolver); ok {
+		return r.Defaults()
+	}
+	return model.ProfileDefaults{}, nil
 }
 
 // try sends the request. cause is why there is no destination, if so. A panic
@@ -169,7 +182,7 @@ func (d *Dispatcher) try(ctx context.Context, dest *webhook.Destination, cause e
 		}
 	}()
 	if q.out.failure != nil {
-		return transformFailure(q.out.failure, started)
+		return shapeFailure(q.out.failure, started)
 	}
 	sent := cmp.Or(q.out.request, q)
 	headers := q.headers()
@@ -180,7 +193,7 @@ func (d *Dispatcher) try(ctx context.Context, dest *webhook.Destination, cause e
 		other.ContentType = contentType
 		dest = &other
 	}
-	r := &webhook.Request{Destination: dest, WebhookID: sent.webhookID, Headers: headers, Body: body, Permit: q.permit}
+	r := &webhook.Request{Destination: dest, WebhookID: sent.webhookID, Headers: prefixed(headers, dest), Computed: q.out.computed, Body: body, Permit: q.permit}
 	r.LookUp = q.deliveries[0].Attempt > 0 || more[headerTest] != "" // a probe follows a failure, which the sender knows of
 	if d.opts.Tracer != nil {
 		var end func(webhook.Result)

@@ -25,6 +25,7 @@ type request struct {
 	webhookID  string
 	rendered   []byte // its body, from its attempt until that is recorded; nil: there was none
 	out        outgoing
+	whole      []byte      // its body, if the destination takes no envelope
 	permit     func() bool // checked right before it is written; nil: always permitted
 }
 
@@ -36,6 +37,7 @@ type grouping struct {
 	limit    int // deliveries
 	maxBytes int // size of the body
 	inOrder  bool
+	alone    bool // also deliveries that batch, or were sent together before
 	// frontier marks the deliveries that a previous owner may have sent alone.
 	// They go alone.
 	frontier outbox.Frontier
@@ -56,7 +58,7 @@ type grouping struct {
 // A batch that was refused is split, see partOf.
 func takeBatch(queue []outbox.Delivery, g grouping) (request, []outbox.Delivery) {
 	head := &queue[0]
-	if !head.Event.Batches() || g.frontier.Holds(head) {
+	if g.alone || !head.Event.Batches() || g.frontier.Holds(head) {
 		return request{deliveries: queue[:1:1], webhookID: newWebhookID(queue[:1])}, queue[1:]
 	}
 	size := overhead(head) + len(head.Event.Payload)
@@ -179,7 +181,10 @@ func newWebhookID(ds []outbox.Delivery) string {
 // body is the payload itself or, for families that batch, a list of results.
 func (q *request) body() []byte {
 	first := &q.deliveries[0].Event
-	if !first.Batches() {
+	switch {
+	case q.whole != nil:
+		return q.whole
+	case !first.Batches():
 		return first.Payload
 	}
 	return first.Results(q.payloads()...)

@@ -6,6 +6,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/model"
 )
 
 // turn is a lane's chance to start its next request.
@@ -166,11 +167,11 @@ func formRequest(t *turn) decision {
 		maxBytes = LargeRequest
 	}
 	head := &l.queue[0]
-	l.batches = head.Event.Batches()
+	l.batches = head.Event.Batches() && !l.settings.profile.SendsAlone() && !model.IsForm(head.Target.ContentType)
 	t.request, t.rest = takeBatch(l.queue, grouping{
 		limit: min(l.settings.profile.MaxBucketSize, max(1, t.held.Room(&l.account.slots))), maxBytes: maxBytes,
 		inOrder: l.settings.order == outbox.OrderStrict, frontier: l.previous.frontier[head.Group],
-		refused: l.receiver.refusals.batches, bucket: l.settings.profile.MaxBucketSize,
+		alone: !l.batches, refused: l.receiver.refusals.batches, bucket: l.settings.profile.MaxBucketSize,
 	})
 	t.bundle = t.request.unbundled()
 	return ready

@@ -71,6 +71,13 @@ type SigningResolver interface {
 	Signing(account string) *webhook.Signing
 }
 
+// DefaultsResolver is a Resolver that knows the platform's current defaults. They apply to
+// deliveries to the webhook.url of events, which have no profile to record them.
+type DefaultsResolver interface {
+	Resolver
+	Defaults() (model.ProfileDefaults, error)
+}
+
 // Subscriptions tells which subscriptions still exist. It is an index.Index.
 type Subscriptions interface {
 	// Alive reports whether any of the subscriptions exists.

@@ -103,18 +103,20 @@ func (pg *paging) read(ctx context.Context) (more bool, _ error) {
 	return more, err
 }
 
-// add appends a delivery. The error is that of the transform.
+// add appends a delivery. The error is that of the transform or the form.
 func (pg *paging) add(in *expr.Input, o *outbox.Delivery, dest *webhook.Destination) (err error) {
 	if o.Event.Payload, err = dest.Transform.Run(in); err != nil {
 		return err
 	}
 	e := event.Polled{DeliveryID: o.ID, SubscriptionIDs: o.Target.SubscriptionIDs, AcceptedAt: o.AcceptedAt, Event: o.Event}
 	if pg.poll.Signed {
-		id := dest.Transform.WebhookID(o.ID)
+		name := dest.Transform.WebhookID
 		if in.Revised() {
-			id = dest.Transform.RevisedID(o.ID)
+			name = dest.Transform.RevisedID
 		}
-		e.Request = signedRequest(o, id, dest, pg.d.opts.Now())
+		if e.Request, err = signedRequest(o, name(markedID(o.ID, &o.Event, dest)), dest, pg.d.opts.Now()); err != nil {
+			return err
+		}
 		pg.size += len(e.Request.Body)
 	}
 	pg.events, pg.size = append(pg.events, e), pg.size+len(e.Payload)
@@ -123,11 +125,14 @@ func (pg *paging) add(in *expr.Input, o *outbox.Delivery, dest *webhook.Destinat
 
 // signedRequest is the request that would carry a delivery alone. It has neither the headers
 // nor the credentials of the profile: who may poll need not be allowed to see them.
-func signedRequest(o *outbox.Delivery, webhookID string, dest *webhook.Destination, now time.Time) *event.SignedRequest {
+func signedRequest(o *outbox.Delivery, webhookID string, dest *webhook.Destination, now time.Time) (*event.SignedRequest, error) {
 	q := request{deliveries: []outbox.Delivery{*o}, webhookID: webhookID}
+	if err := q.unwrap(dest); err != nil {
+		return nil, err
+	}
 	body, contentType := q.render(dest.ContentType)
-	headers := q.headers()
+	headers := prefixed(q.headers(), dest)
 	headers["Content-Type"] = contentType
 	maps.Copy(headers, dest.Signing.Headers(q.webhookID, now, body))
-	return &event.SignedRequest{Headers: headers, Body: string(body)}
+	return &event.SignedRequest{Headers: headers, Body: string(body)}, nil
 }

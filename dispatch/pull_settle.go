@@ -122,7 +122,7 @@ func (c *concluding) propose(s *scheduler, group int, ds []outbox.Delivery) {
 func (c *concluding) outcome(o *outbox.Delivery) (webhook.Result, outbox.Settlement) {
 	res, status := webhook.Result{Class: webhook.ClassOK}, event.StatusDelivered
 	if why, failed := c.Failed[o.ID]; failed {
-		res, status = transformFailure(errors.New(why), time.Time{}), event.StatusDead
+		res, status = shapeFailure(transformError(errors.New(why)), time.Time{}), event.StatusDead
 	}
 	return res, outbox.Settlement{Status: status, Attempt: o.Attempt + 1, Failure: failureOf(status, res)}
 }

@@ -22,6 +22,9 @@ const MaxXMLBytes = 4 * MaxBatchBytes
 // render to the same bytes.
 func (q *request) render(contentType string) (body []byte, mediaType string) {
 	media, params, err := mime.ParseMediaType(contentType)
+	if charset, given := params["charset"]; given && media != event.ContentTypeJSON && !strings.EqualFold(charset, "utf-8") {
+		contentType = media // XML and forms are always UTF-8
+	}
 	if err != nil || media != event.ContentTypeXML {
 		return q.body(), cmp.Or(contentType, model.DefaultContentType)
 	}
@@ -33,9 +36,6 @@ func (q *request) render(contentType string) (body []byte, mediaType string) {
 	b, err := xmlform.Document(xmlform.Form{Root: root, Item: item}, q.payloads(), MaxXMLBytes)
 	if err != nil {
 		return q.body(), event.ContentTypeJSON
-	}
-	if charset, given := params["charset"]; given && !strings.EqualFold(charset, "utf-8") {
-		contentType = event.ContentTypeXML // the body is UTF-8 and says so itself
 	}
 	return b, contentType
 }

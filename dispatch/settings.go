@@ -117,6 +117,8 @@ func (d *Dispatcher) readSettings(l *lane) (moved bool) {
 	account, err := d.readAccount(l.key.Account)
 	if err == nil && profileID != "" {
 		p, err = d.opts.Resolver.Profile(l.key.Account, profileID)
+	} else if err == nil {
+		p.Defaults, err = d.defaults()
 	}
 	switch {
 	case model.CodeOf(err) == model.CodeNotFound:

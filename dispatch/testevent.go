@@ -48,8 +48,8 @@ func (d *Dispatcher) Test(ctx context.Context, account, profileID, channel, name
 	if dest != nil {
 		report.URL = dest.URL
 	}
-	if dest != nil && dest.Transform != nil {
-		if err := q.transform(d.opts.Processors.Begin(ctx, account, expr.ForPeople), dest.Transform); err != nil {
+	if reshapes(dest) {
+		if err := q.shape(d.opts.Processors.Begin(ctx, account, expr.ForPeople), dest); err != nil {
 			return event.TestReport{}, err
 		}
 		if id = q.out.id; q.out.failure == nil { // else the attempt says why

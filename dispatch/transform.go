@@ -3,11 +3,8 @@ package dispatch
 import (
 	"errors"
 	"slices"
-	"time"
 
 	"example.com/belfry/dispatch/expr"
-	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/dispatch/webhook"
 )
 
 var errBatchGrew = errors.New("the transformed batch is too large")
@@ -36,55 +33,4 @@ func (q *request) transformed(work *expr.Work, t *expr.Transform) (*request, err
 		}
 	}
 	return sent, nil
-}
-
-// outgoing is what a transform has made of a request. The zero value: there is none.
-type outgoing struct {
-	request *request // nil if it failed
-	id      string   // the webhook-id
-	failure error
-}
-
-// transform fills in q.out. The error is that of the work: then nothing is known, and nothing is to be sent.
-func (q *request) transform(work *expr.Work, t *expr.Transform) error {
-	q.out = outgoing{id: t.WebhookID(q.webhookID)}
-	defer work.End() //nolint:errcheck // in case of a panic
-	defer func() {
-		if recover() != nil { // it costs one attempt, not the node, and may quote the payload
-			q.out.failure = errors.New("internal error")
-		}
-	}()
-	if q.out.request, q.out.failure = q.transformed(work, t); q.out.failure == nil {
-		q.out.id = q.out.request.webhookID
-	}
-	return work.End()
-}
-
-// prepare transforms the request of an attempt in its account's turns, and returns the destination
-// as it is afterwards. If it is not ok, the deliveries go back without an attempt: they had no
-// turn in time, or what was checked before the wait has changed.
-//
-// INV dispatch-load-uses-no-attempt: a transform that has to wait neither fails nor counts.
-func (d *Dispatcher) prepare(a *attempt, dest *webhook.Destination) (_ *webhook.Destination, ok bool) {
-	if dest == nil || dest.Transform == nil {
-		return dest, true
-	}
-	first := &a.request.deliveries[0]
-	work := d.opts.Processors.Begin(d.running, first.Event.Account, expr.ForDelivery)
-	if a.request.transform(work, dest.Transform) != nil {
-		return nil, false
-	}
-	if !work.TookTurns() {
-		return dest, true
-	}
-	now, err := d.destination(first)
-	return now, err == nil && now.ProfileIndex == dest.ProfileIndex && now.CreatedIndex == dest.CreatedIndex &&
-		!slices.ContainsFunc(a.request.deliveries, func(o outbox.Delivery) bool { return d.unsubscribed(&o) != "" })
-}
-
-func transformFailure(err error, at time.Time) webhook.Result {
-	return webhook.Result{
-		Class: webhook.ClassTemporary, ErrorClass: webhook.ErrorTransform, Started: at,
-		Error: "the transform of the profile failed: " + err.Error(),
-	}
 }

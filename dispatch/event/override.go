@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"example.com/belfry/fsm/model"
 )
 
 func (e *Event) takeWebhook(v []byte, where string) *Error {
@@ -26,7 +28,7 @@ func (e *Event) takeWebhook(v []byte, where string) *Error {
 				return true, err
 			}
 			if w.ContentType != "" && !deliverable(w.ContentType) {
-				return true, &Error{Pointer: at, Reason: "must be " + ContentTypeJSON + " or " + ContentTypeXML}
+				return true, &Error{Pointer: at, Reason: "must be " + ContentTypeJSON + ", " + ContentTypeXML + " or " + model.ContentTypeForm}
 			}
 			return true, nil
 		case "notify":
@@ -53,7 +55,7 @@ func (e *Event) takeWebhook(v []byte, where string) *Error {
 // deliverable reports whether deliveries can be asked for in this form.
 func deliverable(contentType string) bool {
 	t, _, err := mime.ParseMediaType(contentType)
-	return err == nil && (t == ContentTypeJSON || t == ContentTypeXML)
+	return err == nil && (t == ContentTypeJSON || t == ContentTypeXML || t == model.ContentTypeForm)
 }
 
 func urlOf(dst *string, v []byte, where string) *Error {

@@ -81,7 +81,7 @@ func (s *Sender) TestConnection(ctx context.Context, d *Destination) ConnectionT
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, maxTestDuration, errTestTooLong)
 	defer cancel()
-	t := trial{probe: probe{s, p}}
+	t := trial{probe: probe{s, p, s.userAgent(d)}}
 	if d.Certificate != nil {
 		t.chain = chainOf(d.Certificate)
 	}

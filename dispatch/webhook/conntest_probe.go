@@ -46,8 +46,9 @@ func (w *witness) attend(cfg *tls.Config) {
 
 // probe makes the requests of a connection test, each over a connection of its own.
 type probe struct {
-	sender *Sender
-	plan   plan
+	sender    *Sender
+	plan      plan
+	userAgent string
 }
 
 // reply is what came of a probe's request.
@@ -71,7 +72,7 @@ func (p probe) send(ctx context.Context) reply {
 	req.Method = http.MethodOptions
 	var r reply
 	r.answer, r.failure = p.sender.exchange(ctx, via, &outgoing{
-		url: &target{URL: to.URL, origin: to.origin, post: req}, header: http.Header{"User-Agent": {p.sender.opts.UserAgent}}, gap: p.plan.gap, alone: true,
+		url: &target{URL: to.URL, origin: to.origin, post: req}, header: http.Header{"User-Agent": {p.userAgent}}, gap: p.plan.gap, alone: true,
 	})
 	if info := via.witness.request.Load(); info != nil {
 		r.asked, r.authorities = true, info.AcceptableCAs

@@ -35,13 +35,13 @@ func (s *Sender) header(r *Request, at time.Time, bearer model.Secret) (http.Hea
 	d := r.Destination
 	signature := s.signatureHeader(d.Auth)
 	h := make(http.Header, len(d.Headers)+len(r.Headers)+8)
-	for i, source := range []map[string]string{d.Headers, r.Headers} {
+	for i, source := range []map[string]string{d.Headers, r.Computed, r.Headers} {
 		for name, value := range source {
 			canonical := http.CanonicalHeaderKey(name)
 			if !model.ValidHeader(name, value) {
 				return nil, failed(ClassTemporary, "a configured header has an invalid name or value")
 			}
-			if i == 1 { // about the event: ids and names in any language
+			if i == 2 { // about the event: ids and names in any language
 				value = model.HeaderText(value)
 			}
 			// Nobody else may look as if he had signed.
@@ -57,7 +57,7 @@ func (s *Sender) header(r *Request, at time.Time, bearer model.Secret) (http.Hea
 		}
 	}
 	if h.Get("User-Agent") == "" {
-		h.Set("User-Agent", s.opts.UserAgent)
+		h.Set("User-Agent", s.userAgent(d))
 	}
 	contentType := cmp.Or(d.ContentType, model.DefaultContentType)
 	if !model.ValidHeader("Content-Type", contentType) || !model.ValidHeader(headerID, r.WebhookID) {
@@ -76,6 +76,13 @@ func (s *Sender) header(r *Request, at time.Time, bearer model.Secret) (http.Hea
 		return nil, f
 	}
 	return h, nil
+}
+
+func (s *Sender) userAgent(d *Destination) string {
+	if d.UserAgent == "" || d.UserAgent == model.DefaultUserAgent {
+		return s.opts.UserAgent
+	}
+	return d.UserAgent
 }
 
 // signatureHeader is the header of the HMAC signature.

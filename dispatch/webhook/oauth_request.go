@@ -127,7 +127,7 @@ func (t *tokens) requestAs(ctx context.Context, d *Destination, via route, refre
 		outcome = tokenBlocked
 		return tokenOutcome{f: f}
 	}
-	h, form, f := t.compose(d.Auth, refresh, method)
+	h, form, f := t.compose(d, refresh, method)
 	if f != nil {
 		return tokenOutcome{f: f}
 	}
@@ -170,8 +170,9 @@ func hintOf(a *Auth, method string, got answer) string {
 }
 
 // compose puts a token request together.
-func (t *tokens) compose(a *Auth, refresh model.Secret, method string) (http.Header, url.Values, *failure) {
-	h := http.Header{"Accept": {"application/json"}, "User-Agent": {t.s.opts.UserAgent}}
+func (t *tokens) compose(d *Destination, refresh model.Secret, method string) (http.Header, url.Values, *failure) {
+	a := d.Auth
+	h := http.Header{"Accept": {"application/json"}, "User-Agent": {t.s.userAgent(d)}}
 	for name, value := range a.Headers {
 		if !model.ValidHeader(name, value.Reveal()) {
 			return nil, nil, failed(ClassAuth, "a header in the authentication settings is invalid")

@@ -43,7 +43,7 @@ const (
 	ErrorConfig   ErrorClass = "config"   // what is configured cannot be sent or judged
 	ErrorCut      ErrorClass = "cut"      // this node ended the attempt: it stops
 
-	ErrorTransform ErrorClass = "transform" // the transform of the profile failed for the event: nothing was sent
+	ErrorTransform ErrorClass = "transform" // the transform, a computed header or the form failed for the event: nothing was sent
 )
 
 // Destination is everything one attempt needs to know about where it goes,
@@ -79,6 +79,13 @@ type Destination struct {
 
 	// Transform makes the payloads, before the sender gets the body; nil: they stay as they are.
 	Transform *expr.Transform
+	// Bare, Computed and HeaderPrefix are for the dispatcher too. Bare: no envelope.
+	Bare         bool
+	Computed     expr.Headers
+	HeaderPrefix string
+	// UserAgent replaces the sender's, also in token requests and connection tests. A
+	// User-Agent in Headers wins.
+	UserAgent string
 
 	Auth *Auth // nil: none
 	// Signing signs requests, unless Auth is an HMAC setting, which has its own key;
@@ -133,7 +140,9 @@ type Request struct {
 	// Headers are set by the dispatcher (channel, event, format, attempt).
 	// They cannot override authentication or webhook-* headers.
 	Headers map[string]string
-	Body    []byte
+	// Computed are the values of the destination's computed headers, and count as its Headers.
+	Computed map[string]string
+	Body     []byte
 	// Permit is asked when there is a connection, right before the first bytes
 	// of the request are written; false: nothing is written. nil: it may. It may
 	// be called by another goroutine, and after Send has returned.

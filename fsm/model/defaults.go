@@ -2,19 +2,23 @@ package model
 
 import (
 	"cmp"
+
+	"example.com/belfry/fsm/model/scheme"
 )
 
 // ProfileDefaults are the platform's values for the fields that a profile does not set. A profile
 // records them when it is created, so later ones do not change it. From feature level three on.
 type ProfileDefaults struct {
-	Retry        *Retry `json:"retry,omitempty"`
-	UserAgent    string `json:"userAgent,omitempty"`
-	HeaderPrefix string `json:"headerPrefix,omitempty"`
+	Signing      SigningScheme `json:"signing,omitzero"`
+	Retry        *Retry        `json:"retry,omitempty"`
+	UserAgent    string        `json:"userAgent,omitempty"`
+	HeaderPrefix string        `json:"headerPrefix,omitempty"`
 }
 
 // ValidateDefaults records what is wrong with d, by the names of the wire.
 func ValidateDefaults(d ProfileDefaults, prefix string, v *Violations) {
 	p := path(prefix)
+	CheckSigningScheme(d.Signing, prefix, v)
 	if d.Retry != nil {
 		validateRetry(*d.Retry, p.of("retry"), v)
 	}
@@ -24,6 +28,10 @@ func ValidateDefaults(d ProfileDefaults, prefix string, v *Violations) {
 
 // fill gives the fields of p that are not set the values of d.
 func (d ProfileDefaults) fill(p *Profile) {
+	p.Signature.Scheme = cmp.Or(p.Signature.Scheme, d.Signing.Scheme)
+	if cmp.Or(p.Signature.Scheme, scheme.Standard) == cmp.Or(d.Signing.Scheme, scheme.Standard) { // the header belongs to its scheme
+		p.Signature.Header = cmp.Or(p.Signature.Header, d.Signing.Header)
+	}
 	p.Retry = cmp.Or(p.Retry, d.Retry)
 	p.UserAgent = cmp.Or(p.UserAgent, d.UserAgent)
 	p.HeaderPrefix = cmp.Or(p.HeaderPrefix, d.HeaderPrefix)
@@ -34,5 +42,8 @@ func (d ProfileDefaults) fill(p *Profile) {
 func (p Profile) Explicit() Profile {
 	p = p.Effective()
 	ProfileDefaults{Retry: &Retry{Policy: RetryInfobip}, UserAgent: DefaultUserAgent, HeaderPrefix: DefaultHeaderPrefix}.fill(&p)
+	if row, ok := p.Signature.Row(); ok {
+		p.Signature = SigningScheme{Scheme: row.Name, Header: row.Header()}
+	}
 	return p
 }

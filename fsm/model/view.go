@@ -52,7 +52,8 @@ const (
 	EntityFeature      Entity = "feature"
 	EntityAuthority    Entity = "authority"
 	// EntityChannel is a channel of the catalogue with its event types.
-	EntityChannel Entity = "channel"
+	EntityChannel  Entity = "channel"
+	EntityDefaults Entity = "defaults"
 )
 
 // Change is one object that a command created, changed or deleted.

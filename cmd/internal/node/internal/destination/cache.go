@@ -54,6 +54,8 @@ func (c *Cache) Committed(_ model.View, ch model.ChangeSet) {
 		switch x.Entity { //nolint:exhaustive // the other entities are not part of a destination
 		case model.EntityProfile, model.EntitySecurity, model.EntityCertificate, model.EntityAccount:
 			c.invalidate(x.Account)
+		case model.EntityDefaults: // deliveries without a profile are signed by them
+			c.Restored(nil)
 		}
 	}
 }

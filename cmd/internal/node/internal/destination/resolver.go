@@ -43,11 +43,24 @@ type Resolver struct {
 	Cache   *Cache // must observe Config
 }
 
-var _ dispatch.AccountReader = (*Resolver)(nil)
+var (
+	_ dispatch.AccountReader    = (*Resolver)(nil)
+	_ dispatch.DefaultsResolver = (*Resolver)(nil)
+)
 
 // ReadAccount returns an account. CodeNotFound: it was deleted.
 func (r *Resolver) ReadAccount(account string) (model.Account, error) {
 	return tenant.Lookup(r.Config, account)
+}
+
+// Defaults returns the platform's current defaults.
+func (r *Resolver) Defaults() (model.ProfileDefaults, error) {
+	if c, ok := r.Config.(interface {
+		Defaults() (model.ProfileDefaults, error)
+	}); ok {
+		return c.Defaults()
+	}
+	return model.ProfileDefaults{}, nil
 }
 
 // Profile returns a profile as it is stored. CodeNotFound: it or its account was deleted.
@@ -144,6 +157,10 @@ func destinationOf(p model.Profile) (_ *webhook.Destination, err error) {
 		ResponseRegex:     e.ResponseRegex,
 		ResponseBodyRegex: e.ResponseBodyRegex,
 		Transform:         expr.NewTransform(e.Transform),
+		Bare:              e.Envelope == model.EnvelopeNone,
+		Computed:          expr.NewHeaders(e.ComputedHeaders),
+		HeaderPrefix:      e.HeaderPrefix,
+		UserAgent:         e.UserAgent,
 	}
 	d.MinTLS, d.MaxTLS = tlsRange(e.EnabledSSLProtocols)
 	if d.Authorities, err = authoritiesOf(p); err != nil {

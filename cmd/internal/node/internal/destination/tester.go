@@ -31,6 +31,11 @@ func (t Tester) TestConnectionAs(ctx context.Context, p model.Profile) (api.Conn
 	if err != nil {
 		return api.ConnectionTest{}, err
 	}
+	if p.ID == "" { // no profile has this URL
+		if p.Defaults, err = t.Resolver.Defaults(); err != nil {
+			return api.ConnectionTest{}, err
+		}
+	}
 	d, err := destinationOf(p)
 	if err != nil {
 		return api.ConnectionTest{}, model.Errorf(model.CodeInternal, "the stored profile cannot be used").WithCause(err)

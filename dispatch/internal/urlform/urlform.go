@@ -1,0 +1,93 @@
+// Package urlform writes a JSON object as application/x-www-form-urlencoded, in the notation
+// that qs (Express), PHP and Rails read back.
+package urlform
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"github.com/tidwall/gjson"
+)
+
+const (
+	// MaxBytes limits a body. Every field repeats the names above it, so a form can be
+	// many times as large as its JSON.
+	MaxBytes = 4 << 20
+	// MaxDepth limits the nesting. It is twice what a posted payload may have.
+	MaxDepth = 64
+)
+
+var (
+	errNoObject = errors.New("it must be a JSON object")
+	errTooLarge = fmt.Errorf("it would be larger than %d bytes", MaxBytes)
+	errTooDeep  = fmt.Errorf("it is nested more than %d levels deep", MaxDepth)
+)
+
+// Encode returns the fields of payload, which must be valid JSON, in its order: a=1, a[b]=1
+// for an object, a[]=1 for a list of plain values and a[0][b]=1 for any other list. Numbers
+// keep their text, null is an empty value, and an empty object or list has no field.
+func Encode(payload []byte) ([]byte, error) {
+	top := gjson.ParseBytes(payload)
+	if !top.IsObject() {
+		return nil, errNoObject
+	}
+	f := form{out: make([]byte, 0, len(payload))}
+	for name, value := range top.ForEach {
+		if err := f.add(append(f.name[:0], url.QueryEscape(name.Str)...), value, 1); err != nil {
+			return nil, err
+		}
+	}
+	return f.out, nil
+}
+
+type form struct {
+	out  []byte
+	name [256]byte // room for the usual names
+}
+
+func nested(v gjson.Result) bool { return v.Type == gjson.JSON }
+
+// below is name[key], escaped. It reuses the memory of name, so one is in use at a time.
+func below(name []byte, key string) []byte {
+	return append(append(append(name, "%5B"...), url.QueryEscape(key)...), "%5D"...)
+}
+
+func (f *form) add(name []byte, v gjson.Result, depth int) error {
+	switch {
+	case !nested(v):
+		return f.field(name, v)
+	case depth == MaxDepth:
+		return errTooDeep
+	}
+	// Rails reads numbered fields as an object, and qs too beyond its limit: so only the lists
+	// that cannot do without have numbers.
+	list, i := v.IsArray(), 0
+	numbered := list && slices.ContainsFunc(v.Array(), nested)
+	for member, value := range v.ForEach {
+		key := member.Str
+		if numbered {
+			key, i = strconv.Itoa(i), i+1
+		}
+		if err := f.add(below(name, key), value, depth+1); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *form) field(name []byte, v gjson.Result) error {
+	text := v.Raw
+	if v.Type == gjson.String || v.Type == gjson.Null {
+		text = v.Str
+	}
+	if len(f.out) > 0 {
+		f.out = append(f.out, '&')
+	}
+	if f.out = append(append(append(f.out, name...), '='), url.QueryEscape(text)...); len(f.out) > MaxBytes {
+		return errTooLarge
+	}
+	return nil
+}
