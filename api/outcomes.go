@@ -63,6 +63,7 @@ func membersChanged(before, after any) []wire.MemberChange {
 		}
 		out = append(out, m)
 	}
+	out = withSigningSecret(out, before, after)
 	a, ok1 := before.(model.Security)
 	b, ok2 := after.(model.Security)
 	if !ok1 || !ok2 {

@@ -106,6 +106,7 @@ func (h *profileHandler) updateProfile(r *request) error {
 		typedURL(&in, "", &v)
 	}
 	patch := h.drafts.profilePatch(r, in, old, &v)
+	keepScheme(&patch, in.Signing, old)
 	if len(patch.Headers.Value) > 0 {
 		model.CheckNewHeaders(patch.Headers.Value, old.Headers, "", &v)
 	}
@@ -195,6 +196,9 @@ func (dr *drafter) profileDraft(r *request, in profileIn, prefix string, v *mode
 	model.ValidateProfile(d.Profile, prefix, v)
 	model.CheckNewHeaders(d.Headers, nil, prefix, v)
 	r.warnOfRegex(in.ProfileID, d.ResponseRegex)
+	if in.Signing.Value.Secret == model.SecretMask {
+		r.warnOfProfile(in.ProfileID, wire.WarningOtherSecret)
+	}
 	return d
 }
 
@@ -289,6 +293,7 @@ func (dr *drafter) profileMembers(r *request, in profileIn, prefix string, v *mo
 			}
 		}
 	}
+	signingMembers(in.Signing, prefix, &p, v)
 	if in.HeaderPrefix == model.Some("") {
 		v.Add(prefix+"headerPrefix", model.MsgEmptyPrefix)
 	}
@@ -369,6 +374,7 @@ func profileWire(p model.Profile) profileOut {
 	}
 	out.DisabledBy, out.DisabledAt = p.Disabling()
 	out.Retry, out.ComputedHeaders = retryWire(e.Retry), p.ComputedHeaders
+	out.Signing = signingWire(e)
 	if p.Disabled {
 		out.Enabled = new(bool)
 	}

@@ -1,11 +1,14 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"time"
 
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -32,6 +35,12 @@ type SigningSecrets interface {
 	RotateSigning(ctx context.Context, by model.Actor, account, profileID string, previousUntil time.Time) (model.Signing, error)
 }
 
+// SuppliedSigningSecrets is a SigningSecrets that can replace a secret by a given one.
+type SuppliedSigningSecrets interface {
+	// RotateSigningTo is RotateSigning with the next secret.
+	RotateSigningTo(ctx context.Context, by model.Actor, account, profileID string, next model.SuppliedSecret, previousUntil time.Time) (model.Signing, error)
+}
+
 // signingHandler serves signing secrets.
 type signingHandler struct {
 	reader  ConfigReader
@@ -56,12 +65,14 @@ type (
 		signingUntil
 		// InUse is false for a profile whose HMAC setting signs in its place.
 		InUse bool `json:"inUse"`
+		model.SigningScheme
 	}
 	signingUntil struct {
 		PreviousUntil *time.Time `json:"previousSecretKeyValidUntil,omitempty"`
 	}
 	signingIn struct {
 		PreviousUntil model.Opt[time.Time] `json:"previousSecretKeyValidUntil"`
+		SecretKey     model.Opt[string]    `json:"secretKey"`
 	}
 )
 
@@ -77,14 +88,14 @@ func (h *signingHandler) showSigning(r *request) error {
 	case model.CodeOf(err) == model.CodeNotFound:
 		return err
 	case err != nil:
-		return errors.Join(errors.New("cannot derive a signing secret"), err)
+		return errors.Join(errors.New("cannot read a signing secret"), err)
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
 	if err := h.secrets.AuditSigning(ctx, r.caller.actor, account, profileID); err != nil {
 		return err
 	}
-	out := signingOut{SecretKey: got.Secret.Reveal(), InUse: inUse}
+	out := signingOut{SecretKey: got.Secret.Reveal(), InUse: inUse || got.OwnSigning, SigningScheme: got.Signature}
 	if !got.Previous.IsZero() && got.PreviousUntil.After(h.now()) {
 		out.PreviousSecretKey, out.PreviousUntil = got.Previous.Reveal(), &got.PreviousUntil
 	}
@@ -112,7 +123,21 @@ func (h *signingHandler) rotateSigning(r *request) error {
 	if err := r.decodeOptional(&in); err != nil {
 		return err
 	}
+	var v model.Violations
+	next := model.NewSuppliedSecret(model.NewSecret(in.SecretKey.Value), "secretKey", &v)
+	if given(in.SecretKey) && next.IsZero() {
+		v.Add("secretKey", "must not be empty or masked: leave it out to get a generated secret")
+	}
+	if err := v.Err(); err != nil {
+		return err
+	}
 	until := h.now().Add(signingOverlap)
+	if p, err := h.reader.Profile(account, profileID); err == nil { // else the rotation says why
+		if row, ok := p.Effective().Signature.Row(); ok && !row.Overlaps() && !in.PreviousUntil.Set {
+			until = time.Time{}
+			r.warnOfProfile(profileID, row.Header()+" has room for only one signature, so the previous secret stops working immediately")
+		}
+	}
 	if in.PreviousUntil.Set {
 		if until = in.PreviousUntil.Value; !in.PreviousUntil.Null && until.IsZero() {
 			return model.Invalid("previousSecretKeyValidUntil", "must be in the future, or null")
@@ -120,7 +145,7 @@ func (h *signingHandler) rotateSigning(r *request) error {
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	now, err := h.secrets.RotateSigning(ctx, r.caller.actor, account, profileID, until)
+	now, err := h.rotate(ctx, r, next, until)
 	if err != nil {
 		return err
 	}
@@ -129,4 +154,64 @@ func (h *signingHandler) rotateSigning(r *request) error {
 		out.PreviousUntil = &now.PreviousUntil
 	}
 	return r.json(http.StatusOK, out)
+}
+
+func (h *signingHandler) rotate(ctx context.Context, r *request, next model.SuppliedSecret, until time.Time) (model.Signing, error) {
+	if next.IsZero() {
+		return h.secrets.RotateSigning(ctx, r.caller.actor, r.caller.account, r.param("profileId"), until)
+	}
+	s, ok := h.secrets.(SuppliedSigningSecrets)
+	if !ok {
+		return model.Signing{}, model.Errorf(model.CodeUnavailable, "this node cannot store supplied signing secrets")
+	}
+	return s.RotateSigningTo(ctx, r.caller.actor, r.caller.account, r.param("profileId"), next, until)
+}
+
+// signingMembers puts the field signing of a profile into p. Only a secret that is given changes
+// the secret: a receiver must not lose it because a field was cleared.
+func signingMembers(in model.Opt[wire.ProfileSigning], prefix string, p *model.ProfilePatch, v *model.Violations) {
+	if !in.Set {
+		return
+	}
+	sig := model.SigningScheme{Scheme: in.Value.Scheme, Header: in.Value.Header}
+	if p.Signature = model.Some(sig); sig.Scheme != "" { // without one, Apply knows it
+		model.CheckSigningScheme(sig, prefix, v)
+	}
+	if secret := model.NewSuppliedSecret(model.NewSecret(in.Value.Secret), prefix+"signing.secret", v); !secret.IsZero() {
+		p.SigningSecret = model.Some(secret)
+	}
+}
+
+// keepScheme lets an update that names no scheme keep the one that the profile has.
+func keepScheme(p *model.ProfilePatch, in model.Opt[wire.ProfileSigning], old model.Profile) {
+	switch {
+	case !given(in) || in.Value.Scheme != "":
+	case in.Value.Header == "":
+		p.Signature = model.Opt[model.SigningScheme]{}
+	default:
+		p.Signature.Value.Scheme = old.Signature.Scheme
+	}
+}
+
+// signingWire is the field signing of a profile with its defaults; nil: nothing was chosen.
+func signingWire(p model.Profile) *wire.ProfileSigning {
+	if !p.SigningOwner().OwnSigning() {
+		return nil
+	}
+	out := &wire.ProfileSigning{Scheme: p.Signature.Scheme, Header: p.Signature.Header}
+	if !p.SigningSecret.IsZero() {
+		out.Secret = model.SecretMask
+	}
+	return out
+}
+
+// withSigningSecret has the changes of a profile say, without a value, whether its secret is another.
+func withSigningSecret(changes []wire.MemberChange, before, after any) []wire.MemberChange {
+	old, _ := before.(model.Profile)
+	now, _ := after.(model.Profile)
+	changes = slices.DeleteFunc(changes, func(m wire.MemberChange) bool { return m.Member == wire.MemberSigningSecret })
+	if bytes.Equal(old.SigningSecret.Sealed, now.SigningSecret.Sealed) {
+		return changes
+	}
+	return append(changes, wire.MemberChange{Member: wire.MemberSigningSecret, Secret: true})
 }

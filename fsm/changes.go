@@ -104,7 +104,7 @@ var unsaid = map[string]bool{
 }
 
 // masked are members whose values are secret, even sealed or hashed.
-var masked = map[string]bool{"hash": true, "passwordHash": true, "secrets": true}
+var masked = map[string]bool{"hash": true, "passwordHash": true, "secrets": true, "signingSecret": true, "previousSigningSecret": true}
 
 // memberText is a value for people: text as it is, anything else as JSON.
 // INV fsm-audit-no-secrets: no secret gets into the audit log, not even in its sealed form.

@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"example.com/belfry/fsm/model"
@@ -30,10 +31,21 @@ type CompareSecrets struct {
 	Settings []Comparison `json:"settings"`
 }
 
-// Comparison is the result for one security setting.
+// comparedProfile stands before the id of a profile in a Comparison. No id has a space.
+const comparedProfile = "profile "
+
+// Comparison is the result for one security setting, or for the signing secret of a profile.
 type Comparison struct {
 	ID      string `json:"id"`
 	Differs bool   `json:"differs,omitempty"`
+}
+
+// name is the id after its kind; setting is the word for a security setting.
+func (c Comparison) name(setting string) string {
+	if strings.HasPrefix(c.ID, comparedProfile) {
+		return c.ID
+	}
+	return setting + " " + c.ID
 }
 
 // mismatches counts those of an account.
@@ -48,6 +60,9 @@ func (CompareSecrets) tag() tag { return tagCompareSecrets }
 // record leaves none if all secrets match.
 func (c CompareSecrets) record() (account, action, object string) {
 	if i := slices.IndexFunc(c.Settings, func(s Comparison) bool { return s.Differs }); i >= 0 {
+		if id, ok := strings.CutPrefix(c.Settings[i].ID, comparedProfile); ok {
+			return c.Account, "profile.mismatch", id
+		}
 		return c.Account, "security.mismatch", c.Settings[i].ID
 	}
 	return "", "", ""
@@ -68,14 +83,14 @@ func (c CompareSecrets) apply(t *txn) (any, error) {
 	}
 	for _, s := range c.Settings {
 		if m.Settings[s.ID] >= MaxMismatches {
-			return nil, m.refusal(t.at(), "the authentication setting "+s.ID, MaxMismatches)
+			return nil, m.refusal(t.at(), "the "+s.name("authentication setting"), MaxMismatches)
 		}
 	}
 	for _, s := range c.Settings {
 		if s.Differs {
 			m.All++
 			m.Settings[s.ID]++
-			t.notes = append(t.notes, model.AuditChange{Object: "security " + s.ID, Member: "mismatches", After: fmt.Sprintf("%d of %d", m.Settings[s.ID], MaxMismatches)})
+			t.notes = append(t.notes, model.AuditChange{Object: s.name("security"), Member: "mismatches", After: fmt.Sprintf("%d of %d", m.Settings[s.ID], MaxMismatches)})
 		}
 	}
 	if len(t.notes) > 0 {

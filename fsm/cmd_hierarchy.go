@@ -233,7 +233,7 @@ func (t *txn) checkNewProfile(np NewProfile, path string) error {
 	if err := t.referred(p, path); err != nil {
 		return err
 	}
-	return cmp.Or(t.bound(p, path), t.apart(p, path))
+	return cmp.Or(t.bound(p, path), t.apart(p, path), t.signs(p, np.Security, path))
 }
 
 // referred checks that what a profile names exists.
@@ -295,6 +295,9 @@ func (c UpdateProfile) apply(t *txn) (any, error) {
 		if err := t.apart(p, ""); err != nil {
 			return nil, err
 		}
+	}
+	if err := t.signs(p, nil, ""); err != nil {
+		return nil, err
 	}
 	t.sends(p)
 	t.relink(refSecurity, p.Account, p.ID, old.SecurityID, p.SecurityID)

@@ -129,6 +129,9 @@ func (c UpdateSecurity) apply(t *txn) (any, error) {
 	if err := t.rebinds(old, s, c); err != nil {
 		return nil, err
 	}
+	if err := t.leavesSignatures(old, s); err != nil {
+		return nil, err
+	}
 	if _, other := c.Patch.Sealed[model.FieldRefreshToken]; other && s.GrantType == model.GrantRefreshToken && t.level() >= model.LevelTwo {
 		s.Renewing, s.RefreshIndex = "", t.index // who uses the old one does not use this
 	}

@@ -2,6 +2,8 @@ package fsm
 
 import (
 	"context"
+	"crypto/subtle"
+	"maps"
 	"time"
 
 	"example.com/belfry/fsm/model"
@@ -18,6 +20,8 @@ type (
 		// PreviousUntil is until when the one that it replaces signs too; zero: it does
 		// not.
 		PreviousUntil time.Time `json:"previousUntil,omitzero"`
+		// Secret is the next one; zero: it is derived. It needs feature level three.
+		Secret model.SuppliedSecret `json:"secret,omitzero"`
 	}
 	// AuditSigning writes that somebody saw the signing secret.
 	AuditSigning struct {
@@ -46,14 +50,18 @@ func signingRecord(account, profileID, verb string) (of, action, object string) 
 }
 
 func (c RotateSigning) apply(t *txn) (any, error) {
+	if !c.Secret.IsZero() && t.level() < model.LevelThree {
+		return nil, errUpgradeFirst("secretKey")
+	}
 	if c.ProfileID == "" {
 		a, err := accounts.need(t.tx, c.Account)
 		if err != nil {
 			return nil, err
 		}
-		if a.Signing, err = t.rotated(a.Signing, c.PreviousUntil); err != nil {
+		if a.Signing, a.PreviousSigningSecret, err = c.next(t, a.SigningOwner()); err != nil {
 			return nil, err
 		}
+		a.SigningSecret = c.Secret
 		update(t, accounts, &a, a.Meta)
 		return a.Signing, nil
 	}
@@ -61,11 +69,29 @@ func (c RotateSigning) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if p.Signing, err = t.rotated(p.Signing, c.PreviousUntil); err != nil {
+	if p.Signing, p.PreviousSigningSecret, err = c.next(t, p.SigningOwner()); err != nil {
 		return nil, err
 	}
+	p.SigningSecret = c.Secret
 	update(t, profiles, &p, p.Meta)
 	return p.Signing, nil
+}
+
+// next returns the generation that follows that of o, and the supplied secret that signs beside it.
+func (c RotateSigning) next(t *txn, o model.SigningOwner) (_ model.Signing, previous model.Sealed, _ error) {
+	var v model.Violations
+	c.Secret.CheckFit(o.Signature, "secretKey", &v)
+	if !c.PreviousUntil.IsZero() {
+		previous = o.Supplied
+		if row, ok := o.Signature.Row(); ok && !row.Overlaps() {
+			v.Add("previousSecretKeyValidUntil", "must be null: %s has room for only one signature, so the previous secret stops working immediately", row.Header())
+		}
+	}
+	if err := v.Err(); err != nil {
+		return o.Signing, nil, err
+	}
+	next, err := t.rotated(o.Signing, c.PreviousUntil)
+	return next, previous, err
 }
 
 // rotated is the next generation. Only one secret before it can go on signing, so
@@ -105,7 +131,111 @@ func (c AuditSigning) apply(t *txn) (any, error) {
 // CodeConflict: the one before that still signs, or a node runs a version that does
 // not know of this.
 func (w *Writer) RotateSigning(ctx context.Context, by model.Actor, account, profileID string, previousUntil time.Time) (model.Signing, error) {
-	return ask[model.Signing](ctx, w, RotateSigning{Header: w.head(by), Account: account, ProfileID: profileID, PreviousUntil: previousUntil.UTC().Truncate(time.Millisecond)})
+	return w.RotateSigningTo(ctx, by, account, profileID, model.SuppliedSecret{}, previousUntil)
+}
+
+// RotateSigningTo is RotateSigning with the next secret; zero: it is derived.
+func (w *Writer) RotateSigningTo(ctx context.Context, by model.Actor, account, profileID string, next model.SuppliedSecret, previousUntil time.Time) (_ model.Signing, err error) {
+	if !next.IsZero() {
+		if err := w.allowsFrom(model.LevelThree, "secretKey"); err != nil {
+			return model.Signing{}, err
+		}
+	}
+	if next, err = sealSigning(ctx, w, account, profileID, next); err != nil {
+		return model.Signing{}, err
+	}
+	return ask[model.Signing](ctx, w, RotateSigning{
+		Header: w.head(by), Account: account, ProfileID: profileID, PreviousUntil: previousUntil.UTC().Truncate(time.Millisecond), Secret: next,
+	})
+}
+
+// sealSigning seals a supplied signing secret, if there is one.
+func sealSigning(ctx context.Context, w *Writer, account, profileID string, s model.SuppliedSecret) (_ model.SuppliedSecret, err error) {
+	if s.Plain.IsZero() {
+		return model.SuppliedSecret{}, nil
+	}
+	if err := w.owner(ctx, account); err != nil {
+		return s, err
+	}
+	if s.Sealed, err = w.o.Sealer.Seal(account, model.EntityProfile, profileID, model.FieldSigningSecret, s.Plain); err != nil {
+		return s, sealError(err)
+	}
+	s.Plain = model.Secret{}
+	return s, nil
+}
+
+// sealSigningPatch seals the signing secret of a change, and notes if the profile has it already.
+func sealSigningPatch(ctx context.Context, w *Writer, account, id string, c model.ProfilePatch) (model.ProfilePatch, error) {
+	given := c.SigningSecret.Value
+	if c.SigningSecret, c.SameSecretAt = (model.Opt[model.SuppliedSecret]{}), 0; given.Plain.IsZero() {
+		return c, nil
+	}
+	old, err := find(ctx, w, func() (model.Profile, error) { return w.o.Store.Profile(account, id) })
+	if err != nil {
+		return c, err
+	}
+	if signsWith(w.o.Sealer, old, given.Plain) {
+		c.SameSecretAt = old.Version()
+	}
+	given, err = sealSigning(ctx, w, account, id, given)
+	c.SigningSecret = model.Some(given)
+	return c, err
+}
+
+// signsWith reports whether secret is the current one of p, supplied or derived. One that cannot
+// be decrypted is another, so that it can be replaced.
+func signsWith(sealer Sealer, p model.Profile, secret model.Secret) bool {
+	s, ok := sealer.(interface {
+		SigningSecrets(o model.SigningOwner) (model.SigningSecrets, error)
+	})
+	if !ok {
+		return false
+	}
+	has, err := s.SigningSecrets(p.SigningOwner())
+	return err == nil && subtle.ConstantTimeCompare([]byte(has.Secret.Reveal()), []byte(secret.Reveal())) == 1
+}
+
+// signs holds the rules of how a profile, with its defaults, is signed. They are checked when its
+// authentication settings are as they will stay. path is where it is in the request.
+func (t *txn) signs(p model.Profile, created *model.Security, path string) error {
+	if !p.SigningOwner().OwnSigning() {
+		return nil
+	}
+	var v model.Violations
+	if model.CheckSigning(p, path, &v); !v.Empty() {
+		return v.Err()
+	}
+	return t.finally(func() error {
+		s, _ := securities.get(t.tx, key(p.Account, p.SecurityID))
+		if created != nil {
+			s = *created
+		}
+		if name := p.Effective().Signature.SharedHeader(s); name != "" {
+			return model.Invalid(at(path, "signing.header"), "the authentication settings %s also set the header %s: use another header for one of them", s.ID, name)
+		}
+		return nil
+	})
+}
+
+// leavesSignatures rejects authentication settings that would set a signature header of a profile
+// that uses them. Beyond maxBoundLooks profiles, the attempts of such a profile fail and say why.
+func (t *txn) leavesSignatures(old, now model.Security) error {
+	if t.level() < model.LevelThree || old.Type == now.Type && old.HeaderName == now.HeaderName && maps.EqualFunc(old.Secrets, now.Secrets, func(_, _ model.Sealed) bool { return true }) {
+		return nil
+	}
+	return t.finally(func() error {
+		pre, looks := prefix(refSecurity, now.Account, now.ID), 0
+		for k := range scan(t.tx, bRef, pre) {
+			if looks++; looks > maxBoundLooks {
+				break
+			}
+			p, _ := profiles.get(t.tx, key(now.Account, string(k[len(pre):])))
+			if name := p.Effective().Signature.SharedHeader(now); name != "" {
+				return model.Invalid("credentials", "must not set the header %s, which has the signature of the profile %s: use another header for one of them", name, p.ID)
+			}
+		}
+		return nil
+	})
 }
 
 // AuditSigning records that by saw the signing secret of a profile, or with an empty

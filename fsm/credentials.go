@@ -34,6 +34,10 @@ func placeOf(url string) string {
 // log of the account says so.
 func (t *txn) sends(p model.Profile) {
 	to := placeOf(p.URL)
+	// Requests signed with a supplied secret are as good at any other receiver that has it.
+	if old, ok := profiles.get(t.tx, key(p.Account, p.ID)); ok && to != "" && to != placeOf(old.URL) && !p.SigningSecret.IsZero() {
+		t.notes = append(t.notes, model.AuditChange{Object: "profile " + p.ID, Member: memberSentTo, Before: cutValue(placeOf(old.URL)), After: cutValue(to)})
+	}
 	if p.SecurityID == "" || to == "" || t.level() < model.LevelTwo {
 		return
 	}

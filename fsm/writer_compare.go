@@ -30,16 +30,20 @@ func (w *Writer) mayCompare(ctx context.Context, by model.Actor, changes []model
 	c := CompareSecrets{Header: w.head(by)}
 	fresh := map[question]fingerprint{}
 	for _, change := range changes {
-		if change.SecurityPatch == nil {
+		compare, id := w.compare, change.ID
+		switch {
+		case change.ProfilePatch != nil && change.ProfilePatch.SigningSecret.Set:
+			compare, id = w.compareSigning, comparedProfile+id
+		case change.SecurityPatch == nil:
 			continue
 		}
-		given, differs, err := w.compare(change)
+		given, differs, err := compare(change)
 		if err != nil {
 			return inside(change.At, err)
 		}
-		if q := (question{by.Name, change.Account, change.ID}); given != (fingerprint{}) && !w.asked.repeats(q, given) {
+		if q := (question{by.Name, change.Account, id}); given != (fingerprint{}) && !w.asked.repeats(q, given) {
 			fresh[q] = given
-			c.Account, c.Settings = change.Account, append(c.Settings, Comparison{change.ID, differs})
+			c.Account, c.Settings = change.Account, append(c.Settings, Comparison{id, differs})
 		}
 	}
 	if len(fresh) == 0 {
@@ -81,6 +85,13 @@ func (w *Writer) compare(c model.ObjectChange) (given fingerprint, differs bool,
 	}
 	same, err := w.stored(old, secrets)
 	return fingerprint(h.Sum(nil)), len(same) < len(secrets), err
+}
+
+// compareSigning is compare for the signing secret of a profile.
+func (w *Writer) compareSigning(c model.ObjectChange) (given fingerprint, differs bool, _ error) {
+	old, err := w.o.Store.Profile(c.Account, c.ID)
+	secret := c.ProfilePatch.SigningSecret.Value.Plain
+	return sha256.Sum256([]byte(secret.Reveal())), err == nil && !signsWith(w.o.Sealer, old, secret), err
 }
 
 // limitsComparisons is false for actors that may see the secrets anyway, and below feature level three.

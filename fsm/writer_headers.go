@@ -22,11 +22,14 @@ func (w *Writer) sealsHeaders(ctx context.Context) (bool, error) {
 	return level >= model.LevelThree, err
 }
 
-// sealProfile seals the secret headers of a new profile; path is where it is in the request.
+// sealProfile seals the signing secret and the secret headers of a new profile; path is where it is in the request.
 //
 // INV fsm-secret-headers-sealed: from feature level three on no value of a secret header is proposed
 // in the clear.
-func (w *Writer) sealProfile(ctx context.Context, p model.Profile, path string) (model.Profile, error) {
+func (w *Writer) sealProfile(ctx context.Context, p model.Profile, path string) (_ model.Profile, err error) {
+	if p.SigningSecret, err = sealSigning(ctx, w, p.Account, p.ID, p.SigningSecret); err != nil {
+		return p, err
+	}
 	p.SealedHeaders = nil
 	if len(p.UnsealedHeaders()) == 0 {
 		return p, nil
@@ -40,8 +43,12 @@ func (w *Writer) sealProfile(ctx context.Context, p model.Profile, path string) 
 	return w.sealHeaders(p, model.Profile{}, path)
 }
 
-// sealProfilePatch seals the secret headers of a change.
+// sealProfilePatch seals the signing secret and the secret headers of a change.
 func (w *Writer) sealProfilePatch(ctx context.Context, account, id string, c model.ProfilePatch) (model.ProfilePatch, error) {
+	c, err := sealSigningPatch(ctx, w, account, id, c)
+	if err != nil {
+		return c, err
+	}
 	c.SealedHeaders = nil
 	p := model.Profile{Account: account, ID: id, Headers: c.Headers.Value}
 	if len(p.UnsealedHeaders()) == 0 {

@@ -45,6 +45,9 @@ type Account struct {
 	// Signing is about deliveries to the webhook.url of events. From feature level two
 	// on.
 	Signing Signing `json:"signing,omitzero"`
+	// SigningSecret and PreviousSigningSecret are as in Profile.
+	SigningSecret         SuppliedSecret `json:"signingSecret,omitzero"`
+	PreviousSigningSecret Sealed         `json:"previousSigningSecret,omitempty"`
 	Meta
 }
 

@@ -106,8 +106,11 @@ type Profile struct {
 	Transform string `json:"transform,omitempty"`
 	// Signing is from feature level two on.
 	Signing Signing `json:"signing,omitzero"`
-	// Signature is from feature level three on.
-	Signature SigningScheme `json:"signature,omitzero"`
+	// Signature, SigningSecret and PreviousSigningSecret are from feature level three on. The
+	// secrets stand in for the derived ones of Signing.
+	Signature             SigningScheme  `json:"signature,omitzero"`
+	SigningSecret         SuppliedSecret `json:"signingSecret,omitzero"`
+	PreviousSigningSecret Sealed         `json:"previousSigningSecret,omitempty"`
 	// CACertificates are authorities that vouch for the webhook and the token endpoint,
 	// beside those of the node. From feature level two on.
 	CACertificates []CACertificate `json:"caCertificates,omitempty"`
@@ -163,6 +166,13 @@ type ProfilePatch struct {
 	ComputedHeaders Opt[map[string]string] `json:"computedHeaders,omitzero"`
 	UserAgent       Opt[string]            `json:"userAgent,omitzero"`
 	HeaderPrefix    Opt[string]            `json:"headerPrefix,omitzero"`
+
+	// Signature and SigningSecret are from feature level three on. A secret replaces the current
+	// one without an overlap, unless the profile has the version SameSecretAt, at which the writer
+	// found that it is that one.
+	Signature     Opt[SigningScheme]  `json:"signature,omitzero"`
+	SigningSecret Opt[SuppliedSecret] `json:"signingSecret,omitzero"`
+	SameSecretAt  uint64              `json:"sameSecretAt,omitempty"`
 }
 
 // profileFields has the rules of the fields of a profile. The API, its client, the
@@ -180,6 +190,8 @@ var profileFields = []ProfileField{
 	{goName: "Temporary", Name: "temporary", Level: LevelTwo},
 	{goName: "CACertificates", Name: "caCertificates", Level: LevelTwo},
 	{goName: "Paused", Name: "paused", Level: LevelThree},
+	{goName: "Signature", Name: "signing", Level: LevelThree},
+	{goName: "SigningSecret", Name: "signing.secret", Level: LevelThree},
 	{goName: "Envelope", Name: "envelope", Plain: true, Level: LevelThree, check: checkEnvelope},
 	{goName: "ComputedHeaders", Name: "computedHeaders", Level: LevelThree},
 	{goName: "UserAgent", Name: "userAgent", Plain: true, Level: LevelThree, check: checkUserAgent},
@@ -241,6 +253,12 @@ func (c ProfilePatch) Apply(p Profile) Profile {
 		if !c.Retry.Null {
 			p.Retry = &c.Retry.Value
 		}
+	}
+	if c.SameSecretAt != 0 && c.SameSecretAt == p.Version() {
+		c.SigningSecret = Opt[SuppliedSecret]{}
+	}
+	if c.SigningSecret.Set {
+		p.PreviousSigningSecret, p.Signing.PreviousUntil, p.Signing.PreviousRotatedAt = nil, time.Time{}, time.Time{}
 	}
 	applyFields(&p, c)
 	return p

@@ -6,8 +6,8 @@ import "time"
 // signing.
 const MaxSigningOverlap = 90 * 24 * time.Hour
 
-// Signing says which signing secret a profile or an account has. The secrets
-// themselves are derived from the account's data key and stored nowhere.
+// Signing says which signing secret a profile or an account has. Unless they are
+// supplied, the secrets are derived from the account's data key and stored nowhere.
 type Signing struct {
 	// Generation rises with every rotation.
 	Generation uint64 `json:"generation,omitempty"`
@@ -26,6 +26,9 @@ type SigningSecrets struct {
 	Secret        Secret
 	Previous      Secret // signs too until PreviousUntil; zero: there is none
 	PreviousUntil time.Time
+	// Signature and OwnSigning are those of the owner.
+	Signature  SigningScheme
+	OwnSigning bool
 }
 
 // SigningOwner identifies what a signing secret belongs to: a profile, or without
@@ -36,14 +39,21 @@ type SigningOwner struct {
 	// the same id has another secret.
 	CreatedIndex uint64
 	Signing
+	// Signature is the scheme of a profile, with its defaults.
+	Signature SigningScheme
+	// Supplied and PreviousSupplied stand in for the derived secrets.
+	Supplied, PreviousSupplied Sealed
 }
 
 // SigningOwner is a as the owner of its own secret.
 func (a Account) SigningOwner() SigningOwner {
-	return SigningOwner{Account: a.ID, CreatedIndex: a.CreatedIndex, Signing: a.Signing}
+	return SigningOwner{Account: a.ID, CreatedIndex: a.CreatedIndex, Signing: a.Signing, Supplied: a.SigningSecret.Sealed, PreviousSupplied: a.PreviousSigningSecret}
 }
 
 // SigningOwner is p as the owner of its secret.
 func (p Profile) SigningOwner() SigningOwner {
-	return SigningOwner{Account: p.Account, ProfileID: p.ID, CreatedIndex: p.CreatedIndex, Signing: p.Signing}
+	return SigningOwner{
+		Account: p.Account, ProfileID: p.ID, CreatedIndex: p.CreatedIndex, Signing: p.Signing,
+		Signature: p.Effective().Signature, Supplied: p.SigningSecret.Sealed, PreviousSupplied: p.PreviousSigningSecret,
+	}
 }

@@ -1,8 +1,10 @@
 package model
 
 import (
+	"maps"
 	"slices"
 	"strings"
+	"unicode"
 
 	"example.com/belfry/fsm/model/scheme"
 )
@@ -39,4 +41,89 @@ func CheckSigningScheme(s SigningScheme, prefix string, v *Violations) {
 		slices.ContainsFunc(row.Headers, func(h scheme.Header) bool { return strings.EqualFold(h.Name, lower) }):
 		v.Add(at.of("header"), "this header already has another purpose: use another name")
 	}
+}
+
+// MaxSigningSecret is how long a supplied signing secret may be, in bytes. There is no least
+// length: a receiver keeps the secret that it has.
+const MaxSigningSecret = 1024
+
+// FieldSigningSecret is the place of the supplied signing secret of a profile, and of the
+// one before it. That of an account is at the profile without an id.
+const FieldSigningSecret SecretField = "signingSecret"
+
+// SuppliedSecret is a signing secret that the receiver already had, in place of a derived one.
+type SuppliedSecret struct {
+	// Plain never leaves the writer: Sealed goes into the command in its place.
+	Plain  Secret `json:"-"`
+	Sealed Sealed `json:"sealed,omitempty"`
+	// Unfit lists the forms of keys that cannot be made of it, so that Apply can reject a
+	// scheme without seeing the secret.
+	Unfit []scheme.KeyForm `json:"unfit,omitempty"`
+}
+
+// NewSuppliedSecret checks a secret that is given in field. The mask and the empty secret
+// give none.
+func NewSuppliedSecret(secret Secret, field string, v *Violations) SuppliedSecret {
+	text := secret.Reveal()
+	switch {
+	case text == "" || text == SecretMask:
+		return SuppliedSecret{}
+	case len(text) > MaxSigningSecret:
+		v.Add(field, "must be at most %d bytes long", MaxSigningSecret)
+	case strings.ContainsFunc(text, unicode.IsControl):
+		v.Add(field, "must not contain line breaks or control characters")
+	}
+	s := SuppliedSecret{Plain: secret}
+	for _, form := range []scheme.KeyForm{scheme.KeyBase64, scheme.KeyPrefixed} {
+		if _, err := form.Of(text); err != nil {
+			s.Unfit = append(s.Unfit, form)
+		}
+	}
+	return s
+}
+
+// IsZero reports whether there is no secret.
+func (s SuppliedSecret) IsZero() bool { return s.Plain.IsZero() && len(s.Sealed) == 0 }
+
+// CheckFit records at field that the scheme of sig cannot use the secret.
+func (s SuppliedSecret) CheckFit(sig SigningScheme, field string, v *Violations) {
+	if row, ok := sig.Row(); ok && slices.Contains(s.Unfit, row.Key) {
+		v.Add(field, "cannot be used with the %s scheme, which needs %s: correct the secret, or choose another scheme", row.Name, row.Key.Needs())
+	}
+}
+
+// OwnSigning reports whether a scheme or a secret was chosen. Such a profile is signed with
+// its own secret also beside HMAC authentication settings.
+func (o SigningOwner) OwnSigning() bool { return o.Signature != SigningScheme{} || len(o.Supplied) > 0 }
+
+// CheckSigning records what is wrong with how a profile is signed, with its defaults.
+func CheckSigning(p Profile, prefix string, v *Violations) {
+	sig := p.Effective().Signature
+	CheckSigningScheme(sig, prefix, v)
+	p.SigningSecret.CheckFit(sig, path(prefix).of("signing.secret"), v)
+	row, ok := sig.Row()
+	if !ok {
+		return
+	}
+	for i, headers := range []map[string]string{p.Headers, p.ComputedHeaders} {
+		for _, name := range slices.Sorted(maps.Keys(headers)) {
+			if row.Reserves(name) && !ReservedHeader(name) {
+				v.Add(path(prefix).of([]string{"headers", "computedHeaders"}[i]), "this header is set by the signing scheme; remove it, or change signing.header: %q", name)
+			}
+		}
+	}
+}
+
+// SharedHeader returns a header that both the scheme and authentication settings set, or "".
+func (s SigningScheme) SharedHeader(auth Security) string {
+	row, ok := s.Row()
+	if !ok || s == (SigningScheme{}) {
+		return ""
+	}
+	for _, name := range row.Reserved() {
+		if auth.SetsHeader(name) {
+			return name
+		}
+	}
+	return ""
 }

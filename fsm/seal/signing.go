@@ -28,11 +28,11 @@ func signingKey(dataKey []byte) []byte {
 	return k
 }
 
-// SigningSecrets derives the secrets that sign the deliveries of a profile or an
-// account, in the form whsec_<base64>. PreviousUntil is that of the owner, whatever
-// time it is.
+// SigningSecrets returns the secrets that sign the deliveries of a profile or an
+// account: those that were supplied, or derived ones in the form whsec_<base64>.
+// PreviousUntil is that of the owner, whatever time it is.
 //
-// INV seal-signing-secret-stable: they depend on the data key, the account, the
+// INV seal-signing-secret-stable: derived ones depend on the data key, the account, the
 // profile, its CreatedIndex, the generation and when that began, and on nothing else:
 // neither another master key nor a restored backup changes them.
 func (s *Sealer) SigningSecrets(o model.SigningOwner) (out model.SigningSecrets, err error) {
@@ -40,9 +40,19 @@ func (s *Sealer) SigningSecrets(o model.SigningOwner) (out model.SigningSecrets,
 	if err != nil {
 		return out, err
 	}
-	out.Secret = k.signingSecret(o, o.Generation)
-	if !o.PreviousUntil.IsZero() && o.Generation > 0 {
-		out.Previous, out.PreviousUntil = k.signingSecret(o, o.Generation-1), o.PreviousUntil
+	secret := func(supplied model.Sealed, generation uint64) (model.Secret, error) {
+		if len(supplied) > 0 {
+			return s.Open(o.Account, model.EntityProfile, o.ProfileID, model.FieldSigningSecret, supplied)
+		}
+		return k.signingSecret(o, generation), nil
+	}
+	out.Signature, out.OwnSigning = o.Signature, o.OwnSigning()
+	if out.Secret, err = secret(o.Supplied, o.Generation); err == nil && !o.PreviousUntil.IsZero() && o.Generation > 0 {
+		out.PreviousUntil = o.PreviousUntil
+		out.Previous, err = secret(o.PreviousSupplied, o.Generation-1)
+	}
+	if err != nil {
+		return model.SigningSecrets{}, err
 	}
 	return out, nil
 }

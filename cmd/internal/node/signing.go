@@ -14,7 +14,10 @@ type signingSecrets struct {
 	sealer *seal.Sealer
 }
 
-var _ api.SigningSecrets = signingSecrets{}
+var (
+	_ api.SigningSecrets         = signingSecrets{}
+	_ api.SuppliedSigningSecrets = signingSecrets{}
+)
 
 // SigningSecrets implements api.SigningSecrets.
 func (s signingSecrets) SigningSecrets(account, profileID string) (model.SigningSecrets, error) {

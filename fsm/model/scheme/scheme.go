@@ -169,8 +169,29 @@ func (s Scheme) Overlaps() bool { return s.Separator != "" }
 
 // Reserves reports whether the scheme sets a header whatever else is configured.
 func (s Scheme) Reserves(header string) bool {
-	return slices.ContainsFunc(s.Signatures, func(g Signature) bool { return strings.EqualFold(g.Header, header) }) ||
-		slices.ContainsFunc(s.Headers, func(h Header) bool { return h.Signed && strings.EqualFold(h.Name, header) })
+	return slices.ContainsFunc(s.Reserved(), func(name string) bool { return strings.EqualFold(name, header) })
+}
+
+// Reserved lists the headers that Reserves is true for.
+func (s Scheme) Reserved() []string {
+	names := make([]string, 0, 4)
+	for _, g := range s.Signatures {
+		names = append(names, g.Header)
+	}
+	for _, h := range s.Headers {
+		if h.Signed {
+			names = append(names, h.Name)
+		}
+	}
+	return names
+}
+
+// Needs says what a secret must be like, for a form that some secrets do not have.
+func (f KeyForm) Needs() string {
+	if f == KeyBase64 {
+		return "base64 with + and /, with or without the prefix " + SecretPrefix
+	}
+	return "base64 with + and / after the prefix " + SecretPrefix
 }
 
 // Of returns the key of a secret. The error says what is wrong with the secret, after
@@ -188,10 +209,19 @@ func (f KeyForm) Of(secret string) ([]byte, error) {
 	case err == nil && len(key) > 0:
 		return key, nil
 	case f == KeyBase64:
-		return nil, errors.New("must be base64 with + and /, with or without the prefix " + SecretPrefix)
+		return nil, errors.New("must be " + f.Needs())
 	case strings.ContainsAny(encoded, "-_"):
 		// Some libraries skip these two characters and come to another key.
 		return nil, errors.New("begins with " + SecretPrefix + ", but the rest contains - or _, which Standard Webhooks libraries cannot decode: use base64 with + and /")
 	}
 	return nil, errors.New("begins with " + SecretPrefix + ", but the rest is not base64: correct it, or use a secret without this prefix")
+}
+
+// StandardKeyOf returns the key with which a secret of this scheme signs webhook-signature:
+// that of StandardKey, or its characters if it does not have that form.
+func (s Scheme) StandardKeyOf(secret string) []byte {
+	if key, err := s.StandardKey.Of(secret); err == nil {
+		return key
+	}
+	return []byte(secret)
 }
