@@ -42,9 +42,8 @@ func (h *catalogueHandler) routes() []route {
 		{method: http.MethodGet, path: channelsPath, scope: scopeCaller, read: true, handle: h.listChannels},
 		{method: http.MethodGet, path: channelPath, scope: scopeCaller, read: true, handle: h.getChannel},
 	}, requires(h.channels, "the catalogue cannot be changed on this node", []route{
-		// Changes read too: they are checked against what is declared.
-		{method: http.MethodPut, path: channelPath, scope: admin, read: true, maxBody: maxChannelBody, handle: h.putChannel},
-		{method: http.MethodPatch, path: channelPath, scope: admin, read: true, maxBody: maxChannelBody, handle: h.updateChannel},
+		{method: http.MethodPut, path: channelPath, scope: admin, maxBody: maxChannelBody, handle: h.putChannel},
+		{method: http.MethodPatch, path: channelPath, scope: admin, maxBody: maxChannelBody, handle: h.updateChannel},
 		{method: http.MethodDelete, path: channelPath, scope: admin, handle: h.deleteChannel},
 	}))
 }
@@ -180,6 +179,9 @@ func (h *catalogueHandler) updateChannel(r *request) error {
 }
 
 func (h *catalogueHandler) change(r *request, c model.ChannelChange, events []wire.EventType) error {
+	if err := r.catchUp(); err != nil { // the change is checked against what is declared
+		return err
+	}
 	var v model.Violations
 	c = channelChange(r.catalogue(), c, events, &v)
 	if err := v.Err(); err != nil {

@@ -3,7 +3,9 @@ package api
 import (
 	"cmp"
 	_ "embed"
+	"fmt"
 	"net/http"
+	"regexp"
 	"sync"
 
 	"example.com/belfry/api/configfile"
@@ -18,16 +20,29 @@ var openAPI []byte
 // must not change it.
 func OpenAPI() []byte { return openAPI }
 
-var configurationSchema = sync.OnceValues(func() ([]byte, error) { return configfile.Schema(openAPI) })
+// openedAPI is the document for a cluster with a catalogue of its own: its lists of channels and
+// events admit other names. The embedded one keeps them closed, because generated code has types
+// and constants for them. This one names nothing that is declared, since it is public.
+var openedAPI = sync.OnceValue(func() []byte {
+	b := builtInNames.ReplaceAll(openAPI, []byte("x-extensible-enum$1"))
+	return builtInItems.ReplaceAll(b, fmt.Appendf(nil, "maxItems: %d", model.MaxListItems+model.MaxChannelEvents))
+})
+
+var (
+	builtInNames = regexp.MustCompile(`enum(: \[.*) # built-in names`)
+	builtInItems = regexp.MustCompile(`maxItems: \d+ # built-in names`)
+)
+
+var configurationSchema = sync.OnceValues(func() ([]byte, error) { return configfile.Schema(openedAPI()) })
 
 // ConfigurationSchema returns the JSON schema of configuration files. The caller must
 // not change it.
 func ConfigurationSchema() ([]byte, error) { return configurationSchema() }
 
 // documentRoute serves a public document. read may add headers.
-func documentRoute(path, media string, read func(http.Header) ([]byte, error)) route {
+func documentRoute(path, media string, read func(*request) ([]byte, error)) route {
 	return route{method: http.MethodGet, path: path, scope: scopePublic, quiet: true, handle: func(r *request) error {
-		b, err := read(r.header())
+		b, err := read(r)
 		if err != nil {
 			return err
 		}
@@ -39,8 +54,13 @@ func documentRoute(path, media string, read func(http.Header) ([]byte, error)) r
 
 func documentRoutes() []route {
 	return []route{
-		documentRoute("/openapi.yaml", "application/yaml", func(http.Header) ([]byte, error) { return openAPI, nil }),
-		documentRoute("/configuration.schema.json", "application/schema+json", func(http.Header) ([]byte, error) { return ConfigurationSchema() }),
+		documentRoute("/openapi.yaml", "application/yaml", func(r *request) ([]byte, error) {
+			if r.catalogue() != nil {
+				return openedAPI(), nil
+			}
+			return openAPI, nil
+		}),
+		documentRoute("/configuration.schema.json", "application/schema+json", func(*request) ([]byte, error) { return ConfigurationSchema() }),
 	}
 }
 
@@ -55,13 +75,13 @@ func docsRoutes(table *[]route, version string) []route {
 		return apidocs.Render(openAPI, routes, version)
 	})
 	page := func(path string, body func(*apidocs.Pages) []byte) route {
-		return documentRoute(path, "text/html; charset=utf-8", func(h http.Header) ([]byte, error) {
+		return documentRoute(path, "text/html; charset=utf-8", func(r *request) ([]byte, error) {
 			pages, err := render()
 			if err != nil {
 				return nil, err
 			}
-			h.Set("Content-Security-Policy", pages.Policy)
-			h.Set("Referrer-Policy", "no-referrer")
+			r.header().Set("Content-Security-Policy", pages.Policy)
+			r.header().Set("Referrer-Policy", "no-referrer")
 			return body(pages), nil
 		})
 	}

@@ -14,6 +14,7 @@ import (
 const (
 	kChannel   = "channel"   // channel 0 name -> channelRow
 	kEventType = "eventtype" // eventtype 0 channel 0 name -> model.EventType
+	kDeclared  = "declared"  // is there once a channel has been declared
 )
 
 // catalogueLimits are the limits that hold for more than one command.
@@ -62,8 +63,8 @@ func typesOf(tx *bbolt.Tx, channel string) iter.Seq2[string, []byte] {
 	}
 }
 
-// Catalogue returns the channels as of the last applied change. It is the same pointer
-// until the catalogue changes. Observers may call it.
+// Catalogue returns the channels as of the last applied change. It is the same pointer until the
+// catalogue changes, and nil only if no channel was ever declared. Observers may call it.
 func (s *Store) Catalogue() *model.Catalogue { return s.catalogue.Load() }
 
 // redeclared has the channels that a batch has written, with their event types that it has.
@@ -84,6 +85,9 @@ func (r *redeclared) note(channel string, rows map[string][]byte) {
 // readCatalogue returns the catalogue of tx. It decodes only the event types that were written
 // since old, or that old does not have.
 func readCatalogue(tx *bbolt.Tx, old *model.Catalogue, written redeclared) *model.Catalogue {
+	if tx.Bucket(bCluster).Get(key(kDeclared)) == nil {
+		return nil
+	}
 	var specs []model.ChannelSpec
 	for name, row := range channelsIn(tx) {
 		was, _ := old.Channel(name)
@@ -101,9 +105,6 @@ func readCatalogue(tx *bbolt.Tx, old *model.Catalogue, written redeclared) *mode
 			}
 		}
 		specs = append(specs, spec)
-	}
-	if specs == nil {
-		return nil
 	}
 	return model.NewCatalogue(specs)
 }

@@ -62,6 +62,7 @@ func (c ChangeChannel) apply(t *txn) (any, error) {
 	}
 	e.write(t)
 	t.put(bCluster, key(kChannel, name), encodeRow(e.now))
+	t.put(bCluster, key(kDeclared), be64(t.index))
 	return nil, nil
 }
 

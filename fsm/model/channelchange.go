@@ -40,6 +40,13 @@ func CheckChannelName(name string) string {
 
 // CheckEventName says what is wrong with the name of an event type, or "".
 func CheckEventName(name string) string {
+	if wrong := checkEventPrefix(name); wrong != "" || strings.Trim(name, "._/:-") != "" {
+		return wrong
+	}
+	return "must contain a letter or a digit"
+}
+
+func checkEventPrefix(name string) string {
 	if !eventName.MatchString(name) {
 		return "may contain only letters, digits and . / - _ :"
 	}
@@ -48,7 +55,7 @@ func CheckEventName(name string) string {
 
 // CheckEventPattern says what is wrong with an event pattern, or "".
 func CheckEventPattern(pattern string) string {
-	if prefix, ok := EventPrefix(pattern); !ok || prefix != "" && CheckEventName(prefix) != "" {
+	if prefix, ok := EventPrefix(pattern); !ok || prefix != "" && checkEventPrefix(prefix) != "" {
 		return "is not a valid pattern: write the beginning of an event name and one * at the end, such as invoice.*"
 	}
 	return ""
