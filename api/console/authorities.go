@@ -61,6 +61,7 @@ func (v *visit) takeAuthorities(f *form) error {
 // forgetKeys drops what may have a private key from a form that is shown again:
 // people take the wrong file.
 func forgetKeys(f *form, prefix string) {
+	forgetSigningSecret(f, prefix)
 	if s := f.Value(prefix + fieldCAs); s != "" && !strings.Contains(s, "-----BEGIN ") || strings.Contains(s, "PRIVATE KEY") {
 		f.forget(prefix + fieldCAs)
 		f.bad(prefix+fieldCAs, "Enter the certificates again. The field was cleared because it may have contained a private key.")

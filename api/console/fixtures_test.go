@@ -34,7 +34,7 @@ func fixtures() []fixture {
 		overviewFixtures(),
 		destinationFixtures(), incidentFixtures(),
 		setupFixtures(), renewalFixtures(),
-		eventFixtures(), expressionFixtures(), ownChannelFixtures(),
+		eventFixtures(), expressionFixtures(), ownChannelFixtures(), defaultsFixtures(),
 		clusterFixtures(),
 		accountFixtures(), quotaFixtures(), keyFixtures(), userFixtures(), auditFixtures(), deletedFixtures(), healthFixtures(),
 	)

@@ -174,6 +174,9 @@ func (v *visit) invalid(view any, f *form, err error, fields ...string) (*answer
 	for _, x := range vs {
 		path := memberPath(x.Field)
 		if name := fieldOf(path, fields); name != "" {
+			if header, ok := strings.CutPrefix(path, name+"."); ok && strings.HasSuffix(name, fieldComputed) {
+				x.Message = "header " + header + ": " + x.Message
+			}
 			f.bad(name, sentence(x.Message))
 		} else {
 			f.Others = append(f.Others, model.FieldError{Field: path, Message: sentence(x.Message)})

@@ -121,7 +121,7 @@ func (f *form) Lines(name string) (out []string) {
 func (f *form) setPairs(name string, pairs map[string]string) {
 	var entries []entry
 	for _, key := range sortedKeys(pairs) {
-		entries = append(entries, entry{key + ": " + pairs[key], key, pairs[key]})
+		entries = append(entries, entry{key + ": " + strings.ReplaceAll(asShown(pairs[key]), "\n", " "), key, pairs[key]})
 	}
 	f.setEntries(name, entries)
 }

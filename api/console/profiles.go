@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -87,7 +88,7 @@ func showProfile(v *visit) (*answer, error) {
 		return nil, err
 	}
 	view := profileView{
-		Profile: p, YAML: v.yaml(configfile.Objects{Profiles: []client.Profile{p}}), On: enabled(p), Uses: knobsOf(p), Users: users.Rows, UsersTotal: users.Total,
+		Profile: p, YAML: v.yaml(configfile.Objects{Profiles: []client.Profile{p}}), On: enabled(p), Uses: knobsOf(p, v.inPortal()), Users: users.Rows, UsersTotal: users.Total,
 		Picture: pictureOf(p, users, focus{kindProfile, p.ProfileID}), CanTest: v.can(model.ScopeEventsTest) && !p.Pulls(),
 		Signing: v.signingCard(at("/profiles/{}", p.ProfileID), model.ScopeSubscriptionsManage),
 		CAs:     v.authoritiesOf(p), Halt: v.haltCard(p),
@@ -114,7 +115,7 @@ func (p *profileView) addStats(v *visit) {
 }
 
 // knobsOf are the settings of how a profile delivers.
-func knobsOf(p client.Profile) []knob {
+func knobsOf(p client.Profile, inPortal bool) []knob {
 	if p.Pulls() {
 		return pullKnobs(p)
 	}
@@ -137,7 +138,7 @@ func knobsOf(p client.Profile) []knob {
 		{"Read timeout", milliseconds(float64(p.ReadTimeout)), ""},
 		{"TLS versions", or(strings.Join(p.EnabledSSLProtocols, ", "), "TLSv1.2, TLSv1.3"), ""},
 		{"Ordering", or(strings.ToLower(p.Ordering), "none"), ""},
-		retryKnob(p.Retry),
+		retryKnob(p.Retry, inPortal),
 	}
 	if p.ResponseRegex != "" {
 		knobs = append(knobs, knob{"Status must match", p.ResponseRegex, ""})
@@ -145,15 +146,15 @@ func knobsOf(p client.Profile) []knob {
 	if p.ResponseBodyRegex != "" {
 		knobs = append(knobs, knob{"Body must match", p.ResponseBodyRegex, ""})
 	}
-	return knobs
+	return append(knobs, requestKnobs(p)...)
 }
 
-func retryKnob(r *client.RetryPolicy) knob {
-	k := knob{"Retry policy", "infobip", ""}
-	if r == nil {
-		return k
+func retryKnob(r *client.RetryPolicy, inPortal bool) knob {
+	r = cmp.Or(r, &client.RetryPolicy{Policy: string(model.RetryInfobip)})
+	k := knob{"Retry policy", r.Policy, ""}
+	if inPortal && r.Policy == string(model.RetryInfobip) {
+		k.Value = builtInRetries
 	}
-	k.Value = r.Policy
 	var notes []string
 	for _, s := range r.Schedule {
 		notes = append(notes, waitText(s))
@@ -189,7 +190,9 @@ func (v *visit) profilePage(f *form, edit bool) (profileFormView, error) {
 
 func newProfile(v *visit) (*answer, error) {
 	f := v.blank()
-	defaultProfile(f, "")
+	if err := v.defaultProfile(f, ""); err != nil {
+		return nil, err
+	}
 	view, err := v.profilePage(f, false)
 	if err != nil {
 		return nil, err

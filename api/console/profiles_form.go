@@ -42,6 +42,8 @@ type profileFields struct {
 	Certificates choice
 	// CanTry: the caller may see events, so expressions can be tried on them.
 	CanTry bool
+	// OfDefaults: the fields are those of the platform's defaults.
+	OfDefaults bool
 }
 
 // N is the name of a field.
@@ -62,12 +64,27 @@ func (p profileFields) Modes() []option {
 }
 
 // ContentTypes, Policies, Orderings and Protocols are the choices of a profile.
-func (p profileFields) ContentTypes() []option { return options("application/json", "application/xml") }
-
-// Policies are the retry policies.
-func (p profileFields) Policies() []option {
-	return []option{{"", "Default (infobip)"}, {string(model.RetryInfobip), "infobip: Infobip-compatible schedule"}, {string(model.RetryStandard), "standard: exponential backoff"}, {string(model.RetryCustom), "custom: your own delays"}}
+func (p profileFields) ContentTypes() []option {
+	return options("application/json", "application/xml", model.ContentTypeForm)
 }
+
+// Policies are the retry policies. Where the form has one, the empty value would stand for the
+// platform's default, which may be any.
+func (p profileFields) Policies(inPortal bool) []option {
+	builtIn := []option{{"", "Default (infobip)"}, {string(model.RetryInfobip), "infobip: Infobip-compatible schedule"}}
+	if inPortal {
+		builtIn[0].Label, builtIn[1].Label = "Default ("+builtInRetries+")", builtInRetries
+	}
+	if p.Form.Value(p.N("retry.policy")) != "" && !p.OfDefaults {
+		if builtIn[0].Label = "Default"; !p.Edit {
+			builtIn = builtIn[1:]
+		}
+	}
+	return append(builtIn, option{string(model.RetryStandard), "standard: exponential backoff"}, option{string(model.RetryCustom), "custom: your own delays"})
+}
+
+// builtInRetries is the policy model.RetryInfobip for customers, who do not know its name.
+const builtInRetries = "20 retries over 41.5 hours"
 
 // Orderings are what order deliveries keep.
 func (p profileFields) Orderings() []option {
@@ -86,6 +103,7 @@ func profileFieldNames(prefix string) []string {
 	names := []string{
 		"profileId", "delivery", "webhook.notifyUrl", "webhook.contentType", "securityMode", "useSecurity", "clientCertificateId", "enabledSSLProtocols", "headers",
 		"retry.policy", "retry.schedule", "retry.maxAttempts", "retry.maxAge", "ordering", "enabled", "transform", fieldCAs,
+		fieldScheme, fieldSignatureHeader, fieldSigningSecret, fieldComputed,
 	}
 	for _, f := range wire.PlainFields {
 		names = append(names, f.Name)
@@ -130,12 +148,6 @@ func choiceOf[T any](p client.Page[T], chosen string, of func(T) option) choice 
 
 // fillProfile sets the fields to a profile.
 func fillProfile(f *form, p client.Profile) {
-	number := func(name string, n int) {
-		f.set(name) // so that a conflict shows a number that was cleared
-		if n != 0 {
-			f.set(name, strconv.Itoa(n))
-		}
-	}
 	f.set("profileId", p.ProfileID)
 	f.set("delivery", string(cmp.Or(p.Delivery, model.DeliveryPush)))
 	if p.Webhook != nil {
@@ -150,7 +162,7 @@ func fillProfile(f *form, p client.Profile) {
 	f.set("clientCertificateId", p.ClientCertificateID)
 	for _, field := range wire.PlainFields {
 		if v := field.Shown(&p); v.CanInt() {
-			number(field.Name, int(v.Int()))
+			f.setNumber(field.Name, int(v.Int()))
 		} else {
 			f.set(field.Name, v.String())
 		}
@@ -161,27 +173,44 @@ func fillProfile(f *form, p client.Profile) {
 	f.set("enabled", strconv.FormatBool(enabled(p)))
 	f.set("transform", p.Transform)
 	f.set(fieldCAs, p.CACertificates)
-	if r := p.Retry; r != nil {
-		f.set("retry.policy", r.Policy)
-		var waits []string
-		for _, s := range r.Schedule {
-			waits = append(waits, waitText(s))
-		}
-		f.set("retry.schedule", strings.Join(waits, " "))
-		number("retry.maxAttempts", r.MaxAttempts)
-		if r.MaxAge > 0 {
-			f.set("retry.maxAge", waitText(r.MaxAge))
-		}
+	f.setPairs(fieldComputed, p.ComputedHeaders)
+	fillSigning(f, "", p.Signing)
+	fillRetry(f, "", p.Retry)
+}
+
+// setNumber leaves the field of 0 empty, so that a conflict shows a number that was cleared.
+func (f *form) setNumber(name string, n int) {
+	if f.set(name); n != 0 {
+		f.set(name, strconv.Itoa(n))
 	}
 }
 
-// defaultProfile sets the fields of a new profile.
-func defaultProfile(f *form, prefix string) {
+func fillRetry(f *form, prefix string, r *client.RetryPolicy) {
+	if r == nil {
+		return
+	}
+	f.set(prefix+"retry.policy", r.Policy)
+	var waits []string
+	for _, s := range r.Schedule {
+		waits = append(waits, waitText(s))
+	}
+	f.set(prefix+"retry.schedule", strings.Join(waits, " "))
+	f.setNumber(prefix+"retry.maxAttempts", r.MaxAttempts)
+	if r.MaxAge > 0 {
+		f.set(prefix+"retry.maxAge", waitText(r.MaxAge))
+	}
+}
+
+// defaultProfile sets the fields of a new profile, and those of the platform's defaults.
+func (v *visit) defaultProfile(f *form, prefix string) error {
+	d, err := v.profileDefaults()
+	fillDefaults(f, prefix, d)
 	f.set(prefix+"enabled", "true")
 	f.set(prefix+"delivery", string(model.DeliveryPush))
 	f.set(prefix+"securityMode", modeNone)
 	f.set(prefix+"security.type", string(model.CredentialsBasic))
 	f.set(prefix+"security.credentials.algorithm", string(model.HMACSHA256))
+	return err
 }
 
 // profileOf is the profile that was typed, with the setting it brings. What
@@ -193,6 +222,7 @@ func profileOf(f *form, prefix string) client.Profile {
 		ProfileID: f.Text(prefix + "profileId"), Webhook: &client.Webhook{NotifyURL: f.Text(prefix + "webhook.notifyUrl"), ContentType: f.Text(prefix + "webhook.contentType")},
 		ClientCertificateID: f.Text(prefix + "clientCertificateId"), EnabledSSLProtocols: f.Values(prefix + "enabledSSLProtocols"), Headers: f.headers(prefix + "headers"),
 		Ordering: f.Text(prefix + "ordering"), CACertificates: f.Text(prefix + fieldCAs), Transform: expression(f, prefix+"transform"),
+		Signing: f.signing(prefix), ComputedHeaders: f.headers(prefix + fieldComputed),
 	}
 	for _, field := range wire.PlainFields {
 		if v := field.Shown(&p); v.CanInt() {
@@ -243,6 +273,7 @@ func profileChange(f *form) client.ProfileUpdate {
 		Webhook: model.Some(*p.Webhook), Security: model.Null[client.Security](), ClientCertificateID: orNull(p.ClientCertificateID),
 		EnabledSSLProtocols: model.Null[[]string](), Headers: model.Null[map[string]string](), Retry: model.Null[client.RetryPolicy](),
 		Ordering: orNull(p.Ordering), Enabled: model.Some(enabled(p)), CACertificates: orNull(p.CACertificates), Transform: orNull(p.Transform),
+		Signing: model.Null[client.ProfileSigning](), ComputedHeaders: model.Null[map[string]string](),
 	}
 	for _, field := range wire.PlainFields {
 		if v := field.Shown(&p); v.CanInt() {
@@ -265,6 +296,12 @@ func profileChange(f *form) client.ProfileUpdate {
 	}
 	if p.Retry != nil {
 		u.Retry = model.Some(*p.Retry)
+	}
+	if p.Signing != nil {
+		u.Signing = model.Some(*p.Signing)
+	}
+	if len(p.ComputedHeaders) > 0 {
+		u.ComputedHeaders = model.Some(p.ComputedHeaders)
 	}
 	return u
 }

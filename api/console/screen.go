@@ -45,6 +45,7 @@ func screens() []screen {
 		eventScreens(),
 		paletteScreens(), stateScreens(),
 		subscriptionScreens(), profileScreens(), securityScreens(), signingScreens(), certificateScreens(), renewalScreens(), hierarchyScreens(),
+		defaultsScreens(),
 		pickerScreens(), proposalScreens(), selectionScreens(),
 		clusterScreens(),
 		accountScreens(), quotaScreens(), keyScreens(), userScreens(), auditScreens(), healthScreens(),

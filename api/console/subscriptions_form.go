@@ -205,7 +205,9 @@ func fillSubscription(f *form, s channelSubscription) {
 // newSubscription shows the form; the address can say what is chosen already.
 func newSubscription(v *visit) (*answer, error) {
 	f := v.filters("channel", "useProfile", "name", "subscriptionId")
-	defaultProfile(f, "profile.")
+	if err := v.defaultProfile(f, "profile."); err != nil {
+		return nil, err
+	}
 	view, err := v.subscriptionPage(f, false)
 	if err != nil {
 		return nil, err

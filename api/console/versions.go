@@ -37,6 +37,17 @@ func (v *visit) save(f *form, change func(ctx context.Context) error, fill func(
 	return f.overtaken(now, tag)
 }
 
+// errNotSent stands for a form that has its errors already.
+var errNotSent = model.Errorf(model.CodeInvalid, "")
+
+// saveIfValid is save unless reading the form has found errors.
+func (v *visit) saveIfValid(f *form, change func(ctx context.Context) error, fill func(ctx context.Context, now *form) error) error {
+	if f.Failed() {
+		return errNotSent
+	}
+	return v.save(f, change, fill)
+}
+
 // ifUnchanged makes a change only while its object has the version of the tag.
 func (v *visit) ifUnchanged(tag string, change func(ctx context.Context) error) error {
 	err := change(client.IfMatch(v.ctx(), tag))

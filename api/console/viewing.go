@@ -42,7 +42,7 @@ func beyondAccount(req *http.Request, viewed string) bool {
 		id, _, _ := strings.Cut(rest, "/")
 		return id != viewed
 	}
-	return req.Method != http.MethodGet && (strings.HasPrefix(path, "/cluster/") || slices.Contains([]string{accounts, "/accounts/1/quotas", "/auth/1/password"}, path))
+	return req.Method != http.MethodGet && (strings.HasPrefix(path, "/cluster/") || strings.HasPrefix(path, "/catalogue/") || slices.Contains([]string{accounts, "/accounts/1/quotas", "/auth/1/password"}, path))
 }
 
 // viewing reports whether the caller has opened another account than their own.
