@@ -20,8 +20,11 @@ type (
 		// PreviousUntil is until when the one that it replaces signs too; zero: it does
 		// not.
 		PreviousUntil time.Time `json:"previousUntil,omitzero"`
-		// Secret is the next one; zero: it is derived. It needs feature level three.
-		Secret model.SuppliedSecret `json:"secret,omitzero"`
+	}
+	// SupplySigning is RotateSigning with the next secret. It needs feature level three.
+	SupplySigning struct {
+		RotateSigning
+		Secret model.SuppliedSecret `json:"secret"`
 	}
 	// AuditSigning writes that somebody saw the signing secret.
 	AuditSigning struct {
@@ -32,6 +35,7 @@ type (
 )
 
 func (RotateSigning) tag() tag { return tagRotateSigning }
+func (SupplySigning) tag() tag { return tagSupplySigning }
 func (AuditSigning) tag() tag  { return tagAuditSigning }
 
 func (c RotateSigning) record() (account, action, object string) {
@@ -49,10 +53,9 @@ func signingRecord(account, profileID, verb string) (of, action, object string) 
 	return account, "profile." + verb, profileID
 }
 
-func (c RotateSigning) apply(t *txn) (any, error) {
-	if !c.Secret.IsZero() && t.level() < model.LevelThree {
-		return nil, errUpgradeFirst("secretKey")
-	}
+func (c RotateSigning) apply(t *txn) (any, error) { return SupplySigning{RotateSigning: c}.apply(t) }
+
+func (c SupplySigning) apply(t *txn) (any, error) {
 	if c.ProfileID == "" {
 		a, err := accounts.need(t.tx, c.Account)
 		if err != nil {
@@ -78,7 +81,7 @@ func (c RotateSigning) apply(t *txn) (any, error) {
 }
 
 // next returns the generation that follows that of o, and the supplied secret that signs beside it.
-func (c RotateSigning) next(t *txn, o model.SigningOwner) (_ model.Signing, previous model.Sealed, _ error) {
+func (c SupplySigning) next(t *txn, o model.SigningOwner) (_ model.Signing, previous model.Sealed, _ error) {
 	var v model.Violations
 	c.Secret.CheckFit(o.Signature, "secretKey", &v)
 	if !c.PreviousUntil.IsZero() {
@@ -131,22 +134,18 @@ func (c AuditSigning) apply(t *txn) (any, error) {
 // CodeConflict: the one before that still signs, or a node runs a version that does
 // not know of this.
 func (w *Writer) RotateSigning(ctx context.Context, by model.Actor, account, profileID string, previousUntil time.Time) (model.Signing, error) {
-	return w.RotateSigningTo(ctx, by, account, profileID, model.SuppliedSecret{}, previousUntil)
+	return ask[model.Signing](ctx, w, RotateSigning{w.head(by), account, profileID, previousUntil.UTC().Truncate(time.Millisecond)})
 }
 
-// RotateSigningTo is RotateSigning with the next secret; zero: it is derived.
+// RotateSigningTo is RotateSigning with the next secret.
 func (w *Writer) RotateSigningTo(ctx context.Context, by model.Actor, account, profileID string, next model.SuppliedSecret, previousUntil time.Time) (_ model.Signing, err error) {
-	if !next.IsZero() {
-		if err := w.allowsFrom(model.LevelThree, "secretKey"); err != nil {
-			return model.Signing{}, err
-		}
+	if err := w.allowsFrom(model.LevelThree, "secretKey"); err != nil {
+		return model.Signing{}, err
 	}
 	if next, err = sealSigning(ctx, w, account, profileID, next); err != nil {
 		return model.Signing{}, err
 	}
-	return ask[model.Signing](ctx, w, RotateSigning{
-		Header: w.head(by), Account: account, ProfileID: profileID, PreviousUntil: previousUntil.UTC().Truncate(time.Millisecond), Secret: next,
-	})
+	return ask[model.Signing](ctx, w, SupplySigning{RotateSigning{w.head(by), account, profileID, previousUntil.UTC().Truncate(time.Millisecond)}, next})
 }
 
 // sealSigning seals a supplied signing secret, if there is one.

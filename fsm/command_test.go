@@ -70,6 +70,7 @@ func examples() []Command {
 		AuditReplay{h, "a", "replay.start", "r"},
 		RenewToken{h, "a", "s", 7, "n1", model.Sealed("r")},
 		RotateSigning{h, "a", "p", epoch},
+		SupplySigning{RotateSigning{h, "a", "p", epoch}, model.SuppliedSecret{Sealed: model.Sealed("s")}},
 		AuditSigning{h, "a", "p"},
 		SetAuthority{h, model.Authority{ID: "ca", Certificate: []byte("c"), Key: model.Sealed("k")}},
 		CreateJoinToken{h, "j", []byte("h")},
