@@ -191,6 +191,7 @@ func (d *declared) profile(at string, in profileIn) {
 // out. Nobody can see that, and an export would differ from what it was made of.
 func keepDefaults(p *model.ProfilePatch, old model.Profile) {
 	keepDefault(&p.ContentType, old.ContentType, model.DefaultContentType)
+	keepRecorded(p, old)
 	for _, f := range wire.PlainFields {
 		if o, ok := reflect.TypeAssert[*model.Opt[int]](f.In(p).Addr()); ok && f.Default != 0 {
 			keepDefault(o, int(f.Of(&old).Int()), f.Default)

@@ -75,7 +75,7 @@ func (h *eventHandler) publishEvents(r *request) error {
 		return in.publishError(err)
 	}
 	r.posted = in.events
-	if err := checkOverrides(h.urls, in.events, in.single); err != nil {
+	if err := r.checkOverrides(h.urls, in.events, in.single); err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
@@ -183,25 +183,28 @@ func eventError(err error) error {
 }
 
 // checkOverrides asks the policy about the URLs that came with the events. The
-// dialer asks again, after DNS.
-func checkOverrides(urls URLPolicy, es []*event.Event, single bool) error {
-	if urls == nil {
-		return nil
-	}
+// dialer asks again, after DNS. An older node would send a form as JSON.
+func (r *request) checkOverrides(urls URLPolicy, es []*event.Event, single bool) error {
 	for i, e := range es {
-		if e.Webhook == nil || e.Webhook.URL == "" {
+		if e.Webhook == nil {
+			continue
+		}
+		at := "/webhook/"
+		if !single {
+			at = "/" + strconv.Itoa(i) + at
+		}
+		if model.IsForm(e.Webhook.ContentType) && featureLevel(r.s.o.FeatureLevel).belowThree() {
+			return &model.Error{Code: model.CodeConflict, Field: at + "contentType", Message: needsUpgrade}
+		}
+		if urls == nil || e.Webhook.URL == "" {
 			continue
 		}
 		err := urls.CheckURL(e.Webhook.URL)
 		if err == nil {
 			continue
 		}
-		at := "/webhook/url"
-		if !single {
-			at = "/" + strconv.Itoa(i) + at
-		}
 		if me, ok := errors.AsType[*model.Error](err); ok && me.Code == model.CodeInvalid {
-			return model.Invalid(at, "%s", me.Message)
+			return model.Invalid(at+"url", "%s", me.Message)
 		}
 		return err
 	}

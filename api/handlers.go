@@ -78,6 +78,7 @@ func (s *Server) routes() []route {
 			(&accountHandler{reader: o.Reader, writer: o.Writer, lists: lists}).routes(),
 			audit.deletedAccountRoutes(),
 			(&catalogueHandler{channels: o.Channels}).routes(),
+			(&defaultsHandler{defaults: o.Defaults}).routes(),
 			(&quotaHandler{quotas: o.Quotas}).routes(),
 			(&clusterHandler{cluster: o.Cluster}).routes(),
 			(&eventGroupHandler{fleet: o.Fleet, groups: o.EventGroups}).routes(),

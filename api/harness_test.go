@@ -63,7 +63,7 @@ func newHarness(tb testing.TB, change ...func(*Options)) *harness {
 	h.config = newFakeConfig(clock)
 	h.seed(tb)
 	o := Options{
-		Reader: h.config, Older: h.config, Writer: h.config, ReplayAudit: h.config, Opener: h.config, Quotas: h.config, SigningSecrets: h.config, Changes: h.config, Cluster: h.cluster, Now: clock, Version: "test",
+		Reader: h.config, Older: h.config, Writer: h.config, ReplayAudit: h.config, Opener: h.config, Quotas: h.config, Defaults: &fakeDefaults{}, SigningSecrets: h.config, Changes: h.config, Cluster: h.cluster, Now: clock, Version: "test",
 		TokenKey: bytes.Repeat([]byte("k"), 32), Gatherer: h.reg, Registerer: h.reg, Finder: fakeFinder{},
 		Logger: hclog.New(&hclog.LoggerOptions{Output: h.log, Level: hclog.Trace}),
 	}

@@ -24,7 +24,7 @@ func outcomesWire(list []model.ObjectOutcome) []wire.ConfigurationChange {
 		c := wire.ConfigurationChange{Action: "update", Kind: kind, Channel: o.Channel, ID: o.ID}
 		switch {
 		case o.Before == nil:
-			c.Action = "create"
+			c.Action, c.Members = "create", defaultsTaken(o.After)
 		case o.After == nil:
 			c.Action = "delete"
 		default:
@@ -104,6 +104,8 @@ func flatWire(of any) map[string]any {
 		shown = subscriptionWith(x, "")
 	case model.Profile:
 		shown = profileWire(x)
+	case model.ProfileDefaults:
+		shown = defaultsWire(x)
 	case model.Security:
 		shown = securityWire(x, func(model.SecretField) string { return "" })
 	}

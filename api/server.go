@@ -181,6 +181,7 @@ type Options struct {
 	// Catalogue returns the current catalogue; nil: the built-in channels alone.
 	Catalogue      func() *model.Catalogue
 	Channels       Channels
+	Defaults       Defaults
 	SigningSecrets SigningSecrets
 	EventHealth    EventHealth
 	Changes        Changes

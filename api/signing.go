@@ -195,7 +195,7 @@ func keepScheme(p *model.ProfilePatch, in model.Opt[wire.ProfileSigning], old mo
 
 // signingWire is the field signing of a profile with its defaults; nil: nothing was chosen.
 func signingWire(p model.Profile) *wire.ProfileSigning {
-	if !p.SigningOwner().OwnSigning() {
+	if p.Signature == (model.SigningScheme{}) && p.SigningSecret.IsZero() {
 		return nil
 	}
 	out := &wire.ProfileSigning{Scheme: p.Signature.Scheme, Header: p.Signature.Header}

@@ -105,7 +105,7 @@ func (h *watchHandler) decodeMatch(r *request, b []byte) (*event.Event, error) {
 	if err := r.admit(es); err != nil {
 		return nil, submission{single: true}.publishError(err)
 	}
-	return es[0], checkOverrides(h.urls, es, true)
+	return es[0], r.checkOverrides(h.urls, es, true)
 }
 
 // knownToMatch knows the reserved channel too: who subscribes to it may ask

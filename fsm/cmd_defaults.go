@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"context"
+
 	"go.etcd.io/bbolt"
 
 	"example.com/belfry/fsm/model"
@@ -9,6 +11,41 @@ import (
 // kDefaults is in bCluster, from feature level three on, while the platform has defaults.
 var kDefaults = []byte("defaults")
 
+// SetDefaults replaces the platform's defaults for new profiles. It needs feature level three.
+//
+// INV fsm-defaults-recorded: a profile keeps the defaults that there were when it was created.
+type SetDefaults struct {
+	Header
+	Defaults model.ProfileDefaults `json:"defaults"`
+}
+
+func (SetDefaults) tag() tag { return tagSetDefaults }
+
+func (SetDefaults) record() (account, action, object string) {
+	return model.DefaultAccount, "defaults.update", "profiles"
+}
+
+func (c SetDefaults) apply(t *txn) (any, error) {
+	var v model.Violations
+	model.ValidateDefaults(c.Defaults, "", &v)
+	if err := v.Err(); err != nil {
+		return nil, err
+	}
+	was, now := t.tx.Bucket(bCluster).Get(kDefaults), encodeRow(c.Defaults)
+	for _, change := range compareRows("", was, now) {
+		change.Object = "defaults profiles"
+		t.notes = append(t.notes, change)
+	}
+	switch {
+	case c.Defaults != (model.ProfileDefaults{}):
+		t.put(bCluster, kDefaults, now)
+	case was != nil:
+		t.del(bCluster, kDefaults)
+	}
+	t.changes = append(t.changes, model.Change{Entity: model.EntityDefaults})
+	return nil, nil
+}
+
 func readDefaults(tx *bbolt.Tx) model.ProfileDefaults {
 	d, _ := rowAt[model.ProfileDefaults](tx, bCluster, kDefaults)
 	return d
@@ -16,3 +53,40 @@ func readDefaults(tx *bbolt.Tx) model.ProfileDefaults {
 
 // Defaults returns the platform's defaults for new profiles.
 func (s *Store) Defaults() (model.ProfileDefaults, error) { return read(s, readDefaults) }
+
+// Defaults reads and changes the platform's defaults for new profiles.
+type Defaults struct{ Writer *Writer }
+
+// Get returns them as this node has them.
+func (d Defaults) Get() (model.ProfileDefaults, error) { return d.Writer.o.Store.Defaults() }
+
+// Set replaces them. Existing profiles keep theirs.
+func (d Defaults) Set(ctx context.Context, by model.Actor, to model.ProfileDefaults) error {
+	return d.Writer.propose(ctx, SetDefaults{Header: d.Writer.head(by), Defaults: to}, nil)
+}
+
+// step is Set as one of several changes.
+func (d Defaults) step(s preparedStep, to model.ProfileDefaults) (preparedStep, error) {
+	old, err := d.Get()
+	if s, err = s.unless(SetDefaults{Defaults: to}, old, to, err); s.Command != nil {
+		err = d.Writer.allowsFrom(model.LevelThree, "")
+	}
+	return s, err
+}
+
+// foresee gives the outcomes of new profiles the defaults that they will record. The steps are in their order.
+func (d Defaults) foresee(steps []preparedStep) error {
+	defaults, err := d.Get()
+	for i := range steps {
+		switch o := &steps[i].outcome; after := o.After.(type) {
+		case model.ProfileDefaults:
+			defaults = after
+		case model.Profile:
+			if o.Before == nil {
+				after.Defaults = defaults
+				o.After = after
+			}
+		}
+	}
+	return err
+}

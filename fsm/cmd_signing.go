@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"context"
 	"crypto/subtle"
 	"maps"
@@ -249,7 +250,8 @@ func (w *Writer) AuditSigning(ctx context.Context, by model.Actor, account, prof
 func (s *Store) SigningOwner(account, profileID string) (model.SigningOwner, error) {
 	if profileID == "" {
 		a, err := s.Account(account)
-		return a.SigningOwner(), err
+		defaults, unread := s.Defaults()
+		return defaults.SigningOwner(a), cmp.Or(err, unread)
 	}
 	p, err := s.Profile(account, profileID)
 	return p.SigningOwner(), err

@@ -96,6 +96,7 @@ const (
 	tagSealHeaders         tag = 191
 	tagChangeChannel       tag = 200
 	tagDeleteChannel       tag = 201
+	tagSetDefaults         tag = 205
 )
 
 // commands says how each command is decoded, and from which feature level it may be
@@ -151,6 +152,7 @@ var commands = map[tag]struct {
 	tagSealHeaders:         {decodeAs[SealHeaders], model.LevelThree},
 	tagChangeChannel:       {decodeAs[ChangeChannel], model.LevelThree},
 	tagDeleteChannel:       {decodeAs[DeleteChannel], model.LevelThree},
+	tagSetDefaults:         {decodeAs[SetDefaults], model.LevelThree},
 }
 
 // Encode gives the form of c in the log: format, tag, JSON.

@@ -40,6 +40,9 @@ func (w *Writer) Together(ctx context.Context, by model.Actor, changes []model.O
 	}
 	// What others refer to is made before them, and deleted behind them.
 	slices.SortStableFunc(steps, func(a, b preparedStep) int { return cmp.Compare(stepOrder[a.tag()], stepOrder[b.tag()]) })
+	if err := (Defaults{w}).foresee(steps); err != nil {
+		return nil, err
+	}
 	c := Together{Header: w.head(by)}
 	var out []model.ObjectOutcome
 	for _, s := range steps {
@@ -78,7 +81,7 @@ type preparedStep struct {
 var stepOrder = map[tag]int{
 	tagCreateCertificate: 1, tagCreateSecurity: 2, tagUpdateSecurity: 3, tagCreateProfile: 4, tagUpdateProfile: 5, tagCreateSubscription: 6, tagReplaceSubscription: 7,
 	tagDeleteSubscription: 8, tagDeleteProfile: 9, tagDeleteSecurity: 10, tagDeleteCertificate: 11,
-	tagChangeChannel: 0, tagDeleteChannel: 12,
+	tagChangeChannel: 0, tagSetDefaults: 0, tagDeleteChannel: 12,
 }
 
 // inside puts the fields of an error behind the place of their object.
@@ -126,6 +129,8 @@ func (w *Writer) prepare(ctx context.Context, c model.ObjectChange) (preparedSte
 	switch {
 	case c.Entity == model.EntityChannel:
 		return Channels{w}.step(s, h, c)
+	case c.Defaults != nil:
+		return Defaults{w}.step(s, *c.Defaults)
 	case c.Certificate != nil:
 		x := c.Certificate.Certificate
 		if x.Secrets, err = w.sealKey(ctx, x, c.Certificate.Key); err != nil {

@@ -37,6 +37,17 @@ func (d ProfileDefaults) fill(p *Profile) {
 	p.HeaderPrefix = cmp.Or(p.HeaderPrefix, d.HeaderPrefix)
 }
 
+// SigningOwner is a as the owner of its secret, which signs the deliveries that have no profile.
+// They get the default scheme, if that can use the secret.
+func (d ProfileDefaults) SigningOwner(a Account) SigningOwner {
+	o := a.SigningOwner()
+	var unfit Violations
+	if a.SigningSecret.CheckFit(d.Signing, "", &unfit); unfit.Empty() {
+		o.Signature = d.Signing
+	}
+	return o
+}
+
 // Explicit is Effective with the built-in values spelled out where the platform can have defaults.
 // A profile that is created with these fields behaves like p, whatever the defaults are.
 func (p Profile) Explicit() Profile {

@@ -95,8 +95,14 @@ func (s SuppliedSecret) CheckFit(sig SigningScheme, field string, v *Violations)
 }
 
 // OwnSigning reports whether a scheme or a secret was chosen. Such a profile is signed with
-// its own secret also beside HMAC authentication settings.
-func (o SigningOwner) OwnSigning() bool { return o.Signature != SigningScheme{} || len(o.Supplied) > 0 }
+// its own secret also beside HMAC authentication settings. The standard scheme is no choice: every
+// request has it, so spelling it out changes nothing.
+func (o SigningOwner) OwnSigning() bool { return o.Signature.chosen() || len(o.Supplied) > 0 }
+
+func (s SigningScheme) chosen() bool {
+	standard, _ := scheme.Find(scheme.Standard, "")
+	return s.Scheme != "" && s.Scheme != standard.Name || s.Header != "" && !strings.EqualFold(s.Header, standard.Header())
+}
 
 // CheckSigning records what is wrong with how a profile is signed, with its defaults.
 func CheckSigning(p Profile, prefix string, v *Violations) {
@@ -122,7 +128,7 @@ func CheckSigning(p Profile, prefix string, v *Violations) {
 // SharedHeader returns a header that both the scheme and authentication settings set, or "".
 func (s SigningScheme) SharedHeader(auth Security) string {
 	row, ok := s.Row()
-	if !ok || s == (SigningScheme{}) {
+	if !ok || !s.chosen() {
 		return ""
 	}
 	for _, name := range row.Reserved() {

@@ -19,6 +19,8 @@ type ObjectChange struct {
 	Subscription  *Subscription // new, or in the place of the one there is
 	// ChannelChange is for EntityChannel, whose ID is the name of the channel.
 	ChannelChange *ChannelChange
+	// Defaults are for EntityDefaults, and replace the platform's.
+	Defaults *ProfileDefaults
 }
 
 // CertificateDraft is a new certificate with its private key (PKCS#8 DER).

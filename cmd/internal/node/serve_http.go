@@ -86,7 +86,7 @@ func (n *Node) serveHTTP() error {
 		Limits:         api.Limits{EventBytes: int(n.cfg.MaxEventBytes), EventBody: int64(n.cfg.MaxBodyBytes), BatchEvents: n.cfg.MaxBatchEvents, KeyRequests: n.cfg.KeyRequestRate, IdleTimeout: n.cfg.APIIdleTimeout},
 		TrustedProxies: proxies, Origins: n.cfg.CORSOrigin, Metrics: api.MetricsAccess(n.cfg.Metrics),
 		Finder: finder{n.store, queries}, AuditPeriods: n.store, Drops: tenant.Drops{Config: queries.Config, Outboxes: n.outboxes, Subscriptions: n.index}, Processors: n.processors, FeatureLevel: n.levelInForce,
-		Catalogue: n.store.Catalogue, Channels: fsm.Channels{Writer: n.writer},
+		Catalogue: n.store.Catalogue, Channels: fsm.Channels{Writer: n.writer}, Defaults: fsm.Defaults{Writer: n.writer},
 		DeletedAccounts: n.store, DeletedAuditAge: n.cfg.DeletedAuditAge,
 		PortalLinks: portalLinks{n.writer, n.store}, PortalOrigin: n.cfg.PortalURL,
 	})

@@ -1,0 +1,115 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"reflect"
+
+	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/fsm/model"
+)
+
+const defaultsPath = cataloguePrefix + "defaults"
+
+// Defaults reads and changes the platform's defaults for new profiles.
+type Defaults interface {
+	Get() (model.ProfileDefaults, error)
+	// Set replaces them. Errors are those of ConfigWriter, and CodeConflict while a node runs
+	// an older version.
+	Set(ctx context.Context, by model.Actor, to model.ProfileDefaults) error
+}
+
+// defaultsHandler serves the defaults of new profiles.
+type defaultsHandler struct{ defaults Defaults }
+
+func (h *defaultsHandler) routes() []route {
+	return requires(h.defaults, "the defaults of profiles are not available on this node", []route{
+		{method: http.MethodGet, path: defaultsPath, scope: scopeCaller, read: true, handle: h.getDefaults},
+		{method: http.MethodPut, path: defaultsPath, scope: model.ScopeAdminAccounts, handle: h.setDefaults},
+	})
+}
+
+func (h *defaultsHandler) getDefaults(r *request) error {
+	d, err := h.defaults.Get()
+	if err != nil {
+		return err
+	}
+	return r.json(http.StatusOK, defaultsWire(d))
+}
+
+func (h *defaultsHandler) setDefaults(r *request) error {
+	var in defaultsIn
+	if err := r.decode(&in); err != nil {
+		return err
+	}
+	var v model.Violations
+	d := in.checked("", &v)
+	if err := v.Err(); err != nil {
+		return err
+	}
+	ctx, cancel := r.writeCtx()
+	defer cancel()
+	if err := h.defaults.Set(ctx, r.caller.actor, d); err != nil {
+		return err
+	}
+	return r.json(http.StatusOK, defaultsWire(d))
+}
+
+// defaultsIn is wire.ProfileDefaults in a request.
+type defaultsIn struct {
+	Signing      model.Opt[wire.ProfileSigning] `json:"signing"`
+	Retry        model.Opt[retryIn]             `json:"retry"`
+	UserAgent    model.Opt[string]              `json:"userAgent"`
+	HeaderPrefix model.Opt[string]              `json:"headerPrefix"`
+}
+
+// checked returns the defaults as they are stored. prefix is where they stand in the body, with its dot.
+func (in defaultsIn) checked(prefix string, v *model.Violations) model.ProfileDefaults {
+	signing := in.Signing.Value
+	d := model.ProfileDefaults{Signing: model.SigningScheme{Scheme: signing.Scheme, Header: signing.Header}, UserAgent: in.UserAgent.Value, HeaderPrefix: in.HeaderPrefix.Value}
+	if signing.Secret != "" {
+		v.Add(prefix+"signing.secret", "cannot have a default: set it on each profile")
+	}
+	if in.HeaderPrefix == model.Some("") {
+		v.Add(prefix+"headerPrefix", model.MsgEmptyPrefix)
+	}
+	if given(in.Retry) {
+		d.Retry = new(retryOf(in.Retry.Value, prefix, v))
+	}
+	model.ValidateDefaults(d, prefix, v)
+	return d
+}
+
+func defaultsWire(d model.ProfileDefaults) wire.ProfileDefaults {
+	out := wire.ProfileDefaults{Retry: retryWire(d.Retry), UserAgent: d.UserAgent, HeaderPrefix: d.HeaderPrefix}
+	if d.Signing != (model.SigningScheme{}) {
+		out.Signing = &wire.ProfileSigning{Scheme: d.Signing.Scheme, Header: d.Signing.Header}
+	}
+	return out
+}
+
+// keepRecorded is keepDefaults for the fields that the platform has defaults for. A file may
+// spell out the value that a profile has without it, as exports do.
+func keepRecorded(p *model.ProfilePatch, old model.Profile) {
+	for _, name := range []string{"Signature", "Retry", "UserAgent", "HeaderPrefix"} {
+		field, view := reflect.ValueOf(p).Elem().FieldByName(name), model.Profile.Explicit
+		if field.FieldByName("Null").Bool() { // a built-in value that was spelled out is no longer shown
+			view = model.Profile.Effective
+		}
+		of := func(x model.Profile) any { return reflect.ValueOf(view(x)).FieldByName(name).Interface() }
+		if reflect.DeepEqual(of(p.Apply(old)), of(old)) {
+			field.SetZero()
+		}
+	}
+}
+
+// defaultsTaken lists the fields that a new profile takes from the platform's defaults.
+func defaultsTaken(created any) []wire.MemberChange {
+	p, ok := created.(model.Profile)
+	if !ok {
+		return nil
+	}
+	without := p
+	without.Defaults = model.ProfileDefaults{}
+	return membersChanged(without, p)
+}

@@ -1,0 +1,83 @@
+package api
+
+import (
+	"context"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"example.com/belfry/fsm/model"
+)
+
+type fakeDefaults struct {
+	now atomic.Pointer[model.ProfileDefaults]
+}
+
+func (f *fakeDefaults) Get() (d model.ProfileDefaults, _ error) {
+	if p := f.now.Load(); p != nil {
+		d = *p
+	}
+	return d, nil
+}
+
+func (f *fakeDefaults) Set(_ context.Context, _ model.Actor, to model.ProfileDefaults) error {
+	f.now.Store(&to)
+	return nil
+}
+
+func TestDefaults(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	const all = `{"signing":{"scheme":"stripe","header":"Acme-Signature"},"retry":{"policy":"custom","schedule":[5,60],"maxAge":90},"userAgent":"Acme/1.0","headerPrefix":"NONE"}`
+	for _, body := range []string{`{}`, all, `{"headerPrefix":"Acme-"}`} { // each replaces all
+		h.must(t, "PUT", defaultsPath, keyAdmin, body, 200)
+		if got := strings.TrimSpace(h.must(t, "GET", defaultsPath, keyManage, "", 200)); got != body {
+			t.Errorf("got %s, want %s", got, body)
+		}
+	}
+	h.must(t, "PUT", defaultsPath, keyManage, all, 403)
+	for body, at := range map[string]string{
+		`{"headerPrefix":""}`:                    "/headerPrefix",
+		`{"headerPrefix":"none"}`:                "/headerPrefix",
+		`{"userAgent":"a\r\nb: c"}`:              "/userAgent",
+		`{"signing":{"scheme":"paypal"}}`:        "/signing/scheme",
+		`{"signing":{"secret":"for-everybody"}}`: "/signing/secret",
+		`{"signing":{"header":"Host"}}`:          "/signing/header",
+		`{"retry":{"policy":"custom"}}`:          "/retry/schedule",
+		`{"envelope":"NONE"}`:                    "/envelope",
+	} {
+		if got := h.must(t, "PUT", defaultsPath, keyAdmin, body, 400); !strings.Contains(got, `"`+at+`"`) {
+			t.Errorf("%s: %s", body, got)
+		}
+	}
+	if got := h.must(t, "GET", defaultsPath, keyManage, "", 200); !strings.Contains(got, "Acme-") {
+		t.Errorf("a rejected request has changed them: %s", got)
+	}
+}
+
+func TestProfiles_shape(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	const fields = `"envelope":"NONE","computedHeaders":{"X-Shop":"payload.?shop"},"userAgent":"Acme/1.0","headerPrefix":"Acme-"`
+	h.must(t, "POST", profiles, keyManage, `{"profileId":"p",`+hook+`,`+fields+`}`, 201)
+	shown := h.must(t, "GET", profiles+"/p", keyManage, "", 200)
+	h.must(t, "PUT", profiles+"/p", keyManage, shown, 200)
+	if again := h.must(t, "GET", profiles+"/p", keyManage, "", 200); again != shown || !strings.Contains(shown, fields) {
+		t.Errorf("shown as %s, and then as %s", shown, again)
+	}
+	for body, want := range map[string]string{
+		`{"headerPrefix":""}`:                         "use NONE",
+		`{"computedHeaders":{"X-A":"payload."}}`:      "is not valid CEL",
+		`{"computedHeaders":{"X-A":"event.nothing"}}`: "event has no field",
+		`{"computedHeaders":{"X-A":"[1]"}}`:           "must return a string",
+		`{"computedHeaders":{"X-A":" "}}`:             "must be a CEL expression",
+	} {
+		if got := h.must(t, "PUT", profiles+"/p", keyManage, body, 400); !strings.Contains(got, want) {
+			t.Errorf("%s: %s", body, got)
+		}
+	}
+	h.must(t, "PUT", profiles+"/p", keyManage, `{"envelope":null,"computedHeaders":null,"userAgent":null,"headerPrefix":null}`, 200)
+	if got := h.must(t, "GET", profiles+"/p", keyManage, "", 200); strings.Contains(got, "Acme") || strings.Contains(got, "NONE") || strings.Contains(got, "X-Shop") {
+		t.Errorf("after null: %s", got)
+	}
+}
