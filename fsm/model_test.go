@@ -682,7 +682,7 @@ func (r *reference) check(t *testing.T, s *Store) {
 	got.quotas = r.readQuotas(t, s)
 	got.readJoins(t, s)
 	got.readLinks(t, s)
-	opts := cmp.AllowUnexported(reference{}, refKey{}, refUser{}, refJoin{}, limits{})
+	opts := cmp.AllowUnexported(reference{}, refKey{}, refUser{}, refJoin{}, limits{}, catalogueLimits{})
 	if d := cmp.Diff(r, got, opts); d != "" {
 		t.Fatalf("state differs (-reference +store):\n%s", d)
 	}
