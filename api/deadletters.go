@@ -62,7 +62,7 @@ func deadLetterWire[E event.Event | bareEvent](d event.DeadLetter, e E) deadLett
 
 // checkDeadFilter refuses what no dead letter can fit. at is what stands
 // before the names of the members.
-func checkDeadFilter(f *event.DeadFilter, at string, v *model.Violations) {
+func checkDeadFilter(c *model.Catalogue, f *event.DeadFilter, at string, v *model.Violations) {
 	texts := []struct{ name, value string }{{"profileId", f.ProfileID}, {"channel", f.Channel}, {"event", f.Name}, {"eventId", f.EventID}}
 	for _, t := range texts {
 		if msg := model.CheckText(t.value, 0, event.MaxFieldLength); msg != "" {
@@ -70,7 +70,7 @@ func checkDeadFilter(f *event.DeadFilter, at string, v *model.Violations) {
 			return
 		}
 	}
-	checkCatalogue(f.Channel, f.Name, at, v)
+	checkHistoryFilter(c, f.Channel, f.Name, at, v)
 	checkRange(f.From, f.To, at, v)
 }
 
@@ -81,7 +81,7 @@ func (h *deadLetterHandler) listDeadLetters(r *request) error {
 	f := event.DeadFilter{
 		ProfileID: p.text("profileId"), Channel: p.text("channel"), Name: p.text("event"), EventID: p.text("eventId"), From: p.time("from"), To: p.time("to"),
 	}
-	checkDeadFilter(&f, "", &p.v)
+	checkDeadFilter(r.catalogue(), &f, "", &p.v)
 	form := r.exportForm()
 	limit, before, account := h.exports.limit(p, form), p.deadCursor(), r.caller.account
 	if err := p.err(); err != nil {

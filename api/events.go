@@ -37,6 +37,7 @@ type eventHandler struct {
 	maxBody       int64
 	maxEventBytes int
 	maxEvents     int
+	payloads      payloadChecker
 }
 
 func (h *eventHandler) routes() []route {
@@ -68,9 +69,6 @@ func (h *eventHandler) publishEvents(r *request) error {
 		return err
 	}
 	adopt(in.events)
-	if err := r.refresh(); err != nil {
-		return err
-	}
 	if err := r.admit(in.events); err != nil {
 		return in.publishError(err)
 	}
@@ -97,19 +95,18 @@ func (h *eventHandler) submission(r *request) (submission, error) {
 	if err != nil {
 		t = ""
 	}
-	o := event.Options{
-		Account: r.caller.account, AnyAccount: r.anyAccount(), IsAccount: r.meansOurs, ReceivedAt: h.now().UTC(), MaxEventBytes: h.maxEventBytes, MaxEvents: h.maxEvents,
-		Known: knownEvent, NewID: newEventID, Traces: h.tracer != nil,
-	}
 	var form event.Form
-	in := submission{}
+	in, binary := submission{}, false
 	switch {
 	case t == typeCloudEvent:
 		form, in.single, in.cloud = event.FormCloudEvent, true, true
 	case t == typeCloudBatch:
 		form, in.cloud = event.FormCloudBatch, true
-	case event.Binary(r.http.Header):
-		return h.binarySubmission(r, media, o)
+	case event.Binary(r.http.Header): // its attributes are headers, and the Content-Type is that of its data
+		if media != "" && (!event.JSONMedia(media) || strings.HasPrefix(strings.ToLower(media), "application/cloudevents")) {
+			return submission{}, model.Errorf(codeMediaType, "the Content-Type of a CloudEvent in binary mode must be application/json or end in +json")
+		}
+		binary, in.single, in.cloud = true, true, true
 	case t == typeNDJSON:
 		form = event.FormNDJSON
 	case t == typeJSON || r.http.ContentLength == 0: // an empty body is complained about as such
@@ -121,44 +118,20 @@ func (h *eventHandler) submission(r *request) (submission, error) {
 	if err != nil {
 		return submission{}, err
 	}
-	if form == event.FormJSON {
+	if form == event.FormJSON && !binary {
 		in.single = bytes.HasPrefix(bytes.TrimLeft(b, " \t\r\n"), []byte{'{'})
 	}
-	in.events, err = event.Decode(b, form, o)
-	if err != nil {
-		return submission{}, eventError(err)
+	o := event.Options{
+		Account: r.caller.account, AnyAccount: r.anyAccount(), IsAccount: r.meansOurs, ReceivedAt: h.now().UTC(), MaxEventBytes: h.maxEventBytes, MaxEvents: h.maxEvents,
+		CheckPayload: h.payloads.check, NewID: newEventID, Traces: h.tracer != nil,
 	}
-	return in, nil
-}
-
-// binarySubmission reads a CloudEvent whose attributes are headers. The
-// Content-Type is that of its data then.
-func (h *eventHandler) binarySubmission(r *request, media string, o event.Options) (submission, error) {
-	if media != "" && (!event.JSONMedia(media) || strings.HasPrefix(strings.ToLower(media), "application/cloudevents")) {
-		return submission{}, model.Errorf(codeMediaType, "the Content-Type of a CloudEvent in binary mode must be application/json or end in +json")
-	}
-	b, err := r.body()
-	if err != nil {
-		return submission{}, err
-	}
-	es, err := event.DecodeBinary(r.http.Header, b, o)
-	if err != nil {
-		return submission{}, eventError(err)
-	}
-	return submission{events: es, single: true, cloud: true}, nil
-}
-
-func knownEvent(channel, name string) event.Knowledge {
-	c, ok := model.ChannelByName(channel)
-	switch {
-	case !ok:
-		return event.UnknownChannel
-	case c.Reserved:
-		return event.ReservedChannel
-	case !c.Has(name):
-		return event.UnknownEvent
-	}
-	return event.KnownEvent
+	in.events, err = decodeCurrent(r, func(c *model.Catalogue) ([]*event.Event, error) {
+		if o.Catalogue = c; binary {
+			return event.DecodeBinary(r.http.Header, b, o)
+		}
+		return event.Decode(b, form, o)
+	})
+	return in, err
 }
 
 // newEventID makes an id that sorts by time.

@@ -68,7 +68,7 @@ func (h *eventSearchHandler) searchEvents(r *request) error {
 		Status: choice(p, "status", append(slices.Clip(deliveryStates), event.OnlyUnmatched)...), ProfileID: p.text("profileId"), SubscriptionID: p.text("subscriptionId"),
 		From: p.time("from"), To: p.time("to"),
 	}
-	checkCatalogue(f.Channel, f.Name, "", &p.v)
+	checkHistoryFilter(r.catalogue(), f.Channel, f.Name, "", &p.v)
 	checkRange(f.From, f.To, "", &p.v)
 	form := r.exportForm()
 	limit, after, account := h.exports.limit(p, form), p.eventCursor(), r.caller.account

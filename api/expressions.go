@@ -112,7 +112,7 @@ func (h *evaluateHandler) evaluate(r *request) error {
 	if strings.TrimSpace(in.Filter+in.Transform) == "" {
 		v.Add("filter", "is required unless there is a transform")
 	}
-	checkCatalogue(in.Channel, in.Event, "", &v)
+	checkHistoryFilter(r.catalogue(), in.Channel, in.Event, "", &v)
 	if err := v.Err(); err != nil {
 		return err
 	}
@@ -142,15 +142,19 @@ func (h *evaluateHandler) recentEvents(r *request, account string, in wire.Expre
 	if err != nil {
 		return nil, err
 	}
-	channel, known := model.ChannelByName(in.Channel)
-	if len(page.Records) > 0 || in.EventID != "" || !known {
+	types := r.catalogue()
+	if owners := types.OwnChannelsWith(in.Event); in.Channel == "" && len(owners) == 1 {
+		in.Channel = owners[0]
+	}
+	channel, _ := types.Channel(in.Channel)
+	if len(page.Records) > 0 || in.EventID != "" || len(channel.Events) == 0 || in.Event != "" && !channel.Has(in.Event) {
 		return h.withPayloads(r, account, page.Records)
 	}
 	name, now := cmp.Or(in.Event, channel.Events[0]), h.now().UTC()
 	if in.Event == "" && channel.Has("DELIVERY") {
 		name = "DELIVERY"
 	}
-	return []event.Record{{Event: event.Event{Channel: in.Channel, Name: name, OccurredAt: now, ReceivedAt: now, Payload: catalogue.Payload(in.Channel, name)}}}, nil
+	return []event.Record{{Event: event.Event{Channel: in.Channel, Name: name, OccurredAt: now, ReceivedAt: now, Payload: catalogue.Of(types, in.Channel, name)}}}, nil
 }
 
 // withPayloads reads the events of a list whole, and leaves out those that are no longer kept.

@@ -144,26 +144,6 @@ func (r *request) idFilter(name string, v *model.Violations) string {
 	return r.filter(name, model.CheckID, v)
 }
 
-// checkCatalogue refuses a channel and an event that do not exist; either may
-// be empty. at is what stands before their names.
-func checkCatalogue(channel, name, at string, v *model.Violations) {
-	switch {
-	case channel == "" && name == "":
-	case channel == "":
-		known := slices.ContainsFunc(model.Channels(), func(c model.Channel) bool { return c.Has(name) })
-		if !known {
-			v.Add(at+"event", "is not an event of any channel")
-		}
-	default:
-		switch c, ok := model.ChannelByName(channel); {
-		case !ok:
-			v.Add(at+"channel", "is not a known channel")
-		case name != "" && !c.Has(name):
-			v.Add(at+"event", "is not an event of this channel")
-		}
-	}
-}
-
 // checkRange refuses a range of time that holds nothing.
 func checkRange(from, to time.Time, at string, v *model.Violations) {
 	if !from.IsZero() && !to.IsZero() && !from.Before(to) {

@@ -54,9 +54,9 @@ type (
 )
 
 // check completes the request and says what is wrong with it.
-func (in *replayIn) check() error {
+func (in *replayIn) check(c *model.Catalogue) error {
 	var v model.Violations
-	checkDeadFilter(&in.Filter, "filter.", &v)
+	checkDeadFilter(c, &in.Filter, "filter.", &v)
 	if s := in.Filter.Status; s != "" && !slices.Contains(event.ReplayStatuses(), s) {
 		v.Add("filter.status", "must be DEAD, PENDING, RETRYING, DELIVERED, UNDELIVERED or ANY; dropped deliveries no longer have a destination")
 	}
@@ -122,7 +122,7 @@ func (h *replayHandler) startReplay(r *request) error {
 	if err := r.decode(&in); err != nil {
 		return err
 	}
-	if err := in.check(); err != nil {
+	if err := in.check(r.catalogue()); err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()

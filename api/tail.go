@@ -79,7 +79,7 @@ func (h *tailHandler) tailFilter(r *request) (event.TailFilter, error) {
 		ProfileID: p.text("profileId"), SubscriptionID: p.text("subscriptionId"),
 		Status: choice(p, "status", deliveryStates...),
 	}
-	checkCatalogue(f.Channel, f.Name, "", &p.v)
+	checkHistoryFilter(r.catalogue(), f.Channel, f.Name, "", &p.v)
 	return f, p.err()
 }
 

@@ -39,6 +39,7 @@ type watchHandler struct {
 	now           func() time.Time
 	maxEventBytes int
 	rates         *rateLimits
+	payloads      payloadChecker
 }
 
 func (h *watchHandler) routes() []route {
@@ -90,14 +91,16 @@ func (h *watchHandler) decodeMatch(r *request, b []byte) (*event.Event, error) {
 	if !ok {
 		return nil, model.Invalid("body", "must be an object")
 	}
+	catalogue, check := r.catalogue(), h.payloads.check
 	if node, given := o.Values["payload"]; node == nil {
 		if !given {
 			o.Names = append(o.Names, "payload")
 		}
-		o.Values["payload"] = &strictjson.Object{}
+		o.Values["payload"], check = &strictjson.Object{}, nil
 	}
 	es, err := event.Decode(strictjson.Encode(o), event.FormJSON, event.Options{
-		Account: r.caller.account, AnyAccount: r.anyAccount(), ReceivedAt: h.now().UTC(), MaxEventBytes: h.maxEventBytes, Known: knownToMatch, NewID: newEventID,
+		Account: r.caller.account, AnyAccount: r.anyAccount(), ReceivedAt: h.now().UTC(), MaxEventBytes: h.maxEventBytes, NewID: newEventID,
+		Catalogue: catalogue, CheckPayload: check, Known: knownToMatch(catalogue),
 	})
 	if err != nil {
 		return nil, eventError(err)
@@ -110,11 +113,13 @@ func (h *watchHandler) decodeMatch(r *request, b []byte) (*event.Event, error) {
 
 // knownToMatch knows the reserved channel too: who subscribes to it may ask
 // what they would get, though nobody can publish to it.
-func knownToMatch(channel, name string) event.Knowledge {
-	if k := knownEvent(channel, name); k != event.ReservedChannel {
-		return k
+func knownToMatch(c *model.Catalogue) func(channel, name string) event.Knowledge {
+	return func(channel, name string) event.Knowledge {
+		if k := event.KnowledgeOf(c, channel, name); k != event.ReservedChannel {
+			return k
+		}
+		return event.KnownEvent
 	}
-	return event.KnownEvent
 }
 
 // testProfile makes one attempt to deliver a sample, and reports it whatever
@@ -132,7 +137,8 @@ func (h *watchHandler) testProfile(r *request) error {
 		v.Add("event", "must not be empty")
 	}
 	if v.Empty() {
-		checkCatalogue(in.Channel, in.Event, "", &v)
+		r.channelWith(in.Channel, in.Event) // catches up if they are unknown
+		checkCatalogue(r.catalogue(), in.Channel, in.Event, "", &v)
 	}
 	if err := v.Err(); err != nil {
 		return err

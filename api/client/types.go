@@ -199,8 +199,9 @@ type Event struct {
 	EventID string `json:"eventId,omitempty"`
 	// AccountID names the account that the event is of, which needs the scope
 	// admin:events; empty: that of the credentials.
-	AccountID            string         `json:"accountId,omitempty"`
-	Channel              string         `json:"channel"`
+	AccountID string `json:"accountId,omitempty"`
+	// Channel may be empty if exactly one own channel has the event.
+	Channel              string         `json:"channel,omitempty"`
 	Event                string         `json:"event"`
 	Format               string         `json:"format,omitempty"`
 	ApplicationID        string         `json:"applicationId,omitempty"`

@@ -217,7 +217,7 @@ func (c *cloudEvent) finish(d *decoder) (*Event, *Error) {
 	}
 	c.e.Resource = cmp.Or(c.e.Resource, c.subject)
 	c.e.OrderingKey = cmp.Or(c.e.OrderingKey, c.partitionKey)
-	for _, check := range []func() *Error{c.checkContext, c.checkTexts, func() *Error { return c.checkType(d.o.Known) }, c.checkData} {
+	for _, check := range []func() *Error{c.checkContext, c.checkTexts, func() *Error { return c.checkType(d) }, c.checkData} {
 		if err := check(); err != nil {
 			return nil, err
 		}
@@ -230,6 +230,9 @@ func (c *cloudEvent) finish(d *decoder) (*Event, *Error) {
 	}
 	if c.account == "" && c.misnamedAccount != "" && c.misnamedAccount != c.e.Account {
 		return nil, c.fault("account", "is not supported: set the account in the attribute accountid")
+	}
+	if err := d.declare(c.e, c.at+"/"+c.data); err != nil {
+		return nil, err
 	}
 	return c.e, nil
 }
@@ -281,21 +284,38 @@ func (c *cloudEvent) checkTexts() *Error {
 	return nil
 }
 
-// checkType reads CHANNEL.EVENT. Channels have no dots in their names.
-func (c *cloudEvent) checkType(known func(channel, event string) Knowledge) *Error {
+// checkType reads CHANNEL.EVENT or, if that names no event, the name of an event of an own
+// channel. Channels have no dots in their names.
+func (c *cloudEvent) checkType(d *decoder) *Error {
 	if c.kind == "" {
 		return c.fault("type", absent)
 	}
-	channel, name, ok := strings.Cut(c.kind, ".")
-	if !ok || channel == "" || name == "" {
-		return c.fault("type", "must have the form CHANNEL.EVENT, such as SMS.DELIVERY")
+	channel, name, _ := strings.Cut(c.kind, ".")
+	qualified, known := channel != "" && name != "", UnknownChannel
+	if qualified {
+		known = d.o.Known(channel, name)
+	}
+	at := c.at + "/type"
+	if known != KnownEvent && known != ArchivedEvent {
+		switch owners := d.owners(c.kind); {
+		case len(owners) == 1:
+			channel, name, known = owners[0], c.kind, d.o.Known(owners[0], c.kind)
+		case len(owners) > 1:
+			return byCatalogue(at, "must have the form CHANNEL.EVENT, because several channels have this event: "+several(owners))
+		case known == UnknownChannel && d.hasOwnChannels():
+			return byCatalogue(at, "is not an event of an own channel, and does not begin with a known channel")
+		case !qualified:
+			return byCatalogue(at, "must have the form CHANNEL.EVENT, such as SMS.DELIVERY")
+		}
 	}
 	c.e.Channel, c.e.Name = channel, name
-	switch known(channel, name) {
+	switch known {
 	case UnknownChannel:
-		return c.fault("type", "does not begin with a known channel")
+		return byCatalogue(at, "does not begin with a known channel")
 	case UnknownEvent:
-		return c.fault("type", "does not name an event of this channel")
+		return byCatalogue(at, "does not name an event of this channel")
+	case ArchivedEvent:
+		return byCatalogue(at, archived)
 	case ReservedChannel:
 		return c.fault("type", "uses a channel that is reserved for belfry's own events")
 	case KnownEvent:

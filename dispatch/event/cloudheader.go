@@ -51,8 +51,8 @@ func DecodeBinary(header map[string][]string, body []byte, o Options) ([]*Event,
 			return nil, err
 		}
 	}
-	if len(body) > 0 {
-		if err := c.takeBytes("data", body); err != nil {
+	if c.data = "data"; len(body) > 0 {
+		if err := c.takeBytes(c.data, body); err != nil {
 			return nil, err
 		}
 	}

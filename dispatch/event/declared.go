@@ -1,15 +1,23 @@
 package event
 
-import "example.com/belfry/fsm/model"
+import (
+	"strconv"
+	"strings"
+
+	"example.com/belfry/fsm/model"
+)
 
 // Declare records on the event what the catalogue says about its type.
 //
 // INV event-form-fixed-at-acceptance: it is stored with the event, so no later change of the
 // catalogue alters the body behind a webhook-id.
-func (e *Event) Declare(c *model.Catalogue) {
+func (e *Event) Declare(c *model.Catalogue) { e.declare(c) }
+
+func (e *Event) declare(c *model.Catalogue) model.EventType {
 	channel, _ := c.Channel(e.Channel)
 	t, declared := channel.Type(e.Name)
 	e.Declared, e.Batched = declared, t.Batched
+	return t
 }
 
 // Batches reports whether the payload is an element of a "results" array, and can share a
@@ -19,4 +27,78 @@ func (e *Event) Batches() bool {
 		return e.Batched
 	}
 	return model.Batches(e.Channel, e.Name)
+}
+
+// maxChannelsNamed limits the channels that an error lists.
+const maxChannelsNamed = 5
+
+const archived = "is an archived event type: post another type, or set archived to false in the catalogue"
+
+// KnowledgeOf is what a catalogue knows of a channel and an event of it.
+func KnowledgeOf(c *model.Catalogue, channel, name string) Knowledge {
+	ch, ok := c.Channel(channel)
+	switch {
+	case !ok:
+		return UnknownChannel
+	case ch.Reserved:
+		return ReservedChannel
+	case !ch.Has(name):
+		return UnknownEvent
+	case ch.Archived(name):
+		return ArchivedEvent
+	}
+	return KnownEvent
+}
+
+// owners names the own channels that an event without a channel can mean. An archived type
+// counts only if there is no other, so that the error can say that it is archived.
+func (d *decoder) owners(name string) []string {
+	if live := d.o.Catalogue.OwnChannelsWith(name); len(live) > 0 {
+		return live
+	}
+	for _, c := range d.o.Catalogue.Channels() {
+		if c.Own && c.Has(name) {
+			return []string{c.Name}
+		}
+	}
+	return nil
+}
+
+func (d *decoder) hasOwnChannels() bool { return len(d.o.Catalogue.Channels()) > len(model.Channels()) }
+
+func several(channels []string) string {
+	if len(channels) > maxChannelsNamed {
+		return strings.Join(channels[:maxChannelsNamed], ", ") + " and " + strconv.Itoa(len(channels)-maxChannelsNamed) + " more"
+	}
+	return strings.Join(channels, ", ")
+}
+
+// findChannel fills in the channel of an event that came without one.
+func (d *decoder) findChannel(e *Event, at string) *Error {
+	switch owners := d.owners(e.Name); {
+	case len(owners) == 1:
+		e.Channel = owners[0]
+		return nil
+	case len(owners) > 1:
+		return byCatalogue(at+"/channel", "is required, because several channels have this event: "+several(owners))
+	case !d.hasOwnChannels():
+		return byCatalogue(at+"/channel", absent)
+	case e.Name == "":
+		return &Error{Pointer: at + "/event", Reason: absent}
+	}
+	return byCatalogue(at+"/channel", "is required, because no own channel has this event: check the event name, or set the channel")
+}
+
+// declare finishes an event of a known type. at points to its payload.
+func (d *decoder) declare(e *Event, at string) *Error {
+	if t := e.declare(d.o.Catalogue); t.Validate && d.o.CheckPayload != nil {
+		if err := d.o.CheckPayload(t.Schema, e.Payload); err != nil {
+			return byCatalogue(at+err.Pointer, err.Reason)
+		}
+	}
+	return nil
+}
+
+func byCatalogue(pointer, reason string) *Error {
+	return &Error{Pointer: pointer, Reason: reason, ByCatalogue: true}
 }

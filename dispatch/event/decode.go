@@ -3,11 +3,14 @@ package event
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"example.com/belfry/fsm/model"
 )
 
 // Form says how a body holds its events.
@@ -24,7 +27,7 @@ const (
 )
 
 // Error says what is wrong with a body and where. It never repeats a value of
-// the request.
+// the request, unless Options.CheckPayload does.
 type Error struct {
 	// Pointer is a JSON pointer into the body; empty for the body as a
 	// whole. For NDJSON its first part is the number of the event, from 0. In
@@ -34,6 +37,8 @@ type Error struct {
 	Reason  string
 	// TooLarge: one event is larger than the limit. Nothing else is wrong so far.
 	TooLarge bool
+	// ByCatalogue: with another catalogue the event might be right.
+	ByCatalogue bool
 }
 
 // Error gives pointer and reason.
@@ -53,10 +58,10 @@ const (
 	UnknownChannel
 	UnknownEvent
 	ReservedChannel // nobody can publish to it
+	ArchivedEvent   // nobody can publish it any more
 )
 
-// Options says what Decode fills in and checks against. Known and NewID must
-// be set.
+// Options says what Decode fills in and checks against. NewID must be set.
 type Options struct {
 	Account string
 	// AnyAccount lets an event name another account than Account, in accountId or
@@ -73,7 +78,13 @@ type Options struct {
 	MaxEventBytes int
 	// MaxEvents bounds the events of one body. 0: MaxBatchEvents.
 	MaxEvents int
-	Known     func(channel, event string) Knowledge
+	// Catalogue has the channels and event types; nil: the built-in ones.
+	Catalogue *model.Catalogue
+	// Known says which of them can be posted; nil: KnowledgeOf the Catalogue.
+	Known func(channel, event string) Knowledge
+	// CheckPayload is asked about events whose type has Validate. Its error points into the
+	// payload. nil: nothing is validated.
+	CheckPayload func(schema, payload json.RawMessage) *Error
 	// NewID makes the id of an event that came without one (UUIDv7).
 	NewID func() string
 }
@@ -92,6 +103,9 @@ func (o *Options) fill() {
 	o.MaxEventBytes = min(o.MaxEventBytes, MaxEventBytes)
 	if o.MaxEvents <= 0 {
 		o.MaxEvents = MaxBatchEvents
+	}
+	if c := o.Catalogue; o.Known == nil {
+		o.Known = func(channel, name string) Knowledge { return KnowledgeOf(c, channel, name) }
 	}
 }
 
@@ -362,9 +376,12 @@ const absent = "must not be null, empty or absent"
 
 // complete checks what only the whole event shows.
 func (d *decoder) complete(e *Event, at string) *Error {
+	if e.Channel == "" {
+		if err := d.findChannel(e, at); err != nil {
+			return err
+		}
+	}
 	switch {
-	case e.Channel == "":
-		return &Error{Pointer: at + "/channel", Reason: absent}
 	case e.Name == "":
 		return &Error{Pointer: at + "/event", Reason: absent}
 	case e.Payload == nil:
@@ -372,12 +389,14 @@ func (d *decoder) complete(e *Event, at string) *Error {
 	}
 	switch d.o.Known(e.Channel, e.Name) {
 	case UnknownChannel:
-		return &Error{Pointer: at + "/channel", Reason: "is not a known channel"}
+		return byCatalogue(at+"/channel", "is not a known channel")
 	case UnknownEvent:
-		return &Error{Pointer: at + "/event", Reason: "is not an event of this channel"}
+		return byCatalogue(at+"/event", "is not an event of this channel")
+	case ArchivedEvent:
+		return byCatalogue(at+"/event", archived)
 	case ReservedChannel:
 		return &Error{Pointer: at + "/channel", Reason: "is reserved for belfry's own events"}
 	case KnownEvent:
 	}
-	return nil
+	return d.declare(e, at+"/payload")
 }

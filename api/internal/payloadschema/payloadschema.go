@@ -12,6 +12,7 @@ import (
 	"reflect"
 	"strconv"
 	"strings"
+	"sync"
 
 	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/santhosh-tekuri/jsonschema/v6"
@@ -197,8 +198,11 @@ func measure(v any, depth int, objects *int) *Error {
 	return nil
 }
 
-// Cache keeps the schemas that were used last. It is safe for concurrent use.
-type Cache struct{ schemas *lru.Cache[source, *Schema] }
+// Cache keeps the schemas that were used last. It is safe for concurrent use, and its zero value is ready.
+type Cache struct {
+	once    sync.Once
+	schemas *lru.Cache[source, *Schema]
+}
 
 // source identifies the text of a schema by where it is, so that a hit does not have to read it.
 type source struct {
@@ -206,17 +210,12 @@ type source struct {
 	length int
 }
 
-// NewCache returns an empty cache.
-func NewCache() *Cache {
-	schemas, _ := lru.New[source, *Schema](maxCached) // fails only for a size below 1
-	return &Cache{schemas}
-}
-
 // Compile is the function Compile for a schema whose bytes never change, like those of a catalogue.
 func (c *Cache) Compile(schema json.RawMessage) (*Schema, error) {
 	if len(schema) == 0 {
 		return Compile(schema)
 	}
+	c.once.Do(func() { c.schemas, _ = lru.New[source, *Schema](maxCached) }) // fails only for a size below 1
 	key := source{&schema[0], len(schema)}
 	if s, ok := c.schemas.Get(key); ok {
 		return s, nil

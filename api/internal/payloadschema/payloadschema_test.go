@@ -110,7 +110,7 @@ func TestCheck_steps(t *testing.T) {
 
 func TestCache(t *testing.T) {
 	t.Parallel()
-	c, text := NewCache(), json.RawMessage(invoice)
+	c, text := &Cache{}, json.RawMessage(invoice)
 	first, err := c.Compile(text)
 	if err != nil {
 		t.Fatal(err)

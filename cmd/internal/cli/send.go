@@ -43,6 +43,7 @@ func sendCommand(o *Options) *cobra.Command {
 			"are reported by line number, and the others are accepted. A terminal shows progress instead of\n" +
 			"receipts.",
 		Example: "  echo '{\"messageId\":\"m-1\"}' | belfry send --channel SMS --event DELIVERY --payload -\n" +
+			"  belfry send --event invoice.paid --payload invoice.json\n" +
 			"  belfry send --file events.ndjson",
 		Args: noCommand,
 	}
@@ -51,7 +52,7 @@ func sendCommand(o *Options) *cobra.Command {
 	f.StringVar(&file, "file", "", "`FILE` with complete events; - for standard input")
 	f.IntVar(&skip, "skip", 0, "skip the first `N` events of --file, to resume an interrupted send")
 	f.StringVar(&payload, "payload", "", "`FILE` with the payload of one event; - for standard input")
-	f.StringVar(&e.Channel, "channel", "", "channel of the event, such as SMS")
+	f.StringVar(&e.Channel, "channel", "", "channel of the event, such as SMS; optional if only one own channel has the event")
 	f.StringVar(&e.Event, "event", "", "name of the event, such as DELIVERY")
 	f.StringVar(&e.AccountID, "account", "", "`ID` of the account to use instead of the API key's own; requires the admin:events scope")
 	f.StringVar(&e.EventID, "event-id", "", "event ID, which makes it safe to send the event again")
@@ -67,7 +68,7 @@ func sendCommand(o *Options) *cobra.Command {
 		}
 		switch {
 		case (file == "") == (payload == ""):
-			return usage("specify either --file, or --channel, --event and --payload")
+			return usage("specify either --file, or --event and --payload")
 		case file != "" && e.AccountID != "": // the events would be of the key's own account
 			return usage("--account requires --payload: in a file, set accountId on each event")
 		case file == "" && skip != 0:
@@ -99,7 +100,7 @@ func sendCommand(o *Options) *cobra.Command {
 type sentEvent struct {
 	AccountID     string          `json:"accountId,omitempty"`
 	EventID       string          `json:"eventId,omitempty"`
-	Channel       string          `json:"channel"`
+	Channel       string          `json:"channel,omitempty"`
 	Event         string          `json:"event"`
 	ApplicationID string          `json:"applicationId,omitempty"`
 	EntityID      string          `json:"entityId,omitempty"`
@@ -112,8 +113,8 @@ type sentEvent struct {
 
 // sendBody makes the body of one event.
 func sendBody(o *Options, payload string, e sentEvent) (body []byte, err error) {
-	if e.Channel == "" || e.Event == "" {
-		return nil, usage("--channel and --event are required with --payload")
+	if e.Event == "" {
+		return nil, usage("--event is required with --payload")
 	}
 	if e.Payload, err = readPayload(o, payload); err != nil {
 		return nil, err

@@ -1,0 +1,80 @@
+package api
+
+import (
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"example.com/belfry/api/internal/payloadschema"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// payloadChecker validates payloads. Its zero value is ready.
+type payloadChecker struct{ schemas payloadschema.Cache }
+
+// check is event.Options.CheckPayload.
+func (c *payloadChecker) check(schema, payload json.RawMessage) *event.Error {
+	s, err := c.schemas.Compile(schema)
+	if err != nil { // it compiled when it was stored, with the library of that release
+		return &event.Error{Reason: "cannot be validated, because the schema of its event type is not valid: " + err.Error()}
+	}
+	if e, ok := errors.AsType[*payloadschema.Error](s.Check(payload)); ok {
+		return &event.Error{Pointer: e.Pointer, Reason: e.Reason}
+	}
+	return nil
+}
+
+// decodeCurrent decodes events with a catalogue that has every change that was answered, on
+// any node, and leaves the request refreshed.
+//
+// INV api-events-meet-current-catalogue: a node that a change has passed over neither rejects
+// a type that it does not know yet, nor accepts an event by an earlier state of its type.
+func decodeCurrent(r *request, decode func(*model.Catalogue) ([]*event.Event, error)) ([]*event.Event, error) {
+	used := r.catalogue()
+	es, err := decode(used)
+	if e, refused := errors.AsType[*event.Error](err); err == nil {
+		if err := r.refresh(); err != nil {
+			return nil, err
+		}
+	} else if n := r.s.auth.newcomers; refused && e.ByCatalogue && !n.fresh() {
+		if _, current := n.catchUp(r.ctx(), "catalogue:"+r.caller.account); !current && !n.fresh() {
+			return nil, &model.Error{
+				Code: model.CodeUnavailable, RetryAfter: 1,
+				Message: "this node cannot check the event type because it cannot reach the leader right now: try again, or use another node",
+			}
+		}
+	}
+	if now := r.catalogue(); now != used {
+		es, err = decode(now)
+	}
+	return es, eventError(err)
+}
+
+// checkCatalogue refuses a channel and an event that do not exist; either may
+// be empty. at is what stands before their names.
+func checkCatalogue(c *model.Catalogue, channel, name, at string, v *model.Violations) {
+	switch {
+	case channel == "" && name == "":
+	case channel == "":
+		known := slices.ContainsFunc(c.Channels(), func(c model.Channel) bool { return c.Has(name) })
+		if !known {
+			v.Add(at+"event", "is not an event of any channel")
+		}
+	default:
+		switch c, ok := c.Channel(channel); {
+		case !ok:
+			v.Add(at+"channel", "is not a known channel")
+		case name != "" && !c.Has(name):
+			v.Add(at+"event", "is not an event of this channel")
+		}
+	}
+}
+
+// checkHistoryFilter is checkCatalogue for a filter of accepted events. They outlive a deleted type
+// or channel, so no name is refused once the platform has declared a catalogue.
+func checkHistoryFilter(c *model.Catalogue, channel, name, at string, v *model.Violations) {
+	if c == nil {
+		checkCatalogue(nil, channel, name, at, v)
+	}
+}

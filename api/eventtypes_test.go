@@ -1,0 +1,166 @@
+package api
+
+import (
+	"encoding/json"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+var platformTypes = model.NewCatalogue([]model.ChannelSpec{
+	{Name: "BILLING", Own: true, Events: []model.EventType{
+		{Name: "invoice.paid", Example: json.RawMessage(`{"id": "in_1"}`), Schema: json.RawMessage(`{"required":["id"]}`)},
+		{Name: "invoice.checked", Validate: true, Schema: json.RawMessage(`{"required":["id"],"properties":{"id":{"type":"string"}}}`)},
+		{Name: "usage", Batched: true},
+		{Name: "shared"},
+		{Name: "old", Archived: true},
+		{Name: "moved", Archived: true},
+		{Name: "SMS.DELIVERY"},
+		{Name: "SMS.other"},
+	}},
+	{Name: "SHOP", Own: true, Events: []model.EventType{{Name: "orders/create"}, {Name: "shared"}, {Name: "moved"}}},
+	{Name: "CLOSED", Own: true, Archived: true, Events: []model.EventType{{Name: "closed"}}},
+	{Name: "EMPTY", Own: true},
+	{Name: "SMS", Events: []model.EventType{{Name: "added"}}},
+})
+
+func withPlatformTypes(o *Options) { o.Catalogue = func() *model.Catalogue { return platformTypes } }
+
+// outcomeOf posts one event and says what was accepted, or where and why it was rejected.
+func outcomeOf(t *testing.T, h *harness, plane *fakeEvents, header map[string]string, body string) string {
+	t.Helper()
+	clear(plane.events)
+	res := h.do(t, scenario{method: "POST", url: eventsPath, key: keyFull, body: body, header: header})
+	for _, e := range plane.events {
+		return e.Channel + " " + e.Name + map[bool]string{true: " batched", false: " bare"}[e.Batches()]
+	}
+	_, at := refusal(t, res.Body.String())
+	for pointer, reason := range at {
+		return pointer + " " + reason
+	}
+	return res.Body.String()
+}
+
+func TestPublish_declaredTypes(t *testing.T) {
+	t.Parallel()
+	h, plane := eventsHarness(t, withPlatformTypes)
+	const checked = `{"event":"invoice.checked","payload":{"id":"in_1"}}`
+	for body, want := range map[string]string{
+		`{"channel":"BILLING","event":"invoice.paid","payload":{}}`: "BILLING invoice.paid bare",
+		`{"event":"orders/create","payload":{}}`:                    "SHOP orders/create bare",
+		`{"channel":null,"event":"usage","payload":{}}`:             "BILLING usage batched",
+		`{"event":"moved","payload":{}}`:                            "SHOP moved bare",
+		`{"channel":"SMS","event":"added","payload":{}}`:            "SMS added bare",
+		`{"channel":"SHOP","event":"shared","payload":{}}`:          "SHOP shared bare",
+		least:                                   "SMS DELIVERY batched",
+		checked:                                 "BILLING invoice.checked bare",
+		`{"event":"shared","payload":{}}`:       "/channel is required, because several channels have this event: BILLING, SHOP",
+		`{"event":"added","payload":{}}`:        "/channel is required, because no own channel has this event",
+		`{"event":"Invoice.Paid","payload":{}}`: "/channel is required, because no own channel has this event",
+		`{"payload":{}}`:                        "/event must not be null",
+		`{"channel":"BILLING","event":"invoice.*","payload":{}}`:          "/event is not an event of this channel",
+		`{"event":"old","payload":{}}`:                                    "/event is an archived event type",
+		`{"event":"closed","payload":{}}`:                                 "/event is an archived event type",
+		`{"channel":"BILLING","event":"moved","payload":{}}`:              "/event is an archived event type",
+		`{"event":"usage","batched":false,"payload":{}}`:                  "/batched is not a known event field",
+		`{"event":"invoice.checked","payload":{"id":1}}`:                  "/payload/id must be of type string, not number",
+		`[` + checked + `,{"event":"invoice.checked","payload":{"a":1}}]`: "/1/payload/id is required",
+	} {
+		if got := outcomeOf(t, h, plane, nil, body); !strings.HasPrefix(got, want) {
+			t.Errorf("%s: %s, want %s", body, got, want)
+		}
+	}
+}
+
+func TestPublish_declaredCloudTypes(t *testing.T) {
+	t.Parallel()
+	h, plane := eventsHarness(t, withPlatformTypes)
+	for kind, want := range map[string]string{
+		"invoice.paid":         "BILLING invoice.paid bare",
+		"BILLING.invoice.paid": "BILLING invoice.paid bare",
+		"orders/create":        "SHOP orders/create bare",
+		"usage":                "BILLING usage batched",
+		"SMS.DELIVERY":         "SMS DELIVERY batched",
+		"BILLING.SMS.DELIVERY": "BILLING SMS.DELIVERY bare",
+		"SMS.other":            "BILLING SMS.other bare",
+		"SMS.added":            "SMS added bare",
+		"SHOP.shared":          "SHOP shared bare",
+		"shared":               "/type must have the form CHANNEL.EVENT, because several channels have this event: BILLING, SHOP",
+		"old":                  "/type is an archived event type",
+		"BILLING.old":          "/type is an archived event type",
+		"BILLING.none":         "/type does not name an event of this channel",
+		"invoice.PAID":         "/type is not an event of an own channel",
+		"invoice.checked":      "/data/id is required",
+	} {
+		one := jsonf(`{"specversion":"1.0","id":"1","source":"/s","type":%q,"data":{}}`, kind)
+		for mode, got := range map[string]string{
+			"structured": outcomeOf(t, h, plane, map[string]string{"Content-Type": typeCloudEvent}, one),
+			"binary":     outcomeOf(t, h, plane, map[string]string{"Ce-Specversion": "1.0", "Ce-Id": "1", "Ce-Source": "/s", "Ce-Type": kind}, `{}`),
+			"batch":      strings.TrimPrefix(outcomeOf(t, h, plane, map[string]string{"Content-Type": typeCloudBatch}, "["+one+"]"), "/0"),
+		} {
+			if !strings.HasPrefix(got, want) {
+				t.Errorf("%s, %s: %s, want %s", kind, mode, got, want)
+			}
+		}
+	}
+}
+
+// INV api-events-meet-current-catalogue
+func TestPublish_catalogueChangedElsewhere(t *testing.T) {
+	t.Parallel()
+	var current atomic.Pointer[model.Catalogue]
+	cluster := &fakeCluster{}
+	h, plane := eventsHarness(t, func(o *Options) { o.Catalogue, o.Cluster = current.Load, passedOver{cluster} })
+	for _, c := range []struct {
+		to   model.EventType
+		want string
+	}{
+		{model.EventType{Name: "e"}, "BILLING e bare"},
+		{model.EventType{Name: "e", Batched: true}, "BILLING e batched"},
+		{model.EventType{Name: "e", Archived: true}, "/event is an archived event type"},
+		{model.EventType{Name: "e"}, "BILLING e bare"},
+	} {
+		cluster.catchUp = func() {
+			current.Store(model.NewCatalogue([]model.ChannelSpec{{Name: "BILLING", Own: true, Events: []model.EventType{c.to}}}))
+		}
+		if got := outcomeOf(t, h, plane, nil, `{"event":"e","payload":{}}`); !strings.HasPrefix(got, c.want) {
+			t.Errorf("%+v: %s, want %s", c.to, got, c.want)
+		}
+	}
+	cluster.err = model.Errorf(model.CodeUnavailable, "no quorum")
+	h.publish(t, typeJSON, `{"event":"later","payload":{}}`, 503)
+	h.publish(t, typeJSON, `{"event":"e","payload":1}`, 400)
+}
+
+func TestReaders_declaredTypes(t *testing.T) {
+	t.Parallel()
+	h, archive, watcher := watchHarness(t, withPlatformTypes, func(o *Options) { o.Events = &fakeEvents{} })
+	for query, want := range map[string]event.Filter{
+		"event=orders%2Fcreate":        {Name: "orders/create"},
+		"channel=BILLING&event=old":    {Channel: "BILLING", Name: "old"},
+		"channel=DELETED&event=erased": {Channel: "DELETED", Name: "erased"},
+	} {
+		if h.must(t, "GET", eventsPath+"?"+query, keyFull, "", 200); archive.asked.filter != want {
+			t.Errorf("%s: searched for %+v", query, archive.asked.filter)
+		}
+		h.must(t, "GET", "/events/1/dead-letters?"+query, keyFull, "", 200)
+	}
+	if h.must(t, "POST", matchPath, keyFull, `{"event":"invoice.checked"}`, 200); watcher.matched.Channel != "BILLING" {
+		t.Errorf("matched %+v", watcher.matched)
+	}
+	h.must(t, "POST", matchPath, keyFull, `{"event":"invoice.checked","payload":{}}`, 400)
+	for of, want := range map[string]string{
+		`"channel":"BILLING","event":"invoice.paid"`: `"payload":{"was":{"id":"in_1"}}`,
+		`"event":"invoice.paid"`:                     `"payload":{"was":{"id":"in_1"}}`,
+		`"channel":"SHOP"`:                           `"payload":{"was":{}}`,
+		`"channel":"EMPTY"`:                          `"results":[]`,
+		`"channel":"SHOP","event":"erased"`:          `"results":[]`,
+	} {
+		if got := h.must(t, "POST", evaluatePath, keyFull, `{"transform":"{'was':payload}",`+of+`}`, 200); !strings.Contains(got, want) {
+			t.Errorf("%s: %s, want %s", of, got, want)
+		}
+	}
+}

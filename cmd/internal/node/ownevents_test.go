@@ -1,0 +1,124 @@
+package node
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// Own events keep their order, their webhook-ids and their bodies, whatever becomes of their type.
+// INV event-form-fixed-at-acceptance
+func TestNode_ownEvents(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t, 3)
+	n1, n2, n3 := c.nodes[0], c.nodes[1], c.nodes[2]
+	c.waitBalanced(n1, "n1", "n2", "n3")
+	for _, at := range c.nodes {
+		c.eventually("the feature level is raised", func() bool { return at.outboxes.Store(0).Level() >= model.LevelThree })
+	}
+	send := func(at *testNode, method, path, format string, args ...any) answer {
+		t.Helper()
+		return c.must(at, method, path, json.RawMessage(fmt.Sprintf(format, args...)))
+	}
+	declare := func(paid string) {
+		t.Helper()
+		send(n1, http.MethodPut, "/catalogue/1/channels/BILLING", `{"events":[{"name":"invoice.paid"%s},{"name":"orders/create","example":{"id":"o_1"}}]}`, paid)
+	}
+	post := func(at *testNode, n int) {
+		t.Helper()
+		send(at, http.MethodPost, "/events/1/events", `{"eventId":"e%d","event":"invoice.paid","payload":{"n":%[1]d}}`, n)
+	}
+	ordered, rejecting := newHook(t), newHook(t)
+	ordered.Always(dispatchtest.Answer{Status: http.StatusOK})
+	rejecting.Always(dispatchtest.Answer{Status: http.StatusInternalServerError})
+	declare("")
+	for id, profile := range map[string]string{
+		"ordered":   fmt.Sprintf(`"webhook":{"notifyUrl":%q,"contentType":"application/xml"},"ordering":"STRICT","paused":true`, ordered.URL),
+		"rejecting": fmt.Sprintf(`"webhook":{"notifyUrl":%q},"retry":{"policy":"none"}`, rejecting.URL),
+		"polled":    `"delivery":"PULL"`,
+	} {
+		send(n2, http.MethodPost, "/subscriptions/1/subscription/BILLING", `{"subscriptionId":%q,"events":["invoice.*"],"profile":{"profileId":%[1]q,%s}}`, id, profile)
+	}
+
+	// Each post goes to another node than the change before it.
+	post(n2, 1)
+	dead := rejecting.Next(t)
+	send(n1, http.MethodPut, "/subscriptions/1/profiles/rejecting", `{"paused":true}`)
+	declare(`,"batched":true`)
+	post(n3, 2)
+	post(n2, 3)
+	declare("")
+	post(n3, 4)
+	if got := send(n1, http.MethodPost, "/events/1/events", `{"eventId":"e2","channel":"BILLING","event":"invoice.paid","payload":{"n":2}}`); !strings.Contains(got.String(), `"DUPLICATE","deliveries":3}`) {
+		t.Errorf("the same event with its channel: %s", got)
+	}
+	declare(`,"batched":true,"archived":true`)
+	if got, _ := c.served(n2, http.MethodPost, "/events/1/events", json.RawMessage(`{"event":"invoice.paid","payload":{}}`)); got.status != http.StatusBadRequest || !strings.Contains(got.String(), "archived") {
+		t.Errorf("an archived type: %s", got)
+	}
+
+	send(n1, http.MethodPut, "/subscriptions/1/profiles/ordered", `{"paused":false}`)
+	expect := func(h *dispatchtest.Receiver, id, body string) string {
+		t.Helper()
+		got := h.Next(t)
+		if string(got.Body) != body || id != "" && got.Header.Get("Webhook-Id") != id || got.Header.Get("Content-Type") != event.ContentTypeJSON {
+			t.Fatalf("got %v %s, want %s %s", got.Header, got.Body, id, body)
+		}
+		return got.Header.Get("Webhook-Id")
+	}
+	first := expect(ordered, "", `{"n":1}`)
+	expect(ordered, "", `{"results":[{"n":2},{"n":3}]}`)
+	last := expect(ordered, "", `{"n":4}`)
+
+	page := decode[event.PollPage](t, c.must(n3, http.MethodGet, "/events/1/profiles/polled/poll?wait=0&signed=true", nil))
+	var polled []string
+	for _, e := range page.Events {
+		polled = append(polled, e.Request.Headers["Belfry-Event"]+" "+e.Request.Body)
+	}
+	if got := strings.Join(polled, " "); got != `invoice.paid {"n":1} invoice.paid {"results":[{"n":2}]} invoice.paid {"results":[{"n":3}]} invoice.paid {"n":4}` {
+		t.Errorf("polled %s", got)
+	}
+	send(n2, http.MethodPost, "/events/1/profiles/polled/confirm", `{"cursor":%q}`, page.Cursor)
+
+	rejecting.Always(dispatchtest.Answer{Status: http.StatusOK})
+	send(n1, http.MethodPut, "/subscriptions/1/profiles/rejecting", `{"paused":false}`)
+	c.eventually("nothing is pending", func() bool {
+		return n1.outboxes.Store(0).Pending()+n2.outboxes.Store(0).Pending()+n3.outboxes.Store(0).Pending() == 0
+	})
+	for rejecting.Unread() > 0 {
+		rejecting.Next(t)
+	}
+	send(n2, http.MethodPost, "/events/1/replays", `{"filter":{"event":"invoice.paid"}}`)
+	expect(rejecting, dead.Header.Get("Webhook-Id"), `{"n":1}`)
+	c.eventually("the history has the deliveries", func() bool { return len(search(c, n1, "profileId=ordered&status=DELIVERED")) == 4 })
+	c.must(n3, http.MethodPost, "/events/1/deliveries/"+first+"/resend", nil)
+	expect(ordered, first, `{"n":1}`)
+	send(n3, http.MethodPost, "/events/1/replays", `{"filter":{"status":"DELIVERED","profileId":"ordered","eventId":"e4"}}`)
+	expect(ordered, last, `{"n":4}`)
+	declare(`,"archived":true`)
+	send(n2, http.MethodPost, "/events/1/replays", `{"filter":{"status":"DELIVERED","profileId":"ordered","eventId":"e2"}}`)
+	expect(ordered, "", `{"results":[{"n":2}]}`)
+
+	send(n3, http.MethodPost, "/events/1/profiles/ordered/test", `{"channel":"BILLING","event":"orders/create"}`)
+	expect(ordered, "", `{"id":"o_1"}`)
+	send(n3, http.MethodPost, "/events/1/profiles/ordered/test", `{"channel":"BILLING","event":"invoice.paid"}`)
+	expect(ordered, "", `{}`)
+	send(n2, http.MethodPost, "/events/1/events", `{"event":"orders/create","webhook":{"url":%q},"payload":{"n":5}}`, ordered.URL)
+	expect(ordered, "", `{"n":5}`)
+
+	for _, id := range []string{"ordered", "rejecting", "polled"} {
+		c.must(n1, http.MethodDelete, "/subscriptions/1/subscription/BILLING/"+id, nil)
+	}
+	c.must(n1, http.MethodDelete, "/catalogue/1/channels/BILLING", nil)
+	for _, query := range []string{"event=invoice.paid", "channel=BILLING&event=invoice.paid"} {
+		if got := search(c, n2, query); len(got) != 4 {
+			t.Errorf("%s finds %v of a deleted channel", query, got)
+		}
+	}
+}
