@@ -21,16 +21,19 @@ var openAPI []byte
 func OpenAPI() []byte { return openAPI }
 
 // openedAPI is the document for a cluster with a catalogue of its own: its lists of channels and
-// events admit other names. The embedded one keeps them closed, because generated code has types
+// events admit other names, and an event needs no channel.
+// The embedded one keeps them closed, because generated code has types
 // and constants for them. This one names nothing that is declared, since it is public.
 var openedAPI = sync.OnceValue(func() []byte {
 	b := builtInNames.ReplaceAll(openAPI, []byte("x-extensible-enum$1"))
+	b = builtInChannel.ReplaceAll(b, []byte("required: [$1"))
 	return builtInItems.ReplaceAll(b, fmt.Appendf(nil, "maxItems: %d", model.MaxListItems+model.MaxChannelEvents))
 })
 
 var (
-	builtInNames = regexp.MustCompile(`enum(: \[.*) # built-in names`)
-	builtInItems = regexp.MustCompile(`maxItems: \d+ # built-in names`)
+	builtInNames   = regexp.MustCompile(`enum(: \[.*) # built-in names`)
+	builtInItems   = regexp.MustCompile(`maxItems: \d+ # built-in names`)
+	builtInChannel = regexp.MustCompile(`required: \[channel, (.*) # built-in names`)
 )
 
 var configurationSchema = sync.OnceValues(func() ([]byte, error) { return configfile.Schema(openedAPI()) })

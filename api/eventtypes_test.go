@@ -33,7 +33,7 @@ func withPlatformTypes(o *Options) { o.Catalogue = func() *model.Catalogue { ret
 func outcomeOf(t *testing.T, h *harness, plane *fakeEvents, header map[string]string, body string) string {
 	t.Helper()
 	clear(plane.events)
-	res := h.do(t, scenario{method: "POST", url: eventsPath, key: keyFull, body: body, header: header})
+	res := h.do(t, scenario{method: "POST", url: eventsPath, key: keyFull, body: body, header: header, offSpec: header != nil})
 	for _, e := range plane.events {
 		return e.Channel + " " + e.Name + map[bool]string{true: " batched", false: " bare"}[e.Batches()]
 	}
