@@ -97,6 +97,7 @@ const (
 	tagChangeChannel       tag = 200
 	tagDeleteChannel       tag = 201
 	tagSetDefaults         tag = 205
+	tagSupplySigning       tag = 210
 )
 
 // commands says how each command is decoded, and from which feature level it may be
@@ -142,6 +143,7 @@ var commands = map[tag]struct {
 	tagSetEventGroups:      {decodeAs[SetEventGroups], model.LevelTwo},
 	tagAuditReplay:         {decodeAs[AuditReplay], model.LevelTwo},
 	tagRotateSigning:       {decodeAs[RotateSigning], model.LevelTwo},
+	tagSupplySigning:       {decodeAs[SupplySigning], model.LevelThree},
 	tagAuditSigning:        {decodeAs[AuditSigning], model.LevelTwo},
 	tagTogether:            {decodeAs[Together], model.LevelTwo},
 	tagCreatePortalLink:    {decodeAs[CreatePortalLink], model.LevelTwo},
