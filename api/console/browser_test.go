@@ -43,12 +43,14 @@ type browser struct {
 	theme   atomic.Value // string
 	// signedIn: requests get the cookie of a session, whatever the browser has.
 	signedIn atomic.Bool
+	// base is what the paths of pages follow.
+	base string
 }
 
 // newBrowser opens a tab, or skips the test with what is missing.
 func newBrowser(t *testing.T) *browser {
 	t.Helper()
-	b := &browser{}
+	b := &browser{base: Prefix}
 	b.theme.Store("light")
 	b.signedIn.Store(true)
 	b.server = httptest.NewServer(http.HandlerFunc(b.serve))
@@ -89,6 +91,10 @@ func (b *browser) showFixture(tb testing.TB, f fixture) {
 	if f.api != nil {
 		f.api(api)
 	}
+	if b.base = Prefix; f.portal {
+		b.base = testPortal
+		api.asCustomer()
+	}
 	b.show(newConsole(tb, api))
 	b.signedIn.Store(f.screen != "/sign-in")
 }
@@ -104,7 +110,7 @@ func (b *browser) open(ctx context.Context, l browsertest.Look, path string) err
 	if err := b.As(ctx, l); err != nil {
 		return err
 	}
-	return chromedp.Do(ctx, chromedp.Navigate(b.server.URL+Prefix+path))
+	return chromedp.Do(ctx, chromedp.Navigate(b.server.URL+b.base+path))
 }
 
 // sound has axe look at the page that is shown.

@@ -16,7 +16,7 @@ func eventScreens() []screen {
 	return slices.Concat([]screen{
 		{
 			path: "/events", file: "events.html", title: "Events", scope: model.ScopeEventsRead,
-			nav: &navItem{group: navEvents, label: "Events", icon: "events", key: 'e', order: 1}, get: searchEvents,
+			nav: &navItem{group: navEvents, label: "Events", icon: "events", key: 'e', order: 1, front: 2}, get: searchEvents,
 		},
 		{path: "/events/{id}", file: "event.html", title: "Event", scope: model.ScopeEventsRead, get: showEvent},
 		{path: "/events/{id}/deliveries/{delivery}/{attempt}", file: "attempt.html", title: "Attempt", scope: model.ScopeEventsRead, scripts: signatureScripts, get: showAttempt},
@@ -64,6 +64,19 @@ func (r eventRow) Without() string {
 	}
 	return "no subscription matched"
 }
+
+// deliveriesShown is how many deliveries the row of an event has in the portal.
+const deliveriesShown = 3
+
+// Shown are its first deliveries, those that need a look first.
+func (r eventRow) Shown() []client.DeliverySummary {
+	return slices.SortedStableFunc(slices.Values(r.Deliveries), func(a, b client.DeliverySummary) int {
+		return slices.Index(statuses, a.Status) - slices.Index(statuses, b.Status)
+	})[:len(r.Deliveries)-r.More()]
+}
+
+// More counts the deliveries that Shown omits.
+func (r eventRow) More() int { return max(0, len(r.Deliveries)-deliveriesShown) }
 
 type statusCount struct {
 	Status event.Status

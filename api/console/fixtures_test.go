@@ -25,12 +25,14 @@ type fixture struct {
 	want, not []string
 	// status; 0: 200.
 	status int
+	// portal: a browser sees the page as a customer does.
+	portal bool
 }
 
 // fixtures joins those of every area. A new area adds its line here.
 func fixtures() []fixture {
 	return slices.Concat(
-		sessionFixtures(), portalFixtures(),
+		sessionFixtures(), portalFixtures(), endpointFixtures(),
 		overviewFixtures(),
 		destinationFixtures(), incidentFixtures(),
 		setupFixtures(), renewalFixtures(),

@@ -59,7 +59,7 @@ func (v *visit) page(a *answer) *page {
 		} else if p.Who == "" {
 			p.Who = "key " + v.caller.KeyID
 		}
-		p.Menu = v.c.menu(p.scopes, strings.TrimPrefix(v.r.URL.Path, Prefix))
+		p.Menu = v.c.menu(p.scopes, strings.TrimPrefix(v.r.URL.Path, Prefix), v.inPortal())
 		if v.screen.page() { // a part of a page would take the message from the page
 			p.Flash, p.FlashWarns = strings.CutPrefix(v.flash(), warningMark)
 		}

@@ -59,7 +59,7 @@ func (v *visit) paletteOf(text string, found *client.SearchResults) paletteAnswe
 
 // screenResults are the screens that the caller may see.
 func (v *visit) screenResults() (entries []result) {
-	for _, g := range v.c.menu(v.caller.Scopes, "") {
+	for _, g := range v.c.menu(v.caller.Scopes, "", v.inPortal()) {
 		for _, it := range g.Items {
 			entries = append(entries, result{Kind: "Page", Label: it.Label, Href: it.Href, Key: it.Key})
 		}

@@ -110,11 +110,19 @@ func (v *visit) enter(s session) *answer {
 	v.markDoor(left)
 	switch id := who.Portal.ProfileID; {
 	case id != "" && model.ScopeSubscriptionsRead.Allows(who.Scopes):
-		return v.redirect(at("/profiles/{}", id))
+		return v.redirect(at("/endpoints/{}", id))
 	case id != "" && model.ScopeEventsRead.Allows(who.Scopes):
 		return v.redirect(address(at("/events"), url.Values{"profileId": {id}}))
 	}
-	return v.redirect(at("/"))
+	return v.redirect(v.home(who.Scopes))
+}
+
+// home is the overview, and in the portal the first entry of the menu.
+func (v *visit) home(scopes []model.Scope) string {
+	if !v.inPortal() {
+		return at("/")
+	}
+	return v.c.menu(scopes, "", true)[0].Items[0].Href // the catalogue needs no scope
 }
 
 func (v *visit) markDoor(age time.Duration) {

@@ -65,6 +65,7 @@ func strayings(t *testing.T, res *httptest.ResponseRecorder) (found []string) {
 		t.Fatal(err)
 	}
 	read := func(text string) {
+		text = strings.NewReplacer("Node.js", "", `"node:`, "").Replace(text) // of snippets
 		if at := operatorWords.FindStringIndex(text); at != nil {
 			found = append(found, text[max(0, at[0]-50):min(len(text), at[1]+50)])
 		}
@@ -167,7 +168,7 @@ func TestPortal_door(t *testing.T) {
 		"another site":    {method: "POST", cookie: window, site: "cross-site", status: 403},
 		"click":           {method: "POST", cookie: window, status: 303, uses: 1, has: testToken + "; Path=/portal/link1/; Max-Age=3600; HttpOnly; SameSite=Lax"},
 		"click in iframe": {method: "POST", cookie: frame, status: 303, uses: 1, has: testToken + "; Path=/portal/link1/; Max-Age=3600; HttpOnly; Secure; SameSite=None; Partitioned"},
-		"reload":          {method: "GET", cookie: cookieSession + "=IBSSO:" + testToken, status: 303, has: testPortal + "/profiles/orders"},
+		"reload":          {method: "GET", cookie: cookieSession + "=IBSSO:" + testToken, status: 303, has: testPortal + "/endpoints/orders"},
 		"used":            {method: "POST", cookie: window, refusal: model.CodeUnauthorized, status: 410, uses: 1, has: "no longer works"},
 		"no quorum":       {method: "POST", cookie: window, refusal: model.CodeUnavailable, status: 503, uses: 1, has: "blfp_link1_secret"},
 	} {

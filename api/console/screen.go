@@ -42,7 +42,7 @@ func screens() []screen {
 		sessionScreens(), passwordScreens(), portalScreens(),
 		overviewScreens(),
 		destinationScreens(), incidentScreens(),
-		eventScreens(),
+		endpointScreens(), eventTypeScreens(), eventScreens(),
 		paletteScreens(), stateScreens(),
 		subscriptionScreens(), profileScreens(), securityScreens(), signingScreens(), certificateScreens(), renewalScreens(), hierarchyScreens(),
 		defaultsScreens(),
@@ -61,6 +61,8 @@ type navItem struct {
 	key rune
 	// order within the group.
 	order int
+	// front is its place among the portal's first entries, from 1; 0: it is under Advanced there.
+	front int
 }
 
 // navGroup is a heading of the menu; the zero value stands above all of them.
@@ -68,7 +70,8 @@ type navGroup int
 
 // The groups of the menu.
 const (
-	navTop navGroup = iota
+	navPortal navGroup = iota - 1 // only the portal has it
+	navTop
 	navSubscriptions
 	navEvents
 	navCluster
@@ -84,6 +87,8 @@ type (
 	menuGroup struct {
 		Title string
 		Items []menuItem
+		// Advanced groups are folded away in the portal.
+		Advanced bool
 	}
 	menuItem struct {
 		Href, Label, Icon, Key string
@@ -92,16 +97,22 @@ type (
 )
 
 // menu has what the caller may see. at is the path of the page below Prefix.
-func (c *Console) menu(scopes []model.Scope, at string) []menuGroup {
+func (c *Console) menu(scopes []model.Scope, at string, portal bool) []menuGroup {
 	type row struct {
-		*navItem
+		navItem
 		path string
 	}
 	var rows []row
 	for i := range c.screens {
-		if s := &c.screens[i]; s.nav != nil && s.allows(scopes) {
-			rows = append(rows, row{s.nav, s.path})
+		s := &c.screens[i]
+		if s.nav == nil || !s.allows(scopes) || s.nav.group == navPortal && !portal {
+			continue
 		}
+		r := row{*s.nav, s.path}
+		if portal && r.front > 0 {
+			r.group, r.order = navPortal, r.front
+		}
+		rows = append(rows, r)
 	}
 	slices.SortStableFunc(rows, func(a, b row) int {
 		if a.group != b.group {
@@ -112,7 +123,7 @@ func (c *Console) menu(scopes []model.Scope, at string) []menuGroup {
 	var out []menuGroup
 	for i, r := range rows {
 		if i == 0 || rows[i-1].group != r.group {
-			out = append(out, menuGroup{Title: navTitles[r.group]})
+			out = append(out, menuGroup{Title: navTitles[r.group], Advanced: portal && r.group != navPortal})
 		}
 		item := menuItem{Href: Prefix + r.path, Label: r.label, Icon: r.icon, Current: within(at, r.path)}
 		if r.key != 0 {
@@ -123,6 +134,29 @@ func (c *Console) menu(scopes []model.Scope, at string) []menuGroup {
 	}
 	return out
 }
+
+// advancedMenu is the part of the portal's menu that is folded away.
+type advancedMenu struct {
+	Groups []menuGroup
+	// Open: the page is not below one of the first entries.
+	Open bool
+}
+
+// Advanced returns that part; it has no groups outside the portal.
+func (p *page) Advanced() (m advancedMenu) {
+	m.Open = p.v.screen.path != "/new-endpoint" && p.v.screen.file != ""
+	for _, g := range p.Menu {
+		if g.Advanced {
+			m.Groups = append(m.Groups, g)
+		} else if slices.ContainsFunc(g.Items, func(it menuItem) bool { return it.Current }) {
+			m.Open = false
+		}
+	}
+	return m
+}
+
+// Home is the page that a session begins on.
+func (p *page) Home() string { return p.v.home(p.scopes) }
 
 // page reports whether the screen shows a page, or takes a form.
 func (s *screen) page() bool { return s.file != "" || s.post != nil }

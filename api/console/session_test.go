@@ -269,7 +269,7 @@ func TestScopes_menu(t *testing.T) {
 		c := newConsole(t, api)
 		body := get(t, c, "/settings").Body.String()
 		for _, s := range screens() {
-			if s.nav == nil {
+			if s.nav == nil || s.nav.group == navPortal {
 				continue
 			}
 			shown := strings.Contains(body, `<a href="`+Prefix+s.path+`"`)

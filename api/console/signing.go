@@ -48,6 +48,7 @@ type signingView struct {
 	client.SigningSecret
 	Name, Back string // of the owner, and its page
 	OfAccount  bool
+	OfEndpoint bool  // the profile is shown as one
 	Form       *form // nil: the secret is shown
 	Overlaps   []option
 }
@@ -55,6 +56,9 @@ type signingView struct {
 func (v *visit) signingOf() signingView {
 	view := signingView{Name: v.param("id"), OfAccount: v.param("account") != ""}
 	view.Back = at("/profiles/{}", view.Name)
+	if view.OfEndpoint = within(v.screen.path, "/endpoints"); view.OfEndpoint {
+		view.Back = at("/endpoints/{}", view.Name)
+	}
 	if view.OfAccount {
 		view.Name = v.param("account")
 		view.Back = at("/accounts/{}", view.Name)
@@ -63,7 +67,9 @@ func (v *visit) signingOf() signingView {
 }
 
 func (view signingView) under(a *answer) *answer {
-	if !view.OfAccount {
+	if view.OfEndpoint {
+		a = a.under("Endpoints", at("/endpoints"))
+	} else if !view.OfAccount {
 		a = a.under("Notification profiles", at("/profiles"))
 	}
 	return a.under(view.Name, view.Back)

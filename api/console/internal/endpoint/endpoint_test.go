@@ -1,0 +1,93 @@
+package endpoint
+
+import (
+	"encoding/json"
+	"errors"
+	"regexp"
+	"strings"
+	"testing"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/eventtree"
+	"example.com/belfry/fsm/model"
+)
+
+func offered() (out []model.Channel) {
+	cat := model.NewCatalogue([]model.ChannelSpec{{Name: "SHOP", Events: []model.EventType{{Name: "order.paid"}, {Name: "order.old", Archived: true}, {Name: "ping"}}}})
+	for _, name := range []string{"SHOP", "SMS"} {
+		c, _ := cat.Channel(name)
+		out = append(out, c)
+	}
+	return out
+}
+
+func stored(t *testing.T, subscriptions string) Endpoint {
+	t.Helper()
+	e := Endpoint{Profile: client.Profile{ProfileID: "p", Webhook: &client.Webhook{NotifyURL: "https://example.com/"}}}
+	if err := json.Unmarshal([]byte("["+subscriptions+"]"), &e.Subscriptions); err != nil {
+		t.Fatal(err)
+	}
+	return e
+}
+
+// INV console-endpoint-keeps.
+func TestEditor_Plan(t *testing.T) {
+	t.Parallel()
+	const (
+		ping     = `{"channel":"SHOP","subscriptionId":"a","events":["ping"]}`
+		filtered = `{"channel":"SHOP","subscriptionId":"f","name":"n","events":["ping"],"criteria":[{"entityId":"eu"}],"resources":["r"],"users":["u"],"filter":"true"}`
+		format   = `{"channel":"SMS","subscriptionId":"s","events":[{"event":"CLICK","format":"F"}]}`
+		profile  = `"profile":{"profileId":"p"}`
+	)
+	for name, tt := range map[string]struct{ stored, selected, put, deleted, refusal string }{
+		"untouched":           {stored: `{"channel":"SHOP","events":["order.paid","order.*"]},{"channel":"SMS","events":[]}`, selected: "SHOP order.*,SMS *"},
+		"a group":             {stored: ping, selected: "SHOP order.*,SHOP order.paid", put: `{"channel":"SHOP","subscriptionId":"a","events":["order.*"],` + profile + `}`},
+		"a built-in channel":  {stored: ping, selected: "SMS *", put: `{"channel":"SMS","subscriptionId":"p-ID","events":[],` + profile + `}`, deleted: "a"},
+		"an own channel":      {selected: "SHOP *", put: `{"channel":"SHOP","subscriptionId":"p-ID","events":["*"],` + profile + `}`},
+		"nothing":             {stored: ping, refusal: "select at least one"},
+		"nothing, as before":  {},
+		"conditions stay":     {stored: filtered, selected: "SHOP order.paid", put: `{"channel":"SHOP","subscriptionId":"f","name":"n","events":["order.paid"],"criteria":[{"entityId":"eu"}],"resources":["r"],"users":["u"],` + profile + `,"filter":"true"}`},
+		"and are not deleted": {stored: filtered, selected: "SMS CLICK", refusal: "conditions that would be lost"},
+		"formats stay":        {stored: format, selected: "SMS *", put: `{"channel":"SMS","subscriptionId":"s","events":[{"event":"CLICK","format":"F"},"DELIVERY","INBOUND_MESSAGE"],` + profile + `}`},
+		"two on one channel":  {stored: ping + "," + filtered},
+		"cannot be widened":   {stored: ping + "," + filtered, selected: "SHOP *", refusal: "no longer be selected"},
+		"nor by all events":   {stored: ping + "," + filtered + `,{"channel":"SMS","events":[]}`, selected: "*"},
+		"a hidden channel":    {stored: ping + `,{"channel":"RCS","subscriptionId":"h","events":[]}`, deleted: "a"},
+	} {
+		ed := stored(t, tt.stored).Edit(offered())
+		plan, err := ed.Plan(eventtree.Parse(strings.Split(tt.selected, ","), ed.Channels), strings.ToLower)
+		if err != nil || tt.refusal != "" {
+			if e, ok := errors.AsType[*model.Error](err); !ok || tt.refusal == "" || !strings.Contains(e.Violations()[0].Message, tt.refusal) {
+				t.Errorf("%s: got %v, want %q", name, err, tt.refusal)
+			}
+			continue
+		}
+		var put, deleted string
+		for _, s := range plan.Put {
+			b, _ := json.Marshal(s)
+			put += regexp.MustCompile(`p-\w{8}`).ReplaceAllString(string(b), "p-ID")
+		}
+		for _, s := range plan.Delete {
+			deleted += s.SubscriptionID
+		}
+		if put != tt.put || deleted != tt.deleted {
+			t.Errorf("%s: puts %s and deletes %q\nwant %s and %q", name, put, deleted, tt.put, tt.deleted)
+		}
+	}
+}
+
+func TestEndpoint_Takes(t *testing.T) {
+	t.Parallel()
+	got := stored(t, `{"channel":"SMS","events":["CLICK"]},{"channel":"SHOP","events":["order.*"]}`).Takes(offered())
+	if len(got) != 2 || got[0].Name != "order.paid" || got[1].Name != "CLICK" {
+		t.Errorf("got %v", got)
+	}
+}
+
+func TestNewID(t *testing.T) {
+	t.Parallel()
+	base := strings.Repeat("x", model.MaxIDLength)
+	if id := NewID(base); model.CheckID(id) != "" || id == NewID(base) {
+		t.Errorf("%s is invalid, or came twice", id)
+	}
+}

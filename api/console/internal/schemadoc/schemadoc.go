@@ -1,0 +1,192 @@
+// Package schemadoc turns a JSON Schema into a table of fields that people can read.
+package schemadoc
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+const (
+	// MaxFields is how many fields a table has, and MaxDepth how many levels.
+	MaxFields = 2000
+	MaxDepth  = 8
+	// maxParts is how many schemas one field can be made of through $ref, allOf, anyOf and oneOf.
+	maxParts = 200
+	// valuesMost is how many values of an enum are named.
+	valuesMost = 20
+)
+
+// Field is a property of an object, or of the objects in an array.
+type Field struct {
+	Name, Type, Description string
+	// Values are the permitted ones, in JSON; empty: any.
+	Values   string
+	Required bool
+	Fields   []Field
+}
+
+// Doc is the fields of a payload, in alphabetical order.
+type Doc struct {
+	Fields []Field
+	// Cut says that fields beyond MaxFields or MaxDepth are missing.
+	Cut bool
+}
+
+// Of reads a schema. It follows references within the schema and no others, and omits what it does not understand.
+func Of(schema json.RawMessage) Doc {
+	r := reader{left: MaxFields}
+	d := json.NewDecoder(bytes.NewReader(schema))
+	if d.UseNumber(); d.Decode(&r.root) != nil {
+		return Doc{}
+	}
+	fields := r.field([]any{r.root}, []string{"#"}, 0).Fields
+	return Doc{fields, r.cut}
+}
+
+type reader struct {
+	root any
+	left int
+	cut  bool
+}
+
+// shape is what all parts of a field's schema say together.
+type shape struct {
+	types, values, required []string
+	description             string
+	properties              map[string][]any
+	items                   []any
+	// refs are those that lead here, which a recursive schema meets again.
+	refs  []string
+	parts int
+}
+
+func (r *reader) field(schemas []any, refs []string, depth int) Field {
+	s := r.shapeOf(schemas, refs)
+	f := Field{Type: strings.Join(s.types, " or "), Description: s.description}
+	if len(s.items) > 0 {
+		if s = r.shapeOf(s.items, s.refs); len(s.types) > 0 {
+			f.Type = strings.Replace(cmp.Or(f.Type, "array"), "array", "array of "+strings.Join(s.types, " or "), 1)
+		}
+	}
+	if len(s.values) > valuesMost {
+		s.values = append(s.values[:valuesMost], "…")
+	}
+	f.Values = strings.Join(s.values, ", ")
+	names := slices.Sorted(maps.Keys(s.properties))
+	if len(names) > 0 && depth == MaxDepth {
+		names, r.cut = nil, true
+	}
+	if len(names) > r.left {
+		names, r.cut = names[:r.left], true
+	}
+	r.left -= len(names) // before the deeper ones, so that they take no place from these
+	for _, name := range names {
+		child := r.field(s.properties[name], s.refs, depth+1)
+		child.Name, child.Required = name, slices.Contains(s.required, name)
+		f.Fields = append(f.Fields, child)
+	}
+	return f
+}
+
+func (r *reader) shapeOf(schemas []any, refs []string) *shape {
+	s := &shape{properties: map[string][]any{}, refs: slices.Clone(refs)}
+	for _, schema := range schemas {
+		r.add(s, schema, true)
+	}
+	return s
+}
+
+// add merges a schema into s. certain is false for one of several alternatives.
+func (r *reader) add(s *shape, schema any, certain bool) {
+	o, ok := schema.(map[string]any)
+	if s.parts++; !ok || s.parts > maxParts {
+		return
+	}
+	description, _ := o["description"].(string)
+	s.description = cmp.Or(s.description, description)
+	format, _ := o["format"].(string)
+	for _, t := range texts(o["type"]) {
+		if format != "" && t != "null" {
+			t += " (" + format + ")"
+		}
+		s.types = once(s.types, t)
+	}
+	values := list(o["enum"])
+	if c, ok := o["const"]; ok {
+		values = []any{c}
+	}
+	for _, value := range values[:min(len(values), valuesMost+1)] {
+		b, _ := json.Marshal(value) // it was JSON
+		s.values = once(s.values, string(b))
+	}
+	if certain {
+		s.required = append(s.required, texts(o["required"])...)
+	}
+	properties, _ := o["properties"].(map[string]any)
+	for name, p := range properties {
+		s.properties[name] = append(s.properties[name], p)
+	}
+	if items, ok := o["items"]; ok {
+		s.items = append(s.items, items)
+	}
+	if ref, ok := o["$ref"].(string); ok {
+		r.follow(s, ref, certain)
+	}
+	for _, keyword := range []string{"allOf", "anyOf", "oneOf"} {
+		for _, part := range list(o[keyword]) {
+			r.add(s, part, certain && keyword == "allOf")
+		}
+	}
+}
+
+// follow adds what a reference points to; of one that recurs, the type alone.
+func (r *reader) follow(s *shape, ref string, certain bool) {
+	pointer, local := strings.CutPrefix(ref, "#")
+	pointer, err := url.PathUnescape(pointer)
+	if !local || err != nil || pointer != "" && pointer[0] != '/' {
+		return
+	}
+	target := r.root
+	for _, token := range strings.Split(pointer, "/")[1:] {
+		if o, ok := target.(map[string]any); ok {
+			target = o[strings.ReplaceAll(strings.ReplaceAll(token, "~1", "/"), "~0", "~")]
+		} else if i, err := strconv.Atoi(token); err == nil && i >= 0 && i < len(list(target)) {
+			target = list(target)[i]
+		} else {
+			return
+		}
+	}
+	if o, _ := target.(map[string]any); slices.Contains(s.refs, ref) {
+		target = map[string]any{"type": o["type"]}
+	}
+	s.refs = append(s.refs, ref)
+	r.add(s, target, certain)
+}
+
+func once(all []string, s string) []string {
+	if slices.Contains(all, s) {
+		return all
+	}
+	return append(all, s)
+}
+
+func list(v any) []any {
+	l, _ := v.([]any)
+	return l
+}
+
+// texts reads a string, or an array of them.
+func texts(v any) (out []string) {
+	for _, x := range append([]any{v}, list(v)...) {
+		if s, ok := x.(string); ok {
+			out = append(out, s)
+		}
+	}
+	return out
+}
