@@ -201,7 +201,7 @@ func TestSend_errors(t *testing.T) {
 	run(t, "", []string{key}, "send", "--url", "localhost", "--file", file).expect(t, ExitUsage, "--url: the address of a node")
 	run(t, "", []string{key}, "send", "--url", url, "--file", file+"x").expect(t, ExitUsage, "--file: ")
 	run(t, "{", []string{key}, "send", "--url", url, "--channel", "SMS", "--event", "E", "--payload", "-").expect(t, ExitUsage, "is not valid JSON")
-	run(t, "{}", []string{key}, "send", "--url", url, "--channel", "SMS", "--payload", "-").expect(t, ExitUsage, "--channel and --event are required")
+	run(t, "{}", []string{key}, "send", "--url", url, "--channel", "SMS", "--payload", "-").expect(t, ExitUsage, "--event is required")
 	closed := "http://" + dispatchtest.ReserveAddress(t)
 	run(t, "", []string{key}, "send", "--url", closed, "--file", file).expect(t, ExitFailed, "no response from "+closed)
 	odd, _ := ingest(t, http.StatusAccepted, "hello")
