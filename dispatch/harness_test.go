@@ -77,7 +77,10 @@ func (c *fakeConfig) Resolve(account, id string) (*webhook.Destination, error) {
 	if c.broken != nil {
 		return nil, c.broken
 	}
-	return &webhook.Destination{Account: account, ProfileID: id, Pulled: p.Pulls(), URL: p.URL, CreatedIndex: p.CreatedIndex, ProfileIndex: p.UpdatedIndex, Auth: c.auth, AuthID: c.authID, Transform: expr.NewTransform(p.Transform)}, nil
+	return &webhook.Destination{
+		Account: account, ProfileID: id, Pulled: p.Pulls(), URL: p.URL, CreatedIndex: p.CreatedIndex, ProfileIndex: p.UpdatedIndex, Auth: c.auth, AuthID: c.authID, Transform: expr.NewTransform(p.Transform),
+		ContentType: p.ContentType, Bare: p.Envelope == model.EnvelopeNone, Computed: expr.NewHeaders(p.ComputedHeaders), HeaderPrefix: p.HeaderPrefix,
+	}, nil
 }
 
 func (c *fakeConfig) Account(account string) error {

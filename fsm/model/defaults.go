@@ -23,7 +23,7 @@ func ValidateDefaults(d ProfileDefaults, prefix string, v *Violations) {
 		validateRetry(*d.Retry, p.of("retry"), v)
 	}
 	v.check(p.of("userAgent"), checkUserAgent(d.UserAgent))
-	v.check(p.of("headerPrefix"), checkHeaderPrefix(d.HeaderPrefix))
+	v.check(p.of("headerPrefix"), cmp.Or(checkHeaderPrefix(d.HeaderPrefix), checkPrefixBeside(d.HeaderPrefix, d.Signing)))
 }
 
 // fill gives the fields of p that are not set the values of d.

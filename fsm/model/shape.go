@@ -92,6 +92,14 @@ func checkHeaderPrefix(s string) string {
 	return ""
 }
 
+// checkPrefixBeside keeps a prefix from naming the header of the signature.
+func checkPrefixBeside(prefix string, s SigningScheme) string {
+	if HasPrefixedHeader(prefix, s.Header) {
+		return "gives another header the name " + s.Header + ", which is signing.header: change one of them"
+	}
+	return ""
+}
+
 // shape checks how the fields that shape a request fit together.
 func (v *Violations) shape(p path, pr Profile) {
 	switch media := mediaType(pr.ContentType); {
@@ -100,7 +108,9 @@ func (v *Violations) shape(p path, pr Profile) {
 	case pr.Envelope == EnvelopeResults && media == ContentTypeForm:
 		v.Add(p.of("envelope"), "must not be RESULTS with %s, which has one payload in a request: use NONE, or leave it out", ContentTypeForm)
 	}
-	prefix, static := pr.Effective().HeaderPrefix, map[string]bool{}
+	e, static := pr.Effective(), map[string]bool{}
+	prefix := e.HeaderPrefix
+	v.check(p.of("headerPrefix"), checkPrefixBeside(prefix, e.Signature))
 	for _, name := range slices.Sorted(maps.Keys(pr.Headers)) {
 		static[strings.ToLower(name)] = true
 		// CheckNewHeaders has the rule of the default prefix, under which such headers were stored.

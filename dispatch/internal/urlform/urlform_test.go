@@ -1,0 +1,63 @@
+package urlform
+
+import (
+	"encoding/json"
+	"errors"
+	"net/url"
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+func TestEncode(t *testing.T) {
+	t.Parallel()
+	brackets := strings.NewReplacer("[", "%5B", "]", "%5D")
+	for payload, want := range map[string]string{
+		`{}`: ``,
+		` {"To": "+44 1", "Body": "Grüße & 100 % = a\n", "a&b": ""}`:       `To=%2B44+1&Body=Gr%C3%BC%C3%9Fe+%26+100+%25+%3D+a%0A&a%26b=`,
+		`{"n":820982911946154508123,"p":0.10,"e":1E3,"ok":false,"x":null}`: `n=820982911946154508123&p=0.10&e=1E3&ok=false&x=`,
+		`{"a":{"b":{"c":1,"d":2},"e f":3},"g":4}`:                          `a[b][c]=1&a[b][d]=2&a[e+f]=3&g=4`,
+		`{"a":["x",2,null],"b":[{"c":1},"y",[3]]}`:                         `a[]=x&a[]=2&a[]=&b[0][c]=1&b[1]=y&b[2][]=3`,
+		`{"a":{},"b":[],"c":1}`:                                            `c=1`,
+	} {
+		if got, err := Encode([]byte(payload)); err != nil || got == nil || string(got) != brackets.Replace(want) {
+			t.Errorf("%s: got %s, %v, want %s", payload, got, err, want)
+		}
+	}
+}
+
+func TestEncode_limits(t *testing.T) {
+	t.Parallel()
+	deep := func(n int) string { return strings.Repeat(`{"a":`, n) + "1" + strings.Repeat("}", n) }
+	long := func(n int) string { return `{"a":"` + strings.Repeat("x", n-len("a=")) + `"}` }
+	for i, c := range []struct {
+		payload string
+		want    error
+	}{
+		{deep(MaxDepth), nil}, {deep(MaxDepth + 1), errTooDeep}, {long(MaxBytes), nil}, {long(MaxBytes + 1), errTooLarge},
+		{`{"` + strings.Repeat("k", 100_000) + `":[` + strings.Repeat("1,", 50_000) + `1]}`, errTooLarge},
+		{`[{"a":1}]`, errNoObject}, {`"a=1"`, errNoObject}, {`null`, errNoObject},
+	} {
+		if _, err := Encode([]byte(c.payload)); !errors.Is(err, c.want) {
+			t.Errorf("%d: got %v, want %v", i, err, c.want)
+		}
+	}
+}
+
+// No name or value adds a field, or is read back as another.
+func FuzzEncode(f *testing.F) {
+	f.Add("a&b=c", "1;2=%zz\r\n+")
+	f.Fuzz(func(t *testing.T, name, value string) {
+		if !utf8.ValidString(name) || !utf8.ValidString(value) {
+			return
+		}
+		payload, _ := json.Marshal(map[string]map[string]string{name: {name: value}})
+		body, err := Encode(payload)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := url.ParseQuery(string(body)); err != nil || len(got) != 1 || got.Get(name+"["+name+"]") != value {
+			t.Errorf("%s is read as %v, %v", body, got, err)
+		}
+	})
+}

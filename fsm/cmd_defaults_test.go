@@ -1,0 +1,84 @@
+package fsm
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"example.com/belfry/fsm/model"
+)
+
+// INV fsm-defaults-recorded
+func TestSetDefaults(t *testing.T) {
+	t.Parallel()
+	s, h := seeded(t), head(epoch)
+	create := func(id string) CreateProfile { return CreateProfile{h, newProfile(testProfile("a", id), nil)} }
+	set := func(agent string) SetDefaults { return SetDefaults{h, model.ProfileDefaults{UserAgent: agent}} }
+	change := func(agent model.Opt[string]) UpdateProfile {
+		return UpdateProfile{h, "a", "alone", model.ProfilePatch{UserAgent: agent}}
+	}
+	check := func(want map[string]string) {
+		t.Helper()
+		for id, agent := range want {
+			if p, err := s.Profile("a", id); err != nil || p.Effective().UserAgent != agent {
+				t.Errorf("%s: got %q, %v, want %q", id, p.Effective().UserAgent, err, agent)
+			}
+		}
+	}
+	mustDo(t, s, SetFeatureLevel{h, model.LevelThree}, create("before"), set("one"))
+	if d := cmp.Diff([]model.AuditChange{{Object: "defaults profiles", Member: "userAgent", After: "one"}}, lastRecord(t, s).Changes); d != "" {
+		t.Errorf("audit (-want +got):\n%s", d)
+	}
+	forged := create("alone")
+	forged.Profile.Defaults.UserAgent = "forged"
+	mustDo(t, s, forged,
+		CreateSubscription{h, model.Subscription{Account: "a", Channel: "SMS", ID: "new"}, new(create("inline").NewProfile)},
+		Together{h, []Step{{set("two")}, {create("together")}}}, set(""), create("after"))
+	check(map[string]string{"before": "", "alone": "one", "inline": "one", "together": "two", "after": ""})
+	mustDo(t, s, change(model.Some("own")))
+	check(map[string]string{"alone": "own"})
+	mustDo(t, s, change(model.Null[string]()))
+	check(map[string]string{"alone": "one"})
+
+	for _, c := range []Command{set("a\n"), Together{h, []Step{{set("three")}, {create("before")}}}} {
+		if do(t, s, c) == nil {
+			t.Errorf("%T is accepted", c)
+		}
+		if d, err := s.Defaults(); err != nil || d != (model.ProfileDefaults{}) {
+			t.Errorf("a rejected %T has left %+v, %v", c, d, err)
+		}
+	}
+}
+
+func TestShape_needsLevelThree(t *testing.T) {
+	t.Parallel()
+	s, h := seeded(t), head(epoch)
+	mustDo(t, s, SetFeatureLevel{h, model.LevelTwo}, CreateProfile{h, newProfile(testProfile("a", "q"), nil)})
+	commands := []Command{SetDefaults{Header: h}}
+	for _, patch := range []model.ProfilePatch{
+		{ContentType: model.Some(model.ContentTypeForm)}, {Envelope: model.Some(model.EnvelopeNone)}, {UserAgent: model.Some("a")},
+		{HeaderPrefix: model.Some("A-")}, {ComputedHeaders: model.Some(map[string]string{"A": "1"})},
+	} {
+		commands = append(commands, UpdateProfile{h, "a", "q", patch}, CreateProfile{h, newProfile(patch.Apply(testProfile("a", "r")), nil)})
+	}
+	for _, c := range commands {
+		if err := do(t, s, c); model.CodeOf(err) != model.CodeConflict {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
+func TestComputedHeaders_apartFromAuthentication(t *testing.T) {
+	t.Parallel()
+	s, h := seeded(t), head(epoch)
+	p := testProfile("a", "q")
+	p.ComputedHeaders = map[string]string{"authorization": "payload.token"}
+	basic := model.Security{Account: "a", ID: "basic", Type: model.CredentialsBasic, Username: "u", Secrets: map[model.SecretField]model.Sealed{model.FieldPassword: {1}}}
+	mustDo(t, s, SetFeatureLevel{h, model.LevelThree})
+	const want = "invalid computedHeaders.authorization: is set by the authentication setting basic: use another name"
+	inline := show(do(t, s, CreateProfile{h, newProfile(p, &basic)}))
+	mustDo(t, s, CreateSecurity{h, basic}, CreateProfile{h, newProfile(p, nil)})
+	if later := show(do(t, s, UpdateProfile{h, "a", "q", model.ProfilePatch{SecurityID: model.Some("basic")}})); inline != want || later != want {
+		t.Errorf("got %q and %q", inline, later)
+	}
+}
