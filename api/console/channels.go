@@ -23,11 +23,7 @@ type pageCatalogue struct {
 // this node alone, once in a request. An API without a catalogue has the built-in channels.
 func (v *visit) catalogue() (*model.Catalogue, error) {
 	c := &v.pageCatalogue
-	c.once.Do(func() {
-		if c.read, c.err = v.api.Catalogue().Load(v.ctx(), client.Read{Stale: true}); model.CodeOf(c.err) == model.CodeNotFound {
-			c.err = nil
-		}
-	})
+	c.once.Do(func() { c.read, c.err = v.api.Catalogue().Load(v.ctx(), client.Read{Stale: true}) })
 	return c.read, c.err
 }
 

@@ -36,7 +36,7 @@ func fixtures() []fixture {
 		overviewFixtures(),
 		destinationFixtures(), incidentFixtures(),
 		setupFixtures(), renewalFixtures(),
-		eventFixtures(), expressionFixtures(), ownChannelFixtures(), defaultsFixtures(),
+		eventFixtures(), expressionFixtures(), ownChannelFixtures(), defaultsFixtures(), channelFixtures(),
 		clusterFixtures(),
 		accountFixtures(), quotaFixtures(), keyFixtures(), userFixtures(), auditFixtures(), deletedFixtures(), healthFixtures(),
 	)

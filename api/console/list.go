@@ -42,6 +42,15 @@ func pagerOf[T any](p client.Page[T]) pager {
 	return out
 }
 
+// pageOf is one page of a list that the API returns whole. A page beyond its end is the last one.
+func pageOf[T any](all []T, r client.Read) (p client.Page[T]) {
+	g := &p.Paging
+	g.Size, g.TotalResults, g.TotalPages = r.Size, len(all), (len(all)+r.Size-1)/r.Size
+	g.Page = max(0, min(r.Page, g.TotalPages-1))
+	p.Results = all[g.Page*r.Size : min(len(all), (g.Page+1)*r.Size)]
+	return p
+}
+
 // cursorPager is the pager of one part of a list with cursors.
 func (v *visit) cursorPager(next string) pager {
 	return pager{Cursor: true, Next: next, HasFirst: v.query("cursor") != ""}

@@ -184,3 +184,15 @@ func TestOwnChannels_previews(t *testing.T) {
 		t.Errorf("asked %v", asked)
 	}
 }
+
+func TestOwnChannels_palette(t *testing.T) {
+	t.Parallel()
+	api := newFakeAPI().declare(billing()).set("GET /search/1/results", client.SearchResults{})
+	var got paletteAnswer
+	if err := json.Unmarshal(get(t, newConsole(t, api), "/palette.json?q=ORDERS/").Body.Bytes(), &got); err != nil {
+		t.Fatal(err)
+	}
+	if len(got.Results) != 1 || got.Results[0].Href != typeHref("BILLING", "orders/Create") {
+		t.Errorf("found %v", got.Results)
+	}
+}

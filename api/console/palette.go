@@ -31,6 +31,9 @@ func showPalette(v *visit) (*answer, error) {
 			return nil, err
 		}
 		out = v.paletteOf(text, &found)
+		if v.query("only") == "" || v.query("only") == client.OnlyObjects {
+			out.Results = append(out.Results, declaredResults(v, text)...)
+		}
 	}
 	b, err := json.Marshal(out)
 	if err != nil {
@@ -55,6 +58,23 @@ func (v *visit) paletteOf(text string, found *client.SearchResults) paletteAnswe
 		out.Note = "Some events may be missing: a server did not respond."
 	}
 	return out
+}
+
+// declaredResults are the first of the platform's channels and event types whose names contain text.
+// The palette does without them if the catalogue cannot be read.
+func declaredResults(v *visit, text string) (out []result) {
+	cat, _ := v.catalogue()
+	for _, c := range offeredChannels(cat) {
+		if c.Own && !v.inPortal() && contains(text, c.Name) {
+			out = append(out, result{Kind: "Channel", Label: c.Name, Href: at("/channels/{}", c.Name)})
+		}
+		for _, t := range c.Declared.Events {
+			if len(out) < foundMost && !t.Archived && contains(text, t.Name) {
+				out = append(out, result{Kind: "Event type", Label: t.Name, Detail: channelTitle(c.Name), Href: typeHref(c.Name, t.Name)})
+			}
+		}
+	}
+	return out[:min(len(out), foundMost)]
 }
 
 // screenResults are the screens that the caller may see.

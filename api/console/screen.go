@@ -45,7 +45,7 @@ func screens() []screen {
 		endpointScreens(), eventTypeScreens(), eventScreens(),
 		paletteScreens(), stateScreens(),
 		subscriptionScreens(), profileScreens(), securityScreens(), signingScreens(), certificateScreens(), renewalScreens(), hierarchyScreens(),
-		defaultsScreens(),
+		defaultsScreens(), channelScreens(),
 		pickerScreens(), proposalScreens(), selectionScreens(),
 		clusterScreens(),
 		accountScreens(), quotaScreens(), keyScreens(), userScreens(), auditScreens(), healthScreens(),

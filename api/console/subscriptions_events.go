@@ -95,7 +95,7 @@ func patternsOf(f *form, c model.Channel) []entry {
 		if c.Name != "" && !c.Own {
 			return entry{}, "Built-in channels do not support patterns. Select events by name."
 		}
-		if prefix, ok := model.EventPrefix(line); !ok || strings.ContainsAny(prefix, "* \t") {
+		if model.CheckEventPattern(line) != "" {
 			return entry{}, "Enter one pattern per line. A pattern ends in *, such as invoice.*"
 		}
 		return entry{value: line}, ""
