@@ -160,9 +160,10 @@ func BenchmarkPatterns(b *testing.B) {
 				return float64(time.Since(begin)) / float64(len(es))
 			}
 			runtime.GC()
+			const turn = 64 // events; few, so that a busy machine interrupts a minority of turns
 			figures := map[string][]float64{}
-			for i := 0; b.Loop(); i = (i + 512) % len(plain) {
-				was, is := nanoseconds(builtIn, plain[i:i+512]), nanoseconds(own, named[i:i+512])
+			for i := 0; b.Loop(); i = (i + turn) % len(plain) {
+				was, is := nanoseconds(builtIn, plain[i:i+turn]), nanoseconds(own, named[i:i+turn])
 				for unit, v := range map[string]float64{"ns/built-in": was, "ns/patterns": is, "ratio": is / was} {
 					figures[unit] = append(figures[unit], v)
 				}

@@ -34,9 +34,13 @@ func (e *Error) Error() string {
 func at(path []string, reason string) *Error {
 	var pointer strings.Builder
 	for _, name := range path {
-		pointer.WriteString("/" + strings.ReplaceAll(strings.ReplaceAll(name, "~", "~0"), "/", "~1"))
+		pointer.WriteString("/" + escape(name))
 	}
 	return &Error{Pointer: shorten(pointer.String()), Reason: shorten(reason)}
+}
+
+func escape(name string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(name, "~", "~0"), "/", "~1")
 }
 
 // before continues the pointer with rest.

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/url"
 	"reflect"
 	"strconv"
 	"strings"
@@ -82,8 +83,32 @@ func (s *Schema) compile() (*metered, error) {
 		return nil, schemaError(err)
 	}
 	m := &metered{root: root}
-	m.meter(reflect.ValueOf(root), map[*jsonschema.Schema]bool{})
+	seen := map[*jsonschema.Schema]bool{}
+	m.meter(reflect.ValueOf(root), seen)
+	for _, pointer := range dynamicAnchors(nil, s.doc, "") { // only a $dynamicRef may lead there, at run time
+		if target, err := c.Compile(base + "#" + pointer); err == nil { // else it is data that looks like a schema
+			m.meter(reflect.ValueOf(target), seen)
+		}
+	}
 	return m, nil
+}
+
+// dynamicAnchors appends the URL fragments of the objects in v that have a $dynamicAnchor.
+func dynamicAnchors(found []string, v any, pointer string) []string {
+	switch v := v.(type) {
+	case map[string]any:
+		if _, ok := v["$dynamicAnchor"].(string); ok {
+			found = append(found, pointer)
+		}
+		for name, member := range v {
+			found = dynamicAnchors(found, member, pointer+"/"+url.PathEscape(escape(name)))
+		}
+	case []any:
+		for i, item := range v {
+			found = dynamicAnchors(found, item, pointer+"/"+strconv.Itoa(i))
+		}
+	}
+	return found
 }
 
 var errSteps = errors.New("no steps left")

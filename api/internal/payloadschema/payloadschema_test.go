@@ -100,6 +100,8 @@ func TestCheck_steps(t *testing.T) {
 		{doubling(14, `"allOf":[%s]`), `1`, "too complex"},
 		{doubling(60, `"not":%s`), `1`, "too complex"},
 		{doubling(60, `"additionalProperties":%s`), `{"a":1}`, "too complex"},
+		{strings.Replace(doubling(20, `"$ref":"inner","examples":[%s]`), `"$defs":{`, `"$defs":{"a/b c":{"$dynamicAnchor":"a","$ref":"#/$defs/d20"},`+
+			`"inner":{"$id":"inner","$dynamicRef":"#a","$defs":{"a":{"$dynamicAnchor":"a"}}},`, 1), `1`, "too complex"},
 		{doubling(1, `"items":%s`), "[" + strings.Repeat("100,", 60_000) + "1]", "ok"},
 	} {
 		if got := outcome(c.schema, c.payload); !strings.Contains(got, c.want) {
