@@ -41,9 +41,9 @@ func reshapes(dest *webhook.Destination) bool {
 func markedID(id string, e *event.Event, dest *webhook.Destination) string {
 	switch {
 	case model.IsForm(dest.ContentType):
-		return id + "_form"
+		return id + event.MarkForm
 	case dest.Bare && e.Batches():
-		return id + "_bare"
+		return id + event.MarkBare
 	}
 	return id
 }

@@ -183,7 +183,11 @@ func (v *visit) addHeaders(w *wireRequest, e *event.Event, d *event.Delivery, a 
 func (v *visit) rebuild(e *event.Event, d *event.Delivery, a *event.Attempt) wireRequest {
 	e, known := v.asSent(e, d, a)
 	w := wireRequest{URL: d.URL, Body: string(e.Payload), contentType: event.ContentTypeJSON}
-	if e.Batches() {
+	switch {
+	case strings.Contains(a.WebhookID, event.MarkForm):
+		w.Partial = true
+		w.Notes = append(w.Notes, "This request was form-encoded. The payload is shown as JSON.")
+	case e.Batches() && !strings.Contains(a.WebhookID, event.MarkBare):
 		w.Body = string(e.Results(e.Payload))
 	}
 	v.addHeaders(&w, e, d, a)
@@ -298,20 +302,37 @@ func (v *visit) guess(w *wireRequest, e *event.Event, d *event.Delivery, a *even
 	w.add("Content-Type", contentType)
 	w.add("Webhook-Id", cmp.Or(a.WebhookID, d.DeliveryID))
 	w.add("Webhook-Timestamp", strconv.FormatInt(a.At.Unix(), 10))
-	w.add("Belfry-Channel", e.Channel)
-	w.add("Belfry-Event", model.HeaderText(e.Name))
-	if !strings.HasPrefix(a.WebhookID, batchPrefix) {
-		w.add("Belfry-Event-Id", model.HeaderText(e.ID))
-	}
-	w.add("Belfry-Attempt", strconv.Itoa(a.Attempt))
-	if e.Format != "" {
-		w.add("Belfry-Format", e.Format)
-	}
+	w.addPrefixed(v.headerPrefix(p), e, a)
 	switch {
 	case p != nil:
 		w.addProfile(p)
 	case d.ProfileID != "":
 		w.Notes = append(w.Notes, "The profile could not be loaded, so its headers and authentication are not shown.")
+	}
+}
+
+// headerPrefix is that of a profile or, without one, the platform's.
+func (v *visit) headerPrefix(p *client.Profile) string {
+	if p != nil {
+		return p.HeaderPrefix
+	}
+	defaults, _ := v.api.Catalogue().Defaults(v.ctx(), client.Read{}) // an older node has none
+	return defaults.HeaderPrefix
+}
+
+// addPrefixed adds the headers that describe a request.
+func (w *wireRequest) addPrefixed(prefix string, e *event.Event, a *event.Attempt) {
+	if prefix = cmp.Or(prefix, model.DefaultHeaderPrefix); prefix == model.NoHeaderPrefix {
+		return
+	}
+	w.add(prefix+"Channel", e.Channel)
+	w.add(prefix+"Event", model.HeaderText(e.Name))
+	if !strings.HasPrefix(a.WebhookID, batchPrefix) {
+		w.add(prefix+"Event-Id", model.HeaderText(e.ID))
+	}
+	w.add(prefix+"Attempt", strconv.Itoa(a.Attempt))
+	if e.Format != "" {
+		w.add(prefix+"Format", e.Format)
 	}
 }
 

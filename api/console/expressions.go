@@ -67,7 +67,11 @@ func (v *visit) tryExpressions(f *form) (*answer, error) {
 // asSent is an event with the payload that an attempt sent. known is false if that was made
 // by another transform than the profile has now.
 func (v *visit) asSent(e *event.Event, d *event.Delivery, a *event.Attempt) (sent *event.Event, known bool) {
-	if !strings.Contains(strings.TrimPrefix(strings.TrimPrefix(a.WebhookID, d.DeliveryID), batchPrefix), "_") || a.ErrorClass == "transform" {
+	suffix := a.WebhookID
+	for _, part := range []string{d.DeliveryID, batchPrefix, event.MarkBare, event.MarkForm} {
+		suffix = strings.TrimPrefix(suffix, part)
+	}
+	if !strings.Contains(suffix, "_") || a.ErrorClass == "transform" {
 		return e, true
 	}
 	p, err := v.api.Profile(v.ctx(), d.ProfileID, client.Read{})

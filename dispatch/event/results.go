@@ -7,6 +7,14 @@ import (
 
 const resultsOpen, resultsClose = `{"results":[`, `]}`
 
+// These follow the delivery's id in the webhook-id of a request that has another body than usual.
+const (
+	// MarkBare marks a payload that batches and was sent without its envelope.
+	MarkBare = "_bare"
+	// MarkForm marks a payload that was sent as a form.
+	MarkForm = "_form"
+)
+
 // counts are the names of the members beside results.
 type counts struct{ sent, pending string }
 
