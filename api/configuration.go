@@ -30,16 +30,19 @@ const (
 	kindCertificates  = "certificates"
 	kindProfiles      = "profiles"
 	kindSubscriptions = "subscriptions"
+	kindChannels      = "channels"
+	kindDefaults      = "defaults"
 )
 
 // configurationHandler serves changes of an account's whole configuration.
 type configurationHandler struct {
-	reader  ConfigReader
-	older   OlderLists
-	changes Changes
-	drops   Drops
-	drafts  *drafter
-	certs   *certificateWarner
+	reader   ConfigReader
+	older    OlderLists
+	changes  Changes
+	drops    Drops
+	defaults Defaults
+	drafts   *drafter
+	certs    *certificateWarner
 }
 
 func (h *configurationHandler) routes() []route {
@@ -57,6 +60,10 @@ type (
 		Certificates  []declaredCertificate    `json:"certificates"`
 		Profiles      []profileIn              `json:"profiles"`
 		Subscriptions []declaredSubscriptionIn `json:"subscriptions"`
+		// These are the platform's, and change for all accounts.
+		Channels    []declaredChannel `json:"channels"`
+		HideBuiltIn model.Opt[bool]   `json:"hideBuiltInChannels"`
+		Defaults    *defaultsIn       `json:"defaults"`
 		// Prune names the kinds of which all other objects are deleted.
 		Prune []string `json:"prune"`
 	}
@@ -151,7 +158,7 @@ func (h *configurationHandler) configuration(r *request) (in configurationIn, er
 	if err != nil {
 		return in, err
 	}
-	tree, err := strictjson.Parse(b, maxConfigurationValues)
+	tree, err := strictjson.ParseDeep(b, maxConfigurationValues)
 	if err != nil {
 		return in, err
 	}
@@ -162,6 +169,8 @@ func (h *configurationHandler) configuration(r *request) (in configurationIn, er
 // wanted compares a configuration with what there is, and gives the changes between them.
 func (h *configurationHandler) wanted(r *request, in configurationIn) ([]model.ObjectChange, error) {
 	d := declared{h: h, r: r, ids: map[string]string{}, catalogue: r.catalogue()}
+	d.channels(in.Channels, in.HideBuiltIn)
+	d.defaults(in.Defaults)
 	for i, x := range in.Security {
 		d.security(index(kindSecurity, i), x)
 	}

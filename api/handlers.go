@@ -43,7 +43,7 @@ func (s *Server) routes() []route {
 		taking(byCredentials, sessions.passwordRoutes(), sessions.oauthRoutes()),
 		taking(byHeader,
 			sessions.routes(),
-			(&configurationHandler{reader: o.Reader, older: o.Older, changes: o.Changes, drops: o.Drops, drafts: drafts, certs: certs}).routes(),
+			(&configurationHandler{reader: o.Reader, older: o.Older, changes: o.Changes, drops: o.Drops, defaults: o.Defaults, drafts: drafts, certs: certs}).routes(),
 			(&searchHandler{reader: o.Reader, cluster: o.Cluster, archive: o.Archive, finder: o.Finder, audit: s.views}).routes(),
 		),
 		taking(byPath,

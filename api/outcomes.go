@@ -20,6 +20,7 @@ func outcomesWire(list []model.ObjectOutcome) []wire.ConfigurationChange {
 	for _, o := range list {
 		kind := map[model.Entity]string{
 			model.EntitySubscription: kindSubscriptions, model.EntityProfile: kindProfiles, model.EntitySecurity: kindSecurity, model.EntityCertificate: kindCertificates,
+			model.EntityChannel: kindChannels, model.EntityDefaults: kindDefaults,
 		}[o.Entity]
 		c := wire.ConfigurationChange{Action: "update", Kind: kind, Channel: o.Channel, ID: o.ID}
 		switch {
@@ -29,6 +30,10 @@ func outcomesWire(list []model.ObjectOutcome) []wire.ConfigurationChange {
 			c.Action = "delete"
 		default:
 			c.Members = membersChanged(o.Before, o.After)
+		}
+		if after, ok := o.After.(model.ChannelSpec); ok {
+			before, _ := o.Before.(model.ChannelSpec)
+			c.Members = channelMembers(before, after)
 		}
 		out = append(out, c)
 	}
@@ -41,8 +46,11 @@ func fingerprint(list []model.ObjectOutcome) uint64 {
 	h := sha256.New()
 	for i, c := range outcomesWire(list) {
 		var version uint64
-		if v, ok := list[i].Before.(versioned); ok {
+		switch v := list[i].Before.(type) {
+		case versioned:
 			version = v.Version()
+		case model.ChannelSpec:
+			version = v.Version
 		}
 		b, _ := json.Marshal(c) // strings, numbers and lists of them: cannot fail
 		fmt.Fprintf(h, "%d %d %s", version, len(b), b)

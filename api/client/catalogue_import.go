@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strconv"
 
 	"example.com/belfry/fsm/model"
@@ -15,29 +14,34 @@ import (
 // partSize is how many bytes of event types one request carries, unless a single one has more.
 const partSize = 1 << 20
 
-// ImportEvents is PutEvents for types from another source, such as an OpenAPI document: those
-// that exist stay archived, batched and validated as they are.
+// ImportEvents adds types from another source, such as an OpenAPI document, with Reimported and
+// UpdateInParts.
 func (c Catalogue) ImportEvents(ctx context.Context, channel string, events []EventType) error {
 	all, err := c.Load(ctx, Read{})
 	if err != nil {
 		return err
 	}
 	stored, _ := all.Channel(channel)
-	events = slices.Clone(events)
-	for i := range events {
-		t := &events[i]
-		old, _ := stored.Type(t.Name)
-		t.Archived, t.Batched, t.Validate = t.Archived || old.Archived, t.Batched || old.Batched, t.Validate || old.Validate && t.Schema != nil
+	var u ChannelUpdate
+	for _, t := range events {
+		u.Events = append(u.Events, Reimported(t, stored))
 	}
-	return c.PutEvents(ctx, channel, events)
+	return c.UpdateInParts(ctx, channel, u)
 }
 
-// PutEvents adds event types to a channel or replaces those with their names, in as many
-// requests as they need, and creates the channel if it is missing. After an error the earlier
-// requests stay in effect, and the call can be repeated. The fields of an error have the
+// Reimported returns t archived, batched and validated if the channel has it so already.
+func Reimported(t EventType, stored model.Channel) EventType {
+	old, _ := stored.Type(t.Name)
+	t.Archived, t.Batched, t.Validate = t.Archived || old.Archived, t.Batched || old.Batched, t.Validate || old.Validate && t.Schema != nil
+	return t
+}
+
+// UpdateInParts is UpdateChannel in as many requests as the event types need. After an error the
+// earlier requests stay in effect, and the call can be repeated. The fields of an error have the
 // name of the type in the place of its index: /events/invoice.paid/schema.
-func (c Catalogue) PutEvents(ctx context.Context, channel string, events []EventType) error {
-	for done := 0; done < len(events); {
+func (c Catalogue) UpdateInParts(ctx context.Context, channel string, u ChannelUpdate) error {
+	events := u.Events
+	for done := 0; ; u = (ChannelUpdate{}) {
 		n := 0
 		for size := 0; done+n < len(events); n++ {
 			b, err := json.Marshal(events[done+n])
@@ -48,16 +52,17 @@ func (c Catalogue) PutEvents(ctx context.Context, channel string, events []Event
 				break
 			}
 		}
-		part := events[done : done+n]
-		if _, err := c.UpdateChannel(ctx, channel, ChannelUpdate{Events: part}); err != nil {
-			if err = withEventNames(err, part); done > 0 {
+		u.Events = events[done : done+n]
+		if _, err := c.UpdateChannel(ctx, channel, u); err != nil {
+			if err = withEventNames(err, u.Events); done > 0 {
 				err = fmt.Errorf("only %d of %d event types were saved: %w", done, len(events), err)
 			}
 			return err
 		}
-		done += n
+		if done += n; done == len(events) {
+			return nil
+		}
 	}
-	return nil
 }
 
 var eventIndex = regexp.MustCompile(`^/events/(\d+)`)

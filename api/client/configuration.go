@@ -13,7 +13,12 @@ type Configuration struct {
 	Certificates     []NewCertificate      `json:"certificates,omitempty"`
 	Profiles         []Profile             `json:"profiles,omitempty"`
 	Subscriptions    []ChannelSubscription `json:"subscriptions,omitempty"`
-	// Prune names kinds, by the names above, of which all other objects are deleted.
+	// Channels, HideBuiltInChannels and Defaults are the platform's. Changing them needs the
+	// admin:accounts scope. HideBuiltInChannels is for the built-in channels that Channels omits.
+	Channels            []Channel        `json:"channels,omitempty"`
+	HideBuiltInChannels *bool            `json:"hideBuiltInChannels,omitempty"`
+	Defaults            *ProfileDefaults `json:"defaults,omitempty"`
+	// Prune names kinds of the account's objects, by the names above, of which all other objects are deleted.
 	Prune []string `json:"prune,omitempty"`
 }
 

@@ -49,7 +49,7 @@ func (s *Set) ConcealChanges(changes []client.ConfigurationChange) {
 		for _, o := range list {
 			channel, _ := o.wire["channel"].(string)
 			id, _ := o.wire[idMember[kind]].(string)
-			objects[[3]string{kind, channel, id}] = o
+			objects[[3]string{kind, channel, cmp.Or(id, kind)}] = o // the defaults are named as their kind
 		}
 	}
 	for i := range changes {

@@ -7,6 +7,7 @@ package configfile
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -73,7 +74,7 @@ func (s *Set) Add(file string, b []byte) error {
 	r := reader{s: s, file: src, masks: true}
 	for _, top := range src.documents {
 		if top.Kind != yaml.MappingNode {
-			return src.at(top, "must have %s", strings.Join(Kinds(), ", "))
+			return src.at(top, "must have %s", strings.Join(sections(), ", "))
 		}
 		members, err := r.members(top, nil, 0)
 		if err != nil {
@@ -94,8 +95,12 @@ func (r *reader) objects(m member) error {
 	switch {
 	case kind == "$schema", strings.HasPrefix(kind, extension):
 		return nil
-	case !slices.Contains(Kinds(), kind):
-		return r.file.at(m.name, "unknown section %q: expected %s", kind, strings.Join(Kinds(), ", "))
+	case kind == Defaults, kind == hideBuiltInChannels:
+		return r.setting(m)
+	case kind == memberOpenAPI:
+		return r.file.at(m.name, "is an OpenAPI document, not a configuration: name it in a channel with openapi: PATH, and keep it out of folders given with --file")
+	case !slices.Contains(sections(), kind):
+		return r.file.at(m.name, "unknown section %q: expected %s", kind, strings.Join(sections(), ", "))
 	}
 	r.s.named[kind] = true
 	list, err := r.enter(m.value, nil, 0)
@@ -114,6 +119,11 @@ func (r *reader) objects(m member) error {
 		wire, ok := v.(map[string]any)
 		if !ok {
 			return r.file.at(n, "must be an object of %s", kind)
+		}
+		if kind == Channels {
+			if err := r.channel(n, wire); err != nil {
+				return err
+			}
 		}
 		r.s.objects[kind] = append(r.s.objects[kind], object{r.file.name, n, wire, r.s.taken[before:]})
 	}
@@ -184,15 +194,20 @@ func (s *Set) Warnings() []string { return s.warnings }
 func (s *Set) Unset() []string { return s.unset }
 
 // Body is the body of PUT /accounts/1/configuration. With prune, other objects of the kinds
-// that the files have are deleted.
+// that the files have are deleted, but no channels: the files of one account cannot speak for all.
 func (s *Set) Body(prune bool) map[string]any {
 	out := map[string]any{}
 	var kinds []string
-	for _, kind := range Kinds() {
+	for _, o := range slices.Concat(s.objects[Defaults], s.objects[hideBuiltInChannels]) {
+		maps.Copy(out, o.wire)
+	}
+	for _, kind := range append(Kinds(), Channels) {
 		if !s.named[kind] {
 			continue
 		}
-		kinds = append(kinds, kind)
+		if kind != Channels {
+			kinds = append(kinds, kind)
+		}
 		list := []any{}
 		for _, o := range s.objects[kind] {
 			list = append(list, o.wire)
@@ -206,7 +221,7 @@ func (s *Set) Body(prune bool) map[string]any {
 }
 
 // otherObject is how the node names another object of the body.
-var otherObject = regexp.MustCompile(`\b(` + strings.Join(Kinds(), "|") + `)\[(\d+)\]`)
+var otherObject = regexp.MustCompile(`\b(` + strings.Join(sections(), "|") + `)\[(\d+)\]`)
 
 // Explain says where a JSON pointer into the body is, by file, line, object and member, and
 // what is wrong there.
@@ -220,6 +235,10 @@ func (s *Set) Explain(pointer, message string) string {
 	})
 	message = s.Conceal(pointer, message)
 	parts := strings.Split(strings.TrimPrefix(pointer, "/"), "/")
+	if o := s.objects[parts[0]]; len(o) > 0 && (parts[0] == Defaults || parts[0] == hideBuiltInChannels) {
+		n, _ := o[0].locate(parts[1:])
+		return fmt.Sprintf("%s:%d: %s %s", o[0].file, n.Line, strings.Join(parts, "."), message)
+	}
 	if len(parts) < 2 {
 		return parts[0] + ": " + message
 	}
@@ -228,20 +247,14 @@ func (s *Set) Explain(pointer, message string) string {
 	if err != nil || i < 0 || i >= len(list) {
 		return strings.Join(parts, ".") + ": " + message
 	}
-	o, n := list[i], list[i].node
-	member := ""
-	for _, name := range parts[2:] {
-		name = unescape(name)
-		if n != nil && n.Kind == yaml.SequenceNode {
-			member += "[" + name + "]"
-		} else {
-			member += "." + name
-		}
-		if next := child(n, name); next != nil {
-			n = next
+	o := list[i]
+	if parts[0] == Channels {
+		if text := o.explainEvent(parts[2:], message); text != "" {
+			return text
 		}
 	}
-	if member = strings.TrimPrefix(member, "."); member != "" {
+	n, member := o.locate(parts[2:])
+	if member != "" {
 		message = member + " " + message
 		if kind, to, ok := reference(n, []string{member}); ok && slices.Contains(s.unset, kind+" "+to) {
 			message = fmt.Sprintf("%s is required, but %s %s is not set", member, kind, to)
@@ -250,19 +263,36 @@ func (s *Set) Explain(pointer, message string) string {
 	return fmt.Sprintf("%s:%d: %s %s: %s", o.file, n.Line, one[parts[0]], o.name(parts[0]), message)
 }
 
+// locate follows the parts of a JSON pointer as far as the object has them, and names the member.
+func (o object) locate(parts []string) (n *yaml.Node, member string) {
+	n = o.node
+	for _, name := range parts {
+		name = unescape(name)
+		if n.Kind == yaml.SequenceNode {
+			member += "[" + name + "]"
+		} else {
+			member += "." + name
+		}
+		if next := child(n, name); next != nil {
+			n = next
+		}
+	}
+	return n, strings.TrimPrefix(member, ".")
+}
+
 // one is how people call one object of a kind.
-var one = map[string]string{SecuritySettings: "authentication settings", Certificates: "certificate", Profiles: "profile", Subscriptions: "subscription"}
+var one = map[string]string{SecuritySettings: "authentication settings", Certificates: "certificate", Profiles: "profile", Subscriptions: "subscription", Channels: "channel"}
 
 // One is how people call one object of a kind.
 func One(kind string) string { return one[kind] }
 
 // idMember names the objects of a kind.
-var idMember = map[string]string{SecuritySettings: "authId", Certificates: "certificateId", Profiles: "profileId", Subscriptions: "subscriptionId"}
+var idMember = map[string]string{SecuritySettings: "authId", Certificates: "certificateId", Profiles: "profileId", Subscriptions: "subscriptionId", Channels: "name"}
 
 func (o object) name(kind string) string {
 	id, ok := o.wire[idMember[kind]].(string)
 	if !ok {
-		return "without an id"
+		return map[bool]string{true: "without a name", false: "without an id"}[kind == Channels]
 	}
 	id = o.shown(idMember[kind], id)
 	if channel, ok := o.wire["channel"].(string); ok {

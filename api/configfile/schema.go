@@ -40,12 +40,26 @@ func Schema(openapi []byte) ([]byte, error) {
 		profile["if"] = json.RawMessage(`{"required":["delivery"],"properties":{"delivery":{"const":"PULL"}}}`)
 		profile["else"] = json.RawMessage(`{"required":["webhook"]}`)
 	}
+	m.channelForms()
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
 	enc.SetIndent("", " ")
 	err := enc.Encode(top)
 	return b.Bytes(), err
+}
+
+// channelForms adds what only files can say of a channel.
+func (m *maker) channelForms() {
+	channel, _ := m.definitions["ConfigurationChannel"].(map[string]any)
+	members, _ := channel["properties"].(map[string]any)
+	events, ok := members["events"].(map[string]any)
+	if !ok {
+		return
+	}
+	events["items"] = map[string]any{"anyOf": []any{map[string]any{"type": "string"}, events["items"]}}
+	members[memberOpenAPI] = m.text(map[string]any{"type": "string", "description": "The path of an OpenAPI document, relative to this file. Its webhooks become event types."})
+	members[memberOpenAPINames] = map[string]any{"type": "string", "description": "Where their names come from: key, operationId, github or field:NAME."}
 }
 
 const refDefinition = "Reference"

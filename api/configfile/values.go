@@ -29,6 +29,7 @@ var notText = withProfileNumbers(map[string]bool{
 	"enabled": true, "paused": true, "temporary": true, "schedule[]": true, "maxAttempts": true, "maxAge": true, "maxAgeSeconds": true,
 	"disabled": true, "requestRate": true, "expiresInSeconds": true, "count": true, "notify": true, "rate": true, "all": true,
 	"accounts": true, "subscriptions": true, "profiles": true, "securitySettings": true, "certificates": true, "keys": true, "users": true,
+	"hidden": true, "archived": true, "batched": true, "validate": true, "merge": true, "builtIn": true, hideBuiltInChannels: true,
 })
 
 func withProfileNumbers(names map[string]bool) map[string]bool {
@@ -48,11 +49,17 @@ func anyNames(path []string) bool {
 // inPayload reports whether a value is part of an event's payload, which may be anything.
 func inPayload(path []string) bool {
 	for i, name := range path {
-		if name == "payload" || name == "data" {
+		if name == "payload" || name == "data" || ofEventType(path[:i+1]) {
 			return !anyNames(path[:i])
 		}
 	}
 	return false
+}
+
+// ofEventType reports whether a member is the example or the schema of an event type.
+func ofEventType(path []string) bool {
+	n := len(path)
+	return n >= 2 && path[n-2] == "events" && (path[n-1] == "example" || path[n-1] == "schema")
 }
 
 // enter counts a node against the limits, and gives the one that an alias stands for.
@@ -79,6 +86,9 @@ func (r *reader) value(n *yaml.Node, path []string, item bool, depth int) (any, 
 	n, err := r.enter(n, path, depth)
 	if err != nil {
 		return nil, err
+	}
+	if ofEventType(path) && !inPayload(path[:len(path)-1]) {
+		return r.payload(n)
 	}
 	switch n.Kind { //nolint:exhaustive // enter leaves no alias, and a document is in none
 	case yaml.SequenceNode:

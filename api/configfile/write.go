@@ -24,6 +24,9 @@ type Objects struct {
 	Certificates  []client.Certificate
 	Profiles      []client.Profile
 	Subscriptions []client.ChannelSubscription
+	// Channels and Defaults are the platform's. Of built-in channels only what was declared is written.
+	Channels []client.Channel
+	Defaults client.ProfileDefaults
 }
 
 // YAML writes the objects as a file: in the same order each time, without what is a default,
@@ -38,6 +41,7 @@ func (o Objects) YAML() ([]byte, error) {
 		return cmp.Or(cmp.Compare(a.Channel, b.Channel), cmp.Compare(a.SubscriptionID, b.SubscriptionID))
 	})
 	err := errors.Join(
+		o.platform(&w, top),
 		list(&w, top, SecuritySettings, "How requests to webhooks are authenticated.", o.Security, func(s client.Security) (any, string) { return s, s.AuthID }),
 		list(&w, top, Certificates, "Client certificates: each file has the certificate and its key.", o.Certificates, func(c client.Certificate) (any, string) {
 			return struct {
@@ -114,7 +118,9 @@ func list[T any](w *writer, top *yaml.Node, kind, comment string, items []T, for
 
 // plain drops the braces and quotes of JSON where YAML needs none, and secrets.
 func (w *writer) plain(n *yaml.Node, path []string, id string) {
-	Unquote(n)
+	if Unquote(n); ofEventType(path) && size(n) > largePayload {
+		n.Style = yaml.FlowStyle
+	}
 	switch n.Kind { //nolint:exhaustive // JSON has no others
 	case yaml.MappingNode:
 		for i := 0; i+1 < len(n.Content); i += 2 {

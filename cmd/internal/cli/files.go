@@ -20,8 +20,8 @@ import (
 
 const (
 	// maxConfigurationFile bounds one file of a configuration, in bytes. The node has a
-	// limit of 4 MiB for all of them.
-	maxConfigurationFile = 16 << 20
+	// limit of 4 MiB for all of them, but examples and schemas can follow in further requests.
+	maxConfigurationFile = configfile.MaxOpenAPI
 	// maxConfigurationFiles is how many files --file can lead to.
 	maxConfigurationFiles = 10_000
 )
@@ -33,10 +33,13 @@ func exportCommand(o *Options) *cobra.Command {
 		Short: "Export the account's configuration as YAML",
 		Long: "Print the account's authentication settings, certificates, profiles and subscriptions as YAML, for\n" +
 			"use with \"belfry diff\" and \"belfry apply\". Secrets are exported as references, such as {env:\n" +
-			"SHOP_SECRET_KEY}. If the variable is not set when you apply the file, the stored secret is kept.",
+			"SHOP_SECRET_KEY}. If the variable is not set when you apply the file, the stored secret is kept.\n\n" +
+			"With the admin:accounts scope and without --account, the platform's channels and defaults are\n" +
+			"included.",
 		Example: "  belfry export > shop.yaml",
 		Args:    noCommand,
 	}
+	catalogue := cmd.Flags().Bool("catalogue", false, "include the platform's channels and defaults, or with --catalogue=false omit them")
 	r.registerWithAccount(cmd, model.ScopeAdminAccounts)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, err := r.clientIn(o)
@@ -45,6 +48,17 @@ func exportCommand(o *Options) *cobra.Command {
 		}
 		objects, err := exported(cmd.Context(), c)
 		if err != nil {
+			return err
+		}
+		// A customer cannot apply a file whose catalogue has changed since, so theirs has none.
+		if !cmd.Flags().Changed("catalogue") && r.account == "" {
+			me, err := c.Session(cmd.Context())
+			if err != nil {
+				return err
+			}
+			*catalogue = model.ScopeAdminAccounts.Allows(me.Scopes)
+		}
+		if err := exportPlatform(cmd.Context(), c, &objects, *catalogue); err != nil {
 			return err
 		}
 		b, err := withoutTemporary(objects).YAML()
@@ -91,6 +105,32 @@ func exported(ctx context.Context, c *client.Client) (out configfile.Objects, er
 	return out, err
 }
 
+// exportPlatform makes the profiles independent of the defaults, and with catalogue adds the
+// channels and the defaults. A node of an older release has neither.
+func exportPlatform(ctx context.Context, c *client.Client, to *configfile.Objects, catalogue bool) error {
+	defaults, err := c.Catalogue().Defaults(ctx, client.Read{})
+	if model.CodeOf(err) == model.CodeNotFound {
+		return nil
+	}
+	if defaults != (client.ProfileDefaults{}) {
+		// Else a profile that is older than the defaults would take them on another cluster.
+		for i, p := range to.Profiles {
+			to.Profiles[i] = p.Explicit()
+		}
+	}
+	if err != nil || !catalogue {
+		return err
+	}
+	to.Defaults = defaults
+	to.Channels, err = c.Catalogue().Channels(ctx, client.Read{})
+	for i := 0; i < len(to.Channels) && err == nil; i++ {
+		if len(to.Channels[i].Spec().Events) > 0 { // the list has no examples and schemas
+			to.Channels[i], err = c.Catalogue().Channel(ctx, to.Channels[i].Name, client.Read{})
+		}
+	}
+	return err
+}
+
 // collect reads all pages of a list.
 func collect[T, F any](ctx context.Context, list func(context.Context, F, client.Read) (client.Page[T], error), filter F) (out []T, err error) {
 	page := func(ctx context.Context, r client.Read) (client.Page[T], error) { return list(ctx, filter, r) }
@@ -129,14 +169,14 @@ func diffCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return usageError{err}
 		}
-		changes, err := c.CompareConfiguration(cmd.Context(), set.Body(f.prune))
+		p, err := newPlan(cmd.Context(), c, set, f.prune)
 		if err == nil {
-			err = printChanges(o, &r, set, changes)
+			err = printChanges(o, &r, set, p.changes)
 		}
 		switch {
 		case err != nil:
 			return usageError{placed(set, err)}
-		case len(changes) > 0:
+		case len(p.changes) > 0:
 			return errDifferent
 		}
 		return nil
@@ -153,7 +193,9 @@ func applyCommand(o *Options) *cobra.Command {
 		Short: "Apply configuration files",
 		Long: "Create and update authentication settings, certificates, profiles and subscriptions to match the\n" +
 			"files. Either all changes are applied or none. Objects that are not in the files are kept, unless\n" +
-			"you pass --prune. Use \"belfry export\" to create a first file.",
+			"you pass --prune. Use \"belfry export\" to create a first file.\n\n" +
+			"Files can also have the platform's channels and defaults. Changing them requires the admin:accounts\n" +
+			"scope, and --prune never deletes a channel.",
 		Example: "  belfry apply --file shop.yaml\n" +
 			"  belfry apply --file shop.yaml --prune --yes",
 		Args: noCommand,
@@ -185,12 +227,11 @@ func applyCommand(o *Options) *cobra.Command {
 
 // applySet shows what changes, asks whether to delete, and makes exactly those changes.
 func applySet(ctx context.Context, o *Options, r *remote, c *client.Client, set *configfile.Set, prune, yes bool) error {
-	body := set.Body(prune)
-	var tag string
-	changes, err := c.CompareConfiguration(client.KeepETag(ctx, &tag), body)
+	p, err := newPlan(ctx, c, set, prune)
 	if err != nil {
 		return err
 	}
+	changes := p.changes
 	if len(changes) == 0 {
 		return printChanges(o, r, set, changes)
 	}
@@ -219,7 +260,7 @@ func applySet(ctx context.Context, o *Options, r *remote, c *client.Client, set 
 			return errNotAgreed
 		}
 	}
-	if changes, err = c.ApplyConfiguration(client.IfMatch(ctx, tag), body); err != nil {
+	if changes, err = p.apply(ctx); err != nil {
 		return err
 	}
 	defer noteSwitches(ctx, o, r, c, changes)
@@ -243,24 +284,10 @@ func printChanges(o *Options, r *remote, set *configfile.Set, changes []client.C
 		changes = []client.ConfigurationChange{}
 	}
 	return r.print(o, map[string]any{"changes": changes}, func(w *tabwriter.Writer) {
-		signs, numbers := map[string]string{"create": "+", "update": "~", "delete": "-"}, map[string]int{}
+		writeChanges(w, changes)
+		numbers := map[string]int{}
 		for _, c := range changes {
 			numbers[c.Action]++
-			name := c.ID
-			if c.Channel != "" {
-				name = c.Channel + "/" + name
-			}
-			fmt.Fprintf(w, "%s %s %s\n", signs[c.Action], configfile.One(c.Kind), harmless(name))
-			if dropped := droppedText(c); dropped != "" {
-				fmt.Fprintf(w, "    drops %s\n", dropped)
-			}
-			for _, m := range c.Members {
-				if m.Secret {
-					fmt.Fprintf(w, "    %s: changed\n", harmless(m.Member))
-					continue
-				}
-				fmt.Fprintf(w, "    %s: %s → %s\n", harmless(m.Member), shownValue(m.Before), shownValue(m.After))
-			}
 		}
 		if len(changes) == 0 {
 			fmt.Fprintln(w, "no differences")

@@ -1,0 +1,137 @@
+package api
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/fsm/model"
+)
+
+// declaredChannel is a channel as in PUT or, with Merge, as in PATCH.
+type declaredChannel struct {
+	Name    string `json:"name"`
+	BuiltIn bool   `json:"builtIn"` // as a response has it
+	Merge   bool   `json:"merge"`
+	wire.ChannelUpdate
+}
+
+// channels declares the channels of a configuration, for its subscriptions too.
+func (d *declared) channels(in []declaredChannel, hideBuiltIn model.Opt[bool]) {
+	specs := map[string]model.ChannelSpec{}
+	for _, c := range d.catalogue.Channels() {
+		if c.Declared.Name != "" {
+			specs[c.Name] = c.Declared
+		}
+	}
+	before := len(d.changes)
+	for i, x := range in {
+		d.channel(index(kindChannels, i), x)
+	}
+	for _, c := range d.catalogue.Channels() {
+		if _, listed := d.ids[kindChannels+" "+c.Name]; given(hideBuiltIn) && !c.Own && !listed {
+			d.channel("hideBuiltInChannels", declaredChannel{Name: c.Name, Merge: true, ChannelUpdate: wire.ChannelUpdate{Hidden: hideBuiltIn}})
+		}
+	}
+	for _, c := range d.changes[before:] {
+		specs[c.ID] = c.ChannelChange.Apply(specs[c.ID])
+	}
+	if len(d.changes) > before {
+		d.catalogue = model.NewCatalogue(slices.Collect(maps.Values(specs)))
+	}
+}
+
+func (d *declared) channel(at string, in declaredChannel) {
+	if msg := model.CheckChannelName(in.Name); msg != "" {
+		d.v.Add(at+".name", "%s", msg)
+		return
+	}
+	if first, twice := d.ids[kindChannels+" "+in.Name]; twice {
+		d.v.Add(at+".name", "is a duplicate of %s", first)
+		return
+	}
+	d.ids[kindChannels+" "+in.Name] = at
+	c := model.ChannelChange{Name: in.Name, Description: in.Description, Hidden: in.Hidden, Archived: in.Archived, Remove: in.Remove}
+	if !in.Merge {
+		// Without a list the event types stay: nobody means to delete them by leaving it out.
+		c.Whole, c.Description, c.Hidden, c.Archived = in.Events != nil, model.Some(in.Description.Value), model.Some(in.Hidden.Value), model.Some(in.Archived.Value)
+		if in.Remove != nil {
+			d.v.Add(at+".remove", "requires merge: true; without it, leave the event types out of events")
+		}
+	}
+	for _, t := range (wire.Channel{Events: in.Events}).Spec().Events {
+		t.Example, t.Schema = unlessNull(t.Example), unlessNull(t.Schema)
+		c.Events = append(c.Events, t)
+	}
+	old, exists := d.catalogue.Channel(in.Name)
+	if old.Declared.Name = in.Name; exists && sameJSON(old.Declared, c.Apply(old.Declared)) || !d.mayChangePlatform("channel "+in.Name) {
+		return
+	}
+	d.inside(at, func(v *model.Violations) { c = channelChange(d.catalogue, c, in.Events, v) })
+	d.changes = append(d.changes, model.ObjectChange{At: at, Entity: model.EntityChannel, ID: in.Name, Seen: old.Version(), ChannelChange: &c})
+}
+
+// defaults replaces the defaults of new profiles; nil: they stay.
+func (d *declared) defaults(in *defaultsIn) {
+	if in == nil {
+		return
+	}
+	if d.h.defaults == nil {
+		d.err = model.Errorf(model.CodeUnavailable, "the defaults of profiles are not available on this node")
+		return
+	}
+	now := in.checked(kindDefaults+".", &d.v)
+	switch old, err := d.h.defaults.Get(); {
+	case err != nil:
+		d.err = err
+	case !sameJSON(old, now) && d.mayChangePlatform("the defaults of new profiles"):
+		d.changes = append(d.changes, model.ObjectChange{At: kindDefaults, Entity: model.EntityDefaults, ID: kindDefaults, Defaults: &now})
+	}
+}
+
+// mayChangePlatform refuses a change of what all accounts share, unless an operator makes it.
+// Anybody may apply a file that only repeats what there is.
+func (d *declared) mayChangePlatform(what string) bool {
+	may := model.ScopeAdminAccounts.Allows(d.r.caller.scopes)
+	if !may && d.err == nil {
+		d.err = model.Errorf(model.CodeForbidden, "the configuration would change %s for all accounts, which requires the %s scope: leave it out, or ask the operator", what, model.ScopeAdminAccounts)
+	}
+	return may
+}
+
+func sameJSON(a, b any) bool { return bytes.Equal(rawJSON(a), rawJSON(b)) }
+
+// channelMembers says what changes in a channel. Of event types it has only the names.
+func channelMembers(before, after model.ChannelSpec) (out []wire.MemberChange) {
+	for _, m := range []struct {
+		name     string
+		old, now any
+	}{{"archived", before.Archived, after.Archived}, {"description", before.Description, after.Description}, {"hidden", before.Hidden, after.Hidden}} {
+		if m.old != m.now {
+			out = append(out, wire.MemberChange{Member: m.name, Before: rawJSON(m.old), After: rawJSON(m.now)})
+		}
+	}
+	names := map[string][]string{}
+	for _, t := range after.Events {
+		switch old, existed := (model.Channel{Declared: before}).Type(t.Name); {
+		case !existed:
+			names["added"] = append(names["added"], t.Name)
+		case t.Archived && !old.Archived:
+			names["archived"] = append(names["archived"], t.Name)
+		case !sameJSON(old, t):
+			names["changed"] = append(names["changed"], t.Name)
+		}
+	}
+	for _, t := range before.Events {
+		if _, stays := (model.Channel{Declared: after}).Type(t.Name); !stays {
+			names["removed"] = append(names["removed"], t.Name)
+		}
+	}
+	for _, how := range slices.Sorted(maps.Keys(names)) {
+		list, _ := json.Marshal(names[how]) // strings
+		out = append(out, wire.MemberChange{Member: "events." + how, After: list})
+	}
+	return out
+}
