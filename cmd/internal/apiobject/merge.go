@@ -8,7 +8,7 @@ import (
 )
 
 // replacedWhole are the nested objects that the API replaces and does not merge.
-var replacedWhole = []string{"headers", "retry", "credentials.headers", "credentials.parameters"}
+var replacedWhole = []string{"headers", "computedHeaders", "retry", "credentials.headers", "credentials.parameters"}
 
 // NeedsStored reports whether the API would lose or miss fields that a change does not name.
 func NeedsStored(change map[string]any) bool {
@@ -40,7 +40,7 @@ func Complete(change, stored map[string]any) map[string]any {
 			switch {
 			case strings.HasSuffix(at, "headers") && value == model.SecretMask && old[name] != nil:
 				delete(inner, name)
-			case strings.HasSuffix(at, "headers"):
+			case strings.HasSuffix(strings.ToLower(at), "headers"):
 				maps.DeleteFunc(old, func(other string, _ any) bool { return strings.EqualFold(name, other) })
 			case at == "retry" && name == "maxAgeSeconds":
 				delete(old, "maxAge") // its other name

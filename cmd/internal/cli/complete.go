@@ -9,6 +9,9 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/fsm/model"
 )
 
 const (
@@ -50,9 +53,28 @@ func completeNodes(o *Options, r *remote) cobra.CompletionFunc {
 	}
 }
 
+// completeChannels offers the cluster's channels, or the built-in ones if no node answers.
+func completeChannels(o *Options, r *remote) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, _ []string, _ string) (names []string, _ cobra.ShellCompDirective) {
+		ctx, cancel := context.WithTimeout(cmd.Context(), completionTime)
+		defer cancel()
+		var all *model.Catalogue
+		if c, err := r.client(o); err == nil {
+			all, _ = c.Catalogue().Load(ctx, client.Read{}) // nil has the built-in ones
+		}
+		for _, c := range all.Channels() {
+			names = append(names, c.Name)
+		}
+		return names, cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
 // completeIDs offers the ids that the node has. Without an answer there are none: a
 // message would end up in the command line.
 func completeIDs(o *Options, r *remote, k *kind) cobra.CompletionFunc {
+	if k.name == "channel" {
+		return completeChannels(o, r)
+	}
 	return func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
 		ctx, cancel := context.WithTimeout(cmd.Context(), completionTime)
 		defer cancel()

@@ -14,7 +14,7 @@ func evaluateCommand(o *Options) *cobra.Command {
 	options := []option{
 		{flag: "filter", at: "filter", help: "subscription filter to evaluate, in CEL"},
 		{flag: "transform", at: "transform", help: "profile transform to evaluate, in CEL"},
-		{flag: "channel", at: "channel", help: "only events of this channel", values: channelNames},
+		{flag: "channel", at: "channel", help: "only events of this channel", ids: "channel"},
 		{flag: "event", at: "event", help: "only events with this name"},
 		{flag: "event-id", at: "eventId", help: "only this event"},
 		{flag: "profile", at: "profileId", help: "only events sent to this profile"},

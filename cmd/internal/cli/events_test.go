@@ -71,7 +71,7 @@ func TestMatch(t *testing.T) {
 	if !strings.Contains(s.changes.String(), `"payload":{"n":1}`) {
 		t.Errorf("posted %s", s.changes.String())
 	}
-	run(t, "", env, "match", "--channel", "SMS").expect(t, ExitUsage, "--channel and --event are required")
+	run(t, "", env, "match", "--channel", "SMS").expect(t, ExitUsage, "--event is required")
 }
 
 func TestReplay(t *testing.T) {

@@ -167,20 +167,29 @@ func (x *objects) show(cmd *cobra.Command, id string) error {
 		parts := strings.Split(path, "/")
 		raw = withChannel(raw, parts[len(parts)-2])
 	}
-	if x.r.output != outputTable {
-		return x.r.print(x.o, raw, nil)
+	return x.r.printObject(x.o, raw)
+}
+
+// printObject shows all of an object; for people as YAML, with times as a table has them.
+func (r *remote) printObject(o *Options, object any) error {
+	if r.output != outputTable {
+		return r.print(o, object, nil)
 	}
-	doc, err := configfile.Node(raw) // for people: YAML, with times as a table has them
+	raw, err := json.Marshal(object)
+	if err != nil {
+		return err
+	}
+	doc, err := configfile.Node(raw)
 	if err != nil {
 		return err
 	}
 	blockStyle(doc)
-	x.r.localTimes(doc)
+	r.localTimes(doc)
 	var b bytes.Buffer
 	if err := encodeYAML(&b, doc); err != nil {
 		return err
 	}
-	_, err = x.o.Stdout.Write(harmlessLines(b.Bytes()))
+	_, err = o.Stdout.Write(harmlessLines(b.Bytes()))
 	return err
 }
 
@@ -194,6 +203,8 @@ func (r *remote) localTimes(n *yaml.Node) {
 			}
 			c.Tag = "!!timestamp" // without quotes
 		}
-		r.localTimes(c)
+		if n.Kind != yaml.MappingNode || i%2 == 0 || n.Content[i-1].Value != "example" && n.Content[i-1].Value != "schema" {
+			r.localTimes(c)
+		}
 	}
 }

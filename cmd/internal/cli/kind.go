@@ -3,8 +3,11 @@ package cli
 import (
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"example.com/belfry/cmd/internal/apiobject"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/scheme"
 )
 
 // kind is something that get, create, update and delete know.
@@ -36,6 +39,8 @@ type kind struct {
 	rows    string
 	part    int
 	example string // of create, without "belfry create"
+	// own has the commands, by verb, of a kind that the shared ones do not fit; nil: there is none.
+	own map[string]func(*objects) *cobra.Command
 }
 
 // many is the plural in a sentence.
@@ -68,7 +73,7 @@ func kinds() []*kind {
 			},
 			members: []option{
 				{flag: "name", at: "name", help: "display name"},
-				{flag: "event", at: "events", form: formTexts, help: "event to deliver, such as DELIVERY; can be repeated; omit for all events"},
+				{flag: "event", at: "events", form: formTexts, help: "event to deliver, such as DELIVERY or invoice.*; can be repeated; omit for all events"},
 				{flag: "profile", at: "profile.profileId", help: "`ID` of the profile to deliver events to", ids: "profile"},
 				{flag: "resource", at: "resources", form: formTexts, help: "deliver only events of this resource; can be repeated"},
 				{flag: "user", at: "users", form: formTexts, help: "deliver only events of this user; can be repeated"},
@@ -85,7 +90,7 @@ func kinds() []*kind {
 				{flag: "security", at: "authId", help: "filter by authentication settings `ID`", ids: "security"},
 				{flag: "certificate", at: "clientCertificateId", help: "filter by client certificate `ID`", ids: "certificate"},
 			},
-			members: []option{
+			members: append([]option{
 				{flag: "webhook", at: "webhook.notifyUrl", help: "`URL` to deliver events to"},
 				{flag: "delivery", at: "delivery", help: "delivery mode: PUSH to the webhook URL, or PULL for polling", values: func() []string { return []string{"PUSH", "PULL"} }},
 				{flag: "security", at: "security.authId", help: "`ID` of the authentication settings to use", ids: "security"},
@@ -95,7 +100,10 @@ func kinds() []*kind {
 				{flag: "ordering", at: "ordering", help: "delivery order: NONE, KEY or STRICT", values: func() []string { return []string{"NONE", "KEY", "STRICT"} }},
 				{flag: "enabled", at: "enabled", form: formBool, help: "enable deliveries; with --enabled=false, new events are skipped and cannot be sent later (see --paused)"},
 				{flag: "paused", at: "paused", form: formBool, help: "pause deliveries and keep events pending; --paused=false resumes them"},
-			},
+				{flag: "content-type", at: "webhook.contentType", help: "content `TYPE` of requests, such as application/x-www-form-urlencoded"},
+				{flag: "envelope", at: "envelope", help: "RESULTS, or NONE to send batched events one by one without the results array", values: func() []string { return []string{"RESULTS", "NONE"} }},
+				{flag: "computed-header", at: "computedHeaders", form: formPairs, help: "header with a value computed from the event, as `NAME=CEL`; NAME= removes it; can be repeated"},
+			}, requestOptions()...),
 			example: "profile shop --webhook https://hooks.shop.example/belfry",
 		},
 		{
@@ -122,6 +130,18 @@ func kinds() []*kind {
 			filters: []option{search, {flag: "expires-before", at: "expiresBefore", form: formTime, help: "only those that expire before this `TIME`, such as 2026-12-31T00:00:00Z, or 720h from now"}, {flag: "in-use", at: "inUse", form: formBool, help: "only those that a profile uses"}},
 			members: []option{},
 			example: "certificate shop-client --cert shop.crt --private-key shop.key\n  belfry create certificate shop-client --cert shop.p12 --secret-file passphrase.txt",
+		},
+		{
+			name: "channel", plural: "channels", path: "/catalogue/1/channels", id: "name", members: []option{}, fixed: []string{"builtIn"},
+			own: map[string]func(*objects) *cobra.Command{"get": getChannelCommand, "create": createChannelCommand, "update": updateChannelCommand},
+		},
+		{
+			name: "defaults", plural: "profile-defaults", path: "/catalogue/1/defaults",
+			members: append([]option{
+				{flag: "signing-scheme", at: "signing.scheme", help: "signing `SCHEME`: " + strings.Join(scheme.Names(), ", "), values: scheme.Names},
+				{flag: "signing-header", at: "signing.header", help: "another `NAME` for the scheme's signature header"},
+			}, requestOptions()...),
+			own: map[string]func(*objects) *cobra.Command{"get": getDefaultsCommand, "create": nil, "update": updateDefaultsCommand, "delete": nil},
 		},
 		{
 			name: "account", plural: "accounts", aliases: []string{"acc"},
@@ -200,10 +220,19 @@ func kindByName(name string) *kind {
 	return nil
 }
 
+// requestOptions are members of a profile that have platform defaults.
+func requestOptions() []option {
+	return []option{
+		{flag: "retry-policy", at: "retry.policy", help: "retry `POLICY`: infobip or standard; set a custom schedule with --file", values: func() []string { return []string{"infobip", "standard"} }},
+		{flag: "user-agent", at: "userAgent", help: "User-Agent header of requests"},
+		{flag: "header-prefix", at: "headerPrefix", help: "`PREFIX` to use instead of Belfry- in header names, or NONE to omit those headers"},
+	}
+}
+
 // eventOptions are the members by which events are matched and found.
 func eventOptions() []option {
 	return []option{
-		{flag: "channel", at: "channel", help: "channel, such as SMS", values: channelNames},
+		{flag: "channel", at: "channel", help: "channel, such as SMS", ids: "channel"},
 		{flag: "event", at: "event", help: "event name, such as DELIVERY"},
 		{flag: "application-id", at: "applicationId", help: "application ID of the event"},
 		{flag: "entity-id", at: "entityId", help: "entity ID of the event"},
@@ -217,7 +246,7 @@ func eventOptions() []option {
 func deadFilters() []option {
 	return append([]option{
 		{flag: "profile", at: "profileId", help: "`ID` of the profile", ids: "profile"},
-		{flag: "channel", at: "channel", help: "channel, such as SMS", values: channelNames},
+		{flag: "channel", at: "channel", help: "channel, such as SMS", ids: "channel"},
 		{flag: "event", at: "event", help: "event name, such as DELIVERY"},
 		{flag: "event-id", at: "eventId", help: "`ID` of the event"},
 	}, timeRange()...)
@@ -233,13 +262,6 @@ func timeRange() []option {
 func scopeNames() (out []string) {
 	for _, s := range model.AllScopes() {
 		out = append(out, string(s))
-	}
-	return out
-}
-
-func channelNames() (out []string) {
-	for _, c := range model.Channels() {
-		out = append(out, c.Name)
 	}
 	return out
 }

@@ -69,7 +69,7 @@ func listenCommand(o *Options) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&l.forward, "forward", "", "`URL` to post the events to (default: only print them)")
 	f.StringSliceVar(&l.channels, "channel", nil, "channel, such as SMS; can be repeated (default: all)")
-	f.StringSliceVar(&l.events, "event", nil, "event, such as DELIVERY; can be repeated (default: all)")
+	f.StringSliceVar(&l.events, "event", nil, "event, such as DELIVERY or invoice.*; can be repeated (default: all)")
 	f.StringVar(&l.profileID, "profile", "", "`ID` of an existing pull profile to poll and confirm; its secret and pending events persist between runs")
 	f.IntVar(&l.attempts, "attempts", 5, "skip an event after this many non-2xx responses; 0, the default with --profile, never skips")
 	l.register(f)
@@ -107,7 +107,11 @@ func (l *listener) run(ctx context.Context) (err error) {
 // subscribe creates a temporary profile with its subscriptions, all or nothing.
 func (l *listener) subscribe(ctx context.Context) ([]client.ChannelSubscription, error) {
 	l.profileID = "listen-" + strings.ToLower(rand.Text()[:8])
-	subscriptions, err := l.wanted()
+	all, err := l.api.Catalogue().Load(ctx, client.Read{})
+	if err != nil {
+		return nil, err
+	}
+	subscriptions, err := l.wanted(all)
 	if err == nil {
 		_, err = l.api.ApplyConfiguration(ctx, client.Configuration{
 			Profiles: []client.Profile{{ProfileID: l.profileID, Delivery: model.DeliveryPull, Temporary: true}}, Subscriptions: subscriptions,
@@ -117,28 +121,43 @@ func (l *listener) subscribe(ctx context.Context) ([]client.ChannelSubscription,
 }
 
 // wanted has a subscription for each of the channels that has any of the events.
-func (l *listener) wanted() (subscriptions []client.ChannelSubscription, _ error) {
+func (l *listener) wanted(all *model.Catalogue) (subscriptions []client.ChannelSubscription, _ error) {
 	for _, name := range l.channels {
-		if _, ok := model.ChannelByName(name); !ok {
+		switch c, ok := all.Channel(name); {
+		case !ok:
 			return nil, usage("unknown --channel %q; channel names are uppercase, such as SMS", name)
+		case c.Declared.Archived:
+			return nil, usage("--channel %q is archived", name)
 		}
 	}
-	channels := slices.DeleteFunc(slices.Clone(model.Channels()), func(c model.Channel) bool {
-		return len(l.channels) > 0 && !slices.Contains(l.channels, c.Name) || len(l.events) > 0 && !slices.ContainsFunc(l.events, c.Has)
-	})
-	for _, name := range l.events {
-		if !slices.ContainsFunc(channels, func(c model.Channel) bool { return c.Has(name) }) {
-			return nil, usage("unknown --event %q for these channels; event names are uppercase, such as DELIVERY", name)
+	found := map[string]bool{}
+	for _, c := range all.Channels() {
+		if c.Declared.Archived || len(l.channels) > 0 && !slices.Contains(l.channels, c.Name) {
+			continue
 		}
-	}
-	for _, c := range channels {
 		s := client.Subscription{SubscriptionID: l.profileID, Name: "belfry listen", Events: []client.EventName{}, Profile: client.Profile{ProfileID: l.profileID}}
 		for _, name := range l.events {
-			if c.Has(name) {
+			prefix, pattern := model.EventPrefix(name)
+			if slices.ContainsFunc(c.Events, func(e string) bool {
+				return (e == name || pattern && c.Own && strings.HasPrefix(e, prefix)) && !c.Archived(e)
+			}) {
+				s.Events, found[name] = append(s.Events, client.EventName{Event: name}), true
+			}
+		}
+		// On a built-in channel an empty list does not cover the events that were added to it.
+		if len(l.events) == 0 && !c.Own && len(c.Declared.Events) > 0 {
+			for _, name := range slices.DeleteFunc(slices.Clone(c.Events), c.Archived) {
 				s.Events = append(s.Events, client.EventName{Event: name})
 			}
 		}
-		subscriptions = append(subscriptions, client.ChannelSubscription{Channel: c.Name, Subscription: s})
+		if len(l.events) == 0 || len(s.Events) > 0 {
+			subscriptions = append(subscriptions, client.ChannelSubscription{Channel: c.Name, Subscription: s})
+		}
+	}
+	for _, name := range l.events {
+		if !found[name] {
+			return nil, usage("unknown --event %q for these channels; names are case-sensitive, and \"belfry get channel NAME\" lists them", name)
+		}
 	}
 	return subscriptions, nil
 }

@@ -28,8 +28,8 @@ func matchCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if members.Channel == "" || members.Event == "" {
-			return usage("--channel and --event are required")
+		if members.Event == "" {
+			return usage("--event is required")
 		}
 		if *payload != "" {
 			if members.Payload, err = readPayload(o, *payload); err != nil {

@@ -31,14 +31,21 @@ func kindCommand(o *Options, verb, short, long string, sub func(*objects) *cobra
 	cmd := group(&cobra.Command{Use: verb, Short: short, Long: long})
 	for _, k := range kinds() {
 		x := &objects{o: o, r: &remote{}, k: k}
-		c := sub(x)
+		build, special := k.own[verb]
+		if !special {
+			build = sub
+		}
+		if build == nil {
+			continue
+		}
+		c := build(x)
 		if c == nil {
 			continue
 		}
 		c.Aliases = append([]string{k.plural}, k.aliases...)
 		if strings.HasSuffix(k.path, "{channel}") {
 			c.Flags().StringVar(&x.channel, "channel", "", "channel of the subscription, such as SMS")
-			_ = c.RegisterFlagCompletionFunc("channel", cobra.FixedCompletions(channelNames(), cobra.ShellCompDirectiveNoFileComp)) // the flag exists
+			_ = c.RegisterFlagCompletionFunc("channel", completeChannels(o, x.r)) // the flag exists
 		}
 		switch {
 		case strings.Contains(k.path, "{account}"), strings.HasPrefix(k.path, "/subscriptions/"):

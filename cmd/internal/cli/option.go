@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,6 +18,7 @@ type form int
 const (
 	formText form = iota
 	formTexts
+	formPairs // NAME=VALUE, for the members of an object
 	formNumber
 	formBool
 	formTime // or a duration from now on
@@ -37,6 +39,8 @@ func registerOptions(o *Options, r *remote, cmd *cobra.Command, options []option
 		switch x.form { //nolint:exhaustive // the others are text
 		case formTexts:
 			f.StringSlice(x.flag, nil, x.help)
+		case formPairs:
+			f.StringArray(x.flag, nil, x.help)
 		case formNumber:
 			f.Int(x.flag, 0, x.help)
 		case formBool:
@@ -63,6 +67,8 @@ func (x option) value(f *pflag.FlagSet) (any, error) {
 	switch x.form { //nolint:exhaustive // the others are text
 	case formTexts:
 		return f.GetStringSlice(x.flag)
+	case formPairs:
+		return x.pairs(f)
 	case formNumber:
 		return f.GetInt(x.flag)
 	case formBool:
@@ -80,6 +86,22 @@ func (x option) value(f *pflag.FlagSet) (any, error) {
 		return t.UTC().Format(time.RFC3339Nano), nil
 	}
 	return text, nil
+}
+
+// pairs is the object of a flag of formPairs. An empty value is null.
+func (x option) pairs(f *pflag.FlagSet) (map[string]any, error) {
+	list, err := f.GetStringArray(x.flag)
+	object := map[string]any{}
+	for _, pair := range list {
+		name, value, ok := strings.Cut(pair, "=")
+		if !ok {
+			return nil, usage("--%s must be NAME=VALUE", x.flag)
+		}
+		if object[name] = value; value == "" {
+			object[name] = nil
+		}
+	}
+	return object, err
 }
 
 // readTime reads a time, or how far away it is from now.

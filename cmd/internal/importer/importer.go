@@ -57,6 +57,8 @@ type importer struct {
 	// fromBelfry: the source returns a mask for every secret that it has.
 	fromBelfry bool
 	validator  validator
+	// catalogue is the target's; nil: it has the built-in channels.
+	catalogue *model.Catalogue
 	// temporary are the temporary profiles, which a target other than belfry does not get.
 	temporary map[string]bool
 	// present are the objects of the target that others can refer to, by id.
@@ -124,12 +126,16 @@ var references = map[*kind]map[*kind]string{
 
 // copySubscriptions goes channel by channel, because the contract has no list of all.
 func (m *importer) copySubscriptions(ctx context.Context) error {
+	channels, err := m.channels(ctx)
+	if err != nil {
+		return err
+	}
 	found := false
-	for _, c := range model.Channels() {
+	for _, c := range channels {
 		path := subscriptions.path + c.Name
 		list, err := m.from.all(ctx, path, subscriptions.id)
 		if isUnknownPath(err) {
-			if !c.Reserved { // which only belfry has
+			if !c.Reserved && !c.Own { // which only belfry has
 				m.report.ChannelsNotThere = append(m.report.ChannelsNotThere, c.Name)
 			}
 			continue
@@ -142,6 +148,10 @@ func (m *importer) copySubscriptions(ctx context.Context) error {
 			m.report.ignore(subscriptions, slices.Repeat([]string{"channel " + c.Name}, len(list)))
 			continue
 		}
+		if _, known := m.catalogue.Channel(c.Name); !known {
+			m.refuseAll(subscriptions, c.Name, list, "the target has no such channel: declare it first, for example with belfry export and belfry apply")
+			continue
+		}
 		if err := m.copy(ctx, subscriptions, c.Name, path, list); err != nil {
 			return err
 		}
@@ -150,6 +160,32 @@ func (m *importer) copySubscriptions(ctx context.Context) error {
 		m.report.Unread = append(m.report.Unread, UnreadList{subscriptions.plural, "the source server has none of belfry's channels"})
 	}
 	return nil
+}
+
+// channels are those of both servers. The target may have declared a channel that a source
+// other than belfry has built in.
+func (m *importer) channels(ctx context.Context) (_ []model.Channel, err error) {
+	var source *model.Catalogue
+	if m.fromBelfry {
+		if source, err = m.from.c.Catalogue().Load(ctx, client.Read{}); err != nil && !isUnknownPath(err) {
+			return nil, fmt.Errorf("cannot read the channels from the source server: %w", err)
+		}
+	}
+	if !m.report.Foreign {
+		if m.catalogue, err = m.to.c.Catalogue().Load(ctx, client.Read{}); err != nil && !isUnknownPath(err) {
+			return nil, err
+		}
+	}
+	all := slices.Concat(source.Channels(), m.catalogue.Channels())
+	slices.SortStableFunc(all, func(a, b model.Channel) int { return cmp.Compare(a.Name, b.Name) })
+	return slices.CompactFunc(all, func(a, b model.Channel) bool { return a.Name == b.Name }), nil
+}
+
+func (m *importer) refuseAll(k *kind, channel string, source []map[string]any, reason string) {
+	for _, it := range slices.Backward(source) {
+		id, _ := it[k.id].(string)
+		m.report.add(k, Object{Kind: k.name, Channel: channel, ID: id, State: StateRefused, Reason: reason, Unused: m.used[k] != nil && !m.used[k][id]})
+	}
 }
 
 // readable records a list that the source does not return. The import continues, and
@@ -172,10 +208,7 @@ func (m *importer) readable(list []map[string]any, err error, what string) ([]ma
 func (m *importer) copy(ctx context.Context, k *kind, channel, path string, source []map[string]any) error {
 	target, err := m.to.all(ctx, path, k.id)
 	if m.report.Foreign && isUnknownPath(err) {
-		for _, it := range slices.Backward(source) {
-			id, _ := it[k.id].(string)
-			m.report.add(k, Object{Kind: k.name, Channel: channel, ID: id, State: StateRefused, Reason: "the target has no such list: " + errorText(err), Unused: m.used[k] != nil && !m.used[k][id]})
-		}
+		m.refuseAll(k, channel, source, "the target has no such list: "+errorText(err))
 		return nil
 	}
 	if err != nil {
@@ -214,7 +247,7 @@ func (m *importer) importObject(ctx context.Context, k *kind, it Object, path st
 	}
 	m.report.warn(&it, wanted)
 	m.report.ignore(k, unknown)
-	m.report.ignore(k, unknownEvents(it.Channel, wanted))
+	m.report.ignore(k, unknownEvents(m.catalogue, it.Channel, wanted))
 	current, _ := k.flatten(target)
 	var left []string
 	var needed string
@@ -269,11 +302,12 @@ func (m *importer) importObject(ctx context.Context, k *kind, it Object, path st
 	return nil
 }
 
-// unknownEvents are the events of a subscription that belfry has no name for.
-func unknownEvents(channel string, fields map[string]any) []string {
-	c, ok := model.ChannelByName(channel)
+// unknownEvents are the events of a subscription that belfry has no name for. On an own
+// channel they stay, for the target to reject.
+func unknownEvents(all *model.Catalogue, channel string, fields map[string]any) []string {
+	c, ok := all.Channel(channel)
 	list, _ := fields[fieldEvents].([]any)
-	if !ok || len(list) == 0 {
+	if !ok || c.Own || len(list) == 0 {
 		return nil
 	}
 	var known []any

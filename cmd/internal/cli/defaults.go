@@ -1,0 +1,64 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"net/http"
+
+	"github.com/spf13/cobra"
+
+	"example.com/belfry/cmd/internal/apiobject"
+)
+
+func getDefaultsCommand(x *objects) *cobra.Command {
+	return &cobra.Command{Use: "defaults", Short: "Show the defaults of new profiles", Args: noCommand, RunE: x.opened(func(cmd *cobra.Command, _ []string) error {
+		var raw json.RawMessage
+		if err := x.client.Do(cmd.Context(), http.MethodGet, x.k.path, nil, &raw); err != nil {
+			return upgradeRemedy(err)
+		}
+		if x.r.output == outputTable && bytes.Equal(bytes.TrimSpace(raw), []byte("{}")) {
+			return x.o.note("no defaults are set")
+		}
+		return x.r.printObject(x.o, raw)
+	})}
+}
+
+func updateDefaultsCommand(x *objects) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "defaults", Short: "Update the defaults of new profiles", Args: noCommand,
+		Long:    "Update the defaults of new profiles in all accounts. Existing profiles are unchanged. An empty value\nremoves a default.",
+		Example: "  belfry update defaults --signing-scheme stripe --user-agent Acme-Webhooks/1.0 --header-prefix NONE",
+	}
+	registerOptions(x.o, x.r, cmd, x.k.members)
+	file := cmd.Flags().String("file", "", objectFileHelp)
+	cmd.RunE = x.opened(func(cmd *cobra.Command, _ []string) error {
+		change, err := x.read(cmd, *file, true)
+		if err != nil {
+			return err
+		}
+		if len(change) == 0 {
+			return usage("nothing to update: set fields with flags or --file")
+		}
+		stored := map[string]any{}
+		if err := x.client.Do(cmd.Context(), http.MethodGet, x.k.path, nil, &stored); err != nil {
+			return upgradeRemedy(err)
+		}
+		if change["headerPrefix"] == "" {
+			change["headerPrefix"] = nil
+		}
+		// The other fields of these objects belong to the scheme or the policy.
+		for object, main := range map[string]string{"signing": "signing.scheme", "retry": "retry.policy"} {
+			switch now := apiobject.Get(change, main); {
+			case now == "":
+				change[object] = nil
+			case now != nil && now != apiobject.Get(stored, main):
+				delete(stored, object)
+			}
+		}
+		if err := x.send(cmd.Context(), http.MethodPut, x.k.path, apiobject.Merge(stored, change), nil); err != nil {
+			return withoutReferences(x.files, err)
+		}
+		return x.r.done(x.o, "the defaults of new profiles were changed")
+	})
+	return cmd
+}
