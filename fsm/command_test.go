@@ -79,6 +79,7 @@ func examples() []Command {
 		SetEventGroups{h, 4, []model.Founder{{ServerID: "n1.0", Address: "n1:1"}}},
 		Together{h, []Step{{CreateSecurity{Security: sec}}, {DeleteProfile{Header{Seen: 7}, "a", "p"}}}},
 		CompareSecrets{h, "a", []Comparison{{"s", true}, {"t", false}}},
+		SetDefaults{h, model.ProfileDefaults{Signing: model.SigningScheme{Scheme: "stripe", Header: "S"}, Retry: &model.Retry{Policy: model.RetryStandard}, UserAgent: "u", HeaderPrefix: "P-"}},
 		TidyAuditLogs{h, []string{"a"}, epoch},
 		SealHeaders{h, []SealedProfile{{"a", "p", 7, map[string]model.Sealed{"Cookie": model.Sealed("s")}}}, [][]byte{[]byte("k")}},
 	}
