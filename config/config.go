@@ -2,7 +2,7 @@
 // the flags, the environment variables, the keys of the configuration file,
 // the help and docs/configuration.md.
 //
-// It reads no file but the configuration file and the admin key file, and it
+// It reads no file but the configuration file and the files with secrets, and it
 // starts nothing. See DESIGN.md for its decisions.
 package config
 
@@ -90,6 +90,13 @@ type Config struct {
 	AttemptLogAge     time.Duration `flag:"attempt-log-age" default:"168h" min:"1m" max:"8760h" help:"How long delivery attempts are kept on the node that made them."`
 	AttemptLogBytes   Bytes         `flag:"attempt-log-bytes" default:"1GiB" min:"1MiB" max:"1TiB" help:"Maximum disk space for the attempt log. When it is full, accounts that use more than their equal share lose their oldest attempts."`
 	UnmatchedBytes    Bytes         `flag:"unmatched-bytes" default:"256MiB" min:"0B" max:"1TiB" help:"Maximum disk space for events that matched no subscription, which the accepting node keeps for a day. When it is full, accounts that use more than their equal share lose their oldest ones. 0 keeps none."`
+
+	EgressProxy                string       `section:"Egress proxy" flag:"egress-proxy" arg:"URL" help:"Proxy for webhooks, token endpoints and connection tests: http://HOST:PORT, https://HOST:PORT or socks5://HOST:PORT. It may contain USER:PASSWORD@, but command lines are visible to all users of the machine. HTTPS_PROXY is ignored."`
+	EgressProxyCredentials     model.Secret `flag:"egress-proxy-credentials" secret:"true" help:"USER:PASSWORD for the proxy."`
+	EgressProxyCredentialsFile string       `flag:"egress-proxy-credentials-file" arg:"FILE" help:"File with USER:PASSWORD for the proxy, instead of BELFRY_EGRESS_PROXY_CREDENTIALS. It is read again when it changes."`
+	EgressProxyCA              string       `flag:"egress-proxy-ca" arg:"FILE" help:"PEM certificates of private certificate authorities to trust for an https proxy, in addition to those of the system."`
+	EgressProxyExcept          []string     `flag:"egress-proxy-except" arg:"DOMAIN|CIDR" help:"Domain with its subdomains, address or network that is reached without the proxy. Can be repeated. Private addresses also need --egress-allow."`
+	EgressProxyResolves        bool         `flag:"egress-proxy-resolves" help:"Send host names to the proxy instead of resolving them and checking their addresses. Set this only if the proxy blocks private, loopback and metadata addresses."`
 
 	DrainTimeout  time.Duration `section:"Process" flag:"drain-timeout" default:"30s" min:"1s" max:"10m" help:"Maximum time for a graceful shutdown, in which requests in flight finish and leadership is transferred. A second signal stops the node immediately."`
 	ShutdownDelay time.Duration `flag:"shutdown-delay" default:"5s" min:"0s" max:"5m" help:"How long a node keeps serving after a stop signal while /readyz returns 503, so that load balancers can stop sending to it. Counts towards --drain-timeout, of which it uses at most half. Default with --dev: 0."`

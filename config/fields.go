@@ -207,7 +207,8 @@ func (f *field) setScalar(v reflect.Value, text string) error {
 	}
 	switch v.Kind() { //nolint:exhaustive // the kinds that Config has; the tests set every field
 	case reflect.String:
-		if strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r == 0x7f }) {
+		// Validate finds those of a URL: the error of a flag would repeat it with its credentials.
+		if f.arg != "URL" && strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r == 0x7f }) {
 			return errors.New("must not contain control characters")
 		}
 		v.SetString(text)

@@ -144,6 +144,9 @@ func (l *Loader) Load(environ []string) (Loaded, error) {
 		out.Config.ShutdownDelay = 0 // nothing is in front of it
 	}
 	out.Warnings = unknownVariables(env)
+	if err := out.readProxy(environ); err != nil { // first: other errors repeat the value
+		return Loaded{}, err
+	}
 	if err := out.checkTexts(); err != nil {
 		return Loaded{}, err
 	}
@@ -215,10 +218,15 @@ func (o *Loaded) readFile(path string) error {
 	for _, k := range keys {
 		o.sources[k] = SourceFile
 	}
-	name := "adminKey"
-	if token := o.Config.JoinToken.Reveal(); token != "" && token[0] != '@' {
+	var name string
+	switch token := o.Config.JoinToken.Reveal(); {
+	case token != "" && token[0] != '@':
 		name = "joinToken"
-	} else if o.Config.AdminKey.IsZero() {
+	case !o.Config.AdminKey.IsZero():
+		name = "adminKey"
+	case !o.Config.EgressProxyCredentials.IsZero(), strings.Contains(o.Config.EgressProxy, "@"):
+		name = "the credentials of the egress proxy"
+	default:
 		return nil
 	}
 	st, err := os.Stat(path)

@@ -43,6 +43,7 @@ func (c Config) Validate() error {
 	v.keysAndTLS()
 	v.limits()
 	v.egress()
+	v.egressProxy()
 	v.portal()
 	v.proxies()
 	v.origins()

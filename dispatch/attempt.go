@@ -46,6 +46,7 @@ type attempt struct {
 
 	// The outcome.
 	unsent      bool // nothing was sent, and it does not count as an attempt
+	written     bool // of one that is unsent because of the egress proxy: the receiver may have it
 	parted      bool // a batch was refused: it is sent again in parts, and this does not count as an attempt
 	result      webhook.Result
 	settlements []outbox.Settlement
@@ -94,9 +95,10 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 		a.unsent = true
 		return
 	}
-	var refused atomic.Bool
+	var asked, refused atomic.Bool
 	a.request.permit = func() bool {
 		ok := permitted()
+		asked.Store(true)
 		refused.Store(!ok)
 		return ok
 	}
@@ -113,7 +115,8 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 		return
 	}
 	if res.Unsent {
-		a.unsent, a.pause = true, pause{until: d.opts.Now().Add(unsentPause)}
+		a.unsent, a.written = true, asked.Load()
+		a.pause = pause{until: d.opts.Now().Add(max(unsentPause, res.Pause)), proxy: res.ErrorClass == webhook.ErrorProxy}
 		return
 	}
 	if res.ErrorClass == webhook.ErrorTransform && len(a.request.deliveries) > 1 {

@@ -41,9 +41,13 @@ type grouping struct {
 	// frontier marks the deliveries that a previous owner may have sent alone.
 	// They go alone.
 	frontier outbox.Frontier
-	refused  idSet // webhook-ids of batches that go in parts
-	bucket   int   // deliveries in a part, at most
+	written  map[string]bool // ids of those that this node may have sent alone
+	refused  idSet           // webhook-ids of batches that go in parts
+	bucket   int             // deliveries in a part, at most
 }
+
+// sentAlone reports whether a receiver may have the delivery under its own id, without a record of that.
+func (g *grouping) sentAlone(d *outbox.Delivery) bool { return g.frontier.Holds(d) || g.written[d.ID] }
 
 // takeBatch takes the next request from a lane's queue: deliveries that were
 // sent or bundled together stay together; otherwise it is the head of the queue
@@ -58,7 +62,7 @@ type grouping struct {
 // A batch that was refused is split, see partOf.
 func takeBatch(queue []outbox.Delivery, g grouping) (request, []outbox.Delivery) {
 	head := &queue[0]
-	if g.alone || !head.Event.Batches() || g.frontier.Holds(head) {
+	if g.alone || !head.Event.Batches() || g.sentAlone(head) {
 		return request{deliveries: queue[:1:1], webhookID: newWebhookID(queue[:1])}, queue[1:]
 	}
 	size := overhead(head) + len(head.Event.Payload)
@@ -69,7 +73,7 @@ func takeBatch(queue []outbox.Delivery, g grouping) (request, []outbox.Delivery)
 		case head.WebhookID != "":
 			return true
 		}
-		return n < g.limit && size+1+len(d.Event.Payload) <= g.maxBytes && sameFamily(head, d) && !g.frontier.Holds(d)
+		return n < g.limit && size+1+len(d.Event.Payload) <= g.maxBytes && sameFamily(head, d) && !g.sentAlone(d)
 	}
 	var members []int
 	for i := range queue {

@@ -84,7 +84,7 @@ func checkProfile(t *turn) decision {
 }
 
 // checkReceiver blocks after a Retry-After, a 410 or refused access tokens, and while the circuit is
-// open.
+// open or the egress proxy unavailable.
 func checkReceiver(t *turn) decision {
 	until, paused := t.lane.paused(t.now)
 	if !paused {
@@ -97,6 +97,8 @@ func checkReceiver(t *turn) decision {
 			a.reason = event.BlockedGone
 		case p.unauthorized:
 			a.reason = event.BlockedUnauthorized
+		case p.proxy:
+			a.reason = event.BlockedProxy
 		}
 	}
 	return a
@@ -170,7 +172,7 @@ func formRequest(t *turn) decision {
 	l.batches = head.Event.Batches() && !l.settings.profile.SendsAlone() && !model.IsForm(head.Target.ContentType)
 	t.request, t.rest = takeBatch(l.queue, grouping{
 		limit: min(l.settings.profile.MaxBucketSize, max(1, t.held.Room(&l.account.slots))), maxBytes: maxBytes,
-		inOrder: l.settings.order == outbox.OrderStrict, frontier: l.previous.frontier[head.Group],
+		inOrder: l.settings.order == outbox.OrderStrict, frontier: l.previous.frontier[head.Group], written: l.written,
 		alone: !l.batches, refused: l.receiver.refusals.batches, bucket: l.settings.profile.MaxBucketSize,
 	})
 	t.bundle = t.request.unbundled()

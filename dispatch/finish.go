@@ -19,10 +19,14 @@ func (s *scheduler) finish(a *attempt) {
 	case a.unsent && a.parted:
 		s.part(a)
 	case a.unsent:
+		if a.pause.proxy {
+			l.waitForProxy(a, s.d.opts.Now())
+		}
 		l.receiver.pause.extend(a.pause)
 		s.count(-len(a.request.deliveries))
 		s.release(a.request.deliveries)
 	default:
+		delete(l.written, a.request.webhookID)
 		if a.superseded() && s.live(l) {
 			l.settings.index = 0 // one of the two is outdated: read it again
 			s.readConfig(l, s.d.opts.Now())

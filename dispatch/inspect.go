@@ -95,7 +95,7 @@ func (l *lane) state(now time.Time) event.DestinationState {
 		}
 		st.BreakerUntil = utc(b.ProbeAt)
 	}
-	if now.Before(p.until) {
+	if now.Before(p.until) && !p.proxy {
 		st.HeldUntil = utc(p.until)
 	}
 	return st

@@ -41,7 +41,9 @@ type lane struct {
 	sifted   *sifted       // nil: it has not been read for obsolete deliveries
 	recovery recovery      // of scheduled retries
 	previous previousOwner // of the partition
-	pulled   pulled        // if the receiver polls
+	// written has the ids of deliveries whose request was cut off by the egress proxy.
+	written map[string]bool
+	pulled  pulled // if the receiver polls
 }
 
 // previousOwner is what the previous owner of the partition may have left.

@@ -149,7 +149,7 @@ func (s *scheduler) dropQueued(l *lane, now time.Time) bool {
 		case why != "":
 			drop[why] = append(drop[why], *d)
 			dropped++
-		case expired(l.settings.profile.Retry, d, now), l.receiver.breaker.Open && overdue(l.settings.profile.Retry, d, now) && l.settings.triedLong(now):
+		case expired(l.settings.profile.Retry, d, now), l.downTooLong(d, now):
 			old = append(old, *d)
 		default:
 			keep = append(keep, *d)

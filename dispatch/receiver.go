@@ -6,6 +6,7 @@ import (
 
 	"example.com/belfry/dispatch/internal/breaker"
 	"example.com/belfry/dispatch/internal/window"
+	"example.com/belfry/dispatch/outbox"
 )
 
 // receiver is what this node has learned about a webhook. It is reset when the
@@ -15,6 +16,8 @@ type receiver struct {
 	breaker  breaker.Breaker
 	pause    pause
 	refusals refusals
+	// proxyDown is when a request last found the egress proxy unavailable.
+	proxyDown time.Time
 }
 
 // pause is a time during which a receiver wants no requests.
@@ -24,6 +27,7 @@ type pause struct {
 	unauthorized bool // it refuses every access token
 	// setup is that of the webhook which does.
 	setup [sha256.Size]byte
+	proxy bool // not the receiver, but the egress proxy is unavailable
 }
 
 // extend replaces p by a longer pause.
@@ -31,6 +35,27 @@ func (p *pause) extend(by pause) {
 	if by.until.After(p.until) {
 		*p = by
 	}
+}
+
+// waitForProxy notes a request that the egress proxy has failed. If it was written, the
+// receiver may have it, so a delivery that went under its own id does so again
+// (dispatch-webhook-id-stable).
+func (l *lane) waitForProxy(a *attempt, now time.Time) {
+	l.receiver.proxyDown = now
+	if d := &a.request.deliveries[0]; a.written && d.WebhookID == "" && a.request.webhookID == d.ID {
+		if l.written == nil {
+			l.written = map[string]bool{}
+		}
+		l.written[d.ID] = true
+	}
+}
+
+// downTooLong reports whether a delivery has waited for an open breaker for longer than its
+// policy would have kept trying. Nothing was tried while the egress proxy was unavailable.
+func (l *lane) downTooLong(d *outbox.Delivery, now time.Time) bool {
+	retry := l.settings.profile.Retry
+	return l.receiver.breaker.Open && overdue(retry, d, now) && l.settings.triedLong(now) &&
+		overdue(retry, &outbox.Delivery{AcceptedAt: l.receiver.proxyDown}, now)
 }
 
 // paused reports until when nothing of l may start: its receiver asked for

@@ -30,6 +30,7 @@ var blockWords = map[event.BlockReason]struct{ words, tone, why string }{
 	event.BlockedGone:         {"gone", "bad", "The endpoint returned 410."},
 	event.BlockedRetryAfter:   {"throttled", "warn", "The endpoint requested a delay (Retry-After)."},
 	event.BlockedUnauthorized: {"unauthorized", "bad", "The endpoint returns 401 for every access token."},
+	event.BlockedProxy:        {"delayed", "warn", "The outgoing proxy of this service is unavailable. Deliveries stay pending and resume automatically."},
 	event.BlockedCircuitOpen:  {"circuit open", "bad", ""},
 	event.BlockedWindowFull:   {"busy", "info", "The concurrent request limit was reached."},
 	event.BlockedNoSlot:       {"queued", "info", "The service is at its concurrency limit for this type of request."},

@@ -269,6 +269,7 @@ var errorMeanings = map[string]string{
 	"auth":     "Credentials are missing or unusable, or no access token could be obtained.",
 	"blocked":  "Requests to this address are not allowed.",
 	"config":   "The profile's settings cannot be used.",
+	"proxy":    "The outgoing proxy of this service is unavailable. This is not a problem with the endpoint.",
 	"cut":      "The attempt was interrupted on our side.",
 
 	"transform": "The request was not sent. Fix the profile's transform. The change applies to the next attempt.",

@@ -15,6 +15,7 @@ const (
 	BlockedGone         BlockReason = "gone"            // the webhook answered 410
 	BlockedRetryAfter   BlockReason = "retry-after"     // the webhook asked for a pause
 	BlockedUnauthorized BlockReason = "unauthorized"    // the webhook refuses every access token
+	BlockedProxy        BlockReason = "proxy-down"      // the node's egress proxy cannot be used
 	BlockedCircuitOpen  BlockReason = "circuit-open"    // too many attempts failed
 	BlockedWindowFull   BlockReason = "window-full"     // as many requests are in flight as the webhook may have
 	BlockedNoSlot       BlockReason = "no-slot"         // the node has no slot left for a request of this kind
@@ -38,7 +39,7 @@ type Blocked struct {
 // BlockReasons lists them all.
 func BlockReasons() []BlockReason {
 	return []BlockReason{
-		BlockedAccountDisabled, BlockedDisabled, BlockedPaused, BlockedAwaitingPoll, BlockedGone, BlockedRetryAfter, BlockedUnauthorized, BlockedCircuitOpen, BlockedWindowFull, BlockedNoSlot,
+		BlockedAccountDisabled, BlockedDisabled, BlockedPaused, BlockedAwaitingPoll, BlockedGone, BlockedRetryAfter, BlockedUnauthorized, BlockedProxy, BlockedCircuitOpen, BlockedWindowFull, BlockedNoSlot,
 		BlockedRetryLater, BlockedOtherGroup, BlockedConfigOld, BlockedFirstTries, BlockedRateLimit, BlockedStorage,
 	}
 }

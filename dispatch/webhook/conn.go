@@ -19,6 +19,8 @@ type meteredConn struct {
 	net.Conn
 	born time.Time
 	gone func() // tells its pool that it is closed; nil: it has none
+	// proxied: it is a tunnel, so its socket is the proxy's.
+	proxied bool
 	// How long the steps to the connection took; constant once it is in use.
 	resolving, connecting, handshake time.Duration
 	// unasked: there is a client certificate that the receiver did not ask for in the
@@ -55,7 +57,7 @@ func (c *meteredConn) Read(p []byte) (int, error) {
 		c.received.Add(int64(n))
 		c.moved.Store(int64(time.Since(c.born)))
 	}
-	if errors.Is(err, syscall.ECONNRESET) && ignored(c.Conn) {
+	if errors.Is(err, syscall.ECONNRESET) && !c.proxied && ignored(c.Conn) {
 		c.ignored.Store(true)
 	}
 	if err != nil {

@@ -3,6 +3,7 @@ package webhook
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"net"
 	"net/netip"
 	"strconv"
@@ -11,6 +12,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"example.com/belfry/dispatch/webhook/internal/egress"
 )
 
 const (
@@ -27,6 +30,10 @@ type dialer struct {
 	lookup  func(ctx context.Context, network, host string) ([]netip.Addr, error)
 	dial    func(ctx context.Context, network, address string) (net.Conn, error)
 	blocked prometheus.Counter
+
+	proxy         *egress.Proxy // nil: none
+	proxyResolves bool
+	tunnels       *prometheus.CounterVec
 }
 
 // systemDial connects to an address that the guard has permitted. The guard is
@@ -55,26 +62,15 @@ func (d *dialer) connect(ctx context.Context, address string) (*meteredConn, err
 		return nil, errBlocked
 	}
 	began := time.Now()
-	addrs, err := d.resolve(ctx, host)
+	permitted, err := d.permitted(ctx, host, uint16(port))
 	resolved := time.Now()
 	if err != nil {
 		return nil, err
 	}
-	var permitted []netip.AddrPort
-	for _, a := range addrs {
-		// A resolver may hand IPv4 addresses out in their mapped form.
-		if ap := netip.AddrPortFrom(a.Unmap(), uint16(port)); d.guard.permits(ap) {
-			permitted = append(permitted, ap)
-		}
-	}
-	if len(permitted) == 0 {
-		d.blocked.Inc()
-		return nil, errBlocked
-	}
-	won := d.race(ctx, inTurns(permitted))
+	won := d.race(ctx, host, inTurns(permitted))
 	if err := won.err; err != nil {
 		f := describe(ctx, err, connecting)
-		if f.class == ClassBlocked {
+		if f == errBlocked {
 			d.blocked.Inc()
 		}
 		return nil, f
@@ -82,11 +78,35 @@ func (d *dialer) connect(ctx context.Context, address string) (*meteredConn, err
 	born := time.Now()
 	m := newMeteredConn(won.conn, born)
 	m.resolving, m.connecting = resolved.Sub(began), born.Sub(resolved)
+	m.proxied = d.proxied(host, won.at)
 	if !adopt(ctx, m, won.at) {
 		_ = m.Close()
 		return nil, errCutOff
 	}
 	return m, nil
+}
+
+// permitted returns the addresses of host that the guard permits, at least one. A name
+// that the proxy resolves has one, with the zero Addr.
+func (d *dialer) permitted(ctx context.Context, host string, port uint16) (permitted []netip.AddrPort, _ error) {
+	if d.leavesToProxy(host) && d.guard.permitsName(host, port) {
+		return []netip.AddrPort{netip.AddrPortFrom(netip.Addr{}, port)}, nil
+	}
+	addrs, err := d.resolve(ctx, host)
+	if err != nil {
+		return nil, err
+	}
+	for _, a := range addrs {
+		// A resolver may hand IPv4 addresses out in their mapped form.
+		if ap := netip.AddrPortFrom(a.Unmap(), port); d.guard.permits(ap) {
+			permitted = append(permitted, ap)
+		}
+	}
+	if len(permitted) == 0 {
+		d.blocked.Inc()
+		return nil, errBlocked
+	}
+	return permitted, nil
 }
 
 // inTurns returns the addresses to try: the two families in turns, beginning with
@@ -105,6 +125,7 @@ func inTurns(addrs []netip.AddrPort) []netip.AddrPort {
 	return out
 }
 
+// resolve returns the addresses of host, and none for a name that the proxy resolves.
 func (d *dialer) resolve(ctx context.Context, host string) ([]netip.Addr, error) {
 	a, msg := literal(host)
 	if msg != "" {
@@ -112,6 +133,9 @@ func (d *dialer) resolve(ctx context.Context, host string) ([]netip.Addr, error)
 	}
 	if a.IsValid() {
 		return []netip.Addr{a}, nil
+	}
+	if d.leavesToProxy(host) {
+		return nil, nil
 	}
 	addrs, err := d.lookup(ctx, "ip", host)
 	switch {
@@ -130,8 +154,9 @@ type dialed struct {
 }
 
 // race tries the addresses in order, each with a head start before the next,
-// and returns the first connection. The error is that of the first address.
-func (d *dialer) race(ctx context.Context, addrs []netip.AddrPort) dialed {
+// and returns the first connection. The error is that of the first address, unless
+// the proxy has failed for one: that one might have worked.
+func (d *dialer) race(ctx context.Context, host string, addrs []netip.AddrPort) dialed {
 	ctx, cancel := context.WithCancel(ctx)
 	results := make(chan dialed, len(addrs)) // one for each, so that no dial is left waiting
 	started, ended := 0, 0
@@ -151,8 +176,13 @@ func (d *dialer) race(ctx context.Context, addrs []netip.AddrPort) dialed {
 		address := addrs[started]
 		started++
 		go func() {
-			c, err := d.dial(ctx, "tcp", address.String())
-			results <- dialed{c, address.Addr(), err}
+			r := dialed{at: address.Addr()}
+			if d.proxied(host, r.at) {
+				r.conn, r.err = d.tunnel(ctx, host, address)
+			} else {
+				r.conn, r.err = d.dial(ctx, "tcp", address.String())
+			}
+			results <- r
 		}()
 	}
 	start()
@@ -166,7 +196,7 @@ func (d *dialer) race(ctx context.Context, addrs []netip.AddrPort) dialed {
 			if r.err == nil {
 				return r
 			}
-			if firstErr == nil {
+			if firstErr == nil || errors.Is(r.err, errProxyDown) {
 				firstErr = r.err
 			}
 			if started == ended && started == len(addrs) {
@@ -180,6 +210,9 @@ func (d *dialer) race(ctx context.Context, addrs []netip.AddrPort) dialed {
 				continue
 			}
 		case <-ctx.Done():
+			if errors.Is(firstErr, errProxyDown) {
+				return dialed{err: firstErr}
+			}
 			return dialed{err: context.Cause(ctx)}
 		}
 		start()

@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"io"
 	"net/http"
@@ -62,7 +63,7 @@ func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, 
 	pool := s.pools.enter(ctx, o.url, o.lookUp)
 	defer pool.leave()
 	ctx = context.WithValue(ctx, poolKey{}, pool)
-	untaken, lost := 0, false
+	began, untaken, lost := time.Now(), 0, false
 	for {
 		h := s.quirks.get(receiver)
 		// The first repetition may find a kept connection; what fails again goes over
@@ -85,6 +86,9 @@ func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, 
 		default:
 			if end == endUntaken {
 				f = errRefusedUnread
+			}
+			if (pool.proxied.Load() || w.proxied()) && s.dialer.proxyFailed(cmp.Or(f, a.broken), began) {
+				return answer{}, errProxyDown
 			}
 			if f != nil || a.status >= http.StatusMultipleChoices {
 				s.pools.doubt(o.url)

@@ -34,6 +34,9 @@ type GuardOptions struct {
 	Deny         []netip.AddrPort // own API, peer and admin addresses: never, even if allowed
 	// Own returns further own addresses, as for SetOwn.
 	Own func() []netip.AddrPort
+	// OwnName reports whether a node is advertised by this name and port, for names that a
+	// proxy resolves. nil: none is.
+	OwnName func(host string, port uint16) bool
 }
 
 // Guard says which addresses may be connected to. It is safe for concurrent
@@ -44,6 +47,7 @@ type Guard struct {
 	ports        []uint16
 	deny         []netip.AddrPort
 	own          atomic.Pointer[func() []netip.AddrPort]
+	ownName      func(host string, port uint16) bool
 	public       *ssrf.Guardian
 	// interfaces are the addresses of this machine.
 	interfaces func() ([]netip.Addr, error)
@@ -55,6 +59,7 @@ func NewGuard(o GuardOptions) (*Guard, error) {
 	g := &Guard{
 		allowPrivate: o.AllowPrivate,
 		ports:        slices.Clone(o.Ports),
+		ownName:      o.OwnName,
 		// Ports and networks are this guard's own business.
 		public:     ssrf.New(ssrf.WithAnyPort(), ssrf.WithAnyNetwork()),
 		interfaces: interfaceAddrs,
@@ -130,6 +135,11 @@ func (g *Guard) permits(ap netip.AddrPort) bool {
 		}
 	}
 	return true
+}
+
+// permitsName reports whether a proxy may be asked for a name whose addresses it checks.
+func (g *Guard) permitsName(host string, port uint16) bool {
+	return (len(g.ports) == 0 || slices.Contains(g.ports, port)) && (g.ownName == nil || !g.ownName(host, port))
 }
 
 func (g *Guard) permitsAddr(a netip.Addr) bool {

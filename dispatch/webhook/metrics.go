@@ -15,11 +15,21 @@ const (
 	tokenBlocked = "blocked" // the guard refused the address
 )
 
+// Outcomes of tunnels through the proxy; the set is closed.
+const (
+	tunnelOK          = "ok"
+	tunnelFailed      = "failed"      // the destination was not reached
+	tunnelDenied      = "denied"      // by the proxy's rules
+	tunnelUnavailable = "unavailable" // the proxy is
+)
+
 // metrics are the figures of the package. All label sets are closed.
 type metrics struct {
 	connections   *prometheus.CounterVec
 	tokenRequests *prometheus.CounterVec
 	blocked       prometheus.Counter
+	tunnels       *prometheus.CounterVec
+	proxyDown     prometheus.Gauge
 }
 
 func newMetrics(reg prometheus.Registerer) *metrics {
@@ -35,6 +45,15 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		blocked: with.NewCounter(prometheus.CounterOpts{
 			Name: "belfry_webhook_blocked_total", Help: "Connections and URLs blocked by the egress guard.",
 		}),
+		tunnels: with.NewCounterVec(prometheus.CounterOpts{
+			Name: "belfry_webhook_proxy_tunnels_total", Help: "Connections requested through the egress proxy by outcome.",
+		}, []string{"outcome"}),
+		proxyDown: with.NewGauge(prometheus.GaugeOpts{
+			Name: "belfry_webhook_proxy_down", Help: "1 while the egress proxy is unreachable or rejects this node.",
+		}),
+	}
+	for _, o := range []string{tunnelOK, tunnelFailed, tunnelDenied, tunnelUnavailable} {
+		m.tunnels.WithLabelValues(o)
 	}
 	for _, reused := range []string{"true", "false"} {
 		m.connections.WithLabelValues(reused)
@@ -43,6 +62,14 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		m.tokenRequests.WithLabelValues(o)
 	}
 	return m
+}
+
+func (m *metrics) setProxyDown(down bool) {
+	if down {
+		m.proxyDown.Set(1)
+	} else {
+		m.proxyDown.Set(0)
+	}
 }
 
 func (m *metrics) connection(reused bool) {

@@ -247,6 +247,9 @@ func (t *tokens) fetch(key tokenKey, d *Destination) (issued, *failure) {
 	}
 	ctx, cancel := context.WithTimeoutCause(life, TokenTimeout, errTooLong)
 	defer cancel()
+	if shares && t.s.waitsForProxy(ctx, d.Auth.TokenURL) { // reserving the refresh token would cost two commits
+		return t.despiteProxy(key)
+	}
 	t.mu.Lock()
 	refresh, method := t.grant(key).refresh, t.grant(key).method
 	t.mu.Unlock()
@@ -270,6 +273,9 @@ func (t *tokens) fetch(key tokenKey, d *Destination) (issued, *failure) {
 		}
 		reply.refresh = model.Secret{} // Begin gives it
 	}
+	if f == errProxyDown {
+		return t.despiteProxy(key)
+	}
 	if f != nil {
 		is, first, err := t.failed(key, f)
 		if err == nil && first {
@@ -283,6 +289,19 @@ func (t *tokens) fetch(key tokenKey, d *Destination) (issued, *failure) {
 		t.tell(d, reply.refresh)
 	}
 	return is, nil
+}
+
+// despiteProxy returns the token that cannot be renewed for want of the proxy, while it
+// counts: the webhook may need no proxy, or another node's.
+func (t *tokens) despiteProxy(key tokenKey) (issued, *failure) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	g, now := t.grant(key), time.Now()
+	if usable, _ := g.usable(now); usable && g.refused != sumOf(g.access) {
+		g.fresh = min(now.Sub(g.at)+minProxyPause, g.life)
+		return g.issued, nil
+	}
+	return issued{}, errProxyDown
 }
 
 // tell hands over a refresh token that this sender alone knows.

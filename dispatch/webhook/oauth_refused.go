@@ -55,6 +55,8 @@ func (s *Sender) afterUnauthorized(ctx context.Context, r *Request, p plan, hook
 	left := s.refusals.add(hook, time.Now(), func() { s.tokens.drop(token) })
 	next, f := s.tokens.get(ctx, r.Destination)
 	switch {
+	case f == errProxyDown: // a new token might have been accepted
+		return f.result()
 	case f != nil:
 		res.Error += "; " + f.text
 		return res
@@ -74,6 +76,9 @@ func (s *Sender) afterUnauthorized(ctx context.Context, r *Request, p plan, hook
 func (s *Sender) afterForbidden(ctx context.Context, r *Request, p plan, hook refuser, token issued, res Result) Result {
 	s.forbidden.add(hook, time.Now(), func() { s.tokens.doubt(token) })
 	next, f := s.tokens.get(ctx, r.Destination)
+	if f == errProxyDown {
+		return f.result()
+	}
 	if f == nil && next.access != token.access {
 		if res = s.post(ctx, r, p, next.access); res.Class == ClassOK {
 			s.forbidden.took(hook, next, true)

@@ -71,7 +71,7 @@ func (t *tokens) request(ctx context.Context, d *Destination, refresh model.Secr
 	if shown := d.Certificate != nil && strings.HasPrefix(strings.ToLower(d.Auth.TokenURL), "https:"); shown && !needed && o.mayRefuseCertificate() {
 		without := t.authenticate(ctx, d, t.s.transports.get(bare, nil, d), refresh, method)
 		switch {
-		case without.f == nil:
+		case without.f == nil, without.f.noAttempt():
 			o = without
 		case tokenError(o.got) == "": // else the certificate got through, and the first answer counts
 			if tokenError(without.got) != "" {
@@ -111,6 +111,9 @@ func (t *tokens) authenticate(ctx context.Context, d *Destination, via route, re
 		return o
 	}
 	second := t.requestAs(ctx, d, via, refresh, other)
+	if second.f != nil && second.f.noAttempt() {
+		return second
+	}
 	if second.f != nil {
 		return o.and("with "+other, second)
 	}

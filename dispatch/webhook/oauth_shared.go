@@ -73,7 +73,7 @@ var (
 
 // noAttempt reports whether f says nothing of webhook and authorization server.
 func (f *failure) noAttempt() bool {
-	return f == errNoSocket || f == errNoRenewer || f == errRenewing || f == errNotStored
+	return f == errNoSocket || f == errNoRenewer || f == errRenewing || f == errNotStored || f == errProxyDown
 }
 
 // shared reports whether the setting of d has one node that renews its tokens.
@@ -101,6 +101,8 @@ func (t *tokens) renew(key tokenKey, d *Destination) (issued, *failure) {
 		return t.taken(key, got)
 	case d.Auth.GrantType != model.GrantRefreshToken:
 		return t.local(context.Background(), key, d) // a token more does no harm
+	case err == nil && got.ErrorClass == ErrorProxy:
+		return t.despiteProxy(key)
 	case err == nil:
 		return issued{}, errRenewing
 	}
@@ -150,6 +152,8 @@ func (s *Sender) Token(ctx context.Context, d *Destination, refused TokenSum) To
 		f = g.failure // nil where the endpoint has issued the same token again
 	}
 	switch {
+	case f == errProxyDown:
+		return Token{Later: true, ErrorClass: ErrorProxy}
 	case f != nil && (f.noAttempt() || f == errClosed):
 		return Token{Later: true}
 	case f != nil:

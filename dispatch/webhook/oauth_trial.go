@@ -12,7 +12,10 @@ func (s *Sender) TestToken(ctx context.Context, d *Destination) ConnectionTest {
 	if d.Auth == nil || d.Auth.Type != model.CredentialsOAuth || d.Auth.GrantType == model.GrantRefreshToken {
 		return ConnectionTest{Success: true}
 	}
-	if _, f := s.tokens.get(ctx, d); f != nil {
+	switch _, f := s.tokens.get(ctx, d); {
+	case f == errProxyDown:
+		return testFailed(f.text, f.hint)
+	case f != nil:
 		return testFailed(f.text, "The certificate is also sent to the token endpoint. If the endpoint identifies the client by its certificate, register the new one there.")
 	}
 	return ConnectionTest{Success: true}

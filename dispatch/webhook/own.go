@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"example.com/belfry/fsm/model"
 )
 
 const (
@@ -56,6 +58,14 @@ func (o *OwnAddresses) List() []netip.AddrPort {
 		o.mu.Unlock()
 	}
 	return out
+}
+
+// HasName reports whether a node is advertised by this name and port, for GuardOptions.OwnName.
+func (o *OwnAddresses) HasName(host string, port uint16) bool {
+	return slices.ContainsFunc(o.advertised(), func(a string) bool {
+		h, p, ok := splitName(a)
+		return ok && p == port && model.NormalHost(h) == model.NormalHost(host)
+	})
 }
 
 func splitName(a string) (host string, port uint16, ok bool) {

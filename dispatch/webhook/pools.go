@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -49,7 +50,8 @@ type pool struct {
 	second   bool // which of the two transports has it
 	until    time.Time
 	requests int
-	conns    map[*meteredConn]netip.Addr
+	conns    map[*meteredConn]netip.Addr // the zero Addr: only the proxy knows it
+	proxied  atomic.Bool                 // a tunnel was asked for
 }
 
 // poolKey is where the context of a request has its pool, for the dialer.

@@ -34,6 +34,7 @@ const (
 // SenderOptions of NewSender. Guard is required.
 type SenderOptions struct {
 	Guard *Guard
+	Proxy ProxyOptions
 
 	// HMACHeader and HMACEncoding ("hex" or "base64") are for security
 	// settings that do not name their own.
@@ -57,7 +58,7 @@ type SenderOptions struct {
 	Renewals Renewals
 
 	// LookupNetIP and DialContext replace the system's, in tests. DialContext
-	// is given addresses that the guard has permitted.
+	// is given addresses that the guard has permitted. Neither is used to reach a proxy.
 	LookupNetIP func(ctx context.Context, network, host string) ([]netip.Addr, error)
 	DialContext func(ctx context.Context, network, address string) (net.Conn, error)
 
@@ -141,6 +142,9 @@ func NewSender(o SenderOptions) (*Sender, error) {
 	s.pools = &pools{dialer: s.dialer, known: map[string]*receiver{}}
 	s.life, s.end = context.WithCancel(context.Background())
 	s.ends, s.cut = context.WithCancel(context.Background())
+	if err := s.useProxy(o.Proxy); err != nil {
+		return nil, err
+	}
 	s.tokens = &tokens{s: s, grants: cache.New[tokenKey, *grant](o.MaxTokens, nil)}
 	s.refusals = newRefusals(o.MaxTokens, minRefusedWait)
 	s.forbidden = newRefusals(o.MaxTokens, minForbiddenWait)
@@ -191,6 +195,9 @@ func (s *Sender) spawn(f func()) {
 func (s *Sender) Send(ctx context.Context, r *Request) Result {
 	started := time.Now()
 	res := s.send(ctx, r)
+	if res.ErrorClass == ErrorProxy {
+		res.Pause = s.dialer.proxyPause()
+	}
 	res.Started, res.Duration = started, time.Since(started)
 	return res
 }

@@ -171,7 +171,7 @@ func (t *transports) make(key transportKey, cfg *tls.Config) *http.Transport {
 	}
 	return &http.Transport{
 		// INV webhook-no-redirect-no-proxy: no proxy of the environment; the guard would see the
-		// proxy's address instead of the receiver's.
+		// proxy's address instead of the receiver's. The operator's proxy is the dialer's business.
 		Proxy: nil,
 		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
 			ctx, cancel := bounded(ctx)

@@ -42,6 +42,7 @@ const (
 	ErrorBlocked  ErrorClass = "blocked"  // the guard refused the address
 	ErrorConfig   ErrorClass = "config"   // what is configured cannot be sent or judged
 	ErrorCut      ErrorClass = "cut"      // this node ended the attempt: it stops
+	ErrorProxy    ErrorClass = "proxy"    // the egress proxy is unavailable: it is no attempt
 
 	ErrorTransform ErrorClass = "transform" // the transform, a computed header or the form failed for the event: nothing was sent
 )
@@ -161,12 +162,12 @@ type Result struct {
 	ErrorClass ErrorClass // ErrorNone with ClassOK
 	StatusCode int        // 0: no answer
 	Error      string
-	// Unsent: this node could not open a connection, or the node that renews the
-	// access token cannot be reached, whoever the receiver is. It is no attempt.
+	// Unsent: this node could not open a connection, or its egress proxy or the node that
+	// renews the access token is unavailable, whoever the receiver is. It is no attempt.
 	Unsent     bool
 	RetryAfter time.Duration // 0: none was given; capped by the sender
 	// Pause is for how long nothing else should be sent to the destination, because
-	// it refuses every access token.
+	// it refuses every access token, or the egress proxy is unavailable.
 	Pause time.Duration
 	// NewTokenIn is when another access token can be had, if the webhook has refused one
 	// that may be stale; else 0.

@@ -171,6 +171,12 @@ func (w *watch) unasked() bool {
 	return w.conn != nil && w.conn.unasked.Load()
 }
 
+func (w *watch) proxied() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.conn != nil && w.conn.proxied
+}
+
 // keep closes the connection when the receiver is about to, as far as it has said
 // when that is.
 func (w *watch) keep(h http.Header) {

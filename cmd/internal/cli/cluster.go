@@ -69,6 +69,11 @@ func nodesTable(w *tabwriter.Writer, nodes []client.Node, h client.ClusterHealth
 		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", n.NodeID, n.Role, stateOf(n, x, known), version, up, partitions, behind, free, n.APIAddress)
 	}
+	for _, n := range h.Nodes {
+		for _, warning := range n.Warnings {
+			fmt.Fprintf(w, "Warning: node %s: %s\n", n.NodeID, harmless(warning))
+		}
+	}
 }
 
 // stateOf is the state of a node in a word or two.

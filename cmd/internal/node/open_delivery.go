@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"time"
 
 	"example.com/belfry/api"
@@ -14,6 +15,7 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/keyring"
 	"example.com/belfry/cmd/internal/node/internal/lifecycle"
 	"example.com/belfry/cmd/internal/node/internal/nodetls"
+	"example.com/belfry/config"
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/publish"
@@ -45,7 +47,7 @@ func (n *Node) openDelivery() (err error) {
 		}
 	}
 	names := webhook.NewOwnAddresses(n.members.advertised, n.log)
-	if n.guard, err = webhook.NewGuard(webhook.GuardOptions{AllowPrivate: n.cfg.Dev, Allow: allow, Ports: n.cfg.EgressPorts, Deny: own, Own: names.List}); err != nil {
+	if n.guard, err = webhook.NewGuard(webhook.GuardOptions{AllowPrivate: n.cfg.Dev, Allow: allow, Ports: n.cfg.EgressPorts, Deny: own, Own: names.List, OwnName: names.HasName}); err != nil {
 		return err
 	}
 	n.run("names of the nodes", names.Run)
@@ -58,9 +60,14 @@ func (n *Node) openDelivery() (err error) {
 	if err != nil {
 		return fmt.Errorf("--webhook-ca: %w", err)
 	}
+	proxySeen := lifecycle.Checksum(proxyFiles(n.cfg)...)
+	proxy, err := readProxy(n.cfg)
+	if err != nil {
+		return err
+	}
 	if n.sender, err = webhook.NewSender(webhook.SenderOptions{
-		RootCAs: roots,
-		Guard:   n.guard, HMACHeader: n.cfg.HMACHeader, HMACEncoding: n.cfg.HMACEncoding, UserAgent: "belfry/" + n.version,
+		RootCAs: roots, Proxy: proxy,
+		Guard: n.guard, HMACHeader: n.cfg.HMACHeader, HMACEncoding: n.cfg.HMACEncoding, UserAgent: "belfry/" + n.version,
 		OnNewRefreshToken: updater.StoreRefreshToken, Renewals: renewals, Registerer: n.reg, Logger: n.log,
 	}); err != nil {
 		return err
@@ -75,6 +82,19 @@ func (n *Node) openDelivery() (err error) {
 		}, n.cfg.WebhookCA)
 	}
 	n.closers.add("webhook connections", func(context.Context) error { return n.sender.Close() })
+	if files := proxyFiles(n.cfg); len(files) > 0 {
+		n.reloader.AddSince(proxySeen, "egress proxy", func(context.Context) error {
+			next, err := readProxy(n.cfg)
+			if err == nil {
+				n.sender.UseProxyAccess(next.Credentials, next.RootCAs)
+			}
+			return err
+		}, files...)
+	}
+	if proxy.URL != "" {
+		n.log.Info("webhooks are sent through the egress proxy", "proxy", proxy.URL, "exceptions", n.cfg.EgressProxyExcept, "resolves", proxy.Resolves)
+		n.run("egress proxy", n.sender.WatchProxy)
+	}
 	n.cluster.Handle(destination.MethodToken, renewals.Handler(n.sender))
 
 	if n.dispatcher, err = dispatch.NewDispatcher(dispatch.DispatcherOptions{
@@ -107,6 +127,23 @@ func (n *Node) openDelivery() (err error) {
 	n.closers.add("partitions and leadership", n.handOver)
 	n.run("dispatcher", n.dispatcher.Run)
 	return nil
+}
+
+// readProxy returns the settings of the egress proxy with what its files hold.
+func readProxy(c config.Config) (o webhook.ProxyOptions, err error) {
+	o.URL, o.Resolves = c.EgressProxy, c.EgressProxyResolves
+	if o.ExceptNetworks, o.ExceptDomains, err = c.ProxyExceptions(); err != nil {
+		return o, err
+	}
+	if o.RootCAs, err = nodetls.WebhookCAs(c.EgressProxyCA); err != nil {
+		return o, fmt.Errorf("--egress-proxy-ca: %w", err)
+	}
+	o.Credentials, err = c.ProxyCredentials()
+	return o, err
+}
+
+func proxyFiles(c config.Config) []string {
+	return slices.DeleteFunc([]string{c.EgressProxyCredentialsFile, c.EgressProxyCA}, func(f string) bool { return f == "" })
 }
 
 // handOver moves partitions and leadership to other nodes, where there are

@@ -3,9 +3,12 @@ package node
 import (
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/pprof"
 	"net/netip"
+	"os"
+	"regexp"
 	"strings"
 	"time"
 
@@ -56,6 +59,9 @@ func (n *Node) serveHTTP() error {
 	warnings := []api.Check{
 		{Name: "disk", Run: func(context.Context) error { return n.disk.Check() }},
 		{Name: "file descriptors", Run: func(context.Context) error { return n.descriptors.Check() }},
+	}
+	if n.cfg.EgressProxy != "" {
+		warnings = append(warnings, api.Check{Name: "egress proxy", Run: n.sender.CheckProxy})
 	}
 	all := n.serveFleet(ready, warnings)
 	rotator := keyring.Rotator{
@@ -147,6 +153,14 @@ func withConsole(srv, pages http.Handler) http.Handler {
 	})
 }
 
+// urlCredentials finds those of --egress-proxy in an argument.
+var urlCredentials = regexp.MustCompile(`://[^\x00]*@`)
+
+// commandLine is that of pprof, without the credentials in URLs.
+func commandLine(args []string) string {
+	return urlCredentials.ReplaceAllLiteralString(strings.Join(args, "\x00"), "://[redacted]@")
+}
+
 // serveAdmin starts the address of profiles and metrics.
 func (n *Node) serveAdmin() {
 	if n.adminListener == nil {
@@ -155,7 +169,10 @@ func (n *Node) serveAdmin() {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(n.reg, promhttp.HandlerOpts{}))
 	mux.HandleFunc("/debug/pprof/", pprof.Index)
-	mux.HandleFunc("/debug/pprof/cmdline", pprof.Cmdline)
+	mux.HandleFunc("/debug/pprof/cmdline", func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+		_, _ = io.WriteString(w, commandLine(os.Args))
+	})
 	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)

@@ -66,6 +66,12 @@ func Check(c config.Config) (warnings []string, err error) {
 	if _, err := WebhookCAs(c.WebhookCA); err != nil {
 		fail("--webhook-ca", err)
 	}
+	if _, err := WebhookCAs(c.EgressProxyCA); err != nil {
+		fail("--egress-proxy-ca", err)
+	}
+	if _, err := c.ProxyCredentials(); err != nil {
+		errs = append(errs, err)
+	}
 	return warnings, errors.Join(errs...)
 }
 

@@ -1,0 +1,80 @@
+package node
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"example.com/belfry/config"
+	"example.com/belfry/dispatch/dispatchtest"
+)
+
+// A proxy that is down, and then rejects the password, is the operator's incident alone.
+func TestNode_egressProxyIncident(t *testing.T) {
+	t.Parallel()
+	proxy, h := dispatchtest.NewProxy(t, nil), newHook(t)
+	proxy.Behave(dispatchtest.ProxyManner{Credentials: "belfry:canary-2"})
+	proxy.Stop()
+	file := filepath.Join(t.TempDir(), "credentials")
+	write := func(credentials string) {
+		if err := os.WriteFile(file, []byte(credentials+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("belfry:canary-1")
+	c := newTestCluster(t, 1, func(cfg *config.Config) { cfg.EgressProxy, cfg.EgressProxyCredentialsFile = proxy.URL, file })
+	n := c.nodes[0]
+	get := func(path string) string {
+		body := string(c.must(n, http.MethodGet, path, nil).body)
+		if strings.Contains(body, "canary") || strings.Contains(body, strings.TrimPrefix(proxy.URL, "http://")+`"`) {
+			t.Errorf("%s reveals the proxy: %s", path, body)
+		}
+		return body
+	}
+	await := func(path, text string) {
+		t.Helper()
+		c.eventually(path+" says "+text, func() bool { return strings.Contains(get(path), text) })
+	}
+	await("/cluster/1/health", "the egress proxy is unreachable") // without any delivery
+	await("/metrics", "belfry_webhook_proxy_down 1")
+	await("/readyz?verbose", "the egress proxy is unreachable")
+
+	subscribe(c, n, "SMS", "dlr", h.URL, "DELIVERY")
+	report := smsReport("m-1")
+	report["eventId"] = "e-1"
+	c.must(n, http.MethodPost, "/events/1/events", report)
+	await("/events/1/destinations?profileId=dlr-hook", `"reason":"proxy-down"`)
+	test := c.must(n, http.MethodPost, "/events/1/profiles/dlr-hook/test", map[string]any{"channel": "SMS", "event": "DELIVERY"})
+	if !strings.Contains(string(test.body), "the outgoing proxy of this service is unavailable") {
+		t.Errorf("a test event: %s", test)
+	}
+	proxy.Start()
+	await("/cluster/1/health", "the egress proxy rejects this node's credentials")
+	if health := get("/events/1/health"); h.Unread() != 0 || !strings.Contains(health, `"failing":0`) {
+		t.Errorf("%d requests arrived; health: %s", h.Unread(), health)
+	}
+
+	write("belfry:canary-2")
+	if err := n.Reload(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	h.Next(t)
+	await("/events/1/events/e-1", `"outcome":"ok"`)
+	if got := get("/events/1/events/e-1"); strings.Count(got, `"outcome"`) != 1 || !strings.Contains(got, `"attempt":1`) {
+		t.Errorf("want one attempt: %s", got)
+	}
+	await("/metrics", "belfry_webhook_proxy_down 0")
+	if log := c.log.String(); strings.Contains(log, "canary") || strings.Count(log, "use no attempts") != 1 || !strings.Contains(log, "the egress proxy works again") {
+		t.Errorf("log:\n%s", log)
+	}
+}
+
+func TestCommandLine(t *testing.T) {
+	t.Parallel()
+	got := commandLine([]string{"--portal-url=https://a.test", "--egress-proxy", "http://u:p@ss@proxy.test", "--join-token=@file"})
+	if want := "--portal-url=https://a.test\x00--egress-proxy\x00http://[redacted]@proxy.test\x00--join-token=@file"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

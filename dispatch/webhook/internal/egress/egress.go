@@ -1,0 +1,238 @@
+// Package egress opens tunnels through the operator's proxy, and tells a proxy that is out
+// of order from a destination that it cannot reach. It does not check addresses: package
+// webhook does that before it asks for a tunnel. See DESIGN.md.
+package egress
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"net"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"example.com/belfry/fsm/model"
+)
+
+// Access is what it takes to use a proxy. It can change while the node runs.
+type Access struct {
+	Credentials model.Secret   // USER:PASSWORD; empty: none
+	RootCAs     *x509.CertPool // of an https proxy; nil: the system's
+}
+
+// Options configure a Proxy.
+type Options struct {
+	// URL has the scheme http, https, socks5 or socks5h, and no credentials.
+	URL    string
+	Access Access
+	// ExceptNetworks and ExceptDomains are reached without the proxy. A domain covers its
+	// subdomains; with a leading dot, only those.
+	ExceptNetworks []netip.Prefix
+	ExceptDomains  []string
+	// OnChange is told when an outage begins and ends. It must not block.
+	OnChange func(down bool)
+	Logger   hclog.Logger
+}
+
+// protocol is the language of a proxy. Both methods fail with an *Outage, a *Refusal, or
+// the error of the connection.
+type protocol interface {
+	// tunnel turns c into a connection to host and port, and reads nothing of that.
+	tunnel(c net.Conn, credentials model.Secret, host string, port uint16) error
+	// greet has the proxy respond without connecting anywhere.
+	greet(c net.Conn, credentials model.Secret) error
+}
+
+// Proxy is the way out of one node. It is safe for concurrent use.
+type Proxy struct {
+	opts     Options
+	host     string
+	address  string
+	secure   bool
+	protocol protocol
+	access   atomic.Pointer[Access]
+	health   *health
+}
+
+// New returns a Proxy, which connects to nothing yet. Its probes end with life.
+func New(life context.Context, o Options) (*Proxy, error) {
+	u, err := url.Parse(o.URL)
+	if err != nil || u.Hostname() == "" || u.User != nil {
+		return nil, errors.New("egress proxy: the URL must have a scheme and a host, and no credentials")
+	}
+	p := &Proxy{opts: o, host: u.Hostname(), secure: u.Scheme == "https"}
+	port := map[string]string{"http": "80", "https": "443", "socks5": "1080", "socks5h": "1080"}[u.Scheme]
+	if port == "" {
+		return nil, errors.New("egress proxy: the scheme must be http, https, socks5 or socks5h")
+	}
+	p.address = net.JoinHostPort(p.host, cmp.Or(u.Port(), port))
+	if p.protocol = (connect{p.address}); strings.HasPrefix(u.Scheme, "socks") {
+		p.protocol = socks{}
+	}
+	p.Use(o.Access)
+	p.health = newHealth(life, p.probe, o.OnChange, o.Logger.With("proxy", u.Scheme+"://"+p.address))
+	return p, nil
+}
+
+// Use replaces the credentials and CAs for the tunnels that are opened from now on.
+func (p *Proxy) Use(a Access) { p.access.Store(&a) }
+
+// ExceptsName reports whether the host with this name is reached without the proxy.
+func (p *Proxy) ExceptsName(host string) bool {
+	host = model.NormalHost(host)
+	return slices.ContainsFunc(p.opts.ExceptDomains, func(d string) bool {
+		return host == d || strings.HasSuffix(host, "."+strings.TrimPrefix(d, "."))
+	})
+}
+
+// Excepts reports whether an address is reached without the proxy.
+func (p *Proxy) Excepts(a netip.Addr) bool {
+	return slices.ContainsFunc(p.opts.ExceptNetworks, func(n netip.Prefix) bool { return n.Contains(a) })
+}
+
+// Dial opens a tunnel to a name or an address. An *Outage is the proxy's fault, and a
+// *Refusal is about the destination. Any other error may be either: Verify tells.
+func (p *Proxy) Dial(ctx context.Context, host string, port uint16) (net.Conn, error) {
+	if o := p.health.admit(); o != nil {
+		return nil, o
+	}
+	c, err := p.talk(ctx, func(c net.Conn, credentials model.Secret) error {
+		return p.protocol.tunnel(c, credentials, host, port)
+	})
+	p.health.learn(err, port)
+	return c, err
+}
+
+// probe asks the proxy for a sign of life.
+func (p *Proxy) probe(ctx context.Context) error {
+	c, err := p.talk(ctx, p.protocol.greet)
+	if err == nil {
+		_ = c.Close()
+	}
+	return err
+}
+
+// talk connects to the proxy and has a conversation, which ends with ctx.
+func (p *Proxy) talk(ctx context.Context, say func(net.Conn, model.Secret) error) (net.Conn, error) {
+	raw, err := new(net.Dialer).DialContext(ctx, "tcp", p.address) // the operator's address, so it is not guarded
+	switch {
+	case err == nil:
+	case ctx.Err() != nil, timedOut(err), noSocket(err):
+		return nil, err
+	default:
+		return nil, &Outage{Reason: reasonUnreachable, cause: err}
+	}
+	stop := context.AfterFunc(ctx, func() { _ = raw.Close() })
+	access, c := p.access.Load(), raw
+	if p.secure {
+		c, err = secure(ctx, raw, &tls.Config{ServerName: p.host, RootCAs: access.RootCAs, MinVersion: tls.VersionTLS12})
+	}
+	if err == nil {
+		err = say(c, access.Credentials)
+	}
+	if !stop() {
+		err = ctx.Err()
+	}
+	if err != nil {
+		_ = raw.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+func secure(ctx context.Context, raw net.Conn, cfg *tls.Config) (net.Conn, error) {
+	c := tls.Client(raw, cfg)
+	err := c.HandshakeContext(ctx)
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return nil, &Outage{Reason: reasonCertificate, cause: err}
+	}
+	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
+		return nil, &Outage{Reason: reasonProtocol, cause: err}
+	}
+	return secured{c}, err
+}
+
+// secured is a connection to an https proxy.
+type secured struct{ *tls.Conn }
+
+// Close sends no alert, which a proxy that does not read would hold up for seconds.
+func (c secured) Close() error { return c.NetConn().Close() }
+
+// SyscallConn lets the caller see whether something has arrived on an idle tunnel.
+func (c secured) SyscallConn() (syscall.RawConn, error) {
+	return c.NetConn().(syscall.Conn).SyscallConn()
+}
+
+// timedOut is needed beside the context's error, which comes a moment after its deadline.
+func timedOut(err error) bool {
+	e, ok := errors.AsType[net.Error](err)
+	return ok && e.Timeout()
+}
+
+// noSocket reports whether this node has run out of file descriptors.
+func noSocket(err error) bool {
+	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
+}
+
+// Outage is the error of a proxy that cannot be used, whatever the destination is.
+type Outage struct {
+	// Reason completes "the egress proxy …". It holds no address and no secret.
+	Reason string
+	// Since is when the outage began.
+	Since time.Time
+
+	cause error // for the log; nil: Reason says it all
+	// responds: the proxy is there and rejects the request, so only a tunnel shows the end.
+	responds bool
+}
+
+// Error implements error.
+func (o *Outage) Error() string { return "the egress proxy " + o.Reason }
+
+const (
+	reasonUnreachable = "is unreachable"
+	reasonSilent      = "does not respond"
+	reasonCertificate = "has a certificate that cannot be verified (see --egress-proxy-ca)"
+	reasonProtocol    = "does not speak the protocol that --egress-proxy names"
+	reasonCredentials = "rejects this node's credentials"
+	reasonAnonymous   = "requires credentials (see --egress-proxy-credentials-file)"
+	reasonClient      = "does not allow this node's address"
+)
+
+func unauthorized(credentials model.Secret) *Outage {
+	if credentials.IsZero() {
+		return &Outage{Reason: reasonAnonymous, responds: true}
+	}
+	return &Outage{Reason: reasonCredentials, responds: true}
+}
+
+// Kind says why a proxy that works has opened no tunnel.
+type Kind int
+
+// The kinds of a Refusal.
+const (
+	Unreachable Kind = iota // it could not connect, and does not say why
+	Refused                 // the destination refused the connection
+	TimedOut                // the destination did not respond
+	Unresolved              // the name has no address
+	Denied                  // its rules forbid the destination
+)
+
+// Refusal is the error of a proxy that works, about one destination.
+type Refusal struct {
+	Kind Kind
+	// Code is what the proxy said, such as "HTTP 503".
+	Code string
+}
+
+// Error implements error.
+func (r *Refusal) Error() string { return "the egress proxy opened no tunnel: " + r.Code }

@@ -1,0 +1,197 @@
+package webhook
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"time"
+
+	"example.com/belfry/dispatch/webhook/internal/egress"
+	"example.com/belfry/fsm/model"
+)
+
+// A destination that waits for the proxy is tried again after a quarter of the outage so
+// far, within these bounds.
+const (
+	minProxyPause = time.Second
+	maxProxyPause = 10 * time.Second
+)
+
+// ProxyOptions describe the proxy through which a Sender makes its connections.
+type ProxyOptions struct {
+	// URL has the scheme http, https, socks5 or socks5h, and no credentials; empty: there
+	// is no proxy.
+	URL string
+	// Credentials are USER:PASSWORD; empty: none.
+	Credentials model.Secret
+	// RootCAs verify an https proxy; nil: the system's.
+	RootCAs *x509.CertPool
+	// ExceptNetworks and ExceptDomains are reached directly, under the guard. A domain is in
+	// lower case and covers its subdomains; with a leading dot, only those.
+	ExceptNetworks []netip.Prefix
+	ExceptDomains  []string
+	// Resolves leaves it to the proxy to resolve names and to check their addresses.
+	Resolves bool
+}
+
+const (
+	hintProxyDown    = "This is not a problem with your endpoint. Try again later, or contact the operator of this service."
+	hintProxyDenied  = "Ask the operator to allow this host and port in the outgoing proxy."
+	hintProxyConnect = "Check that the webhook is running, and that firewalls allow connections to this port."
+)
+
+// Customers read these, so they say nothing about the proxy itself.
+var (
+	errProxyDown   = temporary(ErrorProxy, "the outgoing proxy of this service is unavailable", hintProxyDown)
+	errProxyClosed = temporary(ErrorConnect, "the outgoing proxy closed the connection without reaching the server", hintClosed)
+)
+
+// useProxy has the dialer go through a proxy, if there is one.
+func (s *Sender) useProxy(o ProxyOptions) (err error) {
+	if o.URL == "" {
+		return nil
+	}
+	s.dialer.proxyResolves, s.dialer.tunnels = o.Resolves, s.metrics.tunnels
+	s.dialer.proxy, err = egress.New(s.life, egress.Options{
+		URL: o.URL, Access: egress.Access{Credentials: o.Credentials, RootCAs: o.RootCAs},
+		ExceptNetworks: o.ExceptNetworks, ExceptDomains: o.ExceptDomains, OnChange: s.metrics.setProxyDown, Logger: s.log,
+	})
+	return err
+}
+
+// UseProxyAccess replaces the credentials and RootCAs of ProxyOptions for connections that
+// are made from now on.
+func (s *Sender) UseProxyAccess(credentials model.Secret, roots *x509.CertPool) {
+	if p := s.dialer.proxy; p != nil {
+		p.Use(egress.Access{Credentials: credentials, RootCAs: roots})
+	}
+}
+
+// WatchProxy keeps CheckProxy up to date while nothing is sent, until ctx ends.
+func (s *Sender) WatchProxy(ctx context.Context) error {
+	if s.dialer.proxy == nil {
+		<-ctx.Done()
+		return nil
+	}
+	return s.dialer.proxy.Run(ctx)
+}
+
+// CheckProxy says why the proxy cannot be used, without its address. It does not block.
+func (s *Sender) CheckProxy(context.Context) error {
+	if o := s.dialer.outage(); o != nil {
+		return fmt.Errorf("%w; deliveries of this node wait since %s", o, o.Since.UTC().Format(time.RFC3339))
+	}
+	return nil
+}
+
+func (d *dialer) outage() *egress.Outage {
+	if d.proxy == nil {
+		return nil
+	}
+	return d.proxy.Outage()
+}
+
+// proxyPause is how long a destination waits after ErrorProxy.
+func (d *dialer) proxyPause() time.Duration {
+	if o := d.outage(); o != nil {
+		return max(minProxyPause, min(time.Since(o.Since)/4, maxProxyPause))
+	}
+	return minProxyPause
+}
+
+// leavesToProxy reports whether host is a name that the proxy resolves.
+func (d *dialer) leavesToProxy(host string) bool {
+	if !d.proxyResolves {
+		return false
+	}
+	a, msg := literal(host)
+	return msg == "" && !a.IsValid() && !isLocalhost(host) && !d.proxy.ExceptsName(host)
+}
+
+// proxied reports whether the way to an address of host leads through the proxy. The
+// address of a name that the proxy resolves is the zero Addr.
+//
+// INV webhook-proxy-or-nothing: only an exception is dialled directly, whatever the state
+// of the proxy is.
+func (d *dialer) proxied(host string, a netip.Addr) bool {
+	return d.proxy != nil && !d.proxy.ExceptsName(host) && !d.proxy.Excepts(a)
+}
+
+// tunnel connects through the proxy: to the address that the guard has permitted, so that
+// the proxy has nothing to resolve, or else to the name.
+func (d *dialer) tunnel(ctx context.Context, host string, to netip.AddrPort) (net.Conn, error) {
+	if p, ok := ctx.Value(poolKey{}).(*pool); ok {
+		p.proxied.Store(true)
+	}
+	if to.Addr().IsValid() {
+		host = to.Addr().String()
+	}
+	c, err := d.proxy.Dial(ctx, host, to.Port())
+	outcome := tunnelFailed
+	if _, down := errors.AsType[*egress.Outage](err); down {
+		outcome, err = tunnelUnavailable, errProxyDown
+	} else if r, ok := errors.AsType[*egress.Refusal](err); ok {
+		if err = describeRefusal(r, to.Port()); r.Kind == egress.Denied {
+			outcome = tunnelDenied
+		}
+	} else if err == nil {
+		outcome = tunnelOK
+	} else if f := describe(ctx, err, connecting); f.hint == hintClosed || f.hint == hintOther || f.where == ErrorTLS {
+		err = errProxyClosed // not "by the server", which has not been reached
+	}
+	d.tunnels.WithLabelValues(outcome).Inc()
+	return c, err
+}
+
+// describeRefusal turns what a proxy says about a destination into words.
+func describeRefusal(r *egress.Refusal, port uint16) *failure {
+	const httpsPort = 443
+	said := " (the outgoing proxy returned " + r.Code + ")"
+	switch r.Kind {
+	case egress.Denied:
+		if port != httpsPort {
+			said += "; it may allow only https URLs on port 443"
+		}
+		return &failure{ClassBlocked, ErrorBlocked, textBlocked + said, hintProxyDenied}
+	case egress.Unresolved:
+		return temporary(ErrorDNS, "the host name cannot be resolved"+said, hintName)
+	case egress.Refused:
+		return temporary(ErrorConnect, "connection refused"+said, hintRefused)
+	case egress.TimedOut:
+		return temporary(ErrorConnect, errConnectTimeout.text+said, hintProxyConnect)
+	case egress.Unreachable:
+	}
+	return temporary(ErrorConnect, "the host cannot be reached"+said, hintProxyConnect)
+}
+
+// proxyFailed reports whether the proxy is to blame for f, the failure of a request through
+// it that began at since. Silence and closed connections look the same from both.
+//
+// INV webhook-proxy-outage-no-attempt: what the proxy's outage has caused is never the
+// failure of a webhook or a token endpoint.
+func (d *dialer) proxyFailed(f *failure, since time.Time) bool {
+	unclear := f != nil && (f.where == ErrorTimeout || f.where == ErrorReset || f.hint == hintTimeout || f.hint == hintClosed)
+	return unclear && d.proxy.Verify(since) != nil
+}
+
+// waitsForProxy reports whether a request to the URL is bound to fail with errProxyDown.
+func (s *Sender) waitsForProxy(ctx context.Context, url string) bool {
+	d := s.dialer
+	if d.proxy == nil || d.proxy.Closed() == nil {
+		return false
+	}
+	to, f := s.target(url)
+	if f != nil {
+		return false
+	}
+	addrs, err := d.permitted(ctx, to.Hostname(), portOf(to.URL))
+	for _, a := range addrs {
+		if !d.proxied(to.Hostname(), a.Addr()) {
+			return false
+		}
+	}
+	return err == nil
+}

@@ -1,0 +1,307 @@
+package webhook
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/fsm/model"
+)
+
+type manner = dispatchtest.ProxyManner
+
+const proxyCredentials = "belfry:c4nary p@ss"
+
+// through makes a sender on loopback with a proxy. Every name leads to 127.0.0.1.
+func through(t *testing.T, p *dispatchtest.Proxy, change ...func(*SenderOptions)) *Sender {
+	t.Helper()
+	return newSender(t, nil, append([]func(*SenderOptions){local, func(o *SenderOptions) {
+		o.Proxy = ProxyOptions{URL: p.URL, Credentials: model.NewSecret(proxyCredentials)}
+		o.LookupNetIP = func(context.Context, string, string) ([]netip.Addr, error) {
+			return []netip.Addr{netip.MustParseAddr("127.0.0.1")}, nil
+		}
+	}}, change...)...)
+}
+
+// named is a destination that calls the receiver by a name, and the receiver's address.
+func named(r *dispatchtest.Receiver, name string) (*Destination, string) {
+	d := destination(r)
+	d.URL = strings.Replace(d.URL, "127.0.0.1", name, 1)
+	_, address, _ := strings.Cut(r.URL, "://")
+	return d, address
+}
+
+func wantProxyDown(t *testing.T, r Result) {
+	t.Helper()
+	if !r.Unsent || r.ErrorClass != ErrorProxy || r.Error != errProxyDown.text || r.Pause < minProxyPause {
+		t.Fatalf("want no attempt, got %+v", r)
+	}
+}
+
+// INV webhook-guarded-address: the proxy is asked for the address that was checked.
+func TestProxy_endToEnd(t *testing.T) {
+	t.Parallel()
+	ca, proxyCA := dispatchtest.NewCA(t), dispatchtest.NewCA(t)
+	for _, cfg := range []*tls.Config{nil, {Certificates: []tls.Certificate{proxyCA.Server(t, "127.0.0.1")}}} {
+		p := dispatchtest.NewProxy(t, cfg)
+		p.Behave(manner{Credentials: proxyCredentials})
+		r := dispatchtest.New(t, dispatchtest.Options{TLS: &tls.Config{
+			Certificates: []tls.Certificate{ca.Server(t, "hook.test")}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: ca.Pool,
+		}})
+		s := through(t, p, func(o *SenderOptions) { o.RootCAs, o.Proxy.RootCAs = ca.Pool, proxyCA.Pool })
+		d, address := named(r, "hook.test")
+		d.Certificate = new(ca.Client(t, "acme"))
+		wantClass(t, send(t, s, d), ClassOK)
+		if res := send(t, s, d); res.Class != ClassOK || !res.Timing.Reused {
+			t.Errorf("the second request: %+v", res)
+		}
+		a := r.Next(t)
+		if a.Proto != "HTTP/2.0" || a.Certificates[0].Subject.CommonName != "acme" || !strings.HasPrefix(a.Host, "hook.test:") || a.Header.Get("Proxy-Authorization") != "" {
+			t.Errorf("arrived: %+v", a)
+		}
+		if got := s.TestConnection(t.Context(), d); !got.Success {
+			t.Errorf("%+v", got)
+		}
+		if got := p.Targets(); !slices.Equal(got, []string{address, address}) {
+			t.Errorf("tunnels to %v, want two to %s", got, address)
+		}
+	}
+}
+
+func TestProxy_guardAndExceptions(t *testing.T) {
+	t.Parallel()
+	loopback := []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
+	const direct, blocked = "direct", "blocked"
+	for name, tt := range map[string]struct {
+		host   string
+		proxy  ProxyOptions
+		strict bool // the guard permits public addresses only
+		want   string
+	}{
+		"address":                      {"127.0.0.1", ProxyOptions{}, false, "127.0.0.1"},
+		"private name":                 {"hook.test", ProxyOptions{}, true, blocked},
+		"domain":                       {"Hook.Test.", ProxyOptions{ExceptDomains: []string{"hook.test"}}, false, direct},
+		"subdomain":                    {"a.hook.test", ProxyOptions{ExceptDomains: []string{"hook.test"}}, false, direct},
+		"subdomains only":              {"hook.test", ProxyOptions{ExceptDomains: []string{".hook.test"}}, false, "127.0.0.1"},
+		"same ending":                  {"myhook.test", ProxyOptions{ExceptDomains: []string{"hook.test"}}, false, "127.0.0.1"},
+		"network":                      {"hook.test", ProxyOptions{ExceptNetworks: loopback}, false, direct},
+		"private exception":            {"hook.test", ProxyOptions{ExceptNetworks: loopback, ExceptDomains: []string{"test"}}, true, blocked},
+		"resolves: name":               {"hook.test", ProxyOptions{Resolves: true, ExceptNetworks: loopback}, true, "hook.test"},
+		"resolves: private address":    {"127.0.0.1", ProxyOptions{Resolves: true}, true, blocked},
+		"resolves: localhost":          {"localhost", ProxyOptions{Resolves: true}, true, blocked},
+		"resolves: a node's name":      {"N1.test.", ProxyOptions{Resolves: true}, false, blocked},
+		"resolves: exception":          {"hook.test", ProxyOptions{Resolves: true, ExceptDomains: []string{"test"}}, false, direct},
+		"resolves: private exception":  {"hook.test", ProxyOptions{Resolves: true, ExceptDomains: []string{"test"}}, true, blocked},
+		"resolves: address in network": {"127.0.0.1", ProxyOptions{Resolves: true, ExceptNetworks: loopback}, false, direct},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p, r := dispatchtest.NewProxy(t, nil), dispatchtest.New(t, dispatchtest.Options{})
+			d, address := named(r, tt.host)
+			_, port, _ := net.SplitHostPort(address)
+			p.Behave(manner{To: address})
+			s := through(t, p, func(o *SenderOptions) {
+				own := NewOwnAddresses(func() []string { return []string{"n1.test:" + port} }, hclog.NewNullLogger())
+				o.Guard = newGuard(t, GuardOptions{AllowPrivate: !tt.strict, OwnName: own.HasName})
+				o.Proxy, o.Proxy.URL = tt.proxy, p.URL
+				if tt.want == tt.host {
+					o.LookupNetIP = func(context.Context, string, string) ([]netip.Addr, error) {
+						t.Error("a name was looked up")
+						return nil, errors.New("no DNS")
+					}
+				}
+			})
+			class, targets := ClassOK, []string(nil)
+			if tt.want == blocked {
+				class = ClassBlocked
+			} else if tt.want != direct {
+				targets = []string{tt.want + ":" + port}
+			}
+			for range 2 { // the second looks the name up for the kept connection
+				q := request(d)
+				q.LookUp = true
+				wantClass(t, s.Send(t.Context(), q), class)
+			}
+			if got := p.Targets(); !slices.Equal(got, targets) {
+				t.Errorf("tunnels to %v, want %v", got, targets)
+			}
+		})
+	}
+}
+
+func TestProxy_severalAddresses(t *testing.T) {
+	t.Parallel()
+	p, r := dispatchtest.NewProxy(t, nil), dispatchtest.New(t, dispatchtest.Options{})
+	d, address := named(r, "hook.test")
+	s := through(t, p, func(o *SenderOptions) {
+		o.LookupNetIP = func(context.Context, string, string) ([]netip.Addr, error) {
+			return []netip.Addr{netip.MustParseAddr("127.0.0.2"), netip.MustParseAddr("127.0.0.1")}, nil
+		}
+	})
+	wantClass(t, send(t, s, d), ClassOK)
+	if got := p.Targets(); len(got) != 2 || !slices.Contains(got, address) {
+		t.Errorf("tunnels to %v", got)
+	}
+}
+
+// INV webhook-proxy-outage-no-attempt, INV webhook-proxy-or-nothing.
+func TestProxy_outage(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		manner manner
+		says   string
+	}{
+		"stopped":           {manner{}, "is unreachable"},
+		"frozen":            {manner{Frozen: true}, "does not respond"},
+		"wrong credentials": {manner{Credentials: "belfry:other"}, "rejects this node's credentials"},
+		"no proxy":          {manner{Reply: "405 Not Allowed"}, "rejects CONNECT with HTTP 405"},
+		"untrusted":         {manner{}, "certificate that cannot be verified"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			ca := dispatchtest.NewCA(t)
+			p := dispatchtest.NewProxy(t, &tls.Config{Certificates: []tls.Certificate{ca.Server(t, "127.0.0.1")}})
+			r := dispatchtest.New(t, dispatchtest.Options{})
+			var log strings.Builder
+			s := through(t, p, func(o *SenderOptions) {
+				if o.Logger = hclog.New(&hclog.LoggerOptions{Output: &log}); name != "untrusted" {
+					o.Proxy.RootCAs = ca.Pool
+				}
+			})
+			d := destination(r)
+			if p.Behave(tt.manner); name == "stopped" {
+				p.Stop()
+			} else if name == "frozen" {
+				d.ConnectTimeout = 50 * time.Millisecond
+			}
+			for range 3 {
+				wantProxyDown(t, send(t, s, d))
+			}
+			if got := s.TestConnection(t.Context(), d); got.Success || got.FailReasons[0] != errProxyDown.text || got.Hint != hintProxyDown {
+				t.Errorf("%+v", got)
+			}
+			err := s.CheckProxy(t.Context())
+			if err == nil || !strings.Contains(err.Error(), tt.says) || strings.Contains(err.Error(), "127.0.0.1") || count(s.metrics.proxyDown) != 1 || r.Unread() != 0 {
+				t.Fatalf("check: %v; %d requests arrived", err, r.Unread())
+			}
+
+			if p.Behave(manner{}); name == "stopped" {
+				p.Start()
+			}
+			s.UseProxyAccess(model.NewSecret(proxyCredentials), ca.Pool)
+			wantClass(t, send(t, s, destination(r)), ClassOK)
+			if err := s.CheckProxy(t.Context()); err != nil || count(s.metrics.proxyDown) != 0 {
+				t.Errorf("afterwards: %v", err)
+			}
+			if out := log.String(); strings.Count(out, "\n") != 2 || !strings.Contains(out, tt.says) || !strings.Contains(out, "works again") || strings.Contains(out, "c4nary") {
+				t.Errorf("log:\n%s", out)
+			}
+		})
+	}
+}
+
+// INV egress-outage-needs-evidence: no destination can make the proxy look broken.
+func TestProxy_destinationFails(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		manner manner
+		answer answerOf
+		where  ErrorClass
+		text   string
+	}{
+		"unreachable": {manner{Reply: "502 Bad Gateway"}, answerOf{}, ErrorConnect, "the host cannot be reached (the outgoing proxy returned HTTP 502)"},
+		"no name":     {manner{Reply: "503 No\r\nX-Squid-Error: ERR_DNS_FAIL 0"}, answerOf{}, ErrorDNS, "the host name cannot be resolved (the outgoing proxy returned HTTP 503)"},
+		"denied":      {manner{Reply: "403 Forbidden"}, answerOf{}, ErrorBlocked, textBlocked + " (the outgoing proxy returned HTTP 403); it may allow only https URLs on port 443"},
+		"ignored":     {manner{Hang: true}, answerOf{}, ErrorConnect, errConnectTimeout.text},
+		"dropped":     {manner{Close: true}, answerOf{}, ErrorConnect, errProxyClosed.text},
+		"hangs":       {manner{}, answerOf{Hang: true}, ErrorTimeout, errNoAnswer.text},
+		"closes":      {manner{}, answerOf{Close: true}, ErrorReset, errClosedEarly.text},
+		"says 407":    {manner{}, answerOf{Status: http.StatusProxyAuthRequired}, ErrorStatus, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p, r := dispatchtest.NewProxy(t, nil), dispatchtest.New(t, dispatchtest.Options{})
+			p.Behave(tt.manner)
+			r.Always(tt.answer)
+			s, d := through(t, p), destination(r)
+			if tt.manner.Hang {
+				d.ConnectTimeout = 50 * time.Millisecond
+			} else if tt.answer.Hang {
+				d.ReadTimeout = 50 * time.Millisecond
+			}
+			res := send(t, s, d)
+			if res.Unsent || res.ErrorClass != tt.where || res.Error != cmp.Or(tt.text, res.Error) || s.CheckProxy(t.Context()) != nil {
+				t.Errorf("%+v; check: %v", res, s.CheckProxy(t.Context()))
+			}
+		})
+	}
+}
+
+func TestProxy_keptTunnels(t *testing.T) {
+	t.Parallel()
+	p, r := dispatchtest.NewProxy(t, nil), dispatchtest.New(t, dispatchtest.Options{})
+	s, d := through(t, p), destination(r)
+	wantClass(t, send(t, s, d), ClassOK)
+	p.Stop()
+	p.Start()
+	wantClass(t, send(t, s, d), ClassOK) // over a new one
+
+	r.Script(answerOf{By: func(dispatchtest.Arrival) answerOf {
+		p.Stop()
+		return answerOf{}
+	}})
+	d.ConnectTimeout++ // another transport, so the connection is new and the request not repeated
+	wantProxyDown(t, send(t, s, d))
+	if n := len(r.Arrivals()); n != 3 {
+		t.Errorf("%d requests arrived, want 3", n)
+	}
+}
+
+func TestProxy_tokens(t *testing.T) {
+	t.Parallel()
+	p := dispatchtest.NewProxy(t, nil)
+	n := &sharing{issuer: &issuer{Receiver: dispatchtest.New(t, dispatchtest.Options{}), t: t}, stored: "r0"}
+	n.issue(`,"expires_in":3600,"refresh_token":"r1"`)
+	var senders []*Sender
+	for range 2 {
+		self := &node{sharing: n}
+		self.self = through(t, p, func(o *SenderOptions) { o.Renewals = self })
+		senders = append(senders, self.self)
+	}
+	n.owner = senders[0]
+	plain, rotating := n.issuer.destination(), n.destination(model.GrantRefreshToken)
+	p.Stop()
+	for _, s := range senders {
+		wantProxyDown(t, send(t, s, plain))
+		wantProxyDown(t, send(t, s, rotating))
+	}
+	if got := senders[0].TestToken(t.Context(), plain); got.Hint != hintProxyDown || n.ends != 0 {
+		t.Errorf("%+v; the refresh token was reserved %d times", got, n.ends)
+	}
+	p.Start()
+	wantClass(t, send(t, senders[0], plain), ClassOK) // without the wait after a failed token request
+	wantClass(t, send(t, senders[0], rotating), ClassOK)
+	if n.want(t, 2, 2, "t1"); n.stored != "r1" {
+		t.Errorf("the refresh token is %s", n.stored)
+	}
+
+	// A 401 is no attempt while no other token can be had.
+	s := through(t, p, func(o *SenderOptions) { o.Proxy.ExceptDomains = []string{"hook.test"} })
+	plain.URL = strings.Replace(plain.URL, "127.0.0.1", "hook.test", 1)
+	wantClass(t, send(t, s, plain), ClassOK)
+	p.Stop()
+	wantClass(t, send(t, s, plain), ClassOK)
+	n.On("/in", answerOf{Status: http.StatusUnauthorized})
+	wantProxyDown(t, send(t, s, plain))
+}
