@@ -97,6 +97,10 @@ func TestTestConnection_request(t *testing.T) {
 		got.Conn == delivery.Conn || got.Proto != delivery.Proto || r.Unread() > 0 {
 		t.Errorf("%+v", got)
 	}
+	d.UserAgent = "Acme/1.0"
+	if s.TestConnection(t.Context(), d); r.Next(t).Header.Get("User-Agent") != d.UserAgent {
+		t.Error("the test lacks the user agent of the profile")
+	}
 }
 
 // INV webhook-test-agrees: the receiver lets every certificate through the handshake, and its
