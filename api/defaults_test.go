@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
@@ -79,5 +80,19 @@ func TestProfiles_shape(t *testing.T) {
 	h.must(t, "PUT", profiles+"/p", keyManage, `{"envelope":null,"computedHeaders":null,"userAgent":null,"headerPrefix":null}`, 200)
 	if got := h.must(t, "GET", profiles+"/p", keyManage, "", 200); strings.Contains(got, "Acme") || strings.Contains(got, "NONE") || strings.Contains(got, "X-Shop") {
 		t.Errorf("after null: %s", got)
+	}
+}
+
+// A node of an older release would send JSON under the content type of a form.
+func TestEvents_formNeedsLevelThree(t *testing.T) {
+	t.Parallel()
+	const body = `{"channel":"SMS","event":"DELIVERY","payload":{},"webhook":{"url":"https://hooks.example/","contentType":"application/x-www-form-urlencoded"}}`
+	for level, status := range map[uint64]int{model.LevelTwo: 409, model.LevelThree: 202} {
+		h := newHarness(t, func(o *Options) {
+			o.Events, o.FeatureLevel = &fakeEvents{events: map[string]*event.Event{}}, func() uint64 { return level }
+		})
+		if got := h.must(t, "POST", eventsPath, keyAdmin, body, status); strings.Contains(got, "/webhook/contentType") != (status == 409) {
+			t.Errorf("level %d: %s", level, got)
+		}
 	}
 }

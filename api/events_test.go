@@ -131,7 +131,7 @@ func TestPublish_pointers(t *testing.T) {
 		"given twice":       {with(`"channel":"SMS"`), "/channel", "is given twice"},
 		"time":              {with(`"occurredAt":"yesterday"`), "/occurredAt", "must be a time"},
 		"url":               {with(`"webhook":{"url":"ftp://x"}`), "/webhook/url", "must be an absolute http or https URL"},
-		"form":              {with(`"webhook":{"contentType":"text/xml"}`), "/webhook/contentType", "must be application/json or application/xml"},
+		"form":              {with(`"webhook":{"contentType":"text/xml"}`), "/webhook/contentType", "must be application/json, application/xml or application/x-www-form-urlencoded"},
 		"one level more":    {nested(event.MaxJSONDepth + 1), "", "is nested deeper than 32 levels"},
 	} {
 		for form, at := range map[string]string{"one": "", "array": "/1", "lines": "/1"} {

@@ -16,6 +16,7 @@ import (
 
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/scheme"
 )
 
 // awkwardTexts are what forms, YAML, JSON and shells are tempted to read as something else.
@@ -50,7 +51,10 @@ func newObjectMaker(t *testing.T, seed uint64) *objectMaker {
 	authority := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: dispatchtest.NewCA(t).Certificate().Raw}))
 	m.known = map[string]func() any{
 		"webhook.notifyUrl":     of("https://hooks.example.com/a", "http://hooks.example.com:8080/ž?a=b&c=%20+", "https://hooks.example.com", ""),
-		"webhook.contentType":   of("application/json", "application/xml", "application/json; charset=utf-8", " Application/XML "),
+		"webhook.contentType":   of("application/json", "application/xml", "application/json; charset=utf-8", " Application/XML ", model.ContentTypeForm),
+		"headerPrefix":          of("Acme-", "x-a.b-", "NONE", "Belfry-"),
+		"computedHeaders[]":     expression("event.entityId", "payload.?a.orValue(\"<&>: #\")"),
+		"signing.scheme":        func() any { return oneOfThese(m, scheme.Names()...) },
 		"clientCertificateId":   of(tripCertificate),
 		"caCertificates":        of(authority, strings.ReplaceAll(authority, "\n", "\r\n")),
 		"transform":             expression("payload", "{\n  \"to\": payload.to,\r\n  \"text\": '''a\n b'''\n}"),
@@ -118,7 +122,7 @@ func (m *objectMaker) draw(s *openapi3.Schema, at string) any {
 		object := map[string]any{}
 		for range m.IntN(4) {
 			name := oneOfThese(m, oneOfThese(m, awkwardTexts...), oneOfThese(m, "X-Tenant", "x-a.b", "X-Api-Key", "env", "urn:example:tenant"))
-			if object[name] = m.draw(s.AdditionalProperties.Schema.Value, at+"[]"); at == "credentials.headers" || model.SecretHeader(name) {
+			if object[name] = m.draw(s.AdditionalProperties.Schema.Value, at+"[]"); at == "credentials.headers" || at != "computedHeaders" && model.SecretHeader(name) {
 				object[name] = m.secret()
 			}
 		}
