@@ -35,7 +35,7 @@ func (p inProcess) RoundTrip(req *http.Request) (*http.Response, error) {
 	in.Header = req.Header.Clone()
 	res := httptest.NewRecorder()
 	p.h.ServeHTTP(res, in)
-	checkAgainstDocument(p.t, in, body, res, false)
+	p.h.checkAgainstDocument(p.t, in, body, res, false)
 	return res.Result(), nil
 }
 
@@ -85,6 +85,7 @@ func TestClient_everyMethod(t *testing.T) {
 	clientWatch(t, c, m)
 	clientRenews(t, h, m)
 	clientRenewal(t, m)
+	clientCatalogue(t, m)
 	if who := answerOf[client.Caller](t, m, "AsAccount")(c.AsAccount(accOther).Session(t.Context())); who.AccountID != accOther || who.OwnAccountID == "" {
 		t.Errorf("in another account the caller is %+v", who)
 	}

@@ -20,10 +20,14 @@ var openAPI []byte
 // must not change it.
 func OpenAPI() []byte { return openAPI }
 
+// OpenAPIWithOwnNames returns the document that a node serves once a channel has been declared. The
+// caller must not change it.
+func OpenAPIWithOwnNames() []byte { return openedAPI() }
+
 // openedAPI is the document for a cluster with a catalogue of its own: its lists of channels and
-// events admit other names, and an event needs no channel.
-// The embedded one keeps them closed, because generated code has types
-// and constants for them. This one names nothing that is declared, since it is public.
+// events admit other names, and an event needs no channel. The embedded one keeps them closed,
+// because generated code has types and constants for them. This one names nothing that is declared,
+// since it is public.
 var openedAPI = sync.OnceValue(func() []byte {
 	b := builtInNames.ReplaceAll(openAPI, []byte("x-extensible-enum$1"))
 	b = builtInChannel.ReplaceAll(b, []byte("required: [$1"))

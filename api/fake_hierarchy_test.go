@@ -17,7 +17,7 @@ func (f *fakeConfig) refs(subID, account, profileID string) model.Refs {
 func (f *fakeConfig) CreateSubscription(_ context.Context, by model.Actor, d model.SubscriptionDraft) (refs model.Refs, err error) {
 	err = f.change(by, d.Account, "subscription.create", d.ID, func(m model.Meta) error {
 		var v model.Violations
-		model.ValidateSubscription(d.Subscription, "", &v)
+		f.validateSubscription(d.Subscription, &v)
 		if err := v.Err(); err != nil {
 			return err
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.com/belfry/fsm/model"
@@ -13,6 +14,8 @@ import (
 // fakeConfig is a small config store in memory: ConfigReader, ConfigWriter and
 // Opener, with the rules of the hierarchy that the HTTP layer must pass on.
 type fakeConfig struct {
+	catalogue atomic.Pointer[model.Catalogue]
+
 	mu    sync.Mutex
 	index uint64
 	now   func() time.Time

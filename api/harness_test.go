@@ -64,6 +64,7 @@ func newHarness(tb testing.TB, change ...func(*Options)) *harness {
 	h.seed(tb)
 	o := Options{
 		Reader: h.config, Older: h.config, Writer: h.config, ReplayAudit: h.config, Opener: h.config, Quotas: h.config, Defaults: &fakeDefaults{}, SigningSecrets: h.config, Changes: h.config, Cluster: h.cluster, Now: clock, Version: "test",
+		Catalogue: h.config.catalogue.Load, Channels: fakeChannels{h.config},
 		TokenKey: bytes.Repeat([]byte("k"), 32), Gatherer: h.reg, Registerer: h.reg, Finder: fakeFinder{},
 		Logger: hclog.New(&hclog.LoggerOptions{Output: h.log, Level: hclog.Trace}),
 	}
@@ -194,7 +195,7 @@ func (h *harness) do(t *testing.T, sc scenario) *httptest.ResponseRecorder {
 	}
 	res := httptest.NewRecorder()
 	h.ServeHTTP(res, req)
-	checkAgainstDocument(t, req, []byte(sc.body), res, sc.offSpec)
+	h.checkAgainstDocument(t, req, []byte(sc.body), res, sc.offSpec)
 	return res
 }
 
@@ -255,21 +256,33 @@ func closeAnswers(doc *openapi3.T) {
 	}
 }
 
-var documentRouter = sync.OnceValues(func() (routers.Router, error) {
-	doc, err := document()
-	if err != nil {
-		return nil, err
-	}
-	closeAnswers(doc)
-	openapi3filter.RegisterBodyDecoder(typeNDJSON, openapi3filter.FileBodyDecoder)
-	return gorillamux.NewRouter(doc)
-})
+var (
+	documentRouter = routerOf(document)
+	openedRouter   = routerOf(func() (*openapi3.T, error) { return openapi3.NewLoader().LoadFromData(openedAPI()) })
+	decodesNDJSON  = sync.OnceFunc(func() { openapi3filter.RegisterBodyDecoder(typeNDJSON, openapi3filter.FileBodyDecoder) })
+)
+
+func routerOf(load func() (*openapi3.T, error)) func() (routers.Router, error) {
+	return sync.OnceValues(func() (routers.Router, error) {
+		doc, err := load()
+		if err != nil {
+			return nil, err
+		}
+		closeAnswers(doc)
+		decodesNDJSON()
+		return gorillamux.NewRouter(doc)
+	})
+}
 
 // checkAgainstDocument validates one exchange. A request that was answered
 // with 2xx must be valid; every answer on a known path must be.
-func checkAgainstDocument(t *testing.T, req *http.Request, body []byte, res *httptest.ResponseRecorder, offSpec bool) {
+func (h *harness) checkAgainstDocument(t *testing.T, req *http.Request, body []byte, res *httptest.ResponseRecorder, offSpec bool) {
 	t.Helper()
-	router, err := documentRouter()
+	served := documentRouter
+	if h.o.Catalogue != nil && h.o.Catalogue() != nil {
+		served = openedRouter
+	}
+	router, err := served()
 	if err != nil {
 		t.Fatalf("openapi.yaml: %v", err)
 	}

@@ -173,6 +173,11 @@ func samples() map[string]sample {
 		m["PUT "+own+what] = sample{url: acct + id, body: `{"disabled":true}`, status: 200, other: 404}
 		m["DELETE "+own+what] = sample{url: acct + id, status: 204, other: 404}
 	}
+	m["GET "+channelsPath] = sample{status: 200, other: 200}
+	m["GET "+channelPath] = sample{url: channelsPath + "/SMS", status: 200, other: 200}
+	m["PUT "+channelPath] = sample{url: billingPath, body: `{"events":[{"name":"invoice.paid"}]}`, status: 200}
+	m["PATCH "+channelPath] = sample{url: billingPath, body: `{"hidden":true}`, status: 200}
+	m["DELETE "+channelPath] = sample{url: channelsPath + "/SMS", status: 204}
 	m["POST "+renewalPath] = sample{url: renewalOfOne, body: toFree, status: 200, other: 404}
 	m["POST "+renewalPath+"-test"] = sample{url: renewalOfOne + "-test", body: toFree, status: 200, other: 404}
 	m["GET "+deletedAccountsPath] = sample{status: 200}
@@ -259,7 +264,7 @@ func (h *harness) send(t *testing.T, r *route, s sample, authorization, remote s
 	}
 	res := httptest.NewRecorder()
 	h.ServeHTTP(res, req)
-	checkAgainstDocument(t, req, []byte(s.body), res, false)
+	h.checkAgainstDocument(t, req, []byte(s.body), res, false)
 	return res
 }
 

@@ -82,6 +82,11 @@ func examples() []Command {
 		SetDefaults{h, model.ProfileDefaults{Signing: model.SigningScheme{Scheme: "stripe", Header: "S"}, Retry: &model.Retry{Policy: model.RetryStandard}, UserAgent: "u", HeaderPrefix: "P-"}},
 		TidyAuditLogs{h, []string{"a"}, epoch},
 		SealHeaders{h, []SealedProfile{{"a", "p", 7, map[string]model.Sealed{"Cookie": model.Sealed("s")}}}, [][]byte{[]byte("k")}},
+		ChangeChannel{h, model.ChannelChange{
+			Name: "B", Whole: true, Description: model.Some("d"), Hidden: model.Some(true), Archived: model.Null[bool](), Remove: []string{"old"},
+			Events: []model.EventType{{Name: "a.b", Description: "d", Example: []byte(`{"n":1.0}`), Schema: []byte("true"), Batched: true, Validate: true, Archived: true}},
+		}, true},
+		DeleteChannel{h, "B"},
 	}
 }
 

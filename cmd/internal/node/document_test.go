@@ -18,7 +18,7 @@ import (
 
 var documentRouter = sync.OnceValues(func() (routers.Router, error) {
 	loader := openapi3.NewLoader()
-	doc, err := loader.LoadFromData(api.OpenAPI())
+	doc, err := loader.LoadFromData(api.OpenAPIWithOwnNames())
 	if err != nil {
 		return nil, err
 	}
