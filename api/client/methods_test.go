@@ -295,7 +295,7 @@ func methods() map[string]method {
 		"ForAccount": {func(ctx context.Context, c *Client) (any, error) {
 			r, err := c.ForAccount("a&b").Publish(ctx, Event{EventID: "e", Channel: "SMS", Event: "DELIVERY"}, Event{EventID: "f", AccountID: "c"})
 			return len(r), err
-		}, "POST /events/1/events", `[{"eventId":"e","accountId":"a\u0026b","channel":"SMS","event":"DELIVERY","payload":null},{"eventId":"f","accountId":"c","channel":"","event":"","payload":null}]`, `{"events":[]}`, 0},
+		}, "POST /events/1/events", `[{"eventId":"e","accountId":"a\u0026b","channel":"SMS","event":"DELIVERY","payload":null},{"eventId":"f","accountId":"c","event":"","payload":null}]`, `{"events":[]}`, 0},
 		"EventHealth": {func(ctx context.Context, c *Client) (any, error) {
 			h, err := c.EventHealth(ctx, HealthFilter{AllAccounts: true, Limit: 5})
 			return h.Failing, err
