@@ -132,10 +132,10 @@ func (h *signingHandler) rotateSigning(r *request) error {
 		return err
 	}
 	until := h.now().Add(signingOverlap)
-	if p, err := h.reader.Profile(account, profileID); err == nil { // else the rotation says why
-		if row, ok := p.Effective().Signature.Row(); ok && !row.Overlaps() && !in.PreviousUntil.Set {
+	if old, err := h.secrets.SigningSecrets(account, profileID); err == nil { // else the rotation says why
+		if row, ok := old.Signature.Row(); ok && !row.Overlaps() && !in.PreviousUntil.Set {
 			until = time.Time{}
-			r.warnOfProfile(profileID, row.Header()+" has room for only one signature, so the previous secret stops working immediately")
+			r.warn(row.Header() + " has room for only one signature, so the previous secret stops working immediately")
 		}
 	}
 	if in.PreviousUntil.Set {

@@ -196,7 +196,7 @@ func (d *Dispatcher) try(ctx context.Context, dest *webhook.Destination, cause e
 		other.ContentType = contentType
 		dest = &other
 	}
-	r := &webhook.Request{Destination: dest, WebhookID: sent.webhookID, Headers: prefixed(headers, dest), Computed: q.out.computed, Body: body, Permit: q.permit}
+	r := &webhook.Request{Destination: dest, WebhookID: sent.webhookID, Event: q.deliveries[0].Event.Name, Headers: prefixed(headers, dest), Computed: q.out.computed, Body: body, Permit: q.permit}
 	r.LookUp = q.deliveries[0].Attempt > 0 || more[headerTest] != "" // a probe follows a failure, which the sender knows of
 	if d.opts.Tracer != nil {
 		var end func(webhook.Result)

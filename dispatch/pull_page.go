@@ -10,6 +10,7 @@ import (
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/scheme"
 )
 
 // maxPageTime ends a page that is slow to fill: its transform is costly, or it has to pass
@@ -133,6 +134,6 @@ func signedRequest(o *outbox.Delivery, webhookID string, dest *webhook.Destinati
 	body, contentType := q.render(dest.ContentType)
 	headers := prefixed(q.headers(), dest)
 	headers["Content-Type"] = contentType
-	maps.Copy(headers, dest.Signing.Headers(q.webhookID, now, body))
+	maps.Copy(headers, dest.Signing.MessageHeaders(scheme.Message{ID: q.webhookID, Event: o.Event.Name, Body: body}, now))
 	return &event.SignedRequest{Headers: headers, Body: string(body)}, nil
 }

@@ -62,7 +62,7 @@ func (c SupplySigning) apply(t *txn) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		if a.Signing, a.PreviousSigningSecret, err = c.next(t, a.SigningOwner()); err != nil {
+		if a.Signing, a.PreviousSigningSecret, err = c.next(t, readDefaults(t.tx).SigningOwner(a)); err != nil {
 			return nil, err
 		}
 		a.SigningSecret = c.Secret

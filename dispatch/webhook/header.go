@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"net/http"
-	"strconv"
 	"strings"
-	"time"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
@@ -26,12 +24,12 @@ const (
 	headerSignature = "Webhook-Signature"
 )
 
-// header puts the headers of an attempt together. at is the time of signing,
-// bearer the access token of an OAUTH setting.
+// header puts the headers of an attempt together, but for those of addSignatures.
+// bearer is the access token of an OAUTH setting.
 //
 // INV webhook-complete-or-unsent: what a setting asks for is in the result, or there is a
 // failure and nothing is sent.
-func (s *Sender) header(r *Request, at time.Time, bearer model.Secret) (http.Header, *failure) {
+func (s *Sender) header(r *Request, bearer model.Secret) (http.Header, *failure) {
 	d := r.Destination
 	signature := s.signatureHeader(d.Auth)
 	h := make(http.Header, len(d.Headers)+len(r.Headers)+8)
@@ -64,15 +62,10 @@ func (s *Sender) header(r *Request, at time.Time, bearer model.Secret) (http.Hea
 		return nil, failed(ClassTemporary, "the content type or the webhook-id is not a valid header value")
 	}
 	h.Set("Content-Type", contentType)
-	h.Set(headerID, r.WebhookID)
-	h.Set(headerTimestamp, strconv.FormatInt(at.Unix(), 10))
-	if signing := d.signing(); signing != nil {
-		h.Set(headerSignature, signing.value(r.WebhookID, at, r.Body))
-	}
 	if d.Auth == nil {
 		return h, nil
 	}
-	if f := s.authenticate(h, r, at, bearer, signature); f != nil {
+	if f := s.authenticate(h, r, bearer, signature); f != nil {
 		return nil, f
 	}
 	return h, nil
@@ -94,7 +87,7 @@ func (s *Sender) signatureHeader(a *Auth) string {
 }
 
 // authenticate adds what the security setting asks for.
-func (s *Sender) authenticate(h http.Header, r *Request, at time.Time, bearer model.Secret, signature string) *failure {
+func (s *Sender) authenticate(h http.Header, r *Request, bearer model.Secret, signature string) *failure {
 	a := r.Destination.Auth
 	switch a.Type {
 	case model.CredentialsBasic:
@@ -106,7 +99,7 @@ func (s *Sender) authenticate(h http.Header, r *Request, at time.Time, bearer mo
 		}
 		h.Set("Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(a.Username+":"+a.Password.Reveal())))
 	case model.CredentialsHMAC:
-		return s.sign(h, r, at, signature)
+		return s.sign(h, r, signature)
 	case model.CredentialsOAuth:
 		if bearer.IsZero() {
 			return failed(ClassAuth, "there is no access token")
@@ -128,7 +121,7 @@ func (s *Sender) authenticate(h http.Header, r *Request, at time.Time, bearer mo
 	return nil
 }
 
-func (s *Sender) sign(h http.Header, r *Request, at time.Time, name string) *failure {
+func (s *Sender) sign(h http.Header, r *Request, name string) *failure {
 	a := r.Destination.Auth
 	if a.SecretKey.IsZero() {
 		return failed(ClassAuth, "the authentication settings have no secret key")
@@ -137,14 +130,9 @@ func (s *Sender) sign(h http.Header, r *Request, at time.Time, name string) *fai
 	if f != nil {
 		return f
 	}
-	standard, f := standardSignature(a, r.WebhookID, at, r.Body)
-	if f != nil {
-		return f
-	}
 	if !model.ValidHeader(name, value) || model.ReservedHeader(name) {
 		return failed(ClassAuth, "the name of the HMAC signature header is invalid")
 	}
 	h.Set(name, value)
-	h.Set(headerSignature, standard)
 	return nil
 }

@@ -300,7 +300,10 @@ func readTimeout(d *Destination) time.Duration {
 // post signs, sends and judges.
 func (s *Sender) post(ctx context.Context, r *Request, p plan, bearer model.Secret) Result {
 	now := time.Now()
-	h, f := s.header(r, now, bearer)
+	h, f := s.header(r, bearer)
+	if f == nil {
+		p.url, f = addSignatures(h, r, p.url, now)
+	}
 	if f != nil {
 		return f.result()
 	}

@@ -35,7 +35,7 @@ func (s *Sender) shownRequest(r *Request, name, value string, m *masker) string 
 		return masked
 	case a != nil && a.Type == model.CredentialsCustom && ofSetting(a, name):
 		return masked
-	case ours, name == "User-Agent" && value == s.userAgent(r.Destination), model.ReservedHeader(name), name == s.signatureHeader(a): // made here, and no secret
+	case ours, name == "User-Agent" && value == s.userAgent(r.Destination), model.ReservedHeader(name), name == s.signatureHeader(a), m.signing.sets(name): // made here, and no secret
 		return value
 	}
 	return m.header(name, value)

@@ -9,7 +9,6 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"hash"
-	"strconv"
 	"time"
 
 	"example.com/belfry/fsm/model"
@@ -61,21 +60,13 @@ func bodySignature(a model.HMACAlgorithm, encoding string, secret model.Secret, 
 	return "", failed(ClassAuth, "the HMAC encoding in the authentication settings is not supported")
 }
 
-// standardSignature is the value of webhook-signature under the keys of an HMAC
-// setting.
-func standardSignature(a *Auth, id string, at time.Time, body []byte) (string, *failure) {
+// hmacKeys are the keys with which an HMAC setting signs webhook-signature.
+func hmacKeys(a *Auth, at time.Time) ([][]byte, *failure) {
 	key, problem := model.SigningKey(a.SecretKey)
 	if problem != "" {
-		return "", failed(ClassAuth, "the secret key in the authentication settings %s", problem)
+		return nil, failed(ClassAuth, "the secret key in the authentication settings %s", problem)
 	}
 	// A previous one that does not decode could not have signed anything before.
 	previous, _ := model.SigningKey(a.PreviousSecretKey)
-	return (&Signing{key: key, previous: previous, until: a.PreviousUntil}).value(id, at, body), nil
-}
-
-func signV1(key []byte, id string, at time.Time, body []byte) string {
-	mac := hmac.New(sha256.New, key)
-	mac.Write([]byte(id + "." + strconv.FormatInt(at.Unix(), 10) + "."))
-	mac.Write(body)
-	return "v1," + base64.StdEncoding.EncodeToString(mac.Sum(nil))
+	return keyPair{key, previous}.at(nil, at, a.PreviousUntil), nil
 }

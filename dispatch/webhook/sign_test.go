@@ -16,14 +16,19 @@ import (
 // The vector of the specification.
 func TestSignV1_publishedVector(t *testing.T) {
 	t.Parallel()
-	key, problem := model.SigningKey(model.NewSecret("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"))
-	if problem != "" {
-		t.Fatal(problem)
-	}
-	got := signV1(key, testWebhookID, time.Unix(1614265330, 0), []byte(`{"test": 2432232314}`))
+	s := NewSigning(model.SigningSecrets{Secret: model.NewSecret("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")})
+	got := s.Headers(testWebhookID, time.Unix(1614265330, 0), []byte(`{"test": 2432232314}`))[headerSignature]
 	if want := "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
+}
+
+// standardSignature is webhook-signature beside an HMAC setting.
+func standardSignature(a *Auth, id string, at time.Time, body []byte) (string, *failure) {
+	a.Type = model.CredentialsHMAC
+	h := http.Header{}
+	_, f := addSignatures(h, &Request{Destination: &Destination{Auth: a}, WebhookID: id, Body: body}, nil, at)
+	return h.Get(headerSignature), f
 }
 
 // INV webhook-signs-sent-bytes: the library of Standard Webhooks takes our signatures.

@@ -1,68 +1,160 @@
 package webhook
 
 import (
+	"bytes"
 	"encoding/base64"
+	"net/http"
+	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/scheme"
 )
 
-// Signing signs the requests to a destination that has no HMAC setting. It is made
-// once and shared by all of them, so that each costs no more than its signature.
-type Signing struct {
-	key, previous []byte
-	until         time.Time // the previous key signs too until then
-	forms         func() map[string]struct{}
+// standard is the scheme whose headers every request has.
+var standard, _ = scheme.Find(scheme.Standard, "")
+
+// keyPair is a key and the one that it has replaced, if any.
+type keyPair struct{ key, previous []byte }
+
+// at adds the keys that sign at a time to those that it is given. The previous one signs until then.
+func (p keyPair) at(keys [][]byte, now, until time.Time) [][]byte {
+	for i, key := range [...][]byte{p.key, p.previous} {
+		if len(key) > 0 && (i == 0 || now.Before(until)) && !slices.ContainsFunc(keys, func(k []byte) bool { return bytes.Equal(k, key) }) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
 }
 
-// NewSigning makes a Signing of signing secrets; nil when they are none.
+// Signing signs the requests to a destination. It is made once and shared by all of
+// them, so that each costs no more than its signatures.
+type Signing struct {
+	scheme         scheme.Scheme
+	keys, standard keyPair   // of the scheme, and of webhook-signature
+	until          time.Time // the previous keys sign too until then
+	own            bool      // it signs also beside an HMAC setting
+	reserved       []string  // the headers that only the scheme sets, beside those of Standard Webhooks
+	forms          func() map[string]struct{}
+}
+
+// NewSigning makes a Signing of signing secrets; nil when they are none, or none that
+// their scheme can use.
 func NewSigning(s model.SigningSecrets) *Signing {
-	key, problem := model.SigningKey(s.Secret)
-	if problem != "" || len(key) == 0 {
+	row, known := s.Signature.Row()
+	key, _ := row.Key.Of(s.Secret.Reveal())
+	if !known || len(key) == 0 {
 		return nil
 	}
-	previous, _ := model.SigningKey(s.Previous)
-	return &Signing{
-		key: key, previous: previous, until: s.PreviousUntil,
-		forms: sync.OnceValue(func() map[string]struct{} { return formsOf(shownKeys(key, previous)) }),
+	previous, _ := row.Key.Of(s.Previous.Reveal())
+	out := &Signing{
+		scheme: row, keys: keyPair{key, previous}, until: s.PreviousUntil, own: s.OwnSigning,
+		standard: keyPair{row.StandardKeyOf(s.Secret.Reveal()), row.StandardKeyOf(s.Previous.Reveal())},
 	}
+	for _, name := range row.Reserved() {
+		if !model.ReservedHeader(name) {
+			out.reserved = append(out.reserved, http.CanonicalHeaderKey(name))
+		}
+	}
+	out.forms = sync.OnceValue(func() map[string]struct{} {
+		// The random bytes of a key are in no text; their base64 is.
+		var shown []string
+		for _, key := range [...][]byte{out.standard.key, out.standard.previous} {
+			shown = append(shown, base64.StdEncoding.EncodeToString(key), base64.URLEncoding.EncodeToString(key))
+		}
+		if s.OwnSigning {
+			shown = append(shown, s.Secret.Reveal(), s.Previous.Reveal())
+		}
+		return formsOf(shown)
+	})
+	return out
 }
 
-// shownKeys are keys as text, which is masked in answers. Their random bytes
-// themselves are in no text.
-func shownKeys(keys ...[]byte) (out []string) {
-	for _, key := range keys {
-		out = append(out, base64.StdEncoding.EncodeToString(key), base64.URLEncoding.EncodeToString(key))
+// sign sets the headers of Standard Webhooks and those of the scheme, and returns the URL to which
+// m must be sent. keys sign webhook-signature before those of s, which may be nil.
+func (s *Signing) sign(h http.Header, m scheme.Message, at time.Time, keys [][]byte) (url string) {
+	m.Timestamp, m.Event = strconv.FormatInt(at.Unix(), 10), model.HeaderText(m.Event)
+	if s != nil {
+		if strings.EqualFold(s.scheme.Header(), headerSignature) { // one header has the signatures of both
+			keys = s.keys.at(keys, at, s.until)
+		} else if m.URL != "" || !s.scheme.SignsURL() {
+			m.URL = s.scheme.Address(m)
+			s.scheme.Sign(h, m, s.keys.at(nil, at, s.until)...)
+		}
+		keys = s.standard.at(keys, at, s.until)
+	}
+	standard.Sign(h, m, keys...)
+	return m.URL
+}
+
+// Headers are those of MessageHeaders for a body.
+func (s *Signing) Headers(id string, at time.Time, body []byte) map[string]string {
+	return s.MessageHeaders(scheme.Message{ID: id, Body: body}, at)
+}
+
+// MessageHeaders are those of Standard Webhooks and of the scheme for a request that somebody else
+// sends. A nil Signing gives no signature, and a scheme that signs the URL none of its own.
+func (s *Signing) MessageHeaders(m scheme.Message, at time.Time) map[string]string {
+	h := http.Header{}
+	m.URL = ""
+	s.sign(h, m, at, nil)
+	out := make(map[string]string, len(h))
+	for name := range h {
+		out[name] = h.Get(name)
 	}
 	return out
 }
 
-// value is that of webhook-signature: one signature for the key, and one for the
-// previous one as long as that counts.
-func (s *Signing) value(id string, at time.Time, body []byte) string {
-	value := signV1(s.key, id, at, body)
-	if len(s.previous) > 0 && at.Before(s.until) {
-		value += " " + signV1(s.previous, id, at, body)
-	}
-	return value
-}
-
-// Headers are those of Standard Webhooks for a body. A nil Signing gives no signature.
-func (s *Signing) Headers(id string, at time.Time, body []byte) map[string]string {
-	h := map[string]string{headerID: id, headerTimestamp: strconv.FormatInt(at.Unix(), 10)}
-	if s != nil {
-		h[headerSignature] = s.value(id, at, body)
-	}
-	return h
-}
+// sets reports whether a header, by its canonical name, is the scheme's alone.
+func (s *Signing) sets(name string) bool { return s != nil && slices.Contains(s.reserved, name) }
 
 // signing is what signs requests beside the security setting; nil: that does, or
 // nothing.
 func (d *Destination) signing() *Signing {
-	if d.Auth != nil && d.Auth.Type == model.CredentialsHMAC {
+	if d.Signing == nil || d.Auth != nil && d.Auth.Type == model.CredentialsHMAC && !d.Signing.own {
 		return nil
 	}
 	return d.Signing
+}
+
+// addSignatures completes h, which has all other headers, with the signatures, and returns where the
+// request goes.
+func addSignatures(h http.Header, r *Request, to *target, at time.Time) (*target, *failure) {
+	var keys [][]byte
+	if a := r.Destination.Auth; a != nil && a.Type == model.CredentialsHMAC {
+		var f *failure
+		if keys, f = hmacKeys(a, at); f != nil {
+			return nil, f
+		}
+	}
+	s, m := r.Destination.signing(), scheme.Message{ID: r.WebhookID, Event: r.Event, ContentType: h.Get("Content-Type"), Body: r.Body}
+	if s != nil {
+		for _, name := range s.reserved {
+			if h[name] != nil {
+				return nil, failed(ClassAuth, "the header %s is needed for the signature, but is also configured otherwise; nothing was sent", name)
+			}
+		}
+		// A header prefix such as X-GitHub- must not take the place of the scheme's own headers.
+		for name := range r.Headers {
+			if slices.ContainsFunc(s.scheme.Headers, func(f scheme.Header) bool { return strings.EqualFold(f.Name, name) }) {
+				h.Del(name)
+			}
+		}
+	}
+	if s == nil || !s.scheme.SignsURL() {
+		s.sign(h, m, at, keys)
+		return to, nil
+	}
+	m.URL = to.String()
+	_, query, _ := strings.Cut(s.sign(h, m, at, keys), "?")
+	if query == to.RawQuery {
+		return to, nil
+	}
+	// The target is shared, and only its query differs: the guard has nothing new to judge.
+	post := to.post.Clone(to.post.Context())
+	post.URL.RawQuery = query
+	return &target{URL: post.URL, origin: to.origin, post: post}, nil
 }

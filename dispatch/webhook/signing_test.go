@@ -10,6 +10,7 @@ import (
 
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/scheme"
 )
 
 const (
@@ -105,9 +106,9 @@ func TestNewSigning_none(t *testing.T) {
 
 func BenchmarkSigning(b *testing.B) {
 	signing, body, now := testSigning(), make([]byte, 1<<10), time.Now()
-	signing.previous = nil // as it is most of the time
+	signing.until = time.Time{} // as it is most of the time
 	b.ReportAllocs()
 	for b.Loop() {
-		signing.value(testWebhookID, now, body)
+		signing.sign(http.Header{}, scheme.Message{ID: testWebhookID, Body: body}, now, nil)
 	}
 }

@@ -89,7 +89,7 @@ type Destination struct {
 	UserAgent string
 
 	Auth *Auth // nil: none
-	// Signing signs requests, unless Auth is an HMAC setting, which has its own key;
+	// Signing signs requests, beside an HMAC setting only if a scheme or a secret was chosen;
 	// nil: they are not signed.
 	Signing *Signing
 	// AuthIndex is the CreatedIndex of the security setting that Auth is from, and
@@ -138,6 +138,8 @@ type Auth struct {
 type Request struct {
 	Destination *Destination
 	WebhookID   string
+	// Event is the name of the event, which some signing schemes repeat in a header.
+	Event string
 	// Headers are set by the dispatcher (channel, event, format, attempt).
 	// They cannot override authentication or webhook-* headers.
 	Headers map[string]string

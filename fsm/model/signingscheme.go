@@ -22,8 +22,6 @@ type SigningScheme struct {
 // not know.
 func (s SigningScheme) Row() (scheme.Scheme, bool) { return scheme.Find(s.Scheme, s.Header) }
 
-const msgOtherPurpose = "this header already has another purpose: use another name"
-
 // CheckSigningScheme records what is wrong with s, which is the field signing below prefix.
 func CheckSigningScheme(s SigningScheme, prefix string, v *Violations) {
 	at := path(path(prefix).of("signing"))
@@ -41,7 +39,7 @@ func CheckSigningScheme(s SigningScheme, prefix string, v *Violations) {
 		v.Add(at.of("header"), "%s", msg)
 	case headerUses[lower] != 0 || lower == "user-agent" || row.Reserves(lower) ||
 		slices.ContainsFunc(row.Headers, func(h scheme.Header) bool { return strings.EqualFold(h.Name, lower) }):
-		v.Add(at.of("header"), msgOtherPurpose)
+		v.Add(at.of("header"), "this header already has another purpose: use another name")
 	}
 }
 
@@ -112,9 +110,6 @@ func CheckSigning(p Profile, prefix string, v *Violations) {
 	row, ok := sig.Row()
 	if !ok {
 		return
-	}
-	if HasPrefixedHeader(p.Effective().HeaderPrefix, row.Header()) {
-		v.Add(path(prefix).of("signing.header"), msgOtherPurpose)
 	}
 	for i, headers := range []map[string]string{p.Headers, p.ComputedHeaders} {
 		for _, name := range slices.Sorted(maps.Keys(headers)) {

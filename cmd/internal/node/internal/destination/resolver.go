@@ -114,7 +114,10 @@ func (r *Resolver) join(p model.Profile) (*webhook.Destination, error) {
 	if err != nil {
 		return nil, err
 	}
-	d.Signing = r.signing(p.SigningOwner())
+	o := p.SigningOwner()
+	if d.Signing = r.signing(o); d.Signing == nil && o.OwnSigning() { // its receiver verifies: the attempt says why it would fail
+		return nil, fmt.Errorf("the signing secret of profile %s cannot be decrypted", profileID)
+	}
 	if p.SecurityID != "" {
 		s, err := r.Config.Security(account, p.SecurityID)
 		if err != nil {
@@ -186,7 +189,11 @@ func (r *Resolver) Signing(account string) *webhook.Signing {
 		if err != nil {
 			return nil // it was deleted
 		}
-		d = &webhook.Destination{Signing: r.signing(a.SigningOwner())}
+		defaults, err := r.Defaults()
+		if err != nil {
+			return nil // the store is closed
+		}
+		d = &webhook.Destination{Signing: r.signing(defaults.SigningOwner(a))}
 		r.Cache.put(key, d, gen)
 	}
 	return d.Signing
