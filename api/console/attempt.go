@@ -112,6 +112,9 @@ func showAttempt(v *visit) (*answer, error) {
 	}
 	if !view.Request.Partial {
 		view.Check.Header = signatureOf(a.RequestHeaders)
+		if p := v.profileOf(d.ProfileID); p != nil && p.Signing != nil {
+			view.Check.use(p.Signing, &view.Request, a.RequestHeaders)
+		}
 	}
 	return v.show(view).titled("Attempt %d", a.Attempt).under("Events", at("/events")).under(id, at("/events/{}", id)), nil
 }
@@ -443,12 +446,3 @@ func (w *wireRequest) curl() string {
 
 // quoted is a word of the shell that is taken as it is.
 func quoted(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
-
-// signatureScripts verify signatures in the browser.
-var signatureScripts = []string{"js/signature.js"}
-
-// signatureView is the form that checks a signature. It is never sent: a
-// script does the work, so that the secret stays in the browser.
-type signatureView struct{ Body, ID, Timestamp, Header string }
-
-func showSignature(v *visit) (*answer, error) { return v.show(signatureView{}), nil }

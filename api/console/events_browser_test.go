@@ -4,6 +4,7 @@ package console
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
@@ -13,6 +14,8 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"example.com/belfry/api/console/browsertest"
+	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/scheme"
 )
 
 // tailAPI is a fake API whose tail sends what comes through lines.
@@ -120,6 +123,22 @@ func TestBrowser_signature(t *testing.T) {
 		got, err := chromedp.Run(ctx, chromedp.Evaluate[string](js, chromedp.EvalAwaitPromise))
 		if err != nil || got != tt.want {
 			t.Errorf("%s: %q (%v), want %q", tt.header, got, err, tt.want)
+		}
+	}
+	const secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
+	for _, s := range scheme.All() {
+		for contentType, body := range map[string]string{"application/json": `{"a":"ü"}`, model.ContentTypeForm: "b=2&b=1&a=x+%C3%BC"} {
+			m, h := scheme.Message{ID: "id", Timestamp: "17", URL: "https://a.example/in?x=1", ContentType: contentType, Body: []byte(body)}, http.Header{}
+			key, _ := s.Key.Of(secret)
+			m.URL = s.Address(m)
+			s.Sign(h, m, key, []byte("the previous one"))
+			row, _ := json.Marshal(s)
+			for sent, want := range map[string]bool{body: true, body + "0": false} {
+				js := fmt.Sprintf(`import(%q).then(m => m.verify({scheme: %s, header: %q, secret: %q, body: %q, id: "id", timestamp: "17", url: %q}).ok)`, module, row, h.Get(s.Header()), secret, sent, m.URL)
+				if got, err := chromedp.Run(ctx, chromedp.Evaluate[bool](js, chromedp.EvalAwaitPromise)); err != nil || got != want {
+					t.Errorf("%s, %s: %t (%v)", s.Name, sent, got, err)
+				}
+			}
 		}
 	}
 	before := len(b.Requests())

@@ -4,7 +4,9 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/scheme"
 )
 
 func signingScreens() []screen {
@@ -53,6 +55,15 @@ type signingView struct {
 	Overlaps   []option
 }
 
+// Row is the scheme that the secret is for. One that only a newer node knows is shown as the standard.
+func (view signingView) Row() scheme.Scheme {
+	row, ok := scheme.Find(view.Scheme, view.Header)
+	if !ok {
+		return scheme.All()[0]
+	}
+	return row
+}
+
 func (v *visit) signingOf() signingView {
 	view := signingView{Name: v.param("id"), OfAccount: v.param("account") != ""}
 	view.Back = at("/profiles/{}", view.Name)
@@ -93,6 +104,17 @@ func (v *visit) rotateSigningPage(f *form) signingView {
 	view := v.signingOf()
 	view.Form, view.Overlaps = f, v.rotatePage(f).Overlaps
 	view.Overlaps[0].Label = "No overlap: stop using the previous secret immediately"
+	// Without its scheme the page offers an overlap, and the node says if there can be none.
+	var signing *wire.ProfileSigning
+	if view.OfAccount {
+		d, _ := v.api.Catalogue().Defaults(v.ctx(), client.Read{})
+		signing = d.Signing
+	} else if p, err := v.api.Profile(v.ctx(), view.Name, client.Read{}); err == nil {
+		signing = p.Signing
+	}
+	if signing != nil {
+		view.Scheme, view.Header = signing.Scheme, signing.Header
+	}
 	return view
 }
 
@@ -114,12 +136,12 @@ func rotateSigning(v *visit) (*answer, error) {
 		}
 		until = v.c.now().Add(d).UTC().Truncate(time.Second)
 	}
-	rotate := v.api.RotateSigningSecret
+	rotate := v.api.ReplaceSigningSecret
 	if view.OfAccount {
-		rotate = v.api.RotateAccountSigningSecret
+		rotate = v.api.ReplaceAccountSigningSecret
 	}
-	if err := rotate(v.ctx(), view.Name, until); err != nil {
-		a, err := v.invalid(view, f, err, "overlap")
+	if err := rotate(v.ctx(), view.Name, model.NewSecret(f.Value("secretKey")), until); err != nil {
+		a, err := v.invalid(view, f, err, "overlap", "secretKey")
 		if err != nil {
 			return nil, err
 		}

@@ -57,3 +57,26 @@ func TestSigningSecret(t *testing.T) {
 		}
 	}
 }
+
+// The pages of a secret follow its scheme: the code that verifies it, and no overlap where only one
+// signature fits.
+func TestSigningSecret_scheme(t *testing.T) {
+	t.Parallel()
+	const page, route = "/profiles/hub/signing-secret", "/events/1/profiles/hub/signing-secret"
+	api, _ := setupAPI()
+	api.set("GET /subscriptions/1/profiles/hub", map[string]any{"profileId": "hub", "signing": map[string]any{"scheme": "github"}})
+	api.set("GET "+route, map[string]any{"secretKey": "old", "inUse": true, "scheme": "github"})
+	api.set("POST "+route+"/rotate", map[string]any{})
+	c := newConsole(t, api)
+	if body := post(t, c, page+"/reveal", nil).Body.String(); !strings.Contains(body, "X-Hub-Signature-256") || !strings.Contains(body, "@octokit/webhooks-methods") {
+		t.Errorf("the secret is not shown with its scheme:\n%s", body)
+	}
+	body := get(t, c, page+"/rotate").Body.String()
+	if checkPage(t, c, body); strings.Contains(body, `name="overlap"`) || !strings.Contains(body, "stops working immediately") {
+		t.Errorf("an overlap is offered:\n%s", body)
+	}
+	post(t, c, page+"/rotate", url.Values{"secretKey": {"next"}})
+	if got := api.seen("POST " + route + "/rotate"); len(got) != 1 || strings.TrimSpace(got[0].Body) != `{"previousSecretKeyValidUntil":null,"secretKey":"next"}` {
+		t.Errorf("sent %+v", got)
+	}
+}

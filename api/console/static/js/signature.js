@@ -28,15 +28,18 @@ function readings(body) {
 }
 
 /**
- * What is to be said about a signature: { ok, text }. It knows the two forms
- * that belfry sends: ALG=value over the body, and those of Standard Webhooks.
+ * What is to be said about a signature: { ok, text }. scheme is a row of the server's
+ * table; without one, the value is ALG=value over the body, or that of standard.
  */
-export function verify({ body, header, secret, id, timestamp }) {
+export function verify({ header, scheme, ...request }, standard = rows()[0]) {
   const value = header.trim().replace(/^[A-Za-z0-9-]+:\s*/, "");
   if (!value) return { ok: false, text: "Paste the value of the signature header." };
-  if (!secret) return { ok: false, text: "Enter the secret." };
-  return /(^|\s)v\d+,/.test(value) ? standard(value, { body, secret, id, timestamp }) : plain(value, body, secret);
+  if (!request.secret) return { ok: false, text: "Enter the secret." };
+  if (scheme) return byScheme(scheme, value, request, scheme.title);
+  return /(^|\s)v\d+,/.test(value) ? byScheme(standard, value, request, "v1") : plain(value, request.body, request.secret);
 }
+
+const rows = () => [...document.querySelectorAll("option[data-row]")].map((o) => JSON.parse(o.dataset.row));
 
 function plain(value, body, secret) {
   const at = value.indexOf("=");
@@ -50,16 +53,41 @@ function plain(value, body, secret) {
   return found(readings(body), (text) => same(given, hmac(name, key, utf8.encode(text))), name);
 }
 
-function standard(value, { body, secret, id, timestamp }) {
-  if (!id || !/^\d+$/.test(timestamp)) return { ok: false, text: "A v1 signature also needs the webhook-id and the webhook-timestamp." };
-  const key = secret.startsWith("whsec_") ? base64(secret.slice(6)) : utf8.encode(secret);
-  if (!key) return { ok: false, text: "The secret starts with whsec_, but the rest is not base64." };
-  const given = value.split(/\s+/).filter((s) => s.startsWith("v1,")).map((s) => base64(s.slice(3)));
+function keyOf(form, secret) {
+  const prefixed = secret.startsWith("whsec_");
+  if (form === "text" || (form === "prefixed" && !prefixed)) return utf8.encode(secret);
+  return base64(prefixed ? secret.slice(6) : secret);
+}
+
+/** Each name of a form with each of its distinct values, sorted. */
+function formText(body) {
+  const fields = new URLSearchParams(body);
+  const sorted = (list) => [...new Set(list)].sort();
+  return sorted(fields.keys()).flatMap((name) => sorted(fields.getAll(name)).map((value) => name + value)).join("");
+}
+
+function byScheme(scheme, value, { body, secret, id, timestamp, url }, name) {
+  const [before, after] = scheme.lead.split("{timestamp}");
+  if (after !== undefined) {
+    const end = value.indexOf(after);
+    [timestamp, value] = [value.slice(before.length, end), value.slice(end + after.length)];
+    if (!/^\d+$/.test(timestamp)) return { ok: false, text: `The value must start with ${before} and a timestamp.` };
+  }
+  if (scheme.text.includes("{id}") && (!id || !/^\d+$/.test(timestamp))) return { ok: false, text: `A ${name} signature also needs the webhook-id and the webhook-timestamp.` };
+  if (scheme.text.includes("{url}") && !URL.canParse(url)) return { ok: false, text: `A ${name} signature also needs the full request URL.` };
+  const key = keyOf(scheme.key, secret);
+  if (!key) return { ok: false, text: secret.startsWith("whsec_") ? "The secret starts with whsec_, but the rest is not base64." : "The secret is not base64." };
+  const { hash, encoding, prefix } = scheme.signatures[0];
+  const decode = encoding === "hex" ? unhex : base64;
+  const given = (scheme.separator ? value.split(scheme.separator) : [value]).filter((s) => s.startsWith(prefix)).map((s) => decode(s.slice(prefix.length)));
+  const bodyHash = scheme.bodyHash ? new URL(url).searchParams.get(scheme.bodyHash) : null;
   const fits = (text) => {
-    const want = hmac("SHA256", key, utf8.encode(`${id}.${timestamp}.${text}`));
+    if (bodyHash !== null && !same(unhex(bodyHash), hashes.SHA256.hash(utf8.encode(text)))) return false;
+    const parts = { id, timestamp, url, body: text, form: bodyHash === null ? formText(text) : "" };
+    const want = hmac(hash.replace("-", ""), key, utf8.encode(scheme.text.replace(/\{(\w+)\}/g, (_, part) => parts[part])));
     return given.some((g) => same(g, want));
   };
-  return found(readings(body), fits, "v1");
+  return found(readings(body), fits, name);
 }
 
 function found(bodies, fits, name) {
@@ -79,7 +107,7 @@ class Signature extends HTMLElement {
     form.addEventListener("submit", (e) => {
       e.preventDefault();
       const parts = Object.fromEntries([...form.querySelectorAll("[data-part]")].map((el) => [el.dataset.part, el.value]));
-      const { ok, text } = verify(parts);
+      const { ok, text } = verify({ ...parts, scheme: rows().find((r) => r.name === parts.scheme) });
       verdict.replaceChildren(make("div", { class: `banner ${ok ? "ok" : "bad"}` }, icon(ok ? "check" : "warn"), make("div", {}, text)));
     });
     form.addEventListener("input", () => verdict.replaceChildren());
