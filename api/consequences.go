@@ -22,6 +22,11 @@ type Drops interface {
 // planned is the answer about changes that are not made yet, with what they drop.
 func (h *configurationHandler) planned(ctx context.Context, r *request, changes []model.ObjectOutcome) []wire.ConfigurationChange {
 	out := outcomesWire(changes)
+	for _, c := range out {
+		if slices.ContainsFunc(c.Members, func(m wire.MemberChange) bool { return m.Member == wire.MemberSigningSecret }) {
+			r.warnOfProfile(c.ID, "the signing secret is replaced without an overlap, so receivers that verify with the current one will reject requests")
+		}
+	}
 	if h.drops == nil || !slices.ContainsFunc(changes, func(o model.ObjectOutcome) bool { return o.After == nil }) {
 		return out
 	}

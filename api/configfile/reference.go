@@ -53,7 +53,9 @@ func (r *reader) refer(n *yaml.Node, path []string, kind, to string) (any, error
 		return nil, r.file.at(n, "%s: %s %s is not set or does not exist", member, kind, to)
 	case !secret(path):
 	case !found || len(b) == 0:
-		r.s.unset = append(r.s.unset, kind+" "+to)
+		if !r.masks || !signingSecret(path) { // every export has these, and the node warns where one is needed
+			r.s.unset = append(r.s.unset, kind+" "+to)
+		}
 		if !r.masks || len(path) == 1 { // a certificate has no masks
 			return absent, nil
 		}
@@ -71,5 +73,10 @@ func secret(path []string) bool {
 	if n := len(path); n >= 2 && path[n-2] == "headers" && !inPayload(path) {
 		return slices.Contains(path[:n-2], "credentials") || model.SecretHeader(path[n-1])
 	}
-	return slices.Contains(secretMembers, last(path))
+	return slices.Contains(secretMembers, last(path)) || signingSecret(path)
+}
+
+// signingSecret reports whether a member is the signing secret of a profile.
+func signingSecret(path []string) bool {
+	return last(path) == "secret" && last(path[:len(path)-1]) == "signing"
 }

@@ -30,7 +30,7 @@ type Objects struct {
 }
 
 // YAML writes the objects as a file: in the same order each time, without what is a default,
-// and with references in the place of secrets.
+// and with references in the place of secrets, except for signing secrets that are not masked.
 func (o Objects) YAML() ([]byte, error) {
 	w := writer{names: map[string]bool{}}
 	top := &yaml.Node{Kind: yaml.MappingNode}
@@ -136,7 +136,7 @@ func (w *writer) plain(n *yaml.Node, path []string, id string) {
 		}
 		n.Style = yaml.FlowStyle
 	case yaml.ScalarNode:
-		if secret(path) && n.Value != "" {
+		if secret(path) && n.Value != "" && (n.Value == model.SecretMask || !signingSecret(path)) { // its value is there only if it was asked for
 			*n = w.reference(path, id)
 		}
 	}
@@ -150,6 +150,9 @@ func (w *writer) reference(path []string, id string) yaml.Node {
 		kind, to = refFile, id+".pem"
 	} else {
 		base := variable(id + "_" + path[len(path)-1])
+		if signingSecret(path) {
+			base = variable(id + "_signingSecret")
+		}
 		to = base
 		for i := 2; w.names[to]; i++ {
 			to = fmt.Sprint(base, "_", i)

@@ -40,6 +40,7 @@ func exportCommand(o *Options) *cobra.Command {
 		Args:    noCommand,
 	}
 	catalogue := cmd.Flags().Bool("catalogue", false, "include the platform's channels and defaults, or with --catalogue=false omit them")
+	values := cmd.Flags().Bool("signing-secrets", false, "print the values of signing secrets, to move them to another cluster; requires security:reveal and is audited")
 	r.registerWithAccount(cmd, model.ScopeAdminAccounts)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, err := r.clientIn(o)
@@ -61,7 +62,11 @@ func exportCommand(o *Options) *cobra.Command {
 		if err := exportPlatform(cmd.Context(), c, &objects, *catalogue); err != nil {
 			return err
 		}
-		b, err := withoutTemporary(objects).YAML()
+		objects = withoutTemporary(objects)
+		if err := exportSigning(cmd.Context(), o, c, &objects, *values); err != nil {
+			return err
+		}
+		b, err := objects.YAML()
 		if err != nil {
 			return err
 		}

@@ -104,6 +104,7 @@ func kinds() []*kind {
 				{flag: "envelope", at: "envelope", help: "RESULTS, or NONE to send batched events one by one without the results array", values: func() []string { return []string{"RESULTS", "NONE"} }},
 				{flag: "computed-header", at: "computedHeaders", form: formPairs, help: "header with a value computed from the event, as `NAME=CEL`; NAME= removes it; can be repeated"},
 			}, requestOptions()...),
+			secret:  func(map[string]any) (string, bool) { return "signing.secret", false },
 			example: "profile shop --webhook https://hooks.shop.example/belfry",
 		},
 		{
@@ -137,11 +138,8 @@ func kinds() []*kind {
 		},
 		{
 			name: "defaults", plural: "profile-defaults", path: "/catalogue/1/defaults",
-			members: append([]option{
-				{flag: "signing-scheme", at: "signing.scheme", help: "signing `SCHEME`: " + strings.Join(scheme.Names(), ", "), values: scheme.Names},
-				{flag: "signing-header", at: "signing.header", help: "another `NAME` for the scheme's signature header"},
-			}, requestOptions()...),
-			own: map[string]func(*objects) *cobra.Command{"get": getDefaultsCommand, "create": nil, "update": updateDefaultsCommand, "delete": nil},
+			members: requestOptions(),
+			own:     map[string]func(*objects) *cobra.Command{"get": getDefaultsCommand, "create": nil, "update": updateDefaultsCommand, "delete": nil},
 		},
 		{
 			name: "account", plural: "accounts", aliases: []string{"acc"},
@@ -223,6 +221,8 @@ func kindByName(name string) *kind {
 // requestOptions are members of a profile that have platform defaults.
 func requestOptions() []option {
 	return []option{
+		{flag: "signing-scheme", at: "signing.scheme", help: "signing `SCHEME`: " + strings.Join(scheme.Names(), ", "), values: scheme.Names},
+		{flag: "signing-header", at: "signing.header", help: "another `NAME` for the scheme's signature header"},
 		{flag: "retry-policy", at: "retry.policy", help: "retry `POLICY`: infobip or standard; set a custom schedule with --file", values: func() []string { return []string{"infobip", "standard"} }},
 		{flag: "user-agent", at: "userAgent", help: "User-Agent header of requests"},
 		{flag: "header-prefix", at: "headerPrefix", help: "`PREFIX` to use instead of Belfry- in header names, or NONE to omit those headers"},

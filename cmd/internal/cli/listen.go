@@ -14,6 +14,7 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/scheme"
 )
 
 const (
@@ -37,7 +38,11 @@ type listener struct {
 	forward          string
 	attempts         int
 
-	secret model.Secret // zero: the key may not see it
+	signing    model.SigningScheme
+	secretFile string
+
+	secret model.Secret  // zero: the key may not see it
+	scheme scheme.Scheme // that it is for
 	// handled are the deliveries of the current page that need not be forwarded again, and
 	// refusals how often the application has refused the next one.
 	handled  []string
@@ -72,6 +77,8 @@ func listenCommand(o *Options) *cobra.Command {
 	f.StringSliceVar(&l.events, "event", nil, "event, such as DELIVERY or invoice.*; can be repeated (default: all)")
 	f.StringVar(&l.profileID, "profile", "", "`ID` of an existing pull profile to poll and confirm; its secret and pending events persist between runs")
 	f.IntVar(&l.attempts, "attempts", 5, "skip an event after this many non-2xx responses; 0, the default with --profile, never skips")
+	registerScheme(cmd, &l.signing, "(default: the platform's)")
+	f.StringVar(&l.secretFile, "secret-file", "", "`FILE` with the signing secret that the application has (default: a generated one)")
 	l.register(f)
 	return cmd
 }
@@ -84,6 +91,16 @@ func (l *listener) run(ctx context.Context) (err error) {
 		return usage("--attempts must not be negative")
 	case l.profileID != "" && len(l.channels)+len(l.events) > 0:
 		return usage("--profile cannot be combined with --channel or --event: the profile's subscriptions select the events")
+	case l.profileID != "" && (l.signing != model.SigningScheme{} || l.secretFile != ""):
+		return usage("--profile cannot be combined with --signing-scheme, --signing-header or --secret-file: the profile has its own")
+	}
+	if _, err := schemeRow(l.signing); err != nil {
+		return err
+	}
+	if l.secretFile != "" {
+		if l.secret, err = secretFrom(l.o, envSecret, "secret-file", l.secretFile); err != nil {
+			return err
+		}
 	}
 	if l.api, err = l.client(l.o); err != nil {
 		return err
@@ -112,10 +129,12 @@ func (l *listener) subscribe(ctx context.Context) ([]client.ChannelSubscription,
 		return nil, err
 	}
 	subscriptions, err := l.wanted(all)
+	p := client.Profile{ProfileID: l.profileID, Delivery: model.DeliveryPull, Temporary: true}
+	if signing := (client.ProfileSigning{Scheme: l.signing.Scheme, Header: l.signing.Header, Secret: l.secret.Reveal()}); signing != (client.ProfileSigning{}) {
+		p.Signing = &signing
+	}
 	if err == nil {
-		_, err = l.api.ApplyConfiguration(ctx, client.Configuration{
-			Profiles: []client.Profile{{ProfileID: l.profileID, Delivery: model.DeliveryPull, Temporary: true}}, Subscriptions: subscriptions,
-		})
+		_, err = l.api.ApplyConfiguration(ctx, client.Configuration{Profiles: []client.Profile{p}, Subscriptions: subscriptions})
 	}
 	return subscriptions, err
 }
@@ -183,13 +202,30 @@ func (l *listener) greet(ctx context.Context) error {
 	if _, err := l.api.Poll(ctx, l.profileID, event.Poll{Limit: 1}); err != nil {
 		return err
 	}
-	switch s, err := l.api.SigningSecret(ctx, l.profileID); {
-	case model.CodeOf(err) == model.CodeForbidden:
-		fmt.Fprintln(l.o.Stderr, "Signatures are not verified because the API key lacks the signing:reveal scope.")
-	case err != nil:
+	supplied := !l.secret.IsZero()
+	s, err := l.api.SigningSecret(ctx, l.profileID)
+	if model.CodeOf(err) == model.CodeForbidden {
+		var p client.Profile
+		p, err = l.api.Profile(ctx, l.profileID, client.Read{})
+		if s.SecretKey = l.secret; p.Signing != nil {
+			s.Scheme, s.Header = p.Signing.Scheme, p.Signing.Header
+		}
+		if model.CodeOf(err) == model.CodeForbidden { // it may only poll
+			err = nil
+		}
+	}
+	if err != nil {
 		return err
-	default:
-		l.secret = s.SecretKey
+	}
+	if l.scheme, err = schemeRow(model.SigningScheme{Scheme: s.Scheme, Header: s.Header}); err != nil {
+		return fmt.Errorf("this version does not know the signing scheme %q: upgrade it", s.Scheme)
+	}
+	switch l.secret = s.SecretKey; {
+	case l.secret.IsZero() && l.scheme.SignsURL() && l.forward != "":
+		return fmt.Errorf("the %s scheme signs the URL, so forwarding needs the secret: use --secret-file, or an API key with the signing:reveal scope", l.scheme.Name)
+	case l.secret.IsZero():
+		fmt.Fprintln(l.o.Stderr, "Signatures are not verified because the API key lacks the signing:reveal scope.")
+	case !supplied:
 		fmt.Fprintln(l.o.Stderr, "Signing secret:", harmless(l.secret.Reveal()))
 	}
 	fmt.Fprintf(l.o.Stderr, "Listening with profile %s. Press Ctrl-C to stop.\n", l.profileID)

@@ -13,6 +13,7 @@ import (
 	"example.com/belfry/cmd/internal/signature"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/scheme"
 )
 
 const (
@@ -51,13 +52,14 @@ func (l *listener) handle(ctx context.Context, e *event.Polled) (err error) {
 		header.Set(name, value)
 	}
 	h := heard{Polled: e, Verified: !l.secret.IsZero()}
+	to := l.forward
 	if h.Verified {
-		if err := signature.Standard(header, l.secret, []byte(e.Request.Body), time.Now()); err != nil {
+		if to, err = l.verify(header, e); err != nil {
 			return fmt.Errorf("event %q was not forwarded: %w; check this machine's clock, or restart the command if the secret was rotated", e.ID, err)
 		}
 	}
 	if l.forward != "" {
-		if h.Forwarded, err = l.post(ctx, header, e.Request.Body); err != nil {
+		if h.Forwarded, err = l.post(ctx, to, header, e.Request.Body); err != nil {
 			return model.Errorf(model.CodeUnavailable, "cannot reach %s, so events stay pending: %v", l.forward, err)
 		}
 	}
@@ -71,11 +73,27 @@ func (l *listener) handle(ctx context.Context, e *event.Polled) (err error) {
 	return err
 }
 
+// verify checks the signatures of a polled request, and returns the URL to forward it to. A scheme that
+// signs the URL is signed here, because the node does not know it.
+func (l *listener) verify(header http.Header, e *event.Polled) (to string, err error) {
+	m, now := scheme.Message{URL: l.forward, ContentType: header.Get("Content-Type"), Body: []byte(e.Request.Body)}, time.Now()
+	if err := signature.Beside(l.scheme, header, l.secret, m.Body, now); err != nil {
+		return "", err
+	}
+	if !l.scheme.SignsURL() {
+		return l.forward, signature.Scheme(l.scheme, header, l.secret, m, now)
+	}
+	key, err := l.scheme.Key.Of(l.secret.Reveal())
+	m.URL = l.scheme.Address(m)
+	l.scheme.Sign(header, m, key)
+	return m.URL, err
+}
+
 // post makes one request. Like a node, it follows no redirect.
-func (l *listener) post(ctx context.Context, header http.Header, body string) (*forwarded, error) {
+func (l *listener) post(ctx context.Context, to string, header http.Header, body string) (*forwarded, error) {
 	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, l.forward, strings.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to, strings.NewReader(body))
 	if err != nil {
 		return nil, err
 	}

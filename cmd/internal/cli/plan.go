@@ -40,7 +40,11 @@ func newPlan(ctx context.Context, c *client.Client, set *configfile.Set, prune b
 	if err != nil {
 		return nil, err
 	}
-	if p.changes, err = c.CompareConfiguration(client.KeepETag(ctx, &p.tag), p.parts[0].Body); err != nil {
+	p.changes, err = c.CompareConfiguration(client.KeepETag(ctx, &p.tag), p.parts[0].Body)
+	if lacksSigning(err) && p.parts[0].DropKeptSigning() {
+		p.changes, err = c.CompareConfiguration(client.KeepETag(ctx, &p.tag), p.parts[0].Body)
+	}
+	if err != nil {
 		return nil, inFiles(p.parts[0], err)
 	}
 	for _, part := range p.parts[1:] {

@@ -10,23 +10,27 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/cmd/internal/signature"
+	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/scheme"
 )
 
 var errSignature = errors.New("do not trust the request")
 
 func verifyCommand(o *Options) *cobra.Command {
 	var (
-		secretFile, body, algorithm, hmacHeader, at string
-		lines                                       []string
+		secretFile, body, algorithm, hmacHeader, at, url string
+		chosen                                           model.SigningScheme
+		lines                                            []string
 	)
 	cmd := &cobra.Command{
 		Use:   "verify-signature",
 		Short: "Check the signature of a webhook request",
-		Long: "Verify the HMAC header and the Standard Webhooks headers of a webhook request against its exact\n" +
-			"body. At least one signature must be present, and all that are present must be valid. The secret is\n" +
-			"read from " + envSecret + " or --secret-file.",
-		Example: "  belfry verify-signature --secret-file secret --body body.json -H 'X-Ib-Hmac-Signature: SHA256=…'",
-		Args:    noCommand,
+		Long: "Verify the HMAC header or the header of a signing scheme, and the Standard Webhooks headers, of a\n" +
+			"webhook request against its exact body. At least one signature must be present, and all that are\n" +
+			"present must be valid. The secret is read from " + envSecret + " or --secret-file.",
+		Example: "  belfry verify-signature --secret-file secret --body body.json -H 'X-Ib-Hmac-Signature: SHA256=…'\n" +
+			"  belfry verify-signature --secret-file secret --body body.json -H 'Stripe-Signature: t=…,v1=…'",
+		Args: noCommand,
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
@@ -35,11 +39,23 @@ func verifyCommand(o *Options) *cobra.Command {
 	f.StringVar(&secretFile, "secret-file", "", "`FILE` with the secret key, instead of "+envSecret)
 	f.StringVar(&algorithm, "algorithm", "HMAC_SHA_256", "HMAC algorithm of the authentication settings")
 	f.StringVar(&hmacHeader, "hmac-header", signature.DefaultHeader, "header of the HMAC signature")
+	registerScheme(cmd, &chosen, "(default: the one whose header is present)")
+	f.StringVar(&url, "url", "", "full `URL` of the request, for the twilio scheme")
 	f.StringVar(&at, "at", "", "`TIME` the request arrived (RFC 3339), for verifying past requests (default: now)")
 	cmd.RunE = func(*cobra.Command, []string) error {
 		h, err := parseHeaders(lines)
 		if err != nil {
 			return err
+		}
+		if chosen == (model.SigningScheme{}) && h.Get(hmacHeader) == "" {
+			chosen.Scheme = schemeOf(h)
+		}
+		row, err := schemeRow(chosen)
+		if err != nil {
+			return err
+		}
+		if row.SignsURL() && url == "" {
+			return usage("--url is required: the %s scheme signs the URL", row.Name)
 		}
 		now := time.Now()
 		if at != "" {
@@ -55,6 +71,13 @@ func verifyCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return usage("--body: %w", err)
 		}
+		if chosen != (model.SigningScheme{}) { // an HMAC header beside it has another secret
+			verdicts := []verdict{{row.Header(), signature.Scheme(row, h, secret, scheme.Message{URL: url, Body: b}, now)}}
+			if h.Get(signature.HeaderSignature) != "" && !row.Reserves(signature.HeaderSignature) {
+				verdicts = append(verdicts, verdict{"Standard Webhooks", signature.Beside(row, h, secret, b, now)})
+			}
+			return printVerdicts(o, verdicts...)
+		}
 		hmacErr, standardErr := errAbsent, errAbsent
 		if h.Get(hmacHeader) != "" {
 			hmacErr = signature.HMAC(h, hmacHeader, algorithm, secret, b)
@@ -65,6 +88,31 @@ func verifyCommand(o *Options) *cobra.Command {
 		return printVerdicts(o, verdict{hmacHeader, hmacErr}, verdict{"Standard Webhooks", standardErr})
 	}
 	return cmd
+}
+
+// registerScheme adds the flags that choose a signing scheme; otherwise says what holds without them.
+func registerScheme(cmd *cobra.Command, s *model.SigningScheme, otherwise string) {
+	cmd.Flags().StringVar(&s.Scheme, "signing-scheme", "", "signing `SCHEME`: "+strings.Join(scheme.Names(), ", ")+" "+otherwise)
+	cmd.Flags().StringVar(&s.Header, "signing-header", "", "`NAME` of the scheme's signature header, if it is renamed")
+	_ = cmd.RegisterFlagCompletionFunc("signing-scheme", cobra.FixedCompletions(scheme.Names(), cobra.ShellCompDirectiveNoFileComp)) // the flag exists
+}
+
+func schemeRow(s model.SigningScheme) (scheme.Scheme, error) {
+	row, ok := s.Row()
+	if !ok {
+		return row, usage("--signing-scheme must be one of %s", strings.Join(scheme.Names(), ", "))
+	}
+	return row, nil
+}
+
+// schemeOf names the scheme whose own signature header a request has, or "".
+func schemeOf(h http.Header) string {
+	for _, s := range scheme.All() {
+		if h.Get(s.Header()) != "" && !s.Reserves(signature.HeaderSignature) {
+			return s.Name
+		}
+	}
+	return ""
 }
 
 var errAbsent = errors.New("not present")

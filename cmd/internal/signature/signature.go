@@ -1,7 +1,5 @@
 // Package signature checks the credentials of a webhook request from the
-// receiver's side: Basic, the HMAC header and Standard Webhooks. It is written
-// from the description of the headers and shares no code with the sender, so
-// that the two check each other.
+// receiver's side: Basic, the HMAC header and the signing schemes.
 package signature
 
 import (
@@ -17,19 +15,19 @@ import (
 	"fmt"
 	"hash"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/scheme"
 )
 
 // DefaultHeader is the header of the HMAC signature where a security setting
 // names none.
 const DefaultHeader = "X-Ib-Hmac-Signature"
 
-// Tolerance is how far webhook-timestamp may be from the receiver's clock.
-const Tolerance = 5 * time.Minute
+// Tolerance is how far a signed timestamp may be from the receiver's clock.
+const Tolerance = scheme.Tolerance
 
 // The headers of Standard Webhooks 1.0.0.
 const (
@@ -37,6 +35,8 @@ const (
 	HeaderTimestamp = "Webhook-Timestamp"
 	HeaderSignature = "Webhook-Signature"
 )
+
+var standard, _ = scheme.Find(scheme.Standard, "")
 
 var algorithms = map[string]struct {
 	prefix string
@@ -52,7 +52,7 @@ var algorithms = map[string]struct {
 
 // ErrMismatch says that a signature is well formed and not that of the body
 // under the given secret.
-var ErrMismatch = errors.New("does not match the body: the secret is different, or the body was modified in transit")
+var ErrMismatch = scheme.ErrMismatch
 
 // Basic checks Authorization: Basic.
 func Basic(h http.Header, username string, password model.Secret) error {
@@ -101,39 +101,21 @@ func HMAC(h http.Header, header, algorithm string, secret model.Secret, body []b
 	return nil
 }
 
-// Standard checks the Standard Webhooks headers: one of the v1 signatures must
-// be that of id.timestamp.body, and the timestamp must be within Tolerance of
-// now. A secret that begins with whsec_ is decoded, any other is used as it is.
+// Standard checks the Standard Webhooks headers of a request without another scheme.
 func Standard(h http.Header, secret model.Secret, body []byte, now time.Time) error {
-	id, ts, sigs := h.Get(HeaderID), h.Get(HeaderTimestamp), h.Get(HeaderSignature)
-	if id == "" || ts == "" || sigs == "" {
-		return errors.New("webhook-id, webhook-timestamp and webhook-signature are all required")
-	}
-	sec, err := strconv.ParseInt(ts, 10, 64)
+	return Scheme(standard, h, secret, scheme.Message{Body: body}, now)
+}
+
+// Scheme checks the signature of a scheme. m has the body and, if the scheme signs it, the URL.
+func Scheme(s scheme.Scheme, h http.Header, secret model.Secret, m scheme.Message, now time.Time) error {
+	key, err := s.Key.Of(secret.Reveal())
 	if err != nil {
-		return errors.New("webhook-timestamp must be a number of seconds")
+		return fmt.Errorf("the secret %w", err)
 	}
-	if d := now.Sub(time.Unix(sec, 0)); d < -Tolerance || d > Tolerance {
-		return fmt.Errorf("webhook-timestamp differs from this machine's clock by more than %s", Tolerance)
-	}
-	key := []byte(secret.Reveal())
-	if enc, ok := strings.CutPrefix(secret.Reveal(), "whsec_"); ok {
-		if key, err = base64.RawStdEncoding.DecodeString(strings.TrimRight(enc, "=")); err != nil {
-			return errors.New("the secret is not valid base64 after whsec_")
-		}
-	}
-	mac := hmac.New(sha256.New, key)
-	fmt.Fprintf(mac, "%s.%s.", id, ts)
-	mac.Write(body)
-	want := mac.Sum(nil)
-	for s := range strings.FieldsSeq(sigs) {
-		enc, ok := strings.CutPrefix(s, "v1,")
-		if !ok {
-			continue
-		}
-		if got, err := base64.StdEncoding.DecodeString(enc); err == nil && hmac.Equal(got, want) {
-			return nil
-		}
-	}
-	return fmt.Errorf("webhook-signature %w", ErrMismatch)
+	return s.Verify(h, m, key, now)
+}
+
+// Beside checks the Standard Webhooks headers of a request that is signed with a scheme.
+func Beside(s scheme.Scheme, h http.Header, secret model.Secret, body []byte, now time.Time) error {
+	return standard.Verify(h, scheme.Message{Body: body}, s.StandardKeyOf(secret.Reveal()), now)
 }

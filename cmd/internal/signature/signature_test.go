@@ -91,7 +91,7 @@ func TestStandard(t *testing.T) {
 		{"clock behind above the limit", with(vector), at.Add(-Tolerance - time.Second), body, "by more than 5m0s"},
 		{"another body", with(vector), at, []byte("{}"), "does not match"},
 		{"another version only", with("v2," + vector[3:]), at, body, "does not match"},
-		{"no signature", headers(HeaderID, "a", HeaderTimestamp, "1"), at, body, "are all required"},
+		{"no signature", headers(HeaderID, "a", HeaderTimestamp, "1"), at, body, "the webhook-signature header is missing"},
 		{"bad timestamp", headers(HeaderID, "a", HeaderTimestamp, "now", HeaderSignature, vector), at, body, "must be a number"},
 	}
 	for _, tt := range tests {
