@@ -54,7 +54,7 @@ func TestInterop_alerts(t *testing.T) {
 	}
 	post("/fails")
 	want := map[string]bool{}
-	for _, name := range []string{"WebhooksFailing", "DeliveriesLate", "DeadLettersDropped", "CertificateExpires", "DiskNearlyFull", "EventsRefused"} {
+	for _, name := range []string{"WebhooksFailing", "DeliveriesLate", "DeadLettersDropped", "CertificateExpires", "DiskNearlyFull", "EventsRefused", "EgressProxyDown"} {
 		want["Belfry"+name] = true
 	}
 	p.waitForAlerts(t, want, func() {
@@ -73,8 +73,8 @@ func TestInterop_alerts(t *testing.T) {
 	checkAlertPage(t, p.rules, p.seen)
 }
 
-// fullNode is a cluster of one node, without room for events and with an API
-// certificate that ends soon.
+// fullNode is a cluster of one node, without room for events, with an API
+// certificate that ends soon, and with an egress proxy that is down.
 type fullNode struct {
 	address string
 	client  *http.Client
@@ -88,7 +88,8 @@ func startFull(t *testing.T) *fullNode {
 	writeKeyPair(t, filepath.Join(dir, "api"), ca.Server(t, "127.0.0.1"))
 	f.client = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: ca.Pool}}}
 	n := start(t, dir, []string{"BELFRY_ADMIN_KEY=" + alertsKey}, "serve", "--node-id", "n1", "--data-dir", "n1", "--api-addr", f.address,
-		"--peer-addr", fmt.Sprintf("127.0.0.1:%d", base+100), "--bootstrap", "--dev", "--min-free-disk", "1TiB", "--api-tls-cert", "api.pem", "--api-tls-key", "api.key")
+		"--peer-addr", fmt.Sprintf("127.0.0.1:%d", base+100), "--bootstrap", "--dev", "--min-free-disk", "1TiB", "--api-tls-cert", "api.pem", "--api-tls-key", "api.key",
+		"--egress-proxy", "http://"+dispatchtest.ReserveAddress(t))
 	n.waitFor(t, "is serving")
 	return f
 }

@@ -14,6 +14,7 @@ imagePullSecrets: []
 config: {}
   # trustedProxy: [10.0.0.0/8]
   # metrics: key
+  # egressProxy: http://proxy.egress:3128 # its credentials go in extraEnv
 
 # Secret with master.keys (from "belfry keys create") and admin.key (the first
 # admin API key, at least 16 characters). Empty: the first installation makes one.
@@ -41,6 +42,7 @@ service:
 # More for the container, as Kubernetes writes it.
 extraEnv: []
   # - {name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "http://collector:4318"}
+  # - {name: BELFRY_EGRESS_PROXY_CREDENTIALS, valueFrom: {secretKeyRef: {name: proxy, key: credentials}}}
 extraEnvFrom: []
   # - secretRef: {name: otel-credentials}
 extraVolumes: []

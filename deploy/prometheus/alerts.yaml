@@ -49,6 +49,13 @@ groups:
         annotations:
           summary: "more than half of the requests to webhooks fail"
 
+      - alert: BelfryEgressProxyDown
+        expr: belfry_webhook_proxy_down == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its egress proxy, so its deliveries wait"
+
       - alert: BelfryDeliveriesLate
         expr: max by (cluster) (belfry_outbox_oldest_pending_seconds) > 3600
         for: 5m
