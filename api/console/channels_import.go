@@ -172,6 +172,7 @@ func (p *importPlan) compare(stored []model.EventType, types []client.EventType)
 		}
 		return exists && parts == ""
 	})
+	slices.Sort(p.Added)
 	p.Kept = len(stored) - p.Same - len(p.Changed)
 	return types
 }

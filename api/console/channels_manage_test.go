@@ -54,6 +54,7 @@ func channelFixtures() []fixture {
 		{screen: one, path: "/channels/billing", kind: "missing", api: some, status: http.StatusNotFound},
 		{screen: one + "/edit-type", path: editPaid, kind: "one", api: some, want: []string{`"total": 4200`}},
 		{screen: one + "/edit-type", path: "/channels/SMS/edit-type?event=CLICK", kind: "built-in", api: some, status: http.StatusNotFound},
+		{screen: "/event-catalogue/{channel}", path: "/event-catalogue/BILLING?event=invoice.paid", kind: "managed", api: some, want: []string{editPaid, `href="/console/channels/BILLING"`}},
 		{screen: "/new-channel", path: "/new-channel", kind: "one"},
 		{screen: "/new-channel", path: "/new-channel", kind: "reader", api: reader, status: http.StatusForbidden},
 		{screen: "/import-event-types", path: "/import-event-types?channel=BILLING", kind: "one", api: some, want: []string{`value="BILLING"`, "Webhook key"}},

@@ -73,11 +73,7 @@ func listEventTypes(v *visit) (*answer, error) {
 	found := slices.DeleteFunc(offeredTypes(cat), func(t eventtree.Type) bool {
 		return channel != "" && t.Channel != channel || q != "" && !t.Matches(q, channelTitle(t.Channel))
 	})
-	var page client.Page[eventtree.Type]
-	g := &page.Paging
-	g.Size, g.TotalResults, g.TotalPages = typesPerPage, len(found), (len(found)+typesPerPage-1)/typesPerPage
-	g.Page = max(0, min(v.read().Page, g.TotalPages-1))
-	page.Results = found[g.Page*typesPerPage : min(len(found), (g.Page+1)*typesPerPage)]
+	page := pageOf(found, client.Read{Page: v.read().Page, Size: typesPerPage})
 	view.Pager = pagerOf(page)
 	for i, t := range page.Results {
 		if i == 0 || page.Results[i-1].Channel != t.Channel {
@@ -149,7 +145,13 @@ func eventTypePage(v *visit) (*eventTypeView, error) {
 	return view, nil
 }
 
-func (view *eventTypeView) answer(a *answer) *answer {
+// Declared reports whether the platform has declared the type, and so can change it.
+func (view *eventTypeView) Declared() bool { return !builtIn(view.Channel, view.Name) }
+
+func (view *eventTypeView) answer(v *visit, a *answer) *answer {
+	if !v.inPortal() {
+		return inChannel(a, view.Channel).titled("%s", view.Name)
+	}
 	return a.titled("%s", view.Name).under("Event catalogue", at("/event-catalogue"))
 }
 
@@ -158,7 +160,7 @@ func showEventType(v *visit) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return view.answer(v.show(view)), nil
+	return view.answer(v, v.show(view)), nil
 }
 
 func testEventType(v *visit) (*answer, error) {
@@ -169,11 +171,11 @@ func testEventType(v *visit) (*answer, error) {
 	if id := view.Form.Text("profileId"); id == "" {
 		err = &model.Error{Code: model.CodeInvalid, Field: "profileId", Message: "select an endpoint"}
 	} else if view.Tested, err = sendTest(v, id, view.Channel, view.Name); err == nil {
-		return view.answer(v.show(view)), nil
+		return view.answer(v, v.show(view)), nil
 	}
 	a, err := v.invalid(view, view.Form, err, "profileId")
 	if err != nil {
 		return nil, err
 	}
-	return view.answer(a), nil
+	return view.answer(v, a), nil
 }

@@ -129,11 +129,15 @@ func knobsOf(p client.Profile, inPortal bool) []knob {
 	if p.RateLimit > 0 {
 		rate = number(p.RateLimit) + " requests/s"
 	}
+	batch := "up to " + plural(p.MaxBucketSize, "event", "events") + " per request"
+	if (model.Profile{Envelope: p.Envelope, ComputedHeaders: p.ComputedHeaders, ContentType: p.Webhook.ContentType}).SendsAlone() {
+		batch = "1 event per request"
+	}
 	knobs := []knob{
 		{"Content type", or(p.Webhook.ContentType, model.DefaultContentType), ""},
 		{"Window size", plural(p.WindowSize, "concurrent request", "concurrent requests"), ""},
 		{"Rate limit", rate, ""},
-		{"Batch size", "up to " + plural(p.MaxBucketSize, "event", "events") + " per request", ""},
+		{"Batch size", batch, ""},
 		{"Connect timeout", milliseconds(float64(p.ConnectTimeout)), ""},
 		{"Read timeout", milliseconds(float64(p.ReadTimeout)), ""},
 		{"TLS versions", or(strings.Join(p.EnabledSSLProtocols, ", "), "TLSv1.2, TLSv1.3"), ""},

@@ -193,10 +193,18 @@ func (v *visit) mayVisit() error {
 	return nil
 }
 
+// uploadPatience is how long a browser may take to send a form with a document, and the page to follow.
+const uploadPatience = 5 * time.Minute
+
 // checkPost reads the form and refuses one that is not ours. One whose change
 // cannot work now gets to its screen, which shows it again with what was typed:
 // the change itself is refused on its way to the API.
 func (v *visit) checkPost() error {
+	if v.screen.maxBody > maxEventsForm {
+		// A writer without a connection has no deadlines and needs none.
+		rc, until := http.NewResponseController(v.w), time.Now().Add(uploadPatience)
+		_, _ = rc.SetReadDeadline(until), rc.SetWriteDeadline(until.Add(uploadPatience))
+	}
 	err := v.r.ParseForm() // first, because ParseMultipartForm drops its error
 	if err == nil {
 		if err = v.r.ParseMultipartForm(v.screen.bodyLimit()); errors.Is(err, http.ErrNotMultipart) {
