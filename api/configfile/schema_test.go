@@ -49,6 +49,8 @@ func TestSchema_validates(t *testing.T) {
 		"setting in a profile":    {"profiles: [{profileId: p, webhook: {notifyUrl: 'https://x.example/'}, security: {authId: s, type: BASIC}}]", false},
 		"number out of range":     {"profiles: [{profileId: p, webhook: {notifyUrl: 'https://x.example/'}, windowSize: 1}]", false},
 		"unknown event":           {"subscriptions: [{channel: SMS, subscriptionId: x, events: [DELIVERED], profile: {profileId: p}}]", false},
+		"channels":                {"{channels: [{name: B, openapi: a.json, events: [a.b, {name: c, example: {env: 1}, schema: true}]}], hideBuiltInChannels: true, defaults: {userAgent: A}}", true},
+		"typo in an event type":   {"channels: [{name: B, events: [{name: c, exampel: {}}]}]", false},
 		"unknown kind of objects": {"users: []", false},
 		"two ways of a reference": {"securitySettings: [{authId: s, type: BASIC, credentials: {username: u, password: {env: A, file: b}}}]", false},
 	} {
