@@ -271,7 +271,11 @@ func deleteCommand(o *Options) *cobra.Command {
 					if err := x.client.Do(cmd.Context(), "DELETE", path, nil, nil); err != nil {
 						return err
 					}
-					if err := x.r.done(x.o, "%s %s was deleted", x.k.name, harmless(id)); err != nil {
+					done := "%s %s was deleted"
+					if _, builtIn := model.ChannelByName(id); builtIn && x.k.name == "channel" {
+						done = "%s %s is built in, so only your changes to it were deleted"
+					}
+					if err := x.r.done(x.o, done, x.k.name, harmless(id)); err != nil {
 						return err
 					}
 				}

@@ -31,7 +31,7 @@ func newShell(t *testing.T) shell {
 func (s shell) run(line string, code int, texts ...string) string {
 	s.t.Helper()
 	var out, notes bytes.Buffer
-	o := cli.Options{Stdout: &out, Stderr: &notes, Environ: []string{"BELFRY_URL=" + s.url, "BELFRY_API_KEY=" + s.key, "SECRET=whsec_a-secret-that-receivers-have"}}
+	o := cli.Options{Stdout: &out, Stderr: &notes, Environ: []string{"BELFRY_URL=" + s.url, "BELFRY_API_KEY=" + s.key}}
 	got := cli.Run(s.t.Context(), o, strings.Fields(strings.ReplaceAll(line, "~", s.dir)))
 	all := out.String() + notes.String()
 	if got != code {
@@ -196,6 +196,7 @@ func TestCommands_catalogue(t *testing.T) {
 	s.run("update channel BILLING --unarchive-event invoice.voided", 0)
 	s.run("update channel --built-in --hidden", 0, fmt.Sprint(len(model.Channels()), " channels were changed"))
 	s.run("get channels", 0, "built-in, hidden", "Money", "!COPY")
+	s.run("delete channel SMS --yes", 0, "only your changes")
 	s.run("__complete create subscription --channel B", 0, "BILLING\n", "SMS\n")
 
 	s.run("get defaults", 0, "no defaults are set")
