@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -53,6 +54,11 @@ func TestDefaults(t *testing.T) {
 	}
 	if got := h.must(t, "GET", defaultsPath, keyManage, "", 200); !strings.Contains(got, "Acme-") {
 		t.Errorf("a rejected request has changed them: %s", got)
+	}
+	c := clientOf(t, h, keyAdmin).Catalogue()
+	set := must(c.SetDefaults(t.Context(), client.ProfileDefaults{UserAgent: "Acme/2.0"}))
+	if got := must(c.Defaults(t.Context(), client.Read{})); got != set || got.UserAgent != "Acme/2.0" {
+		t.Errorf("the client has set %+v and reads %+v", set, got)
 	}
 }
 

@@ -173,6 +173,8 @@ func samples() map[string]sample {
 		m["PUT "+own+what] = sample{url: acct + id, body: `{"disabled":true}`, status: 200, other: 404}
 		m["DELETE "+own+what] = sample{url: acct + id, status: 204, other: 404}
 	}
+	m["GET "+defaultsPath] = sample{status: 200, other: 200}
+	m["PUT "+defaultsPath] = sample{body: `{"userAgent":"Acme/1.0"}`, status: 200}
 	m["GET "+channelsPath] = sample{status: 200, other: 200}
 	m["GET "+channelPath] = sample{url: channelsPath + "/SMS", status: 200, other: 200}
 	m["PUT "+channelPath] = sample{url: billingPath, body: `{"events":[{"name":"invoice.paid"}]}`, status: 200}
