@@ -192,7 +192,10 @@ func (h *catalogueHandler) change(r *request, c model.ChannelChange, events []wi
 		return err
 	}
 	defer cancel()
-	return h.channels.Change(ctx, r.caller.actor, c)
+	if err = h.channels.Change(ctx, r.caller.actor, c); model.CodeOf(err) == model.CodeTooLarge {
+		return model.Errorf(model.CodeTooLarge, "the change takes more than %d bytes when stored: send the event types in several PATCH requests", maxChannelBody)
+	}
+	return err
 }
 
 func (h *catalogueHandler) deleteChannel(r *request) error {
