@@ -1,7 +1,6 @@
 package api
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"net/http"
@@ -210,7 +209,7 @@ func withSigningSecret(changes []wire.MemberChange, before, after any) []wire.Me
 	old, _ := before.(model.Profile)
 	now, _ := after.(model.Profile)
 	changes = slices.DeleteFunc(changes, func(m wire.MemberChange) bool { return m.Member == wire.MemberSigningSecret })
-	if bytes.Equal(old.SigningSecret.Sealed, now.SigningSecret.Sealed) {
+	if old.SigningSecret.Equal(now.SigningSecret) {
 		return changes
 	}
 	return append(changes, wire.MemberChange{Member: wire.MemberSigningSecret, Secret: true})

@@ -85,6 +85,11 @@ func NewSuppliedSecret(secret Secret, field string, v *Violations) SuppliedSecre
 // IsZero reports whether there is no secret.
 func (s SuppliedSecret) IsZero() bool { return s.Plain.IsZero() && len(s.Sealed) == 0 }
 
+// Equal reports whether two secrets are given or stored alike.
+func (s SuppliedSecret) Equal(other SuppliedSecret) bool {
+	return s.Plain == other.Plain && slices.Equal(s.Sealed, other.Sealed) && slices.Equal(s.Unfit, other.Unfit)
+}
+
 // CheckFit records at field that the scheme of sig cannot use the secret.
 func (s SuppliedSecret) CheckFit(sig SigningScheme, field string, v *Violations) {
 	if row, ok := sig.Row(); ok && slices.Contains(s.Unfit, row.Key) {
