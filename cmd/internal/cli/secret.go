@@ -18,9 +18,13 @@ type newSecret struct {
 }
 
 func (s *newSecret) register(cmd *cobra.Command, update bool) {
-	cmd.Flags().StringVar(&s.file, "secret-file", "", "`FILE` with the password, key, passphrase or signing secret, instead of "+envNewSecret+"; - for standard input")
+	inFile, replaced := "password, key or passphrase, instead of "+envNewSecret, "password or key"
+	if cmd.Name() == "profile" {
+		inFile, replaced = "signing secret that the receiver has", "signing secret"
+	}
+	cmd.Flags().StringVar(&s.file, "secret-file", "", "`FILE` with the "+inFile+"; - for standard input")
 	if update {
-		cmd.Flags().BoolVar(&s.ask, "new-secret", false, "replace the password, key or signing secret with one from "+envNewSecret+" or a prompt")
+		cmd.Flags().BoolVar(&s.ask, "new-secret", false, "replace the "+replaced+" with one from "+envNewSecret+" or a prompt")
 	}
 }
 
