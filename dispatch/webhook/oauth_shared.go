@@ -150,6 +150,9 @@ func (s *Sender) Token(ctx context.Context, d *Destination, refused TokenSum) To
 	g, now := t.grant(key), time.Now()
 	if f == nil && refused != (TokenSum{}) && sumOf(g.access) == refused {
 		f = g.failure // nil where the endpoint has issued the same token again
+		if f == nil && s.dialer.outage() != nil {
+			f = errProxyDown
+		}
 	}
 	switch {
 	case f == errProxyDown:

@@ -142,7 +142,9 @@ func (d *dialer) tunnel(ctx context.Context, host string, to netip.AddrPort) (ne
 	} else if f := describe(ctx, err, connecting); f.hint == hintClosed || f.hint == hintOther || f.where == ErrorTLS {
 		err = errProxyClosed // not "by the server", which has not been reached
 	}
-	d.tunnels.WithLabelValues(outcome).Inc()
+	if !errors.Is(ctx.Err(), context.Canceled) { // else another address was faster
+		d.tunnels.WithLabelValues(outcome).Inc()
+	}
 	return c, err
 }
 

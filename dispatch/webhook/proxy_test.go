@@ -49,6 +49,19 @@ func wantProxyDown(t *testing.T, r Result) {
 	}
 }
 
+// recovered returns when the sender has found out by itself that its proxy is back.
+func recovered(t *testing.T, s *Sender) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	go func() { _ = s.WatchProxy(ctx) }()
+	for tick := time.Tick(10 * time.Millisecond); s.CheckProxy(ctx) != nil; <-tick {
+		if ctx.Err() != nil {
+			t.Fatal(s.CheckProxy(ctx))
+		}
+	}
+}
+
 // INV webhook-guarded-address: the proxy is asked for the address that was checked.
 func TestProxy_endToEnd(t *testing.T) {
 	t.Parallel()
@@ -286,10 +299,18 @@ func TestProxy_tokens(t *testing.T) {
 		wantProxyDown(t, send(t, s, plain))
 		wantProxyDown(t, send(t, s, rotating))
 	}
-	if got := senders[0].TestToken(t.Context(), plain); got.Hint != hintProxyDown || n.ends != 0 {
-		t.Errorf("%+v; the refresh token was reserved %d times", got, n.ends)
+	if got := senders[0].TestToken(t.Context(), plain); got.Hint != hintProxyDown {
+		t.Errorf("%+v", got)
+	}
+	const many = 200
+	for range many {
+		wantProxyDown(t, send(t, senders[0], rotating))
+	}
+	if n.ends > many/2 {
+		t.Errorf("the refresh token was reserved %d times", n.ends)
 	}
 	p.Start()
+	recovered(t, senders[0])
 	wantClass(t, send(t, senders[0], plain), ClassOK) // without the wait after a failed token request
 	wantClass(t, send(t, senders[0], rotating), ClassOK)
 	if n.want(t, 2, 2, "t1"); n.stored != "r1" {
@@ -304,4 +325,12 @@ func TestProxy_tokens(t *testing.T) {
 	wantClass(t, send(t, s, plain), ClassOK)
 	n.On("/in", answerOf{Status: http.StatusUnauthorized})
 	wantProxyDown(t, send(t, s, plain))
+
+	// Nor is a rejected token passed to another node as a new one.
+	p.Start()
+	first := senders[0].Token(t.Context(), rotating, TokenSum{})
+	p.Stop()
+	if got := senders[0].Token(t.Context(), rotating, sumOf(first.Access)); first.Access.IsZero() || !got.Later || got.ErrorClass != ErrorProxy {
+		t.Errorf("%+v", got)
+	}
 }

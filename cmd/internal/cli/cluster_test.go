@@ -64,7 +64,7 @@ func TestCluster_nodes(t *testing.T) {
 		"GET /cluster/1/nodes": {`{"nodes":[{"nodeId":"n1","role":"LEADER","voter":true,"live":true,"apiAddress":"a:1"},{"nodeId":"n2","role":"FOLLOWER","voter":true,"live":true,"draining":true},` +
 			`{"nodeId":"n3","role":"FOLLOWER","voter":true},{"nodeId":"n4","role":"FOLLOWER","live":true},{"nodeId":"n5","role":"FOLLOWER","voter":true,"live":true}]}`},
 		"GET /cluster/1/health": {`{"nodes":[{"nodeId":"n1","version":"v1","uptimeSeconds":61,"ready":true,"partitions":64,"groups":[{"group":"config","lag":3},{"group":"events-0","lag":7}],"disk":{"freeBytes":1073741824}},` +
-			`{"nodeId":"n5","ready":false,"groups":[{"group":"config"}]}]}`},
+			`{"nodeId":"n5","ready":false,"warnings":["the egress proxy is unreachable"],"groups":[{"group":"config"}]}]}`},
 	})
 	got := n.run(t, "nodes")
 	got.expect(t, ExitOK, "")
@@ -79,6 +79,7 @@ func TestCluster_nodes(t *testing.T) {
 		"n3 FOLLOWER silent - - - - -",
 		"n4 FOLLOWER no vote - - - - -",
 		"n5 FOLLOWER not ready 0s 0 - 0 MiB",
+		"Warning: node n5: the egress proxy is unreachable",
 	}
 	if !slices.Equal(rows, want) {
 		t.Errorf("printed\n%s\nwant\n%s", strings.Join(rows, "\n"), strings.Join(want, "\n"))

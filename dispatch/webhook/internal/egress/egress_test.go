@@ -158,7 +158,7 @@ func TestHealth_outage(t *testing.T) {
 		}
 		began := time.Now()
 		silent.Store(true)
-		if pass(time.Second + probeTimeout); p.Outage() == nil || p.Closed() == nil || admitted() != trialBurst {
+		if pass(time.Second + probeTimeout); p.Outage() == nil || p.Closed() != nil || admitted() != trialBurst || p.Closed() == nil {
 			t.Fatal("the outage was not found, or tunnels are not limited")
 		}
 		if pass(trialSpacing); admitted() != 1 {

@@ -70,7 +70,7 @@ func (p *Proxy) Outage() *Outage {
 
 // Closed returns the outage if Dial would fail without asking the proxy, or nil.
 func (p *Proxy) Closed() *Outage {
-	if o := p.Outage(); o != nil && (!o.responds || p.health.trials.Tokens() < 1) {
+	if o := p.Outage(); o != nil && p.health.trials.Tokens() < 1 {
 		return o
 	}
 	return nil
