@@ -29,7 +29,7 @@ func TestCORS(t *testing.T) {
 		{"another origin", "GET", profiles, []string{app}, map[string]string{"Origin": other}, 200, map[string]string{"Access-Control-Allow-Origin": "", "Vary": "Origin"}},
 		{"no page", "GET", profiles, []string{app}, nil, 200, map[string]string{"Access-Control-Allow-Origin": "", "Vary": "Origin"}},
 		{"preflight", "OPTIONS", profiles, []string{app}, preflight(app), 204, map[string]string{
-			"Access-Control-Allow-Origin": app, "Access-Control-Allow-Methods": "DELETE, GET, HEAD, POST, PUT", "Access-Control-Allow-Headers": "authorization,ce-id", "Access-Control-Max-Age": preflightAge,
+			"Access-Control-Allow-Origin": app, "Access-Control-Allow-Methods": "DELETE, GET, HEAD, PATCH, POST, PUT", "Access-Control-Allow-Headers": "authorization,ce-id", "Access-Control-Max-Age": preflightAge,
 			"Access-Control-Allow-Credentials": "",
 		}},
 		{"preflight of another", "OPTIONS", profiles, []string{app}, preflight(other), 405, map[string]string{"Access-Control-Allow-Origin": "", "Access-Control-Allow-Methods": ""}},

@@ -282,6 +282,12 @@ func methods() map[string]method {
 		"Metrics":            {func(ctx context.Context, c *Client) (any, error) { return with(c.Metrics(ctx)) }, "GET /metrics", "", "x 1\n", []byte("x 1\n")},
 		"OpenAPI":            {func(ctx context.Context, c *Client) (any, error) { return with(c.OpenAPI(ctx)) }, "GET /openapi.yaml", "", "openapi: 3", []byte("openapi: 3")},
 
+		"Catalogue/Channel": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.Catalogue().Channel(ctx, "B", Read{}, "a/b", "c"))
+		}, "GET /catalogue/1/channels/B?event=a%2Fb&event=c", "", `{"name":"B"}`, Channel{Name: "B"}},
+		"Catalogue/UpdateChannel": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.Catalogue().UpdateChannel(ctx, "B", ChannelUpdate{Hidden: model.Some(false), Remove: []string{"x"}}))
+		}, "PATCH /catalogue/1/channels/B", `{"hidden":false,"remove":["x"]}`, "", nil},
 		"Publish": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.Publish(ctx, Event{EventID: "e", Channel: "SMS", Event: "DELIVERY", OccurredAt: at, Webhook: &event.Webhook{URL: "https://x/"}, Payload: map[string]int{"a": 1}}))
 		}, "POST /events/1/events", `[{"eventId":"e","channel":"SMS","event":"DELIVERY","occurredAt":"2026-11-23T10:00:00Z","webhook":{"url":"https://x/"},"payload":{"a":1}}]`, `{"events":[{"eventId":"e","status":"DUPLICATE","deliveries":2}]}`, []event.Receipt{{EventID: "e", Status: event.Duplicate, Deliveries: 2}}},
