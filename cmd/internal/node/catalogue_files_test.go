@@ -206,9 +206,9 @@ func TestCommands_catalogue(t *testing.T) {
 	s.run("update defaults --header-prefix= --signing-scheme= --retry-policy=", 0)
 	s.run("get defaults", 0, "no defaults are set")
 
-	s.run("create profile hook --webhook http://127.0.0.1:9/ --envelope NONE --computed-header X-A=event --computed-header X-B=channel --user-agent Hook/1", 0)
-	s.run("update profile hook --computed-header X-A= --computed-header X-C=event", 0)
-	s.run("get profile hook", 0, "envelope: NONE", "X-B: channel", "X-C: event", "!X-A", "userAgent: Hook/1")
+	s.run("create profile hook --webhook http://127.0.0.1:9/ --envelope NONE --computed-header X-A=payload.a --computed-header X-B=payload.b --user-agent Hook/1", 0)
+	s.run("update profile hook --computed-header X-A= --computed-header X-C=payload.c", 0)
+	s.run("get profile hook", 0, "envelope: NONE", "X-B: payload.b", "X-C: payload.c", "!X-A", "userAgent: Hook/1")
 	s.run("create profile p --delivery PULL", 0)
 	s.run("create subscription s --channel BILLING --event invoice.* --profile p", 0)
 	s.run("match --event invoice.paid", 0, "yes")
@@ -221,5 +221,5 @@ func TestCommands_catalogue(t *testing.T) {
 	other.run("create channel BILLING --event invoice.paid", 0)
 	other.run(copyAll, 0)
 	other.run("get subscription s", 0, "invoice.*")
-	other.run("get profile hook", 0, "envelope: NONE", "X-B: channel", "userAgent: Hook/1")
+	other.run("get profile hook", 0, "envelope: NONE", "X-B: payload.b", "userAgent: Hook/1")
 }
