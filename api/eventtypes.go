@@ -33,17 +33,15 @@ func (c *payloadChecker) check(schema, payload json.RawMessage) *event.Error {
 func decodeCurrent(r *request, decode func(*model.Catalogue) ([]*event.Event, error)) ([]*event.Event, error) {
 	used := r.catalogue()
 	es, err := decode(used)
-	if e, refused := errors.AsType[*event.Error](err); err == nil {
-		if err := r.refresh(); err != nil {
-			return nil, err
-		}
-	} else if n := r.s.auth.newcomers; refused && e.ByCatalogue && !n.fresh() {
-		if _, current := n.catchUp(r.ctx(), "catalogue:"+r.caller.account); !current && !n.fresh() {
-			return nil, &model.Error{
-				Code: model.CodeUnavailable, RetryAfter: 1,
-				Message: "this node cannot check the event type because it cannot reach the leader right now: try again, or use another node",
-			}
-		}
+	var behind error
+	switch e, refused := errors.AsType[*event.Error](err); {
+	case err == nil:
+		behind = r.refresh()
+	case refused && e.ByCatalogue && !r.s.auth.newcomers.fresh():
+		behind = r.catchUp() // not refresh, which leaves it to the publisher to reject when there is no leader
+	}
+	if behind != nil {
+		return nil, behind
 	}
 	if now := r.catalogue(); now != used {
 		es, err = decode(now)

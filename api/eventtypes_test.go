@@ -51,7 +51,7 @@ func TestPublish_declaredTypes(t *testing.T) {
 	for body, want := range map[string]string{
 		`{"channel":"BILLING","event":"invoice.paid","payload":{}}`: "BILLING invoice.paid bare",
 		`{"event":"orders/create","payload":{}}`:                    "SHOP orders/create bare",
-		`{"channel":null,"event":"usage","payload":{}}`:             "BILLING usage batched",
+		`{"event":"usage","payload":{}}`:                            "BILLING usage batched",
 		`{"event":"moved","payload":{}}`:                            "SHOP moved bare",
 		`{"channel":"SMS","event":"added","payload":{}}`:            "SMS added bare",
 		`{"channel":"SHOP","event":"shared","payload":{}}`:          "SHOP shared bare",

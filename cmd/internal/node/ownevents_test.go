@@ -40,7 +40,7 @@ func TestNode_ownEvents(t *testing.T) {
 	declare("")
 	for id, profile := range map[string]string{
 		"ordered":   fmt.Sprintf(`"webhook":{"notifyUrl":%q,"contentType":"application/xml"},"ordering":"STRICT","paused":true`, ordered.URL),
-		"rejecting": fmt.Sprintf(`"webhook":{"notifyUrl":%q},"retry":{"policy":"none"}`, rejecting.URL),
+		"rejecting": fmt.Sprintf(`"webhook":{"notifyUrl":%q},"retry":{"policy":"custom","schedule":[1]}`, rejecting.URL),
 		"polled":    `"delivery":"PULL"`,
 	} {
 		send(n2, http.MethodPost, "/subscriptions/1/subscription/BILLING", `{"subscriptionId":%q,"events":["invoice.*"],"profile":{"profileId":%[1]q,%s}}`, id, profile)
@@ -49,6 +49,7 @@ func TestNode_ownEvents(t *testing.T) {
 	// Each post goes to another node than the change before it.
 	post(n2, 1)
 	dead := rejecting.Next(t)
+	c.eventually("it is a dead letter", func() bool { return len(search(c, n1, "profileId=rejecting&status=DEAD")) == 1 })
 	send(n1, http.MethodPut, "/subscriptions/1/profiles/rejecting", `{"paused":true}`)
 	declare(`,"batched":true`)
 	post(n3, 2)
@@ -73,7 +74,8 @@ func TestNode_ownEvents(t *testing.T) {
 		return got.Header.Get("Webhook-Id")
 	}
 	first := expect(ordered, "", `{"n":1}`)
-	expect(ordered, "", `{"results":[{"n":2},{"n":3}]}`)
+	second := expect(ordered, "", `{"results":[{"n":2}]}`)
+	expect(ordered, "", `{"results":[{"n":3}]}`)
 	last := expect(ordered, "", `{"n":4}`)
 
 	page := decode[event.PollPage](t, c.must(n3, http.MethodGet, "/events/1/profiles/polled/poll?wait=0&signed=true", nil))
@@ -103,7 +105,7 @@ func TestNode_ownEvents(t *testing.T) {
 	expect(ordered, last, `{"n":4}`)
 	declare(`,"archived":true`)
 	send(n2, http.MethodPost, "/events/1/replays", `{"filter":{"status":"DELIVERED","profileId":"ordered","eventId":"e2"}}`)
-	expect(ordered, "", `{"results":[{"n":2}]}`)
+	expect(ordered, second, `{"results":[{"n":2}]}`)
 
 	send(n3, http.MethodPost, "/events/1/profiles/ordered/test", `{"channel":"BILLING","event":"orders/create"}`)
 	expect(ordered, "", `{"id":"o_1"}`)
