@@ -167,7 +167,7 @@ func sealSigning(ctx context.Context, w *Writer, account, profileID string, s mo
 // sealSigningPatch seals the signing secret of a change, and notes if the profile has it already.
 func sealSigningPatch(ctx context.Context, w *Writer, account, id string, c model.ProfilePatch) (model.ProfilePatch, error) {
 	given := c.SigningSecret.Value
-	if c.SigningSecret, c.SameSecretAt = (model.Opt[model.SuppliedSecret]{}), 0; given.Plain.IsZero() {
+	if c.SigningSecret = (model.Opt[model.SuppliedSecret]{}); given.Plain.IsZero() {
 		return c, nil
 	}
 	old, err := find(ctx, w, func() (model.Profile, error) { return w.o.Store.Profile(account, id) })
@@ -175,7 +175,7 @@ func sealSigningPatch(ctx context.Context, w *Writer, account, id string, c mode
 		return c, err
 	}
 	if signsWith(w.o.Sealer, old, given.Plain) {
-		c.SameSecretAt = old.Version()
+		given.SameAt = old.Version()
 	}
 	given, err = sealSigning(ctx, w, account, id, given)
 	c.SigningSecret = model.Some(given)

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"bytes"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -160,5 +162,58 @@ func TestSigning_namesakeAfterRestore(t *testing.T) {
 		if (made[0] == made[1]) != repeats {
 			t.Errorf("level %d: the secrets are derived from %+v", level, made)
 		}
+	}
+}
+
+// A supplied secret needs feature level three, is proposed only sealed, and replaces the current one
+// unless it is that one.
+func TestWriter_suppliedSigningSecret(t *testing.T) {
+	t.Parallel()
+	w, l, sealer := newWriter(t)
+	ctx, by := t.Context(), model.Actor{Name: "key:root"}
+	supplied := func(text string) model.SuppliedSecret {
+		return model.NewSuppliedSecret(model.NewSecret(text), "", &model.Violations{})
+	}
+	ok := func(_ any, err error) {
+		t.Helper()
+		if err != nil || bytes.Contains(l.last, []byte("canary")) {
+			t.Fatalf("%v, proposed %s", err, l.last)
+		}
+	}
+	has := func(secret, previous string) {
+		t.Helper()
+		owner, err := l.s.SigningOwner("a", "p")
+		ok(nil, err)
+		if got, err := sealer.SigningSecrets(owner); err != nil || got.Secret.Reveal() != secret || got.Previous.Reveal() != previous {
+			t.Errorf("got %s and %s, want %s and %s: %v", got.Secret.Reveal(), got.Previous.Reveal(), secret, previous, err)
+		}
+	}
+	ok(w.CreateAccount(ctx, by, model.Account{ID: "a"}))
+	ok(nil, w.SetFeatureLevel(ctx, by, model.LevelTwo))
+	ok(w.CreateProfile(ctx, by, model.ProfileDraft{Profile: testProfile("a", "old")}))
+	p := testProfile("a", "p")
+	p.SigningSecret = supplied("canary 1")
+	before := l.last
+	_, created := w.CreateProfile(ctx, by, model.ProfileDraft{Profile: p})
+	_, schemed := w.UpdateProfile(ctx, by, "a", "old", model.ProfilePatch{Signature: model.Some(model.SigningScheme{Scheme: "stripe"})})
+	_, patched := w.UpdateProfile(ctx, by, "a", "old", model.ProfilePatch{SigningSecret: model.Some(supplied("canary 1"))})
+	_, rotated := w.RotateSigningTo(ctx, by, "a", "old", supplied("canary 1"), time.Time{})
+	for i, err := range []error{created, schemed, patched, rotated} {
+		if model.CodeOf(err) != model.CodeConflict || !bytes.Equal(l.last, before) {
+			t.Errorf("change %d with older nodes: %v; nothing may be proposed", i, err)
+		}
+	}
+
+	ok(nil, w.SetFeatureLevel(ctx, by, model.LevelThree))
+	ok(w.CreateProfile(ctx, by, model.ProfileDraft{Profile: p}))
+	ok(w.RotateSigningTo(ctx, by, "a", "p", supplied("canary 2"), epoch.Add(time.Hour)))
+	has("canary 2", "canary 1")
+	ok(w.UpdateProfile(ctx, by, "a", "p", model.ProfilePatch{SigningSecret: model.Some(supplied("canary 2")), URL: model.Some("https://elsewhere.example/")}))
+	has("canary 2", "canary 1")
+	ok(w.UpdateProfile(ctx, by, "a", "p", model.ProfilePatch{SigningSecret: model.Some(supplied("canary 3"))}))
+	has("canary 3", "")
+	log, err := l.s.ListAudit("a", 0, model.MaxPageSize)
+	if text := fmt.Sprintf("%+v", log); err != nil || strings.Contains(text, "sealed") || !strings.Contains(text, "Member:"+memberSentTo) {
+		t.Errorf("%s, %v", text, err)
 	}
 }

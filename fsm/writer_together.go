@@ -164,8 +164,8 @@ func (w *Writer) prepare(ctx context.Context, c model.ObjectChange) (preparedSte
 		if err != nil {
 			return s, err
 		}
-		if c.Seen != 0 && patch.SameSecretAt == c.Seen { // at any other version the step is rejected
-			patch.SigningSecret, patch.SameSecretAt = model.Opt[model.SuppliedSecret]{}, 0
+		if patch.SigningSecret.Value.CurrentAt(c.Seen) { // at any other version the step is rejected
+			patch.SigningSecret = model.Opt[model.SuppliedSecret]{}
 		}
 		if err := w.allowsProfilePatch(&patch); err != nil {
 			return s, err

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"example.com/belfry/api/client"
@@ -117,7 +118,7 @@ func showOverview(v *visit) (*answer, error) {
 		p, err := v.api.Audit(v.ctx(), v.caller.AccountID, client.Read{Size: model.MaxPageSize})
 		if o.missing("audit log", err) {
 			for _, r := range p.Results {
-				if r.Action != "account.view" && r.Action != "security.mismatch" && len(o.Recent) < recentMost { // those are no changes
+				if r.Action != "account.view" && !strings.HasSuffix(r.Action, ".mismatch") && len(o.Recent) < recentMost { // those are no changes
 					o.Recent = append(o.Recent, newAuditRow(r))
 				}
 			}

@@ -168,11 +168,9 @@ type ProfilePatch struct {
 	HeaderPrefix    Opt[string]            `json:"headerPrefix,omitzero"`
 
 	// Signature and SigningSecret are from feature level three on. A secret replaces the current
-	// one without an overlap, unless the profile has the version SameSecretAt, at which the writer
-	// found that it is that one.
+	// one without an overlap.
 	Signature     Opt[SigningScheme]  `json:"signature,omitzero"`
 	SigningSecret Opt[SuppliedSecret] `json:"signingSecret,omitzero"`
-	SameSecretAt  uint64              `json:"sameSecretAt,omitempty"`
 }
 
 // profileFields has the rules of the fields of a profile. The API, its client, the
@@ -254,10 +252,10 @@ func (c ProfilePatch) Apply(p Profile) Profile {
 			p.Retry = &c.Retry.Value
 		}
 	}
-	if c.SameSecretAt != 0 && c.SameSecretAt == p.Version() {
+	if c.SigningSecret.Value.CurrentAt(p.Version()) {
 		c.SigningSecret = Opt[SuppliedSecret]{}
 	}
-	if c.SigningSecret.Set {
+	if c.SigningSecret.Value.SameAt = 0; c.SigningSecret.Set {
 		p.PreviousSigningSecret, p.Signing.PreviousUntil, p.Signing.PreviousRotatedAt = nil, time.Time{}, time.Time{}
 	}
 	applyFields(&p, c)

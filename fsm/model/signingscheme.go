@@ -59,6 +59,8 @@ type SuppliedSecret struct {
 	// Unfit lists the forms of keys that cannot be made of it, so that Apply can reject a
 	// scheme without seeing the secret.
 	Unfit []scheme.KeyForm `json:"unfit,omitempty"`
+	// SameAt, in a patch, is a version of the profile at which the writer found it to have this secret.
+	SameAt uint64 `json:"sameAt,omitempty"`
 }
 
 // NewSuppliedSecret checks a secret that is given in field. The mask and the empty secret
@@ -87,8 +89,11 @@ func (s SuppliedSecret) IsZero() bool { return s.Plain.IsZero() && len(s.Sealed)
 
 // Equal reports whether two secrets are given or stored alike.
 func (s SuppliedSecret) Equal(other SuppliedSecret) bool {
-	return s.Plain == other.Plain && slices.Equal(s.Sealed, other.Sealed) && slices.Equal(s.Unfit, other.Unfit)
+	return s.Plain == other.Plain && slices.Equal(s.Sealed, other.Sealed) && slices.Equal(s.Unfit, other.Unfit) && s.SameAt == other.SameAt
 }
+
+// CurrentAt reports whether a patch with s leaves the secret of a profile with this version as it is.
+func (s SuppliedSecret) CurrentAt(version uint64) bool { return s.SameAt != 0 && s.SameAt == version }
 
 // CheckFit records at field that the scheme of sig cannot use the secret.
 func (s SuppliedSecret) CheckFit(sig SigningScheme, field string, v *Violations) {
