@@ -240,4 +240,16 @@ func TestVerifySignature(t *testing.T) {
 		t.Errorf("printed %q", got.out)
 	}
 	run(t, "", nil, std...).expect(t, ExitFailed, "do not trust the request") // long ago
+
+	// The example of GitHub's documentation.
+	const hub = "sha256=757107ea0eb2509fc211221cce984b8a37570b6d7586c22c46f4379c8b043e17"
+	env = []string{"BELFRY_WEBHOOK_SECRET=It's a Secret to Everybody"}
+	got = run(t, "Hello, World!", env, "verify-signature", "-H", "X-Hub-Signature-256: "+hub)
+	if got.expect(t, ExitOK, ""); got.out != "X-Hub-Signature-256: ok\n" {
+		t.Errorf("printed %q", got.out)
+	}
+	run(t, "Hello, World!", env, "verify-signature", "-H", "X-Sig: "+hub, "--signing-scheme", "github", "--signing-header", "X-Sig").expect(t, ExitOK, "")
+	run(t, "Hello!", env, "verify-signature", "-H", "X-Hub-Signature-256: "+hub).expect(t, ExitFailed, "do not trust the request")
+	run(t, "", env, "verify-signature", "-H", "X-Twilio-Signature: AAAA").expect(t, ExitUsage, "--request-url is required")
+	run(t, "", env, "verify-signature", "--signing-scheme", "hub").expect(t, ExitUsage, "must be one of standard")
 }

@@ -40,7 +40,7 @@ func verifyCommand(o *Options) *cobra.Command {
 	f.StringVar(&algorithm, "algorithm", "HMAC_SHA_256", "HMAC algorithm of the authentication settings")
 	f.StringVar(&hmacHeader, "hmac-header", signature.DefaultHeader, "header of the HMAC signature")
 	registerScheme(cmd, &chosen, "(default: the one whose header is present)")
-	f.StringVar(&url, "url", "", "full `URL` of the request, for the twilio scheme")
+	f.StringVar(&url, "request-url", "", "full `URL` of the request, for the twilio scheme")
 	f.StringVar(&at, "at", "", "`TIME` the request arrived (RFC 3339), for verifying past requests (default: now)")
 	cmd.RunE = func(*cobra.Command, []string) error {
 		h, err := parseHeaders(lines)
@@ -55,7 +55,7 @@ func verifyCommand(o *Options) *cobra.Command {
 			return err
 		}
 		if row.SignsURL() && url == "" {
-			return usage("--url is required: the %s scheme signs the URL", row.Name)
+			return usage("--request-url is required: the %s scheme signs the URL", row.Name)
 		}
 		now := time.Now()
 		if at != "" {
