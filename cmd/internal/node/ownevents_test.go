@@ -39,7 +39,7 @@ func TestNode_ownEvents(t *testing.T) {
 	rejecting.Always(dispatchtest.Answer{Status: http.StatusInternalServerError})
 	declare("")
 	for id, profile := range map[string]string{
-		"ordered":   fmt.Sprintf(`"webhook":{"notifyUrl":%q,"contentType":"application/xml"},"ordering":"STRICT","paused":true`, ordered.URL),
+		"ordered":   fmt.Sprintf(`"webhook":{"notifyUrl":%q,"contentType":"application/xml"},"ordering":"STRICT","maxBucketSize":1,"paused":true`, ordered.URL),
 		"rejecting": fmt.Sprintf(`"webhook":{"notifyUrl":%q},"retry":{"policy":"custom","schedule":[1]}`, rejecting.URL),
 		"polled":    `"delivery":"PULL"`,
 	} {
