@@ -29,7 +29,7 @@ func healthOfNodes(nodes []client.Node) client.ClusterHealth {
 			Disk: client.DiskHealth{TotalBytes: 100 << 30, FreeBytes: 40 << 30, MinFreeBytes: 512 << 20, RaftBytes: 130 << 20, ConfigBytes: 1 << 20, OutboxBytes: 12 << 20, AttemptsBytes: 999, OtherBytes: 1},
 		}
 		if n.Draining {
-			x.NotReady = "an operator has drained this node"
+			x.NotReady, x.Warnings = "an operator has drained this node", []string{"the egress proxy is unreachable"}
 		}
 		if i > 0 {
 			x.ClockOffsetMs, x.ClockErrorMs = &off, &wrong
@@ -61,7 +61,7 @@ func drainFixtures() []fixture {
 	return []fixture{
 		{
 			screen: "/cluster", path: "/cluster", kind: "drained", api: clusterOf(drainedNodes()...),
-			want: []string{"drained", "Undrain", "an operator has drained this node", "1 d 2 h", "40.0 GiB of 100 GiB free", "raft logs and snapshots 130 MiB", "900 ms ahead, within 1.5 ms", "Candidate", "2\u202f000", "120 ms ago"},
+			want: []string{"drained", "Undrain", "an operator has drained this node", "the egress proxy is unreachable", "1 d 2 h", "40.0 GiB of 100 GiB free", "raft logs and snapshots 130 MiB", "900 ms ahead, within 1.5 ms", "Candidate", "2\u202f000", "120 ms ago"},
 		},
 		{
 			screen: "/cluster", path: "/cluster", kind: "no health", want: []string{"Could not load node health", "n1", "Leader"}, not: []string{"Raft groups"},
