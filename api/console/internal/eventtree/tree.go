@@ -103,6 +103,7 @@ func Build(o Options) []Node {
 		case c.Reserved:
 			beside = append(beside, n)
 		default:
+			n.Open = n.Open || c.Own && len(root.Children) == 0
 			root.Children = append(root.Children, n)
 		}
 		if !c.Reserved {

@@ -50,6 +50,9 @@ func TestBuild(t *testing.T) {
 		"All events[shop[+ping] +sms] belfry[destination.failing]": {
 			Channels: channels("BELFRY", "SMS", "SHOP"), Query: "failing", Selected: Selection{"SHOP": {"ping"}, "SMS": {All}},
 		},
+		"All events[shop[invoice.*(invoice.item.*(invoice.item.added invoice.item.removed) invoice.paid) invoices.merged orders/*(orders/create orders/paid) ping] line(DELIVERY INBOUND_MESSAGE)]": {
+			Channels: channels("LINE", "SHOP"),
+		},
 		"": {Channels: channels("SHOP"), Query: "sent"},
 	} {
 		o.Title = strings.ToLower

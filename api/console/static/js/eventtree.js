@@ -8,7 +8,7 @@ class EventTree extends HTMLElement {
   connectedCallback() {
     if (this.nodes) return;
     this.nodes = new Map();
-    this.top = this.#read(this.querySelector(".tree > ul"), null, "");
+    this.top = this.#read(this.querySelector(".type-tree > ul"), null, "");
     const search = this.querySelector("[type=search]");
     search.addEventListener("input", () => this.#search(search.value));
     search.addEventListener("keydown", (e) => e.key === "Enter" && e.preventDefault());
