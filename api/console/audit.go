@@ -76,7 +76,10 @@ type auditGroup struct {
 // verbTones colours what a record says: made, changed, destroyed or seen.
 var verbTones = map[string]string{"create": "ok", "update": "info", "delete": "bad", "reveal": "warn"}
 
-func newAuditRow(r client.AuditRecord) auditRow {
+func newAuditRow(r client.AuditRecord, inPortal bool) auditRow {
+	if inPortal {
+		r = auditForCustomer(r)
+	}
 	row := auditRow{AuditRecord: r, What: r.Action, Who: r.Actor}
 	if object, verb, ok := strings.Cut(r.Action, "."); ok {
 		row.What, row.Tone = object+" "+verb, verbTones[verb]
@@ -121,7 +124,7 @@ func listAudit(v *visit) (*answer, error) {
 			view.Days = append(view.Days, day)
 		}
 		d := &view.Days[len(view.Days)-1]
-		d.Records = append(d.Records, newAuditRow(r))
+		d.Records = append(d.Records, newAuditRow(r, v.inPortal()))
 	}
 	if view.Deleted != "" {
 		return v.show(view).titled("%s", view.Deleted).under("Accounts", at("/accounts")).under("Deleted accounts", at("/deleted-accounts")), nil

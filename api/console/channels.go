@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/dispatch/event/sample"
 	"example.com/belfry/fsm/model"
 )
 
@@ -122,7 +121,7 @@ func builtIn(channel, event string) bool {
 // samplePayload is the example of a declared event, or the sample of a built-in one.
 func (v *visit) samplePayload(channel, event string) (json.RawMessage, error) {
 	if builtIn(channel, event) {
-		return sample.Payload(channel, event), nil
+		return v.builtInSample(channel, event), nil
 	}
 	if channel != "" && event != "" {
 		c, err := v.api.Catalogue().Channel(v.ctx(), channel, client.Read{Stale: true}, event)

@@ -62,7 +62,7 @@ var streams = []string{"text/event-stream", string(client.CSV), string(client.ND
 // other answer when it is complete.
 func (d *direct) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := d.send(req)
-	if err == nil && d.customer && resp.StatusCode >= http.StatusBadRequest {
+	if err == nil && d.customer && (resp.StatusCode >= http.StatusBadRequest || tellsOfDeliveries(req)) {
 		if err := forCustomer(resp); err != nil {
 			return nil, err
 		}

@@ -12,6 +12,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/endpoint"
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
@@ -31,6 +32,7 @@ func billed(f *fakeAPI) {
 	live, staging := profileNamed("live", "https://shop.example/webhooks", "", ""), profileNamed("staging", "https://staging.shop.example/webhooks", "", "")
 	live.Signing, staging.Paused = &client.ProfileSigning{Scheme: "stripe"}, true
 	account{profiles: []client.Profile{live, staging}}.behind(f)
+	f.set("GET /events/1/destinations", event.DestinationStates{Activity: []event.Activity{{ProfileID: "live", DeliveredAt: now}}})
 	on := func(profile, filter string, names ...string) client.ChannelSubscription {
 		s := client.ChannelSubscription{Channel: "BILLING", Subscription: client.Subscription{SubscriptionID: profile, Profile: through(profile, ""), Filter: filter}}
 		for _, name := range names {

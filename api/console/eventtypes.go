@@ -1,15 +1,12 @@
 package console
 
 import (
-	"encoding/json"
 	"net/url"
 	"slices"
-	"strings"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/eventtree"
 	"example.com/belfry/api/console/internal/schemadoc"
-	"example.com/belfry/dispatch/event/sample"
 	"example.com/belfry/fsm/model"
 )
 
@@ -106,9 +103,6 @@ func (view *eventTypeView) Subscribe() string {
 // Page is the address of this page.
 func (view *eventTypeView) Page() string { return typeHref(view.Channel, view.Name) }
 
-// unbranded takes the name of the product out of the samples of built-in events.
-var unbranded = strings.NewReplacer("belfry-test", "test", " of belfry", "", "Belfry", "Example")
-
 func eventTypePage(v *visit) (*eventTypeView, error) {
 	cat, err := v.catalogue()
 	if err != nil {
@@ -130,7 +124,7 @@ func eventTypePage(v *visit) (*eventTypeView, error) {
 		}
 		view.Fields = schemadoc.Of(view.Schema)
 	} else {
-		view.Example, view.Batched = json.RawMessage(unbranded.Replace(string(sample.Payload(c.Name, name)))), model.Batches(c.Name, name)
+		view.Example, view.Batched = v.builtInSample(c.Name, name), model.Batches(c.Name, name)
 	}
 	view.Name, view.Archived = name, c.Archived(name)
 	if view.ByID = true; v.can(model.ScopeEventsTest) && v.can(model.ScopeSubscriptionsRead) {

@@ -49,7 +49,7 @@ func (v *visit) results(found *client.SearchResults) []result {
 	for _, f := range found.Events {
 		row := eventRowOf(f.Event)
 		out = append(out, v.resultIn(f.AccountID, result{
-			Kind: "Event", Label: row.Channel + " " + row.Name + " · " + cmp.Or(countWords(row.Counts), row.Without()),
+			Kind: "Event", Label: channelName(row.Channel) + " " + row.Name + " · " + cmp.Or(countWords(row.Counts), row.Without()),
 			Detail: row.ID, Href: at("/events/{}", row.ID), At: row.At,
 		}))
 	}
@@ -64,7 +64,7 @@ func (v *visit) objectResult(o client.FoundObject) result {
 	}
 	switch o.Kind {
 	case "subscription":
-		r.Href, r.Detail = at("/subscriptions/{}/{}", o.Channel, o.ID), strings.TrimSuffix(o.Channel+" · "+r.Detail, " · ")
+		r.Href, r.Detail = at("/subscriptions/{}/{}", o.Channel, o.ID), strings.TrimSuffix(channelName(o.Channel)+" · "+r.Detail, " · ")
 	case "node":
 		r.Href = at(kind.list)
 	case "account":

@@ -119,7 +119,7 @@ func showOverview(v *visit) (*answer, error) {
 		if o.missing("audit log", err) {
 			for _, r := range p.Results {
 				if r.Action != "account.view" && !strings.HasSuffix(r.Action, ".mismatch") && len(o.Recent) < recentMost { // those are no changes
-					o.Recent = append(o.Recent, newAuditRow(r))
+					o.Recent = append(o.Recent, newAuditRow(r, v.inPortal()))
 				}
 			}
 		}

@@ -202,7 +202,7 @@ func drawProfile(pr client.Profile, subs beginning[channelSubscription], y int, 
 	shown := subs.first(leavesMost)
 	for i, s := range shown {
 		g.Users = append(g.Users, node{
-			Kind: kindSubscription, ID: s.SubscriptionID, Note: s.Channel + " · " + eventsText(s.Events), Href: s.Href(), X: columnX(2), Y: y + i*rowHeight, Focus: about == focus{kindSubscription, s.Channel + "/" + s.SubscriptionID},
+			Kind: kindSubscription, ID: s.SubscriptionID, Note: channelName(s.Channel) + " · " + eventsText(s.Events), Href: s.Href(), X: columnX(2), Y: y + i*rowHeight, Focus: about == focus{kindSubscription, s.Channel + "/" + s.SubscriptionID},
 		})
 	}
 	if g.Rest = subs.Total - len(shown); g.Rest > 0 {

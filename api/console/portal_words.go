@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 
+	"example.com/belfry/api/client"
+	"example.com/belfry/dispatch/event/sample"
 	"example.com/belfry/fsm/model"
 )
 
@@ -15,9 +18,63 @@ import (
 var serviceWords = strings.NewReplacer(
 	" on this node", "", " to this node", "", ", use another node,", ",", ", or use another node", "",
 	"this node ", "the service ", "the node ", "the service ", "the cluster ", "the service ",
+	" all nodes to run this version of belfry: upgrade the others first", " an update of the service: contact support",
+	" all nodes run this version of belfry: upgrade the others first", " the service is updated",
+	" belfry", " the service", " infobip,", "", " "+reservedChannel, " "+channelName(reservedChannel),
 )
 
-// forCustomer rewords an error of the API, before any screen can show it. Why the service
+// reservedChannel has the notices about webhooks. It is named after the product.
+const reservedChannel = "BELFRY"
+
+// channelName is the name of a channel, or the title of the reserved one.
+//
+// INV console-portal-unbranded: the portal names neither belfry nor Infobip.
+func channelName(name string) string {
+	if name == reservedChannel {
+		return channelTitle(name)
+	}
+	return name
+}
+
+var sampleWords = strings.NewReplacer("belfry-", "", "belfry_", "", " of belfry", "", "Belfry", "Example")
+
+// builtInSample is the sample payload of a built-in event, in the portal without the name of the product.
+func (v *visit) builtInSample(channel, event string) json.RawMessage {
+	payload := sample.Payload(channel, event)
+	if v.inPortal() {
+		return json.RawMessage(sampleWords.Replace(string(payload)))
+	}
+	return payload
+}
+
+var auditWords = strings.NewReplacer(reservedChannel+"/", channelName(reservedChannel)+"/", "maxBucketSize", "batch size", `"policy":"infobip"`, `"policy":"built-in"`)
+
+// auditForCustomer rewords the names of the API in a record.
+func auditForCustomer(r client.AuditRecord) client.AuditRecord {
+	r.Object = auditWords.Replace(r.Object)
+	for i := range r.Changes {
+		c := &r.Changes[i]
+		for _, s := range []*string{&c.Object, &c.Member, &c.Before, &c.After} {
+			*s = auditWords.Replace(*s)
+		}
+	}
+	return r
+}
+
+// reasonWords reword why a delivery was not made. Dead letters store these texts, so they cannot change at their source.
+var reasonWords = strings.NewReplacer(
+	"belfry had disabled the profile", "the profile was disabled automatically",
+	"belfry has disabled the profile", "the profile was disabled automatically",
+	"belfry had disabled it, and not all nodes supported keeping its events yet", "it was disabled automatically",
+	": such events are kept only after all nodes are upgraded to this version", "",
+)
+
+// tellsOfDeliveries reports whether the response to req can have such reasons, and is no stream.
+func tellsOfDeliveries(req *http.Request) bool {
+	return strings.HasPrefix(req.URL.Path, "/events/1/") && !slices.Contains(streams, req.Header.Get("Accept"))
+}
+
+// forCustomer rewords a response of the API, before any screen can show it. Why the service
 // fails is the operator's business; why it refuses is the customer's too.
 //
 // INV console-portal-words: nothing in the portal speaks of nodes, quorums or leaders.
@@ -25,9 +82,13 @@ func forCustomer(resp *http.Response) error {
 	body, err := io.ReadAll(resp.Body)
 	_ = resp.Body.Close() // in memory
 	if err != nil {
-		return fmt.Errorf("read an error of the API: %w", err)
+		return fmt.Errorf("read a response of the API: %w", err)
 	}
-	body = []byte(serviceWords.Replace(string(body)))
+	words := serviceWords
+	if resp.StatusCode < http.StatusBadRequest {
+		words = reasonWords
+	}
+	body = []byte(words.Replace(string(body)))
 	if resp.StatusCode >= http.StatusInternalServerError {
 		code, detail := model.Code(resp.Header.Get(headerCode)), "the service is temporarily unavailable"
 		if code == model.CodeUnknownOutcome {

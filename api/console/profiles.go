@@ -313,7 +313,7 @@ func profileQuestion(v *visit) (confirmation, *picture, error) {
 		k.Refused = "This profile is used by " + plural(users.Total, "subscription", "subscriptions") + ". Move them to another profile or delete them first:"
 	}
 	for _, s := range users.Rows {
-		k.Referrers = append(k.Referrers, link{s.Channel + " · " + s.SubscriptionID, s.Href()})
+		k.Referrers = append(k.Referrers, link{channelName(s.Channel) + " · " + s.SubscriptionID, s.Href()})
 	}
 	if users.Total > len(users.Rows) {
 		k.Referrers = append(k.Referrers, link{"View all " + number(users.Total), list("/subscriptions", "profileId", p.ProfileID)})

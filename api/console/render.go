@@ -129,7 +129,9 @@ func funcs(a *assets) template.FuncMap {
 		"lower":   strings.ToLower,
 		"human":   human,
 		"channel": channelTitle,
-		"event":   eventTitle,
+
+		"channelName": channelName,
+		"event":       eventTitle,
 
 		"laxRegex": model.ResponseRegexWarning, "certificateTrouble": troubleOfCertificate,
 		"fieldID": func(name string) string {

@@ -67,7 +67,7 @@ func filterWords(f event.DeadFilter) string {
 	}
 	add("status", strings.ToLower(string(f.Status)))
 	add("profile", f.ProfileID)
-	add("channel", f.Channel)
+	add("channel", channelName(f.Channel))
 	add("event", f.Name)
 	add("event ID", f.EventID)
 	if len(parts) == 0 {

@@ -105,7 +105,7 @@ func (c *Console) menu(scopes []model.Scope, at string, portal bool) []menuGroup
 	var rows []row
 	for i := range c.screens {
 		s := &c.screens[i]
-		if s.nav == nil || !s.allows(scopes) || s.nav.group == navPortal && !portal {
+		if s.nav == nil || !s.allows(scopes) || s.nav.group == navPortal && !portal || s.only == operators && portal {
 			continue
 		}
 		r := row{*s.nav, s.path}

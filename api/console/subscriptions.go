@@ -262,7 +262,7 @@ func sampleOf(cat *model.Catalogue, s channelSubscription) url.Values {
 }
 
 func subscriptionQuestion(channel, id string) confirmation {
-	return confirmation{Question: "Delete subscription " + id + " in " + channel + "?", Name: id, Verb: "Delete subscription", Cancel: at("/subscriptions/{}/{}", channel, id)}
+	return confirmation{Question: "Delete subscription " + id + " in " + channelName(channel) + "?", Name: id, Verb: "Delete subscription", Cancel: at("/subscriptions/{}/{}", channel, id)}
 }
 
 func askDeleteSubscription(v *visit) (*answer, error) {
@@ -282,7 +282,7 @@ func askDeleteSubscription(v *visit) (*answer, error) {
 	if s.Name != "" {
 		k.Question = "Delete subscription “" + clip(s.Name, 80) + "”?"
 	}
-	k.Effects = []string{"It stops receiving " + s.Channel + " events. Its pending deliveries are dropped."}
+	k.Effects = []string{"It stops receiving " + channelName(s.Channel) + " events. Its pending deliveries are dropped."}
 	if n := users.Total - 1; n > 0 {
 		k.Effects = append(k.Effects, "The profile "+p.ProfileID+" is kept: "+plural(n, "other subscription uses", "other subscriptions use")+" it.")
 	} else {

@@ -144,7 +144,7 @@ func (v *visit) testEvent(f *form) (*testEventView, error) {
 func (v *visit) testPage(view *testEventView) *answer {
 	a := v.show(view)
 	a.file = "test_event.html"
-	return a.titled("%s %s", view.Channel, view.Event).under("Send test event", at("/test-event"))
+	return a.titled("%s %s", channelName(view.Channel), view.Event).under("Send test event", at("/test-event"))
 }
 
 // badTest answers with the form and what is wrong with it.

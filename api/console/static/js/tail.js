@@ -171,7 +171,7 @@ class Tail extends HTMLElement {
     return make("tr", {},
       make("td", { "data-label": "Time" }, make("blf-time", {}, make("time", { datetime: e.at }))),
       make("td", { class: "ev-for", "data-label": "Type" }, ...what),
-      make("td", { "data-label": "Event" }, make("bdi", {}, e.event), make("br"), make("span", { class: "note" }, make("bdi", {}, e.channel))),
+      make("td", { "data-label": "Event" }, make("bdi", {}, e.event), make("br"), make("span", { class: "note" }, make("bdi", {}, e.channel === "BELFRY" ? "Webhook notices" : e.channel))),
       make("th", { scope: "row", class: "mono ev-for" }, kept ? make("a", { href: stay(this.getAttribute("event") + encodeURIComponent(e.eventId)) }, make("bdi", {}, e.eventId)) : make("bdi", {}, e.eventId)),
       make("td", { class: "ev-for", "data-label": "Destination" }, e.profileId ? make("bdi", {}, e.profileId) : make("span", { class: "none" }, a ? "Per-event URL" : "–")));
   }
