@@ -61,8 +61,9 @@ func TestBrowser_portal(t *testing.T) {
 	lookAtPortal(t, tab, frame, "door")
 	u.Press("button.primary")
 	u.See("Acme Ltd")
-	lookAtPortal(t, tab, frame, "overview")
+	lookAtPortal(t, tab, frame, "endpoints")
 
+	u.Press(".side .advanced > summary")
 	u.Press(`.side a[href$="/profiles"]`)
 	u.Until(`location.pathname.endsWith("/profiles") && document.readyState === "complete"`)
 	u.Press(`main a[href$="/new-profile"]`)

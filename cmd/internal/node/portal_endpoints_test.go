@@ -1,0 +1,289 @@
+package node
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/net/html"
+
+	"example.com/belfry/fsm/model"
+)
+
+// declareShop declares 300 event types in 30 groups.
+func (c *testCluster) declareShop() {
+	c.tb.Helper()
+	var types []model.EventType
+	for object := range strings.FieldsSeq(`account address balance card cart charge checkout coupon credit_note customer discount dispute file invoice invoice.item
+		mandate order payment payout plan price product quote refund review shipment subscription tax topup transfer`) {
+		for action := range strings.FieldsSeq("archived canceled closed created deleted expired failed paid restored updated") {
+			types = append(types, model.EventType{
+				Name: object + "." + action, Description: fmt.Sprintf("Occurs when the %s is %s.", object, action), Example: json.RawMessage(`{"id":"obj_1","total":4200}`),
+				Schema: json.RawMessage(`{"type":"object","required":["id"],"properties":{"id":{"type":"string","description":"The unique ID."},"total":{"type":"integer"}}}`),
+			})
+		}
+	}
+	c.eventually("the catalogue can be declared", func() bool {
+		return c.do(c.nodes[0], http.MethodPut, "/catalogue/1/channels/SHOP", map[string]any{"events": types}).status < http.StatusMultipleChoices
+	})
+}
+
+// portalLink makes a link to the portal of acme.
+func (c *testCluster) portalLink(request any) string {
+	c.tb.Helper()
+	var link struct{ URL string }
+	if err := json.Unmarshal(c.must(c.nodes[0], http.MethodPost, acmePortalLinks, request).body, &link); err != nil {
+		c.tb.Fatal(err)
+	}
+	return link.URL
+}
+
+// inAcme makes a request of the administrator in that account, which has to succeed.
+func (c *testCluster) inAcme(method, path string, body any) string {
+	c.tb.Helper()
+	a := c.do(c.nodes[0], method, path, body, "Belfry-Account", "acme")
+	if a.status >= http.StatusMultipleChoices {
+		c.tb.Fatalf("%s %s: %d %s", method, path, a.status, a.body)
+	}
+	return string(a.body)
+}
+
+// portalUser uses the portal as a browser without scripts does.
+type portalUser struct {
+	t      *testing.T
+	client *http.Client
+	at     *url.URL
+	page   *html.Node
+	body   string
+}
+
+func enterPortal(t *testing.T, c *testCluster, link any) *portalUser {
+	t.Helper()
+	u := &portalUser{t: t, client: newFormUser(t).http, at: &url.URL{}}
+	t.Cleanup(u.client.CloseIdleConnections)
+	u.open(c.portalLink(link), nil)
+	u.submit("/open", nil)
+	return u
+}
+
+// open shows a page, by POST if there is a form.
+func (u *portalUser) open(address string, form url.Values) {
+	u.t.Helper()
+	to, err := u.at.Parse(address)
+	if err != nil {
+		u.t.Fatal(err)
+	}
+	r, _ := http.NewRequestWithContext(u.t.Context(), map[bool]string{true: http.MethodGet, false: http.MethodPost}[form == nil], to.String(), strings.NewReader(form.Encode()))
+	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	res, err := u.client.Do(r)
+	if err != nil {
+		u.t.Fatal(err)
+	}
+	defer res.Body.Close()
+	b, _ := io.ReadAll(res.Body) // what is missing is noticed
+	u.at, u.body = res.Request.URL, string(b)
+	if file := res.Header.Get("Content-Disposition"); file != "" { // its data is the API's
+		u.body = file
+	} else if !strings.HasPrefix(res.Header.Get("Content-Type"), "text/html") {
+		u.body = regexp.MustCompile(`"href":"[^"]*"`).ReplaceAllString(u.body, "")
+	}
+	if u.page, err = html.Parse(strings.NewReader(u.body)); err != nil {
+		u.t.Fatal(err)
+	}
+}
+
+// submit sends the form whose action has a part, with changes.
+func (u *portalUser) submit(part string, changes url.Values) {
+	u.t.Helper()
+	for form := range u.page.Descendants() {
+		action, _ := htmlAttr(form, "action")
+		if form.Data != "form" || !strings.Contains(action, part) {
+			continue
+		}
+		values := url.Values{}
+		for n := range form.Descendants() {
+			name, named := htmlAttr(n, "name")
+			if value, sent := submitted(n); named && sent {
+				values.Add(name, value)
+			}
+		}
+		maps.Copy(values, changes)
+		u.open(action, values)
+		return
+	}
+	u.t.Fatalf("%s has no form to %s\n%s", u.at, part, u.body)
+}
+
+func (u *portalUser) sees(texts ...string) {
+	u.t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(html.UnescapeString(u.body), text) {
+			u.t.Fatalf("%s lacks %q\n%s", u.at, text, u.body[max(0, strings.Index(u.body, "<main")):])
+		}
+	}
+}
+
+// The life of an endpoint, without scripts. What was set up through the API survives its edits.
+func TestPortal_endpoint(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t, 1)
+	c.addPortalAccount()
+	c.declareShop()
+	c.must(c.nodes[0], http.MethodPut, "/catalogue/1/defaults", `{"signing":{"scheme":"stripe"}}`)
+	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, "thanks at "+r.URL.Path) }))
+	t.Cleanup(hook.Close)
+	const field = "webhook.notifyUrl"
+
+	u := enterPortal(t, c, `{}`)
+	u.submit("/new-endpoint", url.Values{field: {"ftp://example.com/"}, "events": {"SHOP invoice.*", "SMS CLICK"}})
+	u.sees("Endpoint URL: ", `value="SHOP invoice.*" aria-label="invoice.*, 20 event types" checked`)
+	if got := c.inAcme(http.MethodGet, "/subscriptions/1/subscription", nil); strings.Contains(got, "SHOP") {
+		t.Fatalf("a rejected endpoint has left %s", got)
+	}
+	u.submit("/new-endpoint", url.Values{field: {hook.URL + "/a"}})
+	u.sees("The endpoint was added", "whsec_", "stripe-signature")
+	page := strings.TrimSuffix(u.at.Path, "/secret")
+	id := page[strings.LastIndex(page, "/")+1:]
+	u.submit("/test", url.Values{"event": {"SHOP invoice.paid"}})
+	u.sees("thanks at /a", "whsec_", "t=", `"total":4200`)
+
+	c.inAcme(http.MethodPut, "/subscriptions/1/subscription/SHOP/"+id, `{"events":["invoice.*"],"criteria":[{"entityId":"eu"}],"filter":"payload.total > 0","profile":{"profileId":"`+id+`"}}`)
+	c.must(c.nodes[0], http.MethodPatch, "/catalogue/1/channels/SHOP", `{"events":[{"name":"invoice.later"}]}`)
+	u.open(page+"/edit", nil)
+	u.submit("/edit", url.Values{"events": nil})
+	u.sees("Select at least one")
+	u.submit("/edit", url.Values{field: {hook.URL + "/b"}, "events": {"SHOP invoice.*", "SHOP order.paid", "RCS *"}})
+	u.sees("The endpoint was saved", "with conditions")
+	got := c.inAcme(http.MethodGet, "/subscriptions/1/subscription", nil)
+	for _, want := range []string{`["invoice.*","order.paid"]`, `"entityId":"eu"`, `payload.total`, `"RCS"`} {
+		if !strings.Contains(got, want) || strings.Contains(got, "SMS") {
+			t.Errorf("the subscriptions lack %s, or have SMS: %s", want, got)
+		}
+	}
+
+	u.submit("/state", url.Values{"to": {"paused"}})
+	c.inAcme(http.MethodPost, "/events/1/events", `{"eventId":"evt_1","event":"invoice.later","entityId":"eu","payload":{"total":1}}`)
+	u.sees("This endpoint is paused")
+	u.submit("/state", url.Values{"to": {"resumed"}})
+	c.eventually("the delivery is listed", func() bool { u.open(page, nil); return strings.Contains(u.body, ">200<") })
+	u.sees("evt_1", "invoice.later")
+	u.submit("/resend", nil)
+	u.sees("queued for resending")
+
+	u.open(page+"/signing-secret/rotate", nil)
+	u.submit("/rotate", nil)
+	u.submit(page+"/secret", nil)
+	u.sees("The previous secret also signs")
+	u.open(page+"/delete", nil)
+	u.submit("/delete", nil)
+	u.sees("The endpoint was deleted", "Add your first endpoint")
+	if got := c.inAcme(http.MethodGet, "/subscriptions/1/subscription", nil); strings.Contains(got, id) {
+		t.Errorf("a deleted endpoint has left %s", got)
+	}
+}
+
+// brandWords are the product's, and those of the API that it follows.
+var brandWords = regexp.MustCompile(`(?i).{0,40}(belfry|infobip|bucket).{0,40}`)
+
+// branded reports what a person can see of brandWords on the page. Requests and payloads are shown as they were sent.
+func (u *portalUser) branded() (found []string) {
+	var read func(n *html.Node)
+	read = func(n *html.Node) {
+		if _, sent := htmlAttr(n, "data-as-sent"); sent {
+			return
+		}
+		if n.Type == html.TextNode {
+			found = append(found, brandWords.FindAllString(n.Data, -1)...)
+		}
+		kind, _ := htmlAttr(n, "type")
+		typed := n.Data == "input" && !slices.Contains([]string{"hidden", "checkbox", "radio"}, kind) || n.Parent != nil && n.Parent.Data == "datalist"
+		for _, a := range n.Attr {
+			if slices.Contains([]string{"title", "alt", "label", "placeholder", "aria-label", "data-label"}, a.Key) || a.Key == "value" && typed {
+				found = append(found, brandWords.FindAllString(a.Val, -1)...)
+			}
+		}
+		for child := range n.ChildNodes() {
+			read(child)
+		}
+	}
+	read(u.page)
+	return found
+}
+
+// INV console-portal-unbranded: on every page that a link leads to, with all scopes, after rejected forms and after signing out.
+func TestPortal_unbranded(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t, 1)
+	c.addPortalAccount()
+	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/gone" {
+			w.WriteHeader(http.StatusGone)
+		}
+	}))
+	t.Cleanup(hook.Close)
+	c.inAcme(http.MethodPut, "/accounts/1/configuration", strings.ReplaceAll(`{"securitySettings":[{"authId":"s","type":"HMAC","credentials":{"secretKey":"a-secret-key","algorithm":"HMAC_SHA_256"}}],
+		"profiles":[{"profileId":"ok","webhook":{"notifyUrl":"HOOK/ok"},"security":{"authId":"s"},"retry":{"policy":"infobip"}},{"profileId":"gone","webhook":{"notifyUrl":"HOOK/gone"}},{"profileId":"pull","delivery":"PULL"}],
+		"subscriptions":[{"channel":"BELFRY","subscriptionId":"notices","events":[],"profile":{"profileId":"ok"}},{"channel":"SMS","subscriptionId":"sms","events":["CLICK"],"profile":{"profileId":"gone"}}]}`, "HOOK", hook.URL))
+	c.inAcme(http.MethodPut, "/subscriptions/1/profiles/ok", `{"maxBucketSize":5}`)
+	c.inAcme(http.MethodPost, "/events/1/events", `[{"channel":"SMS","event":"CLICK","payload":{}},{"channel":"SMS","event":"DELIVERY","payload":{}}]`)
+	c.eventually("a notice is delivered", func() bool {
+		return strings.Contains(c.inAcme(http.MethodGet, "/events/1/events?channel=BELFRY", nil), "DELIVERED")
+	})
+	c.inAcme(http.MethodPost, "/events/1/events", `{"channel":"SMS","event":"CLICK","payload":{}}`) // it is kept as a dead letter
+
+	u, told := enterPortal(t, c, map[string]any{"scopes": model.PortalScopes()}), map[string]bool{}
+	base := strings.TrimSuffix(u.at.Path, "endpoints")
+	check := func() {
+		t.Helper()
+		for _, s := range u.branded() {
+			if !told[s] {
+				t.Errorf("%s: a customer sees %q", strings.TrimPrefix(u.at.RequestURI(), base), s)
+			}
+			told[s] = true
+		}
+	}
+	// Of the addresses that differ only in the values of their query, one is opened; all of the catalogue and of the reserved channel.
+	seen := map[string]bool{}
+	for queue := []string{u.at.Path, base + "nowhere", base + "palette.json", base + "palette.json?q=notices"}; len(queue) > 0; queue = queue[1:] {
+		u.open(queue[0], nil)
+		check()
+		for n := range u.page.Descendants() {
+			href, _ := htmlAttr(n, "href")
+			href, _, _ = strings.Cut(href, "#")
+			key := regexp.MustCompile(`=[^&]*`).ReplaceAllString(href, "")
+			if strings.Contains(href, "/event-catalogue") || strings.Contains(href, "BELFRY") {
+				key = href
+			}
+			if n.Data == "a" && strings.HasPrefix(href, base) && !seen[key] {
+				seen[key], queue = true, append(queue, href)
+			}
+		}
+	}
+	for _, page := range []string{"audit", "profiles/ok/edit", "subscriptions/BELFRY/notices", "event-catalogue/BELFRY?event=delivery.dead"} {
+		if !seen[base+page] {
+			t.Errorf("no link led to %s", page)
+		}
+	}
+	for page, changes := range map[string]url.Values{
+		"profiles/ok/edit":                  {"headers": {"Webhook-Id: 1"}, "maxBucketSize": {"0"}, "retry.policy": {"other"}},
+		"profiles/ok/test":                  {"event": {"SMS DELIVERY"}},
+		"subscriptions/BELFRY/notices/edit": {"events": {"other"}, "filter": {"?"}},
+		"test-event/BELFRY/delivery.dead":   {"payload": {"{}"}},
+		"endpoints/ok":                      {"event": {"BELFRY delivery.dead"}},
+	} {
+		u.open(base+page, nil)
+		u.submit(map[bool]string{true: "/test", false: page}[page == "endpoints/ok"], changes)
+		check()
+	}
+	u.submit("/sign-out", nil)
+	u.sees("Your session has ended")
+	check()
+}
