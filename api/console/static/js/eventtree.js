@@ -11,7 +11,7 @@ class EventTree extends HTMLElement {
     this.top = this.#read(this.querySelector(".type-tree > ul"), null, "");
     const search = this.querySelector("[type=search]");
     search.addEventListener("input", () => this.#search(search.value));
-    search.addEventListener("keydown", (e) => e.key === "Enter" && e.preventDefault());
+    search.addEventListener("keypress", (e) => e.key === "Enter" && e.preventDefault());
     this.addEventListener("change", ({ target }) => {
       const node = this.nodes.get(target);
       if (!node) return;
