@@ -74,9 +74,9 @@ func (r *reader) channel(n *yaml.Node, c map[string]any) error {
 	}
 	b, err := r.s.ReadFile(r.file.name, path)
 	if err != nil {
-		return r.file.at(at, "%s: %s", memberOpenAPI, err)
+		return r.file.at(at, "%s: %s", memberOpenAPI, r.s.Conceal("", err.Error()))
 	}
-	imported, warnings, err := OpenAPIEvents(path, b, names)
+	imported, warnings, err := OpenAPIEvents(r.s.Conceal("", path), b, names)
 	if err != nil {
 		return r.file.at(at, "%s", err)
 	}

@@ -57,7 +57,10 @@ func (s *Set) ConcealChanges(changes []client.ConfigurationChange) {
 		o := objects[[3]string{c.Kind, c.Channel, c.ID}]
 		c.Channel, c.ID = o.shown("channel", c.Channel), o.shown(idMember[c.Kind], c.ID)
 		for j, m := range c.Members {
-			if slices.ContainsFunc(o.taken, func(t taken) bool { return t.within(m.Member) }) {
+			if slices.ContainsFunc(o.taken, func(t taken) bool {
+				namesEvents := c.Kind == Channels && strings.HasPrefix(m.Member, "events.")
+				return t.within(m.Member) || namesEvents && (t.member == "events" || t.member == "events.name")
+			}) {
 				c.Members[j] = client.MemberChange{Member: m.Member, Secret: true}
 			}
 		}

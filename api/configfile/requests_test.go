@@ -70,6 +70,21 @@ func TestSet_Parts_atTheLimit(t *testing.T) {
 	}
 }
 
+// INV configfile-references-unprinted
+func TestSet_concealsEventNames(t *testing.T) {
+	t.Parallel()
+	s := Set{Env: func(string) (string, bool) { return "unreleased.product", true }}
+	if err := s.Add("f", []byte("channels: [{name: B, events: [{env: NAME}]}]")); err != nil {
+		t.Fatal(err)
+	}
+	changes := []client.ConfigurationChange{{Kind: Channels, ID: "B", Members: []client.MemberChange{{Member: "events.added", After: json.RawMessage(`["unreleased.product"]`)}}}}
+	s.ConcealChanges(changes)
+	b, _ := json.Marshal(changes)
+	if printed := string(b) + s.Explain("/channels/0/events/0/name", "is wrong"); strings.Contains(printed, "unreleased") {
+		t.Error(printed)
+	}
+}
+
 func TestSet_platformMistakes(t *testing.T) {
 	t.Parallel()
 	for file, want := range map[string]string{
