@@ -351,14 +351,16 @@ func deleteChannel(v *visit) (*answer, error) {
 	return v.done(at("/channels"), "The channel %s was deleted.", k.Name), nil
 }
 
+// withoutRemedy drops the API's advice, which is for those who write files.
+var withoutRemedy = strings.NewReplacer(": archive it instead", "", ". Keep them with archived: true instead", "")
+
 // refusedInUse is visit.refused, and explains archiving to who deletes what subscriptions use.
 func refusedInUse(v *visit, k confirmation, err error, archive link) (*answer, error) {
 	e, ok := errors.AsType[*model.Error](err)
 	if !ok || e.Code != model.CodeInUse {
 		return v.refused(k, err)
 	}
-	reason, _, _ := strings.Cut(e.Message, ". Keep") // the remedy that follows is for files
-	k.Refused = sentence(strings.TrimSuffix(reason, ": archive it instead")) + ". Archive it instead: existing subscriptions keep it, and its events can still be searched."
+	k.Refused = sentence(withoutRemedy.Replace(e.Message)) + ". Archive it instead: existing subscriptions keep it, and its events can still be searched."
 	k.Effects, k.Referrers = nil, []link{archive}
 	return v.confirm(k).with(problems[e.Code].status), nil
 }

@@ -141,9 +141,9 @@ func TestChannels_refused(t *testing.T) {
 
 func TestChannels_deleteInUse(t *testing.T) {
 	t.Parallel()
-	api := managed().set("DELETE "+billingRoute, model.Errorf(model.CodeInUse, "the channel BILLING is used by 3 subscriptions: archive it instead"))
+	api := managed().set("DELETE "+billingRoute, model.Errorf(model.CodeInUse, "the channel BILLING is used by 3 subscriptions: archive it instead. Subscriptions: a, b, c"))
 	status, page := submit(t, api, "/channels/BILLING/delete", url.Values{"confirm": {"BILLING"}})
-	if status != http.StatusConflict || !strings.Contains(page, "used by 3 subscriptions. Archive it instead") || !strings.Contains(page, `href="/console/channels/BILLING/archived"`) {
+	if status != http.StatusConflict || !strings.Contains(page, "used by 3 subscriptions. Subscriptions: a, b, c. Archive it instead") || !strings.Contains(page, `href="/console/channels/BILLING/archived"`) {
 		t.Errorf("%d\n%s", status, page)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/configfile"
+	"example.com/belfry/api/console/internal/eventtree"
 	"example.com/belfry/fsm/model"
 )
 
@@ -105,6 +106,9 @@ func several(names []string, between string) string {
 func (s channelSubscription) Takes() string {
 	var names []string
 	for _, e := range s.Events {
+		if e.Event == eventtree.All {
+			return "all events"
+		}
 		if builtIn(s.Channel, e.Event) {
 			e.Event = strings.ToLower(human(e.Event))
 		}
