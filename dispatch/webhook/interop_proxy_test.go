@@ -1,0 +1,236 @@
+//go:build interop
+
+package webhook_test
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/dispatch/webhook"
+	"example.com/belfry/fsm/model"
+)
+
+const proxyCredentials = "belfry:s3cret"
+
+// realProxy is a program that listens on a port of loopback, and that may not connect to
+// the port denied if it has rules.
+type realProxy struct {
+	port, denied int
+	ca           *dispatchtest.CA
+}
+
+// manual returns the configuration of a program that docs/egress-proxy.md shows, with
+// some texts replaced.
+func manual(t *testing.T, program string, oldNew ...string) string {
+	t.Helper()
+	page, err := os.ReadFile("../../docs/egress-proxy.md")
+	block := regexp.MustCompile("(?s)```" + program + "\n(.*?)```").FindSubmatch(page)
+	if block == nil {
+		t.Fatalf("the manual has no configuration of %s: %v", program, err)
+	}
+	for i := 0; i < len(oldNew); i += 2 {
+		if !strings.Contains(string(block[1]), oldNew[i]) {
+			t.Fatalf("the manual's configuration of %s lacks %q", program, oldNew[i])
+		}
+	}
+	return strings.NewReplacer(oldNew...).Replace(string(block[1]))
+}
+
+// publicFiles writes files that anybody can read and run: started by root, squid becomes nobody.
+func publicFiles(t *testing.T) (dir string, write func(name, text string) string) {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "belfry-proxy") //nolint:usetesting // the parent of t.TempDir is private
+	check := func(err error) {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	check(err)
+	t.Cleanup(func() { check(os.RemoveAll(dir)) })
+	check(os.Chmod(dir, 0o755))
+	return dir, func(name, text string) string {
+		path := filepath.Join(dir, name)
+		check(os.WriteFile(path, []byte(text), 0o600))
+		check(os.Chmod(path, 0o755))
+		return path
+	}
+}
+
+func (p realProxy) address() string { return "127.0.0.1:" + strconv.Itoa(p.port) }
+
+func (p realProxy) start(t *testing.T, program string, args ...string) {
+	t.Helper()
+	alive := start(t, need(t, program), args...)
+	poll(alive, t, program+" listens", func() bool { return listens(t, p.address()) })
+}
+
+func (p realProxy) tinyproxy(t *testing.T, allow string) {
+	t.Helper()
+	_, write := publicFiles(t)
+	conf := manual(t, "tinyproxy", "8888", strconv.Itoa(p.port), "10.0.0.0/8", allow, "PASSWORD", "s3cret")
+	p.start(t, "tinyproxy", "-d", "-c", write("conf", conf+"Listen 127.0.0.1\nLogLevel Warning\n"))
+}
+
+// squid knows the name hook.test, and asks no name server. oldNew changes the manual's rules.
+func (p realProxy) squid(t *testing.T, secure bool, oldNew ...string) {
+	t.Helper()
+	dir, write := publicFiles(t)
+	listen := "http_port " + p.address()
+	if secure {
+		cert, file := p.ca.Server(t, "127.0.0.1"), write("proxy.pem", "")
+		writePEM(t, file, cert.Certificate, cert.PrivateKey)
+		listen = "https_port " + p.address() + " tls-cert=" + file
+	}
+	passwords := write("passwords", "while read -r line; do [ \"$line\" = 'belfry s3cret' ] && echo OK || echo ERR; done\n")
+	conf := manual(t, "squid", append(oldNew, "http_port 3128", listen, "/usr/lib/squid/basic_ncsa_auth /etc/squid/passwords", "/bin/sh "+passwords)...) + fmt.Sprintf(`
+visible_hostname proxy.test
+hosts_file %s
+dns_nameservers 127.0.0.1
+cache_effective_user nobody
+pid_filename none
+cache_log /dev/null
+access_log none
+netdb_filename none
+pinger_enable off
+cache_mem 0
+mime_table /dev/null
+err_page_stylesheet /dev/null
+icon_directory %[2]s
+error_directory %[2]s
+unlinkd_program /bin/true
+shutdown_lifetime 0 seconds
+`, write("hosts", "127.0.0.1 hook.test\n"), dir)
+	p.start(t, "squid", "-N", "-d", "1", "-n", "belfry"+strconv.Itoa(p.port), "-f", write("conf", conf))
+}
+
+// sender resolves every name to 127.0.0.1, unless the proxy resolves.
+func (p realProxy) sender(t *testing.T, scheme, credentials string, resolves bool) *webhook.Sender {
+	t.Helper()
+	return newSender(t, func(o *webhook.SenderOptions) {
+		o.RootCAs = p.ca.Pool
+		o.Proxy = webhook.ProxyOptions{URL: scheme + "://" + p.address(), Credentials: model.NewSecret(credentials), RootCAs: p.ca.Pool, Resolves: resolves}
+		o.DialContext = func(context.Context, string, string) (net.Conn, error) {
+			t.Error("a direct connection")
+			return nil, net.ErrClosed
+		}
+		o.LookupNetIP = func(context.Context, string, string) ([]netip.Addr, error) {
+			if resolves {
+				t.Error("a name was looked up")
+			}
+			return []netip.Addr{netip.MustParseAddr("127.0.0.1")}, nil
+		}
+	})
+}
+
+func newRealProxy(t *testing.T) realProxy {
+	t.Helper()
+	return realProxy{dispatchtest.ReservePort(t), dispatchtest.ReservePort(t), dispatchtest.NewCA(t)}
+}
+
+func byName(url string) *webhook.Destination {
+	return newDestination(strings.Replace(url, "127.0.0.1", "hook.test", 1))
+}
+
+func wantOutage(t *testing.T, s *webhook.Sender, d *webhook.Destination, reason string) {
+	t.Helper()
+	res := send(t, s, d, "outage")
+	if err := s.CheckProxy(t.Context()); !res.Unsent || res.ErrorClass != webhook.ErrorProxy || !strings.Contains(fmt.Sprint(err), reason) {
+		t.Errorf("%+v; check: %v, want %q", res, err, reason)
+	}
+}
+
+func wantAttempt(t *testing.T, s *webhook.Sender, d *webhook.Destination, class webhook.ErrorClass, text string) {
+	t.Helper()
+	res := send(t, s, d, "attempt")
+	if err := s.CheckProxy(t.Context()); res.Unsent || res.ErrorClass != class || !strings.Contains(res.Error, text) || err != nil {
+		t.Errorf("%+v; check: %v; want %s with %q", res, err, class, text)
+	}
+}
+
+func TestInterop_proxies(t *testing.T) {
+	t.Parallel()
+	squid := func(secure bool) func(realProxy, *testing.T) {
+		return func(p realProxy, t *testing.T) { // the receivers of the test are on loopback
+			p.squid(t, secure, "http_access deny internal", fmt.Sprintf("acl closed port %d\nhttp_access deny closed", p.denied))
+		}
+	}
+	const squidRefused = "connection refused (the outgoing proxy returned HTTP 503)"
+	for _, tt := range []struct {
+		name, scheme string
+		start        func(realProxy, *testing.T)
+		refused      string
+	}{
+		{"tinyproxy", "http", func(p realProxy, t *testing.T) { p.tinyproxy(t, "127.0.0.1") }, "the host cannot be reached (the outgoing proxy returned HTTP 500)"},
+		{"squid", "http", squid(false), squidRefused},
+		{"squid with TLS", "https", squid(true), squidRefused},
+		{"microsocks", "socks5", func(p realProxy, t *testing.T) {
+			p.start(t, "microsocks", "-i", "127.0.0.1", "-p", strconv.Itoa(p.port), "-u", "belfry", "-P", "s3cret")
+		}, "connection refused (the outgoing proxy returned SOCKS reply 5)"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			p, plain := newRealProxy(t), dispatchtest.New(t, dispatchtest.Options{})
+			s, d := p.sender(t, tt.scheme, proxyCredentials, false), byName(plain.URL)
+			wantOutage(t, s, d, "is unreachable")
+			tt.start(p, t)
+			wantOK(t, send(t, s, d, "plain"))
+			if a := plain.Next(t); "http://"+a.Host != d.URL || a.Header.Get("Proxy-Authorization")+a.Header.Get("Via") != "" {
+				t.Errorf("arrived: %+v", a)
+			}
+			all(t, s, d, "burst", 200, 10)
+
+			mutual := dispatchtest.New(t, dispatchtest.Options{TLS: &tls.Config{
+				Certificates: []tls.Certificate{p.ca.Server(t, "hook.test")}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: p.ca.Pool,
+			}})
+			mutual.On("/token", dispatchtest.Answer{Body: []byte(`{"access_token":"t1"}`)})
+			secure := byName(mutual.URL)
+			secure.Certificate = new(p.ca.Client(t, "acme"))
+			secure.Auth = &webhook.Auth{Type: model.CredentialsOAuth, GrantType: model.GrantClientCredentials, TokenURL: secure.URL + "/token", ClientID: "c"}
+			wantOK(t, send(t, s, secure, "mutual"))
+			if a := mutual.Arrivals()[1]; a.Proto != "HTTP/2.0" || a.Certificates[0].Subject.CommonName != "acme" || a.Header.Get("Authorization") != "Bearer t1" {
+				t.Errorf("arrived: %+v", a)
+			}
+			if got := s.TestConnection(t.Context(), secure); !got.Success {
+				t.Errorf("%+v", got)
+			}
+
+			wantAttempt(t, s, byName("http://"+dispatchtest.ReserveAddress(t)), webhook.ErrorConnect, tt.refused)
+			plain.On("/closes", dispatchtest.Answer{Close: true})
+			wantAttempt(t, s, byName(plain.URL+"/closes"), webhook.ErrorReset, "by the server") // the proxy has passed the probe
+			wantOutage(t, p.sender(t, tt.scheme, "belfry:wrong", false), d, "rejects this node's credentials")
+			wantOutage(t, p.sender(t, tt.scheme, "", false), d, "requires credentials")
+			if strings.HasPrefix(tt.name, "squid") {
+				wantAttempt(t, s, byName("http://127.0.0.1:"+strconv.Itoa(p.denied)), webhook.ErrorBlocked, "HTTP 403); it may allow only https URLs on port 443")
+				wantOK(t, send(t, p.sender(t, tt.scheme, proxyCredentials, true), secure, "resolved"))
+			}
+		})
+	}
+}
+
+// With the manual's rules squid can take over the check of addresses.
+func TestInterop_proxySquidChecks(t *testing.T) {
+	t.Parallel()
+	p, r := newRealProxy(t), dispatchtest.New(t, dispatchtest.Options{})
+	p.squid(t, false)
+	wantAttempt(t, p.sender(t, "http", proxyCredentials, true), byName(r.URL), webhook.ErrorBlocked, "HTTP 403")
+	if r.Unread() != 0 {
+		t.Error("the request arrived")
+	}
+}
+
+func TestInterop_proxyRejectsNode(t *testing.T) {
+	t.Parallel()
+	p, r := newRealProxy(t), dispatchtest.New(t, dispatchtest.Options{})
+	p.tinyproxy(t, "127.0.0.2")
+	wantOutage(t, p.sender(t, "http", proxyCredentials, false), byName(r.URL), "does not allow this node's address")
+}
