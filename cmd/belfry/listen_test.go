@@ -3,6 +3,8 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"syscall"
@@ -12,6 +14,7 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/signature"
 	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/fsm/model/scheme"
 )
 
 // TestListen: an application gets signed webhooks in order, again after it hung up or
@@ -67,5 +70,25 @@ func TestListen(t *testing.T) {
 	}
 	if _, history := get(t, "http://"+addr+"/events/1/events/c", key); !strings.Contains(history, "DELIVERED") {
 		t.Errorf("the history is %s", history)
+	}
+
+	// An application keeps its scheme and its secret, also one that signs the URL.
+	if err := os.WriteFile(filepath.Join(dir, "secret"), []byte("the token\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"github", "twilio"} {
+		p := listen("--forward", app.URL+"/hook", "--signing-scheme", name, "--secret-file", "secret")
+		p.waitFor(t, "Listening")
+		if _, err := c.Publish(t.Context(), client.Event{EventID: name, Channel: "EMAIL", Event: "OPEN", Payload: json.RawMessage(`{}`)}); err != nil {
+			t.Fatal(err)
+		}
+		got := app.Next(t)
+		row, _ := scheme.Find(name, "")
+		if err := signature.Scheme(row, got.Header, client.Secret("the token"), scheme.Message{URL: app.URL + got.Path, Body: got.Body}, time.Now()); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+		if p.Signal(syscall.SIGINT); p.exit(t) != 0 || strings.Contains(p.out.String(), "the token") {
+			t.Error(p.out)
+		}
 	}
 }

@@ -227,6 +227,7 @@ func TestKeys_rotation(t *testing.T) {
 		return err == nil && level >= model.LevelTwo
 	})
 	signing := c.signingSecret(c.nodes[0], ofProfile)
+	c.must(c.nodes[0], http.MethodPost, ofAccount+"/rotate", fields{"secretKey": suppliedSecret})
 	c.must(c.nodes[1], http.MethodPost, "/cluster/1/master-keys/rotate", nil) // there is no other key
 	if st := c.keyStatus(c.nodes[0]); st.InUse != 1 || len(st.Nodes) != 2 || st.Accounts[0] != (api.MasterKeyUse{Number: 1, Accounts: 4}) {
 		t.Fatalf("before: %+v", st)
@@ -275,8 +276,8 @@ func TestKeys_rotation(t *testing.T) {
 	if st := c.keyStatus(c.nodes[0]); len(st.Nodes[0].Keys) != 1 || len(st.Nodes[1].Keys) != 1 {
 		t.Errorf("after: %+v", st)
 	}
-	if c.signingSecret(c.nodes[1], ofProfile) != signing {
-		t.Error("the profile has another signing secret")
+	if c.signingSecret(c.nodes[1], ofProfile) != signing || c.signingSecret(c.nodes[1], ofAccount).Reveal() != suppliedSecret {
+		t.Error("a derived or a supplied signing secret has changed")
 	}
 	c.must(c.nodes[0], http.MethodPost, "/events/1/events", smsReport("m-1"))
 	if got := h.Next(t); !strings.Contains(string(got.Body), "m-1") {

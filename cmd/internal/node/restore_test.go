@@ -25,6 +25,7 @@ func TestRestore(t *testing.T) {
 	subscribe(c, old, "SMS", "dlr", h.URL, "DELIVERY")
 	security := c.must(old, http.MethodGet, "/subscriptions/1/security/dlr-auth?reveal=true", nil).body
 	signing := c.signingSecret(old, ofProfile)
+	c.must(old, http.MethodPost, ofAccount+"/rotate", fields{"secretKey": suppliedSecret})
 	file := filepath.Join(t.TempDir(), "one.backup")
 	if err := os.WriteFile(file, c.must(old, http.MethodGet, "/cluster/1/backup", nil).body, 0o600); err != nil {
 		t.Fatal(err)
@@ -61,8 +62,8 @@ func TestRestore(t *testing.T) {
 	if got := c.must(n, http.MethodGet, "/subscriptions/1/security/dlr-auth?reveal=true", nil).body; string(got) != string(security) {
 		t.Errorf("the secret is\n%s\nwant\n%s", got, security)
 	}
-	if c.signingSecret(n, ofProfile) != signing {
-		t.Error("the profile has another signing secret")
+	if c.signingSecret(n, ofProfile) != signing || c.signingSecret(n, ofAccount).Reveal() != suppliedSecret {
+		t.Error("a derived or a supplied signing secret has changed")
 	}
 	c.waitBalanced(n, "m1")
 	c.must(n, http.MethodPost, "/events/1/events", smsReport("after"))
