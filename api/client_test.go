@@ -126,6 +126,7 @@ func clientConfig(t *testing.T, c *client.Client, m tried) {
 	if s := answerOf[client.Security](t, m, "RevealSecurity")(c.RevealSecurity(ctx, "sec-2")); s.Credentials == nil || s.Credentials.SecretKey != canary+"2" {
 		t.Errorf("RevealSecurity: %+v", s)
 	}
+	m.ok(t, "ReplaceSigningSecret", c.ReplaceSigningSecret(ctx, "prof-free", client.Secret("next"), time.Time{}))
 	m.ok(t, "RotateSigningSecret", c.RotateSigningSecret(ctx, "prof-free", time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)))
 	if s := answerOf[client.SigningSecret](t, m, "SigningSecret")(c.SigningSecret(ctx, "prof-free")); !s.InUse || s.SecretKey.IsZero() || s.PreviousSecretKey.IsZero() {
 		t.Errorf("SigningSecret: %+v", s)
@@ -231,6 +232,7 @@ func clientAccounts(t *testing.T, c *client.Client, m tried) {
 	if q := answerOf[client.Quotas](t, m, "Quotas")(c.Quotas(ctx, "acc-2", stale)); q[model.QuotaKeys] != (client.Quota{Limit: 7}) {
 		t.Errorf("Quotas: %+v", q)
 	}
+	m.ok(t, "ReplaceAccountSigningSecret", c.ReplaceAccountSigningSecret(ctx, "acc-2", client.Secret("next"), time.Time{}))
 	m.ok(t, "RotateAccountSigningSecret", c.RotateAccountSigningSecret(ctx, "acc-2", time.Time{}))
 	if s := answerOf[client.SigningSecret](t, m, "AccountSigningSecret")(c.AccountSigningSecret(ctx, "acc-2")); !s.InUse || s.SecretKey.IsZero() || !s.PreviousSecretKey.IsZero() {
 		t.Errorf("AccountSigningSecret: %+v", s)

@@ -34,6 +34,11 @@ func (f *fakeConfig) AuditSigning(_ context.Context, by model.Actor, account, pr
 	return f.change(by, account, "signing.reveal", profileID, func(model.Meta) error { return nil })
 }
 
+// RotateSigningTo keeps no secret.
+func (f *fakeConfig) RotateSigningTo(ctx context.Context, by model.Actor, account, profileID string, _ model.SuppliedSecret, until time.Time) (model.Signing, error) {
+	return f.RotateSigning(ctx, by, account, profileID, until)
+}
+
 func (f *fakeConfig) RotateSigning(_ context.Context, by model.Actor, account, profileID string, until time.Time) (model.Signing, error) {
 	o, err := f.signingOwner(account, profileID)
 	if err != nil {

@@ -185,6 +185,12 @@ func methods() map[string]method {
 			return []any{s.SecretKey.Reveal(), s.PreviousSecretKey.Reveal(), s.PreviousSecretKeyValidUntil, s.InUse}, err
 		}, "GET /events/1/profiles/p%2Fq/signing-secret", "", `{"secretKey":"whsec_b","previousSecretKey":"whsec_a","previousSecretKeyValidUntil":"2026-11-23T10:00:00Z","inUse":true}`, []any{"whsec_b", "whsec_a", at, true}},
 		"RotateSigningSecret": {func(ctx context.Context, c *Client) (any, error) { return alone(c.RotateSigningSecret(ctx, "p", at)) }, "POST /events/1/profiles/p/signing-secret/rotate", `{"previousSecretKeyValidUntil":"2026-11-23T10:00:00Z"}`, "", nil},
+		"ReplaceSigningSecret": {func(ctx context.Context, c *Client) (any, error) {
+			return alone(c.ReplaceSigningSecret(ctx, "p", Secret("next"), at))
+		}, "POST /events/1/profiles/p/signing-secret/rotate", `{"previousSecretKeyValidUntil":"2026-11-23T10:00:00Z","secretKey":"next"}`, "", nil},
+		"ReplaceAccountSigningSecret": {func(ctx context.Context, c *Client) (any, error) {
+			return alone(c.ReplaceAccountSigningSecret(ctx, "a/b", Secret("next"), time.Time{}))
+		}, "POST " + account + "/signing-secret/rotate", `{"previousSecretKeyValidUntil":null,"secretKey":"next"}`, "", nil},
 		"AccountSigningSecret": {func(ctx context.Context, c *Client) (any, error) {
 			s, err := c.AccountSigningSecret(ctx, "a/b")
 			return s.SecretKey.Reveal(), err

@@ -208,7 +208,17 @@ func (a tripAccount) get(o tripObject, reveal bool) (object map[string]any) {
 		path += "?reveal=true"
 	}
 	a.ok(a.api.Do(a.t.Context(), http.MethodGet, path, nil, &object))
+	if signing, _ := object["signing"].(map[string]any); reveal && signing["secret"] != nil {
+		signing["secret"] = a.signingSecret(o.id)
+	}
 	return object
+}
+
+func (a tripAccount) signingSecret(profileID string) string {
+	a.t.Helper()
+	s, err := a.api.SigningSecret(a.t.Context(), profileID)
+	a.ok(err)
+	return s.SecretKey.Reveal()
 }
 
 // equal wants the objects as they were first stored.
@@ -312,6 +322,9 @@ func tripByClient(a tripAccount) {
 			var p client.Profile
 			var u client.ProfileUpdate
 			p, read = a.api.Profile(ctx, o.id, client.Read{})
+			if p.Signing != nil && p.Signing.Secret != "" {
+				p.Signing.Secret = a.signingSecret(o.id)
+			}
 			b, err := json.Marshal(p)
 			a.ok(errors.Join(err, json.Unmarshal(b, &u)))
 			_, updated = a.api.UpdateProfile(ctx, o.id, u)
@@ -380,25 +393,29 @@ func tripByApply(a tripAccount) {
 
 func tripByImport(a tripAccount) {
 	copies, env := a.account(a.t), []string{"BELFRY_FROM_API_KEY=" + a.key}
-	secrets := map[string]map[string]any{}
-	var name func(id, at string, shown, want any)
-	name = func(id, at string, shown, want any) {
+	secrets := map[string]map[string]map[string]any{"security": {}, "profiles": {}}
+	var name func(into map[string]any, at string, shown, want any)
+	name = func(into map[string]any, at string, shown, want any) {
 		if shown == model.SecretMask {
 			variable := fmt.Sprint("SECRET_", len(env))
-			env, secrets[id][at] = append(env, fmt.Sprint(variable, "=", want)), map[string]string{"env": variable}
+			env, into[at] = append(env, fmt.Sprint(variable, "=", want)), map[string]string{"env": variable}
 		}
 		members, _ := shown.(map[string]any)
 		for member, value := range members {
-			name(id, memberAt(at, member), value, want.(map[string]any)[member])
+			name(into, memberAt(at, member), value, want.(map[string]any)[member])
 		}
 	}
 	for _, o := range a.objects {
-		if o.kind.name == "security" {
-			secrets[o.id] = map[string]any{}
-			name(o.id, "", a.get(o, false)["credentials"], a.want[o.path()]["credentials"])
+		switch into := map[string]any{}; o.kind.name {
+		case "security":
+			secrets["security"][o.id] = into
+			name(into, "", a.get(o, false)["credentials"], a.want[o.path()]["credentials"])
+		case "profile":
+			secrets["profiles"][o.id] = into
+			name(into, "signing", a.get(o, false)["signing"], a.want[o.path()]["signing"])
 		}
 	}
-	text, err := json.Marshal(map[string]any{"security": secrets})
+	text, err := json.Marshal(secrets)
 	file := filepath.Join(a.t.TempDir(), "secrets.json")
 	a.ok(errors.Join(err, os.WriteFile(file, text, 0o600)))
 	args := []string{"import", "--from", strings.Replace(a.url, "127.0.0.1", "localhost", 1), "--rate", "1000", "--secrets", file}
