@@ -31,8 +31,13 @@ func (c *testCluster) declareShop() {
 			})
 		}
 	}
+	c.declareTypes("SHOP", types)
+}
+
+func (c *testCluster) declareTypes(channel string, types []model.EventType) {
+	c.tb.Helper()
 	c.eventually("the catalogue can be declared", func() bool {
-		return c.do(c.nodes[0], http.MethodPut, "/catalogue/1/channels/SHOP", map[string]any{"events": types}).status < http.StatusMultipleChoices
+		return c.do(c.nodes[0], http.MethodPut, "/catalogue/1/channels/"+channel, map[string]any{"events": types}).status < http.StatusMultipleChoices
 	})
 }
 
@@ -286,4 +291,24 @@ func TestPortal_unbranded(t *testing.T) {
 	u.submit("/sign-out", nil)
 	u.sees("Your session has ended")
 	check()
+}
+
+// All but one of the most event types, with the longest names and no groups, can be selected and stay selected.
+func TestPortal_mostTypes(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t, 1)
+	c.addPortalAccount()
+	var types []model.EventType
+	var values []string
+	for i := range 5000 {
+		types = append(types, model.EventType{Name: fmt.Sprintf("e%0127d", i)})
+		values = append(values, "WIDE "+types[i].Name)
+	}
+	c.declareTypes("WIDE", types)
+	u := enterPortal(t, c, `{}`)
+	u.submit("/new-endpoint", url.Values{"webhook.notifyUrl": {"http://127.0.0.1:9/a"}, "events": values[1:]})
+	u.sees("whsec_", "and 4\u202f969 more")
+	u.open("edit", nil)
+	u.submit("/edit", url.Values{"webhook.notifyUrl": {"http://127.0.0.1:9/b"}})
+	u.sees("The endpoint was saved", "and 4\u202f969 more")
 }
