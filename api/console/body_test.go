@@ -2,12 +2,16 @@ package console
 
 import (
 	"encoding/json"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
 func TestShowBody(t *testing.T) {
@@ -84,7 +88,12 @@ func TestAttempt_xml(t *testing.T) {
 		"Its pending deliveries are dropped": {e, event.Attempt{Attempt: 1}, doc, kindXML, false},
 		"without XML form":                   {other, event.Attempt{Attempt: 1}, `{"to":"4179"}`, kindJSON, false},
 	} {
-		w := (&visit{}).rebuild(&tt.e, &event.Delivery{URL: "https://x.example/"}, &tt.a)
+		api, err := client.New(client.Options{BaseURLs: []string{nodeURL}, Token: model.NewSecret(testToken), TokenScheme: "IBSSO", Transport: &direct{api: newFakeAPI()}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		v := &visit{api: api, r: httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil)}
+		w := v.rebuild(&tt.e, &event.Delivery{URL: "https://x.example/"}, &tt.a)
 		if w.Body != tt.body || w.Shown.Kind != tt.kind || w.Partial != tt.partial {
 			t.Errorf("%s: %s of %q, partial %v", name, w.Shown.Kind, w.Body, w.Partial)
 		}
