@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/api/client"
+	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/fsm/model"
 )
 
@@ -70,8 +72,17 @@ func upgrade(t *testing.T, old string) {
 	if raised() {
 		t.Error("the level was raised while n3 ran the released build")
 	}
+	billing := client.Channel{Name: "BILLING", Events: []client.EventType{{EventType: model.EventType{Name: "invoice.paid"}}}}
+	s.Wait("a channel that n3 could not apply is rejected", func() bool {
+		_, err := s.Client(ns[0]).Catalogue().PutChannel(t.Context(), billing)
+		if err == nil {
+			t.Fatal("a channel was declared while n3 ran the released build")
+		}
+		return model.CodeOf(err) == model.CodeConflict
+	})
 	restart(ns[2], "")
 	s.Wait("the cluster is raised to the feature level of this build", raised)
+	ownEvents(t, s, billing, ns)
 	s.For(2 * time.Second)
 	load.Pause()
 	s.Equal(ns...)
@@ -84,4 +95,46 @@ func upgrade(t *testing.T, old string) {
 	if code := stranger.ExitCode(); code == 0 || !strings.Contains(stranger.Log(), "start that node with the version that the others run") {
 		t.Errorf("the released build joined: exit code %d", code)
 	}
+}
+
+// ownEvents declares a channel and defaults on an upgraded cluster. Every node takes its
+// events and they are signed by the default scheme, which no older profile gets.
+func ownEvents(t *testing.T, s *Site, channel client.Channel, ns []*Node) {
+	t.Helper()
+	hook, c := s.Webhook(), s.Client(ns...)
+	hook.AnswerBy(func(a dispatchtest.Arrival) dispatchtest.Answer {
+		if a.Header.Get("Stripe-Signature") == "" {
+			t.Errorf("a new profile's request lacks the default signature: %v", a.Header)
+		}
+		return dispatchtest.Answer{}
+	})
+	s.Wait("the channel is declared and subscribed to", func() bool {
+		_, err := c.Catalogue().PutChannel(t.Context(), channel)
+		if err == nil {
+			_, err = c.Catalogue().SetDefaults(t.Context(), client.ProfileDefaults{Signing: &client.ProfileSigning{Scheme: "stripe"}})
+		}
+		if err == nil {
+			_, err = c.CreateSubscription(t.Context(), channel.Name, client.Subscription{
+				SubscriptionID: "invoices", Events: []client.EventName{{Event: "invoice.*"}},
+				Profile: client.Profile{ProfileID: "invoices", Webhook: &client.Webhook{NotifyURL: hook.URL()}},
+			})
+		}
+		return err == nil || model.CodeOf(err) == model.CodeExists
+	})
+	for _, n := range ns {
+		s.Wait("an invoice.paid that was posted to "+n.Name+" arrives", func() bool {
+			_, err := s.Client(n).Publish(t.Context(), client.Event{EventID: n.Name, Event: "invoice.paid", Payload: map[string]any{"messageId": n.Name}})
+			if model.CodeOf(err) == model.CodeInvalid {
+				t.Fatal(err)
+			}
+			return hook.Taken()[n.Name] > 0
+		})
+	}
+	s.Wait("the profile from before the upgrade is read", func() bool {
+		p, err := c.Profile(t.Context(), "reports", client.Read{})
+		if err == nil && p.Signing != nil {
+			t.Errorf("a later default has changed an older profile: %+v", p.Signing)
+		}
+		return err == nil
+	})
 }
