@@ -99,15 +99,15 @@ func provideLibraries(t *testing.T, dir, code string) {
 		}
 	}
 	if name, ok := strings.CutPrefix(first, "// npm install "); ok {
-		set := "platforms"
+		set, below := "platforms", ""
 		if name == "svix" || name == "standardwebhooks" {
-			set = "libraries"
+			set, below = "libraries", "node_modules"
 		}
 		out, err := exec.CommandContext(t.Context(), "../../../.ci/interop", set).Output()
 		if err != nil {
 			t.Skipf("no interop test with %s: .ci/interop %s fails", name, set)
 		}
-		if err := os.Symlink(filepath.Join(strings.TrimSpace(string(out)), "node_modules"), filepath.Join(dir, "node_modules")); err != nil {
+		if err := os.Symlink(filepath.Join(strings.TrimSpace(string(out)), below), filepath.Join(dir, "node_modules")); err != nil {
 			t.Fatal(err)
 		}
 	}
