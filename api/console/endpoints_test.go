@@ -1,6 +1,7 @@
 package console
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -190,5 +191,36 @@ func TestPortal_entries(t *testing.T) {
 	}
 	if body := get(t, newConsole(t, newFakeAPI()), "/settings").Body.String(); strings.Contains(body, "Advanced") || strings.Contains(body, "/endpoints") {
 		t.Error("the operator's menu has entries of the portal")
+	}
+}
+
+// What the API rejects changes nothing, and a change that stops halfway says so.
+func TestEndpoint_partly(t *testing.T) {
+	t.Parallel()
+	const update, remove = "PUT /subscriptions/1/profiles/live", "DELETE /subscriptions/1/subscription/BILLING/live"
+	away := model.Errorf(model.CodeUnavailable, "try again")
+	for name, tt := range map[string]struct {
+		page            string
+		dryRun, applied any
+		updates         int
+		want            string
+	}{
+		"rejected": {"edit", model.Errorf(model.CodeQuota, "too many"), nil, 0, "Too many"},
+		"halfway":  {"edit", struct{}{}, away, 1, "Only some of your changes were saved"},
+		"saved":    {"edit", struct{}{}, struct{}{}, 1, "The endpoint was saved"},
+		"deletion": {"delete", nil, nil, 0, "only partly deleted"},
+	} {
+		api := newFakeAPI().set(update, struct{}{}).set(remove, nil).set("DELETE /subscriptions/1/profiles/live", away)
+		billed(api.set(configurationRoute, func(r *http.Request) any {
+			return map[bool]any{true: tt.dryRun, false: tt.applied}[r.URL.Query().Has("dryRun")]
+		}))
+		c := newConsole(t, api)
+		version := regexp.MustCompile(`name="etag" value="(\w+)"`).FindStringSubmatch(get(t, c, "/endpoints/live/edit").Body.String())[1]
+		res := post(t, c, "/endpoints/live/"+tt.page, url.Values{fieldVersion: {version}, fieldURL: {"https://a.example/"}, "events": {"BILLING *"}})
+		flash, _, _ := strings.Cut(strings.TrimPrefix(res.Header().Get("Set-Cookie"), cookieFlash+"="), ".")
+		told, _ := base64.RawURLEncoding.DecodeString(flash)
+		if got := len(api.seen(update)); got != tt.updates || !strings.Contains(res.Body.String()+string(told), tt.want) {
+			t.Errorf("%s: %d updates and %d %q, want %d and %q", name, got, res.Code, told, tt.updates, tt.want)
+		}
 	}
 }

@@ -228,11 +228,8 @@ func tryProfile(v *visit) (*answer, error) {
 	if err := view.fillPayload(v); err != nil {
 		return nil, err
 	}
-	rep, err := v.api.TestProfile(v.ctx(), id, view.Channel, view.Event)
-	if err != nil {
+	if view.Tested, err = sendTest(v, id, view.Channel, view.Event); err != nil {
 		return v.badTest(view, err)
 	}
-	view.Tested = &testedProfile{ProfileID: id, URL: rep.URL, Body: testBody(view.Channel, view.Event, rep), Report: reportOf(rep.Attempt)}
-	view.Tested.Remedy = remedyOf(id, rep.URL, &rep.Attempt)
 	return v.testPage(view), nil
 }
