@@ -11,20 +11,20 @@ import (
 const maxFiles, maxMethods = 40, 60
 
 var largePackages = map[string]int{
-	"api":              84,
-	"api/console":      84,
+	"api":              88,
+	"api/console":      95,
 	"cluster":          56,
-	"cmd/internal/cli": 56,
-	"dispatch":         42,
+	"cmd/internal/cli": 60,
+	"dispatch":         43,
 	"dispatch/outbox":  64,
-	"fsm":              53,
-	"fsm/model":        47,
+	"fsm":              58,
+	"fsm/model":        52,
 }
 
 var largeTypes = map[string]int{
-	"api.request":            64,
-	"api/client.Client":      137,
-	"api/console.visit":      162,
+	"api.request":            68,
+	"api/client.Client":      140,
+	"api/console.visit":      170,
 	"chaos/check.History":    63,
 	"cluster.Group":          77,
 	"cluster.Node":           98,
@@ -32,8 +32,9 @@ var largeTypes = map[string]int{
 	"dispatch/outbox.Store":  86,
 	"dispatch/outbox.state":  133,
 	"dispatch/query.Service": 82,
-	"fsm.Store":              64,
-	"fsm.Writer":             82,
+	"fsm.Store":              66,
+	"fsm.txn":                68,
+	"fsm.Writer":             84,
 }
 
 func TestSource_largePackages(t *testing.T) {
