@@ -108,7 +108,7 @@ func TestPublish_declaredCloudTypes(t *testing.T) {
 	}
 }
 
-// INV api-events-meet-current-catalogue
+// INV api-events-meet-current-catalogue.
 func TestPublish_catalogueChangedElsewhere(t *testing.T) {
 	t.Parallel()
 	var current atomic.Pointer[model.Catalogue]

@@ -19,7 +19,7 @@ var opened = map[string]string{
 	"accounts": "account", "configuration": "subscriptions", "portal-links": "portal links", "keys": "keys", "users": "users", "audit": "audit log", "quotas": "quotas",
 	"nodes": "nodes", "partitions": "partitions", "health": "health", "digests": "digests", "backup": "backup", "drain": "drain", "transfer": "leader", "master-keys": "master keys", "signing-secret": "signing secret", "join-tokens": "join tokens", "authority": "authority",
 	"channels": "catalogue", "defaults": "catalogue",
-	"renewal":  "certificates", "renewal-test": "certificates",
+	"renewal": "certificates", "renewal-test": "certificates",
 	"deleted-accounts": "account", "metrics": "metrics", "event-groups": "event groups",
 }
 

@@ -12,7 +12,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// INV event-form-fixed-at-acceptance
+// INV event-form-fixed-at-acceptance.
 func TestTakeBatch_declared(t *testing.T) {
 	t.Parallel()
 	for _, of := range [][2]string{{"BILLING", "invoice.paid"}, {"BILLING", "INBOUND_MESSAGE"}, {"SMS", "added"}, {"EMAIL", "added"}} {

@@ -17,7 +17,7 @@ import (
 
 // A batch that is on record is sent in parts once its profile sends alone, and in its order.
 //
-// INV dispatch-webhook-id-stable
+// INV dispatch-webhook-id-stable.
 func TestShape_changedWhilePending(t *testing.T) {
 	t.Parallel()
 	for _, ordering := range []model.Ordering{model.OrderingNone, model.OrderingKey, model.OrderingStrict} {

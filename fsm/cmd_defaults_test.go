@@ -8,7 +8,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// INV fsm-defaults-recorded
+// INV fsm-defaults-recorded.
 func TestSetDefaults(t *testing.T) {
 	t.Parallel()
 	s, h := seeded(t), head(epoch)
@@ -56,8 +56,11 @@ func TestShape_needsLevelThree(t *testing.T) {
 	mustDo(t, s, SetFeatureLevel{h, model.LevelTwo}, CreateProfile{h, newProfile(testProfile("a", "q"), nil)})
 	commands := []Command{SetDefaults{Header: h}}
 	for _, patch := range []model.ProfilePatch{
-		{ContentType: model.Some(model.ContentTypeForm)}, {Envelope: model.Some(model.EnvelopeNone)}, {UserAgent: model.Some("a")},
-		{HeaderPrefix: model.Some("A-")}, {ComputedHeaders: model.Some(map[string]string{"A": "1"})},
+		{ContentType: model.Some(model.ContentTypeForm)},
+		{Envelope: model.Some(model.EnvelopeNone)},
+		{UserAgent: model.Some("a")},
+		{HeaderPrefix: model.Some("A-")},
+		{ComputedHeaders: model.Some(map[string]string{"A": "1"})},
 	} {
 		commands = append(commands, UpdateProfile{h, "a", "q", patch}, CreateProfile{h, newProfile(patch.Apply(testProfile("a", "r")), nil)})
 	}

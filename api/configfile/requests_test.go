@@ -70,7 +70,7 @@ func TestSet_Parts_atTheLimit(t *testing.T) {
 	}
 }
 
-// INV configfile-references-unprinted
+// INV configfile-references-unprinted.
 func TestSet_concealsEventNames(t *testing.T) {
 	t.Parallel()
 	s := Set{Env: func(string) (string, bool) { return "unreleased.product", true }}

@@ -113,7 +113,7 @@ func showAttempt(v *visit) (*answer, error) {
 	if !view.Request.Partial {
 		view.Check.Header = signatureOf(a.RequestHeaders)
 		if p := v.profileOf(d.ProfileID); p != nil && p.Signing != nil {
-			view.Check.use(p.Signing, &view.Request, a.RequestHeaders)
+			view.Check = view.Check.with(p.Signing, &view.Request, a.RequestHeaders)
 		}
 	}
 	return v.show(view).titled("Attempt %d", a.Attempt).under("Events", at("/events")).under(id, at("/events/{}", id)), nil

@@ -33,19 +33,20 @@ func (signatureView) Schemes() (rows []schemeRow) {
 	return rows
 }
 
-// use fills the form in with the signature of a profile's scheme, if the request had one. A scheme
+// with fills the form in with the signature of a profile's scheme, if the request had one. A scheme
 // that adds to the URL does so for the request too, so that its curl command verifies.
-func (s *signatureView) use(signing *wire.ProfileSigning, w *wireRequest, sent []event.HeaderField) {
+func (s signatureView) with(signing *wire.ProfileSigning, w *wireRequest, sent []event.HeaderField) signatureView {
 	row, ok := scheme.Find(signing.Scheme, signing.Header)
 	if !ok || signing.Scheme == "" {
-		return
+		return s
 	}
 	value := headerOf(sent, http.CanonicalHeaderKey(row.Header()))
 	if value == "" {
-		return
+		return s
 	}
 	if s.Scheme, s.Header = row.Name, value; row.SignsURL() {
 		w.URL = row.Address(scheme.Message{URL: w.URL, ContentType: w.contentType, Body: []byte(w.Body)})
 		s.URL, w.Curl = w.URL, w.curl()
 	}
+	return s
 }

@@ -53,7 +53,7 @@ type matchPreview struct {
 }
 
 // Modes are the ways to a profile.
-func (s subscriptionForm) Modes() []option {
+func (*subscriptionForm) Modes() []option {
 	return []option{{modeExisting, "Existing"}, {modeNew, "New"}}
 }
 

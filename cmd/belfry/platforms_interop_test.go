@@ -3,7 +3,6 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -38,6 +37,7 @@ func TestInterop_platforms(t *testing.T) {
 	receiver, receiverURL := startPlatformReceiver(t)
 	for _, p := range platforms {
 		t.Run(p.name, func(t *testing.T) {
+			t.Parallel()
 			const key = "the-key-of-the-platform"
 			node, _ := startOne(t, key)
 			environ := []string{"BELFRY_URL=" + node, "BELFRY_API_KEY=" + key, "WEBHOOK_URL=" + receiverURL + "/" + p.name + "/in?shop=1", "WEBHOOK_SECRET=" + p.secret}
@@ -56,7 +56,7 @@ func TestInterop_platforms(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			event := map[string]any{"eventId": "first", "event": p.event, "entityId": "acme", "payload": json.RawMessage(channel.Events[0].Example)}
+			event := map[string]any{"eventId": "first", "event": p.event, "entityId": "acme", "payload": channel.Events[0].Example}
 			if err := c.Do(t.Context(), http.MethodPost, "/events/1/events", event, nil); err != nil {
 				t.Fatal(err)
 			}

@@ -67,7 +67,7 @@ func (h *Header) value(in *Input) (string, error) {
 	}
 	var text string
 	if json.Unmarshal(b, &text) != nil {
-		return string(b), nil // a number or a boolean
+		text = string(b) // a number or a boolean
 	}
 	return text, nil
 }

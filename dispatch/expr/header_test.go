@@ -9,7 +9,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// INV expr-header-safe
+// INV expr-header-safe.
 func TestHeaders_Run(t *testing.T) {
 	t.Parallel()
 	e := event.Event{EntityID: "north", Payload: fmt.Appendf(nil,

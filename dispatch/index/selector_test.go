@@ -23,7 +23,7 @@ func subscribed(channel string, items ...string) model.Subscription {
 	return s
 }
 
-// INV index-patterns-on-own-channels
+// INV index-patterns-on-own-channels.
 func TestMatch_patterns(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

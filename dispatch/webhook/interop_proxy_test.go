@@ -159,21 +159,26 @@ func wantAttempt(t *testing.T, s *webhook.Sender, d *webhook.Destination, class 
 
 func TestInterop_proxies(t *testing.T) {
 	t.Parallel()
-	squid := func(secure bool) func(realProxy, *testing.T) {
-		return func(p realProxy, t *testing.T) { // the receivers of the test are on loopback
+	squid := func(secure bool) func(*testing.T, realProxy) {
+		return func(t *testing.T, p realProxy) { // the receivers of the test are on loopback
+			t.Helper()
 			p.squid(t, secure, "http_access deny internal", fmt.Sprintf("acl closed port %d\nhttp_access deny closed", p.denied))
 		}
 	}
 	const squidRefused = "connection refused (the outgoing proxy returned HTTP 503)"
 	for _, tt := range []struct {
 		name, scheme string
-		start        func(realProxy, *testing.T)
+		start        func(*testing.T, realProxy)
 		refused      string
 	}{
-		{"tinyproxy", "http", func(p realProxy, t *testing.T) { p.tinyproxy(t, "127.0.0.1") }, "the host cannot be reached (the outgoing proxy returned HTTP 500)"},
+		{"tinyproxy", "http", func(t *testing.T, p realProxy) {
+			t.Helper()
+			p.tinyproxy(t, "127.0.0.1")
+		}, "the host cannot be reached (the outgoing proxy returned HTTP 500)"},
 		{"squid", "http", squid(false), squidRefused},
 		{"squid with TLS", "https", squid(true), squidRefused},
-		{"microsocks", "socks5", func(p realProxy, t *testing.T) {
+		{"microsocks", "socks5", func(t *testing.T, p realProxy) {
+			t.Helper()
 			p.start(t, "microsocks", "-i", "127.0.0.1", "-p", strconv.Itoa(p.port), "-u", "belfry", "-P", "s3cret")
 		}, "connection refused (the outgoing proxy returned SOCKS reply 5)"},
 	} {
@@ -182,7 +187,7 @@ func TestInterop_proxies(t *testing.T) {
 			p, plain := newRealProxy(t), dispatchtest.New(t, dispatchtest.Options{})
 			s, d := p.sender(t, tt.scheme, proxyCredentials, false), byName(plain.URL)
 			wantOutage(t, s, d, "is unreachable")
-			tt.start(p, t)
+			tt.start(t, p)
 			wantOK(t, send(t, s, d, "plain"))
 			if a := plain.Next(t); "http://"+a.Host != d.URL || a.Header.Get("Proxy-Authorization")+a.Header.Get("Via") != "" {
 				t.Errorf("arrived: %+v", a)

@@ -87,7 +87,7 @@ func (s *Sender) CheckProxy(context.Context) error {
 	return nil
 }
 
-func (d *dialer) outage() *egress.Outage {
+func (d *dialer) outage() *egress.OutageError {
 	if d.proxy == nil {
 		return nil
 	}
@@ -131,9 +131,9 @@ func (d *dialer) tunnel(ctx context.Context, host string, to netip.AddrPort) (ne
 	}
 	c, err := d.proxy.Dial(ctx, host, to.Port())
 	outcome := tunnelFailed
-	if _, down := errors.AsType[*egress.Outage](err); down {
+	if _, down := errors.AsType[*egress.OutageError](err); down {
 		outcome, err = tunnelUnavailable, errProxyDown
-	} else if r, ok := errors.AsType[*egress.Refusal](err); ok {
+	} else if r, ok := errors.AsType[*egress.RefusalError](err); ok {
 		if err = describeRefusal(r, to.Port()); r.Kind == egress.Denied {
 			outcome = tunnelDenied
 		}
@@ -149,7 +149,7 @@ func (d *dialer) tunnel(ctx context.Context, host string, to netip.AddrPort) (ne
 }
 
 // describeRefusal turns what a proxy says about a destination into words.
-func describeRefusal(r *egress.Refusal, port uint16) *failure {
+func describeRefusal(r *egress.RefusalError, port uint16) *failure {
 	const httpsPort = 443
 	said := " (the outgoing proxy returned " + r.Code + ")"
 	switch r.Kind {

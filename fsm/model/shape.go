@@ -24,7 +24,7 @@ const (
 	DefaultUserAgent = "belfry"
 	// DefaultHeaderPrefix begins the names of the headers that describe a request.
 	DefaultHeaderPrefix = "Belfry-"
-	// NoHeaderPrefix, as the prefix of a profile, omits those headers.
+	// NoHeaderPrefix is the prefix of a profile that omits those headers.
 	NoHeaderPrefix = "NONE"
 	// MaxHeaderPrefix is the longest prefix, in characters.
 	MaxHeaderPrefix = 64
@@ -142,7 +142,7 @@ func (v *Violations) shape(p path, pr Profile) {
 const msgPrefixed = "this header is sent with every delivery and cannot be configured; use another name"
 
 // SetsHeader reports whether the authentication setting puts a header of this name on webhook requests.
-func (s Security) SetsHeader(name string) bool {
+func (s *Security) SetsHeader(name string) bool {
 	is := func(other string) bool { return strings.EqualFold(name, other) }
 	switch s.Type {
 	case CredentialsBasic, CredentialsOAuth:
@@ -150,7 +150,7 @@ func (s Security) SetsHeader(name string) bool {
 	case CredentialsHMAC:
 		return is(s.HeaderName)
 	case CredentialsCustom:
-		return slices.ContainsFunc(secretHeaders(s, nil), is)
+		return slices.ContainsFunc(secretHeaders(*s, nil), is)
 	}
 	return false
 }

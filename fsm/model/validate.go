@@ -300,8 +300,8 @@ func BelongsTo(f SecretField, t CredentialsType) bool {
 		return t == CredentialsHMAC
 	case FieldClientSecret, FieldRefreshToken:
 		return t == CredentialsOAuth
-	case FieldPrivateKey:
-		return false // a certificate's
+	case FieldPrivateKey, FieldSigningSecret:
+		return false // a certificate's, a profile's
 	}
 	return false
 }

@@ -119,21 +119,21 @@ func (m *metered) meter(v reflect.Value, seen map[*jsonschema.Schema]bool) {
 	if !v.IsValid() || !v.CanInterface() {
 		return
 	}
-	if s, ok := v.Interface().(*jsonschema.Schema); ok && v.Kind() == reflect.Pointer {
+	if s, ok := reflect.TypeAssert[*jsonschema.Schema](v); ok && v.Kind() == reflect.Pointer {
 		if s == nil || seen[s] {
 			return
 		}
 		seen[s] = true
 		s.Format = m.counting(s.Format)
 	}
-	switch k := v.Kind(); {
-	case k == reflect.Pointer || k == reflect.Interface:
+	switch v.Kind() { //nolint:exhaustive // no other kind holds a subschema
+	case reflect.Pointer, reflect.Interface:
 		m.meter(v.Elem(), seen)
-	case k == reflect.Struct:
-		for i := range v.NumField() {
-			m.meter(v.Field(i), seen)
+	case reflect.Struct:
+		for _, field := range v.Fields() {
+			m.meter(field, seen)
 		}
-	case k == reflect.Slice || k == reflect.Map:
+	case reflect.Slice, reflect.Map:
 		for _, item := range v.Seq2() {
 			m.meter(item, seen)
 		}

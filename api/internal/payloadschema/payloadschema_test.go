@@ -68,7 +68,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// INV payloadschema-loads-nothing
+// INV payloadschema-loads-nothing.
 func TestCompile_loadsNothing(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("a reference was fetched") }))

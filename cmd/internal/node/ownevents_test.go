@@ -13,7 +13,7 @@ import (
 )
 
 // Own events keep their order, their webhook-ids and their bodies, whatever becomes of their type.
-// INV event-form-fixed-at-acceptance
+// INV event-form-fixed-at-acceptance.
 func TestNode_ownEvents(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 3)

@@ -2,6 +2,7 @@ package node
 
 import (
 	"encoding/json"
+	"maps"
 	"net/http"
 	"strconv"
 	"strings"
@@ -41,9 +42,7 @@ func newSigner(t *testing.T) signer {
 func (s signer) create(id string, signing fields, more fields) {
 	s.t.Helper()
 	p := fields{"profileId": id, "webhook": fields{"notifyUrl": s.hook.URL + "/in"}, "signing": signing}
-	for name, value := range more {
-		p[name] = value
-	}
+	maps.Copy(p, more)
 	s.must(s.n, http.MethodPost, "/subscriptions/1/subscription/SMS", fields{"subscriptionId": id, "events": []string{}, "profile": p})
 }
 
@@ -171,9 +170,7 @@ func TestSigning_refusals(t *testing.T) {
 		{"computedHeaders", fields{"scheme": "stripe"}, fields{"computedHeaders": fields{"stripe-signature": "event.event"}}},
 	} {
 		p := fields{"profileId": "p", "webhook": fields{"notifyUrl": s.hook.URL}, "signing": tt.signing}
-		for name, value := range tt.more {
-			p[name] = value
-		}
+		maps.Copy(p, tt.more)
 		s.refuses(http.MethodPost, profiles, p, `"`+tt.field+`"`)
 	}
 	// Nothing of them was stored.

@@ -34,9 +34,14 @@ func TestEncode_limits(t *testing.T) {
 		payload string
 		want    error
 	}{
-		{deep(MaxDepth), nil}, {deep(MaxDepth + 1), errTooDeep}, {long(MaxBytes), nil}, {long(MaxBytes + 1), errTooLarge},
+		{deep(MaxDepth), nil},
+		{deep(MaxDepth + 1), errTooDeep},
+		{long(MaxBytes), nil},
+		{long(MaxBytes + 1), errTooLarge},
 		{`{"` + strings.Repeat("k", 100_000) + `":[` + strings.Repeat("1,", 50_000) + `1]}`, errTooLarge},
-		{`[{"a":1}]`, errNoObject}, {`"a=1"`, errNoObject}, {`null`, errNoObject},
+		{`[{"a":1}]`, errNoObject},
+		{`"a=1"`, errNoObject},
+		{`null`, errNoObject},
 	} {
 		if _, err := Encode([]byte(c.payload)); !errors.Is(err, c.want) {
 			t.Errorf("%d: got %v, want %v", i, err, c.want)

@@ -161,12 +161,15 @@ func (s Scheme) Sign(h Headers, m Message, keys ...[]byte) {
 	if len(keys) == 0 {
 		return
 	}
+	if !s.Overlaps() {
+		keys = keys[:1]
+	}
 	for _, g := range s.Signatures {
-		value := m.text(s.Lead) + s.signature(g, &m, keys[0])
-		for i := 1; i < len(keys) && s.Overlaps(); i++ {
-			value += s.Separator + s.signature(g, &m, keys[i])
+		values := make([]string, 0, 4)
+		for _, key := range keys {
+			values = append(values, s.signature(g, &m, key))
 		}
-		h.Set(g.Header, value)
+		h.Set(g.Header, m.text(s.Lead)+strings.Join(values, s.Separator))
 	}
 }
 

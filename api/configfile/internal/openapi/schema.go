@@ -78,7 +78,8 @@ func (d *document) convert(schema gjson.Result, uses *[]string) string {
 	nullable := members["nullable"].Type == gjson.True
 	composed := slices.ContainsFunc([]string{"$ref", "allOf", "anyOf", "oneOf", "const"}, func(k string) bool { return members[k].Exists() })
 	for key, v := range schema.ForEach {
-		name, text := key.Str, ""
+		name := key.Str
+		var text string
 		switch name {
 		case "$ref":
 			_, pointer, ok := d.find(v.Str)

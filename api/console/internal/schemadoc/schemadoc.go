@@ -13,9 +13,10 @@ import (
 )
 
 const (
-	// MaxFields is how many fields a table has, and MaxDepth how many levels.
+	// MaxFields is how many fields a table has.
 	MaxFields = 2000
-	MaxDepth  = 8
+	// MaxDepth is how many levels it has.
+	MaxDepth = 8
 	// maxParts is how many schemas one field can be made of through $ref, allOf, anyOf and oneOf.
 	maxParts = 200
 	// valuesMost is how many values of an enum are named.

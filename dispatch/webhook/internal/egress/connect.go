@@ -56,12 +56,12 @@ func ask(c net.Conn, request string, credentials model.Secret) (response, error)
 			return response{}, err
 		}
 		if head = append(head, b[0]); head[0] != 'H' || len(head) > maxHead {
-			return response{}, &Outage{Reason: reasonProtocol}
+			return response{}, &OutageError{Reason: reasonProtocol}
 		}
 	}
 	resp, err := http.ReadResponse(bufio.NewReader(bytes.NewReader(head)), nil)
 	if err != nil {
-		return response{}, &Outage{Reason: reasonProtocol} // the error would repeat what came
+		return response{}, &OutageError{Reason: reasonProtocol} // the error would repeat what came
 	}
 	_ = resp.Body.Close()
 	return response{resp.StatusCode, resp.Status, resp.Header.Get("X-Squid-Error")}, nil
@@ -74,19 +74,19 @@ func (r response) verdict(credentials model.Secret) error {
 	case r.code/100 == 2:
 		return nil
 	case r.status == "403 Access denied": // tinyproxy, to a client outside its Allow lines
-		return &Outage{Reason: reasonClient, responds: true}
+		return &OutageError{Reason: reasonClient, responds: true}
 	case r.code == http.StatusForbidden, r.status == "407 Request rejected by proxy": // the second is Smokescreen's
-		return &Refusal{Denied, code}
+		return &RefusalError{Denied, code}
 	case r.code == http.StatusProxyAuthRequired, r.code == http.StatusUnauthorized: // tinyproxy has 401 for a wrong password
 		return unauthorized(credentials)
 	case strings.HasPrefix(r.squid, "ERR_DNS_FAIL"), strings.HasPrefix(r.squid, "ERR_INVALID_URL"):
-		return &Refusal{Unresolved, code}
+		return &RefusalError{Unresolved, code}
 	case r.squid == "ERR_CONNECT_FAIL 111": // ECONNREFUSED of Linux
-		return &Refusal{Refused, code}
+		return &RefusalError{Refused, code}
 	case r.code == http.StatusGatewayTimeout, r.squid == "ERR_CONNECT_FAIL 110": // ETIMEDOUT
-		return &Refusal{TimedOut, code}
+		return &RefusalError{TimedOut, code}
 	case r.code == http.StatusInternalServerError, r.code == http.StatusBadGateway, r.code == http.StatusServiceUnavailable:
-		return &Refusal{Unreachable, code}
+		return &RefusalError{Unreachable, code}
 	}
-	return &Outage{Reason: "rejects CONNECT with " + code, responds: true}
+	return &OutageError{Reason: "rejects CONNECT with " + code, responds: true}
 }

@@ -43,7 +43,7 @@ type Options struct {
 	Logger   hclog.Logger
 }
 
-// protocol is the language of a proxy. Both methods fail with an *Outage, a *Refusal, or
+// protocol is the language of a proxy. Both methods fail with an *OutageError, a *RefusalError, or
 // the error of the connection.
 type protocol interface {
 	// tunnel turns c into a connection to host and port, and reads nothing of that.
@@ -99,8 +99,8 @@ func (p *Proxy) Excepts(a netip.Addr) bool {
 	return slices.ContainsFunc(p.opts.ExceptNetworks, func(n netip.Prefix) bool { return n.Contains(a) })
 }
 
-// Dial opens a tunnel to a name or an address. An *Outage is the proxy's fault, and a
-// *Refusal is about the destination. Any other error may be either: Verify tells.
+// Dial opens a tunnel to a name or an address. An *OutageError is the proxy's fault, and a
+// *RefusalError is about the destination. Any other error may be either: Verify tells.
 func (p *Proxy) Dial(ctx context.Context, host string, port uint16) (net.Conn, error) {
 	if o := p.health.admit(); o != nil {
 		return nil, o
@@ -129,7 +129,7 @@ func (p *Proxy) talk(ctx context.Context, say func(net.Conn, model.Secret) error
 	case ctx.Err() != nil, timedOut(err), noSocket(err):
 		return nil, err
 	default:
-		return nil, &Outage{Reason: reasonUnreachable, cause: err}
+		return nil, &OutageError{Reason: reasonUnreachable, cause: err}
 	}
 	stop := context.AfterFunc(ctx, func() { _ = raw.Close() })
 	access, c := p.access.Load(), raw
@@ -153,10 +153,10 @@ func secure(ctx context.Context, raw net.Conn, cfg *tls.Config) (net.Conn, error
 	c := tls.Client(raw, cfg)
 	err := c.HandshakeContext(ctx)
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return nil, &Outage{Reason: reasonCertificate, cause: err}
+		return nil, &OutageError{Reason: reasonCertificate, cause: err}
 	}
 	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
-		return nil, &Outage{Reason: reasonProtocol, cause: err}
+		return nil, &OutageError{Reason: reasonProtocol, cause: err}
 	}
 	return secured{c}, err
 }
@@ -183,8 +183,8 @@ func noSocket(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }
 
-// Outage is the error of a proxy that cannot be used, whatever the destination is.
-type Outage struct {
+// OutageError is the error of a proxy that cannot be used, whatever the destination is.
+type OutageError struct {
 	// Reason completes "the egress proxy …". It holds no address and no secret.
 	Reason string
 	// Since is when the outage began.
@@ -196,7 +196,7 @@ type Outage struct {
 }
 
 // Error implements error.
-func (o *Outage) Error() string { return "the egress proxy " + o.Reason }
+func (o *OutageError) Error() string { return "the egress proxy " + o.Reason }
 
 const (
 	reasonUnreachable = "is unreachable"
@@ -208,17 +208,17 @@ const (
 	reasonClient      = "does not allow this node's address"
 )
 
-func unauthorized(credentials model.Secret) *Outage {
+func unauthorized(credentials model.Secret) *OutageError {
 	if credentials.IsZero() {
-		return &Outage{Reason: reasonAnonymous, responds: true}
+		return &OutageError{Reason: reasonAnonymous, responds: true}
 	}
-	return &Outage{Reason: reasonCredentials, responds: true}
+	return &OutageError{Reason: reasonCredentials, responds: true}
 }
 
 // Kind says why a proxy that works has opened no tunnel.
 type Kind int
 
-// The kinds of a Refusal.
+// The kinds of a RefusalError.
 const (
 	Unreachable Kind = iota // it could not connect, and does not say why
 	Refused                 // the destination refused the connection
@@ -227,12 +227,12 @@ const (
 	Denied                  // its rules forbid the destination
 )
 
-// Refusal is the error of a proxy that works, about one destination.
-type Refusal struct {
+// RefusalError is the error of a proxy that works, about one destination.
+type RefusalError struct {
 	Kind Kind
 	// Code is what the proxy said, such as "HTTP 503".
 	Code string
 }
 
 // Error implements error.
-func (r *Refusal) Error() string { return "the egress proxy opened no tunnel: " + r.Code }
+func (r *RefusalError) Error() string { return "the egress proxy opened no tunnel: " + r.Code }

@@ -80,9 +80,9 @@ func TestTunnel_responses(t *testing.T) {
 		c := &scripted{in: strings.NewReader(tt.response + banner)}
 		err := tt.protocol.tunnel(c, model.NewSecret("u:p"), "hook.test", 443)
 		var got any = err
-		if o, ok := errors.AsType[*Outage](err); ok {
+		if o, ok := errors.AsType[*OutageError](err); ok {
 			got = o.Reason
-		} else if r, ok := errors.AsType[*Refusal](err); ok {
+		} else if r, ok := errors.AsType[*RefusalError](err); ok {
 			got = r.Kind
 		}
 		if got != tt.want || err == nil && c.in.Len() != len(banner) {
@@ -178,11 +178,11 @@ func TestHealth_outage(t *testing.T) {
 
 		// Neither a probe nor a denial shows that credentials are accepted.
 		p.health.learn(unauthorized(model.Secret{}), 443)
-		p.health.learn(&Refusal{Kind: Denied}, 80)
+		p.health.learn(&RefusalError{Kind: Denied}, 80)
 		if pass(2 * idleProbe); p.Outage() == nil || p.Verify(time.Now()) != nil {
 			t.Errorf("outage %v", p.Outage())
 		}
-		if p.health.learn(&Refusal{Kind: Refused}, 443); p.Outage() != nil {
+		if p.health.learn(&RefusalError{Kind: Refused}, 443); p.Outage() != nil {
 			t.Errorf("outage %v", p.Outage())
 		}
 	})

@@ -44,11 +44,11 @@ type health struct {
 	turn sync.Mutex // held by the probe that runs
 
 	mu     sync.Mutex
-	outage *Outage // nil: none
-	logged bool    // its beginning
+	outage *OutageError // nil: none
+	logged bool         // its beginning
 	heard  time.Time
 	// gone is the last outage in which the proxy did not respond, and back its end.
-	gone *Outage
+	gone *OutageError
 	back time.Time
 	next chan struct{} // closed after the probe that has not begun yet; nil: none is wanted
 }
@@ -62,14 +62,14 @@ func newHealth(life context.Context, probe func(context.Context) error, onChange
 }
 
 // Outage returns the current outage, or nil.
-func (p *Proxy) Outage() *Outage {
+func (p *Proxy) Outage() *OutageError {
 	p.health.mu.Lock()
 	defer p.health.mu.Unlock()
 	return p.health.outage
 }
 
 // Closed returns the outage if Dial would fail without asking the proxy, or nil.
-func (p *Proxy) Closed() *Outage {
+func (p *Proxy) Closed() *OutageError {
 	if o := p.Outage(); o != nil && p.health.trials.Tokens() < 1 {
 		return o
 	}
@@ -78,7 +78,7 @@ func (p *Proxy) Closed() *Outage {
 
 // Verify returns the outage that explains a timeout or a closed connection of a request
 // that began at since, or nil if the proxy works. It takes up to two probes' time.
-func (p *Proxy) Verify(since time.Time) *Outage {
+func (p *Proxy) Verify(since time.Time) *OutageError {
 	h := p.health
 	if o := h.goneSince(since); o != nil {
 		return o
@@ -112,7 +112,7 @@ func (h *health) due() bool {
 	return h.outage != nil && !h.outage.responds || time.Since(h.heard) >= idleProbe
 }
 
-func (h *health) goneSince(since time.Time) *Outage {
+func (h *health) goneSince(since time.Time) *OutageError {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.gone == h.outage || h.back.After(since) {
@@ -122,7 +122,7 @@ func (h *health) goneSince(since time.Time) *Outage {
 }
 
 // admit returns the outage, unless there is none or it is time for another trial.
-func (h *health) admit() *Outage {
+func (h *health) admit() *OutageError {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.outage == nil || h.trials.Allow() {
@@ -135,11 +135,11 @@ func (h *health) admit() *Outage {
 func (h *health) learn(err error, port uint16) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if o, ok := errors.AsType[*Outage](err); ok {
+	if o, ok := errors.AsType[*OutageError](err); ok {
 		h.set(o)
 		return
 	}
-	switch r, refused := errors.AsType[*Refusal](err); {
+	switch r, refused := errors.AsType[*RefusalError](err); {
 	case refused && r.Kind == Denied:
 		h.responded() // squid checks the port before the credentials
 		if h.denialLines.Allow() {
@@ -184,7 +184,7 @@ func (h *health) runProbe(done chan struct{}) {
 
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	switch o, said := errors.AsType[*Outage](err); {
+	switch o, said := errors.AsType[*OutageError](err); {
 	case h.life.Err() != nil, noSocket(err):
 	case err == nil:
 		h.responded()
@@ -192,12 +192,12 @@ func (h *health) runProbe(done chan struct{}) {
 	case said:
 		h.set(o)
 	default:
-		h.set(&Outage{Reason: reasonSilent, cause: err})
+		h.set(&OutageError{Reason: reasonSilent, cause: err})
 	}
 }
 
 // set replaces the outage; nil ends it. The lock is held.
-func (h *health) set(o *Outage) {
+func (h *health) set(o *OutageError) {
 	old, now := h.outage, time.Now()
 	h.outage = o
 	if old != nil && !old.responds {

@@ -43,7 +43,7 @@ func (socks) greet(c net.Conn, credentials model.Secret) error {
 	case err != nil:
 		return err
 	case got[0] != socksVersion:
-		return &Outage{Reason: reasonProtocol}
+		return &OutageError{Reason: reasonProtocol}
 	case got[1] == methodNone:
 		return nil
 	case got[1] != methodPassword || credentials.IsZero():
@@ -75,18 +75,18 @@ func (s socks) tunnel(c net.Conn, credentials model.Secret, host string, port ui
 		return err
 	}
 	if got[0] != socksVersion {
-		return &Outage{Reason: reasonProtocol}
+		return &OutageError{Reason: reasonProtocol}
 	}
 	switch code := "SOCKS reply " + strconv.Itoa(int(got[1])); got[1] {
 	case replySucceeded:
 	case replyNoCommand:
-		return &Outage{Reason: "rejects CONNECT with " + code, responds: true}
+		return &OutageError{Reason: "rejects CONNECT with " + code, responds: true}
 	default:
-		return &Refusal{map[byte]Kind{replyNotAllowed: Denied, replyRefused: Refused, replyExpired: TimedOut}[got[1]], code}
+		return &RefusalError{map[byte]Kind{replyNotAllowed: Denied, replyRefused: Refused, replyExpired: TimedOut}[got[1]], code}
 	}
 	left, ok := map[byte]int{addressIPv4: net.IPv4len - 1, addressIPv6: net.IPv6len - 1, addressName: int(got[4])}[got[3]]
 	if !ok {
-		return &Outage{Reason: reasonProtocol}
+		return &OutageError{Reason: reasonProtocol}
 	}
 	_, err = io.ReadFull(c, make([]byte, left+2)) // and the port
 	return err
