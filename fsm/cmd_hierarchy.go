@@ -306,12 +306,20 @@ func (c UpdateProfile) apply(t *txn) (any, error) {
 	return model.Refs{ProfileID: p.ID, SecurityID: p.SecurityID}, nil
 }
 
-// apart rejects a computed header that the authentication setting of the profile would replace.
-func apart(s model.Security, p model.Profile, path string) error {
+// replacedHeader returns a computed header of p that the authentication setting would replace, or "".
+func replacedHeader(s model.Security, p model.Profile) string {
 	for _, name := range slices.Sorted(maps.Keys(p.ComputedHeaders)) {
 		if s.SetsHeader(name) {
-			return model.Invalid(at(path, "computedHeaders."+name), "is set by the authentication setting %s: use another name", s.ID)
+			return name
 		}
+	}
+	return ""
+}
+
+// apart rejects a profile that has such a header.
+func apart(s model.Security, p model.Profile, path string) error {
+	if name := replacedHeader(s, p); name != "" {
+		return model.Invalid(at(path, "computedHeaders."+name), "is set by the authentication setting %s: use another name", s.ID)
 	}
 	return nil
 }

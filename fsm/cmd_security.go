@@ -129,7 +129,7 @@ func (c UpdateSecurity) apply(t *txn) (any, error) {
 	if err := t.rebinds(old, s, c); err != nil {
 		return nil, err
 	}
-	if err := t.leavesSignatures(old, s); err != nil {
+	if err := t.leavesHeaders(old, s); err != nil {
 		return nil, err
 	}
 	if _, other := c.Patch.Sealed[model.FieldRefreshToken]; other && s.GrantType == model.GrantRefreshToken && t.level() >= model.LevelTwo {

@@ -217,9 +217,10 @@ func (t *txn) signs(p model.Profile, created *model.Security, path string) error
 	})
 }
 
-// leavesSignatures rejects authentication settings that would set a signature header of a profile
-// that uses them. Beyond maxBoundLooks profiles, the attempts of such a profile fail and say why.
-func (t *txn) leavesSignatures(old, now model.Security) error {
+// leavesHeaders rejects authentication settings that would set a signature header or a computed
+// header of a profile that uses them. Beyond maxBoundLooks profiles, the attempts of such a profile
+// fail and say why, or its computed header gives way.
+func (t *txn) leavesHeaders(old, now model.Security) error {
 	if t.level() < model.LevelThree || old.Type == now.Type && old.HeaderName == now.HeaderName && maps.EqualFunc(old.Secrets, now.Secrets, func(_, _ model.Sealed) bool { return true }) {
 		return nil
 	}
@@ -232,6 +233,9 @@ func (t *txn) leavesSignatures(old, now model.Security) error {
 			p, _ := profiles.get(t.tx, key(now.Account, string(k[len(pre):])))
 			if name := p.Effective().Signature.SharedHeader(now); name != "" {
 				return model.Invalid("credentials", "must not set the header %s, which has the signature of the profile %s: use another header for one of them", name, p.ID)
+			}
+			if name := replacedHeader(now, p); name != "" {
+				return model.Invalid("credentials", "must not set the header %s, which the profile %s computes: use another header for one of them", name, p.ID)
 			}
 		}
 		return nil
