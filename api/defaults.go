@@ -34,7 +34,7 @@ func (h *defaultsHandler) getDefaults(r *request) error {
 	if err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, defaultsWire(d))
+	return r.object(d, defaultsWire(d))
 }
 
 func (h *defaultsHandler) setDefaults(r *request) error {
@@ -47,12 +47,15 @@ func (h *defaultsHandler) setDefaults(r *request) error {
 	if err := v.Err(); err != nil {
 		return err
 	}
-	ctx, cancel := r.writeCtx()
+	ctx, cancel, err := editCtx(r, h.defaults.Get)
+	if err != nil {
+		return err
+	}
 	defer cancel()
 	if err := h.defaults.Set(ctx, r.caller.actor, d); err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, defaultsWire(d))
+	return r.object(d, defaultsWire(d))
 }
 
 // defaultsIn is wire.ProfileDefaults in a request.

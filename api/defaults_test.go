@@ -102,3 +102,13 @@ func TestEvents_formNeedsLevelThree(t *testing.T) {
 		}
 	}
 }
+
+func TestDefaults_changedMeanwhile(t *testing.T) {
+	t.Parallel()
+	c, tag := clientOf(t, newHarness(t), keyAdmin).Catalogue(), ""
+	must(c.Defaults(client.KeepETag(t.Context(), &tag), client.Read{}))
+	must(c.SetDefaults(client.IfMatch(t.Context(), tag), client.ProfileDefaults{UserAgent: "first"}))
+	if _, err := c.SetDefaults(client.IfMatch(t.Context(), tag), client.ProfileDefaults{HeaderPrefix: "Second-"}); model.CodeOf(err) != model.CodeChanged {
+		t.Errorf("a change of what was replaced meanwhile: %v", err)
+	}
+}

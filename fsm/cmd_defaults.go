@@ -31,6 +31,9 @@ func (c SetDefaults) apply(t *txn) (any, error) {
 	if err := v.Err(); err != nil {
 		return nil, err
 	}
+	if err := t.seen("set of", "defaults", readDefaults(t.tx).Version()); err != nil {
+		return nil, err
+	}
 	was, now := t.tx.Bucket(bCluster).Get(kDefaults), encodeRow(c.Defaults)
 	for _, change := range compareRows("", was, now) {
 		change.Object = "defaults profiles"
@@ -62,7 +65,7 @@ func (d Defaults) Get() (model.ProfileDefaults, error) { return d.Writer.o.Store
 
 // Set replaces them. Existing profiles keep theirs.
 func (d Defaults) Set(ctx context.Context, by model.Actor, to model.ProfileDefaults) error {
-	return d.Writer.propose(ctx, SetDefaults{Header: d.Writer.head(by), Defaults: to}, nil)
+	return d.Writer.propose(ctx, SetDefaults{Header: d.Writer.edit(ctx, by), Defaults: to}, nil)
 }
 
 // step is Set as one of several changes.

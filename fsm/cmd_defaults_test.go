@@ -41,7 +41,9 @@ func TestSetDefaults(t *testing.T) {
 	mustDo(t, s, change(model.Null[string]()))
 	check(map[string]string{"alone": "one"})
 
-	for _, c := range []Command{set("a\n"), Together{h, []Step{{set("three")}, {create("before")}}}} {
+	stale := set("four")
+	stale.Seen = set("two").Defaults.Version()
+	for _, c := range []Command{set("a\n"), stale, Together{h, []Step{{set("three")}, {create("before")}}}} {
 		if do(t, s, c) == nil {
 			t.Errorf("%T is accepted", c)
 		}
@@ -49,6 +51,8 @@ func TestSetDefaults(t *testing.T) {
 			t.Errorf("a rejected %T has left %+v, %v", c, d, err)
 		}
 	}
+	stale.Seen = model.ProfileDefaults{}.Version()
+	mustDo(t, s, stale)
 }
 
 func TestShape_needsLevelThree(t *testing.T) {

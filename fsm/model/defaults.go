@@ -2,6 +2,8 @@ package model
 
 import (
 	"cmp"
+	"encoding/json"
+	"hash/fnv"
 
 	"example.com/belfry/fsm/model/scheme"
 )
@@ -13,6 +15,13 @@ type ProfileDefaults struct {
 	Retry        *Retry        `json:"retry,omitempty"`
 	UserAgent    string        `json:"userAgent,omitempty"`
 	HeaderPrefix string        `json:"headerPrefix,omitempty"`
+}
+
+// Version is never zero, and differs when the values do.
+func (d ProfileDefaults) Version() uint64 {
+	sum := fnv.New64a()
+	_ = json.NewEncoder(sum).Encode(d) // strings and numbers
+	return sum.Sum64() | 1
 }
 
 // ValidateDefaults records what is wrong with d, by the names of the wire.

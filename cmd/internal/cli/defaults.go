@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/apiobject"
 )
 
@@ -39,8 +40,8 @@ func updateDefaultsCommand(x *objects) *cobra.Command {
 		if len(change) == 0 {
 			return usage("nothing to update: set fields with flags or --file")
 		}
-		stored := map[string]any{}
-		if err := x.client.Do(cmd.Context(), http.MethodGet, x.k.path, nil, &stored); err != nil {
+		stored, tag := map[string]any{}, ""
+		if err := x.client.Do(client.KeepETag(cmd.Context(), &tag), http.MethodGet, x.k.path, nil, &stored); err != nil {
 			return upgradeRemedy(err)
 		}
 		if change["headerPrefix"] == "" {
@@ -55,7 +56,7 @@ func updateDefaultsCommand(x *objects) *cobra.Command {
 				delete(stored, object)
 			}
 		}
-		if err := x.send(cmd.Context(), http.MethodPut, x.k.path, apiobject.Merge(stored, change), nil); err != nil {
+		if err := x.send(client.IfMatch(cmd.Context(), tag), http.MethodPut, x.k.path, apiobject.Merge(stored, change), nil); err != nil {
 			return withoutReferences(x.files, err)
 		}
 		return x.r.done(x.o, "the defaults of new profiles were changed")
