@@ -156,17 +156,8 @@ func (l *listener) wanted(all *model.Catalogue) (subscriptions []client.ChannelS
 		}
 		s := client.Subscription{SubscriptionID: l.profileID, Name: "belfry listen", Events: []client.EventName{}, Profile: client.Profile{ProfileID: l.profileID}}
 		for _, name := range l.events {
-			prefix, pattern := model.EventPrefix(name)
-			if slices.ContainsFunc(c.Events, func(e string) bool {
-				return (e == name || pattern && c.Own && strings.HasPrefix(e, prefix)) && !c.Archived(e)
-			}) {
+			if (c.Own || c.Has(name)) && slices.ContainsFunc(c.Events, func(e string) bool { return c.Shares(name, e) && !c.Archived(e) }) {
 				s.Events, found[name] = append(s.Events, client.EventName{Event: name}), true
-			}
-		}
-		// On a built-in channel an empty list does not cover the events that were added to it.
-		if len(l.events) == 0 && !c.Own && len(c.Declared.Events) > 0 {
-			for _, name := range slices.DeleteFunc(slices.Clone(c.Events), c.Archived) {
-				s.Events = append(s.Events, client.EventName{Event: name})
 			}
 		}
 		if len(l.events) == 0 || len(s.Events) > 0 {
