@@ -20,6 +20,7 @@ var serviceWords = strings.NewReplacer(
 	"this node ", "the service ", "the node ", "the service ", "the cluster ", "the service ",
 	" all nodes to run this version of belfry: upgrade the others first", " an update of the service: contact support",
 	" all nodes run this version of belfry: upgrade the others first", " the service is updated",
+	" belfry-", " belfry-", " belfry_", " belfry_", " belfry.", " belfry.", " BELFRY-", " BELFRY-", " BELFRY_", " BELFRY_", // people's own names stay
 	" belfry", " the service", " infobip,", "", " "+reservedChannel, " "+channelName(reservedChannel),
 )
 
