@@ -99,3 +99,22 @@ func TestSet_platformMistakes(t *testing.T) {
 		}
 	}
 }
+
+// An example is data: no name or value in it is taken for a secret, a reference or a default.
+func TestObjects_YAML_keepsExamples(t *testing.T) {
+	t.Parallel()
+	const example = `{"password":"hunter2","tokens":{"refreshToken":"r"},"signing":{"secret":"********"},"name":{"env":"HOME"},"hidden":"true","id":"007","total":1.50,"<<":"${X}","tags":[]}`
+	file, err := Objects{Channels: []client.Channel{{Name: "B", Events: []client.EventType{{EventType: model.EventType{Name: "e", Example: json.RawMessage(example)}}}}}}.YAML()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var s Set
+	if err := s.Add("f", file); err != nil {
+		t.Fatalf("%v\n%s", err, file)
+	}
+	var got struct{ Channels []client.Channel }
+	b, _ := json.Marshal(s.Body(false))
+	if err := json.Unmarshal(b, &got); err != nil || !sameType(got.Channels[0].Events[0].EventType, model.EventType{Name: "e", Example: json.RawMessage(example)}) {
+		t.Errorf("%v: got %s from\n%s", err, b, file)
+	}
+}
