@@ -2,7 +2,6 @@ package api
 
 import (
 	"bytes"
-	"encoding/json"
 	"maps"
 	"slices"
 
@@ -20,12 +19,6 @@ type declaredChannel struct {
 
 // channels declares the channels of a configuration, for its subscriptions too.
 func (d *declared) channels(in []declaredChannel, hideBuiltIn model.Opt[bool]) {
-	specs := map[string]model.ChannelSpec{}
-	for _, c := range d.catalogue.Channels() {
-		if c.Declared.Name != "" {
-			specs[c.Name] = c.Declared
-		}
-	}
 	before := len(d.changes)
 	for i, x := range in {
 		d.channel(index(kindChannels, i), x)
@@ -35,11 +28,12 @@ func (d *declared) channels(in []declaredChannel, hideBuiltIn model.Opt[bool]) {
 			d.channel("hideBuiltInChannels", declaredChannel{Name: c.Name, Merge: true, ChannelUpdate: wire.ChannelUpdate{Hidden: hideBuiltIn}})
 		}
 	}
+	var changes []model.ChannelChange
 	for _, c := range d.changes[before:] {
-		specs[c.ID] = c.ChannelChange.Apply(specs[c.ID])
+		changes = append(changes, *c.ChannelChange)
 	}
-	if len(d.changes) > before {
-		d.catalogue = model.NewCatalogue(slices.Collect(maps.Values(specs)))
+	if len(changes) > 0 {
+		d.catalogue = d.catalogue.With(changes...)
 	}
 }
 
@@ -130,8 +124,7 @@ func channelMembers(before, after model.ChannelSpec) (out []wire.MemberChange) {
 		}
 	}
 	for _, how := range slices.Sorted(maps.Keys(names)) {
-		list, _ := json.Marshal(names[how]) // strings
-		out = append(out, wire.MemberChange{Member: "events." + how, After: list})
+		out = append(out, wire.MemberChange{Member: "events." + how, After: rawJSON(names[how])})
 	}
 	return out
 }

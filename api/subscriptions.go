@@ -131,25 +131,12 @@ func (h *subscriptionHandler) subscriptionFilter(r *request, channel string, v *
 		Resources:             r.textParams("resource", model.MaxIDLength, v),
 		Users:                 r.textParams("user", model.MaxIDLength, v),
 	}
-	if f.Event != "" {
-		checkEventFilter(r.catalogue(), channel, f.Event, v)
+	catalogue := r.catalogue()
+	takesPatterns := func(c model.Channel) bool { return c.Own && (channel == "" || c.Name == channel) }
+	if f.Event != "" && (model.CheckEventPattern(f.Event) != "" || !slices.ContainsFunc(catalogue.Channels(), takesPatterns)) {
+		checkCatalogue(catalogue, channel, f.Event, "", v)
 	}
 	return f
-}
-
-// checkEventFilter refuses an event that the channel, or with "" every channel, does not have. Own
-// channels take patterns too.
-func checkEventFilter(catalogue *model.Catalogue, channel, event string, v *model.Violations) {
-	takes := func(c model.Channel) bool {
-		return (channel == "" || c.Name == channel) && (c.Has(event) || c.Own && model.CheckEventPattern(event) == "")
-	}
-	switch {
-	case slices.ContainsFunc(catalogue.Channels(), takes):
-	case channel == "":
-		v.Add("event", "is not an event of any channel")
-	default:
-		v.Add("event", "is not an event of this channel")
-	}
 }
 
 func (h *subscriptionHandler) getSubscription(r *request) error {

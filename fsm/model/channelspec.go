@@ -2,6 +2,7 @@ package model
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -136,16 +137,18 @@ func NewCatalogue(specs []ChannelSpec) *Catalogue {
 
 func byName(a, b EventType) int { return strings.Compare(a.Name, b.Name) }
 
-// With returns the catalogue as it would be after a change.
-func (c *Catalogue) With(change ChannelChange) *Catalogue {
-	old, _ := c.Channel(change.Name)
-	specs := []ChannelSpec{change.Apply(old.Declared)}
+// With returns the catalogue as it would be after changes.
+func (c *Catalogue) With(changes ...ChannelChange) *Catalogue {
+	specs := map[string]ChannelSpec{}
 	for _, ch := range c.Channels() {
-		if ch.Declared.Name != "" && ch.Name != change.Name {
-			specs = append(specs, ch.Declared)
+		if ch.Declared.Name != "" {
+			specs[ch.Name] = ch.Declared
 		}
 	}
-	return NewCatalogue(specs)
+	for _, change := range changes {
+		specs[change.Name] = change.Apply(specs[change.Name])
+	}
+	return NewCatalogue(slices.Collect(maps.Values(specs)))
 }
 
 // Channels returns all channels in alphabetical order. The caller must not change them.

@@ -52,8 +52,8 @@ func (p Profile) SendsAlone() bool {
 	return p.Envelope == EnvelopeNone || len(p.ComputedHeaders) > 0 || IsForm(p.ContentType)
 }
 
-// HasPrefixedHeader reports whether a header that describes a request has this name under a prefix.
-func HasPrefixedHeader(prefix, name string) bool {
+// hasPrefixedHeader reports whether a header that describes a request has this name under a prefix.
+func hasPrefixedHeader(prefix, name string) bool {
 	prefix = cmp.Or(prefix, DefaultHeaderPrefix)
 	return prefix != NoHeaderPrefix && slices.ContainsFunc(prefixedHeaders, func(h string) bool { return strings.EqualFold(prefix+h, name) })
 }
@@ -94,7 +94,7 @@ func checkHeaderPrefix(s string) string {
 
 // checkPrefixBeside keeps a prefix from naming the header of the signature.
 func checkPrefixBeside(prefix string, s SigningScheme) string {
-	if HasPrefixedHeader(prefix, s.Header) {
+	if hasPrefixedHeader(prefix, s.Header) {
 		return "gives another header the name " + s.Header + ", which is signing.header: change one of them"
 	}
 	return ""
@@ -114,7 +114,7 @@ func (v *Violations) shape(p path, pr Profile) {
 	for _, name := range slices.Sorted(maps.Keys(pr.Headers)) {
 		static[strings.ToLower(name)] = true
 		// CheckNewHeaders has the rule of the default prefix, under which such headers were stored.
-		if prefix != "" && prefix != DefaultHeaderPrefix && HasPrefixedHeader(prefix, name) {
+		if prefix != "" && prefix != DefaultHeaderPrefix && hasPrefixedHeader(prefix, name) {
 			v.Add(p.of("headers"), "%s: %q", msgPrefixed, name)
 		}
 	}
@@ -127,7 +127,7 @@ func (v *Violations) shape(p path, pr Profile) {
 		case checkHeaderName(name) != "": // reported above
 		case headerUses[lower] == neverSent:
 			v.Add(at, "%s: %q", msgNeverSent, name)
-		case headerUses[lower] == setByDelivery, HasPrefixedHeader(prefix, name):
+		case headerUses[lower] == setByDelivery, hasPrefixedHeader(prefix, name):
 			v.Add(at, "%s: %q", msgPrefixed, name)
 		case static[lower]:
 			v.Add(at+"."+name, "is in headers too: remove one of them")
