@@ -11,7 +11,8 @@ import (
 // generator makes commands over so few ids that they keep colliding.
 type generator struct {
 	*rand.Rand
-	now time.Time
+	now      time.Time
+	topLevel uint64 // the highest feature level that it sets; at least two
 }
 
 func (g *generator) pick(list ...string) string { return list[g.IntN(len(list))] }
@@ -88,7 +89,7 @@ func (g *generator) next() Command {
 	}
 	scopes := [][]model.Scope{{model.ScopeAdminAccounts}, {model.ScopeEventsRead}}[g.IntN(2)]
 	ch := g.pick("SMS", "RCS")
-	switch g.IntN(51) {
+	switch g.IntN(54) {
 	case 0, 1, 2, 3, 4:
 		c := CreateSubscription{Header: h, Subscription: testSub(a, g.id("x"), g.id("p"))}
 		c.Subscription.Channel = ch
@@ -190,6 +191,10 @@ func (g *generator) next() Command {
 		return RotateSigning{h, a, g.pick("", g.id("p")), time.Time{}}
 	case 45:
 		return AuditSigning{h, a, g.pick("", g.id("p"))}
+	case 51, 52:
+		return SupplySigning{RotateSigning{h, a, g.pick("", g.id("p"), g.id("p")), time.Time{}}, model.SuppliedSecret{Sealed: model.Sealed(g.id("secret"))}}
+	case 53:
+		return SetDefaults{h, model.ProfileDefaults{UserAgent: g.pick("", "one", "two", "bad\n")}}
 	case 49, 50:
 		return g.portalCommand(h, a)
 	case 46, 47:
@@ -205,7 +210,7 @@ func (g *generator) next() Command {
 		return UseJoinToken{h, id, []byte(g.pick(id, "x")), "n2", []byte(g.pick("k1", "k2"))}
 	default:
 		if g.chance(20) {
-			return SetFeatureLevel{h, 1 + g.Uint64N(2)}
+			return SetFeatureLevel{h, 1 + g.Uint64N(max(g.topLevel, model.LevelTwo))}
 		}
 		v := g.Uint64N(40)
 		return SetPartitions{h, v, model.PartitionTable{Version: v + g.Uint64N(3)}}

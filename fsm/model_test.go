@@ -37,6 +37,9 @@ type reference struct {
 	quotas   map[string]model.Quotas // that are set, by account; "": of the cluster
 	joins    map[string]refJoin      // join tokens; "": the cluster has an authority
 	links    map[string]refLink
+	agent    string               // the default user agent
+	agents   map[[2]string]string // the one that each profile has recorded
+	supplied map[[2]string]string // signing secrets, by account and profile; "": the account's
 	lim      limits
 }
 
@@ -68,6 +71,9 @@ func newReference(l limits) *reference {
 		map[string]model.Quotas{},
 		map[string]refJoin{},
 		map[string]refLink{},
+		"",
+		map[[2]string]string{},
+		map[[2]string]string{},
 		l,
 	}
 }
@@ -139,7 +145,7 @@ func (r *reference) newProfile(np NewProfile, write bool) model.Code {
 		if np.Security != nil {
 			r.newSecurity(*np.Security, true)
 		}
-		r.profiles[id] = [2]string{sec, p.CertificateID}
+		r.profiles[id], r.agents[id] = [2]string{sec, p.CertificateID}, r.agent
 	}
 	return ""
 }
@@ -270,6 +276,8 @@ func (r *reference) run(c Command) model.Code {
 			return model.CodeInUse
 		}
 		delete(r.profiles, id)
+		delete(r.agents, id)
+		delete(r.supplied, id)
 	case CreateSecurity:
 		if !r.has(c.Security.Account) {
 			return model.CodeNotFound
@@ -365,6 +373,7 @@ func (r *reference) runRest(c Command) model.Code {
 		delete(r.accounts, c.ID)
 		delete(r.dataKeys, c.ID)
 		delete(r.quotas, c.ID)
+		delete(r.supplied, [2]string{c.ID, ""})
 		delete(r.audit, c.ID) // INV fsm-audit-own-life
 	case Bootstrap:
 		exists := r.has("default")
@@ -531,7 +540,11 @@ func (r *reference) runRest(c Command) model.Code {
 			return model.CodeNotFound
 		}
 	case RotateSigning:
-		return r.ofSigning(c.Account, c.ProfileID)
+		return r.rotate(c, model.LevelTwo, nil)
+	case SupplySigning:
+		return r.rotate(c.RotateSigning, model.LevelThree, c.Secret.Sealed)
+	case SetDefaults:
+		return r.setDefaults(c)
 	case AuditSigning:
 		return r.ofSigning(c.Account, c.ProfileID)
 	case SetAuthority, CreateJoinToken, UseJoinToken, RevokeJoinToken:
@@ -540,18 +553,6 @@ func (r *reference) runRest(c Command) model.Code {
 		return r.ofPortal(c)
 	default:
 		panic(fmt.Sprintf("reference does not know %T", c))
-	}
-	return ""
-}
-
-// ofSigning answers for a change of a signing secret without an overlap, and for
-// a look at one.
-func (r *reference) ofSigning(account, profile string) model.Code {
-	if r.level < model.LevelTwo {
-		return model.CodeConflict
-	}
-	if _, ok := r.profiles[[2]string{account, profile}]; !ok && profile != "" || !r.has(account) {
-		return model.CodeNotFound
 	}
 	return ""
 }
@@ -620,6 +621,7 @@ func (r *reference) check(t *testing.T, s *Store) {
 		for a := range v.Accounts() {
 			got.accounts[a.ID] = a.Disabled
 			got.dataKeys[a.ID] = string(a.DataKey)
+			got.supply(a.ID, "", a.SigningSecret.Sealed)
 			if p, err := s.ListAudit(a.ID, 0, 1); err != nil {
 				return err
 			} else if p.Total != r.audit[a.ID] {
@@ -644,6 +646,8 @@ func (r *reference) check(t *testing.T, s *Store) {
 		}
 		for p := range v.Profiles("") {
 			got.profiles[[2]string{p.Account, p.ID}] = [2]string{p.SecurityID, p.CertificateID}
+			got.agents[[2]string{p.Account, p.ID}] = p.Effective().UserAgent
+			got.supply(p.Account, p.ID, p.SigningSecret.Sealed)
 		}
 		for x := range v.Subscriptions("") {
 			got.subs[[3]string{x.Account, x.Channel, x.ID}] = x.ProfileID
@@ -682,6 +686,7 @@ func (r *reference) check(t *testing.T, s *Store) {
 	got.quotas = r.readQuotas(t, s)
 	got.readJoins(t, s)
 	got.readLinks(t, s)
+	got.readDefaults(t, s)
 	opts := cmp.AllowUnexported(reference{}, refKey{}, refUser{}, refJoin{}, limits{}, catalogueLimits{})
 	if d := cmp.Diff(r, got, opts); d != "" {
 		t.Fatalf("state differs (-reference +store):\n%s", d)
@@ -714,7 +719,7 @@ func TestStore_reference(t *testing.T) {
 
 func runReference(t *testing.T, seed uint64, total int) {
 	t.Helper()
-	g := &generator{Rand: rand.New(rand.NewPCG(seed, 7)), now: epoch}
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 7)), now: epoch, topLevel: model.LevelTwo + seed%2}
 	dir := t.TempDir()
 	open := func(name string) *Store {
 		s := openStore(t, filepath.Join(dir, name))

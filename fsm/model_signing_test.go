@@ -1,0 +1,60 @@
+package fsm
+
+import (
+	"strings"
+	"testing"
+
+	"example.com/belfry/fsm/model"
+)
+
+// ofSigning answers for a change of a signing secret without an overlap, and for
+// a look at one.
+func (r *reference) ofSigning(account, profile string) model.Code {
+	if r.level < model.LevelTwo {
+		return model.CodeConflict
+	}
+	if _, ok := r.profiles[[2]string{account, profile}]; !ok && profile != "" || !r.has(account) {
+		return model.CodeNotFound
+	}
+	return ""
+}
+
+// rotate replaces a signing secret by next, or by a generated one.
+func (r *reference) rotate(c RotateSigning, level uint64, next model.Sealed) model.Code {
+	if r.level < level {
+		return model.CodeConflict
+	}
+	code := r.ofSigning(c.Account, c.ProfileID)
+	if code == "" {
+		r.supply(c.Account, c.ProfileID, next)
+	}
+	return code
+}
+
+func (r *reference) supply(account, profile string, secret model.Sealed) {
+	id := [2]string{account, profile}
+	if r.supplied[id] = string(secret); len(secret) == 0 {
+		delete(r.supplied, id)
+	}
+}
+
+// setDefaults leaves existing profiles alone. INV fsm-defaults-recorded.
+func (r *reference) setDefaults(c SetDefaults) model.Code {
+	switch {
+	case r.level < model.LevelThree:
+		return model.CodeConflict
+	case strings.Contains(c.Defaults.UserAgent, "\n"):
+		return model.CodeInvalid
+	}
+	r.agent = c.Defaults.UserAgent
+	return ""
+}
+
+func (r *reference) readDefaults(t *testing.T, s *Store) {
+	t.Helper()
+	d, err := s.Defaults()
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.agent = d.UserAgent
+}
