@@ -264,6 +264,6 @@ func checkValidated(t model.EventType, at string, v *model.Violations) {
 		return
 	}
 	if err := schema.Check(t.Example); err != nil {
-		v.Add(at+".example", "does not match the schema: %s", err)
+		v.Add(at+".example", "would be rejected as a payload: %s", err)
 	}
 }

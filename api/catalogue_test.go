@@ -83,7 +83,7 @@ func TestCatalogue_channels(t *testing.T) {
 		put("documentation need not compile", billingPath, `{"name":"a","schema":{"$ref":"#/none"},"example":{}}`, 200),
 		put("validated", billingPath, validated+`{"required":["id"]},"example":{"id":1}}`, 200),
 		put("schema does not compile", billingPath, validated+`{"$ref":"#/none"}}`, 400, "/events/0/schema"),
-		put("example does not match", billingPath, validated+`{"required":["id"]},"example":{}}`, 400, "/events/0/example", "does not match"),
+		put("example does not match", billingPath, validated+`{"required":["id"]},"example":{}}`, 400, "/events/0/example", "would be rejected as a payload: /id: is required"),
 		put("no name", billingPath, `{"name":"a"},{}`, 400, "/events/1/name"),
 		put("unknown field", billingPath, `{"name":"a","batch":true}`, 400, "/events/0/batch"),
 		put("bad channel name", channelsPath+"/a.b", ``, 400, "must start with a letter"),
