@@ -125,6 +125,9 @@ func (h *eventHandler) submission(r *request) (submission, error) {
 		Account: r.caller.account, AnyAccount: r.anyAccount(), IsAccount: r.meansOurs, ReceivedAt: h.now().UTC(), MaxEventBytes: h.maxEventBytes, MaxEvents: h.maxEvents,
 		CheckPayload: h.payloads.check, NewID: newEventID, Traces: h.tracer != nil,
 	}
+	if known, ok := h.events.(repeatFinder); ok {
+		o.Repeats = known.Repeats
+	}
 	in.events, err = decodeCurrent(r, func(c *model.Catalogue) ([]*event.Event, error) {
 		if o.Catalogue = c; binary {
 			return event.DecodeBinary(r.http.Header, b, o)

@@ -10,6 +10,11 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
+// repeatFinder is an Events that has event.Options.Repeats.
+type repeatFinder interface {
+	Repeats(e *event.Event) bool
+}
+
 // payloadChecker validates payloads. Its zero value is ready.
 type payloadChecker struct{ schemas payloadschema.Cache }
 

@@ -108,6 +108,36 @@ func TestPublish_declaredCloudTypes(t *testing.T) {
 	}
 }
 
+// remembering knows the events whose payload has the member "sent".
+type remembering struct{ Events }
+
+func (remembering) Repeats(e *event.Event) bool {
+	return e.Account != "" && e.ID != "" && strings.Contains(string(e.Payload), "sent")
+}
+
+// INV event-repeat-passes.
+func TestPublish_repeatAfterTypeChanged(t *testing.T) {
+	t.Parallel()
+	h, plane := eventsHarness(t, withPlatformTypes, func(o *Options) { o.Events = remembering{o.Events} })
+	for _, c := range []struct{ kind, payload, want string }{
+		{"old", `{"sent":1}`, "BILLING old bare"},
+		{"old", `{}`, "is an archived event type"},
+		{"invoice.checked", `{"sent":1}`, "BILLING invoice.checked bare"},
+		{"invoice.checked", `{}`, "/id is required"},
+	} {
+		for form, got := range map[string]string{
+			"plain":  outcomeOf(t, h, plane, nil, jsonf(`{"eventId":"1","event":%q,"payload":%s}`, c.kind, c.payload)),
+			"binary": outcomeOf(t, h, plane, map[string]string{"Ce-Specversion": "1.0", "Ce-Id": "1", "Ce-Source": "/s", "Ce-Type": c.kind}, c.payload),
+		} {
+			if !strings.Contains(got, c.want) {
+				t.Errorf("%s %s, %s: %s, want %s", c.kind, c.payload, form, got, c.want)
+			}
+		}
+	}
+	h.publish(t, typeJSON, `{"event":"old","payload":{"sent":1}}`, 400)
+	h.publish(t, typeJSON, `[{"eventId":"1","event":"old","payload":{"sent":1}},{"eventId":"2","event":"old","payload":{}}]`, 400)
+}
+
 // INV api-events-meet-current-catalogue.
 func TestPublish_catalogueChangedElsewhere(t *testing.T) {
 	t.Parallel()

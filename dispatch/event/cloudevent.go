@@ -39,6 +39,8 @@ type cloudEvent struct {
 	anyAccount, knowsAccounts      bool
 	traces                         bool
 	count                          int
+
+	archived *Error // the refusal of its type, unless the event is a repeat
 }
 
 func (d *decoder) newCloudEvent(at string) *cloudEvent {
@@ -231,7 +233,7 @@ func (c *cloudEvent) finish(d *decoder) (*Event, *Error) {
 	if c.account == "" && c.misnamedAccount != "" && c.misnamedAccount != c.e.Account {
 		return nil, c.fault("account", "is not supported: set the account in the attribute accountid")
 	}
-	if err := d.declare(c.e, c.at+"/"+c.data); err != nil {
+	if err := d.declare(c.e, c.at+"/"+c.data, c.archived); err != nil {
 		return nil, err
 	}
 	return c.e, nil
@@ -315,7 +317,7 @@ func (c *cloudEvent) checkType(d *decoder) *Error {
 	case UnknownEvent:
 		return byCatalogue(at, "does not name an event of this channel")
 	case ArchivedEvent:
-		return byCatalogue(at, archived)
+		c.archived = byCatalogue(at, archived)
 	case ReservedChannel:
 		return c.fault("type", "uses a channel that is reserved for belfry's own events")
 	case KnownEvent:

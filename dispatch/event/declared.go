@@ -89,14 +89,21 @@ func (d *decoder) findChannel(e *Event, at string) *Error {
 	return byCatalogue(at+"/channel", "is required, because no own channel has this event: check the event name, or set the channel")
 }
 
-// declare finishes an event of a known type. at points to its payload.
-func (d *decoder) declare(e *Event, at string) *Error {
-	if t := e.declare(d.o.Catalogue); t.Validate && d.o.CheckPayload != nil {
+// declare finishes an event of a known type. at points to its payload. refusal is set if the type
+// is archived.
+//
+// INV event-repeat-passes: a 4xx says that nothing was accepted, so an accepted event that is
+// posted again is not judged by what has become of its type.
+func (d *decoder) declare(e *Event, at string, refusal *Error) *Error {
+	if t := e.declare(d.o.Catalogue); refusal == nil && t.Validate && d.o.CheckPayload != nil {
 		if err := d.o.CheckPayload(t.Schema, e.Payload); err != nil {
-			return byCatalogue(at+err.Pointer, err.Reason)
+			refusal = byCatalogue(at+err.Pointer, err.Reason)
 		}
 	}
-	return nil
+	if refusal != nil && e.GivenID && d.o.Repeats != nil && d.o.Repeats(e) {
+		return nil
+	}
+	return refusal
 }
 
 func byCatalogue(pointer, reason string) *Error {

@@ -85,6 +85,9 @@ type Options struct {
 	// CheckPayload is asked about events whose type has Validate. Its error points into the
 	// payload. nil: nothing is validated.
 	CheckPayload func(schema, payload json.RawMessage) *Error
+	// Repeats is asked about an event with a given id before it is rejected for an archived type or
+	// by CheckPayload. It passes if the same event was accepted before. nil: none was.
+	Repeats func(e *Event) bool
 	// NewID makes the id of an event that came without one (UUIDv7).
 	NewID func() string
 }
@@ -387,16 +390,17 @@ func (d *decoder) complete(e *Event, at string) *Error {
 	case e.Payload == nil:
 		return &Error{Pointer: at + "/payload", Reason: "must not be null or absent; it must be an object"}
 	}
+	var closed *Error
 	switch d.o.Known(e.Channel, e.Name) {
 	case UnknownChannel:
 		return byCatalogue(at+"/channel", "is not a known channel")
 	case UnknownEvent:
 		return byCatalogue(at+"/event", "is not an event of this channel")
 	case ArchivedEvent:
-		return byCatalogue(at+"/event", archived)
+		closed = byCatalogue(at+"/event", archived)
 	case ReservedChannel:
 		return &Error{Pointer: at + "/channel", Reason: "is reserved for belfry's own events"}
 	case KnownEvent:
 	}
-	return d.declare(e, at+"/payload")
+	return d.declare(e, at+"/payload", closed)
 }

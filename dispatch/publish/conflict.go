@@ -39,6 +39,14 @@ func (p *Publisher) reconsider(ctx context.Context, q *matched, s *proposal, res
 	return nil
 }
 
+// Repeats reports whether this node remembers e, with its id and content, as accepted. Publish
+// then answers it as a duplicate, unless the id expires in between.
+func (p *Publisher) Repeats(e *event.Event) bool {
+	digest, _, known := p.opts.Groups.RememberedBefore(model.MaxEventGroups, e.Account, e.ID, p.opts.Now())
+	identity := event.Identity(e)
+	return known && digest == [16]byte(identity[:16])
+}
+
 // sameEvent reports whether a remembered digest is one of e. The digest of an
 // event as it was spelled may come from another spelling, or another time: then
 // only that event itself can tell, while it is known.

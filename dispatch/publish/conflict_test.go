@@ -76,3 +76,21 @@ func TestPublish_sameEvent(t *testing.T) { //nolint:tparallel // atDesk does
 		})
 	}
 }
+
+func TestPublisher_Repeats(t *testing.T) {
+	atDesk(t, func(d *desk) { d.subscribe("s1", "p1") }, func(d *desk) {
+		if _, _, err := d.group.Propose(d.t.Context(), outbox.Encode(&outbox.Raise{Level: model.LevelThree})); err != nil {
+			d.t.Fatal(err)
+		}
+		d.must(sms("DELIVERY", "a", `{"n":1}`))
+		foreign := sms("DELIVERY", "a", `{"n":1}`)
+		foreign.Account = "another"
+		for e, want := range map[*event.Event]bool{
+			sms("DELIVERY", "a", `{"n":1.0}`): true, sms("DELIVERY", "a", `{"n":2}`): false, sms("DELIVERY", "b", `{"n":1}`): false, foreign: false,
+		} {
+			if d.p.Repeats(e) != want {
+				d.t.Errorf("%s of %s with %s: want %t", e.ID, e.Account, e.Payload, want)
+			}
+		}
+	})
+}

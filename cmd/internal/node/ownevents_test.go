@@ -63,6 +63,9 @@ func TestNode_ownEvents(t *testing.T) {
 	if got, _ := c.served(n2, http.MethodPost, "/events/1/events", json.RawMessage(`{"event":"invoice.paid","payload":{}}`)); got.status != http.StatusBadRequest || !strings.Contains(got.String(), "archived") {
 		t.Errorf("an archived type: %s", got)
 	}
+	if got := send(n1, http.MethodPost, "/events/1/events", `{"eventId":"e2","event":"invoice.paid","payload":{"n":2}}`); !strings.Contains(got.String(), "DUPLICATE") {
+		t.Errorf("an accepted event of an archived type: %s", got)
+	}
 
 	send(n1, http.MethodPut, "/subscriptions/1/profiles/ordered", `{"paused":false}`)
 	expect := func(h *dispatchtest.Receiver, id, body string) string {

@@ -15,6 +15,7 @@ type Events struct {
 
 	Publisher interface {
 		Publish(ctx context.Context, es []*event.Event) ([]event.Receipt, error)
+		Repeats(e *event.Event) bool
 	}
 	// MatchedAt returns the config index at which events are matched.
 	MatchedAt func() uint64
@@ -56,6 +57,17 @@ func (t Events) Publish(ctx context.Context, es []*event.Event) ([]event.Receipt
 		t.Service.CountMatches(es, receipts)
 	}
 	return receipts, err
+}
+
+// Repeats reports whether the same event was accepted before, in the account that has its id today.
+func (t Events) Repeats(e *event.Event) bool {
+	a, err := t.Config.Account(e.Account)
+	if err != nil {
+		return false
+	}
+	of := *e
+	of.Account = a.EventName()
+	return t.Publisher.Repeats(&of)
 }
 
 // unknownAccount rejects a request because of the account of one event. It names that

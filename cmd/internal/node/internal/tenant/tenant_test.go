@@ -46,6 +46,8 @@ func (p *takes) Publish(_ context.Context, es []*event.Event) ([]event.Receipt, 
 	return make([]event.Receipt, len(es)), nil
 }
 
+func (p *takes) Repeats(e *event.Event) bool { return slices.Contains(p.accounts, e.Account) }
+
 func TestEvents(t *testing.T) {
 	t.Parallel()
 	p := &takes{}
@@ -83,6 +85,12 @@ func TestEvents(t *testing.T) {
 	}
 	if want := []string{"old", "old", "new@17", "new@17", "new@17", "old", "new@17"}; !slices.Equal(p.accounts, want) {
 		t.Errorf("published for %v, want %v", p.accounts, want)
+	}
+	config["old"] = model.Account{ID: "old", Generation: 18}
+	for account, want := range map[string]bool{"new": true, "old": false, "gone": false} {
+		if plane.Repeats(&event.Event{Account: account}) != want {
+			t.Errorf("an event of %s is a repeat: want %t", account, want)
+		}
 	}
 }
 
