@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"slices"
 	"reflect"
 
 	"example.com/belfry/api/internal/wire"
@@ -23,13 +24,18 @@ type Defaults interface {
 type defaultsHandler struct{ defaults Defaults }
 
 func (h *defaultsHandler) routes() []route {
-	return requires(h.defaults, "the defaults of profiles are not available on this node", []route{
-		{method: http.MethodGet, path: defaultsPath, scope: scopeCaller, read: true, handle: h.getDefaults},
-		{method: http.MethodPut, path: defaultsPath, scope: model.ScopeAdminAccounts, handle: h.setDefaults},
-	})
+	return slices.Concat(
+		[]route{{method: http.MethodGet, path: defaultsPath, scope: scopeCaller, read: true, handle: h.getDefaults}},
+		requires(h.defaults, "the defaults of profiles cannot be set on this node", []route{
+			{method: http.MethodPut, path: defaultsPath, scope: model.ScopeAdminAccounts, handle: h.setDefaults},
+		}),
+	)
 }
 
 func (h *defaultsHandler) getDefaults(r *request) error {
+	if h.defaults == nil { // a server that keeps none has none
+		return r.json(http.StatusOK, wire.ProfileDefaults{})
+	}
 	d, err := h.defaults.Get()
 	if err != nil {
 		return err

@@ -83,6 +83,9 @@ func listChannels(v *visit) (*answer, error) {
 		return nil, err
 	}
 	view := channelsView{Filter: v.filters("q")}
+	if wrong := model.CheckText(view.Filter.Text("q"), 0, model.MaxTextLength); wrong != "" {
+		return v.invalid(view, view.Filter, model.Invalid("q", "%s", wrong), "q")
+	}
 	for _, c := range cat.Channels() {
 		switch {
 		case c.Own:
