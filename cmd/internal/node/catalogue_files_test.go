@@ -94,7 +94,7 @@ func TestApply_platform(t *testing.T) {
 	s := newShell(t)
 	changed := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(platformFile) }
 	for wrong, want := range map[string]string{
-		changed("total: 1.50", "total: x"):                          "f.yaml:7: channel BILLING: event type invoice.paid: example does not match the schema",
+		changed("total: 1.50", "total: x"):                          "f.yaml:7: channel BILLING: event type invoice.paid: example would be rejected as a payload",
 		changed("- invoice.voided", "- a b"):                        "f.yaml:4: channel BILLING: event type a b: name may contain only",
 		changed("validate:", "valid:"):                              "f.yaml:6: channel BILLING: event type invoice.paid: valid is not a known field",
 		changed("name: SMS", "name: BILLING"):                       "f.yaml:9: channel BILLING: name is a duplicate of " + s.dir + "/f.yaml:2",
@@ -157,7 +157,7 @@ profiles: [{profileId: p, delivery: PULL}]
 subscriptions: [{channel: BIG, subscriptionId: s, events: [e32], profile: {profileId: p}}]
 `
 	s.write("hooks.yaml", hooks(34, "string", "a"))
-	s.apply(file, 1, "f.yaml:4: channel BIG: event type e33: example does not match")
+	s.apply(file, 1, "f.yaml:4: channel BIG: event type e33: example would be rejected as a payload")
 	s.write("hooks.yaml", hooks(34, "object", "a")+"  bad name: {post: {}}\n")
 	s.apply(file, 1, "f.yaml:3: channel BIG: event type bad name: name may contain only")
 	s.run("get channel BIG", 1)
