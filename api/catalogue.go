@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"example.com/belfry/api/internal/payloadschema"
+	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
@@ -34,7 +35,11 @@ type Channels interface {
 }
 
 // catalogueHandler serves the channels of the catalogue.
-type catalogueHandler struct{ channels Channels }
+type catalogueHandler struct {
+	channels Channels
+	// sending has the bytes of the responses in flight: any caller can ask for all schemas.
+	sending *fairshare.Bytes
+}
 
 func (h *catalogueHandler) routes() []route {
 	const admin = model.ScopeAdminAccounts
@@ -108,7 +113,22 @@ func (h *catalogueHandler) listChannels(r *request) error {
 	for _, c := range r.catalogue().Channels() {
 		out.Results = append(out.Results, channelWire(c, short, nil))
 	}
-	return r.json(http.StatusOK, out)
+	return h.send(r, out.Results, func() error { return r.json(http.StatusOK, out) })
+}
+
+// send writes a response with these channels, if the caller's account has room for it.
+func (h *catalogueHandler) send(r *request, channels []wire.Channel, write func() error) error {
+	var size int64
+	for _, c := range channels {
+		for _, t := range c.Events {
+			size += int64(len(t.Name) + len(t.Description) + len(t.Example) + len(t.Schema))
+		}
+	}
+	if !h.sending.Take(r.caller.account, size) {
+		return model.Errorf(model.CodeLimit, "too many large responses of the catalogue are in progress: try again, or ask for less with view=summary or event")
+	}
+	defer h.sending.Give(r.caller.account, size)
+	return write()
 }
 
 // stored is the channel of the path.
@@ -127,15 +147,21 @@ func (h *catalogueHandler) getChannel(r *request) error {
 	if err := q.err(); err != nil {
 		return err
 	}
-	return h.answer(r, short, events)
-}
-
-func (h *catalogueHandler) answer(r *request, summary bool, events []string) error {
 	c, err := h.stored(r)
 	if err != nil {
 		return err
 	}
-	return r.object(c, channelWire(c, summary, events))
+	out := channelWire(c, short, events)
+	return h.send(r, []wire.Channel{out}, func() error { return r.object(c, out) })
+}
+
+// changed responds to a change, which is made by now and must not be reported as rejected.
+func (h *catalogueHandler) changed(r *request, summary bool) error {
+	c, err := h.stored(r)
+	if err != nil {
+		return err
+	}
+	return r.object(c, channelWire(c, summary, nil))
 }
 
 func (h *catalogueHandler) decode(r *request, dst any) error {
@@ -162,7 +188,7 @@ func (h *catalogueHandler) putChannel(r *request) error {
 	if err := h.change(r, in.Spec().Change(), in.Events); err != nil {
 		return err
 	}
-	return h.answer(r, false, nil)
+	return h.changed(r, false)
 }
 
 // updateChannel answers with the summary, because a large channel is sent in many parts.
@@ -175,7 +201,7 @@ func (h *catalogueHandler) updateChannel(r *request) error {
 	if err := h.change(r, c, in.Events); err != nil {
 		return err
 	}
-	return h.answer(r, true, nil)
+	return h.changed(r, true)
 }
 
 func (h *catalogueHandler) change(r *request, c model.ChannelChange, events []wire.EventType) error {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -180,6 +182,39 @@ func TestCatalogue_laggingNode(t *testing.T) {
 		})
 		h.must(t, "POST", contractPrefix+"/subscription/"+channel, keyManage, `{"subscriptionId":"s","events":["x"],"profile":{"profileId":"p","webhook":{"notifyUrl":"https://hooks.acme.example/in"}}}`, 201)
 	}
+}
+
+// stalledWriter is a client that has not read its response yet while meanwhile runs.
+type stalledWriter struct {
+	*httptest.ResponseRecorder
+	meanwhile func()
+}
+
+func (w stalledWriter) Write(b []byte) (int, error) {
+	w.meanwhile()
+	return w.ResponseRecorder.Write(b)
+}
+
+func TestCatalogue_responsesInFlight(t *testing.T) {
+	t.Parallel()
+	const size = 10_000 // of the event type
+	h := newHarness(t, func(o *Options) { o.Limits.CatalogueBytes = 4 * size })
+	h.must(t, "PUT", billingPath, keyAdmin, `{"events":[{"name":"a","description":"`+strings.Repeat("x", size-1)+`"}]}`, 200)
+	while := func(meanwhile func()) {
+		r, w := httptest.NewRequestWithContext(t.Context(), "GET", billingPath, http.NoBody), stalledWriter{httptest.NewRecorder(), meanwhile}
+		r.Header.Set("Authorization", "App "+keyAdmin)
+		if h.ServeHTTP(w, r); w.Code != http.StatusOK {
+			t.Errorf("a response within the limit: %d", w.Code)
+		}
+	}
+	while(func() {
+		while(func() {
+			h.must(t, "GET", billingPath, keyAdmin, "", 429)
+			h.must(t, "GET", channelsPath, keyAdmin, "", 429)
+			h.must(t, "GET", billingPath, keyManage, "", 200) // of another account
+		})
+	})
+	h.must(t, "GET", channelsPath, keyAdmin, "", 200)
 }
 
 func TestCatalogue_document(t *testing.T) {

@@ -77,7 +77,7 @@ func (s *Server) routes() []route {
 		taking(noAccount,
 			(&accountHandler{reader: o.Reader, writer: o.Writer, lists: lists}).routes(),
 			audit.deletedAccountRoutes(),
-			(&catalogueHandler{channels: o.Channels}).routes(),
+			(&catalogueHandler{channels: o.Channels, sending: fairshare.NewBytes(o.Limits.CatalogueBytes)}).routes(),
 			(&defaultsHandler{defaults: o.Defaults}).routes(),
 			(&quotaHandler{quotas: o.Quotas}).routes(),
 			(&clusterHandler{cluster: o.Cluster}).routes(),

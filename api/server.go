@@ -71,6 +71,8 @@ type Limits struct {
 	// together, and for a name that has signed in from there. Defaults 10, 5 min.
 	FailedLogins      int
 	FailedLoginWindow time.Duration
+	// CatalogueBytes bounds the responses of the catalogue that are in flight. One account gets half at most. Default 512 MiB.
+	CatalogueBytes int64
 	// SessionLifetime and BearerLifetime are those of tokens. Default 1 h.
 	SessionLifetime, BearerLifetime time.Duration
 	// SessionLimit is how long after the sign-in the tokens of a session can be
@@ -133,6 +135,7 @@ func (l *Limits) fill() {
 	def(&l.FailedLogins, defaultFailedLogins)
 	def(&l.FailedLoginWindow, 5*time.Minute)
 	def(&l.SessionLifetime, time.Hour)
+	def(&l.CatalogueBytes, 512<<20)
 	def(&l.BearerLifetime, time.Hour)
 	def(&l.SessionLimit, DefaultSessionLimit)
 	def(&l.LinearizeTimeout, 5*time.Second)
