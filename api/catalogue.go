@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"slices"
 
-	"example.com/belfry/api/internal/payloadschema"
 	"example.com/belfry/api/internal/fairshare"
+	"example.com/belfry/api/internal/payloadschema"
 	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"

@@ -3,8 +3,8 @@ package api
 import (
 	"context"
 	"net/http"
-	"slices"
 	"reflect"
+	"slices"
 
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"

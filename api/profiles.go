@@ -124,6 +124,7 @@ func (h *profileHandler) updateProfile(r *request) error {
 	}
 	patch.ResponseRegex.ApplyTo(&old.ResponseRegex)
 	r.warnOfRegex(refs.ProfileID, old.ResponseRegex)
+	warnOfLostOverlap(r, old, patch, h.drafts.now())
 	h.certs.warnOfCertificate(r, refs.ProfileID)
 	return r.json(http.StatusOK, h.offerReplay(refs, old, patch))
 }
@@ -196,7 +197,7 @@ func (dr *drafter) profileDraft(r *request, in profileIn, prefix string, v *mode
 	model.ValidateProfile(d.Profile, prefix, v)
 	model.CheckNewHeaders(d.Headers, nil, prefix, v)
 	r.warnOfRegex(in.ProfileID, d.ResponseRegex)
-	if in.Signing.Value.Secret == model.SecretMask {
+	if in.Signing.Value.Secret.Value == model.SecretMask {
 		r.warnOfProfile(in.ProfileID, wire.WarningOtherSecret)
 	}
 	return d

@@ -168,7 +168,7 @@ func (h *signingHandler) rotate(ctx context.Context, r *request, next model.Supp
 
 // signingMembers puts the field signing of a profile into p. Only a secret that is given changes
 // the secret: a receiver must not lose it because a field was cleared.
-func signingMembers(in model.Opt[wire.ProfileSigning], prefix string, p *model.ProfilePatch, v *model.Violations) {
+func signingMembers(in model.Opt[schemeIn], prefix string, p *model.ProfilePatch, v *model.Violations) {
 	if !in.Set {
 		return
 	}
@@ -176,19 +176,31 @@ func signingMembers(in model.Opt[wire.ProfileSigning], prefix string, p *model.P
 	if p.Signature = model.Some(sig); sig.Scheme != "" { // without one, Apply knows it
 		model.CheckSigningScheme(sig, prefix, v)
 	}
-	if secret := model.NewSuppliedSecret(model.NewSecret(in.Value.Secret), prefix+"signing.secret", v); !secret.IsZero() {
+	if in.Value.Secret == model.Some("") { // a variable that a script has not set
+		v.Add(prefix+"signing.secret", "must not be empty: leave it out to keep the secret, or to get a generated one")
+	}
+	if secret := model.NewSuppliedSecret(model.NewSecret(in.Value.Secret.Value), prefix+"signing.secret", v); !secret.IsZero() {
 		p.SigningSecret = model.Some(secret)
 	}
 }
 
 // keepScheme lets an update that names no scheme keep the one that the profile has.
-func keepScheme(p *model.ProfilePatch, in model.Opt[wire.ProfileSigning], old model.Profile) {
+func keepScheme(p *model.ProfilePatch, in model.Opt[schemeIn], old model.Profile) {
 	switch {
 	case !given(in) || in.Value.Scheme != "":
 	case in.Value.Header == "":
 		p.Signature = model.Opt[model.SigningScheme]{}
 	default:
 		p.Signature.Value.Scheme = old.Signature.Scheme
+	}
+}
+
+// warnOfLostOverlap says that a profile's new scheme has no room for the signature of its previous secret.
+func warnOfLostOverlap(r *request, old model.Profile, patch model.ProfilePatch, now time.Time) {
+	before, _ := old.Effective().Signature.Row()
+	after, known := patch.Apply(old).Effective().Signature.Row()
+	if known && before.Overlaps() && !after.Overlaps() && old.Signing.PreviousUntil.After(now) {
+		r.warnOfProfile(old.ID, after.Header()+" has room for only one signature, so the previous secret does not sign it")
 	}
 }
 

@@ -42,6 +42,7 @@ type (
 		Webhook   model.Opt[webhookIn]  `json:"webhook"`
 		Security  model.Opt[securityIn] `json:"security"`
 		Retry     model.Opt[retryIn]    `json:"retry"`
+		Signing   model.Opt[schemeIn]   `json:"signing"`
 		wire.ProfileUpdate
 
 		// What responses say of a disabled profile may be sent back; see echoesDisabling.
@@ -55,6 +56,12 @@ type (
 	webhookIn struct {
 		NotifyURL   model.Opt[string] `json:"notifyUrl"`
 		ContentType model.Opt[string] `json:"contentType"`
+	}
+
+	schemeIn struct {
+		Scheme string            `json:"scheme"`
+		Secret model.Opt[string] `json:"secret"`
+		Header string            `json:"header"`
 	}
 
 	retryIn struct {

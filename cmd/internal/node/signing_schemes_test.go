@@ -159,6 +159,7 @@ func TestSigning_refusals(t *testing.T) {
 	}{
 		{"signing.scheme", fields{"scheme": "Stripe"}, nil},
 		{"signing.secret", fields{"scheme": "svix", "secret": "canary is no base64"}, nil},
+		{"signing.secret", fields{"scheme": "github", "secret": ""}, nil},
 		{"signing.secret", fields{"secret": "whsec_canary_no_base64"}, nil},
 		{"signing.secret", fields{"scheme": "github", "secret": "canary\n"}, nil},
 		{"signing.secret", fields{"scheme": "github", "secret": strings.Repeat("x", model.MaxSigningSecret+1)}, nil},
@@ -178,6 +179,23 @@ func TestSigning_refusals(t *testing.T) {
 	s.refuses(http.MethodPut, profiles+"/p", fields{"signing": fields{"scheme": "svix"}}, "signing.secret")
 	s.refuses(http.MethodPut, "/subscriptions/1/security/c", fields{"type": "CUSTOM", "credentials": fields{"headers": fields{"X-Webhook-Signature": "t"}}}, "credentials")
 	s.refuses(http.MethodPost, "/events/1/profiles/p/signing-secret/rotate", fields{"secretKey": model.SecretMask}, "secretKey")
+}
+
+func TestSigning_schemeWithoutOverlapWarns(t *testing.T) {
+	t.Parallel()
+	s := newSigner(t)
+	s.create("p", fields{"scheme": "stripe"}, nil)
+	warns := func(scheme string) bool {
+		a := s.must(s.n, http.MethodPut, "/subscriptions/1/profiles/p", fields{"signing": fields{"scheme": scheme}})
+		return strings.Contains(a.header.Get("Belfry-Warning"), "room for only one signature")
+	}
+	if warns("github") || warns("stripe") {
+		t.Error("a warning without a previous secret")
+	}
+	s.must(s.n, http.MethodPost, "/events/1/profiles/p/signing-secret/rotate", nil)
+	if warns("svix") || !warns("github") {
+		t.Error("only the scheme that drops the previous secret's signature should warn")
+	}
 }
 
 // An export changes nothing on its own cluster, and says nothing there. Elsewhere it warns, or brings
