@@ -75,6 +75,10 @@ func TestBrowser_renewal(t *testing.T) {
 	u.Go(decode[struct{ URL string }](t, u.c.must(u.node, http.MethodPost, acmePortalLinks, map[string]string{})).URL)
 	u.Press("button.primary")
 	u.See("Acme Ltd")
+	u.See("certificate expired")
+	u.Press(`tbody th a[href$="/endpoints/orders"]`)
+	u.See("shop has expired")
+	u.Press(".side .advanced > summary")
 	renew("customer", hook.ca, "did not pass the test for 1 profile")
 	if text := strings.ToLower(u.Text("main")); strings.Contains(text, "node") || strings.Contains(text, "cluster") {
 		t.Errorf("the portal says:\n%s", text)
