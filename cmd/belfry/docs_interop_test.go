@@ -34,6 +34,7 @@ createKey getKey listKeys issueToken showSession updateKey deleteKey listAudit u
 listNodes listPartitions showClusterHealth listDigests listEventGroups setEventGroups backUp showMasterKeys rotateMasterKey
 showAuthority createJoinToken listJoinTokens revokeJoinToken
 delete-subscription delete-profile delete-security-settings
+putChannel updateChannel getChannel listChannels deleteChannel setProfileDefaults getProfileDefaults
 getConfigurationSchema applyConfiguration
 drainNode undrainNode transferLeader removeNode`
 
