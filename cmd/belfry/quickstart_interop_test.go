@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"example.com/belfry/dispatch/dispatchtest"
@@ -28,7 +29,10 @@ func TestInterop_quickstart(t *testing.T) {
 	if err := errors.Join(err, os.Symlink(docs, filepath.Join(dir, "docs")), os.Mkdir(filepath.Join(dir, "bin"), 0o700), os.Symlink(binary, filepath.Join(dir, "bin/belfry"))); err != nil {
 		t.Fatal(err)
 	}
-	start(t, dir, nil, "demo", "--port", port).waitFor(t, "Press Ctrl-C to stop.") // make run
+	demo := start(t, dir, nil, "demo", "--port", port) // make run
+	defer demo.exit(t)
+	defer demo.Signal(syscall.SIGINT) // a demo that is killed leaves its node running
+	demo.waitFor(t, "Press Ctrl-C to stop.")
 	shell := func(commands string) running {
 		commands = strings.NewReplacer("http://127.0.0.1:8600", "http://127.0.0.1:"+port, "http://127.0.0.1:9000", hook.URL, "bin/belfry listen", "exec bin/belfry listen").Replace(commands)
 		cmd := exec.Command("bash", "-euc", commands)
