@@ -25,6 +25,10 @@ const (
 	DefaultUserAgent     = "belfry"
 	DefaultMaxTransports = 1024
 	DefaultMaxTokens     = 4096
+	// DefaultMaxConnections and DefaultMaxSessions suit a small machine. A node sizes
+	// them by its own.
+	DefaultMaxConnections = 4096
+	DefaultMaxSessions    = 16_384
 	// DefaultMaxAttemptDuration is the sum of the longest connectTimeout and
 	// the longest readTimeout of the contract. It ends what sends a byte now
 	// and then for ever.
@@ -45,6 +49,10 @@ type SenderOptions struct {
 	MaxTransports      int           // TLS identities with open connections; 0: DefaultMaxTransports
 	MaxTokens          int           // access tokens kept; 0: DefaultMaxTokens
 	MaxAttemptDuration time.Duration // of one Send, all included; 0: DefaultMaxAttemptDuration
+	// MaxConnections is the number of open connections above which idle ones are closed.
+	// A request never waits for it. 0: DefaultMaxConnections.
+	MaxConnections int
+	MaxSessions    int // TLS sessions kept for resumption; 0: DefaultMaxSessions
 
 	// OnRefreshToken is called, on a goroutine of its own, when a token
 	// endpoint has replaced the refresh token of a profile's setting. Close waits
