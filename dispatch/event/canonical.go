@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"sync"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -15,7 +16,8 @@ import (
 // two integers that a float64 cannot tell apart are two values. Members of the
 // same name are all kept, in their order, because readers do not agree which of
 // them counts. What is not valid JSON, or too deep, is returned as it is.
-func canonical(raw []byte) []byte {
+// The result is valid until the next call.
+func (w *rewriter) canonical(raw []byte) []byte {
 	check := scanner{b: raw}
 	if check.skip(MaxJSONDepth+1) != scanOK {
 		return raw
@@ -23,17 +25,21 @@ func canonical(raw []byte) []byte {
 	if check.space(); check.i < len(raw) {
 		return raw
 	}
-	w := rewriter{scanner: scanner{b: raw}, out: make([]byte, 0, len(raw)+8)}
+	w.scanner, w.out = scanner{b: raw}, slices.Grow(w.out[:0], len(raw)+8)
 	w.value()
+	w.b = nil
 	return w.out
 }
+
+// rewriters keeps their buffers between events.
+var rewriters = sync.Pool{New: func() any { return new(rewriter) }}
 
 // rewriter walks a value that skip has checked.
 type rewriter struct {
 	scanner
 	out     []byte
 	members []span // of the objects around the current place
-	text    []byte // the string that was read last
+	text    []byte // the string that is unescaped, or the members that are sorted
 }
 
 // span is where out has a member: its name in quotes, the rest, and a comma.
@@ -103,10 +109,10 @@ func (w *rewriter) sort(start int, members []span) {
 		return
 	}
 	slices.SortStableFunc(members, byName)
-	was := slices.Clone(w.out[start:])
+	w.text = append(w.text[:0], w.out[start:]...)
 	w.out = w.out[:start]
 	for _, m := range members {
-		w.out = append(w.out, was[m.from-start:m.to-start]...)
+		w.out = append(w.out, w.text[m.from-start:m.to-start]...)
 	}
 }
 
@@ -114,15 +120,20 @@ func (w *rewriter) sort(start int, members []span) {
 // have, becomes the three bytes that it would be: no other text has them.
 func (w *rewriter) string() {
 	from := w.i
-	w.scanner.text()
+	w.checkedText()
 	s := w.b[from+1 : w.i-1]
-	if bytes.IndexByte(s, '\\') >= 0 {
-		w.text = unescape(w.text[:0], s)
-		s = w.text
+	if bytes.IndexByte(s, '\\') < 0 {
+		w.out = append(w.out, w.b[from:w.i]...)
+		return
 	}
+	w.text = unescape(w.text[:0], s)
 	w.out = append(w.out, '"')
-	for _, c := range s {
-		w.char(c)
+	for s = w.text; len(s) > 0; {
+		n := plainRun(s)
+		if w.out, s = append(w.out, s[:n]...), s[n:]; len(s) > 0 {
+			w.char(s[0])
+			s = s[1:]
+		}
 	}
 	w.out = append(w.out, '"')
 }
@@ -131,6 +142,7 @@ func (w *rewriter) string() {
 // the second of these.
 const shortEscapes = "\"\"\\\\\bb\ff\nn\rr\tt"
 
+// char escapes a character that cannot stand for itself.
 func (w *rewriter) char(c byte) {
 	for i := 0; i < len(shortEscapes); i += 2 {
 		if shortEscapes[i] == c {
@@ -138,12 +150,8 @@ func (w *rewriter) char(c byte) {
 			return
 		}
 	}
-	if c < 0x20 {
-		const hex = "0123456789abcdef"
-		w.out = append(w.out, '\\', 'u', '0', '0', hex[c>>4], hex[c&15])
-		return
-	}
-	w.out = append(w.out, c)
+	const hex = "0123456789abcdef"
+	w.out = append(w.out, '\\', 'u', '0', '0', hex[c>>4], hex[c&15])
 }
 
 // unescape appends the text of a string that was checked, without its quotes.
@@ -205,6 +213,9 @@ const (
 // appendNumber writes a number in the one way that all its spellings have: 100
 // for 1e2 and 100.0, 0.5 for 5E-1, 0 for -0. No digit is lost.
 func appendNumber(b, raw []byte) []byte {
+	if last := raw[len(raw)-1]; last != '0' && !bytes.ContainsAny(raw, ".eE") { // most are written that way
+		return append(b, raw...)
+	}
 	number, power := raw, []byte(nil)
 	if i := bytes.IndexAny(raw, "eE"); i >= 0 {
 		number, power = raw[:i], raw[i+1:]

@@ -1,6 +1,8 @@
 package event
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -8,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 )
 
 // What is one value in other spellings is one text in the canonical one, and
@@ -204,4 +207,49 @@ func FuzzCanonical(f *testing.F) {
 			t.Fatalf("%q becomes %q, another value", b, got)
 		}
 	})
+}
+
+func canonical(raw []byte) []byte { return new(rewriter).canonical(raw) }
+
+// Identities are stored, so none may ever change. The sum is that of release 0.2.
+func TestIdentity_asReleased(t *testing.T) {
+	t.Parallel()
+	r := rand.New(rand.NewPCG(1, 2))
+	pick := func(of ...string) string { return of[r.IntN(len(of))] }
+	text := func() string {
+		var b strings.Builder
+		for range r.IntN(12) {
+			b.WriteString(pick("a", "plain text", "é", "\x7f", `\"`, `\\`, `\/`, `\n`, `\u0001`, `\u0041`, `\ud83d`, `\ude00`))
+		}
+		return `"` + b.String() + `"`
+	}
+	var value func(depth int) string
+	value = func(depth int) string {
+		kind := r.IntN(2 + min(depth, 3))
+		if kind < 2 {
+			return pick(text(), "null", pick("", "-")+pick("0", "7", "10", "1203", "1"+strings.Repeat("0", 25))+pick("", "", ".0", ".25")+pick("", "", "e1", "E-31"))
+		}
+		items := make([]string, r.IntN(5))
+		for i := range items {
+			if items[i] = value(depth - 1); kind > 2 {
+				items[i] = text() + ": " + items[i]
+			}
+		}
+		if kind > 2 {
+			return "{" + strings.Join(items, ", ") + "}"
+		}
+		return "[" + strings.Join(items, ",") + "]"
+	}
+	all := sha256.New()
+	for range 5000 {
+		e := &Event{Account: "acme", ID: text(), Channel: "SMS", Name: "CLICK", User: text(), Payload: []byte(value(3))}
+		if r.IntN(4) == 0 {
+			e.Webhook, e.OccurredAt = &Webhook{URL: text(), Notify: new(r.IntN(2) == 0)}, time.Unix(r.Int64N(1<<31), 5)
+		}
+		identity, digest := Identity(e), Digest(e)
+		all.Write(append(identity[:], digest[:]...))
+	}
+	if got, want := hex.EncodeToString(all.Sum(nil)[:16]), "ab1cfe86c3017f08928f0d6d550dc4e2"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
 }

@@ -13,6 +13,9 @@ const headerPrefix = "ce-"
 // binary mode: any of the attributes that every event has is there.
 func Binary(header map[string][]string) bool {
 	for name := range header {
+		if len(name) < len(headerPrefix) || !strings.EqualFold(name[:len(headerPrefix)], headerPrefix) {
+			continue
+		}
 		switch strings.ToLower(name) {
 		case "ce-specversion", "ce-id", "ce-source", "ce-type":
 			return true

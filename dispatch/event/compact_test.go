@@ -3,6 +3,7 @@ package event
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 	"testing"
 )
 
@@ -15,4 +16,21 @@ func FuzzCompact(f *testing.F) {
 			t.Errorf("%q: %q, want %q", v, compact(v), &want)
 		}
 	})
+}
+
+func TestPlainRun_everyPairOfBytes(t *testing.T) {
+	t.Parallel()
+	for at := range 10 {
+		b := []byte("abcdefghijk")
+		for pair := range 1 << 16 {
+			b[at], b[at+1] = byte(pair>>8), byte(pair)
+			want := slices.IndexFunc(b, func(c byte) bool { return c < 0x20 || c == '"' || c == '\\' })
+			if want < 0 {
+				want = len(b)
+			}
+			if got := plainRun(b); got != want {
+				t.Fatalf("%q: %d, want %d", b, got, want)
+			}
+		}
+	}
 }

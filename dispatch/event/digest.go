@@ -3,7 +3,6 @@ package event
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"hash"
 )
 
 // The first thing hashed, by which the digests of two forms differ.
@@ -19,21 +18,13 @@ const (
 // OccurredAt does not count either: a sender that builds an event again may
 // stamp it again. The first bytes are zeros, see IsIdentity.
 func Identity(e *Event) (sum [32]byte) {
-	h := sha256.New()
-	digestTexts(h, identityVersion, e)
 	webhook := "notify"
-	var url, contentType string
-	if e.Webhook != nil {
-		url, contentType = e.Webhook.URL, e.Webhook.ContentType
-	}
 	if e.Suppressed() {
 		webhook = "silent"
 	}
-	digestBytes(h, []byte(webhook))
-	digestBytes(h, []byte(url))
-	digestBytes(h, []byte(contentType))
-	digestBytes(h, canonical(e.Payload))
-	h.Sum(sum[:0])
+	w := rewriters.Get().(*rewriter)
+	defer rewriters.Put(w)
+	sum = digest(appendTexts(make([]byte, 0, usualTexts), identityVersion, e), webhook, e.Webhook, w.canonical(e.Payload))
 	clear(sum[:identityZeros])
 	return sum
 }
@@ -50,18 +41,13 @@ func IsIdentity(digest [16]byte) bool { return [identityZeros]byte(digest[:]) ==
 // build agrees. Instants count, not their zones; of the payload, white space
 // between tokens does not count once Decode removed it, all else does.
 func Digest(e *Event) (sum [32]byte) {
-	h := sha256.New()
-	digestTexts(h, digestVersion, e)
 	var at []byte
 	if !e.OccurredAt.IsZero() {
 		at = binary.BigEndian.AppendUint64(at, uint64(e.OccurredAt.Unix()))       //nolint:gosec // any bits will do
 		at = binary.BigEndian.AppendUint32(at, uint32(e.OccurredAt.Nanosecond())) //nolint:gosec // below 1e9
 	}
-	digestBytes(h, at)
 	webhook := "none"
-	var url, contentType string
 	if w := e.Webhook; w != nil {
-		url, contentType = w.URL, w.ContentType
 		switch {
 		case w.Notify == nil:
 			webhook = "default"
@@ -71,29 +57,39 @@ func Digest(e *Event) (sum [32]byte) {
 			webhook = "silent"
 		}
 	}
-	digestBytes(h, []byte(webhook))
-	digestBytes(h, []byte(url))
-	digestBytes(h, []byte(contentType))
-	digestBytes(h, e.Payload)
+	return digest(appendMember(appendTexts(make([]byte, 0, usualTexts), digestVersion, e), string(at)), webhook, e.Webhook, e.Payload)
+}
+
+// usualTexts bytes hold what is hashed of most events beside their payload.
+const usualTexts = 512
+
+// digest hashes b, the webhook and the payload.
+func digest(b []byte, webhook string, w *Webhook, payload []byte) (sum [32]byte) {
+	var url, contentType string
+	if w != nil {
+		url, contentType = w.URL, w.ContentType
+	}
+	b = appendMember(appendMember(appendMember(b, webhook), url), contentType)
+	h := sha256.New()
+	h.Write(binary.BigEndian.AppendUint64(b, uint64(len(payload))))
+	h.Write(payload)
 	h.Sum(sum[:0])
 	return sum
 }
 
-// digestTexts hashes the version and the plain text members.
-func digestTexts(h hash.Hash, version string, e *Event) {
+// appendTexts appends the version and the plain text members.
+func appendTexts(b []byte, version string, e *Event) []byte {
 	for _, s := range []string{
 		version, e.Account, e.ID, e.Channel, e.Name, e.Format, e.ApplicationID, e.EntityID, e.CallsConfigurationID,
 		e.Resource, e.User, e.OrderingKey,
 	} {
-		digestBytes(h, []byte(s))
+		b = appendMember(b, s)
 	}
+	return b
 }
 
-// digestBytes hashes b with its length before it, so that no two lists of
+// appendMember appends s with its length before it, so that no two lists of
 // members run together to the same bytes.
-func digestBytes(h hash.Hash, b []byte) {
-	var n [8]byte
-	binary.BigEndian.PutUint64(n[:], uint64(len(b)))
-	h.Write(n[:])
-	h.Write(b)
+func appendMember(b []byte, s string) []byte {
+	return append(binary.BigEndian.AppendUint64(b, uint64(len(s))), s...)
 }

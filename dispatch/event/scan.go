@@ -2,7 +2,9 @@ package event
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
+	"math/bits"
 	"strconv"
 )
 
@@ -140,13 +142,20 @@ func (s *scanner) text() scanResult {
 }
 
 // plainRun counts the bytes at the start of b that stand for themselves in a string.
-func plainRun(b []byte) int {
-	for i, c := range b {
-		if c < 0x20 || c == '"' || c == '\\' {
-			return i
+func plainRun(b []byte) (n int) {
+	const ones, tops = 0x0101010101010101, 0x8080808080808080
+	for ; len(b)-n >= 8; n += 8 {
+		// Of eight bytes at once: one below what is subtracted gains its top bit. Its borrow
+		// can falsify only the bytes after it.
+		w := binary.LittleEndian.Uint64(b[n:])
+		if stop := ((w - 0x20*ones) | ((w ^ '"'*ones) - ones) | ((w ^ '\\'*ones) - ones)) &^ w & tops; stop != 0 {
+			return n + bits.TrailingZeros64(stop)/8
 		}
 	}
-	return len(b)
+	for n < len(b) && b[n] >= 0x20 && b[n] != '"' && b[n] != '\\' {
+		n++
+	}
+	return n
 }
 
 // compact copies a value that skip has moved over, without the white space between its
@@ -156,7 +165,7 @@ func compact(v []byte) []byte {
 	for s := (scanner{b: v}); s.i < len(v); {
 		switch c := v[s.i]; {
 		case c == '"':
-			s.text()
+			s.checkedText()
 		case c <= ' ':
 			out = append(out, v[from:s.i]...)
 			s.i++
