@@ -61,20 +61,20 @@ func headerSize(fs []event.HeaderField) (n int) {
 	return n
 }
 
-// headersOf encodes the headers of an entry compactly; nil: it has none.
-func headersOf(eventID string, e *Entry) []byte {
+// appendHeaders appends the headers of an entry compactly, if it has any.
+func appendHeaders(b []byte, eventID string, e *Entry) []byte {
 	a := e.Attempt
 	if a == nil || len(a.RequestHeaders)+len(a.ResponseHeaders) == 0 && !a.HeadersCut {
-		return nil
+		return b
 	}
 	of := headerContext{eventID, a}
 	answer := event.MaxHeaderBytes
 	if e.Status == event.StatusDelivered {
 		answer = MaxDeliveredHeaders
 	}
-	sent, n, cutSent := of.encode(make([]byte, 0, 256), a.RequestHeaders, event.MaxHeaderBytes)
-	got, m, cutGot := of.encode(make([]byte, 0, 256), a.ResponseHeaders, answer)
-	b := codec.AppendBool(make([]byte, 0, 3+len(sent)+len(got)), a.HeadersCut || cutSent || cutGot)
+	sent, n, cutSent := of.encode(make([]byte, 0, usualHeaders), a.RequestHeaders, event.MaxHeaderBytes)
+	got, m, cutGot := of.encode(make([]byte, 0, usualHeaders), a.ResponseHeaders, answer)
+	b = codec.AppendBool(b, a.HeadersCut || cutSent || cutGot)
 	b = append(codec.AppendCount(b, n), sent...)
 	return append(codec.AppendCount(b, m), got...)
 }
@@ -119,13 +119,14 @@ func (c headerContext) appendValue(b []byte, v string) []byte {
 // decode to the same text. It runs for every header of every attempt, so it
 // rules out most values without parsing.
 func (c headerContext) pack(b []byte, v string) []byte {
+	var plain, again [96]byte // on the stack
 	if len(v) == len("1767607200") && v[0] > '0' && v[0] <= '9' {
 		if n, err := strconv.ParseInt(v, 10, 64); err == nil && c.near(n) {
 			return appendDistance(codec.AppendCount(b, valueSeconds), n-c.attempt.At.Unix())
 		}
 	}
 	if len(v) == len(http.TimeFormat) && strings.HasSuffix(v, " GMT") {
-		if t, err := time.Parse(http.TimeFormat, v); err == nil && c.near(t.Unix()) && t.UTC().Format(http.TimeFormat) == v {
+		if t, err := time.Parse(http.TimeFormat, v); err == nil && c.near(t.Unix()) && string(t.UTC().AppendFormat(again[:0], http.TimeFormat)) == v {
 			return appendDistance(codec.AppendCount(b, valueDate), t.Unix()-c.attempt.At.Unix())
 		}
 	}
@@ -133,10 +134,11 @@ func (c headerContext) pack(b []byte, v string) []byte {
 		return nil
 	}
 	start := strings.IndexAny(v, "=,") + 1 // a signature follows "SHA256=" or "v1,"
-	if raw, err := hex.DecodeString(v[start:]); err == nil && len(raw) >= minPacked && hex.EncodeToString(raw) == v[start:] {
+	if raw, err := hex.AppendDecode(plain[:0], []byte(v[start:])); err == nil && len(raw) >= minPacked && string(hex.AppendEncode(again[:0], raw)) == v[start:] {
 		return codec.AppendBytes(codec.AppendString(codec.AppendCount(b, valueHex), v[:start]), raw)
 	}
-	if raw, err := base64.StdEncoding.DecodeString(v[start:]); err == nil && len(raw) >= minPacked && base64.StdEncoding.EncodeToString(raw) == v[start:] {
+	raw, err := base64.StdEncoding.AppendDecode(plain[:0], []byte(v[start:]))
+	if err == nil && len(raw) >= minPacked && string(base64.StdEncoding.AppendEncode(again[:0], raw)) == v[start:] {
 		return codec.AppendBytes(codec.AppendString(codec.AppendCount(b, valueBase64), v[:start]), raw)
 	}
 	return nil

@@ -242,3 +242,5 @@ func BenchmarkHeadersOf(b *testing.B) {
 		headersOf("e1", &e)
 	}
 }
+
+func headersOf(eventID string, e *Entry) []byte { return appendHeaders(nil, eventID, e) }

@@ -154,6 +154,9 @@ type Log struct {
 
 	readers *model.Turns // one at a time, by account; taken before fileMu
 
+	contents sync.Pool // of *content
+	buffers  sync.Pool // of *[]byte, for the records of a transaction
+
 	mu      sync.Mutex // guards what follows
 	pending []item
 	waiting int              // bytes of pending
@@ -174,8 +177,14 @@ type Log struct {
 type item struct {
 	hash, account uint64 // of the event and of its account
 	at            time.Time
-	event         *event.Event
-	entry         *Entry
+	*content
+}
+
+// content is Record's copy of its arguments.
+type content struct {
+	event   event.Event
+	entry   Entry
+	attempt event.Attempt // that of entry
 }
 
 // Open opens or creates the file. An unreadable file is moved aside, which is
@@ -336,11 +345,11 @@ func (l *Log) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return l.Flush()
 		case <-tick.C:
-			if err := l.Flush(); err != nil {
+			if err := l.flush(false); err != nil {
 				l.log.Error("the attempt log could not be written", "error", err)
 			}
 		case <-sync.C:
-			if err := l.sync(); err != nil {
+			if err := errors.Join(l.Flush(), l.sync()); err != nil {
 				l.log.Error("the attempt log could not be synced", "error", err)
 			}
 		}
@@ -359,14 +368,16 @@ func (l *Log) sync() error {
 
 // Flush writes the waiting records and trims the file to its limits. What could
 // not be written stays in memory.
-func (l *Log) Flush() error {
+func (l *Log) Flush() error { return l.flush(true) }
+
+func (l *Log) flush(list bool) error {
 	l.fileMu.Lock()
 	defer l.fileMu.Unlock()
 	if l.closed {
 		return nil
 	}
 	return l.repaired(func() error {
-		if err := l.write(); err != nil {
+		if err := l.write(list); err != nil {
 			return err
 		}
 		return l.trim()

@@ -299,3 +299,25 @@ func BenchmarkLog_scan(b *testing.B) {
 		b.Fatal(err)
 	}
 }
+
+// INV attemptlog-list-complete.
+func TestScan_afterKill(t *testing.T) {
+	t.Parallel()
+	l := open(t, Options{})
+	note(l, "acme", "listed", 1)
+	if err := l.Flush(); err != nil {
+		t.Fatal(err)
+	}
+	note(l, "acme", "late", 3)
+	note(l, "other", "theirs", 2)
+	if err := errors.Join(l.flush(false), l.db.Close()); err != nil {
+		t.Fatal(err)
+	}
+	l.closed = true
+	l = open(t, Options{Path: l.opts.Path})
+	if n := len(l.open.unlisted); n != 2 {
+		t.Errorf("%d events wait for the list, want 2", n)
+	}
+	wantIDs(t, l, "acme", event.Filter{}, "late", "listed")
+	wantIDs(t, l, "other", event.Filter{}, "theirs")
+}

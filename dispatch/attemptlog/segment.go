@@ -1,6 +1,7 @@
 package attemptlog
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"fmt"
@@ -121,7 +122,7 @@ func (l *Log) load(tx *bolt.Tx) error {
 	}
 	if t.isOpen() {
 		s := &t.segments[len(t.segments)-1]
-		if err := l.index(&t.open, s, records.Bucket(number8(s.first))); err != nil {
+		if err := l.index(&t.open, s, records.Bucket(number8(s.first)), lists.Bucket(number8(s.first))); err != nil {
 			return err
 		}
 		for account, n := range t.open.uses {
@@ -132,8 +133,10 @@ func (l *Log) load(tx *bolt.Tx) error {
 	return nil
 }
 
-// index rebuilds the index of the open segment.
-func (l *Log) index(x *openIndex, s *segment, b *bolt.Bucket) error {
+// index rebuilds the index of the open segment, and finds the events that its list lacks.
+//
+// INV attemptlog-list-complete: they are listed before the next read.
+func (l *Log) index(x *openIndex, s *segment, b, list *bolt.Bucket) error {
 	number := s.first
 	var accounts []uint64 // of the records
 	c := b.Cursor()
@@ -148,6 +151,9 @@ func (l *Log) index(x *openIndex, s *segment, b *bolt.Bucket) error {
 			if at, name, id, ok := nameOf(rec); ok {
 				hash, account = l.opts.hash(string(name), string(id)), accountHash(string(name))
 				size += listed(string(name), at, string(id))
+				if key := timeKey(string(name), at, string(id)); !at.IsZero() && bytes.Compare(list.Get(key), k) < 0 {
+					x.unlisted = append(x.unlisted, listEntry{key, number})
+				}
 			}
 		} else if off := number - s.first; distance <= off {
 			hash, account = x.hashes[off-distance], accounts[off-distance]
@@ -173,6 +179,8 @@ type openIndex struct {
 	heads  map[uint64]head
 	uses   uses // of the segment
 	values valueIndex
+	// unlisted are not in the segment's list yet. They are the only part with pointers.
+	unlisted []listEntry
 }
 
 // head is the last records of a hash.
@@ -207,6 +215,7 @@ func (x *openIndex) find(out []uint32, hash uint64) []uint32 {
 // reset empties the index and keeps its memory for the next segment.
 func (x *openIndex) reset() {
 	x.hashes, x.before, x.values = x.hashes[:0], x.before[:0], x.values[:0]
+	x.unlisted = nil
 	clear(x.heads)
 	clear(x.uses)
 }

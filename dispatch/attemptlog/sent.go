@@ -30,7 +30,7 @@ const maxBetween = 64
 
 // Describe returns the Sent for the entry of a request's first event, and for those of the others.
 func Describe(body []byte, events []*event.Event) (first, others Sent) {
-	var parts []byte
+	parts := make([]byte, 0, maxBetween)
 	rest, n := body, 0
 	for _, e := range events {
 		at := bytes.Index(rest[:min(len(rest), maxBetween+len(e.Payload))], e.Payload)

@@ -1,6 +1,8 @@
 package attemptlog
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"net/url"
 	"slices"
@@ -18,10 +20,10 @@ import (
 // texts.
 const itemOverhead = 1 << 10
 
-// The sizes of most records without their payload, in bytes.
+// The sizes of most events without their payload, and of most headers of an attempt, in bytes.
 const (
-	usualHead  = 192
-	usualEntry = 352
+	usualHead    = 192
+	usualHeaders = 256
 )
 
 // size estimates the memory of an item.
@@ -36,15 +38,17 @@ func (it *item) size() int {
 // Record adds e to the history of its event. It copies the event except for the
 // payload, which must not change, and does not wait for the disk.
 func (l *Log) Record(ev *event.Event, e Entry) {
-	if e.Attempt != nil {
-		a := *e.Attempt
-		a.Error, a.Response = shortText(a.Error, MaxErrorLength), shortText(a.Response, event.MaxResponse)
-		e.Attempt = &a
+	c, ok := l.contents.Get().(*content)
+	if !ok {
+		c = new(content)
 	}
-	e.Reason = shortText(e.Reason, MaxErrorLength)
-	e.URL = withoutUser(e.URL)
-	kept := *ev
-	it := item{hash: l.opts.hash(ev.Account, ev.ID), account: accountHash(ev.Account), at: l.opts.Now(), event: &kept, entry: &e}
+	c.event, c.entry = *ev, e
+	if a := &c.attempt; e.Attempt != nil {
+		*a, c.entry.Attempt = *e.Attempt, a
+		a.Error, a.Response = shortText(a.Error, MaxErrorLength), shortText(a.Response, event.MaxResponse)
+	}
+	c.entry.Reason, c.entry.URL = shortText(e.Reason, MaxErrorLength), withoutUser(e.URL)
+	it := item{hash: l.opts.hash(ev.Account, ev.ID), account: accountHash(ev.Account), at: l.opts.Now(), content: c}
 	n := it.size()
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -101,7 +105,9 @@ func (l *Log) giveWay(account uint64, n int) bool {
 
 // shortText cuts s to limit bytes of valid UTF-8.
 func shortText(s string, limit int) string {
-	s = strings.ToValidUTF8(s, "\uFFFD")
+	if !utf8.ValidString(s) {
+		s = strings.ToValidUTF8(s, "\uFFFD")
+	}
 	if len(s) <= limit {
 		return s
 	}
@@ -124,12 +130,14 @@ func withoutUser(raw string) string {
 	return u.String()
 }
 
-func (l *Log) write() error {
+// write writes the waiting records and, if list is set, the list entries that wait.
+func (l *Log) write(list bool) error {
 	l.mu.Lock()
 	items := l.pending
-	l.pending, l.waiting, l.parts = nil, 0, nil
+	l.pending, l.waiting = make([]item, 0, len(items)), 0
+	clear(l.parts)
 	l.mu.Unlock()
-	if len(items) == 0 {
+	if len(items) == 0 && (!list || !l.isOpen() || len(l.open.unlisted) == 0) {
 		return nil
 	}
 	if l.limit <= 0 {
@@ -142,10 +150,21 @@ func (l *Log) write() error {
 			l.putBack(items)
 		}
 	}()
+	buf, ok := l.buffers.Get().(*[]byte)
+	if !ok {
+		buf = new([]byte)
+	}
+	defer l.buffers.Put(buf)
 	err := l.db.Update(func(tx *bolt.Tx) error {
 		w := l.writer(tx)
+		w.buf = (*buf)[:0]
 		for i := range items {
 			if err := w.add(&items[i]); err != nil {
+				return err
+			}
+		}
+		if *buf = w.buf; list {
+			if err := w.enlist(); err != nil {
 				return err
 			}
 		}
@@ -156,6 +175,10 @@ func (l *Log) write() error {
 	}
 	written = true
 	l.dirty = true
+	for _, it := range items {
+		*it.content = content{}
+		l.contents.Put(it.content)
+	}
 	return nil
 }
 
@@ -186,6 +209,7 @@ type writer struct {
 	l                        *Log
 	segments, records, lists *bolt.Bucket
 	open, list               *bolt.Bucket // of the open segment; nil: there is none
+	buf                      []byte       // its records, which bbolt needs until the commit
 }
 
 func (l *Log) writer(tx *bolt.Tx) *writer {
@@ -212,22 +236,23 @@ func (w *writer) add(it *item) error {
 	ev := w.eventOf(it)
 	if ev == 0 || w.l.opts.unmatched {
 		ev = w.l.next
-		name, at := it.event, it.entry.AcceptedAt
-		if err := enlist(w.list, name.Account, at, name.ID, ev); err != nil {
+		e, at, from := &it.event, it.entry.AcceptedAt, len(w.buf)
+		if !at.IsZero() {
+			w.l.open.unlisted = append(w.l.open.unlisted, listEntry{timeKey(e.Account, at, e.ID), ev})
+		}
+		w.buf = appendEvent(append(w.buf, 0), e, at)
+		if err := w.put(it, w.buf[from:], listed(e.Account, at, e.ID)); err != nil {
 			return err
 		}
-		b := append(make([]byte, 0, len(it.event.Payload)+usualHead), 0)
-		if err := w.put(it, appendEvent(b, it.event, at), listed(name.Account, at, name.ID)); err != nil {
-			return err
-		}
-		w.l.open.values.addEvent(it.account, at, it.event)
+		w.l.open.values.addEvent(it.account, at, e)
 	}
 	if !w.l.opts.unmatched {
-		b := codec.AppendUint(make([]byte, 0, usualEntry), w.l.next-ev)
-		if err := w.put(it, appendEntry(b, it.entry, headersOf(it.event.ID, it.entry)), 0); err != nil {
+		headers, from := appendHeaders(make([]byte, 0, usualHeaders), it.event.ID, &it.entry), len(w.buf)
+		w.buf = appendEntry(codec.AppendUint(w.buf, w.l.next-ev), &it.entry, headers)
+		if err := w.put(it, w.buf[from:], 0); err != nil {
 			return err
 		}
-		w.l.open.values.addEntry(it.account, it.entry.AcceptedAt, it.entry)
+		w.l.open.values.addEntry(it.account, it.entry.AcceptedAt, &it.entry)
 	}
 	if w.last().bytes > w.l.segmentBytes() {
 		return w.close()
@@ -281,7 +306,27 @@ func (w *writer) eventOf(it *item) uint64 {
 	return 0
 }
 
-// enlist adds an event to the list of a segment.
+// listEntry is an event in the list of a segment.
+type listEntry struct {
+	key    []byte // a timeKey
+	number uint64
+}
+
+// enlist writes the list entries that wait. With many accounts that rewrites most pages of the
+// list, so it is not done with every write.
+func (w *writer) enlist() error {
+	entries := w.l.open.unlisted
+	w.l.open.unlisted = nil
+	slices.SortFunc(entries, func(a, b listEntry) int { return cmp.Or(bytes.Compare(a.key, b.key), cmp.Compare(a.number, b.number)) })
+	for _, e := range entries {
+		if err := w.list.Put(e.key, number8(e.number)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// enlist adds an event to the list of a closed segment.
 func enlist(list *bolt.Bucket, account string, at time.Time, id string, number uint64) error {
 	if at.IsZero() {
 		return nil
@@ -318,7 +363,7 @@ func (w *writer) put(it *item, rec []byte, more int64) error {
 func (w *writer) close() error {
 	x := &w.l.open
 	values := slices.Clone(x.values) // bbolt keeps it until the commit
-	if err := errors.Join(w.open.Put(indexKey, x.rows()), w.open.Put(usesKey, x.uses.encode()), w.open.Put(valuesKey, values)); err != nil {
+	if err := errors.Join(w.enlist(), w.open.Put(indexKey, x.rows()), w.open.Put(usesKey, x.uses.encode()), w.open.Put(valuesKey, values)); err != nil {
 		return err
 	}
 	w.last().closed, w.last().counted = true, true
