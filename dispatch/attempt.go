@@ -90,14 +90,15 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 	dest, prepared := d.prepare(a, dest)
 	// INV dispatch-lease-required: no attempt starts without a lease. It is
 	// checked again here, and once more in the call that writes the request.
-	permitted := func() bool { return d.leased() && !d.accountDisabled(first.Event.Account) }
-	if !prepared || ctx.Err() != nil || !permitted() || !d.owns(a) {
+	index := d.opts.Subscriptions.ConfigIndex() // before the account, which is then at least as new
+	if !prepared || ctx.Err() != nil || !d.leased() || d.accountDisabled(first.Event.Account) || !d.owns(a) {
 		a.unsent = true
 		return
 	}
 	var asked, refused atomic.Bool
 	a.request.permit = func() bool {
-		ok := permitted()
+		// This runs on a connection's goroutine, whose stack would have to grow for reading an account.
+		ok := d.leased() && (d.opts.Subscriptions.ConfigIndex() == index || !d.accountDisabled(first.Event.Account))
 		asked.Store(true)
 		refused.Store(!ok)
 		return ok

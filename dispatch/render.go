@@ -21,6 +21,9 @@ const MaxXMLBytes = 4 * MaxBatchBytes
 // INV dispatch-webhook-id-stable: the same members and contentType always
 // render to the same bytes.
 func (q *request) render(contentType string) (body []byte, mediaType string) {
+	if contentType == event.ContentTypeJSON {
+		return q.body(), contentType
+	}
 	media, params, err := mime.ParseMediaType(contentType)
 	if charset, given := params["charset"]; given && media != event.ContentTypeJSON && !strings.EqualFold(charset, "utf-8") {
 		contentType = media // XML and forms are always UTF-8

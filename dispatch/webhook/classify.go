@@ -86,7 +86,9 @@ func (r rules) judge(a answer, now time.Time) Result {
 // or an HTTP date. Zero and the current second are a wait of 0. What lies further
 // behind, is negative or is neither counts as not given.
 func parseRetryAfter(value string, now time.Time) (wait time.Duration, given bool) {
-	value = strings.Trim(value, " \t")
+	if value = strings.Trim(value, " \t"); value == "" {
+		return 0, false
+	}
 	if digits := strings.Replace(value, ".", "", 1); digits != "" && strings.Trim(digits, "0123456789") == "" {
 		seconds, _ := strconv.ParseFloat(value, 64) // an error is a number too large, which gives +Inf
 		return time.Duration(math.Round(min(seconds, MaxRetryAfter.Seconds()) * float64(time.Second))), true

@@ -32,7 +32,12 @@ const (
 func (s *Sender) header(r *Request, bearer model.Secret) (http.Header, *failure) {
 	d := r.Destination
 	signature := s.signatureHeader(d.Auth)
-	h := make(http.Header, len(d.Headers)+len(r.Headers)+8)
+	n := len(d.Headers) + len(r.Computed) + len(r.Headers) + 2
+	h, values := make(http.Header, n+4), make([]string, n)
+	set := func(canonical, value string) { // one allocation for all values
+		values[0] = value
+		h[canonical], values = values[:1:1], values[1:]
+	}
 	for i, source := range []map[string]string{d.Headers, r.Computed, r.Headers} {
 		for name, value := range source {
 			canonical := http.CanonicalHeaderKey(name)
@@ -44,7 +49,7 @@ func (s *Sender) header(r *Request, bearer model.Secret) (http.Header, *failure)
 			}
 			// Nobody else may look as if he had signed.
 			if !model.ReservedHeader(canonical) && canonical != signature && canonical != s.hmacHeader {
-				h[canonical] = []string{model.HeaderValue(value)}
+				set(canonical, model.HeaderValue(value))
 			}
 		}
 	}
@@ -55,13 +60,13 @@ func (s *Sender) header(r *Request, bearer model.Secret) (http.Header, *failure)
 		}
 	}
 	if h.Get("User-Agent") == "" {
-		h.Set("User-Agent", s.userAgent(d))
+		set("User-Agent", s.userAgent(d))
 	}
 	contentType := cmp.Or(d.ContentType, model.DefaultContentType)
 	if !model.ValidHeader("Content-Type", contentType) || !model.ValidHeader(headerID, r.WebhookID) {
 		return nil, failed(ClassTemporary, "the content type or the webhook-id is not a valid header value")
 	}
-	h.Set("Content-Type", contentType)
+	set("Content-Type", contentType)
 	if d.Auth == nil {
 		return h, nil
 	}

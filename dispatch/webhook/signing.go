@@ -15,7 +15,19 @@ import (
 )
 
 // standard is the scheme whose headers every request has.
-var standard, _ = scheme.Find(scheme.Standard, "")
+var standard = canonicalNames(scheme.All()[0])
+
+// canonicalNames spells the headers of a scheme as net/http does, which would else do so for every request.
+func canonicalNames(s scheme.Scheme) scheme.Scheme {
+	s.Headers, s.Signatures = slices.Clone(s.Headers), slices.Clone(s.Signatures)
+	for i, h := range s.Headers {
+		s.Headers[i].Name = http.CanonicalHeaderKey(h.Name)
+	}
+	for i, g := range s.Signatures {
+		s.Signatures[i].Header = http.CanonicalHeaderKey(g.Header)
+	}
+	return s
+}
 
 // keyPair is a key and the one that it has replaced, if any.
 type keyPair struct{ key, previous []byte }
@@ -78,6 +90,7 @@ func NewSigning(s model.SigningSecrets) *Signing {
 func (s *Signing) sign(h http.Header, m scheme.Message, at time.Time, keys [][]byte) (url string) {
 	m.Timestamp, m.Event = strconv.FormatInt(at.Unix(), 10), model.HeaderText(m.Event)
 	if s != nil {
+		keys = append(make([][]byte, 0, 4), keys...)               // on the stack
 		if strings.EqualFold(s.scheme.Header(), headerSignature) { // one header has the signatures of both
 			keys = s.keys.at(keys, at, s.until)
 		} else if m.URL != "" || !s.scheme.SignsURL() {

@@ -128,7 +128,16 @@ func Batches(channel, event string) bool {
 		return true
 	}
 	if list == "*" {
-		return slices.Contains(strings.Fields(batching[channel]), event)
+		return hasWord(batching[channel], event)
 	}
-	return !slices.Contains(strings.Fields(list), event)
+	return !hasWord(list, event)
+}
+
+func hasWord(list, word string) bool {
+	for w := range strings.FieldsSeq(list) {
+		if w == word {
+			return true
+		}
+	}
+	return false
 }

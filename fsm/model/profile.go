@@ -224,12 +224,27 @@ func (f ProfileField) In(c *ProfilePatch) reflect.Value {
 	return reflect.ValueOf(c).Elem().FieldByName(f.goName)
 }
 
+type fieldDefault struct {
+	index int // in Profile
+	value int64
+}
+
+// fieldDefaults has the defaults of profileFields, because finding a field by its name is slow.
+var fieldDefaults = func() (all []fieldDefault) {
+	for _, f := range profileFields {
+		if field, _ := reflect.TypeFor[Profile]().FieldByName(f.goName); f.Default != 0 {
+			all = append(all, fieldDefault{field.Index[0], int64(f.Default)})
+		}
+	}
+	return all
+}()
+
 // Effective returns a copy of p with its recorded defaults and the documented ones filled in.
 func (p Profile) Effective() Profile {
 	p.Defaults.fill(&p)
-	for _, f := range profileFields {
-		if f.Default != 0 && f.Of(&p).IsZero() {
-			f.Of(&p).SetInt(int64(f.Default))
+	for _, d := range fieldDefaults {
+		if field := reflect.ValueOf(&p).Elem().Field(d.index); field.IsZero() {
+			field.SetInt(d.value)
 		}
 	}
 	p.ContentType = cmp.Or(p.ContentType, DefaultContentType)

@@ -13,6 +13,10 @@ var secretWords = []string{"auth", "key", "token", "secret", "cookie", "passw", 
 // its value is masked wherever people read it. A challenge is for everybody who
 // asks, and says why credentials were refused.
 func SecretHeader(name string) bool {
+	switch name {
+	case "Date", "Content-Length", "Content-Type", "Connection", "Server": // most responses have them
+		return false
+	}
 	lower := strings.ToLower(name)
 	return lower != "www-authenticate" && slices.ContainsFunc(secretWords, func(w string) bool { return strings.Contains(lower, w) })
 }

@@ -25,10 +25,7 @@ const Tolerance = 5 * time.Minute
 // the given secret.
 var ErrMismatch = errors.New("does not match the body: the secret is different, or the body was modified in transit")
 
-var (
-	hashes    = map[string]func() hash.Hash{sha1Name: sha1.New, sha256Name: sha256.New}
-	encodings = map[string]func([]byte) string{inHex: hex.EncodeToString, inBase64: base64.StdEncoding.EncodeToString}
-)
+var hashes = map[string]func() hash.Hash{sha1Name: sha1.New, sha256Name: sha256.New}
 
 // Headers are those of a request; http.Header is one.
 type Headers interface {
@@ -86,48 +83,65 @@ func unescape(s string) string {
 	return s
 }
 
-func (m *Message) part(name string) []byte {
-	switch name {
-	case "id":
-		return []byte(m.ID)
-	case "timestamp":
-		return []byte(m.Timestamp)
-	case "event":
-		return []byte(m.Event)
-	case "subject":
-		subject, _, _ := strings.Cut(m.Event, ".")
-		return []byte(subject)
-	case "url":
-		return []byte(m.URL)
-	case "form":
-		return m.form()
-	}
-	return m.Body
-}
-
-// expand passes the pieces of a template to write, so that a body is never copied.
-func (m *Message) expand(template string, write func([]byte)) {
+// appendText appends a template with its parts filled in. It stops after {body}, so that a body
+// is never copied, and returns what follows.
+func (m *Message) appendText(b []byte, template string) (_ []byte, body bool, rest string) {
 	for template != "" {
 		var text, name string
 		text, template, _ = strings.Cut(template, "{")
 		name, template, _ = strings.Cut(template, "}")
-		write([]byte(text))
-		if name != "" {
-			write(m.part(name))
+		switch b = append(b, text...); name {
+		case "":
+		case "id":
+			b = append(b, m.ID...)
+		case "timestamp":
+			b = append(b, m.Timestamp...)
+		case "event":
+			b = append(b, m.Event...)
+		case "subject":
+			subject, _, _ := strings.Cut(m.Event, ".")
+			b = append(b, subject...)
+		case "url":
+			b = append(b, m.URL...)
+		case "form":
+			b = append(b, m.form()...)
+		default:
+			return b, true, template
 		}
 	}
+	return b, false, ""
 }
+
+// usualText bytes hold most headers, and most of what is signed beside a body.
+const usualText = 96
 
 func (m *Message) text(template string) string {
-	var out []byte
-	m.expand(template, func(b []byte) { out = append(out, b...) })
-	return string(out)
+	switch template {
+	case "{id}":
+		return m.ID
+	case "{timestamp}":
+		return m.Timestamp
+	}
+	b, body, rest := m.appendText(make([]byte, 0, usualText), template)
+	if body {
+		return string(b) + string(m.Body) + m.text(rest)
+	}
+	return string(b)
 }
 
-func (s Scheme) signature(g Signature, m *Message, key []byte) string {
-	mac := hmac.New(hashes[g.Hash], key)
-	m.expand(s.Text, func(b []byte) { mac.Write(b) })
-	return g.Prefix + encodings[g.Encoding](mac.Sum(nil))
+// appendSignature appends a signature with its prefix.
+func (s Scheme) appendSignature(dst []byte, g *Signature, m *Message, key []byte) []byte {
+	mac, b := hmac.New(hashes[g.Hash], key), make([]byte, 0, usualText)
+	for template, body := s.Text, false; template != ""; {
+		b, body, template = m.appendText(b[:0], template)
+		if mac.Write(b); body {
+			mac.Write(m.Body)
+		}
+	}
+	if dst = append(dst, g.Prefix...); g.Encoding == inHex {
+		return hex.AppendEncode(dst, mac.Sum(b[:0]))
+	}
+	return base64.StdEncoding.AppendEncode(dst, mac.Sum(b[:0]))
 }
 
 // SignsURL reports whether the URL of a request is needed to verify it.
@@ -165,11 +179,14 @@ func (s Scheme) Sign(h Headers, m Message, keys ...[]byte) {
 		keys = keys[:1]
 	}
 	for _, g := range s.Signatures {
-		values := make([]string, 0, 4)
-		for _, key := range keys {
-			values = append(values, s.signature(g, &m, key))
+		value := append(make([]byte, 0, 2*usualText), m.text(s.Lead)...)
+		for i, key := range keys {
+			if i > 0 {
+				value = append(value, s.Separator...)
+			}
+			value = s.appendSignature(value, &g, &m, key)
 		}
-		h.Set(g.Header, m.text(s.Lead)+strings.Join(values, s.Separator))
+		h.Set(g.Header, string(value))
 	}
 }
 
@@ -217,7 +234,7 @@ func (s Scheme) Verify(h Headers, m Message, key []byte, now time.Time) error {
 	if s.Overlaps() {
 		got = strings.Split(value, s.Separator)
 	}
-	want := []byte(s.signature(g, &m, key))
+	want := s.appendSignature(nil, &g, &m, key)
 	if !slices.ContainsFunc(got, func(sig string) bool { return hmac.Equal([]byte(sig), want) }) {
 		return fmt.Errorf("%s %w", g.Header, ErrMismatch)
 	}
