@@ -4,12 +4,15 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
+	"strconv"
 	"time"
 
 	"example.com/belfry/api/client"
@@ -28,7 +31,15 @@ const (
 	MaxPending = 100_000_000
 
 	// warmUp is the longest round that opens connections and windows before any counts.
-	warmUp         = time.Second
+	warmUp = time.Second
+	// fleetWarmUp is the same for a fleet, and maxLeadIn the longest start of each of its rounds
+	// that does not count: hosts close connections while another subject has its turn.
+	fleetWarmUp = 10 * time.Second
+	maxLeadIn   = 5 * time.Second
+	// usualRate is that of a fleet and the first of a search, and the highest of their warm-up.
+	usualRate = 1000
+
+	loopback       = "127.0.0.1"
 	requestTimeout = 30 * time.Second
 )
 
@@ -43,27 +54,34 @@ type Load struct {
 	// Each account has Destinations webhooks, and an event goes to FanOut of them.
 	Destinations int `json:"destinations"`
 	FanOut       int `json:"fanOut"`
-	Bucket       int `json:"bucket"`
-	Window       int `json:"window"`
+	// Bucket, Window and Ordering are settings of the profiles; zero: the default.
+	Bucket   int    `json:"bucket"`
+	Window   int    `json:"window"`
+	Ordering string `json:"ordering,omitempty"`
 	// The first account also has Subscriptions that match nothing, Hanging webhooks that
 	// never answer, and Pending events for a disabled profile.
 	Subscriptions int `json:"subscriptions"`
 	Hanging       int `json:"hanging"`
 	Pending       int `json:"pending"`
+	// With a Fleet there is an account for each host, and a post has events of many.
+	Fleet Fleet `json:"fleet,omitzero"`
 }
 
 // Options of Run.
 type Options struct {
 	Load
 	Admin   *client.Client // with the scope admin:accounts
-	Key     model.Secret   // of Admin, for the metrics of the nodes
+	Key     model.Secret   // of Admin, for the metrics of the nodes and the posts of a fleet
 	URL     string
 	RootCAs *x509.CertPool
-	Spread  bool // post to all nodes, and not only to URL
+	Spread  bool  // post to all nodes, and not only to URL
+	Pids    []int // of the nodes, if they run on this machine
 
 	// Listen is the address of the receiver, and Advertise its URL for the nodes;
 	// empty: that of Listen.
 	Listen, Advertise string
+	// Authority is one that the nodes trust. nil: a new one, which the profiles name.
+	Authority *Authority
 
 	Duration time.Duration // of the posts of a round
 	Rounds   int
@@ -71,11 +89,22 @@ type Options struct {
 	Patience time.Duration
 	Keep     bool // leave the accounts in place
 	Pull     bool // compare the webhooks with polls of the same profiles
+	// Highest searches for the highest rate that holds, from Rate on and in place of Rounds.
+	Highest bool
 
-	// Reference starts ServeReference for these webhooks, and returns the URLs of its
-	// processes; the first takes the posts. nil: no comparison.
-	Reference func(ctx context.Context, webhooks []string) (urls []string, stop func(), err error)
-	Progress  func(format string, args ...any)
+	// Reference starts ServeReference. nil: no comparison.
+	Reference func(context.Context, Webhooks) (*Processes, error)
+	// Rival is a cluster on this machine that takes the place of the reference. Only its Admin,
+	// Key, URL and Pids are read.
+	Rival    *Options
+	Progress func(format string, args ...any)
+}
+
+// Processes are those of a running reference. The first takes the posts.
+type Processes struct {
+	URLs []string
+	Pids []int
+	Stop func()
 }
 
 // Validate names the flag that is wrong.
@@ -84,6 +113,7 @@ func (o *Options) Validate() error {
 		flag      string
 		n, lo, hi int
 	}{
+		{"hosts", o.Fleet.Hosts, 0, MaxHosts},
 		{"connections", o.Connections, 1, MaxConnections},
 		{"rate", o.Rate, 0, MaxObjects},
 		{"batch", o.Batch, 1, event.MaxBatchEvents},
@@ -91,8 +121,8 @@ func (o *Options) Validate() error {
 		{"accounts", o.Accounts, 1, MaxObjects},
 		{"destinations", o.Destinations, 1, MaxObjects},
 		{"fan-out", o.FanOut, 1, o.Destinations},
-		{"bucket", o.Bucket, 1, model.MaxMaxBucketSize},
-		{"window", o.Window, 1, model.MaxWindowSize},
+		{"bucket", o.Bucket, 0, model.MaxMaxBucketSize},
+		{"window", o.Window, 0, model.MaxWindowSize},
 		{"subscriptions", o.Subscriptions, 0, MaxObjects},
 		{"hanging", o.Hanging, 0, MaxConnections},
 		{"pending", o.Pending, 0, MaxPending},
@@ -109,21 +139,54 @@ func (o *Options) Validate() error {
 		return fmt.Errorf("--pull polls at most %d profiles: lower --accounts or --destinations", MaxPollers)
 	case o.Duration <= 0 || o.Patience <= 0:
 		return errors.New("--duration and --patience must be above 0")
+	case o.Pull && (o.Highest || o.Fleet.Hosts > 0):
+		return errors.New("--pull cannot be combined with --hosts or --highest")
+	case o.Fleet.Hosts == 0:
+		return nil
+	case o.Accounts != o.Fleet.Hosts || o.Destinations != 1:
+		return errors.New("--hosts creates an account with one endpoint for each host: omit --accounts and --destinations")
 	}
-	return nil
+	return o.Fleet.validate()
 }
 
-// bench is one Run.
+// plan is that of a round after the warm-up.
+func (o *Options) plan() plan {
+	p := plan{rate: o.Rate, length: o.Duration}
+	if o.Highest {
+		p.rate = cmp.Or(p.rate, usualRate)
+	}
+	if o.Highest || o.Fleet.Hosts > 0 {
+		p.leadIn = min(o.Duration/2, maxLeadIn)
+	}
+	return p
+}
+
+// warmUp is the plan of the first round. That of a fleet reaches every host, at a rate that
+// a cold node can take.
+func (o *Options) warmUp() plan {
+	p := o.plan()
+	if p.leadIn == 0 {
+		return plan{rate: p.rate, length: min(o.Duration, warmUp)}
+	}
+	rate := min(cmp.Or(p.rate, usualRate), usualRate)
+	return plan{rate: rate, length: max(min(2*o.Duration, fleetWarmUp), time.Duration(o.Fleet.Hosts)*time.Second/time.Duration(rate))}
+}
+
+// bench is the part of a run that belongs to one cluster or reference. Each has its own
+// receiver, so that its retries do not count for another.
 type bench struct {
 	Options
 	http     *http.Client
 	receiver *receiver
+	traffic  traffic
+	roots    string // that the profiles name
 	accounts []account
 	next     int // number of the first event of the next round
 }
 
 // subject is what a round measures.
 type subject struct {
+	*bench
 	name    string
 	urls    []string
 	metrics []*client.Client
@@ -133,61 +196,141 @@ type subject struct {
 
 // Run sets up, measures and cleans up. A report may come with an error of the cleanup.
 func Run(ctx context.Context, o Options) (_ *Report, err error) {
-	if err := o.Validate(); err != nil {
+	var r run
+	defer func() { err = errors.Join(err, r.close()) }()
+	if err := r.open(ctx, o); err != nil {
 		return nil, err
 	}
-	b := &bench{Options: o, http: &http.Client{Transport: &http.Transport{
+	if o.Highest {
+		if err := search(ctx, o, r.subjects); err != nil {
+			return nil, err
+		}
+		return newSearchReport(o.Load, r.subjects), nil
+	}
+	for n := range o.Rounds {
+		for _, s := range r.subjects {
+			o.Progress("round %d of %d: %s", n+1, o.Rounds, s.name)
+			if err := s.measure(ctx, o.plan()); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return newReport(o.Load, r.subjects), nil
+}
+
+// run is the subjects that take turns, the cluster first.
+type run struct {
+	subjects []*subject
+	undo     []func() error
+}
+
+func (r *run) close() (err error) {
+	for _, undo := range slices.Backward(r.undo) {
+		err = errors.Join(err, undo())
+	}
+	return err
+}
+
+// open sets the subjects up and warms them up. The run must be closed after an error too.
+func (r *run) open(ctx context.Context, o Options) (err error) {
+	if err := o.Validate(); err != nil {
+		return err
+	}
+	var roots string
+	if o.Fleet.Hosts > 0 && o.Authority == nil {
+		if o.Authority, err = NewAuthority(o.Fleet.TLS, nil); err != nil {
+			return err
+		}
+		roots = string(o.Authority.roots)
+	}
+	if err := r.addCluster(ctx, "belfry", o, roots); err != nil {
+		return err
+	}
+	if o.Pull {
+		pull := *r.subjects[0]
+		pull.name, pull.pulls = "pull", true
+		r.subjects = append(r.subjects, &pull)
+	}
+	local := o
+	local.Listen, local.Advertise = loopback+":0", ""
+	if v := o.Rival; v != nil {
+		local.Admin, local.Key, local.URL, local.Pids = v.Admin, v.Key, v.URL, v.Pids
+		err = r.addCluster(ctx, "rival", local, roots)
+	} else if o.Reference != nil {
+		err = r.addReference(ctx, local)
+	}
+	for _, s := range r.subjects {
+		if err == nil {
+			o.Progress("warm-up: %s", s.name)
+			err = s.measure(ctx, o.warmUp())
+		}
+	}
+	return err
+}
+
+func (r *run) newBench(ctx context.Context, o Options) (b *bench, err error) {
+	b = &bench{Options: o, traffic: o.Fleet.traffic(), accounts: make([]account, o.Accounts), http: &http.Client{Transport: &http.Transport{
 		MaxIdleConnsPerHost: max(o.Connections, setUpWorkers), DisableCompression: true, ResponseHeaderTimeout: requestTimeout,
 		TLSClientConfig: &tls.Config{RootCAs: o.RootCAs, MinVersion: tls.VersionTLS12},
 	}}}
-	defer b.http.CloseIdleConnections()
-	if b.receiver, err = listen(ctx, o.Listen, o.Advertise); err != nil {
-		return nil, err
+	if o.Fleet.Hosts > 0 {
+		o.Progress("starting %d hosts", o.Fleet.Hosts)
+		b.receiver, err = listenAsFleet(ctx, o.Listen, o.Advertise, o.Fleet, o.Authority)
+	} else {
+		b.receiver, err = listen(ctx, o.Listen, o.Advertise)
 	}
-	defer b.receiver.close()
-	if !o.Keep {
-		defer func() { err = errors.Join(err, b.cleanUp(context.WithoutCancel(ctx))) }()
-	}
-	if err := b.setUp(ctx); err != nil {
-		return nil, err
-	}
-	cluster, err := b.cluster(ctx)
 	if err != nil {
 		return nil, err
 	}
-	subjects := []*subject{cluster}
-	if o.Pull {
-		subjects = append(subjects, &subject{name: "pull", urls: cluster.urls, metrics: cluster.metrics, pulls: true})
+	r.undo = append(r.undo, func() error {
+		b.receiver.close()
+		b.http.CloseIdleConnections()
+		return nil
+	})
+	return b, nil
+}
+
+func (r *run) addCluster(ctx context.Context, name string, o Options, roots string) error {
+	b, err := r.newBench(ctx, o)
+	if err != nil {
+		return err
 	}
-	if o.Reference != nil {
-		webhooks := make([]string, o.FanOut)
-		for i := range webhooks {
-			webhooks[i] = b.receiver.webhook(i)
-		}
-		urls, stop, err := o.Reference(ctx, webhooks)
-		if err != nil {
-			return nil, fmt.Errorf("--reference: %w", err)
-		}
-		defer stop()
-		subjects = append(subjects, &subject{name: "reference", urls: urls[:1], metrics: b.watch(ctx, urls, model.Secret{})})
+	if b.roots = roots; !o.Keep {
+		r.undo = append(r.undo, func() error { return b.cleanUp(context.WithoutCancel(ctx)) })
 	}
-	for n := range o.Rounds + 1 {
-		for _, s := range subjects {
-			d := o.Duration
-			if n == 0 {
-				d = min(d, warmUp)
-			}
-			o.Progress("round %d of %d: %s", n, o.Rounds, s.name)
-			round := b.round
-			if s.pulls {
-				round = b.pulledRound
-			}
-			r, err := round(ctx, s, d)
-			if err != nil {
-				return nil, err
-			}
-			s.rounds = append(s.rounds, r)
+	if err := b.setUp(ctx); err != nil {
+		return err
+	}
+	s, err := b.cluster(ctx, name)
+	r.subjects = append(r.subjects, s)
+	return err
+}
+
+func (r *run) addReference(ctx context.Context, o Options) error {
+	o.Key = model.Secret{}
+	b, err := r.newBench(ctx, o)
+	if err != nil {
+		return fmt.Errorf("--reference: %w", err)
+	}
+	var w Webhooks
+	if o.Fleet.Hosts > 0 {
+		w.ByAccount, w.Roots = map[string]string{}, o.Authority.roots
+		for i, url := range b.receiver.hosts {
+			b.accounts[i].id = "reference-" + strconv.Itoa(i)
+			w.ByAccount[b.accounts[i].id] = url
+		}
+		b.Patience = min(b.Patience, stepPatience) // it does not retry
+	} else {
+		for i := range o.FanOut {
+			w.All = append(w.All, b.receiver.webhook(i))
 		}
 	}
-	return newReport(o.Load, subjects), nil
+	p, err := o.Reference(ctx, w)
+	if err != nil {
+		return fmt.Errorf("--reference: %w", err)
+	}
+	r.undo = append(r.undo, func() error { p.Stop(); return nil })
+	b.Pids = p.Pids
+	r.subjects = append(r.subjects, &subject{bench: b, name: "reference", urls: p.URLs[:1], metrics: b.watch(ctx, p.URLs, o.Key)})
+	return nil
 }

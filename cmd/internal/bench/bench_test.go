@@ -30,7 +30,7 @@ func TestLedger(t *testing.T) {
 		}
 		l.await(t.Context(), time.Minute)
 		want := Round{
-			Accepted: 2, Refused: 2, Refusal: "503", Delivered: 3, Lost: 1, Repeated: 2,
+			Accepted: 2, Refused: 2, Refusal: "503", Refusals: Refusals{{Events: 2}}, BySecond: []int{3}, DrainSeconds: 0.01, Delivered: 3, Lost: 1, Repeated: 2,
 			AcceptedPerSecond: 200, DeliveredPerSecond: 150, Answer: Latency{10, 10, 10}, Arrival: Latency{20, 20, 20},
 		}
 		if d := cmp.Diff(want, l.round()); d != "" {
@@ -62,7 +62,7 @@ func TestBody_isCounted(t *testing.T) {
 	}
 	defer r.close()
 	for _, size := range []int{MinPayload, 1024} {
-		body := (&bench{Options: Options{Load: Load{Payload: size, EventIDs: true}}}).body("0", MaxPending, 3)
+		body := (&bench{Options: Options{Load: Load{Payload: size, EventIDs: true}}}).body("0", MaxPending, 3, nil)
 		var events []struct{ Payload json.RawMessage }
 		if err := json.Unmarshal(body, &events); err != nil || len(events) != 3 || len(events[2].Payload) != size {
 			t.Fatalf("%v: %s", err, body)

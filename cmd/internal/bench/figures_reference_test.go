@@ -28,7 +28,6 @@ const roleEnv = "BENCH_REFERENCE"
 
 type role struct {
 	Dir, Addr string
-	Webhooks  []string
 	Groups    [][]string // addresses of the raft servers of each; none: a plain file
 	Self      int
 }
@@ -50,6 +49,8 @@ func must[T any](v T, err error) T {
 }
 
 func (r role) serve() error {
+	var webhooks Webhooks
+	must(0, json.NewDecoder(os.Stdin).Decode(&webhooks))
 	l := must(net.Listen("tcp", r.Addr))
 	var events *raft.Raft
 	for _, servers := range r.Groups {
@@ -57,9 +58,9 @@ func (r role) serve() error {
 	}
 	fmt.Println("ready")
 	if events == nil {
-		return ServeReference(context.Background(), l, r.Dir, r.Webhooks)
+		return ServeReference(context.Background(), l, r.Dir, webhooks)
 	}
-	return serveReference(context.Background(), l, r.Webhooks, func(b []byte) error { return events.Apply(bytes.Clone(b), 0).Error() })
+	return serveReference(context.Background(), l, webhooks, func(b []byte) error { return events.Apply(bytes.Clone(b), 0).Error() })
 }
 
 // bareRaft is a server with the log and the timeouts of a node, and no state. The first leads.
@@ -90,28 +91,30 @@ func (noState) Restore(io.ReadCloser) error         { return nil }
 
 // referenceOn is Options.Reference for the plain reference (0), or for one that replicates its
 // file with bare raft to so many processes, beside an idle group as that of the configuration.
-func referenceOn(t *testing.T, rafts int) func(context.Context, []string) ([]string, func(), error) {
+func referenceOn(t *testing.T, rafts int) func(context.Context, Webhooks) (*Processes, error) {
 	t.Helper()
-	return func(ctx context.Context, webhooks []string) ([]string, func(), error) {
+	return func(ctx context.Context, webhooks Webhooks) (*Processes, error) {
 		n := max(1, rafts)
 		addrs := make([]string, 3*n)
 		for i := range addrs {
 			addrs[i] = dispatchtest.ReserveAddress(t)
 		}
-		r, urls := role{Dir: t.TempDir(), Webhooks: webhooks}, make([]string, n)
+		r, all := role{Dir: t.TempDir()}, &Processes{URLs: make([]string, n), Stop: func() {}}
 		if rafts > 0 {
 			r.Groups = [][]string{addrs[n : 2*n], addrs[2*n:]}
 		}
 		for r.Self = n - 1; r.Self >= 0; r.Self-- {
-			r.Addr, urls[r.Self] = addrs[r.Self], "http://"+addrs[r.Self]
+			r.Addr, all.URLs[r.Self] = addrs[r.Self], "http://"+addrs[r.Self]
 			cmd := exec.Command(os.Args[0])
 			cmd.Env = append(os.Environ(), roleEnv+"="+string(must(json.Marshal(r))))
+			cmd.Stdin = bytes.NewReader(must(json.Marshal(webhooks)))
 			p := must(process.Run(cmd, &process.Output{}))
 			t.Cleanup(p.Kill)
+			all.Pids = append(all.Pids, cmd.Process.Pid)
 			if err := p.WaitFor(ctx, "ready"); err != nil {
-				return nil, nil, err
+				return nil, err
 			}
 		}
-		return urls, func() {}, nil
+		return all, nil
 	}
 }

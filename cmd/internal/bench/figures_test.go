@@ -120,11 +120,11 @@ func TestFigures_bareRaft(t *testing.T) {
 	t.Run("idle", func(t *testing.T) {
 		const idle = 30 * time.Second
 		c, o := open(t, 3, Load{})
-		urls, _, err := referenceOn(t, 3)(t.Context(), nil)
+		urls := must(referenceOn(t, 3)(t.Context(), Webhooks{})).URLs
 		for _, n := range c.Nodes() {
 			urls = append(urls, n.URL())
 		}
-		all := (&bench{http: &http.Client{}}).watch(t.Context(), must(urls, err), o.Key)
+		all := (&bench{http: &http.Client{}}).watch(t.Context(), urls, o.Key)
 		before := usageOf(t.Context(), all)
 		pause(t.Context(), idle)
 		var percent []float64
@@ -154,7 +154,7 @@ func TestFigures_growth(t *testing.T) {
 				nodes, l := d.load(n)
 				_, o := open(t, nodes, l, "--max-backlog=20000000", "--max-account-backlog=20000000", "--account-event-rate=1000000", "--max-event-bytes=512KiB")
 				began := time.Now()
-				o.Reference = func(ctx context.Context, webhooks []string) ([]string, func(), error) {
+				o.Reference = func(ctx context.Context, webhooks Webhooks) (*Processes, error) {
 					fmt.Printf("set up in %.1f s; ", time.Since(began).Seconds())
 					return referenceOn(t, 0)(ctx, webhooks)
 				}

@@ -3,6 +3,7 @@ package bench
 import (
 	"cmp"
 	"context"
+	"errors"
 	"sync"
 	"time"
 )
@@ -11,12 +12,17 @@ const (
 	// maxDeliveries ends a round early; each takes 8 bytes here.
 	maxDeliveries = 50_000_000
 	awaitPause    = 5 * time.Millisecond
+	// unexpected stands for the arrival at a host that fails or hangs.
+	unexpected time.Duration = -1
 )
 
 // ledger knows what became of every event of a round. Times count from its start.
 type ledger struct {
 	first, batch, fanOut int
 	start                time.Time
+	leadIn               time.Duration        // what is sent before it counts in the sums only
+	expects              func(event int) bool // nil: all
+	earlier              *ledger              // takes its own late arrivals; nil: they count as repeated
 
 	mu       sync.Mutex
 	requests []request
@@ -25,11 +31,13 @@ type ledger struct {
 	repeated int
 	last     time.Duration // of the latest answer or first arrival
 	refusal  string        // the first
+	refusals Refusals
 }
 
 type request struct {
 	sent, answered time.Duration
 	accepted       bool
+	dropped        bool // the round was stopped before it was due
 }
 
 func newLedger(first, batch, fanOut int) *ledger {
@@ -53,7 +61,18 @@ func (l *ledger) begin(rate int, d time.Duration) (n int, wait time.Duration, ok
 	}
 	l.requests = append(l.requests, request{sent: due})
 	l.arrivals = append(l.arrivals, make([]time.Duration, l.batch*l.fanOut)...)
+	for i := 0; l.expects != nil && i < l.batch*l.fanOut; i++ {
+		if !l.expects(l.first + n*l.batch + i/l.fanOut) {
+			l.arrivalsOf(n)[i] = unexpected
+		}
+	}
 	return n, due - now, true
+}
+
+func (l *ledger) drop(n int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.requests[n].dropped = true
 }
 
 func (l *ledger) restart(n int) {
@@ -74,6 +93,11 @@ func (l *ledger) answered(n int, err error) {
 	l.requests[n].answered, l.requests[n].accepted = l.last, err == nil
 	if err != nil {
 		l.refusal = cmp.Or(l.refusal, err.Error())
+		kind := Refusal{Events: l.batch}
+		if e, ok := errors.AsType[*refusalError](err); ok {
+			kind.Status, kind.RetryAfter = e.status, e.retryAfter
+		}
+		l.refusals.add(kind)
 		return
 	}
 	for _, at := range l.arrivalsOf(n) { // a webhook may be faster than the answer
@@ -86,6 +110,10 @@ func (l *ledger) answered(n int, err error) {
 // arrived records a delivery. One of an earlier round is a repetition, or was counted
 // as lost there.
 func (l *ledger) arrived(event, webhook int) {
+	if event < l.first && l.earlier != nil {
+		l.earlier.arrived(event, webhook)
+		return
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	event -= l.first
@@ -114,26 +142,56 @@ func (l *ledger) await(ctx context.Context, patience time.Duration) {
 	}
 }
 
-func (l *ledger) round() Round {
+// posting is when the last answer came. The caller holds mu.
+func (l *ledger) posting() (last time.Duration) {
+	for _, q := range l.requests {
+		last = max(last, q.answered)
+	}
+	return last
+}
+
+// counted is the number of events that were accepted after the lead-in.
+func (l *ledger) counted() (events int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	r := Round{Lost: l.missing, Repeated: l.repeated, Refusal: l.refusal}
+	for _, q := range l.requests {
+		if q.accepted && q.sent >= l.leadIn {
+			events += l.batch
+		}
+	}
+	return events
+}
+
+func (l *ledger) round() Round {
+	counted := l.counted()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	r := Round{Lost: l.missing, Repeated: l.repeated, Refusal: l.refusal, Refusals: l.refusals, BySecond: make([]int, l.last/time.Second+1)}
 	var answers, arrivals []time.Duration
-	var posting time.Duration
 	for n, q := range l.requests {
-		if posting = max(posting, q.answered); !q.accepted {
-			r.Refused += l.batch
+		if !q.accepted {
 			continue
 		}
-		answers = append(answers, q.answered-q.sent)
+		if r.Accepted += l.batch; q.sent >= l.leadIn {
+			answers = append(answers, q.answered-q.sent)
+		}
 		for _, at := range l.arrivalsOf(n) {
-			if at != 0 {
+			if at <= 0 {
+				continue
+			}
+			r.Delivered++
+			if r.BySecond[at/time.Second]++; q.sent >= l.leadIn {
 				arrivals = append(arrivals, at-q.sent)
 			}
 		}
 	}
-	r.Accepted, r.Delivered = len(answers)*l.batch, len(arrivals)
-	r.AcceptedPerSecond, r.DeliveredPerSecond = float64(r.Accepted)/posting.Seconds(), float64(r.Delivered)/l.last.Seconds()
+	for _, kind := range l.refusals {
+		r.Refused += kind.Events
+	}
+	if posting := l.posting(); counted > 0 {
+		r.AcceptedPerSecond, r.DeliveredPerSecond = float64(counted)/(posting-l.leadIn).Seconds(), float64(len(arrivals))/(l.last-l.leadIn).Seconds()
+		r.DrainSeconds = (l.last - posting).Seconds()
+	}
 	r.Answer, r.Arrival = latencyOf(answers), latencyOf(arrivals)
 	return r
 }

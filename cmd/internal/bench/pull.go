@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -21,7 +20,7 @@ import (
 const MaxPollers = 256
 
 // pulledRound is a round for which the profiles are switched to PULL, with a receiver each.
-func (b *bench) pulledRound(ctx context.Context, s *subject, d time.Duration) (Round, error) {
+func (b *bench) pulledRound(ctx context.Context, s *subject, p plan) (Round, error) {
 	if err := b.deliverBy(ctx, model.DeliveryPull); err != nil {
 		return Round{}, err
 	}
@@ -30,7 +29,7 @@ func (b *bench) pulledRound(ctx context.Context, s *subject, d time.Duration) (R
 	for i := range b.Accounts * b.Destinations {
 		pollers.Go(func() error { return b.poll(polling, i) })
 	}
-	r, err := b.round(ctx, s, d)
+	r, err := b.round(ctx, s, p)
 	stop()
 	if failed := pollers.Wait(); failed != nil {
 		return r, fmt.Errorf("polling: %w", failed)

@@ -12,20 +12,32 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 const (
-	hangPath = "/hang"
+	healthyPath, failPath, hangPath = "/0", "/fail", "/hang"
 	// maxBody is above every request that a node takes or makes.
 	maxBody = 64 << 20
 )
 
-// receiver is all webhooks of a run.
+// receiver is all webhooks of a subject.
 type receiver struct {
-	url     string
-	server  http.Server
+	url     string        // of the only host, or of the first
+	hosts   []string      // the webhooks of a fleet
+	answer  time.Duration // the median
+	servers []*http.Server
+	serving sync.WaitGroup
 	ledger  atomic.Pointer[ledger]
 	buffers sync.Pool
+
+	handshakes, resumed, unaccepted atomic.Int64
+}
+
+func newReceiver() *receiver {
+	return &receiver{buffers: sync.Pool{New: func() any { return new(bytes.Buffer) }}}
 }
 
 func listen(ctx context.Context, addr, advertise string) (*receiver, error) {
@@ -33,14 +45,32 @@ func listen(ctx context.Context, addr, advertise string) (*receiver, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--listen: %w", err)
 	}
-	r := &receiver{url: strings.TrimRight(cmp.Or(advertise, "http://"+l.Addr().String()), "/")}
-	r.buffers.New = func() any { return new(bytes.Buffer) }
-	r.server.Handler, r.server.ReadHeaderTimeout = r, requestTimeout
-	go func() { _ = r.server.Serve(l) }() // until close
+	r := newReceiver()
+	r.url = strings.TrimRight(cmp.Or(advertise, "http://"+l.Addr().String()), "/")
+	r.addServer(0)
+	r.serve(0, watchedListener{l, &r.unaccepted})
 	return r, nil
 }
 
-func (r *receiver) close() { _ = r.server.Close() }
+// addServer adds one that closes connections after they were idle for keepAlive; 0: never.
+func (r *receiver) addServer(keepAlive time.Duration) {
+	r.servers = append(r.servers, &http.Server{
+		Handler: r, IdleTimeout: keepAlive, ReadHeaderTimeout: max(keepAlive, requestTimeout),
+		ErrorLog: hclog.NewNullLogger().StandardLogger(nil), // an overloaded node abandons handshakes
+	})
+}
+
+func (r *receiver) serve(server int, l net.Listener) {
+	s := r.servers[server]
+	r.serving.Go(func() { _ = s.Serve(l) }) // until close
+}
+
+func (r *receiver) close() {
+	for _, s := range r.servers {
+		_ = s.Close()
+	}
+	r.serving.Wait()
+}
 
 // webhook is the URL of the i-th destination of an event.
 func (r *receiver) webhook(i int) string { return r.url + "/" + strconv.Itoa(i) }
@@ -50,21 +80,32 @@ func (r *receiver) count(l *ledger) { r.ledger.Store(l) }
 
 // ServeHTTP is every webhook.
 func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	status := r.read(req)
+	switch {
+	case req.URL.Path == hangPath:
+		<-req.Context().Done()
+	case status == http.StatusOK && r.answer > 0:
+		pause(req.Context(), answerTime(r.answer))
+	}
+	w.WriteHeader(status)
+}
+
+// read counts the events of a request to a healthy webhook, and returns the status to respond with.
+func (r *receiver) read(req *http.Request) int {
 	body := r.buffers.Get().(*bytes.Buffer)
 	defer r.buffers.Put(body)
 	body.Reset()
 	_, failed := body.ReadFrom(io.LimitReader(req.Body, maxBody))
-	if req.URL.Path == hangPath {
-		<-req.Context().Done()
-		return
+	if req.URL.Path == hangPath || req.URL.Path == failPath {
+		return http.StatusServiceUnavailable
 	}
 	webhook, err := strconv.Atoi(strings.TrimPrefix(req.URL.Path, "/"))
 	l := r.ledger.Load()
 	if failed != nil || err != nil || l == nil {
-		w.WriteHeader(http.StatusBadRequest)
-		return
+		return http.StatusBadRequest
 	}
 	countEvents(l, body.Bytes(), webhook)
+	return http.StatusOK
 }
 
 // countEvents finds the numbers of events without parsing JSON, which would take the

@@ -3,12 +3,16 @@ package bench
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
 	"errors"
 	"io"
 	"net"
 	"net/http"
 	"os"
 	"sync"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
@@ -17,13 +21,28 @@ const (
 	referenceWorkers = 64
 	// referenceQueue is how many requests may wait for a worker; then posts wait too.
 	referenceQueue = 4096
+
+	// A fleet's reference keeps as many connections to a host, and waits as long for a response,
+	// as a profile with default settings.
+	forwardConnections = 20
+	forwardTimeout     = 10 * time.Second
 )
+
+// Webhooks tells a reference where events go.
+type Webhooks struct {
+	All []string // get every post as it is
+	// ByAccount get the payloads of their account. Their certificates come from Roots, in PEM form.
+	ByAccount map[string]string
+	Roots     []byte
+}
 
 // reference is the least program that could do belfry's job: it appends bodies to one
 // file, syncs that in groups before the 202, and sends them on. It does not parse or
-// match, and keeps no record of what arrived.
+// match, and keeps no record of what arrived. For a fleet it takes posts apart, and sends each
+// event at once over connections that it keeps.
 type reference struct {
-	webhooks []string
+	webhooks Webhooks
+	forward  func(outgoing)
 	appends  chan appended
 	sends    chan outgoing
 }
@@ -39,7 +58,7 @@ type outgoing struct {
 }
 
 // ServeReference runs the reference on l until ctx ends, with its file in dir.
-func ServeReference(ctx context.Context, l net.Listener, dir string, webhooks []string) error {
+func ServeReference(ctx context.Context, l net.Listener, dir string, webhooks Webhooks) error {
 	file, err := os.CreateTemp(dir, "belfry-reference-")
 	if err != nil {
 		return err
@@ -52,14 +71,22 @@ func ServeReference(ctx context.Context, l net.Listener, dir string, webhooks []
 }
 
 // serveReference has store make each group of bodies durable.
-func serveReference(ctx context.Context, l net.Listener, webhooks []string, store func([]byte) error) (err error) {
+func serveReference(ctx context.Context, l net.Listener, webhooks Webhooks, store func([]byte) error) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	r := &reference{webhooks: webhooks, appends: make(chan appended, MaxConnections), sends: make(chan outgoing, referenceQueue)}
 	transport := &http.Transport{MaxIdleConnsPerHost: referenceWorkers, DisableCompression: true}
 	var workers sync.WaitGroup
 	workers.Go(func() { r.write(ctx, store) })
+	if len(webhooks.ByAccount) > 0 {
+		transport = fleetTransport(webhooks.Roots)
+		r.forward = func(o outgoing) {
+			ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
+			defer cancel()
+			o.send(ctx, transport)
+		}
+	}
 	for range referenceWorkers {
-		workers.Go(func() { r.send(ctx, transport) })
+		workers.Go(func() { r.work(ctx, transport) })
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /", r.accept)
@@ -75,6 +102,15 @@ func serveReference(ctx context.Context, l net.Listener, webhooks []string, stor
 	return err
 }
 
+func fleetTransport(roots []byte) *http.Transport {
+	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool(), ClientSessionCache: tls.NewLRUClientSessionCache(MaxHosts)}
+	config.RootCAs.AppendCertsFromPEM(roots)
+	return &http.Transport{
+		MaxIdleConnsPerHost: forwardConnections, DisableCompression: true,
+		TLSClientConfig: config, TLSHandshakeTimeout: forwardTimeout, ForceAttemptHTTP2: true,
+	}
+}
+
 func (r *reference) accept(w http.ResponseWriter, req *http.Request) {
 	body, err := io.ReadAll(io.LimitReader(req.Body, maxBody))
 	if err == nil {
@@ -82,11 +118,21 @@ func (r *reference) accept(w http.ResponseWriter, req *http.Request) {
 		r.appends <- a
 		err = <-a.synced
 	}
+	var events []struct {
+		AccountID string
+		Payload   json.RawMessage
+	}
+	if err == nil && r.forward != nil {
+		err = json.Unmarshal(body, &events)
+	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
-	for _, url := range r.webhooks {
+	for _, e := range events {
+		go r.forward(outgoing{r.webhooks.ByAccount[e.AccountID], e.Payload})
+	}
+	for _, url := range r.webhooks.All {
 		r.sends <- outgoing{url, body}
 	}
 	w.WriteHeader(http.StatusAccepted)
@@ -113,20 +159,24 @@ func (r *reference) write(ctx context.Context, store func([]byte) error) {
 	}
 }
 
-// send does not retry: the ledger shows what failed.
-func (r *reference) send(ctx context.Context, transport *http.Transport) {
+func (r *reference) work(ctx context.Context, transport *http.Transport) {
 	for {
 		select {
 		case o := <-r.sends:
-			req, err := http.NewRequestWithContext(ctx, http.MethodPost, o.url, bytes.NewReader(o.body))
-			if err != nil {
-				continue
-			}
-			if resp, err := transport.RoundTrip(req); err == nil {
-				_ = resp.Body.Close()
-			}
+			o.send(ctx, transport)
 		case <-ctx.Done():
 			return
 		}
+	}
+}
+
+// send does not retry: the ledger shows what failed.
+func (o outgoing) send(ctx context.Context, transport *http.Transport) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, o.url, bytes.NewReader(o.body))
+	if err != nil {
+		return
+	}
+	if resp, err := transport.RoundTrip(req); err == nil {
+		_ = resp.Body.Close()
 	}
 }

@@ -20,17 +20,53 @@ func latencyOf(ds []time.Duration) Latency {
 		return Latency{}
 	}
 	slices.Sort(ds)
-	at := func(percent int) float64 { return float64(ds[(len(ds)*percent+99)/100-1].Microseconds()) / 1000 }
+	at := func(percent int) float64 { return milliseconds(ds[(len(ds)*percent+99)/100-1]) }
 	return Latency{at(50), at(99), at(100)}
+}
+
+func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
+
+// Refusal counts the events that were refused in the same way.
+type Refusal struct {
+	Status     int  `json:"status"` // 0: no response
+	RetryAfter bool `json:"retryAfter"`
+	Events     int  `json:"events"`
+}
+
+// Refusals has each way once.
+type Refusals []Refusal
+
+func (all *Refusals) add(r Refusal) {
+	if i := slices.IndexFunc(*all, func(o Refusal) bool { return o.Status == r.Status && o.RetryAfter == r.RetryAfter }); i >= 0 {
+		(*all)[i].Events += r.Events
+	} else {
+		*all = append(*all, r)
+	}
+}
+
+// String is for people.
+func (r Refusal) String() string {
+	switch {
+	case r.Status == 0:
+		return fmt.Sprintf("%d events without a response", r.Events)
+	case r.RetryAfter:
+		return fmt.Sprintf("%d events with status %d and Retry-After", r.Events, r.Status)
+	}
+	return fmt.Sprintf("%d events with status %d, without Retry-After", r.Events, r.Status)
 }
 
 // Round is what was measured in one round, or in all.
 type Round struct {
+	// Rate is that of a step of a search, and Failure why it did not hold.
+	Rate    int    `json:"rate,omitempty"`
+	Failure string `json:"failure,omitempty"`
+
 	// Accepted and Refused count events; Refusal is the first reason.
-	Accepted int    `json:"accepted"`
-	Refused  int    `json:"refused"`
-	Refusal  string `json:"refusal,omitempty"`
-	// Delivered, Lost and Repeated count deliveries.
+	Accepted int      `json:"accepted"`
+	Refused  int      `json:"refused"`
+	Refusal  string   `json:"refusal,omitempty"`
+	Refusals Refusals `json:"refusals,omitempty"`
+	// Delivered, Lost and Repeated count deliveries, in a fleet those to healthy hosts.
 	Delivered int `json:"delivered"`
 	Lost      int `json:"lost"`
 	Repeated  int `json:"repeated"`
@@ -40,6 +76,15 @@ type Round struct {
 	DeliveredPerSecond float64 `json:"deliveredPerSecond"`
 	Answer             Latency `json:"answerMs"`
 	Arrival            Latency `json:"arrivalMs"`
+	// BySecond has the deliveries of each second, and DrainSeconds is from the last answer to the last of them.
+	BySecond     []int   `json:"deliveriesBySecond,omitempty"`
+	DrainSeconds float64 `json:"drainSeconds,omitempty"`
+
+	// HandshakesPer100 includes ResumedPer100.
+	HandshakesPer100 float64 `json:"handshakesPer100Events,omitempty"`
+	ResumedPer100    float64 `json:"resumedPer100Events,omitempty"`
+	// Unaccepted is how often the receiver had no file descriptor for a connection.
+	Unaccepted int `json:"receiverOutOfDescriptors,omitempty"`
 
 	// Processes showed their metrics. Memory is of the largest, the rest of all.
 	Processes              int     `json:"processes"`
@@ -48,6 +93,10 @@ type Round struct {
 	AllocatedBytesPerEvent float64 `json:"allocatedBytesPerEvent,omitempty"`
 	ResidentMiB            float64 `json:"residentMiB,omitempty"`
 	HeapMiB                float64 `json:"heapMiB,omitempty"`
+	Elections              int     `json:"elections,omitempty"`
+	// OwnMiB and DiskBytesPerEvent need Options.Pids.
+	OwnMiB            float64 `json:"ownMiB,omitempty"`
+	DiskBytesPerEvent float64 `json:"diskBytesPerEvent,omitempty"`
 }
 
 type figure struct {
@@ -65,28 +114,35 @@ func (r *Round) figures() []figure {
 		{"to the arrival, p50", "%.2f ms", &r.Arrival.P50},
 		{"  p99", "%.2f ms", &r.Arrival.P99},
 		{"  max", "%.2f ms", &r.Arrival.Max},
+		{"TLS handshakes per 100 events", "%.1f", &r.HandshakesPer100},
+		{"  resumed", "%.1f", &r.ResumedPer100},
+		{"disk writes per event", "%.0f B", &r.DiskBytesPerEvent},
 		{"processor time per 1,000 events", "%.3f s", &r.CPUSecondsPer1000},
 		{"allocations per event", "%.0f", &r.AllocationsPerEvent},
 		{"  bytes", "%.0f", &r.AllocatedBytesPerEvent},
 		{"memory of a node, with mapped files", "%.0f MiB", &r.ResidentMiB},
+		{"  without them", "%.0f MiB", &r.OwnMiB},
 		{"  heap", "%.0f MiB", &r.HeapMiB},
 	}
 }
 
 // Result has the sums of all rounds for counts, the warm-up included; for the other
-// figures it has the medians of Rounds, and the longest times.
+// figures it has the medians of Rounds, and the longest times. After a search, Rounds are
+// its steps, and Rate and the figures are those of the highest that held.
 type Result struct {
 	Round
 	Rounds []Round `json:"rounds"`
 }
 
-func resultOf(rounds []Round) *Result {
+// resultOf takes the counts from rounds, and the figures from typical.
+func resultOf(rounds, typical []Round) *Result {
 	res := &Result{Rounds: rounds[1:]}
 	for i, f := range res.figures() {
-		*f.value = median(len(res.Rounds), func(n int) float64 { return *res.Rounds[n].figures()[i].value })
+		*f.value = median(len(typical), func(n int) float64 { return *typical[n].figures()[i].value })
 	}
-	for _, r := range res.Rounds {
+	for _, r := range typical {
 		res.Answer.Max, res.Arrival.Max = max(res.Answer.Max, r.Answer.Max), max(res.Arrival.Max, r.Arrival.Max)
+		res.DrainSeconds = max(res.DrainSeconds, r.DrainSeconds)
 	}
 	for _, r := range rounds {
 		res.Accepted += r.Accepted
@@ -94,6 +150,11 @@ func resultOf(rounds []Round) *Result {
 		res.Delivered += r.Delivered
 		res.Lost += r.Lost
 		res.Repeated += r.Repeated
+		res.Elections += r.Elections
+		res.Unaccepted += r.Unaccepted
+		for _, kind := range r.Refusals {
+			res.Refusals.add(kind)
+		}
 		res.Refusal, res.Processes = cmp.Or(res.Refusal, r.Refusal), max(res.Processes, r.Processes)
 	}
 	return res
@@ -114,7 +175,7 @@ type Report struct {
 	Belfry    *Result `json:"belfry"`
 	Reference *Result `json:"reference,omitempty"`
 	// Ratio is the median of belfry's deliveries a second over those of the reference
-	// in the round that followed.
+	// in the round that followed; after a search, the ratio of the highest rates.
 	Ratio float64 `json:"ratio,omitempty"`
 	// Pull are the rounds with polls, and PullRatio the median of their deliveries a second
 	// over those of the webhooks in the round before.
@@ -123,12 +184,33 @@ type Report struct {
 }
 
 func newReport(l Load, subjects []*subject) *Report {
-	r := &Report{Load: l, Belfry: resultOf(subjects[0].rounds)}
+	r := &Report{Load: l, Belfry: resultOf(subjects[0].rounds, subjects[0].rounds[1:])}
 	for _, s := range subjects[1:] {
-		if res := resultOf(s.rounds); s.pulls {
+		if res := resultOf(s.rounds, s.rounds[1:]); s.pulls {
 			r.Pull, r.PullRatio = res, res.over(r.Belfry)
 		} else {
 			r.Reference, r.Ratio = res, r.Belfry.over(res)
+		}
+	}
+	return r
+}
+
+func newSearchReport(l Load, subjects []*subject) *Report {
+	highest := func(s *subject) *Result {
+		var best Round
+		for _, step := range s.rounds[1:] {
+			if step.Failure == "" && step.Rate > best.Rate {
+				best = step
+			}
+		}
+		res := resultOf(s.rounds, []Round{best})
+		res.Rate = best.Rate
+		return res
+	}
+	r := &Report{Load: l, Belfry: highest(subjects[0])}
+	if len(subjects) > 1 {
+		if r.Reference = highest(subjects[1]); r.Reference.Rate > 0 {
+			r.Ratio = float64(r.Belfry.Rate) / float64(r.Reference.Rate)
 		}
 	}
 	return r
@@ -149,11 +231,32 @@ func (r *Report) Lost() int {
 
 // Table writes the report for people, with tabs between columns.
 func (r *Report) Table(w io.Writer) {
+	writeSteps(w, "belfry", r.Belfry)
+	writeSteps(w, "the reference", r.Reference)
 	writeTable(w, "BELFRY", r.Belfry, "REFERENCE", r.Reference, r.Ratio)
 	if r.Pull != nil {
 		fmt.Fprint(w, "\nwith polls: ")
 		writeTable(w, "PULL", r.Pull, "WEBHOOKS", r.Belfry, r.PullRatio)
 	}
+}
+
+// writeSteps writes a search, if res is the result of one.
+func writeSteps(w io.Writer, name string, res *Result) {
+	if res == nil || res.Rounds[0].Rate == 0 {
+		return
+	}
+	switch held, failed := bounds(res.Rounds); {
+	case held == 0:
+		fmt.Fprintf(w, "no rate held for %s: start with a lower --rate\n", name)
+	case failed == 0:
+		fmt.Fprintf(w, "highest rate of %s: at least %d events/s\n", name, held)
+	default:
+		fmt.Fprintf(w, "highest rate of %s: %d events/s\n", name, held)
+	}
+	for _, s := range res.Rounds {
+		fmt.Fprintf(w, "  %d/s\tp99 %.0f ms\t%s\n", s.Rate, s.Arrival.P99, cmp.Or(s.Failure, "held"))
+	}
+	fmt.Fprintln(w)
 }
 
 // writeTable writes a result beside the base that it is compared with, which may be nil.
@@ -162,7 +265,23 @@ func writeTable(w io.Writer, name string, b *Result, baseName string, base *Resu
 	if b.Refusal != "" {
 		fmt.Fprintf(w, "first refusal: %q\n", b.Refusal)
 	}
-	fmt.Fprintf(w, "rounds: %d; nodes whose metrics were read: %d\n\nMEDIAN\t%s", len(b.Rounds), b.Processes, name)
+	for _, kind := range b.Refusals {
+		fmt.Fprintf(w, "refused: %s\n", kind)
+	}
+	if b.DrainSeconds >= arrivalLimit.Seconds() {
+		fmt.Fprintf(w, "the last delivery arrived %.1f s after the last post\n", b.DrainSeconds)
+	}
+	if b.Elections > 0 {
+		fmt.Fprintf(w, "elections: %d\n", b.Elections)
+	}
+	if b.Unaccepted > 0 || base != nil && base.Unaccepted > 0 {
+		fmt.Fprintln(w, "warning: the receiver ran out of file descriptors, which delayed deliveries: lower --hosts, or raise the limit (ulimit -n)")
+	}
+	heading := "MEDIAN"
+	if b.Rate > 0 {
+		heading = "AT THE HIGHEST RATE"
+	}
+	fmt.Fprintf(w, "rounds: %d; nodes whose metrics were read: %d\n\n%s\t%s", len(b.Rounds), b.Processes, heading, name)
 	if base != nil {
 		fmt.Fprintf(w, "\t%s\tRATIO", baseName)
 	}

@@ -3,7 +3,6 @@ package bench
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -21,12 +20,22 @@ const (
 	maxRefusal = 400
 )
 
-// body is a request with the events from first on.
-func (b *bench) body(resource string, first, n int) []byte {
+// plan is what a round posts.
+type plan struct {
+	rate           int
+	leadIn, length time.Duration
+	step           bool // of a search
+}
+
+// body is a request with the events from first on. With hosts, each names the account of its host.
+func (b *bench) body(resource string, first, n int, hosts traffic) []byte {
 	const filler = "Your parcel will arrive today between 10:00 and 12:00. "
-	out := append(make([]byte, 0, n*(b.Payload+128)), '[')
+	out := append(make([]byte, 0, n*(b.Payload+192)), '[')
 	for i := first; i < first+n; i++ {
 		out = append(append(out, `{"channel":"`+channel+`","event":"DELIVERY","resource":"`...), resource...)
+		if len(hosts) > 0 {
+			out = append(append(out, `","accountId":"`...), b.accounts[hosts.host(i)].id...)
+		}
 		if b.EventIDs {
 			out = strconv.AppendInt(append(out, `","eventId":"e`...), int64(i), 10)
 		}
@@ -42,51 +51,97 @@ func (b *bench) body(resource string, first, n int) []byte {
 	return out
 }
 
-// round posts for d, and waits for the webhooks.
-func (b *bench) round(ctx context.Context, s *subject, d time.Duration) (Round, error) {
-	before := usageOf(ctx, s.metrics)
+// measure adds a round to those of s.
+func (s *subject) measure(ctx context.Context, p plan) error {
+	round := s.round
+	if s.pulls {
+		round = s.pulledRound
+	}
+	r, err := round(ctx, s, p)
+	s.rounds = append(s.rounds, r)
+	return err
+}
+
+// round posts, and waits for the webhooks.
+func (b *bench) round(ctx context.Context, s *subject, p plan) (Round, error) {
+	before, patience := s.sample(ctx), b.Patience
 	l := newLedger(b.next, b.Batch, b.FanOut)
+	if l.leadIn = p.leadIn; b.Fleet.Hosts > 0 {
+		l.expects = func(event int) bool { return b.Fleet.path(b.traffic.host(event)) == healthyPath }
+	}
+	posting, stop := context.WithCancel(ctx)
+	if p.step {
+		l.earlier, patience = b.receiver.ledger.Load(), min(patience, stepPatience)
+		go judge(posting, l, p, stop)
+	}
 	b.receiver.count(l)
 	var posters sync.WaitGroup
 	for c := range b.Connections {
-		posters.Go(func() { b.postFor(ctx, l, s.urls[c%len(s.urls)], d) })
+		posters.Go(func() { b.postFor(ctx, posting, l, s.urls[c%len(s.urls)], p) })
+	}
+	if p.leadIn > 0 {
+		pause(ctx, p.leadIn)
+		before = s.sample(ctx)
 	}
 	posters.Wait()
-	l.await(ctx, b.Patience)
+	stop()
+	l.await(ctx, patience)
 	r := l.round()
-	b.next += r.Accepted + r.Refused
-	r.use(before, usageOf(ctx, s.metrics))
+	b.next += len(l.requests) * b.Batch
+	r.use(before, s.sample(ctx), l.counted())
+	if p.step {
+		r.Rate, r.Failure = p.rate, l.failure(0)
+	}
 	switch {
 	case ctx.Err() != nil:
 		return r, ctx.Err()
+	case p.step: // the warm-up has shown that events get through
 	case r.Accepted == 0:
 		return r, fmt.Errorf("%s accepted no event: %s", s.name, r.Refusal)
+	case r.Delivered == 0 && b.Fleet.Hosts > 0 && b.roots == "":
+		return r, fmt.Errorf("no webhook arrived at %s: the nodes must reach it (--listen, --advertise) and trust --issuer (--webhook-ca there)", b.receiver.url)
 	case r.Delivered == 0:
 		return r, fmt.Errorf("no webhook arrived at %s: specify an address that the nodes can reach with --listen or --advertise", b.receiver.url)
 	}
 	return r, nil
 }
 
-// postFor is one connection.
-func (b *bench) postFor(ctx context.Context, l *ledger, url string, d time.Duration) {
-	for ctx.Err() == nil {
-		request, wait, ok := l.begin(b.Rate, d)
+// postFor is one connection. When posting ends, the request under way still gets its answer.
+func (b *bench) postFor(ctx, posting context.Context, l *ledger, url string, p plan) {
+	for posting.Err() == nil {
+		request, wait, ok := l.begin(p.rate, p.leadIn+p.length)
 		if !ok {
 			return
 		}
 		if wait > 0 {
-			pause(ctx, wait)
+			if pause(posting, wait); posting.Err() != nil {
+				l.drop(request)
+				return
+			}
 			l.restart(request) // a timer that is late is not the cluster's doing
 		}
 		first := l.first + request*b.Batch
 		turn := first / b.Batch
-		resource := strconv.Itoa(turn / b.Accounts % (b.Destinations / b.FanOut))
-		err := b.post(ctx, url, b.accounts[turn%b.Accounts].authorization, b.body(resource, first, b.Batch))
+		resource, authorization := strconv.Itoa(turn/b.Accounts%(b.Destinations/b.FanOut)), b.accounts[turn%b.Accounts].authorization
+		if b.Fleet.Hosts > 0 {
+			authorization = "App " + b.Key.Reveal()
+		}
+		err := b.post(ctx, url, authorization, b.body(resource, first, b.Batch, b.traffic))
 		if l.answered(request, err); err != nil {
 			pause(ctx, refusalPause)
 		}
 	}
 }
+
+// refusalError is an answer other than 202.
+type refusalError struct {
+	text       string
+	status     int
+	retryAfter bool
+}
+
+// Error implements error.
+func (e *refusalError) Error() string { return e.text }
 
 func (b *bench) post(ctx context.Context, url, authorization string, body []byte) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url+"/events/1/events", bytes.NewReader(body))
@@ -101,7 +156,7 @@ func (b *bench) post(ctx context.Context, url, authorization string, body []byte
 	defer func() { _ = resp.Body.Close() }()
 	if resp.StatusCode != http.StatusAccepted {
 		text, _ := io.ReadAll(io.LimitReader(resp.Body, maxRefusal))
-		return errors.New(resp.Status + " " + string(text))
+		return &refusalError{resp.Status + " " + string(text), resp.StatusCode, resp.Header.Get("Retry-After") != ""}
 	}
 	_, _ = io.Copy(io.Discard, resp.Body)
 	return nil

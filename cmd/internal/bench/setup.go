@@ -64,11 +64,13 @@ func (b *bench) profiles() int { return b.Accounts*b.Destinations + b.Hanging + 
 func (b *bench) subscription(i int) (*client.Client, client.Subscription) {
 	var resource string
 	id, owner := strconv.Itoa(i), 0
-	p := client.Profile{ProfileID: id, Webhook: &client.Webhook{NotifyURL: b.receiver.url + hangPath}, MaxBucketSize: b.Bucket, WindowSize: b.Window}
+	p := client.Profile{ProfileID: id, Webhook: &client.Webhook{NotifyURL: b.receiver.url + hangPath}, MaxBucketSize: b.Bucket, WindowSize: b.Window, Ordering: b.Ordering, CACertificates: b.roots}
 	switch healthy := b.Accounts * b.Destinations; {
 	case i < healthy:
 		owner, resource = i/b.Destinations, strconv.Itoa(i%b.Destinations/b.FanOut)
-		p.Webhook.NotifyURL = b.receiver.webhook(i % b.FanOut)
+		if p.Webhook.NotifyURL = b.receiver.webhook(i % b.FanOut); b.Fleet.Hosts > 0 {
+			p.Webhook.NotifyURL = b.receiver.hosts[i]
+		}
 	case i < healthy+b.Hanging:
 		resource = resourceHanging
 	case i < b.profiles():
@@ -81,7 +83,6 @@ func (b *bench) subscription(i int) (*client.Client, client.Subscription) {
 
 func (b *bench) setUp(ctx context.Context) error {
 	prefix := "bench-" + strings.ToLower(rand.Text()[:8]) + "-"
-	b.accounts = make([]account, b.Accounts)
 	if err := b.each(ctx, "creating accounts", b.Accounts, func(ctx context.Context, i int) error {
 		return b.createAccount(ctx, &b.accounts[i], prefix+strconv.Itoa(i))
 	}); err != nil {
@@ -135,7 +136,7 @@ func (b *bench) fill(ctx context.Context, resource string, n, batch int) error {
 	for done := 0; done < n; done += batch {
 		b.Progress("posting %s events: %d of %d", resource, done, n)
 		size := min(batch, n-done)
-		receipts, err := b.accounts[0].client.PublishRaw(ctx, "application/json", b.body(resource, b.next, size), false)
+		receipts, err := b.accounts[0].client.PublishRaw(ctx, "application/json", b.body(resource, b.next, size, nil), false)
 		if err == nil && (len(receipts) == 0 || receipts[0].Deliveries == 0) {
 			err = errors.New("they match no subscription")
 		}

@@ -1,8 +1,10 @@
 package bench
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -14,8 +16,8 @@ import (
 const metricsTimeout = 3 * time.Second
 
 // cluster finds the nodes to post to, and those whose metrics can be read.
-func (b *bench) cluster(ctx context.Context) (*subject, error) {
-	s := &subject{name: "belfry", urls: []string{strings.TrimRight(b.URL, "/")}}
+func (b *bench) cluster(ctx context.Context, name string) (*subject, error) {
+	s := &subject{bench: b, name: name, urls: []string{strings.TrimRight(b.URL, "/")}}
 	nodes, err := b.Admin.Nodes(ctx)
 	if err != nil && b.Spread {
 		return nil, fmt.Errorf("--spread: %w", err)
@@ -36,7 +38,7 @@ func (b *bench) cluster(ctx context.Context) (*subject, error) {
 	for _, url := range s.urls { // a read waits until the node has the subscriptions
 		c, err := client.New(client.Options{BaseURLs: []string{url}, Key: b.Key, HTTPClient: b.http})
 		if err == nil {
-			_, err = c.Account(ctx, b.accounts[0].id, client.Read{})
+			_, err = c.Account(ctx, b.accounts[b.Accounts-1].id, client.Read{})
 		}
 		if err != nil {
 			return nil, err
@@ -61,6 +63,7 @@ func (b *bench) watch(ctx context.Context, urls []string, key model.Secret) (see
 type usage struct {
 	cpu                                float64 // seconds; negative: unknown
 	resident, heap, objects, allocated float64
+	terms                              float64 // of all raft groups
 }
 
 func usageOf(ctx context.Context, processes []*client.Client) []usage {
@@ -69,27 +72,62 @@ func usageOf(ctx context.Context, processes []*client.Client) []usage {
 	all := make([]usage, len(processes))
 	for i, c := range processes {
 		u := &all[i]
-		u.cpu = -1
 		wanted := map[string]*float64{
 			"process_cpu_seconds_total": &u.cpu, "process_resident_memory_bytes": &u.resident, "go_memstats_next_gc_bytes": &u.heap,
-			"go_memstats_mallocs_total": &u.objects, "go_memstats_alloc_bytes_total": &u.allocated,
+			"go_memstats_mallocs_total": &u.objects, "go_memstats_alloc_bytes_total": &u.allocated, "belfry_raft_term": &u.terms,
 		}
 		page, _ := c.Metrics(ctx) // a node may be killed during a run
-		for line := range strings.Lines(string(page)) {
-			if name, value, _ := strings.Cut(strings.TrimSpace(line), " "); wanted[name] != nil {
-				*wanted[name], _ = strconv.ParseFloat(value, 64)
-			}
+		addUp(page, wanted)
+		if !bytes.Contains(page, []byte("\nprocess_cpu_seconds_total ")) {
+			u.cpu = -1
 		}
 	}
 	return all
 }
 
-// use adds what the processes used that ran throughout the round.
-func (r *Round) use(before, after []usage) {
-	events := float64(max(1, r.Accepted))
-	for i, a := range after {
-		if b := before[i]; b.cpu >= 0 && a.cpu >= b.cpu {
+// addUp adds the numbers of a page of metrics, whatever their labels, or of a file in /proc.
+func addUp(page []byte, wanted map[string]*float64) {
+	for line := range strings.Lines(string(page)) {
+		if fields := strings.Fields(line); len(fields) >= 2 {
+			if name, _, _ := strings.Cut(fields[0], "{"); wanted[name] != nil {
+				value, _ := strconv.ParseFloat(fields[1], 64)
+				*wanted[name] += value
+			}
+		}
+	}
+}
+
+// sample is what a subject has used and caused since it started.
+type sample struct {
+	processes                       []usage
+	written, ownKiB                 float64 // by all processes on this machine; of the largest
+	handshakes, resumed, unaccepted int64
+}
+
+func (s *subject) sample(ctx context.Context) sample {
+	r := s.receiver
+	all := sample{processes: usageOf(ctx, s.metrics), handshakes: r.handshakes.Load(), resumed: r.resumed.Load(), unaccepted: r.unaccepted.Load()}
+	for _, pid := range s.Pids {
+		var own float64
+		for _, file := range []string{"io", "status"} {
+			page, _ := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, file)) // only Linux has it, and only for the same user
+			addUp(page, map[string]*float64{"write_bytes:": &all.written, "RssAnon:": &own})
+		}
+		all.ownKiB = max(all.ownKiB, own)
+	}
+	return all
+}
+
+// use adds what was used for so many events, by the processes that ran throughout the round.
+func (r *Round) use(before, after sample, counted int) {
+	events := float64(max(1, counted))
+	r.HandshakesPer100, r.ResumedPer100 = float64(after.handshakes-before.handshakes)*100/events, float64(after.resumed-before.resumed)*100/events
+	r.DiskBytesPerEvent, r.OwnMiB = max(0, after.written-before.written)/events, after.ownKiB/(1<<10)
+	r.Unaccepted = int(after.unaccepted - before.unaccepted)
+	for i, a := range after.processes {
+		if b := before.processes[i]; b.cpu >= 0 && a.cpu >= b.cpu {
 			r.Processes++
+			r.Elections = max(r.Elections, int(a.terms-b.terms))
 			r.CPUSecondsPer1000 += (a.cpu - b.cpu) * 1000 / events
 			r.AllocationsPerEvent += (a.objects - b.objects) / events
 			r.AllocatedBytesPerEvent += (a.allocated - b.allocated) / events

@@ -2,7 +2,10 @@ package cli
 
 import (
 	"bufio"
+	"cmp"
 	"context"
+	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -14,16 +17,17 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"example.com/belfry/cmd/internal/bench"
 )
 
 func benchCommand(o *Options) *cobra.Command {
 	var (
-		r         remote
-		b         bench.Options
-		reference bool
-		dir       string
+		r           remote
+		b           bench.Options
+		reference   bool
+		dir, issuer string
 	)
 	cmd := &cobra.Command{
 		Use:   "bench",
@@ -31,24 +35,37 @@ func benchCommand(o *Options) *cobra.Command {
 		Long: "Post events, receive their webhooks, and count lost and duplicate deliveries by ID. The command\n" +
 			"creates temporary accounts and deletes them afterwards, so the API key requires the admin:accounts\n" +
 			"scope. The nodes must be able and allowed to reach --listen.\n\n" +
+			"--hosts makes a load as in production: each account has its own HTTPS host, responses take time,\n" +
+			"and some hosts fail or hang. Only healthy hosts count. The key also requires admin:events, and the\n" +
+			"defaults become --rate 1000 --batch 10 --event-ids --connections 256 --bucket 0 --window 0.\n\n" +
 			"Exits with 1 if a delivery was lost.",
-		Example: "  belfry bench --connections 64 --spread --reference\n  belfry bench --rate 200 --hanging 1000 --listen 10.0.0.9:9000",
-		Args:    noCommand,
+		Example: "  belfry bench --hosts 2000 --highest --reference\n" +
+			"  belfry bench --hosts 2000 --tls ecdsa,rsa --http 1.1,2 --keep-alive 5s,75s --skew 1\n" +
+			"  belfry bench --connections 64 --spread --reference\n  belfry bench --rate 200 --hanging 1000 --listen 10.0.0.9:9000",
+		Args: noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if !cmd.Flags().Changed("fan-out") {
 				b.FanOut = b.Destinations
 			}
-			if err := b.Validate(); err != nil {
+			if err := cmp.Or(fleetDefaults(cmd.Flags(), &b.Load), b.Validate()); err != nil {
 				return usageError{err}
+			}
+			if issuer != "" {
+				root, err := tls.LoadX509KeyPair(issuer, issuer)
+				if err == nil {
+					b.Authority, err = bench.NewAuthority(b.Fleet.TLS, &root)
+				}
+				if err != nil {
+					return usageError{fmt.Errorf("--issuer: %w", err)}
+				}
 			}
 			if b.Admin, err = r.client(o); err != nil {
 				return err
 			}
 			b.URL, b.Key, b.RootCAs, b.Progress = r.node(o), r.used.Key, r.used.RootCAs, o.progress
 			if reference {
-				b.Reference = func(ctx context.Context, webhooks []string) ([]string, func(), error) {
-					url, stop, err := startReference(ctx, o, dir, webhooks)
-					return []string{url}, stop, err
+				b.Reference = func(ctx context.Context, w bench.Webhooks) (*bench.Processes, error) {
+					return startReference(ctx, o, dir, w)
 				}
 			}
 			report, err := bench.Run(cmd.Context(), b)
@@ -71,11 +88,24 @@ func benchCommand(o *Options) *cobra.Command {
 	f.IntVar(&b.Accounts, "accounts", 1, "number of accounts, which post in turn")
 	f.IntVar(&b.Destinations, "destinations", 1, "endpoints per account")
 	f.IntVar(&b.FanOut, "fan-out", 0, "endpoints that receive each event (default: all of the account)")
-	f.IntVar(&b.Bucket, "bucket", 1, "maxBucketSize of the profiles")
-	f.IntVar(&b.Window, "window", 200, "windowSize of the profiles")
+	f.IntVar(&b.Bucket, "bucket", 1, "maxBucketSize of the profiles; 0 leaves it unset")
+	f.IntVar(&b.Window, "window", 200, "windowSize of the profiles; 0 leaves it unset")
+	f.StringVar(&b.Ordering, "ordering", "", "ordering `MODE` of the profiles, such as STRICT")
 	f.IntVar(&b.Subscriptions, "subscriptions", 0, "additional subscriptions that match no event")
 	f.IntVar(&b.Hanging, "hanging", 0, "additional endpoints that never respond")
 	f.IntVar(&b.Pending, "pending", 0, "events to keep pending for a disabled profile during the run")
+	usual := bench.UsualFleet(0)
+	f.IntVar(&b.Fleet.Hosts, "hosts", 0, "number of accounts that each have their own host")
+	f.StringSliceVar(&b.Fleet.TLS, "tls", usual.TLS, "certificate `TYPES` of the hosts: ecdsa, rsa, none")
+	f.StringSliceVar(&b.Fleet.HTTP, "http", usual.HTTP, "HTTP `VERSIONS` of the hosts: 1.1, 2")
+	f.DurationSliceVar(&b.Fleet.KeepAlive, "keep-alive", usual.KeepAlive, "`DURATIONS` after which the hosts close idle connections")
+	f.DurationVar(&b.Fleet.Answer, "answer", usual.Answer, "median response time of the hosts; the p99 is four times as long")
+	f.IntVar(&b.Fleet.FailingShare, "failing-share", usual.FailingShare, "`PERCENT` of the hosts that return 503")
+	f.IntVar(&b.Fleet.HangingShare, "hanging-share", usual.HangingShare, "`PERCENT` of the hosts that never respond")
+	f.Float64Var(&b.Fleet.Skew, "skew", 0, "Zipf `EXPONENT` of the traffic: with 1, the nth host gets 1/n of the events of the first (default: even)")
+	f.StringVar(&issuer, "issuer", "", "PEM `FILE` with the certificate and key of a CA in the nodes' --webhook-ca, to sign the hosts' certificates (default: a temporary CA in the profiles)")
+	f.BoolVar(&b.Highest, "highest", false, "find the highest rate with no refusals and a p99 under 1s, starting at --rate")
+	f.IntSliceVar(&b.Pids, "node-pid", nil, "process `IDS` of nodes on this Linux machine, to report their disk writes and own memory")
 	f.DurationVar(&b.Duration, "duration", 5*time.Second, "how long to post events in each round")
 	f.IntVar(&b.Rounds, "rounds", 3, "rounds after the warm-up")
 	f.DurationVar(&b.Patience, "patience", 15*time.Second, "how long to wait for the next delivery before counting the rest as lost")
@@ -90,12 +120,44 @@ func benchCommand(o *Options) *cobra.Command {
 	return cmd
 }
 
-// referenceCommand is a process of its own, as a node is. It prints its URL, and ends
-// with its input, so that it never outlives the benchmark.
+// fleetDefaults gives the flags that were not set the values of a load with --hosts.
+func fleetDefaults(f *pflag.FlagSet, l *bench.Load) error {
+	if l.Fleet.Hosts == 0 {
+		for _, name := range []string{"tls", "http", "keep-alive", "answer", "failing-share", "hanging-share", "skew", "issuer"} {
+			if f.Changed(name) {
+				return fmt.Errorf("--%s requires --hosts", name)
+			}
+		}
+		l.Fleet = bench.Fleet{}
+		return nil
+	}
+	usual := l.Fleet.Load()
+	for name, v := range map[string][2]*int{
+		"connections": {&l.Connections, &usual.Connections}, "rate": {&l.Rate, &usual.Rate}, "batch": {&l.Batch, &usual.Batch},
+		"accounts": {&l.Accounts, &usual.Accounts}, "bucket": {&l.Bucket, &usual.Bucket}, "window": {&l.Window, &usual.Window},
+	} {
+		if !f.Changed(name) {
+			*v[0] = *v[1]
+		}
+	}
+	if !f.Changed("event-ids") {
+		l.EventIDs = usual.EventIDs
+	}
+	return nil
+}
+
+// referenceCommand is a process of its own, as a node is. It reads its webhooks, prints its
+// URL, and ends with its input, so that it never outlives the benchmark.
 func referenceCommand(o *Options) *cobra.Command {
 	return &cobra.Command{
-		Use: "reference DIR WEBHOOK...", Short: "Run the program that --reference compares with", Hidden: true, Args: cobra.MinimumNArgs(2),
+		Use: "reference DIR [WEBHOOK...]", Short: "Run the program that --reference compares with", Hidden: true, Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			webhooks := bench.Webhooks{All: args[1:]}
+			if len(webhooks.All) == 0 { // those of a fleet are too many for a command line
+				if err := json.NewDecoder(o.Stdin).Decode(&webhooks); err != nil {
+					return fmt.Errorf("reading the webhooks from standard input: %w", err)
+				}
+			}
 			ctx, cancel := context.WithCancel(cmd.Context())
 			defer cancel()
 			go func() {
@@ -107,33 +169,37 @@ func referenceCommand(o *Options) *cobra.Command {
 				return err
 			}
 			fmt.Fprintf(o.Stdout, "http://%s\n", l.Addr())
-			return bench.ServeReference(ctx, l, args[0], args[1:])
+			return bench.ServeReference(ctx, l, args[0], webhooks)
 		},
 	}
 }
 
-func startReference(ctx context.Context, o *Options, dir string, webhooks []string) (url string, stop func(), err error) {
+func startReference(ctx context.Context, o *Options, dir string, webhooks bench.Webhooks) (*bench.Processes, error) {
 	self, err := os.Executable()
 	if err != nil {
-		return "", nil, err
+		return nil, err
 	}
-	cmd := exec.CommandContext(ctx, self, append([]string{"bench", "reference", "--", dir}, webhooks...)...) //nolint:gosec // this program
+	cmd := exec.CommandContext(ctx, self, "bench", "reference", "--", dir) //nolint:gosec // this program
 	in, err := cmd.StdinPipe()
 	if err != nil {
-		return "", nil, err
+		return nil, err
 	}
 	cmd.Stderr, cmd.Cancel = o.Stderr, in.Close
 	out, err := cmd.StdoutPipe()
 	if err != nil {
-		return "", nil, err
+		return nil, err
 	}
 	if err := cmd.Start(); err != nil {
-		return "", nil, err
+		return nil, err
 	}
-	stop = func() { _, _ = in.Close(), cmd.Wait() }
-	if url, err = bufio.NewReader(out).ReadString('\n'); err != nil {
+	stop := func() { _, _ = in.Close(), cmd.Wait() }
+	var url string
+	if err = json.NewEncoder(in).Encode(webhooks); err == nil {
+		url, err = bufio.NewReader(out).ReadString('\n')
+	}
+	if err != nil {
 		stop()
-		return "", nil, err
+		return nil, err
 	}
-	return strings.TrimSpace(url), stop, nil
+	return &bench.Processes{URLs: []string{strings.TrimSpace(url)}, Pids: []int{cmd.Process.Pid}, Stop: stop}, nil
 }
