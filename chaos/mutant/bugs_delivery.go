@@ -151,7 +151,7 @@ $old`}},
 			Name: "redirect-followed",
 			Bug:  "the sender follows a redirect",
 			Edits: []Edit{
-				{Part: "expr", New: "follow(rt, req, o.body)"},
+				{Part: "expr", New: "follow(conn, req, o.body)"},
 				{File: "follow.go", New: `import (
 	"bytes"
 	"io"
@@ -167,6 +167,7 @@ func follow(rt http.RoundTripper, req *http.Request, body []byte) (*http.Respons
 	if err != nil {
 		return resp, nil
 	}
+	_, _ = io.Copy(io.Discard, resp.Body)
 	_ = resp.Body.Close()
 	req = req.Clone(req.Context())
 	req.URL, req.Host, req.Body = next, "", io.NopCloser(bytes.NewReader(body))

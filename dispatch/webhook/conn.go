@@ -3,6 +3,7 @@ package webhook
 import (
 	"errors"
 	"net"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -18,7 +19,7 @@ const lastWords = time.Second
 type meteredConn struct {
 	net.Conn
 	born time.Time
-	gone func() // tells its pool that it is closed; nil: it has none
+	at   netip.Addr // zero: only the proxy knows it
 	// proxied: it is a tunnel, so its socket is the proxy's.
 	proxied bool
 	// How long the steps to the connection took; constant once it is in use.
@@ -37,8 +38,6 @@ type meteredConn struct {
 	ignored atomic.Bool
 
 	mu     sync.Mutex
-	uses   int64
-	expiry *time.Timer // closes the connection; nil: the receiver named no time
 	closed bool
 	hungUp bool // the receiver ended it, before this side did
 
@@ -112,45 +111,11 @@ func (c *meteredConn) endedByReceiver() bool {
 
 // Close implements net.Conn.
 func (c *meteredConn) Close() error {
-	if c.gone != nil {
-		defer c.gone()
-	}
-	return c.shut()
-}
-
-// shut closes the connection without telling its pool.
-func (c *meteredConn) shut() error {
 	c.mu.Lock()
 	c.closed = true
-	if c.expiry != nil {
-		c.expiry.Stop()
-	}
 	c.mu.Unlock()
 	c.end.Do(func() { close(c.ended) })
 	return c.Conn.Close()
-}
-
-// take begins a request of HTTP/1 and returns its number. It fails when the
-// connection is closed or about to be: by this side, or by the receiver.
-func (c *meteredConn) take(reused bool) (int64, bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.uses++
-	if c.closed || c.expiry != nil && !c.expiry.Stop() {
-		return c.uses, false
-	}
-	c.expiry = nil
-	return c.uses, !reused || quiet(c.Conn)
-}
-
-// keep closes the connection after d, unless there was another request after
-// that with the given number.
-func (c *meteredConn) keep(number int64, d time.Duration) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.uses == number && !c.closed {
-		c.expiry = time.AfterFunc(d, func() { _ = c.Close() })
-	}
 }
 
 // lastMoved is when bytes went over the connection last.

@@ -9,12 +9,10 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"errors"
-	"net"
 	"net/http"
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"sync/atomic"
 	"time"
 )
@@ -25,17 +23,10 @@ const testRead = time.Second
 // witness learns what a receiver asks for in the handshakes of one request.
 type witness struct {
 	request atomic.Pointer[tls.CertificateRequestInfo] // nil: it has not asked
-	made    []*http.Transport
-}
-
-// leave ends what the transports still dial.
-func (w *witness) leave() {
-	for _, rt := range w.made {
-		rt.CloseIdleConnections()
-	}
 }
 
 func (w *witness) attend(cfg *tls.Config) {
+	cfg.ClientSessionCache = tls.NewLRUClientSessionCache(1)
 	if show := cfg.GetClientCertificate; show != nil {
 		cfg.GetClientCertificate = func(info *tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			w.request.Store(info)
@@ -67,7 +58,6 @@ type reply struct {
 func (p probe) send(ctx context.Context) reply {
 	to, via := p.plan.url, p.plan.via
 	via.witness = &witness{}
-	defer via.witness.leave()
 	req := to.post.WithContext(ctx)
 	req.Method = http.MethodOptions
 	var r reply
@@ -83,12 +73,13 @@ func (p probe) send(ctx context.Context) reply {
 // listen shakes hands, sends nothing, and returns how the receiver ends the connection;
 // nil: it waits for a request.
 func (p probe) listen(ctx context.Context) *failure {
-	to, via := p.plan.url, p.plan.via
-	via.witness = &witness{}
-	c, err := via.transport(true, true, false).DialTLSContext(ctx, "tcp", net.JoinHostPort(to.Hostname(), strconv.Itoa(int(portOf(to.URL)))))
+	from := &source{route: p.plan.via, dialer: p.sender.dialer, to: p.plan.url}
+	from.witness, from.key.http1 = &witness{}, true
+	dialed, err := from.Dial(ctx, nil, nil)
 	if err != nil {
 		return describe(ctx, err, connecting)
 	}
+	c := dialed.Conn
 	defer func() { _ = c.Close() }()
 	if err = c.SetReadDeadline(time.Now().Add(testRead)); err == nil {
 		_, err = c.Read(make([]byte, 1))

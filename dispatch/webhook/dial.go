@@ -3,17 +3,21 @@ package webhook
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"net"
 	"net/netip"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"example.com/belfry/dispatch/webhook/internal/connpool"
 	"example.com/belfry/dispatch/webhook/internal/egress"
+	"example.com/belfry/dispatch/webhook/internal/handshake"
 )
 
 const (
@@ -30,6 +34,10 @@ type dialer struct {
 	lookup  func(ctx context.Context, network, host string) ([]netip.Addr, error)
 	dial    func(ctx context.Context, network, address string) (net.Conn, error)
 	blocked prometheus.Counter
+
+	roots      atomic.Pointer[x509.CertPool] // nil: the system's
+	gate       *handshake.Gate
+	handshakes *prometheus.CounterVec
 
 	proxy         *egress.Proxy // nil: none
 	proxyResolves bool
@@ -50,24 +58,19 @@ func systemDial(g *Guard) func(ctx context.Context, network, address string) (ne
 	return d.DialContext
 }
 
-// connect resolves address, has the guard judge what came out, and connects to
-// a permitted one. Nothing is cached: a name is judged by what it means now.
-func (d *dialer) connect(ctx context.Context, address string) (*meteredConn, error) {
-	host, portText, err := net.SplitHostPort(address)
-	if err != nil {
-		return nil, errBlocked
-	}
-	port, err := strconv.ParseUint(portText, 10, 16)
-	if err != nil {
-		return nil, errBlocked
-	}
+// connect resolves the host, has the guard judge what came out, and connects to
+// a permitted address. Nothing is cached: a name is judged by what it means now.
+func (s *source) connect(ctx context.Context) (*meteredConn, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, s.key.connect, errConnectTimeout)
+	defer cancel()
+	d, host := s.dialer, s.to.Hostname()
 	began := time.Now()
-	permitted, err := d.permitted(ctx, host, uint16(port))
+	permitted, err := d.permitted(ctx, host, portOf(s.to.URL))
 	resolved := time.Now()
 	if err != nil {
 		return nil, err
 	}
-	won := d.race(ctx, host, inTurns(permitted))
+	won := s.race(ctx, host, inTurns(permitted))
 	if err := won.err; err != nil {
 		f := describe(ctx, err, connecting)
 		if f == errBlocked {
@@ -78,11 +81,7 @@ func (d *dialer) connect(ctx context.Context, address string) (*meteredConn, err
 	born := time.Now()
 	m := newMeteredConn(won.conn, born)
 	m.resolving, m.connecting = resolved.Sub(began), born.Sub(resolved)
-	m.proxied = d.proxied(host, won.at)
-	if !adopt(ctx, m, won.at) {
-		_ = m.Close()
-		return nil, errCutOff
-	}
+	m.at, m.proxied = won.at, d.proxied(host, won.at)
 	return m, nil
 }
 
@@ -156,7 +155,8 @@ type dialed struct {
 // race tries the addresses in order, each with a head start before the next,
 // and returns the first connection. The error is that of the first address, unless
 // the proxy has failed for one: that one might have worked.
-func (d *dialer) race(ctx context.Context, host string, addrs []netip.AddrPort) dialed {
+func (s *source) race(ctx context.Context, host string, addrs []netip.AddrPort) dialed {
+	d := s.dialer
 	ctx, cancel := context.WithCancel(ctx)
 	results := make(chan dialed, len(addrs)) // one for each, so that no dial is left waiting
 	started, ended := 0, 0
@@ -178,6 +178,7 @@ func (d *dialer) race(ctx context.Context, host string, addrs []netip.AddrPort) 
 		go func() {
 			r := dialed{at: address.Addr()}
 			if d.proxied(host, r.at) {
+				s.proxied.Store(true)
 				r.conn, r.err = d.tunnel(ctx, host, address)
 			} else {
 				r.conn, r.err = d.dial(ctx, "tcp", address.String())
@@ -220,47 +221,50 @@ func (d *dialer) race(ctx context.Context, host string, addrs []netip.AddrPort) 
 	}
 }
 
-// connectTLS connects and shakes hands.
-func (d *dialer) connectTLS(ctx context.Context, address string, cfg *tls.Config) (*tls.Conn, error) {
-	raw, err := d.connect(ctx, address)
-	if err != nil {
-		return nil, err
-	}
-	host, _, _ := net.SplitHostPort(address) // connect has done it
-	cfg = cfg.Clone()                        // shares the session cache
-	cfg.ServerName = strings.TrimSuffix(host, ".")
-	if show := cfg.GetClientCertificate; show != nil {
-		raw.unasked.Store(true)
+// connectTLS connects and shakes hands, both within one connectTimeout.
+func (s *source) connectTLS(ctx context.Context, cfg *tls.Config, wanted func() bool) (connpool.Dialed, error) {
+	var raw *meteredConn
+	cfg.ServerName = strings.TrimSuffix(s.to.Hostname(), ".")
+	show := cfg.GetClientCertificate
+	if show != nil {
 		cfg.GetClientCertificate = func(info *tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			raw.unasked.Store(false)
 			return show(info)
 		}
-		if cfg.ClientSessionCache != nil {
-			cfg.ClientSessionCache = &askedSessions{cfg.ClientSessionCache, raw}
-		}
+		cfg.ClientSessionCache = &askedSessions{cfg.ClientSessionCache, func() bool { return !raw.unasked.Load() }}
 	}
-	c := tls.Client(raw, cfg)
-	if err := c.HandshakeContext(ctx); err != nil {
-		_ = raw.Close()
-		return nil, describeHandshake(ctx, err)
+	c, err := s.dialer.gate.Client(ctx, handshake.Options{
+		Account: s.user.account, Config: cfg, Wanted: wanted, Timeout: s.key.connect,
+		Connect: func() (_ net.Conn, err error) {
+			if raw, err = s.connect(ctx); err != nil {
+				return nil, err
+			}
+			raw.unasked.Store(show != nil)
+			return raw, nil
+		},
+	})
+	if err != nil {
+		return connpool.Dialed{}, describeHandshake(ctx, err)
 	}
-	if state := c.ConnectionState(); state.Version != tls.VersionTLS13 || state.DidResume {
+	state := c.ConnectionState()
+	if state.Version != tls.VersionTLS13 || state.DidResume {
 		raw.unasked.Store(false)
 	}
+	s.dialer.handshakes.WithLabelValues(strconv.FormatBool(state.DidResume)).Inc()
 	raw.handshake = time.Since(raw.born)
-	return c, nil
+	return connpool.Dialed{Conn: c, Raw: raw, Addr: raw.at}, nil
 }
 
 // askedSessions keeps sessions in which the receiver has asked for the client
 // certificate, so that it has asked wherever one is resumed.
 type askedSessions struct {
 	tls.ClientSessionCache
-	conn *meteredConn
+	asked func() bool
 }
 
 // Put implements tls.ClientSessionCache.
 func (s *askedSessions) Put(key string, session *tls.ClientSessionState) {
-	if session == nil || !s.conn.unasked.Load() {
+	if session == nil || s.asked() {
 		s.ClientSessionCache.Put(key, session)
 	}
 }

@@ -1,7 +1,6 @@
 package webhook
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"io"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/webhook/internal/connpool"
 )
 
 const (
@@ -20,8 +20,6 @@ const (
 	// minRequestBytes is less than any request of ours takes on the wire, and
 	// more than the alert with which TLS closes a connection.
 	minRequestBytes = 64
-	// maxUnwatchedBody fits one frame, in case a receiver has changed to HTTP/2.
-	maxUnwatchedBody = 16 << 10
 )
 
 // outgoing is one POST, or the request of a connection test.
@@ -55,22 +53,17 @@ type answer struct {
 
 // exchange sends o and reads the answer. Connections end at any time, and what
 // they leave undone is no failure: see ending for when it sends again.
-//
-// The body has no GetBody, so net/http does not repeat what was sent, whatever
-// the headers say.
 func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, *failure) {
 	receiver := o.url.origin
-	pool := s.pools.enter(ctx, o.url, o.lookUp)
-	defer pool.leave()
-	ctx = context.WithValue(ctx, poolKey{}, pool)
 	began, untaken, lost := time.Now(), 0, false
 	for {
 		h := s.quirks.get(receiver)
 		// The first repetition may find a kept connection; what fails again goes over
 		// one that nobody has used.
-		single := o.alone || h.single || lost || untaken > 1
+		from := &source{route: via, dialer: s.dialer, to: o.url}
+		from.key.origin, from.key.http1 = receiver, h.http1
 		w := newWatch(ctx, o.gap)
-		a, f, end := s.roundTrip(w, via.transport(h.http1, single, pool.second), o)
+		a, f, end := s.roundTrip(w, from, o, o.alone || h.single || lost || untaken > 1)
 		w.stop()
 		a.timing, a.unasked = w.timing(), w.unasked()
 		switch {
@@ -87,58 +80,61 @@ func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, 
 			if end == endUntaken {
 				f = errRefusedUnread
 			}
-			if (pool.proxied.Load() || w.proxied()) && s.dialer.proxyFailed(cmp.Or(f, a.broken), began) {
+			if (from.proxied.Load() || w.proxied()) && s.dialer.proxyFailed(cmp.Or(f, a.broken), began) {
 				return answer{}, errProxyDown
 			}
 			if f != nil || a.status >= http.StatusMultipleChoices {
-				s.pools.doubt(o.url)
+				s.pool.Doubt(from.key)
 			}
 			return a, f
 		}
 	}
 }
 
-func (s *Sender) roundTrip(w *watch, rt *http.Transport, o *outgoing) (answer, *failure, ending) {
+// roundTrip sends o once; alone: over a connection of its own.
+func (s *Sender) roundTrip(w *watch, from *source, o *outgoing, alone bool) (answer, *failure, ending) {
+	conn, reused, err := s.pool.Get(w.ctx, connpool.Request[transportKey, user]{Key: from.key, User: from.user, Source: from, Alone: alone, LookUp: o.lookUp})
+	if err != nil {
+		return answer{}, w.describe(err), endFinal
+	}
+	keep := connpool.IdleTimeout
+	defer func() { conn.Done(keep) }()
+	s.metrics.connection(reused)
+	w.gotConn(conn, reused)
+	w.gate(o.permit)
 	ctx := httptrace.WithClientTrace(w.ctx, &httptrace.ClientTrace{
-		GotConn: func(info httptrace.GotConnInfo) {
-			s.metrics.connection(info.Reused)
-			w.gotConn(info)
-			w.gate(o.permit)
-		},
 		WroteRequest:         func(httptrace.WroteRequestInfo) { w.wroteRequest() },
 		GotFirstResponseByte: w.firstByte,
 	})
 	req := o.url.post.WithContext(ctx)
-	// An empty body is set too: net/http takes a request without one, and with
-	// an Idempotency-Key, for one that it may repeat.
 	w.body.Reset(o.body)
-	var body io.Reader = w
 	// net/http writes headers and body at once only for readers that it knows. On
 	// HTTP/1 the connection tells what the watch would learn from the body.
-	if len(o.body) <= maxUnwatchedBody && o.url.http1.Load() {
-		body = bytes.NewReader(o.body)
-		w.taken.Store(true)
+	var body io.Reader = &w.body
+	if conn.Shared {
+		body = w
 	}
 	req.Header, req.Body, req.ContentLength = o.header, io.NopCloser(body), int64(len(o.body))
 	if req.Method != http.MethodPost {
 		req.Body = http.NoBody // the request of a connection test
 	}
-	req.Close = rt.DisableKeepAlives // else requests over HTTP/2 would share it
+	req.Close = alone
 	// RoundTrip and not Client.Do: nothing follows a redirect (INV webhook-no-redirect-no-proxy).
 	//mutant:redirect-followed
-	resp, err := rt.RoundTrip(req)
+	resp, err := conn.RoundTrip(req)
 	if err != nil {
 		return answer{}, w.describe(err), w.ending(err)
 	}
 	defer func() { _ = resp.Body.Close() }()
 	if end := w.answerEnding(resp); end != endFinal {
-		w.drop()
+		keep = 0
 		return answer{}, errClosedEarly, end
 	}
-	o.url.http1.Store(resp.ProtoMajor == 1)
 	a := answer{status: resp.StatusCode, header: resp.Header}
 	a.body, a.broken = w.readBody(resp, o)
-	w.keep(resp.Header)
+	if !conn.Shared {
+		keep = keepAlive(resp.Header)
+	}
 	return a, nil, endFinal
 }
 
@@ -160,18 +156,16 @@ func (w *watch) gate(permit func() bool) {
 		return errCutOff
 	}
 	//mutant:permit-before-the-write
-	if w.conn == nil || w.shared {
+	if w.shared {
 		_ = ask() // it has cancelled the request
 		return
 	}
 	conn, reused := w.conn, w.reused
 	conn.http1.Store(true)
 	first := func() error {
-		number, ok := conn.take(reused)
-		if !ok {
+		if reused && !quiet(conn.Conn) {
 			return errClosedEarly
 		}
-		w.number.Store(number)
 		w.heard.Store(conn.received.Load())
 		return ask()
 	}

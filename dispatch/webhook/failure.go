@@ -166,6 +166,12 @@ func describeDNS(err error) *failure {
 // describeHandshake turns the error of a TLS handshake into words. What has no
 // type in crypto/tls is mostly about versions and algorithms.
 func describeHandshake(ctx context.Context, err error) *failure {
+	if f, ok := errors.AsType[*failure](err); ok {
+		return f // of the connection
+	}
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return errConnectTimeout.during(ErrorTLS)
+	}
 	if ctx.Err() == nil && describeTLS(err) == nil {
 		if f := describeNet(err, connecting); f != nil {
 			return temporary(ErrorTLS, "TLS: the handshake failed: "+f.text, f.hint)

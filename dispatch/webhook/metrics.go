@@ -26,6 +26,7 @@ const (
 // metrics are the figures of the package. All label sets are closed.
 type metrics struct {
 	connections   *prometheus.CounterVec
+	handshakes    *prometheus.CounterVec
 	tokenRequests *prometheus.CounterVec
 	blocked       prometheus.Counter
 	tunnels       *prometheus.CounterVec
@@ -39,6 +40,9 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 			Name: "belfry_webhook_connections_total",
 			Help: "Connections used for requests to webhooks and token endpoints, by whether they were reused.",
 		}, []string{"reused"}),
+		handshakes: with.NewCounterVec(prometheus.CounterOpts{
+			Name: "belfry_webhook_handshakes_total", Help: "TLS handshakes with webhooks and token endpoints, by whether they resumed a session.",
+		}, []string{"resumed"}),
 		tokenRequests: with.NewCounterVec(prometheus.CounterOpts{
 			Name: "belfry_webhook_token_requests_total", Help: "Requests for OAuth access tokens by outcome.",
 		}, []string{"outcome"}),
@@ -55,13 +59,27 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	for _, o := range []string{tunnelOK, tunnelFailed, tunnelDenied, tunnelUnavailable} {
 		m.tunnels.WithLabelValues(o)
 	}
-	for _, reused := range []string{"true", "false"} {
-		m.connections.WithLabelValues(reused)
+	for _, yes := range []string{"true", "false"} {
+		m.connections.WithLabelValues(yes)
+		m.handshakes.WithLabelValues(yes)
 	}
 	for _, o := range []string{tokenOK, tokenRefused, tokenFailed, tokenBlocked} {
 		m.tokenRequests.WithLabelValues(o)
 	}
 	return m
+}
+
+func registerPressure(reg prometheus.Registerer, now func() Pressure) {
+	with := promauto.With(reg)
+	with.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "belfry_webhook_connections_open", Help: "Connections to webhooks and token endpoints, including idle ones and those being established.",
+	}, func() float64 { return float64(now().Open) })
+	with.NewCounterFunc(prometheus.CounterOpts{
+		Name: "belfry_webhook_connections_evicted_total", Help: "Idle connections closed because the node reached its connection limit.",
+	}, func() float64 { return float64(now().Evicted) })
+	with.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "belfry_webhook_handshakes_waiting", Help: "TLS handshakes that wait for a processor.",
+	}, func() float64 { return float64(now().WaitingHandshakes) })
 }
 
 func (m *metrics) setProxyDown(down bool) {

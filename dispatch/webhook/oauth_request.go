@@ -67,9 +67,9 @@ func (t *tokens) request(ctx context.Context, d *Destination, refresh model.Secr
 	bare := transportKey{connect: connectTimeout(d)}
 	key := bare
 	key.certificate = certificateKey(d)
-	o := t.authenticate(ctx, d, t.s.transports.get(key, d.Certificate, d), refresh, method)
+	o := t.authenticate(ctx, d, newRoute(key, d.Certificate, d), refresh, method)
 	if shown := d.Certificate != nil && strings.HasPrefix(strings.ToLower(d.Auth.TokenURL), "https:"); shown && !needed && o.mayRefuseCertificate() {
-		without := t.authenticate(ctx, d, t.s.transports.get(bare, nil, d), refresh, method)
+		without := t.authenticate(ctx, d, newRoute(bare, nil, d), refresh, method)
 		switch {
 		case without.f == nil, without.f.noAttempt():
 			o = without

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/dispatch/webhook/internal/connpool"
 )
 
 // moving is a webhook at two addresses, whose name leads to one of them.
@@ -90,7 +91,7 @@ func (m *moving) untilRenewed(tb testing.TB) time.Duration {
 	for began := time.Now(); ; {
 		time.Sleep(time.Second)
 		res := send(tb, m.Sender, m.to)
-		if wantClass(tb, res, ClassOK); !res.Timing.Reused || time.Since(began) > maxConnAge {
+		if wantClass(tb, res, ClassOK); !res.Timing.Reused || time.Since(began) > connpool.MaxAge {
 			return time.Since(began)
 		}
 	}
@@ -110,19 +111,17 @@ func TestPools_busy(t *testing.T) {
 	eachProtocol(t, func(t *testing.T, m *moving) {
 		t.Helper()
 		m.leadsTo.Store(new(newAddress))
-		if age := m.untilRenewed(t); age != lookUpAge || len(m.new.Arrivals()) != 1 {
+		if age := m.untilRenewed(t); age != connpool.LookUpAge || len(m.new.Arrivals()) != 1 {
 			t.Errorf("after %s the new address has %d requests", age, len(m.new.Arrivals()))
 		}
-		if age := m.untilRenewed(t); age < maxConnAge*3/4 || age > maxConnAge {
+		if age := m.untilRenewed(t); age < connpool.MaxAge*3/4 || age > connpool.MaxAge {
 			t.Errorf("a connection was used for %s", age)
 		}
 		m.wantOpen(t, 1)
-		time.Sleep(idleTimeout + time.Second)
+		time.Sleep(connpool.IdleTimeout + time.Second)
 		m.wantOpen(t, 0)
-		m.pools.mu.Lock()
-		defer m.pools.mu.Unlock()
-		if len(m.pools.known) > 0 {
-			t.Error("a receiver without connections is remembered")
+		if open := m.Pressure().Open; open > 0 {
+			t.Errorf("%d closed connections are counted", open)
 		}
 	})
 }
@@ -164,7 +163,7 @@ func TestPools_asked(t *testing.T) {
 	})
 }
 
-// Failures cost a lookup in each lookUpPause, and no connection while the name stays or
+// Failures cost a lookup in each connpool.LookUpPause, and no connection while the name stays or
 // the resolver fails.
 func TestPools_unmoved(t *testing.T) {
 	t.Parallel()
@@ -174,7 +173,7 @@ func TestPools_unmoved(t *testing.T) {
 		for i, step := range []struct {
 			after   time.Duration
 			lookups int32
-		}{{0, 1}, {0, 2}, {lookUpPause - 1, 2}, {1, 3}, {lookUpPause, 4}} {
+		}{{0, 1}, {0, 2}, {connpool.LookUpPause - 1, 2}, {1, 3}, {connpool.LookUpPause, 4}} {
 			if time.Sleep(step.after); i == 4 {
 				m.leadsTo.Store(nil)
 			}

@@ -123,9 +123,6 @@ func (d *dialer) proxied(host string, a netip.Addr) bool {
 // tunnel connects through the proxy: to the address that the guard has permitted, so that
 // the proxy has nothing to resolve, or else to the name.
 func (d *dialer) tunnel(ctx context.Context, host string, to netip.AddrPort) (net.Conn, error) {
-	if p, ok := ctx.Value(poolKey{}).(*pool); ok {
-		p.proxied.Store(true)
-	}
 	if to.Addr().IsValid() {
 		host = to.Addr().String()
 	}

@@ -29,10 +29,9 @@ const (
 // for it, or hides them in a text; the tests notice when the words change.
 const (
 	textGoAway        = "received Server's graceful shutdown GOAWAY"
-	textRefusedStream = "; REFUSED_STREAM; received from peer"
 	textHTTP1Required = "HTTP_1_1_REQUIRED"
-	// textNoRewind: net/http would repeat the request by itself if it had a GetBody.
-	textNoRewind = "cannot rewind body"
+	// textUnusable: the connection was closed or going away when the request had its turn.
+	textUnusable = "client conn not usable"
 )
 
 // streamError is what net/http lets its own error for a stream be seen as.
@@ -44,8 +43,11 @@ type streamError struct {
 
 func (e streamError) Error() string { return "the stream was reset" }
 
-// codeHTTP1Required is HTTP_1_1_REQUIRED of RFC 9113, section 7.
-const codeHTTP1Required = 0xd
+// The error codes REFUSED_STREAM and HTTP_1_1_REQUIRED of RFC 9113, section 7.
+const (
+	codeRefusedStream = 0x7
+	codeHTTP1Required = 0xd
+)
 
 // ending judges an error of the transport.
 //
@@ -55,11 +57,11 @@ func (w *watch) ending(err error) ending {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch {
-	case w.ctx.Err() != nil || !w.connected:
+	case w.ctx.Err() != nil:
 		return endFinal
 	case w.shared:
 		return w.endingHTTP2(err)
-	case w.conn != nil && w.conn.ignored.Load():
+	case w.conn.ignored.Load():
 		return endUntaken
 	case !w.reused:
 		return endFinal
@@ -70,7 +72,7 @@ func (w *watch) ending(err error) ending {
 		return endGarbled
 	case w.answered:
 		return endFinal
-	case w.conn != nil && w.conn.written.Load()-w.before < minRequestBytes:
+	case w.conn.written.Load()-w.before < minRequestBytes:
 		// net/http ends its writing before it returns, so the count is final.
 		return endUntaken
 	}
@@ -86,10 +88,8 @@ func (w *watch) endingHTTP2(err error) ending {
 		return endHTTP1
 	case !isReset && !w.answered && strings.Contains(text, textHTTP1Required):
 		return endHTTP1
-	case strings.Contains(text, textGoAway), strings.Contains(text, textRefusedStream):
+	case isReset && reset.Code == codeRefusedStream, strings.Contains(text, textGoAway), strings.Contains(text, textUnusable):
 		return endUntaken
-	case strings.Contains(text, textNoRewind) && !w.taken.Load():
-		return endUntaken // on a new connection too: others may take all of its streams first
 	case w.answered || !w.reused || isReset:
 		return endFinal
 	case w.body.Size() > 0 && !w.taken.Load():

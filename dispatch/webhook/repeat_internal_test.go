@@ -5,14 +5,13 @@ import (
 	"testing"
 )
 
-// A new HTTP/2 connection can be full before its first request has its turn.
-func TestEnding_newConnectionFull(t *testing.T) {
+// A new HTTP/2 connection can be told to go away before its first request has its turn.
+func TestEnding_newConnectionUnusable(t *testing.T) {
 	t.Parallel()
-	for taken, want := range map[bool]ending{false: endUntaken, true: endFinal} {
-		w := &watch{ctx: t.Context(), connected: true, shared: true}
-		w.taken.Store(taken)
-		if got := w.ending(errors.New("net/http: cannot rewind body after connection loss")); got != want {
-			t.Errorf("body read: %t: ending %d, want %d", taken, got, want)
+	for text, want := range map[string]ending{"http2: client conn not usable": endUntaken, "http2: client conn could not be established": endFinal} {
+		w := &watch{ctx: t.Context(), shared: true}
+		if got := w.ending(errors.New(text)); got != want {
+			t.Errorf("%s: ending %d, want %d", text, got, want)
 		}
 	}
 }

@@ -7,6 +7,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
+// sessionIdle is for how long the TLS session of a host is kept. Few servers resume older ones.
+const sessionIdle = 2 * time.Hour
+
 // user is the object that something was kept for last.
 type user struct {
 	account string
@@ -15,18 +18,16 @@ type user struct {
 }
 
 // Retain lets go of the tokens of settings, and of the connections and client certificates
-// of profiles, that do not exist. It also drops the transports that have been idle for
-// longer than a connection is kept: their certificate may be deleted.
+// of profiles, that do not exist. It also drops the TLS sessions that are too old.
 func (s *Sender) Retain(exists func(account string, kind model.Entity, id string) bool) {
 	gone := map[user]bool{}
-	for _, u := range slices.Concat(s.transports.users(), s.tokens.users()) {
+	for _, u := range slices.Concat(s.pool.Users(transportKey.private), s.tokens.users()) {
 		if _, asked := gone[u]; !asked && u.id != "" {
 			gone[u] = !exists(u.account, u.kind, u.id)
 		}
 	}
-	s.transports.drop(func(key transportKey, it *transportItem) bool {
-		own := key.certificate != "" || key.authorities != "" // the others serve everybody
-		return own && gone[it.user] || time.Since(it.used) > idleTimeout
+	s.pool.Drop(func(key transportKey, u user, used time.Time) bool {
+		return key.private() && gone[u] || time.Since(used) > sessionIdle
 	})
 	dropped := s.tokens.forget(gone)
 	for _, r := range []*refusals{s.refusals, s.forbidden} {
@@ -34,15 +35,6 @@ func (s *Sender) Retain(exists func(account string, kind model.Entity, id string
 		r.items.RemoveFunc(func(h refuser, _ refusal) bool { return dropped[h.key] })
 		r.mu.Unlock()
 	}
-}
-
-func (t *transports) users() (all []user) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, it := range t.items.Values() {
-		all = append(all, it.user)
-	}
-	return all
 }
 
 func (t *tokens) users() (all []user) {

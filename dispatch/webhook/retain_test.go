@@ -20,14 +20,14 @@ func TestSender_Retain(t *testing.T) {
 			}
 			wantClass(t, send(t, s, d), ClassOK)
 		}
-		retain := func(transports, tokens int) {
+		retain := func(hosts, tokens int) {
 			t.Helper()
 			s.Retain(func(account string, _ model.Entity, id string) bool { return account == "acme" && id == "kept" })
-			if s.transports.size() != transports || s.tokens.grants.Len() != tokens {
-				t.Errorf("%d transports and %d tokens, want %d and %d", s.transports.size(), s.tokens.grants.Len(), transports, tokens)
+			if s.pool.Stats().Hosts != hosts || s.tokens.grants.Len() != tokens {
+				t.Errorf("%d hosts and %d tokens, want %d and %d", s.pool.Stats().Hosts, s.tokens.grants.Len(), hosts, tokens)
 			}
 		}
-		time.Sleep(idleTimeout)
+		time.Sleep(sessionIdle)
 		retain(2, 1)
 		time.Sleep(time.Nanosecond)
 		retain(0, 1)

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"runtime"
 	"sync"
 	"time"
 
@@ -17,14 +18,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/dispatch/internal/cache"
+	"example.com/belfry/dispatch/webhook/internal/connpool"
+	"example.com/belfry/dispatch/webhook/internal/handshake"
 	"example.com/belfry/fsm/model"
 )
 
 // Defaults of SenderOptions.
 const (
-	DefaultUserAgent     = "belfry"
-	DefaultMaxTransports = 1024
-	DefaultMaxTokens     = 4096
+	DefaultUserAgent = "belfry"
+	DefaultMaxTokens = 4096
 	// DefaultMaxConnections and DefaultMaxSessions suit a small machine. A node sizes
 	// them by its own.
 	DefaultMaxConnections = 4096
@@ -34,6 +36,14 @@ const (
 	// and then for ever.
 	DefaultMaxAttemptDuration = 2 * time.Minute
 )
+
+// DefaultMaxTransports was the default of SenderOptions.MaxTransports.
+//
+// Deprecated: see DefaultMaxConnections.
+const DefaultMaxTransports = 1024
+
+// handshakeShare is the fraction 1/n of the processors that TLS handshakes may use.
+const handshakeShare = 2
 
 // SenderOptions of NewSender. Guard is required.
 type SenderOptions struct {
@@ -46,7 +56,9 @@ type SenderOptions struct {
 	UserAgent                string
 	RootCAs                  *x509.CertPool // nil: the system's
 
-	MaxTransports      int           // TLS identities with open connections; 0: DefaultMaxTransports
+	// Deprecated: MaxConnections bounds the connections of all TLS identities together.
+	MaxTransports int
+
 	MaxTokens          int           // access tokens kept; 0: DefaultMaxTokens
 	MaxAttemptDuration time.Duration // of one Send, all included; 0: DefaultMaxAttemptDuration
 	// MaxConnections is the number of open connections above which idle ones are closed.
@@ -78,7 +90,7 @@ func (o *SenderOptions) validate() error {
 	if o.Guard == nil {
 		return errors.New("webhook: SenderOptions.Guard is required")
 	}
-	if o.MaxTransports < 0 || o.MaxTokens < 0 || o.MaxAttemptDuration < 0 {
+	if o.MaxTransports < 0 || o.MaxTokens < 0 || o.MaxAttemptDuration < 0 || o.MaxConnections < 0 || o.MaxSessions < 0 {
 		return errors.New("webhook: SenderOptions must not be negative")
 	}
 	o.HMACHeader = cmp.Or(o.HMACHeader, DefaultHMACHeader)
@@ -96,7 +108,8 @@ func (o *SenderOptions) validate() error {
 	if !model.ValidHeader("User-Agent", o.UserAgent) {
 		return errors.New("webhook: the user agent cannot be sent in a header")
 	}
-	o.MaxTransports = cmp.Or(o.MaxTransports, DefaultMaxTransports)
+	o.MaxConnections = cmp.Or(o.MaxConnections, DefaultMaxConnections)
+	o.MaxSessions = cmp.Or(o.MaxSessions, DefaultMaxSessions)
 	o.MaxTokens = cmp.Or(o.MaxTokens, DefaultMaxTokens)
 	o.MaxAttemptDuration = cmp.Or(o.MaxAttemptDuration, DefaultMaxAttemptDuration)
 	if o.LookupNetIP == nil {
@@ -118,8 +131,7 @@ type Sender struct {
 	log        hclog.Logger
 	metrics    *metrics
 	dialer     *dialer
-	transports *transports
-	pools      *pools
+	pool       *connpool.Pool[transportKey, user]
 	tokens     *tokens
 	refusals   *refusals // with 401
 	forbidden  *refusals // with 403
@@ -143,11 +155,15 @@ func NewSender(o SenderOptions) (*Sender, error) {
 		return nil, err
 	}
 	s := &Sender{opts: o, hmacHeader: http.CanonicalHeaderKey(o.HMACHeader), log: o.Logger, metrics: newMetrics(o.Registerer)}
-	s.dialer = &dialer{guard: o.Guard, lookup: o.LookupNetIP, dial: o.DialContext, blocked: s.metrics.blocked}
-	s.transports = &transports{dialer: s.dialer, roots: o.RootCAs, items: cache.New[transportKey, *transportItem](o.MaxTransports, nil)}
+	s.dialer = &dialer{
+		guard: o.Guard, lookup: o.LookupNetIP, dial: o.DialContext, blocked: s.metrics.blocked,
+		gate: handshake.NewGate(runtime.GOMAXPROCS(0) / handshakeShare), handshakes: s.metrics.handshakes,
+	}
+	s.dialer.roots.Store(o.RootCAs)
+	s.pool = connpool.New[transportKey, user](connpool.Options{MaxConnections: o.MaxConnections, MaxResting: o.MaxSessions, MaxHeaderBytes: maxHeaderBytes})
+	registerPressure(o.Registerer, s.Pressure)
 	s.targets = cache.NewExpiring[string, *target](maxTargets, targetIdle)
 	s.regexes, s.quirks = newRegexes(), newQuirkCache()
-	s.pools = &pools{dialer: s.dialer, known: map[string]*receiver{}}
 	s.life, s.end = context.WithCancel(context.Background())
 	s.ends, s.cut = context.WithCancel(context.Background())
 	if err := s.useProxy(o.Proxy); err != nil {
@@ -161,7 +177,23 @@ func NewSender(o SenderOptions) (*Sender, error) {
 
 // UseAuthorities replaces SenderOptions.RootCAs for connections that are made from
 // now on; nil: the system's.
-func (s *Sender) UseAuthorities(roots *x509.CertPool) { s.transports.trust(roots) }
+func (s *Sender) UseAuthorities(roots *x509.CertPool) {
+	s.dialer.roots.Store(roots)
+	s.pool.Drop(func(transportKey, user, time.Time) bool { return true })
+}
+
+// Pressure says how close a Sender is to its limits.
+type Pressure struct {
+	Open              int    // connections, and dials under way
+	Evicted           uint64 // idle connections closed because of MaxConnections, since the start
+	WaitingHandshakes int    // for a processor
+}
+
+// Pressure returns the current figures.
+func (s *Sender) Pressure() Pressure {
+	stats := s.pool.Stats()
+	return Pressure{stats.Open, stats.Evicted, s.dialer.gate.Waiting()}
+}
 
 // Close ends token requests and closes the connections that are not in use.
 // Attempts that are under way end by their own context; none begins any more.
@@ -174,7 +206,7 @@ func (s *Sender) Close() error {
 	s.work.Wait()
 	late.Stop()
 	s.cut()
-	s.transports.close()
+	s.pool.Close()
 	return nil
 }
 
@@ -260,7 +292,7 @@ func (s *Sender) plan(d *Destination) (plan, *failure) {
 	if d.MaxTLS != 0 && d.MaxTLS < max(d.MinTLS, tls.VersionTLS12) {
 		return plan{}, failed(ClassTemporary, "no TLS version is enabled; nothing was sent")
 	}
-	return plan{u, re, s.transports.get(key, d.Certificate, d), readTimeout(d)}, nil
+	return plan{u, re, newRoute(key, d.Certificate, d), readTimeout(d)}, nil
 }
 
 // checkCertificate refuses what would go out without the certificate that is

@@ -4,14 +4,13 @@ import (
 	"context"
 	"net/http"
 	"net/url"
-	"sync/atomic"
 	"time"
 )
 
 // At most maxTargets URLs are kept parsed, for targetIdle after their last use.
 const (
-	maxTargets = 8192
-	targetIdle = 30 * time.Second
+	maxTargets = 65_536
+	targetIdle = 2 * time.Minute
 )
 
 // target is a URL that has passed the guard. Its addresses are judged again whenever
@@ -20,7 +19,6 @@ type target struct {
 	*url.URL
 	origin string        // scheme, host and port
 	post   *http.Request // to copy
-	http1  atomic.Bool   // its last answer came over HTTP/1
 }
 
 // target is the URL to send to, if the guard lets it pass.

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/dispatch/webhook/internal/connpool"
 )
 
 // secure starts a receiver with TLS in memory.
@@ -74,7 +75,7 @@ func TestTransport_reuse(t *testing.T) {
 				if n := count(s.metrics.connections.WithLabelValues("true")); n != 4 {
 					t.Errorf("used again %d times, want 4", n)
 				}
-				time.Sleep(idleTimeout)
+				time.Sleep(connpool.IdleTimeout)
 				wantClass(t, send(t, s, destination(r)), ClassOK)
 				if a := r.Next(t); a.Conn != 2 {
 					t.Errorf("after the idle timeout: connection %d, want 2", a.Conn)
@@ -151,7 +152,7 @@ func TestTransports_bounded(t *testing.T) {
 		r := newMemory(t)
 		var open atomic.Int32
 		s := newSender(t, r, func(o *SenderOptions) {
-			o.MaxTransports = most
+			o.MaxConnections = most
 			o.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 				c, err := r.Dial(ctx, network, address)
 				open.Add(1)
@@ -162,17 +163,18 @@ func TestTransports_bounded(t *testing.T) {
 			d := destination(r)
 			d.ConnectTimeout = time.Duration(i+1) * time.Second
 			wantClass(t, send(t, s, d), ClassOK)
+			time.Sleep(time.Second)
 			return r.Next(t).Conn
 		}
 		for i := range most {
 			use(i)
 		}
-		if use(0) != 1 || s.transports.size() != most {
-			t.Errorf("at the limit: %d transports", s.transports.size())
+		if use(0) != 1 || use(0) != 1 || s.Pressure().Open != most {
+			t.Errorf("at the limit: %d connections", s.Pressure().Open)
 		}
 		use(most) // pushes out 1, which was used longest ago
-		if n := s.transports.size(); n != most {
-			t.Errorf("above the limit: %d transports, want %d", n, most)
+		if n := s.Pressure().Open; n != most {
+			t.Errorf("above the limit: %d connections, want %d", n, most)
 		}
 		if use(0) != 1 || use(2) != 3 {
 			t.Error("the wrong one was pushed out")
@@ -184,7 +186,7 @@ func TestTransports_bounded(t *testing.T) {
 		if n := open.Load(); n != most {
 			t.Errorf("%d connections are open, want %d", n, most)
 		}
-		if err := s.Close(); err != nil || open.Load() != 0 || s.transports.size() != 0 {
+		if err := s.Close(); err != nil || open.Load() != 0 || s.Pressure().Open != 0 {
 			t.Errorf("after Close: %d connections are open, %v", open.Load(), err)
 		}
 	})
@@ -430,11 +432,11 @@ func TestTransport_keepAlive(t *testing.T) {
 		{`timeout="5"`, 4 * time.Second},
 		{"timeout=1", time.Second / 2},
 		{"timeout=0", 0},
-		{"", idleTimeout},
-		{"max=5", idleTimeout},
-		{"timeout=x", idleTimeout},
-		{"timeout=-1", idleTimeout},
-		{"timeout=3600", idleTimeout},
+		{"", connpool.IdleTimeout},
+		{"max=5", connpool.IdleTimeout},
+		{"timeout=x", connpool.IdleTimeout},
+		{"timeout=-1", connpool.IdleTimeout},
+		{"timeout=3600", connpool.IdleTimeout},
 	} {
 		t.Run(tt.header, func(t *testing.T) {
 			t.Parallel()

@@ -56,7 +56,7 @@ type Destination struct {
 
 	Account   string
 	ProfileID string
-	// Version changes whenever anything here does; transports are cached by
+	// Version changes whenever anything here does; connections are kept by
 	// what of it concerns TLS.
 	Version uint64
 	// CreatedIndex is that of the profile: a profile that is created again with
@@ -97,7 +97,7 @@ type Destination struct {
 	AuthIndex   uint64
 	AuthID      string
 	Certificate *tls.Certificate // nil: no client certificate
-	// CertificateKey identifies Certificate for the transport cache.
+	// CertificateKey identifies Certificate for the pool of connections.
 	CertificateKey string
 	// Authorities vouch for the webhook and for the token endpoint of Auth.
 	Authorities *Authorities

@@ -3,10 +3,8 @@ package webhook
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"errors"
 	"net/http"
-	"net/http/httptrace"
 	"strconv"
 	"strings"
 	"sync"
@@ -14,6 +12,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/webhook/internal/connpool"
 )
 
 // watch cuts a request off when nothing has moved for longer than gap. It
@@ -26,24 +25,22 @@ type watch struct {
 	cancel context.CancelCauseFunc
 	gap    time.Duration
 
-	taken  atomic.Bool  // the transport has read of the body
-	number atomic.Int64 // of the request on its connection, on HTTP/1
-	heard  atomic.Int64 // bytes that had come over it when the request was written
+	taken atomic.Bool  // the transport has read of the body
+	heard atomic.Int64 // bytes that had come over it when the request was written
 
-	mu        sync.Mutex
-	body      bytes.Reader
-	conn      *meteredConn // nil: none yet
-	connected bool
-	shared    bool // HTTP/2
-	reused    bool
-	before    int64 // bytes written on conn before
-	answered  bool
-	early     bool      // by what had come before the request was written, on HTTP/1
-	wrote     time.Time // the request; zero: not all of it
-	first     time.Time // the first byte of the answer came
-	last      time.Time
-	timer     *time.Timer
-	stopped   bool
+	mu       sync.Mutex
+	body     bytes.Reader
+	conn     *meteredConn // nil: none yet
+	shared   bool         // HTTP/2
+	reused   bool
+	before   int64 // bytes written on conn before
+	answered bool
+	early    bool      // by what had come before the request was written, on HTTP/1
+	wrote    time.Time // the request; zero: not all of it
+	first    time.Time // the first byte of the answer came
+	last     time.Time
+	timer    *time.Timer
+	stopped  bool
 }
 
 func newWatch(ctx context.Context, gap time.Duration) *watch {
@@ -65,22 +62,12 @@ func (w *watch) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (w *watch) gotConn(info httptrace.GotConnInfo) {
+func (w *watch) gotConn(c *pooledConn, reused bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	raw := info.Conn
-	if tc, ok := raw.(*tls.Conn); ok {
-		w.shared = tc.ConnectionState().NegotiatedProtocol == "h2"
-		raw = tc.NetConn()
-	}
-	if c, ok := raw.(*meteredConn); ok {
-		w.conn, w.before = c, c.written.Load()
-	}
-	w.connected, w.reused = true, info.Reused
-	w.last = time.Now()
-	if w.timer == nil && !w.stopped {
-		w.timer = time.AfterFunc(w.gap, w.expire)
-	}
+	w.conn, w.shared, w.reused = c.Raw.(*meteredConn), c.Shared, reused
+	w.before, w.last = w.conn.written.Load(), time.Now()
+	w.timer = time.AfterFunc(w.gap, w.expire)
 }
 
 func (w *watch) touch() {
@@ -102,7 +89,7 @@ func (w *watch) firstByte() {
 	w.answered = true
 	// Nothing has come since the request was written, if it was: these are bytes of
 	// before.
-	if heard := w.heard.Load(); w.conn != nil && (heard < 0 || heard == w.conn.received.Load()) {
+	if heard := w.heard.Load(); heard < 0 || heard == w.conn.received.Load() {
 		w.early = true
 	}
 	w.first = time.Now()
@@ -114,11 +101,11 @@ func (w *watch) firstByte() {
 func (w *watch) timing() *event.Timing {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if !w.connected {
+	if w.conn == nil {
 		return nil
 	}
 	t := &event.Timing{Reused: w.reused}
-	if c := w.conn; c != nil && !w.reused {
+	if c := w.conn; !w.reused {
 		t.DNSMs, t.ConnectMs, t.TLSMs = millis(c.resolving), millis(c.connecting), millis(c.handshake)
 	}
 	// A receiver may answer before it has read everything: then there was no
@@ -177,19 +164,9 @@ func (w *watch) proxied() bool {
 	return w.conn != nil && w.conn.proxied
 }
 
-// keep closes the connection when the receiver is about to, as far as it has said
-// when that is.
-func (w *watch) keep(h http.Header) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if d, ok := keepAlive(h); ok && w.conn != nil && !w.shared && d < idleTimeout {
-		w.conn.keep(w.number.Load(), d)
-	}
-}
-
 // keepAlive is how long a connection may wait for its next request by the header
 // Keep-Alive: a second less than the receiver waits, for the way to it.
-func keepAlive(h http.Header) (time.Duration, bool) {
+func keepAlive(h http.Header) time.Duration {
 	for part := range strings.SplitSeq(strings.Join(h.Values("Keep-Alive"), ","), ",") {
 		name, value, _ := strings.Cut(strings.TrimSpace(part), "=")
 		if !strings.EqualFold(strings.TrimSpace(name), "timeout") {
@@ -197,21 +174,12 @@ func keepAlive(h http.Header) (time.Duration, bool) {
 		}
 		n, err := strconv.ParseUint(strings.Trim(value, "\" \t"), 10, 31)
 		if err != nil {
-			return 0, false
+			break
 		}
 		d := time.Duration(n) * time.Second
-		return max(d-time.Second, d/2), true
+		return max(d-time.Second, d/2)
 	}
-	return 0, false
-}
-
-// drop closes the connection, whoever has it by now.
-func (w *watch) drop() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.conn != nil {
-		_ = w.conn.Close()
-	}
+	return connpool.IdleTimeout
 }
 
 func (w *watch) expire() {
@@ -221,7 +189,7 @@ func (w *watch) expire() {
 		return
 	}
 	last := w.last
-	if w.conn != nil && !w.shared {
+	if !w.shared {
 		if t := w.conn.lastMoved(); t.After(last) {
 			last = t
 		}

@@ -1,0 +1,201 @@
+package connpool
+
+import (
+	"container/list"
+	"context"
+	"crypto/tls"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// Conn is a connection that Get has granted to a request.
+type Conn[K comparable, U any] struct {
+	Raw    net.Conn // as it was dialled
+	Shared bool     // it speaks HTTP/2
+
+	client  *http.ClientConn
+	host    *host[K, U]
+	addr    netip.Addr
+	lookups int       // of the host, when the dial began
+	until   time.Time // when it is too old; zero: it is for one request
+
+	// The pool's lock guards the rest.
+	requests, limit int
+	used            bool
+	free            bool          // it is in host.free
+	gone            bool          // it is not counted any more
+	idle            *list.Element // nil: it has a request
+	idleSince       time.Time
+	expires         time.Time
+	timer           *time.Timer
+}
+
+// speak has net/http take over the connection.
+func (c *Conn[K, U]) speak(ctx context.Context, d Dialed, alone bool) (err error) {
+	scheme := "http"
+	if t, ok := d.Conn.(*tls.Conn); ok {
+		scheme, c.Shared = "https", t.ConnectionState().NegotiatedProtocol == "h2"
+	}
+	if c.Raw, c.addr = d.Raw, d.Addr; !alone {
+		c.until = time.Now().Add(MaxAge - rand.N(MaxAge/4)) //nolint:gosec // spreads handshakes; no need for secure randomness
+	}
+	if c.client, err = c.host.pool.protocol.NewClientConn(context.WithValue(ctx, dialedKey{}, d.Conn), scheme, "dialled:0"); err != nil {
+		_ = d.Conn.Close()
+		return err
+	}
+	c.client.SetStateHook(func(client *http.ClientConn) {
+		if client.Err() != nil {
+			c.update(c.forget)
+		}
+	})
+	return nil
+}
+
+// RoundTrip sends the request. It is never repeated, and follows no redirect.
+func (c *Conn[K, U]) RoundTrip(req *http.Request) (*http.Response, error) {
+	return c.client.RoundTrip(req) //nolint:wrapcheck // the caller tells net/http's errors apart
+}
+
+// Done ends a request whose response is closed. The connection waits for the next one for
+// keep, and IdleTimeout at most.
+//
+// The pool counts streams itself. With ClientConn.Reserve they would wait for each other for
+// ever if the server allows fewer than the 100 that net/http assumes until it has heard from
+// it. For the same reason a host's first connection is shared only after its first request.
+func (c *Conn[K, U]) Done(keep time.Duration) {
+	room, streams := c.client.Available(), 0
+	if c.Shared && room > 0 {
+		streams = room + c.client.InFlight()
+	}
+	c.update(func() {
+		switch c.requests--; {
+		case streams > 0:
+			c.limit, c.host.streams = streams, streams
+		case !c.Shared && room == 0:
+			c.until = time.Time{}
+		}
+		c.offer(min(keep, IdleTimeout))
+	})
+}
+
+// refuse takes back a grant, because the connection is closed, full or going away. It is
+// offered again when another of its requests ends.
+func (c *Conn[K, U]) refuse() {
+	c.update(func() {
+		c.requests--
+		c.retire()
+	})
+}
+
+// update calls f with the lock, which the methods below need.
+func (c *Conn[K, U]) update(f func()) {
+	c.host.pool.mu.Lock()
+	defer c.host.pool.mu.Unlock()
+	f()
+	c.host.tidy()
+}
+
+// stale reports whether it must get no more requests.
+//
+// INV webhook-follows-dns: a connection is replaced after MaxAge, and when the name of its
+// host, looked up each minute and after a failure, has lost its address.
+func (c *Conn[K, U]) stale(now time.Time) bool {
+	h := c.host
+	return c.gone || h.dropped || !now.Before(c.until) ||
+		c.lookups < h.lookups && !slices.ContainsFunc(h.addrs, func(a netip.Addr) bool { return a.Unmap() == c.addr })
+}
+
+func (c *Conn[K, U]) grant() grant[K, U] {
+	g := grant[K, U]{conn: c, reused: c.used}
+	c.used = true
+	c.wake()
+	if c.requests++; c.requests >= c.limit {
+		c.withdraw()
+	}
+	return g
+}
+
+// offer gives its room to those who wait, and keeps the rest for later.
+func (c *Conn[K, U]) offer(keep time.Duration) {
+	h, now := c.host, time.Now()
+	if c.stale(now) || keep <= 0 {
+		c.retire()
+		return
+	}
+	for c.requests < c.limit && len(h.waiters) > 0 {
+		h.waiters[0].serve(c.grant())
+	}
+	if c.requests < c.limit && !c.free {
+		c.free, h.free = true, append(h.free, c)
+	}
+	if c.requests > 0 {
+		return
+	}
+	c.used = true // the receiver may close it meanwhile, like any that is kept
+	c.idle, c.idleSince, c.expires = h.pool.idle.PushBack(c), now, now.Add(keep)
+	if c.timer == nil {
+		c.timer = time.AfterFunc(keep, func() { c.update(c.expire) })
+	} else {
+		c.timer.Reset(keep)
+	}
+	h.pool.trim()
+}
+
+func (c *Conn[K, U]) expire() {
+	if c.idle != nil && !time.Now().Before(c.expires) {
+		c.discard()
+	}
+}
+
+func (c *Conn[K, U]) wake() {
+	if c.idle != nil {
+		c.host.pool.idle.Remove(c.idle)
+		c.idle = nil
+	}
+}
+
+// withdraw takes it out of host.free, where it is mostly the last.
+func (c *Conn[K, U]) withdraw() {
+	h := c.host
+	for i := len(h.free) - 1; c.free; i-- {
+		if h.free[i] == c {
+			c.free, h.free = false, slices.Delete(h.free, i, i+1)
+		}
+	}
+}
+
+// retire withdraws it, and closes it unless it has requests.
+func (c *Conn[K, U]) retire() {
+	if c.withdraw(); c.requests == 0 {
+		c.discard()
+	}
+}
+
+func (c *Conn[K, U]) discard() {
+	if !c.gone {
+		c.forget()
+		go c.close()
+	}
+}
+
+// forget stops counting it.
+func (c *Conn[K, U]) forget() {
+	if c.gone {
+		return
+	}
+	c.gone = true
+	c.wake()
+	c.withdraw()
+	if c.timer != nil {
+		c.timer.Stop()
+	}
+	c.host.open--
+	c.host.pool.open--
+}
+
+// close is called without the lock. The state hook then tidies the host.
+func (c *Conn[K, U]) close() { _ = c.client.Close() }

@@ -1,0 +1,261 @@
+// Package connpool keeps the connections to all receivers within one limit, and their TLS
+// sessions within another. net/http speaks the protocol on each; its own pool has a limit per
+// TLS identity, evicts in the worst order, and cannot let a connection run out.
+package connpool
+
+import (
+	"container/list"
+	"context"
+	"crypto/tls"
+	"net"
+	"net/http"
+	"net/netip"
+	"sync"
+	"time"
+
+	"example.com/belfry/dispatch/internal/cache"
+)
+
+const (
+	// MaxAge is for how long a connection gets new requests. Up to a quarter is taken off, so
+	// that those which were dialled together are not renewed together.
+	MaxAge = 5 * time.Minute
+	// IdleTimeout is for how long a connection waits for its next request.
+	IdleTimeout = 90 * time.Second
+	// LookUpAge is the time after which the name of a host that has connections is looked up
+	// again. After a failure that is done at once, but not twice within LookUpPause.
+	LookUpAge = time.Minute
+	// LookUpPause is the least time between two lookups.
+	LookUpPause = time.Second
+
+	// pingAfter and pingTimeout find dead HTTP/2 connections.
+	pingAfter   = 15 * time.Second
+	pingTimeout = 5 * time.Second
+)
+
+// Options of New.
+type Options struct {
+	// MaxConnections is the number of connections and dials above which idle connections are closed.
+	MaxConnections int
+	// MaxResting is how many hosts without a connection are remembered, each with its TLS session.
+	MaxResting     int
+	MaxHeaderBytes int64 // of a response
+}
+
+// Source makes the connections for a request.
+type Source interface {
+	// Dial may go on after the request has got another connection. If it has to wait, it can
+	// ask wanted whether anybody still needs it.
+	Dial(ctx context.Context, sessions tls.ClientSessionCache, wanted func() bool) (Dialed, error)
+	// Resolve returns the addresses of the host, or none if they are not known.
+	Resolve(ctx context.Context) []netip.Addr
+}
+
+// Dialed is a connection that is ready for HTTP.
+type Dialed struct {
+	Conn net.Conn   // a *tls.Conn for https
+	Raw  net.Conn   // what is below TLS
+	Addr netip.Addr // zero: only a proxy knows it
+}
+
+// Request asks for a connection. Requests with the same Key share connections and sessions.
+type Request[K comparable, U any] struct {
+	Key    K
+	User   U // for Drop
+	Source Source
+	Alone  bool // it gets a new connection, which nobody else uses
+	LookUp bool // look the name up before that is due
+}
+
+// Pool is safe for concurrent use. It never calls net/http with its lock held, since closing
+// a connection may block.
+//
+// INV connpool-bounded: no connection stays idle while there are more than MaxConnections.
+type Pool[K comparable, U any] struct {
+	max      int
+	protocol *http.Transport
+
+	mu      sync.Mutex
+	active  map[K]*host[K, U] // those with a connection, a dial or a request that waits
+	resting cache.LRU[K, *host[K, U]]
+	idle    list.List // of *Conn, the oldest first
+	open    int       // connections and dials
+	evicted uint64
+	closed  bool
+}
+
+// dialedKey is where net/http finds the connection that it is to speak on.
+type dialedKey struct{}
+
+// New returns an empty pool.
+func New[K comparable, U any](o Options) *Pool[K, U] {
+	dialed := func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return ctx.Value(dialedKey{}).(net.Conn), nil
+	}
+	return &Pool[K, U]{
+		max: o.MaxConnections, active: map[K]*host[K, U]{}, resting: cache.New[K, *host[K, U]](o.MaxResting, nil),
+		protocol: &http.Transport{
+			// INV webhook-no-redirect-no-proxy: no proxy of the environment; the guard would see the
+			// proxy's address instead of the receiver's. The operator's proxy is the dialer's business.
+			Proxy:                  nil,
+			DialContext:            dialed,
+			DialTLSContext:         dialed,
+			ForceAttemptHTTP2:      true, // a dial function of one's own turns it off
+			DisableCompression:     true, // the body regex sees what was sent, and nothing grows
+			MaxResponseHeaderBytes: o.MaxHeaderBytes,
+			HTTP2:                  &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout},
+		},
+	}
+}
+
+// Get returns a connection for one request, after which Done must be called. reused is
+// false if the connection has just been made, and this is its first request.
+func (p *Pool[K, U]) Get(ctx context.Context, r Request[K, U]) (c *Conn[K, U], reused bool, err error) {
+	for again := false; ; again = true {
+		g, w := p.ask(ctx, r, again)
+		if w != nil {
+			g = w.wait(ctx)
+		}
+		// On a new connection that has ended already, the request learns why.
+		if g.err != nil || !g.reused || g.conn.client.Available() > 0 {
+			return g.conn, g.reused, g.err
+		}
+		g.conn.refuse()
+	}
+}
+
+// ask grants a connection that is there, or returns where to wait for one.
+func (p *Pool[K, U]) ask(ctx context.Context, r Request[K, U], again bool) (grant[K, U], *waiter[K, U]) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := time.Now()
+	h := p.host(r.Key)
+	if h.open == 0 {
+		h.due = now.Add(LookUpAge)
+	} else if (r.LookUp || !now.Before(h.due)) && now.Sub(h.lookedUp) >= LookUpPause {
+		h.lookedUp, h.due = now, now.Add(LookUpAge)
+		p.mu.Unlock()
+		addrs := r.Source.Resolve(ctx)
+		p.mu.Lock()
+		h, now = p.host(r.Key), time.Now()
+		h.resolved(addrs, now)
+	}
+	if !again {
+		h.user, h.gap, h.used = r.User, now.Sub(h.used), now
+	}
+	w := (*waiter[K, U])(nil)
+	if r.Alone {
+		w = &waiter[K, U]{host: h, source: r.Source, granted: make(chan grant[K, U], 1), alone: true}
+		h.dial(ctx, w)
+	} else if c := h.pick(now); c != nil {
+		return c.grant(), nil
+	} else {
+		w = &waiter[K, U]{host: h, source: r.Source, granted: make(chan grant[K, U], 1)}
+		h.waiters = append(h.waiters, w)
+		h.supply()
+	}
+	p.active[r.Key] = h
+	p.resting.Remove(r.Key)
+	return grant[K, U]{}, w
+}
+
+// host returns the host of key. A new one is not in the pool yet.
+func (p *Pool[K, U]) host(key K) *host[K, U] {
+	if h := p.active[key]; h != nil {
+		return h
+	}
+	if h, ok := p.resting.Peek(key); ok {
+		return h
+	}
+	return &host[K, U]{pool: p, key: key, dropped: p.closed}
+}
+
+// trim closes idle connections while there are too many. Accounts take turns, so the one that
+// has waited longest is often the next to be used: it goes only if it has waited for longer
+// than the host of the newest did between its last two requests. Otherwise the newest goes.
+func (p *Pool[K, U]) trim() {
+	for p.open > p.max && p.idle.Len() > 0 {
+		c, newest := p.idle.Front().Value.(*Conn[K, U]), p.idle.Back().Value.(*Conn[K, U])
+		if time.Since(c.idleSince) <= newest.host.gap {
+			c = newest
+		}
+		p.evicted++
+		c.discard()
+	}
+}
+
+// Doubt has the next request for key look its name up.
+func (p *Pool[K, U]) Doubt(key K) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if h := p.active[key]; h != nil {
+		h.due = time.Time{}
+	}
+}
+
+// Users returns the last user of each host for whose key which is true.
+func (p *Pool[K, U]) Users(which func(K) bool) (users []U) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, h := range p.hosts() {
+		if which(h.key) {
+			users = append(users, h.user)
+		}
+	}
+	return users
+}
+
+func (p *Pool[K, U]) hosts() []*host[K, U] {
+	all := p.resting.Values()
+	for _, h := range p.active {
+		all = append(all, h)
+	}
+	return all
+}
+
+// Drop forgets some hosts and their sessions. Their idle connections are closed when it
+// returns, and the others after their requests.
+func (p *Pool[K, U]) Drop(which func(key K, lastUser U, lastUsed time.Time) bool) {
+	var closing sync.WaitGroup
+	p.mu.Lock()
+	for _, h := range p.hosts() {
+		if !which(h.key, h.user, h.used) {
+			continue
+		}
+		h.dropped = true
+		delete(p.active, h.key)
+		p.resting.Remove(h.key)
+		for len(h.free) > 0 {
+			c := h.free[len(h.free)-1]
+			if c.withdraw(); c.requests == 0 {
+				c.forget()
+				closing.Go(c.close)
+			}
+		}
+		h.tidy()
+	}
+	p.mu.Unlock()
+	closing.Wait()
+}
+
+// Close drops all hosts. Requests still get connections, but none is kept.
+func (p *Pool[K, U]) Close() {
+	p.mu.Lock()
+	p.closed = true
+	p.mu.Unlock()
+	p.Drop(func(K, U, time.Time) bool { return true })
+}
+
+// Stats are the figures of a pool.
+type Stats struct {
+	Open    int    // connections and dials
+	Hosts   int    // that are remembered
+	Evicted uint64 // idle connections that were closed because of MaxConnections
+}
+
+// Stats returns the current figures.
+func (p *Pool[K, U]) Stats() Stats {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return Stats{p.open, len(p.active) + p.resting.Len(), p.evicted}
+}
