@@ -28,6 +28,7 @@ type outgoing struct {
 	header http.Header
 	body   []byte
 	gap    time.Duration // longest time without a byte
+	ends   time.Time     // of the attempt; zero: its context says
 	// limit is how much of the body is read when decides; else drainLimit.
 	limit   int
 	decides bool
@@ -62,7 +63,7 @@ func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, 
 		// one that nobody has used.
 		from := &source{route: via, dialer: s.dialer, to: o.url}
 		from.key.origin, from.key.http1 = receiver, h.http1
-		w := newWatch(ctx, o.gap)
+		w := newWatch(ctx, o.gap, o.ends)
 		a, f, end := s.roundTrip(w, from, o, o.alone || h.single || lost || untaken > 1)
 		w.stop()
 		a.timing, a.unasked = w.timing(), w.unasked()
@@ -103,7 +104,7 @@ func (s *Sender) roundTrip(w *watch, from *source, o *outgoing, alone bool) (ans
 	w.gotConn(conn, reused)
 	w.gate(o.permit)
 	ctx := httptrace.WithClientTrace(w.ctx, &httptrace.ClientTrace{
-		WroteRequest:         func(httptrace.WroteRequestInfo) { w.wroteRequest() },
+		WroteRequest:         w.wroteRequest,
 		GotFirstResponseByte: w.firstByte,
 	})
 	req := o.url.post.WithContext(ctx)

@@ -1,8 +1,6 @@
 package webhook
 
 import (
-	"strconv"
-
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
@@ -26,6 +24,7 @@ const (
 // metrics are the figures of the package. All label sets are closed.
 type metrics struct {
 	connections   *prometheus.CounterVec
+	reused        prometheus.Counter // of connections
 	handshakes    *prometheus.CounterVec
 	tokenRequests *prometheus.CounterVec
 	blocked       prometheus.Counter
@@ -66,6 +65,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	for _, o := range []string{tokenOK, tokenRefused, tokenFailed, tokenBlocked} {
 		m.tokenRequests.WithLabelValues(o)
 	}
+	m.reused = m.connections.WithLabelValues("true")
 	return m
 }
 
@@ -91,5 +91,9 @@ func (m *metrics) setProxyDown(down bool) {
 }
 
 func (m *metrics) connection(reused bool) {
-	m.connections.WithLabelValues(strconv.FormatBool(reused)).Inc()
+	if reused {
+		m.reused.Inc()
+	} else {
+		m.connections.WithLabelValues("false").Inc()
+	}
 }

@@ -248,6 +248,7 @@ type plan struct {
 	rules rules
 	via   route
 	gap   time.Duration
+	ends  time.Time // of the attempt
 }
 
 func (s *Sender) send(ctx context.Context, r *Request) Result {
@@ -257,11 +258,12 @@ func (s *Sender) send(ctx context.Context, r *Request) Result {
 	}
 	// INV webhook-bounded-attempt: whatever the receiver does, the attempt ends, and has read
 	// no more than the limits say.
-	ctx, cancel := context.WithTimeoutCause(ctx, s.opts.MaxAttemptDuration, errTooLong)
-	defer cancel()
+	p.ends = time.Now().Add(s.opts.MaxAttemptDuration)
 	if r.Destination.Auth == nil || r.Destination.Auth.Type != model.CredentialsOAuth {
 		return s.post(ctx, r, p, model.Secret{})
 	}
+	ctx, cancel := context.WithDeadlineCause(ctx, p.ends, errTooLong) // for the wait for a token
+	defer cancel()
 	return s.postWithToken(ctx, r, p)
 }
 
@@ -292,7 +294,7 @@ func (s *Sender) plan(d *Destination) (plan, *failure) {
 	if d.MaxTLS != 0 && d.MaxTLS < max(d.MinTLS, tls.VersionTLS12) {
 		return plan{}, failed(ClassTemporary, "no TLS version is enabled; nothing was sent")
 	}
-	return plan{u, re, newRoute(key, d.Certificate, d), readTimeout(d)}, nil
+	return plan{url: u, rules: re, via: newRoute(key, d.Certificate, d), gap: readTimeout(d)}, nil
 }
 
 // checkCertificate refuses what would go out without the certificate that is
@@ -348,7 +350,7 @@ func (s *Sender) post(ctx context.Context, r *Request, p plan, bearer model.Secr
 		return f.result()
 	}
 	a, f := s.exchange(ctx, p.via, &outgoing{
-		url: p.url, header: h, body: r.Body, gap: p.gap, limit: bodyLimit, decides: p.rules.body != nil, permit: r.Permit, lookUp: r.LookUp,
+		url: p.url, header: h, body: r.Body, gap: p.gap, ends: p.ends, limit: bodyLimit, decides: p.rules.body != nil, permit: r.Permit, lookUp: r.LookUp,
 	})
 	m := newMasker(secretsOf(r.Destination.Auth, bearer, h))
 	m.signing = r.Destination.signing()

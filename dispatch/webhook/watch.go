@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/http/httptrace"
 	"strconv"
 	"strings"
 	"sync"
@@ -15,8 +16,8 @@ import (
 	"example.com/belfry/dispatch/webhook/internal/connpool"
 )
 
-// watch cuts a request off when nothing has moved for longer than gap. It
-// begins when there is a connection: until then the dialer's limit counts.
+// watch cuts a request off when nothing has moved for longer than gap, and at
+// the end of its attempt. Until there is a connection the dialer's limit counts.
 // HTTP/1 connections say themselves when bytes arrive, so that an answer whose
 // headers come slowly is seen; one of HTTP/2 is shared, so there the steps of
 // the request and the reads of its body count.
@@ -24,6 +25,7 @@ type watch struct {
 	ctx    context.Context // it lives as long as the request
 	cancel context.CancelCauseFunc
 	gap    time.Duration
+	ends   time.Time // zero: with its context
 
 	taken atomic.Bool  // the transport has read of the body
 	heard atomic.Int64 // bytes that had come over it when the request was written
@@ -43,11 +45,22 @@ type watch struct {
 	stopped  bool
 }
 
-func newWatch(ctx context.Context, gap time.Duration) *watch {
-	w := &watch{gap: gap}
+func newWatch(ctx context.Context, gap time.Duration, ends time.Time) *watch {
+	w := &watch{gap: gap, ends: ends}
 	w.heard.Store(-1)
 	w.ctx, w.cancel = context.WithCancelCause(ctx)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.timer = time.AfterFunc(w.within(gap), w.expire)
 	return w
+}
+
+// within shortens d to the end of the attempt.
+func (w *watch) within(d time.Duration) time.Duration {
+	if w.ends.IsZero() {
+		return d
+	}
+	return min(d, time.Until(w.ends))
 }
 
 // Read hands the body out to the transport.
@@ -67,7 +80,6 @@ func (w *watch) gotConn(c *pooledConn, reused bool) {
 	defer w.mu.Unlock()
 	w.conn, w.shared, w.reused = c.Raw.(*meteredConn), c.Shared, reused
 	w.before, w.last = w.conn.written.Load(), time.Now()
-	w.timer = time.AfterFunc(w.gap, w.expire)
 }
 
 func (w *watch) touch() {
@@ -76,7 +88,7 @@ func (w *watch) touch() {
 	w.last = time.Now()
 }
 
-func (w *watch) wroteRequest() {
+func (w *watch) wroteRequest(httptrace.WroteRequestInfo) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.wrote = time.Now()
@@ -189,18 +201,22 @@ func (w *watch) expire() {
 		return
 	}
 	last := w.last
-	if !w.shared {
-		if t := w.conn.lastMoved(); t.After(last) {
-			last = t
-		}
+	switch {
+	case w.conn == nil:
+		last = time.Now()
+	case !w.shared && w.conn.lastMoved().After(last):
+		last = w.conn.lastMoved()
 	}
-	if left := w.gap - time.Since(last); left > 0 {
-		w.timer.Reset(left)
+	left := w.gap - time.Since(last)
+	if wait := w.within(left); wait > 0 {
+		w.timer.Reset(wait)
 		w.mu.Unlock()
 		return
 	}
 	cause := errNoAnswer
-	if w.answered {
+	if left > 0 {
+		cause = errTooLong
+	} else if w.answered {
 		cause = errSlowAnswer
 	}
 	w.mu.Unlock()
@@ -210,9 +226,7 @@ func (w *watch) expire() {
 func (w *watch) stop() {
 	w.mu.Lock()
 	w.stopped = true
-	if w.timer != nil {
-		w.timer.Stop()
-	}
+	w.timer.Stop()
 	w.mu.Unlock()
 	w.cancel(errCutOff)
 }

@@ -31,7 +31,6 @@ type Conn[K comparable, U any] struct {
 	idle            *list.Element // nil: it has a request
 	idleSince       time.Time
 	expires         time.Time
-	timer           *time.Timer
 }
 
 // speak has net/http take over the connection.
@@ -137,18 +136,8 @@ func (c *Conn[K, U]) offer(keep time.Duration) {
 	}
 	c.used = true // the receiver may close it meanwhile, like any that is kept
 	c.idle, c.idleSince, c.expires = h.pool.idle.PushBack(c), now, now.Add(keep)
-	if c.timer == nil {
-		c.timer = time.AfterFunc(keep, func() { c.update(c.expire) })
-	} else {
-		c.timer.Reset(keep)
-	}
 	h.pool.trim()
-}
-
-func (c *Conn[K, U]) expire() {
-	if c.idle != nil && !time.Now().Before(c.expires) {
-		c.discard()
-	}
+	h.pool.sweepLater()
 }
 
 func (c *Conn[K, U]) wake() {
@@ -190,9 +179,6 @@ func (c *Conn[K, U]) forget() {
 	c.gone = true
 	c.wake()
 	c.withdraw()
-	if c.timer != nil {
-		c.timer.Stop()
-	}
 	c.host.open--
 	c.host.pool.open--
 }

@@ -28,6 +28,9 @@ const (
 	// LookUpPause is the least time between two lookups.
 	LookUpPause = time.Second
 
+	// sweepInterval is how late an expired connection may be closed. It gets no request meanwhile.
+	// With a timer each, the runtime would go through all of them whenever any other is reset.
+	sweepInterval = time.Second
 	// pingAfter and pingTimeout find dead HTTP/2 connections.
 	pingAfter   = 15 * time.Second
 	pingTimeout = 5 * time.Second
@@ -75,13 +78,14 @@ type Pool[K comparable, U any] struct {
 	max      int
 	protocol *http.Transport
 
-	mu      sync.Mutex
-	active  map[K]*host[K, U] // those with a connection, a dial or a request that waits
-	resting cache.LRU[K, *host[K, U]]
-	idle    list.List // of *Conn, the oldest first
-	open    int       // connections and dials
-	evicted uint64
-	closed  bool
+	mu       sync.Mutex
+	active   map[K]*host[K, U] // those with a connection, a dial or a request that waits
+	resting  cache.LRU[K, *host[K, U]]
+	idle     list.List // of *Conn, the oldest first
+	open     int       // connections and dials
+	evicted  uint64
+	sweeping bool // a sweep is scheduled
+	closed   bool
 }
 
 // dialedKey is where net/http finds the connection that it is to speak on.
@@ -182,6 +186,28 @@ func (p *Pool[K, U]) trim() {
 		p.evicted++
 		c.discard()
 	}
+}
+
+func (p *Pool[K, U]) sweepLater() {
+	if !p.sweeping && p.idle.Len() > 0 {
+		p.sweeping = true
+		time.AfterFunc(sweepInterval, p.sweep)
+	}
+}
+
+// sweep closes the connections that have expired.
+func (p *Pool[K, U]) sweep() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := time.Now()
+	for e := p.idle.Front(); e != nil; {
+		c := e.Value.(*Conn[K, U])
+		if e = e.Next(); !now.Before(c.expires) {
+			c.discard()
+		}
+	}
+	p.sweeping = false
+	p.sweepLater()
 }
 
 // Doubt has the next request for key look its name up.
