@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"math/big"
-	"regexp"
 	"strings"
 
 	"example.com/belfry/api/internal/passhash"
@@ -19,15 +18,22 @@ const (
 	MinAdminKey = 16
 )
 
-var keyForm = regexp.MustCompile(`^blf_([0-9a-z]{12})_([0-9A-Za-z]{43})$`)
+// keyID returns the id in a key that has the form of NewKey.
+func keyID(key string) (id string, ok bool) {
+	rest, ok := strings.CutPrefix(key, keyPrefix)
+	id, secret, _ := strings.Cut(rest, "_")
+	notInID := func(c rune) bool { return (c < '0' || c > '9') && (c < 'a' || c > 'z') }
+	notInSecret := func(c rune) bool { return notInID(c) && (c < 'A' || c > 'Z') }
+	return id, ok && len(id) == keyIDLength && len(secret) == secretLength && !strings.ContainsFunc(id, notInID) && !strings.ContainsFunc(secret, notInSecret)
+}
 
 // HashKey gives the id that finds the row of an API key and the SHA-256 that
 // proves it. Keys made by NewKey carry their id; any other string gets the
 // first 16 hex digits of its SHA-256 as id.
 func HashKey(key string) (id string, hash []byte) {
 	sum := sha256.Sum256([]byte(key))
-	if m := keyForm.FindStringSubmatch(key); m != nil {
-		return m[1], sum[:]
+	if id, ok := keyID(key); ok {
+		return id, sum[:]
 	}
 	return hex.EncodeToString(sum[:8]), sum[:]
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/google/uuid"
@@ -38,7 +39,11 @@ type eventHandler struct {
 	maxEventBytes int
 	maxEvents     int
 	payloads      payloadChecker
+	buffers       sync.Pool // of *bytes.Buffer, for bodies
 }
+
+// maxReusedBody is the size of the largest buffer that is used again.
+const maxReusedBody = 256 << 10
 
 func (h *eventHandler) routes() []route {
 	return requires(h.events, noEvents, []route{
@@ -91,10 +96,7 @@ func (h *eventHandler) publishEvents(r *request) error {
 // submission reads the body in the form that the headers tell.
 func (h *eventHandler) submission(r *request) (submission, error) {
 	media := r.http.Header.Get("Content-Type")
-	t, _, err := mime.ParseMediaType(media)
-	if err != nil {
-		t = ""
-	}
+	t := mediaType(media)
 	var form event.Form
 	in, binary := submission{}, false
 	switch {
@@ -114,7 +116,16 @@ func (h *eventHandler) submission(r *request) (submission, error) {
 	default:
 		return submission{}, r.badMedia()
 	}
-	b, err := r.body()
+	buf, ok := h.buffers.Get().(*bytes.Buffer)
+	if !ok {
+		buf = new(bytes.Buffer)
+	}
+	defer func() { // INV event-holds-no-body
+		if buf.Reset(); buf.Cap() <= maxReusedBody {
+			h.buffers.Put(buf)
+		}
+	}()
+	b, err := r.bodyIn(buf)
 	if err != nil {
 		return submission{}, err
 	}
@@ -135,6 +146,18 @@ func (h *eventHandler) submission(r *request) (submission, error) {
 		return event.Decode(b, form, o)
 	})
 	return in, err
+}
+
+// mediaType is a Content-Type without its parameters; empty: it is malformed.
+func mediaType(contentType string) string {
+	if contentType == typeJSON {
+		return typeJSON
+	}
+	t, _, err := mime.ParseMediaType(contentType)
+	if err != nil {
+		return ""
+	}
+	return t
 }
 
 // newEventID makes an id that sorts by time.

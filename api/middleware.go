@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"fmt"
-	"mime"
 	"net/http"
 	"net/url"
 	"runtime/debug"
@@ -36,11 +35,10 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	start := s.o.Now()
 	r := &request{s: s, http: hr, w: &responseWriter{ResponseWriter: w, head: hr.Method == http.MethodHead}, id: requestID(hr)}
 	r.caller.remote = s.o.TrustedProxies.Client(hr).Addr
-	h := w.Header()
-	h.Set(headerRequestID, r.id)
-	h.Set(headerNode, s.o.Cluster.NodeID())
-	h.Set("Cache-Control", "no-store")
-	h.Set("X-Content-Type-Options", "nosniff")
+	h, values := w.Header(), []string{r.id, s.o.Cluster.NodeID(), "no-store", "nosniff"} // one allocation
+	for i, name := range [...]string{headerRequestID, headerNode, "Cache-Control", "X-Content-Type-Options"} {
+		h[name] = values[i : i+1 : i+1]
+	}
 	defer s.finish(r, start)
 	defer r.counted.done()
 	defer func() {
@@ -208,8 +206,7 @@ func (r *request) checkMedia() error {
 	if !hasBody(r.http.Method) || r.http.ContentLength == 0 || r.route.checksMedia || slices.Equal(r.route.media, anyMedia) {
 		return nil
 	}
-	t, _, err := mime.ParseMediaType(r.http.Header.Get("Content-Type"))
-	if err == nil && slices.Contains(r.route.media, t) {
+	if slices.Contains(r.route.media, mediaType(r.http.Header.Get("Content-Type"))) {
 		return nil
 	}
 	return r.badMedia()

@@ -315,6 +315,9 @@ func (g *Group) WaitApplied(ctx context.Context, index uint64) error {
 // keepUp is WaitApplied for LeaderWait at most: a node that is cut off may not
 // have the index for a long time.
 func (g *Group) keepUp(ctx context.Context, index uint64) error {
+	if g.AppliedIndex() >= index { // as on every leader
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, g.n.o.LeaderWait)
 	defer cancel()
 	return g.WaitApplied(ctx, index)

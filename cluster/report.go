@@ -477,11 +477,17 @@ func (n *Node) Lease() (valid bool, until time.Time) {
 // bound, and it returns math.MaxInt64, as the node may have been away for any time. A
 // contact with the leader gives no bound either: heartbeats arrive before the entries
 // that are still to be sent.
-func (n *Node) StateAge() time.Duration {
+func (n *Node) StateAge() time.Duration { return n.stateAge(math.MinInt64) }
+
+// stateAge is StateAge, but does not look for a lower age than enough.
+func (n *Node) stateAge(enough time.Duration) time.Duration {
 	age := time.Duration(math.MaxInt64)
 	//mutant:age-since-a-heartbeat
 	if _, until := n.Lease(); !until.IsZero() {
 		age = time.Since(until) + n.o.LeaseTTL
+	}
+	if age <= enough {
+		return age
 	}
 	// After the barrier of its term, a leader that has applied what is committed has
 	// everything that was acknowledged while a quorum followed it.

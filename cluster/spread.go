@@ -28,7 +28,7 @@ func (n *Node) freshFor() time.Duration { return min(n.silence(), maxFresh) }
 
 // Fresh reports whether the local state of the first group has every command for which
 // Spread has returned, on any node. It makes no calls.
-func (n *Node) Fresh() bool { return n.StateAge() <= n.freshFor() }
+func (n *Node) Fresh() bool { return n.stateAge(n.freshFor()) <= n.freshFor() }
 
 // Refresh returns when the local state of the first group has every command for which
 // Spread had returned before the call: at once on a node that is Fresh. Errors are those

@@ -113,10 +113,11 @@ func (o *Options) fill() {
 }
 
 // Decode reads the events of one body, in their order, or says what is wrong
-// with the first bad one: an *Error. The events hold no memory of body. The
-// caller bounds the body's size.
+// with the first bad one: an *Error. The caller bounds the body's size.
 //
 // INV event-all-or-none: all events or none.
+//
+// INV event-holds-no-body: the events hold no memory of body, so another request may use it.
 func Decode(body []byte, form Form, o Options) ([]*Event, error) {
 	o.fill()
 	if !utf8.Valid(body) {

@@ -388,3 +388,28 @@ func TestDecode_account(t *testing.T) {
 		}
 	}
 }
+
+// INV event-holds-no-body.
+func TestDecode_bodyUsedAgain(t *testing.T) {
+	t.Parallel()
+	const cloud = `{"specversion":"1.0","id":"1","source":"s","type":"SMS.DELIVERY","subject":"r",`
+	header := map[string][]string{"Ce-Specversion": {"1.0"}, "Ce-Id": {"1"}, "Ce-Source": {"s"}, "Ce-Type": {"SMS.DELIVERY"}}
+	own := with(`"eventId":"a","user":"u","webhook":{"url":"http://x/"}`)
+	const binary Form = -1
+	for form, text := range map[Form]string{
+		FormJSON: own, FormNDJSON: own, FormCloudEvent: cloud + `"data":{"a":1}}`, FormCloudBatch: "[" + cloud + `"data":{"a":1}}]`, binary: `{"a":1}`,
+	} {
+		body := []byte(text)
+		es, err := Decode(body, form, options())
+		if form == binary {
+			es, err = DecodeBinary(header, body, options())
+		}
+		if err != nil {
+			t.Fatalf("%s: %v", text, err)
+		}
+		before := Digest(es[0])
+		if clear(body); Digest(es[0]) != before {
+			t.Errorf("%s: the event has changed with its body", text)
+		}
+	}
+}

@@ -49,6 +49,12 @@ const (
 	maxAhead   = 256 // items that get their memory by their count alone
 )
 
+// The sizes in a command of most events without payload and targets, and of most targets.
+const (
+	usualEvent  = 256
+	usualTarget = 128
+)
+
 // ErrUnknownCommand means that this version does not know the format or tag of
 // a command.
 var ErrUnknownCommand = errors.New("outbox: unknown command")
@@ -76,7 +82,7 @@ func Encode(c Command) []byte {
 	case *Accept:
 		size := 64
 		for i := range c.Events {
-			size += 512 + len(c.Events[i].Event.Payload)
+			size += usualEvent + len(c.Events[i].Event.Payload) + usualTarget*len(c.Events[i].Targets)
 		}
 		return encodeAccept(make([]byte, 0, size), c)
 	case *Settle:
@@ -192,7 +198,9 @@ func readAccept(r *codec.Reader) *Accept {
 		e := AcceptedEvent{Event: ReadEvent(r), Request: r.Int(maxNumber)}
 		r.Fixed(e.Digest[:])
 		e.ForgetAt = r.Time()
-		for range r.Count() {
+		targets := r.Count()
+		e.Targets = slices.Grow(e.Targets, min(targets, maxAhead))
+		for range targets {
 			if r.Failed() {
 				return c
 			}
