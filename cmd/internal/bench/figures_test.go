@@ -24,14 +24,18 @@ const (
 	adminKey = "bench-admin-key-0123456789"
 	// tolerance is how much worse than kept a figure may be.
 	tolerance = 0.15
-	keptFile  = "testdata/figures.json"
+	// fleetTolerance is the same for the ratios of a fleet: each of two searches is 6 % coarse, and
+	// memory depends on when the collector last ran. A few slow syncs decide a p99.
+	fleetTolerance, p99Tolerance = 0.25, 1
+	keptFile                     = "testdata/figures.json"
 )
 
 var (
 	belfry process.Builder
 	update = flag.Bool("update", false, "write "+keptFile)
 	binary = flag.String("binary", "", "measure this belfry, for example an older one")
-	rounds = flag.Int("rounds", 10, "of 2 s")
+	rival  = flag.String("rival", "", "a second belfry that takes turns in place of the reference")
+	rounds = flag.Int("rounds", 6, "of 2 s; a fleet has at most three, of 7 s")
 )
 
 // open starts nodes, and returns how to measure them. What l leaves out is as usual.
@@ -40,17 +44,40 @@ func open(t *testing.T, nodes int, l Load, flags ...string) (*process.Cluster, O
 	if *binary == "" {
 		*binary = must(belfry.Path(t.Context()))
 	}
-	c := must(process.Open(t.Context(), process.Options{Binary: *binary, Dir: t.TempDir(), Nodes: nodes, AdminKey: adminKey, Direct: true, Flags: flags}))
+	return openBinary(t, *binary, nodes, l, flags...)
+}
+
+func openBinary(t *testing.T, binary string, nodes int, l Load, flags ...string) (*process.Cluster, Options) {
+	t.Helper()
+	c := must(process.Open(t.Context(), process.Options{Binary: binary, Dir: t.TempDir(), Nodes: nodes, AdminKey: adminKey, Direct: true, Flags: flags}))
 	t.Cleanup(func() { c.Close() })
 	for v, usual := range map[*int]int{&l.Connections: 64, &l.Batch: 1, &l.Payload: 1024, &l.Accounts: 1, &l.Destinations: 1, &l.FanOut: 1, &l.Bucket: 1, &l.Window: 200} {
 		*v = cmp.Or(*v, usual)
 	}
+	var pids []int
+	for _, n := range c.Nodes() {
+		pids = append(pids, n.Pid())
+	}
 	url, key := c.Nodes()[0].URL(), client.Secret(adminKey)
 	return c, Options{
-		Load: l, URL: url, Key: key, Admin: must(client.New(client.Options{BaseURLs: []string{url}, Key: key, Retry: client.Retry{Attempts: setUpAttempts}})),
+		Load: l, Pids: pids, URL: url, Key: key, Admin: must(client.New(client.Options{BaseURLs: []string{url}, Key: key, Retry: client.Retry{Attempts: setUpAttempts}})),
 		Spread: true, Listen: "127.0.0.1:0", Duration: 2 * time.Second, Rounds: *rounds, Patience: time.Minute, Keep: true, Progress: func(string, ...any) {},
 	}
 }
+
+// compare has the reference take turns with the nodes of o, or as many nodes of -rival.
+func compare(t *testing.T, o *Options, nodes int, flags ...string) {
+	t.Helper()
+	if *rival == "" {
+		o.Reference = referenceOn(t, 0)
+		return
+	}
+	_, second := openBinary(t, *rival, nodes, o.Load, flags...)
+	o.Rival = &second
+}
+
+// other names what compare has chosen.
+func other() string { return filepath.Base(cmp.Or(*rival, "reference")) }
 
 func measure(t *testing.T, o Options) *Report {
 	t.Helper()
@@ -58,7 +85,12 @@ func measure(t *testing.T, o Options) *Report {
 	if err != nil {
 		t.Fatal(err)
 	}
+	writeSteps(os.Stdout, "belfry", r.Belfry)
+	writeSteps(os.Stdout, other(), r.Reference)
 	show := func(r *Result) string {
+		if r.Unaccepted > 0 {
+			fmt.Printf("%s: WARNING: the receiver was %d times out of descriptors\n", t.Name(), r.Unaccepted)
+		}
 		return fmt.Sprintf("%.0f/s, p99 %.1f ms, %.3f s per 1,000, heap %.0f MiB", r.DeliveredPerSecond, r.Arrival.P99, r.CPUSecondsPer1000, r.HeapMiB)
 	}
 	line := fmt.Sprintf("%s: %s, %d repeated, %d refused %s", t.Name(), show(r.Belfry), r.Belfry.Repeated, r.Belfry.Refused, r.Belfry.Refusal)
@@ -86,24 +118,69 @@ var cases = []struct {
 	{"3 nodes, 200 a second", 3, Load{Connections: 15, Rate: 200}},
 }
 
-// TestFigures_check is "make bench-check".
-func TestFigures_check(t *testing.T) {
-	type figures struct{ Ratio, Allocations, Bytes float64 }
+// figures are kept in keptFile. All but Allocations and Bytes are ratios to the reference; 0: not kept.
+type figures struct {
+	Ratio, Allocations, Bytes    float64 `json:",omitempty"`
+	CPU, Memory, Handshakes, P99 float64 `json:",omitempty"`
+}
+
+// check compares the figures of a case with those that are kept.
+func check(t *testing.T, name string, got figures, ratioTolerance float64) {
+	t.Helper()
 	kept := map[string]figures{}
 	must(0, json.Unmarshal(must(os.ReadFile(keptFile)), &kept))
+	if *update {
+		kept[name] = got
+		must(0, os.WriteFile(keptFile, append(must(json.MarshalIndent(kept, "", "  ")), '\n'), 0o644))
+	}
+	want, ok := kept[name]
+	above := func(got, want, tolerance float64) bool { return got > want*(1+tolerance) }
+	if !ok || got.Ratio < want.Ratio*(1-ratioTolerance) || above(got.Allocations, want.Allocations, tolerance) || above(got.Bytes, want.Bytes, tolerance) ||
+		above(got.CPU, want.CPU, ratioTolerance) || above(got.Memory, want.Memory, ratioTolerance) || above(got.Handshakes, want.Handshakes, ratioTolerance) ||
+		above(got.P99, want.P99, p99Tolerance) {
+		t.Errorf("%+v is too much worse than %+v", got, want)
+	}
+}
+
+// TestFigures_check is "make bench-check".
+func TestFigures_check(t *testing.T) {
+	if *rival != "" {
+		t.Fatal("the kept figures are ratios to the reference: omit -rival")
+	}
+	hundredths := func(ratio float64) float64 { return math.Round(100*ratio) / 100 }
+	figuresOf := func(r *Report) figures {
+		return figures{Ratio: hundredths(r.Ratio), Allocations: math.Round(r.Belfry.AllocationsPerEvent), Bytes: math.Round(r.Belfry.AllocatedBytesPerEvent)}
+	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			_, o := open(t, c.nodes, c.load)
 			o.Reference = referenceOn(t, 0)
+			check(t, c.name, figuresOf(measure(t, o)), tolerance)
+		})
+	}
+	const steady, highest = "fleet, 1000 a second", "fleet, highest rate"
+	t.Run(steady, func(t *testing.T) {
+		r := measure(t, openFleet(t, 1, mixedFleet(1), true))
+		got, b, ref := figuresOf(r), r.Belfry, r.Reference
+		got.CPU, got.Memory = hundredths(b.CPUSecondsPer1000/ref.CPUSecondsPer1000), hundredths(b.OwnMiB/max(1, ref.OwnMiB))
+		got.Handshakes, got.P99 = hundredths(b.HandshakesPer100/ref.HandshakesPer100), hundredths(b.Arrival.P99/ref.Arrival.P99)
+		check(t, steady, got, fleetTolerance)
+	})
+	t.Run(highest, func(t *testing.T) {
+		r := measure(t, searching(openFleet(t, 1, UsualFleet(*fleetHosts), true)))
+		check(t, highest, figures{Ratio: hundredths(r.Ratio)}, fleetTolerance)
+	})
+}
+
+// TestFigures_easy has the cases of the check by themselves, to compare them with -rival.
+func TestFigures_easy(t *testing.T) {
+	for _, c := range cases {
+		t.Run(c.name, func(t *testing.T) {
+			_, o := open(t, c.nodes, c.load)
+			compare(t, &o, c.nodes)
 			r := measure(t, o)
-			got := figures{math.Round(100*r.Ratio) / 100, math.Round(r.Belfry.AllocationsPerEvent), math.Round(r.Belfry.AllocatedBytesPerEvent)}
-			if *update {
-				kept[c.name] = got
-				must(0, os.WriteFile(keptFile, append(must(json.MarshalIndent(kept, "", "  ")), '\n'), 0o644))
-			}
-			if want := kept[c.name]; got.Ratio < want.Ratio*(1-tolerance) || got.Allocations > want.Allocations*(1+tolerance) || got.Bytes > want.Bytes*(1+tolerance) {
-				t.Errorf("%+v is more than %.0f %% worse than %+v", got, 100*tolerance, want)
-			}
+			fmt.Printf("| %s | %.0f | %.0f (%s) | %.2f | %.1f ms | %.0f / %.0f µs |\n", c.name,
+				r.Belfry.DeliveredPerSecond, r.Reference.DeliveredPerSecond, other(), r.Ratio, r.Belfry.Arrival.P99, cpuOf(&r.Belfry.Round), cpuOf(&r.Reference.Round))
 		})
 	}
 }

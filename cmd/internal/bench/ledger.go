@@ -188,7 +188,7 @@ func (l *ledger) round() Round {
 	for _, kind := range l.refusals {
 		r.Refused += kind.Events
 	}
-	if posting := l.posting(); counted > 0 {
+	if posting := l.posting(); counted > 0 && posting > l.leadIn {
 		r.AcceptedPerSecond, r.DeliveredPerSecond = float64(counted)/(posting-l.leadIn).Seconds(), float64(len(arrivals))/(l.last-l.leadIn).Seconds()
 		r.DrainSeconds = (l.last - posting).Seconds()
 	}

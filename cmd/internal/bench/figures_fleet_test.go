@@ -1,0 +1,175 @@
+//go:build chaos
+
+package bench
+
+import (
+	"flag"
+	"fmt"
+	"math"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+)
+
+var (
+	fleetHosts   = flag.Int("hosts", 2000, "of the fleets")
+	firstRate    = flag.Int("from", 1600, "the rate at which a search begins")
+	knownHighest = flag.Int("highest", 0, "the rate that the overload doubles; 0: search for it")
+	overloadFor  = flag.Duration("overload", time.Minute, "how long the overload lasts")
+)
+
+// mixedFleet has every kind of host that uses TLS.
+func mixedFleet(skew float64) Fleet {
+	f := UsualFleet(*fleetHosts)
+	f.TLS, f.HTTP, f.KeepAlive, f.Skew = []string{tlsECDSA, tlsRSA}, []string{http1, http2}, []time.Duration{5 * time.Second, 75 * time.Second}, skew
+	return f
+}
+
+// openFleet starts nodes that trust the hosts by --webhook-ca, so that the profiles have
+// default settings, and the reference or the rival if the nodes are compared.
+func openFleet(t *testing.T, nodes int, f Fleet, compared bool) Options {
+	t.Helper()
+	authority, file := must(NewAuthority(f.TLS, nil)), filepath.Join(t.TempDir(), "ca.pem")
+	must(0, os.WriteFile(file, authority.roots, 0o600))
+	_, o := open(t, nodes, f.Load(), "--webhook-ca", file)
+	o.Load, o.Authority, o.Duration, o.Rounds = f.Load(), authority, 7*time.Second, min(3, *rounds)
+	if compared {
+		compare(t, &o, nodes, "--webhook-ca", file)
+	}
+	return o
+}
+
+func searching(o Options) Options {
+	o.Highest, o.Rate, o.Duration = true, *firstRate, 5*time.Second
+	return o
+}
+
+func aim(met bool) string {
+	if met {
+		return "met"
+	}
+	return "missed"
+}
+
+func cpuOf(r *Round) float64 { return 1000 * r.CPUSecondsPer1000 }
+
+// fleetRow has the columns of fleetHeading.
+func fleetRow(name string, r *Round) string {
+	return fmt.Sprintf("| %s | %.1f / %.1f ms | %.1f; %.1f | %.0f µs | %.0f MiB | %.1f KB |", name,
+		r.Arrival.P50, r.Arrival.P99, r.HandshakesPer100, r.ResumedPer100, cpuOf(r), r.OwnMiB, r.DiskBytesPerEvent/1000)
+}
+
+const fleetHeading = "| | post to arrival, p50 / p99 | handshakes per 100 events; resumed | CPU per event | memory | disk writes per event |\n| --- | --- | --- | --- | --- | --- |"
+
+// TestFigures_fleet compares one node with the reference at 1,000 events a second.
+func TestFigures_fleet(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		fleet Fleet
+	}{{"usual", UsualFleet(*fleetHosts)}, {"mixed", mixedFleet(0)}, {"skewed", mixedFleet(1)}} {
+		t.Run(c.name, func(t *testing.T) {
+			r := measure(t, openFleet(t, 1, c.fleet, true))
+			b, ref := &r.Belfry.Round, &r.Reference.Round
+			p99, cpu, memory := b.Arrival.P99/ref.Arrival.P99, cpuOf(b)/cpuOf(ref), b.OwnMiB/ref.OwnMiB
+			fmt.Printf("%s\n%s\n%s\n", fleetHeading, fleetRow(c.name+", belfry", b), fleetRow(c.name+", "+other(), ref))
+			if *rival == "" {
+				// Hosts that close their connections cost every sender more than 10.
+				fmt.Printf("| aims | p99 %.1f times (4: %s) | %.1f (10: %s), %.2f times | %.2f times (1.8: %s) | %.2f times (1.5: %s) | |\n",
+					p99, aim(p99 <= 4), b.HandshakesPer100, aim(b.HandshakesPer100 <= 10), b.HandshakesPer100/ref.HandshakesPer100, cpu, aim(cpu <= 1.8), memory, aim(memory <= 1.5))
+			}
+		})
+	}
+}
+
+// TestFigures_highest finds the highest rate that holds a p99 under a second.
+func TestFigures_highest(t *testing.T) {
+	for _, nodes := range []int{1, 3} {
+		t.Run(fmt.Sprint("nodes=", nodes), func(t *testing.T) {
+			r := measure(t, searching(openFleet(t, nodes, UsualFleet(*fleetHosts), true)))
+			fmt.Printf("%s\n%s\n%s\nratio of the highest rates: %.2f\n", fleetHeading,
+				fleetRow(fmt.Sprintf("belfry on %d, %d/s", nodes, r.Belfry.Rate), &r.Belfry.Round),
+				fleetRow(fmt.Sprintf("%s, %d/s", other(), r.Reference.Rate), &r.Reference.Round), r.Ratio)
+		})
+	}
+}
+
+// TestFigures_overload posts twice the highest rate. How much is delivered is a figure; an
+// election, a loss or a refusal that does not say when to retry is a failure.
+func TestFigures_overload(t *testing.T) {
+	for _, nodes := range []int{1, 3} {
+		t.Run(fmt.Sprint("nodes=", nodes), func(t *testing.T) {
+			o := searching(openFleet(t, nodes, UsualFleet(*fleetHosts), false))
+			o.Connections = 2000 // slow answers must not slow the posts
+			var all run
+			defer all.close()
+			must(0, all.open(t.Context(), o))
+			s, highest := all.subjects[0], *knownHighest
+			if highest == 0 {
+				must(0, search(t.Context(), o, all.subjects))
+				found := newSearchReport(o.Load, all.subjects).Belfry
+				writeSteps(os.Stdout, "belfry", found)
+				if highest = found.Rate; highest == 0 {
+					t.FailNow()
+				}
+			} else { // a search would have opened its connections
+				must(0, s.measure(t.Context(), plan{rate: highest, length: o.Duration}))
+			}
+			r := must(s.round(t.Context(), s, plan{rate: 2 * highest, length: *overloadFor}))
+			showOverload(nodes, highest, o.Fleet, &r)
+			if r.Lost > 0 || r.Elections > 0 || r.Processes != nodes || r.Unaccepted > 0 {
+				t.Errorf("%d deliveries lost, %d elections, metrics of %d nodes, receiver %d times out of descriptors", r.Lost, r.Elections, r.Processes, r.Unaccepted)
+			}
+			for _, kind := range r.Refusals {
+				if !kind.RetryAfter || kind.Status != http.StatusTooManyRequests && kind.Status != http.StatusServiceUnavailable {
+					t.Errorf("refused: %s; the first refusal: %s", kind, r.Refusal)
+				}
+			}
+		})
+	}
+}
+
+func showOverload(nodes, highest int, f Fleet, r *Round) {
+	const window = 5
+	seconds := max(window, int(overloadFor.Seconds()))
+	bySecond := append(slices.Clone(r.BySecond), make([]int, seconds)...)
+	// share is of what the healthy hosts get at the highest rate.
+	share := func(from, to int) (sum float64) {
+		for _, n := range bySecond[from:to] {
+			sum += float64(n)
+		}
+		return sum / float64(to-from) / (float64(highest*(100-f.FailingShare-f.HangingShare)) / 100)
+	}
+	whole, worst := share(0, seconds), math.Inf(1)
+	for i := range seconds - window + 1 {
+		worst = min(worst, share(i, i+window))
+	}
+	fmt.Println("| nodes | highest rate | posted; accepted | delivered, of the highest rate; worst 5 s | elections | refusals | drained in | CPU; disk writes per event | memory |\n| --- | --- | --- | --- | --- | --- | --- | --- | --- |")
+	fmt.Printf("| %d | %d/s | %d; %d/s | %.2f (0.8: %s); %.2f | %d | %v | %.1f s | %.0f µs; %.1f KB | %.0f MiB |\ndeliveries by second: %v\n", nodes, highest,
+		(r.Accepted+r.Refused)/seconds, r.Accepted/seconds, whole, aim(whole > 0.8), worst, r.Elections, r.Refusals, r.DrainSeconds, cpuOf(r), r.DiskBytesPerEvent/1000, r.OwnMiB, r.BySecond)
+}
+
+// TestFigures_hosts shows what ten times the hosts cost. Hosts that close every connection show the
+// price of a resumed handshake. The fleets do not take turns: their connections would need too many descriptors.
+func TestFigures_hosts(t *testing.T) {
+	closing := UsualFleet(*fleetHosts)
+	closing.KeepAlive = []time.Duration{10 * time.Millisecond}
+	var all []*Round
+	rows := fleetHeading
+	for _, f := range []Fleet{UsualFleet(*fleetHosts), closing, UsualFleet(10 * *fleetHosts)} {
+		name := fmt.Sprintf("%d hosts, keep-alive %s", f.Hosts, f.KeepAlive[0])
+		t.Run(name, func(t *testing.T) {
+			o := openFleet(t, 1, f, false)
+			o.Rounds = min(2, o.Rounds)
+			r := &measure(t, o).Belfry.Round
+			all, rows = append(all, r), rows+"\n"+fleetRow(name, r)
+		})
+	}
+	if fmt.Println(rows); len(all) == 3 {
+		usual, resumed, many := all[0], all[1], all[2]
+		price := (cpuOf(resumed) - cpuOf(usual)) * 100 / (resumed.HandshakesPer100 - usual.HandshakesPer100)
+		fmt.Printf("ten times the hosts cost %.0f µs more per event; a resumed handshake costs %.0f µs (%s)\n", cpuOf(many)-cpuOf(usual), price, aim(cpuOf(many)-cpuOf(usual) <= price))
+	}
+}

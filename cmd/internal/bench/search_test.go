@@ -1,0 +1,134 @@
+package bench
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// queue stands in for a cluster in virtual time: it delivers one event after the other.
+type queue struct {
+	receiver *receiver
+	rate     int           // events a second
+	limit    time.Duration // of the backlog, beyond which it refuses; 0: none
+	delay    time.Duration // of every delivery
+
+	mu   sync.Mutex
+	free time.Time
+}
+
+// RoundTrip takes a post.
+func (q *queue) RoundTrip(req *http.Request) (*http.Response, error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.free.Before(time.Now()) {
+		q.free = time.Now()
+	}
+	if q.limit > 0 && time.Until(q.free) > q.limit {
+		return &http.Response{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {"1"}}, Body: http.NoBody}, nil
+	}
+	body, _ := io.ReadAll(req.Body)
+	q.free = q.free.Add(time.Second / time.Duration(q.rate))
+	time.AfterFunc(time.Until(q.free)+q.delay, func() { countEvents(q.receiver.ledger.Load(), body, 0) })
+	return &http.Response{StatusCode: http.StatusAccepted, Body: http.NoBody}, nil
+}
+
+func (q *queue) subject(o Options) *subject {
+	q.receiver = newReceiver()
+	return &subject{
+		bench: &bench{Options: o, http: &http.Client{Transport: q}, receiver: q.receiver, accounts: make([]account, 1)},
+		urls:  []string{""}, rounds: []Round{{}},
+	}
+}
+
+func TestSearch(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		cluster *queue
+		lo, hi  int
+		text    string
+	}{
+		"falls behind":    {&queue{rate: 300}, 285, 315, "the backlog grew"},
+		"below the start": {&queue{rate: 50}, 47, 53, "p99 above 1s"},
+		"refuses":         {&queue{rate: 300, limit: 10 * time.Millisecond}, 280, 301, "with status 429 and Retry-After"},
+		"always late":     {&queue{rate: 300, delay: 2 * stepPatience}, 0, 0, "no rate held for belfry"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				o := Options{
+					Load:    Load{Connections: 4, Rate: 100, Batch: 1, Payload: MinPayload, Accounts: 1, Destinations: 1, FanOut: 1},
+					Highest: true, Duration: 5 * time.Second, Patience: time.Minute, Progress: func(string, ...any) {},
+				}
+				subjects, began := []*subject{tt.cluster.subject(o), (&queue{rate: 200}).subject(o)}, time.Now()
+				if err := search(t.Context(), o, subjects); err != nil {
+					t.Fatal(err)
+				}
+				r := newSearchReport(o.Load, subjects)
+				var table strings.Builder
+				r.Table(&table)
+				_, err := json.Marshal(r)
+				b := r.Belfry
+				if err != nil || b.Rate < tt.lo || b.Rate > tt.hi || r.Reference.Rate < 190 || r.Reference.Rate > 210 || r.Ratio != float64(b.Rate)/float64(r.Reference.Rate) ||
+					b.Lost+b.Repeated != 0 || b.Delivered != b.Accepted || !strings.Contains(table.String(), tt.text) || time.Since(began) > 2*time.Minute {
+					t.Errorf("%v after %s:\n%s", err, time.Since(began), &table)
+				}
+			})
+		})
+	}
+}
+
+func TestNextRate_ends(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		first   int
+		failure string
+		steps   int
+	}{{1000, "", maxSteps}, {1000, "late", maxSteps}, {MaxObjects, "", 1}, {1, "late", 1}} {
+		var steps []Round
+		for rate := tt.first; rate != 0 && len(steps) <= maxSteps; rate = nextRate(tt.first, steps) {
+			steps = append(steps, Round{Rate: rate, Failure: tt.failure})
+		}
+		if len(steps) != tt.steps {
+			t.Errorf("%+v: %d steps", tt, len(steps))
+		}
+	}
+}
+
+// The lead-in counts in the sums only, and events for hosts that fail or hang are not waited for.
+func TestLedger_fleet(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l := newLedger(0, 2, 1)
+		l.leadIn, l.expects = time.Second, func(event int) bool { return event%2 == 0 }
+		for n, took := range []time.Duration{time.Second, 10 * time.Millisecond} {
+			l.begin(2, time.Hour)
+			l.answered(n, nil)
+			<-time.After(took)
+			l.arrived(2*n, 0)
+		}
+		r := l.round()
+		if r.Accepted != 4 || l.counted() != 2 || r.Delivered != 2 || r.Lost != 0 || r.Arrival.Max != 10 || fmt.Sprint(r.BySecond) != "[0 2]" {
+			t.Errorf("%+v", r)
+		}
+	})
+}
+
+func TestRound_use(t *testing.T) {
+	t.Parallel()
+	var terms, written float64
+	addUp([]byte("# HELP belfry_raft_term 9\nbelfry_raft_term{group=\"config\"} 2\nbelfry_raft_term{group=\"events\"} 4\nwrite_bytes: 5000\ncancelled_write_bytes: 7\n"),
+		map[string]*float64{"belfry_raft_term": &terms, "write_bytes:": &written})
+	var r Round
+	r.use(sample{processes: []usage{{terms: 4}, {terms: 5}}, handshakes: 10, written: 1000},
+		sample{processes: []usage{{terms: terms}, {terms: terms}}, handshakes: 30, resumed: 10, written: written}, 200)
+	if r.Elections != 2 || r.HandshakesPer100 != 10 || r.ResumedPer100 != 5 || r.DiskBytesPerEvent != 20 {
+		t.Errorf("%+v", r)
+	}
+}
