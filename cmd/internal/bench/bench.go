@@ -139,6 +139,8 @@ func (o *Options) Validate() error {
 		return fmt.Errorf("--pull polls at most %d profiles: lower --accounts or --destinations", MaxPollers)
 	case o.Duration <= 0 || o.Patience <= 0:
 		return errors.New("--duration and --patience must be above 0")
+	case !slices.Contains([]model.Ordering{"", model.OrderingNone, model.OrderingStrict}, model.Ordering(o.Ordering)):
+		return errors.New("--ordering must be NONE or STRICT") // the events have no orderingKey
 	case o.Pull && (o.Highest || o.Fleet.Hosts > 0):
 		return errors.New("--pull cannot be combined with --hosts or --highest")
 	case o.Fleet.Hosts == 0:

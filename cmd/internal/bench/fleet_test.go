@@ -213,6 +213,7 @@ func TestValidate_fleet(t *testing.T) {
 		{"--http 2", func(o *Options) { o.Fleet.TLS, o.Fleet.HTTP = []string{tlsNone}, []string{http2} }},
 		{"--keep-alive", func(o *Options) { o.Fleet.KeepAlive = nil }},
 		{"--accounts", func(o *Options) { o.Accounts = 1 }},
+		{"--ordering", func(o *Options) { o.Ordering = "KEY" }},
 		{"--pull", func(o *Options) { o.Pull = true }},
 	} {
 		f := UsualFleet(MaxHosts)

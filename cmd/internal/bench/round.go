@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 )
@@ -98,7 +99,7 @@ func (b *bench) round(ctx context.Context, s *subject, p plan) (Round, error) {
 	case p.step: // the warm-up has shown that events get through
 	case r.Accepted == 0:
 		return r, fmt.Errorf("%s accepted no event: %s", s.name, r.Refusal)
-	case r.Delivered == 0 && b.Fleet.Hosts > 0 && b.roots == "":
+	case r.Delivered == 0 && b.roots == "" && strings.HasPrefix(b.receiver.url, "https:") && b.Authority != nil:
 		return r, fmt.Errorf("no webhook arrived at %s: the nodes must reach it (--listen, --advertise) and trust --issuer (--webhook-ca there)", b.receiver.url)
 	case r.Delivered == 0:
 		return r, fmt.Errorf("no webhook arrived at %s: specify an address that the nodes can reach with --listen or --advertise", b.receiver.url)

@@ -90,7 +90,7 @@ func benchCommand(o *Options) *cobra.Command {
 	f.IntVar(&b.FanOut, "fan-out", 0, "endpoints that receive each event (default: all of the account)")
 	f.IntVar(&b.Bucket, "bucket", 1, "maxBucketSize of the profiles; 0 leaves it unset")
 	f.IntVar(&b.Window, "window", 200, "windowSize of the profiles; 0 leaves it unset")
-	f.StringVar(&b.Ordering, "ordering", "", "ordering `MODE` of the profiles, such as STRICT")
+	f.StringVar(&b.Ordering, "ordering", "", "ordering `MODE` of the profiles: NONE or STRICT")
 	f.IntVar(&b.Subscriptions, "subscriptions", 0, "additional subscriptions that match no event")
 	f.IntVar(&b.Hanging, "hanging", 0, "additional endpoints that never respond")
 	f.IntVar(&b.Pending, "pending", 0, "events to keep pending for a disabled profile during the run")
