@@ -106,7 +106,7 @@ func (n *Node) openGroup(spec GroupSpec, founders []model.Founder) (g *Group, er
 	if n.o.Stores != nil {
 		g.stores, err = n.o.Stores(spec.Name)
 	} else {
-		g.stores, err = raftstore.Open(raftstore.Options{Dir: filepath.Join(n.o.DataDir, "raft", spec.Name), Log: spec.Log, SegmentBytes: spec.SegmentBytes, Logger: log})
+		g.stores, err = raftstore.Open(raftstore.Options{Dir: filepath.Join(n.o.DataDir, "raft", spec.Name), Log: spec.Log, SegmentBytes: spec.SegmentBytes, PagesChecked: spec.PagesChecked, Logger: log})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("raft group %s: %w", spec.Name, err)

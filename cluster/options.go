@@ -65,6 +65,9 @@ type GroupSpec struct {
 	// whose time is further than MaxClockSkew from the members' clocks. nil: no command
 	// has a time.
 	Stamp func(cmd []byte) (at time.Time, ok bool)
+	// PagesChecked says that the page structure of the group's raft.db was checked, which lets a
+	// bolt log write less; see raftstore.Options.
+	PagesChecked bool
 	// SnapshotThreshold, SnapshotInterval and TrailingLogs default to 8192
 	// entries, 30 s and 10240 entries.
 	SnapshotThreshold uint64

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	wal "github.com/hashicorp/raft-wal"
+	"go.etcd.io/bbolt"
 )
 
 // Kinds of logs.
@@ -56,6 +57,10 @@ type Options struct {
 	Dir          string // made if there is none
 	Log          string // LogBolt or LogWAL
 	SegmentBytes int    // of a LogWAL; 0: the default of raft-wal
+	// PagesChecked says that the caller has checked the page structure of raft.db. The file then
+	// keeps no list of free pages, which every commit would write whole. bbolt finds them when it
+	// opens the file, in a way that ends the process if the structure is damaged.
+	PagesChecked bool
 	Logger       hclog.Logger
 }
 
@@ -84,9 +89,10 @@ func Open(o Options) (s Stores, err error) {
 	snapshots := &checkedSnapshots{snaps, filepath.Join(o.Dir, snapshotsDir)}
 	stable := &checkedStable{path: filepath.Join(o.Dir, stableFile), highWater: h}
 	var db *raftboltdb.BoltStore
+	file := &bbolt.Options{NoFreelistSync: o.PagesChecked && o.Log != LogWAL, FreelistType: bbolt.FreelistMapType}
 	if err := guarded(stable.path, func() error {
 		//mutant:fsync-skipped/votes
-		db, err = raftboltdb.New(raftboltdb.Options{Path: stable.path, MsgpackUseNewTimeFormat: true})
+		db, err = raftboltdb.New(raftboltdb.Options{Path: stable.path, BoltOptions: file, MsgpackUseNewTimeFormat: true})
 		return err
 	}); err != nil {
 		return Stores{}, Damaged(stable.path, err)

@@ -103,6 +103,9 @@ func (s *Sweeper) sweep(f *os.File, last int, until time.Time) (all bool, err er
 		return false, errors.New("the beginning of the file does not say what is free")
 	}
 	free, err := m.free(f)
+	if m.Freelist == NoFreelist && last < 0 { // too slow while writers wait
+		free, err = m.unused(f)
+	}
 	if err != nil {
 		return false, err
 	}

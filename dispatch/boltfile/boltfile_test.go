@@ -230,3 +230,46 @@ func TestSweeper_inParts(t *testing.T) {
 		}
 	}
 }
+
+// A closed file gives back its free pages although it has no list of them.
+func TestSweepFile_withoutFreelist(t *testing.T) {
+	t.Parallel()
+	const rows = 1000
+	path := filepath.Join(t.TempDir(), "x.db")
+	db := open(t, path)
+	db.NoFreelistSync = true
+	value := bytes.Repeat([]byte("v"), 20_000) // on pages that continue others
+	update(t, db, func(b *bolt.Bucket) (err error) {
+		for i := range rows {
+			err = errors.Join(err, b.Put(key(i), value))
+		}
+		return err
+	})
+	update(t, db, func(b *bolt.Bucket) (err error) {
+		for i := range rows - 10 {
+			err = errors.Join(err, b.Delete(key(i)))
+		}
+		return err
+	})
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err := errors.Join(err, db.Sync(), db.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(SweepFile(f), f.Close()); errors.Is(err, errors.ErrUnsupported) {
+		t.Skip("the file system of the temporary directory makes no holes")
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	db = open(t, path)
+	if u, err := UsageOf(db); err != nil || u.Allocated > 1<<20 {
+		t.Errorf("after the sweep the file takes %+v, %v", u, err)
+	}
+	update(t, db, func(b *bolt.Bucket) error {
+		for i := rows - 10; i < rows; i++ {
+			if !bytes.Equal(b.Get(key(i)), value) {
+				t.Errorf("row %d has changed", i)
+			}
+		}
+		return nil
+	})
+}

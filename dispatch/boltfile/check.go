@@ -54,6 +54,27 @@ func checkPages(path string) error {
 	})
 }
 
+// unused finds the pages that are in no tree, for a file without a list of free ones.
+func (m Meta) unused(f *os.File) (free []span, err error) {
+	err = mapped(f, int64(m.Pages)*m.PageSize, func(file []byte) error { //nolint:gosec // its checksum holds
+		c := pageCheck{file: file, meta: m, used: make([]bool, m.Pages)}
+		if err := c.tree(m.Root, 0); err != nil {
+			return err
+		}
+		for id := uint64(2); id < m.Pages; id++ {
+			switch n := len(free); {
+			case c.used[id]:
+			case n > 0 && free[n-1].first+free[n-1].pages == id:
+				free[n-1].pages++
+			default:
+				free = append(free, span{id, 1})
+			}
+		}
+		return nil
+	})
+	return free, err
+}
+
 // mapped calls fn with the first bytes of a file. All of them are read ahead, in the
 // order in which they are on the disk: trees are in none, and page by page a disk
 // gives a hundredth of what it can. What cannot be read after all is an error.
