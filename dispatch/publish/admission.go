@@ -2,6 +2,7 @@ package publish
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -138,20 +139,17 @@ type part struct {
 
 // partsOf groups n events by account, in the order of first appearance.
 func partsOf(n int, account func(i int) string) []part {
-	parts := make([]part, 0, 1)
-	var at map[string]int // made for the second account
+	const few = 16 // parts are searched, and only those beyond are in a map
+	parts := make([]part, 0, min(n, few))
+	at := map[string]int{}
 	for i := range n {
 		a := account(i)
-		if len(parts) > 0 && parts[0].account == a {
-			parts[0].n++
-			continue
-		}
 		k, known := at[a]
 		if !known {
-			if k = len(parts); k == 1 {
-				at = map[string]int{}
-			}
-			if k > 0 {
+			k = slices.IndexFunc(parts[:min(len(parts), few)], func(p part) bool { return p.account == a })
+		}
+		if k < 0 {
+			if k = len(parts); k >= few {
 				at[a] = k
 			}
 			parts = append(parts, part{account: a, first: i})

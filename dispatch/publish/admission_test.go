@@ -158,4 +158,11 @@ func TestPartsOf(t *testing.T) {
 			t.Errorf("%s: %s, want %s", accounts, got, want)
 		}
 	}
+	const many = 40
+	parts := partsOf(3*many, func(i int) string { return fmt.Sprint(i % many) })
+	for i, p := range parts {
+		if want := (part{fmt.Sprint(i), i, 3}); p != want || len(parts) != many {
+			t.Errorf("%+v of %d, want %+v", p, len(parts), want)
+		}
+	}
 }

@@ -72,6 +72,9 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 		if len(a.Targets) == 0 && (!e.GivenID || !p.opts.Groups.Knows(e.Account, e.ID)) {
 			continue
 		}
+		if q.propose.events == nil {
+			q.propose.at, q.propose.events = make([]int, 0, len(es)-i), make([]outbox.AcceptedEvent, 0, len(es)-i)
+		}
 		q.propose.at = append(q.propose.at, i)
 		q.propose.events = append(q.propose.events, a)
 		if q.propose.bytes += commandSize(&a); q.propose.bytes > MaxRequestBytes {
