@@ -21,7 +21,7 @@ const (
 
 	// SettleSpacing is what a node has as DispatcherOptions.SettleSpacing. What was
 	// delivered within it is sent again if the node dies: maxLingering at most.
-	SettleSpacing = 3 * time.Millisecond
+	SettleSpacing = 20 * time.Millisecond
 	maxLingering  = 64
 
 	minSettleBackoff = 50 * time.Millisecond
