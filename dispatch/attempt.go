@@ -16,6 +16,7 @@ import (
 
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/pool"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
@@ -36,8 +37,7 @@ type attempt struct {
 	epoch    uint64
 	request  request
 	retry    model.Retry
-	risky    bool // holds a slot of these pools
-	large    bool
+	cost     pool.Cost
 	trial    bool   // counts as a trial of the account
 	rests    bool   // if it is a batch and refused, it waits for its next attempt
 	works    bool   // the receiver has accepted a request lately

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/pool"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -164,12 +165,13 @@ func checkLargeSlot(t *turn) decision {
 
 // formRequest takes the next request from the head of the queue.
 func formRequest(t *turn) decision {
-	l, maxBytes := t.lane, MaxBatchBytes
+	l := t.lane
+	maxBytes := t.bytesFor(l)
 	if t.small {
-		maxBytes = LargeRequest
+		maxBytes = min(maxBytes, LargeRequest)
 	}
 	head := &l.queue[0]
-	l.batches = head.Event.Batches() && !l.settings.profile.SendsAlone() && !model.IsForm(head.Target.ContentType)
+	l.batches = head.Event.Batches() && !l.settings.profile.alone && !model.IsForm(head.Target.ContentType)
 	t.request, t.rest = takeBatch(l.queue, grouping{
 		limit: min(l.settings.profile.MaxBucketSize, max(1, t.held.Room(&l.account.slots))), maxBytes: maxBytes,
 		inOrder: l.settings.order == outbox.OrderStrict, frontier: l.previous.frontier[head.Group], written: l.written,
@@ -179,9 +181,19 @@ func formRequest(t *turn) decision {
 	return ready
 }
 
+// bytesFor is how large a new batch of the lane may be.
+func (s *scheduler) bytesFor(l *lane) int {
+	return min(MaxBatchBytes, max(SmallRequest, s.bytes.Room(&l.account.slots)))
+}
+
 func checkHeldSlots(t *turn) decision {
-	if t.lane.ticket.Deliveries = len(t.request.deliveries); !t.lane.admitted(&t.held) {
+	l, size := t.lane, t.request.size()
+	l.ticket.Needs[pool.Deliveries], l.ticket.Needs[pool.Bytes] = len(t.request.deliveries), size
+	switch {
+	case !l.admitted(&t.held):
 		return decision{reason: event.BlockedNoSlot, slot: &t.held}
+	case size > SmallRequest && !l.admitted(&t.bytes):
+		return decision{reason: event.BlockedNoSlot, slot: &t.bytes}
 	}
 	return ready
 }

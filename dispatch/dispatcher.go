@@ -24,6 +24,9 @@ const (
 	DefaultMaxInFlight  = 1024
 	DefaultMaxUnsettled = 16_384
 	DefaultDrainTimeout = 20 * time.Second
+
+	DefaultMaxInFlightBytes = 128 << 20
+	DefaultMaxIdleBytes     = 16 << 20
 )
 
 const (
@@ -166,6 +169,10 @@ type DispatcherOptions struct {
 	MaxInFlight  int           // concurrent requests; 0: DefaultMaxInFlight
 	MaxUnsettled int           // deliveries in flight or not settled; 0: DefaultMaxUnsettled
 	DrainTimeout time.Duration // at shutdown: for requests in flight, then again for settling; 0: DefaultDrainTimeout
+	// MaxInFlightBytes limits the payloads of requests above SmallRequest; 0: DefaultMaxInFlightBytes.
+	MaxInFlightBytes int
+	// MaxIdleBytes is the memory for what was learned of destinations with nothing pending; 0: DefaultMaxIdleBytes.
+	MaxIdleBytes int
 	// SettleSpacing is the time between commands with outcomes that no request waits for; 0: none.
 	SettleSpacing time.Duration
 
@@ -189,7 +196,7 @@ func (o *DispatcherOptions) validate() error {
 	case o.Outbox == nil, o.Attempts == nil, o.Sender == nil, o.Resolver == nil, o.Subscriptions == nil,
 		o.Lease == nil, o.Ownership == nil, o.Proposer == nil:
 		return errors.New("dispatch: DispatcherOptions lacks a collaborator")
-	case o.MaxInFlight < 0, o.MaxUnsettled < 0, o.DrainTimeout < 0:
+	case o.MaxInFlight < 0, o.MaxUnsettled < 0, o.DrainTimeout < 0, o.MaxInFlightBytes < 0, o.MaxIdleBytes < 0:
 		return errors.New("dispatch: DispatcherOptions must not be negative")
 	}
 	if o.Groups == nil {
@@ -200,6 +207,8 @@ func (o *DispatcherOptions) validate() error {
 	}
 	o.MaxInFlight = cmp.Or(o.MaxInFlight, DefaultMaxInFlight)
 	o.MaxUnsettled = cmp.Or(o.MaxUnsettled, DefaultMaxUnsettled)
+	o.MaxInFlightBytes = cmp.Or(o.MaxInFlightBytes, DefaultMaxInFlightBytes)
+	o.MaxIdleBytes = cmp.Or(o.MaxIdleBytes, DefaultMaxIdleBytes)
 	o.DrainTimeout = cmp.Or(o.DrainTimeout, DefaultDrainTimeout)
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()

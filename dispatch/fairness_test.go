@@ -229,3 +229,84 @@ func TestRequest_largeLimit(t *testing.T) {
 		}
 	}
 }
+
+// hangingAccounts gives n accounts a destination that never answers, with these events each.
+func hangingAccounts(w *world, n int, es []event.Event) {
+	w.sender.script(func(ctx context.Context, _ int, r *webhook.Request) webhook.Result {
+		if r.Destination.ProfileID == "hang" {
+			return hangs(ctx, 10*time.Second)
+		}
+		return ok200
+	})
+	for i := range n {
+		w.profileOf(fmt.Sprint("h", i), "hang", nil)
+		w.acceptFor(fmt.Sprint("h", i), "hang", es...)
+	}
+	w.profileOf("quiet", "fine", nil)
+}
+
+// INV dispatch-bytes-bounded: with slots for all, large batches to destinations that hang are
+// limited by their bytes, and small requests pass them.
+func TestDispatcher_bytesInFlight(t *testing.T) {
+	bubble(t, func(w *world) {
+		const accounts, limit = 100, 4 << 20
+		w.opts.MaxInFlight, w.opts.MaxInFlightBytes = 4096, limit
+		hangingAccounts(w, accounts, many(20, batching(`{"a":"`+strings.Repeat("x", 30<<10)+`"}`)))
+		w.start()
+		pass(time.Second)
+		sent := 0
+		for _, r := range w.sender.requests() {
+			sent += len(r.body)
+		}
+		if sent > limit || sent < limit*9/10 {
+			w.t.Errorf("%d bytes are in flight, want nearly %d", sent, limit)
+		}
+		_ = w.d.ask(w.t.Context(), func(s *scheduler) {
+			if s.queued > MaxShelf {
+				w.t.Errorf("%d bytes are queued", s.queued)
+			}
+		})
+		w.acceptFor("quiet", "fine", many(5, flatEvent(`{"a":"`+strings.Repeat("x", SmallRequest-100)+`"}`))...)
+		if pass(time.Millisecond); w.store.Backlog("quiet") > 0 {
+			w.t.Error("small requests wait for the bytes of large ones")
+		}
+	})
+}
+
+// INV dispatch-bytes-bounded: lanes that have had their bundle recorded and wait for their next
+// turn do not all keep it in memory, nor take it again and again.
+func TestDispatcher_bytesQueued(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.opts.MaxInFlight = 8
+		hangingAccounts(w, 60, many(2, batching(`{"a":"`+strings.Repeat("x", 500<<10)+`"}`)))
+		w.start()
+		for range 10 {
+			pass(5 * time.Second)
+			_ = w.d.ask(w.t.Context(), func(s *scheduler) {
+				if s.queued > maxQueued {
+					w.t.Errorf("%d bytes are queued, want %d at most", s.queued, maxQueued)
+				}
+			})
+		}
+	})
+}
+
+// INV dispatch-retries-bounded: a fifth of many slots would hold all deliveries in flight.
+func TestDispatcher_retriesLeaveHalfOfTheDeliveries(t *testing.T) {
+	bubble(t, func(w *world) {
+		const accounts, batch = 40, 10
+		w.opts.MaxInFlight, w.opts.MaxUnsettled = 1000, accounts*batch
+		hangingAccounts(w, accounts, many(batch, batching(`{}`)))
+		w.start()
+		pass(25 * time.Second) // all first attempts are over
+		most := 0
+		for range 300 {
+			pass(time.Second)
+			n, _ := w.d.Busy(w.t.Context())
+			most = max(most, n)
+		}
+		if half := accounts * batch / 2; most > half+batch || most < half-batch {
+			w.t.Errorf("retries had %d deliveries in flight at most, want about %d", most, half)
+		}
+	})
+}

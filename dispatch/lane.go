@@ -28,6 +28,9 @@ type lane struct {
 	bundling int
 	batches  bool // the last event's family allows several per request
 	waits    bool // the last Take left deliveries that wait for another event group
+	// unshelved: it is blocked and has returned its queue for lack of room. The outbox announces that
+	// as new work, and the lane would take and return it without end.
+	unshelved bool
 
 	blocked  blocked       // why it starts nothing; zero: not blocked
 	answered time.Time     // when the receiver last answered
@@ -57,7 +60,7 @@ type previousOwner struct {
 func (l *lane) await(p *slotPool) { p.Enqueue(&l.account.slots, &l.ticket, l) }
 
 // admitted reports whether p has slots for the lane's next request.
-func (l *lane) admitted(p *slotPool) bool { return p.Admits(&l.account.slots, l.ticket.Deliveries) }
+func (l *lane) admitted(p *slotPool) bool { return p.Admits(&l.account.slots, &l.ticket) }
 
 // room is how many requests the lane may have in flight.
 func (l *lane) room() int {

@@ -65,7 +65,7 @@ func (s *scheduler) forgetWebhook(l *lane) {
 	if l.receiver.breaker.Open {
 		s.breakers(-1)
 	}
-	l.receiver = receiver{}
+	l.receiver, l.answered = receiver{}, time.Time{}
 	s.health.failing.Remove(l.key)
 }
 

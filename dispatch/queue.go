@@ -20,7 +20,7 @@ const outcomeExpired = "expired"
 // retry.
 func (s *scheduler) fetch(l *lane, now time.Time, freshOnly bool) decision {
 	//mutant:order-forgotten
-	o := outbox.TakeOptions{Limit: l.settings.profile.MaxBucketSize, MaxBytes: MaxBatchBytes, Order: l.settings.order, FreshOnly: freshOnly}
+	o := outbox.TakeOptions{Limit: l.settings.profile.MaxBucketSize, MaxBytes: s.bytesFor(l), Order: l.settings.order, FreshOnly: freshOnly}
 	switch {
 	case l.batches:
 	case o.Order == outbox.OrderStrict:
@@ -65,11 +65,11 @@ func (s *scheduler) take(l *lane, due time.Time, o outbox.TakeOptions) (outbox.B
 	return b, err
 }
 
-// laneLinger is how long an idle lane keeps its window. One that keeps up with its
-// events is idle many times a second.
+// laneLinger is how long after an answer a lane waits for its retries to reach the outbox, so
+// that it keeps what it knows of them.
 const laneLinger = 100 * time.Millisecond
 
-// retire forgets an idle lane when there is nothing left to remember: its rate
+// retire forgets an idle lane when idleLanes can remember what is left: its rate
 // limit is full, no failed batch is to be judged by what else was accepted, and its breaker is closed, or has been open for so long that
 // nobody seems to send there any more.
 func (s *scheduler) retire(l *lane, now time.Time) {
@@ -80,7 +80,7 @@ func (s *scheduler) retire(l *lane, now time.Time) {
 		s.wakeLane(l, now.Add(time.Second))
 		return
 	}
-	if end := l.answered.Add(laneLinger); now.Before(end) {
+	if end := l.answered.Add(laneLinger); now.Before(end) && l.recovery.recorded < l.recovery.postponed {
 		s.wakeLane(l, end)
 		return
 	}
@@ -93,6 +93,7 @@ func (s *scheduler) retire(l *lane, now time.Time) {
 		s.wakeLane(l, end)
 		return
 	}
+	s.idle.keep(l, now)
 	s.forget(l)
 }
 

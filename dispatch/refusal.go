@@ -188,7 +188,9 @@ func (s *scheduler) putBack(a *attempt, members []outbox.Delivery) {
 	if len(l.queue) > 0 {
 		members = append(members, l.queue...)
 	}
-	s.setQueue(l, members)
+	if s.setQueue(l, members); s.overQueued() {
+		s.returnQueue(l)
+	}
 }
 
 // partOf is how many of n deliveries on record under a webhook-id the next

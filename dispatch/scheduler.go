@@ -17,6 +17,9 @@ import (
 // queue to the outbox.
 const MaxShelf = 16 << 20
 
+// maxQueued is MaxShelf for all lanes, also those that only wait for their turn.
+const maxQueued = 2 * MaxShelf
+
 const (
 	// riskyShare and largeShare are the fractions 1/n of all slots for retries
 	// and failing destinations, and for large requests.
@@ -25,6 +28,9 @@ const (
 	// LargeRequest is the body size in bytes above which a request counts as
 	// large.
 	LargeRequest = 64 << 10
+	// SmallRequest is the body size in bytes that a slot covers. Such a request
+	// never waits for MaxInFlightBytes.
+	SmallRequest = 8 << 10
 )
 
 // slotPool is a pool of slots that lanes wait for.
@@ -46,12 +52,15 @@ type scheduler struct {
 	owned    map[int]*ownedPartition
 	groups   int // event groups in which those are being claimed
 	lanes    map[outbox.LaneKey]*lane
+	idle     *idleLanes
 	accounts map[string]*account
 	all      slotPool // queues the lanes that may have something to start
 	risky    slotPool
 	large    slotPool
 	held     slotPool // in deliveries
+	bytes    slotPool
 	wakes    wakeHeap
+	turn     turn // the current one; it would escape to the heap
 	health   health
 	sifter   sifter
 	queued   int // bytes of payload in the queues of all lanes
@@ -95,11 +104,12 @@ type ownedPartition struct {
 func newScheduler(sendCtx context.Context, d *Dispatcher, settle *settlers) *scheduler {
 	n := d.opts.MaxInFlight
 	return &scheduler{
-		d: d, owned: map[int]*ownedPartition{}, lanes: map[outbox.LaneKey]*lane{}, accounts: map[string]*account{},
+		d: d, owned: map[int]*ownedPartition{}, lanes: map[outbox.LaneKey]*lane{}, idle: newIdleLanes(d.opts.MaxIdleBytes), accounts: map[string]*account{},
 		all:   slotPool{Kind: pool.All, Size: n},
 		risky: slotPool{Kind: pool.Retries, Size: max(1, n/riskyShare)},
 		large: slotPool{Kind: pool.Large, Size: max(1, n/largeShare)},
 		held:  slotPool{Kind: pool.Deliveries, Size: d.opts.MaxUnsettled},
+		bytes: slotPool{Kind: pool.Bytes, Size: d.opts.MaxInFlightBytes},
 		have:  map[string]*lane{}, bundling: map[*attempt]struct{}{}, health: health{d.report, cache.New[outbox.LaneKey, outage](maxFailing, nil)}, settle: settle,
 		toRelease: map[outbox.LaneKey]time.Duration{},
 		sends: pool.NewWorkers(func(a *attempt) {
@@ -119,6 +129,7 @@ func (s *scheduler) lane(k outbox.LaneKey) *lane {
 		}
 		a.lanes++
 		l = &lane{key: k, epoch: s.owned[k.Partition].epoch, account: a, batches: true}
+		s.idle.restore(l, s.d.opts.Now)
 		s.lanes[k] = l
 		s.d.metrics.lanes.Set(float64(len(s.lanes)))
 	}
@@ -188,7 +199,9 @@ func (s *scheduler) fresh() {
 	for g, store := range s.d.opts.Groups.Stores() {
 		for _, k := range store.Fresh() {
 			if o := s.owned[k.Partition]; o != nil && o.claimed.Has(g) {
-				s.makeReady(s.lane(k))
+				if l := s.lane(k); !l.unshelved {
+					s.makeReady(l)
+				}
 			}
 		}
 		for k := range store.Doubted() {
@@ -213,6 +226,7 @@ func (s *scheduler) schedule() time.Duration {
 		s.offer(&s.risky)
 		s.offer(&s.large)
 		s.offer(&s.held)
+		s.offer(&s.bytes)
 		if !s.all.Waiting() {
 			break
 		}
@@ -237,10 +251,15 @@ func (s *scheduler) schedule() time.Duration {
 
 // offer gives a free slot of the pool to the next lane that waits for one.
 func (s *scheduler) offer(p *slotPool) {
-	if p.Used() < p.Size {
-		if l := p.Next(); l != nil {
-			s.makeReady(l)
-		}
+	if p.Used() >= p.Size {
+		return
+	}
+	l := p.Next()
+	for l != nil && !s.live(l) {
+		l = p.Next()
+	}
+	if l != nil {
+		s.makeReady(l)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/pool"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -12,9 +13,11 @@ import (
 // l may have another one to start.
 func (s *scheduler) serve(l *lane, now time.Time) (again bool) {
 	s.readConfig(l, now)
-	t := turn{scheduler: s, lane: l, now: now}
+	l.unshelved = false
+	t := &s.turn
+	*t = turn{scheduler: s, lane: l, now: now}
 	for i := range checks {
-		switch a := checks[i].ask(&t); {
+		switch a := checks[i].ask(t); {
 		case a.again:
 			return true
 		case a.idle:
@@ -26,7 +29,7 @@ func (s *scheduler) serve(l *lane, now time.Time) (again bool) {
 		}
 	}
 	l.blocked = blocked{}
-	s.begin(&t)
+	s.begin(t)
 	return true
 }
 
@@ -50,16 +53,23 @@ func (s *scheduler) block(l *lane, a decision, now time.Time) {
 		l.await(a.slot)
 	}
 	if a.long || s.queued > MaxShelf {
+		l.unshelved = !a.long && len(l.queue) > 0
 		s.returnQueue(l)
 	}
 }
 
+// overQueued reports whether lanes must wait for their next turn without a queue.
+//
+// INV dispatch-bytes-bounded: however many lanes there are, they hold at most maxQueued bytes of
+// payload and one Take, and requests MaxInFlightBytes beside SmallRequest for each slot.
+func (s *scheduler) overQueued() bool { return s.queued > maxQueued }
+
 // begin sends the request of a turn, or has it bundled first.
 func (s *scheduler) begin(t *turn) {
 	s.setQueue(t.lane, t.rest)
-	if t.lane.settings.order == outbox.OrderStrict {
-		// Nothing else may start before this one is settled; then the outbox
-		// provides what is next.
+	if t.lane.settings.order == outbox.OrderStrict || s.overQueued() {
+		// With OrderStrict nothing else may start before this one is settled;
+		// then the outbox provides what is next.
 		s.returnQueue(t.lane)
 	}
 	a := s.reserve(t.lane, t.request)
@@ -78,36 +88,48 @@ func (s *scheduler) reserve(l *lane, q request) *attempt {
 		retry = *l.settings.profile.Retry
 	}
 	a := &attempt{
-		lane: l, epoch: l.epoch, request: q, retry: retry,
-		risky: l.receiver.breaker.Failing() || retried(&q.deliveries[0]), large: q.size() > LargeRequest,
+		lane: l, epoch: l.epoch, request: q, retry: retry, cost: s.costOf(l, &q),
 		reviewed: l.reviewed, rests: s.d.opts.Now().Before(l.receiver.refusals.rest),
 		works: !l.receiver.breaker.Open && l.receiver.refusals.works(s.d.opts.Now()), down: l.receiver.refusals.failed >= maxFailedRow,
 	}
 	l.inFlight++
-	for _, p := range s.poolsOf(a) {
-		p.Acquire(&l.account.slots, len(q.deliveries))
+	for _, p := range s.pools() {
+		p.Acquire(&l.account.slots, &a.cost)
 	}
 	s.count(len(q.deliveries))
 	s.d.metrics.inFlight.Set(float64(s.all.Used()))
 	return a
 }
 
-func (s *scheduler) poolsOf(a *attempt) []*slotPool {
-	ps := append(make([]*slotPool, 0, 4), &s.all, &s.held)
-	if a.risky {
-		ps = append(ps, &s.risky)
+// costOf is what a request takes of each pool.
+//
+// INV dispatch-retries-bounded: a retry or a request to a failing destination takes as many slots
+// of their pool as keep all of them within half of the deliveries and bytes in flight, plus one
+// request. Otherwise a fifth of many slots could hold them all.
+func (s *scheduler) costOf(l *lane, q *request) pool.Cost {
+	c, size := pool.Cost{pool.All: 1, pool.Deliveries: len(q.deliveries)}, q.size()
+	if size > SmallRequest {
+		c[pool.Bytes] = size
 	}
-	if a.large {
-		ps = append(ps, &s.large)
+	if size > LargeRequest {
+		c[pool.Large] = 1
 	}
-	return ps
+	if l.receiver.breaker.Failing() || retried(&q.deliveries[0]) {
+		part := func(p *slotPool) int { return (2*c[p.Kind]*s.risky.Size + p.Size - 1) / p.Size }
+		c[pool.Retries] = max(part(&s.held), part(&s.bytes))
+	}
+	return c
+}
+
+func (s *scheduler) pools() [5]*slotPool {
+	return [...]*slotPool{&s.all, &s.risky, &s.large, &s.held, &s.bytes}
 }
 
 // unreserve returns the slots, but leaves the count of unsettled deliveries.
 func (s *scheduler) unreserve(a *attempt) {
 	a.lane.inFlight--
-	for _, p := range s.poolsOf(a) {
-		p.Release(&a.lane.account.slots, len(a.request.deliveries))
+	for _, p := range s.pools() {
+		p.Release(&a.lane.account.slots, &a.cost)
 	}
 	s.d.metrics.inFlight.Set(float64(s.all.Used()))
 }

@@ -17,13 +17,41 @@ import (
 
 // settings are a lane's settings from the config.
 type settings struct {
-	index   uint64        // config index at which it was read; 0: read it again
-	profile model.Profile // with its defaults
+	index   uint64 // config index at which it was read; 0: read it again
+	profile laneProfile
 	state   profileState
 	order   outbox.Order
 	url     string // of the profile; receiver state belongs to this URL
 	created uint64 // config index at which the profile was created, which identifies it
 	rate    int    // of the lane's limiter
+}
+
+// laneProfile is what a lane needs of its profile. Headers, expressions and certificates are the
+// sender's, and may be large.
+type laneProfile struct {
+	MaxBucketSize, WindowSize, RateLimit int
+
+	Retry            *model.Retry
+	CreatedIndex     uint64
+	ResumedAt        time.Time
+	Disabled, Paused bool
+	pulls, alone     bool
+}
+
+// laneProfileOf takes a profile with its defaults.
+func laneProfileOf(p *model.Profile) laneProfile {
+	return laneProfile{
+		MaxBucketSize: p.MaxBucketSize, WindowSize: p.WindowSize, RateLimit: p.RateLimit, Retry: p.Retry, CreatedIndex: p.CreatedIndex,
+		ResumedAt: p.ResumedAt, Disabled: p.Disabled, Paused: p.Paused, pulls: p.Pulls(), alone: p.SendsAlone(),
+	}
+}
+
+// Pulls is that of model.Profile.
+func (p *laneProfile) Pulls() bool { return p.pulls }
+
+// PullEnd is that of model.Profile.
+func (p *laneProfile) PullEnd(since time.Time) time.Time {
+	return model.Profile{Retry: p.Retry, ResumedAt: p.ResumedAt}.PullEnd(since)
 }
 
 type profileState uint8
@@ -39,7 +67,7 @@ const (
 // triedLong reports whether the profile has been delivered to for as long as its policy keeps trying.
 // The time for which it was paused, or it or its account disabled, says nothing about its webhook.
 func (s *settings) triedLong(now time.Time) bool {
-	return !s.profile.Halted() && overdue(s.profile.Retry, &outbox.Delivery{AcceptedAt: s.profile.ResumedAt}, now)
+	return !s.profile.Disabled && !s.profile.Paused && overdue(s.profile.Retry, &outbox.Delivery{AcceptedAt: s.profile.ResumedAt}, now)
 }
 
 // orders maps the ordering of profiles to that of the outbox.
@@ -67,7 +95,7 @@ func (s *scheduler) readConfig(l *lane, now time.Time) {
 	}
 	//mutant:retry-after-outlives-url
 	l.receiver.pause, l.receiver.window = pause{}, window.Window{}
-	l.receiver.refusals = refusals{}
+	l.receiver.refusals, l.answered = refusals{}, time.Time{}
 	if l.settings.created == created {
 		s.wantRelease(l, 0)
 		//mutant:breaker-outlives-its-url
@@ -120,16 +148,20 @@ func (d *Dispatcher) readSettings(l *lane) (moved bool) {
 	} else if err == nil {
 		p.Defaults, err = d.defaults()
 	}
+	if err != nil {
+		p = model.Profile{}
+	}
+	p = p.Effective()
+	have.profile = laneProfileOf(&p)
 	switch {
 	case model.CodeOf(err) == model.CodeNotFound:
-		have.profile, have.state = model.Profile{}.Effective(), profileDeleted
+		have.state = profileDeleted
 	case err != nil:
 		d.report.Tell(hclog.Error, report.Subject{What: profileUnread, Account: l.key.Account, Of: profileID}, 1, "profile", profileID, "error", err)
-		have.profile, have.state = model.Profile{}.Effective(), profileDisabled
+		have.state = profileDisabled
 		index = 0
 	default:
-		have.profile, have.state = p.Effective(), profileActive
-		have.profile.CACertificates = nil // the sender's, and large
+		have.state = profileActive
 		switch {
 		case account.Disabled:
 			have.state = accountDisabled
@@ -142,16 +174,16 @@ func (d *Dispatcher) readSettings(l *lane) (moved bool) {
 			have.profile.ResumedAt = at
 		}
 		if p.Pulls() {
-			have.profile.URL = "" // late answers from it say nothing
+			p.URL = "" // late answers from it say nothing
 		}
 		another := have.created != p.CreatedIndex
 		if another {
 			have.rate, l.limiter = 0, nil
 		}
-		moved = have.url != "" && (another || have.url != have.profile.URL)
-		have.url, have.created = have.profile.URL, p.CreatedIndex
+		moved = have.url != "" && (another || have.url != p.URL)
+		have.url, have.created = p.URL, p.CreatedIndex
 	}
-	have.index, have.order = index, orders[have.profile.Ordering]
+	have.index, have.order = index, orders[p.Ordering]
 	if r := have.profile.RateLimit; r != have.rate {
 		have.rate, l.limiter = r, nil
 		if r > 0 {

@@ -4,8 +4,7 @@ package pool
 
 import "example.com/belfry/dispatch/share"
 
-// Kind identifies a pool. A request takes one slot of All, one of Deliveries for
-// each delivery, and one of each other pool that applies to it.
+// Kind identifies a pool.
 type Kind int
 
 // The kinds of pools.
@@ -14,8 +13,12 @@ const (
 	Retries         // and all requests to failing destinations
 	Large           // requests with large bodies
 	Deliveries      // deliveries in flight
+	Bytes           // their payloads
 	kinds
 )
+
+// Cost is how many slots of each pool a request takes.
+type Cost [kinds]int
 
 // Account is the state of one account in all pools. T is what waits for slots.
 type Account[T any] struct {
@@ -28,9 +31,9 @@ func (a *Account[T]) Idle() bool { return a.used[All] == 0 }
 
 // Ticket is the state of one waiter in all pools.
 type Ticket struct {
-	// Deliveries is the size of its next request.
-	Deliveries int
-	queued     [kinds]bool
+	// Needs is the cost of its next request, as far as it is known; at least one slot.
+	Needs  Cost
+	queued [kinds]bool
 }
 
 type waiter[T any] struct {
@@ -59,29 +62,22 @@ func (p *Pool[T]) Waiting() bool { return p.ring.Len() > 0 }
 // Room returns how many more slots the account may take.
 func (p *Pool[T]) Room(a *Account[T]) int { return share.Room(a.used[p.Kind], p.used, p.Size) }
 
-// Admits reports whether the account may start a request with that many
-// deliveries. An unused pool admits a request of any size.
-func (p *Pool[T]) Admits(a *Account[T], deliveries int) bool {
-	return p.cost(deliveries) <= p.Room(a) || p.used == 0
+// Admits reports whether the account may start the request of a ticket. An unused
+// pool admits a request of any size.
+func (p *Pool[T]) Admits(a *Account[T], t *Ticket) bool {
+	return max(1, t.Needs[p.Kind]) <= p.Room(a) || p.used == 0
 }
 
-// Acquire takes the slots for a request with that many deliveries.
-func (p *Pool[T]) Acquire(a *Account[T], deliveries int) {
-	p.used += p.cost(deliveries)
-	a.used[p.Kind] += p.cost(deliveries)
+// Acquire takes the slots for a request.
+func (p *Pool[T]) Acquire(a *Account[T], c *Cost) {
+	p.used += c[p.Kind]
+	a.used[p.Kind] += c[p.Kind]
 }
 
 // Release returns the slots that Acquire took.
-func (p *Pool[T]) Release(a *Account[T], deliveries int) {
-	p.used -= p.cost(deliveries)
-	a.used[p.Kind] -= p.cost(deliveries)
-}
-
-func (p *Pool[T]) cost(deliveries int) int {
-	if p.Kind == Deliveries {
-		return deliveries
-	}
-	return 1
+func (p *Pool[T]) Release(a *Account[T], c *Cost) {
+	p.used -= c[p.Kind]
+	a.used[p.Kind] -= c[p.Kind]
 }
 
 // Enqueue adds v to its account's queue, unless its ticket is queued already.
@@ -103,7 +99,7 @@ func (p *Pool[T]) Next() (v T) {
 	for range p.ring.Len() {
 		a := p.ring.Pop()
 		q := &a.waiting[p.Kind]
-		if !p.Admits(a, q.First().ticket.Deliveries) {
+		if !p.Admits(a, q.First().ticket) {
 			p.ring.Push(a)
 			continue
 		}

@@ -31,21 +31,21 @@ func TestPool_share(t *testing.T) {
 	p := &Pool[int]{Size: 10}
 	var hog, other Account[int]
 	n := 0
-	for p.Admits(&hog, 1) {
-		p.Acquire(&hog, 1)
+	for p.Admits(&hog, &Ticket{}) {
+		p.Acquire(&hog, &Cost{All: 1})
 		n++
 	}
 	if n != 8 {
 		t.Errorf("one account alone: got %d of 10 slots, want 8", n)
 	}
-	if !p.Admits(&other, 1) {
+	if !p.Admits(&other, &Ticket{}) {
 		t.Error("another account gets no slot")
 	}
 	p.Enqueue(&hog, &Ticket{}, 1)
 	if p.Next() != 0 {
 		t.Error("the account over its share got a turn")
 	}
-	p.Release(&hog, 1)
+	p.Release(&hog, &Cost{All: 1})
 	if p.Next() == 0 {
 		t.Error("after a slot came free the account got none")
 	}

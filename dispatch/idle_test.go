@@ -1,0 +1,87 @@
+package dispatch
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+	"unsafe"
+
+	"example.com/belfry/dispatch/internal/window"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/webhook"
+	"example.com/belfry/fsm/model"
+)
+
+func TestLane_keepsItsWindowBetweenBursts(t *testing.T) {
+	for name, tt := range map[string]struct {
+		idle      time.Duration
+		meanwhile func(w *world)
+		want      int
+	}{
+		"minutes":        {idleMemory - 1, func(*world) {}, 20},
+		"too long":       {idleMemory, func(*world) {}, window.Initial},
+		"another change": {time.Minute, func(w *world) { w.profile("q", nil) }, 20},
+		"smaller window": {time.Minute, func(w *world) { w.profile("p", func(p *model.Profile) { p.WindowSize = 10 }) }, 10},
+		"another URL": {time.Minute, func(w *world) {
+			w.profile("p", func(p *model.Profile) { p.URL = "https://other.example/in" })
+		}, window.Initial},
+		"another profile": {time.Minute, func(w *world) { w.profile("p", func(p *model.Profile) { p.CreatedIndex = 1 }) }, window.Initial},
+		"paused":          {time.Minute, func(w *world) { w.profile("p", func(p *model.Profile) { p.Paused = true }) }, 0},
+		"account deleted": {time.Minute, func(w *world) {
+			w.config.edit(func() { w.config.closed = map[string]bool{"acme": true} })
+		}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				w.profile("p", func(p *model.Profile) { p.WindowSize = 20 })
+				w.sender.script(func(context.Context, int, *webhook.Request) webhook.Result {
+					<-time.After(time.Second)
+					return ok200
+				})
+				w.accept("p", many(30, flatEvent(`{}`))...)
+				w.start()
+				pass(4 * time.Second) // 2, 4, 8 and 16 are answered
+				_ = w.d.ask(w.t.Context(), func(s *scheduler) {
+					if len(s.lanes)+len(s.accounts)+len(s.wakes) > 0 {
+						w.t.Errorf("%d lanes, %d accounts and %d timers are left", len(s.lanes), len(s.accounts), len(s.wakes))
+					}
+				})
+				tt.meanwhile(w)
+				pass(tt.idle)
+				w.accept("p", many(20, flatEvent(`{}`))...)
+				pass(0)
+				if got := len(w.sender.requests()) - 30; got != tt.want {
+					w.t.Errorf("%d requests at once, want %d", got, tt.want)
+				}
+			})
+		})
+	}
+}
+
+// INV dispatch-idle-bounded.
+func TestIdleLanes_bounded(t *testing.T) {
+	t.Parallel()
+	// The cache has the key twice, and links.
+	if n := unsafe.Sizeof(idleLane{}) + 2*unsafe.Sizeof(outbox.LaneKey{}) + 128; n > idleLaneBytes {
+		t.Errorf("an idle lane takes %d bytes, and counts as %d", n, idleLaneBytes)
+	}
+	now := time.Now()
+	x := newIdleLanes(3 * (idleLaneBytes + 1))
+	key := func(i int) outbox.LaneKey { return outbox.LaneKey{Destination: fmt.Sprint(i)} }
+	for i, want := range []int{1, 2, 3, 3} {
+		if x.keep(&lane{key: key(i), answered: now}, now); x.lanes.Len() != want {
+			t.Errorf("%d of %d are kept, want %d", x.lanes.Len(), i+1, want)
+		}
+	}
+	if x.keep(&lane{key: key(4)}, now); x.lanes.Contains(key(0)) || x.lanes.Contains(key(4)) {
+		t.Errorf("kept %v, want neither the oldest nor one that has never answered", x.lanes.Keys())
+	}
+	later := now.Add(idleMemory)
+	if x.keep(&lane{key: key(5), answered: later}, later); x.lanes.Len() != 1 {
+		t.Errorf("kept %v, want none that has expired", x.lanes.Keys())
+	}
+	if x.restore(&lane{key: key(5)}, time.Now); x.bytes != 0 {
+		t.Errorf("%d bytes are counted for nothing", x.bytes)
+	}
+}
