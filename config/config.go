@@ -80,7 +80,7 @@ type Config struct {
 	DeadLetterAge     time.Duration `flag:"dead-letter-age" default:"336h" min:"1m" max:"8760h" help:"How long dead letters are kept. Set this and the next two to the same value on every node: the leader's values apply."`
 	DeadLetterBytes   Bytes         `flag:"dead-letter-bytes" default:"1GiB" min:"1MiB" max:"1TiB" help:"Maximum space for dead letters with their events. When it is full, the account that uses the most loses its oldest dead letter."`
 	MaxDeadLetters    int           `flag:"max-dead-letters" default:"100000" min:"1" max:"10000000" help:"Maximum number of dead letters. When there are more, the account that has the most loses its oldest one."`
-	DeliverySlots     int           `section:"Delivery" flag:"delivery-slots" default:"512" min:"1" max:"65536" help:"Maximum number of concurrent webhook requests on this node."`
+	DeliverySlots     int           `section:"Delivery" flag:"delivery-slots" default:"0" min:"0" max:"65536" help:"Maximum number of concurrent webhook requests on this node. With 0, memory and the open file limit decide, up to 12288."`
 	MemoryBudget      Bytes         `flag:"memory-budget" default:"32MiB" min:"1MiB" max:"64GiB" help:"Memory for the events of pending deliveries. The rest stays on disk."`
 	EgressAllow       []string      `flag:"egress-allow" arg:"CIDR" help:"Private or special-purpose network that webhooks may use. Can be repeated. The node's own addresses are always blocked."`
 	EgressPorts       []uint16      `flag:"egress-ports" arg:"PORT" help:"Ports that webhooks may use. Empty: all ports."`

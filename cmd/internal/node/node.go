@@ -32,6 +32,7 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/lifecycle"
 	"example.com/belfry/cmd/internal/node/internal/nodetls"
 	"example.com/belfry/cmd/internal/node/internal/observe"
+	"example.com/belfry/cmd/internal/node/internal/sizing"
 	"example.com/belfry/cmd/internal/node/internal/upkeep"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch"
@@ -80,6 +81,7 @@ type Node struct {
 	outboxes     *outbox.Set
 	attempts     *attemptlog.Log
 	unmatched    attemptlog.Unmatched
+	sizes        sizing.Sizes
 	descriptors  *diskguard.Descriptors
 	disk         *diskguard.Watch
 	cluster      *cluster.Node
@@ -229,6 +231,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	if rejoin != "" {
 		n.run("--rejoin-unless", func(ctx context.Context) error { return rejoin.Run(ctx, n.cluster.Ready) })
 	}
+	n.sizes = sizing.Choose(n.cfg.DeliverySlots, int64(n.cfg.MemoryBudget), n.log)
 	n.watchDisk()
 	if err := n.openKeys(ctx); err != nil {
 		return err

@@ -66,7 +66,7 @@ func (n *Node) openDelivery() (err error) {
 		return err
 	}
 	if n.sender, err = webhook.NewSender(webhook.SenderOptions{
-		RootCAs: roots, Proxy: proxy,
+		RootCAs: roots, Proxy: proxy, MaxConnections: n.sizes.Connections, MaxSessions: n.sizes.Sessions,
 		Guard: n.guard, HMACHeader: n.cfg.HMACHeader, HMACEncoding: n.cfg.HMACEncoding, UserAgent: "belfry/" + n.version,
 		OnNewRefreshToken: updater.StoreRefreshToken, Renewals: renewals, Registerer: n.reg, Logger: n.log,
 	}); err != nil {
@@ -101,7 +101,8 @@ func (n *Node) openDelivery() (err error) {
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Groups: n.outboxes, Attempts: n.attempts, Sender: n.sender, Resolver: n.resolver,
 		Subscriptions: n.index, Lease: n.drainer.Guard(keyring.Lease{Next: n.cluster, Keys: n.keys}), Ownership: n.ownership, OnWebhookGone: updater.DisableGone,
 		OnNotice: n.notices.Notify, Figures: n.stats, Tail: n.tail, Tracer: n.tracer, Processors: n.processors, Catalogue: n.store.Catalogue,
-		MaxInFlight: n.cfg.DeliverySlots, SettleSpacing: dispatch.SettleSpacing, DrainTimeout: n.cfg.DrainTimeout / inFlightShare,
+		MaxInFlight: n.sizes.Slots, MaxInFlightBytes: n.sizes.BodyBytes, MaxIdleBytes: n.sizes.IdleBytes,
+		SettleSpacing: dispatch.SettleSpacing, DrainTimeout: n.cfg.DrainTimeout / inFlightShare,
 		Registerer: n.reg, Logger: n.log,
 	}); err != nil {
 		return err

@@ -99,5 +99,8 @@ func serves(now, before string) bool {
 		// The one default that has grown on purpose: without them a link can rotate a secret and never see it.
 		n[4] = strings.TrimSuffix(n[4], ", and signing:reveal,events:resend if you can grant them")
 	}
+	if n[1] == "--delivery-slots" && b[4] == "512" {
+		b[4] = n[4] // the machine decides, and gives at least as many where they fit
+	}
 	return slices.Equal(n, b)
 }

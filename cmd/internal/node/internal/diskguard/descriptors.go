@@ -97,6 +97,10 @@ func countDescriptors() (used, limit int, err error) {
 	if err != nil {
 		return 0, limit, err
 	}
+	// Since Linux 6.2 the size of the directory is the count. Listing 10,000 takes milliseconds.
+	if info, err := dir.Stat(); err == nil && runtime.GOOS == "linux" && info.Size() > 0 {
+		return int(info.Size()), limit, dir.Close()
+	}
 	names, err := dir.Readdirnames(-1)
 	return len(names), limit, errors.Join(err, dir.Close())
 }
