@@ -39,13 +39,22 @@ type cluster struct {
 
 func newCluster(tb testing.TB, flags ...string) *cluster {
 	tb.Helper()
+	return openCluster(tb, process.Options{Flags: flags, Direct: true})
+}
+
+// openCluster completes the options. Without a binary, it builds one.
+func openCluster(tb testing.TB, o process.Options) *cluster {
+	tb.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	path, err := belfry.Path(ctx)
-	if err != nil {
-		tb.Fatal(err)
+	if o.Binary == "" {
+		var err error
+		if o.Binary, err = belfry.Path(ctx); err != nil {
+			tb.Fatal(err)
+		}
 	}
-	c, err := process.Open(ctx, process.Options{Binary: path, Dir: tb.TempDir(), Nodes: 3, AdminKey: adminKey, Flags: flags, Direct: true})
+	o.Dir, o.Nodes, o.AdminKey = tb.TempDir(), 3, adminKey
+	c, err := process.Open(ctx, o)
 	if err != nil {
 		tb.Fatal(err)
 	}

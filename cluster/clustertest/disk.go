@@ -41,6 +41,7 @@ type Disk struct {
 	rng      *rand.Rand
 	chance   float64       // that a write fails
 	slow     time.Duration // a write takes up to that
+	takes    time.Duration // and that more
 	paused   chan struct{} // nil: it is not; closed when it goes on
 	dead     bool          // the process that used it has ended
 	ended    chan struct{} // closed then
@@ -72,6 +73,13 @@ func (d *Disk) Slow(most time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.slow = most
+}
+
+// Takes adds a fixed time to each of these writes.
+func (d *Disk) Takes(each time.Duration) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.takes = each
 }
 
 // Pause holds up these writes until Resume or the end of the process.
@@ -162,8 +170,12 @@ func (d *Disk) Copy() *Disk {
 func (d *Disk) write(f, failed func()) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	takes := d.takes
 	if d.slow > 0 {
-		took := time.NewTimer(time.Duration(d.rng.Int64N(int64(d.slow))))
+		takes += time.Duration(d.rng.Int64N(int64(d.slow)))
+	}
+	if takes > 0 {
+		took := time.NewTimer(takes)
 		defer took.Stop()
 		wait(d, took.C)
 	}
