@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
 
@@ -14,9 +15,41 @@ import (
 // INV dispatch-bundle-recorded: the webhook-id of a request is on record for
 // each of its deliveries, unless it is a single delivery's own id.
 func (s *scheduler) bundle(a *attempt) {
+	s.settle.send(a.request.group(), finding{bundle: s.awaitBundle(a)})
+}
+
+func (s *scheduler) awaitBundle(a *attempt) *attempt {
 	a.lane.bundling++
 	s.bundling[a] = struct{}{}
-	s.settle.send(a.request.group(), finding{bundle: a})
+	return a
+}
+
+// bundleAhead returns the batch that follows a delivered request of a lane with OrderStrict, to be
+// recorded by the command that settles that request: one commit between two batches instead of
+// two. It takes over the slots of that request. nil: there is none, or it could not start now.
+//
+// INV dispatch-ahead-only-bundled: such a batch returns to the outbox, and is sent only when a
+// Take hands it out. So order depends on nothing that is decided here.
+func (s *scheduler) bundleAhead(done *attempt) *attempt {
+	l := done.lane
+	if l.settings.order != outbox.OrderStrict || !l.batches || done.result.Class != webhook.ClassOK ||
+		!s.live(l) || l.epoch != done.epoch || l.inFlight > 0 || len(l.queue) > 0 || s.d.running.Err() != nil {
+		return nil
+	}
+	next, err := s.d.opts.Groups.TakeAhead(done.request.group(), l.key, outbox.TakeOptions{Limit: l.settings.profile.MaxBucketSize, MaxBytes: MaxBatchBytes})
+	if err != nil { // the Take in their turn reports it
+		return nil
+	}
+	s.hold(l, next)
+	defer s.returnQueue(l)
+	t := &turn{scheduler: s, lane: l, now: s.d.opts.Now()}
+	if len(l.queue) < 2 || checkProfile(t) != ready || checkLargeSlot(t) != ready || formRequest(t) != ready ||
+		!t.bundle || checkHeldSlots(t) != ready || checkRateLimit(t) != ready {
+		return nil
+	}
+	s.setQueue(l, t.rest)
+	t.request.ahead = true
+	return s.awaitBundle(s.reserve(l, t.request))
 }
 
 // unbundle ends the wait for a bundle. Its deliveries stay with this node.
@@ -41,7 +74,7 @@ func (s *scheduler) bundled(a *attempt, v outbox.Verdict) {
 	}
 	s.unbundle(a)
 	l, members := a.lane, a.request.deliveries
-	if v == outbox.Settled && s.live(l) {
+	if v == outbox.Settled && s.live(l) && !a.request.ahead {
 		if l.receiver.refusals.batches.has(members[0].WebhookID) {
 			l.receiver.refusals.parts.add(a.request.webhookID)
 		}

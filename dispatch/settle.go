@@ -28,8 +28,8 @@ const (
 	maxSettleBackoff = 2 * time.Second
 )
 
-// finding is proposed as a whole: the outcomes of one request, or the bundle of
-// a request that has not started.
+// finding is proposed as a whole: the outcomes of one request, the bundle of a
+// request that has not started, or both.
 type finding struct {
 	settlements []outbox.Settlement
 	bundle      *attempt
@@ -38,7 +38,7 @@ type finding struct {
 
 func (f finding) size() int {
 	if f.bundle != nil {
-		return len(f.bundle.request.deliveries)
+		return len(f.settlements) + len(f.bundle.request.deliveries)
 	}
 	return len(f.settlements)
 }

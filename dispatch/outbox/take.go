@@ -64,11 +64,15 @@ func (t *taking) from(st *state, k LaneKey) (b Batch, copies []rowCopy) {
 	default:
 		t.strict(&b)
 	}
-	copies = make([]rowCopy, len(t.rows))
+	return b, t.copies()
+}
+
+func (t *taking) copies() []rowCopy {
+	copies := make([]rowCopy, len(t.rows))
 	for i, r := range t.rows {
-		copies[i] = st.copyRow(r)
+		copies[i] = t.st.copyRow(r)
 	}
-	return b, copies
+	return copies
 }
 
 // handOut completes a Take, from disk if needed.
@@ -182,7 +186,7 @@ func (t *taking) loose(b *Batch) {
 // all older ones of its lane are resolved or in the same run.
 func (t *taking) strict(b *Batch) {
 	all := &t.lane.all
-	t.surface()
+	t.surface(t.o.Limit)
 	first := all.first()
 	switch {
 	case first == nil || t.lane.out > 0:
@@ -200,7 +204,7 @@ func (t *taking) strict(b *Batch) {
 		if r.stale() {
 			continue
 		}
-		if p, _ := t.st.firstParked(t.lane); p != nil && p.seq() < t.st.place(r) {
+		if t.behindParked(r) {
 			break
 		}
 		if r.status != first.status || r.when.mark() != first.when.mark() || t.full() && first.when == unassigned ||
@@ -216,9 +220,14 @@ func (t *taking) strict(b *Batch) {
 	all.head = from
 }
 
-// surface makes rows of the parked deliveries at the front of the lane, as many
-// as may be taken.
-func (t *taking) surface() {
+// behindParked reports whether a parked delivery of the lane comes before r.
+func (t *taking) behindParked(r *row) bool {
+	p, _ := t.st.firstParked(t.lane)
+	return p != nil && p.seq() < t.st.place(r)
+}
+
+// surface makes rows of the parked deliveries among the first n of the lane.
+func (t *taking) surface(n int) {
 	l := t.lane
 	t.st.sortLane(l)
 	p, _ := t.st.firstParked(l)
@@ -227,14 +236,14 @@ func (t *taking) surface() {
 	}
 	before := 0
 	for _, r := range l.all.rest() {
-		if before >= t.o.Limit || !r.stale() && t.st.place(r) > p.seq() {
+		if before >= n || !r.stale() && t.st.place(r) > p.seq() {
 			break
 		}
 		if !r.stale() {
 			before++
 		}
 	}
-	t.st.surface(l, t.o.Limit-before)
+	t.st.surface(l, n-before)
 	t.st.sortLane(l)
 }
 
