@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"example.com/belfry/dispatch/outbox"
@@ -10,9 +11,9 @@ import (
 
 const (
 	// MaxSettleBatch is how many settlements and members of bundles one command
-	// carries, unless a single request has more deliveries. Commands go one at
-	// a time, so it also limits how fast outcomes are settled where commits are
-	// slow.
+	// carries, unless a single request has more deliveries. Commands that no
+	// request waits for go one at a time, so it also limits how fast outcomes are
+	// settled where commits are slow.
 	MaxSettleBatch = 2048
 	// MaxSettling is how many outcomes may wait to be settled before nothing
 	// new starts. If this node dies, so many deliveries at most are sent again,
@@ -23,6 +24,11 @@ const (
 	// delivered within it is sent again if the node dies: maxLingering at most.
 	SettleSpacing = 20 * time.Millisecond
 	maxLingering  = 64
+
+	// A finding that a request waits for is proposed overlapAfter after the last command, even
+	// if that is unanswered, unless maxOverlap are. Where commits are faster, none overlap.
+	overlapAfter = 2 * time.Millisecond
+	maxOverlap   = 4
 
 	minSettleBackoff = 50 * time.Millisecond
 	maxSettleBackoff = 2 * time.Second
@@ -64,8 +70,12 @@ func (g *group) add(f finding) {
 
 // settler proposes outcomes and bundles. While one command is in flight the
 // next ones gather, so commands grow with the load. Outcomes that nothing waits
-// for also gather until spacing has passed since the last command: each one is a
-// round of the log on every node.
+// for also gather until spacing has passed since the last answer: each command is
+// a round of the log on every node. The others do not wait for a slow commit.
+//
+// Commands in flight concern different deliveries (dispatch-taken-once), so their
+// order in the log does not matter. Their answers are passed on in the order of the
+// findings, which recovery counts on.
 //
 // INV dispatch-outcome-settled: a known outcome is proposed until there is an
 // answer. Settlements are absolute and carry an epoch, so repeating one after
@@ -77,33 +87,120 @@ type settler struct {
 	warn     func(msg string, args ...any)
 	now      func() time.Time
 	spacing  time.Duration
-	last     time.Time // of the last command
 
-	in   chan finding // the capacity covers MaxUnsettled
-	done func(settledGroup)
+	in    chan finding  // the capacity covers MaxUnsettled
+	hurry chan struct{} // in has a finding that is not patient
+	done  func(settledGroup)
+
+	flights  []*flight // oldest first
+	proposed time.Time // when the last command was
+	answered time.Time // when the last answer came
+	lost     int       // settlements of flights that ended without one
+}
+
+// flight is a command that is being proposed. Its fields may be read when over is closed.
+type flight struct {
+	over chan struct{}
+	at   time.Time // of its end
+	lost int       // settlements without an answer
+}
+
+// send passes on a finding. It never blocks.
+func (s *settler) send(f finding) {
+	s.in <- f
+	if !f.patient {
+		select {
+		case s.hurry <- struct{}{}:
+		default:
+		}
+	}
 }
 
 // run works until in is closed and empty, or ctx ends. It returns how many
 // settlements were left unanswered.
 func (s *settler) run(ctx context.Context) int {
-	for {
-		g := &group{}
-		select {
-		case f, ok := <-s.in:
-			if !ok {
-				return 0
-			}
-			g.add(f)
-		case <-ctx.Done():
-			return s.left()
+	for s.awaitTurn(); ctx.Err() == nil; s.awaitTurn() {
+		g := s.next(ctx)
+		if g == nil {
+			break
 		}
-		s.linger(g)
-		s.gather(g)
-		s.last = time.Now()
-		if !s.settle(ctx, g) {
-			return len(g.settlements) + s.left()
+		s.launch(ctx, g)
+	}
+	for len(s.flights) > 0 {
+		s.land()
+	}
+	return s.lost + s.left()
+}
+
+// awaitTurn returns when no command is in flight, or when the next may overlap those that are.
+func (s *settler) awaitTurn() {
+	var due <-chan time.Time
+	for len(s.flights) > 0 {
+		hurry := s.hurry
+		if due != nil || len(s.flights) == maxOverlap {
+			hurry = nil
+		}
+		select {
+		case <-s.flights[0].over:
+			s.land()
+		case <-hurry:
+			if len(s.in) > 0 { // or the last command has it
+				due = time.After(overlapAfter - time.Since(s.proposed))
+			}
+		case <-due:
+			return
 		}
 	}
+}
+
+// next gathers a command; nil: there will be no more.
+func (s *settler) next(ctx context.Context) *group {
+	select {
+	case f, ok := <-s.in:
+		if !ok {
+			return nil
+		}
+		g := &group{}
+		g.add(f)
+		s.linger(g)
+		select {
+		case <-s.hurry: // it is about a finding that this command takes
+		default:
+		}
+		s.gather(g)
+		return g
+	case <-ctx.Done():
+		return nil
+	}
+}
+
+// launch proposes a command.
+func (s *settler) launch(ctx context.Context, g *group) {
+	f := &flight{over: make(chan struct{})}
+	var before *flight
+	if n := len(s.flights); n > 0 {
+		before = s.flights[n-1]
+	}
+	s.flights, s.proposed = append(s.flights, f), time.Now()
+	go func() {
+		defer close(f.over)
+		verdicts, ok := s.settle(ctx, g)
+		if before != nil {
+			<-before.over
+		}
+		if f.at = time.Now(); !ok {
+			f.lost = len(g.settlements)
+			return
+		}
+		s.done(settledGroup{settlements: g.settlements, bundled: g.attempts, verdicts: verdicts})
+	}()
+}
+
+// land waits for the oldest command in flight.
+func (s *settler) land() {
+	f := s.flights[0]
+	<-f.over
+	s.flights, s.answered, s.lost = slices.Delete(s.flights, 0, 1), f.at, s.lost+f.lost
 }
 
 // left counts the settlements that will not be proposed any more.
@@ -118,7 +215,7 @@ func (s *settler) left() int {
 
 // linger adds what comes while the group can wait.
 func (s *settler) linger(g *group) {
-	wait := s.spacing - time.Since(s.last)
+	wait := s.spacing - time.Since(s.answered)
 	if wait <= 0 {
 		return
 	}
@@ -152,7 +249,7 @@ func (s *settler) gather(g *group) {
 }
 
 // settle proposes one command until it is answered; false: ctx ended first.
-func (s *settler) settle(ctx context.Context, g *group) bool {
+func (s *settler) settle(ctx context.Context, g *group) ([]outbox.Verdict, bool) {
 	s.metrics.settleBatch.Observe(float64(g.size))
 	backoff := minSettleBackoff
 	for {
@@ -163,17 +260,16 @@ func (s *settler) settle(ctx context.Context, g *group) bool {
 			verdicts, err = outbox.DecodeVerdicts(resp)
 		}
 		if err == nil && len(verdicts) == len(g.settlements)+len(g.bundles) {
-			s.done(settledGroup{settlements: g.settlements, bundled: g.attempts, verdicts: verdicts})
-			return true
+			return verdicts, true
 		}
 		if ctx.Err() != nil {
-			return false
+			return nil, false
 		}
 		s.metrics.settleErrors.Inc()
 		s.warn("outcomes could not be settled, will retry",
 			"settlements", len(g.settlements), "bundles", len(g.bundles), "code", model.CodeOf(err), "error", err, "again", backoff)
 		if !sleep(ctx, backoff) {
-			return false
+			return nil, false
 		}
 		backoff = min(2*backoff, maxSettleBackoff)
 	}

@@ -13,24 +13,24 @@ import (
 type settlers struct {
 	d       *Dispatcher
 	ctx     context.Context //nolint:containedctx // one for all settlers of a Run
-	in      [model.MaxEventGroups]chan finding
+	of      [model.MaxEventGroups]*settler
 	running sync.WaitGroup
 	left    atomic.Int64 // settlements that ended without an answer
 }
 
 // send passes a finding to the settler of a group. It never blocks.
 func (s *settlers) send(group int, f finding) {
-	if s.in[group] == nil {
+	if s.of[group] == nil {
 		s.start(group)
 	}
-	s.in[group] <- f
+	s.of[group].send(f)
 }
 
 func (s *settlers) start(group int) {
 	d := s.d
-	s.in[group] = make(chan finding, d.opts.MaxUnsettled+model.MaxMaxBucketSize)
 	st := &settler{
-		proposer: d.opts.Groups.Proposer(group), metrics: d.metrics, warn: d.log.Warn, now: d.opts.Now, spacing: d.opts.SettleSpacing, in: s.in[group],
+		proposer: d.opts.Groups.Proposer(group), metrics: d.metrics, warn: d.log.Warn, now: d.opts.Now, spacing: d.opts.SettleSpacing,
+		in: make(chan finding, d.opts.MaxUnsettled+model.MaxMaxBucketSize), hurry: make(chan struct{}, 1),
 		done: func(g settledGroup) {
 			g.eventGroup = group
 			select {
@@ -39,15 +39,16 @@ func (s *settlers) start(group int) {
 			}
 		},
 	}
+	s.of[group] = st
 	s.running.Go(func() { s.left.Add(int64(st.run(s.ctx))) })
 }
 
 // finish lets the settlers end when they have nothing left. The channel then gets the
 // number of settlements that were not answered.
 func (s *settlers) finish() <-chan int64 {
-	for _, in := range s.in {
-		if in != nil {
-			close(in)
+	for _, st := range s.of {
+		if st != nil {
+			close(st.in)
 		}
 	}
 	left := make(chan int64, 1)
