@@ -15,6 +15,8 @@ const (
 	// hintSpacing is how long after a follower of an event group has learnt of a commit
 	// it is told of the next, unless it waits for it. Under load entries tell it sooner.
 	hintSpacing = 3 * time.Millisecond
+	// hintWorth is the usual write time of a log from which hintIn pays.
+	hintWorth = time.Millisecond
 )
 
 // hints send followers the commit index as soon as the leader knows it. Raft sends it
@@ -164,4 +166,20 @@ func (h *hints) send(s raft.Server, x hint) (known bool, err error) {
 	}, &resp)
 	// A follower in a newer term needs no hints of this leader.
 	return resp.Success || resp.Term > x.leading, err
+}
+
+// hintIn returns the news of a commit in a request with entries as a request of its own, to be
+// handled first; nil: there is none, or writes are fast. Raft would write the entries before it
+// applies those that were committed earlier.
+//
+// INV cluster-hint-as-leader-sends: the leader could have sent that request itself. It commits
+// nothing beyond the entry that it names as the one before, which raft compares with the log.
+func (g *Group) hintIn(req *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
+	committed := min(req.LeaderCommitIndex, req.PrevLogEntry)
+	if len(req.Entries) == 0 || committed <= g.raft.CommitIndex() || g.writes.usual(time.Now()) < hintWorth {
+		return nil
+	}
+	hint := *req
+	hint.Entries, hint.LeaderCommitIndex = nil, committed
+	return &hint
 }

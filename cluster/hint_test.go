@@ -112,3 +112,34 @@ func TestHint_spacing(t *testing.T) {
 		s.Close()
 	})
 }
+
+// TestHint_beforeTheWrite: INV cluster-hint-as-leader-sends, a follower with a slow disk applies
+// what was committed before it writes the entries that came with the news, and no more than that.
+func TestHint_beforeTheWrite(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const write = 2 * time.Millisecond
+		s := newSim(t, 3, changed(func(o *cluster.Options) { o.CommitTimeout = 10 * time.Second }))
+		leader := s.WaitLeader("events")
+		slow := s.others(leader)[0]
+		s.Disk(slow).Takes(write)
+		for range 20 { // it learns its pace
+			s.propose(slow, "events", "x")
+		}
+		// The hint for the first is held back by hintSpacing; the second brings the news.
+		s.propose(leader, "events", "first")
+		time.Sleep(write + time.Microsecond)
+		s.Disk(slow).Pause()
+		want := s.ledgerOf(leader, "events").length()
+		if have := s.ledgerOf(slow, "events").length(); have != want-1 {
+			t.Fatalf("it has applied %d of %d: the test shows nothing", have, want)
+		}
+		s.propose(leader, "events", "second")
+		time.Sleep(time.Microsecond)
+		if have := s.ledgerOf(slow, "events").length(); have != want {
+			t.Errorf("it has applied %d while it writes the next entry, want %d", have, want)
+		}
+		s.Disk(slow).Resume()
+		s.Close()
+	})
+}
