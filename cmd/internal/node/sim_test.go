@@ -50,6 +50,7 @@ type sim struct {
 	history  *simHistory
 	inside   *insider
 	webhooks *simWebhooks
+	timed    atomic.Pointer[simStopwatch] // gets the requests instead of webhooks
 
 	nodes map[string]*simNode
 	ids   []string

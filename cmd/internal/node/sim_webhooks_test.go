@@ -75,6 +75,9 @@ var cutOff = webhook.Result{Class: webhook.ClassTemporary, Error: "cut off"}
 
 // Send lets a request arrive and waits for the answer.
 func (x simSender) Send(ctx context.Context, r *webhook.Request) webhook.Result {
+	if w := x.n.s.timed.Load(); w != nil {
+		return w.receive(r)
+	}
 	// A node that is paused before the request is on the wire asks for its
 	// permit when it goes on; one that is paused later learns the answer then.
 	if !x.n.runs(ctx) || r.Permit != nil && !r.Permit() {
