@@ -192,6 +192,14 @@ type URLPolicy interface {
 // Remote is the address a request came from, for CIDR checks of keys.
 type Remote = netip.Addr
 
+// Intake decides when a post of events may use the processors.
+type Intake interface {
+	// Enter returns nil when a body of this size may be parsed, or else a refusal.
+	Enter(ctx context.Context, account string, bytes int) error
+	// Leave follows each Enter that returned nil, with the deliveries that the post has made.
+	Leave(bytes, deliveries int)
+}
+
 // Tracer records posts of events in distributed traces.
 type Tracer interface {
 	// Post starts a span. adopt gives the events of the request their traces; end

@@ -32,6 +32,7 @@ type eventHandler struct {
 	reader        ConfigReader
 	events        Events
 	tracer        Tracer
+	intake        Intake
 	urls          URLPolicy
 	processors    *expr.Processors
 	now           func() time.Time
@@ -62,6 +63,36 @@ type submission struct {
 	cloud  bool // CloudEvents
 }
 
+// intakeTurn is the way of one post through the Intake.
+type intakeTurn struct {
+	intake            Intake
+	entered           bool
+	bytes, deliveries int
+}
+
+func (t *intakeTurn) enter(r *request, bytes int) error {
+	if t.intake == nil {
+		return nil
+	}
+	err := t.intake.Enter(r.ctx(), r.caller.account, bytes)
+	t.entered, t.bytes = err == nil, bytes
+	return err
+}
+
+func (t *intakeTurn) count(receipts []event.Receipt) {
+	for i := range receipts {
+		if r := &receipts[i]; r.Status == event.Accepted {
+			t.deliveries += r.Deliveries
+		}
+	}
+}
+
+func (t *intakeTurn) leave() {
+	if t.entered {
+		t.intake.Leave(t.bytes, t.deliveries)
+	}
+}
+
 // publishEvents takes one event, an array or lines of them: all or none, but
 // for those of a list whose id belongs to another event.
 func (h *eventHandler) publishEvents(r *request) error {
@@ -69,7 +100,9 @@ func (h *eventHandler) publishEvents(r *request) error {
 	if h.tracer != nil {
 		adopt, r.endSpan = h.tracer.Post(r.http, r.caller.account)
 	}
-	in, err := h.submission(r)
+	turn := intakeTurn{intake: h.intake}
+	defer turn.leave()
+	in, err := h.submission(r, &turn)
 	if err != nil {
 		return err
 	}
@@ -87,6 +120,7 @@ func (h *eventHandler) publishEvents(r *request) error {
 	if err != nil {
 		return in.publishError(err)
 	}
+	turn.count(receipts)
 	if in.single && len(receipts) == 1 && receipts[0].Conflict {
 		return in.publishError(&model.Error{Code: model.CodeConflict, Field: "/0/eventId", Message: "was already used for an event with different content"})
 	}
@@ -94,7 +128,7 @@ func (h *eventHandler) publishEvents(r *request) error {
 }
 
 // submission reads the body in the form that the headers tell.
-func (h *eventHandler) submission(r *request) (submission, error) {
+func (h *eventHandler) submission(r *request, turn *intakeTurn) (submission, error) {
 	media := r.http.Header.Get("Content-Type")
 	t := mediaType(media)
 	var form event.Form
@@ -126,6 +160,9 @@ func (h *eventHandler) submission(r *request) (submission, error) {
 		}
 	}()
 	b, err := r.bodyIn(buf)
+	if err == nil { // only now: its size is known, and a client that is still sending would miss the refusal
+		err = turn.enter(r, len(b))
+	}
 	if err != nil {
 		return submission{}, err
 	}

@@ -57,7 +57,7 @@ func (s *Server) routes() []route {
 		),
 		taking(byQuery,
 			(&eventHandler{
-				reader: o.Reader, events: o.Events, tracer: o.Tracer, urls: o.URLs, processors: o.Processors,
+				reader: o.Reader, events: o.Events, tracer: o.Tracer, intake: o.Intake, urls: o.URLs, processors: o.Processors,
 				now: o.Now, maxBody: o.Limits.EventBody, maxEventBytes: o.Limits.EventBytes, maxEvents: o.Limits.BatchEvents,
 			}).routes(),
 			(&eventSearchHandler{archive: o.Archive, exports: s.exports}).routes(),

@@ -168,6 +168,7 @@ type Options struct {
 	Fleet       Fleet   // nil: health and digests of all nodes answer 503
 	Finder      Finder  // nil: the search for everything answers 503
 	Tracer      Tracer  // nil: no traces
+	Intake      Intake  // nil: posts never wait for processors
 	Puller      Puller  // nil: polls and confirmations answer 503
 	JoinTokens  JoinTokens
 	PortalLinks PortalLinks

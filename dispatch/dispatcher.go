@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -231,6 +232,7 @@ type Dispatcher struct {
 	running context.Context // of Run: transforms that wait do not hold up a shutdown
 
 	deletions deletions
+	outcomes  atomic.Uint64
 
 	wake    chan struct{} // the config changed
 	asks    chan func(*scheduler)
@@ -239,6 +241,9 @@ type Dispatcher struct {
 	settled chan settledGroup
 	hooks   sync.WaitGroup
 }
+
+// Outcomes returns how many outcomes of deliveries this node has had, whether final or to be retried.
+func (d *Dispatcher) Outcomes() uint64 { return d.outcomes.Load() }
 
 // claim is a partition this node has claimed in an event group.
 type claim struct {

@@ -239,6 +239,7 @@ func (s *scheduler) schedule() time.Duration {
 		}
 		if s.live(l) && s.serve(l, now) {
 			s.makeReady(l)
+			now = s.d.opts.Now() // a start may have waited for a processor
 		}
 	}
 	if !s.all.Waiting() {
@@ -305,6 +306,7 @@ func (s *scheduler) answered(g settledGroup) {
 // propose passes outcomes to the settler of their event group.
 func (s *scheduler) propose(eventGroup int, f finding) {
 	s.settling += len(f.settlements)
+	s.d.outcomes.Add(uint64(len(f.settlements)))
 	s.settle.send(eventGroup, f)
 }
 

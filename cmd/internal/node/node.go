@@ -28,6 +28,7 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/diskguard"
 	"example.com/belfry/cmd/internal/node/internal/drain"
 	"example.com/belfry/cmd/internal/node/internal/eventgroup"
+	"example.com/belfry/cmd/internal/node/internal/intake"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
 	"example.com/belfry/cmd/internal/node/internal/lifecycle"
 	"example.com/belfry/cmd/internal/node/internal/nodetls"
@@ -96,6 +97,7 @@ type Node struct {
 	guard        *webhook.Guard
 	sender       *webhook.Sender
 	publisher    *publish.Publisher
+	intake       *intake.Gate
 	questions    *query.Service
 	canAsk       chan struct{} // closed when questions is set
 	dispatcher   *dispatch.Dispatcher

@@ -20,6 +20,7 @@ import (
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/internal/consistency"
 	"example.com/belfry/cmd/internal/node/internal/destination"
+	"example.com/belfry/cmd/internal/node/internal/intake"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
 	"example.com/belfry/cmd/internal/node/internal/lifecycle"
 	"example.com/belfry/cmd/internal/node/internal/signouts"
@@ -47,6 +48,8 @@ type quotas struct {
 
 // serveHTTP starts the API and, where one is configured, the admin address.
 func (n *Node) serveHTTP() error {
+	n.intake = intake.New(intake.Options{Outcomes: n.dispatcher.Outcomes, Registerer: n.reg})
+	n.run("intake", n.intake.Run)
 	n.handle(n.questions.Handlers())
 	ready := []api.Check{
 		{Name: "cluster", Run: n.cluster.Ready},
@@ -88,7 +91,7 @@ func (n *Node) serveHTTP() error {
 		Ready: ready, Warnings: warnings, Alive: n.Alive, Gatherer: n.reg, Registerer: n.reg, TokenKey: n.keys.DerivedTokenKey(),
 		TokenKeys: func() [][]byte { return n.keys.TokenKeys(n.cluster.Now()) }, MasterKeys: rotator, JoinTokens: n.joinTokens(), Quotas: quotas{n.store, n.writer}, Changes: n.writer, SigningSecrets: signingSecrets{n.writer, n.store, n.keys.Sealer()},
 		Puller: tenant.Puller{Config: queries.Config, Next: n.servePulls()}, EventHealth: tenant.Health{Queries: queries, Recorder: n.stats},
-		Logger: n.log, Version: n.version, Now: n.cluster.Now, Tracer: n.tracer,
+		Logger: n.log, Version: n.version, Now: n.cluster.Now, Tracer: n.tracer, Intake: n.intake,
 		Limits:         api.Limits{EventBytes: int(n.cfg.MaxEventBytes), EventBody: int64(n.cfg.MaxBodyBytes), BatchEvents: n.cfg.MaxBatchEvents, KeyRequests: n.cfg.KeyRequestRate, IdleTimeout: n.cfg.APIIdleTimeout},
 		TrustedProxies: proxies, Origins: n.cfg.CORSOrigin, Metrics: api.MetricsAccess(n.cfg.Metrics),
 		Finder: finder{n.store, queries}, AuditPeriods: n.store, Drops: tenant.Drops{Config: queries.Config, Outboxes: n.outboxes, Subscriptions: n.index}, Processors: n.processors, FeatureLevel: n.levelInForce,

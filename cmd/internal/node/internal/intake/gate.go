@@ -1,0 +1,271 @@
+// Package intake keeps posts of events from taking the processors that deliveries and raft need.
+//
+// Go has no priorities, so clients that post without waiting would get whatever they ask for. A Gate
+// makes posts wait instead, before they are parsed, and refuses those that wait too long. It has two rules:
+//
+//   - Rounds. Only so many posts start for each pass through the runtime's run queue. That keeps
+//     the queue, in which raft waits too, short. With an idle processor a pass takes no time.
+//   - Debt. Once the node has accepted a burst more deliveries than it has finished, it accepts one
+//     for each that it finishes. The debt is dropped when processors are idle or nothing finishes:
+//     then the deliveries wait for something else, such as their receivers.
+//
+// INV intake-only-processors: a post waits only while the processors are busy, or for the few samples that tell.
+package intake
+
+import (
+	"context"
+	"runtime"
+	"runtime/metrics"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"example.com/belfry/fsm/model"
+)
+
+// Limits of a Gate.
+const (
+	// Patience is how long a post may wait, and OverloadedPatience how long on an overloaded node.
+	Patience, OverloadedPatience = 5 * time.Second, time.Second
+	// MaxWaiting is how many posts may wait. One account gets four fifths.
+	MaxWaiting = 16_384
+	// overloadedFor is how long a node counts as overloaded after a refusal.
+	overloadedFor = 10 * time.Second
+
+	// roundCost is what may start in a round on each processor: about 10 ms of work.
+	roundCost = 256
+	// burstDeliveries is the debt allowed for each processor: a few seconds of work.
+	burstDeliveries = 8192
+
+	// sampleEvery is how often the processors are looked at, from half of the allowed debt on.
+	sampleEvery = 5 * time.Millisecond
+	// idleSamples in a row with an idle processor drop the debt, and so do stalledSamples without an outcome.
+	idleSamples, stalledSamples = 4, 100
+)
+
+// cost stands for the work of a post, and for its deliveries until they are known.
+func cost(bytes int) int { return 1 + bytes>>10 }
+
+// Options of New. Outcomes is required.
+type Options struct {
+	// Outcomes returns how many outcomes of deliveries this node has had so far. It must not block.
+	Outcomes   func() uint64
+	Registerer prometheus.Registerer // nil: none
+}
+
+// processors is what a Gate asks of the runtime.
+type processors struct {
+	count func() int
+	busy  func() bool // goroutines wait for a processor
+	pass  func()      // returns when those that waited have had their turn
+}
+
+func runtimeProcessors() processors {
+	runnable := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}}
+	return processors{
+		count: func() int { return runtime.GOMAXPROCS(0) },
+		busy: func() bool {
+			metrics.Read(runnable)
+			return runnable[0].Value.Uint64() > 0
+		},
+		pass: runtime.Gosched,
+	}
+}
+
+// Gate admits posts. It is safe for concurrent use, and needs Run.
+type Gate struct {
+	outcomes func() uint64
+	cpu      processors
+	refused  prometheus.Counter
+	wake     chan struct{}
+
+	mu           sync.Mutex
+	round, burst int // for all processors
+	room         int // cost that may still start in this round
+	inside       int // cost of the posts between Enter and Leave
+	debt         int
+	paid         uint64 // outcomes that debt accounts for
+	queue        queue
+	refusedAt    time.Time
+	stopped      bool
+}
+
+// New returns an open Gate.
+func New(o Options) *Gate { return newGate(o, runtimeProcessors()) }
+
+func newGate(o Options, cpu processors) *Gate {
+	g := &Gate{outcomes: o.Outcomes, cpu: cpu, wake: make(chan struct{}, 1), queue: queue{accounts: map[string]*account{}}}
+	g.nextRound(cpu.count())
+	with := promauto.With(o.Registerer)
+	g.refused = with.NewCounter(prometheus.CounterOpts{
+		Name: "belfry_intake_refused_total", Help: "Requests with events that were rejected because the processors of this node did not keep up.",
+	})
+	with.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "belfry_intake_waiting_requests", Help: "Requests with events that wait for the processors of this node.",
+	}, func() float64 {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		return float64(g.queue.len)
+	})
+	with.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "belfry_intake_overloaded", Help: "1 if this node rejected events in the last 10 seconds because its processors did not keep up.",
+	}, func() float64 {
+		if g.Overloaded() {
+			return 1
+		}
+		return 0
+	})
+	return g
+}
+
+// Overloaded reports whether a post was refused in the last 10 seconds.
+func (g *Gate) Overloaded() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.overloaded()
+}
+
+func (g *Gate) overloaded() bool {
+	return !g.refusedAt.IsZero() && time.Since(g.refusedAt) < overloadedFor
+}
+
+// Enter returns nil when a post with a body of this size may be parsed; Leave must follow. Otherwise
+// the error has CodeLimit, or CodeUnavailable if ctx has ended.
+func (g *Gate) Enter(ctx context.Context, account string, bytes int) error {
+	g.mu.Lock()
+	if g.pay(); g.stopped || g.queue.len == 0 && g.open() {
+		g.start(cost(bytes))
+		g.mu.Unlock()
+		return nil
+	}
+	w, patience := g.queue.add(account, cost(bytes)), Patience
+	if w == nil {
+		defer g.mu.Unlock()
+		return g.refuse()
+	}
+	if g.overloaded() {
+		patience = OverloadedPatience
+	}
+	g.signal()
+	g.mu.Unlock()
+
+	timer := time.NewTimer(patience)
+	defer timer.Stop()
+	select {
+	case <-w.admitted:
+		return nil
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	switch {
+	case !g.queue.remove(w): // it was admitted meanwhile
+		return nil
+	case ctx.Err() != nil:
+		return model.Errorf(model.CodeUnavailable, "the request ended before its events were processed").WithCause(ctx.Err())
+	}
+	return g.refuse()
+}
+
+// Leave ends a post that has entered with this size, and has made so many deliveries.
+func (g *Gate) Leave(bytes, deliveries int) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.inside -= cost(bytes)
+	g.debt += deliveries
+	if g.pay(); g.watched() {
+		g.signal()
+	}
+}
+
+func (g *Gate) refuse() error {
+	g.refusedAt = time.Now()
+	g.refused.Inc()
+	e := model.Errorf(model.CodeLimit, "this node is receiving events faster than it can process them: send them again later, or use another node")
+	e.RetryAfter = 1
+	return e
+}
+
+// open reports whether a post may start. Posts in progress count as debt, or all that wait would
+// start before the first has ended. They never close the gate alone: they may wait for the disk.
+func (g *Gate) open() bool { return g.room > 0 && g.debt+min(g.inside, g.burst/2) < g.burst }
+
+// watched reports whether the debt is so high that it may close the gate.
+func (g *Gate) watched() bool { return g.debt >= g.burst/2 }
+
+func (g *Gate) start(cost int) {
+	g.inside += cost
+	if g.room -= cost; g.room <= g.round/2 { // early, so that a few connections never wait
+		g.signal()
+	}
+}
+
+func (g *Gate) pay() {
+	n := g.outcomes()
+	g.debt, g.paid = max(0, g.debt-int(n-g.paid)), n //nolint:gosec // the difference of two readings
+}
+
+func (g *Gate) signal() {
+	select {
+	case g.wake <- struct{}{}:
+	default:
+	}
+}
+
+func (g *Gate) nextRound(processors int) {
+	g.round, g.burst = roundCost*processors, burstDeliveries*processors
+	g.room = min(g.round, g.room+g.round)
+}
+
+// admit lets waiting posts start while there is room.
+func (g *Gate) admit() {
+	for g.pay(); g.queue.len > 0 && (g.stopped || g.open()); {
+		w := g.queue.next()
+		g.start(w.cost)
+		close(w.admitted)
+	}
+}
+
+// Run begins rounds and watches the debt until ctx ends. From then on no post waits. It returns nil.
+func (g *Gate) Run(ctx context.Context) error {
+	var idle, stalled int // samples in a row
+	var sampled uint64    // outcomes at the last one
+	for ctx.Err() == nil {
+		g.cpu.pass()
+		n := g.cpu.count()
+		g.mu.Lock()
+		g.nextRound(n)
+		g.admit()
+		watched, again := g.watched(), g.room <= g.round/2
+		g.mu.Unlock()
+		if !watched {
+			if idle, stalled = 0, 0; !again {
+				select {
+				case <-g.wake:
+				case <-ctx.Done():
+				}
+			}
+			continue
+		}
+		time.Sleep(sampleEvery)
+		if idle++; g.cpu.busy() {
+			idle = 0
+		}
+		if stalled++; g.outcomes() != sampled {
+			stalled, sampled = 0, g.outcomes()
+		}
+		if idle >= idleSamples || stalled >= stalledSamples {
+			g.mu.Lock()
+			g.debt = 0
+			g.mu.Unlock()
+		}
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.stopped = true
+	g.admit()
+	return nil
+}
