@@ -75,6 +75,7 @@ type pairKey struct{ account, profile string }
 // something happens in it and reused after Window.
 type pair struct {
 	key  pairKey
+	of   *held // its account's
 	ring [slots]*slot
 
 	deliveredAt, failedAt time.Time // the last of each
@@ -195,7 +196,7 @@ func (r *Recorder) slotAt(account, profile string, minute int64) *slot {
 	}
 	e := h.pairs[profile]
 	if e == nil {
-		e = r.order.PushFront(&pair{key: pairKey{account, profile}})
+		e = r.order.PushFront(&pair{key: pairKey{account, profile}, of: h})
 		h.pairs[profile] = e
 		if r.order.Len() > r.opts.MaxPairs {
 			r.evict(r.opts.MaxPairs, r.order.Len, func(h *held) int { return len(h.pairs) })
@@ -233,7 +234,7 @@ func (r *Recorder) evict(limit int, total func() int, of func(*held) int) {
 	share := keep / len(r.accounts)
 	for e := r.order.Back(); e != r.order.Front() && total() > keep; {
 		newer := e.Prev()
-		if of(r.accounts[e.Value.(*pair).key.account]) > share {
+		if of(e.Value.(*pair).of) > share {
 			r.drop(e)
 			r.evicted.Inc()
 		}
@@ -247,7 +248,7 @@ func (r *Recorder) evict(limit int, total func() int, of func(*held) int) {
 
 func (r *Recorder) drop(e *list.Element) {
 	p := r.order.Remove(e).(*pair)
-	h := r.accounts[p.key.account]
+	h := p.of
 	delete(h.pairs, p.key.profile)
 	for _, s := range p.ring {
 		if s != nil {
