@@ -9,21 +9,39 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// maxDecodedBytes is the size in the file of the rows that are kept decoded; then
-// they are forgotten.
-const maxDecodedBytes = 8 << 20
+// maxDecodedBytes is the size in the file of the rows that are kept decoded: the key, account and
+// profile of over 20,000 customers. Beyond it random ones are forgotten.
+const maxDecodedBytes = 24 << 20
 
 // decoded keeps the rows that every event needs (key, account, profile) of one state.
 //
-// INV fsm-decoded-of-one-state: a store has none while its state changes, and a new one
-// afterwards. So no read returns an older row than an earlier read could see.
+// INV fsm-decoded-of-one-state: a store has none while its state changes, and afterwards a new
+// one without the rows that were written. So no read returns an older row than an earlier read could see.
 type decoded struct {
 	mu    sync.RWMutex
-	rows  map[decodedKey]any
+	rows  map[decodedKey]decodedRow
 	bytes int
 }
 
 type decodedKey struct{ what, account, id string }
+
+type decodedRow struct {
+	value any
+	size  int
+}
+
+// wrote notes a write to a row that may be kept decoded.
+func (t *txn) wrote(bucket, k []byte) {
+	switch string(bucket) {
+	case string(bKey):
+		t.stale = append(t.stale, decodedKey{"key", "", string(k)})
+	case string(bAccount):
+		t.stale = append(t.stale, decodedKey{"account", "", string(k)})
+	case string(bProfile):
+		account, id, _ := strings.Cut(string(k), "\x00")
+		t.stale = append(t.stale, decodedKey{"profile", account, id})
+	}
+}
 
 func (d *decoded) get(n decodedKey) any {
 	if d == nil {
@@ -31,7 +49,7 @@ func (d *decoded) get(n decodedKey) any {
 	}
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	return d.rows[n]
+	return d.rows[n].value
 }
 
 func (d *decoded) put(n decodedKey, row any, size int) {
@@ -40,11 +58,39 @@ func (d *decoded) put(n decodedKey, row any, size int) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.rows == nil || d.bytes+size > maxDecodedBytes {
-		d.rows, d.bytes = map[decodedKey]any{}, 0
+	if d.rows == nil {
+		d.rows = map[decodedKey]decodedRow{}
 	}
-	d.rows[n] = row
+	d.forget(n)
+	for other := range d.rows {
+		if d.bytes+size <= maxDecodedBytes {
+			break
+		}
+		d.forget(other)
+	}
+	d.rows[n] = decodedRow{row, size}
 	d.bytes += size
+}
+
+func (d *decoded) forget(n decodedKey) {
+	d.bytes -= d.rows[n].size
+	delete(d.rows, n)
+}
+
+// next moves the rows, except for stale ones, to the decoded of the next state. What
+// slow readers of this state put afterwards does not get there.
+func (d *decoded) next(stale []decodedKey) *decoded {
+	if d == nil {
+		return nil
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, n := range stale {
+		d.forget(n)
+	}
+	next := &decoded{rows: d.rows, bytes: d.bytes}
+	d.rows, d.bytes = nil, 0
+	return next
 }
 
 // shared is one for a row that is kept decoded.

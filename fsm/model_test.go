@@ -561,6 +561,7 @@ func (r *reference) runRest(c Command) model.Code {
 func (r *reference) check(t *testing.T, s *Store) {
 	t.Helper()
 	got := newReference(r.lim)
+	r.checkDecoded(t, s)
 	err := s.View(func(v model.View) error {
 		for a := range v.Accounts() {
 			got.accounts[a.ID] = a.Disabled

@@ -276,12 +276,12 @@ func (s *Store) ApplyBatch(ls []*raft.Log) []any {
 	if t.redeclared != nil {
 		s.catalogue.Store(readCatalogue(tx, s.Catalogue(), t.redeclared))
 	}
-	s.decoded.Store(nil)
+	kept := s.decoded.Swap(nil)
 	must(tx.Commit()) // INV fsm-atomic-batch: data and applied index reach the disk together
 	if s.afterCommit != nil {
 		s.afterCommit()
 	}
-	s.decoded.Store(&decoded{})
+	s.decoded.Store(kept.next(t.stale))
 	s.applied.Store(applied)
 	if len(s.o.Observers) > 0 {
 		must(f.db.View(func(tx *bbolt.Tx) error {
