@@ -82,7 +82,7 @@ func TestBundleAhead_meanwhile(t *testing.T) {
 				return lost, err
 			})
 		}, [][]int{first, second}},
-		"another node takes over": {func(_ *world, p *pair) { p.fail() }, [][]int{first, first, {4}, {5, 6, 7}}}, // see readFrontier
+		"another node takes over": {func(_ *world, p *pair) { p.fail() }, [][]int{first, first, second}},
 		"the node stops": {func(w *world, _ *pair) {
 			w.stop()
 			w.wantPending(len(second))

@@ -36,7 +36,7 @@ func (s *scheduler) bundleAhead(done *attempt) *attempt {
 		!s.live(l) || l.epoch != done.epoch || l.inFlight > 0 || len(l.queue) > 0 || s.d.running.Err() != nil {
 		return nil
 	}
-	next, err := s.d.opts.Groups.TakeAhead(done.request.group(), l.key, outbox.TakeOptions{Limit: l.settings.profile.MaxBucketSize, MaxBytes: MaxBatchBytes})
+	next, err := s.d.opts.Groups.TakeAhead(done.request.group(), l.key, outbox.TakeOptions{Limit: l.settings.profile.MaxBucketSize, MaxBytes: s.bytesFor(l)})
 	if err != nil { // the Take in their turn reports it
 		return nil
 	}

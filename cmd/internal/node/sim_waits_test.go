@@ -190,9 +190,9 @@ func TestSim_waitsStrict(t *testing.T) {
 	inCloud(t, func(c *cloud) {
 		const requests = 40
 		for owner, trip := range map[string]time.Duration{c.leader: 0, c.follower: cloudTrip} {
-			account, other := c.account("strict-1", owner), c.account("ok-1", owner)
+			other := c.account("ok-1", owner)
 			for name, n := range map[string]int{alone: requests, batched: 10 * requests} {
-				want := cloudCommit + trip + cloudAnswer
+				account, want := c.account("strict-1", owner), cloudCommit+trip+cloudAnswer
 				takes := func(most time.Duration) {
 					c.post(c.leader, account, name, n)
 					late := c.arrivals(account, n)
@@ -200,7 +200,6 @@ func TestSim_waitsStrict(t *testing.T) {
 						c.t.Errorf("%d events sent by %s, led by %s: a request every %v, want %v to %v", n, owner, c.leader, each, want, most)
 					}
 				}
-				time.Sleep(time.Second)
 				takes(want + cloudAnswer)
 				c.busy(other, func() { takes(want + 2*cloudSync) })
 			}
