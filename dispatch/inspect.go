@@ -29,6 +29,30 @@ func (d *Dispatcher) Busy(ctx context.Context) (n int, err error) {
 	return n, err
 }
 
+// Pressure says which limits of a Dispatcher deliveries wait for. Those of single destinations
+// and the share of retries are not among them.
+type Pressure struct {
+	Slots      bool // MaxInFlight, or its share for large requests
+	Deliveries bool // MaxUnsettled
+	Bytes      bool // MaxInFlightBytes
+	Commits    bool // MaxSettling
+	Unsettled  int  // as Busy returns it
+}
+
+// Pressure returns the current state. The error is that of Busy.
+func (d *Dispatcher) Pressure(ctx context.Context) (p Pressure, err error) {
+	err = d.ask(ctx, func(s *scheduler) {
+		p = Pressure{
+			Slots:      s.all.Exhausted() || s.large.Exhausted(),
+			Deliveries: s.held.Exhausted() || s.all.Waiting() && s.unsettled >= d.opts.MaxUnsettled,
+			Bytes:      s.bytes.Exhausted(),
+			Commits:    s.all.Waiting() && s.settling >= MaxSettling,
+			Unsettled:  s.unsettled,
+		}
+	})
+	return p, err
+}
+
 // Destinations returns the state of the webhooks of profiles, as far as this
 // node delivers to them; others are missing. The error is that of Busy.
 func (d *Dispatcher) Destinations(ctx context.Context, account string, profileIDs []string) (out []event.DestinationState, err error) {

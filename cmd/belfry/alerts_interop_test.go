@@ -70,6 +70,8 @@ func TestInterop_alerts(t *testing.T) {
 
 	// The clocks of nodes on one machine cannot differ: this one has a test of its own.
 	p.seen["BelfryClockOff"] = true
+	// So have those that take a load; TestNode_limitReached shows their metric.
+	p.seen["BelfryLimitReached"], p.seen["BelfryConnectionsClosedEarly"] = true, true
 	checkAlertPage(t, p.rules, p.seen)
 }
 
@@ -283,7 +285,20 @@ tests:
     input_series:
       - {series: 'belfry_cluster_clock_ahead_seconds{instance="n1"}', values: '-9x10'}
       - {series: 'belfry_cluster_clock_ahead_seconds{instance="n2"}', values: '0.2x10'}
+      - {series: 'belfry_limit_reached{instance="n1",limit="slots"}', values: '1 1 1 0 1x20'}
+      - {series: 'belfry_limit_reached{instance="n2",limit="slots"}', values: '0 0 0 1 0x20'}
+      - {series: 'belfry_limit_reached{instance="n2",limit="connections"}', values: '1x20'}
     alert_rule_test:
+      - eval_time: 5m
+        alertname: BelfryLimitReached
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1, limit: slots}
+            exp_annotations: {summary: "n1 is held back by its limit: slots"}
+      - eval_time: 16m
+        alertname: BelfryConnectionsClosedEarly
+        exp_alerts:
+          - exp_labels: {severity: info, instance: n2, limit: connections}
+            exp_annotations: {summary: "n2 has more webhook hosts than it can keep connections to"}
       - eval_time: 5m
         alertname: BelfryClockOff
         exp_alerts:

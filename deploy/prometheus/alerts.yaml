@@ -33,6 +33,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not accept {{ $value | humanize }} events or requests a second"
 
+      - alert: BelfryLimitReached
+        expr: avg_over_time(belfry_limit_reached{limit!="connections"}[5m]) > 0.5
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is held back by its limit: {{ $labels.limit }}"
+
+      - alert: BelfryConnectionsClosedEarly
+        expr: avg_over_time(belfry_limit_reached{limit="connections"}[5m]) > 0.5
+        for: 15m
+        labels: {severity: info}
+        annotations:
+          summary: "{{ $labels.instance }} has more webhook hosts than it can keep connections to"
+
       - alert: BelfryDiskNearlyFull
         expr: belfry_disk_free_bytes < 2 * belfry_disk_reserve_bytes
         for: 1m

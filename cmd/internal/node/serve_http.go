@@ -18,6 +18,7 @@ import (
 	"example.com/belfry/api/console"
 	"example.com/belfry/api/forwarded"
 	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/cmd/internal/node/internal/bottleneck"
 	"example.com/belfry/cmd/internal/node/internal/consistency"
 	"example.com/belfry/cmd/internal/node/internal/destination"
 	"example.com/belfry/cmd/internal/node/internal/intake"
@@ -50,6 +51,10 @@ type quotas struct {
 func (n *Node) serveHTTP() error {
 	n.intake = intake.New(intake.Options{Outcomes: n.dispatcher.Outcomes, Registerer: n.reg})
 	n.run("intake", n.intake.Run)
+	limits := bottleneck.New(bottleneck.Options{
+		Sizes: n.sizes, Dispatcher: n.dispatcher.Pressure, Sender: n.sender.Pressure, Intake: n.intake.Overloaded, Registerer: n.reg, Logger: n.log,
+	})
+	n.run("limits", limits.Run)
 	n.handle(n.questions.Handlers())
 	ready := []api.Check{
 		{Name: "cluster", Run: n.cluster.Ready},
@@ -62,6 +67,7 @@ func (n *Node) serveHTTP() error {
 	warnings := []api.Check{
 		{Name: "disk", Run: func(context.Context) error { return n.disk.Check() }},
 		{Name: "file descriptors", Run: func(context.Context) error { return n.descriptors.Check() }},
+		{Name: "limits", Run: limits.Check},
 	}
 	if n.cfg.EgressProxy != "" {
 		warnings = append(warnings, api.Check{Name: "egress proxy", Run: n.sender.CheckProxy})

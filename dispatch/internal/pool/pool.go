@@ -2,7 +2,11 @@
 // fairly, and the goroutines that send the requests.
 package pool
 
-import "example.com/belfry/dispatch/share"
+import (
+	"slices"
+
+	"example.com/belfry/dispatch/share"
+)
 
 // Kind identifies a pool.
 type Kind int
@@ -58,6 +62,13 @@ func (p *Pool[T]) Used() int { return p.used }
 
 // Waiting reports whether anything waits for a slot.
 func (p *Pool[T]) Waiting() bool { return p.ring.Len() > 0 }
+
+// Exhausted reports whether something waits for a slot, and nothing that waits may have one.
+func (p *Pool[T]) Exhausted() bool {
+	return p.Waiting() && !slices.ContainsFunc(p.ring.items[p.ring.head:], func(a *Account[T]) bool {
+		return p.Admits(a, a.waiting[p.Kind].First().ticket)
+	})
+}
 
 // Room returns how many more slots the account may take.
 func (p *Pool[T]) Room(a *Account[T]) int { return share.Room(a.used[p.Kind], p.used, p.Size) }
