@@ -97,6 +97,40 @@ func (s *stopwatch) take() []time.Duration {
 	return out
 }
 
+// latencies posts events of the accounts with these keys in turns until stop, and returns how long they took to arrive.
+func (c *cluster) latencies(ctx context.Context, hook *stopwatch, keys []string, stop <-chan time.Time) []time.Duration {
+	hook.take()
+	var senders sync.WaitGroup
+	tick := time.NewTicker(fairnessGap / healthyAccounts)
+	defer tick.Stop()
+	sent := 0
+	for n := 0; ; n++ {
+		select {
+		case <-tick.C:
+			sent++
+			senders.Go(func() {
+				var answer any
+				in := map[string]any{"channel": "SMS", "event": "DELIVERY", "payload": map[string]any{"at": time.Now().UnixNano()}}
+				if err := c.as(ctx, keys[n%len(keys)], http.MethodPost, c.nodes[n%3], "/events/1/events", in, &answer); err != nil {
+					c.tb.Error(err)
+				}
+			})
+			continue
+		case <-stop:
+		}
+		senders.Wait()
+		last, cancelLast := context.WithTimeout(ctx, 30*time.Second)
+		defer cancelLast()
+		hook.until(last, func() bool { return len(hook.late) >= sent })
+		return hook.take()
+	}
+}
+
+// quantile is that of sorted durations.
+func quantile(ds []time.Duration, q float64) time.Duration {
+	return ds[int(q*float64(len(ds)-1))].Round(10 * time.Microsecond)
+}
+
 // TestChaosFairness measures, in one run, how long events of ten healthy
 // accounts take from the moment they are posted: alone, while an account gets
 // 20,000 deliveries to a thousand destinations at once, and beside these when
@@ -136,33 +170,7 @@ func TestChaosFairness(t *testing.T) {
 	}
 	makers.Wait()
 
-	measure := func(stop <-chan time.Time) []time.Duration {
-		hook.take()
-		var senders sync.WaitGroup
-		tick := time.NewTicker(fairnessGap / healthyAccounts)
-		defer tick.Stop()
-		sent := 0
-		for n := 0; ; n++ {
-			select {
-			case <-tick.C:
-				sent++
-				senders.Go(func() {
-					var answer any
-					in := map[string]any{"channel": "SMS", "event": "DELIVERY", "payload": map[string]any{"at": time.Now().UnixNano()}}
-					if err := c.as(ctx, keys[n%len(keys)], http.MethodPost, c.nodes[n%3], "/events/1/events", in, &answer); err != nil {
-						t.Error(err)
-					}
-				})
-				continue
-			case <-stop:
-			}
-			senders.Wait()
-			last, cancelLast := context.WithTimeout(ctx, 30*time.Second)
-			defer cancelLast()
-			hook.until(last, func() bool { return len(hook.late) >= sent })
-			return hook.take()
-		}
-	}
+	measure := func(stop <-chan time.Time) []time.Duration { return c.latencies(ctx, hook, keys, stop) }
 	alone := measure(time.After(fairnessRun))
 	var backlog []map[string]any
 	for range 10 {
@@ -186,9 +194,7 @@ func TestChaosFairness(t *testing.T) {
 		hung += n
 	}
 	hook.mu.Unlock()
-	p := func(ds []time.Duration, q float64) time.Duration {
-		return ds[int(q*float64(len(ds)-1))].Round(10 * time.Microsecond)
-	}
+	p := quantile
 	for _, q := range []float64{0.5, 0.9, 0.99} {
 		t.Logf("p%.0f from the post to the arrival: %v alone (%d events), %v beside %d destinations that hang (%d events, %d hanging requests): ratio %.2f",
 			100*q, p(alone, q), len(alone), p(beside, q), hangingHooks, len(beside), hung, float64(p(beside, q))/float64(p(alone, q)))
