@@ -28,6 +28,7 @@ type Group struct {
 	first    *Group // of the node; it may be this one
 	log      hclog.Logger
 	self     raft.ServerID
+	selfAddr raft.ServerAddress // see ServerAddr
 	raft     *raft.Raft
 	machine  *machine
 	acks     *acks
@@ -147,6 +148,7 @@ func (n *Node) openGroup(spec GroupSpec, founders []model.Founder) (g *Group, er
 	if err != nil {
 		return nil, err
 	}
+	g.selfAddr = raft.ServerAddress(transport.RaftAddress(string(g.self), stream.Addr().String()))
 	g.trans = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: stream, MaxPool: 3, Timeout: rpcTimeout(n.o.HeartbeatTimeout), Logger: raftLogger{log.Named("net")}, MsgpackUseNewTimeFormat: true,
 		ServerAddressProvider: g,
@@ -189,9 +191,8 @@ func (g *Group) logFailed(err error) {
 // ServerAddr makes raft dial a server by its identity and not only by its
 // address; see transport.RaftAddress. It is for raft.
 func (g *Group) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
-	self := raft.ServerAddress(transport.RaftAddress(string(id), string(g.trans.LocalAddr())))
 	if id == g.self { // raft asks for it with every answer, also before this node is a member
-		return self, nil
+		return g.selfAddr, nil
 	}
 	var addr string
 	// The configuration of the first group is the first to have a new address.

@@ -69,9 +69,7 @@ func (g *Group) untilLeader(ctx context.Context, try func() error) error {
 }
 
 func (g *Group) until(ctx context.Context, limit time.Duration, try func() error) error {
-	giveUp := time.NewTimer(limit)
-	defer giveUp.Stop()
-	delay := firstRetry
+	end, delay := time.Now().Add(limit), firstRetry
 	for {
 		changed := g.LeaderChanged()
 		err := try()
@@ -88,7 +86,7 @@ func (g *Group) until(ctx context.Context, limit time.Duration, try func() error
 		select {
 		case <-changed:
 		case <-again.C:
-		case <-giveUp.C:
+		case <-time.After(time.Until(end)):
 			again.Stop()
 			return e
 		case <-ctx.Done():

@@ -132,7 +132,7 @@ func (t *Transport) do(ctx context.Context, rt *http.Transport, to peer, method 
 		return nil, t.lost(sent.Load(), to.addr, err)
 	}
 	defer resp.Body.Close()
-	reply, err := io.ReadAll(io.LimitReader(resp.Body, t.o.MaxBody+1))
+	reply, err := t.readAll(io.LimitReader(resp.Body, t.o.MaxBody+1), resp.ContentLength)
 	if err != nil {
 		return nil, t.lost(true, to.addr, err)
 	}
@@ -151,6 +151,16 @@ func (t *Transport) do(ctx context.Context, rt *http.Transport, to peer, method 
 	default:
 		return nil, model.Errorf(model.CodeUnknownOutcome, "a peer returned status %d", resp.StatusCode)
 	}
+}
+
+// readAll reads a body, with one allocation if its length is known and allowed.
+func (t *Transport) readAll(body io.Reader, length int64) ([]byte, error) {
+	if length < 0 || length > t.o.MaxBody {
+		return io.ReadAll(body)
+	}
+	b := make([]byte, length)
+	_, err := io.ReadFull(body, b)
+	return b, err
 }
 
 func (t *Transport) lost(sent bool, addr string, err error) error {
@@ -186,7 +196,7 @@ func (t *Transport) serve(w http.ResponseWriter, r *http.Request) {
 		t.fail(w, model.Errorf(model.CodeUnavailable, "%s %q", noMethod, method))
 		return
 	}
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, t.o.MaxBody))
+	body, err := t.readAll(http.MaxBytesReader(w, r.Body, t.o.MaxBody), r.ContentLength)
 	if err != nil {
 		code := model.CodeUnavailable
 		if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
