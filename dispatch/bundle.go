@@ -15,7 +15,7 @@ import (
 // INV dispatch-bundle-recorded: the webhook-id of a request is on record for
 // each of its deliveries, unless it is a single delivery's own id.
 func (s *scheduler) bundle(a *attempt) {
-	s.settle.send(a.request.group(), finding{bundle: s.awaitBundle(a)})
+	s.settle.send(a.request.group(), finding{bundle: s.awaitBundle(a), chained: a.lane.settings.order != outbox.OrderNone})
 }
 
 func (s *scheduler) awaitBundle(a *attempt) *attempt {

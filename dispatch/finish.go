@@ -44,7 +44,8 @@ func (s *scheduler) finish(a *attempt) {
 			s.part(a)
 		} else {
 			s.notePostponed(a)
-			s.propose(a.request.group(), finding{settlements: a.settlements, bundle: s.bundleAhead(a), patient: l.settings.order == outbox.OrderNone})
+			ordered := l.settings.order != outbox.OrderNone
+			s.propose(a.request.group(), finding{settlements: a.settlements, bundle: s.bundleAhead(a), patient: !ordered, chained: ordered})
 		}
 	}
 	s.makeReady(l)

@@ -11,8 +11,8 @@ import (
 
 const (
 	// MaxSettleBatch is how many settlements and members of bundles one command
-	// carries, unless a single request has more deliveries. Commands that no
-	// request waits for go one at a time, so it also limits how fast outcomes are
+	// carries, unless a single request has more deliveries. Commands for
+	// unordered lanes go one at a time, so it also limits how fast outcomes are
 	// settled where commits are slow.
 	MaxSettleBatch = 2048
 	// MaxSettling is how many outcomes may wait to be settled before nothing
@@ -25,7 +25,7 @@ const (
 	SettleSpacing = 20 * time.Millisecond
 	maxLingering  = 64
 
-	// A finding that a request waits for is proposed overlapAfter after the last command, even
+	// A finding of an ordered lane is proposed overlapAfter after the last command, even
 	// if that is unanswered, unless maxOverlap are. Where commits are faster, none overlap.
 	overlapAfter = 2 * time.Millisecond
 	maxOverlap   = 4
@@ -40,6 +40,7 @@ type finding struct {
 	settlements []outbox.Settlement
 	bundle      *attempt
 	patient     bool // no request waits for its commit
+	chained     bool // it is of an ordered lane, whose rate is one request for each commit
 }
 
 func (f finding) size() int {
@@ -71,7 +72,7 @@ func (g *group) add(f finding) {
 // settler proposes outcomes and bundles. While one command is in flight the
 // next ones gather, so commands grow with the load. Outcomes that nothing waits
 // for also gather until spacing has passed since the last answer: each command is
-// a round of the log on every node. The others do not wait for a slow commit.
+// a round of the log on every node. Ordered lanes do not wait for a slow commit.
 //
 // Commands in flight concern different deliveries (dispatch-taken-once), so their
 // order in the log does not matter. Their answers are passed on in the order of the
@@ -89,7 +90,7 @@ type settler struct {
 	spacing  time.Duration
 
 	in    chan finding  // the capacity covers MaxUnsettled
-	hurry chan struct{} // in has a finding that is not patient
+	hurry chan struct{} // in has a finding that is chained
 	done  func(settledGroup)
 
 	flights  []*flight // oldest first
@@ -108,7 +109,7 @@ type flight struct {
 // send passes on a finding. It never blocks.
 func (s *settler) send(f finding) {
 	s.in <- f
-	if !f.patient {
+	if f.chained {
 		select {
 		case s.hurry <- struct{}{}:
 		default:

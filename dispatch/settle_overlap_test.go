@@ -37,7 +37,7 @@ func (h *heldCommands) Propose(ctx context.Context, cmd []byte) (uint64, []byte,
 	}
 }
 
-// Only what a request waits for overlaps a slow commit, up to maxOverlap commands, and the
+// Only a finding of an ordered lane overlaps a slow commit, up to maxOverlap commands, and the
 // answers keep their order.
 func TestSettle_overlap(t *testing.T) {
 	t.Parallel()
@@ -56,8 +56,8 @@ func TestSettle_overlap(t *testing.T) {
 		defer cancel()
 		left := make(chan int)
 		go func() { left <- s.run(ctx) }()
-		send := func(id string, patient bool) {
-			s.send(finding{settlements: []outbox.Settlement{{DeliveryID: id, Status: event.StatusDelivered}}, patient: patient})
+		send := func(id string, chained bool) {
+			s.send(finding{settlements: []outbox.Settlement{{DeliveryID: id, Status: event.StatusDelivered}}, patient: !chained, chained: chained})
 		}
 		after := func(d time.Duration, commands int, answers ...string) {
 			t.Helper()
@@ -65,24 +65,24 @@ func TestSettle_overlap(t *testing.T) {
 				t.Fatalf("%d commands and answers for %v, want %d and %v", len(group.answers), answered, commands, answers)
 			}
 		}
-		send("a", true)
+		send("a", false)
 		after(0, 1)
-		send("b", true)
+		send("b", false)
 		after(time.Second, 1)
-		send("c", false)
+		send("c", true)
 		after(0, 2)
 		for n := 3; n <= maxOverlap; n++ {
-			send("d", false)
+			send("d", true)
 			after(overlapAfter-1, n-1)
 			after(1, n)
 		}
-		send("e", false)
+		send("e", true)
 		after(time.Second, maxOverlap)
 		close(group.answers[1])
 		after(time.Second, maxOverlap)
 		close(group.answers[0])
 		after(0, maxOverlap+1, "a", "b", "c")
-		send("f", true)
+		send("f", false)
 		cancel()
 		if n := <-left; n != maxOverlap {
 			t.Errorf("%d settlements are left, want %d", n, maxOverlap)
