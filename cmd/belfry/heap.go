@@ -14,7 +14,11 @@ const (
 	// lets it be as much as what is live, so with a backlog of millions a node
 	// would take twice the memory that it needs.
 	heapHeadroom = 64 << 20
-	heapInterval = 2 * time.Second
+	// stackHeadroom is how much garbage a busy node may hold for each byte of its stacks, if that
+	// is more. They grow with its connections, and so does the work of a collection. A backlog,
+	// which has few pointers, adds to neither.
+	stackHeadroom = 3
+	heapInterval  = 2 * time.Second
 	// busyBytes allocated within heapInterval make a node busy. Its small heap may then
 	// use the headroom too, instead of being collected twenty times a second.
 	busyBytes = 8 << 20
@@ -26,15 +30,15 @@ const (
 
 // gcPercent is the growth of the heap over what is live, in percent, at which
 // the collector runs next.
-func gcPercent(live uint64, busy bool) int {
-	most := uint64(idleGCPercent)
+func gcPercent(live, stacks uint64, busy bool) int {
+	most, headroom := uint64(idleGCPercent), uint64(heapHeadroom)
 	if busy {
-		most = busyGCPercent
+		most, headroom = busyGCPercent, max(headroom, stackHeadroom*stacks)
 	}
-	return int(max(minGCPercent, min(most, 100*heapHeadroom/max(1, live))))
+	return int(max(minGCPercent, min(most, 100*headroom/max(1, live))))
 }
 
-// paceHeap keeps the garbage within heapHeadroom until ctx ends. It does
+// paceHeap keeps the garbage within its headroom until ctx ends. It does
 // nothing where the operator has set GOGC.
 func paceHeap(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
@@ -42,7 +46,7 @@ func paceHeap(ctx context.Context) {
 	}
 	tick := time.NewTicker(heapInterval)
 	defer tick.Stop()
-	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
+	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
 	var allocated uint64 // at the last tick
 	busy, collected := false, nextCollection()
 	for now := idleGCPercent; ; {
@@ -60,7 +64,7 @@ func paceHeap(ctx context.Context) {
 		if busy = total-allocated > busyBytes || busy && !ticked; ticked {
 			allocated = total
 		}
-		if p := gcPercent(sample[0].Value.Uint64(), busy); p != now {
+		if p := gcPercent(sample[0].Value.Uint64(), sample[2].Value.Uint64(), busy); p != now {
 			debug.SetGCPercent(p)
 			now = p
 		}
