@@ -138,7 +138,7 @@ func (s *Store) Event(account, eventID string) ([]Delivery, error) {
 }
 
 // recent finds the deliveries of an event whose rows or byEvent entries are not
-// in the file yet: about a second's worth. For some, only the file knows which
+// in the file yet: a few seconds' worth. For some, only the file knows which
 // event they belong to.
 func (s *Store) recent(account, eventID string) (found, nameless []rowCopy) {
 	s.eachUnwritten(account, func(r *row) {

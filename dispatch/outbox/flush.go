@@ -20,6 +20,8 @@ type write struct {
 	// named: key is the sequence number of a delivery; its byEvent key has to
 	// be read from the file.
 	named bool
+	// nameless: the delivery that is deleted has no byEvent key.
+	nameless bool
 }
 
 // flushBatch is the net difference between two states.
@@ -46,7 +48,7 @@ var empty = []byte{}
 // INV outbox-flush-exact: a batch brings the file to the exact state at its
 // index.
 func (st *state) capture() *flushBatch {
-	b := &flushBatch{index: st.applied}
+	b := &flushBatch{index: st.applied, writes: make([]write, 0, len(st.dirtyRows)+len(st.dirtyReceipts))}
 	put := func(bucket, k, v []byte) { b.writes = append(b.writes, write{bucket: bucket, key: k, value: v}) }
 	for _, e := range st.dirtyEvents {
 		e.flags &^= dirty
@@ -100,21 +102,34 @@ func (st *state) capture() *flushBatch {
 	if st.levelTwo() {
 		st.captureParts(b, put)
 	}
-	// In file order, so that the tree is walked once.
-	slices.SortStableFunc(b.writes, func(x, y write) int {
-		return cmp.Or(bytes.Compare(x.bucket, y.bucket), bytes.Compare(x.key, y.key))
-	})
 	return b
 }
 
+// sorted returns the writes in file order, so that each tree is walked once. Those of one key keep theirs.
+func (b *flushBatch) sorted() []int {
+	order := make([]int, len(b.writes))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortFunc(order, func(i, j int) int {
+		x, y := &b.writes[i], &b.writes[j]
+		if c := bytes.Compare(x.bucket, y.bucket); c != 0 {
+			return c
+		}
+		return cmp.Or(bytes.Compare(x.key, y.key), i-j)
+	})
+	return order
+}
+
 func (st *state) captureRow(b *flushBatch, put func(bucket, k, v []byte), r *row) {
+	if r.flags&(gone|onDisk) == gone {
+		return
+	}
 	k := seqKey(r.seq)
 	if r.flags&gone != 0 {
-		if r.flags&onDisk != 0 {
-			put(bucketDeliveries, k, nil)
-			put(bucketProgress, k, nil)
-			r.flags &^= onDisk
-		}
+		b.writes = append(b.writes, write{bucket: bucketDeliveries, key: k, nameless: r.ev.receipt != 0 && !r.named()})
+		put(bucketProgress, k, nil)
+		r.flags &^= onDisk
 		return
 	}
 	isNew := r.flags&onDisk == 0
@@ -211,7 +226,7 @@ func (s *Store) write(batches []*flushBatch) error {
 					return err
 				}
 			}
-			for i := range b.writes {
+			for _, i := range b.sorted() {
 				if err := b.writes[i].do(tx); err != nil {
 					return err
 				}
@@ -252,7 +267,7 @@ func (w *write) do(tx *bolt.Tx) error {
 		p.webhookID = old.webhookID
 		value = encodeProgress(p)
 	case value == nil:
-		if string(w.bucket) == string(bucketDeliveries) {
+		if string(w.bucket) == string(bucketDeliveries) && !w.nameless {
 			if err := deleteByEvent(tx, w.key); err != nil {
 				return err
 			}
@@ -263,7 +278,27 @@ func (w *write) do(tx *bolt.Tx) error {
 	return bucket.Put(key, appendChecksum(value, key, value))
 }
 
-// Run flushes about once a second, and at once when the unwritten changes
+const (
+	// ticksPerFlush is how often in a FlushInterval Run looks at what has changed.
+	ticksPerFlush = 5
+	// flushRows changed deliveries are flushed at the next tick. Each may dirty pages of its own,
+	// which the transaction holds in memory.
+	flushRows = 8192
+)
+
+func (s *Store) tick() *time.Ticker {
+	return time.NewTicker(max(1, s.opts.FlushInterval/ticksPerFlush))
+}
+
+// flushDue reports whether to flush so many ticks after the last flush. Each one writes the events
+// that are in flight, and the next deletes them again, so fewer flushes write less.
+func (s *Store) flushDue(ticks int) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return ticks >= ticksPerFlush || len(s.st.dirtyRows) >= flushRows
+}
+
+// Run flushes every FlushInterval, sooner when many deliveries have changed, and at once when the unwritten changes
 // exceed DefaultUnwritten or half of the memory budget, until ctx ends; then
 // once more. A failed flush is logged and repeated with the next tick: the raft
 // log still has everything. Run also moves remembered event ids to files.
@@ -278,17 +313,22 @@ func (s *Store) Run(ctx context.Context) error {
 			cancel(err)
 		}
 	}()
-	t := time.NewTicker(s.opts.FlushInterval)
+	t := s.tick()
 	defer t.Stop()
-	for {
+	for ticks := 0; ; {
 		select {
 		case <-ctx.Done():
 			return errors.Join(<-idsDone, s.Flush())
 		case <-t.C:
+			if ticks++; !s.flushDue(ticks) {
+				continue
+			}
 		case <-s.wantFlush:
 		}
+		ticks = 0
 		if err := s.Flush(); err != nil {
 			s.log.Error("outbox flush failed; changes stay in memory, will retry", "error", err)
+			ticks = ticksPerFlush
 		}
 	}
 }

@@ -48,7 +48,7 @@ func (s *Store) runIDs(ctx context.Context) error {
 	if err := s.verifyFiles(ctx); err != nil {
 		return err
 	}
-	t := time.NewTicker(s.opts.FlushInterval)
+	t := s.tick()
 	defer t.Stop()
 	for {
 		select {

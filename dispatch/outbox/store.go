@@ -27,7 +27,7 @@ const (
 	// DefaultUnwritten is how many bytes wait for the next flush; beyond that
 	// one begins at once. A running flush takes several times as much memory.
 	DefaultUnwritten     = 8 << 20
-	DefaultFlushInterval = time.Second
+	DefaultFlushInterval = 5 * time.Second
 	// MaxReceipts is how many settled event ids are remembered below feature
 	// level 2. It is part of the replicated rules: equal on all nodes.
 	MaxReceipts = 1_000_000

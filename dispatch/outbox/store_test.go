@@ -252,13 +252,25 @@ func TestStore_runFlushes(t *testing.T) {
 		if got := s.Stats().FlushedIndex; got != 1 {
 			t.Errorf("flushed after an interval: got index %d, want 1", got)
 		}
+		for _, n := range []int{flushRows - 1, 1} {
+			many := make([]string, n)
+			for i := range many {
+				many[i] = fmt.Sprint(n, "-", i)
+			}
+			d.accept(testEpoch, given(many[0]), 1, time.Hour, many...)
+			time.Sleep(DefaultFlushInterval / ticksPerFlush)
+			synctest.Wait()
+			if got := s.Stats().FlushedIndex; (got == 3) != (n == 1) || got == 2 {
+				t.Errorf("flushed a tick after %d more deliveries: got index %d", n, got)
+			}
+		}
 		d.accept(testEpoch, given("b"), 1, time.Hour, "b1")
 		cancel()
 		if err := <-ended; err != nil {
 			t.Error(err)
 		}
-		if got := s.Stats().FlushedIndex; got != 2 {
-			t.Errorf("flushed at the end: got index %d, want 2", got)
+		if got := s.Stats().FlushedIndex; got != 4 {
+			t.Errorf("flushed at the end: got index %d, want 4", got)
 		}
 	})
 }
