@@ -6,8 +6,9 @@
 //   - Rounds. Only so many posts start for each pass through the runtime's run queue. That keeps
 //     the queue, in which raft waits too, short. With an idle processor a pass takes no time.
 //   - Debt. Once the node has accepted a burst more deliveries than it has finished, it accepts one
-//     for each that it finishes. The debt is dropped when processors are idle or nothing finishes:
-//     then the deliveries wait for something else, such as their receivers.
+//     for each that it finishes, and slightly fewer until the debt is down to a quarter. The debt is
+//     dropped when processors are idle or nothing finishes: then the deliveries wait for something
+//     else, such as their receivers.
 //
 // INV intake-only-processors: a post waits only while the processors are busy, or for the few samples that tell.
 package intake
@@ -38,6 +39,9 @@ const (
 	roundCost = 256
 	// burstDeliveries is the debt allowed for each processor: a few seconds of work.
 	burstDeliveries = 8192
+	// While posts wait for the debt, one outcome in repayEvery lowers what is allowed, down to
+	// 1/standingPart. A backlog that stands only costs time, connections and writes of the outbox.
+	repayEvery, standingPart = 8, 4
 
 	// sampleEvery is how often the processors are looked at, from half of the allowed debt on.
 	sampleEvery = 5 * time.Millisecond
@@ -87,6 +91,8 @@ type Gate struct {
 	inside       int // cost of the posts between Enter and Leave
 	debt         int
 	paid         uint64 // outcomes that debt accounts for
+	repaid       int    // outcomes while posts waited for the debt
+	repaidAt     time.Time
 	queue        queue
 	refusedAt    time.Time
 	stopped      bool
@@ -191,10 +197,12 @@ func (g *Gate) refuse() error {
 
 // open reports whether a post may start. Posts in progress count as debt, or all that wait would
 // start before the first has ended. They never close the gate alone: they may wait for the disk.
-func (g *Gate) open() bool { return g.room > 0 && g.debt+min(g.inside, g.burst/2) < g.burst }
+func (g *Gate) open() bool { return g.room > 0 && g.debt+min(g.inside, g.allowed()/2) < g.allowed() }
+
+func (g *Gate) allowed() int { return max(g.burst/standingPart, g.burst-g.repaid/repayEvery) }
 
 // watched reports whether the debt is so high that it may close the gate.
-func (g *Gate) watched() bool { return g.debt >= g.burst/2 }
+func (g *Gate) watched() bool { return g.debt >= g.allowed()/2 }
 
 func (g *Gate) start(cost int) {
 	g.inside += cost
@@ -204,8 +212,15 @@ func (g *Gate) start(cost int) {
 }
 
 func (g *Gate) pay() {
-	n := g.outcomes()
-	g.debt, g.paid = max(0, g.debt-int(n-g.paid)), n //nolint:gosec // the difference of two readings
+	total := g.outcomes()
+	n := int(total - g.paid) //nolint:gosec // the difference of two readings
+	g.debt, g.paid = max(0, g.debt-n), total
+	switch {
+	case g.queue.len > 0 && g.watched():
+		g.repaid, g.repaidAt = min(g.repaid+n, repayEvery*g.burst), time.Now()
+	case g.repaid > 0 && time.Since(g.repaidAt) >= overloadedFor:
+		g.repaid = 0
+	}
 }
 
 func (g *Gate) signal() {

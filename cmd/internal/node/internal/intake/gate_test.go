@@ -70,8 +70,8 @@ func (n *node) post(account string, events int, c *tally) {
 		c.refused.Add(int64(events))
 		return
 	}
-	if waited := int64(time.Since(began)); waited > c.longest.Load() {
-		c.longest.Store(waited)
+	for waited, was := int64(time.Since(began)), c.longest.Load(); waited > was && !c.longest.CompareAndSwap(was, waited); {
+		was = c.longest.Load()
 	}
 	time.Sleep(5 * time.Millisecond) // the commit
 	n.pending.Add(int64(events))
@@ -99,7 +99,7 @@ func TestGate_overload(t *testing.T) {
 		n.post("earlier", burstDeliveries, &tally{})
 		many, large, small := n.flood("many", 3000, 20, time.Minute), n.flood("large", 1500, 200, time.Minute), n.flood("small", 50, 1, time.Minute)
 		time.Sleep(time.Minute)
-		if finished, pending := n.finished.Load(), n.pending.Load(); finished < 119_000 || pending > burstDeliveries+roundCost {
+		if finished, pending := n.finished.Load(), n.pending.Load(); finished < 119_000 || pending > burstDeliveries/standingPart+roundCost {
 			t.Errorf("%d deliveries are finished and %d pending", finished, pending)
 		}
 		if err := testutil.GatherAndCompare(n.reg, strings.NewReader(`
@@ -117,9 +117,12 @@ belfry_intake_overloaded 1
 			t.Errorf("an account that sends little had %d events refused, and waited up to %s", small.refused.Load(), time.Duration(small.longest.Load()))
 		}
 		time.Sleep(overloadedFor)
-		var after tally
-		if n.post("many", 1000, &after); n.Overloaded() || n.pending.Load() != 1000 || after.longest.Load() > 0 {
-			t.Errorf("afterwards: overloaded %t, %d pending, a wait of %d ns", n.Overloaded(), n.pending.Load(), after.longest.Load())
+		if n.Overloaded() || n.pending.Load() > 0 {
+			t.Errorf("afterwards: overloaded %t, %d pending", n.Overloaded(), n.pending.Load())
+		}
+		burst := n.flood("many", 7000, 100, time.Second)
+		if n.clients.Wait(); burst.longest.Load() > int64(2*sampleEvery) {
+			t.Errorf("the next burst waited for %s", time.Duration(burst.longest.Load()))
 		}
 	})
 }
