@@ -204,7 +204,7 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 		return nil, err
 	}
 	if o.Highest {
-		if err := search(ctx, o, r.subjects); err != nil {
+		if err := search(ctx, r.subjects); err != nil {
 			return nil, err
 		}
 		return newSearchReport(o.Load, r.subjects), nil

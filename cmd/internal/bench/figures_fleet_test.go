@@ -108,7 +108,7 @@ func TestFigures_overload(t *testing.T) {
 			must(0, all.open(t.Context(), o))
 			s, highest := all.subjects[0], *knownHighest
 			if highest == 0 {
-				must(0, search(t.Context(), o, all.subjects))
+				must(0, search(t.Context(), all.subjects))
 				found := newSearchReport(o.Load, all.subjects).Belfry
 				writeSteps(os.Stdout, "belfry", found)
 				if highest = found.Rate; highest == 0 {

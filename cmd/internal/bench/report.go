@@ -57,9 +57,10 @@ func (r Refusal) String() string {
 
 // Round is what was measured in one round, or in all.
 type Round struct {
-	// Rate is that of a step of a search, and Failure why it did not hold.
+	// Rate is that of a step of a search, and Failure why it did not hold, or why it is Ignored.
 	Rate    int    `json:"rate,omitempty"`
 	Failure string `json:"failure,omitempty"`
+	Ignored bool   `json:"ignored,omitempty"`
 
 	// Accepted and Refused count events; Refusal is the first reason.
 	Accepted int      `json:"accepted"`

@@ -82,7 +82,9 @@ func (b *bench) round(ctx context.Context, s *subject, p plan) (Round, error) {
 	}
 	if p.leadIn > 0 {
 		pause(ctx, p.leadIn)
+		unaccepted := before.unaccepted // what is delayed in the lead-in delays the rest
 		before = s.sample(ctx)
+		before.unaccepted = unaccepted
 	}
 	posters.Wait()
 	stop()

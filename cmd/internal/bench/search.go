@@ -1,8 +1,10 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"math"
+	"slices"
 	"time"
 )
 
@@ -25,7 +27,9 @@ const (
 // bounds returns the highest rate of the steps that held, and the lowest that did not; 0: none.
 func bounds(steps []Round) (held, failed int) {
 	for _, s := range steps {
-		if s.Failure == "" {
+		if s.Ignored {
+			continue
+		} else if s.Failure == "" {
 			held = max(held, s.Rate)
 		} else if failed == 0 || s.Rate < failed {
 			failed = s.Rate
@@ -39,9 +43,9 @@ func nextRate(first int, steps []Round) int {
 	held, failed := bounds(steps)
 	var next float64
 	switch lo, hi := float64(held), float64(failed); {
-	case len(steps) == 0:
+	case len(steps) >= maxSteps:
+	case held == 0 && failed == 0:
 		return first
-	case len(steps) == maxSteps:
 	case failed == 0:
 		next = min(math.Ceil(lo*searchGrowth), MaxObjects)
 	case held == 0:
@@ -55,25 +59,81 @@ func nextRate(first int, steps []Round) int {
 	return int(next)
 }
 
-// search finds the highest rate of each subject. They take turns by step, after the warm-up.
-func search(ctx context.Context, o Options, subjects []*subject) error {
-	ledgers := make([][]*ledger, len(subjects))
-	for goesOn := true; goesOn; {
-		goesOn = false
-		for i, s := range subjects {
-			p := o.plan()
-			if p.rate, p.step = nextRate(p.rate, s.rounds[1:]), true; p.rate == 0 {
-				continue
-			}
-			o.Progress("step %d: %s at %d events/s", len(s.rounds), s.name, p.rate)
-			if err := s.measure(ctx, p); err != nil {
-				return err
-			}
-			ledgers[i], goesOn = append(ledgers[i], s.receiver.ledger.Load()), true
+// searcher is a subject during a search.
+type searcher struct {
+	*subject
+	ledgers []*ledger // of its steps
+	cold    bool      // its connections were closed
+}
+
+func (s *searcher) nextRate() int { return nextRate(s.plan().rate, s.rounds[1:]) }
+
+func (s *searcher) step(ctx context.Context, rate int) (*Round, error) {
+	s.Progress("step %d: %s at %d events/s", len(s.rounds), s.name, rate)
+	p := s.plan()
+	p.rate, p.step = rate, true
+	err := s.measure(ctx, p)
+	s.ledgers = append(s.ledgers, s.receiver.ledger.Load())
+	return &s.rounds[len(s.rounds)-1], err
+}
+
+// turn makes one step. If the file descriptors do not suffice for the connections of all
+// subjects, it closes those of the others and makes all its remaining steps.
+func (s *searcher) turn(ctx context.Context, all []*searcher) error {
+	alone := s.cold
+	if s.cold {
+		s.closeOthers(all)
+		held, _ := bounds(s.rounds[1:])
+		r, err := s.step(ctx, cmp.Or(held, s.nextRate()))
+		if err != nil {
+			return err
+		}
+		s.cold, r.Ignored, r.Failure = false, true, "warm-up"
+	}
+	for rate := s.nextRate(); rate != 0; rate = s.nextRate() {
+		r, err := s.step(ctx, rate)
+		if err != nil {
+			return err
+		}
+		if r.Unaccepted > 0 && s.closeOthers(all) {
+			alone, r.Unaccepted, r.Ignored, r.Failure = true, 0, true, "ignored: too few file descriptors to keep both connected"
+		}
+		if !alone {
+			break
 		}
 	}
-	for i, s := range subjects { // what was late in its step is not lost
-		for n, l := range ledgers[i] {
+	return nil
+}
+
+// closeOthers reports whether another subject had connections.
+func (s *searcher) closeOthers(all []*searcher) (closed bool) {
+	for _, other := range all {
+		if other != s && !other.cold {
+			other.receiver.closeIdle()
+			other.cold, closed = true, true
+		}
+	}
+	return closed
+}
+
+// search finds the highest rate of each subject. They take turns by step, after the warm-up.
+func search(ctx context.Context, subjects []*subject) error {
+	var all []*searcher
+	for _, s := range subjects {
+		all = append(all, &searcher{subject: s})
+	}
+	for slices.ContainsFunc(all, func(s *searcher) bool { return s.nextRate() != 0 }) {
+		for _, s := range all {
+			if s.nextRate() == 0 {
+				continue
+			}
+			if err := s.turn(ctx, all); err != nil {
+				return err
+			}
+		}
+	}
+	for _, s := range all { // what was late in its step is not lost
+		for n, l := range s.ledgers {
 			l.await(ctx, s.Patience)
 			late, step := l.round(), &s.rounds[1+n]
 			step.Delivered, step.Lost, step.Repeated = late.Delivered, late.Lost, late.Repeated

@@ -18,6 +18,7 @@ type queue struct {
 	rate     int           // events a second
 	limit    time.Duration // of the backlog, beyond which it refuses; 0: none
 	delay    time.Duration // of every delivery
+	starves  int           // the post at which the receiver is out of file descriptors
 
 	mu   sync.Mutex
 	free time.Time
@@ -27,6 +28,9 @@ type queue struct {
 func (q *queue) RoundTrip(req *http.Request) (*http.Response, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	if q.starves--; q.starves == 0 {
+		q.receiver.unaccepted.Add(1)
+	}
 	if q.free.Before(time.Now()) {
 		q.free = time.Now()
 	}
@@ -54,10 +58,11 @@ func TestSearch(t *testing.T) {
 		lo, hi  int
 		text    string
 	}{
-		"falls behind":    {&queue{rate: 300}, 285, 315, "the backlog grew"},
-		"below the start": {&queue{rate: 50}, 47, 53, "p99 above 1s"},
-		"refuses":         {&queue{rate: 300, limit: 10 * time.Millisecond}, 280, 301, "with status 429 and Retry-After"},
-		"always late":     {&queue{rate: 300, delay: 2 * stepPatience}, 0, 0, "no rate held for belfry"},
+		"falls behind":       {&queue{rate: 300}, 285, 315, "the backlog grew"},
+		"below the start":    {&queue{rate: 50}, 47, 53, "p99 above 1s"},
+		"refuses":            {&queue{rate: 300, limit: 10 * time.Millisecond}, 280, 301, "with status 429 and Retry-After"},
+		"out of descriptors": {&queue{rate: 300, starves: 1000}, 285, 315, "warm-up"},
+		"always late":        {&queue{rate: 300, delay: 2 * stepPatience}, 0, 0, "no rate held for belfry"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -67,7 +72,7 @@ func TestSearch(t *testing.T) {
 					Highest: true, Duration: 5 * time.Second, Patience: time.Minute, Progress: func(string, ...any) {},
 				}
 				subjects, began := []*subject{tt.cluster.subject(o), (&queue{rate: 200}).subject(o)}, time.Now()
-				if err := search(t.Context(), o, subjects); err != nil {
+				if err := search(t.Context(), subjects); err != nil {
 					t.Fatal(err)
 				}
 				r := newSearchReport(o.Load, subjects)
@@ -76,7 +81,7 @@ func TestSearch(t *testing.T) {
 				_, err := json.Marshal(r)
 				b := r.Belfry
 				if err != nil || b.Rate < tt.lo || b.Rate > tt.hi || r.Reference.Rate < 190 || r.Reference.Rate > 210 || r.Ratio != float64(b.Rate)/float64(r.Reference.Rate) ||
-					b.Lost+b.Repeated != 0 || b.Delivered != b.Accepted || !strings.Contains(table.String(), tt.text) || time.Since(began) > 2*time.Minute {
+					b.Lost+b.Repeated+b.Unaccepted != 0 || b.Delivered != b.Accepted || !strings.Contains(table.String(), tt.text) || time.Since(began) > 2*time.Minute {
 					t.Errorf("%v after %s:\n%s", err, time.Since(began), &table)
 				}
 			})
