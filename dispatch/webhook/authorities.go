@@ -5,6 +5,9 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"fmt"
+	"time"
+
+	"example.com/belfry/dispatch/internal/cache"
 )
 
 // Authorities vouch for the receivers of a destination, beside those of the node.
@@ -40,11 +43,37 @@ func (a *Authorities) id() string {
 	return a.key
 }
 
+// At most maxJoined pools of certificates are kept, for joinedIdle after their last use. With the
+// system's authorities each takes 30 KB.
+const (
+	maxJoined  = 256
+	joinedIdle = time.Minute
+)
+
+// joinedRoots caches the results of join.
+type joinedRoots = cache.Expiring[joinKey, *x509.CertPool]
+
+type joinKey struct {
+	authorities string
+	roots       *x509.CertPool
+}
+
+// trusted returns the node's authorities with those of a destination.
+func (d *dialer) trusted(a *Authorities) *x509.CertPool {
+	key := joinKey{a.id(), d.roots.Load()}
+	if a == nil {
+		return key.roots
+	}
+	pool, ok := d.joined.Get(key)
+	if !ok {
+		pool = a.join(key.roots)
+		d.joined.Add(key, pool)
+	}
+	return pool
+}
+
 // join adds the authorities to a copy of a pool; a nil pool is the system's.
 func (a *Authorities) join(pool *x509.CertPool) *x509.CertPool {
-	if a == nil {
-		return pool
-	}
 	if pool != nil {
 		pool = pool.Clone()
 	} else {

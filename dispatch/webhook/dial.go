@@ -36,6 +36,7 @@ type dialer struct {
 	blocked prometheus.Counter
 
 	roots      atomic.Pointer[x509.CertPool] // nil: the system's
+	joined     *joinedRoots
 	gate       *handshake.Gate
 	handshakes *prometheus.CounterVec
 
@@ -245,6 +246,11 @@ func (s *source) connectTLS(ctx context.Context, cfg *tls.Config, wanted func() 
 	})
 	if err != nil {
 		return connpool.Dialed{}, describeHandshake(ctx, err)
+	}
+	if s.authorities != nil {
+		// Each connection might hold a pool of its own. A renegotiation verifies nothing: it
+		// requires the same certificate.
+		cfg.RootCAs = x509.NewCertPool()
 	}
 	state := c.ConnectionState()
 	if state.Version != tls.VersionTLS13 || state.DidResume {

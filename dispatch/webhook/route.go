@@ -89,7 +89,7 @@ func (s *source) Dial(ctx context.Context, sessions tls.ClientSessionCache, want
 		}
 		return connpool.Dialed{Conn: raw, Raw: raw, Addr: raw.at}, nil
 	}
-	cfg := tlsConfig(s.key, s.certificate, s.authorities.join(s.dialer.roots.Load()))
+	cfg := tlsConfig(s.key, s.certificate, s.dialer.trusted(s.authorities))
 	if cfg.ClientSessionCache = sessions; s.witness != nil {
 		s.witness.attend(cfg)
 	}

@@ -157,7 +157,8 @@ func NewSender(o SenderOptions) (*Sender, error) {
 	s := &Sender{opts: o, hmacHeader: http.CanonicalHeaderKey(o.HMACHeader), log: o.Logger, metrics: newMetrics(o.Registerer)}
 	s.dialer = &dialer{
 		guard: o.Guard, lookup: o.LookupNetIP, dial: o.DialContext, blocked: s.metrics.blocked,
-		gate: handshake.NewGate(runtime.GOMAXPROCS(0) / handshakeShare), handshakes: s.metrics.handshakes,
+		joined: cache.NewExpiring[joinKey, *x509.CertPool](maxJoined, joinedIdle),
+		gate:   handshake.NewGate(runtime.GOMAXPROCS(0) / handshakeShare), handshakes: s.metrics.handshakes,
 	}
 	s.dialer.roots.Store(o.RootCAs)
 	s.pool = connpool.New[transportKey, user](connpool.Options{MaxConnections: o.MaxConnections, MaxResting: o.MaxSessions, MaxHeaderBytes: maxHeaderBytes})
