@@ -2,7 +2,7 @@
 // remembered of destinations grow with its memory and its limit of file descriptors.
 //
 // Delivery gets half of the memory that is left beside the node itself and --memory-budget. The
-// other half is for the backlog, the bodies of API requests and the page cache. A quarter of the
+// other half is for garbage, the backlog, the bodies of API requests and the page cache. A quarter of the
 // descriptors is left for files, peers and API clients. These are upper bounds: nothing is
 // allocated before it is used.
 package sizing
