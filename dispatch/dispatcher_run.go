@@ -52,6 +52,11 @@ func (d *Dispatcher) Run(ctx context.Context) error {
 			f(s)
 		case <-timer.C:
 		}
+		// Finishing comes before starting. Otherwise, on busy processors, thousands of
+		// responses would hold their slots and stay unrecorded while new requests start.
+		for range len(d.results) {
+			s.finish(<-d.results)
+		}
 	}
 	s.drain(cancelSend, cancelSettle)
 	return nil

@@ -33,6 +33,9 @@ const (
 	SmallRequest = 8 << 10
 )
 
+// maxTurns is how many turns lanes get before the scheduler looks at what has happened meanwhile.
+const maxTurns = 256
+
 // slotPool is a pool of slots that lanes wait for.
 type slotPool = pool.Pool[*lane]
 
@@ -222,7 +225,10 @@ func (s *scheduler) fresh() {
 func (s *scheduler) schedule() time.Duration {
 	now := s.d.opts.Now()
 	wait := s.wakeDue(now)
-	for s.all.Used() < s.all.Size && s.unsettled < s.d.opts.MaxUnsettled && s.settling < MaxSettling {
+	for turns := 0; s.all.Used() < s.all.Size && s.unsettled < s.d.opts.MaxUnsettled && s.settling < MaxSettling; turns++ {
+		if turns == maxTurns {
+			return 0
+		}
 		s.offer(&s.risky)
 		s.offer(&s.large)
 		s.offer(&s.held)
