@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -25,6 +26,8 @@ const (
 	maxRates = 10_000
 	// rateIdle is how long an unused one is kept, unless its bucket takes longer to fill.
 	rateIdle = 10 * time.Second
+	// keepFor is how long after its Retry-After a refused request of several accounts finds its room kept.
+	keepFor = 10 * time.Second
 	// backlogReserve is the fraction 1/n of MaxBacklog that may wait beyond it,
 	// for accounts below their share.
 	backlogReserve = 2
@@ -66,12 +69,35 @@ type admission struct {
 	backlog backlog
 
 	mu    sync.Mutex // makes one bucket for an account
-	rates *cache.Expiring[string, *rate.Limiter]
+	rates *cache.Expiring[string, *bucket]
+}
+
+// bucket is the rate of one account.
+//
+// INV publish-batch-gets-its-turn: an account that takes each token as it comes does not keep out a
+// request that it shares with others.
+type bucket struct {
+	*rate.Limiter
+	kept atomic.Pointer[keptRoom]
+}
+
+// keptRoom is what requests of one account leave for a refused one of several accounts.
+type keptRoom struct {
+	events int
+	until  time.Time
+}
+
+// keeps returns how many events are kept for a request of several accounts.
+func (b *bucket) keeps(now time.Time) int {
+	if k := b.kept.Load(); k != nil && now.Before(k.until) {
+		return k.events
+	}
+	return 0
 }
 
 func newAdmission(a Admission, b backlog) *admission {
 	fills := event.MaxBatchEvents * time.Second / time.Duration(max(1, a.AccountRate))
-	return &admission{Admission: a, backlog: b, rates: cache.NewExpiring[string, *rate.Limiter](maxRates, max(rateIdle, fills))}
+	return &admission{Admission: a, backlog: b, rates: cache.NewExpiring[string, *bucket](maxRates, max(rateIdle, fills))}
 }
 
 // admit returns nil, or why a request is refused now. Its events may belong to
@@ -94,7 +120,7 @@ func (g *admission) admit(es []*event.Event, strict bool) error {
 	parts := partsOf(len(es), func(i int) string { return es[i].Account })
 	counted := make([]*rate.Reservation, 0, len(parts))
 	for _, p := range parts {
-		r, err := g.admitPart(now, p, strict)
+		r, err := g.admitPart(now, p, strict, len(parts) > 1)
 		if err == nil {
 			counted = append(counted, r)
 			continue
@@ -110,8 +136,8 @@ func (g *admission) admit(es []*event.Event, strict bool) error {
 	return nil
 }
 
-// admitPart counts the events of one account against its rate.
-func (g *admission) admitPart(now time.Time, p part, strict bool) (*rate.Reservation, *model.Error) {
+// admitPart counts the events of one account against its rate. shared: the request has other accounts too.
+func (g *admission) admitPart(now time.Time, p part, strict, shared bool) (*rate.Reservation, *model.Error) {
 	switch own, all := g.backlog.Backlog(p.account); {
 	case strict && own >= g.MaxAccountBacklog:
 		return nil, refuse(backlogWait, "%d deliveries are pending for this account; the limit is %d", own, g.MaxAccountBacklog)
@@ -120,12 +146,19 @@ func (g *admission) admitPart(now time.Time, p part, strict bool) (*rate.Reserva
 		// Operators have the metrics.
 		return nil, refuse(backlogWait, "the cluster has reached its limit of pending deliveries")
 	}
-	r := g.bucket(p.account).ReserveN(now, p.n)
+	b := g.bucket(p.account)
+	r := b.ReserveN(now, p.n)
 	if !r.OK() {
 		return nil, refuse(1, "%d events in one request exceed the rate limit of %d per second", p.n, g.AccountRate)
 	}
-	if wait := r.DelayFrom(now); wait > 0 {
-		r.CancelAt(now)
+	wait := r.DelayFrom(now)
+	if kept := min(b.keeps(now), b.Burst()-p.n); kept > 0 && !shared {
+		wait = time.Duration((float64(kept) - b.TokensAt(now)) / float64(g.AccountRate) * float64(time.Second))
+	}
+	if wait > 0 {
+		if r.CancelAt(now); shared {
+			b.kept.Store(&keptRoom{max(p.n, b.keeps(now)), now.Add(wait + keepFor)})
+		}
 		return nil, refuse(int(math.Ceil(wait.Seconds())), "the account exceeded its rate limit of %d events per second on this node", g.AccountRate)
 	}
 	return r, nil
@@ -160,12 +193,12 @@ func partsOf(n int, account func(i int) string) []part {
 }
 
 // bucket returns the account's rate limiter.
-func (g *admission) bucket(account string) *rate.Limiter {
+func (g *admission) bucket(account string) *bucket {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	l, ok := g.rates.Get(account)
 	if !ok {
-		l = rate.NewLimiter(rate.Limit(g.AccountRate), max(g.AccountRate, event.MaxBatchEvents))
+		l = &bucket{Limiter: rate.NewLimiter(rate.Limit(g.AccountRate), max(g.AccountRate, event.MaxBatchEvents))}
 		g.rates.Add(account, l)
 	}
 	return l

@@ -149,6 +149,43 @@ func TestAdmission_severalAccounts(t *testing.T) {
 	})
 }
 
+// INV publish-batch-gets-its-turn: while two accounts post as fast as they may, a request that has
+// events of both passes when it is repeated as told, and their rates hold.
+func TestAdmission_batchBesideFloods(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const perSecond = 100
+		g := newAdmission(Admission{AccountRate: perSecond, MaxAccountBacklog: 1, MaxBacklog: 1}, fakeBacklog{})
+		began, taken := time.Now(), 0
+		flood := func(d time.Duration) {
+			for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+				for g.admit(eventsOf("a", 1), true) == nil {
+					taken++
+				}
+				for g.admit(eventsOf("b", 1), true) == nil {
+					continue
+				}
+			}
+		}
+		flood(time.Second)
+		batch := slices.Concat(eventsOf("quiet", 5), eventsOf("a", 150), eventsOf("b", 20))
+		for tries := 0; ; tries++ {
+			e, refused := errors.AsType[*model.Error](g.admit(batch, true))
+			if !refused {
+				break
+			}
+			if tries == 2 {
+				t.Fatalf("refused for the third time: %v", e)
+			}
+			flood(time.Duration(e.RetryAfter) * time.Second)
+		}
+		flood(2 * keepFor)
+		if want := event.MaxBatchEvents + int(time.Since(began).Seconds())*perSecond - 150; taken > want || taken < want-2 {
+			t.Errorf("the account had %d events of its own accepted, want %d", taken, want)
+		}
+	})
+}
+
 func TestPartsOf(t *testing.T) {
 	t.Parallel()
 	for accounts, want := range map[string]string{
