@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"strconv"
@@ -412,4 +413,41 @@ func withoutID(t *testing.T, body string) string {
 	p, _ := refusal(t, body)
 	p.RequestID = ""
 	return jsonf("%+v", p)
+}
+
+// fakeIntake records what it is told, and refuses with err.
+type fakeIntake struct {
+	err   error
+	calls []string
+}
+
+func (f *fakeIntake) Enter(_ context.Context, _ string, bytes int) error {
+	f.calls = append(f.calls, jsonf("enter %d", bytes))
+	return f.err
+}
+
+func (f *fakeIntake) Leave(bytes, deliveries int) {
+	f.calls = append(f.calls, jsonf("leave %d %d", bytes, deliveries))
+}
+
+// A post that has entered leaves, whatever becomes of it. One that is refused is not parsed.
+func TestPublish_intake(t *testing.T) {
+	t.Parallel()
+	intake := &fakeIntake{}
+	h, _ := eventsHarness(t, func(o *Options) { o.Intake = intake })
+	h.publish(t, typeJSON, least, 202)
+	h.publish(t, typeJSON, "{", 400)
+	intake.err = &model.Error{Code: model.CodeLimit, Message: "overloaded", RetryAfter: 3}
+	res := h.do(t, scenario{method: "POST", url: eventsPath, key: keyFull, body: "{{", header: map[string]string{"Content-Type": typeJSON}})
+	if res.Code != 429 || res.Header().Get("Retry-After") != "3" {
+		t.Errorf("the refusal has status %d and headers %v", res.Code, res.Header())
+	}
+	want := []string{jsonf("enter %d", len(least)), jsonf("leave %d 0", len(least)), "enter 1", "leave 1 0", "enter 2"}
+	if diff := cmp.Diff(want, intake.calls); diff != "" {
+		t.Error(diff)
+	}
+	turn := intakeTurn{}
+	if turn.count([]event.Receipt{{Status: event.Accepted, Deliveries: 2}, {Status: event.Duplicate, Deliveries: 5}}); turn.deliveries != 2 {
+		t.Errorf("%d deliveries count as new", turn.deliveries)
+	}
 }
