@@ -3,11 +3,10 @@ package pool
 import (
 	"runtime"
 	"sync"
-	"sync/atomic"
 )
 
 // maxIdleWorkers goroutines wait for the next job. Any others exit after theirs.
-const maxIdleWorkers = 128
+const maxIdleWorkers = 512
 
 // startsPerTurn jobs for each processor start before the caller lets other goroutines go first.
 // Thousands at once would keep everything else, raft too, waiting for a second or more.
@@ -17,14 +16,16 @@ const startsPerTurn = 64
 // new one has to grow its stack several times on the way to the socket.
 type Workers[T any] struct {
 	do      func(*T)
-	next    chan *T // unbuffered
-	idle    atomic.Int32
 	running sync.WaitGroup
 	left    int // starts in this turn
+
+	mu      sync.Mutex
+	idle    []chan *T // the last one goes first, because its stack is still in the processor's cache
+	stopped bool
 }
 
 // NewWorkers returns Workers that call do for each job.
-func NewWorkers[T any](do func(*T)) *Workers[T] { return &Workers[T]{do: do, next: make(chan *T)} }
+func NewWorkers[T any](do func(*T)) *Workers[T] { return &Workers[T]{do: do} }
 
 // Start runs a job. It never waits for a job to end, but from time to time for the goroutines
 // that are ready to run. One goroutine calls it.
@@ -33,25 +34,42 @@ func (w *Workers[T]) Start(job *T) {
 		runtime.Gosched()
 		w.left = startsPerTurn * runtime.GOMAXPROCS(0)
 	}
-	select {
-	case w.next <- job:
-	default:
-		w.running.Go(func() { w.work(job) })
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if last := len(w.idle) - 1; last >= 0 {
+		w.idle[last] <- job
+		w.idle = w.idle[:last]
+		return
 	}
+	w.running.Go(func() { w.work(job) })
 }
 
 func (w *Workers[T]) work(job *T) {
-	for job != nil {
-		w.do(job)
-		if job = nil; w.idle.Add(1) <= maxIdleWorkers {
-			job = <-w.next
+	for next := make(chan *T, 1); job != nil; job = <-next {
+		if w.do(job); !w.rest(next) {
+			return
 		}
-		w.idle.Add(-1)
 	}
+}
+
+// rest adds a worker to the idle ones, unless it is not needed.
+func (w *Workers[T]) rest(next chan *T) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	needed := !w.stopped && len(w.idle) < maxIdleWorkers
+	if needed {
+		w.idle = append(w.idle, next)
+	}
+	return needed
 }
 
 // Stop returns when all jobs have finished.
 func (w *Workers[T]) Stop() {
-	close(w.next)
+	w.mu.Lock()
+	for _, next := range w.idle {
+		close(next)
+	}
+	w.idle, w.stopped = nil, true
+	w.mu.Unlock()
 	w.running.Wait()
 }
