@@ -159,7 +159,7 @@ func (h *eventHandler) submission(r *request, turn *intakeTurn) (submission, err
 			h.buffers.Put(buf)
 		}
 	}()
-	b, err := r.bodyIn(buf)
+	b, err := readBody(r, buf)
 	if err == nil { // only now: its size is known, and a client that is still sending would miss the refusal
 		err = turn.enter(r, len(b))
 	}

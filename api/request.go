@@ -73,12 +73,12 @@ func (r *request) writeCtx() (context.Context, context.CancelFunc) {
 const maxBodyAhead = 32 << 10
 
 // body reads the whole body, at most the route's limit, without a byte order mark.
-func (r *request) body() ([]byte, error) { return r.bodyIn(new(bytes.Buffer)) }
+func (r *request) body() ([]byte, error) { return readBody(r, new(bytes.Buffer)) }
 
-// bodyIn is body with an empty buffer to read into.
+// readBody is body with an empty buffer to read into.
 //
 // INV api-body-bounded: nothing beyond the limit is read.
-func (r *request) bodyIn(b *bytes.Buffer) ([]byte, error) {
+func readBody(r *request, b *bytes.Buffer) ([]byte, error) {
 	b.Grow(int(min(max(r.http.ContentLength, 0), maxBodyAhead)) + bytes.MinRead)
 	_, err := b.ReadFrom(r.http.Body)
 	if err == nil {

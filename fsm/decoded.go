@@ -30,16 +30,18 @@ type decodedRow struct {
 	size  int
 }
 
-// wrote notes a write to a row that may be kept decoded.
-func (t *txn) wrote(bucket, k []byte) {
+// staleRows are the written rows that may be kept decoded.
+type staleRows []decodedKey
+
+func (s *staleRows) add(bucket, k []byte) {
 	switch string(bucket) {
 	case string(bKey):
-		t.stale = append(t.stale, decodedKey{"key", "", string(k)})
+		*s = append(*s, decodedKey{"key", "", string(k)})
 	case string(bAccount):
-		t.stale = append(t.stale, decodedKey{"account", "", string(k)})
+		*s = append(*s, decodedKey{"account", "", string(k)})
 	case string(bProfile):
 		account, id, _ := strings.Cut(string(k), "\x00")
-		t.stale = append(t.stale, decodedKey{"profile", account, id})
+		*s = append(*s, decodedKey{"profile", account, id})
 	}
 }
 
@@ -79,7 +81,7 @@ func (d *decoded) forget(n decodedKey) {
 
 // next moves the rows, except for stale ones, to the decoded of the next state. What
 // slow readers of this state put afterwards does not get there.
-func (d *decoded) next(stale []decodedKey) *decoded {
+func (d *decoded) next(stale staleRows) *decoded {
 	if d == nil {
 		return nil
 	}

@@ -60,9 +60,9 @@ func TestDecoded_next(t *testing.T) {
 	var before decoded
 	before.put(written, "old", 1)
 	before.put(other, "same", 1)
-	var commit txn
-	commit.wrote(bProfile, key("acme", "p"))
-	after := before.next(commit.stale)
+	var stale staleRows
+	stale.add(bProfile, key("acme", "p"))
+	after := before.next(stale)
 	before.put(written, "old", 1) // by a slow reader
 	if after.get(written) != nil || after.get(other) != "same" || after.bytes != 1 {
 		t.Errorf("kept: %v", after.rows)

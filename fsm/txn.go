@@ -50,8 +50,8 @@ type txn struct {
 	step    uint16              // of the command, if it has several
 	all     *together           // what the steps of a command have in common; nil: it has none
 
-	redeclared redeclared   // by the batch
-	stale      []decodedKey // written by the batch
+	redeclared redeclared // by the batch
+	stale      staleRows  // by the batch
 }
 
 // limits are the bounds as variables, so that tests reach them.
@@ -89,7 +89,7 @@ func (t *txn) put(bucket, k, v []byte) {
 	t.writes++
 	t.all.remember(t.tx, bucket, k)
 	t.touch(bucket, k)
-	t.wrote(bucket, k)
+	t.stale.add(bucket, k)
 	t.replaced(bucket, k, v, false)
 	must(t.tx.Bucket(bucket).Put(k, v))
 }
@@ -98,7 +98,7 @@ func (t *txn) del(bucket, k []byte) {
 	t.writes++
 	t.all.remember(t.tx, bucket, k)
 	t.touch(bucket, k)
-	t.wrote(bucket, k)
+	t.stale.add(bucket, k)
 	t.replaced(bucket, k, nil, true)
 	must(t.tx.Bucket(bucket).Delete(k))
 }
