@@ -83,8 +83,17 @@ func TestChaosSlowKill(t *testing.T) {
 	}
 	killed := time.Now()
 	victim.Kill()
-	if err := c.takenOver(ctx, victim); err != nil {
-		t.Fatal(err)
+	for _, n := range c.nodes {
+		for n != victim {
+			m, err := n.Metrics(ctx)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if m.Sum("belfry_outbox_pending") == 0 {
+				break
+			}
+			<-tick.C
+		}
 	}
 
 	mu.Lock()
