@@ -61,7 +61,7 @@ func benchBehind(b *testing.B, pending int) {
 			<-s.wantFlush
 		} else if events%perSecond == 0 {
 			seconds++
-			due = s.flushDue(seconds)
+			due = s.st.flushDue(seconds)
 		}
 		if due {
 			if seconds = 0; s.Flush() != nil {

@@ -286,16 +286,14 @@ const (
 	flushRows = 8192
 )
 
-func (s *Store) tick() *time.Ticker {
-	return time.NewTicker(max(1, s.opts.FlushInterval/ticksPerFlush))
+func (o *Options) ticker() *time.Ticker {
+	return time.NewTicker(max(1, o.FlushInterval/ticksPerFlush))
 }
 
 // flushDue reports whether to flush so many ticks after the last flush. Each one writes the events
 // that are in flight, and the next deletes them again, so fewer flushes write less.
-func (s *Store) flushDue(ticks int) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return ticks >= ticksPerFlush || len(s.st.dirtyRows) >= flushRows
+func (st *state) flushDue(ticks int) bool {
+	return ticks >= ticksPerFlush || len(st.dirtyRows) >= flushRows
 }
 
 // Run flushes every FlushInterval, sooner when many deliveries have changed, and at once when the unwritten changes
@@ -313,14 +311,18 @@ func (s *Store) Run(ctx context.Context) error {
 			cancel(err)
 		}
 	}()
-	t := s.tick()
+	t := s.opts.ticker()
 	defer t.Stop()
 	for ticks := 0; ; {
 		select {
 		case <-ctx.Done():
 			return errors.Join(<-idsDone, s.Flush())
 		case <-t.C:
-			if ticks++; !s.flushDue(ticks) {
+			ticks++
+			s.mu.Lock()
+			due := s.st.flushDue(ticks)
+			s.mu.Unlock()
+			if !due {
 				continue
 			}
 		case <-s.wantFlush:

@@ -48,7 +48,7 @@ func (s *Store) runIDs(ctx context.Context) error {
 	if err := s.verifyFiles(ctx); err != nil {
 		return err
 	}
-	t := s.tick()
+	t := s.opts.ticker()
 	defer t.Stop()
 	for {
 		select {
