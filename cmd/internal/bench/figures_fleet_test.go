@@ -15,10 +15,11 @@ import (
 )
 
 var (
-	fleetHosts   = flag.Int("hosts", 2000, "of the fleets")
-	firstRate    = flag.Int("from", 1600, "the rate at which a search begins")
-	knownHighest = flag.Int("highest", 0, "the rate that the overload doubles; 0: search for it")
-	overloadFor  = flag.Duration("overload", time.Minute, "how long the overload lasts")
+	fleetHosts    = flag.Int("hosts", 2000, "of the fleets")
+	firstRate     = flag.Int("from", 1600, "the rate at which a search begins")
+	knownHighest  = flag.Int("highest", 0, "the rate that the overload doubles; 0: search for it")
+	overloadPosts = flag.Int("posts", 5000, "the most posts that wait for an answer in an overload; beyond them the rate falls")
+	overloadFor   = flag.Duration("overload", time.Minute, "how long the overload lasts")
 )
 
 // mixedFleet has every kind of host that uses TLS.
@@ -102,7 +103,7 @@ func TestFigures_overload(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint("nodes=", nodes), func(t *testing.T) {
 			o := searching(openFleet(t, nodes, UsualFleet(*fleetHosts), false))
-			o.Connections = 2000 // slow answers must not slow the posts
+			o.Connections = *overloadPosts
 			var all run
 			defer all.close()
 			must(0, all.open(t.Context(), o))
@@ -147,8 +148,8 @@ func showOverload(nodes, highest int, f Fleet, r *Round) {
 		worst = min(worst, share(i, i+window))
 	}
 	fmt.Println("| nodes | highest rate | posted; accepted | delivered, of the highest rate; worst 5 s | elections | refusals | drained in | CPU; disk writes per event | memory |\n| --- | --- | --- | --- | --- | --- | --- | --- | --- |")
-	fmt.Printf("| %d | %d/s | %d; %d/s | %.2f (0.8: %s); %.2f | %d | %v | %.1f s | %.0f µs; %.1f KB | %.0f MiB |\ndeliveries by second: %v\n", nodes, highest,
-		(r.Accepted+r.Refused)/seconds, r.Accepted/seconds, whole, aim(whole > 0.8), worst, r.Elections, r.Refusals, r.DrainSeconds, cpuOf(r), r.DiskBytesPerEvent/1000, r.OwnMiB, r.BySecond)
+	fmt.Printf("| %d | %d/s | %d; %d/s | %.2f (0.8: %s); %.2f | %d | %v | %d s | %.0f µs; %.1f KB | %.0f MiB |\nanswers: p50 %.0f ms, p99 %.0f ms; deliveries by second: %v\n", nodes, highest,
+		(r.Accepted+r.Refused)/seconds, r.Accepted/seconds, whole, aim(whole > 0.8), worst, r.Elections, r.Refusals, max(0, len(r.BySecond)-seconds), cpuOf(r), r.DiskBytesPerEvent/1000, r.OwnMiB, r.Answer.P50, r.Answer.P99, r.BySecond)
 }
 
 // TestFigures_hosts shows what ten times the hosts cost. Hosts that close every connection show the

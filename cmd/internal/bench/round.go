@@ -93,7 +93,7 @@ func (b *bench) round(ctx context.Context, s *subject, p plan) (Round, error) {
 	b.next += len(l.requests) * b.Batch
 	r.use(before, s.sample(ctx), l.counted())
 	if p.step {
-		r.Rate, r.Failure = p.rate, l.failure(0)
+		r.Rate, r.Failure = p.rate, l.verdict(p)
 	}
 	switch {
 	case ctx.Err() != nil:

@@ -142,6 +142,15 @@ func search(ctx context.Context, subjects []*subject) error {
 	return ctx.Err()
 }
 
+// verdict says why a step that is over has failed; empty: it has held.
+func (l *ledger) verdict(p plan) string {
+	failure := l.failure(0)
+	if failure == "" && float64(l.counted()+l.batch) < (1-maxSlip)*float64(p.rate)*p.length.Seconds() {
+		return "the posts fell behind: raise --connections"
+	}
+	return failure
+}
+
 // judge stops a step as soon as it has failed, which keeps its backlog small.
 func judge(ctx context.Context, l *ledger, p plan, stop func()) {
 	for ; ctx.Err() == nil; pause(ctx, judgePause) {
@@ -178,7 +187,7 @@ func (l *ledger) failure(planned int) string {
 	}
 	switch half := len(times) / 2; {
 	case late*100 > max(planned, len(times)):
-		return "p99 above " + arrivalLimit.String()
+		return "over 1 % late or missing"
 	case planned > 0:
 	case half == 0:
 		return "too few events were posted"

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -59,7 +60,7 @@ func TestSearch(t *testing.T) {
 		text    string
 	}{
 		"falls behind":       {&queue{rate: 300}, 285, 315, "the backlog grew"},
-		"below the start":    {&queue{rate: 50}, 47, 53, "p99 above 1s"},
+		"below the start":    {&queue{rate: 50}, 47, 53, "late or missing"},
 		"refuses":            {&queue{rate: 300, limit: 10 * time.Millisecond}, 280, 301, "with status 429 and Retry-After"},
 		"out of descriptors": {&queue{rate: 300, starves: 1000}, 285, 315, "warm-up"},
 		"always late":        {&queue{rate: 300, delay: 2 * stepPatience}, 0, 0, "no rate held for belfry"},
@@ -102,6 +103,18 @@ func TestNextRate_ends(t *testing.T) {
 		}
 		if len(steps) != tt.steps {
 			t.Errorf("%+v: %d steps", tt, len(steps))
+		}
+	}
+}
+
+// A step in which everything arrived at once has not held if fewer events were posted than its rate says.
+func TestVerdict_postsBehind(t *testing.T) {
+	t.Parallel()
+	l := newLedger(0, 1, 1)
+	l.requests, l.arrivals = slices.Repeat([]request{{answered: time.Second, accepted: true}}, 100), slices.Repeat([]time.Duration{1}, 100)
+	for rate, held := range map[int]bool{106: true, 107: false} {
+		if got := l.verdict(plan{rate: rate, length: time.Second}); (got == "") != held {
+			t.Errorf("%d a second: %q", rate, got)
 		}
 	}
 }
