@@ -274,6 +274,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	n.waker, n.sweeper = &observe.Waker{}, upkeep.NewSweeper()
 	n.notices = upkeep.NewNotices(n.log, n.reg)
 	destinations, accounts := destination.NewCache(), keyring.NewChanges()
+	destinations.Grow(n.sizes.Sessions) // one for each host that is remembered
 	n.stats = stats.New(stats.Options{Registerer: n.reg})
 	n.tail = tail.New(tail.Options{})
 	store, err := fsm.Open(fsm.Options{

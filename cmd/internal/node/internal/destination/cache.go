@@ -9,7 +9,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// maxCached is how many destinations a Cache holds.
+// maxCached is how many destinations a Cache holds, unless it has grown.
 const maxCached = 10_000
 
 // Cache keeps destinations until the configuration of their account changes. As an observer it
@@ -46,6 +46,13 @@ func NewCache() *Cache {
 	c := &Cache{groups: map[string]map[cacheKey]struct{}{}}
 	c.entries, _ = simplelru.NewLRU(maxCached, c.removed) // fails only for a size below 1
 	return c
+}
+
+// Grow makes room for n destinations, if that is more than maxCached.
+func (c *Cache) Grow(n int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.entries.Resize(max(n, maxCached))
 }
 
 // Committed drops the destinations of the accounts that a commit has changed.

@@ -268,6 +268,15 @@ func TestResolver_cacheIsBounded(t *testing.T) {
 	if r.Cache.entries.Len() != maxCached || len(r.Cache.groups) != maxCached {
 		t.Errorf("one above the limit the cache holds %d of %d accounts, want it full", r.Cache.entries.Len(), len(r.Cache.groups))
 	}
+	for _, size := range []int{1, maxCached + 1} {
+		r.Cache.Grow(size)
+		for _, account := range []string{"x", "y"} {
+			_, _ = r.Resolve(account+big.NewInt(int64(size)).String(), "p")
+		}
+		if n := r.Cache.entries.Len(); n != max(size, maxCached) {
+			t.Errorf("grown to %d, the cache holds %d", size, n)
+		}
+	}
 }
 
 // Each profile signs with a secret of its own, deliveries without one with that of the
