@@ -175,7 +175,8 @@ func (w *watch) gate(permit func() bool) {
 
 // readBody reads what is needed of the body, and no more than that.
 func (w *watch) readBody(resp *http.Response, o *outgoing) ([]byte, *failure) {
-	if resp.Body == http.NoBody {
+	// After a 101 the body is the connection itself, and no context ends a read from it.
+	if resp.Body == http.NoBody || resp.StatusCode == http.StatusSwitchingProtocols {
 		return nil, nil
 	}
 	limit := o.limit

@@ -31,8 +31,6 @@ const (
 	// sweepInterval is how late an expired connection may be closed. It gets no request meanwhile.
 	// With a timer each, the runtime would go through all of them whenever any other is reset.
 	sweepInterval = time.Second
-	// readBuffer holds most responses. Each HTTP/1 connection has one, and TLS has its own below.
-	readBuffer = 1 << 10
 	// pingAfter and pingTimeout find dead HTTP/2 connections.
 	pingAfter   = 15 * time.Second
 	pingTimeout = 5 * time.Second
@@ -108,7 +106,6 @@ func New[K comparable, U any](o Options) *Pool[K, U] {
 			DialTLSContext:         dialed,
 			ForceAttemptHTTP2:      true, // a dial function of one's own turns it off
 			DisableCompression:     true, // the body regex sees what was sent, and nothing grows
-			ReadBufferSize:         readBuffer,
 			MaxResponseHeaderBytes: o.MaxHeaderBytes,
 			HTTP2:                  &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout},
 		},
