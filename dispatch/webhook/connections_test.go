@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -206,6 +207,39 @@ func TestConnections_abandoned(t *testing.T) {
 		time.Sleep(2 * connpool.IdleTimeout)
 		if open := s.Pressure().Open; open != 0 {
 			t.Errorf("%d connections are left", open)
+		}
+	})
+}
+
+// An outage of the network costs no full handshakes afterwards.
+func TestConnections_sessionOutlastsOutage(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet(t, true, 100, 0)
+		f.visit(0)
+		time.Sleep(2 * connpool.IdleTimeout)
+		dial := f.dialer.dial
+		f.dialer.dial = func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ENETUNREACH }
+		wantClass(t, send(t, f.Sender, &Destination{URL: "https://h0.hooks.example/"}), ClassTemporary)
+		f.dialer.dial = dial
+		if _, resumed := f.visit(0); resumed != 1 {
+			t.Error("the session was not resumed")
+		}
+	})
+}
+
+// Requests that wait for one connection of HTTP/2 do not dial one after the other when their host is dropped.
+func TestConnections_droppedDuringBurst(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		ca := dispatchtest.NewCA(t)
+		r := secure(t, ca, false)
+		s, d := newSender(t, r, trust(ca), slowly(r, 0, time.Second)), destination(r)
+		together(t, s, d, 1, ClassOK)
+		time.Sleep(2 * connpool.IdleTimeout)
+		time.AfterFunc(time.Millisecond, func() { s.UseAuthorities(ca.Pool) })
+		if took := together(t, s, d, 20, ClassOK); took > 2*time.Second {
+			t.Errorf("it took %s", took)
 		}
 	})
 }

@@ -232,8 +232,12 @@ func (s *source) connectTLS(ctx context.Context, cfg *tls.Config, wanted func() 
 			raw.unasked.Store(false)
 			return show(info)
 		}
-		cfg.ClientSessionCache = &askedSessions{cfg.ClientSessionCache, func() bool { return !raw.unasked.Load() }}
 	}
+	// A session is kept only if the receiver has asked for the client certificate, so that it has
+	// asked wherever one is resumed. crypto/tls discards it after any failure, even to connect.
+	cfg.ClientSessionCache = &filteredSessions{cfg.ClientSessionCache, func(session *tls.ClientSessionState) bool {
+		return raw != nil && (session == nil || !raw.unasked.Load())
+	}}
 	c, err := s.dialer.gate.Client(ctx, handshake.Options{
 		Account: s.user.account, Config: cfg, Wanted: wanted, Timeout: s.key.connect,
 		Connect: func() (_ net.Conn, err error) {
@@ -261,16 +265,15 @@ func (s *source) connectTLS(ctx context.Context, cfg *tls.Config, wanted func() 
 	return connpool.Dialed{Conn: c, Raw: raw, Addr: raw.at}, nil
 }
 
-// askedSessions keeps sessions in which the receiver has asked for the client
-// certificate, so that it has asked wherever one is resumed.
-type askedSessions struct {
+// filteredSessions passes on the changes that it accepts; a nil session discards the one that is kept.
+type filteredSessions struct {
 	tls.ClientSessionCache
-	asked func() bool
+	accepts func(*tls.ClientSessionState) bool
 }
 
 // Put implements tls.ClientSessionCache.
-func (s *askedSessions) Put(key string, session *tls.ClientSessionState) {
-	if session == nil || s.asked() {
+func (s *filteredSessions) Put(key string, session *tls.ClientSessionState) {
+	if s.accepts(session) {
 		s.ClientSessionCache.Put(key, session)
 	}
 }

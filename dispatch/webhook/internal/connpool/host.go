@@ -156,7 +156,7 @@ func (h *host[K, U]) dial(ctx context.Context, w *waiter[K, U]) {
 				h.hangUp()
 			}
 		}
-		if wanted && (err != nil || !c.Shared) {
+		if wanted && (err != nil || !c.Shared || h.dropped) {
 			h.streams = 0 // from now on each waiter dials, and none waits for the timeouts of all before it
 		}
 		h.arrive(c, w, err)
