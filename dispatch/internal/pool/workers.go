@@ -3,21 +3,35 @@ package pool
 import (
 	"runtime"
 	"sync"
+	"time"
 )
 
 // maxIdleWorkers goroutines wait for the next job. Any others exit after theirs.
 const maxIdleWorkers = 512
 
-// startsPerTurn jobs for each processor start before the caller lets other goroutines go first.
+// Only so many jobs for each processor start before the caller lets other goroutines go first.
 // Thousands at once would keep everything else, raft too, waiting for a second or more.
-const startsPerTurn = 64
+const (
+	minStarts, maxStarts = 8, 64
+	// slowPass is how long the others may take before the number is halved.
+	slowPass = 20 * time.Millisecond
+)
+
+// nextStarts returns the number for a turn, after the other goroutines have taken so long.
+func nextStarts(last int, pass time.Duration) int {
+	if pass > slowPass {
+		return max(minStarts, last/2)
+	}
+	return min(maxStarts, last+minStarts)
+}
 
 // Workers runs each job on a goroutine of its own. Goroutines are reused, because a
 // new one has to grow its stack several times on the way to the socket.
 type Workers[T any] struct {
 	do      func(*T)
 	running sync.WaitGroup
-	left    int // starts in this turn
+	starts  int // for each processor in this turn
+	left    int // of them all
 
 	mu      sync.Mutex
 	idle    []chan *T // the last one goes first, because its stack is still in the processor's cache
@@ -31,8 +45,10 @@ func NewWorkers[T any](do func(*T)) *Workers[T] { return &Workers[T]{do: do} }
 // that are ready to run. One goroutine calls it.
 func (w *Workers[T]) Start(job *T) {
 	if w.left--; w.left < 0 {
+		began := time.Now()
 		runtime.Gosched()
-		w.left = startsPerTurn * runtime.GOMAXPROCS(0)
+		w.starts = nextStarts(w.starts, time.Since(began))
+		w.left = w.starts * runtime.GOMAXPROCS(0)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -35,8 +35,8 @@ const (
 	// overloadedFor is how long a node counts as overloaded after a refusal.
 	overloadedFor = 10 * time.Second
 
-	// roundCost is what may start in a round on each processor: about 10 ms of work.
-	roundCost = 256
+	// roundCost is what may start in a round on each processor: about 5 ms of work.
+	roundCost = 128
 	// burstDeliveries is the debt allowed for each processor: a few seconds of work.
 	burstDeliveries = 8192
 	// While posts wait for the debt, one outcome in repayEvery lowers what is allowed, down to
