@@ -95,6 +95,7 @@ type Gate struct {
 	repaidAt     time.Time
 	queue        queue
 	refusedAt    time.Time
+	spare        bool // the last samples found a processor idle
 	stopped      bool
 }
 
@@ -196,17 +197,23 @@ func (g *Gate) refuse() error {
 }
 
 // open reports whether a post may start. Posts in progress count as debt, or all that wait would
-// start before the first has ended. They never close the gate alone: they may wait for the disk.
-func (g *Gate) open() bool { return g.room > 0 && g.debt+min(g.inside, g.allowed()/2) < g.allowed() }
+// start before the first has ended.
+func (g *Gate) open() bool {
+	return g.room > 0 && g.debt+min(g.inside, g.allowed()/2) < g.allowed() && (!g.crowded() || g.spare)
+}
+
+// crowded reports whether so much is in progress that busy processors would not commit more in
+// time. Its outcome would be unknown, which is worse than a refusal.
+func (g *Gate) crowded() bool { return g.inside >= g.burst/standingPart }
 
 func (g *Gate) allowed() int { return max(g.burst/standingPart, g.burst-g.repaid/repayEvery) }
 
-// watched reports whether the debt is so high that it may close the gate.
-func (g *Gate) watched() bool { return g.debt >= g.allowed()/2 }
+// watched reports whether the debt, or what is in progress, may close the gate.
+func (g *Gate) watched() bool { return g.debt >= g.allowed()/2 || g.crowded() }
 
 func (g *Gate) start(cost int) {
 	g.inside += cost
-	if g.room -= cost; g.room <= g.round/2 { // early, so that a few connections never wait
+	if g.room -= cost; g.room <= g.round/2 || g.crowded() { // early, so that a few connections never wait
 		g.signal()
 	}
 }
@@ -253,6 +260,7 @@ func (g *Gate) Run(ctx context.Context) error {
 		n := g.cpu.count()
 		g.mu.Lock()
 		g.nextRound(n)
+		g.spare = idle >= idleSamples
 		g.admit()
 		watched, again := g.watched(), g.room <= g.round/2
 		g.mu.Unlock()

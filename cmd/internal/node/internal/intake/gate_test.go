@@ -113,7 +113,7 @@ belfry_intake_overloaded 1
 		if a, b := many.accepted.Load(), large.accepted.Load(); 10*a > 12*b || 10*b > 12*a {
 			t.Errorf("of two accounts that send too much, one had %d events accepted and the other %d", a, b)
 		}
-		if small.refused.Load() > 0 || small.longest.Load() > int64(300*time.Millisecond) {
+		if small.refused.Load() > 0 || small.longest.Load() > int64(OverloadedPatience/2) {
 			t.Errorf("an account that sends little had %d events refused, and waited up to %s", small.refused.Load(), time.Duration(small.longest.Load()))
 		}
 		time.Sleep(overloadedFor)
@@ -287,4 +287,24 @@ func TestRuntimeProcessors_busy(t *testing.T) {
 	}
 	done.Store(true)
 	spinners.Wait()
+}
+
+// Posts that are not committed keep others out only while the processors are busy.
+func TestGate_crowded(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		inside        int
+		busy, refused bool
+	}{{burstDeliveries/standingPart - 1, true, false}, {burstDeliveries / standingPart, true, true}, {burstDeliveries, false, false}} {
+		synctest.Test(t, func(t *testing.T) {
+			n := start(t, 0)
+			n.busy.Store(c.busy)
+			if err := n.Enter(t.Context(), "a", (c.inside-1)<<10); err != nil {
+				t.Fatal(err)
+			}
+			if err := n.Enter(t.Context(), "a", 1); (err != nil) != c.refused {
+				t.Errorf("%+v: %v", c, err)
+			}
+		})
+	}
 }
