@@ -183,7 +183,9 @@ func (g *Gate) Leave(bytes, deliveries int) {
 	defer g.mu.Unlock()
 	g.inside -= cost(bytes)
 	g.debt += deliveries
-	if g.pay(); g.watched() {
+	g.pay()
+	// One post with a large fan-out must not close the gate for longer than the others can wait.
+	if g.debt = min(g.debt, g.allowed()+g.burst/2); g.watched() {
 		g.signal()
 	}
 }
