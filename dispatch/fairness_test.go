@@ -310,3 +310,25 @@ func TestDispatcher_retriesLeaveHalfOfTheDeliveries(t *testing.T) {
 		}
 	})
 }
+
+// Accounts with backlogs keep the free bytes below the size of a large event, and it cannot be split.
+func TestDispatcher_largeEventBesideBacklogs(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.opts.MaxInFlightBytes = 1 << 20
+		w.sender.script(func(_ context.Context, n int, _ *webhook.Request) webhook.Result {
+			<-time.After(time.Second + time.Duration(n%17)*10*time.Millisecond)
+			return ok200
+		})
+		for i := range 8 {
+			w.profileOf(fmt.Sprint("busy", i), "p", nil)
+			w.acceptFor(fmt.Sprint("busy", i), "p", many(100, flatEvent(`{"a":"`+strings.Repeat("x", 20<<10)+`"}`))...)
+		}
+		w.profileOf("quiet", "p", nil)
+		w.start()
+		pass(4 * time.Second)
+		w.acceptFor("quiet", "p", flatEvent(`{"a":"`+strings.Repeat("x", 250<<10)+`"}`))
+		if pass(3 * time.Second); w.store.Backlog("quiet") > 0 || w.store.Backlog("busy0") == 0 {
+			w.t.Errorf("%d are pending beside a backlog of %d, want the event to pass it", w.store.Backlog("quiet"), w.store.Backlog("busy0"))
+		}
+	})
+}

@@ -247,6 +247,7 @@ func (s *scheduler) schedule() time.Duration {
 			s.makeReady(l)
 			now = s.d.opts.Now() // a start may have waited for a processor
 		}
+		s.bytes.Served(&l.ticket)
 	}
 	if !s.all.Waiting() {
 		if wait = s.wakeDue(now); s.all.Waiting() { // serving lanes scheduled checks
@@ -263,6 +264,7 @@ func (s *scheduler) offer(p *slotPool) {
 	}
 	l := p.Next()
 	for l != nil && !s.live(l) {
+		p.Served(&l.ticket)
 		l = p.Next()
 	}
 	if l != nil {

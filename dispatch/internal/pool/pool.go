@@ -55,6 +55,9 @@ type Pool[T any] struct {
 
 	used int
 	ring Queue[*Account[T]] // the accounts that have waiters
+	// saving is a waiter for Bytes whose account had none; others leave what it needs. An event
+	// cannot be split, and busy accounts would never leave enough for a large one.
+	saving *Ticket
 }
 
 // Used returns the number of slots in use.
@@ -71,12 +74,25 @@ func (p *Pool[T]) Exhausted() bool {
 }
 
 // Room returns how many more slots the account may take.
-func (p *Pool[T]) Room(a *Account[T]) int { return share.Room(a.used[p.Kind], p.used, p.Size) }
+func (p *Pool[T]) Room(a *Account[T]) int {
+	used := p.used
+	if p.saving != nil {
+		used += p.saving.Needs[p.Kind]
+	}
+	return share.Room(a.used[p.Kind], used, p.Size)
+}
+
+// Served ends the saving for a ticket that has had its turn or is given up, unless it still waits.
+func (p *Pool[T]) Served(t *Ticket) {
+	if t == p.saving && !t.queued[p.Kind] {
+		p.saving = nil
+	}
+}
 
 // Admits reports whether the account may start the request of a ticket. An unused
 // pool admits a request of any size.
 func (p *Pool[T]) Admits(a *Account[T], t *Ticket) bool {
-	return max(1, t.Needs[p.Kind]) <= p.Room(a) || p.used == 0
+	return max(1, t.Needs[p.Kind]) <= p.Room(a) || p.used == 0 || t == p.saving && p.used+t.Needs[p.Kind] <= p.Size
 }
 
 // Acquire takes the slots for a request.
@@ -110,7 +126,10 @@ func (p *Pool[T]) Next() (v T) {
 	for range p.ring.Len() {
 		a := p.ring.Pop()
 		q := &a.waiting[p.Kind]
-		if !p.Admits(a, q.First().ticket) {
+		if t := q.First().ticket; !p.Admits(a, t) {
+			if p.Kind == Bytes && p.saving == nil && a.used[Bytes] == 0 {
+				p.saving = t
+			}
 			p.ring.Push(a)
 			continue
 		}
