@@ -146,6 +146,10 @@ func (n *Node) APIAddr() string { return n.apiAddr }
 // PeerAddr is the address that peers use.
 func (n *Node) PeerAddr() string { return n.cluster.PeerAddr() }
 
+// Memory returns the bytes that a node in this process may use: the lowest of the machine's
+// memory, its cgroup limit and GOMEMLIMIT.
+func Memory() uint64 { return uint64(sizing.Memory()) } //nolint:gosec // it is positive
+
 // AdminAddr is the address of pprof and metrics, or empty.
 func (n *Node) AdminAddr() string { return n.adminAddr }
 

@@ -80,6 +80,9 @@ func Choose(slots int, outboxBytes int64, log hclog.Logger) Sizes {
 	return s
 }
 
+// Memory returns the bytes that this process may use.
+func Memory() int64 { return measure(memlimit.FromSystem, memlimit.FromCgroup).memory }
+
 // measure takes the lowest of the memory limits that can be read.
 func measure(system, cgroup memlimit.Provider) machine {
 	m := machine{memory: math.MaxInt64, descriptors: unknownDescriptors}
