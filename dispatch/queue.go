@@ -65,8 +65,8 @@ func (s *scheduler) take(l *lane, due time.Time, o outbox.TakeOptions) (outbox.B
 	return b, err
 }
 
-// laneLinger is how long after an answer a lane waits for its retries to reach the outbox, so
-// that it keeps what it knows of them.
+// laneLinger is how long after an answer a lane waits for its retries to reach the outbox, or in an
+// ordered lane for what the settlement releases, so that it keeps what it knows of them.
 const laneLinger = 100 * time.Millisecond
 
 // retire forgets an idle lane when idleLanes can remember what is left: its rate
@@ -80,7 +80,7 @@ func (s *scheduler) retire(l *lane, now time.Time) {
 		s.wakeLane(l, now.Add(time.Second))
 		return
 	}
-	if end := l.answered.Add(laneLinger); now.Before(end) && l.recovery.recorded < l.recovery.postponed {
+	if end := l.answered.Add(laneLinger); now.Before(end) && (l.recovery.recorded < l.recovery.postponed || l.settings.order != outbox.OrderNone) {
 		s.wakeLane(l, end)
 		return
 	}
