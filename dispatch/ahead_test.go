@@ -82,7 +82,8 @@ func TestBundleAhead_meanwhile(t *testing.T) {
 				return lost, err
 			})
 		}, [][]int{first, second}},
-		"another node takes over": {func(_ *world, p *pair) { p.fail() }, [][]int{first, first, second}},
+		// The new owner cannot know whether the oldest delivery without a record was sent alone.
+		"another node takes over": {func(_ *world, p *pair) { p.fail() }, [][]int{first, first, {4}, {5, 6, 7}}},
 		"the node stops": {func(w *world, _ *pair) {
 			w.stop()
 			w.wantPending(len(second))

@@ -14,6 +14,7 @@ import (
 )
 
 func TestLane_keepsItsWindowBetweenBursts(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		idle      time.Duration
 		meanwhile func(w *world)

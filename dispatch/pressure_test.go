@@ -9,6 +9,7 @@ import (
 )
 
 func TestDispatcher_Pressure(t *testing.T) {
+	t.Parallel()
 	medium := flatEvent(`{"a":"` + strings.Repeat("x", 2*SmallRequest) + `"}`)
 	for name, tt := range map[string]struct {
 		limit  func(*DispatcherOptions)

@@ -44,7 +44,7 @@ type pace struct {
 
 // gcPercent is the growth of the heap over what is live, in percent, at which
 // the collector runs next.
-func (p pace) gcPercent() int {
+func (p *pace) gcPercent() int {
 	most, headroom := uint64(idleGCPercent), uint64(heapHeadroom)
 	if p.busy {
 		most, headroom = busyGCPercent, max(headroom, stackHeadroom*p.stacks)
@@ -72,9 +72,13 @@ func paceHeap(ctx context.Context) {
 	tick := time.NewTicker(heapInterval)
 	defer tick.Stop()
 	sample := []metrics.Sample{
-		{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"},
+		{Name: "/gc/heap/live:bytes"},
+		{Name: "/gc/heap/allocs:bytes"},
+		{Name: "/memory/classes/heap/stacks:bytes"},
 		// The runtime updates these when a collection ends.
-		{Name: "/cpu/classes/gc/total:cpu-seconds"}, {Name: "/cpu/classes/gc/mark/idle:cpu-seconds"}, {Name: "/cpu/classes/total:cpu-seconds"},
+		{Name: "/cpu/classes/gc/total:cpu-seconds"},
+		{Name: "/cpu/classes/gc/mark/idle:cpu-seconds"},
+		{Name: "/cpu/classes/total:cpu-seconds"},
 	}
 	var allocated uint64       // at the last tick
 	var spent, elapsed float64 // at the last adjustment

@@ -11,16 +11,16 @@ func TestGCPercent(t *testing.T) {
 	for live, want := range map[uint64]int{
 		0: 100, 1 << 20: 100, heapHeadroom: 100, heapHeadroom + heapHeadroom/2: 66, 2 * heapHeadroom: 50, 5 * heapHeadroom: 20, 1 << 40: 20,
 	} {
-		if got := (pace{live: live, stacks: heapHeadroom, relief: maxRelief, memory: 1 << 40}).gcPercent(); got != want {
+		if got := (&pace{live: live, stacks: heapHeadroom, relief: maxRelief, memory: 1 << 40}).gcPercent(); got != want {
 			t.Errorf("with %d bytes live: got %d, want %d", live, got, want)
 		}
 	}
 	for live, want := range map[uint64]int{0: 800, heapHeadroom / 4: 400, heapHeadroom: 100, 2 * heapHeadroom: 50} {
-		if got := (pace{live: live, stacks: heapHeadroom / stackHeadroom, busy: true}).gcPercent(); got != want {
+		if got := (&pace{live: live, stacks: heapHeadroom / stackHeadroom, busy: true}).gcPercent(); got != want {
 			t.Errorf("busy, with %d bytes live: got %d, want %d", live, got, want)
 		}
 	}
-	if got := (pace{live: 2 * heapHeadroom, stacks: heapHeadroom, busy: true}).gcPercent(); got != 100*stackHeadroom/2 {
+	if got := (&pace{live: 2 * heapHeadroom, stacks: heapHeadroom, busy: true}).gcPercent(); got != 100*stackHeadroom/2 {
 		t.Errorf("busy, with many connections: got %d", got)
 	}
 	collected := nextCollection()

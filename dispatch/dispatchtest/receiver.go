@@ -76,6 +76,8 @@ type Options struct {
 	TLS *tls.Config
 	// HTTP1 turns HTTP/2 off.
 	HTTP1 bool
+	// Streams is how many requests at a time a connection takes with HTTP/2; 0: net/http's default.
+	Streams int
 	// Forget keeps no arrivals, for tests with very many: only Answer.By sees them.
 	Forget bool
 }
@@ -129,6 +131,7 @@ func New(tb testing.TB, o Options) *Receiver {
 	}
 	r.srv = &http.Server{
 		Handler:           r,
+		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: o.Streams},
 		ReadHeaderTimeout: time.Hour, // a test of slow clients brings its own
 		ConnContext: func(ctx context.Context, _ net.Conn) context.Context {
 			r.mu.Lock()

@@ -22,6 +22,7 @@ func BenchmarkStore_behind(b *testing.B) {
 }
 
 func benchBehind(b *testing.B, pending int) {
+	b.Helper()
 	const lanes, perSecond, batch = 2000, 4000, 100
 	s, err := Open(Options{Path: filepath.Join(b.TempDir(), "o.db"), NoSync: true})
 	if err != nil {

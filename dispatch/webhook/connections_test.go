@@ -2,17 +2,15 @@ package webhook
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"net"
-	"net/http"
 	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"golang.org/x/net/http2"
 
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/webhook/internal/connpool"
@@ -174,12 +172,9 @@ func TestConnections_fewStreams(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		ca := dispatchtest.NewCA(t)
-		r := secure(t, ca, false)
-		server := &http2.Server{MaxConcurrentStreams: 3}
-		slow := http.HandlerFunc(func(http.ResponseWriter, *http.Request) { time.Sleep(time.Second) })
-		f, change := newFrames(t, ca, nil)
-		f.speak = func(c net.Conn) { server.ServeConn(c, &http2.ServeConnOpts{Handler: slow}) }
-		s := newSender(t, r, change)
+		r := dispatchtest.New(t, dispatchtest.Options{Memory: true, Streams: 3, TLS: &tls.Config{Certificates: []tls.Certificate{ca.Server(t, dispatchtest.MemoryAddress)}}})
+		r.Always(answerOf{Delay: time.Second})
+		s := newSender(t, r, trust(ca))
 		for range 3 {
 			if took := together(t, s, memoryDestination(), 30, ClassOK); took != time.Second {
 				t.Errorf("it took %s", took)

@@ -27,8 +27,6 @@ type frames struct {
 	// on is called with each whole request: conn and nth count from 1. It returns
 	// false to close the connection.
 	on func(f *http2.Framer, conn, nth int, stream uint32) bool
-	// speak replaces on by a whole server; nil: none.
-	speak func(net.Conn)
 
 	wait sync.WaitGroup
 	mu   sync.Mutex
@@ -68,10 +66,6 @@ func (f *frames) requests() []string {
 func (f *frames) serve(c *tls.Conn, conn int) {
 	defer c.NetConn().Close()
 	if c.Handshake() != nil {
-		return
-	}
-	if f.speak != nil {
-		f.speak(c)
 		return
 	}
 	if c.ConnectionState().NegotiatedProtocol != "h2" {

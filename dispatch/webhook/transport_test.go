@@ -169,7 +169,8 @@ func TestTransports_bounded(t *testing.T) {
 		for i := range most {
 			use(i)
 		}
-		if use(0) != 1 || use(0) != 1 || s.Pressure().Open != most {
+		use(0) // it is the busiest
+		if use(0) != 1 || s.Pressure().Open != most {
 			t.Errorf("at the limit: %d connections", s.Pressure().Open)
 		}
 		use(most) // pushes out 1, which was used longest ago

@@ -9,6 +9,6 @@ import (
 // wildcard address it serves 127.0.0.0/8 and no other machine. Before Linux 5.7 only root may.
 func onlyLoopback(_, _ string, c syscall.RawConn) error {
 	var refused error
-	err := c.Control(func(fd uintptr) { refused = syscall.BindToDevice(int(fd), "lo") }) //nolint:gosec // a descriptor fits
+	err := c.Control(func(fd uintptr) { refused = syscall.BindToDevice(int(fd), "lo") })
 	return errors.Join(err, refused)
 }

@@ -23,8 +23,11 @@ func TestNode_limitReached(t *testing.T) {
 	c.must(n, http.MethodPost, "/events/1/events", smsReport("m-1"))
 	const warning = "deliveries wait for a request slot. The limit is 1, set by --delivery-slots"
 	for _, want := range [][2]string{
-		{"/cluster/1/health", warning}, {"/cluster/1/health", `"ready":true`}, {"/readyz?verbose", warning},
-		{"/metrics", `belfry_limit_reached{limit="slots"} 1`}, {"/metrics", `belfry_dispatch_slots{set_by="flag"} 1`},
+		{"/cluster/1/health", warning},
+		{"/cluster/1/health", `"ready":true`},
+		{"/readyz?verbose", warning},
+		{"/metrics", `belfry_limit_reached{limit="slots"} 1`},
+		{"/metrics", `belfry_dispatch_slots{set_by="flag"} 1`},
 	} {
 		c.eventually(want[0]+" says "+want[1], func() bool { return strings.Contains(string(c.must(n, http.MethodGet, want[0], nil).body), want[1]) })
 	}

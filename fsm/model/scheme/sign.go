@@ -132,7 +132,8 @@ func (m *Message) text(template string) string {
 // appendSignature appends a signature with its prefix.
 func (s Scheme) appendSignature(dst []byte, g *Signature, m *Message, key []byte) []byte {
 	mac, b := hmac.New(hashes[g.Hash], key), make([]byte, 0, usualText)
-	for template, body := s.Text, false; template != ""; {
+	for template := s.Text; template != ""; {
+		var body bool
 		b, body, template = m.appendText(b[:0], template)
 		if mac.Write(b); body {
 			mac.Write(m.Body)

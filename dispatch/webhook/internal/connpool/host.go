@@ -125,7 +125,7 @@ func (h *host[K, U]) supply() {
 	for i := len(h.waiters) - 1; i >= 0 && !h.supplied(h.dials); i-- {
 		if w := h.waiters[i]; !w.dialed {
 			if h.dials++; h.dials == 1 {
-				h.dialing, h.hangUp = context.WithCancel(context.Background())
+				h.dialing, h.hangUp = context.WithCancel(context.Background()) //nolint:fatcontext,gosec // not nested, and the last dial hangs up
 			}
 			h.dial(h.dialing, w)
 		}

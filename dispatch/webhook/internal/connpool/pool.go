@@ -147,14 +147,15 @@ func (p *Pool[K, U]) ask(ctx context.Context, r Request[K, U], again bool) (gran
 	if !again {
 		h.user, h.gap, h.used = r.User, now.Sub(h.used), now
 	}
-	w := (*waiter[K, U])(nil)
+	if !r.Alone {
+		if c := h.pick(now); c != nil {
+			return c.grant(), nil
+		}
+	}
+	w := &waiter[K, U]{host: h, source: r.Source, granted: make(chan grant[K, U], 1), alone: r.Alone}
 	if r.Alone {
-		w = &waiter[K, U]{host: h, source: r.Source, granted: make(chan grant[K, U], 1), alone: true}
 		h.dial(ctx, w)
-	} else if c := h.pick(now); c != nil {
-		return c.grant(), nil
 	} else {
-		w = &waiter[K, U]{host: h, source: r.Source, granted: make(chan grant[K, U], 1)}
 		h.waiters = append(h.waiters, w)
 		h.supply()
 	}

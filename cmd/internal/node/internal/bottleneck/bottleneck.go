@@ -93,22 +93,38 @@ func New(o Options) *Watch {
 
 func limitsOf(s sizing.Sizes) []*limit {
 	return []*limit{
-		{name: "slots", in: func(s *sample) bool { return s.Slots },
-			text: fmt.Sprintf("deliveries wait for a request slot. The limit is %d, %s", s.Slots, remedy(s.SlotsBy))},
-		{name: "deliveries", in: func(s *sample) bool { return s.Deliveries },
-			text: fmt.Sprintf("deliveries wait because at most %d can be in flight: lower maxBucketSize of slow webhooks, or add nodes", dispatch.DefaultMaxUnsettled)},
-		{name: "bodies", in: func(s *sample) bool { return s.Bytes },
-			text: fmt.Sprintf("deliveries wait because request bodies are limited to %d MiB: add memory or nodes", s.BodyBytes>>20)},
-		{name: "commits", in: func(s *sample) bool { return s.Commits },
-			text: "deliveries wait for earlier outcomes to be committed: check the disks and the network between the nodes"},
-		{name: "processors", in: func(s *sample) bool { return s.crowded && s.Unsettled >= minUnsettled },
-			text: "deliveries wait for the processors: add processors or nodes"},
-		{name: "connections", in: func(s *sample) bool { return s.evicted },
-			text: fmt.Sprintf("idle connections to webhooks are closed early to stay within %d, %s", s.Connections, remedy(s.ConnectionsBy))},
-		{name: "handshakes", in: func(s *sample) bool { return s.handshakes },
-			text: "new connections wait for their TLS handshake: add processors or nodes"},
-		{name: "intake", in: func(s *sample) bool { return s.intake },
-			text: "events are rejected with 429 because they arrive faster than they are delivered: add processors or nodes"},
+		{
+			name: "slots", in: func(s *sample) bool { return s.Slots },
+			text: fmt.Sprintf("deliveries wait for a request slot. The limit is %d, %s", s.Slots, remedy(s.SlotsBy)),
+		},
+		{
+			name: "deliveries", in: func(s *sample) bool { return s.Deliveries },
+			text: fmt.Sprintf("deliveries wait because at most %d can be in flight: lower maxBucketSize of slow webhooks, or add nodes", dispatch.DefaultMaxUnsettled),
+		},
+		{
+			name: "bodies", in: func(s *sample) bool { return s.Bytes },
+			text: fmt.Sprintf("deliveries wait because request bodies are limited to %d MiB: add memory or nodes", s.BodyBytes>>20),
+		},
+		{
+			name: "commits", in: func(s *sample) bool { return s.Commits },
+			text: "deliveries wait for earlier outcomes to be committed: check the disks and the network between the nodes",
+		},
+		{
+			name: "processors", in: func(s *sample) bool { return s.crowded && s.Unsettled >= minUnsettled },
+			text: "deliveries wait for the processors: add processors or nodes",
+		},
+		{
+			name: "connections", in: func(s *sample) bool { return s.evicted },
+			text: fmt.Sprintf("idle connections to webhooks are closed early to stay within %d, %s", s.Connections, remedy(s.ConnectionsBy)),
+		},
+		{
+			name: "handshakes", in: func(s *sample) bool { return s.handshakes },
+			text: "new connections wait for their TLS handshake: add processors or nodes",
+		},
+		{
+			name: "intake", in: func(s *sample) bool { return s.intake },
+			text: "events are rejected with 429 because they arrive faster than they are delivered: add processors or nodes",
+		},
 	}
 }
 

@@ -2,7 +2,9 @@ package bottleneck
 
 import (
 	"context"
+	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -110,16 +112,13 @@ func TestWatch(t *testing.T) {
 // The runtime has the metric, or reading it would panic.
 func TestRunQueueLong(t *testing.T) {
 	t.Parallel()
-	long, stop := false, make(chan struct{})
-	defer close(stop)
+	var stop atomic.Bool
+	defer stop.Store(true)
+	long := false
 	for n := 0; !long && n < 10_000; n++ {
 		go func() {
-			for {
-				select {
-				case <-stop:
-					return
-				default:
-				}
+			for !stop.Load() {
+				runtime.Gosched()
 			}
 		}()
 		long = runQueueLong()

@@ -23,13 +23,16 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/fsm/model"
 )
 
 // Limits of a Gate.
 const (
-	// Patience is how long a post may wait, and OverloadedPatience how long on an overloaded node.
-	Patience, OverloadedPatience = 5 * time.Second, time.Second
+	// Patience is how long a post may wait.
+	Patience = 5 * time.Second
+	// OverloadedPatience is Patience on an overloaded node.
+	OverloadedPatience = time.Second
 	// MaxWaiting is how many posts may wait. One account gets four fifths.
 	MaxWaiting = 16_384
 	// overloadedFor is how long a node counts as overloaded after a refusal.
@@ -275,7 +278,7 @@ func (g *Gate) Run(ctx context.Context) error {
 			}
 			continue
 		}
-		time.Sleep(sampleEvery)
+		job.Sleep(ctx, sampleEvery)
 		if idle++; g.cpu.busy() {
 			idle = 0
 		}
