@@ -21,8 +21,9 @@ const (
 	// which has few pointers, adds to neither.
 	stackHeadroom = 3
 	// While the collector takes more than costlyShare of the processors, the headroom doubles, up to
-	// maxRelief times and 1/reliefPart of the machine's memory. Below a quarter of that share it halves.
-	costlyShare, maxRelief, reliefPart = 0.06, 4, 16
+	// maxRelief times and 1/reliefPart of the machine's memory. Below cheapShare it halves.
+	costlyShare, cheapShare = 0.06, 0.028
+	maxRelief, reliefPart   = 4, 16
 
 	heapInterval = 2 * time.Second
 	// busyBytes allocated within heapInterval make a node busy. Its small heap may then
@@ -58,7 +59,7 @@ func (p *pace) collected(share float64) {
 	switch {
 	case share > costlyShare:
 		p.relief = min(maxRelief, 2*p.relief)
-	case share < costlyShare/4:
+	case share < cheapShare:
 		p.relief = max(1, p.relief/2)
 	}
 }

@@ -36,7 +36,7 @@ func TestGCPercent(t *testing.T) {
 // A costly collector gets more headroom, as far as the machine has memory for it, and gives it back.
 func TestPace_relief(t *testing.T) {
 	t.Parallel()
-	shares := []float64{costlyShare, 0.2, 0.2, 0.2, costlyShare / 2, 0, 0, 0}
+	shares := []float64{costlyShare, 0.2, 0.2, 0.2, cheapShare, 0, 0, 0}
 	for memory, want := range map[uint64][]int{
 		256 << 20: {100, 100, 100, 100, 100, 100, 100, 100},
 		2 << 30:   {100, 200, 200, 200, 200, 200, 100, 100},
