@@ -43,10 +43,12 @@ func TestSettle_overlap(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		group := &heldCommands{}
-		var answered []string
+		var answered []string // under group.mu
 		s := &settler{
 			proposer: group, metrics: NewMetrics(prometheus.NewRegistry()), now: time.Now, in: make(chan finding, 10), hurry: make(chan struct{}, 1),
 			done: func(g settledGroup) {
+				group.mu.Lock()
+				defer group.mu.Unlock()
 				for _, x := range g.settlements {
 					answered = append(answered, x.DeliveryID)
 				}
@@ -61,7 +63,10 @@ func TestSettle_overlap(t *testing.T) {
 		}
 		after := func(d time.Duration, commands int, answers ...string) {
 			t.Helper()
-			if pass(d); len(group.answers) != commands || !slices.Equal(answered, answers) {
+			pass(d)
+			group.mu.Lock()
+			defer group.mu.Unlock()
+			if len(group.answers) != commands || !slices.Equal(answered, answers) {
 				t.Fatalf("%d commands and answers for %v, want %d and %v", len(group.answers), answered, commands, answers)
 			}
 		}
