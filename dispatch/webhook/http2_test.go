@@ -40,7 +40,7 @@ func newFrames(tb testing.TB, ca *dispatchtest.CA, on func(f *http2.Framer, conn
 	return f, func(o *SenderOptions) {
 		o.RootCAs = ca.Pool
 		o.DialContext = func(context.Context, string, string) (net.Conn, error) {
-			client, server := net.Pipe()
+			client, server := dispatchtest.Pipe()
 			f.mu.Lock()
 			conns++
 			n := conns

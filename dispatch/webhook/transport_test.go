@@ -29,9 +29,6 @@ func secure(tb testing.TB, ca *dispatchtest.CA, http1 bool, change ...func(*tls.
 	for _, c := range change {
 		c(cfg)
 	}
-	// Both sides of a pipe may say at once that they close; crypto/tls gives up after
-	// five seconds, which pass in a bubble only as long as its test does.
-	tb.Cleanup(func() { time.Sleep(6 * time.Second) })
 	return dispatchtest.New(tb, dispatchtest.Options{Memory: true, TLS: cfg, HTTP1: http1})
 }
 
