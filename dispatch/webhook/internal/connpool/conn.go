@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 )
 
@@ -22,6 +23,8 @@ type Conn[K comparable, U any] struct {
 	addr    netip.Addr
 	lookups int       // of the host, when the dial began
 	until   time.Time // when it is too old; zero: it is for one request
+
+	answered atomic.Bool // a response has come since the last request got it
 
 	// The pool's lock guards the rest.
 	requests, limit int
@@ -56,7 +59,15 @@ func (c *Conn[K, U]) speak(ctx context.Context, d Dialed, alone bool) (err error
 
 // RoundTrip sends the request. It is never repeated, and follows no redirect.
 func (c *Conn[K, U]) RoundTrip(req *http.Request) (*http.Response, error) {
-	return c.client.RoundTrip(req) //nolint:wrapcheck // the caller tells net/http's errors apart
+	resp, err := c.client.RoundTrip(req)
+	c.answered.Store(err == nil)
+	return resp, err //nolint:wrapcheck // the caller tells net/http's errors apart
+}
+
+// hasRoom reports whether a request would be sent at once. net/http frees a stream a moment
+// after its response has ended, so a connection that is only full and has just had one has room.
+func (c *Conn[K, U]) hasRoom(limit int) bool {
+	return c.Shared && c.answered.Swap(false) && c.client.InFlight() >= limit || c.client.Available() > 0
 }
 
 // Done ends a request whose response is closed. The connection waits for the next one for
@@ -109,7 +120,7 @@ func (c *Conn[K, U]) stale(now time.Time) bool {
 }
 
 func (c *Conn[K, U]) grant() grant[K, U] {
-	g := grant[K, U]{conn: c, reused: c.used}
+	g := grant[K, U]{conn: c, reused: c.used, limit: c.limit}
 	c.used = true
 	c.wake()
 	if c.requests++; c.requests >= c.limit {

@@ -59,6 +59,7 @@ type waiter[K comparable, U any] struct {
 type grant[K comparable, U any] struct {
 	conn   *Conn[K, U]
 	reused bool
+	limit  int // of conn
 	err    error
 }
 

@@ -121,7 +121,7 @@ func (p *Pool[K, U]) Get(ctx context.Context, r Request[K, U]) (c *Conn[K, U], r
 			g = w.wait(ctx)
 		}
 		// On a new connection that has ended already, the request learns why.
-		if g.err != nil || !g.reused || g.conn.client.Available() > 0 {
+		if g.err != nil || !g.reused || g.conn.hasRoom(g.limit) {
 			return g.conn, g.reused, g.err
 		}
 		g.conn.refuse()
