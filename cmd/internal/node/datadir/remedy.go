@@ -27,7 +27,7 @@ func (r *remedied) Unwrap() error { return r.error }
 
 // lacking finds in an error text which resource the operating system ran out of; nil: none.
 func lacking(text string) error {
-	for _, e := range []syscall.Errno{syscall.ENOSPC, syscall.EDQUOT, syscall.EROFS, syscall.EMFILE, syscall.ENFILE} {
+	for _, e := range []syscall.Errno{syscall.ENOSPC, syscall.EDQUOT, syscall.EROFS, syscall.ENFILE, syscall.EMFILE} { // the text of EMFILE begins that of ENFILE
 		if strings.Contains(text, e.Error()) {
 			return e
 		}
@@ -35,8 +35,12 @@ func lacking(text string) error {
 	return nil
 }
 
-// WithRemedy adds the remedy to an error of the operating system.
+// WithRemedy adds the remedy to an error of the operating system. Raft passes on only the text of one.
 func WithRemedy(err error, dataDir string) error {
+	if err == nil {
+		return nil
+	}
+	cause := errors.Join(err, lacking(err.Error()))
 	for _, r := range []struct {
 		cause  error
 		remedy string
@@ -47,7 +51,7 @@ func WithRemedy(err error, dataDir string) error {
 		{syscall.EMFILE, "belfry has used up its file descriptors: raise the limit (ulimit -n, LimitNOFILE= of systemd) and start it again"},
 		{syscall.ENFILE, "the machine has used up its file descriptors: raise fs.file-max, or stop programs that have many open, and start belfry again"},
 	} {
-		if errors.Is(err, r.cause) {
+		if errors.Is(cause, r.cause) {
 			return &remedied{err, r.remedy}
 		}
 	}

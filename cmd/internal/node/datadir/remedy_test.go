@@ -25,6 +25,10 @@ func TestWithRemedy(t *testing.T) {
 		if !errors.Is(err, cause) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "empty data directory") {
 			t.Errorf("%v: %v", cause, err)
 		}
+		quoted := fmt.Errorf("unable to store logs within log store, err: %q", cause.Error()) // raft.LogCache
+		if err := WithRemedy(quoted, "/d"); !strings.Contains(err.Error(), want) {
+			t.Errorf("%v as text: %v", cause, err)
+		}
 	}
 	other := errors.New("other")
 	if err := WithRemedy(other, "/d"); !errors.Is(err, other) || err.Error() != "other" {
