@@ -59,6 +59,8 @@ type Event struct {
 	// the event was accepted. See Batches.
 	Declared bool `json:"declared,omitempty"`
 	Batched  bool `json:"batched,omitempty"`
+	// Erased: an erasure or the account's payload retention has removed what Erase removes.
+	Erased bool `json:"erased,omitempty"`
 
 	Payload json.RawMessage `json:"payload"`
 }
