@@ -2,6 +2,7 @@ package event
 
 import (
 	"encoding/json"
+	"iter"
 	"time"
 )
 
@@ -108,8 +109,12 @@ type Stats struct {
 	To       time.Time      `json:"to"`
 	Total    ProfileStats   `json:"total"`
 	Profiles []ProfileStats `json:"profiles"` // by profile id; URLs of submits count as profile ""
+	// Accounts takes the place of Profiles in the figures of all accounts.
+	Accounts []AccountStats `json:"accounts,omitempty"`
 	// Unreachable names the nodes whose attempts are missing.
 	Unreachable []string `json:"unreachableNodes,omitempty"`
+	// IncompleteBefore is the time before which figures may be missing; zero: none are.
+	IncompleteBefore time.Time `json:"incompleteBefore,omitzero"`
 }
 
 // ProfileStats are the figures of one profile.
@@ -131,20 +136,61 @@ type ProfileStats struct {
 
 	Backlog         int        `json:"backlog"` // deliveries owed now
 	OldestPendingAt *time.Time `json:"oldestPendingAt,omitempty"`
+
+	// LastDeliveredAt may be before the window.
+	LastDeliveredAt time.Time `json:"lastDeliveredAt,omitzero"`
+	// FailingSince is the first failure since the last success; in a total, the earliest of its profiles.
+	FailingSince time.Time `json:"failingSince,omitzero"`
 }
 
-// Series are figures of an account, or of one of its profiles, minute by
-// minute.
+// AccountStats are the figures of one account among all.
+type AccountStats struct {
+	Account     string       `json:"accountId"`
+	AccountName string       `json:"accountName,omitempty"`
+	Accepted    int64        `json:"accepted"` // events
+	Total       ProfileStats `json:"total"`
+}
+
+// Usage is what accounts have used, by day.
+type Usage struct {
+	// Days are ordered by account, then by day. Days without usage are missing.
+	Days iter.Seq[UsageDay]
+	// Unreachable and IncompleteBefore are those of Stats.
+	Unreachable      []string
+	IncompleteBefore time.Time
+}
+
+// UsageDay is what an account has used in one day of UTC, by deleted profiles too.
+type UsageDay struct {
+	Day                  time.Time
+	Account, AccountName string
+	// AccountDeleted tells it from a later account with the same id.
+	AccountDeleted bool
+
+	Accepted, Attempts, Failed, Delivered, Retried, Dead, Dropped int64
+}
+
+// How far figures reach back.
+const (
+	MaxStatsWindow = 30 * 24 * time.Hour
+	// UsageDays covers this calendar month and the last.
+	UsageDays = 62
+)
+
+// Series are figures of an account, or of one of its profiles: by the minute for up to
+// an hour, by the hour for up to a day, and else by the day.
 type Series struct {
 	From        time.Time     `json:"from"`
 	To          time.Time     `json:"to"`
 	StepSeconds int           `json:"stepSeconds"`
-	Points      []SeriesPoint `json:"points"` // oldest first; the last minute has only begun
+	Points      []SeriesPoint `json:"points"` // oldest first; the last step has only begun
 	// Unreachable names the nodes whose attempts are missing.
 	Unreachable []string `json:"unreachableNodes,omitempty"`
+	// IncompleteBefore is that of Stats.
+	IncompleteBefore time.Time `json:"incompleteBefore,omitzero"`
 }
 
-// SeriesPoint is what happened in the minute that began at At.
+// SeriesPoint is what happened in the step that began at At.
 type SeriesPoint struct {
 	At        time.Time `json:"at"`
 	Accepted  int64     `json:"accepted"` // events of the account; 0 in the series of a profile
