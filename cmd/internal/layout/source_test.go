@@ -98,7 +98,7 @@ func TestSource_noClockInFSM(t *testing.T) {
 // line and by the chaos suite, and to the user's own application by "belfry listen".
 func TestSource_whoDials(t *testing.T) {
 	t.Parallel()
-	allowed := []string{"dispatch/webhook", "cluster/transport", "cluster/clustertest", "dispatch/dispatchtest/proxy.go", "api/client", "cmd/internal/bench", "cmd/internal/cli/listen_forward.go", "chaos"}
+	allowed := []string{"dispatch/webhook", "cluster/transport", "cluster/clustertest", "dispatch/dispatchtest/proxy.go", "api/client", "cmd/internal/bench", "cmd/internal/cli/listen_forward.go", "cmd/internal/node/internal/archive/sink", "chaos"}
 	dialers := map[string][]string{
 		"net/http":   {"Client", "Transport", "DefaultClient", "DefaultTransport", "Get", "Post", "PostForm", "Head"},
 		"net":        {"Dialer", "Dial", "DialTimeout", "DialTCP", "DialUDP", "DialIP", "Resolver", "LookupHost", "LookupIP"},
