@@ -303,19 +303,20 @@ func (d *Dispatcher) wakeUp() {
 }
 
 // Lookup returns what this node knows of an event: pending and dead deliveries
-// from the replicated state, and its own attempts from the attempt log.
+// from the replicated state, and attempts from the attempt log.
 func (d *Dispatcher) Lookup(account, eventID string) (event.Record, bool) {
+	// A delivery is in the log before it leaves the outbox, so in this order one of them has it.
+	pending, err := d.opts.Groups.Event(account, eventID)
+	if err != nil {
+		d.log.Error("outbox lookup failed", "error", err)
+	}
 	rec, found, err := d.opts.Attempts.Lookup(account, eventID)
 	if err != nil {
 		d.log.Error("attempt log lookup failed", "error", err)
 		rec, found = event.Record{}, false
 	}
-	pending, err := d.opts.Groups.Event(account, eventID)
-	if err != nil {
-		d.log.Error("outbox lookup failed", "error", err)
-	}
 	for i := range pending {
-		if rec.Channel == "" {
+		if rec.Channel == "" || rec.Erased { // a payload retention spares the outbox
 			rec.Event = pending[i].Event
 		}
 		rec.AcceptedAt = pending[i].AcceptedAt
@@ -338,10 +339,7 @@ func (d *Dispatcher) addPending(rec *event.Record, o *outbox.Delivery) {
 		})
 		view = &rec.Deliveries[len(rec.Deliveries)-1]
 	}
-	if view.Status.Final() && !o.Status.Final() && !replayedSince(view, o) {
-		return // the outcome is known here and about to be settled
-	}
-	view.Status, view.NextAttemptAt = o.Status, nil
+	view.Status, view.NextAttemptAt, view.Held, view.HeldAttempts = o.Status, nil, true, o.Attempt
 	switch {
 	case o.Status != event.StatusDead:
 		if view.Reason = d.Orphaned(o); view.Reason == "" {
@@ -356,16 +354,6 @@ func (d *Dispatcher) addPending(rec *event.Record, o *outbox.Delivery) {
 		at := o.NextAt
 		view.NextAttemptAt = &at
 	}
-}
-
-// replayedSince reports whether the end that the attempts tell of is that of a dead
-// letter which is pending again.
-func replayedSince(view *event.Delivery, o *outbox.Delivery) bool {
-	last := 0
-	for _, a := range view.Attempts {
-		last = max(last, a.Attempt)
-	}
-	return o.SeriesAt.After(o.AcceptedAt) && last <= o.Base
 }
 
 func (d *Dispatcher) currentURL(o *outbox.Delivery) string {

@@ -8,7 +8,7 @@ const OnlyUnmatched = "UNMATCHED"
 
 // Unmatched says why an event has no deliveries.
 type Unmatched struct {
-	// NodeID is the node that accepted the event, and the only one that keeps it.
+	// NodeID is the node that accepted the event.
 	NodeID string `json:"nodeId"`
 	// Subscriptions are those that the account has to the event's channel now. An event
 	// that asked for no delivery has none.
@@ -44,4 +44,5 @@ type Found struct {
 	// More: there are further ones, or not all pending events were looked at.
 	More        bool
 	Unreachable []string // nodes that did not answer
+	Coverage
 }

@@ -11,9 +11,9 @@ type Record struct {
 	Deliveries []Delivery `json:"deliveries"`
 	// Unmatched is set for an event without deliveries.
 	Unmatched *Unmatched `json:"unmatched,omitempty"`
-	// Unreachable names the nodes that did not answer, so that attempts of
-	// theirs may be missing.
+	// Unreachable names the nodes that did not answer. Coverage says whether that matters.
 	Unreachable []string `json:"unreachableNodes,omitempty"`
+	Coverage
 }
 
 // Delivery is the view of one delivery of an event.
@@ -33,6 +33,19 @@ type Delivery struct {
 	Attempts      []Attempt  `json:"attempts"`
 	// FilterErrors says, by subscription id, why a filter could not decide and let the event pass.
 	FilterErrors map[string]string `json:"filterErrors,omitempty"`
+	// OutcomeUnknown: it has ended, and the history lacks how. Its Status is StatusDropped,
+	// because clients reject a status that they do not know.
+	OutcomeUnknown bool `json:"outcomeUnknown,omitempty"`
+
+	// Held: this node's outbox has it, with HeldAttempts attempts, and Status is the outbox's.
+	Held         bool `json:"-"`
+	HeldAttempts int  `json:"-"`
+}
+
+// SelectedBy reports whether the status of a replay's filter selects the delivery. One whose
+// outcome is unknown was most likely delivered.
+func (d *Delivery) SelectedBy(s Status) bool {
+	return s.Includes(d.Status) || d.OutcomeUnknown && s.Includes(StatusDelivered)
 }
 
 // What an Attempt keeps of a receiver's answer and of the headers.
@@ -150,4 +163,5 @@ type Page struct {
 	// short, even empty, and the list go on all the same.
 	Next        Ref
 	Unreachable []string // nodes that did not answer
+	Coverage
 }

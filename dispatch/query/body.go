@@ -16,10 +16,11 @@ type bodies interface {
 	Body(event.RequestRef) (body []byte, kept bool, err error)
 }
 
-// Body returns the body of an attempt, from the node that made it. CodeNotFound: there is
+// Body returns the body of an attempt, from any node that has it. CodeNotFound: there is
 // no such attempt, or its body is not kept.
 func (s *Service) Body(ctx context.Context, account string, ref event.AttemptRef) (event.SentBody, error) {
-	rec, d, err := s.findDelivery(ctx, account, ref.DeliveryID, ref.EventID)
+	q := s.inquiry()
+	rec, d, err := q.findDelivery(ctx, account, ref.DeliveryID, ref.EventID)
 	if err != nil {
 		return event.SentBody{}, err
 	}
@@ -32,19 +33,24 @@ func (s *Service) Body(ctx context.Context, account string, ref event.AttemptRef
 	if i < 0 {
 		return event.SentBody{}, model.Errorf(model.CodeNotFound, "there is no such attempt, or it is no longer kept")
 	}
-	a := &d.Attempts[i]
-	q := event.RequestRef{Account: account, EventID: rec.ID, WebhookID: a.WebhookID, At: a.At}
-	var body []byte
-	if a.NodeID == s.o.NodeID {
-		body, err = s.serveBody(ctx, q)
-	} else {
-		ctx, cancel := context.WithTimeout(ctx, Timeout)
-		defer cancel()
-		if silent := Gather(ctx, s.o.Caller, []string{a.NodeID}, methodBody, q, func(b []byte) { body = b }); len(silent) > 0 {
-			err = model.Errorf(model.CodeUnavailable, "the node that made the attempt (%s) is unreachable: try again when it is back", a.NodeID)
-		}
+	if rec.Erased {
+		return event.SentBody{}, model.Errorf(model.CodeNotFound, "the body of this attempt was erased")
 	}
-	if err == nil && body == nil {
+	a := &d.Attempts[i]
+	x := event.RequestRef{Account: account, EventID: rec.ID, WebhookID: a.WebhookID, At: a.At}
+	body, err := s.serveBody(ctx, x)
+	if body == nil && err == nil {
+		ask(ctx, q, methodBody, x, func(b []byte) {
+			if b != nil {
+				body = b
+			}
+		})
+	}
+	switch {
+	case body != nil || err != nil:
+	case slices.Contains(q.silent, a.NodeID) && q.absence().Incomplete:
+		err = q.unavailable("the body was not found")
+	default:
 		err = model.Errorf(model.CodeNotFound, "the body of this attempt is not kept")
 	}
 	return event.SentBody{Attempt: a.Attempt, WebhookID: a.WebhookID, Body: string(body)}, err

@@ -3,7 +3,6 @@ package query
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -27,53 +26,51 @@ type locateQuery struct {
 }
 
 // findDelivery gathers a delivery with its event, whose id may be empty.
-func (s *Service) findDelivery(ctx context.Context, account, deliveryID, eventID string) (event.Record, *event.Delivery, error) {
-	var unreachable []string
-	if eventID == "" {
-		var err error
-		if eventID, unreachable, err = s.locate(ctx, account, deliveryID); err != nil {
-			return event.Record{}, nil, err
+func (q *inquiry) findDelivery(ctx context.Context, account, deliveryID, eventID string) (event.Record, *event.Delivery, error) {
+	rec, err := inquire(ctx, q, func() (rec event.Record, err error) {
+		if eventID == "" {
+			eventID, err = q.locate(ctx, account, deliveryID)
 		}
-	}
-	if eventID != "" {
-		rec, _, err := s.without(unreachable).gatherEvent(ctx, account, eventID)
-		if err != nil {
-			return rec, nil, err
+		if err != nil || eventID == "" {
+			return rec, err
 		}
-		if i := slices.IndexFunc(rec.Deliveries, func(d event.Delivery) bool { return d.DeliveryID == deliveryID }); i >= 0 {
-			return rec, &rec.Deliveries[i], nil
-		}
-		unreachable = append(unreachable, rec.Unreachable...)
+		return q.event(ctx, account, eventID)
+	})
+	switch d := deliveryOf(&rec, deliveryID); {
+	case err != nil || d != nil:
+		return rec, d, err
+	case q.absence().Incomplete:
+		return event.Record{}, nil, q.unavailable("the delivery was not found")
 	}
-	if len(unreachable) > 0 {
-		return event.Record{}, nil, model.Errorf(model.CodeUnavailable,
-			"the delivery was not found, but may be in the history of an unreachable node (%s): try again when it is back", strings.Join(unreachable, ", "))
+	return event.Record{}, nil, q.notFound(ctx, account, "delivery")
+}
+
+func deliveryOf(rec *event.Record, deliveryID string) *event.Delivery {
+	if i := slices.IndexFunc(rec.Deliveries, func(d event.Delivery) bool { return d.DeliveryID == deliveryID }); i >= 0 {
+		return &rec.Deliveries[i]
 	}
-	return event.Record{}, nil, model.Errorf(model.CodeNotFound, "there is no such delivery, or it is no longer kept")
+	return nil
 }
 
 // locate finds the event of a delivery; empty: no node that answered knows it.
-func (s *Service) locate(ctx context.Context, account, deliveryID string) (eventID string, unreachable []string, err error) {
-	if held, ok, err := s.o.Outbox.Delivery(account, deliveryID); ok || err != nil {
-		return held.Event.ID, nil, err
+func (q *inquiry) locate(ctx context.Context, account, deliveryID string) (eventID string, err error) {
+	if held, ok, err := q.s.o.Outbox.Delivery(account, deliveryID); ok || err != nil {
+		return held.Event.ID, err
 	}
 	made, ok := timeInID(deliveryID)
 	if !ok {
-		return "", nil, nil
+		return "", nil
 	}
 	for _, span := range locateSpans {
-		q := locateQuery{account, deliveryID, made.Add(-span), made.Add(span)}
-		if eventID, err = s.serveLocate(ctx, q); model.CodeOf(err) != model.CodeNotFound {
-			return eventID, unreachable, err
+		x := locateQuery{account, deliveryID, made.Add(-span), made.Add(span)}
+		if eventID, err = q.s.serveLocate(ctx, x); model.CodeOf(err) != model.CodeNotFound {
+			return eventID, err
 		}
-		ask, cancel := context.WithTimeout(ctx, Timeout)
-		unreachable = append(unreachable, gather(ask, s.without(unreachable), methodLocate, q, func(id string) { eventID = id })...)
-		cancel()
-		if eventID != "" {
+		if ask(ctx, q, methodLocate, x, func(id string) { eventID = id }); eventID != "" {
 			break
 		}
 	}
-	return eventID, unreachable, nil
+	return eventID, nil
 }
 
 func timeInID(deliveryID string) (time.Time, bool) {
@@ -109,11 +106,10 @@ func (s *Service) serveLocate(ctx context.Context, q locateQuery) (eventID strin
 	return "", model.Errorf(model.CodeNotFound, "not known here")
 }
 
-// without returns a Service that does not wait for some nodes again.
+// without returns a Service that does not wait for some nodes again. Its answers do not name
+// them, but are incomplete if they are needed.
 func (s *Service) without(nodes []string) *Service {
-	o := s.o
-	o.Peers = func() []string {
-		return slices.DeleteFunc(slices.Clone(s.o.Peers()), func(id string) bool { return slices.Contains(nodes, id) })
-	}
-	return New(o)
+	less := New(s.o)
+	less.absent = union(s.absent, nodes)
+	return less
 }

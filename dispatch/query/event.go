@@ -14,36 +14,56 @@ type lookupQuery struct {
 	EventID string `json:"eventId"`
 }
 
-// Event gathers one event. Pending deliveries come from this node's
-// replica; what was attempted is in the log of the node that did it, so every
-// member is asked, and those that do not answer are named in the record.
-// CodeNotFound: nobody that answered knows the event.
+// Event gathers one event. Pending deliveries come from this node's replica, and
+// attempts from the logs of all members. CodeNotFound, with an *event.NotInHistoryError
+// as its cause: nobody that answered knows the event.
 func (s *Service) Event(ctx context.Context, account, eventID string) (event.Record, error) {
-	rec, found, err := s.gatherEvent(ctx, account, eventID)
+	q := s.inquiry()
+	rec, err := inquire(ctx, q, func() (event.Record, error) { return q.event(ctx, account, eventID) })
 	if err != nil {
 		return event.Record{}, err
 	}
-	if !found {
-		return event.Record{}, model.Errorf(model.CodeNotFound, "there is no event %q, or it is older than the retention", eventID)
+	if rec.Channel == "" {
+		return event.Record{}, q.notFound(ctx, account, "event")
 	}
+	rec.Coverage, rec.Unreachable = q.coverageOf(ctx, &rec), q.unreachable()
 	if rec.Unmatched != nil {
 		err = s.explain(ctx, &rec)
 	}
 	return rec, err
 }
 
-// gatherEvent names the nodes that did not answer even if no other knows the event.
+// gatherEvent names the nodes that did not answer even if no other knows the event. Its
+// Coverage tells of these alone.
 func (s *Service) gatherEvent(ctx context.Context, account, eventID string) (rec event.Record, found bool, err error) {
-	if rec, found, err = s.lookup(account, eventID); err != nil {
-		return rec, false, err
-	}
-	asking, cancel := context.WithTimeout(ctx, Timeout)
-	defer cancel()
-	rec.Unreachable = gather(asking, s, methodLookup, lookupQuery{account, eventID}, func(answer event.Record) {
-		found = true
-		mergeRecord(&rec, answer)
+	q := s.inquiry()
+	rec, err = inquire(ctx, q, func() (event.Record, error) { return q.event(ctx, account, eventID) })
+	rec.Coverage, rec.Unreachable = q.absence(), q.unreachable()
+	return rec, rec.Channel != "", err
+}
+
+// event gathers an event with its payload. Its Channel is empty if nobody knows it.
+func (q *inquiry) event(ctx context.Context, account, eventID string) (event.Record, error) {
+	byID, err := q.reconciled(ctx, account, []string{eventID}, func(byID map[string]*event.Record, _ []string) {
+		ask(ctx, q, methodLookup, lookupQuery{account, eventID}, func(answer event.Record) { mergeRecord(byID[eventID], answer) })
 	})
-	return rec, found, nil
+	if err != nil {
+		return event.Record{}, err
+	}
+	return *byID[eventID], nil
+}
+
+// records gathers events for a list.
+func (q *inquiry) records(ctx context.Context, account string, ids []string) (map[string]*event.Record, error) {
+	return q.reconciled(ctx, account, ids, func(byID map[string]*event.Record, ids []string) {
+		ask(ctx, q, methodLookups, lookupsQuery{account, ids}, func(rs []event.Record) {
+			for _, r := range rs {
+				if dst := byID[r.ID]; dst != nil {
+					mergeRecord(dst, r)
+				}
+			}
+		})
+	})
 }
 
 // serveLookup answers methodLookup for other nodes.
@@ -69,6 +89,13 @@ func mergeRecord(dst *event.Record, src event.Record) {
 	if dst.AcceptedAt.IsZero() {
 		dst.AcceptedAt = src.AcceptedAt
 	}
+	// Each holder erases at its own pace.
+	if dst.Erased != src.Erased && dst.ReceivedAt.Equal(src.ReceivedAt) && !slices.ContainsFunc(dst.Deliveries, func(d event.Delivery) bool { return d.Held }) {
+		defer erase(dst)
+	}
+	if dst.Erased {
+		dst.Payload = nil // not JSON's null
+	}
 	for _, d := range src.Deliveries {
 		i := slices.IndexFunc(dst.Deliveries, func(have event.Delivery) bool { return have.DeliveryID == d.DeliveryID })
 		if i < 0 {
@@ -79,9 +106,19 @@ func mergeRecord(dst *event.Record, src event.Record) {
 	}
 }
 
-// mergeDelivery keeps a final status. INV query-final-status-kept.
+func erase(rec *event.Record) {
+	rec.Erase()
+	for i := range rec.Deliveries {
+		for j := range rec.Deliveries[i].Attempts {
+			rec.Deliveries[i].Attempts[j].Erase()
+		}
+	}
+}
+
+// mergeDelivery keeps the outbox's status, or else a final one. INV query-final-status-kept.
 func mergeDelivery(dst *event.Delivery, src event.Delivery) {
 	switch {
+	case dst.Held:
 	case src.Status.Final() && (!dst.Status.Final() || attemptsOf(&src) > attemptsOf(dst)): // a resent one ends more than once
 		dst.Status, dst.NextAttemptAt, dst.Reason = src.Status, nil, src.Reason
 	case !src.Status.Final() && !dst.Status.Final() && len(src.Attempts) > 0 && dst.Status == event.StatusPending:

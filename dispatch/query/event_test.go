@@ -102,7 +102,7 @@ func TestService_Event_gathersFromAllNodes(t *testing.T) {
 	done := event.Delivery{DeliveryID: "d1", Status: event.StatusDelivered, Attempts: []event.Attempt{attempt(1, "n2", 5)}}
 	elsewhere := event.Record{Event: event.Event{ID: "e1", Channel: "SMS", Name: "DELIVERY", Payload: []byte(`{}`)}, Deliveries: []event.Delivery{done}}
 	s := New(Options{
-		Deliveries: dispatcher{}, Peers: func() []string { return []string{"n4", "n3", "n2"} },
+		Deliveries: dispatcher{}, Peers: func() []string { return []string{"n4", "n3", "n2"} }, Now: func() time.Time { return ref(9).AcceptedAt },
 		Caller: peers{"n2": New(Options{Deliveries: dispatcher{record: elsewhere}}), "n3": New(Options{Deliveries: dispatcher{}})},
 	})
 	got, err := s.Event(t.Context(), "a", "e1")
@@ -113,6 +113,7 @@ func TestService_Event_gathersFromAllNodes(t *testing.T) {
 		Event:       event.Event{Account: "a", ID: "e1", Channel: "SMS", Name: "DELIVERY", Payload: []byte(`{}`)},
 		Deliveries:  []event.Delivery{done},
 		Unreachable: []string{"n4"},
+		Coverage:    event.Coverage{Incomplete: true, Gaps: []event.Gap{{Reason: event.GapUnreachable, To: ref(9).AcceptedAt}}},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("record (-want +got):\n%s", diff)

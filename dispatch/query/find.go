@@ -23,8 +23,23 @@ type Finder interface {
 
 // Find returns the newest events with a value, of one account or of event.AnyAccount.
 // Unlike a page of Search it has all that was found, however far each source has looked.
-func (s *Service) Find(ctx context.Context, account, text string, limit int) (out event.Found, err error) {
-	sources, unreachable, err := s.find(ctx, scanQuery{Account: account, Filter: event.Filter{Search: text}, Limit: limit})
+func (s *Service) Find(ctx context.Context, account, text string, limit int) (event.Found, error) {
+	q, x := s.inquiry(), scanQuery{Account: account, Filter: event.Filter{Search: text}, Limit: limit}
+	out, err := inquire(ctx, q, func() (event.Found, error) { return q.newest(ctx, x) })
+	if err != nil {
+		return out, err
+	}
+	var oldest time.Time
+	if n := len(out.Records); out.More && n >= max(1, limit) {
+		oldest = out.Records[n-1].AcceptedAt
+	}
+	out.Coverage = q.coverage(ctx, account, &x.Filter, oldest, time.Time{})
+	out.Unreachable = q.unreachable()
+	return out, nil
+}
+
+func (q *inquiry) newest(ctx context.Context, x scanQuery) (out event.Found, err error) {
+	sources, err := q.find(ctx, x)
 	if err != nil {
 		return out, err
 	}
@@ -34,20 +49,19 @@ func (s *Service) Find(ctx context.Context, account, text string, limit int) (ou
 		out.More = out.More || found.Upto != event.Ref{}
 	}
 	slices.SortFunc(hits, event.Hit.Compare)
-	if hits = slices.CompactFunc(hits, func(a, b event.Hit) bool { return a.Compare(b) == 0 }); len(hits) > limit {
-		hits, out.More = hits[:limit], true
+	if hits = slices.CompactFunc(hits, func(a, b event.Hit) bool { return a.Compare(b) == 0 }); len(hits) > x.Limit {
+		hits, out.More = hits[:x.Limit], true
 	}
 	refs := map[string][]event.Ref{}
 	for _, h := range hits {
 		refs[h.Account] = append(refs[h.Account], h.Ref)
 	}
-	out.Unreachable = unreachable
 	for of := range refs {
-		page, err := s.page(ctx, of, &event.Filter{}, refs[of], out.Unreachable)
+		records, err := q.fitting(ctx, of, &event.Filter{}, refs[of])
 		if err != nil {
 			return out, err
 		}
-		out.Records, out.Unreachable = append(out.Records, page.Records...), page.Unreachable
+		out.Records = append(out.Records, records...)
 	}
 	slices.SortFunc(out.Records, func(a, b event.Record) int { return hitOf(&a).Compare(hitOf(&b)) })
 	return out, nil
@@ -58,8 +72,8 @@ func hitOf(r *event.Record) event.Hit {
 }
 
 // scanForValue is scan for a filter with a Search.
-func (s *Service) scanForValue(ctx context.Context, q scanQuery) (scans []event.Scan, unreachable []string, err error) {
-	sources, unreachable, err := s.find(ctx, q)
+func (q *inquiry) scanForValue(ctx context.Context, x scanQuery) (scans []event.Scan, err error) {
+	sources, err := q.find(ctx, x)
 	for _, found := range sources {
 		scan := event.Scan{Upto: found.Upto, Done: found.Upto == event.Ref{}}
 		for _, h := range found.Hits {
@@ -67,25 +81,21 @@ func (s *Service) scanForValue(ctx context.Context, q scanQuery) (scans []event.
 		}
 		scans = append(scans, scan)
 	}
-	return scans, unreachable, err
+	return scans, err
 }
 
 // find asks the logs of all nodes and the outbox. It has a peer call of its own, because a
 // node of an earlier release would ignore the Search of a filter and find everything.
-func (s *Service) find(ctx context.Context, q scanQuery) (sources []event.Hits, unreachable []string, err error) {
+func (q *inquiry) find(ctx context.Context, x scanQuery) (sources []event.Hits, err error) {
 	var others sync.WaitGroup
-	others.Go(func() {
-		ctx, cancel := context.WithTimeout(ctx, Timeout)
-		defer cancel()
-		unreachable = gather(ctx, s, methodFind, q, func(found []event.Hits) { sources = append(sources, found...) })
-	})
-	logged, errLogs := s.serveFind(ctx, q)
-	pending, errOutbox := s.findPending(ctx, q)
+	others.Go(func() { ask(ctx, q, methodFind, x, func(found []event.Hits) { sources = append(sources, found...) }) })
+	logged, errLogs := q.s.serveFind(ctx, x)
+	pending, errOutbox := q.s.findPending(ctx, x)
 	others.Wait()
 	if ctx.Err() != nil {
-		return nil, nil, model.Errorf(model.CodeUnavailable, "the request ended before the search finished").WithCause(ctx.Err())
+		return nil, model.Errorf(model.CodeUnavailable, "the request ended before the search finished").WithCause(ctx.Err())
 	}
-	return slices.Concat(sources, logged, pending), unreachable, errors.Join(errLogs, errOutbox)
+	return slices.Concat(sources, logged, pending), errors.Join(errLogs, errOutbox)
 }
 
 // serveFind answers methodFind.

@@ -23,8 +23,8 @@ const (
 // Resend sends a waiting delivery now, and a delivered or dead one again. It returns when
 // that is on the disks of a quorum. eventID may be empty; it saves a search.
 func (s *Service) Resend(ctx context.Context, account, deliveryID, eventID string) (event.Resent, error) {
-	for look := 1; ; look++ {
-		rec, d, err := s.findDelivery(ctx, account, deliveryID, eventID)
+	for q, look := s.inquiry(), 1; ; look++ {
+		rec, d, err := q.findDelivery(ctx, account, deliveryID, eventID)
 		if err != nil {
 			return event.Resent{}, err
 		}
@@ -50,7 +50,7 @@ func (s *Service) resend(ctx context.Context, rec *event.Record, d *event.Delive
 		return false, nil
 	case !ok:
 		return s.resendCopy(ctx, rec, d)
-	case d.Status.Final() && !held.Status.Final() && patient, held.Attempt < attemptsOf(d) && patient:
+	case (!d.Held || held.Attempt < attemptsOf(d)) && patient:
 		return false, nil
 	}
 	if why := s.o.Deliveries.Orphaned(&held); why != "" {
@@ -113,9 +113,11 @@ func (s *Service) addCopy(e *outbox.ResentEvent, rec *event.Record, d *event.Del
 	}
 	t.Partition = partition.Of(e.Event.Account, t.Destination())
 	switch why := s.o.Deliveries.Orphaned(&outbox.Delivery{Event: e.Event, Target: t, ConfigIndex: e.ConfigIndex}); {
+	case e.Event.Erased:
+		return cannotResend("its payload was erased, on request or by the account's payload retention")
 	case why != "":
 		return cannotResend(why)
-	case d.Status == event.StatusDropped:
+	case d.Status == event.StatusDropped && !d.OutcomeUnknown:
 		return cannotResend("it was dropped, because its profile or subscriptions were deleted")
 	case !hasPayloadOf(rec, d):
 		return cannotResend("its event id was reused, and the history has the payload of the other event")

@@ -24,101 +24,86 @@ type lookupsQuery struct {
 // of those: what one node believes of a delivery another may know better, so
 // the filter is asked once more at the end.
 func (s *Service) Search(ctx context.Context, account string, f event.Filter, after event.Ref, limit int) (event.Page, error) {
-	scan := s.scan
+	q := s.inquiry()
+	page, err := inquire(ctx, q, func() (event.Page, error) { return q.search(ctx, scanQuery{account, f, after, limit}) })
 	switch {
-	case f.Search != "":
-		scan = s.scanForValue
-	case f.EventID != "":
-		return s.searchID(ctx, account, f, after)
-	}
-	scans, unreachable, err := scan(ctx, scanQuery{account, f, after, limit})
-	if err != nil {
+	case err != nil:
 		return event.Page{}, err
+	case f.Search == "" && f.EventID != "" && len(page.Records) == 1:
+		page.Coverage = q.coverageOf(ctx, &page.Records[0])
+	default:
+		page.Coverage = q.coverage(ctx, account, &f, page.Next.AcceptedAt, after.AcceptedAt)
 	}
-	refs, next := mergeScans(scans, limit)
-	page, err := s.page(ctx, account, &f, refs, unreachable)
-	page.Next = next
-	return page, err
+	page.Unreachable = q.unreachable()
+	return page, nil
+}
+
+func (q *inquiry) search(ctx context.Context, x scanQuery) (page event.Page, err error) {
+	scan := q.scan
+	switch {
+	case x.Filter.Search != "":
+		scan = q.scanForValue
+	case x.Filter.EventID != "":
+		return q.searchID(ctx, x)
+	}
+	scans, err := scan(ctx, x)
+	if err != nil {
+		return page, err
+	}
+	refs, next := mergeScans(scans, x.Limit)
+	records, err := q.fitting(ctx, x.Account, &x.Filter, refs)
+	return event.Page{Records: records, Next: next}, err
 }
 
 // scan asks the outbox and the logs of all nodes which events fit.
-func (s *Service) scan(ctx context.Context, q scanQuery) (scans []event.Scan, unreachable []string, err error) {
-	for _, store := range s.o.Outbox.Of(q.Account) {
-		if q.Filter.Status == event.OnlyUnmatched {
+func (q *inquiry) scan(ctx context.Context, x scanQuery) (scans []event.Scan, err error) {
+	for _, store := range q.s.o.Outbox.Of(x.Account) {
+		if x.Filter.Status == event.OnlyUnmatched {
 			break
 		}
-		pending, err := store.Scan(q.Account, &q.Filter, q.After, q.Limit)
+		pending, err := store.Scan(x.Account, &x.Filter, x.After, x.Limit)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		scans = append(scans, pending)
 	}
-	logged, err := s.serveScan(ctx, q)
+	logged, err := q.s.serveScan(ctx, x)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
-	defer cancel()
-	unreachable = gather(ctx, s, methodScan, q, func(found event.Scan) { scans = append(scans, found) })
-	return append(scans, logged), unreachable, nil
+	ask(ctx, q, methodScan, x, func(found event.Scan) { scans = append(scans, found) })
+	return append(scans, logged), nil
 }
 
-// page has the events of refs that fit as all nodes know them.
-func (s *Service) page(ctx context.Context, account string, f *event.Filter, refs []event.Ref, silent []string) (event.Page, error) {
+// fitting returns the events of refs that fit as all nodes know them.
+func (q *inquiry) fitting(ctx context.Context, account string, f *event.Filter, refs []event.Ref) (records []event.Record, err error) {
 	ids := make([]string, len(refs))
 	for i, r := range refs {
 		ids[i] = r.EventID
 	}
-	byID, unreachable, err := s.records(ctx, account, ids, silent)
+	byID, err := q.records(ctx, account, ids)
 	if err != nil {
-		return event.Page{}, err
+		return nil, err
 	}
-	page := event.Page{Unreachable: unreachable}
 	for _, r := range refs {
 		rec := *byID[r.EventID]
 		superseded := r.AcceptedAt.Before(rec.AcceptedAt) && r.AcceptedAt.Before(rec.ReceivedAt)
 		if rec.Channel != "" && !superseded && f.MatchesRecord(&rec, r.AcceptedAt) {
 			rec.AcceptedAt = r.AcceptedAt
-			page.Records = append(page.Records, rec)
+			records = append(records, rec)
 		}
 	}
-	return page, nil
-}
-
-// records gathers events from all nodes but the silent ones, which have been waited for
-// once and count as unreachable.
-func (s *Service) records(ctx context.Context, account string, ids, silent []string) (byID map[string]*event.Record, unreachable []string, err error) {
-	byID = make(map[string]*event.Record, len(ids))
-	for _, id := range ids {
-		rec, _, err := s.lookup(account, id)
-		if err != nil {
-			return nil, nil, err
-		}
-		byID[id] = &rec
-	}
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
-	defer cancel()
-	peers := slices.DeleteFunc(slices.Clone(s.o.Peers()), func(id string) bool { return slices.Contains(silent, id) })
-	unreachable = append(Gather(ctx, s.o.Caller, peers, methodLookups, lookupsQuery{account, ids}, func(rs []event.Record) {
-		for _, r := range rs {
-			if dst := byID[r.ID]; dst != nil {
-				mergeRecord(dst, r)
-			}
-		}
-	}), silent...)
-	slices.Sort(unreachable)
-	return byID, unreachable, nil
+	return records, nil
 }
 
 // searchID finds the one event that has an id, without looking through lists. Nodes of
 // an earlier release, whose filters know no ids, answer this as well.
-func (s *Service) searchID(ctx context.Context, account string, f event.Filter, after event.Ref) (event.Page, error) {
-	byID, unreachable, err := s.records(ctx, account, []string{f.EventID}, nil)
+func (q *inquiry) searchID(ctx context.Context, x scanQuery) (page event.Page, err error) {
+	byID, err := q.records(ctx, x.Account, []string{x.Filter.EventID})
 	if err != nil {
-		return event.Page{}, err
+		return page, err
 	}
-	page := event.Page{Unreachable: unreachable}
-	if rec := byID[f.EventID]; rec.Channel != "" && f.MatchesRecord(rec, rec.AcceptedAt) && hitOf(rec).After(after) {
+	if rec := byID[x.Filter.EventID]; rec.Channel != "" && x.Filter.MatchesRecord(rec, rec.AcceptedAt) && hitOf(rec).After(x.After) {
 		page.Records = []event.Record{*rec}
 	}
 	return page, nil
@@ -136,7 +121,7 @@ func mergeScans(scans []event.Scan, limit int) (refs []event.Ref, next event.Ref
 	slices.SortFunc(refs, func(x, y event.Ref) int {
 		return cmp.Or(y.AcceptedAt.Compare(x.AcceptedAt), cmp.Compare(y.EventID, x.EventID))
 	})
-	refs = slices.CompactFunc(refs, func(x, y event.Ref) bool { return x.EventID == y.EventID })
+	refs = slices.CompactFunc(refs, func(x, y event.Ref) bool { return x.EventID == y.EventID && x.AcceptedAt.Equal(y.AcceptedAt) })
 	if next != (event.Ref{}) {
 		refs = slices.DeleteFunc(refs, func(r event.Ref) bool { return r.After(next) })
 	}

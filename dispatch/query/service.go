@@ -28,6 +28,7 @@ const (
 	methodLocate       = "events.locate"
 	methodScan         = "events.scan"
 	methodFind         = "events.find"
+	methodGaps         = "events.gaps"
 	methodTail         = "events.tail"
 	methodStats        = "events.stats"
 	methodActivity     = "events.activity"
@@ -69,6 +70,15 @@ type Options struct {
 	// Caller asks the other nodes, and Peers gives their ids.
 	Caller Caller
 	Peers  func() []string
+	// Whole reports whether the other nodes have all the history of those that are away. nil: they
+	// never have. Down names the peers that are known to be down; it may be nil.
+	Whole func(away []string) bool
+	Down  func() []string
+	// Recall puts into the history what nodes that are away did last and had not passed on. It
+	// returns when it last added something, by time.Now. It may be nil.
+	Recall func(ctx context.Context, away []string) time.Time
+	// CatchUp returns when this node has applied what an event group has committed. It may be nil.
+	CatchUp func(ctx context.Context, group int) error
 
 	// The parts of this node. One that is missing must not be asked for.
 	Deliveries Deliveries
@@ -105,6 +115,7 @@ type Service struct {
 	o       Options
 	heard   atomic.Pointer[heard] // nil: Follow has not asked yet
 	overall overall
+	absent  []string // peers that are not asked, see without
 
 	searchers *model.Turns // of pending events: one at a time, by account
 }
@@ -128,6 +139,7 @@ func (s *Service) Handlers() map[string]Handler {
 		methodLocate:       Answer(s.serveLocate),
 		methodScan:         Answer(s.serveScan),
 		methodFind:         Answer(s.serveFind),
+		methodGaps:         Answer(s.o.serveGaps),
 		methodTail:         Answer(s.serveTail),
 		methodStats:        Answer(s.serveStats),
 		methodActivity:     Answer(s.serveActivity),

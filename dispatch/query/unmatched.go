@@ -9,7 +9,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Unmatched has the events that this node accepted and that have no deliveries. It is
+// Unmatched has the events without deliveries. It is
 // attemptlog.Unmatched.
 type Unmatched interface {
 	Attempts
@@ -20,7 +20,7 @@ type Unmatched interface {
 // lookup is what this node alone knows of an event. Its Channel is empty if that is nothing.
 func (s *Service) lookup(account, eventID string) (rec event.Record, found bool, err error) {
 	if rec, found = s.o.Deliveries.Lookup(account, eventID); !found && s.o.Unmatched != nil {
-		if rec, found, err = s.o.Unmatched.Lookup(account, eventID); found {
+		if rec, found, err = s.o.Unmatched.Lookup(account, eventID); found && rec.Unmatched == nil {
 			rec.Unmatched = &event.Unmatched{NodeID: s.o.NodeID}
 		}
 	}
@@ -40,7 +40,7 @@ func supersedes(r, other *event.Record) bool {
 func (s *Service) explain(ctx context.Context, rec *event.Record) error {
 	why := rec.Unmatched
 	why.Subscriptions = []event.UnmatchedSubscription{}
-	if rec.Suppressed() {
+	if rec.Suppressed() || rec.Erased { // what it would be matched by is gone
 		return nil
 	}
 	e := rec.Event

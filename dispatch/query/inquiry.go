@@ -1,0 +1,182 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// inquiry is one question to the history, which may take several rounds of peer calls. It waits
+// for no node twice, and says at the end what its answer may lack.
+type inquiry struct {
+	s      *Service
+	silent []string // in order
+}
+
+// inquiry begins one. It leaves out nodes that are known to be down, if it can do without them.
+func (s *Service) inquiry() *inquiry {
+	q := &inquiry{s: s, silent: s.absent}
+	if s.o.Down != nil && s.o.Whole != nil {
+		if down := union(s.absent, s.o.Down()); len(down) > 0 && s.o.Whole(down) {
+			q.silent = down
+		}
+	}
+	return q
+}
+
+// unreachable names the silent nodes, but for those that the Service does without.
+func (q *inquiry) unreachable() []string {
+	return slices.DeleteFunc(slices.Clone(q.silent), func(id string) bool { return slices.Contains(q.s.absent, id) })
+}
+
+func union(a, b []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+}
+
+// ask asks the peers that have answered so far.
+func ask[T any](ctx context.Context, q *inquiry, method string, question any, take func(T)) {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	peers := slices.DeleteFunc(slices.Clone(q.s.o.Peers()), func(id string) bool { return slices.Contains(q.silent, id) })
+	q.silent = union(q.silent, Gather(ctx, q.s.o.Caller, peers, method, question, take))
+}
+
+// inquire reads, and once more if the last records of a silent node were made up for meanwhile.
+func inquire[T any](ctx context.Context, q *inquiry, read func() (T, error)) (T, error) {
+	began := time.Now()
+	out, err := read()
+	if recall := q.s.o.Recall; err == nil && recall != nil && !recall(ctx, q.silent).Before(began) {
+		return read()
+	}
+	return out, err
+}
+
+// absence is what the answer lacks because of nodes that are away.
+func (q *inquiry) absence() (c event.Coverage) {
+	whole := len(q.silent) == 0
+	if q.s.o.Whole != nil {
+		whole = q.s.o.Whole(q.silent)
+	}
+	if !whole {
+		c.Add(event.Gap{Reason: event.GapUnreachable, To: q.s.o.Now().UTC()})
+	}
+	return c
+}
+
+// gapped is what a log can do besides, if it is an attemptlog.Log.
+type gapped interface {
+	Gaps(account string) []event.Gap
+}
+
+// logGaps are those of a node's two logs.
+type logGaps struct {
+	Attempts  []event.Gap `json:"attempts"`
+	Unmatched []event.Gap `json:"unmatched"`
+}
+
+// serveGaps answers methodGaps.
+func (o *Options) serveGaps(_ context.Context, account string) (g logGaps, _ error) {
+	if log, ok := o.Attempts.(gapped); ok {
+		g.Attempts = log.Gaps(account)
+	}
+	if log, ok := o.Unmatched.(gapped); ok {
+		g.Unmatched = log.Gaps(account)
+	}
+	return g, nil
+}
+
+// gaps returns those of all nodes that concern a filter. Events without deliveries are kept
+// for less time, which is the horizon only for who asks for them alone.
+func (q *inquiry) gaps(ctx context.Context, account string, f *event.Filter) (gaps []event.Gap) {
+	take := func(g logGaps) {
+		if f.Status != event.OnlyUnmatched {
+			gaps = append(gaps, g.Attempts...)
+		}
+		for _, gap := range g.Unmatched {
+			if f.Status == event.OnlyUnmatched || f.TakesUnmatched() && !gap.Horizon() {
+				gaps = append(gaps, gap)
+			}
+		}
+	}
+	own, _ := q.s.o.serveGaps(ctx, account) // it never fails
+	take(own)
+	apart := *q // release 0.2 lacks this call, and has answered all the same
+	ask(ctx, &apart, methodGaps, account, take)
+	return gaps
+}
+
+// coverage says what a list may lack of the events that fit f, from oldest to newest. Zero stands
+// for the ends of the list. The horizon counts only if f has a range that reaches beyond it.
+//
+// INV query-gaps-named: an answer that may lack something says so, and why.
+func (q *inquiry) coverage(ctx context.Context, account string, f *event.Filter, oldest, newest time.Time) (c event.Coverage) {
+	gaps := q.gaps(ctx, account, f)
+	if read := q.s.o.Account; read != nil {
+		id := model.AccountOf(account)
+		if account == event.AnyAccount {
+			id = model.DefaultAccount // as old as the cluster
+		}
+		if a, err := read(id); err == nil {
+			c.HistoryFrom = a.CreatedAt.UTC()
+		}
+	}
+	gaps = slices.DeleteFunc(gaps, func(g event.Gap) bool { return g.To.Before(c.HistoryFrom) })
+	for _, g := range gaps {
+		if g.Horizon() && g.To.After(c.HistoryFrom) {
+			c.HistoryFrom = g.To.UTC()
+		}
+	}
+	c.Add(q.absence().Gaps...)
+	if f.Status == event.StatusPending || f.Status == event.StatusRetrying || f.Status == event.StatusDead { // the outbox has them
+		return c
+	}
+	for _, g := range gaps {
+		var concerns bool
+		if g.Horizon() {
+			begins := cmp.Or(f.From, f.To)
+			concerns = !begins.IsZero() && !begins.After(g.To)
+		} else {
+			concerns = !g.To.Before(oldest) && !g.To.Before(f.From) && (newest.IsZero() || !g.From.After(newest)) && (f.To.IsZero() || g.From.Before(f.To))
+		}
+		if concerns {
+			c.Add(g)
+		}
+	}
+	return c
+}
+
+// coverageOf is coverage for an event that was found.
+func (q *inquiry) coverageOf(ctx context.Context, rec *event.Record) event.Coverage {
+	f := event.Filter{Status: event.StatusDelivered}
+	if rec.Unmatched != nil {
+		f.Status = event.OnlyUnmatched
+	}
+	c := q.coverage(ctx, rec.Account, &f, rec.AcceptedAt, rec.AcceptedAt)
+	if !c.Incomplete && slices.ContainsFunc(rec.Deliveries, func(d event.Delivery) bool { return d.OutcomeUnknown }) {
+		c.Add(event.Gap{Reason: event.GapLost, From: rec.AcceptedAt, To: rec.AcceptedAt})
+	}
+	return c
+}
+
+// coverage says what the history may lack of the events that fit f.
+func (s *Service) coverage(ctx context.Context, account string, f *event.Filter) event.Coverage {
+	return s.inquiry().coverage(ctx, account, f, time.Time{}, time.Time{})
+}
+
+func (q *inquiry) notFound(ctx context.Context, account, what string) error {
+	c := q.coverage(ctx, account, &event.Filter{}, time.Time{}, time.Time{})
+	text := strings.TrimSuffix("there is no such "+what+", or it is no longer kept; "+c.Explain(), "; ")
+	return model.Errorf(model.CodeNotFound, "%s", text).WithCause(&event.NotInHistoryError{Coverage: c})
+}
+
+func (q *inquiry) unavailable(what string) error {
+	if len(q.silent) == 0 {
+		return model.Errorf(model.CodeUnavailable, "%s, but part of the history is temporarily unavailable: try again later", what)
+	}
+	return model.Errorf(model.CodeUnavailable, "%s, but may be in the history of an unreachable node (%s): try again when it is back", what, strings.Join(q.silent, ", "))
+}
