@@ -9,6 +9,7 @@ import (
 	"example.com/belfry/cluster"
 	"example.com/belfry/cmd/internal/node/internal/observe"
 	"example.com/belfry/dispatch/partition"
+	"example.com/belfry/fsm/model"
 )
 
 // members shows the cluster as the API and the duty of the partitions declare
@@ -91,6 +92,30 @@ func (m members) others() []string {
 		}
 	}
 	return ids
+}
+
+// down returns the ids of the members that the leader does not hear from. Without a leader nobody knows.
+func (m members) down() []string {
+	var ids []string
+	led := false
+	for _, x := range m.cluster.Members() {
+		if led = led || x.Leader && x.Live; !x.Live {
+			ids = append(ids, x.NodeID)
+		}
+	}
+	if !led {
+		return nil
+	}
+	return ids
+}
+
+// catchUpEvents returns once local reads of an event group are current.
+func (m members) catchUpEvents(ctx context.Context, group int) error {
+	g, err := m.cluster.AwaitGroup(ctx, model.EventGroupName(group))
+	if err != nil {
+		return err
+	}
+	return g.Linearize(ctx)
 }
 
 // hasSuccessor reports whether another node could take this node's work.

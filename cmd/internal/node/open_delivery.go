@@ -21,7 +21,6 @@ import (
 	"example.com/belfry/dispatch/publish"
 	"example.com/belfry/dispatch/query"
 	"example.com/belfry/dispatch/webhook"
-	"example.com/belfry/fsm/model"
 )
 
 const (
@@ -110,7 +109,7 @@ func (n *Node) openDelivery() (err error) {
 	n.waker.Attach(n.dispatcher)
 	limits := publish.Admission{AccountRate: n.cfg.AccountEventRate, MaxAccountBacklog: n.cfg.MaxAccountBacklog, MaxBacklog: n.cfg.MaxBacklog, Disk: n.disk.Admit}
 	n.questions = query.New(query.Options{
-		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Peers: n.members.others,
+		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, CatchUp: n.members.catchUpEvents,
 		Deliveries: n.dispatcher, Attempts: n.attempts, Outbox: n.outboxes,
 		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: eventgroup.AdmitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
 		Attempted: n.attempts, Unmatched: n.unmatched, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
@@ -182,14 +181,7 @@ func (n *Node) keepUnmatched(e *event.Event) {
 // their confirmations.
 func (n *Node) servePulls() api.Puller {
 	puller := dispatch.NewPuller(dispatch.PullerOptions{
-		Dispatcher: n.dispatcher, Caller: n.cluster.Caller(), OnPoll: n.temporaries.Polled,
-		CatchUp: func(ctx context.Context, group int) error {
-			g, err := n.cluster.AwaitGroup(ctx, model.EventGroupName(group))
-			if err != nil {
-				return err
-			}
-			return g.Linearize(ctx)
-		},
+		Dispatcher: n.dispatcher, Caller: n.cluster.Caller(), OnPoll: n.temporaries.Polled, CatchUp: n.members.catchUpEvents,
 	})
 	n.handle(puller.Handlers())
 	return puller
