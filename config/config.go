@@ -91,6 +91,9 @@ type Config struct {
 	AttemptLogBytes   Bytes         `flag:"attempt-log-bytes" default:"1GiB" min:"1MiB" max:"1TiB" help:"Maximum disk space for the attempt log. When it is full, accounts that use more than their equal share lose their oldest attempts."`
 	UnmatchedBytes    Bytes         `flag:"unmatched-bytes" default:"256MiB" min:"0B" max:"1TiB" help:"Maximum disk space for events that matched no subscription, which the accepting node keeps for a day. When it is full, accounts that use more than their equal share lose their oldest ones. 0 keeps none."`
 
+	HistoryArchive         string `section:"History archive" flag:"history-archive" arg:"DIR|URL" help:"Directory or s3://BUCKET/PREFIX that receives finished deliveries and unmatched events as compressed JSON lines by day. Credentials, region and endpoint come from the AWS variables, files or role. Set this and the next to the same value on every node. Empty: off."`
+	HistoryArchivePayloads bool   `flag:"history-archive-payloads" help:"Also archive payloads, searchable values and the responses of webhooks. Erasures and payload retention do not change files in the archive."`
+
 	EgressProxy                string       `section:"Egress proxy" flag:"egress-proxy" arg:"URL" help:"Proxy for webhooks, token endpoints and connection tests: http://HOST:PORT, https://HOST:PORT or socks5://HOST:PORT. It may contain USER:PASSWORD@, but command lines are visible to all users of the machine. HTTPS_PROXY is ignored."`
 	EgressProxyCredentials     model.Secret `flag:"egress-proxy-credentials" secret:"true" help:"USER:PASSWORD for the proxy."`
 	EgressProxyCredentialsFile string       `flag:"egress-proxy-credentials-file" arg:"FILE" help:"File with USER:PASSWORD for the proxy, instead of BELFRY_EGRESS_PROXY_CREDENTIALS. It is read again when it changes."`

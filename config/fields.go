@@ -141,7 +141,7 @@ func (f *field) name() string {
 func (f *field) value(c *Config) reflect.Value { return reflect.ValueOf(c).Elem().Field(f.index) }
 
 // path reports whether the value names a file or a directory.
-func (f *field) path() bool { return f.arg == "FILE" || f.arg == "DIR" }
+func (f *field) path() bool { return f.arg == "FILE" || strings.HasPrefix(f.arg, "DIR") }
 
 func (f *field) list() bool { return f.typ.Kind() == reflect.Slice }
 

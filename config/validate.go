@@ -45,6 +45,7 @@ func (c Config) Validate() error {
 	v.egress()
 	v.egressProxy()
 	v.portal()
+	v.archive()
 	v.proxies()
 	v.origins()
 	if len(v.found) > 0 {
