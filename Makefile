@@ -58,7 +58,7 @@ test-more:
 	go -C deploy/tools test -count=1 -timeout 10m ./...
 	$(MAKE) interop
 	$(MAKE) browser
-interop: ## webhooks and the API against a real nginx, webhooks against Apache, HAProxy, Node.js, Python, OpenSSL, an OAuth server and libraries that verify signatures, installed under .tools, clients generated from the API document, CloudEvents SDKs, the commands of the manual and of /docs, and the Debian package (part of test-full)
+interop: ## webhooks and the API against a real nginx, webhooks against Apache, HAProxy, Node.js, Python, OpenSSL, an OAuth server and libraries that verify signatures, installed under .tools, clients generated from the API document, CloudEvents SDKs, the history archive with MinIO and DuckDB, the commands of the manual and of /docs, and the Debian package (part of test-full)
 	go test -tags interop -run Interop -count=1 -timeout 20m ./dispatch/webhook ./cmd/internal/node ./cmd/belfry
 # One package after the other: four tabs keep two cores busy.
 browser: ## the console in a headless Chromium, installed from Debian when missing (part of test-full)

@@ -15,6 +15,7 @@ config: {}
   # trustedProxy: [10.0.0.0/8]
   # metrics: key
   # egressProxy: http://proxy.egress:3128 # its credentials go in extraEnv
+  # historyArchive: s3://my-bucket/belfry # credentials in extraEnvFrom, or by serviceAccountName
 
 # Secret with master.keys (from "belfry keys create") and admin.key (the first
 # admin API key, at least 16 characters). Empty: the first installation makes one.
@@ -49,6 +50,9 @@ extraVolumes: []
   # - {name: portal, configMap: {name: portal-logo}}
 extraVolumeMounts: []
   # - {name: portal, mountPath: /etc/belfry/portal, readOnly: true}
+
+# An existing service account, such as one with an AWS role for the history archive.
+serviceAccountName: ""
 
 podAnnotations: {}
 nodeSelector: {}

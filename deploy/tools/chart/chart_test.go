@@ -175,7 +175,8 @@ func TestChart_configuration(t *testing.T) {
 	var values map[string]any
 	must(t, yaml.Unmarshal([]byte(`
 replicas: 5
-config: {metrics: key, trustedProxy: [10.0.0.0/8]}
+config: {metrics: key, trustedProxy: [10.0.0.0/8], historyArchive: "s3://history/shop"}
+serviceAccountName: archiver
 extraEnv: [{name: BELFRY_LOG_LEVEL, value: debug}]
 extraEnvFrom: [{secretRef: {name: otel}}]
 extraVolumes: [{name: more, configMap: {name: shop-belfry}}]
@@ -186,6 +187,9 @@ extraVolumeMounts: [{name: more, mountPath: /etc/more}]
 		t.Fatalf("got %d services, %d budgets, %d secrets, %v replicas", got.services, got.budgets, len(got.secrets), got.set.Spec.Replicas)
 	}
 	spec := podOf(got.set, 0)
+	if name := spec.Spec.ServiceAccountName; name != "archiver" {
+		t.Errorf("the service account is %q", name)
+	}
 	spec.Spec.SecurityContext.FSGroup = new(int64(os.Getegid()))
 	p := newKubelet(t).add(spec, got)
 	check := p.command("config", "check")
