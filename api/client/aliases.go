@@ -29,6 +29,10 @@ type (
 	NodeHealth = wire.NodeHealth
 	// KeptHealth is the configured and the actual retention of one kind of data.
 	KeptHealth = wire.KeptHealth
+	// HistoryHealth is the state of the history's copies.
+	HistoryHealth = wire.HistoryHealth
+	// HistoryState says whether the history survives the loss of any one node.
+	HistoryState = wire.HistoryState
 	// CertificateHealth is a certificate that a node presents, or the authority that it depends on.
 	CertificateHealth = wire.CertificateHealth
 	// GroupHealth is one raft group on one node.
@@ -89,4 +93,12 @@ type (
 	AuditRecord = wire.AuditRecord
 	// AuditChange is the old and new value of a field; empty means that it had none.
 	AuditChange = wire.AuditChange
+)
+
+// The states of the history. Only in HistoryCopied can any node be replaced without loss.
+const (
+	HistoryCopied   = wire.HistoryCopied
+	HistoryCopying  = wire.HistoryCopying
+	HistoryWaiting  = wire.HistoryWaiting
+	HistoryNoCopies = wire.HistoryNoCopies
 )

@@ -130,3 +130,17 @@ func TestCluster_outage(t *testing.T) {
 		t.Errorf("%d changes were sent", n)
 	}
 }
+
+func TestHistoryTile(t *testing.T) {
+	t.Parallel()
+	for want, h := range map[string]client.HistoryHealth{
+		"ok complete: any one node can be replaced":    {State: client.HistoryCopied},
+		"warn 2.0 KiB left: do not replace a node yet": {State: client.HistoryCopying, UncopiedBytes: 2048},
+		"warn waiting: no report from n2, n3":          {State: client.HistoryWaiting, WaitingFor: []string{"n2", "n3"}},
+		"warn none: upgrade all nodes to enable them":  {State: client.HistoryNoCopies},
+	} {
+		if got := historyTile(h); got.Tone+" "+got.Value+": "+got.Note != want {
+			t.Errorf("got %+v, want %s", got, want)
+		}
+	}
+}

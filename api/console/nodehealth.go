@@ -58,6 +58,9 @@ func (c *clusterView) addHealth(v *visit) {
 		return
 	}
 	c.Unreachable = h.Unreachable
+	if len(c.Nodes) > 1 && h.History.State != "" {
+		c.Tiles = append(c.Tiles, historyTile(h.History))
+	}
 	for _, n := range h.Nodes {
 		row := nodeHealth{NodeHealth: n, Up: duration(time.Duration(n.UptimeSeconds * float64(time.Second))), Disk: diskOf(n.Disk)}
 		row.Clock, row.ClockTone = clockOf(n)
@@ -66,6 +69,24 @@ func (c *clusterView) addHealth(v *visit) {
 			c.Groups = append(c.Groups, groupOf(n.NodeID, g))
 		}
 	}
+}
+
+// historyTile says whether a node can be replaced without losing history.
+func historyTile(h client.HistoryHealth) tile {
+	t := tile{Label: "History copies", Value: "none", Note: "upgrade all nodes to enable them", Tone: "warn"}
+	switch h.State {
+	case client.HistoryCopied:
+		t.Value, t.Note, t.Tone = "complete", "any one node can be replaced", "ok"
+	case client.HistoryCopying:
+		t.Value, t.Note = "in progress", "do not replace a node yet"
+		if h.UncopiedBytes > 0 {
+			t.Value = bytesOf(h.UncopiedBytes) + " left"
+		}
+	case client.HistoryWaiting:
+		t.Value, t.Note = "waiting", "no report from "+strings.Join(h.WaitingFor, ", ")
+	case client.HistoryNoCopies:
+	}
+	return t
 }
 
 func diskOf(d client.DiskHealth) diskView {

@@ -7,6 +7,28 @@ type ClusterHealth struct {
 	At          time.Time    `json:"at"` // of the clock that offsets refer to
 	Nodes       []NodeHealth `json:"nodes"`
 	Unreachable []string     `json:"unreachableNodes"`
+	// History says whether a node can be replaced without losing history.
+	History HistoryHealth `json:"history,omitzero"`
+}
+
+// HistoryState says whether the history survives the loss of any one node.
+type HistoryState string
+
+// The states of the history. Only in HistoryCopied can any node be replaced without loss.
+const (
+	HistoryCopied   HistoryState = "COPIED"    // all of it is on two nodes
+	HistoryCopying  HistoryState = "COPYING"   // some is on one node only
+	HistoryWaiting  HistoryState = "WAITING"   // a member has not reported what it has
+	HistoryNoCopies HistoryState = "NO_COPIES" // the cluster has one node, or a node of an earlier version
+)
+
+// HistoryHealth is the state of the history's copies.
+type HistoryHealth struct {
+	State HistoryState `json:"state"`
+	// UncopiedBytes are on one node only. A node counts its own, the cluster those of all nodes.
+	UncopiedBytes int64 `json:"uncopiedBytes"`
+	// WaitingFor names the members that have not reported.
+	WaitingFor []string `json:"waitingFor,omitempty"`
 }
 
 // NodeHealth is what a node reports about itself, with its clock offset as measured
@@ -40,6 +62,9 @@ type NodeHealth struct {
 	// Kept is for how long things are kept that go after a time, or earlier when
 	// there is no room. Nodes of earlier versions say nothing of it.
 	Kept []KeptHealth `json:"kept,omitempty"`
+	// History is the state of the history's copies as the node knows it. Nodes of
+	// earlier versions say nothing of it.
+	History HistoryHealth `json:"history,omitzero"`
 }
 
 // KeptHealth is the configured and the actual retention of one kind of data.

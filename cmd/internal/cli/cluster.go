@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -26,7 +27,7 @@ func clusterCommand(o *Options) *cobra.Command {
 	})
 	r := &remote{}
 	r.register(cmd.PersistentFlags())
-	cmd.AddCommand(nodesCommand(o, r), groupsCommand(o, r), digestsCommand(o, r), drainCommand(o, r), undrainCommand(o, r), transferCommand(o, r), removeCommand(o, r), tokenCommand(o, r), caCommand(o, r))
+	cmd.AddCommand(nodesCommand(o, r), groupsCommand(o, r), digestsCommand(o, r), copiesCommand(o, r), drainCommand(o, r), undrainCommand(o, r), transferCommand(o, r), removeCommand(o, r), tokenCommand(o, r), caCommand(o, r))
 	return cmd
 }
 
@@ -42,7 +43,7 @@ func nodesCommand(o *Options, r *remote) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return r.print(o, map[string]any{"nodes": nodes, "health": h.Nodes}, func(w *tabwriter.Writer) { nodesTable(w, nodes, h) })
+			return r.print(o, map[string]any{"nodes": nodes, "health": h.Nodes, "history": h.History}, func(w *tabwriter.Writer) { nodesTable(w, nodes, h) })
 		}),
 	}
 }
@@ -74,6 +75,56 @@ func nodesTable(w *tabwriter.Writer, nodes []client.Node, h client.ClusterHealth
 			fmt.Fprintf(w, "Warning: node %s: %s\n", n.NodeID, harmless(warning))
 		}
 	}
+	if h.History.State != "" && len(nodes) > 1 {
+		fmt.Fprintf(w, "History: %s.\n", copiesState(h.History))
+	}
+}
+
+func copiesCommand(o *Options, r *remote) *cobra.Command {
+	var wait time.Duration
+	cmd := &cobra.Command{
+		Use: "copies", Short: "Check that all history is on two nodes",
+		Long: "Succeeds if any one node can be replaced without losing history. Run it before you empty a node's\n" +
+			"data directory, and between replacements.",
+		Example: "  belfry cluster copies --wait 30m && ./replace.sh n2",
+		Args:    noCommand,
+		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+			h, err := c.ClusterHealth(ctx)
+			for end := time.Now().Add(wait); err == nil && h.History.State != client.HistoryCopied && time.Now().Before(end); {
+				o.progress("%s", copiesState(h.History))
+				if err = sleep(ctx, min(time.Second, time.Until(end))); err == nil {
+					h, err = c.ClusterHealth(ctx)
+				}
+			}
+			o.progress("")
+			if err != nil {
+				return err
+			}
+			if h.History.State != client.HistoryCopied {
+				return fmt.Errorf("replacing a node may lose history: %s", copiesState(h.History))
+			}
+			return r.print(o, h.History, func(w *tabwriter.Writer) { fmt.Fprintf(w, "History: %s.\n", copiesState(h.History)) })
+		}),
+	}
+	cmd.Flags().DurationVar(&wait, "wait", 0, "`DURATION` to wait for the copies")
+	return cmd
+}
+
+// copiesState is the state of the history's copies in words.
+func copiesState(h client.HistoryHealth) string {
+	switch h.State {
+	case client.HistoryCopied:
+		return "all of it is on two nodes, so any one node can be replaced"
+	case client.HistoryCopying:
+		if h.UncopiedBytes == 0 {
+			return "copies are still being made"
+		}
+		return fmt.Sprintf("copies are still being made, %d MiB left", (h.UncopiedBytes+1<<20-1)>>20)
+	case client.HistoryWaiting:
+		return "waiting for " + harmless(strings.Join(h.WaitingFor, ", "))
+	case client.HistoryNoCopies:
+	}
+	return "copies need at least two nodes, and all nodes upgraded"
 }
 
 // stateOf is the state of a node in a word or two.
@@ -209,7 +260,8 @@ func undrainCommand(o *Options, r *remote) *cobra.Command {
 func removeCommand(o *Options, r *remote) *cobra.Command {
 	cmd := r.on(o, "remove NODE", "Permanently remove a node from the cluster", "%s was removed", (*client.Client).RemoveNode)
 	cmd.Long = "A running node finishes its requests in flight and then stops. It cannot rejoin with its old data\n" +
-		"directory."
+		"directory. The command fails while the node has history that no other node has. See\n" +
+		"\"belfry cluster copies\"."
 	return cmd
 }
 

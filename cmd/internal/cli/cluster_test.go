@@ -183,3 +183,19 @@ func TestCluster_groups(t *testing.T) {
 	n.run(t, "groups", "3", "--wait", "1ms").expect(t, ExitFailed, "not all are in use after 1ms")
 	n.run(t, "groups", "many").expect(t, ExitUsage, "takes an optional number of event groups")
 }
+
+func TestCluster_copies(t *testing.T) {
+	t.Parallel()
+	const copying, copied = `{"history":{"state":"COPYING","uncopiedBytes":1048577}}`, `{"history":{"state":"COPIED"}}`
+	with := func(answers ...string) *clusterNode {
+		return newClusterNode(t, map[string][]string{"GET /cluster/1/health": answers, "GET /cluster/1/nodes": {`{"nodes":[{"nodeId":"n1"},{"nodeId":"n2"}]}`}})
+	}
+	with(copying, copied).run(t, "copies").expect(t, ExitFailed, "2 MiB left")
+	with(copying).run(t, "copies", "--wait", "1ms").expect(t, ExitFailed, "may lose history")
+	with(`{"history":{"state":"WAITING","waitingFor":["n2"]}}`).run(t, "copies").expect(t, ExitFailed, "waiting for n2")
+	with(`{}`).run(t, "copies").expect(t, ExitFailed, "all nodes upgraded")
+	with(copying, copied).run(t, "copies", "--wait", "1m").expect(t, ExitOK, "")
+	if got := with(copying).run(t, "nodes").out; !strings.Contains(got, "History: copies are still being made") {
+		t.Errorf("the list of nodes is %q", got)
+	}
+}

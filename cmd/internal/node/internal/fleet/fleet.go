@@ -95,7 +95,25 @@ func (f *Fleet) Health(ctx context.Context) api.ClusterHealth {
 	})
 	slices.SortFunc(h.Nodes, func(a, b api.NodeHealth) int { return cmp.Compare(a.NodeID, b.NodeID) })
 	addLag(h.Nodes)
+	h.History = history(h)
 	return h
+}
+
+// history returns the worst state that a node reports, since one may know of a loss before the others.
+func history(h api.ClusterHealth) api.HistoryHealth {
+	worse := []api.HistoryState{api.HistoryCopied, api.HistoryCopying, api.HistoryWaiting, api.HistoryNoCopies}
+	all, worst := api.HistoryHealth{WaitingFor: slices.Clone(h.Unreachable)}, 0
+	if len(h.Unreachable) > 0 {
+		worst = slices.Index(worse, api.HistoryWaiting)
+	}
+	for _, n := range h.Nodes {
+		worst = max(worst, slices.Index(worse, cmp.Or(n.History.State, api.HistoryNoCopies)))
+		all.UncopiedBytes += n.History.UncopiedBytes
+		all.WaitingFor = append(all.WaitingFor, n.History.WaitingFor...)
+	}
+	slices.Sort(all.WaitingFor)
+	all.State, all.WaitingFor = worse[worst], slices.Compact(all.WaitingFor)
+	return all
 }
 
 // offset returns by how many milliseconds a peer's clock is ahead, and the margin of error.

@@ -164,3 +164,29 @@ func TestFleet_digestTurns(t *testing.T) {
 		}
 	})
 }
+
+func TestHistory(t *testing.T) {
+	t.Parallel()
+	type health = api.HistoryHealth
+	copied, copying := health{State: api.HistoryCopied}, health{State: api.HistoryCopying, UncopiedBytes: 5}
+	waiting := health{State: api.HistoryWaiting, WaitingFor: []string{"n3"}}
+	for name, tt := range map[string]struct {
+		nodes       []health
+		unreachable []string
+		want        health
+	}{
+		"all agree":                  {[]health{copied, copied}, nil, copied},
+		"one has not heard yet":      {[]health{copied, copying, copying}, nil, health{State: api.HistoryCopying, UncopiedBytes: 10}},
+		"a node has just died":       {[]health{copied, copied}, []string{"n3"}, waiting},
+		"a node has been away":       {[]health{waiting, waiting}, []string{"n3"}, waiting},
+		"a node of an earlier build": {[]health{copied, {}}, nil, health{State: api.HistoryNoCopies}},
+	} {
+		h := api.ClusterHealth{Unreachable: tt.unreachable}
+		for _, n := range tt.nodes {
+			h.Nodes = append(h.Nodes, api.NodeHealth{History: n})
+		}
+		if diff := cmp.Diff(tt.want, history(h)); diff != "" {
+			t.Errorf("%s: %s", name, diff)
+		}
+	}
+}
