@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -149,6 +150,9 @@ func (c CreateAccount) apply(t *txn) (any, error) {
 	if err := checkNames(a.ID, a.Name); err != nil {
 		return nil, err
 	}
+	if err := allowsRetention(t.level(), a.PayloadRetention); err != nil {
+		return nil, err
+	}
 	if len(a.DataKey) == 0 {
 		return nil, model.Errorf(model.CodeInternal, "an account needs a data key")
 	}
@@ -162,6 +166,7 @@ func (c CreateAccount) apply(t *txn) (any, error) {
 		a.Generation = t.index
 	}
 	t.clearID(a.ID)
+	retains(t, nil, a.PayloadRetention)
 	insert(t, accounts, &a)
 	return a, nil
 }
@@ -171,10 +176,13 @@ func (c UpdateAccount) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	wasDisabled := a.Disabled
+	wasDisabled, retention := a.Disabled, a.PayloadRetention
 	c.Patch.Name.ApplyTo(&a.Name)
 	c.Patch.Disabled.ApplyTo(&a.Disabled)
-	if err := checkNames(a.ID, a.Name); err != nil {
+	if p := c.Patch.PayloadRetention; p.Set {
+		a.PayloadRetention = p.Pointer()
+	}
+	if err := cmp.Or(checkNames(a.ID, a.Name), allowsRetention(t.level(), a.PayloadRetention)); err != nil {
 		return nil, err
 	}
 	if a.Disabled && !wasDisabled {
@@ -185,6 +193,7 @@ func (c UpdateAccount) apply(t *txn) (any, error) {
 			a.TokensEnded = t.index
 		}
 	}
+	retains(t, retention, a.PayloadRetention)
 	update(t, accounts, &a, a.Meta)
 	return a, nil
 }
@@ -220,6 +229,7 @@ func (c DeleteAccount) apply(t *txn) (any, error) {
 		}
 	}
 	t.leave(a)
+	eraseWith(t, a)
 	remove(t, accounts, &a)
 	t.putQuotas(a.ID, nil)
 	t.del(bCluster, key(kMismatches, a.ID))

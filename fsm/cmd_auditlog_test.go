@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -161,7 +162,8 @@ func TestAudit_retention(t *testing.T) {
 	_ = s.view(func(tx *bbolt.Tx) error {
 		for _, b := range buckets {
 			for k := range scan(tx, b, nil) {
-				if strings.Contains(string(k), "shop") || strings.Contains(string(k), "link") || strings.HasPrefix(string(k), "deleted.") {
+				listed := bytes.HasPrefix(k, erasedAccounts) // as long as the operator's list has its erasure
+				if strings.Contains(string(k), "shop") && !listed || strings.Contains(string(k), "link") || strings.HasPrefix(string(k), "deleted.") {
 					t.Errorf("%s still has %q", b, k)
 				}
 			}

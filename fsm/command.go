@@ -98,6 +98,9 @@ const (
 	tagDeleteChannel       tag = 201
 	tagSetDefaults         tag = 205
 	tagSupplySigning       tag = 210
+	tagStartErasure        tag = 220
+	tagEraseDeleted        tag = 221
+	tagAdvanceErasures     tag = 222
 )
 
 // commands says how each command is decoded, and from which feature level it may be
@@ -155,6 +158,9 @@ var commands = map[tag]struct {
 	tagChangeChannel:       {decodeAs[ChangeChannel], model.LevelThree},
 	tagDeleteChannel:       {decodeAs[DeleteChannel], model.LevelThree},
 	tagSetDefaults:         {decodeAs[SetDefaults], model.LevelThree},
+	tagStartErasure:        {decodeAs[StartErasure], model.LevelThree},
+	tagEraseDeleted:        {decodeAs[EraseDeleted], model.LevelThree},
+	tagAdvanceErasures:     {decodeAs[AdvanceErasures], model.LevelThree},
 }
 
 // Encode gives the form of c in the log: format, tag, JSON.

@@ -89,7 +89,7 @@ func (g *generator) next() Command {
 	}
 	scopes := [][]model.Scope{{model.ScopeAdminAccounts}, {model.ScopeEventsRead}}[g.IntN(2)]
 	ch := g.pick("SMS", "RCS")
-	switch g.IntN(54) {
+	switch g.IntN(55) {
 	case 0, 1, 2, 3, 4:
 		c := CreateSubscription{Header: h, Subscription: testSub(a, g.id("x"), g.id("p"))}
 		c.Subscription.Channel = ch
@@ -195,6 +195,11 @@ func (g *generator) next() Command {
 		return SupplySigning{RotateSigning{h, a, g.pick("", g.id("p"), g.id("p")), time.Time{}}, model.SuppliedSecret{Sealed: model.Sealed(g.id("secret"))}}
 	case 53:
 		return SetDefaults{h, model.ProfileDefaults{UserAgent: g.pick("", "one", "two", "bad\n")}}
+	case 54:
+		if g.chance(2) {
+			return AdvanceErasures{Header: h, Members: finishing().Members}
+		}
+		return StartErasure{h, startOf("default", fmt.Sprint(g.Uint64())).Erasure}
 	case 49, 50:
 		return g.portalCommand(h, a)
 	case 46, 47:

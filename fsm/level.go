@@ -119,3 +119,11 @@ func (w *Writer) allowsScopes(scopes []model.Scope) error {
 	}
 	return nil
 }
+
+// allowsRetention checks the payload retention of an account; nil is none.
+func allowsRetention(level uint64, seconds *int64) error {
+	if seconds != nil && level < model.LevelThree {
+		return errUpgradeFirst("payloadRetentionSeconds")
+	}
+	return model.CheckPayloadRetention(seconds)
+}

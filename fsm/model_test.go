@@ -40,6 +40,7 @@ type reference struct {
 	agent    string               // the default user agent
 	agents   map[[2]string]string // the one that each profile has recorded
 	supplied map[[2]string]string // signing secrets, by account and profile; "": the account's
+	erasures [2]int               // unfinished ones, by stage
 	lim      limits
 }
 
@@ -74,6 +75,7 @@ func newReference(l limits) *reference {
 		"",
 		map[[2]string]string{},
 		map[[2]string]string{},
+		[2]int{},
 		l,
 	}
 }
@@ -375,6 +377,9 @@ func (r *reference) runRest(c Command) model.Code {
 		delete(r.quotas, c.ID)
 		delete(r.supplied, [2]string{c.ID, ""})
 		delete(r.audit, c.ID) // INV fsm-audit-own-life
+		if r.level >= model.LevelThree {
+			r.erasures[0]++
+		}
 	case Bootstrap:
 		exists := r.has("default")
 		if !exists || r.admins(func(string, refKey) bool { return false }) == 0 {
@@ -543,6 +548,8 @@ func (r *reference) runRest(c Command) model.Code {
 		return r.rotate(c, model.LevelTwo, nil)
 	case SupplySigning:
 		return r.rotate(c.RotateSigning, model.LevelThree, c.Secret.Sealed)
+	case StartErasure, AdvanceErasures:
+		return r.erasure(c)
 	case SetDefaults:
 		return r.setDefaults(c)
 	case AuditSigning:
@@ -632,7 +639,8 @@ func (r *reference) check(t *testing.T, s *Store) {
 	got.readJoins(t, s)
 	got.readLinks(t, s)
 	got.readDefaults(t, s)
-	opts := cmp.AllowUnexported(reference{}, refKey{}, refUser{}, refJoin{}, limits{}, catalogueLimits{})
+	got.readErasures(t, s)
+	opts := cmp.AllowUnexported(reference{}, refKey{}, refUser{}, refJoin{}, limits{}, catalogueLimits{}, erasureLimits{})
 	if d := cmp.Diff(r, got, opts); d != "" {
 		t.Fatalf("state differs (-reference +store):\n%s", d)
 	}
@@ -644,7 +652,7 @@ func smallLimits() limits {
 	}
 	more := maps.Clone(small)
 	more[model.QuotaProfiles]++
-	return limits{released: small, quotas: more, tokens: 20, audit: 50, portalLinks: 2}
+	return limits{released: small, quotas: more, tokens: 20, audit: 50, portalLinks: 2, erasures: erasureLimits{3, 3, 5}}
 }
 
 // TestStore_reference runs random streams through the store and the reference:

@@ -62,6 +62,7 @@ type limits struct {
 	portalLinks   int
 	renewed       int
 	catalogue     catalogueLimits
+	erasures      erasureLimits
 }
 
 func defaultLimits() limits {
@@ -72,6 +73,7 @@ func defaultLimits() limits {
 		},
 		quotas: model.DefaultQuotas(), tokens: MaxRevokedTokens, audit: MaxAuditRecords, portalLinks: MaxPortalLinks, renewed: MaxRenewed,
 		catalogue: catalogueLimits{model.MaxOwnChannels, model.MaxChannelEvents, model.MaxCatalogueEvents, model.MaxChannelSize, model.MaxCatalogueSize},
+		erasures:  erasureLimits{model.MaxRunningErasures, model.MaxClusterErasures, model.MaxKeptErasures},
 	}
 }
 

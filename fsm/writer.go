@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -402,7 +403,10 @@ func (w *Writer) DeleteCertificate(ctx context.Context, by model.Actor, account,
 
 // CreateAccount creates an account with a data key of its own.
 func (w *Writer) CreateAccount(ctx context.Context, by model.Actor, a model.Account) (model.Account, error) {
-	var err error
+	level, err := w.o.Store.FeatureLevel()
+	if err = cmp.Or(err, allowsRetention(level, a.PayloadRetention)); err != nil {
+		return a, err
+	}
 	if a.DataKey, err = w.o.Sealer.NewDataKey(a.ID); err != nil {
 		return a, sealError(err)
 	}
@@ -411,6 +415,13 @@ func (w *Writer) CreateAccount(ctx context.Context, by model.Actor, a model.Acco
 
 // UpdateAccount changes an account.
 func (w *Writer) UpdateAccount(ctx context.Context, by model.Actor, id string, p model.AccountPatch) (model.Account, error) {
+	level, err := w.o.Store.FeatureLevel()
+	if err = cmp.Or(err, allowsRetention(level, p.PayloadRetention.Pointer())); err != nil {
+		return model.Account{}, err
+	}
+	if level < model.LevelThree { // it only clears what cannot be set yet
+		p.PayloadRetention = model.Opt[int64]{}
+	}
 	return ask[model.Account](ctx, w, UpdateAccount{Header: w.edit(ctx, by), ID: id, Patch: p})
 }
 

@@ -24,6 +24,14 @@ func Null[T any]() Opt[T] { return Opt[T]{Set: true, Null: true} }
 // IsZero reports whether o is absent.
 func (o Opt[T]) IsZero() bool { return !o.Set }
 
+// Pointer returns the value, or nil when o is absent or null.
+func (o Opt[T]) Pointer() *T {
+	if !o.Set || o.Null {
+		return nil
+	}
+	return &o.Value
+}
+
 // ApplyTo writes o into dst: nothing when absent, the zero value when null.
 func (o Opt[T]) ApplyTo(dst *T) {
 	if !o.Set {
@@ -195,6 +203,8 @@ type (
 	AccountPatch struct {
 		Name     Opt[string] `json:"name,omitzero"`
 		Disabled Opt[bool]   `json:"disabled,omitzero"`
+		// PayloadRetention is from feature level three on.
+		PayloadRetention Opt[int64] `json:"payloadRetentionSeconds,omitzero"`
 	}
 	// KeyPatch changes an API key. The secret cannot be changed.
 	KeyPatch struct {

@@ -48,6 +48,9 @@ type Account struct {
 	// SigningSecret and PreviousSigningSecret are as in Profile.
 	SigningSecret         SuppliedSecret `json:"signingSecret,omitzero"`
 	PreviousSigningSecret Sealed         `json:"previousSigningSecret,omitempty"`
+	// PayloadRetention is how many seconds the history keeps payloads; 0: until they are
+	// delivered; nil: as long as their records. From feature level three on.
+	PayloadRetention *int64 `json:"payloadRetentionSeconds,omitempty"`
 	Meta
 }
 

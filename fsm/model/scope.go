@@ -16,6 +16,7 @@ const (
 	ScopeEventsTest          Scope = "events:test"     // from feature level two on
 	ScopeEventsConfirm       Scope = "events:confirm"  // from feature level two on
 	ScopeEventsResend        Scope = "events:resend"   // from feature level three on
+	ScopeEventsErase         Scope = "events:erase"    // from feature level three on
 	ScopeAccountsManage      Scope = "accounts:manage" // keys and users of the own account
 	ScopeAuditRead           Scope = "audit:read"      // audit log of the own account
 	ScopeAdminAccounts       Scope = "admin:accounts"  // every account
@@ -27,7 +28,7 @@ const (
 func AllScopes() []Scope {
 	return []Scope{
 		ScopeSubscriptionsManage, ScopeSubscriptionsRead, ScopeSecurityReveal, ScopeSigningReveal,
-		ScopeEventsWrite, ScopeEventsRead, ScopeEventsTest, ScopeEventsConfirm, ScopeEventsResend, ScopeAccountsManage, ScopeAuditRead,
+		ScopeEventsWrite, ScopeEventsRead, ScopeEventsTest, ScopeEventsConfirm, ScopeEventsResend, ScopeEventsErase, ScopeAccountsManage, ScopeAuditRead,
 		ScopeAdminAccounts, ScopeAdminEvents, ScopeAdminCluster,
 	}
 }
@@ -38,7 +39,7 @@ func (s Scope) Level() uint64 {
 	switch s { //nolint:exhaustive // the others are as old as the format
 	case ScopeEventsTest, ScopeEventsConfirm, ScopeAdminEvents:
 		return LevelTwo
-	case ScopeSigningReveal, ScopeEventsResend:
+	case ScopeSigningReveal, ScopeEventsResend, ScopeEventsErase:
 		return LevelThree
 	default:
 		return 0
@@ -57,7 +58,7 @@ func (s Scope) Known() bool { return slices.Contains(AllScopes(), s) }
 // Allows reports whether a caller that holds have may do what needs s.
 // subscriptions:manage includes subscriptions:read, events:write includes
 // events:test and events:resend, both include events:confirm, security:reveal includes
-// signing:reveal, admin:accounts includes accounts:manage, audit:read and admin:events.
+// signing:reveal, admin:accounts includes accounts:manage, audit:read, events:erase and admin:events.
 func (s Scope) Allows(have []Scope) bool {
 	if slices.Contains(have, s) {
 		return true
@@ -71,7 +72,7 @@ func (s Scope) Allows(have []Scope) bool {
 		return slices.Contains(have, ScopeEventsWrite)
 	case ScopeEventsConfirm:
 		return slices.Contains(have, ScopeSubscriptionsManage) || slices.Contains(have, ScopeEventsWrite)
-	case ScopeAccountsManage, ScopeAuditRead, ScopeAdminEvents:
+	case ScopeAccountsManage, ScopeAuditRead, ScopeEventsErase, ScopeAdminEvents:
 		return slices.Contains(have, ScopeAdminAccounts)
 	default:
 		return false

@@ -1,0 +1,292 @@
+package fsm
+
+import (
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"go.etcd.io/bbolt"
+
+	"example.com/belfry/fsm/model"
+)
+
+// MaxErasureStep is how many erasures one command advances, or starts for deleted accounts.
+const MaxErasureStep = 1_000
+
+// The rows of erasures are in bCluster, from feature level three on.
+var (
+	kErasureOrder   = []byte("erasure.order")   // of the newest job, in ms
+	kErasedOrder    = []byte("erasure.erased")  // of the newest that all members have erased
+	kErasureMembers = []byte("erasure.members") // while a job is unfinished
+	unfinishedJobs  = prefix("erasure.open")    // and order(ms) -> key of the row
+	erasedAccounts  = prefix("erasure.account") // and EventName, while its job is kept
+
+	erasures = table[model.Erasure]{
+		name: "erasure", noun: "erasure", rows: bCluster, seq: bCluster,
+		key:   func(x *model.Erasure) []byte { return key("erasure", x.Account, x.ID) },
+		scope: func(x *model.Erasure) []byte { return erasuresOf(x.Account) },
+		meta:  func(x *model.Erasure) *model.Meta { return &x.Meta },
+	}
+)
+
+// The names of counters in bCount.
+const (
+	countUnfinished = "erasure.open" // by account, and of the cluster
+	countRetaining  = "retaining"    // accounts with a payload retention
+)
+
+func erasuresOf(account string) []byte { return prefix("erasure.seq", account) }
+
+func orderKey(order time.Time) []byte {
+	return binary.BigEndian.AppendUint64(slices.Clip(unfinishedJobs), uint64(order.UnixMilli())) //nolint:gosec // after 1970
+}
+
+// The commands of erasures. They need feature level three.
+type (
+	// StartErasure creates a job.
+	StartErasure struct {
+		Header
+		Erasure model.Erasure `json:"erasure"`
+	}
+	// EraseDeleted creates jobs for accounts that were deleted below that level. It skips
+	// the names that need none.
+	EraseDeleted struct {
+		Header
+		EventNames []string `json:"eventNames"`
+	}
+	// AdvanceErasures records how far all members are, and takes jobs to their next stage.
+	//
+	// INV fsm-erasure-waits-for-all: a job loses its term when every member has erased its events, and
+	// is finished when every member has then removed the term from its files.
+	AdvanceErasures struct {
+		Header
+		Members []model.ErasureProgress `json:"members"`
+		// Outcomes are by the Order of their job, in ms. A count never falls.
+		Outcomes map[int64]model.ErasureOutcome `json:"outcomes,omitempty"`
+	}
+)
+
+func (StartErasure) tag() tag    { return tagStartErasure }
+func (EraseDeleted) tag() tag    { return tagEraseDeleted }
+func (AdvanceErasures) tag() tag { return tagAdvanceErasures }
+
+func (c StartErasure) record() (account, action, object string) {
+	return c.Erasure.Account, "erasure.start", c.Erasure.ID
+}
+
+func (EraseDeleted) record() (account, action, object string)    { return "", "", "" }
+func (AdvanceErasures) record() (account, action, object string) { return "", "", "" }
+
+func counter(tx *bbolt.Tx, name string, scope []byte) int {
+	return int(readUint(tx.Bucket(bCount).Get(countKey(name, scope)))) //nolint:gosec // far below the largest int
+}
+
+func (c StartErasure) apply(t *txn) (any, error) {
+	x := c.Erasure
+	a, err := accounts.need(t.tx, x.Account)
+	if err != nil {
+		return nil, err
+	}
+	busy := func(format string, most int) error {
+		return &model.Error{Code: model.CodeLimit, Message: fmt.Sprintf(format+": try again when one is done", most), RetryAfter: 10}
+	}
+	switch {
+	case a.EventName() != x.Of: // the term is sealed for its predecessor
+		return nil, notFound("account", x.Account)
+	case erasures.has(t.tx, erasures.key(&x)):
+		return nil, model.Errorf(model.CodeExists, "an erasure with this id already exists")
+	case counter(t.tx, countUnfinished, prefix(a.ID)) >= t.limits.erasures.running:
+		return nil, busy("the account has %d running erasures", t.limits.erasures.running)
+	case counter(t.tx, countUnfinished, nil) >= t.limits.erasures.cluster:
+		return nil, busy("the cluster has %d running erasures", t.limits.erasures.cluster)
+	}
+	t.notes = erasureNotes(x, map[string]string{"kind": string(x.Kind), "eventId": x.EventID, "before": x.Before.Format(time.RFC3339Nano)})
+	return startErasure(t, x), nil
+}
+
+// erasureLimits are model.MaxRunningErasures, MaxClusterErasures and MaxKeptErasures.
+type erasureLimits struct{ running, cluster, kept int }
+
+func erasureNotes(x model.Erasure, members map[string]string) (notes []model.AuditChange) {
+	for _, name := range slices.Sorted(maps.Keys(members)) {
+		if members[name] != "" {
+			notes = append(notes, model.AuditChange{Object: "erasure " + x.ID, Member: name, After: members[name]})
+		}
+	}
+	return notes
+}
+
+func orderAt(tx *bbolt.Tx, k []byte) time.Time {
+	ms := readUint(tx.Bucket(bCluster).Get(k))
+	if ms == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(int64(ms)).UTC() //nolint:gosec // a time
+}
+
+func startErasure(t *txn, x model.Erasure) model.Erasure {
+	ms := max(t.at().UnixMilli(), orderAt(t.tx, kErasureOrder).UnixMilli()+1, 1)
+	x.CreatedBy, x.Order = t.head.By.Name, time.UnixMilli(ms).UTC()
+	insert(t, erasures, &x)
+	t.put(bCluster, kErasureOrder, be64(uint64(ms))) //nolint:gosec // positive
+	t.put(bCluster, orderKey(x.Order), erasures.key(&x))
+	t.bump(countUnfinished, prefix(x.Account), 1)
+	t.bump(countUnfinished, nil, 1)
+	trimErasures(t, x.Account)
+	return x
+}
+
+// trimErasures removes an account's oldest jobs beyond the limit, if they are finished.
+func trimErasures(t *txn, account string) {
+	for erasures.count(t.tx, erasuresOf(account)) > t.limits.erasures.kept {
+		_, k := t.tx.Bucket(bCluster).Cursor().Seek(erasuresOf(account))
+		oldest, _ := erasures.get(t.tx, k)
+		if oldest.FinishedAt.IsZero() {
+			return
+		}
+		removeErasure(t, oldest)
+	}
+}
+
+func removeErasure(t *txn, x model.Erasure) {
+	if x.FinishedAt.IsZero() {
+		closeErasure(t, x)
+	}
+	if x.Kind == model.ErasureOfAccount {
+		t.del(bCluster, erasedKey(x.Of))
+	}
+	remove(t, erasures, &x)
+}
+
+func closeErasure(t *txn, x model.Erasure) {
+	t.del(bCluster, orderKey(x.Order))
+	t.bump(countUnfinished, prefix(x.Account), -1)
+	t.bump(countUnfinished, nil, -1)
+}
+
+func erasedKey(eventName string) []byte { return append(slices.Clip(erasedAccounts), eventName...) }
+
+// eraseAccount starts the job of a deleted account.
+func eraseAccount(t *txn, eventName string, before time.Time) {
+	id := fmt.Sprintf("account-%d-%d", t.index, t.step)
+	startErasure(t, model.Erasure{Account: model.DefaultAccount, ID: id, Kind: model.ErasureOfAccount, Of: eventName, Before: before})
+	t.put(bCluster, erasedKey(eventName), []byte(id))
+}
+
+// eraseWith replaces the jobs of an account that is being deleted by one for all its events.
+func eraseWith(t *txn, a model.Account) {
+	if t.level() < model.LevelThree {
+		return
+	}
+	for _, k := range t.listed(bCluster, erasuresOf(a.ID)) {
+		x, _ := erasures.get(t.tx, k)
+		removeErasure(t, x)
+	}
+	retains(t, a.PayloadRetention, nil)
+	eraseAccount(t, a.EventName(), time.Time{})
+}
+
+// retains counts the accounts with a payload retention.
+func retains(t *txn, was, is *int64) {
+	switch {
+	case was == nil && is != nil:
+		t.bump(countRetaining, nil, 1)
+	case was != nil && is == nil:
+		t.bump(countRetaining, nil, -1)
+	}
+}
+
+// unerased reports whether events with that name are of a deleted account that has no job,
+// and before when; zero: all are.
+//
+// INV fsm-erasure-spares-namesake: the job of a deleted account covers no event of a later one with its id.
+func unerased(tx *bbolt.Tx, eventName string) (before time.Time, ok bool) {
+	if tx.Bucket(bCluster).Get(erasedKey(eventName)) != nil {
+		return before, false
+	}
+	a, exists := accounts.get(tx, key(model.AccountOf(eventName)))
+	if !exists || a.EventName() != eventName {
+		return before, true
+	}
+	// Below feature level two, an account got the EventName of its predecessor.
+	return a.CreatedAt, a.Generation == 0 && closedEnd(tx, a.ID) != 0
+}
+
+func (c EraseDeleted) apply(t *txn) (any, error) {
+	if len(c.EventNames) > MaxErasureStep {
+		return nil, model.Errorf(model.CodeLimit, "one command erases at most %d deleted accounts", MaxErasureStep)
+	}
+	for _, name := range c.EventNames {
+		if before, ok := unerased(t.tx, name); ok {
+			t.put(bCluster, kDeleted, be64(t.index)) // the next account with its id gets another name
+			eraseAccount(t, name, before)
+			t.step++
+		}
+	}
+	t.step = 0
+	return nil, nil
+}
+
+func (c AdvanceErasures) apply(t *txn) (any, error) {
+	switch {
+	case len(c.Members) == 0:
+		return nil, model.Errorf(model.CodeInternal, "the progress of erasures needs the members")
+	case len(c.Outcomes) > MaxErasureStep:
+		return nil, model.Errorf(model.CodeLimit, "one command has the outcomes of at most %d erasures", MaxErasureStep)
+	}
+	for _, ms := range slices.Sorted(maps.Keys(c.Outcomes)) {
+		if k := t.tx.Bucket(bCluster).Get(orderKey(time.UnixMilli(ms))); k != nil {
+			x, _ := erasures.get(t.tx, k)
+			o := c.Outcomes[ms]
+			x.ErasureOutcome = model.ErasureOutcome{Events: max(x.Events, o.Events), Estimated: x.Estimated || o.Estimated, Unreadable: x.Unreadable || o.Unreadable}
+			update(t, erasures, &x, x.Meta)
+		}
+	}
+	left := MaxErasureStep
+	for _, k := range t.listed(bCluster, unfinishedJobs) {
+		x, _ := erasures.get(t.tx, k)
+		if waits := slices.ContainsFunc(c.Members, x.WaitsFor); left == 0 || waits && !x.Erased {
+			break
+		} else if !waits {
+			advanceErasure(t, x)
+			left--
+		}
+	}
+	t.step = 0
+	if counter(t.tx, countUnfinished, nil) > 0 {
+		t.put(bCluster, kErasureMembers, encodeRow(c.Members))
+	} else {
+		t.del(bCluster, kErasureMembers)
+	}
+	return nil, nil
+}
+
+// advanceErasure takes a job to its next stage.
+func advanceErasure(t *txn, x model.Erasure) {
+	if !x.Erased {
+		x.Erased, x.Search = true, nil
+		update(t, erasures, &x, x.Meta)
+		t.put(bCluster, kErasedOrder, be64(uint64(x.Order.UnixMilli()))) //nolint:gosec // after 1970
+		return
+	}
+	x.FinishedAt = t.at()
+	update(t, erasures, &x, x.Meta)
+	closeErasure(t, x)
+	members, action := map[string]string{"events": strconv.Itoa(x.Events), "startedBy": x.CreatedBy}, "erasure.finish"
+	if x.Estimated {
+		members["events"] = "about " + members["events"]
+	}
+	if x.Kind == model.ErasureOfAccount {
+		members["deletedAccount"] = model.AccountOf(x.Of)
+	}
+	if x.Unreadable {
+		action = "erasure.fail"
+	}
+	t.notes = erasureNotes(x, members)
+	t.audit(x.Account, action, x.ID)
+	t.step++
+	trimErasures(t, x.Account)
+}

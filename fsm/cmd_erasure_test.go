@@ -1,0 +1,213 @@
+package fsm
+
+import (
+	"bytes"
+	"encoding/base64"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"example.com/belfry/fsm/model"
+)
+
+func erasing(t *testing.T, level uint64) (Erasures, *Store, *local) {
+	t.Helper()
+	w, l, _ := newWriter(t)
+	mustDo(t, l.s, SetFeatureLevel{head(epoch), level})
+	return Erasures{w}, l.s, l
+}
+
+func unfinished(t *testing.T, e Erasures) []model.Erasure {
+	t.Helper()
+	jobs, state, err := e.Unfinished()
+	if err != nil || state.Unfinished != len(jobs) {
+		t.Fatalf("%d jobs, %+v, %v", len(jobs), state, err)
+	}
+	return jobs
+}
+
+// finishing takes every job one stage further.
+func finishing() AdvanceErasures {
+	end := epoch.AddDate(10, 0, 0)
+	return AdvanceErasures{Header: head(epoch), Members: []model.ErasureProgress{{Node: "n1", Erased: end, Cleaned: end}}}
+}
+
+func startOf(account, id string) StartErasure {
+	return StartErasure{head(epoch), model.Erasure{Account: account, ID: id, Of: account, Kind: model.ErasureOfBefore, Before: epoch}}
+}
+
+// INV fsm-erasure-waits-for-all.
+func TestErasure_stages(t *testing.T) {
+	t.Parallel()
+	const term = "+385911234567"
+	e, s, l := erasing(t, model.LevelThree)
+	a, _ := s.Account("default")
+	x, err := e.Start(t.Context(), actor, a, "x", model.ErasureDraft{Search: model.NewSecret(term), Before: epoch})
+	if plain, _ := e.Term(x); err != nil || plain.Reveal() != term || bytes.Contains(l.last, []byte(term[1:])) {
+		t.Fatalf("%v, command %s", err, l.last)
+	}
+	mustDo(t, s, startOf("default", "later"))
+	sealed := []byte(base64.StdEncoding.EncodeToString(x.Search))
+	type stage struct {
+		Term, Done bool
+		Events     int
+	}
+	erased, cleaned := model.ErasureProgress{Erased: x.Order}, model.ErasureProgress{Erased: x.Order, Cleaned: x.Order}
+	for i, step := range []struct {
+		second model.ErasureProgress
+		events int
+		want   stage
+	}{
+		{model.ErasureProgress{Away: true}, 5, stage{true, false, 5}},
+		{erased, 2, stage{false, false, 5}},
+		{erased, 6, stage{false, false, 6}},
+		{cleaned, 0, stage{false, true, 6}},
+	} {
+		if err := e.Advance(t.Context(), []model.ErasureProgress{cleaned, step.second}, map[int64]model.ErasureOutcome{x.Order.UnixMilli(): {Events: step.events}}); err != nil {
+			t.Fatal(err)
+		}
+		now, _ := e.Get("default", "x")
+		if got := (stage{bytes.Contains(snapshotOf(t, s), sealed), !now.FinishedAt.IsZero(), now.Events}); got != step.want {
+			t.Errorf("step %d: %+v, want %+v", i, got, step.want)
+		}
+	}
+	if left := unfinished(t, e); len(left) != 1 || left[0].Erased || !left[0].Order.After(x.Order) {
+		t.Errorf("the later job: %+v", left)
+	}
+	want := []model.AuditChange{{Object: "erasure x", Member: "events", After: "6"}, {Object: "erasure x", Member: "startedBy", After: "key:root"}}
+	if r := lastRecord(t, s); r.Action != "erasure.finish" || !slices.Equal(r.Changes, want) || bytes.Contains(snapshotOf(t, s), []byte(term[1:])) {
+		t.Errorf("audit: %+v", r)
+	}
+}
+
+func TestErasure_limits(t *testing.T) {
+	t.Parallel()
+	e, s, _ := erasing(t, model.LevelThree)
+	s.limits.erasures = erasureLimits{running: 2, cluster: 3, kept: 3}
+	h := head(epoch)
+	mustDo(t, s, CreateAccount{h, testAccount("a")}, CreateAccount{h, testAccount("b")}, startOf("a", "1"), startOf("a", "2"))
+	refused := func(c Command) {
+		t.Helper()
+		if err := do(t, s, c); model.CodeOf(err) != model.CodeLimit {
+			t.Errorf("%T: %v", c, err)
+		}
+	}
+	refused(startOf("a", "3"))
+	mustDo(t, s, startOf("default", "1"))
+	refused(startOf("default", "2"))
+	refused(EraseDeleted{h, make([]string, MaxErasureStep+1)})
+	mustDo(t, s, DeleteAccount{h, "b"}, finishing(), finishing(), startOf("a", "3"), startOf("a", "4"))
+	if p, err := e.List("a", 0, 10); err != nil || p.Total != 3 || p.Items[2].ID != "2" {
+		t.Errorf("kept: %+v, %v", p, err)
+	}
+
+	names := make([]string, MaxErasureStep+1)
+	for i := range names {
+		names[i] = fmt.Sprint("gone", i)
+	}
+	if err := e.EraseDeleted(t.Context(), names); err != nil {
+		t.Fatal(err)
+	}
+	for range 4 {
+		mustDo(t, s, finishing())
+	}
+	if p, err := e.List("default", 0, 10); err != nil || p.Total != 3 || len(unfinished(t, e)) != 0 {
+		t.Errorf("after many deleted accounts: %d kept, %v", p.Total, err)
+	}
+}
+
+// INV fsm-erasure-spares-namesake.
+func TestErasure_ofDeletedAccounts(t *testing.T) {
+	t.Parallel()
+	e, s, _ := erasing(t, 1)
+	h, later := head(epoch), head(epoch.Add(time.Hour))
+	for _, id := range []string{"gone", "again"} {
+		mustDo(t, s, CreateAccount{h, testAccount(id)}, CreateUser{h, testUser(id, "u")}, DeleteAccount{h, id})
+	}
+	mustDo(t, s, CreateAccount{later, testAccount("again")}, CreateAccount{h, testAccount("a")})
+	if err := do(t, s, startOf("a", "x")); model.CodeOf(err) != model.CodeConflict || len(unfinished(t, e)) != 0 {
+		t.Errorf("below the level: %v", err)
+	}
+	mustDo(t, s, SetFeatureLevel{h, model.LevelThree}, TidyAuditLogs{Header: h, Close: []string{"gone", "again"}})
+	for range 2 {
+		if err := e.EraseDeleted(t.Context(), []string{"default", "a", "gone", "again"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	mustDo(t, s, CreateAccount{h, testAccount("gone")}, startOf("a", "x"), DeleteAccount{h, "a"}, CreateAccount{h, testAccount("a")})
+	got := map[string]time.Time{}
+	for _, x := range unfinished(t, e) {
+		got[x.Account+" "+x.Of] = x.Before
+	}
+	if d := cmp.Diff(map[string]time.Time{"default gone": {}, "default again": later.At, "default a": {}}, got); d != "" || len(unfinished(t, e)) != 3 {
+		t.Errorf("jobs (-want +got):\n%s", d)
+	}
+	for _, id := range []string{"gone", "a"} {
+		a, _ := s.Account(id)
+		if p, _ := e.List(id, 0, 1); a.EventName() == id || p.Total != 0 {
+			t.Errorf("the new %s is called %s and has %d jobs", id, a.EventName(), p.Total)
+		}
+	}
+	if err := do(t, s, startOf("a", "y")); model.CodeOf(err) != model.CodeNotFound {
+		t.Errorf("a job for the predecessor: %v", err)
+	}
+}
+
+func TestPayloadRetention(t *testing.T) {
+	t.Parallel()
+	e, s, l := erasing(t, model.LevelTwo)
+	set := func(to model.Opt[int64]) error {
+		_, err := e.Writer.UpdateAccount(t.Context(), actor, "a", model.AccountPatch{PayloadRetention: to})
+		return err
+	}
+	check := func(err error, want time.Duration, has bool) {
+		t.Helper()
+		keep, limited := Shared{s}.PayloadRetention("a")
+		if state, _ := e.State(); err != nil || keep != want || limited != has || state.Retention != has {
+			t.Errorf("%v, %v, %+v, %v; want %v, %v", keep, limited, state, err, want, has)
+		}
+	}
+	mustDo(t, s, CreateAccount{head(epoch), testAccount("a")})
+	check(set(model.Null[int64]()), 0, false)
+	if err := set(model.Some[int64](0)); model.CodeOf(err) != model.CodeConflict || bytes.Contains(l.last, []byte("Retention")) {
+		t.Errorf("below the level: %v, %s", err, l.last)
+	}
+	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelThree})
+	check(set(model.Some[int64](0)), 0, true)
+	check(set(model.Some[int64](60)), time.Minute, true)
+	check(set(model.Opt[int64]{}), time.Minute, true)
+	check(set(model.Null[int64]()), 0, false)
+	check(set(model.Some[int64](1)), time.Second, true)
+	check(do(t, s, DeleteAccount{head(epoch), "a"}), 0, false)
+}
+
+// erasure is the reference's rule for StartErasure, and for a command that advances every job.
+func (r *reference) erasure(c any) model.Code {
+	if r.level < model.LevelThree {
+		return model.CodeConflict
+	}
+	if _, starts := c.(StartErasure); starts {
+		if !r.has("default") {
+			return model.CodeNotFound
+		} else if r.erasures[0]+r.erasures[1] >= r.lim.erasures.running {
+			return model.CodeLimit
+		}
+		r.erasures[0]++
+		return ""
+	}
+	if r.erasures[1] > 0 {
+		r.audit["default"] = min(r.audit["default"]+r.erasures[1], r.lim.audit)
+	}
+	r.erasures = [2]int{0, r.erasures[0]}
+	return ""
+}
+
+func (r *reference) readErasures(t *testing.T, s *Store) {
+	t.Helper()
+	for _, x := range unfinished(t, Erasures{&Writer{o: WriterOptions{Store: s}}}) {
+		r.erasures[map[bool]int{true: 1}[x.Erased]]++
+	}
+}

@@ -1,0 +1,118 @@
+package fsm
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"go.etcd.io/bbolt"
+
+	"example.com/belfry/fsm/model"
+)
+
+// Erasures reads the erasures of the cluster as this node has them, and changes them.
+type Erasures struct{ Writer *Writer }
+
+// Allowed returns CodeConflict while a member does not know erasures.
+func (e Erasures) Allowed() error { return e.Writer.allowsFrom(model.LevelThree, "") }
+
+// Start creates the job of an account. Its term is sealed first.
+func (e Erasures) Start(ctx context.Context, by model.Actor, a model.Account, id string, d model.ErasureDraft) (x model.Erasure, err error) {
+	x = model.Erasure{Account: a.ID, ID: id, Kind: d.Kind(), Of: a.EventName(), EventID: d.EventID, Before: d.Before.UTC()}
+	if x.Kind == model.ErasureOfSearch {
+		if x.Search, err = e.Writer.o.Sealer.Seal(a.ID, model.EntityErasure, id, model.FieldSearch, d.Search); err != nil {
+			return x, sealError(err)
+		}
+	}
+	return ask[model.Erasure](ctx, e.Writer, StartErasure{Header: e.Writer.head(by), Erasure: x})
+}
+
+// Term decrypts the search term of a job.
+func (e Erasures) Term(x model.Erasure) (model.Secret, error) {
+	return e.Writer.o.Sealer.Open(x.Account, model.EntityErasure, x.ID, model.FieldSearch, x.Search)
+}
+
+// Get returns one job of an account.
+func (e Erasures) Get(account, id string) (model.Erasure, error) {
+	return one(e.Writer.o.Store, erasures, "erasure", account, id)
+}
+
+// List returns an account's jobs, from the newest to the oldest.
+func (e Erasures) List(account string, page, size int) (model.Page[model.Erasure], error) {
+	return newest(e.Writer.o.Store, erasures, erasuresOf(account), page, size)
+}
+
+// ListBefore goes on with List at a place; 0 is the beginning.
+func (e Erasures) ListBefore(account string, before uint64, size int) (model.Part[model.Erasure], error) {
+	return olderOf(e.Writer.o.Store, erasures, erasuresOf(account), before, size)
+}
+
+// ErasureState is what a node needs to know to see whether there is work.
+type ErasureState struct {
+	// Newest is the Order of the last job that the cluster has started; zero: none.
+	Newest time.Time
+	// Erased is the Order of the last job whose events all members have erased.
+	Erased time.Time
+	// Unfinished is how many jobs are.
+	Unfinished int
+	// Retention says that an account has a payload retention.
+	Retention bool
+}
+
+// State reads a few rows.
+func (e Erasures) State() (ErasureState, error) { return read(e.Writer.o.Store, erasureState) }
+
+func erasureState(tx *bbolt.Tx) ErasureState {
+	return ErasureState{orderAt(tx, kErasureOrder), orderAt(tx, kErasedOrder), counter(tx, countUnfinished, nil), counter(tx, countRetaining, nil) > 0}
+}
+
+// Unfinished returns those jobs in their Order, and the state that they belong to.
+func (e Erasures) Unfinished() (jobs []model.Erasure, state ErasureState, err error) {
+	err = e.Writer.o.Store.view(func(tx *bbolt.Tx) error {
+		for _, k := range scan(tx, bCluster, unfinishedJobs) {
+			x, _ := erasures.get(tx, k)
+			jobs = append(jobs, x)
+		}
+		state = erasureState(tx)
+		return nil
+	})
+	return jobs, state, err
+}
+
+// Progress returns what the leader has last recorded of the members, while jobs are unfinished.
+func (e Erasures) Progress() ([]model.ErasureProgress, error) {
+	return read(e.Writer.o.Store, func(tx *bbolt.Tx) []model.ErasureProgress {
+		members, _ := rowAt[[]model.ErasureProgress](tx, bCluster, kErasureMembers)
+		return members
+	})
+}
+
+// Advance proposes AdvanceErasures. members must be all of the cluster.
+func (e Erasures) Advance(ctx context.Context, members []model.ErasureProgress, outcomes map[int64]model.ErasureOutcome) error {
+	return e.Writer.propose(ctx, AdvanceErasures{e.Writer.head(model.Actor{Name: model.SystemActor}), members, outcomes}, nil)
+}
+
+// EraseDeleted starts jobs for those EventNames whose accounts were deleted without one.
+func (e Erasures) EraseDeleted(ctx context.Context, eventNames []string) error {
+	for names := range slices.Chunk(eventNames, MaxErasureStep) {
+		names, err := read(e.Writer.o.Store, func(tx *bbolt.Tx) []string {
+			return slices.DeleteFunc(slices.Clone(names), func(name string) bool { _, due := unerased(tx, name); return !due })
+		})
+		if err == nil && len(names) > 0 {
+			err = e.Writer.propose(ctx, EraseDeleted{e.Writer.head(model.Actor{Name: model.SystemActor}), names}, nil)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// PayloadRetention returns that of the account with an EventName. limited is false if it has none.
+func (s Shared) PayloadRetention(eventName string) (keep time.Duration, limited bool) {
+	a, err := s.Account(model.AccountOf(eventName))
+	if err != nil || a.PayloadRetention == nil || a.EventName() != eventName {
+		return 0, false
+	}
+	return time.Duration(*a.PayloadRetention) * time.Second, true
+}
