@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"net/url"
@@ -73,12 +74,12 @@ func (h *accountHandler) createAccount(r *request) error {
 	var v model.Violations
 	checkNewID(&v, "accountId", in.AccountID)
 	checkName(&v, in.Name)
-	if err := v.Err(); err != nil {
+	if err := cmp.Or(v.Err(), model.CheckPayloadRetention(in.PayloadRetention)); err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	a, err := h.writer.CreateAccount(ctx, r.caller.actor, model.Account{ID: in.AccountID, Name: in.Name, Disabled: in.Disabled})
+	a, err := h.writer.CreateAccount(ctx, r.caller.actor, model.Account{ID: in.AccountID, Name: in.Name, Disabled: in.Disabled, PayloadRetention: in.PayloadRetention})
 	if err != nil {
 		return named(err, "accountId")
 	}
@@ -103,7 +104,7 @@ func (h *accountHandler) updateAccount(r *request) error {
 	}
 	var v model.Violations
 	checkName(&v, in.Name.Value)
-	if err := v.Err(); err != nil {
+	if err := cmp.Or(v.Err(), model.CheckPayloadRetention(in.PayloadRetentionSeconds.Pointer())); err != nil {
 		return err
 	}
 	ctx, cancel, err := editCtx(r, func() (model.Account, error) { return h.reader.Account(id) })
@@ -111,7 +112,7 @@ func (h *accountHandler) updateAccount(r *request) error {
 		return err
 	}
 	defer cancel()
-	a, err := h.writer.UpdateAccount(ctx, r.caller.actor, id, model.AccountPatch{Name: in.Name, Disabled: in.Disabled})
+	a, err := h.writer.UpdateAccount(ctx, r.caller.actor, id, model.AccountPatch{Name: in.Name, Disabled: in.Disabled, PayloadRetention: in.PayloadRetentionSeconds})
 	if err != nil {
 		return err
 	}

@@ -81,6 +81,7 @@ func TestClient_everyMethod(t *testing.T) {
 	clientConfig(t, c, m)
 	clientAccounts(t, c, m)
 	clientDeleted(t, c, m)
+	clientErasures(t, c, m)
 	clientNode(t, c, m)
 	clientWatch(t, c, m)
 	clientRenews(t, h, m)

@@ -31,6 +31,9 @@ func (f *fakeConfig) UpdateAccount(_ context.Context, by model.Actor, id string,
 			return model.Errorf(model.CodeNotFound, "there is no account %s", id)
 		}
 		p.Name.ApplyTo(&a.Name)
+		if p.PayloadRetention.Set {
+			a.PayloadRetention = p.PayloadRetention.Pointer()
+		}
 		if p.Disabled.ApplyTo(&a.Disabled); a.Disabled {
 			a.TokensEnded = m.UpdatedIndex
 		}

@@ -173,6 +173,9 @@ func samples() map[string]sample {
 		m["PUT "+own+what] = sample{url: acct + id, body: `{"disabled":true}`, status: 200, other: 404}
 		m["DELETE "+own+what] = sample{url: acct + id, status: 204, other: 404}
 	}
+	m["POST "+erasuresPath] = sample{body: `{"eventId":"e1"}`, status: 202, other: 202}
+	m["GET "+erasuresPath] = sample{status: 200, other: 200}
+	m["GET "+erasuresPath+"/{erasureId}"] = sample{url: erasuresPath + "/x1", status: 200, other: 404}
 	m["GET "+defaultsPath] = sample{status: 200, other: 200}
 	m["PUT "+defaultsPath] = sample{body: `{"userAgent":"Acme/1.0"}`, status: 200}
 	m["GET "+channelsPath] = sample{status: 200, other: 200}
@@ -230,6 +233,8 @@ func sampleHarness(t *testing.T) *harness {
 		o.Puller, o.DeletedAccounts = &fakePuller{}, fakeDeleted{}
 		o.Events, o.Archive, o.Watcher, o.Fleet, o.Destinations = events, archive, watcher, &fakeFleet{}, &fakeDestinations{only: accAcme, answer: states}
 		o.EventHealth = &fakeEventHealth{}
+		erasures := newFakeErasures()
+		o.Erasures, erasures.audit = erasures, o.ReplayAudit
 		o.MasterKeys, o.JoinTokens, o.EventGroups = &fakeMasterKeys{}, &fakeJoinTokens{}, &fakeEventGroups{}
 		o.Resender, o.SentBodies = fakeResender{}, fakeSentBodies{}
 		o.Backup, o.EventsBackup = fakeBackup{"a backup"}, fakeEventsBackup{}

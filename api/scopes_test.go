@@ -14,7 +14,7 @@ var opened = map[string]string{
 	"subscription": "subscriptions", "profiles": "profiles", "security": "authentication settings", "certificates": "certificates", "status": "certificates", "webhook": "certificates",
 	"events": "events", "test": "test events", "dead-letters": "dead letters", "replay": "dead letters", "replays": "replays", "cancel": "cancel", "tail": "tail",
 	"match": "match", "evaluate": "match", "stats": "statistics", "series": "statistics", "destinations": "destinations",
-	"poll": "polls", "confirm": "confirm",
+	"erasures": "erase", "poll": "polls", "confirm": "confirm",
 	"resend": "resend", "retry": "resend", "body": "deliveries", "missed": "dead letters",
 	"accounts": "account", "configuration": "subscriptions", "portal-links": "portal links", "keys": "keys", "users": "users", "audit": "audit log", "quotas": "quotas",
 	"nodes": "nodes", "partitions": "partitions", "health": "health", "digests": "digests", "backup": "backup", "drain": "drain", "transfer": "leader", "master-keys": "master keys", "signing-secret": "signing secret", "join-tokens": "join tokens", "authority": "authority",

@@ -182,6 +182,7 @@ type Options struct {
 	// DeletedAuditAge is how long the audit logs of deleted accounts are kept.
 	DeletedAuditAge time.Duration
 	Quotas          Quotas
+	Erasures        Erasures
 	// Catalogue returns the current catalogue; nil: the built-in channels alone.
 	Catalogue      func() *model.Catalogue
 	Channels       Channels

@@ -72,7 +72,7 @@ func TestSwitch_eventsOnly(t *testing.T) {
 	h.addKey(t, keyEvents, model.Key{Account: model.DefaultAccount, Scopes: slices.DeleteFunc(model.AllScopes(), func(s model.Scope) bool {
 		return s == model.ScopeAdminAccounts || s == model.ScopeEventsWrite || s == model.ScopeEventsConfirm
 	})})
-	open := []model.Scope{model.ScopeEventsRead, model.ScopeEventsTest, model.ScopeEventsResend}
+	open := []model.Scope{model.ScopeEventsRead, model.ScopeEventsTest, model.ScopeEventsResend, model.ScopeEventsErase}
 	for _, r := range h.table {
 		if r.scope == scopePublic {
 			continue

@@ -36,16 +36,18 @@ type (
 	}
 
 	accountIn struct {
-		AccountID string `json:"accountId" api:"required"`
-		Name      string `json:"name"`
-		Disabled  bool   `json:"disabled"`
+		AccountID        string `json:"accountId" api:"required"`
+		Name             string `json:"name"`
+		Disabled         bool   `json:"disabled"`
+		PayloadRetention *int64 `json:"payloadRetentionSeconds"`
 	}
 	accountOut struct {
-		AccountID string    `json:"accountId"`
-		Name      string    `json:"name,omitempty"`
-		Disabled  bool      `json:"disabled"`
-		CreatedAt time.Time `json:"createdAt"`
-		UpdatedAt time.Time `json:"updatedAt"`
+		AccountID        string    `json:"accountId"`
+		Name             string    `json:"name,omitempty"`
+		Disabled         bool      `json:"disabled"`
+		PayloadRetention *int64    `json:"payloadRetentionSeconds,omitempty"`
+		CreatedAt        time.Time `json:"createdAt"`
+		UpdatedAt        time.Time `json:"updatedAt"`
 	}
 
 	keyIn struct {
@@ -91,7 +93,7 @@ type (
 )
 
 func accountWire(a model.Account) accountOut {
-	return accountOut{AccountID: a.ID, Name: a.Name, Disabled: a.Disabled, CreatedAt: a.CreatedAt, UpdatedAt: a.UpdatedAt}
+	return accountOut{AccountID: a.ID, Name: a.Name, Disabled: a.Disabled, PayloadRetention: a.PayloadRetention, CreatedAt: a.CreatedAt, UpdatedAt: a.UpdatedAt}
 }
 
 func keyWire(k model.Key) wire.Key {

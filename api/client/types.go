@@ -112,6 +112,9 @@ type (
 		Disabled  bool      `json:"disabled,omitempty"`
 		CreatedAt time.Time `json:"createdAt,omitzero"`
 		UpdatedAt time.Time `json:"updatedAt,omitzero"`
+		// PayloadRetentionSeconds is how long the history keeps payloads; 0: until they are
+		// delivered; nil: as long as their events.
+		PayloadRetentionSeconds *int64 `json:"payloadRetentionSeconds,omitempty"`
 	}
 
 	// NewKey is an API key to be made.

@@ -73,6 +73,18 @@ func watchMethods() map[string]method {
 		"DeletedAudit": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.DeletedAudit(ctx, "a", model.Period{From: time.Unix(0, 0)}, Read{}))
 		}, "GET /accounts/1/deleted-accounts/a/audit?from=1970-01-01T00%3A00%3A00Z", "", `{"results":[]}`, nil},
+		"Erase": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.Erase(ctx, ErasureRequest{Search: "a@b.example"}))
+		}, "POST /events/1/erasures", `{"search":"a@b.example"}`, `{"state":"DONE"}`, Erasure{State: ErasureDone}},
+		"PreviewErasure": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.PreviewErasure(ctx, ErasureRequest{EventID: "e"}))
+		}, "POST /events/1/erasures?dryRun=true", `{"eventId":"e"}`, `{"events":2}`, ErasurePreview{Events: 2}},
+		"Erasure": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.Erasure(ctx, "x"))
+		}, "GET /events/1/erasures/x", "", "", nil},
+		"Erasures": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.Erasures(ctx, Read{}))
+		}, "GET /events/1/erasures", "", `{"results":[]}`, nil},
 		"DeletedAccounts": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.DeletedAccounts(ctx, Read{}))
 		}, "GET /accounts/1/deleted-accounts", "", `{"results":[]}`, nil},

@@ -10,6 +10,8 @@ import (
 type AccountUpdate struct {
 	Name     model.Opt[string] `json:"name,omitzero"`
 	Disabled model.Opt[bool]   `json:"disabled,omitzero"`
+	// PayloadRetentionSeconds is how long the history keeps payloads; 0: until they are delivered.
+	PayloadRetentionSeconds model.Opt[int64] `json:"payloadRetentionSeconds,omitzero"`
 }
 
 // DeletedAccount is an account that was deleted and whose audit log is still kept.

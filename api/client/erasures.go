@@ -1,0 +1,57 @@
+package client
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"time"
+
+	"example.com/belfry/api/internal/wire"
+)
+
+const erasuresPath = "/events/1/erasures"
+
+// The states of an erasure.
+const (
+	ErasureRunning = wire.ErasureRunning
+	ErasureDone    = wire.ErasureDone
+	ErasureFailed  = wire.ErasureFailed
+)
+
+type (
+	// Erasure is a job that removes the content of events from every node.
+	Erasure = wire.Erasure
+	// ErasurePreview is the result of a dry run.
+	ErasurePreview = wire.ErasurePreview
+)
+
+// ErasureRequest selects the events to erase. Set exactly one field.
+type ErasureRequest struct {
+	EventID string `json:"eventId,omitempty"`
+	// Search is a complete phone number or email address.
+	Search string `json:"search,omitempty"`
+	// Before selects all events accepted before that time.
+	Before time.Time `json:"before,omitzero"`
+}
+
+// Erase starts an erasure, which cannot be cancelled or undone. Like the other methods for
+// erasures, it needs the scope events:erase.
+func (c *Client) Erase(ctx context.Context, r ErasureRequest) (Erasure, error) {
+	return post[Erasure](ctx, c, erasuresPath, r)
+}
+
+// PreviewErasure counts the events that Erase would erase, and changes nothing.
+func (c *Client) PreviewErasure(ctx context.Context, r ErasureRequest) (p ErasurePreview, err error) {
+	err = c.do(ctx, call{method: http.MethodPost, path: erasuresPath, query: url.Values{"dryRun": {"true"}}, in: r, out: &p, repeatable: true})
+	return p, err
+}
+
+// Erasure shows one erasure with its progress.
+func (c *Client) Erasure(ctx context.Context, id string) (Erasure, error) {
+	return get[Erasure](ctx, c, path(erasuresPath, id), nil)
+}
+
+// Erasures lists the erasures of the account, newest first.
+func (c *Client) Erasures(ctx context.Context, r Read) (Page[Erasure], error) {
+	return get[Page[Erasure]](ctx, c, erasuresPath, r.query())
+}
