@@ -370,7 +370,7 @@ func (d *Dispatcher) record(a *attempt, dest *webhook.Destination, res webhook.R
 		d.opts.Attempts.Record(&o.Event, attemptlog.Entry{
 			DeliveryID: o.ID, ProfileID: o.Target.ProfileID, SubscriptionIDs: o.Target.SubscriptionIDs, URL: url,
 			Status: s.Status, NextAt: s.NextAt, AcceptedAt: o.AcceptedAt,
-			Attempt: &seen, Sent: sent,
+			Attempt: &seen, Sent: sent, More: i+1 < len(a.request.deliveries),
 		})
 		sent = sentWith
 		d.showTail(o, s.Status, &seen)

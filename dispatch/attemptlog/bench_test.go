@@ -1,160 +1,139 @@
 package attemptlog
 
 import (
-	"bytes"
-	"crypto/sha256"
-	"encoding/binary"
-	"encoding/hex"
+	"encoding/base64"
 	"fmt"
-	"os"
-	"path/filepath"
+	"math/rand/v2"
+	"net/http"
 	"runtime"
+	"strconv"
 	"testing"
 	"time"
+
+	"github.com/google/uuid"
+	"github.com/tidwall/gjson"
 
 	"example.com/belfry/dispatch/event"
 )
 
-// randomID looks like an id that a client made, in no order.
-func randomID(i int) string {
-	sum := sha256.Sum256(binary.BigEndian.AppendUint64(nil, uint64(i)))
-	return hex.EncodeToString(sum[:16])
+func randomUUID(rng *rand.Rand) string {
+	var id uuid.UUID
+	for i := range id {
+		id[i] = byte(rng.Uint32())
+	}
+	return id.String()
 }
 
-// recordMany records n events of 1 KiB with one delivered attempt each, in batches
-// as large as those of a busy node, and gives the highest heap after a write. of
-// says whose an event is.
-func recordMany(b *testing.B, l *Log, of func(i int) string, from, n int) (heap uint64) {
-	b.Helper()
-	payload := []byte(`{"a":"` + string(bytes.Repeat([]byte("x"), 1<<10-8)) + `"}`)
-	var m runtime.MemStats
+// realistic returns the i-th delivery report of 1,000 accounts, with a signed attempt that a
+// web server has answered. Ids, numbers, prices, times and signatures are random.
+func realistic(i int) (*event.Event, Entry) {
+	rng := rand.New(rand.NewPCG(9, uint64(i)))
+	account, at := rng.IntN(1000), epoch.Add(time.Duration(i)*time.Millisecond+time.Duration(rng.IntN(1e6)))
+	e := &event.Event{Account: fmt.Sprint("customer-", account), ID: randomUUID(rng), GivenID: true, Channel: "SMS", Name: "DELIVERY", ReceivedAt: at}
+	status := [...]string{
+		`"status":{"groupId":3,"groupName":"DELIVERED","id":5,"name":"DELIVERED_TO_HANDSET","description":"Message delivered to handset"},"error":{"groupId":0,"groupName":"OK","id":0,"name":"NO_ERROR","description":"No Error","permanent":false}`,
+		`"status":{"groupId":2,"groupName":"UNDELIVERABLE","id":9,"name":"UNDELIVERABLE_NOT_DELIVERED","description":"Message sent not delivered"},"error":{"groupId":1,"groupName":"HANDSET_ERRORS","id":27,"name":"EC_ABSENT_SUBSCRIBER","description":"Absent Subscriber","permanent":false}`,
+		`"status":{"groupId":4,"groupName":"EXPIRED","id":15,"name":"EXPIRED_EXPIRED","description":"Message expired"},"error":{"groupId":1,"groupName":"HANDSET_ERRORS","id":6,"name":"EC_ABSENT_SUBSCRIBER_SM","description":"Absent Subscriber SM","permanent":false}`,
+	}[max(0, rng.IntN(10)-7)]
+	const stamp = "2006-01-02T15:04:05.000+0000"
+	e.Payload = fmt.Appendf(nil, `{"bulkId":"%d","messageId":%q,"to":"%d","from":"Shop%d","sentAt":%q,"doneAt":%q,"smsCount":%d,"mccMnc":"%d","callbackData":"order=%d","price":{"pricePerMessage":0.0%d,"currency":"EUR"},%s}`,
+		rng.Int64(), randomUUID(rng), 3e11+rng.Int64N(2e11), account, at.Add(-time.Duration(rng.IntN(6e10))).Format(stamp), at.Format(stamp), 1+rng.IntN(3), 20000+rng.IntN(900), rng.IntN(1e8), rng.IntN(999), status)
+	id, sent := randomUUID(rng), at.Add(time.Duration(rng.IntN(1e7)))
+	body, _ := Describe(e.Results(e.Payload), []*event.Event{e})
+	return e, Entry{
+		DeliveryID: id, ProfileID: "reports", SubscriptionIDs: []string{"sms-reports"}, URL: fmt.Sprintf("https://hooks.customer-%d.example/sms", account),
+		Status: event.StatusDelivered, AcceptedAt: at.Add(time.Duration(rng.IntN(1e6))), Sent: body,
+		Attempt: &event.Attempt{
+			Attempt: 1, At: sent, DurationMs: rng.Int64N(300), StatusCode: 200, Outcome: "delivered", Response: `{"ok":true}`, NodeID: "n1", WebhookID: id,
+			Timing: &event.Timing{FirstByteMs: float64(rng.IntN(3e5)) / 1000, Reused: true},
+			RequestHeaders: []event.HeaderField{
+				{Name: "Belfry-Attempt", Value: "1"}, {Name: "Belfry-Channel", Value: "SMS"}, {Name: "Belfry-Event", Value: "DELIVERY"}, {Name: "Belfry-Event-Id", Value: e.ID},
+				{Name: "Content-Type", Value: "application/json"}, {Name: "User-Agent", Value: "belfry/0.3.0"}, {Name: "Webhook-Id", Value: id},
+				{Name: "Webhook-Signature", Value: "v1," + base64.StdEncoding.EncodeToString(noise(i, 32))}, {Name: "Webhook-Timestamp", Value: strconv.FormatInt(sent.Unix(), 10)},
+			},
+			ResponseHeaders: []event.HeaderField{
+				{Name: "Content-Length", Value: "11"}, {Name: "Content-Type", Value: "application/json"}, {Name: "Date", Value: sent.Format(http.TimeFormat)}, {Name: "Server", Value: "nginx"},
+			},
+		},
+	}
+}
+
+// recordMany records realistic events, in batches as a node does at 1,000 a second.
+func recordMany(tb testing.TB, l *Log, from, n int) {
+	tb.Helper()
 	for i := from; i < from+n; i++ {
-		note(l, of(i), randomID(i), i/100, func(e *event.Event, n *Entry) {
-			e.Payload, n.Status, n.NextAt = payload, event.StatusDelivered, time.Time{}
-			n.Attempt.RequestHeaders[4].Value = e.ID
-		})
-		if i%2500 == 2499 {
-			if err := l.Flush(); err != nil {
-				b.Fatal(err)
-			}
-			runtime.ReadMemStats(&m)
-			heap = max(heap, m.HeapAlloc)
+		if l.Record(realistic(i)); i%200 == 199 {
+			flush(tb, l)
 		}
 	}
-	return heap
 }
 
-func acme(int) string { return "acme" }
-
-// BenchmarkLog_accounts writes into a full log of many accounts: alike, and with one
-// that has nine tenths of all events.
-func BenchmarkLog_accounts(b *testing.B) {
-	const events = 250_000
-	alike := func(n int) func(int) string {
-		return func(i int) string {
-			return fmt.Sprint("account", binary.BigEndian.Uint32([]byte(randomID(i)))%uint32(n))
-		}
+// BenchmarkLog_write is what a delivery report with one attempt costs, making it up included.
+func BenchmarkLog_write(b *testing.B) {
+	const events = 100_000
+	for b.Loop() {
+		l := open(b, Options{})
+		recordMany(b, l, 0, events)
+		must(b, l.Close())
+		b.ReportMetric(float64(folderBytes(b, l))/events, "B-file/event")
 	}
-	for _, of := range []struct {
+	b.ReportMetric(float64(b.Elapsed())/events/float64(b.N), "ns/event")
+}
+
+// BenchmarkLog_size reads a log of a million events, and of ten.
+func BenchmarkLog_size(b *testing.B) {
+	o := Options{Path: b.TempDir() + "/a.db", MaxBytes: 1 << 40}
+	had := 0
+	for _, events := range []int{1e6, 1e7} {
+		b.Run(fmt.Sprint(events), func(b *testing.B) {
+			l := open(b, o)
+			recordMany(b, l, had, events-had)
+			had = events
+			must(b, l.Close())
+			b.Run("open", func(b *testing.B) {
+				for b.Loop() {
+					must(b, open(b, o).Close())
+				}
+			})
+			l = open(b, o)
+			benchmarkReads(b, l, events)
+		})
+	}
+}
+
+func benchmarkReads(b *testing.B, l *Log, events int) {
+	b.Helper()
+	some := make([]*event.Event, 10_000)
+	for i := range some {
+		some[i], _ = realistic(rand.IntN(events))
+	}
+	find := func(account, text string) bool {
+		got, err := l.Find(b.Context(), account, &event.Filter{Search: text}, event.Ref{}, 50)
+		return err == nil && len(got.Hits) > 0
+	}
+	for _, read := range []struct {
 		name string
-		of   func(int) string
+		ok   func(e *event.Event) bool
 	}{
-		{"1", acme}, {"1000", alike(1000)}, {"100000", alike(100_000)}, {"greedy", func(i int) string {
-			if i%10 > 0 {
-				return "greedy"
-			}
-			return alike(1000)(i)
+		{"lookup", func(e *event.Event) bool { _, ok, _ := l.Lookup(e.Account, e.ID); return ok }},
+		{"findNumber", func(e *event.Event) bool { return find(e.Account, gjson.GetBytes(e.Payload, "to").Str) }},
+		{"findNumberAnywhere", func(e *event.Event) bool { return find(event.AnyAccount, gjson.GetBytes(e.Payload, "to").Str) }},
+		{"findCommon", func(e *event.Event) bool { return find(e.Account, "EXPIRED") }},
+		{"page", func(e *event.Event) bool {
+			s, _ := l.Scan(e.Account, &event.Filter{}, event.Ref{}, 50)
+			return len(s.Refs) == 50
 		}},
 	} {
-		b.Run(of.name, func(b *testing.B) {
-			l, err := Open(Options{Path: filepath.Join(b.TempDir(), "a.db"), MaxBytes: 256 << 20})
-			if err != nil {
-				b.Fatal(err)
-			}
-			recordMany(b, l, of.of, 0, events)
-			next := events
-			b.ReportAllocs()
-			var heap uint64
-			for b.Loop() {
-				heap = max(heap, recordMany(b, l, of.of, next, 50_000))
-				next += 50_000
-			}
-			b.ReportMetric(float64(heap)/(1<<20), "MiB-heap")
-			if err := l.Close(); err != nil {
-				b.Fatal(err)
-			}
-		})
-	}
-}
-
-// BenchmarkLog_full works on a log that has been full for a while, of events with
-// ids in no order: what it writes it removes too.
-func BenchmarkLog_full(b *testing.B) {
-	const events = 1_000_000
-	path := filepath.Join(b.TempDir(), "a.db")
-	l, err := Open(Options{Path: path})
-	if err != nil {
-		b.Fatal(err)
-	}
-	recordMany(b, l, acme, 0, events)
-	next := events
-	b.Run("write50000", func(b *testing.B) {
-		b.ReportAllocs()
-		var heap uint64
-		for b.Loop() {
-			heap = max(heap, recordMany(b, l, acme, next, 50_000))
-			next += 50_000
-		}
-		b.ReportMetric(float64(heap)/(1<<20), "MiB-heap")
-		info, err := os.Stat(path)
-		if err != nil {
-			b.Fatal(err)
-		}
-		b.ReportMetric(float64(info.Size())/1e9, "GB-file")
-		b.ReportMetric(float64(l.bytes)/1e9, "GB-counted")
-	})
-	b.Run("lookup", func(b *testing.B) {
-		i, found := 0, 0
-		for b.Loop() {
-			i = (i + 7919) % 500_000
-			if _, ok, err := l.Lookup("acme", randomID(next-1-i)); err != nil {
-				b.Fatal(err)
-			} else if ok {
-				found++
-			}
-		}
-		if found == 0 {
-			b.Error("nothing was found")
-		}
-	})
-	b.Run("lookupNothing", func(b *testing.B) {
-		for i := 0; b.Loop(); i++ {
-			if _, ok, err := l.Lookup("acme", randomID(-1-i)); err != nil || ok {
-				b.Fatal(ok, err)
-			}
-		}
-	})
-	for name, f := range map[string]event.Filter{"scanEvents": {Channel: "VOICE"}, "scanDeliveries": {Status: event.StatusDead}} {
-		b.Run(name, func(b *testing.B) {
-			for b.Loop() {
-				if s, err := l.Scan("acme", &f, event.Ref{}, 100); err != nil || s.Done || len(s.Refs) > 0 {
-					b.Fatalf("%+v, %v", s, err)
+		b.Run(read.name, func(b *testing.B) {
+			for i := 0; b.Loop(); i++ {
+				if e := some[i%len(some)]; !read.ok(e) {
+					b.Fatalf("nothing for %s", e.ID)
 				}
 			}
+			var m runtime.MemStats
+			runtime.GC()
+			runtime.ReadMemStats(&m)
+			b.ReportMetric(float64(m.HeapAlloc)/(1<<20), "MiB-heap")
 		})
 	}
-	if err := l.Close(); err != nil {
-		b.Fatal(err)
-	}
-	b.Run("open", func(b *testing.B) {
-		for b.Loop() {
-			l, err := Open(Options{Path: path})
-			if err != nil {
-				b.Fatal(err)
-			}
-			if err := l.Close(); err != nil {
-				b.Fatal(err)
-			}
-		}
-	})
 }

@@ -7,8 +7,6 @@ import (
 	"testing"
 	"time"
 
-	bolt "go.etcd.io/bbolt"
-
 	"example.com/belfry/dispatch/event"
 )
 
@@ -79,11 +77,7 @@ func TestLog_Find(t *testing.T) {
 		t.Errorf("one second has %v", got)
 	}
 
-	// As the released build has left it.
-	if err := l.db.Update(func(tx *bolt.Tx) error {
-		records := tx.Bucket(bucketRecords)
-		return records.ForEachBucket(func(k []byte) error { return records.Bucket(k).Delete(valuesKey) })
-	}); err != nil || l.Close() != nil {
+	if err := l.Close(); err != nil { // which seals the last segment
 		t.Fatal(err)
 	}
 	l = open(t, o)
@@ -105,13 +99,14 @@ func TestUnmatched(t *testing.T) {
 		report(i)(e, &Entry{})
 		u.Keep(e)
 	}
-	for i := range 1000 {
+	for i := range 5000 {
 		if keep("greedy", fmt.Sprint("g", i), i); i%10 == 0 && i < 30 {
 			keep("acme", fmt.Sprint("a", i/20), i)
 		}
 	}
+	flush(t, u.Log)
 	wantFound(t, u.Log, "greedy", "m-0")
-	wantFound(t, u.Log, "greedy", "m-999", "g999")
+	wantFound(t, u.Log, "greedy", "m-4999", "g4999")
 	wantFound(t, u.Log, "acme", "m-0") // its id was used again
 	wantFound(t, u.Log, "acme", "m-10", "a0")
 	if use, err := u.Usage(); err != nil || use.Records > 256<<10 {
@@ -119,46 +114,8 @@ func TestUnmatched(t *testing.T) {
 	}
 	now = epoch.Add(UnmatchedAge - time.Second)
 	wantFound(t, u.Log, "acme", "m-20", "a1")
-	now = epoch.Add(UnmatchedAge)
+	now = epoch.Add(UnmatchedAge + time.Millisecond) // records of one instant are 1 ns apart
 	wantFound(t, u.Log, event.AnyAccount, "bulk")
-}
-
-// BenchmarkLog_find searches a log of the default size, which is full.
-func BenchmarkLog_find(b *testing.B) {
-	const events = 1_000_000
-	l, err := Open(Options{Path: filepath.Join(b.TempDir(), "a.db")})
-	if err != nil {
-		b.Fatal(err)
-	}
-	b.Cleanup(func() { _ = l.Close() })
-	for i := range events {
-		if note(l, "acme", randomID(i), i/100, report(i)); i%2500 == 0 && l.Flush() != nil {
-			b.Fatal("cannot write")
-		}
-	}
-	for text, want := range map[string]int{"m-500000": 1, "bulk": 50} {
-		b.Run(text, func(b *testing.B) {
-			for b.Loop() {
-				if got, err := l.Find(b.Context(), "acme", &event.Filter{Search: text}, event.Ref{}, 50); err != nil || len(got.Hits) != want {
-					b.Fatal(got, err)
-				}
-			}
-		})
-	}
-}
-
-// BenchmarkValueIndex is what the index adds to writing an event with one attempt.
-func BenchmarkValueIndex(b *testing.B) {
-	ev, e := sampleEvent(randomID(1)), sampleEntry(1)
-	report(1)(ev, &e)
-	var x valueIndex
-	b.ReportAllocs()
-	for b.Loop() {
-		x = x[:0]
-		x.addEvent(1, epoch, ev)
-		x.addEntry(1, epoch, &e)
-	}
-	b.ReportMetric(float64(len(x)), "B-index")
 }
 
 // BenchmarkUnmatched_Keep is what an event without deliveries costs: its post, and in all.

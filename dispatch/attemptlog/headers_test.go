@@ -1,16 +1,13 @@
 package attemptlog
 
 import (
-	"bytes"
 	"encoding/hex"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/event"
@@ -146,61 +143,6 @@ func TestHeaders_bounded(t *testing.T) {
 		if len(out.RequestHeaders) != event.MaxHeaders || out.HeadersCut != (over > 0) {
 			t.Errorf("%d headers: %d kept, cut %v", n, len(out.RequestHeaders), out.HeadersCut)
 		}
-	}
-}
-
-// Records of another format are left out.
-func TestLog_formats(t *testing.T) {
-	t.Parallel()
-	path := filepath.Join(t.TempDir(), "a.db")
-	l, err := Open(Options{Path: path, Now: (&clock{epoch}).Now})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, id := range []string{"all", "event", "entry"} { // each has two records
-		note(l, "acme", id, 1)
-	}
-	if err := l.Flush(); err != nil {
-		t.Fatal(err)
-	}
-	err = l.db.Update(func(tx *bolt.Tx) error {
-		b := tx.Bucket(bucketRecords).Bucket(number8(1))
-		for _, number := range []uint64{3, 6} {
-			v := bytes.Clone(b.Get(number8(number)))
-			v[1] = format + 1 // behind the distance
-			if err := b.Put(number8(number), v); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, reopened := range []bool{false, true} {
-		if reopened {
-			if err := l.Close(); err != nil {
-				t.Fatal(err)
-			}
-			l = open(t, Options{Path: path, Now: (&clock{epoch}).Now})
-		}
-		for id, want := range map[string][]event.Delivery{
-			"all": {{
-				DeliveryID: "d1", ProfileID: "p", SubscriptionIDs: []string{"s1", "s2"}, URL: "https://example.org/h?k=v",
-				Status: event.StatusRetrying, NextAttemptAt: new(epoch.Add(time.Hour)), Attempts: []event.Attempt{*sampleEntry(1).Attempt},
-			}},
-			"entry": nil,
-		} {
-			rec, ok := lookup(t, l, "acme", id)
-			if diff := cmp.Diff(want, rec.Deliveries); diff != "" || !ok || rec.Channel != "SMS" {
-				t.Errorf("%s: %v, %+v (-want +got):\n%s", id, ok, rec.Event, diff)
-			}
-		}
-		if rec, ok := lookup(t, l, "acme", "event"); ok {
-			t.Errorf("found, though it cannot be told whose it is: %+v", rec)
-		}
-		wantIDs(t, l, "acme", event.Filter{Status: event.StatusRetrying}, "all")
-		wantIDs(t, l, "acme", event.Filter{}, "entry", "all")
 	}
 }
 

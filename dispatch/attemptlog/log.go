@@ -1,35 +1,31 @@
-// Package attemptlog keeps a history of what this node attempted, within a file
-// of limited size: events, their attempts and how each delivery ended.
+// Package attemptlog keeps the history of events, their attempts and how each delivery
+// ended, in a folder of limited size: what this node recorded, and copies from other nodes.
 //
-// It is not replicated, and nothing is sent because of it: losing it loses
-// history, never a delivery.
+// Nothing is sent because of it: losing it loses history, never a delivery.
 package attemptlog
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"slices"
 	"sync"
-	"syscall"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
-	bolt "go.etcd.io/bbolt"
-	berrors "go.etcd.io/bbolt/errors"
+	"golang.org/x/sys/unix"
 
+	"example.com/belfry/dispatch/attemptlog/internal/segment"
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"
 )
+
+// FolderSuffix makes the name of a log's folder of Options.Path.
+const FolderSuffix = ".segments"
 
 // Defaults of Options and limits.
 const (
@@ -48,32 +44,33 @@ const (
 	// successful attempt: there are many, and few are looked at. For others the
 	// limits are event.MaxHeaders and event.MaxHeaderBytes.
 	MaxDeliveredHeaders = 64
-
-	openTimeout = 5 * time.Second
-	// fillPercent is how full a page of a list is left when it is split: most
-	// keys arrive in order.
-	fillPercent = 0.9
-	// pageSize of a new file. Pages of 4 KiB would hold few records of 1 KiB.
-	pageSize = 16 << 10
-	// overhead is what a record takes in the file in addition to its bytes: its
-	// index entry and unused space in pages.
-	overhead = 96
 )
 
 // Options of Open. Path is required.
 type Options struct {
+	// Path is the file of releases 0.1 and 0.2. The log is the folder Path+FolderSuffix.
 	Path     string
-	MaxAge   time.Duration    // 0: DefaultMaxAge; a record may stay longer by 1/segmentsPerAge
-	MaxBytes int64            // 0: DefaultMaxBytes; of records
+	MaxAge   time.Duration    // 0: DefaultMaxAge; a record may stay longer by an hour
+	MaxBytes int64            // 0: DefaultMaxBytes; of the files
 	Interval time.Duration    // between two writes; 0: DefaultInterval
 	Sync     time.Duration    // between two fsyncs; 0: DefaultSync
 	Now      func() time.Time // nil: time.Now
-	// Check verifies the file before Open opens it; if it fails, the file is
+	// Check verifies the file at Path before Open opens it; if it fails, the file is
 	// moved aside (INV attemptlog-damaged-file-unopened). nil: only bbolt
 	// checks the file, which is not memory-safe.
 	Check  func(path string) error
 	Logger hclog.Logger          // nil: none
 	Reg    prometheus.Registerer // nil: none
+
+	// NodeID is the Origin of the segments that this log records.
+	NodeID string
+	// Downgradable reports whether a release that reads only the file at Path may still run
+	// here. Until then that file is kept and written too. If it is set, Run moves a large
+	// file's records into the folder; nil: Open does.
+	Downgradable func() bool
+	// Retention says for how long after an attempt an account's payloads and responses are
+	// kept; 0: no payload is stored. It is called often. nil: no account has a limit.
+	Retention func(account string) (keep time.Duration, limited bool)
 
 	hash      func(account, id string) uint64 // nil: hashOf; tests let events collide
 	unmatched bool                            // see OpenUnmatched
@@ -95,6 +92,9 @@ func (o *Options) validate() error {
 	}
 	if o.hash == nil {
 		o.hash = hashOf
+	}
+	if o.Retention == nil {
+		o.Retention = func(string) (time.Duration, bool) { return 0, false }
 	}
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()
@@ -120,305 +120,158 @@ type Entry struct {
 	// AcceptedAt is when the event group accepted the event, which is its
 	// position in the list of events; zero: it is not listed.
 	AcceptedAt time.Time
+	// More announces another entry of the same request. They are stored together when the
+	// last has come, so that an erasure finds all that share a body and a response.
+	More bool
 }
 
-var (
-	bucketSegments = []byte("segments") // number of the first record → segment
-	bucketRecords  = []byte("records")  // the same → a bucket: record number → record, indexKey → index
-	// bucketLists has the list of events: the same → a bucket: account, AcceptedAt,
-	// event id → number of the event's record in this segment.
-	bucketLists = []byte("lists")
+// span is how long a segment takes records.
+func (o *Options) span() time.Duration { return min(o.MaxAge/segmentsPerAge, maxSpan) }
 
-	indexKey = bytes.Repeat([]byte{0xff}, 9) // sorts after all numbers
-
-	// bucketOlder exists in files of a layout that is no longer read.
-	bucketOlder = []byte("age")
-)
-
-// hashOf is the hash by which records are found. Events with equal hashes are
-// told apart by account and id.
-func hashOf(account, id string) uint64 {
-	var buf [256]byte
-	b := binary.AppendUvarint(buf[:0], uint64(len(account)))
-	sum := sha256.Sum256(append(append(b, account...), id...))
-	return binary.BigEndian.Uint64(sum[:])
-}
+// segmentBytes is how large a segment may grow.
+func (o *Options) segmentBytes() int64 { return min(o.MaxBytes/segmentsPerBytes, maxSegmentBytes) }
 
 // Log is the attempt log of a node. All methods may be called from any
 // goroutine. Close it after Run has returned.
 type Log struct {
-	opts    Options
-	log     hclog.Logger
-	dropped prometheus.Counter
-	window  prometheus.GaugeFunc
+	opts   Options
+	log    hclog.Logger
+	window prometheus.GaugeFunc
+	folder *os.File // locked
+	dir    *segment.Dir
+	closed atomic.Bool
+	limit  atomic.Int64 // see Limit
 
-	readers *model.Turns // one at a time, by account; taken before fileMu
+	buffer buffer
+	table  table
+	ledger ledger
+	rules  rules
+	old    released
 
-	contents sync.Pool // of *content
-	buffers  sync.Pool // of *[]byte, for the records of a transaction
-
-	mu      sync.Mutex // guards what follows
-	pending []item
-	waiting int              // bytes of pending
-	parts   map[uint64]waits // of it, by account; nil: none
-
-	fileMu sync.Mutex // guards what follows; taken before mu
-	db     *bolt.DB
-	closed bool
-	table
-	dirty   bool // written since the last sync
-	sweeper boltfile.Sweeper
-	// limit is set while the disk has no room for MaxBytes; see Limit.
-	limit int64
-	// cut is the time of the last attempt that was removed before its age.
-	cut time.Time
+	// The locks are taken in this order.
+	readers  *model.Turns // one at a time, by account; guards blocks
+	blocks   blockCache
+	tidyMu   sync.Mutex // one rewrite at a time; guards names and retained
+	names    map[uint64]string
+	retained time.Time  // when payload retention was last enforced
+	writeMu  sync.Mutex // guards own
+	own      *writer    // nil: the next record begins a segment
+	importMu sync.Mutex // one Import at a time
 }
 
-type item struct {
-	hash, account uint64 // of the event and of its account
-	at            time.Time
-	*content
-}
+var errClosed = model.Errorf(model.CodeUnavailable, "this node is stopping: use another one")
 
-// content is Record's copy of its arguments.
-type content struct {
-	event   event.Event
-	entry   Entry
-	attempt event.Attempt // that of entry
-}
+var errBusy = errors.New("it is in use by another process")
 
-// Open opens or creates the file. An unreadable file is moved aside, which is
-// logged, and one of an older layout is removed; either way a new one is
-// created.
+// Open opens or creates the log. Damage is logged, and what can be read is kept.
 func Open(o Options) (*Log, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
 	dropped, window := o.metrics()
-	l := &Log{
-		opts: o, log: o.Logger.Named("attemptlog"), limit: o.MaxBytes, readers: model.NewTurns(1),
-		dropped: prometheus.NewCounter(dropped),
-	}
+	l := &Log{opts: o, log: o.Logger.Named("attemptlog"), readers: model.NewTurns(1), buffer: newBuffer(dropped), names: map[uint64]string{}}
+	l.old.opts, l.old.log = &l.opts, l.log
+	l.limit.Store(o.MaxBytes)
 	l.window = prometheus.NewGaugeFunc(window, func() float64 {
 		_, now := l.Window()
 		return now.Seconds()
 	})
-	//mutant:attempt-log-unseen
-	err := l.check()
-	if err == nil {
-		err = l.openFile()
-	}
-	if err != nil && !errors.Is(err, errBusy) {
-		err = l.begin(err)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("attemptlog: open %s: %w", o.Path, err)
+	if err := l.open(o.Path + FolderSuffix); err != nil {
+		return nil, errors.Join(fmt.Errorf("attemptlog: open %s: %w", o.Path, err), l.release())
 	}
 	if o.Reg != nil {
-		o.Reg.MustRegister(l.dropped, l.window)
+		o.Reg.MustRegister(l.buffer.dropped, l.window)
 	}
 	return l, nil
 }
 
-// check runs Options.Check on an existing file. INV
-// attemptlog-damaged-file-unopened: bbolt trusts the pages it reads and copies
-// keys of small buckets into memory with whatever follows them, so a damaged
-// file must not be opened.
-func (l *Log) check() error {
-	if l.opts.Check == nil {
-		return nil
-	}
-	switch _, err := os.Stat(l.opts.Path); {
-	case errors.Is(err, fs.ErrNotExist):
-		return nil
-	case err != nil:
+func (l *Log) open(path string) (err error) {
+	if err := os.Mkdir(path, 0o700); err != nil && !errors.Is(err, os.ErrExist) {
 		return err
 	}
-	if err := l.opts.Check(l.opts.Path); err != nil {
-		return fmt.Errorf("%w: %w", errDamaged, err)
+	if l.folder, err = os.Open(path); err != nil { //nolint:gosec // the data directory is the operator's
+		return err
 	}
-	return nil
-}
-
-var errClosed = model.Errorf(model.CodeUnavailable, "this node is stopping: use another one")
-
-var errBusy = errors.New("the file is in use by another process")
-
-// errOlder means that the file has a layout that is no longer read.
-var errOlder = errors.New("the file is of an older layout")
-
-// begin replaces the file by a new one. A damaged file is moved aside. One of
-// an older layout is removed, since it is large and useless; so is one on a
-// full disk, because pending deliveries need the room more.
-func (l *Log) begin(cause error) error {
-	why := ""
-	switch {
-	case errors.Is(cause, berrors.ErrDatabaseNotOpen): // an earlier begin had no room
-		return l.openFile()
-	case errors.Is(cause, errOlder):
-		why = "the attempt log has an older format"
-	case errors.Is(cause, syscall.ENOSPC) || errors.Is(cause, syscall.EDQUOT):
-		why = "the disk is full"
+	if free, err := boltfile.Lock(l.folder, unix.LOCK_EX); err != nil || !free {
+		return cmp.Or(err, errBusy)
 	}
-	if why != "" {
-		if err := os.Remove(l.opts.Path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return errors.Join(cause, err)
-		}
-		l.log.Warn(why+": the attempt log was removed and a new one was started; no deliveries were lost", "path", l.opts.Path)
-		return l.openFile()
+	if l.dir, err = segment.NewDir(path, l.describe); err != nil {
+		return err
 	}
-	aside := fmt.Sprintf("%s.corrupt-%d", l.opts.Path, l.opts.Now().UnixNano())
-	if err := os.Rename(l.opts.Path, aside); err != nil {
-		return errors.Join(cause, err)
-	}
-	l.log.Error("the attempt log is damaged: it was moved aside and a new one was started; no deliveries were lost",
-		"error", cause, "movedTo", aside)
-	return l.openFile()
-}
-
-// errDamaged means that the file is inconsistent.
-var errDamaged = errors.New("the file is damaged")
-
-// guard converts what bbolt does with a damaged file into errDamaged: a panic,
-// a fault in the memory map, or a write to a page beyond any file, taken from a
-// damaged free list.
-func guard(f func() error) error {
-	err := datafile.Guard(f, func(reason any) error { return fmt.Errorf("%w: %v", errDamaged, reason) })
-	if errors.Is(err, syscall.EFBIG) || errors.Is(err, syscall.EINVAL) {
-		err = fmt.Errorf("%w: %w", errDamaged, err)
-	}
-	return err
-}
-
-// openFile opens the file and reads its table.
-func (l *Log) openFile() error {
-	var db *bolt.DB
-	err := guard(func() (err error) {
-		// With the free list in the file, opening does not walk all pages.
-		// bbolt does that on a goroutine whose panic cannot be caught.
-		db, err = bolt.Open(l.opts.Path, 0o600, &bolt.Options{
-			Timeout: openTimeout, NoSync: true, FreelistType: bolt.FreelistMapType, PageSize: pageSize,
-		})
-		if err != nil {
-			return err
-		}
-		return db.Update(l.prepare)
-	})
+	found, err := l.dir.Load()
 	if err != nil {
-		if db != nil {
-			err = errors.Join(err, db.Close())
-		}
-		if errors.Is(err, berrors.ErrTimeout) {
-			return errBusy
-		}
 		return err
 	}
-	l.db = db
-	return nil
+	if err := l.ledger.load(path); err != nil {
+		l.log.Error("the list of what the history lacks is damaged: a new one was started", "error", err)
+	}
+	l.rules.known = l.ledger.erased()
+	for _, s := range found {
+		err = errors.Join(err, l.adopt(s))
+	}
+	return errors.Join(err, l.beginMigration())
 }
 
-func (l *Log) prepare(tx *bolt.Tx) error {
-	if tx.Bucket(bucketOlder) != nil {
-		return errOlder
-	}
-	first, _ := tx.Cursor().First()
-	for _, b := range [][]byte{bucketSegments, bucketRecords, bucketLists} {
-		if first != nil && tx.Bucket(b) == nil { // not a new file: its name is damaged
-			return fmt.Errorf("%w: there is no bucket %q", errDamaged, b)
-		}
-		if _, err := tx.CreateBucketIfNotExists(b); err != nil {
-			return err
-		}
-	}
-	return l.load(tx)
-}
-
-// Run writes records in batches and removes what exceeds the limits, until ctx
-// ends; then once more.
+// Run writes records in batches and keeps the log within its limits, until ctx
+// ends; then it writes once more.
 func (l *Log) Run(ctx context.Context) error {
+	var tidying sync.WaitGroup
+	defer tidying.Wait()
+	tidying.Go(func() { l.keepTidy(ctx) })
 	tick := time.NewTicker(l.opts.Interval)
 	defer tick.Stop()
-	sync := time.NewTicker(l.opts.Sync)
-	defer sync.Stop()
 	for {
 		select {
 		case <-ctx.Done():
-			return l.Flush()
+			return l.write()
 		case <-tick.C:
-			if err := l.flush(false); err != nil {
+			if err := errors.Join(l.write(), l.makeRoom(overrun*l.opts.segmentBytes())); err != nil {
 				l.log.Error("the attempt log could not be written", "error", err)
 			}
-		case <-sync.C:
-			if err := errors.Join(l.Flush(), l.sync()); err != nil {
-				l.log.Error("the attempt log could not be synced", "error", err)
-			}
 		}
 	}
 }
 
-func (l *Log) sync() error {
-	l.fileMu.Lock()
-	defer l.fileMu.Unlock()
-	if l.closed || !l.dirty {
-		return nil
-	}
-	l.dirty = false
-	return l.db.Sync()
-}
-
-// Flush writes the waiting records and trims the file to its limits. What could
+// Flush writes the waiting records and trims the log to its limits. What could
 // not be written stays in memory.
-func (l *Log) Flush() error { return l.flush(true) }
+func (l *Log) Flush() error { return errors.Join(l.write(), l.expire(), l.makeRoom(0)) }
 
-func (l *Log) flush(list bool) error {
-	l.fileMu.Lock()
-	defer l.fileMu.Unlock()
-	if l.closed {
-		return nil
+// Sync writes the waiting records, and returns when all records are on the disk.
+func (l *Log) Sync() error {
+	err := l.write()
+	for _, p := range l.table.all() {
+		err = errors.Join(err, p.Sync())
 	}
-	return l.repaired(func() error {
-		if err := l.write(list); err != nil {
-			return err
-		}
-		return l.trim()
-	})
+	return errors.Join(err, l.old.sync(), l.ledger.save())
 }
 
-// repaired runs f. If the file turns out to be damaged or the disk full, it
-// creates a new file and runs f again. The caller holds fileMu.
-func (l *Log) repaired(f func() error) error {
-	err := guard(f)
-	if slices.ContainsFunc([]error{errDamaged, syscall.ENOSPC, syscall.EDQUOT, berrors.ErrDatabaseNotOpen}, func(e error) bool { return errors.Is(err, e) }) {
-		if err = errors.Join(l.db.Close(), l.begin(err)); err == nil {
-			err = guard(f)
-		}
-	}
-	if err != nil {
-		return fmt.Errorf("attemptlog: %w", err)
-	}
-	return nil
-}
-
-// turn waits until an account may read. Accounts read in turn, so that one that
-// searches a lot does not hold up the others or the writer: a scan holds the
-// file for milliseconds.
-func (l *Log) turn(account string) (end func()) {
-	_ = l.readers.Take(context.Background(), account) // which does not end
-	return l.readers.Give
-}
-
-// Close writes what is left, syncs and closes the file. It is idempotent.
+// Close writes what is left, syncs and closes the files. It is idempotent.
 func (l *Log) Close() error {
-	err := l.Flush()
-	l.fileMu.Lock()
-	defer l.fileMu.Unlock()
-	if l.closed {
+	if l.closed.Load() {
 		return nil
 	}
-	l.closed = true
+	err := errors.Join(l.Flush(), l.roll(), l.Sync())
+	l.tidyMu.Lock()
+	defer l.tidyMu.Unlock()
+	l.writeMu.Lock()
+	defer l.writeMu.Unlock()
+	l.importMu.Lock()
+	defer l.importMu.Unlock()
+	if l.closed.Swap(true) {
+		return nil
+	}
 	if l.opts.Reg != nil {
-		l.opts.Reg.Unregister(l.dropped)
+		l.opts.Reg.Unregister(l.buffer.dropped)
 		l.opts.Reg.Unregister(l.window)
 	}
-	return errors.Join(err, l.db.Sync(), l.db.Close())
+	return errors.Join(err, l.release())
+}
+
+func (l *Log) release() error {
+	l.ledger.close()
+	err := errors.Join(l.table.close(), l.old.close())
+	if l.folder != nil {
+		err = errors.Join(err, l.folder.Close())
+	}
+	return err
 }

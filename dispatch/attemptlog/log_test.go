@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -31,7 +29,7 @@ type clock struct{ now time.Time }
 
 func (c *clock) Now() time.Time { return c.now }
 
-func open(t *testing.T, o Options) *Log {
+func open(t testing.TB, o Options) *Log {
 	t.Helper()
 	if o.Path == "" {
 		o.Path = filepath.Join(t.TempDir(), "attempts.db")
@@ -77,9 +75,6 @@ func sampleEntry(n int) Entry {
 		},
 	}
 }
-
-// encoded is the record of an entry of the event e1.
-func encoded(e Entry) []byte { return appendEntry(nil, &e, headersOf("e1", &e)) }
 
 func lookup(t *testing.T, l *Log, account, id string) (event.Record, bool) {
 	t.Helper()
@@ -135,12 +130,8 @@ func TestLog_Lookup(t *testing.T) {
 			t.Errorf("%v was found", who)
 		}
 	}
-	raw, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if bytes.Contains(raw, []byte("secret")) {
-		t.Error("the file holds the user info of a URL")
+	if !inFiles(t, l, "example.org") || inFiles(t, l, "secret") {
+		t.Error("the files must hold a URL without its user info")
 	}
 }
 
@@ -180,28 +171,6 @@ func TestLog_boundedByAge(t *testing.T) {
 	}
 }
 
-func TestLog_boundedByBytes(t *testing.T) {
-	t.Parallel()
-	entry := sampleEntry(1)
-	one := int64(1+len(appendEvent(nil, sampleEvent("e100"), accepted))+overhead) + int64(1+len(appendEntry(nil, &entry, headersOf("e100", &entry)))+overhead) +
-		int64(len(timeKey("acme", accepted, "e100"))+listOverhead)
-	l := open(t, Options{MaxBytes: 3 * one})
-	for i := range 5 {
-		l.Record(sampleEvent(fmt.Sprint("e", 100+i)), sampleEntry(1))
-	}
-	if err := l.Flush(); err != nil {
-		t.Fatal(err)
-	}
-	if l.bytes != 3*one {
-		t.Errorf("kept %d bytes, want %d", l.bytes, 3*one)
-	}
-	for i := range 5 {
-		if _, ok := lookup(t, l, "acme", fmt.Sprint("e", 100+i)); ok != (i >= 2) {
-			t.Errorf("event %d: found %v", i, ok)
-		}
-	}
-}
-
 func TestLog_bufferIsBounded(t *testing.T) {
 	t.Parallel()
 	l := open(t, Options{})
@@ -209,11 +178,11 @@ func TestLog_bufferIsBounded(t *testing.T) {
 	for range MaxBuffered {
 		l.Record(ev, e)
 	}
-	if got := testutil.ToFloat64(l.dropped); got != 0 {
+	if got := testutil.ToFloat64(l.buffer.dropped); got != 0 {
 		t.Errorf("at the limit: %v dropped", got)
 	}
 	l.Record(ev, e)
-	if got := testutil.ToFloat64(l.dropped); got != 1 {
+	if got := testutil.ToFloat64(l.buffer.dropped); got != 1 {
 		t.Errorf("above the limit: %v dropped, want 1", got)
 	}
 }
@@ -227,115 +196,24 @@ func TestLog_bufferIsBoundedByBytes(t *testing.T) {
 	for range MaxBufferedBytes >> 20 {
 		l.Record(big, e)
 	}
-	if got := testutil.ToFloat64(l.dropped); got != 0 || l.waiting != MaxBufferedBytes {
-		t.Errorf("at the limit: %v dropped, %d bytes wait", got, l.waiting)
+	if got := testutil.ToFloat64(l.buffer.dropped); got != 0 || l.buffer.waiting != MaxBufferedBytes {
+		t.Errorf("at the limit: %v dropped, %d bytes wait", got, l.buffer.waiting)
 	}
 	l.Record(sampleEvent("small"), e)
-	if got := testutil.ToFloat64(l.dropped); got != 1 {
+	if got := testutil.ToFloat64(l.buffer.dropped); got != 1 {
 		t.Errorf("above the limit: %v dropped, want 1", got)
 	}
 	// What could not be written comes back, and the youngest stays.
-	items := l.pending
-	l.pending, l.waiting = nil, 0
+	items := l.buffer.take()
 	l.Record(sampleEvent("young"), e)
-	l.putBack(items)
-	if n := len(l.pending); n != len(items) || l.waiting > MaxBufferedBytes || l.pending[n-1].event.ID != "young" {
-		t.Errorf("put back: %d of %d items, %d bytes", n, len(items), l.waiting)
+	l.buffer.putBack(items, MaxBuffered)
+	if n := len(l.buffer.pending); n != len(items) || l.buffer.waiting > MaxBufferedBytes || l.buffer.pending[n-1].event.ID != "young" {
+		t.Errorf("put back: %d of %d items, %d bytes", n, len(items), l.buffer.waiting)
 	}
-	l.pending, l.waiting = nil, 0
+	l.buffer.take()
 	l.Record(sampleEvent("small"), e)
-	if err := l.Flush(); err != nil || l.waiting != 0 {
-		t.Errorf("after a write %d bytes wait (%v)", l.waiting, err)
-	}
-}
-
-func TestLog_corruptFileIsMovedAside(t *testing.T) {
-	t.Parallel()
-	path := filepath.Join(t.TempDir(), "a.db")
-	l, err := Open(Options{Path: path})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i := range 500 {
-		l.Record(sampleEvent(fmt.Sprint("e", i)), sampleEntry(1))
-	}
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
-	good, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	garbage := bytes.Clone(good)
-	for i := 8192; i < len(garbage); i++ {
-		garbage[i] = 0xa5
-	}
-	for name, b := range map[string][]byte{"text": []byte("not a database"), "pages": garbage, "cut": good[:5000]} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			dir := t.TempDir()
-			path := filepath.Join(dir, "a.db")
-			if err := os.WriteFile(path, b, 0o600); err != nil {
-				t.Fatal(err)
-			}
-			l := open(t, Options{Path: path})
-			l.Record(sampleEvent("new"), sampleEntry(1))
-			if _, ok := lookup(t, l, "acme", "new"); !ok {
-				t.Error("the new file does not work")
-			}
-			aside, err := filepath.Glob(path + ".corrupt-*")
-			if err != nil || len(aside) != 1 {
-				t.Fatalf("moved aside: %v, %v", aside, err)
-			}
-			kept, err := os.ReadFile(aside[0])
-			if err != nil || !bytes.Equal(kept, b) {
-				t.Errorf("the old file was changed (%v)", err)
-			}
-		})
-	}
-}
-
-// INV attemptlog-damaged-file-unopened: what Options.Check refuses is moved
-// aside unopened; what it passes stays, and it is not asked about a file that
-// is not there.
-func TestLog_checkedFile(t *testing.T) {
-	t.Parallel()
-	path := filepath.Join(t.TempDir(), "a.db")
-	var asked int
-	var verdict error
-	reopened := func() *Log {
-		return open(t, Options{Path: path, Check: func(p string) error {
-			if p != path {
-				t.Errorf("asked about %s", p)
-			}
-			asked++
-			return verdict
-		}})
-	}
-	for i, step := range []struct {
-		verdict     error
-		asked, kept int
-		aside       int
-	}{
-		{errors.New("there is none"), 0, 0, 0},
-		{nil, 1, 1, 0},
-		{errors.New("page 3 makes no sense"), 2, 0, 1},
-		{nil, 3, 1, 1},
-	} {
-		verdict = step.verdict
-		l := reopened()
-		kept := 0
-		if _, ok := lookup(t, l, "acme", "e"); ok {
-			kept++
-		}
-		aside, err := filepath.Glob(path + ".corrupt-*")
-		if err != nil || asked != step.asked || kept != step.kept || len(aside) != step.aside {
-			t.Errorf("start %d: asked %d times, %d kept, moved aside: %v (%v); want %+v", i, asked, kept, aside, err, step)
-		}
-		l.Record(sampleEvent("e"), sampleEntry(1))
-		if err := l.Close(); err != nil {
-			t.Fatal(err)
-		}
+	if err := l.Flush(); err != nil || l.buffer.waiting != 0 {
+		t.Errorf("after a write %d bytes wait (%v)", l.buffer.waiting, err)
 	}
 }
 
@@ -349,9 +227,9 @@ func TestLog_runWrites(t *testing.T) {
 		l.Record(sampleEvent("e"), sampleEntry(1))
 		time.Sleep(DefaultInterval + time.Millisecond)
 		synctest.Wait()
-		l.mu.Lock()
-		waiting := len(l.pending)
-		l.mu.Unlock()
+		l.buffer.mu.Lock()
+		waiting := len(l.buffer.pending)
+		l.buffer.mu.Unlock()
 		if waiting != 0 {
 			t.Errorf("%d records wait after an interval", waiting)
 		}
@@ -359,28 +237,6 @@ func TestLog_runWrites(t *testing.T) {
 		if err := <-done; err != nil {
 			t.Error(err)
 		}
-	})
-}
-
-func FuzzRecords(f *testing.F) {
-	f.Add(encoded(sampleEntry(1)))
-	f.Add(appendEvent(nil, sampleEvent("e"), accepted))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		if e, headers, err := decodeEntry(b); err == nil && !bytes.Equal(appendEntry(nil, &e, headers), b) {
-			t.Errorf("entry %x", b)
-		}
-		if e, at, err := decodeEvent(b); err == nil {
-			if !bytes.Equal(appendEvent(nil, &e, at), b) {
-				t.Errorf("event %x", b)
-			}
-			if head, headAt, err := decodeHead(b); err != nil || head.ID != e.ID || !headAt.Equal(at) || head.Payload != nil {
-				t.Errorf("head of event %x", b)
-			}
-			if nameAt, account, id, ok := nameOf(b); !ok || string(account) != e.Account || string(id) != e.ID || !nameAt.Equal(at) {
-				t.Errorf("name of event %x", b)
-			}
-		}
-		_, _, _, _ = nameOf(b) // must not panic
 	})
 }
 
@@ -400,4 +256,52 @@ func TestGuard(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+}
+
+func TestOpen_inUse(t *testing.T) {
+	t.Parallel()
+	if _, err := Open(Options{Path: open(t, Options{}).opts.Path}); !errors.Is(err, errBusy) {
+		t.Errorf("a second Open: %v", err)
+	}
+}
+
+// A node whose clock is ahead does not make its failed attempt the last.
+func TestLog_Lookup_clocks(t *testing.T) {
+	t.Parallel()
+	ahead, behind := open(t, Options{Now: (&clock{epoch.Add(time.Second)}).Now}), open(t, Options{Now: (&clock{epoch}).Now})
+	ahead.Record(sampleEvent("e1"), sampleEntry(1))
+	second := sampleEntry(2)
+	second.Status = event.StatusDelivered
+	behind.Record(sampleEvent("e1"), second)
+	ship(t, ahead, behind)
+	if rec, _ := lookup(t, behind, "acme", "e1"); rec.Deliveries[0].Status != event.StatusDelivered || len(rec.Deliveries[0].Attempts) != 2 {
+		t.Errorf("%+v", rec.Deliveries)
+	}
+}
+
+func TestLog_LookupAt(t *testing.T) {
+	t.Parallel()
+	l := open(t, Options{})
+	note(l, "acme", "twice", 1, report(1))
+	note(l, "acme", "twice", 2, report(2))
+	for second, want := range map[time.Duration]string{1: "m-1", 2: "m-2"} {
+		rec, _, err := l.LookupAt("acme", "twice", epoch.Add(second*time.Second))
+		if err != nil || len(rec.Deliveries) != 1 || !bytes.Contains(rec.Payload, []byte(want)) {
+			t.Errorf("at second %d: %+v, %v", second, rec, err)
+		}
+	}
+}
+
+func FuzzRecords(f *testing.F) {
+	s := stored{event: *sampleEvent("e1"), entry: sampleEntry(1)}
+	f.Add(s.appendHead(nil))
+	f.Add(appendEvent(nil, sampleEvent("e"), accepted))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		if s, err := decodeStored(0, b); err == nil && !bytes.Equal(s.appendHead(nil), b) {
+			t.Errorf("record %x", b)
+		}
+		if e, at, err := decodeEvent(b); err == nil && !bytes.Equal(appendEvent(nil, &e, at), b) {
+			t.Errorf("event %x", b)
+		}
+	})
 }

@@ -1,18 +1,14 @@
 package attemptlog
 
 import (
-	"encoding/binary"
-	"errors"
 	"math"
-	"time"
 
 	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/outbox"
 )
 
-// format is the first byte of every record after its distance. Records of other
-// formats are omitted.
+// format is the first byte of an entry, and of an event in the file of the releases.
+// Records of other formats are omitted.
 const format = 4
 
 const (
@@ -21,113 +17,11 @@ const (
 	maxMicros = 1 << 40
 )
 
-func number8(n uint64) []byte { return binary.BigEndian.AppendUint64(make([]byte, 0, 8), n) }
-
-// In the file a record begins with its distance, in record numbers, to the
-// record of its event, which precedes it in the same segment; 0: it is the
-// event.
-
-func splitRecord(v []byte) (distance uint64, rec []byte) {
-	distance, n := binary.Uvarint(v)
-	if n <= 0 {
-		return 0, nil // which no decoder accepts
-	}
-	return distance, v[n:]
-}
-
-// appendEvent puts the payload last, because it may be large and a search does
-// not read it.
-func appendEvent(b []byte, e *event.Event, acceptedAt time.Time) []byte {
-	head := *e
-	head.Payload = nil
-	b = codec.AppendTime(append(b, format), acceptedAt)
-	b = codec.AppendBytes(b, outbox.AppendEvent(make([]byte, 0, usualHead), &head))
-	return codec.AppendBytes(b, e.Payload)
-}
-
-func decodeEvent(b []byte) (event.Event, time.Time, error) {
-	e, acceptedAt, r := readHead(b)
-	e.Payload = r.Bytes(maxCount)
-	return e, acceptedAt, r.Done()
-}
-
-// decodeHead reads an event without its payload.
-func decodeHead(b []byte) (event.Event, time.Time, error) {
-	e, acceptedAt, r := readHead(b)
-	if r.Failed() {
-		return e, acceptedAt, r.Done()
-	}
-	return e, acceptedAt, nil
-}
-
-func readHead(b []byte) (e event.Event, acceptedAt time.Time, r *codec.Reader) {
-	r = codec.NewReader(b)
-	if r.Byte() != format {
-		r.Fail()
-	}
-	acceptedAt = r.Time()
-	head := codec.NewReader(r.Bytes(maxField))
-	e = outbox.ReadEvent(head)
-	if head.Done() != nil || e.Payload != nil {
-		r.Fail()
-	}
-	return e, acceptedAt, r
-}
-
-// nameOf reads account, id and time of an event's record. It copies nothing,
-// because it runs for every record that is searched or removed.
-func nameOf(rec []byte) (acceptedAt time.Time, account, id []byte, ok bool) {
-	if len(rec) == 0 || rec[0] != format {
-		return time.Time{}, nil, nil, false
-	}
-	rec = rec[1:]
-	sec, n := binary.Varint(rec)
-	if n <= 0 {
-		return time.Time{}, nil, nil, false
-	}
-	nsec, rec, ok := cutUint(rec[n:])
-	if ok {
-		_, rec, ok = cutUint(rec) // length of the head, which begins with both names
-	}
-	if ok {
-		account, rec, ok = cutText(rec)
-	}
-	if ok {
-		id, _, ok = cutText(rec)
-	}
-	if !ok || nsec >= uint64(time.Second) {
-		return time.Time{}, nil, nil, false
-	}
-	return time.Unix(sec, int64(nsec)).UTC(), account, id, true
-}
-
-func cutUint(b []byte) (v uint64, rest []byte, ok bool) {
-	v, n := binary.Uvarint(b)
-	if n <= 0 {
-		return 0, nil, false
-	}
-	return v, b[n:], true
-}
-
-func cutText(b []byte) (text, rest []byte, ok bool) {
-	n, b, ok := cutUint(b)
-	if !ok || n > uint64(len(b)) {
-		return nil, nil, false
-	}
-	return b[:n], b[n:], true
-}
-
-var errFormat = errors.New("a record of an event in no known format")
-
-// isOf reports whether a record belongs to an event. Others may have the same
-// hash.
-func isOf(rec []byte, account, id string) (bool, error) {
-	_, a, i, ok := nameOf(rec)
-	if !ok {
-		return false, errFormat
-	}
-	return string(a) == account && string(i) == id, nil
-}
+// The sizes of most events without their payload, and of most headers of an attempt, in bytes.
+const (
+	usualHead    = 192
+	usualHeaders = 256
+)
 
 // appendEntry puts the headers last, because a search does not read them.
 func appendEntry(b []byte, e *Entry, headers []byte) []byte {
@@ -165,9 +59,9 @@ func appendEntry(b []byte, e *Entry, headers []byte) []byte {
 	return b
 }
 
-// decodeEntry returns the headers in their stored form: see headerContext. Sent is a part of b.
-func decodeEntry(b []byte) (e Entry, headers []byte, err error) {
-	r := codec.NewReader(b)
+// readEntry reads the rest of r. The headers are in their stored form: see headerContext. Sent
+// is a part of what is read.
+func readEntry(r *codec.Reader) (e Entry, headers []byte) {
 	if r.Byte() != format {
 		r.Fail()
 	}
@@ -209,5 +103,5 @@ func decodeEntry(b []byte) (e Entry, headers []byte, err error) {
 			r.Fail()
 		}
 	}
-	return e, headers, r.Done()
+	return e, headers
 }

@@ -1,17 +1,12 @@
 package attemptlog
 
 import (
-	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"math/rand/v2"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
-
-	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/event"
 )
@@ -153,9 +148,9 @@ func TestScan_bounded(t *testing.T) {
 	if err != nil || s.Done || len(s.Refs) != 0 || !s.Upto.AcceptedAt.Equal(epoch.Add(time.Second)) {
 		t.Errorf("without a match: %+v, %v", s, err)
 	}
-	// Records of deliveries count too.
-	if _, scans := all(t, l, "a", event.Filter{Status: event.StatusDead}, 0); scans != 3 {
-		t.Errorf("with deliveries: %d scans, want 3", scans)
+	// The index knows the status, so no record is read.
+	if _, scans := all(t, l, "a", event.Filter{Status: event.StatusDead}, 0); scans != 1 {
+		t.Errorf("with a status: %d scans, want 1", scans)
 	}
 }
 
@@ -174,19 +169,10 @@ func TestScan_trimmed(t *testing.T) {
 	wantIDs(t, l, "a", event.Filter{}, "young", "old")
 	c.now = epoch.Add(3 * time.Hour)
 	wantIDs(t, l, "a", event.Filter{})
-	if err := l.db.View(func(tx *bolt.Tx) error {
-		for _, b := range [][]byte{bucketSegments, bucketRecords, bucketLists} {
-			if k, _ := tx.Bucket(b).Cursor().First(); k != nil {
-				t.Errorf("%s still has %x", b, k)
-			}
-		}
-		return nil
-	}); err != nil {
-		t.Fatal(err)
+	if size := folderBytes(t, l); size != 0 {
+		t.Errorf("%d bytes are kept of nothing", size)
 	}
-	if l.bytes != 0 {
-		t.Errorf("%d bytes are kept of nothing", l.bytes)
-	}
+	wantGap(t, l, "a", epoch.Add(2*time.Second), event.GapExpired)
 }
 
 func TestScan_random(t *testing.T) {
@@ -210,114 +196,4 @@ func TestScan_random(t *testing.T) {
 			}
 		}
 	}
-}
-
-// BenchmarkLog_disk measures the file: events of 1 KiB with one delivered
-// attempt each, as a webhook answers it with few headers, with an HMAC
-// signature and with many, and without any headers for comparison.
-func BenchmarkLog_disk(b *testing.B) {
-	signed := []event.HeaderField{
-		{Name: "Webhook-Signature", Value: "v1,K5oZfzN95Z9UVu1EsfQmfVNQhnkZ2pj9o9NDN/H/pI4="},
-		{Name: "X-Ib-Hmac-Signature", Value: "SHA256=2b9a197f337de59f5456ed44b1f4267d53508679" + "19da98fda3d34337f1ffa48e"},
-	}
-	many := []event.HeaderField{
-		{Name: "Cache-Control", Value: "no-cache, private"},
-		{Name: "Cf-Ray", Value: "8e1a2b3c4d5e6f70-FRA"},
-		{Name: "Server", Value: "cloudflare"},
-		{Name: "Report-To", Value: string(bytes.Repeat([]byte("r"), 250))},
-		{Name: "X-Request-Id", Value: "0192f0c5-7d0e-7000-8000-000000000001"},
-	}
-	b.Run("few", func(b *testing.B) { benchmarkDisk(b, func(*event.Attempt) {}) })
-	b.Run("signed", func(b *testing.B) {
-		benchmarkDisk(b, func(a *event.Attempt) {
-			a.RequestHeaders, a.ResponseHeaders = append(a.RequestHeaders, signed...), append(a.ResponseHeaders, many...)
-		})
-	})
-	b.Run("none", func(b *testing.B) {
-		benchmarkDisk(b, func(a *event.Attempt) { a.RequestHeaders, a.ResponseHeaders = nil, nil })
-	})
-}
-
-func benchmarkDisk(b *testing.B, change func(*event.Attempt)) {
-	b.Helper()
-	const events = 50_000
-	payload := []byte(`{"a":"` + string(bytes.Repeat([]byte("x"), 1<<10-8)) + `"}`)
-	var size, counted int64
-	for b.Loop() {
-		path := filepath.Join(b.TempDir(), "a.db")
-		l, err := Open(Options{Path: path, MaxBytes: 1 << 40})
-		if err != nil {
-			b.Fatal(err)
-		}
-		for i := range events {
-			note(l, "acme", fmt.Sprintf("0192f0c5-7d0e-7000-8000-%012d", i), i, func(e *event.Event, n *Entry) {
-				e.Payload, n.Status, n.NextAt = payload, event.StatusDelivered, time.Time{}
-				n.Attempt.RequestHeaders[4].Value = e.ID
-				change(n.Attempt)
-			})
-			if i%500 == 499 {
-				if err := l.Flush(); err != nil {
-					b.Fatal(err)
-				}
-			}
-		}
-		counted = l.bytes
-		// The file itself grows by 16 MiB, which would be multiplied here.
-		if err := errors.Join(l.db.View(func(tx *bolt.Tx) error { size = tx.Size(); return nil }), l.Close()); err != nil {
-			b.Fatal(err)
-		}
-	}
-	const million = 1_000_000 / events
-	b.ReportMetric(float64(size*million)/1e9, "GB-file/million")
-	b.ReportMetric(float64(counted*million)/1e9, "GB-counted/million")
-}
-
-// BenchmarkLog_scan searches in vain, which is the longest one Scan takes.
-func BenchmarkLog_scan(b *testing.B) {
-	l, err := Open(Options{Path: filepath.Join(b.TempDir(), "a.db")})
-	if err != nil {
-		b.Fatal(err)
-	}
-	for i := range 2 * MaxScan {
-		note(l, "a", fmt.Sprintf("%05d", i), i, func(e *event.Event, _ *Entry) {
-			e.Payload = bytes.Repeat([]byte(" "), 8<<10)
-		})
-	}
-	if err := l.Flush(); err != nil {
-		b.Fatal(err)
-	}
-	for name, f := range map[string]event.Filter{"events": {Channel: "VOICE"}, "deliveries": {Status: event.StatusDead}} {
-		b.Run(name, func(b *testing.B) {
-			for b.Loop() {
-				if s, err := l.Scan("a", &f, event.Ref{}, 100); err != nil || s.Done || len(s.Refs) > 0 {
-					b.Fatalf("%+v, %v", s, err)
-				}
-			}
-		})
-	}
-	if err := l.Close(); err != nil {
-		b.Fatal(err)
-	}
-}
-
-// INV attemptlog-list-complete.
-func TestScan_afterKill(t *testing.T) {
-	t.Parallel()
-	l := open(t, Options{})
-	note(l, "acme", "listed", 1)
-	if err := l.Flush(); err != nil {
-		t.Fatal(err)
-	}
-	note(l, "acme", "late", 3)
-	note(l, "other", "theirs", 2)
-	if err := errors.Join(l.flush(false), l.db.Close()); err != nil {
-		t.Fatal(err)
-	}
-	l.closed = true
-	l = open(t, Options{Path: l.opts.Path})
-	if n := len(l.open.unlisted); n != 2 {
-		t.Errorf("%d events wait for the list, want 2", n)
-	}
-	wantIDs(t, l, "acme", event.Filter{}, "late", "listed")
-	wantIDs(t, l, "other", event.Filter{}, "theirs")
 }

@@ -2,10 +2,9 @@ package attemptlog
 
 import (
 	"bytes"
+	"context"
 	"hash/crc32"
 	"math"
-
-	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/event"
@@ -56,72 +55,44 @@ func Describe(body []byte, events []*event.Event) (first, others Sent) {
 //
 // INV attemptlog-body-exact: it has the bytes that were sent, or is not returned.
 func (l *Log) Body(q event.RequestRef) (body []byte, kept bool, err error) {
-	defer l.turn(q.Account)()
-	if err := l.Flush(); err != nil {
-		return nil, false, err
-	}
-	l.fileMu.Lock()
-	defer l.fileMu.Unlock()
-	if l.closed {
-		return nil, false, nil
-	}
-	err = l.repaired(func() error {
-		return l.db.View(func(tx *bolt.Tx) error {
-			body, kept = l.view(tx).body(q)
-			return nil
-		})
+	err = l.read(context.Background(), q.Account, func(r *reading) error {
+		body, kept = r.body(q)
+		return nil
 	})
-	return body, kept && err == nil, err
+	return body, kept && err == nil, unlessClosed(err)
 }
 
-func (v *view) body(q event.RequestRef) (body []byte, kept bool) {
-	sent, _, segment := v.member(q, 0)
-	r := codec.NewReader(sent)
-	if r.Byte() == sentWith {
-		q.EventID = r.String(maxField)
-		sent, _, segment = v.member(q, 0)
+func (r *reading) body(q event.RequestRef) (body []byte, kept bool) {
+	sent, _ := r.member(q)
+	in := codec.NewReader(sent)
+	if in.Byte() == sentWith {
+		q.EventID = in.String(maxField)
+		sent, _ = r.member(q)
 	}
-	if r = codec.NewReader(sent); r.Byte() != sentParts {
+	if in = codec.NewReader(sent); in.Byte() != sentParts {
 		return nil, false
 	}
-	sum, first := r.Uint(), q.EventID
-	for range r.Count() {
-		body = append(body, r.Bytes(maxCount)...)
-		if q.EventID = r.String(maxField); q.EventID == "" {
+	sum, first := in.Uint(), q.EventID
+	for range in.Count() {
+		body = append(body, in.Bytes(maxCount)...)
+		if q.EventID = in.String(maxField); q.EventID == "" {
 			q.EventID = first
 		}
-		_, rec, _ := v.member(q, segment) // the entries of a request are written in their order
-		e, _, err := decodeEvent(rec)
-		if err != nil {
-			return nil, false
-		}
-		body = append(body, e.Payload...)
+		_, payload := r.member(q)
+		body = append(body, payload...)
 	}
-	body = append(body, r.Bytes(maxCount)...)
-	return body, r.Done() == nil && sum <= math.MaxUint32 && uint32(sum) == crc32.ChecksumIEEE(body)
+	body = append(body, in.Bytes(maxCount)...)
+	return body, in.Done() == nil && sum <= math.MaxUint32 && uint32(sum) == crc32.ChecksumIEEE(body)
 }
 
-// member finds the entry that an event has of a request, from a segment on. It returns its
-// Sent, the record of the event beside it, and their segment.
-func (v *view) member(q event.RequestRef, from int) (sent Sent, of []byte, segment int) {
-	hash := v.l.opts.hash(q.Account, q.EventID)
-	for segment = from; segment < len(v.l.segments); segment++ {
-		p := v.part(segment)
-		for _, place := range v.find(p, hash) {
-			number := p.segment.first + uint64(place)
-			distance, b := p.get(number)
-			if distance == 0 {
-				continue
-			}
-			e, _, err := decodeEntry(b)
-			if err != nil || e.Attempt == nil || e.Attempt.WebhookID != q.WebhookID || !e.Attempt.At.Equal(q.At) {
-				continue
-			}
-			_, of = p.get(number - distance)
-			if is, _ := isOf(of, q.Account, q.EventID); is { // INV attemptlog-accounts-separate
-				return e.Sent, of, segment
-			}
+// member returns the Sent of the entry that an event has of a request, and the event's payload.
+func (r *reading) member(q event.RequestRef) (Sent, []byte) {
+	all := r.records(q.Account, q.EventID, r.parts)
+	for i := range all {
+		if a := all[i].entry.Attempt; a != nil && a.WebhookID == q.WebhookID && a.At.Equal(q.At) {
+			e := r.eventOf(all, &all[i])
+			return all[i].entry.Sent, e.Payload
 		}
 	}
-	return nil, nil, 0
+	return nil, nil
 }

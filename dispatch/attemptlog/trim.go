@@ -2,53 +2,122 @@ package attemptlog
 
 import (
 	"errors"
-	"slices"
+	"io/fs"
+	"math"
+	"os"
+	"time"
 
-	bolt "go.etcd.io/bbolt"
+	"example.com/belfry/dispatch/attemptlog/internal/segment"
+	"example.com/belfry/dispatch/boltfile"
+	"example.com/belfry/dispatch/event"
 )
 
-// trim removes what is too old, then what is too much. A segment is too old
-// when its last record is.
-func (l *Log) trim() error {
-	limit := l.opts.Now().Add(-l.opts.MaxAge)
-	for len(l.segments) > 0 && !l.segments[0].to.After(limit) {
-		if err := l.drop(0); err != nil {
-			return err
-		}
-	}
-	for most := min(l.limit, l.opts.MaxBytes); l.bytes > most && len(l.segments) > 0; {
-		share := l.share(most)
-		i, all, err := l.choose(share)
-		if err != nil {
-			return err
-		}
-		if to := l.segments[i].to; to.After(l.cut) {
-			l.cut = to
-		}
-		if all {
-			err = l.drop(i)
-		} else {
-			err = l.thin(i, share)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+// overrun is by how many segments the log may exceed its size before the writer waits.
+const overrun = 4
+
+// Usage is the room that the log takes.
+type Usage struct {
+	boltfile.Usage
+
+	Records int64 // bytes of segments, as Options.MaxBytes counts them
 }
 
-// share is how many bytes of records every account keeps until they are too
-// old, whatever the others have: seven eighths of an equal part. So when there
-// is too much, some accounts are over their share by an eighth of everything,
-// and the amount copied to make room is proportional to the room gained.
-//
-// INV attemptlog-fair-share: an account within its share loses nothing to
-// others.
-func (l *Log) share(most int64) int64 { return most / 8 * 7 / int64(max(1, len(l.uses))) }
+// Usage returns the room that the log takes on its file system.
+func (l *Log) Usage() (u Usage, err error) {
+	u.Records = l.table.bytes()
+	u.Allocated = u.Records + l.old.size()
+	return u, nil
+}
 
-// over reports whether an account exceeds its share. Unreadable records belong
-// to nobody.
-func (l *Log) over(account uint64, share int64) bool { return account == 0 || l.uses[account] > share }
+// Limit caps the size of the records while the disk has no room for
+// Options.MaxBytes: pending deliveries need it more. The oldest are removed at
+// once. With 0 nothing is kept, and new records count as dropped.
+func (l *Log) Limit(bytes int64) error {
+	l.limit.Store(max(0, bytes))
+	if bytes >= l.opts.MaxBytes || l.table.bytes() <= bytes {
+		return nil
+	}
+	if size := l.old.size(); l.old.giveWay() && bytes > 0 {
+		l.limit.Add(size)
+	}
+	return l.makeRoom(0)
+}
+
+// Shrink removes the oldest segments of a log that is not open, until it is smaller by bytes or
+// empty. It needs no free space.
+func Shrink(path string, bytes int64) error {
+	if _, err := os.Stat(path + FolderSuffix); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	l, err := Open(Options{Path: path, MaxAge: math.MaxInt64 / 4, MaxBytes: maxNumber, Downgradable: func() bool { return true }})
+	if err != nil {
+		return err
+	}
+	for _, p := range l.table.all() {
+		if bytes > 0 {
+			bytes, err = bytes-p.Summary().Size, errors.Join(err, l.evict(p))
+		}
+	}
+	return errors.Join(err, l.Close())
+}
+
+// GiveBack reports true: the room of a removed segment is the file system's at once.
+func (l *Log) GiveBack() (all bool, err error) { return true, nil }
+
+// Window returns how long attempts are kept: promised is Options.MaxAge, and
+// now is shorter while there was no room for everything within that time.
+func (l *Log) Window() (promised, now time.Duration) {
+	var ago time.Duration
+	l.ledger.view(func(b *book) { ago = l.opts.Now().Sub(b.Cut) })
+	if ago < l.opts.MaxAge && len(l.table.all()) == 0 {
+		ago = 0
+	}
+	return l.opts.MaxAge, min(l.opts.MaxAge, max(0, ago))
+}
+
+// expire removes the segments whose last record is too old.
+func (l *Log) expire() (err error) {
+	limit := instant(l.opts.Now().Add(-l.opts.MaxAge))
+	for _, p := range l.table.begunBy(limit) {
+		sum := p.Summary()
+		if sum.To > limit {
+			continue
+		}
+		if sum.To != 0 {
+			l.AddLosses(Loss{Gap: event.Gap{Reason: event.GapExpired, To: timeOf(sum.To)}})
+		}
+		err = errors.Join(err, l.table.remove(p))
+	}
+	return err
+}
+
+// makeRoom trims the log to its size, if that is exceeded by more than slack.
+func (l *Log) makeRoom(slack int64) (err error) {
+	most := min(l.limit.Load(), l.opts.MaxBytes)
+	if l.table.bytes() <= most+slack {
+		return nil
+	}
+	l.tidyMu.Lock()
+	defer l.tidyMu.Unlock()
+	for err == nil && l.table.bytes() > most {
+		// A share is how many bytes every account keeps until they are too old, whatever
+		// the others have: seven eighths of an equal part. So when there is too much, some
+		// accounts are over their share by an eighth of everything, and the amount copied
+		// to make room is proportional to the room gained.
+		//
+		// INV attemptlog-fair-share: an account within its share loses nothing to others.
+		uses := l.table.accounts()
+		share := most / 8 * 7 / int64(max(1, len(uses)))
+		over := func(account uint64) bool { return uses[account] > share }
+		switch p, all := l.choose(over); {
+		case p == nil:
+			return nil
+		case all || l.thin(p, over) != nil: // on a full disk nothing can be copied
+			err = l.evict(p)
+		}
+	}
+	return errors.Join(err, l.ledger.save())
+}
 
 const (
 	// enoughOver is the part of a segment, taken by accounts over their share,
@@ -58,73 +127,56 @@ const (
 	leastOver  = 1.0 / 16
 )
 
-// choose returns the segment to remove for room: the oldest with enoughOver,
-// else the one with the largest such part. all: no other account has anything
-// in it. Segments without bytes by account come from earlier versions; they are
-// the oldest and go first.
-func (l *Log) choose(share int64) (i int, all bool, err error) {
-	most := 0.0
-	err = l.db.View(func(tx *bolt.Tx) error {
-		records := tx.Bucket(bucketRecords)
-		for at := range l.segments {
-			s := &l.segments[at]
-			if !s.closed {
-				return nil
+// choose returns the segment to remove for room: the oldest with enoughOver, else the one with
+// the largest such part. all: nothing of it is to be kept.
+func (l *Log) choose(over func(account uint64) bool) (chosen *part, all bool) {
+	parts, most := l.table.all(), 0.0
+	for _, p := range parts {
+		var above, total int64
+		_ = p.Uses(func(u segment.Use) { // one that is gone or damaged has none
+			if total += u.Bytes; over(u.Account) {
+				above += u.Bytes
 			}
-			if !s.counted {
-				i, all, most = at, true, 1
-				return nil
-			}
-			over := int64(0)
-			for account, n := range eachUse(records.Bucket(number8(s.first)).Get(usesKey)) {
-				if l.over(account, share) {
-					over += n
-				}
-			}
-			if part := float64(over) / float64(s.bytes); part > most {
-				i, all, most = at, over == s.bytes, part
-			}
-			if most >= enoughOver {
-				return nil
-			}
+		})
+		if part := float64(above) / float64(max(1, total)); part > most {
+			chosen, all, most = p, above == total, part
 		}
-		return nil
+		if most >= enoughOver {
+			break
+		}
+	}
+	if most < leastOver && len(parts) > 0 { // with a lower Limit the open segments alone may exceed it
+		return parts[0], true
+	}
+	return chosen, all
+}
+
+// thin removes the records of some accounts from a segment.
+func (l *Log) thin(p *part, over func(account uint64) bool) error {
+	l.noteCut(p, over)
+	return unlessGone(l.rewrite(p, func(s *stored) bool { return !over(accountHash(s.event.Account)) }))
+}
+
+// evict removes a segment before its time.
+func (l *Log) evict(p *part) error {
+	l.noteCut(p, func(uint64) bool { return true })
+	return l.table.remove(p)
+}
+
+func (l *Log) noteCut(p *part, loses func(account uint64) bool) {
+	sum := p.Summary()
+	if sum.Records == 0 {
+		return
+	}
+	l.ledger.change(func(b *book) {
+		err := p.Uses(func(u segment.Use) {
+			if loses(u.Account) {
+				b.Cuts[u.Account] = max(b.Cuts[u.Account], u.Newest.At)
+			}
+		})
+		if err != nil || !sum.Sealed {
+			b.Cuts[everybody] = max(b.Cuts[everybody], sum.To)
+		}
+		b.Cut = timeOf(max(instant(b.Cut), sum.To))
 	})
-	if most < leastOver { // with a lower Limit the open segment alone may exceed it
-		return 0, true, err
-	}
-	return i, all, err
-}
-
-// drop removes a segment. bbolt only frees its pages.
-func (l *Log) drop(i int) error {
-	s := l.segments[i]
-	var had []byte
-	if err := l.db.Update(func(tx *bolt.Tx) error {
-		had = usesOf(tx, &s)
-		return remove(tx, s.first)
-	}); err != nil {
-		return err
-	}
-	if !s.closed {
-		had = l.open.uses.encode()
-	}
-	l.dirty = true
-	l.uses.addAll(had, -1)
-	l.segments = slices.Delete(l.segments, i, i+1)
-	l.bytes -= s.bytes
-	return nil
-}
-
-// usesOf copies a segment's bytes by account; nil: it has none.
-func usesOf(tx *bolt.Tx, s *segment) []byte {
-	if !s.counted {
-		return nil
-	}
-	return slices.Clone(tx.Bucket(bucketRecords).Bucket(number8(s.first)).Get(usesKey))
-}
-
-func remove(tx *bolt.Tx, first uint64) error {
-	key := number8(first)
-	return errors.Join(tx.Bucket(bucketRecords).DeleteBucket(key), tx.Bucket(bucketLists).DeleteBucket(key), tx.Bucket(bucketSegments).Delete(key))
 }

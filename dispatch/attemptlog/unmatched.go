@@ -13,7 +13,7 @@ import (
 const UnmatchedAge = 24 * time.Hour
 
 // Unmatched keeps the events that this node accepted and that have no deliveries. It is a
-// Log without entries in a file of its own, so that they push out nobody's attempts.
+// Log without entries in a folder of its own, so that they push out nobody's attempts.
 type Unmatched struct{ *Log }
 
 // OpenUnmatched is Open for events without deliveries.

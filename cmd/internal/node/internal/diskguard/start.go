@@ -9,12 +9,16 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/boltfile"
 )
 
 // startBytes is what a start writes at most before the node can make room by
 // itself: votes, a first entry of each log, and the lists of free pages.
 const startBytes = 4 << 20
+
+// shrinkBytes is how much of a history is removed for that.
+const shrinkBytes = 16 * startBytes
 
 // DropHistoryIfFull frees space on a full disk before anything is opened.
 // History is worth less than pending events.
@@ -25,8 +29,19 @@ func (d Dir) DropHistoryIfFull() {
 	}
 	d.removeHistory("the log of unmatched events", UnmatchedFile, v.free)
 	d.removeHistory("the attempt log", AttemptsFile, v.free)
+	for _, file := range []string{UnmatchedFile, AttemptsFile} {
+		if v, err = d.stat(); err != nil || v.free >= startBytes {
+			return
+		}
+		if err := attemptlog.Shrink(filepath.Join(d.Path, file), shrinkBytes); err != nil {
+			d.Logger.Warn("the disk is full, and no history can be removed", "file", file, "error", err)
+		} else {
+			d.Logger.Warn("the disk is full: removed the oldest history, so that the node can start; no delivery is lost", "file", file, "freeBytes", v.free)
+		}
+	}
 }
 
+// removeHistory removes the file of an earlier release.
 func (d Dir) removeHistory(what, file string, free int64) {
 	path := filepath.Join(d.Path, file)
 	// Without the lock there is no such file, or a running node has it, which the start will report.

@@ -1,0 +1,249 @@
+package attemptlog
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"example.com/belfry/dispatch/attemptlog/internal/segment"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/datafile"
+)
+
+const (
+	// MaxLosses is how many losses are told apart. Beyond it the oldest are joined, and then
+	// count for every account.
+	MaxLosses = 1000
+	// nearLoss is how close two losses of an account must be to become one.
+	nearLoss = time.Minute
+
+	ledgerFile   = "ledger.json"
+	ledgerFormat = 1
+)
+
+// Loss is a gap that no node can fill.
+type Loss struct {
+	// Account is whose events it concerns; event.AnyAccount or empty: everybody's.
+	Account string `json:"account,omitempty"`
+	event.Gap
+}
+
+// ID is random, and made with the folder. A node that has another one has lost its history.
+func (l *Log) ID() string { return l.ledger.id }
+
+// Losses returns those that this log has had or has been told of.
+func (l *Log) Losses() (all []Loss) {
+	l.ledger.add(l.buffer.losses())
+	l.ledger.view(func(b *book) { all = slices.Clone(b.Losses) })
+	return all
+}
+
+// AddLosses notes losses. Known ones change nothing.
+func (l *Log) AddLosses(losses ...Loss) { l.ledger.add(losses) }
+
+// Gaps returns what this log knows to be missing of an account, or of event.AnyAccount.
+//
+// INV attemptlog-gaps-told: every event that was recorded and cannot be found lies in a gap.
+func (l *Log) Gaps(account string) (gaps []event.Gap) {
+	for _, loss := range l.Losses() {
+		if loss.Account == "" || loss.Account == account || account == event.AnyAccount {
+			gaps = append(gaps, loss.Gap)
+		}
+	}
+	l.ledger.view(func(b *book) {
+		cut := max(b.Cuts[everybody], b.Cuts[accountHash(account)])
+		if account == event.AnyAccount && len(b.Cuts) > 0 {
+			cut = slices.Max(slices.Collect(maps.Values(b.Cuts)))
+		}
+		if cut != 0 {
+			gaps = append(gaps, event.Gap{Reason: event.GapNoRoom, To: timeOf(cut)})
+		}
+		gaps = slices.AppendSeq(gaps, maps.Values(b.Damaged))
+	})
+	for _, p := range l.table.all() {
+		if p.Damaged() {
+			gaps = append(gaps, l.damageOf(p))
+		}
+	}
+	if to, ok := l.old.unread(); ok {
+		gaps = append(gaps, event.Gap{Reason: event.GapMigrating, To: to})
+	}
+	slices.SortFunc(gaps, func(a, b event.Gap) int {
+		return cmp.Or(a.To.Compare(b.To), cmp.Compare(a.Reason, b.Reason), a.From.Compare(b.From))
+	})
+	return slices.Compact(gaps)
+}
+
+func (l *Log) damageOf(p *part) event.Gap {
+	if sum := p.Summary(); sum.Sealed {
+		return event.Gap{Reason: event.GapDamaged, From: timeOf(sum.Oldest), To: timeOf(sum.Newest)}
+	}
+	return event.Gap{Reason: event.GapDamaged, To: timeOf(p.changed.Load())}
+}
+
+// noteDamage is for a segment that has lost records.
+func (l *Log) noteDamage(p *part) {
+	l.log.Error("a file of the history is damaged: what can be read is kept, and the rest is fetched from another node if one has it; no deliveries were lost",
+		"segment", fmt.Sprintf("%016x", p.ID))
+	gap := l.damageOf(p)
+	l.ledger.change(func(b *book) { b.Damaged[p.ID] = gap })
+}
+
+// widened returns a gap that also covers another.
+func widened(g, other event.Gap) event.Gap {
+	if other.From.Before(g.From) {
+		g.From = other.From
+	}
+	if other.To.After(g.To) {
+		g.To = other.To
+	}
+	return g
+}
+
+// everybody stands for all accounts in book.Cuts.
+const everybody = 0
+
+// book is what a log knows beside its segments.
+type book struct {
+	Format int    `json:"format"`
+	ID     string `json:"id"`
+	// Erased is the last erasure that has left nothing in any segment.
+	Erased time.Time `json:"erased,omitzero"`
+	Losses []Loss    `json:"losses,omitempty"`
+	// Cuts has, by the hash of an account, the newest event that was removed for room. Cut is
+	// when the last such record was made.
+	Cuts map[uint64]int64 `json:"cuts"`
+	Cut  time.Time        `json:"cut,omitzero"`
+	// Damaged has what segments lack, by their id.
+	Damaged map[uint64]event.Gap `json:"damaged"`
+	// Migrating is the end of what the file of a release has and the segments lack.
+	Migrating time.Time `json:"migrating,omitzero"`
+}
+
+// ledger keeps the book in a file.
+type ledger struct {
+	id     string
+	saving sync.Mutex // taken before mu
+
+	mu    sync.Mutex
+	path  string // empty once it is closed
+	book  book
+	dirty bool
+}
+
+// load begins a new book if there is none, or after an error.
+func (g *ledger) load(folder string) error {
+	g.path = filepath.Join(folder, ledgerFile)
+	b, err := os.ReadFile(g.path)
+	if err == nil {
+		err = json.Unmarshal(b, &g.book)
+	}
+	if err == nil && (g.book.Format != ledgerFormat || g.book.ID == "" || g.book.Cuts == nil || g.book.Damaged == nil) {
+		err = fmt.Errorf("%s has an unknown format", g.path)
+	}
+	if err != nil {
+		g.book, g.dirty = book{Format: ledgerFormat, ID: fmt.Sprintf("%016x", segment.Random()), Cuts: map[uint64]int64{}, Damaged: map[uint64]event.Gap{}}, true
+		_ = g.save() // the disk may be full: Sync tries again, and reports it
+	}
+	if g.id = g.book.ID; errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+func (g *ledger) view(f func(*book)) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	f(&g.book)
+}
+
+func (g *ledger) change(f func(*book)) {
+	g.view(func(b *book) {
+		f(b)
+		g.dirty = true
+	})
+}
+
+func (g *ledger) erased() (upto time.Time) {
+	g.view(func(b *book) { upto = b.Erased })
+	return upto
+}
+
+// mend forgets that a segment was damaged.
+func (g *ledger) mend(id uint64) {
+	g.view(func(b *book) {
+		if _, ok := b.Damaged[id]; ok {
+			delete(b.Damaged, id)
+			g.dirty = true
+		}
+	})
+}
+
+func (g *ledger) save() (err error) {
+	g.saving.Lock()
+	defer g.saving.Unlock()
+	var path string
+	var content []byte
+	g.view(func(b *book) {
+		if g.dirty {
+			content, err = json.Marshal(b)
+			path, g.dirty = g.path, false
+		}
+	})
+	if path == "" || err != nil {
+		return err
+	}
+	if err = datafile.Write(path, content); err != nil {
+		g.change(func(*book) {})
+	}
+	return err
+}
+
+func (g *ledger) close() { g.view(func(*book) { g.path = "" }) }
+
+func (g *ledger) add(losses []Loss) {
+	g.view(func(b *book) {
+		for _, loss := range losses {
+			if loss.Account == event.AnyAccount {
+				loss.Account = ""
+			}
+			if !slices.ContainsFunc(b.Losses, loss.within) {
+				b.add(loss)
+				g.dirty = true
+			}
+		}
+	})
+}
+
+// within reports whether another loss says it all. What has expired is missing anyway.
+func (l Loss) within(o Loss) bool {
+	return (o.Account == "" || o.Account == l.Account) && !l.From.Before(o.From) && !l.To.After(o.To) && (l.Reason == o.Reason || l.Reason != event.GapExpired)
+}
+
+func (b *book) add(loss Loss) {
+	b.Losses = slices.DeleteFunc(b.Losses, func(o Loss) bool {
+		near := o.Account == loss.Account && o.Reason == loss.Reason && o.From.Sub(loss.To) <= nearLoss && loss.From.Sub(o.To) <= nearLoss
+		if near {
+			loss.Gap = widened(loss.Gap, o.Gap)
+		}
+		return near || o.within(loss)
+	})
+	at, _ := slices.BinarySearchFunc(b.Losses, loss, func(a, b Loss) int { return a.To.Compare(b.To) })
+	if b.Losses = slices.Insert(b.Losses, at, loss); loss.Reason == event.GapExpired {
+		maps.DeleteFunc(b.Cuts, func(_ uint64, at int64) bool { return at <= instant(loss.To) })
+		maps.DeleteFunc(b.Damaged, func(_ uint64, g event.Gap) bool { return !g.To.After(loss.To) })
+	}
+	if len(b.Losses) > MaxLosses {
+		i := slices.IndexFunc(b.Losses, func(l Loss) bool { return l.Reason != event.GapExpired }) // of those there is one
+		b.Losses[i+1] = Loss{Gap: widened(b.Losses[i+1].Gap, b.Losses[i].Gap)}
+		b.Losses = slices.Delete(b.Losses, i, i+1)
+	}
+}

@@ -1,0 +1,147 @@
+package segment
+
+import (
+	"cmp"
+	"math"
+	"slices"
+)
+
+// MaxRecords is how many records a segment holds, so that a place takes two bytes.
+const MaxRecords = math.MaxUint16
+
+// Row is a record in the list of its account.
+type Row struct {
+	At    int64
+	Place int
+	Tag   uint16
+}
+
+// Use is an account's part of a segment.
+type Use struct {
+	Account uint64
+	Bytes   int64
+	Newest  Row
+	Tags    uint16 // the bits that all its records have
+}
+
+// index finds records.
+type index interface {
+	// events appends the places of the records with a Key.Event.
+	events(places []int, hash uint32) []int
+	// values appends the blocks that have a value.
+	values(blocks []int, hash uint32) []int
+	// rows passes on those of an account, or of all, that lie in [from, to]. It skips those
+	// before the time that visit returns.
+	rows(account *uint64, from, to int64, visit func(Row) (from int64))
+	blocks() int
+	// block returns where a block begins in the file, and the place of its first record.
+	block(i int) (at int64, first int)
+}
+
+// openIndex is the index of a segment that is not sealed. It has no pointers for the garbage
+// collector to follow.
+type openIndex struct {
+	spans   []span // of all blocks that are whole
+	indexed int    // how many of them the rest covers
+
+	keys    []Key
+	last    map[uint32]uint16 // by Key.Event: its last place, plus one
+	earlier []uint16          // by place: the one before with the same Key.Event, likewise
+	hashes  []uint64          // value << 16 | block
+	weights map[uint64]int64  // bytes by account
+}
+
+type span struct {
+	at    int64
+	first int
+}
+
+func newOpenIndex() *openIndex {
+	return &openIndex{last: map[uint32]uint16{}, weights: map[uint64]int64{}}
+}
+
+// add indexes the next block. It sorts values.
+func (x *openIndex) add(keys []Key, values []uint32) {
+	for _, k := range keys {
+		x.keys, x.earlier = append(x.keys, k), append(x.earlier, x.last[k.Event])
+		x.last[k.Event] = uint16(len(x.keys)) //nolint:gosec // at most MaxRecords
+	}
+	slices.Sort(values)
+	for _, v := range slices.Compact(values) {
+		x.hashes = append(x.hashes, uint64(v)<<16|uint64(x.indexed)) //nolint:gosec // at most MaxRecords
+	}
+	x.indexed++
+}
+
+func (x *openIndex) events(places []int, hash uint32) []int {
+	from := len(places)
+	for p := x.last[hash]; p > 0; p = x.earlier[p-1] {
+		places = append(places, int(p-1))
+	}
+	slices.Reverse(places[from:])
+	return places
+}
+
+func (x *openIndex) values(blocks []int, hash uint32) []int {
+	for _, v := range x.hashes {
+		if v>>16 == uint64(hash) {
+			blocks = append(blocks, int(v&math.MaxUint16))
+		}
+	}
+	return blocks
+}
+
+func (x *openIndex) rows(account *uint64, from, to int64, visit func(Row) int64) {
+	for place := len(x.keys) - 1; place >= 0; place-- {
+		if k := &x.keys[place]; (account == nil || k.Account == *account) && from <= k.At && k.At <= to {
+			from = visit(Row{At: k.At, Place: place, Tag: k.Tag})
+		}
+	}
+}
+
+func (x *openIndex) blocks() int { return len(x.spans) }
+
+func (x *openIndex) block(i int) (at int64, first int) { return x.spans[i].at, x.spans[i].first }
+
+// indexBytes is what the index will take in the file, apart from the accounts.
+func (x *openIndex) indexBytes() int64 {
+	return int64(len(x.keys)*(pairSize+rowSize) + len(x.hashes)*pairSize + len(x.spans)*spanSize)
+}
+
+// frame encodes the index of a segment whose blocks end at s.Size.
+func (x *openIndex) frame(s Summary) []byte {
+	b := beginFrame(make([]byte, 0, x.indexBytes()+int64(len(x.weights)*useSize+frameHead+trailerSize)), kindIndex)
+	events, order := make([]uint64, len(x.keys)), make([]int, len(x.keys))
+	for place, k := range x.keys {
+		events[place], order[place] = uint64(k.Event)<<16|uint64(place), place //nolint:gosec // at most MaxRecords
+	}
+	for _, pairs := range [][]uint64{events, slices.Clone(x.hashes)} {
+		slices.Sort(pairs)
+		for _, p := range pairs {
+			b = put16(put32(b, int(p>>16)), int(p&math.MaxUint16)) //nolint:gosec // 48 bits
+		}
+	}
+	slices.SortFunc(order, func(i, j int) int {
+		if a, b := &x.keys[i], &x.keys[j]; a.Account != b.Account {
+			return cmp.Compare(a.Account, b.Account)
+		} else if a.At != b.At {
+			return cmp.Compare(a.At, b.At)
+		}
+		return i - j
+	})
+	var uses []byte
+	tags := math.MaxUint16
+	for i, place := range order {
+		k := &x.keys[place]
+		b, tags = put16(put16(put64(b, k.At), place), int(k.Tag)), tags&int(k.Tag)
+		if i+1 == len(order) || x.keys[order[i+1]].Account != k.Account {
+			uses = put16(put16(put32(put64(uses, int64(k.Account)), int(x.weights[k.Account])+useSize), i+1), tags) //nolint:gosec // a hash
+			tags = math.MaxUint16
+		}
+	}
+	b = append(b, uses...)
+	for _, sp := range x.spans {
+		b = put16(put32(b, int(sp.at)), sp.first)
+	}
+	return endFrame(appendTrailer(b, s, len(x.hashes), len(uses)/useSize))
+}

@@ -1,0 +1,179 @@
+package attemptlog
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"example.com/belfry/dispatch/attemptlog/internal/segment"
+	"example.com/belfry/dispatch/event"
+)
+
+// reading is one query, over the segments that there were when it began.
+type reading struct {
+	l      *Log
+	parts  []*part
+	blocks *blockCache
+	places []int
+	// err is the first failure, other than damage: that makes a gap.
+	err error
+}
+
+// maxReads is how often a query begins again because a segment was replaced meanwhile.
+const maxReads = 10
+
+// read writes what is buffered and runs f when it is the account's turn, so that one that
+// searches a lot does not hold up the others.
+func (l *Log) read(ctx context.Context, account string, f func(*reading) error) error {
+	if err := l.readers.Take(ctx, account); err != nil {
+		return err
+	}
+	defer l.readers.Give()
+	if err := errors.Join(l.write(), l.expire(), l.makeRoom(overrun*l.opts.segmentBytes())); err != nil {
+		return err
+	}
+	for try := 1; !l.closed.Load(); try++ {
+		r := reading{l: l, parts: l.table.all(), blocks: &l.blocks}
+		if err := cmp.Or(f(&r), r.err); !errors.Is(err, segment.ErrGone) || try == maxReads {
+			return err
+		}
+	}
+	return errClosed
+}
+
+func unlessClosed(err error) error {
+	if errors.Is(err, errClosed) {
+		return nil
+	}
+	return err
+}
+
+// ok notes an error, and reports whether there was none.
+func (r *reading) ok(err error) bool {
+	if err != nil && !errors.Is(err, segment.ErrDamaged) && r.err == nil {
+		r.err = err
+	}
+	return err == nil
+}
+
+// found is a record and where it is.
+type found struct {
+	stored
+
+	part  *part
+	place int
+}
+
+// get reads a record without its payload.
+func (r *reading) get(p *part, place int) (f found, ok bool) {
+	b, err := r.blocks.get(p, place)
+	if !r.ok(err) {
+		return f, false
+	}
+	if f.stored, err = decodeStored(b.Head(place)); err != nil {
+		r.l.log.Warn("a record of the attempt log cannot be read", "error", err)
+	}
+	f.part, f.place = p, place
+	return f, err == nil
+}
+
+// payload returns that of a record itself, which must not be changed.
+func (r *reading) payload(f *found) (payload []byte) {
+	b, err := r.blocks.get(f.part, f.place)
+	if err == nil {
+		payload, err = b.Body(f.place)
+	}
+	r.ok(err)
+	return payload
+}
+
+// records returns those of an event id in the order in which they were made. One that is in
+// two versions of a segment comes twice.
+//
+// INV attemptlog-accounts-separate: a record counts only if it names that account and event.
+func (r *reading) records(account, id string, parts []*part) (all []found) {
+	hash := r.l.opts.eventHash(account, id)
+	for _, p := range parts {
+		var err error
+		r.places, err = p.Events(r.places[:0], hash)
+		r.ok(err)
+		for _, place := range r.places {
+			if f, ok := r.get(p, place); ok && f.event.Account == account && f.event.ID == id {
+				all = append(all, f)
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b found) int { return cmp.Compare(a.made, b.made) })
+	return all
+}
+
+// eventOf returns the event of one of its records, with the payload from whichever has it. It
+// erases in all of them what an erasure or the retention has yet to remove from the files.
+func (r *reading) eventOf(all []found, of *found) event.Event {
+	now, id := r.l.opts.Now(), of.identity()
+	keep, limited := r.l.opts.Retention(id.account)
+	e, whole := of.event, false
+	for i := range all {
+		if f := &all[i]; f.identity() == id && !f.event.Erased && (!limited || !f.outlived(keep, now)) {
+			e, whole = f.event, true
+			break
+		}
+	}
+	for i := 0; whole && e.Payload == nil && i < len(all); i++ {
+		if f := &all[i]; f.identity() == id && !f.same {
+			e.Payload = bytes.Clone(r.payload(f))
+		}
+	}
+	erasures := r.l.rules.of(id.account)
+	covered := whole && covering(erasures, &e, of.entry.AcceptedAt) >= 0
+	for i := range all {
+		switch f := &all[i]; {
+		case f.identity() != id:
+		case covered:
+			f.erase()
+		case f.mentions(erasures):
+			f.eraseAttempt()
+		}
+		if limited {
+			all[i].retain(keep, now)
+		}
+	}
+	if covered || !whole {
+		e.Erase()
+	}
+	return e
+}
+
+// blockCache keeps the blocks that were read last, the latest first: the events of a page are
+// mostly neighbours.
+type blockCache []cachedBlock
+
+type cachedBlock struct {
+	*segment.Block
+
+	part *part
+}
+
+// maxCachedBytes is what they take together, beside the latest.
+const maxCachedBytes = 4 << 20
+
+func (c *blockCache) get(p *part, place int) (*segment.Block, error) {
+	if i := slices.IndexFunc(*c, func(b cachedBlock) bool { return b.part == p && b.First <= place && place < b.End() }); i >= 0 {
+		b := (*c)[i]
+		copy((*c)[1:], (*c)[:i])
+		(*c)[0] = b
+		return b.Block, nil
+	}
+	b, err := p.Block(place)
+	if err != nil {
+		return nil, err
+	}
+	room := maxCachedBytes
+	*c = slices.Insert(slices.DeleteFunc(*c, func(old cachedBlock) bool {
+		room -= max(old.Size, segment.BlockBytes)
+		return room < 0 || old.part.removed.Load()
+	}), 0, cachedBlock{b, p})
+	return b, nil
+}

@@ -1,0 +1,180 @@
+package attemptlog
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus/testutil"
+
+	"example.com/belfry/dispatch/event"
+)
+
+// post records an event of an account with a payload of size bytes.
+func post(t *testing.T, l *Log, account, id string, size int) {
+	t.Helper()
+	e := sampleEvent(id)
+	e.Account, e.Payload = account, noise(int(hashOf(account, id)>>1), size)
+	l.Record(e, sampleEntry(1))
+	flush(t, l)
+}
+
+// found counts the events from small0000 on that the log has of the account small.
+func foundOf(t *testing.T, l *Log, n int) (have int) {
+	t.Helper()
+	for i := range n {
+		if rec, ok := lookup(t, l, "small", fmt.Sprintf("small%04d", i)); ok && len(rec.Deliveries) == 1 && len(rec.Deliveries[0].Attempts) == 1 {
+			have++
+		}
+	}
+	return have
+}
+
+// However much one account records, another one keeps what is within its share, and
+// above it about that much. INV attemptlog-fair-share, attemptlog-gaps-told.
+func TestLog_greedyAccount(t *testing.T) {
+	t.Parallel()
+	const size, most = 2000, 1 << 20
+	for n, keepsAll := range map[int]bool{190: true, 205: false} {
+		l := open(t, Options{MaxBytes: most})
+		for i := range n {
+			post(t, l, "small", fmt.Sprintf("small%04d", i), size)
+		}
+		if err := l.roll(); err != nil {
+			t.Fatal(err)
+		}
+		if has, share := l.table.accounts()[accountHash("small")], int64(most/8*7/2); (has <= share) != keepsAll || has < share*9/10 || has > share*11/10 {
+			t.Fatalf("%d events take %d bytes of a share of %d", n, has, share)
+		}
+		for i := range 2000 { // five times the log
+			if post(t, l, "greedy", fmt.Sprint("greedy", i), size); l.table.bytes() > most {
+				t.Fatalf("after %d events there are %d bytes", i, l.table.bytes())
+			}
+		}
+		have := foundOf(t, l, n)
+		listed, _ := all(t, l, "small", event.Filter{Status: event.StatusRetrying}, 50)
+		if (have == n) != keepsAll || have < 190 || len(listed) != have || (len(l.Gaps("small")) == 0) != keepsAll {
+			t.Errorf("small has %d of %d events, lists %d, and has the gaps %v", have, n, len(listed), l.Gaps("small"))
+		}
+		if _, ok := lookup(t, l, "greedy", "greedy1999"); !ok {
+			t.Error("the last event of greedy is missing")
+		}
+		if _, ok := lookup(t, l, "greedy", "greedy0"); ok {
+			t.Error("the first event of greedy is still there")
+		}
+		wantGap(t, l, "greedy", accepted, event.GapNoRoom)
+	}
+}
+
+// What fair shares leave of many segments becomes one, on each node, and the two become one again.
+func TestLog_merge(t *testing.T) {
+	t.Parallel()
+	a, b := open(t, Options{}), open(t, Options{})
+	for i := range 20 {
+		post(t, a, "small", fmt.Sprintf("small%04d", i), 100)
+		if err := a.roll(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	merge := func(l *Log) {
+		t.Helper()
+		if err := l.merge(l.mergeable()); err != nil {
+			t.Fatal(err)
+		}
+		if left := l.Segments(); len(left) != 1 || left[0].Records != 20 || foundOf(t, l, 20) != 20 {
+			t.Fatalf("left: %+v", left)
+		}
+	}
+	ship(t, a, b)
+	merge(a)
+	merge(b)
+	ship(t, a, b)
+	merge(b)
+}
+
+// What an account within its share has goes when it is too old, and not before,
+// whatever was copied meanwhile.
+func TestLog_greedyAccountAge(t *testing.T) {
+	t.Parallel()
+	c := &clock{epoch}
+	l := open(t, Options{MaxBytes: 1 << 20, MaxAge: 72 * time.Hour, Now: c.Now})
+	post(t, l, "small", "small0000", 100)
+	for i := range 73 * 20 {
+		c.now = epoch.Add(time.Duration(i) * time.Hour / 20)
+		post(t, l, "greedy", fmt.Sprint("greedy", i), 10_000)
+		if i == 72*20-1 && foundOf(t, l, 1) != 1 {
+			t.Error("the event of small was gone too early")
+		}
+	}
+	c.now = epoch.Add(73*time.Hour + time.Minute)
+	if foundOf(t, l, 1) != 0 {
+		t.Error("the event of small is still there")
+	}
+}
+
+// Who reads without a pause has one turn, and then somebody else has theirs.
+func TestLog_greedyReader(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l := open(t, Options{})
+		if err := l.readers.Take(t.Context(), "greedy"); err != nil {
+			t.Fatal(err)
+		}
+		var mu sync.Mutex
+		var order []string
+		var reads sync.WaitGroup
+		read := func(account string) {
+			reads.Go(func() {
+				_, _, lookupErr := l.Lookup(account, "e1")
+				_, scanErr := l.Scan(account, &event.Filter{}, event.Ref{}, 1)
+				if err := errors.Join(lookupErr, scanErr); err != nil {
+					t.Error(err)
+				}
+				mu.Lock()
+				defer mu.Unlock()
+				order = append(order, account)
+			})
+			synctest.Wait()
+		}
+		for range 50 {
+			read("greedy")
+		}
+		read("small")
+		l.readers.Give()
+		reads.Wait()
+		if at := slices.Index(order, "small"); at < 0 || at > 2 {
+			t.Errorf("small came after %d reads of greedy", at)
+		}
+	})
+}
+
+// When one account fills the buffer, what another one records is kept up to its equal
+// part, and of one more there is no place.
+func TestLog_greedyBuffer(t *testing.T) {
+	t.Parallel()
+	l := open(t, Options{})
+	for range MaxBuffered {
+		l.Record(sampleEvent("greedy"), sampleEntry(1))
+	}
+	small := sampleEvent("small")
+	small.Account = "small"
+	for range MaxBuffered/2 + 1 {
+		l.Record(small, sampleEntry(1))
+	}
+	got := l.buffer.parts[accountHash("small")]
+	if size := l.buffer.pending[len(l.buffer.pending)-1].size(); got != (waits{MaxBuffered / 2, MaxBuffered / 2 * size}) || len(l.buffer.pending) != MaxBuffered || l.buffer.waiting != MaxBuffered*size {
+		t.Errorf("small has %+v of %d items and %d bytes", got, len(l.buffer.pending), l.buffer.waiting)
+	}
+	if dropped := testutil.ToFloat64(l.buffer.dropped); dropped != MaxBuffered/2+1 {
+		t.Errorf("%v records were dropped", dropped)
+	}
+	wantGap(t, l, "small", accepted, event.GapDropped)
+	if gaps := l.Gaps("third"); len(gaps) > 0 {
+		t.Errorf("another account has the gaps %v", gaps)
+	}
+	l.buffer.take()
+}
