@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"time"
 
 	"example.com/belfry/dispatch/event"
 )
@@ -21,13 +22,15 @@ func (s *Service) Activity(ctx context.Context, account string, profileIDs []str
 			if known.FailedAt.After(a.FailedAt) {
 				a.FailedAt = known.FailedAt
 			}
+			if since := known.FailingSince; since.After(a.DeliveredAt) && (!a.FailingSince.After(a.DeliveredAt) || since.Before(a.FailingSince)) {
+				a.FailingSince = since
+			} else if !a.FailingSince.After(a.DeliveredAt) {
+				a.FailingSince = time.Time{}
+			}
 			latest[a.ProfileID] = a
 		}
 	}
 	merge(s.o.Stats.Activity(account, profileIDs))
-	for _, other := range s.o.Stats.Absent(nil) { // the latest time wins, so nothing counts twice
-		merge(other.Activity(account, profileIDs))
-	}
 	return latest, gather(ctx, s, methodActivity, destinationsQuery{Account: account, ProfileIDs: profileIDs}, merge)
 }
 

@@ -22,7 +22,7 @@ func TestService_Activity_takesTheLatestOfAllNodes(t *testing.T) {
 	own.Deliveries("another", "p", event.StatusDelivered, 1)
 	s := New(Options{Stats: own, Caller: peers{"n2": New(Options{Stats: other})}, Peers: func() []string { return []string{"n2", "n3"} }})
 	got, unreachable := s.Activity(t.Context(), "a", nil)
-	want := map[string]event.Activity{"p": {ProfileID: "p", DeliveredAt: early, FailedAt: late}, "q": {ProfileID: "q", DeliveredAt: late, FailedAt: early}}
+	want := map[string]event.Activity{"p": {ProfileID: "p", DeliveredAt: early, FailedAt: late, FailingSince: late}, "q": {ProfileID: "q", DeliveredAt: late, FailedAt: early}}
 	if diff := cmp.Diff(want, got) + cmp.Diff([]string{"n3"}, unreachable); diff != "" {
 		t.Error(diff)
 	}

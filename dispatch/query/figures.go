@@ -28,23 +28,22 @@ type (
 	}
 )
 
-// Stats gathers the figures of attempts from all nodes; the backlog is in every
-// replica.
+// Stats gives the figures of an account, or of all for event.AnyAccount. Those of the
+// last hour are gathered from all nodes, since those of 0.2 have them too; the others are
+// read from the copies. The backlog is in every replica.
 func (s *Service) Stats(ctx context.Context, account string, window time.Duration) (event.Stats, error) {
-	counts := s.o.Stats.Snapshot(account, window)
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
-	defer cancel()
-	var answered []string
-	unreachable := gather(ctx, s, methodStats, statsQuery{account, window}, func(a statsAnswer) {
-		counts.Merge(a.Counts)
-		answered = append(answered, a.Run)
-	})
-	for _, absent := range s.o.Stats.Absent(answered) {
-		counts.Merge(absent.Snapshot(account, window))
+	if account == event.AnyAccount {
+		return s.platformStats(ctx, window), nil
 	}
+	var counts stats.Counts
+	answered, unreachable := gatherFigures(ctx, s, methodStats, statsQuery{account, window}, window > stats.Window, func(a statsAnswer) string {
+		counts.Merge(a.Counts)
+		return a.Run
+	})
+	counts.Merge(s.o.Stats.Without(answered...).Snapshot(account, window))
 	to := s.o.Now().UTC()
 	st := counts.Stats(to.Add(-window), to)
-	st.Unreachable = unreachable
+	st.Unreachable, st.IncompleteBefore = unreachable, s.o.Stats.IncompleteBefore(account, window)
 	lanes, err := s.o.Outbox.Lanes(account)
 	if err != nil {
 		return st, err
@@ -55,7 +54,46 @@ func (s *Service) Stats(ctx context.Context, account string, window time.Duratio
 	st.Profiles = slices.DeleteFunc(st.Profiles, func(p event.ProfileStats) bool {
 		return p.Delivered == 0 && s.deleted(stats.Webhook{Account: account, ProfileID: p.ProfileID})
 	})
+	s.o.Stats.Mark(account, &st)
 	return st, nil
+}
+
+// gatherFigures asks all peers, and returns the runs that take has found in the answers; or
+// it only brings the copies up to date.
+func gatherFigures[T any](ctx context.Context, s *Service, method string, question any, copies bool, take func(T) string) (answered, unreachable []string) {
+	if copies {
+		return nil, s.follower.current(ctx)
+	}
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	unreachable = gather(ctx, s, method, question, func(a T) { answered = append(answered, take(a)) })
+	return answered, unreachable
+}
+
+func (s *Service) platformStats(ctx context.Context, window time.Duration) event.Stats {
+	unreachable := s.follower.current(ctx)
+	st := s.o.Stats.Without().Platform(window)
+	st.Unreachable, st.IncompleteBefore = unreachable, s.o.Stats.IncompleteBefore(event.AnyAccount, window)
+	pending := map[string]int{}
+	for l := range s.o.Outbox.Survey("") {
+		pending[l.Account] += l.Pending
+		st.Total.Backlog += l.Pending
+	}
+	for i := range st.Accounts {
+		a := &st.Accounts[i]
+		a.Total.Backlog = pending[a.Account]
+		delete(pending, a.Account)
+	}
+	for account, n := range pending {
+		st.Accounts = append(st.Accounts, event.AccountStats{Account: account, Total: event.ProfileStats{Backlog: n}})
+	}
+	return st
+}
+
+// Usage gives what an account, or each for event.AnyAccount, has used in the days from first to last.
+func (s *Service) Usage(ctx context.Context, account string, first, last time.Time) event.Usage {
+	unreachable := s.follower.current(ctx)
+	return event.Usage{Days: s.o.Stats.Without().Usage(account, first, last), Unreachable: unreachable, IncompleteBefore: s.o.Stats.UsageIncompleteBefore(first)}
 }
 
 type seriesQuery struct {
@@ -63,24 +101,19 @@ type seriesQuery struct {
 	Profile string `json:"profile,omitempty"`
 }
 
-// Series gathers the figures by the minute from all nodes. A node of a version
-// that does not know the question counts as unreachable.
+// Series is Stats step by step. A node of a version that does not know the question counts
+// as unreachable.
 func (s *Service) Series(ctx context.Context, account, profileID string, window time.Duration) (event.Series, error) {
-	minutes := s.o.Stats.Series(account, profileID, window)
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
-	defer cancel()
+	var minutes stats.Minutes
 	q := seriesQuery{statsQuery{account, window}, profileID}
-	var answered []string
-	unreachable := gather(ctx, s, methodSeries, q, func(a seriesAnswer) {
+	answered, unreachable := gatherFigures(ctx, s, methodSeries, q, window > stats.Window || account == event.AnyAccount, func(a seriesAnswer) string {
 		minutes.Merge(a.Minutes)
-		answered = append(answered, a.Run)
+		return a.Run
 	})
-	for _, absent := range s.o.Stats.Absent(answered) {
-		minutes.Merge(absent.Series(account, profileID, window))
-	}
+	minutes.Merge(s.o.Stats.Without(answered...).Series(account, profileID, window))
 	to := s.o.Now().UTC()
 	out := minutes.Series(to.Add(-window), to)
-	out.Unreachable = unreachable
+	out.Unreachable, out.IncompleteBefore = unreachable, s.o.Stats.IncompleteBefore(account, window)
 	return out, nil
 }
 

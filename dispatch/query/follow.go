@@ -2,7 +2,10 @@ package query
 
 import (
 	"context"
+	"maps"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -13,9 +16,16 @@ import (
 // takes about this much of its own with it.
 const FollowEvery = 3 * time.Second
 
-// news answers methodNews.
+// The peer calls by which figures travel. Nodes of 0.2 know only methodNews.
+const (
+	methodFigures = "events.figures"
+	methodLeaving = "events.figures.leaving"
+)
+
+// news answers methodNews with Changes, and methodFigures with Page.
 type news struct {
 	Changes  []stats.Changes `json:"changes,omitempty"`
+	Page     stats.Page      `json:"page,omitzero"`
 	Refusals []event.Refusal `json:"refusals,omitempty"`
 	Streaks  []stats.Streak  `json:"streaks,omitempty"`
 }
@@ -24,6 +34,123 @@ type news struct {
 type heard struct {
 	refusals    []event.Refusal
 	unreachable []string
+}
+
+// follower keeps copies of the peers' figures.
+type follower struct {
+	o *Options
+
+	mu    sync.Mutex
+	peers map[string]*followed
+}
+
+// followed is one peer.
+type followed struct {
+	id     string
+	failed atomic.Bool   // its last fetch
+	begun  atomic.Uint64 // counts the fetches
+	turn   chan struct{} // is held for a fetch, and guards what follows
+
+	at   stats.Position
+	last news // without figures
+}
+
+// all returns the present peers.
+func (f *follower) all() (all []*followed) {
+	ids := f.o.Peers()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	maps.DeleteFunc(f.peers, func(id string, _ *followed) bool { return !slices.Contains(ids, id) })
+	for _, id := range ids {
+		if f.peers[id] == nil {
+			f.peers[id] = &followed{id: id, turn: make(chan struct{}, 1)}
+		}
+		all = append(all, f.peers[id])
+	}
+	return all
+}
+
+// fetch takes what a peer has now, and reports whether all of it came. Callers that
+// wait at the same time share one fetch.
+func (f *follower) fetch(ctx context.Context, p *followed) (n news, whole bool) {
+	before := p.begun.Load()
+	select {
+	case p.turn <- struct{}{}:
+		defer func() { <-p.turn }()
+	case <-ctx.Done():
+		return n, false
+	}
+	if p.begun.CompareAndSwap(before, before+1) {
+		p.last, whole = f.pass(ctx, p)
+		p.failed.Store(!whole)
+	}
+	return p.last, !p.failed.Load()
+}
+
+func (f *follower) pass(ctx context.Context, p *followed) (last news, whole bool) {
+	for more := true; more && !whole; {
+		ctx, cancel := context.WithTimeout(ctx, Timeout)
+		more = false
+		answered := false
+		Gather(ctx, f.o.Caller, []string{p.id}, methodFigures, f.o.Stats.Ask(&p.at), func(n news) {
+			done, err := f.o.Stats.Take(&p.at, n.Page)
+			last, answered, more, whole = n, true, err == nil, done
+		})
+		if !answered { // a node of an earlier version does not know the question
+			Gather(ctx, f.o.Caller, []string{p.id}, methodNews, f.o.Stats.Versions(), func(n news) {
+				for _, ch := range n.Changes {
+					f.o.Stats.Keep(ch)
+				}
+				last, whole = n, true
+			})
+		}
+		cancel()
+	}
+	return news{Refusals: last.Refusals, Streaks: last.Streaks}, whole
+}
+
+// current brings the copies up to date for a question that they alone answer, and names the
+// peers whose latest figures are missing. It does not wait for those that failed last time.
+func (f *follower) current(ctx context.Context) (unreachable []string) {
+	// The fetches are shared, so a caller that leaves must not end them.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), Timeout)
+	defer cancel()
+	all := f.all()
+	whole := make([]bool, len(all))
+	var wg sync.WaitGroup
+	for i, p := range all {
+		if !p.failed.Load() {
+			wg.Go(func() { _, whole[i] = f.fetch(ctx, p) })
+		}
+	}
+	wg.Wait()
+	for i, p := range all {
+		if !whole[i] {
+			unreachable = append(unreachable, p.id)
+		}
+	}
+	slices.Sort(unreachable)
+	return unreachable
+}
+
+// serveLeaving fetches from a peer that is about to stop, perhaps for good.
+func (f *follower) serveLeaving(ctx context.Context, from string, _ []byte) ([]byte, error) {
+	for _, p := range f.all() {
+		if p.id == from {
+			f.fetch(ctx, p)
+		}
+	}
+	return []byte("{}"), nil
+}
+
+func (f *follower) serveFigures(_ context.Context, a stats.Ask) (news, error) {
+	r := f.o.Stats
+	return news{Page: r.Page(a), Refusals: r.Refusals(), Streaks: r.Matching.News(f.o.Now())}, nil
+}
+
+func (f *follower) serveNews(_ context.Context, known stats.Versions) (news, error) {
+	r := f.o.Stats
+	return news{Changes: r.Changes(known), Refusals: r.Refusals(), Streaks: r.Matching.News(f.o.Now())}, nil
 }
 
 // Follow keeps copies of the peers' figures until ctx ends, so that they outlast their
@@ -43,23 +170,27 @@ func (s *Service) Follow(ctx context.Context) error {
 func (s *Service) fetchNews(ctx context.Context) {
 	var h heard
 	var streaks []stats.Streak
-	for peer := range slices.Chunk(s.o.Peers(), 1) {
-		ctx, cancel := context.WithTimeout(ctx, Timeout)
-		answered := false // a node of an earlier version does not know the question
-		Gather(ctx, s.o.Caller, peer, methodNews, s.o.Stats.Versions(), func(n news) {
-			for _, ch := range n.Changes {
-				s.o.Stats.Keep(ch)
-			}
-			h.refusals, streaks, answered = append(h.refusals, n.Refusals...), append(streaks, n.Streaks...), true
-		})
-		if cancel(); !answered {
-			h.unreachable = append(h.unreachable, peer...)
+	for _, p := range s.follower.all() {
+		if n, whole := s.follower.fetch(ctx, p); whole {
+			h.refusals, streaks = append(h.refusals, n.Refusals...), append(streaks, n.Streaks...)
+		} else {
+			h.unreachable = append(h.unreachable, p.id)
 		}
 	}
 	s.o.Stats.Matching.Hear(streaks)
 	s.heard.Store(&h)
 }
 
-func (s *Service) serveNews(_ context.Context, known stats.Versions) (news, error) {
-	return news{s.o.Stats.Changes(known), s.o.Stats.Refusals(), s.o.Stats.Matching.News(s.o.Now())}, nil
+// LeaveFigures has the peers fetch this node's last figures before it stops. What they do
+// not get stays in its file.
+func (s *Service) LeaveFigures(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, Timeout/2)
+	defer cancel()
+	var there []string
+	for _, p := range s.follower.all() {
+		if !p.failed.Load() {
+			there = append(there, p.id)
+		}
+	}
+	Gather(ctx, s.o.Caller, there, methodLeaving, struct{}{}, func(struct{}) {})
 }

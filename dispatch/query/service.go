@@ -112,10 +112,11 @@ type Options struct {
 
 // Service answers for the whole cluster. It is safe for concurrent use.
 type Service struct {
-	o       Options
-	heard   atomic.Pointer[heard] // nil: Follow has not asked yet
-	overall overall
-	absent  []string // peers that are not asked, see without
+	o        Options
+	heard    atomic.Pointer[heard] // nil: Follow has not asked yet
+	overall  overall
+	follower follower
+	absent   []string // peers that are not asked, see without
 
 	searchers *model.Turns // of pending events: one at a time, by account
 }
@@ -125,7 +126,9 @@ func New(o Options) *Service {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	return &Service{o: o, searchers: model.NewTurns(1)}
+	s := &Service{o: o, searchers: model.NewTurns(1)}
+	s.follower.o, s.follower.peers = &s.o, map[string]*followed{}
+	return s
 }
 
 // Handlers are the answers that this node owes its peers, by the name of the
@@ -143,7 +146,9 @@ func (s *Service) Handlers() map[string]Handler {
 		methodTail:         Answer(s.serveTail),
 		methodStats:        Answer(s.serveStats),
 		methodActivity:     Answer(s.serveActivity),
-		methodNews:         Answer(s.serveNews),
+		methodNews:         Answer(s.follower.serveNews),
+		methodFigures:      Answer(s.follower.serveFigures),
+		methodLeaving:      s.follower.serveLeaving,
 		methodSeries:       Answer(s.serveSeries),
 		methodDestinations: Answer(s.serveDestinations),
 	}

@@ -1,189 +1,256 @@
 package stats
 
 import (
-	"cmp"
-	"maps"
-	"slices"
+	"encoding/binary"
+	"fmt"
+	"math"
+
+	"example.com/belfry/dispatch/codec"
 )
 
-const (
-	// MaxCopies is how many runs of other nodes, or earlier ones of this node, a Recorder
-	// keeps the figures of. Beyond that the one that changed longest ago is emptied.
-	MaxCopies = 12
-	// MaxChanges is how many slots one answer of Changes has.
-	MaxChanges = 10_000
-	// copyShare: a copy has the fraction 1/n of MaxSlots.
-	copyShare = 4
-)
+// pageBytes is the size at which a Page ends, after the pair that reaches it.
+const pageBytes = 1 << 20
 
 // Versions say up to which change the figures of each run are known. A run is the
 // life of one Recorder.
 type Versions map[string]uint64
 
-// Changes are slots of one run. With them the run is known up to Version.
-type Changes struct {
-	Run     string    `json:"run"`
-	Version uint64    `json:"version"`
-	Slots   []Changed `json:"slots"`
+// Ask is the question for a Page. Nodes exchange it as JSON.
+type Ask struct {
+	Known Versions `json:"known,omitempty"`
+	// Run is that of the node that is asked, and After its clock when the last whole pass
+	// began. Next is where the current one goes on. With another run, both are void.
+	Run   string `json:"run,omitempty"`
+	After int64  `json:"after,omitempty"`
+	Next  int    `json:"next,omitempty"`
 }
 
-// Changed is one minute of a profile. Its names are short, as thousands travel at a time.
-type Changed struct {
-	Account string `json:"a"`
-	Profile string `json:"p"`
-	Minute  int64  `json:"m"`
-	Version uint64 `json:"v"`
-	// Figures alternates between a place in slot.figures and its value, if that is not 0.
-	Figures []uint32 `json:"f"`
+// Page is part of a pass over the pairs of a node: the cells that the asker lacks.
+type Page struct {
+	// Run, Clock, Gaps and the Versions above those known are the sender's when it made the
+	// page. Those of the first page hold for the asker once it has taken the last.
+	Run      string   `json:"run,omitempty"`
+	Clock    int64    `json:"clock,omitempty"`
+	Versions Versions `json:"versions,omitempty"`
+	Gaps     Gaps     `json:"gaps"`
+	// Runs are the ids for the numbers that the cells in Pairs have.
+	Runs  map[uint64]string `json:"runs,omitempty"`
+	Pairs []byte            `json:"pairs,omitempty"`
+	// Next is 0 on the last page.
+	Next int `json:"next,omitempty"`
 }
 
-// figures lists what a slot counts. Nodes rely on the order: add at the end.
-func (s *slot) figures(room []*uint32) []*uint32 {
-	room = append(room[:0], &s.delivered, &s.retried, &s.dead, &s.dropped, &s.accepted, &s.okAt, &s.failedAt)
-	for i := range s.outcomes {
-		room = append(room, &s.outcomes[i])
+// Position is how far the figures of one other node were fetched. Its zero value is the
+// beginning. It is not safe for concurrent use.
+type Position struct {
+	ask   Ask
+	first Page // of the current pass, without its pairs
+}
+
+// advance notes a page, and reports whether it ends a pass.
+func (at *Position) advance(p Page) (done bool) {
+	if p.Run != at.ask.Run {
+		at.ask = Ask{Run: p.Run}
 	}
-	for i := range s.took {
-		room = append(room, &s.took[i])
+	if at.ask.Next == 0 {
+		at.first = Page{Clock: p.Clock, Versions: p.Versions, Gaps: p.Gaps}
 	}
-	return append(room, &s.passedAt)
-}
-
-// runs returns r and its copies, but for those of the given runs. Copies that have left
-// the Window are dropped.
-func (r *Recorder) runs(but ...string) []*Recorder {
-	first := minuteOf(r.opts.Now().Add(-Window))
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	maps.DeleteFunc(r.copies, func(_ string, c *Recorder) bool { return c.newest < first })
-	all := slices.AppendSeq([]*Recorder{r}, maps.Values(r.copies))
-	return slices.DeleteFunc(all, func(c *Recorder) bool { return slices.Contains(but, c.run) })
-}
-
-// Versions says what r has, for Changes of another node.
-func (r *Recorder) Versions() Versions {
-	known := Versions{}
-	for _, c := range r.runs() {
-		c.mu.Lock()
-		known[c.run] = c.version
-		c.mu.Unlock()
+	if at.ask.Next = p.Next; p.Next == 0 {
+		at.ask.After = at.first.Clock
 	}
-	return known
+	return p.Next == 0
 }
 
-// Changes returns what a node lacks that knows these versions, MaxChanges slots at
-// most. Copies are passed on too, so a node gets its own past back after a restart.
-func (r *Recorder) Changes(known Versions) (all []Changes) {
-	room := MaxChanges
-	for _, c := range r.runs() {
-		if ch := c.changesAfter(known[c.run], room); len(ch.Slots) > 0 {
-			all = append(all, ch)
-			room -= len(ch.Slots)
+// Ask returns the next question to the node of a position.
+func (r *Recorder) Ask(at *Position) Ask {
+	r.t.mu.Lock()
+	defer r.t.mu.Unlock()
+	a := at.ask
+	a.Known = r.t.versionsAbove(nil)
+	a.Known[r.t.runs[ownRun].id] = math.MaxUint64
+	return a
+}
+
+func (t *table) versionsAbove(known Versions) Versions {
+	above := Versions{}
+	for _, r := range t.runs {
+		if r != nil && r.version > known[r.id] {
+			above[r.id] = r.version
 		}
 	}
-	return all
+	return above
 }
 
-// changesAfter returns the slots that changed first after a version.
-func (r *Recorder) changesAfter(version uint64, limit int) Changes {
-	r.mu.Lock()
-	ch := Changes{Run: r.run, Version: r.version}
-	r.mu.Unlock()
-	if ch.Version <= version || limit == 0 {
-		return ch
+// Page answers an Ask. Copies are passed on too, so a new node gets the figures of the one
+// that it replaces.
+func (r *Recorder) Page(a Ask) Page {
+	t := r.t
+	t.fold()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	page := Page{Run: t.runs[ownRun].id, Clock: int64(t.clock), Versions: t.versionsAbove(a.Known), Gaps: t.gaps, Runs: map[uint64]string{}}
+	if a.Run != page.Run {
+		a.After, a.Next = 0, 0
 	}
-	type found struct {
-		pair    *pair
-		slot    *slot
-		version uint64
+	known := make([]uint64, len(t.runs))
+	for id, at := range t.places {
+		known[at] = a.Known[id]
 	}
-	var all []found
-	r.eachSlot("", func(p *pair, s *slot) {
-		if s.version > version {
-			all = append(all, found{p, s, s.version})
-		}
-	})
-	slices.SortFunc(all, func(a, b found) int { return cmp.Compare(a.version, b.version) })
-	if len(all) > limit {
-		all, ch.Version = all[:limit], min(ch.Version, all[limit-1].version)
-	}
-	var s slot
-	figures := s.figures(nil)
-	for _, f := range all {
-		r.mu.Lock()
-		s = *f.slot
-		r.mu.Unlock()
-		c := Changed{Account: f.pair.key.account, Profile: f.pair.key.profile, Minute: s.minute, Version: s.version}
-		for i, n := range figures {
-			if *n > 0 {
-				c.Figures = append(c.Figures, uint32(i), *n)
-			}
-		}
-		ch.Slots = append(ch.Slots, c)
-	}
-	return ch
-}
-
-// Keep adds what another node has sent to the copy of its run. It may come twice, and
-// in any order.
-func (r *Recorder) Keep(ch Changes) {
-	if ch.Run == r.run || len(ch.Slots) == 0 {
-		return
-	}
-	c := r.copyOf(ch.Run, slices.MaxFunc(ch.Slots, func(a, b Changed) int { return cmp.Compare(a.Minute, b.Minute) }).Minute)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	var figures []*uint32
-	for _, in := range ch.Slots {
-		s := c.slotAt(in.Account, in.Profile, in.Minute)
-		if s.version >= in.Version {
+	var lacks [tiers]cells
+	for i := max(a.Next, 0); i < len(t.pairs); i++ {
+		p := t.pairs[i]
+		if p == nil || p.changed <= micros(a.After) {
 			continue
 		}
-		*s = slot{minute: in.Minute, version: in.Version}
-		figures = s.figures(figures)
-		for f := range slices.Chunk(in.Figures, 2) {
-			if len(f) == 2 && uint(f[0]) < uint(len(figures)) { // later versions may count more
-				*figures[f[0]] = f[1]
+		if len(page.Pairs) >= pageBytes {
+			page.Next = i
+			break
+		}
+		late, size := p.late > micros(a.After), 0
+		for tier := range tiers {
+			first := t.firstKept(p.profile, tier)
+			if !late {
+				first = max(first, firstCurrent(tier, micros(a.After)))
+			}
+			lacks[tier] = lacks[tier][:0]
+			for c := range p.cells[tier].since(first) {
+				if c.version > known[c.run] {
+					lacks[tier], page.Runs[c.run] = lacks[tier].append(c), t.runs[c.run].id
+				}
+			}
+			size += len(lacks[tier])
+		}
+		if size > 0 || late { // its marks outlast its cells
+			page.Pairs = p.append(page.Pairs, &lacks)
+		}
+	}
+	return page
+}
+
+// append encodes a pair with some of its cells.
+func (p *pair) append(b []byte, some *[tiers]cells) []byte {
+	b = codec.AppendUint(codec.AppendString(codec.AppendString(b, p.of.name), p.profile), p.created)
+	last := p.marks.last()
+	b = appendMicros(b, last)
+	for _, m := range p.marks.all() { // by their distance, which is short
+		if *m == 0 {
+			b = appendMicros(b, 0)
+		} else {
+			b = appendMicros(b, last-*m+1)
+		}
+	}
+	for tier := range tiers {
+		if b = codec.AppendBytes(b, some[tier]); p.profile == ofAccount {
+			b = appendMicros(b, p.of.cut[tier])
+		}
+	}
+	return b
+}
+
+func appendMicros(b []byte, m micros) []byte { return binary.AppendUvarint(b, uint64(m)) } //nolint:gosec // readMicros converts it back
+
+func readMicros(in *codec.Reader) micros { return micros(in.Uint()) } //nolint:gosec // as appendMicros had it
+
+// Take adds a page of another node to the copies, and reports whether it was the last of
+// its pass. Cells may come twice, and from several nodes.
+func (r *Recorder) Take(at *Position, p Page) (done bool, err error) {
+	if err := r.t.take(p); err != nil {
+		return false, err
+	}
+	if done = at.advance(p); done {
+		r.t.know(at.first)
+	}
+	return done, nil
+}
+
+// know notes that all has arrived which the sender of a page had then.
+func (t *table) know(p Page) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for id, version := range p.Versions {
+		if at, known := t.places[id]; known && at != ownRun {
+			t.runs[at].version = max(t.runs[at].version, version)
+		}
+	}
+	t.gaps.merge(p.Gaps)
+}
+
+// take stores the cells of a page that are newer than those here.
+func (t *table) take(page Page) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.tick()
+	defer t.tidy()
+	runs := make(map[uint64]uint64, len(page.Runs))
+	for theirs, id := range page.Runs {
+		runs[theirs] = t.runOf(id)
+	}
+	in := codec.NewReader(page.Pairs)
+	for in.More() {
+		w, created := Webhook{in.String(pageBytes), in.String(pageBytes)}, in.Uint()
+		var m marks
+		last := readMicros(in)
+		for _, mark := range m.all() {
+			if before := readMicros(in); before != 0 {
+				*mark = last - before + 1
 			}
 		}
-		p := c.inUse()
-		p.deliveredAt, p.failedAt = s.later(p.deliveredAt, s.okAt), s.later(p.failedAt, s.failedAt)
-	}
-	c.version = max(c.version, ch.Version)
-}
-
-// copyOf returns the copy of a run that has figures of a minute, and makes room for it.
-func (r *Recorder) copyOf(run string, minute int64) *Recorder {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	c := r.copies[run]
-	if c == nil {
-		others := slices.SortedFunc(maps.Values(r.copies), func(a, b *Recorder) int { return cmp.Or(cmp.Compare(b.newest, a.newest), cmp.Compare(a.run, b.run)) })
-		for _, old := range others[min(len(others), MaxCopies-1):] {
-			old.empty() // its version stays, or it would be fetched again
+		var some [tiers]cells
+		var cut [tiers]micros
+		for tier := range tiers {
+			if some[tier] = in.View(len(page.Pairs)); w.ProfileID == ofAccount {
+				cut[tier] = readMicros(in)
+			}
 		}
-		c = New(Options{MaxPairs: r.opts.MaxPairs, MaxSlots: max(r.opts.MaxSlots/copyShare, 1), Now: r.opts.Now})
-		c.run, r.copies[run] = run, c
+		if in.Failed() {
+			break
+		}
+		if p := t.pairOf(w, created); p != nil {
+			p.marks.merge(m)
+			for tier := range tiers {
+				t.setCut(p.of, tier, cut[tier])
+				t.takeCells(p, tier, some[tier], runs)
+			}
+		}
 	}
-	c.newest = max(c.newest, minute)
-	return c
+	if err := in.Done(); err != nil {
+		return fmt.Errorf("read statistics: %w", err)
+	}
+	return nil
 }
 
-func (r *Recorder) empty() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.order.Init()
-	clear(r.accounts)
-	r.slots = 0
-}
-
-// RunID names the run of r.
-func (r *Recorder) RunID() string { return r.run }
-
-// Absent returns the copies of all runs but those that have answered a question
-// themselves.
+// pairOf returns the pair for figures of the profile that was created at a config index,
+// or nil if a later one has its id.
 //
-// INV stats-counted-once: a run counts by its own answer or by its copy, never by both.
-func (r *Recorder) Absent(answered []string) []*Recorder {
-	return r.runs(append(slices.Clip(answered), r.run)...)
+// INV stats-not-inherited: a profile never shows the figures of an earlier one with its id.
+func (t *table) pairOf(w Webhook, created uint64) *pair {
+	h := t.account(w.Account)
+	switch p := h.pairs[w.ProfileID]; {
+	case p == nil && created < t.created(w.Account, w.ProfileID):
+		return nil
+	case p == nil:
+	case p.created == created || w.ProfileID == ofAccount:
+		return p
+	case p.created > created:
+		return nil
+	default:
+		t.drop(p)
+	}
+	return t.newPair(h, w.ProfileID, created)
+}
+
+func (t *table) takeCells(p *pair, tier tier, some cells, runs map[uint64]uint64) {
+	if len(p.cells[tier]) == 0 && len(some) > 0 {
+		t.setCells(p, tier, room(len(some)))
+	}
+	var at spot
+	for c := range some.since(t.firstKept(p.profile, tier)) {
+		if c.run = runs[c.run]; c.run == ownRun { // or not named in the page
+			continue
+		}
+		var old cell
+		if old, at = p.cells[tier].find(at.period, c.period, c.run); c.version > old.version {
+			t.put(p, tier, at, c)
+		}
+	}
 }

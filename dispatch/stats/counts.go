@@ -62,7 +62,7 @@ func (p *Profile) add(o *Profile) {
 }
 
 // Stats computes the figures of a window. The beginning moves back to that of
-// its first slot, so that rates are not overstated. Pending deliveries are not
+// its first period, so that rates are not overstated. Pending deliveries are not
 // known here. The outcomes are the maps of c, not copies.
 func (c *Counts) Stats(from, to time.Time) event.Stats {
 	from = since(from, to)
@@ -77,13 +77,52 @@ func (c *Counts) Stats(from, to time.Time) event.Stats {
 	return s
 }
 
-// since is the beginning of a window's first slot: slots are whole minutes, at
-// most those of Window.
+// since is the beginning of a window's first period.
 func since(from, to time.Time) time.Time {
-	if first := to.Add(-Window); from.Before(first) {
-		from = first
+	s := spanOf(to, to.Sub(from))
+	return s.start(s.first)
+}
+
+// Snapshot sums up an account's figures within the window, from the beginning of its
+// first minute, hour or day; at most event.MaxStatsWindow.
+func (r *Recorder) Snapshot(account string, window time.Duration) Counts {
+	within, c := spanOf(r.opts.Now(), window), Counts{Profiles: map[string]*Profile{}}
+	r.t.visit(account, func(h *held) {
+		for id, p := range h.pairs {
+			var s sum
+			if id != ofAccount && r.each(p, within, func(c cell) { s.add(c.figures) }) {
+				c.Profiles[id] = s.profile()
+			}
+		}
+	})
+	return c
+}
+
+// each visits the cells of r's runs within a span, and reports whether there are any. The
+// caller holds the table's mu.
+func (r *Recorder) each(p *pair, within span, visit func(cell)) (found bool) {
+	for c := range p.cells[within.tier].since(within.first) {
+		if c.period <= within.last && r.counts(r.t.runs[c.run].id) {
+			visit(c)
+			found = true
+		}
 	}
-	return from.Truncate(slotLength)
+	return found
+}
+
+func (s *sum) profile() *Profile {
+	p := &Profile{Outcomes: map[string]int64{}, Took: map[int]int64{}, Delivered: s.at(atDelivered), Retried: s.at(atRetried), Dead: s.at(atDead), Dropped: s.at(atDropped)}
+	for i, class := range classes {
+		if n := s.at(atOutcomes + i); n > 0 {
+			p.Outcomes[class] = n
+		}
+	}
+	for i := range buckets {
+		if n := s.at(atTook + i); n > 0 {
+			p.Took[i] = n
+		}
+	}
+	return p
 }
 
 func (p *Profile) stats(id string, window time.Duration) event.ProfileStats {

@@ -1,6 +1,6 @@
-// Package stats counts what this node attempted during the last hour, per
-// account and profile, in memory and by the minute.
+// Package stats counts events, attempts and deliveries per account and profile: by the
+// minute for an hour, by the hour for a day, and by the day for a month.
 //
-// Nodes keep copies of each other's figures, which are gone when all have stopped;
-// nothing depends on them.
+// Every node holds the figures of all nodes, in memory and in a file. No delivery
+// depends on them.
 package stats

@@ -4,30 +4,108 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/prometheus/client_golang/prometheus/testutil"
 )
 
-func TestEvict_leavesHeadroom(t *testing.T) {
+func TestEvict_pairs(t *testing.T) {
 	t.Parallel()
-	r := New(Options{})
-	for i := range DefaultMaxPairs + 1 {
-		if r.order.Len() != i {
-			t.Fatalf("%d of %d pairs are kept", r.order.Len(), i)
-		}
-		r.Attempt(strconv.Itoa(i), "p", classOK, time.Millisecond)
+	c := newClock()
+	r := New(Options{MaxPairs: 3, Now: c.Now})
+	has := func(profile string) bool { return r.Snapshot("a", time.Minute).Profiles[profile] != nil }
+	for _, p := range []string{"1", "2", "3", "1"} {
+		r.Attempt("a", p, "ok", 0)
+		c.pass(time.Second)
 	}
-	if got, want := r.order.Len(), DefaultMaxPairs-DefaultMaxPairs/headroom; got != want || r.accounts["0"] != nil {
-		t.Errorf("%d pairs are kept, want the newest %d", got, want)
+	if !has("1") || !has("2") || !has("3") || testutil.ToFloat64(r.t.evicted) != 0 {
+		t.Error("at the limit: a profile is missing")
+	}
+	r.Attempt("a", "4", "ok", 0)
+	if !has("1") || has("2") || !has("3") || !has("4") || testutil.ToFloat64(r.t.evicted) != 1 || r.IncompleteBefore("a", Window).IsZero() {
+		t.Error("one above: not the least recently used one went")
 	}
 }
 
-func BenchmarkRecorder_accounts(b *testing.B) {
-	for _, n := range []int{1000, 10_000, 100_000} {
-		b.Run(strconv.Itoa(n), func(b *testing.B) {
-			r := New(Options{})
-			for i := 0; b.Loop(); i++ {
-				r.Accepted(strconv.Itoa(i%n), 1)
-				r.Attempt(strconv.Itoa(i%n), "p", classOK, time.Millisecond)
+// An account with many profiles loses detail first, never its usage, and takes nothing from
+// a small one. A node that fetches from there knows it too. INV stats-fair-share, stats-gaps-named.
+func TestEvict_greedyAccount(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		profiles int
+		dayWhole bool
+	}{{100, true}, {1000, false}} {
+		const limit, minutes = 64 << 10, 60
+		c := newClock()
+		r, peer := New(Options{MaxBytes: limit, Now: c.Now}), c.recorder()
+		for range minutes {
+			c.pass(time.Minute)
+			r.Attempt("small", "p", "ok", 0)
+			for i := range tt.profiles {
+				r.Attempt("greedy", strconv.Itoa(i), "ok", 0)
 			}
-		})
+			if r.t.fold(); r.t.bytes > limit {
+				t.Fatalf("%d bytes", r.t.bytes)
+			}
+		}
+		follow(t, peer, r, &Position{})
+		all := int64(tt.profiles * minutes)
+		for _, r := range []*Recorder{r, peer} {
+			if attempts(r, "small", Window) != minutes || !r.IncompleteBefore("small", Window).IsZero() {
+				t.Errorf("the small account has %d attempts", attempts(r, "small", Window))
+			}
+			if n := attempts(r, "greedy", Window); n >= all || r.IncompleteBefore("greedy", Window).IsZero() || used(r, "greedy").Attempts != all {
+				t.Errorf("the greedy one has %d attempts, and a usage of %+v", n, used(r, "greedy"))
+			}
+			if (attempts(r, "greedy", day) == all) != tt.dayWhole || r.IncompleteBefore("greedy", day).IsZero() != tt.dayWhole {
+				t.Errorf("%d profiles: %d attempts in the day", tt.profiles, attempts(r, "greedy", day))
+			}
+		}
+	}
+}
+
+func TestEvict_tooManyAccounts(t *testing.T) {
+	t.Parallel()
+	c := newClock()
+	r := New(Options{MaxBytes: 64 << 10, Now: c.Now})
+	for i := range 200 {
+		c.pass(time.Second)
+		r.Accepted(strconv.Itoa(i), 1)
+		r.t.fold()
+	}
+	if r.t.bytes > 64<<10 || used(r, "199").Accepted != 1 || used(r, "0").Accepted != 0 || r.UsageIncompleteBefore(c.now.Truncate(day)).IsZero() {
+		t.Errorf("%d bytes, %+v", r.t.bytes, used(r, "*"))
+	}
+}
+
+func TestEvict_runs(t *testing.T) {
+	t.Parallel()
+	c := newClock()
+	r := c.recorder()
+	keep := func(run int, version uint64) {
+		r.Keep(Changes{Run: runPrefix + strconv.Itoa(run), Slots: []Changed{{Account: "a", Profile: strconv.Itoa(run), Minute: byMinute.period(c.now), Version: version, Figures: []uint32{atOutcomes, 1}}}})
+		r.t.know(Page{Versions: Versions{runPrefix + strconv.Itoa(run): version}})
+	}
+	keep(1, 100)
+	for run := 2; run < maxRuns; run++ {
+		keep(run, 1)
+	}
+	if attempts(r, "a", Window) != maxRuns-1 || !r.IncompleteBefore("a", Window).IsZero() {
+		t.Errorf("at the limit: %d attempts", attempts(r, "a", Window))
+	}
+	keep(maxRuns, 1)
+	if left := r.Without().Snapshot("a", Window).Profiles; len(left) != maxRuns-maxRuns/headroom || left["1"] == nil || r.IncompleteBefore("a", Window).IsZero() {
+		t.Errorf("one above: %d runs", len(left))
+	}
+}
+
+func TestInbox_bounded(t *testing.T) {
+	t.Parallel()
+	r := newClock().recorder()
+	for i := range maxDeltas - 1 {
+		r.Attempt("a", strconv.Itoa(i), "ok", 0)
+	}
+	waiting := len(r.t.inbox.deltas)
+	if r.Accepted("a", 1); waiting != maxDeltas-1 || len(r.t.inbox.deltas) > 0 || attempts(r, "a", day) != maxDeltas-1 {
+		t.Errorf("%d deltas waited, and then %d", waiting, len(r.t.inbox.deltas))
 	}
 }

@@ -28,73 +28,33 @@ func (r *Recorder) Passed(account, profileID string) {
 	if !r.Latest(account)[Webhook{account, profileID}].Failing() {
 		return
 	}
-	now := r.opts.Now()
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.slot(account, profileID, minuteOf(now)).passedAt = instantOf(now)
-}
-
-// instantOf is a time as a slot keeps it: the millisecond of its minute, from 1.
-func instantOf(t time.Time) uint32 {
-	return uint32(t.UnixMilli()%slotLength.Milliseconds()) + 1 //nolint:gosec // at most 60,000
-}
-
-// later is the later of t and an instant of the slot.
-func (s *slot) later(t time.Time, instant uint32) time.Time {
-	if at := time.UnixMilli(s.minute*slotLength.Milliseconds() + int64(instant) - 1); instant > 0 && at.After(t) {
-		return at.UTC()
-	}
-	return t
+	r.t.count(account, profileID, func(d *delta, now micros) { d.marks.passed, d.marks.failing = now, 0 })
 }
 
 // Latest says how the webhooks of an account fared, or those of all for "": on this
 // node, and on the others as far as the copies tell.
 func (r *Recorder) Latest(account string) map[Webhook]Latest {
-	recent := minuteOf(r.opts.Now().Add(-event.HealthWindow))
-	all := map[Webhook]Latest{}
-	for _, c := range r.runs() {
-		c.eachSlot(account, func(p *pair, s *slot) {
-			if p.key.profile == ofAccount {
-				return
-			}
-			k := Webhook{p.key.account, p.key.profile}
-			l := all[k]
-			l.Success, l.Failure = s.later(l.Success, s.okAt), s.later(l.Failure, s.failedAt)
-			l.Passed = s.later(l.Passed, s.passedAt)
-			if s.minute >= recent {
-				l.Dead += int(s.dead)
-			}
-			all[k] = l
-		})
-	}
-	return all
-}
-
-// eachSlot visits the slots within Window of an account, or of all for "". It locks
-// pair by pair, so that attempts do not wait for all of them.
-func (r *Recorder) eachSlot(account string, visit func(*pair, *slot)) {
-	first := minuteOf(r.opts.Now().Add(-Window))
-	pairs := r.pairsOf(account, "")
-	if account == "" {
-		pairs = r.allPairs()
-	}
-	for _, p := range pairs {
-		r.mu.Lock()
-		for _, s := range &p.ring {
-			if s != nil && s.minute >= first {
-				visit(p, s)
-			}
+	now := r.opts.Now()
+	first, recent := spanOf(now, Window).first, byMinute.period(now.Add(-event.HealthWindow))
+	start := microsOf(byMinute.start(first))
+	within := func(at micros) time.Time {
+		if at < start {
+			return time.Time{}
 		}
-		r.mu.Unlock()
+		return at.time()
 	}
-}
-
-func (r *Recorder) allPairs() []*pair {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	all := make([]*pair, 0, r.order.Len())
-	for e := r.order.Front(); e != nil; e = e.Next() {
-		all = append(all, e.Value.(*pair))
-	}
+	all := map[Webhook]Latest{}
+	r.t.visit(account, func(h *held) {
+		for _, p := range h.pairs {
+			if newest, _ := p.cells[byMinute].next(); p.profile == ofAccount || newest.period < first {
+				continue
+			}
+			var s sum
+			for c := range p.cells[byMinute].since(recent) {
+				s.add(c.figures)
+			}
+			all[Webhook{h.name, p.profile}] = Latest{Success: within(p.marks.ok), Failure: within(p.marks.failed), Passed: within(p.marks.passed), Dead: int(s.at(atDead))}
+		}
+	})
 	return all
 }

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/webhook"
@@ -100,9 +99,6 @@ func TestRecorder_window(t *testing.T) {
 		if n := attempts(Window); n != 1 {
 			t.Errorf("at the limit of what is kept: %d attempts, want 1", n)
 		}
-		if st := figures(r, "a", 100*Window); st.Total.Attempts != 1 || st.To.Sub(st.From) >= Window+time.Minute {
-			t.Errorf("a window that is too long: %d attempts in %s", st.Total.Attempts, st.To.Sub(st.From))
-		}
 		time.Sleep(time.Nanosecond) // 61:00
 		if n := attempts(Window); n != 0 {
 			t.Errorf("one above: %d attempts, want 0", n)
@@ -182,48 +178,6 @@ func TestHistogram_error(t *testing.T) {
 	}
 }
 
-func TestRecorder_boundedPairs(t *testing.T) {
-	t.Parallel()
-	r := New(Options{MaxPairs: 3})
-	has := func(profile string) bool { return r.Snapshot("a", time.Minute).Profiles[profile] != nil }
-	for _, p := range []string{"1", "2", "3", "1"} {
-		r.Attempt("a", p, "ok", 0)
-	}
-	if !has("1") || !has("2") || !has("3") || testutil.ToFloat64(r.evicted) != 0 {
-		t.Error("at the limit: a profile is missing")
-	}
-	r.Attempt("a", "4", "ok", 0)
-	if !has("1") || has("2") || !has("3") || !has("4") || testutil.ToFloat64(r.evicted) != 1 || r.slots != 3 {
-		t.Errorf("one above: not the least recently used one went (%v evicted, %d slots)", testutil.ToFloat64(r.evicted), r.slots)
-	}
-}
-
-func TestRecorder_boundedSlots(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		r := New(Options{MaxSlots: 4})
-		for range 2 {
-			r.Attempt("a", "1", "ok", 0)
-			r.Attempt("a", "2", "ok", 0)
-			time.Sleep(time.Minute)
-		}
-		if r.slots != 4 || r.order.Len() != 2 {
-			t.Errorf("at the limit: %d slots of %d pairs", r.slots, r.order.Len())
-		}
-		r.Attempt("a", "2", "ok", 0)
-		if r.slots != 3 || r.order.Len() != 1 || r.Snapshot("a", Window).Profiles["2"].Outcomes["ok"] != 3 {
-			t.Errorf("one above: %d slots of %d pairs", r.slots, r.order.Len())
-		}
-		for range 5 { // a pair by itself keeps its own
-			r.Attempt("a", "2", "ok", 0)
-			time.Sleep(time.Minute)
-		}
-		if r.order.Len() != 1 {
-			t.Errorf("%d pairs, want 1", r.order.Len())
-		}
-	})
-}
-
 func TestRecorder_concurrent(t *testing.T) {
 	t.Parallel()
 	r := New(Options{MaxPairs: 8})
@@ -260,7 +214,7 @@ func TestRecorder_allocates(t *testing.T) {
 }
 
 func BenchmarkRecorder_Attempt(b *testing.B) {
-	for _, profiles := range []int{1, DefaultMaxPairs} {
+	for _, profiles := range []int{1, 10_000} {
 		b.Run(strconv.Itoa(profiles), func(b *testing.B) {
 			r := New(Options{})
 			names := make([]string, profiles)
@@ -324,33 +278,6 @@ func TestRecorder_series(t *testing.T) {
 		}
 		if n := len(figures(a, "acme", time.Minute).Profiles); n != 1 {
 			t.Errorf("%d profiles have figures, want q alone", n)
-		}
-	})
-}
-
-// Figures of many profiles of one account push out none of another that has its equal
-// share, and one more than that does not count. INV stats-fair-share.
-func TestRecorder_greedyAccount(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		for name, o := range map[string]Options{"pairs": {MaxPairs: 20}, "slots": {MaxSlots: 20}} {
-			r := New(o)
-			for i := range 11 {
-				r.Attempt("small", strconv.Itoa(i), "ok", time.Millisecond)
-			}
-			for i := range 100 {
-				r.Attempt("greedy", strconv.Itoa(i), "ok", time.Millisecond)
-			}
-			small, greedy := r.Snapshot("small", Window).Profiles, r.Snapshot("greedy", Window).Profiles
-			if len(small) != 10 || small["0"] != nil || len(greedy) != 10 || greedy["99"] == nil {
-				t.Errorf("%s: small has %d profiles, greedy %d", name, len(small), len(greedy))
-			}
-			for i := range 100 {
-				r.Forget("greedy", strconv.Itoa(i))
-			}
-			if len(r.accounts) != 1 || len(r.accounts["small"].pairs) != 10 || r.accounts["small"].slots != 10 {
-				t.Errorf("%s: accounts are left: %v", name, r.accounts)
-			}
 		}
 	})
 }

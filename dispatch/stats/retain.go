@@ -2,23 +2,52 @@ package stats
 
 import (
 	"maps"
+	"math"
 
 	"example.com/belfry/dispatch/event"
 )
 
-// Retain drops all that is known of the accounts and profiles that do not exist, in the
-// copies too. exists is asked without a lock, and with the profile "" about an account.
+// Forget drops the figures of a profile, so that they are not attributed to a
+// later one with the same id. They stay in the usage of its account.
+func (r *Recorder) Forget(account, profileID string) {
+	r.ForgetBefore(account, profileID, math.MaxUint64)
+}
+
+// ForgetBefore is Forget if the figures are of a profile that was created before that
+// config index. A node that is behind thus keeps what it has heard of a later one.
+func (r *Recorder) ForgetBefore(account, profileID string, index uint64) {
+	in, w := &r.t.inbox, Webhook{account, profileID}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	for i := in.latest[w]; i > 0; i = in.deltas[i-1].before {
+		in.deltas[i-1].orphan = true
+	}
+	delete(in.latest, w)
+	in.forget[w] = max(in.forget[w], index)
+}
+
+// Recheck drops the figures of all profiles that Options.Created shows to be replaced.
+// It is for when the changes of the configuration are not known one by one.
+func (r *Recorder) Recheck() {
+	r.t.inbox.mu.Lock()
+	defer r.t.inbox.mu.Unlock()
+	r.t.inbox.recheck = true
+}
+
+// Retain drops what is known of the accounts and profiles that do not exist, in the copies
+// too. Only their usage stays. exists is asked without a lock, and with the profile "" about an account.
 func (r *Recorder) Retain(exists func(account, profileID string) bool) {
-	for _, c := range r.runs() {
-		for _, p := range c.allPairs() {
-			k := p.key
-			asked := k.profile
-			if asked == ofAccount {
-				asked = ""
+	var all []Webhook
+	r.t.visit("", func(h *held) {
+		for id := range h.pairs {
+			if id != ofAccount {
+				all = append(all, Webhook{h.name, id})
 			}
-			if !exists(k.account, asked) {
-				c.forget(k.account, k.profile)
-			}
+		}
+	})
+	for _, w := range all {
+		if !exists(w.Account, w.ProfileID) {
+			r.Forget(w.Account, w.ProfileID)
 		}
 	}
 	gone := map[string]bool{}

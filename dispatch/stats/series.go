@@ -6,29 +6,14 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// ofAccount is the profile id under which figures of a whole account are
-// counted. No profile has such an id.
-const ofAccount = "\x00"
-
-// Accepted counts n events accepted for an account, with or without deliveries.
-func (r *Recorder) Accepted(account string, n int) {
-	if n <= 0 {
-		return
-	}
-	minute := minuteOf(r.opts.Now())
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.slot(account, ofAccount, minute).accepted += uint32(n) //nolint:gosec // events of one request are few
-}
-
-// Minutes are figures by the minute, from one node or several. Nodes exchange
-// them as JSON.
+// Minutes are figures by the minute in which their step begins, from one node or
+// several. Nodes exchange them as JSON.
 type Minutes struct {
 	// Minutes since the Unix epoch; those without figures are missing.
 	Minutes map[int64]*Minute `json:"minutes,omitempty"`
 }
 
-// Minute is the figures of one minute.
+// Minute is the figures of one step.
 type Minute struct {
 	Profile
 	Accepted int64 `json:"accepted,omitempty"`
@@ -57,59 +42,54 @@ func (m *Minutes) Merge(o Minutes) {
 	}
 }
 
-// Series is Snapshot minute by minute, of one profile, or of the whole account
-// for "".
+// Series is Snapshot step by step: of one profile, of the whole account for "", or of
+// all accounts for event.AnyAccount.
 func (r *Recorder) Series(account, profileID string, window time.Duration) Minutes {
-	now := r.opts.Now()
-	first, last := minuteOf(since(now.Add(-window), now)), minuteOf(now)
-	sums := map[int64]*sum{}
-	for _, p := range r.pairsOf(account, profileID) {
-		// Pair by pair, so that attempts do not wait for all of them.
-		r.mu.Lock()
-		for minute := first; minute <= last; minute++ {
-			s := p.at(minute)
-			if s == nil {
-				continue
+	within, sums := spanOf(r.opts.Now(), window), map[int64]*sum{}
+	add := func(p *pair) {
+		r.each(p, within, func(c cell) {
+			if sums[c.period] == nil {
+				sums[c.period] = &sum{}
 			}
-			if sums[minute] == nil {
-				sums[minute] = &sum{}
-			}
-			sums[minute].add(s)
-		}
-		r.mu.Unlock()
+			p.addTo(sums[c.period], c)
+		})
 	}
+	r.t.visit(account, func(h *held) {
+		if profileID == "" {
+			for _, p := range h.pairs {
+				add(p)
+			}
+		} else if p := h.pairs[profileID]; p != nil {
+			add(p)
+		}
+	})
 	m := Minutes{Minutes: make(map[int64]*Minute, len(sums))}
-	for at, x := range sums {
-		m.Minutes[at] = &Minute{Profile: *x.profile(), Accepted: x.accepted}
+	for at, s := range sums {
+		m.Minutes[byMinute.period(within.start(at))] = &Minute{Profile: *s.profile(), Accepted: s.at(atAccepted)}
 	}
 	return m
 }
 
-// pairsOf returns the pair of one profile, or all of an account for "".
-func (r *Recorder) pairsOf(account, profileID string) (pairs []*pair) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	switch h := r.accounts[account]; {
-	case h == nil:
-	case profileID == "":
-		for _, e := range h.pairs {
-			pairs = append(pairs, e.Value.(*pair))
-		}
-	case h.pairs[profileID] != nil:
-		pairs = append(pairs, h.pairs[profileID].Value.(*pair))
+// addTo adds a cell to the sum of its account, without the usage that repeats the profiles.
+func (p *pair) addTo(s *sum, c cell) {
+	if p.profile != ofAccount || p.of.name == event.AnyAccount {
+		s.add(c.figures)
+		return
 	}
-	return pairs
+	var used sum
+	used.add(c.figures)
+	s[atAccepted] += used[atAccepted]
 }
 
-// Series returns one point for every minute of a window, empty ones included.
-// The last minute is incomplete.
+// Series returns one point for every step of a window, empty ones included.
+// The last step is incomplete.
 func (m *Minutes) Series(from, to time.Time) event.Series {
-	from = since(from, to)
-	s := event.Series{From: from, To: to, StepSeconds: int(slotLength / time.Second)}
-	for at := minuteOf(from); at <= minuteOf(to); at++ {
-		p := event.SeriesPoint{At: time.Unix(at*int64(slotLength/time.Second), 0).UTC()}
-		if x := m.Minutes[at]; x != nil {
-			st := x.stats("", slotLength)
+	within := spanOf(to, to.Sub(from))
+	s := event.Series{From: within.start(within.first), To: to, StepSeconds: int(within.step() / time.Second)}
+	for at := within.first; at <= within.last; at++ {
+		p := event.SeriesPoint{At: within.start(at)}
+		if x := m.Minutes[byMinute.period(p.At)]; x != nil {
+			st := x.stats("", within.step())
 			p.Accepted, p.Attempts, p.Failed = x.Accepted, st.Attempts, st.Attempts-x.Outcomes[classOK]
 			p.Delivered, p.Retried, p.Dead, p.LatencyMs = st.Delivered, st.Retried, st.Dead, st.LatencyMs
 		}

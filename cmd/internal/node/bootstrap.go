@@ -71,6 +71,7 @@ func (n *Node) bootstrap(ctx context.Context) error {
 		return fmt.Errorf("create the first account: %w", err)
 	}
 	n.bootstrapKey = made
+	n.stats.Founded()
 	return nil
 }
 

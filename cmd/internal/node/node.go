@@ -104,6 +104,7 @@ type Node struct {
 	temporaries  *upkeep.TemporaryProfiles
 	notices      *upkeep.Notices
 	stats        *stats.Recorder
+	statsFile    *stats.File
 	tail         *tail.Ring
 	tracer       tracer // nil: no traces
 
@@ -227,6 +228,8 @@ func (n *Node) start(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	n.statsFile = stats.NewFile(n.stats, filepath.Join(n.cfg.DataDir, datadir.StatsFile), n.log)
+	n.run("statistics file", n.statsFile.Run)
 	n.run("outbox writer", n.outboxes.Run)
 	n.run("attempt log writer", n.attempts.Run)
 	n.run("writer of unmatched events", n.unmatched.Run)
@@ -279,13 +282,16 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	n.notices = upkeep.NewNotices(n.log, n.reg)
 	destinations, accounts := destination.NewCache(), keyring.NewChanges()
 	destinations.Grow(n.sizes.Sessions) // one for each host that is remembered
-	n.stats = stats.New(stats.Options{Registerer: n.reg})
+	n.stats = stats.New(stats.Options{Registerer: n.reg, MaxBytes: sizing.StatsBytes(sizing.Memory()), Created: func(account, id string) uint64 {
+		p, _ := n.resolver.Profile(account, id) // 0 if there is none
+		return p.CreatedIndex
+	}})
 	n.tail = tail.New(tail.Options{})
 	store, err := fsm.Open(fsm.Options{
 		Path:   filepath.Join(n.cfg.DataDir, "config.db"),
 		Logger: n.log.Named("fsm"),
 		// The order matters: see destination.Cache and observe.Waker.
-		Observers: []fsm.Observer{destinations, n.index, n.ownership, accounts, &observe.StatsReset{Forget: n.stats.Forget}, n.sweeper, n.waker},
+		Observers: []fsm.Observer{destinations, n.index, n.ownership, accounts, &observe.StatsReset{Stats: n.stats}, n.sweeper, n.waker},
 	})
 	if err != nil {
 		return err

@@ -122,6 +122,7 @@ func (n *Node) openDelivery() (err error) {
 	}); err != nil {
 		return err
 	}
+	n.closers.add("last statistics", func(ctx context.Context) error { n.questions.LeaveFigures(ctx); return nil })
 	n.run("publisher", n.publisher.Run)
 	n.run("notices", func(ctx context.Context) error { return n.notices.Run(ctx, n.publisher) })
 	n.closers.add("partitions and leadership", n.handOver)

@@ -111,7 +111,10 @@ func (n *Node) serveHTTP() error {
 	n.serveAdmin()
 	n.run("sign-outs without a quorum", srv.FinishSignOuts)
 	n.run("views of accounts without a quorum", srv.FinishViews)
-	n.run("statistics of other nodes", n.questions.Follow)
+	n.run("statistics of other nodes", func(ctx context.Context) error {
+		<-n.statsFile.Loaded() // or they would send what it holds
+		return n.questions.Follow(ctx)
+	})
 	n.run("memory of deleted objects", func(ctx context.Context) error {
 		return n.sweeper.Run(ctx, n.resolver.Config, n.cluster.StateAge, func(live upkeep.Live) {
 			n.stats.Retain(live.Webhook)

@@ -16,6 +16,9 @@ import (
 	"example.com/belfry/fsm/datafile"
 )
 
+// StatsFile holds the statistics of the whole cluster. A recovery keeps it; no backup has it.
+const StatsFile = "stats.log"
+
 // readyPause is the time between two checks whether the node is a ready member.
 const readyPause = 100 * time.Millisecond
 
@@ -63,7 +66,7 @@ func forgetRemoved(dir string) (bool, error) {
 		return false, nil
 	}
 	var err error
-	for _, pattern := range append([]string{"raft"}, exchanged...) {
+	for _, pattern := range append([]string{"raft", StatsFile + "*"}, exchanged...) {
 		names, globErr := fs.Glob(os.DirFS(dir), pattern)
 		err = errors.Join(err, globErr)
 		for _, name := range names {

@@ -3,6 +3,7 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"sync/atomic"
 
@@ -64,7 +65,10 @@ func (o *Ownership) Restored(v model.View) {
 // StatsReset drops the statistics of a profile when it is deleted, and when it is
 // created: the last attempts of an earlier one with the same id may have left some.
 type StatsReset struct {
-	Forget func(account, profileID string)
+	Stats interface {
+		ForgetBefore(account, profileID string, index uint64)
+		Recheck()
+	}
 
 	seen uint64 // config index; observers are called one at a time
 }
@@ -77,14 +81,17 @@ func (r *StatsReset) Committed(v model.View, ch model.ChangeSet) {
 		}
 		p, ok := v.Profile(c.Account, c.ID)
 		if a, known := v.Account(c.Account); known && (!ok || p.CreatedIndex > r.seen) {
-			r.Forget(a.EventName(), c.ID)
+			r.Stats.ForgetBefore(a.EventName(), c.ID, cmp.Or(p.CreatedIndex, ch.Index))
 		}
 	}
 	r.seen = ch.Index
 }
 
-// Restored records the config index: which profiles are new is not known.
-func (r *StatsReset) Restored(v model.View) { r.seen = v.Index() }
+// Restored records the config index, and has all profiles checked: which are new is not known.
+func (r *StatsReset) Restored(v model.View) {
+	r.seen = v.Index()
+	r.Stats.Recheck()
+}
 
 // Waker stands in for the dispatcher towards parts that are opened before it: the config
 // store, which reports changes, and the cluster, which may drain the node. It must be the

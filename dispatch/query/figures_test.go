@@ -1,0 +1,85 @@
+package query
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/stats"
+)
+
+// INV stats-counted-once, query-gaps-named.
+func TestStats_throughReplacements(t *testing.T) {
+	t.Parallel()
+	c := newTwoNodes(t)
+	check := func(when, node string, want int64, unreachable ...string) {
+		t.Helper()
+		for _, window := range []time.Duration{time.Hour, 24 * time.Hour, event.MaxStatsWindow} {
+			for _, account := range []string{"a", event.AnyAccount} {
+				st, err := c.peers[node].Stats(t.Context(), account, window)
+				series, _ := c.peers[node].Series(t.Context(), account, "", window)
+				if last := series.Points[len(series.Points)-1]; err != nil || st.Total.Delivered != want || last.Delivered != want || !st.Total.LastDeliveredAt.Equal(c.now) ||
+					!slices.Equal(st.Unreachable, unreachable) || !slices.Equal(series.Unreachable, unreachable) {
+					t.Errorf("%s, %s of %s: %+v, %+v, %v", when, window, account, st, last, err)
+				}
+			}
+		}
+		u := c.peers[node].Usage(t.Context(), "a", c.now, c.now)
+		if days := slices.Collect(u.Days); len(days) != 1 || days[0].Delivered != want || !slices.Equal(u.Unreachable, unreachable) {
+			t.Errorf("%s: the usage is %+v", when, days)
+		}
+	}
+	c.peers["n1"].o.Stats.Deliveries("a", "p", event.StatusDelivered, 1)
+	c.peers["n2"].o.Stats.Deliveries("a", "p", event.StatusDelivered, 2)
+	check("at once", "n1", 3)
+	delete(c.peers, "n2")
+	check("without n2", "n1", 3, "n2")
+	c.start("n2", "n1").o.Stats.Deliveries("a", "p", event.StatusDelivered, 4)
+	c.peers["n2"].fetchNews(t.Context())
+	c.peers["n1"].fetchNews(t.Context())
+	check("with a new n2", "n1", 7)
+	c.peers["n1"].o.Stats.Deliveries("a", "p", event.StatusDelivered, 8)
+	c.peers["n1"].LeaveFigures(t.Context())
+	c.start("n1", "n2").fetchNews(t.Context())
+	check("with a new n1 too", "n1", 15)
+}
+
+// releasedPeers know only the questions of 0.2.
+type releasedPeers struct{ peers }
+
+func (p releasedPeers) Call(ctx context.Context, nodeID, method string, body []byte) ([]byte, error) {
+	if method == methodFigures {
+		return nil, errors.New("unknown method")
+	}
+	return p.peers.Call(ctx, nodeID, method, body)
+}
+
+func TestFollow_releasedPeer(t *testing.T) {
+	t.Parallel()
+	c := newTwoNodes(t)
+	n1 := c.peers["n1"]
+	n1.o.Caller = releasedPeers{c.peers}
+	c.peers["n2"].o.Stats.Attempt("a", "p", "gone", 0)
+	n1.fetchNews(t.Context())
+	if h, err := n1.Health("a"); err != nil || h.Failing != 1 || len(h.Unreachable) > 0 {
+		t.Errorf("%+v, %v", h, err)
+	}
+	if st, err := n1.Stats(t.Context(), "a", stats.Window); err != nil || st.Total.Attempts != 1 || !st.Profiles[0].FailingSince.Equal(c.now) {
+		t.Errorf("%+v, %v", st, err)
+	}
+}
+
+func TestStats_platformBacklog(t *testing.T) {
+	t.Parallel()
+	c := newTwoNodes(t)
+	c.pend("idle", 0, 2)
+	c.pend("busy", 0, 3)
+	c.peers["n2"].o.Stats.Accepted("busy", 3)
+	st, err := c.peers["n1"].Stats(t.Context(), event.AnyAccount, time.Hour)
+	if err != nil || st.Total.Backlog != 5 || len(st.Accounts) != 2 || st.Accounts[0].Accepted != 3 || st.Accounts[0].Total.Backlog != 3 || st.Accounts[1].Total.Backlog != 2 {
+		t.Errorf("%+v, %v", st, err)
+	}
+}

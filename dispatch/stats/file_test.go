@@ -1,0 +1,161 @@
+package stats
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/prometheus/client_golang/prometheus/testutil"
+)
+
+// start is the start of a node with the file at path.
+func start(tb testing.TB, c *clock, path string) *File {
+	tb.Helper()
+	f := NewFile(c.recorder(), path, hclog.NewNullLogger())
+	_ = f.load(tb.Context()) // its effects are what the tests look at
+	tb.Cleanup(f.close)
+	return f
+}
+
+func must(tb testing.TB, err error) {
+	tb.Helper()
+	if err != nil {
+		tb.Fatal(err)
+	}
+}
+
+func TestFile_Run(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		path, r := filepath.Join(t.TempDir(), "stats.log"), New(Options{})
+		ctx, stop := context.WithCancel(t.Context())
+		f := NewFile(r, path, hclog.NewNullLogger())
+		go func() { _ = f.Run(ctx) }() // it returns nil
+		<-f.Loaded()
+		synctest.Wait()
+		if r.IncompleteBefore("a", day).IsZero() {
+			t.Error("a node without a file knows of nothing that is missing")
+		}
+		r.Founded()
+		r.Attempt("a", "p", "gone", 0)
+		time.Sleep(writeEvery)
+		synctest.Wait()
+		killed := start(t, &clock{time.Now()}, path).r
+		if attempts(killed, "a", Window) != 1 || !killed.IncompleteBefore("a", month).IsZero() || killed.Activity("a", nil)[0].FailingSince.IsZero() {
+			t.Errorf("after a kill: %d attempts", attempts(killed, "a", Window))
+		}
+		size := f.size
+		time.Sleep(time.Hour)
+		if synctest.Wait(); f.size != size {
+			t.Errorf("an idle node has written %d bytes", f.size-size)
+		}
+		r.Attempt("a", "p", "ok", 0)
+		stop()
+		synctest.Wait()
+		if n := attempts(start(t, &clock{time.Now()}, path).r, "a", day); n != 2 {
+			t.Errorf("after a stop: %d attempts, want 2", n)
+		}
+	})
+}
+
+// Whichever byte is wrong, nothing counts twice, a loss is admitted, and a peer makes it
+// up. INV stats-file-harmless, stats-gaps-named.
+func TestFile_damage(t *testing.T) {
+	t.Parallel()
+	c, path := newClock(), filepath.Join(t.TempDir(), "stats.log")
+	f := start(t, c, path)
+	f.r.Founded()
+	var last int64
+	for i := range 3 {
+		last = f.size
+		f.r.Attempt("a", strconv.Itoa(i), "ok", 0)
+		f.save(false)
+	}
+	whole, err := os.ReadFile(path)
+	must(t, err)
+	try := func(what string, content []byte, silent int64) {
+		t.Helper()
+		must(t, os.WriteFile(path, content, 0o600))
+		again := start(t, c, path)
+		defer again.close()
+		if n := attempts(again.r, "a", day); n > 3 || n < silent && again.r.IncompleteBefore("a", day).IsZero() {
+			t.Errorf("%s: %d attempts, and nothing is said to be missing", what, n)
+		}
+		if follow(t, again.r, f.r, &Position{}); attempts(again.r, "a", day) != 3 || !again.r.IncompleteBefore("a", day).IsZero() {
+			t.Errorf("%s: %d attempts after asking a peer", what, attempts(again.r, "a", day))
+		}
+	}
+	for i := range whole {
+		wrong, silent := slices.Clone(whole), int64(3)
+		if wrong[i] ^= 0x40; int64(i) >= last && int64(i) < last+int64(frameHead) {
+			silent = 2 // like a last write that was cut short
+		}
+		try("byte "+strconv.Itoa(i), wrong, silent)
+	}
+	try("empty", nil, 3)
+	try("zeros", make([]byte, 5000), 3)
+	for _, torn := range [][]byte{whole[:last+3], whole[:len(whole)-1], append(whole[:last:last], make([]byte, 100)...)} {
+		must(t, os.WriteFile(path, torn, 0o600))
+		again := start(t, c, path)
+		again.r.Attempt("a", "0", "ok", 0)
+		again.save(true)
+		if r := start(t, c, path).r; attempts(r, "a", day) != 3 || !r.IncompleteBefore("a", day).IsZero() {
+			t.Errorf("after a torn write and one more: %d attempts", attempts(r, "a", day))
+		}
+	}
+}
+
+// INV stats-file-harmless.
+func TestFile_unwritable(t *testing.T) {
+	t.Parallel()
+	c, path := newClock(), filepath.Join(t.TempDir(), "stats.log")
+	var log bytes.Buffer
+	f := start(t, c, path)
+	f.log = hclog.New(&hclog.LoggerOptions{Output: &log})
+	f.r.Founded()
+	f.save(false)
+	must(t, f.out.Close())
+	must(t, os.MkdirAll(filepath.Join(path+newSuffix, "in the way"), 0o700))
+	for _, wait := range []time.Duration{retryEvery - 1, 1, 0} {
+		f.r.Attempt("a", "p", "ok", 0)
+		f.save(false)
+		c.pass(wait)
+	}
+	if n := testutil.ToFloat64(f.failed); n != 2 || bytes.Count(log.Bytes(), []byte("cannot save")) != 1 || attempts(f.r, "a", day) != 3 {
+		t.Errorf("%v failures: %s", n, &log)
+	}
+	if start(t, c, path).r.IncompleteBefore("a", day).IsZero() {
+		t.Error("a restart does not know that the file is behind")
+	}
+	must(t, os.RemoveAll(path+newSuffix))
+	c.pass(retryEvery)
+	f.save(false)
+	if r := start(t, c, path).r; attempts(r, "a", day) != 3 || !r.IncompleteBefore("a", day).IsZero() {
+		t.Errorf("%d attempts were saved later, want 3", attempts(r, "a", day))
+	}
+}
+
+func TestFile_bounded(t *testing.T) {
+	t.Parallel()
+	c, path := newClock(), filepath.Join(t.TempDir(), "stats.log")
+	f, rounds := start(t, c, path), int64(0)
+	for before := int64(0); f.size >= before; rounds++ {
+		if before = f.size; before > int64(rewriteFactor*f.r.t.bytes+minRewrite+pageBytes) {
+			t.Fatalf("the file has %d bytes", before)
+		}
+		for i := range 2000 {
+			f.r.Attempt(strconv.Itoa(i), "p", "ok", 0)
+		}
+		f.save(false)
+	}
+	if n := used(start(t, c, path).r, "*").Attempts; n != 2000*rounds || f.size > int64(f.r.t.bytes) {
+		t.Errorf("%d attempts in %d bytes after a rewrite, want %d", n, f.size, 2000*rounds)
+	}
+}

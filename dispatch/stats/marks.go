@@ -1,0 +1,96 @@
+package stats
+
+import (
+	"time"
+
+	"example.com/belfry/dispatch/event"
+)
+
+// micros is a time in microseconds since the Unix epoch; 0: never.
+type micros int64
+
+func microsOf(t time.Time) micros { return micros(t.UnixMicro()) }
+
+func (m micros) time() time.Time {
+	if m == 0 {
+		return time.Time{}
+	}
+	return time.UnixMicro(int64(m)).UTC()
+}
+
+// marks are when something last happened to a pair, on any node. They do not expire.
+type marks struct {
+	delivered, ok, failed micros
+	passed                micros // a test that ended a failure
+	failing               micros // the first failure after the others; 0: there is none
+}
+
+func (m *marks) all() [5]*micros {
+	return [...]*micros{&m.delivered, &m.ok, &m.failed, &m.passed, &m.failing}
+}
+
+func (m *marks) well() micros { return max(m.delivered, m.ok, m.passed) }
+
+func (m *marks) last() micros { return max(m.well(), m.failed) }
+
+// merge adds what another node knows. If that is a success amid the failures known here,
+// the first failure after it is not known, and the last one stands in.
+func (m *marks) merge(o marks) {
+	candidates := [...]micros{m.failing, o.failing, m.failed, o.failed}
+	*m = marks{delivered: max(m.delivered, o.delivered), ok: max(m.ok, o.ok), failed: max(m.failed, o.failed), passed: max(m.passed, o.passed)}
+	for _, at := range candidates {
+		if at > m.well() && (m.failing == 0 || at < m.failing) {
+			m.failing = at
+		}
+	}
+}
+
+// Activity returns the last delivery and failure of the given profiles, or of all of
+// the account's if none is given, on any node. Unlike the counts they do not expire.
+func (r *Recorder) Activity(account string, profileIDs []string) (out []event.Activity) {
+	add := func(p *pair) {
+		if p.profile != "" && p.profile != ofAccount {
+			m := &p.marks
+			out = append(out, event.Activity{ProfileID: p.profile, DeliveredAt: m.delivered.time(), FailedAt: m.failed.time(), FailingSince: m.failing.time()})
+		}
+	}
+	r.t.visit(account, func(h *held) {
+		for _, id := range profileIDs {
+			if p := h.pairs[id]; p != nil {
+				add(p)
+			}
+		}
+		if len(profileIDs) == 0 {
+			for _, p := range h.pairs {
+				add(p)
+			}
+		}
+	})
+	return out
+}
+
+// mark gives figures the last delivery and the beginning of the failures of a pair, if they
+// are later and earlier than what they have.
+func (p *pair) mark(st *event.ProfileStats) {
+	if at := p.marks.delivered.time(); at.After(st.LastDeliveredAt) {
+		st.LastDeliveredAt = at
+	}
+	// The URLs that came with events are many webhooks.
+	if at := p.marks.failing.time(); p.profile != "" && !at.IsZero() && (st.FailingSince.IsZero() || at.Before(st.FailingSince)) {
+		st.FailingSince = at
+	}
+}
+
+// Mark adds the last deliveries and the beginnings of failures to the figures of an account.
+func (r *Recorder) Mark(account string, st *event.Stats) {
+	r.t.visit(account, func(h *held) {
+		for _, p := range h.pairs {
+			p.mark(&st.Total)
+		}
+		for i := range st.Profiles {
+			if p := h.pairs[st.Profiles[i].ProfileID]; p != nil {
+				p.mark(&st.Profiles[i])
+			}
+		}
+	})
+}

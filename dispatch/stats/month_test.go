@@ -1,0 +1,116 @@
+package stats
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"example.com/belfry/dispatch/event"
+)
+
+func TestRecorder_longWindows(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		window, step time.Duration
+		points       int
+	}{{Window, time.Minute, 61}, {Window + 1, time.Hour, 2}, {day, time.Hour, 25}, {day + 1, day, 2}, {month, day, 31}} {
+		c := newClock()
+		r, first := c.recorder(), c.now.Truncate(tt.step)
+		r.Accepted("a", 3)
+		r.Attempt("a", "p", "ok", 100*time.Millisecond)
+		r.Deliveries("a", "p", event.StatusDelivered, 2)
+		c.now = first.Add(tt.window + tt.step - time.Second)
+		want := event.SeriesPoint{At: first, Accepted: 3, Attempts: 1, Delivered: 2, LatencyMs: &event.Quantile{P50: 104.5, P90: 104.5, P99: 104.5}}
+		for _, account := range []string{"a", event.AnyAccount} {
+			m := r.Series(account, "", tt.window)
+			s := m.Series(c.now.Add(-tt.window), c.now)
+			if diff := cmp.Diff(want, s.Points[0]); diff != "" || len(s.Points) != tt.points || s.StepSeconds != int(tt.step.Seconds()) {
+				t.Errorf("%s of %s: %d points of %d s: %s", tt.window, account, len(s.Points), s.StepSeconds, diff)
+			}
+		}
+		last := attempts(r, "a", tt.window)
+		if c.pass(time.Second); last != 1 || attempts(r, "a", tt.window) != 0 {
+			t.Errorf("%s: %d attempts at its limit, %d beyond", tt.window, last, attempts(r, "a", tt.window))
+		}
+	}
+}
+
+func TestRecorder_usage(t *testing.T) {
+	t.Parallel()
+	c := newClock()
+	r, first := c.recorder(), c.now.Truncate(day)
+	empty := r.t.bytes
+	r.Accepted("b", 1)
+	r.Accepted("a", 2)
+	r.Attempt("a", "p", "gone", 0)
+	r.Forget("a", "p")
+	c.now = first.Add(day)
+	r.Attempt("a", "", "ok", 0)
+	r.Deliveries("a", "", event.StatusDelivered, 4)
+	want := []event.UsageDay{
+		{Day: first, Account: "a", Accepted: 2, Attempts: 1, Failed: 1}, {Day: first.Add(day), Account: "a", Attempts: 1, Delivered: 4}, {Day: first, Account: "b", Accepted: 1},
+	}
+	c.now = first.Add(event.UsageDays * day)
+	if diff := cmp.Diff(want, slices.Collect(r.Usage(event.AnyAccount, first, c.now))) + cmp.Diff(want[:1], slices.Collect(r.Usage("a", first, first))); diff != "" {
+		t.Error(diff)
+	}
+	c.pass(day)
+	if diff := cmp.Diff(want[1:2], slices.Collect(r.Usage(event.AnyAccount, first, c.now))); diff != "" {
+		t.Error(diff)
+	}
+	r.Forget("a", "")
+	c.pass(day)
+	if r.t.fold(); r.t.bytes != empty {
+		t.Errorf("%d bytes are left, want %d", r.t.bytes, empty)
+	}
+}
+
+func TestRecorder_Platform(t *testing.T) {
+	t.Parallel()
+	c := newClock()
+	r := c.recorder()
+	r.Accepted("a", 5)
+	r.Attempt("a", "p", "ok", 0)
+	r.Attempt("a", "q", "auth", 0)
+	r.Attempt("b", "deleted", "ok", 0)
+	r.Forget("b", "deleted")
+	for _, window := range []time.Duration{Window, day, month} {
+		st := r.Platform(window)
+		a := st.Accounts[slices.IndexFunc(st.Accounts, func(a event.AccountStats) bool { return a.Account == "a" })]
+		if st.Total.Attempts != 3 || st.Total.LatencyMs == nil || a.Accepted != 5 || a.Total.Attempts != 2 || !a.Total.FailingSince.Equal(c.now) {
+			t.Errorf("%s: %+v", window, st)
+		}
+	}
+}
+
+func TestRecorder_failingSince(t *testing.T) {
+	t.Parallel()
+	c := newClock()
+	a, b, began := c.recorder(), c.recorder(), c.now
+	check := func(when string, r *Recorder, since time.Time) {
+		t.Helper()
+		if got := r.Activity("a", nil); len(got) != 1 || !got[0].FailingSince.Equal(since) || !got[0].DeliveredAt.Equal(began.Add(time.Second)) {
+			t.Errorf("%s: %+v, want it failing since %s", when, got, since)
+		}
+	}
+	a.Attempt("a", "p", "temporary", 0)
+	c.pass(time.Second)
+	a.Deliveries("a", "p", event.StatusDelivered, 1)
+	check("delivered", a, time.Time{})
+	for _, r := range []*Recorder{a, a, b} {
+		c.pass(time.Second)
+		r.Attempt("a", "p", "temporary", 0)
+	}
+	follow(t, b, a, &Position{})
+	check("on the next owner", b, began.Add(2*time.Second))
+	b.Passed("a", "p")
+	c.pass(time.Second)
+	b.Passed("a", "p")
+	check("after a test", b, time.Time{})
+	c.pass(3 * month)
+	fresh := c.recorder()
+	follow(t, fresh, a, &Position{})
+	check("on a new node, months later", fresh, began.Add(2*time.Second))
+}
