@@ -163,6 +163,8 @@ type (
 		Errors []problemField `json:"errors,omitempty"`
 		// RequestID finds the request in the log.
 		RequestID string `json:"requestId,omitempty"`
+		// Coverage is that of a history in which something was not found.
+		event.Coverage
 	}
 	problemField struct {
 		Pointer string `json:"pointer"`
@@ -174,6 +176,9 @@ func (r *request) failOwn(m meaning, e *model.Error) {
 	p := problem{Type: "about:blank", Title: m.title, Status: m.own, Detail: e.Error(), Code: e.Code, RequestID: r.id}
 	for _, v := range e.Violations() {
 		p.Errors = append(p.Errors, problemField{Pointer: pointer(v.Field), Detail: v.Message})
+	}
+	if missing, ok := errors.AsType[*event.NotInHistoryError](e); ok {
+		p.Coverage = missing.Coverage
 	}
 	r.writeJSON(m.own, typeProblem, p)
 }

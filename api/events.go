@@ -285,10 +285,14 @@ func (h *eventHandler) getEvent(r *request) error {
 	}
 	account := r.caller.account
 	rec, err := h.events.Event(r.ctx(), account, id)
-	if err != nil {
+	if _, explained := errors.AsType[*event.NotInHistoryError](err); explained {
+		return err
+	} else if err != nil {
 		return notFoundAs(err, model.Errorf(model.CodeNotFound, "there is no such event, or it is no longer kept"))
 	}
-	if rec, err = h.withFilterErrors(r, account, recordWire(rec)); err != nil {
+	if rec = recordWire(rec); rec.Erased {
+		rec.Payload = []byte("{}") // generated clients require an object
+	} else if rec, err = h.withFilterErrors(r, account, rec); err != nil {
 		return err
 	}
 	return r.json(http.StatusOK, rec)

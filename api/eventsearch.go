@@ -34,6 +34,7 @@ type (
 		Events      []eventSummary `json:"events"`
 		NextCursor  string         `json:"nextCursor,omitempty"`
 		Unreachable []string       `json:"unreachableNodes,omitempty"`
+		event.Coverage
 	}
 	// bareEvent is an event without its payload.
 	bareEvent struct {
@@ -55,6 +56,7 @@ type (
 		LastStatusCode  int          `json:"lastStatusCode,omitempty"`
 		LastOutcome     string       `json:"lastOutcome,omitempty"`
 		NextAttemptAt   *time.Time   `json:"nextAttemptAt,omitempty"`
+		OutcomeUnknown  bool         `json:"outcomeUnknown,omitempty"`
 	}
 )
 
@@ -84,7 +86,7 @@ func (h *eventSearchHandler) searchEvents(r *request) error {
 	if err != nil {
 		return err
 	}
-	out := eventsOut{Events: make([]eventSummary, 0, len(page.Records)), Unreachable: page.Unreachable}
+	out := eventsOut{Events: make([]eventSummary, 0, len(page.Records)), Unreachable: page.Unreachable, Coverage: page.Coverage}
 	for _, rec := range page.Records {
 		out.Events = append(out.Events, summaryWire(rec))
 	}
@@ -123,7 +125,10 @@ func exportOfEvents(form exportForm, after event.Ref, look func(context.Context,
 				}
 				out.rows = append(out.rows, row)
 			}
-			after, out.unreachable = page.Next, page.Unreachable
+			if page.Given(page.Unreachable).Away() {
+				out.unreachable = page.Unreachable
+			}
+			after, out.gaps = page.Next, page.Gaps
 			if out.more = after != (event.Ref{}); out.more {
 				out.cursor = writeCursor(cursorEvents, after.AcceptedAt, after.EventID)
 			}
@@ -148,6 +153,7 @@ func summaryWire(rec event.Record) eventSummary {
 	for _, d := range rec.Deliveries {
 		sum := deliverySummary{
 			DeliveryID: d.DeliveryID, ProfileID: d.ProfileID, SubscriptionIDs: d.SubscriptionIDs, URL: d.URL, Status: d.Status, Attempts: len(d.Attempts),
+			OutcomeUnknown: d.OutcomeUnknown,
 		}
 		if n := len(d.Attempts); n > 0 {
 			// The number of the last one counts those of nodes that did not answer.

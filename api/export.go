@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/api/internal/fairshare"
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
@@ -60,7 +61,8 @@ type exportPart struct {
 	// cursor is where the list goes on, if it does: more.
 	cursor      string
 	more        bool
-	unreachable []string
+	unreachable []string // as far as they are needed
+	gaps        []event.Gap
 }
 
 // export is one list on its way out.
@@ -218,6 +220,7 @@ type exportWriter struct {
 	export
 	away map[string]bool // nodes that did not answer
 	list []string        // the same, in the order in which it was seen
+	lack event.Coverage
 }
 
 func (w *exportWriter) head() {
@@ -227,6 +230,7 @@ func (w *exportWriter) head() {
 }
 
 func (w *exportWriter) part(p exportPart) error {
+	w.lack.Add(p.gaps...)
 	for _, node := range p.unreachable {
 		if !w.away[node] {
 			w.away[node] = true
@@ -248,11 +252,11 @@ func (w *exportWriter) part(p exportPart) error {
 // finish says what is missing, if something is: reason is why rows are, and
 // cursor where they begin.
 func (w *exportWriter) finish(reason, cursor string) error {
-	if reason == "" && len(w.list) == 0 {
+	if reason == "" && len(w.list) == 0 && !w.lack.Incomplete {
 		return nil
 	}
 	if w.form == formNDJSON {
-		w.object(map[string]incomplete{"incomplete": {reason, cursor, w.list}})
+		w.object(map[string]incomplete{"incomplete": {reason, cursor, w.list, w.lack.Gaps}})
 	} else {
 		text := "# incomplete:"
 		if reason != "" {
@@ -260,6 +264,9 @@ func (w *exportWriter) finish(reason, cursor string) error {
 		}
 		if cursor != "" {
 			text += " the list goes on with cursor=" + cursor + ";"
+		}
+		if w.lack.Incomplete {
+			text += " " + w.lack.Why() + ";"
 		}
 		if len(w.list) > 0 {
 			text += " no answer from " + strings.Join(w.list, ", ")
@@ -274,9 +281,10 @@ func (w *exportWriter) finish(reason, cursor string) error {
 
 // incomplete is the last line of a file that lacks something.
 type incomplete struct {
-	Reason      string   `json:"reason,omitempty"`
-	NextCursor  string   `json:"nextCursor,omitempty"`
-	Unreachable []string `json:"unreachableNodes,omitempty"`
+	Reason      string      `json:"reason,omitempty"`
+	NextCursor  string      `json:"nextCursor,omitempty"`
+	Unreachable []string    `json:"unreachableNodes,omitempty"`
+	Gaps        []event.Gap `json:"gaps,omitempty"`
 }
 
 func (w *exportWriter) object(v any) {

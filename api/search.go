@@ -62,6 +62,7 @@ type (
 		Events      []eventFound       `json:"events"`
 		More        []string           `json:"more,omitempty"`
 		Unreachable []string           `json:"unreachableNodes,omitempty"`
+		event.Coverage
 	}
 	eventFound struct {
 		AccountID string       `json:"accountId"`
@@ -211,6 +212,6 @@ func (q *searching) events() error {
 	if found.More {
 		q.out.More = append(q.out.More, "event")
 	}
-	q.out.Unreachable = found.Unreachable
+	q.out.Unreachable, q.out.Coverage = found.Unreachable, found.Coverage
 	return err
 }

@@ -11,7 +11,7 @@ import (
 
 // SentBodies has the bodies of the requests that were made to webhooks.
 type SentBodies interface {
-	// Body asks the node that made an attempt. CodeNotFound: there is no such attempt, or
+	// Body asks the nodes that keep an attempt. CodeNotFound: there is no such attempt, or
 	// its body is not kept.
 	Body(ctx context.Context, account string, ref event.AttemptRef) (event.SentBody, error)
 }

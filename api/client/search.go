@@ -3,6 +3,8 @@ package client
 import (
 	"context"
 	"net/url"
+
+	"example.com/belfry/dispatch/event"
 )
 
 // What a Search can be limited to.
@@ -27,6 +29,7 @@ type (
 		// More are the kinds, "event" among them, of which there may be more.
 		More        []string `json:"more,omitempty"`
 		Unreachable []string `json:"unreachableNodes,omitempty"`
+		event.Coverage
 	}
 	// FoundEvent is an event with its account.
 	FoundEvent struct {

@@ -61,6 +61,7 @@ type (
 		// be short, even empty, and the list go on all the same.
 		NextCursor  string   `json:"nextCursor"`
 		Unreachable []string `json:"unreachableNodes"`
+		event.Coverage
 	}
 	// EventSummary is an event without its payload.
 	EventSummary struct {
@@ -79,6 +80,8 @@ type (
 		LastStatusCode  int          `json:"lastStatusCode"`
 		LastOutcome     string       `json:"lastOutcome"`
 		NextAttemptAt   *time.Time   `json:"nextAttemptAt"`
+		// OutcomeUnknown is that of event.Delivery.
+		OutcomeUnknown bool `json:"outcomeUnknown,omitempty"`
 	}
 
 	// DeadLetterList is a part of the list of dead letters, youngest first.

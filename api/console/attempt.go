@@ -25,6 +25,8 @@ type attemptView struct {
 	Prev, Next string
 	Check      signatureView
 	Remedy     remedy
+	// Erased: request and response are gone.
+	Erased bool
 }
 
 // attemptReport is how an attempt went, as the parts of templates show it.
@@ -105,7 +107,14 @@ func showAttempt(v *visit) (*answer, error) {
 		view.Next = attemptAddress(id, d, i+1)
 	}
 	view.Remedy = remedyOf(d.ProfileID, d.URL, &a)
-	view.Request = v.request(&rec.Event, d, &a)
+	if view.Erased = rec.Erased; !view.Erased {
+		view.addRequest(v, &rec.Event, d, &a)
+	}
+	return v.show(view).titled("Attempt %d", a.Attempt).under("Events", at("/events")).under(id, at("/events/{}", id)), nil
+}
+
+func (view *attemptView) addRequest(v *visit, e *event.Event, d *event.Delivery, a *event.Attempt) {
+	view.Request = v.request(e, d, a)
 	view.Check = signatureView{
 		Body: view.Request.Body, ID: a.WebhookID,
 		Timestamp: cmp.Or(headerOf(a.RequestHeaders, "Webhook-Timestamp"), strconv.FormatInt(a.At.Unix(), 10)),
@@ -116,7 +125,6 @@ func showAttempt(v *visit) (*answer, error) {
 			view.Check = view.Check.with(p.Signing, &view.Request, a.RequestHeaders)
 		}
 	}
-	return v.show(view).titled("Attempt %d", a.Attempt).under("Events", at("/events")).under(id, at("/events/{}", id)), nil
 }
 
 // wireRequest is a request as it was sent, without its secrets, as far as that
@@ -133,7 +141,7 @@ type wireRequest struct {
 	// Partial: the body is not all that was sent, or not in its form, so that a
 	// signature of it does not fit.
 	Partial bool
-	// Kept: the body comes from the node that sent it.
+	// Kept: the body comes from the history.
 	Kept bool
 
 	contentType string

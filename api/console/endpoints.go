@@ -204,8 +204,10 @@ func (view *endpointView) addRecent(v *visit) {
 	list, err := v.api.SearchEvents(v.ctx(), event.Filter{ProfileID: id}, client.Part{Limit: recentDeliveries})
 	if err != nil {
 		view.Missing = append(view.Missing, "recent deliveries: "+err.Error())
-	} else if len(list.Unreachable) > 0 {
-		view.Missing = append(view.Missing, v.unreached("recent deliveries", len(list.Unreachable)))
+	} else if h := historyOf(list.Coverage, list.Unreachable); len(h.Needed) > 0 {
+		view.Missing = append(view.Missing, v.unreached("recent deliveries", len(h.Needed)))
+	} else if h.Incomplete {
+		view.Missing = append(view.Missing, "all recent deliveries: "+h.Why())
 	}
 	for _, e := range list.Events {
 		e.Deliveries = slices.DeleteFunc(e.Deliveries, func(d client.DeliverySummary) bool { return d.ProfileID != id })

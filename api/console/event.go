@@ -23,6 +23,7 @@ type eventView struct {
 	// Suppressed: its submit asked for no delivery.
 	Suppressed bool
 	Incidents  incidentList
+	History    history
 }
 
 // fanOut is one delivery of an event.
@@ -31,6 +32,8 @@ type fanOut struct {
 	Name string
 	Tone string
 	Rows []attemptRow
+	// Status is the one that is shown.
+	Status event.Status
 }
 
 // attemptRow is one attempt in the timeline of a delivery.
@@ -50,10 +53,11 @@ func showEvent(v *visit) (*answer, error) {
 		return nil, err
 	}
 	view := eventView{Record: rec, At: acceptedAt(&rec.Event, rec.AcceptedAt), Why: matchAddress(&rec.Event), Suppressed: rec.Suppressed()}
+	view.History = historyOf(rec.Coverage, rec.Unreachable)
 	slowest := int64(1)
 	counts := map[event.Status]int{}
 	for _, d := range rec.Deliveries {
-		counts[d.Status]++
+		counts[shownStatus(d.Status, d.OutcomeUnknown)]++
 		// One that is dead may be replayed, by a button of this page or by a job.
 		view.Moving = view.Moving || !d.Status.Final() || d.Status == event.StatusDead
 		for _, a := range d.Attempts {
@@ -80,6 +84,7 @@ func showEvent(v *visit) (*answer, error) {
 
 func fanOf(id string, d event.Delivery, slowest int64) fanOut {
 	out := fanOut{Delivery: d, Name: destinationOf(d.ProfileID), Tone: statusTone(d.Status)}
+	out.Status = shownStatus(d.Status, d.OutcomeUnknown)
 	var before time.Time
 	for i, a := range d.Attempts {
 		row := attemptRow{Attempt: a, Href: attemptAddress(id, &d, i), Share: int(max(1, a.DurationMs*100/slowest))}

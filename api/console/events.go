@@ -40,13 +40,41 @@ type searchView struct {
 	Statuses, Within []option
 	Events           []eventRow
 	Pager            pager
-	Unreachable      []string
+	History          history
 	// More: one of the folded filters is set. Filtered: any filter is.
 	More, Filtered bool
 	// Export writes what fits into a file.
 	Export []exportLink
 	// Also is what the search has found besides Events.
 	Also []result
+}
+
+// history is what an answer from the history says about itself.
+type history struct {
+	event.Coverage
+	// Needed are the unreachable nodes, if something may be missing because of them.
+	Needed []string
+}
+
+func historyOf(c event.Coverage, unreachable []string) history {
+	h := history{Coverage: c.Given(unreachable)}
+	if h.Away() {
+		h.Needed = unreachable
+	}
+	return h
+}
+
+// Reason is why results may be incomplete, as a sentence.
+func (h history) Reason() string { return sentence(h.Why()) + "." }
+
+// statusUnknown is shown for a delivery whose outcome is missing from the history.
+const statusUnknown event.Status = "UNKNOWN"
+
+func shownStatus(s event.Status, outcomeUnknown bool) event.Status {
+	if outcomeUnknown {
+		return statusUnknown
+	}
+	return s
 }
 
 // eventRow is one event of the list.
@@ -97,7 +125,7 @@ func searchEvents(v *visit) (*answer, error) {
 	if err != nil {
 		return v.badFilter(&view, f, moved(err, "search", "q"), searchNames...)
 	}
-	view.Pager, view.Unreachable = v.cursorPager(list.NextCursor), list.Unreachable
+	view.Pager, view.History = v.cursorPager(list.NextCursor), historyOf(list.Coverage, list.Unreachable)
 	for _, e := range list.Events {
 		view.Events = append(view.Events, eventRowOf(e))
 	}
@@ -123,10 +151,13 @@ func (v *visit) eventFilter(f *form) event.Filter {
 }
 
 // statuses are the states of deliveries, those that need a look first.
-var statuses = []event.Status{event.StatusDead, event.StatusRetrying, event.StatusPending, event.StatusDropped, event.StatusDelivered}
+var statuses = []event.Status{event.StatusDead, event.StatusRetrying, event.StatusPending, statusUnknown, event.StatusDropped, event.StatusDelivered}
 
 func eventRowOf(e client.EventSummary) eventRow {
 	row := eventRow{EventSummary: e, At: acceptedAt(&e.Event, e.AcceptedAt)}
+	for i, d := range e.Deliveries {
+		e.Deliveries[i].Status = shownStatus(d.Status, d.OutcomeUnknown)
+	}
 	for _, s := range statuses {
 		n := 0
 		for _, d := range e.Deliveries {
@@ -216,7 +247,9 @@ var withinOptions = []option{
 func statusOptions() []option {
 	out := []option{{"", "All statuses"}}
 	for _, s := range statuses {
-		out = append(out, option{string(s), human(s)})
+		if s != statusUnknown {
+			out = append(out, option{string(s), human(s)})
+		}
 	}
 	return out
 }

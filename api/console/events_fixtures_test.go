@@ -169,7 +169,7 @@ func searchFixtures() []fixture {
 	return []fixture{
 		{screen: "/events", path: "/events", kind: "empty", api: list(0, ""), want: []string{"No events yet", "curl", "Send test event"}},
 		{screen: "/events", path: "/events?channel=SMS&profileId=orders", kind: "nothing", api: list(0, ""), want: []string{"No matching events", "Show all events"}},
-		{screen: "/events", path: "/events", kind: "one", api: list(12, "shop", "n3"), want: []string{"order-0", "1 dead", "1 retrying", "n3", "Results are incomplete"}},
+		{screen: "/events", path: "/events", kind: "one", api: list(12, "shop", "n3"), want: []string{"order-0", "1 dead", "1 retrying", "n3", "Results may be incomplete"}},
 		{screen: "/events", path: "/events", kind: "many", api: list(10_000, "shop"), want: []string{"cursor=50", "Older"}},
 		{screen: "/events", path: "/events?cursor=9950", kind: "end", api: list(10_000, "shop"), want: []string{"order-9999", "No more results", "Newest"}},
 		{screen: "/events", path: "/events", kind: "unicode", api: named},

@@ -18,6 +18,8 @@ type paletteAnswer struct {
 	Results []result `json:"results"`
 	// Note says what may be missing.
 	Note string `json:"note,omitempty"`
+	// Reach says how far back the history reaches, if nothing was found.
+	Reach string `json:"reach,omitempty"`
 }
 
 // showPalette answers with what the API finds for q, and without q with the screens.
@@ -54,8 +56,10 @@ func (v *visit) paletteOf(text string, found *client.SearchResults) paletteAnswe
 	if slices.Contains(found.More, "event") && len(found.Events) < foundMost {
 		out.Note = "Not all pending events were searched. Use the account's Events page to search the rest."
 	}
-	if len(found.Unreachable) > 0 {
-		out.Note = "Some events may be missing: a server did not respond."
+	if c := found.Given(found.Unreachable); c.Incomplete {
+		out.Note = "Some events may be missing: " + c.Why() + "."
+	} else if len(out.Results) == 0 && !c.HistoryFrom.IsZero() {
+		out.Reach = sentence(c.Explain()) + "."
 	}
 	return out
 }

@@ -27,6 +27,8 @@ const (
 	ExitOK     = 0
 	ExitFailed = 1 // something went wrong while running
 	ExitUsage  = 2 // the command line or the configuration is wrong
+	// ExitIncomplete: the output is valid, but the history may lack some of what was asked for.
+	ExitIncomplete = 3
 )
 
 // Node is what serve needs of a node.
@@ -154,6 +156,9 @@ func Run(ctx context.Context, o Options, args []string) int {
 	o.lastLine(cmd, withFields(trustRemedy(err)))
 	if _, ok := errors.AsType[usageError](err); ok {
 		return ExitUsage
+	}
+	if errors.Is(err, errIncomplete) {
+		return ExitIncomplete
 	}
 	return ExitFailed
 }

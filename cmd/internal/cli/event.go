@@ -32,9 +32,11 @@ func eventCommand(o *Options) *cobra.Command {
 			return err
 		}
 		if x.r.output != outputTable {
-			return x.r.print(o, e, nil)
+			err = x.r.print(o, e, nil)
+		} else {
+			err = x.r.showEvent(o.Stdout, &e, x.blocked(cmd.Context(), &e), o.width())
 		}
-		return x.r.showEvent(o.Stdout, &e, x.blocked(cmd.Context(), &e), o.width())
+		return cmp.Or(err, lack{e.Coverage, e.Unreachable}.err())
 	})
 	return cmd
 }
@@ -82,7 +84,9 @@ func (r *remote) showEvent(out io.Writer, e *event.Record, blocked map[string]ev
 	add("User", e.User)
 	add("Ordering key", e.OrderingKey)
 	var payload bytes.Buffer
-	if json.Compact(&payload, e.Payload) == nil {
+	if e.Erased {
+		add("Payload", "erased, on request or by the account's payload retention")
+	} else if json.Compact(&payload, e.Payload) == nil {
 		add("Payload", payload.String())
 	}
 	if err := about.flush(); err != nil {
@@ -91,9 +95,6 @@ func (r *remote) showEvent(out io.Writer, e *event.Record, blocked map[string]ev
 	var b strings.Builder
 	if len(e.Deliveries) == 0 {
 		b.WriteString("\nNo deliveries: " + whyUnmatched(e))
-	}
-	if len(e.Unreachable) > 0 {
-		fmt.Fprintf(&b, "\nAttempts may be missing: no response from %s.\n", strings.Join(e.Unreachable, ", "))
 	}
 	if _, err := io.WriteString(out, b.String()); err != nil {
 		return err
@@ -112,7 +113,7 @@ func (r *remote) showEvent(out io.Writer, e *event.Record, blocked map[string]ev
 }
 
 func (r *remote) showDelivery(out io.Writer, d *event.Delivery, blocked *event.Blocked, fit int) error {
-	state := string(d.Status)
+	state := statusOf(d.Status, d.OutcomeUnknown)
 	if d.Reason != "" {
 		state += ": " + d.Reason
 	}

@@ -19,14 +19,12 @@ func TestEvent(t *testing.T) {
 		"GET /events/1/destinations?profileId=shop&profileId=bank&accountId=acme": `{"destinations":[{"profileId":"bank","blocked":{"reason":"circuit-open","since":"2026-11-23T10:00:00Z","until":"2026-11-23T10:10:00Z"}}]}`,
 	})
 	got := run(t, "", env, "event", "e-1", "--account", "acme", "--utc")
-	got.expect(t, ExitOK, "")
+	got.expect(t, ExitIncomplete, "no response from n2")
 	const want = `Event     e-1
 Type      SMS DELIVERY
 Accepted  2026-11-23T10:00:00Z
 Resource  A\u001b[2J
 Payload   {"a":1}
-
-Attempts may be missing: no response from n2.
 
 Delivery d-1 to profile shop (subscription s)
   https://x/
@@ -123,7 +121,7 @@ func TestGet_events(t *testing.T) {
 		"GET /events/1/replays?":                         `{"replays":[]}`,
 	})
 	got := run(t, "", env, "get", "events")
-	got.expect(t, ExitOK, "no response from n3")
+	got.expect(t, ExitIncomplete, "no response from n3")
 	if !strings.Contains(got.out, "DEAD, DELIVERED\n") {
 		t.Errorf("printed %s", got.out)
 	}
@@ -150,8 +148,14 @@ func TestExportAll(t *testing.T) {
 			"{\"id\":1}\n{\"incomplete\":{\"reason\":\"r\",\"nextCursor\":\"c1\"}}\n", "{\"id\":2}\n",
 		}, "{\"id\":1}\n{\"id\":2}\n", ""},
 		"nodes are missing": {[]string{"\"id\"\r\n\"1\"\r\n\"# incomplete: no response from n2\"\r\n"}, "\"id\"\r\n\"1\"\r\n", "the file is incomplete: no response from n2"},
-		"empty":             {[]string{""}, "", ""},
-		"only headings":     {[]string{"\"id\"\r\n"}, "\"id\"\r\n", ""},
+		"the first part of a csv has a gap": {[]string{
+			"\"id\"\r\n\"# incomplete: an export has up to 1 rows; the list goes on with cursor=c1; some were lost\"\r\n", "\"id\"\r\n\"2\"\r\n",
+		}, "\"id\"\r\n\"2\"\r\n", "the file is incomplete: some were lost"},
+		"the first part of an ndjson has a gap": {[]string{
+			`{"incomplete":{"reason":"r","nextCursor":"c1","gaps":[{"reason":"EXPIRED","to":"2026-11-01T00:00:00Z"}]}}` + "\n", "{\"id\":2}\n",
+		}, "{\"id\":2}\n", "the file is incomplete: history before 2026-11-01T00:00:00Z has expired"},
+		"empty":         {[]string{""}, "", ""},
+		"only headings": {[]string{"\"id\"\r\n"}, "\"id\"\r\n", ""},
 	} {
 		for _, size := range []int{1, 7, 1000} {
 			var out strings.Builder

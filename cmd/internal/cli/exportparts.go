@@ -2,12 +2,15 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"regexp"
 	"strings"
+
+	"example.com/belfry/dispatch/event"
 )
 
 // cursorLine finds where an export goes on, in the last line of a part in CSV.
@@ -19,7 +22,7 @@ const incompleteCell = `"# incomplete:`
 // exportAll puts the parts together that an export comes in: of each, the last line
 // may say that there are more, and of all but the first the headings are left out.
 func exportAll(o *Options, to io.Writer, part func(cursor string, w io.Writer) error) error {
-	cursor := ""
+	cursor, lacking := "", ""
 	defer o.progress("")
 	rows := 0
 	for {
@@ -32,9 +35,9 @@ func exportAll(o *Options, to io.Writer, part func(cursor string, w io.Writer) e
 			return err
 		}
 		rows += w.lines
-		if next == "" || next == cursor {
-			if missing != "" {
-				return fmt.Errorf("the file is incomplete: %s", missing)
+		if lacking = cmp.Or(missing, lacking); next == "" || next == cursor {
+			if lacking != "" || next != "" {
+				return fmt.Errorf("the file is incomplete: %s", cmp.Or(lacking, "the export does not advance"))
 			}
 			return nil
 		}
@@ -80,7 +83,8 @@ func (w *partWriter) pass(b []byte) error {
 	return err
 }
 
-// end reads the last line: next is where the export goes on, and missing what it lacks.
+// end reads the last line: next is where the export goes on, and missing what it lacks
+// that the next part will not have.
 func (w *partWriter) end() (next, missing string, _ error) {
 	last := string(w.rest)
 	if strings.HasPrefix(last, `{"incomplete":`) {
@@ -89,18 +93,25 @@ func (w *partWriter) end() (next, missing string, _ error) {
 				Reason      string   `json:"reason"`
 				NextCursor  string   `json:"nextCursor"`
 				Unreachable []string `json:"unreachableNodes"`
+				event.Coverage
 			} `json:"incomplete"`
 		}
 		if err := json.Unmarshal(w.rest, &line); err != nil {
 			return "", "", errors.New("the export was cut off")
 		}
-		return line.Incomplete.NextCursor, strings.Join(append([]string{line.Incomplete.Reason}, line.Incomplete.Unreachable...), " "), nil
+		in := &line.Incomplete
+		if in.NextCursor != "" {
+			in.Reason = ""
+		}
+		return in.NextCursor, strings.TrimSpace(strings.Join(append([]string{in.Reason, in.Why()}, in.Unreachable...), " ")), nil
 	}
 	if strings.HasPrefix(last, incompleteCell) {
-		if at := cursorLine.FindStringSubmatch(last); at != nil {
+		missing = strings.TrimPrefix(strings.TrimRight(last, "\",\r\n"), incompleteCell)
+		if at := cursorLine.FindStringSubmatch(missing); at != nil {
 			next = at[1]
+			_, missing, _ = strings.Cut(missing, at[0])
 		}
-		return next, strings.TrimPrefix(strings.TrimRight(last, "\",\r\n"), incompleteCell+" "), nil
+		return next, strings.TrimLeft(missing, "; "), nil
 	}
 	return "", "", w.pass(w.rest)
 }

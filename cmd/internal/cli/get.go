@@ -13,6 +13,7 @@ import (
 
 	"example.com/belfry/api/configfile"
 	"example.com/belfry/cmd/internal/apiobject"
+	"example.com/belfry/dispatch/event"
 )
 
 // defaultEvents is how many rows a list of events shows, unless somebody asks for more.
@@ -47,7 +48,10 @@ func (x *objects) getCommand(use, short string) *cobra.Command {
 		if len(args) == 1 {
 			return x.show(cmd, args[0])
 		}
-		return x.showList(cmd, limit)
+		if err := x.showList(cmd, limit); err != nil {
+			return err
+		}
+		return x.lack.err()
 	})
 	return cmd
 }
@@ -99,10 +103,14 @@ func (x *objects) showList(cmd *cobra.Command, limit int) error {
 		for _, c := range x.k.columns {
 			cells = append(cells, x.r.cell(c.at, apiobject.Get(object, c.at)))
 		}
+		if object["erased"] == true {
+			cells[len(cells)-1] += " (erased)"
+		}
 		if err := l.add(raw, cells...); err != nil {
 			return err
 		}
 	}
+	l.what += x.r.reach(x.lack.Coverage)
 	return l.end()
 }
 
@@ -141,7 +149,7 @@ func (r *remote) cell(at string, value any) string {
 	case map[string]any: // a delivery, or an event with its format
 		for _, name := range []string{"status", "event"} {
 			if s, ok := v[name].(string); ok {
-				return s
+				return statusOf(event.Status(s), v["outcomeUnknown"] == true)
 			}
 		}
 	}
@@ -167,7 +175,13 @@ func (x *objects) show(cmd *cobra.Command, id string) error {
 		parts := strings.Split(path, "/")
 		raw = withChannel(raw, parts[len(parts)-2])
 	}
-	return x.r.printObject(x.o, raw)
+	if err := x.r.printObject(x.o, raw); err != nil || x.k.name != "event" {
+		return err
+	}
+	if err := json.Unmarshal(raw, &x.lack); err != nil {
+		return err
+	}
+	return x.lack.err()
 }
 
 // printObject shows all of an object; for people as YAML, with times as a table has them.

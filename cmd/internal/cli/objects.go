@@ -24,6 +24,7 @@ type objects struct {
 	sort    sortFlag
 	client  *client.Client
 	files   *configfile.Set // has read --file
+	lack    lack            // of the list that was read
 }
 
 // kindCommand makes the command of a verb, with one below it for every kind that has it.
@@ -149,16 +150,17 @@ func withChannel(raw json.RawMessage, channel string) json.RawMessage {
 // parts is all for lists of events.
 func (x *objects) parts(ctx context.Context, path string, q url.Values) iter.Seq2[json.RawMessage, error] {
 	return func(yield func(json.RawMessage, error) bool) {
-		told := false
 		for {
 			answer := map[string]json.RawMessage{}
 			var (
 				rows   []json.RawMessage
 				cursor string
-				away   []string
+				page   lack
 			)
 			err := x.client.Do(ctx, "GET", path+"?"+q.Encode(), nil, &answer)
-			for member, to := range map[string]any{x.k.rows: &rows, "nextCursor": &cursor, "unreachableNodes": &away} {
+			for member, to := range map[string]any{
+				x.k.rows: &rows, "nextCursor": &cursor, "unreachableNodes": &page.Unreachable, "gaps": &page.Gaps, "historyFrom": &page.HistoryFrom,
+			} {
 				if raw, ok := answer[member]; ok {
 					err = errors.Join(err, json.Unmarshal(raw, to))
 				}
@@ -167,13 +169,7 @@ func (x *objects) parts(ctx context.Context, path string, q url.Values) iter.Seq
 				yield(nil, err)
 				return
 			}
-			if len(away) > 0 && !told {
-				told = true
-				if err := x.o.note("the list may be incomplete: no response from %s", strings.Join(away, ", ")); err != nil {
-					yield(nil, err)
-					return
-				}
-			}
+			x.lack.add(page)
 			for _, row := range rows {
 				if !yield(row, nil) {
 					return

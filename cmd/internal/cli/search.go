@@ -35,9 +35,11 @@ func searchCommand(o *Options) *cobra.Command {
 			return err
 		}
 		if x.r.output != outputTable {
-			return x.r.print(o, found, nil)
+			err = x.r.print(o, found, nil)
+		} else {
+			err = x.r.showResults(o, &found)
 		}
-		return x.r.showResults(o, &found)
+		return cmp.Or(err, lack{found.Coverage, found.Unreachable}.err())
 	}
 	return cmd
 }
@@ -51,21 +53,22 @@ func (r *remote) showResults(o *Options, found *client.SearchResults) error {
 		e := &f.Event
 		var states []string
 		for _, d := range e.Deliveries {
-			states = append(states, string(d.Status))
+			states = append(states, statusOf(d.Status, d.OutcomeUnknown))
 		}
-		_ = t.row("event", f.AccountID, e.ID, e.Channel+" "+e.Name+", "+r.showTime(e.AcceptedAt)+", "+cmp.Or(strings.Join(states, " "), "no deliveries"))
+		about := e.Channel + " " + e.Name + ", " + r.showTime(e.AcceptedAt) + ", " + cmp.Or(strings.Join(states, " "), "no deliveries")
+		if e.Erased {
+			about += " (erased)"
+		}
+		_ = t.row("event", f.AccountID, e.ID, about)
 	}
 	var notes []string
 	if len(found.Objects)+len(found.Events) == 0 {
-		notes = append(notes, "no results")
+		notes = append(notes, "no results"+r.reach(found.Coverage))
 	} else if err := t.flush(); err != nil {
 		return err
 	}
 	if len(found.More) > 0 {
 		notes = append(notes, "there may be more ("+strings.Join(found.More, ", ")+`): raise --limit, or use "belfry get" with --search`)
-	}
-	if len(found.Unreachable) > 0 {
-		notes = append(notes, "events may be missing: no response from "+strings.Join(found.Unreachable, ", "))
 	}
 	if len(notes) == 0 {
 		return nil
@@ -79,6 +82,8 @@ func whyUnmatched(e *event.Record) string {
 	switch {
 	case e.Suppressed():
 		return "it was posted with webhook.notify false.\n"
+	case e.Erased:
+		return "the reasons cannot be shown for an erased event.\n"
 	case u == nil:
 		return "\"belfry match\" explains which subscriptions match.\n"
 	case len(u.Subscriptions) == 0:

@@ -14,7 +14,7 @@ func TestSearch(t *testing.T) {
 		"GET /events/1/events/e-1": `{` + lonely + `,"unmatched":{"subscriptions":[{"subscriptionId":"s","profileId":"p","reasons":["wants \u001b"]}]}}`,
 	})
 	got := run(t, "", env, "search", "+49", "155", "--utc")
-	got.expect(t, ExitOK, "no response from n2")
+	got.expect(t, ExitIncomplete, "no response from n2")
 	const want = `KIND     ACCOUNT  ID   ABOUT
 profile  acme     p    https://x/
 event    acme     e-1  SMS CLICK, 2026-11-23T10:00:00Z, no deliveries

@@ -112,7 +112,7 @@ class Palette extends HTMLElement {
     const answers = ["screens", ...parts].map((part) => this.#answers[part]);
     if (answers.some((a) => !a)) return "Searching…";
     const notes = [...new Set(answers.map((a) => a.note).filter(Boolean))].join(" ");
-    return notes || this.#shown.length ? notes : "No matches. To find an event, enter a full ID, or at least the last 7 digits of a phone number.";
+    return notes || this.#shown.length ? notes : `No matches. To find an event, enter a full ID, or at least the last 7 digits of a phone number. ${answers.find((a) => a.reach)?.reach ?? ""}`.trim();
   }
 
   #key(e) {
