@@ -9,6 +9,10 @@ import (
 // GapUnreachable is the reason of a Gap that lasts only until nodes respond again.
 const GapUnreachable GapReason = "UNREACHABLE"
 
+// GapUnmatchedExpired is the reason of a Gap in a catch-up that reaches further back than events
+// without deliveries are kept.
+const GapUnmatchedExpired GapReason = "UNMATCHED_EXPIRED"
+
 // Horizon reports whether the gap is where the history ends, and not a hole in it.
 func (g Gap) Horizon() bool { return g.Reason == GapExpired || g.Reason == GapNoRoom }
 
@@ -74,6 +78,8 @@ func (g Gap) why() string {
 		return "part of the history is temporarily unavailable"
 	case GapExpired:
 		return "history before " + to + " has expired"
+	case GapUnmatchedExpired:
+		return "events without deliveries from before " + to + " are no longer kept"
 	case GapNoRoom:
 		return "history before " + to + " was removed to free up space"
 	case GapDropped:

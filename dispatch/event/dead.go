@@ -42,11 +42,18 @@ type DeadFilter struct {
 	// Status is for replay jobs only: one of ReplayStatuses, StatusDead if empty. With
 	// any other, From and To apply to AcceptedAt.
 	Status Status `json:"status,omitempty"`
+	// SubscriptionID is for replay jobs only, and makes one a catch-up: the subscription of Channel
+	// gets new deliveries of the kept events that it matches and its profile has not had. From and
+	// To apply to AcceptedAt. Status must be empty.
+	SubscriptionID string `json:"subscriptionId,omitempty"`
 }
 
 // Walks reports whether a job with this filter walks the list of events, and not that of
 // dead letters.
-func (f *DeadFilter) Walks() bool { return f.Status != "" && f.Status != StatusDead }
+func (f *DeadFilter) Walks() bool { return f.CatchesUp() || f.Status != "" && f.Status != StatusDead }
+
+// CatchesUp reports whether a job with this filter makes new deliveries for a subscription.
+func (f *DeadFilter) CatchesUp() bool { return f.SubscriptionID != "" }
 
 // Missed are the dead letters that a profile has because its webhook answered 410: those of the
 // requests that got this answer, and the events that were kept while belfry had it disabled.
@@ -101,6 +108,33 @@ type ReplayJob struct {
 	FinishedAt time.Time   `json:"finishedAt,omitzero"`
 	Total      int         `json:"total"`    // that fitted when it was created
 	Replayed   int         `json:"replayed"` // so far
-	// Incomplete: a node was away, so what that node had delivered may be left out.
-	Incomplete bool `json:"incomplete,omitempty"`
+	// Incomplete: the history lacked something, so events may be left out. Gaps say why, from
+	// feature level 3 on; the pointer keeps jobs comparable. See Coverage.
+	Incomplete bool   `json:"incomplete,omitempty"`
+	Gaps       *[]Gap `json:"gaps,omitempty"`
+	// Reason is why belfry cancelled it; empty: it did not.
+	Reason string `json:"reason,omitempty"`
+	// ConfigIndex is the UpdatedIndex of the subscription that a catch-up was started for.
+	ConfigIndex uint64 `json:"-"`
+}
+
+// Coverage says what the history lacked for the job. Its Gaps may be changed.
+func (j *ReplayJob) Coverage() (c Coverage) {
+	if j.Gaps != nil {
+		c.Add(*j.Gaps...)
+	} else if j.Incomplete { // below feature level 3
+		c.Add(Gap{Reason: GapUnreachable})
+	}
+	return c
+}
+
+// ReplayCount is what a replay job would send if it were started now.
+type ReplayCount struct {
+	Count int `json:"count"` // deliveries
+	// More: counting took too long and was stopped, so there may be more.
+	More bool `json:"more,omitempty"`
+	// AlreadySent is how many matching events a catch-up leaves out because the profile has
+	// a delivery of them: delivered, pending or dead.
+	AlreadySent int `json:"alreadySent,omitempty"`
+	Coverage
 }

@@ -90,6 +90,13 @@ func (x *Index) Restored(v model.View) {
 	x.current.Store(&u.t)
 }
 
+// Only returns a table that has nothing but one subscription, whose profile takes events.
+func Only(s *model.Subscription) *Table {
+	u := New().update()
+	u.put(s)
+	return &u.t
+}
+
 // update starts an edit of a copy of the current table.
 func (x *Index) update() *update {
 	return &update{t: *x.current.Load(), edit: &edit{}, x: x}

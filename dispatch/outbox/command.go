@@ -38,6 +38,9 @@ const (
 	tagMakeUp byte = 16
 	// tagPurge is not in logs below feature level 3 either.
 	tagPurge byte = 17
+	// tagResendThree and tagStartThree are a Resend and a StartReplay with the members of feature level 3.
+	tagResendThree byte = 18
+	tagStartThree  byte = 19
 )
 
 // Limits of a command's parts. They bound what a decoder allocates; proposers
@@ -96,14 +99,14 @@ func Encode(c Command) []byte {
 	case *Revive:
 		return appendRevive(append(make([]byte, 0, 64+40*len(c.IDs)), format, tagRevive), c)
 	case *StartReplay:
-		return appendReplay(codec.AppendTime([]byte{format, tagStart}, c.At), &c.Job)
+		return appendReplay(codec.AppendTime([]byte{format, c.tag()}, c.At), &c.Job)
 	case *CancelReplay:
 		b := codec.AppendTime([]byte{format, tagCancel}, c.At)
 		return codec.AppendString(codec.AppendString(b, c.Account), c.ID)
 	case *Hasten:
 		return appendHasten([]byte{format, tagHasten}, c)
 	case *Resend:
-		return appendResend([]byte{format, tagResend}, c)
+		return appendResend([]byte{format, c.tag()}, c)
 	case *Raise:
 		return codec.AppendUint([]byte{format, tagRaise}, c.Level)
 	case *Fence:
@@ -139,14 +142,14 @@ func Decode(b []byte) (Command, error) {
 		c = readRetain(r)
 	case tagRevive:
 		c = readRevive(r)
-	case tagStart:
-		c = &StartReplay{At: r.Time(), Job: readReplay(r)}
+	case tagStart, tagStartThree:
+		c = readStart(r, b[1])
 	case tagCancel:
 		c = &CancelReplay{At: r.Time(), Account: r.String(maxString), ID: r.String(maxString)}
 	case tagHasten:
 		c = readHasten(r)
-	case tagResend:
-		c = readResend(r)
+	case tagResend, tagResendThree:
+		c = readResend(r, b[1])
 	case tagRaise:
 		raise, err := readRaise(r)
 		if err != nil {

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -50,6 +51,39 @@ func readRevive(r *codec.Reader) *Revive {
 // append only. The first is that of a job that has not started.
 var replayStates = []event.ReplayState{"", event.ReplayRunning, event.ReplayDone, event.ReplayCancelled}
 
+// levelThree reports whether a job has members that need feature level 3.
+func levelThree(j *event.ReplayJob) bool { return j.Filter.CatchesUp() || j.Gaps != nil }
+
+func appendGaps(b []byte, gaps []event.Gap) []byte {
+	b = codec.AppendCount(b, len(gaps))
+	for _, g := range gaps {
+		b = codec.AppendTime(codec.AppendTime(codec.AppendString(b, string(g.Reason)), g.From), g.To)
+	}
+	return b
+}
+
+func readGaps(r *codec.Reader) (gaps []event.Gap) {
+	for n := r.Count(); n > 0 && !r.Failed(); n-- {
+		gaps = append(gaps, event.Gap{Reason: event.GapReason(r.String(maxString)), From: r.Time(), To: r.Time()})
+	}
+	return gaps
+}
+
+func (c *StartReplay) tag() byte {
+	if levelThree(&c.Job) {
+		return tagStartThree
+	}
+	return tagStart
+}
+
+func readStart(r *codec.Reader, tag byte) *StartReplay {
+	c := &StartReplay{At: r.Time(), Job: readReplay(r)}
+	if c.tag() != tag {
+		r.Fail()
+	}
+	return c
+}
+
 func appendReplay(b []byte, j *event.ReplayJob) []byte {
 	f := &j.Filter
 	for _, s := range [...]string{j.ID, j.Account, j.CreatedBy, f.ProfileID, f.Channel, f.Name, f.EventID} {
@@ -62,7 +96,14 @@ func appendReplay(b []byte, j *event.ReplayJob) []byte {
 	for _, n := range [...]int{j.Rate, j.Total, j.Replayed} {
 		b = codec.AppendCount(b, n)
 	}
-	if f.Status != "" { // from feature level 2 on
+	switch {
+	case levelThree(j): // marked by an empty status
+		b = codec.AppendBool(codec.AppendString(b, ""), j.Incomplete)
+		for _, s := range [...]string{string(f.Status), f.SubscriptionID, j.Reason} {
+			b = codec.AppendString(b, s)
+		}
+		b = appendGaps(codec.AppendUint(b, j.ConfigIndex), *cmp.Or(j.Gaps, new([]event.Gap)))
+	case f.Status != "": // from feature level 2 on
 		b = codec.AppendBool(codec.AppendString(b, string(f.Status)), j.Incomplete)
 	}
 	return b
@@ -85,10 +126,18 @@ func readReplay(r *codec.Reader) event.ReplayJob {
 	for _, n := range [...]*int{&j.Rate, &j.Total, &j.Replayed} {
 		*n = r.Int(maxNumber)
 	}
-	if r.More() {
-		if f.Status, j.Incomplete = event.Status(r.String(maxString)), r.Bool(); f.Status == "" {
-			r.Fail()
-		}
+	if !r.More() {
+		return j
+	}
+	if f.Status, j.Incomplete = event.Status(r.String(maxString)), r.Bool(); f.Status != "" {
+		return j
+	}
+	f.Status, f.SubscriptionID, j.Reason, j.ConfigIndex = event.Status(r.String(maxString)), r.String(maxString), r.String(maxString), r.Uint()
+	if gaps := readGaps(r); gaps != nil {
+		j.Gaps = &gaps
+	}
+	if !levelThree(&j) {
+		r.Fail()
 	}
 	return j
 }

@@ -61,6 +61,16 @@ func answerVerdicts(vs []Verdict, err *model.Error) any {
 	return EncodeVerdicts(vs)
 }
 
+// extended reports whether c has members that need feature level 3.
+func (c *Resend) extended() bool { return c.CatchUp > 0 || c.Step.Stop != "" || len(c.Step.Gaps) > 0 }
+
+func (c *Resend) tag() byte {
+	if c.extended() {
+		return tagResendThree
+	}
+	return tagResend
+}
+
 func appendResend(b []byte, c *Resend) []byte {
 	b = codec.AppendString(codec.AppendTime(b, c.At), c.Account)
 	s := &c.Step
@@ -80,10 +90,13 @@ func appendResend(b []byte, c *Resend) []byte {
 			b = codec.AppendBool(codec.AppendCount(appendTarget(b, &x.Target), x.Attempts), x.Alone)
 		}
 	}
+	if c.extended() {
+		b = appendGaps(codec.AppendString(codec.AppendCount(b, int(c.CatchUp)), s.Stop), s.Gaps)
+	}
 	return b
 }
 
-func readResend(r *codec.Reader) *Resend {
+func readResend(r *codec.Reader, tag byte) *Resend {
 	ref := func() event.Ref { return event.Ref{AcceptedAt: r.Time(), EventID: r.String(maxString)} }
 	c := &Resend{At: r.Time(), Account: r.String(maxString), Step: Step{
 		JobID: r.String(maxString), From: ref(), To: ref(), Replayed: r.Int(maxNumber), Left: r.Int(maxNumber), Incomplete: r.Bool(), Done: r.Bool(),
@@ -94,6 +107,12 @@ func readResend(r *codec.Reader) *Resend {
 			e.Copies = append(e.Copies, Copy{Target: readTarget(r), Attempts: r.Int(maxNumber), Alone: r.Bool()})
 		}
 		c.Events = append(c.Events, e)
+	}
+	if tag == tagResendThree {
+		c.CatchUp, c.Step.Stop, c.Step.Gaps = time.Duration(r.Int(MaxIdempotencyWindow)), r.String(maxString), readGaps(r)
+	}
+	if c.tag() != tag {
+		r.Fail()
 	}
 	return c
 }

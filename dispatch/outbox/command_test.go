@@ -82,6 +82,14 @@ func sampleCommands() map[string]Command {
 			Events: []ResentEvent{{Event: given("e1"), AcceptedAt: testEpoch, ConfigIndex: 7, Copies: []Copy{{Target: Target{DeliveryID: "d1", ProfileID: "p"}, Attempts: 3, Alone: true}}}},
 		},
 		"startWalk": &StartReplay{At: testEpoch, Job: event.ReplayJob{ID: "r1", Account: "acme", Rate: 100, Filter: event.DeadFilter{Status: event.StatusAny}}},
+		"startCatchUp": &StartReplay{At: testEpoch, Job: event.ReplayJob{
+			Incomplete: true, Gaps: &[]event.Gap{{Reason: event.GapExpired, To: testEpoch}},
+			ID: "r1", Account: "acme", Rate: 100, ConfigIndex: 7, Filter: event.DeadFilter{Channel: "SMS", SubscriptionID: "s", ProfileID: "p", From: testEpoch},
+		}},
+		"catchUp": &Resend{
+			At: testEpoch, Account: "acme", CatchUp: time.Hour, Step: Step{JobID: "r1", Stop: "why", Gaps: []event.Gap{{Reason: event.GapLost, To: testEpoch}}},
+			Events: []ResentEvent{{Event: given("e1"), AcceptedAt: testEpoch, ConfigIndex: 7, Copies: []Copy{{Target: Target{DeliveryID: "d1", ProfileID: "p"}}}}},
+		},
 		"throttled": &Settle{At: testEpoch, Settlements: []Settlement{
 			{DeliveryID: "d1", Status: event.StatusRetrying, Attempt: 3, NextAt: testEpoch, WebhookID: "d1", Throttled: Throttling{Attempts: 2, Start: testEpoch}},
 		}},

@@ -25,9 +25,10 @@ const (
 
 // The kinds of keys that a debt has.
 const (
-	debtKept   byte = iota // in deadLetters.owed
-	debtLost               // a note: the dead letter was removed before it was replayed
-	debtMadeUp             // a note: that was made up for; notes may be in files, which never change
+	debtKept     byte = iota // in deadLetters.owed
+	debtLost                 // a note: the dead letter was removed before it was replayed
+	debtMadeUp               // a note: that was made up for; notes may be in files, which never change
+	debtCaughtUp             // a note: a catch-up has made the delivery with this key
 )
 
 // debtKey names what is owed of an event to a destination. No eventKey begins like it, as no

@@ -31,7 +31,7 @@ type Revive struct {
 // returns the job as it is by then.
 type StartReplay struct {
 	At  time.Time       // the proposer's clock; Apply forces it monotonic
-	Job event.ReplayJob // ID, Account, Filter, Rate, CreatedBy, Total
+	Job event.ReplayJob // ID, Account, Filter, Rate, CreatedBy, Total, ConfigIndex
 }
 
 // CancelReplay is the command that ends a replay job. Its answer is the job; a
@@ -66,6 +66,9 @@ func (st *state) markReplay(j *replay) {
 }
 
 func (st *state) startReplay(c *StartReplay) (event.ReplayJob, *model.Error) {
+	if levelThree(&c.Job) && st.level < model.LevelThree {
+		return c.Job, ErrCatchUpLevel()
+	}
 	now := st.clock(c.At)
 	account := c.Job.Account
 	if j := st.replay(account, c.Job.ID); j != nil {

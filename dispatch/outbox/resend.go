@@ -17,6 +17,9 @@ type Resend struct {
 	Events  []ResentEvent
 	// Step is the progress of the job that this belongs to; zero: there is none.
 	Step Step
+	// CatchUp above zero: the copies are new deliveries. Their ids are remembered for so long, at
+	// most MaxIdempotencyWindow, and are Superseded meanwhile. It needs feature level 3.
+	CatchUp time.Duration
 }
 
 // ResentEvent is an event from the history.
@@ -41,10 +44,19 @@ type Copy struct {
 type Step struct {
 	JobID      string
 	From, To   event.Ref // the last event that the job has dealt with
-	Replayed   int       // in this step
+	Replayed   int       // in this step; a catch-up counts its copies instead
 	Left       int       // after it
 	Incomplete bool
 	Done       bool
+	// Stop is why a catch-up is cancelled; empty: it is not.
+	Stop string
+	// Gaps are why it is Incomplete. They need feature level 3.
+	Gaps []event.Gap
+}
+
+// ErrCatchUpLevel is the refusal of a catch-up below feature level 3.
+func ErrCatchUpLevel() *model.Error {
+	return model.Errorf(model.CodeConflict, "catching up is not available until all nodes run this version: finish the upgrade first")
 }
 
 func (j *replay) position() event.Ref {
@@ -55,18 +67,24 @@ func (st *state) resend(c *Resend) (vs []Verdict, err *model.Error) {
 	if !st.levelTwo() {
 		return nil, ErrLevelTwo()
 	}
+	if c.extended() && st.level < model.LevelThree {
+		return nil, ErrCatchUpLevel()
+	}
 	now := st.clock(c.At)
+	var j *replay
 	if c.Step.JobID != "" {
-		if err := st.step(now, c.Account, &c.Step); err != nil {
+		j = st.replay(c.Account, c.Step.JobID)
+		if err := j.admits(&c.Step); err != nil {
 			return nil, err
 		}
 	}
+	made := 0
 	for i := range c.Events {
 		e := &c.Events[i]
 		var ev *eventRow
-		for j := range e.Copies {
-			switch x := &e.Copies[j]; {
-			case st.known(deliveryKey(x.Target.DeliveryID)):
+		for k := range e.Copies {
+			switch x := &e.Copies[k]; {
+			case st.known(deliveryKey(x.Target.DeliveryID)), c.CatchUp > 0 && st.recall(caughtUpKey(x.Target.DeliveryID), now).ok:
 				vs = append(vs, Superseded)
 			case x.Attempts > MaxReplayAttempt:
 				vs = append(vs, Exhausted)
@@ -74,35 +92,52 @@ func (st *state) resend(c *Resend) (vs []Verdict, err *model.Error) {
 				if ev == nil {
 					ev = st.resentEvent(now, c.Account, e)
 				}
-				st.addCopy(now, ev, x)
-				vs = append(vs, Settled)
+				st.addCopy(now, ev, x, c.CatchUp)
+				vs, made = append(vs, Settled), made+1
 			}
 		}
+	}
+	if j != nil {
+		if c.CatchUp == 0 {
+			made = c.Step.Replayed
+		}
+		j.step(now, &c.Step, made)
+		st.markReplay(j)
 	}
 	return vs, nil
 }
 
-// step records the progress of a job.
+// admits returns why a step does not apply to the job, which may be nil.
 //
 // INV outbox-step-once: a step applies only at the position that it was made for, so
 // repeating it resends nothing.
-func (st *state) step(now int64, account string, s *Step) *model.Error {
-	j := st.replay(account, s.JobID)
+func (j *replay) admits(s *Step) *model.Error {
 	switch {
 	case j == nil || j.job.State != event.ReplayRunning || !j.job.Filter.Walks():
 		return notRunning(s.JobID)
 	case j.cursor != unixNano(s.From.AcceptedAt) || j.cursorID != s.From.EventID:
 		return model.Errorf(model.CodeConflict, "the replay %q has moved on", s.JobID)
 	}
+	return nil
+}
+
+// step records the progress of the job.
+func (j *replay) step(now int64, s *Step, replayed int) {
 	j.cursor, j.cursorID = unixNano(s.To.AcceptedAt), s.To.EventID
-	j.job.Replayed = min(j.job.Replayed+s.Replayed, maxNumber)
+	j.job.Replayed = min(j.job.Replayed+replayed, maxNumber)
 	j.job.Total = min(j.job.Replayed+s.Left, maxNumber)
+	if len(s.Gaps) > 0 {
+		all := j.job.Coverage()
+		all.Add(s.Gaps...)
+		j.job.Gaps = &all.Gaps
+	}
 	j.job.Incomplete = j.job.Incomplete || s.Incomplete
-	if s.Done {
+	switch {
+	case s.Stop != "" && j.job.Filter.CatchesUp():
+		j.job.State, j.job.FinishedAt, j.job.Reason = event.ReplayCancelled, fromNano(now), s.Stop
+	case s.Done:
 		j.job.State, j.job.FinishedAt = event.ReplayDone, fromNano(now)
 	}
-	st.markReplay(j)
-	return nil
 }
 
 // resentEvent stores an event again. It has no receipt, so it is found like one whose id
@@ -115,27 +150,58 @@ func (st *state) resentEvent(now int64, account string, e *ResentEvent) *eventRo
 	return ev
 }
 
-// addCopy puts a delivery at the end of its lane, in the state of a replayed dead letter.
-func (st *state) addCopy(now int64, ev *eventRow, x *Copy) {
+// addCopy puts a delivery at the end of its lane: in the state of a replayed dead letter or, for a
+// catch-up, as one that was just accepted.
+//
+// INV outbox-caught-up-once: a catch-up makes a delivery once while its id is remembered, whatever
+// the history knows of it.
+func (st *state) addCopy(now int64, ev *eventRow, x *Copy, catchUp time.Duration) {
 	e, t := &ev.hot.e, &x.Target
-	attempts := uint16(x.Attempts) //nolint:gosec // at most MaxReplayAttempt
-	st.dead.due = max(now, st.dead.due+1)
 	r := &row{
 		seq: st.nextSeq, id: deliveryKey(t.DeliveryID), ev: ev, slot: slotOf(e.OrderingKey),
-		lane:   st.laneOf(LaneKey{Partition: t.Partition, Account: e.Account, Destination: t.Destination()}),
-		status: retryingNo, attempt: attempts, base: attempts, when: retryAt(st.dead.due), flags: revived,
+		lane: st.laneOf(LaneKey{Partition: t.Partition, Account: e.Account, Destination: t.Destination()}),
 	}
-	st.series[r] = series{at: now, pos: r.seq}
+	if catchUp == 0 {
+		attempts := uint16(x.Attempts) //nolint:gosec // at most MaxReplayAttempt
+		st.dead.due = max(now, st.dead.due+1)
+		r.status, r.attempt, r.base, r.when, r.flags = retryingNo, attempts, attempts, retryAt(st.dead.due), revived
+		st.series[r] = series{at: now, pos: r.seq}
+	}
 	st.nextSeq++
 	ev.refs++
 	st.setRowHot(r, newRowHot(t))
-	if x.Alone {
+	if x.Alone && catchUp == 0 {
 		r.hot.webhookID = t.DeliveryID
 	}
 	st.dirtyBytes += r.hot.size
 	st.addRow(r)
 	st.join(r)
 	st.markRow(r)
+	if catchUp == 0 {
+		return
+	}
+	st.note(caughtUpKey(t.DeliveryID), now+int64(catchUp))
+	k := eventKey(e.Account, e.ID)
+	if end, owed := st.lost(k, t.Destination()); owed { // or posting it again would send it once more
+		st.note(debtKey(debtMadeUp, k, t.Destination()), end)
+	}
+}
+
+func caughtUpKey(deliveryID string) key { return debtKey(debtCaughtUp, deliveryKey(deliveryID), "") }
+
+// CaughtUp reports whether a catch-up is remembered to have made a delivery, in any event group of
+// the account. It may read the disk.
+func (set *Set) CaughtUp(account, deliveryID string) bool {
+	k := caughtUpKey(deliveryID)
+	for _, s := range set.Of(account) {
+		s.mu.Lock()
+		made := s.st.recall(k, s.st.lastAt).ok
+		s.mu.Unlock()
+		if made {
+			return true
+		}
+	}
+	return false
 }
 
 // ReplayPosition returns the To of a job's last Step.

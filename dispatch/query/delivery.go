@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"encoding/binary"
 	"slices"
 	"time"
 
@@ -75,8 +76,8 @@ func (q *inquiry) locate(ctx context.Context, account, deliveryID string) (event
 
 func timeInID(deliveryID string) (time.Time, bool) {
 	id, err := uuid.Parse(deliveryID)
-	made := time.Unix(id.Time().UnixTime())
-	return made, err == nil && id.Version() == 7 && made.Year() < 9999 // later ones have no JSON
+	made := time.UnixMilli(int64(binary.BigEndian.Uint64(id[:]) >> 16))                                    //nolint:gosec // 48 bits
+	return made, err == nil && (id.Version() == 7 || id.Version() == catchUpVersion) && made.Year() < 9999 // later ones have no JSON
 }
 
 // hasPayloadOf reports whether a delivery belongs to the event in rec. An event id may be

@@ -41,6 +41,25 @@ func (s *Service) StartReplay(ctx context.Context, job event.ReplayJob) (whole e
 	return whole, nil
 }
 
+// CountReplay counts what StartReplay would send.
+func (s *Service) CountReplay(ctx context.Context, account string, f event.DeadFilter) (n event.ReplayCount, _ error) {
+	if f.Walks() {
+		return (&walk{s: s, job: event.ReplayJob{Account: account, Filter: f}}).count(ctx, countTime)
+	}
+	for _, store := range s.o.Outbox.Of(account) {
+		part, err := store.CountDead(account, f)
+		if err != nil {
+			return n, err
+		}
+		all, err := store.CountDead(account, event.DeadFilter{From: f.From, To: f.To})
+		if err != nil {
+			return n, err
+		}
+		n.Count, n.More = n.Count+part, n.More || all >= outbox.MaxDeadCount
+	}
+	return n, nil
+}
+
 // mayStart applies the quota of running jobs to an account in several groups, each of
 // which knows only its own parts.
 func (s *Service) mayStart(job event.ReplayJob) error {

@@ -105,7 +105,7 @@ func (s *Service) resentEvent(rec *event.Record) outbox.ResentEvent {
 // addCopy adds a delivery of the history to its event. CodeConflict: it cannot be resent.
 //
 // INV query-resend-same-profile: nothing is resent to a profile, or for a subscription, that
-// was created after the event was accepted, although it has the same id.
+// was created after the event was matched, although it has the same id.
 func (s *Service) addCopy(e *outbox.ResentEvent, rec *event.Record, d *event.Delivery) error {
 	t := outbox.Target{DeliveryID: d.DeliveryID, ProfileID: d.ProfileID, SubscriptionIDs: d.SubscriptionIDs}
 	if w := e.Event.Webhook; d.ProfileID == "" && w != nil {
@@ -131,13 +131,13 @@ func (s *Service) addCopy(e *outbox.ResentEvent, rec *event.Record, d *event.Del
 		if err != nil {
 			return err
 		}
-		if p.CreatedAt.After(e.AcceptedAt) {
+		if p.CreatedAt.After(meantAt(rec, d)) {
 			return cannotResend("its profile was deleted; the current profile with this id was created after the event was accepted")
 		}
 	}
 	if len(t.SubscriptionIDs) > 0 {
 		var err error
-		if t.SubscriptionIDs, err = s.sameSubscriptions(e, t.SubscriptionIDs); err != nil {
+		if t.SubscriptionIDs, err = s.sameSubscriptions(e, t.SubscriptionIDs, meantAt(rec, d)); err != nil {
 			return err
 		}
 	}
@@ -148,13 +148,13 @@ func (s *Service) addCopy(e *outbox.ResentEvent, rec *event.Record, d *event.Del
 
 // sameSubscriptions returns those of ids that are still what the event was matched with. The
 // copy names no others, or a namesake would keep it alive. CodeConflict: there is none.
-func (s *Service) sameSubscriptions(e *outbox.ResentEvent, ids []string) (same []string, err error) {
+func (s *Service) sameSubscriptions(e *outbox.ResentEvent, ids []string, at time.Time) (same []string, err error) {
 	for _, id := range ids {
 		switch sub, err := s.o.Subscription(model.AccountOf(e.Event.Account), e.Event.Channel, id); {
 		case model.CodeOf(err) == model.CodeNotFound:
 		case err != nil:
 			return nil, err
-		case !sub.CreatedAt.After(e.AcceptedAt):
+		case !sub.CreatedAt.After(at):
 			same = append(same, id)
 		}
 	}

@@ -6,6 +6,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"sync/atomic"
 	"time"
@@ -29,6 +30,7 @@ const (
 	methodScan         = "events.scan"
 	methodFind         = "events.find"
 	methodGaps         = "events.gaps"
+	methodOccurrence   = "events.occurrence"
 	methodTail         = "events.tail"
 	methodStats        = "events.stats"
 	methodActivity     = "events.activity"
@@ -101,6 +103,8 @@ type Options struct {
 	// account's backlog must not grow now. Resends need both.
 	Profile func(account, id string) (model.Profile, error)
 	Room    func(account string) error
+	// IdempotencyWindow is how long the outbox remembers the deliveries of a catch-up. Default a day.
+	IdempotencyWindow time.Duration
 	// Account reads an account by its id, for the EventName of disabled and paused profiles. nil: the id is that name.
 	Account func(id string) (model.Account, error)
 	// EndIncident tells this node's dispatcher that a webhook has passed a test. It may be nil.
@@ -126,6 +130,7 @@ func New(o Options) *Service {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+	o.IdempotencyWindow = cmp.Or(o.IdempotencyWindow, 24*time.Hour)
 	s := &Service{o: o, searchers: model.NewTurns(1)}
 	s.follower.o, s.follower.peers = &s.o, map[string]*followed{}
 	return s
@@ -143,6 +148,7 @@ func (s *Service) Handlers() map[string]Handler {
 		methodScan:         Answer(s.serveScan),
 		methodFind:         Answer(s.serveFind),
 		methodGaps:         Answer(s.o.serveGaps),
+		methodOccurrence:   Answer(s.o.serveOccurrence),
 		methodTail:         Answer(s.serveTail),
 		methodStats:        Answer(s.serveStats),
 		methodActivity:     Answer(s.serveActivity),

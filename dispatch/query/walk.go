@@ -26,8 +26,29 @@ type walk struct {
 	s   *Service // without the nodes that were given up on
 	job event.ReplayJob
 	// at is the place of the last event that the job has dealt with; zero: none.
-	at         event.Ref
-	incomplete bool
+	at      event.Ref
+	catchUp *catchUp      // nil: the job resends
+	grace   time.Duration // for nodes that are needed and do not answer
+	lacks   event.Coverage
+}
+
+// begin prepares the walk of a catch-up, and does nothing for other jobs.
+func (w *walk) begin(ctx context.Context) (err error) {
+	f := &w.job.Filter
+	if !f.CatchesUp() {
+		return nil
+	}
+	from := f.From
+	if w.at.AcceptedAt.After(from) {
+		from = w.at.AcceptedAt
+	}
+	for _, g := range w.s.coverage(ctx, w.job.Account, &event.Filter{Status: event.OnlyUnmatched, From: from, To: f.To}).Gaps {
+		if g.Horizon() {
+			w.lacks.Add(event.Gap{Reason: event.GapUnmatchedExpired, To: g.To})
+		}
+	}
+	w.catchUp, err = newCatchUp(&w.s.o, &w.job)
+	return err
 }
 
 // stretch is the events accepted after one instant, up to and including another. Zero
@@ -52,7 +73,11 @@ func (w *walk) survey(ctx context.Context) (all []stretch, deliveries int, err e
 		}
 		for i := range page.Records {
 			rec := &page.Records[i]
-			n := len(w.selected(rec))
+			ids, err := w.selected(ctx, rec)
+			if err != nil {
+				return all, deliveries, err
+			}
+			n := len(ids)
 			if deliveries += n; rec.AcceptedAt.After(x.after) {
 				x.deliveries += n
 			} else {
@@ -81,7 +106,12 @@ func (w *walk) read(ctx context.Context, x stretch) (found []match, err error) {
 		}
 		for i := range page.Records {
 			rec := &page.Records[i]
-			if ids := w.selected(rec); len(ids) > 0 && rec.AcceptedAt.After(x.after) {
+			if !rec.AcceptedAt.After(x.after) {
+				continue
+			}
+			if ids, err := w.selected(ctx, rec); err != nil {
+				return nil, err
+			} else if len(ids) > 0 {
 				found = append(found, match{w.placeOf(rec), rec.ID, ids})
 			}
 		}
@@ -118,7 +148,7 @@ func (w *walk) placeOf(rec *event.Record) event.Ref {
 	first := ""
 	for i := range rec.Deliveries {
 		id := rec.Deliveries[i].DeliveryID
-		if _, rises := timeInID(id); rises && (first == "" || id < first) {
+		if _, rises := timeInID(id); rises && !caughtUp(id) && (first == "" || id < first) {
 			first = id
 		}
 	}
@@ -126,17 +156,24 @@ func (w *walk) placeOf(rec *event.Record) event.Ref {
 }
 
 // selected returns the deliveries of an event that the job still has to deal with.
-func (w *walk) selected(rec *event.Record) (ids []string) {
+func (w *walk) selected(ctx context.Context, rec *event.Record) (ids []string, _ error) {
 	if w.at != (event.Ref{}) && !w.at.After(w.placeOf(rec)) {
-		return nil
+		return nil, nil
+	}
+	if w.catchUp != nil {
+		e, err := w.catchUp.missed(ctx, w, rec)
+		for _, x := range e.Copies {
+			ids = append(ids, x.Target.DeliveryID)
+		}
+		return ids, err
 	}
 	f := &w.job.Filter
 	for i := range rec.Deliveries {
-		if d := &rec.Deliveries[i]; f.Status.Includes(d.Status) && (f.ProfileID == "" || f.ProfileID == d.ProfileID) {
+		if d := &rec.Deliveries[i]; !rec.Erased && d.SelectedBy(f.Status) && (f.ProfileID == "" || f.ProfileID == d.ProfileID) {
 			ids = append(ids, d.DeliveryID)
 		}
 	}
-	return ids
+	return ids, nil
 }
 
 // page searches the events that were accepted between the job's position and its start.
@@ -149,31 +186,61 @@ func (w *walk) page(ctx context.Context, after event.Ref) (page event.Page, err 
 	if w.at.AcceptedAt.After(f.From) {
 		f.From = w.at.AcceptedAt
 	}
-	if of.Status != event.StatusAny && of.Status != event.StatusUndelivered {
+	switch {
+	case of.CatchesUp():
+		f.ProfileID = ""
+	case of.Status == event.StatusPending, of.Status == event.StatusRetrying: // the history may lack the end of a delivered one
 		f.Status = of.Status
 	}
-	err = w.insist(ctx, func() ([]string, error) {
+	err = w.insist(ctx, func() (event.Coverage, []string, error) {
 		page, err = w.s.Search(ctx, w.job.Account, f, after, walkPage)
-		return page.Unreachable, err
+		return page.Coverage, page.Unreachable, err
 	})
 	return page, err
 }
 
-// insist repeats a question until all nodes answer, or absenceGrace is over for those that
-// do not. What is undelivered is replicated, so a job for that alone waits for nobody.
-//
-// INV query-gaps-named: a job that goes on without a node's history says so.
-func (w *walk) insist(ctx context.Context, ask func() (unreachable []string, err error)) error {
-	needsHistory := w.job.Filter.Status.Includes(event.StatusDelivered)
+// event gathers an event with its payload. Its Channel is empty if it is gone.
+func (w *walk) event(ctx context.Context, id string) (rec event.Record, err error) {
+	err = w.insist(ctx, func() (event.Coverage, []string, error) {
+		rec, _, err = w.s.gatherEvent(ctx, w.job.Account, id)
+		return rec.Coverage, rec.Unreachable, err
+	})
+	return rec, err
+}
+
+// insist repeats a question until the nodes that it needs answer, or the grace is over.
+func (w *walk) insist(ctx context.Context, ask func() (c event.Coverage, unreachable []string, err error)) error {
 	for began := time.Now(); ctx.Err() == nil; {
-		switch unreachable, err := ask(); {
-		case err != nil || len(unreachable) == 0:
+		switch c, unreachable, err := ask(); {
+		case err != nil:
 			return err
-		case needsHistory && time.Since(began) < absenceGrace:
+		case ctx.Err() != nil: // the nodes had no time to answer
+		case !c.Away() || len(unreachable) == 0:
+			w.note(c)
+			return nil
+		case w.needsHistory() && time.Since(began) < w.grace:
 			pause(ctx, time.Second)
 		default:
-			w.s, w.incomplete = w.s.without(unreachable), needsHistory
+			w.s = w.s.without(unreachable)
 		}
 	}
 	return model.Errorf(model.CodeUnavailable, "the replay was interrupted").WithCause(context.Cause(ctx))
+}
+
+// needsHistory is false for a job that selects only what is undelivered, which is replicated.
+func (w *walk) needsHistory() bool {
+	return w.job.Filter.CatchesUp() || w.job.Filter.Status.Includes(event.StatusDelivered)
+}
+
+// note records what an answer lacked. A job without a range is for what is kept, however much that is.
+//
+// INV query-gaps-named: a job that goes on without a part of the history says so.
+func (w *walk) note(c event.Coverage) {
+	ranged := !w.job.Filter.From.IsZero() || !w.job.Filter.To.IsZero()
+	for _, g := range c.Gaps {
+		if w.needsHistory() && (ranged || !g.Horizon()) {
+			w.lacks.Add(g)
+		}
+	}
+	w.lacks.HistoryFrom = cmp.Or(c.HistoryFrom, w.lacks.HistoryFrom)
 }

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -20,8 +21,9 @@ const (
 	// walkBackoff the time before a job goes on after an error.
 	walkInterval = 500 * time.Millisecond
 	walkBackoff  = 5 * time.Second
-	// estimateTime is how long matches are counted before a job starts.
+	// Matches are counted for estimateTime before a job starts, and for countTime if only that is asked.
 	estimateTime = time.Second
+	countTime    = 5 * time.Second
 	// A step has a tenth of a second's worth of events, and ends at maxStepBytes of payload.
 	stepsPerSecond = 10
 	maxStepBytes   = 1 << 20
@@ -30,15 +32,40 @@ const (
 
 // startWalk starts a job that walks the list of events. It is kept in one event group.
 func (s *Service) startWalk(ctx context.Context, job event.ReplayJob) (event.ReplayJob, error) {
-	home := s.o.Outbox.Home(job.Account)
-	if s.o.Outbox.Store(home).Level() < model.LevelTwo {
-		return event.ReplayJob{}, outbox.ErrLevelTwo()
+	w := walk{s: s, job: job}
+	n, err := w.count(ctx, estimateTime)
+	if err != nil {
+		return event.ReplayJob{}, err
 	}
-	job.CreatedAt = s.o.Now()
-	estimate, cancel := context.WithTimeout(ctx, estimateTime)
+	w.job.Total = n.Count // its first step corrects the total
+	return s.job(ctx, s.o.Outbox.Home(job.Account), &outbox.StartReplay{At: s.o.Now(), Job: w.job})
+}
+
+// count checks that the job can start, and counts its deliveries for a while.
+func (w *walk) count(ctx context.Context, most time.Duration) (n event.ReplayCount, err error) {
+	o := &w.s.o
+	switch level := o.Outbox.Store(o.Outbox.Home(w.job.Account)).Level(); {
+	case level < model.LevelThree && w.job.Filter.CatchesUp():
+		return n, outbox.ErrCatchUpLevel()
+	case level < model.LevelTwo:
+		return n, outbox.ErrLevelTwo()
+	}
+	w.job.CreatedAt = o.Now()
+	ctx, cancel := context.WithTimeout(ctx, most)
 	defer cancel()
-	_, job.Total, _ = (&walk{s: s, job: job}).survey(estimate) // its first step corrects the total
-	return s.job(ctx, home, &outbox.StartReplay{At: s.o.Now(), Job: job})
+	if err = w.begin(ctx); err == nil && w.catchUp != nil {
+		err = w.catchUp.pin(&w.job)
+	}
+	if err != nil {
+		return n, err
+	}
+	if _, n.Count, err = w.survey(ctx); err != nil && ctx.Err() == nil {
+		return n, err
+	}
+	if n.More, n.Coverage = err != nil, w.lacks; w.catchUp != nil {
+		n.AlreadySent = w.catchUp.had
+	}
+	return n, nil
 }
 
 // RunReplays drives the jobs of an event group that select more than dead letters, until
@@ -49,7 +76,7 @@ func (s *Service) RunReplays(ctx context.Context, group int, log hclog.Logger) {
 	running := map[string]context.CancelFunc{}
 	for ok := true; ok; ok = pause(ctx, walkInterval) {
 		jobs := slices.DeleteFunc(s.o.Outbox.Store(group).RunningReplays(), func(j event.ReplayJob) bool {
-			return !j.Filter.Walks() || s.account(j.Account).disabled // it goes on from its position
+			return !j.Filter.Walks() || s.account(j.Account).disabled || mustWait(&s.o, group, &j) // it goes on from its position
 		})
 		for id, cancel := range running {
 			if !slices.ContainsFunc(jobs, func(j event.ReplayJob) bool { return j.ID == id }) {
@@ -70,8 +97,11 @@ func (s *Service) RunReplays(ctx context.Context, group int, log hclog.Logger) {
 // drive runs a job to its end; after an error again from its replicated position.
 func (s *Service) drive(ctx context.Context, group int, job event.ReplayJob, log hclog.Logger) {
 	for logged := false; ; logged = true {
-		r := runner{walk: walk{s: s, job: job, at: s.o.Outbox.Store(group).ReplayPosition(job.Account, job.ID)}, group: group}
+		r := runner{walk: walk{s: s, job: job, grace: absenceGrace, at: s.o.Outbox.Store(group).ReplayPosition(job.Account, job.ID)}, group: group}
 		err := r.run(ctx)
+		if why, _ := whyStop(&s.o, &job); err != nil && why != "" { // else the error stands
+			err = r.propose(ctx, &outbox.Resend{Step: outbox.Step{To: r.at, Stop: why}})
+		}
 		if err == nil || !pause(ctx, walkBackoff) {
 			return
 		}
@@ -100,6 +130,9 @@ type step struct {
 }
 
 func (r *runner) run(ctx context.Context) error {
+	if err := cmp.Or(r.running(), r.begin(ctx)); err != nil {
+		return err
+	}
 	stretches, total, err := r.survey(ctx)
 	if err != nil {
 		return err
@@ -124,11 +157,8 @@ func (r *runner) advance(ctx context.Context, found []match) (rest []match, err 
 	began := time.Now()
 	x := step{dead: map[int][]string{}, waiting: map[outbox.LaneKey][]string{}}
 	for len(found) > 0 && x.Step.Replayed < max(1, r.job.Rate/stepsPerSecond) && x.bytes < maxStepBytes {
-		var rec event.Record
-		if err := r.insist(ctx, func() ([]string, error) {
-			rec, _, err = r.s.gatherEvent(ctx, r.job.Account, found[0].eventID)
-			return rec.Unreachable, err
-		}); err != nil {
+		rec, err := r.event(ctx, found[0].eventID)
+		if err != nil {
 			return nil, err
 		}
 		ds := slices.DeleteFunc(slices.Clone(rec.Deliveries), func(d event.Delivery) bool { return !slices.Contains(found[0].deliveryIDs, d.DeliveryID) })
@@ -143,7 +173,12 @@ func (r *runner) advance(ctx context.Context, found []match) (rest []match, err 
 			pause(ctx, walkInterval)
 			return found, context.Cause(ctx)
 		}
-		if err := r.add(&x, &rec, ds); err != nil {
+		if r.catchUp != nil {
+			err = r.addNew(ctx, &x, &rec, found[0].place.AcceptedAt)
+		} else {
+			err = r.add(&x, &rec, ds)
+		}
+		if err != nil {
 			return nil, err
 		}
 		r.left -= len(found[0].deliveryIDs)
@@ -152,6 +187,9 @@ func (r *runner) advance(ctx context.Context, found []match) (rest []match, err 
 	for len(x.Events) > 0 && r.s.o.Room(r.job.Account) != nil {
 		if !pause(ctx, walkBackoff) {
 			return nil, context.Cause(ctx)
+		}
+		if err := r.running(); err != nil {
+			return nil, err
 		}
 	}
 	if err := r.commit(ctx, &x); err != nil {
@@ -177,7 +215,7 @@ func (r *runner) add(x *step, rec *event.Record, ds []event.Delivery) error {
 		case ok && !d.Status.Final():
 			k := laneOf(rec.Account, &held.Target)
 			x.waiting[k] = append(x.waiting[k], held.ID)
-		case !d.Status.Final() || !r.job.Filter.Status.Includes(d.Status):
+		case !d.Status.Final() || !d.SelectedBy(r.job.Filter.Status):
 			continue // it was delivered meanwhile
 		default:
 			if err := r.s.addCopy(&e, rec, d); model.CodeOf(err) == model.CodeConflict {
@@ -196,14 +234,34 @@ func (r *runner) add(x *step, rec *event.Record, ds []event.Delivery) error {
 	return nil
 }
 
+// addNew puts the delivery that a catch-up makes of an event into a step, if it still needs one.
+func (r *runner) addNew(ctx context.Context, x *step, rec *event.Record, at time.Time) error {
+	rec.AcceptedAt = at
+	e, err := r.catchUp.missed(ctx, &r.walk, rec)
+	if len(e.Copies) > 0 && len(e.Event.Payload) > 0 {
+		x.Events, x.bytes, x.CatchUp = append(x.Events, e), x.bytes+len(e.Event.Payload), r.s.o.IdempotencyWindow
+		x.Step.Replayed++
+	}
+	return err
+}
+
+// running returns an error if the job has ended, or must.
+func (r *runner) running() error {
+	why, err := whyStop(&r.s.o, &r.job)
+	if job, gone := r.s.o.Outbox.Store(r.group).ReplayJob(r.job.Account, r.job.ID); why != "" || gone != nil || job.State != event.ReplayRunning {
+		return model.Errorf(model.CodeConflict, "the replay has ended")
+	}
+	return err
+}
+
 // commit proposes a step. The job's position moves with the last command, which has the
 // copies; the others can be repeated without harm.
 func (r *runner) commit(ctx context.Context, x *step) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	s, account := r.s, r.job.Account
-	if job, err := s.o.Outbox.Store(r.group).ReplayJob(account, r.job.ID); err != nil || job.State != event.ReplayRunning {
-		return model.Errorf(model.CodeConflict, "the replay has ended")
+	if err := r.running(); err != nil {
+		return err
 	}
 	for group := range s.o.Outbox.Of(account) {
 		if ids := x.dead[group]; len(ids) > 0 {
@@ -217,12 +275,9 @@ func (r *runner) commit(ctx context.Context, x *step) error {
 			return err
 		}
 	}
-	x.At, x.Account = s.o.Now(), account
-	x.Step.JobID, x.Step.From, x.Step.Left, x.Step.Incomplete = r.job.ID, r.at, max(0, r.left), r.incomplete
-	if _, err := s.propose(ctx, r.group, &x.Resend); err != nil {
+	if err := r.propose(ctx, &x.Resend); err != nil {
 		return err
 	}
-	r.at = x.Step.To
 	if err := r.noteAhead(x.Events); err != nil {
 		return err
 	}
@@ -230,5 +285,21 @@ func (r *runner) commit(ctx context.Context, x *step) error {
 		r.woken = true
 		s.wake(ctx, account, x.first)
 	}
+	return nil
+}
+
+// propose completes the last command of a step, and moves the job's position.
+func (r *runner) propose(ctx context.Context, c *outbox.Resend) error {
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	c.At, c.Account = r.s.o.Now(), r.job.Account
+	c.Step.JobID, c.Step.From, c.Step.Left, c.Step.Incomplete = r.job.ID, r.at, max(0, r.left), r.lacks.Incomplete
+	if r.s.o.Outbox.Store(r.group).Level() >= model.LevelThree {
+		c.Step.Gaps = r.lacks.Gaps
+	}
+	if _, err := r.s.propose(ctx, r.group, c); err != nil {
+		return err
+	}
+	r.at = c.Step.To
 	return nil
 }

@@ -113,6 +113,7 @@ func (n *Node) openDelivery() (err error) {
 		Deliveries: n.dispatcher, Attempts: n.attempts, Outbox: n.outboxes,
 		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: eventgroup.AdmitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
 		Attempted: n.attempts, Unmatched: n.unmatched, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
+		IdempotencyWindow: n.cfg.IdempotencyWindow,
 	})
 	close(n.canAsk)
 	if n.publisher, err = publish.New(publish.Options{

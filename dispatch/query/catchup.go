@@ -1,0 +1,271 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/expr"
+	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/partition"
+	"example.com/belfry/fsm/model"
+)
+
+const (
+	// catchUpVersion is the UUID version of the ids that a catch-up gives its deliveries.
+	catchUpVersion = 8
+	// reuseAfter is how long after the event that a record shows another with its id can be
+	// accepted, at the earliest.
+	reuseAfter = time.Second
+)
+
+// catchUp decides which events a subscription has missed, and makes their deliveries.
+type catchUp struct {
+	account string // its EventName
+	sub     model.Subscription
+	profile model.Profile
+	table   *index.Table // of sub alone
+	// founded is when the account was created, if its events may share their name with those of a
+	// deleted one, as under release 0.1.
+	founded time.Time
+	had     int // matching events that the profile has a delivery of
+}
+
+// newCatchUp reads the subscription of a job as it is now. CodeNotFound: there is none.
+func newCatchUp(o *Options, job *event.ReplayJob) (c *catchUp, err error) {
+	c = &catchUp{account: job.Account}
+	id := model.AccountOf(job.Account)
+	if c.sub, err = o.Subscription(id, job.Filter.Channel, job.Filter.SubscriptionID); err != nil {
+		return nil, err
+	}
+	if c.profile, err = o.Profile(job.Account, c.sub.ProfileID); err != nil {
+		return nil, err
+	}
+	if o.Account != nil {
+		a, err := o.Account(id)
+		if err != nil {
+			return nil, err
+		}
+		if a.Generation == 0 {
+			c.founded = a.CreatedAt
+		}
+	}
+	c.table = index.Only(&c.sub)
+	return c, nil
+}
+
+// pin ties a job that is about to start to the subscription as it is.
+func (c *catchUp) pin(job *event.ReplayJob) error {
+	if c.profile.Disabled {
+		return model.Errorf(model.CodeConflict, "the profile %q is disabled: enable it first", c.profile.ID)
+	}
+	job.Filter.ProfileID, job.ConfigIndex = c.profile.ID, c.sub.UpdatedIndex
+	return nil
+}
+
+// whyStop returns why a catch-up must end; empty: it goes on, or the job is none.
+//
+// INV query-catch-up-as-confirmed: a catch-up sends only for the subscription as it was at the start.
+func whyStop(o *Options, job *event.ReplayJob) (string, error) {
+	if !job.Filter.CatchesUp() {
+		return "", nil
+	}
+	switch sub, err := o.Subscription(model.AccountOf(job.Account), job.Filter.Channel, job.Filter.SubscriptionID); {
+	case model.CodeOf(err) == model.CodeNotFound, err == nil && sub.CreatedIndex > job.ConfigIndex:
+		return "the subscription was deleted", nil
+	case err != nil:
+		return "", err
+	case sub.UpdatedIndex != job.ConfigIndex:
+		return "the subscription was changed: start another catch-up to send the remaining events", nil
+	}
+	return "", nil
+}
+
+// mustWait reports whether a job of an event group is a catch-up that cannot go on now.
+func mustWait(o *Options, group int, job *event.ReplayJob) bool {
+	if !job.Filter.CatchesUp() {
+		return false
+	}
+	if o.Index.ConfigIndex() < job.ConfigIndex { // this node may not know the subscription yet
+		return true
+	}
+	if why, _ := whyStop(o, job); why != "" { // the run reports an error
+		return false
+	}
+	if p, err := o.Profile(job.Account, job.Filter.ProfileID); err == nil && p.Disabled {
+		return true
+	}
+	// Each group remembers only the deliveries that were made in it.
+	for g, store := range o.Outbox.Of(job.Account) {
+		if g < group && slices.ContainsFunc(store.Replays(job.Account), func(j event.ReplayJob) bool {
+			return j.State == event.ReplayRunning && j.Filter.CatchesUp() && j.Filter.ProfileID == job.Filter.ProfileID
+		}) {
+			return true
+		}
+	}
+	return false
+}
+
+// missed returns an event of the list with the one delivery that it needs, or with none. listed
+// has the time of its place, and may lack its payload.
+func (c *catchUp) missed(ctx context.Context, w *walk, listed *event.Record) (e outbox.ResentEvent, err error) {
+	rec := *listed
+	if rec.AcceptedAt.Sub(rec.ReceivedAt) > reuseAfter {
+		rec, err = w.occurrence(ctx, &rec)
+	}
+	if bare := len(rec.Payload) == 0 || string(rec.Payload) == "null"; err == nil && bare && c.takes(&rec) && c.table.Filtered(&rec.Event) {
+		rec, err = w.event(ctx, rec.ID)
+		rec.AcceptedAt = listed.AcceptedAt
+	}
+	if err != nil || !c.takes(&rec) {
+		return e, err
+	}
+	filters := index.Filters{Work: w.s.o.Processors.Begin(ctx, c.account, expr.ForPeople)}
+	matches := len(c.table.MatchWith(nil, &rec.Event, &filters)) > 0
+	if err := filters.Work.End(); err != nil || !matches {
+		return e, err
+	}
+	t := outbox.Target{ProfileID: c.profile.ID, SubscriptionIDs: []string{c.sub.ID}}
+	t.Partition = partition.Of(c.account, t.Destination())
+	if t.DeliveryID, err = c.nextID(&w.s.o, &rec); err != nil || t.DeliveryID == "" {
+		c.had++
+		return e, err
+	}
+	if len(rec.Deliveries) == 0 { // no outbox has seen it
+		rec.Counted = !rec.Declared && event.HasCounts(rec.Channel, rec.Name)
+	}
+	return outbox.ResentEvent{Event: rec.Event, AcceptedAt: rec.AcceptedAt, ConfigIndex: c.sub.UpdatedIndex, Copies: []outbox.Copy{{Target: t}}}, nil
+}
+
+// takes reports whether an event is one that subscriptions can get.
+func (c *catchUp) takes(rec *event.Record) bool {
+	ownURL := rec.Webhook != nil && rec.Webhook.URL != ""
+	return rec.Channel != "" && !rec.Erased && !rec.Suppressed() && !ownURL && !rec.AcceptedAt.Before(c.founded)
+}
+
+// nextID returns the id of the delivery that an event needs; empty: the profile has one. Every job
+// arrives at the same id, so the outbox can refuse what the history does not know yet.
+//
+// INV query-catch-up-once: a profile gets no second delivery of an event while one is pending,
+// delivered or can be replayed.
+func (c *catchUp) nextID(o *Options, rec *event.Record) (string, error) {
+	for i := range rec.Deliveries {
+		if has, err := c.has(o, rec, &rec.Deliveries[i]); has || err != nil {
+			return "", err
+		}
+	}
+	for n := 0; ; n++ {
+		switch id := catchUpID(&rec.Event, &c.profile, n); {
+		case deliveryOf(rec, id) != nil: // it came to nothing
+		case o.Outbox.CaughtUp(c.account, id):
+			return "", nil
+		default:
+			return id, nil
+		}
+	}
+}
+
+// has reports whether a delivery has brought its event to the profile, or still can. A deleted
+// profile with the same id is another one.
+func (c *catchUp) has(o *Options, rec *event.Record, d *event.Delivery) (bool, error) {
+	if d.ProfileID != c.profile.ID {
+		return false, nil
+	}
+	if held, ok, err := o.Outbox.Delivery(c.account, d.DeliveryID); ok || err != nil {
+		return ok && o.Deliveries.Orphaned(&held) == "", err
+	}
+	if !d.Status.Final() { // it has ended this moment
+		return true, nil
+	}
+	last := rec.AcceptedAt
+	if n := len(d.Attempts); n > 0 && d.Attempts[n-1].At.After(last) {
+		last = d.Attempts[n-1].At
+	}
+	ours := !c.profile.CreatedAt.After(last) || d.DeliveryID == catchUpID(&rec.Event, &c.profile, 0)
+	return ours && d.SelectedBy(event.StatusDelivered), nil
+}
+
+// catchUpID is the id of the n-th delivery that catch-ups make of an event for a profile. Like
+// the id of any delivery, it begins with the time of its event.
+func catchUpID(e *event.Event, p *model.Profile, n int) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %d %d", e.Account, e.ID, e.ReceivedAt.UnixNano(), p.ID, p.CreatedIndex, n))
+	var id uuid.UUID
+	binary.BigEndian.PutUint64(id[:], uint64(e.ReceivedAt.UnixMilli())<<16) //nolint:gosec // after 1970
+	copy(id[6:], sum[:])
+	id[6], id[8] = id[6]&0x0f|catchUpVersion<<4, id[8]&0x3f|0x80
+	return id.String()
+}
+
+// caughtUp reports whether a catch-up made a delivery.
+func caughtUp(deliveryID string) bool {
+	id, err := uuid.Parse(deliveryID)
+	return err == nil && id.Version() == catchUpVersion
+}
+
+// meantAt is a time at which the profile and the subscriptions of a delivery existed. Those of
+// a catch-up may be younger than the event, and were checked before its first attempt.
+func meantAt(rec *event.Record, d *event.Delivery) time.Time {
+	if len(d.Attempts) > 0 && caughtUp(d.DeliveryID) {
+		return d.Attempts[0].At
+	}
+	return rec.AcceptedAt
+}
+
+// occurrence returns the event that was accepted at the time of listed, if that shows an earlier one
+// with its id. Its Channel is empty if it only repeats that one, or is gone.
+func (w *walk) occurrence(ctx context.Context, listed *event.Record) (rec event.Record, err error) {
+	x := occurrenceQuery{w.job.Account, event.Ref{AcceptedAt: listed.AcceptedAt, EventID: listed.ID}}
+	if rec, err = w.s.o.serveOccurrence(ctx, x); err != nil {
+		return rec, err
+	}
+	q := w.s.inquiry()
+	ask(ctx, q, methodOccurrence, x, func(other event.Record) { mergeRecord(&rec, other) })
+	w.note(q.absence())
+	if rec.ReceivedAt.Equal(listed.ReceivedAt) { // it took long to be accepted
+		return *listed, nil
+	}
+	shown, err := w.event(ctx, listed.ID)
+	if err != nil || event.Identity(&shown.Event) == event.Identity(&rec.Event) {
+		return event.Record{}, err
+	}
+	rec.AcceptedAt = listed.AcceptedAt
+	rec.Deliveries = slices.DeleteFunc(slices.Clone(shown.Deliveries), func(d event.Delivery) bool { return deliveryOf(&rec, d.DeliveryID) == nil })
+	return rec, nil
+}
+
+type occurrenceQuery struct {
+	Account string    `json:"account"`
+	At      event.Ref `json:"at"`
+}
+
+// dated is what a log can do besides, if it is an attemptlog.Log.
+type dated interface {
+	LookupAt(account, eventID string, acceptedAt time.Time) (event.Record, bool, error)
+}
+
+// serveOccurrence answers methodOccurrence. Of deliveries in the outbox it tells only the ids.
+func (o *Options) serveOccurrence(_ context.Context, q occurrenceQuery) (rec event.Record, _ error) {
+	held, err := o.Outbox.Event(q.Account, q.At.EventID)
+	for i := range held {
+		if held[i].AcceptedAt.Equal(q.At.AcceptedAt) {
+			rec.Event, rec.Deliveries = held[i].Event, append(rec.Deliveries, event.Delivery{DeliveryID: held[i].ID})
+		}
+	}
+	for _, log := range []Attempts{o.Attempts, o.Unmatched} {
+		if log, ok := log.(dated); ok {
+			logged, _, failed := log.LookupAt(q.Account, q.At.EventID, q.At.AcceptedAt)
+			mergeRecord(&rec, logged)
+			err = cmp.Or(err, failed)
+		}
+	}
+	rec.Account, rec.ID = q.Account, q.At.EventID
+	return rec, err
+}
