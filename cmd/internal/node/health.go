@@ -20,7 +20,7 @@ func (n *Node) serveFleet(ready, warnings []api.Check) *fleet.Fleet {
 			return api.NodeHealth{
 				Version: n.version, StartedAt: n.began.UTC(), UptimeSeconds: time.Since(n.began).Seconds(),
 				Partitions: n.ownership.Owned(n.cfg.NodeID), Disk: disk.Health(ctx), Groups: fleet.GroupsHealth(n.cluster.Health(), time.Now()),
-				Draining: n.cluster.Drained(), Certificates: n.certificates.Health(), Kept: n.retention().Health(),
+				Draining: n.cluster.Drained(), Certificates: n.certificates.Health(), Kept: n.retention().Health(), History: n.members.copies.Health(),
 			}
 		},
 	})

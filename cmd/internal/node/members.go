@@ -7,6 +7,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/cluster"
+	"example.com/belfry/cmd/internal/node/internal/historycopy"
 	"example.com/belfry/cmd/internal/node/internal/observe"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/fsm/model"
@@ -17,6 +18,7 @@ import (
 type members struct {
 	cluster *cluster.Node
 	table   *observe.Ownership
+	copies  *historycopy.Copies
 }
 
 var (
@@ -75,6 +77,9 @@ func (m members) TransferLeadership(ctx context.Context) error {
 
 // RemoveNode removes a node from the cluster.
 func (m members) RemoveNode(ctx context.Context, nodeID string) error {
+	if err := m.copies.CheckRemoval(ctx, nodeID); err != nil {
+		return err
+	}
 	return m.cluster.RemoveNode(ctx, nodeID)
 }
 

@@ -95,7 +95,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 	if err := n.cluster.Superseded(ctx); err != nil {
 		return err
 	}
-	n.members = members{n.cluster, n.ownership}
+	n.members = members{n.cluster, n.ownership, n.newCopies()}
 	group := n.cluster.Group(groupConfig)
 	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: keyring.Proposer{Next: consistency.Proposer{Group: group, Cluster: n.cluster}, Keys: n.keys}, Sealer: n.keys.Sealer(), Store: n.store, Now: n.cluster.Now, CatchUp: group.Linearize})
 	duty, err := partition.NewDuty(partition.DutyOptions{
@@ -109,5 +109,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 	n.cluster.AddDuty(groupConfig, keyring.Rewrapper{Keys: n.keys, Writer: n.writer, Logger: n.log})
 	n.addUpkeep()
 	n.run("cluster", n.cluster.Run)
+	// It stops after all that records history and before the cluster, so it can send the last records.
+	n.run("copies of the history", n.members.copies.Run)
 	return nil
 }

@@ -1,0 +1,237 @@
+package historycopy
+
+import (
+	"context"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"example.com/belfry/cmd/internal/node/internal/job"
+	"example.com/belfry/dispatch/attemptlog"
+	"example.com/belfry/dispatch/event"
+)
+
+// peer is another member, as one copier knows it.
+type peer struct {
+	Member
+	holdings
+	held stamp  // the revision of the holdings
+	seq  uint64 // of the newest report taken
+
+	acked     stamp  // the revision that it has of this node's holdings
+	told      uint64 // copier.changes at the last exchange that succeeded
+	asked     time.Time
+	asking    bool
+	reachable bool
+	refused   time.Time // it gets no chunk before this time
+	refusal   string    // why, so that it is logged once
+}
+
+// copier keeps the segments of one log on two nodes.
+type copier struct {
+	o       *Options
+	source  Source
+	logger  hclog.Logger
+	metrics *metrics
+	calls   sync.WaitGroup // exchanges in the background
+
+	looking sync.Mutex // keeps an older list of segments from replacing a newer one
+
+	mu      sync.Mutex
+	self    holdings
+	losses  []attemptlog.Loss
+	stamp   stamp
+	changes uint64 // counts all that a report would say differently
+	seq     uint64
+	said    int64 // the uncopied bytes that changes has counted
+	stalled bool  // the newest records could not be sent
+	peers   map[string]*peer
+	former  []former
+	settled time.Time // when the last former log was settled
+	dirty   bool      // the ledger is to be saved
+}
+
+func newCopier(o *Options, s Source, m *metrics) *copier {
+	c := &copier{o: o, source: s, logger: o.Logger.With("log", s.Name), metrics: m, peers: map[string]*peer{}, stamp: stamp{Boot: rand.Uint64()}} //nolint:gosec // it only tells starts apart
+	c.load()
+	return c
+}
+
+// run copies until ctx ends, and then sends what is left.
+func (c *copier) run(ctx context.Context) {
+	for !c.o.Enabled() {
+		if !job.Sleep(ctx, streamEvery) {
+			return
+		}
+	}
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		var saved time.Time
+		_ = job.Every(ctx, repairEvery, func() error {
+			c.lookAtGaps()
+			c.repair(ctx)
+			if time.Since(saved) >= saveEvery && c.save() {
+				saved = time.Now()
+			}
+			return nil
+		})
+	})
+	_ = job.Every(ctx, streamEvery, func() error {
+		c.look()
+		c.stream(ctx)
+		c.tell(ctx)
+		return nil
+	})
+	wg.Wait()
+	c.calls.Wait()
+	c.leave(context.WithoutCancel(ctx))
+}
+
+// leave sends all that only this node has, without a pace, and tells the others.
+func (c *copier) leave(ctx context.Context) {
+	defer c.save()
+	if !c.hasPeers() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
+	defer cancel()
+	if err := c.source.Log.Sync(); err != nil {
+		c.logger.Warn("cannot write the last history records", "error", err)
+	}
+	c.lookAtGaps()
+	c.refresh(ctx)
+	for _, s := range c.wanted(func(segment) bool { return true }) {
+		c.ship(ctx, s, false)
+	}
+	c.mu.Lock()
+	c.stalled = true // what is not copied now stays so
+	c.mu.Unlock()
+	c.refresh(ctx)
+	if left := c.wanted(func(segment) bool { return true }); len(left) > 0 {
+		c.logger.Warn("stopping with history that no other node has; keep this node's data directory", "bytes", left.bytes())
+	}
+}
+
+func (c *copier) hasPeers() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.peers) > 0
+}
+
+// look brings the members and this node's holdings up to date.
+func (c *copier) look() {
+	c.looking.Lock()
+	defer c.looking.Unlock()
+	members, id, listed := c.o.Members(), c.source.Log.ID(), c.source.Log.Segments()
+	have := make(segments, len(listed))
+	for i, s := range listed {
+		have[i] = segmentOf(s)
+	}
+	have = sorted(have)
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.setMembers(members)
+	if id != c.self.LogID {
+		c.retire(c.self)
+		c.self = holdings{LogID: id}
+		c.revise()
+	}
+	// INV historycopy-no-ping-pong: what the log has removed stays listed while another node has it.
+	var trimmed segments
+	for _, s := range c.self.Segments {
+		if s.To != 0 && (s.Sealed || s.Own) && !s.Damaged && len(have.of(s.ID)) == 0 && c.heldElsewhere(s.ID) {
+			trimmed = append(trimmed, s.trimmed())
+		}
+	}
+	if len(trimmed) > 0 {
+		have = slices.Compact(sorted(have, trimmed))
+	}
+	c.setSegments(have)
+}
+
+// setSegments replaces this node's list. c.mu is held.
+func (c *copier) setSegments(have segments) {
+	if slices.Equal(have, c.self.Segments) {
+		return
+	}
+	c.changes++
+	if len(have) != len(c.self.Segments) || !slices.Equal(have.sealed(), c.self.Segments.sealed()) {
+		c.revise()
+	}
+	c.self.Segments = have
+}
+
+// revise notes a change that only a full report tells. c.mu is held.
+func (c *copier) revise() {
+	c.stamp.Revision++
+	c.changes++
+	c.dirty = true
+}
+
+// heldElsewhere reports whether another node has records of a segment, or may still be looking
+// for them because a log is gone. c.mu is held.
+func (c *copier) heldElsewhere(id uint64) bool {
+	for _, p := range c.peers {
+		if slices.ContainsFunc(p.Segments.of(id), segment.readable) {
+			return true
+		}
+	}
+	return len(c.former) > 0 || time.Since(c.settled) < 3*settleAfter
+}
+
+// setMembers adds and removes peers. c.mu is held.
+func (c *copier) setMembers(members []Member) {
+	for id, p := range c.peers {
+		if !slices.ContainsFunc(members, func(m Member) bool { return m.NodeID == id }) {
+			c.retire(p.holdings)
+			delete(c.peers, id)
+		}
+	}
+	for _, m := range members {
+		if c.peers[m.NodeID] == nil {
+			c.peers[m.NodeID] = &peer{}
+		}
+		c.peers[m.NodeID].Member = m
+	}
+}
+
+// lookAtGaps notes what the log knows to be missing.
+func (c *copier) lookAtGaps() {
+	losses := c.source.Log.Losses()
+	migrating := slices.ContainsFunc(c.source.Log.Gaps(event.AnyAccount), func(g event.Gap) bool { return g.Reason == event.GapMigrating })
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if migrating != c.self.Migrating || !reflect.DeepEqual(losses, c.losses) {
+		c.self.Migrating, c.losses = migrating, losses
+		c.revise()
+	}
+}
+
+// covered reports whether another member has the records of s, be it reachable or not. c.mu is held.
+func (c *copier) covered(s segment) bool {
+	for _, p := range c.peers {
+		if p.Segments.covers(s) {
+			return true
+		}
+	}
+	return false
+}
+
+// uncopied returns the bytes of the segments that only this node has, apart from those that
+// are being streamed. c.mu is held.
+func (c *copier) uncopied() int64 {
+	if len(c.peers) == 0 {
+		return 0
+	}
+	return c.self.Segments.best().where(func(s segment) bool { return (c.stalled || !recent(s)) && !c.covered(s) }).bytes()
+}
+
+// recent reports whether a segment is streamed, rather than sent at a bounded pace.
+func recent(s segment) bool {
+	return s.growing() || s.Own && time.Since(time.Unix(0, s.To)).Abs() < recentFor
+}

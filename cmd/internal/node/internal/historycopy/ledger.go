@@ -1,0 +1,170 @@
+package historycopy
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"slices"
+	"time"
+
+	"example.com/belfry/dispatch/attemptlog"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/datafile"
+)
+
+// ledgerFormat is the version of the file.
+const ledgerFormat = 1
+
+// former is what a log held that is gone, with its node or alone.
+type former struct {
+	holdings
+	Gone time.Time `json:"gone"`
+}
+
+// ledger is the file that keeps the holdings through a restart: the nodes that they are
+// about may be away by then, or gone for good.
+type ledger struct {
+	Format int                 `json:"format"`
+	Self   holdings            `json:"self"`
+	Peers  map[string]holdings `json:"peers,omitempty"`
+	Former []former            `json:"former,omitempty"`
+}
+
+// load reads the ledger. Without it, the node learns from the others what they still know.
+func (c *copier) load() {
+	var l ledger
+	b, err := os.ReadFile(c.source.Ledger)
+	if err == nil {
+		err = json.Unmarshal(b, &l)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		c.logger.Warn("cannot read which nodes have which history; asking them again", "file", c.source.Ledger, "error", err)
+	}
+	if err != nil || l.Format != ledgerFormat {
+		return
+	}
+	c.self, c.former = l.Self, l.Former
+	if l.Self.LogID == c.source.Log.ID() { // what has vanished since may be lost, not trimmed
+		c.self.Segments = l.Self.Segments.where(func(s segment) bool { return s.Trimmed })
+	}
+	for id, h := range l.Peers {
+		c.peers[id] = &peer{Member: Member{NodeID: id}, holdings: h}
+	}
+}
+
+// save writes the ledger if it has changed, and reports whether it had.
+func (c *copier) save() bool {
+	c.mu.Lock()
+	l, dirty := ledger{Format: ledgerFormat, Self: c.self, Peers: map[string]holdings{}, Former: slices.Clone(c.former)}, c.dirty
+	for id, p := range c.peers {
+		l.Peers[id] = p.holdings
+	}
+	c.dirty = false
+	c.mu.Unlock()
+	if !dirty {
+		return false
+	}
+	b, err := json.Marshal(l)
+	if err == nil {
+		err = datafile.Write(c.source.Ledger, b)
+	}
+	if err != nil {
+		c.logger.Warn("cannot store which nodes have which history", "file", c.source.Ledger, "error", err)
+	}
+	return true
+}
+
+// retire remembers the holdings of a log that is gone, until settle has looked for them. c.mu is held.
+func (c *copier) retire(h holdings) {
+	if len(h.Segments) > 0 || h.Migrating {
+		c.former, c.dirty = append(c.former, former{h, time.Now()}), true
+	}
+}
+
+// settles reports whether it is time to decide what is lost with the oldest former log. A member
+// that is away may have its segments, so it is waited for unless too many have gone. c.mu is held.
+func (c *copier) settles() bool {
+	if len(c.former) == 0 || time.Since(c.former[0].Gone).Abs() < settleAfter {
+		return false
+	}
+	for _, p := range c.peers {
+		if !p.reachable && len(c.former) <= maxFormer {
+			return false
+		}
+	}
+	return true
+}
+
+func (c *copier) canSettle() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.settles()
+}
+
+// settle records as lost what former logs had and no member has.
+func (c *copier) settle() {
+	c.mu.Lock()
+	if !c.settles() {
+		c.mu.Unlock()
+		return
+	}
+	f := c.former[0]
+	missing := f.missingFrom(c.present(nil))
+	c.mu.Unlock()
+
+	var losses []attemptlog.Loss
+	lose := func(from, to time.Time) {
+		losses = append(losses, attemptlog.Loss{Account: event.AnyAccount, Gap: event.Gap{Reason: event.GapLost, From: from, To: to.UTC()}})
+	}
+	for _, s := range missing {
+		from, to := time.Time{}, time.Unix(0, s.To)
+		if s.Oldest != 0 {
+			from = time.Unix(0, s.Oldest).UTC()
+		}
+		if (s.growing() || s.Damaged) && to.Before(f.Gone) { // it may reach further than was reported
+			to = f.Gone
+		}
+		lose(from, to)
+	}
+	if f.Migrating {
+		lose(time.Time{}, f.Gone)
+	}
+	if len(losses) > 0 {
+		c.source.Log.AddLosses(losses...)
+		c.logger.Error("history is lost, because every node that had it is gone", "segments", len(missing), "bytes", missing.bytes())
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.former, c.settled, c.dirty = c.former[1:], time.Now(), true
+}
+
+// present returns the segments of every member that is not away. c.mu is held.
+func (c *copier) present(away []string) (all []segments) {
+	if !slices.Contains(away, c.o.NodeID) {
+		all = append(all, c.self.Segments)
+	}
+	for id, p := range c.peers {
+		if !slices.Contains(away, id) {
+			all = append(all, p.Segments)
+		}
+	}
+	return all
+}
+
+// whole implements Copies.Whole for one log.
+func (c *copier) whole(away []string) bool {
+	if len(away) > 0 {
+		c.look()
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	present := c.present(away)
+	there := func(h holdings) bool { return h.LogID != "" && !h.Migrating && len(h.missingFrom(present)) == 0 }
+	for _, id := range away {
+		if p := c.peers[id]; p == nil || !there(p.holdings) {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(c.former, func(f former) bool { return !there(f.holdings) })
+}

@@ -1,0 +1,173 @@
+package historycopy
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"example.com/belfry/api"
+	"example.com/belfry/dispatch/attemptlog"
+	"example.com/belfry/dispatch/event"
+)
+
+// stored is a node with the real store.
+type stored struct {
+	*attemptlog.Log
+	dir  string
+	stop func()
+}
+
+func (s *site) open(id, dir string, maxBytes int64) *stored {
+	s.t.Helper()
+	log, err := attemptlog.Open(attemptlog.Options{Path: filepath.Join(dir, "attempts.db"), NodeID: id, MaxBytes: maxBytes})
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(s.t.Context())
+	var wg sync.WaitGroup
+	wg.Go(func() { _ = log.Run(ctx) })
+	n := s.start(id, log, filepath.Join(dir, "holders"))
+	x := &stored{Log: log, dir: dir, stop: func() {
+		n.stop()
+		cancel()
+		wg.Wait()
+		if err := log.Close(); err != nil {
+			s.t.Error(err)
+		}
+	}}
+	s.t.Cleanup(x.stop)
+	return x
+}
+
+// realSite is three nodes with the real store, and the events that they have recorded.
+type realSite struct {
+	*site
+	logs map[string]*stored
+	ids  []string
+}
+
+func simulateStores(t *testing.T, maxBytes int64, test func(t *testing.T, s *realSite)) {
+	t.Helper()
+	simulate(t, 0, func(t *testing.T, s *site) {
+		r := &realSite{site: s, logs: map[string]*stored{}}
+		for _, id := range []string{"n1", "n2", "n3"} {
+			r.logs[id] = s.open(id, t.TempDir(), maxBytes)
+		}
+		pass(2 * time.Second)
+		test(t, r)
+	})
+}
+
+// record has every node record 20 events, ten times a second.
+func (s *realSite) record(times int) {
+	for range times {
+		for _, log := range s.logs {
+			for range 20 {
+				id := "e" + strconv.Itoa(len(s.ids))
+				s.ids = append(s.ids, id)
+				e := &event.Event{Account: "acme", ID: id, Channel: "SMS", Name: "DELIVERY", Payload: json.RawMessage(`{"text":"` + rand.Text() + rand.Text() + `"}`)}
+				log.Record(e, attemptlog.Entry{AcceptedAt: time.Now(), DeliveryID: id, ProfileID: "shop", Status: event.StatusDelivered})
+			}
+		}
+		pass(100 * time.Millisecond)
+	}
+}
+
+// check fails unless each event is on two nodes at least, and no node has a gap.
+func (s *realSite) check() {
+	s.t.Helper()
+	for _, id := range s.ids {
+		found := 0
+		for _, log := range s.logs {
+			if _, ok, err := log.Lookup("acme", id); ok && err == nil {
+				found++
+			}
+		}
+		if found < holders {
+			s.t.Fatalf("event %s of %d is on %d nodes", id, len(s.ids), found)
+		}
+	}
+	for id, log := range s.logs {
+		s.state(id, api.HistoryCopied)
+		if gaps := log.Gaps("acme"); len(gaps) > 0 {
+			s.t.Errorf("%s has the gaps %v", id, gaps)
+		}
+	}
+}
+
+func TestStore_replacedInTurn(t *testing.T) {
+	const maxBytes = 2 << 20
+	simulateStores(t, maxBytes, func(t *testing.T, s *realSite) {
+		s.record(20)
+		pass(2 * streamEvery)
+		s.check()
+		for _, id := range []string{"n1", "n2", "n3"} {
+			s.record(3)
+			s.logs[id].stop()
+			s.logs[id] = s.open(id, t.TempDir(), maxBytes)
+			pass(4 * time.Second)
+			s.check()
+		}
+		pass(2 * time.Hour) // the copies whose origin is gone are sealed
+		s.check()
+	})
+}
+
+func TestStore_damageIsMended(t *testing.T) {
+	simulateStores(t, 0, func(t *testing.T, s *realSite) {
+		s.record(10)
+		pass(2 * time.Hour)
+		n1 := s.logs["n1"]
+		n1.stop()
+		files, _ := filepath.Glob(filepath.Join(n1.dir, "attempts.db"+attemptlog.FolderSuffix, "*-*"))
+		for _, name := range files {
+			b, err := os.ReadFile(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			b[len(b)/4] ^= 0xff
+			if err := os.WriteFile(name, b, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s.logs["n1"] = s.open("n1", n1.dir, 0)
+		for _, id := range s.ids {
+			_, _, _ = s.logs["n1"].Lookup("acme", id) // finds the damage
+		}
+		if len(s.logs["n1"].Gaps("acme")) == 0 {
+			t.Fatalf("no damage was found in %v", files)
+		}
+		pass(time.Minute)
+		s.check()
+	})
+}
+
+func TestStore_fullLogsComeToRest(t *testing.T) {
+	simulateStores(t, 256<<10, func(t *testing.T, s *realSite) {
+		s.record(150)
+		pass(5 * time.Second)
+		if len(s.logs["n1"].Gaps("acme")) == 0 {
+			t.Fatal("the log is not full")
+		}
+		s.logs["n2"].stop()
+		s.logs["n2"] = s.open("n2", t.TempDir(), 256<<10)
+		pass(30 * time.Second)
+		if calls, _ := s.traffic(10 * quietReport); calls > 6*10 {
+			t.Errorf("%d calls in ten idle minutes", calls)
+		}
+		for id, log := range s.logs {
+			s.state(id, api.HistoryCopied)
+			for _, g := range log.Gaps("acme") {
+				if g.Reason != event.GapNoRoom {
+					t.Errorf("%s has the gap %v", id, g)
+				}
+			}
+		}
+	})
+}

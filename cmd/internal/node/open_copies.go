@@ -1,0 +1,37 @@
+package node
+
+import (
+	"path/filepath"
+
+	"example.com/belfry/cmd/internal/node/internal/diskguard"
+	"example.com/belfry/cmd/internal/node/internal/historycopy"
+	"example.com/belfry/fsm/model"
+)
+
+// holdersSuffix makes the name of a log's historycopy.Source.Ledger.
+const holdersSuffix = ".holders"
+
+// newCopies makes the part that copies the history to other nodes, and serves their calls.
+func (n *Node) newCopies() *historycopy.Copies {
+	copies := historycopy.New(historycopy.Options{
+		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Members: members{cluster: n.cluster}.holders,
+		Sources: []historycopy.Source{
+			{Name: "attempts", Log: n.attempts, Ledger: filepath.Join(n.cfg.DataDir, diskguard.AttemptsFile+holdersSuffix)},
+			{Name: "unmatched", Log: n.unmatched, Ledger: filepath.Join(n.cfg.DataDir, diskguard.UnmatchedFile+holdersSuffix)},
+		},
+		Enabled: func() bool { return n.levelInForce() >= model.LevelThree },
+		Logger:  n.log.Named("copies"), Registerer: n.reg,
+	})
+	n.handle(copies.Handlers())
+	return copies
+}
+
+// holders returns the other members, which can hold copies.
+func (m members) holders() (others []historycopy.Member) {
+	for _, x := range m.cluster.Members() {
+		if x.NodeID != m.cluster.NodeID() {
+			others = append(others, historycopy.Member{NodeID: x.NodeID, Live: x.Live, Draining: x.Draining || x.Drained})
+		}
+	}
+	return others
+}
