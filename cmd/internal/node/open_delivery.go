@@ -109,7 +109,7 @@ func (n *Node) openDelivery() (err error) {
 	n.waker.Attach(n.dispatcher)
 	limits := publish.Admission{AccountRate: n.cfg.AccountEventRate, MaxAccountBacklog: n.cfg.MaxAccountBacklog, MaxBacklog: n.cfg.MaxBacklog, Disk: n.disk.Admit}
 	n.questions = query.New(query.Options{
-		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, CatchUp: n.members.catchUpEvents,
+		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents,
 		Deliveries: n.dispatcher, Attempts: n.attempts, Outbox: n.outboxes,
 		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: eventgroup.AdmitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
 		Attempted: n.attempts, Unmatched: n.unmatched, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
