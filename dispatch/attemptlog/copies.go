@@ -37,7 +37,7 @@ type Segment struct {
 	// From and To are when its first and its last record were made, or the last before a
 	// damaged one. A rewrite keeps them. They are zero for a copy that has no block yet.
 	From, To time.Time
-	// Accepted is when its oldest event was accepted; zero until it is sealed.
+	// Accepted is when its oldest event was accepted; zero for a copy until it is sealed.
 	Accepted time.Time
 }
 

@@ -108,6 +108,30 @@ func (l *Log) eraseOne(job *erasing, begun uint64, upto time.Time) (bool, error)
 	return false, nil
 }
 
+// DropUnerased is for a node that may have missed erasures, whose terms are gone. erased is the
+// last one that all members have finished. If this log has not, it removes every segment with an
+// event from before, unless that came from a log that has.
+func (l *Log) DropUnerased(erased time.Time) (err error) {
+	if !l.ledger.erased().Before(erased) {
+		return nil
+	}
+	l.Hide(erased, nil)
+	l.tidyMu.Lock()
+	defer l.tidyMu.Unlock()
+	for _, p := range l.table.all() {
+		if at := instant(erased); p.clean.Load() < at && p.Summary().Oldest < at {
+			err = errors.Join(err, l.evict(p))
+		}
+	}
+	l.old.mu.Lock()
+	defer l.old.mu.Unlock()
+	if err := errors.Join(err, l.old.remove(), l.old.removeAsides(), l.dir.Sync()); err != nil {
+		return fmt.Errorf("attemptlog: %w", err)
+	}
+	l.ledger.change(func(b *book) { b.Erased = erased })
+	return l.ledger.save()
+}
+
 // Covered calls found for the events that an erasure would erase, for some more than once.
 func (l *Log) Covered(ctx context.Context, x *event.Erasure, found func(event.Ref)) error {
 	if err := l.write(); err != nil {

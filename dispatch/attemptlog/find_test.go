@@ -17,7 +17,9 @@ func report(i int) func(*event.Event, *Entry) {
 			`"status":{"groupId":3,"groupName":"DELIVERED","id":5,"name":"DELIVERED_TO_HANDSET","description":"Delivered to the handset"},`+
 			`"error":{"groupId":0,"groupName":"OK","id":0,"name":"NO_ERROR","description":"No Error","permanent":false},`+
 			`"messageId":"m-%d","to":"49155%08d","sentAt":"2026-03-14T08:15:00.000+0000","doneAt":"2026-03-14T08:15:03.250+0000"}`, i, i)
-		e.DeliveryID = fmt.Sprint("d-", i)
+		if e.DeliveryID = fmt.Sprint("d-", i); e.Attempt != nil {
+			e.Attempt.WebhookID = e.DeliveryID
+		}
 	}
 }
 

@@ -29,10 +29,12 @@ const (
 	ledgerFormat = 1
 )
 
-// Loss is a gap that no node can fill.
+// Loss is a gap as nodes pass it on, so that it is still known when they have been replaced.
 type Loss struct {
 	// Account is whose events it concerns; event.AnyAccount or empty: everybody's.
 	Account string `json:"account,omitempty"`
+	// Hash stands for Account in a GapNoRoom: the index of a segment has no names.
+	Hash uint64 `json:"hash,omitempty"`
 	event.Gap
 }
 
@@ -42,7 +44,12 @@ func (l *Log) ID() string { return l.ledger.id }
 // Losses returns those that this log has had or has been told of.
 func (l *Log) Losses() (all []Loss) {
 	l.ledger.add(l.buffer.losses())
-	l.ledger.view(func(b *book) { all = slices.Clone(b.Losses) })
+	l.ledger.view(func(b *book) {
+		all = slices.Clone(b.Losses)
+		for _, account := range slices.Sorted(maps.Keys(b.Cuts)) {
+			all = append(all, Loss{Hash: account, Gap: event.Gap{Reason: event.GapNoRoom, To: timeOf(b.Cuts[account])}})
+		}
+	})
 	return all
 }
 
@@ -53,12 +60,13 @@ func (l *Log) AddLosses(losses ...Loss) { l.ledger.add(losses) }
 //
 // INV attemptlog-gaps-told: every event that was recorded and cannot be found lies in a gap.
 func (l *Log) Gaps(account string) (gaps []event.Gap) {
-	for _, loss := range l.Losses() {
-		if loss.Account == "" || loss.Account == account || account == event.AnyAccount {
-			gaps = append(gaps, loss.Gap)
-		}
-	}
+	l.ledger.add(l.buffer.losses())
 	l.ledger.view(func(b *book) {
+		for _, loss := range b.Losses {
+			if loss.Account == "" || loss.Account == account || account == event.AnyAccount {
+				gaps = append(gaps, loss.Gap)
+			}
+		}
 		cut := max(b.Cuts[everybody], b.Cuts[accountHash(account)])
 		if account == event.AnyAccount && len(b.Cuts) > 0 {
 			cut = slices.Max(slices.Collect(maps.Values(b.Cuts)))
@@ -215,9 +223,13 @@ func (g *ledger) add(losses []Loss) {
 			if loss.Account == event.AnyAccount {
 				loss.Account = ""
 			}
-			if !slices.ContainsFunc(b.Losses, loss.within) {
+			switch {
+			case slices.ContainsFunc(b.Losses, loss.within):
+			case loss.Reason != event.GapNoRoom:
 				b.add(loss)
 				g.dirty = true
+			case instant(loss.To) > b.Cuts[loss.Hash]:
+				b.Cuts[loss.Hash], g.dirty = instant(loss.To), true
 			}
 		}
 	})
@@ -225,7 +237,7 @@ func (g *ledger) add(losses []Loss) {
 
 // within reports whether another loss says it all. What has expired is missing anyway.
 func (l Loss) within(o Loss) bool {
-	return (o.Account == "" || o.Account == l.Account) && !l.From.Before(o.From) && !l.To.After(o.To) && (l.Reason == o.Reason || l.Reason != event.GapExpired)
+	return (o.Account == "" || o.Account == l.Account) && !l.From.Before(o.From) && !l.To.After(o.To) && (l.Reason == o.Reason || o.Reason == event.GapExpired || l.Reason != event.GapExpired && l.Reason != event.GapNoRoom)
 }
 
 func (b *book) add(loss Loss) {

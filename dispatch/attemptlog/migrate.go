@@ -3,10 +3,7 @@ package attemptlog
 import (
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -125,10 +122,5 @@ func (l *Log) finishMigration(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	dir, name := filepath.Split(l.opts.Path)
-	entries, err := os.ReadDir(filepath.Clean(dir))
-	for _, e := range slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), name+asideSuffix) }) {
-		err = errors.Join(err, os.Remove(filepath.Join(dir, e.Name())), datafile.SyncDir(filepath.Clean(dir)))
-	}
-	return err
+	return l.old.removeAsides()
 }

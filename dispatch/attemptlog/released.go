@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -139,6 +141,18 @@ func (r *released) remove() error {
 		return err
 	}
 	return errShut
+}
+
+// removeAsides removes the damaged files that were moved aside.
+func (r *released) removeAsides() error {
+	dir := filepath.Dir(r.opts.Path)
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), filepath.Base(r.opts.Path)+asideSuffix) {
+			err = errors.Join(err, os.Remove(filepath.Join(dir, e.Name())))
+		}
+	}
+	return errors.Join(err, datafile.SyncDir(dir))
 }
 
 func (r *released) shut() (err error) {

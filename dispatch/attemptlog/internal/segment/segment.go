@@ -23,7 +23,7 @@ type Summary struct {
 	// From and To are when its first and last record were made. Whole is To, or when the
 	// last record before a damaged one was. A rewrite keeps all three.
 	From, To, Whole int64
-	// Oldest and Newest bound Key.At. Without an index they are the ends of time.
+	// Oldest and Newest bound Key.At. In a copy without an index they are the ends of time.
 	Oldest, Newest  int64
 	Records, Blocks int
 	Raw             int64 // bytes before compression; only if it is sealed
@@ -38,16 +38,17 @@ type Segment struct {
 	damaged  atomic.Bool
 	indexing sync.Mutex // one catchUp at a time; taken before mu
 
-	mu     sync.RWMutex // guards what follows
-	path   string
-	sum    Summary
-	open   *openIndex   // nil once it is sealed or closed
-	sealed *sealedIndex // nil until it is sealed, and once it is closed
-	file   *os.File     // while it grows
-	parsed int64        // where its last whole frame ends
-	dirty  bool         // written since the last Sync
-	broken bool         // a block of it is lost
-	ended  bool         // its frames lead up to an index
+	mu      sync.RWMutex // guards what follows
+	path    string
+	sum     Summary
+	open    *openIndex   // nil once it is sealed or closed
+	sealed  *sealedIndex // nil until it is sealed, and once it is closed
+	file    *os.File     // while it grows
+	parsed  int64        // where its last whole frame ends
+	dirty   bool         // written since the last Sync
+	broken  bool         // a block of it is lost
+	written bool         // by a Writer, which knows Oldest and Newest
+	ended   bool         // its frames lead up to an index
 }
 
 // Summary returns the present state.
@@ -55,7 +56,7 @@ func (s *Segment) Summary() Summary {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	sum := s.sum
-	if !sum.Sealed {
+	if !sum.Sealed && !s.written {
 		sum.Oldest, sum.Newest = math.MinInt64, math.MaxInt64
 	}
 	return sum

@@ -68,6 +68,7 @@ func (w *Writer) Flush() error {
 		cost := size - x.indexBytes()
 		w.addBlock(w.sum.Size-size, d.count, d.first, d.last)
 		x.add(w.keys, w.values)
+		w.sum.Oldest, w.sum.Newest, w.written = w.oldest, w.newest, true
 		cost += x.indexBytes()
 		for i, k := range w.keys { // accounts pay for a block by their part of it
 			x.weights[k.Account] += cost * int64(w.sizes[i]) / int64(d.size())
