@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -99,7 +100,7 @@ func (r *modelRun) compare(l *Log) (lacking int) {
 				continue
 			}
 			sure = append(sure, want)
-			if got, _ := lookup(r.T, l, account, want.ID); !gocmp.Equal(*want, got) {
+			if got, _ := lookup(r.T, l, account, want.ID); !reflect.DeepEqual(*want, got) {
 				r.Fatalf("%s (-want +got):\n%s", want.ID, gocmp.Diff(*want, got))
 			}
 		}
