@@ -193,9 +193,13 @@ func (s *Store) flushLocked() error {
 		s.captured = s.st.applied
 		s.unwritten = append(s.unwritten, s.st.capture())
 	}
+	tell := witnessed(s)
 	s.mu.Unlock()
 	if len(s.unwritten) == 0 {
 		return nil
+	}
+	if tell {
+		s.opts.Witness.Flushing()
 	}
 	started := time.Now()
 	if err := s.write(s.unwritten); err != nil {

@@ -76,6 +76,7 @@ type Options struct {
 	NoSync     bool
 	Logger     hclog.Logger          // nil: none
 	Registerer prometheus.Registerer // nil: none
+	Witness    Witness               // nil: none
 	Hooks      Hooks
 }
 
@@ -312,6 +313,7 @@ func (s *Store) applyOne(index uint64, c Command) any {
 	}
 	var res any
 	if c != nil {
+		witness(s, c)
 		res = s.st.apply(c)
 	}
 	s.st.applied = index

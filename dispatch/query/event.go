@@ -119,7 +119,7 @@ func erase(rec *event.Record) {
 func mergeDelivery(dst *event.Delivery, src event.Delivery) {
 	switch {
 	case dst.Held:
-	case src.Status.Final() && (!dst.Status.Final() || attemptsOf(&src) > attemptsOf(dst)): // a resent one ends more than once
+	case src.Status.Final() && (!dst.Status.Final() || unrecorded(&src) || !unrecorded(dst) && attemptsOf(&src) > attemptsOf(dst)): // a resent one ends more than once
 		dst.Status, dst.NextAttemptAt, dst.Reason = src.Status, nil, src.Reason
 	case !src.Status.Final() && !dst.Status.Final() && len(src.Attempts) > 0 && dst.Status == event.StatusPending:
 		dst.Status, dst.NextAttemptAt = src.Status, src.NextAttemptAt

@@ -279,3 +279,28 @@ func TestService_Event_readsAgainAfterARecall(t *testing.T) {
 		t.Errorf("%+v, %v", rec, err)
 	}
 }
+
+// An end without its attempt counts, also after the death of the delivery on another node.
+func TestService_Recorded(t *testing.T) {
+	t.Parallel()
+	recalled := tried(event.StatusDelivered)
+	recalled.Deliveries[0].Attempts = nil
+	end := outbox.Delivery{ID: "d1", Event: event.Event{Account: "a", ID: "e1"}, Status: event.StatusDelivered}
+	for i, tc := range []struct {
+		own, other event.Record
+		has        bool
+	}{
+		{has: false},
+		{other: tried(event.StatusRetrying)},
+		{other: tried(event.StatusDead)},
+		{other: tried(event.StatusDelivered), has: true},
+		{own: recalled, other: tried(event.StatusDead), has: true},
+		{own: tried(event.StatusDead), other: recalled, has: true},
+	} {
+		c := newTrio(t)
+		c.logs[0].record, c.logs[1].record, c.hanging = tc.own, tc.other, "n3"
+		if got, err := c.Recorded(t.Context(), []outbox.Delivery{end}, []string{"n3"}); err != nil || got.Has["d1"] != tc.has || !got.Whole {
+			t.Errorf("case %d: %+v, %v", i, got, err)
+		}
+	}
+}

@@ -95,7 +95,12 @@ func conclude(d *event.Delivery) {
 	case d.Held:
 	case !d.Status.Final():
 		d.Status, d.OutcomeUnknown, d.Reason, d.WaitReason, d.NextAttemptAt = event.StatusDropped, true, reasonUnknown, "", nil
-	case d.Status == event.StatusDelivered && !slices.ContainsFunc(d.Attempts, func(a event.Attempt) bool { return a.Outcome == "ok" }):
+	case unrecorded(d):
 		d.Reason = reasonUnrecorded
 	}
+}
+
+// unrecorded reports whether a delivery succeeded in an attempt that the history lacks.
+func unrecorded(d *event.Delivery) bool {
+	return d.Status == event.StatusDelivered && !slices.ContainsFunc(d.Attempts, func(a event.Attempt) bool { return a.Outcome == "ok" })
 }

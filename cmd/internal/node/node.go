@@ -33,6 +33,7 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/lifecycle"
 	"example.com/belfry/cmd/internal/node/internal/nodetls"
 	"example.com/belfry/cmd/internal/node/internal/observe"
+	"example.com/belfry/cmd/internal/node/internal/recall"
 	"example.com/belfry/cmd/internal/node/internal/sizing"
 	"example.com/belfry/cmd/internal/node/internal/upkeep"
 	"example.com/belfry/config"
@@ -80,6 +81,7 @@ type Node struct {
 	processors   *expr.Processors
 	store        *fsm.Store
 	outboxes     *outbox.Set
+	recall       *recall.Memory
 	attempts     *attemptlog.Log
 	unmatched    attemptlog.Unmatched
 	sizes        sizing.Sizes
@@ -301,9 +303,10 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	n.keys = keyring.New(keyring.Options{File: keyFile, Store: store, Changes: accounts, Logger: n.log})
 	n.resolver = &destination.Resolver{Config: fsm.Shared{Store: store}, Secrets: n.keys.Sealer(), Cache: destinations}
 
+	n.recall = recall.New(int(n.cfg.MemoryBudget / 2))
 	first, err := outbox.Open(outbox.Options{
 		Path: filepath.Join(n.cfg.DataDir, "outbox.db"), MemoryBytes: int(n.cfg.MemoryBudget), IdempotencyWindow: n.cfg.IdempotencyWindow,
-		Logger: n.log, Registerer: n.reg,
+		Witness: n.recall, Logger: n.log, Registerer: n.reg,
 	})
 	if err != nil {
 		return err

@@ -1,0 +1,306 @@
+// Package recall makes up for the last records of a node that was killed.
+//
+// Its history lacks what it had not yet written or copied, although the outbox has settled those
+// deliveries. But every replica of the outbox applies each settlement while it still has the event,
+// and a node that restarts applies its last ones again. So the ends of an owner's last seconds are
+// kept in memory. When that owner is replaced, does not answer or has been quiet, they are looked up,
+// newest first, and those that the history lacks are recorded without their attempt.
+//
+// INV recall-found-or-lost: such a delivery gets a record, or a loss covers it.
+package recall
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/hashicorp/go-hclog"
+
+	"example.com/belfry/dispatch/attemptlog"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/query"
+)
+
+const (
+	// Span is how far back an owner's ends are kept: within it a record is synced and copied.
+	Span = 5 * time.Second
+	// MaxEnds is how many are kept of all owners together.
+	MaxEnds = 1 << 15
+	// MaxDoubted is how many runs wait for their check. More are dropped, the oldest first.
+	MaxDoubted = 256
+	// Quiet is the time after an owner's last end at which its run is checked and forgotten.
+	Quiet = 30 * time.Second
+
+	// batch is how many are looked up at a time. Records are written in order, so the check
+	// ends with the first batch that lacks none.
+	batch = 128
+	// interval is the time between two looks for quiet owners and checks to repeat.
+	interval = 10 * time.Second
+	// syncTime is how long a flush of the outbox waits for the history.
+	syncTime = 100 * time.Millisecond
+	// idSkew is how far the time in a delivery's id may be from the acceptance of its event.
+	idSkew = 10 * time.Second
+)
+
+// History is where records go. It is attemptlog.Log.
+type History interface {
+	Record(ev *event.Event, e attemptlog.Entry)
+	AddLosses(losses ...attemptlog.Loss)
+	Sync() error
+}
+
+// Options of Connect.
+type Options struct {
+	History History
+	// Recorded is query.Service.Recorded.
+	Recorded func(ctx context.Context, ends []outbox.Delivery, away []string) (query.Recorded, error)
+	Logger   hclog.Logger
+}
+
+// source is an owner in an event group.
+type source struct {
+	store *outbox.Store
+	owner string
+}
+
+// run is the last ends of a source, oldest first.
+type run struct {
+	source
+	ends    []outbox.Ended
+	shed    int // so many at the front take no bytes
+	bytes   int
+	touched time.Time
+}
+
+// Memory is an outbox.Witness. It is safe for concurrent use.
+type Memory struct {
+	maxBytes int
+	o        atomic.Pointer[Options]
+	wake     chan struct{}
+	// These are locks that a caller can give up on.
+	checking, syncing chan struct{}
+
+	mu      sync.Mutex
+	runs    map[source]*run
+	doubted []*run
+	later   []*run // doubted ones that need nodes which are away
+	added   time.Time
+}
+
+var _ outbox.Witness = (*Memory)(nil)
+
+// New makes a Memory that keeps about maxBytes of events. Of older ends it keeps the ids.
+func New(maxBytes int) *Memory {
+	return &Memory{
+		maxBytes: maxBytes, runs: map[source]*run{},
+		wake: make(chan struct{}, 1), checking: make(chan struct{}, 1), syncing: make(chan struct{}, 1),
+	}
+}
+
+// Connect must come before Run and Recall. Until then the Memory only remembers.
+func (m *Memory) Connect(o Options) { m.o.Store(&o) }
+
+// Ended implements outbox.Witness.
+func (m *Memory) Ended(s *outbox.Store, owner string, ends []outbox.Ended) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	from := source{s, owner}
+	r := m.runs[from]
+	if r == nil {
+		r = &run{source: from}
+		m.runs[from] = r
+	}
+	for i := range ends {
+		r.bytes += ends[i].Size()
+	}
+	r.ends, r.touched = append(r.ends, ends...), time.Now()
+	shares, since, old := len(m.runs)+len(m.doubted), ends[len(ends)-1].At.Add(-Span), 0
+	for len(r.ends)-old > MaxEnds/shares || r.ends[old].At.Before(since) {
+		old++
+	}
+	for ; r.shed < old || r.bytes > m.maxBytes/shares; r.shed++ {
+		r.bytes -= r.ends[r.shed].Size()
+		r.ends[r.shed].Shed()
+	}
+	r.ends, r.shed = r.ends[old:], r.shed-old
+}
+
+// Claimed implements outbox.Witness.
+func (m *Memory) Claimed(s *outbox.Store, owner string) {
+	if m.doubt(func(r *run) bool { return r.source == source{s, owner} }) {
+		select {
+		case m.wake <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// doubt has some runs checked, and reports whether any wait for that.
+func (m *Memory) doubt(which func(*run) bool) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for from, r := range m.runs {
+		if which(r) {
+			delete(m.runs, from)
+			m.doubted = append(m.doubted, r)
+		}
+	}
+	m.doubted = slices.Delete(m.doubted, 0, max(0, len(m.doubted)-MaxDoubted))
+	return len(m.doubted) > 0
+}
+
+// Flushing implements outbox.Witness. With the history on disk first, a node that was alone finds
+// each of its ends there or applies it again. A history that is slow is not waited for.
+func (m *Memory) Flushing() {
+	o := m.o.Load()
+	if o == nil {
+		return
+	}
+	over, done := time.After(syncTime), make(chan struct{})
+	select {
+	case m.syncing <- struct{}{}:
+	case <-over:
+		return
+	}
+	go func() {
+		_ = o.History.Sync() // its own next sync reports the error
+		<-m.syncing
+		close(done)
+	}()
+	select {
+	case <-done:
+	case <-over:
+	}
+}
+
+// Run checks doubted runs until ctx ends.
+func (m *Memory) Run(ctx context.Context) error {
+	tick := time.NewTicker(interval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-m.wake:
+		case <-tick.C:
+			m.mu.Lock()
+			m.doubted, m.later = append(m.later, m.doubted...), nil
+			m.mu.Unlock()
+			m.doubt(func(r *run) bool { return time.Since(r.touched) >= Quiet })
+		case <-ctx.Done():
+			return nil
+		}
+		m.Recall(ctx, nil)
+	}
+}
+
+// Recall checks the runs of nodes that are away, and others that wait for it. It returns when the
+// history last got something from this Memory.
+func (m *Memory) Recall(ctx context.Context, away []string) time.Time {
+	if m.doubt(func(r *run) bool { return slices.Contains(away, r.owner) }) || len(m.checking) > 0 {
+		select {
+		case m.checking <- struct{}{}:
+			m.checkAll(ctx, away)
+			<-m.checking
+		case <-ctx.Done():
+		}
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.added
+}
+
+func (m *Memory) checkAll(ctx context.Context, away []string) {
+	m.mu.Lock()
+	runs := m.doubted
+	m.doubted = nil
+	m.mu.Unlock()
+	c := check{Options: m.o.Load(), away: away}
+	for _, r := range runs {
+		recorded, lost, err := c.run(ctx, r)
+		if err != nil && ctx.Err() == nil {
+			c.Logger.Warn("cannot check whether the history has the last deliveries of a node, will retry", "node", r.owner, "error", err)
+		}
+		if recorded+lost > 0 {
+			c.Logger.Warn("the history lacked the last deliveries of a node; they were added without their attempts, or noted as lost",
+				"node", r.owner, "added", recorded, "lost", lost)
+		}
+		m.mu.Lock()
+		if recorded > 0 {
+			m.added = time.Now()
+		}
+		if len(r.ends) > 0 {
+			m.later = append(m.later, r)
+		}
+		m.mu.Unlock()
+	}
+}
+
+// check is one pass over doubted runs.
+type check struct {
+	*Options
+	away []string
+}
+
+// run leaves in r what it cannot decide yet.
+func (c *check) run(ctx context.Context, r *run) (recorded, lost int, err error) {
+	var missing []outbox.Ended // whose events are gone
+	whole := true
+	for rest, lacking := r.ends, true; lacking && len(rest) > 0; rest = rest[:max(0, len(rest)-batch)] {
+		var ds []outbox.Delivery
+		var gone []outbox.Ended
+		for _, e := range slices.Backward(rest[max(0, len(rest)-batch):]) {
+			d, ok := e.Delivery(r.store)
+			if !ok {
+				gone = append(gone, e)
+			}
+			if ok || len(gone) == 1 { // a search takes long, so the newest stands for the others
+				ds = append(ds, d)
+			}
+		}
+		found, err := c.Recorded(ctx, ds, c.away)
+		if err != nil {
+			r.ends = slices.Concat(rest, missing)
+			return recorded, 0, err
+		}
+		c.away, whole, lacking = found.Away, found.Whole, false
+		for i := range slices.Backward(ds) {
+			switch d := &ds[i]; {
+			case found.Has[d.ID]:
+				continue
+			case d.Event.ID == "":
+				missing = append(missing, gone...)
+			default:
+				recorded++
+				c.History.Record(&d.Event, attemptlog.Entry{
+					DeliveryID: d.ID, ProfileID: d.Target.ProfileID, SubscriptionIDs: d.Target.SubscriptionIDs, URL: d.Target.URL,
+					Status: d.Status, AcceptedAt: d.AcceptedAt,
+				})
+			}
+			lacking = true
+		}
+	}
+	slices.SortStableFunc(missing, func(a, b outbox.Ended) int { return a.At.Compare(b.At) })
+	if r.ends = missing; !whole { // a node that is away may have them
+		return recorded, 0, nil
+	}
+	for i := range missing {
+		c.History.AddLosses(lossOf(&missing[i]))
+	}
+	r.ends = nil
+	return recorded, len(missing), nil
+}
+
+// lossOf covers the event of a delivery, of which only the id tells when it was accepted.
+func lossOf(e *outbox.Ended) attemptlog.Loss {
+	gap := event.Gap{Reason: event.GapLost, To: e.At.UTC()}
+	if id, err := uuid.Parse(e.ID); err == nil && id.Version() == 7 {
+		made := time.Unix(id.Time().UnixTime()).UTC()
+		if gap.From = made.Add(-idSkew); made.Add(idSkew).Before(gap.To) {
+			gap.To = made.Add(idSkew)
+		}
+	}
+	return attemptlog.Loss{Account: e.Account, Gap: gap}
+}

@@ -1,0 +1,268 @@
+package recall
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"example.com/belfry/dispatch/attemptlog"
+	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/query"
+	"example.com/belfry/fsm/model"
+)
+
+// replica watches n2 deliver, and has the history of the whole cluster.
+type replica struct {
+	*Memory
+	t     *testing.T
+	store *outbox.Store
+	group *dispatchtest.Group
+	next  int
+
+	mu      sync.Mutex
+	has     map[string]bool
+	added   []string // payloads
+	losses  []attemptlog.Loss
+	asked   int
+	partial bool
+	syncs   int
+	slow    chan struct{} // Sync waits for it
+}
+
+func (r *replica) Record(ev *event.Event, e attemptlog.Entry) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if e.Status != event.StatusDelivered || e.ProfileID != "p" || e.AcceptedAt.IsZero() || ev.Account != "a" {
+		r.t.Errorf("recorded %+v of %+v", e, ev)
+	}
+	r.has[e.DeliveryID], r.added = true, append(r.added, string(ev.Payload))
+}
+
+func (r *replica) AddLosses(losses ...attemptlog.Loss) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.losses = append(r.losses, losses...)
+}
+
+func (r *replica) Sync() error {
+	r.mu.Lock()
+	slow := r.slow
+	r.syncs++
+	r.mu.Unlock()
+	if slow != nil {
+		<-slow
+	}
+	return nil
+}
+
+func (r *replica) recorded(_ context.Context, ds []outbox.Delivery, _ []string) (query.Recorded, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.asked += len(ds)
+	found := query.Recorded{Has: map[string]bool{}, Whole: !r.partial}
+	for i := range ds {
+		found.Has[ds[i].ID] = r.has[ds[i].ID]
+	}
+	return found, nil
+}
+
+func watch(t *testing.T, maxBytes int, f func(r *replica)) {
+	t.Helper()
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r := &replica{Memory: New(maxBytes), t: t, has: map[string]bool{}}
+		var err error
+		if r.store, err = outbox.Open(outbox.Options{Path: filepath.Join(t.TempDir(), "outbox.db"), NoSync: true, Witness: r.Memory}); err != nil {
+			t.Fatal(err)
+		}
+		defer r.store.Close()
+		r.group = &dispatchtest.Group{Stores: []*outbox.Store{r.store}}
+		r.Connect(Options{History: r, Recorded: r.recorded, Logger: hclog.NewNullLogger()})
+		go func() { _ = r.Run(t.Context()) }()
+		r.apply(&outbox.Raise{Level: model.LevelThree})
+		r.apply(&outbox.Claim{Owner: "n2", Epoch: 1})
+		f(r)
+	})
+}
+
+func (r *replica) apply(c outbox.Command) {
+	r.t.Helper()
+	if _, _, err := r.group.Propose(r.t.Context(), outbox.Encode(c)); err != nil {
+		r.t.Fatal(err)
+	}
+	synctest.Wait()
+}
+
+// accept returns the command that settles n more deliveries, whose payloads count up.
+func (r *replica) accept(n int, recorded bool) *outbox.Settle {
+	now := time.Now()
+	accept, settle := &outbox.Accept{At: now}, &outbox.Settle{At: now}
+	r.mu.Lock()
+	for range n {
+		r.next++
+		ms := now.UnixMilli()
+		id := fmt.Sprintf("%08x-%04x-7000-8000-%012x", ms>>16, ms&0xffff, r.next)
+		accept.Events = append(accept.Events, outbox.AcceptedEvent{
+			Event:   event.Event{Account: "a", ID: "e" + id, Channel: "SMS", Payload: fmt.Append(nil, r.next)},
+			Targets: []outbox.Target{{DeliveryID: id, ProfileID: "p"}},
+		})
+		settle.Settlements = append(settle.Settlements, outbox.Settlement{DeliveryID: id, Epoch: 1, Status: event.StatusDelivered, Attempt: 1})
+		r.has[id] = recorded
+	}
+	r.mu.Unlock()
+	r.apply(accept)
+	return settle
+}
+
+func (r *replica) deliver(n int, recorded bool) { r.apply(r.accept(n, recorded)) }
+
+func (r *replica) takeOver() { r.apply(&outbox.Claim{Owner: "n3", Epoch: 2}) }
+
+func (r *replica) flush() {
+	r.t.Helper()
+	if err := r.store.Flush(); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func (r *replica) want(added, losses int) {
+	r.t.Helper()
+	synctest.Wait()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.added) != added || len(r.losses) != losses {
+		r.t.Errorf("%d added and %d lost, want %d and %d", len(r.added), len(r.losses), added, losses)
+	}
+}
+
+// INV recall-found-or-lost.
+func TestMemory_recordsWhatDiedWithTheOwner(t *testing.T) {
+	watch(t, 1<<30, func(r *replica) {
+		r.deliver(10*batch, true)
+		r.deliver(batch+2, false)
+		r.flush()
+		if r.want(0, 0); r.asked > 0 {
+			r.t.Errorf("%d were looked up while the owner lives", r.asked)
+		}
+		r.takeOver()
+		if r.want(batch+2, 0); r.asked != 3*batch || !slices.Contains(r.added, fmt.Sprint(r.next)) {
+			r.t.Errorf("%d were looked up, and added were %s", r.asked, strings.Join(r.added, " "))
+		}
+	})
+}
+
+func TestMemory_checksAnOwnerThatIsAwayOrQuiet(t *testing.T) {
+	watch(t, 1<<30, func(r *replica) {
+		r.deliver(1, false)
+		if at := r.Recall(r.t.Context(), []string{"n3"}); !at.IsZero() {
+			r.t.Error("added because another node is away")
+		}
+		if at := r.Recall(r.t.Context(), []string{"n2"}); at.IsZero() {
+			r.t.Error("nothing added")
+		}
+		r.deliver(1, false)
+		time.Sleep(Quiet - 1)
+		r.want(1, 0)
+		time.Sleep(interval)
+		if r.want(2, 0); len(r.runs)+len(r.doubted)+len(r.later) > 0 {
+			r.t.Error("events are still in memory")
+		}
+	})
+}
+
+func TestMemory_leavesOutWhatThisProcessOrAFencedOwnerSettles(t *testing.T) {
+	watch(t, 1<<30, func(r *replica) {
+		fenced := r.accept(1, false)
+		if _, err := r.store.Take(outbox.LaneKey{Account: "a", Destination: "p:p"}, time.Now(), outbox.TakeOptions{Limit: 1, MaxBytes: 100}); err != nil {
+			r.t.Fatal(err)
+		}
+		r.apply(fenced)
+		fenced = r.accept(1, false)
+		r.takeOver()
+		r.apply(fenced)
+		r.Recall(r.t.Context(), []string{"n2", "n3"})
+		r.want(0, 0)
+	})
+}
+
+// INV recall-found-or-lost: beyond its bytes the file may have the event, and else it is lost.
+func TestMemory_withoutTheEvent(t *testing.T) {
+	watch(t, 0, func(r *replica) {
+		away := func() { r.Recall(r.t.Context(), []string{"n2"}) }
+		settle := r.accept(2, false)
+		r.flush()
+		r.apply(settle)
+		away()
+		r.want(2, 0)
+
+		r.deliver(3, true)
+		away()
+		r.want(2, 0)
+
+		accepted := time.Now()
+		r.deliver(3, false)
+		r.partial = true
+		away()
+		r.want(2, 0)
+		r.mu.Lock()
+		r.partial = false
+		r.mu.Unlock()
+		time.Sleep(interval)
+		r.want(2, 3)
+		if l := r.losses[0]; l.Account != "a" || l.Reason != event.GapLost || !l.From.Equal(accepted.Add(-idSkew)) || l.To.Before(accepted) {
+			r.t.Errorf("lost: %+v", l)
+		}
+	})
+}
+
+func TestMemory_limits(t *testing.T) {
+	watch(t, 1<<30, func(r *replica) {
+		from := source{r.store, "n2"}
+		end := func(n, want int) {
+			r.t.Helper()
+			r.Ended(from.store, from.owner, slices.Repeat([]outbox.Ended{{At: time.Now()}}, n))
+			if got := len(r.runs[from].ends); got != want {
+				r.t.Errorf("%d are kept, want %d", got, want)
+			}
+		}
+		end(MaxEnds, MaxEnds)
+		time.Sleep(Span)
+		end(1, MaxEnds)
+		time.Sleep(1)
+		end(1, 2)
+
+		idle := New(0)
+		for n := 1; n <= MaxDoubted+1; n++ {
+			idle.Ended(nil, "n2", []outbox.Ended{{}})
+			if idle.Claimed(nil, "n2"); len(idle.doubted) != min(n, MaxDoubted) {
+				r.t.Fatalf("%d of %d wait", len(idle.doubted), n)
+			}
+		}
+	})
+}
+
+func TestMemory_aFlushSyncsTheHistoryAndWaitsLittle(t *testing.T) {
+	watch(t, 1<<30, func(r *replica) {
+		r.slow = make(chan struct{})
+		defer close(r.slow)
+		for range 2 {
+			r.deliver(1, true)
+			began := time.Now()
+			r.flush()
+			synctest.Wait()
+			if took := time.Since(began); took != syncTime || r.syncs != 1 {
+				r.t.Errorf("%d syncs, and the flush took %s", r.syncs, took)
+			}
+		}
+	})
+}
