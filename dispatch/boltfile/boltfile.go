@@ -25,6 +25,8 @@ const (
 // among those that are free by now. Try again later.
 var ErrBusy = errors.New("the file is being read")
 
+var errNoMeta = errors.New("the beginning of the file does not say what is free")
+
 // Usage is what a file takes of its file system.
 type Usage struct {
 	Allocated int64 // bytes in blocks
@@ -100,11 +102,11 @@ func SweepFile(f *os.File) error {
 func (s *Sweeper) sweep(f *os.File, last int, until time.Time) (all bool, err error) {
 	m, ok := ReadMeta(f)
 	if !ok || last >= 0 && m.Tx != uint64(last) {
-		return false, errors.New("the beginning of the file does not say what is free")
+		return false, errNoMeta
 	}
 	free, err := m.free(f)
 	if m.Freelist == NoFreelist && last < 0 { // too slow while writers wait
-		free, err = m.unused(f)
+		free, err = m.unused(f, readAhead)
 	}
 	if err != nil {
 		return false, err

@@ -42,7 +42,7 @@ func checkPages(path string) error {
 	if !ok {
 		return nil
 	}
-	return mapped(f, int64(m.Pages)*m.PageSize, func(file []byte) error { //nolint:gosec // its checksum holds
+	return mapped(f, int64(m.Pages)*m.PageSize, readAhead, func(file []byte) error { //nolint:gosec // its checksum holds
 		c := pageCheck{file: file, meta: m, used: make([]bool, m.Pages)}
 		if err := c.tree(m.Root, 0); err != nil {
 			return err
@@ -55,8 +55,8 @@ func checkPages(path string) error {
 }
 
 // unused finds the pages that are in no tree, for a file without a list of free ones.
-func (m Meta) unused(f *os.File) (free []span, err error) {
-	err = mapped(f, int64(m.Pages)*m.PageSize, func(file []byte) error { //nolint:gosec // its checksum holds
+func (m Meta) unused(f *os.File, flags int) (free []span, err error) {
+	err = mapped(f, int64(m.Pages)*m.PageSize, flags, func(file []byte) error { //nolint:gosec // its checksum holds
 		c := pageCheck{file: file, meta: m, used: make([]bool, m.Pages)}
 		if err := c.tree(m.Root, 0); err != nil {
 			return err
@@ -75,10 +75,10 @@ func (m Meta) unused(f *os.File) (free []span, err error) {
 	return free, err
 }
 
-// mapped calls fn with the first bytes of a file. All of them are read ahead, in the
+// mapped calls fn with the first bytes of a file. With the flag readAhead all are read in the
 // order in which they are on the disk: trees are in none, and page by page a disk
 // gives a hundredth of what it can. What cannot be read after all is an error.
-func mapped(f *os.File, size int64, fn func(file []byte) error) (err error) {
+func mapped(f *os.File, size int64, flags int, fn func(file []byte) error) (err error) {
 	st, err := f.Stat()
 	switch {
 	case err != nil:
@@ -86,7 +86,7 @@ func mapped(f *os.File, size int64, fn func(file []byte) error) (err error) {
 	case st.Size() < size:
 		return fmt.Errorf("it has %d bytes and should have %d: %w", st.Size(), size, ErrPages)
 	}
-	file, err := unix.Mmap(int(f.Fd()), 0, int(size), unix.PROT_READ, unix.MAP_SHARED|readAhead)
+	file, err := unix.Mmap(int(f.Fd()), 0, int(size), unix.PROT_READ, unix.MAP_SHARED|flags)
 	if err != nil {
 		return fmt.Errorf("map: %w", err)
 	}
