@@ -95,6 +95,7 @@ func (n *Node) list(g *Group) {
 	g.listed.Store(true)
 	n.Handle(methodPropose+g.name, g.servePropose)
 	n.Handle(methodRead+g.name, g.serveRead)
+	n.Handle(methodBarrier+g.name, scrub{g: g}.serveBarrier)
 	n.Handle(methodTransfer+g.name, g.serveTransfer)
 	n.tasks.spawn(func() { g.tracker.syncLoop(n.tasks.ctx) })
 	n.open.count.set(uint64(len(groups)))

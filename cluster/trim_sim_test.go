@@ -36,3 +36,37 @@ func TestKeepEntries(t *testing.T) {
 		}
 	})
 }
+
+// TestScrub: leader and follower cut their logs on an idle cluster, also right after a start.
+// Nobody who is there needs a snapshot, and the node that was away gets one.
+func TestScrub(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		leader := s.WaitLeader("config")
+		away, follower := s.others(leader)[0], s.others(leader)[1]
+		scrub := func(id string) {
+			t.Helper()
+			if err := s.config(id).Scrub(t.Context(), nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s.propose(leader, "config", "first")
+		s.Crash(away)
+		s.propose(follower, "config", "second")
+		scrub(leader)
+		scrub(follower)
+		scrub(follower)
+		s.propose(leader, "config", "third")
+		s.Start(away)
+		s.Wait("the node that was away has all entries", func() bool { return s.ledger(away).length() == 3 })
+		if s.ledger(away).restores() == 0 || s.ledger(follower).restores() != 0 {
+			t.Errorf("snapshots: %d for the node that was away, %d for the other", s.ledger(away).restores(), s.ledger(follower).restores())
+		}
+		scrub(away)
+		s.Crash(follower)
+		s.Start(follower)
+		s.propose(follower, "config", "fourth")
+		scrub(follower)
+	})
+}

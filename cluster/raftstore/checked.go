@@ -88,6 +88,10 @@ func (l *checkedLog) GetLog(index uint64, e *raft.Log) error {
 	case errors.Is(err, raft.ErrLogNotFound):
 		return err
 	}
+	// raft-wal still reads deleted entries of its last segment, which may have been scrubbed.
+	if first, ferr := l.FirstIndex(); ferr == nil && index < first {
+		return raft.ErrLogNotFound
+	}
 	return Damaged(l.path, fmt.Errorf("entry %d: %w", index, err))
 }
 

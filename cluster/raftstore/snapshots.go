@@ -19,6 +19,7 @@ import (
 
 const (
 	snapshotsDir = "snapshots"
+	unfinished   = ".tmp" // ends the name of a snapshot that raft ignores
 	// metaChecksumFile lies beside the meta.json of a snapshot, which has no checksum.
 	metaChecksumFile = "head.sum"
 )
@@ -50,7 +51,7 @@ func (s *checkedSnapshots) Create(
 	sum, err := metaChecksum(&raft.SnapshotMeta{Version: version, ID: sink.ID(), Index: index, Term: term, Configuration: c, ConfigurationIndex: cIndex})
 	if err == nil {
 		// The directory gets its name, with all that is in it, when it is whole.
-		err = datafile.Write(filepath.Join(s.path, sink.ID()+".tmp", metaChecksumFile), sum)
+		err = datafile.Write(filepath.Join(s.path, sink.ID()+unfinished, metaChecksumFile), sum)
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("write the checksum of a snapshot: %w", err), sink.Cancel())
@@ -76,7 +77,7 @@ func (s *checkedSnapshots) check() error {
 	}
 	var ids []snapshotID
 	for _, d := range dirs {
-		if d.IsDir() && !strings.HasSuffix(d.Name(), ".tmp") {
+		if d.IsDir() && !strings.HasSuffix(d.Name(), unfinished) {
 			id, err := parseSnapshotID(d.Name())
 			if err != nil {
 				return Damaged(filepath.Join(s.path, d.Name()), err)
@@ -84,9 +85,7 @@ func (s *checkedSnapshots) check() error {
 			ids = append(ids, id)
 		}
 	}
-	slices.SortFunc(ids, func(a, b snapshotID) int {
-		return cmp.Or(cmp.Compare(b.term, a.term), cmp.Compare(b.index, a.index), cmp.Compare(b.name, a.name))
-	})
+	slices.SortFunc(ids, func(a, b snapshotID) int { return b.compare(a) })
 	metas, err := s.List()
 	if err != nil {
 		return fmt.Errorf("list snapshots: %w", err)
@@ -128,6 +127,11 @@ func checkMeta(id snapshotID, path string, meta *raft.SnapshotMeta) error {
 type snapshotID struct {
 	name        string
 	term, index uint64
+}
+
+// compare orders snapshots as raft does, oldest first.
+func (id snapshotID) compare(o snapshotID) int {
+	return cmp.Or(cmp.Compare(id.term, o.term), cmp.Compare(id.index, o.index), cmp.Compare(id.name, o.name))
 }
 
 func parseSnapshotID(name string) (snapshotID, error) {

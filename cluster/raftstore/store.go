@@ -3,6 +3,7 @@
 package raftstore
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -43,13 +44,16 @@ type NoteFile interface {
 	Sync() error
 }
 
-// Stores are what one raft group keeps. Notes and Close may be nil.
+// Stores are what one raft group keeps. Notes, Scrub and Close may be nil.
 type Stores struct {
 	Log       raft.LogStore
 	Stable    raft.StableStore
 	Snapshots raft.SnapshotStore
 	Notes     NoteFile // of other nodes' logs
-	Close     func() error
+	// Scrub removes from the files what is left of the deleted entries up to index, and the snapshots
+	// before it. There must be a later snapshot, and an entry of a later write. Calls must not overlap.
+	Scrub func(ctx context.Context, index uint64, wipe Wipe) error
+	Close func() error
 }
 
 // Options of Open.
@@ -98,13 +102,19 @@ func Open(o Options) (s Stores, err error) {
 		return Stores{}, Damaged(stable.path, err)
 	}
 	opened.add(db.Close)
-	stable.StableStore = db
-	logs := &checkedLog{db, stable.path, h}
+	scrub := &scrubber{dir: o.Dir, log: db}
+	stable.StableStore = pausedStable{db, &scrub.mu}
+	logs := &checkedLog{path: stable.path, highWater: h}
 	if o.Log == LogWAL {
-		if logs.LogStore, logs.path, err = openWAL(o, &opened); err != nil {
+		if scrub.log, logs.path, err = openWAL(o, &opened); err != nil {
 			return Stores{}, err
 		}
+		scrub.wal = &walScrubber{dir: logs.path, log: scrub.log}
+		if scrub.wal.inherited, _, err = listSegments(logs.path); err != nil {
+			return Stores{}, fmt.Errorf("list the segments of the log: %w", err)
+		}
 	}
+	logs.LogStore = pausedLog{scrub.log, &scrub.mu}
 	for _, part := range []struct {
 		path  string
 		check func() error
@@ -118,7 +128,7 @@ func Open(o Options) (s Stores, err error) {
 		return Stores{}, fmt.Errorf("open the log positions of other nodes: %w", err)
 	}
 	opened.add(notes.Close)
-	s = Stores{Stable: stable, Snapshots: snapshots, Notes: notes, Close: opened.close}
+	s = Stores{Stable: stable, Snapshots: snapshots, Notes: notes, Scrub: scrub.scrub, Close: opened.close}
 	s.Log, err = raft.NewLogCache(logCacheEntries, logs)
 	return s, err
 }
