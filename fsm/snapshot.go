@@ -156,6 +156,8 @@ func (s *Store) install(db *bbolt.DB, tmp string) error {
 	if err := db.View(func(tx *bbolt.Tx) error { catalogue = readCatalogue(tx, nil, nil); return nil }); err != nil {
 		return err
 	}
+	s.swapMu.Lock()
+	defer s.swapMu.Unlock()
 	s.mu.Lock()
 	if s.closed {
 		s.mu.Unlock()

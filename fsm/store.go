@@ -70,6 +70,8 @@ type Store struct {
 	// beforeCommit and afterCommit are crash points for tests.
 	beforeCommit, afterCommit func()
 
+	swapMu sync.Mutex // keeps a restore from replacing a file that is being wiped; taken before mu
+
 	mu     sync.Mutex
 	file   *file
 	closed bool
