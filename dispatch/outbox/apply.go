@@ -55,6 +55,8 @@ func (st *state) apply(c Command) any {
 			return err
 		}
 		return []byte{format}
+	case *Erase:
+		return answerVerdicts(c.apply(st))
 	case *Remember:
 		if err := st.setEventIDs(c); err != nil {
 			return err

@@ -41,6 +41,8 @@ const (
 	// tagResendThree and tagStartThree are a Resend and a StartReplay with the members of feature level 3.
 	tagResendThree byte = 18
 	tagStartThree  byte = 19
+	// tagErase needs feature level 3 too.
+	tagErase byte = 20
 )
 
 // Limits of a command's parts. They bound what a decoder allocates; proposers
@@ -63,7 +65,7 @@ const (
 var ErrUnknownCommand = errors.New("outbox: unknown command")
 
 // Command is one of *Accept, *Settle, *Claim, *Retain, *Revive, *StartReplay,
-// *CancelReplay, *Hasten, *Resend, *Raise, *Remember, *Fence and *Purge.
+// *CancelReplay, *Hasten, *Resend, *Raise, *Remember, *Fence, *Purge and *Erase.
 //
 //sumtype:decl
 type Command interface{ command() }
@@ -113,6 +115,8 @@ func Encode(c Command) []byte {
 		return appendFence([]byte{format, tagFence}, c)
 	case *Purge:
 		return appendPurge([]byte{format, tagPurge}, c)
+	case *Erase:
+		return appendErase([]byte{format, tagErase}, c)
 	case *Remember:
 		return appendRemember([]byte{format, tagRemember}, c)
 	}
@@ -160,6 +164,8 @@ func Decode(b []byte) (Command, error) {
 		c = readFence(r)
 	case tagPurge:
 		c = readPurge(r)
+	case tagErase:
+		c = readErase(r)
 	case tagRemember:
 		c = readRemember(r)
 	default:

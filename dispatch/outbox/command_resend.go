@@ -62,7 +62,9 @@ func answerVerdicts(vs []Verdict, err *model.Error) any {
 }
 
 // extended reports whether c has members that need feature level 3.
-func (c *Resend) extended() bool { return c.CatchUp > 0 || c.Step.Stop != "" || len(c.Step.Gaps) > 0 }
+func (c *Resend) extended() bool {
+	return c.CatchUp > 0 || c.Step.Stop != "" || len(c.Step.Gaps) > 0 || c.Erasures > 0
+}
 
 func (c *Resend) tag() byte {
 	if c.extended() {
@@ -93,6 +95,9 @@ func appendResend(b []byte, c *Resend) []byte {
 	if c.extended() {
 		b = appendGaps(codec.AppendString(codec.AppendCount(b, int(c.CatchUp)), s.Stop), s.Gaps)
 	}
+	if c.Erasures > 0 {
+		b = codec.AppendUint(b, c.Erasures)
+	}
 	return b
 }
 
@@ -110,6 +115,11 @@ func readResend(r *codec.Reader, tag byte) *Resend {
 	}
 	if tag == tagResendThree {
 		c.CatchUp, c.Step.Stop, c.Step.Gaps = time.Duration(r.Int(MaxIdempotencyWindow)), r.String(maxString), readGaps(r)
+	}
+	if r.More() {
+		if c.Erasures = r.Uint(); c.Erasures == 0 {
+			r.Fail()
+		}
 	}
 	if c.tag() != tag {
 		r.Fail()

@@ -96,6 +96,8 @@ func sampleCommands() map[string]Command {
 		"fence":        &Fence{Group: 1, Count: 4},
 		"raise":        &Raise{Level: 2},
 		"purge":        &Purge{At: testEpoch, Accounts: []string{"acme", "bank"}},
+		"erase":        &Erase{At: testEpoch, IDs: []string{"d1", "d2"}},
+		"resendErased": &Resend{At: testEpoch, Account: "acme", Erasures: 3},
 		"remember":     &Remember{At: testEpoch, EventIDs: 30_000_000},
 		"cancelReplay": &CancelReplay{At: testEpoch, Account: "acme", ID: "r1"},
 	}

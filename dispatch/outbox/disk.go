@@ -55,6 +55,8 @@ var (
 	metaEventIDs = []byte("eventIds") // what Remember set; 0: nothing
 	metaCutUntil = []byte("cutUntil") // see idParts, Unix ns
 
+	metaErasures = []byte("erasures") // how many have begun; absent: 0
+
 	// What Fence set; absent: there was none.
 	metaGroup  = []byte("group")
 	metaGroups = []byte("groups")

@@ -95,6 +95,9 @@ func (st *state) capture() *flushBatch {
 	if st.level > 0 {
 		put(bucketMeta, metaLevel, metaValue(st.level))
 	}
+	if st.erasures > 0 {
+		put(bucketMeta, metaErasures, metaValue(st.erasures))
+	}
 	if st.fence.Count > 0 {
 		put(bucketMeta, metaGroup, metaValue(uint64(st.fence.Group))) //nolint:gosec // never negative
 		put(bucketMeta, metaGroups, metaValue(uint64(st.fence.Count)))

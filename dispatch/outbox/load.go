@@ -82,6 +82,11 @@ func (st *state) loadMeta(b *bolt.Bucket) error {
 			return err
 		}
 	}
+	if b.Get(metaErasures) != nil {
+		if st.erasures, err = readMeta(b, metaErasures); err != nil {
+			return err
+		}
+	}
 	if st.level > model.FeatureLevel {
 		return fmt.Errorf("the cluster uses feature level %d, and this version of belfry supports only %d: run the version of the other nodes", st.level, model.FeatureLevel)
 	}

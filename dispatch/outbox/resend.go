@@ -20,6 +20,8 @@ type Resend struct {
 	// CatchUp above zero: the copies are new deliveries. Their ids are remembered for so long, at
 	// most MaxIdempotencyWindow, and are Superseded meanwhile. It needs feature level 3.
 	CatchUp time.Duration
+	// Erasures is what Set.Erasures said of this group before the events were read.
+	Erasures uint64
 }
 
 // ResentEvent is an event from the history.
@@ -69,6 +71,10 @@ func (st *state) resend(c *Resend) (vs []Verdict, err *model.Error) {
 	}
 	if c.extended() && st.level < model.LevelThree {
 		return nil, ErrCatchUpLevel()
+	}
+	// INV outbox-erased-stays-erased: nothing is resent that was read before an erasure began.
+	if len(c.Events) > 0 && c.Erasures < st.erasures {
+		return nil, errErasedMeanwhile()
 	}
 	now := st.clock(c.At)
 	var j *replay

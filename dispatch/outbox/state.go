@@ -145,6 +145,7 @@ type state struct {
 
 	level     uint64 // feature level, see Raise
 	fence     Fence  // zero: none
+	erasures  uint64 // how many have begun, see Erase
 	applied   uint64
 	lastAt    int64
 	nextSeq   uint64

@@ -39,6 +39,8 @@ const (
 	// pageSize of a new file. Events are written and removed side by side, so
 	// with larger pages there are fewer to write.
 	pageSize = 16 << 10
+	// restoreSuffix ends the name of the file that a snapshot is written to.
+	restoreSuffix = ".restore"
 )
 
 // Limits decide what Apply does. Every node must use the same; only tests
@@ -137,6 +139,7 @@ type Store struct {
 
 	// Copies of st for readers that must not wait for Apply; written under mu.
 	fenced, pending atomic.Int64
+	erasures        atomic.Uint64
 	urged           atomic.Bool
 }
 
@@ -179,6 +182,9 @@ func open(o Options, sh *shared) (*Store, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("outbox: event ids: %w", err), db.Close())
 	}
+	if err := os.Remove(o.Path + restoreSuffix); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, errors.Join(fmt.Errorf("outbox: remove an unfinished restore: %w", err), db.Close())
+	}
 	s.fileNumber.Store(next)
 	s.mirror()
 	return s, nil
@@ -188,6 +194,7 @@ func open(o Options, sh *shared) (*Store, error) {
 func (s *Store) mirror() {
 	s.fenced.Store(int64(s.st.fence.Count))
 	s.pending.Store(int64(s.st.pending))
+	s.erasures.Store(s.st.erasures)
 	s.urged.Store(len(s.st.urged) > 0)
 }
 
@@ -380,7 +387,7 @@ func (s *Store) Snapshot() (raft.FSMSnapshot, error) {
 // and swaps the two. On error the old state stays.
 func (s *Store) Restore(rc io.ReadCloser) error {
 	defer func() { _ = rc.Close() }()
-	next := s.opts.Path + ".restore"
+	next := s.opts.Path + restoreSuffix
 	if err := os.Remove(next); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("outbox: restore: %w", err)
 	}

@@ -24,12 +24,13 @@ const (
 // that is on the disks of a quorum. eventID may be empty; it saves a search.
 func (s *Service) Resend(ctx context.Context, account, deliveryID, eventID string) (event.Resent, error) {
 	for q, look := s.inquiry(), 1; ; look++ {
+		erasures := s.o.Outbox.Erasures()
 		rec, d, err := q.findDelivery(ctx, account, deliveryID, eventID)
 		if err != nil {
 			return event.Resent{}, err
 		}
 		eventID = rec.ID
-		done, err := s.resend(ctx, &rec, d, look < settleLooks/2)
+		done, err := s.resend(ctx, &rec, d, erasures, look < settleLooks/2)
 		if done || err != nil {
 			return event.Resent{DeliveryID: deliveryID, EventID: eventID, PreviousStatus: d.Status}, err
 		}
@@ -41,7 +42,7 @@ func (s *Service) Resend(ctx context.Context, account, deliveryID, eventID strin
 
 // resend reports false if the outbox has the delivery in another state than d says.
 // patient: also if it only lacks the last attempt, which for a split batch it always will.
-func (s *Service) resend(ctx context.Context, rec *event.Record, d *event.Delivery, patient bool) (done bool, err error) {
+func (s *Service) resend(ctx context.Context, rec *event.Record, d *event.Delivery, erasures outbox.Erasures, patient bool) (done bool, err error) {
 	held, ok, err := s.o.Outbox.Delivery(rec.Account, d.DeliveryID)
 	switch {
 	case err != nil:
@@ -49,7 +50,7 @@ func (s *Service) resend(ctx context.Context, rec *event.Record, d *event.Delive
 	case !ok && !d.Status.Final() && patient:
 		return false, nil
 	case !ok:
-		return s.resendCopy(ctx, rec, d)
+		return s.resendCopy(ctx, rec, d, erasures)
 	case (!d.Held || held.Attempt < attemptsOf(d)) && patient:
 		return false, nil
 	}
@@ -74,8 +75,8 @@ func (s *Service) resend(ctx context.Context, rec *event.Record, d *event.Delive
 	return n > 0 || !held.NextAt.After(s.o.Now()), err
 }
 
-// resendCopy resends a delivery that only the history has.
-func (s *Service) resendCopy(ctx context.Context, rec *event.Record, d *event.Delivery) (done bool, err error) {
+// resendCopy resends a delivery that only the history has. erasures are from before that was read.
+func (s *Service) resendCopy(ctx context.Context, rec *event.Record, d *event.Delivery, erasures outbox.Erasures) (done bool, err error) {
 	home := s.o.Outbox.Home(rec.Account)
 	if s.o.Outbox.Store(home).Level() < model.LevelTwo {
 		return false, outbox.ErrLevelTwo()
@@ -87,7 +88,10 @@ func (s *Service) resendCopy(ctx context.Context, rec *event.Record, d *event.De
 	if err := s.o.Room(rec.Account); err != nil {
 		return false, err
 	}
-	answer, err := s.propose(ctx, home, &outbox.Resend{At: s.o.Now(), Account: rec.Account, Events: []outbox.ResentEvent{e}})
+	if s.o.Outbox.Erasures() != erasures { // even a command that is refused puts the payload into the log
+		return false, nil
+	}
+	answer, err := s.propose(ctx, home, &outbox.Resend{At: s.o.Now(), Account: rec.Account, Events: []outbox.ResentEvent{e}, Erasures: erasures[home]})
 	if err != nil {
 		return false, err
 	}

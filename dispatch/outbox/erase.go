@@ -1,0 +1,286 @@
+package outbox
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+
+	"example.com/belfry/dispatch/boltfile"
+	"example.com/belfry/dispatch/codec"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+const (
+	// MaxErase is how many deliveries one Erase names. It is part of the replicated rules.
+	MaxErase = 1000
+	// A step of Covered ends after coveredEvents events or coveredBytes of payload.
+	coveredEvents = 1000
+	coveredBytes  = 4 << 20
+)
+
+// Erase is the command that drops pending deliveries and removes dead letters, whoever owns them. Their
+// event ids stay known. Without IDs it begins an erasure, see Resend.Erasures. It needs feature
+// level 3. Its answer is one verdict per id: Settled, or Superseded for one that is not there.
+type Erase struct {
+	At  time.Time // the proposer's clock; Apply forces it monotonic
+	IDs []string  // of deliveries
+}
+
+func (*Erase) command() {}
+
+func appendErase(b []byte, c *Erase) []byte {
+	b = codec.AppendCount(codec.AppendTime(b, c.At), len(c.IDs))
+	for _, id := range c.IDs {
+		b = codec.AppendString(b, id)
+	}
+	return b
+}
+
+func readErase(r *codec.Reader) *Erase {
+	c := &Erase{At: r.Time()}
+	for range r.Int(MaxErase) {
+		c.IDs = append(c.IDs, r.String(maxString))
+	}
+	return c
+}
+
+func (c *Erase) apply(st *state) ([]Verdict, *model.Error) {
+	if st.level < model.LevelThree {
+		return nil, model.Errorf(model.CodeConflict, "events can be erased once all nodes run this version of belfry")
+	}
+	now := st.clock(c.At)
+	if len(c.IDs) == 0 {
+		st.erasures++
+	}
+	vs := make([]Verdict, len(c.IDs))
+	for i, name := range c.IDs {
+		id := deliveryKey(name)
+		if place, parked := st.depot.place(id); parked {
+			st.unpark(place)
+		}
+		switch r := st.row(id); {
+		case r == nil:
+			vs[i] = Superseded
+		case r.status == deadNo:
+			st.discard(r) // one that was kept is no longer owed
+		default:
+			st.resolve(r, droppedNo, now)
+		}
+	}
+	return vs, nil
+}
+
+// errErasedMeanwhile is the answer to a Resend whose events were read before an erasure began.
+func errErasedMeanwhile() *model.Error {
+	return &model.Error{Code: model.CodeUnavailable, Message: "an erasure began while the events were being read: try again", RetryAfter: 1}
+}
+
+// Erasures are how many erasures each event group has seen begin, see Resend.Erasures.
+type Erasures [model.MaxEventGroups]uint64
+
+// Erasures returns them as this node has applied them.
+func (set *Set) Erasures() (n Erasures) {
+	for g, s := range set.list() {
+		n[g] = s.erasures.Load()
+	}
+	return n
+}
+
+// Erased reports whether one of ds, which are of one Take, has been erased since. It takes no lock
+// before the first erasure.
+func (set *Set) Erased(ds []Delivery) bool {
+	s := set.Store(ds[0].Group)
+	if s.erasures.Load() == 0 {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for i := range ds {
+		if !s.st.known(deliveryKey(ds[i].ID)) {
+			return true
+		}
+	}
+	return false
+}
+
+// LogTime returns the latest log time of all groups. No event has been accepted after it.
+func (set *Set) LogTime() time.Time {
+	var at int64
+	for _, s := range set.list() {
+		s.mu.Lock()
+		at = max(at, s.st.lastAt)
+		s.mu.Unlock()
+	}
+	return fromNano(at)
+}
+
+// CoveredEvent is an event that erasures cover.
+type CoveredEvent struct {
+	By         []int      // indexes of the erasures
+	Deliveries []Delivery // pending and dead ones; at least one
+}
+
+// Covered calls found with the events that erasures cover, a step at a time. It looks at all that
+// this replica has when it is called, and pauses after each step for as long as that took.
+func (set *Set) Covered(ctx context.Context, group int, xs []*event.Erasure, found func([]CoveredEvent) error) error {
+	c := covering{s: set.Store(group), xs: xs}
+	c.s.mu.Lock()
+	c.end = c.s.st.nextSeq
+	c.s.mu.Unlock()
+	if err := c.s.Flush(); err != nil { // so the file has them all
+		return err
+	}
+	done := map[string]bool{}
+	for _, x := range xs {
+		if done[x.Account] {
+			continue
+		}
+		done[x.Account] = true
+		if err := c.account(ctx, x.Account, found); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// covering is one Covered under way.
+type covering struct {
+	s         *Store
+	xs        []*event.Erasure
+	next, end uint64 // sequence numbers of the events that are left
+}
+
+func (c *covering) account(ctx context.Context, name string, found func([]CoveredEvent) error) error {
+	for c.next = 0; ; {
+		began := time.Now()
+		seqs := c.page(name)
+		if len(seqs) == 0 {
+			return nil
+		}
+		var events []CoveredEvent
+		err := c.s.view(func(tx *bolt.Tx) (err error) {
+			events, err = c.read(tx, seqs)
+			return err
+		})
+		if err == nil && len(events) > 0 {
+			err = found(events)
+		}
+		if err != nil {
+			return err
+		}
+		select {
+		case <-time.After(time.Since(began)):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// page returns the next events of an account.
+func (c *covering) page(name string) (seqs []uint64) {
+	c.s.mu.Lock()
+	defer c.s.mu.Unlock()
+	a := c.s.st.accounts[name]
+	if a == nil {
+		return nil
+	}
+	all := a.events.rest()
+	from, _ := slices.BinarySearchFunc(all, c.next, func(e, seq uint64) int { return cmp.Compare(e&^wentBit, seq) })
+	for _, seq := range all[from:] {
+		if seq&^wentBit >= c.end || len(seqs) == coveredEvents {
+			break
+		}
+		if !went(seq) {
+			seqs = append(seqs, seq)
+		}
+	}
+	return seqs
+}
+
+func (c *covering) read(tx *bolt.Tx, seqs []uint64) (events []CoveredEvent, _ error) {
+	for size := 0; len(seqs) > 0 && size < coveredBytes; seqs = seqs[1:] {
+		c.next = seqs[0] + 1
+		v, err := getRow(tx.Bucket(bucketEvents), seqKey(seqs[0]))
+		if v == nil && err == nil {
+			continue // its deliveries have ended meanwhile
+		}
+		var h *eventHot
+		if size += len(v); err == nil {
+			h, err = decodeEventRow(v)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("outbox: event %d: %w", seqs[0], err)
+		}
+		var e CoveredEvent
+		for i, x := range c.xs {
+			if x.Covers(&h.e, fromNano(cmp.Or(h.firstAt, h.acceptedAt))) {
+				e.By = append(e.By, i)
+			}
+		}
+		if e.By == nil {
+			continue
+		}
+		if e.Deliveries, err = c.deliveries(tx, seqs[0], h); err != nil {
+			return nil, err
+		}
+		if len(e.Deliveries) > 0 {
+			events = append(events, e)
+		}
+	}
+	return events, nil
+}
+
+// deliveries returns those of an event that memory still has.
+func (c *covering) deliveries(tx *bolt.Tx, eventSeq uint64, h *eventHot) (ds []Delivery, _ error) {
+	var copies []rowCopy
+	if err := deliveriesOf(tx, eventSeq, func(seq uint64, d *deliveryDisk) bool {
+		c.s.mu.Lock()
+		defer c.s.mu.Unlock()
+		if x, ok := c.s.st.look(deliveryKey(d.id)); ok && x.seq == seq {
+			x.event = h
+			copies = append(copies, x)
+		}
+		return true
+	}); err != nil {
+		return nil, err
+	}
+	for i := range copies {
+		d, ok, err := copies[i].complete(tx)
+		if err != nil {
+			return nil, err
+		}
+		if ok {
+			ds = append(ds, d)
+		}
+	}
+	return ds, nil
+}
+
+// Wipe returns when the file of a group holds nothing of the deliveries that had ended before the call.
+func (set *Set) Wipe(ctx context.Context, group int) error {
+	s := set.Store(group)
+	if err := s.Flush(); err != nil {
+		return err
+	}
+	return boltfile.Wipe(ctx, s.opts.Path, func(step func() error) error {
+		s.flushMu.Lock() // see GiveBack
+		defer s.flushMu.Unlock()
+		s.dbMu.Lock()
+		defer s.dbMu.Unlock()
+		switch {
+		case s.closed:
+			return errors.New("outbox: it is closed")
+		case len(s.unwritten) > 0:
+			return errors.New("outbox: the last flush has failed") // and may or may not be on disk
+		case s.db.Stats().OpenTxN > 0:
+			return nil // a snapshot is being written
+		}
+		return step()
+	})
+}
