@@ -47,6 +47,7 @@ type attempt struct {
 	// The outcome.
 	unsent      bool // nothing was sent, and it does not count as an attempt
 	written     bool // of one that is unsent because of the egress proxy: the receiver may have it
+	erased      bool // of one that is unsent: a member was erased after it was taken
 	parted      bool // a batch was refused: it is sent again in parts, and this does not count as an attempt
 	result      webhook.Result
 	settlements []outbox.Settlement
@@ -71,6 +72,11 @@ func (d *Dispatcher) owns(a *attempt) bool {
 
 // perform makes the attempt and determines its outcome.
 func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
+	// INV dispatch-erased-never-sent: no attempt starts with a delivery whose erasure this node has applied.
+	if a.erased = d.opts.Groups.Erased(a.request.deliveries); a.erased {
+		a.unsent = true
+		return
+	}
 	first := &a.request.deliveries[0]
 	dest, err := d.destination(first)
 	if model.CodeOf(err) == model.CodeNotFound {
@@ -99,6 +105,7 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 	a.request.permit = func() bool {
 		// This runs on a connection's goroutine, whose stack would have to grow for reading an account.
 		ok := d.leased() && (d.opts.Subscriptions.ConfigIndex() == index || !d.accountDisabled(first.Event.Account))
+		ok = ok && !d.opts.Groups.Erased(a.request.deliveries)
 		asked.Store(true)
 		refused.Store(!ok)
 		return ok
@@ -108,7 +115,7 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 	}
 	res := d.try(ctx, dest, err, &a.request, nil)
 	if refused.Load() {
-		a.unsent = true // the lease expired, or the account was disabled, before there was a connection
+		a.unsent = true // the lease expired, the account was disabled or an event erased, before there was a connection
 		return
 	}
 	if ctx.Err() != nil && res.StatusCode == 0 && res.Class != webhook.ClassOK {

@@ -22,6 +22,9 @@ func (s *scheduler) finish(a *attempt) {
 		if a.pause.proxy {
 			l.waitForProxy(a, s.d.opts.Now())
 		}
+		if a.erased {
+			s.returnQueue(l) // it may have more, each of which would use up a token of the rate limit
+		}
 		l.receiver.pause.extend(a.pause)
 		s.count(-len(a.request.deliveries))
 		s.release(a.request.deliveries)

@@ -1,0 +1,72 @@
+package dispatch
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/partition"
+	"example.com/belfry/dispatch/webhook"
+	"example.com/belfry/fsm/model"
+)
+
+func (w *world) erase(ids ...string) {
+	w.t.Helper()
+	for _, c := range []outbox.Command{&outbox.Raise{Level: model.LevelThree}, &outbox.Erase{}, &outbox.Erase{IDs: ids}} {
+		if _, _, err := w.group.Propose(w.t.Context(), outbox.Encode(c)); err != nil {
+			w.t.Fatal(err)
+		}
+	}
+}
+
+// INV dispatch-erased-never-sent: also what waits in a lane's queue. It delays the others by one request at most.
+func TestDispatcher_erasedWhileQueued(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.profile("p", func(p *model.Profile) { p.RateLimit, p.MaxBucketSize = 1, 100 })
+		gone := flatEvent(`{"gone":1}`)
+		ids := w.accept("p", flatEvent(`{}`), gone, gone, gone, gone, flatEvent(`{}`))
+		w.start()
+		pass(time.Millisecond)
+		if n := w.store.Taken(); n != 5 {
+			w.t.Fatalf("%d deliveries are queued", n)
+		}
+		w.erase(ids[1:5]...)
+		pass(2 * time.Second)
+		if sent := w.sender.requests(); len(sent) != 2 || sent[1].id != ids[5] {
+			w.t.Errorf("sent %+v", sent)
+		}
+		w.wantPending(0)
+	})
+}
+
+// INV dispatch-webhook-id-stable: the rest of a batch arrives under another id.
+func TestDispatcher_erasedMemberOfBatch(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.partition = partition.Of("acme", "p:p")
+		w.profile("p", func(p *model.Profile) { p.MaxBucketSize = 100 })
+		w.sender.script(func(_ context.Context, _ int, r *webhook.Request) webhook.Result {
+			if strings.Contains(string(r.Body), "gone") {
+				return webhook.Result{Class: webhook.ClassTemporary, StatusCode: 503, Body: r.Body}
+			}
+			return webhook.Result{Class: webhook.ClassOK, StatusCode: 200}
+		})
+		ids := w.accept("p", batching(`{"n":1}`), batching(`{"gone":2}`), batching(`{"n":3}`))
+		w.start()
+		pass(time.Millisecond)
+		w.erase(ids[1])
+		if err := w.d.EraseResponses(w.t.Context(), "acme"); err != nil {
+			w.t.Fatal(err)
+		}
+		states, err := w.d.Destinations(w.t.Context(), "acme", []string{"p"})
+		if err != nil || len(states) != 1 || states[0].Incident.StatusCode != 503 || states[0].Incident.Response != "" {
+			w.t.Errorf("the incident: %+v, %v", states, err)
+		}
+		pass(time.Hour)
+		if sent := w.sender.requests(); len(sent) != 2 || sent[1].id == sent[0].id || sent[1].body != `{"results":[{"n":1},{"n":3}]}` {
+			w.t.Errorf("sent %+v", sent)
+		}
+		w.wantPending(0)
+	})
+}
