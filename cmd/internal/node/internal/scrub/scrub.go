@@ -1,0 +1,170 @@
+// Package scrub does the part of an erasure that is not history: it removes events from the
+// outboxes and from what a node shows of its memory, and their bytes from the node's files.
+package scrub
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"example.com/belfry/cluster"
+	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/dispatch"
+	"example.com/belfry/dispatch/attemptlog"
+	"example.com/belfry/dispatch/boltfile"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/tail"
+	"example.com/belfry/fsm"
+	"example.com/belfry/fsm/model"
+)
+
+const (
+	// reasonErased is why a pending delivery was dropped, as users read it.
+	reasonErased = "its event was erased"
+	// maxLead is how far ahead of the clock an erasure may move log time.
+	maxLead = 5 * time.Second
+	// maxCrowded is how long a step waits for the history to write its records.
+	maxCrowded   = 2 * time.Second
+	crowdedPause = 50 * time.Millisecond
+)
+
+// Scrubber erases on one node. All its methods can be repeated after an error. Calls of
+// CleanEvents must not overlap, nor those of CleanConfig.
+type Scrubber struct {
+	Cluster    *cluster.Node
+	Config     *fsm.Store
+	Outboxes   *outbox.Set
+	Dispatcher *dispatch.Dispatcher
+	Attempts   *attemptlog.Log
+	Tail       *tail.Ring
+}
+
+// LogTime returns a time after which this node knows of no accepted event.
+func (s Scrubber) LogTime() time.Time { return s.Outboxes.LogTime() }
+
+// eachGroup calls f for every event group of the cluster. One that fails does not hold up the others.
+func (s Scrubber) eachGroup(ctx context.Context, f func(int, *cluster.Group) error) error {
+	groups, err := s.Config.EventGroups()
+	if err != nil {
+		return err
+	}
+	for n := range groups.Count() {
+		g, failed := s.Cluster.AwaitGroup(ctx, model.EventGroupName(n))
+		if failed == nil {
+			failed = f(n, g)
+		}
+		err = errors.Join(err, failed)
+	}
+	return err
+}
+
+// Covered calls found for the events with a pending or dead delivery that x covers; for some twice.
+func (s Scrubber) Covered(ctx context.Context, x *event.Erasure, found func(event.Ref)) error {
+	return s.eachGroup(ctx, func(n int, g *cluster.Group) error {
+		if err := g.Linearize(ctx); err != nil {
+			return err
+		}
+		return s.Outboxes.Covered(ctx, n, []*event.Erasure{x}, func(events []outbox.CoveredEvent) error {
+			for _, e := range events {
+				found(refOf(e))
+			}
+			return nil
+		})
+	})
+}
+
+func refOf(e outbox.CoveredEvent) event.Ref {
+	return event.Ref{AcceptedAt: e.Deliveries[0].AcceptedAt, EventID: e.Deliveries[0].Event.ID}
+}
+
+// Erase drops the pending deliveries that xs cover, removes their dead letters, and calls found for
+// their events. It returns when this node has applied that. The history of this node must already
+// hide them: resends that have read it before are refused from here on, or found.
+func (s Scrubber) Erase(ctx context.Context, xs []*event.Erasure, found func(x int, ref event.Ref)) error {
+	if len(xs) == 0 {
+		return nil
+	}
+	before := slices.MaxFunc(xs, func(a, b *event.Erasure) int { return a.Before.Compare(b.Before) }).Before
+	err := s.eachGroup(ctx, func(n int, g *cluster.Group) error {
+		// After this command no event is accepted with a time that xs cover, whatever its node's clock says.
+		now := s.Cluster.Now()
+		if _, _, err := g.Propose(ctx, outbox.Encode(&outbox.Erase{At: now.Add(min(max(0, before.Sub(now)), maxLead))})); err != nil {
+			return err
+		}
+		return s.Outboxes.Covered(ctx, n, xs, func(events []outbox.CoveredEvent) error {
+			var ds []outbox.Delivery
+			for _, e := range events {
+				for _, x := range e.By {
+					found(x, refOf(e))
+				}
+				ds = append(ds, e.Deliveries...)
+			}
+			for some := range slices.Chunk(ds, outbox.MaxErase) {
+				if err := s.drop(ctx, g, some); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	})
+	for _, x := range xs {
+		s.Tail.Erase(x.Account)
+		err = errors.Join(err, s.Dispatcher.EraseResponses(ctx, x.Account))
+	}
+	return err
+}
+
+// drop removes deliveries from the outbox, and records their ends.
+func (s Scrubber) drop(ctx context.Context, g *cluster.Group, ds []outbox.Delivery) error {
+	for end := time.Now().Add(maxCrowded); s.Attempts.Crowded() && ctx.Err() == nil && time.Now().Before(end); {
+		time.Sleep(crowdedPause)
+	}
+	c := &outbox.Erase{At: s.Cluster.Now()}
+	for i := range ds {
+		c.IDs = append(c.IDs, ds[i].ID)
+	}
+	_, answer, err := g.Propose(ctx, outbox.Encode(c))
+	var verdicts []outbox.Verdict
+	if err == nil {
+		verdicts, err = outbox.DecodeVerdicts(answer)
+	} else if model.CodeOf(err) == model.CodeUnknownOutcome {
+		verdicts = make([]outbox.Verdict, len(ds)) // the next attempt may not find them any more
+	}
+	for i, v := range verdicts {
+		if v == outbox.Settled {
+			s.record(&ds[i])
+		}
+	}
+	return err
+}
+
+func (s Scrubber) record(d *outbox.Delivery) {
+	end := attemptlog.Entry{
+		DeliveryID: d.ID, ProfileID: d.Target.ProfileID, SubscriptionIDs: d.Target.SubscriptionIDs,
+		Status: event.StatusDropped, Reason: reasonErased, AcceptedAt: d.AcceptedAt,
+	}
+	if d.Status == event.StatusDead {
+		if d.Attempt > 0 {
+			return // its last attempt has recorded that
+		}
+		end.Status, end.Reason = event.StatusDead, d.Failure.Error
+	}
+	d.Event.Erase()
+	s.Attempts.Record(&d.Event, end)
+}
+
+// CleanEvents returns when no outbox, log or snapshot of an event group on this node holds
+// anything of the deliveries that had ended here before the call.
+func (s Scrubber) CleanEvents(ctx context.Context) error {
+	return s.eachGroup(ctx, func(n int, g *cluster.Group) error {
+		return errors.Join(g.Scrub(ctx, boltfile.Wipe), s.Outboxes.Wipe(ctx, n))
+	})
+}
+
+// CleanConfig returns when the state file, log and snapshots of the configuration on this node hold
+// nothing that was deleted here before the call.
+func (s Scrubber) CleanConfig(ctx context.Context) error {
+	return errors.Join(s.Cluster.Group(datadir.GroupConfig).Scrub(ctx, boltfile.Wipe), s.Config.Wipe(ctx, boltfile.Wipe))
+}
