@@ -72,6 +72,8 @@ func TestInterop_alerts(t *testing.T) {
 	p.seen["BelfryClockOff"] = true
 	// So have those that take a load; TestNode_limitReached shows their metric.
 	p.seen["BelfryLimitReached"], p.seen["BelfryConnectionsClosedEarly"] = true, true
+	// And the one that takes two full disks; TestCopies_removal shows its metric.
+	p.seen["BelfryHistoryNotCopied"] = true
 	checkAlertPage(t, p.rules, p.seen)
 }
 
@@ -288,7 +290,14 @@ tests:
       - {series: 'belfry_limit_reached{instance="n1",limit="slots"}', values: '1 1 1 0 1x20'}
       - {series: 'belfry_limit_reached{instance="n2",limit="slots"}', values: '0 0 0 1 0x20'}
       - {series: 'belfry_limit_reached{instance="n2",limit="connections"}', values: '1x20'}
+      - {series: 'belfry_history_uncopied_bytes{instance="n1"}', values: '2048x20'}
+      - {series: 'belfry_history_uncopied_bytes{instance="n2"}', values: '2048x5 0x15'}
     alert_rule_test:
+      - eval_time: 16m
+        alertname: BelfryHistoryNotCopied
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1}
+            exp_annotations: {summary: "n1 has 2kiB of history that no other node has"}
       - eval_time: 5m
         alertname: BelfryLimitReached
         exp_alerts:

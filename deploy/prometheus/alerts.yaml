@@ -83,6 +83,13 @@ groups:
         annotations:
           summary: "dead letters are deleted before their time, for lack of room"
 
+      - alert: BelfryHistoryNotCopied
+        expr: belfry_history_uncopied_bytes > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of history that no other node has"
+
       - alert: BelfryCertificateExpires
         expr: belfry_certificate_end_timestamp_seconds - time() < 14 * 86400
         for: 1m

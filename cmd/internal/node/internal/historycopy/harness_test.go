@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/api"
 	"example.com/belfry/dispatch/attemptlog"
@@ -188,6 +189,7 @@ type node struct {
 	*Copies
 	log        *fakeLog
 	id, ledger string
+	metrics    *prometheus.Registry
 	stop       func()
 	down, hung bool // under site.mu
 }
@@ -204,6 +206,17 @@ func simulate(t *testing.T, size int, test func(t *testing.T, s *site)) {
 		pass(2 * time.Second)
 		test(t, s)
 	})
+}
+
+// gauge returns the value of a node's gauge.
+func (n *node) gauge(name string) float64 {
+	families, _ := n.metrics.Gather()
+	for _, f := range families {
+		if f.GetName() == name {
+			return f.GetMetric()[0].GetGauge().GetValue()
+		}
+	}
+	return -1
 }
 
 func pass(d time.Duration) {
@@ -225,10 +238,10 @@ func (s *site) add(id string) *node {
 }
 
 func (s *site) start(id string, log Log, ledger string) *node {
-	n := &node{id: id, ledger: ledger}
+	n := &node{id: id, ledger: ledger, metrics: prometheus.NewRegistry()}
 	n.log, _ = log.(*fakeLog)
 	n.Copies = New(Options{
-		NodeID: id, Sources: []Source{{Name: "attempts", Log: log, Ledger: ledger}}, Caller: caller{s, n}, Logger: hclog.NewNullLogger(),
+		NodeID: id, Sources: []Source{{Name: "attempts", Log: log, Ledger: ledger}}, Caller: caller{s, n}, Logger: hclog.NewNullLogger(), Registerer: n.metrics,
 		Enabled: func() (on bool) { s.with(func() { on = !s.disabled }); return on },
 		Members: func() (ms []Member) {
 			s.with(func() {
@@ -346,6 +359,9 @@ func (s *site) state(id string, want api.HistoryState) {
 	s.t.Helper()
 	if got := s.node(id).Health(); got.State != want {
 		s.t.Fatalf("%s says %+v, want %s", id, got, want)
+	}
+	if got := s.node(id).gauge("belfry_history_copies_complete"); (got == 1) != (want == api.HistoryCopied) {
+		s.t.Fatalf("the metric of %s is %v in the state %s", id, got, want)
 	}
 }
 

@@ -369,6 +369,9 @@ func TestCopies_removal(t *testing.T) {
 		s.node("n1").log.record(time.Now(), 10)
 		pass(time.Second)
 		check(model.CodeConflict)
+		if got := s.node("n1").gauge("belfry_history_uncopied_bytes"); got != float64(s.node("n1").log.Segments()[0].Size) {
+			t.Errorf("%v bytes are said to be uncopied", got)
+		}
 		refuse(nil)
 		check("")
 
