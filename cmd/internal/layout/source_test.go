@@ -95,7 +95,8 @@ func TestSource_noClockInFSM(t *testing.T) {
 
 // Outgoing connections are made in few places: to webhooks in dispatch/webhook
 // behind the guard, to peers in cluster/transport, to nodes by the command
-// line and by the chaos suite, and to the user's own application by "belfry listen".
+// line and by the chaos suite, to the user's own application by "belfry listen", and
+// to the operator's bucket by the history archive.
 func TestSource_whoDials(t *testing.T) {
 	t.Parallel()
 	allowed := []string{"dispatch/webhook", "cluster/transport", "cluster/clustertest", "dispatch/dispatchtest/proxy.go", "api/client", "cmd/internal/bench", "cmd/internal/cli/listen_forward.go", "cmd/internal/node/internal/archive/sink", "chaos"}

@@ -24,6 +24,7 @@ import (
 	"example.com/belfry/cluster"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/internal/adminkey"
+	"example.com/belfry/cmd/internal/node/internal/archive"
 	"example.com/belfry/cmd/internal/node/internal/destination"
 	"example.com/belfry/cmd/internal/node/internal/diskguard"
 	"example.com/belfry/cmd/internal/node/internal/drain"
@@ -84,6 +85,7 @@ type Node struct {
 	recall       *recall.Memory
 	attempts     *attemptlog.Log
 	unmatched    attemptlog.Unmatched
+	archive      *archive.Archive // nil: there is none
 	sizes        sizing.Sizes
 	descriptors  *diskguard.Descriptors
 	disk         *diskguard.Watch
@@ -248,6 +250,9 @@ func (n *Node) start(ctx context.Context) (err error) {
 		return err
 	}
 	n.tracer = n.openTracer(ctx)
+	if err := n.openArchive(); err != nil {
+		return err
+	}
 	if err := n.openDelivery(); err != nil {
 		return err
 	}

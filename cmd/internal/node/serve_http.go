@@ -72,6 +72,9 @@ func (n *Node) serveHTTP() error {
 	if n.cfg.EgressProxy != "" {
 		warnings = append(warnings, api.Check{Name: "egress proxy", Run: n.sender.CheckProxy})
 	}
+	if n.archive != nil {
+		warnings = append(warnings, api.Check{Name: "history archive", Run: n.archive.Check})
+	}
 	all := n.serveFleet(ready, warnings)
 	rotator := keyring.Rotator{
 		NodeID: n.cfg.NodeID, Keys: n.keys, Writer: n.writer, CatchUp: n.members.Linearize, Caller: n.cluster.Caller(), Peers: n.members.others, Now: n.cluster.Now,

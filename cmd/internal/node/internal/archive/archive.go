@@ -64,8 +64,8 @@ type Options struct {
 	Sink                Sink
 	// Payloads adds what an erasure removes: payloads, answers and searchable members.
 	Payloads bool
-	// Ready returns nil when the history may be read: the node knows of all erasures.
-	Ready      func() error
+	// Ready returns nil when the node knows of all erasures. It is asked only with Payloads.
+	Ready      func(context.Context) error
 	Caller     query.Caller
 	Peers      func() []string
 	Logger     hclog.Logger
@@ -87,6 +87,9 @@ type Archive struct {
 
 // New returns an Archive that goes on where the node left off.
 func New(o Options) *Archive {
+	if !o.Payloads {
+		o.Ready = func(context.Context) error { return nil }
+	}
 	a := &Archive{o: o, logs: map[string]Log{kindDeliveries: o.Attempts, kindUnmatched: o.Unmatched}}
 	a.ledger = openLedger(&a.o, a.logs)
 	a.records = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "belfry_archive_records_total", Help: "Lines that this node has written to the history archive."}, []string{"kind"})

@@ -136,7 +136,7 @@ func (l *lookups) earlier(e ending) (found []event.Attempt, err error) {
 
 // serveAttempts answers methodAttempts.
 func (a *Archive) serveAttempts(ctx context.Context, question []ending) ([][]event.Attempt, error) {
-	if err := a.o.Ready(); err != nil {
+	if err := a.o.Ready(ctx); err != nil {
 		return nil, err
 	}
 	local, answer := lookups{Archive: a}, make([][]event.Attempt, min(len(question), maxAsked))

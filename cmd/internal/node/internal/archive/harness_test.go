@@ -189,7 +189,7 @@ func (n *node) start() *node {
 	a := New(Options{
 		NodeID: n.id, Path: filepath.Join(n.dir, "archive.json"), Attempts: n.attempts, Unmatched: n.unmatched, Sink: n, Payloads: n.payloads, Caller: n,
 		Logger: hclog.New(&hclog.LoggerOptions{Output: &n.log}), Registerer: n.reg,
-		Ready: func() (err error) {
+		Ready: func(context.Context) (err error) {
 			n.locked(func() { err = n.notReady })
 			return err
 		},

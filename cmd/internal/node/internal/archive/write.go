@@ -49,7 +49,7 @@ func (a *Archive) round(ctx context.Context, onlySealed bool) (files int, err er
 		if onlySealed && !s.Sealed {
 			continue
 		}
-		if a.o.Ready() != nil { // the lag tells if this lasts
+		if a.o.Ready(ctx) != nil { // the lag tells if this lasts
 			break
 		}
 		if err := w.segment(ctx, &s); errors.Is(err, errUnreadable) {
