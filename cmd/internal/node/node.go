@@ -50,6 +50,7 @@ import (
 	"example.com/belfry/dispatch/tail"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm"
+	"example.com/belfry/fsm/model"
 )
 
 // Options says what a node is made of.
@@ -319,9 +320,13 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	n.outboxes = outbox.NewSet(first, eventgroup.Proposers(func() *cluster.Node { return n.cluster }))
 	n.closers.add("outbox", func(context.Context) error { return n.outboxes.Close() })
 
+	downgradable := func() bool {
+		level, err := store.FeatureLevel()
+		return err != nil || level < model.LevelThree
+	}
 	if n.attempts, err = attemptlog.Open(attemptlog.Options{
 		Path: attempts, MaxAge: n.cfg.AttemptLogAge, MaxBytes: int64(n.cfg.AttemptLogBytes), Check: func(string) error { return <-looked },
-		Logger: n.log.Named("attempts"), Reg: n.reg,
+		NodeID: n.cfg.NodeID, Downgradable: downgradable, Logger: n.log.Named("attempts"), Reg: n.reg,
 	}); err != nil {
 		return err
 	}
@@ -330,7 +335,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	// It is opened even if no events are to be kept, so that earlier ones are removed.
 	if n.unmatched, err = attemptlog.OpenUnmatched(attemptlog.Options{
 		Path: filepath.Join(n.cfg.DataDir, diskguard.UnmatchedFile), MaxBytes: max(1, int64(n.cfg.UnmatchedBytes)), Check: boltfile.Check,
-		Logger: n.log.Named("unmatched"), Reg: n.reg,
+		NodeID: n.cfg.NodeID, Downgradable: downgradable, Logger: n.log.Named("unmatched"), Reg: n.reg,
 	}); err != nil {
 		return err
 	}
