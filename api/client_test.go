@@ -394,6 +394,7 @@ func clientWatch(t *testing.T, c *client.Client, m tried) {
 			return c.ExportEvents(ctx, all, client.CSV, writeCursor(cursorEvents, at, "e"), b)
 		},
 		"ExportDeadLetters": func(b *bytes.Buffer) error { return c.ExportDeadLetters(ctx, dead, client.NDJSON, "", b) },
+		"ExportUsage":       func(b *bytes.Buffer) error { return c.ExportUsage(ctx, client.UsageFilter{}, client.CSV, b) },
 		"ExportAuditIn":     func(b *bytes.Buffer) error { return c.ExportAuditIn(ctx, accAcme, model.Period{}, client.CSV, b) },
 		"ExportAudit":       func(b *bytes.Buffer) error { return c.ExportAudit(ctx, accAcme, client.CSV, b) },
 	} {
@@ -450,6 +451,7 @@ func clientWatch(t *testing.T, c *client.Client, m tried) {
 	answerOf[event.Resent](t, m, "Resend")(c.Resend(ctx, "d1", "e1"))
 	answerOf[int](t, m, "RetryProfile")(c.RetryProfile(ctx, "prof-1"))
 	answerOf[event.Series](t, m, "Series")(c.Series(ctx, "p", time.Minute))
+	answerOf[event.Series](t, m, "PlatformSeries")(c.ForAccount("").PlatformSeries(ctx, time.Minute))
 	answerOf[client.Stats](t, m, "Stats")(c.Stats(ctx, 90*time.Second, client.StatsFilter{Search: "p", Sort: "failing", Size: 5}))
 	var got []string
 	m.ok(t, "Tail", c.Tail(ctx, event.TailFilter{Kind: event.TailAccepted, Channel: "SMS"}, func(b event.TailBatch) error {

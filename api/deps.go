@@ -156,9 +156,9 @@ type Watcher interface {
 	// no such profile; CodeInvalid: the profile's contentType has no form of it.
 	TestProfile(ctx context.Context, account, profileID, channel, name string) (event.TestReport, error)
 	// Stats are the figures of the window that ends now; window is from one
-	// minute to one hour.
+	// minute to event.MaxStatsWindow. For event.AnyAccount they are those of all accounts.
 	Stats(ctx context.Context, account string, window time.Duration) (event.Stats, error)
-	// Series is the same minute by minute, of one profile or of all for "". A
+	// Series is the same step by step, of one profile or of all for "". A
 	// profile that is not known has no figures.
 	Series(ctx context.Context, account, profileID string, window time.Duration) (event.Series, error)
 }

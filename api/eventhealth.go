@@ -38,18 +38,13 @@ func (h *eventHealthHandler) routes() []route {
 
 func (h *eventHealthHandler) showEventHealth(r *request) error {
 	p := r.strictQuery()
-	account, limit, all := r.caller.account, p.limit(), choice(p, "allAccounts", "true", "false") == "true"
-	if all && r.query.Has(paramAccount) {
-		p.v.Add("allAccounts", "cannot be combined with accountId")
-	}
-	if err := p.err(); err != nil {
+	account, limit := r.caller.account, p.limit()
+	of, err := p.accountOrAll()
+	if err != nil {
 		return err
 	}
-	of := account
-	if all {
-		if of = ""; !r.anyAccount() { // INV api-other-accounts-events
-			return model.Errorf(model.CodeForbidden, "the scope %s is required to see all accounts", model.ScopeAdminEvents)
-		}
+	if of == event.AnyAccount {
+		of = ""
 	}
 	state, err := h.health.Health(of, limit)
 	if err != nil {

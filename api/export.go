@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"strconv"
 	"strings"
@@ -63,6 +64,7 @@ type exportPart struct {
 	more        bool
 	unreachable []string // as far as they are needed
 	gaps        []event.Gap
+	lacks       string // what else the list is known to lack
 }
 
 // export is one list on its way out.
@@ -70,6 +72,7 @@ type export struct {
 	form    exportForm
 	name    string   // of the file, without its ending
 	columns []string // of the lines
+	whole   bool     // it has no cursor, and so no limit of rows
 	// next gives the next rows, limit of them at most.
 	next func(ctx context.Context, limit int) (exportPart, error)
 }
@@ -157,6 +160,9 @@ func (ex *exporter) send(r *request, x export) error {
 	ctx, cancel := context.WithTimeout(ctx, exportTime)
 	defer cancel()
 	left := ex.maxRows
+	if x.whole {
+		left = math.MaxInt
+	}
 	part, err := ex.look(ctx, r, x, min(left, MaxSearch))
 	if err != nil {
 		return exportLater(err)
@@ -221,6 +227,7 @@ type exportWriter struct {
 	away map[string]bool // nodes that did not answer
 	list []string        // the same, in the order in which it was seen
 	lack event.Coverage
+	also string // see exportPart.lacks
 }
 
 func (w *exportWriter) head() {
@@ -231,6 +238,7 @@ func (w *exportWriter) head() {
 
 func (w *exportWriter) part(p exportPart) error {
 	w.lack.Add(p.gaps...)
+	w.also = cmp.Or(w.also, p.lacks)
 	for _, node := range p.unreachable {
 		if !w.away[node] {
 			w.away[node] = true
@@ -252,7 +260,7 @@ func (w *exportWriter) part(p exportPart) error {
 // finish says what is missing, if something is: reason is why rows are, and
 // cursor where they begin.
 func (w *exportWriter) finish(reason, cursor string) error {
-	if reason == "" && len(w.list) == 0 && !w.lack.Incomplete {
+	if reason = cmp.Or(reason, w.also); reason == "" && len(w.list) == 0 && !w.lack.Incomplete {
 		return nil
 	}
 	if w.form == formNDJSON {

@@ -151,6 +151,7 @@ type fakeWatcher struct {
 	stats   event.Stats
 	profile string // of a series
 	series  event.Series
+	usage   []event.UsageDay
 	fail    error
 	// only, when set, is the account that it shows anything of.
 	only string

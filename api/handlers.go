@@ -12,6 +12,7 @@ import (
 func (s *Server) routes() []route {
 	o := &s.o
 	renewals, _ := o.Changes.(Renewals)
+	meter, _ := o.Watcher.(Meter)
 	missed, _ := o.Resender.(MissedEvents)
 	lists := &lister{older: o.Older, health: o.EventHealth, activities: o.Activities, sorted: o.Sorted, tokens: s.tokens, turns: model.NewTurns(maxSorting)}
 	drafts := &drafter{urls: o.URLs, processors: o.Processors, now: o.Now, level: o.FeatureLevel}
@@ -72,6 +73,7 @@ func (s *Server) routes() []route {
 			(&pullHandler{puller: o.Puller, audit: s.views, polls: s.polls, fresh: s.auth.newcomers.fresh}).routes(),
 			(&watchHandler{watcher: o.Watcher, urls: o.URLs, now: o.Now, maxEventBytes: o.Limits.EventBytes, rates: s.limits}).routes(),
 			erasures.guard((&evaluateHandler{events: o.Events, archive: o.Archive, processors: o.Processors, now: o.Now}).routes()),
+			(&usageHandler{meter: meter, exports: s.exports, now: o.Now}).routes(),
 			(&eventHealthHandler{reader: o.Reader, health: o.EventHealth, now: o.Now}).routes(),
 			(&destinationHandler{destinations: o.Destinations, activities: o.Activities}).routes(),
 			(&signingHandler{reader: o.Reader, secrets: o.SigningSecrets, now: o.Now}).routes(),

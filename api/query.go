@@ -157,13 +157,33 @@ func (p *queryReader) window(name string, def, lo, hi time.Duration) time.Durati
 	if !ok {
 		return def
 	}
+	const day = 24 * time.Hour
 	d, err := time.ParseDuration(s)
-	if n, e := strconv.Atoi(s); e == nil && n <= int(hi/time.Second) {
+	if n, e := strconv.Atoi(s); e == nil && n > 0 && n <= int(hi/time.Second) {
 		d, err = time.Duration(n)*time.Second, nil
 	}
+	if n, e := strconv.Atoi(strings.TrimSuffix(s, "d")); e == nil && strings.HasSuffix(s, "d") && n > 0 && n <= int(hi/day) {
+		d, err = time.Duration(n)*day, nil
+	}
 	if err != nil || d < lo || d > hi {
-		p.v.Add(name, "must be a duration between %s and %s, such as 5m or 300", lo, hi)
+		p.v.Add(name, "must be a duration between %dm and %dd, such as 5m, 24h, 7d or 300", lo/time.Minute, hi/day)
 		return def
 	}
 	return d
+}
+
+// accountOrAll ends the reading of a query that may have allAccounts. It returns the
+// caller's account, or event.AnyAccount.
+func (p *queryReader) accountOrAll() (string, error) {
+	all := choice(p, "allAccounts", "true", "false") == "true"
+	if all && p.r.query.Has(paramAccount) {
+		p.v.Add("allAccounts", "cannot be combined with accountId")
+	}
+	switch err := p.err(); {
+	case err != nil || !all:
+		return p.r.caller.account, err
+	case !p.r.anyAccount(): // INV api-other-accounts-events
+		return "", model.Errorf(model.CodeForbidden, "the scope %s is required to see all accounts", model.ScopeAdminEvents)
+	}
+	return event.AnyAccount, nil
 }

@@ -152,6 +152,7 @@ func samples() map[string]sample {
 		"POST /events/1/profiles/{profileId}/test":                  {url: "/events/1/profiles/prof-1/test", body: `{"channel":"SMS","event":"DELIVERY"}`, status: 200, other: 404},
 		"GET /events/1/profiles/{profileId}/signing-secret":         {url: "/events/1/profiles/prof-1/signing-secret", status: 200, other: 404},
 		"POST /events/1/profiles/{profileId}/signing-secret/rotate": {url: "/events/1/profiles/prof-1/signing-secret/rotate", body: `{}`, status: 200, other: 404},
+		"GET /events/1/stats/usage":                                 {url: usagePath, status: 200, other: 200},
 		"GET /events/1/stats/series":                                {url: seriesPath + "?window=1m&profileId=p", status: 200, other: 200},
 		"GET /events/1/profiles/{profileId}/poll":                   {url: "/events/1/profiles/prof-1/poll", status: 200, other: 404},
 		"POST /events/1/profiles/{profileId}/confirm":               {url: "/events/1/profiles/prof-1/confirm", body: `{"cursor":"c"}`, status: 200, other: 404},
@@ -226,6 +227,7 @@ func sampleHarness(t *testing.T) *harness {
 	archive.page[accAcme] = event.Page{Records: []event.Record{{Event: *events.events["acme/e1"]}}}
 	watcher := &fakeWatcher{only: accAcme, result: event.TestReport{Attempt: event.Attempt{Attempt: 1, Outcome: "ok", NodeID: "n1"}, URL: "https://hooks.acme.example/in", Payload: []byte(`{}`)}}
 	watcher.stats.Profiles = []event.ProfileStats{{ProfileID: "hook.acme.example"}}
+	watcher.usage = []event.UsageDay{{Account: accAcme, AccountName: "acme.example"}}
 	watcher.series.Points = []event.SeriesPoint{{At: time.Unix(0, 0).UTC(), Attempts: 7}}
 	watcher.report.Matched = []event.MatchedSubscription{{SubscriptionID: "sub-1"}}
 	states := event.DestinationStates{Destinations: []event.DestinationState{{ProfileID: "hook.acme.example", Breaker: event.BreakerClosed}}}

@@ -13,7 +13,7 @@ import (
 var opened = map[string]string{
 	"subscription": "subscriptions", "profiles": "profiles", "security": "authentication settings", "certificates": "certificates", "status": "certificates", "webhook": "certificates",
 	"events": "events", "test": "test events", "dead-letters": "dead letters", "replay": "dead letters", "replays": "replays", "cancel": "cancel", "tail": "tail",
-	"match": "match", "evaluate": "match", "stats": "statistics", "series": "statistics", "destinations": "destinations",
+	"match": "match", "evaluate": "match", "stats": "statistics", "series": "statistics", "usage": "statistics", "destinations": "destinations",
 	"erasures": "erase", "poll": "polls", "confirm": "confirm",
 	"resend": "resend", "retry": "resend", "body": "deliveries", "missed": "dead letters",
 	"accounts": "account", "configuration": "subscriptions", "portal-links": "portal links", "keys": "keys", "users": "users", "audit": "audit log", "quotas": "quotas",

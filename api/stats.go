@@ -80,13 +80,39 @@ func (c statsChoice) of(st event.Stats) wire.Stats {
 	}
 	w.ProfilesFound = len(w.Profiles)
 	slices.SortFunc(w.Profiles, c.sort.compare)
-	if c.size > 0 {
-		from := min(c.page, len(w.Profiles)/c.size+1) * c.size // page may be large
-		from = min(from, len(w.Profiles))
-		w.Profiles = w.Profiles[from:min(from+c.size, len(w.Profiles))]
-	}
+	w.Profiles = pageOfStats(w.Profiles, c)
 	for i := range w.Profiles {
 		w.Profiles[i] = profileStatsWire(w.Profiles[i])
 	}
+	w.Accounts, w.AccountsTotal = nil, len(st.Accounts)
+	for _, a := range st.Accounts {
+		if c.search == "" || strings.Contains(strings.ToLower(a.Account), c.search) || strings.Contains(strings.ToLower(a.AccountName), c.search) {
+			w.Accounts = append(w.Accounts, a)
+		}
+	}
+	w.AccountsFound = len(w.Accounts)
+	slices.SortFunc(w.Accounts, func(a, b event.AccountStats) int {
+		return cmp.Or(c.sort.compare(a.Total, b.Total), cmp.Compare(a.Account, b.Account))
+	})
+	w.Accounts = pageOfStats(w.Accounts, c)
+	for i := range w.Accounts {
+		w.Accounts[i].Total = profileStatsWire(w.Accounts[i].Total)
+	}
 	return w
+}
+
+func pageOfStats[T any](rows []T, c statsChoice) []T {
+	if c.size == 0 {
+		return rows
+	}
+	from := min(min(c.page, len(rows)/c.size+1)*c.size, len(rows)) // page may be large
+	return rows[from:min(from+c.size, len(rows))]
+}
+
+// accountOrProfile is accountOrAll for a query that may name a profile.
+func (p *queryReader) accountOrProfile() (string, error) {
+	if p.r.query.Get("allAccounts") == "true" && p.r.query.Has("profileId") {
+		p.v.Add("allAccounts", "cannot be combined with profileId")
+	}
+	return p.accountOrAll()
 }

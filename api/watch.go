@@ -23,9 +23,9 @@ const (
 
 // The window of GET /events/1/stats.
 const (
-	defaultStatsWindow = 5 * time.Minute
-	minStatsWindow     = time.Minute
-	maxStatsWindow     = time.Hour
+	defaultStatsWindow  = 5 * time.Minute
+	minStatsWindow      = time.Minute
+	defaultSeriesWindow = time.Hour
 )
 
 // testEventTimeout bounds a test event with everything that it needs before
@@ -169,9 +169,10 @@ func errNoProfile() error {
 // showStats gives figures of an account's deliveries.
 func (h *watchHandler) showStats(r *request) error {
 	p := r.strictQuery()
-	window := p.window("window", defaultStatsWindow, minStatsWindow, maxStatsWindow)
-	chosen, account := p.statsChoice(), r.caller.account
-	if err := p.err(); err != nil {
+	window := p.window("window", defaultStatsWindow, minStatsWindow, event.MaxStatsWindow)
+	chosen := p.statsChoice()
+	account, err := p.accountOrProfile()
+	if err != nil {
 		return err
 	}
 	st, err := h.watcher.Stats(r.ctx(), account, window)
@@ -189,12 +190,13 @@ func profileStatsWire(ps event.ProfileStats) event.ProfileStats {
 	return ps
 }
 
-// showSeries gives the same figures minute by minute.
+// showSeries gives the same figures step by step.
 func (h *watchHandler) showSeries(r *request) error {
 	p := r.strictQuery()
-	window := p.window("window", maxStatsWindow, minStatsWindow, maxStatsWindow)
-	profile, account := p.text("profileId"), r.caller.account
-	if err := p.err(); err != nil {
+	window := p.window("window", defaultSeriesWindow, minStatsWindow, event.MaxStatsWindow)
+	profile := p.text("profileId")
+	account, err := p.accountOrProfile()
+	if err != nil {
 		return err
 	}
 	series, err := h.watcher.Series(r.ctx(), account, profile, window)

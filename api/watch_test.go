@@ -101,20 +101,21 @@ func TestTestProfile(t *testing.T) {
 	newHarness(t).must(t, "POST", url, keyFull, body, 503)
 }
 
-// The window comes as a duration or in seconds, from a minute to an hour;
+// The window comes as a duration or in seconds, from a minute to 30 days;
 // nothing in the answer is null that has a type.
 func TestStats(t *testing.T) {
 	t.Parallel()
 	h, _, watcher := watchHarness(t)
 	for query, want := range map[string]time.Duration{
 		"": 5 * time.Minute, "?window=1m": time.Minute, "?window=60": time.Minute, "?window=1h": time.Hour, "?window=3600": time.Hour, "?window=1m30s": 90 * time.Second,
+		"?window=24h": 24 * time.Hour, "?window=1d": 24 * time.Hour, "?window=30d": 720 * time.Hour, "?window=2592000": 720 * time.Hour,
 	} {
 		h.must(t, "GET", statsPath+query, keyFull, "", 200)
 		if watcher.window != want || watcher.account != accAcme {
 			t.Errorf("%s: %v of %s, want %v", query, watcher.window, watcher.account, want)
 		}
 	}
-	for _, query := range []string{"window=", "window=59", "window=59.999s", "window=3601", "window=1h0m1s", "window=-5m", "window=x", "window=9999999999999999999", "window=1m&window=1m"} {
+	for _, query := range []string{"window=", "window=59", "window=59.999s", "window=2592001", "window=720h0m1s", "window=31d", "window=0d", "window=d", "window=1.5d", "window=-5m", "window=x", "window=9999999999999999999", "window=1m&window=1m"} {
 		if _, at := refusal(t, h.must(t, "GET", statsPath+"?"+query, keyFull, "", 400)); len(at) != 1 || at["/window"] == "" {
 			t.Errorf("%s names %v", query, at)
 		}
@@ -149,7 +150,7 @@ func TestSeries(t *testing.T) {
 			t.Errorf("%s: %s of %s, want %s", query, got, watcher.account, want)
 		}
 	}
-	for query, at := range map[string]string{"window=2h": "/window", "profileId=": "/profileId", "profile=p": "/profile"} {
+	for query, at := range map[string]string{"window=31d": "/window", "profileId=": "/profileId", "profile=p": "/profile"} {
 		if _, got := refusal(t, h.must(t, "GET", seriesPath+"?"+query, keyFull, "", 400)); got[at] == "" {
 			t.Errorf("%s names %v", query, got)
 		}

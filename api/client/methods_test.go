@@ -391,7 +391,7 @@ func checkHeaders(t *testing.T, name string, m method, s sent) {
 		want["Content-Type"] = "application/x-ndjson"
 	case "Metrics":
 		want["Accept"] = "text/plain"
-	case "ExportEvents", "ExportAudit", "ExportAuditIn", "ExportDeletedAudit":
+	case "ExportEvents", "ExportUsage", "ExportAudit", "ExportAuditIn", "ExportDeletedAudit":
 		want["Accept"] = "text/csv"
 	case "Backup", "BackupEvents":
 		want["Accept"] = BackupForm

@@ -179,7 +179,7 @@ func (c *Client) TestProfile(ctx context.Context, profileID, channel, name strin
 	return post[event.TestReport](ctx, c, path(eventProfilesPath, profileID, "test"), in)
 }
 
-// Series are the figures minute by minute, of one profile or of all for "";
+// Series are the figures by the minute, hour or day, of one profile or of all for "";
 // window 0 is the server's default of one hour.
 func (c *Client) Series(ctx context.Context, profileID string, window time.Duration) (event.Series, error) {
 	q := url.Values{}
@@ -198,6 +198,9 @@ func (c *Client) Destinations(ctx context.Context, profileIDs ...string) (event.
 // StatsFilter says which profiles the figures are of; the zero value: all, by
 // id. The total is of the account all the same.
 type StatsFilter struct {
+	// AllAccounts gives the total of the platform, and accounts in place of profiles. It needs admin:events.
+	AllAccounts bool
+
 	ProfileID string // only this one
 	Search    string // part of the id; case does not count
 	// Sort is name, failing, backlog, delivered or latency: the greatest first.
@@ -206,12 +209,15 @@ type StatsFilter struct {
 	Page, Size int
 }
 
-// Stats are figures of the deliveries of the last window; 0: the server's
+// Stats are figures of the deliveries of the last window, up to 30 days; 0: the server's
 // default of five minutes.
 func (c *Client) Stats(ctx context.Context, window time.Duration, f StatsFilter) (Stats, error) {
 	q := url.Values{}
 	if window > 0 {
 		q.Set("window", window.String())
+	}
+	if f.AllAccounts {
+		q.Set("allAccounts", "true")
 	}
 	if f.Size > 0 {
 		q.Set("size", strconv.Itoa(f.Size))

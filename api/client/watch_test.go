@@ -122,6 +122,11 @@ func watchMethods() map[string]method {
 		}, "GET /events/1/stats?page=2&profileId=p%2F1&search=s&size=8&sort=failing&window=1h0m0s", "", `{"total":{"delivered":3},"profilesFound":2,"profilesTotal":9}`, Stats{Stats: event.Stats{Total: event.ProfileStats{Delivered: 3}}, ProfilesFound: 2, ProfilesTotal: 9}},
 		"Series":         {func(ctx context.Context, c *Client) (any, error) { return with(c.Series(ctx, "p/1", time.Hour)) }, "GET /events/1/stats/series?profileId=p%2F1&window=1h0m0s", "", `{"stepSeconds":60,"points":[{"accepted":3}]}`, event.Series{StepSeconds: 60, Points: []event.SeriesPoint{{Accepted: 3}}}},
 		"Destinations":   {func(ctx context.Context, c *Client) (any, error) { return with(c.Destinations(ctx, "p", "q")) }, "GET /events/1/destinations?profileId=p&profileId=q", "", `{"destinations":[{"profileId":"p","breaker":"open"}],"unreachableNodes":["n2"]}`, event.DestinationStates{Destinations: []event.DestinationState{{ProfileID: "p", Breaker: event.BreakerOpen}}, Unreachable: []string{"n2"}}},
+		"PlatformSeries": {func(ctx context.Context, c *Client) (any, error) { return with(c.PlatformSeries(ctx, 24*time.Hour)) }, "GET /events/1/stats/series?allAccounts=true&window=24h0m0s", "", "", nil},
+		"ExportUsage": {func(ctx context.Context, c *Client) (any, error) {
+			f := UsageFilter{AllAccounts: true, From: time.Unix(0, 0), To: time.Unix(86400, 0)}
+			return written(func(w io.Writer) error { return c.ExportUsage(ctx, f, CSV, w) })
+		}, "GET /events/1/stats/usage?allAccounts=true&from=1970-01-01&to=1970-01-02", "", "a,b\r\n", "a,b\r\n"},
 		"Series/default": {func(ctx context.Context, c *Client) (any, error) { return with(c.Series(ctx, "", 0)) }, "GET /events/1/stats/series", "", "", nil},
 		"Stats/default":  {func(ctx context.Context, c *Client) (any, error) { return with(c.Stats(ctx, 0, StatsFilter{})) }, "GET /events/1/stats", "", "", nil},
 		"Tail": {func(ctx context.Context, c *Client) (any, error) {

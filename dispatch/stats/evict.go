@@ -13,8 +13,6 @@ const (
 	maxRuns = 4096
 	// sweepEvery is how often expired cells are freed.
 	sweepEvery = 5 * time.Minute
-	// shrinkFor is how long after a sweep batches are not used again.
-	shrinkFor = 5 * time.Second
 	// headroom is the fraction 1/n of a limit that evict frees. It walks over all accounts,
 	// which must not happen at every fold.
 	headroom = 64
@@ -38,7 +36,7 @@ func (t *table) tidy() {
 
 // sweep frees expired cells and runs, and accounts of which nothing is left.
 func (t *table) sweep(tooMany bool) {
-	t.swept = t.now
+	t.swept, t.shrink = t.now, 2
 	others := slices.DeleteFunc(slices.Clone(t.runs[ownRun+1:]), func(r *run) bool { return r == nil })
 	slices.SortFunc(others, func(a, b *run) int { return cmp.Or(cmp.Compare(b.version, a.version), cmp.Compare(a.id, b.id)) })
 	for i, r := range others {

@@ -99,8 +99,8 @@ func (t *table) fold() {
 	clear(b.latest)
 	clear(b.forget)
 	b.deltas, b.recheck = b.deltas[:0], false
-	if t.spare = b; cap(b.deltas) > 0 && t.now.Sub(t.swept) < shrinkFor {
-		t.spare = newBatch()
+	if t.spare = b; t.shrink > 0 {
+		t.spare, t.shrink = newBatch(), t.shrink-1
 	}
 }
 

@@ -49,6 +49,7 @@ type table struct {
 	swept time.Time
 
 	spare   batch
+	shrink  int    // how many of the two batches are not to be used again
 	figures []byte // room for encoding
 	encoded cells
 }

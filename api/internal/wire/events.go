@@ -24,6 +24,9 @@ type Stats struct {
 	// that have figures.
 	ProfilesFound int `json:"profilesFound"`
 	ProfilesTotal int `json:"profilesTotal"`
+	// AccountsFound and AccountsTotal are the same in the figures of all accounts.
+	AccountsFound int `json:"accountsFound,omitempty"`
+	AccountsTotal int `json:"accountsTotal,omitempty"`
 }
 
 // MatchReport says which subscriptions match an event, and why the others do not.

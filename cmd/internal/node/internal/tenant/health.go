@@ -3,7 +3,6 @@ package tenant
 import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/stats"
-	"example.com/belfry/fsm/model"
 )
 
 // Health implements api.EventHealth.
@@ -29,14 +28,6 @@ func (t Health) Health(account string, limit int) (event.Health, error) {
 	h.Refusals = firstKept(h.Refusals, limit, func(r *event.Refusal) bool { return r.Account == "" || t.identify(&r.Account, &r.AccountName) })
 	h.Unmatched = firstKept(h.Unmatched, limit, func(u *event.Unmatching) bool { return t.identify(&u.Account, &u.AccountName) })
 	return h, err
-}
-
-// identify replaces an EventName with the id of its account and sets the account's name.
-// It returns false if the account was deleted.
-func (t Health) identify(account, name *string) bool {
-	a, err := Lookup(t.Config, *account)
-	*account, *name = model.AccountOf(*account), a.Name
-	return model.CodeOf(err) != model.CodeNotFound
 }
 
 // firstKept returns copies of the first entries that keep agrees to, as it left them.

@@ -81,16 +81,6 @@ func (q Queries) TestProfile(ctx context.Context, account, profileID, channel, n
 	return q.Service.TestProfile(ctx, q.name(account), profileID, channel, name)
 }
 
-// Stats implements api.Watcher.
-func (q Queries) Stats(ctx context.Context, account string, window time.Duration) (event.Stats, error) {
-	return q.Service.Stats(ctx, q.name(account), window)
-}
-
-// Series implements api.Watcher.
-func (q Queries) Series(ctx context.Context, account, profileID string, window time.Duration) (event.Series, error) {
-	return q.Service.Series(ctx, q.name(account), profileID, window)
-}
-
 // Activity implements api.Activities.
 func (q Queries) Activity(ctx context.Context, account string, profileIDs []string) (map[string]event.Activity, []string) {
 	return q.Service.Activity(ctx, q.name(account), profileIDs)
