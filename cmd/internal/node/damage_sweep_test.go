@@ -14,8 +14,10 @@ import (
 
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
+	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/dispatch/event"
 )
 
 // whatIsStored is what the databases of a node say.
@@ -55,6 +57,21 @@ func openAll(t *testing.T, tn *testNode) (is whatIsStored, err error) {
 	return is, nil
 }
 
+// writeReleasedHistory makes the file that a node keeps until all are upgraded.
+func writeReleasedHistory(t *testing.T, path string) {
+	t.Helper()
+	l, err := attemptlog.Open(attemptlog.Options{Path: path, Downgradable: func() bool { return true }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range 20 {
+		l.Record(&event.Event{Account: "default", ID: fmt.Sprint("e", i), Payload: []byte(`{}`)}, attemptlog.Entry{AcceptedAt: time.Now()})
+	}
+	if err := l.Close(); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // One bit, wherever it is, and a file that was cut off anywhere, change nothing
 // that a node knows, or it does not start and says which file it is and what to
 // do. INV fsm-file-intact, outbox-rows-checksummed,
@@ -75,6 +92,7 @@ func TestOpenStores_damaged(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	writeReleasedHistory(t, filepath.Join(tn.cfg.DataDir, "attempts.db"))
 	rng := rand.New(rand.NewPCG(9, 9))
 	for _, name := range []string{"config.db", "outbox.db", "attempts.db", "raft/config/raft.db", "raft/events-0/raft.db", "raft/events-0/wal/wal-meta.db"} {
 		path := filepath.Join(tn.cfg.DataDir, filepath.FromSlash(name))

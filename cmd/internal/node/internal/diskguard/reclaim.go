@@ -52,7 +52,6 @@ type Outbox interface {
 type History interface {
 	Usage() (attemptlog.Usage, error)
 	Limit(bytes int64) error
-	GiveBack() (all bool, err error)
 }
 
 // Reclaimer keeps space for deliveries, which write too, on a disk that is nearly full.
@@ -108,35 +107,32 @@ func (r *Reclaimer) reclaim(now time.Time) {
 	}
 	if least < math.MaxInt64 {
 		r.swept, r.sweeping = now, false
-		u, err := r.Outbox.FileUsage()
-		r.giveBack("outbox", u, err, least, r.Outbox.GiveBack)
+		r.giveBack(least)
 		if v, err = r.Dir.stat(); err != nil {
 			return
 		}
-	}
-	if isLow {
-		least = giveBackLow
 	}
 	// The attempt log may keep what it has and take what is free beyond low.
 	floor := int64(0)
 	if v.free >= reserve/scarceShare {
 		floor = reserve / historyShare
 	}
-	r.limit("attempt log", r.Attempts, least, func(has int64) int64 { return min(r.MaxAttempts, max(floor, has+v.free-low)) })
+	r.limit("attempt log", r.Attempts, func(has int64) int64 { return min(r.MaxAttempts, max(floor, has+v.free-low)) })
 	if r.Unmatched != nil { // they have no part of the reserve, and leave the attempt log as much as they take
-		r.limit("unmatched events", r.Unmatched, least, func(has int64) int64 { return min(r.MaxUnmatched, (has+v.free-low)/2) })
+		r.limit("unmatched events", r.Unmatched, func(has int64) int64 { return min(r.MaxUnmatched, (has+v.free-low)/2) })
 	}
 	r.truncateLogs(now, v.free, reserve)
 }
 
-// giveBack returns the free pages of a file to the file system when it is worth it.
-func (r *Reclaimer) giveBack(what string, u boltfile.Usage, err error, least int64, sweep func() (bool, error)) {
+// giveBack returns the free pages of the outbox to the file system when it is worth it.
+func (r *Reclaimer) giveBack(least int64) {
+	u, err := r.Outbox.FileUsage()
 	if err == nil && (r.noHoles || u.Spare < least || least >= giveBackBytes && u.Spare < u.Allocated/2) {
 		return
 	}
 	all := false
 	if err == nil {
-		all, err = sweep()
+		all, err = r.Outbox.GiveBack()
 	}
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):
@@ -145,24 +141,21 @@ func (r *Reclaimer) giveBack(what string, u boltfile.Usage, err error, least int
 	case errors.Is(err, boltfile.ErrBusy):
 		r.sweeping = true
 	case err != nil:
-		r.Dir.Logger.Warn("cannot return free pages to the file system", "file", what, "error", err)
+		r.Dir.Logger.Warn("cannot return free pages to the file system", "file", "outbox", "error", err)
 	case !all:
 		r.sweeping = true
 	}
 }
 
-// limit bounds a history by what it has now, and returns its free pages.
-func (r *Reclaimer) limit(what string, h History, least int64, bound func(has int64) int64) {
+// limit bounds a history by what it has now.
+func (r *Reclaimer) limit(what string, h History, bound func(has int64) int64) {
 	u, err := h.Usage()
 	if err == nil {
-		err = h.Limit(bound(u.Records + u.Spare))
+		err = h.Limit(bound(u.Records))
 	}
 	if err != nil {
 		r.Dir.Logger.Warn("cannot limit the "+what+" to the free disk space", "error", err)
-		return
 	}
-	u, err = h.Usage()
-	r.giveBack(what, u.Usage, err, least, h.GiveBack)
 }
 
 // truncateLogs keeps the raft logs short while room is scarce. Followers that are behind

@@ -45,13 +45,12 @@ func (f fakeOutbox) GiveBack() (bool, error)            { return f.giveBack(&f.o
 type fakeHistory struct{ *fakeDisk }
 
 func (f fakeHistory) Usage() (attemptlog.Usage, error) { return f.attempts, nil }
-func (f fakeHistory) GiveBack() (bool, error)          { return f.giveBack(&f.attempts.Usage) }
 
-// Limit frees the pages of what is over it.
+// Limit deletes what is over it.
 func (f fakeHistory) Limit(n int64) error {
 	f.limit = n
 	if over := f.attempts.Records - n; over > 0 {
-		f.attempts.Records, f.attempts.Spare = n, f.attempts.Spare+over
+		f.attempts.Records, f.volume.free = n, f.volume.free+over
 	}
 	return nil
 }
@@ -85,7 +84,7 @@ func TestReclaimer(t *testing.T) {
 		"room, and a backlog that is over":  {free: 2000, outbox: file(1000, 900), attempts: file(100, 0), after: 2900, records: 100, most: 1024},
 		"room for some history":             {free: 700, attempts: file(900, 0), after: 700, records: 900, most: 960},
 		"history gives way before events":   {free: 600, attempts: file(900, 0), after: 640, records: 860, most: 860},
-		"free pages are given back first":   {free: 600, outbox: file(100, 40), attempts: file(900, 30), after: 670, records: 870, most: 900},
+		"free pages are given back first":   {free: 600, outbox: file(100, 40), attempts: file(870, 0), after: 640, records: 870, most: 870},
 		"some history stays while it can":   {free: 300, attempts: file(100, 0), after: 368, records: 32, most: 32},
 		"nothing stays when room is scarce": {free: 200, attempts: file(10, 0), after: 210, records: 0, most: 0, cuts: []uint64{scarceEntries}},
 	} {
