@@ -36,7 +36,7 @@ func TestInterop_alerts(t *testing.T) {
 	}
 	dir := t.TempDir()
 	trio, err := process.Open(t.Context(), process.Options{
-		Binary: binary, Dir: dir, Nodes: 3, AdminKey: alertsKey, Direct: true, Flags: []string{"--max-dead-letters=1"},
+		Binary: binary, Dir: dir, Nodes: 3, AdminKey: alertsKey, Direct: true, Flags: []string{"--max-dead-letters=1", "--history-archive=" + os.DevNull + "/archive"},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func TestInterop_alerts(t *testing.T) {
 	}
 	post("/fails")
 	want := map[string]bool{}
-	for _, name := range []string{"WebhooksFailing", "DeliveriesLate", "DeadLettersDropped", "CertificateExpires", "DiskNearlyFull", "EventsRefused", "EgressProxyDown"} {
+	for _, name := range []string{"WebhooksFailing", "DeliveriesLate", "DeadLettersDropped", "CertificateExpires", "DiskNearlyFull", "EventsRefused", "EgressProxyDown", "ArchiveBehind"} {
 		want["Belfry"+name] = true
 	}
 	p.waitForAlerts(t, want, func() {
@@ -74,6 +74,8 @@ func TestInterop_alerts(t *testing.T) {
 	p.seen["BelfryLimitReached"], p.seen["BelfryConnectionsClosedEarly"] = true, true
 	// And the one that takes two full disks; TestCopies_removal shows its metric.
 	p.seen["BelfryHistoryNotCopied"] = true
+	// TestArchive_losses shows the metric of this one.
+	p.seen["BelfryArchiveIncomplete"] = true
 	checkAlertPage(t, p.rules, p.seen)
 }
 
@@ -137,7 +139,7 @@ func startPrometheus(t *testing.T, program, dir string, nodes []*process.Node, f
 	m := &monitor{rules: string(rules), seen: map[string]bool{}}
 	// The test does not wait for minutes and hours.
 	quick := regexp.MustCompile(`for: \w+`).ReplaceAllString(m.rules, "for: 0s")
-	quick = strings.NewReplacer("[5m]", "[15s]", "> 3600", "> 2").Replace(quick)
+	quick = strings.NewReplacer("[5m]", "[15s]", "> 3600", "> 2", "> 600", "> 2").Replace(quick)
 	var targets []string
 	for _, n := range nodes {
 		targets = append(targets, strings.TrimPrefix(n.DirectURL(), "http://"))
@@ -292,12 +294,24 @@ tests:
       - {series: 'belfry_limit_reached{instance="n2",limit="connections"}', values: '1x20'}
       - {series: 'belfry_history_uncopied_bytes{instance="n1"}', values: '2048x20'}
       - {series: 'belfry_history_uncopied_bytes{instance="n2"}', values: '2048x5 0x15'}
+      - {series: 'belfry_archive_missed_records_total{instance="n1"}', values: '0x80 7x40'}
+      - {series: 'belfry_archive_missed_records_total{instance="n2"}', values: '7x120'}
+      - {series: 'belfry_archive_missed_records_total{instance="n3"}', values: '_x80 7x40'}
+      - {series: 'process_start_time_seconds{instance="n2"}', values: '0x120'}
+      - {series: 'process_start_time_seconds{instance="n3"}', values: '_x80 4800x40'}
     alert_rule_test:
       - eval_time: 16m
         alertname: BelfryHistoryNotCopied
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
             exp_annotations: {summary: "n1 has 2kiB of history that no other node has"}
+      - eval_time: 90m
+        alertname: BelfryArchiveIncomplete
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1}
+            exp_annotations: {summary: "n1 has removed history before it was archived"}
+          - exp_labels: {severity: warning, instance: n3}
+            exp_annotations: {summary: "n3 has removed history before it was archived"}
       - eval_time: 5m
         alertname: BelfryLimitReached
         exp_alerts:

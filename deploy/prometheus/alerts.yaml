@@ -90,6 +90,22 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of history that no other node has"
 
+      - alert: BelfryArchiveBehind
+        expr: belfry_archive_lag_seconds > 600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "history on {{ $labels.instance }} has been waiting to be archived for {{ $value | humanizeDuration }}"
+
+      # The second line is for a loss before the first scrape of a process.
+      - alert: BelfryArchiveIncomplete
+        expr: |
+          increase(belfry_archive_missed_records_total[1h]) > 0
+            or belfry_archive_missed_records_total > 0 and time() - process_start_time_seconds < 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has removed history before it was archived"
+
       - alert: BelfryCertificateExpires
         expr: belfry_certificate_end_timestamp_seconds - time() < 14 * 86400
         for: 1m
