@@ -92,10 +92,12 @@ func TestOpenStores_damaged(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	writeReleasedHistory(t, filepath.Join(tn.cfg.DataDir, "attempts.db"))
 	rng := rand.New(rand.NewPCG(9, 9))
 	for _, name := range []string{"config.db", "outbox.db", "attempts.db", "raft/config/raft.db", "raft/events-0/raft.db", "raft/events-0/wal/wal-meta.db"} {
 		path := filepath.Join(tn.cfg.DataDir, filepath.FromSlash(name))
+		if name == "attempts.db" {
+			writeReleasedHistory(t, path)
+		}
 		good, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
