@@ -1,14 +1,10 @@
 package cli
 
 import (
-	"errors"
-	"fmt"
 	"io"
-	"os"
 
 	"github.com/spf13/cobra"
 
-	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -36,10 +32,10 @@ func exportDeadLettersCommand(o *Options) *cobra.Command {
 	cmd.Flags().StringVar(&form, "format", "csv", "file format: csv or ndjson")
 	cmd.Flags().StringVar(&out, "out", "", "`FILE` to write; it must not exist (default: standard output)")
 	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
-		forms := map[string]client.ExportForm{"csv": client.CSV, "ndjson": client.NDJSON}
-		if forms[form] == "" {
-			return usage("--format must be csv or ndjson, got %q", form)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		media, err := exportFormOf(form)
+		if err != nil {
+			return err
 		}
 		filter, err := givenAs[event.DeadFilter](cmd, deadFilters())
 		if err != nil {
@@ -48,17 +44,10 @@ func exportDeadLettersCommand(o *Options) *cobra.Command {
 		if err := x.open(); err != nil {
 			return err
 		}
-		to := o.Stdout
-		if out != "" {
-			f, err := os.OpenFile(out, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600) //nolint:gosec // the path is the caller's own argument
-			if err != nil {
-				return fmt.Errorf("--out: %w", err)
-			}
-			defer func() { err = errors.Join(err, f.Close()) }()
-			to = f
-		}
-		return exportAll(o, to, func(cursor string, w io.Writer) error {
-			return x.client.ExportDeadLetters(cmd.Context(), filter, forms[form], cursor, w)
+		return writeOut(o, out, func(to io.Writer) error {
+			return exportAll(o, to, func(cursor string, w io.Writer) error {
+				return x.client.ExportDeadLetters(cmd.Context(), filter, media, cursor, w)
+			})
 		})
 	}
 	return cmd

@@ -23,19 +23,13 @@ func healthCommand(o *Options) *cobra.Command {
 		Example: "  belfry health --all-accounts",
 		Args:    noCommand,
 	}
-	cmd.Flags().BoolVar(&f.AllAccounts, "all-accounts", false, "include all accounts; requires the admin:events scope")
+	cmd.Flags().BoolVar(&f.AllAccounts, "all-accounts", false, allAccountsHelp)
 	cmd.Flags().IntVar(&f.Limit, "limit", 50, "maximum `NUMBER` of endpoints and of rejections to list, up to 200")
 	r.registerWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if f.AllAccounts && r.account != "" {
-			return usage("--all-accounts cannot be combined with --account")
-		}
-		c, err := r.client(o)
+		c, err := r.clientOfAll(o, f.AllAccounts)
 		if err != nil {
 			return err
-		}
-		if !f.AllAccounts {
-			c = c.ForAccount(r.account)
 		}
 		h, err := c.EventHealth(cmd.Context(), f)
 		if err != nil {

@@ -1,0 +1,237 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+const allAccountsHelp = "include all accounts; requires the admin:events scope"
+
+// clientOfAll is the client for a command that has --all-accounts.
+func (r *remote) clientOfAll(o *Options, all bool) (*client.Client, error) {
+	if all && r.account != "" {
+		return nil, usage("--all-accounts cannot be combined with --account")
+	}
+	return r.clientFor(o, "/events/")
+}
+
+func statsCommand(o *Options) *cobra.Command {
+	var f client.StatsFilter
+	var period string
+	var overTime bool
+	r := &remote{}
+	cmd := &cobra.Command{
+		Use: "stats", Short: "Show delivery counts, failures and latency for up to 30 days",
+		Long: "Show delivery counts, failures and latency by profile, or with --all-accounts by account. The exit\n" +
+			"code is 3 if figures may be missing.",
+		Example: "  belfry stats --window 30d\n  belfry stats --profile shop --window 7d --series\n  belfry stats --all-accounts --sort delivered",
+		Args:    noCommand,
+	}
+	cmd.Flags().StringVar(&period, "window", "24h", "how far to look back, a `DURATION` from 1m to 30d")
+	cmd.Flags().StringVar(&f.ProfileID, "profile", "", "show only the profile with this `ID`")
+	cmd.Flags().BoolVar(&f.AllAccounts, "all-accounts", false, allAccountsHelp)
+	cmd.Flags().BoolVar(&overTime, "series", false, "show a row for each minute, hour or day")
+	cmd.Flags().StringVar(&f.Sort, "sort", "failing", "sort by `FIELD`: failing, backlog, delivered, latency or name")
+	cmd.Flags().IntVar(&f.Size, "limit", 50, "maximum `NUMBER` of profiles or accounts to list, up to 100; 0 lists all")
+	r.registerWithAccount(cmd, model.ScopeAdminEvents)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		window, err := statsWindow(period)
+		switch {
+		case err != nil:
+			return err
+		case f.AllAccounts && f.ProfileID != "":
+			return usage("--all-accounts cannot be combined with --profile")
+		case f.Size < 0 || f.Size > model.MaxPageSize:
+			return usage("--limit must be between 0 and %d, got %d", model.MaxPageSize, f.Size)
+		}
+		c, err := r.clientOfAll(o, f.AllAccounts)
+		if err != nil {
+			return err
+		}
+		if !overTime {
+			st, err := c.Stats(cmd.Context(), window, f)
+			if err != nil {
+				return err
+			}
+			return cmp.Or(r.print(o, st, func(w *tabwriter.Writer) { r.writeStats(w, st, f) }), r.lackingFigures(st.IncompleteBefore, st.Unreachable))
+		}
+		var s event.Series
+		if f.AllAccounts {
+			s, err = c.PlatformSeries(cmd.Context(), window)
+		} else {
+			s, err = c.Series(cmd.Context(), f.ProfileID, window)
+		}
+		if err != nil {
+			return err
+		}
+		return cmp.Or(r.print(o, s, func(w *tabwriter.Writer) { r.writeSeries(w, s, f.ProfileID == "") }), r.lackingFigures(s.IncompleteBefore, s.Unreachable))
+	}
+	return cmd
+}
+
+func statsWindow(text string) (time.Duration, error) {
+	d, err := time.ParseDuration(text)
+	if days, ok := strings.CutSuffix(text, "d"); ok {
+		var n uint64
+		n, err = strconv.ParseUint(days, 10, 8)
+		d = time.Duration(n) * 24 * time.Hour //nolint:gosec // at most 255
+	}
+	if err != nil || d < time.Minute || d > event.MaxStatsWindow {
+		return 0, usage("--window must be a duration between 1m and 30d, such as 1h, 24h or 7d, got %q", text)
+	}
+	return d, nil
+}
+
+// lackingFigures wraps errIncomplete; nil: nothing is missing.
+func (r *remote) lackingFigures(before time.Time, unreachable []string) error {
+	var why []string
+	if !before.IsZero() {
+		why = append(why, "figures before "+r.showTime(before)+" may be missing")
+	}
+	if len(unreachable) > 0 {
+		why = append(why, "no response from "+strings.Join(unreachable, ", "))
+	}
+	if why == nil {
+		return nil
+	}
+	return fmt.Errorf("%w: %s", errIncomplete, strings.Join(why, "; "))
+}
+
+func latencyCells(q *event.Quantile) string {
+	if q == nil {
+		return "-\t-"
+	}
+	return fmt.Sprintf("%.0fms\t%.0fms", q.P50, q.P99)
+}
+
+func (r *remote) writeStats(w *tabwriter.Writer, st client.Stats, f client.StatsFilter) {
+	row := func(name string, p event.ProfileStats) {
+		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\t%s\t%s\t%s\n", harmless(name), p.Delivered, p.Attempts, p.Attempts-p.Outcomes["ok"], p.Dead, p.Backlog,
+			latencyCells(p.LatencyMs), cmp.Or(r.showTime(p.LastDeliveredAt), "-"), cmp.Or(r.showTime(p.FailingSince), "-"))
+	}
+	of := "PROFILE"
+	if f.AllAccounts {
+		of = "ACCOUNT"
+	}
+	if f.ProfileID != "" && len(st.Profiles) == 0 {
+		fmt.Fprintf(w, "No deliveries to %s since %s.\n", harmless(f.ProfileID), r.showTime(st.From))
+		return
+	}
+	fmt.Fprintf(w, "Since %s\n\n%s\tDELIVERED\tATTEMPTS\tFAILED\tDEAD\tPENDING\tP50\tP99\tLAST DELIVERY\tFAILING SINCE\n", r.showTime(st.From), of)
+	for _, p := range st.Profiles {
+		row(cmp.Or(p.ProfileID, "(per-event URLs)"), p)
+	}
+	for _, a := range st.Accounts {
+		row(a.Account, a.Total)
+	}
+	if f.ProfileID == "" {
+		row("(total)", st.Total)
+	}
+	if shown, found := len(st.Profiles)+len(st.Accounts), st.ProfilesFound+st.AccountsFound; shown < found {
+		fmt.Fprintf(w, "\nShowing %d of %d. Use --limit 0 to list all.\n", shown, found)
+	}
+}
+
+func (r *remote) writeSeries(w *tabwriter.Writer, s event.Series, withAccepted bool) {
+	fmt.Fprintln(w, "FROM\tACCEPTED\tDELIVERED\tATTEMPTS\tFAILED\tDEAD\tP50\tP99")
+	for _, p := range s.Points {
+		accepted := "-"
+		if withAccepted {
+			accepted = strconv.FormatInt(p.Accepted, 10)
+		}
+		fmt.Fprintf(w, "%s\t%s\t%d\t%d\t%d\t%d\t%s\n", r.showTime(p.At), accepted, p.Delivered, p.Attempts, p.Failed, p.Dead, latencyCells(p.LatencyMs))
+	}
+}
+
+func usageCommand(o *Options) *cobra.Command {
+	var f client.UsageFilter
+	var from, to, form, out string
+	r := &remote{}
+	cmd := &cobra.Command{
+		Use: "usage", Short: "Export usage by account and day",
+		Long: "Export events, attempts and deliveries by account and day (UTC). Usage is kept for 62 days. With\n" +
+			"--all-accounts, deleted accounts are included. The exit code is 3 if usage may be missing.",
+		Example: "  belfry usage --all-accounts --out usage.csv\n  belfry usage --account acme --from 2026-11-01 --to 2026-11-30",
+		Args:    noCommand,
+	}
+	cmd.Flags().BoolVar(&f.AllAccounts, "all-accounts", false, allAccountsHelp)
+	cmd.Flags().StringVar(&from, "from", "", "first day, a `DATE` such as 2026-11-01 (default: 30 days ago)")
+	cmd.Flags().StringVar(&to, "to", "", "last day, a `DATE` that is included (default: today)")
+	cmd.Flags().StringVar(&form, "format", "csv", "file format: csv or ndjson")
+	cmd.Flags().StringVar(&out, "out", "", "`FILE` to write; it must not exist (default: standard output)")
+	r.registerWithAccount(cmd, model.ScopeAdminEvents)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
+		if f.From, err = dateOf("--from", from); err != nil {
+			return err
+		}
+		if f.To, err = dateOf("--to", to); err != nil {
+			return err
+		}
+		media, err := exportFormOf(form)
+		if err != nil {
+			return err
+		}
+		c, err := r.clientOfAll(o, f.AllAccounts)
+		if err != nil {
+			return err
+		}
+		return writeOut(o, out, func(to io.Writer) error {
+			w := &partWriter{to: to, told: func(int) {}}
+			if err := c.ExportUsage(cmd.Context(), f, media, w); err != nil {
+				return err
+			}
+			_, missing, err := w.end()
+			if err == nil && missing != "" {
+				return fmt.Errorf("%w: %s", errIncomplete, missing)
+			}
+			return err
+		})
+	}
+	return cmd
+}
+
+func dateOf(flag, text string) (t time.Time, err error) {
+	if t, err = time.Parse(time.DateOnly, text); err != nil && text != "" {
+		return t, usage("%s must be a date such as 2026-11-01, got %q", flag, text)
+	}
+	return t, nil
+}
+
+func exportFormOf(name string) (client.ExportForm, error) {
+	form := map[string]client.ExportForm{"csv": client.CSV, "ndjson": client.NDJSON}[name]
+	if form == "" {
+		return "", usage("--format must be csv or ndjson, got %q", name)
+	}
+	return form, nil
+}
+
+// writeOut gives write the new file of --out, or the standard output. A file to which a
+// failed command has written nothing is removed, so that it can be run again.
+func writeOut(o *Options, out string, write func(io.Writer) error) error {
+	if out == "" {
+		return write(o.Stdout)
+	}
+	f, err := os.OpenFile(out, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600) //nolint:gosec // the path is the caller's own argument
+	if err != nil {
+		return fmt.Errorf("--out: %w", err)
+	}
+	if err = write(f); err != nil {
+		if size, _ := f.Seek(0, io.SeekCurrent); size == 0 {
+			err = errors.Join(err, os.Remove(out))
+		}
+	}
+	return errors.Join(err, f.Close())
+}

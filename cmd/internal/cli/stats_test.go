@@ -1,0 +1,73 @@
+package cli
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// nodeWith answers the requests with these addresses.
+func nodeWith(t *testing.T, answers map[string]string) (env []string) {
+	t.Helper()
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		answer, known := answers[r.URL.RequestURI()]
+		if !known {
+			http.Error(w, "asked for "+r.URL.String(), http.StatusBadRequest)
+		}
+		_, _ = io.WriteString(w, answer)
+	}))
+	t.Cleanup(node.Close)
+	return []string{envURL + "=" + node.URL, envAPIKey + "=key-of-the-operator"}
+}
+
+func TestStats(t *testing.T) {
+	t.Parallel()
+	env := nodeWith(t, map[string]string{
+		"/events/1/stats?page=0&size=50&sort=failing&window=720h0m0s": `{"profiles":[{"profileId":"shop","delivered":7,"attempts":9,"outcomes":{"ok":7},"backlog":1,
+			"latencyMs":{"p50":20,"p99":95},"failingSince":"2026-11-23T09:00:00Z"}],"profilesFound":51}`,
+		"/events/1/stats?allAccounts=true&sort=failing&window=24h0m0s": `{"accounts":[{"accountId":"acme","total":{"delivered":3}}],"incompleteBefore":"2026-11-23T09:00:00Z","unreachableNodes":["n2"]}`,
+		"/events/1/stats/series?profileId=shop&window=1h0m0s":          `{"points":[{"delivered":4,"attempts":5,"failed":1}]}`,
+	})
+	for _, tt := range []struct {
+		args string
+		code int
+		want []string
+	}{
+		{"--window 30d", ExitOK, []string{"shop 7 9 2 0 1 20ms 95ms - 2026-11-2", "Showing 1 of 51"}},
+		{"--all-accounts --limit 0", ExitIncomplete, []string{"acme 3 0"}},
+		{"--series --profile shop --window 1h", ExitOK, []string{"- 4 5 1 0 - -"}},
+	} {
+		res := run(t, "", env, strings.Fields("stats "+tt.args)...)
+		res.expect(t, tt.code, "")
+		for _, want := range tt.want {
+			if got := strings.Join(strings.Fields(res.out), " "); !strings.Contains(got, want) {
+				t.Errorf("%q lacks %q", got, want)
+			}
+		}
+	}
+	run(t, "", env, "stats", "--all-accounts", "--limit", "0").expect(t, ExitIncomplete, "may be missing; no response from n2")
+	for _, window := range []string{"31d", "59s", "month"} {
+		run(t, "", env, "stats", "--window", window).expect(t, ExitUsage, "between 1m and 30d")
+	}
+}
+
+func TestUsage_export(t *testing.T) {
+	t.Parallel()
+	const rows = "\"date\"\r\n\"2026-11-01\"\r\n"
+	env := nodeWith(t, map[string]string{
+		"/events/1/stats/usage?allAccounts=true&from=2026-11-01&to=2026-11-30": rows,
+		"/events/1/stats/usage": rows + "\"# incomplete: no answer from n2\",\r\n",
+	})
+	out := filepath.Join(t.TempDir(), "usage.csv")
+	run(t, "", env, "usage", "--from", "2020-01-01", "--out", out).expect(t, ExitFailed, "")
+	run(t, "", env, "usage", "--all-accounts", "--from", "2026-11-01", "--to", "2026-11-30", "--out", out).expect(t, ExitOK, "")
+	if got, err := os.ReadFile(out); string(got) != rows {
+		t.Errorf("%q, %v", got, err)
+	}
+	run(t, "", env, "usage").expect(t, ExitIncomplete, "no answer from n2")
+	run(t, "", env, "usage", "--to", "today").expect(t, ExitUsage, "--to must be a date")
+}
