@@ -123,7 +123,7 @@ type segmentEdit struct {
 	unsynced int
 }
 
-// edit calls change and syncs the file, unless that has been removed.
+// edit calls change and syncs the file, unless that has been removed or is empty.
 func (s segmentFile) edit(change func(*segmentEdit) error) (err error) {
 	f, err := os.OpenFile(s.path, os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {

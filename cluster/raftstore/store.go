@@ -141,6 +141,9 @@ func openWAL(o Options, opened *closers) (raft.LogStore, string, error) {
 	}
 	var w *wal.WAL
 	if err := guarded(dir, func() (err error) {
+		if err := finishSealing(dir); err != nil {
+			return err
+		}
 		//mutant:fsync-skipped/log
 		w, err = wal.Open(dir, wal.WithLogger(o.Logger.Named("wal")), wal.WithSegmentSize(o.SegmentBytes))
 		return err
