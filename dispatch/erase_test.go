@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/dispatch/webhook"
@@ -68,5 +69,26 @@ func TestDispatcher_erasedMemberOfBatch(t *testing.T) {
 			w.t.Errorf("sent %+v", sent)
 		}
 		w.wantPending(0)
+	})
+}
+
+func TestDispatcher_RecordErased(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.start()
+		for id, c := range map[string]struct {
+			have, want event.Status
+			reason     string
+		}{"pending": {event.StatusRetrying, event.StatusDropped, reasonErased}, "dead": {event.StatusDead, event.StatusDead, "full"}} {
+			e := batching(`{"gone":1}`)
+			e.Account, e.ID = "acme", id
+			w.erase()
+			w.d.RecordErased(outbox.Delivery{
+				ID: id, Event: e, Target: outbox.Target{URL: "https://example.org/gone"}, Status: c.have, Failure: event.Failure{Error: "full"}, AcceptedAt: time.Now(),
+			})
+			r, ok, err := w.log.Lookup("acme", id)
+			if err != nil || !ok || !r.Erased || r.Payload != nil || r.Deliveries[0].URL != "" || r.Deliveries[0].Status != c.want || r.Deliveries[0].Reason != c.reason {
+				w.t.Errorf("%s: %+v, %v", id, r, err)
+			}
+		}
 	})
 }

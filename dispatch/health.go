@@ -1,8 +1,6 @@
 package dispatch
 
 import (
-	"context"
-
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/dispatch/event"
@@ -82,17 +80,4 @@ func (h *health) answered(a *attempt, opened, closed bool) {
 	case !ok && failed == 0:
 		tell(hclog.Warn, webhookFails, "outcome", res.Class, "status", res.StatusCode, "error", res.Error)
 	}
-}
-
-// EraseResponses forgets what the failing webhooks of an account have answered, which may repeat
-// a payload. The error is that of Busy.
-func (d *Dispatcher) EraseResponses(ctx context.Context, account string) error {
-	return d.ask(ctx, func(s *scheduler) {
-		for _, k := range s.health.failing.Keys() {
-			if o, _ := s.health.failing.Peek(k); k.Account == account {
-				o.Response = ""
-				s.health.failing.Add(k, o)
-			}
-		}
-	})
 }

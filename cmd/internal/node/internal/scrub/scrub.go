@@ -21,8 +21,6 @@ import (
 )
 
 const (
-	// reasonErased is why a pending delivery was dropped, as users read it.
-	reasonErased = "its event was erased"
 	// maxLead is how far ahead of the clock an erasure may move log time.
 	maxLead = 5 * time.Second
 	// maxCrowded is how long a step waits for the history to write its records.
@@ -134,25 +132,10 @@ func (s Scrubber) drop(ctx context.Context, g *cluster.Group, ds []outbox.Delive
 	}
 	for i, v := range verdicts {
 		if v == outbox.Settled {
-			s.record(&ds[i])
+			s.Dispatcher.RecordErased(ds[i])
 		}
 	}
 	return err
-}
-
-func (s Scrubber) record(d *outbox.Delivery) {
-	end := attemptlog.Entry{
-		DeliveryID: d.ID, ProfileID: d.Target.ProfileID, SubscriptionIDs: d.Target.SubscriptionIDs,
-		Status: event.StatusDropped, Reason: reasonErased, AcceptedAt: d.AcceptedAt,
-	}
-	if d.Status == event.StatusDead {
-		if d.Attempt > 0 {
-			return // its last attempt has recorded that
-		}
-		end.Status, end.Reason = event.StatusDead, d.Failure.Error
-	}
-	d.Event.Erase()
-	s.Attempts.Record(&d.Event, end)
 }
 
 // CleanEvents returns when no outbox, log or snapshot of an event group on this node holds
