@@ -202,7 +202,7 @@ func (c *copier) setMembers(members []Member) {
 
 // lookAtGaps notes what the log knows to be missing.
 func (c *copier) lookAtGaps() {
-	losses := c.source.Log.Losses()
+	losses := bounded(c.source.Log.Losses())
 	migrating := slices.ContainsFunc(c.source.Log.Gaps(event.AnyAccount), func(g event.Gap) bool { return g.Reason == event.GapMigrating })
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -46,8 +46,8 @@ func (f *fakeFile) add(b []byte) {
 		word, _, _ := bytes.Cut(line, []byte(" "))
 		if n, err := strconv.ParseInt(string(word), 10, 64); err == nil {
 			f.To = time.Unix(0, n)
-			if f.Accepted.IsZero() {
-				f.Accepted = f.To
+			if f.From.IsZero() {
+				f.From = f.To
 			}
 		}
 	}
@@ -107,6 +107,9 @@ func (l *fakeLog) Sync() error     { return nil }
 func (l *fakeLog) Segments() (out []attemptlog.Segment) {
 	l.with(func() {
 		for _, f := range l.files {
+			if f.Own || f.Sealed {
+				f.Accepted = f.From
+			}
 			out = append(out, f.Segment)
 		}
 	})
@@ -167,7 +170,7 @@ func (l *fakeLog) Losses() (out []attemptlog.Loss) {
 func (l *fakeLog) AddLosses(ls ...attemptlog.Loss) {
 	l.with(func() {
 		for _, x := range ls {
-			if !slices.ContainsFunc(l.losses, func(y attemptlog.Loss) bool { return x.Reason == y.Reason && x.To.Equal(y.To) }) {
+			if !slices.ContainsFunc(l.losses, func(y attemptlog.Loss) bool { return x.Reason == y.Reason && x.From.Equal(y.From) && x.To.Equal(y.To) }) {
 				l.losses = append(l.losses, x)
 			}
 		}

@@ -39,6 +39,8 @@ const (
 	// reportEvery is the pause between reports while something changes, quietReport while nothing does.
 	reportEvery = 500 * time.Millisecond
 	quietReport = time.Minute
+	// maxLosses go in one report.
+	maxLosses = 20 * attemptlog.MaxLosses
 	// chunkBytes go in one call, which takes callTimeout at most.
 	chunkBytes  = 256 << 10
 	callTimeout = 2 * time.Second

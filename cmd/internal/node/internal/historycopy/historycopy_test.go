@@ -446,3 +446,38 @@ func TestCopies_formerLogsAreBounded(t *testing.T) {
 		}
 	})
 }
+
+func TestCopies_lostOpenSegmentHasABeginning(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, s *site) {
+		began := time.Now()
+		id := s.node("n1").log.record(began, 10)
+		pass(2 * time.Second)
+		partner := s.partner("n1", id)
+		s.remove("n1")
+		s.remove(partner)
+		pass(settleAfter + 3*time.Second)
+		got := s.node(third("n1", partner)).log.Losses()
+		if len(got) == 0 || slices.ContainsFunc(got, func(l attemptlog.Loss) bool { return !l.From.Equal(began) }) {
+			t.Errorf("the losses are %+v", got)
+		}
+	})
+}
+
+func TestBounded(t *testing.T) {
+	t.Parallel()
+	dropped := attemptlog.Loss{Account: "acme", Gap: event.Gap{Reason: event.GapDropped, To: time.Unix(0, 0)}}
+	cut := func(i int64) attemptlog.Loss {
+		return attemptlog.Loss{Hash: uint64(i), Gap: event.Gap{Reason: event.GapNoRoom, To: time.Unix(i, 0)}}
+	}
+	losses := []attemptlog.Loss{dropped}
+	for i := range int64(maxLosses - 1) {
+		losses = append(losses, cut(i+1))
+	}
+	if got := bounded(slices.Clone(losses)); !slices.Equal(got, losses) {
+		t.Error("losses within the limit were changed")
+	}
+	got := bounded(append(losses, cut(maxLosses)))
+	if len(got) != maxLosses || got[0] != (attemptlog.Loss{Gap: cut(2).Gap}) || got[1] != cut(3) || !slices.Contains(got, dropped) {
+		t.Errorf("%d losses, beginning with %+v", len(got), got[:2])
+	}
+}

@@ -1,6 +1,7 @@
 package historycopy
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -77,9 +78,22 @@ func (c *copier) save() bool {
 
 // retire remembers the holdings of a log that is gone, until settle has looked for them. c.mu is held.
 func (c *copier) retire(h holdings) {
-	if len(h.Segments) > 0 || h.Migrating {
-		c.former, c.dirty = append(c.former, former{h, time.Now()}), true
+	if len(h.Segments) == 0 && !h.Migrating {
+		return
 	}
+	known := c.present(nil)
+	for _, f := range c.former {
+		known = append(known, f.Segments)
+	}
+	h.Segments = slices.Clone(h.Segments)
+	for i, s := range h.Segments {
+		for _, l := range known { // an open copy does not know its oldest event, but its origin does
+			for _, x := range l.of(s.ID) {
+				h.Segments[i].Oldest = cmp.Or(h.Segments[i].Oldest, x.Oldest)
+			}
+		}
+	}
+	c.former, c.dirty = append(c.former, former{h, time.Now()}), true
 }
 
 // settles reports whether it is time to decide what is lost with the oldest former log. A member

@@ -1,6 +1,7 @@
 package historycopy
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/attemptlog"
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
@@ -28,6 +30,20 @@ type report struct {
 	// Full is left out if the receiver has Stamp. It has the sealed segments.
 	Full   *holdings         `json:"full,omitempty"`
 	Losses []attemptlog.Loss `json:"losses,omitempty"`
+}
+
+// bounded returns at most maxLosses, so that a report fits into a call. Only the accounts that
+// were trimmed for space can be more; those trimmed the least become one loss of all accounts.
+func bounded(losses []attemptlog.Loss) []attemptlog.Loss {
+	if len(losses) <= maxLosses {
+		return losses
+	}
+	slices.SortStableFunc(losses, func(a, b attemptlog.Loss) int {
+		return cmp.Or(first(a.Reason == event.GapNoRoom, b.Reason == event.GapNoRoom), a.To.Compare(b.To))
+	})
+	losses = losses[len(losses)-maxLosses:]
+	losses[0] = attemptlog.Loss{Gap: losses[0].Gap}
+	return losses
 }
 
 // compose makes the report for a node that has the revision acked. c.mu is held.
