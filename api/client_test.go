@@ -418,6 +418,9 @@ func clientWatch(t *testing.T, c *client.Client, m tried) {
 	if job.ID == "" || job.Rate != 3 || job.Filter != dead {
 		t.Errorf("StartReplay: %+v", job)
 	}
+	if n := answerOf[event.ReplayCount](t, m, "CountReplay")(c.CountReplay(ctx, client.ReplayRequest{Filter: dead})); n.Count != 7 || !n.Incomplete {
+		t.Errorf("CountReplay: %+v", n)
+	}
 	if _, err := c.StartReplay(ctx, client.ReplayRequest{}); model.CodeOf(err) != model.CodeInvalid {
 		t.Errorf("a replay of nothing: %v", err)
 	}

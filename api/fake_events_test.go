@@ -97,6 +97,14 @@ func (f *fakeArchive) StartReplay(ctx context.Context, job event.ReplayJob) (eve
 	return job, bounded(ctx)
 }
 
+func (f *fakeArchive) CountReplay(context.Context, string, event.DeadFilter) (n event.ReplayCount, _ error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	n.Count, n.AlreadySent = 7, 2
+	n.Add(event.Gap{Reason: event.GapUnmatchedExpired, To: time.Unix(0, 0).UTC()})
+	return n, f.fail
+}
+
 func (f *fakeArchive) Replays(_ context.Context, account string) ([]event.ReplayJob, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -25,6 +25,12 @@ type ReplayAudit interface {
 	AuditReplay(ctx context.Context, by model.Actor, account, action, id string) error
 }
 
+// ReplayCounter counts what a replay would send. An Archive may implement it; otherwise counts answer 503.
+type ReplayCounter interface {
+	// CountReplay refuses a filter for the reasons that StartReplay would.
+	CountReplay(ctx context.Context, account string, f event.DeadFilter) (event.ReplayCount, error)
+}
+
 // replayHandler serves replays.
 type replayHandler struct {
 	reader  ConfigReader
@@ -36,6 +42,7 @@ func (h *replayHandler) routes() []route {
 	const one = replaysPath + "/{replayId}"
 	return requires(h.archive, noArchive, []route{
 		{method: http.MethodPost, path: replaysPath, scope: model.ScopeEventsResend, delivers: true, noQuery: true, handle: h.startReplay},
+		{method: http.MethodPost, path: replaysPath + "/count", scope: model.ScopeEventsRead, looks: true, noQuery: true, handle: h.countReplay},
 		{method: http.MethodGet, path: replaysPath, scope: model.ScopeEventsRead, noQuery: true, handle: h.listReplays},
 		{method: http.MethodGet, path: one, scope: model.ScopeEventsRead, noQuery: true, handle: h.getReplay},
 		{method: http.MethodPost, path: one + "/cancel", scope: model.ScopeEventsResend, noQuery: true, noBody: true, handle: h.cancelReplay},
@@ -60,6 +67,9 @@ func (in *replayIn) check(c *model.Catalogue) error {
 	if s := in.Filter.Status; s != "" && !slices.Contains(event.ReplayStatuses(), s) {
 		v.Add("filter.status", "must be DEAD, PENDING, RETRYING, DELIVERED, UNDELIVERED or ANY; dropped deliveries no longer have a destination")
 	}
+	if in.Filter.CatchesUp() {
+		checkCatchUpFilter(&in.Filter, &v)
+	}
 	in.Filter.From, in.Filter.To = in.Filter.From.UTC(), in.Filter.To.UTC()
 	switch empty := in.Filter == (event.DeadFilter{}); {
 	case empty && !in.All: // a filter that was lost on the way must not select everything
@@ -72,6 +82,44 @@ func (in *replayIn) check(c *model.Catalogue) error {
 	}
 	if *in.Rate < 1 || *in.Rate > event.MaxReplayRate {
 		v.Add("rate", "must be a whole number between 1 and %d", event.MaxReplayRate)
+	}
+	return v.Err()
+}
+
+func checkCatchUpFilter(f *event.DeadFilter, v *model.Violations) {
+	if msg := model.CheckID(f.SubscriptionID); msg != "" {
+		v.Add("filter.subscriptionId", "%s", msg)
+	}
+	if f.Channel == "" {
+		v.Add("filter.channel", "is required with a subscriptionId: set the channel of the subscription")
+	}
+	if f.From.IsZero() {
+		v.Add("filter.from", "is required with a subscriptionId: set the time to catch up from")
+	}
+	if f.Status != "" {
+		v.Add("filter.status", "cannot be combined with a subscriptionId: a catch-up sends the events that have no delivery to the profile")
+	}
+}
+
+// checkCatchUp refuses a subscription that does not exist, and a caller who may not read what it would get.
+//
+// INV api-catch-up-reads: a catch-up sends payloads to a destination that was not meant to have
+// them, and that the caller may have chosen.
+func (h *replayHandler) checkCatchUp(r *request, f *event.DeadFilter) error {
+	if !model.ScopeEventsRead.Allows(r.caller.scopes) {
+		return model.Errorf(model.CodeForbidden, "catching up also requires the scope %s, because it sends past events to a new destination", model.ScopeEventsRead)
+	}
+	if err := r.catchUp(); err != nil { // it may have been corrected through another node just now
+		return err
+	}
+	var v model.Violations
+	switch sub, err := h.reader.Subscription(r.caller.account, f.Channel, f.SubscriptionID); {
+	case model.CodeOf(err) == model.CodeNotFound:
+		v.Add("filter.subscriptionId", "there is no subscription %q in the channel %s: check the spelling", f.SubscriptionID, f.Channel)
+	case err != nil:
+		return err
+	case f.ProfileID != "" && f.ProfileID != sub.ProfileID:
+		v.Add("filter.profileId", "is not the profile of the subscription: leave it out")
 	}
 	return v.Err()
 }
@@ -115,23 +163,51 @@ func mayHaveDeadLetters(ctx context.Context, archive Archive, account, profileID
 	return true, nil
 }
 
-// startReplay makes a job that sends deliveries again.
-func (h *replayHandler) startReplay(r *request) error {
-	account := r.caller.account
-	var in replayIn
+// readReplay reads a request to start or count a replay.
+func (h *replayHandler) readReplay(r *request) (in replayIn, _ error) {
 	if err := r.decode(&in); err != nil {
-		return err
+		return in, err
 	}
 	if err := in.check(r.catalogue()); err != nil {
+		return in, err
+	}
+	if in.Filter.CatchesUp() {
+		return in, h.checkCatchUp(r, &in.Filter)
+	}
+	return in, h.checkReplayProfile(r.ctx(), r, r.caller.account, in.Filter)
+}
+
+func (h *replayHandler) countReplay(r *request) error {
+	in, err := h.readReplay(r)
+	if err != nil {
+		return err
+	}
+	counter, ok := h.archive.(ReplayCounter)
+	if !ok {
+		return model.Errorf(model.CodeUnavailable, "this node cannot count replays")
+	}
+	n, err := counter.CountReplay(r.ctx(), r.caller.account, in.Filter)
+	if err != nil {
+		return err
+	}
+	return r.json(http.StatusOK, n)
+}
+
+// startReplay makes a job that sends deliveries again, or catches a subscription up.
+func (h *replayHandler) startReplay(r *request) error {
+	in, err := h.readReplay(r)
+	if err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	if err := h.checkReplayProfile(ctx, r, account, in.Filter); err != nil {
-		return err
+	account, id := r.caller.account, newEventID()
+	if f := &in.Filter; f.CatchesUp() { // also in the caller's own account: it decides who gets events
+		err = h.audit.auditAction(ctx, r, account, "subscription.catch-up", f.Channel+"/"+f.SubscriptionID)
+	} else {
+		err = h.audit.auditReplay(ctx, r, account, "replay.start", id)
 	}
-	id := newEventID()
-	if err := h.audit.auditReplay(ctx, r, account, "replay.start", id); err != nil {
+	if err != nil {
 		return err
 	}
 	job, err := h.archive.StartReplay(ctx, event.ReplayJob{

@@ -143,6 +143,7 @@ func samples() map[string]sample {
 		"POST /events/1/deliveries/{deliveryId}/resend":             {url: "/events/1/deliveries/d1/resend", body: `{}`, status: 202, other: 404},
 		"GET /events/1/profiles/{profileId}/missed":                 {url: "/events/1/profiles/prof-1/missed", status: 200, other: 404},
 		"POST /events/1/profiles/{profileId}/retry":                 {url: "/events/1/profiles/prof-1/retry", body: `{}`, status: 202, other: 404},
+		"POST /events/1/replays/count":                              {body: `{"filter":{"profileId":"prof-1"},"rate":5,"all":false}`, status: 200, other: 400},
 		"GET /events/1/replays":                                     {status: 200, other: 200},
 		"GET /events/1/replays/{replayId}":                          {url: replaysPath + "/r1", status: 200, other: 404},
 		"POST /events/1/replays/{replayId}/cancel":                  {url: replaysPath + "/r1/cancel", body: `{}`, status: 200, other: 404},

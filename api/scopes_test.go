@@ -12,7 +12,7 @@ import (
 // last fixed part of their paths that is no verb of several.
 var opened = map[string]string{
 	"subscription": "subscriptions", "profiles": "profiles", "security": "authentication settings", "certificates": "certificates", "status": "certificates", "webhook": "certificates",
-	"events": "events", "test": "test events", "dead-letters": "dead letters", "replay": "dead letters", "replays": "replays", "cancel": "cancel", "tail": "tail",
+	"events": "events", "test": "test events", "dead-letters": "dead letters", "replay": "dead letters", "replays": "replays", "count": "replays", "cancel": "cancel", "tail": "tail",
 	"match": "match", "evaluate": "match", "stats": "statistics", "series": "statistics", "usage": "statistics", "destinations": "destinations",
 	"erasures": "erase", "poll": "polls", "confirm": "confirm",
 	"resend": "resend", "retry": "resend", "body": "deliveries", "missed": "dead letters",

@@ -148,10 +148,15 @@ func (vs *views) finish(ctx context.Context) (left bool) {
 // INV api-replay-audited: nothing of another account is sent again before its audit log says by
 // whom.
 func (vs *views) auditReplay(ctx context.Context, r *request, account, action, id string) error {
-	switch {
-	case account == r.caller.own():
+	if account == r.caller.own() {
 		return nil
-	case vs.audit == nil:
+	}
+	return vs.auditAction(ctx, r, account, action, id)
+}
+
+// auditAction records what the caller is about to do in any account.
+func (vs *views) auditAction(ctx context.Context, r *request, account, action, id string) error {
+	if vs.audit == nil {
 		return model.Errorf(model.CodeUnavailable, "this node cannot write the audit log yet: try again later")
 	}
 	return vs.audit.AuditReplay(ctx, r.caller.actor, account, action, id)

@@ -140,7 +140,13 @@ func (c *Client) ReplayDeadLetter(ctx context.Context, deliveryID string) error 
 	return c.do(ctx, call{method: http.MethodPost, path: path(deadLettersPath, deliveryID, "replay")})
 }
 
-// StartReplay makes a job that sends dead letters again.
+// CountReplay counts the deliveries that StartReplay would send.
+func (c *Client) CountReplay(ctx context.Context, r ReplayRequest) (n event.ReplayCount, err error) {
+	return n, c.do(ctx, call{method: http.MethodPost, path: replaysPath + "/count", in: r, out: &n, repeatable: true})
+}
+
+// StartReplay makes a job that sends deliveries again. With a SubscriptionID in its filter, the
+// job catches that subscription up on the kept events that it has missed.
 func (c *Client) StartReplay(ctx context.Context, r ReplayRequest) (event.ReplayJob, error) {
 	return post[event.ReplayJob](ctx, c, replaysPath, r)
 }

@@ -56,7 +56,7 @@ func (s *Service) Match(ctx context.Context, e *event.Event) (r event.MatchRepor
 		}
 		reasons := filters.Explain(&sub, e)
 		if p, err := s.o.Config.Profile(e.Account, sub.ProfileID); err == nil && p.Intake() == model.IntakeSkip {
-			reasons = append(reasons, "profile: is disabled, so new events are skipped and cannot be sent later")
+			reasons = append(reasons, "profile: is disabled, so new events are skipped; enable it and catch up to send them")
 		}
 		r.Unmatched = append(r.Unmatched, event.UnmatchedSubscription{SubscriptionID: sub.ID, ProfileID: sub.ProfileID, Reasons: reasons})
 	}

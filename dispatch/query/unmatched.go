@@ -51,7 +51,7 @@ func (s *Service) explain(ctx context.Context, rec *event.Record) error {
 	}
 	var all []event.UnmatchedSubscription
 	for _, m := range now.Matched {
-		all = append(all, event.UnmatchedSubscription{SubscriptionID: m.SubscriptionID, ProfileID: m.ProfileID})
+		all = append(all, event.UnmatchedSubscription{SubscriptionID: m.SubscriptionID, ProfileID: m.ProfileID, MatchesNow: true})
 	}
 	all = append(all, now.Unmatched...)
 	why.More = now.More || len(all) > event.MaxUnmatched
@@ -85,7 +85,7 @@ func reasonsAt(accepted time.Time, sub *model.Meta, profile *model.Profile, now 
 	case len(now) > 0:
 		return now
 	case profile.Intake() == model.IntakeKeep:
-		return []string{"profile: belfry had disabled it, and not all nodes supported keeping its events yet; enable it and post the event again"}
+		return []string{"profile: belfry had disabled it, and not all nodes supported keeping its events yet; enable it and catch up"}
 	default:
 		since = "the subscription had not taken effect yet"
 	}

@@ -18,6 +18,8 @@ type Queries struct {
 
 var _ api.MissedEvents = Queries{}
 
+var _ api.ReplayCounter = Queries{}
+
 func (q Queries) name(id string) string { return eventName(q.Config, id) }
 
 // Event implements api.Events.
@@ -49,6 +51,11 @@ func (q Queries) Replay(ctx context.Context, account, deliveryID string) error {
 func (q Queries) StartReplay(ctx context.Context, job event.ReplayJob) (event.ReplayJob, error) {
 	job.Account = q.name(job.Account)
 	return q.Service.StartReplay(ctx, job)
+}
+
+// CountReplay implements api.ReplayCounter.
+func (q Queries) CountReplay(ctx context.Context, account string, f event.DeadFilter) (event.ReplayCount, error) {
+	return q.Service.CountReplay(ctx, q.name(account), f)
 }
 
 // Replays implements api.Archive.
