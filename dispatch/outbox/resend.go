@@ -58,7 +58,7 @@ type Step struct {
 
 // ErrCatchUpLevel is the refusal of a catch-up below feature level 3.
 func ErrCatchUpLevel() *model.Error {
-	return model.Errorf(model.CodeConflict, "catching up is not available until all nodes run this version: finish the upgrade first")
+	return model.Errorf(model.CodeConflict, "catching up needs all nodes to run this version of belfry: upgrade the others first")
 }
 
 func (j *replay) position() event.Ref {

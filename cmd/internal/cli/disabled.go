@@ -21,7 +21,7 @@ func (r *remote) disabling(x event.WebhookHealth) string {
 		text += " (" + r.showTime(x.DisabledAt) + ")"
 	}
 	if x.DisabledReason == "" {
-		return text + ". New events are skipped and cannot be sent later."
+		return text + ". New events are skipped, and only a catch-up can send them later."
 	}
 	return text + ": " + harmless(x.DisabledReason) + ". Fix its URL and enable it; you can then replay the missed events."
 }
@@ -30,7 +30,7 @@ func (r *remote) disabling(x event.WebhookHealth) string {
 // skipped, or how to replay those that it has missed. The change is made, so it never fails.
 func noteSwitch(ctx context.Context, o *Options, r *remote, c *client.Client, profileID string, enabled bool) {
 	if !enabled {
-		_ = o.note("while profile %s is disabled manually, its new events are skipped and cannot be sent later; use --paused to keep them", harmless(profileID))
+		_ = o.note("while profile %s is disabled manually, its new events are skipped, and only a catch-up can send them later; use --paused to keep them", harmless(profileID))
 		return
 	}
 	m, err := c.Missed(ctx, profileID)

@@ -8,5 +8,5 @@ func TestUpdate_switchesAProfile(t *testing.T) {
 		"GET /events/1/profiles/p/missed": `{"deadLetters":680,"filter":{"profileId":"p","from":"2026-11-25T10:00:00.000000007Z"}}`,
 	})
 	run(t, "", env, "update", "profile", "p", "--enabled").expect(t, ExitOK, "(dead letters: 680); to send them, run\n  belfry replay start --profile p --from 2026-11-25T10:00:00.000000007Z\n")
-	run(t, "", env, "update", "profile", "p", "--enabled=false").expect(t, ExitOK, "cannot be sent later; use --paused to keep them")
+	run(t, "", env, "update", "profile", "p", "--enabled=false").expect(t, ExitOK, "only a catch-up can send them later; use --paused to keep them")
 }

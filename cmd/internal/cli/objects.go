@@ -103,8 +103,14 @@ func (x *objects) one(ctx context.Context, id string) (string, error) {
 	if err != nil || !strings.HasSuffix(x.k.path, "{channel}") || x.channel != "" {
 		return path + "/" + url.PathEscape(id), err
 	}
+	channel, err := x.channelOf(ctx, id)
+	return path + "/" + url.PathEscape(channel) + "/" + url.PathEscape(id), err
+}
+
+// channelOf looks up the channel of a subscription.
+func (x *objects) channelOf(ctx context.Context, id string) (string, error) {
 	var in []string
-	for raw, err := range x.all(ctx, path, url.Values{"search": {id}}) {
+	for raw, err := range x.all(ctx, strings.TrimSuffix(x.k.path, "/{channel}"), url.Values{"search": {id}}) {
 		if err != nil {
 			return "", err
 		}
@@ -120,7 +126,7 @@ func (x *objects) one(ctx context.Context, id string) (string, error) {
 	case 0:
 		return "", model.Errorf(model.CodeNotFound, "subscription %s not found", id)
 	case 1:
-		return path + "/" + url.PathEscape(in[0]) + "/" + url.PathEscape(id), nil
+		return in[0], nil
 	}
 	return "", usage("the channels %s each have a subscription %s: choose one with --channel", strings.Join(in, ", "), id)
 }

@@ -1,8 +1,11 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -28,8 +31,8 @@ func replayCommand(o *Options) *cobra.Command {
 
 func startReplayCommand(x *objects) *cobra.Command {
 	var (
-		all, detach bool
-		rate        int
+		all bool
+		run replayRun
 	)
 	cmd := &cobra.Command{
 		Use: "start [DELIVERY...]", Short: "Replay dead letters by ID or by filter",
@@ -39,10 +42,8 @@ func startReplayCommand(x *objects) *cobra.Command {
 		ValidArgsFunction: completeIDs(x.o, x.r, kindByName("dead-letter")),
 	}
 	registerOptions(x.o, x.r, cmd, deadFilters())
-	f := cmd.Flags()
-	f.BoolVar(&all, "all", false, "replay all dead letters of the account")
-	f.IntVar(&rate, "rate", 0, fmt.Sprintf("deliveries per second (default %d)", event.DefaultReplayRate))
-	f.BoolVar(&detach, "detach", false, "return without waiting for the replay to finish")
+	cmd.Flags().BoolVar(&all, "all", false, "replay all dead letters of the account")
+	run.register(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		filter, err := givenAs[event.DeadFilter](cmd, deadFilters())
 		if err != nil {
@@ -58,6 +59,9 @@ func startReplayCommand(x *objects) *cobra.Command {
 		if given != 1 {
 			return usage("specify exactly one of: delivery IDs, filters such as --profile, or --all")
 		}
+		if run.dry && len(args) > 0 {
+			return usage("--dry-run requires filters or --all")
+		}
 		if err := x.open(); err != nil {
 			return err
 		}
@@ -72,17 +76,37 @@ func startReplayCommand(x *objects) *cobra.Command {
 		if len(args) > 0 {
 			return nil
 		}
-		return x.startReplay(cmd.Context(), client.ReplayRequest{Filter: filter, Rate: rate, All: all}, detach)
+		return x.startReplay(cmd.Context(), client.ReplayRequest{Filter: filter, All: all}, run)
 	}
 	return cmd
 }
 
-func (x *objects) startReplay(ctx context.Context, req client.ReplayRequest, detach bool) error {
+// replayRun has the flags of all commands that start a replay.
+type replayRun struct {
+	rate        int
+	detach, dry bool
+}
+
+func (run *replayRun) register(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.IntVar(&run.rate, "rate", 0, fmt.Sprintf("deliveries per second (default %d)", event.DefaultReplayRate))
+	f.BoolVar(&run.detach, "detach", false, "return without waiting for the replay to finish")
+	f.BoolVar(&run.dry, "dry-run", false, "only count what would be sent")
+}
+
+func (x *objects) startReplay(ctx context.Context, req client.ReplayRequest, run replayRun) error {
+	if req.Rate = run.rate; run.dry {
+		n, err := x.client.CountReplay(ctx, req)
+		if err != nil {
+			return err
+		}
+		return x.showCount(&req.Filter, n)
+	}
 	job, err := x.client.StartReplay(ctx, req)
 	if err != nil {
 		return err
 	}
-	if detach {
+	if run.detach {
 		return x.showReplay(&job)
 	}
 	return x.follow(ctx, job.ID)
@@ -120,14 +144,17 @@ func (x *objects) follow(ctx context.Context, id string) error {
 		case err != nil:
 			return err
 		case job.State == event.ReplayCancelled:
-			return fmt.Errorf("the replay was cancelled after %d of %d %s", job.Replayed, job.Total, replayed(&job))
-		case job.State != event.ReplayRunning && job.Incomplete:
+			return errors.New(strings.TrimSuffix(fmt.Sprintf("the replay was cancelled after %d of %d %s: %s", job.Replayed, job.Total, replayed(&job.Filter), harmless(job.Reason)), ": "))
+		case job.State == event.ReplayRunning:
+		case job.Incomplete && job.Gaps == nil:
 			return fmt.Errorf("%d deliveries are pending again, but a node was unreachable and its deliveries may be missing: run the command again when it is back", job.Replayed)
-		case job.State != event.ReplayRunning:
+		case job.Incomplete && !job.Filter.CatchesUp(): // with the exit code of release 0.2
+			return fmt.Errorf("%d deliveries are pending again, but %s", job.Replayed, job.Coverage().Explain())
+		default:
 			x.o.progress("")
-			return x.showReplay(&job)
+			return cmp.Or(x.showReplay(&job), lack{Coverage: job.Coverage()}.err())
 		}
-		x.o.progress("%d of %d %s replayed", job.Replayed, job.Total, replayed(&job))
+		x.o.progress("%d of %d %s replayed", job.Replayed, job.Total, replayed(&job.Filter))
 		_ = sleep(ctx, waitEvery) // the next round checks ctx
 	}
 }
@@ -136,12 +163,43 @@ func (x *objects) showReplay(job *event.ReplayJob) error {
 	if x.r.output != outputTable {
 		return x.r.print(x.o, job, nil)
 	}
-	return x.r.done(x.o, "replay %s is %s: %d of %d %s are pending again", job.ID, job.State, job.Replayed, job.Total, replayed(job))
+	are := "pending again"
+	if job.Filter.CatchesUp() {
+		are = "queued"
+	}
+	return x.r.done(x.o, "replay %s is %s: %d of %d %s are %s", job.ID, job.State, job.Replayed, job.Total, replayed(&job.Filter), are)
+}
+
+// showCount fails with ExitIncomplete if the history may lack something.
+func (x *objects) showCount(f *event.DeadFilter, n event.ReplayCount) error {
+	lacks := lack{Coverage: n.Coverage}.err()
+	if x.r.output != outputTable {
+		return cmp.Or(x.r.print(x.o, n, nil), lacks)
+	}
+	text := counted(f, n)
+	if n.Count == 0 {
+		text += x.r.reach(n.Coverage)
+	}
+	return cmp.Or(x.r.done(x.o, "%s", text), lacks)
+}
+
+func counted(f *event.DeadFilter, n event.ReplayCount) string {
+	text := fmt.Sprintf("%d %s would be sent", n.Count, replayed(f))
+	if n.More {
+		text = "at least " + text
+	}
+	if n.AlreadySent > 0 && f.CatchesUp() {
+		text += fmt.Sprintf("; the profile already has %d more", n.AlreadySent)
+	}
+	return text
 }
 
 // replayed names what a job counts.
-func replayed(job *event.ReplayJob) string {
-	if job.Filter.Walks() {
+func replayed(f *event.DeadFilter) string {
+	switch {
+	case f.CatchesUp():
+		return "events"
+	case f.Walks():
 		return "deliveries"
 	}
 	return "dead letters"

@@ -30,8 +30,9 @@ func resendFilters() []option {
 
 func resendCommand(o *Options) *cobra.Command {
 	var (
-		req           client.ReplayRequest
-		detach, probe bool
+		req   client.ReplayRequest
+		run   replayRun
+		probe bool
 	)
 	x := &objects{o: o, r: &remote{}, k: kindByName("replay")}
 	cmd := &cobra.Command{
@@ -44,10 +45,8 @@ func resendCommand(o *Options) *cobra.Command {
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	registerOptions(o, x.r, cmd, resendFilters())
-	f := cmd.Flags()
-	f.IntVar(&req.Rate, "rate", 0, fmt.Sprintf("deliveries per second (default %d)", event.DefaultReplayRate))
-	f.BoolVar(&detach, "detach", false, "return without waiting for the replay to finish")
-	f.BoolVar(&probe, "try", false, "send one pending request of --profile now, and the rest only if it succeeds")
+	run.register(cmd)
+	cmd.Flags().BoolVar(&probe, "try", false, "send one pending request of --profile now, and the rest only if it succeeds")
 	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if req.Filter, err = givenAs[event.DeadFilter](cmd, resendFilters()); err != nil {
@@ -58,6 +57,8 @@ func resendCommand(o *Options) *cobra.Command {
 			return usage("specify either delivery IDs or filters such as --profile and --status")
 		case probe && (profile == "" || req.Filter != event.DeadFilter{ProfileID: profile}):
 			return usage("--try requires --profile and no other filter")
+		case run.dry && (probe || len(args) > 0):
+			return usage("--dry-run requires filters, and cannot be combined with --try")
 		}
 		switch err := x.open(); {
 		case err != nil:
@@ -70,7 +71,7 @@ func resendCommand(o *Options) *cobra.Command {
 		if req.Filter.Status = event.Status(strings.ToUpper(string(req.Filter.Status))); req.Filter.Status == "" {
 			req.Filter.Status = event.StatusUndelivered
 		}
-		return x.startReplay(cmd.Context(), req, detach)
+		return x.startReplay(cmd.Context(), req, run)
 	}
 	return cmd
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -95,6 +96,10 @@ func whyUnmatched(e *event.Record) string {
 		b.WriteString("\nSubscription " + harmless(s.SubscriptionID) + " (profile " + harmless(s.ProfileID) + ")\n")
 		for _, reason := range s.Reasons {
 			b.WriteString("  " + harmless(reason) + "\n")
+		}
+		if s.MatchesNow {
+			b.WriteString("  to send it this event and later ones, run: belfry catch-up " + shellWord(s.SubscriptionID) + " --channel " + shellWord(e.Channel) +
+				" --from " + e.AcceptedAt.UTC().Format(time.RFC3339Nano) + "\n")
 		}
 	}
 	if u.More {

@@ -1,0 +1,57 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+)
+
+func TestCatchUp(t *testing.T) {
+	t.Parallel()
+	const (
+		catchUp = "catch-up s --from 2026-01-01T00:00:00Z"
+		body    = `{"filter":{"channel":"SMS","from":"2026-01-01T00:00:00Z","subscriptionId":"s"}}`
+		count   = "/events/1/replays/count" + body
+		start   = "/events/1/replays" + body
+		gap     = `,"incomplete":true,"gaps":[{"reason":"UNMATCHED_EXPIRED","to":"2026-01-02T00:00:00Z"}]`
+	)
+	for _, c := range []struct {
+		args, typed, answer string
+		code                int
+		posted, want        string
+	}{
+		{"catch-up s --yes", "", "", ExitUsage, "", "--from is required"},
+		{catchUp, "", "", ExitUsage, "", "without a terminal"},
+		{catchUp + " --dry-run", "", "", ExitOK, count, "2 events would be sent; the profile already has 3 more"},
+		{catchUp + " --dry-run", "", `,"more":true` + gap, ExitIncomplete, count, "at least 2 events"},
+		{catchUp, "no\n", gap, ExitFailed, count, "warning: the result may be incomplete: events without deliveries from before"},
+		{catchUp, "yes\n", `,"count":0`, ExitOK, count, "0 events would be sent"},
+		{catchUp, "yes\n", "", ExitOK, count + start, "2 of 2 events are queued"},
+		{catchUp + " --yes", "", gap, ExitIncomplete, start, "are no longer kept"},
+		{catchUp + " --yes", "", `,"state":"CANCELLED","reason":"the subscription was deleted"`, ExitFailed, start, "2 of 2 events: the subscription was deleted"},
+		{"resend --status ANY --dry-run", "", "", ExitOK, `/events/1/replays/count{"filter":{"status":"ANY"}}`, "2 deliveries would be sent"},
+		{"resend d-1 --dry-run", "", "", ExitUsage, "", "--dry-run requires filters"},
+		{"replay start d-1 --dry-run", "", "", ExitUsage, "", "--dry-run requires filters"},
+	} {
+		var posted lockedBuffer
+		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if body, _ := io.ReadAll(r.Body); r.Method == http.MethodPost {
+				_, _ = fmt.Fprint(&posted, r.URL.Path, string(body))
+			}
+			w.Header().Set("Content-Type", "application/json")
+			_, _ = fmt.Fprintf(w, `{"results":[{"channel":"SMS","subscriptionId":"s"}],"count":2,"alreadySent":3,"replayId":"r","filter":{"subscriptionId":"s"},"state":"DONE","total":2,"replayed":2%s}`, c.answer)
+		}))
+		var out lockedBuffer
+		code := Run(t.Context(), Options{
+			Environ: []string{"BELFRY_API_KEY=the-key", "BELFRY_URL=" + srv.URL},
+			Terminal: c.typed != "", Stdin: strings.NewReader(c.typed), Stdout: &out, Stderr: &out,
+		}, strings.Fields(c.args))
+		srv.Close()
+		if code != c.code || posted.String() != c.posted || !strings.Contains(out.String(), c.want) {
+			t.Errorf("%s: exit %d after %s: %s", c.args, code, posted.String(), out.String())
+		}
+	}
+}
