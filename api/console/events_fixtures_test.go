@@ -260,7 +260,7 @@ func replayFixtures() []fixture {
 	dead := func(f *fakeAPI) {
 		f.set("GET /events/1/dead-letters", parts("deadLetters", many(300, func(i int) client.DeadLetter { return deadOf(fmt.Sprintf("d-%d", i), "orders") })))
 	}
-	return []fixture{
+	return append(catchUpFixtures(), []fixture{
 		{screen: "/replays", path: "/replays", kind: "empty", api: list(0, ""), want: []string{"No replays yet", "curl"}},
 		{screen: "/replays", path: "/replays", kind: "one", api: list(3, "orders"), want: []string{"1 replay is", "25 % done", "Cancelled", "profile orders"}},
 		{screen: "/replays", path: "/replays", kind: "many", api: list(event.MaxReplays, "orders")}, // the API has no more
@@ -271,7 +271,7 @@ func replayFixtures() []fixture {
 		{screen: "/replays/{id}/cancel", path: "/replays/r-1/cancel", kind: "one", api: list(1, "orders"), want: []string{"already replayed are not affected"}},
 		{screen: "/replays/{id}/cancel", path: "/replays/r-2/cancel", kind: "over", api: list(1, "orders"), want: []string{"The replay has already ended"}},
 		{screen: "/new-replay", path: "/new-replay?filter.profileId=orders&filter.from=2026-11-25T12:00:00Z", kind: "one", api: dead, want: []string{"At least 200 matching dead letters", `value="2026-11-25T12:00"`, `value="100"`}},
-	}
+	}...)
 }
 
 func testEventFixtures() []fixture {

@@ -7,7 +7,7 @@ import (
 )
 
 // skipsEvents is what a person has to know before disabling a profile.
-const skipsEvents = "New events are skipped and cannot be sent later. Pending deliveries are kept."
+const skipsEvents = "New events are skipped, and only a catch-up can send them later. Pending deliveries are kept."
 
 func switchScreens() []screen {
 	const manage = model.ScopeSubscriptionsManage

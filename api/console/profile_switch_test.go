@@ -20,7 +20,7 @@ func TestProfiles_pauseDisableAndReplay(t *testing.T) {
 	for page, texts := range map[string][]string{
 		"/profiles/crm":                 {"Disabled by <bdi>belfry", "kept as dead letters", "Missed events: 680"},
 		"/profiles/orders-hook":         {"680 events were missed", "Replay missed events", "Pause"},
-		"/profiles/orders-hook/disable": {"cannot be sent later", "pause the profile instead"},
+		"/profiles/orders-hook/disable": {"only a catch-up can send them later", "pause the profile instead"},
 	} {
 		body := get(t, c, page).Body.String()
 		for _, text := range texts {

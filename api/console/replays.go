@@ -19,6 +19,10 @@ func replayScreens() []screen {
 			nav: &navItem{group: navEvents, label: "Replays", icon: "replay", key: 'r', order: 4}, get: listReplays,
 		},
 		{path: "/new-replay", file: "new_replay.html", title: "New replay", scope: model.ScopeEventsResend, get: newReplay, post: startReplay},
+		{
+			path: "/subscriptions/{channel}/{id}/catch-up", file: "catch_up.html", title: "Catch up",
+			scope: model.ScopeEventsRead, postScope: model.ScopeEventsResend, get: countCatchUp, post: startCatchUp,
+		},
 		{path: "/replays/{id}", file: "replay.html", title: "Replay", scope: model.ScopeEventsRead, get: showReplay},
 		{path: "/replays/{id}/cancel", file: "confirm.html", title: "Cancel", scope: model.ScopeEventsResend, get: askCancelReplay, post: cancelReplay},
 	}
@@ -34,10 +38,14 @@ type replayRow struct {
 	Running bool
 	// Left is an estimate from the rate; empty: none.
 	Left string
+	// Stopped is the Reason as a sentence.
+	Stopped string
+	History history
 }
 
 func replayRowOf(j event.ReplayJob) replayRow {
 	r := replayRow{ReplayJob: j, What: filterWords(j.Filter), Percent: 100, Running: j.State == event.ReplayRunning, Tone: "ok"}
+	r.Stopped, r.History = sentence(j.Reason), historyOf(j.Coverage(), nil)
 	switch {
 	case j.Total > 0:
 		r.Percent = min(100, j.Replayed*100/j.Total)
@@ -65,6 +73,7 @@ func filterWords(f event.DeadFilter) string {
 			parts = append(parts, label+" "+value)
 		}
 	}
+	add("catch-up of subscription", f.SubscriptionID)
 	add("status", strings.ToLower(string(f.Status)))
 	add("profile", f.ProfileID)
 	add("channel", channelName(f.Channel))

@@ -243,7 +243,7 @@ func createSubscription(v *visit) (*answer, error) {
 	if !f.Failed() {
 		var refs client.Refs
 		if refs, err = v.api.CreateSubscription(v.ctx(), channel, s); err == nil {
-			return v.done(at("/subscriptions/{}/{}", channel, refs.SubscriptionID), "The subscription %s was created. It applies to events accepted from now on.", refs.SubscriptionID), nil
+			return v.done(at("/subscriptions/{}/{}", channel, refs.SubscriptionID), "The subscription %s was created. It applies to events accepted from now on.%s", refs.SubscriptionID, catchUpHint(v)), nil
 		}
 	}
 	return v.subscriptionAgain(f, false, err)
@@ -386,7 +386,7 @@ func changeSubscription(v *visit) (*answer, error) {
 			return err
 		})
 		if err == nil {
-			return v.done(at("/subscriptions/{}/{}", channel, id), "The subscription %s was saved.", id), nil
+			return v.done(at("/subscriptions/{}/{}", channel, id), "The subscription %s was saved.%s", id, catchUpHint(v)), nil
 		}
 	}
 	return v.subscriptionAgain(f, true, err)

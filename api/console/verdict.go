@@ -22,7 +22,7 @@ var troubleWords = map[event.Trouble]troubleWord{
 	event.TroubleDegraded: {"degraded", "warn", "Some deliveries have failed", "Some deliveries are pending a retry or became dead letters."},
 	event.TroubleBacklog:  {"backlog", "warn", "Deliveries delayed", "No failures, but deliveries have been pending longer than usual."},
 	event.TroublePaused:   {"paused", "warn", "Deliveries paused", "Deliveries stay pending until the profile is resumed."},
-	event.TroubleDisabled: {"disabled", "warn", "Disabled", "New events are skipped and cannot be sent later."},
+	event.TroubleDisabled: {"disabled", "warn", "Disabled", "New events are skipped, and only a catch-up can send them later."},
 }
 
 // wordsOf says the trouble of a webhook, with who disabled it and why.

@@ -1,0 +1,47 @@
+package console
+
+import (
+	"net/url"
+	"testing"
+	"time"
+
+	"example.com/belfry/dispatch/event"
+)
+
+func catchUpFixtures() []fixture {
+	const screen, path = "/subscriptions/{channel}/{id}/catch-up", "/subscriptions/SMS/reports/catch-up"
+	counts := func(n event.ReplayCount, gaps ...event.Gap) func(*fakeAPI) {
+		n.Add(gaps...)
+		return func(f *fakeAPI) { f.set("POST /events/1/replays/count", n) }
+	}
+	gap := event.Gap{Reason: event.GapUnmatchedExpired, To: time.Date(2026, 11, 25, 12, 0, 0, 0, time.UTC)}
+	stopped := func(f *fakeAPI) {
+		j := replayOf("r-3", "orders", event.ReplayCancelled)
+		j.Filter.SubscriptionID, j.Reason, j.Incomplete, j.Gaps = "reports", "the subscription was deleted", true, &[]event.Gap{gap}
+		f.set("GET /events/1/replays/r-3", j)
+	}
+	return []fixture{
+		{screen: screen, path: path, kind: "one", api: counts(event.ReplayCount{Count: 120, AlreadySent: 35}), want: []string{"Send 120 events", "35 more are already"}, not: []string{"incomplete"}},
+		{screen: screen, path: path, kind: "none", api: counts(event.ReplayCount{}), want: []string{"never sent"}, not: []string{"Send 0"}},
+		{screen: screen, path: path, kind: "incomplete", api: counts(event.ReplayCount{Count: 9, More: true}, gap), want: []string{"At least", "Send events", "are no longer kept"}},
+		{screen: "/replays/{id}", path: "/replays/r-3", kind: "catch-up", api: stopped, want: []string{"subscription reports", "The subscription was deleted.", "are no longer kept", "new delivery"}},
+	}
+}
+
+// What is started is what was counted.
+func TestCatchUp(t *testing.T) {
+	t.Parallel()
+	const path, want = "/subscriptions/SMS/s/catch-up", `{"filter":{"channel":"SMS","from":"2026-11-25T12:00:00Z","subscriptionId":"s"},"rate":100}`
+	api := newFakeAPI()
+	api.set("POST /events/1/replays/count", event.ReplayCount{Count: 1})
+	api.set("POST /events/1/replays", event.ReplayJob{ID: "r"})
+	c := newConsole(t, api)
+	get(t, c, path+"?filter.from=2026-11-25T12:00:30Z")
+	w := post(t, c, path, url.Values{"filter.from": {"2026-11-25T12:00"}, "rate": {"100"}})
+	if calls := api.seen("POST /events/1/replays"); len(calls) != 2 || calls[0].Body != want || calls[1].Body != want || calls[0].Path != calls[1].Path+"/count" {
+		t.Errorf("it asked %+v", calls)
+	}
+	if to := w.Header().Get("Location"); to != Prefix+"/replays/r" {
+		t.Errorf("it leads to %q", to)
+	}
+}
