@@ -92,6 +92,14 @@ func (e Erasures) Advance(ctx context.Context, members []model.ErasureProgress, 
 	return e.Writer.propose(ctx, AdvanceErasures{e.Writer.head(model.Actor{Name: model.SystemActor}), members, outcomes}, nil)
 }
 
+// AnyDeleted reports whether EraseDeleted is allowed, and the cluster has ever deleted an account.
+func (e Erasures) AnyDeleted() bool {
+	deleted, err := read(e.Writer.o.Store, func(tx *bbolt.Tx) bool {
+		return levelIn(tx) >= model.LevelThree && (tx.Bucket(bCluster).Get(kDeleted) != nil || deletedAccounts.count(tx, deletedOrder) > 0)
+	})
+	return deleted && err == nil
+}
+
 // EraseDeleted starts jobs for those EventNames whose accounts were deleted without one.
 func (e Erasures) EraseDeleted(ctx context.Context, eventNames []string) error {
 	for names := range slices.Chunk(eventNames, MaxErasureStep) {

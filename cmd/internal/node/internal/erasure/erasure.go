@@ -1,0 +1,223 @@
+// Package erasure runs the jobs that erase events. Every node works them off on its own files,
+// and the config leader collects how far the members are. See DESIGN.md.
+package erasure
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"example.com/belfry/cluster"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/query"
+	"example.com/belfry/fsm"
+	"example.com/belfry/fsm/model"
+)
+
+// The calls between nodes.
+const (
+	methodProgress = "erasure.progress"
+	methodNewest   = "erasure.newest"
+	methodCount    = "erasure.count"
+)
+
+const (
+	// previewTimeout bounds a dry run, with the wait for its turn.
+	previewTimeout = 25 * time.Second
+	// maxPreviews is how many dry runs read a node's history at a time.
+	maxPreviews = 2
+)
+
+// History is a log of attempts or of unmatched events; see attemptlog.Log.
+type History interface {
+	Accounts() []string
+	Covered(ctx context.Context, x *event.Erasure, found func(event.Ref)) error
+	Hide(upto time.Time, xs []*event.Erasure)
+	Erase(ctx context.Context, upto time.Time, xs []*event.Erasure, found func(x int, ref event.Ref)) error
+	DropUnerased(erased time.Time) error
+}
+
+// Replicas are a node's replicated states with their raft logs; see scrub.Scrubber.
+type Replicas interface {
+	Covered(ctx context.Context, x *event.Erasure, found func(event.Ref)) error
+	Erase(ctx context.Context, xs []*event.Erasure, found func(x int, ref event.Ref)) error
+	CleanEvents(ctx context.Context) error
+	CleanConfig(ctx context.Context) error
+	LogTime() time.Time
+}
+
+// Cluster is what the package needs of cluster.Node.
+type Cluster interface {
+	NodeID() string
+	Members() []cluster.Member
+	Now() time.Time
+	Fresh() bool
+	Unchanging(ctx context.Context, f func() error) error
+}
+
+// Options configures a Service.
+type Options struct {
+	Jobs    fsm.Erasures
+	Account func(id string) (model.Account, error)
+	Cluster Cluster
+	Caller  query.Caller
+	// CatchUpEvents returns when this node has applied what the event groups have committed.
+	CatchUpEvents func(context.Context) error
+	// KeysReady returns nil when the node has the master keys of the cluster.
+	KeysReady func(context.Context) error
+	Histories []History
+	Replicas  Replicas
+	// RemoveOldFiles deletes the copies of data files that the node has set aside.
+	RemoveOldFiles func() error
+	Logger         hclog.Logger
+	Registerer     prometheus.Registerer
+}
+
+// Service implements api.Erasures for one node. It has three parts: Worker, Gate and Leader.
+type Service struct {
+	fsm.Erasures
+	*Gate
+	Worker *Worker
+	Leader Leader
+
+	o        *Options
+	previews *model.Turns
+}
+
+// New returns the Service of a node.
+func New(o Options) *Service {
+	promauto.With(o.Registerer).NewGaugeFunc(prometheus.GaugeOpts{Name: "belfry_erasures_running", Help: "Erasures of the cluster that are not done."}, func() float64 {
+		state, _ := o.Jobs.State() // none while the node stops
+		return float64(state.Unfinished)
+	})
+	w := newWorker(&o)
+	return &Service{Erasures: o.Jobs, Gate: &Gate{o: &o, worker: w, began: time.Now()}, Worker: w, Leader: Leader{&o, w}, o: &o, previews: model.NewTurns(maxPreviews)}
+}
+
+// Handlers serve the calls of other nodes, by method.
+func (s *Service) Handlers() map[string]query.Handler {
+	return map[string]query.Handler{
+		methodProgress: query.Answer(func(_ context.Context, after map[string]time.Time) (report, error) {
+			return s.Worker.report(after[s.o.Cluster.NodeID()]), nil
+		}),
+		methodNewest: query.Answer(func(context.Context, struct{}) (time.Time, error) {
+			state, err := s.State()
+			return state.Newest, err
+		}),
+		methodCount: query.Answer(func(ctx context.Context, q selection) ([]byte, error) {
+			var t tally
+			err := s.count(ctx, q, &t)
+			return t.encode(), err
+		}),
+	}
+}
+
+// peers returns the ids of the other members, and of those of them that are live.
+func (o *Options) peers() (all, live []string) {
+	for _, m := range o.Cluster.Members() {
+		if m.NodeID == o.Cluster.NodeID() {
+			continue
+		}
+		if all = append(all, m.NodeID); m.Live {
+			live = append(live, m.NodeID)
+		}
+	}
+	return all, live
+}
+
+// prepare finds the account of a request, and limits it to the events accepted until now.
+// Those have the log time of their group, which may be ahead of this node's clock.
+func (s *Service) prepare(ctx context.Context, d *model.ErasureDraft) (model.Account, error) {
+	if err := s.Allowed(); err != nil {
+		return model.Account{}, err
+	}
+	if err := s.o.CatchUpEvents(ctx); err != nil {
+		return model.Account{}, err
+	}
+	now := s.o.Cluster.Now().UTC()
+	if logged := s.o.Replicas.LogTime(); !logged.Before(now) {
+		now = logged.Add(time.Nanosecond).UTC()
+	}
+	if d.Before.IsZero() || d.Before.After(now) {
+		d.Before = now
+	}
+	return s.o.Account(d.Account)
+}
+
+// Start implements api.Erasures.
+func (s *Service) Start(ctx context.Context, by model.Actor, id string, d model.ErasureDraft) (model.Erasure, error) {
+	a, err := s.prepare(ctx, &d)
+	if err != nil {
+		return model.Erasure{}, err
+	}
+	return s.Erasures.Start(ctx, by, a, id, d)
+}
+
+// selection is a dry run on its way to other nodes.
+type selection struct {
+	Account string    `json:"account"` // its EventName
+	Before  time.Time `json:"before"`
+	EventID string    `json:"eventId,omitempty"`
+	Search  string    `json:"search,omitempty"`
+}
+
+// Preview implements api.Erasures.
+func (s *Service) Preview(ctx context.Context, d model.ErasureDraft) (p model.ErasurePreview, err error) {
+	ctx, cancel := context.WithTimeout(ctx, previewTimeout)
+	defer cancel()
+	a, err := s.prepare(ctx, &d)
+	if err != nil {
+		return p, err
+	}
+	q := selection{a.EventName(), d.Before, d.EventID, d.Search.Reveal()}
+	all, live := s.o.peers()
+	var own, theirs tally
+	var asking sync.WaitGroup
+	asking.Go(func() {
+		silent := query.Gather(ctx, s.o.Caller, live, methodCount, q, theirs.merge)
+		p.Unreachable = without(all, without(live, silent))
+	})
+	x, err := event.NewErasure(q.Account, q.Before, q.EventID, q.Search)
+	if err == nil {
+		err = s.o.Replicas.Covered(ctx, x, own.add)
+	}
+	if err == nil {
+		err = s.count(ctx, q, &own)
+	}
+	asking.Wait()
+	if err != nil && ctx.Err() != nil {
+		return p, model.Errorf(model.CodeUnavailable, "the dry run did not finish within %s: try again later; an erasure itself has no time limit", previewTimeout)
+	}
+	own.merge(theirs.encode())
+	p.Before, p.ErasureOutcome = d.Before, own.outcome()
+	return p, err
+}
+
+// count adds the events of this node's history that a dry run covers.
+func (s *Service) count(ctx context.Context, q selection, t *tally) error {
+	ctx, cancel := context.WithTimeout(ctx, previewTimeout)
+	defer cancel()
+	x, err := event.NewErasure(q.Account, q.Before, q.EventID, q.Search)
+	if err != nil {
+		return err
+	}
+	if err := s.previews.Take(ctx, q.Account); err != nil {
+		return err
+	}
+	defer s.previews.Give()
+	for _, h := range s.o.Histories {
+		if err := h.Covered(ctx, x, t.add); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func without(ids, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return slices.Contains(others, id) })
+}

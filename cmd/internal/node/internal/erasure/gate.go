@@ -1,0 +1,111 @@
+package erasure
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"example.com/belfry/dispatch/query"
+	"example.com/belfry/fsm/model"
+)
+
+const (
+	// askTimeout bounds each question of the gate, and askedFor is how long the answers count.
+	askTimeout = 500 * time.Millisecond
+	askedFor   = 500 * time.Millisecond
+	// aloneFor is how long a node that starts without a quorum keeps its history back.
+	aloneFor = 15 * time.Second
+)
+
+var errBehind = &model.Error{Code: model.CodeUnavailable, Message: "this node is catching up with the cluster's erasures before it shows events: try again, or use another node", RetryAfter: 1}
+
+// Gate says whether a node may show events.
+//
+// INV erasure-hidden-before-served: a node shows no event while it knows, or a node that it reaches
+// knows, of an erasure that it does not hide.
+type Gate struct {
+	o      *Options
+	worker *Worker
+	began  time.Time
+
+	mu       sync.Mutex
+	asked    time.Time
+	quorum   bool      // has answered then
+	heard    time.Time // the newest order that a peer has named
+	replayed time.Time // the newest order that was known when the outboxes last caught up
+}
+
+// Serves returns nil if the node may, or else CodeUnavailable. It waits for a second at most.
+func (g *Gate) Serves(ctx context.Context) error {
+	fresh := g.o.Cluster.Fresh() // first: the plan must not be older
+	var heard time.Time
+	if !fresh {
+		var quorum bool
+		if heard, quorum = g.ask(ctx); !quorum && !g.worker.wasCurrent.Load() && time.Since(g.began) < aloneFor {
+			return errBehind
+		}
+	}
+	p, err := g.worker.current(ctx)
+	if err != nil || heard.After(p.Newest) {
+		return errBehind
+	}
+	if len(p.tasks) == 0 {
+		return nil
+	}
+	return g.replay(ctx, p.Newest)
+}
+
+// ask returns the newest erasure that other nodes know, and whether a quorum has answered.
+func (g *Gate) ask(ctx context.Context) (newest time.Time, quorum bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if time.Since(g.asked) < askedFor {
+		return g.heard, g.quorum
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), askTimeout) // the answers are for all callers
+	defer cancel()
+	peers, _ := g.o.peers()
+	answers := 1
+	query.Gather(ctx, g.o.Caller, peers, methodNewest, struct{}{}, func(order time.Time) {
+		if answers++; order.After(g.heard) {
+			g.heard = order
+		}
+	})
+	g.asked, g.quorum = time.Now(), 2*answers > len(peers)+1
+	return g.heard, g.quorum
+}
+
+// replay has the outboxes apply what other nodes have erased of the jobs up to an order.
+func (g *Gate) replay(ctx context.Context, order time.Time) error {
+	dropped, _ := g.worker.done()
+	g.mu.Lock()
+	needed := order.After(dropped) && order.After(g.replayed)
+	g.mu.Unlock()
+	if !needed {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	if g.o.CatchUpEvents(ctx) != nil {
+		return errBehind
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.replayed = order
+	return nil
+}
+
+// Guard returns handlers that reject the calls of other nodes while this one may not show events.
+// The caller then names it as unreachable.
+func (g *Gate) Guard(handlers map[string]query.Handler) map[string]query.Handler {
+	guarded := make(map[string]query.Handler, len(handlers))
+	for method, h := range handlers {
+		guarded[method] = func(ctx context.Context, from string, body []byte) ([]byte, error) {
+			if err := g.Serves(ctx); err != nil {
+				return nil, err
+			}
+			return h(ctx, from, body)
+		}
+	}
+	return guarded
+}
