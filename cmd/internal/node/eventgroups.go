@@ -6,6 +6,7 @@ import (
 
 	"example.com/belfry/cluster"
 	"example.com/belfry/cmd/internal/node/internal/eventgroup"
+	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/cmd/internal/node/internal/tenant"
 	"example.com/belfry/cmd/internal/node/internal/upkeep"
 	"example.com/belfry/dispatch"
@@ -50,10 +51,8 @@ func (replayDuty) Name() string { return "replays" }
 
 // Run implements cluster.Duty. A node may lead before it can ask the others.
 func (d replayDuty) Run(ctx context.Context, _ uint64) error {
-	select {
-	case <-d.n.canAsk:
+	if job.Retry(ctx, leaderPause, d.n.servesHistory) == nil {
 		d.n.questions.RunReplays(ctx, d.group, d.n.log)
-	case <-ctx.Done():
 	}
 	return nil
 }

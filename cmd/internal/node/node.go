@@ -28,6 +28,7 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/destination"
 	"example.com/belfry/cmd/internal/node/internal/diskguard"
 	"example.com/belfry/cmd/internal/node/internal/drain"
+	"example.com/belfry/cmd/internal/node/internal/erasure"
 	"example.com/belfry/cmd/internal/node/internal/eventgroup"
 	"example.com/belfry/cmd/internal/node/internal/intake"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
@@ -101,6 +102,7 @@ type Node struct {
 	members      members
 	guard        *webhook.Guard
 	sender       *webhook.Sender
+	erasures     *erasure.Service // set before canAsk is closed
 	publisher    *publish.Publisher
 	intake       *intake.Gate
 	questions    *query.Service
@@ -326,7 +328,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	}
 	if n.attempts, err = attemptlog.Open(attemptlog.Options{
 		Path: attempts, MaxAge: n.cfg.AttemptLogAge, MaxBytes: int64(n.cfg.AttemptLogBytes), Check: func(string) error { return <-looked },
-		NodeID: n.cfg.NodeID, Downgradable: downgradable, Logger: n.log.Named("attempts"), Reg: n.reg,
+		NodeID: n.cfg.NodeID, Downgradable: downgradable, Retention: fsm.Shared{Store: store}.PayloadRetention, Logger: n.log.Named("attempts"), Reg: n.reg,
 	}); err != nil {
 		return err
 	}
@@ -335,7 +337,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	// It is opened even if no events are to be kept, so that earlier ones are removed.
 	if n.unmatched, err = attemptlog.OpenUnmatched(attemptlog.Options{
 		Path: filepath.Join(n.cfg.DataDir, diskguard.UnmatchedFile), MaxBytes: max(1, int64(n.cfg.UnmatchedBytes)), Check: boltfile.Check,
-		NodeID: n.cfg.NodeID, Downgradable: downgradable, Logger: n.log.Named("unmatched"), Reg: n.reg,
+		NodeID: n.cfg.NodeID, Downgradable: downgradable, Retention: fsm.Shared{Store: store}.PayloadRetention, Logger: n.log.Named("unmatched"), Reg: n.reg,
 	}); err != nil {
 		return err
 	}

@@ -118,6 +118,7 @@ func (n *Node) openDelivery() (err error) {
 	})
 	n.recall.Connect(recall.Options{History: n.attempts, Recorded: n.questions.Recorded, Logger: n.log.Named("attempts")})
 	n.run("recall", n.recall.Run)
+	n.openErasures()
 	close(n.canAsk)
 	if n.publisher, err = publish.New(publish.Options{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Index: n.index, Groups: n.outboxes, IdempotencyWindow: n.cfg.IdempotencyWindow, Accepted: n.stats.Accepted,

@@ -38,6 +38,7 @@ func (n *Node) addUpkeep() {
 	n.cluster.AddDuty(groupConfig, upkeep.AuditRetention{Store: n.store, Writer: n.writer, Age: n.cfg.DeletedAuditAge})
 	n.cluster.AddDuty(groupConfig, n.levelRaiser())
 	n.cluster.AddDuty(groupConfig, n.temporaries)
+	n.cluster.AddDuty(groupConfig, erasureDuty{n})
 }
 
 func (n *Node) levelRaiser() upkeep.LevelRaiser {

@@ -55,7 +55,7 @@ func (n *Node) serveHTTP() error {
 		Sizes: n.sizes, Dispatcher: n.dispatcher.Pressure, Sender: n.sender.Pressure, Intake: n.intake.Overloaded, Registerer: n.reg, Logger: n.log,
 	})
 	n.run("limits", limits.Run)
-	n.handle(n.questions.Handlers())
+	n.handle(n.erasures.Guard(n.questions.Handlers()))
 	ready := []api.Check{
 		{Name: "cluster", Run: n.cluster.Ready},
 		{Name: "config", Run: func(context.Context) error { return n.publisher.Current() }},
@@ -105,7 +105,7 @@ func (n *Node) serveHTTP() error {
 		TrustedProxies: proxies, Origins: n.cfg.CORSOrigin, Metrics: api.MetricsAccess(n.cfg.Metrics),
 		Finder: finder{n.store, queries}, AuditPeriods: n.store, Drops: tenant.Drops{Config: queries.Config, Outboxes: n.outboxes, Subscriptions: n.index}, Processors: n.processors, FeatureLevel: n.levelInForce,
 		Catalogue: n.store.Catalogue, Channels: fsm.Channels{Writer: n.writer}, Defaults: fsm.Defaults{Writer: n.writer},
-		DeletedAccounts: n.store, DeletedAuditAge: n.cfg.DeletedAuditAge,
+		Erasures: n.erasures, DeletedAccounts: n.store, DeletedAuditAge: n.cfg.DeletedAuditAge,
 		PortalLinks: portalLinks{n.writer, n.store}, PortalOrigin: n.cfg.PortalURL,
 	})
 	if err != nil {
