@@ -38,18 +38,27 @@ type chartRow struct {
 // chartsOf are the charts of a series: what came and went, and how long it
 // took. withAccepted adds the events of the account.
 func chartsOf(s event.Series, withAccepted bool) []chart {
-	per := float64(max(s.StepSeconds, 1))
-	rate := func(n int64) string { return strconv.FormatFloat(float64(n)/per, 'f', 3, 64) }
-	flow := chart{Title: "Deliveries per second", Columns: []chartColumn{{"Delivered", "ok", true}, {"Failed attempts", "bad", false}}}
+	// Hours and days are shown as counts, minutes as rates.
+	unit, counts := "second", s.StepSeconds > 60
+	rate := func(n int64) string {
+		return strconv.FormatFloat(float64(n)/float64(max(s.StepSeconds, 1)), 'f', 3, 64)
+	}
+	if counts {
+		unit, rate = "hour", func(n int64) string { return strconv.FormatInt(n, 10) }
+	}
+	if time.Duration(s.StepSeconds)*time.Second == day {
+		unit = "day (UTC)"
+	}
+	flow := chart{Title: "Deliveries per " + unit, Columns: []chartColumn{{"Delivered", "ok", true}, {"Failed attempts", "bad", false}}}
 	if withAccepted {
-		flow.Title = "Events and deliveries per second"
+		flow.Title = "Events and deliveries per " + unit
 		flow.Columns = append(flow.Columns, chartColumn{"Accepted", "info", false})
 	}
 	took := chart{Title: "Attempt latency", Unit: " ms", Columns: []chartColumn{{"p50", "info", true}, {"p90", "warn", false}, {"p99", "bad", false}}}
 	// The last minute has only begun. Its rates would look like a slump, so they are
 	// drawn only if there is nothing else; its latencies are as good as any.
 	points := s.Points
-	if full := points[:max(len(points)-1, 0)]; slices.ContainsFunc(full, func(p event.SeriesPoint) bool { return p.Accepted+p.Attempts > 0 }) {
+	if full := points[:max(len(points)-1, 0)]; !counts && slices.ContainsFunc(full, func(p event.SeriesPoint) bool { return p.Accepted+p.Attempts > 0 }) {
 		points = full
 	}
 	for _, p := range points {
@@ -71,16 +80,8 @@ func chartsOf(s event.Series, withAccepted bool) []chart {
 	return []chart{flow, took}
 }
 
-// Charts are those of the last hour; none without figures.
-func (o *overviewView) Charts() []chart {
-	if o.Series == nil {
-		return nil
-	}
-	return chartsOf(*o.Series, true)
-}
-
 // sparkline is a small picture of a series: the points of an SVG polyline in a
-// box of 100 by 24. The minute that has only begun is left out. Nothing but
+// box of 100 by 24. The step that has only begun is left out. Nothing but
 // zeros gives "".
 func sparkline(points []event.SeriesPoint, of func(event.SeriesPoint) int64) string {
 	points = points[:max(len(points)-1, 0)]

@@ -15,34 +15,18 @@ func destinationScreens() []screen {
 	}}
 }
 
-// windows are the lengths of time that figures can be looked at for.
-var windows = []option{{"5m", "5 minutes"}, {"15m", "15 minutes"}, {"1h", "1 hour"}}
-
-// window is what the address chose; the first of windows without.
-func (v *visit) window() (string, time.Duration) {
-	chosen := v.query("window")
-	if !has(windows, chosen) {
-		chosen = windows[0].Value
-	}
-	d, err := time.ParseDuration(chosen)
-	if err != nil {
-		return windows[0].Value, overviewWindow
-	}
-	return chosen, d
-}
-
 // destinationsView are the figures of every profile that has some.
 type destinationsView struct {
-	Filter  *form
-	Windows []option
-	Window  string
-	Sort    string
-	Sorts   []option
-	Rows    []destination
-	Pager   pager
+	Filter *form
+	Period period
+	Sort   string
+	Sorts  []option
+	Rows   []destination
+	Pager  pager
 	// All counts the destinations before the search.
-	All     int
-	Missing []string
+	All              int
+	Missing          []string
+	IncompleteBefore time.Time
 	// StatesMissing is what could not be read of the states.
 	StatesMissing string
 }
@@ -51,25 +35,20 @@ var destinationSorts = []option{{"failing", "Failed attempts"}, {"backlog", "Bac
 
 func listDestinations(v *visit) (*answer, error) {
 	f := v.filters("q")
-	view := destinationsView{Filter: f, Windows: windows, Sorts: destinationSorts, Sort: v.query("sort")}
+	view := destinationsView{Filter: f, Period: v.period("5m"), Sorts: destinationSorts, Sort: v.query("sort")}
 	if !has(destinationSorts, view.Sort) {
 		view.Sort = destinationSorts[0].Value
 	}
-	var d time.Duration
-	view.Window, d = v.window()
 	r := v.read()
-	st, err := v.api.Stats(v.ctx(), d, client.StatsFilter{Search: f.Text("q"), Sort: view.Sort, Page: r.Page, Size: r.Size})
+	st, err := v.api.Stats(v.ctx(), view.Period.length, client.StatsFilter{Search: f.Text("q"), Sort: view.Sort, Page: r.Page, Size: r.Size})
 	if err != nil {
 		return v.badFilter(&view, f, moved(err, "search", "q"), "q")
 	}
-	view.All, view.Missing = st.ProfilesTotal, st.Unreachable
+	view.All, view.Missing, view.IncompleteBefore = st.ProfilesTotal, st.Unreachable, st.IncompleteBefore
 	for _, p := range st.Profiles {
 		view.Rows = append(view.Rows, rowOfStats(p, v.c.now()))
 	}
-	rows := client.Page[destination]{Results: view.Rows}
-	rows.Paging.Page, rows.Paging.Size, rows.Paging.TotalResults = r.Page, r.Size, st.ProfilesFound
-	rows.Paging.TotalPages = (st.ProfilesFound + r.Size - 1) / r.Size
-	view.Pager = pagerOf(rows)
+	view.Pager = pagerOfFound(view.Rows, r, st.ProfilesFound)
 	var ids []string
 	for _, r := range view.Rows {
 		if r.ProfileID != "" {
@@ -82,6 +61,13 @@ func listDestinations(v *visit) (*answer, error) {
 	}
 	view.StatesMissing = hooks.missing(v)
 	return v.show(&view), nil
+}
+
+// pagerOfFound is the pager of rows that are a page of all that were found.
+func pagerOfFound[T any](rows []T, r client.Read, found int) pager {
+	p := client.Page[T]{Results: rows}
+	p.Paging.Page, p.Paging.Size, p.Paging.TotalResults, p.Paging.TotalPages = r.Page, r.Size, found, (found+r.Size-1)/r.Size
+	return pagerOf(p)
 }
 
 func rowOfStats(p event.ProfileStats, now time.Time) destination {

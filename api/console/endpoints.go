@@ -24,10 +24,10 @@ func endpointScreens() []screen {
 			nav: &navItem{group: navPortal, label: "Endpoints", icon: "hook", front: 1}, get: listEndpoints,
 		},
 		{path: "/new-endpoint", file: "endpoint_form.html", title: "Add endpoint", scope: manage, scripts: tree, maxBody: maxEventsForm, get: newEndpoint, post: createEndpoint},
-		{path: one, file: endpointFile, title: "Endpoint", scope: read, get: showEndpoint},
+		{path: one, file: endpointFile, title: "Endpoint", scope: read, scripts: chartScripts, get: showEndpoint},
 		{path: one + "/edit", file: "endpoint_form.html", title: "Edit endpoint", scope: manage, scripts: tree, maxBody: maxEventsForm, get: editEndpoint, post: changeEndpoint},
-		{path: one + "/secret", scope: read, postScope: model.ScopeSigningReveal, maxBody: maxEventsForm, get: backToEndpoint, post: showEndpoint},
-		{path: one + "/test", scope: read, postScope: model.ScopeEventsTest, anytime: true, get: backToEndpoint, post: testEndpoint},
+		{path: one + "/secret", scope: read, postScope: model.ScopeSigningReveal, maxBody: maxEventsForm, scripts: chartScripts, get: backToEndpoint, post: showEndpoint},
+		{path: one + "/test", scope: read, postScope: model.ScopeEventsTest, anytime: true, scripts: chartScripts, get: backToEndpoint, post: testEndpoint},
 		{path: one + "/state", title: "Pause or resume", scope: manage, post: switchEndpoint},
 		{path: one + "/signing-secret/rotate", file: "signing.html", title: "Rotate signing secret", scope: manage, get: ifShown(askRotateSigning), post: ifShown(rotateSigning)},
 		{path: one + "/delete", file: "confirm.html", title: "Delete endpoint", scope: manage, get: askDeleteEndpoint, post: deleteEndpoint},
@@ -153,6 +153,8 @@ type endpointView struct {
 	Types  []option
 	Tested *testedProfile
 	Recent []eventRow
+	// Figures are nil if they cannot be read.
+	Figures *statistics
 	// Missing says what could not be read.
 	Missing []string
 }
@@ -180,6 +182,9 @@ func endpointPage(v *visit, reveal bool) (*endpointView, error) {
 	if v.can(model.ScopeEventsRead) {
 		view.Health, view.Incidents = v.webhooksOf([]client.Profile{p})[p.ProfileID], v.incidentList(p.ProfileID)
 		view.addRecent(v)
+		var missing []string
+		view.Figures, missing = v.endpointStatistics(p.ProfileID)
+		view.Missing = append(view.Missing, missing...)
 	}
 	return view, nil
 }

@@ -34,7 +34,7 @@ func fixtures() []fixture {
 	return slices.Concat(
 		sessionFixtures(), portalFixtures(), endpointFixtures(),
 		overviewFixtures(),
-		destinationFixtures(), incidentFixtures(),
+		destinationFixtures(), platformFixtures(), incidentFixtures(),
 		setupFixtures(), renewalFixtures(),
 		eventFixtures(), expressionFixtures(), ownChannelFixtures(), defaultsFixtures(), channelFixtures(),
 		clusterFixtures(),

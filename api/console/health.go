@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
@@ -15,10 +14,6 @@ func healthScreens() []screen {
 	return []screen{{path: "/profiles/{id}/health", file: "health.html", title: "Health", scope: model.ScopeEventsRead, scripts: chartScripts, get: showHealth}}
 }
 
-// healthWindows are the spans of time that the figures can be of; the first is
-// the default.
-var healthWindows = []option{{"5m", "5 minutes"}, {"15m", "15 minutes"}, {"1h", "1 hour"}}
-
 // healthMost is how many deliveries each list of the page shows.
 const healthMost = 10
 
@@ -27,16 +22,12 @@ type healthView struct {
 	ProfileID string
 	// Profile is nil when the caller may not see profiles.
 	Profile *client.Profile
-	Windows []option
-	// Window and Span are the chosen one, as value and in words.
-	Window, Span string
-	State, Tone  string
-	Tiles        []tile
-	Outcomes     []outcomeShare
-	Charts       []chart
-	Waiting      []waiting
-	Dead         []client.DeadLetter
-	Verdict      verdict
+	statistics
+	State, Tone string
+	Outcomes    []outcomeShare
+	Waiting     []waiting
+	Dead        []client.DeadLetter
+	Verdict     verdict
 	// NowKnown: the nodes were asked with success.
 	NowKnown  bool
 	Incidents incidentList
@@ -59,11 +50,7 @@ type waiting struct {
 }
 
 func showHealth(v *visit) (*answer, error) {
-	h := healthView{ProfileID: v.param("id"), Windows: healthWindows, Window: v.query("window")}
-	if !has(healthWindows, h.Window) {
-		h.Window = healthWindows[0].Value
-	}
-	h.Span = healthWindows[slices.IndexFunc(healthWindows, func(o option) bool { return o.Value == h.Window })].Label
+	h := healthView{ProfileID: v.param("id"), statistics: statistics{Period: v.period("5m")}}
 	if v.can(model.ScopeSubscriptionsRead) {
 		p, err := v.api.Profile(v.ctx(), h.ProfileID, client.Read{})
 		if err != nil {
@@ -71,14 +58,10 @@ func showHealth(v *visit) (*answer, error) {
 		}
 		h.Profile = &p
 	}
-	window, err := time.ParseDuration(h.Window)
-	if err != nil {
-		return nil, fmt.Errorf("the window of a page: %w", err)
-	}
 	stats := ahead(func() (client.Stats, error) {
-		return v.api.Stats(v.ctx(), window, client.StatsFilter{ProfileID: h.ProfileID})
+		return v.api.Stats(v.ctx(), h.Period.length, client.StatsFilter{ProfileID: h.ProfileID})
 	})
-	series := ahead(func() (event.Series, error) { return v.api.Series(v.ctx(), h.ProfileID, 0) })
+	series := ahead(func() (event.Series, error) { return v.api.Series(v.ctx(), h.ProfileID, h.Period.charted()) })
 	waiting := ahead(func() (client.EventList, error) {
 		return v.api.SearchEvents(v.ctx(), event.Filter{ProfileID: h.ProfileID, Status: event.StatusRetrying}, client.Part{Limit: healthMost})
 	})
@@ -111,11 +94,7 @@ func (h *healthView) addStats(v *visit, read func() (client.Stats, error)) {
 	if !h.missing("statistics", err) {
 		return
 	}
-	var p event.ProfileStats
-	if i := slices.IndexFunc(st.Profiles, func(p event.ProfileStats) bool { return p.ProfileID == h.ProfileID }); i >= 0 {
-		p = st.Profiles[i]
-	}
-	h.Tiles = healthTiles(p, v.c.now())
+	p := h.addProfile(v, st, h.ProfileID)
 	h.State, h.Tone = h.state(p)
 	for name, n := range p.Outcomes {
 		if n == 0 {

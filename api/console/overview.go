@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -14,10 +13,9 @@ import (
 
 // What the overview looks at.
 const (
-	overviewWindow = 5 * time.Minute
-	worstMost      = 8
-	recentMost     = 8
-	expiryMost     = 20
+	worstMost  = 8
+	recentMost = 8
+	expiryMost = 20
 	// expiringWithin is when a certificate is shown as about to expire.
 	expiringWithin = 30 * 24 * time.Hour
 )
@@ -31,8 +29,9 @@ func overviewScreens() []screen {
 // overviewView is the health of the account's deliveries and of the cluster,
 // as far as the caller may see them. What could not be read is nil.
 type overviewView struct {
+	statistics
+	Usage  []exportLink
 	Stats  *event.Stats
-	Tiles  []tile
 	Worst  []destination
 	Expiry []expiring
 	// ExpiryMore counts the certificates about to expire that are not shown.
@@ -53,18 +52,8 @@ type overviewView struct {
 	Attention   *attention
 	// Missing says what could not be read, and why.
 	Missing []string
-	// Series are the last hour by the minute, for the charts; nil: not known.
-	Series *event.Series
 	// Fresh: nothing has been set up yet.
 	Fresh bool
-}
-
-// tile is one figure of the health strip.
-type tile struct {
-	Label, Value, Note string
-	Tone               string // ok, warn, bad or empty
-	// Spark is the last hour as points of a sparkline; empty: not known.
-	Spark string
 }
 
 // destination is a profile with its figures.
@@ -84,16 +73,16 @@ type expiring struct {
 }
 
 func showOverview(v *visit) (*answer, error) {
-	var o overviewView
+	o := overviewView{statistics: statistics{Period: v.period("5m")}}
 	events, operator := v.can(model.ScopeEventsRead), v.can(model.ScopeAdminCluster)
 	var stats func() (client.Stats, error)
 	var series func() (event.Series, error)
 	var health func() (client.ClusterHealth, error)
 	if events {
 		stats = ahead(func() (client.Stats, error) {
-			return v.api.Stats(v.ctx(), overviewWindow, client.StatsFilter{Sort: "failing", Size: worstMost})
+			return v.api.Stats(v.ctx(), o.Period.length, client.StatsFilter{Sort: "failing", Size: worstMost})
 		})
-		series = ahead(func() (event.Series, error) { return v.api.Series(v.ctx(), "", time.Hour) })
+		series = ahead(func() (event.Series, error) { return v.api.Series(v.ctx(), "", o.Period.charted()) })
 	}
 	if operator {
 		health = ahead(v.clusterHealth)
@@ -101,7 +90,10 @@ func showOverview(v *visit) (*answer, error) {
 	if events {
 		o.addAttention(v)
 		o.addStats(v, stats)
-		o.addSeries(series)
+		if s, err := series(); o.missing("chart data", err) {
+			o.addAccepted(s)
+		}
+		o.Usage = usageLinks(false)
 	}
 	if v.can(model.ScopeSubscriptionsRead) {
 		o.addCertificates(v)
@@ -141,7 +133,7 @@ func (o *overviewView) addStats(v *visit, read func() (client.Stats, error)) {
 		return
 	}
 	o.Stats = &st.Stats
-	o.Tiles = healthTiles(st.Total, v.c.now())
+	o.addTotal(v, st, st.Total)
 	for _, p := range st.Profiles {
 		d := rowOfStats(p, v.c.now())
 		if d.Failing > 0 || p.Backlog > 0 {
@@ -152,83 +144,6 @@ func (o *overviewView) addStats(v *visit, read func() (client.Stats, error)) {
 	if len(st.Unreachable) > 0 {
 		o.Missing = append(o.Missing, v.unreached("latest statistics", len(st.Unreachable)))
 	}
-}
-
-// addSeries reads the last hour, and puts what was accepted before the other
-// figures.
-func (o *overviewView) addSeries(read func() (event.Series, error)) {
-	s, err := read()
-	if !o.missing("statistics for the last hour", err) {
-		return
-	}
-	o.Series = &s
-	var accepted int64
-	from := s.To.Add(-overviewWindow)
-	for _, p := range s.Points {
-		if !p.At.Before(from.Truncate(time.Minute)) {
-			accepted += p.Accepted
-		}
-	}
-	t := tile{Label: "Accepted", Value: perSecond(float64(accepted) / overviewWindow.Seconds()), Note: plural(accepted, "event", "events")}
-	o.Tiles = append([]tile{t}, o.Tiles...)
-	of := map[string]func(event.SeriesPoint) int64{
-		"Accepted":     func(p event.SeriesPoint) int64 { return p.Accepted },
-		"Delivered":    func(p event.SeriesPoint) int64 { return p.Delivered },
-		"Retried":      func(p event.SeriesPoint) int64 { return p.Retried },
-		"Dead letters": func(p event.SeriesPoint) int64 { return p.Dead },
-	}
-	for i := range o.Tiles {
-		if pick := of[o.Tiles[i].Label]; pick != nil {
-			o.Tiles[i].Spark = sparkline(s.Points, pick)
-		}
-	}
-}
-
-// healthTiles are the figures of an account in the order of what an operator
-// asks first.
-func healthTiles(t event.ProfileStats, now time.Time) []tile {
-	tiles := []tile{
-		{Label: "Delivered", Value: perSecond(t.RatePerSecond), Note: plural(t.Delivered, "delivery", "deliveries")},
-		{Label: "Success", Value: percent(t.SuccessRate), Note: plural(t.Attempts, "attempt", "attempts"), Tone: rateTone(t.SuccessRate)},
-		{Label: "Latency p50", Value: "–", Note: "per attempt"},
-		{Label: "Backlog", Value: number(t.Backlog), Note: "No pending deliveries"},
-		{Label: "Retried", Value: number(t.Retried), Note: "retries scheduled"},
-		{Label: "Dead letters", Value: number(t.Dead), Note: "no longer retried"},
-	}
-	if q := t.LatencyMs; q != nil {
-		tiles[2].Value, tiles[2].Note = milliseconds(q.P50), "p99 "+milliseconds(q.P99)
-	}
-	if t.OldestPendingAt != nil {
-		age := now.Sub(*t.OldestPendingAt)
-		tiles[3].Note = "oldest " + duration(age)
-		if age > time.Minute {
-			tiles[3].Tone = "warn"
-		}
-	}
-	if t.Dead > 0 {
-		tiles[5].Tone = "bad"
-	}
-	return tiles
-}
-
-func perSecond(rate float64) string {
-	if rate > 0 && rate < 10 {
-		return fmt.Sprintf("%.2f /s", rate)
-	}
-	return number(fmt.Sprintf("%.0f", rate)) + " /s"
-}
-
-// rateTone says how a success rate looks.
-func rateTone(rate *float64) string {
-	switch {
-	case rate == nil:
-		return ""
-	case *rate >= 0.99:
-		return "ok"
-	case *rate >= 0.9:
-		return "warn"
-	}
-	return "bad"
 }
 
 func (o *overviewView) addCertificates(v *visit) {

@@ -63,7 +63,7 @@ func TestPages_fixtures(t *testing.T) {
 var answersOnly = map[string]string{"selection.html": "TestBrowser_dailyWork", "key_created.html": "TestBrowser_keyShownOnce", doorFile: "TestBrowser_portal"}
 
 // sharedTemplates are parts of the others.
-var sharedTemplates = []string{"event_tree.html", "events_parts.html", "fields.html", "incident.html", "layout.html", "lists.html", "partials.html", "portal_parts.html", "setup.html"}
+var sharedTemplates = []string{"event_tree.html", "events_parts.html", "fields.html", "figures.html", "incident.html", "layout.html", "lists.html", "partials.html", "portal_parts.html", "setup.html"}
 
 // The browser looks at every screen in every look, at every template, and at
 // pages that say what went wrong: TestBrowser_screens goes by the same list.

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"context"
-	"slices"
 	"strings"
 	"time"
 
@@ -65,6 +64,7 @@ type profileView struct {
 	Picture    *picture
 	Stats      *event.ProfileStats
 	Tone       string
+	Figures    statistics
 	StatsError string
 	Incidents  incidentList
 	CanTest    bool
@@ -100,17 +100,18 @@ func showProfile(v *visit) (*answer, error) {
 	return v.show(view).titled("%s", p.ProfileID).under("Notification profiles", at("/profiles")), nil
 }
 
-// addStats has the figures of the last minutes; a page without them is a page.
+// addStats has the figures of the chosen period; a page without them is a page.
 func (p *profileView) addStats(v *visit) {
-	st, err := v.api.Stats(v.ctx(), overviewWindow, client.StatsFilter{ProfileID: p.ProfileID})
+	p.Figures.Period = v.period("5m")
+	st, err := v.api.Stats(v.ctx(), p.Figures.Period.length, client.StatsFilter{ProfileID: p.ProfileID})
 	if err != nil {
 		p.StatsError = err.Error()
 		return
 	}
-	p.Stats = &event.ProfileStats{ProfileID: p.ProfileID}
-	if i := slices.IndexFunc(st.Profiles, func(s event.ProfileStats) bool { return s.ProfileID == p.ProfileID }); i >= 0 {
-		p.Stats = &st.Profiles[i]
+	if len(st.Unreachable) > 0 {
+		p.StatsError = v.unreached("statistics", len(st.Unreachable))
 	}
+	p.Stats = new(p.Figures.addProfile(v, st, p.ProfileID))
 	p.Tone = rateTone(p.Stats.SuccessRate)
 }
 

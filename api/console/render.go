@@ -31,7 +31,7 @@ type templates struct {
 }
 
 // shared are parsed into every screen's set.
-var shared = []string{"layout.html", "partials.html", "fields.html", "lists.html", "setup.html", "events_parts.html", "incident.html", "portal_parts.html", "event_tree.html"}
+var shared = []string{"layout.html", "partials.html", "fields.html", "lists.html", "setup.html", "events_parts.html", "incident.html", "portal_parts.html", "event_tree.html", "figures.html"}
 
 // loadTemplates reads the embedded templates once for the process.
 var loadTemplates = sync.OnceValues(newTemplates)
@@ -244,7 +244,6 @@ func milliseconds(ms float64) string {
 
 // duration shows the two largest units of a length of time.
 func duration(d time.Duration) string {
-	const day = 24 * time.Hour
 	switch {
 	case d < 0:
 		return "0 s"

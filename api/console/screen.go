@@ -41,7 +41,7 @@ func screens() []screen {
 	return slices.Concat(
 		sessionScreens(), passwordScreens(), portalScreens(),
 		overviewScreens(),
-		destinationScreens(), incidentScreens(),
+		destinationScreens(), platformScreens(), incidentScreens(),
 		endpointScreens(), eventTypeScreens(), eventScreens(),
 		paletteScreens(), stateScreens(),
 		subscriptionScreens(), profileScreens(), securityScreens(), signingScreens(), certificateScreens(), renewalScreens(), hierarchyScreens(),

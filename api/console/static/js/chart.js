@@ -53,6 +53,10 @@ class Chart extends HTMLElement {
     const unit = this.dataset.unit || "";
     const strokes = heads.map((h) => color(h.dataset.tone || "accent"));
     const axis = { stroke: ink, grid, ticks: grid, font: "11px system-ui, sans-serif" };
+    // Days are those of UTC, so their marks are at the points and not at local midnight.
+    const daily = data[0][1] - data[0][0] >= 86400;
+    const timeText = daily ? dayText : clockText;
+    const days = (u) => data[0].filter((_, i) => (data[0].length - 1 - i) % Math.ceil((70 * data[0].length) / u.width) === 0);
     const options = {
       width: Math.max(this.clientWidth, 120), height: 160, ms: 1e-3,
       cursor: { y: false, drag: { x: false, y: false } },
@@ -61,11 +65,11 @@ class Chart extends HTMLElement {
       hooks: { setLegend: [(u) => u.legend.idx == null && u.setLegend({ idx: Math.max(data[1].findLastIndex((v) => v != null), 0) }, false)] },
       scales: { y: { range: (_, min, max) => [0, max > 0 ? max * 1.1 : 1] } },
       axes: [
-        { ...axis, values: (_, at) => at.map((s) => clockText(s)) },
+        { ...axis, ...(daily && { splits: days }), values: (_, at) => at.map((s) => timeText(s)) },
         { ...axis, size: 56, values: (_, at) => at.map((v) => short(v) + unit) },
       ],
       series: [
-        { label: "Time", value: (_, s) => (s == null ? "–" : clockText(s)) },
+        { label: "Time", value: (_, s) => (s == null ? "–" : timeText(s)) },
         ...heads.map((h, i) => {
           const stroke = strokes[i];
           return {
@@ -100,6 +104,10 @@ function resolve(el, value) {
   const rgb = getComputedStyle(probe).color;
   probe.remove();
   return rgb;
+}
+
+function dayText(seconds) {
+  return new Date(seconds * 1000).toLocaleDateString("en", { month: "short", day: "numeric", timeZone: "UTC" });
 }
 
 function clockText(seconds) {
