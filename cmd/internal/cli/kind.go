@@ -145,7 +145,10 @@ func kinds() []*kind {
 			name: "account", plural: "accounts", aliases: []string{"acc"},
 			path: "/accounts/1/accounts", id: "accountId",
 			columns: []column{{"ACCOUNT", "accountId"}, {"NAME", "name"}, {"DISABLED", "disabled"}, {"CREATED", "createdAt"}},
-			members: []option{{flag: "name", at: "name", help: "display name"}, disabled},
+			members: []option{
+				{flag: "name", at: "name", help: "display name"}, disabled,
+				{flag: "payload-retention", at: "payloadRetentionSeconds", form: formRetention, help: "`DURATION` for which the history keeps payloads, such as 24h; until-delivered; or default, for as long as their events"},
+			},
 			example: "account acme --name \"Acme Ltd\"",
 		},
 		{
@@ -200,6 +203,11 @@ func kinds() []*kind {
 			path: "/events/1/dead-letters", id: "deliveryId", rows: "deadLetters", part: 200,
 			columns: []column{{"DELIVERY", "deliveryId"}, {"DEAD SINCE", "deadAt"}, {"EVENT", "event.eventId"}, {"PROFILE", "profileId"}, {"ATTEMPTS", "attempts"}, {"FAILURE", "failure.error"}},
 			filters: deadFilters(),
+		},
+		{
+			name: "erasure", plural: "erasures",
+			path: "/events/1/erasures", id: "erasureId",
+			columns: []column{{"ERASURE", "erasureId"}, {"STATE", "state"}, {"KIND", "kind"}, {"EVENTS", "events"}, {"WAITING FOR", "waitingFor"}, {"DELETED ACCOUNT", "deletedAccountId"}, {"CREATED", "createdAt"}, {"BY", "createdBy"}},
 		},
 		{
 			name: "replay", plural: "replays",

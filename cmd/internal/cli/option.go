@@ -23,6 +23,7 @@ const (
 	formBool
 	formTime // or a duration from now on
 	formPast // or a duration until now
+	formRetention
 )
 
 // option is a flag that stands for a member of an object or a parameter of a list.
@@ -77,6 +78,9 @@ func (x option) value(f *pflag.FlagSet) (any, error) {
 	text, err := f.GetString(x.flag)
 	if err != nil {
 		return nil, err
+	}
+	if x.form == formRetention {
+		return readRetention(text)
 	}
 	if x.form == formTime || x.form == formPast {
 		t, err := readTime(text, time.Now(), x.form == formPast)

@@ -1,0 +1,186 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// eraser is the erase command.
+type eraser struct {
+	*objects
+	request             client.ErasureRequest
+	before, followed    string
+	dryRun, yes, detach bool
+}
+
+func eraseCommand(o *Options) *cobra.Command {
+	x := &eraser{objects: &objects{o: o, r: &remote{}, k: kindByName("erasure")}}
+	cmd := &cobra.Command{
+		Use: "erase", Short: "Erase the payloads of events permanently", Args: takes(0, "no arguments"),
+		Long: "Erase one event, the events that contain a phone number or email address, or all events before a time.\n" +
+			"Their payloads and webhook responses are removed from every node, and their pending deliveries are\n" +
+			"dropped. Event IDs, times and outcomes stay. An erasure cannot be cancelled or undone.\n\n" +
+			"The command waits until the erasure is done. Use \"belfry get erasures\" to list them.",
+		Example: "  belfry erase --search +385911234567 --dry-run\n  belfry erase --account acme --event-id order-4711\n  belfry erase --before 720h --yes",
+		RunE:    func(cmd *cobra.Command, _ []string) error { return x.run(cmd.Context()) },
+	}
+	f := cmd.Flags()
+	f.StringVar(&x.request.EventID, "event-id", "", "`ID` of the event to erase")
+	f.StringVar(&x.request.Search, "search", "", "complete phone `NUMBER` or email address; - reads it from standard input")
+	f.StringVar(&x.before, "before", "", "erase events accepted before this `TIME`, such as 2026-12-31T00:00:00Z, or 720h ago")
+	f.StringVar(&x.followed, "follow", "", "wait for the erasure with this `ID` instead of starting one")
+	f.BoolVar(&x.dryRun, "dry-run", false, "count the events without erasing them")
+	f.BoolVar(&x.yes, "yes", false, "skip the confirmation prompt")
+	f.BoolVar(&x.detach, "detach", false, "return without waiting for the erasure to finish")
+	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
+	return cmd
+}
+
+// read completes the request from the flags.
+func (x *eraser) read() (err error) {
+	given := 0
+	for _, way := range []string{x.request.EventID, x.request.Search, x.before, x.followed} {
+		if way != "" {
+			given++
+		}
+	}
+	piped := x.request.Search == "-"
+	switch {
+	case given != 1:
+		return usage("specify exactly one of --event-id, --search, --before and --follow")
+	case x.followed == "" && !x.dryRun && !x.yes && (piped || !x.o.Terminal):
+		return usage("cannot prompt for confirmation without a terminal: use --yes or --dry-run")
+	case piped:
+		term, err := readLimited(x.o, "-", 4*event.MaxFieldLength)
+		x.request.Search = strings.TrimSpace(string(term))
+		return err
+	case x.before != "":
+		if x.request.Before, err = readTime(x.before, time.Now(), true); err != nil {
+			return usage("--before %w", err)
+		}
+	}
+	return nil
+}
+
+func (x *eraser) run(ctx context.Context) error {
+	if err := x.read(); err != nil {
+		return err
+	}
+	if err := x.open(); err != nil {
+		return err
+	}
+	if x.followed != "" {
+		return x.await(ctx, x.followed)
+	}
+	if x.dryRun || !x.yes {
+		if err := x.preview(ctx); err != nil || x.dryRun {
+			return err
+		}
+	}
+	job, err := x.client.Erase(ctx, x.request)
+	switch {
+	case err != nil:
+		return err
+	case x.detach:
+		return x.report(job, "erasure %s has started", job.ErasureID)
+	}
+	return x.await(ctx, job.ErasureID)
+}
+
+// preview prints the result of a dry run, or asks whether to erase that.
+func (x *eraser) preview(ctx context.Context) error {
+	p, err := x.client.PreviewErasure(ctx, x.request)
+	if err != nil {
+		return err
+	}
+	count, away := eventCount(p.Events, p.Estimated), strings.Join(p.UnreachableNodes, ", ")
+	if x.dryRun {
+		if err := x.report(p, "%s would be erased", count); err != nil || away == "" {
+			return err
+		}
+		return fmt.Errorf("%w: no response from %s", errIncomplete, away)
+	}
+	if away != "" {
+		count += " (and any on " + away + ", which did not respond)"
+	}
+	answer, err := x.o.ask(ctx, fmt.Sprintf("Erase %s at %s? This cannot be undone. (yes/no) ", count, x.r.node(x.o)), false)
+	if err != nil || answer != "yes" && answer != "y" {
+		return errors.New("nothing was erased")
+	}
+	return nil
+}
+
+// await waits for the end of an erasure. It says once what holds it up, for logs without a terminal.
+func (x *eraser) await(ctx context.Context, id string) error {
+	defer x.o.progress("")
+	said := ""
+	for {
+		job, err := x.client.Erasure(ctx, id)
+		switch {
+		case ctx.Err() != nil:
+			return fmt.Errorf("the erasure continues in the cluster: use \"belfry erase --follow %s\"", harmless(id))
+		case model.CodeOf(err) == model.CodeUnavailable: // an election, or a node that catches up
+			job.Problems = []string{err.Error()}
+		case err != nil:
+			return fmt.Errorf("erasure %s: %w", harmless(id), err)
+		case job.State == client.ErasureFailed:
+			return fmt.Errorf("erasure %s failed: %s", job.ErasureID, strings.Join(job.Problems, "; "))
+		case job.State == client.ErasureDone:
+			x.o.progress("")
+			return x.report(job, "erasure %s is DONE: %s erased", job.ErasureID, eventCount(job.Events, job.Estimated))
+		}
+		if len(job.UnreachableNodes) > 0 {
+			job.Problems = append(job.Problems, "no response from "+strings.Join(job.UnreachableNodes, ", "))
+		}
+		if why := strings.Join(job.Problems, "; "); why != said && why != "" {
+			x.o.progress("")
+			fmt.Fprintf(x.o.Stderr, "erasure %s is waiting: %s\n", harmless(id), harmless(why))
+			said = why
+		}
+		x.o.progress("%s erased; waiting for %s", eventCount(job.Events, job.Estimated), strings.Join(job.WaitingFor, ", "))
+		_ = sleep(ctx, waitEvery) // the next round checks ctx
+	}
+}
+
+// report prints an object, or for people a sentence.
+func (x *eraser) report(object any, format string, args ...any) error {
+	if x.r.output != outputTable {
+		return x.r.print(x.o, object, nil)
+	}
+	return x.r.done(x.o, format, args...)
+}
+
+func eventCount(n int, estimated bool) string {
+	switch {
+	case estimated:
+		return fmt.Sprintf("about %d events", n)
+	case n == 1:
+		return "1 event"
+	}
+	return fmt.Sprintf("%d events", n)
+}
+
+// readRetention returns the seconds of a payload retention, or JSON's null for none.
+func readRetention(text string) (any, error) {
+	switch text {
+	case "default":
+		return json.RawMessage("null"), nil
+	case "until-delivered":
+		return 0, nil
+	}
+	d, err := time.ParseDuration(text)
+	if err != nil || d < 0 || d%time.Second != 0 {
+		return nil, usage("--payload-retention must be whole seconds such as 90s or 24h, until-delivered or default, got %q", text)
+	}
+	return int64(d / time.Second), nil
+}

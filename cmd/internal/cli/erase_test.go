@@ -1,0 +1,54 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+)
+
+func TestErase(t *testing.T) {
+	t.Parallel()
+	const (
+		term    = "+385987650432"
+		running = `{"erasureId":"x","state":"RUNNING","waitingFor":["n3"],"unreachableNodes":["n3"]}`
+		done    = `{"erasureId":"x","state":"DONE","events":2}`
+		start   = "POST /events/1/erasures"
+		look    = "|GET /events/1/erasures/x"
+	)
+	for _, c := range []struct {
+		args, stdin    string
+		answers        []string
+		code           int
+		requests, want string
+	}{
+		{"erase --yes", "", nil, ExitUsage, "", "exactly one of"},
+		{"erase --event-id e --before 1h --yes", "", nil, ExitUsage, "", "exactly one of"},
+		{"erase --event-id e", "", nil, ExitUsage, "", "use --yes or --dry-run"},
+		{"erase --before soon --yes", "", nil, ExitUsage, "", "--before must be a time"},
+		{"erase --search - --dry-run", term + "\n", []string{`{"events":1}`}, ExitOK, start + `?dryRun=true{"search":"` + term + `"}`, "1 event would be erased"},
+		{"erase --event-id e --dry-run", "", []string{`{"events":3,"unreachableNodes":["n3"]}`}, ExitIncomplete, start + `?dryRun=true{"eventId":"e"}`, "no response from n3"},
+		{"erase --search " + term + " --yes", "", []string{running, running, done}, ExitOK, start + `{"search":"` + term + `"}` + look + look, "DONE: 2 events erased\nerasure x is waiting: no response from n3"},
+		{"erase --before 2026-01-01T00:00:00Z --yes --detach --output json", "", []string{running}, ExitOK, start + `{"before":"2026-01-01T00:00:00Z"}`, `"state": "RUNNING"`},
+		{"erase --follow x", "", []string{`{"erasureId":"x","state":"FAILED","problems":["why"]}`}, ExitFailed, look[1:], "erasure x failed: why"},
+		{"create account a --payload-retention until-delivered", "", []string{`{}`}, ExitOK, `POST /accounts/1/accounts{"accountId":"a","payloadRetentionSeconds":0}`, ""},
+		{"create account a --payload-retention 24h", "", []string{`{}`}, ExitOK, `POST /accounts/1/accounts{"accountId":"a","payloadRetentionSeconds":86400}`, ""},
+		{"create account a --payload-retention default", "", []string{`{}`}, ExitOK, `POST /accounts/1/accounts{"accountId":"a","payloadRetentionSeconds":null}`, ""},
+		{"create account a --payload-retention 1ms", "", nil, ExitUsage, "", "whole seconds"},
+	} {
+		var requests []string
+		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			body, _ := io.ReadAll(r.Body)
+			requests = append(requests, r.Method+" "+r.URL.RequestURI()+string(body))
+			w.Header().Set("Content-Type", "application/json")
+			_, _ = fmt.Fprint(w, c.answers[min(len(requests), len(c.answers))-1])
+		}))
+		got := run(t, c.stdin, []string{"BELFRY_API_KEY=the-key", "BELFRY_URL=" + srv.URL}, strings.Fields(c.args)...)
+		srv.Close()
+		if out := got.out + got.err; got.code != c.code || !strings.Contains(out, c.want) || strings.Contains(out, term) || strings.Join(requests, "|") != c.requests {
+			t.Errorf("%s: exit %d after %q: %s", c.args, got.code, requests, out)
+		}
+	}
+}
