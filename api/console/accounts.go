@@ -143,6 +143,9 @@ func createAccount(v *visit) (*answer, error) {
 func fillAccount(f *form, a client.Account) {
 	f.set("name", a.Name)
 	f.set("disabled", fmt.Sprint(a.Disabled))
+	if a.PayloadRetentionSeconds != nil {
+		f.set(retentionField, fmt.Sprint(*a.PayloadRetentionSeconds))
+	}
 }
 
 func editAccount(v *visit) (*answer, error) {
@@ -163,7 +166,7 @@ func updateAccount(v *visit) (*answer, error) {
 		return v.invalid(v.accountForm(f), f, err)
 	}
 	u := edited(f, client.AccountUpdate{}, func(f *form) { fillAccount(f, a) }, func(f *form) client.AccountUpdate {
-		return client.AccountUpdate{Name: optional(f.Text("name")), Disabled: model.Some(f.Has("disabled", "true"))}
+		return client.AccountUpdate{Name: optional(f.Text("name")), Disabled: model.Some(f.Has("disabled", "true")), PayloadRetentionSeconds: retentionOf(f)}
 	})
 	err = v.save(f, func(ctx context.Context) error {
 		_, err := v.api.UpdateAccount(ctx, id, u)
@@ -174,7 +177,7 @@ func updateAccount(v *visit) (*answer, error) {
 		return err
 	})
 	if err != nil {
-		return v.invalid(v.accountForm(f), f, err, "name", "disabled")
+		return v.invalid(v.accountForm(f), f, err, "name", "disabled", retentionField)
 	}
 	return v.done(at("/accounts/{}", id), "The account %s was saved.", id), nil
 }
@@ -196,6 +199,7 @@ func accountRemoval(v *visit) (confirmation, error) {
 		Question: "Delete account " + a.AccountID + "?", Name: a.AccountID, Verb: "Delete account", Cancel: at("/accounts/{}", a.AccountID),
 		Effects: []string{
 			fmt.Sprintf("%s and %s will also be deleted, and their sessions will end.", plural(a.Keys, "key", "keys"), plural(a.Users, "user", "users")),
+			"The payloads of its events will be erased permanently. The operator account lists this under Erasures.",
 			"Administrators can read its audit log under Deleted accounts for a limited time.",
 			"An account that still has subscriptions, profiles, authentication settings or certificates cannot be deleted.",
 		},

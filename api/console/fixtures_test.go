@@ -36,7 +36,7 @@ func fixtures() []fixture {
 		overviewFixtures(),
 		destinationFixtures(), platformFixtures(), incidentFixtures(),
 		setupFixtures(), renewalFixtures(),
-		eventFixtures(), expressionFixtures(), ownChannelFixtures(), defaultsFixtures(), channelFixtures(),
+		eventFixtures(), erasureFixtures(), expressionFixtures(), ownChannelFixtures(), defaultsFixtures(), channelFixtures(),
 		clusterFixtures(),
 		accountFixtures(), quotaFixtures(), keyFixtures(), userFixtures(), auditFixtures(), deletedFixtures(), healthFixtures(),
 	)

@@ -130,6 +130,8 @@ func funcs(a *assets) template.FuncMap {
 		"human":   human,
 		"channel": channelTitle,
 
+		"sentence":    sentence,
+		"erasable":    erasable,
 		"channelName": channelName,
 		"event":       eventTitle,
 

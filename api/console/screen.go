@@ -42,7 +42,7 @@ func screens() []screen {
 		sessionScreens(), passwordScreens(), portalScreens(),
 		overviewScreens(),
 		destinationScreens(), platformScreens(), incidentScreens(),
-		endpointScreens(), eventTypeScreens(), eventScreens(),
+		endpointScreens(), eventTypeScreens(), eventScreens(), erasureScreens(),
 		paletteScreens(), stateScreens(),
 		subscriptionScreens(), profileScreens(), securityScreens(), signingScreens(), certificateScreens(), renewalScreens(), hierarchyScreens(),
 		defaultsScreens(), channelScreens(),

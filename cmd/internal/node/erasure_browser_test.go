@@ -1,0 +1,50 @@
+//go:build browser
+
+package node
+
+import (
+	"net/http"
+	"testing"
+)
+
+// An administrator erases a person's events from a search, and one more from its page.
+func TestBrowser_erasure(t *testing.T) {
+	t.Parallel()
+	const number = "+385987650432"
+	u := atConsole(t)
+	u.c.must(u.node, http.MethodPost, "/accounts/1/accounts", `{"accountId":"acme"}`)
+	for id, to := range map[string]string{"a": number, "b": number, "c": "+385987650433"} {
+		u.c.must(u.node, http.MethodPost, "/events/1/events?accountId=acme", map[string]any{"eventId": id, "channel": "SMS", "event": "DELIVERY", "payload": map[string]any{"to": to}})
+	}
+	look := func(name, text string) {
+		t.Helper()
+		u.See(text)
+		u.isSound()
+		u.poses("erasure-" + name)
+	}
+	const start = `form[action^="/console/new-erasure"] button`
+	u.Go(u.url() + "/console/events?account=acme&q=%2B" + number[1:])
+	look("search", "Erase all events with this number")
+	u.Press(start)
+	look("confirm", "Erase 2 events?")
+	u.Fill("#f-confirm", number+"\r")
+	look("done", "2 events erased.")
+
+	u.Go(u.url() + "/console/events/c?account=acme")
+	look("event", "+385987650433")
+	u.Press(start)
+	u.See("Erase 1 event?")
+	u.Fill("#f-confirm", "erase\r")
+	u.See("1 event erased.")
+	u.menu("erasures")
+	look("list", "Event c")
+	u.Press(`a[href^="/console/new-erasure"]`)
+	look("new", "Fill in one field")
+
+	u.Go(u.url() + "/console/accounts/acme/edit")
+	u.Choose("#f-payloadRetentionSeconds", "Until delivered")
+	look("retention", "Payload retention")
+	u.Press("form.card button.primary")
+	look("account", "Until delivered")
+	u.tab.Quiet(t, u.url())
+}
