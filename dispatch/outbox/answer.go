@@ -12,6 +12,7 @@ const (
 	resultConflict
 	resultRefused
 	resultMoved
+	resultAcceptedAt // from feature level 3 on
 )
 
 // EncodeResults encodes the answer to an Accept: one result per event, in
@@ -28,6 +29,8 @@ func EncodeResults(rs []Result) []byte {
 			b = append(b, resultRefused)
 		case r.Status == event.Duplicate:
 			b = append(b, resultDuplicate)
+		case !r.At.IsZero():
+			b = codec.AppendTime(append(b, resultAcceptedAt), r.At)
 		default:
 			b = append(b, resultAccepted)
 		}
@@ -51,6 +54,10 @@ func DecodeResults(b []byte) ([]Result, error) {
 		switch r.Byte() {
 		case resultAccepted:
 			res.Status = event.Accepted
+		case resultAcceptedAt:
+			if res.Status, res.At = event.Accepted, r.Time(); res.At.IsZero() {
+				r.Fail()
+			}
 		case resultDuplicate:
 			res.Status = event.Duplicate
 		case resultConflict:

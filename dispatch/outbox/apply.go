@@ -161,6 +161,14 @@ func (st *state) acceptRequest(now int64, c *Accept, events []AcceptedEvent, res
 			}
 		}
 		results[i] = Result{Status: event.Accepted, Deliveries: len(e.Targets)}
+		if st.level >= model.LevelThree && len(e.Targets) > 0 {
+			// The request's events without deliveries are not here. The proposer has left a
+			// nanosecond of ReceivedAt for each, and gives them the instants that stay free.
+			if i > 0 {
+				st.lastAt += int64(min(max(0, e.Event.ReceivedAt.Sub(events[i-1].Event.ReceivedAt)), event.MaxBatchEvents))
+			}
+			results[i].At = fromNano(st.lastAt)
+		}
 		st.acceptEvent(now, c, e, keys[i])
 	}
 }

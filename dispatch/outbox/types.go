@@ -66,7 +66,9 @@ func (t Target) Destination() string {
 type Result struct {
 	Status     event.Acceptance
 	Deliveries int
-	Conflict   bool // the id is known with other content; the event was not accepted
+	// At is the instant of an event that was accepted with targets, from feature level 3 on.
+	At       time.Time
+	Conflict bool // the id is known with other content; the event was not accepted
 	// Refused: another event of the same request is in conflict, so this one
 	// was not accepted either.
 	Refused bool

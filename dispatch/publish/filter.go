@@ -30,6 +30,8 @@ type sifted struct {
 	targets map[*event.Event][]index.Target // of those that have met a filter
 	took    time.Duration                   // if any filter needed a turn
 	refused []*model.Error
+	// instants are those of its matched, once it is accepted.
+	instants []time.Time
 }
 
 // sieve is the events of one account that meet a filter.

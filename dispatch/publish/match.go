@@ -21,6 +21,8 @@ type matched struct {
 	stored bool
 	// repeats maps an event of the request to the earlier one that it repeats.
 	repeats map[int]int
+	// instants are when its events were accepted by an event group; nil: it has no others.
+	instants []time.Time
 }
 
 // match determines the deliveries of every event of a request.
@@ -38,7 +40,7 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 	}
 	known := givenIDs{}
 	var found []index.Target
-	targets := 0
+	targets, unmatched := 0, 0
 	for i, e := range es {
 		q.receipts[i] = event.Receipt{EventID: e.ID, Status: event.Accepted}
 		a := outbox.AcceptedEvent{Event: *e}
@@ -67,9 +69,13 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 			address(&a, table, found, level)
 		}
 		targets += len(a.Targets)
+		if level >= model.LevelThree { // see keepUnmatched
+			a.Event.ReceivedAt = e.ReceivedAt.Add(time.Duration(unmatched))
+		}
 		// An event without deliveries is not written, unless its id is known:
 		// then it is a repetition or a conflict, which the event group decides.
 		if len(a.Targets) == 0 && (!e.GivenID || !p.opts.Groups.Knows(e.Account, e.ID)) {
+			unmatched++
 			continue
 		}
 		if q.propose.events == nil {
@@ -80,6 +86,9 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 		if q.propose.bytes += commandSize(&a); q.propose.bytes > MaxRequestBytes {
 			return nil, tooLarge("the events of this request and their deliveries exceed %d bytes", MaxRequestBytes)
 		}
+	}
+	if unmatched > 0 {
+		q.instants = make([]time.Time, len(es))
 	}
 	return q, nil
 }
@@ -97,6 +106,9 @@ func (q *matched) complete(s *proposal, results []outbox.Result) {
 	for j, r := range results {
 		i := s.at[j]
 		q.receipts[i].Status, q.receipts[i].Deliveries = r.Status, r.Deliveries
+		if q.instants != nil {
+			q.instants[i] = r.At
+		}
 		if r.Status == event.Accepted {
 			q.deliveries += r.Deliveries
 			q.stored = true

@@ -277,7 +277,7 @@ func (p *Publisher) Publish(ctx context.Context, es []*event.Event) ([]event.Rec
 	if err == nil {
 		p.count(es, receipts)
 		p.showTail(es, receipts)
-		p.keepUnmatched(es, receipts)
+		p.keepUnmatched(&s, receipts)
 	}
 	if refused > 0 {
 		p.metrics.events.WithLabelValues(outcomeRefused).Add(float64(refused))
@@ -303,14 +303,27 @@ func (p *Publisher) count(es []*event.Event, receipts []event.Receipt) {
 	}
 }
 
-// keepUnmatched hands on the accepted events that no event group keeps.
-func (p *Publisher) keepUnmatched(es []*event.Event, receipts []event.Receipt) {
+// keepUnmatched hands on the accepted events that no event group keeps. They are listed at their
+// ReceivedAt, which all events of a request share.
+//
+// INV publish-unmatched-in-order: each gets an instant of its own, in the order of its request.
+func (p *Publisher) keepUnmatched(s *sifted, receipts []event.Receipt) {
 	if p.opts.Unmatched == nil {
 		return
 	}
+	last := map[string]time.Time{} // by account
 	for i, r := range receipts {
-		if r.Deliveries == 0 && r.Status == event.Accepted {
-			p.opts.Unmatched(es[i])
+		switch e := s.events[i]; {
+		case r.Status != event.Accepted:
+		case r.Deliveries == 0:
+			kept := *e
+			if !kept.ReceivedAt.After(last[e.Account]) {
+				kept.ReceivedAt = last[e.Account].Add(1)
+			}
+			last[e.Account] = kept.ReceivedAt
+			p.opts.Unmatched(&kept)
+		case s.instants != nil && !s.instants[i].IsZero():
+			last[e.Account] = s.instants[i]
 		}
 	}
 }
@@ -389,6 +402,7 @@ func (p *Publisher) publish(ctx context.Context, s *sifted) ([]event.Receipt, in
 	for i, first := range q.repeats {
 		q.receipts[i].Deliveries = q.receipts[first].Deliveries
 	}
+	s.instants = q.instants
 	return q.receipts, q.deliveries, nil
 }
 

@@ -1,0 +1,40 @@
+package publish
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/model"
+)
+
+// INV publish-unmatched-in-order.
+func TestPublish_unmatchedInOrder(t *testing.T) {
+	at := map[string]time.Time{}
+	atDesk(t, func(d *desk) {
+		d.subscribe("s1", "p1")
+		d.opts.Unmatched = func(e *event.Event) { at[e.ID] = e.ReceivedAt }
+	}, func(d *desk) {
+		if _, _, err := d.group.Propose(t.Context(), outbox.Encode(&outbox.Raise{Level: model.LevelThree})); err != nil {
+			d.t.Fatal(err)
+		}
+		var es []*event.Event
+		for i, name := range []string{"CLICK", "CLICK", "DELIVERY", "CLICK", "CLICK", "DELIVERY", "DELIVERY", "CLICK", "DELIVERY", "CLICK"} {
+			es = append(es, sms(name, fmt.Sprint(20-i), `1`))
+			es[i].ReceivedAt = time.Now().Add(-time.Millisecond)
+		}
+		d.must(es...)
+		var last time.Time
+		for _, e := range es {
+			if ds, _ := d.store.Event(e.Account, e.ID); len(ds) > 0 {
+				at[e.ID] = ds[0].AcceptedAt
+			}
+			if !at[e.ID].After(last) {
+				d.t.Errorf("event %s is at %v, and the one before it at %v", e.ID, at[e.ID], last)
+			}
+			last = at[e.ID]
+		}
+	})
+}
