@@ -1,44 +1,49 @@
 package console
 
 import (
-	"net/http"
-	"strings"
-	"testing"
 	"time"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 )
 
-func TestEvents_coverageAndErasure(t *testing.T) {
-	t.Parallel()
-	whole := event.Coverage{HistoryFrom: time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC)}
+// coverageFixtures are pages of a history that has an end, gaps and erased events.
+func coverageFixtures() []fixture {
+	whole := event.Coverage{HistoryFrom: now.Add(-7 * 24 * time.Hour)}
 	short := whole
 	short.Add(event.Gap{Reason: event.GapNoRoom, To: whole.HistoryFrom})
+	failed := []event.Attempt{{Attempt: 1, At: now, StatusCode: 503, Outcome: "temporary", NodeID: "n1"}}
 	unknown := event.Record{
-		Event: sampleEvent("e", "text"), Coverage: whole,
-		Deliveries: []event.Delivery{{DeliveryID: "d", Status: event.StatusDropped, OutcomeUnknown: true, Attempts: []event.Attempt{{Attempt: 1, Outcome: "temporary"}}}},
+		Event: sampleEvent("e", "shop"), Coverage: whole,
+		Deliveries: []event.Delivery{
+			{DeliveryID: "d", ProfileID: "orders", Status: event.StatusDropped, OutcomeUnknown: true, Reason: "its outcome is missing from the history", Attempts: failed},
+			{DeliveryID: "d-2", ProfileID: "crm", Status: event.StatusDelivered, Reason: "its last attempt is missing from the history"},
+		},
 	}
 	erased := unknown
 	erased.Erase()
-	const list, one, resend = "GET /events/1/events", "GET /events/1/events/e", "/events/e/resend"
-	for _, tc := range []struct {
-		path, route string
-		answer      any
-		has, hasNot string
-	}{
-		{"/events?channel=SMS", list, client.EventList{Coverage: whole, Unreachable: []string{"n3"}}, "History reaches back to", "may be incomplete"},
-		{"/events?channel=SMS", list, client.EventList{Coverage: short, Unreachable: []string{"n3"}}, "was removed to free up space.", "did not respond"},
-		{"/events", list, client.EventList{Events: []client.EventSummary{{Event: erased.Event}}}, ">Erased<", "may be incomplete"},
-		{"/events/e", one, unknown, resend, ">Dropped<"},
-		{"/events/e", one, erased, "cannot be resent", resend},
-		{"/events/e/deliveries/d/1", one, erased, "cannot be resent", "Reproduce with curl"},
-	} {
-		c := newConsole(t, newFakeAPI().set(tc.route, tc.answer))
-		res := get(t, c, tc.path)
-		if page := res.Body.String(); res.Code != http.StatusOK || !strings.Contains(page, tc.has) || strings.Contains(page, tc.hasNot) {
-			t.Errorf("%s: %d, want %q and not %q:\n%s", tc.path, res.Code, tc.has, tc.hasNot, page)
+	unknown.Add(event.Gap{Reason: event.GapLost, From: now.Add(-time.Hour), To: now})
+	rows := []client.EventSummary{
+		{Event: unknown.Event, Deliveries: []client.DeliverySummary{{DeliveryID: "d", ProfileID: "orders", Status: event.StatusDropped, OutcomeUnknown: true}}},
+		{Event: erased.Event, Deliveries: []client.DeliverySummary{{DeliveryID: "d", ProfileID: "orders", Status: event.StatusDelivered}}},
+	}
+	list := func(c event.Coverage, rows ...client.EventSummary) func(*fakeAPI) {
+		return func(f *fakeAPI) {
+			f.set("GET /events/1/events", client.EventList{Events: rows, Coverage: c, Unreachable: []string{"n3"}})
 		}
-		checkPage(t, c, res.Body.String())
+	}
+	one := func(rec event.Record) func(*fakeAPI) {
+		return func(f *fakeAPI) { f.set("GET /events/1/events/e", rec) }
+	}
+	const resend = "/events/e/resend"
+	return []fixture{
+		{screen: "/events", path: "/events?channel=SMS", kind: "reach", api: list(whole), want: []string{"History reaches back to"}, not: []string{"may be incomplete"}},
+		{screen: "/events", path: "/events", kind: "gap", api: list(short, rows...), want: []string{"was removed to free up space.", "Erased", "1 unknown"}, not: []string{"did not respond"}},
+		{screen: "/events/{id}", path: "/events/e", kind: "unknown", api: one(unknown), want: []string{resend, "Unknown: its", "Delivered, but its", "were lost"}, not: []string{"Dropped", "Not sent"}},
+		{screen: "/events/{id}", path: "/events/e", kind: "erased", api: one(erased), want: []string{"cannot be resent"}, not: []string{resend}},
+		{
+			screen: "/events/{id}/deliveries/{delivery}/{attempt}", path: "/events/e/deliveries/d/1", kind: "erased", api: one(erased),
+			want: []string{"cannot be resent"}, not: []string{resend, "Reproduce with curl"},
+		},
 	}
 }

@@ -148,7 +148,7 @@ var sampleMatch = client.MatchReport{
 }
 
 func eventFixtures() []fixture {
-	return slices.Concat(searchFixtures(), oneEventFixtures(), deadFixtures(), replayFixtures(), testEventFixtures())
+	return slices.Concat(searchFixtures(), oneEventFixtures(), coverageFixtures(), deadFixtures(), replayFixtures(), testEventFixtures())
 }
 
 func searchFixtures() []fixture {

@@ -116,9 +116,12 @@ func TestCluster_search(t *testing.T) {
 	want("/events/1/events/off", "was probably disabled")
 
 	c.stop(last)
-	want("/search/1/results?q=m-lonely", `"events":[],"unreachableNodes":["n3"]`)
+	want("/search/1/results?q=m-lonely", `"deliveries":[]}}],"unreachableNodes":["n3"],"historyFrom"`) // and not incomplete
+	want("/events/1/events/lonely", `"unmatched":{"nodeId":"n3"`)
 	c.restart(2)
-	c.eventually("the node is back with its event", func() bool { return says("/search/1/results?q=m-lonely", `"eventId":"lonely"`) })
+	c.eventually("the node is back, and its event is found once", func() bool {
+		return says("/search/1/results?q=m-lonely", `"deliveries":[]}}],"historyFrom"`) && !says("/search/1/results?q=m-lonely", `}},{"accountId"`)
+	})
 }
 
 func TestNode_keepsNoUnmatched(t *testing.T) {
