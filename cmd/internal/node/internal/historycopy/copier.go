@@ -39,7 +39,9 @@ type copier struct {
 	metrics *metrics
 	calls   sync.WaitGroup // exchanges in the background
 
-	looking sync.Mutex // keeps an older list of segments from replacing a newer one
+	looking sync.Mutex           // keeps an older list of segments from replacing a newer one
+	listed  []attemptlog.Segment // by the log, at the time looked
+	looked  time.Time
 
 	mu      sync.Mutex
 	self    holdings
@@ -127,12 +129,6 @@ func (c *copier) look() {
 	c.looking.Lock()
 	defer c.looking.Unlock()
 	members, id, listed := c.o.Members(), c.source.Log.ID(), c.source.Log.Segments()
-	have := make(segments, len(listed))
-	for i, s := range listed {
-		have[i] = segmentOf(s)
-	}
-	have = sorted(have)
-
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.setMembers(members)
@@ -140,7 +136,15 @@ func (c *copier) look() {
 		c.retire(c.self)
 		c.self = holdings{LogID: id}
 		c.revise()
+	} else if slices.Equal(listed, c.listed) && time.Since(c.looked) < saveEvery {
+		return
 	}
+	c.listed, c.looked = listed, time.Now()
+	have := make(segments, len(listed))
+	for i, s := range listed {
+		have[i] = segmentOf(s)
+	}
+	have = sorted(have)
 	// INV historycopy-no-ping-pong: what the log has removed stays listed while another node has it.
 	var trimmed segments
 	for _, s := range c.self.Segments {
@@ -160,7 +164,7 @@ func (c *copier) setSegments(have segments) {
 		return
 	}
 	c.changes++
-	if len(have) != len(c.self.Segments) || !slices.Equal(have.sealed(), c.self.Segments.sealed()) {
+	if !slices.EqualFunc(have, c.self.Segments, func(a, b segment) bool { return a == b || a.ID == b.ID && !a.Sealed && !b.Sealed }) {
 		c.revise()
 	}
 	c.self.Segments = have
@@ -200,7 +204,7 @@ func (c *copier) setMembers(members []Member) {
 	}
 }
 
-// lookAtGaps notes what the log knows to be missing.
+// lookAtGaps notes what the log knows to be missing, and how much lacks a copy.
 func (c *copier) lookAtGaps() {
 	losses := bounded(c.source.Log.Losses())
 	migrating := slices.ContainsFunc(c.source.Log.Gaps(event.AnyAccount), func(g event.Gap) bool { return g.Reason == event.GapMigrating })
@@ -209,6 +213,10 @@ func (c *copier) lookAtGaps() {
 	if migrating != c.self.Migrating || !reflect.DeepEqual(losses, c.losses) {
 		c.self.Migrating, c.losses = migrating, losses
 		c.revise()
+	}
+	if n := c.uncopied(); n != c.said {
+		c.said = n
+		c.changes++
 	}
 }
 
@@ -228,7 +236,7 @@ func (c *copier) uncopied() int64 {
 	if len(c.peers) == 0 {
 		return 0
 	}
-	return c.self.Segments.best().where(func(s segment) bool { return (c.stalled || !recent(s)) && !c.covered(s) }).bytes()
+	return c.self.Segments.best(func(s segment) bool { return (c.stalled || !recent(s)) && !c.covered(s) }).bytes()
 }
 
 // recent reports whether a segment is streamed, rather than sent at a bounded pace.

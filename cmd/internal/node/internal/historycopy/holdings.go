@@ -125,16 +125,20 @@ func (l segments) unfinished(s segment) (segment, bool) {
 	return segment{}, false
 }
 
-// best returns the fullest readable version of each segment.
-func (l segments) best() (out segments) {
-	for _, s := range l {
-		switch last := len(out) - 1; {
-		case !s.readable():
-		case last < 0 || out[last].ID != s.ID:
-			out = append(out, s)
-		case cmp.Or(cmp.Compare(s.To, out[last].To), first(out[last].Sealed, s.Sealed)) > 0:
-			out[last] = s
+// best returns the fullest readable version of each segment, if keep accepts it.
+func (l segments) best(keep func(segment) bool) (out segments) {
+	var best segment
+	for i, s := range l {
+		if s.readable() && (s.To > best.To || s.To == best.To && s.Sealed) {
+			best = s
 		}
+		if i+1 < len(l) && l[i+1].ID == s.ID {
+			continue
+		}
+		if best.readable() && keep(best) {
+			out = append(out, best)
+		}
+		best = segment{}
 	}
 	return out
 }
@@ -158,10 +162,11 @@ type holdings struct {
 // as there if a copy is less than Promise behind, because reports are not made at one instant,
 // unless its node has said that it cannot send it.
 func (h holdings) missingFrom(others []segments) segments {
-	return slices.Concat(h.Segments.best(), h.Segments.where(func(s segment) bool { return s.Damaged })).where(func(s segment) bool {
+	missing := func(s segment) bool {
 		if s.growing() && h.Uncopied == 0 {
 			s.To -= int64(Promise)
 		}
 		return !slices.ContainsFunc(others, func(l segments) bool { return l.covers(s) })
-	})
+	}
+	return append(h.Segments.best(missing), h.Segments.where(func(s segment) bool { return s.Damaged && missing(s) })...)
 }

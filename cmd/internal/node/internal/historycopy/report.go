@@ -50,6 +50,10 @@ func bounded(losses []attemptlog.Loss) []attemptlog.Loss {
 func (c *copier) compose(held, acked stamp) report {
 	c.seq++
 	r := report{Stamp: c.stamp, Seq: c.seq, Held: held, Open: c.self.Segments.open(), Uncopied: c.uncopied()}
+	if r.Uncopied != c.said {
+		c.said = r.Uncopied
+		c.changes++
+	}
 	if acked != c.stamp {
 		r.Full = &holdings{LogID: c.self.LogID, Segments: c.self.Segments.sealed(), Migrating: c.self.Migrating}
 		r.Losses = c.losses
@@ -150,10 +154,6 @@ func (c *copier) method(name string) string { return "history." + c.source.Name 
 func (c *copier) tell(ctx context.Context) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if n := c.uncopied(); n != c.said {
-		c.said = n
-		c.changes++
-	}
 	for id, p := range c.peers {
 		pause := quietReport
 		switch {

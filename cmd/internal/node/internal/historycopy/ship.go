@@ -81,7 +81,7 @@ func (c *copier) wanted(kind func(segment) bool) segments {
 	if len(c.peers) == 0 {
 		return nil
 	}
-	out := c.self.Segments.best().where(func(s segment) bool { return kind(s) && c.wants(s) })
+	out := c.self.Segments.best(func(s segment) bool { return kind(s) && c.wants(s) })
 	slices.SortFunc(out, func(a, b segment) int { return cmp.Compare(b.To, a.To) })
 	return out
 }
