@@ -171,3 +171,41 @@ func TestStore_fullLogsComeToRest(t *testing.T) {
 		}
 	})
 }
+
+// An erasure rewrites each holder's segments on its own, at different times. Meanwhile a node
+// is replaced: it must get no payload back, and every record must end on two nodes.
+func TestStore_erasureMeetsReplacement(t *testing.T) {
+	simulateStores(t, 0, func(t *testing.T, s *realSite) {
+		s.record(5)
+		upto, erased := time.Now(), len(s.ids)
+		x, err := event.NewErasure("acme", upto, "", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		erase := func(id string) {
+			if err := s.logs[id].Erase(t.Context(), upto, []*event.Erasure{x}, func(int, event.Ref) {}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		erase("n1")
+		s.record(5)
+		s.logs["n2"].stop()
+		s.logs["n2"] = s.open("n2", t.TempDir(), 0)
+		erase("n2")
+		s.record(20)
+		erase("n3")
+		s.record(5)
+		pass(2 * settleAfter)
+		s.check()
+		for id, log := range s.logs {
+			for _, segment := range log.Segments() {
+				_ = log.Read(segment.ID, time.Time{}, func(r *attemptlog.Stored) bool {
+					if n, _ := strconv.Atoi(r.Event.ID[1:]); r.Event.Erased != (n < erased) {
+						t.Fatalf("%s has event %d as %+v; those before %d are erased", id, n, r.Event, erased)
+					}
+					return true
+				})
+			}
+		}
+	})
+}
