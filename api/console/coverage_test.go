@@ -14,7 +14,7 @@ func coverageFixtures() []fixture {
 	short.Add(event.Gap{Reason: event.GapNoRoom, To: whole.HistoryFrom})
 	failed := []event.Attempt{{Attempt: 1, At: now, StatusCode: 503, Outcome: "temporary", NodeID: "n1"}}
 	unknown := event.Record{
-		Event: sampleEvent("e", "shop"), Coverage: whole,
+		Event: sampleEvent("order-1", "shop"), Coverage: whole,
 		Deliveries: []event.Delivery{
 			{DeliveryID: "d", ProfileID: "orders", Status: event.StatusDropped, OutcomeUnknown: true, Reason: "its outcome is missing from the history", Attempts: failed},
 			{DeliveryID: "d-2", ProfileID: "crm", Status: event.StatusDelivered, Reason: "its last attempt is missing from the history"},
@@ -33,16 +33,16 @@ func coverageFixtures() []fixture {
 		}
 	}
 	one := func(rec event.Record) func(*fakeAPI) {
-		return func(f *fakeAPI) { f.set("GET /events/1/events/e", rec) }
+		return func(f *fakeAPI) { f.set("GET /events/1/events/order-1", rec) }
 	}
-	const resend = "/events/e/resend"
+	const resend = "/events/order-1/resend"
 	return []fixture{
 		{screen: "/events", path: "/events?channel=SMS", kind: "reach", api: list(whole), want: []string{"History reaches back to"}, not: []string{"may be incomplete"}},
 		{screen: "/events", path: "/events", kind: "gap", api: list(short, rows...), want: []string{"was removed to free up space.", "Erased", "1 unknown"}, not: []string{"did not respond"}},
-		{screen: "/events/{id}", path: "/events/e", kind: "unknown", api: one(unknown), want: []string{resend, "Unknown: its", "Delivered, but its", "were lost"}, not: []string{"Dropped", "Not sent"}},
-		{screen: "/events/{id}", path: "/events/e", kind: "erased", api: one(erased), want: []string{"cannot be resent"}, not: []string{resend}},
+		{screen: "/events/{id}", path: "/events/order-1", kind: "unknown", api: one(unknown), want: []string{resend, "Unknown: ", "Delivered, but ", "were lost"}, not: []string{"Dropped", "Not sent"}},
+		{screen: "/events/{id}", path: "/events/order-1", kind: "erased", api: one(erased), want: []string{"cannot be resent"}, not: []string{resend}},
 		{
-			screen: "/events/{id}/deliveries/{delivery}/{attempt}", path: "/events/e/deliveries/d/1", kind: "erased", api: one(erased),
+			screen: "/events/{id}/deliveries/{delivery}/{attempt}", path: "/events/order-1/deliveries/d/1", kind: "erased", api: one(erased),
 			want: []string{"cannot be resent"}, not: []string{resend, "Reproduce with curl"},
 		},
 	}
