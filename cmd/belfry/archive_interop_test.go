@@ -44,7 +44,14 @@ func TestInterop_archive(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = trio.Close() })
+	t.Cleanup(func() {
+		for _, n := range trio.Nodes() {
+			if t.Failed() {
+				t.Logf("%s:\n%s", n.ID(), n.LogFrom(0))
+			}
+		}
+		_ = trio.Close()
+	})
 	sum := func(n *process.Node, name string) float64 {
 		m, _ := n.Metrics(t.Context()) // without an answer it is 0, and asked again
 		return m.Sum(name)

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -30,7 +29,7 @@ func (n *Node) openArchive() error {
 	}
 	n.archive = archive.New(archive.Options{
 		NodeID: n.cfg.NodeID, Path: filepath.Join(n.cfg.DataDir, archiveFile), Attempts: n.attempts, Unmatched: n.unmatched,
-		Sink: to, Payloads: n.cfg.HistoryArchivePayloads, Ready: func(ctx context.Context) error { return cmp.Or(n.cluster.Ready(ctx), n.servesHistory(ctx)) },
+		Sink: to, Payloads: n.cfg.HistoryArchivePayloads, Ready: n.servesHistory,
 		Caller: n.cluster.Caller(), Peers: n.members.others, Logger: n.log.Named("archive"), Registerer: n.reg,
 	})
 	n.handle(n.archive.Handlers())

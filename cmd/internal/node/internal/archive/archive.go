@@ -6,6 +6,7 @@ package archive
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -145,7 +146,7 @@ func (a *Archive) step(ctx context.Context, next time.Time) time.Time {
 	}
 	files, err := a.round(ctx, early)
 	switch {
-	case ctx.Err() != nil:
+	case ctx.Err() != nil, errors.Is(err, errNotReady): // the lag tells if that lasts
 	case err != nil:
 		a.failures.Inc()
 		if !failing || time.Since(a.warnedAt) >= late {

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -419,9 +420,11 @@ func TestArchive_damage(t *testing.T) {
 				_, err = file.WriteAt([]byte("damage"), at+60)
 				w.must(errors.Join(err, file.Close()))
 				ctx, cancel := context.WithCancel(t.Context())
+				var wg sync.WaitGroup
+				defer wg.Wait()
 				defer cancel()
 				n.start()
-				go func() { _ = n.attempts.Run(ctx) }()
+				wg.Go(func() { _ = n.attempts.Run(ctx) })
 				w.pass(time.Minute)
 				w.expect()
 				want := []string{"a", "c"}

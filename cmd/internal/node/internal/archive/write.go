@@ -28,6 +28,8 @@ const (
 // errUnreadable marks the errors of one segment, which do not hold up the others.
 var errUnreadable = errors.New("cannot read the history")
 
+var errNotReady = errors.New("this node may not know of all erasures")
+
 // writer makes the files of one round.
 type writer struct {
 	*Archive
@@ -49,8 +51,8 @@ func (a *Archive) round(ctx context.Context, onlySealed bool) (files int, err er
 		if onlySealed && !s.Sealed {
 			continue
 		}
-		if a.o.Ready(ctx) != nil { // the lag tells if this lasts
-			break
+		if a.o.Ready(ctx) != nil {
+			return w.files, errNotReady
 		}
 		if err := w.segment(ctx, &s); errors.Is(err, errUnreadable) {
 			unreadable, w.lines, w.size = err, 0, 0
