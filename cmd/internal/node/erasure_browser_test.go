@@ -13,7 +13,7 @@ func TestBrowser_erasure(t *testing.T) {
 	const number = "+385987650432"
 	u := atConsole(t)
 	u.c.must(u.node, http.MethodPost, "/accounts/1/accounts", `{"accountId":"acme"}`)
-	for id, to := range map[string]string{"a": number, "b": number, "c": "+385987650433"} {
+	for id, to := range map[string]string{"sms-1": number, "sms-2": number, "sms-3": "+385987650433"} {
 		u.c.must(u.node, http.MethodPost, "/events/1/events?accountId=acme", map[string]any{"eventId": id, "channel": "SMS", "event": "DELIVERY", "payload": map[string]any{"to": to}})
 	}
 	look := func(name, text string) {
@@ -30,14 +30,14 @@ func TestBrowser_erasure(t *testing.T) {
 	u.Fill("#f-confirm", number+"\r")
 	look("done", "2 events erased.")
 
-	u.Go(u.url() + "/console/events/c?account=acme")
+	u.Go(u.url() + "/console/events/sms-3?account=acme")
 	look("event", "+385987650433")
 	u.Press(start)
 	u.See("Erase 1 event?")
 	u.Fill("#f-confirm", "erase\r")
 	u.See("1 event erased.")
-	u.menu("erasures")
-	look("list", "Event c")
+	u.Press(`.side a[href^="/console/erasures"]`)
+	look("list", "Event sms-3")
 	u.Press(`a[href^="/console/new-erasure"]`)
 	look("new", "Fill in one field")
 

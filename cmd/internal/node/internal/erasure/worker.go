@@ -177,10 +177,8 @@ func (w *Worker) newTask(ctx context.Context, x model.Erasure) (*task, error) {
 	var term model.Secret
 	var err error
 	if x.Kind == model.ErasureOfSearch {
-		if err := w.o.KeysReady(ctx); err != nil {
-			return nil, err
-		}
-		if term, err = w.o.Jobs.Term(x); errors.Is(err, seal.ErrUnknownKey) { // the operator can add it
+		// The operator can add a master key, and one that is not checked yet may be the wrong one.
+		if term, err = w.o.Jobs.Term(x); errors.Is(err, seal.ErrUnknownKey) || err != nil && w.o.KeysReady(ctx) != nil {
 			return nil, err
 		}
 	}
