@@ -3,21 +3,19 @@ package node
 import (
 	"path/filepath"
 
+	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/internal/diskguard"
 	"example.com/belfry/cmd/internal/node/internal/historycopy"
 	"example.com/belfry/fsm/model"
 )
-
-// holdersSuffix makes the name of a log's historycopy.Source.Ledger.
-const holdersSuffix = ".holders"
 
 // newCopies makes the part that copies the history to other nodes, and serves their calls.
 func (n *Node) newCopies() *historycopy.Copies {
 	copies := historycopy.New(historycopy.Options{
 		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Members: members{cluster: n.cluster}.holders,
 		Sources: []historycopy.Source{
-			{Name: "attempts", Log: n.attempts, Ledger: filepath.Join(n.cfg.DataDir, diskguard.AttemptsFile+holdersSuffix)},
-			{Name: "unmatched", Log: n.unmatched, Ledger: filepath.Join(n.cfg.DataDir, diskguard.UnmatchedFile+holdersSuffix)},
+			{Name: "attempts", Log: n.attempts, Ledger: filepath.Join(n.cfg.DataDir, diskguard.AttemptsFile+datadir.HoldersSuffix)},
+			{Name: "unmatched", Log: n.unmatched, Ledger: filepath.Join(n.cfg.DataDir, diskguard.UnmatchedFile+datadir.HoldersSuffix)},
 		},
 		Enabled: func() bool { return n.levelInForce() >= model.LevelThree },
 		Logger:  n.log.Named("copies"), Registerer: n.reg,

@@ -19,6 +19,10 @@ import (
 // StatsFile holds the statistics of the whole cluster. A recovery keeps it; no backup has it.
 const StatsFile = "stats.log"
 
+// HoldersSuffix ends the name of the file that says which members have which segments of a
+// history log. A recovery keeps it, to tell what is lost with them.
+const HoldersSuffix = ".holders"
+
 // readyPause is the time between two checks whether the node is a ready member.
 const readyPause = 100 * time.Millisecond
 
@@ -66,7 +70,7 @@ func forgetRemoved(dir string) (bool, error) {
 		return false, nil
 	}
 	var err error
-	for _, pattern := range append([]string{"raft", StatsFile + "*"}, exchanged...) {
+	for _, pattern := range append([]string{"raft", StatsFile + "*", "*" + HoldersSuffix}, exchanged...) {
 		names, globErr := fs.Glob(os.DirFS(dir), pattern)
 		err = errors.Join(err, globErr)
 		for _, name := range names {

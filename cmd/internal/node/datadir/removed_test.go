@@ -9,14 +9,14 @@ import (
 
 func TestForgetRemoved(t *testing.T) {
 	t.Parallel()
-	const when, all = "2026-01-01T00:00:00Z\n", "config.db incarnation master.keys outbox-1.db outbox.db.ids raft"
+	const when, all = "2026-01-01T00:00:00Z\n", "attempts.db.holders config.db incarnation master.keys outbox-1.db outbox.db.ids raft"
 	for name, tt := range map[string]struct{ mark, left string }{
 		"member":   {"", all},
 		"removed":  {when, "master.keys"},
 		"replaced": {when + "its cluster was replaced\n", all + " removed"},
 	} {
 		dir := t.TempDir()
-		files := map[string]string{"config.db": "x", "incarnation": "x", "master.keys": "x", "outbox-1.db": "x", "outbox.db.ids/1": "x", "raft/config/log": "x", "removed": tt.mark}
+		files := map[string]string{"attempts.db.holders": "x", "config.db": "x", "incarnation": "x", "master.keys": "x", "outbox-1.db": "x", "outbox.db.ids/1": "x", "raft/config/log": "x", "removed": tt.mark}
 		for file, text := range files {
 			if text == "" {
 				continue
