@@ -17,6 +17,8 @@ const (
 	// MaxScan is how many events one Scan looks at, not counting the rest of
 	// the last instant.
 	MaxScan = 2000
+	// MaxResentScan is how many events of a group one ScanResent looks at.
+	MaxResentScan = 10_000
 	// MaxLanes is how many lanes one Lanes returns.
 	MaxLanes = 1000
 )
@@ -26,6 +28,48 @@ const (
 // be more than limit. f's conditions on a delivery apply to its pending and
 // dead ones.
 func (s *Store) Scan(account string, f *event.Filter, after event.Ref, limit int) (event.Scan, error) {
+	return scan(s, account, f, after, func(c *scanning) (event.Scan, error) { return c.run(limit) })
+}
+
+// ScanResent returns the events that Scan leaves out, because they were resent or caught up on and
+// belong at their original place. They are in no order, and found among the newest MaxResentScan
+// of each group.
+func (set *Set) ScanResent(account string, f *event.Filter, after event.Ref) (event.Scan, error) {
+	all := event.Scan{Done: true}
+	for _, s := range set.Of(account) {
+		found, err := scan(s, account, f, after, (*scanning).resent)
+		if err != nil {
+			return all, err
+		}
+		all.Refs = append(all.Refs, found.Refs...)
+	}
+	return all, nil
+}
+
+func (c *scanning) resent() (out event.Scan, _ error) {
+	for i, looked := len(c.events)-1, 0; i >= 0 && looked < MaxResentScan; i-- {
+		h, err := c.get(i)
+		if err != nil {
+			return out, err
+		}
+		if h == nil {
+			continue
+		}
+		looked++
+		ref := event.Ref{AcceptedAt: fromNano(h.firstAt), EventID: h.e.ID}
+		if h.firstAt == 0 || !ref.After(c.after) || !c.matches(&h.e, ref.AcceptedAt) {
+			continue
+		}
+		if ok, err := c.delivery(i); err != nil {
+			return out, err
+		} else if ok {
+			out.Refs = append(out.Refs, ref)
+		}
+	}
+	return out, nil
+}
+
+func scan(s *Store, account string, f *event.Filter, after event.Ref, run func(*scanning) (event.Scan, error)) (event.Scan, error) {
 	// No flush may run in between: every row is in memory's lists or in the
 	// file, and moves from there to the file.
 	s.flushMu.Lock()
@@ -41,7 +85,7 @@ func (s *Store) Scan(account string, f *event.Filter, after event.Ref, limit int
 	err := s.view(func(tx *bolt.Tx) error {
 		c.tx = tx
 		var err error
-		out, err = c.run(limit)
+		out, err = run(&c)
 		return err
 	})
 	return out, err

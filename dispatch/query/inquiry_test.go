@@ -3,6 +3,7 @@ package query
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -301,6 +302,43 @@ func TestService_Recorded(t *testing.T) {
 		c.logs[0].record, c.logs[1].record, c.hanging = tc.own, tc.other, "n3"
 		if got, err := c.Recorded(t.Context(), []outbox.Delivery{end}, []string{"n3"}); err != nil || got.Has["d1"] != tc.has || !got.Whole {
 			t.Errorf("case %d: %+v, %v", i, got, err)
+		}
+	}
+}
+
+// A resent delivery is listed by the outbox's status at its event's place, up to the limit.
+func TestService_Search_resent(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t)
+	c.logs[1].record = tried(event.StatusDelivered)
+	if _, err := c.Resend(t.Context(), "a", "d1", "e1"); err != nil {
+		t.Fatal(err)
+	}
+	c.logs[0].record = tried(event.StatusRetrying)
+	c.logs[0].record.Deliveries[0].Held, c.logs[0].record.Deliveries[0].HeldAttempts = true, 1
+	c.o.Attempts = &c.logs[2]
+	listed := func(status event.Status, after event.Ref) bool {
+		t.Helper()
+		page, err := c.Search(t.Context(), "a", event.Filter{Status: status, To: ref(51).AcceptedAt}, after, 10)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return len(page.Records) == 1 && page.Records[0].AcceptedAt.Equal(ref(50).AcceptedAt)
+	}
+	if !listed(event.StatusRetrying, ref(51)) || listed(event.StatusRetrying, ref(49)) || listed(event.StatusDelivered, event.Ref{}) {
+		t.Error("it is not listed as retrying at its place alone")
+	}
+	for round, n := range []int{outbox.MaxResentScan - 1, 1} {
+		accept := &outbox.Accept{At: time.Now()}
+		for i := range n {
+			id := fmt.Sprint(round, "-", i)
+			accept.Events = append(accept.Events, outbox.AcceptedEvent{Event: event.Event{Account: "a", ID: id}, Targets: []outbox.Target{{DeliveryID: id, ProfileID: "p"}}})
+		}
+		if _, err := c.propose(t.Context(), 0, accept); err != nil {
+			t.Fatal(err)
+		}
+		if got := listed(event.StatusRetrying, event.Ref{}); got != (round == 0) {
+			t.Errorf("behind %d more events it is listed: %t", n, got)
 		}
 	}
 }

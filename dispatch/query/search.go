@@ -67,6 +67,13 @@ func (q *inquiry) scan(ctx context.Context, x scanQuery) (scans []event.Scan, er
 		}
 		scans = append(scans, pending)
 	}
+	if f := &x.Filter; f.Status == event.StatusPending || f.Status == event.StatusRetrying { // until its next attempt, the history has a resent event as finished
+		resent, err := q.s.o.Outbox.ScanResent(x.Account, f, x.After)
+		if err != nil {
+			return nil, err
+		}
+		scans = append(scans, resent)
+	}
 	logged, err := q.s.serveScan(ctx, x)
 	if err != nil {
 		return nil, err

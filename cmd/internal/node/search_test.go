@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/belfry/api"
 	"example.com/belfry/api/client"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
@@ -115,6 +116,9 @@ func TestCluster_search(t *testing.T) {
 	c.must(first, http.MethodPut, "/subscriptions/1/profiles/dlr-hook", `{"enabled":true}`)
 	want("/events/1/events/off", "was probably disabled")
 
+	c.eventually("the history is copied", func() bool {
+		return decode[api.ClusterHealth](t, c.must(first, http.MethodGet, "/cluster/1/health", nil)).History.State == api.HistoryCopied
+	})
 	c.stop(last)
 	want("/search/1/results?q=m-lonely", `"deliveries":[]}}],"unreachableNodes":["n3"],"historyFrom"`) // and not incomplete
 	want("/events/1/events/lonely", `"unmatched":{"nodeId":"n3"`)
