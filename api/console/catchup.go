@@ -13,8 +13,8 @@ import (
 // catchUpSpan is how far back the form of a catch-up begins, unless its address says.
 const catchUpSpan = time.Hour
 
-// catchUpFields are the fields of that form.
-var catchUpFields = []string{"filter.from", "filter.to", "rate"}
+// catchUpFields are the fields that a count depends on.
+var catchUpFields = []string{"filter.from", "filter.to"}
 
 // catchUpView is the form of a catch-up, with the count to confirm.
 type catchUpView struct {
@@ -39,9 +39,7 @@ func countCatchUp(v *visit) (*answer, error) {
 	if f.Text("filter.from") == "" {
 		f.set("filter.from", v.c.now().UTC().Add(-catchUpSpan).Format(fieldTime))
 	}
-	if f.Text("rate") == "" {
-		f.set("rate", strconv.Itoa(event.DefaultReplayRate))
-	}
+	f.set("rate", strconv.Itoa(event.DefaultReplayRate))
 	view, req := catchUpRequest(v, f)
 	if f.Failed() {
 		return v.show(view).with(http.StatusUnprocessableEntity), nil
@@ -53,7 +51,7 @@ func countCatchUp(v *visit) (*answer, error) {
 		return nil, err
 	}
 	view.Count, view.History = &n, historyOf(n.Coverage, nil)
-	return v.show(view).under("Replays", at("/replays")), nil
+	return v.show(view), nil
 }
 
 func startCatchUp(v *visit) (*answer, error) {

@@ -20,7 +20,17 @@ func catchUpFixtures() []fixture {
 		j.Filter.SubscriptionID, j.Reason, j.Incomplete, j.Gaps = "reports", "the subscription was deleted", true, &[]event.Gap{gap}
 		f.set("GET /events/1/replays/r-3", j)
 	}
+	unmatched := func(f *fakeAPI) {
+		f.set("GET /events/1/events/lonely", event.Record{
+			Event: event.Event{ID: "lonely", Channel: "SMS", Name: "DELIVERY", Payload: []byte(`{}`)}, AcceptedAt: gap.To,
+			Unmatched: &event.Unmatched{Subscriptions: []event.UnmatchedSubscription{
+				{SubscriptionID: "reports", ProfileID: "orders", MatchesNow: true, Reasons: []string{"the subscription was created after the event; it would match now"}},
+				{SubscriptionID: "other", ProfileID: "orders", Reasons: []string{"events: expected CLICK; got DELIVERY"}},
+			}},
+		})
+	}
 	return []fixture{
+		{screen: "/events/{id}", path: "/events/lonely", kind: "catch-up", api: unmatched, want: []string{path + "?filter.from=2026-11-25T12"}, not: []string{"other/catch-up"}},
 		{screen: screen, path: path, kind: "one", api: counts(event.ReplayCount{Count: 120, AlreadySent: 35}), want: []string{"Send 120 events", "35 more are already"}, not: []string{"incomplete"}},
 		{screen: screen, path: path, kind: "none", api: counts(event.ReplayCount{}), want: []string{"never sent"}, not: []string{"Send 0"}},
 		{screen: screen, path: path, kind: "incomplete", api: counts(event.ReplayCount{Count: 9, More: true}, gap), want: []string{"At least", "Send events", "are no longer kept"}},

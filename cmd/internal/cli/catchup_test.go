@@ -25,7 +25,8 @@ func TestCatchUp(t *testing.T) {
 	}{
 		{"catch-up s --yes", "", "", ExitUsage, "", "--from is required"},
 		{catchUp, "", "", ExitUsage, "", "without a terminal"},
-		{catchUp + " --dry-run", "", "", ExitOK, count, "2 events would be sent; the profile already has 3 more"},
+		{catchUp + " --dry-run", "", "", ExitOK, count, "2 events would be sent; the profile already has 3"},
+		{catchUp + " --dry-run", "", `,"count":1`, ExitOK, count, "1 event would"},
 		{catchUp + " --dry-run", "", `,"more":true` + gap, ExitIncomplete, count, "at least 2 events"},
 		{catchUp, "no\n", gap, ExitFailed, count, "warning: the result may be incomplete: events without deliveries from before"},
 		{catchUp, "yes\n", `,"count":0`, ExitOK, count, "0 events would be sent"},

@@ -184,12 +184,16 @@ func (x *objects) showCount(f *event.DeadFilter, n event.ReplayCount) error {
 }
 
 func counted(f *event.DeadFilter, n event.ReplayCount) string {
-	text := fmt.Sprintf("%d %s would be sent", n.Count, replayed(f))
+	what := replayed(f)
+	if n.Count == 1 {
+		what = strings.TrimSuffix(strings.Replace(what, "ies", "y", 1), "s")
+	}
+	text := fmt.Sprintf("%d %s would be sent", n.Count, what)
 	if n.More {
 		text = "at least " + text
 	}
 	if n.AlreadySent > 0 && f.CatchesUp() {
-		text += fmt.Sprintf("; the profile already has %d more", n.AlreadySent)
+		text += fmt.Sprintf("; the profile already has %d", n.AlreadySent)
 	}
 	return text
 }
