@@ -102,6 +102,9 @@ func watchMethods() map[string]method {
 		"StartReplay": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.StartReplay(ctx, ReplayRequest{Filter: event.DeadFilter{Channel: "SMS", From: at}, Rate: 5}))
 		}, "POST " + replays, `{"filter":{"channel":"SMS","from":"2026-11-23T10:00:00Z"},"rate":5}`, job, wantJob},
+		"CountReplay": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.CountReplay(ctx, ReplayRequest{Filter: event.DeadFilter{Channel: "SMS", SubscriptionID: "s", From: at}}))
+		}, "POST " + replays + "/count", `{"filter":{"channel":"SMS","from":"2026-11-23T10:00:00Z","subscriptionId":"s"}}`, `{"count":2}`, event.ReplayCount{Count: 2}},
 		"StartReplay/all": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.StartReplay(ctx, ReplayRequest{All: true}))
 		}, "POST " + replays, `{"all":true}`, job, wantJob},
