@@ -16,6 +16,9 @@ func destinationFixtures() []fixture {
 			for i := range n {
 				st.Profiles = append(st.Profiles, figures(fmt.Sprintf("%s%d", name, i), 100+int64(i), 100))
 			}
+			if n > 1 {
+				st.Profiles[0].LastDeliveredAt, st.Profiles[0].FailingSince, st.Profiles[1].LastDeliveredAt = now.Add(-3*day), now.Add(-2*day), now.Add(-day/7)
+			}
 			f.set("GET /events/1/stats", statsOf(st))
 			f.set("GET /events/1/destinations", event.DestinationStates{Destinations: []event.DestinationState{{ProfileID: name + "0", NodeID: "n2", Breaker: event.BreakerHalfOpen, Failed: 1}}})
 		}

@@ -34,6 +34,9 @@ func billed(f *fakeAPI) {
 	live.Signing, staging.Paused = &client.ProfileSigning{Scheme: "stripe"}, true
 	account{profiles: []client.Profile{live, staging}}.behind(f)
 	f.set("GET /events/1/destinations", event.DestinationStates{Activity: []event.Activity{{ProfileID: "live", DeliveredAt: now}}})
+	live24 := figures("live", 2400, 2388)
+	live24.LastDeliveredAt = now
+	f.set(statsRoute, statsOf(event.Stats{Profiles: []event.ProfileStats{live24}})).set(seriesRoute, daySeries(100))
 	on := func(profile, filter string, names ...string) client.ChannelSubscription {
 		s := client.ChannelSubscription{Channel: "BILLING", Subscription: client.Subscription{SubscriptionID: profile, Profile: through(profile, ""), Filter: filter}}
 		for _, name := range names {

@@ -141,6 +141,9 @@ func healthTiles(t event.ProfileStats, p period, now time.Time) []tile {
 	if q := t.LatencyMs; q != nil {
 		tiles[2].Value, tiles[2].Note = milliseconds(q.P50), "p99 "+milliseconds(q.P99)
 	}
+	if t.Backlog > 0 {
+		tiles[3].Note = "pending"
+	}
 	if t.OldestPendingAt != nil {
 		age := now.Sub(*t.OldestPendingAt)
 		tiles[3].Note = "oldest " + duration(age)

@@ -24,6 +24,16 @@ func monthSeries(n int64) event.Series {
 	return s
 }
 
+// daySeries is 24 hours with about n events each.
+func daySeries(n int64) event.Series {
+	s := series(n)
+	s.Points, s.StepSeconds = s.Points[:25], 3600
+	for i := range s.Points {
+		s.Points[i].At = now.Add(time.Duration(i-24) * time.Hour)
+	}
+	return s
+}
+
 func platformFixtures() []fixture {
 	list := func(name string, n int) func(*fakeAPI) {
 		return func(f *fakeAPI) {
