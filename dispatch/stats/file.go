@@ -44,6 +44,8 @@ const (
 	// writes have failed. Even a full disk has room for that.
 	newSuffix    = ".new"
 	behindSuffix = ".behind"
+	// unreadSuffix names a file that could not be opened, and so may be whole.
+	unreadSuffix = ".corrupt-unread"
 )
 
 // File keeps the figures of a Recorder through restarts. It follows the Recorder as a peer
@@ -51,6 +53,10 @@ const (
 //
 // INV stats-file-harmless: a file that is damaged or cannot be written stops nothing.
 type File struct {
+	// Spare returns the free bytes of the disk that deliveries do not need. If it is set,
+	// before Run, no large rewrite takes more.
+	Spare func() int64
+
 	r      *Recorder
 	path   string
 	log    hclog.Logger
@@ -120,7 +126,7 @@ func (f *File) load(ctx context.Context) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
-		return err
+		return errors.Join(err, os.Rename(f.path, f.path+unreadSuffix))
 	}
 	defer func() { _ = in.Close() }() // only read
 	var last Page
@@ -202,11 +208,11 @@ func (f *File) save(last bool) {
 		return
 	}
 	f.r.t.mu.Lock()
-	limit := int64(rewriteFactor*f.r.t.bytes + minRewrite)
+	bytes := int64(f.r.t.bytes)
 	f.r.t.mu.Unlock()
 	var err error
-	if f.out == nil || f.size > limit && !last {
-		err = f.rewrite()
+	if f.out == nil || f.size > rewriteFactor*bytes+minRewrite && !last {
+		err = f.rewrite(bytes)
 	} else if err = f.pass(); err == nil && f.dirty && (last || now.Sub(f.synced).Abs() >= syncEvery) {
 		f.dirty, f.synced, err = false, now, f.out.Sync()
 	}
@@ -225,9 +231,11 @@ func (f *File) save(last bool) {
 	}
 }
 
-// rewrite replaces the file by one without outdated cells.
-func (f *File) rewrite() (err error) {
-	f.close()
+// rewrite replaces the file by one without outdated cells, which has at most that many bytes.
+func (f *File) rewrite(bytes int64) (err error) {
+	if f.close(); bytes > pageBytes && f.Spare != nil && f.Spare() < bytes {
+		return errors.New("the disk is nearly full")
+	}
 	fresh := f.path + newSuffix
 	if f.out, err = os.OpenFile(fresh, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600); err != nil { //nolint:gosec // the data directory is the operator's
 		return err

@@ -159,3 +159,31 @@ func TestFile_bounded(t *testing.T) {
 		t.Errorf("%d attempts in %d bytes after a rewrite, want %d", n, f.size, 2000*rounds)
 	}
 }
+
+func TestFile_leavesRoom(t *testing.T) {
+	t.Parallel()
+	c, path := newClock(), filepath.Join(t.TempDir(), "stats.log")
+	f := start(t, c, path)
+	for i := range 2000 {
+		f.r.Attempt(strconv.Itoa(i), "p", "ok", 0)
+	}
+	for _, lacks := range []int{1, 0} {
+		f.Spare = func() int64 { return int64(f.r.t.bytes - lacks) }
+		f.save(true)
+		if _, err := os.Stat(path); (err == nil) != (lacks == 0) {
+			t.Errorf("with %d bytes too few: %v", lacks, err)
+		}
+	}
+}
+
+func TestFile_cannotBeOpened(t *testing.T) {
+	t.Parallel()
+	c, path := newClock(), filepath.Join(t.TempDir(), "stats.log")
+	must(t, os.Symlink(path, path))
+	f := start(t, c, path)
+	f.r.Attempt("a", "p", "ok", 0)
+	f.save(true)
+	if _, err := os.Lstat(path + unreadSuffix); err != nil || attempts(start(t, c, path).r, "a", day) != 1 {
+		t.Errorf("the file was not set aside for a new one: %v", err)
+	}
+}

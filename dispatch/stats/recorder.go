@@ -39,8 +39,8 @@ type Options struct {
 	MaxBytes   int                   // memory for the figures of all nodes; 0: by MaxSlots
 	Now        func() time.Time      // nil: time.Now
 	Registerer prometheus.Registerer // nil: none
-	// Created returns the config index at which a profile was created, or 0 if there is no
-	// such profile. It tells the figures of an earlier profile with the same id. It may be nil.
+	// Created returns the config index at which a profile was created; if there is none, the
+	// present index. Figures with a lower one are of a deleted profile. It may be nil.
 	Created func(account, profileID string) uint64
 }
 

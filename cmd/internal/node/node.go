@@ -236,6 +236,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 		}
 	}
 	n.statsFile = stats.NewFile(n.stats, filepath.Join(n.cfg.DataDir, datadir.StatsFile), n.log)
+	n.statsFile.Spare = n.dataDir().Spare
 	n.run("statistics file", n.statsFile.Run)
 	n.run("outbox writer", n.outboxes.Run)
 	n.run("attempt log writer", n.attempts.Run)
@@ -293,8 +294,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	destinations, accounts := destination.NewCache(), keyring.NewChanges()
 	destinations.Grow(n.sizes.Sessions) // one for each host that is remembered
 	n.stats = stats.New(stats.Options{Registerer: n.reg, MaxBytes: sizing.StatsBytes(sizing.Memory()), Created: func(account, id string) uint64 {
-		p, _ := n.resolver.Profile(account, id) // 0 if there is none
-		return p.CreatedIndex
+		return observe.Created(n.store.AppliedIndex, n.resolver.Profile, account, id)
 	}})
 	n.tail = tail.New(tail.Options{})
 	store, err := fsm.Open(fsm.Options{

@@ -3,6 +3,7 @@ package diskguard
 import (
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 
@@ -39,9 +40,27 @@ func (d Dir) DropHistoryIfFull() {
 			d.Logger.Warn("the disk is full: removed the oldest history, so that the node can start; no delivery is lost", "file", file, "freeBytes", v.free)
 		}
 	}
+	// Usage may be billed, so it goes last, and only if that makes a difference.
+	if info, err := os.Stat(filepath.Join(d.Path, datadir.StatsFile)); err == nil && info.Size() >= startBytes {
+		if v, err = d.stat(); err == nil && v.free < startBytes {
+			_ = ifUnused(filepath.Join(d.Path, datadir.ConfigFile), os.O_RDONLY, func(*os.File) error { // as in removeHistory
+				d.removeHistory("the statistics", datadir.StatsFile, v.free)
+				return nil
+			})
+		}
+	}
 }
 
-// removeHistory removes the file of an earlier release.
+// Spare returns the free bytes above the reserve. If that is not known, a write will tell.
+func (d Dir) Spare() int64 {
+	v, err := d.stat()
+	if err != nil {
+		return math.MaxInt64
+	}
+	return v.free - d.lowMark()
+}
+
+// removeHistory removes a file that no delivery needs.
 func (d Dir) removeHistory(what, file string, free int64) {
 	path := filepath.Join(d.Path, file)
 	// Without the lock there is no such file, or a running node has it, which the start will report.

@@ -93,6 +93,17 @@ func (r *StatsReset) Restored(v model.View) {
 	r.Stats.Recheck()
 }
 
+// Created is stats.Options.Created. Of a profile that does not exist it gives the applied
+// index: one that was created before that is deleted, and a later one is not known yet.
+func Created(applied func() uint64, profile func(account, id string) (model.Profile, error), account, id string) uint64 {
+	index := applied() // first, or the profile might be created in between
+	p, err := profile(account, id)
+	if model.CodeOf(err) == model.CodeNotFound {
+		return index
+	}
+	return p.CreatedIndex
+}
+
 // Waker stands in for the dispatcher towards parts that are opened before it: the config
 // store, which reports changes, and the cluster, which may drain the node. It must be the
 // last observer, so that everything that the dispatcher reads is current.
