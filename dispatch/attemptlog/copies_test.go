@@ -49,7 +49,7 @@ func TestLog_Import(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	must(t, from.roll())
+	must(t, from.recorder.roll())
 	ship(t, from, to)
 	want := from.Segments()[0]
 	if want.Own = false; !slices.Equal(to.Segments(), []Segment{want}) || want.Origin != "n1" || !want.Sealed {
@@ -118,7 +118,7 @@ func TestLog_damagedSegment(t *testing.T) {
 	t.Parallel()
 	l := open(t, Options{})
 	noteBlocks(t, l, 0, 3)
-	must(t, l.roll())
+	must(t, l.recorder.roll())
 	good, file := killed(t, l), segmentFiles(t, l)[0]
 	whole, err := os.ReadFile(file)
 	must(t, err, l.Close())
@@ -174,7 +174,7 @@ func TestLog_Losses(t *testing.T) {
 		l.AddLosses(Loss{Account: "acme", Gap: event.Gap{Reason: event.GapLost, From: hour(i), To: hour(i)}})
 	}
 	note(l, "cut", "e1", 1)
-	must(t, l.Flush(), l.roll(), l.Limit(1))
+	must(t, l.Flush(), l.recorder.roll(), l.Limit(1))
 	peer.AddLosses(l.Losses()...)
 	peer.AddLosses(l.Losses()...)
 	must(t, peer.Sync())

@@ -14,19 +14,19 @@ import (
 // Hide has reads leave out what erasures cover, and new records stored without it. upto is the
 // time of the newest erasure that the cluster has; every earlier one is in xs or finished.
 func (l *Log) Hide(upto time.Time, xs []*event.Erasure) {
-	l.writeMu.Lock()
-	defer l.writeMu.Unlock()
+	l.recorder.mu.Lock()
+	defer l.recorder.mu.Unlock()
 	l.importMu.Lock()
 	news := l.rules.add(upto, xs, l.opts.Now())
 	l.importMu.Unlock()
-	if !news || l.own == nil {
+	if !news || l.recorder.own == nil {
 		return
 	}
 	// New records go to a clean segment, which other nodes take while this one is erased.
-	if err := unlessGone(l.seal()); err != nil {
+	if err := unlessGone(l.recorder.seal()); err != nil {
 		l.log.Error("the attempt log could not be written", "error", err)
 	}
-	l.abandon()
+	l.recorder.abandon()
 }
 
 // Erase calls Hide and rewrites the segments that have something of xs, the newest first, in
@@ -50,11 +50,14 @@ func (l *Log) Erase(ctx context.Context, upto time.Time, xs []*event.Erasure, fo
 }
 
 func (l *Log) eraseAll(ctx context.Context, upto time.Time, xs []*event.Erasure, found func(x int, ref event.Ref)) error {
-	if err := errors.Join(l.write(), l.roll(), l.finishMigration(ctx)); err != nil {
+	if err := errors.Join(l.write(), l.finishMigration(ctx)); err != nil {
 		return err
 	}
-	job := newErasing(xs, found)
-	for begun := l.table.births.Add(1); ; {
+	job, begun := newErasing(xs, found), l.table.births.Add(1)
+	if err := l.recorder.roll(); err != nil {
+		return err
+	}
+	for {
 		from := time.Now()
 		more, err := l.eraseOne(job, begun, upto)
 		if err = unlessGone(err); err != nil {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -166,5 +167,48 @@ func TestLog_retention(t *testing.T) {
 	c.now = c.now.Add(maxSpan + time.Second)
 	if tidy(t, l); wantErased(t, killed(t, l), "fails", true).Deliveries[0].Attempts[0].Response != "" {
 		t.Error("the response is kept for good")
+	}
+}
+
+// Records that are written, copied and read while erasures and upkeep rewrite segments stay whole.
+func TestLog_Erase_meanwhile(t *testing.T) {
+	t.Parallel()
+	const n = 600
+	l, peer := open(t, Options{MaxBytes: 2 << 20}), open(t, Options{})
+	done := make(chan struct{})
+	var others sync.WaitGroup
+	repeat := func(step func() error) {
+		others.Go(func() {
+			for {
+				if err := step(); err != nil && !errors.Is(err, ErrGone) {
+					t.Error(err)
+				}
+				select {
+				case <-done:
+					return
+				case <-time.After(time.Millisecond):
+				}
+			}
+		})
+	}
+	xs, upto := erasure(t, "", "+"+number), epoch
+	repeat(func() error { upto = upto.Add(1); return l.Erase(t.Context(), upto, xs, nil) })
+	repeat(func() error { return errors.Join(l.upkeep.tidy(t.Context()), l.Sync(), peer.Sync()) })
+	repeat(func() (err error) {
+		for _, s := range l.Segments() {
+			err = errors.Join(err, unlessGone(shipOne(l, peer, s)))
+		}
+		return err
+	})
+	for i := range n {
+		note(l, "acme", fmt.Sprint("e", i), i, report(i))
+		if _, ok := lookup(t, l, "acme", fmt.Sprint("e", i/2)); !ok {
+			t.Errorf("e%d is missing", i/2)
+		}
+	}
+	close(done)
+	others.Wait()
+	if ship(t, l, peer); has(t, l, n, false) != n-1 || has(t, peer, n, false) != n-1 {
+		t.Errorf("%d events are whole, and %d copies; want %d", has(t, l, n, false), has(t, peer, n, false), n-1)
 	}
 }

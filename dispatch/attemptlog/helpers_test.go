@@ -44,10 +44,10 @@ func flush(tb testing.TB, l *Log) {
 func tidy(tb testing.TB, l *Log) {
 	tb.Helper()
 	now := l.opts.Now()
-	must(tb, l.write(), l.tidy(tb.Context()))
+	must(tb, l.write(), l.upkeep.tidy(tb.Context()))
 	for more := true; more; {
 		var err error
-		more, err = l.tidyOne(now)
+		more, err = l.upkeep.tidyOne(now)
 		must(tb, err)
 	}
 }

@@ -148,14 +148,13 @@ type Log struct {
 	rules  rules
 	old    released
 
+	upkeep upkeep
+
 	// The locks are taken in this order.
 	readers  *model.Turns // one at a time, by account; guards blocks
 	blocks   blockCache
-	tidyMu   sync.Mutex // one rewrite at a time; guards names and retained
-	names    map[uint64]string
-	retained time.Time  // when payload retention was last enforced
-	writeMu  sync.Mutex // guards own
-	own      *writer    // nil: the next record begins a segment
+	tidyMu   sync.Mutex // one rewrite at a time; guards upkeep
+	recorder recorder
 	importMu sync.Mutex // one Import at a time
 }
 
@@ -169,7 +168,8 @@ func Open(o Options) (*Log, error) {
 		return nil, err
 	}
 	dropped, window := o.metrics()
-	l := &Log{opts: o, log: o.Logger.Named("attemptlog"), readers: model.NewTurns(1), buffer: newBuffer(dropped), names: map[uint64]string{}}
+	l := &Log{opts: o, log: o.Logger.Named("attemptlog"), readers: model.NewTurns(1), buffer: newBuffer(dropped)}
+	l.upkeep, l.recorder.l = upkeep{l: l, names: map[uint64]string{}}, l
 	l.old.opts, l.old.log = &l.opts, l.log
 	l.limit.Store(o.MaxBytes)
 	l.window = prometheus.NewGaugeFunc(window, func() float64 {
@@ -217,7 +217,7 @@ func (l *Log) open(path string) (err error) {
 func (l *Log) Run(ctx context.Context) error {
 	var tidying sync.WaitGroup
 	defer tidying.Wait()
-	tidying.Go(func() { l.keepTidy(ctx) })
+	tidying.Go(func() { l.upkeep.keepTidy(ctx) })
 	tick := time.NewTicker(l.opts.Interval)
 	defer tick.Stop()
 	for {
@@ -250,11 +250,11 @@ func (l *Log) Close() error {
 	if l.closed.Load() {
 		return nil
 	}
-	err := errors.Join(l.Flush(), l.roll(), l.Sync())
+	err := errors.Join(l.Flush(), l.recorder.roll(), l.Sync())
 	l.tidyMu.Lock()
 	defer l.tidyMu.Unlock()
-	l.writeMu.Lock()
-	defer l.writeMu.Unlock()
+	l.recorder.mu.Lock()
+	defer l.recorder.mu.Unlock()
 	l.importMu.Lock()
 	defer l.importMu.Unlock()
 	if l.closed.Swap(true) {

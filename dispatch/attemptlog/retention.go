@@ -33,33 +33,33 @@ func (s *stored) retain(keep time.Duration, now time.Time) {
 // Accounts returns those that have records. It seals this node's segment, and leaves out copies
 // that are still growing and the file of a release.
 func (l *Log) Accounts() []string {
-	if err := errors.Join(l.write(), l.roll()); err != nil {
+	if err := errors.Join(l.write(), l.recorder.roll()); err != nil {
 		l.log.Error("the attempt log could not be written", "error", err)
 	}
 	l.tidyMu.Lock()
 	defer l.tidyMu.Unlock()
-	l.learnNames()
-	return slices.Sorted(maps.Values(l.names))
+	l.upkeep.learnNames()
+	return slices.Sorted(maps.Values(l.upkeep.names))
 }
 
 // learnNames reads a record of each account that is new: an index has only hashes. The caller
 // holds tidyMu.
-func (l *Log) learnNames() {
-	uses := l.table.accounts()
-	maps.DeleteFunc(l.names, func(account uint64, _ string) bool { return uses[account] == 0 })
-	for _, p := range l.table.all() {
-		if len(l.names) == len(uses) {
+func (u *upkeep) learnNames() {
+	uses := u.l.table.accounts()
+	maps.DeleteFunc(u.names, func(account uint64, _ string) bool { return uses[account] == 0 })
+	for _, p := range u.l.table.all() {
+		if len(u.names) == len(uses) {
 			return
 		}
 		var wanted segment.Places
 		// What cannot be read now is learned the next time.
-		_ = p.Uses(func(u segment.Use) {
-			if _, known := l.names[u.Account]; !known {
-				wanted.Add(u.Newest.Place)
+		_ = p.Uses(func(use segment.Use) {
+			if _, known := u.names[use.Account]; !known {
+				wanted.Add(use.Newest.Place)
 			}
 		})
 		_ = each(p.Segment, p.Summary().Records, &wanted, func(s *stored) error {
-			l.names[accountHash(s.event.Account)] = s.event.Account
+			u.names[accountHash(s.event.Account)] = s.event.Account
 			return nil
 		})
 	}
@@ -67,28 +67,28 @@ func (l *Log) learnNames() {
 
 // retainOne rewrites a segment in which all records of some account are past their retention,
 // and reports whether there was one. The caller holds tidyMu.
-func (l *Log) retainOne(now time.Time) (bool, error) {
-	if now.Sub(l.retained).Abs() < retainInterval {
+func (u *upkeep) retainOne(now time.Time) (bool, error) {
+	if now.Sub(u.retained).Abs() < retainInterval {
 		return false, nil
 	}
-	l.learnNames()
+	u.learnNames()
 	keeps := map[uint64]time.Duration{}
-	for account, name := range l.names {
-		if keep, limited := l.opts.Retention(name); limited {
+	for account, name := range u.names {
+		if keep, limited := u.l.opts.Retention(name); limited {
 			keeps[account] = keep
 		}
 	}
-	for _, p := range l.table.all() {
+	for _, p := range u.l.table.all() {
 		if len(keeps) == 0 {
 			break
 		}
 		age, due := now.Sub(timeOf(p.Summary().To)), false
-		_ = p.Uses(func(u segment.Use) { // one that is gone or damaged has none
-			keep, limited := keeps[u.Account]
-			due = due || limited && u.Tags&tagBare == 0 && age >= cmp.Or(keep, maxSpan)
+		_ = p.Uses(func(use segment.Use) { // one that is gone or damaged has none
+			keep, limited := keeps[use.Account]
+			due = due || limited && use.Tags&tagBare == 0 && age >= cmp.Or(keep, maxSpan)
 		})
 		if due {
-			return true, unlessDamaged(l.rewrite(p, func(s *stored) bool {
+			return true, unlessDamaged(u.l.rewrite(p, func(s *stored) bool {
 				if keep, limited := keeps[accountHash(s.event.Account)]; limited && age >= keep {
 					s.retain(keep, now)
 				}
@@ -96,6 +96,6 @@ func (l *Log) retainOne(now time.Time) (bool, error) {
 			}))
 		}
 	}
-	l.retained = now
+	u.retained = now
 	return false, nil
 }

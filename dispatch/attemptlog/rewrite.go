@@ -73,6 +73,11 @@ func (l *Log) rewrite(old *part, keep func(*stored) bool) error {
 }
 
 func (l *Log) rewritten(old *part, keep func(*stored) bool) (*part, error) {
+	if old.writing && old.arriving() { // what is added meanwhile would be lost
+		if err := l.recorder.roll(); err != nil {
+			return nil, err
+		}
+	}
 	from, sum := old.Segment, old.Summary()
 	if old.Damaged() {
 		var err error
@@ -111,16 +116,16 @@ const (
 )
 
 // mergeable returns the longest run of small segments that fits into one.
-func (l *Log) mergeable() (best []*part) {
+func (u *upkeep) mergeable() (best []*part) {
 	var run []*part
 	var total segment.Summary
-	for _, p := range l.table.all() {
+	for _, p := range u.l.table.all() {
 		sum := p.Summary()
-		if !sum.Sealed || p.Damaged() || sum.Size > l.opts.segmentBytes()/4 || sum.Raw > maxMergedBytes/4 {
+		if !sum.Sealed || p.Damaged() || sum.Size > u.l.opts.segmentBytes()/4 || sum.Raw > maxMergedBytes/4 {
 			continue
 		}
-		if len(run) == 0 || sum.To-total.From > int64(l.opts.span()) || total.Records+sum.Records > maxRecords ||
-			total.Raw+sum.Raw > maxMergedBytes || total.Size+sum.Size > l.opts.segmentBytes() {
+		if len(run) == 0 || sum.To-total.From > int64(u.l.opts.span()) || total.Records+sum.Records > maxRecords ||
+			total.Raw+sum.Raw > maxMergedBytes || total.Size+sum.Size > u.l.opts.segmentBytes() {
 			run, total = nil, segment.Summary{From: sum.From}
 		}
 		total.Records, total.Raw, total.Size = total.Records+sum.Records, total.Raw+sum.Raw, total.Size+sum.Size
@@ -133,9 +138,9 @@ func (l *Log) mergeable() (best []*part) {
 
 // merge replaces segments by one with a new id, since other nodes may merge theirs in another
 // way. Their results may meet here again, so a record that comes twice is stored once.
-func (l *Log) merge(parts []*part) error {
+func (u *upkeep) merge(parts []*part) error {
 	var all []stored
-	sum := segment.Summary{Origin: l.origin(), From: parts[0].Summary().From}
+	sum := segment.Summary{Origin: u.l.origin(), From: parts[0].Summary().From}
 	for _, p := range parts {
 		of := p.Summary()
 		sum.To = max(sum.To, of.To)
@@ -151,7 +156,7 @@ func (l *Log) merge(parts []*part) error {
 	all = slices.CompactFunc(all, func(a, b stored) bool {
 		return a.made == b.made && a.identity() == b.identity() && a.entry.DeliveryID == b.entry.DeliveryID && a.same == b.same
 	})
-	p, err := l.draft(segment.Random(), &sum, func(w *writer) (err error) {
+	p, err := u.l.draft(segment.Random(), &sum, func(w *writer) (err error) {
 		for i := 0; i < len(all) && err == nil; i++ {
 			err = w.add(&all[i])
 		}
@@ -160,5 +165,5 @@ func (l *Log) merge(parts []*part) error {
 	if err != nil {
 		return err
 	}
-	return l.replace(p, parts...)
+	return u.l.replace(p, parts...)
 }

@@ -44,7 +44,7 @@ func TestLog_greedyAccount(t *testing.T) {
 		for i := range n {
 			post(t, l, "small", fmt.Sprintf("small%04d", i), size)
 		}
-		if err := l.roll(); err != nil {
+		if err := l.recorder.roll(); err != nil {
 			t.Fatal(err)
 		}
 		if has, share := l.table.accounts()[accountHash("small")], int64(most/8*7/2); (has <= share) != keepsAll || has < share*9/10 || has > share*11/10 {
@@ -76,13 +76,13 @@ func TestLog_merge(t *testing.T) {
 	a, b := open(t, Options{}), open(t, Options{})
 	for i := range 20 {
 		post(t, a, "small", fmt.Sprintf("small%04d", i), 100)
-		if err := a.roll(); err != nil {
+		if err := a.recorder.roll(); err != nil {
 			t.Fatal(err)
 		}
 	}
 	merge := func(l *Log) {
 		t.Helper()
-		if err := l.merge(l.mergeable()); err != nil {
+		if err := l.upkeep.merge(l.upkeep.mergeable()); err != nil {
 			t.Fatal(err)
 		}
 		if left := l.Segments(); len(left) != 1 || left[0].Records != 20 || foundOf(t, l, 20) != 20 {

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
+	"math"
+	"sync"
 	"syscall"
 	"time"
 
@@ -80,8 +82,8 @@ func (w *writer) full(made int64) (bool, error) {
 
 // write writes the waiting records.
 func (l *Log) write() error {
-	l.writeMu.Lock()
-	defer l.writeMu.Unlock()
+	l.recorder.mu.Lock()
+	defer l.recorder.mu.Unlock()
 	if l.closed.Load() {
 		return nil
 	}
@@ -95,8 +97,8 @@ func (l *Log) write() error {
 		return nil
 	}
 	l.censor(items)
-	if err := l.append(items); err != nil {
-		l.abandon()
+	if err := l.recorder.append(items); err != nil {
+		l.recorder.abandon()
 		l.buffer.putBack(items, MaxBuffered) // a reader skips those that are then there twice
 		if parts := l.table.all(); isFull(err) && len(parts) > 0 {
 			err = errors.Join(err, l.evict(parts[0])) // pending deliveries need the room more
@@ -113,70 +115,77 @@ func (l *Log) write() error {
 
 func isFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
-// append adds items to this node's segment. The caller holds writeMu, as for the next ones.
-func (l *Log) append(items []*item) error {
+// recorder has the segment that this node's records go to.
+type recorder struct {
+	l   *Log
+	mu  sync.Mutex // guards own, and is held for a whole write
+	own *writer    // nil: the next record begins a segment
+}
+
+// append adds items to this node's segment. The caller holds mu, as for the next ones.
+func (r *recorder) append(items []*item) error {
 	for _, it := range items {
-		if err := l.begin(it.made); err != nil {
+		if err := r.begin(it.made); err != nil {
 			return err
 		}
-		if err := l.own.add(&it.stored); err != nil {
+		if err := r.own.add(&it.stored); err != nil {
 			return err
 		}
 	}
-	return l.own.Flush()
+	return r.own.Flush()
 }
 
 // begin ensures that there is a segment for a record.
-func (l *Log) begin(made int64) error {
-	if l.own != nil && !l.own.part.removed.Load() {
-		if full, err := l.own.full(made); !full || err != nil {
+func (r *recorder) begin(made int64) error {
+	if r.own != nil && !r.own.part.removed.Load() {
+		if full, err := r.own.full(made); !full || err != nil {
 			return err
 		}
-		if err := l.seal(); err != nil {
+		if err := r.seal(); err != nil {
 			return err
 		}
 	}
-	w, err := l.dir.Create(l.origin())
+	w, err := r.l.dir.Create(r.l.origin())
 	if err != nil {
 		return err
 	}
-	l.own = newWriter(w, &l.opts)
-	l.own.part = l.newPart(w.Segment, l.rules.upto())
-	l.own.part.from, l.own.part.writing = made, true
-	return l.table.put(l.own.part)
+	r.own = newWriter(w, &r.l.opts)
+	r.own.part = r.l.newPart(w.Segment, r.l.rules.upto())
+	r.own.part.from, r.own.part.writing = made, true
+	return r.l.table.put(r.own.part)
 }
 
 func (l *Log) origin() segment.Origin { return segment.Origin{Node: l.opts.NodeID, Log: l.ID()} }
 
-func (l *Log) seal() error {
-	if err := l.own.Seal(nil); err != nil {
+func (r *recorder) seal() error {
+	if err := r.own.Seal(nil); err != nil {
 		return err
 	}
-	l.own.part.changed.Store(l.opts.Now().UnixNano())
-	l.table.update(l.own.part)
-	l.own = nil
+	r.own.part.changed.Store(r.l.opts.Now().UnixNano())
+	r.l.table.update(r.own.part)
+	r.own = nil
 	return nil
 }
 
 // abandon leaves a segment that could not be written as a crash would.
-func (l *Log) abandon() {
-	if l.own != nil {
-		l.own.part.stale.Store(true)
-		l.own = nil
+func (r *recorder) abandon() {
+	if r.own != nil {
+		r.own.part.stale.Store(true)
+		r.own = nil
 	}
 }
 
 // roll seals this node's segment.
-func (l *Log) roll() error { return l.rollBegunBy(1<<63 - 1) }
+func (r *recorder) roll() error { return r.rollBegunBy(math.MaxInt64) }
 
-func (l *Log) rollBegunBy(at int64) error {
-	l.writeMu.Lock()
-	defer l.writeMu.Unlock()
-	if l.own == nil || l.own.first > at {
+func (r *recorder) rollBegunBy(at int64) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.own == nil || r.own.first > at {
 		return nil
 	}
-	err := l.seal()
-	l.abandon()
+	err := r.seal()
+	r.abandon()
 	return unlessGone(err)
 }
 

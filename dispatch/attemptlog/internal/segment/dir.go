@@ -1,5 +1,5 @@
 // Package segment stores records in append-only files of compressed blocks, each with an
-// index at its end. It knows nothing of events. The format is in attemptlog's DESIGN.md.
+// index at its end. It knows nothing of events. See DESIGN.md.
 package segment
 
 import (

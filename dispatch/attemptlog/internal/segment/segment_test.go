@@ -1,0 +1,132 @@
+package segment
+
+import (
+	"bytes"
+	"errors"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+	"testing"
+)
+
+func must(tb testing.TB, errs ...error) {
+	tb.Helper()
+	if err := errors.Join(errs...); err != nil {
+		tb.Fatal(err)
+	}
+}
+
+// describe derives the keys of a record from the number in its head.
+func describe(r *Record) {
+	n, _ := strconv.ParseUint(string(r.Head), 10, 32)
+	r.Key, r.Values = Key{Account: n % 3, At: int64(n), Event: uint32(n) * 2654435761}, []uint32{uint32(n)}
+}
+
+func newDir(tb testing.TB) *Dir {
+	tb.Helper()
+	d, err := NewDir(tb.TempDir(), describe)
+	must(tb, err)
+	return d
+}
+
+// written returns the file of a sealed segment with n records.
+func written(tb testing.TB, n int) []byte {
+	tb.Helper()
+	w, err := newDir(tb).Create(Origin{Node: "n1"})
+	must(tb, err)
+	for i := range n {
+		r := Record{Made: int64(i + 1), Head: strconv.AppendInt(nil, int64(i), 10), Body: []byte{byte(i)}}
+		describe(&r)
+		must(tb, w.Add(&r))
+	}
+	must(tb, w.Seal(nil))
+	b, _, err := w.Bytes(0, maxFrame)
+	must(tb, err, w.Close())
+	return b
+}
+
+// A segment holds MaxRecords, and finds them with and without its index.
+func TestSegment_full(t *testing.T) {
+	t.Parallel()
+	file := written(t, MaxRecords)
+	s, err := newDir(t).Receive(Name{1, 1})
+	must(t, err, s.Append(file[:len(file)-1], false))
+	for _, sealed := range []bool{false, true} {
+		if sealed {
+			must(t, s.Append(file[len(file)-1:], true), s.Verify())
+		}
+		for _, place := range []int{0, 1, 30_000, MaxRecords - 1} {
+			places, errEvents := s.Events(nil, uint32(place)*2654435761)
+			blocks, errValues := s.Values([]uint32{uint32(place)})
+			b, err := s.Block(place)
+			must(t, errEvents, errValues, err)
+			body, err := b.Body(place)
+			if !slices.Equal(places, []int{place}) || !blocks.Has(place) || err != nil || !bytes.Equal(body, []byte{byte(place)}) {
+				t.Errorf("sealed %v: record %d is at %v with the body %v, %v", sealed, place, places, body, err)
+			}
+		}
+		var rows []int64
+		must(t, s.Rows(new(uint64(1)), 4, 10, func(r Row) int64 { rows = append(rows, r.At); return 4 }))
+		if !slices.Equal(rows, []int64{10, 7, 4}) || s.Summary().Sealed != sealed {
+			t.Errorf("sealed %v: rows %v of %+v", sealed, rows, s.Summary())
+		}
+	}
+	must(t, s.Remove())
+	if _, err := s.Block(0); !errors.Is(err, ErrGone) {
+		t.Errorf("after Remove: %v", err)
+	}
+}
+
+// The guess of find may be far off when hashes are not even.
+func TestFind(t *testing.T) {
+	t.Parallel()
+	rng := rand.New(rand.NewPCG(1, 1))
+	for range 500 {
+		hashes := make([]uint32, 1+rng.IntN(200))
+		for i := range hashes {
+			hashes[i] = rng.Uint32() >> rng.IntN(33) << rng.IntN(33)
+		}
+		slices.Sort(hashes)
+		var pairs []byte
+		var want []int
+		hash := hashes[rng.IntN(len(hashes))] + rng.Uint32N(2)
+		for i, h := range hashes {
+			if pairs = put16(put32(pairs, int(h)), i); h == hash {
+				want = append(want, i)
+			}
+		}
+		if got := find(nil, pairs, hash); !slices.Equal(got, want) {
+			t.Fatalf("%d in %v: %v, want %v", hash, hashes, got, want)
+		}
+	}
+}
+
+// Whatever a file holds, reading it gives records or ErrDamaged.
+func FuzzLoad(f *testing.F) {
+	file := written(f, 5)
+	f.Add(file)
+	f.Add(file[:len(file)/2])
+	f.Fuzz(func(t *testing.T, file []byte) {
+		d := newDir(t)
+		must(t, os.WriteFile(d.file(Name{1, 1}, extSealed), file, 0o600))
+		all, err := d.Load()
+		must(t, err)
+		s := all[0]
+		_, errValues := s.Values([]uint32{1})
+		errs := []error{errValues, s.Verify(), s.Uses(func(Use) {}), s.Rows(nil, 0, 9, func(Row) int64 { return 0 })}
+		for place := range min(s.Summary().Records, 10) {
+			b, err := s.Block(place)
+			if err == nil {
+				_, err = b.Body(place)
+			}
+			errs = append(errs, err)
+		}
+		for _, err := range errs {
+			if err != nil && !errors.Is(err, ErrDamaged) {
+				t.Error(err)
+			}
+		}
+		must(t, s.Close())
+	})
+}
