@@ -84,11 +84,8 @@ func (s Scrubber) Erase(ctx context.Context, xs []*event.Erasure, found func(x i
 	if len(xs) == 0 {
 		return nil
 	}
-	before := slices.MaxFunc(xs, func(a, b *event.Erasure) int { return a.Before.Compare(b.Before) }).Before
 	err := s.eachGroup(ctx, func(n int, g *cluster.Group) error {
-		// After this command no event is accepted with a time that xs cover, whatever its node's clock says.
-		now := s.Cluster.Now()
-		if _, _, err := g.Propose(ctx, outbox.Encode(&outbox.Erase{At: now.Add(min(max(0, before.Sub(now)), maxLead))})); err != nil {
+		if _, _, err := g.Propose(ctx, outbox.Encode(&outbox.Erase{At: beginAt(s.Cluster.Now(), xs)})); err != nil {
 			return err
 		}
 		return s.Outboxes.Covered(ctx, n, xs, func(events []outbox.CoveredEvent) error {
@@ -112,6 +109,18 @@ func (s Scrubber) Erase(ctx context.Context, xs []*event.Erasure, found func(x i
 		err = errors.Join(err, s.Dispatcher.EraseResponses(ctx, x.Account))
 	}
 	return err
+}
+
+// beginAt returns the log time after which no event is accepted with a time that xs cover, whatever
+// its node's clock says. A limit far ahead, as that of a deleted account, does not move the time of others.
+func beginAt(now time.Time, xs []*event.Erasure) time.Time {
+	at := now
+	for _, x := range xs {
+		if x.Before.After(at) && x.Before.Sub(now) <= maxLead {
+			at = x.Before
+		}
+	}
+	return at
 }
 
 // drop removes deliveries from the outbox, and records their ends.
