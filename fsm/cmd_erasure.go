@@ -248,9 +248,11 @@ func (c AdvanceErasures) apply(t *txn) (any, error) {
 	left := MaxErasureStep
 	for _, k := range t.listed(bCluster, unfinishedJobs) {
 		x, _ := erasures.get(t.tx, k)
-		if waits := slices.ContainsFunc(c.Members, x.WaitsFor); left == 0 || waits && !x.Erased {
+		waits := slices.ContainsFunc(c.Members, x.WaitsFor)
+		if left == 0 || waits && !x.Erased { // so do all later ones
 			break
-		} else if !waits {
+		}
+		if !waits {
 			advanceErasure(t, x)
 			left--
 		}

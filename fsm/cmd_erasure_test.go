@@ -192,7 +192,8 @@ func (r *reference) erasure(c any) model.Code {
 	if _, starts := c.(StartErasure); starts {
 		if !r.has("default") {
 			return model.CodeNotFound
-		} else if r.erasures[0]+r.erasures[1] >= r.lim.erasures.running {
+		}
+		if r.erasures[0]+r.erasures[1] >= r.lim.erasures.running {
 			return model.CodeLimit
 		}
 		r.erasures[0]++

@@ -53,7 +53,7 @@ type ErasureState struct {
 	Newest time.Time
 	// Erased is the Order of the last job whose events all members have erased.
 	Erased time.Time
-	// Unfinished is how many jobs are.
+	// Unfinished counts the jobs that are not done.
 	Unfinished int
 	// Retention says that an account has a payload retention.
 	Retention bool
@@ -66,7 +66,7 @@ func erasureState(tx *bbolt.Tx) ErasureState {
 	return ErasureState{orderAt(tx, kErasureOrder), orderAt(tx, kErasedOrder), counter(tx, countUnfinished, nil), counter(tx, countRetaining, nil) > 0}
 }
 
-// Unfinished returns those jobs in their Order, and the state that they belong to.
+// Unfinished returns the jobs that are not done, in their Order, and the state that they belong to.
 func (e Erasures) Unfinished() (jobs []model.Erasure, state ErasureState, err error) {
 	err = e.Writer.o.Store.view(func(tx *bbolt.Tx) error {
 		for _, k := range scan(tx, bCluster, unfinishedJobs) {

@@ -25,7 +25,7 @@ const erasuresPath = "/events/1/erasures"
 func (c *testCluster) holding(text string) (files []string) {
 	c.tb.Helper()
 	_ = filepath.WalkDir(c.root, func(path string, _ fs.DirEntry, _ error) error { // files come and go
-		if b, err := os.ReadFile(path); err == nil && bytes.Contains(b, []byte(text)) { //nolint:gosec // the test's own directory
+		if b, err := os.ReadFile(path); err == nil && bytes.Contains(b, []byte(text)) {
 			files = append(files, strings.TrimPrefix(path, c.root))
 		}
 		return nil
@@ -36,7 +36,7 @@ func (c *testCluster) holding(text string) (files []string) {
 func (c *testCluster) awaitErasure(tn *testNode, path string, ok func(client.Erasure) bool) (x client.Erasure) {
 	c.tb.Helper()
 	c.eventually("the erasure gets there", func() bool {
-		x = decode[client.Erasure](c.tb.(*testing.T), c.must(tn, http.MethodGet, path, nil))
+		x = decode[client.Erasure](c.tb, c.must(tn, http.MethodGet, path, nil))
 		return ok(x)
 	})
 	return x

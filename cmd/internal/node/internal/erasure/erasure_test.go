@@ -50,7 +50,7 @@ type node struct {
 	fail        error
 }
 
-func inWorld(t *testing.T, test func(*testing.T, *world)) {
+func inWorld(t *testing.T, test func(*world)) {
 	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -64,7 +64,8 @@ func inWorld(t *testing.T, test func(*testing.T, *world)) {
 		must(t, first.Writer.Bootstrap(t.Context(), model.Actor{}, model.Account{ID: model.DefaultAccount}, key))
 		must(t, first.Writer.SetFeatureLevel(t.Context(), model.Actor{}, model.LevelThree))
 		first.run(first.Leader.Run)
-		test(t, w)
+		synctest.Wait() // so that no first round sees only some of the test's jobs
+		test(w)
 	})
 }
 
@@ -267,7 +268,8 @@ var allSteps = []string{"outbox", "history", "events", "events", "config"}
 
 // INV erasure-clean-after-all, erasure-present-members.
 func TestErasure_waitsForEveryMember(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(w *world) {
+		t := w.t
 		w.hold("n1", "a", "b")
 		w.hold("n2", "b", "c")
 		w.hold("n3", "c", "d")
@@ -294,7 +296,7 @@ func TestErasure_waitsForEveryMember(t *testing.T) {
 }
 
 func TestErasure_manyTogether(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(w *world) {
 		for i := range model.MaxRunningErasures {
 			w.hold("n2", fmt.Sprint(i))
 			w.erase(fmt.Sprint(i), model.ErasureDraft{EventID: fmt.Sprint(i)})
@@ -306,7 +308,8 @@ func TestErasure_manyTogether(t *testing.T) {
 }
 
 func TestErasure_unreadableTermHoldsUpNoOther(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(w *world) {
+		t := w.t
 		cmd, err := fsm.Encode(fsm.StartErasure{Header: fsm.Header{At: time.Now()}, Erasure: model.Erasure{
 			Account: model.DefaultAccount, Of: model.DefaultAccount, ID: "damaged", Kind: model.ErasureOfSearch, Search: model.Sealed("x"), Before: time.Now(),
 		}})
@@ -322,7 +325,8 @@ func TestErasure_unreadableTermHoldsUpNoOther(t *testing.T) {
 }
 
 func TestWorker_deletedAccountsAndRetention(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(w *world) {
+		t := w.t
 		n := w.node("n1")
 		time.Sleep(time.Hour)
 		w.did("n2")
@@ -341,7 +345,8 @@ func TestWorker_deletedAccountsAndRetention(t *testing.T) {
 
 // INV erasure-hidden-before-served.
 func TestGate(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(w *world) {
+		t := w.t
 		serves := func(when string, n *node, want bool) {
 			t.Helper()
 			_, peer := n.Guard(n.Handlers())[methodNewest](t.Context(), "n1", []byte("{}"))

@@ -90,19 +90,19 @@ func (w *Worker) Run(ctx context.Context) error {
 	return nil
 }
 
-// problem is a failed step. Only its name is shown in the API, whose callers may be customers.
-type problem struct {
+// stepError is a failed step. Only its name is shown in the API, whose callers may be customers.
+type stepError struct {
 	step string
 	err  error
 }
 
-func (p problem) Error() string { return fmt.Sprintf("%s: %v", p.step, p.err) }
+func (p stepError) Error() string { return fmt.Sprintf("%s: %v", p.step, p.err) }
 
 func failed(step string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return problem{step, err}
+	return stepError{step, err}
 }
 
 // repeat calls step with the current plan, and logs each problem once.
@@ -112,7 +112,7 @@ func (w *Worker) repeat(ctx context.Context, loop int, step func(context.Context
 		if err == nil {
 			err = step(ctx, p)
 		}
-		now, _ := errors.AsType[problem](err)
+		now, _ := errors.AsType[stepError](err)
 		w.mu.Lock()
 		before := w.problems[loop]
 		w.problems[loop] = now.step
