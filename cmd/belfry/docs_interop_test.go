@@ -27,6 +27,7 @@ create-profile get-profile get-profiles update-profile update-subscription
 upload-certificate get-certificate-details get-certificates-details-page get-certificate-status get-certificates-statuses-page test-connection-to-webhook testRenewal renewCertificate delete-certificate
 publishEvents getEvent searchEvents search matchEvent evaluateExpressions testProfile retryProfile getEventHealth getSigningSecret rotateSigningSecret showStats showSeries exportUsage listDestinations tailEvents
 listDeadLetters getDeadLetter getSentBody getMissedEvents replayDeadLetter startReplay getReplay listReplays cancelReplay resendDelivery pollEvents confirmEvents
+startErasure getErasure listErasures
 createAccount getAccount listAccounts getClusterQuotas setClusterQuotas getAccountQuotas setAccountQuotas getAccountSigningSecret rotateAccountSigningSecret
 createUser getUser listUsers openSession renewSession endSession changePassword updateUser deleteUser
 createPortalLink openPortalSession revokePortalLink
@@ -44,7 +45,7 @@ var (
 	docsSuccess = regexp.MustCompile(`<td>(2\d\d)</td>`)
 	docsUpload  = regexp.MustCompile(`"certificateContent": ?"(LS0t[^"]+)"`)
 	// docsMade finds what an answer says that later examples need.
-	docsMade = regexp.MustCompile(`"(keyId|deliveryId|replayId|linkId|cursor|url|token|key)":"([^"]+)"`)
+	docsMade = regexp.MustCompile(`"(keyId|deliveryId|replayId|erasureId|linkId|cursor|url|token|key)":"([^"]+)"`)
 )
 
 // docsRefused are answers of a cluster without an authority of its own, as --dev makes it.
@@ -122,6 +123,9 @@ func TestInterop_docsPage(t *testing.T) {
 		if refused, ok := docsRefused[op]; ok {
 			want = refused
 		}
+		if op == "startErasure" { // its 200 is for a dry run
+			want = "202"
+		}
 		examples, _, _ := strings.Cut(article, "<h4>")
 		_, linkToken, _ := strings.Cut(made["url"], "token=")
 		for _, m := range docsCurl.FindAllStringSubmatch(examples, -1) {
@@ -129,6 +133,7 @@ func TestInterop_docsPage(t *testing.T) {
 				"blfp_token-of-the-link", linkToken, "0k3v9x2m7q1c", made["linkId"], "AAAAAAAAAAACGNQBq3x0kAB2m0c1Xh8pT4uWkfE", made["cursor"],
 				`"webhookUrl":"https://hooks.shop.example`, `"webhookUrl":"`+secure.URL, "https://hooks.shop.example", hook.URL, "https://id.shop.example", hook.URL,
 				"019ab5c0-0000-7000-8000-000000000001", made["replayId"], "019ab5c0-0000-7000-8000-000000000002", made["keyId"], "019ab5c0-0000-7000-8000-000000000003", made["deliveryId"],
+				"019ab5c0-0000-7000-8000-00000000000e", made["erasureId"],
 			).Replace(html.UnescapeString(m[1]))
 			env := []string{"API=" + urls[1], "KEY=" + key, "TOKEN=" + made["token"], "KEY_ID=" + made["keyId"]}
 			if op == "issueToken" {
