@@ -35,12 +35,15 @@ func (s *Service) Stats(ctx context.Context, account string, window time.Duratio
 	if account == event.AnyAccount {
 		return s.platformStats(ctx, window), nil
 	}
-	var counts stats.Counts
+	var theirs []stats.Counts
 	answered, unreachable := gatherFigures(ctx, s, methodStats, statsQuery{account, window}, window > stats.Window, func(a statsAnswer) string {
-		counts.Merge(a.Counts)
+		theirs = append(theirs, a.Counts)
 		return a.Run
 	})
-	counts.Merge(s.o.Stats.Without(answered...).Snapshot(account, window))
+	counts := s.o.Stats.Without(answered...).Snapshot(account, window)
+	for _, c := range theirs {
+		counts.Merge(c)
+	}
 	to := s.o.Now().UTC()
 	st := counts.Stats(to.Add(-window), to)
 	st.Unreachable, st.IncompleteBefore = unreachable, s.o.Stats.IncompleteBefore(account, window)
