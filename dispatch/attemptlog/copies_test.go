@@ -112,6 +112,21 @@ func TestOpen_tornEnd(t *testing.T) {
 	}
 }
 
+// A power failure may keep a later block and lose an earlier one. Older history stays complete.
+func TestOpen_hole(t *testing.T) {
+	t.Parallel()
+	l := open(t, Options{Now: (&clock{epoch.Add(time.Minute)}).Now})
+	noteBlocks(t, l, 0, 3)
+	file := segmentFiles(t, l)[0]
+	b, err := os.ReadFile(file)
+	clear(b[len(b)/2:][:20])
+	must(t, err, os.WriteFile(file, b, 0o600))
+	l = killed(t, l)
+	if tidy(t, l); has(t, l, 3, true) != 2 || inGap(l.Gaps("acme"), epoch.Add(-time.Hour)) {
+		t.Errorf("%d events, gaps %v", has(t, l, 3, false), l.Gaps("acme"))
+	}
+}
+
 // Whichever byte of a segment is wrong, its events are there or in a gap, and a copy mends it.
 // INV attemptlog-gaps-told.
 func TestLog_damagedSegment(t *testing.T) {

@@ -1,6 +1,7 @@
 package attemptlog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path/filepath"
@@ -23,18 +24,15 @@ const (
 
 // beginMigration opens the file of a release, notes what it lacks, and moves its newest records.
 func (l *Log) beginMigration() error {
-	damaged, err := l.old.load()
+	lost, err := l.old.load()
 	if err != nil {
 		return err
 	}
 	var unfinished time.Time
 	l.ledger.view(func(b *book) { unfinished = b.Migrating })
 	to, unread := l.old.unread()
-	switch {
-	case damaged && (len(l.table.all()) == 0 || !unfinished.IsZero()):
-		l.AddLosses(Loss{Gap: event.Gap{Reason: event.GapDamaged, To: l.opts.Now()}})
-	case !unread && !unfinished.IsZero() && l.old.db == nil: // it was removed for room
-		l.ledger.change(func(b *book) { b.Cuts[everybody] = max(b.Cuts[everybody], instant(unfinished)) })
+	if lost != "" && len(l.table.all()) == 0 || !unfinished.IsZero() && l.old.db == nil {
+		l.AddLosses(Loss{Gap: event.Gap{Reason: cmp.Or(lost, event.GapNoRoom), To: cmp.Or(unfinished, l.opts.Now())}})
 	}
 	if !unread && unfinished.IsZero() && l.old.db == nil {
 		return nil

@@ -101,6 +101,9 @@ func TestOpen_trimmedFile(t *testing.T) {
 	}
 	wantGap(t, l, "acme", epoch, event.GapNoRoom)
 
+	must(t, l.Close(), os.RemoveAll(path+FolderSuffix), os.WriteFile(path, nil, 0o600))
+	wantGap(t, open(t, Options{Path: path, Now: (&clock{epoch}).Now}), "acme", epoch, event.GapNoRoom)
+
 	l = open(t, Options{})
 	l.ledger.change(func(b *book) { b.Migrating = epoch.Add(time.Hour) })
 	must(t, l.Sync())

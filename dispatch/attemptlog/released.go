@@ -16,6 +16,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/datafile"
 )
 
@@ -58,20 +59,26 @@ func guard(f func() error) error {
 	return err
 }
 
-// load opens the file if there is one, and reports whether it was damaged.
-func (r *released) load() (damaged bool, err error) {
-	if _, err := os.Stat(r.opts.Path); errors.Is(err, fs.ErrNotExist) {
-		return false, nil
+// load opens the file if there is one. lost says why its records are gone, if they are. A start
+// on a full disk leaves an empty file.
+func (r *released) load() (lost event.GapReason, err error) {
+	if info, err := os.Stat(r.opts.Path); errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	} else if err == nil && info.Size() == 0 {
+		return event.GapNoRoom, r.remove()
 	}
 	//mutant:attempt-log-unseen
 	err = r.check()
 	if err == nil {
 		err = r.open()
 	}
-	if err == nil || errors.Is(err, errBusy) {
-		return false, err
+	switch {
+	case err == nil, errors.Is(err, errBusy):
+		return "", err
+	case isFull(err):
+		return event.GapNoRoom, r.discard(err)
 	}
-	return true, r.discard(err)
+	return event.GapDamaged, r.discard(err)
 }
 
 // check runs Options.Check. INV attemptlog-damaged-file-unopened: bbolt trusts the

@@ -102,6 +102,14 @@ func (l *Log) rewritten(old *part, keep func(*stored) bool) (*part, error) {
 	if err != nil {
 		return nil, err
 	}
+	if left := p.Summary(); from.Broken() && !sum.Sealed && left.Records > 0 { // it had no index to tell its events' times
+		l.ledger.change(func(b *book) {
+			if gap, ok := b.Damaged[p.ID]; ok && left.Oldest <= instant(gap.To) {
+				gap.From = timeOf(left.Oldest).Add(-nearLoss)
+				b.Damaged[p.ID] = gap
+			}
+		})
+	}
 	return p, l.replace(p, old)
 }
 

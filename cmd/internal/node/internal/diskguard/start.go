@@ -60,12 +60,12 @@ func (d Dir) Spare() int64 {
 	return v.free - d.lowMark()
 }
 
-// removeHistory removes a file that no delivery needs.
+// removeHistory empties a file. It stays, so that a log knows what it has lost.
 func (d Dir) removeHistory(what, file string, free int64) {
 	path := filepath.Join(d.Path, file)
 	// Without the lock there is no such file, or a running node has it, which the start will report.
 	_ = ifUnused(path, os.O_RDONLY, func(*os.File) error {
-		if err := os.Remove(path); err != nil {
+		if err := os.Truncate(path, 0); err != nil {
 			d.Logger.Warn("the disk is full, and "+what+" cannot be removed", "path", path, "error", err)
 		} else {
 			d.Logger.Warn("the disk is full: removed "+what+", so that the node can start; no delivery is lost", "path", path, "freeBytes", free)

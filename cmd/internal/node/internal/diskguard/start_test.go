@@ -32,7 +32,7 @@ func TestDropHistoryIfFull(t *testing.T) {
 		t.Fatal(err)
 	}
 	room.DropHistoryIfFull()
-	if _, err := os.Stat(path); err != nil {
+	if info, err := os.Stat(path); err != nil || info.Size() == 0 {
 		t.Errorf("with room: %v", err)
 	}
 	f, err := os.Open(path)
@@ -43,14 +43,14 @@ func TestDropHistoryIfFull(t *testing.T) {
 		t.Fatal(err)
 	}
 	full.DropHistoryIfFull()
-	if _, err := os.Stat(path); err != nil {
+	if info, err := os.Stat(path); err != nil || info.Size() == 0 {
 		t.Errorf("in use: %v", err)
 	}
 	if err := f.Close(); err != nil {
 		t.Fatal(err)
 	}
 	full.DropHistoryIfFull()
-	if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
+	if info, err := os.Stat(path); err != nil || info.Size() > 0 {
 		t.Errorf("on a full disk: %v", err)
 	}
 }

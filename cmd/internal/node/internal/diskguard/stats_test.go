@@ -19,7 +19,7 @@ func TestDropHistoryIfFull_statistics(t *testing.T) {
 		write(t, 1, d.Path, datadir.ConfigFile)
 		write(t, tt.size, d.Path, datadir.StatsFile)
 		d.DropHistoryIfFull()
-		if _, err := os.Stat(filepath.Join(d.Path, datadir.StatsFile)); (err == nil) != tt.kept {
+		if info, err := os.Stat(filepath.Join(d.Path, datadir.StatsFile)); err != nil || (info.Size() > 0) != tt.kept {
 			t.Errorf("%+v: %v", tt, err)
 		}
 	}
