@@ -237,7 +237,7 @@ func (g *ledger) add(losses []Loss) {
 
 // within reports whether another loss says it all. What has expired is missing anyway.
 func (l Loss) within(o Loss) bool {
-	return (o.Account == "" || o.Account == l.Account) && !l.From.Before(o.From) && !l.To.After(o.To) && (l.Reason == o.Reason || o.Reason == event.GapExpired || l.Reason != event.GapExpired && l.Reason != event.GapNoRoom)
+	return (o.Account == "" || o.Account == l.Account) && !l.From.Before(o.From) && !l.To.After(o.To) && (l.Reason == o.Reason || o.Reason == event.GapExpired || !l.Horizon())
 }
 
 func (b *book) add(loss Loss) {

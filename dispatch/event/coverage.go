@@ -14,7 +14,9 @@ const GapUnreachable GapReason = "UNREACHABLE"
 const GapUnmatchedExpired GapReason = "UNMATCHED_EXPIRED"
 
 // Horizon reports whether the gap is where the history ends, and not a hole in it.
-func (g Gap) Horizon() bool { return g.Reason == GapExpired || g.Reason == GapNoRoom }
+func (g Gap) Horizon() bool {
+	return g.Reason == GapExpired || g.Reason == GapNoRoom || g.Reason == GapRestored
+}
 
 // Coverage says whether an answer from the history may lack something, and why.
 type Coverage struct {
@@ -82,6 +84,8 @@ func (g Gap) why() string {
 		return "events without deliveries from before " + to + " are no longer kept"
 	case GapNoRoom:
 		return "history before " + to + " was removed to free up space"
+	case GapRestored:
+		return "history before " + to + " was not restored from the backup"
 	case GapDropped:
 		return records + " could not be stored"
 	case GapDamaged:

@@ -12,6 +12,7 @@ const (
 	GapDropped   GapReason = "DROPPED"   // they were never written: the buffer or the disk was full
 	GapDamaged   GapReason = "DAMAGED"   // their file cannot be read
 	GapMigrating GapReason = "MIGRATING" // they are still being read from the file of an earlier release
+	GapRestored  GapReason = "RESTORED"  // the cluster was restored from a backup, which has no history
 	GapLost      GapReason = "LOST"      // every node that had them is gone
 )
 

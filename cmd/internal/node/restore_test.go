@@ -68,6 +68,11 @@ func TestRestore(t *testing.T) {
 	c.waitBalanced(n, "m1")
 	c.must(n, http.MethodPost, "/events/1/events", smsReport("after"))
 	h.Next(t)
+	for query, incomplete := range map[string]bool{"": false, "?from=2020-01-01T00:00:00Z": true} {
+		if body := string(c.must(n, http.MethodGet, "/events/1/events"+query, nil).body); strings.Contains(body, `"reason":"RESTORED"`) != incomplete {
+			t.Errorf("events%s: %s", query, body)
+		}
+	}
 
 	second := config.Default()
 	second.ShutdownDelay = 0

@@ -26,6 +26,8 @@ const indexGap = 1_000_000
 const (
 	ConfigFile = "config.db"
 	OutboxFile = "outbox.db"
+	// AttemptsFile and UnmatchedFile begin the names of the history's files.
+	AttemptsFile, UnmatchedFile = "attempts.db", "unmatched.db"
 	// OutboxFiles matches those of all event groups.
 	OutboxFiles = "outbox*.db"
 	// MasterKeyFile is where a node keeps the master keys that it has made, or was

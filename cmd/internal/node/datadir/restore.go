@@ -7,11 +7,14 @@ import (
 	"io/fs"
 	"iter"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/cluster"
+	"example.com/belfry/dispatch/attemptlog"
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/seal"
 )
@@ -69,10 +72,25 @@ func Restore(o RestoreOptions) (c Contents, err error) {
 		return Contents{}, fmt.Errorf("--data-dir: %w", err)
 	}
 	seed := cluster.SeedOptions{NodeID: o.NodeID, DataDir: o.DataDir, PeerAddress: o.PeerAddress, Logger: o.Logger}
-	if err := o.fill(seed, c, several); err != nil {
+	if err := errors.Join(o.fill(seed, c, several), o.noteNoHistory()); err != nil {
 		return Contents{}, fmt.Errorf("%w; empty %s before the next try", err, o.DataDir)
 	}
 	return c, nil
+}
+
+// noteNoHistory has answers about the time before the restore say that they are incomplete.
+func (o *RestoreOptions) noteNoHistory() error {
+	for _, file := range []string{AttemptsFile, UnmatchedFile} {
+		l, err := attemptlog.Open(attemptlog.Options{Path: filepath.Join(o.DataDir, file)})
+		if err != nil {
+			return err
+		}
+		l.AddLosses(attemptlog.Loss{Gap: event.Gap{Reason: event.GapRestored, To: time.Now().UTC()}})
+		if err := l.Close(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // dataKeys are those of all accounts of a view.
