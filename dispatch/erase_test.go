@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"context"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -61,7 +62,7 @@ func TestDispatcher_erasedMemberOfBatch(t *testing.T) {
 			w.t.Fatal(err)
 		}
 		states, err := w.d.Destinations(w.t.Context(), "acme", []string{"p"})
-		if err != nil || len(states) != 1 || states[0].Incident.StatusCode != 503 || states[0].Incident.Response != "" {
+		if err != nil || len(states) != 1 || states[0].Incident.StatusCode != http.StatusServiceUnavailable || states[0].Incident.Response != "" {
 			w.t.Errorf("the incident: %+v, %v", states, err)
 		}
 		pass(time.Hour)

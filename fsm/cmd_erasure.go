@@ -41,7 +41,7 @@ const (
 func erasuresOf(account string) []byte { return prefix("erasure.seq", account) }
 
 func orderKey(order time.Time) []byte {
-	return binary.BigEndian.AppendUint64(slices.Clip(unfinishedJobs), uint64(order.UnixMilli())) //nolint:gosec // after 1970
+	return binary.BigEndian.AppendUint64(slices.Clip(unfinishedJobs), uint64(order.UnixMilli()))
 }
 
 // The commands of erasures. They need feature level three.
@@ -131,7 +131,7 @@ func startErasure(t *txn, x model.Erasure) model.Erasure {
 	ms := max(t.at().UnixMilli(), orderAt(t.tx, kErasureOrder).UnixMilli()+1, 1)
 	x.CreatedBy, x.Order = t.head.By.Name, time.UnixMilli(ms).UTC()
 	insert(t, erasures, &x)
-	t.put(bCluster, kErasureOrder, be64(uint64(ms))) //nolint:gosec // positive
+	t.put(bCluster, kErasureOrder, be64(uint64(ms)))
 	t.put(bCluster, orderKey(x.Order), erasures.key(&x))
 	t.bump(countUnfinished, prefix(x.Account), 1)
 	t.bump(countUnfinished, nil, 1)
@@ -271,7 +271,7 @@ func advanceErasure(t *txn, x model.Erasure) {
 	if !x.Erased {
 		x.Erased, x.Search = true, nil
 		update(t, erasures, &x, x.Meta)
-		t.put(bCluster, kErasedOrder, be64(uint64(x.Order.UnixMilli()))) //nolint:gosec // after 1970
+		t.put(bCluster, kErasedOrder, be64(uint64(x.Order.UnixMilli())))
 		return
 	}
 	x.FinishedAt = t.at()

@@ -18,8 +18,12 @@ type period struct {
 }
 
 var periods = []period{
-	{option{"5m", "5 minutes"}, 5 * time.Minute}, {option{"15m", "15 minutes"}, 15 * time.Minute}, {option{"1h", "1 hour"}, time.Hour},
-	{option{"24h", "24 hours"}, day}, {option{"7d", "7 days"}, 7 * day}, {option{"30d", "30 days"}, 30 * day},
+	{option{"5m", "5 minutes"}, 5 * time.Minute},
+	{option{"15m", "15 minutes"}, 15 * time.Minute},
+	{option{"1h", "1 hour"}, time.Hour},
+	{option{"24h", "24 hours"}, day},
+	{option{"7d", "7 days"}, 7 * day},
+	{option{"30d", "30 days"}, 30 * day},
 }
 
 // period is what the address chose, or else the one with that value.

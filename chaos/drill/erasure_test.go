@@ -30,8 +30,8 @@ const erasedNumber, otherNumbers = "385911234567", "3859112345"
 // decompressed follows the name of a file in which something was found only that way.
 const decompressed = " (decompressed)"
 
-// holders returns the files of a node that have a text, as it is or in a zstd frame.
-func holders(t *testing.T, n *Node, text string) (paths []string) {
+// holders returns the files of a node that have the number, as it is or in a zstd frame.
+func holders(t *testing.T, n *Node) (paths []string) {
 	t.Helper()
 	z, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1))
 	if err != nil {
@@ -45,7 +45,7 @@ func holders(t *testing.T, n *Node, text string) (paths []string) {
 				return false
 			}
 			if z.Reset(bytes.NewReader(b[i:])) == nil {
-				if plain, _ := io.ReadAll(z); bytes.Contains(plain, []byte(text)) { // the error is what follows the frame
+				if plain, _ := io.ReadAll(z); bytes.Contains(plain, []byte(erasedNumber)) { // the error is what follows the frame
 					return true
 				}
 			}
@@ -62,7 +62,7 @@ func holders(t *testing.T, n *Node, text string) (paths []string) {
 			return nil
 		case inFrames(b):
 			paths = append(paths, name+decompressed)
-		case bytes.Contains(b, []byte(text)):
+		case bytes.Contains(b, []byte(erasedNumber)):
 			paths = append(paths, name)
 		}
 		return err
@@ -81,6 +81,7 @@ type messages struct {
 }
 
 func newMessages(t *testing.T, s *Site) *messages {
+	t.Helper()
 	return &messages{t: t, s: s, about: map[string]client.Event{}, other: map[string]client.Event{}}
 }
 
@@ -177,7 +178,7 @@ func erasure(t *testing.T, kind, logPath string) {
 	m.post(c, "unmatched", 50)
 	for _, n := range ns {
 		s.Wait("the search finds the number in the outbox, log and history of "+n.Name, func() bool {
-			found := strings.Join(holders(t, n, erasedNumber), "\n")
+			found := strings.Join(holders(t, n), "\n")
 			return strings.Contains(found, "outbox.db") && strings.Contains(found, logPath) && strings.Contains(found, decompressed)
 		})
 	}
@@ -188,7 +189,7 @@ func erasure(t *testing.T, kind, logPath string) {
 		now := state()
 		return slices.Equal(now.WaitingFor, []string{away.Name}) && slices.Equal(now.UnreachableNodes, now.WaitingFor)
 	})
-	t.Logf("two nodes have erased after %s; the third has it in %q", time.Since(began), holders(t, away, erasedNumber))
+	t.Logf("two nodes have erased after %s; the third has it in %q", time.Since(began), holders(t, away))
 	began = time.Now()
 	away.Start()
 	var job client.Erasure
@@ -197,7 +198,7 @@ func erasure(t *testing.T, kind, logPath string) {
 	nowhere := func() {
 		t.Helper()
 		for _, n := range ns {
-			if found := holders(t, n, erasedNumber); found != nil || strings.Contains(n.Log(), erasedNumber) {
+			if found := holders(t, n); found != nil || strings.Contains(n.Log(), erasedNumber) {
 				t.Fatalf("%s still has the number, in %q or its log", n.Name, found)
 			}
 		}

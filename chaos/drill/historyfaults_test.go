@@ -144,7 +144,7 @@ func historyFaults(t *testing.T, old string, fault func(*frail), full bool) {
 	state := m.erase(c)
 	f.interrupt("the erasure", fault, 200*time.Millisecond, f.IsReady, func() bool { return state().State == client.ErasureDone })
 	f.losePower() // DONE must be on disk
-	if found := holders(t, f.Node, erasedNumber); found != nil {
+	if found := holders(t, f.Node); found != nil {
 		t.Errorf("the number is still in %q", found)
 	}
 	down.Answer(0)

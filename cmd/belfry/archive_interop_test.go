@@ -180,7 +180,9 @@ func (s *s3Server) start() {
 	if s.client, err = minio.New(s.address, &minio.Options{Creds: credentials.NewStaticV4(s3User, s3Secret, ""), Region: "eu-west-1"}); err != nil {
 		s.t.Fatal(err)
 	}
-	eventually(s.t, "MinIO", func(context.Context) bool { return s.client.MakeBucket(s.t.Context(), "history", minio.MakeBucketOptions{}) == nil })
+	eventually(s.t, "MinIO", func(context.Context) bool {
+		return s.client.MakeBucket(s.t.Context(), "history", minio.MakeBucketOptions{}) == nil
+	})
 }
 
 // download copies the prefix to the folder "archive" and returns the files. DuckDB would

@@ -47,9 +47,15 @@ func realistic(i int) (*event.Event, Entry) {
 			Attempt: 1, At: sent, DurationMs: rng.Int64N(300), StatusCode: 200, Outcome: "delivered", Response: `{"ok":true}`, NodeID: "n1", WebhookID: id,
 			Timing: &event.Timing{FirstByteMs: float64(rng.IntN(3e5)) / 1000, Reused: true},
 			RequestHeaders: []event.HeaderField{
-				{Name: "Belfry-Attempt", Value: "1"}, {Name: "Belfry-Channel", Value: "SMS"}, {Name: "Belfry-Event", Value: "DELIVERY"}, {Name: "Belfry-Event-Id", Value: e.ID},
-				{Name: "Content-Type", Value: "application/json"}, {Name: "User-Agent", Value: "belfry/0.3.0"}, {Name: "Webhook-Id", Value: id},
-				{Name: "Webhook-Signature", Value: "v1," + base64.StdEncoding.EncodeToString(noise(i, 32))}, {Name: "Webhook-Timestamp", Value: strconv.FormatInt(sent.Unix(), 10)},
+				{Name: "Belfry-Attempt", Value: "1"},
+				{Name: "Belfry-Channel", Value: "SMS"},
+				{Name: "Belfry-Event", Value: "DELIVERY"},
+				{Name: "Belfry-Event-Id", Value: e.ID},
+				{Name: "Content-Type", Value: "application/json"},
+				{Name: "User-Agent", Value: "belfry/0.3.0"},
+				{Name: "Webhook-Id", Value: id},
+				{Name: "Webhook-Signature", Value: "v1," + base64.StdEncoding.EncodeToString(noise(i, 32))},
+				{Name: "Webhook-Timestamp", Value: strconv.FormatInt(sent.Unix(), 10)},
 			},
 			ResponseHeaders: []event.HeaderField{
 				{Name: "Content-Length", Value: "11"}, {Name: "Content-Type", Value: "application/json"}, {Name: "Date", Value: sent.Format(http.TimeFormat)}, {Name: "Server", Value: "nginx"},

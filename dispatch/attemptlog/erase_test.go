@@ -3,6 +3,7 @@ package attemptlog
 import (
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -25,7 +26,7 @@ func erasure(tb testing.TB, eventID, search string) []*event.Erasure {
 func wantErased(t *testing.T, l *Log, id string, want bool) event.Record {
 	t.Helper()
 	rec, ok := lookup(t, l, "acme", id)
-	if !ok || rec.Erased != want || (rec.Payload == nil) != want || len(rec.Deliveries) == 0 || rec.Deliveries[0].Attempts[0].StatusCode != 503 {
+	if !ok || rec.Erased != want || (rec.Payload == nil) != want || len(rec.Deliveries) == 0 || rec.Deliveries[0].Attempts[0].StatusCode != http.StatusServiceUnavailable {
 		t.Errorf("%s: found %v, %+v; want erased: %v", id, ok, rec, want)
 	}
 	return rec

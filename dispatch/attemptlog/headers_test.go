@@ -16,7 +16,7 @@ import (
 // backAndForth keeps headers of an attempt of the event e1 and reads them.
 func backAndForth(t *testing.T, status event.Status, a event.Attempt) event.Attempt {
 	t.Helper()
-	b := headersOf("e1", &Entry{Status: status, Attempt: &a})
+	b := headersOf(&Entry{Status: status, Attempt: &a})
 	out := a
 	out.RequestHeaders, out.ResponseHeaders, out.HeadersCut = nil, nil, false
 	if b == nil {
@@ -98,7 +98,7 @@ func TestHeaders_golden(t *testing.T) {
 	for i := range commonValues {
 		want += hex.EncodeToString([]byte{20, byte(16 + i)})
 	}
-	if got := hex.EncodeToString(headersOf("e1", &e)); got != want {
+	if got := hex.EncodeToString(headersOf(&e)); got != want {
 		t.Errorf("got\n%s, want\n%s", got, want)
 	}
 	if first, last := commonNames[0]+" "+commonNames[50], commonValues[0]+" "+commonValues[30]; first != "Content-Type Access-Control-Allow-Origin" || last != "*** 1; mode=block" {
@@ -149,7 +149,7 @@ func TestHeaders_bounded(t *testing.T) {
 // What can be read is read again after it was written as the package writes it.
 func FuzzHeaders(f *testing.F) {
 	e := sampleEntry(1)
-	f.Add(headersOf("e1", &e))
+	f.Add(headersOf(&e))
 	f.Add([]byte("\x00\x030\x03\x03000\x030000\x03\x03000\x030000\x03\x03000\x03000\x00")) // fewer bytes in hex than are written so
 	f.Fuzz(func(t *testing.T, b []byte) {
 		a := event.Attempt{At: epoch}
@@ -181,8 +181,8 @@ func BenchmarkHeadersOf(b *testing.B) {
 	e := sampleEntry(1)
 	e.Attempt.RequestHeaders = append(e.Attempt.RequestHeaders, event.HeaderField{Name: "Webhook-Signature", Value: "v1,K5oZfzN95Z9UVu1EsfQmfVNQhnkZ2pj9o9NDN/H/pI4="})
 	for b.Loop() {
-		headersOf("e1", &e)
+		headersOf(&e)
 	}
 }
 
-func headersOf(eventID string, e *Entry) []byte { return appendHeaders(nil, eventID, e) }
+func headersOf(e *Entry) []byte { return appendHeaders(nil, "e1", e) }

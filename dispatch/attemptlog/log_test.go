@@ -29,18 +29,18 @@ type clock struct{ now time.Time }
 
 func (c *clock) Now() time.Time { return c.now }
 
-func open(t testing.TB, o Options) *Log {
-	t.Helper()
+func open(tb testing.TB, o Options) *Log {
+	tb.Helper()
 	if o.Path == "" {
-		o.Path = filepath.Join(t.TempDir(), "attempts.db")
+		o.Path = filepath.Join(tb.TempDir(), "attempts.db")
 	}
 	l, err := Open(o)
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
-	t.Cleanup(func() {
+	tb.Cleanup(func() {
 		if err := l.Close(); err != nil {
-			t.Error(err)
+			tb.Error(err)
 		}
 	})
 	return l
@@ -284,10 +284,10 @@ func TestLog_LookupAt(t *testing.T) {
 	l := open(t, Options{})
 	note(l, "acme", "twice", 1, report(1))
 	note(l, "acme", "twice", 2, report(2))
-	for second, want := range map[time.Duration]string{1: "m-1", 2: "m-2"} {
-		rec, _, err := l.LookupAt("acme", "twice", epoch.Add(second*time.Second))
+	for after, want := range map[time.Duration]string{time.Second: "m-1", 2 * time.Second: "m-2"} {
+		rec, _, err := l.LookupAt("acme", "twice", epoch.Add(after))
 		if err != nil || len(rec.Deliveries) != 1 || !bytes.Contains(rec.Payload, []byte(want)) {
-			t.Errorf("at second %d: %+v, %v", second, rec, err)
+			t.Errorf("after %s: %+v, %v", after, rec, err)
 		}
 	}
 }

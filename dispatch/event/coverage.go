@@ -19,7 +19,7 @@ func (g Gap) Horizon() bool {
 }
 
 // Coverage says whether an answer from the history may lack something, and why.
-type Coverage struct {
+type Coverage struct { //nolint:recvcheck // templates call its other methods on values
 	// Incomplete: there are Gaps.
 	Incomplete bool `json:"incomplete,omitempty"`
 	// Gaps are those that concern the answer, one for each reason.

@@ -44,7 +44,7 @@ type Delivery struct {
 
 // SelectedBy reports whether the status of a replay's filter selects the delivery. One whose
 // outcome is unknown was most likely delivered.
-func (d *Delivery) SelectedBy(s Status) bool {
+func (d Delivery) SelectedBy(s Status) bool {
 	return s.Includes(d.Status) || d.OutcomeUnknown && s.Includes(StatusDelivered)
 }
 
@@ -64,7 +64,7 @@ type HeaderField struct {
 }
 
 // Attempt is the view of one attempt of a delivery.
-type Attempt struct {
+type Attempt struct { //nolint:recvcheck // Confirmed was released with a value receiver
 	Attempt    int       `json:"attempt"` // from 1; a replay goes on counting
 	At         time.Time `json:"at"`
 	DurationMs int64     `json:"durationMs"`

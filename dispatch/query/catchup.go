@@ -198,7 +198,7 @@ func (c *catchUp) has(o *Options, rec *event.Record, d *event.Delivery) (bool, e
 func catchUpID(e *event.Event, p *model.Profile, n int) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %d %d", e.Account, e.ID, e.ReceivedAt.UnixNano(), p.ID, p.CreatedIndex, n))
 	var id uuid.UUID
-	binary.BigEndian.PutUint64(id[:], uint64(e.ReceivedAt.UnixMilli())<<16) //nolint:gosec // after 1970
+	binary.BigEndian.PutUint64(id[:], uint64(e.ReceivedAt.UnixMilli())<<16)
 	copy(id[6:], sum[:])
 	id[6], id[8] = id[6]&0x0f|catchUpVersion<<4, id[8]&0x3f|0x80
 	return id.String()

@@ -76,7 +76,7 @@ func (q *inquiry) locate(ctx context.Context, account, deliveryID string) (event
 
 func timeInID(deliveryID string) (time.Time, bool) {
 	id, err := uuid.Parse(deliveryID)
-	made := time.UnixMilli(int64(binary.BigEndian.Uint64(id[:]) >> 16))                                    //nolint:gosec // 48 bits
+	made := time.UnixMilli(int64(binary.BigEndian.Uint64(id[:]) >> 16))
 	return made, err == nil && (id.Version() == 7 || id.Version() == catchUpVersion) && made.Year() < 9999 // later ones have no JSON
 }
 

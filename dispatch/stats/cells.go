@@ -78,7 +78,7 @@ func (s *sum) append(b []byte) []byte {
 		case i == next:
 			b = binary.AppendUvarint(b, n<<1)
 		default:
-			b = append(binary.AppendUvarint(b, n<<1|1), byte(i-next)) //nolint:gosec // below places
+			b = append(binary.AppendUvarint(b, n<<1|1), byte(i-next))
 		}
 		next = i + 1
 	}
@@ -134,7 +134,7 @@ func (cs cells) next() (c cell, size int) {
 		}
 		head[i], size = n, size+read
 	}
-	if head[3] > uint64(len(cs)-size) { //nolint:gosec // not negative
+	if head[3] > uint64(len(cs)-size) {
 		return c, 0
 	}
 	end := size + int(head[3])                                       //nolint:gosec // checked above

@@ -93,7 +93,7 @@ func (f *File) Loaded() <-chan struct{} { return f.loaded }
 func (f *File) Run(ctx context.Context) error {
 	if err := f.load(ctx); ctx.Err() != nil && err != nil {
 		close(f.loaded)
-		return nil // a rewrite would lose what was not read
+		return nil //nolint:nilerr // the node stops, and a rewrite would lose what was not read
 	} else if err != nil {
 		f.failed.Inc()
 		f.log.Warn("some statistics could not be read; other nodes supply what they have", "path", f.path, "error", err)

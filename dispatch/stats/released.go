@@ -110,7 +110,7 @@ func (p *pair) slot(c cell) Changed {
 	out := Changed{Account: p.of.name, Profile: p.profile, Minute: c.period, Version: c.version}
 	for place, n := range s {
 		if n > 0 {
-			out.Figures = append(out.Figures, uint32(place), uint32(min(n, math.MaxUint32))) //nolint:gosec // below places
+			out.Figures = append(out.Figures, uint32(place), uint32(min(n, math.MaxUint32)))
 		}
 	}
 	return out

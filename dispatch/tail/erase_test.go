@@ -1,6 +1,7 @@
 package tail
 
 import (
+	"net/http"
 	"testing"
 
 	"example.com/belfry/dispatch/event"
@@ -22,7 +23,7 @@ func TestRing_Erase(t *testing.T) {
 		if err != nil || len(got) != 1 {
 			t.Fatal(got, err)
 		}
-		if erased := x.account == "acme"; (got[0].User == "") != erased || (got[0].Attempt.Response == "") != erased || got[0].Attempt.StatusCode != 400 {
+		if erased := x.account == "acme"; (got[0].User == "") != erased || (got[0].Attempt.Response == "") != erased || got[0].Attempt.StatusCode != http.StatusBadRequest {
 			t.Errorf("%s: %+v", x.account, got[0])
 		}
 	}

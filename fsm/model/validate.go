@@ -300,8 +300,8 @@ func BelongsTo(f SecretField, t CredentialsType) bool {
 		return t == CredentialsHMAC
 	case FieldClientSecret, FieldRefreshToken:
 		return t == CredentialsOAuth
-	case FieldPrivateKey, FieldSigningSecret:
-		return false // a certificate's, a profile's
+	case FieldPrivateKey, FieldSigningSecret, FieldSearch:
+		return false // a certificate's, a profile's, an erasure's
 	}
 	return false
 }

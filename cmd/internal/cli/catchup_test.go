@@ -47,7 +47,7 @@ func TestCatchUp(t *testing.T) {
 		}))
 		var out lockedBuffer
 		code := Run(t.Context(), Options{
-			Environ: []string{"BELFRY_API_KEY=the-key", "BELFRY_URL=" + srv.URL},
+			Environ:  []string{"BELFRY_API_KEY=the-key", "BELFRY_URL=" + srv.URL},
 			Terminal: c.typed != "", Stdin: strings.NewReader(c.typed), Stdout: &out, Stderr: &out,
 		}, strings.Fields(c.args))
 		srv.Close()

@@ -18,13 +18,14 @@ type lack struct {
 	Unreachable []string `json:"unreachableNodes"`
 }
 
-// add takes in that of another page.
-func (l *lack) add(page lack) {
+// and returns it together with that of another page.
+func (l lack) and(page lack) lack {
 	c := page.Given(page.Unreachable)
 	l.Add(c.Gaps...)
 	if l.HistoryFrom = c.HistoryFrom; c.Away() {
 		l.Unreachable = slices.Compact(slices.Sorted(slices.Values(slices.Concat(l.Unreachable, page.Unreachable))))
 	}
+	return l
 }
 
 // err wraps errIncomplete; nil: nothing is missing.

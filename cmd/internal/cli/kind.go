@@ -146,7 +146,8 @@ func kinds() []*kind {
 			path: "/accounts/1/accounts", id: "accountId",
 			columns: []column{{"ACCOUNT", "accountId"}, {"NAME", "name"}, {"DISABLED", "disabled"}, {"CREATED", "createdAt"}},
 			members: []option{
-				{flag: "name", at: "name", help: "display name"}, disabled,
+				{flag: "name", at: "name", help: "display name"},
+				disabled,
 				{flag: "payload-retention", at: "payloadRetentionSeconds", form: formRetention, help: "`DURATION` for which the history keeps payloads, such as 24h; until-delivered; or default, for as long as their events"},
 			},
 			example: "account acme --name \"Acme Ltd\"",

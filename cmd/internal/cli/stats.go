@@ -87,7 +87,7 @@ func statsWindow(text string) (time.Duration, error) {
 	if days, ok := strings.CutSuffix(text, "d"); ok {
 		var n uint64
 		n, err = strconv.ParseUint(days, 10, 8)
-		d = time.Duration(n) * 24 * time.Hour //nolint:gosec // at most 255
+		d = time.Duration(n) * 24 * time.Hour
 	}
 	if err != nil || d < time.Minute || d > event.MaxStatsWindow {
 		return 0, usage("--window must be a duration between 1m and 30d, such as 1h, 24h or 7d, got %q", text)

@@ -11,28 +11,28 @@ import (
 const maxFiles, maxMethods = 40, 60
 
 var largePackages = map[string]int{
-	"api":              88,
-	"api/console":      95,
-	"cluster":          56,
-	"cmd/internal/cli": 60,
-	"dispatch":         44,
-	"dispatch/outbox":  65,
-	"fsm":              58,
-	"fsm/model":        52,
+	"api":              90,
+	"api/console":      99,
+	"cluster":          57,
+	"cmd/internal/cli": 64,
+	"dispatch":         45,
+	"dispatch/outbox":  67,
+	"fsm":              61,
+	"fsm/model":        53,
 }
 
 var largeTypes = map[string]int{
 	"api.request":            68,
-	"api/client.Client":      140,
-	"api/console.visit":      170,
+	"api/client.Client":      147,
+	"api/console.visit":      171,
 	"chaos/check.History":    63,
-	"cluster.Group":          78,
+	"cluster.Group":          79,
 	"cluster.Node":           99,
 	"dispatch.scheduler":     73,
 	"dispatch/outbox.Store":  86,
-	"dispatch/outbox.state":  134,
-	"dispatch/query.Service": 82,
-	"fsm.Store":              66,
+	"dispatch/outbox.state":  133,
+	"dispatch/query.Service": 80,
+	"fsm.Store":              68,
 	"fsm.txn":                68,
 	"fsm.Writer":             84,
 }

@@ -27,7 +27,8 @@ const (
 	ConfigFile = "config.db"
 	OutboxFile = "outbox.db"
 	// AttemptsFile and UnmatchedFile begin the names of the history's files.
-	AttemptsFile, UnmatchedFile = "attempts.db", "unmatched.db"
+	AttemptsFile  = "attempts.db"
+	UnmatchedFile = "unmatched.db"
 	// OutboxFiles matches those of all event groups.
 	OutboxFiles = "outbox*.db"
 	// MasterKeyFile is where a node keeps the master keys that it has made, or was

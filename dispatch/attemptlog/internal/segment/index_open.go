@@ -113,12 +113,12 @@ func (x *openIndex) frame(s Summary) []byte {
 	b := beginFrame(make([]byte, 0, x.indexBytes()+int64(len(x.weights)*useSize+frameHead+trailerSize)), kindIndex)
 	events, order := make([]uint64, len(x.keys)), make([]int, len(x.keys))
 	for place, k := range x.keys {
-		events[place], order[place] = uint64(k.Event)<<16|uint64(place), place //nolint:gosec // at most MaxRecords
+		events[place], order[place] = uint64(k.Event)<<16|uint64(place), place
 	}
 	for _, pairs := range [][]uint64{events, slices.Clone(x.hashes)} {
 		slices.Sort(pairs)
 		for _, p := range pairs {
-			b = put16(put32(b, int(p>>16)), int(p&math.MaxUint16)) //nolint:gosec // 48 bits
+			b = put16(put32(b, int(p>>16)), int(p&math.MaxUint16))
 		}
 	}
 	slices.SortFunc(order, func(i, j int) int {

@@ -21,7 +21,8 @@ import (
 )
 
 func TestArchive_when(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(w *world) {
+		t := w.t
 		n := w.add("n1", 0).start()
 		w.pass(time.Second)
 		n.deliver("a")
@@ -51,7 +52,8 @@ func TestArchive_when(t *testing.T) {
 }
 
 func TestArchive_days(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(w *world) {
+		t := w.t
 		n := w.add("n1", 0)
 		w.pass(24*time.Hour - time.Millisecond)
 		n.deliver("a")
@@ -69,9 +71,11 @@ func TestArchive_days(t *testing.T) {
 
 // INV archive-mark-after-file.
 func TestArchive_sinkFails(t *testing.T) {
+	t.Parallel()
 	for name, fault := range map[string]func(context.Context) error{"down": down, "hanging": hanging} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *world) {
+			inWorld(t, func(w *world) {
+				t := w.t
 				n := w.add("n1", 0)
 				n.deliver("a")
 				w.bucket.set(fault)
@@ -107,7 +111,8 @@ func TestArchive_sinkFails(t *testing.T) {
 }
 
 func TestArchive_crash(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(w *world) {
+		t := w.t
 		n := w.add("n1", 0)
 		n.deliver("a")
 		n.start().deliver("b")
@@ -147,6 +152,7 @@ func trio(w *world) (n1, n2, n3 *node) {
 
 // INV archive-somebody-takes-over, and as a rule only one does.
 func TestArchive_takeOver(t *testing.T) {
+	t.Parallel()
 	for name, story := range map[string]func(w *world, n1, n2, n3 *node){
 		"nothing happens": func(*world, *node, *node, *node) {},
 		"stopped and removed": func(w *world, _, _, n3 *node) {
@@ -207,7 +213,8 @@ func TestArchive_takeOver(t *testing.T) {
 }
 
 func TestArchive_attempts(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(w *world) {
+		t := w.t
 		n1, n2 := w.add("n1", 0), w.add("n2", 0).start()
 		step := func(n *node, id string, number int, status event.Status) {
 			n.record(id, number, status)
@@ -264,13 +271,15 @@ func fill(n *node, count, size int) {
 
 // INV archive-loss-reported.
 func TestArchive_losses(t *testing.T) {
+	t.Parallel()
 	const each, rounds = 20, 20
 	for name, tt := range map[string]struct {
 		fault func(context.Context) error
 		pause time.Duration
 	}{"sink works": {nil, lookInterval}, "sink is down": {down, lookInterval}, "sink hangs": {hanging, lookInterval}, "between two looks": {nil, time.Millisecond}} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *world) {
+			inWorld(t, func(w *world) {
+				t := w.t
 				n := w.add("n1", 1<<20).start()
 				w.bucket.set(tt.fault)
 				w.pass(time.Second)
@@ -295,7 +304,8 @@ func TestArchive_losses(t *testing.T) {
 }
 
 func TestArchive_lossWhileStopped(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(w *world) {
+		t := w.t
 		n := w.add("n1", 0)
 		n.deliver("a", "b")
 		w.bucket.set(down)
@@ -310,7 +320,8 @@ func TestArchive_lossWhileStopped(t *testing.T) {
 }
 
 func TestArchive_fileSizes(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(w *world) {
+		t := w.t
 		const size = 512 << 10
 		n := w.add("n1", 0)
 		n.payloads = true
@@ -337,7 +348,8 @@ func TestArchive_fileSizes(t *testing.T) {
 }
 
 func TestArchive_erased(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inWorld(t, func(w *world) {
+		t := w.t
 		n := w.add("n1", 0)
 		n.payloads, n.notReady = true, errors.New("catching up")
 		n.deliver("erased", "whole")
@@ -403,9 +415,11 @@ func TestLineOf(t *testing.T) {
 
 // A damaged segment is archived whole once its copy has mended it, and else without what is lost.
 func TestArchive_damage(t *testing.T) {
+	t.Parallel()
 	for name, mended := range map[string]bool{"mended": true, "no copy": false} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *world) {
+			inWorld(t, func(w *world) {
+				t := w.t
 				n, holder := w.add("n1", 0), w.add("n2", 0)
 				w.remove(holder)
 				n.deliver("a")

@@ -210,8 +210,10 @@ type replicas struct{ n *node }
 
 func (replicas) Covered(context.Context, *event.Erasure, func(event.Ref)) error { return nil }
 func (replicas) LogTime() time.Time                                             { return time.Now().Add(time.Second) }
-func (r replicas) CleanEvents(context.Context) error                            { return r.n.step("events") }
-func (r replicas) CleanConfig(context.Context) error                            { return r.n.step("config") }
+
+func (r replicas) CleanEvents(context.Context) error { return r.n.step("events") }
+
+func (r replicas) CleanConfig(context.Context) error { return r.n.step("config") }
 
 func (r replicas) Erase(context.Context, []*event.Erasure, func(int, event.Ref)) error {
 	return r.n.step("outbox")

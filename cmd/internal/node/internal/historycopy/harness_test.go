@@ -198,7 +198,7 @@ type node struct {
 }
 
 // simulate runs a test with the nodes n1, n2 … in touch with each other.
-func simulate(t *testing.T, size int, test func(t *testing.T, s *site)) {
+func simulate(t *testing.T, size int, test func(s *site)) {
 	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -207,7 +207,7 @@ func simulate(t *testing.T, size int, test func(t *testing.T, s *site)) {
 			s.add("n" + strconv.Itoa(i+1))
 		}
 		pass(2 * time.Second)
-		test(t, s)
+		test(s)
 	})
 }
 
@@ -277,11 +277,11 @@ func (s *site) kill(id string) {
 	n.stop()
 }
 
-func (s *site) restart(id string) *node {
+func (s *site) restart(id string) {
 	n := s.node(id)
 	n.stop()
 	n.log.seal(true)
-	return s.start(id, n.log, n.ledger)
+	s.start(id, n.log, n.ledger)
 }
 
 func (s *site) remove(id string) {
@@ -342,11 +342,11 @@ func (s *site) holders(id uint64) (ids []string) {
 	return slices.Compact(ids)
 }
 
-// partner returns the other holder of a segment of origin.
-func (s *site) partner(origin string, id uint64) string {
+// partner returns the other holder of a segment of n1.
+func (s *site) partner(id uint64) string {
 	s.t.Helper()
 	s.twice(id)
-	return slices.DeleteFunc(s.holders(id), func(x string) bool { return x == origin })[0]
+	return slices.DeleteFunc(s.holders(id), func(x string) bool { return x == "n1" })[0]
 }
 
 func (s *site) twice(ids ...uint64) {

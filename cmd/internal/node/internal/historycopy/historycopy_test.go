@@ -35,7 +35,8 @@ func (s *site) nothingLost() {
 }
 
 func TestCopies_streamsEachByteOnce(t *testing.T) {
-	simulate(t, 3, func(t *testing.T, s *site) {
+	simulate(t, 3, func(s *site) {
+		t := s.t
 		log, total := s.node("n1").log, 0
 		var id uint64
 		for range 20 {
@@ -50,14 +51,15 @@ func TestCopies_streamsEachByteOnce(t *testing.T) {
 		}
 		log.seal(false)
 		pass(streamEvery)
-		if got := s.node(s.partner("n1", id)).log.Segments(); len(got) != 1 || !got[0].Sealed {
+		if got := s.node(s.partner(id)).log.Segments(); len(got) != 1 || !got[0].Sealed {
 			t.Errorf("the partner has %+v", got)
 		}
 	})
 }
 
 func TestCopies_idleIsQuiet(t *testing.T) {
-	simulate(t, 3, func(t *testing.T, s *site) {
+	simulate(t, 3, func(s *site) {
+		t := s.t
 		s.fill()
 		pass(2 * time.Second)
 		if calls, sent := s.traffic(10 * quietReport); calls > 6*10 || sent > calls*500 {
@@ -67,6 +69,7 @@ func TestCopies_idleIsQuiet(t *testing.T) {
 }
 
 func TestCopies_partnerFails(t *testing.T) {
+	t.Parallel()
 	for name, fail := range map[string]func(s *site, id string) time.Duration{
 		"dead": func(s *site, id string) time.Duration { s.kill(id); return streamEvery },
 		"hung": func(s *site, id string) time.Duration {
@@ -81,15 +84,16 @@ func TestCopies_partnerFails(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			simulate(t, 3, func(t *testing.T, s *site) {
+			simulate(t, 3, func(s *site) {
+				t := s.t
 				log := s.node("n1").log
 				id := log.record(time.Now(), 10)
 				pass(time.Second)
-				partner := s.partner("n1", id)
+				partner := s.partner(id)
 				within := fail(s, partner)
 				log.record(time.Now(), 10)
 				pass(within)
-				if got := s.partner("n1", id); got == partner || within >= Promise {
+				if got := s.partner(id); got == partner || within >= Promise {
 					t.Errorf("after %s the record is on %s", within, got)
 				}
 			})
@@ -98,7 +102,8 @@ func TestCopies_partnerFails(t *testing.T) {
 }
 
 func TestCopies_stopSendsTheRest(t *testing.T) {
-	simulate(t, 3, func(t *testing.T, s *site) {
+	simulate(t, 3, func(s *site) {
+		t := s.t
 		n := s.node("n1")
 		ids := append(n.log.old(3, 3, 100), n.log.record(time.Now(), 10))
 		n.stop()
@@ -114,6 +119,7 @@ func TestCopies_stopSendsTheRest(t *testing.T) {
 }
 
 func TestCopies_replacement(t *testing.T) {
+	t.Parallel()
 	for name, replace := range map[string]func(s *site, id string){
 		"same id": func(s *site, id string) { s.kill(id); s.add(id) },
 		"new id":  func(s *site, id string) { s.remove(id); s.add("new-" + id) },
@@ -155,7 +161,8 @@ func TestCopies_replacement(t *testing.T) {
 }
 
 func TestCopies_growthIsPacedNewestFirstAndEven(t *testing.T) {
-	simulate(t, 1, func(t *testing.T, s *site) {
+	simulate(t, 1, func(s *site) {
+		t := s.t
 		ids := s.node("n1").log.old(48, 8, 128<<10) // 3 s at the pace
 		pass(time.Second)
 		s.state("n1", api.HistoryNoCopies)
@@ -181,7 +188,8 @@ func TestCopies_growthIsPacedNewestFirstAndEven(t *testing.T) {
 }
 
 func TestCopies_crashLosesTheEndOfTheOriginal(t *testing.T) {
-	simulate(t, 3, func(t *testing.T, s *site) {
+	simulate(t, 3, func(s *site) {
+		t := s.t
 		log := s.node("n1").log
 		id := log.record(time.Now(), 10)
 		synced := *log.files[0]
@@ -193,7 +201,7 @@ func TestCopies_crashLosesTheEndOfTheOriginal(t *testing.T) {
 		log.files[0] = &synced
 		s.restart("n1")
 		pass(3 * time.Second)
-		got := s.node(s.partner("n1", id)).log.Segments()
+		got := s.node(s.partner(id)).log.Segments()
 		if !slices.ContainsFunc(got, func(x attemptlog.Segment) bool { return x.To.Equal(last) }) {
 			t.Errorf("the last record is gone: %+v", got)
 		}
@@ -202,10 +210,11 @@ func TestCopies_crashLosesTheEndOfTheOriginal(t *testing.T) {
 
 // INV historycopy-no-ping-pong.
 func TestCopies_trimmedStaysTrimmed(t *testing.T) {
-	simulate(t, 3, func(t *testing.T, s *site) {
+	simulate(t, 3, func(s *site) {
+		t := s.t
 		ids := s.node("n1").log.old(2, 3, 100)
 		pass(3 * time.Second)
-		partner := s.partner("n1", ids[0])
+		partner := s.partner(ids[0])
 		_ = s.node(partner).log.Drop(ids[0])
 		_ = s.node("n1").log.Drop(ids[1])
 		pass(time.Second)
@@ -231,7 +240,8 @@ func TestCopies_trimmedStaysTrimmed(t *testing.T) {
 
 // INV historycopy-no-ping-pong.
 func TestCopies_trimmedOnArrival(t *testing.T) {
-	simulate(t, 2, func(t *testing.T, s *site) {
+	simulate(t, 2, func(s *site) {
+		t := s.t
 		l := s.node("n2").log
 		l.with(func() { l.trims = true })
 		s.node("n1").log.old(1, 1, 10_000)
@@ -244,13 +254,14 @@ func TestCopies_trimmedOnArrival(t *testing.T) {
 
 // INV historycopy-best-two-stay.
 func TestCopies_surplusIsDropped(t *testing.T) {
-	simulate(t, 5, func(t *testing.T, s *site) {
+	simulate(t, 5, func(s *site) {
+		t := s.t
 		log := s.node("n1").log
 		var ids []uint64
 		for range 4 { // each time the partner is away when the segment ends
 			id := log.record(time.Now(), 10)
 			pass(time.Second)
-			partner := s.partner("n1", id)
+			partner := s.partner(id)
 			s.kill(partner)
 			log.seal(true)
 			log.record(time.Now(), 10)
@@ -308,11 +319,12 @@ func TestCopies_whole(t *testing.T) {
 }
 
 func TestCopies_twoReplacedAtOnce(t *testing.T) {
-	simulate(t, 3, func(t *testing.T, s *site) {
+	simulate(t, 3, func(s *site) {
+		t := s.t
 		id := s.node("n1").log.old(1, 3, 10)[0]
 		lost := s.node("n1").log.Segments()[0]
 		pass(3 * time.Second)
-		partner := s.partner("n1", id)
+		partner := s.partner(id)
 		left := third("n1", partner)
 		s.node(left).log.old(2, 1, 10)
 		pass(3 * time.Second)
@@ -335,7 +347,8 @@ func TestCopies_twoReplacedAtOnce(t *testing.T) {
 }
 
 func TestCopies_lossesOutliveTheirNode(t *testing.T) {
-	simulate(t, 3, func(t *testing.T, s *site) {
+	simulate(t, 3, func(s *site) {
+		t := s.t
 		s.node("n1").log.AddLosses(attemptlog.Loss{Account: "acme", Gap: event.Gap{Reason: event.GapDropped, To: time.Now()}})
 		for _, id := range []string{"n1", "n2", "n3"} {
 			pass(2 * time.Second)
@@ -350,7 +363,8 @@ func TestCopies_lossesOutliveTheirNode(t *testing.T) {
 }
 
 func TestCopies_removal(t *testing.T) {
-	simulate(t, 3, func(t *testing.T, s *site) {
+	simulate(t, 3, func(s *site) {
+		t := s.t
 		refuse := func(err error) {
 			for _, id := range []string{"n2", "n3"} {
 				l := s.node(id).log
@@ -392,7 +406,8 @@ func TestCopies_removal(t *testing.T) {
 }
 
 func TestCopies_waitsForLevelAndMigration(t *testing.T) {
-	simulate(t, 0, func(t *testing.T, s *site) {
+	simulate(t, 0, func(s *site) {
+		t := s.t
 		s.with(func() { s.disabled = true })
 		n1 := s.add("n1")
 		s.add("n2")
@@ -417,7 +432,8 @@ func TestCopies_waitsForLevelAndMigration(t *testing.T) {
 }
 
 func TestCopies_damagedLedger(t *testing.T) {
-	simulate(t, 3, func(t *testing.T, s *site) {
+	simulate(t, 3, func(s *site) {
+		t := s.t
 		ids := s.fill()
 		s.node("n1").stop()
 		if err := os.WriteFile(s.node("n1").ledger, []byte("{"), 0o600); err != nil {
@@ -430,7 +446,8 @@ func TestCopies_damagedLedger(t *testing.T) {
 }
 
 func TestCopies_formerLogsAreBounded(t *testing.T) {
-	simulate(t, 3, func(t *testing.T, s *site) {
+	simulate(t, 3, func(s *site) {
+		t := s.t
 		s.kill("n3")
 		s.node("n1").log.record(time.Now(), 10)
 		for i := range maxFormer + 2 {
@@ -448,11 +465,12 @@ func TestCopies_formerLogsAreBounded(t *testing.T) {
 }
 
 func TestCopies_lostOpenSegmentHasABeginning(t *testing.T) {
-	simulate(t, 3, func(t *testing.T, s *site) {
+	simulate(t, 3, func(s *site) {
+		t := s.t
 		began := time.Now()
 		id := s.node("n1").log.record(began, 10)
 		pass(2 * time.Second)
-		partner := s.partner("n1", id)
+		partner := s.partner(id)
 		s.remove("n1")
 		s.remove(partner)
 		pass(settleAfter + 3*time.Second)

@@ -115,14 +115,14 @@ func (l segments) covers(s segment) bool {
 	return slices.ContainsFunc(l.of(s.ID), func(x segment) bool { return x.covers(s) })
 }
 
-// unfinished returns the unfinished copy of s.
-func (l segments) unfinished(s segment) (segment, bool) {
+// unfinished returns the unfinished copy of s; without one, an empty segment.
+func (l segments) unfinished(s segment) segment {
 	for _, x := range l.of(s.ID) {
 		if x.continues(s) {
-			return x, true
+			return x
 		}
 	}
-	return segment{}, false
+	return segment{}
 }
 
 // best returns the fullest readable version of each segment, if keep accepts it.

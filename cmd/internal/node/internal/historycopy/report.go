@@ -79,7 +79,7 @@ func (c *copier) take(from string, r report) {
 	p.acked = r.Held
 	for i, s := range r.Open {
 		// The receipt of a chunk may have overtaken the report.
-		if known, _ := p.Segments.unfinished(s); known.Size > s.Size && r.Stamp.Boot == p.held.Boot {
+		if known := p.Segments.unfinished(s); known.Size > s.Size && r.Stamp.Boot == p.held.Boot {
 			r.Open[i] = known
 		}
 	}

@@ -121,8 +121,8 @@ func (c *copier) target(s segment) *peer {
 		return nil
 	}
 	return slices.MinFunc(able, func(a, b *peer) int {
-		ofA, _ := a.Segments.unfinished(s)
-		ofB, _ := b.Segments.unfinished(s)
+		ofA := a.Segments.unfinished(s)
+		ofB := b.Segments.unfinished(s)
 		return cmp.Or(
 			cmp.Compare(ofB.Size, ofA.Size), first(a.Live && !a.Draining, b.Live && !b.Draining),
 			cmp.Compare(len(b.Segments.of(s.ID)), len(a.Segments.of(s.ID))),
@@ -165,7 +165,7 @@ func (c *copier) ship(ctx context.Context, s segment, paced bool) bool {
 func (c *copier) send(ctx context.Context, p *peer, s segment) (int, error) {
 	c.mu.Lock()
 	id, logID := p.NodeID, p.LogID
-	before, _ := p.Segments.unfinished(s)
+	before := p.Segments.unfinished(s)
 	c.mu.Unlock()
 	chunk, err := c.source.Log.Export(s.ID, s.Version, before.Size, chunkBytes)
 	if err != nil {
@@ -187,7 +187,7 @@ func (c *copier) send(ctx context.Context, p *peer, s segment) (int, error) {
 	if p.LogID == logID { // else the receipt may be of its former log
 		p.Segments = sorted(p.Segments.where(func(x segment) bool { return x.ID != s.ID }), r.Has)
 	}
-	if after, _ := r.Has.unfinished(s); r.Refusal == "" && after.Size == before.Size && c.wants(s) {
+	if after := r.Has.unfinished(s); r.Refusal == "" && after.Size == before.Size && c.wants(s) {
 		r.Refusal, r.Later = "the copy does not grow", true
 	}
 	switch {
@@ -219,7 +219,7 @@ func (c *copier) serveChunk(_ context.Context, _ string, body []byte) ([]byte, e
 	if h.Offset == 0 {
 		has = c.versions(h.ID)
 	}
-	if begun, _ := has.unfinished(s); begun.Size == 0 && !has.covers(s) {
+	if begun := has.unfinished(s); begun.Size == 0 && !has.covers(s) {
 		err := c.source.Log.Import(attemptlog.Chunk{ID: h.ID, Version: h.Version, Offset: h.Offset, Data: data, End: h.End, Clean: h.Clean})
 		ended = err == nil && h.End
 		if err != nil && !errors.Is(err, attemptlog.ErrOffset) {

@@ -52,15 +52,16 @@ type realSite struct {
 	ids  []string
 }
 
-func simulateStores(t *testing.T, maxBytes int64, test func(t *testing.T, s *realSite)) {
+func simulateStores(t *testing.T, maxBytes int64, test func(s *realSite)) {
 	t.Helper()
-	simulate(t, 0, func(t *testing.T, s *site) {
+	simulate(t, 0, func(s *site) {
+		t := s.t
 		r := &realSite{site: s, logs: map[string]*stored{}}
 		for _, id := range []string{"n1", "n2", "n3"} {
 			r.logs[id] = s.open(id, t.TempDir(), maxBytes)
 		}
 		pass(2 * time.Second)
-		test(t, r)
+		test(r)
 	})
 }
 
@@ -103,7 +104,8 @@ func (s *realSite) check() {
 
 func TestStore_replacedInTurn(t *testing.T) {
 	const maxBytes = 2 << 20
-	simulateStores(t, maxBytes, func(t *testing.T, s *realSite) {
+	simulateStores(t, maxBytes, func(s *realSite) {
+		t := s.t
 		s.record(20)
 		pass(2 * streamEvery)
 		s.check()
@@ -120,7 +122,8 @@ func TestStore_replacedInTurn(t *testing.T) {
 }
 
 func TestStore_damageIsMended(t *testing.T) {
-	simulateStores(t, 0, func(t *testing.T, s *realSite) {
+	simulateStores(t, 0, func(s *realSite) {
+		t := s.t
 		s.record(10)
 		pass(2 * time.Hour)
 		n1 := s.logs["n1"]
@@ -149,7 +152,8 @@ func TestStore_damageIsMended(t *testing.T) {
 }
 
 func TestStore_fullLogsComeToRest(t *testing.T) {
-	simulateStores(t, 256<<10, func(t *testing.T, s *realSite) {
+	simulateStores(t, 256<<10, func(s *realSite) {
+		t := s.t
 		s.record(150)
 		pass(5 * time.Second)
 		if len(s.logs["n1"].Gaps("acme")) == 0 {
@@ -175,7 +179,8 @@ func TestStore_fullLogsComeToRest(t *testing.T) {
 // An erasure rewrites each holder's segments on its own, at different times. Meanwhile a node
 // is replaced: it must get no payload back, and every record must end on two nodes.
 func TestStore_erasureMeetsReplacement(t *testing.T) {
-	simulateStores(t, 0, func(t *testing.T, s *realSite) {
+	simulateStores(t, 0, func(s *realSite) {
+		t := s.t
 		s.record(5)
 		upto, erased := time.Now(), len(s.ids)
 		x, err := event.NewErasure("acme", upto, "", "")

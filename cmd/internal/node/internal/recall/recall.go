@@ -298,7 +298,7 @@ func (c *check) run(ctx context.Context, r *run) (recorded, lost int, err error)
 func lossOf(e *outbox.Ended) attemptlog.Loss {
 	gap := event.Gap{Reason: event.GapLost, To: e.At.UTC()}
 	if id, err := uuid.Parse(e.ID); err == nil && (id.Version() == 7 || id.Version() == 8) { // 8 is of a catch-up
-		made := time.UnixMilli(int64(binary.BigEndian.Uint64(id[:]) >> 16)).UTC() //nolint:gosec // 48 bits
+		made := time.UnixMilli(int64(binary.BigEndian.Uint64(id[:]) >> 16)).UTC()
 		if gap.From = made.Add(-idSkew); made.Add(idSkew).Before(gap.To) {
 			gap.To = made.Add(idSkew)
 		}

@@ -238,7 +238,7 @@ func TestMemory_limits(t *testing.T) {
 		end(MaxEnds, MaxEnds)
 		time.Sleep(Span)
 		end(1, MaxEnds)
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		end(1, 2)
 
 		idle := New(0)

@@ -10,6 +10,7 @@ import (
 
 	"example.com/belfry/cluster"
 	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/boltfile"
@@ -125,8 +126,10 @@ func beginAt(now time.Time, xs []*event.Erasure) time.Time {
 
 // drop removes deliveries from the outbox, and records their ends.
 func (s Scrubber) drop(ctx context.Context, g *cluster.Group, ds []outbox.Delivery) error {
-	for end := time.Now().Add(maxCrowded); s.Attempts.Crowded() && ctx.Err() == nil && time.Now().Before(end); {
-		time.Sleep(crowdedPause)
+	for end := time.Now().Add(maxCrowded); s.Attempts.Crowded() && time.Now().Before(end); {
+		if !job.Sleep(ctx, crowdedPause) {
+			return context.Cause(ctx)
+		}
 	}
 	c := &outbox.Erase{At: s.Cluster.Now()}
 	for i := range ds {
