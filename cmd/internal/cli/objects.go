@@ -175,7 +175,7 @@ func (x *objects) parts(ctx context.Context, path string, q url.Values) iter.Seq
 				yield(nil, err)
 				return
 			}
-			x.lack = x.and(page)
+			x.lack = x.lack.and(page)
 			for _, row := range rows {
 				if !yield(row, nil) {
 					return
