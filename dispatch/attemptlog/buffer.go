@@ -163,6 +163,12 @@ func (b *buffer) giveWay(account uint64, n int) bool {
 	return false
 }
 
+func (b *buffer) empty() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.pending) == 0
+}
+
 // take empties the buffer.
 func (b *buffer) take() []*item {
 	b.mu.Lock()

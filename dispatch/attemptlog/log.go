@@ -225,11 +225,19 @@ func (l *Log) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return l.write()
 		case <-tick.C:
-			if err := errors.Join(l.write(), l.makeRoom(overrun*l.opts.segmentBytes())); err != nil {
+			if err := l.keepUp(); err != nil {
 				l.log.Error("the attempt log could not be written", "error", err)
 			}
 		}
 	}
+}
+
+// keepUp writes the waiting records, and waits for room if the upkeep has fallen behind.
+func (l *Log) keepUp() error {
+	if l.buffer.empty() {
+		return l.write() // which waits for a write that is under way
+	}
+	return errors.Join(l.write(), l.makeRoom(overrun*l.opts.segmentBytes()))
 }
 
 // Flush writes the waiting records and trims the log to its limits. What could

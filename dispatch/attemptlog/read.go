@@ -31,7 +31,7 @@ func (l *Log) read(ctx context.Context, account string, f func(*reading) error) 
 		return err
 	}
 	defer l.readers.Give()
-	if err := errors.Join(l.write(), l.expire(), l.makeRoom(overrun*l.opts.segmentBytes())); err != nil {
+	if err := errors.Join(l.keepUp(), l.expire()); err != nil {
 		return err
 	}
 	for try := 1; !l.closed.Load(); try++ {

@@ -36,7 +36,8 @@ type Segment struct {
 
 	dir      *Dir
 	damaged  atomic.Bool
-	indexing sync.Mutex // one catchUp at a time; taken before mu
+	indexed  atomic.Bool // it is sealed
+	indexing sync.Mutex  // one catchUp at a time; taken before mu
 
 	mu      sync.RWMutex // guards what follows
 	path    string
@@ -88,8 +89,10 @@ func (s *Segment) view(f func(x index) error) error {
 
 // search is view once all blocks are indexed.
 func (s *Segment) search(f func(x index)) error {
-	if err := s.catchUp(); err != nil {
-		return err
+	if !s.indexed.Load() {
+		if err := s.catchUp(); err != nil {
+			return err
+		}
 	}
 	return s.view(func(x index) error { f(x); return nil })
 }
