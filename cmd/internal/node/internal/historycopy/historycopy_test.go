@@ -144,7 +144,7 @@ func TestCopies_replacement(t *testing.T) {
 		"restart": func(s *site, id string) { s.restart(id) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			simulate(t, 3, func(_ *testing.T, s *site) {
+			simulate(t, 3, func(s *site) {
 				ids := s.fill()
 				for _, id := range []string{"n1", "n2", "n3"} {
 					replace(s, id)
@@ -293,7 +293,7 @@ func TestCopies_surplusIsDropped(t *testing.T) {
 }
 
 func TestCopies_whole(t *testing.T) {
-	simulate(t, 3, func(_ *testing.T, s *site) {
+	simulate(t, 3, func(s *site) {
 		s.fill()
 		s.kill("n3")
 		pass(time.Hour)
