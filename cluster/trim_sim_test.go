@@ -53,13 +53,15 @@ func TestScrub(t *testing.T) {
 		}
 		s.propose(leader, "config", "first")
 		s.Crash(away)
-		s.propose(follower, "config", "second")
+		for i := range 200 { // more than a request has that is under way when the log is cut
+			s.propose(follower, "config", fmt.Sprint(i))
+		}
 		scrub(leader)
 		scrub(follower)
 		scrub(follower)
 		s.propose(leader, "config", "third")
 		s.Start(away)
-		s.Wait("the node that was away has all entries", func() bool { return s.ledger(away).length() == 3 })
+		s.Wait("the node that was away has all entries", func() bool { return s.ledger(away).length() == 202 })
 		if s.ledger(away).restores() == 0 || s.ledger(follower).restores() != 0 {
 			t.Errorf("snapshots: %d for the node that was away, %d for the other", s.ledger(away).restores(), s.ledger(follower).restores())
 		}

@@ -45,6 +45,7 @@ func TestBrowser_erasure(t *testing.T) {
 	u.Choose("#f-payloadRetentionSeconds", "Until delivered")
 	look("retention", "Payload retention")
 	u.Press("form.card button.primary")
+	u.See("The account acme was saved.") // the form has the next text too
 	look("account", "Until delivered")
 	u.tab.Quiet(t, u.url())
 }

@@ -198,7 +198,7 @@ func TestArchive_takeOver(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(_ *testing.T, w *world) {
+			inWorld(t, func(w *world) {
 				n1, n2, n3 := trio(w)
 				story(w, n1, n2, n3)
 				w.pass(2 * takeOver)
