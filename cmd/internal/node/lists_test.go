@@ -78,7 +78,7 @@ func newCrowdedPages(tb testing.TB, n int) *crowdedPages {
 	queries := tenant.Queries{Config: fsm.Shared{Store: store}, Service: questions}
 	srv, err := api.New(api.Options{
 		Reader: store, Writer: struct{ api.ConfigWriter }{}, Cluster: quorum{}, Events: tenant.Events{Queries: queries}, Archive: questions, Watcher: questions, Destinations: questions, TokenKey: []byte(strings.Repeat("k", 32)),
-		Finder: finder{store, queries}, EventHealth: tenant.Health{Queries: queries, Recorder: figures.Stats},
+		Erasures: noErasures{}, Finder: finder{store, queries}, EventHealth: tenant.Health{Queries: queries, Recorder: figures.Stats},
 	})
 	if err != nil {
 		tb.Fatal(err)
@@ -241,4 +241,17 @@ func BenchmarkPages(b *testing.B) {
 			}
 		})
 	}
+}
+
+// noErasures is a cluster in which nothing has been erased.
+type noErasures struct{ api.Erasures }
+
+func (noErasures) Serves(context.Context) error { return nil }
+
+func (noErasures) Progress() ([]model.ErasureProgress, error) { return nil, nil }
+
+func (noErasures) List(string, int, int) (page model.Page[model.Erasure], _ error) { return page, nil }
+
+func (noErasures) ListBefore(string, uint64, int) (part model.Part[model.Erasure], _ error) {
+	return part, nil
 }

@@ -116,6 +116,8 @@ func TestCluster_search(t *testing.T) {
 	c.must(first, http.MethodPut, "/subscriptions/1/profiles/dlr-hook", `{"enabled":true}`)
 	want("/events/1/events/off", "was probably disabled")
 
+	// No node takes a copy from one that has yet to erase the deleted account.
+	c.eventually("the erasure is done", func() bool { return says("/events/1/erasures", `"state":"DONE"`) })
 	c.eventually("the history is copied", func() bool {
 		return decode[api.ClusterHealth](t, c.must(first, http.MethodGet, "/cluster/1/health", nil)).History.State == api.HistoryCopied
 	})

@@ -74,7 +74,7 @@ func inWorld(t *testing.T, test func(w *world)) {
 	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		test(t, &world{t: t, bucket: bucket{files: map[string][]byte{}}, members: map[string]*node{}, accepted: map[string]time.Time{}})
+		test(&world{t: t, bucket: bucket{files: map[string][]byte{}}, members: map[string]*node{}, accepted: map[string]time.Time{}})
 	})
 }
 

@@ -166,7 +166,8 @@ func (c *Copies) Health() api.HistoryHealth {
 		h.UncopiedBytes += own
 		copying := own > 0 || x.self.Migrating
 		for id, p := range x.peers {
-			copying = copying || p.Uncopied > 0 || p.Migrating
+			// The second holder's report may be behind, and Whole goes by that.
+			copying = copying || p.Uncopied > 0 || p.Migrating || len(p.missingFrom(x.present([]string{id}))) > 0
 			if !p.Live || !p.reachable || p.acked.Boot != x.stamp.Boot {
 				h.WaitingFor = append(h.WaitingFor, id)
 			}
