@@ -192,7 +192,8 @@ func TestCopies_crashLosesTheEndOfTheOriginal(t *testing.T) {
 		t := s.t
 		log := s.node("n1").log
 		id := log.record(time.Now(), 10)
-		synced := *log.files[0]
+		var synced fakeFile
+		log.with(func() { synced = *log.files[0] })
 		pass(time.Second)
 		log.record(time.Now(), 10)
 		last := time.Now()
