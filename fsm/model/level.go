@@ -7,7 +7,7 @@ package model
 //
 // What each level allows is listed in docs/formats.md. A level is never taken
 // back: raise the number, and keep what it was.
-const FeatureLevel = 3
+const FeatureLevel = 4
 
 // LevelTwo is the first level that allows anything: commands that the released
 // build c3ac03b does not know. A cluster that was never raised is at 0, and the
@@ -17,3 +17,6 @@ const LevelTwo uint64 = 2
 // LevelThree allows what the released build 033c351 does not know, and what
 // would give other results or other stored bytes than it does.
 const LevelThree uint64 = 3
+
+// LevelFour is the same for the released build 59fca5ec.
+const LevelFour uint64 = 4
