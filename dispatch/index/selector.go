@@ -23,10 +23,8 @@ type selector struct {
 // selectorOf reads an item. INV index-patterns-on-own-channels: on a built-in channel a "*" is
 // a letter of an unknown name, as it has always been.
 func selectorOf(channel, item string) selector {
-	if text, ok := model.EventPrefix(item); ok {
-		if _, builtIn := model.ChannelByName(channel); !builtIn {
-			return selector{text, true}
-		}
+	if text, ok := model.EventPrefix(item); ok && model.MayBeOwn(channel) {
+		return selector{text, true}
 	}
 	return selector{text: item}
 }

@@ -113,6 +113,13 @@ func Channels() []Channel { return catalogue }
 // ChannelByName finds a built-in channel by its exact, case-sensitive name.
 func ChannelByName(name string) (Channel, bool) { return (*Catalogue)(nil).Channel(name) }
 
+// MayBeOwn reports whether a platform can have declared a channel of this name, so that its
+// subscriptions can have event patterns. INSTAGRAM was a free name up to release 0.3.
+func MayBeOwn(channel string) bool {
+	_, builtIn := ChannelByName(channel)
+	return !builtIn || channel == "INSTAGRAM"
+}
+
 // Has reports whether the channel knows the event.
 func (c Channel) Has(event string) bool {
 	_, ok := slices.BinarySearch(c.Events, event)
