@@ -74,12 +74,13 @@ func (h *accountHandler) createAccount(r *request) error {
 	var v model.Violations
 	checkNewID(&v, "accountId", in.AccountID)
 	checkName(&v, in.Name)
+	in.Routing.Validate("routing", &v)
 	if err := cmp.Or(v.Err(), model.CheckPayloadRetention(in.PayloadRetention)); err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
-	a, err := h.writer.CreateAccount(ctx, r.caller.actor, model.Account{ID: in.AccountID, Name: in.Name, Disabled: in.Disabled, PayloadRetention: in.PayloadRetention})
+	a, err := h.writer.CreateAccount(ctx, r.caller.actor, model.Account{ID: in.AccountID, Name: in.Name, Disabled: in.Disabled, PayloadRetention: in.PayloadRetention, Routing: in.Routing})
 	if err != nil {
 		return named(err, "accountId")
 	}
@@ -104,6 +105,7 @@ func (h *accountHandler) updateAccount(r *request) error {
 	}
 	var v model.Violations
 	checkName(&v, in.Name.Value)
+	in.Routing.Value.Validate("routing", &v)
 	if err := cmp.Or(v.Err(), model.CheckPayloadRetention(in.PayloadRetentionSeconds.Pointer())); err != nil {
 		return err
 	}
@@ -112,7 +114,7 @@ func (h *accountHandler) updateAccount(r *request) error {
 		return err
 	}
 	defer cancel()
-	a, err := h.writer.UpdateAccount(ctx, r.caller.actor, id, model.AccountPatch{Name: in.Name, Disabled: in.Disabled, PayloadRetention: in.PayloadRetentionSeconds})
+	a, err := h.writer.UpdateAccount(ctx, r.caller.actor, id, model.AccountPatch{Name: in.Name, Disabled: in.Disabled, PayloadRetention: in.PayloadRetentionSeconds, Routing: in.Routing})
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
@@ -37,10 +38,16 @@ func (h *configurationHandler) planned(ctx context.Context, r *request, changes 
 	return out
 }
 
-// tellRemoved says in a header that a change has removed the filter of a subscription.
+// tellRemoved says in a header that a change has removed the filter, the keywords or the group of a subscription.
 func (r *request) tellRemoved(before, after any) {
 	old, _ := before.(model.Subscription)
-	if now, stays := after.(model.Subscription); stays && old.Filter != "" && now.Filter == "" {
-		r.header().Set(headerRemoved, "filter")
+	now, stays := after.(model.Subscription)
+	tell := func(field string, was, is int) {
+		if told := r.header().Get(headerRemoved); stays && was > 0 && is == 0 && !strings.Contains(told, field) {
+			r.header().Set(headerRemoved, strings.TrimPrefix(told+", "+field, ", "))
+		}
 	}
+	tell("filter", len(old.Filter), len(now.Filter))
+	tell("keywords", len(old.Keywords), len(now.Keywords))
+	tell("subscriptionGroupId", len(old.GroupID), len(now.GroupID))
 }

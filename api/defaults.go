@@ -70,12 +70,13 @@ type defaultsIn struct {
 	Retry        model.Opt[retryIn]             `json:"retry"`
 	UserAgent    model.Opt[string]              `json:"userAgent"`
 	HeaderPrefix model.Opt[string]              `json:"headerPrefix"`
+	Routing      model.Opt[model.Routing]       `json:"routing"`
 }
 
 // checked returns the defaults as they are stored. prefix is where they stand in the body, with its dot.
 func (in defaultsIn) checked(prefix string, v *model.Violations) model.ProfileDefaults {
 	signing := in.Signing.Value
-	d := model.ProfileDefaults{Signing: model.SigningScheme{Scheme: signing.Scheme, Header: signing.Header}, UserAgent: in.UserAgent.Value, HeaderPrefix: in.HeaderPrefix.Value}
+	d := model.ProfileDefaults{Signing: model.SigningScheme{Scheme: signing.Scheme, Header: signing.Header}, UserAgent: in.UserAgent.Value, HeaderPrefix: in.HeaderPrefix.Value, Routing: in.Routing.Value}
 	if signing.Secret != "" {
 		v.Add(prefix+"signing.secret", "cannot have a default: set it on each profile")
 	}
@@ -90,7 +91,7 @@ func (in defaultsIn) checked(prefix string, v *model.Violations) model.ProfileDe
 }
 
 func defaultsWire(d model.ProfileDefaults) wire.ProfileDefaults {
-	out := wire.ProfileDefaults{Retry: retryWire(d.Retry), UserAgent: d.UserAgent, HeaderPrefix: d.HeaderPrefix}
+	out := wire.ProfileDefaults{Retry: retryWire(d.Retry), UserAgent: d.UserAgent, HeaderPrefix: d.HeaderPrefix, Routing: d.Routing}
 	if d.Signing != (model.SigningScheme{}) {
 		out.Signing = &wire.ProfileSigning{Scheme: d.Signing.Scheme, Header: d.Signing.Header}
 	}

@@ -22,6 +22,7 @@ func (s *Server) routes() []route {
 		drafts: drafts, certs: certs, level: o.FeatureLevel, missedEvents: missed,
 	}
 	sessions := &sessionHandler{
+		level:  o.FeatureLevel,
 		reader: o.Reader, writer: o.Writer, auth: s.auth, tokens: s.tokens,
 		signOuts: s.signOuts, sessionLifetime: o.Limits.SessionLifetime, bearerLifetime: o.Limits.BearerLifetime, sessionLimit: o.Limits.SessionLimit,
 	}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"time"
@@ -22,6 +23,7 @@ type sessionHandler struct {
 	sessionLifetime time.Duration
 	bearerLifetime  time.Duration
 	sessionLimit    time.Duration
+	level           featureLevel
 }
 
 func (h *sessionHandler) routes() []route {
@@ -135,11 +137,14 @@ func (h *sessionHandler) endSession(r *request) error {
 func (h *sessionHandler) showSession(r *request) error {
 	c := r.caller
 	out := wire.Caller{AccountID: c.account, KeyID: c.keyID, Username: c.username, Scopes: listOf(c.scopes), Portal: c.portal}
+	a, err := h.reader.Account(c.account)
+	if err != nil {
+		return err
+	}
+	if h.level == nil || h.level() >= model.LevelFour {
+		out.Routing = cmp.Or(a.Routing, model.RoutingAll)
+	}
 	if c.switchedFrom != "" {
-		a, err := h.reader.Account(c.account)
-		if err != nil {
-			return err
-		}
 		out.OwnAccountID, out.AccountName = c.switchedFrom, a.Name
 	}
 	if c.claims != nil {

@@ -160,7 +160,7 @@ func subscriptionWith(sub model.Subscription, authID string) subscriptionOut {
 	out := subscriptionOut{
 		SubscriptionID: sub.ID, Name: sub.Name, Profile: profileRef(sub.ProfileID, authID),
 		Events: make([]eventWire, len(sub.Events)), Criteria: make([]wire.Criterion, len(sub.Criteria)),
-		Resources: listOf(sub.Resources), Users: listOf(sub.Users), Filter: sub.Filter,
+		Resources: listOf(sub.Resources), Users: listOf(sub.Users), Filter: sub.Filter, Keywords: sub.Keywords, GroupID: sub.GroupID,
 	}
 	for i, e := range sub.Events {
 		out.Events[i] = eventWire{event: e.Event, format: e.Format}
@@ -276,6 +276,7 @@ func (dr *drafter) subscription(r *request, c model.Channel, in subscriptionMemb
 	sub := model.Subscription{
 		Account: r.caller.account, Channel: c.Name, ID: id, Name: in.Name.Value,
 		Resources: typedList(in.Resources, old.Resources, "resources", v), Users: typedList(in.Users, old.Users, "users", v),
+		Keywords: typedList(in.Keywords, old.Keywords, "keywords", v), GroupID: typed(in.GroupID, "subscriptionGroupId", v),
 	}
 	if given(in.Name) && in.Name.Value == "" {
 		v.Add("name", "must not be empty")

@@ -33,6 +33,8 @@ type (
 		Criteria  []wire.Criterion  `json:"criteria"`
 		Resources []string          `json:"resources"`
 		Users     []string          `json:"users"`
+		Keywords  []string          `json:"keywords"`
+		GroupID   string            `json:"subscriptionGroupId"`
 		Filter    string            `json:"filter"` // an addition of ours
 	}
 
@@ -128,6 +130,8 @@ type (
 		Criteria       []wire.Criterion `json:"criteria"`
 		Resources      []string         `json:"resources"`
 		Users          []string         `json:"users"`
+		Keywords       []string         `json:"keywords,omitempty"`
+		GroupID        string           `json:"subscriptionGroupId,omitempty"`
 		Filter         string           `json:"filter,omitempty"` // an addition of ours
 	}
 

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"net/netip"
 	"time"
 
@@ -36,18 +37,20 @@ type (
 	}
 
 	accountIn struct {
-		AccountID        string `json:"accountId" api:"required"`
-		Name             string `json:"name"`
-		Disabled         bool   `json:"disabled"`
-		PayloadRetention *int64 `json:"payloadRetentionSeconds"`
+		AccountID        string        `json:"accountId" api:"required"`
+		Name             string        `json:"name"`
+		Disabled         bool          `json:"disabled"`
+		PayloadRetention *int64        `json:"payloadRetentionSeconds"`
+		Routing          model.Routing `json:"routing"`
 	}
 	accountOut struct {
-		AccountID        string    `json:"accountId"`
-		Name             string    `json:"name,omitempty"`
-		Disabled         bool      `json:"disabled"`
-		PayloadRetention *int64    `json:"payloadRetentionSeconds,omitempty"`
-		CreatedAt        time.Time `json:"createdAt"`
-		UpdatedAt        time.Time `json:"updatedAt"`
+		AccountID        string        `json:"accountId"`
+		Name             string        `json:"name,omitempty"`
+		Disabled         bool          `json:"disabled"`
+		PayloadRetention *int64        `json:"payloadRetentionSeconds,omitempty"`
+		Routing          model.Routing `json:"routing"`
+		CreatedAt        time.Time     `json:"createdAt"`
+		UpdatedAt        time.Time     `json:"updatedAt"`
 	}
 
 	keyIn struct {
@@ -93,7 +96,7 @@ type (
 )
 
 func accountWire(a model.Account) accountOut {
-	return accountOut{AccountID: a.ID, Name: a.Name, Disabled: a.Disabled, PayloadRetention: a.PayloadRetention, CreatedAt: a.CreatedAt, UpdatedAt: a.UpdatedAt}
+	return accountOut{AccountID: a.ID, Name: a.Name, Disabled: a.Disabled, PayloadRetention: a.PayloadRetention, Routing: cmp.Or(a.Routing, model.RoutingAll), CreatedAt: a.CreatedAt, UpdatedAt: a.UpdatedAt}
 }
 
 func keyWire(k model.Key) wire.Key {

@@ -145,12 +145,21 @@ func checkNames(id, name string) error {
 	return nil
 }
 
+// storedRouting omits ALL, as the rows of every release do.
+func storedRouting(r model.Routing) model.Routing {
+	if r == model.RoutingAll {
+		return ""
+	}
+	return r
+}
+
 func (c CreateAccount) apply(t *txn) (any, error) {
 	a := c.Account
 	if err := checkNames(a.ID, a.Name); err != nil {
 		return nil, err
 	}
-	if err := allowsRetention(t.level(), a.PayloadRetention); err != nil {
+	a.Routing = storedRouting(cmp.Or(a.Routing, readDefaults(t.tx).Routing))
+	if err := cmp.Or(allowsRetention(t.level(), a.PayloadRetention), allowsRouting(t.level(), a.Routing)); err != nil {
 		return nil, err
 	}
 	if len(a.DataKey) == 0 {
@@ -182,7 +191,10 @@ func (c UpdateAccount) apply(t *txn) (any, error) {
 	if p := c.Patch.PayloadRetention; p.Set {
 		a.PayloadRetention = p.Pointer()
 	}
-	if err := cmp.Or(checkNames(a.ID, a.Name), allowsRetention(t.level(), a.PayloadRetention)); err != nil {
+	if p := c.Patch.Routing; p.Set {
+		a.Routing = storedRouting(p.Value)
+	}
+	if err := cmp.Or(checkNames(a.ID, a.Name), allowsRetention(t.level(), a.PayloadRetention), allowsRouting(t.level(), a.Routing)); err != nil {
 		return nil, err
 	}
 	if a.Disabled && !wasDisabled {

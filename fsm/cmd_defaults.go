@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"context"
 
 	"go.etcd.io/bbolt"
@@ -28,7 +29,7 @@ func (SetDefaults) record() (account, action, object string) {
 func (c SetDefaults) apply(t *txn) (any, error) {
 	var v model.Violations
 	model.ValidateDefaults(c.Defaults, "", &v)
-	if err := v.Err(); err != nil {
+	if err := cmp.Or(v.Err(), allowsRouting(t.level(), c.Defaults.Routing)); err != nil {
 		return nil, err
 	}
 	if err := t.seen("set of", "defaults", readDefaults(t.tx).Version()); err != nil {
@@ -54,6 +55,12 @@ func readDefaults(tx *bbolt.Tx) model.ProfileDefaults {
 	return d
 }
 
+// forProfiles returns the defaults that a new profile records.
+func forProfiles(d model.ProfileDefaults) model.ProfileDefaults {
+	d.Routing = ""
+	return d
+}
+
 // Defaults returns the platform's defaults for new profiles.
 func (s *Store) Defaults() (model.ProfileDefaults, error) { return read(s, readDefaults) }
 
@@ -65,14 +72,25 @@ func (d Defaults) Get() (model.ProfileDefaults, error) { return d.Writer.o.Store
 
 // Set replaces them. Existing profiles keep theirs.
 func (d Defaults) Set(ctx context.Context, by model.Actor, to model.ProfileDefaults) error {
+	if err := d.allows(to); err != nil {
+		return err
+	}
 	return d.Writer.propose(ctx, SetDefaults{Header: d.Writer.edit(ctx, by), Defaults: to}, nil)
+}
+
+// allows rejects defaults that some node could not apply.
+func (d Defaults) allows(to model.ProfileDefaults) error {
+	if to.Routing != "" {
+		return d.Writer.allowsFrom(model.LevelFour, "routing")
+	}
+	return d.Writer.allowsFrom(model.LevelThree, "")
 }
 
 // step is Set as one of several changes.
 func (d Defaults) step(s preparedStep, to model.ProfileDefaults) (preparedStep, error) {
 	old, err := d.Get()
 	if s, err = s.unless(SetDefaults{Defaults: to}, old, to, err); s.Command != nil {
-		err = d.Writer.allowsFrom(model.LevelThree, "")
+		err = d.allows(to)
 	}
 	return s, err
 }
@@ -86,7 +104,7 @@ func (d Defaults) foresee(steps []preparedStep) error {
 			defaults = after
 		case model.Profile:
 			if o.Before == nil {
-				after.Defaults = defaults
+				after.Defaults = forProfiles(defaults)
 				o.After = after
 			}
 		}

@@ -97,7 +97,7 @@ func (c CreateSubscription) apply(t *txn) (any, error) {
 	if err := t.account(s.Account); err != nil {
 		return nil, err
 	}
-	if err := t.checkSubscribed(s, nil); err != nil {
+	if err := cmp.Or(subscriptionWithin(t.level(), &s), t.checkSubscribed(s, nil)); err != nil {
 		return nil, err
 	}
 	if subscriptions.has(t.tx, subscriptions.key(&s)) {
@@ -144,7 +144,7 @@ func (c ReplaceSubscription) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := t.checkSubscribed(s, &old); err != nil {
+	if err := cmp.Or(subscriptionWithin(t.level(), &s), t.checkSubscribed(s, &old)); err != nil {
 		return nil, err
 	}
 	p, err := t.referredProfile(s)
@@ -203,7 +203,7 @@ func (t *txn) checkNewProfile(np NewProfile, path string) error {
 	if err := t.allowsProfile(&p, path); err != nil {
 		return err
 	}
-	p.Defaults = readDefaults(t.tx)
+	p.Defaults = forProfiles(readDefaults(t.tx))
 	var v model.Violations
 	model.ValidateProfileURL(p, path, t.maxURL(), &v)
 	if np.Security != nil {
@@ -251,7 +251,7 @@ func (t *txn) referred(p model.Profile, path string) error {
 // profile's setting.
 func (t *txn) insertProfile(np NewProfile) string {
 	p := np.Profile
-	p.Defaults = readDefaults(t.tx)
+	p.Defaults = forProfiles(readDefaults(t.tx))
 	if np.Security != nil {
 		p.SecurityID = np.Security.ID
 		t.insertSecurity(*np.Security)

@@ -94,12 +94,28 @@ func empty(v reflect.Value) bool {
 	return v.IsZero() || (v.Kind() == reflect.Slice || v.Kind() == reflect.Map) && v.Len() == 0
 }
 
-// allowsExpression is allowsMember for a filter or a transform, if there is one.
-func (w *Writer) allowsExpression(source, field string) error {
-	if source == "" {
-		return nil
+// allowsSubscription rejects a subscription with a field that some node could not apply.
+func (w *Writer) allowsSubscription(s *model.Subscription) error {
+	level, err := w.o.Store.FeatureLevel()
+	switch {
+	case err != nil:
+		return err
+	case s.Filter != "" && level < model.LevelTwo:
+		return errUpgradeFirst("filter")
 	}
-	return w.allowsMember(field)
+	return subscriptionWithin(level, s)
+}
+
+// subscriptionWithin is the part of that check that Apply repeats: the fields that no release knows.
+func subscriptionWithin(level uint64, s *model.Subscription) error {
+	switch {
+	case level >= model.LevelFour:
+	case s.GroupID != "":
+		return errUpgradeFirst("subscriptionGroupId")
+	case len(s.Keywords) > 0:
+		return errUpgradeFirst("keywords")
+	}
+	return nil
 }
 
 // allowsScopes refuses scopes that nodes of the released build do not know, with
@@ -126,4 +142,14 @@ func allowsRetention(level uint64, seconds *int64) error {
 		return errUpgradeFirst("payloadRetentionSeconds")
 	}
 	return model.CheckPayloadRetention(seconds)
+}
+
+// allowsRouting checks a routing that is about to be stored.
+func allowsRouting(level uint64, r model.Routing) error {
+	if r != "" && level < model.LevelFour {
+		return errUpgradeFirst("routing")
+	}
+	var v model.Violations
+	r.Validate("routing", &v)
+	return v.Err()
 }

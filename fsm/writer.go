@@ -201,7 +201,7 @@ func (w *Writer) newProfile(ctx context.Context, d model.ProfileDraft, path stri
 
 // CreateSubscription creates a subscription and what it brings with it.
 func (w *Writer) CreateSubscription(ctx context.Context, by model.Actor, d model.SubscriptionDraft) (model.Refs, error) {
-	if err := w.allowsExpression(d.Filter, "filter"); err != nil {
+	if err := w.allowsSubscription(&d.Subscription); err != nil {
 		return model.Refs{}, err
 	}
 	c := CreateSubscription{Header: w.head(by), Subscription: d.Subscription}
@@ -217,7 +217,7 @@ func (w *Writer) CreateSubscription(ctx context.Context, by model.Actor, d model
 
 // ReplaceSubscription replaces all but the identity of a subscription.
 func (w *Writer) ReplaceSubscription(ctx context.Context, by model.Actor, s model.Subscription) (model.Refs, error) {
-	if err := w.allowsExpression(s.Filter, "filter"); err != nil {
+	if err := w.allowsSubscription(&s); err != nil {
 		return model.Refs{}, err
 	}
 	return ask[model.Refs](ctx, w, ReplaceSubscription{Header: w.edit(ctx, by), Subscription: s})
@@ -404,7 +404,10 @@ func (w *Writer) DeleteCertificate(ctx context.Context, by model.Actor, account,
 // CreateAccount creates an account with a data key of its own.
 func (w *Writer) CreateAccount(ctx context.Context, by model.Actor, a model.Account) (model.Account, error) {
 	level, err := w.o.Store.FeatureLevel()
-	if err = cmp.Or(err, allowsRetention(level, a.PayloadRetention)); err != nil {
+	if level < model.LevelFour { // there is no default to overrule yet
+		a.Routing = storedRouting(a.Routing)
+	}
+	if err = cmp.Or(err, allowsRetention(level, a.PayloadRetention), allowsRouting(level, a.Routing)); err != nil {
 		return a, err
 	}
 	if a.DataKey, err = w.o.Sealer.NewDataKey(a.ID); err != nil {
@@ -416,11 +419,14 @@ func (w *Writer) CreateAccount(ctx context.Context, by model.Actor, a model.Acco
 // UpdateAccount changes an account.
 func (w *Writer) UpdateAccount(ctx context.Context, by model.Actor, id string, p model.AccountPatch) (model.Account, error) {
 	level, err := w.o.Store.FeatureLevel()
-	if err = cmp.Or(err, allowsRetention(level, p.PayloadRetention.Pointer())); err != nil {
+	if err = cmp.Or(err, allowsRetention(level, p.PayloadRetention.Pointer()), allowsRouting(level, storedRouting(p.Routing.Value))); err != nil {
 		return model.Account{}, err
 	}
 	if level < model.LevelThree { // it only clears what cannot be set yet
 		p.PayloadRetention = model.Opt[int64]{}
+	}
+	if level < model.LevelFour {
+		p.Routing = model.Opt[model.Routing]{}
 	}
 	return ask[model.Account](ctx, w, UpdateAccount{Header: w.edit(ctx, by), ID: id, Patch: p})
 }

@@ -154,11 +154,12 @@ func (w *Writer) prepare(ctx context.Context, c model.ObjectChange) (preparedSte
 		s.Command, o.After = CreateProfile{NewProfile: NewProfile{Profile: x}}, *c.Profile
 	case c.Subscription != nil && c.Seen == 0:
 		s.Command, o.After = CreateSubscription{Subscription: *c.Subscription}, *c.Subscription
+		return s, w.allowsSubscription(c.Subscription)
 	case c.Subscription != nil:
 		old, err := w.o.Store.Subscription(c.Account, c.Channel, c.ID)
 		now := *c.Subscription
 		now.Meta = old.Meta
-		return s.unless(ReplaceSubscription{Header: h, Subscription: *c.Subscription}, old, now, err)
+		return s.unless(ReplaceSubscription{Header: h, Subscription: *c.Subscription}, old, now, cmp.Or(err, w.allowsSubscription(&now)))
 	case c.ProfilePatch != nil:
 		patch, err := w.sealProfilePatch(ctx, c.Account, c.ID, *c.ProfilePatch)
 		if err != nil {

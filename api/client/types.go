@@ -47,6 +47,10 @@ type (
 		Profile        Profile     `json:"profile"`
 		// Filter is a CEL expression that events must pass too.
 		Filter string `json:"filter,omitempty"`
+		// SubscriptionGroupID names the group in which only the best match gets an event.
+		SubscriptionGroupID string `json:"subscriptionGroupId,omitempty"`
+		// Keywords select inbound messages by their first word.
+		Keywords []string `json:"keywords,omitempty"`
 	}
 
 	// ChannelSubscription is a subscription with its channel.
@@ -115,6 +119,8 @@ type (
 		// PayloadRetentionSeconds is how long the history keeps payloads; 0: until they are
 		// delivered; nil: as long as their events.
 		PayloadRetentionSeconds *int64 `json:"payloadRetentionSeconds,omitempty"`
+		// Routing says how subscriptions without a group share events.
+		Routing model.Routing `json:"routing,omitempty"`
 	}
 
 	// NewKey is an API key to be made.

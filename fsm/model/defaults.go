@@ -15,6 +15,8 @@ type ProfileDefaults struct {
 	Retry        *Retry        `json:"retry,omitempty"`
 	UserAgent    string        `json:"userAgent,omitempty"`
 	HeaderPrefix string        `json:"headerPrefix,omitempty"`
+	// Routing is the default of new accounts, which no profile records. From feature level four on.
+	Routing Routing `json:"routing,omitempty"`
 }
 
 // Version is never zero, and differs when the values do.
@@ -28,6 +30,7 @@ func (d ProfileDefaults) Version() uint64 {
 func ValidateDefaults(d ProfileDefaults, prefix string, v *Violations) {
 	p := path(prefix)
 	CheckSigningScheme(d.Signing, prefix, v)
+	d.Routing.Validate(p.of("routing"), v)
 	if d.Retry != nil {
 		validateRetry(*d.Retry, p.of("retry"), v)
 	}

@@ -205,6 +205,8 @@ type (
 		Disabled Opt[bool]   `json:"disabled,omitzero"`
 		// PayloadRetention is from feature level three on.
 		PayloadRetention Opt[int64] `json:"payloadRetentionSeconds,omitzero"`
+		// Routing is from feature level four on.
+		Routing Opt[Routing] `json:"routing,omitzero"`
 	}
 	// KeyPatch changes an API key. The secret cannot be changed.
 	KeyPatch struct {

@@ -51,7 +51,26 @@ type Account struct {
 	// PayloadRetention is how many seconds the history keeps payloads; 0: until they are
 	// delivered; nil: as long as their records. From feature level three on.
 	PayloadRetention *int64 `json:"payloadRetentionSeconds,omitempty"`
+	// Routing is stored only if it is RoutingBest. From feature level four on.
+	Routing Routing `json:"routing,omitempty"`
 	Meta
+}
+
+// Routing says how an account's subscriptions without a group share events. Empty is RoutingAll.
+type Routing string
+
+const (
+	// RoutingAll gives an event to each of them that matches.
+	RoutingAll Routing = "ALL"
+	// RoutingBest makes them one group on each of Infobip's channels.
+	RoutingBest Routing = "BEST"
+)
+
+// Validate records a violation at field unless r is empty or known.
+func (r Routing) Validate(field string, v *Violations) {
+	if r != "" && r != RoutingAll && r != RoutingBest {
+		v.Add(field, "must be ALL or BEST")
+	}
 }
 
 // Key is an API key. Only the SHA-256 of its secret part is stored.
@@ -244,6 +263,10 @@ type Subscription struct {
 	Users     []string    `json:"users,omitempty"`
 	// Filter is a CEL expression that events must pass too. From feature level two on.
 	Filter string `json:"filter,omitempty"`
+	// GroupID names the group in which only the best match gets an event. Keywords select
+	// inbound messages by their first word. Both are from feature level four on.
+	GroupID  string   `json:"subscriptionGroupId,omitempty"`
+	Keywords []string `json:"keywords,omitempty"`
 
 	ProfileID string `json:"profileId"`
 	Meta

@@ -18,6 +18,7 @@ const (
 	MaxURLLength     = 2048 // webhook.notifyUrl; workflow services put a signature into theirs
 	MaxURLReleased   = 512  // the same below LevelTwo, and in contract 1.8
 	MaxTokenURL      = 255  // contract 1.9: credentials.tokenUrl
+	MaxKeywordLength = 50   // contract 3.271.0: characters
 	MaxRegexLength   = 255
 	MaxRefreshToken  = 16 << 10 // characters; those of some authorization servers have several thousand
 	MaxHeaders       = 64       // headers of a profile, and secret headers of a setting
@@ -82,6 +83,12 @@ func ValidateSubscriptionOn(ch Channel, declared int, s Subscription, prefix str
 	v.texts(p, "resources", s.Resources)
 	v.texts(p, "users", s.Users)
 	v.expression(p.of("filter"), s.Filter)
+	v.check(p.of("subscriptionGroupId"), CheckText(s.GroupID, 0, MaxTextLength))
+	if v.listSize(p.of("keywords"), len(s.Keywords)) {
+		for i, k := range s.Keywords {
+			v.check(p.item("keywords", i), CheckText(k, 0, MaxKeywordLength))
+		}
+	}
 }
 
 // ValidateProfile records what is wrong with the shape of pr, by the names of

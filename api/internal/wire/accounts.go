@@ -12,6 +12,8 @@ type AccountUpdate struct {
 	Disabled model.Opt[bool]   `json:"disabled,omitzero"`
 	// PayloadRetentionSeconds is how long the history keeps payloads; 0: until they are delivered.
 	PayloadRetentionSeconds model.Opt[int64] `json:"payloadRetentionSeconds,omitzero"`
+	// Routing says how subscriptions without a group share events; null is ALL.
+	Routing model.Opt[model.Routing] `json:"routing,omitzero"`
 }
 
 // DeletedAccount is an account that was deleted and whose audit log is still kept.
@@ -66,6 +68,8 @@ type Caller struct {
 	TokenExpiresAt time.Time     `json:"tokenExpiresAt,omitzero"`
 	SessionEndsAt  time.Time     `json:"sessionEndsAt,omitzero"`
 	Portal         PortalSession `json:"portal,omitzero"` // only in a portal session
+	// Routing is that of AccountID. It is empty until all nodes support groups and keywords.
+	Routing model.Routing `json:"routing,omitempty"`
 }
 
 // PortalSession describes the portal link that opened a session.

@@ -40,6 +40,8 @@ type (
 		Retry        *RetryPolicy    `json:"retry,omitempty"`
 		UserAgent    string          `json:"userAgent,omitempty"`
 		HeaderPrefix string          `json:"headerPrefix,omitempty"`
+		// Routing is the default of new accounts.
+		Routing model.Routing `json:"routing,omitempty"`
 	}
 )
 

@@ -77,6 +77,8 @@ func kinds() []*kind {
 				{flag: "profile", at: "profile.profileId", help: "`ID` of the profile to deliver events to", ids: "profile"},
 				{flag: "resource", at: "resources", form: formTexts, help: "deliver only events of this resource; can be repeated"},
 				{flag: "user", at: "users", form: formTexts, help: "deliver only events of this user; can be repeated"},
+				{flag: "keyword", at: "keywords", form: formTexts, help: "deliver only inbound messages that begin with this word; can be repeated"},
+				{flag: "group", at: "subscriptionGroupId", help: "`ID` of the group in which only the best match gets an event"},
 				{flag: "filter", at: "filter", help: "deliver only events for which this CEL expression is true"},
 			},
 			example: "subscription reports --channel SMS --event DELIVERY --profile shop",
@@ -148,6 +150,7 @@ func kinds() []*kind {
 			members: []option{
 				{flag: "name", at: "name", help: "display name"},
 				disabled,
+				{flag: "routing", at: "routing", help: "which matching subscriptions without a group get an event: ALL, or the BEST one"},
 				{flag: "payload-retention", at: "payloadRetentionSeconds", form: formRetention, help: "`DURATION` for which the history keeps payloads, such as 24h; until-delivered; or default, for as long as their events"},
 			},
 			example: "account acme --name \"Acme Ltd\"",
