@@ -92,6 +92,7 @@ var noStorage = []string{"go.etcd.io/bbolt", "github.com/hashicorp/raft"}
 // cmd/internal/node.
 var rules = []rule{
 	{part: "fsm/model", stdOnly: true, why: "the vocabulary that every package shares"},
+	{part: "fsm/model/routing", may: []string{"fsm/model"}, not: noStorage, why: "the index, the console and the importer rank subscriptions alike"},
 	{part: "fsm/datafile", stdOnly: true, why: "whoever keeps files shares it"},
 	{part: "fsm/seal", may: []string{"fsm/model", "fsm/datafile"}},
 	{part: "fsm", not: []string{"math/rand", "math/rand/v2", "crypto/rand"}, why: "it declares Proposer and its observers, Apply is deterministic, and configuration in it would differ between nodes"},

@@ -1,0 +1,222 @@
+package routing
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"strings"
+
+	"example.com/belfry/fsm/model"
+)
+
+// maxComparisons bounds the work of Shadowing, in pairs of an event and a rival.
+const maxComparisons = 250_000
+
+// unnamed stands for every value that no subscription names.
+const unnamed = "\x00"
+
+// Overlap is a pair of subscriptions in one group that can match the same event.
+type Overlap struct {
+	// Group is empty for the default group.
+	Group         string
+	Winner, Loser *model.Subscription
+	// Why is the rule that decides, as in Rank.Why.
+	Why string
+}
+
+// Overlaps yields the overlaps among an account's subscriptions, assuming that filters pass. A pair
+// comes twice if each wins some of the events. Of equal creation indexes, the first in subs is older.
+func Overlaps(subs []model.Subscription, mode model.Routing) iter.Seq[Overlap] {
+	return func(yield func(Overlap) bool) {
+		groups := map[[2]string][]*rival{}
+		for _, b := range rivals(subs, mode) {
+			key := [2]string{b.Channel, b.GroupID}
+			for _, a := range groups[key] {
+				for _, o := range a.overlaps(b) {
+					if !yield(o) {
+						return
+					}
+				}
+			}
+			groups[key] = append(groups[key], b)
+		}
+	}
+}
+
+// Shadowing returns, if subs[i] can never win, one overlap for each subscription that takes its
+// events. events are the event types of its channel. It returns nil if subs[i] can win, or if there
+// are too many combinations to tell. Ages are as in Overlaps.
+func Shadowing(subs []model.Subscription, i int, mode model.Routing, events []string) (lost []Overlap) {
+	s := &subs[i]
+	group := slices.DeleteFunc(rivals(subs, mode), func(r *rival) bool { // another filter may not pass
+		return r.Channel != s.Channel || r.GroupID != s.GroupID || r.Filter != "" && r.Filter != s.Filter
+	})
+	at := slices.IndexFunc(group, func(r *rival) bool { return r.Subscription == s })
+	if at < 0 {
+		return nil
+	}
+	compared := 0
+	for p := range group[at].plainest(events) {
+		var winner *model.Subscription
+		var best Rank
+		for _, r := range group {
+			if rank, ok := r.match(p); ok && (winner == nil || rank > best) {
+				winner, best = r.Subscription, rank
+			}
+		}
+		if compared += len(group); winner == s || compared > maxComparisons {
+			return nil
+		}
+		if !slices.ContainsFunc(lost, func(o Overlap) bool { return o.Winner == winner }) {
+			own, _ := group[at].match(p)
+			lost = append(lost, Overlap{s.GroupID, winner, s, best.Why(own)})
+		}
+	}
+	return lost
+}
+
+// rival is a subscription that competes.
+type rival struct {
+	*model.Subscription
+	words []string
+}
+
+// rivals returns the subscriptions that compete, oldest first.
+func rivals(subs []model.Subscription, mode model.Routing) (all []*rival) {
+	for i := range subs {
+		if _, competes := Group(&subs[i], mode); competes {
+			all = append(all, &rival{&subs[i], Keywords(&subs[i])})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b *rival) int {
+		return cmp.Or(cmp.Compare(a.CreatedIndex, b.CreatedIndex), cmp.Compare(a.CreatedStep, b.CreatedStep))
+	})
+	return all
+}
+
+// probe is a made-up event.
+type probe struct {
+	event, word, resource, user string
+	model.Criterion
+}
+
+// match returns the rank with which r matches p, if its filter passes.
+func (r *rival) match(p probe) (Rank, bool) {
+	byWord := p.event == InboundMessage && len(r.words) > 0
+	if !admits(r.Resources, p.resource) || !admits(r.Users, p.user) || byWord && !admits(r.words, p.word) {
+		return 0, false
+	}
+	var rank Rank
+	fits := len(r.Criteria) == 0
+	for _, c := range r.Criteria {
+		if merged(c, p.Criterion) == p.Criterion {
+			fits, rank = true, max(rank, OfCriterion(c))
+		}
+	}
+	covered, named := r.covers(p.event)
+	rank |= ByKeyword.If(byWord) | ByResource.If(len(r.Resources) > 0) | ByUser.If(len(r.Users) > 0) | ByFilter.If(r.Filter != "") | ByEventName.If(named)
+	return rank, fits && covered
+}
+
+func (r *rival) covers(event string) (covered, named bool) {
+	for _, e := range r.Events {
+		if prefix, isPattern := model.EventPrefix(e.Event); isPattern {
+			covered = covered || strings.HasPrefix(event, prefix)
+		} else if e.Event == event {
+			return true, true
+		}
+	}
+	return covered || len(r.Events) == 0, false
+}
+
+// plainest yields the events that r matches and that have nothing that it does not ask for. More
+// fields could only help its rivals.
+func (r *rival) plainest(events []string) iter.Seq[probe] {
+	resources, users, criteria := orJust(r.Resources, unnamed), orJust(r.Users, unnamed), orJust(r.Criteria, model.Criterion{})
+	return func(yield func(probe) bool) {
+		for _, event := range events {
+			words := []string{unnamed}
+			if covered, _ := r.covers(event); !covered {
+				continue
+			} else if event == InboundMessage {
+				words = orJust(r.words, unnamed)
+			}
+			for _, c := range criteria {
+				for _, word := range words {
+					for n := range len(resources) * len(users) {
+						if !yield(probe{event, word, resources[n/len(users)], users[n%len(users)], c}) {
+							return
+						}
+					}
+				}
+			}
+		}
+	}
+}
+
+// overlaps returns at most one overlap that r wins, and one that the younger one does.
+func (r *rival) overlaps(younger *rival) (found []Overlap) {
+	resource, sameResource := shared(r.Resources, younger.Resources)
+	user, sameUser := shared(r.Users, younger.Users)
+	if !sameResource || !sameUser {
+		return nil
+	}
+	word, _ := shared(r.words, younger.words)
+	for c := range sharedCriteria(r.Criteria, younger.Criteria) {
+		// A pattern, read as a name, stands for the events that it alone covers.
+		for _, e := range slices.Concat(r.Events, younger.Events, []model.EventRef{{Event: InboundMessage}, {Event: unnamed}}) {
+			p := probe{e.Event, word, resource, user, c}
+			a, matchesA := r.match(p)
+			b, matchesB := younger.match(p)
+			o := Overlap{r.GroupID, r.Subscription, younger.Subscription, a.Why(b)}
+			if b > a {
+				o.Winner, o.Loser = o.Loser, o.Winner
+			}
+			if matchesA && matchesB && !slices.ContainsFunc(found, func(f Overlap) bool { return f.Winner == o.Winner }) {
+				found = append(found, o)
+			}
+		}
+	}
+	return found
+}
+
+// shared returns a value that both lists admit.
+func shared(a, b []string) (string, bool) {
+	if len(a) == 0 {
+		return orJust(b, unnamed)[0], true
+	}
+	if i := slices.IndexFunc(a, func(v string) bool { return admits(b, v) }); i >= 0 {
+		return a[i], true
+	}
+	return unnamed, false
+}
+
+// sharedCriteria yields the plainest fields that satisfy a criterion of each list.
+func sharedCriteria(as, bs []model.Criterion) iter.Seq[model.Criterion] {
+	return func(yield func(model.Criterion) bool) {
+		for _, a := range orJust(as, model.Criterion{}) {
+			for _, b := range orJust(bs, model.Criterion{}) {
+				if c := merged(a, b); c == merged(b, a) && !yield(c) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// merged is a, with the values of b in the fields that it leaves open.
+func merged(a, b model.Criterion) model.Criterion {
+	return model.Criterion{
+		ApplicationID: cmp.Or(a.ApplicationID, b.ApplicationID), EntityID: cmp.Or(a.EntityID, b.EntityID),
+		CallsConfigurationID: cmp.Or(a.CallsConfigurationID, b.CallsConfigurationID),
+	}
+}
+
+func admits(list []string, v string) bool { return len(list) == 0 || slices.Contains(list, v) }
+
+func orJust[T any](list []T, v T) []T {
+	if len(list) == 0 {
+		return []T{v}
+	}
+	return list
+}

@@ -1,0 +1,59 @@
+// Package routing defines how subscriptions compete for an event: their groups, the ranking, and
+// how keywords are compared. dispatch/index applies these rules to events. Overlaps and Shadowing
+// apply them to a configuration, for the importer and the console.
+package routing
+
+import (
+	"math/bits"
+
+	"example.com/belfry/fsm/model"
+)
+
+// HasDefaultGroup reports whether model.RoutingBest applies to a channel: it is one of Infobip's.
+func HasDefaultGroup(channel string) bool {
+	c, builtIn := model.ChannelByName(channel)
+	return builtIn && !c.Reserved
+}
+
+// Group returns the group of a subscription in an account with that routing. The default group
+// has the id "". competes is false if the subscription gets every event that it matches.
+func Group(s *model.Subscription, mode model.Routing) (id string, competes bool) {
+	return s.GroupID, s.GroupID != "" || mode == model.RoutingBest && HasDefaultGroup(s.Channel)
+}
+
+// Rank is the set of conditions by which a subscription matched an event. In a group the highest
+// rank wins, and of equal ranks the oldest subscription.
+type Rank uint8
+
+// The conditions. Each outweighs all earlier ones together.
+const (
+	ByEventName Rank = 1 << iota
+	ByFilter
+	ByUser
+	ByApplication
+	ByEntity
+	ByCalls
+	ByResource
+	ByKeyword
+)
+
+// If returns r, or no rank if the subscription does not have the condition.
+func (r Rank) If(has bool) Rank {
+	if has {
+		return r
+	}
+	return 0
+}
+
+// OfCriterion returns the rank that a matching criterion gives.
+func OfCriterion(c model.Criterion) Rank {
+	return ByApplication.If(c.ApplicationID != "") | ByEntity.If(c.EntityID != "") | ByCalls.If(c.CallsConfigurationID != "")
+}
+
+// Why says why a winner of rank r beats a loser, as a clause such as "it matches by resource".
+func (r Rank) Why(loser Rank) string {
+	return [...]string{
+		"it matches equally well and is older", "it names the event", "it matches by a filter", "it matches by user", "it matches by application",
+		"it matches by entity", "it matches by calls configuration", "it matches by resource", "it matches by keyword",
+	}[bits.Len8(uint8(r^loser))]
+}
