@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"runtime"
 	"strconv"
+	"strings"
 	"testing"
 
 	"example.com/belfry/dispatch/event"
@@ -23,6 +24,8 @@ type generated struct {
 }
 
 func (g *generated) Index() uint64 { return 1 }
+
+func (g *generated) Account(id string) (model.Account, bool) { return model.Account{ID: id}, true }
 
 func (g *generated) Profiles(string) iter.Seq[model.Profile] {
 	return func(func(model.Profile) bool) {}
@@ -111,6 +114,45 @@ func BenchmarkMatch(b *testing.B) {
 			})
 		}
 		runtime.KeepAlive(x)
+	}
+}
+
+// BenchmarkRouting compares groups and keywords with as many subscriptions that have neither.
+func BenchmarkRouting(b *testing.B) {
+	for _, n := range []int{10_000, 100_000, 1_000_000} {
+		for _, kind := range []string{"plain", "grouped", "keywords", "250_keywords_each"} {
+			b.Run(strconv.Itoa(n)+"/"+kind, func(b *testing.B) {
+				g, c, x := &generated{}, newConfig(), New()
+				var words []string
+				for i := range n {
+					s := g.subscription(0, i)
+					if s.Events[0].Event = "INBOUND_MESSAGE"; kind != "plain" {
+						s.GroupID = "group"
+					}
+					if strings.Contains(kind, "keywords") {
+						if words = append(words, "WORD"+strconv.Itoa(i)); kind != "keywords" && len(words) < 250 {
+							continue
+						}
+						s.Criteria, s.Keywords, words = nil, words, nil
+					}
+					c.put(s)
+				}
+				x.Restored(c)
+				r, es := rand.New(rand.NewPCG(1, 1)), make([]*event.Event, 1<<14)
+				for k := range es {
+					i := r.IntN(n)
+					es[k] = g.event(0, i)
+					es[k].Name, es[k].Payload = "INBOUND_MESSAGE", fmt.Appendf(nil, `{"messageId":"817790313235066447","from":"4915550100006","to":"4915550199000","text":"Word%d please","smsCount":1}`, i)
+				}
+				runtime.GC()
+				dst := make([]Target, 0, 4)
+				for i := 0; b.Loop(); i++ {
+					if dst = x.Match(dst[:0], es[i%len(es)]); len(dst) != 1 {
+						b.Fatalf("%d targets", len(dst))
+					}
+				}
+			})
+		}
 	}
 }
 

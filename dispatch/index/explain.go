@@ -8,6 +8,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/routing"
 )
 
 // maxExplained is how many values a reason lists; the rest is counted.
@@ -45,6 +46,13 @@ func (f *Filters) Explain(s *model.Subscription, e *event.Event) (reasons []stri
 	}
 	if r := explainList("users", s.Users, e.User); r != "" {
 		reasons = append(reasons, r)
+	}
+	if words := routing.Keywords(s); len(words) > 0 && e.Name == routing.InboundMessage {
+		if word := routing.FirstWord(e.Text()); word == "" {
+			reasons = append(reasons, "keywords: expected "+several(s.Keywords, ", ")+"; got no word in text or message.text")
+		} else if !slices.Contains(words, word) {
+			reasons = append(reasons, "keywords: expected "+several(s.Keywords, ", ")+"; got "+strconv.Quote(word))
+		}
 	}
 	if len(reasons) == 0 && s.Filter != "" { // as in a table, only after all else has matched
 		if why := expr.NewFilter(s.Filter).Explain(f.Work.Input(e)); why != "" {

@@ -3,7 +3,6 @@ package index
 import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
-	"example.com/belfry/fsm/model"
 )
 
 // filtered is a record with the filter of its subscription, or nil.
@@ -27,10 +26,9 @@ type Filters struct {
 // Filtered reports whether matching e evaluates a filter.
 func (t *Table) Filtered(e *event.Event) bool {
 	f := Filters{asking: true}
-	if s, _ := t.shard(model.AccountOf(e.Account), e.Channel); s != nil {
-		var buf [16]record
-		s.candidates(buf[:0], t.hash, e, &f)
-	}
+	var buf [16]record
+	q := search{table: t, event: e, filters: &f}
+	q.decide(buf[:0])
 	return f.found
 }
 

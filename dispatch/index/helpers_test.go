@@ -2,6 +2,8 @@ package index
 
 import (
 	"cmp"
+	"encoding/json"
+	"fmt"
 	"iter"
 	"math/rand/v2"
 	"slices"
@@ -19,15 +21,20 @@ type config struct {
 	index         uint64
 	subscriptions map[subKey]model.Subscription
 	profiles      map[profileKey]model.Profile
+	routing       map[string]model.Routing
 }
 
 type subKey struct{ account, channel, id string }
 
 func newConfig() *config {
-	return &config{subscriptions: map[subKey]model.Subscription{}, profiles: map[profileKey]model.Profile{}}
+	return &config{subscriptions: map[subKey]model.Subscription{}, profiles: map[profileKey]model.Profile{}, routing: map[string]model.Routing{}}
 }
 
 func (c *config) Index() uint64 { return c.index }
+
+func (c *config) Account(id string) (model.Account, bool) {
+	return model.Account{ID: id, Routing: c.routing[id]}, true
+}
 
 func (c *config) Subscription(account, channel, id string) (model.Subscription, bool) {
 	s, ok := c.subscriptions[subKey{account, channel, id}]
@@ -82,6 +89,14 @@ func (c *config) commit(x *Index, changes ...model.Change) {
 // scan is the plain reading of the contract, against which the index is held.
 func (c *config) scan(e *event.Event) []Target {
 	byProfile := map[string][]string{}
+	type scored struct {
+		model.Subscription
+		score string // "true" sorts after "false"
+	}
+	groups := map[string][]scored{}
+	var payload struct{ Text string }
+	json.Unmarshal(e.Payload, &payload)
+	word, _, _ := strings.Cut(strings.ReplaceAll(payload.Text, "!", ""), " ")
 	for _, s := range c.subscriptions {
 		if s.Account != e.Account || s.Channel != e.Channel || c.profiles[profileKey{s.Account, s.ProfileID}].Intake() == model.IntakeSkip {
 			continue
@@ -91,17 +106,32 @@ func (c *config) scan(e *event.Event) []Target {
 			prefix, isPattern := strings.CutSuffix(r.Event, "*")
 			names = names || r.Event == e.Name || isPattern && s.Channel == "BILLING" && strings.HasPrefix(e.Name, prefix)
 		}
-		criteria := len(s.Criteria) == 0
+		criteria, tuple := len(s.Criteria) == 0, fmt.Sprint(false, false, false)
 		for _, t := range s.Criteria {
-			criteria = criteria || (t.ApplicationID == "" || t.ApplicationID == e.ApplicationID) &&
+			if (t.ApplicationID == "" || t.ApplicationID == e.ApplicationID) &&
 				(t.EntityID == "" || t.EntityID == e.EntityID) &&
-				(t.CallsConfigurationID == "" || t.CallsConfigurationID == e.CallsConfigurationID)
+				(t.CallsConfigurationID == "" || t.CallsConfigurationID == e.CallsConfigurationID) {
+				criteria, tuple = true, max(tuple, fmt.Sprint(t.CallsConfigurationID != "", t.EntityID != "", t.ApplicationID != ""))
+			}
 		}
-		if names && criteria &&
+		worded := e.Name == "INBOUND_MESSAGE" && strings.Join(s.Keywords, "") != ""
+		if names && criteria && s.Filter != "false" &&
+			(!worded || slices.Contains(s.Keywords, strings.ToLower(word))) &&
 			(len(s.Resources) == 0 || slices.Contains(s.Resources, e.Resource)) &&
 			(len(s.Users) == 0 || slices.Contains(s.Users, e.User)) {
-			byProfile[s.ProfileID] = append(byProfile[s.ProfileID], s.ID)
+			group := s.GroupID
+			if group == "" && (c.routing[s.Account] != model.RoutingBest || s.Channel != "SMS") {
+				group = "only " + s.ID
+			}
+			named := slices.ContainsFunc(s.Events, func(r model.EventRef) bool { return r.Event == e.Name })
+			groups[group] = append(groups[group], scored{s, fmt.Sprint(worded, len(s.Resources) > 0, tuple, len(s.Users) > 0, s.Filter != "", named)})
 		}
+	}
+	for _, group := range groups {
+		s := slices.MinFunc(group, func(a, b scored) int {
+			return cmp.Or(cmp.Compare(b.score, a.score), cmp.Compare(a.CreatedIndex, b.CreatedIndex), cmp.Compare(a.CreatedStep, b.CreatedStep), cmp.Compare(a.ID, b.ID))
+		})
+		byProfile[s.ProfileID] = append(byProfile[s.ProfileID], s.ID)
 	}
 	var ts []Target
 	for p, ids := range byProfile {
@@ -151,7 +181,11 @@ func (r source) channel() string { return []string{"SMS", "BILLING"}[r.n(2)] }
 
 // name is the name of an event. Some are the beginning of others.
 func (r source) name() string {
-	return []string{"EVENT0", "EVENT1", "EVENT17", "a", "a.b", "a.b.c", "a.c", "a/b"}[r.n(8)]
+	return eventNames()[r.n(len(eventNames()))]
+}
+
+func eventNames() []string {
+	return []string{"EVENT0", "EVENT1", "EVENT17", "a", "a.b", "a.b.c", "a.c", "a/b", "INBOUND_MESSAGE", "INBOUND_MESSAGE", "INBOUND_MESSAGE"}
 }
 
 // item is a name, or a pattern that ends anywhere in one.
@@ -167,6 +201,8 @@ func (r source) subscription() model.Subscription {
 	s := model.Subscription{
 		Account: r.account(), Channel: r.channel(), ID: r.of("sub", 60), ProfileID: r.of("profile", 8),
 		Resources: r.list("r", 4), Users: r.list("u", 4),
+		GroupID: []string{"", "", "g", "h"}[r.n(4)], Keywords: r.list("k", 3), Filter: []string{"", "", "", "", "true", "false"}[r.n(6)],
+		Meta: model.Meta{CreatedIndex: uint64(r.n(4)), CreatedStep: uint16(r.n(3))},
 	}
 	for range r.n(4) {
 		s.Events = append(s.Events, model.EventRef{Event: r.item(), Format: r.maybe("F", 2)})
@@ -188,19 +224,23 @@ func (r source) event() *event.Event {
 	return &event.Event{
 		Account: r.account(), Channel: r.channel(), Name: r.name(),
 		ApplicationID: r.maybe("a", 5), EntityID: r.maybe("e", 5), CallsConfigurationID: r.maybe("c", 4),
-		Resource: r.maybe("r", 5), User: r.maybe("u", 5),
+		Resource: r.maybe("r", 5), User: r.maybe("u", 5), Payload: []byte(`{"text":"` + r.of("K", 4) + `! k0"}`),
 	}
 }
 
 // change makes one random change of the config.
 func (r source) change(c *config) model.Change {
-	switch r.n(8) {
+	switch r.n(9) {
 	case 0:
 		return c.putProfile(model.Profile{Account: r.account(), ID: r.of("profile", 8), Disabled: r.n(2) == 0})
 	case 1:
 		k := profileKey{r.account(), r.of("profile", 8)}
 		delete(c.profiles, k)
 		return model.Change{Entity: model.EntityProfile, Account: k.account, ID: k.id, Deleted: true}
+	case 8:
+		id := r.account()
+		c.routing[id] = []model.Routing{"", model.RoutingBest}[r.n(2)]
+		return model.Change{Entity: model.EntityAccount, Account: id, ID: id}
 	case 2, 3, 4:
 		return c.remove(r.account(), r.channel(), r.of("sub", 60))
 	}

@@ -10,6 +10,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/routing"
 )
 
 // Index is the table of the newest config state that this node has applied.
@@ -54,7 +55,7 @@ func (x *Index) AliveAt(account, channel string, subscriptionIDs []string, match
 func (x *Index) Committed(v model.View, ch model.ChangeSet) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	u := x.update()
+	u := x.update(v)
 	for _, c := range ch.Changes {
 		switch c.Entity { //nolint:exhaustive // nothing else affects matching
 		case model.EntitySubscription:
@@ -66,6 +67,8 @@ func (x *Index) Committed(v model.View, ch model.ChangeSet) {
 		case model.EntityProfile:
 			p, _ := v.Profile(c.Account, c.ID)
 			u.switched(c.Account, c.ID, &p)
+		case model.EntityAccount:
+			u.reroute(c.ID)
 		}
 		if c.Entity == model.EntityAccount || c.Entity == model.EntityProfile && c.Deleted {
 			u.t.switches++
@@ -79,7 +82,7 @@ func (x *Index) Committed(v model.View, ch model.ChangeSet) {
 func (x *Index) Restored(v model.View) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	u := x.update()
+	u := x.update(v)
 	u.t = Table{hash: u.t.hash, index: v.Index()}
 	for s := range v.Subscriptions("") {
 		u.put(&s)
@@ -92,14 +95,14 @@ func (x *Index) Restored(v model.View) {
 
 // Only returns a table that has nothing but one subscription, whose profile takes events.
 func Only(s *model.Subscription) *Table {
-	u := New().update()
+	u := New().update(nil)
 	u.put(s)
 	return &u.t
 }
 
 // update starts an edit of a copy of the current table.
-func (x *Index) update() *update {
-	return &update{t: *x.current.Load(), edit: &edit{}, x: x}
+func (x *Index) update(v model.View) *update {
+	return &update{t: *x.current.Load(), edit: &edit{}, x: x, view: v}
 }
 
 // update is one edit. Readers do not see its table before it is stored.
@@ -107,6 +110,7 @@ type update struct {
 	t    Table
 	edit *edit
 	x    *Index
+	view model.View // nil: no account has a routing
 }
 
 // put adds a subscription or replaces the one of its id.
@@ -124,11 +128,29 @@ func (u *update) put(s *model.Subscription) {
 			u.x.packer.unpack(rec)
 		}
 	} else {
-		sh = &shard{edit: u.edit, name: shardName(s.Account, s.Channel)}
+		sh = &shard{edit: u.edit, name: shardName(s.Account, s.Channel), best: u.best(s.Account, s.Channel)}
 		ref = u.t.shards.put(u.edit, sh)
 		u.t.directory.insert(u.edit, entry{u.t.shardKey(s.Account, s.Channel), ref})
 	}
 	u.add(u.own(sh, ref), filtered{rec, expr.NewFilter(s.Filter)})
+}
+
+// best reports whether an account's subscriptions without a group compete on a channel.
+func (u *update) best(account, channel string) bool {
+	if u.view == nil || !routing.HasDefaultGroup(channel) {
+		return false
+	}
+	a, _ := u.view.Account(account)
+	return a.Routing == model.RoutingBest
+}
+
+// reroute gives the shards of an account its routing.
+func (u *update) reroute(account string) {
+	for _, c := range model.Channels() {
+		if sh, ref := u.t.shard(account, c.Name); sh != nil {
+			u.own(sh, ref).best = u.best(account, c.Name)
+		}
+	}
 }
 
 // remove removes a subscription, if it exists.
@@ -170,7 +192,7 @@ func (u *update) add(sh *shard, rec filtered) {
 		sh.entries.insert(u.edit, entry{k.hash, ref})
 		sh.patterns = count(sh.patterns, k.pattern, 1)
 	}
-	sh.countCuts(u.x.packer.events, 1)
+	sh.count(&u.x.packer, 1)
 	sh.size++
 	u.t.size++
 }
@@ -183,16 +205,19 @@ func (u *update) take(sh *shard, rec record, ref uint32) {
 		sh.entries.remove(u.edit, entry{k.hash, ref})
 		sh.patterns = count(sh.patterns, k.pattern, -1)
 	}
-	sh.countCuts(u.x.packer.events, -1)
+	sh.count(&u.x.packer, -1)
 	sh.entries.remove(u.edit, entry{u.t.hash.idKey(rec.id()), ref})
 	sh.records.drop(u.edit, ref)
 	sh.size--
 	u.t.size--
 }
 
-// countCuts counts the prefixes of a subscription in or out.
-func (s *shard) countCuts(events []selector, n int32) {
-	for _, e := range events {
+// count counts the prefixes and the keywords of the packer's subscription in or out.
+func (s *shard) count(p *packer, n int32) {
+	if len(p.keywords) > 0 {
+		s.worded += n
+	}
+	for _, e := range p.events {
 		if e.prefix {
 			s.cuts = count(s.cuts, cutOf(e.text), n)
 		}

@@ -3,7 +3,11 @@ package index
 import (
 	"cmp"
 	"hash/maphash"
+	"math/bits"
 	"slices"
+
+	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/routing"
 )
 
 // maxPostings bounds the postings of one subscription, unless it has more events. It is
@@ -11,7 +15,7 @@ import (
 const maxPostings = 256
 
 // pattern says which members of an event are part of a key.
-type pattern uint8
+type pattern uint16
 
 const (
 	byEvent pattern = 1 << iota
@@ -20,14 +24,18 @@ const (
 	byCalls
 	byResource
 	byUser
+	byKeyword
 	// byPrefix comes with byEvent, and makes that the beginning of the name.
 	byPrefix
 
 	// byID marks the entry that finds a subscription by its id.
-	byID pattern = 1 << 7
+	byID pattern = 1 << 8
 
-	members = 6
+	members = 7
 )
+
+// notInbound is the word of the events that keywords do not apply to. No message begins with it.
+const notInbound = " "
 
 // values are the hashes of an event's members, in the order of the patterns.
 type values [members]uint64
@@ -49,10 +57,8 @@ func folded(h uint64) uint32 { return uint32(h>>32) ^ uint32(h) } //nolint:gosec
 // key is the hash of the members that the pattern names.
 func (v *values) key(p pattern) uint32 {
 	h := mix(mixer, uint64(p))
-	for i := range members {
-		if p&(1<<i) != 0 {
-			h = mix(h, v[i])
-		}
+	for p &= 1<<members - 1; p != 0; p &= p - 1 {
+		h = mix(h, v[bits.TrailingZeros16(uint16(p))])
 	}
 	return folded(h)
 }
@@ -74,18 +80,20 @@ const (
 	groupUsers
 	groupResources
 	groupCriteria
-
-	groupsAll = 1<<4 - 1
+	groupKeywords
 )
 
-// keyed chooses the lists that become part of the key: as many of criteria,
+// keyed chooses the lists that become part of the key: as many of keywords, criteria,
 // resources and users as there may be combinations of, the events if there is
 // room for them too; of equals the choice with the fewest combinations.
 func (p *packer) keyed() int {
-	sizes := [...]int{len(p.events), len(p.users), len(p.resources), len(p.criteria)}
+	sizes := []int{len(p.events), len(p.users), len(p.resources), len(p.narrowing()), len(p.keywords) + 1}
+	if len(p.keywords) == 0 {
+		sizes = sizes[:len(sizes)-1]
+	}
 	limit := max(maxPostings, len(p.events))
 	best, bestScore, bestN := 0, -1, 0
-	for groups := range groupsAll + 1 {
+	for groups := range 1 << len(sizes) {
 		n, score := 1, 0
 		for i, size := range sizes {
 			if groups&(1<<i) == 0 || n > limit {
@@ -106,6 +114,22 @@ func (p *packer) keyed() int {
 	return best
 }
 
+// narrowing returns the criteria, or none if one of them matches anything. That one sorts first.
+func (p *packer) narrowing() []model.Criterion {
+	return group(len(p.criteria) > 0 && p.criteria[0] != model.Criterion{}, p.criteria)
+}
+
+// words returns the words under which the events of a selector find the subscription.
+func (p *packer) words(event selector) (words []string) {
+	if event != (selector{text: routing.InboundMessage}) {
+		words = append(words, notInbound)
+	}
+	for _, k := range group(event.covers(routing.InboundMessage), p.keywords) {
+		words = append(words, k.text)
+	}
+	return words
+}
+
 // postings appends the keys of the subscription that was packed or unpacked
 // last, sorted and without repetitions. They depend on the record alone, so
 // they can be made again to take them out.
@@ -115,30 +139,25 @@ func (p *packer) postings(h hasher, dst []posting) []posting {
 	events := group(groups&groupEvents != 0, p.events)
 	resources := group(groups&groupResources != 0, p.resources)
 	users := group(groups&groupUsers != 0, p.users)
+	criteria := group(groups&groupCriteria != 0, p.narrowing())
 	var one pattern
 	for i := range max(len(events), 1) {
+		event, words := selector{prefix: true}, []string(nil)
 		if len(events) > 0 {
-			if v[0], one = h.text(events[i].text), byEvent; events[i].prefix {
+			event = events[i]
+			if v[0], one = h.text(event.text), byEvent; event.prefix {
 				one |= byPrefix
 			}
+		}
+		if groups&groupKeywords != 0 {
+			words = p.words(event)
 		}
 		for j := range max(len(resources), 1) {
 			one = set(one, &v, h, 4, resources, j)
 			for k := range max(len(users), 1) {
 				one = set(one, &v, h, 5, users, k)
-				if groups&groupCriteria == 0 || len(p.criteria) == 0 {
-					dst = append(dst, posting{one, v.key(one)})
-					continue
-				}
-				for _, c := range p.criteria {
-					all := one
-					for m, t := range [...]string{c.ApplicationID, c.EntityID, c.CallsConfigurationID} {
-						if t != "" {
-							v[1+m] = h.text(t)
-							all |= byApplication << m
-						}
-					}
-					dst = append(dst, posting{all, v.key(all)})
+				for w := range max(len(words), 1) {
+					dst = v.appendEach(dst, h, set(one, &v, h, 6, words, w), criteria)
 				}
 			}
 		}
@@ -147,6 +166,24 @@ func (p *packer) postings(h hasher, dst []posting) []posting {
 		return cmp.Or(cmp.Compare(a.pattern, b.pattern), cmp.Compare(a.hash, b.hash))
 	})
 	return slices.Compact(dst)
+}
+
+// appendEach appends the posting of a pattern with each criterion, or alone if there is none.
+func (v *values) appendEach(dst []posting, h hasher, one pattern, criteria []model.Criterion) []posting {
+	if len(criteria) == 0 {
+		return append(dst, posting{one, v.key(one)})
+	}
+	for _, c := range criteria {
+		all := one
+		for m, t := range [...]string{c.ApplicationID, c.EntityID, c.CallsConfigurationID} {
+			if t != "" {
+				v[1+m] = h.text(t)
+				all |= byApplication << m
+			}
+		}
+		dst = append(dst, posting{all, v.key(all)})
+	}
+	return dst
 }
 
 // group is the list when it is part of the key.

@@ -6,12 +6,14 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/routing"
 )
 
 // record is a subscription in packed form: texts with their length before
 // them, lists with their count before them, in the order id, profile, the config
 // index at which it was created, events (see appendSelectors), criteria (three texts each), resources,
-// users. Lists are sorted and without repetitions, so equal subscriptions are
+// users, and unless all are empty: keywords, the event names that a pattern covers too (both as
+// selectors), the group and the step of its creation. Lists are sorted and without repetitions, so equal subscriptions are
 // equal strings.
 type record string
 
@@ -55,37 +57,49 @@ func (r record) created() uint64 {
 	return uint64(n) //nolint:gosec // it was one
 }
 
-// matches decides exactly.
+// matches decides exactly, and completes c if it does match. word is the event's first word, or notInbound.
 //
 // INV index-exact-match: a match is decided by exact comparison, never by a
 // hash.
-func (r record) matches(e *event.Event) bool {
-	_, s := text(string(r))
+func (c *candidate) matches(e *event.Event, word string) bool {
+	_, s := text(string(c.record))
 	_, s = text(s)
 	_, s = number(s)
-	ok, s := selects(s, e.Name)
+	ok, named, s := selects(s, e.Name)
 	if !ok {
 		return false
 	}
 	n, s := number(s)
 	ok = n == 0
 	for range n {
-		var app, entity, calls string
-		app, s = text(s)
-		entity, s = text(s)
-		calls, s = text(s)
-		ok = ok || (app == "" || app == e.ApplicationID) &&
-			(entity == "" || entity == e.EntityID) &&
-			(calls == "" || calls == e.CallsConfigurationID)
+		var t model.Criterion
+		t.ApplicationID, s = text(s)
+		t.EntityID, s = text(s)
+		t.CallsConfigurationID, s = text(s)
+		if (t.ApplicationID == "" || t.ApplicationID == e.ApplicationID) &&
+			(t.EntityID == "" || t.EntityID == e.EntityID) &&
+			(t.CallsConfigurationID == "" || t.CallsConfigurationID == e.CallsConfigurationID) {
+			ok, c.rank = true, max(c.rank, routing.OfCriterion(t))
+		}
 	}
 	if !ok {
 		return false
 	}
+	c.rank |= routing.ByResource.If(s[0] != 0)
 	if ok, s = contains(s, e.Resource); !ok {
 		return false
 	}
-	ok, _ = contains(s, e.User)
-	return ok
+	c.rank |= routing.ByUser.If(s[0] != 0) | routing.ByFilter.If(c.filter != nil) | routing.ByEventName.If(named)
+	if ok, s = contains(s, e.User); !ok || s == "" {
+		return ok
+	}
+	ok, worded, s := selects(s, word)
+	_, named, s = selects(s, e.Name)
+	c.rank |= routing.ByKeyword.If(worded) | routing.ByEventName.If(named)
+	c.group, s = text(s)
+	n, _ = number(s)
+	c.step = uint16(n) //nolint:gosec // it was one
+	return ok || word == notInbound
 }
 
 // contains reads a list and reports whether it is open or holds v.
@@ -107,6 +121,8 @@ type packer struct {
 	criteria  []model.Criterion
 	resources []string
 	users     []string
+	keywords  []selector
+	covered   []selector // only while packing
 }
 
 // pack gives the record of s, which shares no memory with s.
@@ -125,6 +141,10 @@ func (p *packer) pack(s *model.Subscription) record {
 	}
 	b = appendList(b, p.resources)
 	b = appendList(b, p.users)
+	if len(p.keywords)+len(p.covered)+len(s.GroupID) > 0 || s.CreatedStep > 0 {
+		b = appendSelectors(appendSelectors(b, p.keywords), p.covered)
+		b = binary.AppendUvarint(appendText(b, s.GroupID), uint64(s.CreatedStep))
+	}
 	p.buf = b
 	return record(b)
 }
@@ -135,14 +155,14 @@ func (p *packer) normalize(s *model.Subscription) {
 	for _, e := range s.Events {
 		p.events = append(p.events, selectorOf(s.Channel, e.Event))
 	}
-	p.events = disjoint(p.events)
+	p.events, p.covered = disjoint(p.events)
+	p.keywords = p.keywords[:0]
+	for _, k := range routing.Keywords(s) {
+		p.keywords = append(p.keywords, selector{text: k})
+	}
 	p.resources = sorted(append(p.resources[:0], s.Resources...))
 	p.users = sorted(append(p.users[:0], s.Users...))
 	p.criteria = append(p.criteria[:0], s.Criteria...)
-	if slices.Contains(p.criteria, model.Criterion{}) { // one tuple that matches anything
-		p.criteria = p.criteria[:0]
-		return
-	}
 	slices.SortFunc(p.criteria, compareCriteria)
 	p.criteria = slices.Compact(p.criteria)
 }
@@ -199,7 +219,10 @@ func (p *packer) unpack(r record) {
 		p.criteria = append(p.criteria, c)
 	}
 	p.resources, s = readList(p.resources[:0], s)
-	p.users, _ = readList(p.users[:0], s)
+	p.users, s = readList(p.users[:0], s)
+	if p.keywords = p.keywords[:0]; s != "" {
+		p.keywords, _ = readSelectors(p.keywords, s)
+	}
 }
 
 func readList(dst []string, s string) (list []string, rest string) {

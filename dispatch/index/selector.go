@@ -35,23 +35,26 @@ func (s selector) covers(name string) bool {
 
 // disjoint sorts selectors and drops those that another one covers. A name then has at most
 // one, the last that does not sort after it. No selector is left of a list that covers all.
-func disjoint(all []selector) []selector {
+// covered are the names that a prefix replaced, which still count for the rank.
+func disjoint(all []selector) (kept, covered []selector) {
 	slices.SortFunc(all, func(a, b selector) int {
 		if a.text == b.text && a.prefix != b.prefix {
 			return less(a.prefix)
 		}
 		return strings.Compare(a.text, b.text)
 	})
-	kept := all[:0]
-	for _, s := range all {
-		if s == (selector{prefix: true}) {
-			return all[:0]
-		}
+	kept = all[:0]
+	for _, s := range slices.Compact(all) {
 		if len(kept) == 0 || !kept[len(kept)-1].covers(s.text) {
 			kept = append(kept, s)
+		} else if !s.prefix {
+			covered = append(covered, s)
 		}
 	}
-	return kept
+	if len(kept) > 0 && kept[0] == (selector{prefix: true}) {
+		kept = kept[:0]
+	}
+	return kept, covered
 }
 
 // appendSelectors packs their count, in a long list the offsets of each and of the end, and
@@ -94,17 +97,20 @@ func readSelectors(dst []selector, s string) (list []selector, rest string) {
 	return dst, s
 }
 
-// selects reads a list of selectors and reports whether it is open or covers the name.
-func selects(s, name string) (ok bool, rest string) {
+// selects reads a list of selectors and reports whether it is open or covers the name, and whether
+// it has that very name.
+func selects(s, name string) (ok, named bool, rest string) {
 	n, s := number(s)
 	if n <= maxScanned {
 		ok = n == 0
 		for range n {
 			var one selector
 			one, s = readSelector(s)
-			ok = ok || one.covers(name)
+			if !ok && one.covers(name) {
+				ok, named = true, !one.prefix
+			}
 		}
-		return ok, s
+		return ok, named, s
 	}
 	from := func(i int) string {
 		return s[offsetBytes*(n+1)+int(binary.LittleEndian.Uint32([]byte(s[offsetBytes*i:offsetBytes*(i+1)]))):]
@@ -114,7 +120,7 @@ func selects(s, name string) (ok bool, rest string) {
 		return one.text > name
 	})
 	one, _ := readSelector(from(max(after-1, 0)))
-	return one.covers(name), from(n)
+	return one.covers(name), one == selector{text: name}, from(n)
 }
 
 // cut is the length and the last byte of a prefix. Prefixes tend to end in a separator, so

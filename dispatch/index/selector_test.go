@@ -55,8 +55,7 @@ func TestMatch_patterns(t *testing.T) {
 func TestMatch_overlappingItems(t *testing.T) {
 	t.Parallel()
 	x, _ := restored(subscribed("BILLING", "invoice.paid", "invoice.p*", "invoice.*", "invoice.*", "i*"))
-	s, _ := x.Snapshot().shard("acme", "BILLING")
-	if found := s.candidates(nil, x.Snapshot().hash, &event.Event{Name: "invoice.paid"}, &Filters{}); len(found) != 1 {
+	if found := (&search{table: x.Snapshot(), event: &event.Event{Account: "acme", Channel: "BILLING", Name: "invoice.paid"}}).decide(nil); len(found) != 1 {
 		t.Errorf("found %d times", len(found))
 	}
 }
@@ -80,7 +79,7 @@ func TestMatch_manyNames(t *testing.T) {
 		if len(x.Match(nil, e)) != 1 {
 			t.Fatalf("%s does not match", name)
 		}
-		if e.Name += "x"; rec.matches(e) {
+		if e.Name += "x"; (&candidate{filtered: filtered{record: rec}}).matches(e, notInbound) {
 			t.Fatalf("%s matches", e.Name)
 		}
 	}

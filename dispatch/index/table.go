@@ -6,6 +6,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/routing"
 )
 
 // Target is one profile that an event goes to.
@@ -43,6 +44,8 @@ type shard struct {
 	patterns []counted[pattern] // of its postings
 	cuts     []counted[cut]     // of its prefixes
 	size     int
+	worded   int32 // subscriptions with keywords
+	best     bool  // those without a group compete
 	edit     *edit
 }
 
@@ -116,41 +119,37 @@ func (t *Table) AliveAt(account, channel string, subscriptionIDs []string, match
 }
 
 // Match appends the targets of an event to dst, one per profile and sorted by
-// id. It considers the account, channel, name and the five members that
-// criteria can name, and then the filters of the subscriptions that are left. It
-// allocates nothing when none is. The strings in the targets share memory with the table.
+// id. It considers the account, channel, name, the five members that criteria can name
+// and keywords, and then the filters and groups of the subscriptions that are left. Without
+// keywords it allocates nothing when none is. The strings in the targets share memory with the table.
 func (t *Table) Match(dst []Target, e *event.Event) []Target {
 	return t.MatchWith(dst, e, &Filters{})
 }
 
 // MatchWith is Match, and notes in f, which must be new, how the filters went.
 func (t *Table) MatchWith(dst []Target, e *event.Event, f *Filters) []Target {
-	account := model.AccountOf(e.Account)
-	s, _ := t.shard(account, e.Channel)
-	if s == nil {
-		return dst
-	}
-	var buf [16]record
-	found := s.candidates(buf[:0], t.hash, e, f)
-	switch len(found) {
-	case 0:
-		return dst
-	case 1:
-	default:
-		sortRecords(found)
-	}
-	return t.targets(dst, account, found)
+	q := search{table: t, event: e, filters: f}
+	return q.targets(dst)
 }
 
-// candidates appends the matching records, some possibly more than once.
-func (s *shard) candidates(found []record, h hasher, e *event.Event, f *Filters) []record {
+// readsWord reports whether matching needs the first word of the event.
+func (s *shard) readsWord(e *event.Event) bool {
+	return s.worded > 0 && e.Name == routing.InboundMessage
+}
+
+// candidates passes on the records that match but for their filters, some possibly more than once.
+func (s *shard) candidates(h hasher, e *event.Event, found func(candidate)) {
+	word := notInbound
+	if s.readsWord(e) {
+		word = routing.FirstWord(e.Text())
+	}
 	var used pattern
 	for _, pc := range s.patterns {
 		used |= pc.key
 	}
 	var v values
 	has := byEvent | byResource | byUser
-	for i, t := range [members]*string{&e.Name, &e.ApplicationID, &e.EntityID, &e.CallsConfigurationID, &e.Resource, &e.User} {
+	for i, t := range [members]*string{&e.Name, &e.ApplicationID, &e.EntityID, &e.CallsConfigurationID, &e.Resource, &e.User, &word} {
 		p := pattern(1) << i
 		if *t != "" { // a tuple has no key for an open member
 			has |= p
@@ -169,8 +168,8 @@ func (s *shard) candidates(found []record, h hasher, e *event.Event, f *Filters)
 				if en.hash != hash {
 					continue
 				}
-				if r := s.records.at(en.ref); r.matches(e) && (r.filter == nil || f.pass(r, e)) {
-					found = append(found, r.record)
+				if c := (candidate{filtered: s.records.at(en.ref)}); c.matches(e, word) {
+					found(c)
 				}
 			}
 		}
@@ -182,7 +181,6 @@ func (s *shard) candidates(found []record, h hasher, e *event.Event, f *Filters)
 			lookUp(byPrefix)
 		}
 	}
-	return found
 }
 
 // targets groups sorted records by profile.

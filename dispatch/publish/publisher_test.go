@@ -35,6 +35,8 @@ type subscriptions struct {
 
 func (c *subscriptions) Index() uint64 { return c.index }
 
+func (c *subscriptions) Account(id string) (model.Account, bool) { return model.Account{ID: id}, true }
+
 func (c *subscriptions) Subscription(_, _, id string) (model.Subscription, bool) {
 	s, ok := c.byID[id]
 	return s, ok

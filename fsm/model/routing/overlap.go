@@ -9,8 +9,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// maxComparisons bounds the work of Shadowing, in pairs of an event and a rival.
-const maxComparisons = 250_000
+// maxComparisons bounds the work of Shadowing, in comparisons of an event with a value of a subscription.
+const maxComparisons = 2_000_000
 
 // unnamed stands for every value that no subscription names.
 const unnamed = "\x00"
@@ -55,24 +55,37 @@ func Shadowing(subs []model.Subscription, i int, mode model.Routing, events []st
 	if at < 0 {
 		return nil
 	}
-	compared := 0
+	compared, each := 0, 0
+	for _, r := range group {
+		each += 1 + len(r.Events) + len(r.Criteria) + len(r.Resources) + len(r.Users) + len(r.words)
+	}
 	for p := range group[at].plainest(events) {
-		var winner *model.Subscription
-		var best Rank
-		for _, r := range group {
-			if rank, ok := r.match(p); ok && (winner == nil || rank > best) {
-				winner, best = r.Subscription, rank
-			}
-		}
-		if compared += len(group); winner == s || compared > maxComparisons {
+		winner, rank := best(group, p)
+		if compared += each; winner == s || compared > maxComparisons {
 			return nil
 		}
 		if !slices.ContainsFunc(lost, func(o Overlap) bool { return o.Winner == winner }) {
 			own, _ := group[at].match(p)
-			lost = append(lost, Overlap{s.GroupID, winner, s, best.Why(own)})
+			lost = append(lost, Overlap{s.GroupID, winner, s, rank.Why(own)})
 		}
 	}
 	return lost
+}
+
+// Winner returns the subscription of a group that gets an event, assuming that filters pass, or nil.
+// Ages are as in Overlaps.
+func Winner(group []model.Subscription, mode model.Routing, p Probe) *model.Subscription {
+	winner, _ := best(rivals(group, mode), p)
+	return winner
+}
+
+func best(group []*rival, p Probe) (winner *model.Subscription, highest Rank) {
+	for _, r := range group {
+		if rank, ok := r.match(p); ok && (winner == nil || rank > highest) {
+			winner, highest = r.Subscription, rank
+		}
+	}
+	return winner, highest
 }
 
 // rival is a subscription that competes.
@@ -94,16 +107,17 @@ func rivals(subs []model.Subscription, mode model.Routing) (all []*rival) {
 	return all
 }
 
-// probe is a made-up event.
-type probe struct {
-	event, word, resource, user string
+// Probe is a made-up event.
+type Probe struct {
+	// Word is a result of FirstWord.
+	Event, Word, Resource, User string
 	model.Criterion
 }
 
 // match returns the rank with which r matches p, if its filter passes.
-func (r *rival) match(p probe) (Rank, bool) {
-	byWord := p.event == InboundMessage && len(r.words) > 0
-	if !admits(r.Resources, p.resource) || !admits(r.Users, p.user) || byWord && !admits(r.words, p.word) {
+func (r *rival) match(p Probe) (Rank, bool) {
+	byWord := p.Event == InboundMessage && len(r.words) > 0
+	if !admits(r.Resources, p.Resource) || !admits(r.Users, p.User) || byWord && !admits(r.words, p.Word) {
 		return 0, false
 	}
 	var rank Rank
@@ -113,7 +127,7 @@ func (r *rival) match(p probe) (Rank, bool) {
 			fits, rank = true, max(rank, OfCriterion(c))
 		}
 	}
-	covered, named := r.covers(p.event)
+	covered, named := r.covers(p.Event)
 	rank |= ByKeyword.If(byWord) | ByResource.If(len(r.Resources) > 0) | ByUser.If(len(r.Users) > 0) | ByFilter.If(r.Filter != "") | ByEventName.If(named)
 	return rank, fits && covered
 }
@@ -131,9 +145,9 @@ func (r *rival) covers(event string) (covered, named bool) {
 
 // plainest yields the events that r matches and that have nothing that it does not ask for. More
 // fields could only help its rivals.
-func (r *rival) plainest(events []string) iter.Seq[probe] {
+func (r *rival) plainest(events []string) iter.Seq[Probe] {
 	resources, users, criteria := orJust(r.Resources, unnamed), orJust(r.Users, unnamed), orJust(r.Criteria, model.Criterion{})
-	return func(yield func(probe) bool) {
+	return func(yield func(Probe) bool) {
 		for _, event := range events {
 			words := []string{unnamed}
 			if covered, _ := r.covers(event); !covered {
@@ -144,7 +158,7 @@ func (r *rival) plainest(events []string) iter.Seq[probe] {
 			for _, c := range criteria {
 				for _, word := range words {
 					for n := range len(resources) * len(users) {
-						if !yield(probe{event, word, resources[n/len(users)], users[n%len(users)], c}) {
+						if !yield(Probe{event, word, resources[n/len(users)], users[n%len(users)], c}) {
 							return
 						}
 					}
@@ -165,7 +179,7 @@ func (r *rival) overlaps(younger *rival) (found []Overlap) {
 	for c := range sharedCriteria(r.Criteria, younger.Criteria) {
 		// A pattern, read as a name, stands for the events that it alone covers.
 		for _, e := range slices.Concat(r.Events, younger.Events, []model.EventRef{{Event: InboundMessage}, {Event: unnamed}}) {
-			p := probe{e.Event, word, resource, user, c}
+			p := Probe{e.Event, word, resource, user, c}
 			a, matchesA := r.match(p)
 			b, matchesB := younger.match(p)
 			o := Overlap{r.GroupID, r.Subscription, younger.Subscription, a.Why(b)}

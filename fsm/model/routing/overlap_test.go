@@ -3,7 +3,6 @@ package routing
 import (
 	"encoding/json"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -71,9 +70,6 @@ func TestOverlapsAndShadowing(t *testing.T) {
 func TestShadowing_limit(t *testing.T) {
 	t.Parallel()
 	subs, events := parse(t, `|`), make([]string, maxComparisons/2+1)
-	for i := range events {
-		events[i] = strconv.Itoa(i)
-	}
 	if Shadowing(subs, 1, model.RoutingBest, events[1:]) == nil || Shadowing(subs, 1, model.RoutingBest, events) != nil {
 		t.Errorf("it does not give up after %d comparisons", maxComparisons)
 	}

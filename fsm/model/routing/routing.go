@@ -5,6 +5,7 @@ package routing
 
 import (
 	"math/bits"
+	"strconv"
 
 	"example.com/belfry/fsm/model"
 )
@@ -19,6 +20,14 @@ func HasDefaultGroup(channel string) bool {
 // has the id "". competes is false if the subscription gets every event that it matches.
 func Group(s *model.Subscription, mode model.Routing) (id string, competes bool) {
 	return s.GroupID, s.GroupID != "" || mode == model.RoutingBest && HasDefaultGroup(s.Channel)
+}
+
+// GroupName names a group in a sentence.
+func GroupName(id string) string {
+	if id == "" {
+		return "the default group"
+	}
+	return "the group " + strconv.Quote(id)
 }
 
 // Rank is the set of conditions by which a subscription matched an event. In a group the highest
