@@ -80,8 +80,8 @@ func (h *watchHandler) matchEvent(r *request) error {
 	return r.json(http.StatusOK, out)
 }
 
-// decodeMatch reads one event by the rules of publishing. Only filters depend on
-// its payload, so it may be left out.
+// decodeMatch reads one event by the rules of publishing. Only filters and keywords depend
+// on its payload, so it may be left out.
 func (h *watchHandler) decodeMatch(r *request, b []byte) (*event.Event, error) {
 	tree, err := strictjson.Parse(b, strictjson.MaxValues)
 	if err != nil {

@@ -92,6 +92,8 @@ type UnmatchedSubscription struct {
 	ProfileID      string `json:"profileId"`
 	// Reasons are sentences a person can act on, one per part that does not fit.
 	Reasons []string `json:"reasons"`
+	// LostTo is the subscription of its group that gets the event instead, if this one matches too.
+	LostTo string `json:"lostTo,omitempty"`
 	// MatchesNow is set in the record of an event that a catch-up of the subscription would send.
 	MatchesNow bool `json:"matchesNow,omitempty"`
 }

@@ -32,7 +32,7 @@ type catchUp struct {
 	account string // its EventName
 	sub     model.Subscription
 	profile model.Profile
-	table   *index.Table // of sub alone
+	table   *index.Table
 	// founded is when the account was created, if its events may share their name with those of a
 	// deleted one, as under release 0.1.
 	founded time.Time
@@ -58,7 +58,7 @@ func newCatchUp(o *Options, job *event.ReplayJob) (c *catchUp, err error) {
 			c.founded = a.CreatedAt
 		}
 	}
-	c.table = index.Only(&c.sub)
+	c.table = o.Index.Snapshot()
 	return c, nil
 }
 
@@ -121,7 +121,7 @@ func (c *catchUp) missed(ctx context.Context, w *walk, listed *event.Record) (e 
 	if rec.AcceptedAt.Sub(rec.ReceivedAt) > reuseAfter {
 		rec, err = w.occurrence(ctx, &rec)
 	}
-	if bare := len(rec.Payload) == 0 || string(rec.Payload) == "null"; err == nil && bare && c.takes(&rec) && c.table.Filtered(&rec.Event) {
+	if bare := len(rec.Payload) == 0 || string(rec.Payload) == "null"; err == nil && bare && c.takes(&rec) && c.table.ReadsPayload(c.sub.ID, &rec.Event) {
 		rec, err = w.event(ctx, rec.ID)
 		rec.AcceptedAt = listed.AcceptedAt
 	}
@@ -129,7 +129,7 @@ func (c *catchUp) missed(ctx context.Context, w *walk, listed *event.Record) (e 
 		return e, err
 	}
 	filters := index.Filters{Work: w.s.o.Processors.Begin(ctx, c.account, expr.ForPeople)}
-	matches := len(c.table.MatchWith(nil, &rec.Event, &filters)) > 0
+	matches := c.table.Gives(c.sub.ID, &rec.Event, &filters)
 	if err := filters.Work.End(); err != nil || !matches {
 		return e, err
 	}

@@ -2,6 +2,7 @@ package query
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -53,7 +54,7 @@ func newCatcher(t *testing.T, account string) *catcher {
 	t.Helper()
 	c := &catcher{resender: newResender(t, account), t: t, since: time.Now().UTC().Add(-time.Hour)}
 	young := model.Meta{CreatedAt: c.since.Add(30 * time.Minute)}
-	c.sub.Store(&model.Subscription{Account: account, Channel: "SMS", ID: "s", ProfileID: "p", Meta: young})
+	c.subscribe(&model.Subscription{Account: account, Channel: "SMS", ID: "s", ProfileID: "p", Meta: young})
 	c.o.Subscription = func(_, _, _ string) (model.Subscription, error) {
 		if s := c.sub.Load(); s != nil {
 			return *s, nil
@@ -67,6 +68,25 @@ func newCatcher(t *testing.T, account string) *catcher {
 	c.groups.Must(0, &outbox.Raise{Level: model.LevelThree})
 	c.watch(0)
 	return c
+}
+
+// indexed is the config of an account that has these subscriptions.
+type indexed struct {
+	model.View
+	subs []model.Subscription
+}
+
+func (indexed) Index() uint64                                       { return 0 }
+func (indexed) Account(string) (model.Account, bool)                { return model.Account{}, true }
+func (indexed) Profiles(string) iter.Seq[model.Profile]             { return slices.Values([]model.Profile{}) }
+func (v indexed) Subscriptions(string) iter.Seq[model.Subscription] { return slices.Values(v.subs) }
+
+// subscribe replaces the subscription, or deletes it with nil, and the others of its account.
+func (c *catcher) subscribe(s *model.Subscription, others ...model.Subscription) {
+	if c.sub.Store(s); s != nil {
+		others = append(others, *s)
+	}
+	c.o.Index.Restored(indexed{subs: others})
 }
 
 func (c *catcher) watch(group int) {
@@ -142,12 +162,37 @@ func payload(text string) func(*event.Record) {
 	return func(r *event.Record) { r.Payload = []byte(text) }
 }
 
+// A catch-up sends the events that the subscription would win, from whichever node has the payload.
+func TestCatchUp_inAGroup(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCatcher(t, "a")
+		sub := c.sub.Load()
+		sub.GroupID = "g"
+		help, shop, audit := *sub, *sub, *sub
+		help.ID, help.Keywords = "with keywords", []string{"HELP"}
+		shop.ID, shop.Resources = "shop", []string{"Shop"}
+		audit.ID, audit.GroupID, audit.Filter = "audit", "other", "true"
+		c.subscribe(sub, help, shop, audit)
+		for _, text := range []string{"help here", "help there", "hello here", "hello there"} {
+			c.keep(text, payload(`{"text":"`+text+`"}`), func(r *event.Record) { r.Name = "INBOUND_MESSAGE" })
+		}
+		c.keep("the shop's", func(r *event.Record) { r.Resource = "Shop" })
+		c.start("j")
+		c.lead(t, 0, time.Minute)
+		if got := c.ids(); !slices.Equal(got, []string{"hello here", "hello there"}) {
+			t.Errorf("sent %q", got)
+		}
+	})
+}
+
 func TestCatchUp_selects(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCatcher(t, "a")
 		sub := c.sub.Load()
 		sub.Events, sub.Resources, sub.Filter = []model.EventRef{{Event: "DELIVERY"}, {Event: "INBOUND_MESSAGE"}}, []string{""}, "1 / int(payload.n) == 1"
+		c.subscribe(sub)
 		c.o.Account = func(id string) (model.Account, error) {
 			return model.Account{ID: id, Meta: model.Meta{CreatedAt: c.since.Add(-30 * time.Minute)}}, nil
 		}
@@ -242,14 +287,14 @@ func TestCatchUp_ends(t *testing.T) {
 		return func(c *catcher) {
 			sub := *c.sub.Load()
 			sub.Meta = m
-			c.sub.Store(&sub)
+			c.subscribe(&sub)
 		}
 	}
 	for _, tc := range []struct {
 		reason string
 		do     func(*catcher)
 	}{
-		{"the subscription was deleted", func(c *catcher) { c.sub.Store(nil) }},
+		{"the subscription was deleted", func(c *catcher) { c.subscribe(nil) }},
 		{"the subscription was deleted", changed(model.Meta{CreatedIndex: 1, UpdatedIndex: 1})},
 		{"the subscription was changed: start another catch-up to send the remaining events", changed(model.Meta{UpdatedIndex: 1})},
 		{"", func(c *catcher) { _, _ = c.CancelReplay(t.Context(), "a", "j") }},

@@ -3,13 +3,16 @@ package query
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"iter"
+	"maps"
 	"slices"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/routing"
 )
 
 // TestProfile makes one attempt from this node.
@@ -25,9 +28,9 @@ func (s *Service) TestProfile(ctx context.Context, account, profileID, channel, 
 func (s *Service) Match(ctx context.Context, e *event.Event) (r event.MatchReport, err error) {
 	filters := index.Filters{Work: s.o.Processors.Begin(ctx, e.Account, expr.ForPeople)}
 	defer func() { err = cmp.Or(filters.Work.End(), err) }()
-	table := s.o.Index.Snapshot()
+	targets, lost := s.o.Index.Snapshot().Preview(e, &filters)
 	matched := map[string]bool{}
-	for _, t := range table.MatchWith(nil, e, &filters) {
+	for _, t := range targets {
 		note := ""
 		if p, err := s.o.Config.Profile(e.Account, t.ProfileID); err == nil {
 			note = s.haltNote(&p)
@@ -42,9 +45,7 @@ func (s *Service) Match(ctx context.Context, e *event.Event) (r event.MatchRepor
 		}
 	}
 	slices.SortFunc(r.Matched, func(a, b event.MatchedSubscription) int { return cmp.Compare(a.SubscriptionID, b.SubscriptionID) })
-	for sub, err := range eachOf(func(page int) (model.Page[model.Subscription], error) {
-		return s.o.Config.ListSubscriptions(e.Account, e.Channel, model.SubscriptionFilter{}, page, pageSize)
-	}) {
+	for sub, err := range losersFirst(&s.o, e, lost) {
 		switch {
 		case err != nil:
 			return r, err
@@ -54,13 +55,35 @@ func (s *Service) Match(ctx context.Context, e *event.Event) (r event.MatchRepor
 			r.More = true
 			return r, nil
 		}
-		reasons := filters.Explain(&sub, e)
-		if p, err := s.o.Config.Profile(e.Account, sub.ProfileID); err == nil && p.Intake() == model.IntakeSkip {
-			reasons = append(reasons, "profile: is disabled, so new events are skipped; enable it and catch up to send them")
+		u := event.UnmatchedSubscription{SubscriptionID: sub.ID, ProfileID: sub.ProfileID, Reasons: filters.Explain(&sub, e)}
+		if loss, ok := lost[sub.ID]; ok && len(u.Reasons) == 0 {
+			u.LostTo = loss.Winner
+			u.Reasons = []string{fmt.Sprintf("group: %s wins in %s, because %s", loss.Winner, routing.GroupName(sub.GroupID), loss.Why)}
+		} else if p, err := s.o.Config.Profile(e.Account, sub.ProfileID); err == nil && p.Intake() == model.IntakeSkip {
+			u.Reasons = append(u.Reasons, "profile: is disabled, so new events are skipped; enable it and catch up to send them")
 		}
-		r.Unmatched = append(r.Unmatched, event.UnmatchedSubscription{SubscriptionID: sub.ID, ProfileID: sub.ProfileID, Reasons: reasons})
+		r.Unmatched = append(r.Unmatched, u)
 	}
 	return r, nil
+}
+
+// losersFirst yields the subscriptions of an event's channel. Those that lost come first, so that a
+// truncated report has them.
+func losersFirst(o *Options, e *event.Event, lost map[string]index.Loss) iter.Seq2[model.Subscription, error] {
+	return func(yield func(model.Subscription, error) bool) {
+		for _, id := range slices.Sorted(maps.Keys(lost)) {
+			if sub, err := o.Subscription(e.Account, e.Channel, id); model.CodeOf(err) != model.CodeNotFound && !yield(sub, err) {
+				return
+			}
+		}
+		for sub, err := range eachOf(func(page int) (model.Page[model.Subscription], error) {
+			return o.Config.ListSubscriptions(e.Account, e.Channel, model.SubscriptionFilter{}, page, pageSize)
+		}) {
+			if _, done := lost[sub.ID]; !done && !yield(sub, err) {
+				return
+			}
+		}
+	}
 }
 
 // pageSize is how many objects of the config are read at once.

@@ -21,7 +21,7 @@ func matchCommand(o *Options) *cobra.Command {
 		Args:    noCommand,
 	}
 	registerOptions(o, x.r, cmd, options)
-	payload := cmd.Flags().String("payload", "", "`FILE` with the event payload, for filters; - for standard input")
+	payload := cmd.Flags().String("payload", "", "`FILE` with the event payload, for keywords and filters; - for standard input")
 	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		members, err := givenAs[client.Event](cmd, options)
@@ -51,7 +51,11 @@ func matchCommand(o *Options) *cobra.Command {
 			_ = t.row(s.SubscriptionID, s.ProfileID, "yes", s.Note) // flush has the error
 		}
 		for _, s := range m.Unmatched {
-			_ = t.row(s.SubscriptionID, s.ProfileID, "no", strings.Join(s.Reasons, "; "))
+			verdict := "no"
+			if s.LostTo != "" {
+				verdict = "lost"
+			}
+			_ = t.row(s.SubscriptionID, s.ProfileID, verdict, strings.Join(s.Reasons, "; "))
 		}
 		if len(m.Matched)+len(m.Unmatched) == 0 {
 			return o.note("the channel has no subscriptions")
