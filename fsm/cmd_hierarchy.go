@@ -124,10 +124,21 @@ func (c CreateSubscription) apply(t *txn) (any, error) {
 		s.ProfileID = np.Profile.ID
 		refs.ProfileID, refs.SecurityID = np.Profile.ID, t.insertProfile(np)
 	}
+	isolateListener(t, &s)
 	insert(t, subscriptions, &s)
 	t.recount(s.Channel, nil, &s)
 	t.relink(refProfile, s.Account, s.Channel+"\x00"+s.ID, "", s.ProfileID)
 	return refs, nil
+}
+
+// isolateListener keeps a new subscription of a temporary profile out of the default group, where it
+// would take events from the real receivers. The released "belfry listen" sets no group.
+func isolateListener(t *txn, s *model.Subscription) {
+	if a, _ := accounts.get(t.tx, key(s.Account)); a.Routing == model.RoutingBest && s.GroupID == "" {
+		if p, _ := t.referredProfile(*s); p.Temporary {
+			s.GroupID = p.ID
+		}
+	}
 }
 
 func (t *txn) referredProfile(s model.Subscription) (model.Profile, error) {
