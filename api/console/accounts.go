@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -109,9 +110,23 @@ func showAccount(v *visit) (*answer, error) {
 
 // accountForm is the form of a new account, or of the one with ID.
 type accountForm struct {
+	routingField
 	Form *form
 	ID   string
 	Own  bool
+}
+
+// routingField is the choice of a routing, for an account and for the platform's default.
+type routingField struct{}
+
+func (routingField) Routings() []option {
+	return []option{{"", "All matches"}, {string(model.RoutingBest), "Best match only"}}
+}
+
+func fillRouting(f *form, r model.Routing) {
+	if r == model.RoutingBest {
+		f.set("routing", string(r))
+	}
 }
 
 func (a accountForm) Cancel() string {
@@ -142,6 +157,7 @@ func createAccount(v *visit) (*answer, error) {
 
 func fillAccount(f *form, a client.Account) {
 	f.set("name", a.Name)
+	fillRouting(f, a.Routing)
 	f.set("disabled", fmt.Sprint(a.Disabled))
 	if a.PayloadRetentionSeconds != nil {
 		f.set(retentionField, fmt.Sprint(*a.PayloadRetentionSeconds))
@@ -166,7 +182,10 @@ func updateAccount(v *visit) (*answer, error) {
 		return v.invalid(v.accountForm(f), f, err)
 	}
 	u := edited(f, client.AccountUpdate{}, func(f *form) { fillAccount(f, a) }, func(f *form) client.AccountUpdate {
-		return client.AccountUpdate{Name: optional(f.Text("name")), Disabled: model.Some(f.Has("disabled", "true")), PayloadRetentionSeconds: retentionOf(f)}
+		return client.AccountUpdate{
+			Name: optional(f.Text("name")), Disabled: model.Some(f.Has("disabled", "true")), PayloadRetentionSeconds: retentionOf(f),
+			Routing: model.Some(cmp.Or(model.Routing(f.Text("routing")), model.RoutingAll)),
+		}
 	})
 	err = v.save(f, func(ctx context.Context) error {
 		_, err := v.api.UpdateAccount(ctx, id, u)
@@ -177,7 +196,7 @@ func updateAccount(v *visit) (*answer, error) {
 		return err
 	})
 	if err != nil {
-		return v.invalid(v.accountForm(f), f, err, "name", "disabled", retentionField)
+		return v.invalid(v.accountForm(f), f, err, "name", "disabled", retentionField, "routing")
 	}
 	return v.done(at("/accounts/{}", id), "The account %s was saved.", id), nil
 }

@@ -18,11 +18,12 @@ func defaultsScreens() []screen {
 
 // defaultsView is the page of the platform's defaults for new profiles.
 type defaultsView struct {
+	routingField
 	Form   *form
 	Fields profileFields
 }
 
-var defaultsFields = []string{fieldScheme, fieldSignatureHeader, "retry.policy", "retry.schedule", "retry.maxAttempts", "retry.maxAge", "userAgent", "headerPrefix"}
+var defaultsFields = []string{fieldScheme, fieldSignatureHeader, "retry.policy", "retry.schedule", "retry.maxAttempts", "retry.maxAge", "userAgent", "headerPrefix", "routing"}
 
 // fillDefaults sets the fields that the platform has defaults for.
 func fillDefaults(f *form, prefix string, d client.ProfileDefaults) {
@@ -30,10 +31,11 @@ func fillDefaults(f *form, prefix string, d client.ProfileDefaults) {
 	fillRetry(f, prefix, d.Retry)
 	f.set(prefix+"userAgent", d.UserAgent)
 	f.set(prefix+"headerPrefix", d.HeaderPrefix)
+	fillRouting(f, d.Routing)
 }
 
 func defaultsOf(f *form) client.ProfileDefaults {
-	return client.ProfileDefaults{Signing: f.signing(""), Retry: f.retry(""), UserAgent: f.Text("userAgent"), HeaderPrefix: f.Text("headerPrefix")}
+	return client.ProfileDefaults{Signing: f.signing(""), Retry: f.retry(""), UserAgent: f.Text("userAgent"), HeaderPrefix: f.Text("headerPrefix"), Routing: model.Routing(f.Text("routing"))}
 }
 
 // profileDefaults are those of the platform. An API without any has none.
@@ -46,7 +48,7 @@ func (v *visit) profileDefaults() (client.ProfileDefaults, error) {
 }
 
 func newDefaultsView(f *form) defaultsView {
-	return defaultsView{f, profileFields{Form: f, OfDefaults: true}}
+	return defaultsView{Form: f, Fields: profileFields{Form: f, OfDefaults: true}}
 }
 
 func showDefaults(v *visit) (*answer, error) {

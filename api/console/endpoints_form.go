@@ -36,6 +36,7 @@ func openEndpointForm(v *visit, f *form, e endpoint.Endpoint) (*endpointForm, er
 		return nil, err
 	}
 	view := &endpointForm{Form: f, Action: at("/new-endpoint"), editor: e.Edit(offeredChannels(cat))}
+	view.editor.Grouped = v.caller.Routing != ""
 	view.selected = eventtree.Parse(f.values[endpoint.FieldEvents], view.editor.Channels)
 	if !view.searches() {
 		f.forget("find") // a script has searched

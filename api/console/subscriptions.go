@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"encoding/json"
 	"net/url"
 	"slices"
 	"strings"
@@ -9,7 +10,9 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/configfile"
 	"example.com/belfry/api/console/internal/eventtree"
+	"example.com/belfry/api/console/internal/rivals"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/routing"
 )
 
 func subscriptionScreens() []screen {
@@ -123,7 +126,7 @@ func (s channelSubscription) Only() string {
 	for _, c := range s.Criteria {
 		criteria = append(criteria, criterionText(c))
 	}
-	for _, p := range []chip{{"", several(criteria, " or ")}, {"from ", several(s.Resources, " or ")}, {"user ", several(s.Users, " or ")}, {"if ", clip(s.Filter, expressionMost)}} {
+	for _, p := range []chip{{"", several(criteria, " or ")}, {"from ", several(s.Resources, " or ")}, {"user ", several(s.Users, " or ")}, {"keyword ", several(s.Keywords, " or ")}, {"if ", clip(s.Filter, expressionMost)}, {"group ", s.SubscriptionGroupID}} {
 		if p.Value != "" {
 			parts = append(parts, p.Name+p.Value)
 		}
@@ -180,6 +183,9 @@ type subscriptionView struct {
 	MatchHref string
 	CanMatch  bool
 	Incidents incidentList
+	// Competes reports whether it is in a group, the default one included.
+	Competes bool
+	Warnings []string
 }
 
 // takenEvent is an entry of a subscription's events.
@@ -202,6 +208,10 @@ func showSubscription(v *visit) (*answer, error) {
 		return nil, err
 	}
 	view := subscriptionView{channelSubscription: s, YAML: v.yaml(configfile.Objects{Subscriptions: []client.ChannelSubscription{{Channel: s.Channel, Subscription: s.Subscription}}}), Through: p, URL: urlOf(p), On: enabled(p), CanMatch: v.can(model.ScopeEventsRead), MatchHref: address(at("/match"), sampleOf(cat, s))}
+	_, view.Competes = routing.Group(&model.Subscription{Channel: s.Channel, GroupID: s.SubscriptionGroupID}, v.caller.Routing)
+	if view.Warnings, err = routingWarnings(v, s); err != nil {
+		return nil, err
+	}
 	view.Halt.Word, view.Halt.Effect = haltOf(p)
 	channel, _ := cat.Channel(s.Channel)
 	for _, e := range s.Events {
@@ -221,6 +231,19 @@ func showSubscription(v *visit) (*answer, error) {
 		title = s.Name
 	}
 	return v.show(view).titled("%s", title).under("Subscriptions", at("/subscriptions")), nil
+}
+
+// routingWarnings says what keeps a saved subscription from getting events.
+func routingWarnings(v *visit, s channelSubscription) ([]string, error) {
+	cat, err := v.catalogue()
+	if err != nil {
+		return nil, err
+	}
+	group, err := rivals.Of(v.ctx(), v.api, v.caller.Routing, client.ChannelSubscription(s), true)
+	if err != nil {
+		return nil, err
+	}
+	return group.Warnings(channelOf(cat, s.Channel).Events), nil
 }
 
 // subscription reads the one of the address, with its profile. A profile that
@@ -261,6 +284,11 @@ func sampleOf(cat *model.Catalogue, s channelSubscription) url.Values {
 	}
 	if len(s.Users) > 0 {
 		q.Set("user", s.Users[0])
+	}
+	if len(s.Keywords) > 0 && c.Has(routing.InboundMessage) && (len(s.Events) == 0 || slices.Contains(s.eventList(), routing.InboundMessage)) {
+		payload, _ := json.Marshal(map[string]string{"text": s.Keywords[0]}) // cannot fail
+		q.Set("event", routing.InboundMessage)
+		q.Set("payload", string(payload))
 	}
 	return q
 }

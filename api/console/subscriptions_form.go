@@ -9,7 +9,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/eventtree"
-	"example.com/belfry/dispatch/event"
+	"example.com/belfry/api/console/internal/rivals"
 	"example.com/belfry/fsm/model"
 )
 
@@ -33,6 +33,9 @@ type subscriptionForm struct {
 	Fields   profileFields
 	Preview  *matchPreview
 	CanMatch bool
+	// Best reports whether subscriptions without a group compete in this account.
+	Best     bool
+	Warnings []string
 	Cancel   string
 }
 
@@ -44,9 +47,9 @@ const tuplesMore = 1
 
 // matchPreview says what an event that fits the form would go to now.
 type matchPreview struct {
-	Event  string
-	With   []chip
-	Report client.MatchReport
+	Event string
+	With  []chip
+	rivals.Outcome
 	// New is the subscription of the form, that does not exist yet.
 	New   string
 	Error string
@@ -68,14 +71,14 @@ const (
 
 // subscriptionFields are the fields for the API's errors.
 func subscriptionFields() []string {
-	return append([]string{"channel", "subscriptionId", "name", "events", "patterns", "formats", "criteria", "resources", "users", "filter", "useProfile"}, profileFieldNames("profile.")...)
+	return append([]string{"channel", "subscriptionId", "name", "events", "patterns", "formats", "criteria", "resources", "users", "keywords", "subscriptionGroupId", "filter", "useProfile"}, profileFieldNames("profile.")...)
 }
 
 // subscriptionPage makes the page with what was typed.
 func (v *visit) subscriptionPage(f *form, edit bool) (*subscriptionForm, error) {
 	view := &subscriptionForm{
 		Form: f, Edit: edit, ID: v.param("id"), Channel: f.Text("channel"), Channels: []option{{"", "Choose a channel"}}, Cancel: at("/subscriptions"), CanMatch: v.can(model.ScopeEventsRead),
-		Fields: profileFields{Form: f, Prefix: "profile.", Inline: true, CanTry: v.can(model.ScopeEventsRead)},
+		Fields: profileFields{Form: f, Prefix: "profile.", Inline: true, CanTry: v.can(model.ScopeEventsRead)}, Best: v.caller.Routing == model.RoutingBest,
 	}
 	if edit {
 		view.Channel, view.Cancel = v.param("channel"), at("/subscriptions/{}/{}", v.param("channel"), view.ID)
@@ -155,7 +158,7 @@ func criteriaOf(f *form) (out []client.Criterion) {
 func subscriptionOf(f *form, cat *model.Catalogue, edit bool) client.Subscription {
 	s := client.Subscription{
 		SubscriptionID: f.Text("subscriptionId"), Name: f.Text("name"), Events: eventsOf(f, channelOf(cat, f.Text("channel"))), Criteria: criteriaOf(f), Resources: f.Lines("resources"), Users: f.Lines("users"),
-		Filter: expression(f, "filter"),
+		Filter: expression(f, "filter"), Keywords: f.Lines("keywords"), SubscriptionGroupID: f.Text("subscriptionGroupId"),
 	}
 	if !edit && f.Text("profileMode") == modeNew {
 		s.Profile = profileOf(f, "profile.")
@@ -198,6 +201,8 @@ func fillSubscription(f *form, s channelSubscription) {
 	f.setLines("resources", s.Resources)
 	f.set("filter", s.Filter)
 	f.setLines("users", s.Users)
+	f.setLines("keywords", s.Keywords)
+	f.set("subscriptionGroupId", s.SubscriptionGroupID)
 	f.set("profileMode", modeExisting)
 	f.set("useProfile", s.Profile.ProfileID)
 }
@@ -217,7 +222,7 @@ func newSubscription(v *visit) (*answer, error) {
 
 // The steps that the form can be sent for without being saved.
 const (
-	stepShow    = "show"    // the events of the channel, another row
+	stepShow    = "show"    // the events of the channel, another row, warnings
 	stepSearch  = "search"  // the events that fit, without scripts
 	stepPreview = "preview" // what an event would go to
 )
@@ -294,8 +299,15 @@ func (v *visit) subscriptionStep(f *form, step string, edit bool) (*answer, erro
 	if edit {
 		draft.Channel, draft.SubscriptionID = view.Channel, view.ID
 	}
+	var group rivals.Group
+	if c, known := cat.Channel(draft.Channel); known {
+		if group, err = rivals.Of(v.ctx(), v.api, v.caller.Routing, client.ChannelSubscription(draft), edit); err != nil {
+			return nil, err
+		}
+		view.Warnings = group.Warnings(c.Events)
+	}
 	if step == stepPreview {
-		view.Preview = v.preview(cat, draft)
+		view.Preview = v.preview(cat, draft, group)
 	}
 	a := v.show(view).under("Subscriptions", at("/subscriptions"))
 	if edit {
@@ -305,7 +317,7 @@ func (v *visit) subscriptionStep(f *form, step string, edit bool) (*answer, erro
 }
 
 // preview asks what an event that fits the draft goes to already.
-func (v *visit) preview(cat *model.Catalogue, draft channelSubscription) *matchPreview {
+func (v *visit) preview(cat *model.Catalogue, draft channelSubscription, group rivals.Group) *matchPreview {
 	p := &matchPreview{New: draft.SubscriptionID}
 	if p.New == "" {
 		p.New = "the new subscription"
@@ -326,15 +338,18 @@ func (v *visit) preview(cat *model.Catalogue, draft channelSubscription) *matchP
 			p.With = append(p.With, chip{c.Name, value})
 		}
 	}
-	rep, err := v.api.Match(v.ctx(), client.Event{
+	e := client.Event{
 		Channel: draft.Channel, Event: p.Event, ApplicationID: q.Get("applicationId"), EntityID: q.Get("entityId"), CallsConfigurationID: q.Get("callsConfigurationId"), Resource: q.Get("resource"), User: q.Get("user"),
-	})
+	}
+	if q.Has("payload") {
+		e.Payload, p.With = []byte(q.Get("payload")), append(p.With, chip{"keyword", draft.Keywords[0]})
+	}
+	rep, err := v.api.Match(v.ctx(), e)
 	if err != nil {
 		p.Error = sentence(err.Error())
 		return p
 	}
-	rep.Matched = slices.DeleteFunc(rep.Matched, func(m event.MatchedSubscription) bool { return m.SubscriptionID == draft.SubscriptionID })
-	p.Report = rep
+	p.Outcome = group.Outcome(e, rep)
 	return p
 }
 
@@ -348,6 +363,9 @@ func editSubscription(v *visit) (*answer, error) {
 	f.set(fieldVersion, tag)
 	view, err := v.subscriptionPage(f, true)
 	if err != nil {
+		return nil, err
+	}
+	if view.Warnings, err = routingWarnings(v, channelSubscription{view.Channel, s}); err != nil {
 		return nil, err
 	}
 	return v.show(view).titled("Edit %s", s.SubscriptionID).under("Subscriptions", at("/subscriptions")).under(s.SubscriptionID, view.Cancel), nil

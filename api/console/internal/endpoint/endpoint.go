@@ -14,6 +14,7 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/eventtree"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/routing"
 )
 
 const (
@@ -88,9 +89,10 @@ func Entries(s client.ChannelSubscription) []string {
 	return eventtree.Shortest(names)
 }
 
-// Conditional reports whether a subscription asks more of an event than its type.
+// Conditional reports whether a subscription asks more of an event than its type, or may share a group.
 func Conditional(s client.ChannelSubscription) bool {
-	return len(s.Criteria)+len(s.Resources)+len(s.Users) > 0 || s.Filter != "" || hasFormats(s)
+	return len(s.Criteria)+len(s.Resources)+len(s.Users)+len(s.Keywords) > 0 || s.Filter != "" || hasFormats(s) ||
+		s.SubscriptionGroupID != "" && s.SubscriptionGroupID != s.SubscriptionID
 }
 
 func hasFormats(s client.ChannelSubscription) bool {
@@ -126,6 +128,9 @@ type Editor struct {
 	Selected eventtree.Selection
 	// Fixed are the subscriptions of all other channels.
 	Fixed []client.ChannelSubscription
+	// Grouped gives new subscriptions groups of their own, so that endpoints never compete, whatever
+	// routing the account has or gets.
+	Grouped bool
 }
 
 // Edit returns the editor of e, which may be zero, for the channels that are offered.
@@ -172,7 +177,7 @@ func (ed Editor) Plan(want eventtree.Selection, title func(string) string) (Plan
 		switch {
 		case slices.Equal(entries, ed.Selected[c.Name]):
 		case len(stored) == 0:
-			plan.Put = append(plan.Put, ed.with(client.ChannelSubscription{Channel: c.Name, Subscription: client.Subscription{SubscriptionID: ed.newID()}}, c, entries))
+			plan.Put = append(plan.Put, ed.with(ed.newOn(c.Name), c, entries))
 		case len(entries) > 0:
 			plan.Put = append(plan.Put, ed.with(stored[0], c, entries))
 		case Conditional(stored[0]):
@@ -185,6 +190,15 @@ func (ed Editor) Plan(want eventtree.Selection, title func(string) string) (Plan
 		v.Add(FieldEvents, "the events of %s can no longer be selected here: check the selection and save again", title(channel))
 	}
 	return plan, v.Err()
+}
+
+// newOn returns a new subscription of a channel.
+func (ed Editor) newOn(channel string) client.ChannelSubscription {
+	s := client.ChannelSubscription{Channel: channel, Subscription: client.Subscription{SubscriptionID: ed.newID()}}
+	if ed.Grouped && routing.HasDefaultGroup(channel) {
+		s.SubscriptionGroupID = s.SubscriptionID
+	}
+	return s
 }
 
 // newID names a subscription. Those of a new endpoint have its ID, so that a second try creates none twice.

@@ -1,0 +1,128 @@
+// Package rivals compares a subscription, saved or not, with the others of its group. It reads them
+// through the public API.
+package rivals
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/routing"
+)
+
+const (
+	// maxPages bounds the subscriptions of a channel that are compared. They are the newest ones.
+	maxPages = 10
+	// maxNamed is how many winners a warning names.
+	maxNamed = 3
+)
+
+// API is the part of client.Client that a Group reads.
+type API interface {
+	Subscriptions(ctx context.Context, channel string, f client.Filter, r client.Read) (client.Page[client.Subscription], error)
+}
+
+// Group is a subscription with those that it competes with.
+type Group struct {
+	mode model.Routing
+	subs []model.Subscription // oldest first
+	own  int
+}
+
+// Of reads the group of s, which is new or replaces the saved subscription of its ID. It makes no
+// request if s does not compete.
+func Of(ctx context.Context, api API, mode model.Routing, s client.ChannelSubscription, saved bool) (Group, error) {
+	g, own := Group{mode: mode}, stored(s.Channel, s.Subscription)
+	_, more := routing.Group(&own, mode)
+	for page := 0; more && page < maxPages; page++ {
+		got, err := api.Subscriptions(ctx, s.Channel, client.Filter{}, client.Read{Page: page, Size: model.MaxPageSize, Stale: true})
+		if err != nil {
+			return g, err
+		}
+		for _, other := range got.Results {
+			if other.SubscriptionID == own.ID {
+				g.subs = append(g.subs, own)
+			} else if other.SubscriptionGroupID == own.GroupID {
+				g.subs = append(g.subs, stored(s.Channel, other))
+			}
+		}
+		more = page+1 < got.Paging.TotalPages
+	}
+	slices.Reverse(g.subs) // lists are newest first
+	if g.own = g.find(own.ID); g.own < 0 {
+		if g.own = len(g.subs); saved { // before all that were read
+			g.own = 0
+		}
+		g.subs = slices.Insert(g.subs, g.own, own)
+	}
+	return g, nil
+}
+
+func (g Group) find(id string) int {
+	return slices.IndexFunc(g.subs, func(s model.Subscription) bool { return s.ID == id })
+}
+
+func stored(channel string, s client.Subscription) model.Subscription {
+	out := model.Subscription{Channel: channel, ID: s.SubscriptionID, GroupID: s.SubscriptionGroupID, Keywords: s.Keywords, Resources: s.Resources, Users: s.Users, Filter: s.Filter}
+	for _, e := range s.Events {
+		out.Events = append(out.Events, model.EventRef(e))
+	}
+	for _, c := range s.Criteria {
+		out.Criteria = append(out.Criteria, model.Criterion(c))
+	}
+	return out
+}
+
+// Warnings says if the subscription can never win, or has a keyword that can never match. events are
+// the event types of its channel.
+func (g Group) Warnings(events []string) (warnings []string) {
+	s := &g.subs[g.own]
+	if lost := routing.Shadowing(g.subs, g.own, g.mode, events); lost != nil {
+		text := "This subscription can never win in " + routing.GroupName(s.GroupID) + " while the others are enabled."
+		for _, o := range lost[:min(len(lost), maxNamed)] {
+			text += fmt.Sprintf(" It loses to %s: %s.", o.Winner.ID, strings.Replace(o.Why, "it", "that one", 1))
+		}
+		warnings = append(warnings, text+" Add a condition, or choose another group to get a copy.")
+	}
+	if i := slices.IndexFunc(s.Keywords, func(k string) bool { return !routing.IsWord(k) }); i >= 0 {
+		warnings = append(warnings, fmt.Sprintf("The keyword %q can never match: only the first word of a message is compared.", s.Keywords[i]))
+	}
+	return warnings
+}
+
+// Outcome is where an event that matches the subscription would go once that is saved.
+type Outcome struct {
+	// Others are the receivers outside its group.
+	Others []event.MatchedSubscription
+	// LosesTo is the subscription that gets the event instead, and TakesFrom the one that stops getting it.
+	LosesTo, TakesFrom string
+}
+
+// Outcome adds the subscription to now, which is the API's report about e. A payload is a []byte.
+func (g Group) Outcome(e client.Event, now client.MatchReport) (o Outcome) {
+	own := g.subs[g.own].ID
+	matches := map[string]bool{}
+	for _, u := range now.Unmatched {
+		matches[u.SubscriptionID] = u.LostTo != ""
+	}
+	for _, m := range now.Matched {
+		if matches[m.SubscriptionID] = true; g.find(m.SubscriptionID) < 0 {
+			o.Others = append(o.Others, m)
+		} else if m.SubscriptionID != own {
+			o.TakesFrom = m.SubscriptionID
+		}
+	}
+	matching := slices.DeleteFunc(slices.Clone(g.subs), func(s model.Subscription) bool { return s.ID != own && !matches[s.ID] })
+	payload, _ := e.Payload.([]byte)
+	if winner := routing.Winner(matching, g.mode, routing.Probe{
+		Event: e.Event, Word: routing.FirstWord((&event.Event{Payload: payload}).Text()), Resource: e.Resource, User: e.User,
+		Criterion: model.Criterion{ApplicationID: e.ApplicationID, EntityID: e.EntityID, CallsConfigurationID: e.CallsConfigurationID},
+	}); winner != nil && winner.ID != own {
+		o.LosesTo, o.TakesFrom = winner.ID, ""
+	}
+	return o
+}
