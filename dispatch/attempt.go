@@ -105,7 +105,8 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 	a.request.permit = func() bool {
 		// This runs on a connection's goroutine, whose stack would have to grow for reading an account.
 		ok := d.leased() && (d.opts.Subscriptions.ConfigIndex() == index || !d.accountDisabled(first.Event.Account))
-		ok = ok && !d.opts.Groups.Erased(a.request.deliveries)
+		//mutant:revoked-while-connecting
+		ok = ok && d.owns(a) && !d.opts.Groups.Erased(a.request.deliveries)
 		asked.Store(true)
 		refused.Store(!ok)
 		return ok
@@ -115,7 +116,7 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 	}
 	res := d.try(ctx, dest, err, &a.request, nil)
 	if refused.Load() {
-		a.unsent = true // the lease expired, the account was disabled or an event erased, before there was a connection
+		a.unsent = true // the lease expired, the partition was revoked, the account was disabled or an event erased, before there was a connection
 		return
 	}
 	if ctx.Err() != nil && res.StatusCode == 0 && res.Class != webhook.ClassOK {

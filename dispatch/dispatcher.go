@@ -14,6 +14,7 @@ import (
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
+	"example.com/belfry/dispatch/internal/activity"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
@@ -233,6 +234,7 @@ type Dispatcher struct {
 
 	deletions deletions
 	outcomes  atomic.Uint64
+	activity  activity.Counts
 
 	wake    chan struct{} // the config changed
 	asks    chan func(*scheduler)

@@ -51,6 +51,7 @@ func (s *scheduler) finish(a *attempt) {
 			s.propose(a.request.group(), finding{settlements: a.settlements, bundle: s.bundleAhead(a), patient: !ordered, chained: ordered})
 		}
 	}
+	s.d.activity.Finish(l.key.Partition)
 	s.makeReady(l)
 	s.leave(l.account)
 }

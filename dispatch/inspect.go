@@ -29,6 +29,15 @@ func (d *Dispatcher) Busy(ctx context.Context) (n int, err error) {
 	return n, err
 }
 
+// Holding returns what this node has not finished, also while Run is not running. The requests
+// of a partition count until patience after the latest began.
+func (d *Dispatcher) Holding(patience time.Duration) partition.Holding {
+	// In this order, a request that is not counted yet will see this table or a later one.
+	h := partition.Holding{Version: d.opts.Ownership.Table().Version}
+	h.Sending, h.Settling = d.activity.Open(patience)
+	return h
+}
+
 // Pressure says which limits of a Dispatcher deliveries wait for. Those of single destinations
 // and the share of retries are not among them.
 type Pressure struct {

@@ -116,6 +116,7 @@ func newScheduler(sendCtx context.Context, d *Dispatcher, settle *settlers) *sch
 		have:  map[string]*lane{}, bundling: map[*attempt]struct{}{}, health: health{d.report, cache.New[outbox.LaneKey, outage](maxFailing, nil)}, settle: settle,
 		toRelease: map[outbox.LaneKey]time.Duration{},
 		sends: pool.NewWorkers(func(a *attempt) {
+			d.activity.Start(a.lane.key.Partition) // before it reads the table: see Holding
 			d.perform(sendCtx, a)
 			d.results <- a
 		}),
@@ -279,6 +280,7 @@ func (s *scheduler) answered(g settledGroup) {
 		id := g.settlements[i].DeliveryID
 		l := s.have[id]
 		delete(s.have, id)
+		s.d.activity.Outcomes(g.settlements[i].Partition, -1)
 		if g.verdicts[i] == outbox.Fenced {
 			s.d.metrics.fenced.Inc()
 			//mutant:outdone-and-sending
@@ -315,6 +317,9 @@ func (s *scheduler) answered(g settledGroup) {
 func (s *scheduler) propose(eventGroup int, f finding) {
 	s.settling += len(f.settlements)
 	s.d.outcomes.Add(uint64(len(f.settlements)))
+	for i := range f.settlements {
+		s.d.activity.Outcomes(f.settlements[i].Partition, 1)
+	}
 	s.settle.send(eventGroup, f)
 }
 

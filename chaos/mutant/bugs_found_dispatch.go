@@ -74,6 +74,30 @@ func foundInDispatch() []Mutant {
 			Killers: []Killer{unit("./dispatch/webhook", "TestSend_permit", `class "ok", status 200`)},
 		},
 		{
+			Name:    "moved-without-revoking",
+			Bug:     "a partition gets its next owner while the last one has a lease and has not seen the table",
+			Edits:   []Edit{{Part: "expr", New: always}},
+			Killers: []Killer{whole("TestSim_handover", `two nodes at once`)},
+		},
+		{
+			Name:    "revoked-without-waiting",
+			Bug:     "a revoked partition gets its next owner before the last one has confirmed or lost its lease",
+			Edits:   []Edit{{New: "waits := false"}},
+			Killers: []Killer{whole("TestSim_handover", `two nodes at once`)},
+		},
+		{
+			Name:    "handover-forgotten",
+			Bug:     "a new leader assigns at once what an earlier one has revoked",
+			Edits:   []Edit{{New: skipped}},
+			Killers: []Killer{unit("./dispatch/partition", "TestDutyHandsOver", `want its next owner after`)},
+		},
+		{
+			Name:    "revoked-while-connecting",
+			Bug:     "a request that waited for its connection is written although its partition has moved",
+			Edits:   []Edit{{New: "ok = ok && !d.opts.Groups.Erased(a.request.deliveries)"}},
+			Killers: []Killer{unit("./dispatch", "TestDispatcher_revokedWhileItConnects", `may be written`)},
+		},
+		{
 			Name:    "outdone-and-sending",
 			Bug:     "the former owner of a partition, whose outcomes are refused, sends the same deliveries over and over until it hears of its successor",
 			Edits:   []Edit{{New: skipped}},

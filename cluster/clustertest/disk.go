@@ -82,6 +82,13 @@ func (d *Disk) Takes(each time.Duration) {
 	d.takes = each
 }
 
+// Lag delays each write to the log of one group, which the node must have opened.
+func (d *Disk) Lag(group string, each time.Duration) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.groups[group].lag = each
+}
+
 // Pause holds up these writes until Resume or the end of the process.
 func (d *Disk) Pause() {
 	d.mu.Lock()
@@ -222,6 +229,7 @@ type groupDisk struct {
 	numbers     map[string]uint64
 	snaps       []*snapshotFile // the newest first
 	notes       []byte
+	lag         time.Duration // before each write of entries
 }
 
 // noteFile is the cluster.NoteFile of a group. What was written to it is there
@@ -284,6 +292,11 @@ func (g *groupDisk) StoreLog(l *raft.Log) error { return g.StoreLogs([]*raft.Log
 // there: at once, as with bbolt after an error of its last sync, or not before
 // a restart, and not at all when the next write succeeds, as with a WAL.
 func (g *groupDisk) StoreLogs(ls []*raft.Log) error {
+	g.d.mu.Lock()
+	if g.lag > 0 {
+		wait(g.d, time.After(g.lag))
+	}
+	g.d.mu.Unlock()
 	return g.d.write(func() {
 		g.torn = nil
 		g.store(ls)

@@ -43,6 +43,11 @@ type DutyOptions struct {
 	// Changed, if not nil, gets a value when looking before the next interval
 	// is worthwhile.
 	Changed <-chan struct{}
+	// LeaseTTL is how long the leases of the nodes last. 0: partitions are not revoked
+	// before they move, so two nodes may deliver one for a moment.
+	LeaseTTL time.Duration
+	// Holders confirm revocations. nil: each takes a lease time.
+	Holders Holders
 
 	Interval       time.Duration         // between two checks; 0: DefaultInterval
 	ProposeTimeout time.Duration         // 0: DefaultProposeTimeout
@@ -54,7 +59,7 @@ func (o *DutyOptions) validate() error {
 	switch {
 	case o.Members == nil, o.Tables == nil, o.Proposer == nil:
 		return errors.New("partition: DutyOptions lacks a collaborator")
-	case o.Interval < 0, o.ProposeTimeout < 0:
+	case o.Interval < 0, o.ProposeTimeout < 0, o.LeaseTTL < 0:
 		return errors.New("partition: DutyOptions must not be negative")
 	}
 	o.Interval = cmp.Or(o.Interval, DefaultInterval)
@@ -92,9 +97,13 @@ func (d *Duty) Run(ctx context.Context, term uint64) error {
 	log := d.log.With("term", term)
 	tick := time.NewTicker(d.opts.Interval)
 	defer tick.Stop()
+	h := newHandovers(d.opts.Holders, d.opts.LeaseTTL)
+	defer h.askers.Wait()
 	var failing model.Code
 	for ctx.Err() == nil {
-		err := d.look(ctx, log)
+		prev := d.opts.Tables.Table()
+		members := d.opts.Members.Members()
+		err := d.propose(ctx, log, prev, h.step(ctx, prev, members))
 		code := model.CodeOf(err)
 		if err != nil && ctx.Err() == nil {
 			d.metrics.failures.Inc()
@@ -103,8 +112,17 @@ func (d *Duty) Run(ctx context.Context, term uint64) error {
 			}
 		}
 		failing = code
+		var soon <-chan time.Time
+		if t := d.opts.Tables.Table(); err == nil && due(&t, members) {
+			if t.Version != prev.Version {
+				continue // what was revoked from a dead node waits for nothing
+			}
+			soon = time.After(handoverInterval)
+		}
 		select {
 		case <-tick.C:
+		case <-soon:
+		case <-h.confirmed:
 		case <-d.opts.Changed:
 		case <-ctx.Done():
 		}
@@ -112,10 +130,8 @@ func (d *Duty) Run(ctx context.Context, term uint64) error {
 	return nil
 }
 
-// look proposes a new table if the current one should change.
-func (d *Duty) look(ctx context.Context, log hclog.Logger) error {
-	prev := d.opts.Tables.Table()
-	next := Assign(prev, d.opts.Members.Members())
+// propose writes the next table, if it differs.
+func (d *Duty) propose(ctx context.Context, log hclog.Logger, prev, next model.PartitionTable) error {
 	if next == prev {
 		return nil // INV partition-idle-writes-nothing: a cluster in which nothing changes writes nothing
 	}
@@ -124,15 +140,23 @@ func (d *Duty) look(ctx context.Context, log hclog.Logger) error {
 	if err := d.opts.Proposer.SetPartitions(ctx, prev.Version, next); err != nil {
 		return err
 	}
-	moved := 0
+	moved, revoked := 0, 0
 	owned := map[string]int{}
 	for i, a := range next.Slots {
+		if a.Owner == "" {
+			revoked++
+			continue
+		}
 		owned[a.Owner]++
 		if a != prev.Slots[i] {
 			moved++
 		}
 	}
+	if moved == 0 {
+		log.Debug("partitions revoked", "version", next.Version, "revoked", revoked)
+		return nil
+	}
 	d.metrics.moves.Add(float64(moved))
-	log.Info("partitions assigned", "version", next.Version, "moved", moved, "owners", owned)
+	log.Info("partitions assigned", "version", next.Version, "moved", moved, "revoked", revoked, "owners", owned)
 	return nil
 }

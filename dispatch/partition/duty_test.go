@@ -220,6 +220,7 @@ func TestDutyOptions(t *testing.T) {
 		"no members":       func(o *DutyOptions) { o.Members = nil },
 		"no tables":        func(o *DutyOptions) { o.Tables = nil },
 		"no proposer":      func(o *DutyOptions) { o.Proposer = nil },
+		"negative lease":   func(o *DutyOptions) { o.LeaseTTL = -1 },
 		"negative wait":    func(o *DutyOptions) { o.Interval = -1 },
 		"negative timeout": func(o *DutyOptions) { o.ProposeTimeout = -1 },
 	} {

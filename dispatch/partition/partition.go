@@ -59,7 +59,7 @@ func Assign(prev model.PartitionTable, members []Member) model.PartitionTable {
 		}
 		// INV partition-lease-respected: the slots of a silent node move only
 		// after its lease has expired.
-		if slices.ContainsFunc(members, func(m Member) bool { return m.NodeID == a.Owner && !m.Live && !m.LeaseExpired }) {
+		if silent(members, a.Owner) {
 			held++
 			continue
 		}
@@ -90,6 +90,11 @@ func Assign(prev model.PartitionTable, members []Member) model.PartitionTable {
 		next.Version++
 	}
 	return next
+}
+
+// silent reports whether a node is not heard from, but may hold a lease.
+func silent(members []Member, id string) bool {
+	return slices.ContainsFunc(members, func(m Member) bool { return m.NodeID == id && !m.Live && !m.LeaseExpired })
 }
 
 // owner is a node that can own slots.

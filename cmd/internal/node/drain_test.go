@@ -81,16 +81,22 @@ func TestCluster_drain(t *testing.T) {
 	}
 	// When a busy machine pauses a node, its partitions move too, and that may repeat deliveries.
 	// What counts is a round in which only the drain has moved them.
+	epochs := func() (sum int) {
+		for _, slot := range n1.ownership.Table().Slots {
+			sum += int(slot.Epoch)
+		}
+		return sum
+	}
 	for round := 1; ; round++ {
-		before := n1.ownership.Table().Version
+		before, owned := epochs(), n1.ownership.Owned("n2")
 		repeated := c.drainUnderLoad(h, 20, fmt.Sprintf("r%d-", round))
-		if moves := n1.ownership.Table().Version - before; moves == 1 {
+		if moves := epochs() - before; moves == owned {
 			if len(repeated) > 0 {
 				t.Errorf("arrived more than once: %v", repeated)
 			}
 			break
 		} else if round == 10 {
-			t.Fatalf("the partitions were moved %d times, want once", moves)
+			t.Fatalf("%d partitions were moved, want the %d of n2", moves, owned)
 		}
 		c.must(n1, http.MethodDelete, "/cluster/1/nodes/n2/drain", nil)
 		c.waitBalanced(n1, "n1", "n2", "n3")

@@ -62,7 +62,7 @@ func (m members) Nodes() []api.NodeStatus {
 
 // Partitions lists who owns what.
 func (m members) Partitions() []api.PartitionStatus {
-	t := m.table.Table()
+	t := m.table.Holders()
 	out := make([]api.PartitionStatus, len(t.Slots))
 	for i, s := range t.Slots {
 		out[i] = api.PartitionStatus{Partition: i, Owner: s.Owner, Epoch: s.Epoch}

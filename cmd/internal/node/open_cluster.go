@@ -100,6 +100,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: keyring.Proposer{Next: consistency.Proposer{Group: group, Cluster: n.cluster}, Keys: n.keys}, Sealer: n.keys.Sealer(), Store: n.store, Now: n.cluster.Now, CatchUp: group.Linearize})
 	duty, err := partition.NewDuty(partition.DutyOptions{
 		Members: candidates{n.cluster}, Tables: n.ownership, Proposer: n.writer,
+		LeaseTTL: n.cfg.LeaseTTL, Holders: drain.ServeHolders(n.cluster, n.waker.Holding, n.drainer.Timeout),
 		Changed: n.cluster.CandidatesChanged(), Logger: n.log, Registerer: n.reg,
 	})
 	if err != nil {

@@ -52,7 +52,7 @@ func (n *Node) openDelivery() (err error) {
 	}
 	n.run("names of the nodes", names.Run)
 	renewals := destination.NewRenewals(destination.RenewalsOptions{
-		NodeID: n.cfg.NodeID, Partitions: n.ownership.Table, Config: n.store, Writer: n.writer, Sealer: n.keys.Sealer(), CatchUp: n.members.Linearize, Caller: n.cluster.Caller(),
+		NodeID: n.cfg.NodeID, Partitions: n.ownership.Holders, Config: n.store, Writer: n.writer, Sealer: n.keys.Sealer(), CatchUp: n.members.Linearize, Caller: n.cluster.Caller(),
 	})
 	updater := destination.Updater{Store: n.store, Writer: n.writer, Notify: n.notices.Notify, Logger: n.log}
 	seen := lifecycle.Checksum(n.cfg.WebhookCA)

@@ -36,9 +36,10 @@ type insider struct {
 type sighting struct {
 	node   string
 	leased bool // the node had a lease
-	// The newest partition table: whether it gives the partition to another
-	// node, since when it gives it to whom it does, and the epoch.
+	// The newest partition table: whether it has taken the partition from the node,
+	// whether it has no next owner yet, since when that is so, and the epoch.
 	strange bool
+	revoked bool
 	since   time.Duration
 	epoch   uint64
 	crashes int // of all nodes, so far
@@ -59,7 +60,7 @@ func newInsider(lease time.Duration, report func(text string)) *insider {
 func (w *insider) String() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return fmt.Sprintf("%d deliveries, %d repetitions, %d starts just after a partition had moved", len(w.deliveries), w.repeated, w.starts)
+	return fmt.Sprintf("%d deliveries, %d repetitions, %d starts just after a partition was revoked", len(w.deliveries), w.repeated, w.starts)
 }
 
 // violated tells a violation. w.mu is held.
@@ -77,9 +78,9 @@ func (w *insider) started(in *history.Arrived, s sighting) (told func(webhook.Cl
 		w.violated("INV dispatch-lease-required: %s starts %s of %s without a lease", s.node, in.WebhookID, in.Dest)
 	}
 	if s.strange {
-		// A partition that moves away from a living node may see a start of
-		// its owner before that has heard so, no longer than its lease lasts.
-		if w.starts++; s.since > w.lease {
+		// A node may start requests until it hears of the revocation, no longer than
+		// its lease lasts, and never beside the next owner (INV partition-one-sender).
+		if w.starts++; !s.revoked || s.since > w.lease {
 			w.violated("INV cluster-lease-on-current-state: %s starts %s of %s, which it lost %v ago", s.node, in.WebhookID, in.Dest, s.since)
 		}
 	}
@@ -134,7 +135,7 @@ func (n *simNode) sight(d *webhook.Destination) sighting {
 	n.s.mu.Lock()
 	defer n.s.mu.Unlock()
 	slot := n.s.newest.Slots[p]
-	return sighting{node: n.id, leased: leased, strange: slot.Owner != n.id, since: time.Since(n.s.moved[p]), epoch: slot.Epoch, crashes: n.s.crashes}
+	return sighting{node: n.id, leased: leased, strange: slot.Owner != n.id, revoked: slot.Owner == "", since: time.Since(n.s.moved[p]), epoch: slot.Epoch, crashes: n.s.crashes}
 }
 
 // TestSim_inside: the insider finds what it is there to find, and nothing in
@@ -151,6 +152,8 @@ func TestSim_inside(t *testing.T) {
 		"twice after a handover":       {"", func(s *sighting) { s.epoch++ }, 1},
 		"three times after a handover": {"2 times after it was answered, though its outcome was lost at most 1 times", func(s *sighting) { s.crashes++ }, 2},
 		"without a lease":              {"INV dispatch-lease-required", func(s *sighting) { s.leased, s.epoch = false, 2 }, 1},
+		"beside the next owner":        {"which it lost 0s ago", func(s *sighting) { s.strange, s.since, s.epoch = true, 0, 2 }, 1},
+		"long after a revocation":      {"which it lost 1h", func(s *sighting) { s.strange, s.revoked = true, true }, 1},
 		"by an owner of the past":      {"INV cluster-lease-on-current-state", func(s *sighting) { s.strange, s.epoch = true, 2 }, 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {

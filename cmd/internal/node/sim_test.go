@@ -21,6 +21,7 @@ import (
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/internal/consistency"
 	"example.com/belfry/cmd/internal/node/internal/destination"
+	"example.com/belfry/cmd/internal/node/internal/drain"
 	"example.com/belfry/cmd/internal/node/internal/eventgroup"
 	"example.com/belfry/cmd/internal/node/internal/observe"
 	"example.com/belfry/cmd/internal/node/internal/upkeep"
@@ -51,6 +52,7 @@ type sim struct {
 	inside   *insider
 	webhooks *simWebhooks
 	timed    atomic.Pointer[simStopwatch] // gets the requests instead of webhooks
+	handover atomic.Pointer[simHandover]  // likewise
 
 	nodes map[string]*simNode
 	ids   []string
@@ -296,6 +298,7 @@ func (n *simNode) start(c *cluster.Node) {
 	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: consistency.Proposer{Group: mortal{n, groupConfig}, Cluster: c}, Sealer: n.sealer, Store: n.store, Now: n.cluster.Now, CatchUp: n.catchUp})
 	duty, err := partition.NewDuty(partition.DutyOptions{
 		Members: candidates{c}, Tables: n.ownership, Proposer: n.writer, Changed: c.CandidatesChanged(), Logger: n.s.log.Named(n.id),
+		LeaseTTL: n.s.knobs.lease, Holders: drain.ServeHolders(c, n.waker.Holding, drain.MaxPatience),
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -85,6 +85,9 @@ func (x simSender) Send(ctx context.Context, r *webhook.Request) webhook.Result 
 		res.Started = time.Now()
 		return res
 	}
+	if h := x.n.s.handover.Load(); h != nil {
+		return h.receive(x.n, r)
+	}
 	s, started := x.n.s, time.Now()
 	in := arrived(r)
 	op := history.Op{Process: "webhooks", Kind: history.Arrival, Key: in.Dest, Call: s.history.Now()}

@@ -6,8 +6,10 @@ import (
 	"cmp"
 	"context"
 	"sync/atomic"
+	"time"
 
 	"example.com/belfry/dispatch"
+	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/fsm/model"
 )
 
@@ -15,6 +17,7 @@ import (
 // dispatcher and for the leader's duty.
 type Ownership struct {
 	table   atomic.Pointer[model.PartitionTable]
+	holders atomic.Pointer[model.PartitionTable]
 	changed chan struct{}
 }
 
@@ -22,19 +25,24 @@ type Ownership struct {
 func NewOwnership() *Ownership {
 	o := &Ownership{changed: make(chan struct{}, 1)}
 	o.table.Store(&model.PartitionTable{})
+	o.holders.Store(&model.PartitionTable{})
 	return o
 }
 
 // Table returns the current table.
 func (o *Ownership) Table() model.PartitionTable { return *o.table.Load() }
 
+// Holders is Table, but a revoked partition keeps its last owner, if this node has seen it:
+// that one may be finishing its requests until there is a next.
+func (o *Ownership) Holders() model.PartitionTable { return *o.holders.Load() }
+
 // Changed has a value whenever the table may have changed.
 func (o *Ownership) Changed() <-chan struct{} { return o.changed }
 
-// Owned reports how many partitions a node owns.
+// Owned reports how many partitions a node owns or is handing over.
 func (o *Ownership) Owned(nodeID string) int {
 	n := 0
-	for _, s := range o.table.Load().Slots {
+	for _, s := range o.holders.Load().Slots {
 		if s.Owner == nodeID {
 			n++
 		}
@@ -55,7 +63,14 @@ func (o *Ownership) Committed(v model.View, ch model.ChangeSet) {
 // Restored takes over the table of the restored state.
 func (o *Ownership) Restored(v model.View) {
 	t := v.Partitions()
+	holders := t
+	for p, was := range o.holders.Load().Slots {
+		if t.Slots[p] == (model.Assignment{Epoch: was.Epoch}) {
+			holders.Slots[p] = was
+		}
+	}
 	o.table.Store(&t)
+	o.holders.Store(&holders)
 	select {
 	case o.changed <- struct{}{}:
 	default:
@@ -120,6 +135,14 @@ func (w *Waker) Busy(ctx context.Context) (int, error) {
 		return d.Busy(ctx)
 	}
 	return 0, nil
+}
+
+// Holding returns what the dispatcher has not finished. Without one it confirms nothing.
+func (w *Waker) Holding(patience time.Duration) partition.Holding {
+	if d := w.of.Load(); d != nil {
+		return d.Holding(patience)
+	}
+	return partition.Holding{}
 }
 
 // Committed wakes the dispatcher.

@@ -1,0 +1,172 @@
+package partition
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"example.com/belfry/fsm/model"
+)
+
+// handoverInterval is the time between two checks, and between two questions to a node,
+// while partitions wait for it.
+const handoverInterval = 20 * time.Millisecond
+
+// Holding is what a node has not finished. Its masks have bit p set for partition p.
+type Holding struct {
+	// Version is that of its table. It starts no request in a partition that it does not own there.
+	Version uint64 `json:"version"`
+	// Sending are the partitions with requests in flight that are worth waiting for.
+	Sending uint64 `json:"sending"`
+	// Settling are those with outcomes that are not committed. The next owner would repeat them.
+	Settling uint64 `json:"settling"`
+}
+
+// Holders asks nodes, including this one, for their Holding.
+type Holders interface {
+	Holding(ctx context.Context, nodeID string) (Holding, error)
+}
+
+// revocation is a slot that has lost its owner.
+type revocation struct {
+	version  uint64    // of a table that says so
+	leaseEnd time.Time // of all leases without that table
+	// from has the nodes that may still deliver it, and until when each is waited for
+	// whatever its lease, because it has reported requests in flight.
+	from map[string]time.Time
+}
+
+// handovers are the partitions between two owners, as one leader knows them in one term.
+type handovers struct {
+	holders   Holders
+	lease     time.Duration
+	confirmed chan struct{} // has a value when a node has confirmed a revocation
+	askers    sync.WaitGroup
+
+	mu      sync.Mutex
+	seen    model.PartitionTable
+	revoked [model.Partitions]revocation
+	asking  map[string]bool
+}
+
+func newHandovers(holders Holders, lease time.Duration) *handovers {
+	return &handovers{holders: holders, lease: lease, confirmed: make(chan struct{}, 1), asking: map[string]bool{}}
+}
+
+// step returns the next table on the way from prev to what Assign wants. members must have
+// been read after prev: a node without a lease can then get one only together with prev.
+//
+// INV partition-one-sender: a slot is revoked first, and gets its next owner when the last one
+// has confirmed that or can hold no lease from before.
+func (h *handovers) step(ctx context.Context, prev model.PartitionTable, members []Member) model.PartitionTable {
+	next := Assign(prev, members)
+	//mutant:moved-without-revoking
+	if h.lease == 0 {
+		return next
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.observe(prev, members)
+	for p, was := range prev.Slots {
+		//mutant:revoked-without-waiting
+		waits := h.waits(ctx, p, members)
+		if waits || was.Owner != "" && next.Slots[p] != was {
+			next.Slots[p] = model.Assignment{Epoch: was.Epoch}
+		}
+	}
+	if next.Slots == prev.Slots {
+		return prev
+	}
+	return next
+}
+
+// observe notes the slots that were revoked since the last table. A lease that is granted
+// from now on takes effect only with t, so one lease time ends all others. h.mu is held.
+func (h *handovers) observe(t model.PartitionTable, members []Member) {
+	end := time.Now().Add(h.lease + h.lease/10) // clocks run at different rates
+	for p, slot := range t.Slots {
+		switch was := h.seen.Slots[p]; {
+		case slot == was:
+		case slot.Owner != "":
+			h.revoked[p] = revocation{}
+		case slot.Epoch == was.Epoch:
+			h.revoked[p] = revocation{t.Version, end, map[string]time.Time{was.Owner: {}}}
+		default: // by another leader, so any node may have had it
+			h.revoked[p] = revocation{t.Version, end, map[string]time.Time{}}
+			//mutant:handover-forgotten
+			for _, m := range members {
+				h.revoked[p].from[m.NodeID] = time.Time{}
+			}
+		}
+	}
+	h.seen = t
+}
+
+// waits reports whether a node may still deliver a revoked slot, and has it asked. h.mu is held.
+func (h *handovers) waits(ctx context.Context, p int, members []Member) bool {
+	r, now := h.revoked[p], time.Now()
+	for id, sending := range r.from {
+		leased := !now.After(r.leaseEnd) && slices.ContainsFunc(members, func(m Member) bool { return m.NodeID == id && !m.LeaseExpired })
+		if !leased && now.After(sending) {
+			delete(r.from, id)
+		} else if h.holders != nil && !h.asking[id] {
+			h.asking[id] = true
+			h.askers.Go(func() { h.ask(ctx, id) })
+		}
+	}
+	return len(r.from) > 0
+}
+
+// ask asks a node for as long as slots wait for it.
+func (h *handovers) ask(ctx context.Context, id string) {
+	for ctx.Err() == nil {
+		call, cancel := context.WithTimeout(ctx, h.lease)
+		holding, err := h.holders.Holding(call, id)
+		cancel()
+		if err != nil { // it is unreachable or of an older build, so its lease decides
+			holding = Holding{}
+		}
+		if !h.take(id, holding) {
+			return
+		}
+		select {
+		case <-time.After(handoverInterval):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// take applies the answer of a node, and reports whether slots still wait for it.
+func (h *handovers) take(id string, holding Holding) (more bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for p, r := range h.revoked {
+		_, waits := r.from[id]
+		switch {
+		case !waits:
+			continue
+		case holding.Sending>>p&1 == 1: // leave time for its next answer, and for the outcome
+			r.from[id] = time.Now().Add(h.lease / 2)
+		case holding.Version >= r.version && holding.Settling>>p&1 == 0:
+			delete(r.from, id)
+			select {
+			case h.confirmed <- struct{}{}:
+			default:
+			}
+			continue
+		}
+		more = true
+	}
+	if !more {
+		delete(h.asking, id)
+	}
+	return more
+}
+
+// due reports whether slots of t wait for a confirmation or for the end of a lease.
+func due(t *model.PartitionTable, members []Member) bool {
+	return slices.ContainsFunc(t.Slots[:], func(a model.Assignment) bool {
+		return a.Owner == "" && a.Epoch > 0 || silent(members, a.Owner)
+	})
+}
