@@ -85,7 +85,7 @@ type Config struct {
 	EgressAllow       []string      `flag:"egress-allow" arg:"CIDR" help:"Private or special-purpose network that webhooks may use. Can be repeated. The node's own addresses are always blocked."`
 	EgressPorts       []uint16      `flag:"egress-ports" arg:"PORT" help:"Ports that webhooks may use. Empty: all ports."`
 	WebhookCA         string        `flag:"webhook-ca" arg:"FILE" help:"PEM certificates of private certificate authorities to trust for webhooks and token endpoints, in addition to those of the system."`
-	HMACHeader        string        `flag:"hmac-header" arg:"NAME" default:"X-Ib-Hmac-Signature" help:"Header of the HMAC signature, for authentication settings that do not set their own."`
+	HMACHeader        string        `flag:"hmac-header" arg:"NAME" help:"Header of the HMAC signature, for authentication settings that do not set their own. Without it, both X-Ib-Hmac-Signature and X-Hub-Signature are sent."`
 	HMACEncoding      string        `flag:"hmac-encoding" default:"hex" enum:"hex,base64" help:"Encoding of the HMAC signature, for authentication settings that do not set their own."`
 	AttemptLogAge     time.Duration `flag:"attempt-log-age" default:"168h" min:"1m" max:"8760h" help:"How long events and their delivery attempts are kept."`
 	AttemptLogBytes   Bytes         `flag:"attempt-log-bytes" default:"1GiB" min:"1MiB" max:"1TiB" help:"Maximum disk space for the attempt log of a node, with its copies from other nodes. When it is full, accounts that use more than their equal share lose their oldest attempts."`

@@ -278,7 +278,7 @@ func (v *validator) egress() {
 		v.network("--egress-allow", n)
 	}
 	h := strings.ToLower(v.c.HMACHeader)
-	if !headerPattern.MatchString(h) {
+	if h != "" && !headerPattern.MatchString(h) {
 		v.add("--hmac-header", "must be the name of an HTTP header, 1 to 64 characters")
 		return
 	}

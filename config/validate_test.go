@@ -169,7 +169,7 @@ func TestConfig_Validate_bounds(t *testing.T) {
 // All findings come at once, in one line.
 func TestConfig_Validate_reportsAll(t *testing.T) {
 	t.Parallel()
-	err := Config{}.Validate()
+	err := Config{HMACHeader: "a b"}.Validate()
 	if err == nil {
 		t.Fatal("the zero value is valid")
 	}

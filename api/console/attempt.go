@@ -399,7 +399,7 @@ func (w *wireRequest) addProfile(p *client.Profile) {
 			w.secret(name, masked, shellName(name))
 		}
 	case "HMAC":
-		w.addHMAC(c)
+		w.addHMAC(p, c)
 	}
 	w.Notes = append(w.Notes, "Secrets are masked. Authentication is based on the current setting.")
 }
@@ -409,7 +409,7 @@ var hmacNames = map[string]string{
 	"HMAC_MD5": "MD5", "HMAC_SHA_1": "SHA1", "HMAC_SHA_224": "SHA224", "HMAC_SHA_256": "SHA256", "HMAC_SHA_384": "SHA384", "HMAC_SHA_512": "SHA512",
 }
 
-func (w *wireRequest) addHMAC(c *client.Credentials) {
+func (w *wireRequest) addHMAC(p *client.Profile, c *client.Credentials) {
 	name := cmp.Or(hmacNames[c.Algorithm], "SHA256")
 	sign := `openssl dgst -` + strings.ToLower(name) + ` -hmac "$WEBHOOK_SECRET"`
 	if c.Encoding == "base64" {
@@ -417,8 +417,24 @@ func (w *wireRequest) addHMAC(c *client.Credentials) {
 	} else {
 		sign += " -r | cut -d' ' -f1"
 	}
-	w.secret(cmp.Or(c.HeaderName, "X-Ib-Hmac-Signature"), name+"="+masked, name+`=$(printf %s "$BODY" | `+sign+`)`)
+	for _, header := range hmacHeaders(p, c.HeaderName) {
+		w.secret(header, name+"="+masked, name+`=$(printf %s "$BODY" | `+sign+`)`)
+	}
 	w.Headers = append(w.Headers, headerLine{Name: "Webhook-Signature", Value: "v1," + masked, Shell: "-"})
+}
+
+// hmacHeaders names the headers of the HMAC signature on a node without --hmac-header.
+func hmacHeaders(p *client.Profile, configured string) []string {
+	const hub = "X-Hub-Signature"
+	taken := slices.AppendSeq(slices.Collect(maps.Keys(p.Headers)), maps.Keys(p.ComputedHeaders))
+	if p.Signing != nil {
+		row, _ := model.SigningScheme{Scheme: p.Signing.Scheme, Header: p.Signing.Header}.Row()
+		taken = append(taken, row.Reserved()...)
+	}
+	if configured != "" || slices.ContainsFunc(taken, func(name string) bool { return strings.EqualFold(name, hub) }) {
+		return []string{cmp.Or(configured, model.SignatureHeader)}
+	}
+	return []string{model.SignatureHeader, hub}
 }
 
 var notShell = regexp.MustCompile(`[^A-Z0-9]+`)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
 )
 
@@ -78,5 +79,24 @@ func TestSigningSecret_scheme(t *testing.T) {
 	post(t, c, page+"/rotate", url.Values{"secretKey": {"next"}})
 	if got := api.seen("POST " + route + "/rotate"); len(got) != 1 || strings.TrimSpace(got[0].Body) != `{"previousSecretKeyValidUntil":null,"secretKey":"next"}` {
 		t.Errorf("sent %+v", got)
+	}
+}
+
+func TestAttempt_rebuiltHMACHeaders(t *testing.T) {
+	t.Parallel()
+	own := map[string]string{"x-hub-signature": "x"}
+	for _, tt := range []struct {
+		profile    client.Profile
+		name, want string
+	}{
+		{client.Profile{}, "", "X-Ib-Hmac-Signature X-Hub-Signature"},
+		{client.Profile{}, "X-Sig", "X-Sig"},
+		{client.Profile{Headers: own}, "", "X-Ib-Hmac-Signature"},
+		{client.Profile{ComputedHeaders: own}, "", "X-Ib-Hmac-Signature"},
+		{client.Profile{Signing: &client.ProfileSigning{Scheme: "github"}}, "", "X-Ib-Hmac-Signature"},
+	} {
+		if got := strings.Join(hmacHeaders(&tt.profile, tt.name), " "); got != tt.want {
+			t.Errorf("%+v: %s", tt, got)
+		}
 	}
 }

@@ -17,6 +17,9 @@ const (
 	DefaultHMACEncoding = encodingHex
 )
 
+// headerHub repeats DefaultHMACHeader for receivers that were written for Infobip's messaging.
+const headerHub = "X-Hub-Signature"
+
 // The headers of Standard Webhooks 1.0.0.
 const (
 	headerID        = "Webhook-Id"
@@ -139,5 +142,19 @@ func (s *Sender) sign(h http.Header, r *Request, name string) *failure {
 		return failed(ClassAuth, "the name of the HMAC signature header is invalid")
 	}
 	h.Set(name, value)
+	if a.HeaderName == "" && s.opts.HMACHeader == "" && h[headerHub] == nil && !r.Destination.claims(headerHub) {
+		h[headerHub] = h[name]
+	}
 	return nil
+}
+
+// claims reports whether a header is the signing scheme's or a computed one, even if this event
+// gives it no value.
+func (d *Destination) claims(canonical string) bool {
+	for name := range d.Computed {
+		if strings.EqualFold(name, canonical) {
+			return true
+		}
+	}
+	return d.signing().sets(canonical)
 }

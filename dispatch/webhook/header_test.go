@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -11,6 +12,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
 )
 
@@ -128,6 +131,75 @@ func TestSend_credentials(t *testing.T) {
 				for _, name := range tt.absent {
 					if v := got.Header.Values(name); len(v) > 0 {
 						t.Errorf("%s: %q", name, v)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestSend_hubSignature(t *testing.T) {
+	t.Parallel()
+	const (
+		body   = `{"results":[{"messageId":"m"}]}`
+		signed = "SHA256=4c7d02293c26ff5ed0b7e47f5ba028ce86356463d6696fa2f264f4d299f1cf3b"
+		inMD5  = "MD5=vK0kr7TvPup5Lv5fhED9TA=="
+		own    = "the-profile's-own"
+	)
+	named := func(name string) func(*Request) { return func(r *Request) { r.Destination.Auth.HeaderName = name } }
+	signedBy := func(name, header string) func(*Request) {
+		return func(r *Request) {
+			r.Destination.Signing = NewSigning(model.SigningSecrets{Secret: model.NewSecret("other"), OwnSigning: true, Signature: model.SigningScheme{Scheme: name, Header: header}})
+		}
+	}
+	computed := func(values map[string]string) func(*Request) {
+		return func(r *Request) {
+			r.Destination.Computed, r.Computed = expr.NewHeaders(map[string]string{"X-HUB-signature": "payload.?sig"}), values
+		}
+	}
+	for name, tt := range map[string]struct {
+		node    string
+		change  func(*Request)
+		ib, hub string
+	}{
+		"no name":                       {"", nil, signed, signed},
+		"algorithm and encoding":        {"", func(r *Request) { r.Destination.Auth.Algorithm, r.Destination.Auth.Encoding = model.HMACMD5, "base64" }, inMD5, inMD5},
+		"no HMAC":                       {"", func(r *Request) { r.Destination.Auth = nil }, "", ""},
+		"the node names the first":      {DefaultHMACHeader, nil, signed, ""},
+		"the node names the second":     {"x-hub-signature", nil, "", signed},
+		"the node names another":        {"X-Sig", nil, "", ""},
+		"the setting names the first":   {"", named("x-ib-hmac-signature"), signed, ""},
+		"the setting names the second":  {"", named(headerHub), "", signed},
+		"the setting names another":     {"", named("X-Sig"), "", ""},
+		"a static header":               {"", func(r *Request) { r.Destination.Headers = map[string]string{"x-hub-SIGNATURE": own} }, signed, own},
+		"a computed header":             {"", computed(map[string]string{"X-HUB-signature": own}), signed, own},
+		"a computed header is left out": {"", computed(nil), signed, ""},
+		"a scheme has it":               {"", signedBy("github", ""), signed, "sha1=eb3bcddca233099b4d4b85f5a6af1e982a7f16b4"},
+		"a scheme is renamed to it":     {"", signedBy("base64", "x-hub-signature"), signed, "D7jZNkHFZiIYXDbRI9zx4gRzCb70QaCwYNvtJ0T6XH4="},
+		"a scheme lacks it":             {"", signedBy("stripe", ""), signed, signed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				r := newMemory(t)
+				req := request(destination(r))
+				req.Body = []byte(body)
+				req.Destination.Auth = &Auth{Type: model.CredentialsHMAC, SecretKey: model.NewSecret("dummy-secret-key"), Algorithm: model.HMACSHA256}
+				if tt.change != nil {
+					tt.change(req)
+				}
+				res := newSender(t, r, func(o *SenderOptions) { o.HMACHeader = tt.node }).Send(t.Context(), req)
+				wantClass(t, res, ClassOK)
+				got := r.Next(t).Header
+				for header, want := range map[string]string{DefaultHMACHeader: tt.ib, headerHub: tt.hub} {
+					if !slices.Equal(got[header], strings.Fields(want)) {
+						t.Errorf("%s: %q, want %q", header, got[header], want)
+					}
+					if want == own {
+						want = masked
+					}
+					if want != "" && !slices.Contains(res.RequestHeaders, event.HeaderField{Name: header, Value: want}) {
+						t.Errorf("%s is not recorded as %q: %v", header, want, res.RequestHeaders)
 					}
 				}
 			})

@@ -51,7 +51,8 @@ type SenderOptions struct {
 	Proxy ProxyOptions
 
 	// HMACHeader and HMACEncoding ("hex" or "base64") are for security
-	// settings that do not name their own.
+	// settings that do not name their own. Without either name, the signature
+	// is in DefaultHMACHeader and in X-Hub-Signature.
 	HMACHeader, HMACEncoding string
 	UserAgent                string
 	RootCAs                  *x509.CertPool // nil: the system's
@@ -93,8 +94,7 @@ func (o *SenderOptions) validate() error {
 	if o.MaxTransports < 0 || o.MaxTokens < 0 || o.MaxAttemptDuration < 0 || o.MaxConnections < 0 || o.MaxSessions < 0 {
 		return errors.New("webhook: SenderOptions must not be negative")
 	}
-	o.HMACHeader = cmp.Or(o.HMACHeader, DefaultHMACHeader)
-	if !model.ValidHeader(o.HMACHeader, "") || model.ReservedHeader(o.HMACHeader) {
+	if o.HMACHeader != "" && !model.ValidHeader(o.HMACHeader, "") || model.ReservedHeader(o.HMACHeader) {
 		return errors.New("webhook: the header of the HMAC signature must be the name of a header that belfry does not set otherwise")
 	}
 	switch o.HMACEncoding {
@@ -154,7 +154,7 @@ func NewSender(o SenderOptions) (*Sender, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	s := &Sender{opts: o, hmacHeader: http.CanonicalHeaderKey(o.HMACHeader), log: o.Logger, metrics: newMetrics(o.Registerer)}
+	s := &Sender{opts: o, hmacHeader: http.CanonicalHeaderKey(cmp.Or(o.HMACHeader, DefaultHMACHeader)), log: o.Logger, metrics: newMetrics(o.Registerer)}
 	s.dialer = &dialer{
 		guard: o.Guard, lookup: o.LookupNetIP, dial: o.DialContext, blocked: s.metrics.blocked,
 		joined: cache.NewExpiring[joinKey, *x509.CertPool](maxJoined, joinedIdle),

@@ -17,7 +17,12 @@ import (
 // setting, and not what stands in a header that is named like a secret.
 func (s *Sender) showHeaders(res *Result, r *Request, sent, got http.Header, m *masker) {
 	var cut [2]bool
-	res.RequestHeaders, cut[0] = shown(sent, func(name, value string) string { return s.shownRequest(r, name, value, m) })
+	res.RequestHeaders, cut[0] = shown(sent, func(name, value string) string {
+		if name == headerHub && value == sent.Get(DefaultHMACHeader) { // a profile's own value is a secret
+			name = DefaultHMACHeader
+		}
+		return s.shownRequest(r, name, value, m)
+	})
 	res.ResponseHeaders, cut[1] = shown(got, m.header)
 	res.HeadersCut = cut[0] || cut[1]
 }

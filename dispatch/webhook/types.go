@@ -117,7 +117,7 @@ type Auth struct {
 	PreviousSecretKey model.Secret // used until PreviousUntil
 	PreviousUntil     time.Time
 	Algorithm         model.HMACAlgorithm
-	HeaderName        string // empty: X-Ib-Hmac-Signature
+	HeaderName        string // empty: see SenderOptions.HMACHeader
 	Encoding          string // "hex" (default) or "base64"
 
 	TokenURL, GrantType, ClientID, Scope, Resource string

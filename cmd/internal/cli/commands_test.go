@@ -224,6 +224,14 @@ func TestVerifySignature(t *testing.T) {
 	if !strings.Contains(got.out, "X-Ib-Hmac-Signature: WRONG: ") {
 		t.Errorf("printed %q", got.out)
 	}
+	hubLine := strings.Replace(hmacLine, "X-Ib-Hmac", "x-hub", 1)
+	got = run(t, jefe, env, "verify-signature", "-H", strings.ToUpper(hubLine))
+	if got.expect(t, ExitOK, ""); !strings.Contains(got.out, "X-Hub-Signature: ok\n") {
+		t.Errorf("printed %q", got.out)
+	}
+	run(t, jefe, env, "verify-signature", "-H", hmacLine, "-H", strings.Replace(hubLine, "=5", "=6", 1)).expect(t, ExitFailed, "do not trust the request")
+	run(t, jefe, env, "verify-signature", "-H", hmacLine, "-H", "X-Hub-Signature: sha1=of-a-scheme").expect(t, ExitOK, "")
+	run(t, jefe, env, "verify-signature", "-H", hubLine, "--hmac-header", "X-Ib-Hmac-Signature").expect(t, ExitFailed, "has no signature")
 	run(t, jefe, env, "verify-signature", "-H", "X-Other: 1").expect(t, ExitFailed, "has no signature")
 	run(t, jefe, env, "verify-signature", "-H", "nonsense").expect(t, ExitUsage, "--header must be")
 	run(t, jefe, env, "verify-signature", "-H", hmacLine, "--algorithm", "SHA256").expect(t, ExitFailed, "do not trust the request")

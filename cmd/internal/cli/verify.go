@@ -38,7 +38,7 @@ func verifyCommand(o *Options) *cobra.Command {
 	f.StringVar(&body, "body", "-", "`FILE` with the exact body; - for standard input")
 	f.StringVar(&secretFile, "secret-file", "", "`FILE` with the secret key, instead of "+envSecret)
 	f.StringVar(&algorithm, "algorithm", "HMAC_SHA_256", "HMAC algorithm of the authentication settings")
-	f.StringVar(&hmacHeader, "hmac-header", signature.DefaultHeader, "header of the HMAC signature")
+	f.StringVar(&hmacHeader, "hmac-header", signature.DefaultHeader, "header of the HMAC signature; without this flag, "+signature.HubHeader+" is checked too")
 	registerScheme(cmd, &chosen, "(default: the one whose header is present)")
 	f.StringVar(&url, "request-url", "", "full `URL` of the request, for the twilio scheme")
 	f.StringVar(&at, "at", "", "`TIME` the request arrived (RFC 3339), for verifying past requests (default: now)")
@@ -85,7 +85,11 @@ func verifyCommand(o *Options) *cobra.Command {
 		if h.Get(signature.HeaderSignature) != "" {
 			standardErr = signature.Standard(h, secret, b, now)
 		}
-		return printVerdicts(o, verdict{hmacHeader, hmacErr}, verdict{"Standard Webhooks", standardErr})
+		verdicts := []verdict{{hmacHeader, hmacErr}}
+		if !f.Changed("hmac-header") && signature.IsHMAC(h.Get(signature.HubHeader)) { // other values are a profile's or a scheme's
+			verdicts = append(verdicts, verdict{signature.HubHeader, signature.HMAC(h, signature.HubHeader, algorithm, secret, b)})
+		}
+		return printVerdicts(o, append(verdicts, verdict{"Standard Webhooks", standardErr})...)
 	}
 	return cmd
 }

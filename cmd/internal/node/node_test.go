@@ -79,6 +79,8 @@ func TestNode_endToEnd(t *testing.T) {
 	mac.Write(got.Body)
 	if sig := got.Header.Get("X-Ib-Hmac-Signature"); sig != "SHA256="+hex.EncodeToString(mac.Sum(nil)) {
 		t.Errorf("X-Ib-Hmac-Signature = %q is not that of the body", sig)
+	} else if hub := got.Header.Get("X-Hub-Signature"); hub != sig {
+		t.Errorf("X-Hub-Signature = %q, want %q", hub, sig)
 	}
 	mac.Reset()
 	fmt.Fprintf(mac, "%s.%s.%s", got.Header.Get("Webhook-Id"), got.Header.Get("Webhook-Timestamp"), got.Body)

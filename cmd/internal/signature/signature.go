@@ -26,6 +26,9 @@ import (
 // names none.
 const DefaultHeader = "X-Ib-Hmac-Signature"
 
+// HubHeader repeats DefaultHeader, unless a profile or its scheme has a header of this name.
+const HubHeader = "X-Hub-Signature"
+
 // Tolerance is how far a signed timestamp may be from the receiver's clock.
 const Tolerance = scheme.Tolerance
 
@@ -67,6 +70,16 @@ func Basic(h http.Header, username string, password model.Secret) error {
 		return errors.New("the username or password does not match")
 	}
 	return nil
+}
+
+// IsHMAC reports whether a header's value begins like the signature of an HMAC setting.
+func IsHMAC(value string) bool {
+	for _, alg := range algorithms {
+		if strings.HasPrefix(value, alg.prefix+"=") {
+			return true
+		}
+	}
+	return false
 }
 
 // HMAC checks "<ALG>=<signature>" over the exact body. The algorithm is the
