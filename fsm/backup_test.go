@@ -95,7 +95,11 @@ func TestStore_backupLevel(t *testing.T) {
 	for _, tt := range []struct {
 		level uint64
 		head  string
-	}{{model.LevelTwo, "BELFRYS1\x01"}, {model.LevelThree, "BELFRYS1\x04\x00\x00\x00\x00\x00\x00\x00\x03"}} {
+	}{
+		{model.LevelTwo, "BELFRYS1\x01"},
+		{model.LevelThree, "BELFRYS1\x04\x00\x00\x00\x00\x00\x00\x00\x03"},
+		{model.LevelFour, "BELFRYS1\x04\x00\x00\x00\x00\x00\x00\x00\x04"},
+	} {
 		mustDo(t, s, SetFeatureLevel{head(epoch), tt.level})
 		b.Reset()
 		if _, err := s.Backup(t.Context(), &b); err != nil || !strings.HasPrefix(b.String(), tt.head) {

@@ -96,7 +96,7 @@ func serves(now, before string) bool {
 		}
 	}
 	n[2], b[2] = "", ""
-	if n[0] == "belfry portal link" && n[1] == "--scope" {
+	if n[0] == "belfry portal link" && n[1] == "--scope" && n[4] != b[4] {
 		// The one default that has grown on purpose: without them a link can rotate a secret and never see it.
 		n[4] = strings.TrimSuffix(n[4], ", and signing:reveal,events:resend if you can grant them")
 	}

@@ -7,7 +7,9 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"go/ast"
 	"go/importer"
+	"go/parser"
 	"go/token"
 	"go/types"
 	"io"
@@ -96,7 +98,7 @@ func exportedNames(tb testing.TB, dir string) []string {
 		}
 	}
 	slices.Sort(lines)
-	return lines
+	return slices.Compact(lines)
 }
 
 // typeName finds the types of this module in the text of another one.
@@ -109,16 +111,25 @@ func renamed(line string, names map[string]string) string {
 
 // describe gives the lines of an object and of what it has.
 func describe(name string, o types.Object) []string {
+	lines := typeParameters(name, o)
 	if _, ok := o.(*types.TypeName); !ok {
-		return []string{name + " " + kind(o) + " " + typeText(o.Type())}
+		if c, ok := o.(*types.Const); ok {
+			lines = append(lines, name+" = "+c.Val().ExactString())
+		}
+		return append(lines, name+" "+kind(o)+" "+typeText(o.Type()))
 	}
-	var lines []string
+	if isComparable(o.Type()) {
+		lines = append(lines, name+" is comparable")
+	}
 	switch u := o.Type().Underlying().(type) {
 	case *types.Struct:
 		lines = append(lines, name+" struct")
-		for f := range u.Fields() {
-			if f.Exported() {
-				lines = append(lines, name+"."+f.Name()+" "+typeText(f.Type()))
+		for _, field := range fieldNames(u, map[*types.Struct]bool{}) {
+			found, path, _ := types.LookupFieldOrMethod(o.Type(), true, nil, field)
+			if f, ok := found.(*types.Var); ok && len(path) == 1 {
+				lines = append(lines, name+"."+field+" "+typeText(f.Type()))
+			} else if ok {
+				lines = append(lines, name+"."+field+promoted+typeText(f.Type()))
 			}
 		}
 	case *types.Interface:
@@ -136,10 +147,78 @@ func describe(name string, o types.Object) []string {
 	default:
 		lines = append(lines, name+" type "+typeText(u))
 	}
-	methods := types.NewMethodSet(types.NewPointer(types.Unalias(o.Type())))
-	for m := range methods.Methods() {
-		if m.Obj().Exported() && len(m.Index()) == 1 {
-			lines = append(lines, name+"."+m.Obj().Name()+" method "+typeText(m.Obj().Type()))
+	for what, t := range map[string]types.Type{" method ": types.NewPointer(types.Unalias(o.Type())), " value method ": o.Type()} {
+		for m := range types.NewMethodSet(t).Methods() {
+			if m.Obj().Exported() {
+				lines = append(lines, name+"."+m.Obj().Name()+what+typeText(m.Obj().Type()))
+			}
+		}
+	}
+	return append(lines, implemented(name, o)...)
+}
+
+// promoted marks a field of an embedded struct, which may become the struct's own.
+const promoted = " promoted "
+
+// fieldNames lists the exported fields of a struct and of those that it embeds.
+func fieldNames(s *types.Struct, seen map[*types.Struct]bool) (names []string) {
+	seen[s] = true
+	for f := range s.Fields() {
+		if f.Exported() {
+			names = append(names, f.Name())
+		}
+		t := f.Type()
+		if p, ok := t.(*types.Pointer); ok {
+			t = p.Elem()
+		}
+		if inner, ok := t.Underlying().(*types.Struct); ok && f.Embedded() && !seen[inner] {
+			names = append(names, fieldNames(inner, seen)...)
+		}
+	}
+	return names
+}
+
+// isComparable reports whether a struct or an array works with ==; a generic one, if its arguments do.
+// Other types cannot lose that and keep their lines.
+func isComparable(t types.Type) bool {
+	if n, ok := t.(*types.Named); ok && n.TypeParams().Len() > 0 {
+		t, _ = types.Instantiate(nil, n, slices.Repeat([]types.Type{types.Typ[types.Int]}, n.TypeParams().Len()), false)
+	}
+	switch t.Underlying().(type) {
+	case *types.Struct, *types.Array:
+		return types.Comparable(t)
+	}
+	return false
+}
+
+// typeParameters gives the constraints of a generic type or function.
+func typeParameters(name string, o types.Object) []string {
+	generic, ok := o.Type().(interface{ TypeParams() *types.TypeParamList })
+	if !ok || generic.TypeParams().Len() == 0 {
+		return nil
+	}
+	var constraints []string
+	for p := range generic.TypeParams().TypeParams() {
+		constraints = append(constraints, typeText(p.Constraint()))
+	}
+	return []string{name + " takes " + strings.Join(constraints, ", ")}
+}
+
+// implemented lists the interfaces that a type implements with unexported methods, which have no lines.
+func implemented(name string, o types.Object) (lines []string) {
+	for _, other := range o.Pkg().Scope().Names() {
+		as, ok := o.Pkg().Scope().Lookup(other).(*types.TypeName)
+		if !ok || as == o || !as.Exported() {
+			continue
+		}
+		i, ok := as.Type().Underlying().(*types.Interface)
+		if !ok || !slices.ContainsFunc(slices.Collect(i.Methods()), func(m *types.Func) bool { return !m.Exported() }) {
+			continue
+		}
+		for what, t := range map[string]types.Type{" implements ": types.NewPointer(o.Type()), " value implements ": o.Type()} {
+			if types.Implements(t, i) {
+				lines = append(lines, name+what+other)
+			}
 		}
 	}
 	return lines
@@ -187,10 +266,87 @@ func TestNames(t *testing.T) {
 	}
 	have := exportedNames(t, filepath.Join("..", "..", ".."))
 	for _, r := range releases(t) {
-		for _, line := range lines(t, r, "names.txt") {
-			if _, ok := slices.BinarySearch(have, line); !ok {
+		for _, line := range missing(lines(t, r, "names.txt"), have) {
+			if !slices.Contains(givenUp, line) {
 				t.Errorf("since %s this is gone or another one: %s", filepath.Base(r), line)
 			}
+		}
+	}
+}
+
+// givenUp are the lines of releases that no longer hold.
+var givenUp = []string{
+	// Releases 0.2 and 0.3 broke these, as the changelog says.
+	"api/client.Security is comparable", "chaos/history.Config is comparable", "cluster.GroupSpec is comparable", "dispatch.UpkeepOptions is comparable",
+	"dispatch/outbox.Step is comparable", "fsm/model.SigningOwner is comparable",
+	// Levels, limits and texts that were changed on purpose.
+	"fsm.SupportedFeatureLevel = 1", "fsm.SupportedFeatureLevel = 2", "fsm.SupportedFeatureLevel = 3", "fsm/model.FeatureLevel = 2", "fsm/model.FeatureLevel = 3",
+	"dispatch.SettleSpacing = 3000000", "dispatch/outbox.DefaultFlushInterval = 1000000000", "dispatch/publish.MaxFilterCost = 20000000",
+	"dispatch/stats.DefaultMaxPairs = 10000", "dispatch/stats.DefaultMaxSlots = 200000", "fsm/model.MaxURLLength = 512",
+	`dispatch/report.DeliveriesOverflow = "deliveries became dead letters at once: too many waited for their destination"`,
+}
+
+// missing returns the lines of before that the sorted lines of now lack.
+func missing(before, now []string) []string {
+	return slices.DeleteFunc(before, func(line string) bool {
+		_, same := slices.BinarySearch(now, line)
+		_, own := slices.BinarySearch(now, strings.Replace(line, promoted, " ", 1))
+		return same || own
+	})
+}
+
+// TestNames_finds: the comparison finds the changes that break a program, and no additions.
+func TestNames_finds(t *testing.T) {
+	t.Parallel()
+	const source = `package p
+const C = "c"
+type inner struct{ P int }
+func (inner) Inherited() {}
+type S struct{ inner; F int }
+func (S) M() {}
+func (S) sealed() {}
+type A [1]inner
+type G[T any] struct{ v T }
+type Open interface{ M() }
+type Closed interface{ sealed(); M() }`
+	linesOf := func(source string) (lines []string) {
+		files := token.NewFileSet()
+		f, err := parser.ParseFile(files, "p.go", source, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		pkg, err := new(types.Config).Check("p", files, []*ast.File{f}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range pkg.Scope().Names() {
+			if token.IsExported(name) {
+				lines = append(lines, describe(name, pkg.Scope().Lookup(name))...)
+			}
+		}
+		slices.Sort(lines)
+		return lines
+	}
+	for _, tc := range []struct{ from, to, want string }{
+		{"F int", "F int; More *[]int", ""},
+		{"F int", "F, P int", ""},
+		{"sealed(); M()", "sealed(); M(); Inherited()", ""},
+		{"F int", "F int64", "S.F int"},
+		{"F int", "F int; more []int", "S is comparable"},
+		{"P int", "P int; f func()", "A is comparable"},
+		{"v T", "v []T", "G is comparable"},
+		{"T any", "T comparable", "G takes any"},
+		{"P int", "Q int", "S.P promoted"},
+		{"Inherited", "Renamed", "S.Inherited method"},
+		{"(S) M", "(*S) M", "S.M value method"},
+		{"(S) sealed", "(*S) sealed", "S value implements Closed"},
+		{"sealed(); M()", "sealed()", "Closed.M value method"},
+		{"{ M() }", "{ M(); N() }", "Open asks for"},
+		{`"c"`, `"d"`, `C = "c"`},
+	} {
+		got := strings.Join(missing(linesOf(source), linesOf(strings.Replace(source, tc.from, tc.to, 1))), "\n")
+		if tc.want == "" && got != "" || !strings.Contains(got, tc.want) {
+			t.Errorf("%s to %s: %q, want %q", tc.from, tc.to, got, tc.want)
 		}
 	}
 }
