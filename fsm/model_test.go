@@ -672,7 +672,7 @@ func TestStore_reference(t *testing.T) {
 
 func runReference(t *testing.T, seed uint64, total int) {
 	t.Helper()
-	g := &generator{Rand: rand.New(rand.NewPCG(seed, 7)), now: epoch, topLevel: model.LevelTwo + seed%2}
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 7)), now: epoch, topLevel: model.LevelTwo + seed%(model.FeatureLevel-1)}
 	dir := t.TempDir()
 	open := func(name string) *Store {
 		s := openStore(t, filepath.Join(dir, name))
