@@ -51,9 +51,8 @@ func (n *Node) bootstrap(ctx context.Context) error {
 		return err
 	}
 	// First the level: the key gets the scopes that it allows. A cluster whose other
-	// members have not reported yet, or run an older build, is raised later.
-	first := n.levelRaiser()
-	if err := first.Raise(ctx); !job.Transient(err) {
+	// members do not report in time, or run an older build, is raised later.
+	if err := n.levelRaiser().First(ctx); err != nil {
 		return fmt.Errorf("raise the feature level: %w", err)
 	}
 	made := ""

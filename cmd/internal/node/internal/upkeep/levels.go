@@ -53,6 +53,23 @@ func (r LevelRaiser) Run(ctx context.Context, _ uint64) error {
 	return checkLevel(ctx, func() error { return r.Raise(ctx) })
 }
 
+// First raises a new cluster, which is not ready before. It waits up to firstLevelChecks for
+// members that have entered and not yet reported, so that the first requests meet all features.
+func (r LevelRaiser) First(ctx context.Context) error {
+	wait, raised := context.WithTimeout(ctx, firstLevelChecks)
+	defer raised()
+	return job.Every(wait, firstLevelInterval, func() error {
+		if err := r.Raise(ctx); err != nil {
+			return err
+		}
+		level, err := r.Store.FeatureLevel()
+		if level > 0 {
+			raised()
+		}
+		return err
+	})
+}
+
 // Raise raises the cluster if every member has a higher level than it is at.
 func (r LevelRaiser) Raise(ctx context.Context) error {
 	common := r.Cluster.CommonLevel()
