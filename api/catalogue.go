@@ -177,15 +177,23 @@ func (h *catalogueHandler) decode(r *request, dst any) error {
 }
 
 func (h *catalogueHandler) putChannel(r *request) error {
-	var in wire.Channel
+	var in struct {
+		Name        string           `json:"name"`
+		Description string           `json:"description"`
+		Hidden      bool             `json:"hidden"`
+		Archived    bool             `json:"archived"`
+		Events      []wire.EventType `json:"events"`
+		BuiltIn     model.Opt[bool]  `json:"builtIn"`
+	}
 	if err := h.decode(r, &in); err != nil {
 		return err
 	}
 	if in.Name != "" && in.Name != r.param("channel") {
 		return model.Invalid("name", "must be the name in the path, or absent: a channel cannot be renamed")
 	}
-	in.Name = r.param("channel")
-	if err := h.change(r, in.Spec().Change(), in.Events); err != nil {
+	c := model.ChannelSpec{Name: r.param("channel"), Description: in.Description, Hidden: in.Hidden, Archived: in.Archived}.Change()
+	c.BuiltIn = in.BuiltIn
+	if err := h.change(r, c, in.Events); err != nil {
 		return err
 	}
 	return h.changed(r, false)
@@ -197,7 +205,7 @@ func (h *catalogueHandler) updateChannel(r *request) error {
 	if err := h.decode(r, &in); err != nil {
 		return err
 	}
-	c := model.ChannelChange{Name: r.param("channel"), Description: in.Description, Hidden: in.Hidden, Archived: in.Archived, Remove: in.Remove}
+	c := model.ChannelChange{Name: r.param("channel"), Description: in.Description, Hidden: in.Hidden, Archived: in.Archived, Remove: in.Remove, BuiltIn: in.BuiltIn}
 	if err := h.change(r, c, in.Events); err != nil {
 		return err
 	}
@@ -241,12 +249,16 @@ func (h *catalogueHandler) deleteChannel(r *request) error {
 func channelChange(catalogue *model.Catalogue, c model.ChannelChange, events []wire.EventType, v *model.Violations) model.ChannelChange {
 	old, _ := catalogue.Channel(c.Name)
 	c.Events = nil
+	if !given(c.BuiltIn) {
+		c.BuiltIn = model.Opt[bool]{}
+	}
 	places := map[string]string{} // in the request, by the place in c
 	for i, e := range events {
 		if e.BuiltIn {
 			if !old.BuiltIn(e.Name) {
 				v.Add(index("events", i)+".builtIn", "must be absent: the channel has no built-in event type with this name")
 			}
+			c.BuiltIn = old.Extension()
 			continue
 		}
 		e.Example, e.Schema = unlessNull(e.Example), unlessNull(e.Schema)

@@ -11,9 +11,8 @@ import (
 
 // declaredChannel is a channel as in PUT or, with Merge, as in PATCH.
 type declaredChannel struct {
-	Name    string `json:"name"`
-	BuiltIn bool   `json:"builtIn"` // as a response has it
-	Merge   bool   `json:"merge"`
+	Name  string `json:"name"`
+	Merge bool   `json:"merge"`
 	wire.ChannelUpdate
 }
 
@@ -47,7 +46,7 @@ func (d *declared) channel(at string, in declaredChannel) {
 		return
 	}
 	d.ids[kindChannels+" "+in.Name] = at
-	c := model.ChannelChange{Name: in.Name, Description: in.Description, Hidden: in.Hidden, Archived: in.Archived, Remove: in.Remove}
+	c := model.ChannelChange{Name: in.Name, Description: in.Description, Hidden: in.Hidden, Archived: in.Archived, Remove: in.Remove, BuiltIn: in.BuiltIn}
 	if !in.Merge {
 		// Without a list the event types stay: nobody means to delete them by leaving it out.
 		c.Whole, c.Description, c.Hidden, c.Archived = in.Events != nil, model.Some(in.Description.Value), model.Some(in.Hidden.Value), model.Some(in.Archived.Value)
@@ -60,7 +59,7 @@ func (d *declared) channel(at string, in declaredChannel) {
 		c.Events = append(c.Events, t)
 	}
 	old, exists := d.catalogue.Channel(in.Name)
-	if old.Declared.Name = in.Name; exists && sameJSON(old.Declared, c.Apply(old.Declared)) || !d.mayChangePlatform("channel "+in.Name) {
+	if old.Declared.Name = in.Name; exists && !old.TakenOverBy(c) && sameJSON(old.Declared, c.Apply(old.Declared)) || !d.mayChangePlatform("channel "+in.Name) {
 		return
 	}
 	d.inside(at, func(v *model.Violations) { c = channelChange(d.catalogue, c, in.Events, v) })

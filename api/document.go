@@ -62,7 +62,7 @@ func documentRoute(path, media string, read func(*request) ([]byte, error)) rout
 func documentRoutes() []route {
 	return []route{
 		documentRoute("/openapi.yaml", "application/yaml", func(r *request) ([]byte, error) {
-			if r.catalogue() != nil {
+			if !r.catalogue().Undeclared() {
 				return openedAPI(), nil
 			}
 			return openAPI, nil

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"slices"
@@ -65,11 +66,11 @@ func checkCatalogue(c *model.Catalogue, channel, name, at string, v *model.Viola
 			v.Add(at+"event", "is not an event of any channel")
 		}
 	default:
-		switch c, ok := c.Channel(channel); {
+		switch ch, ok := c.Channel(channel); {
 		case !ok:
-			v.Add(at+"channel", "is not a known channel")
-		case name != "" && !c.Has(name):
-			v.Add(at+"event", "is not an event of this channel")
+			v.Add(at+"channel", "%s", cmp.Or(c.Awaited(channel, ""), "is not a known channel"))
+		case name != "" && !ch.Has(name):
+			v.Add(at+"event", "%s", cmp.Or(c.Awaited(channel, name), "is not an event of this channel"))
 		}
 	}
 }
@@ -77,7 +78,7 @@ func checkCatalogue(c *model.Catalogue, channel, name, at string, v *model.Viola
 // checkHistoryFilter is checkCatalogue for a filter of accepted events. They outlive a deleted type
 // or channel, so no name is refused once the platform has declared a catalogue.
 func checkHistoryFilter(c *model.Catalogue, channel, name, at string, v *model.Violations) {
-	if c == nil {
-		checkCatalogue(nil, channel, name, at, v)
+	if c.Undeclared() {
+		checkCatalogue(c, channel, name, at, v)
 	}
 }

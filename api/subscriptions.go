@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strings"
@@ -66,7 +67,7 @@ func roomForNames(r *request) int64 {
 func (h *subscriptionHandler) channel(r *request) (model.Channel, error) {
 	c, ok := r.channelWith(r.param("channel"))
 	if !ok {
-		return c, model.Invalid("channel", "is not a known channel")
+		return c, model.Invalid("channel", "%s", cmp.Or(r.catalogue().Awaited(r.param("channel"), ""), "is not a known channel"))
 	}
 	return c, nil
 }
@@ -336,11 +337,13 @@ func (dr *drafter) events(r *request, c model.Channel, in []eventWire, v *model.
 			e.event = trimmed(e.event)
 		}
 		ref := model.EventRef{Event: e.event, Format: e.format}
-		switch wrong := checkSubscribable(c, e.event); {
+		switch wrong, awaited := checkSubscribable(c, e.event), r.catalogue().Awaited(c.Name, e.event); {
 		case e.object && !c.FormatAware:
 			v.Add(index("events", i), "must be an event name: channel %s has no formats", c.Name)
 		case wrong != "" && c.Own:
 			v.Add(index("events", i), "%s", wrong)
+		case wrong != "" && awaited != "":
+			v.Add(index("events", i), "%s", awaited)
 		case wrong != "":
 			ignored = append(ignored, headerName(e.event))
 		case !taken[ref]:

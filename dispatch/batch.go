@@ -165,7 +165,7 @@ func (q *request) size() int {
 }
 
 func sameFamily(a, b *outbox.Delivery) bool {
-	return a.Event.Channel == b.Event.Channel && a.Event.Name == b.Event.Name && a.Event.Counted == b.Event.Counted &&
+	return a.Event.Channel == b.Event.Channel && a.Event.Name == b.Event.Name && a.Event.Counted == b.Event.Counted && a.Event.RevisedXML == b.Event.RevisedXML &&
 		a.Event.Batches() == b.Event.Batches() && a.Event.Format == b.Event.Format && a.Target.ContentType == b.Target.ContentType
 }
 

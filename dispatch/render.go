@@ -31,8 +31,7 @@ func (q *request) render(contentType string) (body []byte, mediaType string) {
 	if err != nil || media != event.ContentTypeXML {
 		return q.body(), cmp.Or(contentType, model.DefaultContentType)
 	}
-	first := &q.deliveries[0].Event
-	root, item, ok := model.XMLForm(first.Channel, first.Name)
+	root, item, ok := q.deliveries[0].Event.XMLForm()
 	if !ok {
 		return q.body(), event.ContentTypeJSON
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/event/sample"
 	"example.com/belfry/dispatch/outbox"
@@ -78,6 +79,7 @@ func TestRender_catalogue(t *testing.T) {
 				payloads = payloads[:1]
 			}
 			q := requestOf(c.Name, name, payloads...)
+			q.deliveries[0].Event.Declare(nil)
 			body, media := q.render("application/xml")
 			again, _ := q.render("application/xml")
 			_, _, hasForm := model.XMLForm(c.Name, name)
@@ -87,6 +89,39 @@ func TestRender_catalogue(t *testing.T) {
 			if media == "application/json" && !json.Valid(body) || media == "application/xml" && xml.Unmarshal(body, new(any)) != nil {
 				t.Errorf("%s %s is not %s:\n%s", c.Name, name, media, body)
 			}
+		}
+	}
+}
+
+// INV event-form-fixed-at-acceptance
+func TestRender_xmlAsAccepted(t *testing.T) {
+	t.Parallel()
+	const payload, list = `{"a":1}`, `{"results":[{"a":1}]}`
+	const reports = xml.Header + "<DeliveryReports><results><result><a>1</a></result></results></DeliveryReports>"
+	early := model.BuiltInAt(model.LevelThree)
+	own := model.NewCatalogue([]model.ChannelSpec{{Name: "INSTAGRAM", Own: true, Events: []model.EventType{{Name: "DELIVERY", Batched: true}}}})
+	for _, tc := range []struct {
+		channel, name string
+		before        *model.Catalogue
+		was, is       string
+	}{
+		{"ZALO", "DELIVERY", early, reports, xml.Header + "<ZaloReportRequest><results><results><a>1</a></results></results></ZaloReportRequest>"},
+		{"RCS", "CAP_CHECK", early, payload, xml.Header + "<CapabilityCheckAsyncResult><a>1</a></CapabilityCheckAsyncResult>"},
+		{"INSTAGRAM", "DELIVERY", own, list, reports},
+		{"SMS", "DELIVERY", early, reports, reports},
+	} {
+		accept := func(c *model.Catalogue, want string) *outbox.Delivery {
+			q := requestOf(tc.channel, tc.name, payload)
+			d := &q.deliveries[0]
+			d.Event.Declare(c)
+			d.Event = outbox.ReadEvent(codec.NewReader(outbox.AppendEvent(nil, &d.Event)))
+			if body, _ := q.render("application/xml"); string(body) != want {
+				t.Errorf("%s %s: %s, want %s", tc.channel, tc.name, body, want)
+			}
+			return d
+		}
+		if share := sameFamily(accept(tc.before, tc.was), accept(nil, tc.is)); share != (tc.was == tc.is) {
+			t.Errorf("%s %s: sharing a request is %t", tc.channel, tc.name, share)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package fsm
 import (
 	"encoding/json"
 	"iter"
+	"slices"
 	"strings"
 
 	"go.etcd.io/bbolt"
@@ -51,6 +52,33 @@ func channelsIn(tx *bbolt.Tx) iter.Seq2[string, channelRow] {
 	}
 }
 
+// allHidden reports whether the platform hides all channels of the contract that release 0.3 had.
+func allHidden(tx *bbolt.Tx) bool {
+	return !slices.ContainsFunc(model.BuiltInAt(model.LevelThree).Channels(), func(c model.Channel) bool {
+		row, _ := channelAt(tx, c.Name)
+		return !row.Hidden && !c.Reserved
+	})
+}
+
+// buildIn brings the names of feature level four into the catalogue. Their channel starts hidden
+// where all others are, or it would turn up in the portal of a platform that sends no messages.
+func buildIn(t *txn) {
+	if _, declared := channelAt(t.tx, model.ChannelInstagram); !declared && allHidden(t.tx) {
+		t.put(bCluster, key(kChannel, model.ChannelInstagram), encodeRow(channelRow{Hidden: true, Version: t.index}))
+	}
+	t.redeclared.note(model.ChannelInstagram, nil)
+}
+
+// subscribed reports whether any account subscribes to a channel. Built-in ones have no counter.
+func subscribed(tx *bbolt.Tx, channel string) bool {
+	for account := range scan(tx, bAccount, nil) {
+		for range subscriptions.all(tx, prefix(string(account), channel)) {
+			return true
+		}
+	}
+	return false
+}
+
 // typesOf runs over the names and rows of a channel's event types.
 func typesOf(tx *bbolt.Tx, channel string) iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
@@ -64,7 +92,8 @@ func typesOf(tx *bbolt.Tx, channel string) iter.Seq2[string, []byte] {
 }
 
 // Catalogue returns the channels as of the last applied change. It is the same pointer until the
-// catalogue changes, and nil only if no channel was ever declared. Observers may call it.
+// catalogue changes, and has the built-in names of the feature level. It is nil only if no channel
+// was ever declared, see model.Catalogue.Undeclared. Observers may call it.
 func (s *Store) Catalogue() *model.Catalogue { return s.catalogue.Load() }
 
 // redeclared has the channels that a batch has written, with their event types that it has.
@@ -86,7 +115,7 @@ func (r *redeclared) note(channel string, rows map[string][]byte) {
 // since old, or that old does not have.
 func readCatalogue(tx *bbolt.Tx, old *model.Catalogue, written redeclared) *model.Catalogue {
 	if tx.Bucket(bCluster).Get(key(kDeclared)) == nil {
-		return nil
+		return model.BuiltInAt(levelIn(tx))
 	}
 	var specs []model.ChannelSpec
 	for name, row := range channelsIn(tx) {
@@ -106,7 +135,7 @@ func readCatalogue(tx *bbolt.Tx, old *model.Catalogue, written redeclared) *mode
 		}
 		specs = append(specs, spec)
 	}
-	return model.NewCatalogue(specs)
+	return model.NewCatalogueAt(levelIn(tx), specs)
 }
 
 var htmlEscapes = strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&")

@@ -17,8 +17,8 @@ type (
 	ChangeChannel struct {
 		Header
 		Change model.ChannelChange `json:"change"`
-		// Own says that a channel which is new is not built in. The proposer decides that,
-		// because releases may differ in what they build in.
+		// Own says that a channel which is new is not built in, or replaces a built-in one. The
+		// proposer decides that, because releases may differ in what they build in.
 		Own bool `json:"own,omitempty"`
 	}
 	// DeleteChannel deletes an own channel, or all that was declared of a built-in one.
@@ -46,9 +46,9 @@ func (c ChangeChannel) apply(t *txn) (any, error) {
 		return nil, err
 	}
 	name := c.Change.Name
-	old, exists := channelAt(t.tx, name)
-	if !exists {
-		old.Own = c.Own
+	old, exists, err := c.row(t)
+	if err != nil {
+		return nil, err
 	}
 	if err := t.seen("channel", name, max(old.Version, model.UndeclaredVersion)); err != nil {
 		return nil, err
@@ -64,6 +64,24 @@ func (c ChangeChannel) apply(t *txn) (any, error) {
 	t.put(bCluster, key(kChannel, name), encodeRow(e.now))
 	t.put(bCluster, key(kDeclared), be64(t.index))
 	return nil, nil
+}
+
+// row is what the change starts from. A channel that replaces a built-in one is a new one.
+//
+// INV fsm-catalogue-in-use: a built-in channel with subscriptions is not replaced. A change that
+// can be read as an addition to it is one.
+func (c ChangeChannel) row(t *txn) (_ channelRow, exists bool, _ error) {
+	name := c.Change.Name
+	row, exists := channelAt(t.tx, name)
+	switch builtIn, _ := model.BuiltInAt(t.level()).Channel(name); {
+	case !c.Own || row.Own || !builtIn.Replaceable():
+		row.Own = row.Own || !exists && c.Own
+	case !subscribed(t.tx, name):
+		row.Own, row.Hidden, exists = true, row.Hidden && !allHidden(t.tx), false
+	case c.Change.Whole || c.Change.Archived.Value || c.Change.BuiltIn.Set:
+		return row, exists, model.Errorf(model.CodeInUse, "the built-in channel %s has subscriptions, so your own cannot replace it: set builtIn to true to extend it, or choose another name", name)
+	}
+	return row, exists, nil
 }
 
 func (c DeleteChannel) apply(t *txn) (any, error) {
@@ -89,6 +107,9 @@ func (c DeleteChannel) apply(t *txn) (any, error) {
 		t.del(bCluster, key(kChannel, c.Name))
 	} else { // the row stays, for checkSubscribed
 		t.put(bCluster, key(kChannel, c.Name), encodeRow(e.now))
+	}
+	if c.Name == model.ChannelInstagram && t.level() >= model.LevelFour {
+		buildIn(t)
 	}
 	return nil, nil
 }
@@ -159,7 +180,9 @@ func (e *channelEdit) fits(t *txn, exists bool) error {
 		if name == e.name {
 			continue
 		}
-		if !exists && strings.EqualFold(name, e.name) {
+		// An own channel Instagram can be older than the built-in one.
+		beside := name == model.ChannelInstagram && !row.Own || e.name == model.ChannelInstagram && !e.now.Own
+		if !exists && !beside && strings.EqualFold(name, e.name) {
 			return model.Invalid("name", "differs from the channel %s only in case: use that name or choose another", name)
 		}
 		if row.Own {

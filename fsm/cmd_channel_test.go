@@ -340,10 +340,10 @@ func TestStore_Catalogue(t *testing.T) {
 		t.Error("an unchanged event type was decoded again")
 	}
 	mustDo(t, s, DeleteSubscription{head(epoch), "default", "B", "s"}, DeleteChannel{head(epoch), "B"}, DeleteChannel{head(epoch), "C"})
-	if w.seen == nil || len(w.seen.Channels()) != len(model.Channels()) {
+	if w.seen.Undeclared() || len(w.seen.Channels()) != len(model.BuiltInAt(model.LevelThree).Channels()) {
 		t.Errorf("after the last deletion: %v", w.seen)
 	}
-	if err := restore(s, empty); err != nil || w.seen != nil {
+	if err := restore(s, empty); err != nil || !w.seen.Undeclared() {
 		t.Errorf("after a restore: %v, %v", w.seen, err)
 	}
 }
@@ -412,5 +412,68 @@ func TestChannels(t *testing.T) {
 	}
 	if err := c.Delete(ctx, by, "SMS"); err != nil {
 		t.Errorf("deleting nothing of a built-in channel: %v", err)
+	}
+}
+
+// The last command of a row gets the answer. Then the catalogue shows the wanted INSTAGRAM.
+func TestChannel_levelFour(t *testing.T) {
+	t.Parallel()
+	const ig, builtIn = model.ChannelInstagram, "[DELIVERY INBOUND_MESSAGE]"
+	type cs = []Command
+	raise, drop := SetFeatureLevel{head(epoch), model.LevelFour}, DeleteChannel{head(epoch), ig}
+	put := patchChannel(model.ChannelSpec{Name: ig, Events: eventTypes("x")}.Change())
+	patch := patchChannel(model.ChannelChange{Name: ig, Events: eventTypes("x")})
+	hide := func(name string) Command {
+		return ChangeChannel{Header: head(epoch), Change: model.ChannelChange{Name: name, Hidden: model.Some(true)}}
+	}
+	var hiding cs
+	for _, c := range model.BuiltInAt(model.LevelThree).Channels() {
+		if !c.Reserved {
+			hiding = append(hiding, hide(c.Name))
+		}
+	}
+	hideAll, update := steps(hiding...), subscribeTo("s", "RCS", "PROVIDER_UPDATE")
+	for name, tc := range map[string]struct {
+		commands cs
+		code     model.Code
+		want     string
+	}{
+		"no channel before":        {cs{subscribeTo("s", ig)}, model.CodeInvalid, "[]"},
+		"no event before":          {cs{hide("RCS"), update}, model.CodeInvalid, "[]"},
+		"the channel after":        {cs{raise, subscribeTo("s", ig, "DELIVERY")}, "", builtIn},
+		"the event after":          {cs{hide("RCS"), raise, update}, "", builtIn},
+		"own stays own":            {cs{put, raise, subscribeTo("p", ig, "x*"), subscribeTo("s", ig, "DELIVERY")}, model.CodeInvalid, "own [x]"},
+		"own gives way":            {cs{put, raise, drop}, "", builtIn},
+		"replaced":                 {cs{raise, put, subscribeTo("s", ig, "x*"), drop}, model.CodeInUse, "own [x]"},
+		"not replaced in use":      {cs{raise, subscribeTo("s", ig), put}, model.CodeInUse, builtIn},
+		"extended in use":          {cs{raise, subscribeTo("s", ig), patch}, "", "[DELIVERY INBOUND_MESSAGE x]"},
+		"some are hidden":          {cs{hide("SMS"), raise}, "", builtIn},
+		"all are hidden":           {cs{hideAll, raise}, "", "hidden " + builtIn},
+		"own is not hidden":        {cs{hideAll, put, raise}, "", "own [x]"},
+		"nor is a later own":       {cs{hideAll, raise, patch}, "", "own [x]"},
+		"hidden after own":         {cs{hideAll, put, raise, drop}, "", "hidden " + builtIn},
+		"nothing after own before": {cs{hideAll, put, drop}, "", "[]"},
+		"an earlier lookalike":     {cs{putChannel("Instagram"), raise, hide(ig)}, "", "hidden " + builtIn},
+		"a later lookalike":        {cs{raise, hide(ig), putChannel("Instagram"), put}, model.CodeInvalid, "hidden " + builtIn},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, last := prepareCatalogue(t, newStore(t)), len(tc.commands)-1
+			for _, c := range tc.commands[:last] {
+				mustDo(t, s, c)
+			}
+			err := do(t, s, tc.commands[last])
+			c, _ := s.Catalogue().Channel(ig)
+			got := fmt.Sprint(c.Events)
+			if c.Own {
+				got = "own " + got
+			}
+			if c.Declared.Hidden {
+				got = "hidden " + got
+			}
+			if model.CodeOf(err) != tc.code || got != tc.want {
+				t.Errorf("got %v and %s, want %q and %s", err, got, tc.code, tc.want)
+			}
+		})
 	}
 }

@@ -62,6 +62,9 @@ func (c SetFeatureLevel) apply(t *txn) (any, error) {
 	if cur := t.level(); c.Level <= cur {
 		return nil, model.Errorf(model.CodeConflict, "the feature level is already %d", cur)
 	}
+	if t.level() < model.LevelFour && c.Level >= model.LevelFour {
+		buildIn(t)
+	}
 	t.put(bCluster, kFeature, be64(c.Level))
 	t.changes = append(t.changes, model.Change{Entity: model.EntityFeature})
 	return nil, nil

@@ -43,7 +43,7 @@ func (t *txn) unnamed(channel string, events []string) error {
 // What old names stays allowed; nil: s is new.
 func (t *txn) checkSubscribed(s model.Subscription, old *model.Subscription) error {
 	row, declared := channelAt(t.tx, s.Channel)
-	ch, _ := model.ChannelByName(s.Channel)
+	ch, _ := model.BuiltInAt(t.level()).Channel(s.Channel)
 	if row.Own {
 		ch = model.Channel{Name: s.Channel, Own: true}
 	}

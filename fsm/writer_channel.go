@@ -56,7 +56,10 @@ func (c Channels) command(h Header, change model.ChannelChange) (ChangeChannel, 
 	old, exists := catalogue.Channel(change.Name)
 	var v model.Violations
 	catalogue.CheckChange(change, &v)
-	return ChangeChannel{Header: h, Change: change, Own: !exists || old.Own}, old, v.Err()
+	if !old.Replaceable() {
+		change.BuiltIn = model.Opt[bool]{} // older nodes do not know it
+	}
+	return ChangeChannel{Header: h, Change: change, Own: !exists || old.Own || old.TakenOverBy(change)}, old, v.Err()
 }
 
 // step makes the step of a change among others.
@@ -75,7 +78,7 @@ func (c Channels) step(s preparedStep, h Header, x model.ObjectChange) (prepared
 		return s, nil
 	}
 	cmd, old, err := c.command(h, *x.ChannelChange)
-	if old.Name == "" {
+	if cmd.Own && !old.Own {
 		s.Command, s.outcome.After = cmd, cmd.Change.Apply(model.ChannelSpec{Own: true})
 		return s, err
 	}

@@ -50,12 +50,17 @@ func (c Catalogue) Load(ctx context.Context, r Read) (*model.Catalogue, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	specs := make([]model.ChannelSpec, len(channels))
+	specs, level := make([]model.ChannelSpec, len(channels)), model.LevelThree
 	for i, ch := range channels {
 		specs[i] = ch.Spec()
 		specs[i].Own = !ch.BuiltIn
+		for _, t := range ch.Events {
+			if t.BuiltIn && model.AddedAtLevelFour(ch.Name, t.Name) {
+				level = model.LevelFour
+			}
+		}
 	}
-	return model.NewCatalogue(specs), nil
+	return model.NewCatalogueAt(level, specs), nil
 }
 
 // Channel returns a channel with the examples and schemas of its events: of all of them,

@@ -157,22 +157,38 @@ func (o object) explainEvent(parts []string, message string) string {
 // Indented, GitHub's schemas would take 600,000 lines.
 const largePayload = 4 << 10
 
+// exportedChannel is a channel in a file.
+type exportedChannel struct {
+	model.ChannelSpec
+	BuiltIn *bool `json:"builtIn,omitempty"`
+}
+
+// exportChannel says whether a channel is built in where a new cluster would assume otherwise.
+func exportChannel(s model.ChannelSpec, builtIn bool) exportedChannel {
+	if model.AddedAtLevelFour(s.Name, "") && (builtIn || len(s.Events) == 0) {
+		return exportedChannel{s, &builtIn}
+	}
+	return exportedChannel{ChannelSpec: s}
+}
+
 // platform writes the channels and the defaults.
 func (o Objects) platform(w *writer, top *yaml.Node) error {
-	hidden := 0
+	hidden, shown := 0, 0
 	for _, c := range o.Channels {
 		if c.BuiltIn && c.Hidden {
 			hidden++
+		} else if c.BuiltIn {
+			shown++
 		}
 	}
-	allHidden := hidden >= len(model.Channels())
-	var specs []model.ChannelSpec
+	allHidden := shown == 0 && hidden >= len(model.BuiltInAt(model.LevelThree).Channels())
+	var specs []exportedChannel
 	for _, c := range o.Channels {
 		if s := c.Spec(); !c.BuiltIn || s.Description != "" || len(s.Events) > 0 || s.Hidden && !allHidden {
-			specs = append(specs, s)
+			specs = append(specs, exportChannel(s, c.BuiltIn))
 		}
 	}
-	err := list(w, top, Channels, "The platform's channels and event types, for all accounts.", specs, func(s model.ChannelSpec) (any, string) { return s, s.Name })
+	err := list(w, top, Channels, "The platform's channels and event types, for all accounts.", specs, func(s exportedChannel) (any, string) { return s, s.Name })
 	if allHidden {
 		top.Content = append(top.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: hideBuiltInChannels}, &yaml.Node{Kind: yaml.ScalarNode, Value: "true"})
 	}

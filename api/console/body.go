@@ -11,7 +11,6 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/event/xmlform"
-	"example.com/belfry/fsm/model"
 )
 
 // shownBody is the body of a request or an answer as a page shows it.
@@ -52,7 +51,7 @@ const mostXML = 4 << 20
 // asXML is the body of an event as it goes out to a destination that asks for
 // XML; !ok: such an event goes out as JSON.
 func asXML(e *event.Event) (body string, ok bool) {
-	root, item, ok := model.XMLForm(e.Channel, e.Name)
+	root, item, ok := e.XMLForm()
 	if !ok {
 		return "", false
 	}

@@ -120,13 +120,16 @@ func builtIn(channel, event string) bool {
 
 // samplePayload is the example of a declared event, or the sample of a built-in one.
 func (v *visit) samplePayload(channel, event string) (json.RawMessage, error) {
-	if builtIn(channel, event) {
+	if builtIn(channel, event) && !model.AddedAtLevelFour(channel, event) {
 		return v.builtInSample(channel, event), nil
 	}
 	if channel != "" && event != "" {
 		c, err := v.api.Catalogue().Channel(v.ctx(), channel, client.Read{Stale: true}, event)
 		if code := model.CodeOf(err); err != nil && code != model.CodeNotFound && code != model.CodeInvalid {
 			return nil, err
+		}
+		if len(c.Events) == 1 && c.Events[0].BuiltIn {
+			return v.builtInSample(channel, event), nil
 		}
 		if len(c.Events) == 1 && len(c.Events[0].Example) > 0 {
 			return c.Events[0].Example, nil

@@ -135,6 +135,9 @@ func previewImport(v *visit, f *form, channel string) (*importPlan, error) {
 	if err != nil {
 		return nil, err
 	}
+	if channelOf(cat, channel).TakenOverBy(client.Channel{Events: types}.Spec().Change()) {
+		plan.Warnings = append(plan.Warnings, "These event types replace the built-in channel "+channel+" with your own, unless it has subscriptions.")
+	}
 	types = plan.compare(stored.Spec().Events, types)
 	if checkImport(cat, f, plan, types); f.Failed() {
 		return nil, errNotSent

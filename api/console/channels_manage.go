@@ -341,14 +341,17 @@ func deleteChannel(v *visit) (*answer, error) {
 		return again, nil
 	}
 	archive := link{"Archive " + k.Name, at("/channels/{}/archived", k.Name)}
-	own := channelOf(nil, k.Name).Own
-	if !own {
+	c, err := storedChannel(v)
+	if err != nil {
+		return nil, err
+	}
+	if !c.Own {
 		archive = link{"Archive its event types", k.Cancel}
 	}
 	if err := v.api.Catalogue().DeleteChannel(v.ctx(), k.Name); err != nil {
 		return refusedInUse(v, k, err, archive)
 	}
-	if !own {
+	if !c.Own {
 		return v.done(k.Cancel, "The channel %s was reset.", k.Name), nil
 	}
 	return v.done(at("/channels"), "The channel %s was deleted.", k.Name), nil

@@ -40,7 +40,7 @@ func channelFixtures() []fixture {
 	out := []fixture{
 		{screen: "/channels", path: "/channels", kind: "one", api: some, want: []string{"Invoices and orders.", "1 archived", "1 added", "Hide all", "Show all"}},
 		{screen: "/channels", path: "/channels", kind: "empty", api: declaring(), want: []string{"No channels of your own yet", "WHATSAPP"}, not: []string{"Show all"}},
-		{screen: "/channels", path: "/channels", kind: "hidden", api: declaring(builtInHidden(billing())...), want: []string{"25 hidden channels"}, not: []string{"Hide all"}},
+		{screen: "/channels", path: "/channels", kind: "hidden", api: declaring(builtInHidden(billing())...), want: []string{"26 hidden channels"}, not: []string{"Hide all"}},
 		{screen: "/channels", path: "/channels", kind: "many", api: declaring(crowd...), want: []string{"C99"}},
 		{screen: "/channels", path: "/channels?q=ORDERS/c", kind: "found", api: some, want: []string{"/channels/BILLING"}, not: []string{"/channels/SMS"}},
 		{screen: "/channels", path: "/channels", kind: "reader", api: reader, not: []string{"New channel", "Hide"}},

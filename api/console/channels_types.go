@@ -131,7 +131,7 @@ func createType(v *visit) (*answer, error) {
 	case view.Form.Failed():
 		err = errNotSent
 	default:
-		err = putType(v.ctx(), v, t)
+		_, err = v.api.Catalogue().UpdateChannel(v.ctx(), c.Name, client.ChannelUpdate{Events: []client.EventType{{EventType: t}}, BuiltIn: c.Extension()})
 	}
 	if err != nil {
 		return view.refused(v, err)

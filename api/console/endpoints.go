@@ -68,7 +68,7 @@ func (r endpointRow) Events() string {
 			names = append(names, "All "+channelTitle(s.Channel)+" events")
 		}
 		for _, name := range s.Entries {
-			if _, builtIn := model.ChannelByName(s.Channel); builtIn {
+			if !model.MayBeOwn(s.Channel) || builtIn(s.Channel, name) {
 				name = channelTitle(s.Channel) + " " + name
 			}
 			names = append(names, name)

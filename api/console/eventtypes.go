@@ -87,8 +87,10 @@ func listEventTypes(v *visit) (*answer, error) {
 type eventTypeView struct {
 	model.EventType
 	Channel string
-	Fields  schemadoc.Doc
-	Form    *form
+	// Declared: the platform has declared the type, and so can change it.
+	Declared bool
+	Fields   schemadoc.Doc
+	Form     *form
 	// Endpoints can get a test. With ByID they cannot all be listed.
 	Endpoints []option
 	ByID      bool
@@ -114,7 +116,7 @@ func eventTypePage(v *visit) (*eventTypeView, error) {
 		return nil, model.Errorf(model.CodeNotFound, "event type not found")
 	}
 	view := &eventTypeView{Channel: c.Name, Form: v.form()}
-	if _, declared := c.Type(name); declared {
+	if _, view.Declared = c.Type(name); view.Declared {
 		full, err := v.api.Catalogue().Channel(v.ctx(), c.Name, client.Read{Stale: true}, name)
 		if err != nil {
 			return nil, err
@@ -138,9 +140,6 @@ func eventTypePage(v *visit) (*eventTypeView, error) {
 	}
 	return view, nil
 }
-
-// Declared reports whether the platform has declared the type, and so can change it.
-func (view *eventTypeView) Declared() bool { return !builtIn(view.Channel, view.Name) }
 
 func (view *eventTypeView) answer(v *visit, a *answer) *answer {
 	if !v.inPortal() {

@@ -171,7 +171,7 @@ func subscriptionOf(f *form, cat *model.Catalogue, edit bool) client.Subscriptio
 }
 
 // fillSubscription sets the fields to a subscription.
-func fillSubscription(f *form, s channelSubscription) {
+func fillSubscription(f *form, cat *model.Catalogue, s channelSubscription) {
 	f.set("channel", s.Channel)
 	f.set("subscriptionId", s.SubscriptionID)
 	f.set("name", s.Name)
@@ -184,7 +184,7 @@ func fillSubscription(f *form, s channelSubscription) {
 			formats = append(formats, entry{e.Event + " " + e.Format, e.Event, e.Format})
 		}
 	}
-	if len(s.Events) == 0 && channelOf(nil, s.Channel).Own {
+	if len(s.Events) == 0 && channelOf(cat, s.Channel).Own {
 		names = []string{eventtree.All}
 	}
 	f.set("events", names...)
@@ -359,7 +359,11 @@ func editSubscription(v *visit) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	fillSubscription(f, channelSubscription{v.param("channel"), s})
+	cat, err := v.catalogue()
+	if err != nil {
+		return nil, err
+	}
+	fillSubscription(f, cat, channelSubscription{v.param("channel"), s})
 	f.set(fieldVersion, tag)
 	view, err := v.subscriptionPage(f, true)
 	if err != nil {
@@ -384,7 +388,7 @@ func (v *visit) editedSubscription(f *form, channel, id string) (client.Subscrip
 	s.SubscriptionID, s.Profile = "", client.Profile{ProfileID: s.Profile.ProfileID}
 	f.set("channel", channel)
 	f.forget("subscriptionId")
-	return edited(f, s, func(f *form) { fillSubscription(f, channelSubscription{channel, s}) }, func(f *form) client.Subscription { return subscriptionOf(f, cat, true) }), nil
+	return edited(f, s, func(f *form) { fillSubscription(f, cat, channelSubscription{channel, s}) }, func(f *form) client.Subscription { return subscriptionOf(f, cat, true) }), nil
 }
 
 func changeSubscription(v *visit) (*answer, error) {
@@ -399,7 +403,8 @@ func changeSubscription(v *visit) (*answer, error) {
 			return err
 		}, func(ctx context.Context, now *form) error {
 			s, err := v.api.Subscription(ctx, channel, id, client.Read{})
-			fillSubscription(now, channelSubscription{channel, s})
+			cat, _ := v.catalogue() // editedSubscription has read it
+			fillSubscription(now, cat, channelSubscription{channel, s})
 			now.forget("channel", "subscriptionId", "profileMode") // this form does not send them
 			return err
 		})

@@ -1,6 +1,8 @@
 package event
 
 import (
+	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -17,7 +19,24 @@ func (e *Event) declare(c *model.Catalogue) model.EventType {
 	channel, _ := c.Channel(e.Channel)
 	t, declared := channel.Type(e.Name)
 	e.Declared, e.Batched = declared, t.Batched
+	e.RevisedXML = !declared && c.Level() >= model.LevelFour && e.xmlChanged()
 	return t
+}
+
+// xmlChanged reports whether release 0.3 has another XML form for the event, or none.
+func (e *Event) xmlChanged() bool {
+	return e.Name == "DELIVERY" && (e.Channel == "ZALO" || e.Channel == model.ChannelInstagram) || e.Name == "CAP_CHECK" && e.Channel == "RCS"
+}
+
+// XMLForm is model.XMLForm as it was when the event was accepted.
+func (e *Event) XMLForm() (root, item string, ok bool) {
+	switch {
+	case e.RevisedXML || !e.xmlChanged():
+		return model.XMLForm(e.Channel, e.Name)
+	case e.Channel == "ZALO":
+		return model.XMLForm("SMS", e.Name)
+	}
+	return "", "", false
 }
 
 // Batches reports whether the payload is an element of a "results" array, and can share a
@@ -64,7 +83,21 @@ func (d *decoder) owners(name string) []string {
 	return nil
 }
 
-func (d *decoder) hasOwnChannels() bool { return len(d.o.Catalogue.Channels()) > len(model.Channels()) }
+func (d *decoder) hasOwnChannels() bool {
+	return slices.ContainsFunc(d.o.Catalogue.Channels(), func(c model.Channel) bool { return c.Own })
+}
+
+// unknown refuses a name that the catalogue lacks. The reason gives way if an upgrade brings it.
+func (d *decoder) unknown(channel, name, pointer, reason string) *Error {
+	return byCatalogue(pointer, cmp.Or(d.o.Catalogue.Awaited(channel, name), reason))
+}
+
+// shadowsOwn reports whether CHANNEL.EVENT was built in after it could become the name of an own
+// channel's event, and is such a name. It keeps that meaning.
+func (d *decoder) shadowsOwn(channel, name string) bool {
+	c, _ := d.o.Catalogue.Channel(channel)
+	return model.AddedAtLevelFour(channel, name) && c.BuiltIn(name) && len(d.owners(channel+"."+name)) > 0
+}
 
 func several(channels []string) string {
 	if len(channels) > maxChannelsNamed {

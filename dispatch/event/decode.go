@@ -394,9 +394,9 @@ func (d *decoder) complete(e *Event, at string) *Error {
 	var closed *Error
 	switch d.o.Known(e.Channel, e.Name) {
 	case UnknownChannel:
-		return byCatalogue(at+"/channel", "is not a known channel")
+		return d.unknown(e.Channel, "", at+"/channel", "is not a known channel")
 	case UnknownEvent:
-		return byCatalogue(at+"/event", "is not an event of this channel")
+		return d.unknown(e.Channel, e.Name, at+"/event", "is not an event of this channel")
 	case ArchivedEvent:
 		closed = byCatalogue(at+"/event", archived)
 	case ReservedChannel:

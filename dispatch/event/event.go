@@ -59,6 +59,9 @@ type Event struct {
 	// the event was accepted. See Batches.
 	Declared bool `json:"declared,omitempty"`
 	Batched  bool `json:"batched,omitempty"`
+	// RevisedXML: it has an XML form that feature level four brought or changed, and was accepted
+	// from that level on. See XMLForm.
+	RevisedXML bool `json:"revisedXml,omitempty"`
 	// Erased: an erasure or the account's payload retention has removed what Erase removes.
 	Erased bool `json:"erased,omitempty"`
 

@@ -19,10 +19,11 @@ const (
 type counts struct{ sent, pending string }
 
 // countsOf is zero for the events whose bodies have only results. The outbox applies
-// commands by it, so a change needs a feature level.
+// commands by it, so a change needs a feature level. An event that a level builds in has
+// that one: before, it can only be a declared event, which gets no counts.
 func countsOf(channel, name string) counts {
 	switch {
-	case name == "INBOUND_MESSAGE", channel == "RCS" && name == "SUGGESTION":
+	case name == "INBOUND_MESSAGE", channel == "RCS" && name == "SUGGESTION", channel == "APPLE_MESSAGES_FOR_BUSINESS" && name == "TYPING_INDICATOR":
 		return counts{"messageCount", "pendingMessageCount"}
 	case channel == "RCS" && (name == "TYPING_INDICATOR" || name == "CONVERSATION_STARTED"):
 		return counts{"eventCount", "pendingEventCount"}

@@ -17,6 +17,9 @@ func TestEvent_Results(t *testing.T) {
 		{"RCS", "TYPING_INDICATOR", events},
 		{"RCS", "CONVERSATION_STARTED", events},
 		{"RCS", "SENDER_UPDATE", ""},
+		{"INSTAGRAM", "INBOUND_MESSAGE", messages},
+		{"APPLE_MESSAGES_FOR_BUSINESS", "TYPING_INDICATOR", messages},
+		{"RCS", "PROVIDER_UPDATE", ""},
 		{"RCS", "SEEN", ""},
 		{"SMS", "DELIVERY", ""},
 	} {

@@ -13,8 +13,9 @@ const (
 	flagCloudID = 8 // the id of a CloudEvent follows, behind a trace; from feature level 3 on
 	// Types are declared from level 3 of the config group on. Every member can read these
 	// two by then, even if the outbox has yet to be raised.
-	flagDeclared = 16
-	flagBatched  = 32
+	flagDeclared   = 16
+	flagBatched    = 32
+	flagRevisedXML = 64 // likewise from level 4 of the config group on
 )
 
 // AppendEvent appends the binary form of an event, payload included.
@@ -40,6 +41,9 @@ func AppendEvent(b []byte, e *event.Event) []byte {
 	}
 	if e.Batched {
 		flags |= flagBatched
+	}
+	if e.RevisedXML {
+		flags |= flagRevisedXML
 	}
 	if e.Trace.Parent == "" {
 		b = append(b, flags)
@@ -72,9 +76,9 @@ func ReadEvent(r *codec.Reader) event.Event {
 	} {
 		*s = r.String(maxString)
 	}
-	flags := r.Int(flagGivenID | flagTrace | flagCounted | flagCloudID | flagDeclared | flagBatched)
+	flags := r.Int(flagGivenID | flagTrace | flagCounted | flagCloudID | flagDeclared | flagBatched | flagRevisedXML)
 	e.GivenID, e.Counted = flags&flagGivenID != 0, flags&flagCounted != 0
-	e.Declared, e.Batched = flags&flagDeclared != 0, flags&flagBatched != 0
+	e.Declared, e.Batched, e.RevisedXML = flags&flagDeclared != 0, flags&flagBatched != 0, flags&flagRevisedXML != 0
 	if flags&flagTrace != 0 {
 		if e.Trace = (event.Trace{Parent: r.String(maxString), State: r.String(maxString)}); e.Trace.Parent == "" {
 			r.Fail()

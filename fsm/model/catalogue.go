@@ -28,12 +28,12 @@ type Channel struct {
 // form, so that they cannot be taken for events of the contract.
 const channelBelfry = "BELFRY"
 
-// catalogue is the superset of the public generations of the contract: the
-// newest 22 channels, KAKAO_CHINGU and VKONTAKTE of the older ones, and
+// earlier is what is built in below feature level four, and never changes: the
+// 22 channels of the contract's version 3.210.0, KAKAO_CHINGU and VKONTAKTE of the older ones, and
 // FACEBOOK's two MARKETING_* names; and BELFRY, an addition of ours. Channels
 // and events are in alphabetical order, which the tests check because lookups
 // rely on it.
-var catalogue = buildCatalogue([]struct {
+var earlier = buildCatalogue([]struct {
 	name        string
 	formatAware bool
 	events      string
@@ -65,6 +65,55 @@ var catalogue = buildCatalogue([]struct {
 	{"ZALO", false, `CLICK DELIVERY INBOUND_MESSAGE TEMPLATE_UPDATE`},
 })
 
+// ChannelInstagram is built in from feature level four on. A platform can also have its own
+// channel of this name, see Channel.TakenOverBy.
+const ChannelInstagram = "INSTAGRAM"
+
+// added has the events that version 3.271.0 of the contract adds, from feature level four on.
+var added = map[string]string{
+	"AGENT_OS":                    addedEngagement,
+	"APPLE_MESSAGES_FOR_BUSINESS": "TYPING_INDICATOR",
+	"CUSTOMER_ENGAGEMENT":         addedEngagement,
+	"EMAIL":                       "ARTIFICIAL_CLICK",
+	"FACEBOOK":                    "AUDIENCE_UPLOAD_STATUS",
+	ChannelInstagram:              "DELIVERY INBOUND_MESSAGE",
+	"RCS":                         "PROVIDER_UPDATE",
+}
+
+const addedEngagement = `
+	CONTEXT_MEMORY_FACTS_UPDATED CONTEXT_MEMORY_SENTIMENT_UPDATED CONTEXT_MEMORY_SUMMARY_UPDATED CONTEXT_MEMORY_TOPIC_UPDATED CONTEXT_PERSON_SUMMARY_UPDATED
+	CONVERSATION_AGENT_STATUS_UPDATED CONVERSATION_CUSTOMER_UPDATED CONVERSATION_FORM_FIELD_UPDATED CONVERSATION_FORM_UPDATED CONVERSATION_MESSAGE_SENT
+	CONVERSATION_NOTE_ADDED CONVERSATION_NOTE_REMOVED CONVERSATION_NOTE_UPDATED CONVERSATION_PRIORITY_UPDATED CONVERSATION_QUEUE_UPDATED
+	CONVERSATION_SLA_POLICY_UPDATED CONVERSATION_SUMMARY_UPDATED CONVERSATION_TAG_ADDED CONVERSATION_TAG_REMOVED CONVERSATION_TOPIC_UPDATED MOBILE_APP_APP_LAUNCH
+	MOBILE_APP_DEPERSONALIZE MOBILE_APP_INSTALL MOBILE_APP_PERSONALIZE MOBILE_APP_UNINSTALL PEOPLE_CUSTOM_AND_TEMPLATE_EVENTS PERSON_ATTRIBUTE_CHANGED
+	PERSON_CONTACT_INFORMATION_CREATED PERSON_CONTACT_INFORMATION_DELETED PERSON_CONTACT_INFORMATION_UPDATED PERSON_CREATED PERSON_DELETED PERSON_MERGED
+	PERSON_TAG_ADDED PERSON_TAG_DELETED WEB_SDK_PAGE_VIEW WEB_SDK_SESSION_ENDED WEB_SDK_SESSION_STARTED`
+
+// catalogue is earlier together with added.
+var catalogue = func() []Channel {
+	at, _ := findChannel(earlier.channels, ChannelInstagram)
+	all := slices.Insert(slices.Clone(earlier.channels), at, Channel{Name: ChannelInstagram})
+	for i, c := range all {
+		all[i].Events = append(strings.Fields(added[c.Name]), c.Events...)
+		slices.Sort(all[i].Events)
+	}
+	return all
+}()
+
+// BuiltInAt returns the catalogue of a cluster at a feature level, if nothing was declared.
+func BuiltInAt(level uint64) *Catalogue {
+	if level < LevelFour {
+		return earlier
+	}
+	return nil
+}
+
+// AddedAtLevelFour reports whether an event, or with "" a channel, is built in only from feature
+// level four on. Such names were free in release 0.3, so they can still be declared.
+func AddedAtLevelFour(channel, event string) bool {
+	return event == "" && channel == ChannelInstagram || hasWord(added[channel], event)
+}
+
 // flat lists the events whose payload goes out as it is, one per request. The
 // payloads of all other events are elements of a "results" array and can
 // share a request. "*" stands for every event of the channel but those in
@@ -74,7 +123,7 @@ var flat = map[string]string{
 	channelBelfry:         "*",
 	"CUSTOMER_ENGAGEMENT": "*",
 	"EMAIL":               "*",
-	"FACEBOOK":            "CLICK",
+	"FACEBOOK":            "AUDIENCE_UPLOAD_STATUS CLICK",
 	"KAKAO_BRAND_MESSAGE": "CLICK",
 	"MMS":                 "CLICK",
 	"MOBILE_IDENTITY":     "*",
@@ -98,12 +147,12 @@ func buildCatalogue(rows []struct {
 	formatAware bool
 	events      string
 },
-) []Channel {
+) *Catalogue {
 	cs := make([]Channel, len(rows))
 	for i, r := range rows {
 		cs[i] = Channel{Name: r.name, FormatAware: r.formatAware, Reserved: r.name == channelBelfry, Events: strings.Fields(r.events)}
 	}
-	return cs
+	return &Catalogue{channels: cs, early: true}
 }
 
 // Channels returns the built-in channels in alphabetical order. The caller must not
@@ -117,7 +166,7 @@ func ChannelByName(name string) (Channel, bool) { return (*Catalogue)(nil).Chann
 // subscriptions can have event patterns. INSTAGRAM was a free name up to release 0.3.
 func MayBeOwn(channel string) bool {
 	_, builtIn := ChannelByName(channel)
-	return !builtIn || channel == "INSTAGRAM"
+	return !builtIn || channel == ChannelInstagram
 }
 
 // Has reports whether the channel knows the event.

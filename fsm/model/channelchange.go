@@ -2,6 +2,7 @@ package model
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"regexp"
 	"slices"
@@ -73,6 +74,33 @@ type ChannelChange struct {
 	Events []EventType `json:"events,omitempty"`
 	// Remove names events to delete. They need not exist, so that a change can be repeated.
 	Remove []string `json:"remove,omitempty"`
+	// BuiltIn says which channel is meant where a name can be both, see Channel.TakenOverBy.
+	BuiltIn Opt[bool] `json:"builtIn,omitzero"`
+}
+
+// Replaceable reports whether c is a built-in channel that the platform can replace with its own.
+func (c Channel) Replaceable() bool { return !c.Own && AddedAtLevelFour(c.Name, "") }
+
+// TakenOverBy reports whether a change replaces the built-in channel with an own one. What created
+// an own channel in release 0.3 still does: event types, archiving, or a whole channel with a
+// description. The change's BuiltIn overrides that.
+func (c Channel) TakenOverBy(change ChannelChange) bool {
+	switch {
+	case !c.Replaceable():
+		return false
+	case change.BuiltIn.Set:
+		return !change.BuiltIn.Value
+	}
+	return len(c.Declared.Events) == 0 && (len(change.Events) > 0 || change.Archived.Value || change.Whole && change.Description.Value != "")
+}
+
+// Extension is the BuiltIn of a change that leaves the channel built in, if it is. It is unset
+// where it makes no difference, because release 0.3 rejects it.
+func (c Channel) Extension() Opt[bool] {
+	if c.Replaceable() {
+		return Some(true)
+	}
+	return Opt[bool]{}
 }
 
 // Change returns the change that makes a channel what s says.
@@ -165,34 +193,42 @@ func checkDescription(s string) string {
 var lineBreaks = strings.NewReplacer("\n", " ", "\r", " ", "\t", " ")
 
 // CheckChange records what is wrong with a change, also in view of the built-in channels. What
-// is declared already stays allowed when a later release builds it in.
+// could be declared stays allowed when a later release builds it in.
 func (c *Catalogue) CheckChange(change ChannelChange, v *Violations) {
 	change.Validate(v)
 	ch, exists := c.Channel(change.Name)
+	if change.BuiltIn.Value && AddedAtLevelFour(change.Name, "") && !ch.Replaceable() {
+		v.Add("builtIn", "%s", cmp.Or(c.Awaited(change.Name, ""), "must be absent, because you have your own channel of this name: delete it to get the built-in one"))
+	}
 	if !exists {
 		for _, other := range c.Channels() {
-			if strings.EqualFold(other.Name, change.Name) {
+			if strings.EqualFold(other.Name, change.Name) && !other.Replaceable() {
 				v.Add("name", "differs from the channel %s only in case: use that name or choose another", other.Name)
 			}
 		}
 	}
-	if !exists || ch.Own {
-		return
+	if exists && !ch.Own && !ch.TakenOverBy(change) {
+		ch.checkExtension(change, v)
 	}
+}
+
+// checkExtension records what a change must not do to a built-in channel.
+func (c Channel) checkExtension(change ChannelChange, v *Violations) {
+	fixed := func(event string) bool { return c.BuiltIn(event) && !AddedAtLevelFour(c.Name, event) }
 	if change.Archived.Value {
 		v.Add("archived", "must be false for a built-in channel: set hidden instead")
 	}
 	var top path
 	for i, t := range change.Events {
 		switch {
-		case ch.BuiltIn(t.Name):
+		case fixed(t.Name):
 			v.Add(top.item("events", i)+".name", "is a built-in event type and cannot be changed: leave it out")
-		case ch.Reserved:
-			v.Add(top.item("events", i), "cannot be added: channel %s is reserved for system events", ch.Name)
+		case c.Reserved:
+			v.Add(top.item("events", i), "cannot be added: channel %s is reserved for system events", c.Name)
 		}
 	}
 	for i, name := range change.Remove {
-		if ch.BuiltIn(name) {
+		if fixed(name) {
 			v.Add(top.item("remove", i), "is a built-in event type and cannot be removed")
 		}
 	}

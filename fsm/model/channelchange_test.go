@@ -11,12 +11,14 @@ import (
 // Apply checks subscriptions against the built-in names, so all nodes must agree on them.
 func TestCatalogue_builtInNamesArePinned(t *testing.T) {
 	t.Parallel()
-	h := sha256.New()
-	for _, c := range Channels() {
-		fmt.Fprintln(h, c.Name, c.FormatAware, c.Events)
-	}
-	if got := fmt.Sprintf("%.6x", h.Sum(nil)); got != "23124e77bc1c" {
-		t.Errorf("the built-in catalogue is %s: a further channel or event needs a feature level in Apply", got)
+	for level, want := range map[uint64]string{0: "23124e77bc1c", LevelThree: "23124e77bc1c", LevelFour: "7d21ea2f49f5"} {
+		h := sha256.New()
+		for _, c := range BuiltInAt(level).Channels() {
+			fmt.Fprintln(h, c.Name, c.FormatAware, c.Events)
+		}
+		if got := fmt.Sprintf("%.6x", h.Sum(nil)); got != want {
+			t.Errorf("the built-in catalogue of level %d is %s: a further channel or event needs a feature level in Apply", level, got)
+		}
 	}
 }
 
@@ -60,6 +62,11 @@ func TestCatalogue_CheckChange(t *testing.T) {
 		{with("RCS", EventType{Name: "SEEN"}), ""},
 		{ChannelChange{Name: "SMS", Remove: []string{"DELIVERY"}}, "remove[0]"},
 		{ChannelChange{Name: "SMS", Archived: Some(true)}, "archived"},
+		{with("RCS", EventType{Name: "PROVIDER_UPDATE"}), ""},
+		{ChannelChange{Name: "RCS", Remove: []string{"PROVIDER_UPDATE"}}, ""},
+		{with("Instagram", EventType{Name: "e"}), ""},
+		{ChannelChange{Name: "INSTAGRAM", Archived: Some(true)}, ""},
+		{ChannelChange{Name: "INSTAGRAM", Archived: Some(true), BuiltIn: Some(true)}, "archived"},
 		{with("BELFRY", EventType{Name: "e"}), "events[0]"},
 		{ChannelChange{Name: "BELFRY", Hidden: Some(true)}, ""},
 	} {

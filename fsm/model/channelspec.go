@@ -104,11 +104,36 @@ type Catalogue struct {
 	channels []Channel
 	// owners lists the own channels that have an event which is not archived, by its name.
 	owners map[string][]string
+	// early: it has the built-in names of the feature levels below four.
+	early bool
+}
+
+// Level is the feature level whose built-in names it has: three or four.
+func (c *Catalogue) Level() uint64 {
+	if c != nil && c.early {
+		return LevelThree
+	}
+	return LevelFour
+}
+
+// Undeclared reports whether no channel was ever declared.
+func (c *Catalogue) Undeclared() bool { return c == BuiltInAt(c.Level()) }
+
+// Awaited says why an event, or with "" a channel, is missing if the next feature level brings it.
+// Otherwise it returns "".
+func (c *Catalogue) Awaited(channel, event string) string {
+	if ch, _ := c.Channel(channel); c.Level() >= LevelFour || ch.Own || ch.Has(event) || !AddedAtLevelFour(channel, event) {
+		return ""
+	}
+	return "needs all nodes to run this version of belfry: upgrade the others first"
 }
 
 // NewCatalogue adds specs, which must have distinct names, to the built-in channels.
-func NewCatalogue(specs []ChannelSpec) *Catalogue {
-	c := &Catalogue{channels: slices.Clone(catalogue), owners: map[string][]string{}}
+func NewCatalogue(specs []ChannelSpec) *Catalogue { return NewCatalogueAt(FeatureLevel, specs) }
+
+// NewCatalogueAt is NewCatalogue with the built-in channels of a feature level.
+func NewCatalogueAt(level uint64, specs []ChannelSpec) *Catalogue {
+	c := &Catalogue{channels: slices.Clone(BuiltInAt(level).Channels()), owners: map[string][]string{}, early: level < LevelFour}
 	for _, spec := range specs {
 		i, builtIn := findChannel(c.channels, spec.Name)
 		if !builtIn {
@@ -146,9 +171,13 @@ func (c *Catalogue) With(changes ...ChannelChange) *Catalogue {
 		}
 	}
 	for _, change := range changes {
-		specs[change.Name] = change.Apply(specs[change.Name])
+		spec := change.Apply(specs[change.Name])
+		if ch, _ := c.Channel(change.Name); ch.TakenOverBy(change) {
+			spec.Own = true
+		}
+		specs[change.Name] = spec
 	}
-	return NewCatalogue(slices.Collect(maps.Values(specs)))
+	return NewCatalogueAt(c.Level(), slices.Collect(maps.Values(specs)))
 }
 
 // Channels returns all channels in alphabetical order. The caller must not change them.

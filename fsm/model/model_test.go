@@ -13,8 +13,8 @@ import (
 
 func TestCatalogue_isSortedAndComplete(t *testing.T) {
 	t.Parallel()
-	if n := len(Channels()); n != 25 {
-		t.Errorf("the catalogue has %d channels, want 25", n)
+	if n := len(Channels()); n != 26 {
+		t.Errorf("the catalogue has %d channels, want 26", n)
 	}
 	if !slices.IsSortedFunc(Channels(), func(a, b Channel) int { return strings.Compare(a.Name, b.Name) }) {
 		t.Error("channels are not in alphabetical order: ChannelByName relies on it")
@@ -33,8 +33,8 @@ func TestCatalogue_isSortedAndComplete(t *testing.T) {
 			t.Errorf("ChannelByName(%s) = %v, %v", c.Name, got.Name, ok)
 		}
 	}
-	if total != 171 {
-		t.Errorf("the catalogue has %d events, want 171", total)
+	if total != 253 {
+		t.Errorf("the catalogue has %d events, want 253", total)
 	}
 	for _, name := range []string{"", "sms", "SMS ", "TELEX"} {
 		if _, ok := ChannelByName(name); ok {
@@ -69,15 +69,16 @@ func TestBatches(t *testing.T) {
 		"VOICE_VIDEO/DELIVERY": true, "VOICE_VIDEO/CALL_RECEIVED": false,
 		"RCS/CAP_CHECK": false, "RCS/SUGGESTION": true, "BLOCKLIST/BLOCK": true, "REGISTRATION/BRAND_STATUS_UPDATE": true,
 		"MOBILE_IDENTITY/SILENT_VERIFICATION": false, "AGENT_OS/CONVERSATION_CREATED": false, "FACEBOOK/CONSENT_UPDATE": true,
-		"BELFRY/delivery.dead": false,
+		"BELFRY/delivery.dead": false, "INSTAGRAM/DELIVERY": true, "RCS/PROVIDER_UPDATE": true, "APPLE_MESSAGES_FOR_BUSINESS/TYPING_INDICATOR": true,
+		"EMAIL/ARTIFICIAL_CLICK": false, "FACEBOOK/AUDIENCE_UPLOAD_STATUS": false, "CUSTOMER_ENGAGEMENT/PERSON_MERGED": false,
 	} {
 		channel, event, _ := strings.Cut(name, "/")
 		if got := Batches(channel, event); got != want {
 			t.Errorf("Batches(%s) = %v, want %v", name, got, want)
 		}
 	}
-	// Every name in the two tables must exist, or a typo would turn a family.
-	for _, table := range []map[string]string{flat, batching} {
+	// Every name in the tables must exist, or a typo would turn a family.
+	for _, table := range []map[string]string{flat, batching, added} {
 		for channel, events := range table {
 			c, ok := ChannelByName(channel)
 			if !ok {

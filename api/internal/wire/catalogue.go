@@ -12,7 +12,7 @@ type (
 		// Archived archives all events of an own channel.
 		Archived bool        `json:"archived,omitempty"`
 		Events   []EventType `json:"events"`
-		// BuiltIn is in responses only.
+		// BuiltIn in a request extends the built-in INSTAGRAM. Other channels ignore it.
 		BuiltIn bool `json:"builtIn,omitempty"`
 	}
 
@@ -31,6 +31,8 @@ type (
 		// Events are added, or replace those with their names. Remove names events to delete.
 		Events []EventType `json:"events,omitempty"`
 		Remove []string    `json:"remove,omitempty"`
+		// BuiltIn is for INSTAGRAM: true extends the built-in channel, false replaces it with an own one.
+		BuiltIn model.Opt[bool] `json:"builtIn,omitzero"`
 	}
 
 	// ProfileDefaults are recorded in every new profile, for the fields that it does not set.

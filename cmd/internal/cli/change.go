@@ -268,12 +268,12 @@ func deleteCommand(o *Options) *cobra.Command {
 					if err != nil {
 						return err
 					}
+					done := "%s %s was deleted"
+					if x.k.name == "channel" && x.builtInChannel(cmd.Context(), id) {
+						done = "%s %s is built in, so only your changes to it were deleted"
+					}
 					if err := x.client.Do(cmd.Context(), "DELETE", path, nil, nil); err != nil {
 						return err
-					}
-					done := "%s %s was deleted"
-					if _, builtIn := model.ChannelByName(id); builtIn && x.k.name == "channel" {
-						done = "%s %s is built in, so only your changes to it were deleted"
 					}
 					if err := x.r.done(x.o, done, x.k.name, harmless(id)); err != nil {
 						return err

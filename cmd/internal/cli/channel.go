@@ -75,6 +75,15 @@ func (x *objects) showChannel(ctx context.Context, name string, events []string)
 	return errors.Join(err, l.end())
 }
 
+// builtInChannel asks the node only about a name that can be both built in and own.
+func (x *objects) builtInChannel(ctx context.Context, name string) bool {
+	if !model.AddedAtLevelFour(name, "") {
+		return !model.MayBeOwn(name)
+	}
+	c, err := x.client.Catalogue().Channel(ctx, name, client.Read{})
+	return err == nil && c.BuiltIn
+}
+
 // labels is a cell with the words that apply.
 func labels(words map[string]bool) string {
 	var out []string
@@ -240,7 +249,9 @@ func createChannelCommand(x *objects) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if _, exists := all.Channel(name); exists {
+		if stored, exists := all.Channel(name); stored.Replaceable() && len(stored.Declared.Events) == 0 {
+			u.BuiltIn = model.Some(false)
+		} else if exists {
 			return model.Errorf(model.CodeExists, "channel %s already exists: use \"belfry update channel\" to change it", name)
 		}
 		if u, err = f.withEvents(ctx, model.Channel{Name: name}, u, imported); err != nil {
@@ -273,12 +284,7 @@ func updateChannelCommand(x *objects) *cobra.Command {
 	builtIn := s.Bool("built-in", false, "update all built-in channels, such as with --hidden")
 	f.cmd.RunE = x.opened(func(cmd *cobra.Command, names []string) error {
 		ctx := cmd.Context()
-		if *builtIn {
-			for _, c := range model.Channels() {
-				names = append(names, c.Name)
-			}
-		}
-		if len(names) == 0 {
+		if len(names) == 0 && !*builtIn {
 			return usage("%q takes at least one channel name, or --built-in", cmd.CommandPath())
 		}
 		_, change, imported, err := f.change()
@@ -288,6 +294,11 @@ func updateChannelCommand(x *objects) *cobra.Command {
 		all, err := x.client.Catalogue().Load(ctx, client.Read{})
 		if err != nil {
 			return err
+		}
+		for _, c := range all.Channels() {
+			if *builtIn && !c.Own {
+				names = append(names, c.Name)
+			}
 		}
 		for _, name := range names {
 			stored, ok := all.Channel(name)
@@ -301,6 +312,7 @@ func updateChannelCommand(x *objects) *cobra.Command {
 			if !u.Description.Set && !u.Hidden.Set && !u.Archived.Set && len(u.Events)+len(u.Remove) == 0 {
 				return usage("nothing to update: set fields with flags or --file")
 			}
+			u.BuiltIn = stored.Extension()
 			if err := f.save(ctx, name, u); err != nil {
 				return err
 			}

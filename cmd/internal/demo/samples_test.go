@@ -39,7 +39,7 @@ var (
 		"SMS INBOUND_MESSAGE":                 {kinds("messageId:s from:s to:s text:s cleanText:s keyword:s receivedAt:t smsCount:n price:o callbackData:s"), kinds("applicationId:s entityId:s campaignReferenceId:s")},
 		"MMS INBOUND_MESSAGE":                 {kinds("messageId:s from:s to:s message:l receivedAt:t userAgent:s price:o"), kinds("applicationId:s entityId:s group:l pairedMessageId:s")},
 		"EMAIL DELIVERY":                      {kinds(report + "smsCount:n attemptCount:n timeToFirstAttempt:n browserLink:s sendingIp:s smtp:o"), kinds("callbackData:s entityId:s applicationId:s campaignReferenceId:s")},
-		"EMAIL OPEN":                          {kinds("notificationType:s eventId:s domain:s recipient:s sendDateTime:n messageId:s bulkId:s recipientInfo:o geoLocation:o"), kinds("callbackData:s campaignReferenceId:s entityId:s applicationId:s")},
+		"EMAIL OPEN":                          {kinds("notificationType:s eventId:s domain:s recipient:s sendDateTime:n messageId:s bulkId:s recipientInfo:o geoLocationInfo:o"), kinds("callbackData:s campaignReferenceId:s entityId:s applicationId:s")},
 		"WHATSAPP DELIVERY":                   {kinds(report + "messageCount:n"), kinds("contact:o")},
 		"WHATSAPP SEEN":                       {kinds("messageId:s from:s to:s sentAt:t seenAt:t"), kinds("applicationId:s entityId:s campaignReferenceId:s contact:o")},
 		"VIBER SEEN":                          {kinds("messageId:s from:s to:s sentAt:t seenAt:t"), kinds("applicationId:s entityId:s campaignReferenceId:s")},
@@ -62,7 +62,6 @@ var nested = map[string]family{
 	"platform":              {nil, kinds("applicationId:s entityId:s")},
 	"smtp":                  {kinds("response:s"), nil},
 	"recipientInfo":         {kinds("deviceType:s os:s deviceName:s"), nil},
-	"geoLocation":           {kinds("countryName:s city:s"), nil},
 	"geoLocationInfo":       {kinds("countryName:s city:s"), nil},
 	"capabilityCheckResult": {kinds("bulkId:s messageId:s phoneNumber:s code:s"), nil},
 	"callLog": {

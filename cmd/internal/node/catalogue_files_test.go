@@ -3,6 +3,7 @@ package node
 import (
 	"bytes"
 	"fmt"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -222,4 +223,36 @@ func TestCommands_catalogue(t *testing.T) {
 	other.run(copyAll, 0)
 	other.run("get subscription s", 0, "invoice.*")
 	other.run("get profile hook", 0, "envelope: NONE", "X-B: payload.b", "userAgent: Hook/1")
+}
+
+// Files and commands that were written for release 0.3 declare names that are built in now.
+func TestFiles_namesOfLevelFour(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	s.run("update channel INSTAGRAM --event SEEN", 0)
+	s.run("get channel INSTAGRAM", 0, "SEEN", "INBOUND_MESSAGE")
+	s.moved()
+	s.run("delete channel INSTAGRAM", 0, "is built in")
+	s.run("create channel INSTAGRAM", 0)
+	s.run("get channel INSTAGRAM", 0, "!INBOUND_MESSAGE")
+	s.moved()
+	s.apply("channels: [{name: INSTAGRAM, builtIn: true, hidden: true}]", 1, "you have your own channel")
+	s.run("delete channel INSTAGRAM", 0, "!is built in")
+	s.apply(`channels:
+  - {name: INSTAGRAM, events: [story.seen, {name: DELIVERY, example: {mine: 1}}]}
+  - {name: RCS, events: [PROVIDER_UPDATE]}
+profiles: [{profileId: p, webhook: {notifyUrl: "http://127.0.0.1:1/"}}]
+subscriptions:
+  - {channel: INSTAGRAM, subscriptionId: some, events: ["story.*"], profile: {profileId: p}}
+  - {channel: INSTAGRAM, subscriptionId: all, events: [], profile: {profileId: p}}
+`, 0)
+	s.run("update channel --built-in --hidden", 0)
+	s.run("export", 0, "hideBuiltInChannels: true", "!builtIn:")
+	s.run("get channel INSTAGRAM --output json", 0, "!hidden", "!builtIn")
+	s.moved()
+
+	u := newFormUser(t)
+	u.submit(s.url+"/console/sign-in", url.Values{"key": {testKey}})
+	u.submit(s.url+"/console/subscriptions/INSTAGRAM/all/edit", url.Values{"name": {"Renamed"}})
+	s.run("export", 0, "Renamed")
 }

@@ -10,7 +10,7 @@ import (
 // {event} stand for what they say.
 type family struct {
 	channels string // that it is for; "": any
-	events   string // that it is for; "": any
+	events   string // that it is for, or their beginnings with a *; "": any
 	payload  string
 }
 
@@ -18,9 +18,14 @@ type family struct {
 const (
 	outcome = `"status":{"groupId":3,"groupName":"DELIVERED","id":5,"name":"DELIVERED_TO_HANDSET","description":"Message delivered to handset"},` +
 		`"error":{"groupId":0,"groupName":"OK","id":0,"name":"NO_ERROR","description":"No Error","permanent":false}`
-	report = `"bulkId":"belfry-test","messageId":"{id}","to":"4915550100000","sentAt":"2026-01-05T10:00:00.000+0000","doneAt":"2026-01-05T10:00:02.500+0000",` + outcome
-	engine = `{"type":"{event}","timestamp":"2026-01-05T10:00:00.000Z","payload":{"id":"{id}","shortId":"T1","status":"OPEN","channel":"SMS","direction":"INBOUND"}}`
+	report  = `"bulkId":"belfry-test","messageId":"{id}","to":"4915550100000","sentAt":"2026-01-05T10:00:00.000+0000","doneAt":"2026-01-05T10:00:02.500+0000",` + outcome
+	engaged = `{"type":"{event}","timestamp":"2026-01-05T10:00:00.000Z","payload":{`
+	person  = `"person":{"id":"{id}","firstName":"Ana","email":["ana@example.com"],"phone":["4915550100000"]}`
+	known   = `"person":{"personId":1,"destinations":["{id}@example.com"]}`
 )
+
+// engagement are the two channels that have the same events.
+const engagement = "AGENT_OS CUSTOMER_ENGAGEMENT"
 
 // families are tried in order; the last one fits everything.
 var families = []family{
@@ -56,7 +61,42 @@ var families = []family{
 		`{"callId":"{id}","timestamp":"2026-01-05T10:00:00.000Z","callsConfigurationId":"belfry-test","platform":{},"type":"{event}",` +
 			`"properties":{"messageId":"{id}"}}`,
 	},
-	{"AGENT_OS CUSTOMER_ENGAGEMENT", "", engine},
+	{
+		engagement, "CONVERSATION_AGENT_STATUS_UPDATED",
+		`{"type":"CONVERSATION_AGENT_STATUS_CHANGED","timestamp":"2026-01-05T10:00:00.000Z","payload":{"id":"{id}","email":"ana@example.com","role":"AGENT"}}`,
+	},
+	{
+		engagement, "CONVERSATION_MESSAGE_SENT",
+		`{"type":"OUTBOUND_MESSAGE","timestamp":"2026-01-05T10:00:00.000Z","payload":{"id":"{id}","shortId":"T1","status":"OPEN","channel":"SMS","direction":"OUTBOUND"}}`,
+	},
+	{engagement, "CONVERSATION_*", engaged + `"id":"{id}","shortId":"T1","status":"OPEN","channel":"SMS","direction":"INBOUND"}}`},
+	{engagement, "CONTEXT_PERSON_SUMMARY_UPDATED", engaged + known + `,"summary":"A test of belfry","updatedAt":"2026-01-05T10:00:00.000Z"}}`},
+	{engagement, "CONTEXT_MEMORY_FACTS_UPDATED", engaged + known + `,"interaction":{},"facts":[]}}`},
+	{engagement, "CONTEXT_MEMORY_TOPIC_UPDATED", engaged + known + `,"interaction":{},"topics":[],"outcome":"RESOLVED"}}`},
+	{engagement, "CONTEXT_*", engaged + known + `,"interaction":{}}}`},
+	{engagement, "MOBILE_APP_*", engaged + person + `,"appCode":"belfry-test","pushRegId":"{id}","platform":"Android","osVersion":"15","osLanguage":"de"}}`},
+	{engagement, "PERSON_TAG_DELETED", engaged + person + `,"removedTag":"Test","source":"API"}}`},
+	{engagement, "WEB_SDK_PAGE_VIEW", engaged + person + `,"url":"https://example.com/offer","domain":"example.com","path":"/offer","browserName":"Firefox","browserLanguage":"de-DE"}}`},
+	{engagement, "PEOPLE_* PERSON_* WEB_SDK_*", engaged + person + `}}`},
+	{
+		"APPLE_MESSAGES_FOR_BUSINESS", "TYPING_INDICATOR",
+		`{"sender":"belfry-test-user","to":"Belfry","integrationType":"APPLE_BC","receivedAt":"2026-01-05T10:00:00.000+0000","messageId":"{id}",` +
+			`"message":{"type":"{event}","typingIndicatorType":"TYPING_START"},"price":{"pricePerMessage":0.0,"currency":"EUR"}}`,
+	},
+	{
+		"INSTAGRAM", "INBOUND_MESSAGE",
+		`{"sender":"belfry-test-user","to":"Belfry","integrationType":"INSTAGRAM_DM","receivedAt":"2026-01-05T10:00:00.000+0000","messageId":"{id}",` +
+			`"message":{"type":"TEXT","mid":"{id}","text":"A test of belfry"},"price":{"pricePerMessage":0.0,"currency":"EUR"}}`,
+	},
+	{
+		"FACEBOOK", "AUDIENCE_UPLOAD_STATUS",
+		`{"notificationType":"{event}","pageId":"belfry-test-page","customAudienceId":"{id}","adAccountId":"1","businessId":"2","appId":"3","numRows":50,` +
+			`"approximateCountLowerBound":30,"approximateCountUpperBound":40,"batchUploadingStatus":"SUCCESS","reportedAt":"2026-01-05T10:00:00.000+0000"}`,
+	},
+	{
+		"RCS", "PROVIDER_UPDATE",
+		`{"messageId":"{id}","event":"{event}","countryCode":"DE","provider":{"name":"Test","status":"AVAILABLE","updatedAt":"2026-01-05T10:00:00.000+0000"}}`,
+	},
 	{
 		"EMAIL", "HIGH_BOUNCE_RATE_BLOCKED HIGH_BOUNCE_RATE_WARNING",
 		`{"eventId":"{id}","createdAt":1767607200000,"eventDetails":{"type":"{event}","accountKey":"belfry-test","domain":"mail.example",` +
@@ -73,10 +113,10 @@ var families = []family{
 			`"sendDateTime":1767607200000,"messageId":"{id}","bulkId":"belfry-test"}`,
 	},
 	{
-		"EMAIL", "CLICK UNSUBSCRIBE",
+		"EMAIL", "ARTIFICIAL_CLICK CLICK UNSUBSCRIBE",
 		`{"notificationType":"{participle}","eventId":"{id}","domain":"mail.example","recipient":"ana@example.com","url":"https://example.com/offer",` +
 			`"sendDateTime":1767607200000,"messageId":"{id}","bulkId":"belfry-test","recipientInfo":{"deviceType":"Phone","os":"Android","deviceName":"Test"},` +
-			`"geoLocation":{"countryName":"Germany","city":"Kiel"}}`,
+			`"geoLocationInfo":{"countryName":"Germany","city":"Kiel"}}`,
 	},
 	{
 		"FACEBOOK", "CLICK",
@@ -153,7 +193,10 @@ var families = []family{
 
 func (f *family) has(channel, name string) bool {
 	return (f.channels == "" || slices.Contains(strings.Fields(f.channels), channel)) &&
-		(f.events == "" || slices.Contains(strings.Fields(f.events), name))
+		(f.events == "" || slices.ContainsFunc(strings.Fields(f.events), func(event string) bool {
+			prefix, open := strings.CutSuffix(event, "*")
+			return name == event || open && strings.HasPrefix(name, prefix)
+		}))
 }
 
 // made is a payload of the event's family.

@@ -106,6 +106,10 @@ func TestPayload_examples(t *testing.T) {
 		"REGISTRATION/BRAND_STATUS_UPDATE":    {`{"messageId":"belfry-test-registration-brand-status-update",`},
 		"EMAIL/UNSUBSCRIBE":                   {`"notificationType":"UNSUBSCRIBED"`},
 		"EMAIL/CLICK":                         {`"notificationType":"CLICKED"`},
+		"EMAIL/ARTIFICIAL_CLICK":              {`"notificationType":"ARTIFICIAL_CLICKED"`, `"geoLocationInfo":{`},
+		"INSTAGRAM/INBOUND_MESSAGE":           {`"integrationType":"INSTAGRAM_DM"`},
+		"AGENT_OS/PERSON_CREATED":             {`{"type":"PERSON_CREATED","timestamp":`, `"person":{`},
+		"AGENT_OS/CONVERSATION_MESSAGE_SENT":  {`{"type":"OUTBOUND_MESSAGE"`},
 		"BELFRY/delivery.dead":                {`"deliveryId":"belfry-test-belfry-delivery-dead"`, `"outcome":"temporary"`},
 		"NO_SUCH/\"QUOTED\"":                  {`"messageId":"belfry-test-no-such--quoted-"`, `"event":"\"QUOTED\""`},
 	} {

@@ -15,7 +15,8 @@ import (
 )
 
 // Form names the elements around the payloads:
-// <Root><results><Item>…</Item>…</results></Root>.
+// <Root><results><Item>…</Item>…</results></Root>. Without an Item, the document
+// is one payload under the name Root.
 type Form struct{ Root, Item string }
 
 const list = "results"
@@ -24,6 +25,7 @@ const list = "results"
 var (
 	ErrTooLarge = errors.New("the XML form is larger than the limit")
 	errNotJSON  = errors.New("the payload is not a JSON object")
+	errNotOne   = errors.New("the XML form holds exactly one payload")
 )
 
 // Document writes payloads, each a JSON object, in at most limit bytes. An
@@ -34,13 +36,20 @@ var (
 func Document(form Form, payloads []json.RawMessage, limit int) ([]byte, error) {
 	w := &writer{limit: limit}
 	w.text(xml.Header)
-	w.open(form.Root)
-	w.open(list)
-	for _, p := range payloads {
-		w.payload(form.Item, p)
+	if form.Item == "" && len(payloads) != 1 {
+		return nil, errNotOne
 	}
-	w.close(list)
-	w.close(form.Root)
+	if form.Item == "" {
+		w.payload(form.Root, payloads[0])
+	} else {
+		w.open(form.Root)
+		w.open(list)
+		for _, p := range payloads {
+			w.payload(form.Item, p)
+		}
+		w.close(list)
+		w.close(form.Root)
+	}
 	if w.err != nil {
 		return nil, w.err
 	}
