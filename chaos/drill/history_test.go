@@ -136,11 +136,18 @@ func TestDrill_historyOutlivesAllNodes(t *testing.T) {
 	resendAll(t, load, hook, ns[0])
 }
 
-// TestDrill_historyOutlivesUpgrade: three nodes go from release 0.2 to this build under load, and
+// TestDrill_historyOutlivesUpgrade: three nodes go from release 0.2 or 0.3 to this build under load, and
 // one goes back in between. All history is there at every step, and it is copied once the
 // last node is upgraded, so that it also outlives the nodes.
 func TestDrill_historyOutlivesUpgrade(t *testing.T) {
-	old, s := Release(t, "033c351"), New(t)
+	for _, commit := range []string{"033c351", "59fca5ec"} {
+		t.Run(commit, func(t *testing.T) { historyOutlivesUpgrade(t, Release(t, commit)) })
+	}
+}
+
+func historyOutlivesUpgrade(t *testing.T, old string) {
+	t.Helper()
+	s := New(t)
 	ns := []*Node{s.Node("n1", "--bootstrap")}
 	ns = append(ns, s.Node("n2", "--join", ns[0].Peer), s.Node("n3", "--join", ns[0].Peer))
 	for _, n := range ns {

@@ -19,12 +19,12 @@ import (
 // after the other, under load. In between they work as one cluster with equal
 // states, one goes back, and only the last upgrade raises the feature level.
 func TestDrill_upgrade(t *testing.T) {
-	for _, commit := range []string{ReleasedCommit, "033c351"} {
-		t.Run(commit, func(t *testing.T) { upgrade(t, Release(t, commit)) })
+	for _, commit := range []string{ReleasedCommit, "033c351", "59fca5ec"} {
+		t.Run(commit, func(t *testing.T) { upgrade(t, Release(t, commit), commit == "59fca5ec") })
 	}
 }
 
-func upgrade(t *testing.T, old string) {
+func upgrade(t *testing.T, old string, hasCatalogue bool) {
 	t.Helper()
 	s := New(t)
 	var ns []*Node
@@ -73,13 +73,20 @@ func upgrade(t *testing.T, old string) {
 		t.Error("the level was raised while n3 ran the released build")
 	}
 	billing := client.Channel{Name: "BILLING", Events: []client.EventType{{EventType: model.EventType{Name: "invoice.paid"}}}}
-	s.Wait("a channel that n3 could not apply is rejected", func() bool {
+	if hasCatalogue {
+		billing.Name = "INSTAGRAM" // a free name to n3, and built in from level 4
+	}
+	s.Wait("a channel is accepted only if n3 can apply it", func() bool {
 		_, err := s.Client(ns[0]).Catalogue().PutChannel(t.Context(), billing)
+		if hasCatalogue {
+			return err == nil
+		}
 		if err == nil {
 			t.Fatal("a channel was declared while n3 ran the released build")
 		}
 		return model.CodeOf(err) == model.CodeConflict
 	})
+	pause()
 	restart(ns[2], "")
 	s.Wait("the cluster is raised to the feature level of this build", raised)
 	ownEvents(t, s, billing, ns)
