@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -45,10 +46,12 @@ func Open(ctx context.Context, o Options) (_ *Cluster, err error) {
 	}
 	c := &Cluster{o: o}
 	var s *space
-	if o.Namespaces {
+	if o.Namespaces || o.PeerTLS {
 		if c.ids, err = newIdentity(o.Binary, filepath.Join(o.Dir, keysDir)); err != nil {
 			return nil, err
 		}
+	}
+	if o.Namespaces {
 		if s, err = newSpace(); err != nil {
 			return nil, err
 		}
@@ -128,6 +131,9 @@ func (c *Cluster) place(n *Node) (err error) {
 	if c.net.space == nil {
 		if n.api, err = freePort(); err == nil {
 			n.peer, err = freePort()
+		}
+		if err == nil && c.ids != nil {
+			err = c.ids.node(n.id, netip.AddrFrom4([4]byte(loopback.To4())))
 		}
 		return err
 	}

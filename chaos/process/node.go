@@ -128,7 +128,11 @@ func (n *Node) args() []string {
 		args = append(args, "--dev")
 	} else {
 		args = append(args, n.c.ids.flags(n.id)...)
-		args = append(args, "--egress-allow", spaceNetwork)
+		if n.c.o.Namespaces {
+			args = append(args, "--egress-allow", spaceNetwork)
+		} else { // no load balancer has to notice a shutdown
+			args = append(args, "--egress-allow", loopback.String()+"/32", "--shutdown-delay", "0s")
+		}
 	}
 	if first {
 		args = append(args, "--bootstrap")

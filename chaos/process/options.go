@@ -37,6 +37,8 @@ type Options struct {
 	// between them and without --dev. Namespaces() says whether that is possible here.
 	// There is one such cluster at a time in a process.
 	Namespaces bool
+	// PeerTLS has nodes on loopback run with TLS between them and without --dev too.
+	PeerTLS bool
 	// Direct has nodes and clients reach each other without a Net between them,
 	// which then can change nothing: for measurements.
 	Direct bool

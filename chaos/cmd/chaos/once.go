@@ -107,7 +107,7 @@ func (o *once) open(ctx context.Context) error {
 	rng := rand.New(rand.NewPCG(o.Seed, 0x6b6e6f62)) //nolint:gosec // settings
 	po := process.Options{
 		Binary: o.b.binary, Dir: filepath.Join(o.dir, nodesDir), Nodes: o.Nodes, EventGroups: o.EventGroups, AdminKey: adminKey, Knobs: process.RandomKnobs(rng),
-		Lossy: o.needsLossy(), Namespaces: o.Namespaces, Seed: o.Seed,
+		Lossy: o.needsLossy(), Namespaces: o.Namespaces, PeerTLS: true, Seed: o.Seed,
 	}
 	if o.jumps() {
 		po.Binary = o.b.jumping
