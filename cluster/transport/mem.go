@@ -169,9 +169,9 @@ func (m *Mem) state(from, to string) (isCut bool, changed <-chan struct{}) {
 	return m.links[[2]string{from, to}].cut, m.changed
 }
 
-// send says when n bytes that are sent now arrive, or that they break their
-// connection.
-func (m *Mem) send(from, to string, n int) (at time.Time, breaks bool) {
+// send says when n bytes that are sent now begin to arrive and how long that takes, or
+// that they break their connection.
+func (m *Mem) send(from, to string, n int) (at time.Time, takes time.Duration, breaks bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	l := m.links[[2]string{from, to}]
@@ -180,9 +180,9 @@ func (m *Mem) send(from, to string, n int) (at time.Time, breaks bool) {
 		d += time.Duration(m.rng.Int64N(int64(j)))
 	}
 	if l.bandwidth > 0 {
-		d += time.Duration(n) * time.Second / time.Duration(l.bandwidth)
+		takes = time.Duration(n) * time.Second / time.Duration(l.bandwidth)
 	}
-	return time.Now().Add(d), l.resets > 0 && m.rng.Float64() < l.resets
+	return time.Now().Add(d), takes, l.resets > 0 && m.rng.Float64() < l.resets
 }
 
 type memHost struct {

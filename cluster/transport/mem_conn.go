@@ -116,7 +116,7 @@ func pause(wait time.Duration, a, b <-chan struct{}) {
 
 func (p *memPipe) write(b []byte) (int, error) {
 	for {
-		at, breaks := p.m.send(p.from, p.to, len(b))
+		at, takes, breaks := p.m.send(p.from, p.to, len(b))
 		now := time.Now()
 		p.mu.Lock()
 		switch {
@@ -136,6 +136,7 @@ func (p *memPipe) write(b []byte) (int, error) {
 			if at.Before(p.lastSent) {
 				at = p.lastSent
 			}
+			at = at.Add(takes)
 			p.lastSent = at
 			p.queue = append(p.queue, memChunk{at, append([]byte(nil), b...)})
 			p.size += len(b)
