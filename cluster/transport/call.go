@@ -62,7 +62,7 @@ func (t *Transport) Call(ctx context.Context, nodeID, method string, body []byte
 	if !ok {
 		return nil, t.count(model.Errorf(model.CodeUnavailable, "the address of node %q is not known", nodeID))
 	}
-	reply, err := t.do(ctx, t.pooled, peer{nodeID, addr}, method, body)
+	reply, err := t.do(ctx, t.pooled.of(addr), peer{nodeID, addr}, method, body)
 	return reply, t.count(err)
 }
 
@@ -87,7 +87,7 @@ func (t *Transport) QueryAddr(ctx context.Context, addr, method string, body []b
 type peer struct{ node, addr string }
 
 func (t *Transport) query(ctx context.Context, to peer, method string, body []byte) ([]byte, error) {
-	reply, err := t.do(ctx, t.pooled, to, method, body)
+	reply, err := t.do(ctx, t.pooled.of(to.addr), to, method, body)
 	if errors.Is(err, errLost) && ctx.Err() == nil {
 		reply, err = t.do(ctx, t.fresh, to, method, body)
 	}
@@ -165,7 +165,7 @@ func (t *Transport) readAll(body io.Reader, length int64) ([]byte, error) {
 
 func (t *Transport) lost(sent bool, addr string, err error) error {
 	// The next call dials: what broke one pooled connection broke its siblings.
-	t.pooled.CloseIdleConnections()
+	t.pooled.of(addr).CloseIdleConnections()
 	cause := errors.Join(errLost, err)
 	if !sent {
 		return model.Errorf(model.CodeUnavailable, "the peer at %s cannot be reached", addr).WithCause(cause)
@@ -196,7 +196,9 @@ func (t *Transport) serve(w http.ResponseWriter, r *http.Request) {
 		t.fail(w, model.Errorf(model.CodeUnavailable, "%s %q", noMethod, method))
 		return
 	}
+	arrived := t.arriving(r.Header.Get(headerFrom), method)
 	body, err := t.readAll(http.MaxBytesReader(w, r.Body, t.o.MaxBody), r.ContentLength)
+	arrived()
 	if err != nil {
 		code := model.CodeUnavailable
 		if _, ok := errors.AsType[*http.MaxBytesError](err); ok {

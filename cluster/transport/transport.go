@@ -147,7 +147,7 @@ type Transport struct {
 	calls   *listener
 	pending chan struct{}
 	server  *http.Server
-	pooled  *http.Transport
+	pooled  pools
 	fresh   *http.Transport
 	ctx     context.Context //nolint:containedctx // ends with Close; it bounds handshakes and handlers
 	cancel  context.CancelFunc
@@ -156,6 +156,7 @@ type Transport struct {
 	mu       sync.Mutex
 	groups   map[string]*listener // unchanged once closed
 	handlers map[string]Handler
+	arrivals map[*arrival]struct{}
 	conns    map[net.Conn]struct{}
 	closed   bool
 }
@@ -168,7 +169,7 @@ func Open(o Options) (*Transport, error) {
 		return nil, err
 	}
 	t := &Transport{
-		o: o, log: o.Logger, groups: map[string]*listener{},
+		o: o, log: o.Logger, groups: map[string]*listener{}, arrivals: map[*arrival]struct{}{},
 		pending: make(chan struct{}, MaxPending), handlers: map[string]Handler{}, conns: map[net.Conn]struct{}{},
 	}
 	if o.TLS != nil {
@@ -191,7 +192,7 @@ func Open(o Options) (*Transport, error) {
 		t.groups[g] = newListener(address(t.addr))
 	}
 	t.calls = newListener(address(t.addr))
-	t.pooled = t.newHTTP(false)
+	t.pooled.open = func() *http.Transport { return t.newHTTP(false) }
 	t.fresh = t.newHTTP(true)
 	t.server = &http.Server{
 		Handler: http.HandlerFunc(t.serve), ReadHeaderTimeout: HandshakeTimeout, IdleTimeout: idleTimeout,
@@ -234,7 +235,7 @@ func (t *Transport) Close() error {
 		_ = c.Close()
 	}
 	_ = t.server.Close()
-	t.pooled.CloseIdleConnections()
+	t.pooled.closeIdle()
 	t.fresh.CloseIdleConnections()
 	t.wg.Wait()
 	if errors.Is(err, net.ErrClosed) {

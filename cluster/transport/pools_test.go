@@ -1,0 +1,45 @@
+package transport
+
+import (
+	"net/http"
+	"net/http/httptrace"
+	"strconv"
+	"testing"
+
+	"example.com/belfry/fsm/model"
+)
+
+func TestPools_failureSparesOtherPeers(t *testing.T) {
+	t.Parallel()
+	b, m := newBook(), NewMem(1)
+	a := b.open(t, "a", on(m, "a"))
+	b.open(t, "b", on(m, "b")).Handle("echo", echo)
+	b.set("gone", "gone:1")
+	reused := false
+	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) { reused = c.Reused }})
+	for range 2 {
+		_, err := a.Call(t.Context(), "gone", "echo", nil)
+		wantCode(t, "a call to nobody", err, model.CodeUnavailable)
+		if _, err := a.Call(ctx, "b", "echo", nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if !reused {
+		t.Error("the connection to the healthy peer was closed")
+	}
+}
+
+func TestPools_limit(t *testing.T) {
+	t.Parallel()
+	p := pools{open: func() *http.Transport { return new(http.Transport) }}
+	first := p.of("0")
+	for i := range maxPools {
+		p.of(strconv.Itoa(i))
+	}
+	if p.of("0") != first {
+		t.Error("a pool was dropped at the limit")
+	}
+	if p.of("one more"); len(p.by) > maxPools {
+		t.Errorf("%d pools", len(p.by))
+	}
+}
