@@ -32,6 +32,9 @@ const appendRetry = 250 * time.Millisecond
 // heartbeats (hashicorp/raft pull request 494).
 func (t *ackTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	for {
+		if t.withholds(id, target, args) {
+			return errNotLeader
+		}
 		sent := time.Now()
 		err := t.NetworkTransport.AppendEntries(id, target, args, resp)
 		if err == nil {
@@ -53,6 +56,21 @@ func (t *ackTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 		}
 		*resp = raft.AppendEntriesResponse{}
 	}
+}
+
+// withholds reports whether a request is of a term that this node has resigned. In place of
+// its next heartbeat the successor is told to start an election, which only saves time. The
+// last heartbeat has just left a connection free, and a new one could take seconds.
+func (t *ackTransport) withholds(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest) bool {
+	if !t.g.office.Resigned(args.Term) {
+		return false
+	}
+	if isHeartbeat(args) && t.g.office.Nominate(id) {
+		if err := t.TimeoutNow(id, target, &raft.TimeoutNowRequest{RPCHeader: t.g.rpcHeader()}, &raft.TimeoutNowResponse{}); err != nil {
+			t.g.log.Debug("the successor did not respond", "node", nodeOf(id), "error", err)
+		}
+	}
+	return true
 }
 
 // isHeartbeat reports whether the request is one of raft's heartbeats, which are
@@ -137,6 +155,15 @@ func (a *acks) furthest(term uint64, servers []raft.Server) (best raft.Server, i
 		}
 	}
 	return best, index, a.changed
+}
+
+// responding returns the servers that have followed this node in term after a moment.
+func (a *acks) responding(term uint64, servers []raft.Server, after time.Time) []raft.Server {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(servers), func(s raft.Server) bool {
+		return a.last[s.ID].term != term || !a.last[s.ID].sent.After(after)
+	})
 }
 
 // since returns the latest moment at which a quorum of voters still followed

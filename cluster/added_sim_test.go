@@ -196,3 +196,32 @@ func TestBalance(t *testing.T) {
 		settles(map[string]int{"n1": 2, "n2": 2, "n3": 2})
 	})
 }
+
+// TestBalance_notToDistantNode: a node that would resign is given no group.
+func TestBalance_notToDistantNode(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newGrowingSim(t)
+		for _, id := range []string{"n1", "n2"} {
+			s.Net.Delay(id, "n3", 100*time.Millisecond, 0)
+		}
+		for i := range 4 {
+			s.addGroup("n1", i)
+		}
+		for _, h := range s.Node("n1").Health()[1:] {
+			if s.WaitLeader(h.Group) == "n3" {
+				if err := s.Node("n3").TransferLeadership(t.Context(), h.Group); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		for range 50 {
+			time.Sleep(200 * time.Millisecond)
+			for _, h := range s.Node("n3").Health()[1:] {
+				if h.Leader == "n3" {
+					t.Fatalf("the distant node leads %s", h.Group)
+				}
+			}
+		}
+	})
+}

@@ -66,9 +66,12 @@ func (n *Node) surplus() (g *Group, to raft.Server) {
 		}
 	}
 	others := g.otherVoters()
-	heard := n.reportsOf(others, time.Now())
+	heard, trip := n.reportsOf(others, time.Now()), n.trips.toQuorum(others)
 	others = slices.DeleteFunc(others, func(s raft.Server) bool {
 		p := heard[s.ID]
+		if muchSlower(n.trips.toQuorum([]raft.Server{s}), trip) {
+			return true // it would resign
+		}
 		return !p.report.Ready || p.report.Draining || p.report.Drained || p.report.Unfit || p.behind || led[nodeOf(s.ID)] > own-2
 	})
 	if len(others) == 0 {
@@ -82,5 +85,5 @@ func (n *Node) unfit() bool {
 	if ahead, known := n.ClockAhead(); known && ahead.Abs() > MaxClockSkew {
 		return true
 	}
-	return slices.ContainsFunc(n.open.all(), func(g *Group) bool { return g.slowTransfer.within(unfitFor) })
+	return slices.ContainsFunc(n.open.all(), func(g *Group) bool { return time.Since(g.office.LastResigned()) < unfitFor })
 }

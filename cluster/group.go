@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"example.com/belfry/cluster/internal/stepdown"
 	"example.com/belfry/cluster/internal/watermark"
 	"example.com/belfry/cluster/raftstore"
 	"example.com/belfry/cluster/transport"
@@ -35,9 +36,8 @@ type Group struct {
 	support  support
 	gate     gate // of proposals to the local raft
 	answered answered
-	// slowTransfer limits how often this node transfers leadership because it is slow.
-	slowTransfer seldom
-	// clockTransfer does the same for its clock, clockTold for the log line about others'.
+	office   stepdown.Office
+	// clockTransfer limits the transfers for this node's clock, clockTold the log line about others'.
 	clockTransfer, clockTold seldom
 	stamp                    func(cmd []byte) (time.Time, bool) // see GroupSpec.Stamp
 	writes                   pace                               // of its log
@@ -125,7 +125,7 @@ func (n *Node) openGroup(spec GroupSpec, founders []model.Founder) (g *Group, er
 	}
 	g.stores.Log = &watermark.PeakLog{LogStore: g.stores.Log, Record: g.tracker.recordPeak}
 	//mutant:written-after-a-failure
-	g.stores.Log = &slowLog{LogStore: raftstore.NewFailStopLog(g.stores.Log, g.logFailed), slow: g.logSlow, writes: &g.writes}
+	g.stores.Log = &slowLog{LogStore: raftstore.NewFailStopLog(g.stores.Log, g.logFailed), writes: &g.writes}
 	conf := raft.DefaultConfig()
 	conf.LocalID = g.self
 	conf.HeartbeatTimeout, conf.ElectionTimeout = n.o.HeartbeatTimeout, n.o.ElectionTimeout

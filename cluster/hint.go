@@ -158,6 +158,9 @@ func (h *hints) run(s raft.Server, f *hinted) {
 }
 
 func (h *hints) send(s raft.Server, x hint) (known bool, err error) {
+	if h.g.office.Resigned(x.leading) {
+		return false, errNotLeader
+	}
 	resp := raft.AppendEntriesResponse{}
 	err = h.g.trans.AppendEntries(s.ID, s.Address, &raft.AppendEntriesRequest{
 		RPCHeader:    h.g.rpcHeader(),

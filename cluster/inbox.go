@@ -52,7 +52,24 @@ func (x *inbox) put(rpc raft.RPC) {
 			x.pass(raft.RPC{Command: hint, RespChan: make(chan raft.RPCResponse, 1)})
 		}
 	}
+	stands := x.outranksSuccessor(rpc)
 	x.pass(rpc)
+	if stands {
+		x.put(raft.RPC{Command: &raft.TimeoutNowRequest{RPCHeader: x.g.rpcHeader()}, RespChan: make(chan raft.RPCResponse, 1)})
+	}
+}
+
+// outranksSuccessor reports whether a leader's chosen successor asks for a vote with less of
+// the log than this follower has; a leader with slow links cannot know who has most. Among
+// three voters it cannot win, so this node starts an election without waiting for a timeout.
+func (x *inbox) outranksSuccessor(rpc raft.RPC) bool {
+	g := x.g
+	req, ok := rpc.Command.(*raft.RequestVoteRequest)
+	if !ok || !req.LeadershipTransfer || len(votersIn(g.servers())) != 3 || len(g.otherVoters()) != 2 {
+		return false
+	}
+	leader, known := g.Leader()
+	return known && leader != g.n.o.NodeID && req.LastLogTerm == g.Term() && req.LastLogIndex < g.raft.LastIndex()
 }
 
 func (x *inbox) pass(rpc raft.RPC) {

@@ -16,10 +16,27 @@ const (
 // pace is how long a log usually takes to write: single slow writes are normal, so
 // it is the median of the last ones. The zero value is ready to use.
 type pace struct {
-	mu   sync.Mutex
-	took [paceWrites]time.Duration
-	n    int // writes so far
-	last time.Time
+	mu    sync.Mutex
+	took  [paceWrites]time.Duration
+	n     int // writes so far
+	last  time.Time
+	began time.Time // of the write in progress
+}
+
+func (p *pace) begin(now time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.began = now
+}
+
+// current is how long the write in progress has taken; 0: there is none.
+func (p *pace) current(now time.Time) time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.began.IsZero() {
+		return 0
+	}
+	return now.Sub(p.began)
 }
 
 func (p *pace) note(now time.Time, took time.Duration) {
@@ -27,7 +44,7 @@ func (p *pace) note(now time.Time, took time.Duration) {
 	defer p.mu.Unlock()
 	p.took[p.n%paceWrites] = max(took, 1) // 0 means not known
 	p.n++
-	p.last = now
+	p.last, p.began = now, time.Time{}
 }
 
 // usual is the median, or 0 when there are too few writes or too old ones.

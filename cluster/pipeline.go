@@ -4,6 +4,8 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
+
+	"example.com/belfry/cluster/internal/stepdown"
 )
 
 // AppendEntriesPipeline opens a pipeline that cannot deadlock raft.
@@ -18,11 +20,26 @@ func (t *ackTransport) AppendEntriesPipeline(id raft.ServerID, target raft.Serve
 	if err != nil {
 		return nil, err
 	}
-	return newPipeline(p, func(f raft.AppendFuture) {
+	return newPipeline(untilResigned{p, &t.g.office}, func(f raft.AppendFuture) {
 		if f.Error() == nil && f.Response().Success && f.Response().Term == f.Request().Term {
 			t.matched(id, f.Request())
 		}
 	}), nil
+}
+
+// untilResigned is a pipeline that sends nothing of a term that this node has resigned.
+type untilResigned struct {
+	raft.AppendPipeline
+
+	office *stepdown.Office
+}
+
+// AppendEntries implements raft.AppendPipeline.
+func (p untilResigned) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	if p.office.Resigned(args.Term) {
+		return nil, errNotLeader
+	}
+	return p.AppendPipeline.AppendEntries(args, resp)
 }
 
 // pipeline reads the answers of the inner one at once and buffers them for raft. There

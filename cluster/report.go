@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"example.com/belfry/cluster/internal/stepdown"
 	"example.com/belfry/fsm/model"
 )
 
@@ -160,10 +161,7 @@ func (n *Node) ownReport() nodeReport {
 func (n *Node) report(ctx context.Context, fail context.CancelCauseFunc) {
 	tick := time.NewTicker(n.o.LeaseTTL / reportsPerLease)
 	defer tick.Stop()
-	// A leader of another group that does not answer must not cost this node its lease.
-	var others sync.WaitGroup
-	defer others.Wait()
-	busy := make(chan struct{}, 1)
+	others := &reporter{n: n}
 	turn := 0
 	for {
 		r := n.ownReport()
@@ -174,19 +172,12 @@ func (n *Node) report(ctx context.Context, fail context.CancelCauseFunc) {
 			n.take(time.Now(), n.receive(r))
 		case known:
 			n.discovery.endSearch()
-			n.tellLeader(ctx, leader, r)
+			others.comparing(ctx, r, leader, func() { n.tellLeader(ctx, leader, r) })
 		default: // ask all known nodes; their answers name the leader
 			n.discovery.search(turn, r, func(addr string, r nodeReport) string { return n.tell(ctx, addr, r) })
 			turn++
 		}
-		select {
-		case busy <- struct{}{}:
-			others.Go(func() {
-				n.tellOthers(ctx, r, leader)
-				<-busy
-			})
-		default:
-		}
+		others.tellLeaders(ctx, r, leader)
 		if err := n.wasSuperseded(); err != nil {
 			n.log.Error("this node is stopping", "error", err)
 			fail(err)
@@ -230,28 +221,47 @@ func (n *Node) tellLeader(ctx context.Context, leader string, r nodeReport) {
 	n.tell(ctx, addr, r)
 }
 
-// tellOthers reports to the leaders of the other groups, which promote and remove
-// servers there. They grant no leases. While a node is slow to answer, it reports to all live
-// voters, to learn whether it would be a faster leader.
-func (n *Node) tellOthers(ctx context.Context, r nodeReport, first string) {
-	to := map[string]bool{}
-	for _, g := range n.open.all()[1:] {
-		if id, ok := g.Leader(); ok {
-			to[id] = true
+// reporter sends the reports that get no lease, in the background and one at a time to each
+// node: one that does not answer must not cost this node its lease, or others their reports.
+type reporter struct {
+	n    *Node
+	busy sync.Map // by node id
+}
+
+// tellLeaders reports to the leaders of the other groups, which promote and remove servers there.
+func (x *reporter) tellLeaders(ctx context.Context, r nodeReport, first string) {
+	told := map[string]bool{first: true, x.n.o.NodeID: true}
+	for _, g := range x.n.open.all()[1:] {
+		if id, ok := g.Leader(); ok && !told[id] {
+			told[id] = true
+			x.start(id, func(addr string) { x.comparing(ctx, r, first, func() { x.n.tell(ctx, addr, r) }) })
 		}
 	}
-	if n.trips.longest(n.groups[0].otherVoters()) >= sluggish {
-		for _, m := range n.Members() {
-			to[m.NodeID] = to[m.NodeID] || m.Live && m.Voter
+}
+
+// comparing runs tell, which reports to a leader. If that is slow, it reports to the other
+// voters meanwhile, so that the next report says whether this node would be a faster leader.
+func (x *reporter) comparing(ctx context.Context, r nodeReport, first string, tell func()) {
+	defer time.AfterFunc(stepdown.Sluggish, func() {
+		for _, s := range x.n.groups[0].otherVoters() {
+			if id := nodeOf(s.ID); id != first {
+				x.start(id, func(addr string) { x.n.tell(ctx, addr, r) })
+			}
 		}
+	}).Stop()
+	tell()
+}
+
+func (x *reporter) start(nodeID string, tell func(addr string)) {
+	if _, busy := x.busy.LoadOrStore(nodeID, true); busy {
+		return
 	}
-	var calls sync.WaitGroup
-	defer calls.Wait()
-	for id, due := range to {
-		if addr, ok := n.resolve(id); ok && due && id != first && id != n.o.NodeID {
-			calls.Go(func() { n.tell(ctx, addr, r) })
+	x.n.tasks.spawn(func() {
+		defer x.busy.Delete(nodeID)
+		if addr, ok := x.n.resolve(nodeID); ok {
+			tell(addr)
 		}
-	}
+	})
 }
 
 // tell sends one report and returns the address of the leader, if the answer has it.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -104,7 +105,12 @@ func (t *ackTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, 
 // asks too, but counts no answer as a vote: the request is how members of an earlier
 // cluster are noticed, see bootstrapper.misdirected.
 func (t *ackTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	sent := time.Now()
 	err := t.NetworkTransport.RequestPreVote(id, target, args, resp)
+	// INV cluster-abstention-bounded: a slow former leader lets the others go first.
+	if t.g.office.Abstains(time.Now(), time.Since(sent), t.g.n.o.ElectionTimeout) {
+		resp.Granted = false
+	}
 	if ok, higher := t.g.n.rollback.mayElect(t.g.tracker, args.Term, args.LastLogTerm, args.LastLogIndex); err == nil && !ok {
 		resp.Term, resp.Granted = max(resp.Term, higher), false
 	}
@@ -113,6 +119,9 @@ func (t *ackTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddres
 
 // InstallSnapshot sends a snapshot, and records that the follower has it.
 func (t *ackTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	if t.g.office.Resigned(args.Term) {
+		return errNotLeader
+	}
 	err := t.NetworkTransport.InstallSnapshot(id, target, args, resp, data)
 	if err == nil && resp.Success {
 		t.g.tracker.record(watermark.Log, id, watermark.Position{Term: args.LastLogTerm, Index: args.LastLogIndex})

@@ -152,7 +152,7 @@ func (s *spreading) step() (left time.Duration) {
 		if !s.n.groups[0].answered.by(nodeOf(x.ID), s.request.Index) { // else it is asked only for its leases
 			left = max(left, wait)
 		}
-		// A call that fails costs the idle connections to all nodes, so a silent one is asked
+		// A call that fails costs a new connection, so a silent node is asked
 		// only when the leader has not ruled out that it has a lease.
 		if !s.asked[x.ID] && (m.Live || m.Leader || s.book != nil || time.Since(s.begin) >= spreadLook) {
 			s.asked[x.ID] = true

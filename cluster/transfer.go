@@ -70,17 +70,6 @@ func (g *Group) rpcHeader() raft.RPCHeader {
 
 func (g *Group) otherVoters() []raft.Server { return without(votersIn(g.servers()), g.self) }
 
-// nextBest returns the voter that has most of the log, which must include everything
-// committed. The others can elect it, as none has more. Entries that only this node has
-// are of unknown outcome.
-func (g *Group) nextBest(term uint64, _ func() bool) (raft.Server, error) {
-	best, index, _ := g.acks.furthest(term, g.otherVoters())
-	if index == 0 || index < g.raft.CommitIndex() {
-		return raft.Server{}, errNotLeader.WithCause(errors.New("no other node is known to have all committed entries"))
-	}
-	return best, nil
-}
-
 // target waits until a voter has the whole log, for an election timeout and two round trips
 // at most.
 //

@@ -57,8 +57,3 @@ func (t *trips) toQuorum(others []raft.Server) time.Duration {
 	}
 	return took[need-1]
 }
-
-// longest is the longest round trip to any of the servers; 0: none is known.
-func (t *trips) longest(servers []raft.Server) time.Duration {
-	return slices.Max(append(t.recent(servers), 0))
-}

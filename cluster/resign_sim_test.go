@@ -1,0 +1,215 @@
+package cluster_test
+
+import (
+	"context"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"example.com/belfry/cluster"
+	"example.com/belfry/cluster/authority"
+	"example.com/belfry/cluster/transport"
+)
+
+// newSecureSim returns a cluster with peer TLS in which n1 leads both groups.
+func newSecureSim(t *testing.T, nodes int) *sim {
+	t.Helper()
+	check := func(err error) {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	write := func(kind string, der []byte) string {
+		path := filepath.Join(t.TempDir(), "file.pem")
+		check(os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600))
+		return path
+	}
+	ca, err := authority.New(time.Now())
+	check(err)
+	key, err := authority.NewKey()
+	check(err)
+	request, err := authority.Request("peer", []string{"peer"}, key)
+	check(err)
+	cert, err := ca.Issue(request, time.Now())
+	check(err)
+	secret, err := x509.MarshalPKCS8PrivateKey(key)
+	check(err)
+	files := &transport.TLS{CertFile: write("CERTIFICATE", cert), KeyFile: write("PRIVATE KEY", secret), CAFile: write("CERTIFICATE", ca.Certificate.Raw), ServerName: "peer"}
+	s := newSim(t, nodes, changed(func(o *cluster.Options) { o.TLS = files }))
+	s.leads("n1", "config")
+	s.leads("n1", "events")
+	return s
+}
+
+// post acts like intake at every node for a time, with five events a second. It returns when
+// the last one began that a node other than slow did not accept within half a second.
+func (s *sim) post(d time.Duration, slow string) (lastBad time.Duration) {
+	var posts sync.WaitGroup
+	var mu sync.Mutex
+	event := make([]byte, 40<<10)
+	for at := time.Duration(0); at < d; at += 200 * time.Millisecond {
+		for _, id := range s.Running() {
+			n := s.Node(id)
+			posts.Go(func() {
+				ctx, cancel := context.WithTimeout(s.t.Context(), 2*time.Second)
+				defer cancel()
+				begin := time.Now()
+				err := n.Refresh(ctx)
+				if err == nil {
+					_, _, err = n.Group("events").Propose(ctx, event)
+				}
+				mu.Lock()
+				defer mu.Unlock()
+				if id != slow && (err != nil || time.Since(begin) > 500*time.Millisecond) {
+					lastBad = max(lastBad, at)
+				}
+			})
+		}
+		time.Sleep(200 * time.Millisecond)
+	}
+	posts.Wait()
+	return lastBad
+}
+
+// badLinks describes the links of one node: bytes per second each way, and a one-way delay.
+type badLinks struct {
+	out, in int
+	delay   time.Duration
+}
+
+func (b badLinks) around(s *sim, id string) {
+	for _, other := range s.others(id) {
+		s.Net.Throttle(id, other, b.out)
+		s.Net.Throttle(other, id, b.in)
+		s.Net.Delay(id, other, b.delay, b.delay/4)
+		s.Net.Delay(other, id, b.delay, b.delay/4)
+	}
+}
+
+func eachBadLinks(t *testing.T, nodes int, test func(t *testing.T, s *sim, links badLinks)) {
+	t.Helper()
+	for name, links := range map[string]badLinks{
+		"1 KiB":      {out: 1 << 10, in: 1 << 10},
+		"2 KiB":      {out: 2 << 10, in: 2 << 10},
+		"4 KiB out":  {out: 4 << 10},
+		"4 KiB":      {out: 4 << 10, in: 4 << 10},
+		"2 KiB out":  {out: 2 << 10},
+		"16 KiB out": {out: 16 << 10},
+		"2 KiB in":   {in: 2 << 10},
+		"16 KiB in":  {in: 16 << 10},
+		"120 ms":     {delay: 120 * time.Millisecond},
+		"220 ms":     {delay: 220 * time.Millisecond},
+	} {
+		t.Run(fmt.Sprint(nodes, " nodes, ", name), func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				s := newSecureSim(t, nodes)
+				s.post(time.Second, "")
+				test(t, s, links)
+				s.Close()
+			})
+		})
+	}
+}
+
+// elections is the sum of the terms of both groups.
+func (s *sim) elections(id string) uint64 {
+	return s.config(id).Term() + s.Node(id).Group("events").Term()
+}
+
+func intakeReturns(t *testing.T, s *sim, links badLinks) {
+	t.Helper()
+	links.around(s, "n1")
+	if lastBad := s.post(7*time.Second, "n1"); lastBad > 4500*time.Millisecond {
+		t.Errorf("the healthy nodes were still held up after %s", lastBad)
+	}
+	for _, id := range s.others("n1") {
+		if valid, _ := s.Node(id).Lease(); !valid {
+			t.Errorf("%s has no lease, so it delivers nothing", id)
+		}
+	}
+}
+
+// TestResign: INV cluster-resign-without-links, intake is back within five seconds and stays.
+func TestResign(t *testing.T) {
+	t.Parallel()
+	eachBadLinks(t, 3, intakeReturns)
+	eachBadLinks(t, 5, intakeReturns)
+}
+
+// TestResign_oneGroup: the same when the slow node leads only one group, even an idle one.
+func TestResign_oneGroup(t *testing.T) {
+	t.Parallel()
+	for _, other := range []string{"config", "events"} {
+		t.Run("not "+other, func(t *testing.T) {
+			t.Parallel()
+			eachBadLinks(t, 3, func(t *testing.T, s *sim, links badLinks) {
+				t.Helper()
+				s.leads("n2", other)
+				intakeReturns(t, s, links)
+			})
+		})
+	}
+}
+
+func TestResign_notForSlowFollower(t *testing.T) {
+	t.Parallel()
+	eachBadLinks(t, 3, func(t *testing.T, s *sim, links badLinks) {
+		t.Helper()
+		before := s.elections("n1")
+		links.around(s, "n3")
+		if lastBad := s.post(5*time.Second, "n3"); lastBad > 0 || s.elections("n1") != before {
+			t.Errorf("%d elections, and intake was held up until %s", s.elections("n1")-before, lastBad)
+		}
+	})
+}
+
+// TestResign_allSlow: where no node does better, each tries once and then one stays.
+func TestResign_allSlow(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSecureSim(t, 3)
+		for _, id := range s.Running() {
+			badLinks{out: 32 << 10, in: 32 << 10}.around(s, id)
+		}
+		s.post(18*time.Second, "")
+		before := s.elections("n1")
+		s.post(8*time.Second, "")
+		if _, ok := s.Node("n1").Group("events").Leader(); !ok || s.elections("n1") != before {
+			t.Errorf("%d more elections; has a leader: %v", s.elections("n1")-before, ok)
+		}
+		s.Close()
+	})
+}
+
+// TestResign_onlyElectable: INV cluster-abstention-bounded, a slow node without which nobody has
+// a quorum leads again, and gives up once more when the missing node is back.
+func TestResign_onlyElectable(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSecureSim(t, 3)
+		badLinks{out: 16 << 10}.around(s, "n1")
+		s.Crash("n3")
+		g := s.Node("n1").Group("events")
+		if _, _, err := g.Propose(t.Context(), make([]byte, 1<<20)); err == nil || g.IsLeader() {
+			t.Fatalf("it has not resigned: %v", err)
+		}
+		time.Sleep(4500 * time.Millisecond)
+		for range 100 {
+			if !g.IsLeader() {
+				t.Fatal("it does not lead, and nobody else can")
+			}
+			time.Sleep(100 * time.Millisecond)
+		}
+		s.Start("n3")
+		time.Sleep(5 * time.Second)
+		s.propose("n2", "events", "after")
+		s.Close()
+	})
+}
