@@ -232,12 +232,12 @@ func TestFiles_namesOfLevelFour(t *testing.T) {
 	s.run("update channel INSTAGRAM --event SEEN", 0)
 	s.run("get channel INSTAGRAM", 0, "SEEN", "INBOUND_MESSAGE")
 	s.moved()
-	s.run("delete channel INSTAGRAM", 0, "is built in")
+	s.run("delete channel INSTAGRAM --yes", 0, "is built in")
 	s.run("create channel INSTAGRAM", 0)
 	s.run("get channel INSTAGRAM", 0, "!INBOUND_MESSAGE")
 	s.moved()
 	s.apply("channels: [{name: INSTAGRAM, builtIn: true, hidden: true}]", 1, "you have your own channel")
-	s.run("delete channel INSTAGRAM", 0, "!is built in")
+	s.run("delete channel INSTAGRAM --yes", 0, "!is built in")
 	s.apply(`channels:
   - {name: INSTAGRAM, events: [story.seen, {name: DELIVERY, example: {mine: 1}}]}
   - {name: RCS, events: [PROVIDER_UPDATE]}
