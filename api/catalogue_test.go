@@ -251,3 +251,20 @@ func clientCatalogue(t *testing.T, m tried) {
 		t.Errorf("the channel is not deleted: %v", err)
 	}
 }
+
+func TestCatalogue_belowLevelFour(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t, func(o *Options) {
+		o.Catalogue = func() *model.Catalogue { return model.BuiltInAt(model.LevelThree) }
+	})
+	const body = `{"subscriptionId":"s","events":["DELIVERY","PROVIDER_UPDATE"],"profile":{"profileId":"p"}}`
+	for _, channel := range []string{"INSTAGRAM", "RCS"} {
+		if got := h.must(t, "POST", contractPrefix+"/subscription/"+channel, keyAdmin, body, 400); !strings.Contains(got, needsUpgrade) {
+			t.Errorf("%s: %s", channel, got)
+		}
+	}
+	h.must(t, "GET", channelsPath+"/INSTAGRAM", keyAdmin, "", 404)
+	if got := h.must(t, "GET", "/openapi.yaml", keyAdmin, "", 200); got != string(openAPI) {
+		t.Error("the document lost its enums, though nothing is declared")
+	}
+}

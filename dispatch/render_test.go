@@ -93,7 +93,7 @@ func TestRender_catalogue(t *testing.T) {
 	}
 }
 
-// INV event-form-fixed-at-acceptance
+// INV event-form-fixed-at-acceptance: an upgrade changes the XML of later events only.
 func TestRender_xmlAsAccepted(t *testing.T) {
 	t.Parallel()
 	const payload, list = `{"a":1}`, `{"results":[{"a":1}]}`
