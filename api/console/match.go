@@ -57,7 +57,7 @@ func (v *visit) match(f *form) (*matchReport, error) {
 		if e.Payload, err = v.samplePayload(e.Channel, e.Event); err != nil {
 			return nil, err
 		}
-	} else if e.Payload = []byte(typed); !json.Valid([]byte(typed)) {
+	} else if e.Payload = json.RawMessage(typed); !json.Valid([]byte(typed)) {
 		return nil, model.Invalid("payload", "is not valid JSON")
 	}
 	rep, err := v.api.Match(v.ctx(), e)

@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"encoding/json"
 	"net/http"
 	"slices"
 	"strconv"
@@ -342,7 +343,7 @@ func (v *visit) preview(cat *model.Catalogue, draft channelSubscription, group r
 		Channel: draft.Channel, Event: p.Event, ApplicationID: q.Get("applicationId"), EntityID: q.Get("entityId"), CallsConfigurationID: q.Get("callsConfigurationId"), Resource: q.Get("resource"), User: q.Get("user"),
 	}
 	if q.Has("payload") {
-		e.Payload, p.With = []byte(q.Get("payload")), append(p.With, chip{"keyword", draft.Keywords[0]})
+		e.Payload, p.With = json.RawMessage(q.Get("payload")), append(p.With, chip{"keyword", draft.Keywords[0]})
 	}
 	rep, err := v.api.Match(v.ctx(), e)
 	if err != nil {

@@ -4,6 +4,7 @@ package rivals
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -102,7 +103,7 @@ type Outcome struct {
 	LosesTo, TakesFrom string
 }
 
-// Outcome adds the subscription to now, which is the API's report about e. A payload is a []byte.
+// Outcome adds the subscription to now, which is the API's report about e.
 func (g Group) Outcome(e client.Event, now client.MatchReport) (o Outcome) {
 	own := g.subs[g.own].ID
 	matches := map[string]bool{}
@@ -117,7 +118,7 @@ func (g Group) Outcome(e client.Event, now client.MatchReport) (o Outcome) {
 		}
 	}
 	matching := slices.DeleteFunc(slices.Clone(g.subs), func(s model.Subscription) bool { return s.ID != own && !matches[s.ID] })
-	payload, _ := e.Payload.([]byte)
+	payload, _ := json.Marshal(e.Payload) // the client has done so
 	if winner := routing.Winner(matching, g.mode, routing.Probe{
 		Event: e.Event, Word: routing.FirstWord((&event.Event{Payload: payload}).Text()), Resource: e.Resource, User: e.User,
 		Criterion: model.Criterion{ApplicationID: e.ApplicationID, EntityID: e.EntityID, CallsConfigurationID: e.CallsConfigurationID},

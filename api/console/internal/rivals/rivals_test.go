@@ -52,7 +52,7 @@ func TestGroup(t *testing.T) {
 		if got := strings.Join(g.Warnings([]string{"INBOUND_MESSAGE"}), " "); !strings.Contains(got, c.warning) || c.warning == "" && got != "" {
 			t.Errorf("%+v: warns %q", c, got)
 		}
-		o := g.Outcome(client.Event{Event: "INBOUND_MESSAGE", Payload: []byte(`{"text":"Help"}`)}, now)
+		o := g.Outcome(client.Event{Event: "INBOUND_MESSAGE", Payload: map[string]string{"text": "Help"}}, now)
 		if o.LosesTo != c.losesTo || o.TakesFrom != c.takesFrom || len(o.Others) != c.others {
 			t.Errorf("%+v: %+v", c, o)
 		}
