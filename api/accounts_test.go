@@ -19,7 +19,7 @@ const lockOut = "this would leave no enabled key with the scope admin:accounts t
 func TestAccount_life(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
-	const made = `{"accountId":"new","name":"New Ltd","disabled":false,"createdAt":"2026-11-23T10:00:00Z","updatedAt":"2026-11-23T10:00:00Z"}`
+	const made = `{"accountId":"new","name":"New Ltd","disabled":false,"routing":"ALL","createdAt":"2026-11-23T10:00:00Z","updatedAt":"2026-11-23T10:00:00Z"}`
 	body := scenario{
 		method: "POST", url: accountsPath, key: keyAdmin, body: `{"accountId":"new","name":"New Ltd"}`, status: 201, headers: map[string]string{"Location": accountsPath + "/new"},
 	}.on(t, h)

@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"time"
 
 	"example.com/belfry/fsm/model"
@@ -92,7 +93,7 @@ func (g *generator) next() Command {
 	switch g.IntN(55) {
 	case 0, 1, 2, 3, 4:
 		c := CreateSubscription{Header: h, Subscription: testSub(a, g.id("x"), g.id("p"))}
-		c.Subscription.Channel = ch
+		c.Subscription.Channel, c.Subscription.GroupID = ch, g.pick("", "", "", "", "g")
 		if g.chance(2) {
 			np := g.newProfile(a)
 			c.Profile, c.Subscription.ProfileID = &np, ""
@@ -100,7 +101,7 @@ func (g *generator) next() Command {
 		return c
 	case 5, 6:
 		s := testSub(a, g.id("x"), g.id("p"))
-		s.Channel = ch
+		s.Channel, s.Keywords = ch, strings.Fields(g.pick("", "", "", "HELP INFO"))
 		return ReplaceSubscription{h, s}
 	case 7, 8, 9:
 		return DeleteSubscription{h, a, ch, g.id("x")}
@@ -127,9 +128,11 @@ func (g *generator) next() Command {
 	case 28:
 		return AuditReveal{h, a, g.id("s")}
 	case 29:
-		return CreateAccount{h, testAccount(g.pick("a", "b", "d"))}
+		account := testAccount(g.pick("a", "b", "d"))
+		account.Routing = g.routing()
+		return CreateAccount{h, account}
 	case 30:
-		return UpdateAccount{h, a, model.AccountPatch{Disabled: model.Some(g.chance(2))}}
+		return UpdateAccount{h, a, model.AccountPatch{Disabled: model.Some(g.chance(2)), Routing: model.Opt[model.Routing]{Set: g.chance(2), Value: g.routing()}}}
 	case 31:
 		return DeleteAccount{h, a}
 	case 32:
@@ -194,7 +197,7 @@ func (g *generator) next() Command {
 	case 51, 52:
 		return SupplySigning{RotateSigning{h, a, g.pick("", g.id("p"), g.id("p")), time.Time{}}, model.SuppliedSecret{Sealed: model.Sealed(g.id("secret"))}}
 	case 53:
-		return SetDefaults{h, model.ProfileDefaults{UserAgent: g.pick("", "one", "two", "bad\n")}}
+		return SetDefaults{h, model.ProfileDefaults{UserAgent: g.pick("", "one", "two", "bad\n"), Routing: g.routing()}}
 	case 54:
 		if g.chance(2) {
 			return AdvanceErasures{Header: h, Members: finishing().Members}
@@ -221,3 +224,5 @@ func (g *generator) next() Command {
 		return SetPartitions{h, v, model.PartitionTable{Version: v + g.Uint64N(3)}}
 	}
 }
+
+func (g *generator) routing() model.Routing { return model.Routing(g.pick("", "", "ALL", "BEST")) }

@@ -45,8 +45,10 @@ func (r *reference) setDefaults(c SetDefaults) model.Code {
 		return model.CodeConflict
 	case strings.Contains(c.Defaults.UserAgent, "\n"):
 		return model.CodeInvalid
+	case c.Defaults.Routing != "" && r.level < model.LevelFour:
+		return model.CodeConflict
 	}
-	r.agent = c.Defaults.UserAgent
+	r.agent, r.best[""] = c.Defaults.UserAgent, c.Defaults.Routing == model.RoutingBest
 	return ""
 }
 
@@ -56,5 +58,5 @@ func (r *reference) readDefaults(t *testing.T, s *Store) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.agent = d.UserAgent
+	r.agent, r.best[""] = d.UserAgent, d.Routing == model.RoutingBest
 }

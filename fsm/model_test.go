@@ -41,6 +41,8 @@ type reference struct {
 	agents   map[[2]string]string // the one that each profile has recorded
 	supplied map[[2]string]string // signing secrets, by account and profile; "": the account's
 	erasures [2]int               // unfinished ones, by stage
+	routes   map[[3]string]string // the group and keywords of each subscription
+	best     map[string]bool      // whether an account has the routing BEST; "": new ones
 	lim      limits
 }
 
@@ -76,6 +78,8 @@ func newReference(l limits) *reference {
 		map[[2]string]string{},
 		map[[2]string]string{},
 		[2]int{},
+		map[[3]string]string{},
+		map[string]bool{"": false},
 		l,
 	}
 }
@@ -213,6 +217,9 @@ func (r *reference) run(c Command) model.Code {
 		if !r.has(s.Account) {
 			return model.CodeNotFound
 		}
+		if s.GroupID != "" && r.level < model.LevelFour {
+			return model.CodeConflict
+		}
 		if _, ok := r.subs[id]; ok {
 			return model.CodeExists
 		}
@@ -228,23 +235,27 @@ func (r *reference) run(c Command) model.Code {
 		} else if _, ok := r.profiles[[2]string{s.Account, prof}]; !ok {
 			return model.CodeInvalid
 		}
-		r.subs[id] = prof
+		r.subs[id], r.routes[id] = prof, fmt.Sprint(s.GroupID, s.Keywords)
 	case ReplaceSubscription:
 		s := c.Subscription
 		id := [3]string{s.Account, s.Channel, s.ID}
 		if _, ok := r.subs[id]; !ok {
 			return model.CodeNotFound
 		}
+		if len(s.Keywords) > 0 && r.level < model.LevelFour {
+			return model.CodeConflict
+		}
 		if _, ok := r.profiles[[2]string{s.Account, s.ProfileID}]; !ok {
 			return model.CodeInvalid
 		}
-		r.subs[id] = s.ProfileID
+		r.subs[id], r.routes[id] = s.ProfileID, fmt.Sprint(s.GroupID, s.Keywords)
 	case DeleteSubscription:
 		id := [3]string{c.Account, c.Channel, c.ID}
 		if _, ok := r.subs[id]; !ok {
 			return model.CodeNotFound
 		}
 		delete(r.subs, id)
+		delete(r.routes, id)
 	case CreateProfile:
 		if !r.has(c.Profile.Account) {
 			return model.CodeNotFound
@@ -321,6 +332,9 @@ func (r *reference) run(c Command) model.Code {
 			return model.CodeNotFound
 		}
 	case CreateAccount:
+		if c.Account.Routing == model.RoutingBest && r.level < model.LevelFour {
+			return model.CodeConflict
+		}
 		if r.has(c.Account.ID) {
 			return model.CodeExists
 		}
@@ -328,6 +342,7 @@ func (r *reference) run(c Command) model.Code {
 			return model.CodeQuota
 		}
 		r.accounts[c.Account.ID] = false
+		r.best[c.Account.ID] = c.Account.Routing == model.RoutingBest || c.Account.Routing == "" && r.best[""]
 		r.dataKeys[c.Account.ID] = string(c.Account.DataKey)
 	default:
 		return r.runRest(c)
@@ -353,12 +368,19 @@ func (r *reference) runRest(c Command) model.Code {
 		if !ok {
 			return model.CodeNotFound
 		}
+		best := r.best[c.ID]
+		if c.Patch.Routing.Set {
+			best = c.Patch.Routing.Value == model.RoutingBest
+		}
+		if best && r.level < model.LevelFour {
+			return model.CodeConflict
+		}
 		now := was
 		c.Patch.Disabled.ApplyTo(&now)
 		if now && !was && r.locksOut(func(_ string, k refKey) bool { return k.account == c.ID }) {
 			return model.CodeInUse
 		}
-		r.accounts[c.ID] = now
+		r.accounts[c.ID], r.best[c.ID] = now, best
 	case DeleteAccount:
 		switch owns := func(k [2]string) bool { return k[0] == c.ID }; {
 		case !r.has(c.ID):
@@ -373,6 +395,7 @@ func (r *reference) runRest(c Command) model.Code {
 		maps.DeleteFunc(r.keys, func(_ string, k refKey) bool { return k.account == c.ID })
 		maps.DeleteFunc(r.users, func(_ string, u refUser) bool { return u.account == c.ID })
 		delete(r.accounts, c.ID)
+		delete(r.best, c.ID)
 		delete(r.dataKeys, c.ID)
 		delete(r.quotas, c.ID)
 		delete(r.supplied, [2]string{c.ID, ""})
@@ -389,7 +412,7 @@ func (r *reference) runRest(c Command) model.Code {
 			r.keys[c.Key.ID] = refKey{account: "default", admin: true, reach: c.Key.Reach()}
 		}
 		if !exists {
-			r.accounts["default"] = false
+			r.accounts["default"], r.best["default"] = false, false
 			r.dataKeys["default"] = string(c.Account.DataKey)
 		}
 	case CreateKey:
@@ -571,7 +594,7 @@ func (r *reference) check(t *testing.T, s *Store) {
 	r.checkDecoded(t, s)
 	err := s.View(func(v model.View) error {
 		for a := range v.Accounts() {
-			got.accounts[a.ID] = a.Disabled
+			got.accounts[a.ID], got.best[a.ID] = a.Disabled, a.Routing == model.RoutingBest
 			got.dataKeys[a.ID] = string(a.DataKey)
 			got.supply(a.ID, "", a.SigningSecret.Sealed)
 			if p, err := s.ListAudit(a.ID, 0, 1); err != nil {
@@ -603,6 +626,7 @@ func (r *reference) check(t *testing.T, s *Store) {
 		}
 		for x := range v.Subscriptions("") {
 			got.subs[[3]string{x.Account, x.Channel, x.ID}] = x.ProfileID
+			got.routes[[3]string{x.Account, x.Channel, x.ID}] = fmt.Sprint(x.GroupID, x.Keywords)
 		}
 		r.checkLists(t, s)
 		got.version = v.Partitions().Version

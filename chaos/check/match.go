@@ -19,7 +19,7 @@ func (h *History) matcher(o Options) *matcher { return &matcher{h, o.Matched, ma
 // fits reports whether s asks for events of t, whose account and channel are
 // its own.
 func fits(s *history.Subscription, t topic) bool {
-	return s != nil && (len(s.Events) == 0 || slices.Contains(s.Events, t.event)) &&
+	return s != nil && !s.Outranked && (len(s.Events) == 0 || slices.Contains(s.Events, t.event)) &&
 		(len(s.Applications) == 0 || slices.Contains(s.Applications, t.application))
 }
 

@@ -122,6 +122,8 @@ type (
 		// else those with one of them as application id.
 		Applications []string `json:"applications,omitempty"`
 		Profile      string   `json:"profile"`
+		// Outranked is set if a lasting subscription of its group wins all its events.
+		Outranked bool `json:"outranked,omitempty"`
 	}
 
 	// Profile is a profile as far as the workloads vary it. Auth and Certificate

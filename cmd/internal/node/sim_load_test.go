@@ -13,6 +13,7 @@ import (
 
 	"example.com/belfry/chaos/history"
 	"example.com/belfry/cmd/internal/node/internal/job"
+	"example.com/belfry/cmd/internal/node/internal/upkeep"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -75,6 +76,7 @@ func (s *sim) setUp() {
 		s.secure(account)
 		// A second subscription of a profile makes no second delivery.
 		s.config(subscribing(account, "SMS", "DELIVERY", "again", "ok-1", false))
+		s.compete(account)
 		direct := subscribing(account, directProfile, "", directProfile, directProfile, true)
 		direct.do = func(context.Context, *simNode) error { return nil }
 		s.config(direct)
@@ -83,6 +85,26 @@ func (s *sim) setUp() {
 		if err := s.ask("setup", s.node(id), simRequest{kind: history.Barrier, do: linearize}, false); err != nil {
 			s.t.Fatal(err)
 		}
+	}
+}
+
+// compete adds a group of two. The younger gets nothing, also while the winner's webhook fails.
+func (s *sim) compete(account string) {
+	s.t.Helper()
+	for i, profile := range []string{"flaky-1", "ok-3"} {
+		id := "grouped-" + profile
+		r := subscribing(account, "SMS", "DELIVERY", id, profile, false)
+		r.in.Subscription.Outranked = i > 0
+		r.do = func(ctx context.Context, n *simNode) error {
+			for level, _ := n.store.FeatureLevel(); level < model.LevelFour && ctx.Err() == nil; level, _ = n.store.FeatureLevel() {
+				time.Sleep(upkeep.LevelInterval) // virtual time
+			}
+			_, err := n.writer.CreateSubscription(ctx, job.System, model.SubscriptionDraft{Subscription: model.Subscription{
+				Account: account, Channel: "SMS", ID: id, ProfileID: profile, GroupID: "g", Events: []model.EventRef{{Event: "DELIVERY"}},
+			}})
+			return err
+		}
+		s.config(r)
 	}
 }
 

@@ -91,3 +91,20 @@ func TestNewID(t *testing.T) {
 		t.Errorf("%s is invalid, or came twice", id)
 	}
 }
+
+func TestEditor_ownGroups(t *testing.T) {
+	t.Parallel()
+	ed := stored(t, "").Edit(offered())
+	ed.Grouped = true
+	plan, err := ed.Plan(eventtree.Parse([]string{"SHOP *", "SMS *"}, ed.Channels), strings.ToLower)
+	if err != nil || len(plan.Put) != 2 {
+		t.Fatalf("%+v, %v", plan, err)
+	}
+	shop, sms := plan.Put[0], plan.Put[1]
+	if shop.SubscriptionGroupID != "" || sms.SubscriptionGroupID != sms.SubscriptionID || Conditional(sms) {
+		t.Errorf("%+v", plan)
+	}
+	if shop.Keywords, sms.SubscriptionGroupID = []string{"HELP"}, "shared"; !Conditional(shop) || !Conditional(sms) {
+		t.Error("keywords or a shared group could be deleted unnoticed")
+	}
+}
