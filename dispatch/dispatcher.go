@@ -148,6 +148,10 @@ type DispatcherOptions struct {
 	// Catalogue returns the current event types, for test events. nil: the built-in ones.
 	Catalogue func() *model.Catalogue
 
+	// BeforeClaim may delay the start of a partition that this node was given, until ctx
+	// ends at most. It is called once for each event group. nil: no delay.
+	BeforeClaim func(ctx context.Context, partition int)
+
 	// OnGone is called when a receiver answered 410, to disable the profile. It
 	// runs on its own goroutine and may block for a while; Run waits for it.
 	// nil: nothing happens.

@@ -11,6 +11,7 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/cmd/internal/node/internal/consistency"
 	"example.com/belfry/cmd/internal/node/internal/destination"
+	"example.com/belfry/cmd/internal/node/internal/drain"
 	"example.com/belfry/cmd/internal/node/internal/eventgroup"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
 	"example.com/belfry/cmd/internal/node/internal/lifecycle"
@@ -101,6 +102,7 @@ func (n *Node) openDelivery() (err error) {
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Groups: n.outboxes, Attempts: n.attempts, Sender: n.sender, Resolver: n.resolver,
 		Subscriptions: n.index, Lease: n.drainer.Guard(keyring.Lease{Next: n.cluster, Keys: n.keys}), Ownership: n.ownership, OnWebhookGone: updater.DisableGone,
 		OnNotice: n.notices.Notify, Figures: n.stats, Tail: n.tail, Tracer: n.tracer, Processors: n.processors, Catalogue: n.store.Catalogue,
+		BeforeClaim: drain.Unrevoked{TakenFrom: n.ownership.TakenFrom, Level: n.store.FeatureLevel, Members: n.cluster.Members, LeaseTTL: n.cfg.LeaseTTL}.Await,
 		MaxInFlight: n.sizes.Slots, MaxInFlightBytes: n.sizes.BodyBytes, MaxIdleBytes: n.sizes.IdleBytes,
 		SettleSpacing: dispatch.SettleSpacing, DrainTimeout: n.cfg.DrainTimeout / inFlightShare,
 		Registerer: n.reg, Logger: n.log,

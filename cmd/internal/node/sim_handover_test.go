@@ -31,15 +31,23 @@ type simHandover struct {
 	open     map[string][]string // nodes with a request in flight, by profile
 	arrived  map[string]bool     // by profile and body
 	repeated int
-	overlap  string // the first
+	overlap  bool // was reported
+}
+
+func newHandover(t *testing.T, takes time.Duration) *simHandover {
+	t.Helper()
+	h := &simHandover{sim: newSim(t, 3, 1), takes: takes, open: map[string][]string{}, arrived: map[string]bool{}}
+	h.handover.Store(h)
+	return h
 }
 
 func (h *simHandover) receive(n *simNode, r *webhook.Request) webhook.Result {
 	profile, started := r.Destination.ProfileID, time.Now()
 	sight := n.sight(r.Destination)
 	h.seen.Lock()
-	if h.overlap == "" && (sight.strange && !sight.revoked || slices.ContainsFunc(h.open[profile], func(id string) bool { return id != n.id })) {
-		h.overlap = fmt.Sprintf("%s has requests of %v, and gets one of %+v", profile, h.open[profile], sight)
+	if !h.overlap && (sight.strange && !sight.revoked && !h.older || slices.ContainsFunc(h.open[profile], func(id string) bool { return id != n.id })) {
+		h.overlap = true
+		h.t.Errorf("two nodes at once: %s has requests of %v, and gets one of %+v", profile, h.open[profile], sight)
 	}
 	h.open[profile] = append(h.open[profile], n.id)
 	if h.arrived[profile+string(r.Body)] {
@@ -204,15 +212,11 @@ func TestSim_handover(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				h := &simHandover{sim: newSim(t, 3, 1), takes: c.takes, open: map[string][]string{}, arrived: map[string]bool{}}
+				h := newHandover(t, c.takes)
 				defer h.close()
-				h.handover.Store(h)
 				h.run(c.move)
 				h.seen.Lock()
 				defer h.seen.Unlock()
-				if h.overlap != "" {
-					t.Errorf("two nodes at once: %s", h.overlap)
-				}
 				if h.repeated > 0 && !c.repeats {
 					t.Errorf("%d requests were repeated", h.repeated)
 				}
@@ -250,5 +254,32 @@ func TestSim_takeover(t *testing.T) {
 		if c.waitMoved(victim); time.Since(begin) > margin {
 			c.t.Errorf("a confirmed handover took %v", time.Since(begin))
 		}
+	})
+}
+
+// TestSim_olderLeader: under a leader that does not revoke, the next owner waits by itself,
+// but not for a node that is dead.
+func TestSim_olderLeader(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		h := newHandover(t, 300*time.Millisecond)
+		defer h.close()
+		h.older = true
+		h.crashAll(h.ids)
+		h.heal()
+		time.Sleep(5 * time.Second)
+		h.run(func(h *simHandover) {
+			h.crash(h.victim)
+			h.waitMoved(h.victim)
+			time.Sleep(h.knobs.lease / 4)
+			n := h.node(h.leader)
+			for p, slot := range n.ownership.Table().Slots {
+				if claim := n.outboxes.Store(0).Claimed(p); claim != slot {
+					t.Errorf("partition %d is %+v, but claimed by %+v", p, slot, claim)
+				}
+			}
+			h.Start(h.victim)
+			h.waitBalanced()
+		})
 	})
 }

@@ -18,6 +18,7 @@ import (
 type Ownership struct {
 	table   atomic.Pointer[model.PartitionTable]
 	holders atomic.Pointer[model.PartitionTable]
+	taken   [model.Partitions]atomic.Value // string
 	changed chan struct{}
 }
 
@@ -35,6 +36,13 @@ func (o *Ownership) Table() model.PartitionTable { return *o.table.Load() }
 // Holders is Table, but a revoked partition keeps its last owner, if this node has seen it:
 // that one may be finishing its requests until there is a next.
 func (o *Ownership) Holders() model.PartitionTable { return *o.holders.Load() }
+
+// TakenFrom returns who owned a partition before its last change; empty: it was revoked, or
+// this node has not seen that.
+func (o *Ownership) TakenFrom(p int) string {
+	id, _ := o.taken[p].Load().(string)
+	return id
+}
 
 // Changed has a value whenever the table may have changed.
 func (o *Ownership) Changed() <-chan struct{} { return o.changed }
@@ -63,6 +71,11 @@ func (o *Ownership) Committed(v model.View, ch model.ChangeSet) {
 // Restored takes over the table of the restored state.
 func (o *Ownership) Restored(v model.View) {
 	t := v.Partitions()
+	for p, was := range o.table.Load().Slots {
+		if was != t.Slots[p] {
+			o.taken[p].Store(was.Owner)
+		}
+	}
 	holders := t
 	for p, was := range o.holders.Load().Slots {
 		if t.Slots[p] == (model.Assignment{Epoch: was.Epoch}) {
