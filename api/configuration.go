@@ -32,6 +32,7 @@ const (
 	kindSubscriptions = "subscriptions"
 	kindChannels      = "channels"
 	kindDefaults      = "defaults"
+	kindRouting       = "routing"
 )
 
 // configurationHandler serves changes of an account's whole configuration.
@@ -60,6 +61,7 @@ type (
 		Certificates  []declaredCertificate    `json:"certificates"`
 		Profiles      []profileIn              `json:"profiles"`
 		Subscriptions []declaredSubscriptionIn `json:"subscriptions"`
+		Routing       model.Opt[model.Routing] `json:"routing"`
 		// These are the platform's, and change for all accounts.
 		Channels    []declaredChannel `json:"channels"`
 		HideBuiltIn model.Opt[bool]   `json:"hideBuiltInChannels"`
@@ -77,6 +79,7 @@ type (
 	declaredSubscriptionIn struct {
 		Channel        string `json:"channel"`
 		SubscriptionID string `json:"subscriptionId"`
+		AllowArchived  bool   `json:"allowArchived"`
 		subscriptionUpdateIn
 	}
 
@@ -171,6 +174,7 @@ func (h *configurationHandler) wanted(r *request, in configurationIn) ([]model.O
 	d := declared{h: h, r: r, ids: map[string]string{}, catalogue: r.catalogue()}
 	d.channels(in.Channels, in.HideBuiltIn)
 	d.defaults(in.Defaults)
+	d.routing(in.Routing.Value)
 	for i, x := range in.Security {
 		d.security(index(kindSecurity, i), x)
 	}

@@ -248,11 +248,37 @@ func (d *declared) subscription(at string, in declaredSubscriptionIn) {
 		x := d.h.drafts.subscription(r, channel, in.subscriptionMembers, in.SubscriptionID, old, v)
 		checkNewID(v, "profile.profileId", in.Profile.ProfileID)
 		x.ProfileID = in.Profile.ProfileID
+		// What this configuration archives is still open to its own subscriptions.
+		stored, _ := r.catalogue().Channel(in.Channel)
+		c.AllowArchived = addsArchived(channel, x, old) && (in.AllowArchived || !addsArchived(stored, x, old))
 		if c.Subscription = &x; exists {
 			c.Seen = old.Version()
 		}
 	})
 	d.add(c)
+}
+
+// addsArchived reports whether s uses an archived channel or event type that old, which may be zero, does not.
+func addsArchived(c model.Channel, s, old model.Subscription) bool {
+	return c.Declared.Archived && old.ID == "" || slices.ContainsFunc(s.Events, func(e model.EventRef) bool {
+		return c.Has(e.Event) && c.Archived(e.Event) && !slices.ContainsFunc(old.Events, func(had model.EventRef) bool { return had.Event == e.Event })
+	})
+}
+
+// routing sets the account's routing; empty: it stays.
+func (d *declared) routing(to model.Routing) {
+	if to.Validate(kindRouting, &d.v); to == "" || !d.v.Empty() {
+		return
+	}
+	switch a, err := d.h.reader.Account(d.r.caller.account); {
+	case err != nil:
+		d.err = err
+	case to == cmp.Or(a.Routing, model.RoutingAll):
+	case !model.ScopeAdminAccounts.Allows(d.r.caller.scopes):
+		d.err = model.Errorf(model.CodeForbidden, "the configuration would change the account's routing, which requires the %s scope: ask an operator to run \"belfry update account %s --routing %s\"", model.ScopeAdminAccounts, a.ID, to)
+	default:
+		d.add(model.ObjectChange{At: kindRouting, Entity: model.EntityAccount, ID: a.ID, Routing: to})
+	}
 }
 
 // prune deletes what the configuration does not have of a kind.

@@ -20,7 +20,7 @@ func outcomesWire(list []model.ObjectOutcome) []wire.ConfigurationChange {
 	for _, o := range list {
 		kind := map[model.Entity]string{
 			model.EntitySubscription: kindSubscriptions, model.EntityProfile: kindProfiles, model.EntitySecurity: kindSecurity, model.EntityCertificate: kindCertificates,
-			model.EntityChannel: kindChannels, model.EntityDefaults: kindDefaults,
+			model.EntityChannel: kindChannels, model.EntityDefaults: kindDefaults, model.EntityAccount: kindRouting,
 		}[o.Entity]
 		c := wire.ConfigurationChange{Action: "update", Kind: kind, Channel: o.Channel, ID: o.ID}
 		switch {
@@ -112,6 +112,8 @@ func flatWire(of any) map[string]any {
 		shown = subscriptionWith(x, "")
 	case model.Profile:
 		shown = profileWire(x)
+	case model.Routing:
+		shown = map[string]any{kindRouting: x}
 	case model.ProfileDefaults:
 		shown = defaultsWire(x)
 	case model.Security:

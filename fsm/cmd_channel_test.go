@@ -477,3 +477,28 @@ func TestChannel_levelFour(t *testing.T) {
 		})
 	}
 }
+
+// Older nodes could decode neither step, and a step's permission does not pass to the next.
+func TestTogether_moved(t *testing.T) {
+	t.Parallel()
+	w, l, _ := newWriter(t)
+	s := prepareCatalogue(t, l.s)
+	mustDo(t, s, putChannel("B", "old!"))
+	subscribe := func(id string, allow bool) model.ObjectChange {
+		x := model.Subscription{Account: "default", Channel: "B", ID: id, ProfileID: "p", Events: []model.EventRef{{Event: "old"}}}
+		return model.ObjectChange{Entity: model.EntitySubscription, Subscription: &x, AllowArchived: allow}
+	}
+	best := model.ObjectChange{Entity: model.EntityAccount, ID: "default", Routing: model.RoutingBest}
+	want := func(code model.Code, routing model.Routing, changes ...model.ObjectChange) {
+		t.Helper()
+		_, err := w.Together(t.Context(), model.Actor{Name: "system"}, changes, nil, false)
+		if a, _ := s.Account("default"); model.CodeOf(err) != code || a.Routing != routing {
+			t.Errorf("%v and routing %q, want %q and %q", err, a.Routing, code, routing)
+		}
+	}
+	want(model.CodeConflict, "", best)
+	want(model.CodeConflict, "", subscribe("a", true))
+	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelFour})
+	want(model.CodeInvalid, "", best, subscribe("a", true), subscribe("b", false))
+	want("", model.RoutingBest, best, subscribe("a", true))
+}

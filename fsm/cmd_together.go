@@ -26,7 +26,7 @@ type Together struct {
 	Steps []Step `json:"steps"`
 }
 
-// Step is one command of Together. Of its Header only Seen counts.
+// Step is one command of Together. Of its Header only Seen and AllowArchived count.
 type Step struct{ Command }
 
 type stepJSON struct {
@@ -60,6 +60,7 @@ var stepTags = map[tag]bool{
 	tagCreateSubscription: true, tagReplaceSubscription: true, tagDeleteSubscription: true, tagCreateProfile: true, tagUpdateProfile: true, tagDeleteProfile: true,
 	tagCreateSecurity: true, tagUpdateSecurity: true, tagDeleteSecurity: true, tagCreateCertificate: true, tagDeleteCertificate: true, tagRenewCertificate: true,
 	tagChangeChannel: true, tagDeleteChannel: true, tagSetDefaults: true,
+	tagUpdateAccount: true, // proposed from feature level four on
 }
 
 func (Together) tag() tag { return tagTogether }
@@ -80,6 +81,7 @@ func (c Together) apply(t *txn) (any, error) {
 			break
 		}
 		t.step, t.head.Seen, t.rows, t.rowsCut, t.notes = uint16(i), s.header().Seen, nil, false, nil
+		t.head.AllowArchived = s.header().AllowArchived
 		writes := t.writes
 		if _, err := t.apply(s.Command); err != nil {
 			if t.writes > writes {

@@ -18,6 +18,9 @@ type Header struct {
 	// Seen, when not 0, is the version of the object that the change was made for:
 	// CodeChanged when it has another one. It needs feature level two.
 	Seen uint64 `json:"seen,omitempty"`
+	// AllowArchived lets a subscription that is moved from another cluster use an archived
+	// channel or event type. It needs feature level four.
+	AllowArchived bool `json:"allowArchived,omitempty"`
 }
 
 func (h Header) header() Header { return h }

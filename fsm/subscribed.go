@@ -52,7 +52,8 @@ func (t *txn) checkSubscribed(s model.Subscription, old *model.Subscription) err
 	if !declared || !v.Empty() {
 		return v.Err()
 	}
-	if row.Archived && old == nil {
+	closed := !t.head.AllowArchived
+	if closed && row.Archived && old == nil {
 		return model.Invalid("channel", "is archived and accepts no new subscriptions")
 	}
 	had := namedBy(old)
@@ -64,7 +65,7 @@ func (t *txn) checkSubscribed(s model.Subscription, old *model.Subscription) err
 		switch raw := t.tx.Bucket(bCluster).Get(key(kEventType, s.Channel, e.Event)); {
 		case raw == nil && !ch.Has(e.Event):
 			v.Add(at, "is not an event type of channel %s", s.Channel)
-		case raw != nil && (row.Archived || rawMember(raw, "archived") != nil):
+		case closed && raw != nil && (row.Archived || rawMember(raw, "archived") != nil):
 			v.Add(at, "%s is archived and accepts no new subscriptions", e.Event)
 		}
 	}

@@ -81,7 +81,7 @@ type preparedStep struct {
 var stepOrder = map[tag]int{
 	tagCreateCertificate: 1, tagCreateSecurity: 2, tagUpdateSecurity: 3, tagCreateProfile: 4, tagUpdateProfile: 5, tagCreateSubscription: 6, tagReplaceSubscription: 7,
 	tagDeleteSubscription: 8, tagDeleteProfile: 9, tagDeleteSecurity: 10, tagDeleteCertificate: 11,
-	tagChangeChannel: 0, tagSetDefaults: 0, tagDeleteChannel: 12,
+	tagChangeChannel: 0, tagSetDefaults: 0, tagUpdateAccount: 0, tagDeleteChannel: 12,
 }
 
 // inside puts the fields of an error behind the place of their object.
@@ -124,9 +124,17 @@ func named(err error, steps []preparedStep) error {
 // prepare makes the command of a change and seals its secrets.
 func (w *Writer) prepare(ctx context.Context, c model.ObjectChange) (preparedStep, error) {
 	s := preparedStep{at: c.At, outcome: model.ObjectOutcome{Entity: c.Entity, Account: c.Account, Channel: c.Channel, ID: c.ID}}
-	h, o := Header{Seen: c.Seen}, &s.outcome
+	h, o := Header{Seen: c.Seen, AllowArchived: c.AllowArchived}, &s.outcome
+	if c.AllowArchived || c.Routing != "" {
+		if err := w.allowsFrom(model.LevelFour, ""); err != nil {
+			return s, err
+		}
+	}
 	var err error
 	switch {
+	case c.Routing != "":
+		old, err := w.o.Store.Account(c.ID)
+		return s.unless(UpdateAccount{ID: c.ID, Patch: model.AccountPatch{Routing: model.Some(c.Routing)}}, cmp.Or(old.Routing, model.RoutingAll), c.Routing, err)
 	case c.Entity == model.EntityChannel:
 		return Channels{w}.step(s, h, c)
 	case c.Defaults != nil:
@@ -153,7 +161,7 @@ func (w *Writer) prepare(ctx context.Context, c model.ObjectChange) (preparedSte
 		}
 		s.Command, o.After = CreateProfile{NewProfile: NewProfile{Profile: x}}, *c.Profile
 	case c.Subscription != nil && c.Seen == 0:
-		s.Command, o.After = CreateSubscription{Subscription: *c.Subscription}, *c.Subscription
+		s.Command, o.After = CreateSubscription{Header: h, Subscription: *c.Subscription}, *c.Subscription
 		return s, w.allowsSubscription(c.Subscription)
 	case c.Subscription != nil:
 		old, err := w.o.Store.Subscription(c.Account, c.Channel, c.ID)

@@ -224,3 +224,18 @@ type Event struct {
 	// Payload is encoded as JSON and must give an object.
 	Payload any `json:"payload"`
 }
+
+// Model returns the subscription as the package fsm/model/routing takes it.
+func (s ChannelSubscription) Model() model.Subscription {
+	out := model.Subscription{
+		Channel: s.Channel, ID: s.SubscriptionID, Name: s.Name, ProfileID: s.Profile.ProfileID,
+		Resources: s.Resources, Users: s.Users, Filter: s.Filter, GroupID: s.SubscriptionGroupID, Keywords: s.Keywords,
+	}
+	for _, e := range s.Events {
+		out.Events = append(out.Events, model.EventRef(e))
+	}
+	for _, c := range s.Criteria {
+		out.Criteria = append(out.Criteria, model.Criterion(c))
+	}
+	return out
+}

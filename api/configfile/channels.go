@@ -31,7 +31,10 @@ const (
 )
 
 // sections are all names at the top of a file.
-func sections() []string { return append(Kinds(), Channels, hideBuiltInChannels, Defaults) }
+func sections() []string { return slices.Concat(Kinds(), []string{Channels}, settings) }
+
+// settings are the sections that are one value.
+var settings = []string{hideBuiltInChannels, Defaults, Routing}
 
 // setting reads a section that is one value, not a list of objects.
 func (r *reader) setting(m member) error {
@@ -40,7 +43,7 @@ func (r *reader) setting(m member) error {
 		return r.file.at(m.name, "%s is already set in %s:%d", name, first[0].file, first[0].node.Line)
 	}
 	before := len(r.s.taken)
-	path := map[string][]string{hideBuiltInChannels: {name}}[name]
+	path := map[string][]string{hideBuiltInChannels: {name}, Routing: {name}}[name]
 	v, err := r.value(m.value, path, false, 0)
 	if err == nil && v != nil {
 		r.s.objects[name] = []object{{r.file.name, m.value, map[string]any{name: v}, r.s.taken[before:]}}

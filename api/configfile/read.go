@@ -95,7 +95,7 @@ func (r *reader) objects(m member) error {
 	switch {
 	case kind == "$schema", strings.HasPrefix(kind, extension):
 		return nil
-	case kind == Defaults, kind == hideBuiltInChannels:
+	case slices.Contains(settings, kind):
 		return r.setting(m)
 	case kind == memberOpenAPI:
 		return r.file.at(m.name, "is an OpenAPI document, not a configuration: name it in a channel with openapi: PATH, and keep it out of folders given with --file")
@@ -198,7 +198,7 @@ func (s *Set) Unset() []string { return s.unset }
 func (s *Set) Body(prune bool) map[string]any {
 	out := map[string]any{}
 	var kinds []string
-	for _, o := range slices.Concat(s.objects[Defaults], s.objects[hideBuiltInChannels]) {
+	for _, o := range slices.Concat(s.objects[Defaults], s.objects[hideBuiltInChannels], s.objects[Routing]) {
 		maps.Copy(out, o.wire)
 	}
 	for _, kind := range append(Kinds(), Channels) {
@@ -235,7 +235,7 @@ func (s *Set) Explain(pointer, message string) string {
 	})
 	message = s.Conceal(pointer, message)
 	parts := strings.Split(strings.TrimPrefix(pointer, "/"), "/")
-	if o := s.objects[parts[0]]; len(o) > 0 && (parts[0] == Defaults || parts[0] == hideBuiltInChannels) {
+	if o := s.objects[parts[0]]; len(o) > 0 && slices.Contains(settings, parts[0]) {
 		n, _ := o[0].locate(parts[1:])
 		return fmt.Sprintf("%s:%d: %s %s", o[0].file, n.Line, strings.Join(parts, "."), message)
 	}

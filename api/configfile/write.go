@@ -23,10 +23,14 @@ type Objects struct {
 	Security      []client.Security
 	Certificates  []client.Certificate
 	Profiles      []client.Profile
-	Subscriptions []client.ChannelSubscription
+	Subscriptions []client.ChannelSubscription // the newest first
 	// Channels and Defaults are the platform's. Of built-in channels only what was declared is written.
 	Channels []client.Channel
 	Defaults client.ProfileDefaults
+	// Routing is the account's; empty: it is not written.
+	Routing model.Routing
+	// Catalogue says which subscriptions use archived event types. It is not written.
+	Catalogue *model.Catalogue
 }
 
 // YAML writes the objects as a file: in the same order each time, without what is a default,
@@ -37,9 +41,7 @@ func (o Objects) YAML() ([]byte, error) {
 	slices.SortFunc(o.Security, func(a, b client.Security) int { return cmp.Compare(a.AuthID, b.AuthID) })
 	slices.SortFunc(o.Certificates, func(a, b client.Certificate) int { return cmp.Compare(a.CertificateID, b.CertificateID) })
 	slices.SortFunc(o.Profiles, func(a, b client.Profile) int { return cmp.Compare(a.ProfileID, b.ProfileID) })
-	slices.SortFunc(o.Subscriptions, func(a, b client.ChannelSubscription) int {
-		return cmp.Or(cmp.Compare(a.Channel, b.Channel), cmp.Compare(a.SubscriptionID, b.SubscriptionID))
-	})
+	o.routing(top)
 	err := errors.Join(
 		o.platform(&w, top),
 		list(&w, top, SecuritySettings, "How requests to webhooks are authenticated.", o.Security, func(s client.Security) (any, string) { return s, s.AuthID }),
@@ -50,10 +52,7 @@ func (o Objects) YAML() ([]byte, error) {
 			}{c.CertificateID, model.SecretMask}, c.CertificateID
 		}),
 		list(&w, top, Profiles, "Where and how to deliver.", o.Profiles, func(p client.Profile) (any, string) { return withoutDefaults(p), p.ProfileID }),
-		list(&w, top, Subscriptions, "Which events to deliver. No events: all of the channel.", o.Subscriptions, func(s client.ChannelSubscription) (any, string) {
-			s.Profile = client.Profile{ProfileID: s.Profile.ProfileID}
-			return s, s.SubscriptionID
-		}),
+		list(&w, top, Subscriptions, "Which events to deliver. No events: all of the channel.", o.inOrder(), o.subscription),
 	)
 	if err != nil {
 		return nil, err

@@ -21,6 +21,10 @@ type ObjectChange struct {
 	ChannelChange *ChannelChange
 	// Defaults are for EntityDefaults, and replace the platform's.
 	Defaults *ProfileDefaults
+	// Routing is for EntityAccount. It is also the Before and After of its outcome.
+	Routing Routing
+	// AllowArchived lets Subscription use an archived channel or event type.
+	AllowArchived bool
 }
 
 // CertificateDraft is a new certificate with its private key (PKCS#8 DER).

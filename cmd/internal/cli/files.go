@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -51,12 +52,19 @@ func exportCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		// A customer cannot apply a file whose catalogue has changed since, so theirs has none.
-		if !cmd.Flags().Changed("catalogue") && r.account == "" {
-			me, err := c.Session(cmd.Context())
+		me, err := c.Session(cmd.Context())
+		if err != nil {
+			return err
+		}
+		if objects.Routing = cmp.Or(me.Routing, model.RoutingAll); me.Routing != "" && r.account != "" && r.account != me.AccountID {
+			a, err := c.Account(cmd.Context(), r.account, client.Read{})
 			if err != nil {
 				return err
 			}
+			objects.Routing = cmp.Or(a.Routing, model.RoutingAll)
+		}
+		// A customer cannot apply a file whose catalogue has changed since, so theirs has none.
+		if !cmd.Flags().Changed("catalogue") && r.account == "" {
 			*catalogue = model.ScopeAdminAccounts.Allows(me.Scopes)
 		}
 		if err := exportPlatform(cmd.Context(), c, &objects, *catalogue); err != nil {
@@ -117,11 +125,14 @@ func exportPlatform(ctx context.Context, c *client.Client, to *configfile.Object
 	if model.CodeOf(err) == model.CodeNotFound {
 		return nil
 	}
-	if defaults != (client.ProfileDefaults{}) {
+	if defaults != (client.ProfileDefaults{Routing: defaults.Routing}) {
 		// Else a profile that is older than the defaults would take them on another cluster.
 		for i, p := range to.Profiles {
 			to.Profiles[i] = p.Explicit()
 		}
+	}
+	if err == nil {
+		to.Catalogue, err = c.Catalogue().Load(ctx, client.Read{})
 	}
 	if err != nil || !catalogue {
 		return err

@@ -41,7 +41,7 @@ func newPlan(ctx context.Context, c *client.Client, set *configfile.Set, prune b
 		return nil, err
 	}
 	p.changes, err = c.CompareConfiguration(client.KeepETag(ctx, &p.tag), p.parts[0].Body)
-	if lacksSigning(err) && p.parts[0].DropKeptSigning() {
+	for lacks(err, "signing") && p.parts[0].DropKeptSigning() || lacks(err, configfile.Routing, "allowArchived") && p.parts[0].DropImplied() {
 		p.changes, err = c.CompareConfiguration(client.KeepETag(ctx, &p.tag), p.parts[0].Body)
 	}
 	if err != nil {
@@ -102,7 +102,7 @@ func inFiles(part configfile.Part, err error) error {
 	if e, ok := errors.AsType[*model.Error](err); ok {
 		for i, f := range e.Fields {
 			e.Fields[i].Field = part.Pointer(f.Field)
-			if slices.Contains([]string{"/channels", "/defaults", "/hideBuiltInChannels"}, f.Field) && f.Message == "is not a known field" {
+			if slices.Contains([]string{"/channels", "/defaults", "/hideBuiltInChannels", "/routing", "/defaults/routing"}, f.Field) && f.Message == "is not a known field" {
 				e.Fields[i].Message = "is not supported by this node: upgrade all nodes first"
 			}
 		}
@@ -143,7 +143,7 @@ func writeChanges(w io.Writer, changes []client.ConfigurationChange) {
 		switch changes = changes[n:]; {
 		case n > 1:
 			what = c.Kind + " " + someNames(names)
-		case c.Kind == configfile.Defaults:
+		case c.Kind == configfile.Defaults, c.Kind == configfile.Routing:
 			what = c.Kind
 		case c.Channel != "":
 			what = configfile.One(c.Kind) + " " + harmless(c.Channel+"/"+c.ID)

@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"example.com/belfry/api/client"
@@ -68,8 +68,8 @@ func revealed(ctx context.Context, c *client.Client, profileID string) (client.S
 	}
 }
 
-// lacksSigning reports whether a node has rejected the field signing as a whole, as older releases do.
-func lacksSigning(err error) bool {
+// lacks reports whether a node has rejected one of the fields as a whole, as older releases do.
+func lacks(err error, fields ...string) bool {
 	e, ok := errors.AsType[*model.Error](err)
-	return ok && slices.ContainsFunc(e.Violations(), func(v model.FieldError) bool { return strings.HasSuffix(v.Field, "/signing") })
+	return ok && slices.ContainsFunc(e.Violations(), func(v model.FieldError) bool { return slices.Contains(fields, path.Base(v.Field)) })
 }
