@@ -28,8 +28,8 @@ const (
 type importFlags struct {
 	from, fromKeyFile, fromCA, secrets string
 
-	rate              int
-	overwrite, dryRun bool
+	rate                             int
+	overwrite, dryRun, acceptUnknown bool
 }
 
 func importCommand(o *Options) *cobra.Command {
@@ -52,7 +52,11 @@ func importCommand(o *Options) *cobra.Command {
 			"    shop-hmac: {secretKey: {file: hmac.key}}\n" +
 			"  certificates:\n" +
 			"    shop-client: {certificateContent: {file: client.pem}}\n\n" +
-			"Exits with 0 only if every object in use on the source server exists here and matches.",
+			"The account gets the source's routing, which is BEST unless the source is belfry. From belfry, missing\n" +
+			"channels, event types and the signing secrets of profiles are copied too. Routing and channels require\n" +
+			"the admin:accounts scope, and signing secrets require signing:reveal on the source.\n\n" +
+			"Exits with 0 only if every object in use on the source server exists here and matches, and events\n" +
+			"go to the same receivers.",
 		Example: "  belfry import --from https://old.example --from-key-file old.key --dry-run\n" +
 			"  belfry import --from https://old.example --from-key-file old.key --secrets secrets.yaml",
 		Args: noCommand,
@@ -65,6 +69,7 @@ func importCommand(o *Options) *cobra.Command {
 	f.StringVar(&x.fromCA, "from-ca", "", "`FILE` with the only CA certificate to trust for --from (default: the system's CAs)")
 	f.StringVar(&x.secrets, "secrets", "", "YAML `FILE` that locates the secrets that the source server does not return")
 	f.BoolVar(&x.overwrite, "overwrite", false, "update objects that differ from the source, and write their secrets again")
+	f.BoolVar(&x.acceptUnknown, "accept-unknown", false, "import subscriptions without the fields and events that belfry does not know")
 	f.BoolVar(&x.dryRun, "dry-run", false, "show what would be done without changing anything")
 	f.IntVar(&x.rate, "rate", defaultImportRate, "send at most `N` requests per second to the source server")
 	r.register(f)
@@ -99,7 +104,7 @@ func runImport(ctx context.Context, o *Options, r *remote, x importFlags) error 
 		return usage("--secrets: %w", err)
 	}
 	report, broken := importer.Run(ctx, importer.Options{
-		From: from, To: to, FromURL: x.from, ToURL: url, Rate: x.rate, Secrets: secrets, Overwrite: x.overwrite, DryRun: x.dryRun,
+		From: from, To: to, FromURL: x.from, ToURL: url, Rate: x.rate, Secrets: secrets, Overwrite: x.overwrite, DryRun: x.dryRun, AcceptUnknown: x.acceptUnknown,
 		Sleep: func(ctx context.Context, d time.Duration) error {
 			o.progress("the server is busy: continuing in %s", d)
 			defer o.progress("")
@@ -112,7 +117,10 @@ func runImport(ctx context.Context, o *Options, r *remote, x importFlags) error 
 	if broken != nil {
 		return fmt.Errorf("the import ended early: %w; run the command again to continue", broken)
 	}
-	return report.Err()
+	if err := report.Err(); err != nil {
+		return errors.New(harmless(err.Error())) // it has IDs from the source
+	}
+	return nil
 }
 
 // client makes the client of the other server. What is for belfry, such as its key and
@@ -151,7 +159,16 @@ func writeImportReport(w io.Writer, r *importer.Report) {
 	for _, c := range r.Counts {
 		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d\n", c.Kind, c.Created, c.Overwritten, c.Unchanged, c.Different, c.SecretMissing, c.Blocked, c.Refused, c.OnlyHere)
 	}
+	if len(r.Channels) > 0 {
+		fmt.Fprintln(w, "\nCHANNEL\tEVENT TYPES ADDED")
+	}
+	for _, c := range r.Channels {
+		fmt.Fprintf(w, "%s\t%d\n", harmless(c.Name), c.Events)
+	}
 	writeImportProblems(w, r)
+	if r.Routing != nil {
+		writeImportRouting(w, r.Routing)
+	}
 	if r.Unchecked != "" {
 		fmt.Fprintf(w, "\nThe changes were not checked: %s\n", harmless(r.Unchecked))
 	}
@@ -171,6 +188,29 @@ func writeImportReport(w io.Writer, r *importer.Report) {
 		fmt.Fprintf(w, "\nChannels that the source server does not have: %s\n", strings.Join(r.ChannelsNotThere, ", "))
 	}
 	writeSecretHints(w, r)
+}
+
+// writeImportRouting says what becomes of the account's routing, and lists the overlaps.
+func writeImportRouting(w io.Writer, r *importer.Routing) {
+	switch {
+	case r.After != r.Before:
+		fmt.Fprintf(w, "\nRouting: %s → %s\n", r.Before, r.After)
+	case r.After != r.Source:
+		fmt.Fprintf(w, "\nRouting stays %s, although the source has %s: %s\n", r.After, r.Source, harmless(r.Reason))
+	}
+	table := func(head string, list []importer.Overlap) {
+		if len(list) > 0 {
+			fmt.Fprintln(w, head)
+		}
+		for _, o := range list {
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", harmless(o.Channel), cmp.Or(harmless(o.Group), "-"), harmless(o.Winner), harmless(o.Loser), harmless(o.Reason))
+		}
+	}
+	table("\nOverlaps that belfry's ranking decides (other servers may rank differently):\nCHANNEL\tGROUP\tWINNER\tLOSER\tREASON", r.Overlaps)
+	table("\nOverlaps that would change who gets an event:\nCHANNEL\tGROUP\tID\tOVERLAPS\tREASON", r.Conflicts)
+	if r.Omitted > 0 {
+		fmt.Fprintf(w, "\nNot listed: %s\n", count(r.Omitted, "more overlap"))
+	}
 }
 
 // writeSecretHints says where missing secrets can be entered.

@@ -16,19 +16,17 @@ import (
 // validator has belfry check the changes of a dry run one by one, as in a real import. Each
 // is sent as a configuration to compare, with the planned objects that it refers to.
 type validator struct {
-	to      *server
-	planned map[*kind]map[string]map[string]any // by id
-	quotas  client.Quotas
+	to       *server
+	planned  map[*kind]map[string]map[string]any // by id
+	channels map[string]any                      // planned too, by name
+	quotas   client.Quotas
 	// unavailable says why the target cannot check changes; no request is sent then.
 	unavailable string
 }
 
-func (r *validator) begin(ctx context.Context) error {
+func (r *validator) begin(ctx context.Context) (err error) {
 	r.planned = map[*kind]map[string]map[string]any{certificates: {}, security: {}, profiles: {}}
-	me, err := r.to.c.Session(ctx)
-	if err == nil {
-		r.quotas, err = r.to.c.Quotas(ctx, me.AccountID, client.Read{})
-	}
+	r.quotas, err = r.to.c.Quotas(ctx, r.to.me.AccountID, client.Read{})
 	if isUnknownPath(err) {
 		return nil // an older version without the quotas route
 	}
@@ -48,8 +46,11 @@ func (r *validator) check(ctx context.Context, k *kind, it Object, object map[st
 		object["channel"] = it.Channel
 	}
 	body := map[string]any{}
+	if c := r.channels[it.Channel]; c != nil {
+		body["channels"] = []any{c}
+	}
 	r.include(body, k, object)
-	err = r.to.write(ctx, http.MethodPut, "/accounts/1/configuration?dryRun=true", body)
+	err = r.to.write(ctx, http.MethodPut, configurationPath+"?dryRun=true", body)
 	e, ok := errors.AsType[*model.Error](err)
 	switch {
 	case err == nil:

@@ -60,6 +60,8 @@ const (
 	fieldContent    = "certificateContent"
 	fieldPassphrase = "passphrase"
 	fieldEvents     = "events"
+	fieldGroup      = "subscriptionGroupId"
+	fieldKeywords   = "keywords"
 )
 
 var security = &kind{
@@ -108,7 +110,7 @@ var subscriptions = &kind{
 		"subscriptionId": 0, "name": 0, "profile.profileId": 0, "profile.security.authId": readOnly,
 		fieldEvents: unordered, "events[].event": 0, "events[].format": 0,
 		"criteria": unordered, "criteria[].applicationId": 0, "criteria[].entityId": 0, "criteria[].callsConfigurationId": 0,
-		"resources": unordered, "users": unordered, "filter": extension,
+		"resources": unordered, "users": unordered, "filter": extension, fieldGroup: 0, fieldKeywords: unordered,
 	},
 }
 
@@ -160,10 +162,13 @@ func (k *kind) flatten(object map[string]any) (fields map[string]any, unknown []
 						walk(at+"[].", o)
 					}
 				}
+				if items != nil && k.holds(at+"[].") {
+					fields[at] = k.knownItems(at, items)
+				}
 			case known:
 			case nested && k.holds(at+"."):
 				walk(at+".", inner)
-			default:
+			case hasValue(value):
 				unknown = append(unknown, at)
 			}
 		}
@@ -193,7 +198,8 @@ func (k *kind) body(fields map[string]any) map[string]any {
 func (k *kind) whole(wanted, current map[string]any) map[string]any {
 	all := maps.Clone(wanted)
 	for name, value := range current {
-		if t, _, _ := k.find(name); t&(defaulted|masked) != 0 && all[name] == nil && wanted["type"] == current["type"] {
+		_, given := all[name]
+		if t, _, _ := k.find(name); t&(defaulted|masked) != 0 && !given && wanted["type"] == current["type"] {
 			all[name] = value
 		}
 	}
@@ -284,6 +290,17 @@ func isEmpty(value any) bool {
 		return len(v) == 0
 	}
 	return false
+}
+
+// hasValue reports whether anything in a value is not empty.
+func hasValue(value any) bool {
+	switch v := value.(type) {
+	case []any:
+		return slices.ContainsFunc(v, hasValue)
+	case map[string]any:
+		return hasValue(slices.Collect(maps.Values(v)))
+	}
+	return !isEmpty(value)
 }
 
 func setAt(object map[string]any, keys []string, value any) {

@@ -8,15 +8,25 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// isBelfry tells belfry from other servers of the contract by the channel that only it has.
-func (r *server) isBelfry(ctx context.Context) (bool, error) {
+// identify reports whether a server has the channel that only belfry has, and if so asks who the caller is.
+func (r *server) identify(ctx context.Context) (bool, error) {
 	channels := model.Channels()
 	reserved := channels[slices.IndexFunc(channels, func(c model.Channel) bool { return c.Reserved })]
 	_, err := r.page(ctx, subscriptions.path+reserved.Name, 0)
 	if isUnknownPath(err) {
 		return false, nil
 	}
-	return err == nil, err
+	if err != nil {
+		return false, err
+	}
+	err = r.read(ctx, func() (err error) {
+		r.me, err = r.c.Session(ctx)
+		return err
+	})
+	if isUnknownPath(err) {
+		err = nil
+	}
+	return true, err
 }
 
 // defaults are the values of the contract's fields that were never set.

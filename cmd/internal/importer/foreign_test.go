@@ -69,7 +69,7 @@ func TestImport_neededSecrets(t *testing.T) {
 // The way back sends only what the contract has, and never a mask.
 func TestImport_wayBack(t *testing.T) {
 	t.Parallel()
-	from, to := belfryServer(t, fromTestKey), newContractServer(t, toTestKey)
+	from, to := routed(t, "BEST"), newContractServer(t, toTestKey)
 	to.channels("SMS")
 	const hook = `"webhook":{"notifyUrl":"https://x.example"}`
 	from.add(t, security.path, `{"authId":"same","type":"BASIC","hosts":["x.example"],"credentials":{"username":"u","password":"********"}}`,

@@ -31,6 +31,8 @@ type Options struct {
 	Secrets Secrets
 	// Overwrite updates objects that differ, and DryRun only reports.
 	Overwrite, DryRun bool
+	// AcceptUnknown imports subscriptions without the fields and events that belfry does not know.
+	AcceptUnknown bool
 	// Sleep waits before a request is retried.
 	Sleep func(context.Context, time.Duration) error
 }
@@ -41,10 +43,11 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	m := &importer{
 		from:    &server{c: o.From, limiter: rate.NewLimiter(rate.Limit(o.Rate), 1), sleep: o.Sleep, maxObjects: maxObjects},
 		to:      &server{c: o.To, limiter: rate.NewLimiter(rate.Inf, 1), sleep: o.Sleep, maxObjects: maxObjects},
-		secrets: o.Secrets, overwrite: o.Overwrite, dryRun: o.DryRun,
+		secrets: o.Secrets, overwrite: o.Overwrite, dryRun: o.DryRun, acceptUnknown: o.AcceptUnknown,
 		report: newReport(o.FromURL, o.ToURL, o.DryRun),
 	}
 	err := m.run(ctx)
+	slices.SortStableFunc(m.report.Objects, func(a, b Object) int { return cmp.Compare(a.Channel, b.Channel) })
 	return m.report, err
 }
 
@@ -53,23 +56,27 @@ type importer struct {
 	from, to          *server
 	secrets           Secrets
 	overwrite, dryRun bool
+	acceptUnknown     bool
 	report            *Report
 	// fromBelfry: the source returns a mask for every secret that it has.
 	fromBelfry bool
 	validator  validator
-	// catalogue is the target's; nil: it has the built-in channels.
-	catalogue *model.Catalogue
+	catalogues catalogues
+	router     router
+	signer     signer
+	// hmac says by id which authentication settings sign.
+	hmac map[string]bool
 	// temporary are the temporary profiles, which a target other than belfry does not get.
 	temporary map[string]bool
-	// present are the objects of the target that others can refer to, by id.
-	present map[*kind]map[string]bool
+	// lists have the objects that others can refer to.
+	lists map[*kind]*list
 	// used are the certificates and settings that a profile of the source refers to.
 	used map[*kind]map[string]bool
 }
 
 // run copies objects before those that refer to them.
 func (m *importer) run(ctx context.Context) error {
-	m.present, m.used = map[*kind]map[string]bool{}, map[*kind]map[string]bool{certificates: {}, security: {}}
+	m.lists, m.hmac, m.used = map[*kind]*list{}, map[string]bool{}, map[*kind]map[string]bool{certificates: {}, security: {}}
 	lists := map[*kind][]map[string]any{}
 	for _, k := range []*kind{certificates, security, profiles} {
 		list, err := m.from.all(ctx, k.path, k.id)
@@ -79,6 +86,15 @@ func (m *importer) run(ctx context.Context) error {
 	}
 	if err := m.detectServers(ctx); err != nil {
 		return err
+	}
+	m.catalogues = catalogues{from: m.from, to: m.to, report: m.report, planned: map[string]any{}}
+	if err := m.catalogues.copy(ctx, m.fromBelfry); err != nil {
+		return err
+	}
+	m.validator.channels = m.catalogues.planned
+	m.signer = signer{from: m.from, to: m.to, stores: m.catalogues.target != nil, caveats: map[string][]string{}}
+	for _, s := range lists[security] {
+		m.hmac[security.idOf(s)] = s["type"] == string(model.CredentialsHMAC)
 	}
 	for _, profile := range lists[profiles] {
 		fields, _ := profiles.flatten(profile)
@@ -91,17 +107,31 @@ func (m *importer) run(ctx context.Context) error {
 		}
 	}
 	for _, k := range []*kind{certificates, security, profiles} {
-		if err := m.copy(ctx, k, "", k.path, lists[k]); err != nil {
+		l, err := m.read(ctx, k, "", lists[k])
+		if err != nil {
 			return err
 		}
+		if err := m.copy(ctx, l, func(bool) bool { return true }); err != nil {
+			return err
+		}
+		if err := m.finish(ctx, l); err != nil {
+			return err
+		}
+	}
+	if m.fromBelfry && !m.report.Foreign {
+		m.signer.finish(ctx, m.report)
 	}
 	return m.copySubscriptions(ctx)
 }
 
 // detectServers finds out which of the servers are belfry.
 func (m *importer) detectServers(ctx context.Context) error {
-	m.fromBelfry, _ = m.from.isBelfry(ctx) // an error comes up again when its subscriptions are read
-	toBelfry, err := m.to.isBelfry(ctx)
+	// A refusal comes up again when the subscriptions are read.
+	if _, err := m.from.identify(ctx); err != nil && model.CodeOf(err) != model.CodeForbidden {
+		return fmt.Errorf("cannot tell whether the source server is belfry: %w", err)
+	}
+	m.fromBelfry = m.from.me.AccountID != "" // another server may list any channel, as empty
+	toBelfry, err := m.to.identify(ctx)
 	if err != nil {
 		return err
 	}
@@ -122,63 +152,6 @@ func (m *importer) detectServers(ctx context.Context) error {
 var references = map[*kind]map[*kind]string{
 	profiles:      {certificates: "clientCertificateId", security: "security.authId"},
 	subscriptions: {profiles: "profile.profileId"},
-}
-
-// copySubscriptions goes channel by channel, because the contract has no list of all.
-func (m *importer) copySubscriptions(ctx context.Context) error {
-	channels, err := m.channels(ctx)
-	if err != nil {
-		return err
-	}
-	found := false
-	for _, c := range channels {
-		path := subscriptions.path + c.Name
-		list, err := m.from.all(ctx, path, subscriptions.id)
-		if isUnknownPath(err) {
-			if !c.Reserved && !c.Own { // which only belfry has
-				m.report.ChannelsNotThere = append(m.report.ChannelsNotThere, c.Name)
-			}
-			continue
-		}
-		found = true
-		if list, err = m.readable(list, err, "subscriptions of "+c.Name); err != nil {
-			return err
-		}
-		if c.Reserved && m.report.Foreign {
-			m.report.ignore(subscriptions, slices.Repeat([]string{"channel " + c.Name}, len(list)))
-			continue
-		}
-		if _, known := m.catalogue.Channel(c.Name); !known {
-			m.refuseAll(subscriptions, c.Name, list, "the target has no such channel: declare it first, for example with belfry export and belfry apply")
-			continue
-		}
-		if err := m.copy(ctx, subscriptions, c.Name, path, list); err != nil {
-			return err
-		}
-	}
-	if !found {
-		m.report.Unread = append(m.report.Unread, UnreadList{subscriptions.plural, "the source server has none of belfry's channels"})
-	}
-	return nil
-}
-
-// channels are those of both servers. The target may have declared a channel that a source
-// other than belfry has built in.
-func (m *importer) channels(ctx context.Context) (_ []model.Channel, err error) {
-	var source *model.Catalogue
-	if m.fromBelfry {
-		if source, err = m.from.c.Catalogue().Load(ctx, client.Read{}); err != nil && !isUnknownPath(err) {
-			return nil, fmt.Errorf("cannot read the channels from the source server: %w", err)
-		}
-	}
-	if !m.report.Foreign {
-		if m.catalogue, err = m.to.c.Catalogue().Load(ctx, client.Read{}); err != nil && !isUnknownPath(err) {
-			return nil, err
-		}
-	}
-	all := slices.Concat(source.Channels(), m.catalogue.Channels())
-	slices.SortStableFunc(all, func(a, b model.Channel) int { return cmp.Compare(a.Name, b.Name) })
-	return slices.CompactFunc(all, func(a, b model.Channel) bool { return a.Name == b.Name }), nil
 }
 
 func (m *importer) refuseAll(k *kind, channel string, source []map[string]any, reason string) {
@@ -204,51 +177,25 @@ func (m *importer) readable(list []map[string]any, err error, what string) ([]ma
 	return nil, fmt.Errorf("cannot read %s from the source server: %w", what, err)
 }
 
-// copy creates the objects of one list, the oldest first.
-func (m *importer) copy(ctx context.Context, k *kind, channel, path string, source []map[string]any) error {
-	target, err := m.to.all(ctx, path, k.id)
-	if m.report.Foreign && isUnknownPath(err) {
-		m.refuseAll(k, channel, source, "the target has no such list: "+errorText(err))
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	current := map[string]map[string]any{}
-	m.present[k] = map[string]bool{}
-	for _, it := range target {
-		id := it[k.id].(string) //nolint:forcetypeassert // checked by all
-		current[id], m.present[k][id] = it, true
-	}
-	for _, it := range slices.Backward(source) {
-		id := it[k.id].(string) //nolint:forcetypeassert // checked by all
-		unused := m.used[k] != nil && !m.used[k][id]
-		if err := m.importObject(ctx, k, Object{Kind: k.name, Channel: channel, ID: id, Unused: unused}, path, it, current[id]); err != nil {
-			return fmt.Errorf("%s %s: %w", k.name, id, err)
-		}
-		delete(current, id)
-	}
-	if source == nil { // not read
-		return nil
-	}
-	for _, id := range slices.Sorted(maps.Keys(current)) {
-		m.report.add(k, Object{Kind: k.name, Channel: channel, ID: id, State: StateOnlyHere})
-	}
-	return nil
-}
-
 // importObject creates one object, or compares it with the existing one.
 //
 // INV cli-import-whole: nothing is created without a secret or a reference that it needs.
-func (m *importer) importObject(ctx context.Context, k *kind, it Object, path string, source, target map[string]any) error {
+func (m *importer) importObject(ctx context.Context, l *list, it Object, source map[string]any) (err error) {
+	k, target := l.kind, l.current[it.ID]
 	wanted, unknown := k.flatten(source)
 	if wanted["disabledReason"] != nil {
 		delete(wanted, "enabled") // the source disabled it automatically; a manual disable would skip events
 	}
 	m.report.warn(&it, wanted)
 	m.report.ignore(k, unknown)
-	m.report.ignore(k, unknownEvents(m.catalogue, it.Channel, wanted))
+	events := unknownEvents(m.catalogues.target, it.Channel, wanted)
+	if m.report.ignore(k, events); len(events) > 0 && !m.acceptUnknown {
+		m.report.Incomplete++
+	}
 	current, _ := k.flatten(target)
+	if kept := m.clearExtensions(wanted, current); len(kept) > 0 {
+		m.report.warnf("%s %s keeps %s, which the source does not have", k.name, it.ID, strings.Join(kept, ", "))
+	}
 	var left []string
 	var needed string
 	if m.report.Foreign {
@@ -259,15 +206,24 @@ func (m *importer) importObject(ctx context.Context, k *kind, it Object, path st
 		left, needed = k.forContract(wanted, current)
 	}
 	m.report.ignore(k, left)
+	var unsupported string
+	var otherSecret bool
+	switch k {
+	case subscriptions:
+		unsupported = m.unsupported(wanted, unknown)
+	case profiles:
+		if otherSecret, err = m.sign(ctx, it.ID, wanted, current); err != nil {
+			return fmt.Errorf("cannot read its signing secret: %w", err)
+		}
+	}
 	it.Fields = m.reveal(k, it.ID, wanted, current)
 	secret := m.secrets[k][it.ID] != nil || slices.ContainsFunc(slices.Collect(maps.Keys(wanted)), func(name string) bool {
 		t, _, _ := k.find(name)
 		return t&masked != 0 && !isMask(wanted[name])
 	})
-	narrower := slices.IndexFunc(unknown, func(name string) bool { return strings.HasPrefix(name, "criteria[].") })
 	switch {
-	case narrower >= 0:
-		it.State, it.Reason = StateRefused, "belfry does not support "+unknown[narrower]+", so more events would match"
+	case unsupported != "":
+		it.State, it.Reason = StateRefused, unsupported
 	case target == nil && needed != "":
 		it.State, it.Fields, it.Reason = StateRefused, []string{needed}, "only belfry supports "+needed+", so the endpoint would receive events that it does not receive now: remove the field, or create the object on the target yourself"
 	case target == nil && len(it.Fields) > 0:
@@ -276,11 +232,13 @@ func (m *importer) importObject(ctx context.Context, k *kind, it Object, path st
 		if it.State, it.Reason = m.blocked(k, wanted); it.State != "" {
 			break
 		}
-		return m.write(ctx, k, it, StateCreated, path, wanted, nil)
+		return m.write(ctx, l, it, StateCreated, wanted, nil)
 	case len(it.Fields) > 0:
 		it.State, it.Reason = StateDifferent, "the source server does not return this secret"
 	default:
-		it.Fields = k.differences(wanted, current)
+		if it.Fields = k.differences(wanted, current); otherSecret && !slices.Contains(it.Fields, fieldSecret) {
+			it.Fields = append(it.Fields, fieldSecret)
+		}
 		var masks []string
 		if m.report.Foreign {
 			masks = k.maskedFields(wanted)
@@ -291,7 +249,7 @@ func (m *importer) importObject(ctx context.Context, k *kind, it Object, path st
 		case m.overwrite && len(it.Fields) > 0 && len(masks) > 0:
 			it.State, it.Reason = StateDifferent, "the target might store the mask as the secret: add "+strings.Join(masks, ", ")+" to the --secrets file"
 		case m.overwrite && (len(it.Fields) > 0 || secret) && k != certificates && len(masks) == 0:
-			return m.write(ctx, k, it, StateOverwritten, path, wanted, current)
+			return m.write(ctx, l, it, StateOverwritten, wanted, current)
 		case len(it.Fields) > 0:
 			it.State = StateDifferent
 		default:
@@ -300,6 +258,25 @@ func (m *importer) importObject(ctx context.Context, k *kind, it Object, path st
 	}
 	m.report.add(k, it)
 	return nil
+}
+
+// decisive are the extensions that change which events a receiver gets, or whether it can read them.
+var decisive = []string{"filter", "transform", "envelope", "enabled", "signing.header"}
+
+// clearExtensions makes it a difference if only the target has a decisive field and the source is
+// belfry. Any other source cannot have them, so they are kept and returned.
+func (m *importer) clearExtensions(wanted, current map[string]any) (kept []string) {
+	for _, name := range decisive {
+		switch {
+		case wanted[name] != nil, current[name] == nil, current[name] == true:
+		case name == "enabled" && cmp.Or(wanted["disabledReason"], current["disabledReason"]) != nil:
+		case m.fromBelfry:
+			wanted[name] = nil
+		default:
+			kept = append(kept, name)
+		}
+	}
+	return kept
 }
 
 // unknownEvents are the events of a subscription that belfry has no name for. On an own
@@ -332,7 +309,7 @@ func unknownEvents(all *model.Catalogue, channel string, fields map[string]any) 
 // blocked reports a reference to an object that the target does not have.
 func (m *importer) blocked(k *kind, fields map[string]any) (state, reason string) {
 	for _, other := range []*kind{certificates, security, profiles} {
-		if id, _ := fields[references[k][other]].(string); id != "" && !m.present[other][id] {
+		if id, _ := fields[references[k][other]].(string); id != "" && !m.lists[other].has(id) {
 			return StateBlocked, fmt.Sprintf("%s %s does not exist on the target", other.name, id)
 		}
 	}
@@ -340,28 +317,38 @@ func (m *importer) blocked(k *kind, fields map[string]any) (state, reason string
 }
 
 // write creates or overwrites an object. A rejection goes into the report; other errors end the import.
-func (m *importer) write(ctx context.Context, k *kind, it Object, done, path string, wanted, current map[string]any) (err error) {
+func (m *importer) write(ctx context.Context, l *list, it Object, done string, wanted, current map[string]any) (err error) {
+	k, path := l.kind, l.path+l.channel
+	if it.State, it.Reason = m.router.holds(l, it.ID); it.State != "" {
+		m.report.add(k, it)
+		return nil
+	}
 	it.State = done
+	whole := k.whole(wanted, current)
+	archived := k == subscriptions && m.to.me.Routing != "" && m.catalogues.keepsArchived(conditions(l.channel, whole))
+	if archived {
+		whole["channel"], whole["allowArchived"] = l.channel, true
+	}
 	switch {
 	case m.dryRun:
-		it.Reason, err = m.validator.check(ctx, k, it, k.whole(wanted, current))
+		it.Reason, err = m.validator.check(ctx, k, it, whole)
 		m.report.Unchecked = m.validator.unavailable
+	case archived:
+		err = m.to.write(ctx, http.MethodPut, configurationPath, map[string]any{k.list: []any{whole}})
 	case done == StateCreated:
 		err = m.to.write(ctx, http.MethodPost, path, k.body(wanted))
 	default:
 		err = m.to.write(ctx, http.MethodPut, path+"/"+url.PathEscape(it.ID), k.change(wanted, current))
 	}
-	switch code := model.CodeOf(err); {
-	case err == nil:
-	case code == model.CodeInvalid, code == model.CodeQuota, code == model.CodeTooLarge, code == model.CodeNotFound, code == model.CodeExists, code == model.CodeInUse:
+	if isRejection(err) {
 		it.Reason = errorText(err)
-	default:
+	} else if err != nil {
 		return err
 	}
 	if it.Reason != "" {
 		it.State = StateRefused
 	} else {
-		m.present[k][it.ID] = true
+		l.written[it.ID] = wanted
 	}
 	m.report.add(k, it)
 	return nil

@@ -215,10 +215,7 @@ func oldServer(tb testing.TB) *contractServer {
 // INV cli-import-whole.
 func TestImport(t *testing.T) {
 	t.Parallel()
-	from, to := oldServer(t), newContractServer(t, toTestKey)
-	for _, c := range model.Channels() {
-		to.channels(c.Name)
-	}
+	from, to := oldServer(t), routed(t, "ALL")
 	const first = `certificate shop-client secretMissing certificateContent
 security clear created
 security starred secretMissing credentials.secretKey
@@ -250,7 +247,7 @@ subscription narrow refused`
 
 	secrets := "security:\n  starred: {secretKey: {env: SHOP_KEY}}\ncertificates:\n  shop-client: {certificateContent: {file: c.pem}}\n"
 	from.lists[subscriptions.path+"SMS"] = from.lists[subscriptions.path+"SMS"][1:] // without narrow
-	r = move(t, from, to, "", withSecrets(t, secrets))
+	r = move(t, from, to, "", withSecrets(t, secrets), acceptUnknown)
 	if got := r.states(); got != `certificate shop-client created
 security starred created
 security absent secretMissing credentials.clientSecret

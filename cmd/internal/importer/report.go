@@ -3,6 +3,7 @@ package importer
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"example.com/belfry/fsm/model"
 )
@@ -36,11 +37,44 @@ type (
 		ChannelsNotThere []string `json:"channelsNotThere"`
 		// Unchecked says why a dry run does not know whether its changes would be accepted.
 		Unchecked string `json:"unchecked,omitempty"`
-		// Warnings are about settings that are valid but probably a mistake.
+		// Warnings are about settings that are probably a mistake, and about what will differ on the target.
 		Warnings []string `json:"warnings,omitempty"`
+		// Channels are those that were added to the target's catalogue, or got more event types.
+		Channels []CopiedChannel `json:"channels,omitempty"`
+		// Routing is nil if the import ended before it was set.
+		Routing *Routing `json:"routing,omitempty"`
+		// Incomplete counts the subscriptions that name unknown events, unless those were accepted.
+		Incomplete int `json:"incomplete,omitempty"`
 
 		// Foreign is set if the target is not belfry.
 		Foreign bool `json:"-"`
+	}
+	// CopiedChannel is a channel with the number of event types that it got.
+	CopiedChannel struct {
+		Name   string `json:"name"`
+		Events int    `json:"events"`
+	}
+	// Routing is that of the source, and of the target before and after the import.
+	Routing struct {
+		Source model.Routing `json:"source"`
+		Before model.Routing `json:"before"`
+		After  model.Routing `json:"after"`
+		// Reason says why After is not Source.
+		Reason string `json:"reason,omitempty"`
+		// Overlaps are decided by belfry's ranking. Conflicts would change who gets an event.
+		Overlaps  []Overlap `json:"overlaps,omitempty"`
+		Conflicts []Overlap `json:"conflicts,omitempty"`
+		// Omitted counts those that the lists have no room for.
+		Omitted int `json:"omitted,omitempty"`
+	}
+	// Overlap is a pair of subscriptions with different profiles that can match the same event.
+	Overlap struct {
+		Channel string `json:"channel"`
+		Group   string `json:"subscriptionGroupId,omitempty"`
+		Winner  string `json:"winner"`
+		Loser   string `json:"loser"`
+		// Reason is the rule that decides, or the conflict with its remedy.
+		Reason string `json:"reason"`
 	}
 	// Count is the number of objects of one kind in each state.
 	Count struct {
@@ -89,12 +123,41 @@ func newReport(from, to string, dryRun bool) *Report {
 	return r
 }
 
-func (r *Report) add(k *kind, it Object) {
+func (r *Report) count(k *kind, state string) *int {
 	c := &r.Counts[slices.IndexFunc(r.Counts, func(c Count) bool { return c.Kind == k.name })]
-	*map[string]*int{
+	return map[string]*int{
 		StateCreated: &c.Created, StateOverwritten: &c.Overwritten, StateUnchanged: &c.Unchanged, StateDifferent: &c.Different,
 		StateSecretMissing: &c.SecretMissing, StateBlocked: &c.Blocked, StateRefused: &c.Refused, StateOnlyHere: &c.OnlyHere,
-	}[it.State]++
+	}[state]
+}
+
+// dropped marks the written objects of which the target has not stored some fields, given by id.
+func (r *Report) dropped(k *kind, channel string, fields map[string][]string) {
+	for i := range r.Objects {
+		if it := &r.Objects[i]; it.Kind == k.name && it.Channel == channel && fields[it.ID] != nil {
+			*r.count(k, it.State)--
+			*r.count(k, StateDifferent)++
+			it.State, it.Fields, it.Reason = StateDifferent, fields[it.ID], "the target accepted these fields but did not store them: upgrade it and import with --overwrite, or delete the object there"
+		}
+	}
+}
+
+func (r *Report) warnf(format string, args ...any) {
+	r.Warnings = append(r.Warnings, fmt.Sprintf(format, args...))
+}
+
+// maxNamed limits the names in one warning.
+const maxNamed = 10
+
+func some(names []string) string {
+	if more := len(names) - maxNamed; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), more)
+	}
+	return strings.Join(names, ", ")
+}
+
+func (r *Report) add(k *kind, it Object) {
+	*r.count(k, it.State)++
 	it.Unused = it.Unused && (it.State == StateSecretMissing || it.State == StateRefused)
 	if it.State != StateUnchanged {
 		r.Objects = append(r.Objects, it)
@@ -131,7 +194,7 @@ func (r *Report) Target() string {
 	return "belfry"
 }
 
-// Err returns an error unless the target has an equal copy of every object in use.
+// Err returns an error unless the target has an equal copy of every object in use, and routes alike.
 func (r *Report) Err() error {
 	missing, different := 0, 0
 	for _, it := range r.Objects {
@@ -144,8 +207,16 @@ func (r *Report) Err() error {
 			different++
 		}
 	}
-	if missing+different+len(r.Unread) == 0 {
+	var more string
+	if r.Incomplete > 0 {
+		more = fmt.Sprintf("; subscriptions with unknown events %d: declare the event types and import with --overwrite, or pass --accept-unknown", r.Incomplete)
+	}
+	if r.Routing != nil && len(r.Routing.Conflicts) > 0 {
+		c := r.Routing.Conflicts[0]
+		more += fmt.Sprintf("; subscriptions %s and %s of %s overlap: %s", c.Winner, c.Loser, c.Channel, c.Reason)
+	}
+	if missing+different+len(r.Unread) == 0 && more == "" {
 		return nil
 	}
-	return fmt.Errorf("%s does not match the source yet: objects missing %d, different %d; lists not read %d", r.Target(), missing, different, len(r.Unread))
+	return fmt.Errorf("%s does not match the source yet: objects missing %d, different %d; lists not read %d%s", r.Target(), missing, different, len(r.Unread), more)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -40,6 +41,8 @@ type server struct {
 	sleep      func(ctx context.Context, d time.Duration) error
 	maxObjects int // in one list
 	responded  bool
+	// me is empty unless the server is belfry.
+	me client.Caller
 }
 
 type listPage struct {
@@ -69,6 +72,9 @@ func (r *server) pass(ctx context.Context, path, id string) (_ []map[string]any,
 	first, last, shrunk := 0, 0, false
 	for page := 0; ; page++ {
 		p, err := r.page(ctx, path, page)
+		if page > 0 && isUnknownPath(err) { // the list exists, and must not pass for one that does not
+			return nil, false, fmt.Errorf("page %d of the list: %s", page, errorText(err))
+		}
 		if err != nil {
 			return nil, false, err
 		}
@@ -96,30 +102,38 @@ func (r *server) pass(ctx context.Context, path, id string) (_ []map[string]any,
 	}
 }
 
-// page requests one page, and retries while the server is overloaded.
-func (r *server) page(ctx context.Context, path string, page int) (listPage, error) {
+// page requests one page.
+func (r *server) page(ctx context.Context, path string, page int) (p listPage, _ error) {
 	q := url.Values{"page": {strconv.Itoa(page)}, "size": {strconv.Itoa(model.MaxPageSize)}}
+	err := r.read(ctx, func() error {
+		p = listPage{}
+		return r.c.Do(ctx, http.MethodGet, path+"?"+q.Encode(), nil, &p)
+	})
+	return p, err
+}
+
+// read makes a request, and retries while the server is overloaded.
+func (r *server) read(ctx context.Context, request func() error) error {
 	wait := firstReadWait
 	for try := 1; ; try++ {
 		if err := r.limiter.Wait(ctx); err != nil {
-			return listPage{}, err
+			return err
 		}
-		var p listPage
-		err := r.c.Do(ctx, http.MethodGet, path+"?"+q.Encode(), nil, &p)
+		err := request()
 		if err == nil {
 			r.responded = true
-			return p, nil
+			return nil
 		}
 		if try == maxReadTries || ctx.Err() != nil || !r.retryable(err) {
-			return p, err
+			return err
 		}
 		d := retryAfter(err, wait)
 		wait = min(2*wait, maxReadWait)
 		if d > maxRetryAfter {
-			return p, fmt.Errorf("%w; the server asked to wait %s: run the command again then", err, d)
+			return fmt.Errorf("%w; the server asked to wait %s: run the command again then", err, d)
 		}
 		if err := r.sleep(ctx, d); err != nil {
-			return p, err
+			return err
 		}
 	}
 }
@@ -146,7 +160,7 @@ func retryAfter(err error, other time.Duration) time.Duration {
 }
 
 // write makes one change, and retries only if the server certainly did not apply it.
-func (r *server) write(ctx context.Context, method, path string, body map[string]any) error {
+func (r *server) write(ctx context.Context, method, path string, body any) error {
 	for n := 1; ; n++ {
 		if err := r.limiter.Wait(ctx); err != nil {
 			return err
@@ -167,6 +181,13 @@ func (r *server) write(ctx context.Context, method, path string, body map[string
 func isUnknownPath(err error) bool {
 	code := model.CodeOf(err)
 	return err != nil && (code == model.CodeInvalid || code == model.CodeNotFound)
+}
+
+// isRejection reports whether an error is about one change, so that others may succeed.
+func isRejection(err error) bool {
+	return err != nil && slices.Contains([]model.Code{
+		model.CodeInvalid, model.CodeQuota, model.CodeTooLarge, model.CodeNotFound, model.CodeExists, model.CodeInUse, model.CodeConflict,
+	}, model.CodeOf(err))
 }
 
 // errorText is the status and full text of an error response, in one line.

@@ -420,6 +420,18 @@ func tripByImport(a tripAccount) {
 	a.ok(errors.Join(err, os.WriteFile(file, text, 0o600)))
 	args := []string{"import", "--from", strings.Replace(a.url, "127.0.0.1", "localhost", 1), "--rate", "1000", "--secrets", file}
 	copies.belfry("", env, args...)
+	for _, o := range a.objects { // a generated secret arrives as a supplied one
+		if o.kind.name != "profile" {
+			continue
+		}
+		s, err := a.api.SigningSecret(a.t.Context(), o.id)
+		if a.ok(err); s.InUse {
+			signing := map[string]any{"secret": s.SecretKey.Reveal()}
+			had, _ := a.want[o.path()]["signing"].(map[string]any)
+			maps.Copy(signing, had)
+			a.want[o.path()]["signing"] = signing
+		}
+	}
 	a.copied(copies, "import")
 	copies.belfry("", env, append(args, "--overwrite")...)
 	a.copied(copies, "import --overwrite")

@@ -1,0 +1,98 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// list has the objects of one kind, or one channel's subscriptions, on both servers.
+type list struct {
+	*kind
+	channel string
+	// source and target have the newest first. source is nil if it was not read.
+	source, target []map[string]any
+	// current has the objects of target, and written the fields that this run has sent, by id.
+	current, written map[string]map[string]any
+}
+
+func (k *kind) idOf(object map[string]any) string {
+	id, _ := object[k.id].(string)
+	return id
+}
+
+// read adds the target's objects to the source's.
+func (m *importer) read(ctx context.Context, k *kind, channel string, source []map[string]any) (l *list, err error) {
+	l = &list{kind: k, channel: channel, source: source, current: map[string]map[string]any{}, written: map[string]map[string]any{}}
+	m.lists[k] = l
+	if source == nil && channel != "" && m.report.Foreign {
+		return l, nil
+	}
+	l.target, err = m.to.all(ctx, k.path+channel, k.id)
+	switch {
+	case !isUnknownPath(err), channel == "" && !m.report.Foreign:
+	case m.catalogues.planned[channel] != nil:
+		return l, nil
+	default:
+		m.refuseAll(k, channel, source, "the target has no such list: "+errorText(err))
+		l.source, err = nil, nil
+	}
+	for _, it := range l.target {
+		l.current[k.idOf(it)] = it
+	}
+	return l, err
+}
+
+// has reports whether an object is on the target, or in a dry run would be.
+func (l *list) has(id string) bool { return l.current[id] != nil || l.written[id] != nil }
+
+// copy imports some objects of a list, the oldest first.
+func (m *importer) copy(ctx context.Context, l *list, chosen func(exists bool) bool) error {
+	for _, it := range slices.Backward(l.source) {
+		id := l.idOf(it)
+		if !chosen(l.current[id] != nil) {
+			continue
+		}
+		unused := m.used[l.kind] != nil && !m.used[l.kind][id]
+		if err := m.importObject(ctx, l, Object{Kind: l.name, Channel: l.channel, ID: id, Unused: unused}, it); err != nil {
+			return fmt.Errorf("%s %s: %w", l.name, id, err)
+		}
+	}
+	return nil
+}
+
+// finish reports the objects that only the target has, and reads back what was written: servers
+// accept fields and events that they do not know, and drop them.
+func (m *importer) finish(ctx context.Context, l *list) error {
+	if l.source == nil {
+		return nil
+	}
+	others := maps.Clone(l.current)
+	for _, it := range l.source {
+		delete(others, l.idOf(it))
+	}
+	for _, id := range slices.Sorted(maps.Keys(others)) {
+		m.report.add(l.kind, Object{Kind: l.name, Channel: l.channel, ID: id, State: StateOnlyHere})
+	}
+	if m.dryRun || len(l.written) == 0 || l.kind != subscriptions && (m.report.Foreign || m.to.me.Routing != "") {
+		return nil
+	}
+	stored, err := m.to.all(ctx, l.path+l.channel, l.id)
+	dropped := map[string][]string{}
+	for _, it := range stored {
+		id := l.idOf(it)
+		if l.written[id] == nil {
+			continue
+		}
+		has, _ := l.flatten(it)
+		for _, name := range l.differences(l.written[id], has) {
+			t, _, _ := l.find(name)
+			if l.written[id][name] != nil && (name == fieldEvents || has[name] == nil && (l.kind == subscriptions || t&belfryOnly != 0)) {
+				dropped[id] = append(dropped[id], name)
+			}
+		}
+	}
+	m.report.dropped(l.kind, l.channel, dropped)
+	return err
+}
