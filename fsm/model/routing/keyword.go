@@ -22,6 +22,17 @@ const maxWordBytes = 4 * utf8.UTFMax * model.MaxKeywordLength
 // FirstWord returns the first word of a message in the form of Keywords. It is empty if there is
 // none, or if it is too long for a keyword.
 func FirstWord(text string) string {
+	// The usual word is short, of ASCII letters and digits, and needs only this pass.
+	var plain [32]byte
+	n := 0
+	for ; n < min(len(text), len(plain)) && alphanumeric(rune(text[n])); n++ {
+		if plain[n] = text[n]; text[n] >= 'a' {
+			plain[n] -= 'a' - 'A'
+		}
+	}
+	if n == len(text) || n > 0 && text[n] == ' ' {
+		return string(plain[:n])
+	}
 	word := strings.TrimLeftFunc(text, surrounds)
 	if word == "" {
 		word = text
@@ -47,9 +58,13 @@ func Keywords(s *model.Subscription) []string {
 // IsWord reports whether a keyword is at most one word. Any other matches no message.
 func IsWord(keyword string) bool { return FirstWord(keyword) == fold(keyword) }
 
+func alphanumeric(r rune) bool {
+	return '0' <= r && r <= '9' || 'A' <= r && r <= 'Z' || 'a' <= r && r <= 'z'
+}
+
 func surrounds(r rune) bool {
 	if r < utf8.RuneSelf {
-		return (r < '0' || r > '9') && (r < 'A' || r > 'Z') && (r < 'a' || r > 'z')
+		return !alphanumeric(r)
 	}
 	return unicode.In(r, unicode.P, unicode.Z, unicode.Cc, unicode.Cf)
 }
