@@ -3,6 +3,7 @@ package index
 import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
+	"example.com/belfry/fsm/model"
 )
 
 // filtered is a record with the filter of its subscription, or nil.
@@ -25,6 +26,9 @@ type Filters struct {
 
 // Filtered reports whether matching e evaluates a filter.
 func (t *Table) Filtered(e *event.Event) bool {
+	if s, _ := t.shard(model.AccountOf(e.Account), e.Channel); s == nil || s.filters == 0 {
+		return false
+	}
 	f := Filters{asking: true}
 	var buf [16]record
 	q := search{table: t, event: e, filters: &f}

@@ -192,7 +192,7 @@ func (u *update) add(sh *shard, rec filtered) {
 		sh.entries.insert(u.edit, entry{k.hash, ref})
 		sh.patterns = count(sh.patterns, k.pattern, 1)
 	}
-	sh.count(&u.x.packer, 1)
+	sh.count(&u.x.packer, ref, 1)
 	sh.size++
 	u.t.size++
 }
@@ -205,15 +205,18 @@ func (u *update) take(sh *shard, rec record, ref uint32) {
 		sh.entries.remove(u.edit, entry{k.hash, ref})
 		sh.patterns = count(sh.patterns, k.pattern, -1)
 	}
-	sh.count(&u.x.packer, -1)
+	sh.count(&u.x.packer, ref, -1)
 	sh.entries.remove(u.edit, entry{u.t.hash.idKey(rec.id()), ref})
 	sh.records.drop(u.edit, ref)
 	sh.size--
 	u.t.size--
 }
 
-// count counts the prefixes and the keywords of the packer's subscription in or out.
-func (s *shard) count(p *packer, n int32) {
+// count counts the prefixes, keywords and filter of a subscription in or out. p has its lists.
+func (s *shard) count(p *packer, ref uint32, n int32) {
+	if s.records.at(ref).filter != nil {
+		s.filters += n
+	}
 	if len(p.keywords) > 0 {
 		s.worded += n
 	}

@@ -31,7 +31,8 @@ const (
 	// byID marks the entry that finds a subscription by its id.
 	byID pattern = 1 << 8
 
-	members = 7
+	members            = 7
+	allMembers pattern = 1<<members - 1
 )
 
 // notInbound is the word of the events that keywords do not apply to. No message begins with it.
@@ -57,7 +58,7 @@ func folded(h uint64) uint32 { return uint32(h>>32) ^ uint32(h) } //nolint:gosec
 // key is the hash of the members that the pattern names.
 func (v *values) key(p pattern) uint32 {
 	h := mix(mixer, uint64(p))
-	for p &= 1<<members - 1; p != 0; p &= p - 1 {
+	for p &= allMembers; p != 0; p &= p - 1 {
 		h = mix(h, v[bits.TrailingZeros16(uint16(p))])
 	}
 	return folded(h)

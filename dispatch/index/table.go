@@ -2,6 +2,7 @@ package index
 
 import (
 	"math"
+	"math/bits"
 	"strings"
 
 	"example.com/belfry/dispatch/event"
@@ -45,6 +46,7 @@ type shard struct {
 	cuts     []counted[cut]     // of its prefixes
 	size     int
 	worded   int32 // subscriptions with keywords
+	filters  int32 // and with a filter
 	best     bool  // those without a group compete
 	edit     *edit
 }
@@ -148,15 +150,14 @@ func (s *shard) candidates(h hasher, e *event.Event, found func(candidate)) {
 		used |= pc.key
 	}
 	var v values
+	texts := [members]*string{&e.Name, &e.ApplicationID, &e.EntityID, &e.CallsConfigurationID, &e.Resource, &e.User, &word}
 	has := byEvent | byResource | byUser
-	for i, t := range [members]*string{&e.Name, &e.ApplicationID, &e.EntityID, &e.CallsConfigurationID, &e.Resource, &e.User, &word} {
-		p := pattern(1) << i
-		if *t != "" { // a tuple has no key for an open member
-			has |= p
+	for used &= allMembers; used != 0; used &= used - 1 {
+		i := bits.TrailingZeros16(uint16(used))
+		if *texts[i] != "" { // a tuple has no key for an open member
+			has |= 1 << i
 		}
-		if used&has&p != 0 {
-			v[i] = h.text(*t)
-		}
+		v[i] = h.text(*texts[i])
 	}
 	lookUp := func(kind pattern) {
 		for _, pc := range s.patterns {
