@@ -119,8 +119,8 @@ func eachBadLinks(t *testing.T, nodes int, test func(t *testing.T, s *sim, links
 }
 
 // elections is the sum of the terms of both groups.
-func (s *sim) elections(id string) uint64 {
-	return s.config(id).Term() + s.Node(id).Group("events").Term()
+func (s *sim) elections() uint64 {
+	return s.config("n1").Term() + s.Node("n1").Group("events").Term()
 }
 
 func intakeReturns(t *testing.T, s *sim, links badLinks) {
@@ -162,10 +162,10 @@ func TestResign_notForSlowFollower(t *testing.T) {
 	t.Parallel()
 	eachBadLinks(t, 3, func(t *testing.T, s *sim, links badLinks) {
 		t.Helper()
-		before := s.elections("n1")
+		before := s.elections()
 		links.around(s, "n3")
-		if lastBad := s.post(5*time.Second, "n3"); lastBad > 0 || s.elections("n1") != before {
-			t.Errorf("%d elections, and intake was held up until %s", s.elections("n1")-before, lastBad)
+		if lastBad := s.post(5*time.Second, "n3"); lastBad > 0 || s.elections() != before {
+			t.Errorf("%d elections, and intake was held up until %s", s.elections()-before, lastBad)
 		}
 	})
 }
@@ -179,10 +179,10 @@ func TestResign_allSlow(t *testing.T) {
 			badLinks{out: 32 << 10, in: 32 << 10}.around(s, id)
 		}
 		s.post(18*time.Second, "")
-		before := s.elections("n1")
+		before := s.elections()
 		s.post(8*time.Second, "")
-		if _, ok := s.Node("n1").Group("events").Leader(); !ok || s.elections("n1") != before {
-			t.Errorf("%d more elections; has a leader: %v", s.elections("n1")-before, ok)
+		if _, ok := s.Node("n1").Group("events").Leader(); !ok || s.elections() != before {
+			t.Errorf("%d more elections; has a leader: %v", s.elections()-before, ok)
 		}
 		s.Close()
 	})

@@ -52,10 +52,10 @@ type Symptoms struct {
 
 // Judge watches one group on one node, from one goroutine. The zero value is ready to use.
 type Judge struct {
-	looked        time.Time
-	term          uint64
-	commits       waiting
-	lasting, calm int // looks in a row
+	looked             time.Time
+	term               uint64
+	commits            waiting
+	lasting, calm, far int // looks in a row
 
 	resigned   time.Time
 	pause      time.Duration
@@ -73,10 +73,13 @@ func (j *Judge) Look(now time.Time, s Symptoms) Reason {
 	if j.calm >= calmLooks || since >= 2*maxPause {
 		j.pause, j.responding = 0, 0
 	}
-	j.near = j.near || j.calm >= lastingLooks && s.Trip < Sluggish
+	j.near = j.near || j.calm >= lastingLooks && s.Trip < Sluggish && s.CommitIndex == s.LastIndex
+	if j.far++; s.Trip < Sluggish {
+		j.far = 0
+	}
 	// A voter that is back may be the successor that was missing, and links that were fast
 	// in between have a new fault.
-	promising := s.Outpaced && j.lasting >= lastingLooks || s.Responding > j.responding || j.near && s.Trip >= Sluggish
+	promising := s.Outpaced && j.lasting >= lastingLooks || s.Responding > j.responding || j.near && j.far >= lastingLooks
 	if why == "" || since < shortPause || since < j.pause && !promising {
 		return ""
 	}

@@ -72,7 +72,8 @@ func TestJudge(t *testing.T) {
 			}
 			return Symptoms{Starved: true, Trip: Sluggish}
 		}, []int{1, 9}},
-		"not quite recovered": {20, func(s int) Symptoms { return Symptoms{Starved: s < 2 || s >= 6} }, []int{1}},
+		"fast heartbeats but no commit": {20, func(s int) Symptoms { return Symptoms{LastIndex: 1, Trip: time.Duration(s/10) * Sluggish} }, []int{2}},
+		"not quite recovered":           {20, func(s int) Symptoms { return Symptoms{Starved: s < 2 || s >= 6} }, []int{1}},
 	} {
 		if got := resignations(c.seconds, c.at); !slices.Equal(got, c.want) {
 			t.Errorf("%s: resigns at seconds %v, want %v", name, got, c.want)
