@@ -13,6 +13,35 @@ const (
 	levelEvery = 100 * time.Millisecond
 )
 
+// slowReplies counts a leader's replies that took most of the lease that they grant. Such a
+// node would keep its work but could hardly ever do it, so after maxSlowReplies it counts
+// as behind.
+type slowReplies struct {
+	leader string
+	n      int
+}
+
+const maxSlowReplies = 2
+
+// note records a round trip. The count starts over only well below the limit, so that work
+// does not move back and forth.
+func (s *slowReplies) note(leader string, took, limit time.Duration) {
+	if leader != s.leader || took <= limit*2/3 {
+		*s = slowReplies{leader: leader}
+	}
+	if took > limit {
+		s.n++
+	}
+}
+
+// from returns the leader whose replies are too slow, or "".
+func (s *slowReplies) from() string {
+	if s.n < maxSlowReplies {
+		return ""
+	}
+	return s.leader
+}
+
 // levels are samples of what a node had applied, back to behindFor. They are guarded
 // by Node.mu. The zero value is ready to use.
 type levels struct {

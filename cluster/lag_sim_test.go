@@ -90,3 +90,19 @@ func TestCandidates_behind(t *testing.T) {
 		s.Close()
 	})
 }
+
+// TestCandidates_slowReplies: INV cluster-no-work-while-behind, a node whose leases are nearly over
+// when they arrive gets no work, though it lacks no entry.
+func TestCandidates_slowReplies(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		s.leads("n1", "config")
+		for _, delay := range []time.Duration{900 * time.Millisecond, 0} {
+			s.Net.Delay("n3", "n1", delay/2, 0)
+			s.Net.Delay("n1", "n3", delay/2, 0)
+			s.Wait("work follows round trips of "+delay.String(), func() bool { return s.Node("n1").Candidates()[2].Draining == (delay > 0) })
+		}
+		s.Close()
+	})
+}

@@ -43,6 +43,8 @@ type nodeReport struct {
 	WriteNs map[string]int64 `json:"writeNs,omitempty"`
 	// TripNs is how long it would wait for a quorum as a leader; absent: not known.
 	TripNs int64 `json:"tripNs,omitempty"`
+	// SlowTo names the leader whose leases reach it too late, see slowReplies.
+	SlowTo string `json:"slowTo,omitempty"`
 	// Unfit: it should be given no group to lead, see Node.unfit.
 	Unfit bool `json:"unfit,omitempty"`
 	// Level is the feature level of its build; absent: 0.
@@ -162,17 +164,22 @@ func (n *Node) report(ctx context.Context, fail context.CancelCauseFunc) {
 	tick := time.NewTicker(n.o.LeaseTTL / reportsPerLease)
 	defer tick.Stop()
 	others := &reporter{n: n}
+	var slow slowReplies
 	turn := 0
 	for {
 		r := n.ownReport()
+		r.SlowTo = slow.from()
 		leader, known := n.groups[0].Leader()
 		switch {
 		case known && leader == n.o.NodeID:
 			n.discovery.endSearch()
+			slow = slowReplies{}
 			n.take(time.Now(), n.receive(r))
 		case known:
 			n.discovery.endSearch()
+			sent := time.Now()
 			others.comparing(ctx, r, leader, func() { n.tellLeader(ctx, leader, r) })
+			slow.note(leader, time.Since(sent), n.silence())
 		default: // ask all known nodes; their answers name the leader
 			n.discovery.search(turn, r, func(addr string, r nodeReport) string { return n.tell(ctx, addr, r) })
 			turn++
@@ -400,7 +407,7 @@ func (n *Node) receive(r nodeReport) reportReply {
 	r = latest(r, p.report)
 	news := p.report.Draining != r.Draining || p.report.Drained != r.Drained || p.report.Ready != r.Ready || p.report.ServerID != r.ServerID
 	if isMember || p.report.ServerID != "" && p.report.ServerID == r.ServerID {
-		p.report, p.at, p.behind = r, now, n.levels.behind(now, r.Applied, p.behind)
+		p.report, p.at, p.behind = r, now, n.levels.behind(now, r.Applied, p.behind) || r.SlowTo == n.o.NodeID
 		if r.Ready && isMember && !leaves {
 			p.lease = now // INV cluster-lease-after-note: noted before it is granted
 		}
