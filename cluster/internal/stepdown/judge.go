@@ -52,10 +52,10 @@ type Symptoms struct {
 
 // Judge watches one group on one node, from one goroutine. The zero value is ready to use.
 type Judge struct {
-	looked             time.Time
-	term               uint64
-	commits            waiting
-	lasting, calm, far int // looks in a row
+	looked                       time.Time
+	term                         uint64
+	commits                      waiting
+	lasting, outpaced, calm, far int // looks in a row
 
 	resigned   time.Time
 	pause      time.Duration
@@ -79,7 +79,7 @@ func (j *Judge) Look(now time.Time, s Symptoms) Reason {
 	}
 	// A voter that is back may be the successor that was missing, and links that were fast
 	// in between have a new fault.
-	promising := s.Outpaced && j.lasting >= lastingLooks || s.Responding > j.responding || j.near && j.far >= lastingLooks
+	promising := j.outpaced >= lastingLooks || s.Responding > j.responding || j.near && j.far >= lastingLooks
 	if why == "" || since < shortPause || since < j.pause && !promising {
 		return ""
 	}
@@ -92,11 +92,14 @@ func (j *Judge) Look(now time.Time, s Symptoms) Reason {
 
 func (j *Judge) diagnose(s Symptoms) Reason {
 	if s.Term != j.term {
-		j.term, j.commits, j.lasting, j.calm = s.Term, waiting{}, 0, 0
+		j.term, j.commits, j.lasting, j.outpaced, j.calm = s.Term, waiting{}, 0, 0, 0
 	}
 	late, hung := j.commits.look(s.LastIndex, s.CommitIndex), s.Writing >= slowWrite
 	if j.lasting++; !s.Outpaced && !s.Starved {
 		j.lasting = 0
+	}
+	if j.outpaced++; !s.Outpaced {
+		j.outpaced = 0
 	}
 	if j.calm++; late || hung || j.lasting > 0 {
 		j.calm = 0
@@ -108,7 +111,7 @@ func (j *Judge) diagnose(s Symptoms) Reason {
 		return Late
 	case j.lasting < lastingLooks:
 		return ""
-	case s.Outpaced:
+	case j.outpaced >= lastingLooks:
 		return Outpaced
 	default:
 		return Starved

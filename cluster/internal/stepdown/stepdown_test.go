@@ -81,6 +81,18 @@ func TestJudge(t *testing.T) {
 	}
 }
 
+func TestJudge_outpacedNowAndThen(t *testing.T) {
+	t.Parallel()
+	look := 0
+	got := resignations(30, func(int) Symptoms {
+		look++
+		return Symptoms{Starved: true, Outpaced: look%lastingLooks != 1}
+	})
+	if !slices.Equal(got, []int{1}) {
+		t.Errorf("resigns at seconds %v, want only 1", got)
+	}
+}
+
 func TestJudge_busyProcess(t *testing.T) {
 	t.Parallel()
 	for gap, want := range map[time.Duration]Reason{2*Every - 1: Starved, 2 * Every: ""} {
