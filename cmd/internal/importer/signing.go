@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	fieldSecret = "signing.secret" //nolint:gosec // the name of a field
+	fieldSecret = "signing.secret"
 	fieldScheme = "signing.scheme"
 )
 

@@ -21,10 +21,10 @@ func (s shell) client() *client.Client {
 }
 
 // customer is the shell of a new account.
-func (s shell) customer(id string, scopes ...model.Scope) shell {
+func (s shell) customer(id string) shell {
 	s.t.Helper()
 	s.run("create account "+id, 0)
-	key, err := s.client().CreateKey(s.t.Context(), id, client.NewKey{Scopes: append(scopes, model.ScopeSubscriptionsManage)})
+	key, err := s.client().CreateKey(s.t.Context(), id, client.NewKey{Scopes: []model.Scope{model.ScopeSubscriptionsManage}})
 	if err != nil {
 		s.t.Fatal(err)
 	}
