@@ -63,7 +63,8 @@ func (s *signer) bring(ctx context.Context, id string, wanted map[string]any, ex
 		warn("the signing secrets of profiles %s were not compared and may differ: use a target key that has signing:reveal, or --overwrite")
 	} else if exists {
 		has, err := s.to.signingSecret(ctx, id)
-		if differs = has.SecretKey != want.SecretKey; err != nil || !differs {
+		if differs = has.SecretKey != want.SecretKey || !has.InUse; err != nil || !differs {
+			delete(wanted, fieldSecret) // one server may have generated what the other was given
 			return false, err
 		}
 	}
@@ -102,6 +103,9 @@ func (m *importer) sign(ctx context.Context, id string, wanted, current map[stri
 		return false, nil
 	}
 	pin(fieldScheme, builtIn.Signing.Scheme, current[fieldScheme] != nil)
+	if !isNew && current[fieldScheme] == nil {
+		current[fieldScheme] = builtIn.Signing.Scheme // the source may spell it out
+	}
 	pin("headerPrefix", builtIn.HeaderPrefix, isNew && d.HeaderPrefix != "")
 	ownSigning := wanted[fieldSecret] != nil || wanted[fieldScheme] != nil || wanted["signing.header"] != nil || wanted["delivery"] == string(model.DeliveryPull)
 	if m.secrets[profiles][id][fieldSecret] != nil || m.hmac[auth] && !ownSigning {

@@ -112,6 +112,7 @@ func TestMoving_byImport(t *testing.T) {
 		from.apply(strings.Replace(to.run("export --signing-secrets", 0), "\ndefaults:", "\nx-defaults:", 1), 0, "no differences")
 	}
 	same()
+	from.importFrom(to, "", 0)
 	to.run("api POST /events/1/profiles/p/signing-secret/rotate", 0)
 	to.run("update profile p --signing-scheme svix --transform payload", 0)
 	to.run("update subscription bills --channel BILLING --filter false", 0)
