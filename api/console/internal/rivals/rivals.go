@@ -37,7 +37,7 @@ type Group struct {
 // Of reads the group of s, which is new or replaces the saved subscription of its ID. It makes no
 // request if s does not compete.
 func Of(ctx context.Context, api API, mode model.Routing, s client.ChannelSubscription, saved bool) (Group, error) {
-	g, own := Group{mode: mode}, stored(s.Channel, s.Subscription)
+	g, own := Group{mode: mode}, s.Model()
 	_, more := routing.Group(&own, mode)
 	for page := 0; more && page < maxPages; page++ {
 		got, err := api.Subscriptions(ctx, s.Channel, client.Filter{}, client.Read{Page: page, Size: model.MaxPageSize, Stale: true})
@@ -48,7 +48,7 @@ func Of(ctx context.Context, api API, mode model.Routing, s client.ChannelSubscr
 			if other.SubscriptionID == own.ID {
 				g.subs = append(g.subs, own)
 			} else if other.SubscriptionGroupID == own.GroupID {
-				g.subs = append(g.subs, stored(s.Channel, other))
+				g.subs = append(g.subs, client.ChannelSubscription{Channel: s.Channel, Subscription: other}.Model())
 			}
 		}
 		more = page+1 < got.Paging.TotalPages
@@ -65,17 +65,6 @@ func Of(ctx context.Context, api API, mode model.Routing, s client.ChannelSubscr
 
 func (g Group) find(id string) int {
 	return slices.IndexFunc(g.subs, func(s model.Subscription) bool { return s.ID == id })
-}
-
-func stored(channel string, s client.Subscription) model.Subscription {
-	out := model.Subscription{Channel: channel, ID: s.SubscriptionID, GroupID: s.SubscriptionGroupID, Keywords: s.Keywords, Resources: s.Resources, Users: s.Users, Filter: s.Filter}
-	for _, e := range s.Events {
-		out.Events = append(out.Events, model.EventRef(e))
-	}
-	for _, c := range s.Criteria {
-		out.Criteria = append(out.Criteria, model.Criterion(c))
-	}
-	return out
 }
 
 // Warnings says if the subscription can never win, or has a keyword that can never match. events are
