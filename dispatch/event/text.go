@@ -3,8 +3,8 @@ package event
 import "bytes"
 
 // Text returns the text of a message: the payload's "text", or else its "message.text". It is empty
-// if neither is a string.
-func (e *Event) Text() (text string) {
+// if neither is a string, and may share memory with the payload.
+func (e *Event) Text() (text []byte) {
 	var name []byte // the last string
 	depth, afterColon, inMessage := 0, false, false
 	for s := (scanner{b: e.Payload}); s.i < len(s.b); { // it was validated when it was posted
@@ -15,7 +15,10 @@ func (e *Event) Text() (text string) {
 			}
 			quoted := s.b[from:s.i]
 			if afterColon && len(quoted) > len(`""`) && (depth == 1 || depth == 2 && inMessage) && spells(name, "text") {
-				if text = unquote(quoted); depth == 1 {
+				if text = quoted[1 : len(quoted)-1]; bytes.IndexByte(text, '\\') >= 0 {
+					text = []byte(unquote(quoted))
+				}
+				if depth == 1 {
 					return text
 				}
 			}

@@ -22,7 +22,7 @@ func TestEvent_Text(t *testing.T) {
 		`{}`:                                               "",
 		``:                                                 "",
 	} {
-		if got := (&Event{Payload: []byte(payload)}).Text(); got != want {
+		if got := (&Event{Payload: []byte(payload)}).Text(); string(got) != want {
 			t.Errorf("%s: got %q, want %q", payload, got, want)
 		}
 	}
@@ -34,7 +34,7 @@ func FuzzEvent_Text(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		(&Event{Payload: []byte(text)}).Text() // must not panic
 		payload, _ := json.Marshal(map[string]any{"a": text, "message": map[string]string{"text": text}})
-		if got := (&Event{Payload: payload}).Text(); utf8.ValidString(text) && got != text {
+		if got := (&Event{Payload: payload}).Text(); utf8.ValidString(text) && string(got) != text {
 			t.Errorf("%s: got %q", payload, got)
 		}
 	})

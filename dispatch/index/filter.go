@@ -30,9 +30,7 @@ func (t *Table) Filtered(e *event.Event) bool {
 		return false
 	}
 	f := Filters{asking: true}
-	var buf [16]record
-	q := search{table: t, event: e, filters: &f}
-	q.decide(buf[:0])
+	t.MatchWith(nil, e, &f)
 	return f.found
 }
 

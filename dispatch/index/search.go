@@ -19,15 +19,15 @@ type Loss struct {
 // Preview is MatchWith that also returns, by id, the subscriptions that rank below the winner of their
 // group. Their filters are not evaluated.
 func (t *Table) Preview(e *event.Event, f *Filters) ([]Target, map[string]Loss) {
-	q := search{table: t, event: e, filters: f, lost: map[string]Loss{}}
-	return q.targets(nil), q.lost
+	q := search{event: e, filters: f, lost: map[string]Loss{}}
+	return t.match(nil, &q), q.lost
 }
 
 // Gives reports whether a subscription gets an event, assuming that its own profile is enabled. It
 // evaluates only the filters of that subscription's group.
 func (t *Table) Gives(subscriptionID string, e *event.Event, f *Filters) bool {
-	q := search{table: t, event: e, filters: f, only: subscriptionID}
-	return slices.ContainsFunc(q.decide(nil), func(r record) bool { return r.id() == subscriptionID })
+	found := t.match(nil, &search{event: e, filters: f, only: subscriptionID})
+	return len(found) > 0 && found[0].SubscriptionIDs[0] == subscriptionID
 }
 
 // ReadsPayload reports whether the result of Gives may depend on the event's payload.
@@ -38,15 +38,12 @@ func (t *Table) ReadsPayload(subscriptionID string, e *event.Event) bool {
 	return f.found || s != nil && s.readsWord(e)
 }
 
-// search decides which subscriptions get one event.
+// search asks which subscriptions get one event.
 type search struct {
-	table   *Table
 	event   *event.Event
 	filters *Filters
 	only    string          // see Gives; empty: all subscriptions
 	lost    map[string]Loss // see Preview; nil: not wanted
-
-	account string
 }
 
 // candidate is a subscription that matches an event if its filter passes.
@@ -57,37 +54,52 @@ type candidate struct {
 	step  uint16 // model.Meta.CreatedStep
 }
 
-// targets appends the result of decide to dst, by profile.
-func (q *search) targets(dst []Target) []Target {
-	var buf [16]record
-	found := q.decide(buf[:0])
-	if len(found) == 0 {
+// match appends the targets of a search to dst.
+//
+// INV index-one-decision: posting, catching up and the preview all decide here.
+func (t *Table) match(dst []Target, q *search) []Target {
+	e := q.event
+	account, word := model.AccountOf(e.Account), notInbound
+	s, _ := t.shard(account, e.Channel)
+	if s == nil {
+		return dst
+	}
+	if s.readsWord(e) {
+		word = routing.FirstWord(e.Text())
+	}
+	refs := s.posted(make([]uint32, 0, 16), t.hash, e, word)
+	if len(refs) == 0 {
+		return dst
+	}
+	found, rivals := make([]record, 0, 8), make([]candidate, 0, 4)
+	for _, ref := range refs {
+		switch c := (candidate{filtered: s.records.at(ref)}); {
+		case !c.matches(e, word), t.off > 0 && c.id() != q.only && t.skips(account, c.record):
+		case len(refs) > 1 && (c.group != "" || s.best):
+			rivals = append(rivals, c)
+		case (q.only == "" || q.only == c.id()) && q.passes(c.filtered):
+			found = append(found, c.record)
+		}
+	}
+	if found = q.winners(found, rivals); len(found) == 0 || q.filters.asking {
 		return dst
 	}
 	if len(found) > 1 {
 		sortRecords(found)
 	}
-	return q.table.targets(dst, q.account, found)
+	return targets(dst, found)
 }
 
-// decide appends the subscriptions that get the event, some possibly more than once.
+// skips reports whether a person has disabled the profile of a subscription.
 //
-// INV index-one-decision: posting, catching up and the preview all decide here.
-func (q *search) decide(found []record) []record {
-	q.account = model.AccountOf(q.event.Account)
-	s, _ := q.table.shard(q.account, q.event.Channel)
-	if s == nil {
-		return found
-	}
-	rivals := make([]candidate, 0, 4)
-	s.candidates(q.table.hash, q.event, func(c candidate) {
-		switch {
-		case c.group != "" || s.best:
-			rivals = append(rivals, c)
-		case (q.only == "" || q.only == c.id()) && q.passes(c.filtered):
-			found = append(found, c.record)
-		}
-	})
+// INV index-winner-keeps: no other state of a profile passes an event to a rival.
+func (t *Table) skips(account string, r record) bool {
+	profile, _ := r.target()
+	return t.intake(account, profile) == model.IntakeSkip
+}
+
+// winners appends the winner of each group.
+func (q *search) winners(found []record, rivals []candidate) []record {
 	if len(rivals) > 1 {
 		slices.SortFunc(rivals, compareCandidates)
 		rivals = slices.Compact(rivals)
@@ -103,21 +115,17 @@ func (q *search) decide(found []record) []record {
 }
 
 // winner appends the winner of a sorted group, if it has one.
-//
-// INV index-winner-keeps: the state of a profile never passes an event to a rival, unless a person
-// has disabled that profile.
 func (q *search) winner(found []record, group []candidate) []record {
 	if q.only != "" {
 		group = group[:slices.IndexFunc(group, func(c candidate) bool { return c.id() == q.only })+1]
 	}
 	for i, c := range group {
-		profile, id := c.target()
-		if id != q.only && q.table.intake(q.account, profile) == model.IntakeSkip || !q.passes(c.filtered) {
+		if !q.passes(c.filtered) {
 			continue
 		}
 		if q.lost != nil {
 			for _, loser := range group[i+1:] {
-				q.lost[loser.id()] = Loss{id, c.rank.Why(loser.rank)}
+				q.lost[loser.id()] = Loss{c.id(), c.rank.Why(loser.rank)}
 			}
 		}
 		return append(found, c.record)

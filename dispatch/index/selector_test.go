@@ -55,7 +55,8 @@ func TestMatch_patterns(t *testing.T) {
 func TestMatch_overlappingItems(t *testing.T) {
 	t.Parallel()
 	x, _ := restored(subscribed("BILLING", "invoice.paid", "invoice.p*", "invoice.*", "invoice.*", "i*"))
-	if found := (&search{table: x.Snapshot(), event: &event.Event{Account: "acme", Channel: "BILLING", Name: "invoice.paid"}}).decide(nil); len(found) != 1 {
+	s, _ := x.Snapshot().shard("acme", "BILLING")
+	if found := s.posted(nil, x.Snapshot().hash, &event.Event{Name: "invoice.paid"}, notInbound); len(found) != 1 {
 		t.Errorf("found %d times", len(found))
 	}
 }

@@ -2,7 +2,6 @@ package index
 
 import (
 	"math"
-	"math/bits"
 	"strings"
 
 	"example.com/belfry/dispatch/event"
@@ -130,8 +129,7 @@ func (t *Table) Match(dst []Target, e *event.Event) []Target {
 
 // MatchWith is Match, and notes in f, which must be new, how the filters went.
 func (t *Table) MatchWith(dst []Target, e *event.Event, f *Filters) []Target {
-	q := search{table: t, event: e, filters: f}
-	return q.targets(dst)
+	return t.match(dst, &search{event: e, filters: f})
 }
 
 // readsWord reports whether matching needs the first word of the event.
@@ -139,69 +137,69 @@ func (s *shard) readsWord(e *event.Event) bool {
 	return s.worded > 0 && e.Name == routing.InboundMessage
 }
 
-// candidates passes on the records that match but for their filters, some possibly more than once.
-func (s *shard) candidates(h hasher, e *event.Event, found func(candidate)) {
-	word := notInbound
-	if s.readsWord(e) {
-		word = routing.FirstWord(e.Text())
-	}
+// posted appends the refs of the records under the keys of an event, some possibly more than once.
+func (s *shard) posted(refs []uint32, h hasher, e *event.Event, word string) []uint32 {
 	var used pattern
 	for _, pc := range s.patterns {
 		used |= pc.key
 	}
 	var v values
-	texts := [members]*string{&e.Name, &e.ApplicationID, &e.EntityID, &e.CallsConfigurationID, &e.Resource, &e.User, &word}
 	has := byEvent | byResource | byUser
-	for used &= allMembers; used != 0; used &= used - 1 {
-		i := bits.TrailingZeros16(uint16(used))
-		if *texts[i] != "" { // a tuple has no key for an open member
-			has |= 1 << i
-		}
-		v[i] = h.text(*texts[i])
-	}
-	lookUp := func(kind pattern) {
-		for _, pc := range s.patterns {
-			if pc.key&^has != kind {
-				continue
-			}
-			hash := v.key(pc.key)
-			for _, en := range s.entries.find(hash) {
-				if en.hash != hash {
-					continue
-				}
-				if c := (candidate{filtered: s.records.at(en.ref)}); c.matches(e, word) {
-					found(c)
-				}
+	hash := func(i int, text string) {
+		if used&(1<<i) != 0 {
+			if v[i] = h.text(text); text != "" { // a tuple has no key for an open member
+				has |= 1 << i
 			}
 		}
 	}
-	lookUp(0)
+	hash(0, e.Name)
+	hash(1, e.ApplicationID)
+	hash(2, e.EntityID)
+	hash(3, e.CallsConfigurationID)
+	hash(4, e.Resource)
+	hash(5, e.User)
+	hash(6, word)
+	refs = s.lookUp(refs, &v, has, 0)
 	for _, c := range s.cuts {
 		if prefix := c.key.of(e.Name); prefix != "" {
 			v[0] = h.text(prefix)
-			lookUp(byPrefix)
+			refs = s.lookUp(refs, &v, has, byPrefix)
 		}
 	}
+	return refs
+}
+
+// lookUp does so for the patterns of one kind, 0 or byPrefix, whose members the event has.
+func (s *shard) lookUp(refs []uint32, v *values, has, kind pattern) []uint32 {
+	for _, pc := range s.patterns {
+		if pc.key&^has != kind {
+			continue
+		}
+		hash := v.key(pc.key)
+		for _, en := range s.entries.find(hash) {
+			if en.hash == hash {
+				refs = append(refs, en.ref)
+			}
+		}
+	}
+	return refs
 }
 
 // targets groups sorted records by profile.
-func (t *Table) targets(dst []Target, account string, found []record) []Target {
+func targets(dst []Target, found []record) []Target {
 	ids := make([]string, 0, len(found))
 	for i := 0; i < len(found); {
-		profile, _ := found[i].target()
+		profile, first := found[i].target()
 		from := len(ids)
-		for ; i < len(found); i++ {
+		ids = append(ids, first)
+		for i++; i < len(found); i++ {
 			p, id := found[i].target()
 			if p != profile {
 				break
 			}
-			if len(ids) == from || ids[len(ids)-1] != id {
+			if ids[len(ids)-1] != id {
 				ids = append(ids, id)
 			}
-		}
-		if t.intake(account, profile) == model.IntakeSkip {
-			ids = ids[:from]
-			continue
 		}
 		dst = append(dst, Target{ProfileID: profile, SubscriptionIDs: ids[from:len(ids):len(ids)]})
 	}

@@ -21,7 +21,7 @@ const maxWordBytes = 4 * utf8.UTFMax * model.MaxKeywordLength
 
 // FirstWord returns the first word of a message in the form of Keywords. It is empty if there is
 // none, or if it is too long for a keyword.
-func FirstWord(text string) string {
+func FirstWord(text []byte) string {
 	// The usual word is short, of ASCII letters and digits, and needs only this pass.
 	var plain [32]byte
 	n := 0
@@ -33,9 +33,9 @@ func FirstWord(text string) string {
 	if n == len(text) || n > 0 && text[n] == ' ' {
 		return string(plain[:n])
 	}
-	word := strings.TrimLeftFunc(text, surrounds)
+	word := strings.TrimLeftFunc(string(text), surrounds)
 	if word == "" {
-		word = text
+		word = string(text)
 	} else if end := strings.IndexFunc(word, endsWord); end >= 0 {
 		word = word[:end]
 	}
@@ -56,7 +56,7 @@ func Keywords(s *model.Subscription) []string {
 }
 
 // IsWord reports whether a keyword is at most one word. Any other matches no message.
-func IsWord(keyword string) bool { return FirstWord(keyword) == fold(keyword) }
+func IsWord(keyword string) bool { return FirstWord([]byte(keyword)) == fold(keyword) }
 
 func alphanumeric(r rune) bool {
 	return '0' <= r && r <= '9' || 'A' <= r && r <= 'Z' || 'a' <= r && r <= 'z'

@@ -9,7 +9,7 @@ import (
 )
 
 func selects(keyword, text string) bool {
-	return slices.Contains(Keywords(&model.Subscription{Keywords: []string{keyword}}), FirstWord(text))
+	return slices.Contains(Keywords(&model.Subscription{Keywords: []string{keyword}}), FirstWord([]byte(text)))
 }
 
 func TestFirstWord(t *testing.T) {
@@ -47,7 +47,7 @@ func TestFirstWord(t *testing.T) {
 func TestFirstWord_limit(t *testing.T) {
 	t.Parallel()
 	longest := strings.Repeat("A", maxWordBytes)
-	if FirstWord(longest+"! b") != longest || FirstWord(longest+"A") != "" {
+	if FirstWord([]byte(longest+"! b")) != longest || FirstWord([]byte(longest+"A")) != "" {
 		t.Errorf("the limit of a word is not %d bytes", maxWordBytes)
 	}
 }

@@ -72,11 +72,11 @@ func (g Group) find(id string) int {
 func (g Group) Warnings(events []string) (warnings []string) {
 	s := &g.subs[g.own]
 	if lost := routing.Shadowing(g.subs, g.own, g.mode, events); lost != nil {
-		text := "This subscription can never win in " + routing.GroupName(s.GroupID) + " while the others are enabled."
+		text := []string{"This subscription can never win in " + routing.GroupName(s.GroupID) + " while the others are enabled."}
 		for _, o := range lost[:min(len(lost), maxNamed)] {
-			text += fmt.Sprintf(" It loses to %s: %s.", o.Winner.ID, strings.Replace(o.Why, "it", "that one", 1))
+			text = append(text, fmt.Sprintf("It loses to %s: %s.", o.Winner.ID, strings.Replace(o.Why, "it", "that one", 1)))
 		}
-		warnings = append(warnings, text+" Add a condition, or choose another group to get a copy.")
+		warnings = append(warnings, strings.Join(text, " ")+" Add a condition, or choose another group to get a copy.")
 	}
 	if i := slices.IndexFunc(s.Keywords, func(k string) bool { return !routing.IsWord(k) }); i >= 0 {
 		warnings = append(warnings, fmt.Sprintf("The keyword %q can never match: only the first word of a message is compared.", s.Keywords[i]))
