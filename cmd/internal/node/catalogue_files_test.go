@@ -218,9 +218,8 @@ func TestCommands_catalogue(t *testing.T) {
 	other := newShell(t)
 	s.write("key", testKey)
 	copyAll := "import --from " + s.url + " --from-key-file " + s.dir + "/key"
-	other.run(copyAll, 1, "the target has no such channel")
-	other.run("create channel BILLING --event invoice.paid", 0)
-	other.run(copyAll, 0)
+	other.run(copyAll, 0, "EVENT TYPES ADDED", "only the source hides")
+	other.run("get channel BILLING", 0, "batched  Paid", "invoice.voided")
 	other.run("get subscription s", 0, "invoice.*")
 	other.run("get profile hook", 0, "envelope: NONE", "X-B: payload.b", "userAgent: Hook/1")
 }
