@@ -61,9 +61,12 @@ func (t *ackTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 // withholds reports whether a request is of a term that this node has resigned. In place of
 // its next heartbeat the successor is told to start an election, which only saves time. The
 // last heartbeat has just left a connection free, and a new one could take seconds.
+//
+// It also withholds the heartbeats of a deposed leader. Raft sends them until its last append to
+// that follower returns, which over a slow link prevents an election for seconds.
 func (t *ackTransport) withholds(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest) bool {
 	if !t.g.office.Resigned(args.Term) {
-		return false
+		return isHeartbeat(args) && t.g.started.Load() && (t.g.raft.State() != raft.Leader || t.g.Term() != args.Term)
 	}
 	if isHeartbeat(args) && t.g.office.Nominate(id) {
 		if err := t.TimeoutNow(id, target, &raft.TimeoutNowRequest{RPCHeader: t.g.rpcHeader()}, &raft.TimeoutNowResponse{}); err != nil {

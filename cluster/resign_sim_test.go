@@ -213,3 +213,24 @@ func TestResign_onlyElectable(t *testing.T) {
 		s.Close()
 	})
 }
+
+// TestDeposed_sendsNoHeartbeats: a follower misses a leader that raft has deposed, even while
+// entries from it are still on their way.
+func TestDeposed_sendsNoHeartbeats(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSecureSim(t, 5)
+		s.post(time.Second, "")
+		s.Net.Throttle("n1", "n2", 16<<10)
+		s.Net.Isolate("n1", "n3", "n4", "n5")
+		s.Net.Isolate("n2", "n3", "n4", "n5")
+		var posting sync.WaitGroup
+		posting.Go(func() { s.post(time.Second, "") })
+		time.Sleep(5 * cluster.DefaultHeartbeat) // two to depose it, and three to miss it
+		if id, ok := s.Node("n2").Group("events").Leader(); ok {
+			t.Errorf("n2 still follows %s", id)
+		}
+		posting.Wait()
+		s.Close()
+	})
+}
