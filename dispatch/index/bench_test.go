@@ -5,9 +5,11 @@ import (
 	"iter"
 	"math/rand/v2"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
@@ -120,39 +122,69 @@ func BenchmarkMatch(b *testing.B) {
 // BenchmarkRouting compares groups and keywords with as many subscriptions that have neither.
 func BenchmarkRouting(b *testing.B) {
 	for _, n := range []int{10_000, 100_000, 1_000_000} {
-		for _, kind := range []string{"plain", "grouped", "keywords", "250_keywords_each"} {
+		for _, kind := range []string{"grouped", "keywords", "250_keywords_each"} {
 			b.Run(strconv.Itoa(n)+"/"+kind, func(b *testing.B) {
-				g, c, x := &generated{}, newConfig(), New()
-				var words []string
-				for i := range n {
-					s := g.subscription(0, i)
-					if s.Events[0].Event = "INBOUND_MESSAGE"; kind != "plain" {
-						s.GroupID = "group"
-					}
-					if strings.Contains(kind, "keywords") {
-						if words = append(words, "WORD"+strconv.Itoa(i)); kind != "keywords" && len(words) < 250 {
-							continue
-						}
-						s.Criteria, s.Keywords, words = nil, words, nil
-					}
-					c.put(s)
-				}
-				x.Restored(c)
-				r, es := rand.New(rand.NewPCG(1, 1)), make([]*event.Event, 1<<14)
-				for k := range es {
-					i := r.IntN(n)
-					es[k] = g.event(0, i)
-					es[k].Name, es[k].Payload = "INBOUND_MESSAGE", fmt.Appendf(nil, `{"messageId":"817790313235066447","from":"4915550100006","to":"4915550199000","text":"Word%d please","smsCount":1}`, i)
-				}
-				runtime.GC()
-				dst := make([]Target, 0, 4)
-				for i := 0; b.Loop(); i++ {
-					if dst = x.Match(dst[:0], es[i%len(es)]); len(dst) != 1 {
-						b.Fatalf("%d targets", len(dst))
-					}
-				}
+				base, plain := routed(n, "plain")
+				other, special := routed(n, kind)
+				inTurns(b, base, plain, other, special)
 			})
 		}
+	}
+}
+
+// routed returns an index of n subscriptions or keywords, and messages that match one each.
+func routed(n int, kind string) (*Index, []*event.Event) {
+	g, c, x := &generated{}, newConfig(), New()
+	var words []string
+	for i := range n {
+		s := g.subscription(0, i)
+		if s.Events[0].Event = "INBOUND_MESSAGE"; kind != "plain" {
+			s.GroupID = "group"
+		}
+		if strings.Contains(kind, "keywords") {
+			if words = append(words, "WORD"+strconv.Itoa(i)); kind != "keywords" && len(words) < 250 {
+				continue
+			}
+			s.Criteria, s.Keywords, words = nil, words, nil
+		}
+		c.put(s)
+	}
+	x.Restored(c)
+	r, es := rand.New(rand.NewPCG(1, 1)), make([]*event.Event, 1<<14)
+	for k := range es {
+		i := r.IntN(n)
+		es[k] = g.event(0, i)
+		es[k].Name, es[k].Payload = "INBOUND_MESSAGE", fmt.Appendf(nil, `{"messageId":"817790313235066447","from":"4915550100006","to":"4915550199000","text":"Word%d please","smsCount":1}`, i)
+	}
+	return x, es
+}
+
+// inTurns matches with two indexes in turns, so that both meet the same load, and reports the
+// medians of their times and of the ratio.
+func inTurns(b *testing.B, base *Index, plain []*event.Event, other *Index, special []*event.Event) {
+	b.Helper()
+	dst := make([]Target, 0, 4)
+	nanoseconds := func(x *Index, es []*event.Event) float64 {
+		begin := time.Now()
+		for _, e := range es {
+			if dst = x.Match(dst[:0], e); len(dst) != 1 {
+				b.Fatal(strconv.Itoa(len(dst)) + " targets")
+			}
+		}
+		return float64(time.Since(begin)) / float64(len(es))
+	}
+	runtime.GC()
+	const turn = 64 // events; few, so that a busy machine interrupts a minority of turns
+	figures := map[string][]float64{}
+	for i := 0; b.Loop(); i = (i + turn) % len(plain) {
+		was, is := nanoseconds(base, plain[i:i+turn]), nanoseconds(other, special[i:i+turn])
+		for unit, v := range map[string]float64{"ns/plain": was, "ns/other": is, "ratio": is / was} {
+			figures[unit] = append(figures[unit], v)
+		}
+	}
+	for unit, all := range figures {
+		slices.Sort(all)
+		b.ReportMetric(all[len(all)/2], unit)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 // record is a subscription in packed form: texts with their length before
 // them, lists with their count before them, in the order id, profile, the config
 // index at which it was created, events (see appendSelectors), criteria (three texts each), resources,
-// users, and unless all are empty: keywords, the event names that a pattern covers too (both as
+// users, and unless all are empty: keywords (see appendKeywords), the event names that a pattern covers too (as
 // selectors), the group and the step of its creation. Lists are sorted and without repetitions, so equal subscriptions are
 // equal strings.
 type record string
@@ -93,7 +93,7 @@ func (c *candidate) matches(e *event.Event, word string) bool {
 	if ok, s = contains(s, e.User); !ok || s == "" {
 		return ok
 	}
-	ok, worded, s := selects(s, word)
+	ok, worded, s := selectsWord(s, word)
 	_, named, s = selects(s, e.Name)
 	c.rank |= routing.ByKeyword.If(worded) | routing.ByEventName.If(named)
 	c.group, s = text(s)
@@ -142,7 +142,7 @@ func (p *packer) pack(s *model.Subscription) record {
 	b = appendList(b, p.resources)
 	b = appendList(b, p.users)
 	if len(p.keywords)+len(p.covered)+len(s.GroupID) > 0 || s.CreatedStep > 0 {
-		b = appendSelectors(appendSelectors(b, p.keywords), p.covered)
+		b = appendSelectors(appendKeywords(b, p.keywords), p.covered)
 		b = binary.AppendUvarint(appendText(b, s.GroupID), uint64(s.CreatedStep))
 	}
 	p.buf = b
@@ -221,7 +221,7 @@ func (p *packer) unpack(r record) {
 	p.resources, s = readList(p.resources[:0], s)
 	p.users, s = readList(p.users[:0], s)
 	if p.keywords = p.keywords[:0]; s != "" {
-		p.keywords, _ = readSelectors(p.keywords, s)
+		p.keywords = readKeywords(p.keywords, s)
 	}
 }
 

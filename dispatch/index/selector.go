@@ -112,15 +112,17 @@ func selects(s, name string) (ok, named bool, rest string) {
 		}
 		return ok, named, s
 	}
-	from := func(i int) string {
-		return s[offsetBytes*(n+1)+int(binary.LittleEndian.Uint32([]byte(s[offsetBytes*i:offsetBytes*(i+1)]))):]
-	}
 	after := sort.Search(n, func(i int) bool {
-		one, _ := readSelector(from(i))
+		one, _ := readSelector(fromSelector(s, n, i))
 		return one.text > name
 	})
-	one, _ := readSelector(from(max(after-1, 0)))
-	return one.covers(name), one == selector{text: name}, from(n)
+	one, _ := readSelector(fromSelector(s, n, max(after-1, 0)))
+	return one.covers(name), one == selector{text: name}, fromSelector(s, n, n)
+}
+
+// fromSelector skips the offsets and the first i of a long list of n selectors.
+func fromSelector(s string, n, i int) string {
+	return s[offsetBytes*(n+1)+int(binary.LittleEndian.Uint32([]byte(s[offsetBytes*i:offsetBytes*(i+1)]))):]
 }
 
 // cut is the length and the last byte of a prefix. Prefixes tend to end in a separator, so

@@ -4,12 +4,8 @@ import (
 	"fmt"
 	"iter"
 	"math/rand/v2"
-	"runtime"
-	"slices"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
@@ -125,8 +121,7 @@ func (g *declared) Subscriptions(string) iter.Seq[model.Subscription] {
 	}
 }
 
-// BenchmarkPatterns matches built-in and declared events in turns, so that both meet the same
-// load, and reports the medians of their times and of the ratio.
+// BenchmarkPatterns compares declared events with built-in ones.
 func BenchmarkPatterns(b *testing.B) {
 	for _, g := range []*declared{
 		{generated{accounts: 1, perAccount: 100_000}, 1},
@@ -149,29 +144,7 @@ func BenchmarkPatterns(b *testing.B) {
 				e.Channel, e.Name = "BILLING", typeName((i+1000*r.IntN(3))%catalogueTypes)
 				plain, named = append(plain, g.event(a, i)), append(named, e)
 			}
-			dst := make([]Target, 0, 4)
-			nanoseconds := func(x *Index, es []*event.Event) float64 {
-				begin := time.Now()
-				for _, e := range es {
-					if dst = x.Match(dst[:0], e); len(dst) != 1 {
-						b.Fatal(strconv.Itoa(len(dst)) + " targets")
-					}
-				}
-				return float64(time.Since(begin)) / float64(len(es))
-			}
-			runtime.GC()
-			const turn = 64 // events; few, so that a busy machine interrupts a minority of turns
-			figures := map[string][]float64{}
-			for i := 0; b.Loop(); i = (i + turn) % len(plain) {
-				was, is := nanoseconds(builtIn, plain[i:i+turn]), nanoseconds(own, named[i:i+turn])
-				for unit, v := range map[string]float64{"ns/built-in": was, "ns/patterns": is, "ratio": is / was} {
-					figures[unit] = append(figures[unit], v)
-				}
-			}
-			for unit, all := range figures {
-				slices.Sort(all)
-				b.ReportMetric(all[len(all)/2], unit)
-			}
+			inTurns(b, builtIn, plain, own, named)
 			b.ReportMetric(bytes, "B/subscription")
 		})
 	}

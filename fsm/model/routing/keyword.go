@@ -22,8 +22,12 @@ const maxWordBytes = 4 * utf8.UTFMax * model.MaxKeywordLength
 // FirstWord returns the first word of a message in the form of Keywords. It is empty if there is
 // none, or if it is too long for a keyword.
 func FirstWord(text []byte) string {
+	// This is inlined, so a short word stays on the caller's stack.
+	return string(firstWord(text, make([]byte, 32)))
+}
+
+func firstWord(text, plain []byte) []byte {
 	// The usual word is short, of ASCII letters and digits, and needs only this pass.
-	var plain [32]byte
 	n := 0
 	for ; n < min(len(text), len(plain)) && alphanumeric(rune(text[n])); n++ {
 		if plain[n] = text[n]; text[n] >= 'a' {
@@ -31,7 +35,7 @@ func FirstWord(text []byte) string {
 		}
 	}
 	if n == len(text) || n > 0 && text[n] == ' ' {
-		return string(plain[:n])
+		return plain[:n]
 	}
 	word := strings.TrimLeftFunc(string(text), surrounds)
 	if word == "" {
@@ -39,7 +43,7 @@ func FirstWord(text []byte) string {
 	} else if end := strings.IndexFunc(word, endsWord); end >= 0 {
 		word = word[:end]
 	}
-	return fold(word)
+	return append(plain[:0], fold(word)...)
 }
 
 // Keywords returns the keywords of a subscription as they are compared: folded, sorted, and without
