@@ -148,13 +148,7 @@ func TestDrill_historyOutlivesUpgrade(t *testing.T) {
 func historyOutlivesUpgrade(t *testing.T, old string) {
 	t.Helper()
 	s := New(t)
-	ns := []*Node{s.Node("n1", "--bootstrap")}
-	ns = append(ns, s.Node("n2", "--join", ns[0].Peer), s.Node("n3", "--join", ns[0].Peer))
-	for _, n := range ns {
-		n.Binary = old
-		n.Start()
-	}
-	s.Voters(ns...)
+	ns := s.clusterOf(old, 3)
 	hook := s.Webhook()
 	s.Subscribe("reports", hook.URL())
 	load := s.Load("reports", ns...)

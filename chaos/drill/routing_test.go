@@ -20,13 +20,7 @@ import (
 // also those that are pending when the leader is killed.
 func TestDrill_importedRouting(t *testing.T) {
 	s, old := New(t), Release(t, "59fca5ec")
-	ns := []*Node{s.Node("n1", "--bootstrap")}
-	ns = append(ns, s.Node("n2", "--join", ns[0].Peer), s.Node("n3", "--join", ns[0].Peer))
-	for _, n := range ns {
-		n.Binary = old
-		n.Start()
-	}
-	s.Voters(ns...)
+	ns := s.clusterOf(old, 3)
 	source, hooks := otherServer(t, s)
 	t.Setenv("BELFRY_FROM_API_KEY", "the-key-of-the-other-server")
 	imp := []string{"import", "--from", source, "--rate", "1000"}

@@ -86,6 +86,12 @@ func (s *Site) Node(name string, flags ...string) *Node {
 // Cluster starts a cluster of nodes n1, n2 … and returns when all have a vote.
 func (s *Site) Cluster(size int, flags ...string) []*Node {
 	s.tb.Helper()
+	return s.clusterOf("", size, flags...)
+}
+
+// clusterOf is Cluster with the binary of another build.
+func (s *Site) clusterOf(binary string, size int, flags ...string) []*Node {
+	s.tb.Helper()
 	var ns []*Node
 	for i := range size {
 		how := []string{"--bootstrap"}
@@ -93,6 +99,7 @@ func (s *Site) Cluster(size int, flags ...string) []*Node {
 			how = []string{"--join", ns[0].Peer}
 		}
 		n := s.Node(fmt.Sprintf("n%d", i+1), append(how, flags...)...)
+		n.Binary = binary
 		n.Start()
 		ns = append(ns, n)
 	}

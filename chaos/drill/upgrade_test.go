@@ -27,18 +27,7 @@ func TestDrill_upgrade(t *testing.T) {
 func upgrade(t *testing.T, old string, hasCatalogue bool) {
 	t.Helper()
 	s := New(t)
-	var ns []*Node
-	for _, name := range []string{"n1", "n2", "n3"} {
-		how := []string{"--bootstrap"}
-		if len(ns) > 0 {
-			how = []string{"--join", ns[0].Peer}
-		}
-		n := s.Node(name, how...)
-		n.Binary = old
-		n.Start()
-		ns = append(ns, n)
-	}
-	s.Voters(ns...)
+	ns := s.clusterOf(old, 3)
 	hook, other := s.Webhook(), s.Webhook()
 	s.Subscribe("reports", hook.URL())
 	s.Subscribe("others", other.URL())
