@@ -26,6 +26,16 @@ type testConfig struct {
 
 func newTestConfig(t *testing.T) *testConfig {
 	t.Helper()
+	c := newEmptyConfig(t)
+	key := model.Key{Account: model.DefaultAccount, ID: "k", Hash: make([]byte, 32), Scopes: model.ScopesAt(0)}
+	if err := errors.Join(c.writer.Bootstrap(t.Context(), job.System, model.Account{ID: key.Account}, key), c.writer.SetFeatureLevel(t.Context(), job.System, model.LevelTwo)); err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func newEmptyConfig(t *testing.T) *testConfig {
+	t.Helper()
 	ring, err := seal.NewRing()
 	if err != nil {
 		t.Fatal(err)
@@ -37,10 +47,6 @@ func newTestConfig(t *testing.T) *testConfig {
 	t.Cleanup(func() { _ = store.Close() })
 	c := &testConfig{store: store, ring: ring, sealer: seal.NewSealer(ring, store.DataKey)}
 	c.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: c, Sealer: c.sealer, Store: store, Now: time.Now, CatchUp: func(context.Context) error { return nil }})
-	key := model.Key{Account: model.DefaultAccount, ID: "k", Hash: make([]byte, 32), Scopes: model.ScopesAt(0)}
-	if err := errors.Join(c.writer.Bootstrap(t.Context(), job.System, model.Account{ID: key.Account}, key), c.writer.SetFeatureLevel(t.Context(), job.System, model.LevelTwo)); err != nil {
-		t.Fatal(err)
-	}
 	return c
 }
 

@@ -9,7 +9,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/belfry/cluster"
 	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/outbox"
@@ -39,10 +38,14 @@ func checkLevel(ctx context.Context, f func() error) error {
 // LevelRaiser is the duty of the config leader to raise the cluster's feature level
 // when every member has it, see model.FeatureLevel.
 type LevelRaiser struct {
-	Cluster *cluster.Node
-	Store   *fsm.Store
-	Writer  *fsm.Writer
-	Logger  hclog.Logger
+	// Cluster is a *cluster.Node.
+	Cluster interface {
+		CommonLevel() uint64
+		Unchanging(ctx context.Context, f func() error) error
+	}
+	Store  *fsm.Store
+	Writer *fsm.Writer
+	Logger hclog.Logger
 }
 
 // Name names the duty.
