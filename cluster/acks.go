@@ -58,15 +58,19 @@ func (t *ackTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 	}
 }
 
-// withholds reports whether a request is of a term that this node has resigned. In place of
-// its next heartbeat the successor is told to start an election, which only saves time. The
+// outOfOffice reports whether this node has resigned a term or was deposed, and so must send nothing
+// of it. Raft goes on until its last append to a follower returns, which over a slow link prevents
+// an election for seconds.
+func outOfOffice(g *Group, term uint64) bool {
+	return g.office.Resigned(term) || g.started.Load() && (g.raft.State() != raft.Leader || g.Term() != term)
+}
+
+// withholds reports whether a request is of a term in which this node is outOfOffice. In place of
+// its next heartbeat a chosen successor is told to start an election, which only saves time. The
 // last heartbeat has just left a connection free, and a new one could take seconds.
-//
-// It also withholds the heartbeats of a deposed leader. Raft sends them until its last append to
-// that follower returns, which over a slow link prevents an election for seconds.
 func (t *ackTransport) withholds(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest) bool {
 	if !t.g.office.Resigned(args.Term) {
-		return isHeartbeat(args) && t.g.started.Load() && (t.g.raft.State() != raft.Leader || t.g.Term() != args.Term)
+		return outOfOffice(t.g, args.Term)
 	}
 	if isHeartbeat(args) && t.g.office.Nominate(id) {
 		if err := t.TimeoutNow(id, target, &raft.TimeoutNowRequest{RPCHeader: t.g.rpcHeader()}, &raft.TimeoutNowResponse{}); err != nil {

@@ -145,6 +145,10 @@ func (h *hints) run(s raft.Server, f *hinted) {
 			}
 			continue
 		}
+		if outOfOffice(h.g, x.leading) {
+			done, tries = x, 0
+			continue
+		}
 		known, err := h.send(s, x)
 		if known {
 			h.learnt(s.ID, x.index)
@@ -158,9 +162,6 @@ func (h *hints) run(s raft.Server, f *hinted) {
 }
 
 func (h *hints) send(s raft.Server, x hint) (known bool, err error) {
-	if h.g.office.Resigned(x.leading) {
-		return false, errNotLeader
-	}
 	resp := raft.AppendEntriesResponse{}
 	err = h.g.trans.AppendEntries(s.ID, s.Address, &raft.AppendEntriesRequest{
 		RPCHeader:    h.g.rpcHeader(),

@@ -4,8 +4,6 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
-
-	"example.com/belfry/cluster/internal/stepdown"
 )
 
 // AppendEntriesPipeline opens a pipeline that cannot deadlock raft.
@@ -20,23 +18,23 @@ func (t *ackTransport) AppendEntriesPipeline(id raft.ServerID, target raft.Serve
 	if err != nil {
 		return nil, err
 	}
-	return newPipeline(untilResigned{p, &t.g.office}, func(f raft.AppendFuture) {
+	return newPipeline(whileInOffice{p, t.g}, func(f raft.AppendFuture) {
 		if f.Error() == nil && f.Response().Success && f.Response().Term == f.Request().Term {
 			t.matched(id, f.Request())
 		}
 	}), nil
 }
 
-// untilResigned is a pipeline that sends nothing of a term that this node has resigned.
-type untilResigned struct {
+// whileInOffice is a pipeline that sends nothing of a term that this node no longer leads.
+type whileInOffice struct {
 	raft.AppendPipeline
 
-	office *stepdown.Office
+	g *Group
 }
 
 // AppendEntries implements raft.AppendPipeline.
-func (p untilResigned) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	if p.office.Resigned(args.Term) {
+func (p whileInOffice) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	if outOfOffice(p.g, args.Term) {
 		return nil, errNotLeader
 	}
 	return p.AppendPipeline.AppendEntries(args, resp)

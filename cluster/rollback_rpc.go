@@ -119,7 +119,7 @@ func (t *ackTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddres
 
 // InstallSnapshot sends a snapshot, and records that the follower has it.
 func (t *ackTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	if t.g.office.Resigned(args.Term) {
+	if outOfOffice(t.g, args.Term) {
 		return errNotLeader
 	}
 	err := t.NetworkTransport.InstallSnapshot(id, target, args, resp, data)
