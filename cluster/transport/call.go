@@ -129,12 +129,12 @@ func (t *Transport) do(ctx context.Context, rt *http.Transport, to peer, method 
 	}
 	resp, err := rt.RoundTrip(req)
 	if err != nil {
-		return nil, t.lost(sent.Load(), to.addr, err)
+		return nil, t.lost(ctx, sent.Load(), to.addr, err)
 	}
 	defer resp.Body.Close()
 	reply, err := t.readAll(io.LimitReader(resp.Body, t.o.MaxBody+1), resp.ContentLength)
 	if err != nil {
-		return nil, t.lost(true, to.addr, err)
+		return nil, t.lost(ctx, true, to.addr, err)
 	}
 	if int64(len(reply)) > t.o.MaxBody {
 		return nil, model.Errorf(model.CodeUnknownOutcome, "the reply of a peer is over the limit of %d bytes", t.o.MaxBody)
@@ -163,9 +163,12 @@ func (t *Transport) readAll(body io.Reader, length int64) ([]byte, error) {
 	return b, err
 }
 
-func (t *Transport) lost(sent bool, addr string, err error) error {
-	// The next call dials: what broke one pooled connection broke its siblings.
-	t.pooled.of(addr).CloseIdleConnections()
+func (t *Transport) lost(ctx context.Context, sent bool, addr string, err error) error {
+	// The next call dials: what broke one pooled connection broke its siblings. A caller that only
+	// stopped waiting for a connection leaves its dial running, or a slow peer would never get one.
+	if sent || ctx.Err() == nil {
+		t.pooled.of(addr).CloseIdleConnections()
+	}
 	cause := errors.Join(errLost, err)
 	if !sent {
 		return model.Errorf(model.CodeUnavailable, "the peer at %s cannot be reached", addr).WithCause(cause)

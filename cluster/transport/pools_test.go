@@ -1,10 +1,14 @@
 package transport
 
 import (
+	"context"
+	"net"
 	"net/http"
 	"net/http/httptrace"
 	"strconv"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"example.com/belfry/fsm/model"
 )
@@ -42,4 +46,36 @@ func TestPools_limit(t *testing.T) {
 	if p.of("one more"); len(p.by) > maxPools {
 		t.Errorf("%d pools", len(p.by))
 	}
+}
+
+// distant is a network on which connecting takes a second.
+type distant struct{ Network }
+
+func (d distant) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	select {
+	case <-time.After(time.Second):
+		return d.Network.Dial(ctx, addr)
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+func TestPools_dialOutlivesItsCall(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b, m := newBook(), NewMem(1)
+		a := b.open(t, "a", on(m, "a"), func(o *Options) { o.Network = distant{o.Network} })
+		b.open(t, "b", on(m, "b")).Handle("echo", echo)
+		call := func() error {
+			ctx, cancel := context.WithTimeout(t.Context(), 700*time.Millisecond)
+			defer cancel()
+			_, err := a.Call(ctx, "b", "echo", nil)
+			return err
+		}
+		wantCode(t, "the first call", call(), model.CodeUnavailable)
+		if err := call(); err != nil {
+			t.Errorf("the second call did not get the first one's connection: %v", err)
+		}
+		time.Sleep(DialTimeout) // for its own dial to end
+	})
 }
