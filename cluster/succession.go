@@ -26,6 +26,11 @@ func (g *Group) untilSuccessor(ctx context.Context, leader string, grace time.Du
 		if index, err := g.committed(); err == nil {
 			_ = g.keepUp(ctx, index) // if this node is stuck, the wait ends all the same
 		}
+		// A slow leader's answer is on its way. It usually says that nothing was appended, which
+		// spares the client an unknown outcome. Events are proposed again without it.
+		if grace > 0 && g == g.first {
+			grace += g.n.trips.to(leader)
+		}
 		if sleep(ctx, grace) {
 			cancel(errSucceeded)
 		}

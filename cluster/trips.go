@@ -57,3 +57,15 @@ func (t *trips) toQuorum(others []raft.Server) time.Duration {
 	}
 	return took[need-1]
 }
+
+// to returns the round trip to a node, which is at most tripAge; 0: not known.
+func (t *trips) to(nodeID string) time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for id, x := range t.last {
+		if nodeOf(id) == nodeID && time.Since(x.sent) <= tripAge {
+			return x.took
+		}
+	}
+	return 0
+}
