@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"example.com/belfry/cluster/transport"
 )
 
 // errSucceeded ends the wait for a leader that has been replaced.
@@ -12,27 +14,28 @@ var errSucceeded = errors.New("a new leader was elected before the previous one 
 // untilSuccessor returns a context for a request to the given leader. It ends grace
 // after this node has learnt of another leader, or of a later term of the same one: a
 // leader that hangs or was cut off leaves its connections open and may never answer. The
-// outcome of the request is unknown then.
+// outcome of the request is unknown then. A request that still waits for a connection gets no
+// grace, so that it can go to the new leader.
 //
 // grace begins once this node has applied what it knows to be committed: the old leader
 // answers after applying the same entries, and a large command takes seconds.
 func (g *Group) untilSuccessor(ctx context.Context, leader string, grace time.Duration) (context.Context, context.CancelFunc) {
 	term := g.Term()
+	ctx, sent := transport.TraceSent(ctx)
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
-		if !g.awaitSuccessor(ctx, leader, term) {
+		defer cancel(errSucceeded)
+		if !g.awaitSuccessor(ctx, leader, term) || !sent() {
 			return
 		}
 		if index, err := g.committed(); err == nil {
 			_ = g.keepUp(ctx, index) // if this node is stuck, the wait ends all the same
 		}
 		// A slow leader's answer is on its way. It usually says that nothing was appended, which
-		// spares the client an unknown outcome. Events are proposed again without it.
-		if grace > 0 && g == g.first {
-			grace += g.n.trips.to(leader)
-		}
-		if sleep(ctx, grace) {
-			cancel(errSucceeded)
+		// spares the client an unknown outcome. Events are proposed again without it. The round
+		// trip is read last, as the first slow one may only just have ended.
+		if grace > 0 && sleep(ctx, grace) && g == g.first {
+			sleep(ctx, g.n.trips.to(leader))
 		}
 	}()
 	return ctx, func() { cancel(nil) }

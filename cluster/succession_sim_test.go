@@ -153,3 +153,36 @@ func TestGroup_Propose_slowToApply(t *testing.T) {
 		s.Close()
 	})
 }
+
+// TestGroup_Propose_unsent: a change that still waits for a connection to the old leader goes to
+// the new one as soon as that is known.
+func TestGroup_Propose_unsent(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		old := s.WaitLeader("config")
+		at := s.others(old)[0]
+		g := s.config(at)
+		s.propose(at, "config", "warm")
+		s.Net.Isolate(old, s.Running()...)
+		s.Net.Break(at, old)
+		synctest.Wait()
+		done := make(chan error, 1)
+		go func() {
+			_, _, err := g.Propose(t.Context(), []byte("change"))
+			done <- err
+		}()
+		for {
+			changed := g.LeaderChanged()
+			if leader, ok := g.Leader(); ok && leader != old {
+				break
+			}
+			<-changed
+		}
+		known := time.Now()
+		if err := <-done; err != nil || time.Since(known) >= cluster.DefaultHeartbeat {
+			t.Errorf("the change ended %s after the election: %v", time.Since(known), err)
+		}
+		s.Close()
+	})
+}

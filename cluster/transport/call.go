@@ -102,6 +102,18 @@ func (t *Transport) count(err error) error {
 // errLost marks failures of the connection, as opposed to errors that the peer returned.
 var errLost = errors.New("the connection to the peer was lost")
 
+// TraceSent returns a context for one call, and a function that reports whether the call may
+// have left this node. Until then, ending the context fails it with CodeUnavailable.
+func TraceSent(ctx context.Context) (context.Context, func() bool) {
+	// INV transport-unavailable-means-unsent. A try of net/http that wrote nothing is repeated by it on another
+	// connection, so only the last try counts.
+	var sent atomic.Bool
+	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		GetConn: func(string) { sent.Store(false) },
+		GotConn: func(httptrace.GotConnInfo) { sent.Store(true) },
+	}), sent.Load
+}
+
 func (t *Transport) do(ctx context.Context, rt *http.Transport, to peer, method string, body []byte) ([]byte, error) {
 	if int64(len(body)) > t.o.MaxBody {
 		return nil, model.Errorf(model.CodeTooLarge, "a call of %d bytes to a peer is over the limit of %d", len(body), t.o.MaxBody)
@@ -111,13 +123,7 @@ func (t *Transport) do(ctx context.Context, rt *http.Transport, to peer, method 
 		ctx, cancel = context.WithTimeout(ctx, CallTimeout)
 		defer cancel()
 	}
-	// INV transport-unavailable-means-unsent. A try of net/http that wrote nothing is repeated by it on another
-	// connection, so only the last try counts.
-	var sent atomic.Bool
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		GetConn: func(string) { sent.Store(false) },
-		GotConn: func(httptrace.GotConnInfo) { sent.Store(true) },
-	})
+	ctx, sent := TraceSent(ctx)
 	u := url.URL{Scheme: "http", Host: to.addr, Path: pathPrefix + method} // TLS is below, in dial
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, u.String(), bytes.NewReader(body))
 	if err != nil {
@@ -129,7 +135,7 @@ func (t *Transport) do(ctx context.Context, rt *http.Transport, to peer, method 
 	}
 	resp, err := rt.RoundTrip(req)
 	if err != nil {
-		return nil, t.lost(ctx, sent.Load(), to.addr, err)
+		return nil, t.lost(ctx, sent(), to.addr, err)
 	}
 	defer resp.Body.Close()
 	reply, err := t.readAll(io.LimitReader(resp.Body, t.o.MaxBody+1), resp.ContentLength)
