@@ -62,7 +62,12 @@ func (t *ackTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 // of it. Raft goes on until its last append to a follower returns, which over a slow link prevents
 // an election for seconds.
 func outOfOffice(g *Group, term uint64) bool {
-	return g.office.Resigned(term) || g.started.Load() && (g.raft.State() != raft.Leader || g.Term() != term)
+	return g.office.Resigned(term) || deposed(g, term)
+}
+
+// deposed reports whether raft runs and this node does not lead in the term.
+func deposed(g *Group, term uint64) bool {
+	return g.started.Load() && (g.raft.State() != raft.Leader || g.Term() != term)
 }
 
 // withholds reports whether a request is of a term in which this node is outOfOffice. In place of
@@ -70,7 +75,7 @@ func outOfOffice(g *Group, term uint64) bool {
 // last heartbeat has just left a connection free, and a new one could take seconds.
 func (t *ackTransport) withholds(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest) bool {
 	if !t.g.office.Resigned(args.Term) {
-		return outOfOffice(t.g, args.Term)
+		return deposed(t.g, args.Term)
 	}
 	if isHeartbeat(args) && t.g.office.Nominate(id) {
 		if err := t.TimeoutNow(id, target, &raft.TimeoutNowRequest{RPCHeader: t.g.rpcHeader()}, &raft.TimeoutNowResponse{}); err != nil {
@@ -88,10 +93,7 @@ func isHeartbeat(a *raft.AppendEntriesRequest) bool {
 
 // feeds reports whether this node leads in the term and replicates to the server.
 func (g *Group) feeds(id raft.ServerID, term uint64) bool {
-	if !g.started.Load() || g.raft.State() != raft.Leader || g.raft.CurrentTerm() != term {
-		return false
-	}
-	return hasServer(g.servers(), id)
+	return g.started.Load() && !deposed(g, term) && hasServer(g.servers(), id)
 }
 
 type ack struct {
