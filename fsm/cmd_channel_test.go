@@ -44,8 +44,8 @@ func subscribeTo(id, channel string, events ...string) Command {
 	return CreateSubscription{Header: head(epoch), Subscription: subTo(id, channel, events...)}
 }
 
-func resubscribe(id, channel string, events ...string) Command {
-	return ReplaceSubscription{head(epoch), subTo(id, channel, events...)}
+func resubscribe(events ...string) Command {
+	return ReplaceSubscription{head(epoch), subTo("s", "B", events...)}
 }
 
 func prepareCatalogue(t *testing.T, s *Store) *Store {
@@ -78,7 +78,7 @@ func TestChannel_rules(t *testing.T) {
 		"a named type stays in a PUT":    {cs{subscribeTo("s", "B", "a.1"), putChannel("B", "a.2")}, model.CodeInUse, "a.1 (1 subscription)"},
 		"a named type stays in a PATCH":  {cs{subscribeTo("s", "B", "a.1"), removeA}, model.CodeInUse, "archived"},
 		"a pattern holds no type":        {cs{subscribeTo("s", "B", "a.*"), subscribeTo("all", "B"), removeA}, "", ""},
-		"a replaced name is free":        {cs{subscribeTo("s", "B", "a.1"), resubscribe("s", "B", "a.2"), removeA}, "", ""},
+		"a replaced name is free":        {cs{subscribeTo("s", "B", "a.1"), resubscribe("a.2"), removeA}, "", ""},
 		"a subscribed channel stays":     {cs{subscribeTo("s", "B"), DeleteChannel{h, "B"}}, model.CodeInUse, "used by 1 subscription: archive it"},
 		"no subscription after deletion": {cs{DeleteChannel{h, "B"}, subscribeTo("s", "B")}, model.CodeInvalid, "channel"},
 		"unknown channel":                {cs{DeleteChannel{h, "C"}}, model.CodeNotFound, "channel C"},
@@ -86,9 +86,9 @@ func TestChannel_rules(t *testing.T) {
 		"malformed pattern":              {cs{subscribeTo("s", "B", "a.*.x")}, model.CodeInvalid, "pattern"},
 		"pattern that covers nothing":    {cs{subscribeTo("s", "B", "later/*", "*")}, "", ""},
 		"archived type":                  {cs{subscribeTo("s", "B", "old")}, model.CodeInvalid, "old is archived"},
-		"archived type is kept":          {cs{subscribeTo("s", "B", "a.1"), putChannel("B", "a.1!", "a.2"), resubscribe("s", "B", "a.1", "a.2")}, "", ""},
+		"archived type is kept":          {cs{subscribeTo("s", "B", "a.1"), putChannel("B", "a.1!", "a.2"), resubscribe("a.1", "a.2")}, "", ""},
 		"archived channel":               {cs{archive, subscribeTo("s", "B")}, model.CodeInvalid, "is archived"},
-		"archived channel is kept":       {cs{subscribeTo("s", "B", "a.1"), archive, resubscribe("s", "B", "a.1")}, "", ""},
+		"archived channel is kept":       {cs{subscribeTo("s", "B", "a.1"), archive, resubscribe("a.1")}, "", ""},
 		"an added event stays":           {cs{putChannel("SMS", "X"), subscribeTo("s", "SMS", "DELIVERY", "X"), DeleteChannel{h, "SMS"}}, model.CodeInUse, "X (1 subscription)"},
 		"built-in events hold nothing":   {cs{putChannel("SMS", "X"), subscribeTo("s", "SMS", "DELIVERY"), DeleteChannel{h, "SMS"}}, "", ""},
 		"an added event that is gone":    {cs{putChannel("SMS", "X"), DeleteChannel{h, "SMS"}, subscribeTo("s", "SMS", "X")}, model.CodeInvalid, "events[0]"},
@@ -102,8 +102,8 @@ func TestChannel_rules(t *testing.T) {
 		"300 added events":               {cs{putChannel("SMS", numbered(300)...), subscribeTo("s", "SMS", numbered(300)...)}, "", ""},
 		"the released limit":             {cs{subscribeTo("s", "SMS", numbered(256)...)}, model.CodeInvalid, "at most 255"},
 		"steps see a new channel":        {cs{steps(putChannel("C", "x"), subscribeTo("s", "C", "x"))}, "", ""},
-		"steps free a type":              {cs{subscribeTo("s", "B", "a.1"), steps(removeA, resubscribe("s", "B", "a.2")), putChannel("B", "a.1", "a.2"), removeA}, "", ""},
-		"steps that keep a type":         {cs{subscribeTo("s", "B", "a.1"), steps(removeA, resubscribe("s", "B", "a.1", "a.2"))}, model.CodeInUse, "a.1"},
+		"steps free a type":              {cs{subscribeTo("s", "B", "a.1"), steps(removeA, resubscribe("a.2")), putChannel("B", "a.1", "a.2"), removeA}, "", ""},
+		"steps that keep a type":         {cs{subscribeTo("s", "B", "a.1"), steps(removeA, resubscribe("a.1", "a.2"))}, model.CodeInUse, "a.1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -190,9 +190,9 @@ func (r catalogueReference) step(c Command) bool {
 		}
 		return exists
 	case CreateSubscription:
-		return r.subscribe(c.Subscription, false)
+		return r.subscribe(c.Header, c.Subscription, false)
 	case ReplaceSubscription:
-		return r.subscribe(c.Subscription, true)
+		return r.subscribe(c.Header, c.Subscription, true)
 	case DeleteSubscription:
 		_, exists := r.subs[[2]string{c.Channel, c.ID}]
 		delete(r.subs, [2]string{c.Channel, c.ID})
@@ -201,14 +201,14 @@ func (r catalogueReference) step(c Command) bool {
 	return true
 }
 
-func (r catalogueReference) subscribe(s model.Subscription, replaces bool) bool {
+func (r catalogueReference) subscribe(h Header, s model.Subscription, replaces bool) bool {
 	id := [2]string{s.Channel, s.ID}
 	old, exists := r.subs[id]
 	types, ok := r.channels[s.Channel]
 	r.subs[id] = nil
 	for _, e := range s.Events {
 		archived, declared := types[e.Event]
-		ok = ok && (declared && !archived || slices.Contains(old, e.Event))
+		ok = ok && (declared && (!archived || h.AllowArchived) || slices.Contains(old, e.Event))
 		r.subs[id] = append(r.subs[id], e.Event)
 	}
 	return ok && exists == replaces
@@ -224,6 +224,8 @@ func (g *generator) catalogueCommand(kind int) Command {
 		}
 		return names
 	}
+	h := head(epoch)
+	h.AllowArchived = g.topLevel >= model.LevelFour && g.chance(3)
 	switch kind {
 	case 0:
 		return putChannel(channel, some("", "", "", "!")...)
@@ -232,9 +234,9 @@ func (g *generator) catalogueCommand(kind int) Command {
 		c.Change.Whole, c.Change.Remove = false, []string{g.pick("z", "other")}
 		return c
 	case 2:
-		return subscribeTo(id, channel, some("")...)
+		return CreateSubscription{Header: h, Subscription: subTo(id, channel, some("")...)}
 	case 3:
-		return resubscribe(id, channel, some("")...)
+		return ReplaceSubscription{h, subTo(id, channel, some("")...)}
 	case 4:
 		return DeleteSubscription{head(epoch), "default", channel, id}
 	case 5:
@@ -251,7 +253,12 @@ func TestChannel_reference(t *testing.T) {
 	mustDo(t, s, putChannel("SMS"))
 	mustDo(t, other, putChannel("SMS"))
 	ref, codes := catalogueReference{map[string]map[string]bool{"SMS": {}}, map[[2]string][]string{}}, map[model.Code]int{}
-	for range 600 {
+	for round := range 1200 {
+		if round == 600 {
+			g.topLevel = model.LevelFour
+			mustDo(t, s, SetFeatureLevel{head(epoch), g.topLevel})
+			mustDo(t, other, SetFeatureLevel{head(epoch), g.topLevel})
+		}
 		batch, want := make([]*raft.Log, 1+g.IntN(8)), map[int]bool{}
 		for i := range batch {
 			c := g.catalogueCommand(g.IntN(8))
