@@ -59,16 +59,10 @@ func TestDrill_lostFounder(t *testing.T) {
 // members call a lost node as this one's do.
 func TestDrill_lostFounderAmongReleased(t *testing.T) {
 	s := New(t)
-	old := Released(t)
-	first := s.Node("n1", "--bootstrap")
-	ns := []*Node{first, s.Node("n2", "--join", first.Peer), s.Node("n3", "--join", first.Peer)}
 	// The released build founds the cluster: a new one of this build has a feature level
 	// at once that older nodes cannot join.
-	for _, n := range ns {
-		n.Binary = old
-		n.Start()
-	}
-	s.Voters(ns...)
+	ns := s.clusterOf(Released(t), 3)
+	first := ns[0]
 	first.Kill()
 	first.Binary = ""
 	first.Start()
