@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// appendKeywords packs a tag for each keyword of a long list, and then the list. Scanning the tags is
-// several times as fast as a binary search.
+// appendKeywords packs a tag for each keyword of a long list, and then the list. A look-up scans the
+// tags and compares only the keywords that have the right one.
 func appendKeywords(b []byte, list []selector) []byte {
 	tagged := group(len(list) > maxScanned, list)
 	b = binary.AppendUvarint(b, uint64(len(tagged)))
