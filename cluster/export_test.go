@@ -98,3 +98,9 @@ func (n *Node) ReportUnansweredForTest(ctx context.Context, to *Node) error {
 	_, err := to.serveReport(ctx, n.o.NodeID, mustJSON(n.ownReport()))
 	return err
 }
+
+// TargetForTest waits for the node that a transfer of leadership would choose.
+func (g *Group) TargetForTest() (string, error) {
+	s, err := g.target(g.Term(), g.IsLeader)
+	return nodeOf(s.ID), err
+}

@@ -90,3 +90,29 @@ func TestTransfer_justElected(t *testing.T) {
 		t.Errorf("%d of %d transfers came to nothing", failed, bubbles*transfers)
 	}
 }
+
+// TestTransfer_targetHasTheTerm: INV cluster-transfer-with-term. Slow writes keep the moment open
+// in which a new leader has not stored the first entry of its term.
+func TestTransfer_targetHasTheTerm(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		old := s.WaitLeader("config")
+		s.propose(old, "config", "before")
+		for _, id := range s.Running() {
+			s.Disk(id).Lag("config", 30*time.Millisecond)
+		}
+		if err := s.Node(old).TransferLeadership(t.Context(), "config"); err != nil {
+			t.Fatal(err)
+		}
+		leader := s.config(s.WaitLeader("config"))
+		target, err := leader.TargetForTest()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if last, err := s.config(target).LastLogForTest(); err != nil || last.Term != leader.Term() {
+			t.Errorf("the target's log ends in term %d, want %d (%v)", last.Term, leader.Term(), err)
+		}
+		s.Close()
+	})
+}

@@ -22,7 +22,7 @@ func foundInCluster() []Mutant {
 			Name:    "target-without-the-term",
 			Bug:     "a leader that was just elected hands over to a voter that lacks the first entry of its term; that one cannot win, and nobody leads until the next timeout",
 			Edits:   []Edit{{New: skipped}},
-			Killers: []Killer{group("TestTransfer_justElected$", `leads on after it had handed over`)},
+			Killers: []Killer{group("TestTransfer_targetHasTheTerm$", `log ends in term`)},
 		},
 		{
 			Name: "heartbeats-beside-the-loop",
