@@ -19,6 +19,7 @@ const (
 type slowReplies struct {
 	leader string
 	n      int
+	last   time.Duration // the latest round trip
 }
 
 const maxSlowReplies = 2
@@ -29,7 +30,7 @@ func (s *slowReplies) note(leader string, took, limit time.Duration) {
 	if leader != s.leader || took <= limit*2/3 {
 		*s = slowReplies{leader: leader}
 	}
-	if took > limit {
+	if s.last = took; took > limit {
 		s.n++
 	}
 }

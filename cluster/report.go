@@ -45,6 +45,8 @@ type nodeReport struct {
 	TripNs int64 `json:"tripNs,omitempty"`
 	// SlowTo names the leader whose leases reach it too late, see slowReplies.
 	SlowTo string `json:"slowTo,omitempty"`
+	// Stale: it will not count as Fresh by this lease, so Spread need not wait for it.
+	Stale bool `json:"stale,omitempty"`
 	// Unfit: it should be given no group to lead, see Node.unfit.
 	Unfit bool `json:"unfit,omitempty"`
 	// Level is the feature level of its build; absent: 0.
@@ -101,6 +103,7 @@ type peer struct {
 	report nodeReport
 	at     time.Time // of any report
 	lease  time.Time // of the last one that asked for a lease
+	fresh  time.Time // of the last of those that was not Stale
 	behind bool      // see levels
 	told   time.Time // when it was last sent the others' log positions
 }
@@ -109,6 +112,7 @@ type peer struct {
 type grant struct {
 	end      time.Time
 	commands uint64
+	stale    bool // see nodeReport.Stale
 }
 
 // view is the leader's member list.
@@ -168,13 +172,13 @@ func (n *Node) report(ctx context.Context, fail context.CancelCauseFunc) {
 	turn := 0
 	for {
 		r := n.ownReport()
-		r.SlowTo = slow.from()
 		leader, known := n.groups[0].Leader()
+		r.SlowTo, r.Stale = slow.from(), leader != n.o.NodeID && cannotStayFresh(n, slow.last)
 		switch {
 		case known && leader == n.o.NodeID:
 			n.discovery.endSearch()
 			slow = slowReplies{}
-			n.take(time.Now(), n.receive(r))
+			n.take(time.Now(), r.Stale, n.receive(r))
 		case known:
 			n.discovery.endSearch()
 			sent := time.Now()
@@ -293,7 +297,7 @@ func (n *Node) tell(ctx context.Context, addr string, r nodeReport) (hint string
 		took := time.Since(sent)
 		n.clock.Set(time.Unix(0, a.ClockNs).Add(took/2), sent.Add(took))
 	}
-	n.take(sent, a)
+	n.take(sent, r.Stale, a)
 	if a.Yours != nil {
 		n.rollback.check(raft.ServerID(a.ServerID), a.Yours)
 	}
@@ -308,7 +312,7 @@ func (n *Node) tell(ctx context.Context, addr string, r nodeReport) (hint string
 }
 
 // take handles the answer to a report that was sent at sent.
-func (n *Node) take(sent time.Time, a reportReply) {
+func (n *Node) take(sent time.Time, stale bool, a reportReply) {
 	ours := n.discovery.sameCluster(raft.ServerID(a.ServerID))
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -317,7 +321,7 @@ func (n *Node) take(sent time.Time, a reportReply) {
 		// INV cluster-lease-from-question: a lease is counted from before the question was sent,
 		// on this node's monotonic clock.
 		//mutant:lease-by-wall-clock
-		n.grants = append(n.grants, grant{sent.Add(n.o.LeaseTTL - time.Duration(a.BehindNs)), a.Commands})
+		n.grants = append(n.grants, grant{sent.Add(n.o.LeaseTTL - time.Duration(a.BehindNs)), a.Commands, stale})
 		n.useGrants()
 	} else {
 		n.metrics.reports.WithLabelValues("refused").Inc()
@@ -404,12 +408,16 @@ func (n *Node) receive(r nodeReport) reportReply {
 	}
 	n.mu.Lock()
 	p, leaves, lags := n.heard[r.NodeID], n.leaves(r.NodeID), false
+	stale := r.Stale // of this report, even if it was overtaken: its answer may still arrive
 	r = latest(r, p.report)
 	news := p.report.Draining != r.Draining || p.report.Drained != r.Drained || p.report.Ready != r.Ready || p.report.ServerID != r.ServerID
 	if isMember || p.report.ServerID != "" && p.report.ServerID == r.ServerID {
 		p.report, p.at, p.behind = r, now, n.levels.behind(now, r.Applied, p.behind) || r.SlowTo == n.o.NodeID
 		if r.Ready && isMember && !leaves {
 			p.lease = now // INV cluster-lease-after-note: noted before it is granted
+			if !stale {
+				p.fresh = now
+			}
 		}
 		lags, news = p.behind != n.heard[r.NodeID].behind, news || p.behind != n.heard[r.NodeID].behind
 		n.heard[r.NodeID] = p
@@ -474,6 +482,9 @@ func (n *Node) useGrants() {
 		if g.commands <= have && g.end.After(n.leaseEnd) {
 			n.leaseEnd = g.end
 		}
+		if end := g.end.Add(n.freshFor() - n.o.LeaseTTL); g.commands <= have && !g.stale && end.After(n.freshEnd) {
+			n.freshEnd = end
+		}
 		return g.commands <= have || !now.Before(g.end)
 	})
 }
@@ -494,20 +505,18 @@ func (n *Node) Lease() (valid bool, until time.Time) {
 // bound, and it returns math.MaxInt64, as the node may have been away for any time. A
 // contact with the leader gives no bound either: heartbeats arrive before the entries
 // that are still to be sent.
-func (n *Node) StateAge() time.Duration { return n.stateAge(math.MinInt64) }
-
-// stateAge is StateAge, but does not look for a lower age than enough.
-func (n *Node) stateAge(enough time.Duration) time.Duration {
+func (n *Node) StateAge() time.Duration {
 	age := time.Duration(math.MaxInt64)
 	//mutant:age-since-a-heartbeat
 	if _, until := n.Lease(); !until.IsZero() {
 		age = time.Since(until) + n.o.LeaseTTL
 	}
-	if age <= enough {
-		return age
-	}
-	// After the barrier of its term, a leader that has applied what is committed has
-	// everything that was acknowledged while a quorum followed it.
+	return min(age, n.ageAsLeader())
+}
+
+// ageAsLeader is StateAge without leases. After the barrier of its term, a leader that has
+// applied what is committed has everything that was acknowledged while a quorum followed it.
+func (n *Node) ageAsLeader() time.Duration {
 	g := n.groups[0]
 	term := g.raft.CurrentTerm()
 	if g.raft.State() == raft.Leader && g.barrier.Load() == term {
@@ -515,8 +524,8 @@ func (n *Node) stateAge(enough time.Duration) time.Duration {
 		commands, err := g.committed()
 		//mutant:age-of-a-leader-behind
 		if err == nil && commands <= g.AppliedIndex() && !quorum.IsZero() {
-			age = min(age, time.Since(quorum))
+			return time.Since(quorum)
 		}
 	}
-	return age
+	return math.MaxInt64
 }

@@ -28,7 +28,21 @@ func (n *Node) freshFor() time.Duration { return min(n.silence(), maxFresh) }
 
 // Fresh reports whether the local state of the first group has every command for which
 // Spread has returned, on any node. It makes no calls.
-func (n *Node) Fresh() bool { return n.stateAge(n.freshFor()) <= n.freshFor() }
+func (n *Node) Fresh() bool {
+	n.mu.Lock()
+	n.useGrants()
+	end := n.freshEnd
+	n.mu.Unlock()
+	return !time.Now().After(end) || n.ageAsLeader() <= n.freshFor()
+}
+
+// cannotStayFresh reports whether a follower's leases arrive or take effect too late to keep it
+// Fresh, given how long its last report took. Such a node would delay every change in the
+// cluster, and still have to ask the leader for many of its requests.
+func cannotStayFresh(n *Node, took time.Duration) bool {
+	_, until := n.Lease()
+	return took > n.silence()/2 || !until.IsZero() && time.Since(until)+n.o.LeaseTTL > n.silence()
+}
 
 // Refresh returns when the local state of the first group has every command for which
 // Spread had returned before the call: at once on a node that is Fresh. Errors are those
@@ -60,7 +74,7 @@ type spreadReply struct {
 type leaseBook struct {
 	Elected time.Duration            `json:"electedNs"`
 	Voters  []raft.ServerID          `json:"voters"`    // when it was elected
-	Granted map[string]time.Duration `json:"grantedNs"` // the last one, by node id
+	Granted map[string]time.Duration `json:"grantedNs"` // the last one that can make it Fresh, by node id
 }
 
 // Spread returns when no node acts on a state of the first group without the command at
@@ -238,8 +252,8 @@ func (n *Node) spreadReply(term uint64) spreadReply {
 	}
 	a.Leases = &leaseBook{Elected: time.Since(led.since), Voters: led.voters, Granted: map[string]time.Duration{}}
 	for id, p := range n.heard { // INV cluster-lease-after-note
-		if !p.lease.IsZero() {
-			a.Leases.Granted[id] = time.Since(p.lease)
+		if !p.fresh.IsZero() {
+			a.Leases.Granted[id] = time.Since(p.fresh)
 		}
 	}
 	return a

@@ -147,6 +147,45 @@ func TestSpread_stuckFollower(t *testing.T) {
 	})
 }
 
+// TestSpread_slowFollower: a follower that reports but cannot stay fresh holds up only the first
+// changes, and is fresh again when it has recovered.
+func TestSpread_slowFollower(t *testing.T) {
+	t.Parallel()
+	links := func(l badLinks) func(*sim, string) func() {
+		return func(s *sim, id string) func() {
+			l.around(s, id)
+			return s.Net.Heal
+		}
+	}
+	for name, slow := range map[string]func(s *sim, id string) (heal func()){
+		"170 ms away": links(badLinks{delay: 170 * time.Millisecond}),
+		"400 ms away": links(badLinks{delay: 400 * time.Millisecond}),
+		"2 KiB/s":     links(badLinks{in: 2 << 10, out: 2 << 10}),
+		"stuck":       func(s *sim, id string) func() { return s.ledger(id).hold() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				s := newSim(t, 3)
+				s.leads("n1", "config")
+				time.Sleep(time.Second)
+				heal, begin := slow(s, "n3"), time.Now()
+				for i := range 60 {
+					at := time.Since(begin)
+					if took := s.spread(s.others("n3")[i%2], fmt.Sprint("c", i)); at > 2*time.Second && took > 30*time.Millisecond {
+						t.Errorf("after %s a change still waited %s", at, took)
+						break
+					}
+					time.Sleep(100 * time.Millisecond)
+				}
+				heal()
+				s.Wait("it is fresh again", s.Node("n3").Fresh)
+				s.Close()
+			})
+		})
+	}
+}
+
 // TestSpread_failover: the leases of a leader that is gone count from its last contact, not
 // from the election of the next one, so they add nothing to a failover of the usual length.
 func TestSpread_failover(t *testing.T) {
