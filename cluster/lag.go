@@ -1,6 +1,9 @@
 package cluster
 
-import "time"
+import (
+	"sync"
+	"time"
+)
 
 const (
 	// behindFor is how long ago this node may have applied an entry that another still
@@ -17,9 +20,10 @@ const (
 // node would keep its work but could hardly ever do it, so after maxSlowReplies it counts
 // as behind.
 type slowReplies struct {
+	mu     sync.Mutex
 	leader string
 	n      int
-	last   time.Duration // the latest round trip
+	last   time.Duration
 }
 
 const maxSlowReplies = 2
@@ -27,8 +31,10 @@ const maxSlowReplies = 2
 // note records a round trip. The count starts over only well below the limit, so that work
 // does not move back and forth.
 func (s *slowReplies) note(leader string, took, limit time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if leader != s.leader || took <= limit*2/3 {
-		*s = slowReplies{leader: leader}
+		s.leader, s.n = leader, 0
 	}
 	if s.last = took; took > limit {
 		s.n++
@@ -37,10 +43,28 @@ func (s *slowReplies) note(leader string, took, limit time.Duration) {
 
 // from returns the leader whose replies are too slow, or "".
 func (s *slowReplies) from() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if s.n < maxSlowReplies {
 		return ""
 	}
 	return s.leader
+}
+
+// latest returns the last round trip.
+func (s *slowReplies) latest() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.last
+}
+
+// outOfReach reports whether the leader must give no work to the sender of a Stale report, who has
+// not been fresh for a lease time and answers heartbeats too slowly. slowReplies needs three reports
+// to say so, and a deposed leader would get its work back with the first. n.mu is held.
+func outOfReach(n *Node, nodeID string, now time.Time) bool {
+	p, trip := n.heard[nodeID], n.trips.to(nodeID)
+	unanswered := trip == 0 && now.Sub(n.terms[n.groups[0].name].since) > n.silence()/2
+	return p.behind || now.Sub(p.fresh) > n.o.LeaseTTL && (unanswered || trip > n.silence())
 }
 
 // levels are samples of what a node had applied, back to behindFor. They are guarded

@@ -57,6 +57,7 @@ type Node struct {
 	grants   []grant              // leases that wait for the local state
 	leaseEnd time.Time            // of the grants whose state this node has
 	freshEnd time.Time            // until when those grants make it Fresh
+	slow     slowReplies          // to its reports
 	draining bool                 // it is about to stop, and wants no work
 	drained  bool                 // by an operator
 	quiet    bool                 // it is drained and has nothing in flight

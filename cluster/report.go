@@ -155,6 +155,7 @@ func (n *Node) ownReport() nodeReport {
 		}
 	}
 	r.Self = n.rollback.ownSummary()
+	r.SlowTo, r.Stale = n.slow.from(), !n.groups[0].IsLeader() && cannotStayFresh(n, n.slow.latest())
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.reports++
@@ -168,22 +169,20 @@ func (n *Node) report(ctx context.Context, fail context.CancelCauseFunc) {
 	tick := time.NewTicker(n.o.LeaseTTL / reportsPerLease)
 	defer tick.Stop()
 	others := &reporter{n: n}
-	var slow slowReplies
 	turn := 0
 	for {
 		r := n.ownReport()
 		leader, known := n.groups[0].Leader()
-		r.SlowTo, r.Stale = slow.from(), leader != n.o.NodeID && cannotStayFresh(n, slow.last)
 		switch {
 		case known && leader == n.o.NodeID:
 			n.discovery.endSearch()
-			slow = slowReplies{}
+			n.slow.note(leader, 0, n.silence())
 			n.take(time.Now(), r.Stale, n.receive(r))
 		case known:
 			n.discovery.endSearch()
 			sent := time.Now()
 			others.comparing(ctx, r, leader, func() { n.tellLeader(ctx, leader, r) })
-			slow.note(leader, time.Since(sent), n.silence())
+			n.slow.note(leader, time.Since(sent), n.silence())
 		default: // ask all known nodes; their answers name the leader
 			n.discovery.search(turn, r, func(addr string, r nodeReport) string { return n.tell(ctx, addr, r) })
 			turn++
@@ -412,7 +411,8 @@ func (n *Node) receive(r nodeReport) reportReply {
 	r = latest(r, p.report)
 	news := p.report.Draining != r.Draining || p.report.Drained != r.Drained || p.report.Ready != r.Ready || p.report.ServerID != r.ServerID
 	if isMember || p.report.ServerID != "" && p.report.ServerID == r.ServerID {
-		p.report, p.at, p.behind = r, now, n.levels.behind(now, r.Applied, p.behind) || r.SlowTo == n.o.NodeID
+		far := r.SlowTo == n.o.NodeID || leading && r.Stale && outOfReach(n, r.NodeID, now)
+		p.report, p.at, p.behind = r, now, n.levels.behind(now, r.Applied, p.behind) || far
 		if r.Ready && isMember && !leaves {
 			p.lease = now // INV cluster-lease-after-note: noted before it is granted
 			if !stale {

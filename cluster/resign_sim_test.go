@@ -266,3 +266,35 @@ func TestDeposed_answerIsAwaited(t *testing.T) {
 		t.Errorf("all changes succeeded in only %d of %d failovers", clean, failovers)
 	}
 }
+
+// TestDeposed_getsNoWork: the next leader gives no work to a distant former leader when its first
+// reports arrive, takes none from the other nodes, and gives it work again when it is near.
+func TestDeposed_getsNoWork(t *testing.T) {
+	t.Parallel()
+	for range 10 {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSecureSim(t, 3)
+			s.post(time.Second, "")
+			badLinks{delay: 350 * time.Millisecond}.around(s, "n1")
+			s.Wait("the next leader", func() bool { return s.config("n2").IsLeader() || s.config("n3").IsLeader() })
+			next := s.Node(s.WaitLeader("config"))
+			wanted := func() bool {
+				old := next.Candidates()[0]
+				return old.Live && !old.Draining
+			}
+			for at := time.Duration(0); at < 5*time.Second; at += 20 * time.Millisecond {
+				if c := next.Candidates(); at >= cluster.DefaultLeaseTTL && wanted() || c[1].Draining || c[2].Draining {
+					t.Errorf("%s after the election the candidates are %+v", at, c)
+					break
+				}
+				time.Sleep(20 * time.Millisecond)
+			}
+			s.Net.Heal()
+			s.Wait("it gets work again", func() bool {
+				next = s.Node(s.WaitLeader("config"))
+				return wanted()
+			})
+			s.Close()
+		})
+	}
+}
