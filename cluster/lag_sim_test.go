@@ -35,6 +35,7 @@ func TestCandidates_deadNode(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.Wait("another leads", s.config(heir).IsLeader)
+		synctest.Wait() // Candidates is for duties, which start when the node has noted its term
 		for range 400 {
 			if c := s.candidate(heir, dead); c.Live {
 				t.Fatalf("the new leader says %+v", c)
