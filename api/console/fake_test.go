@@ -80,7 +80,7 @@ func (f *fakeAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		f.json(w, 200, map[string]any{"status": "ok", "checks": []any{map[string]any{"name": "cluster", "ok": !cut, "error": map[bool]string{true: "group config has no leader"}[cut]}}})
 		return
 	case ok: // as set
-	case !f.known(r):
+	case !f.known(r, string(b)):
 		v = model.Errorf(model.CodeUnauthorized, "the credentials are missing, wrong or expired")
 	case route == "GET /auth/1/session":
 		v = f.callerOf(r)
@@ -141,13 +141,12 @@ type streamed struct {
 }
 
 // known checks the credentials.
-func (f *fakeAPI) known(r *http.Request) bool {
+func (f *fakeAPI) known(r *http.Request, body string) bool {
 	switch {
 	case r.URL.Path == "/auth/1/oauth2/token":
 		return true
 	case r.URL.Path == "/auth/1/session" && r.Method == http.MethodPost:
-		b, _ := io.ReadAll(r.Body)
-		return strings.Contains(f.calls[len(f.calls)-1].Body+string(b), "right-password")
+		return strings.Contains(body, "right-password")
 	}
 	a := r.Header.Get("Authorization")
 	return a == "IBSSO "+testToken || a == "Bearer "+testToken || a == "App "+testKey

@@ -2,6 +2,7 @@ package console
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -97,9 +98,14 @@ func TestHealth_asks(t *testing.T) {
 	if res.Code != http.StatusOK || strings.Contains(res.Body.String(), "50 requests/s") {
 		t.Fatalf("%d\n%s", res.Code, res.Body)
 	}
-	calls := api.seen("GET /events/1/stats")
-	if len(calls) == 0 || calls[0].Query != "profileId=orders&window=15m0s" {
-		t.Errorf("the figures were asked for by %v", calls)
+	var asked []string
+	for _, c := range api.seen(statsRoute) {
+		asked = append(asked, c.Path+"?"+c.Query)
+	}
+	slices.Sort(asked) // the page reads both in parallel
+	want := []string{"/events/1/stats/series?profileId=orders&window=1h0m0s", "/events/1/stats?profileId=orders&window=15m0s"}
+	if !slices.Equal(asked, want) {
+		t.Errorf("the page asked for %q, want %q", asked, want)
 	}
 	if n := len(api.seen("GET /subscriptions/1/profiles")); n != 0 {
 		t.Errorf("the profile was read %d times without the scope", n)

@@ -431,7 +431,7 @@ func TestOutage_formKept(t *testing.T) {
 				t.Errorf("%s lacks %q\n%s", tt.path, s, body)
 			}
 		}
-		for _, k := range api.calls {
+		for _, k := range api.seen("") {
 			if k.Method != http.MethodGet && k.Path != tt.asked {
 				t.Errorf("%s sent %s %s to the API", tt.path, k.Method, k.Path)
 			}
