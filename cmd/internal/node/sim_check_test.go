@@ -76,6 +76,11 @@ func (s *sim) converged(healed time.Time) {
 	whole := func() bool {
 		if !s.Voters(len(s.ids)) {
 			state = "not all of the nodes see all of them vote and live"
+			for _, id := range s.Running() {
+				if err := s.Node(id).Ready(s.t.Context()); err != nil {
+					state += fmt.Sprintf("; %s: %v", id, err)
+				}
+			}
 			return false
 		}
 		for _, group := range s.groups() {
