@@ -46,6 +46,8 @@ func (t *ackTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 				t.g.support.note(args.Term)
 				t.acks.record(id, args.Term, sent)
 				t.matched(id, args)
+			} else if resp.Term == args.Term && !resp.NoRetryBackoff { // it cannot write
+				resp.NoRetryBackoff = sleep(t.g.n.tasks.ctx, appendRetry)
 			}
 			return nil
 		}
@@ -55,6 +57,17 @@ func (t *ackTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 			return err
 		}
 		*resp = raft.AppendEntriesResponse{}
+	}
+}
+
+// awaitFollower waits until a server answers a heartbeat again, or this node stops replicating to it.
+// A refusal counts too: raft learns of a newer term only from its next request.
+func (t *ackTransport) awaitFollower(id raft.ServerID, target raft.ServerAddress, term uint64) {
+	heartbeat := &raft.AppendEntriesRequest{RPCHeader: t.g.rpcHeader(), Term: term}
+	for sleep(t.g.n.tasks.ctx, appendRetry) && t.g.feeds(id, term) {
+		if t.AppendEntries(id, target, heartbeat, &raft.AppendEntriesResponse{}) == nil {
+			return
+		}
 	}
 }
 

@@ -44,11 +44,40 @@ func TestComeback_gapInTheLog(t *testing.T) {
 
 		s.Disk(sick).Fail(1)
 		s.propose(second, "config", "rejected")
-		time.Sleep(5 * time.Second) // with each rejection the leader goes back by one entry
+		time.Sleep(6 * time.Second) // with each rejection the leader goes back by one entry
 		s.Crash(sick)
 		s.Disk(sick).Fail(0)
 		s.Start(sick)
 		s.propose(second, "config", "repaired")
 		catchesUp(s, sick, second)
 	})
+}
+
+// A follower that needs a snapshot gets it at once, however long it was down.
+func TestComeback_needsSnapshot(t *testing.T) {
+	t.Parallel()
+	for _, away := range []time.Duration{25 * time.Second, 30 * time.Second} { // raft would try every 10 s
+		synctest.Test(t, func(t *testing.T) {
+			s := newSim(t, 3)
+			s.Net.Latency(time.Millisecond, time.Millisecond)
+			leader := s.WaitLeader("config")
+			sick := s.others(leader)[0]
+			s.Disk(sick).Fail(1)
+			for i := range 5 {
+				s.propose(leader, "config", fmt.Sprint(i))
+			}
+			if err := s.config(leader).KeepEntries(1); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second) // the leader begins to send snapshots
+			s.Crash(sick)
+			time.Sleep(away)
+			s.Disk(sick).Fail(0)
+			s.Start(sick)
+			catchesUp(s, sick, leader)
+			if s.ledger(sick).restores() != 1 {
+				t.Error("the follower got no snapshot")
+			}
+		})
+	}
 }

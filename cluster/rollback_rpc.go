@@ -117,13 +117,19 @@ func (t *ackTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddres
 	return err
 }
 
-// InstallSnapshot sends a snapshot, and records that the follower has it.
+// InstallSnapshot sends a snapshot, and records that the follower has it. Raft learns of a
+// failure only when the follower responds again, for the reason given at AppendEntries.
 func (t *ackTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
 	if outOfOffice(t.g, args.Term) {
 		return errNotLeader
 	}
 	err := t.NetworkTransport.InstallSnapshot(id, target, args, resp, data)
-	if err == nil && resp.Success {
+	if err != nil {
+		if file, ok := data.(io.Closer); ok {
+			_ = file.Close() // or it keeps its disk space while the follower is down; raft's second Close does no harm
+		}
+		t.awaitFollower(id, target, args.Term)
+	} else if resp.Success {
 		t.g.tracker.record(watermark.Log, id, watermark.Position{Term: args.LastLogTerm, Index: args.LastLogIndex})
 	}
 	return err
