@@ -60,6 +60,9 @@ func (b *Browser) launch() {
 	}
 	opts := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(strings.TrimSpace(string(out))), chromedp.NoSandbox, chromedp.DisableGPU,
 		chromedp.Flag("hide-scrollbars", true), chromedp.Flag("disable-component-update", true), chromedp.Flag("test-third-party-cookie-phaseout", true))
+	// Chromium sets this variable after it has started threads. If it is new, glibc may move the
+	// environment while another thread is in getenv, and the browser crashes.
+	opts = append(opts, chromedp.Env("FC_FONTATIONS=1"))
 	life, cancel := context.WithTimeout(context.Background(), browserLife)
 	alloc, cancelAlloc := chromedp.NewExecAllocator(life, opts...)
 	ctx, cancelTab := chromedp.NewContext(alloc)
