@@ -76,11 +76,6 @@ func (s *sim) converged(healed time.Time) {
 	whole := func() bool {
 		if !s.Voters(len(s.ids)) {
 			state = "not all of the nodes see all of them vote and live"
-			for _, id := range s.Running() {
-				if err := s.Node(id).Ready(s.t.Context()); err != nil {
-					state += fmt.Sprintf("; %s: %v", id, err)
-				}
-			}
 			return false
 		}
 		for _, group := range s.groups() {
@@ -101,6 +96,11 @@ func (s *sim) converged(healed time.Time) {
 	}
 	for !whole() {
 		if time.Since(healed) > simConverge {
+			for _, id := range s.Running() {
+				if err := s.Node(id).Ready(s.t.Context()); err != nil {
+					state += fmt.Sprintf("; %s: %v", id, err)
+				}
+			}
 			s.t.Errorf("I12: %v after healing %s", simConverge, state)
 			s.WaitVoters(len(s.ids))
 			return
