@@ -141,6 +141,12 @@ func (n *Node) openGroup(spec GroupSpec, founders []model.Founder) (g *Group, er
 			return nil, err
 		}
 	}
+	g.machine.restored = func() {
+		if err := dropSuperseded(opened.stores.Log, opened.stores.Snapshots); err != nil {
+			n.tasks.fail(fmt.Errorf("raft group %s: delete the entries that a snapshot replaced: %w", spec.Name, err))
+		}
+	}
+	g.machine.restored() // the last process may have ended just before it
 	if err := g.writeFounders(founders); err != nil {
 		return nil, err
 	}

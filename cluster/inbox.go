@@ -47,7 +47,7 @@ func (x *inbox) put(rpc raft.RPC) {
 	}
 	x.g.supports(rpc)
 	if req, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && x.g.started.Load() {
-		resumeAfterSnapshot(req, x.g.raft.LastIndex(), x.g.raft.AppliedIndex(), x.g.stores.Log, x.g.stores.Snapshots)
+		resumeAfterSnapshot(req, x.g.raft.AppliedIndex(), x.g.stores.Log, x.g.stores.Snapshots)
 		if hint := x.g.hintIn(req); hint != nil {
 			x.pass(raft.RPC{Command: hint, RespChan: make(chan raft.RPCResponse, 1)})
 		}

@@ -33,6 +33,8 @@ type machine struct {
 	// committed is called with every batch before it is applied: raft passes on only
 	// committed entries.
 	committed func(index, term uint64)
+	// restored is called when a snapshot has replaced the state, while raft waits.
+	restored func()
 	// flush, when set, brings the state file up to date, and snapshots are marks
 	// unless wanted is above 0.
 	flush  func() error
@@ -42,7 +44,7 @@ type machine struct {
 var _ raft.BatchingFSM = (*machine)(nil)
 
 func newMachine(inner raft.FSM, isDurable bool) *machine {
-	m := &machine{inner: inner}
+	m := &machine{inner: inner, restored: func() {}}
 	m.batch, _ = inner.(raft.BatchingFSM)
 	if d, ok := inner.(durable); ok && isDurable {
 		m.applied.set(d.AppliedIndex())
@@ -135,6 +137,7 @@ func (m *machine) Restore(r io.ReadCloser) error {
 		return err
 	}
 	m.applied.set(h.index)
+	m.restored()
 	return nil
 }
 

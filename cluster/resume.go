@@ -9,18 +9,19 @@ import (
 // resumeAfterSnapshot removes from a request what the follower has only in its snapshot. A leader
 // sends such entries when it has gone back in its log, as it does after a lost answer or a failed write.
 //
-// Raft looks for them in the log, which has a gap where a snapshot was installed, and refuses the
-// request. The leader goes further back and then runs into the gap again, or sends the same snapshot
-// again: the follower never catches up. A request without a previous entry is not compared with the
+// Raft looks for them in the log and refuses the request. The leader goes further back, or sends the same
+// snapshot again: the follower never catches up. A request without a previous entry is not compared with the
 // log. That is safe here: what a snapshot covers is committed, so every leader whose term raft accepts
 // has the same entries. Not needed once raft does it (hashicorp/raft issue 205).
 //
 // INV cluster-log-after-snapshot: a follower accepts what its snapshot covers and what follows it,
 // whatever its log has.
-func resumeAfterSnapshot(req *raft.AppendEntriesRequest, lastIndex, applied uint64, log raft.LogStore, snapshots raft.SnapshotStore) {
+func resumeAfterSnapshot(req *raft.AppendEntriesRequest, applied uint64, log raft.LogStore, snapshots raft.SnapshotStore) {
 	end := endOf(req).Index
-	// Raft knows the term of its last entry.
-	if req.PrevLogEntry >= lastIndex || !lacksAny(log, max(req.PrevLogEntry, 1), min(end, applied)) {
+	if end == 0 || req.PrevLogEntry > applied {
+		return
+	}
+	if first, err := log.FirstIndex(); err != nil || first > 0 && first <= max(req.PrevLogEntry, 1) {
 		return
 	}
 	all, err := snapshots.List()
@@ -40,12 +41,31 @@ func resumeAfterSnapshot(req *raft.AppendEntriesRequest, lastIndex, applied uint
 	req.LeaderCommitIndex = min(req.LeaderCommitIndex, end) // the log may go on with another leader's entries
 }
 
-// lacksAny reports whether an entry from first to last is not in the log.
-func lacksAny(log raft.LogStore, first, last uint64) bool {
-	for i := first; i <= last; i++ {
-		if errors.Is(log.GetLog(i, &raft.Log{}), raft.ErrLogNotFound) {
-			return true
-		}
+// dropSuperseded deletes the log up to the end of the latest snapshot, unless it has the snapshot's
+// last entry. Otherwise it may hold a deposed leader's entries, with which this node would refuse
+// everything after the snapshot, and which it could pass on as a leader. Later entries stay until raft
+// overwrites them, because raft remembers where the log ends (hashicorp/raft issue 697).
+//
+// INV cluster-log-agrees-with-snapshot: up to the end of its snapshot, a log has only committed entries.
+func dropSuperseded(log raft.LogStore, snapshots raft.SnapshotStore) error {
+	all, err := snapshots.List()
+	if err != nil || len(all) == 0 {
+		return err
 	}
-	return false
+	latest := all[0]
+	first, err := log.FirstIndex()
+	if err != nil || first == 0 || first > latest.Index {
+		return err
+	}
+	last, err := log.LastIndex()
+	if err != nil {
+		return err
+	}
+	var e raft.Log
+	switch err := log.GetLog(latest.Index, &e); {
+	case errors.Is(err, raft.ErrLogNotFound), err == nil && e.Term != latest.Term:
+		return log.DeleteRange(first, min(last, latest.Index))
+	default:
+		return err
+	}
 }

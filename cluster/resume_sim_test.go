@@ -18,7 +18,7 @@ func catchesUp(s *sim, follower, leader string) {
 	}
 }
 
-// INV cluster-log-after-snapshot: a follower's log has a gap where it installed a snapshot. A
+// INV cluster-log-after-snapshot: a follower's log lacks what it got in a snapshot. A
 // leader with a longer log, whose entries the follower could not write, goes back into that gap.
 func TestComeback_gapInTheLog(t *testing.T) {
 	t.Parallel()

@@ -8,7 +8,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/cluster/internal/stepdown"
-	"example.com/belfry/cluster/raftstore"
 )
 
 const (
@@ -50,9 +49,6 @@ func (l *slowLog) StoreLog(e *raft.Log) error {
 func (l *slowLog) StoreLogs(es []*raft.Log) error {
 	return l.watch(func() error { return l.LogStore.StoreLogs(es) })
 }
-
-// IsMonotonic implements raft.MonotonicLogStore for logs that do.
-func (l *slowLog) IsMonotonic() bool { return raftstore.Monotonic(l.LogStore) }
 
 // watchPace has this node resign when it leads and its disk or its links hold the group up.
 // INV cluster-transfer-when-slow.

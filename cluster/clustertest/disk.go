@@ -327,6 +327,9 @@ func (g *groupDisk) DeleteRange(from, to uint64) error {
 	g.d.mu.Lock()
 	defer g.d.mu.Unlock()
 	return g.d.attempt(func() {
+		if g.first == 0 {
+			return
+		}
 		for i := from; i <= to; i++ {
 			delete(g.logs, i)
 		}

@@ -56,8 +56,8 @@ func (l *checkedLog) StoreLogs(es []*raft.Log) error {
 }
 
 // closeGap deletes the log when the next entry would leave a gap after it. Raft leaves
-// one where it continues after another node's snapshot, on logs that allow it, and on
-// all logs when the process ends before it has deleted what the snapshot covers.
+// one where it continues after another node's snapshot. The log must not call itself monotonic
+// instead: raft would delete the entries after a snapshot too, and go on as if it had them.
 //
 // INV raftstore-no-gaps: a log has no gaps, so a gap that is found is damage.
 func (l *checkedLog) closeGap(next uint64) error {
@@ -98,7 +98,7 @@ func (l *checkedLog) GetLog(index uint64, e *raft.Log) error {
 // DeleteRange deletes entries at one end of the log.
 func (l *checkedLog) DeleteRange(from, to uint64) error {
 	first, err := l.FirstIndex()
-	if err != nil {
+	if err != nil || first == 0 { // raft also compacts an empty log, from index 0
 		return err
 	}
 	if err := l.highWater.truncate(first, from, to); err != nil {
@@ -133,9 +133,6 @@ func (l *checkedLog) check() error {
 	}
 	return nil
 }
-
-// IsMonotonic implements raft.MonotonicLogStore for logs that do.
-func (l *checkedLog) IsMonotonic() bool { return Monotonic(l.LogStore) }
 
 // The keys under which raft keeps what it must not forget.
 var (

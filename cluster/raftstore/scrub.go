@@ -135,9 +135,6 @@ func (l pausedLog) DeleteRange(from, to uint64) error {
 	return l.log.DeleteRange(from, to)
 }
 
-// IsMonotonic implements raft.MonotonicLogStore for logs that do.
-func (l pausedLog) IsMonotonic() bool { return Monotonic(l.log) }
-
 // pausedStable is a stable store that a scrubber can hold up. checkedStable keeps numbers with
 // Set and Get.
 type pausedStable struct {

@@ -100,6 +100,23 @@ func TestOpen_afterSnapshot(t *testing.T) {
 	}
 }
 
+// Raft compacts a log that is already empty when it has installed a snapshot.
+func TestDeleteRange_emptyLog(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{LogBolt, LogWAL} {
+		dir := t.TempDir()
+		s := openKind(t, dir, kind)
+		appendEntries(t, s.Log, 5)
+		if err := errors.Join(s.Log.DeleteRange(1, 5), s.Log.DeleteRange(0, 3), s.Log.StoreLog(&raft.Log{Index: 6, Term: 2}), s.Close()); err != nil {
+			t.Fatalf("%s: %v", kind, err)
+		}
+		s = openKind(t, dir, kind)
+		if err := errors.Join(s.Log.GetLog(6, &raft.Log{}), s.Close()); err != nil {
+			t.Errorf("%s: %v", kind, err)
+		}
+	}
+}
+
 // A node that stops and starts again in one process opens its stores again:
 // closing must let go of every file and lock. raft-wal kept one before v0.4.2.
 func TestOpen_again(t *testing.T) {

@@ -226,6 +226,3 @@ func (l *PeakLog) DeleteRange(from, to uint64) error {
 	}
 	return l.LogStore.DeleteRange(from, to)
 }
-
-// IsMonotonic implements raft.MonotonicLogStore for logs that do.
-func (l *PeakLog) IsMonotonic() bool { return raftstore.Monotonic(l.LogStore) }
