@@ -169,7 +169,7 @@ func (n *Node) report(ctx context.Context, fail context.CancelCauseFunc) {
 	tick := time.NewTicker(n.o.LeaseTTL / reportsPerLease)
 	defer tick.Stop()
 	others := &reporter{n: n}
-	turn := 0
+	turn, led := 0, false
 	for {
 		r := n.ownReport()
 		leader, known := n.groups[0].Leader()
@@ -178,12 +178,17 @@ func (n *Node) report(ctx context.Context, fail context.CancelCauseFunc) {
 			n.discovery.endSearch()
 			n.slow.note(leader, 0, n.silence())
 			n.take(time.Now(), r.Stale, n.receive(r))
+			// A successor may get this report, or those of the search for it, long after its
+			// election. They must not make changes wait for this node.
+			r.Stale, led = true, true
 		case known:
 			n.discovery.endSearch()
 			sent := time.Now()
 			others.comparing(ctx, r, leader, func() { n.tellLeader(ctx, leader, r) })
 			n.slow.note(leader, time.Since(sent), n.silence())
+			led = false
 		default: // ask all known nodes; their answers name the leader
+			r.Stale = r.Stale || led
 			n.discovery.search(turn, r, func(addr string, r nodeReport) string { return n.tell(ctx, addr, r) })
 			turn++
 		}

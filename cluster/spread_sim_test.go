@@ -307,3 +307,27 @@ func TestSpread_olderBuilds(t *testing.T) {
 		s.Close()
 	})
 }
+
+// A slow leader's last reports reach its successor after the election. Changes wait for the
+// leases of its own term, and not once more for those reports.
+func TestSpread_reportsOfAFormerLeader(t *testing.T) {
+	t.Parallel()
+	for oneWay := 300 * time.Millisecond; oneWay < 450*time.Millisecond; oneWay += 10 * time.Millisecond {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSim(t, 3)
+			old := s.WaitLeader("config")
+			at := s.others(old)[0]
+			s.leads(at, "events") // so that the leader has somebody to report to
+			time.Sleep(time.Second)
+			badLinks{delay: oneWay}.around(s, old)
+			s.Wait("a successor", func() bool { id, ok := s.config(at).Leader(); return ok && id != old })
+			time.Sleep(cluster.DefaultLeaseTTL * 2 / 3) // the leases of the old term
+			for range 20 {
+				if took := s.spread(at, "change"); took > 50*time.Millisecond {
+					t.Errorf("%v each way: a change waited %v", oneWay, took)
+				}
+				time.Sleep(50 * time.Millisecond)
+			}
+		})
+	}
+}
