@@ -114,7 +114,7 @@ func TraceSent(ctx context.Context) (context.Context, func() bool) {
 	}), sent.Load
 }
 
-func (t *Transport) do(ctx context.Context, rt *http.Transport, to peer, method string, body []byte) ([]byte, error) {
+func (t *Transport) do(ctx context.Context, rt http.RoundTripper, to peer, method string, body []byte) ([]byte, error) {
 	if int64(len(body)) > t.o.MaxBody {
 		return nil, model.Errorf(model.CodeTooLarge, "a call of %d bytes to a peer is over the limit of %d", len(body), t.o.MaxBody)
 	}
@@ -133,14 +133,15 @@ func (t *Transport) do(ctx context.Context, rt *http.Transport, to peer, method 
 	if to.node != "" {
 		req.Header.Set(headerTo, to.node)
 	}
+	responses := t.pooled.of(to.addr).responses.Load()
 	resp, err := rt.RoundTrip(req)
 	if err != nil {
-		return nil, t.lost(ctx, sent(), to.addr, err)
+		return nil, t.lost(ctx, sent(), to.addr, responses, err)
 	}
 	defer resp.Body.Close()
 	reply, err := t.readAll(io.LimitReader(resp.Body, t.o.MaxBody+1), resp.ContentLength)
 	if err != nil {
-		return nil, t.lost(ctx, true, to.addr, err)
+		return nil, t.lost(ctx, true, to.addr, responses, err)
 	}
 	if int64(len(reply)) > t.o.MaxBody {
 		return nil, model.Errorf(model.CodeUnknownOutcome, "the reply of a peer is over the limit of %d bytes", t.o.MaxBody)
@@ -169,11 +170,13 @@ func (t *Transport) readAll(body io.Reader, length int64) ([]byte, error) {
 	return b, err
 }
 
-func (t *Transport) lost(ctx context.Context, sent bool, addr string, err error) error {
+// lost handles a call that failed. responses is the count of its pool when it began.
+func (t *Transport) lost(ctx context.Context, sent bool, addr string, responses uint64, err error) error {
 	// The next call dials: what broke one pooled connection broke its siblings. A caller that only
-	// stopped waiting for a connection leaves its dial running, or a slow peer would never get one.
-	if sent || ctx.Err() == nil {
-		t.pooled.of(addr).CloseIdleConnections()
+	// stopped waiting, for a connection or for a peer that still responds, has found nothing broken,
+	// and new handshakes would make a slow peer slower.
+	if p := t.pooled.of(addr); ctx.Err() == nil || sent && p.responses.Load() == responses {
+		p.CloseIdleConnections()
 	}
 	cause := errors.Join(errLost, err)
 	if !sent {

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"strconv"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -78,4 +79,41 @@ func TestPools_dialOutlivesItsCall(t *testing.T) {
 		}
 		time.Sleep(DialTimeout) // for its own dial to end
 	})
+}
+
+// A call that times out costs the other connections only if the peer is silent.
+func TestPools_timeout(t *testing.T) {
+	t.Parallel()
+	for _, responds := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			b, m := newBook(), NewMem(1)
+			a := b.open(t, "a", on(m, "a"))
+			b.open(t, "b", on(m, "b")).Handle("slow", func(context.Context, string, []byte) ([]byte, error) {
+				time.Sleep(time.Second)
+				return nil, nil
+			})
+			call := func(timeout time.Duration, want model.Code) (reused bool) {
+				ctx, cancel := context.WithTimeout(t.Context(), timeout)
+				defer cancel()
+				ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) { reused = c.Reused }})
+				_, err := a.Call(ctx, "b", "slow", nil)
+				wantCode(t, "a call with a timeout of "+timeout.String(), err, want)
+				return reused
+			}
+			var others sync.WaitGroup
+			for range 2 {
+				others.Go(func() { call(CallTimeout, "") })
+			}
+			if responds {
+				time.Sleep(700 * time.Millisecond) // their responses arrive during the next call
+			} else {
+				others.Wait()
+			}
+			call(500*time.Millisecond, model.CodeUnknownOutcome)
+			others.Wait()
+			if reused := call(CallTimeout, ""); reused != responds {
+				t.Errorf("the peer responded meanwhile: %v, but the next call reused a connection: %v", responds, reused)
+			}
+		})
+	}
 }
