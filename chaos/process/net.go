@@ -47,6 +47,7 @@ type Net struct {
 
 	// dialer says whose end of an accepted connection is the far one.
 	dialer func(c net.Conn) (string, error)
+	owners socketOwners
 
 	mu     sync.Mutex
 	rng    *rand.Rand
@@ -241,7 +242,7 @@ func (t *Net) owner(c net.Conn) (string, error) {
 	if !ok1 || !ok2 {
 		return "", errors.New("not a TCP connection")
 	}
-	pid, err := socketOwner(far.AddrPort(), near.AddrPort(), pids)
+	pid, err := t.owners.find(far.AddrPort(), near.AddrPort(), pids)
 	if err != nil {
 		return "", err
 	}

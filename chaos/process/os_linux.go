@@ -3,7 +3,6 @@ package process
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"net/netip"
 	"os"
 	"syscall"
@@ -19,29 +18,6 @@ func signalPause(p *os.Process, stop bool) {
 		sig = syscall.SIGSTOP
 	}
 	_ = p.Signal(sig)
-}
-
-// socketOwner finds which of the processes has the IPv4 TCP socket with these
-// ends open.
-func socketOwner(local, remote netip.AddrPort, pids map[int]string) (int, error) {
-	inode, err := socketInode(local, remote)
-	if err != nil {
-		return 0, fmt.Errorf("whose connection it is: %w", err)
-	}
-	want := fmt.Sprintf("socket:[%d]", inode)
-	for pid := range pids {
-		dir := fmt.Sprintf("/proc/%d/fd", pid)
-		fds, err := os.ReadDir(dir)
-		if err != nil {
-			continue // it has ended
-		}
-		for _, fd := range fds {
-			if to, err := os.Readlink(dir + "/" + fd.Name()); err == nil && to == want {
-				return pid, nil
-			}
-		}
-	}
-	return 0, errors.New("no node has that connection")
 }
 
 // The place of the inode in inet_diag_msg, which is as long as it at least.

@@ -4,14 +4,11 @@ package process
 
 import (
 	"errors"
-	"fmt"
 	"net/netip"
 	"os"
 )
 
 func signalPause(*os.Process, bool) {}
 
-// socketOwner needs the tables of Linux.
-func socketOwner(_, _ netip.AddrPort, _ map[int]string) (int, error) {
-	return 0, fmt.Errorf("whose connection it is: %w", errors.ErrUnsupported)
-}
+// socketInode needs the tables of Linux.
+func socketInode(_, _ netip.AddrPort) (uint32, error) { return 0, errors.ErrUnsupported }
