@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"bytes"
 	"compress/gzip"
 	"context"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"strconv"
+	"sync"
 	"time"
 
 	"example.com/belfry/chaos/history"
@@ -26,7 +28,7 @@ type behaviour struct {
 	abort   bool          // the connection ends without an answer
 	drip    time.Duration // between the bytes of an endless body
 	size    int64         // bytes of the body
-	bomb    bool          // the body is size zeros, compressed
+	bomb    bool          // the body is bombBody zeros, compressed
 }
 
 // failing answers the first attempts of one request in so many, chosen by its id, with 500.
@@ -96,20 +98,23 @@ func (b *behaviour) answer(life context.Context, w http.ResponseWriter, r *http.
 	}
 	w.WriteHeader(b.statusOf())
 	err := flush()
-	if b.size > 0 { // nobody has to read all of it: the status is what counts
-		to := io.WriteCloser(nopCloser{w})
-		if b.bomb {
-			to = gzip.NewWriter(w)
-		}
-		_, _ = io.CopyN(to, zeros{}, b.size)
-		_ = to.Close()
+	body := io.LimitReader(zeros{}, b.size)
+	if b.bomb {
+		body = bytes.NewReader(packedBomb())
 	}
+	_, _ = io.Copy(w, body) // nobody has to read all of it: the status is what counts
 	return err
 }
 
-type nopCloser struct{ io.Writer }
-
-func (nopCloser) Close() error { return nil }
+// packedBomb is compressed only once, because this process also carries the links between the
+// nodes, which stall while it is busy.
+var packedBomb = sync.OnceValue(func() []byte {
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, _ = io.CopyN(w, zeros{}, bombBody) // writes to a buffer do not fail
+	_ = w.Close()
+	return packed.Bytes()
+})
 
 func (b *behaviour) dripOn(ctx context.Context, w io.Writer, flush func() error) error {
 	for pause(ctx, b.drip) {

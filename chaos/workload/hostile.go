@@ -81,7 +81,7 @@ func scripts() map[string]script {
 		"cut":              times(2, behaviour{name: "cut", abort: true}),
 		"slow":             always(behaviour{name: "slow", delay: hostileReadTimeout / 2 * time.Millisecond}),
 		"huge":             always(behaviour{name: "huge", size: hugeBody}),
-		"bomb":             always(behaviour{name: "bomb", bomb: true, size: bombBody}),
+		"bomb":             always(behaviour{name: "bomb", bomb: true}),
 	}
 }
 
