@@ -5,6 +5,9 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"example.com/belfry/cluster/raftstore"
+	"example.com/belfry/cluster/transport"
 )
 
 // logAndSnapshot returns a log with entries of one term, and a snapshot that ends with entry 10 of term 2.
@@ -18,6 +21,9 @@ func logAndSnapshot(t *testing.T, first, last, term uint64) (*raft.InmemStore, *
 	}
 	sink, err := snapshots.Create(raft.SnapshotVersionMax, 10, 2, raft.Configuration{}, 1, nil)
 	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := sink.Write(header(10)); err != nil {
 		t.Fatal(err)
 	}
 	if err := sink.Close(); err != nil {
@@ -92,5 +98,28 @@ func TestDropSuperseded(t *testing.T) {
 				t.Errorf("a log that %s: entry %d kept: %v", tt.name, i, kept)
 			}
 		}
+	}
+}
+
+// INV cluster-log-agrees-with-snapshot: also after a crash just after the restore, which a
+// durable state machine does not repeat.
+func TestDropSuperseded_atStart(t *testing.T) {
+	t.Parallel()
+	log, snapshots := logAndSnapshot(t, 3, 14, 1)
+	n, err := Open(t.Context(), Options{
+		NodeID: "n1", Incarnation: "0", PeerListen: "n1:1", Join: []string{"n2:1"}, Network: transport.NewMem(1).Host("n1"),
+		Groups: []GroupSpec{{Name: "config", FSM: &tapeOnDisk{tape{applied: 10}}, DurableFSM: true}},
+		Stores: func(string) (raftstore.Stores, error) {
+			return raftstore.Stores{Log: log, Stable: log, Snapshots: snapshots}, nil
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := n.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if first, err := log.FirstIndex(); err != nil || first != 11 {
+		t.Errorf("the log begins at %d, %v; want 11", first, err)
 	}
 }
