@@ -100,10 +100,59 @@ func TestCandidates_slowReplies(t *testing.T) {
 		s := newSim(t, 3)
 		s.leads("n1", "config")
 		for _, delay := range []time.Duration{900 * time.Millisecond, 0} {
-			s.Net.Delay("n3", "n1", delay/2, 0)
-			s.Net.Delay("n1", "n3", delay/2, 0)
+			s.apart("n1", "n3", delay/2)
 			s.Wait("work follows round trips of "+delay.String(), func() bool { return s.Node("n1").Candidates()[2].Draining == (delay > 0) })
 		}
+		s.Close()
+	})
+}
+
+// apart delays both directions between two nodes.
+func (s *sim) apart(a, b string, oneWay time.Duration) {
+	s.Net.Delay(a, b, oneWay, 0)
+	s.Net.Delay(b, a, oneWay, 0)
+}
+
+// patient keeps a leader in office over round trips of a second, as busy pipelines do.
+func patient(o *cluster.Options) { o.HeartbeatTimeout, o.ElectionTimeout = time.Second, time.Second }
+
+// INV cluster-no-work-while-behind: a leader does not blame a follower for its own slow links.
+// Partitions that it revoked would have no owner until a lease time after the next election.
+func TestCandidates_slowLeader(t *testing.T) {
+	t.Parallel()
+	const ms = time.Millisecond
+	for name, tt := range map[string]struct{ n2, n3, between time.Duration }{
+		"it resigns":                  {340 * ms, 380 * ms, 0},
+		"it stays, one over the line": {280 * ms, 320 * ms, 300 * ms},
+		"it stays, both over":         {340 * ms, 380 * ms, 300 * ms},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSim(t, 3, changed(patient))
+			s.leads("n1", "config")
+			time.Sleep(2 * time.Second)
+			s.apart("n1", "n2", tt.n2)
+			s.apart("n1", "n3", tt.n3)
+			s.apart("n2", "n3", tt.between)
+			for begin := time.Now(); time.Since(begin) < 5*time.Second; time.Sleep(10 * ms) {
+				if s.candidate("n1", "n2").Draining || s.candidate("n1", "n3").Draining {
+					t.Errorf("%s: after %v the leader says %+v", name, time.Since(begin), s.Node("n1").Candidates())
+					break
+				}
+			}
+			s.Close()
+		})
+	}
+}
+
+// INV cluster-no-work-while-behind: a dead node does not show that the leader's links are slow.
+func TestCandidates_slowRepliesBesideDeadNode(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3, changed(patient))
+		s.leads("n1", "config")
+		s.Crash("n2")
+		s.apart("n1", "n3", 350*time.Millisecond)
+		s.Wait("the distant node gets no work", func() bool { return s.candidate("n1", "n3").Draining })
 		s.Close()
 	})
 }

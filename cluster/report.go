@@ -410,6 +410,7 @@ func (n *Node) receive(r nodeReport) reportReply {
 	if leading {
 		n.leads(g.name, term)
 	}
+	excused := outOfOffice(g, term) || ownLinksSlow(n, r.NodeID)
 	n.mu.Lock()
 	p, leaves, lags := n.heard[r.NodeID], n.leaves(r.NodeID), false
 	stale := r.Stale // of this report, even if it was overtaken: its answer may still arrive
@@ -417,7 +418,7 @@ func (n *Node) receive(r nodeReport) reportReply {
 	news := p.report.Draining != r.Draining || p.report.Drained != r.Drained || p.report.Ready != r.Ready || p.report.ServerID != r.ServerID
 	if isMember || p.report.ServerID != "" && p.report.ServerID == r.ServerID {
 		far := r.SlowTo == n.o.NodeID || leading && r.Stale && outOfReach(n, r.NodeID, now)
-		p.report, p.at, p.behind = r, now, n.levels.behind(now, r.Applied, p.behind) || far
+		p.report, p.at, p.behind = r, now, n.levels.behind(now, r.Applied, p.behind) || far && (p.behind || !excused)
 		if r.Ready && isMember && !leaves {
 			p.lease = now // INV cluster-lease-after-note: noted before it is granted
 			if !stale {
