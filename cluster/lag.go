@@ -65,14 +65,18 @@ func (s *slowReplies) latest() time.Duration {
 func outOfReach(n *Node, nodeID string, now time.Time) bool {
 	p, trip := n.heard[nodeID], n.trips.to(nodeID)
 	unanswered := trip == 0 && now.Sub(n.terms[n.groups[0].name].since) > n.silence()/2
-	return p.behind || now.Sub(p.fresh) > n.o.LeaseTTL && (unanswered || trip > n.silence())
+	return p.behind || now.Sub(p.fresh) > n.o.LeaseTTL && (unanswered || trip > longestTrip(n))
 }
+
+// longestTrip is the round trip beyond which a node may have gaps between its leases. Each must last
+// until the next has arrived, two round trips after it began, and the node has applied its state.
+func longestTrip(n *Node) time.Duration { return n.o.LeaseTTL * 2 / 5 }
 
 // ownLinksSlow reports whether more than a minority of the voters are about as distant as a node
 // whose leases arrive too late. Then this leader is the cause. Counting the nodes that are behind
 // does not show that in time, as their reports arrive one after the other.
 func ownLinksSlow(n *Node, nodeID string) bool {
-	others, near := n.groups[0].otherVoters(), max(n.silence(), n.trips.to(nodeID))/2
+	others, near := n.groups[0].otherVoters(), max(longestTrip(n), n.trips.to(nodeID))/2
 	distant := slices.DeleteFunc(n.trips.recent(others), func(trip time.Duration) bool { return trip <= near })
 	return len(distant) > len(others)/2
 }

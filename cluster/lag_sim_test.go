@@ -123,7 +123,7 @@ func TestCandidates_slowLeader(t *testing.T) {
 	const ms = time.Millisecond
 	for name, tt := range map[string]struct{ n2, n3, between time.Duration }{
 		"it resigns":                  {340 * ms, 380 * ms, 0},
-		"it stays, one over the line": {280 * ms, 320 * ms, 300 * ms},
+		"it stays, one over the line": {180 * ms, 220 * ms, 200 * ms},
 		"it stays, both over":         {340 * ms, 380 * ms, 300 * ms},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -155,4 +155,21 @@ func TestCandidates_slowRepliesBesideDeadNode(t *testing.T) {
 		s.Wait("the distant node gets no work", func() bool { return s.candidate("n1", "n3").Draining })
 		s.Close()
 	})
+}
+
+// INV cluster-no-work-while-behind: a lease must last for two round trips, its own and the next one's.
+func TestCandidates_gapsBetweenLeases(t *testing.T) {
+	t.Parallel()
+	for trip, works := range map[time.Duration]bool{380 * time.Millisecond: true, 420 * time.Millisecond: false, 520 * time.Millisecond: false} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSim(t, 3, changed(patient))
+			s.leads("n1", "config")
+			s.apart("n1", "n3", trip/2)
+			time.Sleep(3 * time.Second)
+			if c := s.candidate("n1", "n3"); c.Draining == works {
+				t.Errorf("with round trips of %v the leader says %+v", trip, c)
+			}
+			s.Close()
+		})
+	}
 }
