@@ -37,7 +37,11 @@ func (c *Client) Catalogue() Catalogue { return Catalogue{c} }
 func (c Catalogue) Channels(ctx context.Context, r Read) ([]Channel, error) {
 	q := Read{Stale: r.Stale}.query()
 	q.Set("view", "summary")
-	page, err := get[Page[Channel]](ctx, c.c, channelsPath, q)
+	// Not a Page, whose UnmarshalJSON would scan the whole catalogue two more times.
+	type list struct {
+		Results []Channel `json:"results"`
+	}
+	page, err := get[list](ctx, c.c, channelsPath, q)
 	return page.Results, err
 }
 

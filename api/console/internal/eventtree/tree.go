@@ -24,6 +24,7 @@ type Type struct {
 
 // Types lists the types of c that are not archived, in alphabetical order.
 func Types(c model.Channel) (out []Type) {
+	out = slices.Grow(out, len(c.Events))
 	for _, name := range c.Events {
 		if !c.Archived(name) {
 			t, _ := c.Type(name)
@@ -98,7 +99,8 @@ func Build(o Options) []Node {
 	root := Node{Value: All, Label: "All events", Open: true}
 	var beside []Node
 	for _, c := range Ordered(o.Channels) {
-		switch n := o.channel(c); {
+		n := o.channel(c)
+		switch {
 		case len(n.Children) == 0 && !n.Checked:
 		case c.Reserved:
 			beside = append(beside, n)
@@ -107,7 +109,7 @@ func Build(o Options) []Node {
 			root.Children = append(root.Children, n)
 		}
 		if !c.Reserved {
-			root.Types += len(Types(c))
+			root.Types += n.Types
 		}
 	}
 	top := root.Children
