@@ -37,8 +37,7 @@ func TestSocketOwner(t *testing.T) {
 	}
 }
 
-func TestSocketOwner_burstSharesOneScan(t *testing.T) {
-	t.Parallel()
+func TestSocketOwner_burstSharesOneScan(t *testing.T) { //nolint:paralleltest // a descriptor that another test closes causes a scan
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	defer func() { _ = l.Close() }()
