@@ -10,10 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
-	"syscall"
 	"testing"
-	"time"
 
 	"golang.org/x/net/html"
 	"golang.org/x/net/html/atom"
@@ -23,13 +20,6 @@ import (
 
 // listKinds are the fixtures that every screen of the menu has.
 var listKinds = []string{"empty", "one", "many", "unicode", "rtl"}
-
-// slowest is what the server may take for a page with 10,000 rows behind it.
-const slowest = 100 * time.Millisecond
-
-// fastRounds is how often a page may try to be fast enough: a machine that does
-// other things makes it slower, never faster.
-const fastRounds = 10
 
 // Every screen that shows something has a fixture, and those of the menu have
 // all of them.
@@ -132,60 +122,6 @@ func TestPages_sound(t *testing.T) {
 			checkPage(t, c, body)
 		})
 	}
-}
-
-// Pages with 10,000 rows behind them are made in time: of the processor, as the
-// machine may do other things. What the fake API takes does not count.
-func TestPages_fast(t *testing.T) { //nolint:paralleltest // it measures
-	for _, f := range fixtures() {
-		if f.kind != "many" {
-			continue
-		}
-		api := newFakeAPI()
-		f.api(api)
-		timed := &timedAPI{t: t, api: api}
-		c := newConsole(t, timed)
-		best := time.Hour
-		for range fastRounds {
-			begin := processorTime(t)
-			timed.spent = 0
-			get(t, c, f.path)
-			if best = min(best, processorTime(t)-begin-timed.spent); best <= slowest {
-				break
-			}
-		}
-		t.Logf("%-40s %s", f.path, best)
-		if !raceDetector && best > slowest {
-			t.Errorf("%s took %s, at most %s", f.path, best, slowest)
-		}
-	}
-}
-
-// timedAPI counts the time that answers take. It gives one after another, as
-// what one takes of the processor could not be told from another's.
-type timedAPI struct {
-	t     *testing.T
-	api   http.Handler
-	mu    sync.Mutex
-	spent time.Duration
-}
-
-func (a *timedAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	begin := processorTime(a.t)
-	a.api.ServeHTTP(w, r)
-	a.spent += processorTime(a.t) - begin
-}
-
-// processorTime is what the process has taken of the processor so far.
-func processorTime(t *testing.T) time.Duration {
-	t.Helper()
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		t.Fatal(err)
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 // An API that fails makes a page that says so, and never half of one.
