@@ -353,6 +353,9 @@ func (g *Group) server(nodeID string) (raft.Server, bool) {
 
 // lastPosition returns the end of this node's log, or of its snapshot.
 func (g *Group) lastPosition() watermark.Position {
+	if !g.started.Load() { // raft may ask for votes before NewRaft has returned
+		return watermark.Position{}
+	}
 	stats := g.raft.Stats()
 	end := func(of string) (p watermark.Position) {
 		var termErr, indexErr error

@@ -87,11 +87,14 @@ type logSummary struct {
 }
 
 // start is called when the groups are open. It asks the other voters in the background.
+// Raft and the peer port run by then, and may be calling mayElect and ownSummary.
 func (r *rollbackGuard) start(empty bool) {
+	generation := r.logs()[0].marks.Get(watermark.Generation, r.peers.self)
+	r.mu.Lock()
 	r.replied, r.required, r.terms, r.votedUpTo = map[raft.ServerID]bool{}, map[string]watermark.Position{}, map[string]uint64{}, map[string]uint64{}
 	r.wake = make(chan struct{}, 1)
-	r.empty, r.verified = empty, empty
-	r.generation = r.logs()[0].marks.Get(watermark.Generation, r.peers.self)
+	r.empty, r.verified, r.generation = empty, empty, generation
+	r.mu.Unlock()
 	r.nextGeneration()
 	r.started.Store(true)
 	r.tasks.spawn(func() { r.run(r.tasks.ctx) })
