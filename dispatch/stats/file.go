@@ -30,10 +30,11 @@ const (
 	frameHead  = len(frameMagic) + 8
 	// maxFrame is well above a Page, whose last pair may have cells of all runs.
 	maxFrame = 8 * pageBytes
+	// sector is the least that a disk writes whole or not at all.
+	sector = 512
 
-	// writeEvery is what a killed process loses at most, and syncEvery a machine without power.
+	// writeEvery is what a killed process or a machine without power loses at most.
 	writeEvery = 2 * time.Second
-	syncEvery  = 10 * time.Second
 	// retryEvery is the pause after a write has failed.
 	retryEvery = 30 * time.Second
 	// The file is rewritten when it is rewriteFactor times the figures' memory and minRewrite more.
@@ -68,8 +69,6 @@ type File struct {
 	at      Position
 	known   Versions
 	gaps    Gaps
-	dirty   bool
-	synced  time.Time
 	retryAt time.Time // zero: the last write has succeeded
 }
 
@@ -147,19 +146,52 @@ func (f *File) load(ctx context.Context) error {
 			last = Page{Versions: f.known, Gaps: p.Gaps}
 		}
 	}
-	if frames.damaged || last.Versions == nil {
+	if frames.damaged || last.Versions == nil || !interrupted(in, frames.end) {
 		return errors.New("the file is damaged")
 	}
 	if _, err := os.Lstat(f.path + behindSuffix); err == nil {
 		return errors.New("the file could not be written before the node stopped")
 	}
 	f.r.t.know(last)
-	// What follows the last frame is a write that was cut short.
-	if f.out, err = os.OpenFile(f.path, os.O_WRONLY|os.O_APPEND, 0); err == nil && f.out.Truncate(frames.end) != nil {
+	// Without the sync, the next frame would not be the only one that is not on disk.
+	if f.out, err = os.OpenFile(f.path, os.O_WRONLY|os.O_APPEND, 0); err == nil && errors.Join(f.out.Truncate(frames.end), f.out.Sync()) != nil {
 		f.close()
 	}
 	f.size, f.gaps = frames.end, last.Gaps
 	return nil
+}
+
+// interrupted reports whether all that follows the last whole frame is what one interrupted write
+// can leave: nothing, the beginning of a frame, or a frame with zeros for a sector that a power
+// failure kept from the disk.
+func interrupted(file io.ReaderAt, end int64) bool {
+	tail, err := io.ReadAll(io.NewSectionReader(file, end, int64(frameHead+maxFrame+1)))
+	if err != nil || len(tail) > frameHead+maxFrame || bytes.LastIndex(tail, []byte(frameMagic)) > 0 {
+		return false
+	}
+	written := beforeHole(tail, end)
+	if written < frameHead {
+		return true
+	}
+	size, _, ok := readHead(tail)
+	return ok && written < frameHead+size && len(tail) <= frameHead+size
+}
+
+// beforeHole counts the bytes of b, which is at offset in its file, before the first sector in
+// which it has only zeros.
+func beforeHole(b []byte, offset int64) int {
+	for from, to := 0, sector-int(offset%sector); from < len(b); from, to = to, to+sector {
+		if len(bytes.TrimLeft(b[from:min(to, len(b))], "\x00")) == 0 {
+			return from
+		}
+	}
+	return len(b)
+}
+
+// readHead returns the length and checksum of the frame that b begins with, if it does.
+func readHead(b []byte) (size int, sum uint32, ok bool) {
+	length, sum := binary.BigEndian.Uint32(b[len(frameMagic):]), binary.BigEndian.Uint32(b[len(frameMagic)+4:])
+	return int(length), sum, string(b[:len(frameMagic)]) == frameMagic && length <= maxFrame
 }
 
 // frameReader reads the frames of a file, and skips what is between them.
@@ -168,7 +200,7 @@ type frameReader struct {
 	body    bytes.Buffer
 	end     int64 // of the last frame, unless damaged
 	skipped bool
-	damaged bool // a frame is wrong, or has followed bytes that are none
+	damaged bool // a whole frame has followed bytes that are none
 }
 
 func (fr *frameReader) next() (p Page, err error) {
@@ -177,26 +209,24 @@ func (fr *frameReader) next() (p Page, err error) {
 		if err != nil {
 			return p, err
 		}
-		size, sum := binary.BigEndian.Uint32(head[len(frameMagic):]), binary.BigEndian.Uint32(head[len(frameMagic)+4:])
-		if string(head[:len(frameMagic)]) != frameMagic || size > maxFrame {
-			// A power failure may leave zeros at the end.
-			fr.skipped, fr.damaged = true, fr.damaged || head[0] != 0
+		size, sum, ok := readHead(head)
+		if !ok {
+			fr.skipped = true
 			_, _ = fr.in.Discard(1) // it was peeked at
 			continue
 		}
 		_, _ = fr.in.Discard(frameHead) // as above
 		fr.body.Reset()
 		if _, err := io.CopyN(&fr.body, fr.in, int64(size)); err != nil {
-			fr.damaged = fr.damaged || bytes.Contains(fr.body.Bytes(), []byte(frameMagic)) // then its length is wrong
 			return p, err
 		}
 		body := codec.NewReader(fr.body.Bytes())
 		if crc32.ChecksumIEEE(fr.body.Bytes()) != sum || json.Unmarshal(body.View(maxFrame), &p) != nil {
-			fr.damaged = true
+			fr.skipped = true
 			continue
 		}
 		p.Pairs = body.View(maxFrame)
-		fr.end, fr.damaged = fr.end+int64(frameHead)+int64(size), fr.damaged || fr.skipped
+		fr.end, fr.damaged = fr.end+int64(frameHead+size), fr.skipped
 		return p, nil
 	}
 }
@@ -213,8 +243,8 @@ func (f *File) save(last bool) {
 	var err error
 	if f.out == nil || f.size > rewriteFactor*bytes+minRewrite && !last {
 		err = f.rewrite(bytes)
-	} else if err = f.pass(); err == nil && f.dirty && (last || now.Sub(f.synced).Abs() >= syncEvery) {
-		f.dirty, f.synced, err = false, now, f.out.Sync()
+	} else {
+		err = f.pass()
 	}
 	switch {
 	case err != nil:
@@ -242,9 +272,6 @@ func (f *File) rewrite(bytes int64) (err error) {
 	}
 	f.size, f.at, f.known = 0, Position{}, Versions{}
 	if err = f.pass(); err == nil {
-		err = f.out.Sync()
-	}
-	if err == nil {
 		err = os.Rename(fresh, f.path)
 	}
 	if err != nil {
@@ -253,11 +280,11 @@ func (f *File) rewrite(bytes int64) (err error) {
 	if err := os.Remove(f.path + behindSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	f.dirty = false
 	return datafile.SyncDir(filepath.Dir(f.path))
 }
 
 // pass appends what the file lacks. The last frame has the versions and gaps that hold with it.
+// Each frame is synced before the next is written, so that a power failure can tear only the last.
 func (f *File) pass() error {
 	for done, first := false, true; !done; first = false {
 		ask := f.at.ask
@@ -281,7 +308,10 @@ func (f *File) pass() error {
 		if _, err := f.out.Write(b); err != nil {
 			return err
 		}
-		f.size, f.dirty = f.size+int64(len(b)), true
+		if err := f.out.Sync(); err != nil {
+			return err
+		}
+		f.size += int64(len(b))
 	}
 	maps.Copy(f.known, f.at.first.Versions)
 	f.gaps = f.at.first.Gaps

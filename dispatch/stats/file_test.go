@@ -112,6 +112,56 @@ func TestFile_damage(t *testing.T) {
 	}
 }
 
+// A power failure keeps any of the sectors that were not synced, and the others read as zeros.
+// That costs the last frame and is no damage. The same hole in an earlier frame is.
+func TestFile_powerFailure(t *testing.T) {
+	t.Parallel()
+	const profiles = 40 // so that a frame has several sectors
+	c, path := newClock(), filepath.Join(t.TempDir(), "stats.log")
+	f := start(t, c, path)
+	f.r.Founded()
+	var ends []int
+	for range 3 {
+		for i := range profiles {
+			f.r.Attempt("a", strconv.Itoa(i), "ok", 0)
+		}
+		f.save(false)
+		ends = append(ends, int(f.size))
+	}
+	whole, err := os.ReadFile(path)
+	must(t, err)
+	if ends[2]-ends[1] < 3*sector {
+		t.Fatalf("the frames end at %v, and are too short for a hole in the middle", ends)
+	}
+	restart := func(zerosFrom, to int) (*File, error) {
+		holed := slices.Clone(whole)
+		clear(holed[zerosFrom:to])
+		must(t, os.WriteFile(path, holed, 0o600))
+		again := NewFile(c.recorder(), path, hclog.NewNullLogger())
+		t.Cleanup(again.close)
+		return again, again.load(t.Context())
+	}
+	for at := ends[1] / sector * sector; at < ends[2]; at += sector {
+		again, err := restart(max(at, ends[1]), min(at+sector, ends[2]))
+		if err != nil {
+			t.Errorf("without the sector at %d: %v", at, err)
+		}
+		again.r.Attempt("a", "0", "ok", 0)
+		again.save(true)
+		if r := start(t, c, path).r; attempts(r, "a", day) != 2*profiles+1 || !r.IncompleteBefore("a", day).IsZero() {
+			t.Errorf("without the sector at %d: %d attempts, incomplete before %v", at, attempts(r, "a", day), r.IncompleteBefore("a", day))
+		}
+	}
+	for at := ends[0] / sector * sector; at < ends[1]; at += sector {
+		if again, err := restart(max(at, ends[0]), min(at+sector, ends[1])); err == nil || again.r.IncompleteBefore("a", day).IsZero() {
+			t.Errorf("the loss of the synced sector at %d is not reported: %v", at, err)
+		}
+	}
+	if _, err := restart(ends[1]-2*sector, ends[2]); err == nil {
+		t.Error("zeros from within a synced frame to the end are not reported")
+	}
+}
+
 // INV stats-file-harmless.
 func TestFile_unwritable(t *testing.T) {
 	t.Parallel()
