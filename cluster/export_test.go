@@ -104,3 +104,9 @@ func (g *Group) TargetForTest() (string, error) {
 	s, err := g.target(g.Term(), g.IsLeader)
 	return nodeOf(s.ID), err
 }
+
+// TimeoutNowForTest tells a node to start an election, whether this node leads or not.
+func (g *Group) TimeoutNowForTest(nodeID string) error {
+	s, _ := g.server(nodeID)
+	return g.trans.TimeoutNow(s.ID, s.Address, &raft.TimeoutNowRequest{RPCHeader: g.rpcHeader()}, &raft.TimeoutNowResponse{})
+}

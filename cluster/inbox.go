@@ -45,6 +45,10 @@ func (x *inbox) put(rpc raft.RPC) {
 	if x.g.refuses(rpc) {
 		return
 	}
+	if x.fromFormerLeader(rpc) {
+		rpc.Respond(nil, errSucceeded)
+		return
+	}
 	x.g.supports(rpc)
 	if req, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && x.g.started.Load() {
 		resumeAfterSnapshot(req, x.g.raft.AppliedIndex(), x.g.stores.Log, x.g.stores.Snapshots)
@@ -57,6 +61,20 @@ func (x *inbox) put(rpc raft.RPC) {
 	if stands {
 		x.put(raft.RPC{Command: &raft.TimeoutNowRequest{RPCHeader: x.g.rpcHeader()}, RespChan: make(chan raft.RPCResponse, 1)})
 	}
+}
+
+// fromFormerLeader reports whether a request to start an election comes from a node that has been
+// replaced. The request has no term and raft always obeys it, so one that was held up on a slow link
+// would depose the leader that was elected meanwhile.
+//
+// INV cluster-timeout-from-leader: a node that knows a leader obeys the TimeoutNow of no other.
+func (x *inbox) fromFormerLeader(rpc raft.RPC) bool {
+	req, ok := rpc.Command.(*raft.TimeoutNowRequest)
+	if !ok || raft.ServerID(req.ID) == x.g.self {
+		return false
+	}
+	leader, known := x.g.Leader()
+	return known && leader != nodeOf(raft.ServerID(req.ID))
 }
 
 // outranksSuccessor reports whether a leader's chosen successor asks for a vote with less of

@@ -54,3 +54,24 @@ func TestInbox_closeWaitsForHeartbeat(t *testing.T) {
 		}
 	})
 }
+
+// TestInbox_lateTimeoutNow: INV cluster-timeout-from-leader, a former leader's request that arrives
+// after the election starts no other, neither at its successor nor at a follower.
+func TestInbox_lateTimeoutNow(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		s.leads("n1", "config")
+		s.leads("n2", "config")
+		s.propose("n3", "config", "after the election")
+		term := s.config("n2").Term()
+		for _, to := range s.others("n1") {
+			err := s.config("n1").TimeoutNowForTest(to)
+			time.Sleep(time.Second)
+			if now := s.config(to).Term(); err == nil || now != term {
+				t.Errorf("%s went from term %d to %d and responded with %v", to, term, now, err)
+			}
+		}
+		s.Close()
+	})
+}
