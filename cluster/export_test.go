@@ -110,3 +110,6 @@ func (g *Group) TimeoutNowForTest(nodeID string) error {
 	s, _ := g.server(nodeID)
 	return g.trans.TimeoutNow(s.ID, s.Address, &raft.TimeoutNowRequest{RPCHeader: g.rpcHeader()}, &raft.TimeoutNowResponse{})
 }
+
+// ResignForTest gives up the current term as a slow leader does, without a successor.
+func (g *Group) ResignForTest() { g.resign(g.Term(), nil, false) }

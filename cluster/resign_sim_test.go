@@ -215,6 +215,24 @@ func TestResign_onlyElectable(t *testing.T) {
 	})
 }
 
+// TestResign_appendsNothing: raft needs a while to depose a leader that has resigned. A proposal in
+// that time goes to the successor, where an entry that is sent to nobody would have an unknown outcome.
+func TestResign_appendsNothing(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		g := s.config(s.WaitLeader("config"))
+		g.ResignForTest()
+		if !g.IsLeader() {
+			t.Fatal("raft has deposed it already")
+		}
+		if _, _, err := g.Propose(t.Context(), []byte("change")); err != nil {
+			t.Error(err)
+		}
+		s.Close()
+	})
+}
+
 // TestDeposed_sendsNoHeartbeats: a follower misses a leader that raft has deposed, even while
 // entries from it are still on their way.
 func TestDeposed_sendsNoHeartbeats(t *testing.T) {

@@ -67,7 +67,7 @@ func (g *Group) watchPace(ctx context.Context) {
 		symptoms, successors := g.symptoms(term, others)
 		if why := judge.Look(time.Now(), symptoms); why != "" {
 			g.log.Warn(string(why)+"; transferring leadership", "write", max(symptoms.Writing, g.writes.usual(time.Now())).String(), "round trip", g.n.trips.toQuorum(others).String())
-			g.resign(ctx, term, successors, why == stepdown.Outpaced)
+			g.resign(term, successors, why == stepdown.Outpaced)
 		}
 	}
 }
@@ -104,11 +104,11 @@ func (g *Group) symptoms(term uint64, others []raft.Server) (stepdown.Symptoms, 
 	return s, responding
 }
 
-// resign ends this node's leadership of a term. From then on it sends nothing as that leader
-// (ackTransport.withholds), so raft deposes it and the others hold an election.
+// resign ends this node's leadership of a term. From then on it takes no proposals and sends nothing
+// as that leader (ackTransport.withholds), so raft deposes it and the others hold an election.
 //
 // INV cluster-resign-without-links: no message has to arrive for a leader to give up.
-func (g *Group) resign(ctx context.Context, term uint64, successors []raft.Server, settle bool) {
+func (g *Group) resign(term uint64, successors []raft.Server, settle bool) {
 	if open, mine := g.gate.close(); mine {
 		defer open()
 	}
@@ -122,10 +122,6 @@ func (g *Group) resign(ctx context.Context, term uint64, successors []raft.Serve
 		best, index, changed = g.acks.furthest(term, successors)
 	}
 	g.office.Resign(time.Now(), term, best.ID)
-	// Proposals that wait at the gate are not appended, so they can go to the next leader.
-	ctx, cancel := context.WithTimeout(ctx, 2*g.n.o.HeartbeatTimeout)
-	defer cancel()
-	g.awaitSuccessor(ctx, g.n.o.NodeID, term)
 }
 
 // muchSlower compares two times, of which 0 is not known.
