@@ -106,7 +106,7 @@ func BenchmarkMonth(b *testing.B) {
 					events++
 				}
 				c.pass(time.Second)
-				must(b, f.pass())
+				must(b, f.pass(true))
 				follow(b, peer.r, r, at)
 			}
 			figures["file-B/event"] = float64(f.size-written) / float64(events)

@@ -244,7 +244,7 @@ func (f *File) save(last bool) {
 	if f.out == nil || f.size > rewriteFactor*bytes+minRewrite && !last {
 		err = f.rewrite(bytes)
 	} else {
-		err = f.pass()
+		err = f.pass(true)
 	}
 	switch {
 	case err != nil:
@@ -271,7 +271,7 @@ func (f *File) rewrite(bytes int64) (err error) {
 		return err
 	}
 	f.size, f.at, f.known = 0, Position{}, Versions{}
-	if err = f.pass(); err == nil {
+	if err = f.pass(false); err == nil {
 		err = os.Rename(fresh, f.path)
 	}
 	if err != nil {
@@ -284,8 +284,9 @@ func (f *File) rewrite(bytes int64) (err error) {
 }
 
 // pass appends what the file lacks. The last frame has the versions and gaps that hold with it.
-// Each frame is synced before the next is written, so that a power failure can tear only the last.
-func (f *File) pass() error {
+// In a live file each frame is synced before the next is written, so that a power failure can tear
+// only the last. A rewrite is not read before its rename, and is synced once.
+func (f *File) pass(live bool) error {
 	for done, first := false, true; !done; first = false {
 		ask := f.at.ask
 		ask.Known = f.known
@@ -308,8 +309,10 @@ func (f *File) pass() error {
 		if _, err := f.out.Write(b); err != nil {
 			return err
 		}
-		if err := f.out.Sync(); err != nil {
-			return err
+		if live || done {
+			if err := f.out.Sync(); err != nil {
+				return err
+			}
 		}
 		f.size += int64(len(b))
 	}

@@ -18,10 +18,15 @@ import (
 // start is the start of a node with the file at path.
 func start(tb testing.TB, c *clock, path string) *File {
 	tb.Helper()
-	f := NewFile(c.recorder(), path, hclog.NewNullLogger())
-	_ = f.load(tb.Context()) // its effects are what the tests look at
-	tb.Cleanup(f.close)
+	f, _ := loaded(tb, c, path) // its effects are what the tests look at
 	return f
+}
+
+func loaded(tb testing.TB, c *clock, path string) (*File, error) {
+	tb.Helper()
+	f := NewFile(c.recorder(), path, hclog.NewNullLogger())
+	tb.Cleanup(f.close)
+	return f, f.load(tb.Context())
 }
 
 func must(tb testing.TB, err error) {
@@ -137,9 +142,7 @@ func TestFile_powerFailure(t *testing.T) {
 		holed := slices.Clone(whole)
 		clear(holed[zerosFrom:to])
 		must(t, os.WriteFile(path, holed, 0o600))
-		again := NewFile(c.recorder(), path, hclog.NewNullLogger())
-		t.Cleanup(again.close)
-		return again, again.load(t.Context())
+		return loaded(t, c, path)
 	}
 	for at := ends[1] / sector * sector; at < ends[2]; at += sector {
 		again, err := restart(max(at, ends[1]), min(at+sector, ends[2]))
