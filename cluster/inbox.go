@@ -86,8 +86,8 @@ func (x *inbox) outranksSuccessor(rpc raft.RPC) bool {
 	if !ok || !req.LeadershipTransfer || len(votersIn(g.servers())) != 3 || len(g.otherVoters()) != 2 {
 		return false
 	}
-	leader, known := g.Leader()
-	return known && leader != g.n.o.NodeID && req.LastLogTerm == g.Term() && req.LastLogIndex < g.raft.LastIndex()
+	term := g.Term()
+	return !g.IsLeader() && !g.office.Resigned(term) && req.LastLogTerm == term && req.LastLogIndex < g.raft.LastIndex()
 }
 
 func (x *inbox) pass(rpc raft.RPC) {

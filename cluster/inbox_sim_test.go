@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"example.com/belfry/cluster"
 )
 
 // TestInbox_deposedByHeartbeat: INV cluster-heartbeat-by-followers, what is proposed to a leader that a
@@ -74,4 +76,36 @@ func TestInbox_lateTimeoutNow(t *testing.T) {
 		}
 		s.Close()
 	})
+}
+
+// TestInbox_successorLacksAnEntry: the follower that has it stands at once, even if it has already
+// timed out. The former leader has it too, and does not.
+func TestInbox_successorLacksAnEntry(t *testing.T) {
+	t.Parallel()
+	for _, timedOut := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSim(t, 3)
+			s.leads("n1", "config")
+			s.propose("n2", "config", "for all")
+			old, term := s.config("n1"), s.config("n1").Term()
+			s.Net.Cut("n1", "n2")
+			s.propose("n1", "config", "not for n2")
+			old.ResignForTest()
+			s.Net.Break("n1", "n2")
+			s.Net.Heal()
+			s.Net.Isolate("n1", "n3") // or n3 would win with the vote of n1
+			s.Wait("n2 follows n1 until its nomination", func() bool {
+				_, follows := s.config("n3").Leader()
+				return old.HeartbeatForTest("n2", term) == nil && (!timedOut || !follows && !old.IsLeader())
+			})
+			if err := old.TimeoutNowForTest("n2"); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(cluster.DefaultHeartbeat / 3)
+			if g := s.config("n3"); !g.IsLeader() || g.Term() != term+2 {
+				t.Errorf("timed out %v: n3 leads %v, %d terms later", timedOut, g.IsLeader(), g.Term()-term)
+			}
+			s.Close()
+		})
+	}
 }
