@@ -63,9 +63,22 @@ func (s *slowReplies) latest() time.Duration {
 // not been fresh for a lease time and answers heartbeats too slowly. slowReplies needs three reports
 // to say so, and a deposed leader would get its work back with the first. n.mu is held.
 func outOfReach(n *Node, nodeID string, now time.Time) bool {
-	p, trip := n.heard[nodeID], n.trips.to(nodeID)
-	unanswered := trip == 0 && now.Sub(n.terms[n.groups[0].name].since) > n.silence()/2
-	return p.behind || now.Sub(p.fresh) > n.o.LeaseTTL && (unanswered || trip > longestTrip(n))
+	p := n.heard[nodeID]
+	return p.behind || now.Sub(p.fresh) > n.o.LeaseTTL && answersLate(n, nodeID, now)
+}
+
+// answersLate reports whether the leader's heartbeats to a node take too long. n.mu is held.
+func answersLate(n *Node, nodeID string, now time.Time) bool {
+	trip := n.trips.to(nodeID)
+	return trip > longestTrip(n) || trip == 0 && now.Sub(n.terms[n.groups[0].name].since) > n.silence()/2
+}
+
+// leaseRunsOut reports whether a new leader grants a distant node that is behind no lease yet. Its
+// work moves when its earlier lease has expired, and another would delay that by a lease time.
+// Half a lease is left for the move. n.mu is held.
+func leaseRunsOut(n *Node, nodeID string, voters int, now time.Time) bool {
+	since := n.terms[n.groups[0].name].since
+	return now.Sub(since) < n.o.LeaseTTL*3/2 && n.heard[nodeID].lease.Before(since) && answersLate(n, nodeID, now) && n.behind(nodeID, voters)
 }
 
 // longestTrip is the round trip beyond which a node may have gaps between its leases. Each must last

@@ -411,21 +411,24 @@ func (n *Node) receive(r nodeReport) reportReply {
 		n.leads(g.name, term)
 	}
 	excused := outOfOffice(g, term) || ownLinksSlow(n, r.NodeID)
+	voters := len(votersIn(g.servers()))
 	n.mu.Lock()
-	p, leaves, lags := n.heard[r.NodeID], n.leaves(r.NodeID), false
+	p, leaves, lags, leased := n.heard[r.NodeID], n.leaves(r.NodeID), false, false
 	stale := r.Stale // of this report, even if it was overtaken: its answer may still arrive
 	r = latest(r, p.report)
 	news := p.report.Draining != r.Draining || p.report.Drained != r.Drained || p.report.Ready != r.Ready || p.report.ServerID != r.ServerID
 	if isMember || p.report.ServerID != "" && p.report.ServerID == r.ServerID {
 		far := r.SlowTo == n.o.NodeID || leading && r.Stale && outOfReach(n, r.NodeID, now)
 		p.report, p.at, p.behind = r, now, n.levels.behind(now, r.Applied, p.behind) || far && (p.behind || !excused)
-		if r.Ready && isMember && !leaves {
-			p.lease = now // INV cluster-lease-after-note: noted before it is granted
-			if !stale {
-				p.fresh = now
-			}
+		lags = p.behind != n.heard[r.NodeID].behind
+		n.heard[r.NodeID] = p
+		leased = r.Ready && isMember && !leaves && !leaseRunsOut(n, r.NodeID, voters, now)
+	}
+	if leased {
+		p.lease = now // INV cluster-lease-after-note: noted before it is granted
+		if !stale {
+			p.fresh = now
 		}
-		lags, news = p.behind != n.heard[r.NodeID].behind, news || p.behind != n.heard[r.NodeID].behind
 		n.heard[r.NodeID] = p
 	}
 	n.mu.Unlock()
@@ -436,7 +439,7 @@ func (n *Node) receive(r nodeReport) reportReply {
 			g.log.Info("a node that had fallen behind has caught up", "node", r.NodeID)
 		}
 	}
-	if news {
+	if news || lags {
 		n.candidatesChanged()
 	}
 	if isMember {
@@ -465,7 +468,7 @@ func (n *Node) receive(r nodeReport) reportReply {
 	}
 	// Before the barrier of its term the leader may lack what an earlier one has
 	// committed.
-	if r.Ready && server.Suffrage == raft.Voter && !leaves && g.barrier.Load() == term {
+	if leased && server.Suffrage == raft.Voter && g.barrier.Load() == term {
 		//mutant:lease-on-what-is-applied
 		commands, err := g.committed()
 		if err != nil {

@@ -316,3 +316,25 @@ func TestDeposed_getsNoWork(t *testing.T) {
 		})
 	}
 }
+
+// TestDeposed_leaseRunsOut: a distant former leader that must give up its work, and reports shortly
+// before its lease expires, gets no new one for the work to wait for. Later it has one again.
+func TestDeposed_leaseRunsOut(t *testing.T) {
+	t.Parallel()
+	for oneWay := 210 * time.Millisecond; oneWay < 300*time.Millisecond; oneWay += 5 * time.Millisecond {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSim(t, 3)
+			s.leads("n1", "config")
+			s.leads("n1", "events")
+			badLinks{delay: oneWay}.around(s, "n1")
+			s.Wait("the next leader", func() bool { return s.config("n2").IsLeader() || s.config("n3").IsLeader() })
+			next, elected := s.Node(s.WaitLeader("config")), time.Now()
+			s.Wait("its lease ends", func() bool { c := next.Candidates()[0]; return c.Live || c.LeaseExpired })
+			if c, took := next.Candidates()[0], time.Since(elected); c.Live && c.Draining && took > cluster.DefaultLeaseTTL/2 {
+				t.Errorf("%v each way: it got a lease %v after the election", oneWay, took)
+			}
+			s.Wait("it has a lease again", func() bool { valid, _ := s.Node("n1").Lease(); return valid })
+			s.Close()
+		})
+	}
+}
