@@ -44,8 +44,8 @@ const (
 	// higher Try. Key is the producer.
 	EventPost = "event.post"
 	// Arrival is a request at a receiver. In Arrived, no Out. Key is the
-	// destination (Arrived.Dest). Call is when its first byte came, Return when
-	// the answer was written. Outcome: OK when a 2xx was written, Fail when another
+	// destination (Arrived.Dest). Call is when its first byte came, Return just
+	// before its status was sent. Outcome: OK when a 2xx was written, Fail when another
 	// status was, Unknown when there was no answer, or one that broke off. Arrivals
 	// of one Process overlap.
 	Arrival = "arrival"

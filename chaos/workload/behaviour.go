@@ -61,7 +61,8 @@ func (b *behaviour) statusOf() int {
 
 // answer writes the answer. An error means that the client did not get it
 // whole, on purpose or not. It ends when the client goes away or life ends.
-func (b *behaviour) answer(life context.Context, w http.ResponseWriter, r *http.Request) error {
+// sending is called just before the status of a whole answer goes out.
+func (b *behaviour) answer(life context.Context, w http.ResponseWriter, r *http.Request, sending func()) error {
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	defer context.AfterFunc(life, cancel)()
@@ -96,6 +97,7 @@ func (b *behaviour) answer(life context.Context, w http.ResponseWriter, r *http.
 	default: // the length makes the flush the end of an answer without a body
 		w.Header().Set("Content-Length", strconv.FormatInt(b.size, 10))
 	}
+	sending()
 	w.WriteHeader(b.statusOf())
 	err := flush()
 	body := io.LimitReader(zeros{}, b.size)

@@ -12,7 +12,7 @@ func TestBehaviour_bombIsWholeEachTime(t *testing.T) {
 	t.Parallel()
 	for range 2 {
 		b, w := behaviour{bomb: true}, httptest.NewRecorder()
-		if err := b.answer(t.Context(), w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", nil)); err != nil {
+		if err := b.answer(t.Context(), w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", nil), func() {}); err != nil {
 			t.Fatal(err)
 		}
 		r, err := gzip.NewReader(w.Body)

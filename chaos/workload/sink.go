@@ -137,7 +137,7 @@ func (s *sink) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		op.Outcome, op.Error = history.Unknown, "the request is not whole: "+err.Error()
 	} else {
-		err = b.answer(s.life, w, r)
+		err = b.answer(s.life, w, r, func() { op.Return = s.e.rec.Now() })
 		op.Status = b.statusOf()
 		switch {
 		case err != nil:
@@ -148,7 +148,9 @@ func (s *sink) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			op.Outcome = history.Fail
 		}
 	}
-	op.Return = s.e.rec.Now()
+	if op.Outcome == history.Unknown {
+		op.Return = s.e.rec.Now()
+	}
 	op.In = history.JSON(in)
 	s.e.rec.Record(op)
 	if b.abort {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"slices"
 	"strings"
@@ -42,6 +43,32 @@ func deliver(t *testing.T, url, body string, header map[string]string) (status i
 	defer func() { _ = resp.Body.Close() }()
 	_, err = io.Copy(io.Discard, resp.Body)
 	return resp.StatusCode, err
+}
+
+// flushed is a response whose Flush calls a function.
+type flushed struct {
+	http.ResponseWriter
+
+	flush func()
+}
+
+func (f flushed) Flush() { f.flush() }
+
+// A sender counts its wait from the status. If the receiver read the clock afterwards and was
+// held up in between, a punctual retry would look early.
+func TestSink_returnPrecedesTheStatus(t *testing.T) {
+	t.Parallel()
+	e, ops := testEnv(t, nowhere)
+	s, err := e.newSink(t.Context(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var sent int64
+	w := flushed{httptest.NewRecorder(), func() { sent = e.rec.Now() }}
+	s.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/acct/dest/0", nil))
+	if op := ops()[0]; op.Return < op.Call || op.Return > sent {
+		t.Errorf("it lasted from %d to %d, and the status was sent at %d", op.Call, op.Return, sent)
+	}
 }
 
 func TestSink_recordsWhatArrives(t *testing.T) {
