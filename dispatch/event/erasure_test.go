@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -188,5 +190,62 @@ func BenchmarkErasure_Covers(b *testing.B) {
 				x.Covers(e, time.Time{})
 			}
 		})
+	}
+}
+
+func TestErasureSet_findsEveryErasureOfAnEvent(t *testing.T) {
+	t.Parallel()
+	early := erasedBefore.Add(-time.Hour)
+	var xs []*event.Erasure
+	for _, c := range []struct {
+		account    string
+		before     time.Time
+		id, search string
+	}{
+		{"acme", erasedBefore, "", "+385911234567"},
+		{"acme", erasedBefore, "e1", ""},
+		{"acme", early, "", ""},
+		{"other", erasedBefore, "", "+385911234567"},
+		{"acme", early, "", "385 91 1234567"},
+		{"acme", erasedBefore, "e2", "ann@example.com"},
+	} {
+		x, err := event.NewErasure(c.account, c.before, c.id, c.search)
+		if err != nil {
+			t.Fatal(err)
+		}
+		xs = append(xs, x)
+	}
+	set := event.NewErasureSet(xs)
+	for _, c := range []struct {
+		e    event.Event
+		at   time.Time
+		want []int
+	}{
+		{event.Event{Account: "acme", ID: "e1", User: "385911234567", Resource: "385911234567"}, early.Add(-1), []int{0, 1, 2, 4}},
+		{event.Event{Account: "acme", ID: "e1", User: "385911234567"}, early, []int{0, 1}},
+		{event.Event{Account: "acme", ID: "e1", User: "385911234567"}, erasedBefore, nil},
+		{event.Event{Account: "acme", ID: "/shop e1"}, early, []int{1}},
+		{event.Event{Account: "acme", ID: "sha256:00", CloudEventID: "e1"}, early, []int{1}},
+		{event.Event{Account: "acme", ID: "e1 e2"}, early, nil},
+		{event.Event{Account: "acme", ID: "e2", User: "ann@example.com"}, early, []int{5}},
+		{event.Event{Account: "acme", ID: "e3", User: "ann@example.com"}, early, nil},
+		{event.Event{Account: "other", ID: "e1", User: "385911234567"}, early, []int{3}},
+		{event.Event{Account: "third", ID: "e1", User: "385911234567"}, early, nil},
+	} {
+		if got := set.Covering(&c.e, c.at); !reflect.DeepEqual(got, c.want) {
+			t.Errorf("%+v: covered by %v, want %v", c.e, got, c.want)
+		}
+		for i, x := range xs {
+			if x.Covers(&c.e, c.at) != slices.Contains(c.want, i) {
+				t.Errorf("%+v: erasure %d alone disagrees with the set", c.e, i)
+			}
+		}
+	}
+	if got := set.Mentioning("acme", "no route to 385911234567", early); !slices.Equal(got, []int{0}) {
+		t.Errorf("mentioned by %v", got)
+	}
+	var none *event.ErasureSet
+	if !set.Has("other") || set.Has("third") || none.Has("acme") || none.Covering(&event.Event{}, early) != nil || none.Mentioning("", "x", early) != nil {
+		t.Error("a set has an account without erasures, or lacks one with")
 	}
 }
