@@ -97,6 +97,7 @@ func sampleCommands() map[string]Command {
 		"raise":        &Raise{Level: 2},
 		"purge":        &Purge{At: testEpoch, Accounts: []string{"acme", "bank"}},
 		"erase":        &Erase{At: testEpoch, IDs: []string{"d1", "d2"}},
+		"eraseOf":      &Erase{At: testEpoch, Accounts: []string{"acme"}},
 		"resendErased": &Resend{At: testEpoch, Account: "acme", Erasures: 3},
 		"remember":     &Remember{At: testEpoch, EventIDs: 30_000_000},
 		"cancelReplay": &CancelReplay{At: testEpoch, Account: "acme", ID: "r1"},

@@ -56,6 +56,7 @@ var (
 	metaCutUntil = []byte("cutUntil") // see idParts, Unix ns
 
 	metaErasures = []byte("erasures") // how many have begun; absent: 0
+	metaErased   = []byte("erased")   // for which accounts, from feature level 4 on; absent: all
 
 	// What Fence set; absent: there was none.
 	metaGroup  = []byte("group")

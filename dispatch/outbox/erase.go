@@ -30,33 +30,53 @@ const (
 type Erase struct {
 	At  time.Time // the proposer's clock; Apply forces it monotonic
 	IDs []string  // of deliveries
+	// Accounts are those whose erasures begin, at most MaxErase; none: all. They need feature level 4.
+	Accounts []string
 }
 
 func (*Erase) command() {}
 
 func appendErase(b []byte, c *Erase) []byte {
-	b = codec.AppendCount(codec.AppendTime(b, c.At), len(c.IDs))
-	for _, id := range c.IDs {
-		b = codec.AppendString(b, id)
+	b = appendNames(codec.AppendTime(b, c.At), c.IDs)
+	if len(c.Accounts) > 0 {
+		b = appendNames(b, c.Accounts)
 	}
 	return b
 }
 
+func appendNames(b []byte, names []string) []byte {
+	b = codec.AppendCount(b, len(names))
+	for _, name := range names {
+		b = codec.AppendString(b, name)
+	}
+	return b
+}
+
+func readNames(r *codec.Reader, limit int) (names []string) {
+	for range r.Int(limit) {
+		names = append(names, r.String(maxString))
+	}
+	return names
+}
+
 func readErase(r *codec.Reader) *Erase {
-	c := &Erase{At: r.Time()}
-	for range r.Int(MaxErase) {
-		c.IDs = append(c.IDs, r.String(maxString))
+	c := &Erase{At: r.Time(), IDs: readNames(r, MaxErase)}
+	if r.More() {
+		if c.Accounts = readNames(r, MaxErase); len(c.Accounts) == 0 {
+			r.Fail()
+		}
 	}
 	return c
 }
 
 func (c *Erase) apply(st *state) ([]Verdict, *model.Error) {
-	if st.level < model.LevelThree {
+	if st.level < model.LevelThree || len(c.Accounts) > 0 && st.level < model.LevelFour {
 		return nil, model.Errorf(model.CodeConflict, "events can be erased once all nodes run this version of belfry")
 	}
 	now := st.clock(c.At)
 	if len(c.IDs) == 0 {
-		st.erasures++
+		st.erasures.Begin(c.Accounts)
+		st.dirtyErasures = true
 	}
 	vs := make([]Verdict, len(c.IDs))
 	for i, name := range c.IDs {
@@ -88,6 +108,16 @@ type Erasures [model.MaxEventGroups]uint64
 func (set *Set) Erasures() (n Erasures) {
 	for g, s := range set.list() {
 		n[g] = s.erasures.Load()
+	}
+	return n
+}
+
+// ErasuresOf is like Erasures, but does not change when another account begins one.
+func (set *Set) ErasuresOf(account string) (n Erasures) {
+	for g, s := range set.list() {
+		s.mu.Lock()
+		n[g] = s.st.erasures.Last(account)
+		s.mu.Unlock()
 	}
 	return n
 }

@@ -170,6 +170,30 @@ func TestErase_refusesResendsReadBefore(t *testing.T) {
 	}
 }
 
+func TestErase_refusesOnlyResendsOfItsAccounts(t *testing.T) {
+	t.Parallel()
+	d := keeping(t, Options{}, MaxDeadLetters)
+	begin := &Erase{At: testEpoch, Accounts: []string{"acme"}}
+	if _, refused := d.apply(begin).(*model.Error); !refused {
+		t.Error("accounts are accepted below feature level 4")
+	}
+	d.apply(&Raise{Level: model.LevelFour})
+	d.apply(begin)
+	restored := openTest(t, Options{})
+	if err := restored.Restore(io.NopCloser(bytes.NewReader(snapshotOf(t, d.s)))); err != nil {
+		t.Fatal(err)
+	}
+	if set := Single(restored, nil); set.ErasuresOf("acme")[0] != 1 || set.ErasuresOf("bank")[0] != 0 {
+		t.Errorf("after a snapshot: %v of acme, %v of bank", set.ErasuresOf("acme"), set.ErasuresOf("bank"))
+	}
+	for account, want := range map[string]bool{"acme": true, "bank": false} {
+		c := &Resend{At: testEpoch, Account: account, Events: []ResentEvent{{Event: given("e"), Copies: []Copy{{Target: Target{DeliveryID: account, ProfileID: "p"}}}}}}
+		if _, refused := d.apply(c).(*model.Error); refused != want {
+			t.Errorf("the resend of %s is refused: %t", account, refused)
+		}
+	}
+}
+
 func TestOpen_removesUnfinishedRestore(t *testing.T) {
 	t.Parallel()
 	path := t.TempDir() + "/outbox.db"

@@ -95,8 +95,13 @@ func (st *state) capture() *flushBatch {
 	if st.level > 0 {
 		put(bucketMeta, metaLevel, metaValue(st.level))
 	}
-	if st.erasures > 0 {
-		put(bucketMeta, metaErasures, metaValue(st.erasures))
+	if st.dirtyErasures {
+		put(bucketMeta, metaErasures, metaValue(st.erasures.Count()))
+		if st.dirtyErasures = false; st.erasures.Last("") < st.erasures.Count() {
+			put(bucketMeta, metaErased, st.erasures.Append(nil))
+		} else {
+			put(bucketMeta, metaErased, nil)
+		}
 	}
 	if st.fence.Count > 0 {
 		put(bucketMeta, metaGroup, metaValue(uint64(st.fence.Group))) //nolint:gosec // never negative

@@ -11,6 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/codec"
+	"example.com/belfry/dispatch/outbox/internal/begun"
 	"example.com/belfry/fsm/model"
 )
 
@@ -82,10 +83,8 @@ func (st *state) loadMeta(b *bolt.Bucket) error {
 			return err
 		}
 	}
-	if b.Get(metaErasures) != nil {
-		if st.erasures, err = readMeta(b, metaErasures); err != nil {
-			return err
-		}
+	if st.erasures, err = loadErasures(b); err != nil {
+		return err
 	}
 	if st.level > model.FeatureLevel {
 		return fmt.Errorf("the cluster uses feature level %d, and this version of belfry supports only %d: run the version of the other nodes", st.level, model.FeatureLevel)
@@ -93,6 +92,21 @@ func (st *state) loadMeta(b *bolt.Bucket) error {
 	st.lastAt, st.dead.last, st.dead.due = int64(lastAt), int64(dead), int64(due)
 	st.dead.set = Retention{Age: time.Duration(age), Bytes: int64(bytes), Count: int(count)}
 	return st.loadFence(b)
+}
+
+func loadErasures(b *bolt.Bucket) (e begun.Erasures, _ error) {
+	if b.Get(metaErasures) == nil {
+		return e, nil
+	}
+	count, err := readMeta(b, metaErasures)
+	if e = begun.OfAll(count); err != nil || b.Get(metaErased) == nil {
+		return e, err
+	}
+	v, err := getRow(b, metaErased)
+	if err == nil {
+		err = e.Read(v)
+	}
+	return e, err
 }
 
 func (st *state) loadClaims(b *bolt.Bucket) error {

@@ -25,19 +25,11 @@ type Purge struct {
 func (*Purge) command() {}
 
 func appendPurge(b []byte, c *Purge) []byte {
-	b = codec.AppendCount(codec.AppendTime(b, c.At), len(c.Accounts))
-	for _, account := range c.Accounts {
-		b = codec.AppendString(b, account)
-	}
-	return b
+	return appendNames(codec.AppendTime(b, c.At), c.Accounts)
 }
 
 func readPurge(r *codec.Reader) *Purge {
-	c := &Purge{At: r.Time()}
-	for range r.Int(MaxPurgeAccounts) {
-		c.Accounts = append(c.Accounts, r.String(maxString))
-	}
-	return c
+	return &Purge{At: r.Time(), Accounts: readNames(r, MaxPurgeAccounts)}
 }
 
 func (st *state) purge(c *Purge) *model.Error {

@@ -20,7 +20,7 @@ type Resend struct {
 	// CatchUp above zero: the copies are new deliveries. Their ids are remembered for so long, at
 	// most MaxIdempotencyWindow, and are Superseded meanwhile. It needs feature level 3.
 	CatchUp time.Duration
-	// Erasures is what Set.Erasures said of this group before the events were read.
+	// Erasures is what Set.ErasuresOf said of this group before the events were read.
 	Erasures uint64
 }
 
@@ -73,7 +73,7 @@ func (st *state) resend(c *Resend) (vs []Verdict, err *model.Error) {
 		return nil, ErrCatchUpLevel()
 	}
 	// INV outbox-erased-stays-erased: nothing is resent that was read before an erasure began.
-	if len(c.Events) > 0 && c.Erasures < st.erasures {
+	if len(c.Events) > 0 && c.Erasures < st.erasures.Last(c.Account) {
 		return nil, errErasedMeanwhile()
 	}
 	now := st.clock(c.At)

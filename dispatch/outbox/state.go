@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox/internal/begun"
 	"example.com/belfry/fsm/model"
 )
 
@@ -143,9 +144,9 @@ type laneName struct{ account, destination string }
 type state struct {
 	limits Limits
 
-	level     uint64 // feature level, see Raise
-	fence     Fence  // zero: none
-	erasures  uint64 // how many have begun, see Erase
+	level     uint64         // feature level, see Raise
+	fence     Fence          // zero: none
+	erasures  begun.Erasures // see Erase
 	applied   uint64
 	lastAt    int64
 	nextSeq   uint64
@@ -177,6 +178,7 @@ type state struct {
 	dirtyReceipts []receiptRef
 	dirtyReplays  map[uint64]*replay // by number; nil: forgotten
 	dirtyClaims   bool
+	dirtyErasures bool
 	dirtyBytes    int
 
 	evictQ fifoQueue[row]

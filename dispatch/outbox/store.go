@@ -194,7 +194,7 @@ func open(o Options, sh *shared) (*Store, error) {
 func (s *Store) mirror() {
 	s.fenced.Store(int64(s.st.fence.Count))
 	s.pending.Store(int64(s.st.pending))
-	s.erasures.Store(s.st.erasures)
+	s.erasures.Store(s.st.erasures.Count())
 	s.urged.Store(len(s.st.urged) > 0)
 }
 
