@@ -1,15 +1,84 @@
 package event
 
 import (
-	"bytes"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 	"unicode"
 
 	"example.com/belfry/dispatch/event/internal/mention"
+	"example.com/belfry/fsm/model"
 )
+
+// MinErasureValue is how many characters a value has at least. Shorter ones are not one person's.
+const MinErasureValue = 6
+
+// ErasureTerms are what one erasure looks for. It covers the events that have any of them.
+type ErasureTerms struct {
+	// Searches are complete phone numbers and email addresses.
+	Searches []string `json:"searches,omitempty"`
+	// Values are ids that are a whole JSON value, ordering key or URL segment.
+	Values []string `json:"values,omitempty"`
+}
+
+// Count returns how many there are.
+func (t ErasureTerms) Count() int { return len(t.Searches) + len(t.Values) }
+
+// Search returns them as the one text that is sealed, and that NewErasure takes.
+func (t ErasureTerms) Search() string {
+	text, _ := json.Marshal(t) //nolint:errchkjson // it has only strings
+	return string(text)
+}
+
+// CheckErasureSearch returns why a text is no complete phone number or address, or "". It does not repeat the text.
+func CheckErasureSearch(typed string) string {
+	if msg := model.CheckText(typed, 1, MaxFieldLength); msg != "" {
+		return msg
+	}
+	if _, ok := mention.Parse(trimPasted(typed)); !ok {
+		return errIncomplete.Error()
+	}
+	return ""
+}
+
+// CheckErasureValue returns why a text is no value to erase by, or "". It does not repeat the text.
+func CheckErasureValue(typed string) string {
+	return model.CheckText(trimPasted(typed), MinErasureValue, MaxFieldLength)
+}
+
+var errIncomplete = errors.New("must be a complete phone number, such as +385911234567, or an email address")
+
+func trimPasted(typed string) string {
+	return strings.TrimFunc(typed, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
+}
+
+// parseTerms reads an Erasure's Search. No number or address begins like a list.
+func parseTerms(search string) (terms []mention.Term, _ error) {
+	var list ErasureTerms
+	if !strings.HasPrefix(search, `{"`) {
+		list.Searches = []string{search}
+	} else if json.Unmarshal([]byte(search), &list) != nil || list.Count() == 0 {
+		return nil, errIncomplete
+	}
+	for _, typed := range list.Searches {
+		t, ok := mention.Parse(trimPasted(typed))
+		if !ok {
+			return nil, errIncomplete
+		}
+		terms = append(terms, t)
+	}
+	for i, typed := range list.Values {
+		if msg := CheckErasureValue(typed); msg != "" {
+			return nil, fmt.Errorf("values[%d] %s", i, msg)
+		}
+		terms = append(terms, mention.Value(trimPasted(typed)))
+	}
+	return terms, nil
+}
 
 // Erasure says which events of one account are to be erased. Those of EventID and Search that
 // are set must both hold. Make it with NewErasure; it may then be used from any goroutine.
@@ -17,41 +86,58 @@ type Erasure struct {
 	Account string    // as events name it
 	Before  time.Time // it covers events accepted before this time
 	EventID string    // an event's ID, or the id that a CloudEvent was posted with
-	Search  string    // a complete phone number or address; as secret as a payload
+	Search  string    // a complete phone number or address, or ErasureTerms.Search; as secret as a payload
 
-	term mention.Term
+	terms *parsedTerms
+}
+
+// parsedTerms are those of a Search, with an index of their own for who asks one erasure alone.
+type parsedTerms struct {
+	all   []mention.Term
+	index func() *mention.Index
 }
 
 // NewErasure returns the erasure of an account's events that were accepted before a time. Its
-// error says that search is no complete phone number or address, and does not repeat it.
+// error says what is wrong with search, and does not repeat it.
 func NewErasure(account string, before time.Time, eventID, search string) (*Erasure, error) {
 	x := &Erasure{Account: account, Before: before, EventID: eventID, Search: search}
 	if search == "" {
 		return x, nil
 	}
-	typed := strings.TrimFunc(search, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
-	if x.term = mention.Parse(typed); x.term == nil {
-		return nil, errors.New("must be a complete phone number, such as +385911234567, or an email address")
+	all, err := parseTerms(search)
+	if err != nil {
+		return nil, err
 	}
+	x.terms = &parsedTerms{all, lazyIndex([]*Erasure{x}, []int{0})}
 	return x, nil
 }
 
-// Covers reports whether the erasure applies to an event. Unlike a search, it looks at the whole
-// payload, names of members and longer texts included.
-func (x *Erasure) Covers(e *Event, acceptedAt time.Time) bool {
-	if e.Account != x.Account || !acceptedAt.Before(x.Before) || !x.names(e) {
-		return false
-	}
-	if x.Search == "" {
-		return true
-	}
-	members := e.searched()
-	return x.inPayload(e.Payload) || slices.ContainsFunc(members[:], x.Mentions) || x.Mentions(e.Format)
+// lazyIndex returns the index of the terms of some of xs, which is built when it is first needed.
+func lazyIndex(xs []*Erasure, some []int) func() *mention.Index {
+	return sync.OnceValue(func() *mention.Index {
+		var ix mention.Index
+		for _, i := range some {
+			ix.Add(i, xs[i].terms.all)
+		}
+		return &ix
+	})
 }
 
-// names reports whether the EventID, if there is one, is an id of the event.
-func (x *Erasure) names(e *Event) bool {
-	return x.EventID == "" || x.EventID == e.ID || x.EventID == e.postedID()
+// Covers reports whether the erasure applies to an event. Unlike a search, it looks at the whole
+// payload, longer texts included.
+func (x *Erasure) Covers(e *Event, acceptedAt time.Time) bool {
+	return e.Account == x.Account && x.reaches(e, acceptedAt) && (x.Search == "" || x.terms != nil && e.mentioned(x.terms.index()) != nil)
+}
+
+// reaches reports whether the erasure's time and EventID hold for an event.
+func (x *Erasure) reaches(e *Event, acceptedAt time.Time) bool {
+	return acceptedAt.Before(x.Before) && (x.EventID == "" || x.EventID == e.ID || x.EventID == e.postedID())
+}
+
+// Mentions reports whether a text, such as a response, an error or a header, has one of the
+// terms. It is false without a Search.
+func (x *Erasure) Mentions(text string) bool {
+	return x.terms != nil && x.terms.index().Find(nil, text) != nil
 }
 
 // postedID returns the id that a CloudEvent was posted with; see cloudID.
@@ -62,28 +148,25 @@ func (e *Event) postedID() string {
 	return e.CloudEventID
 }
 
-func (x *Erasure) inPayload(p []byte) bool {
-	if bytes.IndexByte(p, '\\') >= 0 {
-		p = mention.Unescape(p)
-	}
-	return mention.In(p, x.term)
+// mentioned returns the owners of the terms that the event has.
+func (e *Event) mentioned(ix *mention.Index) []int {
+	members := e.searched()
+	return ix.Find(e.Payload, append(members[:], e.Format)...)
 }
 
-// Mentions reports whether a text, such as a response, an error or a header, has the number or
-// address. It is false without a Search.
-func (x *Erasure) Mentions(text string) bool { return text != "" && mention.In([]byte(text), x.term) }
-
-// ErasureSet is some erasures, of any accounts. It does not change, and may be used from any
-// goroutine. A nil set is empty.
+// ErasureSet is some erasures, of any accounts. It reads an event once, however many terms they
+// have. It does not change, and may be used from any goroutine. A nil set is empty.
 type ErasureSet struct {
 	xs       []*Erasure
 	accounts map[string]*accountErasures
 }
 
-// accountErasures are the indexes of one account's erasures.
+// accountErasures are the indexes of one account's erasures, by how they select events.
 type accountErasures struct {
-	byID   map[string][]int
-	others []int
+	byID           map[string][]int
+	byTime, byTerm []int
+	index          func() *mention.Index
+	termsBefore    time.Time // no term is looked for in a later event
 }
 
 // NewErasureSet returns the set of xs.
@@ -95,11 +178,20 @@ func NewErasureSet(xs []*Erasure) *ErasureSet {
 			a = &accountErasures{byID: map[string][]int{}}
 			s.accounts[x.Account] = a
 		}
-		if x.Search == "" && x.EventID != "" {
+		switch {
+		case x.terms != nil:
+			if a.byTerm = append(a.byTerm, i); x.Before.After(a.termsBefore) {
+				a.termsBefore = x.Before
+			}
+		case x.Search != "": // not made by NewErasure, so it covers nothing
+		case x.EventID != "":
 			a.byID[x.EventID] = append(a.byID[x.EventID], i)
-		} else {
-			a.others = append(a.others, i)
+		default:
+			a.byTime = append(a.byTime, i)
 		}
+	}
+	for _, a := range s.accounts {
+		a.index = lazyIndex(s.xs, a.byTerm)
 	}
 	return s
 }
@@ -108,30 +200,36 @@ func NewErasureSet(xs []*Erasure) *ErasureSet {
 func (s *ErasureSet) Has(account string) bool { return s != nil && s.accounts[account] != nil }
 
 // Covering returns the indexes of the erasures that cover an event, in rising order; nil if none does.
-func (s *ErasureSet) Covering(e *Event, acceptedAt time.Time) (found []int) {
+func (s *ErasureSet) Covering(e *Event, acceptedAt time.Time) []int {
 	if !s.Has(e.Account) {
 		return nil
 	}
 	a := s.accounts[e.Account]
-	for _, i := range slices.Concat(a.byID[e.ID], a.byID[e.postedID()], a.others) {
-		if s.xs[i].Covers(e, acceptedAt) {
-			found = append(found, i)
-		}
+	var mentioned []int
+	if acceptedAt.Before(a.termsBefore) {
+		mentioned = e.mentioned(a.index())
 	}
-	slices.Sort(found)
-	return found
+	return s.those(func(x *Erasure) bool { return x.reaches(e, acceptedAt) }, mentioned, a.byID[e.ID], a.byID[e.postedID()], a.byTime)
 }
 
 // Mentioning returns the indexes of the erasures that have a term in a text, such as a response,
 // an error or a header, that belongs to an account's event. They are in rising order; nil if none has.
-func (s *ErasureSet) Mentioning(account, text string, acceptedAt time.Time) (found []int) {
-	if !s.Has(account) {
+func (s *ErasureSet) Mentioning(account, text string, acceptedAt time.Time) []int {
+	if !s.Has(account) || !acceptedAt.Before(s.accounts[account].termsBefore) {
 		return nil
 	}
-	for _, i := range s.accounts[account].others {
-		if x := s.xs[i]; acceptedAt.Before(x.Before) && x.Mentions(text) {
-			found = append(found, i)
+	return s.those(func(x *Erasure) bool { return acceptedAt.Before(x.Before) }, s.accounts[account].index().Find(nil, text))
+}
+
+// those returns the indexes in lists whose erasures hold, in order and each once.
+func (s *ErasureSet) those(holds func(*Erasure) bool, lists ...[]int) (found []int) {
+	for _, list := range lists {
+		for _, i := range list {
+			if holds(s.xs[i]) {
+				found = append(found, i)
+			}
 		}
 	}
-	return found
+	slices.Sort(found)
+	return slices.Compact(found)
 }

@@ -50,22 +50,39 @@ func TestErasure_matchesCompleteNumbersAndAddresses(t *testing.T) {
 				`{"to":"\u002b385\u002091 1234567"}`, "+385&nbsp;91&nbsp;1234567", "385917654321 385911234567", "385911234567,385917654321",
 				"+385 91 7654321 +385 91 1234567 +385 91 1111111", "order 12 385911234567 3 times", "+385 91 1234567 2026-01-01", "+385 91 1234567 10:30",
 				"chat-385917654321-385911234567", "sms-385911234567-1", "385917654321.385911234567",
+				"/v1/385911234567", "42-385911234567", "+1 385911234567", "0.385911234567", "385911234567.5", "x385911234567y",
+				"+385 91 123 4567 (2 calls)", "+385 91 123 4567 (2)", "+385 91 123 4567 9am-5pm", "+385 91 123 4567 2 times", "+385 91 123 4567 24/7",
+				"+385 91 123 4567 - 2", "+385 91 123 4567 0917654321", "Ticket 12 +385 91 123 4567", "10:30 385 91 123 4567", "1) 385 91 123 4567",
+				"/v1/385-91-123-4567", "/customers/17/385-91-123-4567/2", "2026-12-27 385 91 123 4567", "+385 91 123 4567x12",
 			},
 			left: []string{
-				"3859112345678", "1385911234567", "+1 385911234567", "+385 91 123 4567 8", "+1 385 91 1234567", "911234567", "091 1234567", "385911234568",
-				"38591123456", "38.5911234567", "0.385911234567", "385911234567.5", "385,911234567", "385\n911234567", "+385 91 123 4567 8 +385 91 7654321",
+				"3859112345678", "1385911234567", "+385 91 123 45678", "+385-91-123-4567-8", "+385 91 123 4567 8", "+1 385 91 1234567", "911234567", "091 1234567", "385911234568",
+				"38591123456", "38.5911234567", "385,911234567", "385\n911234567", "+385 91 123 4567 8 +385 91 7654321",
 			},
 		},
 		{
 			typed: []string{"1234567"},
-			found: []string{"1234567", "call 123-4567"},
-			left:  []string{"+385911234567", "+385 91 1234567", "091/123-4567", "+385 91 1234567 2026-01-01", "ab1234567cd"},
+			found: []string{"1234567", "call 123-4567", "+385 91 1234567", "ab1234567cd"},
+			left:  []string{"+385911234567", "+385 91 123 4567", "091/123-4567", "(091) 123 4567", "+385 (0) 123 4567"},
 		},
 		{
 			typed: []string{"2025550123"},
-			found: []string{"(202) 555-0123", "202.555.0123"},
-			left:  []string{"+1 2025550123", "1 2025550123", "1-202-555-0123", "+1 (202) 555-0123", "to=%2B1+2025550123"},
+			found: []string{"(202) 555-0123", "202.555.0123", "(202) 555.0123", "+1 2025550123"},
+			left:  []string{"1 202 555 0123", "1-202-555-0123", "+1 (202) 555-0123", "to=1+202+555+0123"},
 		},
+		{
+			typed: []string{"20 26 12 27"},
+			found: []string{"20261227", "20 26 12 27", "2026 1227", "20-26-12-27", "20 26 12 27 (2 calls)", "20 26 12 27 9-17", "42:20 26 12 27", "10:30 20 26 12 27"},
+			left: []string{
+				"2026-12-27", "2026/12/27", "2026.12.27", "2026-12-27T10:30:00Z", "2026-12-27 10:30", "q=due+2026-12-27", "/2026/12/27/post", "2026. 12. 27.", "20:26:12.27",
+				"10:20 26 12 27", "2026.1227", "-20.261227", "20.26.12.27", "20.26.12.27:80", "202.6.12.27", "20.26-12.27", "+45 20 26 12 27", "20 26 12 27 99 is mine",
+				"4f1c9abc-2026-1227-a716-44665544000f", "4f1c9abc-77b2-41da-2026-1227f544000f", "4111 2026 1227 0000",
+			},
+		},
+		{typed: []string{"27122026"}, found: []string{"27 12 20 26"}, left: []string{"27.12.2026", "27/12/2026", "27-12-2026", "27. 12. 2026."}},
+		{typed: []string{"12272026"}, left: []string{"12/27/2026"}},
+		{typed: []string{"0612345678"}, found: []string{"06.12.34.56.78"}},
+		{typed: []string{"(0)91 1234567"}, found: []string{"(0)91 1234567"}},
 		{
 			typed: []string{"ann@example.com", "mailto:Ann@Example.COM"},
 			found: []string{
@@ -175,22 +192,115 @@ func FuzzErasure(f *testing.F) {
 	})
 }
 
-func BenchmarkErasure_Covers(b *testing.B) {
-	var results []string
-	for i := range 4 {
-		results = append(results, fmt.Sprintf(`{"messageId":"4f1c9a%d-77b2-41d4-a716-44665544","to":"38591765432%d","sentAt":"2026-01-31T12:00:00.123+0000",`+
-			`"price":{"pricePerMessage":0.0125,"currency":"EUR"},"status":{"id":5,"name":"DELIVERED_TO_HANDSET","description":"Message delivered"}}`, i, i))
-	}
-	e := &event.Event{Account: "acme", ID: "e", Payload: []byte(`{"results":[` + strings.Join(results, ",") + `]}`)}
-	for _, search := range []string{"+385911234567", "ann@example.com"} {
-		x := erasureOf(b, search)
-		b.Run(search, func(b *testing.B) {
-			b.SetBytes(int64(len(e.Payload)))
-			for b.Loop() {
-				x.Covers(e, time.Time{})
+func TestErasure_matchesWholeValues(t *testing.T) {
+	t.Parallel()
+	const id = "cus_Q81xT1"
+	x := erasureOf(t, event.ErasureTerms{Values: []string{" " + id + "\u200b", "4711000", "a b/c+d", "auth0|😀1"}}.Search())
+	for want, texts := range map[bool][]string{
+		true: {
+			id, "4711000", "a b/c+d", "https://a.example/customers/" + id, "https://a.example/" + id + "/orders?x=1", "/v1/" + id + "#top", "customers/" + id,
+			"https://a.example/?a=1&c=" + id + "&b=2", "https://a.example/?a=1&amp;c=" + id, "https://a.example/#/c/" + id, "See https://a.example/c/" + id + ", or call.",
+			"[new] (https://a.example/c/" + id + ").", `<a href="/c/` + id + `">`, "/c/cus%5FQ81xT1", "/login?next=%2Fc%2F" + id + "%3Fx%3D1", "/?q=a+b%2Fc%2Bd", "/a%20b%2Fc+d/",
+			"/u/auth0%7C%F0%9F%98%801", `{"customer":"` + id + `"}`, `{"n": [1, 4711000], "cut off`, `{"u":"https:\/\/a.example\/` + id + `"}`,
+		},
+		false: {
+			id + "2", "x" + id, "CUS_Q81XT1", id[:9], "Hello " + id, "order-" + id, "/c/" + id + "2", "/c/" + id + ".json", "/c/x-" + id, "/?" + id + "=1", "/?c=" + id + "x",
+			"https://" + id + "/", `{"` + id + `" : 1}`, "47110001", `[14711000,4711000.5,-4711000]`,
+		},
+	} {
+		for _, text := range texts {
+			for where, e := range map[string]event.Event{
+				"payload": {Payload: []byte(textPayload(t, text))}, "ordering key": {OrderingKey: text}, "user": {User: text}, "URL": {Webhook: &event.Webhook{URL: text}},
+			} {
+				if e.Account = "acme"; x.Covers(&e, time.Time{}) != want || x.Mentions(text) != want {
+					t.Errorf("%q as %s: want %t", text, where, want)
+				}
 			}
-		})
+		}
 	}
+	for payload, want := range map[string]bool{
+		`{"a":[{"b":4711000}]}`: true, `{"a":"\\","b":"cus\u005fQ81xT1"}`: true, `{"a":"auth0|\ud83d\ude001"}`: true, `{"4711000":47110000}`: false,
+	} {
+		if coversPayload(x, payload) != want {
+			t.Errorf("%s: want %t", payload, want)
+		}
+	}
+}
+
+func TestErasureTerms_areChecked(t *testing.T) {
+	t.Parallel()
+	for value, ok := range map[string]bool{
+		"12345": false, "123456": true, " 12345 ": false, "čćžšđ": false, "12\n3456": false, strings.Repeat("č", 255): true, strings.Repeat("x", 256): false,
+	} {
+		_, err := event.NewErasure("acme", erasedBefore, "", event.ErasureTerms{Values: []string{value}}.Search())
+		if (event.CheckErasureValue(value) == "") != ok || (err == nil) != ok {
+			t.Errorf("%q: %v", value, err)
+		}
+	}
+	list := event.ErasureTerms{Searches: []string{"ann@example.com"}}.Search()
+	if event.CheckErasureSearch(list) == "" || event.CheckErasureSearch("ann@example.com") != "" {
+		t.Error("a list passes as one search, or an address does not")
+	}
+	for _, search := range []string{event.ErasureTerms{}.Search(), `{"values":[]}`, list[:len(list)-1]} {
+		if _, err := event.NewErasure("acme", erasedBefore, "", search); err == nil {
+			t.Errorf("%s was accepted", search)
+		}
+	}
+}
+
+// BenchmarkErasureSet reports as x-one how many times the cost of one term that of many is.
+func BenchmarkErasureSet(b *testing.B) {
+	events := make([]event.Event, 2000) // so that their values are not all in the processor's cache
+	for n := range events {
+		var results []string
+		for i := range 4 {
+			results = append(results, fmt.Sprintf(`{"messageId":"4f1c9a%02d-77b2-41d4-a716-4466%08d","to":"38591%07[2]d","email":"p%[2]d@example.com","sentAt":"2026-01-31T12:00:00.123+0000",`+
+				`"price":{"pricePerMessage":0.0125,"currency":"EUR"},"link":"https://a.example/c/cus_%[2]d","status":{"id":5,"name":"DELIVERED_TO_HANDSET"}}`, i, 4*n+i))
+		}
+		events[n] = event.Event{Account: "acme", ID: "e", Payload: []byte(`{"results":[` + strings.Join(results, ",") + `]}`)}
+	}
+	for _, format := range []string{"+38598%07d", "q%d@example.com", "cus_Q%07d"} {
+		one := setOf(b, format, 1, 1)
+		for _, size := range [][2]int{{200, 1}, {1, 1000}, {1000, 1000}} {
+			b.Run(fmt.Sprintf("%.3s/%dx%d", format, size[0], size[1]), func(b *testing.B) {
+				sets := [2]*event.ErasureSet{one, setOf(b, format, size[0], size[1])}
+				var took [2]time.Duration
+				for b.Loop() {
+					for i, set := range sets {
+						began := time.Now()
+						for n := range events {
+							set.Covering(&events[n], time.Time{})
+						}
+						took[i] += time.Since(began)
+					}
+				}
+				b.ReportMetric(float64(took[1])/float64(took[0]), "x-one")
+				b.ReportMetric(float64(took[1])/float64(b.N*len(events)), "ns/event")
+			})
+		}
+	}
+}
+
+// setOf returns a set of erasures with so many terms each, whose index is built.
+func setOf(b *testing.B, format string, erasures, terms int) *event.ErasureSet {
+	b.Helper()
+	xs := make([]*event.Erasure, erasures)
+	for i := range xs {
+		var list event.ErasureTerms
+		for k := range terms {
+			if term := fmt.Sprintf(format, i*terms+k); event.CheckErasureSearch(term) == "" {
+				list.Searches = append(list.Searches, term)
+			} else {
+				list.Values = append(list.Values, term)
+			}
+		}
+		xs[i] = erasureOf(b, list.Search())
+	}
+	set := event.NewErasureSet(xs)
+	if set.Mentioning("acme", fmt.Sprintf(format, erasures*terms-1), time.Time{}) == nil {
+		b.Fatal("the last term is not found")
+	}
+	return set
 }
 
 func TestErasureSet_findsEveryErasureOfAnEvent(t *testing.T) {

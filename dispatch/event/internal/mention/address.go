@@ -10,32 +10,46 @@ import (
 // maxAddress is the length of the longest email address, by RFC 5321.
 const maxAddress = 254
 
-// address is an email address, or another of that shape.
-type address struct{ local, domain []byte }
-
-func parseAddress(typed string) Term {
+func parseAddress(typed string) (_ Term, ok bool) {
 	local, domain, _ := strings.Cut(typed, "@")
-	odd := func(r rune) bool {
-		return !unicode.IsGraphic(r) || unicode.IsSpace(r) || strings.ContainsRune(`"(),:;<>[\]`, r)
-	}
-	if local == "" || !strings.Contains(domain, ".") || strings.Trim(domain, ".") != domain || strings.Contains(domain, "@") ||
-		len(typed) > maxAddress || strings.ContainsFunc(typed, odd) {
-		return nil
-	}
-	return address{[]byte(local), []byte(domain)}
+	ok = local != "" && strings.Contains(domain, ".") && strings.Trim(domain, ".") == domain &&
+		len(typed) <= maxAddress && !strings.ContainsFunc(local+domain, outsideAddress)
+	return Term{address, strings.Map(fold, typed)}, ok
 }
 
-func (a address) in(text []byte) bool {
-	for at := 0; ; at++ {
-		n := bytes.IndexByte(text[at:], '@')
-		if n < 0 {
-			return false
+// outsideAddress reports whether neither part of an address can have a character.
+func outsideAddress(r rune) bool {
+	return !unicode.IsGraphic(r) || unicode.IsSpace(r) || strings.ContainsRune(`"(),:;<>@[\]`, r)
+}
+
+func fold(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }
+
+// addresses looks at the word around each @.
+func (s *search) addresses(text []byte) {
+	for {
+		before, after, ok := bytes.Cut(text, []byte("@"))
+		if !ok {
+			return
 		}
-		at += n
-		from, to := at-len(a.local), at+1+len(a.domain)
-		if from >= 0 && to <= len(text) && bytes.EqualFold(text[from:at], a.local) && bytes.EqualFold(text[at+1:to], a.domain) &&
-			!beginsEarlier(text[:from]) && !goesOn(text[to:]) {
-			return true
+		from := len(bytes.TrimRightFunc(before, func(r rune) bool { return !outsideAddress(r) }))
+		to := len(text) - len(bytes.TrimLeftFunc(after, func(r rune) bool { return !outsideAddress(r) }))
+		s.addressesIn(bytes.Map(fold, text[from:to]))
+		text = after
+	}
+}
+
+// addressesIn tries every place where an address can end and begin in a word with one @.
+func (s *search) addressesIn(word []byte) {
+	const longest = 2 * maxAddress // folding may add bytes
+	at := bytes.IndexByte(word, '@')
+	for to := min(len(word), at+longest); to > at; to-- {
+		if goesOn(word[to:]) || !s.domains[string(word[at:to])] {
+			continue
+		}
+		for from := max(0, to-longest); from < at; from++ {
+			if !beginsEarlier(word[:from]) {
+				s.look(address, word[from:to])
+			}
 		}
 	}
 }
@@ -60,5 +74,8 @@ func goesOn(after []byte) bool {
 
 // inWord leaves out the scripts that put no space between a word and an address.
 func inWord(r rune) bool {
-	return '0' <= r && r <= '9' || unicode.In(r, unicode.Latin, unicode.Greek, unicode.Cyrillic)
+	if r < utf8.RuneSelf {
+		return '0' <= r && r <= '9' || 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z'
+	}
+	return unicode.In(r, unicode.Latin, unicode.Greek, unicode.Cyrillic)
 }

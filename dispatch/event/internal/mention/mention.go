@@ -1,27 +1,46 @@
-// Package mention finds a complete phone number or email address anywhere in a text, whatever
-// its notation and encoding, and tells it from a longer one that begins or ends the same.
+// Package mention finds phone numbers, email addresses and ids in texts. It reads a text once and
+// looks what it finds up among the terms, so their number hardly matters. The escapes of JSON,
+// URLs and HTML are decoded.
+//
+// A phone number matches
+//   - an unbroken run of exactly its digits, always;
+//   - its digits in groups, with spaces, dashes, dots, slashes or parentheses between them, unless
+//     they are a date, time, decimal number, IP address or part of a UUID, or a further group makes
+//     the number longer.
+//
+// A further group is up to six digits one separator away. Digits that belong to something else
+// are none: to a word or path (9am, /17/), to a time, date or amount (10:30, 24/7), or, behind ten
+// digits or more, to the next word (2 calls). A leading + or 00, and a (0), make no difference.
+//
+// An address matches in any case, unless it is part of a longer address.
+//
+// A value matches exactly: a whole text, a whole string or number of JSON that is not the name of
+// a member, or a whole path segment or query value of a URL.
 package mention
 
 import (
 	"bytes"
-	"encoding/hex"
-	"html"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 )
 
-// maxEncodings is how many layers of escapes are undone, as for a URL in a form in JSON.
-const maxEncodings = 3
+type kind int
 
-// Term is a number or an address.
-type Term interface {
-	in(text []byte) bool
+const (
+	number  kind = iota // its digits, without + or 00
+	address             // folded
+	value
+	kinds
+)
+
+// Term is a phone number, an address or a value.
+type Term struct {
+	kind kind
+	text string
 }
 
-// Parse reads a number or an address, also behind a scheme such as tel:. It returns nil if
-// typed is neither.
-func Parse(typed string) Term {
+// Parse reads a number or an address, also behind a scheme such as tel:. ok is false if typed is neither.
+func Parse(typed string) (_ Term, ok bool) {
 	if scheme, rest, ok := strings.Cut(typed, ":"); ok && !strings.ContainsFunc(scheme, func(r rune) bool { return !unicode.IsLetter(r) }) {
 		typed = rest
 	}
@@ -31,92 +50,97 @@ func Parse(typed string) Term {
 	return parseNumber(typed)
 }
 
-// In reports whether text has the term, as it is or encoded. A nil Term is in no text.
-func In(text []byte, t Term) bool {
-	if t == nil {
-		return false
+// Value returns the term for an id.
+func Value(id string) Term { return Term{value, id} }
+
+// Index has terms, each with the numbers of its owners. The zero Index is empty. After the last
+// Add, it may be searched from any goroutine.
+type Index struct {
+	owners  [kinds]map[string][]int
+	domains map[string]bool // of the addresses
+}
+
+// Add adds the terms of an owner.
+func (ix *Index) Add(owner int, terms []Term) {
+	for _, t := range terms {
+		if ix.owners[t.kind] == nil {
+			ix.owners[t.kind] = map[string][]int{}
+		}
+		ix.owners[t.kind][t.text] = append(ix.owners[t.kind][t.text], owner)
+		if t.kind == address {
+			if ix.domains == nil {
+				ix.domains = map[string]bool{}
+			}
+			ix.domains[t.text[strings.IndexByte(t.text, '@'):]] = true
+		}
+	}
+}
+
+// Find returns the owners of the terms that are in a JSON document, which may be nil, or in one
+// of some texts. They are in no order, and may repeat.
+func (ix *Index) Find(document []byte, texts ...string) (owners []int) {
+	s := search{Index: ix}
+	s.read(document, true)
+	for _, text := range texts {
+		s.read([]byte(text), false)
+	}
+	for t := range s.found {
+		owners = append(owners, ix.owners[t.kind][t.text]...)
+	}
+	return owners
+}
+
+// search is one Find under way.
+type search struct {
+	*Index
+	found map[Term]bool
+}
+
+// wants reports whether text is a term that is yet to be found.
+func (s *search) wants(k kind, text []byte) bool {
+	return s.owners[k][string(text)] != nil && !s.found[Term{k, string(text)}]
+}
+
+// look notes text as found if it is a term.
+func (s *search) look(k kind, text []byte) {
+	if !s.wants(k, text) {
+		return
+	}
+	if s.found == nil {
+		s.found = map[Term]bool{}
+	}
+	s.found[Term{k, string(text)}] = true
+}
+
+func (s *search) read(text []byte, isJSON bool) {
+	if len(text) == 0 {
+		return
+	}
+	switch {
+	case s.owners[value] == nil:
+	case isJSON:
+		s.valuesOfJSON(text, 0)
+	default:
+		s.values(text, 0)
+	}
+	if s.owners[number] == nil && s.owners[address] == nil {
+		return
+	}
+	if isJSON {
+		text = unescape(text)
 	}
 	// Every layer is looked at, because a percent sign or a backslash may be no escape.
-	for layer := 0; !t.in(text); layer++ {
+	for range maxEncodings + 1 {
+		if s.owners[number] != nil {
+			s.numbers(plain(text))
+		}
+		if s.owners[address] != nil {
+			s.addresses(text)
+		}
 		next := decode(text)
-		if layer == maxEncodings || bytes.Equal(next, text) {
-			return false
+		if bytes.Equal(next, text) {
+			return
 		}
 		text = next
 	}
-	return true
-}
-
-// decode undoes one layer of the escapes of JSON, URLs and HTML.
-func decode(text []byte) []byte {
-	if bytes.IndexByte(text, '\\') >= 0 {
-		text = Unescape(text)
-	}
-	if bytes.IndexByte(text, '%') >= 0 {
-		text = unpercent(text)
-	}
-	if bytes.IndexByte(text, '&') >= 0 && bytes.IndexByte(text, ';') >= 0 {
-		text = []byte(html.UnescapeString(string(text)))
-	}
-	return text
-}
-
-// Unescape returns a copy of text without the escapes of JSON. Control characters become line
-// breaks, and surrogates U+FFFD.
-func Unescape(text []byte) []byte {
-	out := make([]byte, 0, len(text))
-	for {
-		i := bytes.IndexByte(text, '\\')
-		if i < 0 || i+1 == len(text) {
-			return append(out, text...)
-		}
-		c := text[i+1]
-		out, text = append(out, text[:i]...), text[i+2:]
-		var code [2]byte
-		switch {
-		case c == 'u' && unhex(code[:], text):
-			out, text = utf8.AppendRune(out, rune(code[0])<<8|rune(code[1])), text[4:]
-		case strings.IndexByte("bfnrt", c) >= 0:
-			out = append(out, '\n')
-		default:
-			out = append(out, c)
-		}
-	}
-}
-
-// unhex fills dst from the hexadecimal digits that text begins with.
-func unhex(dst, text []byte) bool {
-	if len(text) < 2*len(dst) {
-		return false
-	}
-	_, err := hex.Decode(dst, text[:2*len(dst)])
-	return err == nil
-}
-
-// unpercent undoes URL encoding. A plus sign is a space only in a word that has an escape, so
-// that jo+ann@example.com stays one address.
-func unpercent(text []byte) []byte {
-	out := make([]byte, 0, len(text))
-	for len(text) > 0 {
-		end := bytes.IndexAny(text, " \n\"&?") + 1
-		if end == 0 {
-			end = len(text)
-		}
-		word := text[:end]
-		if text = text[end:]; bytes.IndexByte(word, '%') < 0 {
-			out = append(out, word...)
-			continue
-		}
-		form := bytes.IndexByte(word, '@') < 0
-		for i := 0; i < len(word); i++ {
-			c := [1]byte{word[i]}
-			if c[0] == '%' && unhex(c[:], word[i+1:]) {
-				i += 2
-			} else if c[0] == '+' && form {
-				c[0] = ' '
-			}
-			out = append(out, c[0])
-		}
-	}
-	return out
 }

@@ -2,6 +2,7 @@ package mention
 
 import (
 	"bytes"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -10,34 +11,35 @@ import (
 
 // Lengths of numbers, in digits without + or 00.
 const (
-	shortest     = 7  // of E.164
-	longestPhone = 15 // of E.164: more digits in a row are not one phone number
-	longest      = 20 // messengers address people by ids of up to 64 bits
-	// distinct digits do not occur by chance, so they count even next to a letter or another number.
-	distinct = 10
-	// maxGap is how many characters may part two groups of a number, as in "(0) - ".
-	maxGap = 6
+	shortest = 7  // of E.164
+	longest  = 20 // messengers address people by ids of up to 64 bits
+	// complete digits are hardly ever the beginning of another phone number.
+	complete = 10
 )
 
-// number is the digits of a phone number, without + or 00.
-type number []byte
+const (
+	separators = " -./()+" // a plus sign is the space of a form
+	// maxGap is how many characters may part two groups of a number, as in " (0) - ".
+	maxGap = 7
+	trunk  = "(0)" // as in +49 (0)155
+)
 
-func parseNumber(typed string) Term {
+func parseNumber(typed string) (_ Term, ok bool) {
 	text := plain([]byte(typed))
 	if bytes.ContainsFunc(text, func(r rune) bool { return !strings.ContainsRune("0123456789"+separators, r) }) {
-		return nil
+		return Term{}, false
 	}
 	digits := bytes.Map(func(r rune) rune {
 		if r < '0' {
 			return -1
 		}
 		return r
-	}, bytes.Replace(text, []byte("(0)"), nil, 1))
-	if digits = bytes.TrimPrefix(digits, []byte("00")); len(digits) < shortest || len(digits) > longest {
-		return nil
-	}
-	return number(digits)
+	}, bytes.Replace(text, []byte(trunk), nil, 1))
+	digits = undialled(digits)
+	return Term{number, string(digits)}, shortest <= len(digits) && len(digits) <= longest
 }
+
+func undialled(digits []byte) []byte { return bytes.TrimPrefix(digits, []byte("00")) }
 
 // plain gives digits, spaces and dashes of all scripts their ASCII form.
 func plain(text []byte) []byte {
@@ -71,161 +73,175 @@ func plain(text []byte) []byte {
 	}, text)
 }
 
-const separators = " -./()+"
-
 func isDigit(c byte) bool { return c-'0' <= 9 }
 
-func isLetter(c byte) bool { return c|0x20-'a' <= 'z'-'a' }
-
-// group is digits without anything between them.
-type group struct {
-	from, to int
-	before   int  // digits of its run before it
-	plus     bool // a plus sign says that a number begins here
+// at returns a byte of text, or 0 outside it.
+func at(text []byte, i int) byte {
+	if i < 0 || i >= len(text) {
+		return 0
+	}
+	return text[i]
 }
 
-func (n number) in(text []byte) bool {
-	text = plain(text)
-	var room [8]group
-	for i := 0; i < len(text); i++ {
-		if !isDigit(text[i]) {
+// runEnd returns where the digits from i on end.
+func runEnd(text []byte, i int) int {
+	for i < len(text) && isDigit(text[i]) {
+		i++
+	}
+	return i
+}
+
+// nextGroup returns where the group begins that follows the one that ends at to.
+func nextGroup(text []byte, to int) (from int, ok bool) {
+	for from = to; from < len(text) && from-to < maxGap && strings.IndexByte(separators, text[from]) >= 0; from++ {
+		switch {
+		case bytes.HasPrefix(text[from:], []byte(trunk)):
+			from += len(trunk) - 1
+		case text[from] == '.' && at(text, from+1) == ' ': // the end of a sentence
+			return 0, false
+		}
+	}
+	return from, isDigit(at(text, from))
+}
+
+// numbers looks at every run of digits, alone and with the groups that follow it.
+func (s *search) numbers(text []byte) {
+	for from := 0; from < len(text); from++ {
+		if !isDigit(text[from]) {
 			continue
 		}
-		r := readRun(text, i, room[:0])
-		if r.has(n) {
-			return true
+		to := runEnd(text, from)
+		if run := text[from:to]; len(run) >= shortest {
+			s.look(number, undialled(run))
 		}
-		i = r.groups[len(r.groups)-1].to
-	}
-	return false
-}
-
-// run is groups with nothing but separators between them: one number, or several.
-type run struct {
-	text   []byte
-	groups []group
-	digits int
-}
-
-// readRun reads the run that begins at i.
-func readRun(text []byte, i int, groups []group) run {
-	digits := 0
-	plus := bytes.HasSuffix(bytes.TrimRight(text[max(0, i-2):i], " ("), []byte("+"))
-	for {
-		g := group{from: i, before: digits, plus: plus}
-		for i < len(text) && isDigit(text[i]) {
-			i++
+		if _, more := nextGroup(text, to); more && !joinedBefore(text, from) {
+			s.groups(text, from, to)
+			s.exponent(text, from, to)
 		}
-		g.to, digits = i, digits+i-g.from
-		groups = append(groups, g)
-		for i < len(text) && i-g.to < maxGap && strings.IndexByte(separators, text[i]) >= 0 {
-			if bytes.HasPrefix(text[i:], []byte("(0)")) { // as in +49 (0)155
-				i += len("0)")
-			}
-			i++
-		}
-		if i == len(text) || !isDigit(text[i]) {
-			return run{text, groups, digits}
-		}
-		plus = i-g.to > 1 && bytes.IndexByte(text[g.to:i], '+') >= 0 // alone, it is the space of a form
+		from = to
 	}
 }
 
-func (r run) has(n number) bool {
-	if len(r.groups) == 2 && !r.groups[0].plus && string(r.text[r.groups[0].to:r.groups[1].from]) == "." {
-		if whole, ok := r.decimal(); ok {
-			return whole == string(n)
+// groups looks at the numbers that begin with a group and have more.
+func (s *search) groups(text []byte, from, to int) {
+	var room [2 * longest]byte
+	for digits := append(room[:0], text[from:to]...); len(digits) < len("00")+longest; {
+		next, more := nextGroup(text, to)
+		if !more {
+			return
+		}
+		to = runEnd(text, next)
+		digits = append(digits, text[next:to]...)
+		if n := undialled(digits); len(n) >= shortest && s.wants(number, n) && !joinedBehind(text, from, to, len(n)) && !otherFigure(text, from, to) {
+			s.look(number, n)
 		}
 	}
-	if r.digits < len(n) {
-		return false
-	}
-	for first := range r.groups {
-		if last, ok := r.spells(first, n); ok && r.begins(first, last, len(n)) && r.ends(first, last, len(n)) {
-			return true
-		}
-	}
-	return false
 }
 
-// decimal reads two groups around a point as a decimal number, which is a phone number only if
-// it is whole, as 3.85911234567E11 is. Two long groups are no decimal number.
-func (r run) decimal() (whole string, ok bool) {
-	from, to := r.groups[0].from, r.groups[1].to
-	if r.groups[1].before >= distinct && r.digits >= 2*distinct {
-		return "", false
+// exponent looks at 3.85911234567E11, which is how some programs write a long number.
+func (s *search) exponent(text []byte, from, point int) {
+	e := runEnd(text, point+1)
+	if text[point] != '.' || at(text, e)|0x20 != 'e' {
+		return
 	}
-	if to < len(r.text) && r.text[to]|0x20 == 'e' {
-		end := to + 1
-		for end < len(r.text) && (isDigit(r.text[end]) || end == to+1 && r.text[end] == '+') {
-			end++
-		}
-		to = end
+	if at(text, e+1) == '+' {
+		e++
 	}
-	if r.digits < shortest && to == r.groups[1].to {
-		return "", true
+	if f, err := strconv.ParseFloat(string(text[from:runEnd(text, e+1)]), 64); err == nil {
+		s.look(number, strconv.AppendFloat(nil, f, 'f', -1, 64))
 	}
-	f, err := strconv.ParseFloat(string(r.text[from:to]), 64)
-	return strconv.FormatFloat(f, 'f', -1, 64), err == nil
 }
 
-// spells returns the group at whose end the groups from first on are n.
-func (r run) spells(first int, n number) (last int, ok bool) {
-	for last = first; last < len(r.groups); last++ {
-		digits := r.text[r.groups[last].from:r.groups[last].to]
-		if last == first {
-			digits = bytes.TrimPrefix(digits, []byte("00"))
-		}
-		if n, ok = bytes.CutPrefix(n, digits); !ok || len(n) == 0 {
-			return last, ok
-		}
-	}
-	return 0, false
+// joins reports whether a separator alone makes one number of two groups.
+func joins(c byte) bool { return strings.IndexByte(" +-./", c) >= 0 }
+
+// tied reports whether a group that stands beside a number, with a separator between them,
+// belongs to a time, date or amount: on its far side, another sign leads to more digits.
+func tied(separator, sign, beyond byte) bool {
+	return sign != separator && strings.IndexByte(":,./-", sign) >= 0 && isDigit(beyond)
 }
 
-// begins reports whether a number of so many digits can begin at the first of these groups.
-func (r run) begins(first, last, digits int) bool {
-	g := r.groups[first]
+// joinedBefore reports whether a further group stands before the one that begins at from.
+func joinedBefore(text []byte, from int) bool {
+	to, separator := from, byte(' ')
+	if at(text, to-1) == '(' {
+		to--
+	}
+	if joins(at(text, to-1)) {
+		to--
+		separator = text[to]
+	}
+	if bytes.HasSuffix(text[:to], []byte(trunk)) {
+		return isDigit(at(text, to-len(trunk)-1)) || isDigit(at(text, to-len(trunk)-2))
+	}
+	closed := at(text, to-1) == ')'
+	if closed {
+		to--
+	}
+	first := to
+	for isDigit(at(text, first-1)) && to-first < shortest {
+		first--
+	}
+	far, _ := utf8.DecodeLastRune(text[:first])
 	switch {
-	case g.plus:
-		return true
-	case first == 0:
-		return digits >= distinct || g.from == 0 || !isLetter(r.text[g.from-1])
-	case digits < distinct:
+	case first == to || to-first == shortest:
 		return false
+	case closed:
+		return far == '(' || far == '+'
 	}
-	start := first - 1
-	for start > 0 && !r.groups[start].plus && g.before-r.groups[start].before <= longestPhone {
-		start--
-	}
-	// What stands before may be a country code, unless the two together are too long for that.
-	return g.before-r.groups[start].before+digits > longestPhone ||
-		first == last && digits > distinct && !r.groups[start].plus && r.text[g.from-1] == ' '
+	return !inWord(far) && (separator != '/' || far != '/') && !tied(separator, at(text, first-1), at(text, first-2))
 }
 
-// ends reports whether a number of so many digits can end with the last of these groups.
-func (r run) ends(first, last, digits int) bool {
-	g := r.groups[last]
-	if last == len(r.groups)-1 {
-		return digits >= distinct || g.to == len(r.text) || !isLetter(r.text[g.to])
-	}
-	next := r.groups[last+1]
-	gap := r.text[g.to:next.from]
-	if next.plus || bytes.HasPrefix(gap, []byte(". ")) || next.to < len(r.text) && r.text[next.to] == ':' && gap[0] == ' ' {
-		return true // another number, another sentence or a time of day
-	}
-	if digits < distinct {
+// joinedBehind reports whether a further group follows the number in text[from:to].
+func joinedBehind(text []byte, from, to, digits int) bool {
+	separator, end := at(text, to), runEnd(text, to+1)
+	if n := end - to - 1; !joins(separator) || n == 0 || n >= shortest {
 		return false
 	}
-	// Who writes a number in one piece does not put a space into it.
-	if first == last {
+	if separator == '/' && bytes.HasSuffix(bytes.TrimSuffix(text[:from], []byte("+")), []byte("/")) { // a path
+		return false
+	}
+	far, size := utf8.DecodeRune(text[end:])
+	if word, _ := utf8.DecodeRune(text[end+size:]); digits >= complete && separator == ' ' && far == ' ' && unicode.IsLetter(word) {
+		return false
+	}
+	return !inWord(far) && !tied(separator, at(text, end), at(text, end+1))
+}
+
+const (
+	year  = `(19|20)\d\d`
+	month = `(0?[1-9]|1[0-2])`
+	day   = `(0?[1-9]|[12]\d|3[01])`
+	octet = `(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)`
+	// reach is the length of a UUID, the longest thing that reachesIn finds.
+	reach = 36
+)
+
+var (
+	// national finds a date in a number without a plus sign, and a decimal number or IP address that it begins with.
+	national = regexp.MustCompile(`\b(` + year + `[-./]` + month + `[-./]` + day + `|(` + day + `[-./]` + month + `|` + month + `[-./]` + day + `)[-./]` + year + `)\b` +
+		`|^(\d+\.\d+|` + octet + `(\.` + octet + `){3})($|[^.\d])`)
+	// reachesIn finds times and UUIDs, which have characters that end a number.
+	reachesIn = regexp.MustCompile(`(?:^|\D)((?:[01]?\d|2[0-4])(?::[0-5]\d){1,2})(?:\D|$)|((?i)[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})`)
+)
+
+// otherFigure reports whether the groups in text[from:to] are something else than a phone number.
+func otherFigure(text []byte, from, to int) bool {
+	plus := at(text, from-1) == '+' && !inWord(rune(at(text, from-2)))
+	if !plus && national.Match(text[from:to]) {
 		return true
 	}
-	for _, later := range r.groups[last+1 : min(len(r.groups), last+1+longestPhone)] {
-		if later.plus {
+	begin, end := max(0, from-reach), min(len(text), to+reach)
+	for begin < to {
+		m := reachesIn.FindSubmatchIndex(text[begin:end])
+		if m == nil {
 			break
 		}
-		digits += later.to - later.from
+		first, last := begin+max(m[2], m[4]), begin+max(m[3], m[5])
+		if first < to && from < last {
+			return true
+		}
+		begin = last
 	}
-	return digits > longestPhone
+	return false
 }

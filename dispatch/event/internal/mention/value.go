@@ -1,0 +1,92 @@
+package mention
+
+import (
+	"bytes"
+	"net/url"
+	"strings"
+)
+
+// values looks at a text as a whole, and at its parts if it is JSON or has URLs. depth is how
+// many of those it is part of.
+func (s *search) values(text []byte, depth int) {
+	s.look(value, text)
+	trimmed := bytes.TrimSpace(text)
+	if depth > maxEncodings || len(trimmed) == 0 {
+		return
+	}
+	// A response may be cut off, and a text may only begin like JSON, so it is read both ways.
+	if strings.IndexByte(`{["`, trimmed[0]) >= 0 {
+		s.valuesOfJSON(trimmed, depth+1)
+	}
+	if bytes.IndexByte(text, '/') < 0 && bytes.IndexByte(text, '=') < 0 {
+		return
+	}
+	for word := range bytes.FieldsFuncSeq(text, func(r rune) bool { return r <= ' ' || strings.ContainsRune(`"<>?#`, r) }) {
+		for part := range bytes.SplitSeq(word, []byte("&")) {
+			if _, v, ok := bytes.Cut(part, []byte("=")); ok {
+				s.segment(v, depth+1)
+				s.path(v, depth+1)
+			}
+		}
+		s.path(word, depth+1)
+	}
+}
+
+func (s *search) valuesOfJSON(text []byte, depth int) {
+	for i := 0; i < len(text); i++ {
+		from := i
+		switch c := text[i]; {
+		case c == '"':
+			for i++; i < len(text) && text[i] != '"'; i++ {
+				if text[i] == '\\' {
+					i++
+				}
+			}
+			if i >= len(text) {
+				return
+			}
+			if at(bytes.TrimLeft(text[i+1:], " \t\r\n"), 0) != ':' {
+				s.values(unescape(text[from+1:i]), depth)
+			}
+		case c == '-' || isDigit(c):
+			for isDigit(at(text, i+1)) || strings.IndexByte(".eE+-", at(text, i+1)) >= 0 {
+				i++
+			}
+			s.look(value, text[from:i+1])
+		}
+	}
+}
+
+// path looks at the segments of a word that has a slash.
+func (s *search) path(word []byte, depth int) {
+	if _, rest, ok := bytes.Cut(word, []byte("://")); ok { // the host is no segment
+		_, word, _ = bytes.Cut(rest, []byte("/"))
+	} else if bytes.IndexByte(word, '/') < 0 {
+		return
+	}
+	for segment := range bytes.SplitSeq(word, []byte("/")) {
+		s.segment(segment, depth)
+	}
+}
+
+// segment looks at a path segment or query value, in which a plus sign is itself or a space.
+func (s *search) segment(text []byte, depth int) {
+	s.lookInSentence(text)
+	if !bytes.ContainsAny(text, "%+") {
+		return
+	}
+	if spaced, err := url.QueryUnescape(string(text)); err == nil {
+		literal, _ := url.PathUnescape(string(text))
+		s.lookInSentence([]byte(literal))
+		s.lookInSentence([]byte(spaced))
+		s.values([]byte(spaced), depth)
+	}
+}
+
+// lookInSentence looks at the end of a URL with and without the punctuation that may follow it.
+func (s *search) lookInSentence(text []byte) {
+	s.look(value, text)
+	if bare := bytes.TrimRight(text, ".,;:!)]'"); len(bare) < len(text) {
+		s.look(value, bare)
+	}
+}
