@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/event"
@@ -40,6 +41,15 @@ type watchHandler struct {
 	maxEventBytes int
 	rates         *rateLimits
 	payloads      payloadChecker
+	stats         fairshare.Answers[figuresQuestion, event.Stats]
+	series        fairshare.Answers[figuresQuestion, event.Series]
+}
+
+// figuresQuestion is all that an account's figures depend on. The statistics of one profile come with
+// the account's total, so requests for different profiles share an answer; only a series names one.
+type figuresQuestion struct {
+	profileID string
+	window    time.Duration
 }
 
 func (h *watchHandler) routes() []route {
@@ -175,7 +185,9 @@ func (h *watchHandler) showStats(r *request) error {
 	if err != nil {
 		return err
 	}
-	st, err := h.watcher.Stats(r.ctx(), account, window)
+	st, err := h.stats.Get(r.ctx(), account, figuresQuestion{window: window}, func(ctx context.Context) (event.Stats, error) {
+		return h.watcher.Stats(ctx, account, window)
+	})
 	if err != nil {
 		return err
 	}
@@ -199,7 +211,9 @@ func (h *watchHandler) showSeries(r *request) error {
 	if err != nil {
 		return err
 	}
-	series, err := h.watcher.Series(r.ctx(), account, profile, window)
+	series, err := h.series.Get(r.ctx(), account, figuresQuestion{profile, window}, func(ctx context.Context) (event.Series, error) {
+		return h.watcher.Series(ctx, account, profile, window)
+	})
 	if err != nil {
 		return err
 	}
