@@ -24,7 +24,7 @@ const (
 // that is on the disks of a quorum. eventID may be empty; it saves a search.
 func (s *Service) Resend(ctx context.Context, account, deliveryID, eventID string) (event.Resent, error) {
 	for q, look := s.inquiry(), 1; ; look++ {
-		erasures := s.o.Outbox.Erasures()
+		erasures := s.o.Outbox.ErasuresOf(account)
 		rec, d, err := q.findDelivery(ctx, account, deliveryID, eventID)
 		if err != nil {
 			return event.Resent{}, err
@@ -88,7 +88,7 @@ func (s *Service) resendCopy(ctx context.Context, rec *event.Record, d *event.De
 	if err := s.o.Room(rec.Account); err != nil {
 		return false, err
 	}
-	if s.o.Outbox.Erasures() != erasures { // even a command that is refused puts the payload into the log
+	if s.o.Outbox.ErasuresOf(rec.Account) != erasures { // even a command that is refused puts the payload into the log
 		return false, nil
 	}
 	answer, err := s.propose(ctx, home, &outbox.Resend{At: s.o.Now(), Account: rec.Account, Events: []outbox.ResentEvent{e}, Erasures: erasures[home]})

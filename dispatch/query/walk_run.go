@@ -156,7 +156,7 @@ func (r *runner) run(ctx context.Context) error {
 func (r *runner) advance(ctx context.Context, found []match) (rest []match, err error) {
 	began := time.Now()
 	x := step{dead: map[int][]string{}, waiting: map[outbox.LaneKey][]string{}}
-	x.Erasures = r.s.o.Outbox.Erasures()[r.group]
+	x.Erasures = r.s.o.Outbox.ErasuresOf(r.job.Account)[r.group]
 	all, left := found, r.left
 	for len(found) > 0 && x.Step.Replayed < max(1, r.job.Rate/stepsPerSecond) && x.bytes < maxStepBytes {
 		rec, err := r.event(ctx, found[0].eventID)
@@ -195,7 +195,7 @@ func (r *runner) advance(ctx context.Context, found []match) (rest []match, err 
 		}
 	}
 	// Even a command that is refused puts its payloads into the log.
-	if len(x.Events) > 0 && x.Erasures != r.s.o.Outbox.Erasures()[r.group] {
+	if len(x.Events) > 0 && x.Erasures != r.s.o.Outbox.ErasuresOf(r.job.Account)[r.group] {
 		r.left = left
 		return all, nil
 	}
