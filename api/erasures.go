@@ -1,9 +1,11 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"example.com/belfry/api/internal/wire"
@@ -11,7 +13,11 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-const erasuresPath = "/events/1/erasures"
+const (
+	erasuresPath = "/events/1/erasures"
+	// maxErasureBody has room for the longest list of terms with every character escaped.
+	maxErasureBody = 3 << 20
+)
 
 // Erasures starts and reads the jobs that erase events. Accounts are named by their ids.
 type Erasures interface {
@@ -30,9 +36,10 @@ type Erasures interface {
 
 // erasureHandler serves erasures.
 //
-// INV api-erasure-term-hidden: a search term is taken only in a body, and is in no response or error.
+// INV api-erasure-term-hidden: a term is taken only in a body, and is in no response or error.
 type erasureHandler struct {
 	erasures Erasures
+	events   Events
 	cluster  Cluster
 	lists    *lister
 }
@@ -40,7 +47,7 @@ type erasureHandler struct {
 func (h *erasureHandler) routes() []route {
 	const scope = model.ScopeEventsErase
 	return requires(h.erasures, "erasures are not available on this node yet: try again later", []route{
-		{method: http.MethodPost, path: erasuresPath, scope: scope, params: []string{paramDryRun}, handle: h.startErasure},
+		{method: http.MethodPost, path: erasuresPath, scope: scope, params: []string{paramDryRun}, maxBody: maxErasureBody, handle: h.startErasure},
 		{method: http.MethodGet, path: erasuresPath, scope: scope, read: true, handle: h.listErasures},
 		{method: http.MethodGet, path: erasuresPath + "/{erasureId}", scope: scope, read: true, handle: h.getErasure},
 	})
@@ -63,9 +70,12 @@ func (h *erasureHandler) guard(rows []route) []route {
 }
 
 type erasureIn struct {
-	EventID *string    `json:"eventId"`
-	Search  *string    `json:"search"`
-	Before  *time.Time `json:"before"`
+	EventID  *string    `json:"eventId"`
+	Search   *string    `json:"search"`
+	Value    *string    `json:"value"`
+	Searches *[]string  `json:"searches"`
+	Values   *[]string  `json:"values"`
+	Before   *time.Time `json:"before"`
 }
 
 // draft checks the request. A value that was lost on the way must not select everything.
@@ -81,11 +91,29 @@ func (in erasureIn) draft(account string) (d model.ErasureDraft, err error) {
 	}
 	if in.Search != nil {
 		given, d.Search = append(given, "search"), model.NewSecret(*in.Search)
-		if msg := model.CheckText(*in.Search, 1, event.MaxFieldLength); msg != "" {
+		if msg := event.CheckErasureSearch(*in.Search); msg != "" {
 			v.Add("search", "%s", msg)
-		} else if _, err := event.NewErasure(account, time.Time{}, "", *in.Search); err != nil {
-			v.Add("search", "%v", err)
 		}
+	}
+	var terms event.ErasureTerms
+	if in.Value != nil {
+		given, terms.Values = append(given, "value"), []string{*in.Value}
+		if msg := event.CheckErasureValue(*in.Value); msg != "" {
+			v.Add("value", "%s", msg)
+		}
+	}
+	if in.Searches != nil || in.Values != nil {
+		terms.Searches, terms.Values = termList("searches", in.Searches, event.CheckErasureSearch, &v), termList("values", in.Values, event.CheckErasureValue, &v)
+		field := "searches"
+		if in.Searches == nil {
+			field = "values"
+		}
+		if given = append(given, field); terms.Count() > model.MaxErasureTerms {
+			return d, model.Invalid(field, "is too long: an erasure has at most %d searches and values together, so send several requests", model.MaxErasureTerms)
+		}
+	}
+	if d.Terms = terms.Count(); d.Terms > 0 {
+		d.Search = model.NewSecret(terms.Search())
 	}
 	if in.Before != nil {
 		given, d.Before = append(given, "before"), in.Before.UTC()
@@ -95,11 +123,27 @@ func (in erasureIn) draft(account string) (d model.ErasureDraft, err error) {
 	}
 	switch {
 	case len(given) == 0:
-		return d, model.Errorf(model.CodeInvalid, "one of eventId, search and before is required")
+		return d, model.Errorf(model.CodeInvalid, "one of eventId, search, value, searches, values and before is required")
 	case len(given) > 1:
-		v.Add(given[1], "cannot be combined with %s: send only one of eventId, search and before", given[0])
+		v.Add(given[1], "cannot be combined with %s: send only one field, or searches with values", given[0])
 	}
 	return d, v.Err()
+}
+
+// termList checks a list of terms, which may be absent. Its errors name positions, never terms.
+func termList(field string, list *[]string, check func(string) string, v *model.Violations) []string {
+	if list == nil {
+		return nil
+	}
+	if len(*list) == 0 {
+		v.Add(field, "must not be empty: leave it out instead")
+	}
+	for i, term := range (*list)[:min(len(*list), model.MaxErasureTerms)] {
+		if msg := check(term); msg != "" {
+			v.Add(index(field, i), "%s", msg)
+		}
+	}
+	return *list
 }
 
 func (h *erasureHandler) startErasure(r *request) error {
@@ -121,11 +165,7 @@ func (h *erasureHandler) startErasure(r *request) error {
 		return err
 	}
 	if dry {
-		p, err := h.erasures.Preview(r.ctx(), d)
-		if err != nil {
-			return err
-		}
-		return r.json(http.StatusOK, wire.ErasurePreview{Events: p.Events, Estimated: p.Estimated, Before: p.Before, UnreachableNodes: p.Unreachable})
+		return h.preview(r, d)
 	}
 	ctx, cancel := r.writeCtx()
 	defer cancel()
@@ -135,6 +175,33 @@ func (h *erasureHandler) startErasure(r *request) error {
 	}
 	r.header().Set("Location", erasuresPath+"/"+x.ID)
 	return h.answer(r, http.StatusAccepted, x)
+}
+
+func (h *erasureHandler) preview(r *request, d model.ErasureDraft) error {
+	p, err := h.erasures.Preview(r.ctx(), d)
+	if err != nil {
+		return err
+	}
+	out := wire.ErasurePreview{Events: p.Events, Estimated: p.Estimated, Before: p.Before, AccountID: d.Account, UnreachableNodes: p.Unreachable}
+	if h.events != nil && model.ScopeEventsRead.Allows(r.caller.scopes) && h.erasures.Serves(r.ctx()) == nil {
+		out.Matches = h.matches(r.ctx(), d.Account, p.Newest)
+	}
+	return r.json(http.StatusOK, out)
+}
+
+// matches looks events up. They are examples, so one that cannot be read does not fail the count.
+func (h *erasureHandler) matches(ctx context.Context, account string, ids []string) []wire.ErasureMatch {
+	found := make([]wire.ErasureMatch, len(ids))
+	var all sync.WaitGroup
+	for i, id := range ids {
+		all.Go(func() {
+			if e, err := h.events.Event(ctx, account, id); err == nil {
+				found[i] = wire.ErasureMatch{EventID: id, Channel: e.Channel, Event: e.Name, AcceptedAt: e.AcceptedAt}
+			}
+		})
+	}
+	all.Wait()
+	return slices.DeleteFunc(found, func(m wire.ErasureMatch) bool { return m.EventID == "" })
 }
 
 func (h *erasureHandler) getErasure(r *request) error {
@@ -191,10 +258,14 @@ func (h *erasureHandler) members() (members []model.ErasureProgress, err error) 
 func erasureWire(x model.Erasure, members []model.ErasureProgress) wire.Erasure {
 	out := wire.Erasure{
 		ErasureID: x.ID, State: wire.ErasureRunning, Kind: x.Kind, EventID: x.EventID, Before: x.Before, Events: x.Events, Estimated: x.Estimated,
-		CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, FinishedAt: x.FinishedAt,
+		AccountID: x.Account, CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, FinishedAt: x.FinishedAt,
 	}
 	if x.Kind == model.ErasureOfAccount {
 		out.DeletedAccountID = model.AccountOf(x.Of)
+		out.AccountID = out.DeletedAccountID
+	}
+	if x.Kind == model.ErasureOfSearch {
+		out.Terms = cmp.Or(x.Terms, 1)
 	}
 	switch {
 	case x.FinishedAt.IsZero():

@@ -18,6 +18,7 @@ type fakeErasures struct {
 	progress     []model.ErasureProgress
 	audit        ReplayAudit
 	fail, behind error
+	newest       []string
 	started      *model.ErasureDraft
 }
 
@@ -30,11 +31,11 @@ func (f *fakeErasures) Start(ctx context.Context, by model.Actor, id string, d m
 		f.fail = f.audit.AuditReplay(ctx, by, d.Account, "erasure.start", id)
 	}
 	f.started = &d
-	return model.Erasure{ID: id, Kind: d.Kind(), EventID: d.EventID, Before: d.Before, CreatedBy: by.Name, Order: formerDeletedAt}, f.fail
+	return model.Erasure{Account: d.Account, ID: id, Kind: d.Kind(), Terms: d.Terms, EventID: d.EventID, Before: d.Before, CreatedBy: by.Name, Order: formerDeletedAt}, f.fail
 }
 
 func (f *fakeErasures) Preview(context.Context, model.ErasureDraft) (model.ErasurePreview, error) {
-	return model.ErasurePreview{Before: formerDeletedAt, ErasureOutcome: model.ErasureOutcome{Events: 7}, Unreachable: []string{"n2"}}, f.fail
+	return model.ErasurePreview{Before: formerDeletedAt, ErasureOutcome: model.ErasureOutcome{Events: 7}, Unreachable: []string{"n2"}, Newest: f.newest}, f.fail
 }
 
 func (f *fakeErasures) Get(account, id string) (model.Erasure, error) {
@@ -78,6 +79,7 @@ func clientErasures(t *testing.T, c *client.Client, m tried) {
 func TestErasures_start(t *testing.T) {
 	t.Parallel()
 	const digits = "987650432"
+	list := func(n int, term string) string { return `[` + strings.Repeat(`"`+term+`",`, n-1) + `"` + term + `"]` }
 	for _, tc := range []struct {
 		query, body, key string
 		fail             error
@@ -86,11 +88,24 @@ func TestErasures_start(t *testing.T) {
 	}{
 		{"", `{"search":"+385` + digits + `"}`, keyFull, nil, 202, `"state":"RUNNING","kind":"SEARCH"`},
 		{"?dryRun=false", `{"eventId":"e1"}`, keyFull, nil, 202, `"kind":"EVENT","eventId":"e1"`},
-		{"?accountId=acme", `{"before":"2026-01-01T01:00:00+01:00"}`, keyAdmin, nil, 202, `"kind":"BEFORE","before":"2026-01-01T00:00:00Z"`},
-		{"?dryRun=true", `{"search":"+385` + digits + `"}`, keyFull, nil, 200, `{"events":7,"before":"2026-03-04T05:06:07Z","unreachableNodes":["n2"]}`},
+		{"?accountId=acme", `{"before":"2026-01-01T01:00:00+01:00"}`, keyAdmin, nil, 202, `"kind":"BEFORE","accountId":"acme","before":"2026-01-01T00:00:00Z"`},
+		{"?dryRun=true", `{"search":"+385` + digits + `"}`, keyFull, nil, 200, `{"events":7,"before":"2026-03-04T05:06:07Z","accountId":"acme","unreachableNodes":["n2"]}`},
+		{"", `{"search":"+385` + digits + `"}`, keyFull, nil, 202, `"accountId":"acme","terms":1,`},
+		{"", `{"value":"cus_` + digits + `"}`, keyFull, nil, 202, `"kind":"SEARCH","accountId":"acme","terms":1,`},
+		{"", `{"searches":` + list(400, digits) + `,"values":` + list(600, digits) + `}`, keyFull, nil, 202, `"terms":1000,`},
+		{"", `{"searches":` + list(400, digits) + `,"values":` + list(601, digits) + `}`, keyFull, nil, 400, "at most 1000"},
+		{"", `{"values":` + list(1000, strings.Repeat(`\ud83d\ude00`, 255)) + `}`, keyFull, nil, 202, `"terms":1000,`},
+		{"", `{"value":"` + strings.Repeat("x", maxErasureBody) + `"}`, keyFull, nil, 413, "larger than"},
+		{"", `{"searches":["` + digits + `","no ` + digits + `"]}`, keyFull, nil, 400, "/searches/1"},
+		{"", `{"values":["` + digits + `",` + digits + `]}`, keyFull, nil, 400, "/values/1"},
+		{"", `{"values":["` + digits + `",null]}`, keyFull, nil, 400, "/values/1"},
+		{"", `{"values":[]}`, keyFull, nil, 400, "must not be empty"},
+		{"", `{"value":"12345"}`, keyFull, nil, 400, "between 6 and 255"},
+		{"", `{"search":"{\"values\":[\"` + digits + `\"]}"}`, keyFull, nil, 400, "complete phone number"},
+		{"", `{"value":"` + digits + `","values":["` + digits + `"]}`, keyFull, nil, 400, "cannot be combined with value"},
 		{"?dry=true", `{"eventId":"e1"}`, keyFull, nil, 400, "dry"},
 		{"", `{"eventId":"e1","dryRun":true}`, keyFull, nil, 400, "dryRun"},
-		{"", `{}`, keyFull, nil, 400, "one of eventId, search and before is required"},
+		{"", `{}`, keyFull, nil, 400, "one of eventId, search, value, searches, values and before is required"},
 		{"", `{"search":null}`, keyFull, nil, 400, "is required"},
 		{"", `{"search":""}`, keyFull, nil, 400, "must not be empty"},
 		{"", `{"eventId":""}`, keyFull, nil, 400, "eventId"},
@@ -106,13 +121,29 @@ func TestErasures_start(t *testing.T) {
 		h := newHarness(t, func(o *Options) { o.Erasures = f })
 		res := h.do(t, scenario{method: http.MethodPost, url: erasuresPath + tc.query, key: tc.key, body: tc.body})
 		if res.Code != tc.status || !strings.Contains(res.Body.String(), tc.has) || strings.Contains(res.Body.String()+h.log.String(), digits) {
-			t.Errorf("%s %s: %d %s\nlog: %s", tc.query, tc.body, res.Code, res.Body, h.log)
+			t.Errorf("%s %.200s: %d %s\nlog: %s", tc.query, tc.body, res.Code, res.Body, h.log)
 		}
 		accepted := tc.status == http.StatusAccepted
 		if (f.started != nil) != accepted || accepted && (f.started.Account != accAcme || !strings.HasPrefix(res.Header().Get("Location"), erasuresPath+"/")) {
 			t.Errorf("%s %s has started %+v at %q", tc.query, tc.body, f.started, res.Header().Get("Location"))
 		}
 	}
+}
+
+func TestErasures_matchesAreForReaders(t *testing.T) {
+	t.Parallel()
+	const eraser = keyFull + "-eraser"
+	f := newFakeErasures()
+	f.newest = []string{"e2", "expired", "e1"}
+	events := &fakeEvents{events: map[string]*event.Event{path(accAcme, "e1"): {Channel: "SMS", Name: "DELIVERY"}, path(accAcme, "e2"): {Channel: "MMS", Name: "CLICK"}}}
+	h := newHarness(t, func(o *Options) { o.Erasures, o.Events = f, events })
+	h.addKey(t, eraser, model.Key{Account: accAcme, Scopes: []model.Scope{model.ScopeEventsErase}})
+	dry := scenario{method: http.MethodPost, url: erasuresPath + "?dryRun=true", body: `{"value":"cus_Q81xT1"}`, status: 200}
+	reader, other := dry, dry
+	reader.key, reader.has, reader.hasNot = keyFull, []string{`"matches":[{"eventId":"e2","channel":"MMS","event":"CLICK",`, `},{"eventId":"e1",`}, []string{"expired"}
+	other.key, other.has, other.hasNot = eraser, []string{`"events":7`}, []string{"matches"}
+	reader.on(t, h)
+	other.on(t, h)
 }
 
 func TestErasures_progress(t *testing.T) {

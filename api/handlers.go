@@ -30,7 +30,7 @@ func (s *Server) routes() []route {
 		reader: o.Reader, periods: o.AuditPeriods, deleted: o.DeletedAccounts, retention: o.DeletedAuditAge,
 		lists: lists, exports: s.exports, level: o.FeatureLevel,
 	}
-	erasures := &erasureHandler{erasures: o.Erasures, cluster: o.Cluster, lists: lists}
+	erasures := &erasureHandler{erasures: o.Erasures, events: o.Events, cluster: o.Cluster, lists: lists}
 	return slices.Concat(
 		taking(noAccount, documentRoutes()),
 		taking(byHeader,

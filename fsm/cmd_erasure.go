@@ -34,8 +34,9 @@ var (
 
 // The names of counters in bCount.
 const (
-	countUnfinished = "erasure.open" // by account, and of the cluster
-	countRetaining  = "retaining"    // accounts with a payload retention
+	countUnfinished = "erasure.open"  // by account, and of the cluster
+	countTerms      = "erasure.terms" // of the lists of unfinished jobs, by account
+	countRetaining  = "retaining"     // accounts with a payload retention
 )
 
 func erasuresOf(account string) []byte { return prefix("erasure.seq", account) }
@@ -93,22 +94,36 @@ func (c StartErasure) apply(t *txn) (any, error) {
 	busy := func(format string, most int) error {
 		return &model.Error{Code: model.CodeLimit, Message: fmt.Sprintf(format+": try again when one is done", most), RetryAfter: 10}
 	}
+	limits, running := t.limits.erasures, counter(t.tx, countUnfinished, prefix(a.ID))
+	assured := t.level() >= model.LevelFour && running < limits.assured
 	switch {
+	case x.Terms != 0 && t.level() < model.LevelFour:
+		return nil, errListsNeedUpgrade()
 	case a.EventName() != x.Of: // the term is sealed for its predecessor
 		return nil, notFound("account", x.Account)
 	case erasures.has(t.tx, erasures.key(&x)):
 		return nil, model.Errorf(model.CodeExists, "an erasure with this id already exists")
-	case counter(t.tx, countUnfinished, prefix(a.ID)) >= t.limits.erasures.running:
-		return nil, busy("the account has %d running erasures", t.limits.erasures.running)
-	case counter(t.tx, countUnfinished, nil) >= t.limits.erasures.cluster:
-		return nil, busy("the cluster has %d running erasures", t.limits.erasures.cluster)
+	case running >= limits.running:
+		return nil, busy("the account has %d running erasures", limits.running)
+	case counter(t.tx, countTerms, prefix(a.ID))+x.Terms > limits.terms:
+		return nil, busy("the account's running erasures would have more than %d terms", limits.terms)
+	case !assured && counter(t.tx, countUnfinished, nil) >= limits.cluster:
+		return nil, busy("the cluster has %d running erasures", limits.cluster)
 	}
-	t.notes = erasureNotes(x, map[string]string{"kind": string(x.Kind), "eventId": x.EventID, "before": x.Before.Format(time.RFC3339Nano)})
+	members := map[string]string{"kind": string(x.Kind), "eventId": x.EventID, "before": x.Before.Format(time.RFC3339Nano)}
+	if x.Terms != 0 {
+		members["terms"] = strconv.Itoa(x.Terms)
+	}
+	t.notes = erasureNotes(x, members)
 	return startErasure(t, x), nil
 }
 
-// erasureLimits are model.MaxRunningErasures, MaxClusterErasures and MaxKeptErasures.
-type erasureLimits struct{ running, cluster, kept int }
+func errListsNeedUpgrade() error {
+	return model.Errorf(model.CodeConflict, "erasing by value, or by several terms at once, needs all nodes to run this version of belfry: upgrade the others first, or send one search at a time")
+}
+
+// erasureLimits are model.MaxRunningErasures, MaxClusterErasures, MaxKeptErasures, AssuredErasures and MaxRunningTerms.
+type erasureLimits struct{ running, cluster, kept, assured, terms int }
 
 func erasureNotes(x model.Erasure, members map[string]string) (notes []model.AuditChange) {
 	for _, name := range slices.Sorted(maps.Keys(members)) {
@@ -133,8 +148,7 @@ func startErasure(t *txn, x model.Erasure) model.Erasure {
 	insert(t, erasures, &x)
 	t.put(bCluster, kErasureOrder, be64(uint64(ms)))
 	t.put(bCluster, orderKey(x.Order), erasures.key(&x))
-	t.bump(countUnfinished, prefix(x.Account), 1)
-	t.bump(countUnfinished, nil, 1)
+	countErasure(t, x, 1)
 	trimErasures(t, x.Account)
 	return x
 }
@@ -163,8 +177,16 @@ func removeErasure(t *txn, x model.Erasure) {
 
 func closeErasure(t *txn, x model.Erasure) {
 	t.del(bCluster, orderKey(x.Order))
-	t.bump(countUnfinished, prefix(x.Account), -1)
-	t.bump(countUnfinished, nil, -1)
+	countErasure(t, x, -1)
+}
+
+// countErasure adds a job to the unfinished ones, or with -1 takes it from them.
+func countErasure(t *txn, x model.Erasure, sign int) {
+	t.bump(countUnfinished, prefix(x.Account), sign)
+	t.bump(countUnfinished, nil, sign)
+	if x.Terms != 0 {
+		t.bump(countTerms, prefix(x.Account), sign*x.Terms)
+	}
 }
 
 func erasedKey(eventName string) []byte { return append(slices.Clip(erasedAccounts), eventName...) }

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -116,6 +117,52 @@ func TestErasure_limits(t *testing.T) {
 	}
 	if p, err := e.List("default", 0, 10); err != nil || p.Total != 3 || len(unfinished(t, e)) != 0 {
 		t.Errorf("after many deleted accounts: %d kept, %v", p.Total, err)
+	}
+}
+
+func TestErasure_othersLeaveAnAccountItsShare(t *testing.T) {
+	t.Parallel()
+	_, s, _ := erasing(t, model.LevelFour)
+	s.limits.erasures = erasureLimits{running: 3, cluster: 3, kept: 9, assured: 2, terms: 5}
+	list := func(account, id string, terms int) StartErasure {
+		c := startOf(account, id)
+		c.Erasure.Terms = terms
+		return c
+	}
+	mustDo(t, s, CreateAccount{head(epoch), testAccount("a")}, list("a", "1", 3))
+	if err := do(t, s, list("a", "2", 3)); model.CodeOf(err) != model.CodeLimit {
+		t.Errorf("one term too many: %v", err)
+	}
+	mustDo(t, s, list("a", "2", 2), startOf("a", "3"), list("default", "1", 5), startOf("default", "2"))
+	if err := do(t, s, startOf("default", "3")); model.CodeOf(err) != model.CodeLimit {
+		t.Errorf("beyond its share of a full cluster: %v", err)
+	}
+	mustDo(t, s, finishing(), finishing(), list("a", "4", 5))
+}
+
+func TestErasure_listOfTerms(t *testing.T) {
+	t.Parallel()
+	e, s, l := erasing(t, model.LevelThree)
+	a, _ := s.Account("default")
+	// No list is longer, since JSON spends at most six bytes on a character.
+	longest := strings.Repeat(`"`+strings.Repeat(`\u003c`, 255)+`",`, model.MaxErasureTerms) + `{"searches":[],"values":[]}`
+	d := model.ErasureDraft{Search: model.NewSecret(longest), Terms: model.MaxErasureTerms, Before: epoch}
+	early := startOf("default", "x")
+	early.Erasure.Terms = 1
+	if _, err := e.Start(t.Context(), actor, a, "x", d); model.CodeOf(err) != model.CodeConflict || bytes.Contains(l.last, []byte("terms")) || model.CodeOf(do(t, s, early)) != model.CodeConflict {
+		t.Errorf("below the level: %v", err)
+	}
+	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelFour})
+	x, err := e.Start(t.Context(), actor, a, "x", d)
+	if plain, _ := e.Term(x); err != nil || plain != d.Search || x.Terms != d.Terms || bytes.Contains(l.last, []byte(longest[:40])) {
+		t.Errorf("%d terms, %v", x.Terms, err)
+	}
+	if r := lastRecord(t, s); !slices.Contains(r.Changes, model.AuditChange{Object: "erasure x", Member: "terms", After: "1000"}) {
+		t.Errorf("audit: %+v", r)
+	}
+	d.Search = model.NewSecret(longest + longest)
+	if _, err := e.Start(t.Context(), actor, a, "y", d); err == nil {
+		t.Error("a text beyond every list was sealed")
 	}
 }
 

@@ -16,9 +16,24 @@ type Erasures struct{ Writer *Writer }
 // Allowed returns CodeConflict while a member does not know erasures.
 func (e Erasures) Allowed() error { return e.Writer.allowsFrom(model.LevelThree, "") }
 
-// Start creates the job of an account. Its term is sealed first.
+// AllowsDraft is Allowed for one request: a list of terms needs feature level four.
+func (e Erasures) AllowsDraft(d model.ErasureDraft) error {
+	if err := e.Allowed(); err != nil || d.Terms == 0 {
+		return err
+	}
+	level, err := e.Writer.o.Store.FeatureLevel()
+	if err == nil && level < model.LevelFour {
+		return errListsNeedUpgrade()
+	}
+	return err
+}
+
+// Start creates the job of an account. Its terms are sealed first.
 func (e Erasures) Start(ctx context.Context, by model.Actor, a model.Account, id string, d model.ErasureDraft) (x model.Erasure, err error) {
-	x = model.Erasure{Account: a.ID, ID: id, Kind: d.Kind(), Of: a.EventName(), EventID: d.EventID, Before: d.Before.UTC()}
+	if err := e.AllowsDraft(d); err != nil {
+		return x, err
+	}
+	x = model.Erasure{Account: a.ID, ID: id, Kind: d.Kind(), Of: a.EventName(), EventID: d.EventID, Terms: d.Terms, Before: d.Before.UTC()}
 	if x.Kind == model.ErasureOfSearch {
 		if x.Search, err = e.Writer.o.Sealer.Seal(a.ID, model.EntityErasure, id, model.FieldSearch, d.Search); err != nil {
 			return x, sealError(err)
@@ -27,7 +42,7 @@ func (e Erasures) Start(ctx context.Context, by model.Actor, a model.Account, id
 	return ask[model.Erasure](ctx, e.Writer, StartErasure{Header: e.Writer.head(by), Erasure: x})
 }
 
-// Term decrypts the search term of a job.
+// Term decrypts the search term of a job, or its list of terms.
 func (e Erasures) Term(x model.Erasure) (model.Secret, error) {
 	return e.Writer.o.Sealer.Open(x.Account, model.EntityErasure, x.ID, model.FieldSearch, x.Search)
 }

@@ -19,7 +19,7 @@ func smallLimits() limits {
 	}
 	more := maps.Clone(small)
 	more[model.QuotaProfiles]++
-	return limits{released: small, quotas: more, tokens: 20, audit: 50, portalLinks: 2, erasures: erasureLimits{3, 3, 5}}
+	return limits{released: small, quotas: more, tokens: 20, audit: 50, portalLinks: 2, erasures: erasureLimits{running: 3, cluster: 3, kept: 5}}
 }
 
 // TestStore_reference runs random streams through the store and the reference:

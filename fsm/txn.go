@@ -73,7 +73,7 @@ func defaultLimits() limits {
 		},
 		quotas: model.DefaultQuotas(), tokens: MaxRevokedTokens, audit: MaxAuditRecords, portalLinks: MaxPortalLinks, renewed: MaxRenewed,
 		catalogue: catalogueLimits{model.MaxOwnChannels, model.MaxChannelEvents, model.MaxCatalogueEvents, model.MaxChannelSize, model.MaxCatalogueSize},
-		erasures:  erasureLimits{model.MaxRunningErasures, model.MaxClusterErasures, model.MaxKeptErasures},
+		erasures:  erasureLimits{model.MaxRunningErasures, model.MaxClusterErasures, model.MaxKeptErasures, model.AssuredErasures, model.MaxRunningTerms},
 	}
 }
 

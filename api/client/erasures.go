@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/dispatch/event"
 )
 
 const erasuresPath = "/events/1/erasures"
@@ -23,15 +24,38 @@ type (
 	Erasure = wire.Erasure
 	// ErasurePreview is the result of a dry run.
 	ErasurePreview = wire.ErasurePreview
+	// ErasureMatch is an event that a dry run has found.
+	ErasureMatch = wire.ErasureMatch
+	// ErasureTerms are up to 1,000 phone numbers, addresses and values for one erasure.
+	ErasureTerms = event.ErasureTerms
 )
 
 // ErasureRequest selects the events to erase. Set exactly one field.
 type ErasureRequest struct {
+	// EventID is an event's id, or the id that a CloudEvent was posted with.
 	EventID string `json:"eventId,omitempty"`
 	// Search is a complete phone number or email address.
 	Search string `json:"search,omitempty"`
+	// Value is an id that is a whole JSON value, ordering key or URL segment.
+	Value string `json:"value,omitempty"`
+	// ErasureTerms selects the events that have any of several searches and values.
+	*ErasureTerms
 	// Before selects all events accepted before that time.
 	Before time.Time `json:"before,omitzero"`
+}
+
+// ErasureOf returns the request for some terms. One term alone is not sent as a list, because a
+// cluster that is being upgraded takes a single search.
+func ErasureOf(terms ErasureTerms) ErasureRequest {
+	switch {
+	case terms.Count() == 0:
+		return ErasureRequest{}
+	case terms.Count() > 1:
+		return ErasureRequest{ErasureTerms: &terms}
+	case len(terms.Values) == 1:
+		return ErasureRequest{Value: terms.Values[0]}
+	}
+	return ErasureRequest{Search: terms.Searches[0]}
 }
 
 // Erase starts an erasure, which cannot be cancelled or undone. Like the other methods for

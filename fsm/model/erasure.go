@@ -8,6 +8,15 @@ const (
 	// MaxClusterErasures how many of all accounts. Deleting an account is never rejected for them.
 	MaxRunningErasures = 1_000
 	MaxClusterErasures = 10_000
+	// AssuredErasures is how many every account may have unfinished whatever the others have, from
+	// feature level four on.
+	AssuredErasures = 100
+	// MaxErasureTerms is how many terms one erasure has, and MaxRunningTerms how many the lists of an
+	// account's unfinished erasures have together.
+	MaxErasureTerms = 1_000
+	MaxRunningTerms = 100_000
+	// MaxErasureMatches is how many events a dry run names.
+	MaxErasureMatches = 5
 	// MaxKeptErasures is how many erasures an account's list has: the oldest finished one makes room.
 	MaxKeptErasures = 2_000
 	// MaxPayloadRetention is the longest payload retention, in seconds: ten years.
@@ -43,6 +52,8 @@ type Erasure struct {
 	EventID string `json:"eventId,omitempty"`
 	// Search is the term, until every member has erased its events.
 	Search Sealed `json:"search,omitempty"`
+	// Terms, if not 0, says that Search is a list of so many. It needs feature level four.
+	Terms int `json:"terms,omitempty"`
 	// Before limits the job to the events accepted before it. Zero: all of a deleted account.
 	Before time.Time `json:"before,omitzero"`
 
@@ -93,6 +104,8 @@ type ErasureDraft struct {
 	Account string // its id
 	EventID string
 	Search  Secret
+	// Terms, if not 0, says that Search is a list of so many.
+	Terms int
 	// Before is zero for the time of the request.
 	Before time.Time
 }
@@ -114,6 +127,8 @@ type ErasurePreview struct {
 	ErasureOutcome
 	// Unreachable are the nodes whose history is not counted.
 	Unreachable []string
+	// Newest are the ids of the last MaxErasureMatches events, from the newest on.
+	Newest []string
 }
 
 // CheckPayloadRetention returns CodeInvalid for a retention, in seconds, that is out of range.

@@ -18,6 +18,9 @@ import (
 // MaxSecretSize is how long one secret may be, in bytes.
 const MaxSecretSize = 64 << 10
 
+// maxErasureSize is the same for the terms of an erasure. The longest list fits, and fits into a command.
+const maxErasureSize = 2 << 20
+
 const (
 	version  = 1
 	dekIDLen = 8
@@ -139,7 +142,7 @@ func (k ringKey) wrap(account string, id [dekIDLen]byte, plain []byte) model.Sea
 // in account.
 func (s *Sealer) Seal(account string, kind model.Entity, id string, field model.SecretField, plain model.Secret) (model.Sealed, error) {
 	text := plain.Reveal()
-	if len(text) > MaxSecretSize {
+	if len(text) > maxErasureSize || len(text) > MaxSecretSize && kind != model.EntityErasure {
 		return nil, ErrTooLong
 	}
 	k, err := s.key(account)

@@ -13,12 +13,16 @@ const (
 	ErasureFailed  = "FAILED"
 )
 
-// Erasure is a job that removes the content of events from every node. It never has its search term.
+// Erasure is a job that removes the content of events from every node. It never has its terms.
 type Erasure struct {
 	ErasureID string            `json:"erasureId"`
 	State     string            `json:"state"`
 	Kind      model.ErasureKind `json:"kind"`
 	EventID   string            `json:"eventId,omitempty"`
+	// AccountID is the account whose events it covers.
+	AccountID string `json:"accountId,omitempty"`
+	// Terms is how many phone numbers, addresses and values it looks for.
+	Terms int `json:"terms,omitempty"`
 	// DeletedAccountID is the account whose deletion has started it.
 	DeletedAccountID string `json:"deletedAccountId,omitempty"`
 	// Before limits it to the events accepted before that time.
@@ -42,6 +46,18 @@ type ErasurePreview struct {
 	Events    int       `json:"events"`
 	Estimated bool      `json:"estimated,omitempty"`
 	Before    time.Time `json:"before"`
+	// AccountID is the account whose events were counted.
+	AccountID string `json:"accountId,omitempty"`
+	// Matches are the newest of the events, for a caller with events:read.
+	Matches []ErasureMatch `json:"matches,omitempty"`
 	// UnreachableNodes may have further events.
 	UnreachableNodes []string `json:"unreachableNodes,omitempty"`
+}
+
+// ErasureMatch is an event that an erasure would cover.
+type ErasureMatch struct {
+	EventID    string    `json:"eventId"`
+	Channel    string    `json:"channel"`
+	Event      string    `json:"event"`
+	AcceptedAt time.Time `json:"acceptedAt"`
 }

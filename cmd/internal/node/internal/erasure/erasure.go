@@ -109,10 +109,16 @@ func (s *Service) Handlers() map[string]query.Handler {
 			state, err := s.State()
 			return state.Newest, err
 		}),
-		methodCount: query.Answer(func(ctx context.Context, q selection) ([]byte, error) {
-			var t tally
-			err := s.count(ctx, q, &t)
-			return t.encode(), err
+		methodCount: query.Answer(func(ctx context.Context, q selection) (any, error) {
+			var found sample
+			x, err := q.erasure()
+			if err == nil {
+				err = s.count(ctx, x, &found)
+			}
+			if !q.Newest {
+				return found.encode(), err
+			}
+			return counted{found.encode(), found.newest}, err
 		}),
 	}
 }
@@ -133,7 +139,7 @@ func (o *Options) peers() (all, live []string) {
 // prepare finds the account of a request, and limits it to the events accepted until now.
 // Those have the log time of their group, which may be ahead of this node's clock.
 func (s *Service) prepare(ctx context.Context, d *model.ErasureDraft) (model.Account, error) {
-	if err := s.Allowed(); err != nil {
+	if err := s.AllowsDraft(*d); err != nil {
 		return model.Account{}, err
 	}
 	if err := s.o.CatchUpEvents(ctx); err != nil {
@@ -164,6 +170,12 @@ type selection struct {
 	Before  time.Time `json:"before"`
 	EventID string    `json:"eventId,omitempty"`
 	Search  string    `json:"search,omitempty"`
+	// Newest asks for a counted. Release 59fca5ec knows only its Tally.
+	Newest bool `json:"newest,omitempty"`
+}
+
+func (q selection) erasure() (*event.Erasure, error) {
+	return event.NewErasure(q.Account, q.Before, q.EventID, q.Search)
 }
 
 // Preview implements api.Erasures.
@@ -174,44 +186,43 @@ func (s *Service) Preview(ctx context.Context, d model.ErasureDraft) (p model.Er
 	if err != nil {
 		return p, err
 	}
-	q := selection{a.EventName(), d.Before, d.EventID, d.Search.Reveal()}
+	q := selection{a.EventName(), d.Before, d.EventID, d.Search.Reveal(), true}
 	all, live := s.o.peers()
-	var own, theirs tally
+	var own, theirs sample
 	var asking sync.WaitGroup
 	asking.Go(func() {
-		silent := query.Gather(ctx, s.o.Caller, live, methodCount, q, theirs.merge)
+		silent := query.Gather(ctx, s.o.Caller, live, methodCount, q, theirs.join)
 		p.Unreachable = without(all, without(live, silent))
 	})
-	x, err := event.NewErasure(q.Account, q.Before, q.EventID, q.Search)
+	x, err := q.erasure()
 	if err == nil {
 		err = s.o.Replicas.Covered(ctx, x, own.add)
 	}
 	if err == nil {
-		err = s.count(ctx, q, &own)
+		err = s.count(ctx, x, &own)
 	}
 	asking.Wait()
 	if err != nil && ctx.Err() != nil {
 		return p, model.Errorf(model.CodeUnavailable, "the dry run did not finish within %s: try again later; an erasure itself has no time limit", previewTimeout)
 	}
-	own.merge(theirs.encode())
+	own.join(counted{theirs.encode(), theirs.newest})
+	for _, ref := range own.newest {
+		p.Newest = append(p.Newest, ref.EventID)
+	}
 	p.Before, p.ErasureOutcome = d.Before, own.outcome()
 	return p, err
 }
 
 // count adds the events of this node's history that a dry run covers.
-func (s *Service) count(ctx context.Context, q selection, t *tally) error {
+func (s *Service) count(ctx context.Context, x *event.Erasure, found *sample) error {
 	ctx, cancel := context.WithTimeout(ctx, previewTimeout)
 	defer cancel()
-	x, err := event.NewErasure(q.Account, q.Before, q.EventID, q.Search)
-	if err != nil {
-		return err
-	}
-	if err := s.previews.Take(ctx, q.Account); err != nil {
+	if err := s.previews.Take(ctx, x.Account); err != nil {
 		return err
 	}
 	defer s.previews.Give()
 	for _, h := range s.o.Histories {
-		if err := h.Covered(ctx, x, t.add); err != nil {
+		if err := h.Covered(ctx, x, found.add); err != nil {
 			return err
 		}
 	}

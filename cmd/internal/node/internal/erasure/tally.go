@@ -3,6 +3,7 @@ package erasure
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"encoding/json"
 	"math"
 	"slices"
 
@@ -61,4 +62,50 @@ func (t *tally) outcome() model.ErasureOutcome {
 		return model.ErasureOutcome{Events: t.sorted}
 	}
 	return model.ErasureOutcome{Events: max(t.sorted, int(maxExact*(math.MaxUint64/float64(t.hashes[maxExact])))), Estimated: true}
+}
+
+// sample is the tally of a dry run, with its newest events.
+type sample struct {
+	tally
+	newest []event.Ref
+}
+
+func (s *sample) add(ref event.Ref) {
+	s.tally.add(ref)
+	s.keep(ref)
+}
+
+func (s *sample) keep(ref event.Ref) {
+	if slices.ContainsFunc(s.newest, func(have event.Ref) bool { return have.EventID == ref.EventID }) {
+		return
+	}
+	i := len(s.newest)
+	for i > 0 && s.newest[i-1].After(ref) {
+		i--
+	}
+	s.newest = slices.Insert(s.newest, i, ref)
+	s.newest = s.newest[:min(len(s.newest), model.MaxErasureMatches)]
+}
+
+// join adds what another node has found.
+func (s *sample) join(c counted) {
+	s.merge(c.Tally)
+	for _, ref := range c.Newest {
+		s.keep(ref)
+	}
+}
+
+// counted is a sample on its way from another node.
+type counted struct {
+	Tally  []byte      `json:"tally"`
+	Newest []event.Ref `json:"newest"`
+}
+
+// UnmarshalJSON also reads the bare tally that release 59fca5ec responds with.
+func (c *counted) UnmarshalJSON(b []byte) error {
+	if b[0] != '{' {
+		return json.Unmarshal(b, &c.Tally)
+	}
+	type members counted
+	return json.Unmarshal(b, (*members)(c))
 }
