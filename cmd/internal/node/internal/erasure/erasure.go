@@ -96,7 +96,7 @@ func New(o Options) *Service {
 		return float64(state.Unfinished)
 	})
 	w := newWorker(&o)
-	return &Service{Erasures: o.Jobs, Gate: &Gate{o: &o, worker: w, began: time.Now()}, Worker: w, Leader: Leader{&o, w}, o: &o, previews: model.NewTurns(maxPreviews)}
+	return &Service{Erasures: o.Jobs, Gate: &Gate{o: &o, worker: w, began: time.Now(), asking: make(chan struct{}, 1)}, Worker: w, Leader: Leader{&o, w}, o: &o, previews: model.NewTurns(maxPreviews)}
 }
 
 // Handlers serve the calls of other nodes, by method.

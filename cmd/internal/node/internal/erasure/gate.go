@@ -28,10 +28,12 @@ type Gate struct {
 	worker *Worker
 	began  time.Time
 
+	asking chan struct{} // of one place; guards the next three. Virtual time would stand still behind a mutex.
+	asked  time.Time
+	quorum bool      // has answered then
+	heard  time.Time // the newest order that a peer has named
+
 	mu       sync.Mutex
-	asked    time.Time
-	quorum   bool      // has answered then
-	heard    time.Time // the newest order that a peer has named
 	replayed time.Time // the newest order that was known when the outboxes last caught up
 }
 
@@ -57,8 +59,8 @@ func (g *Gate) Serves(ctx context.Context) error {
 
 // ask returns the newest erasure that other nodes know, and whether a quorum has answered.
 func (g *Gate) ask(ctx context.Context) (newest time.Time, quorum bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
+	g.asking <- struct{}{}
+	defer func() { <-g.asking }()
 	if time.Since(g.asked) < askedFor {
 		return g.heard, g.quorum
 	}
