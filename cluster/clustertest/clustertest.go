@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -22,13 +23,17 @@ import (
 	"example.com/belfry/cluster/transport"
 )
 
-// Options of New. Nodes and Groups are required.
+// Options of New. Nodes is required, and Groups or Program.
 type Options struct {
 	// Nodes is how many nodes the cluster begins with.
 	Nodes int
 	// Groups makes the raft groups of a node, also when it starts again. A
 	// state machine that keeps its state on disk is the same one again.
 	Groups func(nodeID string) []cluster.GroupSpec
+	// Program, in place of Groups and Started, is the process of a node that opens and runs its
+	// cluster.Node itself, with the network, stores and incarnation of o, and passes it to opened.
+	// ctx ends when it has crashed: it may take its time to return then, and reaches nobody.
+	Program func(ctx context.Context, o cluster.Options, opened func(*cluster.Node)) error
 	// Started is called when a node has been opened and before it runs.
 	Started func(n *cluster.Node)
 	// Change may alter the options of a node before it starts.
@@ -49,6 +54,8 @@ type Cluster struct {
 	o     Options
 	Net   *transport.Mem
 	nodes map[string]*member
+
+	programs sync.WaitGroup
 }
 
 type member struct {
@@ -80,6 +87,7 @@ func (c *Cluster) Close() {
 	for _, id := range c.Running() {
 		c.Crash(id)
 	}
+	c.programs.Wait()
 }
 
 func addr(id string) string { return id + ":1" }
@@ -124,10 +132,14 @@ func (c *Cluster) Revert(id string, to *Disk) { c.nodes[id].disk = to.Copy() }
 func (c *Cluster) Start(id string) {
 	c.tb.Helper()
 	m := c.nodes[id]
+	disk := m.disk
 	o := cluster.Options{
-		NodeID: id, PeerListen: addr(id), APIAddress: "api-" + id, Groups: c.o.Groups(id), Logger: c.o.Logger.Named(id),
+		NodeID: id, PeerListen: addr(id), APIAddress: "api-" + id, Logger: c.o.Logger.Named(id),
 		Network: c.Net.Host(id), Incarnation: fmt.Sprintf("%016x", m.incarnation),
-		Stores: func(group string) (raftstore.Stores, error) { return m.disk.stores(group), nil },
+		Stores: func(group string) (raftstore.Stores, error) { return disk.stores(group), nil },
+	}
+	if c.o.Groups != nil {
+		o.Groups = c.o.Groups(id)
 	}
 	m.disk.begin()
 	for _, other := range c.ids() {
@@ -138,6 +150,10 @@ func (c *Cluster) Start(id string) {
 	o.Bootstrap, o.FounderWait = len(o.Join) == 0, founderWait
 	if c.o.Change != nil {
 		c.o.Change(&o)
+	}
+	if c.o.Program != nil {
+		c.launch(m, o)
+		return
 	}
 	n, err := cluster.Open(context.Background(), o)
 	if err != nil {
@@ -152,6 +168,20 @@ func (c *Cluster) Start(id string) {
 	go func() { ended <- n.Run(ctx) }()
 }
 
+// launch starts the Program of a node, and returns when it has opened its raft groups.
+func (c *Cluster) launch(m *member, o cluster.Options) {
+	c.tb.Helper()
+	ctx, cancel := context.WithCancel(context.Background())
+	opened, ended := make(chan *cluster.Node), make(chan error, 1)
+	m.cancel, m.ended = cancel, ended
+	c.programs.Go(func() { ended <- c.o.Program(ctx, o, func(n *cluster.Node) { opened <- n }) })
+	select {
+	case m.node = <-opened:
+	case err := <-ended:
+		c.tb.Fatalf("start %s: %v", m.id, err)
+	}
+}
+
 // Crash ends a node without a goodbye. Its disk stays as it is: what it writes
 // while its parts come to their end goes nowhere.
 func (c *Cluster) Crash(id string) {
@@ -163,6 +193,10 @@ func (c *Cluster) Crash(id string) {
 	m.disk.end()
 	c.Net.Reset(id)
 	m.cancel()
+	if c.o.Program != nil { // what is left of it keeps the dead disk
+		m.node, m.disk = nil, m.disk.Copy()
+		return
+	}
 	if err := m.node.Close(); err != nil {
 		c.tb.Errorf("close %s: %v", id, err)
 	}

@@ -35,6 +35,7 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/lifecycle"
 	"example.com/belfry/cmd/internal/node/internal/nodetls"
 	"example.com/belfry/cmd/internal/node/internal/observe"
+	"example.com/belfry/cmd/internal/node/internal/preflight"
 	"example.com/belfry/cmd/internal/node/internal/recall"
 	"example.com/belfry/cmd/internal/node/internal/sizing"
 	"example.com/belfry/cmd/internal/node/internal/upkeep"
@@ -72,6 +73,7 @@ type Node struct {
 	listen  time.Duration // see Options.FounderWait
 	reg     *prometheus.Registry
 	began   time.Time // of Start
+	machine machine
 
 	closers      closers
 	reloader     lifecycle.Reloader
@@ -121,6 +123,14 @@ type Node struct {
 	begun                      atomic.Bool // bootstrap is over
 }
 
+// machine is how a node reaches its network and its disks. The simulation has its own.
+type machine struct {
+	listen      func(ctx context.Context, flag, addr string) (net.Listener, error)
+	openCluster func(context.Context, cluster.Options) (*cluster.Node, error)
+	dial        func(ctx context.Context, network, addr string) (net.Conn, error) // webhooks; nil: the system's
+	outbox      outbox.Hooks
+}
+
 // groupConfig and groupEvents are the raft groups that every node has.
 const (
 	groupConfig = datadir.GroupConfig
@@ -144,6 +154,7 @@ func New(o Options) (*Node, error) {
 	info.Set(1)
 	reg.MustRegister(info)
 	n := &Node{canAsk: make(chan struct{}), cfg: o.Config, log: o.Logger, version: o.Version, listen: o.FounderWait, reg: reg, done: make(chan error, 1)}
+	n.machine = machine{listen: preflight.Listen, openCluster: cluster.Open}
 	n.failure, n.fail = context.WithCancelCause(context.Background())
 	return n, nil
 }
@@ -313,7 +324,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 
 	n.recall = recall.New(int(n.cfg.MemoryBudget / 2))
 	first, err := outbox.Open(outbox.Options{
-		Path: filepath.Join(n.cfg.DataDir, "outbox.db"), MemoryBytes: int(n.cfg.MemoryBudget), IdempotencyWindow: n.cfg.IdempotencyWindow,
+		Path: filepath.Join(n.cfg.DataDir, "outbox.db"), Hooks: n.machine.outbox, MemoryBytes: int(n.cfg.MemoryBudget), IdempotencyWindow: n.cfg.IdempotencyWindow,
 		Witness: n.recall, Logger: n.log, Registerer: n.reg,
 	})
 	if err != nil {

@@ -13,7 +13,6 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/eventgroup"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
 	"example.com/belfry/cmd/internal/node/internal/nodetls"
-	"example.com/belfry/cmd/internal/node/internal/preflight"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
@@ -44,14 +43,14 @@ func closeListener(l net.Listener) func(context.Context) error {
 // openCluster binds the API and admin addresses, which the other nodes are told
 // or no webhook may reach, and opens the raft groups and the peer port.
 func (n *Node) openCluster(ctx context.Context) error {
-	l, err := preflight.Listen(ctx, "--api-addr", n.cfg.APIAddr)
+	l, err := n.machine.listen(ctx, "--api-addr", n.cfg.APIAddr)
 	if err != nil {
 		return err
 	}
 	n.apiListener, n.apiAddr = l, l.Addr().String()
 	n.closers.add("API listener", closeListener(l))
 	if n.cfg.AdminAddr != "" {
-		if n.adminListener, err = preflight.Listen(ctx, "--admin-addr", n.cfg.AdminAddr); err != nil {
+		if n.adminListener, err = n.machine.listen(ctx, "--admin-addr", n.cfg.AdminAddr); err != nil {
 			return err
 		}
 		n.adminAddr = n.adminListener.Addr().String()
@@ -87,7 +86,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 	if n.cfg.AutoTLS {
 		o.Newcomer, o.CertificateRejected = n.admit, nodetls.ErrLostData
 	}
-	if n.cluster, err = cluster.Open(ctx, o); err != nil {
+	if n.cluster, err = n.machine.openCluster(ctx, o); err != nil {
 		return err
 	}
 	n.closers.add("raft groups", func(context.Context) error { return n.cluster.Close() })
