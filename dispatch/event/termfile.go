@@ -1,0 +1,79 @@
+package event
+
+import (
+	"bytes"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"example.com/belfry/fsm/model"
+)
+
+// MaxTermFile is the size of a file of erasure terms, in bytes. The longest list fits.
+const MaxTermFile = 2 << 20
+
+var (
+	lineEnd = regexp.MustCompile("\r\n|[\r\n\u0085\u2028]")
+	// formula is how exports keep a spreadsheet from changing a number: ="0911234567".
+	formula = regexp.MustCompile(`^="(.*)"$`)
+	// reformatted is a number that a spreadsheet has changed: 3.85911E+11 or 385911234567.0.
+	reformatted = regexp.MustCompile(`^\d[.,]\d+[Ee]\+\d+$|^\d+[.,]00?$`)
+	// heading is the usual name of a column of ids, which would pass for a value.
+	heading = regexp.MustCompile(`(?i)^[a-z _.-]*(id|identifier|value|key|user|customer|number|reference|name)s?$`)
+)
+
+// ReadErasureTerms returns the terms of a text or a spreadsheet's column, one per line, as editors
+// and spreadsheets save them. check is CheckErasureSearch or CheckErasureValue. An error names the
+// line and does not repeat it.
+func ReadErasureTerms(file []byte, check func(string) string) (terms []string, _ error) {
+	text := bytes.TrimRight(model.PlainText(file), "\x1a") // the end of a DOS file
+	if bytes.IndexByte(text, 0) >= 0 {
+		return nil, errors.New("is not a text file: save it as CSV or text in UTF-8")
+	}
+	lines := lineEnd.Split(string(text), -1)
+	for i, line := range lines {
+		term, problem := onlyCell(trimPasted(line))
+		switch {
+		case problem != "":
+		case term == "" || strings.HasPrefix(term, "sep=") && i == 0:
+			continue
+		case reformatted.MatchString(term):
+			problem = "has a number that a spreadsheet has reformatted: format the column as text and export it again"
+		case terms == nil && heading.MatchString(term) && trimPasted(strings.Join(lines[i+1:], "")) != "":
+			problem = "looks like a heading: remove it, or move it down if it is a term"
+		case len(terms) == model.MaxErasureTerms:
+			return nil, fmt.Errorf("has more than %d terms: split it", model.MaxErasureTerms)
+		default:
+			problem = check(term)
+		}
+		if problem != "" {
+			return nil, fmt.Errorf("line %d %s", i+1, problem)
+		}
+		terms = append(terms, term)
+	}
+	if terms == nil {
+		return nil, errors.New("has no terms: write one per line")
+	}
+	return terms, nil
+}
+
+// onlyCell returns the one cell of a row that is not empty, or a problem.
+func onlyCell(row string) (cell, problem string) {
+	row = strings.Trim(row, ",;\t ")
+	if strings.HasPrefix(row, `"`) {
+		cells, err := csv.NewReader(strings.NewReader(row)).Read()
+		if err != nil || len(cells) != 1 {
+			return "", "has several columns or an open quote: keep only the column with the terms"
+		}
+		row = cells[0]
+	} else if strings.ContainsAny(row, ",;\t") && !reformatted.MatchString(row) {
+		return "", "has several columns: write one term per line, in double quotes if it has a comma or semicolon"
+	}
+	row = formula.ReplaceAllString(trimPasted(row), "$1")
+	if rest, ok := strings.CutPrefix(row, "'"); ok { // marks a cell as text, or is a quote
+		row = strings.TrimSuffix(rest, "'")
+	}
+	return row, ""
+}

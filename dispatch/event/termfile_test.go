@@ -1,0 +1,60 @@
+package event_test
+
+import (
+	"strings"
+	"testing"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+func TestReadErasureTerms(t *testing.T) {
+	t.Parallel()
+	const two = "cus_Q81xT1|0911234567"
+	wide := ""
+	for _, c := range []byte("cus_Q81xT1\r\n0911234567\r\n") {
+		wide += string([]byte{c, 0})
+	}
+	for file, want := range map[string]string{
+		"cus_Q81xT1\n0911234567":                               two,
+		"\ufeffcus_Q81xT1\r\n\r\n 0911234567\u00a0\r\n\x1a":    two,
+		"cus_Q81xT1\r0911234567\r":                             two,
+		"\xff\xfe" + wide:                                      two,
+		"sep=;\n;\"cus_Q81xT1\";;\n;;;\n\"\"\n'0911234567\t\n": two,
+		"'cus_Q81xT1'\n\"=\"\"0911234567\"\"\"":                two,
+		`"a,b;""c"""`:                                          `a,b;"c"`,
+		"customer":                                             "customer",
+		strings.Repeat("abcdef\n", model.MaxErasureTerms):      strings.Repeat("|abcdef", model.MaxErasureTerms)[1:],
+	} {
+		if got, err := event.ReadErasureTerms([]byte(file), event.CheckErasureValue); err != nil || strings.Join(got, "|") != want {
+			t.Errorf("%.60q: %.60q, %v", file, got, err)
+		}
+	}
+	for file, want := range map[string]string{
+		" \n\n":                     "has no terms",
+		wide:                        "is not a text file",
+		"cus_Q81xT1\n\ncus_Q":       "line 3 must be between 6 and 255",
+		"cus_Q81xT1\nj\xfcrgen":     "line 2 must be valid UTF-8",
+		"cus_Q81xT1,Ann":            "line 1 has several columns",
+		`"cus_Q81xT1";"Ann"`:        "line 1 has several columns",
+		`"cus_Q81xT1`:               "open quote",
+		"\nCustomer ID\ncus_Q81xT1": "line 2 looks like a heading",
+		"3,85911E+11":               "reformatted",
+		"385911234567.0":            "reformatted",
+		strings.Repeat("cus_Q81xT1\n", model.MaxErasureTerms+1): "more than 1000 terms",
+	} {
+		if _, err := event.ReadErasureTerms([]byte(file), event.CheckErasureValue); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "cus_") {
+			t.Errorf("%.60q: %v, want %q", file, err, want)
+		}
+	}
+}
+
+// What is read from a file is a list that an erasure takes.
+func FuzzReadErasureTerms(f *testing.F) {
+	f.Add([]byte("\"a,b\"\"c d\";\r\n'=\"1234567\"'"))
+	f.Fuzz(func(t *testing.T, file []byte) {
+		if values, err := event.ReadErasureTerms(file, event.CheckErasureValue); err == nil {
+			erasureOf(t, event.ErasureTerms{Values: values}.Search())
+		}
+	})
+}
