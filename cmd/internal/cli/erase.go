@@ -1,11 +1,14 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,27 +22,72 @@ import (
 type eraser struct {
 	*objects
 	request             client.ErasureRequest
+	searches, values    termFlags
 	before, followed    string
 	dryRun, yes, detach bool
+}
+
+// termFlags are the flags for one kind of terms.
+type termFlags struct{ typed, files []string }
+
+// given reports whether there are any. A single empty flag is an absent one.
+func (t termFlags) given() bool {
+	return len(t.files) > 0 || len(t.typed) > 1 || len(t.typed) == 1 && t.typed[0] != ""
+}
+
+// read returns the terms. The server checks those that were typed.
+func (t termFlags) read(o *Options, check func(string) string) (terms []string, _ error) {
+	if !t.given() {
+		return nil, nil
+	}
+	files := t.files
+	for _, term := range t.typed {
+		if term == "-" {
+			files = append(files, term)
+		} else {
+			terms = append(terms, term)
+		}
+	}
+	for _, name := range files {
+		file, err := readLimited(o, name, event.MaxTermFile)
+		if err != nil {
+			return nil, err
+		}
+		if name == "-" {
+			name = "standard input"
+		}
+		more, err := event.ReadErasureTerms(file, check)
+		if err != nil {
+			return nil, fmt.Errorf("%s %w", name, err)
+		}
+		terms = append(terms, more...)
+	}
+	return terms, nil
 }
 
 func eraseCommand(o *Options) *cobra.Command {
 	x := &eraser{objects: &objects{o: o, r: &remote{}, k: kindByName("erasure")}}
 	cmd := &cobra.Command{
 		Use: "erase", Short: "Erase the payloads of events permanently", Args: takes(0, "no arguments"),
-		Long: "Erase one event, the events that contain a phone number or email address, or all events before a time.\n" +
+		Long: "Erase one event, the events that contain a phone number, email address or ID, or all events before a time.\n" +
 			"Their payloads and webhook responses are removed from every node, and their pending deliveries are\n" +
 			"dropped. Event IDs, times and outcomes stay. An erasure cannot be cancelled or undone.\n\n" +
+			"An erasure covers one account. --search, --value and their files can be repeated and combined,\n" +
+			"up to 1,000 terms.\n\n" +
 			"The command waits until the erasure is done. Use \"belfry get erasures\" to list them.",
-		Example: "  belfry erase --search +385911234567 --dry-run\n  belfry erase --account acme --event-id order-4711\n  belfry erase --before 720h --yes",
-		RunE:    func(cmd *cobra.Command, _ []string) error { return x.run(cmd.Context()) },
+		Example: "  belfry erase --search +385911234567 --dry-run\n  belfry erase --account acme --value cus_Q81xT1 --search-file people.csv\n" +
+			"  belfry erase --account acme --event-id order-4711\n  belfry erase --before 720h --yes",
+		RunE: func(cmd *cobra.Command, _ []string) error { return x.run(cmd.Context()) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&x.request.EventID, "event-id", "", "`ID` of the event to erase")
-	f.StringVar(&x.request.Search, "search", "", "complete phone `NUMBER` or email address; - reads it from standard input")
+	f.StringVar(&x.request.EventID, "event-id", "", "`ID` of the event to erase, or a CloudEvent's own id")
+	f.StringArrayVar(&x.searches.typed, "search", nil, "complete phone `NUMBER` or email address; - reads it from standard input")
+	f.StringArrayVar(&x.values.typed, "value", nil, "`ID` that is a whole JSON value, ordering key or URL segment; - reads it from standard input")
+	f.StringArrayVar(&x.searches.files, "search-file", nil, "`FILE` with one phone number or email address per line")
+	f.StringArrayVar(&x.values.files, "value-file", nil, "`FILE` with one value per line")
 	f.StringVar(&x.before, "before", "", "erase events accepted before this `TIME`, such as 2026-12-31T00:00:00Z, or 720h ago")
 	f.StringVar(&x.followed, "follow", "", "wait for the erasure with this `ID` instead of starting one")
-	f.BoolVar(&x.dryRun, "dry-run", false, "count the events without erasing them")
+	f.BoolVar(&x.dryRun, "dry-run", false, "count the events and show the newest, without erasing them")
 	f.BoolVar(&x.yes, "yes", false, "skip the confirmation prompt")
 	f.BoolVar(&x.detach, "detach", false, "return without waiting for the erasure to finish")
 	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
@@ -49,20 +97,24 @@ func eraseCommand(o *Options) *cobra.Command {
 // read completes the request from the flags.
 func (x *eraser) read() (err error) {
 	given := 0
-	for _, way := range []string{x.request.EventID, x.request.Search, x.before, x.followed} {
-		if way != "" {
+	for _, way := range []bool{x.request.EventID != "", x.searches.given() || x.values.given(), x.before != "", x.followed != ""} {
+		if way {
 			given++
 		}
 	}
-	piped := x.request.Search == "-"
+	piped := slices.Contains(slices.Concat(x.searches.typed, x.searches.files, x.values.typed, x.values.files), "-")
 	switch {
 	case given != 1:
-		return usage("specify exactly one of --event-id, --search, --before and --follow")
+		return usage("specify exactly one of --event-id, --before, --follow, and terms (--search, --value or their files)")
 	case x.followed == "" && !x.dryRun && !x.yes && (piped || !x.o.Terminal):
 		return usage("cannot prompt for confirmation without a terminal: use --yes or --dry-run")
-	case piped:
-		term, err := readLimited(x.o, "-", 4*event.MaxFieldLength)
-		x.request.Search = strings.TrimSpace(string(term))
+	case x.searches.given() || x.values.given():
+		searches, err := x.searches.read(x.o, event.CheckErasureSearch)
+		if err != nil {
+			return err
+		}
+		values, err := x.values.read(x.o, event.CheckErasureValue)
+		x.request = client.ErasureOf(client.ErasureTerms{Searches: searches, Values: values})
 		return err
 	case x.before != "":
 		if x.request.Before, err = readTime(x.before, time.Now(), true); err != nil {
@@ -92,7 +144,7 @@ func (x *eraser) run(ctx context.Context) error {
 	case err != nil:
 		return err
 	case x.detach:
-		return x.report(job, "erasure %s has started", job.ErasureID)
+		return x.report(job, "erasure %s has started %s", job.ErasureID, x.in(job.AccountID))
 	}
 	return x.await(ctx, job.ErasureID)
 }
@@ -105,10 +157,13 @@ func (x *eraser) preview(ctx context.Context) error {
 	}
 	count, away := eventCount(p.Events, p.Estimated), strings.Join(p.UnreachableNodes, ", ")
 	if x.dryRun {
-		if err := x.report(p, "%s would be erased", count); err != nil || away == "" {
+		if err := x.report(p, "%s would be erased %s%s", count, x.in(p.AccountID), x.newest(p.Matches)); err != nil || away == "" {
 			return err
 		}
 		return fmt.Errorf("%w: no response from %s", errIncomplete, away)
+	}
+	if count += " " + x.in(p.AccountID); len(p.Matches) > 0 {
+		fmt.Fprintf(x.o.Stderr, "Found %s%s\n", count, x.newest(p.Matches))
 	}
 	if away != "" {
 		count += " (and any on " + away + ", which did not respond)"
@@ -120,12 +175,36 @@ func (x *eraser) preview(ctx context.Context) error {
 	return nil
 }
 
+// in names the account that a response is about. Older nodes do not say it.
+func (x *eraser) in(account string) string {
+	if account = cmp.Or(account, x.r.account); account == "" {
+		return "in the API key's account"
+	}
+	return "in account " + harmless(account)
+}
+
+// newest lists the matches of a dry run, to follow their count.
+func (x *eraser) newest(matches []client.ErasureMatch) string {
+	if len(matches) == 0 {
+		return ""
+	}
+	var b strings.Builder
+	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	for _, m := range matches {
+		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\n", x.r.showTime(m.AcceptedAt), harmless(m.Channel), harmless(m.Event), harmless(m.EventID))
+	}
+	_ = w.Flush() // into memory
+	return "; the newest:\n" + strings.TrimSuffix(b.String(), "\n")
+}
+
 // await waits for the end of an erasure. It says once what holds it up, for logs without a terminal.
 func (x *eraser) await(ctx context.Context, id string) error {
 	defer x.o.progress("")
-	said := ""
+	said, account := "", ""
 	for {
 		job, err := x.client.Erasure(ctx, id)
+		account = cmp.Or(job.AccountID, account)
+		in := x.in(account)
 		switch {
 		case ctx.Err() != nil:
 			return fmt.Errorf("the erasure continues in the cluster: use \"belfry erase --follow %s\"", harmless(id))
@@ -134,20 +213,20 @@ func (x *eraser) await(ctx context.Context, id string) error {
 		case err != nil:
 			return fmt.Errorf("erasure %s: %w", harmless(id), err)
 		case job.State == client.ErasureFailed:
-			return fmt.Errorf("erasure %s failed: %s", job.ErasureID, strings.Join(job.Problems, "; "))
+			return fmt.Errorf("erasure %s %s failed: %s", job.ErasureID, in, strings.Join(job.Problems, "; "))
 		case job.State == client.ErasureDone:
 			x.o.progress("")
-			return x.report(job, "erasure %s is DONE: %s erased", job.ErasureID, eventCount(job.Events, job.Estimated))
+			return x.report(job, "erasure %s is DONE: %s erased %s", job.ErasureID, eventCount(job.Events, job.Estimated), in)
 		}
 		if len(job.UnreachableNodes) > 0 {
 			job.Problems = append(job.Problems, "no response from "+strings.Join(job.UnreachableNodes, ", "))
 		}
 		if why := strings.Join(job.Problems, "; "); why != said && why != "" {
 			x.o.progress("")
-			fmt.Fprintf(x.o.Stderr, "erasure %s is waiting: %s\n", harmless(id), harmless(why))
+			fmt.Fprintf(x.o.Stderr, "erasure %s %s is waiting: %s\n", harmless(id), in, harmless(why))
 			said = why
 		}
-		x.o.progress("%s erased; waiting for %s", eventCount(job.Events, job.Estimated), strings.Join(job.WaitingFor, ", "))
+		x.o.progress("%s erased %s; waiting for %s", eventCount(job.Events, job.Estimated), in, strings.Join(job.WaitingFor, ", "))
 		_ = sleep(ctx, waitEvery) // the next round checks ctx
 	}
 }

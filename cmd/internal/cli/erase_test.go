@@ -13,8 +13,8 @@ func TestErase(t *testing.T) {
 	t.Parallel()
 	const (
 		term    = "+385987650432"
-		running = `{"erasureId":"x","state":"RUNNING","waitingFor":["n3"],"unreachableNodes":["n3"]}`
-		done    = `{"erasureId":"x","state":"DONE","events":2}`
+		running = `{"erasureId":"x","state":"RUNNING","accountId":"acme","waitingFor":["n3"],"unreachableNodes":["n3"]}`
+		done    = `{"erasureId":"x","state":"DONE","accountId":"acme","events":2}`
 		start   = "POST /events/1/erasures"
 		look    = "|GET /events/1/erasures/x"
 	)
@@ -29,10 +29,21 @@ func TestErase(t *testing.T) {
 		{"erase --event-id e", "", nil, ExitUsage, "", "use --yes or --dry-run"},
 		{"erase --before soon --yes", "", nil, ExitUsage, "", "--before must be a time"},
 		{"erase --search - --dry-run", term + "\n", []string{`{"events":1}`}, ExitOK, start + `?dryRun=true{"search":"` + term + `"}`, "1 event would be erased"},
+		{"erase --value cus_Q81xT1 --event-id e --yes", "", nil, ExitUsage, "", "exactly one of"},
+		{"erase --search= --yes", "", nil, ExitUsage, "", "exactly one of"},
+		{"erase --value-file -", "", nil, ExitUsage, "", "use --yes or --dry-run"},
+		{"erase --search-file - --yes", term + "\n" + term + "x", nil, ExitFailed, "", "standard input line 2 must be a complete"},
+		{"erase --search-file - --yes", "\n", nil, ExitFailed, "", "has no terms"},
+		{"erase --value cus_Q81xT1 --yes --detach", "", []string{running}, ExitOK, start + `{"value":"cus_Q81xT1"}`, "has started in account acme"},
+		{
+			"erase --value a,bcdef --value ghijkl --search-file - --dry-run --utc", "\ufeff\"" + term + "\"\r\n",
+			[]string{`{"events":9,"accountId":"acme","matches":[{"eventId":"e1","channel":"SMS","event":"DELIVERY","acceptedAt":"2026-01-02T03:04:05Z"}]}`},
+			ExitOK, start + `?dryRun=true{"searches":["` + term + `"],"values":["a,bcdef","ghijkl"]}`, "9 events would be erased in account acme; the newest:\n  2026-01-02T03:04:05Z  SMS  DELIVERY  e1\n",
+		},
 		{"erase --event-id e --dry-run", "", []string{`{"events":3,"unreachableNodes":["n3"]}`}, ExitIncomplete, start + `?dryRun=true{"eventId":"e"}`, "no response from n3"},
-		{"erase --search " + term + " --yes", "", []string{running, running, done}, ExitOK, start + `{"search":"` + term + `"}` + look + look, "DONE: 2 events erased\nerasure x is waiting: no response from n3"},
+		{"erase --search " + term + " --yes", "", []string{running, running, done}, ExitOK, start + `{"search":"` + term + `"}` + look + look, "DONE: 2 events erased in account acme\nerasure x in account acme is waiting: no response from n3"},
 		{"erase --before 2026-01-01T00:00:00Z --yes --detach --output json", "", []string{running}, ExitOK, start + `{"before":"2026-01-01T00:00:00Z"}`, `"state": "RUNNING"`},
-		{"erase --follow x", "", []string{`{"erasureId":"x","state":"FAILED","problems":["why"]}`}, ExitFailed, look[1:], "erasure x failed: why"},
+		{"erase --follow x", "", []string{`{"erasureId":"x","state":"FAILED","problems":["why"]}`}, ExitFailed, look[1:], "erasure x in the API key's account failed: why"},
 		{"create account a --payload-retention until-delivered", "", []string{`{}`}, ExitOK, `POST /accounts/1/accounts{"accountId":"a","payloadRetentionSeconds":0}`, ""},
 		{"create account a --payload-retention 24h", "", []string{`{}`}, ExitOK, `POST /accounts/1/accounts{"accountId":"a","payloadRetentionSeconds":86400}`, ""},
 		{"create account a --payload-retention default", "", []string{`{}`}, ExitOK, `POST /accounts/1/accounts{"accountId":"a","payloadRetentionSeconds":null}`, ""},

@@ -211,7 +211,7 @@ func kinds() []*kind {
 		{
 			name: "erasure", plural: "erasures",
 			path: "/events/1/erasures", id: "erasureId",
-			columns: []column{{"ERASURE", "erasureId"}, {"STATE", "state"}, {"KIND", "kind"}, {"EVENTS", "events"}, {"WAITING FOR", "waitingFor"}, {"DELETED ACCOUNT", "deletedAccountId"}, {"CREATED", "createdAt"}, {"BY", "createdBy"}},
+			columns: []column{{"ERASURE", "erasureId"}, {"STATE", "state"}, {"KIND", "kind"}, {"EVENTS", "events"}, {"WAITING FOR", "waitingFor"}, {"DELETED ACCOUNT", "deletedAccountId"}, {"CREATED", "createdAt"}, {"BY", "createdBy"}, {"ACCOUNT", "accountId"}, {"TERMS", "terms"}},
 		},
 		{
 			name: "replay", plural: "replays",
