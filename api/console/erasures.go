@@ -1,14 +1,23 @@
 package console
 
 import (
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
 	"net/http"
+	"slices"
 	"strconv"
-	"time"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
+
+// maxErasureForm has room for the longest list of terms, in a file or encrypted.
+const maxErasureForm = event.MaxTermFile + maxForm
 
 func erasureScreens() []screen {
 	const scope = model.ScopeEventsErase
@@ -17,7 +26,7 @@ func erasureScreens() []screen {
 			path: "/erasures", file: "erasures.html", title: "Erasures", scope: scope, get: listErasures,
 			nav: &navItem{group: navEvents, label: "Erasures", icon: "trash", order: 9},
 		},
-		{path: "/new-erasure", file: "erasure_form.html", title: "New erasure", scope: scope, get: newErasure, post: startErasure},
+		{path: "/new-erasure", file: "erasure_form.html", title: "New erasure", scope: scope, maxBody: maxErasureForm, get: newErasure, post: startErasure},
 		{path: "/erasures/{id}", file: "erasure.html", title: "Erasure", scope: scope, get: showErasure},
 	}
 }
@@ -47,7 +56,10 @@ func (r erasureRow) What() string {
 	case model.ErasureOfEvent:
 		return "Event " + r.EventID
 	case model.ErasureOfSearch:
-		return "Events with a phone number or address"
+		if r.Terms > 1 {
+			return "Events with any of " + plural(r.Terms, "term", "terms")
+		}
+		return "Events with a phone number, address or value"
 	case model.ErasureOfAccount:
 		return "Deleted account " + r.DeletedAccountID
 	case model.ErasureOfBefore:
@@ -84,74 +96,150 @@ func showErasure(v *visit) (*answer, error) {
 type erasureForm struct {
 	Form    *form
 	Preview *client.ErasurePreview
-	// Proof stands for the search term, which is not sent back: it is typed again to confirm.
+	// Proof is the terms, encrypted, and Terms how many there are. A single one is typed again to confirm.
 	Proof string
+	Terms int
 }
 
-// eraseWord confirms an erasure without a search term.
+// eraseWord confirms an erasure unless it has a single term.
 const eraseWord = "erase"
 
 func newErasure(v *visit) (*answer, error) {
 	return v.show(erasureForm{Form: v.blank()}).under("Erasures", at("/erasures")), nil
 }
 
-// startErasure first answers with the count of a dry run, and erases when that page is sent.
+// startErasure first answers with the result of a dry run, and erases when that page is sent.
 func startErasure(v *visit) (*answer, error) {
+	box, err := newTermBox(v.session)
+	if err != nil {
+		return nil, err
+	}
+	step := previewErasure
 	f := v.form()
-	view := erasureForm{Form: f, Proof: f.Text("proof")}
-	req := client.ErasureRequest{EventID: f.Text("eventId"), Search: f.Text("search"), Before: timeField(f, "before")}
-	typed, confirming := f.Text("confirm"), f.Has("step", "confirm")
-	f.forget("search", "confirm")
-	if !req.Before.IsZero() {
-		f.set("before", req.Before.Format("2006-01-02T15:04:05"))
+	if f.Has("step", "confirm") {
+		step = confirmErasure
 	}
-	page := func(a *answer, err error) (*answer, error) {
-		if err != nil {
-			return nil, err
-		}
-		return a.under("Erasures", at("/erasures")), nil
+	a, err := step(v, f, box)
+	if err != nil {
+		return nil, err
 	}
-	if confirming {
-		count, _ := strconv.Atoi(f.Text("events")) // it is only shown again
-		view.Preview = &client.ErasurePreview{Events: count, Estimated: f.Has("estimated", "true")}
-		switch {
-		case view.Proof != "" && equal(view.Proof, v.session.mac("erase "+typed)):
-			req.Search = typed
-		case view.Proof != "":
-			f.bad("confirm", "Enter the number or address exactly as you did before.")
-		case typed != eraseWord:
-			f.bad("confirm", "Type "+eraseWord+" exactly as shown.")
-		}
+	return a.under("Erasures", at("/erasures")), nil
+}
+
+func previewErasure(v *visit, f *form, box termBox) (*answer, error) {
+	terms := client.ErasureTerms{Searches: termsIn(v, f, "search", event.CheckErasureSearch), Values: termsIn(v, f, "value", event.CheckErasureValue)}
+	req, view := erasureRequest(f, terms), erasureForm{Form: f, Terms: terms.Count()}
+	switch {
+	case f.Failed():
+	case view.Terms > model.MaxErasureTerms:
+		f.Problem = "An erasure has at most " + plural(model.MaxErasureTerms, "term", "terms") + ". Split them."
+	case view.Terms > 0 && (req.EventID != "" || !req.Before.IsZero()):
+		f.Problem = "Phone numbers, addresses and values cannot be combined with an event ID or a time."
+	case req == client.ErasureRequest{}:
+		f.Problem = "Enter phone numbers, email addresses or values, an event ID, or a time."
 	}
 	if f.Failed() {
-		return page(v.show(view).with(http.StatusUnprocessableEntity), nil)
-	}
-	if confirming {
-		job, err := v.api.Erase(v.ctx(), req)
-		if err != nil {
-			return page(v.invalid(view, f, err))
-		}
-		return v.done(at("/erasures/{}", job.ErasureID), "The erasure has started."), nil
-	}
-	if req == (client.ErasureRequest{}) {
-		f.Problem = "Enter a phone number or email address, an event ID, or a time."
-		return page(v.show(view).with(http.StatusUnprocessableEntity), nil)
+		return v.show(view).with(http.StatusUnprocessableEntity), nil
 	}
 	p, err := v.api.PreviewErasure(v.ctx(), req)
 	if err != nil {
-		return page(v.invalid(view, f, err, "search", "eventId", "before"))
+		return v.invalid(view, f, err, "search", "value", "eventId", "before")
 	}
-	if view.Preview = &p; req.Search != "" {
-		view.Proof = v.session.mac("erase " + req.Search)
+	view.Preview, view.Proof = &p, box.seal(terms)
+	return v.show(view).titled("Confirm erasure"), nil
+}
+
+func confirmErasure(v *visit, f *form, box termBox) (*answer, error) {
+	terms, err := box.open(f.Text("proof"))
+	if err != nil {
+		f.Problem = "The confirmation is no longer valid. Enter the terms again."
+		return v.show(erasureForm{Form: f}).with(http.StatusUnprocessableEntity), nil
 	}
-	return page(v.show(view).titled("Confirm erasure"), nil)
+	count, _ := strconv.Atoi(f.Text("events")) // it is only shown again
+	view := erasureForm{f, &client.ErasurePreview{Events: count, Estimated: f.Has("estimated", "true")}, f.Text("proof"), terms.Count()}
+	req, typed := erasureRequest(f, terms), f.Text("confirm")
+	f.forget("confirm")
+	switch {
+	case view.Terms == 1 && !equal(typed, req.Search+req.Value):
+		f.bad("confirm", "Enter the number, address or value exactly as you did before.")
+	case view.Terms != 1 && typed != eraseWord:
+		f.bad("confirm", "Type "+eraseWord+" exactly as shown.")
+	}
+	if f.Failed() {
+		return v.show(view).with(http.StatusUnprocessableEntity), nil
+	}
+	job, err := v.api.Erase(v.ctx(), req)
+	if err != nil {
+		return v.invalid(view, f, err)
+	}
+	return v.done(at("/erasures/{}", job.ErasureID), "The erasure has started."), nil
+}
+
+// erasureRequest reads the fields that both steps have.
+func erasureRequest(f *form, terms client.ErasureTerms) client.ErasureRequest {
+	req := client.ErasureOf(terms)
+	if req.EventID, req.Before = f.Text("eventId"), timeField(f, "before"); !req.Before.IsZero() {
+		f.set("before", req.Before.Format("2006-01-02T15:04:05"))
+	}
+	return req
+}
+
+// termsIn takes the terms out of a field, and out of the file that goes with it.
+func termsIn(v *visit, f *form, field string, check func(string) string) []string {
+	read := func(name string, text []byte) []string {
+		terms, err := event.ReadErasureTerms(text, check)
+		if err != nil {
+			f.bad(name, sentence(err.Error()))
+		}
+		return terms
+	}
+	var terms []string
+	if f.Text(field) != "" {
+		terms = read(field, []byte(f.Value(field)))
+	}
+	f.forget(field)
+	file, err := v.upload(field + "File")
+	if err != nil {
+		f.bad(field+"File", "The file could not be read. Choose it again.")
+	} else if file != nil {
+		terms = slices.Concat(terms, read(field+"File", file))
+	}
+	return terms
+}
+
+// termBox carries terms from the dry run to its confirmation, in a page that must not show them.
+// Its key follows from the session, so any node can open it.
+type termBox struct{ cipher.AEAD }
+
+func newTermBox(s session) (termBox, error) {
+	key := sha256.Sum256([]byte(s.mac("erasure terms")))
+	block, err := aes.NewCipher(key[:])
+	if err != nil {
+		return termBox{}, err
+	}
+	gcm, err := cipher.NewGCMWithRandomNonce(block)
+	return termBox{gcm}, err
+}
+
+func (b termBox) seal(terms client.ErasureTerms) string {
+	if terms.Count() == 0 {
+		return ""
+	}
+	return base64.RawURLEncoding.EncodeToString(b.Seal(nil, nil, []byte(terms.Search()), nil)) //nolint:gosec // the AEAD makes a random nonce itself
+}
+
+func (b termBox) open(proof string) (terms client.ErasureTerms, _ error) {
+	if proof == "" {
+		return terms, nil
+	}
+	sealed, undecoded := base64.RawURLEncoding.DecodeString(proof)
+	text, unopened := b.Open(nil, nil, sealed, nil)
+	err := errors.Join(undecoded, unopened, json.Unmarshal(text, &terms))
+	return terms, err
 }
 
 // erasable reports whether a search is for a complete phone number or address.
-func erasable(search string) bool {
-	_, err := event.NewErasure("", time.Time{}, "", search)
-	return search != "" && err == nil
-}
+func erasable(search string) bool { return event.CheckErasureSearch(search) == "" }
 
 // retentionField is the payload retention in an account's form, in seconds.
 const retentionField = "payloadRetentionSeconds"

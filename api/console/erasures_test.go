@@ -44,7 +44,7 @@ func erasureFixtures() []fixture {
 		{screen: list, path: list, kind: "rtl", api: erasuresOf(textRTL, 1)},
 		{screen: one, path: list + "/x-0", kind: "one", api: erasuresOf("order-1", 2), want: []string{"No response from n3", "Waiting for n2, n3", "Node n2 cannot rewrite", "blf-poll"}},
 		{screen: one, path: list + "/x-1", kind: "done", api: erasuresOf("order-1", 2), want: []string{">14<", "Done"}, not: []string{"Waiting for"}},
-		{screen: "/new-erasure", path: "/new-erasure", kind: "one", want: []string{"Fill in one field"}},
+		{screen: "/new-erasure", path: "/new-erasure", kind: "one", want: []string{"Only events of the account"}},
 	}
 }
 
@@ -54,10 +54,12 @@ func TestErasures_confirm(t *testing.T) {
 	hidden := regexp.MustCompile(`<input type="hidden" name="(\w+)" value="([^"]*)">`)
 	for _, tc := range []struct{ field, value, confirm, sent string }{
 		{"search", term, term, `{"search":"` + term + `"}`},
+		{"value", term, term, `{"value":"` + term + `"}`},
+		{"search", term + "\r\n\r\nann@example.com", eraseWord, `{"searches":["` + term + `","ann@example.com"]}`},
 		{"eventId", "e1", eraseWord, `{"eventId":"e1"}`},
 		{"before", "2026-01-02T03:04:05", eraseWord, `{"before":"2026-01-02T03:04:05Z"}`},
 	} {
-		api := newFakeAPI().set("POST"+erasuresRoute, map[string]any{"events": 3, "erasureId": "x"})
+		api := newFakeAPI().set("POST"+erasuresRoute, map[string]any{"events": 3, "erasureId": "x", "matches": []client.ErasureMatch{{EventID: "newest", AcceptedAt: now}}})
 		c := newConsole(t, api)
 		page := post(t, c, "/new-erasure", url.Values{tc.field: {tc.value}}).Body.String()
 		values := url.Values{"confirm": {"+385987650433"}}
@@ -65,7 +67,7 @@ func TestErasures_confirm(t *testing.T) {
 			values.Set(m[1], m[2])
 		}
 		wrong := post(t, c, "/new-erasure", values)
-		if page += wrong.Body.String(); strings.Count(page, "<h1>Erase 3 events?") != 2 || strings.Contains(page, term[1:10]) || wrong.Code != http.StatusUnprocessableEntity {
+		if page += wrong.Body.String(); strings.Count(page, "<h1>Erase 3 events in account <bdi>") != 2 || !strings.Contains(page, "/events/newest") || strings.Contains(page, term[1:10]) || wrong.Code != http.StatusUnprocessableEntity {
 			t.Errorf("%s: %d\n%s", tc.field, wrong.Code, page)
 		}
 		values.Set("confirm", tc.confirm)
@@ -73,6 +75,25 @@ func TestErasures_confirm(t *testing.T) {
 		calls := api.seen("POST" + erasuresRoute)
 		if to != Prefix+"/erasures/x" || len(calls) != 2 || calls[0].Query != "dryRun=true" || calls[1].Query != "" || calls[1].Body != tc.sent {
 			t.Errorf("%s leads to %q after %+v", tc.field, to, calls)
+		}
+	}
+}
+
+func TestErasures_refuse(t *testing.T) {
+	t.Parallel()
+	const term = "+385987650432"
+	half := strings.Repeat(term+"\n", model.MaxErasureTerms/2)
+	for want, values := range map[string]url.Values{
+		"Line 3 must be a complete": {"search": {"\n" + term + "\n" + term + "x"}},
+		"at most":                   {"search": {half}, "value": {half + term}},
+		"cannot be combined":        {"value": {term}, "eventId": {"e1"}},
+		"Enter phone numbers":       {"search": {" "}},
+		"no longer valid":           {"step": {"confirm"}, "proof": {"AAAA"}, "confirm": {term}},
+	} {
+		api := newFakeAPI()
+		res := post(t, newConsole(t, api), "/new-erasure", values)
+		if page := res.Body.String(); res.Code != http.StatusUnprocessableEntity || !strings.Contains(page, want) || strings.Contains(page, term[1:]) || len(api.seen("POST"+erasuresRoute)) > 0 {
+			t.Errorf("%s: %d\n%s", want, res.Code, page)
 		}
 	}
 }

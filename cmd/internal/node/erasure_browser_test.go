@@ -4,7 +4,11 @@ package node
 
 import (
 	"net/http"
+	"os"
+	"path/filepath"
 	"testing"
+
+	"github.com/chromedp/chromedp"
 )
 
 // An administrator erases a person's events from a search, and one more from its page.
@@ -26,20 +30,36 @@ func TestBrowser_erasure(t *testing.T) {
 	u.Go(u.url() + "/console/events?account=acme&q=%2B" + number[1:])
 	look("search", "Erase all events with this number")
 	u.Press(start)
-	look("confirm", "Erase 2 events?")
+	look("confirm", "Erase 2 events in account acme?")
 	u.Fill("#f-confirm", number+"\r")
-	look("done", "2 events erased.")
+	look("done", "2 events erased in account acme.")
 
 	u.Go(u.url() + "/console/events/sms-3?account=acme")
 	look("event", "+385987650433")
 	u.Press(start)
-	u.See("Erase 1 event?")
+	u.See("Erase 1 event in account acme?")
 	u.Fill("#f-confirm", "erase\r")
-	u.See("1 event erased.")
+	u.See("1 event erased in account acme.")
 	u.Press(`.side a[href^="/console/erasures"]`)
 	look("list", "Event sms-3")
 	u.Press(`a[href^="/console/new-erasure"]`)
-	look("new", "Fill in one field")
+	look("new", "Only events of the account acme are erased.")
+
+	u.c.must(u.node, http.MethodPost, "/events/1/events?accountId=acme", map[string]any{"eventId": "sms-4", "channel": "SMS", "event": "DELIVERY", "payload": map[string]any{"customer": "cus_Q81xT1"}})
+	file := filepath.Join(t.TempDir(), "people.csv")
+	if err := os.WriteFile(file, []byte("\ufeff\"cus_Q81xT1\"\r\ncus_Z99yU2\r\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	u.Fill("#f-search", "ann@example.com")
+	u.Press("form.card summary")
+	_, err := chromedp.Run(u.tab.Ctx, chromedp.SetUploadFiles("#f-valueFile", []string{file}))
+	u.succeeds(err)
+	look("files", "File of values")
+	u.Press("form.card button.primary")
+	look("terms", "any of the 3 terms")
+	u.See("sms-4")
+	u.Fill("#f-confirm", "erase\r")
+	u.See("1 event erased in account acme.")
 
 	u.Go(u.url() + "/console/accounts/acme/edit")
 	u.Choose("#f-payloadRetentionSeconds", "Until delivered")
