@@ -98,7 +98,7 @@ func rowName(versions ...map[string]json.RawMessage) string {
 // unsaid are members that are of no use in the audit log: those that the
 // record has anyway, and derived or unreadable ones.
 var unsaid = map[string]bool{
-	"id": true, "account": true, "channel": true, "createdAt": true, "updatedAt": true, "createdIndex": true, "updatedIndex": true, "createdStep": true, "dataKey": true, "generation": true, "tokensEnded": true, "editedIndex": true, "chainPem": true,
+	"id": true, "account": true, "channel": true, "createdAt": true, "updatedAt": true, "createdIndex": true, "updatedIndex": true, "createdStep": true, "dataKey": true, "generation": true, "tokensEnded": true, "payloadsGoneBy": true, "editedIndex": true, "chainPem": true,
 	"sealedHeaders": true, "spentTokens": true, "refreshIssued": true, "grantedRate": true, "history": true,
 	"disabledBy": true, "disabledAt": true, "resumedAt": true,
 }

@@ -206,6 +206,7 @@ func (c UpdateAccount) apply(t *txn) (any, error) {
 		}
 	}
 	retains(t, retention, a.PayloadRetention)
+	keepGone(t, &a, retention)
 	update(t, accounts, &a, a.Meta)
 	return a, nil
 }

@@ -19,7 +19,8 @@ const MaxErasureStep = 1_000
 // The rows of erasures are in bCluster, from feature level three on.
 var (
 	kErasureOrder   = []byte("erasure.order")   // of the newest job, in ms
-	kErasedOrder    = []byte("erasure.erased")  // of the newest that all members have erased
+	kErasedOrder    = []byte("erasure.erased")  // up to which all members have erased
+	kErasedAhead    = []byte("erasure.ahead")   // later orders of that kind, by Of; from feature level four on
 	kErasureMembers = []byte("erasure.members") // while a job is unfinished
 	unfinishedJobs  = prefix("erasure.open")    // and order(ms) -> key of the row
 	erasedAccounts  = prefix("erasure.account") // and EventName, while its job is kept
@@ -221,6 +222,18 @@ func retains(t *txn, was, is *int64) {
 	}
 }
 
+// keepGone is for an account that had a payload retention until this command.
+//
+// INV fsm-retention-never-returns: what has outlived a retention stays gone when that is raised or removed.
+func keepGone(t *txn, a *model.Account, was *int64) {
+	if t.level() < model.LevelFour || was == nil || a.PayloadRetention != nil && *a.PayloadRetention <= *was {
+		return
+	}
+	if by := t.at().Add(-time.Duration(*was) * time.Second); by.After(a.PayloadsGoneBy) {
+		a.PayloadsGoneBy = by
+	}
+}
+
 // unerased reports whether events with that name are of a deleted account that has no job,
 // and before when; zero: all are.
 //
@@ -254,6 +267,8 @@ func (c EraseDeleted) apply(t *txn) (any, error) {
 
 func (c AdvanceErasures) apply(t *txn) (any, error) {
 	switch {
+	case c.overtakes() && t.level() < model.LevelFour:
+		return nil, errUpgradeFirst("")
 	case len(c.Members) == 0:
 		return nil, model.Errorf(model.CodeInternal, "the progress of erasures needs the members")
 	case len(c.Outcomes) > MaxErasureStep:
@@ -267,18 +282,7 @@ func (c AdvanceErasures) apply(t *txn) (any, error) {
 			update(t, erasures, &x, x.Meta)
 		}
 	}
-	left := MaxErasureStep
-	for _, k := range t.listed(bCluster, unfinishedJobs) {
-		x, _ := erasures.get(t.tx, k)
-		waits := slices.ContainsFunc(c.Members, x.WaitsFor)
-		if left == 0 || waits && !x.Erased { // so do all later ones
-			break
-		}
-		if !waits {
-			advanceErasure(t, x)
-			left--
-		}
-	}
+	c.advance(t)
 	t.step = 0
 	if counter(t.tx, countUnfinished, nil) > 0 {
 		t.put(bCluster, kErasureMembers, encodeRow(c.Members))
@@ -288,12 +292,75 @@ func (c AdvanceErasures) apply(t *txn) (any, error) {
 	return nil, nil
 }
 
+func (c AdvanceErasures) overtakes() bool {
+	return slices.ContainsFunc(c.Members, func(p model.ErasureProgress) bool { return p.Ahead != nil })
+}
+
+// advance takes on the jobs that wait for nobody, and notes which have lost their terms.
+func (c AdvanceErasures) advance(t *txn) {
+	all := slices.MinFunc(c.Members, func(a, b model.ErasureProgress) int { return a.Erased.Compare(b.Erased) }).Erased
+	ahead, left := erasedAhead(t.tx), MaxErasureStep
+	before := maps.Clone(ahead)
+	for _, k := range t.listed(bCluster, unfinishedJobs) {
+		x, _ := erasures.get(t.tx, k)
+		waits := slices.ContainsFunc(c.Members, x.WaitsFor)
+		if left == 0 {
+			all = earlier(all, x.Order.Add(-time.Millisecond))
+		}
+		if left == 0 || waits && !x.Erased && !c.overtakes() { // so do all later ones
+			break
+		}
+		if waits {
+			continue
+		}
+		if left--; !x.Erased {
+			ahead[x.Of] = x.Order
+			if !x.Order.After(all) {
+				raiseErased(t, x.Order)
+			}
+		}
+		advanceErasure(t, x)
+	}
+	for _, of := range slices.Sorted(maps.Keys(ahead)) {
+		if !ahead[of].After(all) {
+			raiseErased(t, ahead[of])
+			delete(ahead, of)
+		}
+	}
+	switch {
+	case maps.EqualFunc(ahead, before, time.Time.Equal):
+	case len(ahead) == 0:
+		t.del(bCluster, kErasedAhead)
+	default:
+		t.put(bCluster, kErasedAhead, encodeRow(ahead))
+	}
+}
+
+func earlier(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}
+
+func raiseErased(t *txn, order time.Time) {
+	if order.After(orderAt(t.tx, kErasedOrder)) {
+		t.put(bCluster, kErasedOrder, be64(uint64(order.UnixMilli())))
+	}
+}
+
+func erasedAhead(tx *bbolt.Tx) map[string]time.Time {
+	if ahead, ok := rowAt[map[string]time.Time](tx, bCluster, kErasedAhead); ok {
+		return ahead
+	}
+	return map[string]time.Time{}
+}
+
 // advanceErasure takes a job to its next stage.
 func advanceErasure(t *txn, x model.Erasure) {
 	if !x.Erased {
 		x.Erased, x.Search = true, nil
 		update(t, erasures, &x, x.Meta)
-		t.put(bCluster, kErasedOrder, be64(uint64(x.Order.UnixMilli())))
 		return
 	}
 	x.FinishedAt = t.at()

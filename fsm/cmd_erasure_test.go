@@ -84,6 +84,52 @@ func TestErasure_stages(t *testing.T) {
 	}
 }
 
+func TestErasure_overtakes(t *testing.T) {
+	t.Parallel()
+	e, s, _ := erasing(t, model.LevelThree)
+	mustDo(t, s, CreateAccount{head(epoch), testAccount("a")}, startOf("default", "large"), startOf("a", "small"), startOf("a", "next"))
+	jobs := unfinished(t, e)
+	small := map[string]time.Time{"a": jobs[1].Order}
+	step := func(ahead model.ErasuresAhead) AdvanceErasures {
+		c := finishing()
+		c.Members = append(c.Members, model.ErasureProgress{Node: "n2", Ahead: &ahead})
+		return c
+	}
+	if err := do(t, s, step(model.ErasuresAhead{Erased: small})); model.CodeOf(err) != model.CodeConflict || e.AllowsAhead() {
+		t.Errorf("below the level: %v", err)
+	}
+	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelFour}, step(model.ErasuresAhead{Erased: small}), step(model.ErasuresAhead{Cleaned: small}))
+	w, err := e.Work(jobs[0].Order)
+	if err != nil || !w.Erased.IsZero() || !cmp.Equal(w.Ahead, small) || !cmp.Equal(w.Orders, []time.Time{jobs[0].Order, jobs[2].Order}) || len(w.New) != 1 || w.New[0].Erased {
+		t.Errorf("after the small job: %+v, %v", w, err)
+	}
+	mustDo(t, s, finishing())
+	if w, err = e.Work(jobs[2].Order); err != nil || !w.Erased.Equal(jobs[2].Order) || len(w.Ahead)+len(w.New) > 0 {
+		t.Errorf("after all: %+v, %v", w, err)
+	}
+}
+
+// INV fsm-retention-never-returns.
+func TestPayloadRetention_raised(t *testing.T) {
+	t.Parallel()
+	_, s, _ := erasing(t, model.LevelThree)
+	set := func(minute int, seconds model.Opt[int64], want time.Time) {
+		t.Helper()
+		mustDo(t, s, UpdateAccount{Header: head(epoch.Add(time.Duration(minute) * time.Minute)), ID: "default", Patch: model.AccountPatch{PayloadRetention: seconds}})
+		if got := (Shared{s}).PayloadsGoneBy("default"); !got.Equal(want) {
+			t.Errorf("minute %d: gone by %s, want %s", minute, got, want)
+		}
+	}
+	set(1, model.Some[int64](0), time.Time{})
+	set(2, model.Some[int64](600), time.Time{}) // nodes of the level before would differ
+	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelFour})
+	set(3, model.Some[int64](60), time.Time{})
+	set(4, model.Some[int64](3600), epoch.Add(3*time.Minute))
+	set(5, model.Null[int64](), epoch.Add(3*time.Minute))
+	set(6, model.Some[int64](0), epoch.Add(3*time.Minute))
+	set(7, model.Null[int64](), epoch.Add(7*time.Minute))
+}
+
 func TestErasure_limits(t *testing.T) {
 	t.Parallel()
 	e, s, _ := erasing(t, model.LevelThree)

@@ -66,7 +66,7 @@ func (e Erasures) ListBefore(account string, before uint64, size int) (model.Par
 type ErasureState struct {
 	// Newest is the Order of the last job that the cluster has started; zero: none.
 	Newest time.Time
-	// Erased is the Order of the last job whose events all members have erased.
+	// Erased is the Order up to which all members have erased the events of all jobs.
 	Erased time.Time
 	// Unfinished counts the jobs that are not done.
 	Unfinished int
@@ -93,6 +93,38 @@ func (e Erasures) Unfinished() (jobs []model.Erasure, state ErasureState, err er
 	})
 	return jobs, state, err
 }
+
+// ErasureWork is what the members have to do.
+type ErasureWork struct {
+	ErasureState
+	// Ahead has, by Of, the Order up to which all members have erased an account's events, where
+	// that is later than Erased.
+	Ahead map[string]time.Time
+	// Orders are those of all unfinished jobs, rising. New are the jobs themselves that the caller lacks.
+	Orders []time.Time
+	New    []model.Erasure
+}
+
+// Work is Unfinished for a caller who has the jobs up to an Order. It does not read those again.
+func (e Erasures) Work(known time.Time) (ErasureWork, error) {
+	return read(e.Writer.o.Store, func(tx *bbolt.Tx) ErasureWork {
+		w := ErasureWork{ErasureState: erasureState(tx), Ahead: erasedAhead(tx)}
+		for k, row := range scan(tx, bCluster, unfinishedJobs) {
+			order := time.UnixMilli(int64(readUint(k[len(k)-8:]))).UTC() //nolint:gosec // a time
+			if w.Orders = append(w.Orders, order); order.After(known) {
+				x, _ := erasures.get(tx, row)
+				w.New = append(w.New, x)
+			}
+		}
+		return w
+	})
+}
+
+// Index changes whenever Work may have. It reads no file.
+func (e Erasures) Index() uint64 { return e.Writer.o.Store.AppliedIndex() }
+
+// AllowsAhead reports whether the progress of members may have an Ahead.
+func (e Erasures) AllowsAhead() bool { return e.Writer.allowsFrom(model.LevelFour, "") == nil }
 
 // Progress returns what the leader has last recorded of the members, while jobs are unfinished.
 func (e Erasures) Progress() ([]model.ErasureProgress, error) {
@@ -138,4 +170,13 @@ func (s Shared) PayloadRetention(eventName string) (keep time.Duration, limited 
 		return 0, false
 	}
 	return time.Duration(*a.PayloadRetention) * time.Second, true
+}
+
+// PayloadsGoneBy returns that of the account with an EventName.
+func (s Shared) PayloadsGoneBy(eventName string) time.Time {
+	a, err := s.Account(model.AccountOf(eventName))
+	if err != nil || a.EventName() != eventName {
+		return time.Time{}
+	}
+	return a.PayloadsGoneBy
 }

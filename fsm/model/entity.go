@@ -51,6 +51,9 @@ type Account struct {
 	// PayloadRetention is how many seconds the history keeps payloads; 0: until they are
 	// delivered; nil: as long as their records. From feature level three on.
 	PayloadRetention *int64 `json:"payloadRetentionSeconds,omitempty"`
+	// PayloadsGoneBy is the time up to which records had outlived a PayloadRetention when that
+	// was raised or removed. From feature level four on.
+	PayloadsGoneBy time.Time `json:"payloadsGoneBy,omitzero"`
 	// Routing is stored only if it is RoutingBest. From feature level four on.
 	Routing Routing `json:"routing,omitempty"`
 	Meta

@@ -78,8 +78,8 @@ type ErasureOutcome struct {
 	Unreadable bool `json:"unreadable,omitempty"`
 }
 
-// ErasureProgress is how far one member is with the erasures of the cluster, which it works
-// off in their Order.
+// ErasureProgress is how far one member is with the erasures of the cluster. It works off
+// those of each account in their Order.
 type ErasureProgress struct {
 	Node string `json:"node"`
 	// Erased is the Order up to which no file of the member has the events, and Cleaned the
@@ -89,14 +89,26 @@ type ErasureProgress struct {
 	// Away says that it does not respond, and Problem why its last try has failed.
 	Away    bool   `json:"away,omitempty"`
 	Problem string `json:"problem,omitempty"`
+	// Ahead is nil if no account is further. It needs feature level four.
+	Ahead *ErasuresAhead `json:"ahead,omitempty"`
+}
+
+// ErasuresAhead has, by Erasure.Of, the progress of accounts whose jobs have overtaken those of others.
+type ErasuresAhead struct {
+	Erased  map[string]time.Time `json:"erased,omitempty"`
+	Cleaned map[string]time.Time `json:"cleaned,omitempty"`
 }
 
 // WaitsFor reports whether the job needs more from a member.
 func (x Erasure) WaitsFor(p ErasureProgress) bool {
-	if x.Erased {
-		return x.FinishedAt.IsZero() && p.Cleaned.Before(x.Order)
+	var ahead ErasuresAhead
+	if p.Ahead != nil {
+		ahead = *p.Ahead
 	}
-	return p.Erased.Before(x.Order)
+	if x.Erased {
+		return x.FinishedAt.IsZero() && p.Cleaned.Before(x.Order) && ahead.Cleaned[x.Of].Before(x.Order)
+	}
+	return p.Erased.Before(x.Order) && ahead.Erased[x.Of].Before(x.Order)
 }
 
 // ErasureDraft is a request for an erasure. It has an EventID, a Search or neither.
