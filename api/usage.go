@@ -43,14 +43,15 @@ type usageRow struct {
 	Retried        int64  `json:"retried"`
 	Dead           int64  `json:"dead"`
 	Dropped        int64  `json:"dropped"`
+	SystemEvents   int64  `json:"systemEvents"`
 }
 
-var usageColumns = []string{"date", "accountId", "accountName", "accountDeleted", "accepted", "attempts", "failed", "delivered", "retried", "dead", "dropped"}
+var usageColumns = []string{"date", "accountId", "accountName", "accountDeleted", "accepted", "attempts", "failed", "delivered", "retried", "dead", "dropped", "systemEvents"}
 
 func usageRowOf(u event.UsageDay) exportRow {
-	row := usageRow{u.Day.Format(time.DateOnly), u.Account, u.AccountName, u.AccountDeleted, u.Accepted, u.Attempts, u.Failed, u.Delivered, u.Retried, u.Dead, u.Dropped}
+	row := usageRow{u.Day.Format(time.DateOnly), u.Account, u.AccountName, u.AccountDeleted, u.Accepted, u.Attempts, u.Failed, u.Delivered, u.Retried, u.Dead, u.Dropped, u.SystemEvents}
 	cells := []string{row.Date, u.Account, u.AccountName, strconv.FormatBool(u.AccountDeleted)}
-	for _, n := range []int64{u.Accepted, u.Attempts, u.Failed, u.Delivered, u.Retried, u.Dead, u.Dropped} {
+	for _, n := range []int64{u.Accepted, u.Attempts, u.Failed, u.Delivered, u.Retried, u.Dead, u.Dropped, u.SystemEvents} {
 		cells = append(cells, strconv.FormatInt(n, 10))
 	}
 	return exportRow{json: row, lines: [][]string{cells}}
@@ -89,22 +90,26 @@ func (h *usageHandler) exportUsage(r *request) error {
 	if x.form == formPage {
 		x.form = formCSV
 	}
+	var u event.Usage
 	var next func() (event.UsageDay, bool)
 	stop := func() {}
 	defer func() { stop() }()
 	x.next = func(ctx context.Context, limit int) (part exportPart, err error) {
 		if next == nil {
-			u := h.meter.Usage(ctx, account, first, last)
+			u = h.meter.Usage(ctx, account, first, last)
 			next, stop = iter.Pull(u.Days)
 			if part.unreachable = u.Unreachable; !u.IncompleteBefore.IsZero() {
 				part.lacks = "usage before " + cellOf(u.IncompleteBefore) + " may be missing"
 			}
 		}
 		for part.more = true; part.more && len(part.rows) < limit; {
-			var u event.UsageDay
-			if u, part.more = next(); part.more {
-				part.rows = append(part.rows, usageRowOf(u))
+			var day event.UsageDay
+			if day, part.more = next(); part.more {
+				part.rows = append(part.rows, usageRowOf(day))
 			}
+		}
+		if u.Err != nil && u.Err() != nil {
+			return part, u.Err()
 		}
 		return part, ctx.Err()
 	}

@@ -16,6 +16,7 @@ import (
 
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/books"
 	"example.com/belfry/dispatch/internal/pool"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
@@ -45,15 +46,15 @@ type attempt struct {
 	reviewed uint64 // that of the lane when the request was made
 
 	// The outcome.
-	unsent      bool // nothing was sent, and it does not count as an attempt
-	written     bool // of one that is unsent because of the egress proxy: the receiver may have it
-	erased      bool // of one that is unsent: a member was erased after it was taken
-	parted      bool // a batch was refused: it is sent again in parts, and this does not count as an attempt
-	result      webhook.Result
-	settlements []outbox.Settlement
-	url         string // of the profile; empty: there was none
-	created     uint64 // config index at which that profile was created
-	pause       pause  // nothing else of the lane starts before it ends
+	unsent  bool // nothing was sent, and it does not count as an attempt
+	written bool // of one that is unsent because of the egress proxy: the receiver may have it
+	erased  bool // of one that is unsent: a member was erased after it was taken
+	parted  bool // a batch was refused: it is sent again in parts, and this does not count as an attempt
+	result  webhook.Result
+	outcomes
+	url     string // of the profile; empty: there was none
+	created uint64 // config index at which that profile was created
+	pause   pause  // nothing else of the lane starts before it ends
 }
 
 // leased reports whether attempts may start.
@@ -80,13 +81,13 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 	first := &a.request.deliveries[0]
 	dest, err := d.destination(first)
 	if model.CodeOf(err) == model.CodeNotFound {
-		a.settlements = d.dropped(a.request.deliveries, a.epoch, orphanProfile)
+		a.outcomes = d.dropped(a.request.deliveries, a.epoch, orphanProfile)
 		return
 	}
 	if dest != nil && first.Target.ProfileID != "" {
 		switch left := a.request.meantFor(dest); {
 		case left == 0:
-			a.settlements = d.dropped(a.request.deliveries, a.epoch, orphanRecreated)
+			a.outcomes = d.dropped(a.request.deliveries, a.epoch, orphanRecreated)
 			return
 		case left < len(a.request.deliveries), dest.Pulled: // each is checked again
 			a.unsent = true
@@ -269,15 +270,8 @@ func (d *Dispatcher) judge(a *attempt, res webhook.Result) {
 		Status: status, NextAt: nextAt, Throttled: throttled, WebhookID: a.request.webhookID,
 		Failure: failureOf(status, res),
 	}, 1)
-	if a.parted {
-		return // the settlements only describe the attempt in the history
-	}
-	d.metrics.deliveries.WithLabelValues(string(status)).Add(float64(len(a.settlements)))
-	if status == event.StatusDead {
-		d.report.Ended(report.DeliveriesDead, a.request.deliveries, res.Error)
-		for i := range a.settlements {
-			d.tellDead(&a.request.deliveries[i], &a.settlements[i])
-		}
+	if status == event.StatusRetrying { // those of a batch that is split only describe the attempt in the history
+		d.metrics.deliveries.WithLabelValues(string(status)).Add(float64(len(a.settlements)))
 	}
 }
 
@@ -304,43 +298,45 @@ func settlements(ds []outbox.Delivery, epoch uint64, s outbox.Settlement, attemp
 }
 
 // outdated gives up deliveries that are older than their profile allows.
-func (d *Dispatcher) outdated(ds []outbox.Delivery, epoch uint64) []outbox.Settlement {
+func (d *Dispatcher) outdated(ds []outbox.Delivery, epoch uint64) outcomes {
 	return d.expire(ds, epoch, "it was pending for longer than the profile's retry policy allows")
 }
 
 // expire makes dead letters of deliveries without another attempt.
-func (d *Dispatcher) expire(ds []outbox.Delivery, epoch uint64, why string) []outbox.Settlement {
-	out := d.ended(ds, epoch, outbox.Settlement{Status: event.StatusDead, Failure: event.Failure{Outcome: outcomeExpired, Error: why}}, why)
+func (d *Dispatcher) expire(ds []outbox.Delivery, epoch uint64, why string) outcomes {
+	out := d.ended(ds, epoch, outbox.Settlement{Status: event.StatusDead, Failure: event.Failure{Outcome: outbox.OutcomeExpired, Error: why}}, why)
 	for i := range ds {
-		out[i].WebhookID = ds[i].WebhookID
-		d.tellDead(&ds[i], &out[i])
+		out.settlements[i].WebhookID = ds[i].WebhookID
 	}
 	return out
 }
 
-// ended settles deliveries without another attempt, and reports why.
-func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settlement, why string) []outbox.Settlement {
-	what := report.DeliveriesDropped
-	if s.Status == event.StatusDead {
-		what = report.DeliveriesDead
-	}
-	d.report.Ended(what, ds, why)
+// ended ends deliveries without another attempt. They must not change afterwards.
+func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settlement, why string) outcomes {
+	out := outcomes{settlements(ds, epoch, s, 0), make([]books.End, len(ds))}
 	reason := why
 	if d.opts.Outbox.Level() < model.LevelTwo { // until then nodes may be downgraded to a version that cannot read it
 		reason = ""
 	}
 	for i := range ds {
-		d.opts.Attempts.Record(&ds[i].Event, attemptlog.Entry{
-			DeliveryID: ds[i].ID, ProfileID: ds[i].Target.ProfileID, SubscriptionIDs: ds[i].Target.SubscriptionIDs,
-			URL: ds[i].Target.URL, Status: s.Status, Reason: reason, AcceptedAt: ds[i].AcceptedAt,
-		})
-		d.showTail(&ds[i], s.Status, nil)
-		if d.opts.Figures != nil && why != orphanRecreated { // they would count for the profile that has this id now
-			d.opts.Figures.Deliveries(ds[i].Event.Account, ds[i].Target.ProfileID, s.Status, 1)
+		out.ends[i] = books.End{
+			Of: &ds[i], Entry: attemptlog.Entry{URL: ds[i].Target.URL, Status: s.Status, Reason: reason},
+			Why: why, Failure: s.Failure, Attempts: ds[i].Attempt, Replaced: why == orphanRecreated,
 		}
 	}
-	d.metrics.deliveries.WithLabelValues(string(s.Status)).Add(float64(len(ds)))
-	return settlements(ds, epoch, s, 0)
+	return out
+}
+
+// tellEnd reports an end that the outbox has applied.
+func (d *Dispatcher) tellEnd(end *books.End) {
+	status := end.Entry.Status
+	d.metrics.deliveries.WithLabelValues(string(status)).Inc()
+	if status == event.StatusDropped {
+		d.report.Ended(report.DeliveriesDropped, []outbox.Delivery{*end.Of}, end.Why)
+	} else if status == event.StatusDead {
+		d.report.Ended(report.DeliveriesDead, []outbox.Delivery{*end.Of}, end.Why)
+		d.tellDead(end.Of, &outbox.Settlement{Attempt: end.Attempts, Failure: end.Failure})
+	}
 }
 
 // view is the public form of an attempt.
@@ -353,43 +349,35 @@ func (d *Dispatcher) view(res webhook.Result, number int, webhookID string) even
 	}
 }
 
-// showTail adds the end of an attempt, or of a delivery without one, to the
-// live tail.
-func (d *Dispatcher) showTail(o *outbox.Delivery, status event.Status, seen *event.Attempt) {
-	if d.opts.Tail == nil || !d.opts.Tail.Wanted(o.Event.Account) {
-		return
-	}
-	entry := report.TailEntry(event.TailAttempt, d.opts.NodeID, &o.Event)
-	entry.DeliveryID, entry.ProfileID, entry.SubscriptionIDs = o.ID, o.Target.ProfileID, o.Target.SubscriptionIDs
-	entry.Status, entry.Attempt = status, seen
-	d.opts.Tail.Append(o.Event.Account, entry)
-}
-
-// record adds the attempt to the history, the figures and the debug log.
+// record adds the attempt to the history, the figures and the debug log. If it ends its deliveries, their
+// records wait for the outbox.
 func (d *Dispatcher) record(a *attempt, dest *webhook.Destination, res webhook.Result) {
 	url, webhookID := "", cmp.Or(a.request.out.id, a.request.webhookID)
 	if dest != nil {
 		url = dest.URL
 	}
+	first, status := &a.request.deliveries[0], a.settlements[0].Status
+	replaced := d.opts.Figures != nil && d.replaced(a)
 	sent, sentWith := d.sentOf(&a.request)
+	if status.Final() {
+		a.ends = make([]books.End, len(a.settlements))
+	}
 	for i := range a.request.deliveries {
 		o, s := &a.request.deliveries[i], &a.settlements[i]
 		seen := d.view(res, s.Attempt, webhookID)
-		d.opts.Attempts.Record(&o.Event, attemptlog.Entry{
-			DeliveryID: o.ID, ProfileID: o.Target.ProfileID, SubscriptionIDs: o.Target.SubscriptionIDs, URL: url,
-			Status: s.Status, NextAt: s.NextAt, AcceptedAt: o.AcceptedAt,
-			Attempt: &seen, Sent: sent, More: i+1 < len(a.request.deliveries),
-		})
-		sent = sentWith
-		d.showTail(o, s.Status, &seen)
+		e := attemptlog.Entry{URL: url, Status: status, NextAt: s.NextAt, Attempt: &seen, Sent: sent, More: i+1 < len(a.request.deliveries)}
+		if sent = sentWith; status.Final() {
+			a.ends[i] = books.End{Of: o, Entry: e, Why: res.Error, Failure: s.Failure, Attempts: s.Attempt, Replaced: replaced}
+		} else {
+			d.books.Note(o, e)
+		}
 	}
-	if f := d.opts.Figures; f != nil && !d.replaced(a) {
-		first := &a.request.deliveries[0]
-		f.Attempt(first.Event.Account, first.Target.ProfileID, string(res.Class), res.Duration)
-		f.Deliveries(first.Event.Account, first.Target.ProfileID, a.settlements[0].Status, len(a.settlements))
+	if f := d.opts.Figures; f != nil && !replaced {
+		if f.Attempt(first.Event.Account, first.Target.ProfileID, string(res.Class), res.Duration); !status.Final() {
+			f.Deliveries(first.Event.Account, first.Target.ProfileID, status, len(a.settlements))
+		}
 	}
 	if d.log.IsDebug() {
-		first := &a.request.deliveries[0]
 		d.log.Debug("attempt", "account", model.AccountOf(first.Event.Account), "profile", first.Target.ProfileID,
 			"channel", first.Event.Channel, "event", first.Event.Name, "webhookId", webhookID,
 			"deliveries", len(a.request.deliveries), "attempt", first.Attempt+1, "outcome", res.Class,

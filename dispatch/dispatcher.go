@@ -15,6 +15,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/internal/activity"
+	"example.com/belfry/dispatch/internal/books"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
@@ -126,6 +127,12 @@ type Figures interface {
 	Deliveries(account, profileID string, status event.Status, n int)
 }
 
+// Billed counts the ends that the outbox has in its usage already. It is stats.Billed.
+type Billed interface {
+	Deliveries(account, profileID string, status event.Status, n int)
+	Confirmed(account, profileID string)
+}
+
 // Tracer records attempts in the traces of their events. It is a tracing.Tracer.
 type Tracer interface {
 	Attempt(r *webhook.Request, ds []outbox.Delivery) (sent event.Trace, end func(webhook.Result))
@@ -169,6 +176,7 @@ type DispatcherOptions struct {
 	Processors *expr.Processors
 
 	Figures Figures // nil: none
+	Billed  Billed  // nil: Figures counts these too
 	Tracer  Tracer  // nil: none
 	Tail    Tail    // nil: none
 
@@ -234,6 +242,7 @@ type Dispatcher struct {
 	log     hclog.Logger
 	metrics *Metrics
 	report  *report.Log
+	books   books.Keeper
 	running context.Context // of Run: transforms that wait do not hold up a shutdown
 
 	deletions deletions
@@ -273,14 +282,16 @@ func NewDispatcher(o DispatcherOptions) (*Dispatcher, error) {
 		return nil, err
 	}
 	log := o.Logger.Named("dispatch")
-	return &Dispatcher{
+	d := &Dispatcher{
 		opts: o, log: log, report: report.NewLog(log), metrics: NewMetrics(o.Registerer),
 		wake:    make(chan struct{}, 1),
 		asks:    make(chan func(*scheduler)),
 		claimed: make(chan claim),
 		results: make(chan *attempt, o.MaxInFlight),
 		settled: make(chan settledGroup),
-	}, nil
+	}
+	d.books = books.Keeper{NodeID: o.NodeID, Groups: o.Groups, History: o.Attempts, Figures: o.Figures, Billed: o.Billed, Tail: o.Tail, Ended: d.tellEnd}
+	return d, nil
 }
 
 // ConfigChanged makes lanes check the config again, in which anything may have been
@@ -311,11 +322,12 @@ func (d *Dispatcher) wakeUp() {
 // Lookup returns what this node knows of an event: pending and dead deliveries
 // from the replicated state, and attempts from the attempt log.
 func (d *Dispatcher) Lookup(account, eventID string) (event.Record, bool) {
-	// A delivery is in the log before it leaves the outbox, so in this order one of them has it.
+	// In this order, one of them has each delivery.
 	pending, err := d.opts.Groups.Event(account, eventID)
 	if err != nil {
 		d.log.Error("outbox lookup failed", "error", err)
 	}
+	d.books.Await(account, eventID)
 	rec, found, err := d.opts.Attempts.Lookup(account, eventID)
 	if err != nil {
 		d.log.Error("attempt log lookup failed", "error", err)
@@ -330,6 +342,10 @@ func (d *Dispatcher) Lookup(account, eventID string) (event.Record, bool) {
 	}
 	return rec, found || len(pending) > 0
 }
+
+// AwaitRecords returns when the attempt log has the deliveries of an event that this node has ended, though
+// it may not have learned of that yet; for "", those of all events. Call it before reading the log.
+func (d *Dispatcher) AwaitRecords(account, eventID string) { d.books.Await(account, eventID) }
 
 func (d *Dispatcher) addPending(rec *event.Record, o *outbox.Delivery) {
 	var view *event.Delivery
@@ -346,13 +362,10 @@ func (d *Dispatcher) addPending(rec *event.Record, o *outbox.Delivery) {
 		view = &rec.Deliveries[len(rec.Deliveries)-1]
 	}
 	view.Status, view.NextAttemptAt, view.Held, view.HeldAttempts = o.Status, nil, true, o.Attempt
-	switch {
-	case o.Status != event.StatusDead:
-		if view.Reason = d.Orphaned(o); view.Reason == "" {
-			view.WaitReason = d.waitReason(o)
-		}
-	case o.Failure.Outcome == outcomeExpired, o.Failure.Outcome == outbox.OutcomeOverflow, o.Failure.Outcome == outbox.OutcomeDisabled:
-		view.Reason = o.Failure.Error
+	if o.Status == event.StatusDead {
+		view.Reason = cmp.Or(o.Reason(), view.Reason)
+	} else if view.Reason = d.Orphaned(o); view.Reason == "" {
+		view.WaitReason = d.waitReason(o)
 	}
 	if !o.Status.Final() && d.polled(o) {
 		view.URL = ""

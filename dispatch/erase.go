@@ -3,27 +3,47 @@ package dispatch
 import (
 	"context"
 
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/model"
 )
 
 // reasonErased is why a pending delivery was dropped, as shown to users.
 const reasonErased = "its event was erased"
 
-// RecordErased records the end of a delivery that an erasure has removed from the outbox. A pending
-// one counts as dropped. A dead letter stays dead, and the history may know nothing else of it.
-func (d *Dispatcher) RecordErased(o outbox.Delivery) {
+// Erase drops pending deliveries of an event group and removes dead letters, whoever owns them, and
+// records that without their content. There are at most outbox.MaxErase.
+func (d *Dispatcher) Erase(ctx context.Context, group int, ds []outbox.Delivery) error {
+	c, erased := &outbox.Erase{}, make([]outbox.Delivery, len(ds))
+	for i, o := range ds {
+		c.IDs, erased[i] = append(c.IDs, o.ID), withoutContent(o)
+	}
+	held := d.books.Hold(d.dropped(erased, 0, reasonErased).ends)
+	defer held.Release()
+	for {
+		c.At = d.opts.Now()
+		_, _, err := d.opts.Groups.Proposer(group).Propose(ctx, held.Encode(c))
+		if model.CodeOf(err) != model.CodeUnknownOutcome || !sleep(ctx, minSettleBackoff) {
+			return err
+		}
+	}
+}
+
+func withoutContent(o outbox.Delivery) outbox.Delivery {
 	o.Event.Erase()
-	if o.Target.URL = ""; o.Status != event.StatusDead {
-		d.dropped([]outbox.Delivery{o}, 0, reasonErased)
-		return
+	o.Target.URL = ""
+	return o
+}
+
+// RecordErased records the end of a delivery that an erasure has removed from the outbox.
+//
+// Deprecated: use Erase, which records what the outbox has done.
+func (d *Dispatcher) RecordErased(o outbox.Delivery) {
+	end := outbox.Ended{ID: o.ID, Account: o.Event.Account, Status: event.StatusDropped}
+	if end.Earlier = o.Status == event.StatusDead; end.Earlier {
+		end.Status = o.Status
 	}
-	end := attemptlog.Entry{DeliveryID: o.ID, ProfileID: o.Target.ProfileID, SubscriptionIDs: o.Target.SubscriptionIDs, Status: o.Status, AcceptedAt: o.AcceptedAt}
-	if o.Failure.Outcome == outcomeExpired || o.Attempt == 0 {
-		end.Reason = o.Failure.Error
-	}
-	d.opts.Attempts.Record(&o.Event, end)
+	d.books.Book(d.dropped([]outbox.Delivery{withoutContent(o)}, 0, reasonErased).ends, outbox.Transitions{Ends: []outbox.Ended{end}})
 }
 
 // EraseResponses forgets what the failing webhooks of an account have answered, which may repeat

@@ -78,7 +78,7 @@ func TestDispatcher_log(t *testing.T) {
 			w.accept("p", flatEvent(`1`))
 			pass(time.Second)
 		}
-		check("deliveries became dead letters profile=p deliveries=1", "a webhook is failing profile=p status=400")
+		check("a webhook is failing profile=p status=400", "deliveries became dead letters profile=p deliveries=1")
 		pass(time.Minute)
 		w.accept("p", flatEvent(`1`))
 		pass(time.Second)

@@ -91,7 +91,7 @@ func (q *request) meantFor(dest *webhook.Destination) int {
 }
 
 // dropped ends obsolete deliveries.
-func (d *Dispatcher) dropped(ds []outbox.Delivery, epoch uint64, why string) []outbox.Settlement {
+func (d *Dispatcher) dropped(ds []outbox.Delivery, epoch uint64, why string) outcomes {
 	return d.ended(ds, epoch, outbox.Settlement{Status: event.StatusDropped}, why)
 }
 
@@ -161,10 +161,10 @@ func (s *scheduler) dropQueued(l *lane, now time.Time) bool {
 	s.setQueue(l, keep)
 	s.count(dropped + len(old))
 	for why, ds := range drop {
-		s.propose(ds[0].Group, finding{settlements: s.d.dropped(ds, l.epoch, why)})
+		s.propose(ds[0].Group, finding{outcomes: s.d.dropped(ds, l.epoch, why)})
 	}
 	if len(old) > 0 {
-		s.propose(old[0].Group, finding{settlements: s.d.outdated(old, l.epoch)})
+		s.propose(old[0].Group, finding{outcomes: s.d.outdated(old, l.epoch)})
 	}
 	return true
 }

@@ -88,16 +88,16 @@ func (t *turn) sweep(group int) (next time.Time, _ error) {
 		return t.now.Add(max(l.settings.profile.PullEnd(since(first)).Sub(t.now), behindRecheck)), nil
 	}
 	front, err = store.Peek(l.key, outbox.Position{}, maxPendingReview, MaxBatchBytes)
-	var ends []outbox.Settlement
+	var ends outcomes
 	for i := range front {
 		o := &front[i].Delivery
 		if waits(o) || t.have[o.ID] != nil {
 			break
 		}
 		if why := t.orphaned(l, o); why != "" {
-			ends = append(ends, t.d.dropped([]outbox.Delivery{*o}, l.epoch, why)...)
+			ends.add(t.d.dropped([]outbox.Delivery{*o}, l.epoch, why))
 		} else {
-			ends = append(ends, t.d.expire([]outbox.Delivery{*o}, l.epoch, reasonUnconfirmed)...)
+			ends.add(t.d.expire([]outbox.Delivery{*o}, l.epoch, reasonUnconfirmed))
 		}
 	}
 	t.settleUntaken(l, group, ends)
@@ -106,15 +106,15 @@ func (t *turn) sweep(group int) (next time.Time, _ error) {
 
 // settleUntaken proposes the end of deliveries that were never taken. They count as held
 // until the answer, so that nothing else ends or sends them meanwhile.
-func (s *scheduler) settleUntaken(l *lane, group int, ends []outbox.Settlement) {
-	if len(ends) == 0 {
+func (s *scheduler) settleUntaken(l *lane, group int, out outcomes) {
+	if len(out.settlements) == 0 {
 		return
 	}
-	for i := range ends {
-		s.have[ends[i].DeliveryID] = l
+	for i := range out.settlements {
+		s.have[out.settlements[i].DeliveryID] = l
 	}
-	s.count(len(ends))
-	s.propose(group, finding{settlements: ends})
+	s.count(len(out.settlements))
+	s.propose(group, finding{outcomes: out})
 }
 
 // pulledAnswered goes on with the lane of a pull profile after a settlement.

@@ -7,8 +7,8 @@ import (
 
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/books"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
@@ -29,7 +29,7 @@ type concluding struct {
 	key outbox.LaneKey
 
 	// The result of a step.
-	proposed []outbox.Delivery
+	proposed int
 	answered <-chan struct{} // nil: nothing is left to do
 }
 
@@ -38,8 +38,7 @@ func errUnsettled(cause error) error {
 }
 
 // conclude returns when none of the deliveries is pending any more, with the number that
-// it has settled itself. As with webhooks, the history is written without waiting for the
-// commit.
+// it has settled itself.
 func (d *Dispatcher) conclude(ctx context.Context, c *concluding) (n int, err error) {
 	for {
 		if stopped := d.ask(ctx, func(s *scheduler) { err = c.step(s) }); stopped != nil {
@@ -48,8 +47,7 @@ func (d *Dispatcher) conclude(ctx context.Context, c *concluding) (n int, err er
 		if err != nil || c.answered == nil {
 			return n, err
 		}
-		n += len(c.proposed)
-		c.record(d)
+		n += c.proposed
 		select {
 		case <-c.answered:
 		case <-time.After(groupRecheck):
@@ -61,7 +59,7 @@ func (d *Dispatcher) conclude(ctx context.Context, c *concluding) (n int, err er
 
 // step proposes the next settlements.
 func (c *concluding) step(s *scheduler) error {
-	c.proposed, c.answered = nil, nil
+	c.proposed, c.answered = 0, nil
 	for group, store := range s.d.opts.Groups.Of(c.key.Account) {
 		if o := s.owned[c.key.Partition]; o == nil || !o.claimed.Has(group) {
 			return model.Errorf(model.CodeUnavailable, "this node does not own partition %d", c.key.Partition)
@@ -102,51 +100,32 @@ func (c *concluding) propose(s *scheduler, group int, ds []outbox.Delivery) {
 	if c.answered = l.pulled.answered; s.settling >= MaxSettling || s.unsettled >= s.d.opts.MaxUnsettled {
 		return
 	}
-	ends := make([]outbox.Settlement, 0, len(ds))
-	c.proposed = ds[:0]
+	var out outcomes
 	for i := range ds {
 		switch why := s.orphaned(l, &ds[i]); {
 		case s.have[ds[i].ID] != nil, ds[i].ConfigIndex > l.settings.index: // left to a later step
 		case why != "": // polls pass over it
-			ends = append(ends, s.d.dropped(ds[i:i+1], l.epoch, why)...)
+			out.add(s.d.dropped(ds[i:i+1], l.epoch, why))
 		default:
-			_, end := c.outcome(&ds[i])
-			ends = append(ends, settlements(ds[i:i+1], l.epoch, end, 1)...)
-			c.proposed = append(c.proposed, ds[i])
+			out.add(c.outcome(s.d, ds[i:i+1], l.epoch))
+			c.proposed++
 		}
 	}
-	s.settleUntaken(l, group, ends)
+	s.settleUntaken(l, group, out)
 }
 
-// outcome describes the end of a delivery as that of an attempt.
-func (c *concluding) outcome(o *outbox.Delivery) (webhook.Result, outbox.Settlement) {
-	res, status := webhook.Result{Class: webhook.ClassOK}, event.StatusDelivered
+// outcome describes the end of one delivery as that of an attempt.
+func (c *concluding) outcome(d *Dispatcher, one []outbox.Delivery, epoch uint64) outcomes {
+	o, res, status := &one[0], webhook.Result{Class: webhook.ClassOK}, event.StatusDelivered
 	if why, failed := c.Failed[o.ID]; failed {
 		res, status = shapeFailure(transformError(errors.New(why)), time.Time{}), event.StatusDead
+	} else if d.opts.Billed != nil {
+		d.opts.Billed.Confirmed(o.Event.Account, o.Target.ProfileID)
 	}
-	return res, outbox.Settlement{Status: status, Attempt: o.Attempt + 1, Failure: failureOf(status, res)}
-}
-
-// record adds what a step has proposed to the history and the figures.
-func (c *concluding) record(d *Dispatcher) {
-	now := d.opts.Now()
-	for i := range c.proposed {
-		o := &c.proposed[i]
-		res, end := c.outcome(o)
-		res.Started = now
-		seen := d.view(res, end.Attempt, "")
-		d.opts.Attempts.Record(&o.Event, attemptlog.Entry{
-			DeliveryID: o.ID, ProfileID: o.Target.ProfileID, SubscriptionIDs: o.Target.SubscriptionIDs,
-			Status: end.Status, AcceptedAt: o.AcceptedAt, Attempt: &seen,
-		})
-		d.showTail(o, end.Status, &seen)
-		d.metrics.deliveries.WithLabelValues(string(end.Status)).Inc()
-		if d.opts.Figures != nil {
-			d.opts.Figures.Deliveries(o.Event.Account, o.Target.ProfileID, end.Status, 1)
-		}
-		if end.Status == event.StatusDead {
-			d.report.Ended(report.DeliveriesDead, c.proposed[i:i+1], res.Error)
-			d.tellDead(o, &end)
-		}
+	res.Started = d.opts.Now()
+	seen, failure := d.view(res, o.Attempt+1, ""), failureOf(status, res)
+	return outcomes{
+		settlements(one, epoch, outbox.Settlement{Status: status, Failure: failure}, 1),
+		[]books.End{{Of: o, Entry: attemptlog.Entry{Status: status, Attempt: &seen}, Why: res.Error, Failure: failure, Attempts: seen.Attempt}},
 	}
 }

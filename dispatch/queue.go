@@ -12,10 +12,6 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// outcomeExpired is the outcome of a delivery that exceeded maxAge, or waited
-// too long for a destination that is down, without a last attempt.
-const outcomeExpired = "expired"
-
 // fetch takes due deliveries from the outbox. freshOnly: there is no slot for a
 // retry.
 func (s *scheduler) fetch(l *lane, now time.Time, freshOnly bool) decision {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/belfry/dispatch/internal/books"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -34,13 +35,23 @@ const (
 	maxSettleBackoff = 2 * time.Second
 )
 
+// outcomes is what is proposed for some deliveries.
+type outcomes struct {
+	settlements []outbox.Settlement
+	ends        []books.End // of those with a final status
+}
+
+func (o *outcomes) add(more outcomes) {
+	o.settlements, o.ends = append(o.settlements, more.settlements...), append(o.ends, more.ends...)
+}
+
 // finding is proposed as a whole: the outcomes of one request, the bundle of a
 // request that has not started, or both.
 type finding struct {
-	settlements []outbox.Settlement
-	bundle      *attempt
-	patient     bool // no request waits for its commit
-	chained     bool // it is of an ordered lane, whose rate is one request for each commit
+	outcomes
+	bundle  *attempt
+	patient bool // no request waits for its commit
+	chained bool // it is of an ordered lane, whose rate is one request for each commit
 }
 
 func (f finding) size() int {
@@ -52,17 +63,17 @@ func (f finding) size() int {
 
 // group is what one command carries.
 type group struct {
-	settlements []outbox.Settlement
-	attempts    []*attempt
-	bundles     []outbox.Bundle // of attempts
-	size        int             // deliveries
-	urgent      bool            // a finding is not patient
+	outcomes
+	attempts []*attempt
+	bundles  []outbox.Bundle // of attempts
+	size     int             // deliveries
+	urgent   bool            // a finding is not patient
 }
 
 func (g *group) add(f finding) {
 	g.size += f.size()
 	g.urgent = g.urgent || !f.patient
-	g.settlements = append(g.settlements, f.settlements...)
+	g.outcomes.add(f.outcomes)
 	if a := f.bundle; a != nil {
 		g.attempts = append(g.attempts, a)
 		g.bundles = append(g.bundles, a.request.bundle(a.epoch))
@@ -84,6 +95,7 @@ func (g *group) add(f finding) {
 // finds the marks that it names.
 type settler struct {
 	proposer Proposer
+	books    *books.Keeper
 	metrics  *Metrics
 	warn     func(msg string, args ...any)
 	now      func() time.Time
@@ -210,6 +222,7 @@ func (s *settler) left() int {
 	for range len(s.in) {
 		f := <-s.in
 		n += len(f.settlements)
+		s.books.Book(f.ends, outbox.Transitions{})
 	}
 	return n
 }
@@ -252,9 +265,11 @@ func (s *settler) gather(g *group) {
 // settle proposes one command until it is answered; false: ctx ended first.
 func (s *settler) settle(ctx context.Context, g *group) ([]outbox.Verdict, bool) {
 	s.metrics.settleBatch.Observe(float64(g.size))
+	held := s.books.Hold(g.ends)
+	defer held.Release()
 	backoff := minSettleBackoff
 	for {
-		cmd := outbox.Encode(&outbox.Settle{At: s.now(), Settlements: g.settlements, Bundles: g.bundles})
+		cmd := held.Encode(&outbox.Settle{At: s.now(), Settlements: g.settlements, Bundles: g.bundles})
 		_, resp, err := s.proposer.Propose(ctx, cmd)
 		var verdicts []outbox.Verdict
 		if err == nil {

@@ -29,7 +29,8 @@ func (s *settlers) send(group int, f finding) {
 func (s *settlers) start(group int) {
 	d := s.d
 	st := &settler{
-		proposer: d.opts.Groups.Proposer(group), metrics: d.metrics, warn: d.log.Warn, now: d.opts.Now, spacing: d.opts.SettleSpacing,
+		proposer: d.opts.Groups.Proposer(group), books: &d.books,
+		metrics: d.metrics, warn: d.log.Warn, now: d.opts.Now, spacing: d.opts.SettleSpacing,
 		in: make(chan finding, d.opts.MaxUnsettled+model.MaxMaxBucketSize), hurry: make(chan struct{}, 1),
 		done: func(g settledGroup) {
 			g.eventGroup = group

@@ -116,7 +116,8 @@ type Entry struct {
 	// Reason is why the delivery ended without an attempt; empty: there was an
 	// attempt, or the reason is unknown.
 	Reason string
-	NextAt time.Time // for StatusRetrying
+	// NextAt is when it is due, for StatusRetrying. For a final status it is outbox.Ended.At, or zero.
+	NextAt time.Time
 	// AcceptedAt is when the event group accepted the event, which is its
 	// position in the list of events; zero: it is not listed.
 	AcceptedAt time.Time

@@ -76,6 +76,9 @@ func addEntry(rec *event.Record, e *Entry) {
 			return
 		}
 	}
+	if d.Status.Final() && !e.Status.Final() { // an answer that came too late, or a resend, which the outbox has
+		return
+	}
 	d.ProfileID, d.SubscriptionIDs, d.Status = e.ProfileID, e.SubscriptionIDs, e.Status
 	d.URL = cmp.Or(e.URL, d.URL) // an end without an attempt names none
 	d.Reason = e.Reason

@@ -159,6 +159,8 @@ type AccountStats struct {
 type Usage struct {
 	// Days are ordered by account, then by day. Days without usage are missing.
 	Days iter.Seq[UsageDay]
+	// Err returns why Days has ended early, if it has. It may be nil.
+	Err func() error
 	// Unreachable and IncompleteBefore are those of Stats.
 	Unreachable      []string
 	IncompleteBefore time.Time
@@ -172,6 +174,14 @@ type UsageDay struct {
 	AccountDeleted bool
 
 	Accepted, Attempts, Failed, Delivered, Retried, Dead, Dropped int64
+	// SystemEvents are those among Accepted that belfry has posted itself.
+	SystemEvents int64
+}
+
+// Add adds the counts of o.
+func (u *UsageDay) Add(o UsageDay) {
+	u.Accepted, u.SystemEvents, u.Attempts, u.Failed = u.Accepted+o.Accepted, u.SystemEvents+o.SystemEvents, u.Attempts+o.Attempts, u.Failed+o.Failed
+	u.Delivered, u.Retried, u.Dead, u.Dropped = u.Delivered+o.Delivered, u.Retried+o.Retried, u.Dead+o.Dead, u.Dropped+o.Dropped
 }
 
 // How far figures reach back.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox/internal/usage"
 	"example.com/belfry/fsm/model"
 )
 
@@ -57,6 +58,8 @@ func (st *state) apply(c Command) any {
 		return []byte{format}
 	case *Erase:
 		return answerVerdicts(c.apply(st))
+	case *Tally:
+		return c.apply(st)
 	case *Remember:
 		if err := st.setEventIDs(c); err != nil {
 			return err
@@ -108,6 +111,9 @@ func (st *state) accept(c *Accept) []Result {
 		}
 		st.acceptRequest(now, c, c.Events[from:to], results[from:to])
 		from = to
+	}
+	for _, a := range st.journal.Accepted {
+		bill(st, a.Account, now, usage.Counts{usage.Accepted: int64(a.Events), usage.System: int64(a.System)})
 	}
 	return results
 }
@@ -161,6 +167,7 @@ func (st *state) acceptRequest(now int64, c *Accept, events []AcceptedEvent, res
 			}
 		}
 		results[i] = Result{Status: event.Accepted, Deliveries: len(e.Targets)}
+		st.journal.Accepted = Count(st.journal.Accepted, &e.Event)
 		if st.level >= model.LevelThree && len(e.Targets) > 0 {
 			// The request's events without deliveries are not here. The proposer has left a
 			// nanosecond of ReceivedAt for each, and gives them the instants that stay free.
@@ -219,7 +226,7 @@ func (st *state) acceptEvent(now int64, c *Accept, e *AcceptedEvent, k key) {
 	}
 	for _, r := range over {
 		st.setTrace(r, "", &event.Failure{Outcome: OutcomeOverflow, Error: cutText(c.OverflowError)})
-		st.resolve(r, deadNo, now)
+		st.resolve(r, r.hot.id, deadNo, now)
 		st.addDead(r, now, false)
 	}
 }

@@ -43,6 +43,8 @@ const (
 	tagStartThree  byte = 19
 	// tagErase needs feature level 3 too.
 	tagErase byte = 20
+	// tagTally needs feature level 4.
+	tagTally byte = 21
 )
 
 // Limits of a command's parts. They bound what a decoder allocates; proposers
@@ -65,7 +67,7 @@ const (
 var ErrUnknownCommand = errors.New("outbox: unknown command")
 
 // Command is one of *Accept, *Settle, *Claim, *Retain, *Revive, *StartReplay,
-// *CancelReplay, *Hasten, *Resend, *Raise, *Remember, *Fence, *Purge and *Erase.
+// *CancelReplay, *Hasten, *Resend, *Raise, *Remember, *Fence, *Purge, *Erase and *Tally.
 //
 //sumtype:decl
 type Command interface{ command() }
@@ -117,6 +119,8 @@ func Encode(c Command) []byte {
 		return appendPurge([]byte{format, tagPurge}, c)
 	case *Erase:
 		return appendErase([]byte{format, tagErase}, c)
+	case *Tally:
+		return appendTally([]byte{format, tagTally}, c)
 	case *Remember:
 		return appendRemember([]byte{format, tagRemember}, c)
 	}
@@ -166,6 +170,8 @@ func Decode(b []byte) (Command, error) {
 		c = readPurge(r)
 	case tagErase:
 		c = readErase(r)
+	case tagTally:
+		c = readTally(r)
 	case tagRemember:
 		c = readRemember(r)
 	default:

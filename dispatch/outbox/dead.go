@@ -100,6 +100,9 @@ func (st *state) addDead(r *row, now int64, joined bool) {
 		st.dead.last = max(now, st.dead.last+2)
 	}
 	r.when = diedAt(st.dead.last)
+	if ends := st.journal.Ends; len(ends) > 0 {
+		ends[len(ends)-1].At = fromNano(st.dead.last) // which its row remembers
+	}
 	r.flags |= deadFlags(r.hot.failure.Outcome)
 	st.dead.rank(st.listDead(r))
 	st.retain()

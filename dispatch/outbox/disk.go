@@ -58,6 +58,9 @@ var (
 	metaErasures = []byte("erasures") // how many have begun; absent: 0
 	metaErased   = []byte("erased")   // for which accounts, from feature level 4 on; absent: all
 
+	// From feature level 4 on, the bucket ends with the rows of the usage.
+	metaSenders = []byte("senders") // of Tally commands
+
 	// What Fence set; absent: there was none.
 	metaGroup  = []byte("group")
 	metaGroups = []byte("groups")

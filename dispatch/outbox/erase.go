@@ -88,9 +88,10 @@ func (c *Erase) apply(st *state) ([]Verdict, *model.Error) {
 		case r == nil:
 			vs[i] = Superseded
 		case r.status == deadNo:
+			journalEnd(st, r, name, r.when.deadAt())
 			st.discard(r) // one that was kept is no longer owed
 		default:
-			st.resolve(r, droppedNo, now)
+			st.resolve(r, name, droppedNo, now)
 		}
 	}
 	return vs, nil

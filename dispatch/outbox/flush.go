@@ -10,6 +10,8 @@ import (
 	"time"
 
 	bolt "go.etcd.io/bbolt"
+
+	"example.com/belfry/dispatch/outbox/internal/usage"
 )
 
 // write is one put, or one delete when value is nil.
@@ -31,7 +33,9 @@ type flushBatch struct {
 	rows   []*row // on disk with this batch, so that their heavy parts can be evicted
 	files  []fileMove
 	// parts: the file has, or gets, the buckets of feature level 2.
-	parts bool
+	parts  bool
+	used   usage.Changes
+	oldest usage.Day // of the usage that stays
 }
 
 // fillPercent is how full a page is left when it is split. Events and
@@ -102,6 +106,11 @@ func (st *state) capture() *flushBatch {
 		} else {
 			put(bucketMeta, metaErased, nil)
 		}
+	}
+	b.used, b.oldest, st.used = st.used, usage.DayAt(st.lastAt).Oldest(), usage.Changes{}
+	if st.dirtySenders {
+		put(bucketMeta, metaSenders, st.senders.Append(nil))
+		st.dirtySenders = false
 	}
 	if st.fence.Count > 0 {
 		put(bucketMeta, metaGroup, metaValue(uint64(st.fence.Group))) //nolint:gosec // never negative
@@ -242,6 +251,9 @@ func (s *Store) write(batches []*flushBatch) error {
 				if err := b.writes[i].do(tx); err != nil {
 					return err
 				}
+			}
+			if err := writeUsage(tx.Bucket(bucketMeta), b.used, b.oldest); err != nil {
+				return err
 			}
 		}
 		if s.opts.Hooks.BeforeCommit != nil {

@@ -58,7 +58,7 @@ func (st *state) keep(r *row, now int64) {
 		rec.pending = toUint24(rec.pending.int() + 1)
 	}
 	st.setTrace(r, "", &event.Failure{Outcome: OutcomeDisabled, Error: keptError})
-	st.resolve(r, deadNo, now)
+	st.resolve(r, r.hot.id, deadNo, now)
 	st.addDead(r, now, false)
 }
 

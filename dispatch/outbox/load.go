@@ -86,6 +86,9 @@ func (st *state) loadMeta(b *bolt.Bucket) error {
 	if st.erasures, err = loadErasures(b); err != nil {
 		return err
 	}
+	if err := loadUsage(b, &st.senders); err != nil {
+		return err
+	}
 	if st.level > model.FeatureLevel {
 		return fmt.Errorf("the cluster uses feature level %d, and this version of belfry supports only %d: run the version of the other nodes", st.level, model.FeatureLevel)
 	}

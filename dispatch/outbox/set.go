@@ -18,9 +18,10 @@ import (
 
 // shared is what the stores of a node have in common.
 type shared struct {
-	stores  atomic.Pointer[[]*Store] // by the number of their group
-	work    chan struct{}
-	metrics *metrics
+	stores   atomic.Pointer[[]*Store] // by the number of their group
+	followed followed
+	work     chan struct{}
+	metrics  *metrics
 }
 
 func (sh *shared) list() []*Store { return *sh.stores.Load() }

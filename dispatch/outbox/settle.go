@@ -60,14 +60,14 @@ func (st *state) settleOne(now int64, s *Settlement, died string) Verdict {
 	case event.StatusPending, event.StatusRetrying:
 		st.postpone(r, s)
 	case event.StatusDelivered:
-		st.resolve(r, deliveredNo, now)
+		st.resolve(r, s.DeliveryID, deliveredNo, now)
 	case event.StatusDropped:
-		st.resolve(r, droppedNo, now)
+		st.resolve(r, s.DeliveryID, droppedNo, now)
 	case event.StatusDead:
 		f := s.Failure
 		f.Error = cutText(f.Error)
 		st.setTrace(r, s.WebhookID, &f)
-		st.resolve(r, deadNo, now)
+		st.resolve(r, s.DeliveryID, deadNo, now)
 		st.addDead(r, now, died != "" && died == s.WebhookID)
 	}
 	return Settled
@@ -114,9 +114,10 @@ func (st *state) setTrace(r *row, webhookID string, f *event.Failure) {
 
 // resolve ends a pending delivery. A dead letter stays as a row, outside of its
 // lane.
-func (st *state) resolve(r *row, status uint8, now int64) {
+func (st *state) resolve(r *row, id string, status uint8, now int64) {
 	wasFirst := r.lane.leads(r)
 	r.status = status
+	noteEnd(st, r, id, now)
 	st.throttle(r, Throttling{})
 	st.untake(r)
 	st.markRow(r)

@@ -7,6 +7,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox/internal/begun"
+	"example.com/belfry/dispatch/outbox/internal/usage"
 	"example.com/belfry/fsm/model"
 )
 
@@ -167,6 +168,10 @@ type state struct {
 	accounts map[string]*accountState
 	replays  map[string][]*replay // by account, in the order they were started
 
+	used    usage.Changes // since the last flush
+	senders usage.Senders
+	journal journal
+
 	pending      int
 	pendingBytes int // payload
 	spread       spread
@@ -179,6 +184,7 @@ type state struct {
 	dirtyReplays  map[uint64]*replay // by number; nil: forgotten
 	dirtyClaims   bool
 	dirtyErasures bool
+	dirtySenders  bool
 	dirtyBytes    int
 
 	evictQ fifoQueue[row]
@@ -196,7 +202,7 @@ func newState(limits Limits) *state {
 		limits: limits, nextSeq: 1, nextOrder: 1, urged: map[LaneKey]Urge{},
 		out: map[*row]struct{}{}, rows: map[uint64]*row{}, clash: map[key]*row{},
 		series: map[*row]series{}, throttled: map[*row]Throttling{}, accounts: map[string]*accountState{}, replays: map[string][]*replay{},
-		awaited:      map[LaneKey][]chan struct{}{},
+		awaited: map[LaneKey][]chan struct{}{}, used: usage.Changes{},
 		dirtyReplays: map[uint64]*replay{}, depot: newDepot(), parts: idParts{dirty: map[uint64]*part{}},
 	}
 	for p := range st.lanes {

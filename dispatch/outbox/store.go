@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"io"
 	"os"
 	"path/filepath"
@@ -154,7 +155,7 @@ func Open(o Options) (*Store, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	sh := &shared{work: make(chan struct{}, 1)}
+	sh := &shared{work: make(chan struct{}, 1), followed: followed{seed: maphash.MakeSeed()}}
 	s, err := open(o, sh)
 	if err != nil {
 		return nil, err
@@ -305,12 +306,12 @@ func (s *Store) ApplyBatch(logs []*raft.Log) []any {
 				panic(fmt.Sprintf("log entry %d cannot be applied by this version: %v", l.Index, err))
 			}
 		}
-		out[i] = s.applyOne(l.Index, c)
+		out[i] = s.applyOne(l.Index, c, maphash.Bytes(s.followed.seed, l.Data))
 	}
 	return out
 }
 
-func (s *Store) applyOne(index uint64, c Command) any {
+func (s *Store) applyOne(index uint64, c Command, sum uint64) any {
 	s.mu.Lock()
 	// INV outbox-applied-once: an entry is applied once, although raft repeats
 	// entries after a restart that the file already includes.
@@ -320,8 +321,7 @@ func (s *Store) applyOne(index uint64, c Command) any {
 	}
 	var res any
 	if c != nil {
-		witness(s, c)
-		res = s.st.apply(c)
+		res = applyWatched(s, c, sum)
 	}
 	s.st.applied = index
 	s.mirror()

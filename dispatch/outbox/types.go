@@ -114,6 +114,18 @@ type Delivery struct {
 	Failure event.Failure
 }
 
+// OutcomeExpired is the outcome of a delivery that exceeded maxAge, or waited
+// too long for a destination that is down, without a last attempt.
+const OutcomeExpired = "expired"
+
+// Reason returns why a dead letter became one without an attempt; empty: it did not.
+func (d *Delivery) Reason() string {
+	if f := &d.Failure; d.Attempt == 0 || f.Outcome == OutcomeExpired || f.Outcome == OutcomeOverflow || f.Outcome == OutcomeDisabled {
+		return f.Error
+	}
+	return ""
+}
+
 // Order determines which deliveries of a lane Take may hand out.
 type Order uint8
 

@@ -1,16 +1,48 @@
 package outbox
 
 import (
+	"hash/maphash"
+	"slices"
+	"sync"
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox/internal/usage"
 	"example.com/belfry/fsm/model"
 )
 
-// Witness is told of deliveries that leave the outbox, so that it can make up for records that
+// Transitions are what one command has done to events and deliveries. All records and counts of
+// acceptances and ends derive from them: a proposal or its answer may be lost, refused or repeated.
+type Transitions struct {
+	Accepted []Acceptance
+	Ends     []Ended // in the order of the command
+	// Billed: they are in Set.Usage.
+	Billed bool
+}
+
+// Acceptance is a number of new events of an account.
+type Acceptance struct {
+	Account string
+	Events  int
+	System  int // how many of them are of event.ChannelOperator
+}
+
+// Count adds an event to a list, in which neighbours of one account share an entry.
+func Count(list []Acceptance, e *event.Event) []Acceptance {
+	if len(list) == 0 || list[len(list)-1].Account != e.Account {
+		list = append(list, Acceptance{Account: e.Account})
+	}
+	a := &list[len(list)-1]
+	if a.Events++; e.Channel == event.ChannelOperator {
+		a.System++
+	}
+	return list
+}
+
+// Witness is told of the ends that nobody in this process follows, so that it can make up for records that
 // died with their node. It changes nothing in the store, and is told nothing below feature level 3.
 type Witness interface {
-	// Ended is for those of a command that another process has delivered or dropped. It must not block.
+	// Ended is for those of one command, which owner has proposed; "" for an Erase. It must not block.
 	Ended(s *Store, owner string, ends []Ended)
 	// Claimed says that a partition of owner was taken over, perhaps by its next process. It must not block.
 	Claimed(s *Store, owner string)
@@ -18,13 +50,20 @@ type Witness interface {
 	Flushing()
 }
 
-// Ended is a delivery that has left the outbox.
+// Ended is a delivery that was delivered, dropped or became a dead letter.
 type Ended struct {
 	ID, Account string
-	At          time.Time
-	Delivered   bool // or else dropped
+	// At is in log time. It is the same on every node, and tells the ends of a resent delivery apart.
+	At        time.Time
+	Status    event.Status
+	Delivered bool // Status is event.StatusDelivered
+	// Earlier: it is a dead letter that ended At, and was erased now.
+	Earlier bool
 
+	erased        bool
+	attempt       uint16
 	seq, eventSeq uint64
+	failure       *event.Failure
 	row           *rowHot // nil: on disk
 	event         *eventHot
 }
@@ -47,47 +86,142 @@ func (e *Ended) Delivery(s *Store) (d Delivery, ok bool) {
 	if ok = len(ds) == 1 && ds[0].ID == e.ID; ok {
 		d = ds[0]
 	}
-	if d.ID, d.Event.Account, d.Status = e.ID, e.Account, event.StatusDropped; e.Delivered {
-		d.Status = event.StatusDelivered
+	if d.ID, d.Event.Account, d.Status, d.Attempt = e.ID, e.Account, e.Status, int(e.attempt); e.failure != nil {
+		d.Failure = *e.failure
+	}
+	if e.erased {
+		d.Event.Erase()
+		d.Target.URL = ""
 	}
 	return d, ok
 }
 
+// journal collects the transitions of the command that is being applied.
+type journal struct {
+	Transitions
+	owner string // of the partition of the last end
+}
+
+// usagePlaces are by the number of a final status.
+var usagePlaces = [...]int{deliveredNo: usage.Delivered, deadNo: usage.Dead, droppedNo: usage.Dropped}
+
+// noteEnd is called for every row that gets a final status, while it has its heavy parts.
+func noteEnd(st *state, r *row, id string, now int64) {
+	var n usage.Counts
+	n[usagePlaces[r.status]] = 1
+	bill(st, r.lane.key.Account, now, n)
+	journalEnd(st, r, id, now)
+}
+
+func journalEnd(st *state, r *row, id string, at int64) {
+	j := &st.journal
+	e := Ended{
+		ID: id, Account: r.lane.key.Account, At: fromNano(at), Status: statuses[r.status], Delivered: r.status == deliveredNo,
+		attempt: r.attempt, seq: r.seq, eventSeq: r.ev.seq, event: r.ev.hot,
+	}
+	if r.hot != nil {
+		if e.failure = r.hot.failure; r.hot.full {
+			e.row = r.hot
+		}
+	}
+	j.Ends, j.owner = append(j.Ends, e), st.claims[r.lane.key.Partition].Owner
+}
+
 func witnessed(s *Store) bool { return s.opts.Witness != nil && s.st.level >= model.LevelThree }
 
-// witness tells the Witness of a command that is about to be applied. The caller holds mu.
-func witness(s *Store, c Command) {
-	if !witnessed(s) {
-		return
-	}
-	w, st := s.opts.Witness, s.st
-	if c, ok := c.(*Claim); ok {
+// applyWatched applies a command, and passes its transitions to the one who follows it, or else
+// to the Witness. sum is that of its bytes. The caller holds mu.
+//
+// INV outbox-transitions-told-once: a process hears of a transition that it applies at most once.
+func applyWatched(s *Store, c Command, sum uint64) any {
+	st, w := s.st, s.opts.Witness
+	if c, ok := c.(*Claim); ok && witnessed(s) {
 		w.Claimed(s, st.claims[c.Partition].Owner)
 	}
-	settle, ok := c.(*Settle)
-	if !ok {
-		return
+	st.journal = journal{Transitions: Transitions{Billed: st.level >= model.LevelFour}}
+	if c, ok := c.(*Settle); ok {
+		st.journal.Ends = make([]Ended, 0, len(c.Settlements))
 	}
-	var ends []Ended
-	var owner string // a command has one proposer
-	for i := range settle.Settlements {
-		x := &settle.Settlements[i]
-		claim := st.claims[x.Partition]
-		if x.Epoch != claim.Epoch || x.Status != event.StatusDelivered && x.Status != event.StatusDropped {
-			continue
+	answer := st.apply(c)
+	j := st.journal
+	st.journal = journal{}
+	switch c := c.(type) {
+	case *Accept:
+		j.owner = c.NodeID
+	case *Erase:
+		j.owner = ""
+		for i := range j.Ends {
+			j.Ends[i].erased, j.Ends[i].Earlier = true, j.Ends[i].Status == event.StatusDead
 		}
-		id := deliveryKey(x.DeliveryID)
-		if r := st.row(id); r != nil && r.flags&taken != 0 {
-			return // by this process, with which the Witness would die
-		}
-		if r, ok := st.look(id); ok && r.p.status <= retryingNo {
-			if ends == nil {
-				ends, owner = make([]Ended, 0, len(settle.Settlements)-i), claim.Owner
-			}
-			ends = append(ends, Ended{x.DeliveryID, r.key.Account, settle.At, x.Status == event.StatusDelivered, r.seq, r.eventSeq, r.row, r.event})
-		}
+	default:
 	}
-	if len(ends) > 0 {
-		w.Ended(s, owner, ends)
+	if !s.followed.tell(sum, j.Transitions) && len(j.Ends) > 0 && witnessed(s) {
+		w.Ended(s, j.owner, j.Ends)
 	}
+	return answer
+}
+
+// maxFollowed is how many encodings of a command are told from other commands: the last ones.
+const maxFollowed = 64
+
+// followed are the commands that this process is proposing, known by a hash of their bytes.
+type followed struct {
+	seed maphash.Seed
+
+	mu   sync.Mutex
+	list []*Following
+}
+
+// tell reports whether somebody follows a command.
+func (all *followed) tell(sum uint64, t Transitions) bool {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	i := slices.IndexFunc(all.list, func(f *Following) bool { return slices.Contains(f.sums, sum) })
+	if i >= 0 {
+		all.list[i].applied <- t
+		all.list = slices.Delete(all.list, i, i+1)
+	}
+	return i >= 0
+}
+
+// Following learns the transitions of a command when this replica applies it, whatever becomes of the
+// answer. A command that is proposed several times is followed until it is first applied.
+type Following struct {
+	all     *followed
+	sums    []uint64 // guarded by all.mu
+	applied chan Transitions
+}
+
+// Follow returns a Following for one command. Call Stop.
+func (set *Set) Follow() *Following {
+	return &Following{all: &set.followed, applied: make(chan Transitions, 1)}
+}
+
+// Encode encodes the command for one proposal.
+func (f *Following) Encode(c Command) []byte {
+	cmd := Encode(c)
+	sum := maphash.Bytes(f.all.seed, cmd)
+	f.all.mu.Lock()
+	defer f.all.mu.Unlock()
+	if f.sums == nil {
+		f.all.list = append(f.all.list, f)
+	}
+	f.sums = append(f.sums[max(0, len(f.sums)+1-maxFollowed):], sum)
+	return cmd
+}
+
+// Applied gets one value, before the proposal returns an answer. It gets none if the replica receives
+// the command's effect in a snapshot.
+func (f *Following) Applied() <-chan Transitions { return f.applied }
+
+// Stop leaves the command to the Witness. It returns what Applied still had, if anything.
+func (f *Following) Stop() (t Transitions) {
+	f.all.mu.Lock()
+	defer f.all.mu.Unlock()
+	f.all.list = slices.DeleteFunc(f.all.list, func(x *Following) bool { return x == f })
+	select {
+	case t = <-f.applied:
+	default:
+	}
+	return t
 }

@@ -109,6 +109,7 @@ func (p *Publisher) Run(ctx context.Context) error {
 	for i := range p.lines {
 		lines.Go(func() { p.serve(ctx, &p.lines[i]) })
 	}
+	lines.Go(func() { p.tally.run(ctx) })
 	lines.Wait()
 	return nil
 }
@@ -126,8 +127,10 @@ func (p *Publisher) serve(ctx context.Context, l *line) {
 		if group != nil {
 			onWay++
 			flights.Go(func() {
-				p.propose(proposeCtx, group)
-				landed <- struct{}{}
+				late := p.propose(proposeCtx, group)
+				if landed <- struct{}{}; late != nil {
+					p.bookLate(ctx, group[0].eventGroup, late)
+				}
 			})
 			continue
 		}
@@ -199,8 +202,8 @@ func (p *Publisher) refuse(l *line) {
 }
 
 // propose has the event group decide a group of requests, and answers their
-// callers.
-func (p *Publisher) propose(ctx context.Context, group []*proposal) {
+// callers. It returns what follows the command if that may still be applied.
+func (p *Publisher) propose(ctx context.Context, group []*proposal) (late *outbox.Following) {
 	ctx, cancel := context.WithTimeout(ctx, p.opts.ProposeTimeout)
 	defer cancel()
 	began := time.Now()
@@ -218,7 +221,13 @@ func (p *Publisher) propose(ctx context.Context, group []*proposal) {
 		c.Events = append(c.Events, s.events...)
 	}
 	p.metrics.group.Observe(float64(len(c.Events)))
-	resp, repeated, err := p.decide(ctx, p.opts.Groups.Proposer(group[0].eventGroup), c)
+	f := p.opts.Groups.Follow()
+	resp, repeated, err := p.decide(ctx, p.opts.Groups.Proposer(group[0].eventGroup), c, f.Encode)
+	if model.CodeOf(err) == model.CodeUnknownOutcome {
+		late = f
+	} else {
+		p.book(group[0].eventGroup, f.Stop())
+	}
 	var results []outbox.Result
 	if err == nil {
 		if results, err = outbox.DecodeResults(resp); err == nil && len(results) != len(c.Events) {
@@ -242,6 +251,7 @@ func (p *Publisher) propose(ctx context.Context, group []*proposal) {
 		}
 		s.done <- a
 	}
+	return late
 }
 
 // decide proposes a group and returns the event group's answer. If the outcome
@@ -250,14 +260,14 @@ func (p *Publisher) propose(ctx context.Context, group []*proposal) {
 // twice, while others would be if they were delivered meanwhile. An unknown
 // outcome with an index means that the group was committed and only the answer
 // is missing.
-func (p *Publisher) decide(ctx context.Context, to Proposer, c *outbox.Accept) (resp []byte, repeated bool, err error) {
+func (p *Publisher) decide(ctx context.Context, to Proposer, c *outbox.Accept, encode func(outbox.Command) []byte) (resp []byte, repeated bool, err error) {
 	//mutant:ack-before-commit
-	index, resp, err := to.Propose(ctx, outbox.Encode(c))
+	index, resp, err := to.Propose(ctx, encode(c))
 	//mutant:unknown-not-repeated
 	for n := 1; n < maxProposals && model.CodeOf(err) == model.CodeUnknownOutcome && index == 0 && repeatable(c) && ctx.Err() == nil; n++ {
 		unknown := err
 		repeated = true
-		if index, resp, err = to.Propose(ctx, outbox.Encode(c)); model.CodeOf(err) == model.CodeUnavailable {
+		if index, resp, err = to.Propose(ctx, encode(c)); model.CodeOf(err) == model.CodeUnavailable {
 			return nil, true, unknown // INV publish-unavailable-not-proposed: an earlier proposal may have been applied
 		}
 	}

@@ -69,8 +69,6 @@ func (p *Publisher) round(ctx context.Context, q *matched, whole *proposal) (res
 		default:
 			q.stored = q.stored || a.repeated
 			q.complete(s, a.results)
-			p.spilled(s, a.results)
-			p.kept(s, a.results)
 		}
 		if err == nil {
 			err = a.err

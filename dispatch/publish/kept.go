@@ -7,7 +7,6 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/model"
 )
 
@@ -23,24 +22,6 @@ func address(a *outbox.AcceptedEvent, table *index.Table, found []index.Target, 
 			a.Kept = append(a.Kept, len(a.Targets))
 		}
 		a.Targets = append(a.Targets, newTarget(&a.Event, outbox.Target{ProfileID: t.ProfileID, SubscriptionIDs: t.SubscriptionIDs}))
-	}
-}
-
-// kept reports the deliveries of an accepted request that are kept for disabled profiles. There is
-// no notice for each: the account has had one about the profile.
-func (p *Publisher) kept(s *proposal, results []outbox.Result) {
-	for i := range s.events {
-		e := &s.events[i]
-		if results[i].Status != event.Accepted {
-			continue
-		}
-		for _, j := range e.Kept {
-			p.metrics.kept.Inc()
-			p.report.Ended(report.DeliveriesKept, []outbox.Delivery{{Target: e.Targets[j], Event: e.Event}}, model.ReasonGone)
-			if p.opts.Figures != nil {
-				p.opts.Figures.Deliveries(e.Event.Account, e.Targets[j].ProfileID, event.StatusDead, 1)
-			}
-		}
 	}
 }
 
@@ -88,7 +69,7 @@ func (p *Publisher) proposeMakeUp(ctx context.Context, q *matched, s *proposal) 
 	for i := range c.Events {
 		c.Events[i].ForgetAt = c.At.Add(p.opts.IdempotencyWindow)
 	}
-	resp, _, err := p.decide(ctx, p.opts.Groups.Proposer(s.eventGroup), c)
+	resp, _, err := p.decide(ctx, p.opts.Groups.Proposer(s.eventGroup), c, outbox.Encode)
 	if err != nil {
 		return err
 	}

@@ -17,6 +17,8 @@ type matched struct {
 	receipts   []event.Receipt // final for what is not proposed
 	propose    *proposal
 	deliveries int // new ones, so far
+	// unmatched counts the events that are not proposed because they have no deliveries.
+	unmatched []outbox.Acceptance
 	// stored: an event group has accepted some of the events, or may have.
 	stored bool
 	// repeats maps an event of the request to the earlier one that it repeats.
@@ -75,7 +77,7 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 		// An event without deliveries is not written, unless its id is known:
 		// then it is a repetition or a conflict, which the event group decides.
 		if len(a.Targets) == 0 && (!e.GivenID || !p.opts.Groups.Knows(e.Account, e.ID)) {
-			unmatched++
+			unmatched, q.unmatched = unmatched+1, outbox.Count(q.unmatched, e)
 			continue
 		}
 		if q.propose.events == nil {

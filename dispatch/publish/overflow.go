@@ -6,9 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/dispatch/report"
 )
 
 // shares reports the pending deliveries of destinations. It is an outbox.Set.
@@ -160,29 +158,4 @@ func (g *admission) refuseFull(targets []outbox.Target, pending []int, own int) 
 // overflowError is the reason given in dead letters that overflowed.
 func (g *admission) overflowError() string {
 	return fmt.Sprintf("too many deliveries were pending for this destination: it reached its share of the account's limit of %d", g.MaxAccountBacklog)
-}
-
-// spilled reports the deliveries of an accepted request that became dead
-// letters at once.
-func (p *Publisher) spilled(s *proposal, results []outbox.Result) {
-	if s.overflow == 0 {
-		return
-	}
-	failure := event.Failure{Outcome: outbox.OutcomeOverflow, Error: p.admission.overflowError()}
-	for i := range s.events {
-		if results[i].Status != event.Accepted {
-			continue // it was accepted before
-		}
-		for _, j := range s.events[i].Overflow {
-			o := outbox.Delivery{ID: s.events[i].Targets[j].DeliveryID, Target: s.events[i].Targets[j], Event: s.events[i].Event, AcceptedAt: s.since}
-			p.metrics.overflowed.Inc()
-			p.report.Ended(report.DeliveriesOverflow, []outbox.Delivery{o}, failure.Error)
-			if p.opts.Figures != nil {
-				p.opts.Figures.Deliveries(o.Event.Account, o.Target.ProfileID, event.StatusDead, 1)
-			}
-			if p.opts.OnNotice != nil && o.Event.Channel != event.ChannelOperator {
-				p.opts.OnNotice(report.Dead(&o, 0, failure))
-			}
-		}
-	}
 }

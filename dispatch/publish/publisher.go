@@ -13,6 +13,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/internal/books"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/model"
@@ -87,8 +88,7 @@ type Options struct {
 	First func(ctx context.Context, account, eventID string) (event.Record, error)
 
 	// Staleness is how old the local config may be; nil: it is always current.
-	// A node that is cut off would match against outdated subscriptions, and an
-	// event without a match needs no quorum; so it has to refuse.
+	// A node that is cut off would match against outdated subscriptions, so it has to refuse.
 	Staleness    func() time.Duration
 	MaxStaleness time.Duration // 0: DefaultMaxStaleness
 	// Refresh returns when the local config has every change that was answered, on any
@@ -106,10 +106,13 @@ type Options struct {
 	// Unmatched is called with each accepted event that has no deliveries, and must
 	// not block. nil: they are forgotten.
 	Unmatched func(e *event.Event)
-	// Figures and OnNotice report deliveries that overflow, as the Dispatcher
-	// reports other dead letters. nil: not reported.
+	// History, Figures and OnNotice report deliveries that are dead letters from the start, as the
+	// Dispatcher reports others. nil: not reported.
+	History  History
 	Figures  Figures
 	OnNotice func(n report.Notice)
+	// Billed, unless nil, takes the place of Accepted and Figures from feature level 4 on.
+	Billed Billed
 
 	// Now is the cluster's time; nil: time.Now.
 	Now func() time.Time
@@ -178,6 +181,8 @@ type Publisher struct {
 	metrics   *metrics
 	admission *admission
 	report    *report.Log
+	books     books.Keeper
+	tally     tally
 
 	mu      sync.Mutex
 	stopped bool
@@ -249,6 +254,8 @@ func New(o Options) (*Publisher, error) {
 		opts: o, log: log, report: report.NewLog(log), metrics: newMetrics(o.Registerer),
 		admission: newAdmission(o.Admission, o.Groups), of: map[string]load{},
 	}
+	p.books = books.Keeper{History: o.History, Figures: o.Figures, Billed: o.Billed, Ended: p.tellDead}
+	p.tally = tally{groups: o.Groups, now: o.Now, more: make(chan struct{}, 1), stopped: make(chan struct{})}
 	for i := range p.lines {
 		p.lines[i].more = make(chan struct{}, 1)
 	}
@@ -275,7 +282,6 @@ func (p *Publisher) Publish(ctx context.Context, es []*event.Event) ([]event.Rec
 	p.metrics.seconds.Observe(time.Since(begin).Seconds())
 	p.metrics.count(len(es), receipts, deliveries, err)
 	if err == nil {
-		p.count(es, receipts)
 		p.showTail(es, receipts)
 		p.keepUnmatched(&s, receipts)
 	}
@@ -284,23 +290,6 @@ func (p *Publisher) Publish(ctx context.Context, es []*event.Event) ([]event.Rec
 		return nil, s.refusal(err)
 	}
 	return receipts, err
-}
-
-// count reports how many events of each account were accepted.
-func (p *Publisher) count(es []*event.Event, receipts []event.Receipt) {
-	if p.opts.Accepted == nil {
-		return
-	}
-	for from := 0; from < len(es); {
-		n, to := 0, from
-		for ; to < len(es) && es[to].Account == es[from].Account; to++ {
-			if receipts[to].Status == event.Accepted {
-				n++
-			}
-		}
-		p.opts.Accepted(es[from].Account, n)
-		from = to
-	}
 }
 
 // keepUnmatched hands on the accepted events that no event group keeps. They are listed at their
@@ -386,17 +375,14 @@ func (p *Publisher) publish(ctx context.Context, s *sifted) ([]event.Receipt, in
 	if err != nil {
 		return nil, 0, err
 	}
-	if len(q.propose.events) == 0 {
-		return q.receipts, 0, nil // no deliveries and no known ids: nothing to write
-	}
-	if !strict {
+	if !strict && len(q.propose.events) > 0 {
 		if err := p.admission.spill(q.propose, p.opts.Groups); err != nil {
 			return nil, 0, err
 		}
 	}
 	// INV publish-receipt-after-commit: receipts are returned only after the
 	// event group has answered, which is after a quorum has the events on disk.
-	if err := p.judge(ctx, q); err != nil {
+	if err := p.commit(ctx, q, level); err != nil {
 		return nil, 0, err
 	}
 	for i, first := range q.repeats {

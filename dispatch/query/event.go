@@ -56,7 +56,7 @@ func (q *inquiry) event(ctx context.Context, account, eventID string) (event.Rec
 // records gathers events for a list.
 func (q *inquiry) records(ctx context.Context, account string, ids []string) (map[string]*event.Record, error) {
 	return q.reconciled(ctx, account, ids, func(byID map[string]*event.Record, ids []string) {
-		ask(ctx, q, methodLookups, lookupsQuery{account, ids}, func(rs []event.Record) {
+		ask(ctx, q, methodLookups, lookupsQuery{Account: account, IDs: ids}, func(rs []event.Record) {
 			for _, r := range rs {
 				if dst := byID[r.ID]; dst != nil {
 					mergeRecord(dst, r)

@@ -93,10 +93,60 @@ func (s *Service) platformStats(ctx context.Context, window time.Duration) event
 	return st
 }
 
-// Usage gives what an account, or each for event.AnyAccount, has used in the days from first to last.
+// Usage gives what an account, or each for event.AnyAccount, has used in the days from first to last:
+// what the event groups have counted, and what the nodes have.
 func (s *Service) Usage(ctx context.Context, account string, first, last time.Time) event.Usage {
-	unreachable := s.follower.current(ctx)
-	return event.Usage{Days: s.o.Stats.Without().Usage(account, first, last), Unreachable: unreachable, IncompleteBefore: s.o.Stats.UsageIncompleteBefore(first)}
+	current := make(chan bool, 1)
+	go func() { current <- replicasCurrent(ctx, &s.o) }()
+	var err error
+	u := event.Usage{Unreachable: s.follower.current(ctx), IncompleteBefore: s.o.Stats.UsageIncompleteBefore(first), Err: func() error { return err }}
+	if !<-current {
+		u.IncompleteBefore = s.o.Now().UTC().Truncate(time.Second).Add(time.Second)
+	}
+	u.Days = func(yield func(event.UsageDay) bool) { err = usageDays(&s.o, account, first, last, yield) }
+	return u
+}
+
+// replicasCurrent reports whether this node's replicas have what all event groups have committed.
+func replicasCurrent(ctx context.Context, o *Options) bool {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	for group := 0; o.CatchUp != nil && group < len(o.Outbox.Stores()); group++ {
+		if o.CatchUp(ctx, group) != nil {
+			return false
+		}
+	}
+	return true
+}
+
+func usageDays(o *Options, account string, first, last time.Time, yield func(event.UsageDay) bool) error {
+	counted, names := o.Stats.Without(), []string{account}
+	if account == event.AnyAccount {
+		billed, err := o.Outbox.Billed(first, last)
+		if err != nil {
+			return err
+		}
+		names = union(billed, counted.Accounts())
+	}
+	for _, name := range names {
+		days, err := o.Outbox.Usage(name, first, last)
+		if err != nil {
+			return err
+		}
+		for d := range counted.Usage(name, first, last) {
+			i, found := slices.BinarySearchFunc(days, d.Day, func(x event.UsageDay, day time.Time) int { return x.Day.Compare(day) })
+			if !found {
+				days = slices.Insert(days, i, event.UsageDay{Day: d.Day, Account: name})
+			}
+			days[i].Add(d)
+		}
+		for _, d := range days {
+			if !yield(d) {
+				return nil
+			}
+		}
+	}
+	return nil
 }
 
 type seriesQuery struct {

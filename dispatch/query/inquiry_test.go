@@ -286,7 +286,7 @@ func TestService_Recorded(t *testing.T) {
 	t.Parallel()
 	recalled := tried(event.StatusDelivered)
 	recalled.Deliveries[0].Attempts = nil
-	end := outbox.Delivery{ID: "d1", Event: event.Event{Account: "a", ID: "e1"}, Status: event.StatusDelivered}
+	end := outbox.Delivery{ID: "d1", Event: event.Event{Account: "a", ID: "e1"}, Status: event.StatusDelivered, Attempt: 1}
 	for i, tc := range []struct {
 		own, other event.Record
 		has        bool

@@ -3,8 +3,14 @@ package query
 import (
 	"context"
 
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
 )
+
+// lookingUp is what Options.Attempts can do besides, if it is an attemptlog.Log.
+type lookingUp interface {
+	Lookup(account, eventID string) (event.Record, bool, error)
+}
 
 // Recorded says which ends of deliveries the history has.
 type Recorded struct {
@@ -15,7 +21,7 @@ type Recorded struct {
 	Whole bool
 }
 
-// Recorded looks for deliveries that have left the outbox with their Status, without waiting for
+// Recorded looks for deliveries that have ended with their Status and Attempt, without waiting for
 // nodes that are away. One without the id of its event is searched for, which takes longer.
 func (s *Service) Recorded(ctx context.Context, ends []outbox.Delivery, away []string) (Recorded, error) {
 	q, has := s.inquiry(), map[string]bool{}
@@ -35,14 +41,35 @@ func (s *Service) Recorded(ctx context.Context, ends []outbox.Delivery, away []s
 				return Recorded{}, err
 			}
 		}
-		byID, err := q.records(ctx, account, union(ids, nil))
+		x := lookupsQuery{account, union(ids, nil), true}
+		records, err := s.serveLookups(ctx, x)
 		if err != nil {
 			return Recorded{}, err
 		}
+		ask(ctx, q, methodLookups, x, func(theirs []event.Record) { records = append(records, theirs...) })
+		merged := map[string]*event.Record{}
+		for _, id := range x.IDs {
+			merged[id] = &event.Record{}
+		}
+		for _, r := range records {
+			if dst := merged[r.ID]; dst != nil {
+				mergeRecord(dst, r)
+			}
+		}
 		for i, e := range own {
-			d := deliveryOf(byID[ids[i]], e.ID)
-			has[e.ID] = d != nil && (d.Held || d.Status == e.Status && !d.OutcomeUnknown)
+			has[e.ID] = hasEnd(deliveryOf(merged[ids[i]], e.ID), e)
 		}
 	}
 	return Recorded{has, q.silent, !q.absence().Incomplete}, context.Cause(ctx)
+}
+
+// hasEnd reports whether the history of a delivery has an end, or one after a later resend.
+func hasEnd(d *event.Delivery, end *outbox.Delivery) bool {
+	switch {
+	case d == nil || !d.Status.Final():
+		return false
+	case d.Status == end.Status:
+		return attemptsOf(d) >= end.Attempt || unrecorded(d)
+	}
+	return attemptsOf(d) > end.Attempt || d.Status == event.StatusDropped && attemptsOf(d) == end.Attempt
 }

@@ -18,6 +18,8 @@ type scanQuery struct {
 type lookupsQuery struct {
 	Account string   `json:"account"`
 	IDs     []string `json:"eventIds"`
+	// History: without what the outbox says. Nodes of 0.3 ignore it.
+	History bool `json:"history,omitempty"`
 }
 
 // Search asks every node which events fit, and then every node what it knows
@@ -163,9 +165,13 @@ func (s *Service) serveScan(_ context.Context, q scanQuery) (event.Scan, error) 
 // serveLookups answers methodLookups: without payloads, headers and answers of
 // receivers, which a list does not show.
 func (s *Service) serveLookups(_ context.Context, q lookupsQuery) ([]event.Record, error) {
+	lookup := s.lookup
+	if log, ok := s.o.Attempts.(lookingUp); ok && q.History {
+		lookup = log.Lookup
+	}
 	var out []event.Record
 	for _, id := range q.IDs {
-		rec, ok, err := s.lookup(q.Account, id)
+		rec, ok, err := lookup(q.Account, id)
 		if err != nil {
 			return nil, err
 		}

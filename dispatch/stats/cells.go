@@ -61,7 +61,8 @@ const (
 	atOutcomes
 	atTook          = atOutcomes + len(classes)
 	atPassedInstant = atTook + buckets
-	places          = atPassedInstant + 1
+	atBilled        = atPassedInstant + 1 // accepted, and in the usage of the outbox
+	places          = atBilled + 1
 )
 
 // sum is the figures of cells, by place.
@@ -103,6 +104,8 @@ func (s *sum) add(b []byte) {
 }
 
 func (s *sum) at(place int) int64 { return int64(s[place]) } //nolint:gosec // far below 2^63
+
+func (s *sum) accepted() int64 { return s.at(atAccepted) + s.at(atBilled) }
 
 // cell is what one run has counted of a pair in one period. Only that run changes it, so
 // of two copies the one with the higher version is right.

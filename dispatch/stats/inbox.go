@@ -16,6 +16,7 @@ type delta struct {
 	before  int  // the place of the pair's previous delta, from 1
 	orphan  bool // its profile was deleted since: it counts only as usage
 	marks   marks
+	billed  [atDropped + 1]uint32 // those of its ends that the outbox has in its usage
 	figures [places]uint32
 }
 
@@ -119,6 +120,9 @@ func (t *table) addDelta(d *delta) {
 		t.add(p, byMinute, d)
 	}
 	clear(d.figures[atTook:])
+	for at, n := range d.billed {
+		d.figures[at] -= n
+	}
 	d.marks = marks{}
 	t.add(usage, byDay, d)
 }

@@ -29,6 +29,8 @@ func (m *marks) all() [5]*micros {
 	return [...]*micros{&m.delivered, &m.ok, &m.failed, &m.passed, &m.failing}
 }
 
+func (m *marks) deliver(now micros) { m.delivered, m.failing = now, 0 }
+
 func (m *marks) well() micros { return max(m.delivered, m.ok, m.passed) }
 
 func (m *marks) last() micros { return max(m.well(), m.failed) }

@@ -20,7 +20,7 @@ func (r *Recorder) Platform(window time.Duration) event.Stats {
 		for _, p := range h.pairs {
 			found = r.each(p, within, func(c cell) { p.addTo(&s, c) }) || found
 		}
-		a = event.AccountStats{Account: h.name, Accepted: s.at(atAccepted), Total: s.profile().stats("", now.Sub(st.From))}
+		a = event.AccountStats{Account: h.name, Accepted: s.accepted(), Total: s.profile().stats("", now.Sub(st.From))}
 		for _, p := range h.pairs {
 			p.mark(&a.Total)
 		}
@@ -36,6 +36,12 @@ func (r *Recorder) Platform(window time.Duration) event.Stats {
 		}
 	})
 	return st
+}
+
+// Accounts returns those that have figures, in no order.
+func (r *Recorder) Accounts() []string {
+	r.t.fold()
+	return r.t.names()
 }
 
 // Usage yields what an account, or each for event.AnyAccount, has used in the days from

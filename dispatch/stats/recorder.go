@@ -98,9 +98,11 @@ func (r *Recorder) RunID() string { return r.run }
 func (r *Recorder) Without(answered ...string) *Recorder { return r.t.view("", answered) }
 
 // Accepted counts n events accepted for an account, with or without deliveries.
-func (r *Recorder) Accepted(account string, n int) {
+func (r *Recorder) Accepted(account string, n int) { r.t.accepted(account, atAccepted, n) }
+
+func (t *table) accepted(account string, at, n int) {
 	if n > 0 {
-		r.t.count(account, ofAccount, func(d *delta, _ micros) { d.figures[atAccepted] += uint32(n) }) //nolint:gosec // events of one request are few
+		t.count(account, ofAccount, func(d *delta, _ micros) { d.figures[at] += uint32(n) }) //nolint:gosec // events of one request are few
 	}
 }
 
@@ -134,21 +136,43 @@ func classIndex(class string) int {
 // Deliveries counts n deliveries that reached a status, with or without an
 // attempt.
 func (r *Recorder) Deliveries(account, profileID string, status event.Status, n int) {
-	if n <= 0 {
+	r.t.deliveries(account, profileID, status, n, false)
+}
+
+var statusPlaces = map[event.Status]int{event.StatusDelivered: atDelivered, event.StatusRetrying: atRetried, event.StatusDead: atDead, event.StatusDropped: atDropped}
+
+func (t *table) deliveries(account, profileID string, status event.Status, n int, billed bool) {
+	at, counts := statusPlaces[status]
+	if n <= 0 || !counts {
 		return
 	}
-	r.t.count(account, profileID, func(d *delta, now micros) {
-		switch add := uint32(n); status { //nolint:gosec // deliveries of one request are few
-		case event.StatusDelivered:
-			d.figures[atDelivered] += add
-			d.marks.delivered, d.marks.failing = now, 0
-		case event.StatusRetrying:
-			d.figures[atRetried] += add
-		case event.StatusDead:
-			d.figures[atDead] += add
-		case event.StatusDropped:
-			d.figures[atDropped] += add
-		case event.StatusPending: // nothing happened
+	t.count(account, profileID, func(d *delta, now micros) {
+		add := uint32(n) //nolint:gosec // deliveries of one command are few
+		if d.figures[at] += add; billed {
+			d.billed[at] += add
+		}
+		if at == atDelivered && !billed {
+			d.marks.deliver(now)
 		}
 	})
+}
+
+// Billed counts like its Recorder, but leaves the usage to the outbox, which has counted the same.
+type Billed struct{ t *table }
+
+// Billed returns the Billed of r.
+func (r *Recorder) Billed() Billed { return Billed{r.t} }
+
+// Accepted is Recorder.Accepted.
+func (b Billed) Accepted(account string, n int) { b.t.accepted(account, atBilled, n) }
+
+// Confirmed notes that the receiver of a pull profile has confirmed deliveries.
+func (b Billed) Confirmed(account, profileID string) {
+	b.t.count(account, profileID, func(d *delta, now micros) { d.marks.deliver(now) })
+}
+
+// Deliveries is Recorder.Deliveries, but leaves the time of the last delivery to Recorder.Attempt and
+// Confirmed: an end is counted a little after it, when a failure may have followed.
+func (b Billed) Deliveries(account, profileID string, status event.Status, n int) {
+	b.t.deliveries(account, profileID, status, n, true)
 }

@@ -65,7 +65,7 @@ func (r *Recorder) Series(account, profileID string, window time.Duration) Minut
 	})
 	m := Minutes{Minutes: make(map[int64]*Minute, len(sums))}
 	for at, s := range sums {
-		m.Minutes[byMinute.period(within.start(at))] = &Minute{Profile: *s.profile(), Accepted: s.at(atAccepted)}
+		m.Minutes[byMinute.period(within.start(at))] = &Minute{Profile: *s.profile(), Accepted: s.accepted()}
 	}
 	return m
 }
@@ -78,7 +78,7 @@ func (p *pair) addTo(s *sum, c cell) {
 	}
 	var used sum
 	used.add(c.figures)
-	s[atAccepted] += used[atAccepted]
+	s[atAccepted] += used[atAccepted] + used[atBilled]
 }
 
 // Series returns one point for every step of a window, empty ones included.

@@ -19,6 +19,7 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/recall"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch"
+	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/publish"
 	"example.com/belfry/dispatch/query"
@@ -101,7 +102,7 @@ func (n *Node) openDelivery() (err error) {
 	if n.dispatcher, err = dispatch.NewDispatcher(dispatch.DispatcherOptions{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Groups: n.outboxes, Attempts: n.attempts, Sender: n.sender, Resolver: n.resolver,
 		Subscriptions: n.index, Lease: n.drainer.Guard(keyring.Lease{Next: n.cluster, Keys: n.keys}), Ownership: n.ownership, OnWebhookGone: updater.DisableGone,
-		OnNotice: n.notices.Notify, Figures: n.stats, Tail: n.tail, Tracer: n.tracer, Processors: n.processors, Catalogue: n.store.Catalogue,
+		OnNotice: n.notices.Notify, Figures: n.stats, Billed: n.stats.Billed(), Tail: n.tail, Tracer: n.tracer, Processors: n.processors, Catalogue: n.store.Catalogue,
 		BeforeClaim: drain.Unrevoked{TakenFrom: n.ownership.TakenFrom, Level: n.store.FeatureLevel, Members: n.cluster.Members, LeaseTTL: n.cfg.LeaseTTL}.Await,
 		MaxInFlight: n.sizes.Slots, MaxInFlightBytes: n.sizes.BodyBytes, MaxIdleBytes: n.sizes.IdleBytes,
 		SettleSpacing: dispatch.SettleSpacing, DrainTimeout: n.cfg.DrainTimeout / inFlightShare,
@@ -111,11 +112,12 @@ func (n *Node) openDelivery() (err error) {
 	}
 	n.waker.Attach(n.dispatcher)
 	limits := publish.Admission{AccountRate: n.cfg.AccountEventRate, MaxAccountBacklog: n.cfg.MaxAccountBacklog, MaxBacklog: n.cfg.MaxBacklog, Disk: n.disk.Admit}
+	history := settledHistory{n.attempts, n.dispatcher}
 	n.questions = query.New(query.Options{
 		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents, Recall: n.recall.Recall,
-		Deliveries: n.dispatcher, Attempts: n.attempts, Outbox: n.outboxes,
+		Deliveries: n.dispatcher, Attempts: history, Outbox: n.outboxes,
 		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: eventgroup.AdmitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
-		Attempted: n.attempts, Unmatched: n.unmatched, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
+		Attempted: history, Unmatched: n.unmatched, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
 		IdempotencyWindow: n.cfg.IdempotencyWindow,
 	})
 	n.recall.Connect(recall.Options{History: n.attempts, Recorded: n.questions.Recorded, Logger: n.log.Named("attempts")})
@@ -124,7 +126,7 @@ func (n *Node) openDelivery() (err error) {
 	close(n.canAsk)
 	if n.publisher, err = publish.New(publish.Options{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Index: n.index, Groups: n.outboxes, IdempotencyWindow: n.cfg.IdempotencyWindow, Accepted: n.stats.Accepted,
-		Staleness: n.cluster.StateAge, Refresh: consistency.RefreshOnce(n.cluster), Tail: n.tail, Figures: n.stats, OnNotice: n.notices.Notify, First: n.questions.Event, Unmatched: n.keepUnmatched,
+		Staleness: n.cluster.StateAge, Refresh: consistency.RefreshOnce(n.cluster), Tail: n.tail, History: n.attempts, Figures: n.stats, Billed: n.stats.Billed(), OnNotice: n.notices.Notify, First: n.questions.Event, Unmatched: n.keepUnmatched,
 		Processors: n.processors, Admission: limits, Registerer: n.reg, Logger: n.log,
 	}); err != nil {
 		return err
@@ -135,6 +137,30 @@ func (n *Node) openDelivery() (err error) {
 	n.closers.add("partitions and leadership", n.handOver)
 	n.run("dispatcher", n.dispatcher.Run)
 	return nil
+}
+
+// settledHistory is the attempt log for queries, which wait for the records of commands under way.
+type settledHistory struct {
+	*attemptlog.Log
+	dispatcher *dispatch.Dispatcher
+}
+
+// Lookup is that of the log.
+func (h settledHistory) Lookup(account, eventID string) (event.Record, bool, error) {
+	h.dispatcher.AwaitRecords(account, eventID)
+	return h.Log.Lookup(account, eventID)
+}
+
+// Scan implements query.Attempts.
+func (h settledHistory) Scan(account string, f *event.Filter, after event.Ref, limit int) (event.Scan, error) {
+	h.dispatcher.AwaitRecords(account, "")
+	return h.Log.Scan(account, f, after, limit)
+}
+
+// Find implements query.Finder.
+func (h settledHistory) Find(ctx context.Context, account string, f *event.Filter, after event.Ref, limit int) (event.Hits, error) {
+	h.dispatcher.AwaitRecords(account, "")
+	return h.Log.Find(ctx, account, f, after, limit)
 }
 
 // readProxy returns the settings of the egress proxy with what its files hold.

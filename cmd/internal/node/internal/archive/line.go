@@ -80,6 +80,8 @@ func lineOf(kind string, r *attemptlog.Stored, attempts []event.Attempt, payload
 	accepted, finished := cmp.Or(entry.AcceptedAt, e.ReceivedAt, r.Made), r.Made
 	if kind == kindUnmatched {
 		finished = accepted
+	} else if !entry.NextAt.IsZero() { // whichever node has recorded the end
+		finished = entry.NextAt
 	} else if a := entry.Attempt; a != nil {
 		finished = a.At.Add(time.Duration(a.DurationMs) * time.Millisecond)
 	}

@@ -62,7 +62,7 @@ type Options struct {
 	Logger   hclog.Logger
 }
 
-// source is an owner in an event group.
+// source is an owner in an event group. Any node may have proposed the ends of the owner "".
 type source struct {
 	store *outbox.Store
 	owner string
@@ -200,7 +200,7 @@ func (m *Memory) Run(ctx context.Context) error {
 // Recall checks the runs of nodes that are away, and others that wait for it. It returns when the
 // history last got something from this Memory.
 func (m *Memory) Recall(ctx context.Context, away []string) time.Time {
-	if m.doubt(func(r *run) bool { return slices.Contains(away, r.owner) }) || len(m.checking) > 0 {
+	if m.doubt(func(r *run) bool { return slices.Contains(away, r.owner) || r.owner == "" && len(away) > 0 }) || len(m.checking) > 0 {
 		select {
 		case m.checking <- struct{}{}:
 			m.checkAll(ctx, away)
@@ -251,6 +251,7 @@ func (c *check) run(ctx context.Context, r *run) (recorded, lost int, err error)
 	whole := true
 	for rest, lacking := r.ends, true; lacking && len(rest) > 0; rest = rest[:max(0, len(rest)-batch)] {
 		var ds []outbox.Delivery
+		var ats []time.Time // of ds
 		var gone []outbox.Ended
 		for _, e := range slices.Backward(rest[max(0, len(rest)-batch):]) {
 			d, ok := e.Delivery(r.store)
@@ -258,7 +259,7 @@ func (c *check) run(ctx context.Context, r *run) (recorded, lost int, err error)
 				gone = append(gone, e)
 			}
 			if ok || len(gone) == 1 { // a search takes long, so the newest stands for the others
-				ds = append(ds, d)
+				ds, ats = append(ds, d), append(ats, e.At)
 			}
 		}
 		found, err := c.Recorded(ctx, ds, c.away)
@@ -277,7 +278,7 @@ func (c *check) run(ctx context.Context, r *run) (recorded, lost int, err error)
 				recorded++
 				c.History.Record(&d.Event, attemptlog.Entry{
 					DeliveryID: d.ID, ProfileID: d.Target.ProfileID, SubscriptionIDs: d.Target.SubscriptionIDs, URL: d.Target.URL,
-					Status: d.Status, AcceptedAt: d.AcceptedAt,
+					Status: d.Status, NextAt: ats[i], Reason: d.Reason(), AcceptedAt: d.AcceptedAt,
 				})
 			}
 			lacking = true

@@ -182,12 +182,11 @@ func TestMemory_checksAnOwnerThatIsAwayOrQuiet(t *testing.T) {
 
 func TestMemory_leavesOutWhatThisProcessOrAFencedOwnerSettles(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
-		fenced := r.accept(1, false)
-		if _, err := r.store.Take(outbox.LaneKey{Account: "a", Destination: "p:p"}, time.Now(), outbox.TakeOptions{Limit: 1, MaxBytes: 100}); err != nil {
+		own := outbox.Single(r.store, nil).Follow().Encode(r.accept(1, false))
+		if _, _, err := r.group.Propose(r.t.Context(), own); err != nil {
 			r.t.Fatal(err)
 		}
-		r.apply(fenced)
-		fenced = r.accept(1, false)
+		fenced := r.accept(1, false)
 		r.takeOver()
 		r.apply(fenced)
 		r.Recall(r.t.Context(), []string{"n2", "n3"})

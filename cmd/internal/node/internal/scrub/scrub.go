@@ -98,7 +98,7 @@ func (s Scrubber) Erase(ctx context.Context, xs []*event.Erasure, found func(x i
 				ds = append(ds, e.Deliveries...)
 			}
 			for some := range slices.Chunk(ds, outbox.MaxErase) {
-				if err := s.drop(ctx, g, some); err != nil {
+				if err := s.drop(ctx, n, some); err != nil {
 					return err
 				}
 			}
@@ -125,29 +125,13 @@ func beginAt(now time.Time, xs []*event.Erasure) time.Time {
 }
 
 // drop removes deliveries from the outbox, and records their ends.
-func (s Scrubber) drop(ctx context.Context, g *cluster.Group, ds []outbox.Delivery) error {
+func (s Scrubber) drop(ctx context.Context, group int, ds []outbox.Delivery) error {
 	for end := time.Now().Add(maxCrowded); s.Attempts.Crowded() && time.Now().Before(end); {
 		if !job.Sleep(ctx, crowdedPause) {
 			return context.Cause(ctx)
 		}
 	}
-	c := &outbox.Erase{At: s.Cluster.Now()}
-	for i := range ds {
-		c.IDs = append(c.IDs, ds[i].ID)
-	}
-	_, answer, err := g.Propose(ctx, outbox.Encode(c))
-	var verdicts []outbox.Verdict
-	if err == nil {
-		verdicts, err = outbox.DecodeVerdicts(answer)
-	} else if model.CodeOf(err) == model.CodeUnknownOutcome {
-		verdicts = make([]outbox.Verdict, len(ds)) // the next attempt may not find them any more
-	}
-	for i, v := range verdicts {
-		if v == outbox.Settled {
-			s.Dispatcher.RecordErased(ds[i])
-		}
-	}
-	return err
+	return s.Dispatcher.Erase(ctx, group, ds)
 }
 
 // CleanEvents returns when no outbox, log or snapshot of an event group on this node holds

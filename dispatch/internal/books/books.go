@@ -1,0 +1,219 @@
+// Package books records and counts the ends of deliveries, when the outbox has applied them. An outcome
+// that the outbox refuses, because the delivery was erased or has another owner by then, is only an attempt.
+//
+// INV books-end-once: a process records and counts an end only for a transition of its own command.
+package books
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"example.com/belfry/dispatch/attemptlog"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/report"
+)
+
+// MaxHold is how long the records of a command wait for it to be applied. Then they are written
+// without their ends, which follow if it is.
+const MaxHold = time.Second
+
+// History takes records. It is attemptlog.Log.
+type History interface {
+	Record(ev *event.Event, e attemptlog.Entry)
+}
+
+// Figures counts deliveries. It is stats.Recorder.
+type Figures interface {
+	Deliveries(account, profileID string, status event.Status, n int)
+}
+
+// Tail is the live view of events. It is tail.Ring.
+type Tail interface {
+	Wanted(account string) bool
+	Append(account string, e event.TailEntry)
+}
+
+// End is how a delivery ends if the outbox agrees.
+type End struct {
+	Of *outbox.Delivery
+	// Entry has the final status, and the attempt or the reason. The Keeper adds what Of says.
+	Entry attemptlog.Entry
+	// Why is for the node's log. Failure and Attempts describe a dead letter.
+	Why      string
+	Failure  event.Failure
+	Attempts int
+	// Replaced: the id of its profile is another's by now, in whose figures it must not count.
+	Replaced bool
+}
+
+// Keeper keeps the books of a node. Set its fields before the first call; any may be nil.
+type Keeper struct {
+	NodeID  string
+	Groups  *outbox.Set // for Hold
+	History History
+	// Billed takes the place of Figures for what the outbox has in its usage.
+	Figures, Billed Figures
+	Tail            Tail
+	// Ended is called for each end, to tell people. It must not block.
+	Ended func(*End)
+
+	mu   sync.Mutex
+	held []*Held
+}
+
+// Note records an entry that ends nothing.
+func (k *Keeper) Note(o *outbox.Delivery, e attemptlog.Entry) {
+	k.record(o, e)
+	k.show(o, &e)
+}
+
+func (k *Keeper) record(o *outbox.Delivery, e attemptlog.Entry) {
+	if k.History != nil {
+		e.DeliveryID, e.ProfileID, e.SubscriptionIDs, e.AcceptedAt = o.ID, o.Target.ProfileID, o.Target.SubscriptionIDs, o.AcceptedAt
+		k.History.Record(&o.Event, e)
+	}
+}
+
+func (k *Keeper) show(o *outbox.Delivery, e *attemptlog.Entry) {
+	if k.Tail == nil || !k.Tail.Wanted(o.Event.Account) {
+		return
+	}
+	entry := report.TailEntry(event.TailAttempt, k.NodeID, &o.Event)
+	entry.DeliveryID, entry.ProfileID, entry.SubscriptionIDs = o.ID, o.Target.ProfileID, o.Target.SubscriptionIDs
+	entry.Status, entry.Attempt = e.Status, e.Attempt
+	k.Tail.Append(o.Event.Account, entry)
+}
+
+// Book enters the transitions of a command. ends are those that it proposed, in its order. Of those
+// that it did not bring about, the attempts are recorded.
+func (k *Keeper) Book(ends []End, t outbox.Transitions) {
+	c := counter{to: k.Figures}
+	if t.Billed && k.Billed != nil {
+		c.to = k.Billed
+	}
+	for i := range ends {
+		end := &ends[i]
+		e := end.Entry
+		if len(t.Ends) == 0 || t.Ends[0].ID != end.Of.ID {
+			if e.Status = event.StatusPending; e.Attempt != nil {
+				k.Note(end.Of, e)
+			}
+			continue
+		}
+		made := &t.Ends[0]
+		t.Ends, e.NextAt = t.Ends[1:], made.At
+		if made.Earlier { // the history may know nothing else of it
+			e.Status, e.Reason = made.Status, end.Of.Reason()
+			k.record(end.Of, e)
+			continue
+		}
+		if k.Note(end.Of, e); !end.Replaced {
+			c.add(kind{made.Account, end.Of.Target.ProfileID, made.Status})
+		}
+		if k.Ended != nil {
+			k.Ended(end)
+		}
+	}
+	c.flush()
+}
+
+type kind struct {
+	account, profileID string
+	status             event.Status
+}
+
+// counter counts neighbours of one kind together.
+type counter struct {
+	to Figures
+	kind
+	n int
+}
+
+func (c *counter) add(k kind) {
+	if k != c.kind {
+		c.flush()
+	}
+	c.kind, c.n = k, c.n+1
+}
+
+func (c *counter) flush() {
+	if c.n > 0 && c.to != nil {
+		c.to.Deliveries(c.account, c.profileID, c.status, c.n)
+	}
+	c.n = 0
+}
+
+// Held is the ends of a command that is being proposed.
+type Held struct {
+	k         *Keeper
+	ends      []End
+	following *outbox.Following
+	overdue   *time.Timer
+	recorded  chan struct{} // closed when the history has the events, with or without the ends
+}
+
+// Hold keeps the ends of a command back until Release. Without ends it returns nil, whose methods work.
+func (k *Keeper) Hold(ends []End) *Held {
+	if len(ends) == 0 {
+		return nil
+	}
+	h := &Held{k: k, ends: ends, following: k.Groups.Follow(), recorded: make(chan struct{})}
+	h.overdue = time.AfterFunc(MaxHold, func() {
+		for i := range ends {
+			e := ends[i].Entry
+			e.Status, e.Reason = event.StatusPending, ""
+			k.record(ends[i].Of, e)
+		}
+		close(h.recorded)
+	})
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.held = append(k.held, h)
+	return h
+}
+
+// Encode encodes the command for one proposal.
+func (h *Held) Encode(c outbox.Command) []byte {
+	if h == nil {
+		return outbox.Encode(c)
+	}
+	return h.following.Encode(c)
+}
+
+// Release books what the command has done. Call it once, when the command is answered or given up.
+func (h *Held) Release() {
+	if h == nil {
+		return
+	}
+	t := h.following.Stop()
+	if h.overdue.Stop() {
+		defer close(h.recorded)
+	} else {
+		<-h.recorded
+	}
+	h.k.Book(h.ends, t)
+	h.k.mu.Lock()
+	defer h.k.mu.Unlock()
+	h.k.held = slices.DeleteFunc(h.k.held, func(x *Held) bool { return x == h })
+}
+
+// Await returns when the history has what the commands under way say of an event; for "", of any event of
+// the account, which may be event.AnyAccount. That takes MaxHold at most.
+//
+// INV books-never-in-between: a delivery that has left any node's outbox is in the history of its
+// proposer for a reader who calls Await there.
+func (k *Keeper) Await(account, eventID string) {
+	k.mu.Lock()
+	held := slices.Clone(k.held)
+	k.mu.Unlock()
+	for _, h := range held {
+		for i := range h.ends {
+			if e := &h.ends[i].Of.Event; (e.ID == eventID || eventID == "") && (e.Account == account || account == event.AnyAccount) {
+				<-h.recorded
+				break
+			}
+		}
+	}
+}

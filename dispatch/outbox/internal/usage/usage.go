@@ -1,0 +1,141 @@
+// Package usage counts what accounts are billed for, as replicated state of an event group: by account
+// and day, in rows of the group's file. Memory has only what was counted since the last flush.
+package usage
+
+import (
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"example.com/belfry/dispatch/codec"
+	"example.com/belfry/dispatch/event"
+)
+
+// The places of Counts. Files rely on them: add at the end.
+const (
+	Accepted = iota
+	System   // among Accepted
+	Delivered
+	Dead
+	Dropped
+	places
+)
+
+// Counts is the usage of an account in one day, or a change of it.
+type Counts [places]int64
+
+// Add adds o.
+func (c *Counts) Add(o Counts) {
+	for i, n := range o {
+		c[i] += n
+	}
+}
+
+// Append encodes c.
+func (c Counts) Append(b []byte) []byte {
+	for _, n := range c {
+		b = binary.AppendVarint(b, n)
+	}
+	return b
+}
+
+// Read is the inverse of Append. No bytes are no counts.
+func Read(b []byte) (c Counts, err error) {
+	r := codec.NewReader(b)
+	for i := 0; i < places && r.More(); i++ {
+		c[i] = ReadSigned(r)
+	}
+	return c, r.Done()
+}
+
+// ReadSigned is the inverse of binary.AppendVarint.
+func ReadSigned(r *codec.Reader) int64 {
+	u := r.Uint()
+	return int64(u>>1) ^ -int64(u&1) //nolint:gosec // both have 63 bits at most
+}
+
+// Day counts days of UTC since the Unix epoch.
+type Day uint32
+
+// DayAt returns the day of a time in Unix ns.
+func DayAt(ns int64) Day { return Day(max(0, ns) / int64(24*time.Hour)) } //nolint:gosec // at most 106,751
+
+// Start is when the day begins.
+func (d Day) Start() time.Time { return time.Unix(0, 0).UTC().AddDate(0, 0, int(d)) }
+
+// Oldest is the first day that is kept on day d.
+func (d Day) Oldest() Day { return max(d, event.UsageDays) - event.UsageDays }
+
+// Key names a row.
+type Key struct {
+	Day     Day
+	Account string
+}
+
+// prefix begins the keys of rows, which so come last in a bucket of names. The day follows: the rows
+// that change share pages, and those that expire come first.
+const prefix = 0xff
+
+// Bytes is the key in a file.
+func (k Key) Bytes() []byte {
+	return append(binary.BigEndian.AppendUint32([]byte{prefix}, uint32(k.Day)), k.Account...)
+}
+
+// KeyOf is the inverse of Key.Bytes.
+func KeyOf(b []byte) (_ Key, ok bool) {
+	const head = 5
+	if len(b) < head || b[0] != prefix {
+		return Key{}, false
+	}
+	return Key{Day(binary.BigEndian.Uint32(b[1:])), string(b[head:])}, true
+}
+
+// Changes are counts that the rows of a file do not include yet.
+type Changes map[Key]*Counts
+
+// Of returns the counts of a row, to add to.
+func (c Changes) Of(k Key) *Counts {
+	counts := c[k]
+	if counts == nil {
+		counts = &Counts{}
+		c[k] = counts
+	}
+	return counts
+}
+
+// MaxSenders is how many processes Senders remembers. It is part of the replicated rules.
+const MaxSenders = 256
+
+type sender struct{ id, number uint64 }
+
+// Senders has the number of the last command of each process that has sent counts, oldest first.
+type Senders []sender
+
+// Advance reports whether a command is new, and remembers it.
+func (s *Senders) Advance(id, number uint64) bool {
+	if i := slices.IndexFunc(*s, func(x sender) bool { return x.id == id }); i >= 0 {
+		if (*s)[i].number >= number {
+			return false
+		}
+		*s = slices.Delete(*s, i, i+1)
+	}
+	*s = append(slices.Delete(*s, 0, max(0, len(*s)+1-MaxSenders)), sender{id, number})
+	return true
+}
+
+// Append encodes s.
+func (s *Senders) Append(b []byte) []byte {
+	for _, x := range *s {
+		b = codec.AppendUint(codec.AppendUint(b, x.id), x.number)
+	}
+	return b
+}
+
+// Read is the inverse of Append.
+func (s *Senders) Read(b []byte) error {
+	r := codec.NewReader(b)
+	for *s = nil; r.More(); {
+		*s = append(*s, sender{r.Uint(), r.Uint()})
+	}
+	return r.Done()
+}

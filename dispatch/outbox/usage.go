@@ -1,0 +1,229 @@
+package outbox
+
+import (
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+
+	"example.com/belfry/dispatch/codec"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox/internal/usage"
+	"example.com/belfry/fsm/model"
+)
+
+// MaxTally is how many entries one Tally has. It is part of the replicated rules.
+const MaxTally = 10_000
+
+// Tally is the command that counts accepted events without deliveries, which no Accept carries. It
+// needs feature level 4.
+type Tally struct {
+	At time.Time // the proposer's clock; Apply forces it monotonic
+	// Sender is a random number for the process. Number rises with each of its commands, of
+	// which one is under way at a time. So a command can be repeated.
+	Sender, Number uint64
+	Entries        []Tallied
+}
+
+// Tallied is an account's events of the day that At is in. Negative numbers take events back.
+type Tallied struct {
+	Acceptance
+	At time.Time
+}
+
+func (*Tally) command() {}
+
+func appendTally(b []byte, c *Tally) []byte {
+	b = codec.AppendUint(codec.AppendUint(codec.AppendTime(b, c.At), c.Sender), c.Number)
+	b = codec.AppendCount(b, len(c.Entries))
+	for _, e := range c.Entries {
+		b = codec.AppendTime(codec.AppendString(b, e.Account), e.At)
+		b = binary.AppendVarint(binary.AppendVarint(b, int64(e.Events)), int64(e.System))
+	}
+	return b
+}
+
+func readTally(r *codec.Reader) *Tally {
+	c := &Tally{At: r.Time(), Sender: r.Uint(), Number: r.Uint()}
+	for range r.Int(MaxTally) {
+		var e Tallied
+		e.Account, e.At = r.String(maxString), r.Time()
+		e.Events, e.System = int(usage.ReadSigned(r)), int(usage.ReadSigned(r))
+		c.Entries = append(c.Entries, e)
+	}
+	return c
+}
+
+func (c *Tally) apply(st *state) any {
+	if st.level < model.LevelFour {
+		return model.Errorf(model.CodeConflict, "events are counted in the log once all nodes run this version of belfry")
+	}
+	if st.clock(c.At); st.senders.Advance(c.Sender, c.Number) {
+		st.dirtySenders = true
+		for _, e := range c.Entries {
+			bill(st, e.Account, unixNano(e.At), usage.Counts{usage.Accepted: int64(e.Events), usage.System: int64(e.System)})
+		}
+	}
+	return []byte{format}
+}
+
+// bill adds to the usage of an account.
+//
+// INV outbox-usage-exact: from feature level 4, the usage counts each acceptance and each end that was
+// applied, once.
+func bill(st *state, account string, at int64, n usage.Counts) {
+	if st.level >= model.LevelFour {
+		st.used.Of(usage.Key{Day: usage.DayAt(at), Account: account}).Add(n)
+	}
+}
+
+// writeUsage adds changes to the rows, and removes those before a day.
+func writeUsage(meta *bolt.Bucket, changes usage.Changes, oldest usage.Day) error {
+	for key, change := range changes {
+		k := key.Bytes()
+		n, err := readUsage(meta, k)
+		if err != nil {
+			return err
+		}
+		n.Add(*change)
+		v := n.Append(nil)
+		if err := meta.Put(k, appendChecksum(v, k, v)); err != nil {
+			return err
+		}
+	}
+	var expired [][]byte
+	if oldest > 0 {
+		_ = eachUsage(meta, 0, oldest-1, func(k usage.Key, _ []byte) error { // its error is that of the function
+			expired = append(expired, k.Bytes())
+			return nil
+		})
+	}
+	for _, k := range expired {
+		if err := meta.Delete(k); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func readUsage(meta *bolt.Bucket, k []byte) (usage.Counts, error) {
+	v, err := getRow(meta, k)
+	if err != nil {
+		return usage.Counts{}, fmt.Errorf("usage: %w", err)
+	}
+	return usage.Read(v)
+}
+
+// eachUsage calls f with the rows of some days, as they are stored.
+func eachUsage(meta *bolt.Bucket, first, last usage.Day, f func(k usage.Key, stored []byte) error) error {
+	c := meta.Cursor()
+	for k, v := c.Seek(usage.Key{Day: first}.Bytes()); ; k, v = c.Next() {
+		key, ok := usage.KeyOf(k)
+		if !ok || key.Day > last {
+			return nil
+		}
+		if err := f(key, v); err != nil {
+			return err
+		}
+	}
+}
+
+// loadUsage also verifies the rows, because a flush cannot add to a damaged one.
+func loadUsage(meta *bolt.Bucket, senders *usage.Senders) error {
+	v, err := getRow(meta, metaSenders)
+	if err == nil {
+		err = senders.Read(v)
+	}
+	if err != nil {
+		return err
+	}
+	return eachUsage(meta, 0, math.MaxUint32, func(k usage.Key, stored []byte) error {
+		_, err := checkedRow(k.Bytes(), stored)
+		return err
+	})
+}
+
+// viewUsage calls read for each group with its rows, and then change with what they lack.
+func viewUsage(set *Set, read func(meta *bolt.Bucket) error, change func(usage.Changes)) error {
+	return set.each(func(s *Store) error {
+		s.flushMu.Lock() // or changes could be on their way into the file
+		defer s.flushMu.Unlock()
+		if err := s.view(func(tx *bolt.Tx) error { return read(tx.Bucket(bucketMeta)) }); err != nil {
+			return fmt.Errorf("outbox: %w", err)
+		}
+		for _, b := range s.unwritten {
+			change(b.used)
+		}
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		change(s.st.used)
+		return nil
+	})
+}
+
+// Billed returns the accounts that have usage in the days from first to last, sorted.
+func (set *Set) Billed(first, last time.Time) ([]string, error) {
+	names := map[string]bool{}
+	for day := usage.DayAt(unixNano(first)); day <= set.lastDay(last); day++ { // one at a time, so that flushes go on
+		add := func(k usage.Key, _ []byte) error {
+			if k.Day == day {
+				names[k.Account] = true
+			}
+			return nil
+		}
+		if err := viewUsage(set, func(meta *bolt.Bucket) error { return eachUsage(meta, day, day, add) }, func(c usage.Changes) {
+			for k := range c {
+				_ = add(k, nil)
+			}
+		}); err != nil {
+			return nil, err
+		}
+	}
+	return slices.Sorted(maps.Keys(names)), nil
+}
+
+// lastDay is the day of last, or an earlier one after which there is no usage.
+func (set *Set) lastDay(last time.Time) usage.Day {
+	if now := set.LogTime(); last.After(now) {
+		last = now
+	}
+	return usage.DayAt(unixNano(last))
+}
+
+// Usage returns the accepted events and the ends of deliveries that the event groups have counted for
+// an account in the days from first to last, as this node has applied them. They count from feature
+// level 4 on. Days without usage are missing.
+func (set *Set) Usage(account string, first, last time.Time) (days []event.UsageDay, _ error) {
+	from := usage.DayAt(unixNano(first))
+	sums := make([]usage.Counts, max(set.lastDay(last)+1, from)-from)
+	key := func(i int) usage.Key { return usage.Key{Day: from + usage.Day(i), Account: account} } //nolint:gosec // a number of days
+	err := viewUsage(set, func(meta *bolt.Bucket) error {
+		for i := range sums {
+			n, err := readUsage(meta, key(i).Bytes())
+			if err != nil {
+				return err
+			}
+			sums[i].Add(n)
+		}
+		return nil
+	}, func(c usage.Changes) {
+		for i := range sums {
+			if n := c[key(i)]; n != nil {
+				sums[i].Add(*n)
+			}
+		}
+	})
+	for i, n := range sums {
+		if n != (usage.Counts{}) {
+			days = append(days, event.UsageDay{
+				Day: key(i).Day.Start(), Account: account,
+				Accepted: n[usage.Accepted], SystemEvents: n[usage.System], Delivered: n[usage.Delivered], Dead: n[usage.Dead], Dropped: n[usage.Dropped],
+			})
+		}
+	}
+	return days, err
+}

@@ -1,0 +1,152 @@
+package publish
+
+import (
+	"context"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/model"
+)
+
+const (
+	// tallyRetry is the pause before a Tally is proposed again.
+	tallyRetry = 100 * time.Millisecond
+	// tallyGrace is how long a node that stops goes on proposing.
+	tallyGrace = time.Second
+)
+
+// tally has the first event group count the events without deliveries, which no Accept carries. A
+// command is repeated until it is answered, so what is added gets counted, and can be taken back.
+//
+// INV publish-unmatched-counted: they are in the usage if their request succeeds. If it fails they are
+// not, unless the node dies before it has taken them back.
+type tally struct {
+	groups  *outbox.Set
+	now     func() time.Time
+	more    chan struct{} // next has something
+	stopped chan struct{} // closed when run has ended
+
+	mu   sync.Mutex
+	next *round
+}
+
+// round is what was added while the previous one was under way.
+type round struct {
+	of      map[accountDay]outbox.Acceptance
+	counted chan struct{}
+}
+
+type accountDay struct {
+	account string
+	day     time.Time
+}
+
+// add adds events of the day that at is in; with sign -1, it takes them back. The channel is closed when
+// a quorum has that.
+func (t *tally) add(list []outbox.Acceptance, at time.Time, sign int) <-chan struct{} {
+	day := at.UTC().Truncate(24 * time.Hour)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.next == nil {
+		t.next = &round{map[accountDay]outbox.Acceptance{}, make(chan struct{})}
+		t.more <- struct{}{} // it has room: take empties both
+	}
+	for _, a := range list {
+		k := accountDay{a.Account, day}
+		sum := t.next.of[k]
+		t.next.of[k] = outbox.Acceptance{Account: a.Account, Events: sum.Events + sign*a.Events, System: sum.System + sign*a.System}
+	}
+	return t.next.counted
+}
+
+// take returns the next round; nil: ctx has ended, and there is none.
+func (t *tally) take(ctx context.Context) *round {
+	select {
+	case <-t.more:
+	case <-ctx.Done():
+		if len(t.more) == 0 {
+			return nil
+		}
+		<-t.more
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	r := t.next
+	t.next = nil
+	return r
+}
+
+// run proposes until ctx ends, and for tallyGrace what is left then.
+func (t *tally) run(ctx context.Context) {
+	defer close(t.stopped)
+	proposing, giveUp := context.WithCancel(context.WithoutCancel(ctx))
+	defer giveUp()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(tallyGrace, giveUp) })()
+	c := &outbox.Tally{Sender: rand.Uint64()} //nolint:gosec // it only has to differ from others
+	for r := t.take(ctx); r != nil; r = t.take(ctx) {
+		for k, a := range r.of {
+			if a.Events != 0 || a.System != 0 {
+				c.Entries = append(c.Entries, outbox.Tallied{Acceptance: a, At: k.day})
+			}
+			if len(c.Entries) == outbox.MaxTally && !t.propose(proposing, c) {
+				return
+			}
+		}
+		if len(c.Entries) > 0 && !t.propose(proposing, c) {
+			return
+		}
+		close(r.counted)
+	}
+}
+
+// propose empties c once it is committed; false: ctx has ended first.
+func (t *tally) propose(ctx context.Context, c *outbox.Tally) bool {
+	for c.Number++; ; {
+		c.At = t.now()
+		if _, _, err := t.groups.Proposer(0).Propose(ctx, outbox.Encode(c)); err == nil {
+			c.Entries = c.Entries[:0]
+			return true
+		}
+		select {
+		case <-time.After(tallyRetry):
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+// commit has the event groups decide a request, and count its events without deliveries meanwhile.
+func (p *Publisher) commit(ctx context.Context, q *matched, level uint64) error {
+	if len(q.unmatched) == 0 || level < model.LevelFour {
+		err := p.judge(ctx, q)
+		if err == nil {
+			p.accepted(q.unmatched, false)
+		}
+		return err
+	}
+	now := p.opts.Now()
+	counted := p.tally.add(q.unmatched, now, 1)
+	err := p.judge(ctx, q)
+	if err == nil {
+		ctx, cancel := context.WithTimeout(ctx, p.opts.ProposeTimeout)
+		defer cancel()
+		select {
+		case <-counted:
+		case <-p.tally.stopped:
+			err = errStopping
+		case <-ctx.Done():
+			err = unavailable("no quorum has confirmed the events in time")
+		}
+		if q.stored { // an error would make the client send the others again
+			err = nil
+		}
+	}
+	if err != nil {
+		p.tally.add(q.unmatched, now, -1)
+		return err
+	}
+	p.accepted(q.unmatched, true)
+	return nil
+}
