@@ -72,8 +72,10 @@ func (h *pullHandler) poll(r *request) error {
 	ctx, stop := r.whileAllowed(ctx)
 	defer stop()
 	page, err := h.puller.Poll(ctx, r.caller.account, r.param("profileId"), q)
-	if len(page.Events) > 0 && !h.fresh() { // it may have missed a revocation
-		err = cmp.Or(err, r.catchUp())
+	if len(page.Events) > 0 && !h.fresh() { // it may have missed a revocation or an erasure
+		if err = cmp.Or(err, r.catchUp(), r.recheck()); err == nil {
+			page, err = h.puller.Poll(ctx, r.caller.account, r.param("profileId"), q)
+		}
 	}
 	// Reading events does not take them: those of a refused poll come with the next one.
 	if err := cmp.Or(r.recheck(), err); err != nil {

@@ -73,12 +73,15 @@ func (d *Dispatcher) owns(a *attempt) bool {
 
 // perform makes the attempt and determines its outcome.
 func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
-	// INV dispatch-erased-never-sent: no attempt starts with a delivery whose erasure this node has applied.
+	// INV dispatch-erased-never-sent: no attempt starts with a delivery whose erasure this node knows of.
+	first, erasures := &a.request.deliveries[0], d.opts.Groups.Erasures()
 	if a.erased = d.opts.Groups.Erased(a.request.deliveries); a.erased {
 		a.unsent = true
+		if _, err := d.opts.Groups.Hidden(&first.Event, first.AcceptedAt); err != nil {
+			a.pause = pause{until: d.opts.Now().Add(unsentPause)}
+		}
 		return
 	}
-	first := &a.request.deliveries[0]
 	dest, err := d.destination(first)
 	if model.CodeOf(err) == model.CodeNotFound {
 		a.outcomes = d.dropped(a.request.deliveries, a.epoch, orphanProfile)
@@ -135,6 +138,9 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 	}
 	d.metrics.attempts.WithLabelValues(string(res.Class)).Inc()
 	d.metrics.seconds.Observe(res.Duration.Seconds())
+	if d.erasedSince(erasures, a.request.deliveries) {
+		res.Body, res.Error = nil, event.Unquoted(res.Error)
+	}
 	a.result = res
 	d.judge(a, res)
 	if a.pause.unauthorized {
@@ -382,6 +388,6 @@ func (d *Dispatcher) record(a *attempt, dest *webhook.Destination, res webhook.R
 			"channel", first.Event.Channel, "event", first.Event.Name, "webhookId", webhookID,
 			"deliveries", len(a.request.deliveries), "attempt", first.Attempt+1, "outcome", res.Class,
 			"status", res.StatusCode, "duration", res.Duration, "then", a.settlements[0].Status,
-			"nextAt", a.settlements[0].NextAt, "error", res.Error)
+			"nextAt", a.settlements[0].NextAt, "error", event.Unquoted(res.Error))
 	}
 }

@@ -9,7 +9,23 @@ import (
 )
 
 // reasonErased is why a pending delivery was dropped, as shown to users.
-const reasonErased = "its event was erased"
+const reasonErased = event.ReasonErased
+
+// hidden reports whether a running erasure is known to select the event of a delivery.
+func (d *Dispatcher) hidden(o *outbox.Delivery) bool {
+	hidden, err := d.opts.Groups.Hidden(&o.Event, o.AcceptedAt)
+	return hidden && err == nil
+}
+
+// erasedSince reports whether the erasure of one of ds has begun while their request was under way.
+func (d *Dispatcher) erasedSince(before outbox.Erasures, ds []outbox.Delivery) bool {
+	for i := range ds {
+		if d.hidden(&ds[i]) {
+			return true
+		}
+	}
+	return d.opts.Groups.Erasures() != before && d.opts.Groups.Erased(ds)
+}
 
 // Erase drops pending deliveries of an event group and removes dead letters, whoever owns them, and
 // records that without their content. There are at most outbox.MaxErase.
@@ -52,7 +68,7 @@ func (d *Dispatcher) EraseResponses(ctx context.Context, account string) error {
 	return d.ask(ctx, func(s *scheduler) {
 		for _, k := range s.health.failing.Keys() {
 			if o, _ := s.health.failing.Peek(k); k.Account == account {
-				o.Response = ""
+				o.Response, o.Error = "", event.Unquoted(o.Error)
 				s.health.failing.Add(k, o)
 			}
 		}

@@ -2,8 +2,10 @@ package dispatch
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -90,6 +92,58 @@ func TestDispatcher_RecordErased(t *testing.T) {
 			if err != nil || !ok || !r.Erased || r.Payload != nil || r.Deliveries[0].URL != "" || r.Deliveries[0].Status != c.want || r.Deliveries[0].Reason != c.reason {
 				w.t.Errorf("%s: %+v, %v", id, r, err)
 			}
+		}
+	})
+}
+
+// hide has the events with a text in their payloads hidden, as by a running erasure.
+func (w *world) hide(text string, unsure *atomic.Bool) {
+	w.d.opts.Groups.Hide(func(e *event.Event, _ time.Time) (bool, error) {
+		if unsure.Load() {
+			return false, errors.New("the term cannot be decrypted")
+		}
+		return strings.Contains(string(e.Payload), text), nil
+	})
+}
+
+// INV dispatch-erased-never-sent: also before the erasure has come to the outbox.
+func TestDispatcher_hidden(t *testing.T) {
+	bubble(t, func(w *world) {
+		var unsure atomic.Bool
+		unsure.Store(true)
+		w.profile("p", func(p *model.Profile) { p.MaxBucketSize = 100 })
+		w.start()
+		w.hide("gone", &unsure)
+		w.accept("p", batching(`{"n":1}`), batching(`{"gone":2}`), batching(`{"n":3}`))
+		pass(time.Minute)
+		if w.wantPending(3); len(w.sender.requests()) > 0 {
+			w.t.Error("it sends what may be erased")
+		}
+		unsure.Store(false)
+		pass(time.Minute)
+		if sent := w.sender.requests(); len(sent) != 1 || sent[0].body != `{"results":[{"n":1},{"n":3}]}` {
+			w.t.Errorf("sent %+v", sent)
+		}
+		w.wantPending(0)
+	})
+}
+
+func TestDispatcher_erasedDuringRequest(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.partition = partition.Of("acme", "p:p")
+		w.profile("p", func(*model.Profile) {})
+		w.sender.script(func(_ context.Context, _ int, r *webhook.Request) webhook.Result {
+			time.Sleep(time.Second)
+			return webhook.Result{Class: webhook.ClassTemporary, StatusCode: 503, Body: r.Body}
+		})
+		ids := w.accept("p", flatEvent(`{"gone":1}`))
+		w.start()
+		pass(time.Millisecond)
+		w.erase(ids...)
+		pass(time.Second)
+		states, err := w.d.Destinations(w.t.Context(), "acme", []string{"p"})
+		if err != nil || len(states) != 1 || states[0].Incident.StatusCode != http.StatusServiceUnavailable || states[0].Incident.Response != "" {
+			w.t.Errorf("the incident: %+v, %v", states, err)
 		}
 	})
 }

@@ -74,10 +74,10 @@ func (h *health) answered(a *attempt, opened, closed bool) {
 	}
 	switch ok := res.Class == webhook.ClassOK; {
 	case opened:
-		tell(hclog.Warn, webhookDown, "outcome", res.Class, "status", res.StatusCode, "error", res.Error)
+		tell(hclog.Warn, webhookDown, "outcome", res.Class, "status", res.StatusCode, "error", event.Unquoted(res.Error))
 	case closed, ok && failed > 0:
 		tell(hclog.Info, webhookBack, "failed_attempts", failed)
 	case !ok && failed == 0:
-		tell(hclog.Warn, webhookFails, "outcome", res.Class, "status", res.StatusCode, "error", res.Error)
+		tell(hclog.Warn, webhookFails, "outcome", res.Class, "status", res.StatusCode, "error", event.Unquoted(res.Error))
 	}
 }

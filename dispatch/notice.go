@@ -17,8 +17,11 @@ func (d *Dispatcher) tell(channel string, n report.Notice) {
 	}
 }
 
-// tellDead reports that a delivery became a dead letter.
+// tellDead reports that a delivery became a dead letter, unless its event is being erased.
 func (d *Dispatcher) tellDead(o *outbox.Delivery, s *outbox.Settlement) {
+	if d.hidden(o) {
+		return
+	}
 	d.tell(o.Event.Channel, report.Dead(o, s.Attempt, s.Failure))
 }
 

@@ -42,6 +42,8 @@ func (s *scheduler) orphaned(l *lane, o *outbox.Delivery) string {
 		return orphanProfile
 	case o.Target.ProfileID != "" && !meant(l.settings.profile.CreatedIndex, o):
 		return orphanRecreated
+	case s.d.hidden(o):
+		return reasonErased
 	}
 	return s.d.unsubscribed(o)
 }
@@ -64,6 +66,9 @@ func (d *Dispatcher) unsubscribed(o *outbox.Delivery) string {
 // Orphaned returns why a delivery would be dropped if its turn came now; empty:
 // it would not, or this node's config is too old to tell.
 func (d *Dispatcher) Orphaned(o *outbox.Delivery) string {
+	if d.hidden(o) {
+		return reasonErased
+	}
 	if o.Target.ProfileID == "" || d.opts.Subscriptions.ConfigIndex() < o.ConfigIndex {
 		return ""
 	}

@@ -81,7 +81,11 @@ func (pg *paging) read(ctx context.Context) (more bool, _ error) {
 		if more = o.ConfigIndex <= pg.index; !more { // it may be for a later profile or subscription
 			break
 		}
-		if meant(pg.of.CreatedIndex, o) && pg.d.unsubscribed(o) == "" {
+		hidden, unsure := pg.d.opts.Groups.Hidden(&o.Event, o.AcceptedAt)
+		if unsure != nil {
+			return false, unsure
+		}
+		if !hidden && meant(pg.of.CreatedIndex, o) && pg.d.unsubscribed(o) == "" {
 			err := pg.add(work.Input(&o.Event), o, dest)
 			if more = work.Err() == nil; !more { // it stays for the next poll
 				break

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -123,9 +124,41 @@ func (set *Set) ErasuresOf(account string) (n Erasures) {
 	return n
 }
 
-// Erased reports whether one of ds, which are of one Take, has been erased since. It takes no lock
-// before the first erasure.
+// Running reports whether a running erasure selects an event. An error says that this node
+// cannot tell yet. It is called for every delivery.
+type Running func(e *event.Event, acceptedAt time.Time) (bool, error)
+
+// erasing is what a Set has for erasures.
+type erasing struct {
+	running atomic.Pointer[Running]
+	walker  *model.Turns // one step of Covered at a time, by account
+}
+
+// Hide makes known the erasures whose events have yet to be removed.
+func (set *Set) Hide(r Running) { set.erasing.running.Store(&r) }
+
+// Hidden asks what Hide was given. Such an event must be neither shown nor sent.
+func (set *Set) Hidden(e *event.Event, acceptedAt time.Time) (bool, error) {
+	if r := set.erasing.running.Load(); r != nil {
+		return (*r)(e, acceptedAt)
+	}
+	return false, nil
+}
+
+// Held is an event.Held. What cannot be read counts as gone.
+func (set *Set) Held(account, deliveryID string) (event.Event, bool) {
+	d, ok, err := set.Delivery(account, deliveryID)
+	return d.Event, ok && err == nil
+}
+
+// Erased reports whether one of ds, which are of one Take, has been erased since, or may be
+// Hidden. It takes no lock before the first erasure.
 func (set *Set) Erased(ds []Delivery) bool {
+	for i := range ds { // first: when they are no longer hidden, they are gone
+		if hidden, err := set.Hidden(&ds[i].Event, ds[i].AcceptedAt); hidden || err != nil {
+			return true
+		}
+	}
 	s := set.Store(ds[0].Group)
 	if s.erasures.Load() == 0 {
 		return false
@@ -151,22 +184,19 @@ func (set *Set) LogTime() time.Time {
 	return fromNano(at)
 }
 
-// CoveredEvent is an event that erasures cover.
+// CoveredEvent is an event that erasures select.
 type CoveredEvent struct {
-	By         []int      // indexes of the erasures
+	By         []int      // indexes of the erasures; none for a notice that quotes one of their events
 	Deliveries []Delivery // pending and dead ones; at least one
 }
 
-// Covered calls found with the events that erasures cover, a step at a time. It looks at all that
-// this replica has when it is called, and pauses after each step for as long as that took.
+// Covered calls found with the events that erasures select, a step at a time. It looks at all that
+// this replica has when it is called. Accounts take turns, in half of one processor's time at most.
 func (set *Set) Covered(ctx context.Context, group int, xs []*event.Erasure, found func([]CoveredEvent) error) error {
-	c := covering{s: set.Store(group), xs: xs}
+	c := covering{s: set.Store(group), selection: event.NewSelection(xs, set.Held), turns: set.erasing.walker}
 	c.s.mu.Lock()
 	c.end = c.s.st.nextSeq
 	c.s.mu.Unlock()
-	if err := c.s.Flush(); err != nil { // so the file has them all
-		return err
-	}
 	done := map[string]bool{}
 	for _, x := range xs {
 		if done[x.Account] {
@@ -183,34 +213,73 @@ func (set *Set) Covered(ctx context.Context, group int, xs []*event.Erasure, fou
 // covering is one Covered under way.
 type covering struct {
 	s         *Store
-	xs        []*event.Erasure
+	selection *event.Selection
+	turns     *model.Turns
 	next, end uint64 // sequence numbers of the events that are left
 }
 
 func (c *covering) account(ctx context.Context, name string, found func([]CoveredEvent) error) error {
-	for c.next = 0; ; {
-		began := time.Now()
-		seqs := c.page(name)
-		if len(seqs) == 0 {
-			return nil
-		}
-		var events []CoveredEvent
-		err := c.s.view(func(tx *bolt.Tx) (err error) {
-			events, err = c.read(tx, seqs)
-			return err
-		})
+	if c.next = 0; len(c.page(name)) == 0 {
+		return nil
+	}
+	if err := c.s.Flush(); err != nil { // so the file has them all
+		return err
+	}
+	for seqs := c.page(name); len(seqs) > 0; seqs = c.page(name) {
+		events, err := c.step(ctx, name, seqs)
 		if err == nil && len(events) > 0 {
-			err = found(events)
+			err = paced(ctx, func() error { return found(events) })
 		}
 		if err != nil {
 			return err
 		}
-		select {
-		case <-time.After(time.Since(began)):
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
 	}
+	return nil
+}
+
+// paced works, and then pauses for as long as that took.
+func paced(ctx context.Context, work func() error) error {
+	began := time.Now()
+	if err := work(); err != nil {
+		return err
+	}
+	select {
+	case <-time.After(time.Since(began)):
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// step returns those that are selected of the first of some events.
+func (c *covering) step(ctx context.Context, account string, seqs []uint64) (events []CoveredEvent, _ error) {
+	if c.turns.Take(ctx, account) != nil {
+		return nil, context.Cause(ctx)
+	}
+	defer c.turns.Give()
+	err := paced(ctx, func() error {
+		read, err := c.read(seqs)
+		if err != nil {
+			return err
+		}
+		var selected []walked
+		for _, w := range read { // outside a transaction, since the selection may read the outbox too
+			var ok bool
+			if w.by, ok = c.selection.Selects(&w.hot.e, fromNano(cmp.Or(w.hot.firstAt, w.hot.acceptedAt))); ok {
+				selected = append(selected, w)
+			}
+		}
+		events, err = c.complete(selected)
+		return err
+	})
+	return events, err
+}
+
+// walked is an event that a step has read.
+type walked struct {
+	seq uint64
+	hot *eventHot
+	by  []int
 }
 
 // page returns the next events of an account.
@@ -234,37 +303,43 @@ func (c *covering) page(name string) (seqs []uint64) {
 	return seqs
 }
 
-func (c *covering) read(tx *bolt.Tx, seqs []uint64) (events []CoveredEvent, _ error) {
-	for size := 0; len(seqs) > 0 && size < coveredBytes; seqs = seqs[1:] {
-		c.next = seqs[0] + 1
-		v, err := getRow(tx.Bucket(bucketEvents), seqKey(seqs[0]))
-		if v == nil && err == nil {
-			continue // its deliveries have ended meanwhile
+func (c *covering) read(seqs []uint64) (read []walked, err error) {
+	err = c.s.view(func(tx *bolt.Tx) error {
+		for size := 0; len(seqs) > 0 && size < coveredBytes; seqs = seqs[1:] {
+			c.next = seqs[0] + 1
+			v, err := getRow(tx.Bucket(bucketEvents), seqKey(seqs[0]))
+			if v == nil && err == nil {
+				continue // its deliveries have ended meanwhile
+			}
+			var h *eventHot
+			if size += len(v); err == nil {
+				h, err = decodeEventRow(v)
+			}
+			if err != nil {
+				return fmt.Errorf("outbox: event %d: %w", seqs[0], err)
+			}
+			read = append(read, walked{seq: seqs[0], hot: h})
 		}
-		var h *eventHot
-		if size += len(v); err == nil {
-			h, err = decodeEventRow(v)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("outbox: event %d: %w", seqs[0], err)
-		}
-		var e CoveredEvent
-		for i, x := range c.xs {
-			if x.Covers(&h.e, fromNano(cmp.Or(h.firstAt, h.acceptedAt))) {
-				e.By = append(e.By, i)
+		return nil
+	})
+	return read, err
+}
+
+// complete adds their deliveries to events, and leaves out those that have none any more.
+func (c *covering) complete(selected []walked) (events []CoveredEvent, err error) {
+	err = c.s.view(func(tx *bolt.Tx) error {
+		for _, w := range selected {
+			ds, err := c.deliveries(tx, w.seq, w.hot)
+			if err != nil {
+				return err
+			}
+			if len(ds) > 0 {
+				events = append(events, CoveredEvent{w.by, ds})
 			}
 		}
-		if e.By == nil {
-			continue
-		}
-		if e.Deliveries, err = c.deliveries(tx, seqs[0], h); err != nil {
-			return nil, err
-		}
-		if len(e.Deliveries) > 0 {
-			events = append(events, e)
-		}
-	}
-	return events, nil
+		return nil
+	})
+	return events, err
 }
 
 // deliveries returns those of an event that memory still has.

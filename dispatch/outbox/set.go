@@ -61,12 +61,13 @@ type Set struct {
 	proposer func(group int) Proposer
 	added    chan struct{}              // for Run
 	swept    [model.MaxEventGroups]bool // for GiveBack
+	erasing  erasing
 }
 
 // NewSet returns the set that begins with the store of group 0. proposer may be asked
 // for a group that this node is about to open; nil: nothing is proposed.
 func NewSet(first *Store, proposer func(group int) Proposer) *Set {
-	return &Set{shared: first.shared, proposer: proposer, added: make(chan struct{}, 1)}
+	return &Set{shared: first.shared, proposer: proposer, added: make(chan struct{}, 1), erasing: erasing{walker: model.NewTurns(1)}}
 }
 
 // Single returns a set that stays at one group.

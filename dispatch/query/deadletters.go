@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -12,9 +13,15 @@ import (
 // DeadLetters lists from this node's replica.
 func (s *Service) DeadLetters(_ context.Context, account string, f event.DeadFilter, before time.Time, limit int) (event.DeadPage, error) {
 	page, err := s.o.Outbox.DeadLetters(account, f, before, limit)
-	for i := range page.DeadLetters {
-		s.judge(&page.DeadLetters[i])
+	shown := page.DeadLetters[:0]
+	for _, d := range page.DeadLetters {
+		if unshown := s.judge(&d); unshown == nil {
+			shown = append(shown, d)
+		} else if model.CodeOf(unshown) != model.CodeNotFound {
+			return event.DeadPage{}, unshown
+		}
 	}
+	page.DeadLetters = shown
 	return page, err
 }
 
@@ -22,17 +29,24 @@ func (s *Service) DeadLetters(_ context.Context, account string, f event.DeadFil
 func (s *Service) DeadLetter(_ context.Context, account, deliveryID string) (event.DeadLetter, error) {
 	d, _, err := s.o.Outbox.DeadLetter(account, deliveryID)
 	if err == nil {
-		s.judge(&d)
+		err = s.judge(&d)
 	}
-	return d, err
+	if err != nil {
+		return event.DeadLetter{}, err
+	}
+	return d, nil
 }
 
-// judge says whether a replay of d would be sent.
-func (s *Service) judge(d *event.DeadLetter) {
+// judge says whether a replay of d would be sent. CodeNotFound: it is being erased.
+func (s *Service) judge(d *event.DeadLetter) error {
+	if hidden, err := s.o.hidden(&d.Event, d.AcceptedAt); hidden || err != nil {
+		return cmp.Or(err, noDeadLetter(d.DeliveryID))
+	}
 	d.Unwanted = s.o.Deliveries.Orphaned(&outbox.Delivery{
-		ID: d.DeliveryID, Event: d.Event, ConfigIndex: d.ConfigIndex,
+		ID: d.DeliveryID, Event: d.Event, AcceptedAt: d.AcceptedAt, ConfigIndex: d.ConfigIndex,
 		Target: outbox.Target{ProfileID: d.ProfileID, URL: d.URL, SubscriptionIDs: d.SubscriptionIDs},
 	})
+	return nil
 }
 
 func noDeadLetter(id string) error {
@@ -41,7 +55,10 @@ func noDeadLetter(id string) error {
 
 // Replay sends one dead letter again.
 func (s *Service) Replay(ctx context.Context, account, deliveryID string) error {
-	if _, group, err := s.o.Outbox.DeadLetter(account, deliveryID); err == nil {
+	if d, group, err := s.o.Outbox.DeadLetter(account, deliveryID); err == nil {
+		if err := s.judge(&d); err != nil {
+			return err
+		}
 		return s.revive(ctx, group, account, deliveryID)
 	}
 	// This node's replicas may be behind.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
@@ -89,8 +90,9 @@ func mergeRecord(dst *event.Record, src event.Record) {
 	if dst.AcceptedAt.IsZero() {
 		dst.AcceptedAt = src.AcceptedAt
 	}
-	// Each holder erases at its own pace.
-	if dst.Erased != src.Erased && dst.ReceivedAt.Equal(src.ReceivedAt) && !slices.ContainsFunc(dst.Deliveries, func(d event.Delivery) bool { return d.Held }) {
+	// Each holder erases at its own pace. A payload retention spares what the outbox holds.
+	spared := !dst.Erased && slices.ContainsFunc(dst.Deliveries, func(d event.Delivery) bool { return d.Held })
+	if dst.Erased != src.Erased && dst.ReceivedAt.Equal(src.ReceivedAt) && !spared {
 		defer erase(dst)
 	}
 	if dst.Erased {
@@ -106,9 +108,22 @@ func mergeRecord(dst *event.Record, src event.Record) {
 	}
 }
 
+// hidden reports whether a running erasure selects an event.
+//
+// INV query-erased-not-shown: such an event is shown as erased, and its dead letters are not shown.
+func (o *Options) hidden(e *event.Event, acceptedAt time.Time) (bool, error) {
+	if o.Outbox == nil {
+		return false, nil
+	}
+	return o.Outbox.Hidden(e, acceptedAt)
+}
+
 func erase(rec *event.Record) {
 	rec.Erase()
 	for i := range rec.Deliveries {
+		if rec.Deliveries[i].ProfileID == "" {
+			rec.Deliveries[i].URL = "" // it came with the event
+		}
 		for j := range rec.Deliveries[i].Attempts {
 			rec.Deliveries[i].Attempts[j].Erase()
 		}

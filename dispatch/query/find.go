@@ -57,7 +57,7 @@ func (q *inquiry) newest(ctx context.Context, x scanQuery) (out event.Found, err
 		refs[h.Account] = append(refs[h.Account], h.Ref)
 	}
 	for of := range refs {
-		records, err := q.fitting(ctx, of, &event.Filter{}, refs[of])
+		records, err := q.fitting(ctx, of, &event.Filter{Search: x.Filter.Search}, refs[of])
 		if err != nil {
 			return out, err
 		}

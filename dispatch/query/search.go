@@ -97,7 +97,9 @@ func (q *inquiry) fitting(ctx context.Context, account string, f *event.Filter, 
 	for _, r := range refs {
 		rec := *byID[r.EventID]
 		superseded := r.AcceptedAt.Before(rec.AcceptedAt) && r.AcceptedAt.Before(rec.ReceivedAt)
-		if rec.Channel != "" && !superseded && f.MatchesRecord(&rec, r.AcceptedAt) {
+		// The outbox finds an event by its content until the erasure has come to it.
+		unfound := rec.Erased && f.Search != "" && !event.NewTerm(f.Search).InRecord(&rec)
+		if rec.Channel != "" && !superseded && !unfound && f.MatchesRecord(&rec, r.AcceptedAt) {
 			rec.AcceptedAt = r.AcceptedAt
 			records = append(records, rec)
 		}

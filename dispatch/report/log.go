@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -23,7 +24,7 @@ type Subject struct{ What, Account, Of string }
 //
 // INV dispatch-log-bounded: the number of lines depends on the number of
 // destinations, never on that of events. Lines contain nothing that a receiver
-// sent.
+// sent, and nothing of a payload.
 type Log struct {
 	log    hclog.Logger
 	seldom model.Seldom[Subject]
@@ -67,7 +68,7 @@ func (l *Log) Ended(what string, ds []outbox.Delivery, why string) {
 		level = hclog.Info
 	}
 	account, t := ds[0].Event.Account, ds[0].Target
-	l.Tell(level, About(what, account, t), len(ds), Named(t, "deliveries", len(ds), "reason", why)...)
+	l.Tell(level, About(what, account, t), len(ds), Named(t, "deliveries", len(ds), "reason", event.Unquoted(why))...)
 }
 
 // About returns the subject for a destination.
