@@ -325,9 +325,15 @@ func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settleme
 		reason = ""
 	}
 	for i := range ds {
+		o := &ds[i]
+		if why == reasonErased {
+			o = new(*o)
+			o.Event.Erase()
+			o.Target.URL = ""
+		}
 		out.ends[i] = books.End{
-			Of: &ds[i], Entry: attemptlog.Entry{URL: ds[i].Target.URL, Status: s.Status, Reason: reason},
-			Why: why, Failure: s.Failure, Attempts: ds[i].Attempt, Replaced: why == orphanRecreated,
+			Of: o, Entry: attemptlog.Entry{URL: o.Target.URL, Status: s.Status, Reason: reason},
+			Why: why, Failure: s.Failure, Attempts: o.Attempt, Replaced: why == orphanRecreated,
 		}
 	}
 	return out

@@ -30,11 +30,11 @@ func (d *Dispatcher) erasedSince(before outbox.Erasures, ds []outbox.Delivery) b
 // Erase drops pending deliveries of an event group and removes dead letters, whoever owns them, and
 // records that without their content. There are at most outbox.MaxErase.
 func (d *Dispatcher) Erase(ctx context.Context, group int, ds []outbox.Delivery) error {
-	c, erased := &outbox.Erase{}, make([]outbox.Delivery, len(ds))
-	for i, o := range ds {
-		c.IDs, erased[i] = append(c.IDs, o.ID), withoutContent(o)
+	c := &outbox.Erase{}
+	for i := range ds {
+		c.IDs = append(c.IDs, ds[i].ID)
 	}
-	held := d.books.Hold(d.dropped(erased, 0, reasonErased).ends)
+	held := d.books.Hold(d.dropped(ds, 0, reasonErased).ends)
 	defer held.Release()
 	for {
 		c.At = d.opts.Now()
@@ -45,12 +45,6 @@ func (d *Dispatcher) Erase(ctx context.Context, group int, ds []outbox.Delivery)
 	}
 }
 
-func withoutContent(o outbox.Delivery) outbox.Delivery {
-	o.Event.Erase()
-	o.Target.URL = ""
-	return o
-}
-
 // RecordErased records the end of a delivery that an erasure has removed from the outbox.
 //
 // Deprecated: use Erase, which records what the outbox has done.
@@ -59,7 +53,7 @@ func (d *Dispatcher) RecordErased(o outbox.Delivery) {
 	if end.Earlier = o.Status == event.StatusDead; end.Earlier {
 		end.Status = o.Status
 	}
-	d.books.Book(d.dropped([]outbox.Delivery{withoutContent(o)}, 0, reasonErased).ends, outbox.Transitions{Ends: []outbox.Ended{end}})
+	d.books.Book(d.dropped([]outbox.Delivery{o}, 0, reasonErased).ends, outbox.Transitions{Ends: []outbox.Ended{end}})
 }
 
 // EraseResponses forgets what the failing webhooks of an account have answered, which may repeat

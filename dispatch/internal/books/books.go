@@ -51,7 +51,7 @@ type End struct {
 // Keeper keeps the books of a node. Set its fields before the first call; any may be nil.
 type Keeper struct {
 	NodeID  string
-	Groups  *outbox.Set // for Hold
+	Groups  *outbox.Set // for Hold and Tail
 	History History
 	// Billed takes the place of Figures for what the outbox has in its usage.
 	Figures, Billed Figures
@@ -80,7 +80,11 @@ func (k *Keeper) show(o *outbox.Delivery, e *attemptlog.Entry) {
 	if k.Tail == nil || !k.Tail.Wanted(o.Event.Account) {
 		return
 	}
-	entry := report.TailEntry(event.TailAttempt, k.NodeID, &o.Event)
+	ev := o.Event
+	if hidden, err := k.Groups.Hidden(&ev, o.AcceptedAt); hidden || err != nil {
+		ev.Erase()
+	}
+	entry := report.TailEntry(event.TailAttempt, k.NodeID, &ev)
 	entry.DeliveryID, entry.ProfileID, entry.SubscriptionIDs = o.ID, o.Target.ProfileID, o.Target.SubscriptionIDs
 	entry.Status, entry.Attempt = e.Status, e.Attempt
 	k.Tail.Append(o.Event.Account, entry)
