@@ -68,7 +68,7 @@ func (n *Node) openDelivery() (err error) {
 		return err
 	}
 	if n.sender, err = webhook.NewSender(webhook.SenderOptions{
-		RootCAs: roots, Proxy: proxy, MaxConnections: n.sizes.Connections, MaxSessions: n.sizes.Sessions,
+		RootCAs: roots, Proxy: proxy, DialContext: n.machine.dial, MaxConnections: n.sizes.Connections, MaxSessions: n.sizes.Sessions,
 		Guard: n.guard, HMACHeader: n.cfg.HMACHeader, HMACEncoding: n.cfg.HMACEncoding, UserAgent: "belfry/" + n.version,
 		OnNewRefreshToken: updater.StoreRefreshToken, Renewals: renewals, Registerer: n.reg, Logger: n.log,
 	}); err != nil {
