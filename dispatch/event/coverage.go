@@ -13,6 +13,19 @@ const GapUnreachable GapReason = "UNREACHABLE"
 // without deliveries are kept.
 const GapUnmatchedExpired GapReason = "UNMATCHED_EXPIRED"
 
+// The reasons of a Gap that spans the events which a replay has Skipped. An erasure leaves nothing
+// lacking, so GapErased is only for jobs below feature level 4, which keep no counts.
+const (
+	GapRetention GapReason = "RETENTION"
+	GapErased    GapReason = "ERASED"
+	GapNotKept   GapReason = "NOT_KEPT"
+)
+
+// Skips reports whether the gap stands for what a replay has Skipped, and not for missing records.
+func (g Gap) Skips() bool {
+	return g.Reason == GapRetention || g.Reason == GapErased || g.Reason == GapNotKept
+}
+
 // Horizon reports whether the gap is where the history ends, and not a hole in it.
 func (g Gap) Horizon() bool {
 	return g.Reason == GapExpired || g.Reason == GapNoRoom || g.Reason == GapRestored
@@ -51,6 +64,15 @@ func (c Coverage) Away() bool {
 	return slices.ContainsFunc(c.Gaps, func(g Gap) bool { return g.Reason == GapUnreachable })
 }
 
+// Besides returns the coverage without the gaps that a replay's counts explain.
+func (c Coverage) Besides(counted Skipped) Coverage {
+	if counted.Total() > 0 {
+		c.Gaps = slices.DeleteFunc(slices.Clone(c.Gaps), Gap.Skips)
+		c.Incomplete = len(c.Gaps) > 0
+	}
+	return c
+}
+
 // Given returns the coverage of an answer with these unreachable nodes. It differs from c for
 // a server of release 0.2, which sends none and has each record on one node.
 func (c Coverage) Given(unreachable []string) Coverage {
@@ -71,10 +93,11 @@ func (c Coverage) Why() string {
 
 func (g Gap) why() string {
 	to := g.To.UTC().Format(time.RFC3339)
-	records := "some records of events accepted before " + to
+	events := "events accepted before " + to
 	if !g.From.IsZero() {
-		records = "some records of events accepted from " + g.From.UTC().Format(time.RFC3339) + " to " + to
+		events = "events accepted from " + g.From.UTC().Format(time.RFC3339) + " to " + to
 	}
+	records := "some records of " + events
 	switch g.Reason {
 	case GapUnreachable:
 		return "part of the history is temporarily unavailable"
@@ -94,6 +117,12 @@ func (g Gap) why() string {
 		return records + " are still being migrated"
 	case GapLost:
 		return records + " were lost in a server failure"
+	case GapRetention:
+		return "some " + events + " are past the payload retention"
+	case GapErased:
+		return "some " + events + " were erased"
+	case GapNotKept:
+		return "some " + events + " were not kept"
 	}
 	return records + " are missing"
 }

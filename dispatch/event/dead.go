@@ -116,7 +116,29 @@ type ReplayJob struct {
 	Reason string `json:"reason,omitempty"`
 	// ConfigIndex is the UpdatedIndex of the subscription that a catch-up was started for.
 	ConfigIndex uint64 `json:"-"`
+
+	// The members that follow are kept from feature level 4 on.
+
+	// Skipped is what it has left out so far.
+	Skipped Skipped `json:"skipped,omitzero"`
+	// MayRepeat: the history cannot tell whether some of its events were sent, so receivers may get them twice.
+	MayRepeat bool `json:"mayRepeat,omitempty"`
+	// WaitReason is why a running job does not advance; empty: it does.
+	WaitReason string `json:"waitReason,omitempty"`
+	// Tally is for jobs of dead letters.
+	Tally Tally `json:"-"`
 }
+
+// Tally says when a job of dead letters counts those that are gone. Only the history knows of
+// them, and the limits may remove more while the job runs, so that is its last step.
+type Tally uint8
+
+// The stages of a Tally.
+const (
+	TallyNone  Tally = iota // never, or it has
+	TallyLater              // when it has replayed the others
+	TallyDue                // now
+)
 
 // Coverage says what the history lacked for the job. Its Gaps may be changed.
 func (j *ReplayJob) Coverage() (c Coverage) {
@@ -136,5 +158,8 @@ type ReplayCount struct {
 	// AlreadySent is how many matching events a catch-up leaves out because the profile has
 	// a delivery of them: delivered, pending or dead.
 	AlreadySent int `json:"alreadySent,omitempty"`
+	// Skipped and MayRepeat are what the job would have.
+	Skipped   Skipped `json:"skipped,omitzero"`
+	MayRepeat bool    `json:"mayRepeat,omitempty"`
 	Coverage
 }

@@ -1,5 +1,10 @@
 package event
 
+import (
+	"fmt"
+	"strings"
+)
+
 // Groups of statuses, for the filter of a replay job. No delivery has them.
 const (
 	StatusUndelivered = "UNDELIVERED" // pending, retrying or dead
@@ -23,4 +28,35 @@ type Resent struct {
 	EventID    string `json:"eventId"`
 	// PreviousStatus is what the delivery was before; now it is pending.
 	PreviousStatus Status `json:"previousStatus"`
+}
+
+// Skipped counts what a replay leaves out although it matches, by the reason why the payload is gone.
+// A catch-up counts events, including those of which too little is left to match them; other
+// jobs count deliveries.
+type Skipped struct { //nolint:recvcheck // templates call its other methods on values
+	Retention int `json:"retention,omitempty"` // older than the account's payload retention
+	Erased    int `json:"erased,omitempty"`    // removed by an erasure
+	NotKept   int `json:"notKept,omitempty"`   // such as a dead letter that a limit has removed
+}
+
+// Add adds other counts.
+func (s *Skipped) Add(other Skipped) {
+	s.Retention, s.Erased, s.NotKept = s.Retention+other.Retention, s.Erased+other.Erased, s.NotKept+other.NotKept
+}
+
+// Total is the sum of all reasons.
+func (s Skipped) Total() int { return s.Retention + s.Erased + s.NotKept }
+
+// Why puts the counts into words; empty: there are none.
+func (s Skipped) Why() string {
+	var parts []string
+	add := func(n int, why string) {
+		if n > 0 {
+			parts = append(parts, fmt.Sprint(n, " ", why))
+		}
+	}
+	add(s.Retention, "past the payload retention")
+	add(s.Erased, "erased")
+	add(s.NotKept, "not kept")
+	return strings.Join(parts, ", ")
 }

@@ -51,8 +51,35 @@ func readRevive(r *codec.Reader) *Revive {
 // append only. The first is that of a job that has not started.
 var replayStates = []event.ReplayState{"", event.ReplayRunning, event.ReplayDone, event.ReplayCancelled}
 
-// levelThree reports whether a job has members that need feature level 3.
-func levelThree(j *event.ReplayJob) bool { return j.Filter.CatchesUp() || j.Gaps != nil }
+// levelThree reports whether a job has members that need feature level 3, or more.
+func levelThree(j *event.ReplayJob) bool {
+	return j.Filter.CatchesUp() || j.Gaps != nil || levelFour(j)
+}
+
+// levelFour reports whether a job has members that need feature level 4.
+func levelFour(j *event.ReplayJob) bool {
+	return j.Skipped != event.Skipped{} || j.MayRepeat || j.WaitReason != "" || j.Tally != event.TallyNone
+}
+
+// A job with the members of feature level 3 or 4 has a mark where others have their status. On disk
+// more may follow a job, so its length tells nothing.
+const markThree, markFour = "", "4"
+
+func countsOf(s *event.Skipped) [3]*int { return [...]*int{&s.Retention, &s.Erased, &s.NotKept} }
+
+func appendSkipped(b []byte, s event.Skipped) []byte {
+	for _, n := range countsOf(&s) {
+		b = codec.AppendCount(b, *n)
+	}
+	return b
+}
+
+func readSkipped(r *codec.Reader) (s event.Skipped) {
+	for _, n := range countsOf(&s) {
+		*n = r.Int(maxNumber)
+	}
+	return s
+}
 
 func appendGaps(b []byte, gaps []event.Gap) []byte {
 	b = codec.AppendCount(b, len(gaps))
@@ -97,16 +124,21 @@ func appendReplay(b []byte, j *event.ReplayJob) []byte {
 		b = codec.AppendCount(b, n)
 	}
 	switch {
-	case levelThree(j): // marked by an empty status
-		b = codec.AppendBool(codec.AppendString(b, ""), j.Incomplete)
-		for _, s := range [...]string{string(f.Status), f.SubscriptionID, j.Reason} {
-			b = codec.AppendString(b, s)
-		}
-		b = appendGaps(codec.AppendUint(b, j.ConfigIndex), *cmp.Or(j.Gaps, new([]event.Gap)))
+	case levelFour(j):
+		b = appendSkipped(codec.AppendString(b, markFour), j.Skipped)
+		b = codec.AppendCount(codec.AppendString(codec.AppendBool(b, j.MayRepeat), j.WaitReason), int(j.Tally))
+	case levelThree(j):
+		b = codec.AppendString(b, markThree)
 	case f.Status != "": // from feature level 2 on
-		b = codec.AppendBool(codec.AppendString(b, string(f.Status)), j.Incomplete)
+		return codec.AppendBool(codec.AppendString(b, string(f.Status)), j.Incomplete)
+	default:
+		return b
 	}
-	return b
+	b = codec.AppendBool(b, j.Incomplete)
+	for _, s := range [...]string{string(f.Status), f.SubscriptionID, j.Reason} {
+		b = codec.AppendString(b, s)
+	}
+	return appendGaps(codec.AppendUint(b, j.ConfigIndex), *cmp.Or(j.Gaps, new([]event.Gap)))
 }
 
 func readReplay(r *codec.Reader) event.ReplayJob {
@@ -129,14 +161,20 @@ func readReplay(r *codec.Reader) event.ReplayJob {
 	if !r.More() {
 		return j
 	}
-	if f.Status, j.Incomplete = event.Status(r.String(maxString)), r.Bool(); f.Status != "" {
+	mark := r.String(maxString)
+	if mark == markFour {
+		j.Skipped, j.MayRepeat, j.WaitReason = readSkipped(r), r.Bool(), r.String(maxString)
+		j.Tally = event.Tally(r.Int(int(event.TallyDue))) //nolint:gosec // bounded
+	}
+	if j.Incomplete = r.Bool(); mark != markThree && mark != markFour {
+		f.Status = event.Status(mark)
 		return j
 	}
 	f.Status, f.SubscriptionID, j.Reason, j.ConfigIndex = event.Status(r.String(maxString)), r.String(maxString), r.String(maxString), r.Uint()
 	if gaps := readGaps(r); gaps != nil {
 		j.Gaps = &gaps
 	}
-	if !levelThree(&j) {
+	if !levelThree(&j) || levelFour(&j) != (mark == markFour) {
 		r.Fail()
 	}
 	return j

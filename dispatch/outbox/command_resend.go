@@ -61,10 +61,13 @@ func answerVerdicts(vs []Verdict, err *model.Error) any {
 	return EncodeVerdicts(vs)
 }
 
-// extended reports whether c has members that need feature level 3.
+// extended reports whether c has members that need feature level 3, or more.
 func (c *Resend) extended() bool {
-	return c.CatchUp > 0 || c.Step.Stop != "" || len(c.Step.Gaps) > 0 || c.Erasures > 0
+	return c.CatchUp > 0 || c.Step.Stop != "" || len(c.Step.Gaps) > 0 || c.Erasures > 0 || c.Step.levelFour()
 }
+
+// levelFour reports whether s has members that need feature level 4.
+func (s *Step) levelFour() bool { return s.Skipped != event.Skipped{} || s.MayRepeat || s.Wait != "" }
 
 func (c *Resend) tag() byte {
 	if c.extended() {
@@ -95,8 +98,11 @@ func appendResend(b []byte, c *Resend) []byte {
 	if c.extended() {
 		b = appendGaps(codec.AppendString(codec.AppendCount(b, int(c.CatchUp)), s.Stop), s.Gaps)
 	}
-	if c.Erasures > 0 {
+	if c.Erasures > 0 || s.levelFour() {
 		b = codec.AppendUint(b, c.Erasures)
+	}
+	if s.levelFour() {
+		b = codec.AppendString(codec.AppendBool(appendSkipped(b, s.Skipped), s.MayRepeat), s.Wait)
 	}
 	return b
 }
@@ -117,7 +123,12 @@ func readResend(r *codec.Reader, tag byte) *Resend {
 		c.CatchUp, c.Step.Stop, c.Step.Gaps = time.Duration(r.Int(MaxIdempotencyWindow)), r.String(maxString), readGaps(r)
 	}
 	if r.More() {
-		if c.Erasures = r.Uint(); c.Erasures == 0 {
+		if c.Erasures = r.Uint(); c.Erasures == 0 && !r.More() {
+			r.Fail()
+		}
+	}
+	if s := &c.Step; r.More() {
+		if s.Skipped, s.MayRepeat, s.Wait = readSkipped(r), r.Bool(), r.String(maxString); !s.levelFour() {
 			r.Fail()
 		}
 	}

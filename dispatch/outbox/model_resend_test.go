@@ -3,6 +3,8 @@ package outbox
 import (
 	"cmp"
 	"fmt"
+	"math/rand/v2"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -174,6 +176,91 @@ func (m *reference) addCopy(e *ResentEvent, x *Copy) {
 	}
 	m.deliveries[d.ID], m.pos[d.ID], m.receiptOf[d.ID], m.resent[d] = d, m.seq, nil, true
 	m.seq++
+}
+
+// refCounts is the reference of a job with the members of feature level 4.
+type refCounts struct {
+	job event.ReplayJob
+	at  event.Ref
+}
+
+// command makes the next command for the job, applies it to the reference, and reports whether it is taken.
+func (m *refCounts) command(r *rand.Rand, n int) (_ Command, taken bool) {
+	j, running := &m.job, m.job.State == event.ReplayRunning
+	end := func(state event.ReplayState) {
+		j.State, j.FinishedAt, j.WaitReason, j.Tally = state, testEpoch, "", event.TallyNone
+	}
+	switch kind := r.IntN(20); {
+	case kind == 0:
+		if running {
+			end(event.ReplayCancelled)
+		}
+		return &CancelReplay{At: testEpoch, Account: j.Account, ID: j.ID}, true
+	case kind < 8 && !j.Filter.Walks():
+		if taken = j.Tally == event.TallyLater; taken {
+			j.Tally = event.TallyDue
+		}
+		return &Revive{At: testEpoch, Account: j.Account, JobID: j.ID, Done: true}, taken
+	}
+	s := Step{
+		JobID: j.ID, From: m.at, To: event.Ref{AcceptedAt: testEpoch, EventID: fmt.Sprint("e", n)}, Left: r.IntN(9), Done: r.IntN(6) == 0,
+		Skipped: event.Skipped{Retention: r.IntN(3), Erased: r.IntN(2), NotKept: r.IntN(2)}, MayRepeat: r.IntN(9) == 0, Wait: []string{"", "", "why"}[r.IntN(3)],
+	}
+	if j.Filter.Walks() && r.IntN(6) == 0 {
+		s.From.EventID = "out of date"
+	}
+	c := &Resend{At: testEpoch, Account: j.Account, Step: s}
+	if !running || s.From != m.at || j.Tally == event.TallyLater {
+		return c, false
+	}
+	if j.WaitReason = s.Wait; s.Wait != "" {
+		return c, true
+	}
+	if was := j.Skipped; j.Filter.Walks() {
+		m.at, j.Total = s.To, s.Left
+		s.Skipped = event.Skipped{Retention: was.Retention + s.Skipped.Retention, Erased: was.Erased + s.Skipped.Erased, NotKept: was.NotKept + s.Skipped.NotKept}
+	}
+	if j.Skipped, j.MayRepeat = s.Skipped, j.MayRepeat || s.MayRepeat; s.Done {
+		end(event.ReplayDone)
+	}
+	return c, true
+}
+
+// INV outbox-step-once and outbox-level-monotonic for the counts, waits and tallies of jobs, through restarts.
+func TestModel_counts(t *testing.T) {
+	t.Parallel()
+	o := Options{Path: filepath.Join(t.TempDir(), "outbox.db")}
+	d, r := keeping(t, o, 5), rand.New(rand.NewPCG(4, 0))
+	for _, c := range []Command{&StartReplay{Job: event.ReplayJob{ID: "r", Account: "acme", Rate: 1, MayRepeat: true}}, &Resend{Step: Step{Wait: "why"}}} {
+		if code := d.refused(c); code != model.CodeConflict {
+			t.Errorf("%T below feature level 4: %q", c, code)
+		}
+	}
+	d.apply(&Raise{Level: model.LevelFour})
+	for n := range 60 {
+		m := refCounts{job: event.ReplayJob{ID: "r", Account: fmt.Sprint("a", n), Rate: 1, State: event.ReplayRunning, CreatedAt: testEpoch, Filter: event.DeadFilter{Status: event.StatusAny}}}
+		if n%2 == 0 {
+			m.job.Filter.Status, m.job.Tally, m.job.Skipped.NotKept = "", event.TallyLater, 7
+		}
+		d.apply(&StartReplay{At: testEpoch, Job: m.job})
+		for i := range 12 {
+			c, taken := m.command(r, i)
+			if taken {
+				d.apply(c)
+			} else if code := d.refused(c); code != model.CodeConflict {
+				t.Fatalf("%+v: %q", c, code)
+			}
+			if r.IntN(25) == 0 {
+				if err := d.s.Close(); err != nil {
+					t.Fatal(err)
+				}
+				d.s = openTest(t, o)
+			}
+			if diff := diff([]event.ReplayJob{m.job}, d.s.Replays(m.job.Account)); diff != "" {
+				t.Fatalf("after %+v (-reference +store):\n%s", c, diff)
+			}
+		}
+	}
 }
 
 // answered is a refusal or a result, in a form that can be compared.

@@ -23,7 +23,7 @@ type Revive struct {
 	// job no longer runs.
 	JobID string
 	Upto  time.Time // DeadAt up to which the job has got
-	Done  bool      // this completes the job
+	Done  bool      // this completes the job, or makes its tally due
 }
 
 // StartReplay is the command that starts a replay job. Its answer is the job,
@@ -31,7 +31,7 @@ type Revive struct {
 // returns the job as it is by then.
 type StartReplay struct {
 	At  time.Time       // the proposer's clock; Apply forces it monotonic
-	Job event.ReplayJob // ID, Account, Filter, Rate, CreatedBy, Total, ConfigIndex
+	Job event.ReplayJob // ID, Account, Filter, Rate, CreatedBy, Total, ConfigIndex, and what it is known to lack
 }
 
 // CancelReplay is the command that ends a replay job. Its answer is the job; a
@@ -68,6 +68,9 @@ func (st *state) markReplay(j *replay) {
 func (st *state) startReplay(c *StartReplay) (event.ReplayJob, *model.Error) {
 	if levelThree(&c.Job) && st.level < model.LevelThree {
 		return c.Job, ErrCatchUpLevel()
+	}
+	if levelFour(&c.Job) && st.level < model.LevelFour {
+		return c.Job, errCountsLevel()
 	}
 	now := st.clock(c.At)
 	account := c.Job.Account
@@ -111,10 +114,15 @@ func (st *state) cancelReplay(c *CancelReplay) (event.ReplayJob, *model.Error) {
 		return event.ReplayJob{}, noReplay(c.ID)
 	}
 	if j.job.State == event.ReplayRunning {
-		j.job.State, j.job.FinishedAt = event.ReplayCancelled, fromNano(now)
+		j.end(event.ReplayCancelled, now)
 		st.markReplay(j)
 	}
 	return j.job, nil
+}
+
+// end makes a job final.
+func (j *replay) end(state event.ReplayState, now int64) {
+	j.job.State, j.job.FinishedAt, j.job.WaitReason, j.job.Tally = state, fromNano(now), "", event.TallyNone
 }
 
 func noReplay(id string) *model.Error {
@@ -133,7 +141,7 @@ func (st *state) revive(c *Revive) ([]Verdict, *model.Error) {
 	now := st.clock(c.At)
 	var j *replay
 	if c.JobID != "" {
-		if j = st.replay(c.Account, c.JobID); j == nil || j.job.State != event.ReplayRunning {
+		if j = st.replay(c.Account, c.JobID); j == nil || j.job.State != event.ReplayRunning || j.job.Tally == event.TallyDue {
 			return nil, notRunning(c.JobID)
 		}
 	}
@@ -162,8 +170,10 @@ func (st *state) revive(c *Revive) ([]Verdict, *model.Error) {
 	if j != nil {
 		j.job.Replayed += settled
 		j.cursor = max(j.cursor, unixNano(c.Upto))
-		if c.Done {
-			j.job.State, j.job.FinishedAt = event.ReplayDone, fromNano(now)
+		if c.Done && j.job.Tally == event.TallyLater {
+			j.job.Tally = event.TallyDue
+		} else if c.Done {
+			j.end(event.ReplayDone, now)
 		}
 		st.markReplay(j)
 	}

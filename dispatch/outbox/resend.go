@@ -41,7 +41,8 @@ type Copy struct {
 	Alone bool
 }
 
-// Step moves a replay job that walks the list of events, see event.DeadFilter.Walks.
+// Step moves a replay job that walks the list of events, see event.DeadFilter.Walks. For a job
+// of dead letters whose tally is due, it replaces what the job lacks, and has no position.
 // CodeConflict: the job has ended, or is not at From.
 type Step struct {
 	JobID      string
@@ -54,6 +55,17 @@ type Step struct {
 	Stop string
 	// Gaps are why it is Incomplete. They need feature level 3.
 	Gaps []event.Gap
+
+	// The members that follow need feature level 4.
+
+	Skipped   event.Skipped // in this step
+	MayRepeat bool
+	// Wait is why the job does not advance until its next step. A step with it changes nothing else.
+	Wait string
+}
+
+func errCountsLevel() *model.Error {
+	return model.Errorf(model.CodeConflict, "a replay can count what it skips once all nodes run this version of belfry")
 }
 
 // ErrCatchUpLevel is the refusal of a catch-up below feature level 3.
@@ -71,6 +83,9 @@ func (st *state) resend(c *Resend) (vs []Verdict, err *model.Error) {
 	}
 	if c.extended() && st.level < model.LevelThree {
 		return nil, ErrCatchUpLevel()
+	}
+	if c.Step.levelFour() && st.level < model.LevelFour {
+		return nil, errCountsLevel()
 	}
 	// INV outbox-erased-stays-erased: nothing is resent that was read before an erasure began.
 	if len(c.Events) > 0 && c.Erasures < st.erasures.Last(c.Account) {
@@ -119,6 +134,7 @@ func (st *state) resend(c *Resend) (vs []Verdict, err *model.Error) {
 // repeating it resends nothing.
 func (j *replay) admits(s *Step) *model.Error {
 	switch {
+	case j != nil && j.job.Tally == event.TallyDue:
 	case j == nil || j.job.State != event.ReplayRunning || !j.job.Filter.Walks():
 		return notRunning(s.JobID)
 	case j.cursor != unixNano(s.From.AcceptedAt) || j.cursorID != s.From.EventID:
@@ -129,9 +145,21 @@ func (j *replay) admits(s *Step) *model.Error {
 
 // step records the progress of the job.
 func (j *replay) step(now int64, s *Step, replayed int) {
-	j.cursor, j.cursorID = unixNano(s.To.AcceptedAt), s.To.EventID
-	j.job.Replayed = min(j.job.Replayed+replayed, maxNumber)
-	j.job.Total = min(j.job.Replayed+s.Left, maxNumber)
+	switch j.job.WaitReason = s.Wait; {
+	case s.Wait != "":
+		return
+	case j.job.Tally == event.TallyDue:
+		j.job.Skipped, j.job.Gaps, j.job.Incomplete = event.Skipped{}, nil, false
+	default:
+		j.cursor, j.cursorID = unixNano(s.To.AcceptedAt), s.To.EventID
+		j.job.Replayed = min(j.job.Replayed+replayed, maxNumber)
+		j.job.Total = min(j.job.Replayed+s.Left, maxNumber)
+	}
+	j.job.Skipped.Add(s.Skipped)
+	for _, n := range countsOf(&j.job.Skipped) {
+		*n = min(*n, maxNumber)
+	}
+	j.job.MayRepeat = j.job.MayRepeat || s.MayRepeat
 	if len(s.Gaps) > 0 {
 		all := j.job.Coverage()
 		all.Add(s.Gaps...)
@@ -140,9 +168,10 @@ func (j *replay) step(now int64, s *Step, replayed int) {
 	j.job.Incomplete = j.job.Incomplete || s.Incomplete
 	switch {
 	case s.Stop != "" && j.job.Filter.CatchesUp():
-		j.job.State, j.job.FinishedAt, j.job.Reason = event.ReplayCancelled, fromNano(now), s.Stop
+		j.job.Reason = s.Stop
+		j.end(event.ReplayCancelled, now)
 	case s.Done:
-		j.job.State, j.job.FinishedAt = event.ReplayDone, fromNano(now)
+		j.end(event.ReplayDone, now)
 	}
 }
 
