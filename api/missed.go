@@ -49,6 +49,9 @@ func (h *profileHandler) missed(p model.Profile) (out missedOut) {
 	}
 	if out.DeadLetters > 0 {
 		out.ReplayURL = replaysPath
+		if at := p.DisabledAt; !at.IsZero() && at.Before(out.Filter.From) { // so that the replay counts those that the limits have removed
+			out.Filter.From = at.UTC()
+		}
 	}
 	return out
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -36,12 +37,16 @@ type catchUp struct {
 	// founded is when the account was created, if its events may share their name with those of a
 	// deleted one, as under release 0.1.
 	founded time.Time
-	had     int // matching events that the profile has a delivery of
+	// steady is since when the subscription has matched the same events, and taking is since when its
+	// profile has also taken them for certain. Zero: a rival may have won them.
+	steady, taking time.Time
+	window         time.Time // the outbox remembers the deliveries of catch-ups since then
+	had            int       // matching events that the profile has a delivery of
 }
 
 // newCatchUp reads the subscription of a job as it is now. CodeNotFound: there is none.
-func newCatchUp(o *Options, job *event.ReplayJob) (c *catchUp, err error) {
-	c = &catchUp{account: job.Account}
+func newCatchUp(o *Options, job *event.ReplayJob, a *model.Account) (c *catchUp, err error) {
+	c = &catchUp{account: job.Account, window: o.Now().Add(-o.IdempotencyWindow)}
 	id := model.AccountOf(job.Account)
 	if c.sub, err = o.Subscription(id, job.Filter.Channel, job.Filter.SubscriptionID); err != nil {
 		return nil, err
@@ -49,14 +54,12 @@ func newCatchUp(o *Options, job *event.ReplayJob) (c *catchUp, err error) {
 	if c.profile, err = o.Profile(job.Account, c.sub.ProfileID); err != nil {
 		return nil, err
 	}
-	if o.Account != nil {
-		a, err := o.Account(id)
-		if err != nil {
-			return nil, err
-		}
-		if a.Generation == 0 {
-			c.founded = a.CreatedAt
-		}
+	if a.Generation == 0 {
+		c.founded = a.CreatedAt
+	}
+	if c.sub.GroupID == "" && a.Routing != model.RoutingBest {
+		c.steady = c.sub.UpdatedAt
+		c.taking = slices.MaxFunc([]time.Time{c.steady, c.profile.UpdatedAt, a.UpdatedAt}, time.Time.Compare)
 	}
 	c.table = o.Index.Snapshot()
 	return c, nil
@@ -89,55 +92,37 @@ func whyStop(o *Options, job *event.ReplayJob) (string, error) {
 	return "", nil
 }
 
-// mustWait reports whether a job of an event group is a catch-up that cannot go on now.
-func mustWait(o *Options, group int, job *event.ReplayJob) bool {
-	if !job.Filter.CatchesUp() {
-		return false
-	}
-	if o.Index.ConfigIndex() < job.ConfigIndex { // this node may not know the subscription yet
-		return true
-	}
-	if why, _ := whyStop(o, job); why != "" { // the run reports an error
-		return false
-	}
-	if p, err := o.Profile(job.Account, job.Filter.ProfileID); err == nil && p.Disabled {
-		return true
-	}
-	// Each group remembers only the deliveries that were made in it.
-	for g, store := range o.Outbox.Of(job.Account) {
-		if g < group && slices.ContainsFunc(store.Replays(job.Account), func(j event.ReplayJob) bool {
-			return j.State == event.ReplayRunning && j.Filter.CatchesUp() && j.Filter.ProfileID == job.Filter.ProfileID
-		}) {
-			return true
-		}
-	}
-	return false
-}
-
 // missed returns an event of the list with the one delivery that it needs, or with none. listed
-// has the time of its place, and may lack its payload.
-func (c *catchUp) missed(ctx context.Context, w *walk, listed *event.Record) (e outbox.ResentEvent, err error) {
+// has the time of its place, and may lack its payload. If it is erased, skipped counts it.
+func (c *catchUp) missed(ctx context.Context, w *walk, listed *event.Record, skipped *event.Skipped) (e outbox.ResentEvent, err error) {
 	rec := *listed
 	if rec.AcceptedAt.Sub(rec.ReceivedAt) > reuseAfter {
 		rec, err = w.occurrence(ctx, &rec)
 	}
-	if bare := len(rec.Payload) == 0 || string(rec.Payload) == "null"; err == nil && bare && c.takes(&rec) && c.table.ReadsPayload(c.sub.ID, &rec.Event) {
+	if bare := len(rec.Payload) == 0 || string(rec.Payload) == "null"; err == nil && bare && c.takes(&rec) && !rec.Erased && c.table.ReadsPayload(c.sub.ID, &rec.Event) {
 		rec, err = w.event(ctx, rec.ID)
 		rec.AcceptedAt = listed.AcceptedAt
 	}
 	if err != nil || !c.takes(&rec) {
 		return e, err
 	}
-	filters := index.Filters{Work: w.s.o.Processors.Begin(ctx, c.account, expr.ForPeople)}
-	matches := c.table.Gives(c.sub.ID, &rec.Event, &filters)
-	if err := filters.Work.End(); err != nil || !matches {
+	if matches, err := c.matches(ctx, &w.s.o, &rec); err != nil || !matches {
 		return e, err
 	}
 	t := outbox.Target{ProfileID: c.profile.ID, SubscriptionIDs: []string{c.sub.ID}}
 	t.Partition = partition.Of(c.account, t.Destination())
-	if t.DeliveryID, err = c.nextID(&w.s.o, &rec); err != nil || t.DeliveryID == "" {
-		c.had++
+	if t.DeliveryID, err = c.nextID(&w.s.o, &rec); err != nil {
 		return e, err
+	}
+	switch unsure := w.inGap(&rec, c.hiddenBy); {
+	case t.DeliveryID == "", unsure && !rec.Erased && c.wasGiven(ctx, &w.s.o, &rec):
+		c.had++
+		return e, nil
+	case rec.Erased:
+		w.skip(&rec, skipped)
+		return e, nil
+	case unsure:
+		w.mayRepeat = true
 	}
 	if len(rec.Deliveries) == 0 { // no outbox has seen it
 		rec.Counted = !rec.Declared && event.HasCounts(rec.Channel, rec.Name)
@@ -147,8 +132,64 @@ func (c *catchUp) missed(ctx context.Context, w *walk, listed *event.Record) (e 
 
 // takes reports whether an event is one that subscriptions can get.
 func (c *catchUp) takes(rec *event.Record) bool {
-	ownURL := rec.Webhook != nil && rec.Webhook.URL != ""
-	return rec.Channel != "" && !rec.Erased && !rec.Suppressed() && !ownURL && !rec.AcceptedAt.Before(c.founded)
+	// An erased event has lost its URL, which its delivery tells of.
+	ownURL := rec.Webhook != nil && rec.Webhook.URL != "" || rec.Erased && len(rec.Deliveries) == 1 && rec.Deliveries[0].ProfileID == ""
+	return rec.Channel != "" && !rec.Suppressed() && !ownURL && !rec.AcceptedAt.Before(c.founded)
+}
+
+// matches reports whether the subscription gets an event. Of an erased one only the type is left, so
+// that may match, unless the subscription was as it is now and did not get it.
+func (c *catchUp) matches(ctx context.Context, o *Options, rec *event.Record) (bool, error) {
+	if rec.Erased {
+		return c.selects(rec.Name) && (c.knows(rec) || !since(c.taking, rec)), nil
+	}
+	filters := index.Filters{Work: o.Processors.Begin(ctx, c.account, expr.ForPeople)}
+	matches := c.table.Gives(c.sub.ID, &rec.Event, &filters)
+	return matches, filters.Work.End()
+}
+
+// selects reports whether the subscription is for a type of event.
+func (c *catchUp) selects(name string) bool {
+	return len(c.sub.Events) == 0 || slices.ContainsFunc(c.sub.Events, func(e model.EventRef) bool {
+		prefix, open := model.EventPrefix(e.Event)
+		return e.Event == name || open && model.MayBeOwn(c.sub.Channel) && strings.HasPrefix(name, prefix)
+	})
+}
+
+// since reports whether an event was matched after a time that is not zero.
+func since(t time.Time, rec *event.Record) bool { return !t.IsZero() && rec.ReceivedAt.After(t) }
+
+// knows reports whether a delivery of an event to the profile is on record.
+func (c *catchUp) knows(rec *event.Record) bool {
+	return slices.ContainsFunc(rec.Deliveries, func(d event.Delivery) bool { return d.ProfileID == c.profile.ID })
+}
+
+// hiddenBy reports whether a gap can hide a delivery to the profile. To one that is younger than the
+// gap's events, only a catch-up can have sent them.
+func (c *catchUp) hiddenBy(g event.Gap) bool {
+	return !c.profile.CreatedAt.After(g.To) || !g.Horizon() && c.profile.CreatedAt.Before(c.window)
+}
+
+// wasGiven reports whether a matching event got a delivery to the profile when it was accepted, although
+// none is on record. The configuration tells, if it has not changed since. A profile that has may have
+// been disabled at the time: then the receipt of the event's id must count all the targets that it has now.
+//
+// INV query-no-record-no-proof: in a gap, a catch-up sends no event that is known to have been sent, and
+// says of the others that they may be repeated.
+func (c *catchUp) wasGiven(ctx context.Context, o *Options, rec *event.Record) bool {
+	if rec.Unmatched != nil || c.knows(rec) || !since(c.steady, rec) {
+		return false
+	}
+	if since(c.taking, rec) {
+		return true
+	}
+	_, made, remembered := o.Outbox.RememberedBefore(model.MaxEventGroups, c.account, rec.ID, time.Time{})
+	if !remembered || !rec.GivenID || len(rec.Payload) == 0 || made <= len(rec.Deliveries) {
+		return false
+	}
+	filters := index.Filters{Work: o.Processors.Begin(ctx, c.account, expr.ForPeople)}
+	targets := c.table.MatchWith(nil, &rec.Event, &filters)
+	return filters.Work.End() == nil && len(targets) == made
 }
 
 // nextID returns the id of the delivery that an event needs; empty: the profile has one. Every job
@@ -185,11 +226,7 @@ func (c *catchUp) has(o *Options, rec *event.Record, d *event.Delivery) (bool, e
 	if !d.Status.Final() { // it has ended this moment
 		return true, nil
 	}
-	last := rec.AcceptedAt
-	if n := len(d.Attempts); n > 0 && d.Attempts[n-1].At.After(last) {
-		last = d.Attempts[n-1].At
-	}
-	ours := !c.profile.CreatedAt.After(last) || d.DeliveryID == catchUpID(&rec.Event, &c.profile, 0)
+	ours := !c.profile.CreatedAt.After(lastTried(rec, d)) || d.DeliveryID == catchUpID(&rec.Event, &c.profile, 0)
 	return ours && d.SelectedBy(event.StatusDelivered), nil
 }
 

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -22,7 +23,13 @@ func (s *Service) StartReplay(ctx context.Context, job event.ReplayJob) (whole e
 	if job.Filter.Walks() {
 		return s.startWalk(ctx, job)
 	}
+	w := newWalk(s, s.o.Outbox.Home(job.Account), job)
+	last := w.lastPart(w.countGone(ctx, estimateTime))
 	for group, store := range s.o.Outbox.Of(job.Account) {
+		job := job
+		if group == w.group {
+			job = last
+		}
 		if store.Level() < model.LevelTwo {
 			job.Filter.Status = "" // means the same, and every node can read it
 		}
@@ -41,11 +48,45 @@ func (s *Service) StartReplay(ctx context.Context, job event.ReplayJob) (whole e
 	return whole, nil
 }
 
+// countGone is what a job of dead letters would lack. The outbox has all that it sends, so a history
+// that cannot be read does not stand in its way.
+func (w *walk) countGone(ctx context.Context, most time.Duration) (n event.ReplayCount) {
+	if w.s.o.Attempts == nil {
+		return n
+	}
+	n, err := w.count(ctx, most)
+	if (n.More || err != nil) && w.cut { // the oldest go first, and are counted last
+		w.lacks.Add(event.Gap{Reason: event.GapNotKept, To: w.job.CreatedAt.UTC()})
+	}
+	return event.ReplayCount{Skipped: n.Skipped, MayRepeat: n.MayRepeat, Coverage: w.lacks}
+}
+
+// lastPart returns the part of a job of dead letters that tells what it lacks, as far as the feature
+// level allows.
+func (w *walk) lastPart(gone event.ReplayCount) event.ReplayJob {
+	job, level := w.job, w.level()
+	if level >= model.LevelFour {
+		job.Skipped, job.MayRepeat, job.Tally = gone.Skipped, gone.MayRepeat, event.TallyLater
+	} else {
+		w.uncounted(gone.Skipped)
+	}
+	switch job.Incomplete = w.lacks.Incomplete; {
+	case !job.Incomplete:
+	case level >= model.LevelThree:
+		job.Gaps = &w.lacks.Gaps
+	default:
+		job.Filter.Status = event.StatusDead // only a job with a status keeps Incomplete
+	}
+	return job
+}
+
 // CountReplay counts what StartReplay would send.
 func (s *Service) CountReplay(ctx context.Context, account string, f event.DeadFilter) (n event.ReplayCount, _ error) {
+	w := newWalk(s, s.o.Outbox.Home(account), event.ReplayJob{Account: account, Filter: f})
 	if f.Walks() {
-		return (&walk{s: s, job: event.ReplayJob{Account: account, Filter: f}}).count(ctx, countTime)
+		return w.count(ctx, countTime)
 	}
+	n = w.countGone(ctx, countTime)
 	for _, store := range s.o.Outbox.Of(account) {
 		part, err := store.CountDead(account, f)
 		if err != nil {
@@ -123,8 +164,11 @@ func (s *Service) ReplayJob(_ context.Context, account, id string) (event.Replay
 // jobs returns the jobs of an account, newest first.
 func (s *Service) jobs(account string) (jobs []event.ReplayJob) {
 	at := map[string]int{}
-	for _, store := range s.o.Outbox.Of(account) {
+	for group, store := range s.o.Outbox.Of(account) {
 		for _, part := range store.Replays(account) {
+			if part.State == event.ReplayRunning {
+				part.WaitReason = cmp.Or(whyWait(s, group, &part), part.WaitReason)
+			}
 			if i, ok := at[part.ID]; ok {
 				jobs[i] = mergeJobs(jobs[i], part)
 				continue
@@ -145,6 +189,10 @@ func mergeJobs(job, part event.ReplayJob) event.ReplayJob {
 	}
 	job.Total += part.Total
 	job.Replayed += part.Replayed
+	// Only the last part tells what the job lacks.
+	job.Skipped.Add(part.Skipped)
+	job.Incomplete, job.MayRepeat = job.Incomplete || part.Incomplete, job.MayRepeat || part.MayRepeat
+	job.Gaps, job.WaitReason = cmp.Or(job.Gaps, part.Gaps), cmp.Or(job.WaitReason, part.WaitReason)
 	if part.CreatedAt.Before(job.CreatedAt) {
 		job.CreatedAt = part.CreatedAt
 	}

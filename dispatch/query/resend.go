@@ -107,54 +107,62 @@ func (s *Service) resentEvent(rec *event.Record) outbox.ResentEvent {
 }
 
 // addCopy adds a delivery of the history to its event. CodeConflict: it cannot be resent.
-//
-// INV query-resend-same-profile: nothing is resent to a profile, or for a subscription, that
-// was created after the event was matched, although it has the same id.
 func (s *Service) addCopy(e *outbox.ResentEvent, rec *event.Record, d *event.Delivery) error {
-	t := outbox.Target{DeliveryID: d.DeliveryID, ProfileID: d.ProfileID, SubscriptionIDs: d.SubscriptionIDs}
-	if w := e.Event.Webhook; d.ProfileID == "" && w != nil {
-		t.URL, t.ContentType = w.URL, w.ContentType
-	}
-	t.Partition = partition.Of(e.Event.Account, t.Destination())
-	switch why := s.o.Deliveries.Orphaned(&outbox.Delivery{Event: e.Event, Target: t, ConfigIndex: e.ConfigIndex}); {
-	case e.Event.Erased:
+	if rec.Erased {
 		return cannotResend("its payload was erased, on request or by the account's payload retention")
-	case why != "":
-		return cannotResend(why)
-	case d.Status == event.StatusDropped && !d.OutcomeUnknown:
-		return cannotResend("it was dropped, because its profile or subscriptions were deleted")
+	}
+	t, err := targetOf(&s.o, rec, d)
+	switch {
+	case err != nil:
+		return err
 	case !hasPayloadOf(rec, d):
 		return cannotResend("its event id was reused, and the history has the payload of the other event")
-	case len(e.Event.Payload) == 0:
+	case len(rec.Payload) == 0:
 		return cannotResend("its payload is no longer kept")
 	case attemptsOf(d) > outbox.MaxReplayAttempt:
 		return cannotResend("it has reached the limit of attempts")
-	}
-	if d.ProfileID != "" {
-		p, err := s.o.Profile(e.Event.Account, d.ProfileID)
-		if err != nil {
-			return err
-		}
-		if p.CreatedAt.After(meantAt(rec, d)) {
-			return cannotResend("its profile was deleted; the current profile with this id was created after the event was accepted")
-		}
-	}
-	if len(t.SubscriptionIDs) > 0 {
-		var err error
-		if t.SubscriptionIDs, err = s.sameSubscriptions(e, t.SubscriptionIDs, meantAt(rec, d)); err != nil {
-			return err
-		}
 	}
 	n := len(d.Attempts)
 	e.Copies = append(e.Copies, outbox.Copy{Target: t, Attempts: attemptsOf(d), Alone: n > 0 && strings.HasPrefix(d.Attempts[n-1].WebhookID, d.DeliveryID)})
 	return nil
 }
 
+// targetOf returns where a delivery of the history would go. CodeConflict: that was deleted.
+//
+// INV query-resend-same-profile: nothing is resent to a profile, or for a subscription, that
+// was created after the event was matched, although it has the same id.
+func targetOf(o *Options, rec *event.Record, d *event.Delivery) (t outbox.Target, err error) {
+	t = outbox.Target{DeliveryID: d.DeliveryID, ProfileID: d.ProfileID, SubscriptionIDs: d.SubscriptionIDs}
+	if w := rec.Webhook; d.ProfileID == "" && w != nil {
+		t.URL, t.ContentType = w.URL, w.ContentType
+	}
+	t.Partition = partition.Of(rec.Account, t.Destination())
+	switch why := o.Deliveries.Orphaned(&outbox.Delivery{Event: rec.Event, Target: t, ConfigIndex: o.Index.ConfigIndex()}); {
+	case why != "":
+		return t, cannotResend(why)
+	case d.Status == event.StatusDropped && !d.OutcomeUnknown:
+		return t, cannotResend("it was dropped, because its profile or subscriptions were deleted")
+	}
+	if d.ProfileID != "" {
+		p, err := o.Profile(rec.Account, d.ProfileID)
+		if err != nil {
+			return t, err
+		}
+		if p.CreatedAt.After(meantAt(rec, d)) {
+			return t, cannotResend("its profile was deleted; the current profile with this id was created after the event was accepted")
+		}
+	}
+	if len(t.SubscriptionIDs) > 0 {
+		t.SubscriptionIDs, err = sameSubscriptions(o, &rec.Event, t.SubscriptionIDs, meantAt(rec, d))
+	}
+	return t, err
+}
+
 // sameSubscriptions returns those of ids that are still what the event was matched with. The
 // copy names no others, or a namesake would keep it alive. CodeConflict: there is none.
-func (s *Service) sameSubscriptions(e *outbox.ResentEvent, ids []string, at time.Time) (same []string, err error) {
+func sameSubscriptions(o *Options, e *event.Event, ids []string, at time.Time) (same []string, err error) {
 	for _, id := range ids {
-		switch sub, err := s.o.Subscription(model.AccountOf(e.Event.Account), e.Event.Channel, id); {
+		switch sub, err := o.Subscription(model.AccountOf(e.Account), e.Channel, id); {
 		case model.CodeOf(err) == model.CodeNotFound:
 		case err != nil:
 			return nil, err

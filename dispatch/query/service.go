@@ -123,6 +123,7 @@ type Service struct {
 	absent   []string // peers that are not asked, see without
 
 	searchers *model.Turns // of pending events: one at a time, by account
+	walkers   *model.Turns // see maxWalks
 }
 
 // New makes a Service.
@@ -131,7 +132,7 @@ func New(o Options) *Service {
 		o.Now = time.Now
 	}
 	o.IdempotencyWindow = cmp.Or(o.IdempotencyWindow, 24*time.Hour)
-	s := &Service{o: o, searchers: model.NewTurns(1)}
+	s := &Service{o: o, searchers: model.NewTurns(1), walkers: model.NewTurns(maxWalks)}
 	s.follower.o, s.follower.peers = &s.o, map[string]*followed{}
 	return s
 }

@@ -23,31 +23,57 @@ const (
 // job has to run from the oldest. So a survey notes where the pages with matches begin
 // and end, and these are read again in reverse.
 type walk struct {
-	s   *Service // without the nodes that were given up on
-	job event.ReplayJob
+	s     *Service // without the nodes that were given up on
+	job   event.ReplayJob
+	group int // that has the job
 	// at is the place of the last event that the job has dealt with; zero: none.
 	at      event.Ref
 	catchUp *catchUp      // nil: the job resends
 	grace   time.Duration // for nodes that are needed and do not answer
-	lacks   event.Coverage
+	place   place
+
+	// begin sets these.
+	account model.Account
+	holes   []event.Gap // of the attempt logs in the job's range, whether or not the job needs these
+	cut     bool        // the limits have lately removed dead letters, of any account
+
+	lacks     event.Coverage
+	mayRepeat bool
 }
 
-// begin prepares the walk of a catch-up, and does nothing for other jobs.
+func newWalk(s *Service, group int, job event.ReplayJob) walk {
+	return walk{s: s, job: job, group: group, place: place{turns: s.walkers, account: job.Account}}
+}
+
+func (w *walk) level() uint64 { return w.s.o.Outbox.Store(w.group).Level() }
+
+// begin reads what holds for the whole walk.
 func (w *walk) begin(ctx context.Context) (err error) {
-	f := &w.job.Filter
+	o, f := &w.s.o, &w.job.Filter
+	if o.Account != nil {
+		if w.account, err = o.Account(model.AccountOf(w.job.Account)); unless(err, model.CodeNotFound) != nil {
+			return err
+		}
+	}
+	w.cut = o.Outbox.DeadWindow(o.Now()).Short()
+	rest := event.Filter{Status: event.StatusDelivered, From: cmp.Or(f.From, time.Unix(0, 0)), To: f.To} // with a From, horizons count
+	if w.at.AcceptedAt.After(rest.From) {
+		rest.From = w.at.AcceptedAt
+	}
+	w.holes = slices.DeleteFunc(w.s.coverage(ctx, w.job.Account, &rest).Gaps, func(g event.Gap) bool { return g.Reason == event.GapUnreachable })
+	if f.EventID == "" { // a count may not get to the pages that they concern
+		w.note(event.Coverage{Gaps: w.holes})
+	}
 	if !f.CatchesUp() {
 		return nil
 	}
-	from := f.From
-	if w.at.AcceptedAt.After(from) {
-		from = w.at.AcceptedAt
-	}
-	for _, g := range w.s.coverage(ctx, w.job.Account, &event.Filter{Status: event.OnlyUnmatched, From: from, To: f.To}).Gaps {
+	rest.Status = event.OnlyUnmatched
+	for _, g := range w.s.coverage(ctx, w.job.Account, &rest).Gaps {
 		if g.Horizon() {
 			w.lacks.Add(event.Gap{Reason: event.GapUnmatchedExpired, To: g.To})
 		}
 	}
-	w.catchUp, err = newCatchUp(&w.s.o, &w.job)
+	w.catchUp, err = newCatchUp(o, &w.job, &w.account)
 	return err
 }
 
@@ -56,39 +82,49 @@ func (w *walk) begin(ctx context.Context) (err error) {
 // of one in another order than a job.
 type stretch struct {
 	after, upto time.Time
-	deliveries  int
+	amount
+}
+
+// amount is what a job has to do for some events.
+type amount struct {
+	deliveries int
+	skipped    event.Skipped
+}
+
+func (a *amount) add(more amount) {
+	a.deliveries += more.deliveries
+	a.skipped.Add(more.skipped)
 }
 
 // survey returns the stretches with matches, newest first; with an error, those so far.
-func (w *walk) survey(ctx context.Context) (all []stretch, deliveries int, err error) {
-	open := 0 // deliveries of the instant in which the last page ended
+func (w *walk) survey(ctx context.Context) (all []stretch, total amount, err error) {
+	var open amount // of the instant in which the last page ended
 	for after := (event.Ref{}); ; {
 		page, err := w.page(ctx, after)
 		if err != nil {
-			return all, deliveries, err
+			return all, total, err
 		}
 		x := stretch{after: page.Next.AcceptedAt, upto: after.AcceptedAt}
 		if x.upto.After(x.after) {
-			x.deliveries, open = open, 0
+			x.amount, open = open, amount{}
 		}
 		for i := range page.Records {
 			rec := &page.Records[i]
-			ids, err := w.selected(ctx, rec)
+			m, err := w.selected(ctx, rec)
 			if err != nil {
-				return all, deliveries, err
+				return all, total, err
 			}
-			n := len(ids)
-			if deliveries += n; rec.AcceptedAt.After(x.after) {
-				x.deliveries += n
+			if total.add(m.amount()); rec.AcceptedAt.After(x.after) {
+				x.add(m.amount())
 			} else {
-				open += n
+				open.add(m.amount())
 			}
 		}
-		if x.deliveries > 0 {
+		if x.amount != (amount{}) {
 			all = append(all, x)
 		}
 		if after = page.Next; after == (event.Ref{}) {
-			return all, deliveries, nil
+			return all, total, nil
 		}
 	}
 }
@@ -109,10 +145,11 @@ func (w *walk) read(ctx context.Context, x stretch) (found []match, err error) {
 			if !rec.AcceptedAt.After(x.after) {
 				continue
 			}
-			if ids, err := w.selected(ctx, rec); err != nil {
+			if m, err := w.selected(ctx, rec); err != nil {
 				return nil, err
-			} else if len(ids) > 0 {
-				found = append(found, match{w.placeOf(rec), rec.ID, ids})
+			} else if m.amount() != (amount{}) {
+				m.place, m.eventID = w.placeOf(rec), rec.ID
+				found = append(found, m)
 			}
 		}
 		if after = page.Next; !after.AcceptedAt.After(x.after) {
@@ -129,7 +166,10 @@ type match struct {
 	place       event.Ref
 	eventID     string
 	deliveryIDs []string
+	skipped     event.Skipped // beside these
 }
+
+func (m *match) amount() amount { return amount{len(m.deliveryIDs), m.skipped} }
 
 // byDelivery begins a place that has the id of a delivery before that of its event.
 // It sorts before event ids, so a release that knows only those skips nothing when it takes
@@ -155,29 +195,44 @@ func (w *walk) placeOf(rec *event.Record) event.Ref {
 	return event.Ref{AcceptedAt: rec.AcceptedAt, EventID: byDelivery + first + rec.ID}
 }
 
-// selected returns the deliveries of an event that the job still has to deal with.
-func (w *walk) selected(ctx context.Context, rec *event.Record) (ids []string, _ error) {
+// selected returns what the job still has to do about an event, without its place and id.
+func (w *walk) selected(ctx context.Context, rec *event.Record) (m match, _ error) {
 	if w.at != (event.Ref{}) && !w.at.After(w.placeOf(rec)) {
-		return nil, nil
+		return m, nil
 	}
 	if w.catchUp != nil {
-		e, err := w.catchUp.missed(ctx, w, rec)
+		e, err := w.catchUp.missed(ctx, w, rec, &m.skipped)
 		for _, x := range e.Copies {
-			ids = append(ids, x.Target.DeliveryID)
+			m.deliveryIDs = append(m.deliveryIDs, x.Target.DeliveryID)
 		}
-		return ids, err
+		return m, err
 	}
 	f := &w.job.Filter
 	for i := range rec.Deliveries {
-		if d := &rec.Deliveries[i]; !rec.Erased && d.SelectedBy(f.Status) && (f.ProfileID == "" || f.ProfileID == d.ProfileID) {
-			ids = append(ids, d.DeliveryID)
+		switch d := &rec.Deliveries[i]; {
+		case !d.SelectedBy(cmp.Or(f.Status, event.StatusDead)), f.ProfileID != "" && f.ProfileID != d.ProfileID, madeUpFor(rec, d):
+		case !f.Walks() && !diedWithin(&w.job, rec, d):
+		case rec.Erased, !d.Held && (!f.Walks() || !hasPayloadOf(rec, d)):
+			if err := w.skipDelivery(rec, d, &m.skipped); err != nil {
+				return m, err
+			}
+		default:
+			m.deliveryIDs = append(m.deliveryIDs, d.DeliveryID)
+			// A backup has dead letters that were replayed after it was made, and a gap may hide a replay too.
+			w.mayRepeat = w.mayRepeat || d.Status == event.StatusDead && !f.Status.Includes(event.StatusDelivered) &&
+				w.inGap(rec, func(g event.Gap) bool {
+					return !d.Held || g.Reason == event.GapRestored && lastTried(rec, d).Before(g.To)
+				})
 		}
 	}
-	return ids, nil
+	return m, nil
 }
 
 // page searches the events that were accepted between the job's position and its start.
 func (w *walk) page(ctx context.Context, after event.Ref) (page event.Page, err error) {
+	if err := w.place.next(ctx); err != nil {
+		return page, err
+	}
 	of := &w.job.Filter
 	f := event.Filter{EventID: of.EventID, Channel: of.Channel, Name: of.Name, ProfileID: of.ProfileID, From: of.From, To: of.To}
 	if end := w.job.CreatedAt.Add(1); f.To.IsZero() || f.To.After(end) {
@@ -189,6 +244,8 @@ func (w *walk) page(ctx context.Context, after event.Ref) (page event.Page, err 
 	switch {
 	case of.CatchesUp():
 		f.ProfileID = ""
+	case !of.Walks(): // its range is of deaths
+		f.Status, f.From = event.StatusDead, time.Time{}
 	case of.Status == event.StatusPending, of.Status == event.StatusRetrying: // the history may lack the end of a delivered one
 		f.Status = of.Status
 	}
@@ -219,7 +276,9 @@ func (w *walk) insist(ctx context.Context, ask func() (c event.Coverage, unreach
 			w.note(c)
 			return nil
 		case w.needsHistory() && time.Since(began) < w.grace:
-			pause(ctx, time.Second)
+			if w.place.rest(ctx, waitNodes, time.Second) {
+				_ = w.place.next(ctx) // it fails only when ctx ends
+			}
 		default:
 			w.s = w.s.without(unreachable)
 		}
@@ -227,9 +286,11 @@ func (w *walk) insist(ctx context.Context, ask func() (c event.Coverage, unreach
 	return model.Errorf(model.CodeUnavailable, "the replay was interrupted").WithCause(context.Cause(ctx))
 }
 
-// needsHistory is false for a job that selects only what is undelivered, which is replicated.
+// needsHistory is false for a job that selects only what is undelivered, which is replicated, unless
+// dead letters were removed.
 func (w *walk) needsHistory() bool {
-	return w.job.Filter.CatchesUp() || w.job.Filter.Status.Includes(event.StatusDelivered)
+	f := &w.job.Filter
+	return f.CatchesUp() || f.Status.Includes(event.StatusDelivered) || w.cut && cmp.Or(f.Status, event.StatusDead).Includes(event.StatusDead)
 }
 
 // note records what an answer lacked. A job without a range is for what is kept, however much that is.

@@ -15,8 +15,6 @@ import (
 )
 
 const (
-	// maxWalks is how many jobs of an event group run at a time; younger ones wait.
-	maxWalks = 64
 	// walkInterval is the time between two checks for new and cancelled jobs, and
 	// walkBackoff the time before a job goes on after an error.
 	walkInterval = 500 * time.Millisecond
@@ -32,64 +30,70 @@ const (
 
 // startWalk starts a job that walks the list of events. It is kept in one event group.
 func (s *Service) startWalk(ctx context.Context, job event.ReplayJob) (event.ReplayJob, error) {
-	w := walk{s: s, job: job}
+	w := newWalk(s, s.o.Outbox.Home(job.Account), job)
 	n, err := w.count(ctx, estimateTime)
 	if err != nil {
 		return event.ReplayJob{}, err
 	}
 	w.job.Total = n.Count // its first step corrects the total
-	return s.job(ctx, s.o.Outbox.Home(job.Account), &outbox.StartReplay{At: s.o.Now(), Job: w.job})
+	w.job.MayRepeat = n.MayRepeat && w.level() >= model.LevelFour
+	return s.job(ctx, w.group, &outbox.StartReplay{At: s.o.Now(), Job: w.job})
 }
 
 // count checks that the job can start, and counts its deliveries for a while.
 func (w *walk) count(ctx context.Context, most time.Duration) (n event.ReplayCount, err error) {
+	defer w.place.leave()
 	o := &w.s.o
-	switch level := o.Outbox.Store(o.Outbox.Home(w.job.Account)).Level(); {
-	case level < model.LevelThree && w.job.Filter.CatchesUp():
+	switch {
+	case w.level() < model.LevelThree && w.job.Filter.CatchesUp():
 		return n, outbox.ErrCatchUpLevel()
-	case level < model.LevelTwo:
+	case w.level() < model.LevelTwo && w.job.Filter.Walks():
 		return n, outbox.ErrLevelTwo()
 	}
 	w.job.CreatedAt = o.Now()
 	ctx, cancel := context.WithTimeout(ctx, most)
 	defer cancel()
+	w.s.inquiry().awaitOutbox(ctx, w.job.Account, nil) // or a dead letter that this replica lacks would seem gone
 	if err = w.begin(ctx); err == nil && w.catchUp != nil {
 		err = w.catchUp.pin(&w.job)
 	}
 	if err != nil {
 		return n, err
 	}
-	if _, n.Count, err = w.survey(ctx); err != nil && ctx.Err() == nil {
+	_, total, err := w.survey(ctx)
+	if err != nil && ctx.Err() == nil {
 		return n, err
 	}
-	if n.More, n.Coverage = err != nil, w.lacks; w.catchUp != nil {
-		n.AlreadySent = w.catchUp.had
+	n = event.ReplayCount{Count: total.deliveries, More: err != nil, Skipped: total.skipped, MayRepeat: w.mayRepeat, Coverage: w.lacks}
+	if c := w.catchUp; c != nil { // gaps tend to be among the oldest events, which it counts last
+		n.AlreadySent, n.MayRepeat = c.had, n.MayRepeat || n.More && slices.ContainsFunc(w.holes, c.hiddenBy)
 	}
 	return n, nil
 }
 
-// RunReplays drives the jobs of an event group that select more than dead letters, until
-// ctx ends. It is a duty of the group's leader.
+// RunReplays drives the jobs of an event group that need the history, until ctx ends. It is a
+// duty of the group's leader.
 func (s *Service) RunReplays(ctx context.Context, group int, log hclog.Logger) {
 	var walks sync.WaitGroup
 	defer walks.Wait()
-	running := map[string]context.CancelFunc{}
+	var running map[[2]string]context.CancelFunc // by account and id
 	for ok := true; ok; ok = pause(ctx, walkInterval) {
-		jobs := slices.DeleteFunc(s.o.Outbox.Store(group).RunningReplays(), func(j event.ReplayJob) bool {
-			return !j.Filter.Walks() || s.account(j.Account).disabled || mustWait(&s.o, group, &j) // it goes on from its position
-		})
-		for id, cancel := range running {
-			if !slices.ContainsFunc(jobs, func(j event.ReplayJob) bool { return j.ID == id }) {
-				cancel()
-				delete(running, id)
+		ended := running
+		running = map[[2]string]context.CancelFunc{}
+		for _, job := range s.o.Outbox.Store(group).RunningReplays() {
+			if !job.Filter.Walks() && job.Tally != event.TallyDue || whyWait(s, group, &job) != "" { // it goes on from its position
+				continue
 			}
-		}
-		for _, job := range jobs[:min(len(jobs), maxWalks)] {
-			if running[job.ID] == nil {
+			k := [2]string{job.Account, job.ID}
+			if running[k] = ended[k]; running[k] == nil {
 				jobCtx, cancel := context.WithCancel(ctx)
-				running[job.ID] = cancel
+				running[k] = cancel
 				walks.Go(func() { s.drive(jobCtx, group, job, log) })
 			}
+			delete(ended, k)
+		}
+		for _, cancel := range ended {
+			cancel()
 		}
 	}
 }
@@ -97,12 +101,15 @@ func (s *Service) RunReplays(ctx context.Context, group int, log hclog.Logger) {
 // drive runs a job to its end; after an error again from its replicated position.
 func (s *Service) drive(ctx context.Context, group int, job event.ReplayJob, log hclog.Logger) {
 	for logged := false; ; logged = true {
-		r := runner{walk: walk{s: s, job: job, grace: absenceGrace, at: s.o.Outbox.Store(group).ReplayPosition(job.Account, job.ID)}, group: group}
+		r := runner{walk: newWalk(s, group, job)}
+		if r.grace, r.place.waits = absenceGrace, r.waitsFor; job.Filter.Walks() {
+			r.at = s.o.Outbox.Store(group).ReplayPosition(job.Account, job.ID)
+		}
 		err := r.run(ctx)
 		if why, _ := whyStop(&s.o, &job); err != nil && why != "" { // else the error stands
 			err = r.propose(ctx, &outbox.Resend{Step: outbox.Step{To: r.at, Stop: why}})
 		}
-		if err == nil || !pause(ctx, walkBackoff) {
+		if err == nil || !r.place.rest(ctx, waitRetry, walkBackoff) {
 			return
 		}
 		if !logged {
@@ -114,7 +121,6 @@ func (s *Service) drive(ctx context.Context, group int, job event.ReplayJob, log
 // runner resends what a walk finds.
 type runner struct {
 	walk
-	group int
 	left  int // deliveries
 	woken bool
 	ahead ahead
@@ -130,6 +136,7 @@ type step struct {
 }
 
 func (r *runner) run(ctx context.Context) error {
+	defer r.place.leave()
 	if err := cmp.Or(r.running(), r.begin(ctx)); err != nil {
 		return err
 	}
@@ -137,8 +144,12 @@ func (r *runner) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	last := step{Resend: outbox.Resend{Step: outbox.Step{Done: true}}}
+	if !r.job.Filter.Walks() { // its dead letters are replayed, and this is the tally of those that were gone
+		stretches, last.Step.Skipped = nil, total.skipped
+	}
 	for _, x := range slices.Backward(stretches) {
-		r.left, total = total, total-x.deliveries
+		r.left, total.deliveries = total.deliveries, total.deliveries-x.deliveries
 		found, err := r.read(ctx, x)
 		for err == nil && len(found) > 0 {
 			found, err = r.advance(ctx, found)
@@ -147,63 +158,103 @@ func (r *runner) run(ctx context.Context) error {
 			return err
 		}
 	}
-	r.left = 0
-	return r.commit(ctx, &step{Resend: outbox.Resend{Step: outbox.Step{To: r.at, Done: true}}})
+	r.left, last.Step.To = 0, r.at
+	return r.commit(ctx, &last)
 }
 
 // advance makes one step, takes the time that the rate allows for it, and returns the
 // remaining matches.
 func (r *runner) advance(ctx context.Context, found []match) (rest []match, err error) {
 	began := time.Now()
+	if err := r.place.next(ctx); err != nil {
+		return nil, err
+	}
 	x := step{dead: map[int][]string{}, waiting: map[outbox.LaneKey][]string{}}
 	x.Erasures = r.s.o.Outbox.ErasuresOf(r.job.Account)[r.group]
-	all, left := found, r.left
-	for len(found) > 0 && x.Step.Replayed < max(1, r.job.Rate/stepsPerSecond) && x.bytes < maxStepBytes {
-		rec, err := r.event(ctx, found[0].eventID)
-		if err != nil {
+	for rest = found; len(rest) > 0 && x.Step.Replayed < max(1, r.job.Rate/stepsPerSecond) && x.bytes < maxStepBytes; rest = rest[1:] {
+		if fits, err := r.fill(ctx, &x, &rest[0]); err != nil {
 			return nil, err
-		}
-		ds := slices.DeleteFunc(slices.Clone(rec.Deliveries), func(d event.Delivery) bool { return !slices.Contains(found[0].deliveryIDs, d.DeliveryID) })
-		if len(x.Events) > 0 && slices.ContainsFunc(ds, func(d event.Delivery) bool { return d.Status == event.StatusDead }) {
-			break // it would overtake the copies
-		}
-		if overtakes, err := r.overtakes(&rec, ds); err != nil {
-			return nil, err
-		} else if overtakes && x.Step.To != (event.Ref{}) {
+		} else if !fits {
 			break
-		} else if overtakes {
-			pause(ctx, walkInterval)
-			return found, context.Cause(ctx)
 		}
-		if r.catchUp != nil {
-			err = r.addNew(ctx, &x, &rec, found[0].place.AcceptedAt)
-		} else {
-			err = r.add(&x, &rec, ds)
-		}
-		if err != nil {
-			return nil, err
-		}
-		r.left -= len(found[0].deliveryIDs)
-		x.Step.To, found = found[0].place, found[1:]
+		x.Step.To = rest[0].place
+		x.Step.Skipped.Add(rest[0].skipped)
 	}
-	for len(x.Events) > 0 && r.s.o.Room(r.job.Account) != nil {
-		if !pause(ctx, walkBackoff) {
-			return nil, context.Cause(ctx)
-		}
-		if err := r.running(); err != nil {
-			return nil, err
-		}
+	switch {
+	case len(rest) == len(found):
+		r.place.rest(ctx, waitOrder, walkInterval)
+		return found, context.Cause(ctx)
+	case len(x.Events) > 0 && r.s.o.Room(r.job.Account) != nil:
+		return found, r.awaitRoom(ctx)
+	case len(x.Events) > 0 && x.Erasures != r.s.o.Outbox.ErasuresOf(r.job.Account)[r.group]:
+		return found, nil // even a command that is refused puts its payloads into the log
 	}
-	// Even a command that is refused puts its payloads into the log.
-	if len(x.Events) > 0 && x.Erasures != r.s.o.Outbox.ErasuresOf(r.job.Account)[r.group] {
-		r.left = left
-		return all, nil
+	for _, m := range found[:len(found)-len(rest)] {
+		r.left -= len(m.deliveryIDs)
 	}
 	if err := r.commit(ctx, &x); err != nil {
 		return nil, err
 	}
-	pause(ctx, time.Duration(x.Step.Replayed)*time.Second/time.Duration(r.job.Rate)-time.Since(began))
-	return found, nil
+	r.place.rest(ctx, "", time.Duration(x.Step.Replayed)*time.Second/time.Duration(r.job.Rate)-time.Since(began))
+	return rest, nil
+}
+
+// fill puts the deliveries of a match into a step. It reports false if they would overtake others.
+func (r *runner) fill(ctx context.Context, x *step, m *match) (fits bool, _ error) {
+	if len(m.deliveryIDs) == 0 {
+		return true, nil
+	}
+	rec, err := r.event(ctx, m.eventID)
+	if err != nil {
+		return false, err
+	}
+	if rec.Channel == "" { // it has left the history since its page was read
+		for range m.deliveryIDs {
+			r.skip(&event.Record{AcceptedAt: m.place.AcceptedAt}, &x.Step.Skipped)
+		}
+		return true, nil
+	}
+	ds := slices.DeleteFunc(slices.Clone(rec.Deliveries), func(d event.Delivery) bool { return !slices.Contains(m.deliveryIDs, d.DeliveryID) })
+	if len(x.Events) > 0 && slices.ContainsFunc(ds, r.revives) {
+		return false, nil // it would overtake the copies
+	}
+	if overtakes, err := r.overtakes(&rec, ds); overtakes || err != nil {
+		return false, err
+	}
+	if r.catchUp != nil {
+		return true, r.addNew(ctx, x, &rec, m.place.AcceptedAt)
+	}
+	return true, r.add(x, &rec, ds)
+}
+
+// revives reports whether a delivery is a dead letter that the outbox still has.
+func (r *runner) revives(d event.Delivery) bool {
+	if d.Status != event.StatusDead {
+		return false
+	}
+	_, held, err := r.s.o.Outbox.Delivery(r.job.Account, d.DeliveryID)
+	return held || err != nil // add reports the error
+}
+
+// awaitRoom returns when the account's backlog may grow again.
+func (r *runner) awaitRoom(ctx context.Context) error {
+	for r.place.rest(ctx, waitRoom, walkBackoff) {
+		if err := r.running(); err != nil || r.s.o.Room(r.job.Account) == nil {
+			return err
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// waitsFor lets all nodes know why the job waits. If that fails, it waits all the same.
+func (r *runner) waitsFor(ctx context.Context, why string) {
+	job, err := r.s.o.Outbox.Store(r.group).ReplayJob(r.job.Account, r.job.ID)
+	if err != nil || job.State != event.ReplayRunning || job.WaitReason == why || r.level() < model.LevelFour || ctx.Err() != nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	_, _ = r.s.propose(ctx, r.group, &outbox.Resend{At: r.s.o.Now(), Account: r.job.Account, Step: outbox.Step{JobID: r.job.ID, From: r.at, Wait: why}})
 }
 
 // add puts deliveries of an event into a step, each as it is now.
@@ -226,7 +277,10 @@ func (r *runner) add(x *step, rec *event.Record, ds []event.Delivery) error {
 			continue // it was delivered meanwhile
 		default:
 			if err := r.s.addCopy(&e, rec, d); model.CodeOf(err) == model.CodeConflict {
-				continue // it cannot be resent
+				if err := r.skipDelivery(rec, d, &x.Step.Skipped); err != nil {
+					return err
+				}
+				continue
 			} else if err != nil {
 				return err
 			}
@@ -244,8 +298,12 @@ func (r *runner) add(x *step, rec *event.Record, ds []event.Delivery) error {
 // addNew puts the delivery that a catch-up makes of an event into a step, if it still needs one.
 func (r *runner) addNew(ctx context.Context, x *step, rec *event.Record, at time.Time) error {
 	rec.AcceptedAt = at
-	e, err := r.catchUp.missed(ctx, &r.walk, rec)
-	if len(e.Copies) > 0 && len(e.Event.Payload) > 0 {
+	e, err := r.catchUp.missed(ctx, &r.walk, rec, &x.Step.Skipped)
+	switch {
+	case len(e.Copies) == 0:
+	case len(e.Event.Payload) == 0:
+		r.skip(rec, &x.Step.Skipped)
+	default:
 		x.Events, x.bytes, x.CatchUp = append(x.Events, e), x.bytes+len(e.Event.Payload), r.s.o.IdempotencyWindow
 		x.Step.Replayed++
 	}
@@ -299,9 +357,13 @@ func (r *runner) commit(ctx context.Context, x *step) error {
 func (r *runner) propose(ctx context.Context, c *outbox.Resend) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
+	if c.Step.MayRepeat = r.mayRepeat; r.level() < model.LevelFour {
+		r.uncounted(c.Step.Skipped)
+		c.Step.Skipped, c.Step.MayRepeat = event.Skipped{}, false
+	}
 	c.At, c.Account = r.s.o.Now(), r.job.Account
 	c.Step.JobID, c.Step.From, c.Step.Left, c.Step.Incomplete = r.job.ID, r.at, max(0, r.left), r.lacks.Incomplete
-	if r.s.o.Outbox.Store(r.group).Level() >= model.LevelThree {
+	if r.level() >= model.LevelThree {
 		c.Step.Gaps = r.lacks.Gaps
 	}
 	if _, err := r.s.propose(ctx, r.group, c); err != nil {

@@ -81,23 +81,6 @@ func stepsOf(t *testing.T, accounts, rate int, sizes []int, change ...func(*Opti
 	return steps
 }
 
-// The youngest job waits until another has ended, which takes a second.
-func TestRunReplays_maxWalks(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		began := time.Now()
-		steps := stepsOf(t, maxWalks+1, 1, []int{1})
-		if len(steps) != maxWalks+1 {
-			t.Errorf("%d jobs ran, want %d", len(steps), maxWalks+1)
-		}
-		for _, s := range steps {
-			if waited := s.At.Sub(began); (waited >= time.Second) != (s.Step.JobID == fmt.Sprint(maxWalks)) {
-				t.Errorf("job %s waited %v", s.Step.JobID, waited)
-			}
-		}
-	})
-}
-
 func TestRunReplays_maxStepBytes(t *testing.T) {
 	t.Parallel()
 	const quarter = maxStepBytes / 4

@@ -1,0 +1,95 @@
+package query
+
+import (
+	"slices"
+	"time"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// skip counts something of an event that the job leaves out, because the payload is gone.
+//
+// INV query-skips-counted: what a job selects and cannot send is counted by reason, unless it has no
+// destination any more.
+func (w *walk) skip(rec *event.Record, to *event.Skipped) {
+	gap := event.Gap{Reason: event.GapNotKept, From: rec.AcceptedAt, To: rec.AcceptedAt}
+	switch outlived := w.outlived(rec); {
+	case rec.Erased && !outlived:
+		to.Erased++ // on request, so nothing is lacking
+		return
+	case rec.Erased && w.job.Filter.Walks(): // a payload retention removes no dead letter
+		to.Retention, gap.Reason = to.Retention+1, event.GapRetention
+	default:
+		to.NotKept++
+	}
+	w.lacks.Add(gap)
+}
+
+// uncounted makes up for the counts that a job cannot keep below feature level 4. The other reasons
+// have their gaps.
+func (w *walk) uncounted(s event.Skipped) {
+	if s.Erased > 0 {
+		w.lacks.Add(event.Gap{Reason: event.GapErased, To: w.job.CreatedAt.UTC()})
+	}
+}
+
+// outlived reports whether an event is past its account's payload retention. The history does not
+// say why it has erased one, so the present setting decides.
+func (w *walk) outlived(rec *event.Record) bool {
+	seconds := w.account.PayloadRetention
+	if seconds == nil {
+		return false
+	}
+	last := rec.AcceptedAt
+	for i := range rec.Deliveries {
+		if at := lastTried(rec, &rec.Deliveries[i]); at.After(last) {
+			last = at
+		}
+	}
+	return *seconds == 0 || w.s.o.Now().Sub(last) >= time.Duration(*seconds)*time.Second
+}
+
+// lastTried is when the last attempt of a delivery began, or its event was accepted.
+func lastTried(rec *event.Record, d *event.Delivery) time.Time {
+	if n := len(d.Attempts); n > 0 && d.Attempts[n-1].At.After(rec.AcceptedAt) {
+		return d.Attempts[n-1].At
+	}
+	return rec.AcceptedAt
+}
+
+// skipDelivery is skip for a delivery, if what it was for still exists.
+func (w *walk) skipDelivery(rec *event.Record, d *event.Delivery, to *event.Skipped) error {
+	_, err := targetOf(&w.s.o, rec, d)
+	if err == nil {
+		w.skip(rec, to)
+	}
+	return unless(unless(err, model.CodeConflict), model.CodeNotFound)
+}
+
+// madeUpFor reports whether the event of a dead letter that is gone has reached its profile by another
+// delivery, or still can: by a catch-up or, if it was never tried, because it was posted again.
+func madeUpFor(rec *event.Record, d *event.Delivery) bool {
+	return d.Status == event.StatusDead && !d.Held && d.ProfileID != "" && slices.ContainsFunc(rec.Deliveries, func(other event.Delivery) bool {
+		return other.ProfileID == d.ProfileID && (caughtUp(other.DeliveryID) || len(d.Attempts) == 0) && (other.Held || other.SelectedBy(event.StatusDelivered))
+	})
+}
+
+// diedWithin reports whether a job of dead letters is for one of which only the history knows. That
+// has no time of death, so the end of the last attempt stands for it.
+func diedWithin(job *event.ReplayJob, rec *event.Record, d *event.Delivery) bool {
+	at := lastTried(rec, d)
+	if n := len(d.Attempts); n > 0 {
+		at = at.Add(time.Duration(d.Attempts[n-1].DurationMs) * time.Millisecond)
+	}
+	f := &job.Filter
+	return !at.After(job.CreatedAt) && !at.Before(f.From) && (f.To.IsZero() || at.Before(f.To))
+}
+
+// inGap reports whether records of an event may be missing for a reason that fits.
+func (w *walk) inGap(rec *event.Record, fits func(event.Gap) bool) bool {
+	concerns := func(g event.Gap) bool {
+		return !rec.AcceptedAt.Before(g.From) && !rec.AcceptedAt.After(g.To) && fits(g)
+	}
+	return slices.ContainsFunc(w.holes, concerns) || w.lacks.Away() && fits(event.Gap{Reason: event.GapUnreachable, To: w.s.o.Now()})
+}

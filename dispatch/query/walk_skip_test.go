@@ -1,0 +1,216 @@
+package query
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/model"
+)
+
+func erased(r *event.Record) { r.Erase() }
+
+func gapReasons(c event.Coverage) (all []event.GapReason) {
+	for _, g := range c.Gaps {
+		all = append(all, g.Reason)
+	}
+	slices.Sort(all)
+	return all
+}
+
+// retaining gives the account a payload retention.
+func (c *catcher) retaining(keep time.Duration) {
+	c.o.Account = func(id string) (model.Account, error) {
+		return model.Account{ID: id, PayloadRetention: new(int64(keep / time.Second))}, nil
+	}
+}
+
+// INV query-skips-counted: each once, over several pages and leaders. Below feature level 4 gaps stand in.
+func TestReplays_skipped(t *testing.T) {
+	t.Parallel()
+	for _, level := range []uint64{model.LevelThree, model.LevelFour} {
+		for _, resend := range []bool{false, true} {
+			synctest.Test(t, func(t *testing.T) {
+				c, profile := newCatcher(t, "a"), "q"
+				c.groups.Must(0, &outbox.Raise{Level: level})
+				c.retaining(30 * time.Minute)
+				if c.job.Rate = 1; resend {
+					c.job.Filter, profile = event.DeadFilter{Status: event.StatusDelivered}, "p"
+				}
+				for i := range 2*walkPage + 5 {
+					if c.keep(deliveryID(i), to(profile, event.StatusDelivered), erased); i%100 == 0 {
+						c.keep("whole"+deliveryID(i), to(profile, event.StatusDelivered))
+					}
+				}
+				c.keep("on request", to(profile, event.StatusDelivered), erased, accepted(time.Now().UTC().Add(-time.Minute)))
+				want := event.Skipped{Retention: 2*walkPage + 5, Erased: 1}
+				n, err := c.CountReplay(t.Context(), "a", c.job.Filter)
+				if err != nil || n.Count != 5 || n.Skipped != want || !slices.Equal(gapReasons(n.Coverage), []event.GapReason{event.GapRetention}) || n.MayRepeat {
+					t.Errorf("count: %+v, %v", n, err)
+				}
+				c.start("j")
+				for range 6 {
+					c.lead(t, 0, 1500*time.Millisecond)
+				}
+				gaps := []event.GapReason{event.GapRetention}
+				if level < model.LevelFour {
+					want, gaps = event.Skipped{}, []event.GapReason{event.GapErased, event.GapRetention}
+				}
+				if j := c.state("j"); j.State != event.ReplayDone || j.Replayed != 5 || j.Total != 5 || j.Skipped != want || !j.Incomplete || !slices.Equal(gapReasons(j.Coverage()), gaps) {
+					t.Errorf("level %d, resend %t: %+v, %v", level, resend, j, j.Coverage())
+				}
+			})
+		}
+	}
+}
+
+// What loses its payload after its page was read is counted too.
+func TestReplays_skippedMeanwhile(t *testing.T) {
+	t.Parallel()
+	for _, status := range []event.Status{"", event.StatusDelivered} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newCatcher(t, "a")
+			c.groups.Must(0, &outbox.Raise{Level: model.LevelFour})
+			for _, id := range []string{"sent", "erased", "expired"} {
+				c.keep(id, to("q", event.StatusDelivered))
+			}
+			if status != "" {
+				c.job.Filter = event.DeadFilter{Status: status}
+			}
+			c.job.Rate, c.o.Room = 1, func(string) error {
+				c.logs[1].records[0].Erase()
+				c.logs[0].records = c.logs[0].records[:1]
+				return nil
+			}
+			c.start("j")
+			c.lead(t, 0, time.Minute)
+			if j := c.state("j"); j.Replayed != 1 || j.Skipped != (event.Skipped{Erased: 1, NotKept: 1}) {
+				t.Errorf("%q: %+v", status, j)
+			}
+		})
+	}
+}
+
+// Of erased events, a catch-up counts only those that the profile may lack.
+func TestCatchUp_erasedEvents(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCatcher(t, "a")
+		sub := c.sub.Load()
+		sub.Events, sub.Resources, sub.UpdatedAt = []model.EventRef{{Event: "DELIVERY"}}, []string{"lost with the payload"}, sub.CreatedAt
+		c.subscribe(sub)
+		later := accepted(sub.UpdatedAt.Add(time.Second))
+		c.keep("may match", erased)
+		c.keep("dropped", to("p", event.StatusDropped), erased, later)
+		c.keep("did not match", erased, later)
+		c.keep("delivered", to("p", event.StatusDelivered), erased)
+		c.keep("own URL", to("", event.StatusDelivered), erased)
+		c.keep("other type", erased, func(r *event.Record) { r.Name = "CLICK" })
+		if n, err := c.CountReplay(t.Context(), "a", c.job.Filter); err != nil || n.Skipped != (event.Skipped{Erased: 2}) || n.AlreadySent != 1 || n.Count != 0 || n.Incomplete {
+			t.Errorf("%+v, %v", n, err)
+		}
+	})
+}
+
+// A job of dead letters counts those that the outbox no longer has, in the last of its event groups.
+func TestReplays_deadLettersGone(t *testing.T) {
+	t.Parallel()
+	for _, level := range []uint64{model.LevelThree, model.LevelFour} {
+		synctest.Test(t, func(t *testing.T) {
+			account := "a"
+			for outbox.GroupOf(account, 2) == 0 {
+				account += "a"
+			}
+			c := newCatcher(t, account)
+			c.groups.Grow(2)
+			c.groups.Must(1, &outbox.Raise{Level: level})
+			c.job.Filter = event.DeadFilter{ProfileID: "p", From: c.since}
+			early := accepted(c.since.Add(-time.Hour))
+			c.keep("removed", to("p", event.StatusDead))
+			c.keep("died late", to("p", event.StatusDead), early, func(r *event.Record) { r.Deliveries[0].Attempts = []event.Attempt{{At: c.since}} })
+			c.keep("erased", to("p", event.StatusDead), erased)
+			c.keep("died early", to("p", event.StatusDead), early)
+			c.keep("another's", to("q", event.StatusDead))
+			c.keep("caught up", to("p", event.StatusDead), func(r *event.Record) {
+				r.Deliveries = append(r.Deliveries, event.Delivery{DeliveryID: catchUpID(&r.Event, &model.Profile{}, 0), ProfileID: "p", Status: event.StatusDelivered})
+			})
+			c.o.Profile = func(_, id string) (model.Profile, error) { return model.Profile{ID: id}, nil }
+			want, gaps := event.Skipped{NotKept: 2, Erased: 1}, []event.GapReason{event.GapNotKept}
+			if n, err := c.CountReplay(t.Context(), account, c.job.Filter); err != nil || n.Skipped != want || !n.Incomplete {
+				t.Errorf("count: %+v, %v", n, err)
+			}
+			c.start("j")
+			c.keep("removed while it runs", to("p", event.StatusDead))
+			for group := range 2 {
+				c.groups.Must(group, &outbox.Revive{At: time.Now(), Account: account, JobID: "j", Done: true})
+			}
+			c.lead(t, 1, time.Minute)
+			if want.NotKept++; level < model.LevelFour {
+				want, gaps = event.Skipped{}, []event.GapReason{event.GapErased, event.GapNotKept}
+			}
+			if j := c.state("j"); j.State != event.ReplayDone || j.Skipped != want || !j.Incomplete || !slices.Equal(gapReasons(j.Coverage()), gaps) {
+				t.Errorf("level %d: %+v, %v", level, j, j.Coverage())
+			}
+		})
+	}
+}
+
+// restored is an attempt log that begins at a restore.
+type restored struct {
+	Attempts
+	at time.Time
+}
+
+func (r restored) Gaps(string) []event.Gap { return []event.Gap{{Reason: event.GapRestored, To: r.at}} }
+
+// INV query-no-record-no-proof: an event is known from its delivery to another profile alone.
+func TestCatchUp_afterRestore(t *testing.T) {
+	t.Parallel()
+	const before, after, afterRestore = -time.Minute, time.Minute, 10 * time.Minute
+	for name, tc := range map[string]struct {
+		subscribed, created, changed time.Duration // since the event
+		group                        string
+		receipt                      []string // profiles
+		sent, mayRepeat              bool
+	}{
+		"nothing changed":       {subscribed: before, created: before, changed: before},
+		"the receipt tells":     {subscribed: before, created: before, changed: after, receipt: []string{"q", "p"}},
+		"it was disabled":       {subscribed: before, created: before, changed: after, receipt: []string{"q"}, sent: true, mayRepeat: true},
+		"no receipt":            {subscribed: before, created: before, changed: after, sent: true, mayRepeat: true},
+		"subscription changed":  {subscribed: after, created: before, changed: before, sent: true, mayRepeat: true},
+		"a rival may have won":  {subscribed: before, created: before, changed: before, group: "g", sent: true, mayRepeat: true},
+		"new since the restore": {subscribed: afterRestore, created: afterRestore, changed: afterRestore, sent: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newCatcher(t, "a")
+			c.groups.Must(0, &outbox.Raise{Level: model.LevelFour})
+			c.o.Attempts = restored{c.o.Attempts, c.since.Add(afterRestore - 1)}
+			sub := c.sub.Load()
+			other := *sub
+			sub.UpdatedAt, sub.GroupID, other.ID, other.ProfileID = c.since.Add(tc.subscribed), tc.group, "other", "q"
+			c.subscribe(sub, other)
+			c.o.Profile = func(_, id string) (model.Profile, error) {
+				return model.Profile{ID: id, Meta: model.Meta{CreatedAt: c.since.Add(tc.created), UpdatedAt: c.since.Add(tc.changed)}}, nil
+			}
+			c.keep("e", to("q", event.StatusDelivered), func(r *event.Record) { r.GivenID = true })
+			if e := (outbox.AcceptedEvent{Event: c.logs[0].records[0].Event, ForgetAt: time.Now().Add(time.Hour)}); tc.receipt != nil {
+				for _, id := range tc.receipt {
+					e.Targets = append(e.Targets, outbox.Target{DeliveryID: id, ProfileID: id})
+				}
+				c.groups.Must(0, &outbox.Accept{At: c.since, Events: []outbox.AcceptedEvent{e}})
+			}
+			n, err := c.CountReplay(t.Context(), "a", c.job.Filter)
+			if err != nil || (n.Count == 1) != tc.sent || n.Count+n.AlreadySent != 1 || n.MayRepeat != tc.mayRepeat || !n.Incomplete {
+				t.Errorf("%s: count %+v, %v", name, n, err)
+			}
+			c.start("j")
+			c.lead(t, 0, time.Minute)
+			if j := c.state("j"); j.Replayed != n.Count || j.MayRepeat != tc.mayRepeat {
+				t.Errorf("%s: %+v", name, j)
+			}
+		})
+	}
+}
