@@ -21,8 +21,8 @@ type catchUpView struct {
 	Form                    *form
 	Channel, SubscriptionID string
 	// Count is nil if the form has errors.
-	Count   *event.ReplayCount
-	History history
+	Count *event.ReplayCount
+	Lacks replayLacks
 }
 
 // catchUpRequest reads the form. Its times are whole minutes, so that the count is of what the fields show.
@@ -50,7 +50,7 @@ func countCatchUp(v *visit) (*answer, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	view.Count, view.History = &n, historyOf(n.Coverage, nil)
+	view.Count, view.Lacks = &n, lacksOf(&req.Filter, n.Coverage, n.Skipped, n.MayRepeat)
 	return v.show(view), nil
 }
 

@@ -210,7 +210,7 @@ func TestReplays_start(t *testing.T) {
 		res := post(t, c, "/new-replay", tt.values)
 		calls := api.seen("POST /events/1/replays")[before:]
 		if tt.body != "" {
-			if res.Header().Get("Location") != tt.want || len(calls) != 1 || calls[0].Body != tt.body {
+			if res.Header().Get("Location") != tt.want || len(calls) != 2 || calls[0].Body != tt.body || calls[1].Body != tt.body { // counted, then started
 				t.Errorf("%v: %d %q %v", tt.values, res.Code, res.Header().Get("Location"), calls)
 			}
 			continue

@@ -38,14 +38,34 @@ type replayRow struct {
 	Running bool
 	// Left is an estimate from the rate; empty: none.
 	Left string
-	// Stopped is the Reason as a sentence.
-	Stopped string
+	// Stopped is the Reason, and Waits the WaitReason, as a sentence.
+	Stopped, Waits string
+	Lacks          replayLacks
+}
+
+// replayLacks is what a replay or its count leaves out, or cannot tell.
+type replayLacks struct {
 	History history
+	// Skipped is how many, with their unit, and Why has the reasons. Empty: none.
+	Skipped, Why string
+	MayRepeat    bool
+}
+
+func lacksOf(f *event.DeadFilter, c event.Coverage, skipped event.Skipped, mayRepeat bool) replayLacks {
+	l := replayLacks{History: historyOf(c.Besides(skipped), nil), Why: skipped.Why(), MayRepeat: mayRepeat}
+	switch n := skipped.Total(); {
+	case n == 0:
+	case f.CatchesUp():
+		l.Skipped = plural(n, "event", "events")
+	default:
+		l.Skipped = plural(n, "delivery", "deliveries")
+	}
+	return l
 }
 
 func replayRowOf(j event.ReplayJob) replayRow {
 	r := replayRow{ReplayJob: j, What: filterWords(j.Filter), Percent: 100, Running: j.State == event.ReplayRunning, Tone: "ok"}
-	r.Stopped, r.History = sentence(j.Reason), historyOf(j.Coverage(), nil)
+	r.Stopped, r.Waits, r.Lacks = sentence(j.Reason), sentence(j.WaitReason), lacksOf(&j.Filter, j.Coverage(), j.Skipped, j.MayRepeat)
 	switch {
 	case j.Total > 0:
 		r.Percent = min(100, j.Replayed*100/j.Total)
@@ -55,7 +75,7 @@ func replayRowOf(j event.ReplayJob) replayRow {
 	switch j.State {
 	case event.ReplayRunning:
 		r.Tone = "info"
-		if left := j.Total - j.Replayed; left > 0 && j.Rate > 0 {
+		if left := j.Total - j.Replayed; left > 0 && j.Rate > 0 && j.WaitReason == "" {
 			r.Left = duration(time.Duration(left) * time.Second / time.Duration(j.Rate))
 		}
 	case event.ReplayCancelled:
@@ -122,6 +142,8 @@ type newReplayView struct {
 	// Count says how many dead letters the filter selects now; empty: it was
 	// not asked, or could not be known.
 	Count string
+	// Lacks is known where Count is, and after a start that may repeat events.
+	Lacks replayLacks
 }
 
 // replayStatuses are what a replay can select.
@@ -144,9 +166,15 @@ func newReplay(v *visit) (*answer, error) {
 	view := v.replayForm(f)
 	req := v.replayRequest(f)
 	if !f.Failed() && req.Filter != (event.DeadFilter{}) && !req.Filter.Walks() && v.can(model.ScopeEventsRead) {
-		view.Count = v.countDead(req.Filter)
+		view.Count, view.Lacks = v.countDead(req.Filter), foresee(v, req)
 	}
 	return v.show(view).under("Replays", at("/replays")), nil
+}
+
+// foresee returns what a replay would lack; nothing if that cannot be counted. The start reports errors.
+func foresee(v *visit, req client.ReplayRequest) replayLacks {
+	n, _ := v.api.CountReplay(v.ctx(), req)
+	return lacksOf(&req.Filter, n.Coverage, n.Skipped, n.MayRepeat)
 }
 
 func (v *visit) replayForm(f *form) *newReplayView {
@@ -204,11 +232,16 @@ func startReplay(v *visit) (*answer, error) {
 	if req.Filter.ProfileID != "" && req.Filter.Status == "" {
 		req.Filter.Status = event.StatusDead // so that a misspelt profile is refused
 	}
+	if !req.Filter.Status.Includes(event.StatusDelivered) && !f.Has("repeat", "true") && v.can(model.ScopeEventsRead) {
+		if view.Lacks = foresee(v, req); view.Lacks.MayRepeat {
+			return v.show(view).with(http.StatusUnprocessableEntity).under("Replays", at("/replays")), nil
+		}
+	}
 	job, err := v.api.StartReplay(v.ctx(), req)
 	if err != nil {
 		return v.invalid(view, f, err, replayFields...)
 	}
-	if job.Total == 0 {
+	if job.Total == 0 && job.Skipped.Total() == 0 {
 		return v.warn(at("/replays/{}", job.ID), "No matching deliveries found yet. If you expected some, check the status and the time range."), nil
 	}
 	return v.done(at("/replays/{}", job.ID), "The replay has started."), nil

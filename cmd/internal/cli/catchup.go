@@ -26,7 +26,7 @@ func catchUpCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "catch-up SUBSCRIPTION --from TIME", Short: "Send past events to a new or corrected subscription",
 		Long: "Send a subscription the kept events that it matches, oldest first, including events that matched\n" +
-			"nothing. Events that its profile already has are left out, so it is safe to run this again. The\n" +
+			"nothing. Events that its profile already has are left out; it warns if the history cannot tell. The\n" +
 			"command counts the events and asks for confirmation. It then starts a replay in the cluster, which\n" +
 			"you can follow or cancel with \"belfry replay\".",
 		Example: "  belfry catch-up reports --from 2h --dry-run\n  belfry catch-up reports --channel SMS --from 2026-12-31T00:00:00Z --yes",
@@ -61,9 +61,15 @@ func catchUpCommand(o *Options) *cobra.Command {
 			return err
 		}
 		req := client.ReplayRequest{Filter: f, Rate: run.rate}
-		if !yes && !run.dry {
-			if send, err := x.confirmCatchUp(cmd.Context(), req); !send {
+		if !run.dry {
+			n, err := x.client.CountReplay(cmd.Context(), req)
+			if err != nil {
 				return err
+			}
+			if run.warned = x.warnOfRepeats(n.MayRepeat); !yes {
+				if send, err := x.confirmCatchUp(cmd.Context(), req, n); !send {
+					return err
+				}
 			}
 		}
 		return x.startReplay(cmd.Context(), req, run)
@@ -72,17 +78,13 @@ func catchUpCommand(o *Options) *cobra.Command {
 }
 
 // confirmCatchUp shows the count, and asks if there is something to send.
-func (x *objects) confirmCatchUp(ctx context.Context, req client.ReplayRequest) (send bool, _ error) {
-	n, err := x.client.CountReplay(ctx, req)
-	if err != nil {
-		return false, err
-	}
+func (x *objects) confirmCatchUp(ctx context.Context, req client.ReplayRequest, n event.ReplayCount) (send bool, _ error) {
 	if n.Count == 0 && !n.More {
 		return false, x.showCount(&req.Filter, n)
 	}
 	question := counted(&req.Filter, n) + "\n"
-	if n.Incomplete {
-		question += "warning: " + n.Explain() + "\n"
+	if err := lackOf(&req.Filter, n.Skipped, n.Coverage); err != nil {
+		question += "warning: " + err.Error() + "\n"
 	}
 	answer, err := x.o.ask(ctx, fmt.Sprintf("%sSend them to the subscription %s at %s? (yes/no) ", question, harmless(req.Filter.SubscriptionID), x.r.node(x.o)), false)
 	if err != nil || answer != "yes" && answer != "y" {

@@ -16,6 +16,9 @@ func TestCatchUp(t *testing.T) {
 		body    = `{"filter":{"channel":"SMS","from":"2026-01-01T00:00:00Z","subscriptionId":"s"}}`
 		count   = "/events/1/replays/count" + body
 		start   = "/events/1/replays" + body
+		resend  = `/events/1/replays{"filter":{"status":"ANY"}}`
+		resent  = `,"filter":{"subscriptionId":"","status":"ANY"}`
+		skipped = `,"skipped":{"retention":20,"erased":1},"incomplete":true,"gaps":[{"reason":"RETENTION"}]`
 		gap     = `,"incomplete":true,"gaps":[{"reason":"UNMATCHED_EXPIRED","to":"2026-01-02T00:00:00Z"}]`
 	)
 	for _, c := range []struct {
@@ -31,8 +34,17 @@ func TestCatchUp(t *testing.T) {
 		{catchUp, "no\n", gap, ExitFailed, count, "warning: the result may be incomplete: events without deliveries from before"},
 		{catchUp, "yes\n", `,"count":0`, ExitOK, count, "0 events would be sent"},
 		{catchUp, "yes\n", "", ExitOK, count + start, "2 of 2 events are queued"},
-		{catchUp + " --yes", "", gap, ExitIncomplete, start, "are no longer kept"},
-		{catchUp + " --yes", "", `,"state":"CANCELLED","reason":"the subscription was deleted"`, ExitFailed, start, "2 of 2 events: the subscription was deleted"},
+		{catchUp + " --yes", "", gap, ExitIncomplete, count + start, "are no longer kept"},
+		{catchUp + " --yes", "", `,"state":"CANCELLED","reason":"the subscription was deleted"`, ExitFailed, count + start, "2 of 2 events: the subscription was deleted"},
+		{catchUp + " --dry-run", "", skipped, ExitIncomplete, count, "21 events skipped (20 past the payload retention, 1 erased)\n"},
+		{catchUp, "no\n", skipped, ExitFailed, count, "warning: the result may be incomplete: 21 events skipped"},
+		{catchUp + " --yes", "", `,"skipped":{"erased":1}`, ExitIncomplete, count + start, "1 event skipped (1 erased)"},
+		{catchUp + " --yes", "", `,"mayRepeat":true`, ExitOK, count + start, "receivers may get them twice\nreplay r is DONE"},
+		{catchUp, "no\n", `,"mayRepeat":true`, ExitFailed, count, "receivers may get them twice\n2 events would be sent"},
+		{"resend --status ANY", "", resent + skipped, ExitIncomplete, resend, "21 deliveries skipped"},
+		{"resend --status ANY", "", resent + `,"incomplete":true,"gaps":[{"reason":"ERASED"}]`, ExitIncomplete, resend, "were erased"},
+		{"resend --status ANY", "", resent + `,"skipped":{"notKept":2}` + gap, ExitFailed, resend, "2 deliveries skipped (2 not kept); events without"},
+		{"resend --status ANY --detach", "", `,"state":"RUNNING","waitReason":"the account is disabled"`, ExitOK, resend, "it is waiting: the account is disabled"},
 		{"resend --status ANY --dry-run", "", "", ExitOK, `/events/1/replays/count{"filter":{"status":"ANY"}}`, "2 deliveries would be sent"},
 		{"resend d-1 --dry-run", "", "", ExitUsage, "", "--dry-run requires filters"},
 		{"replay start d-1 --dry-run", "", "", ExitUsage, "", "--dry-run requires filters"},

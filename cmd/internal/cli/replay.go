@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -85,6 +86,7 @@ func startReplayCommand(x *objects) *cobra.Command {
 type replayRun struct {
 	rate        int
 	detach, dry bool
+	warned      bool // of repeats, before the start
 }
 
 func (run *replayRun) register(cmd *cobra.Command) {
@@ -106,16 +108,17 @@ func (x *objects) startReplay(ctx context.Context, req client.ReplayRequest, run
 	if err != nil {
 		return err
 	}
+	run.warned = run.warned || x.warnOfRepeats(job.MayRepeat)
 	if run.detach {
 		return x.showReplay(&job)
 	}
-	return x.follow(ctx, job.ID)
+	return x.follow(ctx, job.ID, run.warned)
 }
 
 func followReplayCommand(x *objects) *cobra.Command {
 	return &cobra.Command{
 		Use: "follow ID", Short: "Wait until a replay is done", Args: takes(1, "one ID"), ValidArgsFunction: completeIDs(x.o, x.r, x.k),
-		RunE: x.opened(func(cmd *cobra.Command, args []string) error { return x.follow(cmd.Context(), args[0]) }),
+		RunE: x.opened(func(cmd *cobra.Command, args []string) error { return x.follow(cmd.Context(), args[0], false) }),
 	}
 }
 
@@ -134,29 +137,66 @@ func cancelReplayCommand(x *objects) *cobra.Command {
 }
 
 // follow waits for the end of a replay, and fails if that is not its success.
-func (x *objects) follow(ctx context.Context, id string) error {
+func (x *objects) follow(ctx context.Context, id string, warned bool) error {
 	defer x.o.progress("")
-	for {
+	for told := ""; ; {
 		job, err := x.client.Replay(ctx, id)
+		warned = warned || x.warnOfRepeats(job.MayRepeat)
 		switch {
 		case ctx.Err() != nil:
 			return fmt.Errorf("the replay is still running: use \"belfry replay follow %s\" or \"belfry replay cancel %s\"", id, id)
 		case err != nil:
 			return err
-		case job.State == event.ReplayCancelled:
-			return errors.New(strings.TrimSuffix(fmt.Sprintf("the replay was cancelled after %d of %d %s: %s", job.Replayed, job.Total, replayed(&job.Filter), harmless(job.Reason)), ": "))
-		case job.State == event.ReplayRunning:
-		case job.Incomplete && job.Gaps == nil:
-			return fmt.Errorf("%d deliveries are pending again, but a node was unreachable and its deliveries may be missing: run the command again when it is back", job.Replayed)
-		case job.Incomplete && !job.Filter.CatchesUp(): // with the exit code of release 0.2
-			return fmt.Errorf("%d deliveries are pending again, but %s", job.Replayed, job.Coverage().Explain())
-		default:
+		case job.State != event.ReplayRunning:
 			x.o.progress("")
-			return cmp.Or(x.showReplay(&job), lack{Coverage: job.Coverage()}.err())
+			return x.ended(&job)
+		}
+		if job.WaitReason != "" && job.WaitReason != told {
+			x.o.progress("")
+			_ = x.o.note("the replay is waiting: %s", harmless(job.WaitReason))
+			told = job.WaitReason
 		}
 		x.o.progress("%d of %d %s replayed", job.Replayed, job.Total, replayed(&job.Filter))
 		_ = sleep(ctx, waitEvery) // the next round checks ctx
 	}
+}
+
+// ended shows a job that is over, and fails unless it has sent all.
+func (x *objects) ended(job *event.ReplayJob) error {
+	switch missing := job.Coverage().Besides(job.Skipped); {
+	case job.State == event.ReplayCancelled:
+		return errors.New(strings.TrimSuffix(fmt.Sprintf("the replay was cancelled after %d of %d %s: %s", job.Replayed, job.Total, replayed(&job.Filter), harmless(job.Reason)), ": "))
+	case job.Incomplete && job.Gaps == nil:
+		return fmt.Errorf("%d deliveries are pending again, but a node was unreachable and its deliveries may be missing: run the command again when it is back", job.Replayed)
+	case job.Filter.Walks() && !job.Filter.CatchesUp() && slices.ContainsFunc(missing.Gaps, func(g event.Gap) bool { return !g.Skips() }): // with the exit code of release 0.2
+		return fmt.Errorf("%d deliveries are pending again, but the result may be incomplete: %s", job.Replayed, lacking(&job.Filter, job.Skipped, missing))
+	}
+	return cmp.Or(x.showReplay(job), lackOf(&job.Filter, job.Skipped, job.Coverage()))
+}
+
+// lacking says what a job leaves out, and why; empty: nothing.
+func lacking(f *event.DeadFilter, skipped event.Skipped, c event.Coverage) string {
+	why := c.Besides(skipped).Why()
+	if n := skipped.Total(); n > 0 {
+		why = strings.TrimSuffix(fmt.Sprintf("%s skipped (%s); %s", amount(f, n), skipped.Why(), why), "; ")
+	}
+	return why
+}
+
+// lackOf wraps errIncomplete; nil: nothing is left out.
+func lackOf(f *event.DeadFilter, skipped event.Skipped, c event.Coverage) error {
+	if why := lacking(f, skipped, c); why != "" {
+		return fmt.Errorf("%w: %s", errIncomplete, why)
+	}
+	return nil
+}
+
+// warnOfRepeats warns if may, and reports that.
+func (x *objects) warnOfRepeats(may bool) bool {
+	if may {
+		_ = x.o.note("warning: the history cannot tell whether some of these events were already sent, so receivers may get them twice")
+	}
+	return may
 }
 
 func (x *objects) showReplay(job *event.ReplayJob) error {
@@ -167,12 +207,16 @@ func (x *objects) showReplay(job *event.ReplayJob) error {
 	if job.Filter.CatchesUp() {
 		are = "queued"
 	}
+	if job.WaitReason != "" {
+		are += "; it is waiting: " + harmless(job.WaitReason)
+	}
 	return x.r.done(x.o, "replay %s is %s: %d of %d %s are %s", job.ID, job.State, job.Replayed, job.Total, replayed(&job.Filter), are)
 }
 
-// showCount fails with ExitIncomplete if the history may lack something.
+// showCount fails with ExitIncomplete if the job would leave something out.
 func (x *objects) showCount(f *event.DeadFilter, n event.ReplayCount) error {
-	lacks := lack{Coverage: n.Coverage}.err()
+	lacks := lackOf(f, n.Skipped, n.Coverage)
+	x.warnOfRepeats(n.MayRepeat)
 	if x.r.output != outputTable {
 		return cmp.Or(x.r.print(x.o, n, nil), lacks)
 	}
@@ -184,11 +228,7 @@ func (x *objects) showCount(f *event.DeadFilter, n event.ReplayCount) error {
 }
 
 func counted(f *event.DeadFilter, n event.ReplayCount) string {
-	what := replayed(f)
-	if n.Count == 1 {
-		what = strings.TrimSuffix(strings.Replace(what, "ies", "y", 1), "s")
-	}
-	text := fmt.Sprintf("%d %s would be sent", n.Count, what)
+	text := amount(f, n.Count) + " would be sent"
 	if n.More {
 		text = "at least " + text
 	}
@@ -196,6 +236,15 @@ func counted(f *event.DeadFilter, n event.ReplayCount) string {
 		text += fmt.Sprintf("; the profile already has %d", n.AlreadySent)
 	}
 	return text
+}
+
+// amount is a number of what a job counts.
+func amount(f *event.DeadFilter, n int) string {
+	what := replayed(f)
+	if n == 1 {
+		what = strings.TrimSuffix(strings.Replace(what, "ies", "y", 1), "s")
+	}
+	return fmt.Sprint(n, " ", what)
 }
 
 // replayed names what a job counts.
