@@ -31,7 +31,7 @@ var largeTypes = map[string]int{
 	"dispatch.scheduler":     73,
 	"dispatch/outbox.Store":  86,
 	"dispatch/outbox.state":  133,
-	"dispatch/query.Service": 80,
+	"dispatch/query.Service": 79,
 	"fsm.Store":              68,
 	"fsm.txn":                68,
 	"fsm.Writer":             84,
