@@ -254,7 +254,7 @@ func (st *state) newAccepted(now int64, configIndex uint64, e *AcceptedEvent, re
 }
 
 func (st *state) newEvent(now int64, configIndex uint64, e *AcceptedEvent, ref receiptRef) *eventRow {
-	h := &eventHot{e: e.Event, acceptedAt: now, configIndex: configIndex}
+	h := &eventHot{e: e.Event, acceptedAt: now, firstAt: unixNano(e.FirstAt), configIndex: configIndex}
 	h.size = eventHotOverhead + len(e.Event.Payload) + len(e.Event.ID) + len(e.Event.Trace.Parent) + len(e.Event.Trace.State)
 	ev := &eventRow{seq: st.nextSeq, hot: h, receipt: ref, size: toUint24(len(e.Event.Payload))}
 	st.nextSeq++

@@ -20,11 +20,23 @@ func (c *Accept) keeps() bool {
 	return slices.ContainsFunc(c.Events, func(e AcceptedEvent) bool { return len(e.Kept) > 0 })
 }
 
+// dated returns the events of c if any has a FirstAt.
+func (c *Accept) dated() []AcceptedEvent {
+	if slices.ContainsFunc(c.Events, func(e AcceptedEvent) bool { return !e.FirstAt.IsZero() }) {
+		return c.Events
+	}
+	return nil
+}
+
 // encodeAccept appends an Accept in the oldest form that has room for it.
 func encodeAccept(b []byte, c *Accept) []byte {
 	switch {
 	case c.MakeUp:
-		return appendAccept(append(b, format, tagMakeUp), c)
+		b = appendAccept(append(b, format, tagMakeUp), c)
+		for i := range c.dated() {
+			b = codec.AppendTime(b, c.Events[i].FirstAt)
+		}
+		return b
 	case c.keeps():
 		b = appendAccept(append(b, format, tagKept), c)
 		for i := range c.Events {
@@ -53,7 +65,14 @@ func appendOverflow(b []byte, c *Accept) []byte {
 // decodeAccept refuses a form that has a part with nothing in it.
 func decodeAccept(r *codec.Reader, tag byte) *Accept {
 	c := readAccept(r)
-	c.MakeUp = tag == tagMakeUp
+	if c.MakeUp = tag == tagMakeUp; c.MakeUp && r.More() {
+		for i := range c.Events {
+			c.Events[i].FirstAt = r.Time()
+		}
+		if c.dated() == nil {
+			r.Fail()
+		}
+	}
 	if tag == tagKept {
 		for i := range c.Events {
 			c.Events[i].Kept = readPlaces(r, len(c.Events[i].Targets))

@@ -99,6 +99,7 @@ func sampleCommands() map[string]Command {
 		"erase":        &Erase{At: testEpoch, IDs: []string{"d1", "d2"}},
 		"eraseOf":      &Erase{At: testEpoch, Accounts: []string{"acme"}},
 		"tally":        &Tally{At: testEpoch, Sender: 7, Number: 2, Entries: []Tallied{{Acceptance{"acme", 3, 1}, testEpoch}, {Acceptance{"bank", -2, 0}, testEpoch}}},
+		"makeUpDated":  &Accept{At: testEpoch, MakeUp: true, Events: []AcceptedEvent{{Event: given("e"), FirstAt: testEpoch, Targets: []Target{{DeliveryID: "d", ProfileID: "p"}}}}},
 		"resendErased": &Resend{At: testEpoch, Account: "acme", Erasures: 3},
 		"remember":     &Remember{At: testEpoch, EventIDs: 30_000_000},
 		"cancelReplay": &CancelReplay{At: testEpoch, Account: "acme", ID: "r1"},

@@ -139,7 +139,7 @@ func (st *state) makeUp(now int64, c *Accept) []Result {
 	for i := range c.Events {
 		e := &c.Events[i]
 		k := eventKey(e.Event.Account, e.Event.ID)
-		again := AcceptedEvent{Event: e.Event}
+		again := AcceptedEvent{Event: e.Event, FirstAt: e.FirstAt}
 		again.Event.GivenID = false // the receipt belongs to the first event
 		for _, t := range e.Targets {
 			if st.redeem(k, t.Destination(), unixNano(e.ForgetAt)) {

@@ -41,6 +41,9 @@ type AcceptedEvent struct {
 	// Kept lists in the same way other deliveries, which are dead letters from the start because
 	// belfry has disabled their profile. It needs feature level 3.
 	Kept []int
+	// FirstAt is when an event with MakeUp was accepted, which stays its time; zero: now. It needs
+	// feature level 4.
+	FirstAt time.Time
 }
 
 // Target is one delivery of an event: to a profile, or to a URL given with the

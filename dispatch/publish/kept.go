@@ -1,6 +1,7 @@
 package publish
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -48,6 +49,9 @@ func (p *Publisher) makeUp(ctx context.Context, q *matched) error {
 		if len(owed.Targets) == 0 {
 			continue
 		}
+		if p.opts.Groups.Store(group).Level() >= model.LevelFour {
+			p.resume(ctx, &owed)
+		}
 		i := slices.IndexFunc(parts, func(s *proposal) bool { return s.eventGroup == group })
 		if i < 0 {
 			i, parts = len(parts), append(parts, &proposal{eventGroup: group, configIndex: q.propose.configIndex})
@@ -60,6 +64,30 @@ func (p *Publisher) makeUp(ctx context.Context, q *matched) error {
 		}
 	}
 	return nil
+}
+
+// resume gives what is owed of an event the ids and the time of the dead letters that were kept for it. So
+// the history shows the same deliveries as after a replay. One that nobody knows any more is a new delivery.
+func (p *Publisher) resume(ctx context.Context, owed *outbox.AcceptedEvent) {
+	e, ids := &owed.Event, map[string]string{}      // by profile
+	held, _ := p.opts.Groups.Event(e.Account, e.ID) // unreadable is as good as removed
+	for i := range held {
+		if d := &held[i]; d.Failure.Outcome == outbox.OutcomeDisabled {
+			ids[d.Target.ProfileID], owed.FirstAt = d.ID, d.AcceptedAt
+		}
+	}
+	if p.opts.First != nil && slices.ContainsFunc(owed.Targets, func(t outbox.Target) bool { return ids[t.ProfileID] == "" }) {
+		rec, _ := p.opts.First(ctx, e.Account, e.ID) // likewise
+		for _, d := range rec.Deliveries {
+			if d.Status == event.StatusDead && len(d.Attempts) == 0 && ids[d.ProfileID] == "" {
+				ids[d.ProfileID], owed.FirstAt = d.DeliveryID, cmp.Or(owed.FirstAt, rec.AcceptedAt)
+			}
+		}
+	}
+	for i := range owed.Targets {
+		t := &owed.Targets[i]
+		t.DeliveryID = cmp.Or(ids[t.ProfileID], t.DeliveryID)
+	}
 }
 
 func (p *Publisher) proposeMakeUp(ctx context.Context, q *matched, s *proposal) error {

@@ -89,7 +89,9 @@ func (d *desk) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error) 
 		return 0, nil, err
 	}
 	d.mu.Lock()
-	d.accepts = append(d.accepts, c.(*outbox.Accept))
+	if accept, ok := c.(*outbox.Accept); ok {
+		d.accepts = append(d.accepts, accept)
+	}
 	d.mu.Unlock()
 	return d.group.Propose(ctx, cmd)
 }

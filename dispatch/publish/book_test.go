@@ -1,0 +1,198 @@
+package publish
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"example.com/belfry/dispatch/attemptlog"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/model"
+)
+
+// ledger is the figures and the history of a node.
+type ledger struct {
+	mu       sync.Mutex
+	accepted int
+	dead     int
+	entries  []attemptlog.Entry
+}
+
+func (l *ledger) Accepted(_ string, n int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.accepted += n
+}
+
+func (l *ledger) Deliveries(_, _ string, _ event.Status, n int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.dead += n
+}
+
+func (l *ledger) Record(_ *event.Event, e attemptlog.Entry) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.entries = append(l.entries, e)
+}
+
+func (l *ledger) String() string {
+	synctest.Wait()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return fmt.Sprintf("%d accepted, %d dead, %d records", l.accepted, l.dead, len(l.entries))
+}
+
+func booked(l *ledger, level uint64) func(*desk) {
+	return func(d *desk) {
+		d.opts.Accepted, d.opts.Figures, d.opts.History = l.Accepted, l, l
+		d.subscribe("s", "shop")
+		d.raise(level)
+	}
+}
+
+func (d *desk) wantBooks(l *ledger, want string, billed int64) {
+	d.t.Helper()
+	got := l.String()
+	days, err := outbox.Single(d.store, nil).Usage("acme", time.Now(), time.Now())
+	if days = append(days, event.UsageDay{}); err != nil || got != want || days[0].Accepted != billed {
+		d.t.Errorf("%s and %d billed, %v; want %s and %d", got, days[0].Accepted, err, want, billed)
+	}
+}
+
+func noAnswer(outbox.Command) (bool, error) {
+	return true, model.Errorf(model.CodeUnknownOutcome, "no answer")
+}
+
+func TestPublish_booksWhatWasAppliedWithoutAnswer(t *testing.T) {
+	l := &ledger{}
+	atDesk(t, booked(l, model.LevelThree), func(d *desk) {
+		d.switchTo("shop", gone)
+		one := sms("DELIVERY", "1", `{}`)
+		d.group.Set(noAnswer)
+		_, err := d.publish(one)
+		d.wantError(err, model.CodeUnknownOutcome)
+		d.group.Set(nil)
+		d.wantReceipts("DUPLICATE/1", one)
+		d.wantBooks(l, "1 accepted, 1 dead, 1 records", 0)
+		ds, err := d.store.Event("acme", "1")
+		if e := l.entries[0]; err != nil || e.DeliveryID != ds[0].ID || !e.AcceptedAt.Equal(ds[0].AcceptedAt) || e.Status != event.StatusDead || e.Reason == "" {
+			d.t.Errorf("recorded %+v of %+v, %v", e, ds, err)
+		}
+	})
+}
+
+// lateProposer has the outcome of each command unknown, and applies it after a delay.
+type lateProposer struct {
+	*desk
+	delay time.Duration
+}
+
+func (p lateProposer) Propose(_ context.Context, cmd []byte) (uint64, []byte, error) {
+	time.AfterFunc(p.delay, func() { _, _, _ = p.group.Propose(p.t.Context(), cmd) })
+	return 0, nil, model.Errorf(model.CodeUnknownOutcome, "no answer")
+}
+
+func TestPublish_booksWhatIsAppliedLate(t *testing.T) {
+	t.Parallel()
+	for delay, want := range map[time.Duration]string{lateWait - 1: "1 accepted, 0 dead, 0 records", lateWait + 1: "0 accepted, 0 dead, 0 records"} {
+		t.Run(delay.String(), func(t *testing.T) {
+			l := &ledger{}
+			atDesk(t, func(d *desk) {
+				booked(l, model.LevelFour)(d)
+				d.opts.Proposer = lateProposer{d, delay}
+			}, func(d *desk) {
+				_, err := d.publish(sms("DELIVERY", "1", `{}`))
+				d.wantError(err, model.CodeUnknownOutcome)
+				time.Sleep(2 * lateWait)
+				d.wantBooks(l, want, 1)
+			})
+		})
+	}
+}
+
+// INV publish-unmatched-counted.
+func TestPublish_countsUnmatchedEvents(t *testing.T) {
+	l := &ledger{}
+	atDesk(t, booked(l, model.LevelFour), func(d *desk) {
+		matched, unmatched := sms("DELIVERY", "1", `{}`), sms("SEEN", "2", `{}`)
+		d.wantReceipts("ACCEPTED/0 DUPLICATE/0", unmatched, unmatched)
+		d.wantBooks(l, "1 accepted, 0 dead, 0 records", 1)
+
+		d.group.Set(noAnswer)
+		_, err := d.publish(unmatched)
+		d.wantError(err, model.CodeUnavailable)
+		_, err = d.publish(matched, unmatched)
+		d.wantError(err, model.CodeUnknownOutcome)
+		d.group.Set(nil)
+		d.wantReceipts("DUPLICATE/1 ACCEPTED/0", matched, unmatched)
+		d.wantBooks(l, "3 accepted, 0 dead, 0 records", 3)
+	})
+}
+
+// A request whose other events are stored does not fail for its count, which follows.
+func TestPublish_countsUnmatchedEventsLate(t *testing.T) {
+	l := &ledger{}
+	atDesk(t, booked(l, model.LevelFour), func(d *desk) {
+		d.group.Set(func(c outbox.Command) (bool, error) {
+			if _, ok := c.(*outbox.Tally); ok {
+				return false, unavailable("no leader")
+			}
+			return false, nil
+		})
+		d.wantReceipts("ACCEPTED/1 ACCEPTED/0", sms("DELIVERY", "", `{}`), sms("SEEN", "", `{}`))
+		d.group.Set(nil)
+		d.stop()
+		d.wantBooks(l, "2 accepted, 0 dead, 0 records", 2)
+	})
+}
+
+func TestPublish_tallyOfManyAccounts(t *testing.T) {
+	atDesk(t, booked(&ledger{}, model.LevelFour), func(d *desk) {
+		list := make([]outbox.Acceptance, outbox.MaxTally+1)
+		for i := range list {
+			list[i] = outbox.Acceptance{Account: fmt.Sprint(i), Events: 1}
+		}
+		<-d.p.tally.add(list, time.Now(), 1)
+		if names, err := outbox.Single(d.store, nil).Billed(time.Now(), time.Now()); err != nil || len(names) != len(list) {
+			d.t.Errorf("%d accounts are billed, %v", len(names), err)
+		}
+	})
+}
+
+// Whether the outbox or only the history knows its dead letter, an event that is posted again resumes its delivery.
+func TestPublish_makeUpResumesTheDelivery(t *testing.T) {
+	l := &ledger{}
+	atDesk(t, func(d *desk) {
+		booked(l, model.LevelFour)(d)
+		d.opts.First = func(context.Context, string, string) (event.Record, error) {
+			e := l.entries[0]
+			return event.Record{AcceptedAt: e.AcceptedAt, Deliveries: []event.Delivery{{DeliveryID: e.DeliveryID, ProfileID: e.ProfileID, Status: e.Status}}}, nil
+		}
+	}, func(d *desk) {
+		one := outbox.Encode(&outbox.Retain{Retention: outbox.Retention{Age: time.Hour, Bytes: 1 << 20, Count: 1}})
+		if _, _, err := d.group.Propose(d.t.Context(), one); err != nil {
+			d.t.Fatal(err)
+		}
+		es := []*event.Event{sms("DELIVERY", "1", `{}`), sms("DELIVERY", "2", `{}`)}
+		d.switchTo("shop", gone)
+		d.must(es...)
+		time.Sleep(time.Minute)
+		d.switchTo("shop", model.Profile{})
+		d.wantReceipts("ACCEPTED/1 ACCEPTED/1", es...)
+		d.wantBooks(l, "2 accepted, 2 dead, 2 records", 2)
+		for i, e := range es {
+			ds, err := d.store.Event("acme", e.ID)
+			if err != nil || len(ds) != 1 || !slices.ContainsFunc(ds, func(o outbox.Delivery) bool {
+				return o.ID == l.entries[i].DeliveryID && o.AcceptedAt.Equal(l.entries[i].AcceptedAt) && o.Status == event.StatusPending
+			}) {
+				d.t.Errorf("%+v resumes %+v, %v", ds, l.entries[i], err)
+			}
+		}
+	})
+}
