@@ -8,7 +8,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -119,23 +121,203 @@ func TestLog_Erase_batch(t *testing.T) {
 	}
 }
 
+// A finished erasure costs reads nothing, and is applied to new records for a while.
 func TestLog_Hide_forgets(t *testing.T) {
 	t.Parallel()
 	c := &clock{epoch}
 	l := open(t, Options{Now: c.Now})
+	want := func(reads, writes int) {
+		t.Helper()
+		tidy(t, l)
+		if r, w := l.rules.now(); len(r) != reads || len(w) != writes {
+			t.Errorf("at %s there are the rules %v and %v", c.now, r, w)
+		}
+	}
 	l.Hide(epoch, erasure(t, "", "+"+number))
 	c.now = c.now.Add(2 * hideFor)
-	if tidy(t, l); len(l.rules.of("acme")) != 1 {
-		t.Fatal("an unfinished erasure was forgotten")
+	want(1, 1)
+	l.Hide(epoch, nil)
+	c.now = c.now.Add(hideFor - 1)
+	want(0, 1)
+	if note(l, "acme", "e7", 7, report(7)); !wantErased(t, l, "e7", true).Erased || inFiles(t, l, number) {
+		t.Error("an attempt that was under way is stored")
 	}
-	must(t, l.Erase(t.Context(), epoch, erasure(t, "", "+"+number), nil))
-	for _, step := range []struct {
-		after time.Duration
-		rules int
-	}{{hideFor - 1, 1}, {1, 0}} {
-		c.now = c.now.Add(step.after)
-		if tidy(t, l); len(l.rules.of("acme")) != step.rules {
-			t.Errorf("at %s there are the rules %v", c.now, l.rules.of("acme"))
+	c.now = c.now.Add(1)
+	want(0, 0)
+	many := make([]*event.Erasure, maxEnded+1)
+	for i := range many {
+		many[i] = &event.Erasure{Account: fmt.Sprint(i)}
+	}
+	l.Hide(epoch, many)
+	l.Hide(epoch, nil)
+	want(0, maxEnded)
+}
+
+// The attempts of other members of a request are hidden at once too.
+func TestLog_Hide_batch(t *testing.T) {
+	t.Parallel()
+	l := open(t, Options{})
+	for _, ids := range [][]int{{7}, {5, 6, 7, 8}, {8, 9}} {
+		for i, n := range ids {
+			note(l, "acme", fmt.Sprint("e", n), n, report(n), func(_ *event.Event, e *Entry) {
+				e.More, e.Attempt.WebhookID, e.Attempt.Attempt = i+1 < len(ids), fmt.Sprint("batch", len(ids)), 5-len(ids)
+			})
+		}
+	}
+	flush(t, l)
+	xs := erasure(t, "", number)
+	l.Hide(epoch, xs)
+	for range 2 {
+		for id, want := range map[string][]bool{"e5": {false}, "e8": {false, true}, "e9": {true}} {
+			for i, a := range wantErased(t, l, id, false).Deliveries[0].Attempts {
+				if (a.Response != "") != want[i] {
+					t.Errorf("%s: %+v", id, a)
+				}
+			}
+		}
+		must(t, l.Erase(t.Context(), epoch, xs, nil))
+		l.Hide(epoch, nil)
+	}
+}
+
+// INV event-derived-goes-along.
+func TestLog_Erase_withoutPayloads(t *testing.T) {
+	t.Parallel()
+	l := open(t, Options{
+		Retention: func(string) (time.Duration, bool) { return 0, true },
+		Held: func(account, id string) (event.Event, bool) {
+			payload, ok := map[string]string{"d-7": number, "d-8": "8"}[id]
+			return event.Event{Account: account, Payload: []byte(payload)}, ok
+		},
+	})
+	for _, n := range []int{7, 8, 9, 3600} {
+		note(l, "acme", fmt.Sprint("e", n), n, report(n))
+	}
+	flush(t, l)
+	xs := erasure(t, "", number)
+	l.Hide(epoch, xs)
+	for range 2 {
+		for id, stays := range map[string]bool{"e7": false, "e8": true, "e9": false, "e3600": true} {
+			if a := wantErased(t, l, id, true).Deliveries[0].Attempts[0]; (a.Response != "") != stays || (len(a.RequestHeaders) > 0) != stays {
+				t.Errorf("%s: %+v", id, a)
+			}
+		}
+		must(t, l.Erase(t.Context(), epoch, xs, nil))
+		l = killed(t, l)
+	}
+}
+
+func TestLog_Erase_cloudEventAndItsNotice(t *testing.T) {
+	t.Parallel()
+	l := open(t, Options{})
+	note(l, "acme", "/shop own-id", 7, report(7))
+	must(t, l.write(), l.recorder.roll())
+	note(l, "acme", "dead-d-7-1", 7200, func(ev *event.Event, _ *Entry) {
+		ev.Channel, ev.Name = event.ChannelOperator, event.NoticeDead
+		ev.Payload = fmt.Appendf(nil, `{"eventId":"/shop own-id","acceptedAt":%q,"url":"https://example.org/ana"}`, epoch.Format(time.RFC3339))
+	})
+	flush(t, l)
+	var found []string
+	must(t, l.Erase(t.Context(), epoch, erasure(t, "own-id", ""), func(_ int, ref event.Ref) { found = append(found, ref.EventID) }))
+	if inFiles(t, l, number) || inFiles(t, l, "org/ana") || !slices.Equal(found, []string{"/shop own-id"}) {
+		t.Errorf("it is still in a file, or found %v", found)
+	}
+}
+
+// INV attemptlog-erasures-take-turns.
+func TestLog_Erase_takesTurns(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const segments = 10
+		l := open(t, Options{})
+		for i := range segments {
+			note(l, "acme", fmt.Sprint("e", i), i, report(7))
+			note(l, "bank", fmt.Sprint("b", i), i, report(i+10))
+			must(t, l.write(), l.recorder.roll())
+		}
+		var erased atomic.Int32
+		var large sync.WaitGroup
+		large.Go(func() {
+			if err := l.Erase(t.Context(), epoch, erasure(t, "", number), func(int, event.Ref) { erased.Add(1); time.Sleep(eraseTurn) }); err != nil {
+				t.Error(err)
+			}
+		})
+		time.Sleep(eraseTurn * 3 / 2) // while it rests
+		small := &event.Erasure{Account: "bank", Before: epoch.Add(time.Hour), EventID: "b0"}
+		must(t, l.Erase(t.Context(), time.Time{}, []*event.Erasure{small}, nil))
+		if n := erased.Load(); n >= segments/2 || inFiles(t, l, "m-10") {
+			t.Errorf("the small erasure has waited for %d segments of the large one", n)
+		}
+		if large.Wait(); inFiles(t, l, number) || !inFiles(t, l, "m-11") {
+			t.Error("the files must have the other events alone")
+		}
+	})
+}
+
+func TestLog_DropMissed_ahead(t *testing.T) {
+	t.Parallel()
+	l, ahead := open(t, Options{}), map[string]time.Time{"bank": epoch.Add(time.Hour)}
+	note(l, "acme", "e7", 7, report(7))
+	must(t, l.Sync())
+	rolledBack := killed(t, l)
+	must(t, l.Erased(time.Time{}, ahead))
+	l = killed(t, l)
+	must(t, l.DropMissed(time.Time{}, ahead), rolledBack.DropMissed(time.Time{}, ahead))
+	if !inFiles(t, l, number) || inFiles(t, rolledBack, number) || !rolledBack.ledger.erased().IsZero() {
+		t.Error("only the log that has missed the erasure must lose its segments")
+	}
+}
+
+// INV attemptlog-retention-never-returns.
+func TestLog_retention_raised(t *testing.T) {
+	t.Parallel()
+	c, limited, goneBy := &clock{epoch}, true, time.Time{}
+	o := Options{Now: c.Now, Retention: func(string) (time.Duration, bool) { return time.Minute, limited }, GoneBy: func(string) time.Time { return goneBy }}
+	l, peer := open(t, o), open(t, o)
+	note(l, "acme", "e7", 0, report(7))
+	c.now = epoch.Add(time.Second)
+	note(l, "acme", "e8", 0, report(8))
+	ship(t, l, peer)
+	c.now = epoch.Add(time.Minute)
+	wantErased(t, l, "e7", true)
+	limited = false
+	must(t, l.Sync())
+	l = killed(t, l)
+	wantErased(t, l, "e7", true)
+	goneBy = epoch
+	c.now = epoch.Add(retainPause)
+	for _, log := range []*Log{peer, l} {
+		wantErased(t, log, "e7", true)
+		if tidy(t, log); inFiles(t, log, number) {
+			t.Error("it is still in a file")
+		}
+		wantErased(t, log, "e8", false)
+	}
+}
+
+// INV attemptlog-retention-removes: on a node that goes on recording, and in its copies.
+func TestLog_retention_leavesFiles(t *testing.T) {
+	t.Parallel()
+	const promised = 15
+	for _, keep := range []int{1, 25} {
+		c := &clock{epoch}
+		o := Options{Now: c.Now, Retention: func(string) (time.Duration, bool) { return time.Duration(keep) * time.Minute, true }}
+		l, peer := open(t, o), open(t, o)
+		for minute := range 50 {
+			c.now = epoch.Add(time.Duration(minute) * time.Minute)
+			note(l, "acme", fmt.Sprint("e", 100+minute), 0, report(100+minute))
+			note(l, "acme", "retried", 0, report(7))
+			must(t, l.write())
+			own := l.Segments()
+			must(t, shipOne(l, peer, own[len(own)-1]))
+			for _, log := range []*Log{l, peer} {
+				tidy(t, log)
+				if old := minute - keep - promised; old >= 0 && inFiles(t, log, fmt.Sprint("m-", 100+old)) {
+					t.Fatalf("keeping %d: the payload of minute %d is in a file in minute %d", keep, old, minute)
+				}
+				wantErased(t, log, "retried", false)
+				wantErased(t, log, fmt.Sprint("e", 100+max(0, minute-keep+1)), false)
+			}
 		}
 	}
 }

@@ -125,7 +125,11 @@ type book struct {
 	ID     string `json:"id"`
 	// Erased is the last erasure that has left nothing in any segment.
 	Erased time.Time `json:"erased,omitzero"`
-	Losses []Loss    `json:"losses,omitempty"`
+	// Ahead is the same by account, where that is later.
+	Ahead map[string]time.Time `json:"ahead,omitempty"`
+	// Gone has, by the hash of an account, what reads have shown as past its retention.
+	Gone   map[uint64]horizon `json:"gone,omitempty"`
+	Losses []Loss             `json:"losses,omitempty"`
 	// Cuts has, by the hash of an account, the newest event that was removed for room. Cut is
 	// when the last such record was made.
 	Cuts map[uint64]int64 `json:"cuts"`
@@ -160,6 +164,9 @@ func (g *ledger) load(folder string) error {
 	if err != nil {
 		g.book, g.dirty = book{Format: ledgerFormat, ID: fmt.Sprintf("%016x", segment.Random()), Cuts: map[uint64]int64{}, Damaged: map[uint64]event.Gap{}}, true
 		_ = g.save() // the disk may be full: Sync tries again, and reports it
+	}
+	if g.book.Gone == nil {
+		g.book.Gone = map[uint64]horizon{}
 	}
 	if g.id = g.book.ID; errors.Is(err, fs.ErrNotExist) {
 		return nil

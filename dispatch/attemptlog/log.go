@@ -71,6 +71,11 @@ type Options struct {
 	// Retention says for how long after an attempt an account's payloads and responses are
 	// kept; 0: no payload is stored. It is called often. nil: no account has a limit.
 	Retention func(account string) (keep time.Duration, limited bool)
+	// GoneBy says up to when an account's records had outlived an earlier Retention. nil: none had.
+	GoneBy func(account string) time.Time
+	// Held lets an erasure judge the attempts of events whose payloads are not stored. nil: an
+	// erasure with terms removes all their responses.
+	Held event.Held
 
 	hash      func(account, id string) uint64 // nil: hashOf; tests let events collide
 	unmatched bool                            // see OpenUnmatched
@@ -95,6 +100,9 @@ func (o *Options) validate() error {
 	}
 	if o.Retention == nil {
 		o.Retention = func(string) (time.Duration, bool) { return 0, false }
+	}
+	if o.GoneBy == nil {
+		o.GoneBy = func(string) time.Time { return time.Time{} }
 	}
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()
@@ -150,6 +158,7 @@ type Log struct {
 	old    released
 
 	upkeep upkeep
+	eraser eraser
 
 	// The locks are taken in this order.
 	readers  *model.Turns // one at a time, by account; guards blocks
@@ -171,6 +180,7 @@ func Open(o Options) (*Log, error) {
 	dropped, window := o.metrics()
 	l := &Log{opts: o, log: o.Logger.Named("attemptlog"), readers: model.NewTurns(1), buffer: newBuffer(dropped)}
 	l.upkeep, l.recorder.l = upkeep{l: l, names: map[uint64]string{}}, l
+	l.eraser, l.rules.held = eraser{l: l, turns: model.NewTurns(1), sweeps: map[*sweep]struct{}{}}, o.Held
 	l.old.opts, l.old.log = &l.opts, l.log
 	l.limit.Store(o.MaxBytes)
 	l.window = prometheus.NewGaugeFunc(window, func() float64 {

@@ -89,6 +89,19 @@ func (r *reading) payload(f *found) (payload []byte) {
 	return payload
 }
 
+// payloadIn is payload for a record that may have left it to an earlier one of its segment.
+func (r *reading) payloadIn(f *found) []byte {
+	if !f.same {
+		return r.payload(f)
+	}
+	for _, first := range r.records(f.event.Account, f.event.ID, []*part{f.part}) {
+		if first.identity() == f.identity() && !first.same && !first.event.Erased {
+			return r.payload(&first)
+		}
+	}
+	return nil
+}
+
 // records returns those of an event id in the order in which they were made. One that is in
 // two versions of a segment comes twice.
 //
@@ -112,11 +125,11 @@ func (r *reading) records(account, id string, parts []*part) (all []found) {
 // eventOf returns the event of one of its records, with the payload from whichever has it. It
 // erases in all of them what an erasure or the retention has yet to remove from the files.
 func (r *reading) eventOf(all []found, of *found) event.Event {
-	now, id := r.l.opts.Now(), of.identity()
-	keep, limited := r.l.opts.Retention(id.account)
+	id := of.identity()
+	h := r.l.horizon(id.account, r.l.opts.Now())
 	e, whole := of.event, false
 	for i := range all {
-		if f := &all[i]; f.identity() == id && !f.event.Erased && (!limited || !f.outlived(keep, now)) {
+		if f := &all[i]; f.identity() == id && !f.event.Erased && f.made > h.Payloads {
 			e, whole = f.event, true
 			break
 		}
@@ -126,18 +139,21 @@ func (r *reading) eventOf(all []found, of *found) event.Event {
 			e.Payload = bytes.Clone(r.payload(f))
 		}
 	}
-	erasures := r.l.rules.of(id.account)
-	covered := whole && covering(erasures, &e, of.entry.AcceptedAt) >= 0
+	rules, _ := r.l.rules.now()
+	rule, covered := rules[id.account], false
+	if rule != nil && whole {
+		_, covered = rule.Selects(&e, of.entry.AcceptedAt)
+	}
 	for i := range all {
 		switch f := &all[i]; {
-		case f.identity() != id:
+		case f.identity() != id || rule == nil:
 		case covered:
 			f.erase()
-		case f.mentions(erasures):
+		case r.answerGoes(f, rule):
 			f.eraseAttempt()
 		}
-		if limited {
-			all[i].retain(keep, now)
+		if lost := all[i].retain(h); lost != (horizon{}) {
+			r.l.ledger.shownGone(accountHash(id.account), lost)
 		}
 	}
 	if covered || !whole {

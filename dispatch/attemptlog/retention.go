@@ -1,9 +1,9 @@
 package attemptlog
 
 import (
-	"cmp"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -11,23 +11,69 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// retainInterval is how often segments are checked for payloads that are past their retention.
-const retainInterval = time.Minute
+const (
+	// retainInterval is how often segments are checked for payloads that are past their retention.
+	retainInterval = time.Minute
+	// retainPause is how long a segment is then left alone if it has younger ones too.
+	retainPause = 10 * time.Minute
+)
 
-// outlived reports whether the payload of a record is past its retention.
-func (s *stored) outlived(keep time.Duration, now time.Time) bool {
-	return keep == 0 || now.Sub(timeOf(s.made)) >= keep
+// horizon says which records of an account are past its retention: those made by an instant.
+// Zero: none are.
+type horizon struct {
+	Payloads int64 `json:"payloads,omitempty"`
+	// Answers is earlier without any retention: the response to a failed attempt is still shown for
+	// a while, or nobody could see why it fails.
+	Answers int64 `json:"answers,omitempty"`
 }
 
-// retain erases what is past its retention. Without any, the response to a failed attempt is
-// still shown for a while, or nobody could see why it fails.
-func (s *stored) retain(keep time.Duration, now time.Time) {
-	if !s.outlived(keep, now) {
-		return
+func (h horizon) with(o horizon) horizon {
+	return horizon{max(h.Payloads, o.Payloads), max(h.Answers, o.Answers)}
+}
+
+// horizon returns that of an account.
+//
+// INV attemptlog-retention-never-returns: it does not fall behind a record that was shown as erased.
+func (l *Log) horizon(account string, now time.Time) (h horizon) {
+	switch keep, limited := l.opts.Retention(account); {
+	case limited && keep == 0:
+		h = horizon{math.MaxInt64, instant(now.Add(-maxSpan))}
+	case limited:
+		h = horizon{instant(now.Add(-keep)), instant(now.Add(-keep))}
 	}
-	if s.eraseEvent(); keep > 0 || s.entry.Status == event.StatusDelivered || s.outlived(maxSpan, now) {
+	by := instant(l.opts.GoneBy(account)) // second: it is set when the retention is raised
+	l.ledger.view(func(b *book) {
+		if len(b.Gone) > 0 {
+			h = h.with(b.Gone[accountHash(account)])
+		}
+	})
+	return h.with(horizon{by, by})
+}
+
+// shownGone notes what a read has left out. Options.GoneBy may be a moment short of that.
+func (g *ledger) shownGone(account uint64, h horizon) {
+	g.view(func(b *book) {
+		if h = h.with(b.Gone[account]); h != b.Gone[account] {
+			b.Gone[account], g.dirty = h, true
+		}
+	})
+}
+
+// retain erases what is past a horizon, and returns the least one that erases as much.
+func (s *stored) retain(h horizon) (lost horizon) {
+	if s.made > h.Payloads {
+		return lost
+	}
+	if !s.event.Erased {
+		lost.Payloads = s.made
+	}
+	if s.eraseEvent(); s.made <= h.Answers && s.answered() {
+		lost = horizon{s.made, s.made}
+	}
+	if s.made <= h.Answers || s.entry.Status == event.StatusDelivered {
 		s.eraseAttempt()
 	}
+	return lost
 }
 
 // Accounts returns those that have records. It seals this node's segment, and leaves out copies
@@ -65,37 +111,85 @@ func (u *upkeep) learnNames() {
 	}
 }
 
-// retainOne rewrites a segment in which all records of some account are past their retention,
-// and reports whether there was one. The caller holds tidyMu.
+// horizons are those of all accounts at one time.
+type horizons struct {
+	l     *Log
+	now   time.Time
+	known map[string]horizon
+}
+
+func (hs horizons) of(account string) horizon {
+	h, ok := hs.known[account]
+	if !ok {
+		h = hs.l.horizon(account, hs.now)
+		hs.known[account] = h
+	}
+	return h
+}
+
+// retainOne looks at a segment that may have something past its retention, and reports whether
+// there was one. The caller holds tidyMu.
+//
+// INV attemptlog-retention-removes: that leaves the files within retainPause and retainInterval.
 func (u *upkeep) retainOne(now time.Time) (bool, error) {
 	if now.Sub(u.retained).Abs() < retainInterval {
 		return false, nil
 	}
 	u.learnNames()
-	keeps := map[uint64]time.Duration{}
-	for account, name := range u.names {
-		if keep, limited := u.l.opts.Retention(name); limited {
-			keeps[account] = keep
-		}
-	}
+	hs := horizons{u.l, now, map[string]horizon{}}
 	for _, p := range u.l.table.all() {
-		if len(keeps) == 0 {
-			break
-		}
-		age, due := now.Sub(timeOf(p.Summary().To)), false
-		_ = p.Uses(func(use segment.Use) { // one that is gone or damaged has none
-			keep, limited := keeps[use.Account]
-			due = due || limited && use.Tags&tagBare == 0 && age >= cmp.Or(keep, maxSpan)
-		})
-		if due {
-			return true, unlessDamaged(u.l.rewrite(p, func(s *stored) bool {
-				if keep, limited := keeps[accountHash(s.event.Account)]; limited && age >= keep {
-					s.retain(keep, now)
-				}
-				return true
-			}))
+		if u.mayBeDue(p, hs) {
+			return true, unlessDamaged(u.retain(p, hs))
 		}
 	}
+	u.l.ledger.view(func(b *book) {
+		maps.DeleteFunc(b.Gone, func(_ uint64, h horizon) bool { return now.Sub(timeOf(h.Payloads)) > 2*u.l.opts.MaxAge })
+	})
 	u.retained = now
 	return false, nil
+}
+
+// mayBeDue reads no record. The index of a segment that still grows does not list its accounts.
+func (u *upkeep) mayBeDue(p *part, hs horizons) (due bool) {
+	sum, since := p.Summary(), hs.now.Sub(p.retained).Abs()
+	if !sum.Sealed {
+		return sum.Records > 0 && min(since, hs.now.Sub(timeOf(sum.From))) >= retainPause
+	}
+	var accounts []string
+	_ = p.Uses(func(use segment.Use) { // one that is gone or damaged has none
+		if name, known := u.names[use.Account]; known && use.Tags&tagBare == 0 {
+			accounts = append(accounts, name)
+		}
+	})
+	return slices.ContainsFunc(accounts, func(account string) bool {
+		h := hs.of(account)
+		return sum.From <= h.Payloads && since >= retainPause || sum.To <= h.Answers && since >= retainInterval
+	})
+}
+
+// errFound ends a walk over records.
+var errFound = errors.New("found")
+
+// retain rewrites a segment if it has something past its retention.
+func (u *upkeep) retain(p *part, hs horizons) error {
+	err := each(p.Segment, p.Summary().Records, nil, func(s *stored) error {
+		if s.retain(hs.of(s.event.Account)) != (horizon{}) {
+			return errFound
+		}
+		return nil
+	})
+	if errors.Is(err, errFound) {
+		old, r := p, reading{l: u.l, blocks: new(blockCache)}
+		p, err = u.l.rewritten(old, func(s *stored) bool {
+			h := hs.of(s.event.Account)
+			if s.retain(h); s.same && old.Summary().From <= h.Payloads { // the record with its payload may have lost it
+				s.event.Payload = r.payloadIn(&found{stored: *s, part: old})
+			}
+			return true
+		})
+	}
+	if err == nil {
+		p.retained = hs.now
+	}
+	return err
 }

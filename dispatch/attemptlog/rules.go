@@ -8,63 +8,118 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// hideFor is how long an erasure is still applied to new records when it is finished: an attempt
-// that was under way may end after it.
-const hideFor = 15 * time.Minute
+const (
+	// hideFor is how long an erasure is still applied to new records when it is finished: an attempt
+	// that was under way may end after it. That holds for the last maxEnded.
+	hideFor  = 15 * time.Minute
+	maxEnded = 10_000
+	// maxVerdicts is for how many requests reads remember whether a member is selected.
+	maxVerdicts = 1024
+)
 
 // rules are the erasures that reads and writes apply.
 type rules struct {
+	held event.Held
+
+	mu      sync.Mutex
+	known   time.Time // the newest erasure that Hide was told of
+	running []*event.Erasure
+	ended   []ended // oldest first
+	// By account: reads apply the running ones, and writes the ended ones too.
+	reads, writes map[string]*rule
+}
+
+type ended struct {
+	*event.Erasure
+
+	at time.Time
+}
+
+// rule is some erasures of one account.
+type rule struct {
+	*event.Selection
+
+	xs       []*event.Erasure
 	mu       sync.Mutex
-	known    time.Time // the newest erasure that Hide was told of
-	accounts map[string][]*event.Erasure
-	named    map[ruleKey]time.Time // when each was last passed
+	verdicts map[request]bool
 }
 
-type ruleKey struct {
-	account, eventID, search string
-	before                   int64
-}
-
-func keyOf(x *event.Erasure) ruleKey {
-	return ruleKey{x.Account, x.EventID, x.Search, instant(x.Before)}
-}
-
-// add reports whether upto is new.
-func (r *rules) add(upto time.Time, xs []*event.Erasure, now time.Time) (news bool) {
+// set makes xs the running erasures.
+func (r *rules) set(xs []*event.Erasure, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.named == nil {
-		r.accounts, r.named = map[string][]*event.Erasure{}, map[ruleKey]time.Time{}
+	for _, x := range lacking(xs, r.running) {
+		r.ended = append(r.ended, ended{x, now})
 	}
-	for _, x := range xs {
-		if _, ok := r.named[keyOf(x)]; !ok {
-			r.accounts[x.Account] = append(r.accounts[x.Account], x)
+	r.running, r.ended = slices.Clone(xs), slices.Delete(r.ended, 0, max(0, len(r.ended)-maxEnded))
+	r.regroup()
+}
+
+// add makes xs running erasures too.
+func (r *rules) add(xs []*event.Erasure) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if news := lacking(r.running, xs); len(news) > 0 {
+		r.running = append(r.running, news...)
+		r.regroup()
+	}
+}
+
+// lacking returns those of xs that are not in a list.
+func lacking(list, xs []*event.Erasure) []*event.Erasure {
+	has := make(map[*event.Erasure]bool, len(list))
+	for _, x := range list {
+		has[x] = true
+	}
+	return slices.DeleteFunc(slices.Clone(xs), func(x *event.Erasure) bool { return has[x] })
+}
+
+// prune forgets the erasures, and so their terms, that were finished hideFor ago.
+func (r *rules) prune(now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	before := len(r.ended)
+	if r.ended = slices.DeleteFunc(r.ended, func(x ended) bool { return now.Sub(x.at) >= hideFor }); len(r.ended) < before {
+		r.regroup()
+	}
+}
+
+// regroup follows a change. The caller holds mu.
+func (r *rules) regroup() {
+	all := make([]*event.Erasure, 0, len(r.ended)+len(r.running))
+	for _, x := range r.ended {
+		all = append(all, x.Erasure)
+	}
+	r.reads, r.writes = r.grouped(r.running, r.reads), r.grouped(append(all, r.running...), r.writes)
+}
+
+// grouped keeps the rules that have not changed, with the indexes of their terms.
+func (r *rules) grouped(xs []*event.Erasure, old map[string]*rule) map[string]*rule {
+	out := map[string]*rule{}
+	for account, own := range byAccount(xs) {
+		if out[account] = old[account]; out[account] == nil || !slices.Equal(out[account].xs, own) {
+			out[account] = &rule{Selection: event.NewSelection(own, r.held), xs: own, verdicts: map[request]bool{}}
 		}
-		r.named[keyOf(x)] = now
 	}
+	return out
+}
+
+func byAccount(xs []*event.Erasure) map[string][]*event.Erasure {
+	out := map[string][]*event.Erasure{}
+	for _, x := range xs {
+		out[x.Account] = append(out[x.Account], x)
+	}
+	return out
+}
+
+// learn reports whether upto is new.
+func (r *rules) learn(upto time.Time) (news bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	if news = upto.After(r.known); news {
 		r.known = upto
 	}
 	return news
-}
-
-// prune forgets the erasures, and so their terms, that were finished hideFor ago.
-func (r *rules) prune(now, erased time.Time) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.known.After(erased) {
-		return
-	}
-	for key, at := range r.named {
-		if now.Sub(at) < hideFor {
-			continue
-		}
-		delete(r.named, key)
-		left := slices.DeleteFunc(slices.Clone(r.accounts[key.account]), func(x *event.Erasure) bool { return keyOf(x) == key })
-		if r.accounts[key.account] = left; len(left) == 0 {
-			delete(r.accounts, key.account)
-		}
-	}
 }
 
 func (r *rules) upto() time.Time {
@@ -73,31 +128,32 @@ func (r *rules) upto() time.Time {
 	return r.known
 }
 
-func (r *rules) of(account string) []*event.Erasure {
+// now returns the present rules, which do not change.
+func (r *rules) now() (reads, writes map[string]*rule) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.accounts[account]
+	return r.reads, r.writes
 }
 
-// covering returns the first erasure that covers an event; -1: none does.
-func covering(xs []*event.Erasure, e *event.Event, acceptedAt time.Time) int {
-	return slices.IndexFunc(xs, func(x *event.Erasure) bool { return x.Covers(e, acceptedAt) })
-}
-
-// mentions reports whether the attempt of a record has the term of an erasure.
-func (s *stored) mentions(xs []*event.Erasure) bool {
-	if !s.answered() || !slices.ContainsFunc(xs, func(x *event.Erasure) bool { return x.Search != "" }) {
+// quotes reports whether the attempt of a record has a term, or may be of a selected event whose
+// payload was not stored.
+func (s *stored) quotes(sel *event.Selection) bool {
+	account, at := s.event.Account, s.entry.AcceptedAt
+	switch {
+	case !s.answered():
+		return false
+	case s.event.Erased && sel.SelectsUnseen(&s.event, at, s.entry.DeliveryID):
+		return true
+	case !sel.HasTerms(account, at):
 		return false
 	}
 	a := *s.entry.Attempt
 	if len(s.headers) > 0 && (headerContext{s.event.ID, &a}).decode(s.headers) != nil {
 		return true
 	}
-	return slices.ContainsFunc(xs, func(x *event.Erasure) bool {
-		inHeader := func(h event.HeaderField) bool { return x.Mentions(h.Value) }
-		return s.entry.AcceptedAt.Before(x.Before) && (x.Mentions(a.Error) || x.Mentions(a.Response) || x.Mentions(string(s.entry.Sent)) ||
-			slices.ContainsFunc(a.RequestHeaders, inHeader) || slices.ContainsFunc(a.ResponseHeaders, inHeader))
-	})
+	inHeader := func(h event.HeaderField) bool { return sel.Mentions(account, at, h.Value) }
+	return sel.Mentions(account, at, a.Error, a.Response, string(s.entry.Sent)) ||
+		slices.ContainsFunc(a.RequestHeaders, inHeader) || slices.ContainsFunc(a.ResponseHeaders, inHeader)
 }
 
 // request names the attempts that were one request.
@@ -117,22 +173,22 @@ type marks struct {
 	requests map[request]bool
 }
 
-// see returns the erasure that covers an event which it has not seen; -1: none.
-func (m *marks) see(s *stored, xs []*event.Erasure) (x int) {
+// see returns the erasures that cover an event which it has not seen.
+func (m *marks) see(s *stored, sel *event.Selection) (by []int) {
 	if m.events == nil {
 		m.events, m.requests = map[identity]bool{}, map[request]bool{}
 	}
-	x = -1
 	id := s.identity()
-	if !m.events[id] {
-		if x = covering(xs, &s.event, s.entry.AcceptedAt); x >= 0 {
+	selected := m.events[id]
+	if !selected && !s.event.Erased {
+		if by, selected = sel.Selects(&s.event, s.entry.AcceptedAt); selected {
 			m.events[id] = true
 		}
 	}
-	if m.events[id] && s.batched() || s.mentions(xs) {
+	if selected && s.batched() || !selected && s.quotes(sel) {
 		m.requests[s.request()] = true
 	}
-	return x
+	return by
 }
 
 func (m *marks) any() bool { return len(m.events)+len(m.requests) > 0 }
@@ -146,12 +202,46 @@ func (m *marks) apply(s *stored) {
 	}
 }
 
+// answerGoes reports whether a rule erases the attempt of a record whose event it spares. The
+// other members of a request are its neighbours.
+func (r *reading) answerGoes(f *found, rule *rule) bool {
+	if !f.answered() || !f.batched() {
+		return f.quotes(rule.Selection)
+	}
+	rule.mu.Lock()
+	defer rule.mu.Unlock()
+	q := f.request()
+	if goes, known := rule.verdicts[q]; known {
+		return goes
+	}
+	var m marks
+	end := f.part.Summary().Records
+	for _, step := range [...]int{-1, 1} {
+		for place := f.place + max(0, step); place >= 0 && place < end && !m.any(); place += step {
+			member, ok := r.get(f.part, place)
+			if !ok || member.entry.Attempt == nil || member.request() != q {
+				break
+			}
+			member.event.Payload = r.payloadIn(&member)
+			m.see(&member.stored, rule.Selection)
+		}
+	}
+	if len(rule.verdicts) == maxVerdicts {
+		clear(rule.verdicts)
+	}
+	if r.err == nil {
+		rule.verdicts[q] = m.any()
+	}
+	return m.any()
+}
+
 // censor erases in new records what must not be stored.
 func (l *Log) censor(items []*item) {
 	var m marks
+	_, rules := l.rules.now()
 	for _, it := range items {
-		if xs := l.rules.of(it.event.Account); len(xs) > 0 {
-			m.see(&it.stored, xs)
+		if r := rules[it.event.Account]; r != nil {
+			m.see(&it.stored, r.Selection)
 		}
 	}
 	var account string
@@ -165,7 +255,7 @@ func (l *Log) censor(items []*item) {
 			account, unstored = it.event.Account, limited && keep == 0
 		}
 		if unstored {
-			it.retain(0, timeOf(it.made))
+			it.retain(horizon{Payloads: it.made})
 		}
 	}
 }

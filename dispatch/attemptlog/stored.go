@@ -162,6 +162,9 @@ func tagOf(status event.Status, profileID string) (tag uint16) {
 	return tag | uint16(event.ValueHash([]byte(profileID))&tagProfile)
 }
 
+// noticeValue marks the blocks with notices, which an erasure reads whatever their time and id.
+func noticeValue() uint32 { return event.ValueHash([]byte(event.ChannelOperator)) }
+
 // index sets what the index keeps of a record.
 func (s *stored) index(r *segment.Record, o *Options) {
 	e := &s.entry
@@ -172,6 +175,9 @@ func (s *stored) index(r *segment.Record, o *Options) {
 	r.Values = append(r.Values[:0], event.ValueHash([]byte(e.DeliveryID)), event.ValueHash([]byte(e.URL)))
 	if a := e.Attempt; a != nil && a.WebhookID != e.DeliveryID {
 		r.Values = append(r.Values, event.ValueHash([]byte(a.WebhookID)))
+	}
+	if s.event.Channel == event.ChannelOperator {
+		r.Values = append(r.Values, noticeValue())
 	}
 	if !s.same {
 		for hash := range s.event.ValueHashes {

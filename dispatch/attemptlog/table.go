@@ -27,6 +27,7 @@ type part struct {
 	// The log's tidyMu guards these once it is in the table.
 	born     uint64 // rises; a rewrite inherits it
 	verified time.Time
+	retained time.Time // when it was last cleared of what is past its retention
 
 	// The table's mu guards these.
 	from    int64

@@ -62,7 +62,7 @@ func reasonOf(err error) string {
 // tidy does one round. It rewrites for about tidyInterval at most, and then one more segment.
 func (u *upkeep) tidy(ctx context.Context) error {
 	now := u.l.opts.Now()
-	u.l.rules.prune(now, u.l.ledger.erased())
+	u.l.rules.prune(now)
 	err := errors.Join(u.l.recorder.rollBegunBy(instant(now.Add(-u.l.opts.span()))), u.l.expire(), u.l.makeRoom(0))
 	end := time.Now().Add(tidyInterval / 2)
 	for more := true; more && err == nil && ctx.Err() == nil && time.Now().Before(end); {

@@ -18,8 +18,7 @@ const (
 	// limits are kept to within one of these parts.
 	segmentsPerBytes = 64
 	segmentsPerAge   = 72
-	// maxSegmentBytes limits what one rewrite copies, and maxSpan how late a payload retention
-	// is enforced.
+	// maxSegmentBytes limits what one rewrite copies, and maxSpan how long a segment takes records.
 	maxSegmentBytes = 32 << 20
 	maxSpan         = time.Hour
 	// maxRecords leaves a segment room for the rest of a request.
