@@ -137,7 +137,7 @@ func (u *Upkeep) look(ctx context.Context) error {
 	running := map[string]*rate.Limiter{}
 	for i := range jobs {
 		job := &jobs[i]
-		if job.Filter.Walks() {
+		if job.Filter.Walks() || job.Tally == event.TallyDue {
 			continue // it needs the history of all nodes, see package query
 		}
 		if u.opts.Disabled != nil && u.opts.Disabled(job.Account) {

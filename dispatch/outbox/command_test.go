@@ -90,6 +90,10 @@ func sampleCommands() map[string]Command {
 			At: testEpoch, Account: "acme", CatchUp: time.Hour, Step: Step{JobID: "r1", Stop: "why", Gaps: []event.Gap{{Reason: event.GapLost, To: testEpoch}}},
 			Events: []ResentEvent{{Event: given("e1"), AcceptedAt: testEpoch, ConfigIndex: 7, Copies: []Copy{{Target: Target{DeliveryID: "d1", ProfileID: "p"}}}}},
 		},
+		"startTally": &StartReplay{At: testEpoch, Job: event.ReplayJob{
+			ID: "r1", Account: "acme", Rate: 100, Skipped: event.Skipped{Retention: 1, Erased: 2, NotKept: 3}, MayRepeat: true, WaitReason: "why", Tally: event.TallyLater,
+		}},
+		"resendSkipped": &Resend{At: testEpoch, Account: "acme", Step: Step{JobID: "r1", Skipped: event.Skipped{Retention: 1, Erased: 2, NotKept: 3}, MayRepeat: true, Wait: "why"}},
 		"throttled": &Settle{At: testEpoch, Settlements: []Settlement{
 			{DeliveryID: "d1", Status: event.StatusRetrying, Attempt: 3, NextAt: testEpoch, WebhookID: "d1", Throttled: Throttling{Attempts: 2, Start: testEpoch}},
 		}},
