@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"net/http"
 	"slices"
 	"strconv"
@@ -150,8 +149,8 @@ func previewErasure(v *visit, f *form, box termBox) (*answer, error) {
 }
 
 func confirmErasure(v *visit, f *form, box termBox) (*answer, error) {
-	terms, err := box.open(f.Text("proof"))
-	if err != nil {
+	terms, ok := box.open(f.Text("proof"))
+	if !ok {
 		f.Problem = "The confirmation is no longer valid. Enter the terms again."
 		return v.show(erasureForm{Form: f}).with(http.StatusUnprocessableEntity), nil
 	}
@@ -228,14 +227,14 @@ func (b termBox) seal(terms client.ErasureTerms) string {
 	return base64.RawURLEncoding.EncodeToString(b.Seal(nil, nil, []byte(terms.Search()), nil)) //nolint:gosec // the AEAD makes a random nonce itself
 }
 
-func (b termBox) open(proof string) (terms client.ErasureTerms, _ error) {
+func (b termBox) open(proof string) (terms client.ErasureTerms, ok bool) {
 	if proof == "" {
-		return terms, nil
+		return terms, true
 	}
-	sealed, undecoded := base64.RawURLEncoding.DecodeString(proof)
-	text, unopened := b.Open(nil, nil, sealed, nil)
-	err := errors.Join(undecoded, unopened, json.Unmarshal(text, &terms))
-	return terms, err
+	sealed, _ := base64.RawURLEncoding.DecodeString(proof) // what is damaged does not open
+	text, err := b.Open(nil, nil, sealed, nil)
+	ok = err == nil && json.Unmarshal(text, &terms) == nil
+	return terms, ok
 }
 
 // erasable reports whether a search is for a complete phone number or address.
