@@ -8,9 +8,10 @@
 //     they are a date, time, decimal number, IP address or part of a UUID, or a further group makes
 //     the number longer.
 //
-// A further group is up to six digits one separator away. Digits that belong to something else
-// are none: to a word or path (9am, /17/), to a time, date or amount (10:30, 24/7), or, behind ten
-// digits or more, to the next word (2 calls). A leading + or 00, and a (0), make no difference.
+// A further group is one separator away. Digits that belong to something else are none: to
+// another number of seven digits or more, to a word or path (9am, /17/), to a time, date or amount
+// (10:30, 24/7), or, behind ten digits or more, to the next word (2 calls). A leading + or 00, and
+// a (0), make no difference.
 //
 // An address matches in any case, unless it is part of a longer address.
 //

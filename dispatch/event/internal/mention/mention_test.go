@@ -16,18 +16,20 @@ import (
 // The reference states the rule for numbers in ASCII texts without escapes, (0) and exponents. It
 // tries every piece of a text for one number at a time.
 var (
-	refRun     = regexp.MustCompile(`\d+`)
-	refGroups  = regexp.MustCompile(`^\d+([ ./()+-]{1,7}\d+)+$`)
-	refBefore  = regexp.MustCompile(`(\d?)(\D?)(\d+)(\)?)([ +./-]?)\(?$`)
-	refBehind  = regexp.MustCompile(`^([ +./-])(\d+)(.?)(.?)`)
-	refLetter  = regexp.MustCompile(`^[A-Za-z]$`)
-	refPlus    = regexp.MustCompile(`(^|[^A-Za-z0-9])\+$`)
-	refPath    = regexp.MustCompile(`/\+?$`)
-	refThree   = regexp.MustCompile(`^(\d+)[-./](\d+)[-./](\d+)`)
-	refDotted  = regexp.MustCompile(`^[\d.]+`)
-	refColons  = regexp.MustCompile(`^\d+:\d+`)
-	refUUID    = regexp.MustCompile(`^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`)
-	refLayouts = []string{"2006 1 2", "2 1 2006", "1 2 2006"}
+	refRun       = regexp.MustCompile(`\d+`)
+	refGroups    = regexp.MustCompile(`^\d+([ ./()+-]{1,7}\d+)+$`)
+	refBefore    = regexp.MustCompile(`(\d?)(\D?)(\d+)(\)?)([ +./-]?)\(?$`)
+	refBehind    = regexp.MustCompile(`^([ +./-])(\d+)(.?)(.?)`)
+	refOwnBefore = regexp.MustCompile(`(\d[ +./-]?){6}\d\)?[ /]?\(?$`)
+	refOwnBehind = regexp.MustCompile(`^[ /](\d[ +./-]?){6}\d`)
+	refLetter    = regexp.MustCompile(`^[A-Za-z]$`)
+	refPlus      = regexp.MustCompile(`(^|[^A-Za-z0-9])\+$`)
+	refPath      = regexp.MustCompile(`/\+?$`)
+	refThree     = regexp.MustCompile(`^(\d+) ?[-./] ?(\d+) ?[-./] ?(\d+)`)
+	refDotted    = regexp.MustCompile(`^[\d.]+`)
+	refColons    = regexp.MustCompile(`^\d+:\d+`)
+	refUUID      = regexp.MustCompile(`^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`)
+	refLayouts   = []string{"2006 1 2", "2 1 2006", "1 2 2006"}
 )
 
 func refTied(separator, sign, beyond string) bool {
@@ -35,7 +37,7 @@ func refTied(separator, sign, beyond string) bool {
 }
 
 func refLonger(before, behind string, digits int) bool {
-	if m := refBefore.FindStringSubmatch(before); m != nil {
+	if m := refBefore.FindStringSubmatch(before); m != nil && !refOwnBefore.MatchString(before) {
 		beyond, far, group, closed, separator := m[1], m[2], m[3], m[4] != "", m[5]
 		if far == "" {
 			group = beyond + group
@@ -46,7 +48,7 @@ func refLonger(before, behind string, digits int) bool {
 		}
 	}
 	m := refBehind.FindStringSubmatch(behind)
-	if m == nil || len(m[2]) >= 7 || refLetter.MatchString(m[3]) || refTied(m[1], m[3], m[4]) || m[1] == "/" && refPath.MatchString(before) {
+	if m == nil || len(m[2]) >= 7 || refOwnBehind.MatchString(behind) || refLetter.MatchString(m[3]) || refTied(m[1], m[3], m[4]) || m[1] == "/" && refPath.MatchString(before) {
 		return false
 	}
 	return digits < 10 || m[1]+m[3] != "  " || !refLetter.MatchString(m[4])
@@ -179,7 +181,9 @@ func TestFind_inGeneratedDocuments(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 40))
 	terms := []Term{
 		Value("cus_Q81xT1"), Value("cus_Q81xT12"), Value("us_Q81xT1"), Value(`a "b"/č&d`), Value("cus_q81xt1"),
-		{address, "ann@example.com"}, {address, "jo.ann@example.com"}, {address, "ann@example.com.au"},
+	}
+	for _, text := range []string{"ann@example.com", "jo.ann@example.com", "ann@example.com.au"} {
+		terms = append(terms, Term{address, text})
 	}
 	ix := indexOf(terms...)
 	for range 2000 {

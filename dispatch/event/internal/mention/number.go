@@ -161,6 +161,21 @@ func tied(separator, sign, beyond byte) bool {
 	return sign != separator && strings.IndexByte(":,./-", sign) >= 0 && isDigit(beyond)
 }
 
+// ownNumber reports whether the digits from i on, read in a direction, are enough for a number of
+// their own. Beyond a space or slash, they may be in groups.
+func ownNumber(text []byte, i, direction int, separator byte) bool {
+	for range shortest {
+		if (separator == ' ' || separator == '/') && joins(at(text, i)) {
+			i += direction
+		}
+		if !isDigit(at(text, i)) {
+			return false
+		}
+		i += direction
+	}
+	return true
+}
+
 // joinedBefore reports whether a further group stands before the one that begins at from.
 func joinedBefore(text []byte, from int) bool {
 	to, separator := from, byte(' ')
@@ -178,15 +193,12 @@ func joinedBefore(text []byte, from int) bool {
 	if closed {
 		to--
 	}
-	first := to
-	for isDigit(at(text, first-1)) && to-first < shortest {
-		first--
-	}
-	far, _ := utf8.DecodeLastRune(text[:first])
-	switch {
-	case first == to || to-first == shortest:
+	if !isDigit(at(text, to-1)) || ownNumber(text, to-1, -1, separator) {
 		return false
-	case closed:
+	}
+	first := len(bytes.TrimRight(text[:to], "0123456789"))
+	far, _ := utf8.DecodeLastRune(text[:first])
+	if closed {
 		return far == '(' || far == '+'
 	}
 	return !inWord(far) && (separator != '/' || far != '/') && !tied(separator, at(text, first-1), at(text, first-2))
@@ -195,7 +207,7 @@ func joinedBefore(text []byte, from int) bool {
 // joinedBehind reports whether a further group follows the number in text[from:to].
 func joinedBehind(text []byte, from, to, digits int) bool {
 	separator, end := at(text, to), runEnd(text, to+1)
-	if n := end - to - 1; !joins(separator) || n == 0 || n >= shortest {
+	if !joins(separator) || end == to+1 || ownNumber(text, to+1, 1, separator) {
 		return false
 	}
 	if separator == '/' && bytes.HasSuffix(bytes.TrimSuffix(text[:from], []byte("+")), []byte("/")) { // a path
@@ -212,6 +224,7 @@ const (
 	year  = `(19|20)\d\d`
 	month = `(0?[1-9]|1[0-2])`
 	day   = `(0?[1-9]|[12]\d|3[01])`
+	dash  = ` ?[-./] ?`
 	octet = `(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)`
 	// reach is the length of a UUID, the longest thing that reachesIn finds.
 	reach = 36
@@ -219,7 +232,7 @@ const (
 
 var (
 	// national finds a date in a number without a plus sign, and a decimal number or IP address that it begins with.
-	national = regexp.MustCompile(`\b(` + year + `[-./]` + month + `[-./]` + day + `|(` + day + `[-./]` + month + `|` + month + `[-./]` + day + `)[-./]` + year + `)\b` +
+	national = regexp.MustCompile(`\b(` + year + dash + month + dash + day + `|(` + day + dash + month + `|` + month + dash + day + `)` + dash + year + `)\b` +
 		`|^(\d+\.\d+|` + octet + `(\.` + octet + `){3})($|[^.\d])`)
 	// reachesIn finds times and UUIDs, which have characters that end a number.
 	reachesIn = regexp.MustCompile(`(?:^|\D)((?:[01]?\d|2[0-4])(?::[0-5]\d){1,2})(?:\D|$)|((?i)[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})`)
