@@ -14,9 +14,10 @@ func (n *Node) openErasures() {
 	replicas := scrub.Scrubber{Cluster: n.cluster, Config: n.store, Outboxes: n.outboxes, Dispatcher: n.dispatcher, Attempts: n.attempts, Tail: n.tail}
 	n.erasures = erasure.New(erasure.Options{
 		Jobs: fsm.Erasures{Writer: n.writer}, Account: n.store.Account, Cluster: n.cluster, Caller: n.cluster.Caller(),
-		CatchUpEvents: n.catchUpAllEvents, KeysReady: n.keys.Ready, Histories: []erasure.History{n.attempts, n.unmatched}, Replicas: replicas,
+		CatchUpEvents: n.catchUpAllEvents, KeysReady: n.keys.Ready, Histories: []erasure.History{n.attempts, n.unmatched}, Replicas: replicas, Held: n.outboxes.Held,
 		RemoveOldFiles: func() error { return datadir.RemoveSetAside(n.cfg.DataDir, n.log) }, Logger: n.log, Registerer: n.reg,
 	})
+	n.outboxes.Hide(n.erasures.Worker.Selects)
 	n.handle(n.erasures.Handlers())
 	n.run("erasures", n.erasures.Worker.Run)
 }

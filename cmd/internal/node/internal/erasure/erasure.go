@@ -39,13 +39,15 @@ type History interface {
 	Covered(ctx context.Context, x *event.Erasure, found func(event.Ref)) error
 	Hide(upto time.Time, xs []*event.Erasure)
 	Erase(ctx context.Context, upto time.Time, xs []*event.Erasure, found func(x int, ref event.Ref)) error
-	DropUnerased(erased time.Time) error
+	Erased(upto time.Time, ahead map[string]time.Time) error
+	DropMissed(erased time.Time, ahead map[string]time.Time) error
 }
 
 // Replicas are a node's replicated states with their raft logs; see scrub.Scrubber.
 type Replicas interface {
 	Covered(ctx context.Context, x *event.Erasure, found func(event.Ref)) error
 	Erase(ctx context.Context, xs []*event.Erasure, found func(x int, ref event.Ref)) error
+	Forget(ctx context.Context, account string) error
 	CleanEvents(ctx context.Context) error
 	CleanConfig(ctx context.Context) error
 	LogTime() time.Time
@@ -72,6 +74,7 @@ type Options struct {
 	KeysReady func(context.Context) error
 	Histories []History
 	Replicas  Replicas
+	Held      event.Held
 	// RemoveOldFiles deletes the copies of data files that the node has set aside.
 	RemoveOldFiles func() error
 	Logger         hclog.Logger
@@ -102,8 +105,8 @@ func New(o Options) *Service {
 // Handlers serve the calls of other nodes, by method.
 func (s *Service) Handlers() map[string]query.Handler {
 	return map[string]query.Handler{
-		methodProgress: query.Answer(func(_ context.Context, after map[string]time.Time) (report, error) {
-			return s.Worker.report(after[s.o.Cluster.NodeID()]), nil
+		methodProgress: query.Answer(func(_ context.Context, heard map[string]time.Time) (report, error) {
+			return s.Worker.report(heard), nil
 		}),
 		methodNewest: query.Answer(func(context.Context, struct{}) (time.Time, error) {
 			state, err := s.State()

@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/cluster"
+	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
@@ -48,6 +49,7 @@ type node struct {
 	hidden      int
 	steps       []string
 	fail        error
+	slow        time.Duration // is the history of the account "large"
 }
 
 func inWorld(t *testing.T, test func(*world)) {
@@ -176,8 +178,9 @@ func (n *node) step(name string) (err error) {
 
 type history struct{ n *node }
 
-func (history) Accounts() []string           { return []string{model.DefaultAccount, "former"} }
-func (history) DropUnerased(time.Time) error { return nil }
+func (history) Accounts() []string                               { return []string{model.DefaultAccount, "former"} }
+func (history) Erased(time.Time, map[string]time.Time) error     { return nil }
+func (history) DropMissed(time.Time, map[string]time.Time) error { return nil }
 
 func (h history) Hide(_ time.Time, xs []*event.Erasure) {
 	h.n.w.change(func() { h.n.hidden = max(h.n.hidden, len(xs)) })
@@ -201,7 +204,10 @@ func (h history) Covered(_ context.Context, x *event.Erasure, found func(event.R
 	return nil
 }
 
-func (h history) Erase(_ context.Context, _ time.Time, xs []*event.Erasure, found func(int, event.Ref)) error {
+func (h history) Erase(ctx context.Context, _ time.Time, xs []*event.Erasure, found func(int, event.Ref)) error {
+	if xs[0].Account == "large" && !job.Sleep(ctx, h.n.slow) {
+		return ctx.Err()
+	}
 	h.each(xs, found, true)
 	return h.n.step("history")
 }
@@ -209,6 +215,7 @@ func (h history) Erase(_ context.Context, _ time.Time, xs []*event.Erasure, foun
 type replicas struct{ n *node }
 
 func (replicas) Covered(context.Context, *event.Erasure, func(event.Ref)) error { return nil }
+func (replicas) Forget(context.Context, string) error                           { return nil }
 func (replicas) LogTime() time.Time                                             { return time.Now().Add(time.Second) }
 
 func (r replicas) CleanEvents(context.Context) error { return r.n.step("events") }
@@ -309,6 +316,58 @@ func TestErasure_manyTogether(t *testing.T) {
 	})
 }
 
+// INV erasure-accounts-apart. Below level four, jobs end in their order as they do in 59fca5ec.
+func TestErasure_smallOvertakesLarge(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, n := w.t, w.node("n1")
+		w.start("n2", func(n *node) { n.slow = time.Hour })
+		_, err := n.Writer.CreateAccount(t.Context(), model.Actor{}, model.Account{ID: "large"})
+		must(t, err)
+		_, err = n.Start(t.Context(), model.Actor{}, "x", model.ErasureDraft{Account: "large"})
+		must(t, err)
+		w.hold("n2", "a", "b")
+		w.erase("small", search)
+		w.expect("small", 0, "n2")
+		must(t, n.Writer.SetFeatureLevel(t.Context(), model.Actor{}, model.LevelFour))
+		w.expect("small", 2, "")
+		w.hold("n2", "c")
+		w.erase("next", search)
+		w.expect("next", 1, "")
+		var proposals int
+		w.change(func() { proposals = len(w.log) })
+		time.Sleep(time.Minute)
+		if x, err := n.Get("large", "x"); err != nil || x.Erased || len(w.log) != proposals {
+			t.Errorf("the large job: %+v, %v, with %d proposals while nothing changed", x, err, len(w.log)-proposals)
+		}
+		time.Sleep(time.Hour)
+		if work, err := n.Work(never); err != nil || work.Unfinished+len(work.Ahead) > 0 || !work.Erased.Equal(work.Newest) {
+			t.Errorf("in the end: %+v, %v", work, err)
+		}
+	})
+}
+
+// INV erasure-in-effect-when-applied: also on a node whose worker does not run.
+func TestWorker_Selects(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.node("n2")
+		n.stop()
+		selects := func(when, account string, want bool) {
+			w.t.Helper()
+			e := &event.Event{Account: account, ID: "dropped", Payload: []byte(`{"to":"` + number + `"}`)}
+			if got, err := n.Worker.Selects(e, time.Unix(1, 0)); got != want || err != nil {
+				w.t.Errorf("%s: %v, %v", when, got, err)
+			}
+		}
+		selects("before", model.DefaultAccount, false)
+		w.erase("x", search)
+		selects("at once", model.DefaultAccount, true)
+		selects("of another account", "other", false)
+		n.run(n.Worker.Run)
+		w.expect("x", 1, "")
+		selects("when it is done", model.DefaultAccount, false)
+	})
+}
+
 func TestErasure_unreadableTermHoldsUpNoOther(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -335,6 +394,13 @@ func TestWorker_deletedAccountsAndRetention(t *testing.T) {
 		_, err := n.Writer.CreateAccount(t.Context(), model.Actor{}, model.Account{ID: "a", PayloadRetention: new(int64)})
 		must(t, err)
 		time.Sleep(retentionEvery + time.Minute)
+		w.did("n2", "events", "events")
+		w.start("n2", nil)
+		time.Sleep(time.Minute)
+		w.did("n2", "events")
+		_, err = n.Writer.UpdateAccount(t.Context(), model.Actor{}, "a", model.AccountPatch{PayloadRetention: model.Null[int64]()})
+		must(t, err)
+		time.Sleep(time.Hour)
 		w.did("n2", "events", "events")
 		must(t, n.Writer.DeleteAccount(t.Context(), model.Actor{}, "a"))
 		time.Sleep(time.Minute)
@@ -373,9 +439,6 @@ func TestGate(t *testing.T) {
 		serves("that peer is gone", n, false)
 		n.stop()
 		w.change(func() { n.cut, n.behind = false, false })
-		n.Gate.o.CatchUpEvents = func(context.Context) error { return errors.New("no leader") }
-		serves("its outboxes are behind", n, false)
-		n.Gate.o.CatchUpEvents = func(context.Context) error { return nil }
 		if serves("it has caught up", n, true); n.hidden != 1 {
 			t.Error("it serves without hiding")
 		}

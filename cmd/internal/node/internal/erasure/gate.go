@@ -2,7 +2,6 @@ package erasure
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"example.com/belfry/dispatch/query"
@@ -32,9 +31,6 @@ type Gate struct {
 	asked  time.Time
 	quorum bool      // has answered then
 	heard  time.Time // the newest order that a peer has named
-
-	mu       sync.Mutex
-	replayed time.Time // the newest order that was known when the outboxes last caught up
 }
 
 // Serves returns nil if the node may, or else CodeUnavailable. It waits for a second at most.
@@ -51,10 +47,7 @@ func (g *Gate) Serves(ctx context.Context) error {
 	if err != nil || heard.After(p.Newest) {
 		return errBehind
 	}
-	if len(p.tasks) == 0 {
-		return nil
-	}
-	return g.replay(ctx, p.Newest)
+	return nil
 }
 
 // ask returns the newest erasure that other nodes know, and whether a quorum has answered.
@@ -75,26 +68,6 @@ func (g *Gate) ask(ctx context.Context) (newest time.Time, quorum bool) {
 	})
 	g.asked, g.quorum = time.Now(), 2*answers > len(peers)+1
 	return g.heard, g.quorum
-}
-
-// replay has the outboxes apply what other nodes have erased of the jobs up to an order.
-func (g *Gate) replay(ctx context.Context, order time.Time) error {
-	dropped, _ := g.worker.done()
-	g.mu.Lock()
-	needed := order.After(dropped) && order.After(g.replayed)
-	g.mu.Unlock()
-	if !needed {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	if g.o.CatchUpEvents(ctx) != nil {
-		return errBehind
-	}
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.replayed = order
-	return nil
 }
 
 // Guard returns handlers that reject the calls of other nodes while this one may not show events.

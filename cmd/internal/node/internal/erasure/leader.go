@@ -1,6 +1,7 @@
 package erasure
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -33,7 +34,7 @@ type sum struct {
 // collector is a Leader during one term.
 type collector struct {
 	Leader
-	heard   map[string]time.Time // by node: the order up to which its tallies are in sums
+	heard   map[string]time.Time // by node, and by heardOf: the order up to which its tallies are in sums
 	sums    map[int64]*sum       // by order, in ms
 	unsaved map[int64]bool
 	// proposed is the state before the last proposal. If that has changed it, there may be more
@@ -72,7 +73,10 @@ func (c *collector) round(ctx context.Context) error {
 }
 
 func sameProgress(a, b model.ErasureProgress) bool {
-	return a.Node == b.Node && a.Erased.Equal(b.Erased) && a.Cleaned.Equal(b.Cleaned) && a.Away == b.Away && a.Problem == b.Problem
+	none := &model.ErasuresAhead{}
+	x, y := cmp.Or(a.Ahead, none), cmp.Or(b.Ahead, none)
+	return a.Node == b.Node && a.Erased.Equal(b.Erased) && a.Cleaned.Equal(b.Cleaned) && a.Away == b.Away && a.Problem == b.Problem &&
+		maps.EqualFunc(x.Erased, y.Erased, time.Time.Equal) && maps.EqualFunc(x.Cleaned, y.Cleaned, time.Time.Equal)
 }
 
 // ask returns the progress of all members. A silent one has none: it may have been replaced.
@@ -80,8 +84,9 @@ func (c *collector) ask(ctx context.Context, peers []string) (members []model.Er
 	ctx, cancel := context.WithTimeout(ctx, query.Timeout)
 	defer cancel()
 	self := c.o.Cluster.NodeID()
-	reports := map[string]report{self: c.own.report(c.heard[self])}
+	reports := map[string]report{self: c.own.report(c.heard)}
 	query.Gather(ctx, c.o.Caller, peers, methodProgress, c.heard, func(r report) { reports[r.Node] = r })
+	clear(c.heard)
 	for _, id := range append([]string{self}, peers...) {
 		r, ok := reports[id]
 		if !ok {
@@ -95,7 +100,11 @@ func (c *collector) ask(ctx context.Context, peers []string) (members []model.Er
 			c.sums[ms].merge(f.Tally)
 			c.sums[ms].unreadable, c.unsaved[ms] = c.sums[ms].unreadable || f.Unreadable, true
 		}
-		c.heard[id] = r.Erased
+		if c.heard[id] = r.Erased; r.Ahead != nil {
+			for of, order := range r.Ahead.Erased {
+				c.heard[heardOf(id, of)] = order
+			}
+		}
 		members = append(members, r.ErasureProgress)
 	}
 	return members
@@ -107,9 +116,7 @@ func (c *collector) outcomes(members []model.ErasureProgress) map[int64]model.Er
 	for i, ms := range slices.Sorted(maps.Keys(c.unsaved)) {
 		if i == fsm.MaxErasureStep {
 			for m := range members {
-				if members[m].Erased.UnixMilli() >= ms {
-					members[m].Erased = time.UnixMilli(ms - 1).UTC()
-				}
+				holdBack(&members[m], time.UnixMilli(ms-1).UTC())
 			}
 			break
 		}

@@ -1,20 +1,17 @@
 package erasure
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"example.com/belfry/cmd/internal/node/internal/job"
-	"example.com/belfry/dispatch/event"
-	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
-	"example.com/belfry/fsm/seal"
 )
 
 const (
@@ -32,59 +29,49 @@ const (
 	maxSweepPause = time.Hour
 	// maxReportBytes is how many bytes of tallies end a report.
 	maxReportBytes = 4 << 20
+	// maxDropping is how many accounts' events are removed from the outboxes at a time.
+	maxDropping = 64
 )
-
-// never stands for the end of a deleted account's events.
-var never = time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
-
-// task is a job whose events some member has yet to erase.
-type task struct {
-	order time.Time
-	rule  *event.Erasure // nil: its term cannot be decrypted
-	found tally          // guarded by Worker.mu
-}
-
-// plan is the work that one state of the configuration asks for. It does not change.
-type plan struct {
-	fsm.ErasureState
-	tasks []*task // in their order
-}
 
 // Worker works off the erasures on one node. It keeps its progress in memory only: every step
 // can be repeated, and a node that was replaced or rolled back cannot claim an earlier one's.
 type Worker struct {
-	o          *Options
-	planning   sync.Mutex
-	plan       atomic.Pointer[plan]
-	wasCurrent atomic.Bool // the node has had the leader's state since it started
+	planner
+	wasCurrent atomic.Bool          // the node has had the leader's state since it started
+	hiding     chan struct{}        // of one place, for hide
+	hidden     atomic.Pointer[plan] // the last that the histories were given
+	dropping   *model.Turns
 
 	mu       sync.Mutex
-	dropped  time.Time // the order up to which the outboxes are erased
-	progress model.ErasureProgress
-	problems [loops]string
+	progress model.ErasureProgress // its Ahead is replaced, never changed
+	busy     map[lane]bool
+	problems map[lane]string
 }
 
-// The loops of a worker. Pending deliveries must not wait for a long rewrite of the history.
-const (
-	loopOutbox = iota
-	loopFiles
-	loops
-)
+// lane is work that waits for no other: one stage of one account. Pending deliveries must not wait
+// for a long rewrite of the history, nor an account for another. The files are cleaned for all.
+type lane struct {
+	of    string
+	stage stage
+}
 
 func newWorker(o *Options) *Worker {
-	w := &Worker{o: o, progress: model.ErasureProgress{Node: o.Cluster.NodeID()}}
+	w := &Worker{
+		planner: planner{o: o}, hiding: make(chan struct{}, 1), dropping: model.NewTurns(maxDropping),
+		progress: model.ErasureProgress{Node: o.Cluster.NodeID()}, busy: map[lane]bool{}, problems: map[lane]string{},
+	}
 	w.plan.Store(&plan{})
+	w.hidden.Store(w.plan.Load())
 	return w
 }
 
 // Run works until ctx ends.
 func (w *Worker) Run(ctx context.Context) error {
 	var all sync.WaitGroup
-	all.Go(func() { w.repeat(ctx, loopOutbox, w.dropPending) })
-	retained := time.Now()
 	all.Go(func() {
-		w.repeat(ctx, loopFiles, func(ctx context.Context, p *plan) error { return w.cleanFiles(ctx, p, &retained) })
+		w.repeat(ctx, lane{}, func(ctx context.Context, p *plan) error { w.assign(ctx, p, &all); return nil })
 	})
+	all.Go(func() { w.repeat(ctx, lane{stage: stageFiles}, (&cleaner{Worker: w}).round) })
 	w.sweep(ctx)
 	all.Wait()
 	return nil
@@ -105,189 +92,213 @@ func failed(step string, err error) error {
 	return stepError{step, err}
 }
 
-// repeat calls step with the current plan, and logs each problem once.
-func (w *Worker) repeat(ctx context.Context, loop int, step func(context.Context, *plan) error) {
-	for pause := time.Duration(0); job.Sleep(ctx, pause); {
+// repeat calls step with the current plan.
+func (w *Worker) repeat(ctx context.Context, l lane, step func(context.Context, *plan) error) {
+	for pause := time.Duration(0); job.Sleep(ctx, pause); pause = checkEvery {
 		p, err := w.current(ctx)
 		if err == nil {
 			err = step(ctx, p)
 		}
-		now, _ := errors.AsType[stepError](err)
-		w.mu.Lock()
-		before := w.problems[loop]
-		w.problems[loop] = now.step
-		w.mu.Unlock()
-		if now.step != "" && now.step != before && ctx.Err() == nil {
-			w.o.Logger.Warn("an erasure is delayed, because this node "+now.step, "error", now.err)
-		}
-		if pause = checkEvery; err != nil {
-			pause = retryAfter
-		}
+		w.note(ctx, l, err)
+	}
+}
+
+// note logs each problem once, and pauses after it.
+func (w *Worker) note(ctx context.Context, l lane, err error) {
+	now, _ := errors.AsType[stepError](err)
+	w.mu.Lock()
+	news := now.step != "" && !slices.Contains(slices.Collect(maps.Values(w.problems)), now.step)
+	if w.problems[l] = now.step; now.step == "" {
+		delete(w.problems, l)
+	}
+	w.mu.Unlock()
+	if news && ctx.Err() == nil {
+		w.o.Logger.Warn("an erasure is delayed, because this node "+now.step, "error", now.err)
+	}
+	if err != nil {
+		job.Sleep(ctx, retryAfter)
 	}
 }
 
 // current returns the plan for the configuration that this node has, once its history hides
-// what the plan covers.
+// what the plan selects.
 func (w *Worker) current(ctx context.Context) (*plan, error) {
 	if w.o.Cluster.Fresh() {
 		w.wasCurrent.Store(true)
 	}
-	state, err := w.o.Jobs.State()
-	if p := w.plan.Load(); err != nil || p.ErasureState == state {
+	p, err := w.now()
+	if err == nil && p.locked != nil {
+		p = w.unlock(w.o.KeysReady(ctx) == nil)
+		err = failed("cannot decrypt search terms", p.locked)
+	}
+	if err != nil || p == w.hidden.Load() {
 		return p, err
 	}
-	w.planning.Lock()
-	defer w.planning.Unlock()
-	old := w.plan.Load()
-	jobs, state, err := w.o.Jobs.Unfinished()
-	if err != nil || old.ErasureState == state {
-		return old, err
+	return w.hide(ctx)
+}
+
+// hide passes the latest plan on to those that do not ask for it.
+func (w *Worker) hide(ctx context.Context) (*plan, error) {
+	w.hiding <- struct{}{}
+	defer func() { <-w.hiding }()
+	p, old := w.plan.Load(), w.hidden.Load()
+	if p == old || p.locked != nil {
+		return p, failed("cannot decrypt search terms", p.locked)
 	}
-	p := &plan{ErasureState: state}
-	for _, x := range jobs {
-		if x.Erased {
-			continue
-		}
-		if i, known := slices.BinarySearchFunc(old.tasks, x.Order, byOrder); known {
-			p.tasks = append(p.tasks, old.tasks[i])
-			continue
-		}
-		t, err := w.newTask(ctx, x)
-		if err != nil {
-			return old, failed("cannot decrypt search terms", err)
-		}
-		p.tasks = append(p.tasks, t)
-	}
-	rules, _ := rulesOf(p.tasks)
 	for _, h := range w.o.Histories {
-		if err := h.DropUnerased(p.Erased); err != nil {
-			return old, failed("cannot remove outdated history", err)
+		h.Hide(p.Newest, p.rules)
+		if err := h.DropMissed(p.Erased, p.ahead); err != nil {
+			return p, failed("cannot remove outdated history", err)
 		}
-		h.Hide(p.Newest, rules)
 	}
-	w.plan.Store(p)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), askTimeout)
+	defer cancel()
+	for of, a := range p.accounts {
+		if a.tasks[len(a.tasks)-1].order.After(old.Newest) {
+			_ = w.o.Replicas.Forget(ctx, of) // the dispatcher is not running, or Replicas.Erase does it
+		}
+	}
+	w.hidden.Store(p)
 	return p, nil
 }
 
-func byOrder(t *task, order time.Time) int { return t.order.Compare(order) }
-
-// newTask opens the term of a job. One that no key opens must not hold up the jobs behind it.
-func (w *Worker) newTask(ctx context.Context, x model.Erasure) (*task, error) {
-	t := &task{order: x.Order}
-	var term model.Secret
-	var err error
-	if x.Kind == model.ErasureOfSearch {
-		// The operator can add a master key, and one that is not checked yet may be the wrong one.
-		if term, err = w.o.Jobs.Term(x); errors.Is(err, seal.ErrUnknownKey) || err != nil && w.o.KeysReady(ctx) != nil {
-			return nil, err
+// assign starts the lanes that have work.
+func (w *Worker) assign(ctx context.Context, p *plan, all *sync.WaitGroup) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	maps.DeleteFunc(w.problems, func(l lane, _ string) bool { return l.of != "" && p.accounts[l.of] == nil })
+	for of, a := range p.accounts {
+		for _, l := range [...]lane{{of, stageOutbox}, {of, stageHistory}} {
+			var b batch
+			for _, t := range a.tasks {
+				if !w.busy[l] && t.at() == l.stage {
+					b.add(t)
+				}
+			}
+			if len(b.tasks) == 0 {
+				continue
+			}
+			w.busy[l] = true
+			all.Go(func() {
+				w.note(ctx, l, w.work(ctx, p, l, &b))
+				w.mu.Lock()
+				defer w.mu.Unlock()
+				delete(w.busy, l)
+			})
 		}
 	}
-	if x.Before.IsZero() {
-		x.Before = never
-	}
-	if err == nil {
-		t.rule, err = event.NewErasure(x.Of, x.Before, x.EventID, term.Reveal())
+}
+
+// work takes the tasks of a lane to their next stage.
+func (w *Worker) work(ctx context.Context, p *plan, l lane, b *batch) (err error) {
+	switch {
+	case len(b.rules) == 0:
+	case l.stage == stageOutbox:
+		err = failed("cannot erase pending deliveries and dead letters", w.dropPending(ctx, l.of, b))
+	default:
+		last := b.tasks[len(b.tasks)-1].order
+		upto, _ := p.reach(func(t *task) bool { return t.at() == stageFiles || t.of == l.of && !t.order.After(last) })
+		for i := 0; i < len(w.o.Histories) && err == nil; i++ {
+			err = failed("cannot rewrite its history", w.o.Histories[i].Erase(ctx, upto, b.rules, b.count))
+		}
 	}
 	if err != nil {
-		w.o.Logger.Error("an erasure fails, because its search term cannot be decrypted", "account", x.Account, "erasure", x.ID, "error", err)
+		return err
 	}
-	return t, nil
-}
-
-// rulesOf returns the rules of tasks, and the task of each.
-func rulesOf(tasks []*task) (rules []*event.Erasure, of []*task) {
-	for _, t := range tasks {
-		if t.rule != nil {
-			rules, of = append(rules, t.rule), append(of, t)
-		}
-	}
-	return rules, of
-}
-
-func (w *Worker) counting(of []*task) func(int, event.Ref) {
-	return func(x int, ref event.Ref) {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		of[x].found.add(ref)
-	}
-}
-
-func (p *plan) after(order time.Time) []*task {
-	i, _ := slices.BinarySearchFunc(p.tasks, order.Add(time.Nanosecond), byOrder)
-	return p.tasks[i:]
-}
-
-func (w *Worker) done() (dropped time.Time, progress model.ErasureProgress) {
-	w.mu.Lock()
+	w.mu.Lock() // so that assign sees all or none
 	defer w.mu.Unlock()
-	return w.dropped, w.progress
-}
-
-func (w *Worker) reached(mark *time.Time, order time.Time) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	*mark = order
-}
-
-// dropPending erases pending deliveries and dead letters.
-func (w *Worker) dropPending(ctx context.Context, p *plan) error {
-	dropped, _ := w.done()
-	if !p.Newest.After(dropped) {
-		return nil
+	for _, t := range b.tasks {
+		t.advance()
 	}
-	if rules, of := rulesOf(p.after(dropped)); len(rules) > 0 {
-		if err := w.o.Replicas.Erase(ctx, rules, w.counting(of)); err != nil {
-			return failed("cannot erase pending deliveries and dead letters", err)
-		}
-	}
-	w.reached(&w.dropped, p.Newest)
 	return nil
 }
 
-// cleanFiles does both stages in one round, for all jobs that are ready for them.
+func (w *Worker) dropPending(ctx context.Context, of string, b *batch) error {
+	if err := w.dropping.Take(ctx, of); err != nil {
+		return err
+	}
+	defer w.dropping.Give()
+	return w.o.Replicas.Erase(ctx, b.rules, b.count)
+}
+
+// cleaner is the lane that cleans the files.
+type cleaner struct {
+	*Worker
+	retains  bool      // an account has had a payload retention since the last cleaning
+	retained time.Time // when that was
+}
+
+// round does both stages at once, for all jobs that are ready for them.
 //
 // INV erasure-clean-after-all: the files of event groups are cleaned again when all members have
 // erased, because until then one of them could resend a payload from its history.
-func (w *Worker) cleanFiles(ctx context.Context, p *plan, retained *time.Time) error {
-	dropped, progress := w.done()
+func (c *cleaner) round(ctx context.Context, p *plan) error {
+	was := c.reached()
+	next, ahead := was, model.ErasuresAhead{Cleaned: map[string]time.Time{}}
+	next.Erased, ahead.Erased = p.reach(func(t *task) bool { return t.at() == stageFiles })
+	next.Cleaned, next.Ahead = p.Erased, &ahead
+	for _, t := range p.erased {
+		if t.order.After(p.Erased) {
+			mark(ahead.Cleaned, t)
+		}
+	}
 	// Without a new job the history is told too, so that it accepts copies.
-	first := dropped.After(progress.Erased) && !dropped.After(p.Newest)
-	tasks := p.after(progress.Erased)
-	tasks = tasks[:len(tasks)-min(len(tasks), len(p.after(dropped)))]
-	if first {
-		rules, of := rulesOf(tasks)
-		for _, h := range w.o.Histories {
-			if err := h.Erase(ctx, dropped, rules, w.counting(of)); err != nil {
+	if !sameProgress(was, next) {
+		for _, h := range c.o.Histories {
+			if err := h.Erased(next.Erased, ahead.Erased); err != nil {
 				return failed("cannot rewrite its history", err)
 			}
 		}
 	}
-	second := p.Unfinished > len(p.tasks) && p.Erased.After(progress.Cleaned)
-	cleans := first && len(tasks) > 0 || second
-	if cleans {
-		if err := w.o.RemoveOldFiles(); err != nil {
-			return failed("cannot remove old copies of its files", err)
-		}
-	}
-	if cleans || p.Retention && time.Since(*retained) >= retentionEvery {
-		if err := w.o.Replicas.CleanEvents(ctx); err != nil {
-			return failed("cannot clean the files of its event groups", err)
-		}
-		*retained = time.Now()
-	}
-	if first {
-		w.reached(&w.progress.Erased, dropped)
+	first, second := gains(p.tasks, false, was, next), gains(p.erased, true, was, next)
+	if err := c.clean(ctx, p, first || second); err != nil {
+		return err
 	}
 	if second {
-		if err := w.o.Replicas.CleanConfig(ctx); err != nil {
+		if err := c.o.Replicas.CleanConfig(ctx); err != nil {
 			return failed("cannot clean the files of its configuration", err)
 		}
-		w.reached(&w.progress.Cleaned, p.Erased)
 	}
-	if cleans {
+	c.mu.Lock()
+	c.progress = next
+	c.mu.Unlock()
+	if first || second {
 		job.Sleep(ctx, cleanPause)
 	}
 	return nil
+}
+
+// gains reports whether a step of progress takes one of some tasks through its stage.
+func gains(tasks []*task, erased bool, was, next model.ErasureProgress) bool {
+	return slices.ContainsFunc(tasks, func(t *task) bool {
+		x := model.Erasure{Of: t.of, Order: t.order, Erased: erased}
+		return x.WaitsFor(was) && !x.WaitsFor(next)
+	})
+}
+
+// clean cleans the files of the event groups for jobs, or else if a payload retention is due: also
+// after a start, and when the last one has ended.
+func (c *cleaner) clean(ctx context.Context, p *plan, jobs bool) error {
+	c.retains = c.retains || p.Retention
+	if jobs {
+		if err := c.o.RemoveOldFiles(); err != nil {
+			return failed("cannot remove old copies of its files", err)
+		}
+	} else if !c.retains || p.Retention && time.Since(c.retained) < retentionEvery || !c.wasCurrent.Load() {
+		return nil
+	}
+	began := time.Now()
+	if err := c.o.Replicas.CleanEvents(ctx); err != nil {
+		return failed("cannot clean the files of its event groups", err)
+	}
+	c.retains, c.retained = p.Retention, began
+	return nil
+}
+
+func (w *Worker) reached() model.ErasureProgress {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.progress
 }
 
 // sweep starts the jobs of accounts that were deleted below feature level three. The history
@@ -323,25 +334,48 @@ type found struct {
 	Unreadable bool      `json:"unreadable,omitempty"`
 }
 
-// report has the tallies of the jobs after an order, and claims no progress beyond them.
-func (w *Worker) report(after time.Time) report {
+// heardOf is the key under which the leader says how far it has a node's tallies of an account
+// that is ahead. Those of all accounts are under the id of the node.
+func heardOf(node, of string) string { return node + " " + of }
+
+// report has the tallies that the leader lacks, and claims no progress beyond them.
+func (w *Worker) report(heard map[string]time.Time) report {
+	r := report{ErasureProgress: w.reached()}
 	w.mu.Lock()
-	defer w.mu.Unlock()
-	r := report{ErasureProgress: w.progress}
-	if step := cmp.Or(w.problems[:]...); step != "" {
-		r.Problem = step + ": see its log"
+	if len(w.problems) > 0 {
+		r.Problem = slices.Min(slices.Collect(maps.Values(w.problems))) + ": see its log"
+	}
+	w.mu.Unlock()
+	if a := r.Ahead; a != nil && (len(a.Erased)+len(a.Cleaned) == 0 || !w.o.Jobs.AllowsAhead()) {
+		r.Ahead = nil
 	}
 	size := 0
-	for _, t := range w.plan.Load().after(after) {
-		if t.order.After(r.Erased) {
-			break
+	for _, t := range w.plan.Load().tasks {
+		if (model.Erasure{Of: t.of, Order: t.order}).WaitsFor(r.ErasureProgress) || !t.order.After(heard[r.Node]) || !t.order.After(heard[heardOf(r.Node, t.of)]) {
+			continue
 		}
-		if f := (found{t.order, t.found.encode(), t.rule == nil}); len(f.Tally) > 0 || f.Unreadable {
+		if f := (found{t.order, t.tally(), t.rule == nil}); len(f.Tally) > 0 || f.Unreadable {
 			r.Found = append(r.Found, f)
 			if size += len(f.Tally); size >= maxReportBytes {
-				r.Erased = t.order
+				holdBack(&r.ErasureProgress, t.order)
 			}
 		}
 	}
 	return r
+}
+
+// holdBack takes back the claim to have erased any job after an order.
+func holdBack(p *model.ErasureProgress, order time.Time) {
+	if p.Erased.After(order) {
+		p.Erased = order
+	}
+	if p.Ahead == nil {
+		return
+	}
+	p.Ahead = &model.ErasuresAhead{Erased: maps.Clone(p.Ahead.Erased), Cleaned: p.Ahead.Cleaned}
+	for of, at := range p.Ahead.Erased {
+		if at.After(order) {
+			p.Ahead.Erased[of] = order
+		}
+	}
 }

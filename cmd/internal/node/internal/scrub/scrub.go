@@ -67,7 +67,9 @@ func (s Scrubber) Covered(ctx context.Context, x *event.Erasure, found func(even
 		}
 		return s.Outboxes.Covered(ctx, n, []*event.Erasure{x}, func(events []outbox.CoveredEvent) error {
 			for _, e := range events {
-				found(refOf(e))
+				if len(e.By) > 0 {
+					found(refOf(e))
+				}
 			}
 			return nil
 		})
@@ -78,15 +80,20 @@ func refOf(e outbox.CoveredEvent) event.Ref {
 	return event.Ref{AcceptedAt: e.Deliveries[0].AcceptedAt, EventID: e.Deliveries[0].Event.ID}
 }
 
-// Erase drops the pending deliveries that xs cover, removes their dead letters, and calls found for
-// their events. It returns when this node has applied that. The history of this node must already
-// hide them: resends that have read it before are refused from here on, or found.
+// Erase drops the pending deliveries that some erasures of one account select, removes their dead
+// letters, and calls found for their events. It returns when this node has applied that. The history
+// of this node must already hide them: resends that have read it before are refused from here on, or found.
 func (s Scrubber) Erase(ctx context.Context, xs []*event.Erasure, found func(x int, ref event.Ref)) error {
 	if len(xs) == 0 {
 		return nil
 	}
+	account := xs[0].Account
 	err := s.eachGroup(ctx, func(n int, g *cluster.Group) error {
-		if _, _, err := g.Propose(ctx, outbox.Encode(&outbox.Erase{At: beginAt(s.Cluster.Now(), xs)})); err != nil {
+		begin := &outbox.Erase{At: beginAt(s.Cluster.Now(), xs)}
+		if s.Outboxes.Store(n).Level() >= model.LevelFour {
+			begin.Accounts = []string{account}
+		}
+		if _, _, err := g.Propose(ctx, outbox.Encode(begin)); err != nil {
 			return err
 		}
 		return s.Outboxes.Covered(ctx, n, xs, func(events []outbox.CoveredEvent) error {
@@ -105,11 +112,13 @@ func (s Scrubber) Erase(ctx context.Context, xs []*event.Erasure, found func(x i
 			return nil
 		})
 	})
-	for _, x := range xs {
-		s.Tail.Erase(x.Account)
-		err = errors.Join(err, s.Dispatcher.EraseResponses(ctx, x.Account))
-	}
-	return err
+	return errors.Join(err, s.Forget(ctx, account))
+}
+
+// Forget removes what this node remembers of an account's events for the tail and for incidents.
+func (s Scrubber) Forget(ctx context.Context, account string) error {
+	s.Tail.Erase(account)
+	return s.Dispatcher.EraseResponses(ctx, account)
 }
 
 // beginAt returns the log time after which no event is accepted with a time that xs cover, whatever
