@@ -102,7 +102,7 @@ func sampleCommands() map[string]Command {
 		"purge":        &Purge{At: testEpoch, Accounts: []string{"acme", "bank"}},
 		"erase":        &Erase{At: testEpoch, IDs: []string{"d1", "d2"}},
 		"eraseOf":      &Erase{At: testEpoch, Accounts: []string{"acme"}},
-		"tally":        &Tally{At: testEpoch, Sender: 7, Number: 2, Entries: []Tallied{{Acceptance{"acme", 3, 1}, testEpoch}, {Acceptance{"bank", -2, 0}, testEpoch}}},
+		"tally":        &Tally{At: testEpoch, NodeID: "n1", Sender: 7, Number: 2, Entries: []Tallied{{Acceptance{"acme", 3, 1}, testEpoch, "e"}, {Acceptance{"bank", -2, 0}, testEpoch, ""}}},
 		"makeUpDated":  &Accept{At: testEpoch, MakeUp: true, Events: []AcceptedEvent{{Event: given("e"), FirstAt: testEpoch, Targets: []Target{{DeliveryID: "d", ProfileID: "p"}}}}},
 		"resendErased": &Resend{At: testEpoch, Account: "acme", Erasures: 3},
 		"remember":     &Remember{At: testEpoch, EventIDs: 30_000_000},

@@ -20,38 +20,40 @@ import (
 const MaxTally = 10_000
 
 // Tally is the command that counts accepted events without deliveries, which no Accept carries. It
-// needs feature level 4.
+// needs feature level 4. One without entries says that a process has begun.
 type Tally struct {
-	At time.Time // the proposer's clock; Apply forces it monotonic
+	At     time.Time // the proposer's clock; Apply forces it monotonic
+	NodeID string
 	// Sender is a random number for the process. Number rises with each of its commands, of
 	// which one is under way at a time. So a command can be repeated.
 	Sender, Number uint64
 	Entries        []Tallied
 }
 
-// Tallied is an account's events of the day that At is in. Negative numbers take events back.
+// Tallied is an account's events of one day. Negative numbers take events back.
 type Tallied struct {
 	Acceptance
-	At time.Time
+	At   time.Time // of the first
+	Last string    // the id of the last one that the history is to keep, if any
 }
 
 func (*Tally) command() {}
 
 func appendTally(b []byte, c *Tally) []byte {
 	b = codec.AppendUint(codec.AppendUint(codec.AppendTime(b, c.At), c.Sender), c.Number)
-	b = codec.AppendCount(b, len(c.Entries))
+	b = codec.AppendCount(codec.AppendString(b, c.NodeID), len(c.Entries))
 	for _, e := range c.Entries {
-		b = codec.AppendTime(codec.AppendString(b, e.Account), e.At)
+		b = codec.AppendString(codec.AppendTime(codec.AppendString(b, e.Account), e.At), e.Last)
 		b = binary.AppendVarint(binary.AppendVarint(b, int64(e.Events)), int64(e.System))
 	}
 	return b
 }
 
 func readTally(r *codec.Reader) *Tally {
-	c := &Tally{At: r.Time(), Sender: r.Uint(), Number: r.Uint()}
+	c := &Tally{At: r.Time(), Sender: r.Uint(), Number: r.Uint(), NodeID: r.String(maxString)}
 	for range r.Int(MaxTally) {
 		var e Tallied
-		e.Account, e.At = r.String(maxString), r.Time()
+		e.Account, e.At, e.Last = r.String(maxString), r.Time(), r.String(maxString)
 		e.Events, e.System = int(usage.ReadSigned(r)), int(usage.ReadSigned(r))
 		c.Entries = append(c.Entries, e)
 	}

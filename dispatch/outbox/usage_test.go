@@ -92,7 +92,7 @@ func (m *meter) step(o Options) {
 		m.end(fmt.Sprint("d", len(m.log)-m.r.IntN(8)))
 	case n < 16:
 		number := max(m.tally+m.r.Uint64N(3), 2) - 1 // the one before, the same or the next
-		m.apply(&Tally{At: m.now, Sender: 7, Number: number, Entries: []Tallied{{Acceptance{account, 3, 1}, m.now}}})
+		m.apply(&Tally{At: m.now, Sender: 7, Number: number, Entries: []Tallied{{Acceptance{account, 3, 1}, m.now, ""}}})
 		if number > m.tally {
 			m.count(account, event.UsageDay{Accepted: 3, SystemEvents: 1})
 			m.tally = number

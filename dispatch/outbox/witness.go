@@ -50,6 +50,12 @@ type Witness interface {
 	Flushing()
 }
 
+// TallyWitness is a Witness that is also shown every Tally. It must not block.
+type TallyWitness interface {
+	Witness
+	Tallied(c *Tally)
+}
+
 // Ended is a delivery that was delivered, dropped or became a dead letter.
 type Ended struct {
 	ID, Account string
@@ -152,6 +158,10 @@ func applyWatched(s *Store, c Command, sum uint64) any {
 		j.owner = ""
 		for i := range j.Ends {
 			j.Ends[i].erased, j.Ends[i].Earlier = true, j.Ends[i].Status == event.StatusDead
+		}
+	case *Tally:
+		if w, ok := w.(TallyWitness); ok {
+			w.Tallied(c)
 		}
 	default:
 	}

@@ -154,9 +154,9 @@ func TestPublish_countsUnmatchedEventsLate(t *testing.T) {
 
 func TestPublish_tallyOfManyAccounts(t *testing.T) {
 	atDesk(t, booked(&ledger{}, model.LevelFour), func(d *desk) {
-		list := make([]outbox.Acceptance, outbox.MaxTally+1)
+		list := make([]*event.Event, outbox.MaxTally+1)
 		for i := range list {
-			list[i] = outbox.Acceptance{Account: fmt.Sprint(i), Events: 1}
+			list[i] = &event.Event{Account: fmt.Sprint(i)}
 		}
 		<-d.p.tally.add(list, time.Now(), 1)
 		if names, err := outbox.Single(d.store, nil).Billed(time.Now(), time.Now()); err != nil || len(names) != len(list) {

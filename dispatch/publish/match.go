@@ -17,8 +17,8 @@ type matched struct {
 	receipts   []event.Receipt // final for what is not proposed
 	propose    *proposal
 	deliveries int // new ones, so far
-	// unmatched counts the events that are not proposed because they have no deliveries.
-	unmatched []outbox.Acceptance
+	// unmatched are the events that are not proposed because they have no deliveries.
+	unmatched []*event.Event
 	// stored: an event group has accepted some of the events, or may have.
 	stored bool
 	// repeats maps an event of the request to the earlier one that it repeats.
@@ -42,7 +42,7 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 	}
 	known := givenIDs{}
 	var found []index.Target
-	targets, unmatched := 0, 0
+	targets := 0
 	for i, e := range es {
 		q.receipts[i] = event.Receipt{EventID: e.ID, Status: event.Accepted}
 		a := outbox.AcceptedEvent{Event: *e}
@@ -72,12 +72,12 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 		}
 		targets += len(a.Targets)
 		if level >= model.LevelThree { // see keepUnmatched
-			a.Event.ReceivedAt = e.ReceivedAt.Add(time.Duration(unmatched))
+			a.Event.ReceivedAt = e.ReceivedAt.Add(time.Duration(len(q.unmatched)))
 		}
 		// An event without deliveries is not written, unless its id is known:
 		// then it is a repetition or a conflict, which the event group decides.
 		if len(a.Targets) == 0 && (!e.GivenID || !p.opts.Groups.Knows(e.Account, e.ID)) {
-			unmatched, q.unmatched = unmatched+1, outbox.Count(q.unmatched, e)
+			q.unmatched = append(q.unmatched, e)
 			continue
 		}
 		if q.propose.events == nil {
@@ -89,7 +89,7 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 			return nil, tooLarge("the events of this request and their deliveries exceed %d bytes", MaxRequestBytes)
 		}
 	}
-	if unmatched > 0 {
+	if len(q.unmatched) > 0 {
 		q.instants = make([]time.Time, len(es))
 	}
 	return q, nil

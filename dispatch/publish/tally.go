@@ -1,11 +1,13 @@
 package publish
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"sync"
 	"time"
 
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -13,6 +15,8 @@ import (
 const (
 	// tallyRetry is the pause before a Tally is proposed again.
 	tallyRetry = 100 * time.Millisecond
+	// levelPause is the time between two looks for the feature level of a Tally.
+	levelPause = time.Second
 	// tallyGrace is how long a node that stops goes on proposing.
 	tallyGrace = time.Second
 )
@@ -23,6 +27,7 @@ const (
 // INV publish-unmatched-counted: they are in the usage if their request succeeds. If it fails they are
 // not, unless the node dies before it has taken them back.
 type tally struct {
+	node    string
 	groups  *outbox.Set
 	now     func() time.Time
 	more    chan struct{} // next has something
@@ -34,7 +39,7 @@ type tally struct {
 
 // round is what was added while the previous one was under way.
 type round struct {
-	of      map[accountDay]outbox.Acceptance
+	of      map[accountDay]outbox.Tallied
 	counted chan struct{}
 }
 
@@ -43,20 +48,28 @@ type accountDay struct {
 	day     time.Time
 }
 
-// add adds events of the day that at is in; with sign -1, it takes them back. The channel is closed when
-// a quorum has that.
-func (t *tally) add(list []outbox.Acceptance, at time.Time, sign int) <-chan struct{} {
+// add adds events that were received at a time; with sign -1, it takes them back. The channel is closed
+// when a quorum has that.
+func (t *tally) add(es []*event.Event, at time.Time, sign int) <-chan struct{} {
 	day := at.UTC().Truncate(24 * time.Hour)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.next == nil {
-		t.next = &round{map[accountDay]outbox.Acceptance{}, make(chan struct{})}
+		t.next = &round{map[accountDay]outbox.Tallied{}, make(chan struct{})}
 		t.more <- struct{}{} // it has room: take empties both
 	}
-	for _, a := range list {
-		k := accountDay{a.Account, day}
-		sum := t.next.of[k]
-		t.next.of[k] = outbox.Acceptance{Account: a.Account, Events: sum.Events + sign*a.Events, System: sum.System + sign*a.System}
+	for _, e := range es {
+		k := accountDay{e.Account, day}
+		sum, known := t.next.of[k]
+		if !known || at.Before(sum.At) {
+			sum.Account, sum.At = e.Account, at
+		}
+		if sum.Events += sign; e.Channel == event.ChannelOperator {
+			sum.System += sign
+		} else if sign > 0 {
+			sum.Last = e.ID
+		}
+		t.next.of[k] = sum
 	}
 	return t.next.counted
 }
@@ -84,13 +97,13 @@ func (t *tally) run(ctx context.Context) {
 	proposing, giveUp := context.WithCancel(context.WithoutCancel(ctx))
 	defer giveUp()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(tallyGrace, giveUp) })()
-	c := &outbox.Tally{Sender: rand.Uint64()} //nolint:gosec // it only has to differ from others
+	c := &outbox.Tally{NodeID: t.node, Sender: rand.Uint64()} //nolint:gosec // it only has to differ from others
+	if !t.awaitLevel(ctx) || !t.propose(proposing, c) {       // so the other nodes know that the previous process is over
+		return
+	}
 	for r := t.take(ctx); r != nil; r = t.take(ctx) {
-		for k, a := range r.of {
-			if a.Events != 0 || a.System != 0 {
-				c.Entries = append(c.Entries, outbox.Tallied{Acceptance: a, At: k.day})
-			}
-			if len(c.Entries) == outbox.MaxTally && !t.propose(proposing, c) {
+		for _, a := range r.of {
+			if c.Entries = append(c.Entries, a); len(c.Entries) == outbox.MaxTally && !t.propose(proposing, c) {
 				return
 			}
 		}
@@ -99,6 +112,20 @@ func (t *tally) run(ctx context.Context) {
 		}
 		close(r.counted)
 	}
+}
+
+// awaitLevel returns when the first event group knows the command; false: ctx has ended first.
+func (t *tally) awaitLevel(ctx context.Context) bool {
+	for t.groups.Store(0).Level() < model.LevelFour {
+		select {
+		case <-t.more: // a request has seen the level
+			t.more <- struct{}{}
+		case <-time.After(levelPause):
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return true
 }
 
 // propose empties c once it is committed; false: ctx has ended first.
@@ -119,14 +146,18 @@ func (t *tally) propose(ctx context.Context, c *outbox.Tally) bool {
 
 // commit has the event groups decide a request, and count its events without deliveries meanwhile.
 func (p *Publisher) commit(ctx context.Context, q *matched, level uint64) error {
+	var counts []outbox.Acceptance
+	for _, e := range q.unmatched {
+		counts = outbox.Count(counts, e)
+	}
 	if len(q.unmatched) == 0 || level < model.LevelFour {
 		err := p.judge(ctx, q)
 		if err == nil {
-			p.accepted(q.unmatched, false)
+			p.accepted(counts, false)
 		}
 		return err
 	}
-	now := p.opts.Now()
+	now := cmp.Or(q.unmatched[0].ReceivedAt, p.opts.Now())
 	counted := p.tally.add(q.unmatched, now, 1)
 	err := p.judge(ctx, q)
 	if err == nil {
@@ -147,6 +178,6 @@ func (p *Publisher) commit(ctx context.Context, q *matched, level uint64) error 
 		p.tally.add(q.unmatched, now, -1)
 		return err
 	}
-	p.accepted(q.unmatched, true)
+	p.accepted(counts, true)
 	return nil
 }

@@ -23,6 +23,7 @@ type Recorded struct {
 
 // Recorded looks for deliveries that have ended with their Status and Attempt, without waiting for
 // nodes that are away. One without the id of its event is searched for, which takes longer.
+// If all have the Status event.OnlyUnmatched, their events are looked for instead.
 func (s *Service) Recorded(ctx context.Context, ends []outbox.Delivery, away []string) (Recorded, error) {
 	q, has := s.inquiry(), map[string]bool{}
 	q.silent = union(q.silent, away)
@@ -41,7 +42,7 @@ func (s *Service) Recorded(ctx context.Context, ends []outbox.Delivery, away []s
 				return Recorded{}, err
 			}
 		}
-		x := lookupsQuery{account, union(ids, nil), true}
+		x := lookupsQuery{account, union(ids, nil), own[0].Status != event.OnlyUnmatched}
 		records, err := s.serveLookups(ctx, x)
 		if err != nil {
 			return Recorded{}, err
@@ -57,7 +58,8 @@ func (s *Service) Recorded(ctx context.Context, ends []outbox.Delivery, away []s
 			}
 		}
 		for i, e := range own {
-			has[e.ID] = hasEnd(deliveryOf(merged[ids[i]], e.ID), e)
+			rec := merged[ids[i]]
+			has[e.ID] = hasEnd(deliveryOf(rec, e.ID), e) || !x.History && rec.Channel != ""
 		}
 	}
 	return Recorded{has, q.silent, !q.absence().Incomplete}, context.Cause(ctx)

@@ -19,7 +19,6 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/recall"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch"
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/publish"
 	"example.com/belfry/dispatch/query"
@@ -117,10 +116,17 @@ func (n *Node) openDelivery() (err error) {
 		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents, Recall: n.recall.Recall,
 		Deliveries: n.dispatcher, Attempts: history, Outbox: n.outboxes,
 		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: eventgroup.AdmitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
-		Attempted: history, Unmatched: n.unmatched, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
+		Attempted: history, Unmatched: recalledUnmatched{n.unmatched, n.recall}, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
 		IdempotencyWindow: n.cfg.IdempotencyWindow,
 	})
-	n.recall.Connect(recall.Options{History: n.attempts, Recorded: n.questions.Recorded, Logger: n.log.Named("attempts")})
+	recalling := recall.Options{
+		History: n.attempts, Recorded: n.questions.Recorded, Logger: n.log.Named("attempts"),
+		Member: func(id string) bool { return id == n.cfg.NodeID || slices.Contains(n.members.others(), id) },
+	}
+	if n.cfg.UnmatchedBytes > 0 {
+		recalling.Unmatched = n.unmatched
+	}
+	n.recall.Connect(recalling)
 	n.run("recall", n.recall.Run)
 	n.openErasures()
 	close(n.canAsk)
@@ -137,30 +143,6 @@ func (n *Node) openDelivery() (err error) {
 	n.closers.add("partitions and leadership", n.handOver)
 	n.run("dispatcher", n.dispatcher.Run)
 	return nil
-}
-
-// settledHistory is the attempt log for queries, which wait for the records of commands under way.
-type settledHistory struct {
-	*attemptlog.Log
-	dispatcher *dispatch.Dispatcher
-}
-
-// Lookup is that of the log.
-func (h settledHistory) Lookup(account, eventID string) (event.Record, bool, error) {
-	h.dispatcher.AwaitRecords(account, eventID)
-	return h.Log.Lookup(account, eventID)
-}
-
-// Scan implements query.Attempts.
-func (h settledHistory) Scan(account string, f *event.Filter, after event.Ref, limit int) (event.Scan, error) {
-	h.dispatcher.AwaitRecords(account, "")
-	return h.Log.Scan(account, f, after, limit)
-}
-
-// Find implements query.Finder.
-func (h settledHistory) Find(ctx context.Context, account string, f *event.Filter, after event.Ref, limit int) (event.Hits, error) {
-	h.dispatcher.AwaitRecords(account, "")
-	return h.Log.Find(ctx, account, f, after, limit)
 }
 
 // readProxy returns the settings of the egress proxy with what its files hold.

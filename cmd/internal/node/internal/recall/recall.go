@@ -57,6 +57,9 @@ type History interface {
 // Options of Connect.
 type Options struct {
 	History History
+	// Unmatched nil: events without deliveries are not kept. Member reports whether a node belongs to the cluster.
+	Unmatched Unmatched
+	Member    func(node string) bool
 	// Recorded is query.Service.Recorded.
 	Recorded func(ctx context.Context, ends []outbox.Delivery, away []string) (query.Recorded, error)
 	Logger   hclog.Logger
@@ -84,6 +87,7 @@ type Memory struct {
 	wake     chan struct{}
 	// These are locks that a caller can give up on.
 	checking, syncing chan struct{}
+	tallies           tallies
 
 	mu      sync.Mutex
 	runs    map[source]*run
@@ -97,7 +101,7 @@ var _ outbox.Witness = (*Memory)(nil)
 // New makes a Memory that keeps about maxBytes of events. Of older ends it keeps the ids.
 func New(maxBytes int) *Memory {
 	return &Memory{
-		maxBytes: maxBytes, runs: map[source]*run{},
+		maxBytes: maxBytes, runs: map[source]*run{}, tallies: tallies{of: map[uint64]*sender{}},
 		wake: make(chan struct{}, 1), checking: make(chan struct{}, 1), syncing: make(chan struct{}, 1),
 	}
 }
@@ -133,10 +137,14 @@ func (m *Memory) Ended(s *outbox.Store, owner string, ends []outbox.Ended) {
 // Claimed implements outbox.Witness.
 func (m *Memory) Claimed(s *outbox.Store, owner string) {
 	if m.doubt(func(r *run) bool { return r.source == source{s, owner} }) {
-		select {
-		case m.wake <- struct{}{}:
-		default:
-		}
+		m.wakeUp()
+	}
+}
+
+func (m *Memory) wakeUp() {
+	select {
+	case m.wake <- struct{}{}:
+	default:
 	}
 }
 
@@ -169,6 +177,9 @@ func (m *Memory) Flushing() {
 	}
 	go func() {
 		_ = o.History.Sync() // its own next sync reports the error
+		if o.Unmatched != nil {
+			_ = o.Unmatched.Sync() // likewise
+		}
 		<-m.syncing
 		close(done)
 	}()
@@ -183,9 +194,11 @@ func (m *Memory) Run(ctx context.Context) error {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
+		all := false
 		select {
 		case <-m.wake:
 		case <-tick.C:
+			all = true
 			m.mu.Lock()
 			m.doubted, m.later = append(m.later, m.doubted...), nil
 			m.mu.Unlock()
@@ -193,17 +206,22 @@ func (m *Memory) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
-		m.Recall(ctx, nil)
+		m.recall(ctx, nil, all)
 	}
 }
 
 // Recall checks the runs of nodes that are away, and others that wait for it. It returns when the
 // history last got something from this Memory.
 func (m *Memory) Recall(ctx context.Context, away []string) time.Time {
-	if m.doubt(func(r *run) bool { return slices.Contains(away, r.owner) || r.owner == "" && len(away) > 0 }) || len(m.checking) > 0 {
+	return m.recall(ctx, away, false)
+}
+
+func (m *Memory) recall(ctx context.Context, away []string, all bool) time.Time {
+	doubted := m.doubt(func(r *run) bool { return slices.Contains(away, r.owner) || r.owner == "" && len(away) > 0 })
+	if doubted || len(m.checking) > 0 || m.tallies.due(away, all) != nil {
 		select {
 		case m.checking <- struct{}{}:
-			m.checkAll(ctx, away)
+			m.checkAll(ctx, away, all)
 			<-m.checking
 		case <-ctx.Done():
 		}
@@ -213,7 +231,7 @@ func (m *Memory) Recall(ctx context.Context, away []string) time.Time {
 	return m.added
 }
 
-func (m *Memory) checkAll(ctx context.Context, away []string) {
+func (m *Memory) checkAll(ctx context.Context, away []string, all bool) {
 	m.mu.Lock()
 	runs := m.doubted
 	m.doubted = nil
@@ -236,6 +254,13 @@ func (m *Memory) checkAll(ctx context.Context, away []string) {
 			m.later = append(m.later, r)
 		}
 		m.mu.Unlock()
+	}
+	for id, s := range m.tallies.due(away, all) {
+		if missing, err := c.sender(ctx, &s); err == nil {
+			m.tallies.checked(id, &s, missing)
+		} else if ctx.Err() == nil {
+			c.Logger.Warn("cannot check whether the history has the last unmatched events of a node, will retry", "node", s.node, "error", err)
+		}
 	}
 }
 

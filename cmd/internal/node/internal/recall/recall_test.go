@@ -65,11 +65,11 @@ func (r *replica) Sync() error {
 	return nil
 }
 
-func (r *replica) recorded(_ context.Context, ds []outbox.Delivery, _ []string) (query.Recorded, error) {
+func (r *replica) recorded(_ context.Context, ds []outbox.Delivery, away []string) (query.Recorded, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.asked += len(ds)
-	found := query.Recorded{Has: map[string]bool{}, Whole: !r.partial}
+	found := query.Recorded{Has: map[string]bool{}, Away: away, Whole: !r.partial}
 	for i := range ds {
 		found.Has[ds[i].ID] = r.has[ds[i].ID]
 	}
@@ -87,7 +87,7 @@ func watch(t *testing.T, maxBytes int, f func(r *replica)) {
 		}
 		defer r.store.Close()
 		r.group = &dispatchtest.Group{Stores: []*outbox.Store{r.store}}
-		r.Connect(Options{History: r, Recorded: r.recorded, Logger: hclog.NewNullLogger()})
+		r.Connect(Options{History: r, Unmatched: r, Member: func(id string) bool { return id != "removed" }, Recorded: r.recorded, Logger: hclog.NewNullLogger()})
 		go func() { _ = r.Run(t.Context()) }()
 		r.apply(&outbox.Raise{Level: model.LevelThree})
 		r.apply(&outbox.Claim{Owner: "n2", Epoch: 1})

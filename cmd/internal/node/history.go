@@ -1,0 +1,45 @@
+package node
+
+import (
+	"context"
+
+	"example.com/belfry/cmd/internal/node/internal/recall"
+	"example.com/belfry/dispatch"
+	"example.com/belfry/dispatch/attemptlog"
+	"example.com/belfry/dispatch/event"
+)
+
+// settledHistory is the attempt log for queries, which wait for the records of commands under way.
+type settledHistory struct {
+	*attemptlog.Log
+	dispatcher *dispatch.Dispatcher
+}
+
+// Lookup is that of the log.
+func (h settledHistory) Lookup(account, eventID string) (event.Record, bool, error) {
+	h.dispatcher.AwaitRecords(account, eventID)
+	return h.Log.Lookup(account, eventID)
+}
+
+// Scan implements query.Attempts.
+func (h settledHistory) Scan(account string, f *event.Filter, after event.Ref, limit int) (event.Scan, error) {
+	h.dispatcher.AwaitRecords(account, "")
+	return h.Log.Scan(account, f, after, limit)
+}
+
+// Find implements query.Finder.
+func (h settledHistory) Find(ctx context.Context, account string, f *event.Filter, after event.Ref, limit int) (event.Hits, error) {
+	h.dispatcher.AwaitRecords(account, "")
+	return h.Log.Find(ctx, account, f, after, limit)
+}
+
+// recalledUnmatched is the log of unmatched events for queries, with what nodes that are away had not passed on.
+type recalledUnmatched struct {
+	attemptlog.Unmatched
+	recall *recall.Memory
+}
+
+// Gaps adds to those of the log.
+func (u recalledUnmatched) Gaps(account string) []event.Gap {
+	return append(u.recall.Gaps(account), u.Unmatched.Gaps(account)...) // in this order, since one becomes the other
+}

@@ -1,0 +1,77 @@
+package recall
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/model"
+)
+
+// tally has a process of a node count n events of the account a, one at a time.
+func (r *replica) tally(node string, n int, recorded bool) {
+	r.apply(&outbox.Raise{Level: model.LevelFour})
+	c := &outbox.Tally{At: time.Now(), NodeID: node, Sender: 1, Number: uint64(r.next + 1)}
+	r.mu.Lock()
+	for range n {
+		r.next++
+		c.Entries = append(c.Entries, outbox.Tallied{Acceptance: outbox.Acceptance{Account: "a", Events: 1}, At: c.At, Last: fmt.Sprint(r.next)})
+		r.has[fmt.Sprint("a/", r.next)] = recorded
+	}
+	r.mu.Unlock()
+	r.apply(c)
+}
+
+func (r *replica) restart(node string) { r.apply(&outbox.Tally{NodeID: node, Sender: 2, Number: 1}) }
+
+func (r *replica) wantGaps(away []string, n int) {
+	r.t.Helper()
+	r.Recall(r.t.Context(), away)
+	if own, other := r.Gaps("a"), r.Gaps("b"); len(own) != n || len(other) > 0 {
+		r.t.Errorf("the gaps are %v, and %v of another account; want %d", own, other, n)
+	}
+}
+
+// INV recall-unmatched-found-or-gap.
+func TestMemory_unmatchedOfAKilledNode(t *testing.T) {
+	watch(t, 0, func(r *replica) {
+		r.tally("n2", 3*batch, true)
+		time.Sleep(3 * time.Second)
+		at := time.Now()
+		r.tally("n2", 1, false)
+		r.wantGaps(nil, 0)
+		r.wantGaps([]string{"n2"}, 1)
+		r.wantGaps([]string{"n2"}, 1)
+		if r.want(0, 0); r.asked != 2*batch {
+			t.Errorf("%d were looked up", r.asked)
+		}
+		r.restart("n2")
+		r.wantGaps(nil, 0)
+		if r.want(0, 1); r.losses[0].Account != "a" || r.losses[0].Gap != (event.Gap{Reason: event.GapLost, From: at.Add(-tallySkew).UTC(), To: at.Add(tallySkew).UTC()}) {
+			t.Errorf("lost: %+v", r.losses)
+		}
+	})
+}
+
+func TestMemory_unmatchedOfANodeThatWasOnlyAway(t *testing.T) {
+	watch(t, 0, func(r *replica) {
+		r.tally("n2", 1, false)
+		r.wantGaps([]string{"n2"}, 1)
+		r.wantGaps(nil, 0)
+		r.tally("n2", 1, true)
+		r.restart("n2")
+		r.want(0, 0)
+	})
+}
+
+func TestMemory_unmatchedOfARemovedNode(t *testing.T) {
+	watch(t, 0, func(r *replica) {
+		r.tally("removed", MaxTallied+1, false)
+		time.Sleep(Quiet + interval)
+		if r.want(0, MaxTallied); len(r.tallies.of) > 0 {
+			t.Error("its counts are still in memory")
+		}
+	})
+}
