@@ -1,0 +1,415 @@
+package books
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+)
+
+const (
+	accountsPath      = "/accounts/1/accounts"
+	profilesPath      = "/subscriptions/1/profiles"
+	subscriptionsPath = "/subscriptions/1/subscription/"
+	eventsPath        = "/events/1/events"
+	deadLettersPath   = "/events/1/dead-letters"
+	erasuresPath      = "/events/1/erasures"
+	replaysPath       = "/events/1/replays"
+	usagePath         = "/events/1/stats/usage"
+	pullPath          = "/events/1/profiles/" + pull
+
+	systemChannel = "BELFRY"
+)
+
+// customer uses one account, one operation after the other. So the model knows the subscriptions
+// that each event was matched against, and the events that each erasure covers.
+type customer struct {
+	client
+
+	name     string
+	admin    client
+	model    *model
+	webhooks *webhooks
+	// What it does besides what all do. The first customer does none of it, so nothing excuses a
+	// missing payload there.
+	erases, retains, leaves bool
+
+	events   []event    // that were accepted
+	matched  []event    // those of them with deliveries
+	seen     []resendee // deliveries that look-ups have shown
+	posted   int
+	isPaused bool
+	left     bool
+}
+
+type resendee struct {
+	delivery
+
+	eventID string
+}
+
+func newCustomer(o *Options, w *world, i int) *customer {
+	stream := func(n int) *rand.Rand { return rand.New(rand.NewPCG(o.Seed, uint64(3*i+n))) } //nolint:gosec // must be repeatable
+	c := &customer{
+		client: client{o: o, rng: stream(0)}, admin: client{o: o, rng: stream(1), key: o.AdminKey},
+		name: "books-" + string(rune('a'+i)), erases: i > 0, retains: i == 2, leaves: i == 3, //nolint:gosec // a few letters
+	}
+	c.model = newModel(w, c.name)
+	c.webhooks = &webhooks{model: c.model, log: o.Log, rng: stream(2)}
+	return c
+}
+
+func (c *customer) setUp(ctx context.Context) error {
+	var key struct{ Key string }
+	scopes := []string{"subscriptions:manage", "events:write", "events:read", "events:confirm", "events:resend", "events:erase"}
+	if err := c.admin.create(ctx, post(accountsPath, object{"accountId": c.name, "name": c.name})); err != nil {
+		return err
+	}
+	if err := c.admin.do(ctx, post(accountsPath+"/"+c.name+"/keys", object{"name": "books", "scopes": scopes}), &key); err != nil {
+		return err
+	}
+	c.key = key.Key
+	for _, name := range profiles {
+		if err := c.create(ctx, post(profilesPath, profileOf(name, c.o.Webhooks+"/"+c.name+"/"+name))); err != nil {
+			return err
+		}
+		// Nobody can ask for the system events of a deleted account, so it must have no deliveries of them.
+		if name == late || name == notices && c.leaves {
+			continue
+		}
+		if err := c.subscribe(ctx, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// operation is something that a customer does, with its share of all that it does.
+type operation struct {
+	weight int
+	do     func(context.Context) error
+}
+
+func (c *customer) operations() []operation {
+	ops := []operation{
+		{30, c.postNew}, {5, c.postAgain}, {14, c.lookUp}, {3, c.browse}, {5, c.poll}, {3, c.togglePause},
+		{3, c.answer410}, {3, c.enableAndReplay}, {5, c.resend}, {2, c.replay}, {2, c.catchUp}, {1, c.deleteDoomed},
+	}
+	if c.erases {
+		ops = append(ops, operation{4, c.erase})
+	}
+	if c.retains {
+		ops = append(ops, operation{4, c.setRetention})
+	}
+	if c.leaves && c.posted > 20 {
+		ops = append(ops, operation{2, c.leave})
+	}
+	return ops
+}
+
+func (c *customer) run(ctx context.Context, stop <-chan struct{}) error {
+	for !c.left && pause(ctx, time.Duration(c.rng.Int64N(int64(2*c.o.Pace)))) {
+		select {
+		case <-stop:
+			return nil
+		default:
+		}
+		var urn []operation
+		for _, op := range c.operations() {
+			urn = append(urn, slices.Repeat([]operation{op}, op.weight)...)
+		}
+		if err := pick(c.rng, urn...).do(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *customer) subscribe(ctx context.Context, name string) error {
+	err := c.create(ctx, subscriptionOf(name))
+	c.model.subscribed(name, true)
+	return err
+}
+
+func (c *customer) postNew(ctx context.Context) error {
+	var apps []string
+	for range 1 + c.rng.IntN(3) {
+		apps = append(apps, pick(c.rng, plain, plain, flaky, flaky, gone, gone, paused, pull, doomed, nobody, everybody))
+	}
+	return c.postFor(ctx, apps...)
+}
+
+// postFor posts an event for each application, in one request.
+func (c *customer) postFor(ctx context.Context, apps ...string) error {
+	var events []event
+	for _, app := range apps {
+		c.posted++
+		e := newEvent(fmt.Sprintf("%s-%d", c.name, c.posted), app, c.rng.IntN(people))
+		e.Resource = pick(c.rng, "", "", vip)
+		events = append(events, e)
+	}
+	receipts, err := c.post(ctx, events)
+	for i, r := range receipts {
+		if c.events = append(c.events, events[i]); r.Deliveries > 0 {
+			c.matched = append(c.matched, events[i])
+		}
+	}
+	return err
+}
+
+// postAgain repeats an event with deliveries. One without would be a new event.
+func (c *customer) postAgain(ctx context.Context) (err error) {
+	if len(c.matched) > 0 {
+		_, err = c.post(ctx, []event{recent(c.rng, c.matched)})
+	}
+	return err
+}
+
+// recent prefers the last ones, whose deliveries are under way.
+func recent[T any](rng *rand.Rand, of []T) T {
+	return pick(rng, of[max(0, len(of)-pick(rng, 3, 10, len(of))):]...)
+}
+
+func (c *customer) post(ctx context.Context, events []event) ([]receipt, error) {
+	c.model.posting(events)
+	a, unknown := c.insist(ctx, post(eventsPath, events))
+	var got struct{ Events []receipt }
+	var err error
+	if a.status != http.StatusTooManyRequests || !c.o.Limited {
+		err = a.into(&got)
+	}
+	c.model.posted(a, events, got.Events, unknown)
+	return got.Events, err
+}
+
+// ask makes a request whose answer the model searches for erased texts.
+func (c *customer) ask(ctx context.Context, r request) answer {
+	a, _ := c.insist(ctx, r)
+	c.model.read(a)
+	return a
+}
+
+func (c *customer) lookUp(ctx context.Context) error {
+	if len(c.events) == 0 {
+		return nil
+	}
+	r, err := c.lookUpAt(ctx, "", recent(c.rng, c.events).EventID)
+	for _, d := range r.Deliveries {
+		c.seen = append(c.seen, resendee{d, r.EventID})
+	}
+	if err == nil && len(r.Deliveries) > 0 {
+		c.ask(ctx, get("/events/1/deliveries/"+url.PathEscape(r.Deliveries[0].DeliveryID)+"/body?eventId="+r.EventID))
+	}
+	return err
+}
+
+func (c *customer) lookUpAt(ctx context.Context, node, id string) (r record, err error) {
+	a := c.ask(ctx, get(eventsPath+"/"+id).at(node))
+	if err = a.into(&r, http.StatusNotFound); err == nil {
+		c.model.lookedUp(a, id, r)
+	}
+	return r, err
+}
+
+// list reads all pages. The answer is that of the first.
+func (c *customer) list(ctx context.Context, node, path, query string) (all listing, first answer, err error) {
+	for cursor := ""; ; {
+		a := c.ask(ctx, get(path+"?limit=200"+query+cursor).at(node))
+		var page listing
+		if err := a.into(&page); err != nil {
+			return all, first, err
+		}
+		if cursor == "" {
+			first = a
+		}
+		all.Events, all.DeadLetters = append(all.Events, page.Events...), append(all.DeadLetters, page.DeadLetters...)
+		all.Incomplete, all.Gaps = all.Incomplete || page.Incomplete, append(all.Gaps, page.Gaps...)
+		if page.NextCursor == "" {
+			return all, first, nil
+		}
+		cursor = "&cursor=" + url.QueryEscape(page.NextCursor)
+	}
+}
+
+// listEvents lists those of a phone number, or with an empty one all.
+func (c *customer) listEvents(ctx context.Context, node, number string) (listing, error) {
+	query := ""
+	if number != "" {
+		query = "&search=" + url.QueryEscape(number)
+	}
+	l, a, err := c.list(ctx, node, eventsPath, query)
+	if err == nil {
+		c.model.listed(a, number, l)
+	}
+	return l, err
+}
+
+func (c *customer) browse(ctx context.Context) error {
+	if _, err := c.listEvents(ctx, "", pick(c.rng, "", phone(c.rng.IntN(people)))); err != nil {
+		return err
+	}
+	l, _, err := c.list(ctx, "", deadLettersPath, "")
+	if len(l.DeadLetters) > 0 {
+		c.ask(ctx, get(deadLettersPath+"/"+url.PathEscape(pick(c.rng, l.DeadLetters...).DeliveryID)))
+	}
+	return err
+}
+
+func (c *customer) poll(ctx context.Context) error {
+	var page struct {
+		Events []struct{ Payload payload }
+		Cursor string
+	}
+	a := c.ask(ctx, get(pullPath+"/poll?wait=0"))
+	if err := a.into(&page); err != nil || len(page.Events) == 0 {
+		return err
+	}
+	in := arrival{at: a.asked, profile: pull, status: http.StatusOK}
+	for _, e := range page.Events {
+		in.payloads = append(in.payloads, e.Payload)
+	}
+	c.model.arrived(in)
+	return c.do(ctx, post(pullPath+"/confirm", object{"cursor": page.Cursor}), nil)
+}
+
+func (c *customer) setPaused(ctx context.Context, on bool) error {
+	c.isPaused = on
+	return c.do(ctx, put(profilesPath+"/"+paused, object{"paused": on}), nil)
+}
+
+func (c *customer) togglePause(ctx context.Context) error { return c.setPaused(ctx, !c.isPaused) }
+
+func (c *customer) answer410(context.Context) error {
+	c.webhooks.set(&c.webhooks.removed, true)
+	return nil
+}
+
+func (c *customer) enable(ctx context.Context) error {
+	c.webhooks.set(&c.webhooks.removed, false)
+	return c.do(ctx, put(profilesPath+"/"+gone, object{"enabled": true}), nil)
+}
+
+func (c *customer) enableAndReplay(ctx context.Context) error {
+	err := c.enable(ctx)
+	if err == nil && c.rng.IntN(2) == 0 {
+		_, err = c.startReplay(ctx, gone, dead)
+	}
+	return err
+}
+
+func (c *customer) resend(ctx context.Context) error {
+	if len(c.seen) == 0 {
+		return nil
+	}
+	d := recent(c.rng, c.seen)
+	a := c.try(ctx, post("/events/1/deliveries/"+url.PathEscape(d.DeliveryID)+"/resend?eventId="+d.eventID, nil))
+	var got struct{ PreviousStatus string }
+	if a.ok() {
+		if err := a.into(&got); err != nil {
+			return err
+		}
+	}
+	c.model.resent(d.eventID, d.ProfileID, got.PreviousStatus, a.unknown())
+	if a.unavailable() {
+		return nil
+	}
+	return a.into(nil, http.StatusNotFound, http.StatusConflict, http.StatusTooManyRequests)
+}
+
+func (c *customer) replay(ctx context.Context) error {
+	profile, status := flaky, dead
+	if c.rng.IntN(3) == 0 {
+		profile, status = vip, delivered
+	}
+	_, err := c.startReplay(ctx, profile, status)
+	return err
+}
+
+// startReplay returns the id of the job, or none if there was no room for it.
+func (c *customer) startReplay(ctx context.Context, profile, status string) (string, error) {
+	if c.leaves { // its jobs go with it, and the model needs their counts
+		return "", nil
+	}
+	var j job
+	a, _ := c.insist(ctx, post(replaysPath, object{"filter": object{"profileId": profile, "status": status}}))
+	err := a.into(&j, http.StatusTooManyRequests)
+	return j.ReplayID, err
+}
+
+func (c *customer) catchUp(ctx context.Context) error {
+	_, err := c.startCatchUp(ctx)
+	return err
+}
+
+// startCatchUp subscribes late, and is like startReplay.
+func (c *customer) startCatchUp(ctx context.Context) (string, error) {
+	if err := c.subscribe(ctx, late); err != nil || c.leaves {
+		return "", err
+	}
+	c.model.catchingUp()
+	var j job
+	a, _ := c.insist(ctx, post(replaysPath, object{"filter": object{"channel": "SMS", "subscriptionId": late, "from": c.model.began.Add(-time.Hour)}}))
+	err := a.into(&j, http.StatusTooManyRequests)
+	c.model.startedCatchUp(a, j.ReplayID)
+	return j.ReplayID, err
+}
+
+func (c *customer) deleteDoomed(ctx context.Context) error { return c.deleteProfile(ctx, doomed) }
+
+func (c *customer) deleteProfile(ctx context.Context, name string) error {
+	c.model.subscribed(name, false)
+	if err := c.do(ctx, remove(subscriptionsPath+"SMS/"+name), nil, http.StatusNotFound); err != nil {
+		return err
+	}
+	return c.do(ctx, remove(profilesPath+"/"+name), nil, http.StatusNotFound)
+}
+
+func (c *customer) erase(ctx context.Context) error {
+	if len(c.events) == 0 {
+		return nil
+	}
+	e := recent(c.rng, c.events)
+	body, selects := object{"eventId": e.EventID}, func(x event) bool { return x.EventID == e.EventID }
+	samePerson := func(x event) bool { return x.Payload.To == e.Payload.To }
+	switch n := c.rng.IntN(16); {
+	case n == 0:
+		body, selects = object{"before": time.Now().AddDate(1, 0, 0)}, func(event) bool { return true }
+	case n < 6:
+		body, selects = object{"search": e.Payload.To}, samePerson
+	case n < 10:
+		body, selects = object{"value": e.Payload.Customer}, samePerson
+	}
+	x := c.model.erasing(selects)
+	a, unknown := c.insist(ctx, post(erasuresPath, body))
+	c.model.erased(x, a, unknown)
+	if !a.ok() {
+		return nil // the model has reported it
+	}
+	_, err := c.lookUpAt(ctx, "", e.EventID)
+	return err
+}
+
+func (c *customer) setRetention(ctx context.Context) error {
+	c.model.retaining()
+	return c.admin.do(ctx, put(accountsPath+"/"+c.name, object{"payloadRetentionSeconds": pick[any](c.rng, 0, 3, nil)}), nil)
+}
+
+// leave deletes the account, which erases its events.
+func (c *customer) leave(ctx context.Context) error {
+	c.left = true
+	for _, name := range profiles {
+		if err := c.deleteProfile(ctx, name); err != nil {
+			return err
+		}
+	}
+	x := c.model.erasing(func(event) bool { return true })
+	a, unknown := c.admin.insist(ctx, remove(accountsPath+"/"+c.name))
+	if unknown > 0 && a.status == http.StatusNotFound {
+		a.status = http.StatusNoContent
+	}
+	c.model.erased(x, a, unknown)
+	return nil
+}

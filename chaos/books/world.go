@@ -1,0 +1,75 @@
+package books
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+)
+
+// world is what the models of all accounts share: the faults, the findings and one lock.
+type world struct {
+	seed    uint64
+	began   time.Time
+	limited bool
+	transit time.Duration
+
+	mu       sync.Mutex
+	faults   []*faultSpan
+	findings []Finding
+	judged   int
+}
+
+// faultSpan is a fault and its time; to is zero while it lasts.
+type faultSpan struct {
+	Fault
+
+	from, to time.Time
+}
+
+// overlaps reports whether the fault was in force at some time from from to to.
+func (s *faultSpan) overlaps(from, to time.Time) bool {
+	return !s.from.After(to) && (s.to.IsZero() || !s.to.Before(from))
+}
+
+func (w *world) lock() (unlock func()) {
+	w.mu.Lock()
+	return w.mu.Unlock
+}
+
+func (w *world) begin(f Fault, at time.Time) *faultSpan {
+	defer w.lock()()
+	s := &faultSpan{Fault: f, from: at}
+	w.faults = append(w.faults, s)
+	return s
+}
+
+func (w *world) end(s *faultSpan, at time.Time) {
+	defer w.lock()()
+	s.to = at
+}
+
+// The methods below need the lock.
+
+// calm reports whether there has been no fault.
+func (w *world) calm() bool { return len(w.faults) == 0 }
+
+// cutOff reports whether one fault may have kept a node cut off from since until at.
+func (w *world) cutOff(since, at time.Time) bool {
+	return slices.ContainsFunc(w.faults, func(s *faultSpan) bool { return s.Cuts && s.overlaps(at, since) })
+}
+
+// killed reports whether a node may have been killed from from to to.
+func (w *world) killed(from, to time.Time) bool {
+	return slices.ContainsFunc(w.faults, func(s *faultSpan) bool { return s.Kills && s.overlaps(from, to) })
+}
+
+// find notes a finding, unless the subject has broken that rule before.
+func (w *world) find(rule Rule, subject, format string, args ...any) {
+	if !slices.ContainsFunc(w.findings, func(f Finding) bool { return f.Rule == rule && f.Subject == subject }) {
+		w.findings = append(w.findings, Finding{Rule: rule, Seed: w.seed, When: time.Now(), At: time.Since(w.began), Subject: subject, What: fmt.Sprintf(format, args...)})
+	}
+}
+
+// when is a time as findings give it.
+func (w *world) when(t time.Time) time.Duration { return t.Sub(w.began).Round(time.Millisecond) }
