@@ -56,6 +56,7 @@ type fact struct{ Name, Value, Note string }
 func (r *Run) page() ([]byte, error) {
 	p := runPage{Run: r, Verdict: r.Result(), Picture: draw(&r.Summary), Facts: r.facts()}
 	abouts := map[string]string{Orderly: "Nodes stop when they are asked to, and say what to do when they refuse to run: what the nemeses saw themselves."}
+	abouts[Books] = "History, usage, archive and erasure agree with what clients and webhooks saw."
 	for _, c := range check.All() {
 		abouts[c.Name] = c.About
 	}

@@ -27,6 +27,9 @@ const (
 // chaos/check.
 const Orderly = "orderly"
 
+// Books names chaos/books, as a workload and as its verdict.
+const Books = "books"
+
 // Result is what a run says of belfry.
 type Result string
 

@@ -27,6 +27,7 @@ import (
 	"example.com/belfry/chaos/check"
 	"example.com/belfry/chaos/fault"
 	"example.com/belfry/chaos/mutant"
+	"example.com/belfry/chaos/report"
 	"example.com/belfry/chaos/workload"
 )
 
@@ -142,7 +143,7 @@ func list(w io.Writer) error {
 		fmt.Fprintf(&b, "  %-4s %-20s %s\n", n.ID, n.Name, strings.Join(notes, ", "))
 	}
 	fmt.Fprintf(&b, "  %-4s %-20s %s\n", "N13", wallClock, "builds belfry with a clock that jumps; during the whole run")
-	fmt.Fprintf(&b, "\nWorkloads (-workload): %s\n\nCheckers:\n", strings.Join(workload.Names(), ", "))
+	fmt.Fprintf(&b, "\nWorkloads (-workload): %s\n\nCheckers:\n", strings.Join(append(workload.Names(), report.Books), ", "))
 	for _, c := range check.All() {
 		fmt.Fprintf(&b, "  %-4s %-14s %s\n", c.Invariant, c.Name, c.About)
 	}

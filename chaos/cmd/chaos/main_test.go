@@ -49,7 +49,7 @@ func TestQuickSet_covers(t *testing.T) {
 			t.Errorf("no run has the nemesis %s", n.Name)
 		}
 	}
-	for _, name := range workload.Names() {
+	for _, name := range append(workload.Names(), report.Books) {
 		if !slices.Contains(loads, name) {
 			t.Errorf("no run has the workload %s", name)
 		}

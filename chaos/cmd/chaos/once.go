@@ -58,8 +58,9 @@ type once struct {
 	chron    *chronicle
 	final    *workload.Final
 	loads    []workload.Workload
-	broken   bool  // the cluster did not become whole: there is not much to wait for
-	problems error // of the suite: they make the run void
+	books    *bookkeeper // nil: it is not among the loads
+	broken   bool        // the cluster did not become whole: there is not much to wait for
+	problems error       // of the suite: they make the run void
 }
 
 // run makes one run in dir, which it creates, and writes its report there. An
@@ -107,12 +108,12 @@ func (o *once) open(ctx context.Context) error {
 	rng := rand.New(rand.NewPCG(o.Seed, 0x6b6e6f62)) //nolint:gosec // settings
 	po := process.Options{
 		Binary: o.b.binary, Dir: filepath.Join(o.dir, nodesDir), Nodes: o.Nodes, EventGroups: o.EventGroups, AdminKey: adminKey, Knobs: process.RandomKnobs(rng),
-		Lossy: o.needsLossy(), Namespaces: o.Namespaces, PeerTLS: true, Seed: o.Seed,
+		Lossy: o.needsLossy(), Namespaces: o.Namespaces, PeerTLS: true, Seed: o.Seed, Flags: o.booksFlags(),
 	}
 	if o.jumps() {
 		po.Binary = o.b.jumping
 	}
-	o.rep.Options = po.Knobs.Flags()
+	o.rep.Options = append(po.Knobs.Flags(), po.Flags...)
 	rec, err := history.Create(o.history(), "nemesis", o.clock)
 	if err != nil {
 		return err
@@ -161,8 +162,11 @@ func (o *once) setUp(ctx context.Context) error {
 	}
 	o.final.Begin(ctx)
 	for _, name := range o.Workloads {
-		w, err := workload.New(name, wo)
-		if err != nil {
+		var w workload.Workload
+		if name == report.Books {
+			o.books = &bookkeeper{o: o}
+			w = o.books
+		} else if w, err = workload.New(name, wo); err != nil {
 			return err
 		}
 		o.loads = append(o.loads, w)
@@ -194,13 +198,20 @@ func (o *once) play(ctx context.Context) error {
 	wait(ctx, warmUp)
 	// That the cluster does not become whole, or that something cannot be undone,
 	// is in the history and in the chronicle's verdict.
-	if err := fault.Play(ctx, schedule, o.cluster, o.chron.told); err != nil {
+	if err := fault.Play(ctx, schedule, o.cluster, o.told); err != nil {
 		o.b.log("  %s", firstLine(err.Error()))
 		o.broken = true
 	}
 	stop()
 	wg.Wait()
 	return errors.Join(errs...)
+}
+
+func (o *once) told(r fault.Report) {
+	o.chron.told(r)
+	if o.books != nil {
+		o.books.told(r)
+	}
 }
 
 // finish waits until what is owed has been delivered, and reads what is there.
@@ -224,6 +235,9 @@ func (o *once) finish(ctx context.Context) error {
 	}
 	return within(o.patience(), func(ctx context.Context) error {
 		o.final.Read(ctx, o.loads...)
+		if o.books != nil && !o.broken {
+			return o.books.checkArchive(ctx)
+		}
 		return nil
 	})
 }
@@ -262,6 +276,9 @@ func (o *once) judge(ctx context.Context) error {
 	var own []check.Verdict
 	if o.chron != nil {
 		own = append(own, o.chron.verdict())
+	}
+	if o.books != nil && o.books.Checker != nil {
+		own = append(own, o.books.verdict())
 	}
 	judge(ctx, o.rep, o.dir, own)
 	if o.rep.Result() == report.Passed {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/fault"
+	"example.com/belfry/chaos/report"
 	"example.com/belfry/chaos/workload"
 	"example.com/belfry/fsm/model"
 )
@@ -126,7 +127,7 @@ func (s spec) validate() error {
 		}
 	}
 	for _, name := range s.Workloads {
-		if !slices.Contains(workload.Names(), name) {
+		if !slices.Contains(workload.Names(), name) && name != report.Books {
 			return fmt.Errorf("%w: there is no workload %q; see chaos list", errUsage, name)
 		}
 	}
@@ -185,6 +186,9 @@ func quickSet() []spec {
 		quick("rolling", 3, "w2,w3,w9,w10", of("N15")),
 		quick("members", 3, "w1,w3", of("N12")),
 		five,
+		quick(report.Books, 3, report.Books, func(n fault.Nemesis) bool {
+			return slices.Contains([]string{"kill-leader", "isolate-leader", "power-one", "wipe"}, n.Name)
+		}),
 	}
 }
 

@@ -66,14 +66,14 @@ func readIndex(dir string) (report.Index, error) {
 	return x, nil
 }
 
-// recheck judges a run again and writes its report again. What the nemeses saw
-// is not in the history and stays as it was.
+// recheck judges a run again and writes its report again. What the nemeses and
+// chaos/books saw is not in the history and stays as it was.
 func recheck(ctx context.Context, dir string) (*report.Run, error) {
 	r, err := report.Read(dir)
 	if err != nil {
 		return nil, err
 	}
-	own := slices.DeleteFunc(r.Verdicts, func(v check.Verdict) bool { return v.Name != report.Orderly })
+	own := slices.DeleteFunc(r.Verdicts, func(v check.Verdict) bool { return v.Name != report.Orderly && v.Name != report.Books })
 	r.Verdicts = nil
 	judge(ctx, r, dir, own)
 	return r, r.Write(dir)
