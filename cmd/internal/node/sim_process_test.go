@@ -20,6 +20,9 @@ func (n *simNode) pause() {
 	}
 	n.s.Net.Isolate(n.id, n.s.ids...)
 	n.s.Disk(n.id).Pause()
+	if w := n.s.whole; w != nil {
+		w.outside.Isolate(n.id, simUsers)
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.paused == nil {
@@ -46,6 +49,9 @@ func (n *simNode) goOn() bool {
 	}
 	close(paused)
 	n.s.Disk(n.id).Resume()
+	if w := n.s.whole; w != nil {
+		w.outside.Join(n.id)
+	}
 	return true
 }
 

@@ -48,6 +48,8 @@ type sim struct {
 	ring *seal.Ring
 	log  hclog.Logger
 
+	whole *simWhole // nil: the nodes are wired by hand
+
 	history  *simHistory
 	inside   *insider
 	webhooks *simWebhooks
@@ -118,6 +120,8 @@ type simNode struct {
 	publisher  *publish.Publisher
 	dispatcher *dispatch.Dispatcher
 
+	serving atomic.Bool // a whole node has started
+
 	down   atomic.Bool
 	dead   chan struct{} // closed then
 	kill   func()        // makes it so; only the first call does anything
@@ -135,7 +139,8 @@ func (k simKnobs) between(rng *rand.Rand, from, to int) time.Duration {
 	return time.Duration(k.calm*(from+rng.IntN(to-from))) * time.Millisecond
 }
 
-func newSim(t *testing.T, nodes int, seed uint64) *sim {
+// newSimWithoutCluster is what all simulations begin with.
+func newSimWithoutCluster(t *testing.T, nodes int, seed uint64) *sim {
 	t.Helper()
 	s := &sim{
 		t: t, seed: seed, rounds: simRounds(), begin: time.Now(), knobs: newKnobs(seed),
@@ -150,10 +155,54 @@ func newSim(t *testing.T, nodes int, seed uint64) *sim {
 	if s.ring, err = seal.NewRing(); err != nil {
 		t.Fatal(err)
 	}
-	root := t.TempDir()
 	s.ids = simIDs(nodes)
 	for _, id := range s.ids {
 		s.clock[id] = &atomic.Int64{}
+	}
+	return s
+}
+
+// newNode makes a node that has yet to start.
+func (s *sim) newNode(id, dir string) *simNode {
+	n := &simNode{s: s, id: id, dir: dir, dead: make(chan struct{})}
+	n.kill = sync.OnceFunc(func() {
+		n.down.Store(true)
+		close(n.dead)
+	})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.nodes[id] = n
+	return n
+}
+
+func (s *sim) aborted(id string) {
+	s.log.Info("ABORT", "node", id)
+	s.mu.Lock()
+	s.aborts++
+	s.mu.Unlock()
+	s.node(id).kill()
+}
+
+// wallClock is that of a node's machine.
+func (s *sim) wallClock(id string) func() time.Time {
+	off := s.clock[id]
+	return func() time.Time { return time.Now().Add(time.Duration(off.Load())) }
+}
+
+// outboxHooks fail the writes of a node that is jammed.
+func (n *simNode) outboxHooks() outbox.Hooks {
+	return outbox.Hooks{BeforeCommit: func() error {
+		if n.jammed.Load() {
+			return clustertest.ErrDisk
+		}
+		return nil
+	}}
+}
+
+func newSim(t *testing.T, nodes int, seed uint64) *sim {
+	t.Helper()
+	s, root := newSimWithoutCluster(t, nodes, seed), t.TempDir()
+	for _, id := range s.ids {
 		if err := os.Mkdir(filepath.Join(root, id), 0o700); err != nil {
 			t.Fatal(err)
 		}
@@ -161,16 +210,9 @@ func newSim(t *testing.T, nodes int, seed uint64) *sim {
 	s.Cluster = clustertest.New(t, clustertest.Options{
 		Nodes: nodes, Seed: seed, Logger: s.log,
 		Groups: func(id string) []cluster.GroupSpec {
-			n := &simNode{s: s, id: id, dir: filepath.Join(root, id), dead: make(chan struct{})}
-			n.kill = sync.OnceFunc(func() {
-				n.down.Store(true)
-				close(n.dead)
-			})
+			n := s.newNode(id, filepath.Join(root, id))
 			n.down.Store(true) // until it has started
 			n.openStores()
-			s.mu.Lock()
-			s.nodes[id] = n
-			s.mu.Unlock()
 			// Snapshots are frequent and logs short, so that who was away for a
 			// while comes back through a snapshot.
 			k := s.knobs
@@ -184,17 +226,10 @@ func newSim(t *testing.T, nodes int, seed uint64) *sim {
 			o.Level = model.FeatureLevel
 			n := s.node(o.NodeID)
 			o.Added = eventgroup.Added{Store: n.store, Outboxes: n.outboxes, Spec: func(g int) (cluster.GroupSpec, error) { return n.eventGroupSpec(g), nil }}
-			off := s.clock[o.NodeID]
-			o.WallClock = func() time.Time { return time.Now().Add(time.Duration(off.Load())) }
+			o.WallClock = s.wallClock(o.NodeID)
 		},
 		Started: func(c *cluster.Node) { s.node(c.NodeID()).start(c) },
-		Aborted: func(id string) {
-			s.log.Info("ABORT", "node", id)
-			s.mu.Lock()
-			s.aborts++
-			s.mu.Unlock()
-			s.node(id).kill()
-		},
+		Aborted: s.aborted,
 	})
 	s.Net.Latency(time.Millisecond, time.Millisecond)
 	return s
@@ -260,12 +295,7 @@ func (n *simNode) openStores() {
 	n.resolver = &destination.Resolver{Config: n.store, Secrets: n.sealer, Cache: destinations}
 	first, err := outbox.Open(outbox.Options{
 		Path: filepath.Join(n.dir, "outbox.db"), NoSync: true, MemoryBytes: 1 << 20, Logger: n.s.log.Named(n.id),
-		Hooks: outbox.Hooks{BeforeCommit: func() error {
-			if n.jammed.Load() {
-				return clustertest.ErrDisk
-			}
-			return nil
-		}},
+		Hooks: n.outboxHooks(),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -346,6 +376,10 @@ func (n *simNode) start(c *cluster.Node) {
 // not.
 func (s *sim) crash(id string) {
 	s.t.Helper()
+	if s.whole != nil {
+		s.whole.crash(id)
+		return
+	}
 	n := s.node(id)
 	synctest.Wait() // no flush is under way, so the copy is a file that a crash leaves
 	left := map[string][]byte{}
@@ -390,6 +424,10 @@ func (s *sim) ended() (ids []string) {
 func (s *sim) wipe(id string) {
 	s.t.Helper()
 	s.Wipe(id)
+	if s.whole != nil {
+		s.whole.wipe(id)
+		return
+	}
 	for _, file := range append(s.node(id).outboxFiles(), filepath.Join(s.node(id).dir, "config.db")) {
 		if err := os.Remove(file); err != nil {
 			s.t.Fatal(err)
