@@ -1,0 +1,115 @@
+package node
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"golang.org/x/sys/unix"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/config"
+	"example.com/belfry/dispatch/attemptlog"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// BenchmarkErasure measures erasures from their request to DONE on one node. The account has so many
+// events in the history, and three tenths as many pending. The steps follow each other on the same
+// data, so run it with -benchtime 1x. Bytes are those that reach a block device.
+func BenchmarkErasure(b *testing.B) {
+	for _, history := range []int{10_000, 1_000_000} {
+		b.Run(fmt.Sprint(history), func(b *testing.B) {
+			c := newTestCluster(b, 1, func(cfg *config.Config) { cfg.AccountEventRate = 10_000_000 })
+			all := history + history*3/10
+			fillForErasure(c, history, all)
+			spread := func(n, offset int) map[string]any {
+				numbers := make([]string, n)
+				for i := range numbers {
+					numbers[i] = "+" + benchNumber(i*(all/n)+offset)
+				}
+				return map[string]any{"searches": numbers}
+			}
+			for _, step := range []struct {
+				name    string
+				request map[string]any
+				events  int
+			}{
+				{"terms=1", spread(1, 0), 1},
+				{"terms=200", spread(200, 1), 200},
+				{"terms=1000", spread(model.MaxErasureTerms, 2), model.MaxErasureTerms},
+				{"all", map[string]any{"before": time.Now()}, all * 8 / 10},
+			} {
+				b.Run(step.name, func(b *testing.B) { measureErasure(b, c, step.request, step.events) })
+			}
+		})
+	}
+}
+
+func benchNumber(i int) string { return fmt.Sprintf("38591%07d", i) }
+
+func benchReport(i int) []byte {
+	return fmt.Appendf(nil, `{"messageId":%q,"to":%q,"sentAt":"2026-03-01T10:00:00.000+0000","price":{"pricePerMessage":0.01,"currency":"EUR"},`+
+		`"status":{"groupId":3,"groupName":"DELIVERED","id":5,"name":"DELIVERED_TO_HANDSET","description":"Message delivered to handset"}}`, uuid.NewString(), benchNumber(i))
+}
+
+// fillForErasure records the first events as delivered, and posts the others for a paused profile.
+func fillForErasure(c *testCluster, history, all int) {
+	c.tb.Helper()
+	const batch = 1000
+	n := c.nodes[0]
+	for i := range history {
+		now, id := time.Now(), uuid.NewString()
+		n.attempts.Record(&event.Event{Account: model.DefaultAccount, ID: fmt.Sprint("e", i), Channel: "SMS", Name: "DELIVERY", ReceivedAt: now, Payload: benchReport(i)}, attemptlog.Entry{
+			DeliveryID: id, ProfileID: "p", Status: event.StatusDelivered, AcceptedAt: now,
+			Attempt: &event.Attempt{Attempt: 1, At: now, StatusCode: http.StatusOK, Outcome: "ok", Response: `{"ok":true}`, NodeID: "n1", WebhookID: id},
+		})
+		if i%batch == batch-1 {
+			if err := n.attempts.Flush(); err != nil {
+				c.tb.Fatal(err)
+			}
+		}
+	}
+	c.must(n, http.MethodPost, "/subscriptions/1/subscription/SMS", map[string]any{
+		"subscriptionId": "s", "events": []string{"DELIVERY"},
+		"profile": map[string]any{"profileId": "p", "paused": true, "webhook": map[string]any{"notifyUrl": newHook(c.tb).URL}},
+	})
+	for from := history; from < all; from += batch {
+		events := make([]map[string]any, batch)
+		for i := range events {
+			events[i] = map[string]any{"eventId": fmt.Sprint("e", from+i), "channel": "SMS", "event": "DELIVERY", "payload": json.RawMessage(benchReport(from + i))}
+		}
+		c.must(n, http.MethodPost, "/events/1/events", events)
+	}
+}
+
+func measureErasure(b *testing.B, c *testCluster, request map[string]any, atLeast int) {
+	b.Helper()
+	const blockBytes = 512
+	written := func() int64 {
+		var u unix.Rusage
+		if err := unix.Getrusage(unix.RUSAGE_SELF, &u); err != nil {
+			b.Fatal(err)
+		}
+		return u.Oublock * blockBytes
+	}
+	n, cpu, bytes := c.nodes[0], processor(), written()
+	b.ResetTimer()
+	var x client.Erasure
+	for path := c.must(n, http.MethodPost, erasuresPath, request).header.Get("Location"); !erasureDone(x); time.Sleep(100 * time.Millisecond) {
+		if x = decode[client.Erasure](b, c.must(n, http.MethodGet, path, nil)); len(x.Problems) > 0 {
+			b.Fatalf("%+v", x)
+		}
+	}
+	if x.Events < atLeast {
+		b.Errorf("%d events were erased, want %d", x.Events, atLeast)
+	}
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(b.Elapsed().Seconds(), "s")
+	b.ReportMetric((processor() - cpu).Seconds(), "cpu-s")
+	b.ReportMetric(float64(written()-bytes)/(1<<20), "MiB-written")
+	b.ReportMetric(float64(x.Events), "events")
+}
