@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -27,6 +29,9 @@ const (
 
 	ledgerFile   = "ledger.json"
 	ledgerFormat = 1
+	// gravePrefix and an instant name an empty file, which says that records up to then were
+	// removed while the ledger could not be saved.
+	gravePrefix = "cut."
 )
 
 // Loss is a gap as nodes pass it on, so that it is still known when they have been replaced.
@@ -100,7 +105,7 @@ func (l *Log) damageOf(p *part) event.Gap {
 // noteDamage is for a segment that has lost records.
 func (l *Log) noteDamage(p *part) {
 	l.log.Error("a file of the history is damaged: what can be read is kept, and the rest is fetched from another node if one has it; no deliveries were lost",
-		"segment", fmt.Sprintf("%016x", p.ID))
+		"segment", fmt.Sprintf("%016x", p.ID), "sealed", p.Summary().Sealed)
 	gap := l.damageOf(p)
 	l.ledger.change(func(b *book) { b.Damaged[p.ID] = gap })
 }
@@ -145,10 +150,11 @@ type ledger struct {
 	id     string
 	saving sync.Mutex // taken before mu
 
-	mu    sync.Mutex
-	path  string // empty once it is closed
-	book  book
-	dirty bool
+	mu     sync.Mutex
+	path   string // empty once it is closed
+	book   book
+	dirty  bool
+	graves []string // to be removed when the book is saved
 }
 
 // load begins a new book if there is none, or after an error.
@@ -165,6 +171,14 @@ func (g *ledger) load(folder string) error {
 		g.book, g.dirty = book{Format: ledgerFormat, ID: fmt.Sprintf("%016x", segment.Random()), Cuts: map[uint64]int64{}, Damaged: map[uint64]event.Gap{}}, true
 		_ = g.save() // the disk may be full: Sync tries again, and reports it
 	}
+	files, _ := os.ReadDir(folder) // the segments have just been listed
+	for _, f := range files {
+		if number, is := strings.CutPrefix(f.Name(), gravePrefix); is {
+			to, _ := strconv.ParseInt(number, 10, 64)
+			g.book.Cuts[everybody] = max(g.book.Cuts[everybody], to)
+			g.grave(to)
+		}
+	}
 	if g.book.Gone == nil {
 		g.book.Gone = map[uint64]horizon{}
 	}
@@ -172,6 +186,15 @@ func (g *ledger) load(folder string) error {
 		return nil
 	}
 	return err
+}
+
+// grave returns the path of the file that stands for a cut which the book has, until that is saved.
+func (g *ledger) grave(to int64) (path string) {
+	g.change(func(*book) {
+		path = filepath.Join(filepath.Dir(g.path), gravePrefix+strconv.FormatInt(to, 10))
+		g.graves = append(g.graves, path)
+	})
+	return path
 }
 
 func (g *ledger) view(f func(*book)) {
@@ -207,10 +230,11 @@ func (g *ledger) save() (err error) {
 	defer g.saving.Unlock()
 	var path string
 	var content []byte
+	var graves []string
 	g.view(func(b *book) {
 		if g.dirty {
 			content, err = json.Marshal(b)
-			path, g.dirty = g.path, false
+			path, graves, g.dirty = g.path, g.graves, false
 		}
 	})
 	if path == "" || err != nil {
@@ -218,8 +242,13 @@ func (g *ledger) save() (err error) {
 	}
 	if err = datafile.Write(path, content); err != nil {
 		g.change(func(*book) {})
+		return err
 	}
-	return err
+	for _, grave := range graves {
+		_ = os.Remove(grave) // one that stays only repeats a cut
+	}
+	g.view(func(*book) { g.graves = g.graves[len(graves):] })
+	return nil
 }
 
 func (g *ledger) close() { g.view(func(*book) { g.path = "" }) }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -33,6 +34,9 @@ func (l *Log) beginMigration() error {
 	to, unread := l.old.unread()
 	if lost != "" && len(l.table.all()) == 0 || !unfinished.IsZero() && l.old.db == nil {
 		l.AddLosses(Loss{Gap: event.Gap{Reason: cmp.Or(lost, event.GapNoRoom), To: cmp.Or(unfinished, l.opts.Now())}})
+		if l.ledger.save() != nil {
+			_ = os.WriteFile(l.ledger.grave(instant(cmp.Or(unfinished, l.opts.Now()))), nil, 0o600) // or Sync saves the ledger when there is room
+		}
 	}
 	if !unread && unfinished.IsZero() && l.old.db == nil {
 		return nil

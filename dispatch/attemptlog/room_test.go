@@ -3,6 +3,8 @@ package attemptlog
 import (
 	"fmt"
 	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
@@ -84,4 +86,22 @@ func TestLog_failedWrite(t *testing.T) {
 	if _, ok := lookup(t, l, "acme", "e1"); !ok || len(l.Gaps("acme")) > 0 {
 		t.Errorf("found %v, gaps %v", ok, l.Gaps("acme"))
 	}
+}
+
+// INV attemptlog-gaps-told: also if the ledger cannot be saved, and the node is killed.
+func TestLog_evict_fullDisk(t *testing.T) {
+	t.Parallel()
+	l := open(t, Options{})
+	fill(t, l, 0, 10)
+	must(t, l.Sync())
+	l.ledger.path = filepath.Join(filepath.Dir(l.ledger.path), strings.Repeat("x", 300)) // no file can have that name
+	must(t, l.evict(l.table.all()[0]))
+	restarted := killed(t, l)
+	l.ledger.close()
+	wantGap(t, restarted, "acme", accepted, event.GapNoRoom)
+	must(t, restarted.Sync())
+	if files, err := os.ReadDir(restarted.opts.Path + FolderSuffix); err != nil || len(files) != 1 || inFiles(t, l, "acme") {
+		t.Errorf("left: %v, %v", files, err)
+	}
+	wantGap(t, killed(t, restarted), "acme", accepted, event.GapNoRoom)
 }

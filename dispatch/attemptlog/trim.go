@@ -154,12 +154,18 @@ func (l *Log) choose(over func(account uint64) bool) (chosen *part, all bool) {
 // thin removes the records of some accounts from a segment.
 func (l *Log) thin(p *part, over func(account uint64) bool) error {
 	l.noteCut(p, over)
+	if err := l.ledger.save(); err != nil {
+		return err
+	}
 	return unlessGone(l.rewrite(p, func(s *stored) bool { return !over(accountHash(s.event.Account)) }))
 }
 
-// evict removes a segment before its time.
+// evict removes a segment before its time. Its gap is on the disk first, also if that is full.
 func (l *Log) evict(p *part) error {
 	l.noteCut(p, func(uint64) bool { return true })
+	if sum := p.Summary(); l.ledger.save() != nil && sum.Records > 0 {
+		p.Leave(l.ledger.grave(sum.To))
+	}
 	return l.table.remove(p)
 }
 

@@ -49,6 +49,7 @@ type Segment struct {
 	dirty   bool         // written since the last Sync
 	broken  bool         // a block of it is lost
 	written bool         // by a Writer, which knows Oldest and Newest
+	grave   string       // see Leave
 	ended   bool         // its frames lead up to an index
 }
 
@@ -243,9 +244,23 @@ func (s *Segment) Close() (err error) {
 	return err
 }
 
+// Leave has Remove leave an empty file at a path of the folder. That needs no free space.
+func (s *Segment) Leave(path string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.grave = path
+}
+
 // Remove closes the segment and deletes its file.
 func (s *Segment) Remove() error {
 	errClose := s.Close()
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if s.grave != "" && os.Rename(s.path, s.grave) == nil {
+		if err := errors.Join(s.dir.Sync(), os.Truncate(s.grave, 0)); !errors.Is(err, fs.ErrNotExist) {
+			return errors.Join(errClose, err)
+		}
+	}
 	if err := os.Remove(s.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return errors.Join(errClose, err)
 	}
