@@ -1,6 +1,7 @@
 package publish
 
 import (
+	"encoding/binary"
 	"time"
 
 	"github.com/google/uuid"
@@ -119,9 +120,19 @@ func (q *matched) complete(s *proposal, results []outbox.Result) {
 }
 
 func newTarget(e *event.Event, t outbox.Target) outbox.Target {
-	t.DeliveryID = uuid.Must(uuid.NewV7()).String() // fails only without randomness, which never happens
+	t.DeliveryID = newDeliveryID(e.ReceivedAt)
 	t.Partition = partition.Of(e.Account, t.Destination())
 	return t
+}
+
+// newDeliveryID returns a UUIDv7 whose time is that of its event, which look-ups and resends rely on.
+// Package uuid reads the machine's clock, and stays at the latest time that it has ever read.
+func newDeliveryID(received time.Time) string {
+	id := uuid.Must(uuid.NewV7()) // fails only without randomness, which never happens
+	if !received.IsZero() && time.Unix(id.Time().UnixTime()).Sub(received).Abs() > time.Second/2 {
+		copy(id[:6], binary.BigEndian.AppendUint64(nil, uint64(received.UnixMilli()))[2:]) //nolint:gosec // after 1970
+	}
+	return id.String()
 }
 
 // givenIDs maps the ids that the client gave in one request to the first event
