@@ -215,7 +215,7 @@ func (s *Store) flushLocked() error {
 	if len(s.unwritten) == 0 {
 		return nil
 	}
-	if tell {
+	if s.followed.book(); tell {
 		s.opts.Witness.Flushing()
 	}
 	started := time.Now()

@@ -177,15 +177,19 @@ func TestFollow(t *testing.T) {
 	for proposals, want := range map[int]int{maxFollowed: 1, maxFollowed + 1: 0} {
 		d := keeping(t, Options{}, MaxDeadLetters)
 		d.accept(testEpoch, given("e"), 0, time.Hour, "d")
-		f := Single(d.s, nil).Follow()
+		ends := 0
+		f := Single(d.s, nil).Follow(func(t Transitions) { ends += len(t.Ends) })
 		at := func(i int) Command { return &Erase{At: testEpoch.Add(time.Duration(i)), IDs: []string{"d"}} }
 		for i := range proposals {
 			f.Encode(at(i))
 		}
 		d.apply(at(0))
 		d.apply(at(1))
-		if got := f.Stop(); len(got.Ends) != want || len(f.Stop().Ends) > 0 {
-			t.Errorf("of %d proposals, the first has ended %+v", proposals, got.Ends)
+		if err := d.s.Flush(); err != nil || ends != want {
+			t.Errorf("of %d proposals, %d ends are booked before a flush: %v", proposals, ends, err)
+		}
+		if f.Stop(); ends != want || len(d.s.followed.list) > 0 {
+			t.Errorf("of %d proposals, %d ends are booked in the end", proposals, ends)
 		}
 	}
 }

@@ -186,25 +186,45 @@ type followed struct {
 func (all *followed) tell(sum uint64, t Transitions) bool {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	i := slices.IndexFunc(all.list, func(f *Following) bool { return slices.Contains(f.sums, sum) })
-	if i >= 0 {
-		all.list[i].applied <- t
-		all.list = slices.Delete(all.list, i, i+1)
+	for _, f := range all.list {
+		if slices.Contains(f.sums, sum) && !f.told {
+			f.made, f.told = t, true
+			close(f.applied)
+			return true
+		}
 	}
-	return i >= 0
+	return false
+}
+
+// book books the commands that were applied, and whose proposers have not come to that yet.
+func (all *followed) book() {
+	all.mu.Lock()
+	told := slices.DeleteFunc(slices.Clone(all.list), func(f *Following) bool { return !f.told })
+	all.mu.Unlock()
+	for _, f := range told {
+		f.book()
+	}
 }
 
 // Following learns the transitions of a command when this replica applies it, whatever becomes of the
 // answer. A command that is proposed several times is followed until it is first applied.
 type Following struct {
 	all     *followed
-	sums    []uint64 // guarded by all.mu
-	applied chan Transitions
+	applied chan struct{}
+	book    func()
+
+	// all.mu guards these, until told or Stop.
+	sums []uint64
+	made Transitions
+	told bool
 }
 
-// Follow returns a Following for one command. Call Stop.
-func (set *Set) Follow() *Following {
-	return &Following{all: &set.followed, applied: make(chan Transitions, 1)}
+// Follow returns a Following for one command. book is called once: by Stop, or before a flush makes the
+// transitions durable, after which a restart would not apply them again. It must not flush.
+func (set *Set) Follow(book func(Transitions)) *Following {
+	f := &Following{all: &set.followed, applied: make(chan struct{})}
+	f.book = sync.OnceFunc(func() { book(f.made) })
+	return f
 }
 
 // Encode encodes the command for one proposal.
@@ -220,18 +240,17 @@ func (f *Following) Encode(c Command) []byte {
 	return cmd
 }
 
-// Applied gets one value, before the proposal returns an answer. It gets none if the replica receives
-// the command's effect in a snapshot.
-func (f *Following) Applied() <-chan Transitions { return f.applied }
+// Applied is closed when the command is applied, before a proposal returns its answer. That does not
+// happen if the replica receives the command's effect in a snapshot.
+func (f *Following) Applied() <-chan struct{} { return f.applied }
 
-// Stop leaves the command to the Witness. It returns what Applied still had, if anything.
-func (f *Following) Stop() (t Transitions) {
+// Stop books the command. If it has not been applied, it has no transitions, and is left to the Witness.
+func (f *Following) Stop() {
+	f.all.mu.Lock()
+	f.sums = nil // it stays in the list, so that a flush waits for book
+	f.all.mu.Unlock()
+	f.book()
 	f.all.mu.Lock()
 	defer f.all.mu.Unlock()
 	f.all.list = slices.DeleteFunc(f.all.list, func(x *Following) bool { return x == f })
-	select {
-	case t = <-f.applied:
-	default:
-	}
-	return t
 }

@@ -27,15 +27,14 @@ type Billed interface {
 	Accepted(account string, n int)
 }
 
-// bookLate is book for an Accept that may still be applied.
-func (p *Publisher) bookLate(ctx context.Context, group int, f *outbox.Following) {
+// awaitLate books an Accept that may still be applied.
+func awaitLate(ctx context.Context, f *outbox.Following) {
+	defer f.Stop()
 	select {
-	case t := <-f.Applied():
-		p.book(group, t)
+	case <-f.Applied():
 	case <-time.After(lateWait):
 	case <-ctx.Done():
 	}
-	p.book(group, f.Stop())
 }
 
 // book enters what an Accept has done.

@@ -129,7 +129,7 @@ func (p *Publisher) serve(ctx context.Context, l *line) {
 			flights.Go(func() {
 				late := p.propose(proposeCtx, group)
 				if landed <- struct{}{}; late != nil {
-					p.bookLate(ctx, group[0].eventGroup, late)
+					awaitLate(ctx, late)
 				}
 			})
 			continue
@@ -221,12 +221,13 @@ func (p *Publisher) propose(ctx context.Context, group []*proposal) (late *outbo
 		c.Events = append(c.Events, s.events...)
 	}
 	p.metrics.group.Observe(float64(len(c.Events)))
-	f := p.opts.Groups.Follow()
-	resp, repeated, err := p.decide(ctx, p.opts.Groups.Proposer(group[0].eventGroup), c, f.Encode)
+	eventGroup := group[0].eventGroup
+	f := p.opts.Groups.Follow(func(t outbox.Transitions) { p.book(eventGroup, t) })
+	resp, repeated, err := p.decide(ctx, p.opts.Groups.Proposer(eventGroup), c, f.Encode)
 	if model.CodeOf(err) == model.CodeUnknownOutcome {
 		late = f
 	} else {
-		p.book(group[0].eventGroup, f.Stop())
+		f.Stop()
 	}
 	var results []outbox.Result
 	if err == nil {
@@ -238,7 +239,7 @@ func (p *Publisher) propose(ctx context.Context, group []*proposal) (late *outbo
 	err = p.outcome(err)
 
 	p.mu.Lock()
-	l := &p.lines[group[0].eventGroup]
+	l := &p.lines[eventGroup]
 	l.expected, l.until = len(l.queue)+len(group), time.Now().Add(min(p.opts.GroupDelay, time.Since(began)))
 	for _, s := range group {
 		p.release(s)

@@ -119,10 +119,7 @@ func (n *Node) openDelivery() (err error) {
 		Attempted: history, Unmatched: recalledUnmatched{n.unmatched, n.recall}, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
 		IdempotencyWindow: n.cfg.IdempotencyWindow,
 	})
-	recalling := recall.Options{
-		History: n.attempts, Recorded: n.questions.Recorded, Logger: n.log.Named("attempts"),
-		Member: func(id string) bool { return id == n.cfg.NodeID || slices.Contains(n.members.others(), id) },
-	}
+	recalling := recall.Options{NodeID: n.cfg.NodeID, Peers: n.members.others, History: n.attempts, Recorded: n.questions.Recorded, Logger: n.log.Named("attempts")}
 	if n.cfg.UnmatchedBytes > 0 {
 		recalling.Unmatched = n.unmatched
 	}

@@ -154,7 +154,6 @@ type Held struct {
 	k         *Keeper
 	ends      []End
 	following *outbox.Following
-	overdue   *time.Timer
 	recorded  chan struct{} // closed when the history has the events, with or without the ends
 }
 
@@ -163,14 +162,22 @@ func (k *Keeper) Hold(ends []End) *Held {
 	if len(ends) == 0 {
 		return nil
 	}
-	h := &Held{k: k, ends: ends, following: k.Groups.Follow(), recorded: make(chan struct{})}
-	h.overdue = time.AfterFunc(MaxHold, func() {
+	h := &Held{k: k, ends: ends, recorded: make(chan struct{})}
+	overdue := time.AfterFunc(MaxHold, func() {
 		for i := range ends {
 			e := ends[i].Entry
 			e.Status, e.Reason = event.StatusPending, ""
 			k.record(ends[i].Of, e)
 		}
 		close(h.recorded)
+	})
+	h.following = k.Groups.Follow(func(t outbox.Transitions) {
+		if overdue.Stop() {
+			defer close(h.recorded)
+		} else {
+			<-h.recorded
+		}
+		k.Book(ends, t)
 	})
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -191,13 +198,7 @@ func (h *Held) Release() {
 	if h == nil {
 		return
 	}
-	t := h.following.Stop()
-	if h.overdue.Stop() {
-		defer close(h.recorded)
-	} else {
-		<-h.recorded
-	}
-	h.k.Book(h.ends, t)
+	h.following.Stop()
 	h.k.mu.Lock()
 	defer h.k.mu.Unlock()
 	h.k.held = slices.DeleteFunc(h.k.held, func(x *Held) bool { return x == h })

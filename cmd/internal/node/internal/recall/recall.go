@@ -42,7 +42,7 @@ const (
 	// interval is the time between two looks for quiet owners and checks to repeat.
 	interval = 10 * time.Second
 	// syncTime is how long a flush of the outbox waits for the history.
-	syncTime = 100 * time.Millisecond
+	syncTime = time.Second
 	// idSkew is how far the time in a delivery's id may be from the acceptance of its event.
 	idSkew = 10 * time.Second
 )
@@ -57,9 +57,11 @@ type History interface {
 // Options of Connect.
 type Options struct {
 	History History
-	// Unmatched nil: events without deliveries are not kept. Member reports whether a node belongs to the cluster.
+	// Unmatched nil: events without deliveries are not kept.
 	Unmatched Unmatched
-	Member    func(node string) bool
+	// NodeID is this node's, and Peers gives those of the other members.
+	NodeID string
+	Peers  func() []string
 	// Recorded is query.Service.Recorded.
 	Recorded func(ctx context.Context, ends []outbox.Delivery, away []string) (query.Recorded, error)
 	Logger   hclog.Logger
@@ -82,9 +84,10 @@ type run struct {
 
 // Memory is an outbox.Witness. It is safe for concurrent use.
 type Memory struct {
-	maxBytes int
-	o        atomic.Pointer[Options]
-	wake     chan struct{}
+	maxBytes  int
+	o         atomic.Pointer[Options]
+	connected chan struct{}
+	wake      chan struct{}
 	// These are locks that a caller can give up on.
 	checking, syncing chan struct{}
 	tallies           tallies
@@ -102,12 +105,15 @@ var _ outbox.Witness = (*Memory)(nil)
 func New(maxBytes int) *Memory {
 	return &Memory{
 		maxBytes: maxBytes, runs: map[source]*run{}, tallies: tallies{of: map[uint64]*sender{}},
-		wake: make(chan struct{}, 1), checking: make(chan struct{}, 1), syncing: make(chan struct{}, 1),
+		connected: make(chan struct{}), wake: make(chan struct{}, 1), checking: make(chan struct{}, 1), syncing: make(chan struct{}, 1),
 	}
 }
 
-// Connect must come before Run and Recall. Until then the Memory only remembers.
-func (m *Memory) Connect(o Options) { m.o.Store(&o) }
+// Connect must come once, before Run and Recall. Until then the Memory only remembers.
+func (m *Memory) Connect(o Options) {
+	m.o.Store(&o)
+	close(m.connected)
+}
 
 // Ended implements outbox.Witness.
 func (m *Memory) Ended(s *outbox.Store, owner string, ends []outbox.Ended) {
@@ -163,29 +169,44 @@ func (m *Memory) doubt(which func(*run) bool) bool {
 }
 
 // Flushing implements outbox.Witness. With the history on disk first, a node that was alone finds
-// each of its ends there or applies it again. A history that is slow is not waited for.
+// each of its ends there or applies it again. It waits for syncTime at most.
 func (m *Memory) Flushing() {
-	o := m.o.Load()
-	if o == nil {
+	m.mu.Lock()
+	empty := len(m.runs)+len(m.doubted) == 0
+	m.mu.Unlock()
+	if empty && m.o.Load() == nil {
 		return
 	}
-	over, done := time.After(syncTime), make(chan struct{})
+	ctx, cancel := context.WithTimeout(context.Background(), syncTime)
+	defer cancel()
 	select {
 	case m.syncing <- struct{}{}:
-	case <-over:
+	case <-ctx.Done():
 		return
 	}
 	go func() {
-		_ = o.History.Sync() // its own next sync reports the error
-		if o.Unmatched != nil {
-			_ = o.Unmatched.Sync() // likewise
-		}
+		defer cancel()
+		m.sync(ctx)
 		<-m.syncing
-		close(done)
 	}()
+	<-ctx.Done()
+}
+
+// sync also records the ends of this node's previous process, which a restart has applied again.
+func (m *Memory) sync(ctx context.Context) {
 	select {
-	case <-done:
-	case <-over:
+	case <-m.connected:
+	case <-ctx.Done():
+		return
+	}
+	o := m.o.Load()
+	if len(o.Peers()) == 0 { // or they have those ends too, and asking them may take long
+		m.doubt(func(*run) bool { return true })
+		m.Recall(ctx, nil)
+	}
+	_ = o.History.Sync() // its own next sync reports the error
+	if o.Unmatched != nil {
+		_ = o.Unmatched.Sync() // likewise
 	}
 }
 

@@ -28,6 +28,7 @@ type replica struct {
 	store *outbox.Store
 	group *dispatchtest.Group
 	next  int
+	peers []string
 
 	mu      sync.Mutex
 	has     map[string]bool
@@ -80,14 +81,14 @@ func watch(t *testing.T, maxBytes int, f func(r *replica)) {
 	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r := &replica{Memory: New(maxBytes), t: t, has: map[string]bool{}}
+		r := &replica{Memory: New(maxBytes), t: t, has: map[string]bool{}, peers: []string{"n2", "n3"}}
 		var err error
 		if r.store, err = outbox.Open(outbox.Options{Path: filepath.Join(t.TempDir(), "outbox.db"), NoSync: true, Witness: r.Memory}); err != nil {
 			t.Fatal(err)
 		}
 		defer r.store.Close()
 		r.group = &dispatchtest.Group{Stores: []*outbox.Store{r.store}}
-		r.Connect(Options{History: r, Unmatched: r, Member: func(id string) bool { return id != "removed" }, Recorded: r.recorded, Logger: hclog.NewNullLogger()})
+		r.Connect(Options{History: r, Unmatched: r, NodeID: "n1", Peers: func() []string { return r.peers }, Recorded: r.recorded, Logger: hclog.NewNullLogger()})
 		go func() { _ = r.Run(t.Context()) }()
 		r.apply(&outbox.Raise{Level: model.LevelThree})
 		r.apply(&outbox.Claim{Owner: "n2", Epoch: 1})
@@ -182,7 +183,7 @@ func TestMemory_checksAnOwnerThatIsAwayOrQuiet(t *testing.T) {
 
 func TestMemory_leavesOutWhatThisProcessOrAFencedOwnerSettles(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
-		own := outbox.Single(r.store, nil).Follow().Encode(r.accept(1, false))
+		own := outbox.Single(r.store, nil).Follow(func(outbox.Transitions) {}).Encode(r.accept(1, false))
 		if _, _, err := r.group.Propose(r.t.Context(), own); err != nil {
 			r.t.Fatal(err)
 		}
@@ -191,6 +192,18 @@ func TestMemory_leavesOutWhatThisProcessOrAFencedOwnerSettles(t *testing.T) {
 		r.apply(fenced)
 		r.Recall(r.t.Context(), []string{"n2", "n3"})
 		r.want(0, 0)
+	})
+}
+
+// After that flush, another crash would not apply them again.
+func TestMemory_aloneRecordsBeforeTheFlush(t *testing.T) {
+	watch(t, 1<<30, func(r *replica) {
+		r.peers = nil
+		r.deliver(2, false)
+		r.flush()
+		if len(r.added) != 2 || r.syncs == 0 {
+			t.Errorf("%d were added, and the history synced %d times", len(r.added), r.syncs)
+		}
 	})
 }
 

@@ -150,7 +150,7 @@ func (c *check) sender(ctx context.Context, s *sender) (missing []count, _ error
 		}
 	}
 	slices.Reverse(missing)
-	switch ended := s.ended || !c.Member(s.node); {
+	switch ended := s.ended || s.node != c.NodeID && !slices.Contains(c.Peers(), s.node); {
 	case ended && whole:
 		for i := range missing {
 			c.Unmatched.AddLosses(attemptlog.Loss{Account: missing[i].Account, Gap: missing[i].gap(event.GapLost)})
