@@ -69,14 +69,15 @@ const fleetHeading = "| | post to arrival, p50 / p99 | handshakes per 100 events
 func TestFigures_fleet(t *testing.T) {
 	for _, c := range []struct {
 		name  string
+		nodes int
 		fleet Fleet
-	}{{"usual", UsualFleet(*fleetHosts)}, {"mixed", mixedFleet(0)}, {"skewed", mixedFleet(1)}} {
+	}{{"usual", 1, UsualFleet(*fleetHosts)}, {"mixed", 1, mixedFleet(0)}, {"skewed", 1, mixedFleet(1)}, {"three", 3, UsualFleet(*fleetHosts)}} {
 		t.Run(c.name, func(t *testing.T) {
-			r := measure(t, openFleet(t, 1, c.fleet, true))
+			r := measure(t, openFleet(t, c.nodes, c.fleet, true))
 			b, ref := &r.Belfry.Round, &r.Reference.Round
 			p99, cpu, memory := b.Arrival.P99/ref.Arrival.P99, cpuOf(b)/cpuOf(ref), b.OwnMiB/ref.OwnMiB
 			fmt.Printf("%s\n%s\n%s\n", fleetHeading, fleetRow(c.name+", belfry", b), fleetRow(c.name+", "+other(), ref))
-			if *rival == "" {
+			if *rival == "" && c.nodes == 1 {
 				// Hosts that close their connections cost every sender more than 10.
 				fmt.Printf("| aims | p99 %.1f times (4: %s) | %.1f (10: %s), %.2f times | %.2f times (1.8: %s) | %.2f times (1.5: %s) | |\n",
 					p99, aim(p99 <= 4), b.HandshakesPer100, aim(b.HandshakesPer100 <= 10), b.HandshakesPer100/ref.HandshakesPer100, cpu, aim(cpu <= 1.8), memory, aim(memory <= 1.5))
