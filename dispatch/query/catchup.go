@@ -45,13 +45,17 @@ type catchUp struct {
 }
 
 // newCatchUp reads the subscription of a job as it is now. CodeNotFound: there is none.
-func newCatchUp(o *Options, job *event.ReplayJob, a *model.Account) (c *catchUp, err error) {
+func newCatchUp(o *Options, job *event.ReplayJob) (c *catchUp, err error) {
 	c = &catchUp{account: job.Account, window: o.Now().Add(-o.IdempotencyWindow)}
 	id := model.AccountOf(job.Account)
 	if c.sub, err = o.Subscription(id, job.Filter.Channel, job.Filter.SubscriptionID); err != nil {
 		return nil, err
 	}
 	if c.profile, err = o.Profile(job.Account, c.sub.ProfileID); err != nil {
+		return nil, err
+	}
+	a, err := accountOf(o, job.Account)
+	if err != nil {
 		return nil, err
 	}
 	if a.Generation == 0 {

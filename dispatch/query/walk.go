@@ -33,9 +33,8 @@ type walk struct {
 	place   place
 
 	// begin sets these.
-	account model.Account
-	holes   []event.Gap // of the attempt logs in the job's range, whether or not the job needs these
-	cut     bool        // the limits have lately removed dead letters, of any account
+	holes []event.Gap // of the attempt logs in the job's range, whether or not the job needs these
+	cut   bool        // the limits have lately removed dead letters, of any account
 
 	lacks     event.Coverage
 	mayRepeat bool
@@ -50,11 +49,6 @@ func (w *walk) level() uint64 { return w.s.o.Outbox.Store(w.group).Level() }
 // begin reads what holds for the whole walk.
 func (w *walk) begin(ctx context.Context) (err error) {
 	o, f := &w.s.o, &w.job.Filter
-	if o.Account != nil {
-		if w.account, err = o.Account(model.AccountOf(w.job.Account)); unless(err, model.CodeNotFound) != nil {
-			return err
-		}
-	}
 	w.cut = o.Outbox.DeadWindow(o.Now()).Short()
 	rest := event.Filter{Status: event.StatusDelivered, From: cmp.Or(f.From, time.Unix(0, 0)), To: f.To} // with a From, horizons count
 	if w.at.AcceptedAt.After(rest.From) {
@@ -73,7 +67,7 @@ func (w *walk) begin(ctx context.Context) (err error) {
 			w.lacks.Add(event.Gap{Reason: event.GapUnmatchedExpired, To: g.To})
 		}
 	}
-	w.catchUp, err = newCatchUp(o, &w.job, &w.account)
+	w.catchUp, err = newCatchUp(o, &w.job)
 	return err
 }
 

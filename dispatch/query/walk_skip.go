@@ -14,8 +14,8 @@ import (
 // destination any more.
 func (w *walk) skip(rec *event.Record, to *event.Skipped) {
 	gap := event.Gap{Reason: event.GapNotKept, From: rec.AcceptedAt, To: rec.AcceptedAt}
-	switch outlived := w.outlived(rec); {
-	case rec.Erased && !outlived:
+	switch {
+	case rec.Erased && !w.outlived(rec):
 		to.Erased++ // on request, so nothing is lacking
 		return
 	case rec.Erased && w.job.Filter.Walks(): // a payload retention removes no dead letter
@@ -34,20 +34,29 @@ func (w *walk) uncounted(s event.Skipped) {
 	}
 }
 
-// outlived reports whether an event is past its account's payload retention. The history does not
-// say why it has erased one, so the present setting decides.
+// outlived reports whether an event is past its account's payload retention, or was past an earlier one.
+// The history does not say why it has erased an event.
 func (w *walk) outlived(rec *event.Record) bool {
-	seconds := w.account.PayloadRetention
-	if seconds == nil {
-		return false
-	}
 	last := rec.AcceptedAt
 	for i := range rec.Deliveries {
 		if at := lastTried(rec, &rec.Deliveries[i]); at.After(last) {
 			last = at
 		}
 	}
-	return *seconds == 0 || w.s.o.Now().Sub(last) >= time.Duration(*seconds)*time.Second
+	a, err := accountOf(&w.s.o, w.job.Account) // as it is now: a job may run for hours
+	if err != nil {
+		return false
+	}
+	keep := a.PayloadRetention
+	return !last.After(a.PayloadsGoneBy) || keep != nil && (*keep == 0 || w.s.o.Now().Sub(last) >= time.Duration(*keep)*time.Second)
+}
+
+// accountOf reads an account by its EventName; without Options.Account it has no settings.
+func accountOf(o *Options, name string) (model.Account, error) {
+	if o.Account == nil {
+		return model.Account{}, nil
+	}
+	return o.Account(model.AccountOf(name))
 }
 
 // lastTried is when the last attempt of a delivery began, or its event was accepted.
@@ -67,11 +76,11 @@ func (w *walk) skipDelivery(rec *event.Record, d *event.Delivery, to *event.Skip
 	return unless(unless(err, model.CodeConflict), model.CodeNotFound)
 }
 
-// madeUpFor reports whether the event of a dead letter that is gone has reached its profile by another
-// delivery, or still can: by a catch-up or, if it was never tried, because it was posted again.
+// madeUpFor reports whether the event of a dead letter that is gone has reached its profile by a
+// catch-up, or still can.
 func madeUpFor(rec *event.Record, d *event.Delivery) bool {
-	return d.Status == event.StatusDead && !d.Held && d.ProfileID != "" && slices.ContainsFunc(rec.Deliveries, func(other event.Delivery) bool {
-		return other.ProfileID == d.ProfileID && (caughtUp(other.DeliveryID) || len(d.Attempts) == 0) && (other.Held || other.SelectedBy(event.StatusDelivered))
+	return d.Status == event.StatusDead && !d.Held && slices.ContainsFunc(rec.Deliveries, func(other event.Delivery) bool {
+		return other.ProfileID == d.ProfileID && caughtUp(other.DeliveryID) && (other.Held || other.SelectedBy(event.StatusDelivered))
 	})
 }
 

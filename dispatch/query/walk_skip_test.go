@@ -67,6 +67,20 @@ func TestReplays_skipped(t *testing.T) {
 	}
 }
 
+// What an earlier payload retention has removed was not erased on request.
+func TestReplays_retentionRaised(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCatcher(t, "a")
+		c.o.Account = func(id string) (model.Account, error) { return model.Account{ID: id, PayloadsGoneBy: c.since}, nil }
+		c.keep("outlived", erased)
+		c.keep("on request", erased)
+		if n, err := c.CountReplay(t.Context(), "a", c.job.Filter); err != nil || n.Skipped != (event.Skipped{Retention: 1, Erased: 1}) {
+			t.Errorf("%+v, %v", n, err)
+		}
+	})
+}
+
 // What loses its payload after its page was read is counted too.
 func TestReplays_skippedMeanwhile(t *testing.T) {
 	t.Parallel()
