@@ -43,9 +43,9 @@ func catchUpFixtures() []fixture {
 		{screen: screen, path: path, kind: "one", api: counts(event.ReplayCount{Count: 120, AlreadySent: 35}), want: []string{"Send 120 events", "35 more are already"}, not: []string{"incomplete"}},
 		{screen: screen, path: path, kind: "none", api: counts(event.ReplayCount{}), want: []string{"never sent"}, not: []string{"Send 0"}},
 		{screen: screen, path: path, kind: "incomplete", api: counts(event.ReplayCount{Count: 9, More: true}, gap), want: []string{"At least", "Send events", "are no longer kept"}},
-		{screen: screen, path: path, kind: "skipped", api: counts(lacking, outlived), want: []string{"21 events can no longer", "20 past the payload retention, 1 erased", "twice", "Send 5 events"}, not: []string{"incomplete"}},
-		{screen: "/new-replay", path: "/new-replay?filter.profileId=orders", kind: "skipped", api: counts(lacking), want: []string{"21 deliveries can no longer", "Start replay anyway"}},
-		{screen: "/replays/{id}", path: "/replays/r-4", kind: "waiting", api: waiting, want: []string{"Too many deliveries are pending", "31 not kept", "twice"}, not: []string{" left."}},
+		{screen: screen, path: path, kind: "skipped", api: counts(lacking, outlived), want: []string{"21 events are skipped", "20 past the payload retention, 1 erased", "twice", "Send 5 events"}, not: []string{"incomplete"}},
+		{screen: "/new-replay", path: "/new-replay?filter.profileId=orders", kind: "skipped", api: counts(lacking), want: []string{"21 deliveries are skipped", "Start replay anyway"}},
+		{screen: "/replays/{id}", path: "/replays/r-4", kind: "waiting", api: waiting, want: []string{"Too many deliveries are pending", "31 not kept", "only the history has", "twice"}, not: []string{" left."}},
 		{screen: "/replays", path: "/replays", kind: "waiting", api: waiting, want: []string{"Too many deliveries are pending", "31 skipped"}},
 		{screen: "/replays/{id}", path: "/replays/r-3", kind: "catch-up", api: stopped, want: []string{"subscription reports", "The subscription was deleted.", "are no longer kept", "new delivery"}},
 	}

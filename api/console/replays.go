@@ -46,19 +46,21 @@ type replayRow struct {
 // replayLacks is what a replay or its count leaves out, or cannot tell.
 type replayLacks struct {
 	History history
-	// Skipped is how many, with their unit, and Why has the reasons. Empty: none.
+	// Skipped is how many, with their unit and verb, and Why has the reasons. Empty: none.
 	Skipped, Why string
-	MayRepeat    bool
+	// InHistory: a replay with another status may still send some of them.
+	InHistory bool
+	MayRepeat bool
 }
 
 func lacksOf(f *event.DeadFilter, c event.Coverage, skipped event.Skipped, mayRepeat bool) replayLacks {
-	l := replayLacks{History: historyOf(c.Besides(skipped), nil), Why: skipped.Why(), MayRepeat: mayRepeat}
+	l := replayLacks{History: historyOf(c.Besides(skipped), nil), Why: skipped.Why(), InHistory: skipped.NotKept > 0 && !f.Walks(), MayRepeat: mayRepeat}
 	switch n := skipped.Total(); {
 	case n == 0:
 	case f.CatchesUp():
-		l.Skipped = plural(n, "event", "events")
+		l.Skipped = plural(n, "event is", "events are")
 	default:
-		l.Skipped = plural(n, "delivery", "deliveries")
+		l.Skipped = plural(n, "delivery is", "deliveries are")
 	}
 	return l
 }

@@ -44,6 +44,7 @@ func TestCatchUp(t *testing.T) {
 		{"resend --status ANY", "", resent + skipped, ExitIncomplete, resend, "21 deliveries skipped"},
 		{"resend --status ANY", "", resent + `,"incomplete":true,"gaps":[{"reason":"ERASED"}]`, ExitIncomplete, resend, "were erased"},
 		{"resend --status ANY", "", resent + `,"skipped":{"notKept":2}` + gap, ExitFailed, resend, "2 deliveries skipped (2 not kept); events without"},
+		{"replay start --all --dry-run", "", `,"skipped":{"notKept":2}`, ExitIncomplete, `/events/1/replays/count{"all":true}`, `2 dead letters skipped (2 not kept); "belfry resend"`},
 		{"resend --status ANY --detach", "", `,"state":"RUNNING","waitReason":"the account is disabled"`, ExitOK, resend, "it is waiting: the account is disabled"},
 		{"resend --status ANY --dry-run", "", "", ExitOK, `/events/1/replays/count{"filter":{"status":"ANY"}}`, "2 deliveries would be sent"},
 		{"resend d-1 --dry-run", "", "", ExitUsage, "", "--dry-run requires filters"},

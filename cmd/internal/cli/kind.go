@@ -216,7 +216,7 @@ func kinds() []*kind {
 		{
 			name: "replay", plural: "replays",
 			path: "/events/1/replays", id: "replayId", rows: "replays",
-			columns: []column{{"REPLAY", "replayId"}, {"STATE", "state"}, {"REPLAYED", "replayed"}, {"TOTAL", "total"}, {"CREATED", "createdAt"}, {"BY", "createdBy"}, {"SKIPPED", "skipped"}, {"WAITING", "waitReason"}},
+			columns: []column{{"REPLAY", "replayId"}, {"STATE", "state"}, {"REPLAYED", "replayed"}, {"TOTAL", "total"}, {"CREATED", "createdAt"}, {"BY", "createdBy"}, {"WAITING", "waitReason"}},
 		},
 	}
 }

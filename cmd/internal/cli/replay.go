@@ -180,6 +180,9 @@ func lacking(f *event.DeadFilter, skipped event.Skipped, c event.Coverage) strin
 	if n := skipped.Total(); n > 0 {
 		why = strings.TrimSuffix(fmt.Sprintf("%s skipped (%s); %s", amount(f, n), skipped.Why(), why), "; ")
 	}
+	if skipped.NotKept > 0 && !f.Walks() {
+		why += `; "belfry resend" also sends the dead letters that only the history has`
+	}
 	return why
 }
 
