@@ -46,12 +46,12 @@ func TestAnswers_MaxAnswerWait(t *testing.T) {
 	for takes, want := range map[time.Duration]model.Code{MaxAnswerWait - 1: "", MaxAnswerWait + 1: model.CodeLimit} {
 		synctest.Test(t, func(t *testing.T) {
 			var s Answers[int, int]
-			work := func(context.Context) (int, error) { time.Sleep(takes); return 1, nil }
+			work := func(ctx context.Context) (int, error) { time.Sleep(takes); return 1, ctx.Err() }
 			var first sync.WaitGroup
 			defer first.Wait()
 			first.Go(func() { _, _ = s.Get(t.Context(), "acme", 0, work) })
 			synctest.Wait()
-			if _, err := s.Get(t.Context(), "acme", 0, work); model.CodeOf(err) != want {
+			if n, err := s.Get(t.Context(), "acme", 0, work); model.CodeOf(err) != want || (n == 1) != (want == "") {
 				t.Errorf("behind an answer that takes %v: %v", takes, err)
 			}
 		})
