@@ -113,7 +113,7 @@ func (st *state) accept(c *Accept) []Result {
 		from = to
 	}
 	for _, a := range st.journal.Accepted {
-		bill(st, a.Account, now, usage.Counts{usage.Accepted: int64(a.Events), usage.System: int64(a.System)})
+		bill(st, a.Account, stampOf(st), usage.Counts{usage.Accepted: int64(a.Events), usage.System: int64(a.System)})
 	}
 	return results
 }

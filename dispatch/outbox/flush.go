@@ -33,9 +33,8 @@ type flushBatch struct {
 	rows   []*row // on disk with this batch, so that their heavy parts can be evicted
 	files  []fileMove
 	// parts: the file has, or gets, the buckets of feature level 2.
-	parts  bool
-	used   usage.Changes
-	oldest usage.Day // of the usage that stays
+	parts bool
+	used  usage.Changes
 }
 
 // fillPercent is how full a page is left when it is split. Events and
@@ -107,7 +106,7 @@ func (st *state) capture() *flushBatch {
 			put(bucketMeta, metaErased, nil)
 		}
 	}
-	b.used, b.oldest, st.used = st.used, usage.DayAt(st.lastAt).Oldest(), usage.Changes{}
+	b.used, st.used = st.used, usage.Changes{}
 	if st.dirtySenders {
 		put(bucketMeta, metaSenders, st.senders.Append(nil))
 		st.dirtySenders = false
@@ -252,7 +251,7 @@ func (s *Store) write(batches []*flushBatch) error {
 					return err
 				}
 			}
-			if err := writeUsage(tx.Bucket(bucketMeta), b.used, b.oldest); err != nil {
+			if err := writeUsage(tx.Bucket(bucketMeta), b.used); err != nil {
 				return err
 			}
 		}

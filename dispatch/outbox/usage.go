@@ -83,8 +83,8 @@ func bill(st *state, account string, at int64, n usage.Counts) {
 	}
 }
 
-// writeUsage adds changes to the rows, and removes those before a day.
-func writeUsage(meta *bolt.Bucket, changes usage.Changes, oldest usage.Day) error {
+// writeUsage adds changes to the rows, and removes those of the days beyond usage.MaxDays.
+func writeUsage(meta *bolt.Bucket, changes usage.Changes) error {
 	for key, change := range changes {
 		k := key.Bytes()
 		n, err := readUsage(meta, k)
@@ -98,8 +98,8 @@ func writeUsage(meta *bolt.Bucket, changes usage.Changes, oldest usage.Day) erro
 		}
 	}
 	var expired [][]byte
-	if oldest > 0 {
-		_ = eachUsage(meta, 0, oldest-1, func(k usage.Key, _ []byte) error { // its error is that of the function
+	if days := daysOf(meta); len(days) > usage.MaxDays {
+		_ = eachUsage(meta, 0, days[len(days)-usage.MaxDays-1], func(k usage.Key, _ []byte) error { // its error is that of the function
 			expired = append(expired, k.Bytes())
 			return nil
 		})
@@ -110,6 +110,18 @@ func writeUsage(meta *bolt.Bucket, changes usage.Changes, oldest usage.Day) erro
 		}
 	}
 	return nil
+}
+
+// daysOf returns the days that have rows, in order.
+func daysOf(meta *bolt.Bucket) (days []usage.Day) {
+	for c, next := meta.Cursor(), (usage.Key{}); ; {
+		k, _ := c.Seek(next.Bytes())
+		key, ok := usage.KeyOf(k)
+		if !ok {
+			return days
+		}
+		days, next.Day = append(days, key.Day), key.Day+1
+	}
 }
 
 func readUsage(meta *bolt.Bucket, k []byte) (usage.Counts, error) {
@@ -170,7 +182,7 @@ func viewUsage(set *Set, read func(meta *bolt.Bucket) error, change func(usage.C
 // Billed returns the accounts that have usage in the days from first to last, sorted.
 func (set *Set) Billed(first, last time.Time) ([]string, error) {
 	names := map[string]bool{}
-	for day := usage.DayAt(unixNano(first)); day <= set.lastDay(last); day++ { // one at a time, so that flushes go on
+	for day, n := span(first, last); n > 0; day, n = day+1, n-1 { // one at a time, so that flushes go on
 		add := func(k usage.Key, _ []byte) error {
 			if k.Day == day {
 				names[k.Account] = true
@@ -188,20 +200,18 @@ func (set *Set) Billed(first, last time.Time) ([]string, error) {
 	return slices.Sorted(maps.Keys(names)), nil
 }
 
-// lastDay is the day of last, or an earlier one after which there is no usage.
-func (set *Set) lastDay(last time.Time) usage.Day {
-	if now := set.LogTime(); last.After(now) {
-		last = now
-	}
-	return usage.DayAt(unixNano(last))
+// span returns the day of first, and how many to read from it up to that of last: usage.MaxDays at most.
+func span(first, last time.Time) (usage.Day, int) {
+	day := usage.DayAt(unixNano(first))
+	return day, max(0, min(int(last.Sub(day.Start())/(24*time.Hour))+1, usage.MaxDays))
 }
 
 // Usage returns the accepted events and the ends of deliveries that the event groups have counted for
 // an account in the days from first to last, as this node has applied them. They count from feature
 // level 4 on. Days without usage are missing.
 func (set *Set) Usage(account string, first, last time.Time) (days []event.UsageDay, _ error) {
-	from := usage.DayAt(unixNano(first))
-	sums := make([]usage.Counts, max(set.lastDay(last)+1, from)-from)
+	from, n := span(first, last)
+	sums := make([]usage.Counts, n)
 	key := func(i int) usage.Key { return usage.Key{Day: from + usage.Day(i), Account: account} } //nolint:gosec // a number of days
 	err := viewUsage(set, func(meta *bolt.Bucket) error {
 		for i := range sums {

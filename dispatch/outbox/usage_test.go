@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox/internal/usage"
 	"example.com/belfry/fsm/model"
 )
 
@@ -133,14 +134,14 @@ func TestUsage_model(t *testing.T) {
 			t.Fatal(err)
 		}
 		sameDigest(t, m.s, replica)
-		m.check(restored, testEpoch)
+		m.check(restored, m.now.AddDate(0, 0, -event.UsageDays))
 	}
 }
 
-// check compares the usage from a day on. It must have none before the days that are kept.
+// check compares the usage from a day on.
 func (m *meter) check(s *Store, first time.Time) {
 	m.t.Helper()
-	set, oldest := Single(s, nil), m.now.Truncate(24*time.Hour).AddDate(0, 0, -event.UsageDays)
+	set, oldest := Single(s, nil), first.Truncate(24*time.Hour)
 	var names []string
 	for _, account := range metered {
 		want := slices.DeleteFunc(slices.Clone(m.want[account]), func(u event.UsageDay) bool { return u.Day.Before(oldest) })
@@ -154,6 +155,28 @@ func (m *meter) check(s *Store, first time.Time) {
 	}
 	if got, err := set.Billed(first, m.now); err != nil || !slices.Equal(got, names) {
 		m.t.Fatalf("%s are billed, want %s: %v", got, names, err)
+	}
+}
+
+// A clock that was ahead neither removes usage nor moves it.
+func TestUsage_days(t *testing.T) {
+	t.Parallel()
+	d := keeping(t, Options{}, MaxDeadLetters)
+	d.apply(&Raise{Level: model.LevelFour})
+	post := func(day int) {
+		d.accept(testEpoch.AddDate(0, 0, day), given(fmt.Sprint(day)), 0, time.Hour, fmt.Sprint(day))
+	}
+	post(1000)
+	for day := range usage.MaxDays - 1 {
+		post(day)
+	}
+	for _, oldest := range []int{0, 1} {
+		err := d.s.Flush()
+		days, failed := Single(d.s, nil).Usage("acme", testEpoch, testEpoch.AddDate(9000, 0, 0))
+		if err != nil || failed != nil || len(days) != usage.MaxDays-1 || days[0].Day.YearDay() != testEpoch.AddDate(0, 0, oldest).YearDay() {
+			t.Errorf("%+v, %v, %v", days, err, failed)
+		}
+		post(usage.MaxDays - 1)
 	}
 }
 

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"hash/maphash"
 	"slices"
 	"sync"
@@ -59,7 +60,7 @@ type TallyWitness interface {
 // Ended is a delivery that was delivered, dropped or became a dead letter.
 type Ended struct {
 	ID, Account string
-	// At is in log time. It is the same on every node, and tells the ends of a resent delivery apart.
+	// At is the time of the command, or a dead letter's DeadAt. It is the same on every node, and tells the ends of a resent delivery apart.
 	At        time.Time
 	Status    event.Status
 	Delivered bool // Status is event.StatusDelivered
@@ -111,12 +112,16 @@ type journal struct {
 // usagePlaces are by the number of a final status.
 var usagePlaces = [...]int{deliveredNo: usage.Delivered, deadNo: usage.Dead, droppedNo: usage.Dropped}
 
+// stampOf is the time of the command by its proposer's clock. Log time would stay in the future after
+// a clock was ahead.
+func stampOf(st *state) int64 { return cmp.Or(st.parts.stamp, st.lastAt) }
+
 // noteEnd is called for every row that gets a final status, while it has its heavy parts.
-func noteEnd(st *state, r *row, id string, now int64) {
+func noteEnd(st *state, r *row, id string) {
 	var n usage.Counts
 	n[usagePlaces[r.status]] = 1
-	bill(st, r.lane.key.Account, now, n)
-	journalEnd(st, r, id, now)
+	bill(st, r.lane.key.Account, stampOf(st), n)
+	journalEnd(st, r, id, stampOf(st))
 }
 
 func journalEnd(st *state, r *row, id string, at int64) {

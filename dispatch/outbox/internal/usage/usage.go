@@ -63,8 +63,10 @@ func DayAt(ns int64) Day { return Day(max(0, ns) / int64(24*time.Hour)) } //noli
 // Start is when the day begins.
 func (d Day) Start() time.Time { return time.Unix(0, 0).UTC().AddDate(0, 0, int(d)) }
 
-// Oldest is the first day that is kept on day d.
-func (d Day) Oldest() Day { return max(d, event.UsageDays) - event.UsageDays }
+// MaxDays is how many days with usage are kept: the latest. They are counted, not timed, so a clock
+// that leaps ahead removes nothing; a week is spare for the days that it adds. It is part of the
+// replicated rules.
+const MaxDays = event.UsageDays + 1 + 7
 
 // Key names a row.
 type Key struct {
