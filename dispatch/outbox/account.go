@@ -16,6 +16,7 @@ type accountState struct {
 	missed map[string]*ageList[*row]
 
 	deadBytes int64
+	cutAt     int64         // like deadLetters.cutAt, of this account
 	places    [rankings]int // in deadLetters.ranks, from 1; 0: no dead letters
 }
 

@@ -96,3 +96,16 @@ func TestCatchUp_refused(t *testing.T) {
 		t.Errorf("a step after the end: %q", code)
 	}
 }
+
+func TestSet_DeadCut(t *testing.T) {
+	t.Parallel()
+	d := keeping(t, Options{}, 1)
+	set := Single(d.s, nil)
+	if d.post(testEpoch, given("first"), "d1", false); set.DeadCut("acme", time.Time{}) {
+		t.Error("cut within the limit")
+	}
+	d.post(testEpoch, given("second"), "d2", false)
+	if !set.DeadCut("acme", testEpoch) || set.DeadCut("acme", testEpoch.Add(time.Second)) || set.DeadCut("bank", time.Time{}) {
+		t.Error("the cut is not that of acme's first dead letter")
+	}
+}

@@ -138,7 +138,7 @@ func (st *state) retain() {
 			if a.kept.live > 0 {
 				r = a.kept.first()
 			}
-			st.dead.cutAt = max(st.dead.cutAt, r.when.deadAt())
+			st.dead.cutAt, a.cutAt = max(st.dead.cutAt, r.when.deadAt()), max(a.cutAt, r.when.deadAt())
 		}
 		st.noteLost(r)
 		st.discard(r)

@@ -125,6 +125,20 @@ func (j *replay) end(state event.ReplayState, now int64) {
 	j.job.State, j.job.FinishedAt, j.job.WaitReason, j.job.Tally = state, fromNano(now), "", event.TallyNone
 }
 
+// DeadCut reports whether the limits on count or bytes have removed dead letters of an account that
+// died at or after a time. It knows nothing from before this process started, or from before the
+// account last had nothing in a group.
+func (set *Set) DeadCut(account string, since time.Time) (cut bool) {
+	for _, s := range set.Of(account) {
+		s.mu.Lock()
+		if a := s.st.accounts[account]; a != nil && a.cutAt > 0 {
+			cut = cut || !fromNano(a.cutAt).Before(since)
+		}
+		s.mu.Unlock()
+	}
+	return cut
+}
+
 func noReplay(id string) *model.Error {
 	return model.Errorf(model.CodeNotFound, "there is no replay %q", id)
 }

@@ -34,7 +34,7 @@ type walk struct {
 
 	// begin sets these.
 	holes []event.Gap // of the attempt logs in the job's range, whether or not the job needs these
-	cut   bool        // the limits have lately removed dead letters, of any account
+	cut   bool        // the limits are known to have removed dead letters of the account
 
 	lacks     event.Coverage
 	mayRepeat bool
@@ -49,7 +49,7 @@ func (w *walk) level() uint64 { return w.s.o.Outbox.Store(w.group).Level() }
 // begin reads what holds for the whole walk.
 func (w *walk) begin(ctx context.Context) (err error) {
 	o, f := &w.s.o, &w.job.Filter
-	w.cut = o.Outbox.DeadWindow(o.Now()).Short()
+	w.cut = o.Outbox.DeadCut(w.job.Account, f.From)
 	rest := event.Filter{Status: event.StatusDelivered, From: cmp.Or(f.From, time.Unix(0, 0)), To: f.To} // with a From, horizons count
 	if w.at.AcceptedAt.After(rest.From) {
 		rest.From = w.at.AcceptedAt
