@@ -345,7 +345,8 @@ func (d *Dispatcher) tellEnd(end *books.End) {
 	d.metrics.deliveries.WithLabelValues(string(status)).Inc()
 	if status == event.StatusDropped {
 		d.report.Ended(report.DeliveriesDropped, []outbox.Delivery{*end.Of}, end.Why)
-	} else if status == event.StatusDead {
+	}
+	if status == event.StatusDead {
 		d.report.Ended(report.DeliveriesDead, []outbox.Delivery{*end.Of}, end.Why)
 		d.tellDead(end.Of, &outbox.Settlement{Attempt: end.Attempts, Failure: end.Failure})
 	}

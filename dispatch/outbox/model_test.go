@@ -426,7 +426,7 @@ func checkAnswer(t *testing.T, ref *reference, cmd Command, answer any) {
 	case *Raise:
 		ref.raise(c)
 	case *Remember: // the model has limits below its bounds, see TestRemember_bounds
-	case *Purge, *Erase: // the model stays below feature level 3, see TestPurge and TestErase
+	case *Purge, *Erase, *Tally: // the model stays below feature level 3, see TestPurge, TestErase and TestUsage_model
 	case *Hasten:
 		want, got = answered(ref.hasten(c)), decodeAnswer(t, answer, decodeHastened)
 	case *Resend:

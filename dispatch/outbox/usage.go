@@ -3,6 +3,7 @@ package outbox
 import (
 	"encoding/binary"
 	"fmt"
+	"iter"
 	"maps"
 	"math"
 	"slices"
@@ -99,10 +100,9 @@ func writeUsage(meta *bolt.Bucket, changes usage.Changes) error {
 	}
 	var expired [][]byte
 	if days := daysOf(meta); len(days) > usage.MaxDays {
-		_ = eachUsage(meta, 0, days[len(days)-usage.MaxDays-1], func(k usage.Key, _ []byte) error { // its error is that of the function
+		for k := range usageRows(meta, 0, days[len(days)-usage.MaxDays-1]) {
 			expired = append(expired, k.Bytes())
-			return nil
-		})
+		}
 	}
 	for _, k := range expired {
 		if err := meta.Delete(k); err != nil {
@@ -132,16 +132,14 @@ func readUsage(meta *bolt.Bucket, k []byte) (usage.Counts, error) {
 	return usage.Read(v)
 }
 
-// eachUsage calls f with the rows of some days, as they are stored.
-func eachUsage(meta *bolt.Bucket, first, last usage.Day, f func(k usage.Key, stored []byte) error) error {
-	c := meta.Cursor()
-	for k, v := c.Seek(usage.Key{Day: first}.Bytes()); ; k, v = c.Next() {
-		key, ok := usage.KeyOf(k)
-		if !ok || key.Day > last {
-			return nil
-		}
-		if err := f(key, v); err != nil {
-			return err
+// usageRows yields the rows of some days, as they are stored.
+func usageRows(meta *bolt.Bucket, first, last usage.Day) iter.Seq2[usage.Key, []byte] {
+	return func(yield func(usage.Key, []byte) bool) {
+		c := meta.Cursor()
+		for k, v := c.Seek(usage.Key{Day: first}.Bytes()); ; k, v = c.Next() {
+			if key, ok := usage.KeyOf(k); !ok || key.Day > last || !yield(key, v) {
+				return
+			}
 		}
 	}
 }
@@ -155,10 +153,12 @@ func loadUsage(meta *bolt.Bucket, senders *usage.Senders) error {
 	if err != nil {
 		return err
 	}
-	return eachUsage(meta, 0, math.MaxUint32, func(k usage.Key, stored []byte) error {
-		_, err := checkedRow(k.Bytes(), stored)
-		return err
-	})
+	for k, stored := range usageRows(meta, 0, math.MaxUint32) {
+		if _, err := checkedRow(k.Bytes(), stored); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // viewUsage calls read for each group with its rows, and then change with what they lack.
@@ -183,15 +183,16 @@ func viewUsage(set *Set, read func(meta *bolt.Bucket) error, change func(usage.C
 func (set *Set) Billed(first, last time.Time) ([]string, error) {
 	names := map[string]bool{}
 	for day, n := span(first, last); n > 0; day, n = day+1, n-1 { // one at a time, so that flushes go on
-		add := func(k usage.Key, _ []byte) error {
-			if k.Day == day {
+		if err := viewUsage(set, func(meta *bolt.Bucket) error {
+			for k := range usageRows(meta, day, day) {
 				names[k.Account] = true
 			}
 			return nil
-		}
-		if err := viewUsage(set, func(meta *bolt.Bucket) error { return eachUsage(meta, day, day, add) }, func(c usage.Changes) {
+		}, func(c usage.Changes) {
 			for k := range c {
-				_ = add(k, nil)
+				if k.Day == day {
+					names[k.Account] = true
+				}
 			}
 		}); err != nil {
 			return nil, err

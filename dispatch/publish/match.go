@@ -130,7 +130,7 @@ func newTarget(e *event.Event, t outbox.Target) outbox.Target {
 func newDeliveryID(received time.Time) string {
 	id := uuid.Must(uuid.NewV7()) // fails only without randomness, which never happens
 	if !received.IsZero() && time.Unix(id.Time().UnixTime()).Sub(received).Abs() > time.Second/2 {
-		copy(id[:6], binary.BigEndian.AppendUint64(nil, uint64(received.UnixMilli()))[2:]) //nolint:gosec // after 1970
+		copy(id[:6], binary.BigEndian.AppendUint64(nil, uint64(received.UnixMilli()))[2:])
 	}
 	return id.String()
 }

@@ -32,7 +32,7 @@ func (c *Counts) Add(o Counts) {
 }
 
 // Append encodes c.
-func (c Counts) Append(b []byte) []byte {
+func (c *Counts) Append(b []byte) []byte {
 	for _, n := range c {
 		b = binary.AppendVarint(b, n)
 	}
@@ -51,7 +51,7 @@ func Read(b []byte) (c Counts, err error) {
 // ReadSigned is the inverse of binary.AppendVarint.
 func ReadSigned(r *codec.Reader) int64 {
 	u := r.Uint()
-	return int64(u>>1) ^ -int64(u&1) //nolint:gosec // both have 63 bits at most
+	return int64(u>>1) ^ -int64(u&1)
 }
 
 // Day counts days of UTC since the Unix epoch.
