@@ -7,6 +7,7 @@ VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev
 PORT     ?= 8600
 FUZZTIME ?= 10s
 SEEDS    ?= 20
+RANGE    ?= 1-200
 BENCH    ?= .
 PREFIX   ?= /usr/local
 DESTDIR  ?=
@@ -24,7 +25,7 @@ export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
 GO_BUILD  = go build -ldflags '-X main.version=$(VERSION)'
 GENERATED = docs/configuration.md
 
-.PHONY: help build install dist image binaries bin/share run cluster test test-vet test-go test-full test-more interop browser kube screenshots race sim chaos chaos-smoke drills mutants figures fuzz bench bench-check cover lint generate
+.PHONY: help build install dist image binaries bin/share run cluster test test-vet test-go test-full test-more interop browser kube screenshots race sim sim-books chaos chaos-smoke drills mutants figures fuzz bench bench-check cover lint generate
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-11s %s\n", $$1, $$2}' Makefile
 build: ## build bin/belfry
@@ -72,6 +73,8 @@ race: ## the whole test suite under the race detector
 sim: ## clusters in virtual time: SEEDS=20 further seeds, or as many as SIM_HOURS=N hours of virtual time take
 	BELFRY_SIM_SEEDS=$(SEEDS) go test -count=1 -timeout 60m ./cluster/... ./dispatch/...
 	BELFRY_SIM_SEEDS=$(if $(SIM_HOURS),0,$(SEEDS)) BELFRY_SIM_HOURS=$(SIM_HOURS) GOGC=400 go test -count=1 -timeout 0 -v -run Sim ./cmd/internal/node
+sim-books: ## history, usage, archive and erasure of whole nodes in virtual time, for the seeds RANGE=1-200
+	BELFRY_SIM_RANGE=$(RANGE) GOGC=400 go test -count=1 -timeout 0 -v -run Sim_books ./cmd/internal/node
 chaos: build ## real processes under faults, with reports in chaos-out: eight minutes, or CHAOS_MINUTES=120
 	go build -o bin/chaos ./chaos/cmd/chaos
 	bin/chaos run -binary bin/belfry $(if $(CHAOS_MINUTES),-minutes $(CHAOS_MINUTES)) $(CHAOS)

@@ -42,6 +42,7 @@ type simWhole struct {
 	outside *transport.Mem // to clients and webhooks
 	change  func(*config.Config)
 	keyFile string
+	stopped chan struct{} // closed by stop
 
 	mu sync.Mutex
 	// dirs has the folder of each node, with its data and its part of the archive. A crash gives
@@ -52,7 +53,7 @@ type simWhole struct {
 func newWholeSim(t *testing.T, nodes int, seed uint64, change func(*config.Config)) *sim {
 	t.Helper()
 	s := newSimWithoutCluster(t, nodes, seed)
-	w := &simWhole{s: s, outside: transport.NewMem(seed), change: change, keyFile: filepath.Join(t.TempDir(), "master.keys"), dirs: map[string]string{}}
+	w := &simWhole{s: s, outside: transport.NewMem(seed), change: change, stopped: make(chan struct{}), keyFile: filepath.Join(t.TempDir(), "master.keys"), dirs: map[string]string{}}
 	w.outside.Latency(simUserLatency, 0)
 	if err := seal.WriteRing(w.keyFile, s.ring); err != nil {
 		t.Fatal(err)
@@ -139,6 +140,7 @@ func (w *simWhole) run(ctx context.Context, given cluster.Options, opened func(*
 			s.t.Errorf("%s has ended by itself: %v", id, err)
 		}
 		process.kill()
+	case <-w.stopped:
 	case <-ctx.Done():
 	}
 	stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Hour)
@@ -149,6 +151,16 @@ func (w *simWhole) run(ctx context.Context, given cluster.Options, opened func(*
 // serving reports whether all nodes have started.
 func (w *simWhole) serving() bool {
 	return !slices.ContainsFunc(w.s.ids, func(id string) bool { return !w.s.node(id).serving.Load() })
+}
+
+// stop ends all nodes in order, as SIGTERM does.
+func (w *simWhole) stop() {
+	close(w.stopped)
+	for _, id := range w.s.ids {
+		if err := w.s.Ended(id); err != nil {
+			w.s.t.Errorf("stop %s: %v", id, err)
+		}
+	}
 }
 
 // crash is kill -9: the node keeps what it has written, and nothing that it had in memory.

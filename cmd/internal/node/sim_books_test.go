@@ -1,0 +1,165 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"example.com/belfry/chaos/books"
+	"example.com/belfry/config"
+)
+
+const (
+	// envSimRange names the seeds of TestSim_books, as in 1-200.
+	envSimRange = "BELFRY_SIM_RANGE"
+
+	booksRounds = 3
+	// longestHold of a fault is enough to be away from the log.
+	longestHold = 12 * time.Second
+	// booksPatience bounds a whole run, in virtual time.
+	booksPatience = 5 * time.Minute
+	// archiveDelay is how long a record may wait for the archive.
+	archiveDelay = 65 * time.Second
+	// shownFindings of a seed are shown.
+	shownFindings = 100
+)
+
+// booksPlan is what a seed of TestSim_books decides of the cluster.
+type booksPlan struct {
+	nodes           int
+	faults, limited bool
+	groups          int
+	waits           bool // for the archive; a stop has it written at once, which costs less
+}
+
+// Of every eight seeds one has neither faults nor limits, and one has only limits.
+func newBooksPlan(seed uint64) booksPlan {
+	p := booksPlan{nodes: 3, faults: seed%4 != 1, limited: seed%8 == 5 || seed%8 == 2, groups: 1, waits: seed%7 == 5}
+	if seed%3 == 0 {
+		p.groups = 3
+	}
+	if seed%10 == 0 {
+		p.nodes = 5
+	}
+	return p
+}
+
+// TestSim_books: history, usage, archive and erasure of whole nodes agree with what clients and
+// webhooks saw. The rules are those of chaos/books.
+func TestSim_books(t *testing.T) {
+	t.Parallel()
+	seeds := simSeeds(t, 1, 3, 5, 19, 26) // 26 loses a disk
+	if text := os.Getenv(envSimRange); text != "" {
+		var first, last uint64
+		if _, err := fmt.Sscanf(text, "%d-%d", &first, &last); err != nil {
+			t.Fatalf("%s is not a range such as 1-200: %v", envSimRange, err)
+		}
+		for seeds = nil; first <= last; first++ {
+			seeds = append(seeds, first)
+		}
+	}
+	for _, seed := range seeds {
+		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) { checkBooks(t, seed) })
+		})
+	}
+}
+
+func checkBooks(t *testing.T, seed uint64) {
+	t.Helper()
+	plan := newBooksPlan(seed)
+	s := newWholeSim(t, plan.nodes, seed, func(c *config.Config) {
+		if plan.limited {
+			c.MaxAccountBacklog, c.MaxDeadLetters = 12, 8
+		}
+	})
+	var urls []string
+	for _, id := range s.ids {
+		urls = append(urls, "http://"+simAddr(id, "8600"))
+	}
+	client := s.whole.client()
+	client.Timeout = 5 * time.Second
+	var log func(string)
+	if s.log.IsDebug() {
+		log = func(line string) { s.log.Debug(line) }
+	}
+	checker := books.New(books.Options{
+		Seed: seed, Nodes: func() []string { return urls }, Client: client, AdminKey: testKey, Webhooks: "http://" + simWebhookAddr,
+		Pace: 400 * time.Millisecond, Transit: simUserLatency, Durable: time.Second, Limited: plan.limited, Log: log,
+	})
+	began := time.Now()
+	s.whole.serve(checker)
+	ctx, cancel := context.WithTimeout(t.Context(), booksPatience)
+	defer cancel()
+	defer func() {
+		found, judged := checker.Findings()
+		for _, f := range found[:min(len(found), shownFindings)] {
+			t.Error(f)
+		}
+		t.Logf("%+v: %d findings in %d answers and %v", plan, len(found), judged, time.Since(began).Round(time.Second))
+		if t.Failed() {
+			t.Logf("what was done:\n%s\nrun it again with: %s=%d go test -count=1 -v -run '^TestSim_books$' ./cmd/internal/node", strings.Join(s.did, "\n"), envSimSeed, seed)
+		}
+	}()
+	if err := checker.SetUp(ctx); err != nil {
+		t.Fatal(err)
+	}
+	stop, stopped := make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(stopped)
+		checker.Run(ctx, stop)
+	}()
+	for i, r := range booksSchedule(seed, s.ids) {
+		time.Sleep(r.Before)
+		if i == 1 && plan.groups > 1 {
+			s.whole.grow(client, urls[0], plan.groups)
+		}
+		if !plan.faults {
+			time.Sleep(8 * time.Second)
+			continue
+		}
+		from, over := time.Since(began), checker.Fault(slices.ContainsFunc(r.Faults, cuts))
+		s.inflict(r)
+		s.heal()
+		s.Wait("all nodes serve", func() bool { s.supervise(); return s.Voters(plan.nodes) && s.whole.serving() })
+		over()
+		s.did = append(s.did, fmt.Sprintf("%v to %v: %s", from.Round(time.Millisecond), time.Since(began).Round(time.Millisecond), r))
+		time.Sleep(r.After + copiesDelay)
+	}
+	close(stop)
+	<-stopped
+	checker.Audit(ctx)
+	if plan.waits {
+		time.Sleep(archiveDelay)
+	} else {
+		s.whole.stop()
+	}
+	if err := checker.CheckArchive(s.whole.archives()...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// copiesDelay lets a replaced node get its copies before the next fault.
+const copiesDelay = 2 * time.Second
+
+// booksSchedule is that of the seed, with a crash in one round: these are what history must survive.
+func booksSchedule(seed uint64, ids []string) []simRound {
+	rounds, rng := newSchedule(seed, ids, booksRounds), simRand(seed, "crash")
+	names := []string{"loss of a disk", "loss of a disk", "crash of the leader of the events", "crashes one after another", "power failure"}
+	for i := range rounds {
+		rounds[i].Hold = min(rounds[i].Hold, longestHold)
+	}
+	rounds[1+rng.IntN(booksRounds-1)].Faults = []simFault{newFault(rng, names[rng.IntN(len(names))], ids)}
+	return rounds
+}
+
+// cuts reports whether a fault may keep a running node from the others. Only crashes do not.
+func cuts(f simFault) bool {
+	return !strings.HasPrefix(f.Name, "crash") && f.Name != "power failure" && f.Name != "loss of a disk"
+}
