@@ -21,6 +21,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
@@ -77,12 +78,13 @@ type messages struct {
 	t            *testing.T
 	s            *Site
 	about, other map[string]client.Event
-	mayLack      bool // the history may have been removed to make room
+	began        time.Time
+	mayLack      bool // the history may have been removed to make room, if it says so
 }
 
 func newMessages(t *testing.T, s *Site) *messages {
 	t.Helper()
-	return &messages{t: t, s: s, about: map[string]client.Event{}, other: map[string]client.Event{}}
+	return &messages{t: t, s: s, began: time.Now(), about: map[string]client.Event{}, other: map[string]client.Event{}}
 }
 
 // post has n more accepted for an application, and returns the ids of those that are not about the number.
@@ -118,6 +120,7 @@ func (m *messages) check(c *client.Client, prefix string, erased bool) {
 		}
 		r, err := c.Event(m.t.Context(), id)
 		if m.mayLack && model.CodeOf(err) == model.CodeNotFound {
+			m.wantGap(c, id)
 			continue
 		}
 		_, about := m.about[id]
@@ -127,6 +130,15 @@ func (m *messages) check(c *client.Client, prefix string, erased bool) {
 		if shown, _ := json.Marshal(r); erased && bytes.Contains(shown, []byte(erasedNumber)) {
 			m.t.Fatalf("event %s shows the number: %s", id, shown)
 		}
+	}
+}
+
+// wantGap is for an event that is not found: a search for it must say that history is missing.
+func (m *messages) wantGap(c *client.Client, id string) {
+	m.t.Helper()
+	l, err := c.SearchEvents(m.t.Context(), event.Filter{EventID: id, From: m.began}, client.Part{})
+	if err != nil || !l.Incomplete {
+		m.t.Fatalf("event %s is not found, and no gap is reported: %+v, %v", id, l, err)
 	}
 }
 

@@ -14,6 +14,8 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/chaos/process"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
 // frail is a single node, which no other can help, on a disk that fails.
@@ -92,7 +94,8 @@ func (f *frail) interrupt(work string, fault func(*frail), step time.Duration, b
 
 // TestDrill_historyFaults: power fails, or the disk is full, while history is migrated from release
 // 0.2, written and erased. No pending delivery is lost. History that was on disk survives the
-// power failures; on a full disk the node may remove it.
+// power failures; on a full disk the node may remove it. An event is missing, or the unsynced
+// end of a segment damaged, only where a gap is reported.
 func TestDrill_historyFaults(t *testing.T) {
 	old := Release(t, "033c351")
 	t.Run("power", func(t *testing.T) { historyFaults(t, old, (*frail).losePower, false) })
@@ -158,10 +161,24 @@ func historyFaults(t *testing.T, old string, fault func(*frail), full bool) {
 		}
 	}
 	load.Settled(hook)
+	for _, id := range slices.Concat(waiting, load.accepted) {
+		if _, err := c.Event(t.Context(), id); model.CodeOf(err) == model.CodeNotFound {
+			m.wantGap(c, id)
+		} else if err != nil {
+			t.Fatalf("event %s: %v", id, err)
+		}
+	}
 	for line := range strings.Lines(f.Log()) {
-		// A segment may keep a later block of its last seconds and lose an earlier one, and says so.
-		if strings.Contains(line, "is damaged") && !strings.Contains(line, "a file of the history is damaged") {
+		if !strings.Contains(line, "is damaged") {
+			continue
+		}
+		// A power failure may keep a later block of an open segment and lose an earlier one. Nothing else explains damage.
+		if full || !strings.Contains(line, "a file of the history is damaged") || !strings.Contains(line, `"sealed":false`) {
 			t.Errorf("a fault has damaged a file: %s", line)
+		}
+		l, err := c.SearchEvents(t.Context(), event.Filter{EventID: "none", From: m.began}, client.Part{})
+		if err != nil || !slices.ContainsFunc(l.Gaps, func(g event.Gap) bool { return g.Reason == event.GapDamaged }) {
+			t.Errorf("the gaps are %+v, %v, after: %s", l.Gaps, err, line)
 		}
 	}
 }
