@@ -71,6 +71,7 @@ func (m *model) audited(a *audit) {
 		for id := range a.records {
 			m.ended(a, m.events[id])
 			m.agree(a, id)
+			m.survived(a, m.events[id])
 		}
 		m.deadLetters(a)
 		if n := a.count(pending); n != a.backlog {
@@ -109,11 +110,24 @@ func (m *model) ended(a *audit, k *known) {
 		return
 	}
 	for id, asked := range m.catchUps {
-		if j := a.job(id); j.State == "DONE" && !j.lacksHistory() && j.Skipped.NotKept == 0 && m.mustBeFound(k, asked) {
+		if j := a.job(id); j.State == "DONE" && !j.lacksHistory() && j.Skipped.NotKept == 0 && k.acceptedBefore(asked) {
 			m.find(Resent, k.EventID, "the catch-up that began at %v left it out without a word: %+v", m.when(asked), j)
 		}
 	}
 }
+
+// survived: a gap is no excuse for an event whose records had time to be copied before each fault.
+func (m *model) survived(a *audit, k *known) {
+	if k.accepted.IsZero() || k.inDoubt() || !k.unmatched() && k.answered.IsZero() {
+		return
+	}
+	lost := slices.ContainsFunc(a.records[k.EventID], func(r record) bool { return r.EventID == "" })
+	if lost && !m.disturbed(k.accepted, latest(k.accepted, k.answered).Add(m.durable)) {
+		m.find(Found, k.EventID, "it is lost, although no fault came within %v of its last record", m.durable)
+	}
+}
+
+func latest(ts ...time.Time) time.Time { return slices.MaxFunc(ts, time.Time.Compare) }
 
 // agree compares the look-ups of an event with each other and with the lists.
 func (m *model) agree(a *audit, id string) {

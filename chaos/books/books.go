@@ -27,18 +27,12 @@ type Options struct {
 	Pace time.Duration
 	// Transit is the longest time from the start of a request to its arrival at a webhook.
 	Transit time.Duration
+	// Durable is the time after which a record outlives any one fault.
+	Durable time.Duration
 	// Limited says that the limits of the backlog and of dead letters are within reach.
 	Limited bool
 	// Log gets a line for each answer and each request to a webhook. It may be nil.
 	Log func(line string)
-}
-
-// Fault says what a fault may do to nodes.
-type Fault struct {
-	// Cuts: a node that runs may not hear of an erasure.
-	Cuts bool
-	// Kills: a node may lose what it has in memory.
-	Kills bool
 }
 
 // Finding is a disagreement between belfry and the model.
@@ -87,7 +81,7 @@ type Checker struct {
 
 // New makes a Checker. It sends nothing yet.
 func New(o Options) *Checker {
-	c := &Checker{o: o, world: &world{seed: o.Seed, began: time.Now(), limited: o.Limited, transit: o.Transit}, mux: http.NewServeMux()}
+	c := &Checker{o: o, world: &world{seed: o.Seed, began: time.Now(), limited: o.Limited, transit: o.Transit, durable: o.Durable}, mux: http.NewServeMux()}
 	for i := range customers {
 		cu := newCustomer(&c.o, c.world, i)
 		c.customers = append(c.customers, cu)
@@ -115,9 +109,10 @@ func (c *Checker) Run(ctx context.Context, stop <-chan struct{}) {
 	c.each(func(cu *customer) error { return cu.run(ctx, stop) })
 }
 
-// Fault says that a fault begins. Call over when it is undone and all nodes have caught up.
-func (c *Checker) Fault(f Fault) (over func()) {
-	s := c.world.begin(f, time.Now())
+// Fault says that a fault begins; cuts, that it may keep a running node from hearing of an erasure.
+// Call over when it is undone and all nodes have caught up.
+func (c *Checker) Fault(cuts bool) (over func()) {
+	s := c.world.begin(cuts, time.Now())
 	return func() { c.world.end(s, time.Now()) }
 }
 

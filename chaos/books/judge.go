@@ -6,10 +6,6 @@ import (
 	"time"
 )
 
-// unmatchedAtRisk is how long an unmatched event is only in the memory of the node that accepted it.
-// docs/search.md says that a crash can lose it.
-const unmatchedAtRisk = 2 * time.Second
-
 // read searches an answer for the texts of erased events and of other accounts.
 func (m *model) read(a answer) {
 	defer m.lock()()
@@ -31,12 +27,9 @@ func (m *model) covered(c coverage, what any) {
 	}
 }
 
-// mustBeFound reports whether an answer that was asked for at that time is incomplete without the event.
-func (m *model) mustBeFound(k *known, at time.Time) bool {
-	if k.accepted.IsZero() || at.Before(k.accepted) {
-		return false
-	}
-	return !k.unmatched() || !m.killed(k.accepted, k.accepted.Add(unmatchedAtRisk))
+// acceptedBefore reports whether the event had its receipt at that time.
+func (k *known) acceptedBefore(at time.Time) bool {
+	return !k.accepted.IsZero() && !at.Before(k.accepted)
 }
 
 func (m *model) lookedUp(a answer, id string, r record) {
@@ -44,7 +37,7 @@ func (m *model) lookedUp(a answer, id string, r record) {
 	m.covered(r.coverage, a)
 	k := m.events[id]
 	if r.EventID == "" {
-		if !r.Incomplete && m.mustBeFound(k, a.asked) {
+		if !r.Incomplete && k.acceptedBefore(a.asked) {
 			m.find(Found, id, "it was accepted at %v, and nothing is said to be missing in %v", m.when(k.accepted), a)
 		}
 		return
@@ -91,7 +84,7 @@ func (m *model) listed(a answer, number string, l listing) {
 	}
 	for id, k := range m.events {
 		wanted := number == "" || k.Payload.To == number && !m.retained && !m.mayBeErased(k)
-		if wanted && !listed[id] && !l.Incomplete && m.mustBeFound(k, a.asked) {
+		if wanted && !listed[id] && !l.Incomplete && k.acceptedBefore(a.asked) {
 			m.find(Found, id, "it was accepted at %v, and is not in %s%s, which is not incomplete", m.when(k.accepted), a.node, a.path)
 		}
 	}

@@ -29,11 +29,12 @@ type known struct {
 	system   bool
 	accepted time.Time // of the first receipt; zero: none came
 	// unknown counts its first posts without a known outcome. Any of them may take effect later.
-	unknown int
-	posting bool // its first post is under way
-	owed    map[string]*owed
-	erasure *erasure  // the first that is sure to cover it
-	hidden  time.Time // when it was first shown as erased
+	unknown  int
+	posting  bool // its first post is under way
+	owed     map[string]*owed
+	erasure  *erasure  // the first that is sure to cover it
+	answered time.Time // when a webhook last answered a request with it
+	hidden   time.Time // when it was first shown as erased
 }
 
 // owed is the delivery of an event to a profile.
@@ -64,7 +65,8 @@ type erasure struct {
 type arrival struct {
 	at       time.Time
 	profile  string
-	status   int // of the answer
+	status   int           // of the answer
+	after    time.Duration // which takes so long
 	payloads []payload
 	notice   string   // the id of a system event
 	quotes   []string // the events whose texts are anywhere in it
@@ -198,6 +200,9 @@ func (m *model) arrived(in arrival) {
 			m.find(OneEnd, k.EventID, "it went to %s, which it does not match", in.profile)
 		default:
 			k.owed[in.profile].answered(in)
+			if in.profile != pull { // a confirmation can take any time
+				k.answered = latest(k.answered, in.at.Add(in.after))
+			}
 		}
 	}
 }

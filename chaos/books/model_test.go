@@ -9,6 +9,9 @@ import (
 	"time"
 )
 
+// The kinds of faults.
+const cut, crash = true, false
+
 // scene is an account with the event e-1, which goes to plain, and a clock that moves with each step.
 type scene struct {
 	*model
@@ -19,7 +22,7 @@ type scene struct {
 
 func newScene() *scene {
 	s := &scene{now: time.Now(), e: newEvent("e-1", plain, 0)}
-	s.model = newModel(&world{seed: 7, began: s.now, transit: time.Millisecond}, "shop")
+	s.model = newModel(&world{seed: 7, began: s.now, transit: time.Millisecond, durable: time.Second}, "shop")
 	s.subscribed(plain, true)
 	s.accept(s.e, 1, 0)
 	return s
@@ -48,8 +51,8 @@ func (s *scene) erase() {
 	s.erased(s.erasing(func(event) bool { return true }), s.answer("n1"), 0)
 }
 
-func (s *scene) fault(f Fault) (over func()) {
-	span := s.begin(f, s.tick())
+func (s *scene) fault(cuts bool) (over func()) {
+	span := s.begin(cuts, s.tick())
 	return func() { s.end(span, s.tick()) }
 }
 
@@ -117,6 +120,7 @@ func TestModel(t *testing.T) {
 	t.Parallel()
 	const right Rule = ""
 	lacking := coverage{Incomplete: true}
+	lose := func(a *audit) { a.records["e-1"] = []record{{coverage: lacking}} }
 	for _, tt := range []struct {
 		name string
 		want Rule
@@ -124,8 +128,8 @@ func TestModel(t *testing.T) {
 	}{
 		{"pending", right, func(s *scene) { s.show("n2", s.with(pending)) }},
 		{"404", Found, func(s *scene) { s.show("n2", record{}) }},
-		{"404 after a fault", Found, func(s *scene) { s.fault(Fault{Kills: true}); s.show("n2", record{}) }},
-		{"404 with a gap after a fault", right, func(s *scene) { s.fault(Fault{}); s.show("n2", record{coverage: lacking}) }},
+		{"404 after a fault", Found, func(s *scene) { s.fault(crash); s.show("n2", record{}) }},
+		{"404 with a gap after a fault", right, func(s *scene) { s.fault(crash); s.show("n2", record{coverage: lacking}) }},
 		{"gap without a fault", Incomplete, func(s *scene) { s.show("n2", record{coverage: lacking}) }},
 		{"delivery missing", Found, func(s *scene) { s.show("n2", record{EventID: "e-1", Payload: s.e.Payload}) }},
 		{"end unknown without a gap", Found, func(s *scene) {
@@ -156,12 +160,12 @@ func TestModel(t *testing.T) {
 			s.erase()
 			s.listed(s.answer("n2"), phone(0), listing{Events: []record{s.with(dropped)}})
 		}},
-		{"shown by a node that is cut off", right, func(s *scene) { s.fault(Fault{Cuts: true}); s.erase(); s.show("n2", s.with(pending)) }},
-		{"shown by the node that accepted the erasure", Erased, func(s *scene) { s.fault(Fault{Cuts: true}); s.erase(); s.show("n1", s.with(pending)) }},
-		{"shown by a node that was cut off later", Erased, func(s *scene) { s.erase(); s.fault(Fault{Cuts: true}); s.show("n2", s.with(pending)) }},
-		{"shown by a node that was killed", Erased, func(s *scene) { s.fault(Fault{Kills: true}); s.erase(); s.show("n2", s.with(pending)) }},
+		{"shown by a node that is cut off", right, func(s *scene) { s.fault(cut); s.erase(); s.show("n2", s.with(pending)) }},
+		{"shown by the node that accepted the erasure", Erased, func(s *scene) { s.fault(cut); s.erase(); s.show("n1", s.with(pending)) }},
+		{"shown by a node that was cut off later", Erased, func(s *scene) { s.erase(); s.fault(cut); s.show("n2", s.with(pending)) }},
+		{"shown by a node that was killed", Erased, func(s *scene) { s.fault(crash); s.erase(); s.show("n2", s.with(pending)) }},
 		{"shown after the cut", Erased, func(s *scene) {
-			over := s.fault(Fault{Cuts: true})
+			over := s.fault(cut)
 			s.erase()
 			over()
 			s.show("n2", s.with(pending))
@@ -175,6 +179,8 @@ func TestModel(t *testing.T) {
 		{"back after its retention", Erased, func(s *scene) { s.retaining(); s.show("n2", s.withoutPayload(pending)); s.show("n3", s.with(pending)) }},
 
 		{"audit", right, audited(func(*scene, *audit) {})},
+		{"lost in a crash just after its end", right, audited(func(s *scene, a *audit) { s.fault(crash); lose(a) })},
+		{"lost in a later crash", Found, audited(func(s *scene, a *audit) { s.tick(); s.fault(crash); lose(a) })},
 		{"nodes disagree", Agree, audited(func(s *scene, a *audit) { a.records["e-1"][1] = s.with(dead) })},
 		{"list disagrees", Agree, audited(func(s *scene, a *audit) { a.lists[0].Events[0] = s.with(dead) })},
 		{"listed under another status", Agree, audited(func(_ *scene, a *audit) { a.byStatus[dead] = a.byStatus[delivered] })},
@@ -183,15 +189,15 @@ func TestModel(t *testing.T) {
 		{"repeated post not counted", Counted, audited(func(s *scene, _ *audit) { s.accept(newEvent("e-2", nobody, 0), 0, 1) })},
 		{"system event that nobody has", Counted, audited(func(_ *scene, a *audit) { a.usage[0].Accepted, a.usage[0].SystemEvents = 2, 1 })},
 		{"two ends", Counted, audited(func(_ *scene, a *audit) { a.usage[0].Dead++ })},
-		{"repeated request counts once", right, audited(func(s *scene, _ *audit) { s.fault(Fault{}); s.send(plain, http.StatusOK) })},
-		{"repeated request counts twice", Counted, audited(func(s *scene, a *audit) { s.fault(Fault{}); s.send(plain, http.StatusOK); a.usage[0].Delivered++ })},
+		{"repeated request counts once", right, audited(func(s *scene, _ *audit) { s.fault(crash); s.send(plain, http.StatusOK) })},
+		{"repeated request counts twice", Counted, audited(func(s *scene, a *audit) { s.fault(crash); s.send(plain, http.StatusOK); a.usage[0].Delivered++ })},
 		{"resent counts again", right, audited(func(s *scene, a *audit) {
 			s.resent("e-1", plain, delivered, false)
 			s.send(plain, http.StatusOK)
 			a.usage[0].Delivered++
 		})},
-		{"count lost in a kill", Counted, audited(func(s *scene, a *audit) { s.fault(Fault{Kills: true}); a.usage[0].Delivered-- })},
-		{"count lost, and said so", right, audited(func(s *scene, a *audit) { s.fault(Fault{Kills: true}); a.usage[0] = usage{incomplete: true} })},
+		{"count lost in a kill", Counted, audited(func(s *scene, a *audit) { s.fault(crash); a.usage[0].Delivered-- })},
+		{"count lost, and said so", right, audited(func(s *scene, a *audit) { s.fault(crash); a.usage[0] = usage{incomplete: true} })},
 		{"catch-up leaves it out", Resent, audited(func(s *scene, a *audit) {
 			s.catchingUp()
 			s.startedCatchUp(s.answer("n1"), "j1")

@@ -42,12 +42,11 @@ func (h *webhooks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		in.payloads = batch.Results
 	}
 	in.quotes = quoted(fmt.Append(body, r.Header))
-	var after time.Duration
-	in.status, after = h.decide(in)
+	in.status, in.after = h.decide(in)
 	if h.model.arrived(in); h.log != nil {
-		h.log(fmt.Sprintf("webhook %s %s: %d after %v", r.URL.Path, body, in.status, after))
+		h.log(fmt.Sprintf("webhook %s %s: %d after %v", r.URL.Path, body, in.status, in.after))
 	}
-	pause(r.Context(), after)
+	pause(r.Context(), in.after)
 	w.WriteHeader(in.status)
 	if len(in.payloads) == 1 { // what an erasure must remove from the attempt
 		_, _ = w.Write([]byte("about " + in.payloads[0].Text))

@@ -9,10 +9,10 @@ import (
 
 // world is what the models of all accounts share: the faults, the findings and one lock.
 type world struct {
-	seed    uint64
-	began   time.Time
-	limited bool
-	transit time.Duration
+	seed             uint64
+	began            time.Time
+	limited          bool
+	transit, durable time.Duration
 
 	mu       sync.Mutex
 	faults   []*faultSpan
@@ -22,8 +22,7 @@ type world struct {
 
 // faultSpan is a fault and its time; to is zero while it lasts.
 type faultSpan struct {
-	Fault
-
+	cuts     bool
 	from, to time.Time
 }
 
@@ -37,9 +36,9 @@ func (w *world) lock() (unlock func()) {
 	return w.mu.Unlock
 }
 
-func (w *world) begin(f Fault, at time.Time) *faultSpan {
+func (w *world) begin(cuts bool, at time.Time) *faultSpan {
 	defer w.lock()()
-	s := &faultSpan{Fault: f, from: at}
+	s := &faultSpan{cuts: cuts, from: at}
 	w.faults = append(w.faults, s)
 	return s
 }
@@ -56,12 +55,12 @@ func (w *world) calm() bool { return len(w.faults) == 0 }
 
 // cutOff reports whether one fault may have kept a node cut off from since until at.
 func (w *world) cutOff(since, at time.Time) bool {
-	return slices.ContainsFunc(w.faults, func(s *faultSpan) bool { return s.Cuts && s.overlaps(at, since) })
+	return slices.ContainsFunc(w.faults, func(s *faultSpan) bool { return s.cuts && s.overlaps(at, since) })
 }
 
-// killed reports whether a node may have been killed from from to to.
-func (w *world) killed(from, to time.Time) bool {
-	return slices.ContainsFunc(w.faults, func(s *faultSpan) bool { return s.Kills && s.overlaps(from, to) })
+// disturbed reports whether a fault was in force at some time from from to to.
+func (w *world) disturbed(from, to time.Time) bool {
+	return slices.ContainsFunc(w.faults, func(s *faultSpan) bool { return s.overlaps(from, to) })
 }
 
 // find notes a finding, unless the subject has broken that rule before.

@@ -20,6 +20,8 @@ import (
 const (
 	// booksTransit is how long a request may take from its start to its webhook on a busy machine.
 	booksTransit = 250 * time.Millisecond
+	// booksDurable is more than the 5 s within which a record is synced and copied.
+	booksDurable = 6 * time.Second
 	booksPace    = 100 * time.Millisecond
 	booksTimeout = 5 * time.Second
 )
@@ -68,7 +70,7 @@ func (b *bookkeeper) SetUp(ctx context.Context) error {
 	b.client = &http.Client{Timeout: booksTimeout, Transport: &http.Transport{}}
 	b.Checker = books.New(books.Options{
 		Seed: b.o.Seed, Client: b.client, AdminKey: adminKey, Webhooks: "http://" + l.Addr().String(),
-		Pace: booksPace, Transit: booksTransit, Limited: b.o.limited(),
+		Pace: booksPace, Transit: booksTransit, Durable: booksDurable, Limited: b.o.limited(),
 		Nodes: func() (urls []string) {
 			for _, n := range b.o.cluster.Nodes() {
 				urls = append(urls, n.URL())
@@ -77,7 +79,7 @@ func (b *bookkeeper) SetUp(ctx context.Context) error {
 		},
 	})
 	if b.o.Untimed { // a slow machine looks like a fault
-		b.Fault(books.Fault{Cuts: true})
+		b.Fault(true)
 	}
 	b.webhooks = &http.Server{Handler: b.Checker, ReadHeaderTimeout: time.Minute}
 	go func() { _ = b.webhooks.Serve(l) }() // if it fails, no delivery ends
@@ -92,14 +94,14 @@ func (b *bookkeeper) Run(ctx context.Context) error {
 	return nil
 }
 
-// told is for fault.Play. What a fault does is known only after it has begun, so it may do anything.
+// told is for fault.Play. What a fault does is known only after it has begun, so each may cut.
 func (b *bookkeeper) told(r fault.Report) {
 	if b.over != nil && (r.Phase == fault.Begin || r.Phase == fault.Converged) {
 		b.over()
 		b.over = nil
 	}
 	if r.Phase == fault.Begin {
-		b.over = b.Fault(books.Fault{Cuts: true, Kills: true})
+		b.over = b.Fault(true)
 	}
 }
 
