@@ -54,10 +54,7 @@ func upgrade(t *testing.T, old string, hasCatalogue bool) {
 	restart(ns[0], "")
 	restart(ns[1], "")
 	pause()
-	raised := func() bool {
-		line := regexp.MustCompile(fmt.Sprintf(`supports the new feature level.*level\W+%d\b`, model.FeatureLevel))
-		return slices.ContainsFunc(ns, func(n *Node) bool { return line.MatchString(n.Log()) })
-	}
+	raised := func() bool { return isRaised(ns) }
 	if raised() {
 		t.Error("the level was raised while n3 ran the released build")
 	}
@@ -91,6 +88,12 @@ func upgrade(t *testing.T, old string, hasCatalogue bool) {
 	if code := stranger.ExitCode(); code == 0 || !strings.Contains(stranger.Log(), "start that node with the version that the others run") {
 		t.Errorf("the released build joined: exit code %d", code)
 	}
+}
+
+// isRaised reports whether a node has raised the cluster to the feature level of this build.
+func isRaised(ns []*Node) bool {
+	line := regexp.MustCompile(fmt.Sprintf(`supports the new feature level.*level\W+%d\b`, model.FeatureLevel))
+	return slices.ContainsFunc(ns, func(n *Node) bool { return line.MatchString(n.Log()) })
 }
 
 // ownEvents declares a channel and defaults on an upgraded cluster. Every node takes its
