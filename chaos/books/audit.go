@@ -40,6 +40,11 @@ func (a *audit) incomplete() bool {
 	return slices.ContainsFunc(a.lists, func(l listing) bool { return l.Incomplete })
 }
 
+// removed reports whether a delivery is dead, and its dead letter gone.
+func (a *audit) removed(d delivery) bool {
+	return d.Status == dead && !slices.ContainsFunc(a.deadLetters, func(l delivery) bool { return l.DeliveryID == d.DeliveryID })
+}
+
 // count counts the deliveries with a status.
 func (a *audit) count(status string) (n int) {
 	for id := range a.records {
@@ -89,9 +94,13 @@ func (m *model) audited(a *audit) {
 // ended: only a pause holds a delivery back, and each profile has one.
 func (m *model) ended(a *audit, k *known) {
 	r, profiles := a.record(k.EventID), map[string]bool{}
+	removed := false
 	mayRepeat := slices.ContainsFunc(a.jobs, func(j job) bool { return j.MayRepeat })
 	for _, d := range r.Deliveries {
 		switch o := k.owed[d.ProfileID]; {
+		case d.ProfileID == late && a.removed(d) && m.limited: // a catch-up makes up for it
+			removed = true
+			continue
 		case profiles[d.ProfileID] && (d.ProfileID != late || !mayRepeat && !k.inDoubt()):
 			m.find(OneEnd, k.EventID, "it has two deliveries to %s: %s", d.ProfileID, r.summary())
 		case !isEnd(d.Status) && (d.ProfileID != paused || a.backlog == 0):
@@ -101,6 +110,7 @@ func (m *model) ended(a *audit, k *known) {
 		}
 		profiles[d.ProfileID] = true
 	}
+	profiles[late] = profiles[late] || removed
 	for profile, o := range k.owed {
 		if len(o.taken) > 0 && !profiles[profile] && !r.Incomplete {
 			m.find(Found, k.EventID, "%s took it, and its look-up has %s and is not incomplete", profile, r.summary())
@@ -215,7 +225,11 @@ func (m *model) totals(a *audit) (t totals) {
 	}
 	t.ends.add(-a.backlog, -a.backlog)
 	for _, j := range a.jobs {
-		if j.Filter.SubscriptionID == "" {
+		switch {
+		case j.Filter.SubscriptionID != "": // its deliveries are new ones
+		case j.Filter.ProfileID == vip: // these jobs overlap, and each counts a delivery that is sent once for both
+			t.ends.add(0, j.Replayed)
+		default:
 			t.ends.add(j.Replayed, j.Replayed)
 		}
 	}
@@ -262,7 +276,7 @@ func (m *model) jobEnded(before *audit, j job, began time.Time) {
 	for id, k := range m.events {
 		r := before.record(id)
 		selected := slices.ContainsFunc(r.Deliveries, func(d delivery) bool {
-			return d.ProfileID == profile && (profile == late || d.Status == j.Filter.Status)
+			return d.ProfileID == profile && (profile == late && !before.removed(d) || d.Status == j.Filter.Status)
 		})
 		if profile == late {
 			selected = !selected && r.EventID != "" && k.matches(late)
