@@ -34,6 +34,7 @@ func get(path string) request { return request{method: http.MethodGet, path: pat
 func post(path string, body any) request {
 	return request{method: http.MethodPost, path: path, body: body}
 }
+
 func put(path string, body any) request {
 	return request{method: http.MethodPut, path: path, body: body}
 }

@@ -95,8 +95,18 @@ type operation struct {
 
 func (c *customer) operations() []operation {
 	ops := []operation{
-		{30, c.postNew}, {5, c.postAgain}, {14, c.lookUp}, {3, c.browse}, {5, c.poll}, {3, c.togglePause},
-		{3, c.answer410}, {3, c.enableAndReplay}, {5, c.resend}, {2, c.replay}, {2, c.catchUp}, {1, c.deleteDoomed},
+		{30, c.postNew},
+		{5, c.postAgain},
+		{14, c.lookUp},
+		{3, c.browse},
+		{5, c.poll},
+		{3, c.togglePause},
+		{3, c.answer410},
+		{3, c.enableAndReplay},
+		{5, c.resend},
+		{2, c.replay},
+		{2, c.catchUp},
+		{1, c.deleteDoomed},
 	}
 	if c.erases {
 		ops = append(ops, operation{4, c.erase})

@@ -117,13 +117,13 @@ func (m *model) posted(a answer, events []event, receipts []receipt, unknown int
 		switch {
 		case !k.posting:
 			m.postedAgain(k, receipts, unknown)
-		case len(receipts) > 0:
+		case i < len(receipts):
 			k.accepted, k.unknown = a.answered, unknown
 			for _, o := range k.owed {
 				o.sure = true
 			}
-			if receipts[i].Deliveries != len(k.owed) {
-				m.find(Found, e.EventID, "its receipt has %d deliveries, want %v", receipts[i].Deliveries, slices.Sorted(maps.Keys(k.owed)))
+			if n := receipts[i].Deliveries; n != len(k.owed) { //nolint:gosec // the case has checked i
+				m.find(Found, e.EventID, "its receipt has %d deliveries, want %v", n, slices.Sorted(maps.Keys(k.owed)))
 			}
 		case unknown > 0:
 			k.unknown = unknown

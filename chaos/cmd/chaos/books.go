@@ -120,7 +120,7 @@ func (b *bookkeeper) checkArchive(ctx context.Context) error {
 		wg.Go(func() { errs[i] = n.Stop(ctx) })
 	}
 	wg.Wait()
-	return errors.Join(append(errs, b.CheckArchive(b.o.archive()))...)
+	return errors.Join(errors.Join(errs...), b.CheckArchive(b.o.archive()))
 }
 
 // Close implements workload.Workload.
