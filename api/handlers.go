@@ -76,7 +76,7 @@ func (s *Server) routes() []route {
 			erasures.guard((&evaluateHandler{events: o.Events, archive: o.Archive, processors: o.Processors, now: o.Now}).routes()),
 			(&usageHandler{meter: meter, exports: s.exports, now: o.Now}).routes(),
 			(&eventHealthHandler{reader: o.Reader, health: o.EventHealth, now: o.Now}).routes(),
-			(&destinationHandler{destinations: o.Destinations, activities: o.Activities}).routes(),
+			erasures.guard((&destinationHandler{destinations: o.Destinations, activities: o.Activities}).routes()),
 			(&signingHandler{reader: o.Reader, secrets: o.SigningSecrets, now: o.Now}).routes(),
 		),
 		taking(noAccount,

@@ -50,6 +50,8 @@ type Worker struct {
 
 // lane is work that waits for no other: one stage of one account. Pending deliveries must not wait
 // for a long rewrite of the history, nor an account for another. The files are cleaned for all.
+//
+// INV erasure-accounts-apart: from feature level four on, a job waits for no job of another account.
 type lane struct {
 	of    string
 	stage stage
