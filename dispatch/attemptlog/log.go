@@ -180,7 +180,7 @@ func Open(o Options) (*Log, error) {
 	dropped, window := o.metrics()
 	l := &Log{opts: o, log: o.Logger.Named("attemptlog"), readers: model.NewTurns(1), buffer: newBuffer(dropped)}
 	l.upkeep, l.recorder.l = upkeep{l: l, names: map[uint64]string{}}, l
-	l.eraser, l.rules.held = eraser{l: l, turns: model.NewTurns(1), sweeps: map[*sweep]struct{}{}}, o.Held
+	l.eraser, l.rules.held = eraser{l: l, turns: model.NewTurns(1)}, o.Held
 	l.old.opts, l.old.log = &l.opts, l.log
 	l.limit.Store(o.MaxBytes)
 	l.window = prometheus.NewGaugeFunc(window, func() float64 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"sync"
 	"time"
 
 	"example.com/belfry/dispatch/attemptlog/internal/segment"
@@ -21,7 +22,7 @@ type sweep struct {
 	xs       []*event.Erasure
 	accounts map[string][]*event.Erasure
 	found    func(x int, ref event.Ref)
-	below    uint64 // the segments that were born before this are left; tidyMu guards it
+	below    uint64 // the segments that were born before this are left
 }
 
 func newSweep(xs []*event.Erasure, held event.Held, found func(x int, ref event.Ref)) *sweep {
@@ -87,9 +88,9 @@ func (s *sweep) candidates(p *part, o *Options, visit func(*stored) error) error
 // INV attemptlog-erasures-take-turns: a sweep waits for one turn of each other account, not for its end.
 type eraser struct {
 	l      *Log
-	turns  *model.Turns        // guards rested
-	rested time.Time           // when the pause after the last turn is over
-	sweeps map[*sweep]struct{} // tidyMu guards it
+	turns  *model.Turns // guards rested
+	rested time.Time    // when the pause after the last turn is over
+	sweeps sync.Map     // of *sweep, as keys
 }
 
 func (e *eraser) run(ctx context.Context, s *sweep, upto time.Time) error {
@@ -101,14 +102,8 @@ func (e *eraser) run(ctx context.Context, s *sweep, upto time.Time) error {
 	if err := l.recorder.roll(); err != nil {
 		return err
 	}
-	l.tidyMu.Lock()
-	e.sweeps[s] = struct{}{}
-	l.tidyMu.Unlock()
-	defer func() {
-		l.tidyMu.Lock()
-		defer l.tidyMu.Unlock()
-		delete(e.sweeps, s)
-	}()
+	e.sweeps.Store(s, nil)
+	defer e.sweeps.Delete(s)
 	for s.below > 0 {
 		if err := e.turn(ctx, s, upto); err != nil {
 			return err
@@ -188,7 +183,8 @@ func (e *eraser) step(s *sweep, upto time.Time) error {
 // rewrite erases in a segment for all sweeps, so that they need not each write it again.
 func (e *eraser) rewrite(p *part) (*part, error) {
 	sweeps := map[string][]*sweep{}
-	for s := range e.sweeps {
+	for key := range e.sweeps.Range {
+		s, _ := key.(*sweep)
 		for account := range s.accounts {
 			sweeps[account] = append(sweeps[account], s)
 		}
