@@ -305,3 +305,15 @@ func FuzzRecords(f *testing.F) {
 		}
 	})
 }
+
+// Of two ends the later one counts, also if it was recorded first.
+func TestLog_lastEnd(t *testing.T) {
+	t.Parallel()
+	l := open(t, Options{})
+	l.Record(sampleEvent("e1"), Entry{DeliveryID: "d", Status: event.StatusDropped, NextAt: epoch.Add(time.Second), AcceptedAt: epoch})
+	l.Record(sampleEvent("e1"), Entry{DeliveryID: "d", Status: event.StatusDead, NextAt: epoch, AcceptedAt: epoch})
+	dead, err := l.Scan("acme", &event.Filter{Status: event.StatusDead}, event.Ref{}, 1)
+	if rec, _ := lookup(t, l, "acme", "e1"); rec.Deliveries[0].Status != event.StatusDropped || err != nil || len(dead.Refs) > 0 {
+		t.Errorf("%+v; as dead: %v, %v", rec.Deliveries, dead.Refs, err)
+	}
+}

@@ -55,7 +55,7 @@ func (r *reading) lookup(account, eventID string, acceptedAt time.Time) (rec eve
 }
 
 // addEntry adds an entry to the record of its event. The last decides the status, unless the
-// number of its attempt shows that only its node's clock makes it the last.
+// time of its end or the number of its attempt shows that only its node's clock makes it the last.
 func addEntry(rec *event.Record, e *Entry) {
 	i := slices.IndexFunc(rec.Deliveries, func(d event.Delivery) bool { return d.DeliveryID == e.DeliveryID })
 	if i < 0 {
@@ -78,6 +78,12 @@ func addEntry(rec *event.Record, e *Entry) {
 	}
 	if d.Status.Final() && !e.Status.Final() { // an answer that came too late, or a resend, which the outbox has
 		return
+	}
+	if e.Status.Final() {
+		if !e.NextAt.IsZero() && e.NextAt.Before(d.EndedAt) {
+			return
+		}
+		d.EndedAt = e.NextAt
 	}
 	d.ProfileID, d.SubscriptionIDs, d.Status = e.ProfileID, e.SubscriptionIDs, e.Status
 	d.URL = cmp.Or(e.URL, d.URL) // an end without an attempt names none

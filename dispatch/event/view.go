@@ -37,6 +37,9 @@ type Delivery struct {
 	// because clients reject a status that they do not know.
 	OutcomeUnknown bool `json:"outcomeUnknown,omitempty"`
 
+	// EndedAt is the log time of its final Status; zero: unknown. A resent delivery ends more than
+	// once, so nodes tell each other. It is in no response of the API.
+	EndedAt time.Time `json:"endedAt,omitzero"`
 	// Held: this node's outbox has it, with HeldAttempts attempts, and Status is the outbox's.
 	Held         bool `json:"-"`
 	HeldAttempts int  `json:"-"`

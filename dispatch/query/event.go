@@ -45,7 +45,7 @@ func (s *Service) gatherEvent(ctx context.Context, account, eventID string) (rec
 
 // event gathers an event with its payload. Its Channel is empty if nobody knows it.
 func (q *inquiry) event(ctx context.Context, account, eventID string) (event.Record, error) {
-	byID, err := q.reconciled(ctx, account, []string{eventID}, func(byID map[string]*event.Record, _ []string) {
+	byID, err := q.merged(ctx, account, []string{eventID}, func(byID map[string]*event.Record, _ []string) {
 		ask(ctx, q, methodLookup, lookupQuery{account, eventID}, func(answer event.Record) { mergeRecord(byID[eventID], answer) })
 	})
 	if err != nil {
@@ -56,7 +56,7 @@ func (q *inquiry) event(ctx context.Context, account, eventID string) (event.Rec
 
 // records gathers events for a list.
 func (q *inquiry) records(ctx context.Context, account string, ids []string) (map[string]*event.Record, error) {
-	return q.reconciled(ctx, account, ids, func(byID map[string]*event.Record, ids []string) {
+	return q.merged(ctx, account, ids, func(byID map[string]*event.Record, ids []string) {
 		ask(ctx, q, methodLookups, lookupsQuery{Account: account, IDs: ids}, func(rs []event.Record) {
 			for _, r := range rs {
 				if dst := byID[r.ID]; dst != nil {
@@ -65,6 +65,17 @@ func (q *inquiry) records(ctx context.Context, account string, ids []string) (ma
 			}
 		})
 	})
+}
+
+// merged is reconciled without what nodes only tell each other.
+func (q *inquiry) merged(ctx context.Context, account string, ids []string, others func(map[string]*event.Record, []string)) (map[string]*event.Record, error) {
+	byID, err := q.reconciled(ctx, account, ids, others)
+	for _, rec := range byID {
+		for i := range rec.Deliveries {
+			rec.Deliveries[i].EndedAt = time.Time{}
+		}
+	}
+	return byID, err
 }
 
 // serveLookup answers methodLookup for other nodes.
@@ -130,12 +141,20 @@ func erase(rec *event.Record) {
 	}
 }
 
+// endedLater compares two ends of a delivery that was resent. Those of release 59fca5ec have no time.
+func endedLater(d, other *event.Delivery) bool {
+	if !d.EndedAt.IsZero() && !other.EndedAt.IsZero() {
+		return d.EndedAt.After(other.EndedAt)
+	}
+	return d.Reason == event.ReasonErased || other.Reason != event.ReasonErased && (unrecorded(d) || !unrecorded(other) && attemptsOf(d) > attemptsOf(other))
+}
+
 // mergeDelivery keeps the outbox's status, or else a final one. INV query-final-status-kept.
 func mergeDelivery(dst *event.Delivery, src event.Delivery) {
 	switch {
 	case dst.Held:
-	case src.Status.Final() && (!dst.Status.Final() || unrecorded(&src) || !unrecorded(dst) && attemptsOf(&src) > attemptsOf(dst)): // a resent one ends more than once
-		dst.Status, dst.NextAttemptAt, dst.Reason = src.Status, nil, src.Reason
+	case src.Status.Final() && (!dst.Status.Final() || endedLater(&src, dst)):
+		dst.Status, dst.NextAttemptAt, dst.Reason, dst.EndedAt = src.Status, nil, src.Reason, src.EndedAt
 	case !src.Status.Final() && !dst.Status.Final() && len(src.Attempts) > 0 && dst.Status == event.StatusPending:
 		dst.Status, dst.NextAttemptAt = src.Status, src.NextAttemptAt
 	}

@@ -122,3 +122,19 @@ func TestService_Event_gathersFromAllNodes(t *testing.T) {
 		t.Errorf("another account's lookup gives %v, want not_found", err)
 	}
 }
+
+// A delivery that was resent and then dropped has two ends, whoever is asked first.
+func TestMergeDelivery_lastEnd(t *testing.T) {
+	t.Parallel()
+	dead := event.Delivery{Status: event.StatusDead, Attempts: []event.Attempt{attempt(1, "n1", 1000)}, EndedAt: time.UnixMilli(1000)}
+	for _, dropped := range []event.Delivery{
+		{Status: event.StatusDropped, Reason: "its profile was deleted", EndedAt: time.UnixMilli(2000)},
+		{Status: event.StatusDropped, Reason: event.ReasonErased},
+	} {
+		for _, pair := range [][2]event.Delivery{{dead, dropped}, {dropped, dead}} {
+			if mergeDelivery(&pair[0], pair[1]); pair[0].Status != dropped.Status || pair[0].Reason != dropped.Reason || len(pair[0].Attempts) != 1 {
+				t.Errorf("%+v", pair[0])
+			}
+		}
+	}
+}
