@@ -118,5 +118,17 @@ func foundInFiles() []Mutant {
 			Edits:   []Edit{{Part: "expr", New: "error(nil)"}},
 			Killers: []Killer{unit("./dispatch/attemptlog", "TestLog_checkedFile", `asked 0 times, moved aside: \[\]`)},
 		},
+		{
+			Name:    "history-not-copied",
+			Bug:     "the history stays on the node that recorded it, and is lost with its disk",
+			Edits:   []Edit{{Part: "expr", New: always}},
+			Killers: []Killer{whole("TestSim_books/seed=26$", `it is lost, although no fault came`)},
+		},
+		{
+			Name:    "erased-only-when-dropped",
+			Bug:     "pending events are shown and sent after the 202 of their erasure, until its worker has dropped them",
+			Edits:   []Edit{{Part: "expr", New: never}},
+			Killers: []Killer{whole("TestSim_books/seed=1$", `erased: .*its erasure was accepted`)},
+		},
 	}
 }

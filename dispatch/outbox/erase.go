@@ -139,6 +139,7 @@ func (set *Set) Hide(r Running) { set.erasing.running.Store(&r) }
 
 // Hidden asks what Hide was given. Such an event must be neither shown nor sent.
 func (set *Set) Hidden(e *event.Event, acceptedAt time.Time) (bool, error) {
+	//mutant:erased-only-when-dropped
 	if r := set.erasing.running.Load(); r != nil {
 		return (*r)(e, acceptedAt)
 	}

@@ -78,6 +78,7 @@ func (c *copier) repair(ctx context.Context) {
 func (c *copier) wanted(kind func(segment) bool) segments {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	//mutant:history-not-copied
 	if len(c.peers) == 0 {
 		return nil
 	}
