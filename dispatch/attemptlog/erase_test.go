@@ -228,7 +228,7 @@ func TestLog_Erase_cloudEventAndItsNotice(t *testing.T) {
 func TestLog_Erase_takesTurns(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		const segments = 10
+		const segments = 20
 		l := open(t, Options{})
 		for i := range segments {
 			note(l, "acme", fmt.Sprint("e", i), i, report(7))
@@ -245,7 +245,8 @@ func TestLog_Erase_takesTurns(t *testing.T) {
 		time.Sleep(eraseTurn * 3 / 2) // while it rests
 		small := &event.Erasure{Account: "bank", Before: epoch.Add(time.Hour), EventID: "b0"}
 		must(t, l.Erase(t.Context(), time.Time{}, []*event.Erasure{small}, nil))
-		if n := erased.Load(); n >= segments/2 || inFiles(t, l, "m-10") {
+		// Two came before its first turn, it rewrites one for both, and one follows each of its two turns.
+		if n := erased.Load(); n > 5 || inFiles(t, l, "m-10") {
 			t.Errorf("the small erasure has waited for %d segments of the large one", n)
 		}
 		if large.Wait(); inFiles(t, l, number) || !inFiles(t, l, "m-11") {
