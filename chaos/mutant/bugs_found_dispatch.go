@@ -127,5 +127,17 @@ func foundInDispatch() []Mutant {
 			Edits:   []Edit{{Part: "expr", New: always}},
 			Killers: []Killer{unit("./api", "TestNewcomer_madeElsewhere", `= 401, want 200`)},
 		},
+		{
+			Name:    "dead-not-billed",
+			Bug:     "the usage leaves out the deliveries that end as dead letters",
+			Edits:   []Edit{{New: "if r.status != deadNo {\n$old\n}"}},
+			Killers: []Killer{whole("TestSim_books/seed=1$", `counted: \S+ ends`)},
+		},
+		{
+			Name:    "unmatched-counted-locally",
+			Bug:     "events without deliveries are counted only by the node that accepts them, which loses its last counts when it is killed",
+			Edits:   []Edit{{Part: "expr", New: always}},
+			Killers: []Killer{whole("TestSim_books/seed=26$", `counted: \S+ accepted`)},
+		},
 	}
 }

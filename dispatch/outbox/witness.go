@@ -120,6 +120,7 @@ func stampOf(st *state) int64 { return cmp.Or(st.parts.stamp, st.lastAt) }
 func noteEnd(st *state, r *row, id string) {
 	var n usage.Counts
 	n[usagePlaces[r.status]] = 1
+	//mutant:dead-not-billed
 	bill(st, r.lane.key.Account, stampOf(st), n)
 	journalEnd(st, r, id, stampOf(st))
 }

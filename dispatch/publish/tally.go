@@ -150,6 +150,7 @@ func (p *Publisher) commit(ctx context.Context, q *matched, level uint64) error 
 	for _, e := range q.unmatched {
 		counts = outbox.Count(counts, e)
 	}
+	//mutant:unmatched-counted-locally
 	if len(q.unmatched) == 0 || level < model.LevelFour {
 		err := p.judge(ctx, q)
 		if err == nil {
