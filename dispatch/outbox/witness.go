@@ -60,7 +60,7 @@ type TallyWitness interface {
 // Ended is a delivery that was delivered, dropped or became a dead letter.
 type Ended struct {
 	ID, Account string
-	// At is the time of the command, or a dead letter's DeadAt. It is the same on every node, and tells the ends of a resent delivery apart.
+	// At is in log time; a dead letter's DeadAt. It is the same on every node, and orders the ends of a resent delivery.
 	At        time.Time
 	Status    event.Status
 	Delivered bool // Status is event.StatusDelivered
@@ -86,7 +86,7 @@ func (e *Ended) Size() int {
 // Shed lets go of the event and the target.
 func (e *Ended) Shed() { e.row, e.event = nil, nil }
 
-// Delivery returns it with its final status. If its parts were not in memory and s has
+// Delivery returns it with its final status, and At as NextAt. If its parts were not in memory and s has
 // removed them from the file, ok is false, and it has only its id and account besides.
 func (e *Ended) Delivery(s *Store) (d Delivery, ok bool) {
 	ds, _ := s.fill([]rowCopy{{seq: e.seq, eventSeq: e.eventSeq, row: e.row, event: e.event, traceKnown: true}}) // unreadable is as good as removed
@@ -96,7 +96,7 @@ func (e *Ended) Delivery(s *Store) (d Delivery, ok bool) {
 	if d.ID, d.Event.Account, d.Status, d.Attempt = e.ID, e.Account, e.Status, int(e.attempt); e.failure != nil {
 		d.Failure = *e.failure
 	}
-	if e.erased {
+	if d.NextAt = e.At; e.erased {
 		d.Event.Erase()
 		d.Target.URL = ""
 	}
@@ -117,12 +117,19 @@ var usagePlaces = [...]int{deliveredNo: usage.Delivered, deadNo: usage.Dead, dro
 func stampOf(st *state) int64 { return cmp.Or(st.parts.stamp, st.lastAt) }
 
 // noteEnd is called for every row that gets a final status, while it has its heavy parts.
+//
+// INV outbox-ends-in-order: from feature level 4, each end of a delivery has a later time than the one before.
 func noteEnd(st *state, r *row, id string) {
 	var n usage.Counts
 	n[usagePlaces[r.status]] = 1
 	//mutant:dead-not-billed
 	bill(st, r.lane.key.Account, stampOf(st), n)
-	journalEnd(st, r, id, stampOf(st))
+	at := st.lastAt
+	if st.level >= model.LevelFour && r.status != deadNo { // also while log time stands still
+		at = max(at, st.dead.last+1)
+		st.lastAt = at + 1
+	}
+	journalEnd(st, r, id, at)
 }
 
 func journalEnd(st *state, r *row, id string, at int64) {

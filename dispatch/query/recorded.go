@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"slices"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
@@ -21,7 +22,7 @@ type Recorded struct {
 	Whole bool
 }
 
-// Recorded looks for deliveries that have ended with their Status and Attempt, without waiting for
+// Recorded looks for deliveries that have ended with their Status and Attempt at NextAt, without waiting for
 // nodes that are away. One without the id of its event is searched for, which takes longer.
 // If all have the Status event.OnlyUnmatched, their events are looked for instead.
 func (s *Service) Recorded(ctx context.Context, ends []outbox.Delivery, away []string) (Recorded, error) {
@@ -59,18 +60,23 @@ func (s *Service) Recorded(ctx context.Context, ends []outbox.Delivery, away []s
 		}
 		for i, e := range own {
 			rec := merged[ids[i]]
-			has[e.ID] = hasEnd(deliveryOf(rec, e.ID), e) || !x.History && rec.Channel != ""
+			others, seen := has[e.ID] // a resent delivery may have ended again
+			has[e.ID] = (others || !seen) && (hasEnd(deliveryOf(rec, e.ID), e) || !x.History && rec.Channel != "")
 		}
 	}
 	return Recorded{has, q.silent, !q.absence().Incomplete}, context.Cause(ctx)
 }
 
-// hasEnd reports whether the history of a delivery has an end, or one after a later resend.
+// hasEnd reports whether the history of a delivery has one of its ends.
 func hasEnd(d *event.Delivery, end *outbox.Delivery) bool {
 	switch {
 	case d == nil || !d.Status.Final():
 		return false
-	case d.Status == end.Status:
+	case d.EndedAt.After(end.NextAt): // the record of an attempt has its end
+		return end.Attempt == 0 || slices.ContainsFunc(d.Attempts, func(a event.Attempt) bool { return a.Attempt == end.Attempt })
+	case !d.EndedAt.IsZero():
+		return d.EndedAt.Equal(end.NextAt)
+	case d.Status == end.Status: // the records of release 0.3 have no time
 		return attemptsOf(d) >= end.Attempt || unrecorded(d)
 	}
 	return attemptsOf(d) > end.Attempt || d.Status == event.StatusDropped && attemptsOf(d) == end.Attempt

@@ -1,12 +1,6 @@
-// Package recall makes up for the last records of a node that was killed.
+// Package recall makes up for the last records of a node that was killed, or reports them as lost.
 //
-// Its history lacks what it had not yet written or copied, although the outbox has settled those
-// deliveries. But every replica of the outbox applies each settlement while it still has the event,
-// and a node that restarts applies its last ones again. So the ends of an owner's last seconds are
-// kept in memory. When that owner is replaced, does not answer or has been quiet, they are looked up,
-// newest first, and those that the history lacks are recorded without their attempt.
-//
-// INV recall-found-or-lost: such a delivery gets a record, or a loss covers it.
+// INV recall-found-or-lost: a delivery that the outbox has ended gets a record, or a loss covers it.
 package recall
 
 import (
@@ -297,7 +291,6 @@ func (c *check) run(ctx context.Context, r *run) (recorded, lost int, err error)
 	whole := true
 	for rest, lacking := r.ends, true; lacking && len(rest) > 0; rest = rest[:max(0, len(rest)-batch)] {
 		var ds []outbox.Delivery
-		var ats []time.Time // of ds
 		var gone []outbox.Ended
 		for _, e := range slices.Backward(rest[max(0, len(rest)-batch):]) {
 			d, ok := e.Delivery(r.store)
@@ -305,7 +298,7 @@ func (c *check) run(ctx context.Context, r *run) (recorded, lost int, err error)
 				gone = append(gone, e)
 			}
 			if ok || len(gone) == 1 { // a search takes long, so the newest stands for the others
-				ds, ats = append(ds, d), append(ats, e.At)
+				ds = append(ds, d)
 			}
 		}
 		found, err := c.Recorded(ctx, ds, c.away)
@@ -324,7 +317,7 @@ func (c *check) run(ctx context.Context, r *run) (recorded, lost int, err error)
 				recorded++
 				c.History.Record(&d.Event, attemptlog.Entry{
 					DeliveryID: d.ID, ProfileID: d.Target.ProfileID, SubscriptionIDs: d.Target.SubscriptionIDs, URL: d.Target.URL,
-					Status: d.Status, NextAt: ats[i], Reason: d.Reason(), AcceptedAt: d.AcceptedAt,
+					Status: d.Status, NextAt: d.NextAt, Reason: d.Reason(), AcceptedAt: d.AcceptedAt,
 				})
 			}
 			lacking = true
