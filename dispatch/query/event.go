@@ -20,7 +20,12 @@ type lookupQuery struct {
 // as its cause: nobody that answered knows the event.
 func (s *Service) Event(ctx context.Context, account, eventID string) (event.Record, error) {
 	q := s.inquiry()
-	rec, err := inquire(ctx, q, func() (event.Record, error) { return q.event(ctx, account, eventID) })
+	read := func() (event.Record, error) { return q.event(ctx, account, eventID) }
+	rec, err := inquire(ctx, q, read)
+	if err == nil && rec.Channel == "" && s.o.CatchUp != nil {
+		q.catchUp(ctx, account)
+		rec, err = inquire(ctx, q, read)
+	}
 	if err != nil {
 		return event.Record{}, err
 	}

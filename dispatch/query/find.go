@@ -25,6 +25,7 @@ type Finder interface {
 // Unlike a page of Search it has all that was found, however far each source has looked.
 func (s *Service) Find(ctx context.Context, account, text string, limit int) (event.Found, error) {
 	q, x := s.inquiry(), scanQuery{Account: account, Filter: event.Filter{Search: text}, Limit: limit}
+	q.catchUp(ctx, account)
 	out, err := inquire(ctx, q, func() (event.Found, error) { return q.newest(ctx, x) })
 	if err != nil {
 		return out, err

@@ -1,6 +1,8 @@
 package query
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -60,6 +62,32 @@ func TestReasonsAt(t *testing.T) {
 	} {
 		if got := reasonsAt(accepted, &model.Meta{CreatedAt: tc.created, UpdatedAt: tc.updated}, &model.Profile{}, tc.now); !slices.Equal(got, tc.want) {
 			t.Errorf("got %q, want %q", got, tc.want)
+		}
+	}
+}
+
+// INV query-gaps-named: a node whose outbox is behind catches up before it denies an event, or says that it could not.
+func TestService_outboxBehind(t *testing.T) {
+	t.Parallel()
+	for _, failure := range []error{nil, errors.New("no leader")} {
+		gs := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
+		node := &dispatcher{}
+		s := New(Options{Outbox: gs.Set, Peers: func() []string { return nil }, Deliveries: node, CatchUp: func(context.Context, int) error {
+			if failure == nil {
+				node.record = event.Record{Event: event.Event{ID: "e1", Channel: "SMS"}}
+			}
+			return failure
+		}})
+		_, err := s.Event(t.Context(), "a", "e1")
+		if missing, ok := errors.AsType[*event.NotInHistoryError](err); (err != nil) != (failure != nil) || err != nil && (!ok || !missing.Incomplete) {
+			t.Errorf("%v: the event: %v", failure, err)
+		}
+		node.record = event.Record{}
+		if page, err := s.Search(t.Context(), "a", event.Filter{EventID: "e1"}, event.Ref{}, 5); err != nil || page.Incomplete != (failure != nil) || (len(page.Records) == 0) != page.Incomplete {
+			t.Errorf("%v: the list: %+v, %v", failure, page, err)
+		}
+		if found, err := s.Find(t.Context(), event.AnyAccount, "e1", 5); err != nil || found.Incomplete != (failure != nil) {
+			t.Errorf("%v: the search: %+v, %v", failure, found, err)
 		}
 	}
 }

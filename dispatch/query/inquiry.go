@@ -16,6 +16,7 @@ import (
 type inquiry struct {
 	s      *Service
 	silent []string // in order
+	behind bool     // this node's outbox may lack events
 }
 
 // inquiry begins one. It leaves out nodes that are known to be down, if it can do without them.
@@ -56,13 +57,31 @@ func inquire[T any](ctx context.Context, q *inquiry, read func() (T, error)) (T,
 	return out, err
 }
 
+// catchUp comes before an answer that says which events there are not. An event that has had no
+// attempt is in the outbox alone.
+func (q *inquiry) catchUp(ctx context.Context, account string) {
+	o := &q.s.o
+	if o.CatchUp == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, catchUpTime)
+	defer cancel()
+	groups := o.Outbox.Of(account)
+	if account == event.AnyAccount {
+		groups = slices.All(o.Outbox.Stores())
+	}
+	for group := range groups {
+		q.behind = q.behind || o.CatchUp(ctx, group) != nil
+	}
+}
+
 // absence is what the answer lacks because of nodes that are away.
 func (q *inquiry) absence() (c event.Coverage) {
 	whole := len(q.silent) == 0
 	if q.s.o.Whole != nil {
 		whole = q.s.o.Whole(q.silent)
 	}
-	if !whole {
+	if !whole || q.behind {
 		c.Add(event.Gap{Reason: event.GapUnreachable, To: q.s.o.Now().UTC()})
 	}
 	return c

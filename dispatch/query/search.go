@@ -27,6 +27,7 @@ type lookupsQuery struct {
 // the filter is asked once more at the end.
 func (s *Service) Search(ctx context.Context, account string, f event.Filter, after event.Ref, limit int) (event.Page, error) {
 	q := s.inquiry()
+	q.catchUp(ctx, account)
 	page, err := inquire(ctx, q, func() (event.Page, error) { return q.search(ctx, scanQuery{account, f, after, limit}) })
 	switch {
 	case err != nil:
