@@ -63,8 +63,8 @@ func newWholeSim(t *testing.T, nodes int, seed uint64, change func(*config.Confi
 	}
 	s.whole = w
 	s.Cluster = clustertest.New(t, clustertest.Options{Nodes: nodes, Seed: seed, Logger: s.log, Program: w.run, Aborted: func(id string) {
-		w.outside.Reset(id)
 		s.aborted(id)
+		w.outside.Reset(id)
 	}})
 	s.Net.Latency(time.Millisecond, time.Millisecond)
 	return s
@@ -173,9 +173,9 @@ func (w *simWhole) crash(id string) {
 		s.t.Fatal(err)
 	}
 	w.setDir(id, left)
+	s.node(id).kill() // first, so that it is not taken for one that ends by itself
 	w.outside.Reset(id)
 	w.outside.Join(id)
-	s.node(id).kill()
 	s.Crash(id)
 }
 
