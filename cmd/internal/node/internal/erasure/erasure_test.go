@@ -368,6 +368,31 @@ func TestWorker_Selects(t *testing.T) {
 	})
 }
 
+// While a term cannot be decrypted, the node does not guess about its account, and goes on with the others.
+func TestWorker_Selects_lockedTerm(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, own := w.t, w.ring
+		other, err := seal.NewRing()
+		must(t, err)
+		w.ring = other
+		n := w.start("n2", func(n *node) {
+			n.Gate.o.KeysReady = func(context.Context) error { return errors.New("it may have the wrong keys") }
+		})
+		w.erase("x", search)
+		for account, unsure := range map[string]bool{model.DefaultAccount: true, "other": false} {
+			if got, err := n.Worker.Selects(&event.Event{Account: account}, time.Unix(1, 0)); got || (err != nil) != unsure {
+				t.Errorf("%s: %v, %v", account, got, err)
+			}
+		}
+		if w.expect("x", 0, "n2cannot decrypt search terms: see its log"); n.Serves(t.Context()) == nil {
+			t.Error("it serves")
+		}
+		w.ring = own
+		w.start("n2", nil)
+		w.expect("x", 0, "")
+	})
+}
+
 func TestErasure_unreadableTermHoldsUpNoOther(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
