@@ -189,5 +189,17 @@ func follow(rt http.RoundTripper, req *http.Request, body []byte) (*http.Respons
 			Edits:   []Edit{{New: skipped}},
 			Killers: []Killer{{Layer: Unit, Test: &Test{Package: "./cmd/internal/node/internal/destination", Name: "Resolver"}, Sign: `resolver_test`, Budget: 3 * time.Minute}, whole("TestSim_faultFree", `I7 revoked: at`), chaos("", "w5", "revoked")},
 		},
+		{
+			Name:    "catch-up-repeats",
+			Bug:     "a catch-up also sends the events that its profile got when they were accepted",
+			Edits:   []Edit{{Part: "expr 1/2", New: never}},
+			Killers: []Killer{whole("TestSim_books/seed=1$", `two deliveries to late`)},
+		},
+		{
+			Name:    "skipped-in-silence",
+			Bug:     "a resend or catch-up leaves erased events out and does not say so",
+			Edits:   []Edit{{New: skipped}},
+			Killers: []Killer{whole("TestSim_books", `resent: .* were left out`)},
+		},
 	}
 }

@@ -203,6 +203,7 @@ func (c *catchUp) wasGiven(ctx context.Context, o *Options, rec *event.Record) b
 // delivered or can be replayed.
 func (c *catchUp) nextID(o *Options, rec *event.Record) (string, error) {
 	for i := range rec.Deliveries {
+		//mutant:catch-up-repeats
 		if has, err := c.has(o, rec, &rec.Deliveries[i]); has || err != nil {
 			return "", err
 		}

@@ -16,6 +16,7 @@ func (w *walk) skip(rec *event.Record, to *event.Skipped) {
 	gap := event.Gap{Reason: event.GapNotKept, From: rec.AcceptedAt, To: rec.AcceptedAt}
 	switch {
 	case rec.Erased && !w.outlived(rec):
+		//mutant:skipped-in-silence
 		to.Erased++ // on request, so nothing is lacking
 		return
 	case rec.Erased && w.job.Filter.Walks(): // a payload retention removes no dead letter
