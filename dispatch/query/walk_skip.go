@@ -36,20 +36,14 @@ func (w *walk) uncounted(s event.Skipped) {
 }
 
 // outlived reports whether an event is past its account's payload retention, or was past an earlier one.
-// The history does not say why it has erased an event.
+// The history does not say why it has erased an event, and may have done so before its last attempt.
 func (w *walk) outlived(rec *event.Record) bool {
-	last := rec.AcceptedAt
-	for i := range rec.Deliveries {
-		if at := lastTried(rec, &rec.Deliveries[i]); at.After(last) {
-			last = at
-		}
-	}
 	a, err := accountOf(&w.s.o, w.job.Account) // as it is now: a job may run for hours
 	if err != nil {
 		return false
 	}
 	keep := a.PayloadRetention
-	return !last.After(a.PayloadsGoneBy) || keep != nil && (*keep == 0 || w.s.o.Now().Sub(last) >= time.Duration(*keep)*time.Second)
+	return !rec.AcceptedAt.After(a.PayloadsGoneBy) || keep != nil && (*keep == 0 || w.s.o.Now().Sub(rec.AcceptedAt) >= time.Duration(*keep)*time.Second)
 }
 
 // accountOf reads an account by its EventName; without Options.Account it has no settings.

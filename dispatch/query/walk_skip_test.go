@@ -73,7 +73,9 @@ func TestReplays_retentionRaised(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCatcher(t, "a")
 		c.o.Account = func(id string) (model.Account, error) { return model.Account{ID: id, PayloadsGoneBy: c.since}, nil }
-		c.keep("outlived", erased)
+		c.keep("outlived", erased, func(r *event.Record) {
+			r.Deliveries = []event.Delivery{{DeliveryID: "d", ProfileID: "q", Status: event.StatusDelivered, Attempts: []event.Attempt{{At: time.Now()}}}}
+		})
 		c.keep("on request", erased)
 		if n, err := c.CountReplay(t.Context(), "a", c.job.Filter); err != nil || n.Skipped != (event.Skipped{Retention: 1, Erased: 1}) {
 			t.Errorf("%+v, %v", n, err)
