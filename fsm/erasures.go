@@ -172,6 +172,12 @@ func (s Shared) PayloadRetention(eventName string) (keep time.Duration, limited 
 	return time.Duration(*a.PayloadRetention) * time.Second, true
 }
 
+// HadNamesake reports whether an account with this id was deleted. In doubt, one was.
+func (s Shared) HadNamesake(id string) bool {
+	had, err := read(s.Store, func(tx *bbolt.Tx) bool { return closedEnd(tx, id) != 0 })
+	return had || err != nil
+}
+
 // PayloadsGoneBy returns that of the account with an EventName.
 func (s Shared) PayloadsGoneBy(eventName string) time.Time {
 	a, err := s.Account(model.AccountOf(eventName))

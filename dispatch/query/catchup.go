@@ -58,7 +58,7 @@ func newCatchUp(o *Options, job *event.ReplayJob) (c *catchUp, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if a.Generation == 0 {
+	if a.Generation == 0 && (o.HadNamesake == nil || o.HadNamesake(id)) { // else an older event is its own, from a slow clock
 		c.founded = a.CreatedAt
 	}
 	if c.sub.GroupID == "" && a.Routing != model.RoutingBest {

@@ -186,6 +186,24 @@ func TestCatchUp_inAGroup(t *testing.T) {
 	})
 }
 
+// An event that seems older than its account is left out only if another account had that id.
+func TestCatchUp_slowClock(t *testing.T) {
+	t.Parallel()
+	for namesake, want := range map[bool]int{false: 1, true: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newCatcher(t, "a")
+			c.o.Account = func(id string) (model.Account, error) {
+				return model.Account{ID: id, Meta: model.Meta{CreatedAt: time.Now()}}, nil
+			}
+			c.o.HadNamesake = func(string) bool { return namesake }
+			c.keep("early")
+			if n, err := c.CountReplay(t.Context(), "a", c.job.Filter); err != nil || n.Count != want {
+				t.Errorf("namesake %t: %+v, %v", namesake, n, err)
+			}
+		})
+	}
+}
+
 func TestCatchUp_selects(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -107,6 +107,8 @@ type Options struct {
 	IdempotencyWindow time.Duration
 	// Account reads an account by its id, for the EventName of disabled and paused profiles. nil: the id is that name.
 	Account func(id string) (model.Account, error)
+	// HadNamesake reports whether an account with this id was deleted. nil: one may have been.
+	HadNamesake func(id string) bool
 	// EndIncident tells this node's dispatcher that a webhook has passed a test. It may be nil.
 	EndIncident func(ctx context.Context, account, profileID string) error
 

@@ -23,6 +23,7 @@ import (
 	"example.com/belfry/dispatch/publish"
 	"example.com/belfry/dispatch/query"
 	"example.com/belfry/dispatch/webhook"
+	"example.com/belfry/fsm"
 )
 
 const (
@@ -117,7 +118,7 @@ func (n *Node) openDelivery() (err error) {
 		Deliveries: n.dispatcher, Attempts: history, Outbox: n.outboxes,
 		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: eventgroup.AdmitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
 		Attempted: history, Unmatched: recalledUnmatched{n.unmatched, n.recall}, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
-		IdempotencyWindow: n.cfg.IdempotencyWindow,
+		IdempotencyWindow: n.cfg.IdempotencyWindow, HadNamesake: fsm.Shared{Store: n.store}.HadNamesake,
 	})
 	recalling := recall.Options{NodeID: n.cfg.NodeID, Peers: n.members.others, History: n.attempts, Recorded: n.questions.Recorded, Logger: n.log.Named("attempts")}
 	if n.cfg.UnmatchedBytes > 0 {
