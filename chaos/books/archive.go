@@ -74,7 +74,11 @@ func (m *model) archivedEvent(a *audit, k *known, lines []line) {
 				want.most++
 			}
 		}
-		if len(ends) > want.most || !r.Incomplete && (len(ends) < want.least || ends[len(ends)-1] != d.Status) {
+		last := ends[max(0, len(ends)-1):]
+		if !m.calm() { // their times are by the clocks of different nodes, which a fault may have set
+			last = ends
+		}
+		if len(ends) > want.most || !r.Incomplete && (len(ends) < want.least || !slices.Contains(last, d.Status)) {
 			m.find(Archived, k.EventID, "its delivery to %s is %s after %v ends, and the archive has %v", d.ProfileID, d.Status, want, ends)
 		}
 	}
