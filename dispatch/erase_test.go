@@ -81,7 +81,7 @@ func TestDispatcher_RecordErased(t *testing.T) {
 		for id, c := range map[string]struct {
 			have, want event.Status
 			reason     string
-		}{"pending": {event.StatusRetrying, event.StatusDropped, reasonErased}, "dead": {event.StatusDead, event.StatusDead, "full"}} {
+		}{"pending": {event.StatusRetrying, event.StatusDropped, reasonErased}, "dead": {event.StatusDead, event.StatusDead, "full; " + reasonErased}} {
 			e := batching(`{"gone":1}`)
 			e.Account, e.ID = "acme", id
 			w.erase()

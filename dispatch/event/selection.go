@@ -7,8 +7,12 @@ import (
 	"time"
 )
 
-// ReasonErased is why an erasure has dropped a delivery, as shown to users. Nothing follows such an end.
+// ReasonErased is why an erasure has dropped a delivery, as shown to users, and ends the reason of a
+// dead letter that it has removed. Nothing follows such an end.
 const ReasonErased = "its event was erased"
+
+// RemovedByErasure reports whether an erasure has dropped the delivery, or removed its dead letter.
+func (d Delivery) RemovedByErasure() bool { return strings.HasSuffix(d.Reason, ReasonErased) }
 
 // Held returns the event of a pending delivery or a dead letter; false: the outbox has neither.
 type Held func(account, deliveryID string) (Event, bool)

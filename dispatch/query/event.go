@@ -149,9 +149,9 @@ func erase(rec *event.Record) {
 // endedLater compares two ends of a delivery that was resent. Those of release 59fca5ec have no time.
 func endedLater(d, other *event.Delivery) bool {
 	if !d.EndedAt.IsZero() && !other.EndedAt.IsZero() {
-		return d.EndedAt.After(other.EndedAt)
+		return d.EndedAt.After(other.EndedAt) || d.EndedAt.Equal(other.EndedAt) && d.RemovedByErasure()
 	}
-	return d.Reason == event.ReasonErased || other.Reason != event.ReasonErased && (unrecorded(d) || !unrecorded(other) && attemptsOf(d) > attemptsOf(other))
+	return d.RemovedByErasure() || !other.RemovedByErasure() && (unrecorded(d) || !unrecorded(other) && attemptsOf(d) > attemptsOf(other))
 }
 
 // mergeDelivery keeps the outbox's status, or else a final one. INV query-final-status-kept.

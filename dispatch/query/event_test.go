@@ -130,6 +130,7 @@ func TestMergeDelivery_lastEnd(t *testing.T) {
 	for _, dropped := range []event.Delivery{
 		{Status: event.StatusDropped, Reason: "its profile was deleted", EndedAt: time.UnixMilli(2000)},
 		{Status: event.StatusDropped, Reason: event.ReasonErased},
+		{Status: event.StatusDead, Reason: event.ReasonErased, EndedAt: dead.EndedAt},
 	} {
 		for _, pair := range [][2]event.Delivery{{dead, dropped}, {dropped, dead}} {
 			if mergeDelivery(&pair[0], pair[1]); pair[0].Status != dropped.Status || pair[0].Reason != dropped.Reason || len(pair[0].Attempts) != 1 {

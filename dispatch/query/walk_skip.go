@@ -15,7 +15,7 @@ import (
 func (w *walk) skip(rec *event.Record, to *event.Skipped) {
 	gap := event.Gap{Reason: event.GapNotKept, From: rec.AcceptedAt, To: rec.AcceptedAt}
 	switch {
-	case rec.Erased && !w.outlived(rec):
+	case rec.Erased && (slices.ContainsFunc(rec.Deliveries, event.Delivery.RemovedByErasure) || !w.outlived(rec)):
 		//mutant:skipped-in-silence
 		to.Erased++ // on request, so nothing is lacking
 		return

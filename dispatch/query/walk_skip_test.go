@@ -174,6 +174,19 @@ func TestReplays_deadLettersGone(t *testing.T) {
 	}
 }
 
+// A payload retention does not hide that an erasure has removed a dead letter.
+func TestReplays_deadLetterErasedBesideRetention(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCatcher(t, "a")
+		c.retaining(0)
+		c.keep("erased", to("p", event.StatusDead), erased, func(r *event.Record) { r.Deliveries[0].Reason = "it expired; " + event.ReasonErased })
+		if n, err := c.CountReplay(t.Context(), "a", event.DeadFilter{ProfileID: "p"}); err != nil || n.Skipped != (event.Skipped{Erased: 1}) || n.Incomplete {
+			t.Errorf("%+v, %v", n, err)
+		}
+	})
+}
+
 // restored is an attempt log that begins at a restore.
 type restored struct {
 	Attempts

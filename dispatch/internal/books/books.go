@@ -6,6 +6,7 @@ package books
 
 import (
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -109,7 +110,7 @@ func (k *Keeper) Book(ends []End, t outbox.Transitions) {
 		made := &t.Ends[0]
 		t.Ends, e.NextAt = t.Ends[1:], made.At
 		if made.Earlier { // the history may know nothing else of it
-			e.Status, e.Reason = made.Status, end.Of.Reason()
+			e.Status, e.Reason = made.Status, strings.TrimPrefix(end.Of.Reason()+"; "+event.ReasonErased, "; ")
 			k.record(end.Of, e)
 			continue
 		}
