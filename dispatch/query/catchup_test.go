@@ -1,6 +1,7 @@
 package query
 
 import (
+	"context"
 	"fmt"
 	"iter"
 	"slices"
@@ -182,6 +183,24 @@ func TestCatchUp_inAGroup(t *testing.T) {
 		c.lead(t, 0, time.Minute)
 		if got := c.ids(); !slices.Equal(got, []string{"hello here", "hello there"}) {
 			t.Errorf("sent %q", got)
+		}
+	})
+}
+
+// A replica that is behind does not take its own feature level for the cluster's.
+func TestCatchUp_levelOfStaleReplica(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCatcher(t, "a")
+		first, err := outbox.Open(outbox.Options{Path: t.TempDir() + "/outbox.db", NoSync: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer first.Close()
+		c.o.Outbox = outbox.NewSet(first, nil)
+		c.o.CatchUp = func(context.Context, int) error { return model.Errorf(model.CodeUnavailable, "no quorum") }
+		if _, err := c.CountReplay(t.Context(), "a", c.job.Filter); model.CodeOf(err) != model.CodeUnavailable {
+			t.Errorf("got %v, want unavailable", err)
 		}
 	})
 }

@@ -44,6 +44,11 @@ func (s *Service) startWalk(ctx context.Context, job event.ReplayJob) (event.Rep
 func (w *walk) count(ctx context.Context, most time.Duration) (n event.ReplayCount, err error) {
 	defer w.place.leave()
 	o := &w.s.o
+	if w.level() < model.LevelThree && w.job.Filter.Walks() && o.CatchUp != nil { // a replica that has just started may lack the level
+		if err := o.CatchUp(ctx, w.group); err != nil {
+			return n, err
+		}
+	}
 	switch {
 	case w.level() < model.LevelThree && w.job.Filter.CatchesUp():
 		return n, outbox.ErrCatchUpLevel()
