@@ -74,11 +74,7 @@ func (m *model) archivedEvent(a *audit, k *known, lines []line) {
 				want.most++
 			}
 		}
-		last := ends[max(0, len(ends)-1):]
-		if !m.calm() { // their times are by the clocks of different nodes, which a fault may have set
-			last = ends
-		}
-		if len(ends) > want.most || !r.Incomplete && (len(ends) < want.least || !slices.Contains(last, d.Status)) {
+		if len(ends) > want.most || !r.Incomplete && (len(ends) < want.least || ends[len(ends)-1] != d.Status) {
 			m.find(Archived, k.EventID, "its delivery to %s is %s after %v ends, and the archive has %v", d.ProfileID, d.Status, want, ends)
 		}
 	}
