@@ -174,7 +174,7 @@ func (set *Set) Erased(ds []Delivery) bool {
 	return false
 }
 
-// LogTime returns the latest log time of all groups. No event has been accepted after it.
+// LogTime returns the latest log time of all groups. From feature level 3, every event was accepted before it.
 func (set *Set) LogTime() time.Time {
 	var at int64
 	for _, s := range set.list() {
@@ -183,6 +183,33 @@ func (set *Set) LogTime() time.Time {
 		s.mu.Unlock()
 	}
 	return fromNano(at)
+}
+
+// Begin proposes the Erase that begins erasures of an account in a group.
+func (set *Set) Begin(ctx context.Context, group int, account string, at time.Time) error {
+	c := &Erase{At: at}
+	if set.Store(group).Level() >= model.LevelFour {
+		c.Accounts = []string{account}
+	}
+	_, _, err := set.Proposer(group).Propose(ctx, Encode(c))
+	return err
+}
+
+// Reach begins an erasure in the groups whose log time is before its end. So no event that is accepted
+// later gets a time that it covers, whatever the clock of its node says.
+func (set *Set) Reach(ctx context.Context, account string, before time.Time) error {
+	for g, s := range set.list() {
+		s.mu.Lock()
+		behind := s.st.lastAt < unixNano(before)
+		s.mu.Unlock()
+		if !behind {
+			continue
+		}
+		if err := set.Begin(ctx, g, account, before); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // CoveredEvent is an event that erasures select.

@@ -69,6 +69,7 @@ func (c *Tally) apply(st *state) any {
 		st.dirtySenders = true
 		for _, e := range c.Entries {
 			bill(st, e.Account, unixNano(e.At), usage.Counts{usage.Accepted: int64(e.Events), usage.System: int64(e.System)})
+			st.lastAt += int64(max(0, e.Events)) // each has an instant of its own, and log time is after it
 		}
 	}
 	return []byte{format}

@@ -32,6 +32,8 @@ type sifted struct {
 	refused []*model.Error
 	// instants are those of its matched, once it is accepted.
 	instants []time.Time
+	// logged is the log time when the request began.
+	logged time.Time
 }
 
 // sieve is the events of one account that meet a filter.

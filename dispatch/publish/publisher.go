@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -293,12 +294,17 @@ func (p *Publisher) Publish(ctx context.Context, es []*event.Event) ([]event.Rec
 }
 
 // keepUnmatched hands on the accepted events that no event group keeps. They are listed at their
-// ReceivedAt, which all events of a request share.
+// ReceivedAt, which all events of a request share, but not before log time: an erasure may have
+// covered that.
 //
 // INV publish-unmatched-in-order: each gets an instant of its own, in the order of its request.
 func (p *Publisher) keepUnmatched(s *sifted, receipts []event.Receipt) {
 	if p.opts.Unmatched == nil {
 		return
+	}
+	earliest := s.logged
+	if i := slices.IndexFunc(s.instants, func(at time.Time) bool { return !at.IsZero() }); i > 0 && s.instants[i].Add(-time.Duration(i)).Before(earliest) {
+		earliest = s.instants[i].Add(-time.Duration(i)) // log time stands still, and the order comes first
 	}
 	last := map[string]time.Time{} // by account
 	for i, r := range receipts {
@@ -306,6 +312,9 @@ func (p *Publisher) keepUnmatched(s *sifted, receipts []event.Receipt) {
 		case r.Status != event.Accepted:
 		case r.Deliveries == 0:
 			kept := *e
+			if kept.ReceivedAt.Before(earliest) {
+				kept.ReceivedAt = earliest
+			}
 			if !kept.ReceivedAt.After(last[e.Account]) {
 				kept.ReceivedAt = last[e.Account].Add(1)
 			}
@@ -369,6 +378,7 @@ func (p *Publisher) publish(ctx context.Context, s *sifted) ([]event.Receipt, in
 		return nil, 0, err
 	}
 	*s = p.sift(ctx, s.events)
+	s.logged = p.opts.Groups.LogTime()
 	ctx, cancel := s.extend(ctx)
 	defer cancel()
 	q, err := p.match(s, level)

@@ -51,6 +51,7 @@ type Replicas interface {
 	CleanEvents(ctx context.Context) error
 	CleanConfig(ctx context.Context) error
 	LogTime() time.Time
+	Reach(ctx context.Context, account string, before time.Time) error
 }
 
 // Cluster is what the package needs of cluster.Node.
@@ -149,8 +150,8 @@ func (s *Service) prepare(ctx context.Context, d *model.ErasureDraft) (model.Acc
 		return model.Account{}, err
 	}
 	now := s.o.Cluster.Now().UTC()
-	if logged := s.o.Replicas.LogTime(); !logged.Before(now) {
-		now = logged.Add(time.Nanosecond).UTC()
+	if logged := s.o.Replicas.LogTime(); logged.After(now) {
+		now = logged
 	}
 	if d.Before.IsZero() || d.Before.After(now) {
 		d.Before = now
@@ -161,6 +162,12 @@ func (s *Service) prepare(ctx context.Context, d *model.ErasureDraft) (model.Acc
 // Start implements api.Erasures.
 func (s *Service) Start(ctx context.Context, by model.Actor, id string, d model.ErasureDraft) (model.Erasure, error) {
 	a, err := s.prepare(ctx, &d)
+	if err == nil {
+		err = s.o.Replicas.Reach(ctx, a.EventName(), d.Before)
+	}
+	if model.CodeOf(err) == model.CodeUnknownOutcome {
+		err = &model.Error{Code: model.CodeUnavailable, Message: "the erasure was not started, because an event group did not respond: try again", RetryAfter: 1}
+	}
 	if err != nil {
 		return model.Erasure{}, err
 	}

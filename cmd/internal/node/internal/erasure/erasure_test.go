@@ -216,6 +216,7 @@ type replicas struct{ n *node }
 
 func (replicas) Covered(context.Context, *event.Erasure, func(event.Ref)) error { return nil }
 func (replicas) Forget(context.Context, string) error                           { return nil }
+func (replicas) Reach(context.Context, string, time.Time) error                 { return nil }
 func (replicas) LogTime() time.Time                                             { return time.Now().Add(time.Second) }
 
 func (r replicas) CleanEvents(context.Context) error { return r.n.step("events") }
@@ -284,7 +285,7 @@ func TestErasure_waitsForEveryMember(t *testing.T) {
 		w.hold("n3", "c", "d")
 		w.change(func() { w.nodes["n3"].cut = true })
 		p, err := w.node("n1").Preview(t.Context(), search)
-		if err != nil || p.Events != 3 || !slices.Equal(p.Unreachable, []string{"n3"}) || !p.Before.After(time.Now().Add(time.Second)) {
+		if err != nil || p.Events != 3 || !slices.Equal(p.Unreachable, []string{"n3"}) || !p.Before.Equal(time.Now().Add(time.Second)) {
 			t.Errorf("dry run: %+v, %v", p, err)
 		}
 		w.erase("x", search)

@@ -22,8 +22,6 @@ import (
 )
 
 const (
-	// maxLead is how far ahead of the clock an erasure may move log time.
-	maxLead = 5 * time.Second
 	// maxCrowded is how long a step waits for the history to write its records.
 	maxCrowded   = 2 * time.Second
 	crowdedPause = 50 * time.Millisecond
@@ -40,8 +38,13 @@ type Scrubber struct {
 	Tail       *tail.Ring
 }
 
-// LogTime returns a time after which this node knows of no accepted event.
+// LogTime returns a time before which all events were accepted that this node knows of.
 func (s Scrubber) LogTime() time.Time { return s.Outboxes.LogTime() }
+
+// Reach returns when no event is accepted before a time any more.
+func (s Scrubber) Reach(ctx context.Context, account string, before time.Time) error {
+	return s.Outboxes.Reach(ctx, account, before)
+}
 
 // eachGroup calls f for every event group of the cluster. One that fails does not hold up the others.
 func (s Scrubber) eachGroup(ctx context.Context, f func(int, *cluster.Group) error) error {
@@ -88,12 +91,8 @@ func (s Scrubber) Erase(ctx context.Context, xs []*event.Erasure, found func(x i
 		return nil
 	}
 	account := xs[0].Account
-	err := s.eachGroup(ctx, func(n int, g *cluster.Group) error {
-		begin := &outbox.Erase{At: beginAt(s.Cluster.Now(), xs)}
-		if s.Outboxes.Store(n).Level() >= model.LevelFour {
-			begin.Accounts = []string{account}
-		}
-		if _, _, err := g.Propose(ctx, outbox.Encode(begin)); err != nil {
+	err := s.eachGroup(ctx, func(n int, _ *cluster.Group) error {
+		if err := s.Outboxes.Begin(ctx, n, account, s.Cluster.Now()); err != nil {
 			return err
 		}
 		return s.Outboxes.Covered(ctx, n, xs, func(events []outbox.CoveredEvent) error {
@@ -119,18 +118,6 @@ func (s Scrubber) Erase(ctx context.Context, xs []*event.Erasure, found func(x i
 func (s Scrubber) Forget(ctx context.Context, account string) error {
 	s.Tail.Erase(account)
 	return s.Dispatcher.EraseResponses(ctx, account)
-}
-
-// beginAt returns the log time after which no event is accepted with a time that xs cover, whatever
-// its node's clock says. A limit far ahead, as that of a deleted account, does not move the time of others.
-func beginAt(now time.Time, xs []*event.Erasure) time.Time {
-	at := now
-	for _, x := range xs {
-		if x.Before.After(at) && x.Before.Sub(now) <= maxLead {
-			at = x.Before
-		}
-	}
-	return at
 }
 
 // drop removes deliveries from the outbox, and records their ends.

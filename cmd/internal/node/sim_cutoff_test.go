@@ -1,0 +1,54 @@
+package node
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"example.com/belfry/config"
+)
+
+// An erasure covers the events before it and no others, although its node's clock is ahead of theirs.
+func TestSim_erasureCutoff(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newWholeSim(t, 3, 1, func(*config.Config) {})
+		defer s.whole.stop()
+		s.Wait("all nodes serve", func() bool { return s.Voters(3) && s.whole.serving() })
+		call := func(node, method, path, body string) string {
+			req, _ := http.NewRequestWithContext(t.Context(), method, "http://"+simAddr(node, "8600")+path, strings.NewReader(body))
+			req.Header = http.Header{"Authorization": {"App " + testKey}, "Content-Type": {"application/json"}}
+			resp, err := s.whole.client().Do(req)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer resp.Body.Close()
+			text, err := io.ReadAll(resp.Body)
+			if err != nil || resp.StatusCode >= http.StatusMultipleChoices {
+				t.Fatalf("%s %s: %s, %v", method, path, text, err)
+			}
+			return string(text)
+		}
+		post := func(when string) {
+			for _, name := range []string{"DELIVERY", "CLICK"} { // the second has no subscription
+				call("n2", "POST", "/events/1/events", fmt.Sprintf(`{"eventId":"%s-%s","channel":"SMS","event":%q,"payload":{}}`, when, name, name))
+			}
+		}
+		call("n1", "POST", "/subscriptions/1/subscription/SMS", `{"subscriptionId":"s","events":["DELIVERY"],"profile":{"profileId":"p","paused":true,"webhook":{"notifyUrl":"http://`+simWebhookAddr+`"}}}`)
+		s.setClock("n1", 30*time.Second)
+		for _, round := range []string{"1", "2"} { // in the second, log time stands still
+			post("before" + round)
+			call("n1", "POST", "/events/1/erasures", `{"before":"2100-01-01T00:00:00Z"}`)
+			post("after" + round)
+			for _, id := range []string{"before" + round + "-DELIVERY", "before" + round + "-CLICK", "after" + round + "-DELIVERY", "after" + round + "-CLICK"} {
+				if text := call("n3", "GET", "/events/1/events/"+id, ""); strings.Contains(text, `"erased":true`) != strings.HasPrefix(id, "before") {
+					t.Errorf("%s: %s", id, text)
+				}
+			}
+		}
+	})
+}
