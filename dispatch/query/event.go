@@ -146,7 +146,7 @@ func erase(rec *event.Record) {
 	}
 }
 
-// endedLater compares two ends of a delivery that was resent. Those of release 59fca5ec have no time.
+// endedLater compares two ends of a delivery that was resent. Those of release 0.3 have no time.
 func endedLater(d, other *event.Delivery) bool {
 	if !d.EndedAt.IsZero() && !other.EndedAt.IsZero() {
 		return d.EndedAt.After(other.EndedAt) || d.EndedAt.Equal(other.EndedAt) && d.RemovedByErasure()

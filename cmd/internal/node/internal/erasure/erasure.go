@@ -180,7 +180,7 @@ type selection struct {
 	Before  time.Time `json:"before"`
 	EventID string    `json:"eventId,omitempty"`
 	Search  string    `json:"search,omitempty"`
-	// Newest asks for a counted. Release 59fca5ec knows only its Tally.
+	// Newest asks for the newest events beside the tally. Release 0.3 ignores it.
 	Newest bool `json:"newest,omitempty"`
 }
 

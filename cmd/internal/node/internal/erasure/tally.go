@@ -101,7 +101,7 @@ type counted struct {
 	Newest []event.Ref `json:"newest"`
 }
 
-// UnmarshalJSON also reads the bare tally that release 59fca5ec responds with.
+// UnmarshalJSON also reads the bare tally that release 0.3 responds with.
 func (c *counted) UnmarshalJSON(b []byte) error {
 	if b[0] != '{' {
 		return json.Unmarshal(b, &c.Tally)
