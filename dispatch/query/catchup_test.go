@@ -223,6 +223,21 @@ func TestCatchUp_slowClock(t *testing.T) {
 	}
 }
 
+// An event that another node has dated after this node's clock was still accepted before the job.
+func TestCatchUp_logTimeAhead(t *testing.T) {
+	t.Parallel()
+	for lead, want := range map[time.Duration]int{maxLead: 1, maxLead + 1: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newCatcher(t, "a")
+			c.groups.Must(0, &outbox.Erase{At: time.Now().Add(lead)})
+			c.keep("early", accepted(time.Now().UTC().Add(time.Minute)))
+			if n, err := c.CountReplay(t.Context(), "a", c.job.Filter); err != nil || n.Count != want {
+				t.Errorf("%s ahead: %+v, %v", lead, n, err)
+			}
+		})
+	}
+}
+
 func TestCatchUp_selects(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

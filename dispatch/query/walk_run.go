@@ -37,7 +37,20 @@ func (s *Service) startWalk(ctx context.Context, job event.ReplayJob) (event.Rep
 	}
 	w.job.Total = n.Count // its first step corrects the total
 	w.job.MayRepeat = n.MayRepeat && w.level() >= model.LevelFour
-	return s.job(ctx, w.group, &outbox.StartReplay{At: s.o.Now(), Job: w.job})
+	return s.job(ctx, w.group, &outbox.StartReplay{At: present(&s.o), Job: w.job})
+}
+
+// maxLead is how far log time may be ahead of this node's clock while no clock counts as wrong.
+const maxLead = 2 * time.Minute
+
+// present is the time up to which a job takes events. Another event group may have dated some after this
+// node's clock. A leader refuses a time that is further ahead.
+func present(o *Options) time.Time {
+	now := o.Now()
+	if logged := o.Outbox.LogTime(); logged.After(now) && logged.Sub(now) <= maxLead {
+		return logged
+	}
+	return now
 }
 
 // count checks that the job can start, and counts its deliveries for a while.
@@ -55,7 +68,7 @@ func (w *walk) count(ctx context.Context, most time.Duration) (n event.ReplayCou
 	case w.level() < model.LevelTwo && w.job.Filter.Walks():
 		return n, outbox.ErrLevelTwo()
 	}
-	w.job.CreatedAt = o.Now()
+	w.job.CreatedAt = present(o)
 	ctx, cancel := context.WithTimeout(ctx, most)
 	defer cancel()
 	w.s.inquiry().awaitOutbox(ctx, w.job.Account, nil) // or a dead letter that this replica lacks would seem gone
