@@ -172,6 +172,12 @@ func (s Shared) PayloadRetention(eventName string) (keep time.Duration, limited 
 	return time.Duration(*a.PayloadRetention) * time.Second, true
 }
 
+// HasErasures reports whether an account lists any. In doubt, it does.
+func (s Shared) HasErasures(id string) bool {
+	p, err := newest(s.Store, erasures, erasuresOf(id), 0, 1)
+	return len(p.Items) > 0 || err != nil
+}
+
 // HadNamesake reports whether an account with this id was deleted. In doubt, one was.
 func (s Shared) HadNamesake(id string) bool {
 	had, err := read(s.Store, func(tx *bbolt.Tx) bool { return closedEnd(tx, id) != 0 })

@@ -109,6 +109,8 @@ type Options struct {
 	Account func(id string) (model.Account, error)
 	// HadNamesake reports whether an account with this id was deleted. nil: one may have been.
 	HadNamesake func(id string) bool
+	// HasErasures reports whether the account with this id has started any. nil: it may have.
+	HasErasures func(id string) bool
 	// EndIncident tells this node's dispatcher that a webhook has passed a test. It may be nil.
 	EndIncident func(ctx context.Context, account, profileID string) error
 

@@ -43,6 +43,9 @@ func (w *walk) outlived(rec *event.Record) bool {
 		return false
 	}
 	keep := a.PayloadRetention
+	if has := w.s.o.HasErasures; has != nil && !has(a.ID) { // whatever age the clocks give it
+		return true
+	}
 	return !rec.AcceptedAt.After(a.PayloadsGoneBy) || keep != nil && (*keep == 0 || w.s.o.Now().Sub(rec.AcceptedAt) >= time.Duration(*keep)*time.Second)
 }
 

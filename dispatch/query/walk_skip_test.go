@@ -174,6 +174,20 @@ func TestReplays_deadLettersGone(t *testing.T) {
 	}
 }
 
+// In an account without erasures, a payload is gone by its retention even if a clock makes its event look young.
+func TestReplays_retentionWithoutErasures(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCatcher(t, "a")
+		c.retaining(time.Second)
+		c.o.HasErasures = func(string) bool { return false }
+		c.keep("outlived", erased, accepted(time.Now().UTC()))
+		if n, err := c.CountReplay(t.Context(), "a", c.job.Filter); err != nil || n.Skipped != (event.Skipped{Retention: 1}) {
+			t.Errorf("%+v, %v", n, err)
+		}
+	})
+}
+
 // A payload retention does not hide that an erasure has removed a dead letter.
 func TestReplays_deadLetterErasedBesideRetention(t *testing.T) {
 	t.Parallel()
