@@ -159,17 +159,18 @@ func (s *Service) prepare(ctx context.Context, d *model.ErasureDraft) (model.Acc
 	return s.o.Account(d.Account)
 }
 
+var errNotReached = &model.Error{Code: model.CodeUnavailable, Message: "the erasure was not started, because an event group is not ready: try again", RetryAfter: 1}
+
 // Start implements api.Erasures.
 func (s *Service) Start(ctx context.Context, by model.Actor, id string, d model.ErasureDraft) (model.Erasure, error) {
 	a, err := s.prepare(ctx, &d)
-	if err == nil {
-		err = s.o.Replicas.Reach(ctx, a.EventName(), d.Before)
-	}
-	if model.CodeOf(err) == model.CodeUnknownOutcome {
-		err = &model.Error{Code: model.CodeUnavailable, Message: "the erasure was not started, because an event group did not respond: try again", RetryAfter: 1}
-	}
 	if err != nil {
 		return model.Erasure{}, err
+	}
+	if err := s.o.Replicas.Reach(ctx, a.EventName(), d.Before); model.CodeOf(err) == model.CodeUnavailable {
+		return model.Erasure{}, err
+	} else if err != nil { // its outcome is unknown, or it was just added and lacks the feature level
+		return model.Erasure{}, errNotReached.WithCause(err)
 	}
 	return s.Erasures.Start(ctx, by, a, id, d)
 }
