@@ -15,7 +15,8 @@ import (
 const (
 	// tallyRetry is the pause before a Tally is proposed again.
 	tallyRetry = 100 * time.Millisecond
-	// levelPause is the time between two looks for the feature level of a Tally.
+	// levelPause is the longest time between two looks for the feature level of a Tally. At a start they
+	// are frequent: until its first Tally, the losses of the previous process are not noticed.
 	levelPause = time.Second
 	// tallyGrace is how long a node that stops goes on proposing.
 	tallyGrace = time.Second
@@ -116,11 +117,11 @@ func (t *tally) run(ctx context.Context) {
 
 // awaitLevel returns when the first event group knows the command; false: ctx has ended first.
 func (t *tally) awaitLevel(ctx context.Context) bool {
-	for t.groups.Store(0).Level() < model.LevelFour {
+	for began := time.Now(); t.groups.Store(0).Level() < model.LevelFour; {
 		select {
 		case <-t.more: // a request has seen the level
 			t.more <- struct{}{}
-		case <-time.After(levelPause):
+		case <-time.After(min(levelPause, time.Millisecond+time.Since(began)/100)):
 		case <-ctx.Done():
 			return false
 		}
