@@ -62,10 +62,14 @@ func (m *model) archivedEvent(a *audit, k *known, lines []line) {
 		if o == nil {
 			continue // reported by the look-up
 		}
-		var ends []string
+		var ends, last []string // several may be the last, since times have milliseconds
+		var lastAt string
 		for _, l := range lines {
 			if l.DeliveryID == d.DeliveryID {
-				ends = append(ends, l.Status)
+				if l.FinishedAt != lastAt {
+					last, lastAt = nil, l.FinishedAt
+				}
+				ends, last = append(ends, l.Status), append(last, l.Status)
 			}
 		}
 		want := bounds{1 + o.resent.least, 1 + o.resent.most}
@@ -74,7 +78,7 @@ func (m *model) archivedEvent(a *audit, k *known, lines []line) {
 				want.most++
 			}
 		}
-		if len(ends) > want.most || !r.Incomplete && (len(ends) < want.least || ends[len(ends)-1] != d.Status) {
+		if len(ends) > want.most || !r.Incomplete && (len(ends) < want.least || !slices.Contains(last, d.Status)) {
 			m.find(Archived, k.EventID, "its delivery to %s is %s after %v ends, and the archive has %v", d.ProfileID, d.Status, want, ends)
 		}
 	}
