@@ -41,7 +41,8 @@ func (e *Erasures) Begin(accounts []string) {
 	for _, name := range accounts {
 		e.marks = append(slices.DeleteFunc(e.marks, func(m mark) bool { return m.account == name }), mark{name, e.count})
 		if len(e.marks) > MaxAccounts {
-			e.all, e.marks = e.marks[0].number, slices.Delete(e.marks, 0, 1)
+			e.all = e.marks[0].number
+			e.marks = slices.Delete(e.marks, 0, 1)
 		}
 	}
 }
