@@ -110,7 +110,7 @@ func (st *state) dropRetries(partition int) {
 	}
 	slices.SortFunc(rows, func(a, b *row) int { return cmp.Compare(a.seq, b.seq) })
 	for _, r := range rows {
-		st.resolve(r, droppedNo, st.lastAt)
+		st.resolve(r, "", droppedNo, st.lastAt)
 	}
 }
 `},
