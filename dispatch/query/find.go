@@ -88,10 +88,10 @@ func (q *inquiry) scanForValue(ctx context.Context, x scanQuery) (scans []event.
 // find asks the logs of all nodes and the outbox. It has a peer call of its own, because a
 // node of an earlier release would ignore the Search of a filter and find everything.
 func (q *inquiry) find(ctx context.Context, x scanQuery) (sources []event.Hits, err error) {
+	pending, errOutbox := q.s.findPending(ctx, x) // first: an event that leaves it is in a log afterwards
 	var others sync.WaitGroup
 	others.Go(func() { ask(ctx, q, methodFind, x, func(found []event.Hits) { sources = append(sources, found...) }) })
 	logged, errLogs := q.s.serveFind(ctx, x)
-	pending, errOutbox := q.s.findPending(ctx, x)
 	others.Wait()
 	if ctx.Err() != nil {
 		return nil, model.Errorf(model.CodeUnavailable, "the request ended before the search finished").WithCause(ctx.Err())
