@@ -17,11 +17,7 @@ func appendHasten(b []byte, c *Hasten) []byte {
 	b = codec.AppendString(codec.AppendString(b, c.Lane.Account), c.Lane.Destination)
 	b = append(b, byte(c.Select), byte(c.Urge), byte(c.Order))
 	b = codec.AppendCount(codec.AppendUint(b, c.From), int(c.Spare))
-	b = codec.AppendCount(b, len(c.IDs))
-	for _, id := range c.IDs {
-		b = codec.AppendString(b, id)
-	}
-	return b
+	return appendNames(b, c.IDs)
 }
 
 func readHasten(r *codec.Reader) *Hasten {
