@@ -36,6 +36,8 @@ func (d *Dispatcher) readAccount(account string) (model.Account, error) {
 //
 // INV dispatch-disabled-account-silent: no request starts and no poll is answered with events
 // while the account is disabled in this node's config, and the wait uses no attempt.
+//
+//go:noinline // the copy of the account would lie on the stack of each caller, which includes every connection's writer
 func (d *Dispatcher) accountDisabled(account string) bool {
 	a, err := d.readAccount(account)
 	return err == nil && a.Disabled

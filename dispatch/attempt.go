@@ -67,7 +67,7 @@ func (d *Dispatcher) leased() bool {
 // owns reports whether the partition of an attempt is still this node's. The scheduler learns
 // of a new table later than the drain does, which gives the lease back when it sees it.
 func (d *Dispatcher) owns(a *attempt) bool {
-	slot := d.opts.Ownership.Table().Slots[a.request.deliveries[0].Partition]
+	slot := d.slot(a.request.deliveries[0].Partition)
 	return slot.Owner == d.opts.NodeID && slot.Epoch == a.epoch
 }
 
@@ -107,7 +107,8 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 	}
 	var asked, refused atomic.Bool
 	a.request.permit = func() bool {
-		// This runs on a connection's goroutine, whose stack would have to grow for reading an account.
+		// This runs on a connection's goroutine, whose stack would have to grow for reading an account or
+		// the partition table: on thousands of connections, and again after each garbage collection.
 		ok := d.leased() && (d.opts.Subscriptions.ConfigIndex() == index || !d.accountDisabled(first.Event.Account))
 		//mutant:revoked-while-connecting
 		ok = ok && d.owns(a) && !d.opts.Groups.Erased(a.request.deliveries)

@@ -115,6 +115,14 @@ type Ownership interface {
 	Changed() <-chan struct{}
 }
 
+// slotsOf returns what reads one slot of the table. An Ownership with a method Slot does that without a copy of all.
+func slotsOf(o Ownership) func(partition int) model.Assignment {
+	if one, ok := o.(interface{ Slot(int) model.Assignment }); ok {
+		return one.Slot
+	}
+	return func(partition int) model.Assignment { return o.Table().Slots[partition] }
+}
+
 // Attempts stores the history. It is an attemptlog.Log.
 type Attempts interface {
 	Record(ev *event.Event, e attemptlog.Entry)
@@ -243,6 +251,7 @@ type Dispatcher struct {
 	metrics *Metrics
 	report  *report.Log
 	books   books.Keeper
+	slot    func(partition int) model.Assignment
 	running context.Context // of Run: transforms that wait do not hold up a shutdown
 
 	deletions deletions
@@ -284,6 +293,7 @@ func NewDispatcher(o DispatcherOptions) (*Dispatcher, error) {
 	log := o.Logger.Named("dispatch")
 	d := &Dispatcher{
 		opts: o, log: log, report: report.NewLog(log), metrics: NewMetrics(o.Registerer),
+		slot:    slotsOf(o.Ownership),
 		wake:    make(chan struct{}, 1),
 		asks:    make(chan func(*scheduler)),
 		claimed: make(chan claim),

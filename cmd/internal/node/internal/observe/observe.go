@@ -33,6 +33,9 @@ func NewOwnership() *Ownership {
 // Table returns the current table.
 func (o *Ownership) Table() model.PartitionTable { return *o.table.Load() }
 
+// Slot returns that of a partition in the current table.
+func (o *Ownership) Slot(partition int) model.Assignment { return o.table.Load().Slots[partition] }
+
 // Holders is Table, but a revoked partition keeps its last owner, if this node has seen it:
 // that one may be finishing its requests until there is a next.
 func (o *Ownership) Holders() model.PartitionTable { return *o.holders.Load() }
