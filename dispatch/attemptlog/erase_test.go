@@ -296,6 +296,35 @@ func TestLog_retention_raised(t *testing.T) {
 	}
 }
 
+// Only a retention leaves it to other nodes whether an event has a payload.
+func TestLog_retention_outlived(t *testing.T) {
+	t.Parallel()
+	c := &clock{epoch}
+	l := open(t, Options{Now: c.Now, Retention: func(string) (time.Duration, bool) { return time.Minute, true }})
+	note(l, "acme", "old", 0, report(7))
+	c.now = epoch.Add(time.Minute)
+	note(l, "acme", "young", 0, report(8))
+	l.Record(&event.Event{Account: "acme", ID: "erased", Channel: "SMS", Erased: true}, Entry{DeliveryID: "d", Status: event.StatusDropped})
+	for id, want := range map[string]bool{"old": true, "young": false, "erased": false} {
+		if rec, ok, err := l.Lookup("acme", id); !ok || err != nil || rec.Outlived != want || rec.Erased != (id != "young") {
+			t.Errorf("%s: %+v, %v", id, rec, err)
+		}
+	}
+}
+
+// INV attemptlog-retention-never-returns: the record that a killed node lacked is made later.
+func TestLog_retention_lateRecord(t *testing.T) {
+	t.Parallel()
+	c := &clock{epoch.Add(time.Minute)}
+	l := open(t, Options{Now: c.Now, Retention: func(string) (time.Duration, bool) { return time.Minute, true }})
+	for id, ended := range map[string]time.Time{"e7": epoch, "e8": epoch.Add(1)} {
+		l.Record(&event.Event{Account: "acme", ID: id, Channel: "SMS", Payload: []byte(`{"n":1}`)}, Entry{DeliveryID: id, Status: event.StatusDelivered, NextAt: ended})
+		if rec, ok, err := l.Lookup("acme", id); !ok || err != nil || rec.Erased != (id == "e7") {
+			t.Errorf("%s: %+v, %v", id, rec, err)
+		}
+	}
+}
+
 // INV attemptlog-retention-removes: on a node that goes on recording, and in its copies.
 func TestLog_retention_leavesFiles(t *testing.T) {
 	t.Parallel()

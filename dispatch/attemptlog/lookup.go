@@ -38,9 +38,11 @@ func (r *reading) lookup(account, eventID string, acceptedAt time.Time) (rec eve
 		return rec, false
 	}
 	if last := &all[len(all)-1]; r.l.opts.unmatched {
-		return event.Record{Event: r.eventOf(all, last), AcceptedAt: last.entry.AcceptedAt, Unmatched: &event.Unmatched{NodeID: last.part.Summary().Origin.Node}}, true
+		rec = r.recordOf(all, last)
+		rec.Unmatched = &event.Unmatched{NodeID: last.part.Summary().Origin.Node}
+		return rec, true
 	}
-	rec.Event, rec.AcceptedAt = r.eventOf(all, &all[0]), all[0].entry.AcceptedAt
+	rec = r.recordOf(all, &all[0])
 	for i := range all {
 		if i > 0 && all[i].identity() != all[i-1].identity() {
 			r.eventOf(all, &all[i]) // for what it erases
@@ -52,6 +54,16 @@ func (r *reading) lookup(account, eventID string, acceptedAt time.Time) (rec eve
 		addEntry(&rec, &all[i].entry)
 	}
 	return rec, true
+}
+
+// recordOf is eventOf as a record without deliveries.
+func (r *reading) recordOf(all []found, of *found) event.Record {
+	rec := event.Record{Event: r.eventOf(all, of), AcceptedAt: of.entry.AcceptedAt}
+	if rec.Erased {
+		id, h := of.identity(), r.l.horizon(of.event.Account, r.l.opts.Now())
+		rec.Outlived = !slices.ContainsFunc(all, func(f found) bool { return f.made > h.Payloads && f.identity() == id })
+	}
+	return rec
 }
 
 // addEntry adds an entry to the record of its event. The last decides the status, unless the

@@ -14,6 +14,10 @@ type Record struct {
 	// Unreachable names the nodes that did not answer. Coverage says whether that matters.
 	Unreachable []string `json:"unreachableNodes,omitempty"`
 	Coverage
+
+	// Outlived: all of one node's records of an Erased event are past the payload retention, so another
+	// node may have a younger one with the payload. It is in no response of the API.
+	Outlived bool `json:"outlived,omitempty"`
 }
 
 // Delivery is the view of one delivery of an event.

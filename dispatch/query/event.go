@@ -20,12 +20,8 @@ type lookupQuery struct {
 // as its cause: nobody that answered knows the event.
 func (s *Service) Event(ctx context.Context, account, eventID string) (event.Record, error) {
 	q := s.inquiry()
-	read := func() (event.Record, error) { return q.event(ctx, account, eventID) }
-	rec, err := inquire(ctx, q, read)
-	if err == nil && rec.Channel == "" && s.o.CatchUp != nil {
-		q.catchUp(ctx, account)
-		rec, err = inquire(ctx, q, read)
-	}
+	q.catchUp(ctx, account)
+	rec, err := inquire(ctx, q, func() (event.Record, error) { return q.event(ctx, account, eventID) })
 	if err != nil {
 		return event.Record{}, err
 	}
@@ -76,6 +72,7 @@ func (q *inquiry) records(ctx context.Context, account string, ids []string) (ma
 func (q *inquiry) merged(ctx context.Context, account string, ids []string, others func(map[string]*event.Record, []string)) (map[string]*event.Record, error) {
 	byID, err := q.reconciled(ctx, account, ids, others)
 	for _, rec := range byID {
+		rec.Outlived = false
 		for i := range rec.Deliveries {
 			rec.Deliveries[i].EndedAt = time.Time{}
 		}
@@ -95,20 +92,20 @@ func (s *Service) serveLookup(_ context.Context, q lookupQuery) (event.Record, e
 // mergeRecord folds what another node knows of an event into dst: deliveries
 // by id, attempts of all nodes in their order, the most final status.
 func mergeRecord(dst *event.Record, src event.Record) {
+	if supersedes(dst, &src) {
+		return
+	}
 	if supersedes(&src, dst) {
 		*dst = event.Record{Event: event.Event{Account: dst.Account}}
 	}
 	if dst.Channel == "" {
-		account := dst.Account
-		dst.Event, dst.Unmatched = src.Event, src.Unmatched
-		dst.Account = account
+		takeEvent(dst, &src)
+		dst.Unmatched = src.Unmatched
 	}
 	if dst.AcceptedAt.IsZero() {
 		dst.AcceptedAt = src.AcceptedAt
 	}
-	// Each holder erases at its own pace. A payload retention spares what the outbox holds.
-	spared := !dst.Erased && slices.ContainsFunc(dst.Deliveries, func(d event.Delivery) bool { return d.Held })
-	if dst.Erased != src.Erased && dst.ReceivedAt.Equal(src.ReceivedAt) && !spared {
+	if src.Channel != "" && dst.ReceivedAt.Equal(src.ReceivedAt) && mergePayload(dst, &src) {
 		defer erase(dst)
 	}
 	if dst.Erased {
@@ -124,6 +121,43 @@ func mergeRecord(dst *event.Record, src event.Record) {
 	}
 }
 
+func takeEvent(dst, src *event.Record) {
+	account := dst.Account
+	dst.Event, dst.Outlived = src.Event, src.Outlived
+	dst.Account = account
+}
+
+// mergePayload is for two holders of an event. It reports whether only one of them has applied an erasure:
+// each does so at its own pace.
+//
+// INV query-holders-agree: a retention counts from an event's last record, wherever that is, and spares
+// what the outbox holds.
+func mergePayload(dst, src *event.Record) (erased bool) {
+	switch {
+	case dst.Erased == src.Erased:
+		dst.Outlived = dst.Outlived && src.Outlived
+	case dst.Erased && dst.Outlived:
+		takeEvent(dst, src)
+	case dst.Erased:
+		return true
+	default: // release 0.3 does not say Outlived
+		return !src.Outlived && !slices.ContainsFunc(dst.Deliveries, func(d event.Delivery) bool { return d.Held })
+	}
+	return false
+}
+
+// hide erases a record that is hidden. Its holder does so, and the node that asks: either may be behind.
+func (o *Options) hide(rec *event.Record) error {
+	if rec.Channel == "" {
+		return nil
+	}
+	hidden, err := o.hidden(&rec.Event, rec.AcceptedAt)
+	if hidden {
+		erase(rec)
+	}
+	return err
+}
+
 // hidden reports whether a running erasure selects an event.
 //
 // INV query-erased-not-shown: such an event is shown as erased, and its dead letters are not shown.
@@ -136,6 +170,7 @@ func (o *Options) hidden(e *event.Event, acceptedAt time.Time) (bool, error) {
 
 func erase(rec *event.Record) {
 	rec.Erase()
+	rec.Outlived = false
 	for i := range rec.Deliveries {
 		if rec.Deliveries[i].ProfileID == "" {
 			rec.Deliveries[i].URL = "" // it came with the event

@@ -91,3 +91,45 @@ func TestService_outboxBehind(t *testing.T) {
 		}
 	}
 }
+
+// Its other delivery has had no attempt, so only a replica that is up to date has it.
+func TestService_Event_foundWhileOutboxBehind(t *testing.T) {
+	t.Parallel()
+	for _, failure := range []error{nil, errors.New("no leader")} {
+		c := newTrio(t)
+		c.logs[1].record = tried(event.StatusDelivered)
+		c.o.CatchUp = func(context.Context, int) error {
+			if failure == nil {
+				c.logs[0].record = tried(event.StatusPending)
+				c.logs[0].record.Deliveries = []event.Delivery{{DeliveryID: "d2", Status: event.StatusPending, Held: true}}
+			}
+			return failure
+		}
+		if rec, err := c.Event(t.Context(), "a", "e1"); err != nil || rec.Incomplete != (failure != nil) || (len(rec.Deliveries) < 2) != rec.Incomplete {
+			t.Errorf("%v: %+v, %v", failure, rec, err)
+		}
+	}
+}
+
+// searchedLog has no events. after is called when it has been searched.
+type searchedLog struct{ after func() }
+
+func (l searchedLog) Find(context.Context, string, *event.Filter, event.Ref, int) (event.Hits, error) {
+	l.after()
+	return event.Hits{}, nil
+}
+
+func TestService_Find_deliveredMeanwhile(t *testing.T) {
+	t.Parallel()
+	gs := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
+	e := event.Event{Account: "a", ID: "e1", Channel: "SMS", Payload: []byte(`{"messageId":"m-1"}`)}
+	gs.Must(0, &outbox.Accept{At: ref(1).AcceptedAt, Events: []outbox.AcceptedEvent{{Event: e, Targets: []outbox.Target{{DeliveryID: "d", ProfileID: "p"}}}}})
+	gs.Must(0, &outbox.Claim{Epoch: 1, Owner: "n1"})
+	deliver := func() {
+		gs.Must(0, &outbox.Settle{At: ref(2).AcceptedAt, Settlements: []outbox.Settlement{{DeliveryID: "d", Epoch: 1, Attempt: 1, Status: event.StatusDelivered}}})
+	}
+	s := New(Options{Outbox: gs.Set, Peers: func() []string { return nil }, Deliveries: dispatcher{record: event.Record{Event: e}}, Attempted: searchedLog{deliver}})
+	if found, err := s.Find(t.Context(), "a", "m-1", 5); err != nil || len(found.Records) != 1 || gs.Store(0).Pending() != 0 {
+		t.Errorf("%+v, %v, with %d pending", found, err, gs.Store(0).Pending())
+	}
+}

@@ -49,3 +49,47 @@ func TestService_runningErasure(t *testing.T) {
 		t.Errorf("its replay: %v", err)
 	}
 }
+
+// INV query-erased-not-shown: n1 has no record of the event, and its holder has not heard of the erasure.
+func TestService_runningErasure_holderBehind(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t)
+	c.logs[1].record = tried(event.StatusDelivered)
+	c.o.Outbox.Hide(func(*event.Event, time.Time) (bool, error) { return true, nil })
+	if rec, err := c.Event(t.Context(), "a", "e1"); err != nil || !rec.Erased || rec.Payload != nil {
+		t.Errorf("the event is %+v, %v", rec, err)
+	}
+	if page, err := c.Search(t.Context(), "a", event.Filter{}, event.Ref{}, 5); err != nil || len(page.Records) != 1 || !page.Records[0].Erased || page.Records[0].User != "" {
+		t.Errorf("the list is %+v, %v", page, err)
+	}
+}
+
+// INV query-holders-agree: it does not matter which node has which record.
+func TestService_Event_holdersWithDifferentRecords(t *testing.T) {
+	t.Parallel()
+	whole, erased := tried(event.StatusDelivered), tried(event.StatusDelivered)
+	erased.Erase()
+	outlived := erased
+	outlived.Outlived = true
+	unmatched := event.Record{Event: erased.Event, AcceptedAt: erased.AcceptedAt, Unmatched: &event.Unmatched{NodeID: "n2"}}
+	for name, tc := range map[string]struct {
+		records [3]event.Record
+		erased  bool
+	}{
+		"one is within the retention":   {[3]event.Record{outlived, whole, outlived}, false},
+		"all are past it":               {[3]event.Record{outlived, outlived, {}}, true},
+		"one has applied an erasure":    {[3]event.Record{outlived, whole, erased}, true},
+		"a catch-up gave it a delivery": {[3]event.Record{unmatched, whole, {}}, false},
+	} {
+		for _, order := range [][3]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
+			c := newTrio(t)
+			for node, i := range order {
+				c.logs[node].record = tc.records[i]
+			}
+			rec, err := c.Event(t.Context(), "a", "e1")
+			if err != nil || rec.Erased != tc.erased || (rec.Payload == nil) != tc.erased || rec.Outlived || rec.Account != "a" {
+				t.Errorf("%s, order %v: %+v, %v", name, order, rec, err)
+			}
+		}
+	}
+}

@@ -57,8 +57,8 @@ func inquire[T any](ctx context.Context, q *inquiry, read func() (T, error)) (T,
 	return out, err
 }
 
-// catchUp comes before an answer that says which events there are not. An event that has had no
-// attempt is in the outbox alone.
+// catchUp comes before an answer that says which events or deliveries there are. A delivery that has
+// had no attempt is in the outbox alone.
 func (q *inquiry) catchUp(ctx context.Context, account string) {
 	o := &q.s.o
 	if o.CatchUp == nil {

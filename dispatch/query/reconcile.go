@@ -61,6 +61,9 @@ func (q *inquiry) reconciled(ctx context.Context, account string, ids []string, 
 		}
 	}
 	for _, rec := range byID {
+		if err := q.s.o.hide(rec); err != nil {
+			return nil, err
+		}
 		for i := range rec.Deliveries {
 			conclude(&rec.Deliveries[i])
 		}
@@ -74,7 +77,7 @@ func (q *inquiry) awaitOutbox(ctx context.Context, account string, ahead []event
 	o := &q.s.o
 	settling, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
-	if o.CatchUp != nil {
+	if o.CatchUp != nil && !q.behind { // else it has waited for a quorum already
 		ctx, cancel := context.WithTimeout(ctx, catchUpTime)
 		defer cancel()
 		for group := range o.Outbox.Of(account) {

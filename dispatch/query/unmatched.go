@@ -26,10 +26,7 @@ func (s *Service) lookup(account, eventID string) (rec event.Record, found bool,
 	}
 	rec.Account, rec.ID = account, eventID
 	if found && err == nil {
-		var hidden bool
-		if hidden, err = s.o.hidden(&rec.Event, rec.AcceptedAt); hidden {
-			erase(&rec)
-		}
+		err = s.o.hide(&rec)
 	}
 	return rec, found, err
 }
