@@ -256,7 +256,7 @@ func New(o Options) (*Publisher, error) {
 		admission: newAdmission(o.Admission, o.Groups), of: map[string]load{},
 	}
 	p.books = books.Keeper{History: o.History, Figures: o.Figures, Billed: o.Billed, Ended: p.tellDead}
-	p.tally = tally{node: o.NodeID, groups: o.Groups, now: o.Now, more: make(chan struct{}, 1), stopped: make(chan struct{})}
+	p.tally = tally{node: o.NodeID, groups: o.Groups, now: o.Now, more: make(chan struct{}, 1), begun: make(chan struct{}), stopped: make(chan struct{})}
 	for i := range p.lines {
 		p.lines[i].more = make(chan struct{}, 1)
 	}

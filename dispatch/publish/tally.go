@@ -32,6 +32,7 @@ type tally struct {
 	groups  *outbox.Set
 	now     func() time.Time
 	more    chan struct{} // next has something
+	begun   chan struct{} // closed when this node has applied the first command
 	stopped chan struct{} // closed when run has ended
 
 	mu   sync.Mutex
@@ -102,6 +103,7 @@ func (t *tally) run(ctx context.Context) {
 	if !t.awaitLevel(ctx) || !t.propose(proposing, c) {       // so the other nodes know that the previous process is over
 		return
 	}
+	close(t.begun)
 	for r := t.take(ctx); r != nil; r = t.take(ctx) {
 		for _, a := range r.of {
 			if c.Entries = append(c.Entries, a); len(c.Entries) == outbox.MaxTally && !t.propose(proposing, c) {
@@ -112,6 +114,20 @@ func (t *tally) run(ctx context.Context) {
 			return
 		}
 		close(r.counted)
+	}
+}
+
+// Begun returns when the first event group knows that this node's previous process is over, as far as it
+// keeps track of that. Run must be running.
+func (p *Publisher) Begun(ctx context.Context) error {
+	if p.opts.Groups.Store(0).Level() < model.LevelFour {
+		return nil
+	}
+	select {
+	case <-p.tally.begun:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
 	}
 }
 

@@ -49,12 +49,26 @@ func ask[T any](ctx context.Context, q *inquiry, method string, question any, ta
 
 // inquire reads, and once more if the last records of a silent node were made up for meanwhile.
 func inquire[T any](ctx context.Context, q *inquiry, read func() (T, error)) (T, error) {
+	q.behind = q.behind || q.s.o.Recovered(ctx) != nil
 	began := time.Now()
 	out, err := read()
 	if recall := q.s.o.Recall; err == nil && recall != nil && !recall(ctx, q.silent).Before(began) {
 		return read()
 	}
 	return out, err
+}
+
+// whenRecovered refuses to read the history for a peer until this node has made up for its previous process.
+// The peer then does that from its own memory, as for a node that is down.
+func whenRecovered[Q, A any](o *Options, serve func(context.Context, Q) (A, error)) func(context.Context, Q) (A, error) {
+	return func(ctx context.Context, question Q) (none A, _ error) {
+		if q, ok := any(question).(lookupsQuery); !ok || !q.History { // two nodes that recover would wait for each other
+			if err := o.Recovered(ctx); err != nil {
+				return none, err
+			}
+		}
+		return serve(ctx, question)
+	}
 }
 
 // catchUp comes before an answer that says which events or deliveries there are. A delivery that has

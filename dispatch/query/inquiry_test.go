@@ -342,3 +342,24 @@ func TestService_Search_resent(t *testing.T) {
 		}
 	}
 }
+
+// n3 has just started, and its history may lack its last records.
+func TestService_holderRecovering(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t)
+	c.logs[1].record = tried(event.StatusDelivered)
+	recovering := func(context.Context) error { return model.Errorf(model.CodeUnavailable, "it has just started") }
+	c.peers["n3"] = New(Options{NodeID: "n3", Deliveries: &c.logs[2], Attempts: &c.logs[2], Recovered: recovering})
+	var away []string
+	c.o.Recall = func(_ context.Context, silent []string) time.Time { away = silent; return time.Time{} }
+	if rec, err := c.Event(t.Context(), "a", "e1"); err != nil || rec.Incomplete || !slices.Equal(away, []string{"n3"}) {
+		t.Errorf("the event is %+v, %v, after making up for %v", rec, err, away)
+	}
+	if found, err := c.Recorded(t.Context(), []outbox.Delivery{{ID: "d1", Event: event.Event{Account: "a", ID: "e1"}, Status: event.StatusDelivered}}, nil); err != nil || len(found.Away) > 0 {
+		t.Errorf("a node that recovers too is refused: %+v, %v", found, err)
+	}
+	c.o.Recovered = recovering
+	if rec, err := c.Event(t.Context(), "a", "e1"); err != nil || !rec.Incomplete {
+		t.Errorf("on a node that has just started, the event is %+v, %v", rec, err)
+	}
+}

@@ -77,8 +77,11 @@ type Options struct {
 	Whole func(away []string) bool
 	Down  func() []string
 	// Recall puts into the history what nodes that are away did last and had not passed on. It
-	// returns when it last added something, by time.Now. It may be nil.
+	// returns when the history may last have got something that way, by time.Now. It may be nil.
 	Recall func(ctx context.Context, away []string) time.Time
+	// Recovered fails while this node's history may lack the last records of its previous process, after a
+	// short wait. It may be nil.
+	Recovered func(ctx context.Context) error
 	// CatchUp returns when this node has applied what an event group has committed. It may be nil.
 	CatchUp func(ctx context.Context, group int) error
 
@@ -135,6 +138,9 @@ func New(o Options) *Service {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+	if o.Recovered == nil {
+		o.Recovered = func(context.Context) error { return nil }
+	}
 	o.IdempotencyWindow = cmp.Or(o.IdempotencyWindow, 24*time.Hour)
 	s := &Service{o: o, searchers: model.NewTurns(1), walkers: model.NewTurns(maxWalks)}
 	s.follower.o, s.follower.peers = &s.o, map[string]*followed{}
@@ -145,13 +151,13 @@ func New(o Options) *Service {
 // peer call.
 func (s *Service) Handlers() map[string]Handler {
 	return map[string]Handler{
-		methodLookup:       Answer(s.serveLookup),
-		methodLookups:      Answer(s.serveLookups),
+		methodLookup:       Answer(whenRecovered(&s.o, s.serveLookup)),
+		methodLookups:      Answer(whenRecovered(&s.o, s.serveLookups)),
 		methodPassed:       Answer(s.servePassed),
 		methodBody:         Answer(s.serveBody),
 		methodLocate:       Answer(s.serveLocate),
-		methodScan:         Answer(s.serveScan),
-		methodFind:         Answer(s.serveFind),
+		methodScan:         Answer(whenRecovered(&s.o, s.serveScan)),
+		methodFind:         Answer(whenRecovered(&s.o, s.serveFind)),
 		methodGaps:         Answer(s.o.serveGaps),
 		methodOccurrence:   Answer(s.o.serveOccurrence),
 		methodTail:         Answer(s.serveTail),

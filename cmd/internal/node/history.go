@@ -33,6 +33,19 @@ func (h settledHistory) Find(ctx context.Context, account string, f *event.Filte
 	return h.Log.Find(ctx, account, f, after, limit)
 }
 
+// recoverHistory makes up for the last records of this node's previous process, and
+// returns when ctx ends.
+func (n *Node) recoverHistory(ctx context.Context) error {
+	n.recall.Recover(ctx, func(ctx context.Context) error {
+		if err := n.catchUpAllEvents(ctx); err != nil {
+			return err
+		}
+		return n.publisher.Begun(ctx)
+	})
+	<-ctx.Done()
+	return nil
+}
+
 // recalledUnmatched is the log of unmatched events for queries, with what nodes that are away had not passed on.
 type recalledUnmatched struct {
 	attemptlog.Unmatched

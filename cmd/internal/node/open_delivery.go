@@ -114,7 +114,7 @@ func (n *Node) openDelivery() (err error) {
 	limits := publish.Admission{AccountRate: n.cfg.AccountEventRate, MaxAccountBacklog: n.cfg.MaxAccountBacklog, MaxBacklog: n.cfg.MaxBacklog, Disk: n.disk.Admit}
 	history := settledHistory{n.attempts, n.dispatcher}
 	n.questions = query.New(query.Options{
-		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents, Recall: n.recall.Recall,
+		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents, Recall: n.recall.Recall, Recovered: n.recall.Recovered,
 		Deliveries: n.dispatcher, Attempts: history, Outbox: n.outboxes,
 		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: eventgroup.AdmitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
 		Attempted: history, Unmatched: recalledUnmatched{n.unmatched, n.recall}, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
@@ -137,6 +137,7 @@ func (n *Node) openDelivery() (err error) {
 	}
 	n.closers.add("last statistics", func(ctx context.Context) error { n.questions.LeaveFigures(ctx); return nil })
 	n.run("publisher", n.publisher.Run)
+	n.run("last records of the previous process", n.recoverHistory)
 	n.run("notices", func(ctx context.Context) error { return n.notices.Run(ctx, n.publisher) })
 	n.closers.add("partitions and leadership", n.handOver)
 	n.run("dispatcher", n.dispatcher.Run)

@@ -2,8 +2,6 @@ package node
 
 import (
 	"fmt"
-	"io"
-	"net/http"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -19,20 +17,7 @@ func TestSim_erasureCutoff(t *testing.T) {
 		s := newWholeSim(t, 3, 1, func(*config.Config) {})
 		defer s.whole.stop()
 		s.Wait("all nodes serve", func() bool { return s.Voters(3) && s.whole.serving() })
-		call := func(node, method, path, body string) string {
-			req, _ := http.NewRequestWithContext(t.Context(), method, "http://"+simAddr(node, "8600")+path, strings.NewReader(body))
-			req.Header = http.Header{"Authorization": {"App " + testKey}, "Content-Type": {"application/json"}}
-			resp, err := s.whole.client().Do(req)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer resp.Body.Close()
-			text, err := io.ReadAll(resp.Body)
-			if err != nil || resp.StatusCode >= http.StatusMultipleChoices {
-				t.Fatalf("%s %s: %s, %v", method, path, text, err)
-			}
-			return string(text)
-		}
+		call := s.whole.call
 		post := func(when string) {
 			for _, name := range []string{"DELIVERY", "CLICK"} { // the second has no subscription
 				call("n2", "POST", "/events/1/events", fmt.Sprintf(`{"eventId":"%s-%s","channel":"SMS","event":%q,"payload":{}}`, when, name, name))

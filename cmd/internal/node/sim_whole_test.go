@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"net/http"
 	"os"
@@ -192,6 +193,24 @@ func (w *simWhole) client() *http.Client {
 	t := &http.Transport{DialContext: func(ctx context.Context, _, addr string) (net.Conn, error) { return users.Dial(ctx, addr) }, DisableCompression: true, MaxIdleConnsPerHost: 16}
 	w.s.t.Cleanup(t.CloseIdleConnections)
 	return &http.Client{Transport: t}
+}
+
+// call returns the answer of a node to a request that must succeed.
+func (w *simWhole) call(node, method, path, body string) string {
+	t := w.s.t
+	t.Helper()
+	req, _ := http.NewRequestWithContext(t.Context(), method, "http://"+simAddr(node, "8600")+path, strings.NewReader(body))
+	req.Header = http.Header{"Authorization": {"App " + testKey}, "Content-Type": {"application/json"}}
+	resp, err := w.client().Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	text, err := io.ReadAll(resp.Body)
+	if err != nil || resp.StatusCode >= http.StatusMultipleChoices {
+		t.Fatalf("%s %s: %s, %v", method, path, text, err)
+	}
+	return string(text)
 }
 
 // serve answers at simWebhookAddr until the test ends.

@@ -78,10 +78,12 @@ type run struct {
 
 // Memory is an outbox.Witness. It is safe for concurrent use.
 type Memory struct {
-	maxBytes  int
-	o         atomic.Pointer[Options]
-	connected chan struct{}
-	wake      chan struct{}
+	maxBytes    int
+	o           atomic.Pointer[Options]
+	connected   chan struct{}
+	connectedAt time.Time
+	recovered   chan struct{} // closed by Recover
+	wake        chan struct{}
 	// These are locks that a caller can give up on.
 	checking, syncing chan struct{}
 	tallies           tallies
@@ -89,8 +91,8 @@ type Memory struct {
 	mu      sync.Mutex
 	runs    map[source]*run
 	doubted []*run
-	later   []*run // doubted ones that need nodes which are away
-	added   time.Time
+	later   []*run    // doubted ones that need nodes which are away
+	checked time.Time // when a run last was
 }
 
 var _ outbox.Witness = (*Memory)(nil)
@@ -99,12 +101,13 @@ var _ outbox.Witness = (*Memory)(nil)
 func New(maxBytes int) *Memory {
 	return &Memory{
 		maxBytes: maxBytes, runs: map[source]*run{}, tallies: tallies{of: map[uint64]*sender{}},
-		connected: make(chan struct{}), wake: make(chan struct{}, 1), checking: make(chan struct{}, 1), syncing: make(chan struct{}, 1),
+		connected: make(chan struct{}), recovered: make(chan struct{}), wake: make(chan struct{}, 1), checking: make(chan struct{}, 1), syncing: make(chan struct{}, 1),
 	}
 }
 
-// Connect must come once, before Run and Recall. Until then the Memory only remembers.
+// Connect must come once, before Run, Recall and Recover. Until then the Memory only remembers.
 func (m *Memory) Connect(o Options) {
+	m.connectedAt = time.Now()
 	m.o.Store(&o)
 	close(m.connected)
 }
@@ -225,8 +228,8 @@ func (m *Memory) Run(ctx context.Context) error {
 	}
 }
 
-// Recall checks the runs of nodes that are away, and others that wait for it. It returns when the
-// history last got something from this Memory.
+// Recall checks the runs of nodes that are away, and others that wait for it. It returns when a
+// run was last checked: an earlier read may lack what this node or another has added to the history.
 func (m *Memory) Recall(ctx context.Context, away []string) time.Time {
 	return m.recall(ctx, away, false)
 }
@@ -243,7 +246,7 @@ func (m *Memory) recall(ctx context.Context, away []string, all bool) time.Time 
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.added
+	return m.checked
 }
 
 func (m *Memory) checkAll(ctx context.Context, away []string, all bool) {
@@ -262,10 +265,7 @@ func (m *Memory) checkAll(ctx context.Context, away []string, all bool) {
 				"node", r.owner, "added", recorded, "lost", lost)
 		}
 		m.mu.Lock()
-		if recorded > 0 {
-			m.added = time.Now()
-		}
-		if len(r.ends) > 0 {
+		if m.checked = time.Now(); len(r.ends) > 0 {
 			m.later = append(m.later, r)
 		}
 		m.mu.Unlock()
