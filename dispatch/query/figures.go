@@ -97,7 +97,7 @@ func (s *Service) platformStats(ctx context.Context, window time.Duration) event
 // what the event groups have counted, and what the nodes have.
 func (s *Service) Usage(ctx context.Context, account string, first, last time.Time) event.Usage {
 	current := make(chan bool, 1)
-	go func() { current <- replicasCurrent(ctx, &s.o) }()
+	go func() { current <- replicasCurrent(ctx, &s.o, event.AnyAccount, Timeout) }()
 	var err error
 	u := event.Usage{Unreachable: s.follower.current(ctx), IncompleteBefore: s.o.Stats.UsageIncompleteBefore(first), Err: func() error { return err }}
 	if !<-current {
@@ -105,18 +105,6 @@ func (s *Service) Usage(ctx context.Context, account string, first, last time.Ti
 	}
 	u.Days = func(yield func(event.UsageDay) bool) { err = usageDays(&s.o, account, first, last, yield) }
 	return u
-}
-
-// replicasCurrent reports whether this node's replicas have what all event groups have committed.
-func replicasCurrent(ctx context.Context, o *Options) bool {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
-	defer cancel()
-	for group := 0; o.CatchUp != nil && group < len(o.Outbox.Stores()); group++ {
-		if o.CatchUp(ctx, group) != nil {
-			return false
-		}
-	}
-	return true
 }
 
 func usageDays(o *Options, account string, first, last time.Time, yield func(event.UsageDay) bool) error {

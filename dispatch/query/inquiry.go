@@ -3,6 +3,7 @@ package query
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -74,19 +75,24 @@ func whenRecovered[Q, A any](o *Options, serve func(context.Context, Q) (A, erro
 // catchUp comes before an answer that says which events or deliveries there are. A delivery that has
 // had no attempt is in the outbox alone.
 func (q *inquiry) catchUp(ctx context.Context, account string) {
-	o := &q.s.o
-	if o.CatchUp == nil {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, catchUpTime)
+	q.behind = q.behind || !replicasCurrent(ctx, &q.s.o, account, catchUpTime)
+}
+
+// replicasCurrent reports whether this node's replicas have got, within some time, what is committed of an account,
+// which may be event.AnyAccount. A new group has nothing before a fence leads to it, and no leader at first.
+func replicasCurrent(ctx context.Context, o *Options, account string, within time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	groups := o.Outbox.Of(account)
-	if account == event.AnyAccount {
-		groups = slices.All(o.Outbox.Stores())
+	for group, inUse := 0, 1; o.CatchUp != nil && group < inUse; group++ {
+		if account != event.AnyAccount && group < len(o.Outbox.Stores()) && maps.Collect(o.Outbox.Of(account))[group] == nil {
+			continue
+		}
+		if o.CatchUp(ctx, group) != nil {
+			return false
+		}
+		inUse = max(inUse, o.Outbox.Store(group).Fenced())
 	}
-	for group := range groups {
-		q.behind = q.behind || o.CatchUp(ctx, group) != nil
-	}
+	return true
 }
 
 // absence is what the answer lacks because of nodes that are away.

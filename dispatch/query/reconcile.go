@@ -77,13 +77,7 @@ func (q *inquiry) awaitOutbox(ctx context.Context, account string, ahead []event
 	o := &q.s.o
 	settling, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
-	if o.CatchUp != nil && !q.behind { // else it has waited for a quorum already
-		ctx, cancel := context.WithTimeout(ctx, catchUpTime)
-		defer cancel()
-		for group := range o.Outbox.Of(account) {
-			_ = o.CatchUp(ctx, group) // without a quorum, this replica is the best there is
-		}
-	}
+	q.catchUp(ctx, account)
 	for _, d := range ahead {
 		for waiting := true; waiting; {
 			held, ok, _ := o.Outbox.Delivery(account, d.DeliveryID) // the lookup that follows reports an error
