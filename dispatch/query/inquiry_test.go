@@ -41,6 +41,9 @@ func (h *holder) Lookup(account, eventID string) (event.Record, bool) {
 	}
 	rec := h.record
 	rec.Deliveries = slices.Clone(rec.Deliveries)
+	for i := range rec.Deliveries {
+		rec.Deliveries[i].Attempts = slices.Clone(rec.Deliveries[i].Attempts)
+	}
 	return rec, true
 }
 
