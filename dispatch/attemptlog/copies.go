@@ -195,7 +195,7 @@ func (l *Log) Read(id uint64, after time.Time, yield func(*Stored) bool) error {
 			all = append(r.records(f.event.Account, f.event.ID, []*part{p}), f)
 		}
 		own := &all[len(all)-1]
-		if e := r.eventOf(all, own); r.err == nil && own.unpack() == nil && !yield(&Stored{Made: timeOf(f.made), Event: e, Entry: own.entry}) {
+		if e := r.recordOf(all, own).Event; r.err == nil && own.unpack() == nil && !yield(&Stored{Made: timeOf(f.made), Event: e, Entry: own.entry}) {
 			break
 		}
 	}

@@ -45,7 +45,7 @@ func (r *reading) lookup(account, eventID string, acceptedAt time.Time) (rec eve
 	rec = r.recordOf(all, &all[0])
 	for i := range all {
 		if i > 0 && all[i].identity() != all[i-1].identity() {
-			r.eventOf(all, &all[i]) // for what it erases
+			r.recordOf(all, &all[i]) // for what it erases
 		}
 		if err := all[i].unpack(); err != nil {
 			r.l.log.Warn("a record of the attempt log cannot be read", "event", eventID, "error", err)
@@ -54,16 +54,6 @@ func (r *reading) lookup(account, eventID string, acceptedAt time.Time) (rec eve
 		addEntry(&rec, &all[i].entry)
 	}
 	return rec, true
-}
-
-// recordOf is eventOf as a record without deliveries.
-func (r *reading) recordOf(all []found, of *found) event.Record {
-	rec := event.Record{Event: r.eventOf(all, of), AcceptedAt: of.entry.AcceptedAt}
-	if rec.Erased {
-		id, h := of.identity(), r.l.horizon(of.event.Account, r.l.opts.Now())
-		rec.Outlived = !slices.ContainsFunc(all, func(f found) bool { return f.made > h.Payloads && f.identity() == id })
-	}
-	return rec
 }
 
 // addEntry adds an entry to the record of its event. The last decides the status, unless the

@@ -122,16 +122,17 @@ func (r *reading) records(account, id string, parts []*part) (all []found) {
 	return all
 }
 
-// eventOf returns the event of one of its records, with the payload from whichever has it. It
-// erases in all of them what an erasure or the retention has yet to remove from the files.
-func (r *reading) eventOf(all []found, of *found) event.Event {
+// recordOf returns the event of one of its records, with the payload from whichever has it and without
+// deliveries. It erases in all of them what an erasure or the retention has yet to remove from the files.
+func (r *reading) recordOf(all []found, of *found) event.Record {
 	id := of.identity()
 	h := r.l.horizon(id.account, r.l.opts.Now())
-	e, whole := of.event, false
-	for i := range all {
-		if f := &all[i]; f.identity() == id && !f.event.Erased && f.made > h.Payloads {
-			e, whole = f.event, true
-			break
+	e, whole, outlived := of.event, false, true
+	for i := 0; !whole && i < len(all); i++ {
+		if f := &all[i]; f.identity() == id && f.made > h.Payloads {
+			if outlived = false; !f.event.Erased {
+				e, whole = f.event, true
+			}
 		}
 	}
 	for i := 0; whole && e.Payload == nil && i < len(all); i++ {
@@ -159,7 +160,7 @@ func (r *reading) eventOf(all []found, of *found) event.Event {
 	if covered || !whole {
 		e.Erase()
 	}
-	return e
+	return event.Record{Event: e, AcceptedAt: of.entry.AcceptedAt, Outlived: outlived}
 }
 
 // blockCache keeps the blocks that were read last, the latest first: the events of a page are

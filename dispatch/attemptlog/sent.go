@@ -90,7 +90,7 @@ func (r *reading) member(q event.RequestRef) (Sent, []byte) {
 	all := r.records(q.Account, q.EventID, r.parts)
 	for i := range all {
 		if a := all[i].entry.Attempt; a != nil && a.WebhookID == q.WebhookID && a.At.Equal(q.At) {
-			e := r.eventOf(all, &all[i])
+			e := r.recordOf(all, &all[i])
 			return all[i].entry.Sent, e.Payload
 		}
 	}
