@@ -152,6 +152,31 @@ func TestPublish_countsUnmatchedEventsLate(t *testing.T) {
 	})
 }
 
+// Begun waits for the first Tally, from the feature level that has one.
+func TestPublisher_Begun(t *testing.T) {
+	t.Parallel()
+	for _, level := range []uint64{model.LevelThree, model.LevelFour} {
+		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
+			atDesk(t, func(d *desk) {
+				d.raise(level)
+				d.group.Set(func(outbox.Command) (bool, error) { return false, unavailable("no leader") })
+			}, func(d *desk) {
+				begun := func() bool {
+					ctx, cancel := context.WithTimeout(d.t.Context(), time.Minute)
+					defer cancel()
+					return d.p.Begun(ctx) == nil
+				}
+				if got := begun(); got != (level < model.LevelFour) {
+					d.t.Errorf("without a leader, begun is %v", got)
+				}
+				if d.group.Set(nil); !begun() {
+					d.t.Error("it has not begun with a leader")
+				}
+			})
+		})
+	}
+}
+
 func TestPublish_tallyOfManyAccounts(t *testing.T) {
 	atDesk(t, booked(&ledger{}, model.LevelFour), func(d *desk) {
 		list := make([]*event.Event, outbox.MaxTally+1)
