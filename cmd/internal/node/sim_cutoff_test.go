@@ -10,9 +10,20 @@ import (
 	"example.com/belfry/config"
 )
 
-// An erasure covers the events before it and no others, although its node's clock is ahead of theirs.
+// An erasure covers the events before it and no others, whichever node's clock is ahead: n1 erases,
+// n2 accepts and n3 shows them.
 func TestSim_erasureCutoff(t *testing.T) {
 	t.Parallel()
+	for _, ahead := range []string{"n1", "n2", "n3"} {
+		t.Run(ahead, func(t *testing.T) {
+			t.Parallel()
+			checkCutoff(t, ahead)
+		})
+	}
+}
+
+func checkCutoff(t *testing.T, ahead string) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		s := newWholeSim(t, 3, 1, func(*config.Config) {})
 		defer s.whole.stop()
@@ -24,7 +35,7 @@ func TestSim_erasureCutoff(t *testing.T) {
 			}
 		}
 		call("n1", "POST", "/subscriptions/1/subscription/SMS", `{"subscriptionId":"s","events":["DELIVERY"],"profile":{"profileId":"p","paused":true,"webhook":{"notifyUrl":"http://`+simWebhookAddr+`"}}}`)
-		s.setClock("n1", 30*time.Second)
+		s.setClock(ahead, 30*time.Second)
 		for _, round := range []string{"1", "2"} { // in the second, log time stands still
 			post("before" + round)
 			call("n1", "POST", "/events/1/erasures", `{"before":"2100-01-01T00:00:00Z"}`)
