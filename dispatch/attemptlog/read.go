@@ -127,22 +127,24 @@ func (r *reading) records(account, id string, parts []*part) (all []found) {
 func (r *reading) recordOf(all []found, of *found) event.Record {
 	id := of.identity()
 	h := r.l.horizon(id.account, r.l.opts.Now())
+	rules, _ := r.l.rules.now()
+	rule := rules[id.account]
 	e, whole, outlived := of.event, false, true
 	for i := 0; !whole && i < len(all); i++ {
-		if f := &all[i]; f.identity() == id && f.made > h.Payloads {
-			if outlived = false; !f.event.Erased {
-				e, whole = f.event, true
+		if f := &all[i]; f.identity() == id {
+			if outlived = outlived && f.made <= h.Payloads; !f.event.Erased {
+				e, whole = f.event, f.made > h.Payloads
 			}
 		}
 	}
-	for i := 0; whole && e.Payload == nil && i < len(all); i++ {
+	// Like the rewrite, an erasure goes by a payload that is in the files, even if it is past its retention.
+	judged, covered := rule != nil && !e.Erased, false
+	for i := 0; (whole || judged) && e.Payload == nil && i < len(all); i++ {
 		if f := &all[i]; f.identity() == id && !f.same {
 			e.Payload = bytes.Clone(r.payload(f))
 		}
 	}
-	rules, _ := r.l.rules.now()
-	rule, covered := rules[id.account], false
-	if rule != nil && whole {
+	if judged {
 		_, covered = rule.Selects(&e, of.entry.AcceptedAt)
 	}
 	for i := range all {
@@ -160,7 +162,7 @@ func (r *reading) recordOf(all []found, of *found) event.Record {
 	if covered || !whole {
 		e.Erase()
 	}
-	return event.Record{Event: e, AcceptedAt: of.entry.AcceptedAt, Outlived: outlived}
+	return event.Record{Event: e, AcceptedAt: of.entry.AcceptedAt, Outlived: outlived && !covered}
 }
 
 // blockCache keeps the blocks that were read last, the latest first: the events of a page are
