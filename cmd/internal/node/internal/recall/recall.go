@@ -27,7 +27,7 @@ const (
 	MaxEnds = 1 << 15
 	// MaxDoubted is how many runs wait for their check. More are dropped, the oldest first.
 	MaxDoubted = 256
-	// Quiet is the time after an owner's last end at which its run is checked and forgotten.
+	// Quiet is the time after the last end or check of a run at which it is checked and forgotten.
 	Quiet = 30 * time.Second
 
 	// batch is how many are looked up at a time. Records are written in order, so the check
@@ -74,6 +74,20 @@ type run struct {
 	shed    int // so many at the front take no bytes
 	bytes   int
 	touched time.Time
+	// checked: the history had all of them, without the nodes in away.
+	checked bool
+	away    []string
+}
+
+// atRisk reports whether records of the run may be out of reach with some nodes. The one that a
+// check has found may be on any node.
+func (r *run) atRisk(away []string) bool {
+	return slices.ContainsFunc(away, func(id string) bool {
+		if r.checked {
+			return !slices.Contains(r.away, id)
+		}
+		return r.owner == id || r.owner == ""
+	})
 }
 
 // Memory is an outbox.Witness. It is safe for concurrent use.
@@ -93,6 +107,7 @@ type Memory struct {
 	doubted []*run
 	later   []*run    // doubted ones that need nodes which are away
 	checked time.Time // when a run last was
+	claims  int
 }
 
 var _ outbox.Witness = (*Memory)(nil)
@@ -116,7 +131,11 @@ func (m *Memory) Connect(o Options) {
 func (m *Memory) Ended(s *outbox.Store, owner string, ends []outbox.Ended) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	from := source{s, owner}
+	m.add(source{s, owner}, ends)
+}
+
+// add appends to the run of a source, and drops what is beyond the limits. The caller holds mu.
+func (m *Memory) add(from source, ends []outbox.Ended) *run {
 	r := m.runs[from]
 	if r == nil {
 		r = &run{source: from}
@@ -125,7 +144,7 @@ func (m *Memory) Ended(s *outbox.Store, owner string, ends []outbox.Ended) {
 	for i := range ends {
 		r.bytes += ends[i].Size()
 	}
-	r.ends, r.touched = append(r.ends, ends...), time.Now()
+	r.ends, r.touched, r.checked = append(r.ends, ends...), time.Now(), false
 	shares, since, old := len(m.runs)+len(m.doubted), ends[len(ends)-1].At.Add(-Span), 0
 	for len(r.ends)-old > MaxEnds/shares || r.ends[old].At.Before(since) {
 		old++
@@ -135,13 +154,28 @@ func (m *Memory) Ended(s *outbox.Store, owner string, ends []outbox.Ended) {
 		r.ends[r.shed].Shed()
 	}
 	r.ends, r.shed = r.ends[old:], r.shed-old
+	return r
+}
+
+// keep puts a checked run back, in front of newer ends. The caller holds mu.
+//
+// INV recall-kept-until-quiet: a record that a check has found may be in one node's memory alone.
+func (m *Memory) keep(r *run) {
+	newer := m.runs[r.source]
+	delete(m.runs, r.source)
+	kept := m.add(r.source, r.ends)
+	if kept.checked, kept.away = true, r.away; newer != nil {
+		m.add(r.source, newer.ends)
+	}
 }
 
 // Claimed implements outbox.Witness.
 func (m *Memory) Claimed(s *outbox.Store, owner string) {
-	if m.doubt(func(r *run) bool { return r.source == source{s, owner} }) {
-		m.wakeUp()
-	}
+	m.mu.Lock()
+	m.claims++
+	m.mu.Unlock()
+	m.doubt(func(r *run) bool { return r.source == source{s, owner} })
+	m.wakeUp()
 }
 
 func (m *Memory) wakeUp() {
@@ -151,8 +185,8 @@ func (m *Memory) wakeUp() {
 	}
 }
 
-// doubt has some runs checked, and reports whether any wait for that.
-func (m *Memory) doubt(which func(*run) bool) bool {
+// doubt has some runs checked.
+func (m *Memory) doubt(which func(*run) bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for from, r := range m.runs {
@@ -162,7 +196,6 @@ func (m *Memory) doubt(which func(*run) bool) bool {
 		}
 	}
 	m.doubted = slices.Delete(m.doubted, 0, max(0, len(m.doubted)-MaxDoubted))
-	return len(m.doubted) > 0
 }
 
 // Flushing implements outbox.Witness. With the history on disk first, a node that was alone finds
@@ -198,7 +231,7 @@ func (m *Memory) sync(ctx context.Context) {
 	}
 	o := m.o.Load()
 	if len(o.Peers()) == 0 { // or they have those ends too, and asking them may take long
-		m.doubt(func(*run) bool { return true })
+		m.doubt(func(r *run) bool { return !r.checked })
 		m.Recall(ctx, nil)
 	}
 	_ = o.History.Sync() // its own next sync reports the error
@@ -235,14 +268,12 @@ func (m *Memory) Recall(ctx context.Context, away []string) time.Time {
 }
 
 func (m *Memory) recall(ctx context.Context, away []string, all bool) time.Time {
-	doubted := m.doubt(func(r *run) bool { return slices.Contains(away, r.owner) || r.owner == "" && len(away) > 0 })
-	if doubted || len(m.checking) > 0 || m.tallies.due(away, all) != nil {
-		select {
-		case m.checking <- struct{}{}:
-			m.checkAll(ctx, away, all)
-			<-m.checking
-		case <-ctx.Done():
-		}
+	select {
+	case m.checking <- struct{}{}:
+		m.doubt(func(r *run) bool { return r.atRisk(away) })
+		m.checkAll(ctx, away, all)
+		<-m.checking
+	case <-ctx.Done():
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -251,11 +282,12 @@ func (m *Memory) recall(ctx context.Context, away []string, all bool) time.Time 
 
 func (m *Memory) checkAll(ctx context.Context, away []string, all bool) {
 	m.mu.Lock()
-	runs := m.doubted
+	runs, claims := m.doubted, m.claims
 	m.doubted = nil
 	m.mu.Unlock()
 	c := check{Options: m.o.Load(), away: away}
-	for _, r := range runs {
+	for _, r := range slices.Backward(runs) {
+		r.checked, r.away = false, c.away
 		recorded, lost, err := c.run(ctx, r)
 		if err != nil && ctx.Err() == nil {
 			c.Logger.Warn("cannot check whether the history has the last deliveries of a node, will retry", "node", r.owner, "error", err)
@@ -265,7 +297,14 @@ func (m *Memory) checkAll(ctx context.Context, away []string, all bool) {
 				"node", r.owner, "added", recorded, "lost", lost)
 		}
 		m.mu.Lock()
-		if m.checked = time.Now(); len(r.ends) > 0 {
+		switch m.checked = time.Now(); {
+		case len(r.ends) == 0, r.checked && time.Since(r.touched) >= Quiet:
+		case m.claims != claims || ctx.Err() != nil: // a node that has answered may be gone, or the reader is
+			m.doubted = slices.Insert(m.doubted, 0, r)
+			m.wakeUp()
+		case r.checked:
+			m.keep(r)
+		default:
 			m.later = append(m.later, r)
 		}
 		m.mu.Unlock()
@@ -285,7 +324,7 @@ type check struct {
 	away []string
 }
 
-// run leaves in r what it cannot decide yet.
+// run marks r as checked if the history has all its ends now. Otherwise it leaves there what it cannot decide yet.
 func (c *check) run(ctx context.Context, r *run) (recorded, lost int, err error) {
 	var missing []outbox.Ended // whose events are gone
 	whole := true
@@ -322,6 +361,9 @@ func (c *check) run(ctx context.Context, r *run) (recorded, lost int, err error)
 			}
 			lacking = true
 		}
+	}
+	if r.checked = len(missing) == 0; r.checked {
+		return recorded, 0, nil
 	}
 	slices.SortStableFunc(missing, func(a, b outbox.Ended) int { return a.At.Compare(b.At) })
 	if r.ends = missing; !whole { // a node that is away may have them

@@ -38,6 +38,7 @@ type replica struct {
 	partial bool
 	syncs   int
 	slow    chan struct{} // Sync waits for it
+	answers chan struct{} // the answer of Recorded waits for it
 }
 
 func (r *replica) Record(ev *event.Event, e attemptlog.Entry) {
@@ -66,15 +67,37 @@ func (r *replica) Sync() error {
 	return nil
 }
 
-func (r *replica) recorded(_ context.Context, ds []outbox.Delivery, away []string) (query.Recorded, error) {
+func (r *replica) recorded(ctx context.Context, ds []outbox.Delivery, away []string) (query.Recorded, error) {
 	r.mu.Lock()
-	defer r.mu.Unlock()
 	r.asked += len(ds)
 	found := query.Recorded{Has: map[string]bool{}, Away: away, Whole: !r.partial}
 	for i := range ds {
 		found.Has[ds[i].ID] = r.has[ds[i].ID]
 	}
-	return found, nil
+	answers := r.answers
+	r.mu.Unlock()
+	if answers != nil {
+		select {
+		case <-answers:
+		case <-ctx.Done():
+		}
+	}
+	return found, ctx.Err()
+}
+
+// lose empties the history, as a kill does with records that one node has in memory.
+func (r *replica) lose() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	clear(r.has)
+}
+
+// holdAnswers makes checks wait until the channel is closed.
+func (r *replica) holdAnswers() chan<- struct{} {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.answers = make(chan struct{})
+	return r.answers
 }
 
 func watch(t *testing.T, maxBytes int, f func(r *replica)) {
@@ -181,6 +204,91 @@ func TestMemory_checksAnOwnerThatIsAwayOrQuiet(t *testing.T) {
 	})
 }
 
+// handOver moves a partition of n2 that has no deliveries, to another node or to its next process.
+func (r *replica) handOver(partition int, to string) {
+	r.apply(&outbox.Claim{Partition: partition, Owner: "n2", Epoch: 1})
+	r.apply(&outbox.Claim{Partition: partition, Owner: to, Epoch: 2})
+}
+
+// INV recall-kept-until-quiet.
+func TestMemory_recordsWhatIsLostAfterItsCheck(t *testing.T) {
+	t.Parallel()
+	for name, noticed := range map[string]func(*replica){
+		"the owner is away":    func(r *replica) { r.Recall(r.t.Context(), []string{"n2"}) },
+		"another node is away": func(r *replica) { r.Recall(r.t.Context(), []string{"n3"}) },
+		"the owner is back":    func(r *replica) { r.handOver(2, "n2") },
+		"nobody asks":          func(*replica) { time.Sleep(Quiet + interval) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			watch(t, 1<<30, func(r *replica) {
+				r.deliver(2, true)
+				r.handOver(1, "n3")
+				r.want(0, 0)
+				r.lose()
+				noticed(r)
+				r.want(2, 0)
+				time.Sleep(Quiet + interval)
+				if r.want(2, 0); len(r.runs)+len(r.doubted)+len(r.later) > 0 {
+					r.t.Error("events are still in memory")
+				}
+			})
+		})
+	}
+}
+
+func TestMemory_keepsCheckedEndsBeforeNewerOnes(t *testing.T) {
+	watch(t, 1<<30, func(r *replica) {
+		r.deliver(batch, true)
+		answers := r.holdAnswers()
+		r.handOver(1, "n3")
+		r.deliver(batch, true)
+		r.handOver(2, "n3")
+		r.deliver(1, false)
+		close(answers)
+		r.want(0, 0)
+		r.Recall(r.t.Context(), []string{"n2"})
+		r.want(1, 0)
+	})
+}
+
+func TestMemory_checksOnceForEachNodeThatIsAway(t *testing.T) {
+	watch(t, 1<<30, func(r *replica) {
+		r.deliver(1, true)
+		for range 3 {
+			r.Recall(r.t.Context(), []string{"n2"})
+			r.Recall(r.t.Context(), nil)
+		}
+		if r.asked != 1 {
+			r.t.Errorf("it was looked up %d times", r.asked)
+		}
+	})
+}
+
+func TestMemory_theOwnerRestartsDuringACheck(t *testing.T) {
+	watch(t, 1<<30, func(r *replica) {
+		r.deliver(1, true)
+		answers := r.holdAnswers()
+		r.handOver(1, "n3")
+		r.lose()
+		r.handOver(2, "n2")
+		close(answers)
+		r.want(1, 0)
+	})
+}
+
+func TestMemory_aReaderGivesUpDuringACheck(t *testing.T) {
+	watch(t, 1<<30, func(r *replica) {
+		r.deliver(1, false)
+		answers := r.holdAnswers()
+		ctx, cancel := context.WithTimeout(r.t.Context(), time.Millisecond)
+		defer cancel()
+		r.Recall(ctx, []string{"n2"})
+		close(answers)
+		r.Recall(r.t.Context(), []string{"n2"})
+		r.want(1, 0)
+	})
+}
+
 func TestMemory_leavesOutWhatThisProcessOrAFencedOwnerSettles(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		own := outbox.Single(r.store, nil).Follow(func(outbox.Transitions) {}).Encode(r.accept(1, false))
@@ -230,7 +338,7 @@ func TestMemory_withoutTheEvent(t *testing.T) {
 		r.partial = false
 		r.mu.Unlock()
 		time.Sleep(interval)
-		r.want(2, 3)
+		r.want(2, 6) // the newest stands for all of its batch
 		if l := r.losses[0]; l.Account != "a" || l.Reason != event.GapLost || !l.From.Equal(accepted.Add(-idSkew)) || l.To.Before(accepted) {
 			r.t.Errorf("lost: %+v", l)
 		}
