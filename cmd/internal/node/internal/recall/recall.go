@@ -310,8 +310,8 @@ func (m *Memory) checkAll(ctx context.Context, away []string, all bool) {
 		m.mu.Unlock()
 	}
 	for id, s := range m.tallies.due(away, all) {
-		if missing, err := c.sender(ctx, &s); err == nil {
-			m.tallies.checked(id, &s, missing)
+		if left, lacking, err := c.sender(ctx, &s); err == nil {
+			m.tallies.checked(id, &s, left, lacking)
 		} else if ctx.Err() == nil {
 			c.Logger.Warn("cannot check whether the history has the last unmatched events of a node, will retry", "node", s.node, "error", err)
 		}

@@ -113,24 +113,26 @@ func (t *tallies) due(away []string, all bool) (due map[uint64]sender) {
 	return due
 }
 
-// checked leaves a process with the counts that are missing for now, unless it was heard of meanwhile.
-func (t *tallies) checked(id uint64, was *sender, missing []count) {
+// checked leaves a process with some of its counts, unless it was heard of meanwhile.
+func (t *tallies) checked(id uint64, was *sender, left []count, lacking bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch s := t.of[id]; {
 	case !s.touched.Equal(was.touched) || s.ended != was.ended:
-	case len(missing) == 0:
+	case len(left) == 0:
 		delete(t.of, id)
 	default:
-		s.counts, s.lacking = missing, true
+		s.counts, s.lacking, s.touched = left, lacking, time.Now()
 	}
 }
 
-// sender returns the counts of a process that are missing for now, and notes those that are lost.
-func (c *check) sender(ctx context.Context, s *sender) (missing []count, _ error) {
+// sender notes the counts of a process that are lost, and returns those to keep: the ones that are lacking
+// for now, or were so until its node came back.
+func (c *check) sender(ctx context.Context, s *sender) (left []count, lacking bool, _ error) {
 	if c.Unmatched == nil {
-		return nil, nil
+		return nil, false, nil
 	}
+	var missing []count
 	whole := true
 	for rest, before := s.counts, -1; len(rest) > 0 && len(missing) > before; rest = rest[:max(0, len(rest)-batch)] {
 		last := rest[max(0, len(rest)-batch):]
@@ -140,7 +142,7 @@ func (c *check) sender(ctx context.Context, s *sender) (missing []count, _ error
 		}
 		found, err := c.Recorded(ctx, ds, c.away)
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
 		c.away, whole, before = found.Away, found.Whole, len(missing)
 		for i := range slices.Backward(last) {
@@ -156,7 +158,9 @@ func (c *check) sender(ctx context.Context, s *sender) (missing []count, _ error
 			c.Unmatched.AddLosses(attemptlog.Loss{Account: missing[i].Account, Gap: missing[i].gap(event.GapLost)})
 		}
 	case ended, slices.Contains(c.away, s.node):
-		return missing, nil
+		return missing, true, nil
+	case s.lacking: // it may have them alone
+		left = slices.DeleteFunc(slices.Clone(s.counts), func(n count) bool { return slices.Contains(missing, n) })
 	}
-	return nil, nil // what a running process lacks belongs to requests that have failed
+	return left, false, nil // what a running process lacks belongs to requests that have failed
 }

@@ -66,6 +66,24 @@ func TestMemory_unmatchedOfANodeThatWasOnlyAway(t *testing.T) {
 	})
 }
 
+// INV recall-kept-until-quiet: it has answered from its memory.
+func TestMemory_unmatchedOfANodeThatIsKilledWhenItIsBack(t *testing.T) {
+	watch(t, 0, func(r *replica) {
+		r.tally("n2", 1, false)
+		r.wantGaps([]string{"n2"}, 1)
+		r.has["a/1"] = true
+		r.wantGaps(nil, 0)
+		r.lose()
+		r.wantGaps([]string{"n2"}, 1)
+		r.has["a/1"] = true
+		r.wantGaps(nil, 0)
+		time.Sleep(Quiet + interval)
+		if r.want(0, 0); len(r.tallies.of) > 0 {
+			t.Error("its counts are still in memory")
+		}
+	})
+}
+
 func TestMemory_unmatchedOfARemovedNode(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.tally("removed", MaxTallied+1, false)
