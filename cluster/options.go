@@ -65,6 +65,9 @@ type GroupSpec struct {
 	// whose time is further than MaxClockSkew from the members' clocks. nil: no command
 	// has a time.
 	Stamp func(cmd []byte) (at time.Time, ok bool)
+	// SendingSnapshot, if set, is called on the leader before it sends a snapshot to a node, which
+	// will not apply the commands in it. It must not block.
+	SendingSnapshot func(nodeID string)
 	// PagesChecked says that the page structure of the group's raft.db was checked, which lets a
 	// bolt log write less; see raftstore.Options.
 	PagesChecked bool

@@ -123,6 +123,9 @@ func (t *ackTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddre
 	if outOfOffice(t.g, args.Term) {
 		return errNotLeader
 	}
+	if tell := t.g.spec.SendingSnapshot; tell != nil {
+		tell(nodeOf(id))
+	}
 	err := t.NetworkTransport.InstallSnapshot(id, target, args, resp, data)
 	if err != nil {
 		if file, ok := data.(io.Closer); ok {

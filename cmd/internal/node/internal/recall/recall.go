@@ -178,6 +178,14 @@ func (m *Memory) Claimed(s *outbox.Store, owner string) {
 	m.wakeUp()
 }
 
+// Skipping says that a node is about to get a snapshot of s. It will not learn what its own commands in it have ended.
+//
+// INV recall-before-snapshot: its ends are doubted before newer ones can push them out or hide them.
+func (m *Memory) Skipping(s *outbox.Store, node string) {
+	m.doubt(func(r *run) bool { return r.store == s && !r.checked && r.atRisk([]string{node}) })
+	m.wakeUp()
+}
+
 func (m *Memory) wakeUp() {
 	select {
 	case m.wake <- struct{}{}:
@@ -299,7 +307,7 @@ func (m *Memory) checkAll(ctx context.Context, away []string, all bool) {
 		m.mu.Lock()
 		switch m.checked = time.Now(); {
 		case len(r.ends) == 0, r.checked && time.Since(r.touched) >= Quiet:
-		case m.claims != claims || ctx.Err() != nil: // a node that has answered may be gone, or the reader is
+		case m.claims != claims || ctx.Err() != nil: // a node may have restarted since its answer, or the reader gave up
 			m.doubted = slices.Insert(m.doubted, 0, r)
 			m.wakeUp()
 		case r.checked:

@@ -289,6 +289,19 @@ func TestMemory_aReaderGivesUpDuringACheck(t *testing.T) {
 	})
 }
 
+// INV recall-before-snapshot.
+func TestMemory_Skipping(t *testing.T) {
+	watch(t, 1<<30, func(r *replica) {
+		r.deliver(1, false)
+		r.Skipping(r.store, "n3")
+		r.Skipping(nil, "n2")
+		r.want(0, 0)
+		r.Skipping(r.store, "n2")
+		r.deliver(batch, true)
+		r.want(1, 0)
+	})
+}
+
 func TestMemory_leavesOutWhatThisProcessOrAFencedOwnerSettles(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		own := outbox.Single(r.store, nil).Follow(func(outbox.Transitions) {}).Encode(r.accept(1, false))
