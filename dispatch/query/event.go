@@ -35,10 +35,11 @@ func (s *Service) Event(ctx context.Context, account, eventID string) (event.Rec
 	return rec, err
 }
 
-// gatherEvent names the nodes that did not answer even if no other knows the event. Its
+// gatherEvent is for jobs. It names the nodes that did not answer even if no other knows the event. Its
 // Coverage tells of these alone.
 func (s *Service) gatherEvent(ctx context.Context, account, eventID string) (rec event.Record, found bool, err error) {
 	q := s.inquiry()
+	q.ofJob = true
 	rec, err = inquire(ctx, q, func() (event.Record, error) { return q.event(ctx, account, eventID) })
 	rec.Coverage, rec.Unreachable = q.absence(), q.unreachable()
 	return rec, rec.Channel != "", err
@@ -73,7 +74,7 @@ func (q *inquiry) merged(ctx context.Context, account string, ids []string, othe
 	byID, err := q.reconciled(ctx, account, ids, others)
 	for _, rec := range byID {
 		rec.Outlived = false
-		for i := range rec.Deliveries {
+		for i := 0; !q.ofJob && i < len(rec.Deliveries); i++ {
 			rec.Deliveries[i].EndedAt = time.Time{}
 		}
 	}

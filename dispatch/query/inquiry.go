@@ -18,6 +18,7 @@ type inquiry struct {
 	s      *Service
 	silent []string // in order
 	behind bool     // this node's outbox may lack events
+	ofJob  bool     // its deliveries keep their EndedAt, since no client sees them
 }
 
 // inquiry begins one. It leaves out nodes that are known to be down, if it can do without them.

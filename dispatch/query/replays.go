@@ -26,16 +26,16 @@ func (s *Service) StartReplay(ctx context.Context, job event.ReplayJob) (whole e
 	w := newWalk(s, s.o.Outbox.Home(job.Account), job)
 	last := w.lastPart(w.countGone(ctx, estimateTime))
 	for group, store := range s.o.Outbox.Of(job.Account) {
-		job := job
-		if group == w.group {
-			job = last
+		job, at := job, s.o.Now()
+		if group == w.group { // it counts what is gone from all groups
+			job, at = last, present(&s.o)
 		}
 		if store.Level() < model.LevelTwo {
 			job.Filter.Status = "" // means the same, and every node can read it
 		}
 		var part event.ReplayJob
 		if job.Total, err = store.CountDead(job.Account, job.Filter); err == nil {
-			part, err = s.job(ctx, group, &outbox.StartReplay{At: s.o.Now(), Job: job})
+			part, err = s.job(ctx, group, &outbox.StartReplay{At: at, Job: job})
 		}
 		if err != nil && group > 0 {
 			err = model.Errorf(model.CodeUnknownOutcome, "replay %s has started, but may skip the newer dead letters: start another one when it has finished", job.ID).WithCause(err)

@@ -26,7 +26,10 @@ type lookupsQuery struct {
 // of those: what one node believes of a delivery another may know better, so
 // the filter is asked once more at the end.
 func (s *Service) Search(ctx context.Context, account string, f event.Filter, after event.Ref, limit int) (event.Page, error) {
-	q := s.inquiry()
+	return s.inquiry().page(ctx, account, f, after, limit)
+}
+
+func (q *inquiry) page(ctx context.Context, account string, f event.Filter, after event.Ref, limit int) (event.Page, error) {
 	q.catchUp(ctx, account)
 	page, err := inquire(ctx, q, func() (event.Page, error) { return q.search(ctx, scanQuery{account, f, after, limit}) })
 	switch {

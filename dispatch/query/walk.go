@@ -244,7 +244,9 @@ func (w *walk) page(ctx context.Context, after event.Ref) (page event.Page, err 
 		f.Status = of.Status
 	}
 	err = w.insist(ctx, func() (event.Coverage, []string, error) {
-		page, err = w.s.Search(ctx, w.job.Account, f, after, walkPage)
+		q := w.s.inquiry()
+		q.ofJob = true
+		page, err = q.page(ctx, w.job.Account, f, after, walkPage)
 		return page.Coverage, page.Unreachable, err
 	})
 	return page, err

@@ -281,11 +281,10 @@ func (r *runner) add(x *step, rec *event.Record, ds []event.Delivery) error {
 	for i := range ds {
 		d := &ds[i]
 		held, ok, err := r.s.o.Outbox.Delivery(rec.Account, d.DeliveryID)
-		switch n := len(d.Attempts); {
+		switch {
 		case err != nil:
 			return err
-		case n > 0 && d.Attempts[n-1].At.After(r.job.CreatedAt):
-			// It was sent since the job began, for example in the request of another.
+		case sentSince(d, r.job.CreatedAt): // for example in the request of another
 		case ok && held.Status == event.StatusDead:
 			x.dead[held.Group] = append(x.dead[held.Group], held.ID)
 		case ok && !d.Status.Final():
@@ -311,6 +310,12 @@ func (r *runner) add(x *step, rec *event.Record, ds []event.Delivery) error {
 		x.Events, x.bytes = append(x.Events, e), x.bytes+len(e.Event.Payload)
 	}
 	return nil
+}
+
+// sentSince reports whether a delivery has had an attempt after a log time. Its end overrules a clock that was ahead.
+func sentSince(d *event.Delivery, at time.Time) bool {
+	n := len(d.Attempts)
+	return n > 0 && d.Attempts[n-1].At.After(at) && (d.Held || d.EndedAt.IsZero() || d.EndedAt.After(at))
 }
 
 // addNew puts the delivery that a catch-up makes of an event into a step, if it still needs one.

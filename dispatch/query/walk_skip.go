@@ -82,11 +82,13 @@ func madeUpFor(rec *event.Record, d *event.Delivery) bool {
 	})
 }
 
-// diedWithin reports whether a job of dead letters is for one of which only the history knows. That
-// has no time of death, so the end of the last attempt stands for it.
+// diedWithin reports whether a job of dead letters is for one of which only the history knows. The
+// records of release 0.3 have no time of death, so the end of the last attempt stands for it.
 func diedWithin(job *event.ReplayJob, rec *event.Record, d *event.Delivery) bool {
 	at := lastTried(rec, d)
-	if n := len(d.Attempts); n > 0 {
+	if n := len(d.Attempts); !d.EndedAt.IsZero() {
+		at = d.EndedAt
+	} else if n > 0 {
 		at = at.Add(time.Duration(d.Attempts[n-1].DurationMs) * time.Millisecond)
 	}
 	f := &job.Filter

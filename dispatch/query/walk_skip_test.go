@@ -174,6 +174,62 @@ func TestReplays_deadLettersGone(t *testing.T) {
 	}
 }
 
+// ended gives a record's delivery the log time of its end, and an attempt of a second by its node's clock.
+func ended(logged, tried time.Time) func(*event.Record) {
+	return func(r *event.Record) {
+		r.Deliveries[0].EndedAt, r.Deliveries[0].Attempts = logged, []event.Attempt{{At: tried, DurationMs: 1000}}
+	}
+}
+
+// INV query-skips-counted: a clock was ahead, and log time stands still until the others get there.
+func TestReplays_deadLettersGoneWhileLogTimeIsAhead(t *testing.T) {
+	t.Parallel()
+	for group := range 2 {
+		synctest.Test(t, func(t *testing.T) {
+			account := "a"
+			for outbox.GroupOf(account, 2) == 0 {
+				account += "a"
+			}
+			c, now := newCatcher(t, account), time.Now().UTC()
+			ahead := now.Add(30 * time.Second)
+			c.groups.Grow(2)
+			c.groups.Must(1, &outbox.Raise{Level: model.LevelFour})
+			c.groups.Must(group, &outbox.Settle{At: ahead})
+			c.job.Filter = event.DeadFilter{ProfileID: "p"}
+			c.keep("accepted then", to("p", event.StatusDead), erased, accepted(ahead), ended(ahead, now))
+			c.keep("tried then", to("p", event.StatusDead), erased, ended(ahead, ahead))
+			c.start("j")
+			c.keep("died since", to("p", event.StatusDead), erased, ended(ahead.Add(time.Second), now))
+			for group := range 2 {
+				c.groups.Must(group, &outbox.Revive{At: now, Account: account, JobID: "j", Done: true})
+			}
+			c.lead(t, 1, time.Minute)
+			if j := c.state("j"); j.State != event.ReplayDone || j.Skipped != (event.Skipped{Erased: 2}) {
+				t.Errorf("ahead in group %d: %+v", group, j)
+			}
+		})
+	}
+}
+
+// Only log time tells whether a delivery was sent again since a job began.
+func TestReplays_resendsWhatAClockHasDatedAhead(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, now := newCatcher(t, "a"), time.Now().UTC()
+		c.job.Filter = event.DeadFilter{Status: event.StatusDelivered}
+		c.keep("before", to("p", event.StatusDelivered), ended(now, now.Add(time.Second)))
+		c.keep("since", to("p", event.StatusDelivered), ended(now.Add(time.Second), now.Add(time.Second)))
+		c.start("j")
+		c.lead(t, 0, time.Minute)
+		if j := c.state("j"); j.Replayed != 2 || !slices.Equal(c.ids(), []string{"before"}) {
+			t.Errorf("sent %v: %+v", c.ids(), j)
+		}
+		if page, err := c.Search(t.Context(), "a", event.Filter{}, event.Ref{}, 1); err != nil || !page.Records[0].Deliveries[0].EndedAt.IsZero() {
+			t.Errorf("a list has the log time: %+v, %v", page, err)
+		}
+	})
+}
+
 // In an account without erasures, a payload is gone by its retention even if a clock makes its event look young.
 func TestReplays_retentionWithoutErasures(t *testing.T) {
 	t.Parallel()
