@@ -219,7 +219,7 @@ func (l *simLoad) sleep(d time.Duration) bool {
 func (s *sim) anyNode(rng *rand.Rand) *simNode {
 	for {
 		for _, i := range rng.Perm(len(s.ids)) {
-			if n := s.node(s.ids[i]); !n.down.Load() || s.t.Failed() { // after a fatal error no node starts again
+			if n := s.node(s.ids[i]); n.serving.Load() && (!n.down.Load() || s.t.Failed()) { // after a fatal error no node starts again
 				return n
 			}
 		}

@@ -120,7 +120,7 @@ type simNode struct {
 	publisher  *publish.Publisher
 	dispatcher *dispatch.Dispatcher
 
-	serving atomic.Bool // a whole node has started
+	serving atomic.Bool // it has started, and may have ended since
 
 	down   atomic.Bool
 	dead   chan struct{} // closed then
@@ -357,6 +357,7 @@ func (n *simNode) start(c *cluster.Node) {
 	n.waker.Attach(n.dispatcher)
 	ctx, cancel := context.WithCancel(context.Background())
 	n.cancel = cancel
+	n.serving.Store(true)
 	select {
 	case <-n.dead: // its disk has failed already
 	default:
