@@ -171,7 +171,27 @@ func TestResign_notForSlowFollower(t *testing.T) {
 	})
 }
 
-// TestResign_allSlow: where no node does better, each tries once and then one stays.
+// overload proposes 200 KiB a second to both groups at every node, for a time.
+func (s *sim) overload(d time.Duration) {
+	var proposals sync.WaitGroup
+	entry := make([]byte, 40<<10)
+	for at := time.Duration(0); at < d; at += 200 * time.Millisecond {
+		for _, id := range s.Running() {
+			for _, g := range []*cluster.Group{s.config(id), s.Node(id).Group("events")} {
+				proposals.Go(func() {
+					ctx, cancel := context.WithTimeout(s.t.Context(), 2*time.Second)
+					defer cancel()
+					_, _, _ = g.Propose(ctx, entry) // most are too late
+				})
+			}
+		}
+		time.Sleep(200 * time.Millisecond)
+	}
+	proposals.Wait()
+}
+
+// TestResign_allSlow: where no node does better, each tries once and then one stays. Both groups
+// are overloaded: the leader of an idle one is slow only now and then, and may try at any time.
 func TestResign_allSlow(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -179,9 +199,13 @@ func TestResign_allSlow(t *testing.T) {
 		for _, id := range s.Running() {
 			badLinks{out: 32 << 10, in: 32 << 10}.around(s, id)
 		}
-		s.post(18*time.Second, "")
+		start := s.elections()
+		s.overload(18 * time.Second)
 		before := s.elections()
-		s.post(8*time.Second, "")
+		if before < start+2 {
+			t.Errorf("only %d elections: no other node was tried in each group", before-start)
+		}
+		s.overload(8 * time.Second)
 		if _, ok := s.Node("n1").Group("events").Leader(); !ok || s.elections() != before {
 			t.Errorf("%d more elections; has a leader: %v", s.elections()-before, ok)
 		}
