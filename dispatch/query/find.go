@@ -34,7 +34,7 @@ func (s *Service) Find(ctx context.Context, account, text string, limit int) (ev
 	if n := len(out.Records); out.More && n >= max(1, limit) {
 		oldest = out.Records[n-1].AcceptedAt
 	}
-	out.Coverage = q.coverage(ctx, account, &x.Filter, oldest, time.Time{})
+	out.Coverage = withUnknownEnds(q.coverage(ctx, account, &x.Filter, oldest, time.Time{}), out.Records...)
 	out.Unreachable = q.unreachable()
 	return out, nil
 }

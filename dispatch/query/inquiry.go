@@ -196,9 +196,18 @@ func (q *inquiry) coverageOf(ctx context.Context, rec *event.Record) event.Cover
 	if rec.Unmatched != nil {
 		f.Status = event.OnlyUnmatched
 	}
-	c := q.coverage(ctx, rec.Account, &f, rec.AcceptedAt, rec.AcceptedAt)
-	if !c.Incomplete && slices.ContainsFunc(rec.Deliveries, func(d event.Delivery) bool { return d.OutcomeUnknown }) {
-		c.Add(event.Gap{Reason: event.GapLost, From: rec.AcceptedAt, To: rec.AcceptedAt})
+	return withUnknownEnds(q.coverage(ctx, rec.Account, &f, rec.AcceptedAt, rec.AcceptedAt), *rec)
+}
+
+// withUnknownEnds adds a gap for the shown deliveries whose end is unknown, unless c gives a reason already.
+func withUnknownEnds(c event.Coverage, shown ...event.Record) event.Coverage {
+	if c.Incomplete {
+		return c
+	}
+	for i := range shown {
+		if rec := &shown[i]; slices.ContainsFunc(rec.Deliveries, func(d event.Delivery) bool { return d.OutcomeUnknown }) {
+			c.Add(event.Gap{Reason: event.GapLost, From: rec.AcceptedAt, To: rec.AcceptedAt})
+		}
 	}
 	return c
 }

@@ -55,6 +55,10 @@ func (h *holder) Scan(_ string, f *event.Filter, after event.Ref, _ int) (event.
 	return all, nil
 }
 
+func (h *holder) Find(context.Context, string, *event.Filter, event.Ref, int) (event.Hits, error) {
+	return event.Hits{Hits: []event.Hit{{Account: "a", Ref: hitOf(&h.record).Ref}}}, nil
+}
+
 // unmatchedLog has no events.
 type unmatchedLog struct{ holder }
 
@@ -244,6 +248,25 @@ func TestService_Event_pendingIsTheOutboxs(t *testing.T) {
 		page, err := c.Search(t.Context(), "a", event.Filter{Status: event.StatusRetrying}, event.Ref{}, 10)
 		if err != nil || (len(page.Records) == 1) != (tc.want == event.StatusRetrying) {
 			t.Errorf("%s, listed as retrying: %+v, %v", tc.name, page, err)
+		}
+	}
+}
+
+// INV query-gaps-named: an unknown end is a gap in every answer that shows it, even if no log reports one.
+func TestService_unknownEndIsAGap(t *testing.T) {
+	t.Parallel()
+	for status, want := range map[event.Status][]event.GapReason{event.StatusRetrying: {event.GapLost}, event.StatusDelivered: nil} {
+		c := newTrio(t)
+		c.logs[0].record, c.o.Attempted = tried(status), &c.logs[0]
+		for _, f := range []event.Filter{{}, {EventID: "e1"}, {Search: "e1"}} {
+			page, err := c.Search(t.Context(), "a", f, event.Ref{}, 10)
+			if err != nil || len(page.Records) != 1 || !slices.Equal(reasons(page.Coverage), want) {
+				t.Errorf("last recorded as %s, listed with %+v: %+v, %v", status, f, page, err)
+			}
+		}
+		found, err := c.Find(t.Context(), "a", "e1", 10)
+		if err != nil || len(found.Records) != 1 || !slices.Equal(reasons(found.Coverage), want) {
+			t.Errorf("last recorded as %s, found: %+v, %v", status, found, err)
 		}
 	}
 }

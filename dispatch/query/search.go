@@ -26,7 +26,9 @@ type lookupsQuery struct {
 // of those: what one node believes of a delivery another may know better, so
 // the filter is asked once more at the end.
 func (s *Service) Search(ctx context.Context, account string, f event.Filter, after event.Ref, limit int) (event.Page, error) {
-	return s.inquiry().page(ctx, account, f, after, limit)
+	page, err := s.inquiry().page(ctx, account, f, after, limit)
+	page.Coverage = withUnknownEnds(page.Coverage, page.Records...) // a job sends these, and lacks nothing
+	return page, err
 }
 
 func (q *inquiry) page(ctx context.Context, account string, f event.Filter, after event.Ref, limit int) (event.Page, error) {
