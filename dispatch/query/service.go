@@ -82,6 +82,9 @@ type Options struct {
 	// Recovered fails while this node's history may lack the last records of its previous process, after a
 	// short wait. It may be nil.
 	Recovered func(ctx context.Context) error
+	// Serves returns nil once this node hides what the erasures select. A tail outlasts its request's check,
+	// so it asks before each read. It may be nil.
+	Serves func(ctx context.Context) error
 	// CatchUp returns when this node has applied what an event group has committed. It may be nil.
 	CatchUp func(ctx context.Context, group int) error
 

@@ -1,7 +1,9 @@
 package query
 
 import (
+	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -59,6 +61,45 @@ func TestService_Tail(t *testing.T) {
 		}
 		if err := <-ended; !errors.Is(err, over) {
 			t.Errorf("the tail ended with %v", err)
+		}
+	})
+}
+
+// INV query-erased-not-shown: a reader that lags gets this node's entries only after it has applied the
+// erasures, like those of a peer.
+func TestService_Tail_afterAnErasure(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		ring, over := tail.New(tail.Options{}), errors.New("the reader has left")
+		var erased atomic.Bool
+		s := New(Options{NodeID: "n1", Tail: ring, Peers: func() []string { return nil }, Serves: func(context.Context) error {
+			if erased.Load() {
+				ring.Erase("a")
+			}
+			return nil
+		}})
+		batches := make(chan event.TailBatch)
+		go func() {
+			defer close(batches)
+			_ = s.Tail(t.Context(), "a", event.TailFilter{}, func(b event.TailBatch) error {
+				if batches <- b; b.Entries[len(b.Entries)-1].EventID == "third" {
+					return over
+				}
+				return nil
+			})
+		}()
+		// The first waits for the reader, the second for the first, and the third stays in the ring.
+		for _, id := range []string{"first", "second", "third"} {
+			time.Sleep(2 * tailGather)
+			ring.Append("a", event.TailEntry{EventID: id, User: "ann"})
+		}
+		erased.Store(true)
+		var last event.TailEntry
+		for b := range batches {
+			last = b.Entries[len(b.Entries)-1]
+		}
+		if last.EventID != "third" || last.User != "" {
+			t.Errorf("the last entry is %+v", last)
 		}
 	})
 }
