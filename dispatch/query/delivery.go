@@ -28,15 +28,16 @@ type locateQuery struct {
 
 // findDelivery gathers a delivery with its event, whose id may be empty.
 func (q *inquiry) findDelivery(ctx context.Context, account, deliveryID, eventID string) (event.Record, *event.Delivery, error) {
-	rec, err := inquire(ctx, q, func() (rec event.Record, err error) {
+	var rec event.Record
+	err := q.read(ctx, account, func() (err error) {
 		if eventID == "" {
 			eventID, err = q.locate(ctx, account, deliveryID)
 		}
-		if err != nil || eventID == "" {
-			return rec, err
-		}
-		return q.event(ctx, account, eventID)
+		return err
 	})
+	if err == nil && eventID != "" {
+		rec, err = q.event(ctx, account, eventID)
+	}
 	switch d := deliveryOf(&rec, deliveryID); {
 	case err != nil || d != nil:
 		return rec, d, err

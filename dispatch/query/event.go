@@ -21,7 +21,7 @@ type lookupQuery struct {
 func (s *Service) Event(ctx context.Context, account, eventID string) (event.Record, error) {
 	q := s.inquiry()
 	q.catchUp(ctx, account)
-	rec, err := inquire(ctx, q, func() (event.Record, error) { return q.event(ctx, account, eventID) })
+	rec, err := q.event(ctx, account, eventID)
 	if err != nil {
 		return event.Record{}, err
 	}
@@ -40,7 +40,7 @@ func (s *Service) Event(ctx context.Context, account, eventID string) (event.Rec
 func (s *Service) gatherEvent(ctx context.Context, account, eventID string) (rec event.Record, found bool, err error) {
 	q := s.inquiry()
 	q.ofJob = true
-	rec, err = inquire(ctx, q, func() (event.Record, error) { return q.event(ctx, account, eventID) })
+	rec, err = q.event(ctx, account, eventID)
 	rec.Coverage, rec.Unreachable = q.absence(), q.unreachable()
 	return rec, rec.Channel != "", err
 }

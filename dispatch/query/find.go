@@ -26,7 +26,7 @@ type Finder interface {
 func (s *Service) Find(ctx context.Context, account, text string, limit int) (event.Found, error) {
 	q, x := s.inquiry(), scanQuery{Account: account, Filter: event.Filter{Search: text}, Limit: limit}
 	q.catchUp(ctx, account)
-	out, err := inquire(ctx, q, func() (event.Found, error) { return q.newest(ctx, x) })
+	out, err := q.newest(ctx, x)
 	if err != nil {
 		return out, err
 	}
@@ -40,7 +40,7 @@ func (s *Service) Find(ctx context.Context, account, text string, limit int) (ev
 }
 
 func (q *inquiry) newest(ctx context.Context, x scanQuery) (out event.Found, err error) {
-	sources, err := q.find(ctx, x)
+	sources, err := readAll(ctx, q, x, q.find)
 	if err != nil {
 		return out, err
 	}

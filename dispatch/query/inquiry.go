@@ -19,6 +19,8 @@ type inquiry struct {
 	silent []string // in order
 	behind bool     // this node's outbox may lack events
 	ofJob  bool     // its deliveries keep their EndedAt, since no client sees them
+	// uncopied are the gaps of Options.Uncopied at the time of its reads.
+	uncopied []event.Gap
 }
 
 // inquiry begins one. It leaves out nodes that are known to be down, if it can do without them.
@@ -49,15 +51,27 @@ func ask[T any](ctx context.Context, q *inquiry, method string, question any, ta
 	q.silent = union(q.silent, Gather(ctx, q.s.o.Caller, peers, method, question, take))
 }
 
-// inquire reads, and once more if the last records of a silent node were made up for meanwhile.
-func inquire[T any](ctx context.Context, q *inquiry, read func() (T, error)) (T, error) {
-	q.behind = q.behind || q.s.o.Recovered(ctx) != nil
-	began := time.Now()
-	out, err := read()
-	if recall := q.s.o.Recall; err == nil && recall != nil && !recall(ctx, q.silent).Before(began) {
-		return read()
+// read calls pass, which reads the outbox and the history, and again if the last records of a silent node
+// were made up for meanwhile. A third call needs a further silent node.
+//
+// INV query-reads-add-up: a pass adds to the earlier ones. What was pending then, or on a node that
+// answered, may now be on a silent node alone.
+func (q *inquiry) read(ctx context.Context, account string, pass func() error) error {
+	o := &q.s.o
+	q.behind = q.behind || o.Recovered(ctx) != nil
+	for recalled := -1; ; recalled = len(q.silent) {
+		began := time.Now()
+		if err := pass(); err != nil || o.Recall == nil || recalled == len(q.silent) {
+			return err
+		}
+		checked := o.Recall(ctx, q.silent)
+		if o.Uncopied != nil {
+			q.uncopied = append(q.uncopied, o.Uncopied(account, q.silent)...)
+		}
+		if checked.Before(began) {
+			return nil
+		}
 	}
-	return out, err
 }
 
 // whenRecovered refuses to read the history for a peer until this node has made up for its previous process.
@@ -124,8 +138,11 @@ func (o *Options) serveGaps(_ context.Context, account string) (g logGaps, _ err
 	if log, ok := o.Attempts.(gapped); ok {
 		g.Attempts = log.Gaps(account)
 	}
+	if o.Uncopied != nil { // first, since these become losses of the log
+		g.Unmatched = o.Uncopied(account, nil)
+	}
 	if log, ok := o.Unmatched.(gapped); ok {
-		g.Unmatched = log.Gaps(account)
+		g.Unmatched = append(g.Unmatched, log.Gaps(account)...)
 	}
 	return g, nil
 }
@@ -145,8 +162,11 @@ func (q *inquiry) gaps(ctx context.Context, account string, f *event.Filter) (ga
 	}
 	own, _ := q.s.o.serveGaps(ctx, account) // it never fails
 	take(own)
-	apart := *q // release 0.2 lacks this call, and has answered all the same
-	ask(ctx, &apart, methodGaps, account, take)
+	take(logGaps{Unmatched: q.uncopied})
+	if o := &q.s.o; o.Outbox == nil || o.Outbox.Store(0).Level() < model.LevelThree {
+		q = new(*q) // release 0.2 lacks this call, and has answered all the same
+	}
+	ask(ctx, q, methodGaps, account, take)
 	return gaps
 }
 

@@ -76,6 +76,7 @@ type trio struct {
 	peers
 	logs      [3]holder
 	unmatched unmatchedLog
+	groups    *dispatchtest.Groups
 	hanging   string // a node that takes calls and never answers
 }
 
@@ -85,10 +86,10 @@ func newTrio(t *testing.T) *trio {
 	for i, id := range []string{"n2", "n3"} {
 		c.peers[id] = New(Options{NodeID: id, Deliveries: &c.logs[i+1], Attempts: &c.logs[i+1]})
 	}
-	groups := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
+	c.groups = dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
 	c.Service = New(Options{
 		NodeID: "n1", Caller: c, Peers: func() []string { return []string{"n2", "n3"} }, Whole: func(away []string) bool { return len(away) < 2 },
-		Deliveries: &c.logs[0], Attempts: &c.logs[0], Unmatched: &c.unmatched, Outbox: groups.Set, Index: index.New(),
+		Deliveries: &c.logs[0], Attempts: &c.logs[0], Unmatched: &c.unmatched, Outbox: c.groups.Set, Index: index.New(),
 		Account: func(string) (model.Account, error) {
 			return model.Account{Meta: model.Meta{CreatedAt: ref(0).AcceptedAt}}, nil
 		},

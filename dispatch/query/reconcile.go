@@ -31,14 +31,22 @@ func (q *inquiry) reconciled(ctx context.Context, account string, ids []string, 
 	byID := make(map[string]*event.Record, len(ids))
 	gather := func(ids []string) error {
 		for _, id := range ids {
-			rec, _, err := q.s.lookup(account, id)
-			if err != nil {
-				return err
-			}
-			byID[id] = &rec
+			delete(byID, id)
 		}
-		others(byID, ids)
-		return nil
+		return q.read(ctx, account, func() error {
+			for _, id := range ids {
+				switch rec, _, err := q.s.lookup(account, id); {
+				case err != nil:
+					return err
+				case byID[id] == nil:
+					byID[id] = &rec
+				default:
+					mergeRecord(byID[id], rec)
+				}
+			}
+			others(byID, ids)
+			return nil
+		})
 	}
 	if err := gather(ids); err != nil || q.s.o.Outbox == nil {
 		return byID, err

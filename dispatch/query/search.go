@@ -33,7 +33,7 @@ func (s *Service) Search(ctx context.Context, account string, f event.Filter, af
 
 func (q *inquiry) page(ctx context.Context, account string, f event.Filter, after event.Ref, limit int) (event.Page, error) {
 	q.catchUp(ctx, account)
-	page, err := inquire(ctx, q, func() (event.Page, error) { return q.search(ctx, scanQuery{account, f, after, limit}) })
+	page, err := q.search(ctx, scanQuery{account, f, after, limit})
 	switch {
 	case err != nil:
 		return event.Page{}, err
@@ -54,13 +54,23 @@ func (q *inquiry) search(ctx context.Context, x scanQuery) (page event.Page, err
 	case x.Filter.EventID != "":
 		return q.searchID(ctx, x)
 	}
-	scans, err := scan(ctx, x)
+	scans, err := readAll(ctx, q, x, scan)
 	if err != nil {
 		return page, err
 	}
 	refs, next := mergeScans(scans, x.Limit)
 	records, err := q.fitting(ctx, x.Account, &x.Filter, refs)
 	return event.Page{Records: records, Next: next}, err
+}
+
+// readAll returns what all passes of a read have found.
+func readAll[T any](ctx context.Context, q *inquiry, x scanQuery, pass func(context.Context, scanQuery) ([]T, error)) (all []T, err error) {
+	err = q.read(ctx, x.Account, func() error {
+		found, err := pass(ctx, x)
+		all = append(all, found...)
+		return err
+	})
+	return all, err
 }
 
 // scan asks the outbox and the logs of all nodes which events fit.

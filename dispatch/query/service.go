@@ -79,6 +79,9 @@ type Options struct {
 	// Recall puts into the history what nodes that are away did last and had not passed on. It
 	// returns when the history may last have got something that way, by time.Now. It may be nil.
 	Recall func(ctx context.Context, away []string) time.Time
+	// Uncopied returns the gaps of an account's events without deliveries that the last Recall found
+	// missing, or that may be on nodes alone which are away. It may be nil.
+	Uncopied func(account string, away []string) []event.Gap
 	// Recovered fails while this node's history may lack the last records of its previous process, after a
 	// short wait. It may be nil.
 	Recovered func(ctx context.Context) error

@@ -1,0 +1,126 @@
+package query
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/model"
+)
+
+// eachRead runs a test for every way to ask for event e1. shown reports whether the answer has it.
+func eachRead(t *testing.T, test func(t *testing.T, c *trio, shown func() (bool, event.Coverage))) {
+	t.Helper()
+	list := func(f event.Filter) func(context.Context, *trio) (bool, event.Coverage, error) {
+		return func(ctx context.Context, c *trio) (bool, event.Coverage, error) {
+			page, err := c.Search(ctx, "a", f, event.Ref{}, 10)
+			return len(page.Records) == 1, page.Coverage, err
+		}
+	}
+	for name, read := range map[string]func(context.Context, *trio) (bool, event.Coverage, error){
+		"look-up": func(ctx context.Context, c *trio) (bool, event.Coverage, error) {
+			rec, err := c.Event(ctx, "a", "e1")
+			if missing, ok := errors.AsType[*event.NotInHistoryError](err); ok {
+				return false, missing.Coverage, nil
+			}
+			return len(rec.Deliveries) == 1, rec.Coverage, err
+		},
+		"list":       list(event.Filter{}),
+		"list by id": list(event.Filter{EventID: "e1"}),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := newTrio(t)
+			test(t, c, func() (bool, event.Coverage) {
+				shown, coverage, err := read(t.Context(), c)
+				if err != nil {
+					t.Fatal(err)
+				}
+				return shown, coverage
+			})
+		})
+	}
+}
+
+// INV query-reads-add-up: the only holder answers once, and is silent when a check has the history read again.
+func TestInquiry_read_holderFallsSilent(t *testing.T) {
+	t.Parallel()
+	eachRead(t, func(t *testing.T, c *trio, shown func() (bool, event.Coverage)) {
+		t.Helper()
+		c.logs[2].record = tried(event.StatusDelivered)
+		c.o.Recall = func(_ context.Context, away []string) time.Time {
+			if delete(c.peers, "n3"); slices.Contains(away, "n3") {
+				c.logs[0].record = tried(event.StatusDelivered)
+			}
+			return time.Now()
+		}
+		if ok, coverage := shown(); !ok || coverage.Incomplete {
+			t.Errorf("shown: %v, with %+v", ok, coverage)
+		}
+	})
+}
+
+// INV query-reads-add-up: the delivery is pending at first, and a silent node ends it after the check.
+func TestInquiry_read_endsBetweenPasses(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t)
+	delete(c.peers, "n3")
+	c.logs[0].record = tried(event.StatusRetrying)
+	c.logs[0].record.Deliveries[0].Held, c.logs[0].record.Deliveries[0].HeldAttempts = true, 1
+	c.o.Recall = func(context.Context, []string) time.Time { c.logs[0].record = event.Record{}; return time.Now() }
+	if rec, err := c.Event(t.Context(), "a", "e1"); err != nil || rec.Deliveries[0].Status != event.StatusRetrying {
+		t.Errorf("%+v, %v", rec, err)
+	}
+}
+
+// INV query-gaps-named: what a silent node has not copied is a gap for this reader, whatever others have found.
+func TestInquiry_read_uncopied(t *testing.T) {
+	t.Parallel()
+	eachRead(t, func(t *testing.T, c *trio, shown func() (bool, event.Coverage)) {
+		t.Helper()
+		c.o.Recall = func(context.Context, []string) time.Time { return time.Time{} }
+		c.o.Uncopied = func(account string, away []string) []event.Gap {
+			if account != "a" || !slices.Contains(away, "n3") {
+				return nil
+			}
+			return []event.Gap{{Reason: event.GapUnreachable, From: ref(49).AcceptedAt, To: ref(51).AcceptedAt}}
+		}
+		if _, coverage := shown(); coverage.Incomplete {
+			t.Errorf("with all nodes: %+v", coverage)
+		}
+		delete(c.peers, "n3")
+		if _, coverage := shown(); !coverage.Away() {
+			t.Errorf("without n3: %+v", coverage)
+		}
+	})
+}
+
+// noGaps passes on all calls but that for the gaps.
+type noGaps struct{ Caller }
+
+func (n noGaps) Call(ctx context.Context, nodeID, method string, body []byte) ([]byte, error) {
+	if method == methodGaps {
+		return nil, model.Errorf(model.CodeUnavailable, "the connection broke")
+	}
+	return n.Caller.Call(ctx, nodeID, method, body)
+}
+
+// INV query-gaps-named: a node that does not tell its gaps is silent, unless it may be of release 0.2.
+func TestInquiry_gaps_unanswered(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[uint64][]string{model.LevelTwo: nil, model.LevelThree: {"n2", "n3"}} {
+		c := newTrio(t)
+		c.o.Caller = noGaps{c}
+		c.groups.Must(0, &outbox.Raise{Level: level})
+		page, err := c.Search(t.Context(), "a", event.Filter{}, event.Ref{}, 10)
+		if err != nil || page.Incomplete != (want != nil) || cmp.Diff(want, page.Unreachable) != "" {
+			t.Errorf("at level %d: %+v, %v", level, page, err)
+		}
+	}
+}
