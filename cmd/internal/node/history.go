@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 
-	"example.com/belfry/cmd/internal/node/internal/recall"
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
@@ -44,15 +43,4 @@ func (n *Node) recoverHistory(ctx context.Context) error {
 	})
 	<-ctx.Done()
 	return nil
-}
-
-// recalledUnmatched is the log of unmatched events for queries, with what nodes that are away had not passed on.
-type recalledUnmatched struct {
-	attemptlog.Unmatched
-	recall *recall.Memory
-}
-
-// Gaps adds to those of the log.
-func (u recalledUnmatched) Gaps(account string) []event.Gap {
-	return append(u.recall.Gaps(account), u.Unmatched.Gaps(account)...) // in this order, since one becomes the other
 }

@@ -117,7 +117,7 @@ func (n *Node) openDelivery() (err error) {
 		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents, Recall: n.recall.Recall, Recovered: n.recall.Recovered,
 		Deliveries: n.dispatcher, Attempts: history, Outbox: n.outboxes, Serves: n.servesHistory,
 		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: eventgroup.AdmitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
-		Attempted: history, Unmatched: recalledUnmatched{n.unmatched, n.recall}, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
+		Attempted: history, Unmatched: n.unmatched, Uncopied: n.recall.Gaps, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
 		IdempotencyWindow: n.cfg.IdempotencyWindow, HadNamesake: fsm.Shared{Store: n.store}.HadNamesake, HasErasures: fsm.Shared{Store: n.store}.HasErasures,
 	})
 	recalling := recall.Options{NodeID: n.cfg.NodeID, Peers: n.members.others, History: n.attempts, Recorded: n.questions.Recorded, Logger: n.log.Named("attempts")}

@@ -197,20 +197,30 @@ func (w *simWhole) client() *http.Client {
 
 // call returns the answer of a node to a request that must succeed.
 func (w *simWhole) call(node, method, path, body string) string {
-	t := w.s.t
-	t.Helper()
-	req, _ := http.NewRequestWithContext(t.Context(), method, "http://"+simAddr(node, "8600")+path, strings.NewReader(body))
+	w.s.t.Helper()
+	status, text := w.try(node, method, path, body)
+	if status == 0 || status >= http.StatusMultipleChoices {
+		w.s.t.Fatalf("%s %s: %s", method, path, text)
+	}
+	return text
+}
+
+// try returns the answer of a node, or the status 0 and why there is none.
+func (w *simWhole) try(node, method, path, body string) (status int, text string) {
+	req, _ := http.NewRequestWithContext(w.s.t.Context(), method, "http://"+simAddr(node, "8600")+path, strings.NewReader(body))
 	req.Header = http.Header{"Authorization": {"App " + testKey}, "Content-Type": {"application/json"}}
-	resp, err := w.client().Do(req)
+	client := w.client()
+	defer client.CloseIdleConnections()
+	resp, err := client.Do(req)
 	if err != nil {
-		t.Fatal(err)
+		return 0, err.Error()
 	}
 	defer resp.Body.Close()
-	text, err := io.ReadAll(resp.Body)
-	if err != nil || resp.StatusCode >= http.StatusMultipleChoices {
-		t.Fatalf("%s %s: %s, %v", method, path, text, err)
+	answer, err := io.ReadAll(resp.Body)
+	if err != nil {
+		return 0, err.Error()
 	}
-	return string(text)
+	return resp.StatusCode, string(answer)
 }
 
 // serve answers at simWebhookAddr until the test ends.

@@ -106,7 +106,7 @@ type Memory struct {
 	runs    map[source]*run
 	doubted []*run
 	later   []*run    // doubted ones that need nodes which are away
-	checked time.Time // when a run last was
+	checked time.Time // when a run or a sender last was
 	claims  int
 }
 
@@ -269,8 +269,8 @@ func (m *Memory) Run(ctx context.Context) error {
 	}
 }
 
-// Recall checks the runs of nodes that are away, and others that wait for it. It returns when a
-// run was last checked: an earlier read may lack what this node or another has added to the history.
+// Recall checks the runs of nodes that are away, and others that wait for it. It returns when the
+// last check was: an earlier read may lack what that found, or what this node or another has added to the history.
 func (m *Memory) Recall(ctx context.Context, away []string) time.Time {
 	return m.recall(ctx, away, false)
 }
@@ -318,8 +318,11 @@ func (m *Memory) checkAll(ctx context.Context, away []string, all bool) {
 		m.mu.Unlock()
 	}
 	for id, s := range m.tallies.due(away, all) {
-		if left, lacking, err := c.sender(ctx, &s); err == nil {
-			m.tallies.checked(id, &s, left, lacking)
+		if found, settled, err := c.sender(ctx, &s); err == nil {
+			m.mu.Lock()
+			m.checked = time.Now()
+			m.mu.Unlock()
+			m.tallies.checked(id, &s, found, settled)
 		} else if ctx.Err() == nil {
 			c.Logger.Warn("cannot check whether the history has the last unmatched events of a node, will retry", "node", s.node, "error", err)
 		}

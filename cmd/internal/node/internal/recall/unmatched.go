@@ -40,8 +40,24 @@ type sender struct {
 	node    string
 	counts  []count // oldest first
 	touched time.Time
-	// ended: its node runs another process. lacking: the history lacks all of counts.
-	ended, lacking bool
+	ended   bool // its node runs another process
+	// lack is nil unless its node was away or it had ended at a check, and nothing was heard of it since.
+	lack *lack
+}
+
+// lack is the counts that the history lacks without some nodes.
+type lack struct {
+	missing []count
+	away    []string
+}
+
+// atRisk reports whether the events of s may be out of reach with some nodes, beyond its lack. The
+// copy that a check has found may be on any node.
+func (s *sender) atRisk(away []string) bool {
+	if !s.ended && !slices.Contains(away, s.node) {
+		return false
+	}
+	return s.lack == nil || slices.ContainsFunc(away, func(id string) bool { return !slices.Contains(s.lack.away, id) })
 }
 
 type count struct {
@@ -63,7 +79,7 @@ func (m *Memory) Tallied(c *outbox.Tally) {
 	if len(c.Entries) == 0 {
 		for id, s := range t.of {
 			if s.node == c.NodeID && id != c.Sender {
-				s.ended, s.lacking = true, false
+				s.ended, s.lack = true, nil
 				m.wakeUp()
 			}
 		}
@@ -78,18 +94,25 @@ func (m *Memory) Tallied(c *outbox.Tally) {
 	for len(s.counts) > MaxTallied || len(s.counts) > 0 && c.At.Sub(s.counts[0].until) > Span {
 		s.counts = s.counts[1:]
 	}
-	t.of[c.Sender], s.touched, s.lacking = s, time.Now(), false
+	t.of[c.Sender], s.touched, s.lack = s, time.Now(), nil
 }
 
-// Gaps returns what is missing of an account's events without deliveries while their nodes are away.
-func (m *Memory) Gaps(account string) []event.Gap {
+// Gaps returns what is missing of an account's events without deliveries while their nodes are away. Of the
+// nodes in away that is all which no check has found elsewhere: they may answer other readers, and go on counting.
+func (m *Memory) Gaps(account string, away []string) []event.Gap {
 	t := &m.tallies
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	var all event.Coverage
 	for _, s := range t.of {
-		for i := 0; s.lacking && i < len(s.counts); i++ {
-			if c := &s.counts[i]; c.Account == account || account == event.AnyAccount {
+		var counts []count
+		if slices.Contains(away, s.node) && s.atRisk(away) {
+			counts = s.counts
+		} else if s.lack != nil {
+			counts = s.lack.missing
+		}
+		for i := range counts {
+			if c := &counts[i]; c.Account == account || account == event.AnyAccount {
 				all.Add(c.gap(event.GapUnreachable))
 			}
 		}
@@ -97,13 +120,14 @@ func (m *Memory) Gaps(account string) []event.Gap {
 	return all.Gaps
 }
 
-// due returns copies of the processes to check: those that have ended, are newly away or are back.
+// due returns copies of the processes to check: those that are at risk, or are back.
 // With all, it adds those that are quiet.
 func (t *tallies) due(away []string, all bool) (due map[uint64]sender) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for id, s := range t.of {
-		if s.lacking != (s.ended || slices.Contains(away, s.node)) || all && (s.lacking || time.Since(s.touched) >= Quiet) {
+		back := s.lack != nil && !s.ended && !slices.Contains(away, s.node)
+		if s.atRisk(away) || back || all && (s.lack != nil || time.Since(s.touched) >= Quiet) {
 			if due == nil {
 				due = map[uint64]sender{}
 			}
@@ -113,24 +137,33 @@ func (t *tallies) due(away []string, all bool) (due map[uint64]sender) {
 	return due
 }
 
-// checked leaves a process with some of its counts, unless it was heard of meanwhile.
-func (t *tallies) checked(id uint64, was *sender, left []count, lacking bool) {
+// checked notes what a check has found of a process, unless it was heard of meanwhile.
+//
+// INV recall-kept-until-quiet: also what a running process lacks, whose requests may still be under way.
+func (t *tallies) checked(id uint64, was *sender, found *lack, settled bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	switch s := t.of[id]; {
-	case !s.touched.Equal(was.touched) || s.ended != was.ended:
-	case len(left) == 0:
-		delete(t.of, id)
-	default:
-		s.counts, s.lacking, s.touched = left, lacking, time.Now()
+	s := t.of[id]
+	if !s.touched.Equal(was.touched) || s.ended != was.ended {
+		return
 	}
+	if (found == nil) != (s.lack == nil) {
+		s.touched = time.Now()
+	}
+	switch quiet := time.Since(s.touched) >= Quiet; {
+	case settled, quiet && (found == nil || len(found.missing) == 0):
+		delete(t.of, id)
+	case quiet:
+		s.counts = found.missing
+	}
+	s.lack = found
 }
 
-// sender notes the counts of a process that are lost, and returns those to keep: the ones that are lacking
-// for now, or were so until its node came back.
-func (c *check) sender(ctx context.Context, s *sender) (left []count, lacking bool, _ error) {
+// sender returns what the history lacks of a process that is away; nil: it is not. Of one that has
+// ended it notes that as lost, if no node is needed that is away: then it is settled.
+func (c *check) sender(ctx context.Context, s *sender) (_ *lack, settled bool, _ error) {
 	if c.Unmatched == nil {
-		return nil, false, nil
+		return nil, true, nil
 	}
 	var missing []count
 	whole := true
@@ -157,10 +190,9 @@ func (c *check) sender(ctx context.Context, s *sender) (left []count, lacking bo
 		for i := range missing {
 			c.Unmatched.AddLosses(attemptlog.Loss{Account: missing[i].Account, Gap: missing[i].gap(event.GapLost)})
 		}
+		return nil, true, nil
 	case ended, slices.Contains(c.away, s.node):
-		return missing, true, nil
-	case s.lacking: // it may have them alone
-		left = slices.DeleteFunc(slices.Clone(s.counts), func(n count) bool { return slices.Contains(missing, n) })
+		return &lack{missing, c.away}, false, nil
 	}
-	return left, false, nil // what a running process lacks belongs to requests that have failed
+	return nil, false, nil
 }

@@ -3,6 +3,7 @@ package recall
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -29,7 +30,7 @@ func (r *replica) restart(node string) { r.apply(&outbox.Tally{NodeID: node, Sen
 func (r *replica) wantGaps(away []string, n int) {
 	r.t.Helper()
 	r.Recall(r.t.Context(), away)
-	if own, other := r.Gaps("a"), r.Gaps("b"); len(own) != n || len(other) > 0 {
+	if own, other := r.Gaps("a", away), r.Gaps("b", away); len(own) != n || len(other) > 0 {
 		r.t.Errorf("the gaps are %v, and %v of another account; want %d", own, other, n)
 	}
 }
@@ -60,6 +61,8 @@ func TestMemory_unmatchedOfANodeThatWasOnlyAway(t *testing.T) {
 		r.tally("n2", 1, false)
 		r.wantGaps([]string{"n2"}, 1)
 		r.wantGaps(nil, 0)
+		r.wantGaps([]string{"n2"}, 1) // the request may have been under way
+		time.Sleep(Quiet + 2*interval)
 		r.tally("n2", 1, true)
 		r.restart("n2")
 		r.want(0, 0)
@@ -91,5 +94,48 @@ func TestMemory_unmatchedOfARemovedNode(t *testing.T) {
 		if r.want(0, MaxTallied); len(r.tallies.of) > 0 {
 			t.Error("its counts are still in memory")
 		}
+	})
+}
+
+// INV recall-unmatched-found-or-gap: n2 is silent for one reader. It answers another, or goes on counting.
+func TestMemory_unmatchedOfANodeThatFailsOneCall(t *testing.T) {
+	watch(t, 0, func(r *replica) {
+		away := []string{"n2"}
+		r.tally("n2", 1, false)
+		r.Recall(r.t.Context(), away)
+		r.has["a/1"] = true
+		if r.wantGaps(nil, 0); len(r.Gaps("a", away)) != 1 {
+			t.Error("another reader has ended the gap")
+		}
+		r.lose()
+		answers := r.holdAnswers()
+		go r.Recall(r.t.Context(), away)
+		synctest.Wait()
+		r.tally("n2", 1, false)
+		close(answers)
+		if synctest.Wait(); len(r.Gaps("a", away)) != 1 {
+			t.Error("a count during the check has ended the gap")
+		}
+	})
+}
+
+// A reader may have come before the copy that the check finds.
+func TestMemory_unmatchedFoundByTheCheck(t *testing.T) {
+	watch(t, 0, func(r *replica) {
+		r.tally("n2", 1, true)
+		if read := time.Now(); r.Recall(r.t.Context(), []string{"n2"}).Before(read) {
+			t.Error("the reader does not read again")
+		}
+		r.wantGaps([]string{"n2"}, 0)
+	})
+}
+
+// INV recall-kept-until-quiet: the copy that a check has found is on n3.
+func TestMemory_unmatchedWithAFurtherNodeAway(t *testing.T) {
+	watch(t, 0, func(r *replica) {
+		r.tally("n2", 1, true)
+		r.wantGaps([]string{"n2"}, 0)
+		r.lose()
+		r.wantGaps([]string{"n2", "n3"}, 1)
 	})
 }
