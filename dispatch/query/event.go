@@ -72,9 +72,12 @@ func (q *inquiry) records(ctx context.Context, account string, ids []string) (ma
 // merged is reconciled without what nodes only tell each other.
 func (q *inquiry) merged(ctx context.Context, account string, ids []string, others func(map[string]*event.Record, []string)) (map[string]*event.Record, error) {
 	byID, err := q.reconciled(ctx, account, ids, others)
+	if q.ofJob {
+		return byID, err
+	}
 	for _, rec := range byID {
 		rec.Outlived = false
-		for i := 0; !q.ofJob && i < len(rec.Deliveries); i++ {
+		for i := range rec.Deliveries {
 			rec.Deliveries[i].EndedAt = time.Time{}
 		}
 	}

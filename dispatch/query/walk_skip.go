@@ -36,8 +36,11 @@ func (w *walk) uncounted(s event.Skipped) {
 }
 
 // outlived reports whether an event is past its account's payload retention, or was past an earlier one.
-// The history does not say why it has erased an event, and may have done so before its last attempt.
+// The history does not say so if it is of release 0.3, or has erased the event before its last attempt.
 func (w *walk) outlived(rec *event.Record) bool {
+	if rec.Outlived { // by the clock of its records: log time may make it look young
+		return true
+	}
 	a, err := accountOf(&w.s.o, w.job.Account) // as it is now: a job may run for hours
 	if err != nil {
 		return false

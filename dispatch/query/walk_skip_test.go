@@ -244,6 +244,21 @@ func TestReplays_retentionWithoutErasures(t *testing.T) {
 	})
 }
 
+// The history counts a retention by the clock, and log time may be ahead of that.
+func TestReplays_retentionWhileLogTimeIsAhead(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, ahead := newCatcher(t, "a"), time.Now().UTC().Add(30*time.Second)
+		c.groups.Must(0, &outbox.Settle{At: ahead})
+		c.retaining(time.Second)
+		c.keep("outlived", erased, accepted(ahead), func(r *event.Record) { r.Outlived = true })
+		c.keep("on request", erased, accepted(ahead))
+		if n, err := c.CountReplay(t.Context(), "a", c.job.Filter); err != nil || n.Skipped != (event.Skipped{Retention: 1, Erased: 1}) {
+			t.Errorf("%+v, %v", n, err)
+		}
+	})
+}
+
 // A payload retention does not hide that an erasure has removed a dead letter.
 func TestReplays_deadLetterErasedBesideRetention(t *testing.T) {
 	t.Parallel()
