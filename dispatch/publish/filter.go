@@ -34,6 +34,8 @@ type sifted struct {
 	instants []time.Time
 	// logged is the log time when the request began.
 	logged time.Time
+	// counted is the log time that leaves an instant for each event without deliveries; zero: they were not counted.
+	counted time.Time
 }
 
 // sieve is the events of one account that meet a filter.

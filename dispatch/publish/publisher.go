@@ -298,6 +298,7 @@ func (p *Publisher) Publish(ctx context.Context, es []*event.Event) ([]event.Rec
 // covered that.
 //
 // INV publish-unmatched-in-order: each gets an instant of its own, in the order of its request.
+// INV publish-unmatched-before-log-time: from level 4, no clock dates one after the log time of its count.
 func (p *Publisher) keepUnmatched(s *sifted, receipts []event.Receipt) {
 	if p.opts.Unmatched == nil {
 		return
@@ -312,6 +313,9 @@ func (p *Publisher) keepUnmatched(s *sifted, receipts []event.Receipt) {
 		case r.Status != event.Accepted:
 		case r.Deliveries == 0:
 			kept := *e
+			if !s.counted.IsZero() && kept.ReceivedAt.After(s.counted) { // the next erasure would not cover it
+				kept.ReceivedAt = s.counted
+			}
 			if kept.ReceivedAt.Before(earliest) {
 				kept.ReceivedAt = earliest
 			}
@@ -398,7 +402,9 @@ func (p *Publisher) publish(ctx context.Context, s *sifted) ([]event.Receipt, in
 	for i, first := range q.repeats {
 		q.receipts[i].Deliveries = q.receipts[first].Deliveries
 	}
-	s.instants = q.instants
+	if s.instants = q.instants; len(q.unmatched) > 0 && level >= model.LevelFour {
+		s.counted = p.opts.Groups.LogTime().Add(-time.Duration(len(q.unmatched)))
+	}
 	return q.receipts, q.deliveries, nil
 }
 

@@ -2,6 +2,7 @@ package publish
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -9,6 +10,25 @@ import (
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
+
+// INV publish-unmatched-before-log-time: the clock is set back between the receipt and the count.
+func TestPublish_unmatchedBeforeLogTime(t *testing.T) {
+	var at []time.Time
+	atDesk(t, func(d *desk) {
+		d.raise(model.LevelFour)
+		d.opts.Unmatched = func(e *event.Event) { at = append(at, e.ReceivedAt) }
+	}, func(d *desk) {
+		es := []*event.Event{sms("CLICK", "1", `1`), sms("CLICK", "2", `1`), sms("CLICK", "3", `1`)}
+		for _, e := range es {
+			e.ReceivedAt = time.Now().Add(time.Minute)
+		}
+		d.must(es...)
+		now := time.Now()
+		if want := []time.Time{now, now.Add(1), now.Add(2)}; !slices.EqualFunc(at, want, time.Time.Equal) {
+			d.t.Errorf("the events are at %v, want %v", at, want)
+		}
+	})
+}
 
 // INV publish-unmatched-in-order.
 func TestPublish_unmatchedInOrder(t *testing.T) {

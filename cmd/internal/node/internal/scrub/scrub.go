@@ -39,7 +39,13 @@ type Scrubber struct {
 }
 
 // LogTime returns a time before which all events were accepted that this node knows of.
-func (s Scrubber) LogTime() time.Time { return s.Outboxes.LogTime() }
+func (s Scrubber) LogTime() time.Time {
+	if len(s.Outboxes.Stores()) == 1 {
+		return s.Outboxes.LogTime()
+	}
+	// A request's events without deliveries take their instants from the latest group, and move only the first.
+	return s.Outboxes.LogTime().Add(event.MaxBatchEvents * time.Nanosecond)
+}
 
 // Reach returns when no event is accepted before a time any more.
 func (s Scrubber) Reach(ctx context.Context, account string, before time.Time) error {
