@@ -296,6 +296,22 @@ func TestLog_retention_raised(t *testing.T) {
 	}
 }
 
+// Each delivery keeps the config index of its own record, even without its payload.
+func TestLog_configIndex(t *testing.T) {
+	t.Parallel()
+	l := open(t, Options{Retention: func(string) (time.Duration, bool) { return 0, true }})
+	for i, id := range []string{"first", "first", "caught up"} {
+		l.Record(&event.Event{Account: "acme", ID: "e", Channel: "SMS", ConfigIndex: []uint64{7, 0, 300}[i]}, Entry{DeliveryID: id, Status: event.StatusDelivered})
+	}
+	if err := l.Flush(); err != nil {
+		t.Fatal(err)
+	}
+	rec, _, err := l.Lookup("acme", "e")
+	if ds := rec.Deliveries; err != nil || !rec.Erased || len(ds) != 2 || ds[0].ConfigIndex != 7 || ds[1].ConfigIndex != 300 {
+		t.Errorf("%+v, %v", rec, err)
+	}
+}
+
 // Only a retention leaves it to other nodes whether an event has a payload.
 func TestLog_retention_outlived(t *testing.T) {
 	t.Parallel()

@@ -47,6 +47,6 @@ func (l *Log) Find(ctx context.Context, account string, f *event.Filter, after e
 func (r *reading) has(term event.Term, c *found) bool {
 	rec := event.Record{Event: c.event}
 	rec.Payload = r.payload(c)
-	addEntry(&rec, &c.entry)
+	addEntry(&rec, &c.stored)
 	return term.InRecord(&rec)
 }

@@ -39,7 +39,7 @@ func (r *reading) lookup(account, eventID string, acceptedAt time.Time) (rec eve
 	}
 	if last := &all[len(all)-1]; r.l.opts.unmatched {
 		rec = r.recordOf(all, last)
-		rec.Unmatched = &event.Unmatched{NodeID: last.part.Summary().Origin.Node}
+		rec.Unmatched = &event.Unmatched{NodeID: last.part.Summary().Origin.Node, ConfigIndex: last.event.ConfigIndex}
 		return rec, true
 	}
 	rec = r.recordOf(all, &all[0])
@@ -51,20 +51,22 @@ func (r *reading) lookup(account, eventID string, acceptedAt time.Time) (rec eve
 			r.l.log.Warn("a record of the attempt log cannot be read", "event", eventID, "error", err)
 			continue
 		}
-		addEntry(&rec, &all[i].entry)
+		addEntry(&rec, &all[i].stored)
 	}
 	return rec, true
 }
 
 // addEntry adds an entry to the record of its event. The last decides the status, unless the
 // time of its end or the number of its attempt shows that only its node's clock makes it the last.
-func addEntry(rec *event.Record, e *Entry) {
+func addEntry(rec *event.Record, s *stored) {
+	e := &s.entry
 	i := slices.IndexFunc(rec.Deliveries, func(d event.Delivery) bool { return d.DeliveryID == e.DeliveryID })
 	if i < 0 {
 		i = len(rec.Deliveries)
 		rec.Deliveries = append(rec.Deliveries, event.Delivery{DeliveryID: e.DeliveryID, Attempts: []event.Attempt{}})
 	}
 	d := &rec.Deliveries[i]
+	d.ConfigIndex = cmp.Or(d.ConfigIndex, s.event.ConfigIndex)
 	if a := e.Attempt; a != nil {
 		overtaken := slices.ContainsFunc(d.Attempts, func(have event.Attempt) bool {
 			return have.Attempt > a.Attempt || have.Attempt == a.Attempt && d.Status == event.StatusDelivered

@@ -59,7 +59,7 @@ func (r *reading) fits(f *event.Filter, c *found) bool {
 	all := r.records(c.event.Account, c.event.ID, r.parts)
 	for i := range all {
 		if all[i].entry.DeliveryID == e.DeliveryID {
-			addEntry(&rec, &all[i].entry)
+			addEntry(&rec, &all[i].stored)
 		}
 	}
 	return slices.ContainsFunc(rec.Deliveries, func(d event.Delivery) bool { return f.MatchesDelivery(d.Status, d.ProfileID, d.SubscriptionIDs) })

@@ -4,7 +4,8 @@ package event
 func (e *Event) Erase() {
 	*e = Event{
 		Account: e.Account, ID: e.ID, GivenID: e.GivenID, Channel: e.Channel, Name: e.Name, Format: e.Format,
-		OccurredAt: e.OccurredAt, ReceivedAt: e.ReceivedAt, Counted: e.Counted, Declared: e.Declared, Batched: e.Batched, RevisedXML: e.RevisedXML, Erased: true,
+		OccurredAt: e.OccurredAt, ReceivedAt: e.ReceivedAt, Counted: e.Counted, Declared: e.Declared, Batched: e.Batched, RevisedXML: e.RevisedXML,
+		ConfigIndex: e.ConfigIndex, Erased: true,
 	}
 }
 

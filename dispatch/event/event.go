@@ -62,6 +62,9 @@ type Event struct {
 	// RevisedXML: it has an XML form that feature level four brought or changed, and was accepted
 	// from that level on. See XMLForm.
 	RevisedXML bool `json:"revisedXml,omitempty"`
+	// ConfigIndex is the config state that it was matched at, for the history: the times of events and
+	// of the configuration come from different clocks. Zero: unknown, as below feature level four.
+	ConfigIndex uint64 `json:"-"`
 	// Erased: an erasure or the account's payload retention has removed what Erase removes.
 	Erased bool `json:"erased,omitempty"`
 

@@ -15,6 +15,8 @@ type Unmatched struct {
 	Subscriptions []UnmatchedSubscription `json:"subscriptions"`
 	// More: there are more than MaxUnmatched.
 	More bool `json:"more,omitempty"`
+	// ConfigIndex is that of the Event. It is in no response of the API.
+	ConfigIndex uint64 `json:"configIndex,omitempty"`
 }
 
 // AnyAccount in place of an account has a search look at all. No account has this name.

@@ -44,6 +44,8 @@ type Delivery struct {
 	// EndedAt is the log time of its final Status; zero: unknown. A resent delivery ends more than
 	// once, so nodes tell each other. It is in no response of the API.
 	EndedAt time.Time `json:"endedAt,omitzero"`
+	// ConfigIndex is that of the Event for which it was made. It is in no response of the API.
+	ConfigIndex uint64 `json:"configIndex,omitempty"`
 	// Held: this node's outbox has it, with HeldAttempts attempts, and Status is the outbox's.
 	Held         bool `json:"-"`
 	HeldAttempts int  `json:"-"`

@@ -15,7 +15,8 @@ const (
 	// two by then, even if the outbox has yet to be raised.
 	flagDeclared   = 16
 	flagBatched    = 32
-	flagRevisedXML = 64 // likewise from level 4 of the config group on
+	flagRevisedXML = 64  // likewise from level 4 of the config group on
+	flagIndex      = 128 // the config index follows, behind the id of a CloudEvent; from feature level 4 on
 )
 
 // AppendEvent appends the binary form of an event, payload included.
@@ -26,7 +27,7 @@ func AppendEvent(b []byte, e *event.Event) []byte {
 	} {
 		b = codec.AppendString(b, s)
 	}
-	var flags byte
+	var flags int
 	if e.GivenID {
 		flags = flagGivenID
 	}
@@ -45,13 +46,19 @@ func AppendEvent(b []byte, e *event.Event) []byte {
 	if e.RevisedXML {
 		flags |= flagRevisedXML
 	}
+	if e.ConfigIndex != 0 {
+		flags |= flagIndex
+	}
 	if e.Trace.Parent == "" {
-		b = append(b, flags)
+		b = codec.AppendCount(b, flags)
 	} else {
-		b = codec.AppendString(codec.AppendString(append(b, flags|flagTrace), e.Trace.Parent), e.Trace.State)
+		b = codec.AppendString(codec.AppendString(codec.AppendCount(b, flags|flagTrace), e.Trace.Parent), e.Trace.State)
 	}
 	if e.CloudEventID != "" {
 		b = codec.AppendString(b, e.CloudEventID)
+	}
+	if e.ConfigIndex != 0 {
+		b = codec.AppendUint(b, e.ConfigIndex)
 	}
 	b = codec.AppendTime(b, e.OccurredAt)
 	b = codec.AppendTime(b, e.ReceivedAt)
@@ -76,7 +83,7 @@ func ReadEvent(r *codec.Reader) event.Event {
 	} {
 		*s = r.String(maxString)
 	}
-	flags := r.Int(flagGivenID | flagTrace | flagCounted | flagCloudID | flagDeclared | flagBatched | flagRevisedXML)
+	flags := r.Int(flagGivenID | flagTrace | flagCounted | flagCloudID | flagDeclared | flagBatched | flagRevisedXML | flagIndex)
 	e.GivenID, e.Counted = flags&flagGivenID != 0, flags&flagCounted != 0
 	e.Declared, e.Batched, e.RevisedXML = flags&flagDeclared != 0, flags&flagBatched != 0, flags&flagRevisedXML != 0
 	if flags&flagTrace != 0 {
@@ -86,6 +93,11 @@ func ReadEvent(r *codec.Reader) event.Event {
 	}
 	if flags&flagCloudID != 0 {
 		if e.CloudEventID = r.String(maxString); e.CloudEventID == "" {
+			r.Fail()
+		}
+	}
+	if flags&flagIndex != 0 {
+		if e.ConfigIndex = r.Uint(); e.ConfigIndex == 0 {
 			r.Fail()
 		}
 	}

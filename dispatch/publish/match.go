@@ -46,6 +46,9 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 	targets := 0
 	for i, e := range es {
 		q.receipts[i] = event.Receipt{EventID: e.ID, Status: event.Accepted}
+		if level >= model.LevelFour {
+			e.ConfigIndex = table.ConfigIndex()
+		}
 		a := outbox.AcceptedEvent{Event: *e}
 		if level < model.LevelTwo {
 			a.Event.Trace = event.Trace{} // not every node could read it

@@ -30,6 +30,27 @@ func TestPublish_unmatchedBeforeLogTime(t *testing.T) {
 	})
 }
 
+// The history gets the config index of every event, once all nodes can read it.
+func TestPublish_configIndex(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[uint64]uint64{model.LevelThree: 0, model.LevelFour: 1} {
+		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
+			var got []uint64
+			atDesk(t, func(d *desk) {
+				d.raise(level)
+				d.subscribe("s1", "p1")
+				d.opts.Unmatched = func(e *event.Event) { got = append(got, e.ConfigIndex) }
+			}, func(d *desk) {
+				d.must(sms("CLICK", "1", `1`), sms("DELIVERY", "2", `1`))
+				ds, _ := d.store.Event("acme", "2")
+				if got = append(got, ds[0].Event.ConfigIndex); !slices.Equal(got, []uint64{want, want}) {
+					d.t.Errorf("the indexes are %v, want %d", got, want)
+				}
+			})
+		})
+	}
+}
+
 // INV publish-unmatched-in-order.
 func TestPublish_unmatchedInOrder(t *testing.T) {
 	at := map[string]time.Time{}

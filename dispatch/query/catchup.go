@@ -39,7 +39,7 @@ type catchUp struct {
 	founded time.Time
 	// steady is since when the subscription has matched the same events, and taking is since when its
 	// profile has also taken them for certain. Zero: a rival may have won them.
-	steady, taking time.Time
+	steady, taking change
 	window         time.Time // the outbox remembers the deliveries of catch-ups since then
 	had            int       // matching events that the profile has a delivery of
 }
@@ -62,8 +62,7 @@ func newCatchUp(o *Options, job *event.ReplayJob) (c *catchUp, err error) {
 		c.founded = a.CreatedAt
 	}
 	if c.sub.GroupID == "" && a.Routing != model.RoutingBest {
-		c.steady = c.sub.UpdatedAt
-		c.taking = slices.MaxFunc([]time.Time{c.steady, c.profile.UpdatedAt, a.UpdatedAt}, time.Time.Compare)
+		c.steady, c.taking = lastChange(&c.sub.Meta), lastChange(&c.sub.Meta, &c.profile.Meta, &a.Meta)
 	}
 	c.table = o.Index.Snapshot()
 	return c, nil
@@ -131,6 +130,9 @@ func (c *catchUp) missed(ctx context.Context, w *walk, listed *event.Record, ski
 	if len(rec.Deliveries) == 0 { // no outbox has seen it
 		rec.Counted = !rec.Declared && event.HasCounts(rec.Channel, rec.Name)
 	}
+	if w.level() >= model.LevelFour {
+		rec.Event.ConfigIndex = c.sub.UpdatedIndex
+	}
 	return outbox.ResentEvent{Event: rec.Event, AcceptedAt: rec.AcceptedAt, ConfigIndex: c.sub.UpdatedIndex, Copies: []outbox.Copy{{Target: t}}}, nil
 }
 
@@ -160,8 +162,28 @@ func (c *catchUp) selects(name string) bool {
 	})
 }
 
-// since reports whether an event was matched after a time that is not zero.
-func since(t time.Time, rec *event.Record) bool { return !t.IsZero() && rec.ReceivedAt.After(t) }
+// change is when the configuration has changed.
+type change struct {
+	at    time.Time
+	index uint64
+}
+
+func lastChange(of ...*model.Meta) (c change) {
+	for _, m := range of {
+		if c.index = max(c.index, m.UpdatedIndex); m.UpdatedAt.After(c.at) {
+			c.at = m.UpdatedAt
+		}
+	}
+	return c
+}
+
+// since reports whether an event was matched after a change that is not zero. Its config index overrules
+// a clock that was ahead.
+func since(c change, rec *event.Record) bool {
+	before := func(index uint64) bool { return index != 0 && index < c.index }
+	return !c.at.IsZero() && rec.ReceivedAt.After(c.at) && (rec.Unmatched == nil || !before(rec.Unmatched.ConfigIndex)) &&
+		!slices.ContainsFunc(rec.Deliveries, func(d event.Delivery) bool { return !caughtUp(d.DeliveryID) && before(d.ConfigIndex) })
+}
 
 // knows reports whether a delivery of an event to the profile is on record.
 func (c *catchUp) knows(rec *event.Record) bool {
@@ -231,7 +253,10 @@ func (c *catchUp) has(o *Options, rec *event.Record, d *event.Delivery) (bool, e
 	if !d.Status.Final() { // it has ended this moment
 		return true, nil
 	}
-	ours := !c.profile.CreatedAt.After(lastTried(rec, d)) || d.DeliveryID == catchUpID(&rec.Event, &c.profile, 0)
+	ours := !namesake(&c.profile.Meta, rec, d)
+	if d.ConfigIndex == 0 { // its event may be a later one with the same id
+		ours = !c.profile.CreatedAt.After(lastTried(rec, d)) || d.DeliveryID == catchUpID(&rec.Event, &c.profile, 0)
+	}
 	return ours && d.SelectedBy(event.StatusDelivered), nil
 }
 
@@ -252,13 +277,16 @@ func caughtUp(deliveryID string) bool {
 	return err == nil && id.Version() == catchUpVersion
 }
 
-// meantAt is a time at which the profile and the subscriptions of a delivery existed. Those of
-// a catch-up may be younger than the event, and were checked before its first attempt.
-func meantAt(rec *event.Record, d *event.Delivery) time.Time {
-	if len(d.Attempts) > 0 && caughtUp(d.DeliveryID) {
-		return d.Attempts[0].At
+// namesake reports whether a profile or subscription was created after a delivery that names it. Without a
+// config index the clocks decide: the targets of a catch-up were checked before its first attempt.
+func namesake(of *model.Meta, rec *event.Record, d *event.Delivery) bool {
+	switch {
+	case d.ConfigIndex != 0:
+		return of.CreatedIndex > d.ConfigIndex
+	case len(d.Attempts) > 0 && caughtUp(d.DeliveryID):
+		return of.CreatedAt.After(d.Attempts[0].At)
 	}
-	return rec.AcceptedAt
+	return of.CreatedAt.After(rec.AcceptedAt)
 }
 
 // occurrence returns the event that was accepted at the time of listed, if that shows an earlier one

@@ -76,9 +76,11 @@ func (q *inquiry) merged(ctx context.Context, account string, ids []string, othe
 		return byID, err
 	}
 	for _, rec := range byID {
-		rec.Outlived = false
+		if rec.Outlived = false; rec.Unmatched != nil {
+			rec.Unmatched.ConfigIndex = 0
+		}
 		for i := range rec.Deliveries {
-			rec.Deliveries[i].EndedAt = time.Time{}
+			rec.Deliveries[i].EndedAt, rec.Deliveries[i].ConfigIndex = time.Time{}, 0
 		}
 	}
 	return byID, err
@@ -208,9 +210,7 @@ func mergeDelivery(dst *event.Delivery, src event.Delivery) {
 	if dst.WaitReason = cmp.Or(dst.WaitReason, src.WaitReason); dst.Status.Final() {
 		dst.WaitReason = ""
 	}
-	if dst.URL == "" {
-		dst.URL = src.URL
-	}
+	dst.URL, dst.ConfigIndex = cmp.Or(dst.URL, src.URL), cmp.Or(dst.ConfigIndex, src.ConfigIndex)
 	if len(dst.SubscriptionIDs) == 0 {
 		dst.SubscriptionIDs = src.SubscriptionIDs
 	}

@@ -18,7 +18,7 @@ type inquiry struct {
 	s      *Service
 	silent []string // in order
 	behind bool     // this node's outbox may lack events
-	ofJob  bool     // its records keep Outlived and EndedAt, since no client sees them
+	ofJob  bool     // its records keep what nodes only tell each other, since no client sees them
 	// uncopied are the gaps of Options.Uncopied at the time of its reads.
 	uncopied []event.Gap
 }

@@ -103,7 +103,9 @@ func (s *Service) resendCopy(ctx context.Context, rec *event.Record, d *event.De
 }
 
 func (s *Service) resentEvent(rec *event.Record) outbox.ResentEvent {
-	return outbox.ResentEvent{Event: rec.Event, AcceptedAt: rec.AcceptedAt, ConfigIndex: s.o.Index.ConfigIndex()}
+	e := rec.Event
+	e.ConfigIndex = 0 // each of its deliveries has its own on record
+	return outbox.ResentEvent{Event: e, AcceptedAt: rec.AcceptedAt, ConfigIndex: s.o.Index.ConfigIndex()}
 }
 
 // addCopy adds a delivery of the history to its event. CodeConflict: it cannot be resent.
@@ -148,25 +150,25 @@ func targetOf(o *Options, rec *event.Record, d *event.Delivery) (t outbox.Target
 		if err != nil {
 			return t, err
 		}
-		if p.CreatedAt.After(meantAt(rec, d)) {
+		if namesake(&p.Meta, rec, d) {
 			return t, cannotResend("its profile was deleted; the current profile with this id was created after the event was accepted")
 		}
 	}
 	if len(t.SubscriptionIDs) > 0 {
-		t.SubscriptionIDs, err = sameSubscriptions(o, &rec.Event, t.SubscriptionIDs, meantAt(rec, d))
+		t.SubscriptionIDs, err = sameSubscriptions(o, rec, d)
 	}
 	return t, err
 }
 
-// sameSubscriptions returns those of ids that are still what the event was matched with. The
+// sameSubscriptions returns those of a delivery that are still what the event was matched with. The
 // copy names no others, or a namesake would keep it alive. CodeConflict: there is none.
-func sameSubscriptions(o *Options, e *event.Event, ids []string, at time.Time) (same []string, err error) {
-	for _, id := range ids {
-		switch sub, err := o.Subscription(model.AccountOf(e.Account), e.Channel, id); {
+func sameSubscriptions(o *Options, rec *event.Record, d *event.Delivery) (same []string, err error) {
+	for _, id := range d.SubscriptionIDs {
+		switch sub, err := o.Subscription(model.AccountOf(rec.Account), rec.Channel, id); {
 		case model.CodeOf(err) == model.CodeNotFound:
 		case err != nil:
 			return nil, err
-		case !sub.CreatedAt.After(at):
+		case !namesake(&sub.Meta, rec, d):
 			same = append(same, id)
 		}
 	}

@@ -1,7 +1,10 @@
 package query
 
 import (
+	"encoding/json"
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -127,6 +130,51 @@ func TestCatchUp_erasedEvents(t *testing.T) {
 		c.keep("other type", erased, func(r *event.Record) { r.Name = "CLICK" })
 		if n, err := c.CountReplay(t.Context(), "a", c.job.Filter); err != nil || n.Skipped != (event.Skipped{Erased: 2}) || n.AlreadySent != 1 || n.Count != 0 || n.Incomplete {
 			t.Errorf("%+v, %v", n, err)
+		}
+	})
+}
+
+// A clock was ahead, so events that were matched before the subscription changed seem younger than that.
+func TestCatchUp_erasedEventsDatedAhead(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCatcher(t, "a")
+		sub := c.sub.Load()
+		sub.UpdatedAt, sub.UpdatedIndex = sub.CreatedAt, 7
+		c.subscribe(sub)
+		later := accepted(sub.UpdatedAt.Add(time.Second))
+		for _, index := range []uint64{6, 7} {
+			c.keep(fmt.Sprint("unmatched at ", index), erased, later, func(r *event.Record) { r.Unmatched = &event.Unmatched{ConfigIndex: index} })
+			c.keep(fmt.Sprint("matched at ", index), to("q", event.StatusDelivered), erased, later, func(r *event.Record) { r.Deliveries[0].ConfigIndex = index })
+		}
+		if n, err := c.CountReplay(t.Context(), "a", c.job.Filter); err != nil || n.Skipped != (event.Skipped{Erased: 2}) {
+			t.Errorf("%+v, %v", n, err)
+		}
+		page, err := c.Search(t.Context(), "a", event.Filter{}, event.Ref{}, 10)
+		if text, _ := json.Marshal(page.Records); err != nil || len(page.Records) != 4 || strings.Contains(string(text), "configIndex") {
+			t.Errorf("the list is %s, %v", text, err)
+		}
+	})
+}
+
+// INV query-resend-same-profile: the config index decides, whether a clock was behind or ahead.
+func TestReplays_namesakeByConfigIndex(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCatcher(t, "a")
+		c.job.Filter = event.DeadFilter{Status: event.StatusDelivered}
+		c.o.Profile = func(_, id string) (model.Profile, error) {
+			return model.Profile{ID: id, Meta: model.Meta{CreatedAt: c.since, CreatedIndex: 7}}, nil
+		}
+		matchedAt := func(index uint64) func(*event.Record) {
+			return func(r *event.Record) { r.Deliveries[0].ConfigIndex = index }
+		}
+		c.keep("its own", to("p", event.StatusDelivered), accepted(c.since.Add(-time.Second)), matchedAt(7))
+		c.keep("the deleted one's", to("p", event.StatusDelivered), accepted(c.since.Add(time.Second)), matchedAt(6))
+		c.start("j")
+		c.lead(t, 0, time.Minute)
+		if !slices.Equal(c.ids(), []string{"its own"}) {
+			t.Errorf("sent %v: %+v", c.ids(), c.state("j"))
 		}
 	})
 }
