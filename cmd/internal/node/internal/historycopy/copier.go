@@ -29,6 +29,11 @@ type peer struct {
 	reachable bool
 	refused   time.Time // it gets no chunk before this time
 	refusal   string    // why, so that it is logged once
+
+	// active is when it was last in touch with this process; zero: not yet, or all that it had was copied at a stop.
+	active time.Time
+	// unrecalled is its entry in ledger.Active, until it has shown that it still has its log.
+	unrecalled time.Time
 }
 
 // copier keeps the segments of one log on two nodes.
@@ -53,8 +58,9 @@ type copier struct {
 	stalled bool  // the newest records could not be sent
 	peers   map[string]*peer
 	former  []former
-	settled time.Time // when the last former log was settled
-	dirty   bool      // the ledger is to be saved
+	settled time.Time            // when the last former log was settled
+	dirty   bool                 // the ledger is to be saved
+	active  map[string]time.Time // as it was saved
 }
 
 func newCopier(o *Options, s Source, m *metrics) *copier {
@@ -76,7 +82,7 @@ func (c *copier) run(ctx context.Context) {
 		_ = job.Every(ctx, repairEvery, func() error {
 			c.lookAtGaps()
 			c.repair(ctx)
-			if time.Since(saved) >= saveEvery && c.save() {
+			if c.save(time.Since(saved) >= saveEvery) {
 				saved = time.Now()
 			}
 			return nil
@@ -95,7 +101,7 @@ func (c *copier) run(ctx context.Context) {
 
 // leave sends all that only this node has, without a pace, and tells the others.
 func (c *copier) leave(ctx context.Context) {
-	defer c.save()
+	defer c.save(true)
 	if !c.hasPeers() {
 		return
 	}
@@ -113,6 +119,13 @@ func (c *copier) leave(ctx context.Context) {
 	c.stalled = true // what is not copied now stays so
 	c.mu.Unlock()
 	c.refresh(ctx)
+	c.mu.Lock()
+	for _, p := range c.peers {
+		if p.reachable && p.Uncopied == 0 { // its further deliveries need another node, which remembers them
+			p.reachable, p.active = false, time.Time{}
+		}
+	}
+	c.mu.Unlock()
 	if left := c.wanted(func(segment) bool { return true }); len(left) > 0 {
 		c.logger.Warn("stopping with history that no other node has; keep this node's data directory", "bytes", left.bytes())
 	}
@@ -133,7 +146,7 @@ func (c *copier) look() {
 	defer c.mu.Unlock()
 	c.setMembers(members)
 	if id != c.self.LogID {
-		c.retire(c.self)
+		c.retire(former{holdings: c.self})
 		c.self = holdings{LogID: id}
 		c.revise()
 	} else if slices.Equal(listed, c.listed) && time.Since(c.looked) < saveEvery {
@@ -192,7 +205,7 @@ func (c *copier) heldElsewhere(id uint64) bool {
 func (c *copier) setMembers(members []Member) {
 	for id, p := range c.peers {
 		if !slices.ContainsFunc(members, func(m Member) bool { return m.NodeID == id }) {
-			c.retire(p.holdings)
+			c.retire(p.former())
 			delete(c.peers, id)
 		}
 	}

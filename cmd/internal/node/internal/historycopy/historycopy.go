@@ -53,7 +53,11 @@ const (
 	// a node that stops may still be sending. maxFormer such logs wait for a member that is away.
 	settleAfter = 2 * leaveTimeout
 	maxFormer   = 16
-	// saveEvery is the shortest time between two writes of the ledger.
+	// recalledAfter is how long a node must be away until the others have made up for its last records,
+	// and lastGrain how exactly the ledger says when those may begin.
+	recalledAfter = time.Minute
+	lastGrain     = 10 * time.Minute
+	// saveEvery is the shortest time between two writes of the ledger, but for a change of its active peers.
 	saveEvery = 10 * time.Second
 
 	methodReport = "report"

@@ -338,13 +338,54 @@ func TestCopies_twoReplacedAtOnce(t *testing.T) {
 		s.whole(left, false)
 		pass(settleAfter + 3*time.Second)
 		for id, n := range s.nodes {
+			// The restart has also forgotten the last moments of the two.
 			got := n.log.Losses()
-			if len(got) != 1 || got[0].Reason != event.GapLost || !got[0].From.Equal(lost.Accepted) || !got[0].To.Equal(lost.To) {
+			slices.SortFunc(got, func(a, b attemptlog.Loss) int { return a.From.Compare(b.From) })
+			if len(got) != 2 || got[0].Reason != event.GapLost || !got[0].From.Equal(lost.Accepted) || !got[0].To.Equal(lost.To) || time.Since(got[1].From) > 2*lastGrain {
 				t.Errorf("%s has the losses %+v", id, got)
 			}
 		}
 		s.whole(left, true)
 	})
+}
+
+// INV historycopy-unrecalled-is-lost: n1 comes back empty, and may have made records just before it was killed.
+func TestCopies_lastMoments(t *testing.T) {
+	t.Parallel()
+	restartOthers := func(s *site) { s.node("n3").stop(); s.restart("n2"); s.restart("n3") }
+	for name, tc := range map[string]struct {
+		before, after func(*site) // n1 is killed
+		lost          bool
+	}{
+		"the others remember":        {func(*site) {}, func(*site) {}, false},
+		"one remembers":              {func(*site) {}, func(s *site) { s.restart("n2") }, false},
+		"they restart":               {func(*site) {}, restartOthers, true},
+		"they restart twice":         {func(*site) {}, func(s *site) { restartOthers(s); pass(2 * recalledAfter); restartOthers(s) }, true},
+		"they have made up for it":   {func(*site) {}, func(s *site) { pass(quietReport + recalledAfter + saveEvery); restartOthers(s) }, false},
+		"they had stopped before it": {func(s *site) { s.node("n2").stop(); s.node("n3").stop() }, restartOthers, false},
+		"it was back with its log":   {func(s *site) { s.kill("n1"); restartOthers(s); s.restart("n1"); pass(3 * time.Second) }, func(*site) {}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 3, func(s *site) {
+				pass(time.Hour)
+				tc.before(s)
+				killed := time.Now()
+				s.kill("n1")
+				tc.after(s)
+				pass(2 * time.Second)
+				s.whole("n2", !tc.lost, "n1")
+				s.add("n1")
+				pass(settleAfter + 5*time.Second)
+				got := s.node("n2").log.Losses()
+				covers := func(l attemptlog.Loss) bool {
+					return l.Reason == event.GapLost && l.From.Before(killed) && killed.Sub(l.From) < 2*lastGrain && !l.To.Before(killed)
+				}
+				if tc.lost && !slices.ContainsFunc(got, covers) || !tc.lost && len(got) > 0 {
+					s.t.Errorf("killed at %v, with the losses %+v", killed, got)
+				}
+			})
+		})
+	}
 }
 
 func TestCopies_lossesOutliveTheirNode(t *testing.T) {

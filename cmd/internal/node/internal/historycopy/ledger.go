@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"slices"
 	"time"
@@ -21,6 +22,42 @@ const ledgerFormat = 1
 type former struct {
 	holdings
 	Gone time.Time `json:"gone"`
+	// Unrecalled is from when on it may have had records that it has not reported, and nobody makes up for.
+	Unrecalled time.Time `json:"unrecalled,omitzero"`
+	// Witnessed: one process of this node has heard from it and seen it go, and so made up for those.
+	Witnessed bool `json:"witnessed,omitempty"`
+}
+
+func (p *peer) former() former {
+	return former{holdings: p.holdings, Unrecalled: p.unrecalled, Witnessed: p.held != stamp{}}
+}
+
+// witnessed returns the logs that are former.Witnessed, or would be. c.mu is held.
+func (c *copier) witnessed() (ids []string) {
+	all := slices.Clone(c.former)
+	for _, p := range c.peers {
+		all = append(all, p.former())
+	}
+	for _, f := range all {
+		if f.Witnessed {
+			ids = append(ids, f.LogID)
+		}
+	}
+	return ids
+}
+
+// recalledBy notes for which logs another node has made up. c.mu is held.
+func (c *copier) recalledBy(r report) {
+	for _, p := range c.peers {
+		if slices.Contains(r.Witnessed, p.LogID) {
+			p.unrecalled = time.Time{}
+		}
+	}
+	for i := range c.former {
+		if f := &c.former[i]; slices.Contains(r.Witnessed, f.LogID) && !f.Unrecalled.IsZero() {
+			f.Unrecalled, c.dirty = time.Time{}, true
+		}
+	}
 }
 
 // ledger is the file that keeps the holdings through a restart: the nodes that they are
@@ -30,6 +67,8 @@ type ledger struct {
 	Self   holdings            `json:"self"`
 	Peers  map[string]holdings `json:"peers,omitempty"`
 	Former []former            `json:"former,omitempty"`
+	// Active has the peers whose last records only this node's memory could make up for, with a time before those.
+	Active map[string]time.Time `json:"active,omitempty"`
 }
 
 // load reads the ledger. Without it, the node learns from the others what they still know.
@@ -50,20 +89,25 @@ func (c *copier) load() {
 		c.self.Segments = l.Self.Segments.where(func(s segment) bool { return s.Trimmed })
 	}
 	for id, h := range l.Peers {
-		c.peers[id] = &peer{Member: Member{NodeID: id}, holdings: h}
+		c.peers[id] = &peer{Member: Member{NodeID: id}, holdings: h, unrecalled: l.Active[id]}
 	}
 }
 
-// save writes the ledger if it has changed, and reports whether it had.
-func (c *copier) save() bool {
+// save writes the ledger if its active peers have changed or, when it is due, anything. It reports whether it has.
+func (c *copier) save(due bool) bool {
 	c.mu.Lock()
-	l, dirty := ledger{Format: ledgerFormat, Self: c.self, Peers: map[string]holdings{}, Former: slices.Clone(c.former)}, c.dirty
+	l := ledger{Format: ledgerFormat, Self: c.self, Peers: map[string]holdings{}, Former: slices.Clone(c.former), Active: map[string]time.Time{}}
 	for id, p := range c.peers {
-		l.Peers[id] = p.holdings
+		if l.Peers[id] = p.holdings; !p.unrecalled.IsZero() {
+			l.Active[id] = p.unrecalled
+		} else if p.reachable || time.Since(p.active) < recalledAfter {
+			l.Active[id] = p.active.Add(-Promise).Truncate(lastGrain).UTC()
+		}
 	}
-	c.dirty = false
+	due = due && c.dirty || !maps.EqualFunc(l.Active, c.active, time.Time.Equal)
+	c.dirty, c.active = c.dirty && !due, l.Active
 	c.mu.Unlock()
-	if !dirty {
+	if !due {
 		return false
 	}
 	b, err := json.Marshal(l)
@@ -77,8 +121,8 @@ func (c *copier) save() bool {
 }
 
 // retire remembers the holdings of a log that is gone, until settle has looked for them. c.mu is held.
-func (c *copier) retire(h holdings) {
-	if len(h.Segments) == 0 && !h.Migrating {
+func (c *copier) retire(h former) {
+	if len(h.Segments) == 0 && !h.Migrating && h.Unrecalled.IsZero() && !h.Witnessed {
 		return
 	}
 	known := c.present(nil)
@@ -93,7 +137,8 @@ func (c *copier) retire(h holdings) {
 			}
 		}
 	}
-	c.former, c.dirty = append(c.former, former{h, time.Now()}), true
+	h.Gone = time.Now()
+	c.former, c.dirty = append(c.former, h), true
 }
 
 // settles reports whether it is time to decide what is lost with the oldest former log. A member
@@ -141,6 +186,16 @@ func (c *copier) settle() {
 		}
 		lose(from, to)
 	}
+	// INV historycopy-unrecalled-is-lost: a log that is gone before this process has heard from it may have taken
+	// records along that only the previous process knew of, unless another node has witnessed its end.
+	if from := f.Unrecalled; !from.IsZero() {
+		for _, s := range f.Segments {
+			if oldest := time.Unix(0, s.Oldest).UTC(); s.growing() && s.Oldest != 0 && oldest.Before(from) {
+				from = oldest
+			}
+		}
+		lose(from, f.Gone)
+	}
 	if f.Migrating {
 		lose(time.Time{}, f.Gone)
 	}
@@ -174,11 +229,13 @@ func (c *copier) whole(away []string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	present := c.present(away)
-	there := func(h holdings) bool { return h.LogID != "" && !h.Migrating && len(h.missingFrom(present)) == 0 }
+	there := func(f former) bool {
+		return f.LogID != "" && !f.Migrating && f.Unrecalled.IsZero() && len(f.missingFrom(present)) == 0
+	}
 	for _, id := range away {
-		if p := c.peers[id]; p == nil || !there(p.holdings) {
+		if p := c.peers[id]; p == nil || !there(p.former()) {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(c.former, func(f former) bool { return !there(f.holdings) })
+	return !slices.ContainsFunc(c.former, func(f former) bool { return !there(f) })
 }

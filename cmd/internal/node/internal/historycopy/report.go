@@ -30,6 +30,8 @@ type report struct {
 	// Full is left out if the receiver has Stamp. It has the sealed segments.
 	Full   *holdings         `json:"full,omitempty"`
 	Losses []attemptlog.Loss `json:"losses,omitempty"`
+	// Witnessed are the ids of the logs whose last records the sender makes up for.
+	Witnessed []string `json:"witnessed,omitempty"`
 }
 
 // bounded returns at most maxLosses, so that a report fits into a call. Only the accounts that
@@ -49,7 +51,7 @@ func bounded(losses []attemptlog.Loss) []attemptlog.Loss {
 // compose makes the report for a node that has the revision acked. c.mu is held.
 func (c *copier) compose(held, acked stamp) report {
 	c.seq++
-	r := report{Stamp: c.stamp, Seq: c.seq, Held: held, Open: c.self.Segments.open(), Uncopied: c.uncopied()}
+	r := report{Stamp: c.stamp, Seq: c.seq, Held: held, Open: c.self.Segments.open(), Uncopied: c.uncopied(), Witnessed: c.witnessed()}
 	if r.Uncopied != c.said {
 		c.said = r.Uncopied
 		c.changes++
@@ -72,7 +74,8 @@ func (c *copier) take(from string, r report) {
 	if p == nil {
 		return
 	}
-	p.reachable = true
+	c.recalledBy(r)
+	p.reachable, p.active = true, time.Now()
 	if r.Stamp.Boot == p.held.Boot && r.Seq < p.seq { // two exchanges have crossed
 		return
 	}
@@ -86,10 +89,10 @@ func (c *copier) take(from string, r report) {
 	switch {
 	case r.Full != nil:
 		if r.Full.LogID != p.LogID {
-			c.retire(p.holdings)
+			c.retire(p.former())
 			p.refused = time.Time{}
 		}
-		p.holdings, p.held, c.dirty = *r.Full, r.Stamp, true
+		p.holdings, p.held, p.unrecalled, c.dirty = *r.Full, r.Stamp, time.Time{}, true
 	case r.Stamp != p.held:
 		return
 	}
@@ -132,8 +135,8 @@ func (c *copier) exchange(ctx context.Context, id string, p *peer) {
 	defer c.mu.Unlock()
 	if err == nil {
 		p.told = changes
-	} else if ctx.Err() == nil {
-		p.reachable = false
+	} else if ctx.Err() == nil && p.reachable {
+		p.reachable, p.active = false, time.Now()
 	}
 }
 
