@@ -53,6 +53,7 @@ func (t *Transport) newHTTP(fresh bool) *http.Transport {
 		DisableKeepAlives: fresh, DisableCompression: true,
 		MaxIdleConnsPerHost: MaxConnsPerPeer, MaxConnsPerHost: MaxConnsPerPeer,
 		IdleConnTimeout: idleTimeout / 2, MaxResponseHeaderBytes: maxHeaderBytes,
+		WriteBufferSize: 16 << 10, // so that a usual proposal takes one write
 	}
 }
 
