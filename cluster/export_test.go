@@ -25,7 +25,7 @@ func (g *Group) FillForTest(n int) error {
 // HintForTest notes a commitment as the state machine's wrapper does, and gives
 // what the group then knows to tell.
 func (g *Group) HintForTest(index, term uint64) (leading, known uint64) {
-	g.hints.committed(index, term)
+	g.hints.committed([]*raft.Log{{Index: index, Term: term}})
 	g.hints.mu.Lock()
 	defer g.hints.mu.Unlock()
 	return g.hints.last.leading, g.hints.last.index

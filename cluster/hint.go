@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -15,6 +16,8 @@ const (
 	// hintSpacing is how long after a follower of an event group has learnt of a commit
 	// it is told of the next, unless it waits for it. Under load entries tell it sooner.
 	hintSpacing = 3 * time.Millisecond
+	// calmSpacing takes its place while all that the follower has not learnt can wait.
+	calmSpacing = 25 * time.Millisecond
 	// hintWorth is the usual write time of a log from which hintIn pays.
 	hintWorth = time.Millisecond
 )
@@ -33,9 +36,10 @@ const (
 type hints struct {
 	g *Group
 
-	mu   sync.Mutex
-	last hint
-	to   map[raft.ServerID]*hinted
+	mu     sync.Mutex
+	last   hint
+	urgent uint64 // the index of the last command that cannot wait; see GroupSpec.CanWait
+	to     map[raft.ServerID]*hinted
 }
 
 // hinted is what the leader knows of a follower.
@@ -43,8 +47,15 @@ type hinted struct {
 	knows  uint64        // a commit index
 	since  time.Time     // when it learnt of it
 	wanted uint64        // it waits for this index
-	hurry  chan struct{} // wanted has changed
+	hurry  chan struct{} // wanted or urgent has changed
 	busy   bool          // a goroutine is sending to it
+}
+
+func (f *hinted) wake() {
+	select {
+	case f.hurry <- struct{}{}:
+	default:
+	}
 }
 
 type hint struct {
@@ -54,9 +65,9 @@ type hint struct {
 
 func newHints(g *Group) *hints { return &hints{g: g, to: map[raft.ServerID]*hinted{}} }
 
-// committed records that an entry is committed, and tells the followers if
+// committed records that some commands are committed, and tells the followers if
 // this node leads. It does not block.
-func (h *hints) committed(index, term uint64) {
+func (h *hints) committed(commands []*raft.Log) {
 	if !h.g.started.Load() {
 		return
 	}
@@ -66,9 +77,18 @@ func (h *hints) committed(index, term uint64) {
 	if h.g.raft.State() != raft.Leader || h.g.raft.CurrentTerm() != leading {
 		return
 	}
+	last, canWait := commands[len(commands)-1], h.g.spec.CanWait
 	h.mu.Lock()
-	if index > h.last.index || leading > h.last.leading {
-		h.last = hint{leading, index, term}
+	if last.Index > h.last.index || leading > h.last.leading {
+		h.last = hint{leading, last.Index, last.Term}
+	}
+	if canWait == nil || slices.ContainsFunc(commands, func(l *raft.Log) bool { return !canWait(l.Data) }) {
+		for _, f := range h.to {
+			if f.busy && f.knows >= h.urgent {
+				f.wake()
+			}
+		}
+		h.urgent = last.Index
 	}
 	h.mu.Unlock()
 	h.tell("", 0)
@@ -94,10 +114,7 @@ func (h *hints) tell(waiting string, index uint64) {
 		}
 		if index > f.wanted && nodeOf(s.ID) == waiting {
 			f.wanted = index
-			select {
-			case f.hurry <- struct{}{}:
-			default:
-			}
+			f.wake()
 		}
 		if !f.busy && f.knows < h.last.index {
 			f.busy, start = true, append(start, func() { h.run(s, f) })
@@ -124,7 +141,9 @@ func (h *hints) next(f *hinted, done hint) (x hint, wait time.Duration, ok bool)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if f.wanted <= f.knows && h.g != h.g.first {
-		wait = hintSpacing - time.Since(f.since)
+		if wait = hintSpacing - time.Since(f.since); f.knows >= h.urgent {
+			wait += calmSpacing - hintSpacing
+		}
 	}
 	f.busy = f.knows < h.last.index && h.last != done
 	return h.last, wait, f.busy

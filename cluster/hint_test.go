@@ -113,6 +113,45 @@ func TestHint_spacing(t *testing.T) {
 	})
 }
 
+// TestHint_canWait: a busy follower hears of a command that can wait with the next one, or a little later.
+func TestHint_canWait(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3, changed(func(o *cluster.Options) {
+			o.CommitTimeout, o.Groups[1].CanWait = 10*time.Second, func(cmd []byte) bool { return string(cmd) == "calm" }
+		}))
+		leader := s.WaitLeader("events")
+		follower := s.others(leader)[0]
+		s.Net.Latency(100*time.Microsecond, 0)
+		lacks := func(after time.Duration) uint64 {
+			time.Sleep(after)
+			return s.ledgerOf(leader, "events").length() - s.ledgerOf(follower, "events").length()
+		}
+		const soon, later = 5 * time.Millisecond, 25 * time.Millisecond
+		for i, step := range []struct {
+			at, cmd string
+			after   time.Duration
+			lacks   uint64
+		}{
+			{leader, "urgent", soon, 0},
+			{leader, "calm", soon, 1},
+			{leader, "urgent", soon, 0},
+			{leader, "calm", later, 0},
+			{follower, "calm", 0, 0},
+		} {
+			began := time.Now()
+			s.propose(step.at, "events", step.cmd)
+			if took := time.Since(began); took > soon {
+				t.Errorf("step %d: the proposal took %s", i, took)
+			}
+			if n := lacks(step.after); n != step.lacks {
+				t.Errorf("step %d: the follower lacks %d commands, want %d", i, n, step.lacks)
+			}
+		}
+		s.Close()
+	})
+}
+
 // TestHint_beforeTheWrite: INV cluster-hint-as-leader-sends, a follower with a slow disk applies
 // what was committed before it writes the entries that came with the news, and no more than that.
 func TestHint_beforeTheWrite(t *testing.T) {

@@ -32,7 +32,7 @@ type machine struct {
 	applied indexWaiter
 	// committed is called with every batch before it is applied: raft passes on only
 	// committed entries.
-	committed func(index, term uint64)
+	committed func(commands []*raft.Log)
 	// restored is called when a snapshot has replaced the state, while raft waits.
 	restored func()
 	// flush, when set, brings the state file up to date, and snapshots are marks
@@ -67,7 +67,7 @@ func (m *machine) ApplyBatch(ls []*raft.Log) []any {
 		return make([]any, len(ls))
 	}
 	last := commands[len(commands)-1]
-	m.committed(last.Index, last.Term)
+	m.committed(commands)
 	var answers []any
 	if m.batch != nil {
 		answers = m.batch.ApplyBatch(commands)

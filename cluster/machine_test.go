@@ -78,7 +78,7 @@ type tapeOnDisk struct{ tape }
 func (f *tapeOnDisk) AppliedIndex() uint64 { return f.applied }
 
 func quiet(m *machine) *machine {
-	m.committed = func(uint64, uint64) {}
+	m.committed = func([]*raft.Log) {}
 	return m
 }
 
@@ -112,7 +112,8 @@ func TestMachine_ApplyBatch(t *testing.T) {
 			for _, inner := range []raft.FSM{plain, batched} {
 				m := newMachine(inner, false)
 				var told [][2]uint64
-				m.committed = func(index, term uint64) {
+				m.committed = func(commands []*raft.Log) {
+					index, term := commands[len(commands)-1].Index, commands[len(commands)-1].Term
 					if len(told) == 0 && m.applied.index() != 0 {
 						t.Error("told after it was applied")
 					}

@@ -65,6 +65,9 @@ type GroupSpec struct {
 	// whose time is further than MaxClockSkew from the members' clocks. nil: no command
 	// has a time.
 	Stamp func(cmd []byte) (at time.Time, ok bool)
+	// CanWait reports whether only its proposer needs to apply a command at once. The followers of a
+	// busy group then mostly learn of its commit with the next entries. nil: none can.
+	CanWait func(cmd []byte) bool
 	// SendingSnapshot, if set, is called on the leader before it sends a snapshot to a node, which
 	// will not apply the commands in it. It must not block.
 	SendingSnapshot func(nodeID string)

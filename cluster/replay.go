@@ -78,7 +78,7 @@ func Replay(ctx context.Context, o ReplayOptions, group string, fsm raft.FSM) (r
 	}
 	defer func() { err = errors.Join(err, stores.Close()) }()
 	m := newMachine(fsm, true)
-	m.committed = func(uint64, uint64) {} // nobody follows
+	m.committed = func([]*raft.Log) {} // nobody follows
 	if r, err = replay(ctx, m, d, stores); err != nil {
 		return r, fmt.Errorf("raft group %s: %w", group, err)
 	}

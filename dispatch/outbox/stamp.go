@@ -22,3 +22,6 @@ func Stamp(cmd []byte) (at time.Time, ok bool) {
 	at = r.Time()
 	return at, !r.Failed() && !at.IsZero()
 }
+
+// CanWait reports whether an encoded command gives other nodes than its proposer nothing to do.
+func CanWait(cmd []byte) bool { return len(cmd) >= 2 && cmd[0] == format && cmd[1] == tagSettle }
