@@ -16,6 +16,7 @@ import (
 
 var (
 	fleetHosts    = flag.Int("hosts", 2000, "of the fleets")
+	fleetRounds   = flag.Int("fleet-rounds", 3, "of 7 s; a difference of a few percent takes 15 to show")
 	firstRate     = flag.Int("from", 1600, "the rate at which a search begins")
 	knownHighest  = flag.Int("highest", 0, "the rate that the overload doubles; 0: search for it")
 	overloadPosts = flag.Int("posts", 5000, "the most posts that wait for an answer in an overload; beyond them the rate falls")
@@ -36,7 +37,7 @@ func openFleet(t *testing.T, nodes int, f Fleet, compared bool) Options {
 	authority, file := must(NewAuthority(f.TLS, nil)), filepath.Join(t.TempDir(), "ca.pem")
 	must(0, os.WriteFile(file, authority.roots, 0o600))
 	_, o := open(t, nodes, f.Load(), "--webhook-ca", file)
-	o.Load, o.Authority, o.Duration, o.Rounds = f.Load(), authority, 7*time.Second, min(3, *rounds)
+	o.Load, o.Authority, o.Duration, o.Rounds = f.Load(), authority, 7*time.Second, *fleetRounds
 	if compared {
 		compare(t, &o, nodes, "--webhook-ca", file)
 	}

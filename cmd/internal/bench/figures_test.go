@@ -35,7 +35,7 @@ var (
 	update = flag.Bool("update", false, "write "+keptFile)
 	binary = flag.String("binary", "", "measure this belfry, for example an older one")
 	rival  = flag.String("rival", "", "a second belfry that takes turns in place of the reference")
-	rounds = flag.Int("rounds", 6, "of 2 s; a fleet has at most three, of 7 s")
+	rounds = flag.Int("rounds", 6, "of 2 s")
 )
 
 // open starts nodes, and returns how to measure them. What l leaves out is as usual.
