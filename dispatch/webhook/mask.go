@@ -65,6 +65,7 @@ type masker struct {
 	signing *Signing            // keeps the forms of its own; nil: none
 	forms   map[string]struct{} // of the secrets; nil: not made yet
 	longest int                 // of all forms
+	dates   *dates              // set for headers
 }
 
 func newMasker(secrets []string) *masker { return &masker{secrets: secrets} }

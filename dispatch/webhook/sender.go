@@ -147,6 +147,7 @@ type Sender struct {
 	mu     sync.Mutex
 	closed bool
 	work   sync.WaitGroup // goroutines that Close waits for
+	dates  dates
 }
 
 // NewSender makes a Sender. It connects to nothing yet.

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"unicode/utf8"
 
 	"example.com/belfry/dispatch/event"
@@ -17,6 +18,7 @@ import (
 // setting, and not what stands in a header that is named like a secret.
 func (s *Sender) showHeaders(res *Result, r *Request, sent, got http.Header, m *masker) {
 	var cut [2]bool
+	m.dates = &s.dates
 	res.RequestHeaders, cut[0] = shown(sent, func(name, value string) string {
 		if name == headerHub && value == sent.Get(DefaultHMACHeader) { // a profile's own value is a secret
 			name = DefaultHMACHeader
@@ -117,8 +119,21 @@ func (m *masker) harmless(name, value string) bool {
 	}
 	common := commonValues[value]
 	if !common && name == "Date" {
-		_, err := http.ParseTime(value)
-		common = err == nil
+		common = m.dates.valid(value)
 	}
 	return common && !slices.ContainsFunc(m.secrets, func(s string) bool { return len(s) >= minSecret && strings.Contains(value, s) })
+}
+
+// dates remembers the last valid Date header, which most answers of one second share.
+type dates struct{ last atomic.Pointer[string] }
+
+func (d *dates) valid(value string) bool {
+	if last := d.last.Load(); last != nil && *last == value {
+		return true
+	}
+	_, err := http.ParseTime(value)
+	if err == nil {
+		d.last.Store(new(strings.Clone(value)))
+	}
+	return err == nil
 }

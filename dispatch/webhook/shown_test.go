@@ -157,6 +157,17 @@ func TestShown_bounded(t *testing.T) {
 	}
 }
 
+func TestDates(t *testing.T) {
+	t.Parallel()
+	var d dates
+	const first, second = "Fri, 02 Jan 2026 03:04:05 GMT", "Fri, 02 Jan 2026 03:04:06 GMT"
+	for i, value := range []string{"", "a secret", first, first, "a secret", "a secret", second, first} {
+		if got := d.valid(value); got != (value == first || value == second) {
+			t.Errorf("value %d, %q: valid is %t", i, value, got)
+		}
+	}
+}
+
 func BenchmarkShowHeaders(b *testing.B) {
 	s := &Sender{hmacHeader: "X-Ib-Hmac-Signature"}
 	auth := &Auth{Type: model.CredentialsBasic, Username: "ana", Password: model.NewSecret("correct horse battery staple")}
