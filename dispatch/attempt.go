@@ -44,6 +44,7 @@ type attempt struct {
 	works    bool   // the receiver has accepted a request lately
 	down     bool   // or has failed too many in a row
 	reviewed uint64 // that of the lane when the request was made
+	checked  uint64 // the config index of the lane's settings then
 
 	// The outcome.
 	unsent  bool // nothing was sent, and it does not count as an attempt
@@ -69,6 +70,11 @@ func (d *Dispatcher) leased() bool {
 func (d *Dispatcher) owns(a *attempt) bool {
 	slot := d.slot(a.request.deliveries[0].Partition)
 	return slot.Owner == d.opts.NodeID && slot.Epoch == a.epoch
+}
+
+// reconfigured reports whether the config may have changed since the scheduler has checked an attempt.
+func (d *Dispatcher) reconfigured(a *attempt) bool {
+	return a.checked == 0 || a.checked != d.opts.Subscriptions.ConfigIndex()
 }
 
 // perform makes the attempt and determines its outcome.
@@ -101,7 +107,7 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 	// INV dispatch-lease-required: no attempt starts without a lease. It is
 	// checked again here, and once more in the call that writes the request.
 	index := d.opts.Subscriptions.ConfigIndex() // before the account, which is then at least as new
-	if !prepared || ctx.Err() != nil || !d.leased() || d.accountDisabled(first.Event.Account) || !d.owns(a) {
+	if !prepared || ctx.Err() != nil || !d.leased() || d.reconfigured(a) && d.accountDisabled(first.Event.Account) || !d.owns(a) {
 		a.unsent = true
 		return
 	}

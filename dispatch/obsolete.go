@@ -44,6 +44,8 @@ func (s *scheduler) orphaned(l *lane, o *outbox.Delivery) string {
 		return orphanRecreated
 	case s.d.hidden(o):
 		return reasonErased
+	case o.ConfigIndex != 0 && o.ConfigIndex == s.d.opts.Subscriptions.ConfigIndex(): // nothing has changed since its match
+		return ""
 	}
 	return s.d.unsubscribed(o)
 }
@@ -124,7 +126,7 @@ func (d *Dispatcher) tellGone(account, profileID string, createdIndex uint64, ur
 
 // replaced reports whether the profile of an attempt was deleted since that began, and another has its id.
 func (d *Dispatcher) replaced(a *attempt) bool {
-	if a.url == "" {
+	if a.url == "" || !d.reconfigured(a) {
 		return false
 	}
 	first := &a.request.deliveries[0]

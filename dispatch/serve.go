@@ -89,7 +89,7 @@ func (s *scheduler) reserve(l *lane, q request) *attempt {
 	}
 	a := &attempt{
 		lane: l, epoch: l.epoch, request: q, retry: retry, cost: s.costOf(l, &q),
-		reviewed: l.reviewed, rests: s.d.opts.Now().Before(l.receiver.refusals.rest),
+		reviewed: l.reviewed, checked: l.settings.index, rests: s.d.opts.Now().Before(l.receiver.refusals.rest),
 		works: !l.receiver.breaker.Open && l.receiver.refusals.works(s.d.opts.Now()), down: l.receiver.refusals.failed >= maxFailedRow,
 	}
 	l.inFlight++
