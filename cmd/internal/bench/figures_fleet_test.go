@@ -16,7 +16,7 @@ import (
 
 var (
 	fleetHosts    = flag.Int("hosts", 2000, "of the fleets")
-	fleetRounds   = flag.Int("fleet-rounds", 3, "of 7 s; a difference of a few percent takes 15 to show")
+	fleetRounds   = flag.Int("fleet-rounds", 3, "of 7 s; a difference of a few percent takes ten or more to show")
 	firstRate     = flag.Int("from", 1600, "the rate at which a search begins")
 	knownHighest  = flag.Int("highest", 0, "the rate that the overload doubles; 0: search for it")
 	overloadPosts = flag.Int("posts", 5000, "the most posts that wait for an answer in an overload; beyond them the rate falls")
