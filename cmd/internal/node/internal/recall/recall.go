@@ -115,7 +115,7 @@ var _ outbox.Witness = (*Memory)(nil)
 // New makes a Memory that keeps about maxBytes of events. Of older ends it keeps the ids.
 func New(maxBytes int) *Memory {
 	return &Memory{
-		maxBytes: maxBytes, runs: map[source]*run{}, tallies: tallies{of: map[uint64]*sender{}},
+		maxBytes: maxBytes, runs: map[source]*run{}, tallies: tallies{of: map[uint64]*sender{}, begun: map[string]uint64{}},
 		connected: make(chan struct{}), recovered: make(chan struct{}), wake: make(chan struct{}, 1), checking: make(chan struct{}, 1), syncing: make(chan struct{}, 1),
 	}
 }
@@ -212,7 +212,7 @@ func (m *Memory) Flushing() {
 	m.mu.Lock()
 	empty := len(m.runs)+len(m.doubted) == 0
 	m.mu.Unlock()
-	if empty && m.o.Load() == nil {
+	if empty && m.tallies.empty() && m.o.Load() == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), syncTime)
@@ -244,6 +244,7 @@ func (m *Memory) sync(ctx context.Context) {
 	}
 	_ = o.History.Sync() // its own next sync reports the error
 	if o.Unmatched != nil {
+		m.settleOwn(o)
 		_ = o.Unmatched.Sync() // likewise
 	}
 }

@@ -50,6 +50,12 @@ func (r *replica) Record(ev *event.Event, e attemptlog.Entry) {
 	r.has[e.DeliveryID], r.added = true, append(r.added, string(ev.Payload))
 }
 
+func (r *replica) Lookup(account, eventID string) (event.Record, bool, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return event.Record{}, r.has[account+"/"+eventID], nil
+}
+
 func (r *replica) AddLosses(losses ...attemptlog.Loss) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

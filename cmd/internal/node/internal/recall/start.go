@@ -32,6 +32,15 @@ func (m *Memory) Recover(ctx context.Context, catchUp func(context.Context) erro
 	close(m.recovered)
 }
 
+func (m *Memory) hasRecovered() bool {
+	select {
+	case <-m.recovered:
+		return true
+	default:
+		return false
+	}
+}
+
 // Recovered returns nil when Recover is done or overdue, and else CodeUnavailable after a short wait.
 //
 // INV recall-first-after-start: to the others, a node is away until it has made up for its previous process.

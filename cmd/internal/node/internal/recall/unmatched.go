@@ -21,6 +21,7 @@ const (
 
 // Unmatched is the log of events without deliveries. It is attemptlog.Unmatched.
 type Unmatched interface {
+	Lookup(account, eventID string) (event.Record, bool, error)
 	AddLosses(losses ...attemptlog.Loss)
 	Sync() error
 }
@@ -31,8 +32,9 @@ type Unmatched interface {
 // INV recall-unmatched-found-or-gap: those that the history lacks lie in a gap while their node is
 // away, and in a loss once its process has ended.
 type tallies struct {
-	mu sync.Mutex
-	of map[uint64]*sender
+	mu    sync.Mutex
+	of    map[uint64]*sender
+	begun map[string]uint64 // by node, the last process that was seen to begin
 }
 
 // sender is a process.
@@ -77,6 +79,7 @@ func (m *Memory) Tallied(c *outbox.Tally) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(c.Entries) == 0 {
+		t.begun[c.NodeID] = c.Sender
 		for id, s := range t.of {
 			if s.node == c.NodeID && id != c.Sender {
 				s.ended, s.lack = true, nil
@@ -118,6 +121,36 @@ func (m *Memory) Gaps(account string, away []string) []event.Gap {
 		}
 	}
 	return all.Gaps
+}
+
+// own takes the counts of a node's processes that have ended. While it is starting, they may not be marked yet.
+func (t *tallies) own(node string, starting bool) (counts []count) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for id, s := range t.of {
+		if s.node == node && (s.ended || starting && id != t.begun[node]) {
+			counts, s.counts, s.lack = append(counts, s.counts...), nil, nil
+		}
+	}
+	return counts
+}
+
+// settleOwn notes as lost what this node's log lacks of its previous processes, unless a check has settled
+// that. It asks nobody, so another node may have a copy.
+//
+// INV recall-own-before-flush: after a flush no restart applies those counts again, and the others may restart too.
+func (m *Memory) settleOwn(o *Options) {
+	for _, c := range m.tallies.own(o.NodeID, !m.hasRecovered()) {
+		if _, found, _ := o.Unmatched.Lookup(c.Account, c.Last); !found { // unreadable is as good as lost
+			o.Unmatched.AddLosses(attemptlog.Loss{Account: c.Account, Gap: c.gap(event.GapLost)})
+		}
+	}
+}
+
+func (t *tallies) empty() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.of) == 0
 }
 
 // due returns copies of the processes to check: those that are at risk, or are back.

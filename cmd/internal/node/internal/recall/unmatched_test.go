@@ -56,6 +56,21 @@ func TestMemory_unmatchedOfAKilledNode(t *testing.T) {
 	})
 }
 
+// INV recall-own-before-flush: no check has settled the previous process, which may not even be known to have ended.
+func TestMemory_ownUnmatchedBeforeAFlush(t *testing.T) {
+	watch(t, 0, func(r *replica) {
+		r.tally("n1", 1, true)
+		r.tally("n1", 1, false)
+		r.want(0, 0)
+		r.flush()
+		r.want(0, 1)
+		r.restart("n1")
+		r.apply(&outbox.Tally{NodeID: "n1", Sender: 2, Number: 2, Entries: []outbox.Tallied{{Acceptance: outbox.Acceptance{Account: "a", Events: 1}, Last: "under way"}}})
+		r.flush()
+		r.want(0, 1)
+	})
+}
+
 func TestMemory_unmatchedOfANodeThatWasOnlyAway(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.tally("n2", 1, false)
