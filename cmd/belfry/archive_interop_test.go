@@ -103,6 +103,12 @@ func TestInterop_archive(t *testing.T) {
 	post(rest[0], "/events/1/events", fmt.Sprintf(`{"eventId":"dead","channel":"SMS","event":"CLICK","payload":{},"webhook":{"url":"%s/gone"}}`, hook.URL))
 	hook.Next(t)
 	post(rest[1], "/events/1/events", `{"eventId":"nobody","channel":"SMS","event":"DELIVERY","payload":{"text":"\ud83d"}}`)
+	for id, status := range map[string]string{"after": "DELIVERED", "dead": "DEAD"} { // the first stop ends the quorum
+		eventually(t, "the end of the event "+id, func(context.Context) bool {
+			_, text := get(t, rest[0].URL()+"/events/1/events/"+id, alertsKey)
+			return strings.Contains(text, `"status":"`+status+`"`)
+		})
+	}
 	for _, n := range rest {
 		if err := n.Stop(t.Context()); err != nil {
 			t.Fatal(err)
