@@ -34,6 +34,7 @@ type peer struct {
 	active time.Time
 	// unrecalled is its entry in ledger.Active, until it has shown that it still has its log.
 	unrecalled time.Time
+	witnessed  map[string]bool // from its newest report
 }
 
 // copier keeps the segments of one log on two nodes.

@@ -353,6 +353,9 @@ func TestCopies_twoReplacedAtOnce(t *testing.T) {
 func TestCopies_lastMoments(t *testing.T) {
 	t.Parallel()
 	restartOthers := func(s *site) { s.node("n3").stop(); s.restart("n2"); s.restart("n3") }
+	inTurn := func(pause time.Duration) func(*site) {
+		return func(s *site) { s.restart("n2"); pass(pause); s.restart("n3") }
+	}
 	for name, tc := range map[string]struct {
 		before, after func(*site) // n1 is killed
 		lost          bool
@@ -360,6 +363,8 @@ func TestCopies_lastMoments(t *testing.T) {
 		"the others remember":        {func(*site) {}, func(*site) {}, false},
 		"one remembers":              {func(*site) {}, func(s *site) { s.restart("n2") }, false},
 		"they restart":               {func(*site) {}, restartOthers, true},
+		"they restart in turn":       {func(*site) {}, inTurn(2 * time.Second), true},
+		"one has made up for it":     {func(*site) {}, inTurn(quietReport + recalledAfter + saveEvery), false},
 		"they restart twice":         {func(*site) {}, func(s *site) { restartOthers(s); pass(2 * recalledAfter); restartOthers(s) }, true},
 		"they have made up for it":   {func(*site) {}, func(s *site) { pass(quietReport + recalledAfter + saveEvery); restartOthers(s) }, false},
 		"they had stopped before it": {func(s *site) { s.node("n2").stop(); s.node("n3").stop() }, restartOthers, false},
@@ -386,6 +391,20 @@ func TestCopies_lastMoments(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestCopies_wordOfAWitnessThatIsAway(t *testing.T) {
+	simulate(t, 3, func(s *site) {
+		s.kill("n1")
+		s.restart("n2")
+		pass(2 * time.Second)
+		s.whole("n2", true, "n1")
+		s.kill("n3")
+		s.whole("n2", false, "n1", "n3")
+		s.add("n1")
+		pass(settleAfter + 5*time.Second)
+		s.whole("n2", false, "n3")
+	})
 }
 
 func TestCopies_lossesOutliveTheirNode(t *testing.T) {

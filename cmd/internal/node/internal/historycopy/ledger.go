@@ -32,32 +32,48 @@ func (p *peer) former() former {
 	return former{holdings: p.holdings, Unrecalled: p.unrecalled, Witnessed: p.held != stamp{}}
 }
 
-// witnessed returns the logs that are former.Witnessed, or would be. c.mu is held.
-func (c *copier) witnessed() (ids []string) {
-	all := slices.Clone(c.former)
+// inTouch reports whether this process may have yet to make up for the peer's last records.
+func (p *peer) inTouch() bool { return p.reachable || time.Since(p.active) < recalledAfter }
+
+// witnessed returns report.Witnessed. c.mu is held.
+func (c *copier) witnessed() map[string]bool {
+	done := map[string]bool{}
 	for _, p := range c.peers {
-		all = append(all, p.former())
-	}
-	for _, f := range all {
-		if f.Witnessed {
-			ids = append(ids, f.LogID)
+		if p.former().Witnessed {
+			done[p.LogID] = !p.inTouch()
 		}
 	}
-	return ids
+	for _, f := range c.former {
+		if f.Witnessed {
+			done[f.LogID] = true
+		}
+	}
+	return done
 }
 
 // recalledBy notes for which logs another node has made up. c.mu is held.
 func (c *copier) recalledBy(r report) {
 	for _, p := range c.peers {
-		if slices.Contains(r.Witnessed, p.LogID) {
+		if r.Witnessed[p.LogID] {
 			p.unrecalled = time.Time{}
 		}
 	}
 	for i := range c.former {
-		if f := &c.former[i]; slices.Contains(r.Witnessed, f.LogID) && !f.Unrecalled.IsZero() {
+		if f := &c.former[i]; r.Witnessed[f.LogID] && !f.Unrecalled.IsZero() {
 			f.Unrecalled, c.dirty = time.Time{}, true
 		}
 	}
+}
+
+// recalled reports whether a member that is not away makes up for the last records of a log, or none has to.
+// A witness that is still at it would forget them in a restart, so only its newest report counts. c.mu is held.
+func (c *copier) recalled(f former, away []string) bool {
+	for id, p := range c.peers {
+		if _, ok := p.witnessed[f.LogID]; ok && p.reachable && !slices.Contains(away, id) {
+			return true
+		}
+	}
+	return f.Unrecalled.IsZero()
 }
 
 // ledger is the file that keeps the holdings through a restart: the nodes that they are
@@ -100,7 +116,7 @@ func (c *copier) save(due bool) bool {
 	for id, p := range c.peers {
 		if l.Peers[id] = p.holdings; !p.unrecalled.IsZero() {
 			l.Active[id] = p.unrecalled
-		} else if p.reachable || time.Since(p.active) < recalledAfter {
+		} else if p.inTouch() {
 			l.Active[id] = p.active.Add(-Promise).Truncate(lastGrain).UTC()
 		}
 	}
@@ -139,6 +155,7 @@ func (c *copier) retire(h former) {
 	}
 	h.Gone = time.Now()
 	c.former, c.dirty = append(c.former, h), true
+	c.changes++ // settle goes by fresh reports
 }
 
 // settles reports whether it is time to decide what is lost with the oldest former log. A member
@@ -169,7 +186,7 @@ func (c *copier) settle() {
 		return
 	}
 	f := c.former[0]
-	missing := f.missingFrom(c.present(nil))
+	missing, recalled := f.missingFrom(c.present(nil)), c.recalled(f, nil)
 	c.mu.Unlock()
 
 	var losses []attemptlog.Loss
@@ -188,7 +205,7 @@ func (c *copier) settle() {
 	}
 	// INV historycopy-unrecalled-is-lost: a log that is gone before this process has heard from it may have taken
 	// records along that only the previous process knew of, unless another node has witnessed its end.
-	if from := f.Unrecalled; !from.IsZero() {
+	if from := f.Unrecalled; !recalled {
 		for _, s := range f.Segments {
 			if oldest := time.Unix(0, s.Oldest).UTC(); s.growing() && s.Oldest != 0 && oldest.Before(from) {
 				from = oldest
@@ -230,7 +247,7 @@ func (c *copier) whole(away []string) bool {
 	defer c.mu.Unlock()
 	present := c.present(away)
 	there := func(f former) bool {
-		return f.LogID != "" && !f.Migrating && f.Unrecalled.IsZero() && len(f.missingFrom(present)) == 0
+		return f.LogID != "" && !f.Migrating && c.recalled(f, away) && len(f.missingFrom(present)) == 0
 	}
 	for _, id := range away {
 		if p := c.peers[id]; p == nil || !there(p.former()) {

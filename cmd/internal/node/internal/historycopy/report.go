@@ -30,8 +30,8 @@ type report struct {
 	// Full is left out if the receiver has Stamp. It has the sealed segments.
 	Full   *holdings         `json:"full,omitempty"`
 	Losses []attemptlog.Loss `json:"losses,omitempty"`
-	// Witnessed are the ids of the logs whose last records the sender makes up for.
-	Witnessed []string `json:"witnessed,omitempty"`
+	// Witnessed has the ids of the logs whose last records the sender makes up for, and whether it is done with that.
+	Witnessed map[string]bool `json:"witnessed,omitempty"`
 }
 
 // bounded returns at most maxLosses, so that a report fits into a call. Only the accounts that
@@ -79,7 +79,7 @@ func (c *copier) take(from string, r report) {
 	if r.Stamp.Boot == p.held.Boot && r.Seq < p.seq { // two exchanges have crossed
 		return
 	}
-	p.acked = r.Held
+	p.acked, p.witnessed = r.Held, r.Witnessed
 	for i, s := range r.Open {
 		// The receipt of a chunk may have overtaken the report.
 		if known := p.Segments.unfinished(s); known.Size > s.Size && r.Stamp.Boot == p.held.Boot {
