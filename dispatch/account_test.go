@@ -72,6 +72,33 @@ func TestDispatcher_disabledAccountWaits(t *testing.T) {
 	})
 }
 
+// slowlyResolved takes two seconds to read a profile.
+type slowlyResolved struct{ *oneAccount }
+
+func (c slowlyResolved) Resolve(account, id string) (*webhook.Destination, error) {
+	time.Sleep(2 * time.Second) // in virtual time
+	return c.oneAccount.Resolve(account, id)
+}
+
+func TestDispatcher_disabledWhileItPrepares(t *testing.T) {
+	bubble(t, func(w *world) {
+		acme := w.withAccount()
+		w.opts.Resolver = slowlyResolved{acme}
+		w.profile("p", nil)
+		w.accept("p", flatEvent(`1`))
+		w.start()
+		pass(time.Second)
+		acme.disable(true)
+		pass(time.Minute)
+		if n := len(w.sender.requests()); n != 0 {
+			w.t.Errorf("%d requests for a disabled account", n)
+		}
+		acme.disable(false)
+		pass(time.Minute)
+		w.wantEnd("e0001", event.StatusDelivered, "")
+	})
+}
+
 func TestDispatcher_disabledWhileItConnects(t *testing.T) {
 	bubble(t, func(w *world) {
 		acme := w.withAccount()
