@@ -25,6 +25,8 @@ const (
 	pathPrefix = "/call/"
 	// statusError marks a reply whose body is a *model.Error.
 	statusError = http.StatusUnprocessableEntity
+	// writeBuffer lets a usual proposal go out in one write.
+	writeBuffer = 16 << 10
 	// noMethod begins the answer of every build to a method that it does not have.
 	noMethod = "this node has no peer method"
 )
@@ -53,7 +55,7 @@ func (t *Transport) newHTTP(fresh bool) *http.Transport {
 		DisableKeepAlives: fresh, DisableCompression: true,
 		MaxIdleConnsPerHost: MaxConnsPerPeer, MaxConnsPerHost: MaxConnsPerPeer,
 		IdleConnTimeout: idleTimeout / 2, MaxResponseHeaderBytes: maxHeaderBytes,
-		WriteBufferSize: 16 << 10, // so that a usual proposal takes one write
+		WriteBufferSize: writeBuffer,
 	}
 }
 
