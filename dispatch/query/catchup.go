@@ -253,7 +253,7 @@ func (c *catchUp) has(o *Options, rec *event.Record, d *event.Delivery) (bool, e
 	if !d.Status.Final() { // it has ended this moment
 		return true, nil
 	}
-	ours := !namesake(&c.profile.Meta, rec, d)
+	ours := c.profile.CreatedIndex <= d.ConfigIndex
 	if d.ConfigIndex == 0 { // its event may be a later one with the same id
 		ours = !c.profile.CreatedAt.After(lastTried(rec, d)) || d.DeliveryID == catchUpID(&rec.Event, &c.profile, 0)
 	}
