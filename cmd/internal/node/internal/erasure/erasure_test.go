@@ -45,6 +45,7 @@ type node struct {
 	stop  func()
 
 	cut, behind bool // it reaches no node; it gets no entries
+	hung        bool // calls to it run out of time
 	events      map[string]string
 	hidden      int
 	steps       []string
@@ -160,11 +161,15 @@ func (n *node) Members() (members []cluster.Member) {
 
 func (n *node) Call(ctx context.Context, id, method string, body []byte) ([]byte, error) {
 	var to *node
+	var hung bool
 	n.w.change(func() {
 		if to = n.w.nodes[id]; to != nil && (to.cut || n.cut) {
-			to = nil
+			to, hung = nil, to.hung
 		}
 	})
+	if hung {
+		<-ctx.Done()
+	}
 	if to == nil {
 		return nil, errors.New("unreachable")
 	}
@@ -447,7 +452,6 @@ func TestGate(t *testing.T) {
 			if err := n.Serves(t.Context()); (err == nil) != want || (peer == nil) != want {
 				t.Errorf("%s: %v, for peers %v", when, err, peer)
 			}
-			time.Sleep(askedFor)
 		}
 		time.Sleep(time.Second)
 		n := w.node("n3")
@@ -468,6 +472,29 @@ func TestGate(t *testing.T) {
 		if serves("it has caught up", n, true); n.hidden != 1 {
 			t.Error("it serves without hiding")
 		}
+	})
+}
+
+func TestGate_peerHangs(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n, other := w.start("n3", func(n *node) { n.behind = true }), w.node("n2")
+		serves := func(when string, want bool, wait time.Duration) {
+			began := time.Now()
+			if err := n.Serves(w.t.Context()); (err == nil) != want || time.Since(began) != wait {
+				w.t.Errorf("%s: %v after %v", when, err, time.Since(began))
+			}
+		}
+		w.change(func() { other.cut, other.hung = true, true })
+		var callers sync.WaitGroup
+		for range 10 {
+			callers.Go(func() { serves("all wait together", true, askTimeout) })
+		}
+		callers.Wait()
+		serves("it is not waited for again", true, 0)
+		w.erase("x", search)
+		serves("the other peer is still asked", false, 0)
+		time.Sleep(askTimeout)
+		serves("it gets another chance", false, askTimeout)
 	})
 }
 

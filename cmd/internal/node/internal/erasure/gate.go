@@ -2,6 +2,8 @@ package erasure
 
 import (
 	"context"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"example.com/belfry/dispatch/query"
@@ -9,9 +11,8 @@ import (
 )
 
 const (
-	// askTimeout bounds each question of the gate, and askedFor is how long the answers count.
+	// askTimeout bounds each question of the gate. A peer that lets it pass is left out for as long again.
 	askTimeout = 500 * time.Millisecond
-	askedFor   = 500 * time.Millisecond
 	// aloneFor is how long a node that starts without a quorum keeps its history back.
 	aloneFor = 15 * time.Second
 )
@@ -27,10 +28,12 @@ type Gate struct {
 	worker *Worker
 	began  time.Time
 
-	asking chan struct{} // of one place; guards the next three. Virtual time would stand still behind a mutex.
-	asked  time.Time
-	quorum bool      // has answered then
-	heard  time.Time // the newest order that a peer has named
+	rounds atomic.Uint64 // of questions that have begun
+	asking chan struct{} // of one place; guards the rest. Virtual time would stand still behind a mutex.
+	quorum bool          // has answered in the last round
+	heard  time.Time     // the newest order that a peer has named
+	hung   []string      // the peers that are left out, since hungAt
+	hungAt time.Time
 }
 
 // Serves returns nil if the node may, or else CodeUnavailable. It waits for a second at most.
@@ -50,23 +53,33 @@ func (g *Gate) Serves(ctx context.Context) error {
 	return nil
 }
 
-// ask returns the newest erasure that other nodes know, and whether a quorum has answered.
+// ask returns the newest erasure that other nodes know, and whether a quorum has answered. Callers share
+// a round only if it began after their arrival: an erasure may have been accepted since an earlier one.
 func (g *Gate) ask(ctx context.Context) (newest time.Time, quorum bool) {
+	before := g.rounds.Load()
 	g.asking <- struct{}{}
 	defer func() { <-g.asking }()
-	if time.Since(g.asked) < askedFor {
+	if g.rounds.Load() != before {
 		return g.heard, g.quorum
+	}
+	g.rounds.Add(1)
+	if time.Since(g.hungAt) >= askTimeout {
+		g.hung = nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), askTimeout) // the answers are for all callers
 	defer cancel()
 	peers, _ := g.o.peers()
-	answers := 1
-	query.Gather(ctx, g.o.Caller, peers, methodNewest, struct{}{}, func(order time.Time) {
+	members, answers := len(peers)+1, 1
+	peers = slices.DeleteFunc(peers, func(id string) bool { return slices.Contains(g.hung, id) })
+	silent := query.Gather(ctx, g.o.Caller, peers, methodNewest, struct{}{}, func(order time.Time) {
 		if answers++; order.After(g.heard) {
 			g.heard = order
 		}
 	})
-	g.asked, g.quorum = time.Now(), 2*answers > len(peers)+1
+	if ctx.Err() != nil {
+		g.hung, g.hungAt = append(g.hung, silent...), time.Now()
+	}
+	g.quorum = 2*answers > members
 	return g.heard, g.quorum
 }
 
