@@ -1,4 +1,4 @@
-// Package idfile keeps what is remembered of event ids in immutable files that are
-// sorted by key, each with a small index in memory. The index says of most keys
-// that a file does not have them, and of the others which record to read.
+// Package idfile stores the event ids that the outbox remembers for deduplication, in
+// immutable files sorted by key. A [Writer] creates a file, and [File.Find] looks a key up.
+// A small index in memory rules out most absent keys and locates the record of the others.
 package idfile

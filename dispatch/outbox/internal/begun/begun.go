@@ -1,5 +1,6 @@
-// Package begun remembers when the erasures of each account began, so that a resend is refused only
-// after one of its own account. It is replicated state.
+// Package begun numbers the erasures that have begun in an event group, by account. The outbox
+// uses [Erasures] to reject a resend only if an erasure of its own account began in the
+// meantime. It is replicated state.
 package begun
 
 import (

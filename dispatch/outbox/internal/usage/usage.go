@@ -1,5 +1,5 @@
-// Package usage counts what accounts are billed for, as replicated state of an event group: by account
-// and day, in rows of the group's file. Memory has only what was counted since the last flush.
+// Package usage defines the billable [Counts] of an account by day. They are replicated state of an
+// event group, stored as rows in its file. Memory holds only the [Changes] since the last flush.
 package usage
 
 import (
