@@ -1,8 +1,9 @@
-// Package webhook makes one attempt: it checks the address, connects, adds the
-// credentials, sends, and says what came of it. It is the only package that
-// dials out of the cluster: deliveries, token requests and connection tests go
-// through one guard.
+// Package webhook makes one delivery attempt. [Sender.Send] checks the address, connects, adds
+// credentials and signatures, sends the request and returns a classified [Result].
 //
-// It does not decide when to try again, keeps no queue and reads no config:
-// see package dispatch. DESIGN.md has the reasons.
+// In a node, only this package connects to addresses that customers choose. Deliveries, token
+// requests and connection tests all pass one [Guard] against server-side request forgery.
+//
+// It does not schedule retries, keeps no queue and reads no config: see package dispatch,
+// and DESIGN.md.
 package webhook

@@ -1,6 +1,6 @@
-// Package connpool keeps the connections to all receivers within one limit, and their TLS
-// sessions within another. net/http speaks the protocol on each; its own pool has a limit per
-// TLS identity, evicts in the worst order, and cannot let a connection run out.
+// Package connpool provides a [Pool] of connections and TLS sessions for all webhooks, with one
+// limit for each. net/http speaks the protocol, but its own pool is not used: that has a limit per
+// TLS identity, evicts the connection needed next, and cannot retire a single one. See DESIGN.md.
 package connpool
 
 import (

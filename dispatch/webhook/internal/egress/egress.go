@@ -1,6 +1,6 @@
-// Package egress opens tunnels through the operator's proxy, and tells a proxy that is out
-// of order from a destination that it cannot reach. It does not check addresses: package
-// webhook does that before it asks for a tunnel. See DESIGN.md.
+// Package egress opens tunnels through the operator's proxy. [Proxy.Dial] distinguishes a proxy
+// that is down ([OutageError]) from an unreachable destination ([RefusalError]). It does not check
+// addresses: package webhook does that before it asks for a tunnel. See DESIGN.md.
 package egress
 
 import (

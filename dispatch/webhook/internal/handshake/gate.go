@@ -1,8 +1,8 @@
-// Package handshake makes TLS handshakes take turns on some of the processors, so that
-// thousands of them at once leave the others to raft and to the API.
+// Package handshake limits the CPU that TLS handshakes use, so that thousands of them at
+// once leave processors for Raft and the API. [Gate.Client] runs a handshake within the limit.
 //
-// A turn is held only while a handshake computes. A limit on open handshakes would let
-// receivers that are far away, or never respond, use it up.
+// A handshake counts only while it computes. A limit on open handshakes could be used up
+// by webhooks that are far away or never respond.
 package handshake
 
 import (
