@@ -1,7 +1,8 @@
-// Package attemptlog keeps the history of events, their attempts and how each delivery
-// ended, in a folder of limited size: what this node recorded, and copies from other nodes.
+// Package attemptlog stores the history of events, attempts and delivery results in a
+// folder of limited size: this node's records, and copies from other nodes.
 //
-// Nothing is sent because of it: losing it loses history, never a delivery.
+// [Open] returns a [Log]. [Log.Record] writes to it; [Log.Lookup], [Log.Scan] and [Log.Find]
+// read it. Losing it loses history, never a delivery. See DESIGN.md.
 package attemptlog
 
 import (

@@ -1,8 +1,8 @@
-// Package query answers questions about events, deliveries, figures and webhooks
-// for the whole cluster: it asks this node and its peers, merges their answers,
-// and names the nodes that did not answer.
+// Package query answers cluster-wide queries about events, deliveries, statistics and webhooks,
+// and runs the replay jobs that need the history. A [Service] asks this node and its peers,
+// merges their responses, and lists the nodes that did not respond.
 //
-// It delivers nothing and opens no connections; how peers are called is given to it.
+// It opens no connections itself: peers are called through a [Caller]. See DESIGN.md.
 package query
 
 import (

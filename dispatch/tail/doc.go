@@ -1,4 +1,4 @@
-// Package tail keeps the latest events of this node for those who follow them
-// live. It keeps nothing for accounts that nobody follows, and nothing survives
-// a restart: the history is in package attemptlog.
+// Package tail buffers this node's latest events for the live tail. A [Ring] keeps entries
+// only for accounts that a client is following, and only in memory. The history is in
+// package attemptlog.
 package tail

@@ -1,5 +1,6 @@
-// Package segment stores records in append-only files of compressed blocks, each with an
-// index at its end. It knows nothing of events. See DESIGN.md.
+// Package segment stores opaque records in append-only files of compressed blocks, each
+// with an index at its end. A [Dir] holds the files, a [Writer] fills one, and a [Segment]
+// reads one. See DESIGN.md.
 package segment
 
 import (
