@@ -1,9 +1,9 @@
-// Package event is the vocabulary of the event plane: the event that platform
-// services post, its receipt, and the view of its deliveries and attempts.
+// Package event defines the types that the api and dispatch packages share: the [Event] that
+// a platform posts, its [Receipt], and its deliveries and attempts as the API shows them.
 //
-// It is a leaf: it imports the standard library and fsm/model only. It decodes and checks
-// what comes in (see Decode), and of HTTP it knows what the headers of a
-// CloudEvent say, and nothing of storage and matching.
+// [Decode] and [DecodeBinary] parse and validate posted events, including CloudEvents. The
+// package knows nothing of storage or matching, and of belfry's other packages it imports
+// only fsm/model and its own internal/mention. See DESIGN.md.
 package event
 
 import (

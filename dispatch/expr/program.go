@@ -1,6 +1,6 @@
-// Package expr evaluates the CEL expressions of customers: the filter of a subscription,
-// and the transform and computed headers of a profile. All see the variables payload and event,
-// have no side effects, and are bounded in cost.
+// Package expr evaluates customers' CEL expressions: a subscription's [Filter], and a profile's
+// [Transform] and computed [Headers]. All see the variables payload and event, have no side
+// effects, and are bounded in cost. [Processors] shares the CPU among accounts. See DESIGN.md.
 package expr
 
 import (

@@ -1,6 +1,5 @@
-// Package index matches events against subscriptions in memory. It keeps an
-// immutable table behind an atomic pointer, updated by what the config store
-// commits; readers never lock and never wait.
+// Package index matches events against subscriptions in memory.
 //
-// It is not persistent: a restart rebuilds it. See DESIGN.md.
+// An [Index] observes the config store and keeps an immutable [Table] behind an atomic
+// pointer, so [Index.Match] never locks or waits. A restart rebuilds it. See DESIGN.md.
 package index

@@ -1,4 +1,4 @@
-// Package publish accepts events: it matches them with subscriptions, enforces
-// limits, and has the event group store the resulting deliveries before it
-// answers. Package dispatch delivers them.
+// Package publish accepts events. [Publisher.Publish] enforces limits, matches the events with
+// subscriptions, and returns once an event group has committed the resulting deliveries.
+// Package dispatch delivers them. See DESIGN.md.
 package publish

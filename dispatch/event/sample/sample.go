@@ -1,7 +1,6 @@
-// Package sample holds example events: hand-written ones of many families, as
-// files, and a plausible payload of every event of the catalogue. Its shapes
-// follow the contract, its values are made up. A type that the platform has declared
-// brings its own example.
+// Package sample provides example events with fictional values, in the formats of Infobip's API.
+// [Events] returns those that are stored as files. [Of] returns the payload of a test event of
+// any type; for a type that the platform has declared, that is the type's own example.
 package sample
 
 import (

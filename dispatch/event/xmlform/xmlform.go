@@ -1,7 +1,7 @@
-// Package xmlform writes JSON payloads as XML: keys become element names,
-// arrays repeated elements, in the order of the JSON text. What it writes is
-// well-formed whatever the payload holds, and the same for the same payload.
-// A leaf: standard library only. See DESIGN.md.
+// Package xmlform converts JSON payloads to XML. In a [Document], keys become element
+// names and arrays become repeated elements, in the order of the JSON text. The output is
+// always well-formed and deterministic. The package imports only the standard library.
+// See DESIGN.md.
 package xmlform
 
 import (

@@ -1,22 +1,22 @@
-// Package mention finds phone numbers, email addresses and ids in texts. It reads a text once and
-// looks what it finds up among the terms, so their number hardly matters. The escapes of JSON,
-// URLs and HTML are decoded.
+// Package mention finds phone numbers, email addresses and ids in text, for erasures. [Parse] and
+// [Value] make the terms, and an [Index] searches for them. It reads a text once, so the number
+// of terms hardly matters. JSON, URL and HTML escapes are decoded.
 //
 // A phone number matches
 //   - an unbroken run of exactly its digits, always;
 //   - its digits in groups, with spaces, dashes, dots, slashes or parentheses between them, unless
-//     they are a date, time, decimal number, IP address or part of a UUID, or a further group makes
-//     the number longer.
+//     they are a date, time, decimal number, IP address or part of a UUID, or an adjacent group
+//     makes the number longer.
 //
-// A further group is one separator away. Digits that belong to something else are none: to
-// another number of seven digits or more, to a word or path (9am, /17/), to a time, date or amount
-// (10:30, 24/7), or, behind ten digits or more, to the next word (2 calls). A leading + or 00, and
-// a (0), make no difference.
+// A group is adjacent if it is one separator away. It does not extend the number if it belongs to
+// something else: to another number of seven digits or more, to a word or path (9am, /17/), to a
+// time, date or amount (10:30, 24/7), or, after ten digits or more, to the next word (2 calls).
+// A leading + or 00, and a (0), make no difference.
 //
-// An address matches in any case, unless it is part of a longer address.
+// An email address matches case-insensitively, unless it is part of a longer address.
 //
-// A value matches exactly: a whole text, a whole string or number of JSON that is not the name of
-// a member, or a whole path segment or query value of a URL.
+// A value matches exactly: a whole text, a whole JSON string or number that is not a field
+// name, or a whole path segment or query value of a URL.
 package mention
 
 import (
