@@ -1,8 +1,9 @@
-// Package dispatch delivers events: the Dispatcher sends what is pending in the
-// partitions of this node to webhooks, retries what failed, and settles the
-// outcomes. Events are taken in by dispatch/publish.
+// Package dispatch delivers the pending deliveries of a node's partitions to webhooks,
+// retries failures, and commits the outcomes to the event groups.
 //
-// It does not decide who owns a partition, does not speak HTTP itself (that is
-// dispatch/webhook) and holds no state that must survive: what is pending is in
-// dispatch/outbox.
+// [NewDispatcher] returns the [Dispatcher] that does this. A [Puller] serves the polls of pull
+// profiles, and [Upkeep] runs dead letter replays and retention on an event group's leader.
+//
+// Events are accepted by dispatch/publish, stored by dispatch/outbox and sent by dispatch/webhook;
+// dispatch/partition assigns the partitions. This package has no durable state. See DESIGN.md.
 package dispatch

@@ -1,5 +1,6 @@
-// Package boltfile looks after bbolt files where bbolt does not: it checks their pages
-// and makes them durable before they are opened, and gives the space of free pages back to the file system.
+// Package boltfile provides maintenance that bbolt lacks for its files. Before a file is
+// opened, [Check] verifies its pages and [RewriteEnds] makes its last writes durable.
+// A [Sweeper] returns free pages to the file system, and [Wipe] clears deleted data.
 // See DESIGN.md.
 package boltfile
 

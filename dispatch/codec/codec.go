@@ -1,9 +1,8 @@
-// Package codec is the binary notation of the event plane: length-prefixed,
-// canonical and strict, for commands, rows on disk and attempt records. It
-// knows nothing of what it encodes.
+// Package codec provides the length-prefixed binary encoding of outbox commands, rows on
+// disk and history records. The Append functions write values, and a [Reader] reads them.
 //
-// Every value has exactly one encoding, so equal values give equal bytes; the
-// reader refuses everything else.
+// Every value has exactly one encoding, so equal values give equal bytes. The Reader
+// rejects any other form.
 package codec
 
 import (

@@ -1,8 +1,9 @@
-// Package dispatchtest is a webhook for tests: it answers as it is told, well
-// or badly, and records what arrived and when. It listens on a loopback socket
-// or in memory; the second works in a testing/synctest bubble.
+// Package dispatchtest provides test doubles for delivery: a scriptable webhook ([New]),
+// a proxy ([NewProxy]), a certificate authority ([NewCA]) and event groups without Raft
+// ([NewGroups]).
 //
-// It checks nothing of what arrives: that is up to the test.
+// The webhook records every request and asserts nothing. It listens on a loopback
+// socket, or in memory for tests in a testing/synctest bubble.
 package dispatchtest
 
 import (

@@ -1,5 +1,5 @@
-// Package partition maps destinations to partitions and partitions to nodes.
-// Its Duty keeps the partition table up to date on the leader.
+// Package partition maps destinations to partitions ([Of]) and partitions to nodes ([Assign]).
+// A [Duty] runs on the leader of the config group and keeps the partition table up to date.
 //
 // It does not decide which nodes are alive, and sends nothing. See DESIGN.md.
 package partition

@@ -1,5 +1,5 @@
-// Package report tells people what becomes of deliveries: the account by notices,
-// which become events of their own, the operator by lines in the log.
+// Package report reports failing webhooks and failed deliveries. An account gets a [Notice],
+// which becomes an event of its own; the operator gets rate-limited lines from a [Log].
 package report
 
 import (

@@ -1,5 +1,6 @@
-// Package share divides what several accounts use at a time: slots for requests,
-// and events on their way. It is the dynamic threshold of shared switch buffers.
+// Package share divides a limit, such as request slots or events in progress, among accounts.
+// [Room] implements the dynamic threshold algorithm of shared switch buffers: an account may
+// hold only a multiple of the free amount, so some always remains for a newcomer.
 package share
 
 // Factor is how much an account may hold for each part that is free: alone it gets

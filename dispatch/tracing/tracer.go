@@ -1,9 +1,9 @@
-// Package tracing records OpenTelemetry traces from the post of an event to the
-// answers of its webhooks. It is the only package that knows OpenTelemetry: others
-// carry an event.Trace.
+// Package tracing records OpenTelemetry traces from the post of an event to the responses
+// of its webhooks. [Open] returns the [Tracer]. It is the only package that knows
+// OpenTelemetry: others carry an event.Trace.
 //
 // INV tracing-no-content: spans have no payload, header, path or query, and
-// nothing of an answer but its status.
+// nothing of a response but its status.
 package tracing
 
 import (

@@ -1,4 +1,5 @@
-// Package activity counts the requests and outcomes that a node has open in each partition.
+// Package activity counts a node's requests in flight and uncommitted outcomes by partition.
+// The handover of a partition waits for these [Counts].
 package activity
 
 import (

@@ -1,7 +1,8 @@
-// Package books records and counts the ends of deliveries, when the outbox has applied them. An outcome
-// that the outbox refuses, because the delivery was erased or has another owner by then, is only an attempt.
+// Package books writes the history records and statistics of finished deliveries, once the outbox
+// has applied their outcome. If the outbox rejects an outcome, because the delivery was erased or
+// has another owner, the [Keeper] records only the attempt.
 //
-// INV books-end-once: a process records and counts an end only for a transition of its own command.
+// INV books-end-once: a process records and counts a finished delivery only if its own command finished it.
 package books
 
 import (

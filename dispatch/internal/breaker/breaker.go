@@ -1,4 +1,4 @@
-// Package breaker is the circuit breaker of one destination.
+// Package breaker provides [Breaker], the circuit breaker of one destination.
 package breaker
 
 import "time"

@@ -1,5 +1,5 @@
-// Package pool has the dispatcher's pools: request slots, which accounts share
-// fairly, and the goroutines that send the requests.
+// Package pool provides the dispatcher's pools: a [Pool] of request slots, which accounts
+// share fairly, and the [Workers] that send the requests.
 package pool
 
 import (

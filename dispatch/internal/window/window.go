@@ -1,5 +1,5 @@
-// Package window is the congestion window of one destination: the number of
-// requests that it may have in flight.
+// Package window provides [Window], the congestion window of one destination: the number
+// of requests that it may have in flight.
 package window
 
 import "time"
