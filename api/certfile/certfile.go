@@ -1,4 +1,5 @@
-// Package certfile combines the files of a client certificate into one upload for the API.
+// Package certfile combines the files of a client certificate into one upload for the API;
+// see [Join].
 package certfile
 
 import "example.com/belfry/api/internal/certparse"

@@ -1,7 +1,8 @@
-// Package configfile is the form that the objects of an account have in files: YAML that
-// people write, with the names of the API and with secrets by reference.
+// Package configfile reads and writes an account's configuration as YAML files, with the
+// API's field names and references in place of secrets.
 //
-// It talks to no node: a Set becomes the body of PUT /accounts/1/configuration.
+// A [Set] reads files and becomes the body of PUT /accounts/1/configuration; [Objects.YAML]
+// writes them. The package contacts no node. See DESIGN.md.
 package configfile
 
 import (

@@ -1,11 +1,10 @@
-// Package forwarded finds out who made a request that came through proxies:
-// the address, the scheme and the host that the client used. All parts of the
-// API and of the console that need one of them ask here.
+// Package forwarded determines the address, scheme and host that a client used for a
+// request that came through proxies. The API and the console get them only from
+// [Proxies.Client].
 //
-// What a proxy adds to a request can be written by anybody, so it is believed
-// only from addresses that the operator trusts. What cannot be told for sure is
-// left open and never guessed: an address that is not known opens no key that is
-// bound to addresses.
+// Anybody can forge forwarding headers, so they count only from addresses that the
+// operator trusts. An uncertain value is left unknown, never guessed, and an API key
+// that is bound to addresses is rejected if the address is unknown.
 package forwarded
 
 import (

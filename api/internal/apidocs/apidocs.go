@@ -1,4 +1,4 @@
-// Package apidocs renders the home page and the /docs page from the OpenAPI document.
+// Package apidocs renders the home page and the /docs page from the OpenAPI document; see [Render].
 package apidocs
 
 import (

@@ -1,4 +1,5 @@
-// Package authtoken issues and verifies the stateless tokens of sessions and OAuth2 clients.
+// Package authtoken provides a [Signer] that issues and verifies the stateless tokens of
+// sessions and OAuth2 clients.
 package authtoken
 
 import (

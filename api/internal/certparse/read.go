@@ -1,5 +1,6 @@
 // Package certparse reads client certificates, their keys and CA certificates from the files that
-// certificate authorities issue: PEM, DER, PKCS#7 and PKCS#12.
+// certificate authorities issue: PEM, DER, PKCS#7 and PKCS#12. [Join] combines several files into
+// one upload, [Reader.Read] parses an upload, and [ParseCAs] parses CA certificates. See DESIGN.md.
 package certparse
 
 import (

@@ -1,4 +1,5 @@
-// Package fairshare divides a node's limited resources among accounts, so that none can starve the others.
+// Package fairshare divides a node's limited resources among accounts, so that none can starve the
+// others: [Slots] for long-running work, [Bytes] for memory, and [Answers] for costly queries.
 package fairshare
 
 import (

@@ -1,4 +1,4 @@
-// Package passhash hashes and verifies passwords with argon2id, and bounds the work that this takes.
+// Package passhash hashes and verifies passwords with argon2id. A [Checker] bounds the work that this takes.
 package passhash
 
 import (

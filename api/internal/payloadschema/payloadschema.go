@@ -1,7 +1,8 @@
-// Package payloadschema checks event payloads against the JSON Schema of their event type.
+// Package payloadschema checks event payloads against the JSON Schema of their event type;
+// see [Compile] and [Schema.Check].
 //
-// A schema stands alone: no reference is ever fetched or read from a file. Without "$schema" it
-// is of draft 2020-12. The work of compiling and of checking is limited.
+// A schema must be self-contained: no reference is ever fetched or read from a file. Without
+// "$schema", draft 2020-12 applies. The work of compiling and of checking is limited.
 package payloadschema
 
 import (

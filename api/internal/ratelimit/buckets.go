@@ -1,4 +1,5 @@
-// Package ratelimit limits request rates and failed sign-ins. Its state is bounded and local to a node.
+// Package ratelimit limits request rates ([Buckets]) and failed sign-ins ([Logins]). Its state is
+// bounded and local to a node.
 package ratelimit
 
 import (

@@ -1,4 +1,4 @@
-// Package strictjson decodes request bodies. Unlike encoding/json it matches names exactly, rejects
+// Package strictjson decodes request bodies. Unlike encoding/json, [Decode] matches names exactly, rejects
 // duplicate fields, limits depth and size, and reports the exact path of an error but never a value.
 package strictjson
 

@@ -1,6 +1,6 @@
-// Package openapi reads event types from the webhooks of an OpenAPI document.
+// Package openapi reads event types from the webhooks of an OpenAPI document; see [Read].
 //
-// It keeps the order of members and the digits of numbers, which people see in examples and
+// It keeps the order of fields and the digits of numbers, which users see in examples and
 // schemas, and it never fetches anything.
 package openapi
 
