@@ -1,14 +1,20 @@
 package layout
 
 import (
+	"fmt"
 	"go/ast"
 	"path"
+	"slices"
 	"testing"
 )
 
-// A package may have maxFiles source files and a type maxMethods methods. The larger
-// ones are listed with their sizes, so that growth there is a decision that a review sees.
+// A package may have maxFiles source files and a type maxMethods methods. The larger ones are
+// listed with their sizes, and the list only falls: no number is raised and no row is added.
+// A feature that needs room first moves a job out, into a package or a type of its own.
 const maxFiles, maxMethods = 40, 60
+
+// exemptType has no limit: the Go client has a method for each operation of the API.
+const exemptType = "api/client.Client"
 
 var largePackages = map[string]int{
 	"api":              90,
@@ -23,7 +29,6 @@ var largePackages = map[string]int{
 
 var largeTypes = map[string]int{
 	"api.request":            68,
-	"api/client.Client":      147,
 	"api/console.visit":      171,
 	"chaos/check.History":    63,
 	"cluster.Group":          77,
@@ -45,7 +50,9 @@ func TestSource_largePackages(t *testing.T) {
 			files[path.Dir(p.path)]++
 		}
 	}
-	checkSizes(t, files, largePackages, maxFiles, "files: move a job into a package under internal, or change largePackages")
+	for _, fault := range checkSizes(files, largePackages, maxFiles) {
+		t.Errorf("source files: %s", fault)
+	}
 }
 
 func TestSource_largeTypes(t *testing.T) {
@@ -58,23 +65,44 @@ func TestSource_largeTypes(t *testing.T) {
 			}
 		}
 	}
-	checkSizes(t, methods, largeTypes, maxMethods, "methods: give the new job a type of its own, or change largeTypes")
+	delete(methods, exemptType)
+	for _, fault := range checkSizes(methods, largeTypes, maxMethods) {
+		t.Errorf("methods: %s", fault)
+	}
 }
 
-// checkSizes requires that listed has exactly the sizes above limit.
-func checkSizes(t *testing.T, sizes, listed map[string]int, limit int, remedy string) {
-	t.Helper()
+// checkSizes returns no faults if listed has exactly the sizes above limit.
+func checkSizes(sizes, listed map[string]int, limit int) (faults []string) {
 	for name, n := range sizes {
-		if n > max(limit, listed[name]) {
-			t.Errorf("%s has grown to %d %s", name, n, remedy)
+		if most := max(limit, listed[name]); n > most {
+			faults = append(faults, fmt.Sprintf("%s has grown to %d, at most %d: the list only falls, so move a job out first", name, n, most))
 		}
 	}
 	for name, n := range listed {
 		if sizes[name] <= limit {
-			t.Errorf("%s is no longer large: remove it from the list", name)
+			faults = append(faults, name+" is no longer large: remove it from the list")
 		} else if sizes[name] < n {
-			t.Errorf("%s has shrunk from %d to %d: lower its size in the list", name, n, sizes[name])
+			faults = append(faults, fmt.Sprintf("%s has shrunk from %d to %d: lower its size in the list", name, n, sizes[name]))
 		}
+	}
+	slices.Sort(faults)
+	return faults
+}
+
+// Growth fails, and so does room that is left in the list.
+func TestCheckSizes(t *testing.T) {
+	t.Parallel()
+	sizes := map[string]int{"atLimit": 10, "aboveLimit": 11, "asListed": 20, "grown": 21, "shrunk": 19, "small": 10}
+	listed := map[string]int{"asListed": 20, "deleted": 20, "grown": 20, "shrunk": 20, "small": 20}
+	want := []string{
+		"aboveLimit has grown to 11, at most 10: the list only falls, so move a job out first",
+		"deleted is no longer large: remove it from the list",
+		"grown has grown to 21, at most 20: the list only falls, so move a job out first",
+		"shrunk has shrunk from 20 to 19: lower its size in the list",
+		"small is no longer large: remove it from the list",
+	}
+	if got := checkSizes(sizes, listed, 10); !slices.Equal(got, want) {
+		t.Errorf("faults %q, want %q", got, want)
 	}
 }
 
