@@ -1,6 +1,7 @@
-// Package cluster runs raft groups over one set of nodes: proposals from any
-// node, linearizable reads, membership, leases and duties of leaders.
+// Package cluster runs several raft groups over one set of nodes. It provides proposals and
+// linearizable reads from any node, membership changes, leases, and jobs that run on a group's
+// leader.
 //
-// It knows bytes only. What a command means is the business of the state
-// machine of its group. See DESIGN.md.
+// [Open] returns the local [Node], and each [Group] of it proposes and reads. Commands are
+// opaque bytes, which the group's state machine interprets. See DESIGN.md.
 package cluster

@@ -1,6 +1,8 @@
-// Package authority is the certificate authority that a cluster makes for itself,
-// and the tokens by which nodes find and trust it. It keeps nothing: its owner
-// stores the key, sealed, and the certificates.
+// Package authority implements a cluster's own certificate authority, and the join tokens with
+// which new nodes find and trust the cluster.
+//
+// [New] creates an [Authority] and [Open] loads one. [NewToken] and [ParseToken] handle tokens.
+// The caller stores the key and the certificates.
 package authority
 
 import (

@@ -1,10 +1,9 @@
-// Package clustertest runs whole clusters in one process, on a network and
-// disks in memory, so that a test in a testing/synctest bubble sees hundreds
-// of failovers a second.
+// Package clustertest runs whole clusters in one process for tests. In a testing/synctest
+// bubble, a test can run hundreds of failovers a second.
 //
-// The raft groups, the peer port and the membership are the real ones; only
-// the wires, the disks and the clock are not. Wires and disks can fail: see
-// transport.Mem and Disk.
+// [New] starts a [Cluster]. Raft, the peer port and membership are real. The network
+// (transport.Mem), the disks ([Disk]) and the clock are simulated, and the first two can be
+// made to fail.
 package clustertest
 
 import (

@@ -1,5 +1,5 @@
-// Package raftstore keeps what one raft group stores on disk: its log, its term and
-// vote, and its snapshots, each with checksums. See DESIGN.md.
+// Package raftstore stores the log, term, vote and snapshots of one raft group on disk, with
+// checksums. [Open] verifies the files and returns the [Stores]. See DESIGN.md.
 package raftstore
 
 import (

@@ -1,7 +1,8 @@
-// Package transport carries all traffic between nodes over one
-// TCP port per node: raft traffic of any number of groups and peer calls. It
-// does not know what the bytes mean, who leads, or who is a member: addresses
-// of members come from a function that the owner gives.
+// Package transport carries all traffic between nodes, both raft streams and peer calls (RPCs),
+// over one TCP port per node.
+//
+// [Open] returns a [Transport] on a [Network]: [TCP], or [Mem] in tests. The package knows
+// neither leaders nor members; the caller supplies an address lookup. See DESIGN.md.
 package transport
 
 import (

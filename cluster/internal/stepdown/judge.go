@@ -1,5 +1,5 @@
-// Package stepdown decides when a slow raft leader gives up, and what it withholds
-// afterwards so that another node is elected. It sends nothing itself.
+// Package stepdown decides when a slow raft leader resigns ([Judge]), and how long it then
+// stays out of elections so that another node wins ([Office]). It sends no messages.
 package stepdown
 
 import "time"

@@ -1,5 +1,5 @@
-// Package watermark stores high-water marks of raft logs: how far the log of each server
-// has been. They reveal a node whose data directory was rolled back.
+// Package watermark stores the highest log position known of each raft server. These watermarks
+// reveal a node whose data directory was rolled back. [Open] returns the [Store] of one group.
 package watermark
 
 import (
