@@ -1,9 +1,9 @@
-// Package config is everything an operator can set: one struct whose tags make
-// the flags, the environment variables, the keys of the configuration file,
-// the help and docs/configuration.md.
+// Package config defines and loads all settings of a node. The field tags of [Config] generate
+// the flags, the environment variables, the keys of the configuration file, the help and
+// docs/configuration.md.
 //
-// It reads no file but the configuration file and the files with secrets, and it
-// starts nothing. See DESIGN.md for its decisions.
+// [Bind] registers the flags and returns the [Loader]. The package reads only the configuration
+// file and secret files, and starts nothing. See DESIGN.md.
 package config
 
 //go:generate go run ../cmd/internal/gendocs ../docs/configuration.md

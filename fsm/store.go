@@ -1,7 +1,9 @@
-// Package fsm is the replicated state machine of belfry's configuration:
-// commands, the rules of the hierarchy, the bbolt store that applies them, its
-// snapshots and digest, the reader over it and the writer that proposes. It
-// knows neither HTTP nor how commands are replicated. See DESIGN.md.
+// Package fsm is the replicated state machine of belfry's configuration: accounts,
+// subscriptions, profiles and the rules between them.
+//
+// [Open] returns the [Store], which applies commands to a bbolt file, serves reads, and makes
+// snapshots and digests. [NewWriter] returns the [Writer], which builds commands and proposes
+// them. The package knows nothing of HTTP or replication. See DESIGN.md.
 package fsm
 
 import (

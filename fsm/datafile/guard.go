@@ -1,6 +1,7 @@
-// Package datafile reads and writes the small things that every store in the data directory needs
-// done right: files that are replaced whole, directories that are synced, and damaged files
-// that end in an error instead of a crash. See DESIGN.md.
+// Package datafile provides file helpers for the stores in the data directory. [Write] and
+// [Replace] replace a file atomically, [SyncDir] syncs a directory, [Guard] turns a crash on a
+// damaged file into an error, and [CheckPrivate] checks the permissions of a secret file. See
+// DESIGN.md.
 package datafile
 
 import "runtime/debug"

@@ -1,8 +1,8 @@
-// Package model is the vocabulary of belfry's configuration: the entities that
-// customers and operators manage, the shape each of them must have, the one
-// error type with its stable codes, and the redacting secret type.
+// Package model defines the types of belfry's configuration: entities such as [Account],
+// [Subscription] and [Profile] with their validation, [Error] with its stable codes, and the
+// redacting [Secret].
 //
-// It is a leaf: it imports the standard library only, holds no state, does no
-// I/O and knows nothing of Raft, bbolt or HTTP. The JSON tags of its entities
-// are the form on disk and in the log; the wire has types of its own in api.
+// It imports only the standard library and its subpackage scheme, holds no state and does no
+// I/O. The JSON tags of the entities define their format on disk and in the raft log; the HTTP
+// API has its own wire types.
 package model

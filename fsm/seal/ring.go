@@ -1,6 +1,6 @@
-// Package seal encrypts the secrets of accounts before they are proposed and
-// decrypts them where they are used. It holds the node's master key ring; it
-// does not know Raft, the store or the commands. See DESIGN.md.
+// Package seal encrypts the secrets of accounts before they are proposed to raft, and decrypts
+// them where they are used. A [Ring] holds the node's master keys, and a [Sealer] encrypts and
+// decrypts with them. See DESIGN.md.
 package seal
 
 import (

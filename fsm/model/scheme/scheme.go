@@ -1,6 +1,5 @@
-// Package scheme has the ways in which a webhook request can be signed, as one table,
-// and signs and verifies requests by it. A scheme is a row of data: no code here or
-// elsewhere asks for one by name.
+// Package scheme signs and verifies webhook requests. Each signing [Scheme] is a row of one
+// table, and no code special-cases a scheme by name. [Find] looks one up, and [All] lists them.
 package scheme
 
 import (
