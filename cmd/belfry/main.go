@@ -1,6 +1,6 @@
-// Command belfry is the server and its tools in one binary. It adds the signals,
-// the real node, the pace of the garbage collector and the exit code to package
-// cli.
+// Command belfry is the belfry server and its command-line tools in one binary. The commands
+// are in package cli; this package adds signal handling, the real node, GC pacing and the exit
+// code.
 package main
 
 import (

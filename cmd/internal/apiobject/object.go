@@ -1,5 +1,6 @@
-// Package apiobject works on API objects as decoded JSON, so that fields which this
-// build does not know are kept: paths, merge patches, and which field holds a secret.
+// Package apiobject edits API objects as decoded JSON maps, which keeps the fields that this
+// build does not know. [Get] and [Set] access a field by path, [Merge] applies a merge patch,
+// and [SecretField] names the field that holds a secret.
 package apiobject
 
 import (

@@ -1,6 +1,6 @@
-// Package bench measures a running cluster as its users see it: it posts events over
-// HTTP, receives their webhooks, and counts both by id. It works in accounts of its
-// own, so that no real subscription gets its events.
+// Package bench implements "belfry bench", which measures a running cluster through its public
+// API. [Run] posts events, receives their deliveries and counts both by id, in accounts of its
+// own. [ServeReference] runs the baseline that the cluster is compared with. See DESIGN.md.
 package bench
 
 import (

@@ -1,6 +1,6 @@
-// Package cli is the command line of belfry, made of an Options struct so that
-// tests run it whole. It does not know what a node is made of, and it neither
-// handles signals nor exits: cmd/belfry does.
+// Package cli implements belfry's command line. [Run] executes one command. Its dependencies,
+// including the node, come in [Options], so tests can run whole commands. cmd/belfry handles
+// signals and exits. See DESIGN.md.
 package cli
 
 import (

@@ -1,7 +1,6 @@
-// Package demo starts nodes and a webhook on loopback, posts sample events of
-// many channels and prints what arrives with its signature checked. "make run"
-// and "make cluster" are made of it. It talks to the nodes through their
-// public API only.
+// Package demo implements the demo behind "make run" and "make cluster". [Run] starts nodes and
+// a webhook on loopback, posts sample events through the public API, and prints each delivery
+// after checking its signature.
 package demo
 
 import (

@@ -1,6 +1,5 @@
-// Command gendocs writes what is made of the code: docs/configuration.md for
-// "make generate", and the files beside the binary for "make install" and
-// "make dist".
+// Command gendocs generates files from the code: docs/configuration.md for "make generate", and
+// the files that ship with the binary for "make install" and "make dist".
 package main
 
 import (

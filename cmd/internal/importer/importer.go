@@ -1,5 +1,5 @@
-// Package importer copies the configuration of an account from one server of the
-// /subscriptions/1 API to another. Either of them may be belfry.
+// Package importer implements "belfry import". [Run] copies the configuration of an account
+// from one server of the /subscriptions/1 API to another. Either may be belfry. See DESIGN.md.
 package importer
 
 import (

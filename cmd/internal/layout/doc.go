@@ -1,4 +1,4 @@
-// Package layout holds no code: its tests check the shape of the repository,
-// that is which package may import which, where a clock, a dialer or an exit
-// may be used, what lies at the top, and that logging calls are well formed.
+// Package layout has only tests, which check the structure of the repository: allowed imports,
+// where clocks, dialers and exits may be used, size limits, the top-level files, logging calls,
+// and references in the docs.
 package layout

@@ -1,8 +1,7 @@
-// Package node joins all packages into one running belfry node: it opens the
-// stores, the raft groups and the listeners in order, hands each part the
-// interfaces it declared, and takes everything down in the opposite order.
+// Package node wires all other packages into one running belfry node.
 //
-// It holds no rules of its own. See DESIGN.md for the order and its reasons.
+// [New] checks the options. [Node.Start] opens the stores, raft groups and listeners in order,
+// and [Node.Stop] closes them in reverse. See DESIGN.md for the order and its reasons.
 package node
 
 import (

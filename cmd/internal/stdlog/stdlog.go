@@ -1,8 +1,8 @@
-// Package stdlog has what the standard library writes to its own log go to the
-// log of the node, in its form and without what others have sent.
+// Package stdlog redirects the standard library's log to the node's logger ([Take]), and strips
+// text that came from remote servers.
 //
-// net/http has no other place for some of its messages, and puts the beginning of
-// an answer into them. It is the one package that imports log.
+// net/http writes some messages only to that log, and quotes the start of a response in them.
+// This is the only package that imports log.
 package stdlog
 
 import (

@@ -1,6 +1,6 @@
-// Package datadir works on the data directory of a node: it says whether the files
-// can be opened and what helps if not, writes and restores backups with events, and
-// makes the last node of a cluster the first of a new one. It starts nothing.
+// Package datadir checks, backs up, restores and recovers the data directory of a node.
 //
-// See DESIGN.md.
+// [CheckFiles] verifies the files, [Backups] writes backups with events, [Restore] restores a
+// backup, and [Recover] turns the last node of a cluster into the first of a new one. The
+// package starts nothing. See DESIGN.md.
 package datadir

@@ -1,4 +1,4 @@
-// Command ogen uses a node as a program does whose client ogen generated.
+// Command ogen calls a node through a client that ogen generated.
 package main
 
 import (

@@ -1,5 +1,6 @@
-// Package adminkey recovers access to a cluster: whoever can write to the data directory
-// of a node leaves a request there, and the node creates a temporary admin key.
+// Package adminkey recovers admin access to a cluster. Anyone who can write to a node's data
+// directory can leave a [Request] there, and the node's [Watcher] then creates a temporary
+// admin key.
 package adminkey
 
 import (

@@ -1,7 +1,8 @@
 // Package archive copies finished records from the history of a node to a folder or a bucket,
 // as compressed JSON lines by day, at least once.
 //
-// It only reads the history, so a sink that is down delays nothing else. See DESIGN.md.
+// [New] returns the [Archive]. It only reads the history, so a sink that is down delays nothing
+// else. See DESIGN.md.
 package archive
 
 import (

@@ -1,8 +1,8 @@
-// Package bottleneck names the limits that hold a node back, in its health, its log and its metrics.
+// Package bottleneck reports which limits a node has reached, in its health, log and metrics.
 //
-// A limit that is touched now and then is no news, so a Watch takes samples: a limit counts as
-// reached from when half of those of the last ten seconds show it, until no more than a quarter do.
-// That is a warning. A busy node stays ready, or its load would go to the others.
+// A [Watch] samples the limits, so that short peaks are ignored. A limit counts as reached once
+// half of the samples of the last ten seconds show it, and until at most a quarter do. That is
+// only a warning: a busy node stays ready, or its load would move to the others.
 package bottleneck
 
 import (

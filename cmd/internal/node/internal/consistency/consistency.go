@@ -1,5 +1,6 @@
-// Package consistency makes a change of the configuration apply to all requests that
-// follow its response, on every node.
+// Package consistency ensures that a config change applies, on every node, to all requests that
+// follow its response. [Proposer] waits until a change is in effect everywhere, and [Cluster]
+// makes a stale node catch up.
 package consistency
 
 import (

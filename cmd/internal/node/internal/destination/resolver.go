@@ -1,5 +1,5 @@
-// Package destination turns the stored configuration of a profile into the
-// webhook.Destination of an attempt, and shares OAuth tokens between nodes.
+// Package destination turns a stored profile into the webhook.Destination of an attempt
+// ([Resolver]), and shares OAuth tokens between nodes ([Renewals]). See DESIGN.md.
 package destination
 
 import (

@@ -1,6 +1,6 @@
-// Package diskguard keeps a node working when disk space or file descriptors run out.
-// It rejects new events in time, reclaims space for pending deliveries, and reports
-// usage and shortened retention.
+// Package diskguard keeps a node working when disk space or file descriptors run out. [Watch]
+// rejects new events in time, [Reclaimer] frees space for pending deliveries, and
+// [Descriptors], [Usage] and [Retention] report usage and shortened retention. See DESIGN.md.
 package diskguard
 
 import (

@@ -1,4 +1,4 @@
-// Package drain stops the deliveries of a node that an operator drains, so that its
+// Package drain stops the deliveries of a node that an operator drains ([Gate]), so that its
 // partitions move without duplicates.
 package drain
 

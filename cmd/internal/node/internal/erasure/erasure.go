@@ -1,5 +1,6 @@
-// Package erasure runs the jobs that erase events. Every node works them off on its own files,
-// and the config leader collects how far the members are. See DESIGN.md.
+// Package erasure runs the jobs that erase events. [New] returns the [Service] that starts
+// them. Each node's [Worker] erases its own files, and [Leader] collects the progress of all
+// members. See DESIGN.md.
 package erasure
 
 import (

@@ -1,4 +1,4 @@
-// Package eventgroup joins the outboxes of a node with the raft groups that replicate them.
+// Package eventgroup connects the outboxes of a node to the raft groups that replicate them.
 package eventgroup
 
 import (

@@ -1,5 +1,5 @@
-// Package fleet gathers the health and the state digests of all nodes, and reports
-// those of this node to the others.
+// Package fleet collects the health and state digests of all nodes, and serves this node's to
+// the others. [New] returns the [Fleet].
 package fleet
 
 import (

@@ -1,5 +1,6 @@
-// Package historycopy keeps every history record on a second node, outside the raft log,
-// and makes the copies up again when a node is replaced. See DESIGN.md.
+// Package historycopy keeps every history record on a second node, outside the raft log, and
+// restores the second copy when a node is replaced. [New] returns the node's [Copies]. See
+// DESIGN.md.
 package historycopy
 
 import (

@@ -1,16 +1,19 @@
-// Package intake keeps posts of events from taking the processors that deliveries and raft need.
+// Package intake keeps posts of events from taking the CPU time that deliveries and raft need.
 //
-// Go has no priorities, so clients that post without waiting would get whatever they ask for. A Gate
-// makes posts wait instead, before they are parsed, and refuses those that wait too long. It has two rules:
+// Goroutines have no priorities, so clients that post without waiting would get all the CPU
+// they ask for. A [Gate] makes posts wait before they are parsed, and rejects those that wait
+// too long. It has two rules:
 //
-//   - Rounds. Only so many posts start for each pass through the runtime's run queue. That keeps
-//     the queue, in which raft waits too, short. With an idle processor a pass takes no time.
-//   - Debt. Once the node has accepted a burst more deliveries than it has finished, it accepts one
-//     for each that it finishes, and slightly fewer until the debt is down to a quarter. The debt is
-//     dropped when processors are idle or nothing finishes: then the deliveries wait for something
-//     else, such as their receivers.
+//   - Rounds. A limited number of posts start per pass through the runtime's run queue. That
+//     keeps the queue, in which raft waits too, short. With an idle processor a pass takes no
+//     time.
+//   - Debt, the number of deliveries accepted minus those finished. Once it reaches the burst
+//     limit, the node accepts one delivery for each that it finishes, and slightly fewer until
+//     the debt is down to a quarter. The debt is dropped when processors are idle or nothing
+//     finishes: the deliveries are then waiting for something else, such as their receivers.
 //
-// INV intake-only-processors: a post waits only while the processors are busy, or for the few samples that tell.
+// INV intake-only-processors: a post waits only while the processors are busy, or for the few
+// samples needed to detect that they are not.
 package intake
 
 import (

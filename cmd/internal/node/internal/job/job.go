@@ -1,5 +1,5 @@
-// Package job has what the background jobs of a node share: the loop that
-// repeats a job, and the actor of the changes that a job makes.
+// Package job provides helpers for a node's background jobs: the loops [Every] and [Retry], and
+// the actor under which jobs make changes.
 package job
 
 import (

@@ -1,5 +1,5 @@
-// Package observe passes commits of the configuration on to the parts that deliver.
-// Its types implement fsm.Observer.
+// Package observe passes config commits on to the delivery side of a node. [Ownership],
+// [StatsReset] and [Waker] implement fsm.Observer.
 package observe
 
 import (

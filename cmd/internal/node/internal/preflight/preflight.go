@@ -1,5 +1,5 @@
-// Package preflight checks that a machine has what a node needs to start: a writable data
-// directory and free addresses.
+// Package preflight checks that a node can start on this machine: [Check] verifies that the
+// data directory is writable and the addresses are free.
 package preflight
 
 import (

@@ -1,6 +1,9 @@
-// Package recall makes up for the last records of a node that was killed, or reports them as lost.
+// Package recall recreates the history records that a killed node had not yet written or
+// copied, or reports them as lost. [New] returns the [Memory] of recent outcomes that this
+// needs. See DESIGN.md.
 //
-// INV recall-found-or-lost: a delivery that the outbox has ended gets a record, or a loss covers it.
+// INV recall-found-or-lost: a delivery that the outbox has ended gets a record, or a LOST gap
+// covers it.
 package recall
 
 import (

@@ -1,5 +1,6 @@
-// Package scrub does the part of an erasure that is not history: it removes events from the
-// outboxes and from what a node shows of its memory, and their bytes from the node's files.
+// Package scrub erases events from everything on a node except the history. A [Scrubber]
+// removes them from the outboxes, the live tail and incidents, and overwrites their bytes in
+// state files, raft logs and snapshots.
 package scrub
 
 import (

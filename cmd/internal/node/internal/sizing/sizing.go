@@ -1,10 +1,11 @@
-// Package sizing fits delivery to the machine: requests in flight, open connections and what is
-// remembered of destinations grow with its memory and its limit of file descriptors.
+// Package sizing chooses delivery limits that fit the machine. [Choose] scales requests in
+// flight, open connections and cached destination state with the memory and the file descriptor
+// limit.
 //
-// Delivery gets half of the memory that is left beside the node itself and --memory-budget. The
-// other half is for garbage, the backlog, the bodies of API requests and the page cache. A quarter of the
-// descriptors is left for files, peers and API clients. These are upper bounds: nothing is
-// allocated before it is used.
+// Delivery gets half of the memory that remains after the node itself and --memory-budget. The
+// other half is for garbage, the backlog, the bodies of API requests and the page cache. A
+// quarter of the descriptors is left for files, peers and API clients. These are upper bounds:
+// nothing is allocated before it is used.
 package sizing
 
 import (

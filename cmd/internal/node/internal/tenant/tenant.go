@@ -1,6 +1,6 @@
-// Package tenant translates between the ids by which the API knows accounts and the
-// names under which their events are stored (model.Account.EventName). So a deleted
-// account and a later one with the same id share no events.
+// Package tenant translates between the API's account ids and the names under which events are
+// stored (model.Account.EventName), so that a deleted account and a later one with the same id
+// share no events. [Events] and [Queries] implement the API's interfaces with that translation.
 package tenant
 
 import (

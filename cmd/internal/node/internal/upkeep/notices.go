@@ -1,5 +1,6 @@
-// Package upkeep has the background jobs of a node. Those with a Name are duties
-// (cluster.Duty), which run on the leader of a raft group; the others run on every node.
+// Package upkeep provides the background jobs of a node. Those with a Name method implement
+// cluster.Duty and run on the leader of a raft group; the others run on every node. DESIGN.md
+// lists them.
 package upkeep
 
 import (
