@@ -1,8 +1,8 @@
-// Package books checks what belfry says about deliveries: history, usage, archive and erasure.
+// Package books checks belfry's bookkeeping: event history, usage, archive and erasure.
 //
-// Seeded customers use the public API, and a plain model that knows only what they and their
-// webhooks saw judges every answer. The same code runs in the simulation and against real
-// processes. See DESIGN.md.
+// [New] returns a [Checker]. Its simulated customers use the public API, and a model of the
+// traffic that they and their webhooks saw judges every answer. The same code runs in the
+// simulation and against real processes. See DESIGN.md.
 package books
 
 import (

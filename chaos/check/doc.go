@@ -1,9 +1,7 @@
-// Package check judges the history of a chaos run: pure functions from what
-// clients and receivers saw to verdicts, one for each invariant of
-// chaos/DESIGN.md. It asks nothing and changes nothing, so an old history can be
-// judged again by a better checker.
+// Package check judges the history of a chaos run, with one [Verdict] for each invariant of
+// chaos/DESIGN.md. [Run] reads a history and applies the checks that [All] lists. Checks are
+// pure functions, so an old history can be judged again by a better checker.
 //
-// A checker may assume nothing of an operation whose outcome is unknown: it may
-// have happened at any time after its call, or never. What a checker cannot
-// decide it counts as unknown; it is neither a pass nor a violation.
+// An operation with an unknown outcome may have happened at any time after its call, or never.
+// A case that a checker cannot decide counts as unknown: neither a pass nor a violation.
 package check

@@ -1,11 +1,10 @@
-// Package drill acts out, on real processes, what operators do to a cluster and
-// what happens to its machines, while a service goes on posting events.
+// Package drill acts out operator mistakes and machine failures on real processes, while a
+// client keeps posting events.
 //
-// A drill is a test with the build tag "drill" in a file of its own. It starts
-// nodes of the built binary with the flags that the documentation gives, has a
-// Load post 20 events a second as a careful client does, plays its mistake, and
-// ends with Load.Settled: every event that was taken has arrived at the webhook
-// that was meant, and at no other.
+// A drill is a test with the build tag "drill", in its own file. It starts nodes of the built
+// binary with the documented flags, has a [Load] post 20 events a second with retries, and
+// performs its mistake. It ends with [Load.Settled], which checks that every accepted event has
+// arrived at its own webhook and at no other.
 //
 //	func TestDrill_lostNode(t *testing.T) {
 //		s := drill.New(t)
@@ -18,5 +17,5 @@
 //		load.Settled(hook)
 //	}
 //
-// make drills runs them all; DRILL=name selects.
+// make drills runs them all; DRILL=name selects one.
 package drill

@@ -1,10 +1,11 @@
-// Package fault breaks a cluster on purpose: the nemeses N1 … N19, seeded
-// schedules of them, and Play, which plays a schedule.
+// Package fault injects faults into a cluster of real processes. Each kind of fault is a
+// [Nemesis], [Plan] derives a [Schedule] of them from a seed, and [Play] runs it.
 //
-// A Nemesis knows how to begin and how to undo. Which nodes it takes out
-// decides what may go with it and what the checkers may expect meanwhile: a
-// minority must not stop the cluster. N13, a wall clock that jumps, is no Nemesis:
-// Linux has no wall clock per process that could be set from outside, so it is
-// built into the binary (mutant.WallClock), and lasts for a whole run; the command
-// calls it wall-clock. The simulation of the node moves clocks too.
+// A Nemesis can start its fault and undo it. The nodes that it takes down decide which faults
+// may overlap with it and what the checkers expect meanwhile: losing a minority must not stop
+// the cluster.
+//
+// N13, a jumping wall clock, is not a Nemesis, because Linux cannot set one process's wall
+// clock from outside. It is built into the binary (mutant.WallClock) and lasts a whole run; the
+// chaos command calls it wall-clock. The node's simulation moves clocks too.
 package fault

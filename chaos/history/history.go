@@ -1,5 +1,6 @@
-// Package history is what the clients and receivers of a chaos run write down
-// and what the checkers read: one JSON line per operation. It is a leaf.
+// Package history records the operations of a chaos run, one JSON line per [Op]. Clients and
+// receivers write with a [Recorder], and the checkers use [Read]. It imports no other belfry
+// package.
 package history
 
 import (

@@ -1,6 +1,6 @@
-// Package mutant holds bugs that belfry does not have. Each is laid over the
-// sources at build time and must be found by the checkers: a checker that lets
-// one live has a hole. See DESIGN.md.
+// Package mutant builds belfry with deliberate bugs, to prove that the checkers find them.
+// [All] lists the mutants. A [Hunter] overlays one on the sources at build time and runs the
+// check that must fail. See DESIGN.md.
 package mutant
 
 import (

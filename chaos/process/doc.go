@@ -1,26 +1,21 @@
-// Package process runs a belfry cluster of real processes for the chaos suite:
-// it builds the binary, starts, kills and pauses nodes, stands between them on
-// the network, and keeps their data on disks that can lose what was not synced
-// and can fail.
+// Package process runs a belfry cluster of real processes for the chaos suite. [Build] builds
+// the binary, and [Open] returns a [Cluster] whose nodes can be killed and paused. [Net]
+// controls the network between them, and a [Disk] can fail or lose unsynced data.
 //
-// There are two networks. With proxies nodes run with --dev on loopback. Every
-// node advertises a listener of this process in place of its own, so that all
-// traffic between nodes passes through Net. Net knows which node dials by
-// looking up who owns the other end of a connection; every ordered pair of
-// nodes has a path of its own that can be cut, delayed and narrowed. No
-// privileges are needed for that. A cut keeps bytes back and gives them on when
-// it is lifted.
+// There are two kinds of network. With proxies, nodes run on loopback. Every node advertises a
+// listener of this process instead of its own, so all peer traffic passes through Net, which
+// identifies the dialling node by the owner of the connection's other end. Each ordered pair of
+// nodes has its own path, which can be cut, delayed and throttled. A cut holds bytes back until
+// it is lifted. This needs no privileges.
 //
-// With Options.Namespaces every node has a network namespace, joined to the
-// others by a bridge, and runs as in production, with TLS between nodes. A cut
-// loses packets, one way if need be, so it shows what the kernel's TCP does
-// then: retransmission, acknowledgements that are lost, connects that time out.
-// Nothing but cuts is possible. It needs Linux, root and a process that RunApart
-// started, for nothing is changed in the network of the machine.
+// With Options.Namespaces, every node has its own network namespace on a shared bridge, and
+// runs as in production, with peer TLS. A cut drops packets, in one direction if desired, which
+// exercises the kernel's TCP: retransmissions, lost acknowledgements and connect timeouts. Only
+// cuts are possible. This needs Linux, root and a process started by [RunApart], so that the
+// machine's own network is never changed.
 //
-// Clients come through a proxy in both.
+// Clients connect through a proxy in both cases.
 //
-// Disks that lose what was not synced need Linux, root and /dev/fuse. Wall
-// clocks cannot be moved: a statically linked program takes its time from the
-// kernel, which has one clock for all.
+// Disks that lose unsynced data need Linux, root and /dev/fuse. Wall clocks cannot be moved: a
+// statically linked program takes its time from the kernel, which has one clock for all.
 package process

@@ -1,6 +1,6 @@
-// Package report makes a page that a person can read, and a file that a program
-// can, of a chaos run: what was done, what came of it, and what the checkers say.
-// See DESIGN.md.
+// Package report writes the HTML and JSON reports of a chaos run: the faults, the measurements
+// and the checkers' verdicts. [Summarize] computes the figures from a history, and [WriteIndex]
+// writes the overview of all runs. See DESIGN.md.
 package report
 
 import (

@@ -1,9 +1,7 @@
-// Package workload holds the clients and the receivers of a chaos run. They
-// use a cluster as its users do, and write down what they asked and saw; the
-// kinds of operations and their types are in chaos/history.
-//
-// They judge nothing: whether what they saw is right is up to chaos/check. They
-// break nothing either, and know the nodes by their URLs only.
+// Package workload provides the clients and webhook receivers of a chaos run. [New] creates a
+// [Workload] by name. Workloads use a cluster as its users do, knowing only the nodes' URLs,
+// and record their operations with chaos/history. They neither inject faults nor judge results;
+// chaos/fault and chaos/check do.
 package workload
 
 import (

@@ -1,16 +1,15 @@
-// Command chaos runs real belfry processes under real faults, has the history
-// of what clients and receivers saw checked, and writes reports.
+// Command chaos runs real belfry processes under faults, checks the history that clients and
+// receivers recorded, and writes reports.
 //
 //	go run ./chaos/cmd/chaos run        the quick set: about eight minutes
 //	go run ./chaos/cmd/chaos run -minutes 120
 //	go run ./chaos/cmd/chaos recheck chaos-out
 //	go run ./chaos/cmd/chaos sum chaos-out…   the figures of all runs together
-//	go run ./chaos/cmd/chaos mutants    bugs on purpose, which must be found
+//	go run ./chaos/cmd/chaos mutants    deliberate bugs, which must be found
 //	go run ./chaos/cmd/chaos list
 //
-// It exits with 0 when everything held, with 1 when belfry broke a promise or a
-// mutant lives, with 2 when it was called wrongly, and with 3 when the suite
-// itself failed, so that nothing can be said.
+// It exits with 0 if all checks passed, 1 if belfry violated an invariant or a mutant survived,
+// 2 on a usage error, and 3 if the suite itself failed.
 package main
 
 import (

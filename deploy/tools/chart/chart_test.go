@@ -1,6 +1,6 @@
-// Package chart checks the Helm chart of deploy/kubernetes: Helm's own linter
-// and renderer, Kubernetes' own types, and belfry itself with the command line and
-// files that a pod gets. With the tag kube, Helm also installs it in a real control plane.
+// Package chart tests the Helm chart in deploy/kubernetes. It lints and renders the chart with
+// Helm, decodes the result with the Kubernetes types, and runs belfry with a pod's command line
+// and files. With the build tag kube, Helm also installs the chart in a real control plane.
 package chart
 
 import (

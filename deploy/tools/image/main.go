@@ -1,6 +1,6 @@
-// Command image writes an OCI archive with one image for several platforms.
-// Each consists of the belfry binary, certificates of public authorities and an
-// empty data directory, and runs as an ordinary user.
+// Command image writes an OCI archive with a multi-platform image. Each platform's image has
+// the belfry binary, the public CA certificates and an empty data directory, and runs as an
+// ordinary user.
 //
 // usage: image -version V -out FILE -certs BUNDLE amd64=BINARY arm64=BINARY …
 package main
