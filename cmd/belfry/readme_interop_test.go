@@ -55,7 +55,7 @@ func TestInterop_readme(t *testing.T) {
 	}
 	for _, want := range []string{"ACCEPTED <nil>\n", "DUPLICATE <nil>\n"} {
 		cmd := exec.CommandContext(t.Context(), "go", "run", "-overlay", overlay, "./cmd/readme")
-		cmd.Dir, cmd.Env = root, append(os.Environ(), "KEY="+key)
+		cmd.Dir, cmd.Env = root, append(os.Environ(), "BELFRY_API_KEY="+key)
 		if out, err := cmd.CombinedOutput(); err != nil || string(out) != want {
 			t.Errorf("%v: %s, want %s", err, out, want)
 		}
