@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
 )
 
@@ -99,7 +99,7 @@ func (h *accountHandler) getAccount(r *request) error {
 
 func (h *accountHandler) updateAccount(r *request) error {
 	id := r.caller.account
-	var in wire.AccountUpdate
+	var in client.AccountUpdate
 	if err := r.decode(&in); err != nil {
 		return err
 	}

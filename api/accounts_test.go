@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
 )
 
@@ -191,11 +191,11 @@ func TestAudit(t *testing.T) {
 	h := newHarness(t)
 	id, _ := HashKey(keyAdmin)
 	scenario{method: "POST", url: accountsPath, key: keyAdmin, body: `{"accountId":"new"}`, header: map[string]string{headerRequestID: "req-7"}, status: 201}.on(t, h)
-	var out pageOf[wire.AuditRecord]
+	var out pageOf[client.AuditRecord]
 	if err := json.Unmarshal([]byte(h.must(t, "GET", accountsPath+"/new/audit", keyAdmin, "", 200)), &out); err != nil {
 		t.Fatal(err)
 	}
-	want := []wire.AuditRecord{
+	want := []client.AuditRecord{
 		{Index: out.Results[0].Index, At: h.o.Now(), Actor: "key:" + id, ActorFrom: "192.0.2.1", RequestID: out.Results[0].RequestID, Action: actionView, Object: "new"},
 		{Index: out.Results[0].Index - 1, At: h.o.Now(), Actor: "key:" + id, ActorFrom: "192.0.2.1", RequestID: "req-7", Action: "account.create", Object: "new"},
 	}
@@ -220,7 +220,7 @@ func TestAudit_changes(t *testing.T) {
 	got := auditWire(model.AuditRecord{ChangesCut: true, Changes: []model.AuditChange{
 		{Object: "profile orders", Member: "url", Before: "a", After: "b"}, {Object: "user ana", Member: "passwordHash", After: model.AuditMask}, {Object: "profile orders", Member: "rateLimit", After: "5"},
 	}})
-	want := []wire.AuditChange{
+	want := []client.AuditChange{
 		{Object: "profile orders", Member: "webhook.notifyUrl", Before: "a", After: "b"},
 		{Object: "user ana", Member: "password", After: model.AuditMask},
 		{Object: "profile orders", Member: "rateLimit", After: "5"},

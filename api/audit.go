@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
 )
 
@@ -152,7 +152,7 @@ func (h *auditHandler) exportAudit(r *request, form exportForm, log auditLog) er
 	})
 }
 
-func auditLines(a wire.AuditRecord, marked bool) (lines [][]string) {
+func auditLines(a client.AuditRecord, marked bool) (lines [][]string) {
 	begin := []string{cellOf(a.At), strconv.FormatUint(a.Index, 10), a.Actor, a.ActorFrom, a.RequestID, a.Action, a.Object}
 	for _, c := range a.Changes {
 		lines = append(lines, append(slices.Clip(begin), c.Member, c.Before, c.After))

@@ -10,10 +10,10 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/api/internal/passhash"
 	"example.com/belfry/api/internal/ratelimit"
-	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -33,7 +33,7 @@ type caller struct {
 	// claims is set when a session or bearer token was used.
 	claims *authtoken.Claims
 	// portal is set when a portal link has opened the session.
-	portal wire.PortalSession
+	portal client.PortalSession
 }
 
 const (

@@ -8,10 +8,10 @@ import (
 	"regexp"
 	"slices"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/api/internal/payloadschema"
 	"example.com/belfry/api/internal/strictjson"
-	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -82,9 +82,9 @@ func summary(q *queryReader) bool {
 }
 
 // channelWire is a channel with the events that are wanted; nil: all.
-func channelWire(c model.Channel, summary bool, wanted []string) wire.Channel {
+func channelWire(c model.Channel, summary bool, wanted []string) client.Channel {
 	d := c.Declared
-	out := wire.Channel{Name: c.Name, Description: d.Description, Hidden: d.Hidden, Archived: d.Archived, BuiltIn: !c.Own, Events: []wire.EventType{}}
+	out := client.Channel{Name: c.Name, Description: d.Description, Hidden: d.Hidden, Archived: d.Archived, BuiltIn: !c.Own, Events: []client.EventType{}}
 	for _, name := range c.Events {
 		if wanted != nil && !slices.Contains(wanted, name) {
 			continue
@@ -96,7 +96,7 @@ func channelWire(c model.Channel, summary bool, wanted []string) wire.Channel {
 		if summary {
 			t.Example, t.Schema = nil, nil
 		}
-		out.Events = append(out.Events, wire.EventType{EventType: t, BuiltIn: !declared})
+		out.Events = append(out.Events, client.EventType{EventType: t, BuiltIn: !declared})
 	}
 	return out
 }
@@ -108,7 +108,7 @@ func (h *catalogueHandler) listChannels(r *request) error {
 		return err
 	}
 	var out struct {
-		Results []wire.Channel `json:"results"`
+		Results []client.Channel `json:"results"`
 	}
 	for _, c := range r.catalogue().Channels() {
 		out.Results = append(out.Results, channelWire(c, short, nil))
@@ -117,7 +117,7 @@ func (h *catalogueHandler) listChannels(r *request) error {
 }
 
 // send writes a response with these channels, if the caller's account has room for it.
-func (h *catalogueHandler) send(r *request, channels []wire.Channel, write func() error) error {
+func (h *catalogueHandler) send(r *request, channels []client.Channel, write func() error) error {
 	var size int64
 	for _, c := range channels {
 		for _, t := range c.Events {
@@ -152,7 +152,7 @@ func (h *catalogueHandler) getChannel(r *request) error {
 		return err
 	}
 	out := channelWire(c, short, events)
-	return h.send(r, []wire.Channel{out}, func() error { return r.object(c, out) })
+	return h.send(r, []client.Channel{out}, func() error { return r.object(c, out) })
 }
 
 // changed responds to a change, which is made by now and must not be reported as rejected.
@@ -178,12 +178,12 @@ func (h *catalogueHandler) decode(r *request, dst any) error {
 
 func (h *catalogueHandler) putChannel(r *request) error {
 	var in struct {
-		Name        string           `json:"name"`
-		Description string           `json:"description"`
-		Hidden      bool             `json:"hidden"`
-		Archived    bool             `json:"archived"`
-		Events      []wire.EventType `json:"events"`
-		BuiltIn     model.Opt[bool]  `json:"builtIn"`
+		Name        string             `json:"name"`
+		Description string             `json:"description"`
+		Hidden      bool               `json:"hidden"`
+		Archived    bool               `json:"archived"`
+		Events      []client.EventType `json:"events"`
+		BuiltIn     model.Opt[bool]    `json:"builtIn"`
 	}
 	if err := h.decode(r, &in); err != nil {
 		return err
@@ -201,7 +201,7 @@ func (h *catalogueHandler) putChannel(r *request) error {
 
 // updateChannel answers with the summary, because a large channel is sent in many parts.
 func (h *catalogueHandler) updateChannel(r *request) error {
-	var in wire.ChannelUpdate
+	var in client.ChannelUpdate
 	if err := h.decode(r, &in); err != nil {
 		return err
 	}
@@ -212,7 +212,7 @@ func (h *catalogueHandler) updateChannel(r *request) error {
 	return h.changed(r, true)
 }
 
-func (h *catalogueHandler) change(r *request, c model.ChannelChange, events []wire.EventType) error {
+func (h *catalogueHandler) change(r *request, c model.ChannelChange, events []client.EventType) error {
 	if err := r.catchUp(); err != nil { // the change is checked against what is declared
 		return err
 	}
@@ -246,7 +246,7 @@ func (h *catalogueHandler) deleteChannel(r *request) error {
 
 // channelChange gives c the events of a request and checks it. It drops the events that a
 // response has marked as built in.
-func channelChange(catalogue *model.Catalogue, c model.ChannelChange, events []wire.EventType, v *model.Violations) model.ChannelChange {
+func channelChange(catalogue *model.Catalogue, c model.ChannelChange, events []client.EventType, v *model.Violations) model.ChannelChange {
 	old, _ := catalogue.Channel(c.Name)
 	c.Events = nil
 	if !given(c.BuiltIn) {

@@ -4,8 +4,8 @@ import (
 	"net/http"
 	"time"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/certparse"
-	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -68,12 +68,12 @@ func (h *certificateHandler) statusOf(c model.Certificate) model.CertificateStat
 	}
 }
 
-func (h *certificateHandler) certificateStatus(c model.Certificate) wire.CertificateStatus {
-	return wire.CertificateStatus{CertificateID: c.ID, Status: string(h.statusOf(c))}
+func (h *certificateHandler) certificateStatus(c model.Certificate) client.CertificateStatus {
+	return client.CertificateStatus{CertificateID: c.ID, Status: string(h.statusOf(c))}
 }
 
-func (h *certificateHandler) certificateDetails(c model.Certificate) wire.Certificate {
-	return wire.Certificate{
+func (h *certificateHandler) certificateDetails(c model.Certificate) client.Certificate {
+	return client.Certificate{
 		CertificateID: c.ID, IssuedBy: c.IssuedBy, IssuedTo: c.IssuedTo, ValidFrom: c.ValidFrom.UnixMilli(), ValidUntil: c.ValidUntil.UnixMilli(),
 		Status: string(h.statusOf(c)), SerialNumber: c.SerialNumber, SHA256Fingerprint: c.Fingerprint(),
 	}

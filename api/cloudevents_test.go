@@ -14,7 +14,7 @@ import (
 	cehttp "github.com/cloudevents/sdk-go/v2/protocol/http"
 	"github.com/google/go-cmp/cmp"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -71,7 +71,7 @@ func TestCloudEvents_officialSDK(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer res.Body.Close()
-			var got wire.Receipts
+			var got client.Receipts
 			if err := json.NewDecoder(res.Body).Decode(&got); err != nil || res.StatusCode != http.StatusAccepted {
 				t.Fatalf("%d, %v", res.StatusCode, err)
 			}
@@ -79,7 +79,7 @@ func TestCloudEvents_officialSDK(t *testing.T) {
 			if mode != "batch" {
 				ids = ids[:1]
 			}
-			var receipts wire.Receipts
+			var receipts client.Receipts
 			for _, id := range ids {
 				id = "https://shop.example/orders " + id
 				receipts.Events = append(receipts.Events, event.Receipt{EventID: id, Status: event.Accepted})

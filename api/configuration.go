@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"time"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/strictjson"
-	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -84,7 +84,7 @@ type (
 	}
 
 	configurationOut struct {
-		Changes []wire.ConfigurationChange `json:"changes"`
+		Changes []client.ConfigurationChange `json:"changes"`
 	}
 )
 
@@ -109,7 +109,7 @@ func (h *configurationHandler) applyConfiguration(r *request) error {
 	}
 	ctx, cancel := context.WithTimeout(r.ctx(), applyTimeout)
 	defer cancel()
-	var out []wire.ConfigurationChange
+	var out []client.ConfigurationChange
 	var plan uint64
 	agree := func(o []model.ObjectOutcome) error {
 		plan = fingerprint(o)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
 )
 
@@ -21,10 +21,10 @@ type Drops interface {
 }
 
 // planned is the answer about changes that are not made yet, with what they drop.
-func (h *configurationHandler) planned(ctx context.Context, r *request, changes []model.ObjectOutcome) []wire.ConfigurationChange {
+func (h *configurationHandler) planned(ctx context.Context, r *request, changes []model.ObjectOutcome) []client.ConfigurationChange {
 	out := outcomesWire(changes)
 	for _, c := range out {
-		if slices.ContainsFunc(c.Members, func(m wire.MemberChange) bool { return m.Member == wire.MemberSigningSecret }) {
+		if slices.ContainsFunc(c.Members, func(m client.MemberChange) bool { return m.Member == memberSigningSecret }) {
 			r.warnOfProfile(c.ID, "the signing secret is replaced without an overlap, so receivers that verify with the current one will reject requests")
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
 )
 
@@ -13,7 +13,7 @@ import (
 type declaredChannel struct {
 	Name  string `json:"name"`
 	Merge bool   `json:"merge"`
-	wire.ChannelUpdate
+	client.ChannelUpdate
 }
 
 // channels declares the channels of a configuration, for its subscriptions too.
@@ -24,7 +24,7 @@ func (d *declared) channels(in []declaredChannel, hideBuiltIn model.Opt[bool]) {
 	}
 	for _, c := range d.catalogue.Channels() {
 		if _, listed := d.ids[kindChannels+" "+c.Name]; given(hideBuiltIn) && !c.Own && !listed {
-			d.channel("hideBuiltInChannels", declaredChannel{Name: c.Name, Merge: true, ChannelUpdate: wire.ChannelUpdate{Hidden: hideBuiltIn}})
+			d.channel("hideBuiltInChannels", declaredChannel{Name: c.Name, Merge: true, ChannelUpdate: client.ChannelUpdate{Hidden: hideBuiltIn}})
 		}
 	}
 	var changes []model.ChannelChange
@@ -54,7 +54,7 @@ func (d *declared) channel(at string, in declaredChannel) {
 			d.v.Add(at+".remove", "requires merge: true; without it, leave the event types out of events")
 		}
 	}
-	for _, t := range (wire.Channel{Events: in.Events}).Spec().Events {
+	for _, t := range (client.Channel{Events: in.Events}).Spec().Events {
 		t.Example, t.Schema = unlessNull(t.Example), unlessNull(t.Schema)
 		c.Events = append(c.Events, t)
 	}
@@ -97,13 +97,13 @@ func (d *declared) mayChangePlatform(what string) bool {
 func sameJSON(a, b any) bool { return bytes.Equal(rawJSON(a), rawJSON(b)) }
 
 // channelMembers says what changes in a channel. Of event types it has only the names.
-func channelMembers(before, after model.ChannelSpec) (out []wire.MemberChange) {
+func channelMembers(before, after model.ChannelSpec) (out []client.MemberChange) {
 	for _, m := range []struct {
 		name     string
 		old, now any
 	}{{"archived", before.Archived, after.Archived}, {"description", before.Description, after.Description}, {"hidden", before.Hidden, after.Hidden}} {
 		if m.old != m.now {
-			out = append(out, wire.MemberChange{Member: m.name, Before: rawJSON(m.old), After: rawJSON(m.now)})
+			out = append(out, client.MemberChange{Member: m.name, Before: rawJSON(m.old), After: rawJSON(m.now)})
 		}
 	}
 	names := map[string][]string{}
@@ -123,7 +123,7 @@ func channelMembers(before, after model.ChannelSpec) (out []wire.MemberChange) {
 		}
 	}
 	for _, how := range slices.Sorted(maps.Keys(names)) {
-		out = append(out, wire.MemberChange{Member: "events." + how, After: rawJSON(names[how])})
+		out = append(out, client.MemberChange{Member: "events." + how, After: rawJSON(names[how])})
 	}
 	return out
 }

@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"slices"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
 )
 
@@ -34,7 +34,7 @@ func (h *defaultsHandler) routes() []route {
 
 func (h *defaultsHandler) getDefaults(r *request) error {
 	if h.defaults == nil { // a server that keeps none has none
-		return r.json(http.StatusOK, wire.ProfileDefaults{})
+		return r.json(http.StatusOK, client.ProfileDefaults{})
 	}
 	d, err := h.defaults.Get()
 	if err != nil {
@@ -64,13 +64,13 @@ func (h *defaultsHandler) setDefaults(r *request) error {
 	return r.object(d, defaultsWire(d))
 }
 
-// defaultsIn is wire.ProfileDefaults in a request.
+// defaultsIn is client.ProfileDefaults in a request.
 type defaultsIn struct {
-	Signing      model.Opt[wire.ProfileSigning] `json:"signing"`
-	Retry        model.Opt[retryIn]             `json:"retry"`
-	UserAgent    model.Opt[string]              `json:"userAgent"`
-	HeaderPrefix model.Opt[string]              `json:"headerPrefix"`
-	Routing      model.Opt[model.Routing]       `json:"routing"`
+	Signing      model.Opt[client.ProfileSigning] `json:"signing"`
+	Retry        model.Opt[retryIn]               `json:"retry"`
+	UserAgent    model.Opt[string]                `json:"userAgent"`
+	HeaderPrefix model.Opt[string]                `json:"headerPrefix"`
+	Routing      model.Opt[model.Routing]         `json:"routing"`
 }
 
 // checked returns the defaults as they are stored. prefix is where they stand in the body, with its dot.
@@ -90,10 +90,10 @@ func (in defaultsIn) checked(prefix string, v *model.Violations) model.ProfileDe
 	return d
 }
 
-func defaultsWire(d model.ProfileDefaults) wire.ProfileDefaults {
-	out := wire.ProfileDefaults{Retry: retryWire(d.Retry), UserAgent: d.UserAgent, HeaderPrefix: d.HeaderPrefix, Routing: d.Routing}
+func defaultsWire(d model.ProfileDefaults) client.ProfileDefaults {
+	out := client.ProfileDefaults{Retry: retryWire(d.Retry), UserAgent: d.UserAgent, HeaderPrefix: d.HeaderPrefix, Routing: d.Routing}
 	if d.Signing != (model.SigningScheme{}) {
-		out.Signing = &wire.ProfileSigning{Scheme: d.Signing.Scheme, Header: d.Signing.Header}
+		out.Signing = &client.ProfileSigning{Scheme: d.Signing.Scheme, Header: d.Signing.Header}
 	}
 	return out
 }
@@ -114,7 +114,7 @@ func keepRecorded(p *model.ProfilePatch, old model.Profile) {
 }
 
 // defaultsTaken lists the fields that a new profile takes from the platform's defaults.
-func defaultsTaken(created any) []wire.MemberChange {
+func defaultsTaken(created any) []client.MemberChange {
 	p, ok := created.(model.Profile)
 	if !ok {
 		return nil

@@ -3,7 +3,7 @@ package api
 import (
 	"net/http"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
 )
 
@@ -39,8 +39,8 @@ func (h *auditHandler) listDeletedAccounts(r *request) error {
 	case h.level.belowThree():
 		return model.Errorf(model.CodeConflict, "listing deleted accounts requires all nodes to run this version of belfry: upgrade the other nodes first")
 	}
-	return answerList(r, l, func(d model.DeletedAccount) wire.DeletedAccount {
-		return wire.DeletedAccount{AccountID: d.ID, Name: d.Name, DeletedAt: d.DeletedAt, DeletedBy: d.DeletedBy, Records: d.Records, KeptUntil: d.CreatedAt.Add(h.retention)}
+	return answerList(r, l, func(d model.DeletedAccount) client.DeletedAccount {
+		return client.DeletedAccount{AccountID: d.ID, Name: d.Name, DeletedAt: d.DeletedAt, DeletedBy: d.DeletedBy, Records: d.Records, KeptUntil: d.CreatedAt.Add(h.retention)}
 	}, h.deleted.ListDeletedAccounts, func(_ OlderLists, before uint64, size int) (model.Part[model.DeletedAccount], error) {
 		return h.deleted.DeletedAccountsBefore(before, size)
 	})

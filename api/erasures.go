@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -182,7 +182,7 @@ func (h *erasureHandler) preview(r *request, d model.ErasureDraft) error {
 	if err != nil {
 		return err
 	}
-	out := wire.ErasurePreview{Events: p.Events, Estimated: p.Estimated, Before: p.Before, AccountID: d.Account, UnreachableNodes: p.Unreachable}
+	out := client.ErasurePreview{Events: p.Events, Estimated: p.Estimated, Before: p.Before, AccountID: d.Account, UnreachableNodes: p.Unreachable}
 	if h.events != nil && model.ScopeEventsRead.Allows(r.caller.scopes) && h.erasures.Serves(r.ctx()) == nil {
 		out.Matches = h.matches(r.ctx(), d.Account, p.Newest)
 	}
@@ -190,18 +190,18 @@ func (h *erasureHandler) preview(r *request, d model.ErasureDraft) error {
 }
 
 // matches looks events up. They are examples, so one that cannot be read does not fail the count.
-func (h *erasureHandler) matches(ctx context.Context, account string, ids []string) []wire.ErasureMatch {
-	found := make([]wire.ErasureMatch, len(ids))
+func (h *erasureHandler) matches(ctx context.Context, account string, ids []string) []client.ErasureMatch {
+	found := make([]client.ErasureMatch, len(ids))
 	var all sync.WaitGroup
 	for i, id := range ids {
 		all.Go(func() {
 			if e, err := h.events.Event(ctx, account, id); err == nil {
-				found[i] = wire.ErasureMatch{EventID: id, Channel: e.Channel, Event: e.Name, AcceptedAt: e.AcceptedAt}
+				found[i] = client.ErasureMatch{EventID: id, Channel: e.Channel, Event: e.Name, AcceptedAt: e.AcceptedAt}
 			}
 		})
 	}
 	all.Wait()
-	return slices.DeleteFunc(found, func(m wire.ErasureMatch) bool { return m.EventID == "" })
+	return slices.DeleteFunc(found, func(m client.ErasureMatch) bool { return m.EventID == "" })
 }
 
 func (h *erasureHandler) getErasure(r *request) error {
@@ -227,7 +227,7 @@ func (h *erasureHandler) listErasures(r *request) error {
 		return err
 	}
 	account := r.caller.account
-	return answerList(r, l, func(x model.Erasure) wire.Erasure { return erasureWire(x, members) },
+	return answerList(r, l, func(x model.Erasure) client.Erasure { return erasureWire(x, members) },
 		func(page, size int) (model.Page[model.Erasure], error) { return h.erasures.List(account, page, size) },
 		func(_ OlderLists, before uint64, size int) (model.Part[model.Erasure], error) {
 			return h.erasures.ListBefore(account, before, size)
@@ -255,9 +255,9 @@ func (h *erasureHandler) members() (members []model.ErasureProgress, err error) 
 	return members, err
 }
 
-func erasureWire(x model.Erasure, members []model.ErasureProgress) wire.Erasure {
-	out := wire.Erasure{
-		ErasureID: x.ID, State: wire.ErasureRunning, Kind: x.Kind, EventID: x.EventID, Before: x.Before, Events: x.Events, Estimated: x.Estimated,
+func erasureWire(x model.Erasure, members []model.ErasureProgress) client.Erasure {
+	out := client.Erasure{
+		ErasureID: x.ID, State: client.ErasureRunning, Kind: x.Kind, EventID: x.EventID, Before: x.Before, Events: x.Events, Estimated: x.Estimated,
 		AccountID: x.Account, CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, FinishedAt: x.FinishedAt,
 	}
 	if x.Kind == model.ErasureOfAccount {
@@ -270,9 +270,9 @@ func erasureWire(x model.Erasure, members []model.ErasureProgress) wire.Erasure 
 	switch {
 	case x.FinishedAt.IsZero():
 	case x.Unreadable:
-		out.State, out.Problems = wire.ErasureFailed, []string{"a node could not decrypt the search term: check belfry keys status, then start the erasure again"}
+		out.State, out.Problems = client.ErasureFailed, []string{"a node could not decrypt the search term: check belfry keys status, then start the erasure again"}
 	default:
-		out.State = wire.ErasureDone
+		out.State = client.ErasureDone
 	}
 	for _, p := range members {
 		if !x.WaitsFor(p) {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
 )
 
@@ -52,7 +52,7 @@ func (h *eventGroupHandler) listEventGroups(r *request) error {
 	if err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, wire.EventGroups{Count: len(groups), MaxCount: model.MaxEventGroups, Groups: groups})
+	return r.json(http.StatusOK, client.EventGroups{Count: len(groups), MaxCount: model.MaxEventGroups, Groups: groups})
 }
 
 func (h *eventGroupHandler) setEventGroups(r *request) error {

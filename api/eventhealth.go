@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -51,7 +51,7 @@ func (h *eventHealthHandler) showEventHealth(r *request) error {
 		return err
 	}
 	state.Webhooks, state.Refusals, state.Unreachable = listOf(state.Webhooks), listOf(state.Refusals), listOf(state.Unreachable)
-	out := wire.EventHealth{Health: state}
+	out := client.EventHealth{Health: state}
 	if model.ScopeSubscriptionsRead.Allows(r.caller.scopes) {
 		if out.ExpiredCertificates, out.ExpiringCertificates, err = h.endingCertificates(account); err != nil {
 			return err

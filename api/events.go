@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
@@ -124,7 +124,7 @@ func (h *eventHandler) publishEvents(r *request) error {
 	if in.single && len(receipts) == 1 && receipts[0].Conflict {
 		return in.publishError(&model.Error{Code: model.CodeConflict, Field: "/0/eventId", Message: "was already used for an event with different content"})
 	}
-	return r.json(http.StatusAccepted, wire.Receipts{Events: listOf(receipts)})
+	return r.json(http.StatusAccepted, client.Receipts{Events: listOf(receipts)})
 }
 
 // submission reads the body in the form that the headers tell.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -65,11 +65,11 @@ func TestPublish_forms(t *testing.T) {
 		"one line, no \n": {typeNDJSON, b, []string{"b"}},
 	} {
 		h, plane := eventsHarness(t)
-		var want wire.Receipts
+		var want client.Receipts
 		for _, id := range tt.ids {
 			want.Events = append(want.Events, event.Receipt{EventID: id, Status: event.Accepted})
 		}
-		var got wire.Receipts
+		var got client.Receipts
 		if err := json.Unmarshal([]byte(h.publish(t, tt.media, tt.body, 202)), &got); err != nil {
 			t.Fatal(err)
 		}
@@ -99,7 +99,7 @@ func TestPublish_madeIDsAndNoNotify(t *testing.T) {
 	t.Parallel()
 	h, plane := eventsHarness(t)
 	silent := strings.Replace(least, `{`, `{"webhook":{"notify":false},`, 1)
-	var got wire.Receipts
+	var got client.Receipts
 	if err := json.Unmarshal([]byte(h.publish(t, typeJSON, "["+least+","+silent+"]", 202)), &got); err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -328,7 +328,7 @@ func TestExport_audit(t *testing.T) {
 		body = scenario{method: "GET", url: path, key: keyFull, status: 200, header: asked(formNDJSON)}.on(t, h)
 		indices := map[uint64]bool{}
 		for line := range strings.SplitSeq(strings.TrimSpace(body), "\n") {
-			var a wire.AuditRecord
+			var a client.AuditRecord
 			if err := json.Unmarshal([]byte(line), &a); err != nil {
 				t.Fatal(err)
 			}

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	catalogue "example.com/belfry/dispatch/event/sample"
 	"example.com/belfry/dispatch/expr"
@@ -102,7 +102,7 @@ func (h *evaluateHandler) routes() []route {
 // evaluate tries a filter and a transform on recent events. It stores and sends nothing.
 func (h *evaluateHandler) evaluate(r *request) error {
 	account := r.caller.account
-	var in wire.Expressions
+	var in client.Expressions
 	if err := r.decode(&in); err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ func (h *evaluateHandler) evaluate(r *request) error {
 }
 
 // recentEvents are the newest that fit or, for a channel without any, a sample.
-func (h *evaluateHandler) recentEvents(r *request, account string, in wire.Expressions) ([]event.Record, error) {
+func (h *evaluateHandler) recentEvents(r *request, account string, in client.Expressions) ([]event.Record, error) {
 	if h.archive == nil {
 		return nil, model.Errorf(model.CodeUnavailable, noArchive)
 	}

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
 )
 
@@ -17,8 +17,8 @@ type keyHandler struct {
 	lists       *lister
 }
 
-func (h *keyHandler) kind() credentialKind[model.Key, wire.Key] {
-	return credentialKind[model.Key, wire.Key]{
+func (h *keyHandler) kind() credentialKind[model.Key, client.Key] {
+	return credentialKind[model.Key, client.Key]{
 		path: "keys", param: "keyId", missing: "there is no such key", account: func(k model.Key) string { return k.Account },
 		lists: h.lists, read: h.reader.Key, page: h.reader.ListKeys, older: OlderLists.KeysBefore, sorted: SortedLists.SortedKeys, remove: h.writer.DeleteKey, wire: keyWire,
 	}

@@ -10,19 +10,22 @@ import (
 	"reflect"
 	"strings"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
 )
 
+// memberSigningSecret is the name of a profile's signing secret in a [client.MemberChange].
+const memberSigningSecret = "signing.secret"
+
 // outcomesWire says what changes, with the names of the API.
-func outcomesWire(list []model.ObjectOutcome) []wire.ConfigurationChange {
-	out := make([]wire.ConfigurationChange, 0, len(list))
+func outcomesWire(list []model.ObjectOutcome) []client.ConfigurationChange {
+	out := make([]client.ConfigurationChange, 0, len(list))
 	for _, o := range list {
 		kind := map[model.Entity]string{
 			model.EntitySubscription: kindSubscriptions, model.EntityProfile: kindProfiles, model.EntitySecurity: kindSecurity, model.EntityCertificate: kindCertificates,
 			model.EntityChannel: kindChannels, model.EntityDefaults: kindDefaults, model.EntityAccount: kindRouting,
 		}[o.Entity]
-		c := wire.ConfigurationChange{Action: "update", Kind: kind, Channel: o.Channel, ID: o.ID}
+		c := client.ConfigurationChange{Action: "update", Kind: kind, Channel: o.Channel, ID: o.ID}
 		switch {
 		case o.Before == nil:
 			c.Action, c.Members = "create", defaultsTaken(o.After)
@@ -58,16 +61,16 @@ func fingerprint(list []model.ObjectOutcome) uint64 {
 	return binary.BigEndian.Uint64(h.Sum(nil))
 }
 
-func membersChanged(before, after any) []wire.MemberChange {
+func membersChanged(before, after any) []client.MemberChange {
 	old, now := flatWire(before), flatWire(after)
-	var out []wire.MemberChange
+	var out []client.MemberChange
 	for _, name := range sortedMembers(old, now) {
 		if reflect.DeepEqual(old[name], now[name]) {
 			continue
 		}
-		m := wire.MemberChange{Member: name, Before: rawJSON(old[name]), After: rawJSON(now[name])}
+		m := client.MemberChange{Member: name, Before: rawJSON(old[name]), After: rawJSON(now[name])}
 		if field, header, _ := strings.Cut(name, "."); (field == "headers" || field == "computedHeaders") && model.SecretHeader(header) {
-			m = wire.MemberChange{Member: name, Secret: true}
+			m = client.MemberChange{Member: name, Secret: true}
 		}
 		out = append(out, m)
 	}
@@ -88,7 +91,7 @@ func membersChanged(before, after any) []wire.MemberChange {
 	maps.Copy(all, secrets(a))
 	for _, name := range sortedMembers(all, nil) {
 		if f, _ := all[name].(model.SecretField); !bytes.Equal(a.Secrets[f], b.Secrets[f]) {
-			out = append(out, wire.MemberChange{Member: name, Secret: true})
+			out = append(out, client.MemberChange{Member: name, Secret: true})
 		}
 	}
 	return out

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/forwarded"
 	"example.com/belfry/api/internal/authtoken"
-	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -229,6 +229,6 @@ func (a *authenticator) byPortal(ctx context.Context, id string, cl *authtoken.C
 	}
 	return caller{
 		account: l.Account, actor: model.Actor{Name: cl.Subject}, scopes: l.Scopes, claims: cl, rate: rate,
-		portal: wire.PortalSession{LinkID: id, AccountName: acct.Name, ProfileID: l.ProfileID, ReturnURL: l.ReturnURL},
+		portal: client.PortalSession{LinkID: id, AccountName: acct.Name, ProfileID: l.ProfileID, ReturnURL: l.ReturnURL},
 	}, nil
 }

@@ -8,12 +8,16 @@ import (
 	"slices"
 	"time"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/certparse"
 	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
 )
+
+// warningOtherSecret is the warning for a profile that is created with a masked signing secret.
+const warningOtherSecret = "signing.secret has no value, so a new secret is generated and receivers that verify with the old one will reject requests"
 
 // profileHandler serves notification profiles, and the events that they missed.
 type profileHandler struct {
@@ -198,7 +202,7 @@ func (dr *drafter) profileDraft(r *request, in profileIn, prefix string, v *mode
 	model.CheckNewHeaders(d.Headers, nil, prefix, v)
 	r.warnOfRegex(in.ProfileID, d.ResponseRegex)
 	if in.Signing.Value.Secret.Value == model.SecretMask {
-		r.warnOfProfile(in.ProfileID, wire.WarningOtherSecret)
+		r.warnOfProfile(in.ProfileID, warningOtherSecret)
 	}
 	return d
 }
@@ -232,7 +236,7 @@ func (dr *drafter) profilePatch(r *request, in profileIn, old model.Profile, v *
 	switch {
 	case in.echoesDisabling():
 		p.Enabled = model.Opt[bool]{}
-	case reflect.DeepEqual(in, profileIn{ProfileID: in.ProfileID, ProfileUpdate: wire.ProfileUpdate{Enabled: model.Some(false)}}):
+	case reflect.DeepEqual(in, profileIn{ProfileID: in.ProfileID, ProfileUpdate: client.ProfileUpdate{Enabled: model.Some(false)}}):
 		p.DisabledReason = model.Null[string]() // said by itself, it is meant also if belfry has disabled the profile
 	}
 	switch {
@@ -328,11 +332,11 @@ func retryOf(in retryIn, prefix string, v *model.Violations) model.Retry {
 	return r
 }
 
-func retryWire(r *model.Retry) *wire.RetryPolicy {
+func retryWire(r *model.Retry) *client.RetryPolicy {
 	if r == nil {
 		return nil
 	}
-	return &wire.RetryPolicy{Policy: string(r.Policy), Schedule: r.Schedule, MaxAttempts: r.MaxAttempts, MaxAge: r.MaxAgeSeconds}
+	return &client.RetryPolicy{Policy: string(r.Policy), Schedule: r.Schedule, MaxAttempts: r.MaxAttempts, MaxAge: r.MaxAgeSeconds}
 }
 
 // emptyIsNull reads "" as null: the contract gives these members no least
@@ -363,7 +367,7 @@ func (h *profileHandler) profileWire(p model.Profile) profileOut {
 // they were set.
 func profileWire(p model.Profile) profileOut {
 	e := p.Effective()
-	out := profileOut{ProfileID: p.ID, Webhook: webhookOut{NotifyURL: e.URL, ContentType: e.ContentType}, Profile: wire.Profile{
+	out := profileOut{ProfileID: p.ID, Webhook: webhookOut{NotifyURL: e.URL, ContentType: e.ContentType}, Profile: client.Profile{
 		Delivery: p.Delivery, Temporary: p.Temporary, ClientCertificateID: p.CertificateID, EnabledSSLProtocols: p.EnabledSSLProtocols, Headers: p.Headers,
 		Transform: p.Transform, Ordering: string(p.Ordering), DisabledReason: p.DisabledReason, Paused: p.Paused, CACertificates: certparse.EncodeCAs(p.CACertificates),
 	}}
@@ -371,7 +375,7 @@ func profileWire(p model.Profile) profileOut {
 		f.Shown(&out.Profile).Set(f.Of(&e))
 	}
 	if p.SecurityID != "" {
-		out.Security = &wire.Security{AuthID: p.SecurityID}
+		out.Security = &client.Security{AuthID: p.SecurityID}
 	}
 	out.DisabledBy, out.DisabledAt = p.Disabling()
 	out.Retry, out.ComputedHeaders = retryWire(e.Retry), p.ComputedHeaders

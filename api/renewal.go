@@ -12,8 +12,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/fairshare"
-	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -122,10 +122,10 @@ func (h *renewalHandler) test(r *request) error {
 		return err
 	}
 	defer leave()
-	out := wire.RenewalTest{Result: resultSuccess, Tests: connectionsOf(plan)}
+	out := client.RenewalTest{Result: resultSuccess, Tests: connectionsOf(plan)}
 	h.tryAll(ctx, plan.New, out.Tests[:min(len(out.Tests), maxRenewalTests)])
 	worstFirst := []string{resultFail, resultUntested, resultSuccess}
-	slices.SortStableFunc(out.Tests, func(a, b wire.RenewalConnection) int {
+	slices.SortStableFunc(out.Tests, func(a, b client.RenewalConnection) int {
 		return slices.Index(worstFirst, a.Result) - slices.Index(worstFirst, b.Result)
 	})
 	if len(out.Tests) > 0 {
@@ -136,15 +136,15 @@ func (h *renewalHandler) test(r *request) error {
 }
 
 // connectionsOf groups the profiles that deliver by how they connect.
-func connectionsOf(plan model.Renewal) []wire.RenewalConnection {
-	out, at := []wire.RenewalConnection{}, map[[sha256.Size]byte]int{}
+func connectionsOf(plan model.Renewal) []client.RenewalConnection {
+	out, at := []client.RenewalConnection{}, map[[sha256.Size]byte]int{}
 	for _, p := range plan.Profiles {
 		if p.URL == "" {
 			continue
 		}
 		if _, ok := at[p.Connection]; !ok {
 			at[p.Connection] = len(out)
-			out = append(out, wire.RenewalConnection{
+			out = append(out, client.RenewalConnection{
 				WebhookURL: p.URL, Result: resultUntested, FailReasons: []string{"the renewal reached its time limit or its maximum number of tests"},
 				Hint: "Test the certificate with this URL separately.",
 			})
@@ -156,10 +156,10 @@ func connectionsOf(plan model.Renewal) []wire.RenewalConnection {
 }
 
 // tryAll gives each connection its result, as far as the time allows.
-func (h *renewalHandler) tryAll(ctx context.Context, c model.Certificate, all []wire.RenewalConnection) {
+func (h *renewalHandler) tryAll(ctx context.Context, c model.Certificate, all []client.RenewalConnection) {
 	ctx, cancel := context.WithTimeout(ctx, renewalTestTime)
 	defer cancel()
-	next := make(chan *wire.RenewalConnection, len(all))
+	next := make(chan *client.RenewalConnection, len(all))
 	for i := range all {
 		next <- &all[i]
 	}
@@ -178,7 +178,7 @@ func (h *renewalHandler) tryAll(ctx context.Context, c model.Certificate, all []
 }
 
 // connect tests c, at the webhook and the token endpoint, with the settings of the first profile of t.
-func (h *renewalHandler) connect(ctx context.Context, c model.Certificate, t *wire.RenewalConnection) (ConnectionTest, error) {
+func (h *renewalHandler) connect(ctx context.Context, c model.Certificate, t *client.RenewalConnection) (ConnectionTest, error) {
 	tester, ok := h.tester.(ProfileTester)
 	if !ok {
 		return h.tester.TestConnection(ctx, c.Account, c.ID, t.WebhookURL)
@@ -197,7 +197,7 @@ func (h *renewalHandler) connect(ctx context.Context, c model.Certificate, t *wi
 	return res, err
 }
 
-func (h *renewalHandler) try(ctx context.Context, c model.Certificate, t *wire.RenewalConnection) {
+func (h *renewalHandler) try(ctx context.Context, c model.Certificate, t *client.RenewalConnection) {
 	res, err := h.connect(ctx, c, t)
 	switch {
 	case model.CodeOf(err) == model.CodeNotFound:
@@ -263,7 +263,7 @@ func (h *renewalHandler) moved(r *request, plan model.Renewal) error {
 	if err != nil {
 		return err
 	}
-	out := wire.MovedProfiles{ProfileIDs: []string{}, Remaining: left.Total}
+	out := client.MovedProfiles{ProfileIDs: []string{}, Remaining: left.Total}
 	for _, p := range plan.Profiles {
 		out.ProfileIDs = append(out.ProfileIDs, p.ID)
 		if p.URL != "" {

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -168,7 +167,7 @@ func TestRenewal_refused(t *testing.T) {
 
 func renewalResults(t *testing.T, h *harness) map[string]int {
 	t.Helper()
-	var out wire.RenewalTest
+	var out client.RenewalTest
 	if err := json.Unmarshal([]byte(h.must(t, "POST", renewalOfOne+"-test", keyManage, toFree, 200)), &out); err != nil {
 		t.Error(err)
 	}

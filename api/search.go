@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -58,10 +58,10 @@ func (h *searchHandler) routes() []route {
 
 type (
 	resultsOut struct {
-		Objects     []wire.FoundObject `json:"objects"`
-		Events      []eventFound       `json:"events"`
-		More        []string           `json:"more,omitempty"`
-		Unreachable []string           `json:"unreachableNodes,omitempty"`
+		Objects     []client.FoundObject `json:"objects"`
+		Events      []eventFound         `json:"events"`
+		More        []string             `json:"more,omitempty"`
+		Unreachable []string             `json:"unreachableNodes,omitempty"`
 		event.Coverage
 	}
 	eventFound struct {
@@ -85,7 +85,7 @@ type searching struct {
 func (h *searchHandler) searchEverything(r *request) error {
 	p := r.strictQuery()
 	p.knows("limit")
-	q := searching{h: h, r: r, text: strings.TrimSpace(p.text("q")), out: resultsOut{Objects: []wire.FoundObject{}, Events: []eventFound{}}}
+	q := searching{h: h, r: r, text: strings.TrimSpace(p.text("q")), out: resultsOut{Objects: []client.FoundObject{}, Events: []eventFound{}}}
 	if q.text == "" && p.v.Empty() {
 		p.v.Add("q", "is required: an id, a name, a phone number or a URL")
 	}
@@ -121,7 +121,7 @@ func (q *searching) add(kind string, found ...model.FoundObject) {
 		found, q.out.More = found[:q.limit], append(q.out.More, kind)
 	}
 	for _, o := range found {
-		q.out.Objects = append(q.out.Objects, wire.FoundObject{Kind: kind, AccountID: o.Account, ID: o.ID, Channel: o.Channel, Name: o.Name, URL: o.URL})
+		q.out.Objects = append(q.out.Objects, client.FoundObject{Kind: kind, AccountID: o.Account, ID: o.ID, Channel: o.Channel, Name: o.Name, URL: o.URL})
 	}
 }
 

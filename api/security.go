@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/strictjson"
-	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -362,7 +362,7 @@ func secretPath(f model.SecretField) string {
 	return string(f)
 }
 
-func maskedSecurity(sec model.Security) wire.Security {
+func maskedSecurity(sec model.Security) client.Security {
 	return securityWire(sec, func(f model.SecretField) string {
 		if _, ok := sec.Secrets[f]; ok {
 			return model.SecretMask
@@ -372,8 +372,8 @@ func maskedSecurity(sec model.Security) wire.Security {
 }
 
 // securityWire shows a setting with the secrets that show gives.
-func securityWire(sec model.Security, show func(model.SecretField) string) wire.Security {
-	c := wire.Credentials{
+func securityWire(sec model.Security, show func(model.SecretField) string) client.Security {
+	c := client.Credentials{
 		Username: sec.Username, Algorithm: string(sec.Algorithm), HeaderName: sec.HeaderName, Encoding: sec.Encoding,
 		TokenURL: sec.TokenURL, GrantType: sec.GrantType, ClientID: sec.ClientID, Scope: sec.Scope, Resource: sec.Resource,
 		Audience: sec.Audience, Parameters: sec.Parameters, ClientAuthMethod: sec.ClientAuthMethod,
@@ -392,5 +392,5 @@ func securityWire(sec model.Security, show func(model.SecretField) string) wire.
 			c.Headers[name] = show(f)
 		}
 	}
-	return wire.Security{AuthID: sec.ID, Type: string(sec.Type), Hosts: sec.Hosts, Credentials: &c}
+	return client.Security{AuthID: sec.ID, Type: string(sec.Type), Hosts: sec.Hosts, Credentials: &c}
 }

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"time"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/authtoken"
-	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -136,7 +136,7 @@ func (h *sessionHandler) endSession(r *request) error {
 // do. It needs no quorum, so that it works on a node that has lost the others.
 func (h *sessionHandler) showSession(r *request) error {
 	c := r.caller
-	out := wire.Caller{AccountID: c.account, KeyID: c.keyID, Username: c.username, Scopes: listOf(c.scopes), Portal: c.portal}
+	out := client.Caller{AccountID: c.account, KeyID: c.keyID, Username: c.username, Scopes: listOf(c.scopes), Portal: c.portal}
 	a, err := h.reader.Account(c.account)
 	if err != nil {
 		return err

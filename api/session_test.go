@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/authtoken"
-	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -288,7 +288,7 @@ func TestSession_renewalAndEnd(t *testing.T) {
 }
 
 // withBody asks who the credentials are.
-func (h *harness) withBody(t *testing.T, authorization string) (out wire.Caller) {
+func (h *harness) withBody(t *testing.T, authorization string) (out client.Caller) {
 	t.Helper()
 	body := scenario{method: "GET", url: sessionPath, header: map[string]string{"Authorization": authorization}, status: 200}.on(t, h)
 	if err := json.Unmarshal([]byte(body), &out); err != nil {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
 )
 
@@ -205,11 +205,11 @@ func warnOfLostOverlap(r *request, old model.Profile, patch model.ProfilePatch, 
 }
 
 // signingWire is the field signing of a profile with its defaults; nil: nothing was chosen.
-func signingWire(p model.Profile) *wire.ProfileSigning {
+func signingWire(p model.Profile) *client.ProfileSigning {
 	if p.Signature == (model.SigningScheme{}) && p.SigningSecret.IsZero() {
 		return nil
 	}
-	out := &wire.ProfileSigning{Scheme: p.Signature.Scheme, Header: p.Signature.Header}
+	out := &client.ProfileSigning{Scheme: p.Signature.Scheme, Header: p.Signature.Header}
 	if !p.SigningSecret.IsZero() {
 		out.Secret = model.SecretMask
 	}
@@ -217,12 +217,12 @@ func signingWire(p model.Profile) *wire.ProfileSigning {
 }
 
 // withSigningSecret has the changes of a profile say, without a value, whether its secret is another.
-func withSigningSecret(changes []wire.MemberChange, before, after any) []wire.MemberChange {
+func withSigningSecret(changes []client.MemberChange, before, after any) []client.MemberChange {
 	old, _ := before.(model.Profile)
 	now, _ := after.(model.Profile)
-	changes = slices.DeleteFunc(changes, func(m wire.MemberChange) bool { return m.Member == wire.MemberSigningSecret })
+	changes = slices.DeleteFunc(changes, func(m client.MemberChange) bool { return m.Member == memberSigningSecret })
 	if old.SigningSecret.Equal(now.SigningSecret) {
 		return changes
 	}
-	return append(changes, wire.MemberChange{Member: wire.MemberSigningSecret, Secret: true})
+	return append(changes, client.MemberChange{Member: memberSigningSecret, Secret: true})
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -69,8 +69,8 @@ func (p *queryReader) statsChoice() statsChoice {
 }
 
 // of takes what was chosen; what came is not changed.
-func (c statsChoice) of(st event.Stats) wire.Stats {
-	w := wire.Stats{Stats: st, ProfilesTotal: len(st.Profiles)}
+func (c statsChoice) of(st event.Stats) client.Stats {
+	w := client.Stats{Stats: st, ProfilesTotal: len(st.Profiles)}
 	w.Total = profileStatsWire(st.Total)
 	w.Profiles = []event.ProfileStats{}
 	for _, p := range st.Profiles {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 )
 
@@ -47,7 +47,7 @@ func TestStats_choice(t *testing.T) {
 		"?search=b&size=2&page=1":     "cb/3/4",
 		"?window=1m&size=2&sort=name": " Ab/4/4",
 	} {
-		var got wire.Stats
+		var got client.Stats
 		if err := json.Unmarshal([]byte(h.must(t, "GET", statsPath+query, keyFull, "", 200)), &got); err != nil {
 			t.Fatal(err)
 		}

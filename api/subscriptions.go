@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/strictjson"
-	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
 )
@@ -160,14 +160,14 @@ func (h *subscriptionHandler) subscriptionWire(sub model.Subscription) subscript
 func subscriptionWith(sub model.Subscription, authID string) subscriptionOut {
 	out := subscriptionOut{
 		SubscriptionID: sub.ID, Name: sub.Name, Profile: profileRef(sub.ProfileID, authID),
-		Events: make([]eventWire, len(sub.Events)), Criteria: make([]wire.Criterion, len(sub.Criteria)),
+		Events: make([]eventWire, len(sub.Events)), Criteria: make([]client.Criterion, len(sub.Criteria)),
 		Resources: listOf(sub.Resources), Users: listOf(sub.Users), Filter: sub.Filter, Keywords: sub.Keywords, GroupID: sub.GroupID,
 	}
 	for i, e := range sub.Events {
 		out.Events[i] = eventWire{event: e.Event, format: e.Format}
 	}
 	for i, c := range sub.Criteria {
-		out.Criteria[i] = wire.Criterion(c)
+		out.Criteria[i] = client.Criterion(c)
 	}
 	return out
 }

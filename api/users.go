@@ -4,8 +4,8 @@ import (
 	"net/http"
 	"strings"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/passhash"
-	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -20,8 +20,8 @@ type userHandler struct {
 	passwords *passhash.Checker
 }
 
-func (h *userHandler) kind() credentialKind[model.User, wire.User] {
-	return credentialKind[model.User, wire.User]{
+func (h *userHandler) kind() credentialKind[model.User, client.User] {
+	return credentialKind[model.User, client.User]{
 		path: "users", param: "username", missing: "there is no such user", account: func(u model.User) string { return u.Account },
 		lists: h.lists, read: h.reader.User, page: h.reader.ListUsers, older: OlderLists.UsersBefore, sorted: SortedLists.SortedUsers, remove: h.writer.DeleteUser, wire: userWire,
 	}

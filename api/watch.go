@@ -7,9 +7,9 @@ import (
 	"net/http"
 	"time"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/api/internal/strictjson"
-	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -82,7 +82,7 @@ func (h *watchHandler) matchEvent(r *request) error {
 	if err != nil {
 		return err
 	}
-	out := wire.MatchReport{Matched: listOf(rep.Matched), Unmatched: make([]event.UnmatchedSubscription, len(rep.Unmatched)), More: rep.More}
+	out := client.MatchReport{Matched: listOf(rep.Matched), Unmatched: make([]event.UnmatchedSubscription, len(rep.Unmatched)), More: rep.More}
 	for i, u := range rep.Unmatched {
 		u.Reasons = listOf(u.Reasons)
 		out.Unmatched[i] = u

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/strictjson"
-	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
 
@@ -28,14 +28,14 @@ type (
 	}
 
 	subscriptionMembers struct {
-		Name      model.Opt[string] `json:"name"`
-		Events    []eventWire       `json:"events" api:"required"`
-		Criteria  []wire.Criterion  `json:"criteria"`
-		Resources []string          `json:"resources"`
-		Users     []string          `json:"users"`
-		Keywords  []string          `json:"keywords"`
-		GroupID   string            `json:"subscriptionGroupId"`
-		Filter    string            `json:"filter"` // an addition of ours
+		Name      model.Opt[string]  `json:"name"`
+		Events    []eventWire        `json:"events" api:"required"`
+		Criteria  []client.Criterion `json:"criteria"`
+		Resources []string           `json:"resources"`
+		Users     []string           `json:"users"`
+		Keywords  []string           `json:"keywords"`
+		GroupID   string             `json:"subscriptionGroupId"`
+		Filter    string             `json:"filter"` // an addition of ours
 	}
 
 	// profileIn hides the fields of ProfileUpdate that the server needs in more detail.
@@ -45,7 +45,7 @@ type (
 		Security  model.Opt[securityIn] `json:"security"`
 		Retry     model.Opt[retryIn]    `json:"retry"`
 		Signing   model.Opt[schemeIn]   `json:"signing"`
-		wire.ProfileUpdate
+		client.ProfileUpdate
 
 		// What responses say of a disabled profile may be sent back; see echoesDisabling.
 		DisabledReason string `json:"disabledReason"`
@@ -67,7 +67,7 @@ type (
 	}
 
 	retryIn struct {
-		wire.RetryPolicy
+		client.RetryPolicy
 		// MaxAgeSeconds is another name for MaxAge in requests.
 		MaxAgeSeconds int64 `json:"maxAgeSeconds,omitempty"`
 	}
@@ -123,16 +123,16 @@ type (
 	}
 
 	subscriptionOut struct {
-		SubscriptionID string           `json:"subscriptionId"`
-		Name           string           `json:"name,omitempty"`
-		Profile        idOnlyProfile    `json:"profile"`
-		Events         []eventWire      `json:"events"`
-		Criteria       []wire.Criterion `json:"criteria"`
-		Resources      []string         `json:"resources"`
-		Users          []string         `json:"users"`
-		Keywords       []string         `json:"keywords,omitempty"`
-		GroupID        string           `json:"subscriptionGroupId,omitempty"`
-		Filter         string           `json:"filter,omitempty"` // an addition of ours
+		SubscriptionID string             `json:"subscriptionId"`
+		Name           string             `json:"name,omitempty"`
+		Profile        idOnlyProfile      `json:"profile"`
+		Events         []eventWire        `json:"events"`
+		Criteria       []client.Criterion `json:"criteria"`
+		Resources      []string           `json:"resources"`
+		Users          []string           `json:"users"`
+		Keywords       []string           `json:"keywords,omitempty"`
+		GroupID        string             `json:"subscriptionGroupId,omitempty"`
+		Filter         string             `json:"filter,omitempty"` // an addition of ours
 	}
 
 	// channelSubscriptionOut is a subscription in a list over all channels.
@@ -145,7 +145,7 @@ type (
 	profileOut struct {
 		ProfileID string     `json:"profileId"`
 		Webhook   webhookOut `json:"webhook"`
-		wire.Profile
+		client.Profile
 	}
 
 	webhookOut struct {

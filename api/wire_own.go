@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"time"
 
-	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
 )
 
@@ -71,7 +71,7 @@ type (
 	}
 	// keyCreatedOut is the only answer that shows a key's secret.
 	keyCreatedOut struct {
-		wire.Key
+		client.Key
 		Plaintext string `json:"key"`
 	}
 
@@ -99,8 +99,8 @@ func accountWire(a model.Account) accountOut {
 	return accountOut{AccountID: a.ID, Name: a.Name, Disabled: a.Disabled, PayloadRetention: a.PayloadRetention, Routing: cmp.Or(a.Routing, model.RoutingAll), CreatedAt: a.CreatedAt, UpdatedAt: a.UpdatedAt}
 }
 
-func keyWire(k model.Key) wire.Key {
-	out := wire.Key{
+func keyWire(k model.Key) client.Key {
+	out := client.Key{
 		KeyID: k.ID, AccountID: k.Account, Name: k.Name, Scopes: listOf(k.Scopes), CIDRs: make([]string, 0, len(k.CIDRs)),
 		ExpiresAt: k.ExpiresAt.UTC(), Disabled: k.Disabled, RequestRate: k.RequestRate, CreatedAt: k.CreatedAt, UpdatedAt: k.UpdatedAt,
 	}
@@ -110,19 +110,19 @@ func keyWire(k model.Key) wire.Key {
 	return out
 }
 
-func userWire(u model.User) wire.User {
-	return wire.User{
+func userWire(u model.User) client.User {
+	return client.User{
 		Username: u.Username, AccountID: u.Account, Scopes: listOf(u.Scopes), Disabled: u.Disabled, CreatedAt: u.CreatedAt, UpdatedAt: u.UpdatedAt,
 	}
 }
 
-func auditWire(a model.AuditRecord) wire.AuditRecord {
-	out := wire.AuditRecord{Index: a.Index, At: a.At, Actor: a.Actor, ActorFrom: a.ActorFrom, RequestID: a.RequestID, Action: a.Action, Object: a.Object, MoreChanges: a.ChangesCut, AccountDeletedAt: a.AccountDeletedAt}
+func auditWire(a model.AuditRecord) client.AuditRecord {
+	out := client.AuditRecord{Index: a.Index, At: a.At, Actor: a.Actor, ActorFrom: a.ActorFrom, RequestID: a.RequestID, Action: a.Action, Object: a.Object, MoreChanges: a.ChangesCut, AccountDeletedAt: a.AccountDeletedAt}
 	for _, c := range a.Changes {
 		if name, ok := auditMembers[c.Member]; ok {
 			c.Member = name
 		}
-		out.Changes = append(out.Changes, wire.AuditChange(c))
+		out.Changes = append(out.Changes, client.AuditChange(c))
 	}
 	return out
 }

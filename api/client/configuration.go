@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"encoding/json"
 	"net/http"
 	"net/url"
 )
@@ -20,6 +21,27 @@ type Configuration struct {
 	Defaults            *ProfileDefaults `json:"defaults,omitempty"`
 	// Prune names kinds of the account's objects, by the names above, of which all other objects are deleted.
 	Prune []string `json:"prune,omitempty"`
+}
+
+// ConfigurationChange is an object that a configuration creates, updates or deletes.
+type ConfigurationChange struct {
+	Action  string         `json:"action"` // create, update, delete
+	Kind    string         `json:"kind"`
+	Channel string         `json:"channel,omitempty"` // of a subscription
+	ID      string         `json:"id"`
+	Members []MemberChange `json:"members,omitempty"` // of an update
+	// DroppedDeliveries is how many pending deliveries a deletion drops. With DroppedMore
+	// not all could be looked at, and there may be more.
+	DroppedDeliveries int  `json:"droppedDeliveries,omitempty"`
+	DroppedMore       bool `json:"droppedMore,omitempty"`
+}
+
+// MemberChange is one changed field of an object.
+type MemberChange struct {
+	Member string          `json:"member"`
+	Before json.RawMessage `json:"before,omitempty"` // nil: there was none
+	After  json.RawMessage `json:"after,omitempty"`
+	Secret bool            `json:"secret,omitempty"` // the values are not shown
 }
 
 // CompareConfiguration says what ApplyConfiguration would change. With the ETag of

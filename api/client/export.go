@@ -40,12 +40,6 @@ func (c *Client) ExportDeadLetters(ctx context.Context, f event.DeadFilter, form
 	return c.export(ctx, deadLettersPath, Part{Cursor: cursor}.add(q), form, w)
 }
 
-// ExportAudit writes the newest records of an account's audit log, as
-// ExportEvents does.
-func (c *Client) ExportAudit(ctx context.Context, account string, form ExportForm, w io.Writer) error {
-	return c.export(ctx, path(accountsPath, account, "audit"), nil, form, w)
-}
-
 func (c *Client) export(ctx context.Context, p string, q url.Values, form ExportForm, w io.Writer) error {
 	return c.do(ctx, call{method: http.MethodGet, path: p, query: q, accept: string(form), out: w})
 }

@@ -133,3 +133,18 @@ func walks[T any](p Page[T], n int, err error) bool {
 func (c *Client) List(ctx context.Context, path string, q url.Values, r Read) (Page[json.RawMessage], error) {
 	return get[Page[json.RawMessage]](ctx, c, path, merge(r.query(), q))
 }
+
+// Part says which part of a long list is read.
+type Part struct {
+	// Limit is how many rows at most; 0 is the server's default of 50.
+	Limit int
+	// Cursor is the NextCursor of the part before; empty: the beginning.
+	Cursor string
+}
+
+func (p Part) add(q url.Values) url.Values {
+	if p.Limit > 0 {
+		q.Set("limit", strconv.Itoa(p.Limit))
+	}
+	return set(q, "cursor", p.Cursor)
+}

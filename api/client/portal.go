@@ -8,27 +8,33 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-type (
-	// PortalLinkRequest asks for a portal link. Every member is optional.
-	PortalLinkRequest struct {
-		// ExpiresInSeconds is when the link and its session end. Default: an hour.
-		ExpiresInSeconds int `json:"expiresInSeconds,omitempty"`
-		// Scopes are some of model.PortalScopes; nil: model.DefaultPortalScopesOf the caller.
-		Scopes []model.Scope `json:"scopes,omitzero"`
-		// ProfileID is the profile whose page comes first. It restricts nothing.
-		ProfileID string `json:"profileId,omitempty"`
-		// ReturnURL is where the portal's link back to the platform leads.
-		ReturnURL string `json:"returnUrl,omitempty"`
-	}
+// PortalLinkRequest asks for a portal link. Every member is optional.
+type PortalLinkRequest struct {
+	// ExpiresInSeconds is when the link and its session end. Default: an hour.
+	ExpiresInSeconds int `json:"expiresInSeconds,omitempty"`
+	// Scopes are some of model.PortalScopes; nil: model.DefaultPortalScopesOf the caller.
+	Scopes []model.Scope `json:"scopes,omitzero"`
+	// ProfileID is the profile whose page comes first. It restricts nothing.
+	ProfileID string `json:"profileId,omitempty"`
+	// ReturnURL is where the portal's link back to the platform leads.
+	ReturnURL string `json:"returnUrl,omitempty"`
+}
 
-	// PortalLink opens the console of one account, once.
-	PortalLink struct {
-		URL       model.Secret  `json:"-"`
-		LinkID    string        `json:"linkId"`
-		Scopes    []model.Scope `json:"scopes"`
-		ExpiresAt time.Time     `json:"expiresAt"`
-	}
-)
+// PortalLink opens the console of one account, once.
+type PortalLink struct {
+	URL       model.Secret  `json:"-"`
+	LinkID    string        `json:"linkId"`
+	Scopes    []model.Scope `json:"scopes"`
+	ExpiresAt time.Time     `json:"expiresAt"`
+}
+
+// PortalSession describes the portal link that opened a session.
+type PortalSession struct {
+	LinkID      string `json:"linkId"`
+	AccountName string `json:"accountName,omitempty"`
+	ProfileID   string `json:"profileId,omitempty"`
+	ReturnURL   string `json:"returnUrl,omitempty"`
+}
 
 // CreatePortalLink creates a link with which a customer enters the console of their account.
 func (c *Client) CreatePortalLink(ctx context.Context, accountID string, r PortalLinkRequest) (PortalLink, error) {

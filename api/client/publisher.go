@@ -13,7 +13,6 @@ import (
 	"github.com/google/uuid"
 	"golang.org/x/sync/semaphore"
 
-	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -265,7 +264,7 @@ func (p *Publisher) send(batch []queued) ([]Receipt, error) {
 		raw[i] = q.raw
 	}
 	body := append(append([]byte("["), bytes.Join(raw, []byte(","))...), ']')
-	var out wire.Receipts
+	var out Receipts
 	err := p.c.do(p.ctx, call{method: http.MethodPost, path: eventsPath, raw: body, contentType: "application/json", out: &out, named: true, repeatable: true})
 	if err == nil && len(out.Events) != len(batch) {
 		err = model.Errorf(model.CodeInternal, "sent %d events, but the server returned %d receipts", len(batch), len(out.Events))

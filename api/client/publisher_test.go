@@ -14,7 +14,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -50,7 +49,7 @@ func (n *taker) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, r.err
 	}
 	if r.status == 0 {
-		var out wire.Receipts
+		var out Receipts
 		for _, id := range ids {
 			receipt := Receipt{EventID: id, Status: event.Accepted}
 			if n.seen[id] {

@@ -17,6 +17,36 @@ type Renewal struct {
 	Moved *MovedProfiles `json:"moved,omitempty"`
 }
 
+// RenewalTest is the result of testing a new client certificate against the endpoints
+// that use the old one.
+type RenewalTest struct {
+	// Result is the worst of those of Tests, which come worst first.
+	Result string              `json:"result"`
+	Tests  []RenewalConnection `json:"tests"`
+	// ETag, given to MoveProfiles with IfMatch, has it move only what was tested.
+	ETag string `json:"-"`
+}
+
+// Passed reports whether every webhook was tested and accepts the certificate.
+func (t RenewalTest) Passed() bool { return t.Result == "SUCCESS" }
+
+// RenewalConnection is one connection test. It stands for all profiles with the same URL and
+// TLS settings.
+type RenewalConnection struct {
+	WebhookURL  string   `json:"webhookUrl"`
+	ProfileIDs  []string `json:"profileIds"`
+	Result      string   `json:"result"` // SUCCESS, FAIL or UNTESTED
+	FailReasons []string `json:"failReasons"`
+	Hint        string   `json:"hint,omitempty"`
+}
+
+// MovedProfiles are the profiles that were given another client certificate.
+type MovedProfiles struct {
+	ProfileIDs []string `json:"profileIds"`
+	// Remaining counts those that began to use the old one meanwhile, and still do.
+	Remaining int `json:"remaining"`
+}
+
 // TestRenewal tests the certificate newID with the webhook of every profile that uses oldID.
 func (c *Client) TestRenewal(ctx context.Context, oldID, newID string) (RenewalTest, error) {
 	var out RenewalTest

@@ -16,6 +16,7 @@ import (
 )
 
 const (
+	tailPath = "/events/1/tail"
 	// tailSilence is how long a stream may be silent; nodes send a comment more
 	// often than that.
 	tailSilence = 45 * time.Second

@@ -1,16 +1,12 @@
-package wire
+package client
 
 import (
-	"encoding/json"
+	"context"
+	"net/url"
 	"time"
 )
 
-// Criterion narrows a subscription.
-type Criterion struct {
-	ApplicationID        string `json:"applicationId,omitempty"`
-	EntityID             string `json:"entityId,omitempty"`
-	CallsConfigurationID string `json:"callsConfigurationId,omitempty"`
-}
+const securityPath = "/subscriptions/1/security"
 
 // Security is a set of authentication settings.
 type Security struct {
@@ -44,35 +40,43 @@ type Credentials struct {
 	Headers                     map[string]string `json:"headers,omitempty"`
 }
 
-// ConfigurationChange is an object that a configuration creates, updates or deletes.
-type ConfigurationChange struct {
-	Action  string         `json:"action"` // create, update, delete
-	Kind    string         `json:"kind"`
-	Channel string         `json:"channel,omitempty"` // of a subscription
-	ID      string         `json:"id"`
-	Members []MemberChange `json:"members,omitempty"` // of an update
-	// DroppedDeliveries is how many pending deliveries a deletion drops. With DroppedMore
-	// not all could be looked at, and there may be more.
-	DroppedDeliveries int  `json:"droppedDeliveries,omitempty"`
-	DroppedMore       bool `json:"droppedMore,omitempty"`
+// SecurityFilter narrows a list of settings; all that is set must match.
+type SecurityFilter struct {
+	Search string // part of the id or the type; case does not count
+	Unused bool   // no profile uses it
 }
 
-// MemberChange is one changed field of an object.
-type MemberChange struct {
-	Member string          `json:"member"`
-	Before json.RawMessage `json:"before,omitempty"` // nil: there was none
-	After  json.RawMessage `json:"after,omitempty"`
-	Secret bool            `json:"secret,omitempty"` // the values are not shown
+// SecuritySettings lists the authentication settings, masked.
+func (c *Client) SecuritySettings(ctx context.Context, f SecurityFilter, r Read) (Page[Security], error) {
+	q := set(r.query(), "search", f.Search)
+	if f.Unused {
+		q.Set("unused", "true")
+	}
+	return get[Page[Security]](ctx, c, securityPath, q)
 }
 
-// FoundObject is a search result other than an event.
-type FoundObject struct {
-	// Kind is account, subscription, profile, security, certificate, key, user,
-	// replay, dead-letter or node.
-	Kind      string `json:"kind"`
-	AccountID string `json:"accountId,omitempty"`
-	ID        string `json:"id"`
-	Channel   string `json:"channel,omitempty"`
-	Name      string `json:"name,omitempty"`
-	URL       string `json:"url,omitempty"`
+// Security shows one setting, masked.
+func (c *Client) Security(ctx context.Context, id string, r Read) (Security, error) {
+	return get[Security](ctx, c, path(securityPath, id), r.query())
+}
+
+// RevealSecurity shows one setting with its secrets. It needs the scope
+// security:reveal and leaves a record in the audit log.
+func (c *Client) RevealSecurity(ctx context.Context, id string) (Security, error) {
+	return get[Security](ctx, c, path(securityPath, id), url.Values{"reveal": {"true"}})
+}
+
+// CreateSecurity makes a security setting.
+func (c *Client) CreateSecurity(ctx context.Context, s Security) (Security, error) {
+	return post[Security](ctx, c, securityPath, s)
+}
+
+// UpdateSecurity changes the members that s has.
+func (c *Client) UpdateSecurity(ctx context.Context, id string, s Security) (Security, error) {
+	return put[Security](ctx, c, path(securityPath, id), s)
+}
+
+// DeleteSecurity deletes a setting that nothing refers to.
+func (c *Client) DeleteSecurity(ctx context.Context, id string) error {
+	return c.del(ctx, path(securityPath, id))
 }

@@ -1,6 +1,12 @@
-package wire
+package client
 
-import "time"
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"time"
+)
 
 // ClusterHealth is the health of all nodes, ordered by node id.
 type ClusterHealth struct {
@@ -122,4 +128,65 @@ type DiskHealth struct {
 	OtherBytes    int64 `json:"otherBytes"`
 	// Error is why the disk could not be looked at, or not all of it.
 	Error string `json:"error,omitempty"`
+}
+
+// ClusterHealth shows how every node is, as the nodes say.
+func (c *Client) ClusterHealth(ctx context.Context) (ClusterHealth, error) {
+	return get[ClusterHealth](ctx, c, "/cluster/1/health", nil)
+}
+
+// Readiness is what GET /readyz says.
+type Readiness struct {
+	Status string `json:"status"` // ok or failed
+	Checks []struct {
+		Name  string `json:"name"`
+		OK    bool   `json:"ok"`
+		Error string `json:"error"`
+	} `json:"checks"`
+	// Warnings are what the node cannot do although it serves, by check.
+	Warnings map[string]string `json:"-"`
+}
+
+// UnmarshalJSON reads the answer of GET /readyz.
+func (r *Readiness) UnmarshalJSON(b []byte) error {
+	type plain Readiness
+	var more struct {
+		Checks []struct{ Name, Warning string }
+	}
+	if err := errors.Join(json.Unmarshal(b, (*plain)(r)), json.Unmarshal(b, &more)); err != nil {
+		return err
+	}
+	r.Warnings = map[string]string{}
+	for _, c := range more.Checks {
+		if c.Warning != "" {
+			r.Warnings[c.Name] = c.Warning
+		}
+	}
+	return nil
+}
+
+// Live returns nil when a node answers at all.
+func (c *Client) Live(ctx context.Context) error {
+	return c.do(ctx, call{method: http.MethodGet, path: "/livez"})
+}
+
+// Ready tells whether a node can serve, and why not. The error is that of the
+// connection only.
+func (c *Client) Ready(ctx context.Context) (Readiness, error) {
+	var out Readiness
+	var status int
+	err := c.do(ctx, call{method: http.MethodGet, path: "/readyz", out: &out, anyStatus: &status})
+	return out, err
+}
+
+// Metrics returns the metrics of a node in the Prometheus text format.
+func (c *Client) Metrics(ctx context.Context) ([]byte, error) {
+	var out []byte
+	return out, c.do(ctx, call{method: http.MethodGet, path: "/metrics", out: &out, accept: "text/plain"})
+}
+
+// OpenAPI returns the OpenAPI document of a node.
+func (c *Client) OpenAPI(ctx context.Context) ([]byte, error) {
+	var out []byte
+	return out, c.do(ctx, call{method: http.MethodGet, path: "/openapi.yaml", out: &out, accept: "application/yaml"})
 }
