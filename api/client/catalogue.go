@@ -12,20 +12,26 @@ const (
 	defaultsPath = "/catalogue/1/defaults"
 )
 
-// Channel is a channel of the catalogue with its events, in alphabetical order.
+// Channel is a named group of event types in the catalogue. A channel is either built in, such as
+// "SMS", or declared by the platform as one of its own.
 type Channel struct {
-	Name        string `json:"name,omitempty"`
+	// Name identifies the channel. It is a letter followed by letters, digits, "-" and "_", at most
+	// 64 in all.
+	Name string `json:"name,omitempty"`
+	// Description explains the channel to customers.
 	Description string `json:"description,omitempty"`
-	// Hidden channels work, but the console and the portal do not offer them.
+	// Hidden keeps the console and the portal from offering the channel. It still works.
 	Hidden bool `json:"hidden,omitempty"`
-	// Archived archives all events of an own channel.
-	Archived bool        `json:"archived,omitempty"`
-	Events   []EventType `json:"events"`
-	// BuiltIn in a request extends the built-in INSTAGRAM. Other channels ignore it.
+	// Archived archives all of the channel's event types. Built-in channels cannot be archived.
+	Archived bool `json:"archived,omitempty"`
+	// Events lists the channel's event types. Responses have them in alphabetical order.
+	Events []EventType `json:"events"`
+	// BuiltIn reports whether the channel is built in. In a request it matters only for INSTAGRAM,
+	// where true extends the built-in channel instead of replacing it.
 	BuiltIn bool `json:"builtIn,omitempty"`
 }
 
-// Spec returns what the platform has declared of c.
+// Spec returns the part of c that the platform has declared, without built-in event types.
 func (c Channel) Spec() model.ChannelSpec {
 	spec := model.ChannelSpec{Name: c.Name, Description: c.Description, Hidden: c.Hidden, Archived: c.Archived}
 	for _, t := range c.Events {
@@ -36,44 +42,59 @@ func (c Channel) Spec() model.ChannelSpec {
 	return spec
 }
 
-// EventType is an event of a channel.
+// EventType is an event type of a [Channel]. The embedded [model.EventType] holds its name,
+// description, example and schema.
 type EventType struct {
 	model.EventType
-	// BuiltIn is in responses only.
+	// BuiltIn reports whether the event type is built in, and so cannot be changed. Requests ignore
+	// event types that have it set.
 	BuiltIn bool `json:"builtIn,omitempty"`
 }
 
-// ChannelUpdate changes a channel: zero fields stay.
+// ChannelUpdate is a partial update of a [Channel]. A field left at zero is unchanged.
 type ChannelUpdate struct {
+	// Description sets the description.
 	Description model.Opt[string] `json:"description,omitzero"`
-	Hidden      model.Opt[bool]   `json:"hidden,omitzero"`
-	Archived    model.Opt[bool]   `json:"archived,omitzero"`
-	// Events are added, or replace those with their names. Remove names events to delete.
+	// Hidden sets whether the console and the portal hide the channel.
+	Hidden model.Opt[bool] `json:"hidden,omitzero"`
+	// Archived sets whether all of the channel's event types are archived.
+	Archived model.Opt[bool] `json:"archived,omitzero"`
+	// Events lists event types to add, or to replace those with the same names.
 	Events []EventType `json:"events,omitempty"`
-	Remove []string    `json:"remove,omitempty"`
-	// BuiltIn is for INSTAGRAM: true extends the built-in channel, false replaces it with an own one.
+	// Remove lists the names of event types to delete. Unknown names are ignored.
+	Remove []string `json:"remove,omitempty"`
+	// BuiltIn matters only for INSTAGRAM: true extends the built-in channel, and false replaces it
+	// with one of the platform's own.
 	BuiltIn model.Opt[bool] `json:"builtIn,omitzero"`
 }
 
-// ProfileDefaults are recorded in every new profile, for the fields that it does not set.
+// ProfileDefaults holds the platform's values for fields that a new [Profile] leaves unset. A
+// profile copies them when it is created, so later changes do not affect it. A zero field means the
+// built-in default.
 type ProfileDefaults struct {
-	// Signing has no secret.
-	Signing      *ProfileSigning `json:"signing,omitempty"`
-	Retry        *RetryPolicy    `json:"retry,omitempty"`
-	UserAgent    string          `json:"userAgent,omitempty"`
-	HeaderPrefix string          `json:"headerPrefix,omitempty"`
-	// Routing is the default of new accounts.
+	// Signing is the default signing scheme and header. It has no Secret.
+	Signing *ProfileSigning `json:"signing,omitempty"`
+	// Retry is the default retry policy.
+	Retry *RetryPolicy `json:"retry,omitempty"`
+	// UserAgent is the default User-Agent header.
+	UserAgent string `json:"userAgent,omitempty"`
+	// HeaderPrefix is the default for Profile.HeaderPrefix.
+	HeaderPrefix string `json:"headerPrefix,omitempty"`
+	// Routing is the default for Account.Routing in new accounts.
 	Routing model.Routing `json:"routing,omitempty"`
 }
 
-// Catalogue reads and changes what the platform declares for all accounts: its channels
-// and the defaults of new profiles.
+// Catalogue reads and changes the platform's channels, event types and profile defaults, which all
+// accounts share. Get one from [Client.Catalogue].
 type Catalogue struct{ c *Client }
 
-// Catalogue returns the client of the catalogue.
+// Catalogue returns the catalogue operations of c.
 func (c *Client) Catalogue() Catalogue { return Catalogue{c} }
 
-// Channels lists all channels in alphabetical order, without examples and schemas.
+// Channels returns all channels in alphabetical order, without the examples and schemas of their
+// event types. Only r.Stale is used.
+//
+// It calls GET /catalogue/1/channels.
 func (c Catalogue) Channels(ctx context.Context, r Read) ([]Channel, error) {
 	q := Read{Stale: r.Stale}.query()
 	q.Set("view", "summary")
@@ -85,8 +106,9 @@ func (c Catalogue) Channels(ctx context.Context, r Read) ([]Channel, error) {
 	return page.Results, err
 }
 
-// Load returns the result of Channels in the form for lookups. Of a node of an older release it
-// returns nil, which has the built-in channels.
+// Load returns the result of [Catalogue.Channels] as a [model.Catalogue], for lookups by name. If
+// the node's release has no catalogue API, Load returns nil, which is a valid catalogue of the
+// built-in channels.
 func (c Catalogue) Load(ctx context.Context, r Read) (*model.Catalogue, error) {
 	channels, err := c.Channels(ctx, r)
 	if model.CodeOf(err) == model.CodeNotFound {
@@ -107,35 +129,51 @@ func (c Catalogue) Load(ctx context.Context, r Read) (*model.Catalogue, error) {
 	return model.NewCatalogueAt(level, specs), nil
 }
 
-// Channel returns a channel with the examples and schemas of its events: of all of them,
-// or of the named ones alone.
+// Channel returns one channel with the examples and schemas of its event types. If events are
+// named, only those event types are returned.
+//
+// It calls GET /catalogue/1/channels/{channel}.
 func (c Catalogue) Channel(ctx context.Context, name string, r Read, events ...string) (Channel, error) {
 	q := Read{Stale: r.Stale}.query()
 	q["event"] = events
 	return get[Channel](ctx, c.c, path(channelsPath, name), q)
 }
 
-// PutChannel creates a channel, or replaces all that is declared of it.
+// PutChannel creates a channel, or replaces everything that the platform has declared for it.
+// Declared event types that ch omits are deleted. Use [Catalogue.UpdateInParts] for a channel
+// larger than 4 MiB.
+//
+// It calls PUT /catalogue/1/channels/{channel} and requires the scope admin:accounts.
 func (c Catalogue) PutChannel(ctx context.Context, ch Channel) (Channel, error) {
 	return put[Channel](ctx, c.c, path(channelsPath, ch.Name), ch)
 }
 
-// UpdateChannel changes what u names, and creates the channel if it is missing.
+// UpdateChannel changes the fields of a channel that are set in u. It creates the channel if it
+// does not exist.
+//
+// It calls PATCH /catalogue/1/channels/{channel} and requires the scope admin:accounts.
 func (c Catalogue) UpdateChannel(ctx context.Context, name string, u ChannelUpdate) (out Channel, err error) {
 	return out, c.c.do(ctx, call{method: http.MethodPatch, path: path(channelsPath, name), in: u, out: &out, repeatable: true})
 }
 
-// DeleteChannel deletes an own channel, or what was added to a built-in one.
+// DeleteChannel deletes one of the platform's own channels, or the platform's additions to a
+// built-in one. It fails while subscriptions use them; archive them instead.
+//
+// It calls DELETE /catalogue/1/channels/{channel} and requires the scope admin:accounts.
 func (c Catalogue) DeleteChannel(ctx context.Context, name string) error {
 	return c.c.del(ctx, path(channelsPath, name))
 }
 
-// Defaults returns the defaults of new profiles.
+// Defaults returns the platform's defaults for new profiles.
+//
+// It calls GET /catalogue/1/defaults.
 func (c Catalogue) Defaults(ctx context.Context, r Read) (ProfileDefaults, error) {
 	return get[ProfileDefaults](ctx, c.c, defaultsPath, Read{Stale: r.Stale}.query())
 }
 
-// SetDefaults replaces the defaults of new profiles. Existing profiles keep theirs.
+// SetDefaults replaces the platform's defaults for new profiles. Existing profiles do not change.
+//
+// It calls PUT /catalogue/1/defaults and requires the scope admin:accounts.
 func (c Catalogue) SetDefaults(ctx context.Context, d ProfileDefaults) (ProfileDefaults, error) {
 	return put[ProfileDefaults](ctx, c.c, defaultsPath, d)
 }

@@ -14,8 +14,9 @@ import (
 // partSize is how many bytes of event types one request carries, unless a single one has more.
 const partSize = 1 << 20
 
-// ImportEvents adds types from another source, such as an OpenAPI document, with Reimported and
-// UpdateInParts.
+// ImportEvents adds or replaces a channel's event types with those from another source, such as an
+// OpenAPI document. It keeps their stored flags as [Reimported] does, and saves them with
+// [Catalogue.UpdateInParts].
 func (c Catalogue) ImportEvents(ctx context.Context, channel string, events []EventType) error {
 	all, err := c.Load(ctx, Read{})
 	if err != nil {
@@ -29,16 +30,18 @@ func (c Catalogue) ImportEvents(ctx context.Context, channel string, events []Ev
 	return c.UpdateInParts(ctx, channel, u)
 }
 
-// Reimported returns t archived, batched and validated if the channel has it so already.
+// Reimported returns t with the flags Archived, Batched and Validate turned on if the event type of
+// the same name in stored has them, so that a repeated import does not reset them. Validate is
+// carried over only if t has a schema.
 func Reimported(t EventType, stored model.Channel) EventType {
 	old, _ := stored.Type(t.Name)
 	t.Archived, t.Batched, t.Validate = t.Archived || old.Archived, t.Batched || old.Batched, t.Validate || old.Validate && t.Schema != nil
 	return t
 }
 
-// UpdateInParts is UpdateChannel in as many requests as the event types need. After an error the
-// earlier requests stay in effect, and the call can be repeated. The fields of an error have the
-// name of the type in the place of its index: /events/invoice.paid/schema.
+// UpdateInParts is like [Catalogue.UpdateChannel], but splits u.Events over requests of about 1 MiB
+// each. If one fails, the earlier ones stay in effect and the call can be repeated. Field paths in
+// the error name the event type instead of its index, as in /events/invoice.paid/schema.
 func (c Catalogue) UpdateInParts(ctx context.Context, channel string, u ChannelUpdate) error {
 	events := u.Events
 	for done := 0; ; u = (ChannelUpdate{}) {

@@ -1,7 +1,3 @@
-// Package client is the Go client of a belfry node: one method per operation,
-// errors as *model.Error, several nodes to choose from.
-//
-// It does not deliver webhooks and does not speak to peers.
 package client
 
 import (
@@ -28,56 +24,62 @@ import (
 )
 
 const (
-	// MaxAnswer is how much of an answer is read, in bytes. One with channels may have
-	// model.MaxCatalogueSize more.
+	// MaxAnswer is the maximum size of a response in bytes. A response with the catalogue's
+	// channels may be larger by [model.MaxCatalogueSize]. Exports and backups have no such limit.
 	MaxAnswer = 16 << 20
-	// DefaultTimeout bounds one try when Options brings no HTTPClient.
+	// DefaultTimeout is the timeout of one request to one node, unless Options.HTTPClient is set.
 	DefaultTimeout = 30 * time.Second
 	// defaultMaxWait bounds one wait between tries.
 	defaultMaxWait = 5 * time.Second
 	firstWait      = 100 * time.Millisecond
 )
 
-// Options says which nodes a Client talks to and as whom.
+// Options configures a [Client]: the nodes that it calls and the credentials that it sends. Only
+// BaseURLs is required.
 type Options struct {
-	// BaseURLs are the addresses of nodes, such as http://127.0.0.1:8600. At
-	// least one.
+	// BaseURLs lists the API addresses of the cluster's nodes, such as http://127.0.0.1:8600. At
+	// least one is required.
 	BaseURLs []string
-	// Key is sent as "Authorization: App <key>" unless it is empty.
+	// Key is an API key, sent as "Authorization: App <key>". Wrap it with Secret.
 	Key model.Secret
-	// Token is sent in Key's place as "Authorization: <TokenScheme> <token>".
+	// Token is a session token or an OAuth 2.0 token, sent as "Authorization: <TokenScheme>
+	// <token>". It takes precedence over Key.
 	Token model.Secret
-	// TokenScheme is IBSSO or Bearer. Default IBSSO.
+	// TokenScheme is "IBSSO", the default, for a session token, or "Bearer" for a token from
+	// IssueToken.
 	TokenScheme string
-	// HTTPClient makes the requests; its redirect policy is replaced. nil: one
-	// with DefaultTimeout and connections of its own.
+	// HTTPClient sends the requests. The Client uses a copy that does not follow redirects. If it
+	// is nil, the Client has its own connection pool and a timeout of DefaultTimeout.
 	HTTPClient *http.Client
-	// Transport makes the requests of a client without an HTTPClient in place of
-	// connections. nil: connections.
+	// Transport replaces the default transport. It is ignored if HTTPClient is set.
 	Transport http.RoundTripper
-	// RootCAs are the only authorities that a node's certificate may come from, when neither
-	// HTTPClient nor Transport is given. nil: those of the system.
+	// RootCAs holds the certificate authorities to trust for the nodes' TLS certificates, in place
+	// of the system's. It has no effect on a transport that you supply.
 	RootCAs *x509.CertPool
-	Retry   Retry
-	// OnWarning is told what a node warns of when it accepts a change, such as a
-	// responseRegex that accepts failures. It may be nil.
+	// Retry configures retries. By default each node is tried once.
+	Retry Retry
+	// OnWarning, if not nil, is called with each warning that a node returns for an accepted
+	// change, such as a ResponseRegex that treats failures as success.
 	OnWarning func(text string)
 }
 
-// Retry says how long a Client keeps trying. The zero value tries each node
-// once.
+// Retry configures how often a [Client] repeats a call that was rate limited or that no node could
+// serve. A call that may have taken effect is repeated only if that is safe. The zero value tries
+// each node once.
 type Retry struct {
-	// Attempts is how many rounds over the nodes are made. 0 and 1: one.
+	// Attempts is the maximum number of rounds over the nodes. Zero means one.
 	Attempts int
-	// MaxWait bounds the wait between rounds, whatever Retry-After says.
-	// Default 5 s.
+	// MaxWait caps the pause between rounds. The pause is the node's Retry-After or, without one,
+	// starts at 100 ms and doubles. The default cap is 5 seconds.
 	MaxWait time.Duration
 }
 
-// Secret wraps a key or token for Options, so that no log shows it.
+// Secret wraps an API key or token for [Options]. The result is masked when it is printed or
+// logged.
 func Secret(text string) model.Secret { return model.NewSecret(text) }
 
-// Client talks to the nodes of one cluster. It is safe for concurrent use.
+// Client calls the HTTP API of one belfry cluster. Create it with [New]. It is safe for concurrent
+// use.
 type Client struct {
 	bases     []string
 	auth      string
@@ -91,7 +93,7 @@ type Client struct {
 	as []string
 }
 
-// New makes a Client.
+// New returns a Client for the given options. It does not contact a node.
 func New(o Options) (*Client, error) {
 	if len(o.BaseURLs) == 0 {
 		return nil, errors.New("client: Options.BaseURLs is required")
@@ -132,8 +134,8 @@ func New(o Options) (*Client, error) {
 	return c, nil
 }
 
-// ErrCredentials is the error of New, and of calls with credentials of their own,
-// for a key or token that no header can carry.
+// ErrCredentials is returned by [New] and [Client.EndSession] if a key or token contains characters
+// that are not allowed in an HTTP header.
 var ErrCredentials = errors.New("client: the credentials contain characters that are not allowed in a header")
 
 // printable reports whether a header can carry s.
@@ -141,7 +143,7 @@ func printable(s string) bool {
 	return !strings.ContainsFunc(s, func(r rune) bool { return r < 0x20 || r >= 0x7f })
 }
 
-// CloseIdle closes the connections that no request uses.
+// CloseIdle closes the client's idle connections. The client remains usable.
 func (c *Client) CloseIdle() { c.http.CloseIdleConnections() }
 
 // call is one operation.
@@ -164,9 +166,10 @@ type call struct {
 	waits time.Duration
 }
 
-// Do makes a request that has no method of its own: body (nil: none) is sent
-// as JSON, out (nil: dropped) is decoded from the answer. path starts with a
-// slash and is percent-encoded already. GET, PUT and DELETE may be sent twice.
+// Do sends an arbitrary API request with the client's credentials, failover and error handling. The
+// path must begin with a slash and be percent-encoded. If body is not nil it is sent as JSON, and
+// if out is not nil the JSON response is decoded into it. GET, PUT and DELETE requests may be sent
+// more than once.
 func (c *Client) Do(ctx context.Context, method, path string, body, out any) error {
 	return c.do(ctx, call{method: method, path: path, in: body, out: out})
 }

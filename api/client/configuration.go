@@ -7,51 +7,78 @@ import (
 	"net/url"
 )
 
-// Configuration are objects of an account as they should be. Members that an object
-// omits get their defaults; secrets that are omitted stay.
+// Configuration is the desired state of an account's objects, for [Client.ApplyConfiguration].
+// Fields that an object omits are reset to their defaults, but omitted or masked secrets are kept.
 type Configuration struct {
-	SecuritySettings []Security            `json:"securitySettings,omitempty"`
-	Certificates     []NewCertificate      `json:"certificates,omitempty"`
-	Profiles         []Profile             `json:"profiles,omitempty"`
-	Subscriptions    []ChannelSubscription `json:"subscriptions,omitempty"`
-	// Channels, HideBuiltInChannels and Defaults are the platform's. Changing them needs the
-	// admin:accounts scope. HideBuiltInChannels is for the built-in channels that Channels omits.
-	Channels            []Channel        `json:"channels,omitempty"`
-	HideBuiltInChannels *bool            `json:"hideBuiltInChannels,omitempty"`
-	Defaults            *ProfileDefaults `json:"defaults,omitempty"`
-	// Prune names kinds of the account's objects, by the names above, of which all other objects are deleted.
+	// SecuritySettings lists the authentication settings.
+	SecuritySettings []Security `json:"securitySettings,omitempty"`
+	// Certificates lists the client certificates. An existing one needs only its ID, and cannot be
+	// changed.
+	Certificates []NewCertificate `json:"certificates,omitempty"`
+	// Profiles lists the profiles, which refer to authentication settings by AuthID.
+	Profiles []Profile `json:"profiles,omitempty"`
+	// Subscriptions lists the subscriptions, which refer to profiles by ProfileID.
+	Subscriptions []ChannelSubscription `json:"subscriptions,omitempty"`
+	// Channels declares channels of the platform's catalogue, for all accounts. Channels that are
+	// not listed are kept. Changing them requires the scope admin:accounts.
+	Channels []Channel `json:"channels,omitempty"`
+	// HideBuiltInChannels, if not nil, hides or shows every built-in channel that is not in
+	// Channels. Changing this requires the scope admin:accounts.
+	HideBuiltInChannels *bool `json:"hideBuiltInChannels,omitempty"`
+	// Defaults, if not nil, sets the platform's defaults for new profiles. Changing them requires
+	// the scope admin:accounts.
+	Defaults *ProfileDefaults `json:"defaults,omitempty"`
+	// Prune lists the kinds whose objects are deleted unless the configuration has them:
+	// "securitySettings", "certificates", "profiles" or "subscriptions".
 	Prune []string `json:"prune,omitempty"`
 }
 
-// ConfigurationChange is an object that a configuration creates, updates or deletes.
+// ConfigurationChange describes one object that applying a [Configuration] creates, updates or
+// deletes.
 type ConfigurationChange struct {
-	Action  string         `json:"action"` // create, update, delete
-	Kind    string         `json:"kind"`
-	Channel string         `json:"channel,omitempty"` // of a subscription
-	ID      string         `json:"id"`
-	Members []MemberChange `json:"members,omitempty"` // of an update
-	// DroppedDeliveries is how many pending deliveries a deletion drops. With DroppedMore
-	// not all could be looked at, and there may be more.
-	DroppedDeliveries int  `json:"droppedDeliveries,omitempty"`
-	DroppedMore       bool `json:"droppedMore,omitempty"`
+	// Action is "create", "update" or "delete".
+	Action string `json:"action"`
+	// Kind is "securitySettings", "certificates", "profiles", "subscriptions", "channels",
+	// "defaults" or "routing".
+	Kind string `json:"kind"`
+	// Channel is the channel of a subscription, and empty for other kinds.
+	Channel string `json:"channel,omitempty"`
+	// ID is the ID of the object.
+	ID string `json:"id"`
+	// Members lists the fields that an update changes, or the defaults that a new profile takes.
+	Members []MemberChange `json:"members,omitempty"`
+	// DroppedDeliveries is the number of pending deliveries that a deletion drops.
+	DroppedDeliveries int `json:"droppedDeliveries,omitempty"`
+	// DroppedMore reports whether too many deliveries were pending to count them all, so that the
+	// deletion may drop more than DroppedDeliveries.
+	DroppedMore bool `json:"droppedMore,omitempty"`
 }
 
-// MemberChange is one changed field of an object.
+// MemberChange describes one changed field in a [ConfigurationChange].
 type MemberChange struct {
-	Member string          `json:"member"`
-	Before json.RawMessage `json:"before,omitempty"` // nil: there was none
-	After  json.RawMessage `json:"after,omitempty"`
-	Secret bool            `json:"secret,omitempty"` // the values are not shown
+	// Member is the JSON path of the field, such as "webhook.notifyUrl".
+	Member string `json:"member"`
+	// Before is the old value, or nil if there was none.
+	Before json.RawMessage `json:"before,omitempty"`
+	// After is the new value, or nil if there is none.
+	After json.RawMessage `json:"after,omitempty"`
+	// Secret reports whether the field is a secret, whose values are withheld.
+	Secret bool `json:"secret,omitempty"`
 }
 
-// CompareConfiguration says what ApplyConfiguration would change. With the ETag of
-// KeepETag, ApplyConfiguration makes those changes and no others.
+// CompareConfiguration returns the changes that [Client.ApplyConfiguration] would make, without
+// making them. To apply exactly these changes, or else fail, capture the ETag of this call with
+// [KeepETag] and pass it to ApplyConfiguration with [IfMatch]. It requires the scope
+// subscriptions:manage.
 func (c *Client) CompareConfiguration(ctx context.Context, configuration any) ([]ConfigurationChange, error) {
 	return c.configure(ctx, configuration, url.Values{"dryRun": {"true"}})
 }
 
-// ApplyConfiguration makes objects of the account what a configuration says: all of them
-// or none. It is a Configuration, or whatever has the JSON of one.
+// ApplyConfiguration makes the account's objects match configuration, and returns the changes.
+// Either all changes are made or none. The argument is a [Configuration], or any value with the
+// same JSON encoding.
+//
+// It calls PUT /accounts/1/configuration and requires the scope subscriptions:manage.
 func (c *Client) ApplyConfiguration(ctx context.Context, configuration any) ([]ConfigurationChange, error) {
 	return c.configure(ctx, configuration, nil)
 }

@@ -11,14 +11,15 @@ type (
 	ifMatchKey struct{}
 )
 
-// KeepETag gives a context for reading one object: its ETag is written to tag.
+// KeepETag returns a context that makes a call store the ETag of its response in *tag. Use it to
+// read an object, then pass the tag to [IfMatch] to change the object only if nobody else has.
 func KeepETag(ctx context.Context, tag *string) context.Context {
 	return context.WithValue(ctx, etagKey{}, tag)
 }
 
-// IfMatch gives a context for changing or deleting an object that must still be the one
-// of the ETag. If somebody has changed it since, the error has the code
-// model.CodeChanged, and nothing was done. An empty tag asks for nothing.
+// IfMatch returns a context that makes an update or deletion conditional on the object still having
+// the ETag tag (see [KeepETag]). If the object has changed, the call fails with [model.CodeChanged]
+// and has no effect. An empty tag sets no condition.
 func IfMatch(ctx context.Context, tag string) context.Context {
 	return context.WithValue(ctx, ifMatchKey{}, tag)
 }

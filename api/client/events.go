@@ -14,42 +14,63 @@ const (
 	matchPath  = "/events/1/match"
 )
 
-// Event is an event to publish, as event.Event; its ID makes publishing
-// repeatable.
+// Event is an event to publish. Event and Payload are required, and usually Channel.
 type Event struct {
+	// EventID is an optional idempotency key of up to 255 bytes. Publishing the same event with the
+	// same ID again returns the first receipt, so the call is safe to repeat. By default an ID is
+	// generated.
 	EventID string `json:"eventId,omitempty"`
-	// AccountID names the account that the event is of, which needs the scope
-	// admin:events; empty: that of the credentials.
+	// AccountID is the account to which the event belongs, or empty for the client's account.
+	// Naming another account requires the scope admin:events.
 	AccountID string `json:"accountId,omitempty"`
-	// Channel may be empty if exactly one own channel has the event.
-	Channel              string         `json:"channel,omitempty"`
-	Event                string         `json:"event"`
-	Format               string         `json:"format,omitempty"`
-	ApplicationID        string         `json:"applicationId,omitempty"`
-	EntityID             string         `json:"entityId,omitempty"`
-	CallsConfigurationID string         `json:"callsConfigurationId,omitempty"`
-	Resource             string         `json:"resource,omitempty"`
-	User                 string         `json:"user,omitempty"`
-	OccurredAt           time.Time      `json:"occurredAt,omitzero"`
-	OrderingKey          string         `json:"orderingKey,omitempty"`
-	Webhook              *event.Webhook `json:"webhook,omitempty"`
-	// Payload is encoded as JSON and must give an object.
+	// Channel is the name of the channel, such as "SMS". It may be empty if exactly one of the
+	// platform's own channels has the event type.
+	Channel string `json:"channel,omitempty"`
+	// Event is the name of the event type, such as "DELIVERY" or "invoice.paid".
+	Event string `json:"event"`
+	// Format optionally names the payload's format. The webhook gets it in the Belfry-Format
+	// header.
+	Format string `json:"format,omitempty"`
+	// ApplicationID is matched against the Criteria of subscriptions.
+	ApplicationID string `json:"applicationId,omitempty"`
+	// EntityID is matched against the Criteria of subscriptions.
+	EntityID string `json:"entityId,omitempty"`
+	// CallsConfigurationID is matched against the Criteria of subscriptions.
+	CallsConfigurationID string `json:"callsConfigurationId,omitempty"`
+	// Resource, such as the sender of a message, is matched against the Resources of subscriptions.
+	Resource string `json:"resource,omitempty"`
+	// User is matched against the Users of subscriptions.
+	User string `json:"user,omitempty"`
+	// OccurredAt is the time at which the event happened. It is optional.
+	OccurredAt time.Time `json:"occurredAt,omitzero"`
+	// OrderingKey groups the events that a profile with the Ordering "KEY" delivers in order.
+	OrderingKey string `json:"orderingKey,omitempty"`
+	// Webhook, if not nil, can send the event to a URL of its own instead of the matching
+	// subscriptions, or suppress its delivery.
+	Webhook *event.Webhook `json:"webhook,omitempty"`
+	// Payload is the content to deliver. It must encode to a JSON object.
 	Payload any `json:"payload"`
 }
 
-// Receipt answers an accepted event. Its Status is DUPLICATE if an event with this id
-// was accepted before.
+// Receipt acknowledges a published event. See [event.Receipt] for its fields: EventID, Status,
+// Deliveries and Conflict.
 type Receipt = event.Receipt
 
-// Receipts is the response to published events.
+// Receipts is the body of the response to POST /events/1/events. [Client.Publish] returns its
+// Events.
 type Receipts struct {
+	// Events holds one receipt for each event, in the order of the request.
 	Events []event.Receipt `json:"events"`
 }
 
-// Publish posts events, at most event.MaxBatchEvents: all are taken or none.
-// When it returns without an error, their deliveries are on the disks of a
-// quorum. If every event has an EventID the call is sent again when its answer
-// is lost; otherwise that is CodeUnknownOutcome.
+// Publish posts up to 1,000 events in one request and returns their receipts in the same order. One
+// invalid event rejects them all. When it succeeds, the events' deliveries are on the disks of a
+// quorum. Check each receipt's Conflict if you choose the IDs.
+//
+// If the response is lost, the request is repeated only if every event has an EventID. Otherwise
+// the error has the code [model.CodeUnknownOutcome]. A [Publisher] adds IDs, batching and retries.
+//
+// It calls POST /events/1/events and requires the scope events:write.
 func (c *Client) Publish(ctx context.Context, es ...Event) ([]event.Receipt, error) {
 	var out Receipts
 	err := c.do(ctx, call{
@@ -59,40 +80,56 @@ func (c *Client) Publish(ctx context.Context, es ...Event) ([]event.Receipt, err
 	return out.Events, err
 }
 
-// PublishRaw posts a body as it is; contentType is application/json or
-// application/x-ndjson. repeatable says that every event in it has an eventId.
+// PublishRaw is like [Client.Publish] for a body that is already encoded, with the contentType
+// "application/json" or "application/x-ndjson". Set repeatable only if every event in it has an
+// eventId: the request is then repeated if its response is lost.
 func (c *Client) PublishRaw(ctx context.Context, contentType string, body []byte, repeatable bool) ([]event.Receipt, error) {
 	var out Receipts
 	err := c.do(ctx, call{method: http.MethodPost, path: eventsPath, raw: body, contentType: contentType, out: &out, repeatable: repeatable})
 	return out.Events, err
 }
 
-// MatchReport says which subscriptions match an event, and why the others do not.
+// MatchReport is the result of [Client.Match].
 type MatchReport struct {
-	Matched   []event.MatchedSubscription   `json:"matched"`
+	// Matched lists the subscriptions that would get the event.
+	Matched []event.MatchedSubscription `json:"matched"`
+	// Unmatched lists up to 500 of the channel's other subscriptions, each with the reasons why it
+	// would not.
 	Unmatched []event.UnmatchedSubscription `json:"unmatched"`
-	More      bool                          `json:"more"`
+	// More reports whether Unmatched is truncated.
+	More bool `json:"more"`
 }
 
-// Match says which deliveries e would have; nothing is published. The payload may be
-// left out.
+// Match returns the subscriptions that would get e, and explains why the others would not. It
+// publishes nothing, and e.Payload may be nil.
+//
+// It calls POST /events/1/match and requires the scope events:read.
 func (c *Client) Match(ctx context.Context, e Event) (rep MatchReport, err error) {
 	return rep, c.do(ctx, call{method: http.MethodPost, path: matchPath, in: c.ofAccount([]Event{e})[0], out: &rep, repeatable: true, named: true})
 }
 
-// Expressions are a filter and a transform to preview; one of them may be empty. The
-// other fields select the events to evaluate them on.
+// Expressions is the input of [Client.Evaluate]. At least one of Filter and Transform is required.
+// The other fields are optional, and select the events to evaluate.
 type Expressions struct {
-	Filter    string `json:"filter,omitempty"`
+	// Filter is a CEL expression, as in Subscription.Filter.
+	Filter string `json:"filter,omitempty"`
+	// Transform is a CEL expression, as in Profile.Transform.
 	Transform string `json:"transform,omitempty"`
 
-	EventID   string `json:"eventId,omitempty"`
-	Channel   string `json:"channel,omitempty"`
-	Event     string `json:"event,omitempty"`
+	// EventID selects a single event.
+	EventID string `json:"eventId,omitempty"`
+	// Channel selects the events of this channel.
+	Channel string `json:"channel,omitempty"`
+	// Event selects the events of this event type.
+	Event string `json:"event,omitempty"`
+	// ProfileID selects the events that went to this profile.
 	ProfileID string `json:"profileId,omitempty"`
 }
 
-// Evaluate tries expressions on recent events. Nothing is stored or sent.
+// Evaluate tries a filter, a transform or both on the 20 newest events that x selects, or on a
+// sample if the channel has no events. Nothing is stored or sent.
+//
+// It calls POST /events/1/evaluate and requires the scope events:read.
 func (c *Client) Evaluate(ctx context.Context, x Expressions) (out event.Evaluations, err error) {
 	return out, c.do(ctx, call{method: http.MethodPost, path: "/events/1/evaluate", in: x, out: &out, repeatable: true})
 }

@@ -9,19 +9,19 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// ExportForm is the form of a list that is written into a file.
+// ExportForm is the file format of an export, as a media type.
 type ExportForm string
 
-// The forms of a file: lines of cells, or an object per line.
+// The file formats of an export: comma-separated values, or one JSON object per line.
 const (
 	CSV    ExportForm = "text/csv"
 	NDJSON ExportForm = "application/x-ndjson"
 )
 
-// ExportEvents writes the events that fit f, newest first, from cursor on
-// (empty: from the beginning), as many as the server gives at once. What is
-// missing stands in the last line. w is written to while they come; a Timeout
-// of the HTTPClient does not apply.
+// ExportEvents streams up to 10,000 events that match f to w, newest first and without payloads. If
+// the export is incomplete, its last line says so and has the cursor to continue from; pass an
+// empty cursor to start with the newest event. Only ctx limits the duration: the HTTP client's
+// timeout does not apply. It requires the scope events:read.
 func (c *Client) ExportEvents(ctx context.Context, f event.Filter, form ExportForm, cursor string, w io.Writer) error {
 	q, err := queryOf(f)
 	if err != nil {
@@ -30,8 +30,7 @@ func (c *Client) ExportEvents(ctx context.Context, f event.Filter, form ExportFo
 	return c.export(ctx, eventsPath, Part{Cursor: cursor}.add(q), form, w)
 }
 
-// ExportDeadLetters writes the dead letters that fit f, youngest first, as
-// ExportEvents does.
+// ExportDeadLetters is like [Client.ExportEvents] for the dead letters that match f.
 func (c *Client) ExportDeadLetters(ctx context.Context, f event.DeadFilter, form ExportForm, cursor string, w io.Writer) error {
 	q, err := queryOf(f)
 	if err != nil {

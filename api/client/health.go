@@ -8,146 +8,182 @@ import (
 	"time"
 )
 
-// ClusterHealth is the health of all nodes, ordered by node id.
+// ClusterHealth is the result of [Client.ClusterHealth].
 type ClusterHealth struct {
-	At          time.Time    `json:"at"` // of the clock that offsets refer to
-	Nodes       []NodeHealth `json:"nodes"`
-	Unreachable []string     `json:"unreachableNodes"`
-	// History says whether a node can be replaced without losing history.
+	// At is the time on the node that served the request. Clock offsets are relative to its clock.
+	At time.Time `json:"at"`
+	// Nodes holds the report of each node that responded, ordered by node ID.
+	Nodes []NodeHealth `json:"nodes"`
+	// Unreachable lists the nodes that did not respond.
+	Unreachable []string `json:"unreachableNodes"`
+	// History says whether a node can be replaced without losing history. It has the worst state
+	// that any node reports.
 	History HistoryHealth `json:"history,omitzero"`
 }
 
-// HistoryState says whether the history survives the loss of any one node.
+// HistoryState says whether the history, the record of events and attempts, would survive the loss
+// of any one node.
 type HistoryState string
 
-// The states of the history. Only in HistoryCopied can any node be replaced without loss.
+// The values of [HistoryState]. Only with HistoryCopied can any node be replaced without loss.
 const (
-	HistoryCopied   HistoryState = "COPIED"    // all of it is on two nodes
-	HistoryCopying  HistoryState = "COPYING"   // some is on one node only
-	HistoryWaiting  HistoryState = "WAITING"   // a member has not reported what it has
-	HistoryNoCopies HistoryState = "NO_COPIES" // the cluster has one node, or a node of an earlier version
+	HistoryCopied   HistoryState = "COPIED"    // all history is on two nodes
+	HistoryCopying  HistoryState = "COPYING"   // some history is on one node only
+	HistoryWaiting  HistoryState = "WAITING"   // a node has not reported which history it holds
+	HistoryNoCopies HistoryState = "NO_COPIES" // the cluster has one node, or a node of an earlier release
 )
 
-// HistoryHealth is the state of the history's copies.
+// HistoryHealth describes how much of the history has a copy on a second node.
 type HistoryHealth struct {
+	// State says whether the history would survive the loss of any one node.
 	State HistoryState `json:"state"`
-	// UncopiedBytes are on one node only. A node counts its own, the cluster those of all nodes.
+	// UncopiedBytes is the size of the history that is on one node only: the node's own in
+	// NodeHealth, and that of all nodes in ClusterHealth.
 	UncopiedBytes int64 `json:"uncopiedBytes"`
-	// WaitingFor names the members that have not reported.
+	// WaitingFor lists the nodes that have not reported which history they hold.
 	WaitingFor []string `json:"waitingFor,omitempty"`
 }
 
-// NodeHealth is what a node reports about itself, with its clock offset as measured
-// by the node that served the request.
+// NodeHealth is one node's report on its own state.
 type NodeHealth struct {
-	NodeID    string    `json:"nodeId"`
-	Version   string    `json:"version"`
-	At        time.Time `json:"at"`
+	// NodeID identifies the node.
+	NodeID string `json:"nodeId"`
+	// Version is the version of belfry that the node runs.
+	Version string `json:"version"`
+	// At is the time of the report, by the node's clock.
+	At time.Time `json:"at"`
+	// StartedAt is the time at which the node started.
 	StartedAt time.Time `json:"startedAt"`
-	// UptimeSeconds is of the monotonic clock.
+	// UptimeSeconds is the time since the start, measured by the monotonic clock.
 	UptimeSeconds float64 `json:"uptimeSeconds"`
-	Ready         bool    `json:"ready"`
-	// NotReady is why not.
+	// Ready reports whether the node is ready for requests.
+	Ready bool `json:"ready"`
+	// NotReady explains why the node is not ready.
 	NotReady string `json:"notReady,omitempty"`
-	// Warnings are what it cannot do although it is ready: take events on a disk
-	// that is nearly full.
+	// Warnings lists problems that do not affect readiness, such as a disk that is too full to
+	// accept events.
 	Warnings []string `json:"warnings,omitempty"`
-	Draining bool     `json:"draining"`
-	// Partitions is how many it owns, as it knows the table.
+	// Draining reports whether the node is drained; see Client.DrainNode.
+	Draining bool `json:"draining"`
+	// Partitions is the number of partitions that the node owns, according to itself.
 	Partitions int `json:"partitions"`
-	// ClockOffsetMs is how far its clock is ahead, and ClockErrorMs by how
-	// much that may be wrong: half the time that the answer took. Absent: it
-	// is the clock of the node that asked.
-	ClockOffsetMs *float64      `json:"clockOffsetMs,omitempty"`
-	ClockErrorMs  *float64      `json:"clockErrorMs,omitempty"`
-	Groups        []GroupHealth `json:"groups"`
-	Disk          DiskHealth    `json:"disk"`
-	// Certificates are those that the node works with. Nodes of earlier versions
-	// say nothing of them.
+	// ClockOffsetMs is the number of milliseconds by which the node's clock is ahead of that of the
+	// node that served the request. It is nil for that node itself.
+	ClockOffsetMs *float64 `json:"clockOffsetMs,omitempty"`
+	// ClockErrorMs is the maximum error of ClockOffsetMs: half the round-trip time.
+	ClockErrorMs *float64 `json:"clockErrorMs,omitempty"`
+	// Groups holds the node's state in each Raft group.
+	Groups []GroupHealth `json:"groups"`
+	// Disk describes the disk that holds the node's data directory.
+	Disk DiskHealth `json:"disk"`
+	// Certificates lists the TLS certificates that the node uses. Nodes of earlier releases omit
+	// it.
 	Certificates []CertificateHealth `json:"certificates,omitempty"`
-	// Kept is for how long things are kept that go after a time, or earlier when
-	// there is no room. Nodes of earlier versions say nothing of it.
+	// Kept lists the retention of each kind of data that expires. Nodes of earlier releases omit
+	// it.
 	Kept []KeptHealth `json:"kept,omitempty"`
-	// History is the state of the history's copies as the node knows it. Nodes of
-	// earlier versions say nothing of it.
+	// History is the node's view of the history's copies. Nodes of earlier releases omit it.
 	History HistoryHealth `json:"history,omitzero"`
 }
 
-// KeptHealth is the configured and the actual retention of one kind of data.
+// KeptHealth compares the configured and the actual retention of one kind of data.
 type KeptHealth struct {
-	What string `json:"what"` // eventIds, deadLetters or attempts
-	// PromisedSeconds is what was configured. Seconds is less while things go
-	// earlier because there is no room for all.
+	// What is the kind of data: "eventIds", "deadLetters" or "attempts".
+	What string `json:"what"`
+	// PromisedSeconds is the configured retention.
 	PromisedSeconds float64 `json:"promisedSeconds"`
-	Seconds         float64 `json:"seconds"`
+	// Seconds is the current retention. It is below PromisedSeconds while data is removed early for
+	// lack of room.
+	Seconds float64 `json:"seconds"`
 }
 
-// CertificateHealth is a certificate that a node presents, or the authority that it
-// depends on.
+// CertificateHealth describes a TLS certificate that a node presents or depends on.
 type CertificateHealth struct {
-	Use     string `json:"use"` // peer, peerAuthority or api
+	// Use is "peer" for the certificate presented to other nodes, "peerAuthority" for the CA that
+	// signed it, or "api" for the certificate presented to clients.
+	Use string `json:"use"`
+	// Subject is the subject of the certificate.
 	Subject string `json:"subject"`
-	// NotAfter is when it ends, or the first of its chain.
+	// NotAfter is the earliest expiry time in the certificate's chain.
 	NotAfter time.Time `json:"notAfter"`
-	// EndsSoon says that it is time to renew it.
+	// EndsSoon reports whether the certificate is due for renewal.
 	EndsSoon bool `json:"endsSoon"`
-	// Problem is why others refuse it.
+	// Problem explains why others reject the certificate.
 	Problem string `json:"problem,omitempty"`
 }
 
-// GroupHealth is one raft group on one node. Indices count all entries of
-// the log.
+// GroupHealth is the state of one Raft group on one node. Its indexes count all entries of the Raft
+// log, not only commands.
 type GroupHealth struct {
-	Group         string `json:"group"`
-	Role          string `json:"role"` // LEADER, FOLLOWER or CANDIDATE
-	Leader        string `json:"leader,omitempty"`
-	Term          uint64 `json:"term"`
-	LastIndex     uint64 `json:"lastIndex"`
-	CommitIndex   uint64 `json:"commitIndex"`
-	AppliedIndex  uint64 `json:"appliedIndex"`
+	// Group is the name of the Raft group.
+	Group string `json:"group"`
+	// Role is "LEADER", "FOLLOWER" or "CANDIDATE".
+	Role string `json:"role"`
+	// Leader is the ID of the group's leader, or empty if none is known.
+	Leader string `json:"leader,omitempty"`
+	// Term is the current Raft term.
+	Term uint64 `json:"term"`
+	// LastIndex is the last entry in the node's log.
+	LastIndex uint64 `json:"lastIndex"`
+	// CommitIndex is the last entry that the node knows to be committed.
+	CommitIndex uint64 `json:"commitIndex"`
+	// AppliedIndex is the last entry applied to the node's state.
+	AppliedIndex uint64 `json:"appliedIndex"`
+	// SnapshotIndex is the last entry in the node's newest snapshot.
 	SnapshotIndex uint64 `json:"snapshotIndex"`
-	// Lag is how many committed entries it has not applied, as the leader
-	// counts. Absent: the leader did not answer.
+	// Lag is the number of entries that the leader has committed and this node has not applied. It
+	// is nil if the leader did not respond.
 	Lag *uint64 `json:"lag,omitempty"`
-	// LeaderContactMs is how long ago it heard from the leader or, as the
-	// leader, from a quorum. Absent: never.
+	// LeaderContactMs is the number of milliseconds since the last contact with the leader or, on
+	// the leader, with a quorum. It is nil if there has been none.
 	LeaderContactMs *float64 `json:"leaderContactMs,omitempty"`
 }
 
-// DiskHealth is the size of the file system of a node's data directory and how much
-// of it the node uses, in bytes.
+// DiskHealth describes the file system of a node's data directory, and the node's use of it.
 type DiskHealth struct {
+	// TotalBytes is the size of the file system.
 	TotalBytes int64 `json:"totalBytes"`
-	FreeBytes  int64 `json:"freeBytes"` // for the node's user
-	// MinFreeBytes is the free space below which it takes no events.
-	MinFreeBytes  int64 `json:"minFreeBytes"`
-	RaftBytes     int64 `json:"raftBytes"` // logs and snapshots
-	ConfigBytes   int64 `json:"configBytes"`
-	OutboxBytes   int64 `json:"outboxBytes"`
+	// FreeBytes is the free space available to the node's user.
+	FreeBytes int64 `json:"freeBytes"`
+	// MinFreeBytes is the free space below which the node accepts no events.
+	MinFreeBytes int64 `json:"minFreeBytes"`
+	// RaftBytes is the size of the Raft logs and snapshots.
+	RaftBytes int64 `json:"raftBytes"`
+	// ConfigBytes is the size of the configuration database.
+	ConfigBytes int64 `json:"configBytes"`
+	// OutboxBytes is the size of the outbox: pending deliveries, dead letters and event IDs.
+	OutboxBytes int64 `json:"outboxBytes"`
+	// AttemptsBytes is the size of the history.
 	AttemptsBytes int64 `json:"attemptsBytes"`
-	OtherBytes    int64 `json:"otherBytes"`
-	// Error is why the disk could not be looked at, or not all of it.
+	// OtherBytes is the size of all other files in the data directory.
+	OtherBytes int64 `json:"otherBytes"`
+	// Error explains why the figures are missing or incomplete.
 	Error string `json:"error,omitempty"`
 }
 
-// ClusterHealth shows how every node is, as the nodes say.
+// ClusterHealth asks every node for its health. It works without a quorum.
+//
+// It calls GET /cluster/1/health and requires the scope admin:cluster.
 func (c *Client) ClusterHealth(ctx context.Context) (ClusterHealth, error) {
 	return get[ClusterHealth](ctx, c, "/cluster/1/health", nil)
 }
 
-// Readiness is what GET /readyz says.
+// Readiness is the result of [Client.Ready].
 type Readiness struct {
-	Status string `json:"status"` // ok or failed
+	// Status is "ok" if the node is ready for requests, and "failed" otherwise.
+	Status string `json:"status"`
+	// Checks lists each readiness check with its name, whether it passed, and the error if not.
 	Checks []struct {
 		Name  string `json:"name"`
 		OK    bool   `json:"ok"`
 		Error string `json:"error"`
 	} `json:"checks"`
-	// Warnings are what the node cannot do although it serves, by check.
+	// Warnings maps the names of checks to problems that do not affect readiness, such as a disk
+	// that is nearly full.
 	Warnings map[string]string `json:"-"`
 }
 
-// UnmarshalJSON reads the answer of GET /readyz.
+// UnmarshalJSON decodes the response of GET /readyz, collecting the checks' warnings in Warnings.
 func (r *Readiness) UnmarshalJSON(b []byte) error {
 	type plain Readiness
 	var more struct {
@@ -165,13 +201,18 @@ func (r *Readiness) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// Live returns nil when a node answers at all.
+// Live returns nil if a node is alive, even if it has no quorum. To check a particular node, use a
+// client with only that node's URL.
+//
+// It calls GET /livez.
 func (c *Client) Live(ctx context.Context) error {
 	return c.do(ctx, call{method: http.MethodGet, path: "/livez"})
 }
 
-// Ready tells whether a node can serve, and why not. The error is that of the
-// connection only.
+// Ready returns the readiness checks of the first node that responds. A node that is not ready is
+// reported in the result, not as an error.
+//
+// It calls GET /readyz.
 func (c *Client) Ready(ctx context.Context) (Readiness, error) {
 	var out Readiness
 	var status int
@@ -179,13 +220,18 @@ func (c *Client) Ready(ctx context.Context) (Readiness, error) {
 	return out, err
 }
 
-// Metrics returns the metrics of a node in the Prometheus text format.
+// Metrics returns the metrics of one node in the Prometheus text format. A node that runs with
+// --metrics key requires the scope admin:cluster.
+//
+// It calls GET /metrics.
 func (c *Client) Metrics(ctx context.Context) ([]byte, error) {
 	var out []byte
 	return out, c.do(ctx, call{method: http.MethodGet, path: "/metrics", out: &out, accept: "text/plain"})
 }
 
-// OpenAPI returns the OpenAPI document of a node.
+// OpenAPI returns the OpenAPI document of the HTTP API as YAML.
+//
+// It calls GET /openapi.yaml.
 func (c *Client) OpenAPI(ctx context.Context) ([]byte, error) {
 	var out []byte
 	return out, c.do(ctx, call{method: http.MethodGet, path: "/openapi.yaml", out: &out, accept: "application/yaml"})

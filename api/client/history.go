@@ -9,39 +9,58 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// EventList is a part of the list of events, newest first.
+// EventList is one page of the result of [Client.SearchEvents]. The embedded [event.Coverage]
+// reports gaps in the history, for which events may be missing.
 type EventList struct {
+	// Events holds the events, newest first.
 	Events []EventSummary `json:"events"`
-	// NextCursor is where the list goes on; empty: it ends here. A part may
-	// be short, even empty, and the list go on all the same.
-	NextCursor  string   `json:"nextCursor"`
+	// NextCursor is the Part.Cursor for the next page, or empty on the last page. A page may be
+	// short, or even empty, although more follow.
+	NextCursor string `json:"nextCursor"`
+	// Unreachable lists the nodes that did not respond.
 	Unreachable []string `json:"unreachableNodes"`
 	event.Coverage
 }
 
-// EventSummary is an event without its payload.
+// EventSummary is an accepted event without its payload. The embedded [event.Event] holds its ID,
+// channel, name and other attributes.
 type EventSummary struct {
 	event.Event
-	AcceptedAt time.Time         `json:"acceptedAt,omitzero"`
+	// AcceptedAt is the time at which the cluster accepted the event.
+	AcceptedAt time.Time `json:"acceptedAt,omitzero"`
+	// Deliveries summarizes the event's deliveries, one for each destination.
 	Deliveries []DeliverySummary `json:"deliveries"`
 }
 
-// DeliverySummary is a delivery without its attempts.
+// DeliverySummary is the state of one delivery, without the details of its attempts.
 type DeliverySummary struct {
-	DeliveryID      string       `json:"deliveryId"`
-	ProfileID       string       `json:"profileId"`
-	SubscriptionIDs []string     `json:"subscriptionIds"`
-	URL             string       `json:"url"`
-	Status          event.Status `json:"status"`
-	Attempts        int          `json:"attempts"`
-	LastStatusCode  int          `json:"lastStatusCode"`
-	LastOutcome     string       `json:"lastOutcome"`
-	NextAttemptAt   *time.Time   `json:"nextAttemptAt"`
-	// OutcomeUnknown is that of event.Delivery.
+	// DeliveryID identifies the delivery.
+	DeliveryID string `json:"deliveryId"`
+	// ProfileID is the destination profile, or empty for a URL given with the event.
+	ProfileID string `json:"profileId"`
+	// SubscriptionIDs lists the subscriptions that matched the event.
+	SubscriptionIDs []string `json:"subscriptionIds"`
+	// URL is the URL of the webhook.
+	URL string `json:"url"`
+	// Status is "PENDING", "RETRYING", "DELIVERED", "DEAD" or "DROPPED".
+	Status event.Status `json:"status"`
+	// Attempts is the number of attempts so far.
+	Attempts int `json:"attempts"`
+	// LastStatusCode is the HTTP status of the last attempt, or zero if there was no response.
+	LastStatusCode int `json:"lastStatusCode"`
+	// LastOutcome is the outcome of the last attempt, such as "ok", or empty if there was no
+	// attempt.
+	LastOutcome string `json:"lastOutcome"`
+	// NextAttemptAt is the time of the next attempt, or nil if none is scheduled.
+	NextAttemptAt *time.Time `json:"nextAttemptAt"`
+	// OutcomeUnknown reports whether the delivery has ended but the history lacks its outcome.
+	// Status is then "DROPPED", although the event may have been delivered.
 	OutcomeUnknown bool `json:"outcomeUnknown,omitempty"`
 }
 
-// SearchEvents lists the events that fit f, newest first.
+// SearchEvents returns a page of the events in the history that match f, newest first.
+//
+// It calls GET /events/1/events and requires the scope events:read.
 func (c *Client) SearchEvents(ctx context.Context, f event.Filter, p Part) (EventList, error) {
 	q, err := queryOf(f)
 	if err != nil {
@@ -50,12 +69,16 @@ func (c *Client) SearchEvents(ctx context.Context, f event.Filter, p Part) (Even
 	return get[EventList](ctx, c, eventsPath, p.add(q))
 }
 
-// Event shows an event with its deliveries and their attempts.
+// Event returns one event from the history, with its payload, deliveries and attempts.
+//
+// It calls GET /events/1/events/{eventId} and requires the scope events:read.
 func (c *Client) Event(ctx context.Context, id string) (event.Record, error) {
 	return get[event.Record](ctx, c, path(eventsPath, id), nil)
 }
 
-// SentBody returns the body of an attempt's request, byte for byte as it was signed.
+// SentBody returns the request body of one attempt, byte for byte as it was signed.
+//
+// It calls GET /events/1/deliveries/{deliveryId}/body and requires the scope events:read.
 func (c *Client) SentBody(ctx context.Context, ref event.AttemptRef) (event.SentBody, error) {
 	q := set(url.Values{}, "eventId", ref.EventID, "webhookId", ref.WebhookID)
 	if ref.Attempt != 0 {

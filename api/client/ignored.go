@@ -13,21 +13,23 @@ type (
 	warningsKey struct{}
 )
 
-// KeepIgnored gives a context for creating or changing a subscription, a profile or a
-// security setting: names of members and events that the node does not know, and has
-// ignored, are written to names.
+// KeepIgnored returns a context that makes a call store in *names the fields and event types of its
+// request that the node did not know and ignored. Use it when you create or change a subscription,
+// a profile or an authentication setting.
 func KeepIgnored(ctx context.Context, names *[]string) context.Context {
 	return context.WithValue(ctx, ignoredKey{}, names)
 }
 
-// KeepRemoved gives a context for replacing a subscription or applying a configuration: if
-// that has removed a filter, "filter" is written to names.
+// KeepRemoved returns a context that makes [Client.ReplaceSubscription] or
+// [Client.ApplyConfiguration] store in *names the fields that it removed because the request
+// omitted them. The fields that are reported are a subscription's "filter", "keywords" and
+// "subscriptionGroupId".
 func KeepRemoved(ctx context.Context, names *[]string) context.Context {
 	return context.WithValue(ctx, removedKey{}, names)
 }
 
-// KeepWarnings gives a context for a change: what the node warns of, such as a certificate
-// that has expired, is written to texts.
+// KeepWarnings returns a context that makes a call store the warnings of its response in *texts,
+// for example that an uploaded certificate has expired.
 func KeepWarnings(ctx context.Context, texts *[]string) context.Context {
 	return context.WithValue(ctx, warningsKey{}, texts)
 }

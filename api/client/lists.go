@@ -10,20 +10,25 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Read says how an object or a list is read.
+// Read holds the options for reading an object or a page of a list. The zero value reads current
+// data and, of a list, the first 20 objects.
 type Read struct {
-	// Stale answers from what the node has, without asking the leader.
+	// Stale reads the node's local copy without asking the leader. This works without a quorum, but
+	// may miss recent changes.
 	Stale bool
-	// Page counts from 0; Size 0 is the server's default of 20.
-	Page, Size int
-	// Walk reads a list from the newest object to the oldest while it changes, from
-	// Cursor on: the NextCursor of the page before, empty for the first. Page does
-	// not count then. All does this.
-	Walk   bool
+	// Page is the page number, starting at 0.
+	Page int
+	// Size is the number of objects per page, at most 100. Zero means 20.
+	Size int
+	// Walk pages by Cursor instead of Page, newest first, so that concurrent changes neither skip
+	// nor repeat objects. The function All does this for you.
+	Walk bool
+	// Cursor is the NextCursor of the previous page of a walk, or empty for the first page.
 	Cursor string
-	// SortBy sorts the whole list, which is then read by Page even with Walk. Empty:
-	// newest first.
-	SortBy     model.SortKey
+	// SortBy sorts the whole list by a key such as model.SortName. A sorted list is paged by Page
+	// even if Walk is set. By default the newest object comes first.
+	SortBy model.SortKey
+	// Descending reverses the order of SortBy.
 	Descending bool
 }
 
@@ -49,20 +54,22 @@ func (r Read) query() url.Values {
 	return q
 }
 
-// Page is one page of a list.
+// Page is one page of a list of objects. Use [All] to iterate over all pages.
 type Page[T any] struct {
+	// Results holds the objects of this page.
 	Results []T `json:"results"`
-	Paging  struct {
+	// Paging holds the page's number, starting at 0, the page size, and the totals of the list.
+	Paging struct {
 		Page         int `json:"page"`
 		Size         int `json:"size"`
 		TotalPages   int `json:"totalPages"`
 		TotalResults int `json:"totalResults"`
 	} `json:"paging"`
-	// NextCursor is where a walk goes on; empty: it ends here.
+	// NextCursor is the Read.Cursor for the next page of a walk. It is empty on the last page.
 	NextCursor string `json:"-"`
 }
 
-// UnmarshalJSON reads an answer, which has the cursor among the figures.
+// UnmarshalJSON decodes a list response, taking NextCursor from its paging object.
 func (p *Page[T]) UnmarshalJSON(b []byte) error {
 	var in struct {
 		Results []T `json:"results"`
@@ -82,16 +89,16 @@ func (p *Page[T]) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// All runs over a whole list, from the newest object to the oldest, and ends after
-// the first error. What exists all the time comes once, whatever is made, changed
-// or deleted meanwhile.
+// All iterates over every object of a list, newest first, calling list for each page. It stops
+// after yielding the first error. An object that exists throughout the iteration is yielded exactly
+// once, whatever is created, changed or deleted meanwhile.
 //
 //	for p, err := range client.All(ctx, func(ctx context.Context, r client.Read) (client.Page[client.Profile], error) {
 //		return c.Profiles(ctx, client.ProfileFilter{}, r)
 //	}) {
 //
-// A node of an earlier release knows no cursors: its list is read by page numbers,
-// where changes move objects from page to page.
+// Nodes of earlier releases that lack cursors are read by page number. Concurrent changes can then
+// skip or repeat objects.
 func All[T any](ctx context.Context, list func(context.Context, Read) (Page[T], error)) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		r := Read{Size: model.MaxPageSize, Walk: true}
@@ -128,17 +135,17 @@ func walks[T any](p Page[T], n int, err error) bool {
 	return p.Paging.Page == n && (n > 0 || p.NextCursor != "" || p.Paging.TotalPages <= 1)
 }
 
-// List reads a page of any list, each object as the node wrote it: path is that of the
-// list, as for Do, and q its filters.
+// List returns one page of any list, with each object as raw JSON. The path is that of the list, as
+// for [Client.Do], and q holds its filters.
 func (c *Client) List(ctx context.Context, path string, q url.Values, r Read) (Page[json.RawMessage], error) {
 	return get[Page[json.RawMessage]](ctx, c, path, merge(r.query(), q))
 }
 
-// Part says which part of a long list is read.
+// Part selects one page of a list of events or dead letters.
 type Part struct {
-	// Limit is how many rows at most; 0 is the server's default of 50.
+	// Limit is the maximum number of results, at most 200. Zero means 50.
 	Limit int
-	// Cursor is the NextCursor of the part before; empty: the beginning.
+	// Cursor is the NextCursor of the previous page, or empty for the first page.
 	Cursor string
 }
 

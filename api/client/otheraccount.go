@@ -18,19 +18,21 @@ const (
 // ownRoutes are about an account, and take no accountId.
 var ownRoutes = []string{"/subscriptions/", configurationPath, "/accounts/1/certificates/"}
 
-// ForAccount is the same client for the events of another account: what it posts,
-// searches, watches, counts and sends again is of that one. The credentials need the
-// scope admin:events. Subscriptions, profiles, authentication settings and certificates of
-// other accounts are out of its reach, and those of the credentials' own are refused,
-// so that the two are not mistaken for each other.
+// ForAccount returns a copy of the client whose event operations, such as publishing, searching,
+// tailing, statistics and replays, apply to the account id. The credentials need the scope
+// admin:events.
+//
+// The copy rejects calls for subscriptions, profiles, authentication settings and certificates,
+// because they would apply to the credentials' own account. It also rejects [Client.PublishRaw].
+// Use [Client.AsAccount] for these.
 func (c *Client) ForAccount(id string) *Client {
 	return &Client{bases: c.bases, auth: c.auth, http: c.http, retry: c.retry, onWarning: c.onWarning, account: id}
 }
 
-// AsAccount is the same client inside another account: every call reads and changes
-// what belongs to that one, as far as the scopes of the credentials allow. They need
-// admin:accounts or, for its events alone, admin:events. The audit log of the account names them.
-// A call or an event that names a further account is refused.
+// AsAccount returns a copy of the client that makes its calls in the account id, with the scopes of
+// its own credentials. These need the scope admin:accounts, or admin:events for event operations
+// alone. The access is recorded in that account's audit log. A call or event that names yet another
+// account is rejected.
 func (c *Client) AsAccount(id string) *Client {
 	return &Client{bases: c.bases, auth: c.auth, http: c.http, retry: c.retry, onWarning: c.onWarning, as: []string{id}}
 }

@@ -8,35 +8,50 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// PortalLinkRequest asks for a portal link. Every member is optional.
+// PortalLinkRequest holds the options of [Client.CreatePortalLink]. Every field is optional.
 type PortalLinkRequest struct {
-	// ExpiresInSeconds is when the link and its session end. Default: an hour.
+	// ExpiresInSeconds is the lifetime of the link and its session, at most 7 days. The default is
+	// one hour.
 	ExpiresInSeconds int `json:"expiresInSeconds,omitempty"`
-	// Scopes are some of model.PortalScopes; nil: model.DefaultPortalScopesOf the caller.
+	// Scopes lists the customer's permissions, a subset of model.PortalScopes. Nil grants
+	// subscriptions:manage, events:read and events:test, and also signing:reveal and events:resend
+	// if the caller can grant them.
 	Scopes []model.Scope `json:"scopes,omitzero"`
-	// ProfileID is the profile whose page comes first. It restricts nothing.
+	// ProfileID is the profile whose page opens first. It does not restrict the session.
 	ProfileID string `json:"profileId,omitempty"`
-	// ReturnURL is where the portal's link back to the platform leads.
+	// ReturnURL is the target of the portal's link back to your application.
 	ReturnURL string `json:"returnUrl,omitempty"`
 }
 
-// PortalLink opens the console of one account, once.
+// PortalLink is a single-use link that signs a customer in to the portal of one account.
 type PortalLink struct {
-	URL       model.Secret  `json:"-"`
-	LinkID    string        `json:"linkId"`
-	Scopes    []model.Scope `json:"scopes"`
-	ExpiresAt time.Time     `json:"expiresAt"`
+	// URL is the address to open in the customer's browser or an iframe. Treat it as a password.
+	URL model.Secret `json:"-"`
+	// LinkID identifies the link for RevokePortalLink.
+	LinkID string `json:"linkId"`
+	// Scopes lists the permissions of the link's session.
+	Scopes []model.Scope `json:"scopes"`
+	// ExpiresAt is the time at which the link and its session expire.
+	ExpiresAt time.Time `json:"expiresAt"`
 }
 
 // PortalSession describes the portal link that opened a session.
 type PortalSession struct {
-	LinkID      string `json:"linkId"`
+	// LinkID identifies the link.
+	LinkID string `json:"linkId"`
+	// AccountName is the display name of the link's account.
 	AccountName string `json:"accountName,omitempty"`
-	ProfileID   string `json:"profileId,omitempty"`
-	ReturnURL   string `json:"returnUrl,omitempty"`
+	// ProfileID is the profile whose page opens first, if any.
+	ProfileID string `json:"profileId,omitempty"`
+	// ReturnURL is the target of the portal's link back to the platform, if any.
+	ReturnURL string `json:"returnUrl,omitempty"`
 }
 
-// CreatePortalLink creates a link with which a customer enters the console of their account.
+// CreatePortalLink creates a single-use link to the portal of an account, for you to hand to the
+// customer.
+//
+// It calls POST /accounts/1/accounts/{accountId}/portal-links and requires the scope
+// accounts:manage.
 func (c *Client) CreatePortalLink(ctx context.Context, accountID string, r PortalLinkRequest) (PortalLink, error) {
 	var out struct {
 		PortalLink
@@ -47,13 +62,18 @@ func (c *Client) CreatePortalLink(ctx context.Context, accountID string, r Porta
 	return out.PortalLink, err
 }
 
-// RevokePortalLink ends a link and the session that it has opened.
+// RevokePortalLink revokes a portal link and ends the session that it opened.
+//
+// It calls DELETE /accounts/1/accounts/{accountId}/portal-links/{linkId} and requires the scope
+// accounts:manage.
 func (c *Client) RevokePortalLink(ctx context.Context, accountID, linkID string) error {
 	return c.del(ctx, path("/accounts/1/accounts", accountID, "portal-links", linkID))
 }
 
-// OpenPortalSession uses up the link whose URL has linkToken as its parameter "token", and
-// returns a token of the scheme IBSSO.
+// OpenPortalSession redeems a portal link and returns a session token for Options.Token. The
+// linkToken is the "token" parameter of the link's URL, and works only once.
+//
+// It calls POST /auth/1/portal-session.
 func (c *Client) OpenPortalSession(ctx context.Context, linkToken model.Secret) (model.Secret, error) {
 	var out struct {
 		Token string `json:"token"`

@@ -18,40 +18,41 @@ import (
 )
 
 const (
-	// DefaultDelay is how long the first event of a request waits for others.
+	// DefaultDelay is the default of PublisherOptions.Delay.
 	DefaultDelay = 5 * time.Millisecond
-	// DefaultRetryFor is how long an event is tried before its error is told.
+	// DefaultRetryFor is the default of PublisherOptions.RetryFor.
 	DefaultRetryFor = time.Minute
-	// DefaultMaxQueued is how many events may wait.
+	// DefaultMaxQueued is the default of PublisherOptions.MaxQueued.
 	DefaultMaxQueued = 10_000
-	// MaxQueuedBytes is how large all waiting events may be as JSON.
+	// MaxQueuedBytes is the maximum total size of a [Publisher]'s queued events, as JSON.
 	MaxQueuedBytes = 64 << 20
 	// maxRequestBytes keeps requests well below what a node takes by default.
 	maxRequestBytes = 2 << 20
 )
 
-// ErrClosed is the error for an event that comes after Close.
+// ErrClosed is returned for an event that is given to a [Publisher] after Close.
 var ErrClosed = errors.New("client: the publisher is closed")
 
-// PublisherOptions may be left at their zero value.
+// PublisherOptions configures a [Publisher]. The zero value uses the defaults.
 type PublisherOptions struct {
-	// Delay is how long the first event of a request waits for others. Default
-	// DefaultDelay.
+	// Delay is the time that the first event of a batch waits for more events. The default is 5 ms.
 	Delay time.Duration
-	// MaxBatch is how many events go into one request. Default and maximum
-	// event.MaxBatchEvents.
+	// MaxBatch is the maximum number of events in one request. The default and upper limit is
+	// 1,000.
 	MaxBatch int
-	// MaxQueued is how many events may wait. Default DefaultMaxQueued.
+	// MaxQueued is the maximum number of events that wait to be sent. The default is 10,000.
 	MaxQueued int
-	// RetryFor is how long an event is tried again while no node takes it. Default
-	// DefaultRetryFor.
+	// RetryFor is the time for which an event is retried, from when it is queued, while the cluster
+	// is unavailable or rate limits it. The default is one minute.
 	RetryFor time.Duration
 }
 
-// Publisher posts the events of a service: it gathers them into requests, tries
-// again and at other nodes until they are accepted, and gives each event an id, so
-// that none is accepted twice. Events are posted in the order in which they were
-// given. It is safe for concurrent use and must be closed.
+// Publisher is the recommended way for a service to post events. It batches them into requests,
+// retries across nodes, and gives each event without an EventID a unique one so that retries create
+// no duplicates. Events are posted in the order in which they were queued, and an invalid event
+// fails alone.
+//
+// A Publisher is safe for concurrent use. Call [Publisher.Close] to flush and stop it.
 type Publisher struct {
 	c     *Client
 	o     PublisherOptions
@@ -76,8 +77,8 @@ type queued struct {
 	done  func(Receipt, error)
 }
 
-// NewPublisher starts a Publisher that posts with c. What c's Options say about
-// retries does not count, except for MaxWait.
+// NewPublisher starts a Publisher that posts events through c. It retries for o.RetryFor, and
+// ignores the client's Retry.Attempts. The client's Retry.MaxWait still caps each pause.
 func NewPublisher(c *Client, o PublisherOptions) *Publisher {
 	if o.Delay <= 0 {
 		o.Delay = DefaultDelay
@@ -102,8 +103,10 @@ func NewPublisher(c *Client, o PublisherOptions) *Publisher {
 	return p
 }
 
-// Publish posts an event and waits for its receipt. Calls at the same time share a
-// request. If ctx ends first, the event may still be accepted.
+// Publish queues an event and waits for its receipt. Concurrent calls share requests. An EventID
+// that belongs to a different event fails with [model.CodeConflict]. If ctx ends after the event
+// was queued, the error has the code [model.CodeUnknownOutcome] and the event may still be
+// accepted.
 func (p *Publisher) Publish(ctx context.Context, e Event) (Receipt, error) {
 	type answer struct {
 		receipt Receipt
@@ -121,10 +124,11 @@ func (p *Publisher) Publish(ctx context.Context, e Event) (Receipt, error) {
 	}
 }
 
-// Queue hands over an event and returns. While the queue is full it waits for room,
-// until ctx ends. When Queue returns without an error, done is called once with the
-// receipt of the event or the reason why there is none; it must return quickly and not
-// use the Publisher.
+// Queue adds an event to the queue without waiting for its receipt. If the queue is full, it blocks
+// until there is room, or fails with [model.CodeLimit] when ctx ends.
+//
+// If Queue returns nil, done is later called exactly once, with the event's receipt or an error. It
+// must return quickly and must not call the Publisher.
 func (p *Publisher) Queue(ctx context.Context, e Event, done func(Receipt, error)) error {
 	if e.EventID == "" {
 		e.EventID = uuid.Must(uuid.NewV7()).String() // fails only without randomness, which never happens
@@ -165,8 +169,8 @@ func noRoom(ctx context.Context) error {
 	return model.Errorf(model.CodeLimit, "the publisher's queue is full: no node is accepting events, or they are published faster than they are accepted").WithCause(err)
 }
 
-// Close posts what is queued and stops the Publisher. If ctx ends first, the rest is
-// given up: done is called with an error for each of these events.
+// Close posts the queued events and stops the Publisher. If ctx ends first, Close gives up the
+// remaining events, calls done with an error for each, and returns an error.
 func (p *Publisher) Close(ctx context.Context) error {
 	p.close()
 	p.mu.Lock()

@@ -10,8 +10,11 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// Poll returns the next events of a pull profile. They come again until they are confirmed.
-// q.Wait is rounded up to seconds, and added to the Timeout of the HTTPClient.
+// Poll returns the next unconfirmed events of a pull profile, waiting up to q.Wait if there are
+// none. Events are returned again until [Client.Confirm] confirms them. The wait is rounded up to
+// whole seconds and added to the HTTP client's timeout.
+//
+// It calls GET /events/1/profiles/{profileId}/poll and requires the scope events:read.
 func (c *Client) Poll(ctx context.Context, profileID string, q event.Poll) (page event.PollPage, err error) {
 	seconds := int((q.Wait + time.Second - 1) / time.Second)
 	query := set(url.Values{}, "after", q.After, "wait", strconv.Itoa(seconds))
@@ -25,7 +28,10 @@ func (c *Client) Poll(ctx context.Context, profileID string, q event.Poll) (page
 	return page, err
 }
 
-// Confirm marks all events up to the cursor of a poll as delivered. It is safe to repeat.
+// Confirm marks the events of a polled page, and of all pages before it, as delivered. The cursor
+// is that of the page. The call is safe to repeat.
+//
+// It calls POST /events/1/profiles/{profileId}/confirm and requires the scope events:confirm.
 func (c *Client) Confirm(ctx context.Context, profileID, cursor string) (done event.Confirmation, err error) {
 	in := map[string]string{"cursor": cursor}
 	err = c.do(ctx, call{method: http.MethodPost, path: path(eventProfilesPath, profileID, "confirm"), in: in, out: &done, repeatable: true})

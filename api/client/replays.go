@@ -14,28 +14,44 @@ const (
 	replaysPath     = "/events/1/replays"
 )
 
-// DeadLetter is a delivery that was given up.
+// DeadLetter is a delivery that belfry has given up. It is kept until it is replayed or its
+// retention ends.
 type DeadLetter struct {
-	DeliveryID      string        `json:"deliveryId"`
-	ProfileID       string        `json:"profileId"`
-	SubscriptionIDs []string      `json:"subscriptionIds"`
-	URL             string        `json:"url"`
-	AcceptedAt      time.Time     `json:"acceptedAt"`
-	DeadAt          time.Time     `json:"deadAt"`
-	Attempts        int           `json:"attempts"`
-	Failure         event.Failure `json:"failure"`
-	// Unwanted is why a replay would not be sent: what it was for was deleted.
-	Unwanted string      `json:"unwanted"`
-	Event    event.Event `json:"event"`
+	// DeliveryID identifies the delivery.
+	DeliveryID string `json:"deliveryId"`
+	// ProfileID is the destination profile, or empty for a URL given with the event.
+	ProfileID string `json:"profileId"`
+	// SubscriptionIDs lists the subscriptions that matched the event.
+	SubscriptionIDs []string `json:"subscriptionIds"`
+	// URL is the webhook URL that was given with the event, if any.
+	URL string `json:"url"`
+	// AcceptedAt is the time at which the cluster accepted the event.
+	AcceptedAt time.Time `json:"acceptedAt"`
+	// DeadAt is the time at which the delivery became a dead letter.
+	DeadAt time.Time `json:"deadAt"`
+	// Attempts is the number of attempts that were made.
+	Attempts int `json:"attempts"`
+	// Failure explains why the delivery was given up.
+	Failure event.Failure `json:"failure"`
+	// Unwanted explains why a replay would drop the delivery instead of sending it: its profile or
+	// subscriptions were deleted. It is empty if the delivery would be sent.
+	Unwanted string `json:"unwanted"`
+	// Event is the undelivered event. Only Client.DeadLetter includes its payload.
+	Event event.Event `json:"event"`
 }
 
-// DeadLetterList is a part of the list of dead letters, youngest first.
+// DeadLetterList is one page of the result of [Client.DeadLetters].
 type DeadLetterList struct {
-	DeadLetters []DeadLetter `json:"deadLetters"` // without payloads
-	NextCursor  string       `json:"nextCursor"`
+	// DeadLetters holds the dead letters, newest first and without payloads.
+	DeadLetters []DeadLetter `json:"deadLetters"`
+	// NextCursor is the Part.Cursor for the next page, or empty on the last page. A page may be
+	// short although more follow.
+	NextCursor string `json:"nextCursor"`
 }
 
-// DeadLetters lists the dead letters that fit f, youngest first.
+// DeadLetters returns a page of the dead letters that match f, newest first.
+//
+// It calls GET /events/1/dead-letters and requires the scope events:read.
 func (c *Client) DeadLetters(ctx context.Context, f event.DeadFilter, p Part) (DeadLetterList, error) {
 	q, err := queryOf(f)
 	if err != nil {
@@ -44,35 +60,55 @@ func (c *Client) DeadLetters(ctx context.Context, f event.DeadFilter, p Part) (D
 	return get[DeadLetterList](ctx, c, deadLettersPath, p.add(q))
 }
 
-// DeadLetter shows a dead letter with the payload of its event.
+// DeadLetter returns one dead letter with the payload of its event.
+//
+// It calls GET /events/1/dead-letters/{deliveryId} and requires the scope events:read.
 func (c *Client) DeadLetter(ctx context.Context, deliveryID string) (DeadLetter, error) {
 	return get[DeadLetter](ctx, c, path(deadLettersPath, deliveryID), nil)
 }
 
-// ReplayDeadLetter sends a dead letter again.
+// ReplayDeadLetter makes one dead letter pending again, with a new series of attempts under the
+// same webhook-id.
+//
+// It calls POST /events/1/dead-letters/{deliveryId}/replay and requires the scope events:resend.
 func (c *Client) ReplayDeadLetter(ctx context.Context, deliveryID string) error {
 	return c.do(ctx, call{method: http.MethodPost, path: path(deadLettersPath, deliveryID, "replay")})
 }
 
-// ReplayRequest says which dead letters to send again.
+// ReplayRequest selects the deliveries that a replay job sends again. It needs either Filter or
+// All.
 type ReplayRequest struct {
+	// Filter selects dead letters or, with its Status, other deliveries. With its SubscriptionID
+	// the job is a catch-up.
 	Filter event.DeadFilter `json:"filter,omitzero"`
-	Rate   int              `json:"rate,omitempty"` // deliveries per second; 0: the server's default
-	All    bool             `json:"all,omitempty"`  // in place of a filter
+	// Rate is the maximum number of deliveries per second, at most 10,000. Zero means 100.
+	Rate int `json:"rate,omitempty"`
+	// All selects every dead letter of the account.
+	All bool `json:"all,omitempty"`
 }
 
-// CountReplay counts the deliveries that StartReplay would send.
+// CountReplay counts the deliveries that [Client.StartReplay] would send for r. It sends nothing.
+//
+// It calls POST /events/1/replays/count and requires the scope events:read.
 func (c *Client) CountReplay(ctx context.Context, r ReplayRequest) (n event.ReplayCount, err error) {
 	return n, c.do(ctx, call{method: http.MethodPost, path: replaysPath + "/count", in: r, out: &n, repeatable: true})
 }
 
-// StartReplay makes a job that sends deliveries again. With a SubscriptionID in its filter, the
-// job catches that subscription up on the kept events that it has missed.
+// StartReplay starts a background job that sends the deliveries selected by r again, oldest first.
+// Follow its progress with [Client.Replay].
+//
+// If r.Filter has a SubscriptionID, Channel and From, the job is a catch-up: it sends the
+// subscription the kept events that it matches and that its profile has no delivery for. A catch-up
+// also requires the scope events:read.
+//
+// It calls POST /events/1/replays and requires the scope events:resend.
 func (c *Client) StartReplay(ctx context.Context, r ReplayRequest) (event.ReplayJob, error) {
 	return post[event.ReplayJob](ctx, c, replaysPath, r)
 }
 
-// Replays lists the replays, newest first.
+// Replays returns the account's last 100 replay jobs, newest first.
+//
+// It calls GET /events/1/replays and requires the scope events:read.
 func (c *Client) Replays(ctx context.Context) ([]event.ReplayJob, error) {
 	out, err := get[struct {
 		Replays []event.ReplayJob `json:"replays"`
@@ -80,32 +116,44 @@ func (c *Client) Replays(ctx context.Context) ([]event.ReplayJob, error) {
 	return out.Replays, err
 }
 
-// Replay shows a replay with its progress.
+// Replay returns one replay job with its progress. It does not start one; see [Client.StartReplay].
+//
+// It calls GET /events/1/replays/{replayId} and requires the scope events:read.
 func (c *Client) Replay(ctx context.Context, id string) (event.ReplayJob, error) {
 	return get[event.ReplayJob](ctx, c, path(replaysPath, id), nil)
 }
 
-// CancelReplay ends a replay; what it has sent again stays so.
+// CancelReplay stops a replay job. Deliveries that it has already replayed are not recalled.
+//
+// It calls POST /events/1/replays/{replayId}/cancel and requires the scope events:resend.
 func (c *Client) CancelReplay(ctx context.Context, id string) (job event.ReplayJob, err error) {
 	return job, c.do(ctx, call{method: http.MethodPost, path: path(replaysPath, id, "cancel"), out: &job, repeatable: true})
 }
 
-// Missed says which dead letters a profile has because its webhook answered 410: those requests, and
-// the events that were kept while belfry had it disabled. StartReplay with its Filter sends them.
+// Missed counts the dead letters that a profile has because its webhook returned 410 Gone: the
+// rejected deliveries, and the events that arrived while belfry had the profile disabled. To send
+// them, pass the result's Filter to [Client.StartReplay].
+//
+// It calls GET /events/1/profiles/{profileId}/missed and requires the scope events:read.
 func (c *Client) Missed(ctx context.Context, profileID string) (m event.Missed, err error) {
 	err = c.do(ctx, call{method: http.MethodGet, path: path(eventProfilesPath, profileID, "missed"), out: &m})
 	return m, err
 }
 
-// Resend sends a waiting delivery now, and a delivered or dead one again. eventID may be
-// empty; it saves the server a search.
+// Resend sends a pending delivery now, or queues a delivered or dead one again. The eventID is
+// optional; it saves the node a search of the history.
+//
+// It calls POST /events/1/deliveries/{deliveryId}/resend and requires the scope events:resend.
 func (c *Client) Resend(ctx context.Context, deliveryID, eventID string) (resent event.Resent, err error) {
 	err = c.do(ctx, call{method: http.MethodPost, path: path("/events/1/deliveries", deliveryID, "resend"), query: set(url.Values{}, "eventId", eventID), out: &resent})
 	return resent, err
 }
 
-// RetryProfile has the next request to a profile's webhook sent now. If that succeeds,
-// all that waits follows. It returns how many deliveries wait.
+// RetryProfile sends a profile's next pending request now, regardless of its retry schedule and
+// circuit breaker. If that succeeds, the other pending deliveries follow. It returns the number of
+// pending deliveries.
+//
+// It calls POST /events/1/profiles/{profileId}/retry and requires the scope events:resend.
 func (c *Client) RetryProfile(ctx context.Context, profileID string) (pending int, err error) {
 	var out struct {
 		Pending int `json:"pending"`

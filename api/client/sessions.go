@@ -9,40 +9,60 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Caller is the API key, user or portal session that made a request.
+// Caller describes who made a request. Exactly one of KeyID, Username and Portal is set.
 type Caller struct {
+	// AccountID is the account in which the request was made.
 	AccountID string `json:"accountId"`
-	// AccountName is the name of AccountID, and OwnAccountID the account of the
-	// credentials. Both are empty unless the request acts as another account.
-	AccountName  string        `json:"accountName,omitempty"`
-	OwnAccountID string        `json:"ownAccountId,omitempty"`
-	KeyID        string        `json:"keyId,omitempty"`
-	Username     string        `json:"username,omitempty"`
-	Scopes       []model.Scope `json:"scopes"`
-	// TokenExpiresAt is zero unless the credentials are a token, which can be renewed
-	// until SessionEndsAt.
-	TokenExpiresAt time.Time     `json:"tokenExpiresAt,omitzero"`
-	SessionEndsAt  time.Time     `json:"sessionEndsAt,omitzero"`
-	Portal         PortalSession `json:"portal,omitzero"` // only in a portal session
-	// Routing is that of AccountID. It is empty until all nodes support groups and keywords.
+	// AccountName is the display name of that account. It is set only if the caller acts in another
+	// account; see Client.AsAccount.
+	AccountName string `json:"accountName,omitempty"`
+	// OwnAccountID is the account of the credentials. It is set only if the caller acts in another
+	// account.
+	OwnAccountID string `json:"ownAccountId,omitempty"`
+	// KeyID is the ID of the caller's API key.
+	KeyID string `json:"keyId,omitempty"`
+	// Username is the name of the calling user.
+	Username string `json:"username,omitempty"`
+	// Scopes lists the permissions in effect.
+	Scopes []model.Scope `json:"scopes"`
+	// TokenExpiresAt is the time at which the caller's token expires. It is zero for a key or a
+	// password.
+	TokenExpiresAt time.Time `json:"tokenExpiresAt,omitzero"`
+	// SessionEndsAt is the time up to which RenewSession can extend the session. It is zero for a
+	// key or a password.
+	SessionEndsAt time.Time `json:"sessionEndsAt,omitzero"`
+	// Portal describes the portal link that opened the session.
+	Portal PortalSession `json:"portal,omitzero"`
+	// Routing is the account's Routing. It is empty until all nodes support subscription groups and
+	// keywords.
 	Routing model.Routing `json:"routing,omitempty"`
 }
 
-// RenewedToken is a token that came of another one, of the same scheme.
+// RenewedToken is the result of [Client.RenewSession].
 type RenewedToken struct {
-	Token          model.Secret
+	// Token is the new token. It has the same scheme as the old one.
+	Token model.Secret
+	// TokenExpiresAt is the time at which Token expires.
 	TokenExpiresAt time.Time
-	SessionEndsAt  time.Time // no renewal lasts longer
+	// SessionEndsAt is the time beyond which the session cannot be renewed, twelve hours after
+	// sign-in.
+	SessionEndsAt time.Time
 }
 
-// Token is a Bearer token.
+// Token is an OAuth 2.0 access token from [Client.IssueToken].
 type Token struct {
+	// AccessToken is the value for Options.Token, with the TokenScheme "Bearer".
 	AccessToken model.Secret
-	ExpiresIn   time.Duration
-	Scope       string
+	// ExpiresIn is the token's lifetime.
+	ExpiresIn time.Duration
+	// Scope lists the token's scopes, separated by spaces.
+	Scope string
 }
 
-// OpenSession exchanges name and password for a token of the scheme IBSSO.
+// OpenSession signs a user in and returns a session token for Options.Token. The token is valid for
+// an hour; see [Client.RenewSession]. The client needs no credentials of its own.
+//
+// It calls POST /auth/1/session.
 func (c *Client) OpenSession(ctx context.Context, username, password string) (model.Secret, error) {
 	var out struct {
 		Token string `json:"token"`
@@ -52,8 +72,10 @@ func (c *Client) OpenSession(ctx context.Context, username, password string) (mo
 	return model.NewSecret(out.Token), err
 }
 
-// ChangePassword gives a user another password and the token of a new session, of
-// the scheme IBSSO. All other sessions of the user end.
+// ChangePassword replaces a user's password, given the current one. It ends all of the user's
+// sessions and returns the token of a new one, as [Client.OpenSession] does.
+//
+// It calls PUT /auth/1/password.
 func (c *Client) ChangePassword(ctx context.Context, username, password, newPassword string) (model.Secret, error) {
 	var out struct {
 		Token string `json:"token"`
@@ -63,13 +85,18 @@ func (c *Client) ChangePassword(ctx context.Context, username, password, newPass
 	return model.NewSecret(out.Token), err
 }
 
-// Session says who the credentials of the client are.
+// Session returns the account, identity and scopes of the client's credentials. It works without a
+// quorum.
+//
+// It calls GET /auth/1/session.
 func (c *Client) Session(ctx context.Context) (Caller, error) {
 	return get[Caller](ctx, c, "/auth/1/session", nil)
 }
 
-// RenewSession gives a token that lasts from now on for that of the client,
-// which goes on until it expires.
+// RenewSession returns a new token for the session of the client's token. The client goes on using
+// the old token, which stays valid until it expires: create a new Client with the result.
+//
+// It calls POST /auth/1/session/renewal.
 func (c *Client) RenewSession(ctx context.Context) (RenewedToken, error) {
 	var out struct {
 		Token          string    `json:"token"`
@@ -80,12 +107,18 @@ func (c *Client) RenewSession(ctx context.Context) (RenewedToken, error) {
 	return RenewedToken{model.NewSecret(out.Token), out.TokenExpiresAt, out.SessionEndsAt}, err
 }
 
-// EndSession ends a token and those that it was renewed by: scheme is IBSSO or Bearer.
+// EndSession revokes token and every other token of the same session. The scheme is "IBSSO" for a
+// session token or "Bearer" for a token from [Client.IssueToken].
+//
+// It calls DELETE /auth/1/session.
 func (c *Client) EndSession(ctx context.Context, scheme string, token model.Secret) error {
 	return c.do(ctx, call{method: http.MethodDelete, path: "/auth/1/session", auth: scheme + " " + token.Reveal()})
 }
 
-// IssueToken gets a Bearer token for an API key.
+// IssueToken exchanges an API key and its ID for an OAuth 2.0 Bearer token with the key's scopes.
+// It does not use the client's own credentials.
+//
+// It calls POST /auth/1/oauth2/token.
 func (c *Client) IssueToken(ctx context.Context, keyID string, key model.Secret) (Token, error) {
 	form := url.Values{"grant_type": {"client_credentials"}, "client_id": {keyID}, "client_secret": {key.Reveal()}}
 	var out struct {

@@ -7,48 +7,70 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// SigningSecret is what signs deliveries in webhook-signature.
+// SigningSecret is the secret with which a receiver verifies the signatures of deliveries, such as
+// the webhook-signature header.
 type SigningSecret struct {
+	// SecretKey is the current secret. Call its Reveal method to get the text.
 	SecretKey model.Secret
-	// PreviousSecretKey signs too until PreviousSecretKeyValidUntil; zero: there is
-	// none.
-	PreviousSecretKey           model.Secret
+	// PreviousSecretKey is the secret from before the last rotation while that still signs too, and
+	// zero otherwise.
+	PreviousSecretKey model.Secret
+	// PreviousSecretKeyValidUntil is the time at which PreviousSecretKey stops signing.
 	PreviousSecretKeyValidUntil time.Time
-	// InUse is false for a profile whose HMAC setting signs in its place.
+	// InUse reports whether this secret signs requests. It is false for a profile that has an HMAC
+	// authentication setting and no Signing, because the setting's key signs instead.
 	InUse bool
-	// Scheme and Header are those of the profile's signing field; empty: Standard Webhooks alone.
-	Scheme, Header string
+	// Scheme is the profile's Signing.Scheme, or empty for Standard Webhooks alone.
+	Scheme string
+	// Header is the profile's Signing.Header, or empty for the scheme's usual header.
+	Header string
 }
 
-// SigningSecret shows the secret that signs the deliveries of a profile. It needs the
-// scope signing:reveal and leaves a record in the audit log.
+// SigningSecret returns the secret that signs a profile's deliveries. The call is recorded in the
+// audit log.
+//
+// It calls GET /events/1/profiles/{profileId}/signing-secret and requires the scope signing:reveal.
 func (c *Client) SigningSecret(ctx context.Context, profileID string) (SigningSecret, error) {
 	return c.signingSecret(ctx, path(eventProfilesPath, profileID, "signing-secret"))
 }
 
-// RotateSigningSecret gives a profile another secret. Requests are signed with the one
-// before too until previousUntil; the zero time: not any more.
+// RotateSigningSecret generates a new signing secret for a profile; read it with
+// [Client.SigningSecret]. Requests are also signed with the old secret until previousUntil, at most
+// 90 days from now. The zero time retires the old secret at once, and is the only choice for the
+// schemes github, shopify, twilio and base64.
+//
+// It calls POST /events/1/profiles/{profileId}/signing-secret/rotate and requires the scope
+// subscriptions:manage.
 func (c *Client) RotateSigningSecret(ctx context.Context, profileID string, previousUntil time.Time) error {
 	return c.ReplaceSigningSecret(ctx, profileID, model.Secret{}, previousUntil)
 }
 
-// ReplaceSigningSecret is RotateSigningSecret with the next secret; zero: one is generated.
+// ReplaceSigningSecret is like [Client.RotateSigningSecret], but makes next the new secret. If next
+// is zero, one is generated.
 func (c *Client) ReplaceSigningSecret(ctx context.Context, profileID string, next model.Secret, previousUntil time.Time) error {
 	return c.rotateSigning(ctx, path(eventProfilesPath, profileID, "signing-secret", "rotate"), next, previousUntil)
 }
 
-// ReplaceAccountSigningSecret is ReplaceSigningSecret for the secret of an account.
+// ReplaceAccountSigningSecret is like [Client.RotateAccountSigningSecret], but makes next the new
+// secret. If next is zero, one is generated.
 func (c *Client) ReplaceAccountSigningSecret(ctx context.Context, account string, next model.Secret, previousUntil time.Time) error {
 	return c.rotateSigning(ctx, path(accountsPath, account, "signing-secret", "rotate"), next, previousUntil)
 }
 
-// AccountSigningSecret is SigningSecret for what an account has sent to the webhook.url
-// of events.
+// AccountSigningSecret returns the secret that signs an account's deliveries without a profile:
+// those to a URL given in Event.Webhook. The call is recorded in the audit log.
+//
+// It calls GET /accounts/1/accounts/{accountId}/signing-secret and requires the scope
+// signing:reveal.
 func (c *Client) AccountSigningSecret(ctx context.Context, account string) (SigningSecret, error) {
 	return c.signingSecret(ctx, path(accountsPath, account, "signing-secret"))
 }
 
-// RotateAccountSigningSecret is RotateSigningSecret for the secret of an account.
+// RotateAccountSigningSecret is like [Client.RotateSigningSecret] for the secret that
+// [Client.AccountSigningSecret] returns.
+//
+// It calls POST /accounts/1/accounts/{accountId}/signing-secret/rotate and requires the scope
+// accounts:manage.
 func (c *Client) RotateAccountSigningSecret(ctx context.Context, account string, previousUntil time.Time) error {
 	return c.ReplaceAccountSigningSecret(ctx, account, model.Secret{}, previousUntil)
 }

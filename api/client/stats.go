@@ -12,34 +12,43 @@ import (
 
 const statsPath = "/events/1/stats"
 
-// Stats are delivery statistics.
+// Stats is the result of [Client.Stats]. The embedded [event.Stats] holds the figures.
 type Stats struct {
 	event.Stats
-	// ProfilesFound counts the profiles that fit the filter, ProfilesTotal all
-	// that have figures.
+	// ProfilesFound is the number of profiles that match the filter, on all pages.
 	ProfilesFound int `json:"profilesFound"`
+	// ProfilesTotal is the number of profiles that have statistics.
 	ProfilesTotal int `json:"profilesTotal"`
-	// AccountsFound and AccountsTotal are the same in the figures of all accounts.
+	// AccountsFound is the number of accounts that match the filter, with StatsFilter.AllAccounts.
 	AccountsFound int `json:"accountsFound,omitempty"`
+	// AccountsTotal is the number of accounts that have statistics, with StatsFilter.AllAccounts.
 	AccountsTotal int `json:"accountsTotal,omitempty"`
 }
 
-// StatsFilter says which profiles the figures are of; the zero value: all, by
-// id. The total is of the account all the same.
+// StatsFilter selects and orders the profiles that [Client.Stats] lists. The zero value lists all,
+// ordered by ID. The total always covers the whole account.
 type StatsFilter struct {
-	// AllAccounts gives the total of the platform, and accounts in place of profiles. It needs admin:events.
+	// AllAccounts lists accounts instead of profiles, with the total of the whole platform. It
+	// requires the scope admin:events.
 	AllAccounts bool
 
-	ProfileID string // only this one
-	Search    string // part of the id; case does not count
-	// Sort is name, failing, backlog, delivered or latency: the greatest first.
+	// ProfileID selects a single profile.
+	ProfileID string
+	// Search matches part of a profile's ID, or of an account's ID or name, ignoring case.
+	Search string
+	// Sort is "name" to order by ID, or "failing", "backlog", "delivered" or "latency" to put the
+	// highest value first.
 	Sort string
-	// Page from 0 of Size profiles, 100 at most; Size 0: all.
-	Page, Size int
+	// Page is the page number, starting at 0. It is ignored unless Size is set.
+	Page int
+	// Size is the number of rows per page, at most 100. Zero returns all rows.
+	Size int
 }
 
-// Stats are figures of the deliveries of the last window, up to 30 days; 0: the server's
-// default of five minutes.
+// Stats returns delivery statistics by profile for the most recent window, from one minute to 30
+// days. A zero window means five minutes.
+//
+// It calls GET /events/1/stats and requires the scope events:read.
 func (c *Client) Stats(ctx context.Context, window time.Duration, f StatsFilter) (Stats, error) {
 	q := url.Values{}
 	if window > 0 {
@@ -55,8 +64,11 @@ func (c *Client) Stats(ctx context.Context, window time.Duration, f StatsFilter)
 	return get[Stats](ctx, c, statsPath, set(q, "profileId", f.ProfileID, "search", f.Search, "sort", f.Sort))
 }
 
-// Series are the figures by the minute, hour or day, of one profile or of all for "";
-// window 0 is the server's default of one hour.
+// Series returns delivery statistics over time for one profile, or for the whole account if
+// profileID is empty. It has a point per minute for a window of up to an hour, per hour for up to a
+// day, and per day for up to 30 days. A zero window means one hour.
+//
+// It calls GET /events/1/stats/series and requires the scope events:read.
 func (c *Client) Series(ctx context.Context, profileID string, window time.Duration) (event.Series, error) {
 	q := url.Values{}
 	if window > 0 {
@@ -65,7 +77,8 @@ func (c *Client) Series(ctx context.Context, profileID string, window time.Durat
 	return get[event.Series](ctx, c, statsPath+"/series", set(q, "profileId", profileID))
 }
 
-// PlatformSeries is Series for all accounts together. It needs admin:events.
+// PlatformSeries is like [Client.Series] for all accounts together. It requires the scope
+// admin:events.
 func (c *Client) PlatformSeries(ctx context.Context, window time.Duration) (event.Series, error) {
 	q := url.Values{"allAccounts": {"true"}}
 	if window > 0 {
@@ -74,16 +87,21 @@ func (c *Client) PlatformSeries(ctx context.Context, window time.Duration) (even
 	return get[event.Series](ctx, c, statsPath+"/series", q)
 }
 
-// UsageFilter says whose usage is exported; the zero value: that of the client's account
-// today and in the 30 days before.
+// UsageFilter selects the rows of [Client.ExportUsage]. The zero value selects the client's
+// account, today and in the 30 days before.
 type UsageFilter struct {
-	AllAccounts bool // deleted ones too; needs admin:events
-	// From and To are the first and the last day, by their dates in UTC.
-	From, To time.Time
+	// AllAccounts includes every account, even deleted ones. It requires the scope admin:events.
+	AllAccounts bool
+	// From is the first day to include. Only its date in UTC is used.
+	From time.Time
+	// To is the last day to include. Only its date in UTC is used.
+	To time.Time
 }
 
-// ExportUsage writes a row for each account and day with usage. If something may be
-// missing, the last line says so.
+// ExportUsage streams counts of events, attempts and deliveries to w, with a row for each account
+// and day that has usage. If usage may be missing, the last line says so.
+//
+// It calls GET /events/1/stats/usage and requires the scope events:read.
 func (c *Client) ExportUsage(ctx context.Context, f UsageFilter, form ExportForm, w io.Writer) error {
 	q := url.Values{}
 	if f.AllAccounts {
@@ -97,24 +115,33 @@ func (c *Client) ExportUsage(ctx context.Context, f UsageFilter, form ExportForm
 	return c.export(ctx, statsPath+"/usage", q, form, w)
 }
 
-// EventHealth lists the delivery problems that need attention.
+// EventHealth lists the delivery problems that need attention. The embedded [event.Health] holds
+// the failing webhooks, backlogs and rejected requests.
+//
+// The certificate counts are included so that a dashboard need not poll [Client.Certificates],
+// which has a low rate limit. They are zero without the scope subscriptions:read.
 type EventHealth struct {
 	event.Health
-	// ExpiredCertificates and ExpiringCertificates (within 30 days) count the client
-	// certificates of the caller's account, for callers with subscriptions:read. Their
-	// list has a low rate limit, which a page that stays open would use up.
-	ExpiredCertificates  int `json:"expiredCertificates,omitempty"`
+	// ExpiredCertificates is the number of expired client certificates that profiles of the
+	// caller's account use.
+	ExpiredCertificates int `json:"expiredCertificates,omitempty"`
+	// ExpiringCertificates is the number of client certificates in use that expire within 30 days.
 	ExpiringCertificates int `json:"expiringCertificates,omitempty"`
 }
 
-// HealthFilter says what EventHealth is about; the zero value: the client's account.
+// HealthFilter holds the options of [Client.EventHealth]. The zero value covers the client's
+// account.
 type HealthFilter struct {
-	AllAccounts bool // needs admin:events
-	Limit       int  // of each list, 200 at most; 0: 50
+	// AllAccounts covers every account. It requires the scope admin:events.
+	AllAccounts bool
+	// Limit is the maximum length of each list, at most 200. Zero means 50.
+	Limit int
 }
 
-// EventHealth lists failing webhooks, backlogs and refused events, worst first. It
-// works without a quorum.
+// EventHealth returns failing webhooks, backlogs and rejected events, worst first. It works without
+// a quorum.
+//
+// It calls GET /events/1/health and requires the scope events:read.
 func (c *Client) EventHealth(ctx context.Context, f HealthFilter) (EventHealth, error) {
 	q := url.Values{}
 	if f.AllAccounts {
@@ -126,8 +153,11 @@ func (c *Client) EventHealth(ctx context.Context, f HealthFilter) (EventHealth, 
 	return get[EventHealth](ctx, c, "/events/1/health", q)
 }
 
-// Destinations are what the nodes know of the webhooks of profiles, from 1 to
-// event.MaxDestinations of them. One of which nothing is known is missing.
+// Destinations returns the delivery state of 1 to 100 profiles, such as the circuit breaker, the
+// requests in flight and the reason why nothing is being sent. Profiles without pending deliveries
+// or such state are omitted.
+//
+// It calls GET /events/1/destinations and requires the scope events:read.
 func (c *Client) Destinations(ctx context.Context, profileIDs ...string) (event.DestinationStates, error) {
 	return get[event.DestinationStates](ctx, c, "/events/1/destinations", url.Values{"profileId": profileIDs})
 }

@@ -8,15 +8,17 @@ import (
 	"strings"
 )
 
-// StatusError is an answer with a status of 300 or more, for people: all that the
-// node said, in one line. The *model.Error of such an answer wraps it; decide by
-// that one's code.
+// StatusError describes a response with an HTTP status of 300 or above, for display to people. It
+// is wrapped by the [*model.Error] that the call returns; programs should branch on that error's
+// code.
 type StatusError struct {
+	// Status is the HTTP status code.
 	Status int
-	Text   string
+	// Text is the node's complete error message on one line, cut at 1,000 bytes.
+	Text string
 }
 
-// Error gives status and text.
+// Error returns the status code and the text.
 func (e *StatusError) Error() string {
 	return fmt.Sprintf("the server returned %d: %s", e.Status, e.Text)
 }

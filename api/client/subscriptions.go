@@ -10,31 +10,46 @@ import (
 
 const subscriptionsPath = "/subscriptions/1/subscription"
 
-// Subscription is a subscription with its profile: by id alone to reuse
-// one, in full to create it as well.
+// Subscription selects events of one channel and names the profile that delivers them. An event
+// matches if it satisfies every field that is set.
 type Subscription struct {
-	SubscriptionID string      `json:"subscriptionId,omitempty"`
-	Name           string      `json:"name,omitempty"`
-	Events         []EventName `json:"events"`
-	Criteria       []Criterion `json:"criteria,omitempty"`
-	Resources      []string    `json:"resources,omitempty"`
-	Users          []string    `json:"users,omitempty"`
-	Profile        Profile     `json:"profile"`
-	// Filter is a CEL expression that events must pass too.
+	// SubscriptionID identifies the subscription, together with its channel. The caller chooses it,
+	// and it cannot be changed.
+	SubscriptionID string `json:"subscriptionId,omitempty"`
+	// Name is an optional display name.
+	Name string `json:"name,omitempty"`
+	// Events lists the event types to deliver. An empty list, []EventName{}, selects all event
+	// types of the channel, including those added later. Nil is rejected.
+	Events []EventName `json:"events"`
+	// Criteria restricts the subscription to events that match at least one entry.
+	Criteria []Criterion `json:"criteria,omitempty"`
+	// Resources restricts the subscription to events whose Resource is in the list.
+	Resources []string `json:"resources,omitempty"`
+	// Users restricts the subscription to events whose User is in the list.
+	Users []string `json:"users,omitempty"`
+	// Profile is the profile that delivers the events. Set only its ProfileID to use an existing
+	// profile. CreateSubscription also accepts a full definition, and creates that profile too.
+	// Responses hold only IDs.
+	Profile Profile `json:"profile"`
+	// Filter is a CEL expression over payload and event that must be true, such as
+	// payload.status.groupName == "REJECTED".
 	Filter string `json:"filter,omitempty"`
-	// SubscriptionGroupID names the group in which only the best match gets an event.
+	// SubscriptionGroupID puts the subscription into a group. Of a channel's subscriptions in one
+	// group, only the best match gets an event. Without a group, Account.Routing decides.
 	SubscriptionGroupID string `json:"subscriptionGroupId,omitempty"`
-	// Keywords select inbound messages by their first word.
+	// Keywords restricts INBOUND_MESSAGE events to those whose first word is in the list, ignoring
+	// case. Other event types are not affected.
 	Keywords []string `json:"keywords,omitempty"`
 }
 
-// ChannelSubscription is a subscription with its channel.
+// ChannelSubscription is a [Subscription] together with the name of its channel.
 type ChannelSubscription struct {
+	// Channel is the name of the channel, such as "SMS".
 	Channel string `json:"channel"`
 	Subscription
 }
 
-// Model returns the subscription as the package fsm/model/routing takes it.
+// Model converts s to the type that package fsm/model/routing uses to rank subscriptions.
 func (s ChannelSubscription) Model() model.Subscription {
 	out := model.Subscription{
 		Channel: s.Channel, ID: s.SubscriptionID, Name: s.Name, ProfileID: s.Profile.ProfileID,
@@ -49,11 +64,17 @@ func (s ChannelSubscription) Model() model.Subscription {
 	return out
 }
 
-// EventName is one entry of a subscription's event list; with a Format it is
-// written as an object.
-type EventName struct{ Event, Format string }
+// EventName is one entry in a subscription's list of event types.
+type EventName struct {
+	// Event is the name of an event type, such as "DELIVERY". On the platform's own channels it may
+	// be a pattern, such as "invoice.*".
+	Event string
+	// Format optionally names a payload format, on channels that have formats. It is stored and
+	// returned, but does not affect matching.
+	Format string
+}
 
-// MarshalJSON writes a name, or an object when there is a format.
+// MarshalJSON encodes e as a string, or as an object if Format is set.
 func (e EventName) MarshalJSON() ([]byte, error) {
 	if e.Format == "" {
 		return json.Marshal(e.Event)
@@ -61,7 +82,7 @@ func (e EventName) MarshalJSON() ([]byte, error) {
 	return json.Marshal(map[string]string{"event": e.Event, "format": e.Format})
 }
 
-// UnmarshalJSON reads both forms.
+// UnmarshalJSON decodes either a string or an object.
 func (e *EventName) UnmarshalJSON(b []byte) error {
 	if len(b) > 0 && b[0] == '"' {
 		e.Format = ""
@@ -73,28 +94,46 @@ func (e *EventName) UnmarshalJSON(b []byte) error {
 	return err
 }
 
-// Criterion narrows a subscription.
+// Criterion restricts a subscription by the IDs that an event carries. Every field that is set must
+// equal the event's field exactly.
 type Criterion struct {
-	ApplicationID        string `json:"applicationId,omitempty"`
-	EntityID             string `json:"entityId,omitempty"`
+	// ApplicationID is the required Event.ApplicationID.
+	ApplicationID string `json:"applicationId,omitempty"`
+	// EntityID is the required Event.EntityID.
+	EntityID string `json:"entityId,omitempty"`
+	// CallsConfigurationID is the required Event.CallsConfigurationID.
 	CallsConfigurationID string `json:"callsConfigurationId,omitempty"`
 }
 
-// Refs are the ids in the answer to a change.
+// Refs holds the IDs that are returned when a subscription is created or replaced.
 type Refs struct {
-	SubscriptionID string  `json:"subscriptionId"`
-	Profile        Profile `json:"profile"`
+	// SubscriptionID is the ID of the subscription.
+	SubscriptionID string `json:"subscriptionId"`
+	// Profile holds only the IDs of the subscription's profile and of its authentication setting.
+	Profile Profile `json:"profile"`
 }
 
-// Filter narrows a list of subscriptions; all that is set must match.
+// Filter narrows a list of subscriptions. A subscription must match every field that is set, and
+// every value of a list.
 type Filter struct {
-	// Search is a part of the id, the name or the profile's id, in the list of
-	// all channels also of the channel; case does not count.
+	// Search matches part of the subscription's ID or name, or of its profile's ID or URL, ignoring
+	// case. In AllSubscriptions it also matches part of the channel's name.
 	Search string
-	// ProfileID is the profile it goes through, Event one that it takes.
-	ProfileID, Event string
+	// ProfileID selects the subscriptions that use this profile.
+	ProfileID string
+	// Event selects the subscriptions that include this event type.
+	Event string
 
-	ApplicationIDs, EntityIDs, CallsConfigurationIDs, Resources, Users []string
+	// ApplicationIDs lists applications that the subscription's criteria must name.
+	ApplicationIDs []string
+	// EntityIDs lists entities that the subscription's criteria must name.
+	EntityIDs []string
+	// CallsConfigurationIDs lists calls configurations that the subscription's criteria must name.
+	CallsConfigurationIDs []string
+	// Resources lists resources that the subscription must name.
+	Resources []string
+	// Users lists users that the subscription must name.
+	Users []string
 }
 
 func (f Filter) query(r Read) url.Values {
@@ -109,32 +148,50 @@ func (f Filter) query(r Read) url.Values {
 	return set(q, "search", f.Search, "profileId", f.ProfileID, "event", f.Event)
 }
 
-// Subscriptions lists the subscriptions of a channel.
+// Subscriptions returns a page of a channel's subscriptions, newest first.
+//
+// It calls GET /subscriptions/1/subscription/{channel} and requires the scope subscriptions:read.
 func (c *Client) Subscriptions(ctx context.Context, channel string, f Filter, r Read) (Page[Subscription], error) {
 	return get[Page[Subscription]](ctx, c, path(subscriptionsPath, channel), f.query(r))
 }
 
-// AllSubscriptions lists the subscriptions of all channels.
+// AllSubscriptions returns a page of the subscriptions of all channels, newest first.
+//
+// It calls GET /subscriptions/1/subscription and requires the scope subscriptions:read.
 func (c *Client) AllSubscriptions(ctx context.Context, f Filter, r Read) (Page[ChannelSubscription], error) {
 	return get[Page[ChannelSubscription]](ctx, c, subscriptionsPath, f.query(r))
 }
 
-// Subscription shows one subscription.
+// Subscription returns one subscription of a channel.
+//
+// It calls GET /subscriptions/1/subscription/{channel}/{subscriptionId} and requires the scope
+// subscriptions:read.
 func (c *Client) Subscription(ctx context.Context, channel, id string, r Read) (Subscription, error) {
 	return get[Subscription](ctx, c, path(subscriptionsPath, channel, id), r.query())
 }
 
-// CreateSubscription makes a subscription and what it brings inline.
+// CreateSubscription creates a subscription. If s.Profile is a full definition, the profile and any
+// authentication setting that it defines are created too: either all are created or none.
+//
+// It calls POST /subscriptions/1/subscription/{channel} and requires the scope
+// subscriptions:manage.
 func (c *Client) CreateSubscription(ctx context.Context, channel string, s Subscription) (Refs, error) {
 	return post[Refs](ctx, c, path(subscriptionsPath, channel), s)
 }
 
-// ReplaceSubscription replaces a subscription: absent members are cleared.
+// ReplaceSubscription replaces a subscription with s. Fields that s leaves empty are cleared, and
+// s.Profile must name an existing profile.
+//
+// It calls PUT /subscriptions/1/subscription/{channel}/{subscriptionId} and requires the scope
+// subscriptions:manage.
 func (c *Client) ReplaceSubscription(ctx context.Context, channel, id string, s Subscription) (Refs, error) {
 	return put[Refs](ctx, c, path(subscriptionsPath, channel, id), s)
 }
 
-// DeleteSubscription deletes a subscription and leaves its profile.
+// DeleteSubscription deletes a subscription and drops its pending deliveries. Its profile is kept.
+//
+// It calls DELETE /subscriptions/1/subscription/{channel}/{subscriptionId} and requires the scope
+// subscriptions:manage.
 func (c *Client) DeleteSubscription(ctx context.Context, channel, id string) error {
 	return c.del(ctx, path(subscriptionsPath, channel, id))
 }

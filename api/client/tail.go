@@ -26,11 +26,16 @@ const (
 
 var errSilent = errors.New("the stream timed out: no data from the node")
 
-// Tail calls take with each entry as it happens, alone in its batch, and with
-// what was dropped; Unreachable is the set that holds then. It returns the
-// error of take, that of ctx, or nil when the node ended the stream because it
-// stops or the credentials do: call it again then. A timeout of the
-// HTTPClient does not apply.
+// Tail streams accepted events and attempts that match f as they happen, and blocks until the
+// stream ends. It calls take once for each entry, for each count of entries dropped because the
+// reader was too slow, and whenever the set of unreachable nodes changes. Every batch carries the
+// current set.
+//
+// Tail returns the error of take, of ctx or of the connection. It returns nil if the node ends the
+// stream, because it is stopping or the credentials are no longer valid; call Tail again to
+// continue. The HTTP client's timeout does not apply.
+//
+// It calls GET /events/1/tail and requires the scope events:read.
 func (c *Client) Tail(ctx context.Context, f event.TailFilter, take func(event.TailBatch) error) error {
 	q, err := queryOf(f)
 	if err != nil {

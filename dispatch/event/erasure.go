@@ -17,11 +17,11 @@ import (
 // MinErasureValue is how many characters a value has at least. Shorter ones are not one person's.
 const MinErasureValue = 6
 
-// ErasureTerms are what one erasure looks for. It covers the events that have any of them.
+// ErasureTerms lists the terms of one erasure, which covers the events that contain any of them.
 type ErasureTerms struct {
-	// Searches are complete phone numbers and email addresses.
+	// Searches lists complete phone numbers and email addresses.
 	Searches []string `json:"searches,omitempty"`
-	// Values are ids that are a whole JSON value, ordering key or URL segment.
+	// Values lists IDs to find as a whole JSON value, ordering key or URL segment.
 	Values []string `json:"values,omitempty"`
 }
 

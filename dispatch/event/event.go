@@ -93,14 +93,17 @@ const (
 	Duplicate Acceptance = "DUPLICATE" // the eventId was seen before; the first receipt stands
 )
 
-// Receipt answers one accepted event. Once a caller has it, the event's
+// Receipt acknowledges one published event. Once a caller has it, the event's
 // deliveries are on the disks of a quorum.
 type Receipt struct {
-	EventID    string     `json:"eventId"`
-	Status     Acceptance `json:"status"`
-	Deliveries int        `json:"deliveries"`
-	// Conflict: the id was seen before, and for an event with another content.
-	// This event was not accepted.
+	// EventID is the ID that the event was posted with, or the one that the node generated.
+	EventID string `json:"eventId"`
+	// Status is Accepted, or Duplicate if an event with this ID was accepted before.
+	Status Acceptance `json:"status"`
+	// Deliveries is the number of destinations that get the event. Zero means that nothing matched.
+	Deliveries int `json:"deliveries"`
+	// Conflict reports whether the ID belongs to an earlier event with different content.
+	// If so, this event was not accepted.
 	Conflict bool `json:"conflict,omitempty"`
 }
 

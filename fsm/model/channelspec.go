@@ -9,12 +9,15 @@ import (
 
 // EventType is an event that the platform has declared.
 type EventType struct {
-	Name        string `json:"name"`
+	// Name identifies the event type within its channel. It is case-sensitive.
+	Name string `json:"name"`
+	// Description explains the event type to customers.
 	Description string `json:"description,omitempty"`
-	// Example is a payload, and Schema a JSON Schema of all payloads.
+	// Example is a sample payload, which test events send.
 	Example json.RawMessage `json:"example,omitempty"`
-	Schema  json.RawMessage `json:"schema,omitempty"`
-	// Batched payloads are elements of a "results" array. Others go out alone, as they are.
+	// Schema is a JSON Schema of the payload. It is only documentation unless Validate is set.
+	Schema json.RawMessage `json:"schema,omitempty"`
+	// Batched sends payloads as elements of a "results" array. By default each is sent alone.
 	Batched bool `json:"batched,omitempty"`
 	// Validate rejects events whose payload does not match Schema.
 	Validate bool `json:"validate,omitempty"`
