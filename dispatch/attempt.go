@@ -68,7 +68,7 @@ func (d *Dispatcher) leased() bool {
 // owns reports whether the partition of an attempt is still this node's. The scheduler learns
 // of a new table later than the drain does, which gives the lease back when it sees it.
 func (d *Dispatcher) owns(a *attempt) bool {
-	slot := d.slot(a.request.deliveries[0].Partition)
+	slot := d.opts.Slot(a.request.deliveries[0].Partition)
 	return slot.Owner == d.opts.NodeID && slot.Epoch == a.epoch
 }
 

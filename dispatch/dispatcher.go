@@ -115,14 +115,6 @@ type Ownership interface {
 	Changed() <-chan struct{}
 }
 
-// slotsOf returns what reads one slot of the table. An Ownership with a method Slot does that without a copy of all.
-func slotsOf(o Ownership) func(partition int) model.Assignment {
-	if one, ok := o.(interface{ Slot(int) model.Assignment }); ok {
-		return one.Slot
-	}
-	return func(partition int) model.Assignment { return o.Table().Slots[partition] }
-}
-
 // Attempts stores the history. It is an attemptlog.Log.
 type Attempts interface {
 	Record(ev *event.Event, e attemptlog.Entry)
@@ -160,6 +152,8 @@ type DispatcherOptions struct {
 	Proposer      Proposer
 	// Groups replaces Outbox and Proposer where there may be several event groups.
 	Groups *outbox.Set
+	// Slot reads one slot of the partition table without copying all of them. nil: Ownership.Table is used.
+	Slot func(partition int) model.Assignment
 	// Catalogue returns the current event types, for test events. nil: the built-in ones.
 	Catalogue func() *model.Catalogue
 
@@ -224,6 +218,9 @@ func (o *DispatcherOptions) validate() error {
 	if o.Groups == nil {
 		o.Groups = outbox.Single(o.Outbox, o.Proposer)
 	}
+	if o.Slot == nil {
+		o.Slot = func(partition int) model.Assignment { return o.Ownership.Table().Slots[partition] }
+	}
 	if o.Now == nil {
 		o.Now = time.Now
 	}
@@ -251,7 +248,6 @@ type Dispatcher struct {
 	metrics *Metrics
 	report  *report.Log
 	books   books.Keeper
-	slot    func(partition int) model.Assignment
 	running context.Context // of Run: transforms that wait do not hold up a shutdown
 
 	deletions deletions
@@ -293,7 +289,6 @@ func NewDispatcher(o DispatcherOptions) (*Dispatcher, error) {
 	log := o.Logger.Named("dispatch")
 	d := &Dispatcher{
 		opts: o, log: log, report: report.NewLog(log), metrics: NewMetrics(o.Registerer),
-		slot:    slotsOf(o.Ownership),
 		wake:    make(chan struct{}, 1),
 		asks:    make(chan func(*scheduler)),
 		claimed: make(chan claim),

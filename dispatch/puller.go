@@ -120,7 +120,7 @@ func (p *Puller) conclude(ctx context.Context, c conclusion) (settled int, _ err
 	ctx, cancel := context.WithTimeout(ctx, concludeTimeout)
 	defer cancel()
 	for {
-		n, err := p.concludeAt(ctx, p.d.slot(pulledLane(c.Account, c.ProfileID).Partition).Owner, c)
+		n, err := p.concludeAt(ctx, p.d.opts.Slot(pulledLane(c.Account, c.ProfileID).Partition).Owner, c)
 		settled += n
 		if code := model.CodeOf(err); code != model.CodeUnavailable && code != model.CodeUnknownOutcome {
 			return settled, err

@@ -51,12 +51,6 @@ type Witness interface {
 	Flushing()
 }
 
-// TallyWitness is a Witness that is also shown every Tally. It must not block.
-type TallyWitness interface {
-	Witness
-	Tallied(c *Tally)
-}
-
 // Ended is a delivery that was delivered, dropped or became a dead letter.
 type Ended struct {
 	ID, Account string
@@ -173,8 +167,8 @@ func applyWatched(s *Store, c Command, sum uint64) any {
 			j.Ends[i].erased, j.Ends[i].Earlier = true, j.Ends[i].Status == event.StatusDead
 		}
 	case *Tally:
-		if w, ok := w.(TallyWitness); ok {
-			w.Tallied(c)
+		if s.opts.OnTally != nil {
+			s.opts.OnTally(c)
 		}
 	default:
 	}

@@ -8,11 +8,6 @@ import (
 	"example.com/belfry/dispatch/outbox"
 )
 
-// lookingUp is what Options.Attempts can do besides, if it is an attemptlog.Log.
-type lookingUp interface {
-	Lookup(account, eventID string) (event.Record, bool, error)
-}
-
 // Recorded says which ends of deliveries the history has.
 type Recorded struct {
 	// Has is by delivery id.

@@ -184,8 +184,8 @@ func (s *Service) serveScan(_ context.Context, q scanQuery) (event.Scan, error) 
 // receivers, which a list does not show.
 func (s *Service) serveLookups(_ context.Context, q lookupsQuery) ([]event.Record, error) {
 	lookup := s.lookup
-	if log, ok := s.o.Attempts.(lookingUp); ok && q.History {
-		lookup = log.Lookup
+	if q.History && s.o.LookupHistory != nil {
+		lookup = s.o.LookupHistory
 	}
 	var out []event.Record
 	for _, id := range q.IDs {

@@ -100,6 +100,9 @@ type Options struct {
 	Index      *index.Index
 	Config     Config
 
+	// LookupHistory reads an event from Attempts alone, for Recorded. nil: Deliveries is asked,
+	// which adds what the outbox holds.
+	LookupHistory func(account, eventID string) (event.Record, bool, error)
 	// Attempted finds the events of Attempts by a value. nil: none are found.
 	Attempted Finder
 	// Unmatched nil: events without deliveries are not kept.

@@ -324,7 +324,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	n.recall = recall.New(int(n.cfg.MemoryBudget / 2))
 	first, err := outbox.Open(outbox.Options{
 		Path: filepath.Join(n.cfg.DataDir, "outbox.db"), Hooks: n.machine.outbox, MemoryBytes: int(n.cfg.MemoryBudget), IdempotencyWindow: n.cfg.IdempotencyWindow,
-		Witness: n.recall, Logger: n.log, Registerer: n.reg,
+		Witness: n.recall, OnTally: n.recall.Tallied, Logger: n.log, Registerer: n.reg,
 	})
 	if err != nil {
 		return err

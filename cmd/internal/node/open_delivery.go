@@ -101,7 +101,7 @@ func (n *Node) openDelivery() (err error) {
 
 	if n.dispatcher, err = dispatch.NewDispatcher(dispatch.DispatcherOptions{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Groups: n.outboxes, Attempts: n.attempts, Sender: n.sender, Resolver: n.resolver,
-		Subscriptions: n.index, Lease: n.drainer.Guard(keyring.Lease{Next: n.cluster, Keys: n.keys}), Ownership: n.ownership, OnWebhookGone: updater.DisableGone,
+		Subscriptions: n.index, Lease: n.drainer.Guard(keyring.Lease{Next: n.cluster, Keys: n.keys}), Ownership: n.ownership, Slot: n.ownership.Slot, OnWebhookGone: updater.DisableGone,
 		OnNotice: n.notices.Notify, Figures: n.stats, Billed: n.stats.Billed(), Tail: n.tail, Tracer: n.tracer, Processors: n.processors, Catalogue: n.store.Catalogue,
 		BeforeClaim: drain.Unrevoked{TakenFrom: n.ownership.TakenFrom, Level: n.store.FeatureLevel, Members: n.cluster.Members, LeaseTTL: n.cfg.LeaseTTL}.Await,
 		MaxInFlight: n.sizes.Slots, MaxInFlightBytes: n.sizes.BodyBytes, MaxIdleBytes: n.sizes.IdleBytes,
@@ -115,7 +115,7 @@ func (n *Node) openDelivery() (err error) {
 	history := settledHistory{n.attempts, n.dispatcher}
 	n.questions = query.New(query.Options{
 		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents, Recall: n.recall.Recall, Recovered: n.recall.Recovered,
-		Deliveries: n.dispatcher, Attempts: history, Outbox: n.outboxes, Serves: n.servesHistory,
+		Deliveries: n.dispatcher, Attempts: history, LookupHistory: history.Lookup, Outbox: n.outboxes, Serves: n.servesHistory,
 		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: eventgroup.AdmitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
 		Attempted: history, Unmatched: n.unmatched, Uncopied: n.recall.Gaps, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
 		IdempotencyWindow: n.cfg.IdempotencyWindow, HadNamesake: fsm.Shared{Store: n.store}.HadNamesake, HasErasures: fsm.Shared{Store: n.store}.HasErasures,

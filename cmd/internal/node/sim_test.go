@@ -349,7 +349,7 @@ func (n *simNode) start(c *cluster.Node) {
 	if n.dispatcher, err = dispatch.NewDispatcher(dispatch.DispatcherOptions{
 		SettleSpacing: dispatch.SettleSpacing,
 		NodeID:        n.id, Groups: n.outboxes, Attempts: noHistory{}, Sender: simSender{n}, Resolver: n.resolver, Subscriptions: n.index,
-		Lease: c, Ownership: n.ownership, BeforeClaim: unrevoked.Await, DrainTimeout: time.Millisecond,
+		Lease: c, Ownership: n.ownership, Slot: n.ownership.Slot, BeforeClaim: unrevoked.Await, DrainTimeout: time.Millisecond,
 		OnProfileGone: n.gone, Logger: n.s.log.Named(n.id),
 	}); err != nil {
 		t.Fatal(err)

@@ -221,18 +221,26 @@ func restoreStates(r io.Reader, groups int, dir string, log hclog.Logger) (s sta
 // for temporary files as the backup has.
 func CheckBackup(path string) (Contents, error) { return readBackup(path, nil) }
 
+// configView is the view that fsm gives of a backup.
+type configView interface {
+	model.WideView
+	FeatureLevel() uint64
+}
+
 // readBackup is CheckBackup, and calls see, unless it is nil, with the configuration
 // of a backup that is whole.
-func readBackup(path string, see func(model.View) error) (c Contents, err error) {
+func readBackup(path string, see func(model.WideView) error) (c Contents, err error) {
 	var level uint64
 	look := func(v model.View) error {
-		if at, ok := v.(interface{ FeatureLevel() uint64 }); ok {
-			level = at.FeatureLevel()
+		wide, ok := v.(configView)
+		if !ok {
+			return fmt.Errorf("check the backup: a %T does not tell its feature level and event groups", v)
 		}
+		level = wide.FeatureLevel()
 		if see == nil {
 			return nil
 		}
-		return see(v)
+		return see(wide)
 	}
 	defer func() { c.Level = level }()
 	f, groups, err := openBackup(path)

@@ -43,10 +43,8 @@ func Restore(o RestoreOptions) (c Contents, err error) {
 		}
 	}
 	several := false
-	if c, err = readBackup(o.Backup, func(v model.View) error {
-		if wide, ok := v.(model.WideView); ok {
-			several = wide.EventGroups().Count() > 1
-		}
+	if c, err = readBackup(o.Backup, func(v model.WideView) error {
+		several = v.EventGroups().Count() > 1
 		if keys == nil {
 			return nil
 		}

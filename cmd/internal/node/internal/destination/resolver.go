@@ -27,6 +27,7 @@ type Config interface {
 	Profile(account, id string) (model.Profile, error)
 	Security(account, id string) (model.Security, error)
 	Certificate(account, id string) (model.Certificate, error)
+	Defaults() (model.ProfileDefaults, error)
 }
 
 // Secrets decrypts stored secrets and derives those that sign deliveries. It is seal.Sealer.
@@ -54,14 +55,7 @@ func (r *Resolver) ReadAccount(account string) (model.Account, error) {
 }
 
 // Defaults returns the platform's current defaults.
-func (r *Resolver) Defaults() (model.ProfileDefaults, error) {
-	if c, ok := r.Config.(interface {
-		Defaults() (model.ProfileDefaults, error)
-	}); ok {
-		return c.Defaults()
-	}
-	return model.ProfileDefaults{}, nil
-}
+func (r *Resolver) Defaults() (model.ProfileDefaults, error) { return r.Config.Defaults() }
 
 // Profile returns a profile as it is stored. CodeNotFound: it or its account was deleted.
 func (r *Resolver) Profile(account, profileID string) (model.Profile, error) {

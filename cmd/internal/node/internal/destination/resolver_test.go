@@ -54,6 +54,8 @@ func (f *fakeConfig) Security(_, id string) (model.Security, error) { return fin
 
 func (f *fakeConfig) Certificate(_, id string) (model.Certificate, error) { return find(f.certs, id) }
 
+func (*fakeConfig) Defaults() (model.ProfileDefaults, error) { return model.ProfileDefaults{}, nil }
+
 // openAsIs treats the envelope as the clear text and refuses "broken".
 type openAsIs struct{}
 

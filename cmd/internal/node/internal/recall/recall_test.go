@@ -112,7 +112,7 @@ func watch(t *testing.T, maxBytes int, f func(r *replica)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &replica{Memory: New(maxBytes), t: t, has: map[string]bool{}, peers: []string{"n2", "n3"}}
 		var err error
-		if r.store, err = outbox.Open(outbox.Options{Path: filepath.Join(t.TempDir(), "outbox.db"), NoSync: true, Witness: r.Memory}); err != nil {
+		if r.store, err = outbox.Open(outbox.Options{Path: filepath.Join(t.TempDir(), "outbox.db"), NoSync: true, Witness: r.Memory, OnTally: r.Tallied}); err != nil {
 			t.Fatal(err)
 		}
 		defer r.store.Close()

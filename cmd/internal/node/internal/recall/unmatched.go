@@ -71,9 +71,7 @@ func (c *count) gap(why event.GapReason) event.Gap {
 	return event.Gap{Reason: why, From: c.At.Add(-tallySkew).UTC(), To: c.until.Add(tallySkew).UTC()}
 }
 
-var _ outbox.TallyWitness = (*Memory)(nil)
-
-// Tallied implements outbox.TallyWitness.
+// Tallied is the outbox.Options.OnTally of a store whose Witness is m.
 func (m *Memory) Tallied(c *outbox.Tally) {
 	t := &m.tallies
 	t.mu.Lock()
