@@ -173,7 +173,7 @@ func (h *eventHandler) submission(r *request, turn *intakeTurn) (submission, err
 		Account: r.caller.account, AnyAccount: r.anyAccount(), IsAccount: r.meansOurs, ReceivedAt: h.now().UTC(), MaxEventBytes: h.maxEventBytes, MaxEvents: h.maxEvents,
 		CheckPayload: h.payloads.check, NewID: newEventID, Traces: h.tracer != nil,
 	}
-	if known, ok := h.events.(repeatFinder); ok {
+	if known, ok := h.events.(RepeatFinder); ok {
 		o.Repeats = known.Repeats
 	}
 	in.events, err = decodeCurrent(r, func(c *model.Catalogue) ([]*event.Event, error) {

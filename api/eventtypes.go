@@ -11,8 +11,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// repeatFinder is an Events that has event.Options.Repeats.
-type repeatFinder interface {
+// RepeatFinder recognizes events that were accepted before. An Events may implement it.
+type RepeatFinder interface {
+	// Repeats is passed on as event.Options.Repeats.
 	Repeats(e *event.Event) bool
 }
 

@@ -43,6 +43,9 @@ func outcomesWire(list []model.ObjectOutcome) []client.ConfigurationChange {
 	return out
 }
 
+// fingerprint finds the versions of these objects through the interface.
+var _ = []versioned{model.Certificate{}, model.Profile{}, model.ProfileDefaults{}, model.Security{}, model.Subscription{}}
+
 // fingerprint is the same for the same changes of the same versions. Dropped deliveries
 // are no part of it: they come and go.
 func fingerprint(list []model.ObjectOutcome) uint64 {

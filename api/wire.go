@@ -160,6 +160,8 @@ type eventWire struct {
 	object        bool
 }
 
+var _ strictjson.Unmarshaler = (*eventWire)(nil)
+
 // UnmarshalNode takes both forms.
 func (e *eventWire) UnmarshalNode(node any, at string, v *model.Violations) {
 	switch n := node.(type) {

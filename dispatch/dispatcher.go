@@ -121,6 +121,13 @@ type Attempts interface {
 	Lookup(account, eventID string) (event.Record, bool, error)
 }
 
+// BufferedAttempts is an Attempts that may lose records when its buffer is full.
+type BufferedAttempts interface {
+	Attempts
+	// Crowded reports whether the buffer is so full that drops of obsolete deliveries should wait.
+	Crowded() bool
+}
+
 // Figures counts attempts. It is a stats.Recorder.
 type Figures interface {
 	Attempt(account, profileID, class string, took time.Duration)

@@ -225,7 +225,7 @@ func (s *scheduler) siftLanes() bool {
 // that cannot write does not hold them up for long.
 func (s *scheduler) historyCrowded() bool {
 	since := &s.sifter.crowded
-	if log, ok := s.d.opts.Attempts.(interface{ Crowded() bool }); !ok || !log.Crowded() {
+	if log, ok := s.d.opts.Attempts.(BufferedAttempts); !ok || !log.Crowded() {
 		*since = time.Time{}
 		return false
 	}

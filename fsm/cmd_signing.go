@@ -182,12 +182,18 @@ func sealSigningPatch(ctx context.Context, w *Writer, account, id string, c mode
 	return c, err
 }
 
+// SigningSealer is a Sealer that can read signing secrets. With any other, a supplied secret
+// counts as a new one even if the profile already signs with it.
+type SigningSealer interface {
+	Sealer
+	// SigningSecrets returns the secrets of a profile or an account in the clear.
+	SigningSecrets(o model.SigningOwner) (model.SigningSecrets, error)
+}
+
 // signsWith reports whether secret is the current one of p, supplied or derived. One that cannot
 // be decrypted is another, so that it can be replaced.
 func signsWith(sealer Sealer, p model.Profile, secret model.Secret) bool {
-	s, ok := sealer.(interface {
-		SigningSecrets(o model.SigningOwner) (model.SigningSecrets, error)
-	})
+	s, ok := sealer.(SigningSealer)
 	if !ok {
 		return false
 	}

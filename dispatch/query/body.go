@@ -11,8 +11,8 @@ import (
 // methodBody is the peer call for the body of a request.
 const methodBody = "events.body"
 
-// bodies is what Options.Attempts can do besides, if it is an attemptlog.Log.
-type bodies interface {
+// BodyLog returns the bodies of requests. Options.Attempts may implement it; otherwise no body is found.
+type BodyLog interface {
 	Body(event.RequestRef) (body []byte, kept bool, err error)
 }
 
@@ -58,7 +58,7 @@ func (s *Service) Body(ctx context.Context, account string, ref event.AttemptRef
 
 // serveBody answers methodBody; nil: it is not kept.
 func (s *Service) serveBody(_ context.Context, q event.RequestRef) ([]byte, error) {
-	log, ok := s.o.Attempts.(bodies)
+	log, ok := s.o.Attempts.(BodyLog)
 	if !ok {
 		return nil, nil
 	}

@@ -316,8 +316,9 @@ type occurrenceQuery struct {
 	At      event.Ref `json:"at"`
 }
 
-// dated is what a log can do besides, if it is an attemptlog.Log.
-type dated interface {
+// DatedLog tells events with the same id apart by when they were accepted. Options.Attempts and
+// Options.Unmatched may implement it; otherwise a catch-up does not read events from them.
+type DatedLog interface {
 	LookupAt(account, eventID string, acceptedAt time.Time) (event.Record, bool, error)
 }
 
@@ -330,7 +331,7 @@ func (o *Options) serveOccurrence(_ context.Context, q occurrenceQuery) (rec eve
 		}
 	}
 	for _, log := range []Attempts{o.Attempts, o.Unmatched} {
-		if log, ok := log.(dated); ok {
+		if log, ok := log.(DatedLog); ok {
 			logged, _, failed := log.LookupAt(q.Account, q.At.EventID, q.At.AcceptedAt)
 			mergeRecord(&rec, logged)
 			err = cmp.Or(err, failed)

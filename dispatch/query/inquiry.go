@@ -122,8 +122,9 @@ func (q *inquiry) absence() (c event.Coverage) {
 	return c
 }
 
-// gapped is what a log can do besides, if it is an attemptlog.Log.
-type gapped interface {
+// GapLog knows which parts of an account's history it lacks. Options.Attempts and
+// Options.Unmatched may implement it; otherwise their gaps are not reported.
+type GapLog interface {
 	Gaps(account string) []event.Gap
 }
 
@@ -135,13 +136,13 @@ type logGaps struct {
 
 // serveGaps answers methodGaps.
 func (o *Options) serveGaps(_ context.Context, account string) (g logGaps, _ error) {
-	if log, ok := o.Attempts.(gapped); ok {
+	if log, ok := o.Attempts.(GapLog); ok {
 		g.Attempts = log.Gaps(account)
 	}
 	if o.Uncopied != nil { // first, since these become losses of the log
 		g.Unmatched = o.Uncopied(account, nil)
 	}
-	if log, ok := o.Unmatched.(gapped); ok {
+	if log, ok := o.Unmatched.(GapLog); ok {
 		g.Unmatched = append(g.Unmatched, log.Gaps(account)...)
 	}
 	return g, nil

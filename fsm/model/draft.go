@@ -44,6 +44,11 @@ func (o Opt[T]) ApplyTo(dst *T) {
 	}
 }
 
+// anyOpt is an Opt of any type.
+type anyOpt interface{ applyIfFits(dst any) }
+
+var _ anyOpt = Opt[string]{}
+
 // applyIfFits is ApplyTo for a dst of the right type, and does nothing for any other.
 func (o Opt[T]) applyIfFits(dst any) {
 	if p, ok := dst.(*T); ok {
@@ -56,7 +61,7 @@ func (o Opt[T]) applyIfFits(dst any) {
 func applyFields(dst, patch any) {
 	to := reflect.ValueOf(dst).Elem()
 	for f, v := range reflect.ValueOf(patch).Fields() {
-		o, isOpt := reflect.TypeAssert[interface{ applyIfFits(dst any) }](v)
+		o, isOpt := reflect.TypeAssert[anyOpt](v)
 		if field := to.FieldByName(f.Name); isOpt && field.IsValid() {
 			o.applyIfFits(field.Addr().Interface())
 		}

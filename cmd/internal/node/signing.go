@@ -1,7 +1,6 @@
 package node
 
 import (
-	"example.com/belfry/api"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/seal"
@@ -13,11 +12,6 @@ type signingSecrets struct {
 	store  *fsm.Store
 	sealer *seal.Sealer
 }
-
-var (
-	_ api.SigningSecrets         = signingSecrets{}
-	_ api.SuppliedSigningSecrets = signingSecrets{}
-)
 
 // SigningSecrets implements api.SigningSecrets.
 func (s signingSecrets) SigningSecrets(account, profileID string) (model.SigningSecrets, error) {

@@ -52,8 +52,6 @@ type Cluster struct {
 	Current func() error
 }
 
-var _ api.Freshness = Cluster{}
-
 func (c Cluster) bootstrapped() bool {
 	_, err := c.Config.Account(model.DefaultAccount)
 	return model.CodeOf(err) != model.CodeNotFound

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"example.com/belfry/cmd/internal/node/internal/tenant"
-	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
@@ -43,11 +42,6 @@ type Resolver struct {
 	Secrets Secrets
 	Cache   *Cache // must observe Config
 }
-
-var (
-	_ dispatch.AccountReader    = (*Resolver)(nil)
-	_ dispatch.DefaultsResolver = (*Resolver)(nil)
-)
 
 // ReadAccount returns an account. CodeNotFound: it was deleted.
 func (r *Resolver) ReadAccount(account string) (model.Account, error) {

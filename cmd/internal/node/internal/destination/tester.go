@@ -14,11 +14,6 @@ type Tester struct {
 	Sender   *webhook.Sender
 }
 
-var (
-	_ api.ProfileTester = Tester{}
-	_ api.TokenTester   = Tester{}
-)
-
 // TestConnection tests with the settings that a profile has by default.
 func (t Tester) TestConnection(ctx context.Context, account, certificateID, url string) (api.ConnectionTest, error) {
 	return t.TestConnectionAs(ctx, model.Profile{Account: account, CertificateID: certificateID, URL: url})

@@ -12,7 +12,7 @@ import (
 // GuardSnapshots returns store as a state machine that writes no snapshot on a disk without space
 // for it. A follower that needs one asks again; a leader whose disk is full would stop.
 // usage is that of all outboxes: a node that joins asks every group for a snapshot at once.
-func (d Dir) GuardSnapshots(store *outbox.Store, usage func() (boltfile.Usage, error)) raft.FSM {
+func (d Dir) GuardSnapshots(store *outbox.Store, usage func() (boltfile.Usage, error)) raft.BatchingFSM {
 	return &guardedOutbox{store, usage, d}
 }
 

@@ -4,12 +4,9 @@ import (
 	"context"
 	"time"
 
-	"example.com/belfry/api"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
-
-var _ api.Meter = Queries{}
 
 // Stats implements api.Watcher. Deleted accounts count in the total of all, but are not listed.
 func (q Queries) Stats(ctx context.Context, account string, window time.Duration) (event.Stats, error) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"example.com/belfry/api"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/query"
 	"example.com/belfry/fsm/model"
@@ -15,10 +14,6 @@ type Queries struct {
 	Config  Accounts
 	Service *query.Service
 }
-
-var _ api.MissedEvents = Queries{}
-
-var _ api.ReplayCounter = Queries{}
 
 func (q Queries) name(id string) string { return eventName(q.Config, id) }
 
