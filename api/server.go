@@ -1,8 +1,9 @@
-// Package api is the HTTP side of a node: the route table, the middleware
-// chain, caller authentication, the wire types and the OpenAPI document.
+// Package api serves the HTTP API of a node: routes, middleware, authentication and the
+// OpenAPI document.
 //
-// It declares the interfaces that it needs (deps.go) and holds no state of its
-// own beyond caches. See DESIGN.md for its decisions.
+// [New] returns a [Server], an http.Handler that reaches the rest of the node only through
+// the interfaces in [Options]. Its only durable state is sign-outs that wait for a quorum.
+// See DESIGN.md.
 package api
 
 import (
