@@ -23,9 +23,32 @@ export CGO_ENABLED = 0
 # For tests too, so that they and the binaries share what is compiled.
 export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
 GO_BUILD  = go build -ldflags '-X main.version=$(VERSION)'
+GO_TEST   = GOGC=300 go test -vet=off -shuffle=on -timeout 10m
 GENERATED = docs/configuration.md
+# Packages whose tests run whole nodes in real time.
+NODES     = cmd/internal/node cmd/belfry
 
-.PHONY: help build install dist image binaries bin/share run cluster test test-vet test-go test-full test-more interop browser kube screenshots race sim sim-books chaos chaos-smoke drills mutants figures fuzz bench bench-check cover lint generate
+# The long tests, as Test or Test/subtest. "make test" skips them and "make test-long" runs
+# them, with one pattern. All other targets and a plain "go test" ignore this list.
+# Further seeds and cases; at least one of each test stays in "make test".
+LONG  = TestSim_three/seed=(3|594529635) TestSim_books/seed=(3|5|19|26) TestNemesis/[2-4] TestResign/5_nodes.*
+LONG += TestGroup_Linearize_neverStale/(nothing|applies_late|hands_over) TestStore_model/seed[1-4] TestStore_reference/seed=[2-7]
+# Simulations of many nodes, many runs or a long time.
+LONG += TestSim_five TestSim_cutOff TestSim_replay TestSim_schedule TestSim_historyOverBreakingConnections
+LONG += TestSizeAdvice TestFounder_grown TestSpread_reportsOfAFormerLeader TestDeposed_getsNoWork TestDeposed_leaseRunsOut
+LONG += TestResign_allSlow TestRefusal_hopeless TestLog_greedyAccountAge
+# Sweeps over every byte of a file, every step of a recovery, every page of the portal, or many random inputs.
+LONG += TestOpen_bits/wal TestOpenStores_damaged TestOpen_damagedFileIsRefused TestRecover_interrupted TestPortal_unbranded
+LONG += TestLog_model TestLists_asDecoded TestChannel_reference TestGroups_allAgree
+# Very large configurations, load, and many runs of the go command.
+LONG += TestApply_channelLargerThanARequest TestConfiguration_byAnyNode TestNode_crowdedPages TestPortal_mostTypes
+LONG += TestBench_fleet TestHunter_Hunt
+space        := $(subst ,, )
+LONG_PATTERN  = ^$(subst /,$$/^,$(subst $(space),$$|^,$(strip $(LONG))))$$
+# Naming the packages saves linking the tests of all others.
+LONG_PACKAGES = $(sort $(dir $(shell grep -rlw --include='*_test.go' $(foreach t,$(LONG),-e 'func $(firstword $(subst /, ,$(t)))') ./*/)))
+
+.PHONY: help build install dist image binaries bin/share run cluster test test-vet test-nodes test-go test-long test-full test-more interop browser kube screenshots race sim sim-books chaos chaos-smoke drills mutants figures fuzz bench bench-check cover lint generate
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-11s %s\n", $$1, $$2}' Makefile
 build: ## build bin/belfry
@@ -44,17 +67,23 @@ run: build ## one node with a webhook, sample events, and lines to copy (PORT=86
 	@bin/belfry demo --port $(PORT)
 cluster: build ## the same with three nodes (PORT=8600)
 	@bin/belfry demo --nodes 3 --port $(PORT)
-test: ## vet, all Go tests and the chaos smoke run; needs only Go (under ten minutes)
-	GOGC=300 go build ./...
-	$(MAKE) --no-print-directory -j2 test-vet test-go
-# Both use what is built by then, and vet takes the time in which tests wait.
+# It first compiles what the three jobs share, without linking. Tests of whole nodes and the
+# smoke run mostly wait, so they run beside the other packages.
+test: ## the Go tests except the long ones, and the chaos smoke run; needs only Go (under eight minutes)
+	GOGC=300 go list -export ./... > /dev/null
+	$(MAKE) --no-print-directory -j3 test-nodes test-go chaos-smoke
+test-nodes:
+	$(GO_TEST) -skip '$(LONG_PATTERN)' -p 1 $(NODES:%=./%)
+test-go:
+	$(GO_TEST) -skip '$(LONG_PATTERN)' $$(go list ./... | grep -v $(NODES:%=-e '/%$$'))
+test-long: ## the long simulations and sweeps that test leaves out: LONG in the Makefile (part of test-full)
+	$(GO_TEST) -run '$(LONG_PATTERN)' $(LONG_PACKAGES)
+# Vet takes the time in which the long tests wait.
 test-vet:
 	GOGC=300 nice -n 19 go vet ./...
-test-go:
-	GOGC=300 go test -vet=off -shuffle=on -timeout 10m ./...
-	$(MAKE) chaos-smoke
-test-full: test test-more ## the same, then the race detector, the chart, interop and browser; installs what they need (half an hour)
+test-full: test test-more ## test, then the long tests, vet, the race detector, the chart, interop and browser; installs what they need (half an hour)
 test-more:
+	$(MAKE) --no-print-directory -j2 test-long test-vet
 	CGO_ENABLED=1 go test $(RACEFLAGS) -short -timeout 20m $(RACE)
 	go -C deploy/tools test -count=1 -timeout 10m ./...
 	$(MAKE) interop
@@ -78,9 +107,10 @@ sim-books: ## history, usage, archive and erasure of whole nodes in virtual time
 chaos: build ## real processes under faults, with reports in chaos-out: eight minutes, or CHAOS_MINUTES=120
 	go build -o bin/chaos ./chaos/cmd/chaos
 	bin/chaos run -binary bin/belfry $(if $(CHAOS_MINUTES),-minutes $(CHAOS_MINUTES)) $(CHAOS)
-chaos-smoke: build ## the same for a minute: kill and partition of leaders; judges no times, so that a busy machine cannot fail it
+# Tests walk the source tree while the nodes' files come and go; they pass over hidden folders.
+chaos-smoke: build ## the same for half a minute: kill and partition of leaders; judges no times, so that a busy machine cannot fail it
 	go build -o bin/chaos ./chaos/cmd/chaos
-	bin/chaos run -binary bin/belfry -untimed -seed 21 -nodes 3 -nemesis kill-leader,isolate-leader -workload w1,w2,w3,w6,w10 -seconds 16 -longest 4 -out bin/chaos-smoke
+	bin/chaos run -binary bin/belfry -untimed -seed 21 -nodes 3 -nemesis kill-leader,isolate-leader -workload w1,w2,w3,w6,w10 -seconds 16 -longest 4 -out bin/.chaos-smoke
 drills: ## what operators do and machines suffer, acted out on real processes under load (DRILL=name selects)
 	go test -tags drill -run 'Drill_$(DRILL)' -count=1 -v -timeout 40m ./chaos/drill
 mutants: ## bugs on purpose, each of which a checker must find

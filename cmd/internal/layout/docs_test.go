@@ -13,7 +13,8 @@ import (
 
 var citedTest = regexp.MustCompile("`(Test[A-Za-z0-9_]+)`")
 
-// TestDocs_citedTestsExist: what docs name as the proof of a promise is there.
+// TestDocs_citedTestsExist: what docs name as the proof of a promise is there, and so are
+// the long tests that the Makefile lists.
 func TestDocs_citedTestsExist(t *testing.T) {
 	t.Parallel()
 	root := rootDir(t)
@@ -32,12 +33,14 @@ func TestDocs_citedTestsExist(t *testing.T) {
 			}
 		}
 	}
-	for _, page := range []string{"docs/testing.md", "chaos/drill/DESIGN.md"} {
+	for page, name := range map[string]*regexp.Regexp{
+		"docs/testing.md": citedTest, "chaos/drill/DESIGN.md": citedTest, "Makefile": regexp.MustCompile(`\b(Test[A-Z]\w*)`),
+	} {
 		b, err := os.ReadFile(filepath.Join(root, page))
 		if err != nil {
 			t.Fatal(err)
 		}
-		cited := citedTest.FindAllSubmatch(b, -1)
+		cited := name.FindAllSubmatch(b, -1)
 		if len(cited) == 0 {
 			t.Errorf("%s names no test", page)
 		}
