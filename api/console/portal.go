@@ -1,139 +1,55 @@
 package console
 
 import (
-	"cmp"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
 	"net/http"
-	"net/url"
-	"regexp"
 	"strings"
+
+	"example.com/belfry/api/console/internal/web"
 )
 
-// PortalPrefix is where customers see the console. Each portal link has the screens below
-// PortalPrefix/{link} and cookies for that path, so that the sessions of several links and
-// that of an operator can be open in one browser.
-const PortalPrefix = "/portal"
+// PortalPrefix is the path below which customers open the portal. Each portal link has its pages
+// below PortalPrefix/{link} and cookies for that path, so one browser can hold the sessions of
+// several links and of an operator.
+const PortalPrefix = web.PortalPrefix
 
-// Portal says how the console appears to customers. The zero value is a neutral portal that
-// no page can frame.
+// MaxLogo is the largest size of a logo, in bytes.
+const MaxLogo = 256 << 10
+
+// Portal is the appearance of the customer portal. The zero value is a neutral portal that no page
+// can frame.
 type Portal struct {
-	// Name is that of the platform.
+	// Name is the platform's name.
 	Name string
-	// Color is that of links and buttons, as #rrggbb.
+	// Color is the colour of links and buttons, as #rrggbb.
 	Color string
-	Logo  Logo
-	// FrameOrigins may show the portal in an iframe.
+	// Logo is shown beside the name.
+	Logo Logo
+	// FrameOrigins are the origins that may show the portal in an iframe.
 	FrameOrigins []string
 }
 
-// audience says where a screen exists.
-type audience int
-
-const (
-	everybody audience = iota
-	operators          // below Prefix only
-	customers          // in the portal only
-)
-
-// linkValue is the path value in which a request to a screen carries its portal link.
-const linkValue = "portal"
-
-var linkID = regexp.MustCompile(`^[0-9a-z]{1,32}$`)
-
-// registerPortal gives the addresses of the portal to the mux. They include the static files,
-// so a proxy that lets customers in needs to pass on nothing else.
-func (c *Console) registerPortal() error {
-	sheet, err := brandSheet(c.portal.Color)
-	if err != nil {
-		return err
-	}
-	c.mux.Handle("GET "+brandSheetPath, brandFile("text/css; charset=utf-8", sheet))
-	if logo := c.portal.Logo; logo.data != nil {
-		c.mux.Handle("GET "+logoPath, brandFile(logo.contentType, logo.data))
-	}
-	c.mux.Handle("GET "+PortalPrefix+"/static/", http.StripPrefix(PortalPrefix+"/static/", c.assets))
-	c.mux.HandleFunc(PortalPrefix+"/{link}/", c.servePortal)
-	return nil
+// Logo is the platform's logo, from [ReadLogo]. The zero value is no logo.
+type Logo struct {
+	contentType string
+	data        []byte
 }
 
-// servePortal hands a request to the screen that has the same address below Prefix.
-//
-// INV console-frames-portal-only: only the portal can be framed, and only by the origins that are named.
-func (c *Console) servePortal(w http.ResponseWriter, r *http.Request) {
-	link := r.PathValue("link")
-	if !linkID.MatchString(link) {
-		http.NotFound(w, r)
-		return
+// ReadLogo reads an SVG, PNG, JPEG, GIF or WebP image of at most MaxLogo bytes.
+func ReadLogo(r io.Reader) (Logo, error) {
+	b, err := io.ReadAll(io.LimitReader(r, MaxLogo+1))
+	switch kind := http.DetectContentType(b); {
+	case err != nil:
+		return Logo{}, err
+	case len(b) > MaxLogo:
+		return Logo{}, fmt.Errorf("the image is larger than %d KiB: use a smaller one", MaxLogo>>10)
+	case strings.HasPrefix(kind, "image/"):
+		return Logo{kind, b}, nil
+	case bytes.Contains(b, []byte("<svg")):
+		return Logo{"image/svg+xml", b}, nil
 	}
-	if origins := c.portal.FrameOrigins; len(origins) > 0 {
-		const policy = "Content-Security-Policy"
-		w.Header().Set(policy, strings.Replace(w.Header().Get(policy), "frame-ancestors 'none'", "frame-ancestors "+strings.Join(origins, " "), 1))
-	}
-	w.Header().Set("X-Robots-Tag", "noindex")
-	base := PortalPrefix + "/" + link
-	r = r.Clone(r.Context())
-	r.URL.Path, r.URL.RawPath = strings.Replace(r.URL.Path, base, Prefix, 1), strings.Replace(r.URL.RawPath, base, Prefix, 1)
-	r.SetPathValue(linkValue, link)
-	c.mux.ServeHTTP(w, r)
-}
-
-// link is the id of the portal link below which the visit takes place; empty outside the portal.
-func (v *visit) link() string { return v.r.PathValue(linkValue) }
-
-func (v *visit) inPortal() bool { return v.link() != "" }
-
-// finds reports whether a screen exists where the visitor is.
-func (v *visit) finds(s *screen) bool {
-	return s.only == everybody || (s.only == customers) == v.inPortal()
-}
-
-// outward turns an address below Prefix into the one that the visitor knows.
-func (v *visit) outward(address string) string {
-	rest, own := strings.CutPrefix(address, Prefix+"/")
-	switch {
-	case !own || !v.inPortal():
-		return address
-	case strings.HasPrefix(rest, "static/"):
-		return PortalPrefix + "/" + rest
-	}
-	return PortalPrefix + "/" + v.link() + "/" + rest
-}
-
-// ownAddress finds the beginning of an address in an attribute, or in the member href of
-// JSON. It finds nothing in users' texts, whose quotation marks are escaped in both.
-var ownAddress = regexp.MustCompile(`(?: (?:href|src|action|formaction|event|data-[a-z-]+)=|"href":)"` + Prefix + `/(?:static/)?`)
-
-// outwardAll is outward for every address in an answer.
-func (v *visit) outwardAll(b []byte) []byte {
-	if !v.inPortal() {
-		return b
-	}
-	return ownAddress.ReplaceAllFunc(b, func(found []byte) []byte {
-		name, rest, _ := strings.Cut(string(found), Prefix)
-		return []byte(name + v.outward(Prefix+rest))
-	})
-}
-
-// portalView is what templates know of the portal.
-type portalView struct {
-	// Name is that of the platform, or a neutral one.
-	Name string
-	// Logo (empty: none) and Sheet are addresses.
-	Logo, Sheet string
-	// ReturnURL (empty: none) leads back to the platform, which is called ReturnTo.
-	ReturnURL, ReturnTo string
-}
-
-// portalView is nil outside the portal.
-func (v *visit) portalView() *portalView {
-	if !v.inPortal() {
-		return nil
-	}
-	p := &portalView{Name: cmp.Or(v.c.portal.Name, "Webhooks"), Sheet: brandSheetPath}
-	if v.c.portal.Logo.data != nil {
-		p.Logo = logoPath
-	}
-	if u, err := url.Parse(v.caller.Portal.ReturnURL); err == nil && u.Host != "" {
-		p.ReturnURL, p.ReturnTo = v.caller.Portal.ReturnURL, cmp.Or(v.c.portal.Name, u.Hostname())
-	}
-	return p
+	return Logo{}, errors.New("it is not an SVG, PNG, JPEG, GIF or WebP image")
 }

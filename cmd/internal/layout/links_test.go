@@ -118,21 +118,17 @@ func TestDocs_console(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, err := filepath.Glob(filepath.Join(root, "api", "console", "templates", "*.html"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	code, err := filepath.Glob(filepath.Join(root, "api", "console", "*.go"))
-	if err != nil {
-		t.Fatal(err)
-	}
 	var console strings.Builder
-	for _, f := range append(files, code...) {
-		b, err := os.ReadFile(f)
-		if err != nil {
-			t.Fatal(err)
+	err = filepath.WalkDir(filepath.Join(root, "api", "console"), func(f string, _ os.DirEntry, err error) error {
+		if ext := filepath.Ext(f); err != nil || ext != ".go" && ext != ".html" || strings.HasSuffix(f, "_test.go") {
+			return err
 		}
+		b, err := os.ReadFile(f)
 		console.Write(b)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 	named := 0
 	for line := range strings.Lines(string(page)) {

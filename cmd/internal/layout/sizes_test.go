@@ -18,7 +18,6 @@ const exemptType = "api/client.Client"
 
 var largePackages = map[string]int{
 	"api":              90,
-	"api/console":      99,
 	"cluster":          57,
 	"cmd/internal/cli": 64,
 	"dispatch":         45,
@@ -28,18 +27,18 @@ var largePackages = map[string]int{
 }
 
 var largeTypes = map[string]int{
-	"api.request":            68,
-	"api/console.visit":      171,
-	"chaos/check.History":    63,
-	"cluster.Group":          77,
-	"cluster.Node":           98,
-	"dispatch.scheduler":     73,
-	"dispatch/outbox.Store":  86,
-	"dispatch/outbox.state":  133,
-	"dispatch/query.Service": 79,
-	"fsm.Store":              68,
-	"fsm.txn":                68,
-	"fsm.Writer":             84,
+	"api.request":                    68,
+	"api/console/internal/web.Visit": 68,
+	"chaos/check.History":            63,
+	"cluster.Group":                  77,
+	"cluster.Node":                   98,
+	"dispatch.scheduler":             73,
+	"dispatch/outbox.Store":          86,
+	"dispatch/outbox.state":          133,
+	"dispatch/query.Service":         79,
+	"fsm.Store":                      68,
+	"fsm.txn":                        68,
+	"fsm.Writer":                     84,
 }
 
 func TestSource_largePackages(t *testing.T) {

@@ -1,0 +1,20 @@
+// Package access has the pages for accounts, quotas, API keys, users, portal links and the audit log.
+package access
+
+import (
+	"embed"
+	"slices"
+
+	"example.com/belfry/api/console/internal/web"
+)
+
+//go:embed templates
+var templates embed.FS
+
+// Area returns the screens and templates of this package.
+func Area() web.Area {
+	return web.Area{
+		Screens:   slices.Concat(accountScreens(), portalLinkScreens(), quotaScreens(), keyScreens(), userScreens(), auditScreens()),
+		Templates: templates,
+	}
+}

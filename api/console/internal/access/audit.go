@@ -1,0 +1,152 @@
+package access
+
+import (
+	"io"
+	"net/http"
+	"strings"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/fsm/model"
+)
+
+func auditScreens() []web.Screen {
+	return []web.Screen{{
+		Path: "/audit", File: "audit.html", Title: "Audit log", Scope: model.ScopeAuditRead, Get: listAudit,
+		Nav: &web.NavItem{Group: web.NavAccess, Label: "Audit log", Icon: "audit", Key: 'l', Order: 4},
+	}, {
+		Path: "/deleted-accounts", File: "deleted_accounts.html", Title: "Deleted accounts", Scope: model.ScopeAdminAccounts, Get: listDeletedAccounts,
+	}, {
+		Path: "/deleted-accounts/{id}", File: "audit.html", Title: "Deleted account audit log", Scope: model.ScopeAdminAccounts, Get: listAudit,
+	}, {
+		Path: "/export/audit", Scope: model.ScopeAuditRead, Form: true, Get: exportAudit,
+	}}
+}
+
+type deletedView struct {
+	Accounts []client.DeletedAccount
+	Pager    web.Pager
+}
+
+func listDeletedAccounts(v *web.Visit) (*web.Answer, error) {
+	p, err := v.API.DeletedAccounts(v.Ctx(), v.ListPage())
+	if err != nil {
+		return nil, err
+	}
+	return v.Show(deletedView{p.Results, web.PagerOf(p)}).Under("Accounts", web.At("/accounts")), nil
+}
+
+// deletionTime tells apart the deleted accounts that had one id.
+const deletionTime = "2 January 2006 at 15:04:05 UTC"
+
+// auditNames are the filters of the audit log.
+var auditNames = []string{"account", "within", "from", "to"}
+
+type auditView struct {
+	owned
+	// Deleted is the id of the deleted accounts whose records these are.
+	Deleted string
+	Form    *web.Form
+	Within  []web.Option
+	Days    []auditDay
+	Pager   web.Pager
+	// Export writes the log into a file.
+	Export []web.ExportLink
+}
+
+// auditDay are the records of one day in UTC.
+type auditDay struct {
+	Day string
+	// Deleted is when the account of the records was deleted, if it was.
+	Deleted string
+	Records []AuditRow
+}
+
+type AuditRow struct {
+	client.AuditRecord
+	// What was done, in words, and how it is coloured.
+	What, Tone string
+	// Who did it, without the kind, and the kind.
+	Who, Kind string
+	// Groups are the changes by the object that they were made to.
+	Groups []auditGroup
+}
+
+// auditGroup are the members of one object that a change gave other values.
+type auditGroup struct {
+	Object  string
+	Changes []client.AuditChange
+}
+
+// verbTones colours what a record says: made, changed, destroyed or seen.
+var verbTones = map[string]string{"create": "ok", "update": "info", "delete": "bad", "reveal": "warn"}
+
+func AuditRowOf(r client.AuditRecord, inPortal bool) AuditRow {
+	if inPortal {
+		r = web.AuditForCustomer(r)
+	}
+	row := AuditRow{AuditRecord: r, What: r.Action, Who: r.Actor}
+	if object, verb, ok := strings.Cut(r.Action, "."); ok {
+		row.What, row.Tone = object+" "+verb, verbTones[verb]
+	}
+	if kind, who, ok := strings.Cut(r.Actor, ":"); ok {
+		row.Kind, row.Who = kind, who
+	}
+	for _, c := range r.Changes {
+		if n := len(row.Groups); n == 0 || row.Groups[n-1].Object != c.Object {
+			row.Groups = append(row.Groups, auditGroup{Object: c.Object})
+		}
+		g := &row.Groups[len(row.Groups)-1]
+		g.Changes = append(g.Changes, c)
+	}
+	return row
+}
+
+func listAudit(v *web.Visit) (*web.Answer, error) {
+	o := ownedBy(v)
+	f := v.Filters(auditNames...)
+	view := auditView{owned: o, Form: f, Deleted: v.Param("id"), Within: web.WithinOptions}
+	from, to := v.TimeRange(f, "from", "to")
+	if f.Failed() {
+		return v.Show(view).With(http.StatusUnprocessableEntity), nil
+	}
+	read, account := v.API.AuditIn, o.Account
+	if view.Deleted != "" {
+		read, account = v.API.DeletedAudit, view.Deleted
+		f.Set("deleted", account)
+	}
+	p, err := read(v.Ctx(), account, model.Period{From: from, To: to}, v.ListPage())
+	if err != nil {
+		return v.BadFilter(view, f, err, auditNames...)
+	}
+	view.Pager, view.Export = web.PagerOf(p), web.ExportLinks("audit", f, append([]string{"deleted"}, auditNames...))
+	for _, r := range p.Results {
+		day := auditDay{Day: r.At.UTC().Format("Monday, 2 January 2006")}
+		if !r.AccountDeletedAt.IsZero() {
+			day.Deleted = r.AccountDeletedAt.UTC().Format(deletionTime)
+		}
+		if n := len(view.Days); n == 0 || view.Days[n-1].Day != day.Day || view.Days[n-1].Deleted != day.Deleted {
+			view.Days = append(view.Days, day)
+		}
+		d := &view.Days[len(view.Days)-1]
+		d.Records = append(d.Records, AuditRowOf(r, v.InPortal()))
+	}
+	if view.Deleted != "" {
+		return v.Show(view).Titled("%s", view.Deleted).Under("Accounts", web.At("/accounts")).Under("Deleted accounts", web.At("/deleted-accounts")), nil
+	}
+	return o.above(v.Show(view), "", ""), nil
+}
+
+func exportAudit(v *web.Visit) (*web.Answer, error) {
+	f := v.Filters(auditNames...)
+	from, to := v.TimeRange(f, "from", "to")
+	if f.Failed() {
+		return v.Redirect(web.Address(web.At("/audit"), v.Request.URL.Query())), nil
+	}
+	return v.Export("audit", func(form client.ExportForm, w io.Writer) error {
+		if id := v.Query("deleted"); id != "" {
+			return v.API.ExportDeletedAudit(v.Ctx(), id, model.Period{From: from, To: to}, form, w)
+		}
+		return v.API.ExportAuditIn(v.Ctx(), ownedBy(v).Account, model.Period{From: from, To: to}, form, w)
+	})
+}

@@ -1,0 +1,7 @@
+package access
+
+const (
+	DeletionTime   = deletionTime
+	FormTime       = formTime
+	RetentionField = retentionField
+)

@@ -1,0 +1,300 @@
+package access
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/fsm/model"
+)
+
+func keyScreens() []web.Screen {
+	const manage = model.ScopeAccountsManage
+	return []web.Screen{
+		{
+			Path: "/keys", File: "keys.html", Title: "API keys", Scope: manage, Get: listKeys,
+			Nav: &web.NavItem{Group: web.NavAccess, Label: "API keys", Icon: "key", Key: 'k', Order: 2},
+		},
+		{Path: "/new-key", File: "key_form.html", Title: "New API key", Scope: manage, Get: newKey, Post: createKey},
+		{Path: "/keys/{key}", File: "key.html", Title: "API key", Scope: manage, Get: showKey},
+		{Path: "/keys/{key}/edit", File: "key_form.html", Title: "Edit API key", Scope: manage, Get: editKey, Post: updateKey},
+		{Path: "/keys/{key}/delete", File: "confirm.html", Title: "Delete API key", Scope: manage, Get: askDeleteKey, Post: deleteKey},
+	}
+}
+
+// grantable are the scopes that the caller may give to others.
+func grantable(v *web.Visit) []web.Option {
+	var out []web.Option
+	for _, s := range model.AllScopes() {
+		if s.MayGrant(v.Caller.Scopes) {
+			out = append(out, web.Option{Value: string(s), Label: string(s) + ": " + s.Text()})
+		}
+	}
+	return out
+}
+
+// stronger reports whether credentials hold scopes that the caller may not give: such
+// credentials can only be disabled and deleted.
+func stronger(v *web.Visit, scopes []model.Scope) bool {
+	return slices.ContainsFunc(scopes, func(s model.Scope) bool { return !s.MayGrant(v.Caller.Scopes) })
+}
+
+func scopesOf(f *web.Form) []model.Scope {
+	out := []model.Scope{}
+	for _, s := range f.Values("scopes") {
+		out = append(out, model.Scope(s))
+	}
+	return out
+}
+
+func setScopes(f *web.Form, scopes []model.Scope) {
+	var names []string
+	for _, s := range scopes {
+		names = append(names, string(s))
+	}
+	f.Set("scopes", names...)
+}
+
+// keyRow is a key and whether it works now.
+type keyRow struct {
+	client.Key
+	State, Tone string
+}
+
+// soon is how long before its end a key is shown as about to expire.
+const soon = 14 * 24 * time.Hour
+
+func keyRowOf(v *web.Visit, k client.Key) keyRow {
+	left := k.ExpiresAt.Sub(v.Now())
+	switch {
+	case k.Disabled:
+		return keyRow{k, "disabled", "warn"}
+	case k.ExpiresAt.IsZero():
+		return keyRow{k, "active", "ok"}
+	case left <= 0:
+		return keyRow{k, "expired", "bad"}
+	case left < soon:
+		return keyRow{k, "expires in " + format.Duration(left), "warn"}
+	}
+	return keyRow{k, "active", "ok"}
+}
+
+type keysView struct {
+	owned
+	Keys  []keyRow
+	Pager web.Pager
+}
+
+func listKeys(v *web.Visit) (*web.Answer, error) {
+	o := ownedBy(v)
+	p, err := v.API.Keys(v.Ctx(), o.Account, v.SortedPage())
+	if err != nil {
+		return nil, err
+	}
+	view := keysView{owned: o, Pager: web.PagerOf(p)}
+	for _, k := range p.Results {
+		view.Keys = append(view.Keys, keyRowOf(v, k))
+	}
+	return o.above(v.Show(view), "", ""), nil
+}
+
+// keyForm is the form of a new key, or of the one with ID.
+type keyForm struct {
+	owned
+	Form   *web.Form
+	ID     string
+	Scopes []web.Option
+	// Stronger: it holds scopes that the caller lacks.
+	Stronger bool
+}
+
+// Cancel is the way back.
+func (k keyForm) Cancel() string {
+	if k.ID == "" {
+		return k.At("/keys")
+	}
+	return k.At("/keys/{}", k.ID)
+}
+
+var keyFields = []string{"name", "scopes", "expiresAt", "cidrs", "requestRate", "disabled"}
+
+func newKey(v *web.Visit) (*web.Answer, error) {
+	o := ownedBy(v)
+	return o.above(v.Show(keyForm{owned: o, Form: v.BlankForm(), Scopes: grantable(v)}), "API keys", "/keys"), nil
+}
+
+// formTime is how a field of the type datetime-local writes an instant; the
+// console means UTC by it.
+const formTime = "2006-01-02T15:04"
+
+// instant reads such a field; empty is zero, as is what cannot be read.
+func instant(f *web.Form, name string) time.Time {
+	s := f.Text(name)
+	if s == "" {
+		return time.Time{}
+	}
+	for _, layout := range []string{formTime, formTime + ":05"} {
+		if t, err := time.Parse(layout, s); err == nil {
+			return t
+		}
+	}
+	f.AddError(name, "Enter a time in UTC, such as 2027-01-31T12:00.")
+	return time.Time{}
+}
+
+// keyCreated is the one page that shows a key.
+type keyCreated struct {
+	client.Key
+	owned
+	Clear string
+}
+
+// createKey answers with the key itself: it is shown once, so that it is in no
+// address, no cookie and no second page.
+func createKey(v *web.Visit) (*web.Answer, error) {
+	o, f := ownedBy(v), v.Form()
+	view := keyForm{owned: o, Form: f, Scopes: grantable(v)}
+	at := instant(f, "expiresAt")
+	rate := f.Number("requestRate")
+	if f.Failed() {
+		return v.Show(view).With(http.StatusUnprocessableEntity), nil
+	}
+	k, err := v.API.CreateKey(v.Ctx(), o.Account, client.NewKey{Name: f.Text("name"), Scopes: scopesOf(f), ExpiresAt: at, CIDRs: f.Lines("cidrs"), RequestRate: rate})
+	if err != nil {
+		return v.Invalid(view, f, err, keyFields...)
+	}
+	a := v.Show(keyCreated{k, o, k.Secret.Reveal()}).Titled("API key created").With(http.StatusCreated)
+	a.File = "key_created.html"
+	return o.above(a, "API keys", "/keys"), nil
+}
+
+type keyView struct {
+	owned
+	keyRow
+	// Current: the caller is signed in with it.
+	Current, Stronger bool
+}
+
+func showKey(v *web.Visit) (*web.Answer, error) {
+	o := ownedBy(v)
+	k, err := v.API.Key(v.Ctx(), o.Account, v.Param("key"), client.Read{})
+	if err != nil {
+		return nil, err
+	}
+	view := keyView{owned: o, keyRow: keyRowOf(v, k), Current: k.KeyID == v.Caller.KeyID, Stronger: stronger(v, k.Scopes)}
+	return o.above(v.Show(view).Titled("%s", titleOf(k.Name, k.KeyID)), "API keys", "/keys"), nil
+}
+
+// titleOf is a name, or the id of what has none.
+func titleOf(name, id string) string {
+	if name == "" {
+		return id
+	}
+	return name
+}
+
+func editKey(v *web.Visit) (*web.Answer, error) {
+	o, f, tag := ownedBy(v), v.BlankForm(), ""
+	k, err := v.API.Key(client.KeepETag(v.Ctx(), &tag), o.Account, v.Param("key"), client.Read{})
+	if err != nil {
+		return nil, err
+	}
+	fillKey(f, k)
+	f.Set(web.FieldVersion, tag)
+	view := keyForm{owned: o, Form: f, ID: k.KeyID, Scopes: grantable(v), Stronger: stronger(v, k.Scopes)}
+	return o.above(v.Show(view).Titled("Edit"), "API keys", "/keys").Under(titleOf(k.Name, k.KeyID), o.At("/keys/{}", k.KeyID)), nil
+}
+
+func fillKey(f *web.Form, k client.Key) {
+	f.Set("name", k.Name)
+	setScopes(f, k.Scopes)
+	if !k.ExpiresAt.IsZero() {
+		f.Set("expiresAt", k.ExpiresAt.UTC().Format(formTime))
+	}
+	f.SetLines("cidrs", k.CIDRs)
+	if k.RequestRate > 0 {
+		f.Set("requestRate", strconv.Itoa(k.RequestRate))
+	}
+	f.Set("disabled", fmt.Sprint(k.Disabled))
+}
+
+func updateKey(v *web.Visit) (*web.Answer, error) {
+	o, f := ownedBy(v), v.Form()
+	k, err := v.API.Key(v.Ctx(), o.Account, v.Param("key"), client.Read{})
+	if err != nil {
+		return nil, err
+	}
+	view := keyForm{owned: o, Form: f, ID: k.KeyID, Scopes: grantable(v), Stronger: stronger(v, k.Scopes)}
+	u := web.Edited(f, client.KeyUpdate{}, func(f *web.Form) { fillKey(f, k) }, view.change)
+	if f.Failed() {
+		return v.Show(view).With(http.StatusUnprocessableEntity), nil
+	}
+	err = v.Save(f, func(ctx context.Context) error {
+		_, err := v.API.UpdateKey(ctx, o.Account, k.KeyID, u)
+		return err
+	}, func(ctx context.Context, now *web.Form) error {
+		k, err := v.API.Key(ctx, o.Account, k.KeyID, client.Read{})
+		fillKey(now, k)
+		return err
+	})
+	if err != nil {
+		return v.Invalid(view, f, err, keyFields...)
+	}
+	return v.Done(o.At("/keys/{}", k.KeyID), "The key %s was saved.", titleOf(f.Text("name"), k.KeyID)), nil
+}
+
+// change is an update that makes a key what was typed.
+func (k keyForm) change(f *web.Form) client.KeyUpdate {
+	u := client.KeyUpdate{Disabled: model.Some(f.Has("disabled", "true"))}
+	if !k.Stronger {
+		u.Name, u.Scopes, u.CIDRs = optional(f.Text("name")), model.Some(scopesOf(f)), model.Some(append([]string{}, f.Lines("cidrs")...))
+		u.RequestRate, u.ExpiresAt = web.OrNull(f.Number("requestRate")), web.OrNull(instant(f, "expiresAt"))
+	}
+	return u
+}
+
+func keyRemoval(v *web.Visit) (web.Confirmation, error) {
+	o := ownedBy(v)
+	k, err := v.API.Key(v.Ctx(), o.Account, v.Param("key"), client.Read{})
+	if err != nil {
+		return web.Confirmation{}, err
+	}
+	name := titleOf(k.Name, k.KeyID)
+	c := web.Confirmation{
+		Question: "Delete key " + name + "?", Name: name, Verb: "Delete key", Cancel: o.At("/keys/{}", k.KeyID),
+		Effects: []string{"The key and all tokens created from it stop working immediately on every node.", "This cannot be undone. To block the key temporarily, disable it instead."},
+	}
+	if k.KeyID == v.Caller.KeyID {
+		c.Effects = append(c.Effects, "You are signed in with this key and will be signed out.")
+	}
+	return c, nil
+}
+
+func askDeleteKey(v *web.Visit) (*web.Answer, error) {
+	k, err := keyRemoval(v)
+	if err != nil {
+		return nil, err
+	}
+	return ownedBy(v).above(v.Confirm(k), "API keys", "/keys"), nil
+}
+
+func deleteKey(v *web.Visit) (*web.Answer, error) {
+	k, err := keyRemoval(v)
+	if err != nil {
+		return nil, err
+	}
+	if again, yes := v.Confirmed(k); !yes {
+		return again, nil
+	}
+	o := ownedBy(v)
+	if err := v.API.DeleteKey(v.Ctx(), o.Account, v.Param("key")); err != nil {
+		return v.Refused(k, err)
+	}
+	return v.Done(v.KeepQuery(web.At("/keys")), "The key %s was deleted.", k.Name), nil
+}

@@ -1,0 +1,23 @@
+package access_test
+
+import (
+	"slices"
+	"testing"
+
+	"example.com/belfry/api/console/internal/access"
+	"example.com/belfry/api/console/internal/consoletest"
+)
+
+func pages() consoletest.Pages {
+	return consoletest.Pages{
+		Area:     access.Area(),
+		Fixtures: slices.Concat(accountFixtures(), portalFixtures(), quotaFixtures(), keyFixtures(), userFixtures(), auditFixtures(), deletedFixtures()),
+	}
+}
+
+func TestPages(t *testing.T) {
+	t.Parallel()
+	pages().Test(t)
+}
+
+func BenchmarkPages(b *testing.B) { pages().Benchmark(b) }

@@ -1,0 +1,69 @@
+package access
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/fsm/model"
+)
+
+func portalLinkScreens() []web.Screen {
+	return []web.Screen{{Path: "/accounts/{account}/portal-link", File: "portal_link.html", Title: "Portal link", Scope: model.ScopeAccountsManage, Get: newPortalLink, Post: createPortalLink}}
+}
+
+// portalLinkView is the form for a portal link, and then the link.
+type portalLinkView struct {
+	Account       string
+	Form          *web.Form
+	Scopes, Lives []web.Option
+	URL           string
+	ExpiresAt     time.Time
+	Granted       []model.Scope
+}
+
+var linkLives = []web.Option{{Value: "3600", Label: "1 hour"}, {Value: "28800", Label: "8 hours"}, {Value: "86400", Label: "1 day"}, {Value: "604800", Label: "7 days"}}
+
+func portalLinkForm(v *web.Visit, f *web.Form) portalLinkView {
+	view := portalLinkView{Account: v.Param("account"), Form: f, Lives: linkLives}
+	for _, s := range model.PortalScopes() {
+		if s.MayGrant(v.Caller.Scopes) {
+			view.Scopes = append(view.Scopes, web.Option{Value: string(s), Label: string(s) + ": " + s.Text()})
+		}
+	}
+	return view
+}
+
+func showPortalLink(v *web.Visit, view portalLinkView) *web.Answer {
+	return v.Show(view).Under(view.Account, web.At("/accounts/{}", view.Account))
+}
+
+func newPortalLink(v *web.Visit) (*web.Answer, error) {
+	f := v.BlankForm()
+	for _, s := range model.DefaultPortalScopesOf(v.Caller.Scopes) {
+		f.Fields.Add("scopes", string(s))
+	}
+	return showPortalLink(v, portalLinkForm(v, f)), nil
+}
+
+func createPortalLink(v *web.Visit) (*web.Answer, error) {
+	f := v.Form()
+	view := portalLinkForm(v, f)
+	// Scopes is not nil: a form without a tick must not get the default ones.
+	want := client.PortalLinkRequest{Scopes: []model.Scope{}, ProfileID: f.Text("profileId"), ReturnURL: f.Text("returnUrl")}
+	want.ExpiresInSeconds, _ = strconv.Atoi(f.Value("expiresInSeconds")) // else the default, which is the shortest
+	for _, s := range f.Values("scopes") {
+		want.Scopes = append(want.Scopes, model.Scope(s))
+	}
+	if slices.Equal(slices.Sorted(slices.Values(want.Scopes)), slices.Sorted(slices.Values(model.DefaultPortalScopesOf(v.Caller.Scopes)))) {
+		want.Scopes = nil // the API knows which of them all nodes understand
+	}
+	l, err := v.API.CreatePortalLink(v.Ctx(), view.Account, want)
+	if err != nil {
+		return v.Invalid(view, f, err, "scopes", "expiresInSeconds", "profileId", "returnUrl")
+	}
+	view.URL, view.ExpiresAt, view.Granted = v.PublicURL(l.URL.Reveal()), l.ExpiresAt, l.Scopes
+	return showPortalLink(v, view), nil
+}

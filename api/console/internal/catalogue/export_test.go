@@ -1,0 +1,6 @@
+package catalogue
+
+const (
+	FieldPacked = fieldPacked
+	MaxDocument = maxDocument
+)

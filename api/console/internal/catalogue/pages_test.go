@@ -1,0 +1,23 @@
+package catalogue_test
+
+import (
+	"slices"
+	"testing"
+
+	"example.com/belfry/api/console/internal/catalogue"
+	"example.com/belfry/api/console/internal/consoletest"
+)
+
+func pages() consoletest.Pages {
+	return consoletest.Pages{
+		Area:     catalogue.Area(),
+		Fixtures: slices.Concat(eventTypeFixtures(), channelFixtures()),
+	}
+}
+
+func TestPages(t *testing.T) {
+	t.Parallel()
+	pages().Test(t)
+}
+
+func BenchmarkPages(b *testing.B) { pages().Benchmark(b) }

@@ -1,0 +1,472 @@
+package events
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/api/console/internal/health"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// attemptView is one attempt: what was sent and what came back.
+type attemptView struct {
+	EventID  string
+	Delivery event.Delivery
+	Name     string
+	Report   attemptReport
+	Request  wireRequest
+	// Prev and Next are the attempts beside it; empty: none.
+	Prev, Next string
+	Check      signatureView
+	Remedy     health.Remedy
+	// Erased: request and response are gone.
+	Erased bool
+}
+
+// attemptReport is how an attempt went, as the parts of templates show it.
+type attemptReport struct {
+	event.Attempt
+	Words, Tone string
+	// Meaning explains the error class.
+	Meaning string
+	Phases  []phase
+	// StatusText is the name of the status; empty: it has none.
+	StatusText string
+}
+
+// phase is a part of an attempt's time. X and W are its place and width in
+// thousandths of the whole.
+type phase struct {
+	Name, Class string
+	Ms          float64
+	X, W        float64
+}
+
+// Answer is the body of the answer, as far as it was kept.
+func (r attemptReport) Answer() ShownBody {
+	return showBody(headerOf(r.ResponseHeaders, "Content-Type"), r.Response)
+}
+
+func ReportOf(a event.Attempt) attemptReport {
+	r := attemptReport{Attempt: a, Meaning: errorMeanings[a.ErrorClass], Phases: phasesOf(&a), StatusText: http.StatusText(a.StatusCode)}
+	r.Words, r.Tone = health.Outcome(a.Outcome)
+	r.Error = format.Sentence(a.Error)
+	return r
+}
+
+// phasesOf splits the time of an attempt in the order in which it passed; nil
+// when nothing was sent.
+func phasesOf(a *event.Attempt) []phase {
+	if a.Timing == nil {
+		return nil
+	}
+	t := a.Timing
+	known := t.DNSMs + t.ConnectMs + t.TLSMs + t.FirstByteMs
+	total := max(float64(a.DurationMs), known, 0.001)
+	out := []phase{
+		{Name: "DNS lookup", Class: "dns", Ms: t.DNSMs},
+		{Name: "TCP connection", Class: "tcp", Ms: t.ConnectMs},
+		{Name: "TLS handshake", Class: "tls", Ms: t.TLSMs},
+		{Name: "First byte", Class: "first", Ms: t.FirstByteMs},
+		{Name: "Other", Class: "rest", Ms: max(0, total-known)},
+	}
+	if t.Reused {
+		out = out[3:]
+	}
+	x := 0.0
+	for i := range out {
+		out[i].X, out[i].W = x, out[i].Ms/total*1000
+		x += out[i].W
+	}
+	return out
+}
+
+func showAttempt(v *web.Visit) (*web.Answer, error) {
+	id, delivery := v.Param("id"), v.Param("delivery")
+	rec, err := v.API.Event(v.Ctx(), id)
+	if err != nil {
+		return nil, err
+	}
+	d, i, err := findAttempt(&rec, delivery, v.Param("attempt"), v.Query("webhookId"))
+	if err != nil {
+		return nil, err
+	}
+	a := d.Attempts[i]
+	view := attemptView{EventID: id, Delivery: *d, Name: destinationOf(d.ProfileID), Report: ReportOf(a)}
+	view.Report.Words, view.Report.Tone = attemptOutcome(d, i)
+	if i > 0 {
+		view.Prev = attemptAddress(id, d, i-1)
+	}
+	if i+1 < len(d.Attempts) {
+		view.Next = attemptAddress(id, d, i+1)
+	}
+	view.Remedy = health.RemedyOf(d.ProfileID, d.URL, &a)
+	if view.Erased = rec.Erased; !view.Erased {
+		view.addRequest(v, &rec.Event, d, &a)
+	}
+	return v.Show(view).Titled("Attempt %d", a.Attempt).Under("Events", web.At("/events")).Under(id, web.At("/events/{}", id)), nil
+}
+
+func (view *attemptView) addRequest(v *web.Visit, e *event.Event, d *event.Delivery, a *event.Attempt) {
+	view.Request = sentRequest(v, e, d, a)
+	view.Check = signatureView{
+		Body: view.Request.Body, ID: a.WebhookID,
+		Timestamp: cmp.Or(headerOf(a.RequestHeaders, "Webhook-Timestamp"), strconv.FormatInt(a.At.Unix(), 10)),
+	}
+	if !view.Request.Partial {
+		view.Check.Header = signatureOf(a.RequestHeaders)
+		if p := readProfile(v, d.ProfileID); p != nil && p.Signing != nil {
+			view.Check = view.Check.with(p.Signing, &view.Request, a.RequestHeaders)
+		}
+	}
+}
+
+// wireRequest is a request as it was sent, without its secrets, as far as that
+// can be said: where a node has not kept the body, it is put together again.
+type wireRequest struct {
+	URL     string
+	Headers []headerLine
+	// Body is what was sent, to the byte; Shown is the same for the page.
+	Body  string
+	Shown ShownBody
+	// Notes say what may differ from what was sent.
+	Notes []string
+	Curl  string
+	// Partial: the body is not all that was sent, or not in its form, so that a
+	// signature of it does not fit.
+	Partial bool
+	// Kept: the body comes from the history.
+	Kept bool
+
+	contentType string
+}
+
+// headerLine is one header. Shell stands for a masked value in a line for the
+// shell; empty: Value is no secret.
+type headerLine struct{ Name, Value, Shell string }
+
+const (
+	// masked stands for a secret, maskedByAPI in what the API gives.
+	masked      = "••••••••"
+	maskedByAPI = "***"
+)
+
+// Credentials in a line for the shell.
+const (
+	shellBasic  = `Basic $(printf %s "$WEBHOOK_USER:$WEBHOOK_PASSWORD" | base64)`
+	shellBearer = "Bearer $WEBHOOK_TOKEN" //nolint:gosec // a variable's name, not a secret
+)
+
+// batchPrefix begins the webhook-id of a request with several deliveries.
+const batchPrefix = "bat_"
+
+// sentRequest says what an attempt sent.
+func sentRequest(v *web.Visit, e *event.Event, d *event.Delivery, a *event.Attempt) wireRequest {
+	sent, err := v.API.SentBody(v.Ctx(), event.AttemptRef{DeliveryID: d.DeliveryID, EventID: e.ID, Attempt: a.Attempt, WebhookID: a.WebhookID})
+	if err != nil { // its notes say that it is rebuilt
+		return rebuildRequest(v, e, d, a)
+	}
+	w := wireRequest{URL: d.URL, Body: sent.Body, Kept: true, contentType: event.ContentTypeJSON}
+	addHeaders(v, &w, e, d, a)
+	if strings.HasPrefix(a.WebhookID, batchPrefix) {
+		w.Notes = append(w.Notes, "This request contained several events.")
+	}
+	w.Curl, w.Shown = w.curl(), showBody(w.contentType, w.Body)
+	return w
+}
+
+// addHeaders adds those that were kept or, where nothing was sent, those of the profile as it is now.
+func addHeaders(v *web.Visit, w *wireRequest, e *event.Event, d *event.Delivery, a *event.Attempt) {
+	if len(a.RequestHeaders) > 0 {
+		w.addSent(e, a)
+	} else {
+		guessHeaders(v, w, e, d, a)
+	}
+}
+
+// rebuildRequest is request for an attempt whose body is not kept.
+func rebuildRequest(v *web.Visit, e *event.Event, d *event.Delivery, a *event.Attempt) wireRequest {
+	e, known := asSent(v, e, d, a)
+	w := wireRequest{URL: d.URL, Body: string(e.Payload), contentType: event.ContentTypeJSON}
+	switch {
+	case strings.Contains(a.WebhookID, event.MarkForm):
+		w.Partial = true
+		w.Notes = append(w.Notes, "This request was form-encoded. The payload is shown as JSON.")
+	case e.Batches() && !strings.Contains(a.WebhookID, event.MarkBare):
+		w.Body = string(e.Results(e.Payload))
+	}
+	addHeaders(v, &w, e, d, a)
+	if strings.HasPrefix(a.WebhookID, batchPrefix) {
+		w.Partial = true
+		w.Notes = append(w.Notes, "This request contained several events. Only this one is shown, so the body does not match its signature.")
+	}
+	if !known {
+		w.Partial = true
+		w.Notes = append(w.Notes, "Showing the original payload. The transform used for this attempt has changed or could not be loaded.")
+	}
+	w.Curl, w.Shown = w.curl(), showBody(w.contentType, w.Body)
+	return w
+}
+
+// addSent adds the headers that were kept of an attempt.
+func (w *wireRequest) addSent(e *event.Event, a *event.Attempt) {
+	secrets := false
+	for _, f := range a.RequestHeaders {
+		if !strings.Contains(f.Value, maskedByAPI) {
+			w.add(f.Name, f.Value)
+			continue
+		}
+		secrets = true
+		w.secret(f.Name, strings.ReplaceAll(f.Value, maskedByAPI, masked), shellValue(f))
+	}
+	if w.Kept {
+		w.Notes = append(w.Notes, "Headers and body are shown exactly as sent.")
+	} else {
+		w.Notes = append(w.Notes, "Headers are shown as sent. The body is rebuilt from the event.")
+	}
+	if secrets {
+		w.Notes = append(w.Notes, "Secrets are masked and are not stored with attempts.")
+	}
+	if a.HeadersCut {
+		w.Notes = append(w.Notes, "Some request or response headers exceeded the storage limit and are not shown.")
+	}
+	if t := headerOf(a.RequestHeaders, "Content-Type"); t != "" {
+		w.contentType = t
+	}
+	if strings.HasPrefix(w.contentType, event.ContentTypeXML) && !w.toXML(e) {
+		w.Partial, w.contentType = true, event.ContentTypeJSON
+		w.Notes = append(w.Notes, "The body was sent as XML but can now only be shown as JSON. Signatures apply to the original XML.")
+	}
+}
+
+// toXML puts the XML form of an event in place of the JSON; false: it has none.
+func (w *wireRequest) toXML(e *event.Event) bool {
+	if w.Kept {
+		return strings.HasPrefix(w.Body, "<")
+	}
+	body, ok := asXML(e)
+	if ok {
+		w.Body = body
+	}
+	return ok
+}
+
+// shellValue is what stands for a masked value in a line for the shell.
+func shellValue(f event.HeaderField) string {
+	switch f.Value {
+	case "Basic " + maskedByAPI:
+		return shellBasic
+	case "Bearer " + maskedByAPI:
+		return shellBearer
+	}
+	return shellName(f.Name)
+}
+
+// headerOf is the value of a header; empty: it is not there.
+func headerOf(fs []event.HeaderField, name string) string {
+	for _, f := range fs {
+		if f.Name == name {
+			return f.Value
+		}
+	}
+	return ""
+}
+
+// bodySignature matches the value of a header that signs the body alone.
+var bodySignature = regexp.MustCompile(`^(MD5|SHA(1|224|256|384|512))=[0-9A-Za-z+/]+=*$`)
+
+// signatureOf is the signature that a request carried; empty: none.
+func signatureOf(fs []event.HeaderField) string {
+	for _, f := range fs {
+		if bodySignature.MatchString(f.Value) {
+			return f.Value
+		}
+	}
+	return headerOf(fs, "Webhook-Signature")
+}
+
+// guessHeaders adds what the profile as it is now would send.
+func guessHeaders(v *web.Visit, w *wireRequest, e *event.Event, d *event.Delivery, a *event.Attempt) {
+	if a.Timing == nil {
+		w.Notes = append(w.Notes, "The request was not sent. Headers are based on the current profile.")
+	} else {
+		w.Notes = append(w.Notes, "Headers were not stored for this attempt. They are rebuilt from the event and the current profile.")
+	}
+	p := readProfile(v, d.ProfileID)
+	contentType := event.ContentTypeJSON
+	if p != nil && p.Webhook != nil && p.Webhook.ContentType != "" {
+		contentType = p.Webhook.ContentType
+	}
+	if d.ProfileID == "" && e.Webhook != nil && e.Webhook.ContentType != "" {
+		contentType = e.Webhook.ContentType
+	}
+	if strings.HasPrefix(contentType, event.ContentTypeXML) && !w.toXML(e) {
+		contentType = event.ContentTypeJSON // as a node sends it then
+	}
+	w.contentType = contentType
+	w.add("Content-Type", contentType)
+	w.add("Webhook-Id", cmp.Or(a.WebhookID, d.DeliveryID))
+	w.add("Webhook-Timestamp", strconv.FormatInt(a.At.Unix(), 10))
+	w.addPrefixed(headerPrefix(v, p), e, a)
+	switch {
+	case p != nil:
+		w.addProfile(p)
+	case d.ProfileID != "":
+		w.Notes = append(w.Notes, "The profile could not be loaded, so its headers and authentication are not shown.")
+	}
+}
+
+// headerPrefix is that of a profile or, without one, the platform's.
+func headerPrefix(v *web.Visit, p *client.Profile) string {
+	if p != nil {
+		return p.HeaderPrefix
+	}
+	defaults, _ := v.API.Catalogue().Defaults(v.Ctx(), client.Read{}) // an older node has none
+	return defaults.HeaderPrefix
+}
+
+// addPrefixed adds the headers that describe a request.
+func (w *wireRequest) addPrefixed(prefix string, e *event.Event, a *event.Attempt) {
+	if prefix = cmp.Or(prefix, model.DefaultHeaderPrefix); prefix == model.NoHeaderPrefix {
+		return
+	}
+	w.add(prefix+"Channel", e.Channel)
+	w.add(prefix+"Event", model.HeaderText(e.Name))
+	if !strings.HasPrefix(a.WebhookID, batchPrefix) {
+		w.add(prefix+"Event-Id", model.HeaderText(e.ID))
+	}
+	w.add(prefix+"Attempt", strconv.Itoa(a.Attempt))
+	if e.Format != "" {
+		w.add(prefix+"Format", e.Format)
+	}
+}
+
+// readProfile is the profile of a delivery with its setting; nil if it cannot be
+// had.
+func readProfile(v *web.Visit, id string) *client.Profile {
+	if id == "" || !v.Can(model.ScopeSubscriptionsRead) {
+		return nil
+	}
+	p, err := v.API.Profile(v.Ctx(), id, client.Read{})
+	if err != nil {
+		return nil
+	}
+	if s := p.Security; s != nil && s.Type == "" && s.AuthID != "" {
+		if full, err := v.API.Security(v.Ctx(), s.AuthID, client.Read{}); err == nil {
+			p.Security = &full
+		}
+	}
+	return &p
+}
+
+func (w *wireRequest) add(name, value string) {
+	w.Headers = append(w.Headers, headerLine{Name: name, Value: value})
+}
+
+func (w *wireRequest) secret(name, shown, shell string) {
+	w.Headers = append(w.Headers, headerLine{Name: name, Value: shown, Shell: shell})
+}
+
+// addProfile adds what the profile and its security setting send.
+func (w *wireRequest) addProfile(p *client.Profile) {
+	for _, name := range slices.Sorted(maps.Keys(p.Headers)) {
+		if model.SecretHeader(name) {
+			w.secret(name, masked, shellName(name))
+		} else {
+			w.add(name, p.Headers[name])
+		}
+	}
+	if p.Security == nil {
+		return
+	}
+	c := p.Security.Credentials
+	if c == nil {
+		c = &client.Credentials{}
+	}
+	switch p.Security.Type {
+	case "BASIC":
+		w.secret("Authorization", "Basic "+masked, shellBasic)
+	case "OAUTH":
+		w.secret("Authorization", "Bearer "+masked, shellBearer)
+	case "CUSTOM":
+		for _, name := range slices.Sorted(maps.Keys(c.Headers)) {
+			w.secret(name, masked, shellName(name))
+		}
+	case "HMAC":
+		w.addHMAC(p, c)
+	}
+	w.Notes = append(w.Notes, "Secrets are masked. Authentication is based on the current setting.")
+}
+
+// hmacNames are the names of the HMAC algorithms in the header and in openssl.
+var hmacNames = map[string]string{
+	"HMAC_MD5": "MD5", "HMAC_SHA_1": "SHA1", "HMAC_SHA_224": "SHA224", "HMAC_SHA_256": "SHA256", "HMAC_SHA_384": "SHA384", "HMAC_SHA_512": "SHA512",
+}
+
+func (w *wireRequest) addHMAC(p *client.Profile, c *client.Credentials) {
+	name := cmp.Or(hmacNames[c.Algorithm], "SHA256")
+	sign := `openssl dgst -` + strings.ToLower(name) + ` -hmac "$WEBHOOK_SECRET"`
+	if c.Encoding == "base64" {
+		sign += " -binary | base64 -w0"
+	} else {
+		sign += " -r | cut -d' ' -f1"
+	}
+	for _, header := range hmacHeaders(p, c.HeaderName) {
+		w.secret(header, name+"="+masked, name+`=$(printf %s "$BODY" | `+sign+`)`)
+	}
+	w.Headers = append(w.Headers, headerLine{Name: "Webhook-Signature", Value: "v1," + masked, Shell: "-"})
+}
+
+// hmacHeaders names the headers of the HMAC signature on a node without --hmac-header.
+func hmacHeaders(p *client.Profile, configured string) []string {
+	const hub = "X-Hub-Signature"
+	taken := slices.AppendSeq(slices.Collect(maps.Keys(p.Headers)), maps.Keys(p.ComputedHeaders))
+	if p.Signing != nil {
+		row, _ := model.SigningScheme{Scheme: p.Signing.Scheme, Header: p.Signing.Header}.Row()
+		taken = append(taken, row.Reserved()...)
+	}
+	if configured != "" || slices.ContainsFunc(taken, func(name string) bool { return strings.EqualFold(name, hub) }) {
+		return []string{cmp.Or(configured, model.SignatureHeader)}
+	}
+	return []string{model.SignatureHeader, hub}
+}
+
+var notShell = regexp.MustCompile(`[^A-Z0-9]+`)
+
+// shellName is the variable that stands for a header's secret.
+func shellName(header string) string {
+	return "$WEBHOOK_" + strings.Trim(notShell.ReplaceAllString(strings.ToUpper(header), "_"), "_")
+}
+
+// maxArgument is the longest body that curl gets as an argument. Linux allows 128 KiB.
+const maxArgument = 100 << 10
+
+// curl is the request as a command. Secrets come from variables of the shell.
+func (w *wireRequest) curl() string {
+	var b strings.Builder
+	pipe, data := "", `"$BODY"`
+	if len(w.Body) > maxArgument {
+		pipe, data = `printf %s "$BODY" | `, "@-"
+	}
+	b.WriteString("BODY=" + format.ShellQuote(w.Body) + "\n" + pipe + "curl -i " + format.ShellQuote(w.URL))
+	for _, h := range w.Headers {
+		switch h.Shell {
+		case "":
+			b.WriteString(" \\\n  -H " + format.ShellQuote(h.Name+": "+h.Value))
+		case "-": // has no place in a command: it is over the time of sending
+		default:
+			b.WriteString(" \\\n  -H " + format.ShellQuote(h.Name+": ") + `"` + h.Shell + `"`)
+		}
+	}
+	b.WriteString(" \\\n  --data-binary " + data)
+	return b.String()
+}

@@ -1,0 +1,242 @@
+package events
+
+import (
+	"crypto/aes"
+	"crypto/cipher"
+	"encoding/base64"
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// maxErasureForm has room for the longest list of terms, in a file or encrypted.
+const maxErasureForm = event.MaxTermFile + web.MaxForm
+
+func erasureScreens() []web.Screen {
+	const scope = model.ScopeEventsErase
+	return []web.Screen{
+		{
+			Path: "/erasures", File: "erasures.html", Title: "Erasures", Scope: scope, Get: listErasures,
+			Nav: &web.NavItem{Group: web.NavEvents, Label: "Erasures", Icon: "trash", Order: 9},
+		},
+		{Path: "/new-erasure", File: "erasure_form.html", Title: "New erasure", Scope: scope, MaxBody: maxErasureForm, Get: newErasure, Post: startErasure},
+		{Path: "/erasures/{id}", File: "erasure.html", Title: "Erasure", Scope: scope, Get: showErasure},
+	}
+}
+
+// erasureRow is an erasure as pages show it.
+type erasureRow struct{ client.Erasure }
+
+// Running reports whether the page has to follow it.
+func (r erasureRow) Running() bool { return r.State == client.ErasureRunning }
+
+// Tone is the colour of its state.
+func (r erasureRow) Tone() string {
+	switch {
+	case r.State == client.ErasureFailed:
+		return "bad"
+	case len(r.UnreachableNodes)+len(r.Problems) > 0:
+		return "warn"
+	case r.Running():
+		return "info"
+	}
+	return "ok"
+}
+
+// What says what it erases.
+func (r erasureRow) What() string {
+	switch r.Kind {
+	case model.ErasureOfEvent:
+		return "Event " + r.EventID
+	case model.ErasureOfSearch:
+		if r.Terms > 1 {
+			return "Events with any of " + format.Plural(r.Terms, "term", "terms")
+		}
+		return "Events with a phone number, address or value"
+	case model.ErasureOfAccount:
+		return "Deleted account " + r.DeletedAccountID
+	case model.ErasureOfBefore:
+	}
+	return "All events before a time"
+}
+
+type erasuresView struct {
+	Erasures []erasureRow
+	Pager    web.Pager
+}
+
+func listErasures(v *web.Visit) (*web.Answer, error) {
+	p, err := v.API.Erasures(v.Ctx(), v.ListPage())
+	if err != nil {
+		return nil, err
+	}
+	view := erasuresView{Pager: web.PagerOf(p)}
+	for _, x := range p.Results {
+		view.Erasures = append(view.Erasures, erasureRow{x})
+	}
+	return v.Show(view), nil
+}
+
+func showErasure(v *web.Visit) (*web.Answer, error) {
+	x, err := v.API.Erasure(v.Ctx(), v.Param("id"))
+	if err != nil {
+		return nil, err
+	}
+	return v.Show(erasureRow{x}).Titled("Erasure %s", x.ErasureID).Under("Erasures", web.At("/erasures")), nil
+}
+
+// erasureForm selects the events of an erasure, or with a Preview asks to confirm it.
+type erasureForm struct {
+	Form    *web.Form
+	Preview *client.ErasurePreview
+	// Proof is the terms, encrypted, and Terms how many there are. A single one is typed again to confirm.
+	Proof string
+	Terms int
+}
+
+// eraseWord confirms an erasure unless it has a single term.
+const eraseWord = "erase"
+
+func newErasure(v *web.Visit) (*web.Answer, error) {
+	return v.Show(erasureForm{Form: v.BlankForm()}).Under("Erasures", web.At("/erasures")), nil
+}
+
+// startErasure first answers with the result of a dry run, and erases when that page is sent.
+func startErasure(v *web.Visit) (*web.Answer, error) {
+	box, err := newTermBox(v)
+	if err != nil {
+		return nil, err
+	}
+	step := previewErasure
+	f := v.Form()
+	if f.Has("step", "confirm") {
+		step = confirmErasure
+	}
+	a, err := step(v, f, box)
+	if err != nil {
+		return nil, err
+	}
+	return a.Under("Erasures", web.At("/erasures")), nil
+}
+
+func previewErasure(v *web.Visit, f *web.Form, box termBox) (*web.Answer, error) {
+	terms := client.ErasureTerms{Searches: termsIn(v, f, "search", event.CheckErasureSearch), Values: termsIn(v, f, "value", event.CheckErasureValue)}
+	req, view := erasureRequest(f, terms), erasureForm{Form: f, Terms: terms.Count()}
+	switch {
+	case f.Failed():
+	case view.Terms > model.MaxErasureTerms:
+		f.Problem = "An erasure has at most " + format.Plural(model.MaxErasureTerms, "term", "terms") + ". Split them."
+	case view.Terms > 0 && (req.EventID != "" || !req.Before.IsZero()):
+		f.Problem = "Phone numbers, addresses and values cannot be combined with an event ID or a time."
+	case req == client.ErasureRequest{}:
+		f.Problem = "Enter phone numbers, email addresses or values, an event ID, or a time."
+	}
+	if f.Failed() {
+		return v.Show(view).With(http.StatusUnprocessableEntity), nil
+	}
+	p, err := v.API.PreviewErasure(v.Ctx(), req)
+	if err != nil {
+		return v.Invalid(view, f, err, "search", "value", "eventId", "before")
+	}
+	view.Preview, view.Proof = &p, box.seal(terms)
+	return v.Show(view).Titled("Confirm erasure"), nil
+}
+
+func confirmErasure(v *web.Visit, f *web.Form, box termBox) (*web.Answer, error) {
+	terms, ok := box.open(f.Text("proof"))
+	if !ok {
+		f.Problem = "The confirmation is no longer valid. Enter the terms again."
+		return v.Show(erasureForm{Form: f}).With(http.StatusUnprocessableEntity), nil
+	}
+	count, _ := strconv.Atoi(f.Text("events")) // it is only shown again
+	view := erasureForm{f, &client.ErasurePreview{Events: count, Estimated: f.Has("estimated", "true")}, f.Text("proof"), terms.Count()}
+	req, typed := erasureRequest(f, terms), f.Text("confirm")
+	f.Forget("confirm")
+	switch {
+	case view.Terms == 1 && !web.EqualSecret(typed, req.Search+req.Value):
+		f.AddError("confirm", "Enter the number, address or value exactly as you did before.")
+	case view.Terms != 1 && typed != eraseWord:
+		f.AddError("confirm", "Type "+eraseWord+" exactly as shown.")
+	}
+	if f.Failed() {
+		return v.Show(view).With(http.StatusUnprocessableEntity), nil
+	}
+	job, err := v.API.Erase(v.Ctx(), req)
+	if err != nil {
+		return v.Invalid(view, f, err)
+	}
+	return v.Done(web.At("/erasures/{}", job.ErasureID), "The erasure has started."), nil
+}
+
+// erasureRequest reads the fields that both steps have.
+func erasureRequest(f *web.Form, terms client.ErasureTerms) client.ErasureRequest {
+	req := client.ErasureOf(terms)
+	if req.EventID, req.Before = f.Text("eventId"), web.TimeField(f, "before"); !req.Before.IsZero() {
+		f.Set("before", req.Before.Format("2006-01-02T15:04:05"))
+	}
+	return req
+}
+
+// termsIn takes the terms out of a field, and out of the file that goes with it.
+func termsIn(v *web.Visit, f *web.Form, field string, check func(string) string) []string {
+	read := func(name string, text []byte) []string {
+		terms, err := event.ReadErasureTerms(text, check)
+		if err != nil {
+			f.AddError(name, format.Sentence(err.Error()))
+		}
+		return terms
+	}
+	var terms []string
+	if f.Text(field) != "" {
+		terms = read(field, []byte(f.Value(field)))
+	}
+	f.Forget(field)
+	file, err := v.Upload(field + "File")
+	if err != nil {
+		f.AddError(field+"File", "The file could not be read. Choose it again.")
+	} else if file != nil {
+		terms = slices.Concat(terms, read(field+"File", file))
+	}
+	return terms
+}
+
+// termBox carries terms from the dry run to its confirmation, in a page that must not show them.
+// Its key follows from the session, so any node can open it.
+type termBox struct{ cipher.AEAD }
+
+func newTermBox(v *web.Visit) (termBox, error) {
+	key := v.SessionKey("erasure terms")
+	block, err := aes.NewCipher(key[:])
+	if err != nil {
+		return termBox{}, err
+	}
+	gcm, err := cipher.NewGCMWithRandomNonce(block)
+	return termBox{gcm}, err
+}
+
+func (b termBox) seal(terms client.ErasureTerms) string {
+	if terms.Count() == 0 {
+		return ""
+	}
+	return base64.RawURLEncoding.EncodeToString(b.Seal(nil, nil, []byte(terms.Search()), nil)) //nolint:gosec // the AEAD makes a random nonce itself
+}
+
+func (b termBox) open(proof string) (terms client.ErasureTerms, ok bool) {
+	if proof == "" {
+		return terms, true
+	}
+	sealed, _ := base64.RawURLEncoding.DecodeString(proof) // what is damaged does not open
+	text, err := b.Open(nil, nil, sealed, nil)
+	ok = err == nil && json.Unmarshal(text, &terms) == nil
+	return terms, ok
+}
+
+// erasable reports whether a search is for a complete phone number or address.
+func erasable(search string) bool { return event.CheckErasureSearch(search) == "" }

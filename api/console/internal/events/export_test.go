@@ -1,0 +1,7 @@
+package events
+
+const (
+	EraseWord = eraseWord
+	Masked    = masked
+	TailPath  = tailPath
+)

@@ -1,0 +1,77 @@
+package events
+
+import (
+	"encoding/json"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/fsm/model"
+)
+
+func matchScreens() []web.Screen {
+	return []web.Screen{{
+		Path: "/match", File: "match.html", Title: "Preview matches", Scope: model.ScopeEventsRead, Form: true,
+		Nav: &web.NavItem{Group: web.NavEvents, Label: "Preview matches", Icon: "filter", Key: 'w', Order: 6}, Get: showMatch,
+	}}
+}
+
+// matchNames are the members of an event that subscriptions look at.
+var matchNames = []string{"channel", "event", "applicationId", "entityId", "callsConfigurationId", "resource", "user", "payload"}
+
+// matchView says which subscriptions an event would go to, and why not to the
+// others.
+type matchView struct {
+	Form   *web.Form
+	Report *matchReport
+}
+
+// matchReport is what the parts of templates show of a report.
+type matchReport struct {
+	client.MatchReport
+	Channel, Event string
+}
+
+// Empty: nothing subscribes to the channel at all.
+func (r *matchReport) Empty() bool { return len(r.Matched)+len(r.Unmatched) == 0 }
+
+// showMatch answers a question that stands in the address, so that it can be
+// sent to somebody.
+func showMatch(v *web.Visit) (*web.Answer, error) {
+	f := v.Filters(matchNames...)
+	view := matchView{Form: f}
+	if !anySet(f, matchNames...) {
+		return v.Show(&view), nil
+	}
+	rep, err := askMatch(v, f)
+	if err != nil {
+		return v.BadFilter(&view, f, err, matchNames...)
+	}
+	view.Report = rep
+	return v.Show(&view), nil
+}
+
+// askMatch asks the API about the event of a form.
+func askMatch(v *web.Visit, f *web.Form) (*matchReport, error) {
+	e := eventOf(f)
+	if typed := f.Text("payload"); typed == "" {
+		var err error
+		if e.Payload, err = web.SamplePayload(v, e.Channel, e.Event); err != nil {
+			return nil, err
+		}
+	} else if e.Payload = json.RawMessage(typed); !json.Valid([]byte(typed)) {
+		return nil, model.Invalid("payload", "is not valid JSON")
+	}
+	rep, err := v.API.Match(v.Ctx(), e)
+	if err != nil {
+		return nil, err
+	}
+	return &matchReport{MatchReport: rep, Channel: e.Channel, Event: e.Event}, nil
+}
+
+// eventOf reads the members of an event, but for its payload.
+func eventOf(f *web.Form) client.Event {
+	return client.Event{
+		Channel: f.Text("channel"), Event: f.Text("event"), Format: f.Text("format"), ApplicationID: f.Text("applicationId"), EntityID: f.Text("entityId"),
+		CallsConfigurationID: f.Text("callsConfigurationId"), Resource: f.Text("resource"), User: f.Text("user"), OrderingKey: f.Text("orderingKey"),
+	}
+}

@@ -1,0 +1,247 @@
+package events
+
+import (
+	"encoding/json"
+	"net/http"
+	"strings"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/api/console/internal/health"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+func testEventScreens() []web.Screen {
+	const one = "/test-event/{channel}/{event}"
+	return []web.Screen{
+		{
+			Path: "/test-event", File: "catalogue.html", Title: "Send test event", Scope: model.ScopeEventsWrite, Form: true,
+			Nav: &web.NavItem{Group: web.NavEvents, Label: "Send test event", Icon: "send", Key: 'x', Order: 5}, Get: showCatalogue,
+		},
+		{Path: one, File: "test_event.html", Title: "Test event", Scope: model.ScopeEventsWrite, Get: showTestEvent, Post: publishTestEvent},
+		{Path: one + "/preview", Scope: model.ScopeEventsRead, Anytime: true, Get: backToTestEvent, Post: previewTestEvent},
+		{Path: one + "/profile", Scope: model.ScopeEventsWrite, Anytime: true, Get: backToTestEvent, Post: tryProfile},
+	}
+}
+
+// catalogueView has the events that there are samples of, by channel.
+type catalogueView struct {
+	Channels []catalogueChannel
+	Found    int
+}
+
+type catalogueChannel struct {
+	Name     string
+	Reserved bool
+	Events   []string
+	// More is how many further events fit.
+	More int
+}
+
+// testableMost is how many events of a channel the page offers at a time.
+const testableMost = 200
+
+func showCatalogue(v *web.Visit) (*web.Answer, error) {
+	words := strings.Fields(strings.ToUpper(v.Query("q")))
+	cat, err := v.Catalogue()
+	if err != nil {
+		return nil, err
+	}
+	var view catalogueView
+	for _, c := range web.OfferedChannels(cat) {
+		row := catalogueChannel{Name: c.Name, Reserved: c.Reserved}
+		for _, e := range web.OfferedEvents(c) {
+			if fitsWords(strings.ToUpper(c.Name+" "+e+" "+format.Human(e)), words) {
+				row.Events = append(row.Events, e)
+			}
+		}
+		if view.Found += len(row.Events); len(row.Events) > 0 {
+			row.More = max(0, len(row.Events)-testableMost)
+			row.Events = row.Events[:len(row.Events)-row.More]
+			view.Channels = append(view.Channels, row)
+		}
+	}
+	return v.Show(view), nil
+}
+
+func fitsWords(text string, words []string) bool {
+	for _, w := range words {
+		if !strings.Contains(text, w) {
+			return false
+		}
+	}
+	return true
+}
+
+// testEventView is the form for one event of the catalogue.
+type testEventView struct {
+	Form           *web.Form
+	Channel, Event string
+	Description    string
+	// Reserved: the node itself tells it. Such an event cannot be published, nor can an archived one.
+	Reserved, Archived bool
+	Profiles           []web.Option
+	// Report and Tested are the answers to a preview and to a test.
+	Report *matchReport
+	Tested *TestedProfile
+}
+
+// TestedProfile is what came of a test event to a profile.
+type TestedProfile struct {
+	Remedy    health.Remedy
+	ProfileID string
+	URL       string
+	Body      ShownBody
+	Report    attemptReport
+}
+
+// testFields are the fields of the form.
+var testFields = []string{"applicationId", "entityId", "callsConfigurationId", "resource", "user", "format", "orderingKey", "payload", "profileId"}
+
+func showTestEvent(v *web.Visit) (*web.Answer, error) {
+	f := v.Filters(testFields...)
+	view, err := testEvent(v, f)
+	if err != nil {
+		return nil, err
+	}
+	return testPage(v, view), view.fillPayload(v)
+}
+
+// fillPayload puts a sample into an empty field.
+func (t *testEventView) fillPayload(v *web.Visit) error {
+	if t.Form.Value("payload") != "" {
+		return nil
+	}
+	payload, err := web.SamplePayload(v, t.Channel, t.Event)
+	t.Form.Set("payload", web.PrettyJSON(payload))
+	return err
+}
+
+// testEvent begins the view of the event in the address.
+func testEvent(v *web.Visit, f *web.Form) (*testEventView, error) {
+	cat, err := v.Catalogue()
+	if err != nil {
+		return nil, err
+	}
+	c, ok := cat.Channel(v.Param("channel"))
+	if !ok || !c.Has(v.Param("event")) {
+		return nil, model.Errorf(model.CodeNotFound, "event type not found")
+	}
+	t, _ := c.Type(v.Param("event"))
+	view := &testEventView{Form: f, Channel: c.Name, Event: v.Param("event"), Description: t.Description, Reserved: c.Reserved, Archived: c.Archived(t.Name)}
+	f.Set("channel", view.Channel)
+	f.Set("event", view.Event)
+	if v.Can(model.ScopeSubscriptionsRead) {
+		// Where the list is longer or cannot be read, an id can be typed.
+		if p, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{}, client.Read{Size: web.PickedMost}); err == nil && p.Paging.TotalPages < 2 {
+			for _, it := range p.Results {
+				view.Profiles = append(view.Profiles, web.ProfileOption(it))
+			}
+		}
+	}
+	return view, nil
+}
+
+func testPage(v *web.Visit, view *testEventView) *web.Answer {
+	a := v.Show(view)
+	a.File = "test_event.html"
+	return a.Titled("%s %s", web.ChannelName(view.Channel), view.Event).Under("Send test event", web.At("/test-event"))
+}
+
+// badTest answers with the form and what is wrong with it.
+func badTest(v *web.Visit, view *testEventView, err error) (*web.Answer, error) {
+	a, err := v.Invalid(view, view.Form, err, testFields...)
+	if err != nil {
+		return nil, err
+	}
+	return testPage(v, view).With(a.Status), nil
+}
+
+func backToTestEvent(v *web.Visit) (*web.Answer, error) {
+	return v.Redirect(web.At("/test-event/{}/{}", v.Param("channel"), v.Param("event"))), nil
+}
+
+// previewTestEvent says which deliveries the event would have.
+func previewTestEvent(v *web.Visit) (*web.Answer, error) {
+	view, err := testEvent(v, v.Form())
+	if err != nil {
+		return nil, err
+	}
+	if view.Report, err = askMatch(v, view.Form); err != nil {
+		return badTest(v, view, err)
+	}
+	return testPage(v, view), nil
+}
+
+// publishTestEvent publishes the event. One that nobody subscribes to leads to
+// the page that says why.
+func publishTestEvent(v *web.Visit) (*web.Answer, error) {
+	f := v.Form()
+	view, err := testEvent(v, f)
+	if err != nil {
+		return nil, err
+	}
+	payload := f.Text("payload")
+	if !json.Valid([]byte(payload)) {
+		f.AddError("payload", "Enter valid JSON.")
+		return testPage(v, view).With(http.StatusUnprocessableEntity), nil
+	}
+	e := eventOf(f)
+	e.Payload = json.RawMessage(payload)
+	body, err := json.Marshal(e)
+	if err != nil {
+		return nil, err
+	}
+	// One object, so that the API's complaints name its members.
+	receipts, err := v.API.PublishRaw(v.Ctx(), event.ContentTypeJSON, body, false)
+	if err != nil {
+		return badTest(v, view, err)
+	}
+	if len(receipts) != 1 {
+		return nil, model.Errorf(model.CodeUnknownOutcome, "the response contains %d events instead of one", len(receipts))
+	}
+	r := receipts[0]
+	if r.Deliveries == 0 {
+		why := web.At("/events/{}", r.EventID)
+		if _, err := v.API.Event(v.Ctx(), r.EventID); err != nil { // it is not kept: explain without its payload
+			why = matchAddress(&event.Event{
+				Channel: e.Channel, Name: e.Event, ApplicationID: e.ApplicationID, EntityID: e.EntityID, CallsConfigurationID: e.CallsConfigurationID, Resource: e.Resource, User: e.User,
+			})
+		}
+		return v.Done(why, "The event %s was accepted, but no subscription matches it. See the reasons below.", r.EventID), nil
+	}
+	return v.Done(web.At("/events/{}", r.EventID), "The event was accepted and queued for %s.", format.Plural(r.Deliveries, "webhook", "webhooks")), nil
+}
+
+// tryProfile sends a sample of the event to one profile, past its
+// subscriptions.
+func tryProfile(v *web.Visit) (*web.Answer, error) {
+	f := v.Form()
+	view, err := testEvent(v, f)
+	if err != nil {
+		return nil, err
+	}
+	id := f.Text("profileId")
+	if id == "" {
+		f.AddError("profileId", "Choose a profile.")
+		return testPage(v, view).With(http.StatusUnprocessableEntity), nil
+	}
+	if err := view.fillPayload(v); err != nil {
+		return nil, err
+	}
+	if view.Tested, err = SendTest(v, id, view.Channel, view.Event); err != nil {
+		return badTest(v, view, err)
+	}
+	return testPage(v, view), nil
+}
+
+// SendTest sends the example of an event type to a profile.
+func SendTest(v *web.Visit, id, channel, name string) (*TestedProfile, error) {
+	r, err := v.API.TestProfile(v.Ctx(), id, channel, name)
+	if err != nil {
+		return nil, err
+	}
+	return &TestedProfile{ProfileID: id, URL: r.URL, Body: TestBody(channel, name, r), Report: ReportOf(r.Attempt), Remedy: health.RemedyOf(id, r.URL, &r.Attempt)}, nil
+}

@@ -1,0 +1,12 @@
+package fakeapi
+
+import "strings"
+
+// Texts that break pages which do not escape, isolate or wrap.
+const (
+	TextUnicode = `日本語 <script>alert(1)</script> "'&ä𝔘👩‍👩‍👧 Zürich`
+	TextRTL     = "مرحبا \u202Eevil\u202C שלום"
+)
+
+// LongText has no place to break.
+var LongText = strings.Repeat("wide", 60)

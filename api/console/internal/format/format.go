@@ -1,0 +1,128 @@
+// Package format writes numbers, durations and names as the console shows them.
+package format
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+)
+
+// QuotedMost is how many characters of a user's input an error message repeats.
+const QuotedMost = 30
+
+const Day = 24 * time.Hour
+
+// Text is a value as it stands in an address.
+func Text(v any) string {
+	switch x := v.(type) {
+	case string:
+		return x
+	case nil:
+		return ""
+	case fmt.Stringer:
+		return x.String()
+	}
+	return fmt.Sprint(v)
+}
+
+func Texts(values []any) []string {
+	out := make([]string, len(values))
+	for i, v := range values {
+		out[i] = Text(v)
+	}
+	return out
+}
+
+// Number groups digits by thousands, with a thin space.
+func Number(v any) string {
+	s, frac, dot := strings.Cut(Text(v), ".")
+	sign := ""
+	if strings.HasPrefix(s, "-") {
+		sign, s = "-", s[1:]
+	}
+	for i := len(s) - 3; i > 0; i -= 3 {
+		s = s[:i] + "\u202f" + s[i:]
+	}
+	if dot {
+		s += "." + frac
+	}
+	return sign + s
+}
+
+// Percent shows a share of 0 to 1; nil is a dash. It says 100 % only of all.
+func Percent(share *float64) string {
+	switch {
+	case share == nil:
+		return "–"
+	case *share >= 1:
+		return "100 %"
+	case *share > 0.9999:
+		return "99.99 %"
+	}
+	return strconv.FormatFloat(*share*100, 'f', 2, 64) + " %"
+}
+
+// Milliseconds shows a length of time that is given in milliseconds.
+func Milliseconds(ms float64) string {
+	switch {
+	case ms < 10:
+		return strconv.FormatFloat(ms, 'f', 1, 64) + " ms"
+	case ms < 1000:
+		return strconv.FormatFloat(ms, 'f', 0, 64) + " ms"
+	case ms < 60_000:
+		return strconv.FormatFloat(ms/1000, 'f', 1, 64) + " s"
+	}
+	return Duration(time.Duration(ms) * time.Millisecond)
+}
+
+// Duration shows the two largest units of a length of time.
+func Duration(d time.Duration) string {
+	switch {
+	case d < 0:
+		return "0 s"
+	case d < time.Second:
+		return strconv.FormatInt(d.Milliseconds(), 10) + " ms"
+	case d < time.Minute:
+		return strconv.Itoa(int(d/time.Second)) + " s"
+	case d < time.Hour:
+		return fmt.Sprintf("%d min %d s", d/time.Minute, d%time.Minute/time.Second)
+	case d < Day:
+		return fmt.Sprintf("%d h %d min", d/time.Hour, d%time.Hour/time.Minute)
+	}
+	return fmt.Sprintf("%d d %d h", d/Day, d%Day/time.Hour)
+}
+
+// Plural is "1 row", "2 rows".
+func Plural(n any, one, many string) string {
+	s := Text(n)
+	if s == "1" {
+		return "1 " + one
+	}
+	return Number(s) + " " + many
+}
+
+// Human turns a name of the catalogue into words: INBOUND_MESSAGE becomes
+// "Inbound message".
+func Human(s any) string { return Sentence(strings.ToLower(strings.ReplaceAll(Text(s), "_", " "))) }
+
+// Sentence begins with a capital letter.
+func Sentence(s string) string {
+	r, n := utf8.DecodeRuneInString(s)
+	if n == 0 {
+		return s
+	}
+	return string(unicode.ToUpper(r)) + s[n:]
+}
+
+func Clip(s string, most int) string {
+	if r := []rune(s); len(r) > most {
+		return string(r[:most-1]) + "…"
+	}
+	return s
+}
+
+// ShellQuote is a word of the shell that is taken as it is.
+func ShellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }

@@ -1,0 +1,22 @@
+// Package health has the pages that show how delivery is going: the overview, destinations, the
+// platform's figures, and the health and incidents of one webhook. Other areas use its verdicts,
+// statistics and remedies in their own pages.
+package health
+
+import (
+	"embed"
+	"slices"
+
+	"example.com/belfry/api/console/internal/web"
+)
+
+//go:embed templates
+var templates embed.FS
+
+// Area returns the screens and templates of this package.
+func Area() web.Area {
+	return web.Area{
+		Screens:   slices.Concat(overviewScreens(), destinationScreens(), platformScreens(), incidentScreens(), healthScreens()),
+		Templates: templates,
+	}
+}

@@ -1,0 +1,133 @@
+package health
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"time"
+
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/dispatch/event"
+)
+
+const (
+	// attentionRows is how many webhooks, and refusals, the overview lists; attentionMost
+	// is that on request.
+	attentionRows = 10
+	attentionMost = 200
+	// attentionCards is how many webhooks get their incident card.
+	attentionCards = 3
+)
+
+// attention is the part of the overview that lists what is wrong, worst first.
+type attention struct {
+	event.Health
+	// All: it is about all accounts, and not about that of the page.
+	All   bool
+	Rows  []attentionRow
+	Cards []incident
+	// Certain: nothing is missing, so an empty list means that all is well.
+	Certain bool
+}
+
+// attentionRow is a webhook in trouble, the refusals of an account, or events that have stopped matching.
+type attentionRow struct {
+	Account, Name string
+	Tone, Trouble string
+	// What has been the case Since then, which may be zero.
+	What  string
+	Since time.Time
+	// Webhook is nil for what concerns the whole account. Reason says more than What.
+	Webhook *event.WebhookHealth
+	Reason  string
+	// Href shows the events that are meant; empty: there is no such page.
+	Href string
+}
+
+func (o *overviewView) addAttention(v *web.Visit) {
+	limit := attentionRows
+	if v.Query("more") != "" {
+		limit = attentionMost
+	}
+	h := v.Health(limit)
+	if !o.missing("delivery status", h.Err) {
+		return
+	}
+	cards := worstCards(v, slices.Clone(h.Webhooks)) // before the rows: health may learn from them
+	a := &attention{Health: h.Health, All: v.OverseesAll(), Cards: cards, Certain: len(h.Unreachable) == 0 && !h.Truncated && v.Outage == ""}
+	// Refused events are not even stored, so they come first for as long as it goes on.
+	var past []attentionRow
+	for _, r := range h.Refusals {
+		row := attentionRow{
+			Account: r.Account, Name: cmp.Or(r.AccountName, r.Account), Tone: "bad", Trouble: "rejected",
+			What: format.Plural(r.Requests, "publish request", "publish requests") + " rejected", Since: r.Since, Reason: web.RefusalReason(v, r),
+		}
+		if h.At.Sub(r.LastAt) > web.RefusingFor {
+			row.Tone, row.Trouble = "warn", "rejected earlier"
+			past = append(past, row)
+			continue
+		}
+		a.Rows = append(a.Rows, row)
+	}
+	for _, u := range h.Unmatched { // nothing keeps these for a later delivery
+		a.Rows = append(a.Rows, unmatchedRow(u))
+	}
+	for _, w := range h.Webhooks {
+		a.Rows = append(a.Rows, webhookRow(v, w))
+	}
+	slices.SortStableFunc(a.Rows, func(x, y attentionRow) int {
+		return slices.Index(web.ByUrgency, x.Tone) - slices.Index(web.ByUrgency, y.Tone)
+	})
+	a.Rows = append(a.Rows, past...)
+	o.Attention = a
+}
+
+func unmatchedRow(u event.Unmatching) attentionRow {
+	return attentionRow{
+		Account: u.Account, Name: cmp.Or(u.AccountName, u.Account), Tone: "warn", Trouble: "unmatched", Since: u.Since,
+		What: format.Plural(u.Events, "event", "events") + " matched no subscription", Reason: web.ChannelTitle(u.Channel) + " · " + web.EventTitle(u.Channel, u.Event),
+		Href: web.Address(web.At("/events"), url.Values{"status": {event.OnlyUnmatched}, "channel": {u.Channel}, "event": {u.Event}}),
+	}
+}
+
+func webhookRow(v *web.Visit, w event.WebhookHealth) attentionRow {
+	w.DisabledBy = Disabler(v, w.DisabledBy)
+	t := wordsOf(w)
+	row := attentionRow{Account: w.Account, Name: cmp.Or(w.AccountName, w.Account), Tone: t.tone, Trouble: t.word, What: t.what, Since: w.WaitingSince, Webhook: &w}
+	if w.Trouble == event.TroubleFailing && !w.LastSuccessAt.IsZero() {
+		row.Since = w.LastSuccessAt
+	}
+	if w.Trouble == event.TroubleDisabled {
+		row.Since, row.Reason = w.DisabledAt, t.why
+	} else if w.AccountDisabled {
+		row.Reason = t.why
+	}
+	return row
+}
+
+// worstCards reads the incidents of the worst webhooks. One that cannot be read still
+// has its row.
+func worstCards(v *web.Visit, webhooks []event.WebhookHealth) (all []incident) {
+	var reads []func() ([]incident, error)
+	for _, w := range webhooks {
+		if w.Trouble == event.TroubleBacklog || web.StoppedByPerson(w) || w.ProfileID == "" || len(reads) == attentionCards {
+			continue
+		}
+		if w.Account == v.Caller.AccountID {
+			w.Account = ""
+		}
+		reads = append(reads, web.Ahead(func() ([]incident, error) {
+			cards, _ := readIncidents(v, w.Account, w.ProfileID)
+			for i := range cards {
+				cards[i].AccountName = w.AccountName
+			}
+			return cards, nil
+		}))
+	}
+	for _, read := range reads {
+		cards, _ := read()
+		all = append(all, cards...)
+	}
+	return all
+}

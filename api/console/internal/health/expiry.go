@@ -1,0 +1,20 @@
+package health
+
+import (
+	"net/url"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/fsm/model"
+)
+
+// ExpiringWithin is how long before its end a certificate is shown as about to expire.
+const ExpiringWithin = 30 * 24 * time.Hour
+
+// EndingCertificates are those in use that have expired or will soon.
+func EndingCertificates(v *web.Visit, r client.Read) (client.Page[client.Certificate], error) {
+	until := v.Now().Add(ExpiringWithin).UTC().Format(time.RFC3339)
+	r.Size = model.MaxPageSize
+	return v.API.Certificates(v.Ctx(), url.Values{"expiresBefore": {until}, "inUse": {"true"}}, r)
+}

@@ -1,0 +1,174 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/dispatch/event"
+)
+
+// period is a length of time that figures can be looked at for.
+type period struct {
+	web.Option
+	Length time.Duration
+}
+
+var periods = []period{
+	{web.Option{Value: "5m", Label: "5 minutes"}, 5 * time.Minute},
+	{web.Option{Value: "15m", Label: "15 minutes"}, 15 * time.Minute},
+	{web.Option{Value: "1h", Label: "1 hour"}, time.Hour},
+	{web.Option{Value: "24h", Label: "24 hours"}, format.Day},
+	{web.Option{Value: "7d", Label: "7 days"}, 7 * format.Day},
+	{web.Option{Value: "30d", Label: "30 days"}, 30 * format.Day},
+}
+
+// PeriodOf is what the address chose, or else the one with that value.
+func PeriodOf(v *web.Visit, usual string) period {
+	find := func(value string) int {
+		return slices.IndexFunc(periods, func(p period) bool { return p.Value == value })
+	}
+	if i := find(v.Query("window")); i >= 0 {
+		return periods[i]
+	}
+	return periods[find(usual)]
+}
+
+// All are the periods to choose from.
+func (period) All() []period { return periods }
+
+// charted is what its charts cover.
+func (p period) charted() time.Duration { return max(p.Length, time.Hour) }
+
+// flow is a tile of a count: with its rate in front for the last hour, where that is what people watch.
+func (p period) flow(label string, n int64, rate float64, one, many string) web.Tile {
+	if p.Length > time.Hour {
+		return web.Tile{Label: label, Value: format.Number(n), Note: "in " + p.Label}
+	}
+	return web.Tile{Label: label, Value: perSecond(rate), Note: format.Plural(n, one, many)}
+}
+
+// Statistics are the figures of the platform, an account or a profile for a period.
+type Statistics struct {
+	Period period
+	Tiles  []web.Tile
+	Charts []chart
+	// LastDelivery and FailingSince may be zero, and older than the period.
+	LastDelivery, FailingSince time.Time
+	IncompleteBefore           time.Time
+}
+
+func (s *Statistics) addTotal(v *web.Visit, st client.Stats, p event.ProfileStats) {
+	s.Tiles = healthTiles(p, s.Period, v.Now())
+	s.LastDelivery, s.FailingSince, s.IncompleteBefore = p.LastDeliveredAt, p.FailingSince, st.IncompleteBefore
+}
+
+// AddProfile returns the figures of a profile. One that nothing was sent to in the period
+// has none, and its last delivery is known only to its destination.
+func (s *Statistics) AddProfile(v *web.Visit, st client.Stats, id string) event.ProfileStats {
+	p := event.ProfileStats{ProfileID: id}
+	if i := slices.IndexFunc(st.Profiles, func(p event.ProfileStats) bool { return p.ProfileID == id }); i >= 0 {
+		p = st.Profiles[i]
+	} else if states, err := v.API.Destinations(v.Ctx(), id); err == nil && len(states.Activity) > 0 { // the page says elsewhere if they fail
+		p.LastDeliveredAt, p.FailingSince = states.Activity[0].DeliveredAt, states.Activity[0].FailingSince
+	}
+	s.addTotal(v, st, p)
+	return p
+}
+
+// addAccepted puts the accepted events before the other tiles, and draws the series.
+func (s *Statistics) addAccepted(series event.Series) {
+	s.Charts = chartsOf(series, true)
+	var accepted int64
+	from := series.To.Add(-s.Period.Length).Truncate(time.Duration(series.StepSeconds) * time.Second)
+	for _, p := range series.Points {
+		if !p.At.Before(from) {
+			accepted += p.Accepted
+		}
+	}
+	s.Tiles = slices.Insert(s.Tiles, 0, s.Period.flow("Accepted", accepted, float64(accepted)/s.Period.Length.Seconds(), "event", "events"))
+	of := map[string]func(event.SeriesPoint) int64{
+		"Accepted":     func(p event.SeriesPoint) int64 { return p.Accepted },
+		"Delivered":    func(p event.SeriesPoint) int64 { return p.Delivered },
+		"Retried":      func(p event.SeriesPoint) int64 { return p.Retried },
+		"Dead letters": func(p event.SeriesPoint) int64 { return p.Dead },
+	}
+	for i := range s.Tiles {
+		if pick := of[s.Tiles[i].Label]; pick != nil {
+			s.Tiles[i].Spark = sparkline(series.Points, pick)
+		}
+	}
+}
+
+// EndpointStatistics reads the figures of an endpoint's page; missing says what could not be read.
+func EndpointStatistics(v *web.Visit, id string) (s *Statistics, missing []string) {
+	s = &Statistics{Period: PeriodOf(v, "24h")}
+	series := web.Ahead(func() (event.Series, error) { return v.API.Series(v.Ctx(), id, s.Period.charted()) })
+	st, err := v.API.Stats(v.Ctx(), s.Period.Length, client.StatsFilter{ProfileID: id})
+	points, failed := series()
+	if err != nil {
+		return nil, []string{"statistics: " + err.Error()}
+	}
+	if len(st.Unreachable) > 0 {
+		missing = append(missing, v.Unreached("statistics", len(st.Unreachable)))
+	}
+	if p := s.AddProfile(v, st, id); failed != nil {
+		missing = append(missing, "chart data: "+failed.Error())
+	} else if p.Attempts+p.Delivered > 0 {
+		s.Charts = chartsOf(points, false)
+	}
+	return s, missing
+}
+
+// healthTiles are the figures of an account in the order of what an operator
+// asks first.
+func healthTiles(t event.ProfileStats, p period, now time.Time) []web.Tile {
+	tiles := []web.Tile{
+		p.flow("Delivered", t.Delivered, t.RatePerSecond, "delivery", "deliveries"),
+		{Label: "Success", Value: format.Percent(t.SuccessRate), Note: format.Plural(t.Attempts, "attempt", "attempts"), Tone: RateTone(t.SuccessRate)},
+		{Label: "Latency p50", Value: "–", Note: "per attempt"},
+		{Label: "Backlog", Value: format.Number(t.Backlog), Note: "No pending deliveries"},
+		{Label: "Retried", Value: format.Number(t.Retried), Note: "retries scheduled"},
+		{Label: "Dead letters", Value: format.Number(t.Dead), Note: "no longer retried"},
+	}
+	if q := t.LatencyMs; q != nil {
+		tiles[2].Value, tiles[2].Note = format.Milliseconds(q.P50), "p99 "+format.Milliseconds(q.P99)
+	}
+	if t.Backlog > 0 {
+		tiles[3].Note = "pending"
+	}
+	if t.OldestPendingAt != nil {
+		age := now.Sub(*t.OldestPendingAt)
+		tiles[3].Note = "oldest " + format.Duration(age)
+		if age > time.Minute {
+			tiles[3].Tone = "warn"
+		}
+	}
+	if t.Dead > 0 {
+		tiles[5].Tone = "bad"
+	}
+	return tiles
+}
+
+func perSecond(rate float64) string {
+	if rate > 0 && rate < 10 {
+		return fmt.Sprintf("%.2f /s", rate)
+	}
+	return format.Number(fmt.Sprintf("%.0f", rate)) + " /s"
+}
+
+// RateTone says how a success rate looks.
+func RateTone(rate *float64) string {
+	switch {
+	case rate == nil:
+		return ""
+	case *rate >= 0.99:
+		return "ok"
+	case *rate >= 0.9:
+		return "warn"
+	}
+	return "bad"
+}

@@ -1,0 +1,185 @@
+package health
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+const (
+	// maxRecalled is for how many cards of a page the history is searched.
+	maxRecalled = 8
+	// maxQuote is how many characters of a response a card shows.
+	maxQuote = 120
+)
+
+// incident is the card of a failing webhook: {{template "incident" (args $ .)}}.
+type incident struct {
+	// Account is empty for the account of the page.
+	Account, AccountName string
+	ProfileID            string
+	event.Incident
+	// Quote is the beginning of the response, if that is readable text.
+	Quote  string
+	Remedy Remedy
+	// Waiting counts the pending deliveries.
+	Waiting int
+	// Next is the next try; nil: it is under way, or there is none.
+	Next     *time.Time
+	Disabled bool
+	Paused   bool
+}
+
+// readIncidents returns the cards of the profiles that are failing, in the given order.
+// account is empty for the account of the page. missing says what could not be read.
+func readIncidents(v *web.Visit, account string, profileIDs ...string) (cards []incident, missing string) {
+	ids := slices.DeleteFunc(slices.Clone(profileIDs), func(id string) bool { return id == "" })
+	if len(ids) == 0 || account == "" && !v.Can(model.ScopeEventsRead) {
+		return nil, ""
+	}
+	st := readWebhooks(v, account, ids)
+	if st.err != nil {
+		return nil, "destination states: " + st.err.Error()
+	}
+	var states []event.DestinationState
+	for _, id := range ids {
+		if i := slices.IndexFunc(st.Destinations, func(d event.DestinationState) bool { return d.ProfileID == id }); i >= 0 {
+			states = append(states, st.Destinations[i])
+		}
+	}
+	if cards, missing = cardsOf(v, account, states); len(st.Unreachable) > 0 && len(states) < len(ids) {
+		missing = "the status of some webhooks, so failures may be missing"
+	}
+	return cards, missing
+}
+
+func apiOf(v *web.Visit, account string) *client.Client {
+	if account == "" {
+		return v.API
+	}
+	return v.API.AsAccount(account)
+}
+
+// cardsOf is incidents for states that were read already.
+func cardsOf(v *web.Visit, account string, states []event.DestinationState) (cards []incident, missing string) {
+	recalled := map[string]func() (*event.Incident, error){}
+	for _, d := range states {
+		if d.Incident == nil && d.Blocked != nil && d.Blocked.Reason == event.BlockedRetryLater && len(recalled) < maxRecalled {
+			recalled[d.ProfileID] = web.Ahead(func() (*event.Incident, error) { return recallIncident(v, apiOf(v, account), d.ProfileID) })
+		}
+	}
+	for _, d := range states {
+		if recall := recalled[d.ProfileID]; recall != nil {
+			var err error
+			if d.Incident, err = recall(); err != nil {
+				missing = "the last attempt of " + d.ProfileID + ": " + err.Error()
+			}
+		}
+		// Nothing can be tried for a disabled account, and its webhooks do not count as failing.
+		if d.Incident != nil && (d.Blocked == nil || d.Blocked.Reason != event.BlockedAccountDisabled) {
+			cards = append(cards, incidentOf(account, d))
+		}
+	}
+	return cards, missing
+}
+
+// recallIncident finds out from the history why deliveries wait for a retry, when the
+// node that delivers does not know: it has taken over or restarted since, or the
+// webhook accepts other events. Since stays zero.
+func recallIncident(v *web.Visit, api *client.Client, profileID string) (*event.Incident, error) {
+	var in event.Incident
+	list, err := api.SearchEvents(v.Ctx(), event.Filter{ProfileID: profileID, Status: event.StatusRetrying}, client.Part{Limit: 1})
+	if err != nil || len(list.Events) == 0 {
+		return &in, err
+	}
+	rec, err := api.Event(v.Ctx(), list.Events[0].ID)
+	for _, d := range rec.Deliveries {
+		if d.ProfileID != profileID {
+			continue
+		}
+		if in.URL = d.URL; len(d.Attempts) > 0 {
+			in = event.IncidentOf(d.URL, &d.Attempts[len(d.Attempts)-1])
+		}
+	}
+	return &in, err
+}
+
+// incidentOf makes the card of a destination that has an Incident.
+func incidentOf(account string, d event.DestinationState) incident {
+	in := incident{
+		Account: account, ProfileID: d.ProfileID, Incident: *d.Incident, Quote: quoteOf(d.Incident.Response),
+		Remedy: remedyFor(*d.Incident), Waiting: d.Pending, Disabled: d.Disabled, Paused: d.Paused,
+	}
+	if in.StatusCode != 0 && in.ErrorClass == "status" {
+		in.Error = http.StatusText(in.StatusCode)
+	}
+	if !d.Disabled && !d.Paused && d.Pending > 0 {
+		in.Next = stateOf(d).Until
+	}
+	return in
+}
+
+// quoteOf shortens a response to one line. Error pages begin with markup, which says nothing.
+func quoteOf(response string) string {
+	line := []rune(strings.Join(strings.Fields(response), " "))
+	switch {
+	case len(line) == 0 || line[0] == '<':
+		return ""
+	case len(line) > maxQuote:
+		return string(line[:maxQuote]) + "…"
+	}
+	return string(line)
+}
+
+// Href is the address of a page or action of the profile, in its account.
+func (in incident) Href(suffix string) string {
+	return in.address(web.At("/profiles/{}"+suffix, in.ProfileID), url.Values{})
+}
+
+// ResendHref is the form that resends the profile's deliveries.
+func (in incident) ResendHref() string {
+	status := event.StatusDead
+	if in.Waiting > 0 {
+		status = event.StatusUndelivered
+	}
+	return in.address(web.At("/new-replay"), url.Values{"filter.profileId": {in.ProfileID}, "filter.status": {string(status)}})
+}
+
+func (in incident) address(path string, q url.Values) string {
+	if in.Account != "" {
+		q.Set(web.AccountParam, in.Account)
+	}
+	return web.Address(path, q)
+}
+
+// Back is the page that shows the card, in that page's account.
+func (in incident) Back(p *web.Page) string {
+	if in.Account == "" {
+		return p.Here()
+	}
+	return web.InAccount(p.Account, p.Here())
+}
+
+// IncidentList is the cards of a page: {{template "incidents" (args $ .)}}.
+type IncidentList struct {
+	Cards   []incident
+	Missing string
+}
+
+func IncidentsOf(v *web.Visit, profileIDs ...string) (l IncidentList) {
+	l.Cards, l.Missing = readIncidents(v, "", profileIDs...)
+	return l
+}
+
+// backTo is the page that a form asks to return to.
+func backTo(v *web.Visit, otherwise string) string {
+	return web.LocalPath(cmp.Or(v.Form().Value("back"), otherwise))
+}

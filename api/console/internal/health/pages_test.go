@@ -1,0 +1,23 @@
+package health_test
+
+import (
+	"slices"
+	"testing"
+
+	"example.com/belfry/api/console/internal/consoletest"
+	"example.com/belfry/api/console/internal/health"
+)
+
+func pages() consoletest.Pages {
+	return consoletest.Pages{
+		Area:     health.Area(),
+		Fixtures: slices.Concat(overviewFixtures(), destinationFixtures(), platformFixtures(), incidentFixtures(), healthFixtures()),
+	}
+}
+
+func TestPages(t *testing.T) {
+	t.Parallel()
+	pages().Test(t)
+}
+
+func BenchmarkPages(b *testing.B) { pages().Benchmark(b) }

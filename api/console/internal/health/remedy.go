@@ -1,0 +1,114 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"net/url"
+
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/dispatch/event"
+)
+
+// Remedy says what to do about a failed attempt.
+type Remedy struct {
+	Text string
+	// Action labels the link to Page, which is below the profile; empty: the fault is
+	// not in the profile.
+	Action, Page string
+	// ProfileID is empty where there is no profile to link to.
+	ProfileID string
+}
+
+func editURL(text string) Remedy { return Remedy{Text: text, Action: "Edit URL", Page: "url"} }
+
+func editSettings(text string) Remedy {
+	return Remedy{Text: text, Action: "Edit profile", Page: "edit"}
+}
+
+// RemedyOf is the remedy for an attempt to a profile's webhook; none if it succeeded.
+func RemedyOf(profileID, webhookURL string, a *event.Attempt) Remedy {
+	r := remedyFor(event.IncidentOf(webhookURL, a))
+	r.ProfileID = profileID
+	return r
+}
+
+func remedyFor(in event.Incident) Remedy {
+	host, path := "the host", "this URL"
+	if u, err := url.Parse(in.URL); err == nil && u.Host != "" {
+		host, path = u.Host, cmp.Or(u.Path, "/")
+	}
+	switch in.ErrorClass {
+	case "status":
+		return remedyForStatus(in.StatusCode, path)
+	case "dns":
+		return editURL("Could not resolve " + host + ". Check the spelling and the DNS record.")
+	case "connect":
+		return editURL("Could not connect to " + host + ". Check that the server is running and that its firewall allows the connection.")
+	case "blocked":
+		return editURL("Requests to " + host + " are not allowed. Use a public address, or ask the operator to allow this one.")
+	case "protocol", "reset":
+		return editURL("No valid HTTP response from " + host + ". Check the port, the scheme and the server's logs.")
+	case "tls":
+		return editSettings("Could not establish a TLS connection to " + host + ". Check its certificate and the profile's TLS settings.")
+	case "timeout":
+		return editSettings("The request timed out. Return a response before processing the events, or increase the read timeout.")
+	case "body":
+		return editSettings("The response body does not match the profile's pattern. Update the pattern or the endpoint.")
+	case "auth":
+		return editSettings("The credentials could not be used. Check the profile's authentication setting.")
+	case "transform":
+		return editSettings("The profile's transform failed for an event. Fix it, then retry.")
+	case "config":
+		return editSettings("The profile's settings are invalid. Fix them to resume deliveries.")
+	}
+	return Remedy{}
+}
+
+func remedyForStatus(status int, path string) Remedy {
+	switch status {
+	case http.StatusNotFound:
+		return editURL("No endpoint was found at " + path + ". Check the URL.")
+	case http.StatusMethodNotAllowed:
+		return editURL("The endpoint at " + path + " does not accept POST requests. Check the URL.")
+	case http.StatusGone:
+		return editURL("The endpoint at " + path + " was removed. Enter its new URL, then enable the profile and replay missed events.")
+	case http.StatusUnauthorized, http.StatusForbidden:
+		return editSettings("The endpoint denied access. Check the profile's credentials and the endpoint's signing secret.")
+	case http.StatusRequestEntityTooLarge:
+		return editSettings("The request is too large. Reduce the batch size, or increase the endpoint's size limit.")
+	case http.StatusUnsupportedMediaType:
+		return editSettings("The endpoint does not accept this content type. Change it in the profile.")
+	case http.StatusTooManyRequests:
+		return editSettings("The endpoint is receiving too many requests. Lower the profile's rate limit.")
+	}
+	switch status / 100 {
+	case 2:
+		return editSettings("The status code does not match the profile's pattern. Update the pattern or the endpoint.")
+	case 3:
+		return editURL("The endpoint at " + path + " returned a redirect. Redirects are not followed. Enter the final URL.")
+	case 4:
+		return Remedy{Text: "The endpoint rejected the request. Check its response or logs for the reason."}
+	}
+	return Remedy{Text: fmt.Sprintf("The server returned %d for %s. Check its logs, then retry.", status, path)}
+}
+
+// outcomes are the classes of attempts in words.
+var outcomes = map[string]struct{ words, tone string }{
+	"ok":        {"Delivered", "ok"},
+	"temporary": {"Failed", "warn"},
+	"throttled": {"Throttled by endpoint", "warn"},
+	"gone":      {"Endpoint returned 410 Gone", "bad"},
+	"auth":      {"Credentials error", "bad"},
+	"blocked":   {"Address not allowed", "bad"},
+	"expired":   {"Expired", "bad"},
+	"disabled":  {"Profile disabled", "warn"},
+}
+
+// Outcome gives the words and the tone of an attempt's class.
+func Outcome(class string) (words, tone string) {
+	if o, ok := outcomes[class]; ok {
+		return o.words, o.tone
+	}
+	return format.Human(class), ""
+}

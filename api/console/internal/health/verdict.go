@@ -1,0 +1,116 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/dispatch/event"
+)
+
+// troubleWord is how pages say a trouble: as a word in its tone, as what has been the
+// case for some time, and as a sentence.
+type troubleWord struct{ word, tone, what, why string }
+
+var troubleWords = map[event.Trouble]troubleWord{
+	event.TroubleFailing:  {"failing", "bad", "No successful deliveries", "The last attempt failed."},
+	event.TroubleDegraded: {"degraded", "warn", "Some deliveries have failed", "Some deliveries are pending a retry or became dead letters."},
+	event.TroubleBacklog:  {"backlog", "warn", "Deliveries delayed", "No failures, but deliveries have been pending longer than usual."},
+	event.TroublePaused:   {"paused", "warn", "Deliveries paused", "Deliveries stay pending until the profile is resumed."},
+	event.TroubleDisabled: {"disabled", "warn", "Disabled", "New events are skipped, and only a catch-up can send them later."},
+}
+
+// wordsOf says the trouble of a webhook, with who disabled it and why.
+func wordsOf(w event.WebhookHealth) troubleWord {
+	t := troubleWords[w.Trouble]
+	switch {
+	case w.AccountDisabled && w.Trouble == event.TroublePaused:
+		t.word, t.why = "account disabled", waitsForAccount
+	case w.DisabledReason != "":
+		if t.tone, t.what, t.why = "bad", "Disabled automatically", format.Sentence(w.DisabledReason)+"."; !w.DisabledAt.IsZero() { // else a version did it that keeps none
+			t.why += " New events are kept as dead letters. You can replay them after you enable the profile."
+		}
+	case w.DisabledBy != "":
+		t.what += " by " + w.DisabledBy
+	}
+	return t
+}
+
+// webhooks is what a page knows of some webhooks of one account.
+type webhooks struct {
+	event.DestinationStates
+	account string
+	health  *web.PageHealth
+	// err is why the states could not be read.
+	err error
+}
+
+// readWebhooks asks about profiles, as many as may be asked about at once. account is empty
+// for that of the page.
+func readWebhooks(v *web.Visit, account string, ids []string) webhooks {
+	w := webhooks{account: cmp.Or(account, v.Caller.AccountID), health: v.Health(attentionMost)}
+	if len(ids) > 0 {
+		w.DestinationStates, w.err = apiOf(v, account).Destinations(v.Ctx(), ids[:min(len(ids), event.MaxDestinations)]...)
+		w.health.Learn(w.account, &w.DestinationStates)
+	}
+	return w
+}
+
+// missing says what of the states could not be read; empty: nothing.
+func (w webhooks) missing(v *web.Visit) string {
+	switch {
+	case w.err != nil:
+		return "destination states: " + w.err.Error()
+	case len(w.Unreachable) > 0:
+		return v.Unreached("destination states", len(w.Unreachable))
+	}
+	return ""
+}
+
+// verdict is how a webhook is, in the words that every page uses.
+type verdict struct {
+	Words, Tone, Why string
+	// Entry is its entry in the health; zero: it is in no trouble, or none is known.
+	Entry event.WebhookHealth
+	// Well: all nodes were heard, and it is in no trouble.
+	Well bool
+	// State is what the node knows that delivers to it; nil: nothing.
+	State       *destinationState
+	DeliveredAt time.Time
+}
+
+// Held reports whether something keeps requests back, which Words then name.
+func (s destinationState) Held() bool {
+	return s.Blocked != nil || blockedBefore(s.DestinationState).Reason != ""
+}
+
+// Of is the verdict on the webhook of a profile.
+func (w webhooks) Of(profileID string) (out verdict) {
+	var last event.Activity
+	if i := slices.IndexFunc(w.Activity, func(a event.Activity) bool { return a.ProfileID == profileID }); i >= 0 {
+		last = w.Activity[i]
+	}
+	for _, d := range w.Destinations {
+		if d.ProfileID == profileID && (out.State == nil || out.State.Incident == nil && (d.Incident != nil || !out.State.Held())) {
+			out.State = new(stateOf(d))
+		}
+	}
+	out.Entry = w.health.Entry(w.account, profileID)
+	heard := w.err == nil && w.health.Err == nil && len(w.Unreachable) == 0
+	out.DeliveredAt, out.Well = last.DeliveredAt, heard && out.Entry.Trouble == ""
+	switch t := wordsOf(out.Entry); {
+	case t.word != "":
+		out.Words, out.Tone, out.Why = t.word, t.tone, t.why
+	case out.State != nil && out.State.Held():
+		out.Words, out.Tone, out.Why = out.State.Words, out.State.Tone, out.State.Why
+	case !heard: // INV console-no-false-green
+		out.Words, out.Why = "unknown", "Could not load the current status."
+	case last.DeliveredAt.IsZero() || last.Failing():
+		out.Words, out.Why = "idle", "No recent deliveries."
+	default:
+		out.Words, out.Tone, out.Why = "healthy", "ok", "The last delivery succeeded."
+	}
+	return out
+}

@@ -1,0 +1,329 @@
+package nodes
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/fsm/model"
+)
+
+func clusterScreens() []web.Screen {
+	const admin = model.ScopeAdminCluster
+	return append(backupScreens(), []web.Screen{
+		{
+			Path: "/cluster", File: "cluster.html", Title: "Cluster", Scope: admin, Get: showCluster,
+			Nav: &web.NavItem{Group: web.NavCluster, Label: "Nodes", Icon: "nodes", Key: 'n', Order: 1},
+		},
+		{Path: "/cluster/transfer", File: "confirm.html", Title: "Transfer leadership", Scope: admin, Get: askTransfer, Post: transferLeadership},
+		{Path: "/cluster/nodes/{node}/drain", File: "confirm.html", Title: "Drain node", Scope: admin, Get: askDrain, Post: drainNode},
+		{Path: "/cluster/nodes/{node}/undrain", File: "confirm.html", Title: "Undrain node", Scope: admin, Get: askUndrain, Post: undrainNode},
+		{Path: "/cluster/digests", File: "digests.html", Title: "Compare node states", Scope: admin, Get: showDigests},
+		{Path: "/cluster/nodes/{node}/remove", File: "confirm.html", Title: "Remove node", Scope: admin, Get: askRemoveNode, Post: removeNode},
+	}...)
+}
+
+const roleLeader = "LEADER"
+
+// clusterView is the cluster as the node of this console knows it.
+type clusterView struct {
+	Nodes []clusterNode
+	Tiles []web.Tile
+	// Slots are the partitions in the order of their numbers; Cells place them in
+	// the picture.
+	Slots  []client.Partition
+	Cells  []cell
+	Height int
+	Owners []owner
+	// Summary says in words what the picture shows.
+	Summary string
+	// Orphans counts partitions whose owner is not reachable.
+	Orphans int
+	health  clusterHealth
+
+	// Health and Groups are what the nodes say of themselves; Unreachable names
+	// those that did not, and Missing is why nobody did.
+	Health      []nodeHealth
+	Groups      []groupHealth
+	Unreachable []string
+	Missing     string
+
+	EventGroups client.EventGroups
+}
+
+// clusterNode is one row of the table.
+type clusterNode struct {
+	client.Node
+	// Behind is how many entries it has applied less than the node that is ahead.
+	Behind uint64
+	// Owns counts its partitions.
+	Owns int
+	Mark int // of the picture; 0: none
+}
+
+// cell is one partition of the picture.
+type cell struct {
+	X, Y, Mark int
+	Letter     string
+	Title      string
+	Lost       bool
+}
+
+// owner is one line of the legend.
+type owner struct {
+	Name, Letter string
+	Mark, Count  int
+	Lost         bool
+}
+
+// The picture: so many cells in a row, each so wide and high, in units of its
+// own. There are clusterMarks colours; further owners share them and differ by
+// their letter.
+const (
+	cellsInRow   = 16
+	cellWidth    = 40
+	cellHeight   = 32
+	clusterMarks = 8
+)
+
+func showCluster(v *web.Visit) (*web.Answer, error) {
+	nodes, err := v.API.Nodes(v.Ctx())
+	if err != nil {
+		return nil, err
+	}
+	slots, err := v.API.Partitions(v.Ctx())
+	if err != nil {
+		return nil, err
+	}
+	view := newClusterView(nodes, slots)
+	if view.EventGroups, err = v.API.EventGroups(v.Ctx()); err != nil {
+		return nil, err
+	}
+	view.addHealth(v)
+	return v.Show(view), nil
+}
+
+func newClusterView(nodes []client.Node, slots []client.Partition) clusterView {
+	c := clusterView{Slots: slots, health: healthOf(nodes)}
+	count, live := map[string]int{}, map[string]bool{}
+	for _, s := range slots {
+		count[s.Owner]++
+	}
+	for _, n := range nodes {
+		live[n.NodeID] = n.Live
+	}
+	c.addOwners(nodes, count, live)
+	marks := map[string]owner{}
+	for _, o := range c.Owners {
+		marks[o.Name] = o
+		if o.Lost {
+			c.Orphans += o.Count
+		}
+	}
+	for _, n := range nodes {
+		c.Nodes = append(c.Nodes, clusterNode{Node: n, Behind: c.health.ahead - min(n.AppliedIndex, c.health.ahead), Owns: count[n.NodeID], Mark: marks[n.NodeID].Mark})
+	}
+	for i, s := range slots {
+		o := marks[s.Owner]
+		c.Cells = append(c.Cells, cell{
+			X: i % cellsInRow * cellWidth, Y: i / cellsInRow * cellHeight, Mark: o.Mark, Letter: o.Letter, Lost: o.Lost,
+			Title: fmt.Sprintf("Partition %d: %s, epoch %d", s.Partition, ownerName(s.Owner), s.Epoch),
+		})
+	}
+	c.Height = (len(slots) + cellsInRow - 1) / cellsInRow * cellHeight
+	c.Tiles = c.tiles()
+	return c
+}
+
+// addOwners lists who owns partitions: the nodes in their order, then owners
+// that are no members any more, then nobody.
+func (c *clusterView) addOwners(nodes []client.Node, count map[string]int, live map[string]bool) {
+	var names []string
+	for _, n := range nodes {
+		names = append(names, n.NodeID)
+	}
+	var others []string
+	for name := range count {
+		if !slices.Contains(names, name) {
+			others = append(others, name)
+		}
+	}
+	slices.SortFunc(others, func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
+	total := 0
+	for i, name := range append(names, others...) {
+		if count[name] == 0 {
+			continue
+		}
+		o := owner{Name: name, Letter: letter(i), Mark: i%clusterMarks + 1, Count: count[name], Lost: !live[name]}
+		c.Owners = append(c.Owners, o)
+		total += o.Count
+	}
+	c.Summary = format.Plural(total, "partition", "partitions")
+	for i, o := range c.Owners {
+		c.Summary += map[bool]string{true: ": ", false: ", "}[i == 0] + fmt.Sprintf("%s (%s) owns %d", ownerName(o.Name), o.Letter, o.Count)
+	}
+}
+
+// letter names the owners of the picture A to Z, then 27 and on.
+func letter(i int) string {
+	if i < 26 {
+		return "ABCDEFGHIJKLMNOPQRSTUVWXYZ"[i : i+1]
+	}
+	return strconv.Itoa(i + 1)
+}
+
+func ownerName(s string) string {
+	if s == "" {
+		return "nobody"
+	}
+	return s
+}
+
+// clusterHealth are the figures of the nodes.
+type clusterHealth struct {
+	leader       string
+	voters, live int
+	ahead, lag   uint64 // lag of the live node that is furthest behind
+}
+
+func healthOf(nodes []client.Node) clusterHealth {
+	var h clusterHealth
+	for _, n := range nodes {
+		h.ahead = max(h.ahead, n.AppliedIndex)
+		if n.Role == roleLeader {
+			h.leader = n.NodeID
+		}
+		if n.Voter {
+			h.voters++
+			if n.Live {
+				h.live++
+			}
+		}
+	}
+	for _, n := range nodes {
+		if n.Live {
+			h.lag = max(h.lag, h.ahead-n.AppliedIndex)
+		}
+	}
+	return h
+}
+
+func (h clusterHealth) quorum() int { return h.voters/2 + 1 }
+
+func (c *clusterView) tiles() []web.Tile {
+	h := c.health
+	leader := web.Tile{Label: "Leader", Value: h.leader, Note: "coordinates all changes", Tone: "ok"}
+	if h.leader == "" {
+		leader = web.Tile{Label: "Leader", Value: "none", Note: "changes unavailable", Tone: "bad"}
+	}
+	voters := web.Tile{Label: "Live voters", Value: fmt.Sprintf("%d of %d", h.live, h.voters), Tone: "ok"}
+	switch spare := h.live - h.quorum(); {
+	case spare < 0:
+		voters.Tone, voters.Note = "bad", fmt.Sprintf("%d needed", h.quorum())
+	case spare == 0 && h.voters > 1:
+		voters.Tone, voters.Note = "warn", "cannot tolerate a node failure"
+	case spare == 0:
+		voters.Note = "a single node has no redundancy"
+	default:
+		voters.Note = "tolerates " + format.Plural(spare, "node failure", "node failures")
+	}
+	lag := web.Tile{Label: "Replication lag", Value: format.Plural(h.lag, "entry", "entries"), Note: "maximum across live nodes"}
+	parts := web.Tile{Label: "Partitions", Value: format.Number(len(c.Slots)), Note: "all have a live owner"}
+	if c.Orphans > 0 {
+		parts.Note, parts.Tone = fmt.Sprintf("%d without an owner", c.Orphans), "warn"
+	}
+	return []web.Tile{leader, voters, lag, parts}
+}
+
+// transfer is the question of a change of leader.
+func transfer(v *web.Visit) (web.Confirmation, error) {
+	nodes, err := v.API.Nodes(v.Ctx())
+	if err != nil {
+		return web.Confirmation{}, err
+	}
+	h := healthOf(nodes)
+	k := web.Confirmation{
+		Question: "Transfer leadership?", Verb: "Transfer leadership", Cancel: web.At("/cluster"),
+		Effects: []string{"The most up-to-date node becomes the leader.", "Changes pause briefly. No acknowledged changes are lost.", "Deliveries continue."},
+	}
+	switch {
+	case v.Outage != "":
+		k.Refused = "This node has no quorum: " + v.Outage + "."
+	case h.live < 2:
+		k.Refused = "No other live voter can take over."
+	case h.leader != "":
+		k.Effects = slices.Insert(k.Effects, 0, "The current leader is "+h.leader+".")
+	}
+	return k, nil
+}
+
+func askTransfer(v *web.Visit) (*web.Answer, error) {
+	k, err := transfer(v)
+	if err != nil {
+		return nil, err
+	}
+	return v.Confirm(k).Under("Cluster", web.At("/cluster")), nil
+}
+
+func transferLeadership(v *web.Visit) (*web.Answer, error) {
+	k, err := transfer(v)
+	if err != nil {
+		return nil, err
+	}
+	if err := v.API.TransferLeadership(v.Ctx()); err != nil {
+		return v.Refused(k, err)
+	}
+	return v.Done(web.At("/cluster"), "Leadership was transferred."), nil
+}
+
+// removal is the question of a node's removal.
+func removal(v *web.Visit) (web.Confirmation, error) {
+	id := v.Param("node")
+	nodes, i, err := nodeOfPath(v)
+	if err != nil {
+		return web.Confirmation{}, err
+	}
+	n, h := nodes[i], healthOf(nodes)
+	k := web.Confirmation{Question: "Remove node " + id + "?", Name: id, Verb: "Remove node", Cancel: web.At("/cluster")}
+	k.Effects = []string{"Its partitions move to the other nodes.", "It cannot rejoin with its old data. Replace it with a new node."}
+	if n.Voter {
+		left := h.voters - 1
+		k.Effects = append(k.Effects, fmt.Sprintf("%s will remain, of which %d must be live.", format.Plural(left, "voter", "voters"), left/2+1))
+	}
+	if n.Live {
+		k.Effects = append(k.Effects, "The node is running. It will finish in-flight requests, then stop.")
+	}
+	switch {
+	case v.Outage != "":
+		k.Refused = "This node has no quorum: " + v.Outage + "."
+	case len(nodes) == 1:
+		k.Refused = "You cannot remove the only node."
+	}
+	return k, nil
+}
+
+func askRemoveNode(v *web.Visit) (*web.Answer, error) {
+	k, err := removal(v)
+	if err != nil {
+		return nil, err
+	}
+	return v.Confirm(k).Under("Cluster", web.At("/cluster")), nil
+}
+
+func removeNode(v *web.Visit) (*web.Answer, error) {
+	k, err := removal(v)
+	if err != nil {
+		return nil, err
+	}
+	if again, yes := v.Confirmed(k); !yes {
+		return again, nil
+	}
+	if err := v.API.RemoveNode(v.Ctx(), v.Param("node")); err != nil {
+		return v.Refused(k, err)
+	}
+	return v.Done(web.At("/cluster"), "The node %s was removed.", v.Param("node")), nil
+}

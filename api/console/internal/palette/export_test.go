@@ -1,0 +1,3 @@
+package palette
+
+type PaletteAnswer = paletteAnswer

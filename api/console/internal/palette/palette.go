@@ -1,0 +1,95 @@
+// Package palette serves the command palette (Ctrl K) the screens, objects and events that match a search.
+package palette
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/catalogue"
+	"example.com/belfry/api/console/internal/events"
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/api/console/internal/web"
+)
+
+// Area returns the palette's screen.
+func Area() web.Area {
+	return web.Area{Screens: []web.Screen{{Path: "/palette.json", Get: showPalette}}}
+}
+
+// paletteAnswer is what the palette's script gets.
+type paletteAnswer struct {
+	Results []events.Result `json:"results"`
+	// Note says what may be missing.
+	Note string `json:"note,omitempty"`
+	// Reach says how far back the history reaches, if nothing was found.
+	Reach string `json:"reach,omitempty"`
+}
+
+// showPalette answers with what the API finds for q, and without q with the screens.
+func showPalette(v *web.Visit) (*web.Answer, error) {
+	var out paletteAnswer
+	if text := strings.Join(strings.Fields(v.Query("q")), " "); text == "" {
+		out.Results = screenResults(v)
+	} else {
+		found, err := v.API.Search(v.Ctx(), client.Search{Text: text, Only: v.Query("only"), Limit: events.FoundMost})
+		if err != nil {
+			return nil, err
+		}
+		out = paletteOf(v, text, &found)
+		if v.Query("only") == "" || v.Query("only") == client.OnlyObjects {
+			out.Results = append(out.Results, declaredResults(v, text)...)
+		}
+	}
+	b, err := json.Marshal(out)
+	if err != nil {
+		return nil, err
+	}
+	return v.Fragment("application/json", b), nil
+}
+
+func paletteOf(v *web.Visit, text string, found *client.SearchResults) paletteAnswer {
+	out := paletteAnswer{Results: events.ResultsOf(v, found)}
+	for _, kind := range found.More {
+		if kind == "event" {
+			out.Results = append(out.Results, events.MoreEvents(v, text, found.Events)...)
+		} else {
+			out.Note = "Showing top matches. Keep typing to narrow the results."
+		}
+	}
+	if slices.Contains(found.More, "event") && len(found.Events) < events.FoundMost {
+		out.Note = "Not all pending events were searched. Use the account's Events page to search the rest."
+	}
+	if c := found.Given(found.Unreachable); c.Incomplete {
+		out.Note = "Some events may be missing: " + c.Why() + "."
+	} else if len(out.Results) == 0 && !c.HistoryFrom.IsZero() {
+		out.Reach = format.Sentence(c.Explain()) + "."
+	}
+	return out
+}
+
+// declaredResults are the first of the platform's channels and event types whose names contain text.
+// The palette does without them if the catalogue cannot be read.
+func declaredResults(v *web.Visit, text string) (out []events.Result) {
+	cat, _ := v.Catalogue()
+	for _, c := range web.OfferedChannels(cat) {
+		if c.Own && !v.InPortal() && web.ContainsFold(text, c.Name) {
+			out = append(out, events.Result{Kind: "Channel", Label: c.Name, Href: web.At("/channels/{}", c.Name)})
+		}
+		for _, t := range c.Declared.Events {
+			if len(out) < events.FoundMost && !t.Archived && web.ContainsFold(text, t.Name) {
+				out = append(out, events.Result{Kind: "Event type", Label: t.Name, Detail: web.ChannelTitle(c.Name), Href: catalogue.TypeHref(c.Name, t.Name)})
+			}
+		}
+	}
+	return out[:min(len(out), events.FoundMost)]
+}
+
+// screenResults lists the screens that the caller may open.
+func screenResults(v *web.Visit) (entries []events.Result) {
+	for _, it := range v.Reachable() {
+		entries = append(entries, events.Result{Kind: "Page", Label: it.Label, Href: it.Href, Key: it.Key})
+	}
+	return entries
+}

@@ -1,0 +1,20 @@
+// Package portal has the pages that customers see first: endpoints, each of which is a profile with
+// its subscriptions. The portal's session, addresses and brand are in package web.
+package portal
+
+import (
+	"embed"
+
+	"example.com/belfry/api/console/internal/web"
+)
+
+//go:embed templates
+var templates embed.FS
+
+// Area returns the screens and templates of this package.
+func Area() web.Area {
+	return web.Area{
+		Screens:   endpointScreens(),
+		Templates: templates,
+	}
+}

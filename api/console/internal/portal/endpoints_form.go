@@ -1,0 +1,198 @@
+package portal
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+
+	"example.com/belfry/api/console/internal/endpoint"
+	"example.com/belfry/api/console/internal/eventtree"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/fsm/model"
+)
+
+// fieldAttempted has the ID of an endpoint that may or may not have been created.
+const fieldAttempted = "attempted"
+
+// endpointForm adds an endpoint, or edits its URL and events.
+type endpointForm struct {
+	Form   *web.Form
+	Action string
+	// Cancel is the page of the endpoint; empty: it is new.
+	Cancel string
+	// Kept are the subscriptions that the tree does not show in full.
+	Kept []subscribed
+
+	editor   endpoint.Editor
+	selected eventtree.Selection
+}
+
+func openEndpointForm(v *web.Visit, f *web.Form, e endpoint.Endpoint) (*endpointForm, error) {
+	cat, err := v.Catalogue()
+	if err != nil {
+		return nil, err
+	}
+	view := &endpointForm{Form: f, Action: web.At("/new-endpoint"), editor: e.Edit(web.OfferedChannels(cat))}
+	view.editor.Grouped = v.Caller.Routing != ""
+	view.selected = eventtree.Parse(f.Fields[endpoint.FieldEvents], view.editor.Channels)
+	if !view.searches() {
+		f.Forget("find") // a script has searched
+	}
+	if e.URL() != "" {
+		view.Cancel = web.At("/endpoints/{}", e.Profile.ProfileID)
+		view.Action = view.Cancel + "/edit"
+	}
+	view.Kept = slices.DeleteFunc(subscribedOf(e.Subscriptions), func(s subscribed) bool { return !s.Conditional && view.Editable(s) })
+	return view, nil
+}
+
+// searches reports whether a browser without scripts has submitted the form to search the tree.
+func (view *endpointForm) searches() bool { return view.Form.Has("step", "search") }
+
+// Editable reports whether the tree has the events of s.
+func (view *endpointForm) Editable(s subscribed) bool { return view.editor.Selected[s.Channel] != nil }
+
+// Tree has the events to select.
+func (view *endpointForm) Tree() []eventtree.Node {
+	return eventtree.Build(eventtree.Options{Channels: view.editor.Channels, Selected: view.selected, Query: view.Form.Text("find"), Title: web.ChannelTitle})
+}
+
+func (view *endpointForm) under(a *web.Answer) *web.Answer {
+	if a.Under("Endpoints", web.At("/endpoints")); view.Cancel != "" {
+		a.Under(view.editor.Profile.ProfileID, view.Cancel)
+	}
+	return a
+}
+
+// rejected shows the form again with an error of the API, or of the plan.
+func (view *endpointForm) rejected(v *web.Visit, err error) (*web.Answer, error) {
+	if e, ok := errors.AsType[*model.Error](err); ok {
+		for _, x := range e.Violations() {
+			switch path := web.MemberPath(x.Field); {
+			case strings.HasPrefix(path, "subscriptions"):
+				err = web.MoveErrors(err, path, endpoint.FieldEvents)
+			case strings.Contains(path, "webhook"):
+				err = web.MoveErrors(err, path, web.FieldURL)
+			}
+		}
+	}
+	a, err := v.Invalid(view, view.Form, err, web.FieldURL, endpoint.FieldEvents)
+	if err != nil {
+		return nil, err
+	}
+	return view.under(a), nil
+}
+
+// plan checks the form.
+func (view *endpointForm) plan() (endpoint.Plan, error) {
+	if view.Form.Text(web.FieldURL) == "" {
+		return endpoint.Plan{}, &model.Error{Code: model.CodeInvalid, Field: web.FieldURL, Message: "enter the URL of your endpoint"}
+	}
+	return view.editor.Plan(view.selected, web.ChannelTitle)
+}
+
+func newEndpoint(v *web.Visit) (*web.Answer, error) {
+	view, err := openEndpointForm(v, v.Filters(endpoint.FieldEvents), endpoint.Endpoint{})
+	if err != nil {
+		return nil, err
+	}
+	return view.under(v.Show(view)), nil
+}
+
+// endpointName begins the ID of an endpoint with its host. The path may hold a token.
+func endpointName(rawURL string) string {
+	u, err := url.Parse(rawURL)
+	if err != nil {
+		return "endpoint"
+	}
+	if _, err := netip.ParseAddr(u.Hostname()); err == nil {
+		return "endpoint"
+	}
+	return cmp.Or(web.Slug(u.Hostname()), "endpoint")
+}
+
+func createEndpoint(v *web.Visit) (*web.Answer, error) {
+	f := v.Form()
+	var e endpoint.Endpoint
+	e.Profile.ProfileID = cmp.Or(f.Value(fieldAttempted), endpoint.NewID(endpointName(f.Text(web.FieldURL))))
+	view, err := openEndpointForm(v, f, e)
+	if err != nil {
+		return nil, err
+	}
+	if view.searches() {
+		return view.under(v.Show(view)), nil
+	}
+	plan, err := view.plan()
+	if err == nil {
+		err = view.editor.Create(v.Ctx(), v.API, f.Text(web.FieldURL), plan)
+	}
+	if model.CodeOf(err) == model.CodeUnknownOutcome {
+		f.Set(fieldAttempted, e.Profile.ProfileID)
+	}
+	if err != nil {
+		return view.rejected(v, err)
+	}
+	a := v.Done(web.At("/endpoints/{}", e.Profile.ProfileID), "The endpoint was added.")
+	if v.Can(model.ScopeSigningReveal) {
+		// The browser posts the form there too, so a reload shows the secret again and adds nothing.
+		a.To, a.Status = a.To+"/secret", http.StatusTemporaryRedirect
+	}
+	return a, nil
+}
+
+// storedEndpointForm opens the form of the endpoint in the address.
+func storedEndpointForm(v *web.Visit, f *web.Form) (*endpointForm, error) {
+	e, err := endpoint.Read(v.Ctx(), v.API, v.Param("id"))
+	if err = cmp.Or(err, e.Whole()); err != nil {
+		return nil, err
+	}
+	if e.URL() == "" {
+		return nil, model.Errorf(model.CodeConflict, "this receiver polls for its events: edit it under Advanced")
+	}
+	return openEndpointForm(v, f, e)
+}
+
+func editEndpoint(v *web.Visit) (*web.Answer, error) {
+	view, err := storedEndpointForm(v, v.BlankForm())
+	if err != nil {
+		return nil, err
+	}
+	view.selected = view.editor.Selected
+	view.Form.Set(web.FieldURL, view.editor.URL())
+	view.Form.Set(web.FieldVersion, view.editor.Version())
+	return view.under(v.Show(view)), nil
+}
+
+func changeEndpoint(v *web.Visit) (*web.Answer, error) {
+	f := v.Form()
+	view, err := storedEndpointForm(v, f)
+	if err != nil {
+		return nil, err
+	}
+	if view.searches() {
+		return view.under(v.Show(view)), nil
+	}
+	if version := view.editor.Version(); version != f.Value(web.FieldVersion) {
+		f.Set(web.FieldVersion, version)
+		f.Stored = []web.StoredValue{{Name: web.FieldURL, Value: view.editor.URL()}, {Name: endpoint.FieldEvents, Value: endpointRow{Endpoint: view.editor.Endpoint}.Events()}}
+		if view.editor.URL() == f.Text(web.FieldURL) {
+			f.Stored = f.Stored[1:]
+		}
+		return view.rejected(v, model.Errorf(model.CodeChanged, "%s", web.ChangedText))
+	}
+	plan, err := view.plan()
+	if err != nil {
+		return view.rejected(v, err)
+	}
+	switch partly, err := view.editor.Save(v.Ctx(), v.API, f.Text(web.FieldURL), plan); {
+	case partly:
+		return v.Warn(view.Cancel, "Only some of your changes were saved: %v. Check the endpoint and edit it again.", err), nil
+	case err != nil:
+		return view.rejected(v, err)
+	}
+	return v.Done(view.Cancel, "The endpoint was saved."), nil
+}

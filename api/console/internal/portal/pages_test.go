@@ -1,0 +1,22 @@
+package portal_test
+
+import (
+	"testing"
+
+	"example.com/belfry/api/console/internal/consoletest"
+	"example.com/belfry/api/console/internal/portal"
+)
+
+func pages() consoletest.Pages {
+	return consoletest.Pages{
+		Area:     portal.Area(),
+		Fixtures: endpointFixtures(),
+	}
+}
+
+func TestPages(t *testing.T) {
+	t.Parallel()
+	pages().Test(t)
+}
+
+func BenchmarkPages(b *testing.B) { pages().Benchmark(b) }

@@ -1,0 +1,22 @@
+package setup
+
+import "example.com/belfry/api/console/internal/web"
+
+// testCertificate tries a certificate with a webhook and shows what came of it.
+func testCertificate(v *web.Visit) (*web.Answer, error) {
+	f := v.Form()
+	view, err := certificatePage(v, f)
+	if err != nil {
+		return nil, err
+	}
+	res, err := v.API.TestConnectionFor(v.Ctx(), view.CertificateID, f.Text("webhookUrl"), f.Text("profileId"))
+	if err != nil {
+		a, err := v.Invalid(view, f, err, "webhookUrl", "profileId")
+		if err != nil {
+			return nil, err
+		}
+		return certificateAnswer(v, a), nil
+	}
+	view.Test, view.OK = &res, res.Result == "SUCCESS"
+	return certificateAnswer(v, v.Show(view)), nil
+}

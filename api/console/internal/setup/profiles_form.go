@@ -1,0 +1,316 @@
+package setup
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/api/internal/wire"
+	"example.com/belfry/fsm/model"
+)
+
+// Which authentication setting a profile gets, and which profile a
+// subscription: the values of the radio buttons.
+const (
+	modeNone     = "none"
+	modeExisting = "existing"
+	modeNew      = "new"
+)
+
+// profileFields are the fields of a profile: on a page of their own, or as a
+// part of a subscription (Inline), where the names begin with "profile.".
+type profileFields struct {
+	Form   *web.Form
+	Prefix string
+	Inline bool
+	// Edit: the profile exists, its id stays.
+	Edit         bool
+	Settings     choice
+	Certificates choice
+	// CanTry: the caller may see events, so expressions can be tried on them.
+	CanTry bool
+	// OfDefaults: the fields are those of the platform's defaults.
+	OfDefaults bool
+}
+
+// N is the name of a field.
+func (p profileFields) N(name string) string { return p.Prefix + name }
+
+// Security are the fields of a new authentication setting of the profile.
+func (p profileFields) Security() securityFields {
+	return securityFields{Form: p.Form, Prefix: p.Prefix + "security.", Inline: true}
+}
+
+// Modes are the ways to an authentication setting.
+func (p profileFields) Modes() []web.Option {
+	modes := []web.Option{{Value: modeNone, Label: "None"}, {Value: modeExisting, Label: "Existing"}}
+	if !p.Edit {
+		modes = append(modes, web.Option{Value: modeNew, Label: "New"})
+	}
+	return modes
+}
+
+// ContentTypes, Policies, Orderings and Protocols are the choices of a profile.
+func (p profileFields) ContentTypes() []web.Option {
+	return web.OptionsOf("application/json", "application/xml", model.ContentTypeForm)
+}
+
+// Policies are the retry policies. Where the form has one, the empty value would stand for the
+// platform's default, which may be any.
+func (p profileFields) Policies(inPortal bool) []web.Option {
+	builtIn := []web.Option{{Value: "", Label: "Default (infobip)"}, {Value: string(model.RetryInfobip), Label: "infobip: Infobip-compatible schedule"}}
+	if inPortal {
+		builtIn[0].Label, builtIn[1].Label = "Default ("+builtInRetries+")", builtInRetries
+	}
+	if p.Form.Value(p.N("retry.policy")) != "" && !p.OfDefaults {
+		if builtIn[0].Label = "Default"; !p.Edit {
+			builtIn = builtIn[1:]
+		}
+	}
+	return append(builtIn, web.Option{Value: string(model.RetryStandard), Label: "standard: exponential backoff"}, web.Option{Value: string(model.RetryCustom), Label: "custom: your own delays"})
+}
+
+// builtInRetries is the policy model.RetryInfobip for customers, who do not know its name.
+const builtInRetries = "20 retries over 41.5 hours"
+
+// Orderings are what order deliveries keep.
+func (p profileFields) Orderings() []web.Option {
+	ordered := []web.Option{{Value: "", Label: "None"}, {Value: string(model.OrderingKey), Label: "By key"}, {Value: string(model.OrderingStrict), Label: "Strict"}}
+	if p.Form.Value(p.N("ordering")) == string(model.OrderingNone) {
+		ordered[0].Value = string(model.OrderingNone) // was said, so it is kept
+	}
+	return ordered
+}
+
+// Protocols are the versions of TLS.
+func (p profileFields) Protocols() []web.Option { return web.OptionsOf("TLSv1.2", "TLSv1.3") }
+
+// profileFieldNames are the fields for the API's errors.
+func profileFieldNames(prefix string) []string {
+	names := []string{
+		"profileId", "delivery", "webhook.notifyUrl", "webhook.contentType", "securityMode", "useSecurity", "clientCertificateId", "enabledSSLProtocols", "headers",
+		"retry.policy", "retry.schedule", "retry.maxAttempts", "retry.maxAge", "ordering", "enabled", "transform", fieldCAs,
+		fieldScheme, fieldSignatureHeader, fieldSigningSecret, web.FieldComputed,
+	}
+	for _, f := range wire.PlainFields {
+		names = append(names, f.Name)
+	}
+	for i, n := range names {
+		names[i] = prefix + n
+	}
+	return append(names, securityFieldNames(prefix+"security.")...)
+}
+
+// offered reads what the fields of a profile let choose from.
+func (r *reading) offered(p *profileFields) error {
+	settings, err := r.v.API.SecuritySettings(r.v.Ctx(), client.SecurityFilter{}, r.part(0, web.PickedMost))
+	if err != nil {
+		return err
+	}
+	p.Settings = choiceOf(settings, p.Form.Value(p.N("useSecurity")), securityOption)
+	certs, err := r.v.API.Certificates(r.v.Ctx(), nil, r.part(0, web.PickedMost))
+	if model.CodeOf(err) == model.CodeLimit {
+		err = nil // certificates have a small limit of their own; without their list the rest still works
+	}
+	if err != nil {
+		return err
+	}
+	p.Certificates = choiceOf(certs, p.Form.Value(p.N("clientCertificateId")), certificateOption)
+	p.Certificates.Options = slices.Insert(p.Certificates.Options, 0, web.Option{Value: "", Label: "None"})
+	return nil
+}
+
+// fillProfile sets the fields to a profile.
+func fillProfile(f *web.Form, p client.Profile) {
+	f.Set("profileId", p.ProfileID)
+	f.Set("delivery", string(cmp.Or(p.Delivery, model.DeliveryPush)))
+	if p.Webhook != nil {
+		f.Set("webhook.notifyUrl", p.Webhook.NotifyURL)
+		f.Set("webhook.contentType", p.Webhook.ContentType)
+	}
+	f.Set("securityMode", modeNone)
+	if id := authOf(p); id != "" {
+		f.Set("securityMode", modeExisting)
+		f.Set("useSecurity", id)
+	}
+	f.Set("clientCertificateId", p.ClientCertificateID)
+	for _, field := range wire.PlainFields {
+		if v := field.Shown(&p); v.CanInt() {
+			f.SetNumber(field.Name, int(v.Int()))
+		} else {
+			f.Set(field.Name, v.String())
+		}
+	}
+	f.Set("enabledSSLProtocols", p.EnabledSSLProtocols...)
+	f.SetPairs("headers", p.Headers)
+	f.Set("ordering", p.Ordering)
+	f.Set("enabled", strconv.FormatBool(web.ProfileEnabled(p)))
+	f.Set("transform", p.Transform)
+	f.Set(fieldCAs, p.CACertificates)
+	f.SetPairs(web.FieldComputed, p.ComputedHeaders)
+	fillSigning(f, "", p.Signing)
+	fillRetry(f, "", p.Retry)
+}
+
+func fillRetry(f *web.Form, prefix string, r *client.RetryPolicy) {
+	if r == nil {
+		return
+	}
+	f.Set(prefix+"retry.policy", r.Policy)
+	var waits []string
+	for _, s := range r.Schedule {
+		waits = append(waits, waitText(s))
+	}
+	f.Set(prefix+"retry.schedule", strings.Join(waits, " "))
+	f.SetNumber(prefix+"retry.maxAttempts", r.MaxAttempts)
+	if r.MaxAge > 0 {
+		f.Set(prefix+"retry.maxAge", waitText(r.MaxAge))
+	}
+}
+
+// defaultProfile sets the fields of a new profile, and those of the platform's defaults.
+func defaultProfile(v *web.Visit, f *web.Form, prefix string) error {
+	d, err := profileDefaults(v)
+	fillDefaults(f, prefix, d)
+	f.Set(prefix+"enabled", "true")
+	f.Set(prefix+"delivery", string(model.DeliveryPush))
+	f.Set(prefix+"securityMode", modeNone)
+	f.Set(prefix+"security.type", string(model.CredentialsBasic))
+	f.Set(prefix+"security.credentials.algorithm", string(model.HMACSHA256))
+	return err
+}
+
+// profileOf is the profile that was typed, with the setting it brings. What
+// cannot be read is noted at its field.
+func profileOf(f *web.Form, prefix string) client.Profile {
+	on := f.Has(prefix+"enabled", "true")
+	p := client.Profile{
+		Delivery:  deliveryOf(f, prefix),
+		ProfileID: f.Text(prefix + "profileId"), Webhook: &client.Webhook{NotifyURL: f.Text(prefix + "webhook.notifyUrl"), ContentType: f.Text(prefix + "webhook.contentType")},
+		ClientCertificateID: f.Text(prefix + "clientCertificateId"), EnabledSSLProtocols: f.Values(prefix + "enabledSSLProtocols"), Headers: f.Headers(prefix + "headers"),
+		Ordering: f.Text(prefix + "ordering"), CACertificates: f.Text(prefix + fieldCAs), Transform: web.Expression(f, prefix+"transform"),
+		Signing: signingField(f, prefix), ComputedHeaders: f.Headers(prefix + web.FieldComputed),
+	}
+	for _, field := range wire.PlainFields {
+		if v := field.Shown(&p); v.CanInt() {
+			v.SetInt(int64(f.Number(prefix + field.Name)))
+		} else {
+			v.SetString(f.Verbatim(prefix + field.Name))
+		}
+	}
+	if !on {
+		p.Enabled = &on
+	}
+	p.Retry = retryOf(f, prefix)
+	switch f.Text(prefix + "securityMode") {
+	case modeExisting:
+		if id := f.Text(prefix + "useSecurity"); id != "" {
+			p.Security = &client.Security{AuthID: id}
+		} else {
+			f.AddError(prefix+"useSecurity", "Choose an authentication setting.")
+		}
+	case modeNew:
+		s := securityOf(f, prefix+"security.")
+		p.Security = &s
+	}
+	return p
+}
+
+// editedProfile is the update that changes what the form changes of a profile.
+func editedProfile(v *web.Visit, f *web.Form, id string) (client.ProfileUpdate, error) {
+	p, err := v.API.Profile(v.Ctx(), id, client.Read{})
+	if err != nil {
+		return client.ProfileUpdate{}, err
+	}
+	u := web.Edited(f, client.ProfileUpdate{}, func(f *web.Form) { fillProfile(f, p) }, profileChange)
+	if f.Untouched("webhook.contentType") {
+		u.Webhook.Value.ContentType = "" // it stays
+	}
+	return u, nil
+}
+
+// profileChange is an update that makes a profile what was typed: a field that
+// is empty clears its member.
+func profileChange(f *web.Form) client.ProfileUpdate {
+	p := profileOf(f, "")
+	if p.Webhook.ContentType == "" {
+		p.Webhook.ContentType = model.DefaultContentType
+	}
+	u := client.ProfileUpdate{
+		Webhook: model.Some(*p.Webhook), Security: model.Null[client.Security](), ClientCertificateID: web.OrNull(p.ClientCertificateID),
+		EnabledSSLProtocols: model.Null[[]string](), Headers: model.Null[map[string]string](), Retry: model.Null[client.RetryPolicy](),
+		Ordering: web.OrNull(p.Ordering), Enabled: model.Some(web.ProfileEnabled(p)), CACertificates: web.OrNull(p.CACertificates), Transform: web.OrNull(p.Transform),
+		Signing: model.Null[client.ProfileSigning](), ComputedHeaders: model.Null[map[string]string](),
+	}
+	for _, field := range wire.PlainFields {
+		if v := field.Shown(&p); v.CanInt() {
+			field.Update(&u).Set(reflect.ValueOf(web.OrNull(int(v.Int()))))
+		} else {
+			field.Update(&u).Set(reflect.ValueOf(web.OrNull(v.String())))
+		}
+	}
+	if u.Delivery = web.OrNull(p.Delivery); !p.Pulls() {
+		u.Temporary = model.Null[bool]()
+	}
+	if p.Security != nil {
+		u.Security = model.Some(*p.Security)
+	}
+	if len(p.EnabledSSLProtocols) > 0 {
+		u.EnabledSSLProtocols = model.Some(p.EnabledSSLProtocols)
+	}
+	if len(p.Headers) > 0 {
+		u.Headers = model.Some(p.Headers)
+	}
+	if p.Retry != nil {
+		u.Retry = model.Some(*p.Retry)
+	}
+	if p.Signing != nil {
+		u.Signing = model.Some(*p.Signing)
+	}
+	if len(p.ComputedHeaders) > 0 {
+		u.ComputedHeaders = model.Some(p.ComputedHeaders)
+	}
+	return u
+}
+
+// retryOf is the retry policy that was typed; nil is the node's default.
+func retryOf(f *web.Form, prefix string) *client.RetryPolicy {
+	r := client.RetryPolicy{Policy: f.Text(prefix + "retry.policy"), MaxAttempts: f.Number(prefix + "retry.maxAttempts"), MaxAge: secondsOf(f, prefix+"retry.maxAge", f.Text(prefix+"retry.maxAge"))}
+	if r.Policy == string(model.RetryCustom) {
+		for _, s := range strings.FieldsFunc(f.Text(prefix+"retry.schedule"), func(r rune) bool { return r == ' ' || r == ',' || r == '\n' || r == '\r' }) {
+			r.Schedule = append(r.Schedule, secondsOf(f, prefix+"retry.schedule", s))
+		}
+	} else if name := prefix + "retry.schedule"; f.Text(name) != "" && !f.Untouched(name) { // those of a policy that is given up go with it
+		f.AddError(name, "Custom delays require the custom retry policy. Select it, or clear this field.")
+	}
+	if r.Policy == "" {
+		if r.MaxAttempts == 0 && r.MaxAge == 0 {
+			return nil
+		}
+		r.Policy = string(model.RetryInfobip)
+	}
+	return &r
+}
+
+// secondsOf reads 90, 90s, 5m or 24h.
+func secondsOf(f *web.Form, name, s string) int64 {
+	if s == "" {
+		return 0
+	}
+	if n, err := strconv.ParseInt(s, 10, 64); err == nil {
+		return n
+	}
+	d, err := time.ParseDuration(s)
+	if err != nil || d%time.Second != 0 {
+		f.AddError(name, fmt.Sprintf("%q is not a valid duration. Enter seconds, or a value such as 30s, 5m or 24h.", format.Clip(s, format.QuotedMost)))
+		return 0
+	}
+	return int64(d / time.Second)
+}

@@ -1,0 +1,95 @@
+package setup
+
+import (
+	"cmp"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/scheme"
+)
+
+// The fields that say how the requests of a profile are signed.
+const (
+	fieldScheme          = "signing.scheme"
+	fieldSignatureHeader = "signing.header"
+	fieldSigningSecret   = "signing.secret"
+)
+
+// Schemes are the signing schemes. The empty value stands for the standard one wherever it means
+// that, because nodes of an earlier version refuse a profile that names any.
+func (p profileFields) Schemes() []web.Option {
+	var out []web.Option
+	for _, row := range scheme.All() {
+		o := web.Option{Value: row.Name, Label: row.Title}
+		if chosen := p.Form.Value(p.N(fieldScheme)); row.Name == scheme.Standard && chosen == "" {
+			o.Value = ""
+		}
+		out = append(out, o)
+	}
+	return out
+}
+
+// Envelopes say what is around the payloads of events that are sent in batches.
+func (p profileFields) Envelopes() []web.Option {
+	envelopes := []web.Option{{Value: "", Label: "Results array"}, {Value: model.EnvelopeNone, Label: "None: one payload per request"}}
+	if p.Form.Value(p.N("envelope")) == model.EnvelopeResults {
+		envelopes[0].Value = model.EnvelopeResults // was said, so it is kept
+	}
+	return envelopes
+}
+
+// signingField is what was typed; nil: nothing. Beside a header or a secret it names the scheme that the
+// form shows, since the API would take a missing one for the stored or the default one.
+func signingField(f *web.Form, prefix string) *client.ProfileSigning {
+	s := client.ProfileSigning{Scheme: f.Text(prefix + fieldScheme), Header: f.Text(prefix + fieldSignatureHeader), Secret: f.Value(prefix + fieldSigningSecret)}
+	if s == (client.ProfileSigning{}) {
+		return nil
+	}
+	s.Scheme = cmp.Or(s.Scheme, scheme.Standard)
+	return &s
+}
+
+// fillSigning sets the fields to s, but for the secret.
+func fillSigning(f *web.Form, prefix string, s *client.ProfileSigning) {
+	s = cmp.Or(s, &client.ProfileSigning{})
+	f.Set(prefix+fieldScheme, s.Scheme)
+	f.Set(prefix+fieldSignatureHeader, s.Header)
+}
+
+// forgetSigningSecret drops a supplied secret from a form that is shown again, and asks for it: without
+// it, saving would keep or generate another.
+func forgetSigningSecret(f *web.Form, prefix string) {
+	name := prefix + fieldSigningSecret
+	if f.Value(name) != "" && len(f.Errors(name)) == 0 {
+		f.AddError(name, "Enter this secret again. It was cleared for security.")
+	}
+	f.Forget(name)
+}
+
+// requestKnobs are the settings that shape the requests of a profile.
+func requestKnobs(p client.Profile) []knob {
+	s := cmp.Or(p.Signing, &client.ProfileSigning{})
+	signed := knob{Label: "Signing scheme", Value: s.Scheme}
+	if row, ok := scheme.Find(s.Scheme, s.Header); ok {
+		signed.Value, signed.Note = row.Title, "in "+row.Header()
+	}
+	knobs := []knob{signed}
+	if s.Secret != "" {
+		knobs = append(knobs, knob{"Signing secret", "supplied", ""})
+	}
+	if p.Envelope == model.EnvelopeNone {
+		knobs = append(knobs, knob{"Envelope", "none", "one payload per request"})
+	}
+	if p.UserAgent != "" {
+		knobs = append(knobs, knob{"User agent", p.UserAgent, ""})
+	}
+	switch p.HeaderPrefix {
+	case "":
+	case model.NoHeaderPrefix:
+		knobs = append(knobs, knob{"Header prefix", "none", "event and attempt headers are omitted"})
+	default:
+		knobs = append(knobs, knob{"Header prefix", p.HeaderPrefix, ""})
+	}
+	return knobs
+}

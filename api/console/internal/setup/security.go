@@ -1,0 +1,339 @@
+package setup
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/configfile"
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/api/console/internal/signing"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/fsm/model"
+)
+
+func securityScreens() []web.Screen {
+	const read, manage = model.ScopeSubscriptionsRead, model.ScopeSubscriptionsManage
+	return []web.Screen{
+		{
+			Path: "/authentication", File: "securities.html", Title: "Authentication settings", Scope: read,
+			Nav: &web.NavItem{Group: web.NavSubscriptions, Label: "Authentication", Icon: "key", Key: 'a', Order: 3}, Get: listSecurity,
+		},
+		{Path: "/new-authentication", File: "security_form.html", Title: "New authentication setting", Scope: manage, Get: newSecurity, Post: createSecurity},
+		{Path: "/authentication/{id}", File: "security.html", Title: "Authentication setting", Scope: read, Get: showSecurity},
+		{Path: "/authentication/{id}/edit", File: "security_form.html", Title: "Edit authentication setting", Scope: manage, Get: editSecurity, Post: changeSecurity},
+		{Path: "/authentication/{id}/rotate", File: "security_rotate.html", Title: "Rotate secret key", Scope: manage, Get: askRotate, Post: rotateSecurity},
+		{Path: "/authentication/{id}/reveal", File: "security.html", Title: "Authentication setting", Scope: model.ScopeSecurityReveal, Post: revealSecurity},
+		{Path: "/authentication/{id}/delete", File: "setup_delete.html", Title: "Delete", Scope: manage, Get: askDeleteSecurity, Post: deleteSecurity},
+	}
+}
+
+type securitiesView struct {
+	Pager  web.Pager
+	Tabs   []tab
+	Filter *web.Form
+	Rows   []client.Security
+}
+
+func listSecurity(v *web.Visit) (*web.Answer, error) {
+	f := v.Filters("q")
+	view := securitiesView{Tabs: setupTabs("/authentication"), Filter: f}
+	p, err := v.API.SecuritySettings(v.Ctx(), client.SecurityFilter{Search: f.Text("q")}, v.SortedPage())
+	if err != nil {
+		return v.BadFilter(&view, f, web.MoveErrors(err, "search", "q"), "q")
+	}
+	view.Rows, view.Pager = p.Results, web.PagerOf(p)
+	return v.Show(&view), nil
+}
+
+// securityView is the page of a setting.
+type securityView struct {
+	client.Security
+	YAML        string // for files
+	Credentials []credential
+	Users       []client.Profile
+	UsersTotal  int
+	UsersHref   string
+	Picture     *picture
+	// Revealed: the secrets are shown, once.
+	Revealed, CanReveal, HMAC bool
+	// Overlap is until when the previous key signs too; nil: it does not.
+	Overlap *time.Time
+}
+
+// credential is one member of a setting.
+type credential struct {
+	Label, Value string
+	Secret       bool
+}
+
+// credentialRows are the members that a setting has.
+func credentialRows(s client.Security) []credential {
+	c := credentialsOf(s)
+	rows := []credential{
+		{"Allowed hosts", strings.Join(s.Hosts, ", "), false},
+		{"Username", c.Username, false},
+		{"Password", c.Password, true},
+		{"Secret key", c.SecretKey, true},
+		{"Algorithm", c.Algorithm, false},
+		{"Signature header", c.HeaderName, false},
+		{"Encoding", c.Encoding, false},
+		{"Previous secret key", c.PreviousSecretKey, true},
+		{"Token URL", c.TokenURL, false},
+		{"Grant type", c.GrantType, false},
+		{"Client ID", c.ClientID, false},
+		{"Client secret", c.ClientSecret, true},
+		{"Scope", c.Scope, false},
+		{"Resource", c.Resource, false},
+		{"Audience", c.Audience, false},
+		{"Client authentication", c.ClientAuthMethod, false},
+		{"Refresh token", c.RefreshToken, true},
+	}
+	rows = slices.DeleteFunc(rows, func(r credential) bool { return r.Value == "" })
+	for _, name := range web.SortedKeys(c.Parameters) {
+		rows = append(rows, credential{"Parameter " + name, c.Parameters[name], false})
+	}
+	for _, name := range web.SortedKeys(c.Headers) {
+		rows = append(rows, credential{"Header " + name, c.Headers[name], true})
+	}
+	return rows
+}
+
+// securityPage makes the page of a setting that was read.
+func securityPage(v *web.Visit, r *reading, s client.Security) (*web.Answer, error) {
+	users, err := r.profilesWith(client.ProfileFilter{AuthID: s.AuthID})
+	if err != nil {
+		return nil, err
+	}
+	view := securityView{
+		Security: s, YAML: v.YAML(configfile.Objects{Security: []client.Security{s}}), Credentials: credentialRows(s), Users: users.first(usersShown), UsersTotal: users.Total, UsersHref: web.ListAddress("/profiles", "authId", s.AuthID), HMAC: s.Type == string(model.CredentialsHMAC),
+		CanReveal: v.Can(model.ScopeSecurityReveal), Picture: securityPicture(s.AuthID, users),
+	}
+	if until := credentialsOf(s).PreviousSecretKeyValidUntil; until != nil && until.After(v.Now()) {
+		view.Overlap = until
+	}
+	return v.Show(view).Titled("%s", s.AuthID).Under("Authentication settings", web.At("/authentication")), nil
+}
+
+// securityPicture has a setting and the profiles that use it.
+func securityPicture(id string, users beginning[client.Profile]) *picture {
+	return pictureOfUsed(node{Kind: kindAuthentication, ID: id, Href: web.At("/authentication/{}", id)}, users, web.ListAddress("/profiles", "authId", id))
+}
+
+func showSecurity(v *web.Visit) (*web.Answer, error) {
+	r := newReading(v)
+	s, err := v.API.Security(v.Ctx(), v.Param("id"), r.part(0, 0))
+	if err != nil {
+		return nil, err
+	}
+	return securityPage(v, r, s)
+}
+
+// revealSecurity shows the secrets on the page that answers, and nowhere else.
+// The API writes the record into the audit log before it tells them.
+func revealSecurity(v *web.Visit) (*web.Answer, error) {
+	s, err := v.API.RevealSecurity(v.Ctx(), v.Param("id"))
+	if err != nil {
+		return nil, err
+	}
+	a, err := securityPage(v, newReading(v), s)
+	if err != nil {
+		return nil, err
+	}
+	view, _ := a.View.(securityView)
+	view.Revealed = true
+	a.View = view
+	return a, nil
+}
+
+// securityFormView is the page to make or change a setting.
+type securityFormView struct {
+	Form   *web.Form
+	Fields securityFields
+	Cancel string
+}
+
+func securityForm(v *web.Visit, f *web.Form, edit bool) securityFormView {
+	view := securityFormView{Form: f, Fields: securityFields{Form: f, Edit: edit}, Cancel: web.At("/authentication")}
+	if edit {
+		view.Cancel = web.At("/authentication/{}", v.Param("id"))
+	}
+	return view
+}
+
+func newSecurity(v *web.Visit) (*web.Answer, error) {
+	f := v.BlankForm()
+	f.Set("type", string(model.CredentialsBasic))
+	f.Set("credentials.algorithm", string(model.HMACSHA256))
+	return v.Show(securityForm(v, f, false)).Under("Authentication settings", web.At("/authentication")), nil
+}
+
+// securityAgain shows the form again with what is wrong.
+func securityAgain(v *web.Visit, f *web.Form, edit bool, err error) (*web.Answer, error) {
+	forgetSecrets(f, "", edit)
+	view := securityForm(v, f, edit)
+	a := v.Show(view).With(http.StatusUnprocessableEntity)
+	if err != nil {
+		if a, err = v.Invalid(view, f, err, securityFieldNames("")...); err != nil {
+			return nil, err
+		}
+	}
+	return a.Under("Authentication settings", web.At("/authentication")), nil
+}
+
+func createSecurity(v *web.Visit) (*web.Answer, error) {
+	f := v.Form()
+	proposeSecurity(v, f, "", "auth")
+	s := securityOf(f, "")
+	var err error
+	if !f.Failed() {
+		if s, err = v.API.CreateSecurity(v.Ctx(), s); err == nil {
+			return v.Done(web.At("/authentication/{}", s.AuthID), "The authentication setting %s was created.", s.AuthID), nil
+		}
+	}
+	return securityAgain(v, f, false, err)
+}
+
+func editSecurity(v *web.Visit) (*web.Answer, error) {
+	f, tag := v.BlankForm(), ""
+	s, err := v.API.Security(client.KeepETag(v.Ctx(), &tag), v.Param("id"), client.Read{})
+	if err != nil {
+		return nil, err
+	}
+	fillSecurity(f, s)
+	f.Set(web.FieldVersion, tag)
+	view := securityForm(v, f, true)
+	return v.Show(view).Titled("Edit %s", s.AuthID).Under("Authentication settings", web.At("/authentication")).Under(s.AuthID, view.Cancel), nil
+}
+
+func changeSecurity(v *web.Visit) (*web.Answer, error) {
+	f, id := v.Form(), v.Param("id")
+	u, err := editedSecurity(v, f, id)
+	if err == nil && !f.Failed() {
+		err = v.Save(f, func(ctx context.Context) error { return putSecurity(ctx, v, id, u) }, func(ctx context.Context, now *web.Form) error {
+			s, err := v.API.Security(ctx, id, client.Read{})
+			fillSecurity(now, s)
+			return err
+		})
+		if err == nil {
+			if u.Type == string(model.CredentialsOAuth) {
+				return v.Done(web.At("/authentication/{}", id), "The authentication setting %s was saved. The next delivery gets a new access token.", id), nil
+			}
+			return v.Done(web.At("/authentication/{}", id), "The authentication setting %s was saved.", id), nil
+		}
+	}
+	a, err := securityAgain(v, f, true, err)
+	if err != nil {
+		return nil, err
+	}
+	return a.Titled("Edit %s", id), nil
+}
+
+// rotateView is the page that replaces the key of an HMAC setting.
+type rotateView struct {
+	Form     *web.Form
+	ID       string
+	Overlaps []web.Option
+	// Secret is the key that was made for the caller; shown once.
+	Secret string
+	Until  *time.Time
+	Done   bool
+}
+
+func rotatePage(v *web.Visit, f *web.Form) rotateView {
+	return rotateView{Form: f, ID: v.Param("id"), Overlaps: signing.Overlaps("No overlap: endpoints must already have the new key")}
+}
+
+func rotateAnswer(v *web.Visit, a *web.Answer) *web.Answer {
+	id := v.Param("id")
+	return a.Titled("Rotate secret key for %s", id).Under("Authentication settings", web.At("/authentication")).Under(id, web.At("/authentication/{}", id))
+}
+
+func askRotate(v *web.Visit) (*web.Answer, error) {
+	s, err := v.API.Security(v.Ctx(), v.Param("id"), client.Read{})
+	if err != nil {
+		return nil, err
+	}
+	if s.Type != string(model.CredentialsHMAC) {
+		return nil, model.Errorf(model.CodeInvalid, "only HMAC keys can be rotated: edit the authentication setting instead")
+	}
+	f := v.BlankForm()
+	f.Set("overlap", signing.OverlapDefault)
+	return rotateAnswer(v, v.Show(rotatePage(v, f))), nil
+}
+
+// rotateSecurity replaces the key. The API makes the key it replaces the
+// previous one when the change says until when that signs too.
+func rotateSecurity(v *web.Visit) (*web.Answer, error) {
+	f := v.Form()
+	view := rotatePage(v, f)
+	u := securityChange{Type: string(model.CredentialsHMAC), Credentials: credentialsChange{SecretKey: f.Value("credentials.secretKey"), PreviousUntil: model.Null[time.Time]()}}
+	if u.Credentials.SecretKey == "" {
+		view.Secret = generateSecret()
+		u.Credentials.SecretKey = view.Secret
+	}
+	if s := f.Text("overlap"); s != "" {
+		d, err := time.ParseDuration(s)
+		if err != nil || !web.HasOption(view.Overlaps, s) {
+			return nil, model.Errorf(model.CodeInvalid, "select one of the listed overlap periods")
+		}
+		until := v.Now().Add(d).UTC().Truncate(time.Second)
+		u.Credentials.PreviousUntil, view.Until = model.Some(until), &until
+	}
+	f.Forget("credentials.secretKey")
+	if err := putSecurity(v.Ctx(), v, view.ID, u); err != nil {
+		view.Secret = ""
+		a, err := v.Invalid(view, f, err, "credentials.secretKey")
+		if err != nil {
+			return nil, err
+		}
+		return rotateAnswer(v, a), nil
+	}
+	if view.Secret == "" {
+		return v.Done(web.At("/authentication/{}", view.ID), "The secret key of %s was rotated.", view.ID), nil
+	}
+	view.Done = true
+	return rotateAnswer(v, v.Show(view)), nil
+}
+
+func askDeleteSecurity(v *web.Visit) (*web.Answer, error) {
+	r := newReading(v)
+	s, err := v.API.Security(v.Ctx(), v.Param("id"), r.part(0, 0))
+	if err != nil {
+		return nil, err
+	}
+	users, err := r.profilesWith(client.ProfileFilter{AuthID: s.AuthID})
+	if err != nil {
+		return nil, err
+	}
+	k := securityQuestion(s.AuthID)
+	k.Effects = []string{"Its secrets are permanently deleted. This cannot be undone.", "No profiles use it, so deliveries are not affected."}
+	refuse(&k, users, web.ListAddress("/profiles", "authId", s.AuthID), "authentication setting")
+	return askDeletion(v, k, securityPicture(s.AuthID, users)), nil
+}
+
+// refuse says that profiles are in the way; all is the list of them.
+func refuse(k *web.Confirmation, users beginning[client.Profile], all, kind string) {
+	if users.Total == 0 {
+		return
+	}
+	k.Effects, k.Refused = nil, "This "+kind+" is used by "+format.Plural(users.Total, "profile", "profiles")+". Remove it from these profiles first:"
+	for _, p := range users.first(usersShown) {
+		k.Referrers = append(k.Referrers, web.Link{Label: p.ProfileID, Href: web.At("/profiles/{}", p.ProfileID)})
+	}
+	if n := users.Total - usersShown; n > 0 {
+		k.Referrers = append(k.Referrers, web.Link{Label: format.Number(n) + " more", Href: all})
+	}
+}
+
+func securityQuestion(id string) web.Confirmation {
+	return web.Confirmation{Question: "Delete authentication setting " + id + "?", Name: id, Verb: "Delete authentication setting", Cancel: web.At("/authentication/{}", id)}
+}
+
+func deleteSecurity(v *web.Visit) (*web.Answer, error) {
+	id := v.Param("id")
+	return confirmDeletion(v, securityQuestion(id), web.At("/authentication"), "The authentication setting "+id+" was deleted.", func() error { return v.API.DeleteSecurity(v.Ctx(), id) })
+}

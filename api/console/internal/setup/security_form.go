@@ -1,0 +1,329 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/base64"
+	"maps"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/fsm/model"
+)
+
+// securityFields are the fields of an authentication setting: on a page of
+// their own, or as a part of a profile (Inline).
+type securityFields struct {
+	Form   *web.Form
+	Prefix string
+	Inline bool
+	// Edit: the setting exists; a secret that is left empty stays.
+	Edit bool
+}
+
+// N is the name of a field.
+func (s securityFields) N(name string) string { return s.Prefix + name }
+
+// SecretHint says what an empty secret means.
+func (s securityFields) SecretHint() string {
+	if s.Edit {
+		return "hint=Leave empty to keep the current value. Changing the type clears all secrets."
+	}
+	return "hint=Stored encrypted and masked when shown."
+}
+
+// HostsHint says what the credentials are bound to.
+func (s securityFields) HostsHint() string {
+	hint := "hint=Credentials are only sent to these hosts. One per line; *.example.com allows all subdomains. Leave empty to allow any host."
+	if s.Edit {
+		hint += " Adding a host requires the security:reveal scope, or entering all secrets again."
+	}
+	return hint
+}
+
+// Types, Algorithms, Encodings and Grants are the choices of a setting.
+func (s securityFields) Types() []web.Option {
+	return []web.Option{
+		{Value: string(model.CredentialsBasic), Label: "Basic: username and password"},
+		{Value: string(model.CredentialsHMAC), Label: "HMAC: signed requests"},
+		{Value: string(model.CredentialsOAuth), Label: "OAuth 2: access token"},
+		{Value: string(model.CredentialsCustom), Label: "Custom: secret headers"},
+	}
+}
+
+// Algorithms are the hashes of HMAC.
+func (s securityFields) Algorithms() []web.Option {
+	var out []web.Option
+	for _, a := range model.HMACAlgorithms() {
+		out = append(out, web.Option{Value: string(a), Label: string(a)})
+	}
+	return out
+}
+
+// Encodings are how a signature is written.
+func (s securityFields) Encodings() []web.Option {
+	return []web.Option{{Value: "", Label: "Default"}, {Value: "hex", Label: "hex"}, {Value: "base64", Label: "base64"}}
+}
+
+// Grants are the ways to a token.
+func (s securityFields) Grants() []web.Option {
+	return web.OptionsOf(model.GrantClientCredentials, model.GrantPassword, model.GrantRefreshToken)
+}
+
+// ClientAuth are the ways in which the client authenticates at the token endpoint.
+func (s securityFields) ClientAuth() []web.Option {
+	return []web.Option{
+		{Value: "", Label: "Automatic"},
+		{Value: model.ClientSecretPost, Label: "Request body (client_secret_post)"},
+		{Value: model.ClientSecretBasic, Label: "HTTP Basic (client_secret_basic)"},
+		{Value: model.ClientSecretBasicUnencoded, Label: "HTTP Basic, not URL-encoded"},
+		{Value: model.TLSClientAuth, Label: "Client certificate (tls_client_auth)"},
+	}
+}
+
+// offers reports whether the form shows a field of the credentials with the grant and the client
+// authentication that are chosen, as setup.css has it. What it hides is not stored.
+func offers(f *web.Form, prefix, name string) bool {
+	if f.Text(prefix+"type") != string(model.CredentialsOAuth) {
+		return true
+	}
+	switch grant := f.Text(prefix + "credentials.grantType"); name {
+	case "username", "password":
+		return grant == model.GrantPassword
+	case "refreshToken":
+		return grant == model.GrantRefreshToken
+	case "clientSecret":
+		return f.Text(prefix+"credentials.clientAuthMethod") != model.TLSClientAuth
+	}
+	return true
+}
+
+// secretFields are the credentials that are never sent back.
+var secretFields = []string{"password", "secretKey", "previousSecretKey", "clientSecret", "refreshToken"}
+
+func securityFieldNames(prefix string) []string {
+	names := []string{prefix + "authId", prefix + "type", prefix + "hosts"}
+	for _, n := range []string{"username", "algorithm", "headerName", "encoding", "tokenUrl", "grantType", "clientId", "scope", "resource", "audience", "parameters", "clientAuthMethod", "headers"} {
+		names = append(names, prefix+"credentials."+n)
+	}
+	for _, n := range secretFields {
+		names = append(names, prefix+"credentials."+n)
+	}
+	return names
+}
+
+// forgetSecrets drops what is secret from a form that is shown again, and asks for it at its
+// field: an empty one would keep the stored secret. Of the secret headers the names stay, and
+// what was a mask.
+func forgetSecrets(f *web.Form, prefix string, edit bool) {
+	inUse := prefix == "" || f.Text(strings.TrimSuffix(prefix, "security.")+"securityMode") == modeNew
+	askAgain := func(name string, secret model.SecretField) {
+		if inUse && model.BelongsTo(secret, model.CredentialsType(f.Text(prefix+"type"))) && len(f.Errors(name)) == 0 {
+			f.AddError(name, "Enter this secret again. It was cleared for security.")
+		}
+	}
+	for _, n := range secretFields {
+		name := prefix + "credentials." + n
+		if f.Value(name) != "" && offers(f, prefix, n) {
+			askAgain(name, model.SecretField(n))
+		}
+		f.Forget(name)
+	}
+	name, typed := prefix+"credentials.headers", web.NewForm()
+	typed.Set(name, f.Value(name))
+	kept := typed.Headers(name)
+	for key, value := range kept {
+		if value != "" && (!edit || value != model.SecretMask) {
+			kept[key] = ""
+			askAgain(name, model.HeaderField(key))
+		}
+	}
+	f.SetPairs(name, kept)
+}
+
+// secretHeaders reads the headers of a setting. One without a value is what forgetSecrets has left.
+func secretHeaders(f *web.Form, name string) map[string]string {
+	headers := f.Headers(name)
+	for _, key := range web.SortedKeys(headers) {
+		if headers[key] == "" {
+			f.AddError(name, "Enter the value of the header "+key+", or remove its line.")
+		}
+	}
+	return headers
+}
+
+// fillSecurity sets the fields to a setting; secret headers are masked by the
+// API.
+func fillSecurity(f *web.Form, s client.Security) {
+	f.Set("authId", s.AuthID)
+	f.Set("type", s.Type)
+	f.SetLines("hosts", s.Hosts)
+	c := credentialsOf(s)
+	for name, value := range map[string]string{
+		"username": c.Username, "algorithm": cmp.Or(c.Algorithm, string(model.HMACSHA256)), "headerName": c.HeaderName, "encoding": c.Encoding, "tokenUrl": c.TokenURL, "grantType": cmp.Or(c.GrantType, model.GrantClientCredentials),
+		"clientId": c.ClientID, "scope": c.Scope, "resource": c.Resource,
+		"audience": c.Audience, "clientAuthMethod": c.ClientAuthMethod,
+	} {
+		f.Set("credentials."+name, value)
+	}
+	f.SetPairs("credentials.headers", c.Headers)
+	f.SetPairs("credentials.parameters", c.Parameters)
+}
+
+func credentialsOf(s client.Security) client.Credentials {
+	if s.Credentials == nil {
+		return client.Credentials{}
+	}
+	return *s.Credentials
+}
+
+// securityOf is the setting that was typed, with the members of its type.
+func securityOf(f *web.Form, prefix string) client.Security {
+	offered := func(read func(string) string) func(string) string {
+		return func(name string) string {
+			if !offers(f, prefix, name) {
+				return ""
+			}
+			return read(prefix + "credentials." + name)
+		}
+	}
+	t, secret := offered(f.Text), offered(f.Value)
+	s := client.Security{AuthID: f.Text(prefix + "authId"), Type: f.Text(prefix + "type"), Hosts: f.Lines(prefix + "hosts"), Credentials: &client.Credentials{}}
+	switch model.CredentialsType(s.Type) {
+	case model.CredentialsBasic:
+		*s.Credentials = client.Credentials{Username: t("username"), Password: secret("password")}
+	case model.CredentialsHMAC:
+		*s.Credentials = client.Credentials{SecretKey: secret("secretKey"), Algorithm: cmp.Or(t("algorithm"), string(model.HMACSHA256)), HeaderName: t("headerName"), Encoding: t("encoding")}
+	case model.CredentialsOAuth:
+		*s.Credentials = client.Credentials{
+			TokenURL: t("tokenUrl"), GrantType: t("grantType"), ClientID: t("clientId"), ClientSecret: secret("clientSecret"), Scope: t("scope"), Resource: t("resource"),
+			Username: t("username"), Password: secret("password"), RefreshToken: secret("refreshToken"), Headers: secretHeaders(f, prefix+"credentials.headers"),
+			Audience: t("audience"), Parameters: f.Parameters(prefix + "credentials.parameters"), ClientAuthMethod: t("clientAuthMethod"),
+		}
+	case model.CredentialsCustom:
+		s.Credentials.Headers = secretHeaders(f, prefix+"credentials.headers")
+	}
+	return s
+}
+
+// securityChange makes a setting what was typed: a secret that is empty stays,
+// any other member that is empty is cleared.
+type (
+	securityChange struct {
+		Type        string              `json:"type"`
+		Hosts       model.Opt[[]string] `json:"hosts,omitzero"`
+		Credentials credentialsChange   `json:"credentials" edit:"members"`
+	}
+	credentialsChange struct {
+		Username     model.Opt[string]            `json:"username,omitzero"`
+		Algorithm    model.Opt[string]            `json:"algorithm,omitzero"`
+		HeaderName   model.Opt[string]            `json:"headerName,omitzero"`
+		Encoding     model.Opt[string]            `json:"encoding,omitzero"`
+		TokenURL     model.Opt[string]            `json:"tokenUrl,omitzero"`
+		GrantType    model.Opt[string]            `json:"grantType,omitzero"`
+		ClientID     model.Opt[string]            `json:"clientId,omitzero"`
+		Scope        model.Opt[string]            `json:"scope,omitzero"`
+		Resource     model.Opt[string]            `json:"resource,omitzero"`
+		Headers      model.Opt[map[string]string] `json:"headers,omitzero"`
+		Audience     model.Opt[string]            `json:"audience,omitzero"`
+		Parameters   model.Opt[map[string]string] `json:"parameters,omitzero"`
+		ClientAuth   model.Opt[string]            `json:"clientAuthMethod,omitzero"`
+		Password     model.Opt[string]            `json:"password,omitzero"`
+		SecretKey    string                       `json:"secretKey,omitempty"`
+		ClientSecret model.Opt[string]            `json:"clientSecret,omitzero"`
+		RefreshToken model.Opt[string]            `json:"refreshToken,omitzero"`
+		// PreviousUntil keeps the key that SecretKey replaces, until then.
+		PreviousUntil model.Opt[time.Time] `json:"previousSecretKeyValidUntil,omitzero"`
+	}
+)
+
+// editedSecurity is the update that changes what the form changes of a setting.
+func editedSecurity(v *web.Visit, f *web.Form, id string) (securityChange, error) {
+	s, err := v.API.Security(v.Ctx(), id, client.Read{})
+	if err != nil {
+		return securityChange{}, err
+	}
+	if f.Text("type") != s.Type { // nothing of the earlier type stays
+		u := changeOf(f)
+		headers := &u.Credentials.Headers
+		maps.DeleteFunc(headers.Value, func(_, value string) bool { return value == model.SecretMask })
+		if len(headers.Value) == 0 {
+			*headers = model.Opt[map[string]string]{}
+		}
+		return u, nil
+	}
+	u := web.Edited(f, securityChange{Type: s.Type}, func(f *web.Form) { fillSecurity(f, s) }, changeOf)
+	if s.Type == string(model.CredentialsOAuth) {
+		f.Unchanged = false // saving discards the access tokens
+		u.Credentials.clearHidden(f)
+	}
+	return u, nil
+}
+
+// clearHidden removes what does not belong to a grant or a client authentication that was just chosen.
+func (c *credentialsChange) clearHidden(f *web.Form) {
+	for name, x := range map[string]struct {
+		member *model.Opt[string]
+		chosen bool
+	}{
+		"username": {&c.Username, c.GrantType.Set}, "password": {&c.Password, c.GrantType.Set},
+		"refreshToken": {&c.RefreshToken, c.GrantType.Set}, "clientSecret": {&c.ClientSecret, c.ClientAuth.Set},
+	} {
+		if x.chosen && !offers(f, "", name) {
+			*x.member = model.Null[string]()
+		}
+	}
+}
+
+// ifTyped leaves a secret as it is unless there is another one.
+func ifTyped(secret string) model.Opt[string] {
+	return model.Opt[string]{Set: secret != "", Value: secret}
+}
+
+func changeOf(f *web.Form) securityChange {
+	s := securityOf(f, "")
+	c := s.Credentials
+	u := securityChange{Type: s.Type, Hosts: model.Null[[]string](), Credentials: credentialsChange{
+		Password: ifTyped(c.Password), SecretKey: c.SecretKey, ClientSecret: ifTyped(c.ClientSecret), RefreshToken: ifTyped(c.RefreshToken),
+	}}
+	if len(s.Hosts) > 0 {
+		u.Hosts = model.Some(s.Hosts)
+	}
+	x := &u.Credentials
+	switch model.CredentialsType(s.Type) {
+	case model.CredentialsBasic:
+		x.Username = model.Some(c.Username)
+	case model.CredentialsHMAC:
+		x.Algorithm, x.HeaderName, x.Encoding = model.Some(c.Algorithm), web.OrNull(c.HeaderName), web.OrNull(c.Encoding)
+	case model.CredentialsOAuth:
+		x.TokenURL, x.GrantType, x.ClientID, x.Scope, x.Resource = model.Some(c.TokenURL), model.Some(c.GrantType), web.OrNull(c.ClientID), web.OrNull(c.Scope), web.OrNull(c.Resource)
+		x.Username, x.Headers = web.OrNull(c.Username), model.Null[map[string]string]()
+		x.Audience, x.ClientAuth, x.Parameters = web.OrNull(c.Audience), web.OrNull(c.ClientAuthMethod), model.Null[map[string]string]()
+		if len(c.Parameters) > 0 {
+			x.Parameters = model.Some(c.Parameters)
+		}
+	case model.CredentialsCustom:
+		x.Headers = model.Null[map[string]string]()
+	}
+	if len(c.Headers) > 0 {
+		x.Headers = model.Some(c.Headers)
+	}
+	return u
+}
+
+// putSecurity sends a change: the client's own update has no null.
+func putSecurity(ctx context.Context, v *web.Visit, id string, u any) error {
+	return v.API.Do(ctx, http.MethodPut, "/subscriptions/1/security/"+url.PathEscape(id), u, nil)
+}
+
+// generateSecret makes a key for HMAC of 256 random bits.
+func generateSecret() string {
+	var b [32]byte
+	_, _ = rand.Read(b[:]) // never fails
+	return base64.RawURLEncoding.EncodeToString(b[:])
+}

@@ -1,0 +1,420 @@
+package setup
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/events"
+	"example.com/belfry/api/console/internal/eventtree"
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/api/console/internal/rivals"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/fsm/model"
+)
+
+// subscriptionForm is the page to make or change a subscription: one form with
+// everything it needs, the profile and its authentication included.
+type subscriptionForm struct {
+	Form *web.Form
+	// Edit: the channel and the id stay.
+	Edit        bool
+	Channel, ID string
+	// Known: a channel is chosen, so that there are Events.
+	Known       bool
+	FormatAware bool
+	Channels    []web.Option
+	Events      []web.Option
+	// Own channels have a Tree in the place of Events, and take patterns.
+	Own      bool
+	Tree     []eventtree.Node
+	Tuples   []tuple
+	Profiles choice
+	Fields   profileFields
+	Preview  *matchPreview
+	CanMatch bool
+	// Best reports whether subscriptions without a group compete in this account.
+	Best     bool
+	Warnings []string
+	Cancel   string
+}
+
+// tuple is one row of criteria as it was typed.
+type tuple struct{ Application, Entity, Calls string }
+
+// tuplesMore is how many empty rows there are to type into.
+const tuplesMore = 1
+
+// matchPreview says what an event that fits the form would go to now.
+type matchPreview struct {
+	Event string
+	With  []chip
+	rivals.Outcome
+	// New is the subscription of the form, that does not exist yet.
+	New   string
+	Error string
+}
+
+// Modes are the ways to a profile.
+func (*subscriptionForm) Modes() []web.Option {
+	return []web.Option{{Value: modeExisting, Label: "Existing"}, {Value: modeNew, Label: "New"}}
+}
+
+// The names of the rows of criteria.
+const (
+	nameApplication = "criteria.applicationId"
+	nameEntity      = "criteria.entityId"
+	nameCalls       = "criteria.callsConfigurationId"
+	// nameEmptyRow is a box that stands for a row without values, which a spare row would look like.
+	nameEmptyRow = "criteria.emptyRow"
+)
+
+// subscriptionFields are the fields for the API's errors.
+func subscriptionFields() []string {
+	return append([]string{"channel", "subscriptionId", "name", "events", "patterns", "formats", "criteria", "resources", "users", "keywords", "subscriptionGroupId", "filter", "useProfile"}, profileFieldNames("profile.")...)
+}
+
+// subscriptionPage makes the page with what was typed.
+func subscriptionPage(v *web.Visit, f *web.Form, edit bool) (*subscriptionForm, error) {
+	view := &subscriptionForm{
+		Form: f, Edit: edit, ID: v.Param("id"), Channel: f.Text("channel"), Channels: []web.Option{{Value: "", Label: "Choose a channel"}}, Cancel: web.At("/subscriptions"), CanMatch: v.Can(model.ScopeEventsRead),
+		Fields: profileFields{Form: f, Prefix: "profile.", Inline: true, CanTry: v.Can(model.ScopeEventsRead)}, Best: v.Caller.Routing == model.RoutingBest,
+	}
+	if edit {
+		view.Channel, view.Cancel = v.Param("channel"), web.At("/subscriptions/{}/{}", v.Param("channel"), view.ID)
+	}
+	cat, err := v.Catalogue()
+	if err != nil {
+		return nil, err
+	}
+	view.offer(cat)
+	view.Tuples = tuplesOf(f)
+	r := newReading(v)
+	ps, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{}, r.part(0, web.PickedMost))
+	if err != nil {
+		return nil, err
+	}
+	view.Profiles = choiceOf(ps, f.Text("useProfile"), web.ProfileOption)
+	if len(view.Profiles.Options) == 0 && f.Text("profileMode") == "" {
+		f.Set("profileMode", modeNew)
+	} else if f.Text("profileMode") == "" {
+		f.Set("profileMode", modeExisting)
+	}
+	if edit {
+		return view, nil
+	}
+	return view, r.offered(&view.Fields)
+}
+
+// tuplesOf are the rows that were typed, and some more.
+func tuplesOf(f *web.Form) []tuple {
+	return append(slices.DeleteFunc(criteriaRows(f), func(t tuple) bool { return t == tuple{} }), make([]tuple, tuplesMore)...)
+}
+
+// typedTuples are the rows of criteria that are not empty; those that were typed without space around their values.
+func typedTuples(f *web.Form) (out []tuple) {
+	var stored []tuple
+	if f.Opened != nil {
+		stored = criteriaRows(f.Opened)
+	}
+	for _, t := range criteriaRows(f) {
+		if !slices.Contains(stored, t) {
+			t = tuple{strings.TrimSpace(t.Application), strings.TrimSpace(t.Entity), strings.TrimSpace(t.Calls)}
+		}
+		if t != (tuple{}) {
+			out = append(out, t)
+		}
+	}
+	return out
+}
+
+// criteriaRows are all rows of criteria.
+func criteriaRows(f *web.Form) []tuple {
+	out := make([]tuple, max(len(f.Fields[nameApplication]), len(f.Fields[nameEntity]), len(f.Fields[nameCalls])))
+	column := func(name string, i int) string {
+		if i < len(f.Fields[name]) {
+			return f.Fields[name][i]
+		}
+		return ""
+	}
+	for i := range out {
+		out[i] = tuple{column(nameApplication, i), column(nameEntity, i), column(nameCalls, i)}
+	}
+	return out
+}
+
+// criteriaOf are the rows of criteria, with an empty one if its box is checked.
+func criteriaOf(f *web.Form) (out []client.Criterion) {
+	for _, t := range typedTuples(f) {
+		out = append(out, client.Criterion{ApplicationID: t.Application, EntityID: t.Entity, CallsConfigurationID: t.Calls})
+	}
+	if f.Has(nameEmptyRow, "true") {
+		out = append(out, client.Criterion{})
+	}
+	return out
+}
+
+// subscriptionOf is what was typed, with the profile it goes through.
+func subscriptionOf(f *web.Form, cat *model.Catalogue, edit bool) client.Subscription {
+	s := client.Subscription{
+		SubscriptionID: f.Text("subscriptionId"), Name: f.Text("name"), Events: eventsOf(f, web.ChannelOf(cat, f.Text("channel"))), Criteria: criteriaOf(f), Resources: f.Lines("resources"), Users: f.Lines("users"),
+		Filter: web.Expression(f, "filter"), Keywords: f.Lines("keywords"), SubscriptionGroupID: f.Text("subscriptionGroupId"),
+	}
+	if !edit && f.Text("profileMode") == modeNew {
+		s.Profile = profileOf(f, "profile.")
+		return s
+	}
+	if s.Profile.ProfileID = f.Text("useProfile"); s.Profile.ProfileID == "" {
+		f.AddError("useProfile", "Choose a notification profile or create a new one.")
+	}
+	return s
+}
+
+// fillSubscription sets the fields to a subscription.
+func fillSubscription(f *web.Form, cat *model.Catalogue, s ChannelSubscription) {
+	f.Set("channel", s.Channel)
+	f.Set("subscriptionId", s.SubscriptionID)
+	f.Set("name", s.Name)
+	var names []string
+	var formats []web.Entry
+	for _, e := range s.Events {
+		if e.Format == "" {
+			names = append(names, e.Event)
+		} else {
+			formats = append(formats, web.Entry{Line: e.Event + " " + e.Format, Name: e.Event, Value: e.Format})
+		}
+	}
+	if len(s.Events) == 0 && web.ChannelOf(cat, s.Channel).Own {
+		names = []string{eventtree.All}
+	}
+	f.Set("events", names...)
+	f.SetEntries("formats", formats)
+	f.Set(nameApplication)
+	f.Set(nameEntity)
+	f.Set(nameCalls)
+	f.Set(nameEmptyRow, strconv.FormatBool(slices.Contains(s.Criteria, client.Criterion{})))
+	for _, c := range s.Criteria {
+		f.Set(nameApplication, append(f.Fields[nameApplication], c.ApplicationID)...)
+		f.Set(nameEntity, append(f.Fields[nameEntity], c.EntityID)...)
+		f.Set(nameCalls, append(f.Fields[nameCalls], c.CallsConfigurationID)...)
+	}
+	f.SetLines("resources", s.Resources)
+	f.Set("filter", s.Filter)
+	f.SetLines("users", s.Users)
+	f.SetLines("keywords", s.Keywords)
+	f.Set("subscriptionGroupId", s.SubscriptionGroupID)
+	f.Set("profileMode", modeExisting)
+	f.Set("useProfile", s.Profile.ProfileID)
+}
+
+// newSubscription shows the form; the address can say what is chosen already.
+func newSubscription(v *web.Visit) (*web.Answer, error) {
+	f := v.Filters("channel", "useProfile", "name", "subscriptionId")
+	if err := defaultProfile(v, f, "profile."); err != nil {
+		return nil, err
+	}
+	view, err := subscriptionPage(v, f, false)
+	if err != nil {
+		return nil, err
+	}
+	return v.Show(view).Under("Subscriptions", web.At("/subscriptions")), nil
+}
+
+// The steps that the form can be sent for without being saved.
+const (
+	stepShow    = "show"    // the events of the channel, another row, warnings
+	stepSearch  = "search"  // the events that fit, without scripts
+	stepPreview = "preview" // what an event would go to
+)
+
+func createSubscription(v *web.Visit) (*web.Answer, error) {
+	f := v.Form()
+	if step := f.Text("step"); step != "" {
+		return subscriptionStep(v, f, step, false)
+	}
+	cat, err := v.Catalogue()
+	if err != nil {
+		return nil, err
+	}
+	proposeSubscription(v, f)
+	s := subscriptionOf(f, cat, false)
+	channel := f.Text("channel")
+	if _, ok := cat.Channel(channel); !ok {
+		f.AddError("channel", "Choose a channel.")
+		if w := s.Profile.Webhook; w != nil && w.NotifyURL == "" && !s.Profile.Pulls() { // the API cannot be asked without a channel
+			f.AddError("profile.webhook.notifyUrl", "Enter a webhook URL.")
+		}
+	}
+	if !f.Failed() {
+		var refs client.Refs
+		if refs, err = v.API.CreateSubscription(v.Ctx(), channel, s); err == nil {
+			return v.Done(web.At("/subscriptions/{}/{}", channel, refs.SubscriptionID), "The subscription %s was created. It applies to events accepted from now on.%s", refs.SubscriptionID, events.CatchUpHint(v)), nil
+		}
+	}
+	return subscriptionAgain(v, f, false, err)
+}
+
+// subscriptionAgain shows the form again with what is wrong.
+func subscriptionAgain(v *web.Visit, f *web.Form, edit bool, err error) (*web.Answer, error) {
+	if edit || f.Text("profileMode") != modeNew {
+		err = web.MoveErrors(err, "profile.profileId", "useProfile")
+	}
+	if f.Text("profile.securityMode") == modeExisting {
+		err = web.MoveErrors(err, "profile.security.authId", "profile.useSecurity")
+	}
+	forgetSecrets(f, "profile.security.", false)
+	forgetKeys(f, "profile.")
+	view, failed := subscriptionPage(v, f, edit)
+	if failed != nil {
+		return nil, failed
+	}
+	a := v.Show(view).With(http.StatusUnprocessableEntity)
+	if err != nil {
+		if a, err = v.Invalid(view, f, err, subscriptionFields()...); err != nil {
+			return nil, err
+		}
+	}
+	if edit {
+		a.Titled("Edit %s", view.ID)
+	}
+	return a.Under("Subscriptions", web.At("/subscriptions")), nil
+}
+
+// subscriptionStep shows the form with what was typed and with what the step
+// adds to it. Secrets have to be typed again, so scripts take of the answer
+// only what is new.
+func subscriptionStep(v *web.Visit, f *web.Form, step string, edit bool) (*web.Answer, error) {
+	cat, err := v.Catalogue()
+	if err != nil {
+		return nil, err
+	}
+	draft := ChannelSubscription{f.Text("channel"), subscriptionOf(f, cat, edit)}
+	f.ClearErrors() // nothing is saved, so nothing is wrong yet
+	forgetSecrets(f, "profile.security.", false)
+	forgetKeys(f, "profile.")
+	view, err := subscriptionPage(v, f, edit)
+	if err != nil {
+		return nil, err
+	}
+	if edit {
+		draft.Channel, draft.SubscriptionID = view.Channel, view.ID
+	}
+	var group rivals.Group
+	if c, known := cat.Channel(draft.Channel); known {
+		if group, err = rivals.Of(v.Ctx(), v.API, v.Caller.Routing, client.ChannelSubscription(draft), edit); err != nil {
+			return nil, err
+		}
+		view.Warnings = group.Warnings(c.Events)
+	}
+	if step == stepPreview {
+		view.Preview = previewMatches(v, cat, draft, group)
+	}
+	a := v.Show(view).Under("Subscriptions", web.At("/subscriptions"))
+	if edit {
+		a.Titled("Edit %s", view.ID)
+	}
+	return a, nil
+}
+
+// previewMatches asks what an event that fits the draft goes to already.
+func previewMatches(v *web.Visit, cat *model.Catalogue, draft ChannelSubscription, group rivals.Group) *matchPreview {
+	p := &matchPreview{New: draft.SubscriptionID}
+	if p.New == "" {
+		p.New = "the new subscription"
+	}
+	c, ok := cat.Channel(draft.Channel)
+	if !ok {
+		p.Error = "Choose a channel first."
+		return p
+	}
+	if web.FirstEvent(c, draft.eventList()...) == "" {
+		p.Error = "No event type in this channel matches the selected events yet."
+		return p
+	}
+	q := sampleOf(cat, draft)
+	p.Event = q.Get("event")
+	for _, c := range []chip{{"application", "applicationId"}, {"entity", "entityId"}, {"calls configuration", "callsConfigurationId"}, {"sender", "resource"}, {"user", "user"}} {
+		if value := q.Get(c.Value); value != "" {
+			p.With = append(p.With, chip{c.Name, value})
+		}
+	}
+	e := client.Event{
+		Channel: draft.Channel, Event: p.Event, ApplicationID: q.Get("applicationId"), EntityID: q.Get("entityId"), CallsConfigurationID: q.Get("callsConfigurationId"), Resource: q.Get("resource"), User: q.Get("user"),
+	}
+	if q.Has("payload") {
+		e.Payload, p.With = json.RawMessage(q.Get("payload")), append(p.With, chip{"keyword", draft.Keywords[0]})
+	}
+	rep, err := v.API.Match(v.Ctx(), e)
+	if err != nil {
+		p.Error = format.Sentence(err.Error())
+		return p
+	}
+	p.Outcome = group.Outcome(e, rep)
+	return p
+}
+
+func editSubscription(v *web.Visit) (*web.Answer, error) {
+	f, tag := v.BlankForm(), ""
+	s, err := v.API.Subscription(client.KeepETag(v.Ctx(), &tag), v.Param("channel"), v.Param("id"), client.Read{})
+	if err != nil {
+		return nil, err
+	}
+	cat, err := v.Catalogue()
+	if err != nil {
+		return nil, err
+	}
+	fillSubscription(f, cat, ChannelSubscription{v.Param("channel"), s})
+	f.Set(web.FieldVersion, tag)
+	view, err := subscriptionPage(v, f, true)
+	if err != nil {
+		return nil, err
+	}
+	if view.Warnings, err = routingWarnings(v, ChannelSubscription{view.Channel, s}); err != nil {
+		return nil, err
+	}
+	return v.Show(view).Titled("Edit %s", s.SubscriptionID).Under("Subscriptions", web.At("/subscriptions")).Under(s.SubscriptionID, view.Cancel), nil
+}
+
+// editedSubscription is a subscription with what the form changes of it.
+func editedSubscription(v *web.Visit, f *web.Form, channel, id string) (client.Subscription, error) {
+	s, err := v.API.Subscription(v.Ctx(), channel, id, client.Read{})
+	if err != nil {
+		return s, err
+	}
+	cat, err := v.Catalogue()
+	if err != nil {
+		return s, err
+	}
+	s.SubscriptionID, s.Profile = "", client.Profile{ProfileID: s.Profile.ProfileID}
+	f.Set("channel", channel)
+	f.Forget("subscriptionId")
+	return web.Edited(f, s, func(f *web.Form) { fillSubscription(f, cat, ChannelSubscription{channel, s}) }, func(f *web.Form) client.Subscription { return subscriptionOf(f, cat, true) }), nil
+}
+
+func changeSubscription(v *web.Visit) (*web.Answer, error) {
+	f, channel, id := v.Form(), v.Param("channel"), v.Param("id")
+	if step := f.Text("step"); step != "" {
+		return subscriptionStep(v, f, step, true)
+	}
+	s, err := editedSubscription(v, f, channel, id)
+	if err == nil && !f.Failed() {
+		err = v.Save(f, func(ctx context.Context) error {
+			_, err := v.API.ReplaceSubscription(ctx, channel, id, s)
+			return err
+		}, func(ctx context.Context, now *web.Form) error {
+			s, err := v.API.Subscription(ctx, channel, id, client.Read{})
+			cat, _ := v.Catalogue() // editedSubscription has read it
+			fillSubscription(now, cat, ChannelSubscription{channel, s})
+			now.Forget("channel", "subscriptionId", "profileMode") // this form does not send them
+			return err
+		})
+		if err == nil {
+			return v.Done(web.At("/subscriptions/{}/{}", channel, id), "The subscription %s was saved.%s", id, events.CatchUpHint(v)), nil
+		}
+	}
+	return subscriptionAgain(v, f, true, err)
+}

@@ -1,0 +1,363 @@
+package web
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/fsm/model"
+)
+
+// Form is what was typed and what is wrong with it. The fields of a form have
+// the names of the API's members (webhook.notifyUrl), so that the API's errors
+// find their field.
+type Form struct {
+	Fields url.Values
+	errors map[string][]string
+	// Problem is what is wrong with the form as a whole.
+	Problem string
+	// Others are errors of members that have no field here.
+	Others []model.FieldError
+	// Stored are the fields that somebody else has changed meanwhile.
+	Stored []StoredValue
+	// order of the fields with errors, for the summary.
+	order []string
+	// shown are the names and labels of the fields that the page has rendered.
+	shown []Option
+	// proposed are the fields that were left empty and got a value from the console.
+	proposed []string
+	// Opened has the fields of the stored object that the form edits; nil: it creates one.
+	Opened *Form
+	// stored is what the lines of fields stand for.
+	stored map[string][]Entry
+	// Unchanged: saving the form changes nothing.
+	Unchanged bool
+}
+
+// Option is a choice of a select or of a group of checkboxes.
+type Option struct{ Value, Label string }
+
+func HasOption(os []Option, value string) bool {
+	return slices.ContainsFunc(os, func(o Option) bool { return o.Value == value })
+}
+
+// OptionsOf makes choices that are labelled with their values.
+func OptionsOf(values ...string) []Option {
+	out := make([]Option, len(values))
+	for i, s := range values {
+		out[i] = Option{s, s}
+	}
+	return out
+}
+
+// BlankForm is a form that nothing was typed into; set gives it values.
+func (v *Visit) BlankForm() *Form { return NewForm() }
+
+// Form is the form that was posted.
+func (v *Visit) Form() *Form {
+	f := v.BlankForm()
+	for name, values := range v.Request.PostForm { //nolint:forbidigo // what came in
+		if name != csrfField {
+			f.Fields[name] = slices.Clone(values)
+		}
+	}
+	return f
+}
+
+func (f *Form) Set(name string, values ...string) { f.Fields[name] = values }
+
+// Forget drops secrets, which are never sent back to a browser.
+func (f *Form) Forget(names ...string) {
+	for _, n := range names {
+		delete(f.Fields, n)
+	}
+}
+
+// Value is what a field has; the first, if there are several.
+func (f *Form) Value(name string) string { return f.Fields.Get(name) }
+
+// Text is Value without space around what was typed.
+func (f *Form) Text(name string) string {
+	if f.Untouched(name) {
+		return f.Opened.Value(name)
+	}
+	return strings.TrimSpace(f.Value(name))
+}
+
+// Values are all values of a field with several that are not empty. Those that the form was
+// opened with come first and keep their order, which a browser does not.
+func (f *Form) Values(name string) (out []string) {
+	var opened []string
+	if f.Opened != nil {
+		opened = f.Opened.Fields[name]
+	}
+	had, has := SetOf(opened), SetOf(f.Fields[name])
+	for i, s := range slices.Concat(opened, f.Fields[name]) {
+		if s != "" && has[s] && (i < len(opened) || !had[s]) {
+			out = append(out, s)
+		}
+	}
+	return out
+}
+
+func SetOf(values []string) map[string]bool {
+	set := make(map[string]bool, len(values))
+	for _, s := range values {
+		set[s] = true
+	}
+	return set
+}
+
+// Has reports whether a field has a value: that a box is checked.
+func (f *Form) Has(name, value string) bool { return slices.Contains(f.Fields[name], value) }
+
+// Errors are what is wrong with a field.
+func (f *Form) Errors(name string) []string { return f.errors[name] }
+
+// Failed reports whether anything is wrong.
+func (f *Form) Failed() bool { return f.Problem != "" || len(f.order) > 0 || len(f.Others) > 0 }
+
+// FieldsInError are the fields with errors, in the order of the page.
+func (f *Form) FieldsInError() []string {
+	return slices.SortedStableFunc(slices.Values(f.order), func(a, b string) int { return f.place(a) - f.place(b) })
+}
+
+// Label is what the page calls a field.
+func (f *Form) Label(name string) string {
+	if i := f.place(name); i >= 0 {
+		return f.shown[i].Label
+	}
+	return format.Sentence(name)
+}
+
+func (f *Form) place(name string) int {
+	return slices.IndexFunc(f.shown, func(o Option) bool { return o.Value == name })
+}
+
+// AddError notes what is wrong with a field, or with the whole form for "".
+func (f *Form) AddError(name, message string) {
+	if name == "" {
+		f.Problem = message
+		return
+	}
+	if len(f.errors[name]) == 0 {
+		f.order = append(f.order, name)
+	}
+	f.errors[name] = append(f.errors[name], message)
+}
+
+// ClearErrors removes the errors of all fields.
+func (f *Form) ClearErrors() { f.errors, f.order = map[string][]string{}, nil }
+
+// Invalid answers a form with what the API says is wrong with it: the page of
+// the screen again, with what was typed and each error at its field. fields
+// are the names of the form's fields. Other errors than of what was typed are
+// given back.
+func (v *Visit) Invalid(view any, f *Form, err error, fields ...string) (*Answer, error) {
+	e, ok := errors.AsType[*model.Error](err)
+	if !ok {
+		return nil, err
+	}
+	switch e.Code { //nolint:exhaustive // the others are not about the form
+	case model.CodeInvalid, model.CodeExists, model.CodeInUse, model.CodeQuota, model.CodeConflict, model.CodeTooLarge, model.CodeLimit, model.CodeNotFound, model.CodeForbidden:
+	case model.CodeChanged:
+		f.Problem = e.Message
+	case model.CodeUnavailable:
+		f.Problem = "Nothing was changed: " + e.Message
+	case model.CodeUnknownOutcome:
+		f.proposed = nil // with the same ids a second try cannot create a second object
+		f.Problem = "The change may or may not have been saved: " + e.Message + ". Check before you submit it again."
+	default:
+		return nil, err
+	}
+	vs := e.Violations()
+	for _, x := range vs {
+		path := MemberPath(x.Field)
+		if name := fieldOf(path, fields); name != "" {
+			if header, ok := strings.CutPrefix(path, name+"."); ok && strings.HasSuffix(name, FieldComputed) {
+				x.Message = "header " + header + ": " + x.Message
+			}
+			f.AddError(name, format.Sentence(x.Message))
+		} else {
+			f.Others = append(f.Others, model.FieldError{Field: path, Message: format.Sentence(x.Message)})
+		}
+	}
+	if len(vs) == 0 && f.Problem == "" {
+		f.Problem = format.Sentence(e.Message)
+	}
+	status := http.StatusUnprocessableEntity
+	if p := problems[e.Code]; p.status != 0 {
+		status = p.status
+	}
+	return v.Show(view).With(status), nil
+}
+
+var pointerIndex = regexp.MustCompile(`\.(\d+)(\.|$)`)
+
+// MemberPath turns a JSON pointer (/scopes/0) into the form of the config API
+// (scopes[0]).
+func MemberPath(field string) string {
+	rest, ok := strings.CutPrefix(field, "/")
+	if !ok {
+		return field
+	}
+	s := strings.NewReplacer("/", ".", "~1", "/", "~0", "~").Replace(rest)
+	for pointerIndex.MatchString(s) {
+		s = pointerIndex.ReplaceAllString(s, "[$1]$2")
+	}
+	return s
+}
+
+// fieldOf is the field of a member: of the same name, or that of the nearest
+// member around it.
+func fieldOf(path string, fields []string) string {
+	for {
+		if slices.Contains(fields, path) {
+			return path
+		}
+		i := strings.LastIndexAny(path, ".[")
+		if i < 0 {
+			return ""
+		}
+		path = path[:i]
+	}
+}
+
+// field is what the partial templates of form fields get.
+type field struct {
+	Form                     *Form
+	Name, Label, Hint, Type  string
+	Placeholder, ID          string
+	Required, Mono, Disabled bool
+	AutoComplete             string
+	List                     string // id of a datalist
+	Pick                     string // address of the picker that suggests values
+	Rows                     string
+	Options                  []Option
+}
+
+// newField makes a field: attributes are words (required, mono, disabled) or
+// name=value (hint, type, placeholder, autocomplete, list, pick, rows).
+func newField(f *Form, name, label string, attrs ...any) field {
+	x := field{Form: f, Name: name, Label: label, Type: "text", ID: fieldID(name), AutoComplete: "off", Rows: "3"}
+	f.shown = append(f.shown, Option{name, label})
+	for _, a := range attrs {
+		if os, ok := a.([]Option); ok {
+			x.Options = os
+			continue
+		}
+		key, value, _ := strings.Cut(format.Text(a), "=")
+		switch key {
+		case "required":
+			x.Required = true
+		case "mono":
+			x.Mono = true
+		case "disabled":
+			x.Disabled = true
+		case "hint":
+			x.Hint = value
+		case "type":
+			x.Type = value
+		case "placeholder":
+			x.Placeholder = value
+		case "autocomplete":
+			x.AutoComplete = value
+		case "list":
+			x.List = value
+		case "pick":
+			x.Pick = At("/pick/{}", value)
+		case "rows":
+			x.Rows = value
+		}
+	}
+	return x
+}
+
+var notID = regexp.MustCompile(`[^A-Za-z0-9]+`)
+
+// fieldID is the id of a field's element.
+func fieldID(name string) string { return "f-" + notID.ReplaceAllString(name, "-") }
+
+// Value is what the field shows. A proposal is left out, so that the next one follows
+// the corrected form.
+func (x field) Value() string {
+	if slices.Contains(x.Form.proposed, x.Name) {
+		return ""
+	}
+	return x.Form.Value(x.Name)
+}
+
+// HasLines reports whether the value has line ends, which an input would drop.
+func (x field) HasLines() bool { return strings.ContainsAny(x.Value(), "\r\n") }
+
+// Choices are the options of a select, with its value if that is none of them: a browser would
+// send the first one in its place.
+func (x field) Choices() []Option {
+	if value := x.Value(); value != "" && !HasOption(x.Options, value) {
+		return append(slices.Clip(x.Options), Option{value, value})
+	}
+	return x.Options
+}
+
+// Errors are those of the field.
+func (x field) Errors() []string { return x.Form.Errors(x.Name) }
+
+// DescribedBy are the ids of hint and errors, for aria-describedby.
+func (x field) DescribedBy() string {
+	var ids []string
+	if x.Hint != "" {
+		ids = append(ids, x.ID+"-hint")
+	}
+	if len(x.Errors()) > 0 {
+		ids = append(ids, x.ID+"-error")
+	}
+	return strings.Join(ids, " ")
+}
+
+// FieldComputed has the headers that are computed from the event.
+const FieldComputed = "computedHeaders"
+
+// MoveErrors gives the violations of members, in the form of either API, the names of
+// other fields; pairs are from, to.
+func MoveErrors(err error, pairs ...string) error {
+	e, ok := errors.AsType[*model.Error](err)
+	if !ok {
+		return err
+	}
+	moved := *e
+	moved.Fields = slices.Clone(e.Fields)
+	for i := 0; i+1 < len(pairs); i += 2 {
+		if MemberPath(moved.Field) == pairs[i] {
+			moved.Field = pairs[i+1]
+		}
+		for k := range moved.Fields {
+			if MemberPath(moved.Fields[k].Field) == pairs[i] {
+				moved.Fields[k].Field = pairs[i+1]
+			}
+		}
+	}
+	return &moved
+}
+
+// Upload is the content of a file that came with the form; nil without one.
+func (v *Visit) Upload(name string) ([]byte, error) {
+	file, _, err := v.Request.FormFile(name)
+	if errors.Is(err, http.ErrMissingFile) || errors.Is(err, http.ErrNotMultipart) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, model.Errorf(model.CodeInvalid, "the file could not be read")
+	}
+	defer func() { _ = file.Close() }()
+	b, err := io.ReadAll(file)
+	if err != nil {
+		return nil, fmt.Errorf("read the uploaded file: %w", err)
+	}
+	return b, nil
+}

@@ -1,0 +1,116 @@
+package web
+
+import (
+	"strconv"
+	"strings"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/fsm/model"
+)
+
+// PageSize is how many rows a list shows at a time.
+const PageSize = 50
+
+// ListPage says which part of a list the address asks for.
+func (v *Visit) ListPage() client.Read {
+	n, err := strconv.Atoi(v.Query("page"))
+	if err != nil || n < 1 {
+		n = 1
+	}
+	return client.Read{Page: n - 1, Size: PageSize}
+}
+
+// ListPart says which part of a list with cursors the address asks for.
+func (v *Visit) ListPart() client.Part {
+	return client.Part{Limit: PageSize, Cursor: v.Query("cursor")}
+}
+
+// Pager is the foot of a list.
+type Pager struct {
+	// Of a list with numbers. Page counts from 1.
+	Page, Pages, Total, First, Last int
+	// Of a list with cursors.
+	Cursor   bool
+	Next     string // empty: the list ends here
+	HasFirst bool   // this is not the beginning
+}
+
+// PagerOf is the pager of one page of a list.
+func PagerOf[T any](p client.Page[T]) Pager {
+	g := p.Paging
+	out := Pager{Page: g.Page + 1, Pages: max(1, g.TotalPages), Total: g.TotalResults}
+	if len(p.Results) > 0 {
+		out.First = g.Page*g.Size + 1
+		out.Last = out.First + len(p.Results) - 1
+	}
+	return out
+}
+
+// PageOf is one page of a list that the API returns whole. A page beyond its end is the last one.
+func PageOf[T any](all []T, r client.Read) (p client.Page[T]) {
+	g := &p.Paging
+	g.Size, g.TotalResults, g.TotalPages = r.Size, len(all), (len(all)+r.Size-1)/r.Size
+	g.Page = max(0, min(r.Page, g.TotalPages-1))
+	p.Results = all[g.Page*r.Size : min(len(all), (g.Page+1)*r.Size)]
+	return p
+}
+
+// CursorPager is the pager of one part of a list with cursors.
+func (v *Visit) CursorPager(next string) Pager {
+	return Pager{Cursor: true, Next: next, HasFirst: v.Query("cursor") != ""}
+}
+
+// Beyond reports whether the list has rows, and ends before this page.
+func (p Pager) Beyond() bool { return !p.Cursor && p.Total > 0 && p.First == 0 }
+
+// Prev and Following are the pages beside this one; 0: none.
+func (p Pager) Prev() int {
+	if p.Page <= 1 {
+		return 0
+	}
+	return min(p.Page-1, p.Pages)
+}
+
+// Following is the page after this one; 0: none.
+func (p Pager) Following() int {
+	if p.Page >= p.Pages {
+		return 0
+	}
+	return p.Page + 1
+}
+
+// SortedPage is read for a list that the API sorts: sort=name, or sort=-name in reverse.
+func (v *Visit) SortedPage() client.Read {
+	r := v.ListPage()
+	key, descending := strings.CutPrefix(v.Query("sort"), "-")
+	r.SortBy, r.Descending = model.SortKey(strings.ToUpper(key)), descending
+	return r
+}
+
+// sortHeading is the heading of a column that sorts its list.
+type sortHeading struct {
+	Label, Class, Href string
+	// State is the value of aria-sort; empty: the list is not sorted by this column.
+	State string
+}
+
+// Sort makes a heading that leads to the order first, from there to its reverse, and
+// from there back to newest first.
+func (p *Page) Sort(first, label, class string) sortHeading {
+	reverse, descending := strings.CutPrefix(first, "-")
+	if !descending {
+		reverse = "-" + first
+	}
+	now := p.Query("sort")
+	next, current := map[string]string{first: reverse, reverse: ""}[now]
+	h := sortHeading{Label: label, Class: class, Href: p.With("sort", next)}
+	switch {
+	case !current:
+		h.Href = p.With("sort", first)
+	case strings.HasPrefix(now, "-"):
+		h.State = "descending"
+	default:
+		h.State = "ascending"
+	}
+	return h
+}

@@ -1,0 +1,16 @@
+//go:build browser
+
+package web_test
+
+import (
+	"testing"
+
+	"example.com/belfry/api/console/internal/consoletest"
+)
+
+func TestMain(m *testing.M) { consoletest.RunWithBrowser(m) }
+
+func TestBrowser_screens(t *testing.T) {
+	t.Parallel()
+	pages().TestInBrowser(t)
+}

@@ -1,0 +1,151 @@
+package web
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/fsm/model"
+)
+
+const (
+	// cookieDoor is set by the page of a link. That it comes back proves that the browser
+	// would keep a session; its value says whether the page is in a frame.
+	cookieDoor = "blf_door"
+	inFrame    = "frame"
+	inWindow   = "window"
+	// doorAge is how long that page can wait for its click.
+	doorAge = 12 * time.Hour
+
+	doorFile = "portal_door.html"
+)
+
+func portalScreens() []Screen {
+	return []Screen{
+		{Path: "/open", File: doorFile, Title: "Your webhooks", Only: Customers, Public: true, Anytime: true, Get: showDoor, Post: openDoor},
+	}
+}
+
+// doorView is the page that a customer sees without a session.
+type doorView struct {
+	State doorState
+	// Token is that of the link, while it is of use.
+	Token string
+	// ReturnURL is known after a sign-out only.
+	ReturnURL string
+}
+
+type doorState string
+
+const (
+	doorReady     doorState = "ready"
+	doorBusy      doorState = "busy"
+	doorNoCookies doorState = "no cookies"
+	doorSpent     doorState = "spent"
+	doorEnded     doorState = "ended"
+)
+
+func doorPage(v *Visit, status int, view doorView) *Answer {
+	v.Caller = client.Caller{} // so that the page has no menu
+	return &Answer{Status: status, title: "Your webhooks", File: doorFile, View: view}
+}
+
+// showDoor asks for a click, unless this browser has used the link already.
+//
+// INV console-link-needs-click: no GET uses a portal link up, so previews and scanners leave it alone.
+func showDoor(v *Visit) (*Answer, error) {
+	if a := enter(v, v.session); a != nil {
+		return a, nil
+	}
+	if v.Query("token") == "" {
+		return doorPage(v, http.StatusForbidden, doorView{State: doorEnded}), nil
+	}
+	markDoor(v, doorAge)
+	return doorPage(v, http.StatusOK, doorView{State: doorReady, Token: v.Query("token")}), nil
+}
+
+// openDoor exchanges the link for a session, if the browser can keep one.
+func openDoor(v *Visit) (*Answer, error) {
+	if a := enter(v, v.session); a != nil {
+		return a, nil
+	}
+	secret := v.Request.FormValue("token")
+	if !strings.Contains(secret, v.link()) { // its session would be of no use at this address
+		return doorPage(v, http.StatusGone, doorView{State: doorSpent}), nil
+	}
+	if len(v.Request.CookiesNamed(cookieDoor)) == 0 {
+		return doorPage(v, http.StatusOK, doorView{State: doorNoCookies, Token: secret}), nil
+	}
+	token, err := v.API.OpenPortalSession(v.Ctx(), model.NewSecret(secret))
+	switch code := model.CodeOf(err); {
+	case code == model.CodeUnavailable || code == model.CodeUnknownOutcome:
+		return doorPage(v, http.StatusServiceUnavailable, doorView{State: doorBusy, Token: secret}), nil
+	case err != nil && code != model.CodeUnauthorized:
+		return nil, err
+	}
+	if a := enter(v, session{scheme: "IBSSO", token: token}); a != nil {
+		return a, nil
+	}
+	return doorPage(v, http.StatusGone, doorView{State: doorSpent}), nil
+}
+
+// enter gives the browser a session and leads to its first page; nil: s is no session of this link.
+func enter(v *Visit, s session) *Answer {
+	if s.zero() {
+		return nil
+	}
+	api, err := client.New(client.Options{BaseURLs: []string{nodeURL}, Token: s.token, Transport: v.direct})
+	if err != nil {
+		return nil
+	}
+	who, err := api.Session(v.Ctx())
+	if err != nil || who.Portal.LinkID != v.link() {
+		return nil
+	}
+	left := who.TokenExpiresAt.Sub(v.Now())
+	v.cookie(cookieSession, s.value(), left)
+	markDoor(v, left)
+	switch id := who.Portal.ProfileID; {
+	case id != "" && model.ScopeSubscriptionsRead.Allows(who.Scopes):
+		return v.Redirect(At("/endpoints/{}", id))
+	case id != "" && model.ScopeEventsRead.Allows(who.Scopes):
+		return v.Redirect(Address(At("/events"), url.Values{"profileId": {id}}))
+	}
+	return v.Redirect(v.home(who.Scopes))
+}
+
+// home is the overview, and in the portal the first entry of the menu.
+func (v *Visit) home(scopes []model.Scope) string {
+	if !v.InPortal() {
+		return At("/")
+	}
+	return v.c.menu(scopes, "", true)[0].Items[0].Href // the catalogue needs no scope
+}
+
+func markDoor(v *Visit, age time.Duration) {
+	where := inWindow
+	if v.framed() {
+		where = inFrame
+	}
+	v.cookie(cookieDoor, where, age)
+}
+
+// framed reports whether the portal is in an iframe. Requests of scripts do not say so themselves.
+func (v *Visit) framed() bool {
+	c, err := v.Request.Cookie(cookieDoor)
+	return v.Request.Header.Get("Sec-Fetch-Dest") == "iframe" || err == nil && c.Value == inFrame
+}
+
+// portalCookie binds a cookie to its link, and in a frame to the site around it too: browsers that
+// block third-party cookies keep partitioned ones.
+func (v *Visit) portalCookie(c *http.Cookie) { //nolint:gosec // SameSite=None only together with Partitioned
+	c.Path = v.outward(Prefix + "/")
+	if c.Name == cookieTheme || c.Name == cookieClock {
+		c.Path = PortalPrefix // the next link finds them too
+	}
+	if v.framed() {
+		c.SameSite, c.Secure, c.Partitioned = http.SameSiteNoneMode, true, true
+	}
+}

@@ -1,0 +1,70 @@
+package web
+
+import "cmp"
+
+// KeepQuery adds the query of this page to an address that has none. It carries the
+// filters, order and page of a list to an action, and from there back to the list.
+func (v *Visit) KeepQuery(href string) string { return Address(href, v.Request.URL.Query()) }
+
+// ListRow is what the rows of all lists have.
+type ListRow struct {
+	// Key names the object in a selection.
+	Key, ID, Name, Href string
+	// Edit and Delete are its actions; empty: not offered.
+	Edit, Delete string
+}
+
+// Title is what people call the object.
+func (r ListRow) Title() string { return cmp.Or(r.Name, r.ID) }
+
+// Value is that of its checkbox, see selectedOf.
+func (r ListRow) Value() string { return r.Key + "\t" + r.Name }
+
+// Row describes the object with the page href. scope is needed to change it.
+func (p *Page) Row(scope, href, id, name string) ListRow {
+	r := ListRow{Key: id, ID: id, Name: name, Href: href}
+	if p.Can(scope) {
+		r.Edit, r.Delete = href+"/edit", p.v.KeepQuery(href+"/delete")
+	}
+	return r
+}
+
+// In is the row of an object whose id is unique only within a channel.
+func (r ListRow) In(channel string) ListRow {
+	r.Key = channel + "/" + r.ID
+	return r
+}
+
+// Fixed is the row of an object that cannot be edited.
+func (r ListRow) Fixed() ListRow {
+	r.Edit = ""
+	return r
+}
+
+// BulkItem offers a screen as an action on the selected rows of a list.
+type BulkItem struct {
+	// List is the path of the list's screen.
+	List string
+	// Verb and Icon label the button.
+	Verb, Icon string
+	// Final marks an action that cannot be undone.
+	Final bool
+	// ToProfile marks an action that asks for a profile.
+	ToProfile bool
+}
+
+// bulkButton is the button of a bulk action.
+type bulkButton struct {
+	*BulkItem
+	Href string
+}
+
+// BulkActions returns the actions that the caller may apply to selected rows of this page's list.
+func (p *Page) BulkActions() (out []bulkButton) {
+	for i := range p.v.c.pages.screens {
+		if s := &p.v.c.pages.screens[i]; s.Bulk != nil && s.Bulk.List == p.v.screen.Path && s.Allows(p.scopes) {
+			out = append(out, bulkButton{s.Bulk, p.v.KeepQuery(At(s.Path))})
+		}
+	}
+	return out
+}

@@ -1,0 +1,260 @@
+package web
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+const (
+	// RefusingFor is how long after a refusal events count as being refused: twice the
+	// longest Retry-After.
+	RefusingFor = time.Minute
+	// fleetFor is how long pages reuse what the nodes said of themselves. An open page
+	// renews it in the background, so that the next one does not wait for a node that hangs.
+	fleetFor = 6 * time.Second
+	// unavailable is all that a customer learns of a failure of the cluster.
+	unavailable = "The service is temporarily unavailable"
+)
+
+// statusLine is the line at the top of every page.
+//
+// INV console-no-false-green: it is green only if all that the caller may see was read and is well.
+type statusLine struct {
+	Items []statusItem // worst first
+	// Others are the nodes that a page offers when its own has stopped answering.
+	Others []client.Node
+	// Operator: the caller may see the cluster. Nobody else reads of nodes.
+	Operator bool
+
+	v        *Visit
+	refusing bool // the line says so already
+}
+
+// statusItem is one statement: Text in bold, with a link if there is more to see, and then Why.
+type statusItem struct{ Tone, Text, Why, Href string }
+
+var ByUrgency = []string{"bad", "warn", "ok"}
+
+// Status finds out what the status line says.
+func (p *Page) Status() *statusLine {
+	s := &statusLine{v: p.v, Operator: p.v.Can(model.ScopeAdminCluster)}
+	if s.Operator {
+		s.addNodes()
+	}
+	s.addReadiness()
+	if p.v.Can(model.ScopeEventsRead) {
+		s.addDeliveries()
+	}
+	slices.SortStableFunc(s.Items, func(a, b statusItem) int { return slices.Index(ByUrgency, a.Tone) - slices.Index(ByUrgency, b.Tone) })
+	if s.Tone() != "ok" {
+		s.Items = slices.DeleteFunc(s.Items, func(i statusItem) bool { return i.Tone == "ok" })
+	}
+	return s
+}
+
+// Tone is that of the worst statement; empty: the caller may see nothing to judge by.
+func (s *statusLine) Tone() string {
+	if len(s.Items) == 0 {
+		return ""
+	}
+	return s.Items[0].Tone
+}
+
+func (s *statusLine) add(tone, href, text, why string) {
+	if why != "" {
+		why = strings.TrimSuffix(why, ".") + "."
+	}
+	s.Items = append(s.Items, statusItem{tone, text, why, href})
+}
+
+// addReadiness says what this node cannot do, whether or not anybody has tried.
+func (s *statusLine) addReadiness() {
+	why := format.Sentence(s.v.c.readiness(s.v.Ctx()).refusing)
+	if s.v.Outage != "" {
+		why = "This node has no quorum: " + s.v.Outage
+		s.add("warn", "", "Read-only.", "Changes are temporarily unavailable")
+	}
+	if s.refusing = why != ""; !s.refusing {
+		return
+	}
+	if !s.Operator {
+		why = unavailable
+	}
+	s.add("bad", "", "Events are being rejected.", why)
+}
+
+// RefusalReason is why events were refused, in words that the caller may read.
+func RefusalReason(v *Visit, r event.Refusal) string {
+	switch {
+	case v.Can(model.ScopeAdminCluster):
+		return format.Sentence(r.Reason)
+	case r.Code == string(model.CodeLimit):
+		return format.Sentence(serviceWords.Replace(r.Reason))
+	}
+	return unavailable
+}
+
+func (s *statusLine) addDeliveries() {
+	v, all := s.v, s.v.OverseesAll()
+	h := v.Health(0)
+	if h.Err != nil {
+		s.add("warn", "", "Delivery status is unknown.", "")
+		return
+	}
+	if len(h.Unreachable) > 0 && !slices.ContainsFunc(s.Items, func(i statusItem) bool { return i.Tone != "ok" }) {
+		s.add("warn", "", "Recent metrics may be incomplete.", "")
+	}
+	s.addRefusals(h.Health, all)
+	s.addUnmatched(h.Unmatched, all)
+	if h.Disabled > 0 {
+		s.add("bad", At("/"), format.Plural(h.Disabled, "profile was", "profiles were")+" disabled after a 410.", "")
+	}
+	switch {
+	case h.Failing > 0:
+		s.add("bad", At("/"), format.Plural(h.Failing, "webhook is", "webhooks are")+" failing.", "")
+	case h.Degraded > 0:
+		s.add("warn", At("/"), "Some deliveries to "+format.Plural(h.Degraded, "webhook", "webhooks")+" have failed.", "")
+	case slices.ContainsFunc(h.Webhooks, func(w event.WebhookHealth) bool { return w.Pending > 0 }):
+		s.add("warn", At("/"), "Deliveries are delayed.", format.Number(h.Pending)+" pending")
+	case h.Disabled > 0:
+	case all:
+		s.add("ok", "", "No failing webhooks in any account.", "")
+	default:
+		s.add("ok", "", "No failing webhooks.", "")
+	}
+	if n := h.ExpiredCertificates; n > 0 {
+		s.add("bad", At("/certificates"), format.Plural(n, "client certificate has", "client certificates have")+" expired.", "")
+	}
+	if n := h.ExpiringCertificates; n > 0 {
+		s.add("warn", At("/certificates"), format.Plural(n, "client certificate expires", "client certificates expire")+" within 30 days.", "")
+	}
+}
+
+func (s *statusLine) addRefusals(h event.Health, all bool) {
+	current := slices.DeleteFunc(slices.Clone(h.Refusals), func(r event.Refusal) bool { return h.At.Sub(r.LastAt) > RefusingFor })
+	if len(current) == 0 || s.refusing {
+		return
+	}
+	worst, whose := current[0], ""
+	switch {
+	case len(current) > 1 || worst.Account == "":
+		whose = " from multiple accounts"
+	case all:
+		whose = " from " + cmp.Or(worst.AccountName, worst.Account)
+	}
+	s.add("bad", At("/"), "Events"+whose+" are being rejected.", RefusalReason(s.v, worst))
+}
+
+func (s *statusLine) addUnmatched(kinds []event.Unmatching, all bool) {
+	if len(kinds) == 0 {
+		return
+	}
+	worst, whose := kinds[0], ""
+	switch {
+	case slices.ContainsFunc(kinds, func(u event.Unmatching) bool { return u.Account != worst.Account }):
+		whose = " from multiple accounts"
+	case all:
+		whose = " from " + cmp.Or(worst.AccountName, worst.Account)
+	}
+	s.add("warn", At("/"), "Events"+whose+" no longer match any subscription.", "")
+}
+
+func (s *statusLine) addNodes() {
+	v, cluster := s.v, At("/cluster")
+	h, healthErr := fleetHealth(v)
+	nodes, err := v.API.Nodes(v.Ctx())
+	if err != nil || healthErr != nil {
+		s.add("warn", cluster, "Node status is unknown.", "")
+		return
+	}
+	var down []string
+	for _, n := range nodes {
+		// Without a leader nobody has a lease.
+		if n.Live = (n.Live || v.Outage != "") && !slices.Contains(h.Unreachable, n.NodeID); !n.Live {
+			down = append(down, n.NodeID)
+		}
+		if n.NodeID != v.direct.answeredBy() && n.APIAddress != "" {
+			s.Others = append(s.Others, n)
+		}
+	}
+	if len(down) > 0 {
+		s.add("bad", cluster, fmt.Sprintf("%d of %d nodes down:", len(down), len(nodes)), strings.Join(down, ", "))
+	} else {
+		s.add("ok", "", format.Plural(len(nodes), "node is", "nodes are")+" up.", "")
+	}
+	for _, n := range h.Nodes {
+		if !n.Ready && v.Outage == "" {
+			s.add("warn", cluster, "Node "+n.NodeID+" is not ready:", n.NotReady)
+		} else if len(n.Warnings) > 0 {
+			s.add("warn", cluster, "Node "+n.NodeID+":", strings.Join(n.Warnings, "; "))
+		}
+	}
+	if c := FirstNodeCertificate(v.Now(), h); c != nil && c.Tone != "ok" {
+		s.add(c.Tone, cluster, c.Label+" of "+c.NodeID+":", c.Words)
+	}
+}
+
+// fleet is what the nodes last said of themselves. It is the same for all who may see it.
+type fleet struct {
+	mu     sync.Mutex
+	at     time.Time
+	health client.ClusterHealth
+}
+
+// fleetHealth is clusterHealth for the status line of a caller with admin:cluster.
+func fleetHealth(v *Visit) (client.ClusterHealth, error) {
+	f := &v.c.fleet
+	f.mu.Lock()
+	h, age, err := f.health, v.Now().Sub(f.at), v.fleetErr
+	f.mu.Unlock()
+	if err != nil || age < fleetFor && v.screen.Path != statePath {
+		return h, err
+	}
+	return v.ClusterHealth()
+}
+
+// ClusterHealth asks all nodes, and keeps the answer so that the status line agrees with the page.
+func (v *Visit) ClusterHealth() (client.ClusterHealth, error) {
+	h, err := v.API.ClusterHealth(v.Ctx())
+	f := &v.c.fleet
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if v.fleetErr = err; err == nil {
+		f.at, f.health = v.Now(), h
+	}
+	return h, err
+}
+
+const statePath = "/state"
+
+// stateFile is any file whose set of templates has the shared ones.
+const stateFile = "problem.html"
+
+func stateScreens() []Screen {
+	return []Screen{{Path: statePath, Get: showState}, {Path: "/alive", Public: true, Get: showAlive}}
+}
+
+// showState answers with the status line, for pages that are open already.
+func showState(v *Visit) (*Answer, error) {
+	b, err := v.c.pages.part(stateFile, "state", v.page(v.Show(nil)))
+	if err != nil {
+		return nil, err
+	}
+	return v.Fragment("text/html; charset=utf-8", b), nil
+}
+
+// showAlive tells an open page, every second, that its node is still there.
+func showAlive(v *Visit) (*Answer, error) {
+	v.w.WriteHeader(http.StatusNoContent)
+	return &Answer{written: true}, nil
+}

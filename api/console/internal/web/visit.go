@@ -1,0 +1,392 @@
+package web
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/api/forwarded"
+	"example.com/belfry/fsm/model"
+)
+
+// nodeURL is what the client believes to talk to; the requests never leave
+// the process.
+const nodeURL = "http://node"
+
+// Visit is one request to a screen.
+type Visit struct {
+	c       *Server
+	w       http.ResponseWriter
+	Request *http.Request
+	from    forwarded.Client
+	screen  *Screen
+	session session
+	// Caller is zero on public screens.
+	Caller client.Caller
+	// API makes calls as the caller.
+	API    *client.Client
+	direct *direct
+	// Outage says why writes cannot work; empty: they can.
+	Outage string
+	// fleetErr is why the nodes could not be asked, so that the status line does not ask again.
+	fleetErr      error
+	pageHealth    PageHealth
+	pageCatalogue pageCatalogue
+}
+
+func (v *Visit) Ctx() context.Context { return v.Request.Context() }
+
+// Now returns the current time.
+func (v *Visit) Now() time.Time { return v.c.now() }
+
+// Param is a part of the path, decoded.
+func (v *Visit) Param(name string) string { return v.Request.PathValue(name) }
+
+// Query is a parameter of the address; "" when it is not there.
+func (v *Visit) Query(name string) string { return v.Request.URL.Query().Get(name) }
+
+// PublicURL returns a URL from the API as the browser must see it. Unless a public address is
+// configured, the API builds URLs from the host of the in-process request.
+func (v *Visit) PublicURL(raw string) string {
+	if path, inProcess := strings.CutPrefix(raw, nodeURL+"/"); inProcess {
+		return v.from.Origin() + "/" + path
+	}
+	return raw
+}
+
+// Can reports whether the caller has a scope.
+func (v *Visit) Can(s model.Scope) bool { return s.Allows(v.Caller.Scopes) }
+
+// Answer is what comes of a visit: a page, or a redirect.
+type Answer struct {
+	Status int
+	title  string
+	crumbs []crumb
+	View   any
+	To     string
+	flash  string
+	// File is another template than the screen's.
+	File string
+	// written: the screen has answered by itself.
+	written bool
+}
+
+type crumb struct{ Label, Href string }
+
+// Show answers with the page of the screen.
+func (v *Visit) Show(view any) *Answer { return &Answer{Status: http.StatusOK, View: view} }
+
+// Titled gives the page another title than the screen's.
+func (a *Answer) Titled(format string, args ...any) *Answer {
+	a.title = fmt.Sprintf(format, args...)
+	return a
+}
+
+// Under adds a page above this one; call it from the top down. href is made by
+// at.
+func (a *Answer) Under(label, href string) *Answer {
+	a.crumbs = append(a.crumbs, crumb{label, href})
+	return a
+}
+
+func (a *Answer) With(status int) *Answer {
+	a.Status = status
+	return a
+}
+
+// Redirect answers with another page of the console.
+func (v *Visit) Redirect(to string) *Answer { return &Answer{Status: http.StatusSeeOther, To: to} }
+
+// Done is redirect with a message that the next page shows once.
+func (v *Visit) Done(to, format string, args ...any) *Answer {
+	return &Answer{Status: http.StatusSeeOther, To: to, flash: fmt.Sprintf(format, args...)}
+}
+
+// warningMark begins a message that reports no success.
+const warningMark = "\x00"
+
+// Warn is done for such a message.
+func (v *Visit) Warn(to, format string, args ...any) *Answer {
+	return v.Done(to, warningMark+format, args...)
+}
+
+// At makes an address of the console: every {} of the pattern is replaced by
+// the next value, percent-encoded.
+func At(pattern string, values ...string) string {
+	var b strings.Builder
+	b.WriteString(Prefix)
+	for _, value := range values {
+		head, rest, ok := strings.Cut(pattern, "{}")
+		if !ok {
+			break
+		}
+		b.WriteString(head + url.PathEscape(value))
+		pattern = rest
+	}
+	return b.String() + pattern
+}
+
+// handler runs one screen: who, may they, the form's token, the screen, the
+// answer.
+func (c *Server) handler(s *Screen, handle func(*Visit) (*Answer, error)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if r.Body != nil {
+			r.Body = http.MaxBytesReader(w, r.Body, s.bodyLimit())
+		}
+		from := c.proxies.Client(r)
+		v := &Visit{c: c, w: w, Request: r, from: from, screen: s, session: sessionOf(r), direct: &direct{api: c.api, remote: from.Remote, agent: "belfry-console"}}
+		v.direct.customer = v.InPortal()
+		a, err := v.run(handle)
+		if err != nil {
+			a = v.fail(err)
+		}
+		v.answer(a)
+	}
+}
+
+// errSignIn sends the visitor to the sign-in page.
+var errSignIn = errors.New("not signed in")
+
+func (v *Visit) run(handle func(*Visit) (*Answer, error)) (*Answer, error) {
+	var err error
+	if v.API, err = client.New(client.Options{BaseURLs: []string{nodeURL}, Token: v.session.token, TokenScheme: v.session.scheme, Transport: v.direct}); err != nil {
+		return nil, errSignIn
+	}
+	v.Outage = v.c.readiness(v.Ctx()).noQuorum
+	v.direct.stale = v.Outage != ""
+	if !v.finds(v.screen) {
+		return notFound(v)
+	}
+	if !v.screen.Public {
+		if v.session.zero() {
+			return nil, errSignIn
+		}
+		if err = v.identify(); model.CodeOf(err) == model.CodeUnauthorized {
+			return nil, errSignIn
+		} else if err != nil {
+			return nil, err
+		}
+		if err := v.mayVisit(); err != nil {
+			return nil, err
+		}
+		v.renew()
+	}
+	if site := v.Request.Header.Get("Sec-Fetch-Site"); !v.screen.IsPage() && (site == "cross-site" || site == "same-site") {
+		return nil, model.Errorf(model.CodeForbidden, "the request came from another site: open this page from the console")
+	}
+	if v.Request.Method == http.MethodPost {
+		if err := v.checkPost(); err != nil {
+			return nil, err
+		}
+	}
+	return handle(v)
+}
+
+func (v *Visit) mayVisit() error {
+	if v.Caller.Portal.LinkID != v.link() { // INV console-frames-portal-only: no other session gets into a frame.
+		return errSignIn
+	}
+	need := v.screen.Scope
+	if v.Request.Method == http.MethodPost && v.screen.PostScope != "" {
+		need = v.screen.PostScope
+	}
+	if need != "" && !v.Can(need) {
+		if v.InPortal() {
+			return model.Errorf(model.CodeForbidden, "you do not have permission to do this")
+		}
+		return model.Errorf(model.CodeForbidden, "the scope %s is required", need)
+	}
+	return nil
+}
+
+// uploadPatience is how long a browser may take to send a form with a document, and the page to follow.
+const uploadPatience = 5 * time.Minute
+
+// checkPost reads the form and refuses one that is not ours. One whose change
+// cannot work now gets to its screen, which shows it again with what was typed:
+// the change itself is refused on its way to the API.
+func (v *Visit) checkPost() error {
+	if v.screen.MaxBody > MaxEventsForm {
+		// A writer without a connection has no deadlines and needs none.
+		rc, until := http.NewResponseController(v.w), time.Now().Add(uploadPatience)
+		_, _ = rc.SetReadDeadline(until), rc.SetWriteDeadline(until.Add(uploadPatience))
+	}
+	err := v.Request.ParseForm() // first, because ParseMultipartForm drops its error
+	if err == nil {
+		if err = v.Request.ParseMultipartForm(v.screen.bodyLimit()); errors.Is(err, http.ErrNotMultipart) {
+			err = nil
+		}
+	}
+	if _, large := errors.AsType[*http.MaxBytesError](err); large {
+		return model.Errorf(model.CodeTooLarge, "the form is larger than %d KiB", v.screen.bodyLimit()>>10)
+	}
+	if err != nil {
+		return model.Errorf(model.CodeInvalid, "the form could not be read")
+	}
+	if !v.screen.Public && !EqualSecret(v.Request.PostFormValue(csrfField), v.formToken(v.Caller.AccountID)) {
+		return model.Errorf(model.CodeForbidden, "the form belongs to another session or account: go back, reload the page and try again")
+	}
+	if v.Outage != "" && !v.screen.Anytime {
+		v.direct.refuse = "this node has no quorum: " + v.Outage
+	}
+	return nil
+}
+
+// fail turns an error into a page. What is not a *model.Error is logged and
+// not shown.
+func (v *Visit) fail(err error) *Answer {
+	if errors.Is(err, errSignIn) || model.CodeOf(err) == model.CodeUnauthorized && !v.screen.Public {
+		if v.InPortal() {
+			return v.Redirect(At("/open"))
+		}
+		next := v.Request.URL.RequestURI()
+		if v.Request.Method != http.MethodGet && v.screen.Get == nil {
+			next = Prefix + "/"
+		}
+		return v.Redirect(Prefix + "/sign-in?next=" + url.QueryEscape(next))
+	}
+	e, ok := errors.AsType[*model.Error](err)
+	if !ok || e.Code == model.CodeInternal {
+		v.c.log.Error("cannot render a page", "path", v.Request.URL.Path, "error", err)
+		e = model.Errorf(model.CodeInternal, "%s", v.internalText())
+	}
+	p := problems[e.Code]
+	if p.status == 0 {
+		p = problems[model.CodeInvalid]
+	}
+	if advice := customerAdvice[e.Code]; advice != "" && v.InPortal() {
+		p.advice = advice
+	}
+	view := problemView{Title: p.title, Text: format.Sentence(e.Message), Advice: p.advice, Retry: v.Request.Method == http.MethodGet && p.retry}
+	for _, f := range e.Violations() {
+		view.Fields = append(view.Fields, f.Field+": "+f.Message)
+	}
+	return &Answer{Status: p.status, title: p.title, View: view, File: "problem.html"}
+}
+
+// problemView is the page of an error.
+type problemView struct {
+	Title, Text, Advice string
+	Fields              []string
+	Retry               bool
+}
+
+type problem struct {
+	status        int
+	title, advice string
+	retry         bool
+}
+
+var problems = map[model.Code]problem{
+	model.CodeInvalid:        {http.StatusUnprocessableEntity, "Invalid request", "Go back and correct the fields listed above.", false},
+	model.CodeNotFound:       {http.StatusNotFound, "Not found", "It may have been deleted, or belong to another account.", false},
+	model.CodeForbidden:      {http.StatusForbidden, "Access denied", "Ask an account administrator for the required scopes.", false},
+	model.CodeUnauthorized:   {http.StatusUnauthorized, "Not signed in", "", false},
+	model.CodeExists:         {http.StatusConflict, "Already exists", "Choose a different ID.", false},
+	model.CodeInUse:          {http.StatusConflict, "In use", "Remove the objects that use it first.", false},
+	model.CodeConflict:       {http.StatusConflict, "Conflict", "Reload the page to see the current state.", false},
+	model.CodeChanged:        {http.StatusPreconditionFailed, "Changed by someone else", "Reload the page to see the current state.", false},
+	model.CodeLimit:          {http.StatusTooManyRequests, "Too many requests", "Wait a moment, then try again.", true},
+	model.CodeQuota:          {http.StatusUnprocessableEntity, "Quota reached", "Delete objects that are no longer needed, or ask the operator to raise the quota.", false},
+	model.CodeTooLarge:       {http.StatusRequestEntityTooLarge, "Request too large", "Reduce the size and try again.", false},
+	model.CodeUnavailable:    {http.StatusServiceUnavailable, "Service unavailable", "The cluster may be electing a leader. Nothing was changed.", true},
+	model.CodeUnknownOutcome: {http.StatusServiceUnavailable, "Outcome unknown", "The change may or may not have been saved. Check before you try again.", false},
+	model.CodeInternal:       {http.StatusInternalServerError, "Something went wrong", "", true},
+}
+
+// StatusOf returns the HTTP status of the page that reports an error with this code.
+func StatusOf(code model.Code) int { return problems[code].status }
+
+func notFound(v *Visit) (*Answer, error) {
+	if v.session.zero() {
+		return nil, errSignIn
+	}
+	if err := v.identify(); err != nil && v.Caller.AccountID == "" || v.Caller.Portal.LinkID != v.link() {
+		return nil, errSignIn
+	}
+	return nil, model.Errorf(model.CodeNotFound, "This page does not exist.")
+}
+
+// answer writes what came of the visit.
+func (v *Visit) answer(a *Answer) {
+	if a.written {
+		return
+	}
+	if a.To != "" {
+		if a.flash != "" {
+			v.cookie(cookieFlash, v.sealFlash(a.flash), time.Minute)
+		}
+		http.Redirect(v.w, v.Request, v.outward(v.stay(a.To)), a.Status)
+		return
+	}
+	p := v.page(a)
+	file := a.File
+	if file == "" {
+		file = v.screen.File
+	}
+	b, err := v.c.pages.render(file, p)
+	if err == nil && a.Status >= http.StatusBadRequest {
+		// The errors above a form name fields whose labels only the first pass has met.
+		b, err = v.c.pages.render(file, p)
+	}
+	if err != nil {
+		v.c.log.Error("cannot render a template", "template", file, "error", err)
+		http.Error(v.w, v.internalText(), http.StatusInternalServerError)
+		return
+	}
+	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	v.w.WriteHeader(a.Status)
+	_, _ = v.w.Write(v.outwardAll(b)) // the browser is gone: there is nobody to tell
+}
+
+// sealFlash and flash carry a message over a redirect; a message that the
+// session did not write is not shown.
+func (v *Visit) sealFlash(text string) string {
+	return base64.RawURLEncoding.EncodeToString([]byte(text)) + "." + v.session.mac("flash "+text)
+}
+
+func (v *Visit) flash() string {
+	c, err := v.Request.Cookie(cookieFlash)
+	if err != nil || v.session.zero() {
+		return ""
+	}
+	v.cookie(cookieFlash, "", 0)
+	body, mac, _ := strings.Cut(c.Value, ".")
+	b, err := base64.RawURLEncoding.DecodeString(body)
+	if err != nil || !EqualSecret(mac, v.session.mac("flash "+string(b))) {
+		return ""
+	}
+	return string(b)
+}
+
+// Fragment answers with what a script of a page has asked for, which is no page.
+func (v *Visit) Fragment(contentType string, b []byte) *Answer {
+	v.w.Header().Set("Content-Type", contentType)
+	v.w.WriteHeader(http.StatusOK)
+	_, _ = v.w.Write(v.outwardAll(b)) // the browser is gone: there is nobody to tell
+	return &Answer{written: true}
+}
+
+// JSON answers with JSON.
+func (v *Visit) JSON(value any) *Answer {
+	v.w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(v.w).Encode(value) // the browser is gone: there is nobody to tell
+	return &Answer{written: true}
+}
+
+// Ahead begins a read and gives what waits for it. A page that asks all nodes
+// several things waits for one that hangs once, and not for each of them.
+func Ahead[T any](read func() (T, error)) func() (T, error) {
+	wait := sync.OnceValues(read)
+	go wait() //nolint:errcheck // whoever waits has it
+	return wait
+}

@@ -1,0 +1,31 @@
+package web
+
+import (
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/format"
+)
+
+// FieldURL is the name of the form field for the URL of a webhook.
+const FieldURL = "webhook.notifyUrl"
+
+// WebhookURL is where a profile delivers to.
+func WebhookURL(p client.Profile) string {
+	if p.Webhook == nil || p.Pulls() {
+		return ""
+	}
+	return p.Webhook.NotifyURL
+}
+
+// ProfileEnabled reports whether a profile delivers.
+func ProfileEnabled(p client.Profile) bool { return p.Enabled == nil || *p.Enabled }
+
+// PickedMost is how many objects a field offers at a time. An account with more
+// gets a field that searches instead of a select.
+const PickedMost = 20
+
+func ProfileOption(p client.Profile) Option {
+	if WebhookURL(p) == "" {
+		return Option{p.ProfileID, p.ProfileID}
+	}
+	return Option{p.ProfileID, p.ProfileID + " · " + format.Clip(WebhookURL(p), 60)}
+}
