@@ -8,9 +8,6 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// ProfileSigning is the name by which the console refers to [client.ProfileSigning].
-type ProfileSigning = client.ProfileSigning
-
 // PlainField is a number or text of a profile that has the same JSON name in [client.Profile]
 // and [client.ProfileUpdate].
 type PlainField struct {
