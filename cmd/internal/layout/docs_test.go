@@ -90,7 +90,7 @@ func TestDocs_packages(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, table, _ := strings.Cut(string(page), "## Package map")
-	table, _, _ = strings.Cut(table, "\n**")
+	table, _, _ = strings.Cut(table, "\n## ")
 	rows := regexp.MustCompile(`(?m)^\| .*$`).FindAllString(table, -1)
 	for _, p := range list(t, "./...") {
 		parent, name := filepath.Split(p.rel())
@@ -112,6 +112,28 @@ func TestDocs_packages(t *testing.T) {
 			if folder == "" {
 				folder = filepath.Dir(m[1])
 			}
+		}
+	}
+}
+
+// TestDocs_architecture: the page stays short, and the packages and files that it names exist.
+func TestDocs_architecture(t *testing.T) {
+	t.Parallel()
+	const maxWords = 1500
+	page, err := os.ReadFile(filepath.Join(rootDir(t), "docs", "architecture.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if n := len(strings.Fields(string(page))); n > maxWords {
+		t.Errorf("docs/architecture.md has %d words, at most %d", n, maxWords)
+	}
+	paths := regexp.MustCompile(`\b(?:api|cluster|cmd|dispatch|fsm)/[a-z/.]*[a-z]`).FindAllString(string(page), -1)
+	if len(paths) == 0 {
+		t.Error("the page names no path")
+	}
+	for _, p := range paths {
+		if _, err := os.Stat(filepath.Join(rootDir(t), p)); err != nil {
+			t.Errorf("docs/architecture.md names %s, which there is not", p)
 		}
 	}
 }
