@@ -17,45 +17,46 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// attemptView is one attempt: what was sent and what came back.
+// attemptView is the page of one attempt, with its request and response.
 type attemptView struct {
 	EventID  string
 	Delivery event.Delivery
 	Name     string
 	Report   attemptReport
 	Request  wireRequest
-	// Prev and Next are the attempts beside it; empty: none.
+	// Prev and Next are the URLs of the previous and the next attempt, or empty if there is none.
 	Prev, Next string
 	Check      signatureView
 	Remedy     health.Remedy
-	// Erased: request and response are gone.
+	// Erased reports whether the request and the response were erased.
 	Erased bool
 }
 
-// attemptReport is how an attempt went, as the parts of templates show it.
+// attemptReport is the result of an attempt, prepared for the shared templates.
 type attemptReport struct {
 	event.Attempt
 	Words, Tone string
 	// Meaning explains the error class.
 	Meaning string
 	Phases  []phase
-	// StatusText is the name of the status; empty: it has none.
+	// StatusText is the text of the HTTP status code, or empty if the code is unknown.
 	StatusText string
 }
 
-// phase is a part of an attempt's time. X and W are its place and width in
-// thousandths of the whole.
+// phase is one part of an attempt's duration. X and W are its offset and width in thousandths of the
+// whole.
 type phase struct {
 	Name, Class string
 	Ms          float64
 	X, W        float64
 }
 
-// Answer is the body of the answer, as far as it was kept.
+// Answer returns the stored part of the response body.
 func (r attemptReport) Answer() ShownBody {
 	return showBody(headerOf(r.ResponseHeaders, "Content-Type"), r.Response)
 }
 
+// ReportOf returns the outcome, error and timing of an attempt, prepared for display.
 func ReportOf(a event.Attempt) attemptReport {
 	r := attemptReport{Attempt: a, Meaning: errorMeanings[a.ErrorClass], Phases: phasesOf(&a), StatusText: http.StatusText(a.StatusCode)}
 	r.Words, r.Tone = health.Outcome(a.Outcome)
@@ -63,8 +64,8 @@ func ReportOf(a event.Attempt) attemptReport {
 	return r
 }
 
-// phasesOf splits the time of an attempt in the order in which it passed; nil
-// when nothing was sent.
+// phasesOf splits the duration of an attempt into phases, in chronological order. It returns nil if no
+// request was sent.
 func phasesOf(a *event.Attempt) []phase {
 	if a.Timing == nil {
 		return nil
@@ -130,37 +131,37 @@ func (view *attemptView) addRequest(v *web.Visit, e *event.Event, d *event.Deliv
 	}
 }
 
-// wireRequest is a request as it was sent, without its secrets, as far as that
-// can be said: where a node has not kept the body, it is put together again.
+// wireRequest is a request as it was sent, with its secrets masked. Headers or a body that were not
+// stored are rebuilt, and may differ from the original.
 type wireRequest struct {
 	URL     string
 	Headers []headerLine
-	// Body is what was sent, to the byte; Shown is the same for the page.
+	// Body is the raw request body. Shown is the same body formatted for the page.
 	Body  string
 	Shown ShownBody
-	// Notes say what may differ from what was sent.
+	// Notes tell the reader how the request shown may differ from the one sent.
 	Notes []string
 	Curl  string
-	// Partial: the body is not all that was sent, or not in its form, so that a
-	// signature of it does not fit.
+	// Partial reports whether Body is incomplete or differs in form from the body that was sent, so
+	// that the signature does not match it.
 	Partial bool
-	// Kept: the body comes from the history.
+	// Kept reports whether Body comes from the history instead of being rebuilt.
 	Kept bool
 
 	contentType string
 }
 
-// headerLine is one header. Shell stands for a masked value in a line for the
-// shell; empty: Value is no secret.
+// headerLine is one request header. Shell is the shell expression that replaces a masked Value in the
+// curl command. It is empty if Value is not secret, and "-" if the command omits the header.
 type headerLine struct{ Name, Value, Shell string }
 
 const (
-	// masked stands for a secret, maskedByAPI in what the API gives.
+	// masked replaces a secret on a page. maskedByAPI replaces one in the API's responses.
 	masked      = "••••••••"
 	maskedByAPI = "***"
 )
 
-// Credentials in a line for the shell.
+// Shell expressions for the Authorization header of a curl command.
 const (
 	shellBasic  = `Basic $(printf %s "$WEBHOOK_USER:$WEBHOOK_PASSWORD" | base64)`
 	shellBearer = "Bearer $WEBHOOK_TOKEN" //nolint:gosec // a variable's name, not a secret
@@ -169,7 +170,7 @@ const (
 // batchPrefix begins the webhook-id of a request with several deliveries.
 const batchPrefix = "bat_"
 
-// sentRequest says what an attempt sent.
+// sentRequest returns the request that an attempt sent, rebuilt if its body cannot be loaded.
 func sentRequest(v *web.Visit, e *event.Event, d *event.Delivery, a *event.Attempt) wireRequest {
 	sent, err := v.API.SentBody(v.Ctx(), event.AttemptRef{DeliveryID: d.DeliveryID, EventID: e.ID, Attempt: a.Attempt, WebhookID: a.WebhookID})
 	if err != nil { // its notes say that it is rebuilt
@@ -184,7 +185,8 @@ func sentRequest(v *web.Visit, e *event.Event, d *event.Delivery, a *event.Attem
 	return w
 }
 
-// addHeaders adds those that were kept or, where nothing was sent, those of the profile as it is now.
+// addHeaders adds the stored headers of an attempt. If it has none, they are derived from the current
+// profile.
 func addHeaders(v *web.Visit, w *wireRequest, e *event.Event, d *event.Delivery, a *event.Attempt) {
 	if len(a.RequestHeaders) > 0 {
 		w.addSent(e, a)
@@ -193,7 +195,7 @@ func addHeaders(v *web.Visit, w *wireRequest, e *event.Event, d *event.Delivery,
 	}
 }
 
-// rebuildRequest is request for an attempt whose body is not kept.
+// rebuildRequest rebuilds the request of an attempt whose body was not stored.
 func rebuildRequest(v *web.Visit, e *event.Event, d *event.Delivery, a *event.Attempt) wireRequest {
 	e, known := asSent(v, e, d, a)
 	w := wireRequest{URL: d.URL, Body: string(e.Payload), contentType: event.ContentTypeJSON}
@@ -217,7 +219,7 @@ func rebuildRequest(v *web.Visit, e *event.Event, d *event.Delivery, a *event.At
 	return w
 }
 
-// addSent adds the headers that were kept of an attempt.
+// addSent adds the stored headers of an attempt.
 func (w *wireRequest) addSent(e *event.Event, a *event.Attempt) {
 	secrets := false
 	for _, f := range a.RequestHeaders {
@@ -248,7 +250,8 @@ func (w *wireRequest) addSent(e *event.Event, a *event.Attempt) {
 	}
 }
 
-// toXML puts the XML form of an event in place of the JSON; false: it has none.
+// toXML replaces a rebuilt JSON body with the event's XML form, and leaves a stored body as it is. It
+// reports whether the body is now XML.
 func (w *wireRequest) toXML(e *event.Event) bool {
 	if w.Kept {
 		return strings.HasPrefix(w.Body, "<")
@@ -260,7 +263,7 @@ func (w *wireRequest) toXML(e *event.Event) bool {
 	return ok
 }
 
-// shellValue is what stands for a masked value in a line for the shell.
+// shellValue returns the shell expression that replaces a masked header value.
 func shellValue(f event.HeaderField) string {
 	switch f.Value {
 	case "Basic " + maskedByAPI:
@@ -271,7 +274,7 @@ func shellValue(f event.HeaderField) string {
 	return shellName(f.Name)
 }
 
-// headerOf is the value of a header; empty: it is not there.
+// headerOf returns the value of a header, or "" if it is absent.
 func headerOf(fs []event.HeaderField, name string) string {
 	for _, f := range fs {
 		if f.Name == name {
@@ -284,7 +287,7 @@ func headerOf(fs []event.HeaderField, name string) string {
 // bodySignature matches the value of a header that signs the body alone.
 var bodySignature = regexp.MustCompile(`^(MD5|SHA(1|224|256|384|512))=[0-9A-Za-z+/]+=*$`)
 
-// signatureOf is the signature that a request carried; empty: none.
+// signatureOf returns the signature in a request's headers, or "" if there is none.
 func signatureOf(fs []event.HeaderField) string {
 	for _, f := range fs {
 		if bodySignature.MatchString(f.Value) {
@@ -294,7 +297,7 @@ func signatureOf(fs []event.HeaderField) string {
 	return headerOf(fs, "Webhook-Signature")
 }
 
-// guessHeaders adds what the profile as it is now would send.
+// guessHeaders adds the headers that the current profile would send.
 func guessHeaders(v *web.Visit, w *wireRequest, e *event.Event, d *event.Delivery, a *event.Attempt) {
 	if a.Timing == nil {
 		w.Notes = append(w.Notes, "The request was not sent. Headers are based on the current profile.")
@@ -310,7 +313,7 @@ func guessHeaders(v *web.Visit, w *wireRequest, e *event.Event, d *event.Deliver
 		contentType = e.Webhook.ContentType
 	}
 	if strings.HasPrefix(contentType, event.ContentTypeXML) && !w.toXML(e) {
-		contentType = event.ContentTypeJSON // as a node sends it then
+		contentType = event.ContentTypeJSON // a node falls back to JSON too
 	}
 	w.contentType = contentType
 	w.add("Content-Type", contentType)
@@ -325,7 +328,7 @@ func guessHeaders(v *web.Visit, w *wireRequest, e *event.Event, d *event.Deliver
 	}
 }
 
-// headerPrefix is that of a profile or, without one, the platform's.
+// headerPrefix returns the header prefix of p, or the platform's default if p is nil.
 func headerPrefix(v *web.Visit, p *client.Profile) string {
 	if p != nil {
 		return p.HeaderPrefix
@@ -350,8 +353,8 @@ func (w *wireRequest) addPrefixed(prefix string, e *event.Event, a *event.Attemp
 	}
 }
 
-// readProfile is the profile of a delivery with its setting; nil if it cannot be
-// had.
+// readProfile returns a profile with its authentication setting, or nil if the profile cannot be
+// loaded.
 func readProfile(v *web.Visit, id string) *client.Profile {
 	if id == "" || !v.Can(model.ScopeSubscriptionsRead) {
 		return nil
@@ -376,7 +379,7 @@ func (w *wireRequest) secret(name, shown, shell string) {
 	w.Headers = append(w.Headers, headerLine{Name: name, Value: shown, Shell: shell})
 }
 
-// addProfile adds what the profile and its security setting send.
+// addProfile adds the headers of a profile and of its authentication setting.
 func (w *wireRequest) addProfile(p *client.Profile) {
 	for _, name := range slices.Sorted(maps.Keys(p.Headers)) {
 		if model.SecretHeader(name) {
@@ -407,7 +410,7 @@ func (w *wireRequest) addProfile(p *client.Profile) {
 	w.Notes = append(w.Notes, "Secrets are masked. Authentication is based on the current setting.")
 }
 
-// hmacNames are the names of the HMAC algorithms in the header and in openssl.
+// hmacNames maps the API's HMAC algorithms to their names in the signature header and in openssl.
 var hmacNames = map[string]string{
 	"HMAC_MD5": "MD5", "HMAC_SHA_1": "SHA1", "HMAC_SHA_224": "SHA224", "HMAC_SHA_256": "SHA256", "HMAC_SHA_384": "SHA384", "HMAC_SHA_512": "SHA512",
 }
@@ -426,7 +429,8 @@ func (w *wireRequest) addHMAC(p *client.Profile, c *client.Credentials) {
 	w.Headers = append(w.Headers, headerLine{Name: "Webhook-Signature", Value: "v1," + masked, Shell: "-"})
 }
 
-// hmacHeaders names the headers of the HMAC signature on a node without --hmac-header.
+// hmacHeaders returns the names of the headers that carry the HMAC signature on a node without
+// --hmac-header.
 func hmacHeaders(p *client.Profile, configured string) []string {
 	const hub = "X-Hub-Signature"
 	taken := slices.AppendSeq(slices.Collect(maps.Keys(p.Headers)), maps.Keys(p.ComputedHeaders))
@@ -442,7 +446,7 @@ func hmacHeaders(p *client.Profile, configured string) []string {
 
 var notShell = regexp.MustCompile(`[^A-Z0-9]+`)
 
-// shellName is the variable that stands for a header's secret.
+// shellName returns the shell variable that replaces a header's secret value.
 func shellName(header string) string {
 	return "$WEBHOOK_" + strings.Trim(notShell.ReplaceAllString(strings.ToUpper(header), "_"), "_")
 }
@@ -450,7 +454,7 @@ func shellName(header string) string {
 // maxArgument is the longest body that curl gets as an argument. Linux allows 128 KiB.
 const maxArgument = 100 << 10
 
-// curl is the request as a command. Secrets come from variables of the shell.
+// curl returns the request as a curl command that takes its secrets from shell variables.
 func (w *wireRequest) curl() string {
 	var b strings.Builder
 	pipe, data := "", `"$BODY"`
@@ -462,7 +466,7 @@ func (w *wireRequest) curl() string {
 		switch h.Shell {
 		case "":
 			b.WriteString(" \\\n  -H " + format.ShellQuote(h.Name+": "+h.Value))
-		case "-": // has no place in a command: it is over the time of sending
+		case "-": // omitted, because the signature covers the time of sending
 		default:
 			b.WriteString(" \\\n  -H " + format.ShellQuote(h.Name+": ") + `"` + h.Shell + `"`)
 		}

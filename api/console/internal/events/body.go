@@ -14,43 +14,41 @@ import (
 	"example.com/belfry/dispatch/event/xmlform"
 )
 
-// ShownBody is the body of a request or an answer as a page shows it.
+// ShownBody is a request or response body formatted for a page.
 type ShownBody struct {
 	// Kind is JSON, XML or Text.
 	Kind string
-	// Text is the body with line breaks and indentation where its kind allows
-	// that; what cannot be read as its kind is as it is.
+	// Text is the body, indented if it is valid JSON or XML and otherwise unchanged.
 	Text string
 }
 
-// The kinds of shownBody.
+// The values of ShownBody.Kind.
 const (
 	kindJSON = "JSON"
 	kindXML  = "XML"
 	kindText = "Text"
 )
 
-// showBody shows a body by its Content-Type, and by its look where there is
-// none: of answers that were taken only short headers are kept.
+// showBody formats a body according to its Content-Type and its content. The Content-Type may be
+// missing, because only short headers are stored for successful attempts.
 func showBody(contentType, body string) ShownBody {
-	media, _, _ := mime.ParseMediaType(contentType) // what is no media type is none
+	media, _, _ := mime.ParseMediaType(contentType) // an invalid media type counts as none
 	switch {
 	case media == event.ContentTypeXML, media == "text/xml", strings.HasSuffix(media, "+xml"), media == "" && strings.HasPrefix(body, "<?xml"):
 		return ShownBody{kindXML, prettyXML(body)}
 	case json.Valid([]byte(body)):
 		return ShownBody{kindJSON, web.PrettyJSON(body)}
-	case media == event.ContentTypeJSON, strings.HasSuffix(media, "+json"): // cut off, or wrong
+	case media == event.ContentTypeJSON, strings.HasSuffix(media, "+json"): // truncated or invalid
 		return ShownBody{kindJSON, body}
 	}
 	return ShownBody{kindText, body}
 }
 
-// mostXML bounds a body that is made again, in bytes; a node sends no larger
-// one as XML.
+// mostXML is the size limit of a rebuilt XML body, in bytes. A node sends no larger body as XML.
 const mostXML = 4 << 20
 
-// asXML is the body of an event as it goes out to a destination that asks for
-// XML; !ok: such an event goes out as JSON.
+// asXML returns the body of an event for a destination that asks for XML. ok is false if the event is
+// sent as JSON instead.
 func asXML(e *event.Event) (body string, ok bool) {
 	root, item, ok := e.XMLForm()
 	if !ok {
@@ -60,22 +58,22 @@ func asXML(e *event.Event) (body string, ok bool) {
 	return string(b), err == nil
 }
 
-// indentMost is how many levels are indented: deeper ones stay at the last, so
-// that a body of nothing but nesting does not become one of nothing but blanks.
+// indentMost is the deepest level of indentation. It keeps a deeply nested body from growing into
+// mostly whitespace.
 const indentMost = 40
 
-// prettyXML puts every element that has no text beside it on a line of its
-// own. What is no XML, or not all of it, is given back as it is.
+// prettyXML puts every element without adjacent text on its own line. It returns invalid or incomplete
+// XML unchanged.
 func prettyXML(s string) string {
 	dec := xml.NewDecoder(strings.NewReader(s))
 	var out bytes.Buffer
-	depth, text := 0, false // text: the last thing was text, which a line break would change
+	depth, text := 0, false // text is set after character data, which a line break would change
 	line := func() {
 		if out.Len() > 0 && !text {
 			out.WriteString("\n" + strings.Repeat("  ", min(depth, indentMost)))
 		}
 	}
-	opened := false // the last thing opened an element
+	opened := false // set after a start tag
 	for from := int64(0); ; {
 		t, err := dec.RawToken()
 		if errors.Is(err, io.EOF) {
@@ -120,8 +118,8 @@ func prettyXML(s string) string {
 	return out.String()
 }
 
-// TestBody is what the test of a profile sent: the form that it has says the
-// Content-Type that was kept.
+// TestBody returns the body that the test of a profile sent. If the report has no body, it is rebuilt
+// from the payload, as XML or JSON according to the recorded Content-Type.
 func TestBody(channel, name string, r event.TestReport) ShownBody {
 	w := wireRequest{Body: string(r.Payload), contentType: headerOf(r.Attempt.RequestHeaders, "Content-Type")}
 	if r.Body != "" {

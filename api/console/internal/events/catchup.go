@@ -11,7 +11,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// catchUpSpan is how far back the form of a catch-up begins, unless its address says.
+// catchUpSpan is how far back a catch-up begins if the URL gives no start time.
 const catchUpSpan = time.Hour
 
 // catchUpFields are the fields that a count depends on.
@@ -26,7 +26,8 @@ type catchUpView struct {
 	Lacks replayLacks
 }
 
-// catchUpRequest reads the form. Its times are whole minutes, so that the count is of what the fields show.
+// catchUpRequest reads the form. It truncates the times to whole minutes, so that the count covers the
+// range that the fields show.
 func catchUpRequest(v *web.Visit, f *web.Form) (*catchUpView, client.ReplayRequest) {
 	view := &catchUpView{Form: f, Channel: v.Param("channel"), SubscriptionID: v.Param("id")}
 	req := replayRequest(v, f)
@@ -68,7 +69,8 @@ func startCatchUp(v *web.Visit) (*web.Answer, error) {
 	return v.Done(web.At("/replays/{}", job.ID), "The catch-up has started."), nil
 }
 
-// CatchUpHint follows the news that a subscription was created or saved.
+// CatchUpHint returns a sentence about catch-ups to append to the message that a subscription was
+// created or saved. It returns "" if the caller may not start a catch-up.
 func CatchUpHint(v *web.Visit) string {
 	if v.Can(model.ScopeEventsRead) && v.Can(model.ScopeEventsResend) {
 		return " To send it earlier events, use Catch up."

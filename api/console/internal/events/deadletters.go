@@ -23,8 +23,8 @@ func deadLetterScreens() []web.Screen {
 	}
 }
 
-// deadNames are the filters of dead letters: the names of the API's
-// parameters, and a range of time up to now.
+// deadNames are the filters of the dead letter list: the API's parameters, and "within" for a time
+// range that ends now.
 var deadNames = []string{"eventId", "channel", "event", "profileId", "within", "from", "to"}
 
 // deadLettersView is the list of dead letters.
@@ -34,9 +34,9 @@ type deadLettersView struct {
 	Letters        []deadRow
 	Pager          web.Pager
 	More, Filtered bool
-	// Bulk is where those that fit are sent again together.
+	// Bulk is the URL of the form that replays all matching dead letters.
 	Bulk string
-	// Export writes what fits into a file.
+	// Export has the links that download the matching dead letters.
 	Export []web.ExportLink
 }
 
@@ -74,23 +74,21 @@ func listDeadLetters(v *web.Visit) (*web.Answer, error) {
 	return v.Show(&view), nil
 }
 
-// deadFilterOf reads the filters of the list and notes at its fields what is
-// wrong.
+// deadFilterOf reads the filters of the list and adds an error to each invalid field.
 func deadFilterOf(v *web.Visit, f *web.Form) event.DeadFilter {
 	filter := deadFilter(f, "")
 	filter.From, filter.To = v.TimeRange(f, "from", "to")
 	return filter
 }
 
-// deadFilter reads the members of a filter whose fields begin with prefix, but
-// for the times.
+// deadFilter reads a filter, except for its times, from the fields whose names begin with prefix.
 func deadFilter(f *web.Form, prefix string) event.DeadFilter {
 	return event.DeadFilter{
 		ProfileID: f.Text(prefix + "profileId"), Channel: f.Text(prefix + "channel"), Name: f.Text(prefix + "event"), EventID: f.Text(prefix + "eventId"),
 	}
 }
 
-// bulkAddress is the form that sends those of a filter again.
+// bulkAddress returns the URL of the form that replays the dead letters matching f.
 func bulkAddress(f event.DeadFilter) string {
 	q := url.Values{}
 	for name, value := range map[string]string{"profileId": f.ProfileID, "channel": f.Channel, "event": f.Name, "eventId": f.EventID} {
@@ -117,13 +115,12 @@ func showDeadLetter(v *web.Visit) (*web.Answer, error) {
 	return v.Show(deadLetterView{deadRowOf(d)}).Titled("Dead letter %s", d.DeliveryID).Under("Dead letters", web.At("/dead-letters")), nil
 }
 
-// backToDeadLetter is for who reloads the answer to a replay.
+// backToDeadLetter redirects a GET of the replay URL, such as a reload, to the dead letter.
 func backToDeadLetter(v *web.Visit) (*web.Answer, error) {
 	return v.Redirect(web.At("/dead-letters/{}", v.Param("id"))), nil
 }
 
-// replayDeadLetter sends one dead letter again and goes back to where it was
-// asked for.
+// replayDeadLetter replays one dead letter and returns to the page that the form was on.
 func replayDeadLetter(v *web.Visit) (*web.Answer, error) {
 	id := v.Param("id")
 	if err := v.API.ReplayDeadLetter(v.Ctx(), id); err != nil {

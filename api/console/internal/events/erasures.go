@@ -34,10 +34,10 @@ func erasureScreens() []web.Screen {
 // erasureRow is an erasure as pages show it.
 type erasureRow struct{ client.Erasure }
 
-// Running reports whether the page has to follow it.
+// Running reports whether the erasure is still in progress.
 func (r erasureRow) Running() bool { return r.State == client.ErasureRunning }
 
-// Tone is the colour of its state.
+// Tone returns the colour of the erasure's state.
 func (r erasureRow) Tone() string {
 	switch {
 	case r.State == client.ErasureFailed:
@@ -50,7 +50,7 @@ func (r erasureRow) Tone() string {
 	return "ok"
 }
 
-// What says what it erases.
+// What describes the events that the erasure selects.
 func (r erasureRow) What() string {
 	switch r.Kind {
 	case model.ErasureOfEvent:
@@ -92,11 +92,13 @@ func showErasure(v *web.Visit) (*web.Answer, error) {
 	return v.Show(erasureRow{x}).Titled("Erasure %s", x.ErasureID).Under("Erasures", web.At("/erasures")), nil
 }
 
-// erasureForm selects the events of an erasure, or with a Preview asks to confirm it.
+// erasureForm is the form that selects the events to erase. If Preview is set, it asks for
+// confirmation.
 type erasureForm struct {
 	Form    *web.Form
 	Preview *client.ErasurePreview
-	// Proof is the terms, encrypted, and Terms how many there are. A single one is typed again to confirm.
+	// Proof holds the encrypted search terms, and Terms is their number. A single term must be typed
+	// again to confirm.
 	Proof string
 	Terms int
 }
@@ -108,7 +110,8 @@ func newErasure(v *web.Visit) (*web.Answer, error) {
 	return v.Show(erasureForm{Form: v.BlankForm()}).Under("Erasures", web.At("/erasures")), nil
 }
 
-// startErasure first answers with the result of a dry run, and erases when that page is sent.
+// startErasure handles both steps of the form: the first POST shows the result of a dry run, and the
+// second starts the erasure.
 func startErasure(v *web.Visit) (*web.Answer, error) {
 	box, err := newTermBox(v)
 	if err != nil {
@@ -184,7 +187,8 @@ func erasureRequest(f *web.Form, terms client.ErasureTerms) client.ErasureReques
 	return req
 }
 
-// termsIn takes the terms out of a field, and out of the file that goes with it.
+// termsIn returns the search terms in a field and in its file upload. It clears the field, so that the
+// terms are not sent back.
 func termsIn(v *web.Visit, f *web.Form, field string, check func(string) string) []string {
 	read := func(name string, text []byte) []string {
 		terms, err := event.ReadErasureTerms(text, check)
@@ -207,8 +211,8 @@ func termsIn(v *web.Visit, f *web.Form, field string, check func(string) string)
 	return terms
 }
 
-// termBox carries terms from the dry run to its confirmation, in a page that must not show them.
-// Its key follows from the session, so any node can open it.
+// termBox encrypts search terms, so that the confirmation page can carry them without showing them.
+// Its key is derived from the session, so any node can decrypt them.
 type termBox struct{ cipher.AEAD }
 
 func newTermBox(v *web.Visit) (termBox, error) {
@@ -232,7 +236,7 @@ func (b termBox) open(proof string) (terms client.ErasureTerms, ok bool) {
 	if proof == "" {
 		return terms, true
 	}
-	sealed, _ := base64.RawURLEncoding.DecodeString(proof) // what is damaged does not open
+	sealed, _ := base64.RawURLEncoding.DecodeString(proof) // a damaged proof fails in Open
 	text, err := b.Open(nil, nil, sealed, nil)
 	ok = err == nil && json.Unmarshal(text, &terms) == nil
 	return terms, ok

@@ -12,18 +12,18 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// eventView is one event with what became of it.
+// eventView is the page of one event and its deliveries.
 type eventView struct {
 	event.Record
 	At  time.Time
 	Fan []fanOut
-	// Summary says what became of it in a few words.
+	// Summary counts the deliveries by status, as in "1 dead, 2 delivered".
 	Summary string
-	// Moving: something may still happen, so the page looks again.
+	// Moving reports whether a delivery may still change, so that the page keeps refreshing.
 	Moving bool
-	// Why is the address that explains which subscriptions it fits.
+	// Why is the URL of the page that explains which subscriptions match the event.
 	Why string
-	// Suppressed: its submit asked for no delivery.
+	// Suppressed reports whether the event was published with a request not to deliver it.
 	Suppressed bool
 	Incidents  health.IncidentList
 	History    history
@@ -35,7 +35,7 @@ type fanOut struct {
 	Name string
 	Tone string
 	Rows []attemptRow
-	// Status is the one that is shown.
+	// Status is the status to show. It is statusUnknown if the history lacks the outcome.
 	Status event.Status
 }
 
@@ -43,7 +43,7 @@ type fanOut struct {
 type attemptRow struct {
 	event.Attempt
 	Words, Tone, Href string
-	// Gap is the time since the attempt before; empty for the first.
+	// Gap is the time since the previous attempt, or empty for the first.
 	Gap string
 	// Share is the duration in percent of the slowest attempt of the event.
 	Share int
@@ -61,7 +61,7 @@ func showEvent(v *web.Visit) (*web.Answer, error) {
 	counts := map[event.Status]int{}
 	for _, d := range rec.Deliveries {
 		counts[shownStatus(d.Status, d.OutcomeUnknown)]++
-		// One that is dead may be replayed, by a button of this page or by a job.
+		// A dead letter may be replayed, from this page or by a replay job.
 		view.Moving = view.Moving || !d.Status.Final() || d.Status == event.StatusDead
 		for _, a := range d.Attempts {
 			slowest = max(slowest, a.DurationMs)
@@ -101,9 +101,8 @@ func fanOf(id string, d event.Delivery, slowest int64) fanOut {
 	return out
 }
 
-// attemptAddress is the address of the i-th attempt of a delivery. Requests in
-// which a refused batch was split have the same number, and differ by
-// webhook-id.
+// attemptAddress returns the URL of the i-th attempt of a delivery. The requests into which a rejected
+// batch was split share an attempt number and differ by webhook-id.
 func attemptAddress(id string, d *event.Delivery, i int) string {
 	a := &d.Attempts[i]
 	q := url.Values{}
@@ -128,7 +127,7 @@ func statusTone(s event.Status) string {
 	return ""
 }
 
-// matchAddress asks which subscriptions an event fits.
+// matchAddress returns the URL of the page that shows which subscriptions match an event.
 func matchAddress(e *event.Event) string {
 	q := url.Values{}
 	for name, value := range map[string]string{
@@ -142,8 +141,8 @@ func matchAddress(e *event.Event) string {
 	return web.Address(web.At("/match"), q)
 }
 
-// findAttempt finds an attempt of an event and its delivery. Without a
-// webhook-id it is the first with that number.
+// findAttempt returns a delivery of an event and the index of one of its attempts. If webhookID is
+// empty, it picks the first attempt with that number.
 func findAttempt(rec *event.Record, delivery, number, webhookID string) (*event.Delivery, int, error) {
 	n, err := strconv.Atoi(number)
 	for i := range rec.Deliveries {

@@ -15,7 +15,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// eventScreens are the screens of the area Events.
+// eventScreens returns all screens of this area except those for erasures.
 func eventScreens() []web.Screen {
 	return slices.Concat([]web.Screen{
 		{
@@ -31,11 +31,11 @@ func eventScreens() []web.Screen {
 	}, tailScreens(), exportScreens(), deadLetterScreens(), replayScreens(), testEventScreens(), matchScreens(), expressionScreens())
 }
 
-// searchNames are the filters of the list of events: the names of the API's
-// parameters, q for search, and a range of time up to now.
+// searchNames are the filters of the event list: the API's parameters, "q" for the search text, and
+// "within" for a time range that ends now.
 var searchNames = []string{"q", "channel", "event", "status", "within", "profileId", "subscriptionId", "applicationId", "entityId", "resource", "user", "orderingKey", "from", "to"}
 
-// moreFilters are those that are folded away until one of them is set.
+// moreFilters are the filters that stay collapsed until one of them is set.
 var moreFilters = []string{"profileId", "subscriptionId", "applicationId", "entityId", "resource", "user", "orderingKey", "from", "to"}
 
 // searchView is the list of events.
@@ -45,21 +45,23 @@ type searchView struct {
 	Events           []EventRow
 	Pager            web.Pager
 	History          history
-	// More: one of the folded filters is set. Filtered: any filter is.
+	// More reports whether one of moreFilters is set, and Filtered whether any filter is.
 	More, Filtered bool
-	// Export writes what fits into a file.
+	// Export has the links that download the matching events.
 	Export []web.ExportLink
-	// Also is what the search has found besides Events.
+	// Also lists the search results that are not in Events.
 	Also []Result
 }
 
-// history is what an answer from the history says about itself.
+// history describes how complete a response from the event history is.
 type history struct {
 	event.Coverage
-	// Needed are the unreachable nodes, if something may be missing because of them.
+	// Needed lists the unreachable nodes if results may be missing because of them.
 	Needed []string
 }
 
+// HistoryOf describes how complete a response from the event history is, given its coverage and the
+// nodes that did not respond.
 func HistoryOf(c event.Coverage, unreachable []string) history {
 	h := history{Coverage: c.Given(unreachable)}
 	if h.Away() {
@@ -68,7 +70,7 @@ func HistoryOf(c event.Coverage, unreachable []string) history {
 	return h
 }
 
-// Reason is why results may be incomplete, as a sentence.
+// Reason returns a sentence that explains why results may be incomplete.
 func (h history) Reason() string { return format.Sentence(h.Why()) + "." }
 
 // statusUnknown is shown for a delivery whose outcome is missing from the history.
@@ -81,15 +83,16 @@ func shownStatus(s event.Status, outcomeUnknown bool) event.Status {
 	return s
 }
 
-// EventRow is one event of the list.
+// EventRow is one row of an event list.
 type EventRow struct {
 	client.EventSummary
+	// At is when the event was accepted.
 	At time.Time
-	// Counts are its deliveries by status, those that need a look first.
+	// Counts has the number of deliveries for each status, most urgent first.
 	Counts []statusCount
 }
 
-// Without says why the event has no deliveries.
+// Without returns the reason why the event has no deliveries.
 func (r EventRow) Without() string {
 	if r.Suppressed() {
 		return "no delivery requested"
@@ -100,14 +103,14 @@ func (r EventRow) Without() string {
 // deliveriesShown is how many deliveries the row of an event has in the portal.
 const deliveriesShown = 3
 
-// Shown are its first deliveries, those that need a look first.
+// Shown returns at most deliveriesShown of the event's deliveries, most urgent first.
 func (r EventRow) Shown() []client.DeliverySummary {
 	return slices.SortedStableFunc(slices.Values(r.Deliveries), func(a, b client.DeliverySummary) int {
 		return slices.Index(statuses, a.Status) - slices.Index(statuses, b.Status)
 	})[:len(r.Deliveries)-r.More()]
 }
 
-// More counts the deliveries that Shown omits.
+// More returns the number of deliveries that Shown omits.
 func (r EventRow) More() int { return max(0, len(r.Deliveries)-deliveriesShown) }
 
 type statusCount struct {
@@ -142,8 +145,7 @@ func searchEvents(v *web.Visit) (*web.Answer, error) {
 	return v.Show(&view), nil
 }
 
-// eventFilter reads the filters of the form and notes at its
-// fields what is wrong.
+// eventFilter reads the filters of the form and adds an error to each invalid field.
 func eventFilter(v *web.Visit, f *web.Form) event.Filter {
 	filter := event.Filter{
 		Channel: f.Text("channel"), Name: f.Text("event"), Resource: f.Text("resource"), ApplicationID: f.Text("applicationId"), EntityID: f.Text("entityId"),
@@ -154,9 +156,11 @@ func eventFilter(v *web.Visit, f *web.Form) event.Filter {
 	return filter
 }
 
-// statuses are the states of deliveries, those that need a look first.
+// statuses lists the delivery statuses, most urgent first.
 var statuses = []event.Status{event.StatusDead, event.StatusRetrying, event.StatusPending, statusUnknown, event.StatusDropped, event.StatusDelivered}
 
+// EventRowOf returns the row for an event. It changes e.Deliveries in place: a delivery whose outcome
+// is missing from the history gets the status UNKNOWN.
 func EventRowOf(e client.EventSummary) EventRow {
 	row := EventRow{EventSummary: e, At: acceptedAt(&e.Event, e.AcceptedAt)}
 	for i, d := range e.Deliveries {
@@ -176,8 +180,8 @@ func EventRowOf(e client.EventSummary) EventRow {
 	return row
 }
 
-// acceptedAt is when an event was taken. Where nothing was owed only the node
-// that took it said when.
+// acceptedAt returns when an event was accepted. If at is zero, as for an event without deliveries, it
+// returns the time at which a node received the event.
 func acceptedAt(e *event.Event, at time.Time) time.Time {
 	if at.IsZero() {
 		return e.ReceivedAt
@@ -199,8 +203,8 @@ func statusOptions() []web.Option {
 	return out
 }
 
-// attemptOutcome is outcome for the i-th attempt of a delivery. Only the delivery knows
-// whether another one follows.
+// attemptOutcome is [health.Outcome] for the i-th attempt of a delivery. For a last attempt that
+// failed, it adds whether a retry follows, which only the delivery records.
 func attemptOutcome(d *event.Delivery, i int) (words, tone string) {
 	class := d.Attempts[i].Outcome
 	words, tone = health.Outcome(class)
@@ -214,7 +218,7 @@ func attemptOutcome(d *event.Delivery, i int) (words, tone string) {
 	return words, tone
 }
 
-// errorMeanings say what an error class means.
+// errorMeanings explains each error class.
 var errorMeanings = map[string]string{
 	"dns":      "The hostname could not be resolved, or the DNS resolver did not respond.",
 	"connect":  "The TCP connection was refused or timed out.",
@@ -233,7 +237,7 @@ var errorMeanings = map[string]string{
 	"transform": "The request was not sent. Fix the profile's transform. The change applies to the next attempt.",
 }
 
-// destinationOf names where a delivery goes.
+// destinationOf returns the name to show for a delivery's destination.
 func destinationOf(profileID string) string {
 	if profileID == "" {
 		return "Per-event URL"
@@ -241,7 +245,7 @@ func destinationOf(profileID string) string {
 	return profileID
 }
 
-// countWords is "2 delivered, 1 dead" for a list of counts.
+// countWords formats counts as in "1 dead, 2 delivered".
 func countWords(counts []statusCount) string {
 	var parts []string
 	for _, c := range counts {

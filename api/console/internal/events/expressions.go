@@ -20,8 +20,8 @@ func expressionScreens() []web.Screen {
 	}}
 }
 
-// expressionsView is what a filter and a transform make of recent events. The forms of
-// subscriptions and profiles show its results in place.
+// expressionsView shows the results of a filter and a transform for recent events. The subscription
+// and profile forms embed these results.
 type expressionsView struct {
 	Form    *web.Form
 	Tried   bool
@@ -56,8 +56,8 @@ func tryExpressions(v *web.Visit, f *web.Form) (*web.Answer, error) {
 	return v.Show(view), nil
 }
 
-// asSent is an event with the payload that an attempt sent. known is false if that was made
-// by another transform than the profile has now.
+// asSent returns e with the payload that an attempt sent. If the attempt used a transform that has
+// since changed or cannot be evaluated, it returns e unchanged and false.
 func asSent(v *web.Visit, e *event.Event, d *event.Delivery, a *event.Attempt) (sent *event.Event, known bool) {
 	suffix := a.WebhookID
 	for _, part := range []string{d.DeliveryID, batchPrefix, event.MarkBare, event.MarkForm} {

@@ -15,20 +15,20 @@ import (
 // FoundMost is how many results of each kind a search shows.
 const FoundMost = 6
 
-// Result is a place that a search leads to.
+// Result is a search result that links to a page.
 type Result struct {
 	Kind  string `json:"kind"`
 	Label string `json:"label"`
 	Href  string `json:"href"`
-	// Key opens a screen after g.
+	// Key is the shortcut key that opens the screen when pressed after g.
 	Key    string `json:"key,omitempty"`
 	Detail string `json:"detail,omitempty"`
-	// Account is set where it is not that of the page.
+	// Account is the ID of the result's account, or empty for the page's account.
 	Account string    `json:"account,omitempty"`
 	At      time.Time `json:"at,omitzero"`
 }
 
-// foundKinds are the kinds of the API's results in words, with their screens.
+// foundKinds maps each kind of the API's search results to its label and the path of its list.
 var foundKinds = map[string]struct{ label, list string }{
 	"account":      {"Account", "/accounts"},
 	"subscription": {"Subscription", "/subscriptions"},
@@ -42,6 +42,8 @@ var foundKinds = map[string]struct{ label, list string }{
 	"node":         {"Node", "/cluster"},
 }
 
+// ResultsOf converts the API's search results to links, objects first and then events. It never
+// returns nil.
 func ResultsOf(v *web.Visit, found *client.SearchResults) []Result {
 	out := []Result{}
 	for _, o := range found.Objects {
@@ -69,7 +71,7 @@ func objectResult(v *web.Visit, o client.FoundObject) Result {
 	case "node":
 		r.Href = web.At(kind.list)
 	case "account":
-		if o.ID != v.Caller.AccountID { // who looks for a customer wants to see how they are doing
+		if o.ID != v.Caller.AccountID { // open a customer's overview, which shows how its deliveries are going
 			r.Href = web.InAccount(o.ID, web.At("/"))
 		}
 		return r
@@ -77,7 +79,7 @@ func objectResult(v *web.Visit, o client.FoundObject) Result {
 	return resultIn(v, o.AccountID, r)
 }
 
-// resultIn has a result open in its account.
+// resultIn makes a result open in the given account if that is not the page's.
 func resultIn(v *web.Visit, account string, r Result) Result {
 	if account != "" && account != v.Caller.AccountID {
 		r.Account, r.Href = account, web.InAccount(account, r.Href)
@@ -85,8 +87,8 @@ func resultIn(v *web.Visit, account string, r Result) Result {
 	return r
 }
 
-// alsoFound is what a search of the event list finds besides its rows: objects, events of
-// other accounts, and those that a list has not reached or has filtered out altogether.
+// alsoFound returns the search results that the event list does not show: objects, events of other
+// accounts and, if the list is empty or stopped early, events that it did not reach or filtered out.
 func alsoFound(v *web.Visit, text string, list *client.EventList) ([]Result, error) {
 	short := len(list.Events) == 0 || len(list.Events) < web.PageSize && list.NextCursor != ""
 	search := client.Search{Text: text, Limit: FoundMost}
@@ -101,7 +103,8 @@ func alsoFound(v *web.Visit, text string, list *client.EventList) ([]Result, err
 	return ResultsOf(v, &found), err
 }
 
-// MoreEvents leads to the event lists of the accounts in which something was found.
+// MoreEvents returns links that search for text in the event list of each account in found. If found
+// is empty, it returns the link for the page's account.
 func MoreEvents(v *web.Visit, text string, found []client.FoundEvent) (lists []Result) {
 	list := Result{Kind: "Page", Label: "All events with “" + text + "”", Href: web.Address(web.At("/events"), url.Values{"q": {text}})}
 	for _, f := range found {

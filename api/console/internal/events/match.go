@@ -15,27 +15,25 @@ func matchScreens() []web.Screen {
 	}}
 }
 
-// matchNames are the members of an event that subscriptions look at.
+// matchNames are the event fields that subscriptions match on.
 var matchNames = []string{"channel", "event", "applicationId", "entityId", "callsConfigurationId", "resource", "user", "payload"}
 
-// matchView says which subscriptions an event would go to, and why not to the
-// others.
+// matchView shows which subscriptions an event would match, and why the others do not.
 type matchView struct {
 	Form   *web.Form
 	Report *matchReport
 }
 
-// matchReport is what the parts of templates show of a report.
+// matchReport is the API's match report, prepared for the shared templates.
 type matchReport struct {
 	client.MatchReport
 	Channel, Event string
 }
 
-// Empty: nothing subscribes to the channel at all.
+// Empty reports whether the channel has no subscriptions.
 func (r *matchReport) Empty() bool { return len(r.Matched)+len(r.Unmatched) == 0 }
 
-// showMatch answers a question that stands in the address, so that it can be
-// sent to somebody.
+// showMatch reads the event from the query string, so that the page's URL can be shared.
 func showMatch(v *web.Visit) (*web.Answer, error) {
 	f := v.Filters(matchNames...)
 	view := matchView{Form: f}
@@ -50,7 +48,7 @@ func showMatch(v *web.Visit) (*web.Answer, error) {
 	return v.Show(&view), nil
 }
 
-// askMatch asks the API about the event of a form.
+// askMatch asks the API which subscriptions match the event in a form.
 func askMatch(v *web.Visit, f *web.Form) (*matchReport, error) {
 	e := eventOf(f)
 	if typed := f.Text("payload"); typed == "" {
@@ -68,7 +66,7 @@ func askMatch(v *web.Visit, f *web.Form) (*matchReport, error) {
 	return &matchReport{MatchReport: rep, Channel: e.Channel, Event: e.Event}, nil
 }
 
-// eventOf reads the members of an event, but for its payload.
+// eventOf reads an event, except for its payload, from a form.
 func eventOf(f *web.Form) client.Event {
 	return client.Event{
 		Channel: f.Text("channel"), Event: f.Text("event"), Format: f.Text("format"), ApplicationID: f.Text("applicationId"), EntityID: f.Text("entityId"),

@@ -33,24 +33,27 @@ func replayScreens() []web.Screen {
 // replayRow is a replay with its progress.
 type replayRow struct {
 	event.ReplayJob
-	// What it replays, in words; Percent of it is done.
+	// What describes the replay's filter, and Percent is its progress.
 	What    string
 	Percent int
 	Tone    string
 	Running bool
-	// Left is an estimate from the rate; empty: none.
+	// Left is the remaining time estimated from the rate, or empty if there is no estimate.
 	Left string
-	// Stopped is the Reason, and Waits the WaitReason, as a sentence.
+	// Stopped and Waits are the job's Reason and WaitReason as sentences.
 	Stopped, Waits string
 	Lacks          replayLacks
 }
 
-// replayLacks is what a replay or its count leaves out, or cannot tell.
+// replayLacks holds the warnings about a replay or its count: gaps in the history, skipped deliveries
+// and possible duplicates.
 type replayLacks struct {
 	History history
-	// Skipped is how many, with their unit and verb, and Why has the reasons. Empty: none.
+	// Skipped is the number skipped with its unit and verb, as in "3 events are". Why gives the
+	// reasons. Both are empty if nothing is skipped.
 	Skipped, Why string
-	// InHistory: a replay with another status may still send some of them.
+	// InHistory reports whether a replay with another status may still send some of the skipped
+	// deliveries.
 	InHistory bool
 	MayRepeat bool
 }
@@ -89,7 +92,7 @@ func replayRowOf(j event.ReplayJob) replayRow {
 	return r
 }
 
-// filterWords says what a filter selects, but for its times, which the browser shows in its zone.
+// filterWords describes a filter. It omits the times, which the browser shows in its own time zone.
 func filterWords(f event.DeadFilter) string {
 	var parts []string
 	add := func(label, value string) {
@@ -109,7 +112,7 @@ func filterWords(f event.DeadFilter) string {
 	return strings.Join(parts, ", ")
 }
 
-// replaysView lists the replays that are remembered.
+// replaysView lists the replays that the cluster still has records of.
 type replaysView struct {
 	Replays []replayRow
 	Running int
@@ -143,14 +146,14 @@ func showReplay(v *web.Visit) (*web.Answer, error) {
 type newReplayView struct {
 	Form     *web.Form
 	Statuses []web.Option
-	// Count says how many dead letters the filter selects now; empty: it was
-	// not asked, or could not be known.
+	// Count says how many dead letters match the filter now. It is empty if they were not counted or
+	// the count failed.
 	Count string
-	// Lacks is known where Count is, and after a start that may repeat events.
+	// Lacks is set together with Count, and when a submitted replay may repeat events.
 	Lacks replayLacks
 }
 
-// replayStatuses are what a replay can select.
+// replayStatuses are the delivery statuses that a replay can select.
 var replayStatuses = []web.Option{
 	{Value: "", Label: "Dead letters"},
 	{Value: event.StatusUndelivered, Label: "Pending or dead letters"},
@@ -175,7 +178,8 @@ func newReplay(v *web.Visit) (*web.Answer, error) {
 	return v.Show(view).Under("Replays", web.At("/replays")), nil
 }
 
-// foresee returns what a replay would lack; nothing if that cannot be counted. The start reports errors.
+// foresee returns the warnings that a replay would have. It returns none if the count fails, because
+// starting the replay reports the error.
 func foresee(v *web.Visit, req client.ReplayRequest) replayLacks {
 	n, _ := v.API.CountReplay(v.Ctx(), req)
 	return lacksOf(&req.Filter, n.Coverage, n.Skipped, n.MayRepeat)
@@ -188,7 +192,8 @@ func replayForm(v *web.Visit, f *web.Form) *newReplayView {
 // countMost is how many dead letters are counted for a preview.
 const countMost = 200
 
-// countDead says how many dead letters fit now.
+// countDead returns a sentence with the number of matching dead letters, or "" if they cannot be
+// loaded.
 func countDead(v *web.Visit, filter event.DeadFilter) string {
 	list, err := v.API.DeadLetters(v.Ctx(), filter, client.Part{Limit: countMost})
 	switch {
@@ -202,7 +207,7 @@ func countDead(v *web.Visit, filter event.DeadFilter) string {
 	return format.Plural(len(list.DeadLetters), "matching dead letter", "matching dead letters") + "."
 }
 
-// replayRequest reads the form and notes at its fields what is wrong.
+// replayRequest reads the form and adds an error to each invalid field.
 func replayRequest(v *web.Visit, f *web.Form) client.ReplayRequest {
 	req := client.ReplayRequest{Filter: deadFilter(f, "filter."), All: f.Has("all", "true")}
 	req.Filter.From, req.Filter.To = v.TimeRange(f, "filter.from", "filter.to")

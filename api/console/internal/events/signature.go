@@ -19,13 +19,13 @@ type signatureView struct{ Body, ID, Timestamp, Header, Scheme, URL string }
 
 func showSignature(v *web.Visit) (*web.Answer, error) { return v.Show(signatureView{}), nil }
 
-// schemeRow is a scheme with its row of the table, by which the script verifies.
+// schemeRow is a signing scheme with its definition as JSON, which the script uses to verify.
 type schemeRow struct {
 	scheme.Scheme
 	Row string
 }
 
-// Schemes are the choices of the form.
+// Schemes returns the signing schemes that the form offers.
 func (signatureView) Schemes() (rows []schemeRow) {
 	for _, s := range scheme.All() {
 		b, _ := json.Marshal(s) // strings and lists of them: cannot fail
@@ -34,8 +34,9 @@ func (signatureView) Schemes() (rows []schemeRow) {
 	return rows
 }
 
-// with fills the form in with the signature of a profile's scheme, if the request had one. A scheme
-// that adds to the URL does so for the request too, so that its curl command verifies.
+// with returns s filled in with the signature of the profile's signing scheme, if the request had one.
+// If the scheme signs the URL, with also gives w the URL that was signed, so that its curl command
+// passes verification.
 func (s signatureView) with(signing *client.ProfileSigning, w *wireRequest, sent []event.HeaderField) signatureView {
 	row, ok := scheme.Find(signing.Scheme, signing.Header)
 	if !ok || signing.Scheme == "" {

@@ -26,11 +26,11 @@ var tailNames = []string{"kind", "channel", "event", "status", "profileId", "sub
 
 var tailKinds = []web.Option{{Value: "", Label: "Events and attempts"}, {Value: "accepted", Label: "Accepted events"}, {Value: "attempt", Label: "Delivery attempts"}}
 
-// tailView is the page around the stream.
+// tailView is the live tail's page, which loads its rows from the stream.
 type tailView struct {
 	Form            *web.Form
 	Kinds, Statuses []web.Option
-	// Src is where the stream comes from; Command shows the same in a terminal.
+	// Src is the URL of the stream. Command is the equivalent belfry tail command.
 	Src, Command string
 	More         bool
 }
@@ -56,7 +56,7 @@ func tailQuery(f *web.Form) url.Values {
 // tailFlags are the flags of belfry tail, in the order of tailNames.
 var tailFlags = []string{"--kind", "--channel", "--event", "--status", "--profile", "--subscription", "--resource", "--application-id", "--entity-id", "--user", "--ordering-key"}
 
-// tailCommand is the line that shows the same in a terminal.
+// tailCommand returns the belfry tail command with the form's filters.
 func tailCommand(f *web.Form) string {
 	var line strings.Builder
 	line.WriteString("BELFRY_API_KEY=… belfry tail")

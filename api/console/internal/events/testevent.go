@@ -26,7 +26,7 @@ func testEventScreens() []web.Screen {
 	}
 }
 
-// catalogueView has the events that there are samples of, by channel.
+// catalogueView lists the event types that have samples, by channel.
 type catalogueView struct {
 	Channels []catalogueChannel
 	Found    int
@@ -36,11 +36,11 @@ type catalogueChannel struct {
 	Name     string
 	Reserved bool
 	Events   []string
-	// More is how many further events fit.
+	// More is the number of matching event types that are not listed.
 	More int
 }
 
-// testableMost is how many events of a channel the page offers at a time.
+// testableMost is how many event types of a channel the page offers at a time.
 const testableMost = 200
 
 func showCatalogue(v *web.Visit) (*web.Answer, error) {
@@ -75,20 +75,21 @@ func fitsWords(text string, words []string) bool {
 	return true
 }
 
-// testEventView is the form for one event of the catalogue.
+// testEventView is the form that sends a test event of one event type.
 type testEventView struct {
 	Form           *web.Form
 	Channel, Event string
 	Description    string
-	// Reserved: the node itself tells it. Such an event cannot be published, nor can an archived one.
+	// Reserved reports whether only the nodes themselves emit this event type. Reserved and archived
+	// types cannot be published.
 	Reserved, Archived bool
 	Profiles           []web.Option
-	// Report and Tested are the answers to a preview and to a test.
+	// Report is the result of a match preview, and Tested the result of a test.
 	Report *matchReport
 	Tested *TestedProfile
 }
 
-// TestedProfile is what came of a test event to a profile.
+// TestedProfile is the result of sending a test event to a profile.
 type TestedProfile struct {
 	Remedy    health.Remedy
 	ProfileID string
@@ -109,7 +110,7 @@ func showTestEvent(v *web.Visit) (*web.Answer, error) {
 	return testPage(v, view), view.fillPayload(v)
 }
 
-// fillPayload puts a sample into an empty field.
+// fillPayload puts a sample into the payload field if it is empty.
 func (t *testEventView) fillPayload(v *web.Visit) error {
 	if t.Form.Value("payload") != "" {
 		return nil
@@ -119,7 +120,7 @@ func (t *testEventView) fillPayload(v *web.Visit) error {
 	return err
 }
 
-// testEvent begins the view of the event in the address.
+// testEvent returns the view for the event type in the URL path.
 func testEvent(v *web.Visit, f *web.Form) (*testEventView, error) {
 	cat, err := v.Catalogue()
 	if err != nil {
@@ -134,7 +135,7 @@ func testEvent(v *web.Visit, f *web.Form) (*testEventView, error) {
 	f.Set("channel", view.Channel)
 	f.Set("event", view.Event)
 	if v.Can(model.ScopeSubscriptionsRead) {
-		// Where the list is longer or cannot be read, an id can be typed.
+		// If the list has several pages or cannot be loaded, the user types an ID instead.
 		if p, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{}, client.Read{Size: web.PickedMost}); err == nil && p.Paging.TotalPages < 2 {
 			for _, it := range p.Results {
 				view.Profiles = append(view.Profiles, web.ProfileOption(it))
@@ -150,7 +151,7 @@ func testPage(v *web.Visit, view *testEventView) *web.Answer {
 	return a.Titled("%s %s", web.ChannelName(view.Channel), view.Event).Under("Send test event", web.At("/test-event"))
 }
 
-// badTest answers with the form and what is wrong with it.
+// badTest shows the form again with its errors.
 func badTest(v *web.Visit, view *testEventView, err error) (*web.Answer, error) {
 	a, err := v.Invalid(view, view.Form, err, testFields...)
 	if err != nil {
@@ -163,7 +164,7 @@ func backToTestEvent(v *web.Visit) (*web.Answer, error) {
 	return v.Redirect(web.At("/test-event/{}/{}", v.Param("channel"), v.Param("event"))), nil
 }
 
-// previewTestEvent says which deliveries the event would have.
+// previewTestEvent shows which subscriptions the event would match.
 func previewTestEvent(v *web.Visit) (*web.Answer, error) {
 	view, err := testEvent(v, v.Form())
 	if err != nil {
@@ -175,8 +176,8 @@ func previewTestEvent(v *web.Visit) (*web.Answer, error) {
 	return testPage(v, view), nil
 }
 
-// publishTestEvent publishes the event. One that nobody subscribes to leads to
-// the page that says why.
+// publishTestEvent publishes the event. If no subscription matches, it redirects to a page that
+// explains why.
 func publishTestEvent(v *web.Visit) (*web.Answer, error) {
 	f := v.Form()
 	view, err := testEvent(v, f)
@@ -194,7 +195,7 @@ func publishTestEvent(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	// One object, so that the API's complaints name its members.
+	// Send a single object, so that the API's errors name the form's fields.
 	receipts, err := v.API.PublishRaw(v.Ctx(), event.ContentTypeJSON, body, false)
 	if err != nil {
 		return badTest(v, view, err)
@@ -205,7 +206,7 @@ func publishTestEvent(v *web.Visit) (*web.Answer, error) {
 	r := receipts[0]
 	if r.Deliveries == 0 {
 		why := web.At("/events/{}", r.EventID)
-		if _, err := v.API.Event(v.Ctx(), r.EventID); err != nil { // it is not kept: explain without its payload
+		if _, err := v.API.Event(v.Ctx(), r.EventID); err != nil { // the event was not stored, so explain without its payload
 			why = matchAddress(&event.Event{
 				Channel: e.Channel, Name: e.Event, ApplicationID: e.ApplicationID, EntityID: e.EntityID, CallsConfigurationID: e.CallsConfigurationID, Resource: e.Resource, User: e.User,
 			})
@@ -215,8 +216,7 @@ func publishTestEvent(v *web.Visit) (*web.Answer, error) {
 	return v.Done(web.At("/events/{}", r.EventID), "The event was accepted and queued for %s.", format.Plural(r.Deliveries, "webhook", "webhooks")), nil
 }
 
-// tryProfile sends a sample of the event to one profile, past its
-// subscriptions.
+// tryProfile sends a sample event to one profile, bypassing its subscriptions.
 func tryProfile(v *web.Visit) (*web.Answer, error) {
 	f := v.Form()
 	view, err := testEvent(v, f)
@@ -237,7 +237,7 @@ func tryProfile(v *web.Visit) (*web.Answer, error) {
 	return testPage(v, view), nil
 }
 
-// SendTest sends the example of an event type to a profile.
+// SendTest sends a sample of an event type to the profile with the given ID and returns the result.
 func SendTest(v *web.Visit, id, channel, name string) (*TestedProfile, error) {
 	r, err := v.API.TestProfile(v.Ctx(), id, channel, name)
 	if err != nil {
