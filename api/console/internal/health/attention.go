@@ -12,36 +12,37 @@ import (
 )
 
 const (
-	// attentionRows is how many webhooks, and refusals, the overview lists; attentionMost
-	// is that on request.
+	// attentionRows is how many webhooks and refusals the overview lists by default, and attentionMost
+	// how many when the user asks for more.
 	attentionRows = 10
 	attentionMost = 200
 	// attentionCards is how many webhooks get their incident card.
 	attentionCards = 3
 )
 
-// attention is the part of the overview that lists what is wrong, worst first.
+// attention is the part of the overview that lists problems, worst first.
 type attention struct {
 	event.Health
-	// All: it is about all accounts, and not about that of the page.
+	// All reports whether the list covers all accounts instead of the page's account.
 	All   bool
 	Rows  []attentionRow
 	Cards []incident
-	// Certain: nothing is missing, so an empty list means that all is well.
+	// Certain reports whether the data is complete, so that an empty list means that all is well.
 	Certain bool
 }
 
-// attentionRow is a webhook in trouble, the refusals of an account, or events that have stopped matching.
+// attentionRow is one problem: a webhook in trouble, an account's rejected publish requests, or events
+// that no longer match a subscription.
 type attentionRow struct {
 	Account, Name string
 	Tone, Trouble string
-	// What has been the case Since then, which may be zero.
+	// What describes the problem. Since is when it began, and may be zero.
 	What  string
 	Since time.Time
-	// Webhook is nil for what concerns the whole account. Reason says more than What.
+	// Webhook is nil if the problem concerns the whole account. Reason adds detail to What.
 	Webhook *event.WebhookHealth
 	Reason  string
-	// Href shows the events that are meant; empty: there is no such page.
+	// Href is the URL of the affected events, or empty if no page lists them.
 	Href string
 }
 
@@ -54,9 +55,9 @@ func (o *overviewView) addAttention(v *web.Visit) {
 	if !o.missing("delivery status", h.Err) {
 		return
 	}
-	cards := worstCards(v, slices.Clone(h.Webhooks)) // before the rows: health may learn from them
+	cards := worstCards(v, slices.Clone(h.Webhooks)) // before the rows, because reading the cards may update h
 	a := &attention{Health: h.Health, All: v.OverseesAll(), Cards: cards, Certain: len(h.Unreachable) == 0 && !h.Truncated && v.Outage == ""}
-	// Refused events are not even stored, so they come first for as long as it goes on.
+	// Rejected events are not stored at all, so ongoing rejections come first.
 	var past []attentionRow
 	for _, r := range h.Refusals {
 		row := attentionRow{
@@ -70,7 +71,7 @@ func (o *overviewView) addAttention(v *web.Visit) {
 		}
 		a.Rows = append(a.Rows, row)
 	}
-	for _, u := range h.Unmatched { // nothing keeps these for a later delivery
+	for _, u := range h.Unmatched { // unmatched events are not queued for a later delivery
 		a.Rows = append(a.Rows, unmatchedRow(u))
 	}
 	for _, w := range h.Webhooks {
@@ -106,8 +107,8 @@ func webhookRow(v *web.Visit, w event.WebhookHealth) attentionRow {
 	return row
 }
 
-// worstCards reads the incidents of the worst webhooks. One that cannot be read still
-// has its row.
+// worstCards returns the incident cards of the worst webhooks. A webhook whose incident cannot be
+// loaded has no card but keeps its row.
 func worstCards(v *web.Visit, webhooks []event.WebhookHealth) (all []incident) {
 	var reads []func() ([]incident, error)
 	for _, w := range webhooks {

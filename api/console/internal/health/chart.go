@@ -10,14 +10,14 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// ChartScripts are the scripts of a screen with charts.
+// ChartScripts lists the scripts that a screen with charts needs.
 var ChartScripts = []string{"vendor/uplot.min.js", "js/chart.js"}
 
 // chart is a table of figures over time that a script draws as lines.
 type chart struct {
 	// Title is the caption of the table.
 	Title string
-	// Unit stands behind the numbers of the axis.
+	// Unit is the suffix of the numbers on the axis.
 	Unit    string
 	Columns []chartColumn
 	Rows    []chartRow
@@ -26,18 +26,18 @@ type chart struct {
 // chartColumn is one line; Tone is its colour: ok, warn, bad, info or accent.
 type chartColumn struct {
 	Label, Tone string
-	// Fill: the area below the line has its colour too.
+	// Fill reports whether the area below the line is coloured too.
 	Fill bool
 }
 
-// chartRow is one instant. Values are texts for data-value; empty: no figure.
+// chartRow is one point in time. Values has the data-value of each column, or "" for no value.
 type chartRow struct {
 	At     time.Time
 	Values []string
 }
 
-// chartsOf are the charts of a series: what came and went, and how long it
-// took. withAccepted adds the events of the account.
+// chartsOf returns the throughput and latency charts of a series. withAccepted adds a line for
+// accepted events.
 func chartsOf(s event.Series, withAccepted bool) []chart {
 	// Hours and days are shown as counts, minutes as rates.
 	unit, counts := "second", s.StepSeconds > 60
@@ -56,8 +56,8 @@ func chartsOf(s event.Series, withAccepted bool) []chart {
 		flow.Columns = append(flow.Columns, chartColumn{"Accepted", "info", false})
 	}
 	took := chart{Title: "Attempt latency", Unit: " ms", Columns: []chartColumn{{"p50", "info", true}, {"p90", "warn", false}, {"p99", "bad", false}}}
-	// The last minute has only begun. Its rates would look like a slump, so they are
-	// drawn only if there is nothing else; its latencies are as good as any.
+	// The last minute is incomplete. Its rates would look like a drop, so they are drawn only if the
+	// earlier minutes had no activity. Its latencies are always drawn.
 	points := s.Points
 	if full := points[:max(len(points)-1, 0)]; !counts && slices.ContainsFunc(full, func(p event.SeriesPoint) bool { return p.Accepted+p.Attempts > 0 }) {
 		points = full
@@ -81,9 +81,8 @@ func chartsOf(s event.Series, withAccepted bool) []chart {
 	return []chart{flow, took}
 }
 
-// sparkline is a small picture of a series: the points of an SVG polyline in a
-// box of 100 by 24. The step that has only begun is left out. Nothing but
-// zeros gives "".
+// sparkline returns a series as the points of an SVG polyline in a box of 100 by 24. It omits the last
+// step, which is incomplete, and returns "" if all values are zero.
 func sparkline(points []event.SeriesPoint, of func(event.SeriesPoint) int64) string {
 	points = points[:max(len(points)-1, 0)]
 	top := int64(0)

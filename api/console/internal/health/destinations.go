@@ -17,7 +17,7 @@ func destinationScreens() []web.Screen {
 	}}
 }
 
-// destinationsView are the figures of every profile that has some.
+// destinationsView lists the profiles that have statistics.
 type destinationsView struct {
 	Filter *web.Form
 	Period period
@@ -25,11 +25,11 @@ type destinationsView struct {
 	Sorts  []web.Option
 	Rows   []destination
 	Pager  web.Pager
-	// All counts the destinations before the search.
+	// All is the number of destinations before the search is applied.
 	All              int
 	Missing          []string
 	IncompleteBefore time.Time
-	// StatesMissing is what could not be read of the states.
+	// StatesMissing explains why destination states could not be loaded.
 	StatesMissing string
 }
 
@@ -65,7 +65,7 @@ func listDestinations(v *web.Visit) (*web.Answer, error) {
 	return v.Show(&view), nil
 }
 
-// pagerOfFound is the pager of rows that are a page of all that were found.
+// pagerOfFound returns the pager for one page of rows out of found results.
 func pagerOfFound[T any](rows []T, r client.Read, found int) web.Pager {
 	p := client.Page[T]{Results: rows}
 	p.Paging.Page, p.Paging.Size, p.Paging.TotalResults, p.Paging.TotalPages = r.Page, r.Size, found, (found+r.Size-1)/r.Size

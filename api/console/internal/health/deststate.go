@@ -8,20 +8,20 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// destinationState is what a node knows of a webhook, in words.
+// destinationState is a node's state of a webhook, prepared for display.
 type destinationState struct {
 	event.DestinationState
 	Words, Tone string
-	// Since is when it began and Until when it is tried again; nil: not known, or
-	// now.
+	// Since is when the state began, or nil if that is unknown. Until is the time of the next attempt,
+	// or nil if that is unknown or now.
 	Since, Until *time.Time
-	// Why is what led to it; empty: nothing to say.
+	// Why explains the state. It may be empty.
 	Why string
 }
 
 const waitsForAccount = "Deliveries stay pending until the account is enabled."
 
-// blockWords are the reasons why nothing is sent, for people.
+// blockWords has the label, tone and explanation of each reason that blocks a destination.
 var blockWords = map[event.BlockReason]struct{ words, tone, why string }{
 	event.BlockedAccountDisabled: {"account disabled", "warn", waitsForAccount},
 
@@ -43,8 +43,8 @@ var blockWords = map[event.BlockReason]struct{ words, tone, why string }{
 	event.BlockedStorage:      {"storage error", "bad", "Pending deliveries cannot be read. Ask the operator to check the logs."},
 }
 
-// stateOf says what matters most of a destination: why nothing is sent to it, or
-// else how it answers.
+// stateOf describes a destination by the reason that blocks it or, if there is none, by whether its
+// attempts succeed.
 func stateOf(d event.DestinationState) destinationState {
 	s := destinationState{DestinationState: d, Words: "healthy", Tone: "ok"}
 	if d.Failed > 0 || d.Incident != nil {
@@ -70,8 +70,8 @@ func stateOf(d event.DestinationState) destinationState {
 	return s
 }
 
-// blockedBefore is the reason as far as the other members tell it: for nodes of
-// the first release, which do not name it, and for what will block the next event.
+// blockedBefore derives the blocking reason from the other fields of d. It is for nodes of the first
+// release, which report no reason, and for conditions that will block the next event.
 func blockedBefore(d event.DestinationState) *event.Blocked {
 	b := &event.Blocked{}
 	switch {

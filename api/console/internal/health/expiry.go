@@ -9,10 +9,11 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// ExpiringWithin is how long before its end a certificate is shown as about to expire.
+// ExpiringWithin is how long before its expiry a certificate is shown as about to expire.
 const ExpiringWithin = 30 * 24 * time.Hour
 
-// EndingCertificates are those in use that have expired or will soon.
+// EndingCertificates returns the certificates in use that have expired or will expire within
+// [ExpiringWithin]. It ignores r.Size and asks for the largest page.
 func EndingCertificates(v *web.Visit, r client.Read) (client.Page[client.Certificate], error) {
 	until := v.Now().Add(ExpiringWithin).UTC().Format(time.RFC3339)
 	r.Size = model.MaxPageSize

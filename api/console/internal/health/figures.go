@@ -11,7 +11,7 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// period is a length of time that figures can be looked at for.
+// period is a time range that a page can show statistics for.
 type period struct {
 	web.Option
 	Length time.Duration
@@ -26,7 +26,8 @@ var periods = []period{
 	{web.Option{Value: "30d", Label: "30 days"}, 30 * format.Day},
 }
 
-// PeriodOf is what the address chose, or else the one with that value.
+// PeriodOf returns the period that the query parameter "window" selects. If it selects none, PeriodOf
+// returns the period with the value usual, such as "5m", which must exist.
 func PeriodOf(v *web.Visit, usual string) period {
 	find := func(value string) int {
 		return slices.IndexFunc(periods, func(p period) bool { return p.Value == value })
@@ -37,13 +38,14 @@ func PeriodOf(v *web.Visit, usual string) period {
 	return periods[find(usual)]
 }
 
-// All are the periods to choose from.
+// All returns the periods to choose from.
 func (period) All() []period { return periods }
 
-// charted is what its charts cover.
+// charted returns the time range of the period's charts, which is at least an hour.
 func (p period) charted() time.Duration { return max(p.Length, time.Hour) }
 
-// flow is a tile of a count: with its rate in front for the last hour, where that is what people watch.
+// flow returns the tile for a count. For periods of up to an hour its main figure is the rate per
+// second, which is of more interest there.
 func (p period) flow(label string, n int64, rate float64, one, many string) web.Tile {
 	if p.Length > time.Hour {
 		return web.Tile{Label: label, Value: format.Number(n), Note: "in " + p.Label}
@@ -51,14 +53,15 @@ func (p period) flow(label string, n int64, rate float64, one, many string) web.
 	return web.Tile{Label: label, Value: perSecond(rate), Note: format.Plural(n, one, many)}
 }
 
-// Statistics are the figures of the platform, an account or a profile for a period.
+// Statistics holds the tiles and charts of the platform, an account or a profile for one period.
 type Statistics struct {
 	Period period
 	Tiles  []web.Tile
 	Charts []chart
-	// LastDelivery and FailingSince may be zero, and older than the period.
+	// LastDelivery and FailingSince may be zero or lie before the period.
 	LastDelivery, FailingSince time.Time
-	IncompleteBefore           time.Time
+	// IncompleteBefore is the time before which figures may be missing, or zero.
+	IncompleteBefore time.Time
 }
 
 func (s *Statistics) addTotal(v *web.Visit, st client.Stats, p event.ProfileStats) {
@@ -66,20 +69,20 @@ func (s *Statistics) addTotal(v *web.Visit, st client.Stats, p event.ProfileStat
 	s.LastDelivery, s.FailingSince, s.IncompleteBefore = p.LastDeliveredAt, p.FailingSince, st.IncompleteBefore
 }
 
-// AddProfile returns the figures of a profile. One that nothing was sent to in the period
-// has none, and its last delivery is known only to its destination.
+// AddProfile fills s from the figures of one profile in st and returns those figures. A profile
+// without traffic in the period is not in st, so its last delivery is read from its destination state.
 func (s *Statistics) AddProfile(v *web.Visit, st client.Stats, id string) event.ProfileStats {
 	p := event.ProfileStats{ProfileID: id}
 	if i := slices.IndexFunc(st.Profiles, func(p event.ProfileStats) bool { return p.ProfileID == id }); i >= 0 {
 		p = st.Profiles[i]
-	} else if states, err := v.API.Destinations(v.Ctx(), id); err == nil && len(states.Activity) > 0 { // the page says elsewhere if they fail
+	} else if states, err := v.API.Destinations(v.Ctx(), id); err == nil && len(states.Activity) > 0 { // the page reports an error elsewhere
 		p.LastDeliveredAt, p.FailingSince = states.Activity[0].DeliveredAt, states.Activity[0].FailingSince
 	}
 	s.addTotal(v, st, p)
 	return p
 }
 
-// addAccepted puts the accepted events before the other tiles, and draws the series.
+// addAccepted adds the charts and sparklines of a series, and a first tile for accepted events.
 func (s *Statistics) addAccepted(series event.Series) {
 	s.Charts = chartsOf(series, true)
 	var accepted int64
@@ -103,7 +106,8 @@ func (s *Statistics) addAccepted(series event.Series) {
 	}
 }
 
-// EndpointStatistics reads the figures of an endpoint's page; missing says what could not be read.
+// EndpointStatistics returns the statistics for an endpoint's page in the portal. missing describes
+// the parts that could not be loaded. s is nil if the figures could not be loaded at all.
 func EndpointStatistics(v *web.Visit, id string) (s *Statistics, missing []string) {
 	s = &Statistics{Period: PeriodOf(v, "24h")}
 	series := web.Ahead(func() (event.Series, error) { return v.API.Series(v.Ctx(), id, s.Period.charted()) })
@@ -123,8 +127,7 @@ func EndpointStatistics(v *web.Visit, id string) (s *Statistics, missing []strin
 	return s, missing
 }
 
-// healthTiles are the figures of an account in the order of what an operator
-// asks first.
+// healthTiles returns the tiles for the figures in t, most important first.
 func healthTiles(t event.ProfileStats, p period, now time.Time) []web.Tile {
 	tiles := []web.Tile{
 		p.flow("Delivered", t.Delivered, t.RatePerSecond, "delivery", "deliveries"),
@@ -160,7 +163,7 @@ func perSecond(rate float64) string {
 	return format.Number(fmt.Sprintf("%.0f", rate)) + " /s"
 }
 
-// RateTone says how a success rate looks.
+// RateTone returns the tone of a success rate between 0 and 1, or "" if rate is nil.
 func RateTone(rate *float64) string {
 	switch {
 	case rate == nil:

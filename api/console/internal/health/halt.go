@@ -7,11 +7,11 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// SkipsEvents is what a person has to know before disabling a profile.
+// SkipsEvents is the warning about the effect of disabling a profile.
 const SkipsEvents = "New events are skipped, and only a catch-up can send them later. Pending deliveries are kept."
 
-// HaltOf says in a word why nothing is delivered to a profile, and what becomes of its events; both
-// are empty if it delivers.
+// HaltOf returns "disabled" or "paused" for a profile that receives no deliveries, and a text that
+// explains the effect on its events. Both are empty for an active profile.
 func HaltOf(p client.Profile) (word, effect string) {
 	switch {
 	case !web.ProfileEnabled(p) && p.DisabledReason == "":
@@ -28,7 +28,8 @@ func HaltOf(p client.Profile) (word, effect string) {
 	return "", ""
 }
 
-// Disabler names who disabled a profile. The portal names neither belfry nor the operator's keys and users.
+// Disabler returns the name to show for the actor that disabled a profile. It returns "" in the
+// portal, which names neither belfry nor the operator's keys and users.
 func Disabler(v *web.Visit, actor string) string {
 	switch {
 	case v.InPortal():

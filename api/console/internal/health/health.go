@@ -18,7 +18,7 @@ func healthScreens() []web.Screen {
 // healthMost is how many deliveries each list of the page shows.
 const healthMost = 10
 
-// healthView is how the deliveries of one profile fare.
+// healthView is the page about the delivery health of one profile.
 type healthView struct {
 	ProfileID string
 	// Profile is nil when the caller may not see profiles.
@@ -29,14 +29,14 @@ type healthView struct {
 	Waiting     []waiting
 	Dead        []client.DeadLetter
 	Verdict     verdict
-	// NowKnown: the nodes were asked with success.
+	// NowKnown reports whether the current destination state was loaded.
 	NowKnown  bool
 	Incidents IncidentList
-	// Missing says what could not be read, and why.
+	// Missing lists the parts that could not be loaded, with the reasons.
 	Missing []string
 }
 
-// outcomeShare is how many attempts ended in one way.
+// outcomeShare counts the attempts with one outcome.
 type outcomeShare struct {
 	Name, Tone string
 	Count      int64
@@ -88,8 +88,7 @@ func (h *healthView) missing(what string, err error) bool {
 	return err == nil
 }
 
-// addStats adds the figures; a profile that nothing was sent to has none, and
-// that is fine too.
+// addStats adds the statistics. A profile without traffic has none, which is not an error.
 func (h *healthView) addStats(v *web.Visit, read func() (client.Stats, error)) {
 	st, err := read()
 	if !h.missing("statistics", err) {
@@ -110,8 +109,8 @@ func (h *healthView) addStats(v *web.Visit, read func() (client.Stats, error)) {
 	}
 }
 
-// state says in words how the destination is: by its health, and by its figures where
-// that is not known.
+// state returns a sentence about the destination, and its tone. It uses the verdict if that names a
+// problem, and otherwise the statistics.
 func (h *healthView) state(p event.ProfileStats) (words, tone string) {
 	ok := p.Outcomes["ok"]
 	if h.Profile != nil {
@@ -183,12 +182,13 @@ func (h *healthView) addWaiting(read func() (client.EventList, error)) {
 func (h *healthView) addDead(read func() (client.DeadLetterList, error)) {
 	list, err := read()
 	if h.missing("dead letters", err) {
-		// Those of deleted subscriptions, or of an earlier profile with this id, say nothing about its health.
+		// Dead letters of deleted subscriptions, or of an earlier profile with this ID, say nothing
+		// about the profile's health.
 		h.Dead = slices.DeleteFunc(list.DeadLetters, func(d client.DeadLetter) bool { return d.Unwanted != "" })
 	}
 }
 
-// pullState says in words how the receiver of a pull profile keeps up.
+// pullState returns a sentence about how well the receiver of a pull profile keeps up, and its tone.
 func pullState(p event.ProfileStats) (words, tone string) {
 	switch {
 	case p.Dead > 0:

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// maxRecalled is for how many cards of a page the history is searched.
+	// maxRecalled is the maximum number of history searches for one set of cards.
 	maxRecalled = 8
 	// maxQuote is how many characters of a response a card shows.
 	maxQuote = 120
@@ -23,7 +23,7 @@ const (
 
 // incident is the card of a failing webhook: {{template "incident" (args $ .)}}.
 type incident struct {
-	// Account is empty for the account of the page.
+	// Account is empty for the page's account.
 	Account, AccountName string
 	ProfileID            string
 	event.Incident
@@ -32,14 +32,14 @@ type incident struct {
 	Remedy Remedy
 	// Waiting counts the pending deliveries.
 	Waiting int
-	// Next is the next try; nil: it is under way, or there is none.
+	// Next is the time of the next attempt, or nil if one is under way or none is scheduled.
 	Next     *time.Time
 	Disabled bool
 	Paused   bool
 }
 
-// readIncidents returns the cards of the profiles that are failing, in the given order.
-// account is empty for the account of the page. missing says what could not be read.
+// readIncidents returns the cards of the profiles that are failing, in the given order. account is
+// empty for the page's account. missing describes the data that could not be loaded.
 func readIncidents(v *web.Visit, account string, profileIDs ...string) (cards []incident, missing string) {
 	ids := slices.DeleteFunc(slices.Clone(profileIDs), func(id string) bool { return id == "" })
 	if len(ids) == 0 || account == "" && !v.Can(model.ScopeEventsRead) {
@@ -68,7 +68,7 @@ func apiOf(v *web.Visit, account string) *client.Client {
 	return v.API.AsAccount(account)
 }
 
-// cardsOf is incidents for states that were read already.
+// cardsOf is like readIncidents for destination states that are already loaded.
 func cardsOf(v *web.Visit, account string, states []event.DestinationState) (cards []incident, missing string) {
 	recalled := map[string]func() (*event.Incident, error){}
 	for _, d := range states {
@@ -91,9 +91,9 @@ func cardsOf(v *web.Visit, account string, states []event.DestinationState) (car
 	return cards, missing
 }
 
-// recallIncident finds out from the history why deliveries wait for a retry, when the
-// node that delivers does not know: it has taken over or restarted since, or the
-// webhook accepts other events. Since stays zero.
+// recallIncident searches the history for the failure that deliveries are waiting to retry. The
+// delivering node has no such incident if it has since taken over or restarted, or if the webhook
+// accepts other events. The result's Since is zero.
 func recallIncident(v *web.Visit, api *client.Client, profileID string) (*event.Incident, error) {
 	var in event.Incident
 	list, err := api.SearchEvents(v.Ctx(), event.Filter{ProfileID: profileID, Status: event.StatusRetrying}, client.Part{Limit: 1})
@@ -112,7 +112,7 @@ func recallIncident(v *web.Visit, api *client.Client, profileID string) (*event.
 	return &in, err
 }
 
-// incidentOf makes the card of a destination that has an Incident.
+// incidentOf returns the card of a destination. d.Incident must not be nil.
 func incidentOf(account string, d event.DestinationState) incident {
 	in := incident{
 		Account: account, ProfileID: d.ProfileID, Incident: *d.Incident, Quote: quoteOf(d.Incident.Response),
@@ -127,7 +127,8 @@ func incidentOf(account string, d event.DestinationState) incident {
 	return in
 }
 
-// quoteOf shortens a response to one line. Error pages begin with markup, which says nothing.
+// quoteOf shortens a response to one line. It returns "" for markup, because the start of an error
+// page says nothing useful.
 func quoteOf(response string) string {
 	line := []rune(strings.Join(strings.Fields(response), " "))
 	switch {
@@ -139,12 +140,12 @@ func quoteOf(response string) string {
 	return string(line)
 }
 
-// Href is the address of a page or action of the profile, in its account.
+// Href returns the URL of a page or action of the profile, in the profile's account.
 func (in incident) Href(suffix string) string {
 	return in.address(web.At("/profiles/{}"+suffix, in.ProfileID), url.Values{})
 }
 
-// ResendHref is the form that resends the profile's deliveries.
+// ResendHref returns the URL of the form that resends the profile's deliveries.
 func (in incident) ResendHref() string {
 	status := event.StatusDead
 	if in.Waiting > 0 {
@@ -160,7 +161,7 @@ func (in incident) address(path string, q url.Values) string {
 	return web.Address(path, q)
 }
 
-// Back is the page that shows the card, in that page's account.
+// Back returns the URL of the page that shows the card, in that page's account.
 func (in incident) Back(p *web.Page) string {
 	if in.Account == "" {
 		return p.Here()
@@ -168,18 +169,21 @@ func (in incident) Back(p *web.Page) string {
 	return web.InAccount(p.Account, p.Here())
 }
 
-// IncidentList is the cards of a page: {{template "incidents" (args $ .)}}.
+// IncidentList holds the incident cards of a page: {{template "incidents" (args $ .)}}.
 type IncidentList struct {
-	Cards   []incident
+	Cards []incident
+	// Missing describes the data that could not be loaded, or is empty.
 	Missing string
 }
 
+// IncidentsOf returns the incident cards of those given profiles of the page's account that are
+// failing. The list is empty if the caller may not read events.
 func IncidentsOf(v *web.Visit, profileIDs ...string) (l IncidentList) {
 	l.Cards, l.Missing = readIncidents(v, "", profileIDs...)
 	return l
 }
 
-// backTo is the page that a form asks to return to.
+// backTo returns the local path in the form's field "back", or otherwise if that field is empty.
 func backTo(v *web.Visit, otherwise string) string {
 	return web.LocalPath(cmp.Or(v.Form().Value("back"), otherwise))
 }

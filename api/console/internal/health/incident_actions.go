@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// "Retry now" looks tryLooks times, tryPause apart, for the outcome.
+	// "Retry now" polls for the outcome tryLooks times, tryPause apart.
 	tryLooks = 10
 	tryPause = 200 * time.Millisecond
 )
@@ -25,7 +25,7 @@ func incidentScreens() []web.Screen {
 	}
 }
 
-// tryNow probes a webhook, and tells the outcome if it comes soon.
+// tryNow retries a profile's pending deliveries, and reports the outcome if it is known soon.
 func tryNow(v *web.Visit) (*web.Answer, error) {
 	id := v.Param("id")
 	back := backTo(v, web.At("/profiles/{}", id))
@@ -58,7 +58,8 @@ func tryNow(v *web.Visit) (*web.Answer, error) {
 	return v.Warn(back, "Retrying %s. If the attempt succeeds, all pending deliveries are sent.", id), nil
 }
 
-// readDestination reads the state of a webhook, which is zero if all is well.
+// readDestination returns the state of a webhook, which is zero if all is well. known is false if the
+// state could not be loaded.
 func readDestination(ctx context.Context, v *web.Visit, profileID string) (d event.DestinationState, known bool) {
 	st, err := v.API.Destinations(ctx, profileID)
 	if len(st.Destinations) > 0 {

@@ -15,7 +15,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// What the overview looks at.
+// The maximum lengths of the overview's lists.
 const (
 	worstMost  = 8
 	recentMost = 8
@@ -28,8 +28,8 @@ func overviewScreens() []web.Screen {
 	}}
 }
 
-// overviewView is the health of the account's deliveries and of the cluster,
-// as far as the caller may see them. What could not be read is nil.
+// overviewView is the health of the account's deliveries and of the cluster, as far as the caller may
+// see them. Parts that could not be loaded are nil.
 type overviewView struct {
 	Statistics
 	Usage  []web.ExportLink
@@ -41,20 +41,20 @@ type overviewView struct {
 	ExpiryRead bool
 	Nodes      []client.Node
 	Leader     string
-	// Live and Voters count the nodes; Lag is how many entries the last one is
-	// behind.
+	// Live is the number of live voters, and Voters that of all voters. Lag is how many log entries
+	// the slowest node is behind.
 	Live, Voters int
 	Lag          uint64
 	Partitions   int
-	// Disk is the fullest one; nil: not known.
+	// Disk is the disk in the worst state, or nil if none is known.
 	Disk *nodeDisk
-	// Certificate is that of a node which needs a look first; nil: there is none.
+	// Certificate is the node certificate that most needs attention, or nil if there is none.
 	Certificate *web.NodeCertificate
 	Recent      []access.AuditRow
 	Attention   *attention
-	// Missing says what could not be read, and why.
+	// Missing lists the parts that could not be loaded, with the reasons.
 	Missing []string
-	// Fresh: nothing has been set up yet.
+	// Fresh reports whether the account has no profiles yet.
 	Fresh bool
 }
 
@@ -64,7 +64,7 @@ type destination struct {
 	Verdict verdict
 	// Failing counts the attempts that did not succeed.
 	Failing int64
-	// Oldest is how long its oldest pending delivery has waited; empty: there is none.
+	// Oldest is the age of the oldest pending delivery, or empty if there is none.
 	Oldest string
 }
 
@@ -112,7 +112,7 @@ func showOverview(v *web.Visit) (*web.Answer, error) {
 		p, err := v.API.Audit(v.Ctx(), v.Caller.AccountID, client.Read{Size: model.MaxPageSize})
 		if o.missing("audit log", err) {
 			for _, r := range p.Results {
-				if r.Action != "account.view" && !strings.HasSuffix(r.Action, ".mismatch") && len(o.Recent) < recentMost { // those are no changes
+				if r.Action != "account.view" && !strings.HasSuffix(r.Action, ".mismatch") && len(o.Recent) < recentMost { // these actions change nothing
 					o.Recent = append(o.Recent, access.AuditRowOf(r, v.InPortal()))
 				}
 			}
@@ -121,7 +121,8 @@ func showOverview(v *web.Visit) (*web.Answer, error) {
 	return v.Show(&o), nil
 }
 
-// missing notes what could not be read. It reports whether it could.
+// missing records a non-nil err as the reason why a part could not be loaded. It reports whether err
+// is nil.
 func (o *overviewView) missing(what string, err error) bool {
 	if err != nil {
 		o.Missing = append(o.Missing, what+": "+err.Error())
@@ -166,7 +167,7 @@ func (o *overviewView) addCertificates(v *web.Visit) {
 	o.ExpiryMore = p.Paging.TotalResults - len(o.Expiry)
 }
 
-// addFresh finds out whether there is anything yet.
+// addFresh sets Fresh if the account has no profiles.
 func (o *overviewView) addFresh(v *web.Visit) {
 	p, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{}, client.Read{Size: 1})
 	o.Fresh = o.missing("profiles", err) && p.Paging.TotalResults == 0
@@ -200,8 +201,8 @@ func (o *overviewView) addCluster(v *web.Visit, unreachable []string) {
 	}
 }
 
-// addDisk finds the node whose disk has least room. The nodes that did not
-// answer are among those that the page shows as not reachable.
+// addDisk picks the disk with the worst tone, and among those the fullest. Nodes that did not respond
+// are left out, because the page already shows them as unreachable.
 func (o *overviewView) addDisk(h client.ClusterHealth) {
 	worse := []string{"ok", "warn", "bad"}
 	for _, n := range h.Nodes {

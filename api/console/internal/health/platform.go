@@ -22,7 +22,7 @@ func platformScreens() []web.Screen {
 	}
 }
 
-// platformView is the figures of all accounts.
+// platformView is the page with the statistics of all accounts.
 type platformView struct {
 	Statistics
 	Filter *web.Form
@@ -30,15 +30,15 @@ type platformView struct {
 	Sorts  []web.Option
 	Rows   []accountFigures
 	Pager  web.Pager
-	// All counts the accounts before the search.
+	// All is the number of accounts before the search is applied.
 	All         int
 	Unreachable []string
-	// ChartsError is why there are no charts.
+	// ChartsError explains why the charts could not be loaded.
 	ChartsError string
 	Usage       []web.ExportLink
 }
 
-// accountFigures is a row of the accounts.
+// accountFigures is one row of the table of accounts.
 type accountFigures struct {
 	destination
 	Account, Name string
@@ -70,7 +70,7 @@ func showPlatform(v *web.Visit) (*web.Answer, error) {
 	return v.Show(&view), nil
 }
 
-// usageLinks download the usage of the page's account, or of all.
+// usageLinks returns the links that download the usage of the page's account, or of all accounts.
 func usageLinks(all bool) (links []web.ExportLink) {
 	for _, o := range []web.Option{{Value: "", Label: "Last 30 days"}, {Value: "last", Label: "Last month"}} {
 		q := url.Values{}

@@ -10,13 +10,13 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// Remedy says what to do about a failed attempt.
+// Remedy is the advice for a failed attempt.
 type Remedy struct {
 	Text string
-	// Action labels the link to Page, which is below the profile; empty: the fault is
-	// not in the profile.
+	// Action is the label of a link to Page, a path relative to the profile's page. Both are empty if
+	// the profile is not at fault.
 	Action, Page string
-	// ProfileID is empty where there is no profile to link to.
+	// ProfileID is empty if there is no profile to link to.
 	ProfileID string
 }
 
@@ -26,7 +26,8 @@ func editSettings(text string) Remedy {
 	return Remedy{Text: text, Action: "Edit profile", Page: "edit"}
 }
 
-// RemedyOf is the remedy for an attempt to a profile's webhook; none if it succeeded.
+// RemedyOf returns the advice for an attempt to a profile's webhook. Its Text is empty if the attempt
+// succeeded or there is no advice for its error.
 func RemedyOf(profileID, webhookURL string, a *event.Attempt) Remedy {
 	r := remedyFor(event.IncidentOf(webhookURL, a))
 	r.ProfileID = profileID
@@ -93,7 +94,7 @@ func remedyForStatus(status int, path string) Remedy {
 	return Remedy{Text: fmt.Sprintf("The server returned %d for %s. Check its logs, then retry.", status, path)}
 }
 
-// outcomes are the classes of attempts in words.
+// outcomes has the label and tone of each attempt outcome.
 var outcomes = map[string]struct{ words, tone string }{
 	"ok":        {"Delivered", "ok"},
 	"temporary": {"Failed", "warn"},
@@ -105,7 +106,7 @@ var outcomes = map[string]struct{ words, tone string }{
 	"disabled":  {"Profile disabled", "warn"},
 }
 
-// Outcome gives the words and the tone of an attempt's class.
+// Outcome returns the label and tone for the outcome of an attempt, such as "ok" or "temporary".
 func Outcome(class string) (words, tone string) {
 	if o, ok := outcomes[class]; ok {
 		return o.words, o.tone

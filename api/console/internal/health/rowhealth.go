@@ -9,14 +9,15 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// RowWebhook is what a row of a list says of the webhook of a profile.
+// RowWebhook is the URL and verdict of a profile's webhook, for a row of a list.
 type RowWebhook struct {
 	ProfileID, URL string
-	Pulls          bool
+	// Pulls reports whether the receiver polls for its events.
+	Pulls bool
 	verdict
 }
 
-// Where is the URL without the usual scheme, or else the profile.
+// Where returns the URL without "https://", or names the profile if it is polled or has no URL.
 func (w RowWebhook) Where() string {
 	if w.Pulls {
 		return "polled from " + w.ProfileID
@@ -24,7 +25,8 @@ func (w RowWebhook) Where() string {
 	return cmp.Or(strings.TrimPrefix(w.URL, "https://"), "profile "+w.ProfileID)
 }
 
-// WebhooksOf asks the nodes once about the profiles of a page, and answers by profile.
+// WebhooksOf returns the webhooks of a page's profiles by profile ID. It loads their states with one
+// request, if the caller may read events.
 func WebhooksOf(v *web.Visit, profiles []client.Profile) map[string]RowWebhook {
 	var ids []string
 	for _, p := range profiles {

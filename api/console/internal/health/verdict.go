@@ -10,8 +10,8 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// troubleWord is how pages say a trouble: as a word in its tone, as what has been the
-// case for some time, and as a sentence.
+// troubleWord holds the texts for one kind of trouble: a label and its tone, a phrase that a start
+// time can follow (what), and an explaining sentence (why).
 type troubleWord struct{ word, tone, what, why string }
 
 var troubleWords = map[event.Trouble]troubleWord{
@@ -22,14 +22,14 @@ var troubleWords = map[event.Trouble]troubleWord{
 	event.TroubleDisabled: {"disabled", "warn", "Disabled", "New events are skipped, and only a catch-up can send them later."},
 }
 
-// wordsOf says the trouble of a webhook, with who disabled it and why.
+// wordsOf returns the texts for a webhook's trouble, including who disabled it and why.
 func wordsOf(w event.WebhookHealth) troubleWord {
 	t := troubleWords[w.Trouble]
 	switch {
 	case w.AccountDisabled && w.Trouble == event.TroublePaused:
 		t.word, t.why = "account disabled", waitsForAccount
 	case w.DisabledReason != "":
-		if t.tone, t.what, t.why = "bad", "Disabled automatically", format.Sentence(w.DisabledReason)+"."; !w.DisabledAt.IsZero() { // else a version did it that keeps none
+		if t.tone, t.what, t.why = "bad", "Disabled automatically", format.Sentence(w.DisabledReason)+"."; !w.DisabledAt.IsZero() { // zero if a version that keeps no events disabled it
 			t.why += " New events are kept as dead letters. You can replay them after you enable the profile."
 		}
 	case w.DisabledBy != "":
@@ -38,17 +38,17 @@ func wordsOf(w event.WebhookHealth) troubleWord {
 	return t
 }
 
-// webhooks is what a page knows of some webhooks of one account.
+// webhooks holds the states and health of some webhooks of one account.
 type webhooks struct {
 	event.DestinationStates
 	account string
 	health  *web.PageHealth
-	// err is why the states could not be read.
+	// err is the error from loading the states.
 	err error
 }
 
-// readWebhooks asks about profiles, as many as may be asked about at once. account is empty
-// for that of the page.
+// readWebhooks loads the states of the first event.MaxDestinations profiles in ids. account is empty
+// for the page's account.
 func readWebhooks(v *web.Visit, account string, ids []string) webhooks {
 	w := webhooks{account: cmp.Or(account, v.Caller.AccountID), health: v.Health(attentionMost)}
 	if len(ids) > 0 {
@@ -58,7 +58,7 @@ func readWebhooks(v *web.Visit, account string, ids []string) webhooks {
 	return w
 }
 
-// missing says what of the states could not be read; empty: nothing.
+// missing explains why states could not be loaded, or returns "" if all were.
 func (w webhooks) missing(v *web.Visit) string {
 	switch {
 	case w.err != nil:
@@ -69,24 +69,24 @@ func (w webhooks) missing(v *web.Visit) string {
 	return ""
 }
 
-// verdict is how a webhook is, in the words that every page uses.
+// verdict describes the health of a webhook in the words that every page uses.
 type verdict struct {
 	Words, Tone, Why string
-	// Entry is its entry in the health; zero: it is in no trouble, or none is known.
+	// Entry is the webhook's entry in the page's health. It is zero if no trouble is known.
 	Entry event.WebhookHealth
-	// Well: all nodes were heard, and it is in no trouble.
+	// Well reports whether all nodes responded and the webhook is in no trouble.
 	Well bool
-	// State is what the node knows that delivers to it; nil: nothing.
+	// State is the state on the node that delivers to the webhook, or nil if there is none.
 	State       *destinationState
 	DeliveredAt time.Time
 }
 
-// Held reports whether something keeps requests back, which Words then name.
+// Held reports whether requests are blocked. If so, Words names the reason.
 func (s destinationState) Held() bool {
 	return s.Blocked != nil || blockedBefore(s.DestinationState).Reason != ""
 }
 
-// Of is the verdict on the webhook of a profile.
+// Of returns the verdict on the webhook of a profile.
 func (w webhooks) Of(profileID string) (out verdict) {
 	var last event.Activity
 	if i := slices.IndexFunc(w.Activity, func(a event.Activity) bool { return a.ProfileID == profileID }); i >= 0 {
