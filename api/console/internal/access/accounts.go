@@ -28,8 +28,8 @@ func accountScreens() []web.Screen {
 	}
 }
 
-// owned is the account whose keys, users or audit log a page is about: the
-// caller's own, or another one that the address names.
+// owned identifies the account whose keys, users or audit log a page shows. Foreign reports whether
+// the URL names an account other than the caller's own.
 type owned struct {
 	Account string
 	Foreign bool
@@ -39,7 +39,7 @@ func ownedBy(v *web.Visit) owned {
 	return owned{Account: v.Caller.AccountID, Foreign: v.Viewing()}
 }
 
-// At is at for a page about the same account.
+// At is like [web.At], but the URL stays in the same account.
 func (o owned) At(pattern string, values ...string) string {
 	q := url.Values{}
 	if o.Foreign {
@@ -48,8 +48,8 @@ func (o owned) At(pattern string, values ...string) string {
 	return web.Address(web.At(pattern, values...), q)
 }
 
-// above puts a page below its list, and that below the account if it is
-// another one than the caller's.
+// above adds a page's breadcrumbs: the account if it is not the caller's own, then the list unless
+// label is empty.
 func (o owned) above(a *web.Answer, label, list string) *web.Answer {
 	if o.Foreign {
 		a = a.Under("Accounts", web.At("/accounts")).Under(o.Account, web.At("/accounts/{}", o.Account))
@@ -76,13 +76,13 @@ func listAccounts(v *web.Visit) (*web.Answer, error) {
 type accountView struct {
 	client.Account
 	Quotas []quotaRow
-	// Keys and Users count what belongs to it.
+	// Keys and Users are the numbers of the account's API keys and users.
 	Keys, Users int
 	Own         bool
 	Signing     signing.Card
 }
 
-// readAccount gives an account with what is counted of it.
+// readAccount returns the account in the URL path with its quotas and their usage.
 func readAccount(v *web.Visit) (a accountView, err error) {
 	id := v.Param("account")
 	if a.Account, err = v.API.Account(v.Ctx(), id, client.Read{}); err != nil {
@@ -94,7 +94,7 @@ func readAccount(v *web.Visit) (a accountView, err error) {
 	return a, err
 }
 
-// At leads to the lists of the account.
+// At returns the URL of a page in this account.
 func (a accountView) At(pattern string) string {
 	return web.InAccount(a.AccountID, web.At(pattern))
 }
@@ -112,7 +112,7 @@ func showAccount(v *web.Visit) (*web.Answer, error) {
 	return page, nil
 }
 
-// accountForm is the form of a new account, or of the one with ID.
+// accountForm is the form that edits the account ID, or creates one if ID is empty.
 type accountForm struct {
 	RoutingField
 	Form *web.Form
@@ -120,19 +120,23 @@ type accountForm struct {
 	Own  bool
 }
 
-// RoutingField is the choice of a routing, for an account and for the platform's default.
+// RoutingField provides the options of the "routing" field. The forms for an account and for the
+// platform's defaults embed it.
 type RoutingField struct{}
 
+// Routings returns the options of the field. The empty value stands for routing to all matches.
 func (RoutingField) Routings() []web.Option {
 	return []web.Option{{Value: "", Label: "All matches"}, {Value: string(model.RoutingBest), Label: "Best match only"}}
 }
 
+// FillRouting sets the "routing" field of f to the option for r.
 func FillRouting(f *web.Form, r model.Routing) {
 	if r == model.RoutingBest {
 		f.Set("routing", string(r))
 	}
 }
 
+// Cancel returns the URL that the Cancel button leads to.
 func (a accountForm) Cancel() string {
 	if a.ID == "" {
 		return web.At("/accounts")
@@ -205,7 +209,7 @@ func updateAccount(v *web.Visit) (*web.Answer, error) {
 	return v.Done(web.At("/accounts/{}", id), "The account %s was saved.", id), nil
 }
 
-// optional clears a member that is empty.
+// optional returns s for an update, or null if s is empty, which clears the field.
 func optional(s string) model.Opt[string] {
 	if s == "" {
 		return model.Null[string]()

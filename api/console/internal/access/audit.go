@@ -36,7 +36,7 @@ func listDeletedAccounts(v *web.Visit) (*web.Answer, error) {
 	return v.Show(deletedView{p.Results, web.PagerOf(p)}).Under("Accounts", web.At("/accounts")), nil
 }
 
-// deletionTime tells apart the deleted accounts that had one id.
+// deletionTime is the layout of the time that distinguishes deleted accounts with the same ID.
 const deletionTime = "2 January 2006 at 15:04:05 UTC"
 
 // auditNames are the filters of the audit log.
@@ -44,17 +44,18 @@ var auditNames = []string{"account", "within", "from", "to"}
 
 type auditView struct {
 	owned
-	// Deleted is the id of the deleted accounts whose records these are.
+	// Deleted is the account ID if the page shows the records of deleted accounts. Several of them may
+	// have had that ID.
 	Deleted string
 	Form    *web.Form
 	Within  []web.Option
 	Days    []auditDay
 	Pager   web.Pager
-	// Export writes the log into a file.
+	// Export has the links that download the log.
 	Export []web.ExportLink
 }
 
-// auditDay are the records of one day in UTC.
+// auditDay holds the records of one day in UTC.
 type auditDay struct {
 	Day string
 	// Deleted is when the account of the records was deleted, if it was.
@@ -62,25 +63,28 @@ type auditDay struct {
 	Records []AuditRow
 }
 
+// AuditRow is an audit record prepared for display.
 type AuditRow struct {
 	client.AuditRecord
-	// What was done, in words, and how it is coloured.
+	// What is the action in words, such as "key create", and Tone is its colour.
 	What, Tone string
-	// Who did it, without the kind, and the kind.
+	// Who and Kind are the parts of an actor of the form "kind:who". Kind is empty for other actors.
 	Who, Kind string
-	// Groups are the changes by the object that they were made to.
+	// Groups holds the changes, grouped by the object that was changed.
 	Groups []auditGroup
 }
 
-// auditGroup are the members of one object that a change gave other values.
+// auditGroup holds the changed fields of one object.
 type auditGroup struct {
 	Object  string
 	Changes []client.AuditChange
 }
 
-// verbTones colours what a record says: made, changed, destroyed or seen.
+// verbTones maps the verb of an audit action to its colour.
 var verbTones = map[string]string{"create": "ok", "update": "info", "delete": "bad", "reveal": "warn"}
 
+// AuditRowOf returns the row for an audit record. If inPortal is set, the record first passes through
+// [web.AuditForCustomer].
 func AuditRowOf(r client.AuditRecord, inPortal bool) AuditRow {
 	if inPortal {
 		r = web.AuditForCustomer(r)

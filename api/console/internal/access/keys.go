@@ -28,7 +28,7 @@ func keyScreens() []web.Screen {
 	}
 }
 
-// grantable are the scopes that the caller may give to others.
+// grantable returns the scopes that the caller may grant.
 func grantable(v *web.Visit) []web.Option {
 	var out []web.Option
 	for _, s := range model.AllScopes() {
@@ -39,8 +39,8 @@ func grantable(v *web.Visit) []web.Option {
 	return out
 }
 
-// stronger reports whether credentials hold scopes that the caller may not give: such
-// credentials can only be disabled and deleted.
+// stronger reports whether scopes includes one that the caller may not grant. The caller can only
+// disable or delete a key or user with such a scope.
 func stronger(v *web.Visit, scopes []model.Scope) bool {
 	return slices.ContainsFunc(scopes, func(s model.Scope) bool { return !s.MayGrant(v.Caller.Scopes) })
 }
@@ -61,13 +61,13 @@ func setScopes(f *web.Form, scopes []model.Scope) {
 	f.Set("scopes", names...)
 }
 
-// keyRow is a key and whether it works now.
+// keyRow is an API key with its current state.
 type keyRow struct {
 	client.Key
 	State, Tone string
 }
 
-// soon is how long before its end a key is shown as about to expire.
+// soon is how long before its expiry a key is shown as about to expire.
 const soon = 14 * 24 * time.Hour
 
 func keyRowOf(v *web.Visit, k client.Key) keyRow {
@@ -104,17 +104,17 @@ func listKeys(v *web.Visit) (*web.Answer, error) {
 	return o.above(v.Show(view), "", ""), nil
 }
 
-// keyForm is the form of a new key, or of the one with ID.
+// keyForm is the form that edits the key ID, or creates one if ID is empty.
 type keyForm struct {
 	owned
 	Form   *web.Form
 	ID     string
 	Scopes []web.Option
-	// Stronger: it holds scopes that the caller lacks.
+	// Stronger reports whether the key has scopes that the caller may not grant.
 	Stronger bool
 }
 
-// Cancel is the way back.
+// Cancel returns the URL that the Cancel button leads to.
 func (k keyForm) Cancel() string {
 	if k.ID == "" {
 		return k.At("/keys")
@@ -129,11 +129,11 @@ func newKey(v *web.Visit) (*web.Answer, error) {
 	return o.above(v.Show(keyForm{owned: o, Form: v.BlankForm(), Scopes: grantable(v)}), "API keys", "/keys"), nil
 }
 
-// formTime is how a field of the type datetime-local writes an instant; the
-// console means UTC by it.
+// formTime is the layout of a datetime-local field. The console reads such times as UTC.
 const formTime = "2006-01-02T15:04"
 
-// instant reads such a field; empty is zero, as is what cannot be read.
+// instant reads a datetime-local field. It returns the zero time if the field is empty or invalid, and
+// adds an error to an invalid one.
 func instant(f *web.Form, name string) time.Time {
 	s := f.Text(name)
 	if s == "" {
@@ -148,15 +148,15 @@ func instant(f *web.Form, name string) time.Time {
 	return time.Time{}
 }
 
-// keyCreated is the one page that shows a key.
+// keyCreated is the only page that shows a key's secret, which is in Clear.
 type keyCreated struct {
 	client.Key
 	owned
 	Clear string
 }
 
-// createKey answers with the key itself: it is shown once, so that it is in no
-// address, no cookie and no second page.
+// createKey shows the secret once, in the response to the POST, so that it is in no URL, cookie or
+// other page.
 func createKey(v *web.Visit) (*web.Answer, error) {
 	o, f := ownedBy(v), v.Form()
 	view := keyForm{owned: o, Form: f, Scopes: grantable(v)}
@@ -177,7 +177,7 @@ func createKey(v *web.Visit) (*web.Answer, error) {
 type keyView struct {
 	owned
 	keyRow
-	// Current: the caller is signed in with it.
+	// Current reports whether the caller is signed in with this key. Stronger is as in keyForm.
 	Current, Stronger bool
 }
 
@@ -191,7 +191,7 @@ func showKey(v *web.Visit) (*web.Answer, error) {
 	return o.above(v.Show(view).Titled("%s", titleOf(k.Name, k.KeyID)), "API keys", "/keys"), nil
 }
 
-// titleOf is a name, or the id of what has none.
+// titleOf returns name, or id if name is empty.
 func titleOf(name, id string) string {
 	if name == "" {
 		return id
@@ -249,7 +249,7 @@ func updateKey(v *web.Visit) (*web.Answer, error) {
 	return v.Done(o.At("/keys/{}", k.KeyID), "The key %s was saved.", titleOf(f.Text("name"), k.KeyID)), nil
 }
 
-// change is an update that makes a key what was typed.
+// change returns the update that gives the key the form's values.
 func (k keyForm) change(f *web.Form) client.KeyUpdate {
 	u := client.KeyUpdate{Disabled: model.Some(f.Has("disabled", "true"))}
 	if !k.Stronger {

@@ -51,14 +51,14 @@ func newPortalLink(v *web.Visit) (*web.Answer, error) {
 func createPortalLink(v *web.Visit) (*web.Answer, error) {
 	f := v.Form()
 	view := portalLinkForm(v, f)
-	// Scopes is not nil: a form without a tick must not get the default ones.
+	// Scopes must not be nil, or a form with no box checked would get the default scopes.
 	want := client.PortalLinkRequest{Scopes: []model.Scope{}, ProfileID: f.Text("profileId"), ReturnURL: f.Text("returnUrl")}
-	want.ExpiresInSeconds, _ = strconv.Atoi(f.Value("expiresInSeconds")) // else the default, which is the shortest
+	want.ExpiresInSeconds, _ = strconv.Atoi(f.Value("expiresInSeconds")) // 0 selects the default, which is the shortest
 	for _, s := range f.Values("scopes") {
 		want.Scopes = append(want.Scopes, model.Scope(s))
 	}
 	if slices.Equal(slices.Sorted(slices.Values(want.Scopes)), slices.Sorted(slices.Values(model.DefaultPortalScopesOf(v.Caller.Scopes)))) {
-		want.Scopes = nil // the API knows which of them all nodes understand
+		want.Scopes = nil // the API picks the default scopes that all nodes understand
 	}
 	l, err := v.API.CreatePortalLink(v.Ctx(), view.Account, want)
 	if err != nil {

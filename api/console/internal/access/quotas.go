@@ -37,7 +37,7 @@ func quotaRows(names []model.Quota, qs client.Quotas) []quotaRow {
 	return out
 }
 
-// Percent is how much is used, at most all.
+// Percent returns the used share of the quota, at most 100.
 func (q quotaRow) Percent() int {
 	if q.Used >= q.Limit {
 		return 100
@@ -45,7 +45,7 @@ func (q quotaRow) Percent() int {
 	return int(100 * int64(q.Used) / int64(q.Limit))
 }
 
-// Tone warns before there is no room.
+// Tone returns the colour of the quota, which warns before the limit is reached.
 func (q quotaRow) Tone() string {
 	switch {
 	case q.Used >= q.Limit:
@@ -56,15 +56,14 @@ func (q quotaRow) Tone() string {
 	return "ok"
 }
 
-// quotasForm is the form of the quotas of an account, or with an empty ID of those
-// of the cluster.
+// quotasForm is the form for the quotas of the account ID, or for those of the cluster if ID is empty.
 type quotasForm struct {
 	Form *web.Form
 	ID   string
 	Rows []quotaRow
 }
 
-// Cancel leads back.
+// Cancel returns the URL that the Cancel button leads to.
 func (q quotasForm) Cancel() string {
 	if q.ID == "" {
 		return web.At("/accounts")
@@ -83,8 +82,8 @@ func newQuotasForm(v *web.Visit, f *web.Form) (quotasForm, error) {
 	return q, err
 }
 
-// fill sets the fields to what is stored. Quotas have no ETag, so the values
-// themselves are their version.
+// fill sets the fields to the stored values. Quotas have no ETag, so the values themselves are their
+// version.
 func (q quotasForm) fill(f *web.Form) {
 	for _, row := range q.Rows {
 		f.Set(string(row.Name), "")

@@ -11,7 +11,7 @@ import (
 // retentionField is the payload retention in an account's form, in seconds.
 const retentionField = "payloadRetentionSeconds"
 
-// retentionWords says how long payloads are kept.
+// retentionWords describes how long payloads are kept.
 func retentionWords(seconds *int64) string {
 	const hour, day = 60 * 60, 24 * 60 * 60
 	switch {
@@ -27,10 +27,11 @@ func retentionWords(seconds *int64) string {
 	return format.Plural(int(*seconds), "second", "seconds")
 }
 
-// Retention says how long the account's payloads are kept.
+// Retention describes how long the account's payloads are kept.
 func (a accountView) Retention() string { return retentionWords(a.PayloadRetentionSeconds) }
 
-// Retentions are the usual ones, and the one that the account has.
+// Retentions returns the options for the payload retention: the usual values and the form's current
+// one.
 func (a accountForm) Retentions() []web.Option {
 	all := []web.Option{{Value: "", Label: retentionWords(nil)}}
 	for _, value := range []string{"0", "3600", "86400", "259200", "604800", "2592000", a.Form.Text(retentionField)} {
@@ -41,14 +42,14 @@ func (a accountForm) Retentions() []web.Option {
 	return all
 }
 
-// retentionOf reads the field.
+// retentionOf reads the payload retention from the form. An empty field gives null.
 func retentionOf(f *web.Form) model.Opt[int64] {
 	if f.Text(retentionField) == "" {
 		return model.Null[int64]()
 	}
 	seconds, err := strconv.ParseInt(f.Text(retentionField), 10, 64)
 	if err != nil {
-		seconds = -1 // the API says what it may be
+		seconds = -1 // the API rejects it and states the valid range
 	}
 	return model.Some(seconds)
 }

@@ -39,7 +39,7 @@ func listUsers(v *web.Visit) (*web.Answer, error) {
 	return o.above(v.Show(usersView{o, p.Results, web.PagerOf(p)}), "", ""), nil
 }
 
-// userForm is the form of a new user, or of the one with Name.
+// userForm is the form that edits the user Name, or creates one if Name is empty.
 type userForm struct {
 	owned
 	Form     *web.Form
@@ -49,7 +49,7 @@ type userForm struct {
 	Current  bool // the caller is signed in as this user
 }
 
-// Cancel is the way back.
+// Cancel returns the URL that the Cancel button leads to.
 func (u userForm) Cancel() string {
 	if u.Name == "" {
 		return u.At("/users")
@@ -81,7 +81,7 @@ type userView struct {
 	Current, Stronger bool
 }
 
-// readUser gives the user of the address.
+// readUser returns the user in the URL path.
 func readUser(v *web.Visit) (userView, error) { return userAt(v.Ctx(), v) }
 
 func userAt(ctx context.Context, v *web.Visit) (userView, error) {
@@ -94,7 +94,7 @@ func (u userView) form(v *web.Visit, f *web.Form) userForm {
 	return userForm{owned: u.owned, Form: f, Name: u.Username, Scopes: grantable(v), Stronger: u.Stronger, Current: u.Current}
 }
 
-// under puts a page below the user.
+// under adds the breadcrumbs of a page below the user's page.
 func (u userView) under(a *web.Answer) *web.Answer {
 	return u.above(a, "Users", "/users").Under(u.Username, u.At("/users/{}", u.Username))
 }
