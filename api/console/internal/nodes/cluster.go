@@ -29,24 +29,23 @@ func clusterScreens() []web.Screen {
 
 const roleLeader = "LEADER"
 
-// clusterView is the cluster as the node of this console knows it.
+// clusterView is the cluster as seen by the node that serves the page.
 type clusterView struct {
 	Nodes []clusterNode
 	Tiles []web.Tile
-	// Slots are the partitions in the order of their numbers; Cells place them in
-	// the picture.
+	// Slots are the partitions in numerical order. Cells are their positions in the partition diagram.
 	Slots  []client.Partition
 	Cells  []cell
 	Height int
 	Owners []owner
-	// Summary says in words what the picture shows.
+	// Summary describes the diagram in words.
 	Summary string
 	// Orphans counts partitions whose owner is not reachable.
 	Orphans int
 	health  clusterHealth
 
-	// Health and Groups are what the nodes say of themselves; Unreachable names
-	// those that did not, and Missing is why nobody did.
+	// Health and Groups are the nodes' own reports. Unreachable names the nodes that did not respond,
+	// and Missing explains why no report could be loaded.
 	Health      []nodeHealth
 	Groups      []groupHealth
 	Unreachable []string
@@ -55,17 +54,17 @@ type clusterView struct {
 	EventGroups client.EventGroups
 }
 
-// clusterNode is one row of the table.
+// clusterNode is one row of the table of nodes.
 type clusterNode struct {
 	client.Node
-	// Behind is how many entries it has applied less than the node that is ahead.
+	// Behind is how many log entries the node lags behind the most advanced node.
 	Behind uint64
-	// Owns counts its partitions.
+	// Owns is the number of partitions that the node owns.
 	Owns int
-	Mark int // of the picture; 0: none
+	Mark int // its colour in the diagram, or 0 if it owns no partition
 }
 
-// cell is one partition of the picture.
+// cell is one partition in the diagram.
 type cell struct {
 	X, Y, Mark int
 	Letter     string
@@ -73,16 +72,15 @@ type cell struct {
 	Lost       bool
 }
 
-// owner is one line of the legend.
+// owner is one line of the diagram's legend.
 type owner struct {
 	Name, Letter string
 	Mark, Count  int
 	Lost         bool
 }
 
-// The picture: so many cells in a row, each so wide and high, in units of its
-// own. There are clusterMarks colours; further owners share them and differ by
-// their letter.
+// The layout of the partition diagram, with sizes in SVG units. There are clusterMarks colours.
+// Further owners reuse them and differ by their letter.
 const (
 	cellsInRow   = 16
 	cellWidth    = 40
@@ -139,8 +137,8 @@ func newClusterView(nodes []client.Node, slots []client.Partition) clusterView {
 	return c
 }
 
-// addOwners lists who owns partitions: the nodes in their order, then owners
-// that are no members any more, then nobody.
+// addOwners lists the owners of partitions: the nodes in their order, then former members, then
+// "nobody" for partitions without an owner.
 func (c *clusterView) addOwners(nodes []client.Node, count map[string]int, live map[string]bool) {
 	var names []string
 	for _, n := range nodes {
@@ -168,7 +166,7 @@ func (c *clusterView) addOwners(nodes []client.Node, count map[string]int, live 
 	}
 }
 
-// letter names the owners of the picture A to Z, then 27 and on.
+// letter returns the label of the i-th owner in the diagram: A to Z, then numbers from 27.
 func letter(i int) string {
 	if i < 26 {
 		return "ABCDEFGHIJKLMNOPQRSTUVWXYZ"[i : i+1]
@@ -183,11 +181,11 @@ func ownerName(s string) string {
 	return s
 }
 
-// clusterHealth are the figures of the nodes.
+// clusterHealth summarizes the list of nodes.
 type clusterHealth struct {
 	leader       string
 	voters, live int
-	ahead, lag   uint64 // lag of the live node that is furthest behind
+	ahead, lag   uint64 // the highest applied index, and the largest lag of a live node
 }
 
 func healthOf(nodes []client.Node) clusterHealth {
@@ -239,7 +237,7 @@ func (c *clusterView) tiles() []web.Tile {
 	return []web.Tile{leader, voters, lag, parts}
 }
 
-// transfer is the question of a change of leader.
+// transfer returns the confirmation for transferring leadership.
 func transfer(v *web.Visit) (web.Confirmation, error) {
 	nodes, err := v.API.Nodes(v.Ctx())
 	if err != nil {
@@ -280,7 +278,7 @@ func transferLeadership(v *web.Visit) (*web.Answer, error) {
 	return v.Done(web.At("/cluster"), "Leadership was transferred."), nil
 }
 
-// removal is the question of a node's removal.
+// removal returns the confirmation for removing a node.
 func removal(v *web.Visit) (web.Confirmation, error) {
 	id := v.Param("node")
 	nodes, i, err := nodeOfPath(v)

@@ -10,7 +10,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// drain is the question of a node's drain.
+// drain returns the confirmation for draining a node.
 func drain(v *web.Visit) (web.Confirmation, error) {
 	nodes, i, err := nodeOfPath(v)
 	if err != nil {
@@ -46,7 +46,7 @@ func drain(v *web.Visit) (web.Confirmation, error) {
 	return k, nil
 }
 
-// undrain is the question of the end of a drain.
+// undrain returns the confirmation for ending a node's drain.
 func undrain(v *web.Visit) (web.Confirmation, error) {
 	nodes, i, err := nodeOfPath(v)
 	if err != nil {
@@ -65,7 +65,7 @@ func undrain(v *web.Visit) (web.Confirmation, error) {
 	return k, nil
 }
 
-// nodeOfPath reads the nodes and finds the one of the address.
+// nodeOfPath returns all nodes and the index of the one in the URL path.
 func nodeOfPath(v *web.Visit) ([]client.Node, int, error) {
 	id := v.Param("node")
 	nodes, err := v.API.Nodes(v.Ctx())

@@ -12,19 +12,19 @@ import (
 )
 
 const (
-	// clockWarnMs is how far the clock of a node may be off, in milliseconds,
-	// before it is shown as a trouble. Retries and certificates go by it.
+	// clockWarnMs is the clock offset, in milliseconds, above which a node gets a warning. Retries and
+	// certificates depend on the clock.
 	clockWarnMs = 500
-	// diskWarnParts: a disk with less free than one part in so many is shown as
-	// nearly full.
+	// A disk is shown as nearly full if less than 1/diskWarnParts of it is free.
 	diskWarnParts = 10
-	// contactWarnMs is how long a leader may be silent, in milliseconds.
+	// contactWarnMs is the time without contact with the leader, in milliseconds, above which a node
+	// gets a warning.
 	contactWarnMs = 2000
-	// lagWarn is how many entries a node may be behind.
+	// lagWarn is the lag, in log entries, above which a node gets a warning.
 	lagWarn = 1000
 )
 
-// nodeHealth is a node with what it says of itself.
+// nodeHealth is a node's own health report, prepared for display.
 type nodeHealth struct {
 	client.NodeHealth
 	Up        string
@@ -33,12 +33,16 @@ type nodeHealth struct {
 	ClockTone string
 }
 
-// DiskView is the disk of a node; Used is the share in percent.
+// DiskView is the disk usage of a node, prepared for display.
 type DiskView struct {
-	Used       float64
+	// Used is the used share of the disk, in percent.
+	Used float64
+	// Free describes the free space, and Tone is its colour: ok, warn or bad.
 	Free, Tone string
-	Parts      []diskPart
-	Error      string
+	// Parts has the size of each kind of data that the node stores.
+	Parts []diskPart
+	// Error explains why the disk usage could not be read.
+	Error string
 }
 
 type diskPart struct{ Label, Size string }
@@ -51,8 +55,8 @@ type groupHealth struct {
 	Contact, ContactTone string
 }
 
-// addHealth asks the nodes how they are. Without an answer the rest of the page
-// stays.
+// addHealth adds the nodes' health reports. If they cannot be loaded, the rest of the page is still
+// shown.
 func (c *clusterView) addHealth(v *web.Visit) {
 	h, err := v.ClusterHealth()
 	if err != nil {
@@ -73,7 +77,7 @@ func (c *clusterView) addHealth(v *web.Visit) {
 	}
 }
 
-// historyTile says whether a node can be replaced without losing history.
+// historyTile returns the tile that shows whether a node can be replaced without losing history.
 func historyTile(h client.HistoryHealth) web.Tile {
 	t := web.Tile{Label: "History copies", Value: "none", Note: "upgrade all nodes to enable them", Tone: "warn"}
 	switch h.State {
@@ -91,6 +95,8 @@ func historyTile(h client.HistoryHealth) web.Tile {
 	return t
 }
 
+// DiskOf prepares a node's disk usage for display. The tone is "bad" if the free space is below the
+// minimum for accepting events, and "warn" if it is below twice that minimum or a tenth of the disk.
 func DiskOf(d client.DiskHealth) DiskView {
 	out := DiskView{Error: d.Error, Tone: "ok", Free: bytesOf(d.FreeBytes) + " of " + bytesOf(d.TotalBytes) + " free"}
 	if d.TotalBytes > 0 {
@@ -114,8 +120,7 @@ func DiskOf(d client.DiskHealth) DiskView {
 	return out
 }
 
-// clockOf says how far the clock of a node is from that of the node which
-// answers the page.
+// clockOf describes the offset of a node's clock from that of the node that serves the page.
 func clockOf(n client.NodeHealth) (words, tone string) {
 	if n.ClockOffsetMs == nil {
 		return "reference clock", ""
@@ -156,7 +161,7 @@ func groupOf(node string, g client.GroupHealth) groupHealth {
 	return out
 }
 
-// bytesOf shows a number of bytes in the largest unit that it fills.
+// bytesOf formats a number of bytes in the largest binary unit that it fills.
 func bytesOf(n int64) string {
 	units := []string{"B", "KiB", "MiB", "GiB", "TiB", "PiB"}
 	x, i := float64(n), 0
@@ -175,7 +180,8 @@ type digestGroup struct {
 	Rows   []digestRow
 	Tone   string
 	Result string
-	// Unreachable nodes gave no answer; Missing is why there is none at all.
+	// Unreachable names the nodes that did not respond. Missing explains why no digests could be
+	// loaded.
 	Unreachable []string
 	Missing     string
 }
@@ -212,8 +218,8 @@ func showDigests(v *web.Visit) (*web.Answer, error) {
 	return v.Show(view).Under("Cluster", web.At("/cluster")), nil
 }
 
-// compare says of each digest whether others of its index are equal. Which of
-// two is right, nobody can tell of two nodes alone.
+// compare compares each digest with the others of the same log index. It does not say which one is
+// right, because two nodes alone cannot show that.
 func (g *digestGroup) compare(ds []client.Digest) {
 	equal, differ, alone := 0, 0, 0
 	for _, d := range ds {
