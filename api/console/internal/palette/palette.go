@@ -1,4 +1,5 @@
-// Package palette serves the command palette (Ctrl K) the screens, objects and events that match a search.
+// Package palette serves the results of the command palette (Ctrl K): the screens, objects and events
+// that match a search.
 package palette
 
 import (
@@ -18,16 +19,16 @@ func Area() web.Area {
 	return web.Area{Screens: []web.Screen{{Path: "/palette.json", Get: showPalette}}}
 }
 
-// paletteAnswer is what the palette's script gets.
+// paletteAnswer is the JSON response for the palette's script.
 type paletteAnswer struct {
 	Results []events.Result `json:"results"`
-	// Note says what may be missing.
+	// Note explains why the results may be incomplete.
 	Note string `json:"note,omitempty"`
 	// Reach says how far back the history reaches, if nothing was found.
 	Reach string `json:"reach,omitempty"`
 }
 
-// showPalette answers with what the API finds for q, and without q with the screens.
+// showPalette responds with the search results for the parameter q, or with the screens if q is empty.
 func showPalette(v *web.Visit) (*web.Answer, error) {
 	var out paletteAnswer
 	if text := strings.Join(strings.Fields(v.Query("q")), " "); text == "" {
@@ -69,8 +70,8 @@ func paletteOf(v *web.Visit, text string, found *client.SearchResults) paletteAn
 	return out
 }
 
-// declaredResults are the first of the platform's channels and event types whose names contain text.
-// The palette does without them if the catalogue cannot be read.
+// declaredResults returns the first of the platform's channels and event types whose names contain
+// text. It returns none if the catalogue cannot be loaded.
 func declaredResults(v *web.Visit, text string) (out []events.Result) {
 	cat, _ := v.Catalogue()
 	for _, c := range web.OfferedChannels(cat) {
