@@ -16,13 +16,13 @@ const (
 	fieldCAFile = "caFile"
 )
 
-// authorityRow is an authority that a profile trusts.
+// authorityRow is a certificate authority that a profile trusts.
 type authorityRow struct {
 	Subject string
 	Life    lifetime
 }
 
-// authoritiesOf are those of a profile; what cannot be read is left out.
+// authoritiesOf returns the certificate authorities of a profile, omitting any that cannot be parsed.
 func authoritiesOf(v *web.Visit, p client.Profile) []authorityRow {
 	blocks, err := model.PEMBlocks([]byte(p.CACertificates))
 	if err != nil {
@@ -44,8 +44,8 @@ func authoritiesOf(v *web.Visit, p client.Profile) []authorityRow {
 	return rows
 }
 
-// takeAuthorities puts a chosen file into the field of authorities. One that is not
-// PEM goes to the API in Base64.
+// takeAuthorities copies the uploaded CA file, if any, into the field fieldCAs. A file that is not
+// PEM is sent to the API in Base64.
 func takeAuthorities(v *web.Visit, f *web.Form) error {
 	content, err := v.Upload(fieldCAFile)
 	if err != nil || len(content) == 0 {
@@ -59,8 +59,8 @@ func takeAuthorities(v *web.Visit, f *web.Form) error {
 	return nil
 }
 
-// forgetKeys drops what may have a private key from a form that is shown again:
-// people take the wrong file.
+// forgetKeys prepares a form to be shown again. It clears the signing secret, and the CA field if
+// that may contain a private key, because people upload the wrong file.
 func forgetKeys(f *web.Form, prefix string) {
 	forgetSigningSecret(f, prefix)
 	if s := f.Value(prefix + fieldCAs); s != "" && !strings.Contains(s, "-----BEGIN ") || strings.Contains(s, "PRIVATE KEY") {

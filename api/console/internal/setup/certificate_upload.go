@@ -19,11 +19,11 @@ const (
 	fieldPassphrase      = certfile.MemberPassphrase
 )
 
-// uploadFields are those of a form that uploads a certificate, for invalid.
+// uploadFields are the fields of a certificate upload at which [web.Visit.Invalid] can show errors.
 var uploadFields = []string{"certificateId", fieldCertificateFile, fieldKeyFile, fieldChainFile, fieldPasted, fieldPassphrase}
 
-// chosenCertificate is what a form with the template "certificate-files" has sent. It takes the
-// secrets out of the form. Errors name one of uploadFields.
+// chosenCertificate returns the certificate submitted in the template "certificate-files", and
+// removes the secrets from the form. Its errors name one of uploadFields.
 func chosenCertificate(v *web.Visit, f *web.Form) (u certfile.Upload, passphrase string, err error) {
 	pasted, passphrase := f.Value(fieldPasted), f.Value(fieldPassphrase)
 	f.Forget(fieldPasted, fieldPassphrase)
@@ -49,7 +49,7 @@ func chosenCertificate(v *web.Visit, f *web.Form) (u certfile.Upload, passphrase
 	return u, passphrase, err
 }
 
-// createCertificate uploads what such a form has sent, and gives the API's warnings as sentences.
+// createCertificate uploads the submitted certificate and returns the API's warnings as sentences.
 func createCertificate(v *web.Visit, f *web.Form, id string) (warnings string, err error) {
 	u, passphrase, err := chosenCertificate(v, f)
 	if err != nil {

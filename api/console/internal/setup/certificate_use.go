@@ -11,14 +11,14 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// certificateTrouble is what pages say of a profile whose client certificate cannot work.
+// certificateTrouble explains why a profile's client certificate cannot work.
 type certificateTrouble struct {
 	Words, Text string
-	// Renewable: another certificate would help.
+	// Renewable reports whether another certificate would solve the problem.
 	Renewable bool
 }
 
-// troubleOfCertificate is nil for a profile whose certificate can work.
+// troubleOfCertificate returns the problem with a profile's client certificate, or nil if there is none.
 func troubleOfCertificate(p client.Profile) *certificateTrouble {
 	t := &certificateTrouble{Words: "unusable", Text: format.Sentence(p.ClientCertificateProblem.Text(p.ClientCertificateID)) + ".", Renewable: true}
 	switch p.ClientCertificateProblem {
@@ -34,8 +34,8 @@ func troubleOfCertificate(p client.Profile) *certificateTrouble {
 	return t
 }
 
-// calmUnused takes the warning colours off the certificates that end and that no profile uses.
-// Where that is not known they stay.
+// calmUnused removes the warning colour from expiring and expired certificates that no profile
+// uses. If their use cannot be determined, the colours stay.
 func calmUnused(v *web.Visit, rows []certificateRow) {
 	ends := func(r certificateRow) bool {
 		return time.UnixMilli(r.ValidUntil).Sub(v.Now()) < health.ExpiringWithin-time.Second
@@ -54,7 +54,7 @@ func calmUnused(v *web.Visit, rows []certificateRow) {
 	}
 }
 
-// calmed marks a certificate that no profile uses: its end is no reason for a warning.
+// calmed returns the row marked as unused, so that its expiry is not shown as a warning.
 func (r certificateRow) calmed() certificateRow {
 	if r.Unused = true; r.Life.Tone != "ok" {
 		r.Life.Tone = ""

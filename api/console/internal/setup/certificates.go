@@ -27,19 +27,19 @@ func certificateScreens() []web.Screen {
 	}
 }
 
-// lifetime is how much of a certificate's life is over.
+// lifetime describes how much of a certificate's validity period has passed.
 type lifetime struct {
-	// Percent of the time that has passed, 0 to 100.
+	// Percent is the elapsed share of the period, from 0 to 100.
 	Percent int
-	// Text says what is left; Tone goes with it.
+	// Text describes the period, such as "expires in 12 days", and Tone is its colour.
 	Text, Tone string
 }
 
-// certificateRow is a certificate with its life.
+// certificateRow is a certificate with its lifetime.
 type certificateRow struct {
 	client.Certificate
 	Life lifetime
-	// Unused: it is known that no profile uses it.
+	// Unused reports whether the certificate is known to be used by no profile.
 	Unused bool
 }
 
@@ -63,7 +63,7 @@ func lifeOf(v *web.Visit, c client.Certificate) lifetime {
 	return l
 }
 
-// days is duration without the hours of what takes days.
+// days formats d like [format.Duration], but in whole days from three days on.
 func days(d time.Duration) string {
 	if n := int(d / (24 * time.Hour)); n > 2 {
 		return strconv.Itoa(n) + " days"
@@ -71,7 +71,7 @@ func days(d time.Duration) string {
 	return format.Duration(d)
 }
 
-// StatusTone says how a status looks.
+// StatusTone returns the colour of the certificate's status.
 func (r certificateRow) StatusTone() string {
 	switch model.CertificateStatus(r.Status) {
 	case model.CertificateReady:
@@ -114,7 +114,7 @@ func listCertificates(v *web.Visit) (*web.Answer, error) {
 // certificateView is the page of a certificate.
 type certificateView struct {
 	certificateRow
-	YAML       string // for files
+	YAML       string // as written in a configuration file
 	Form       *web.Form
 	Users      []client.Profile
 	UsersTotal int

@@ -2,7 +2,7 @@ package setup
 
 import "example.com/belfry/api/console/internal/web"
 
-// testCertificate tries a certificate with a webhook and shows what came of it.
+// testCertificate tests a connection to a webhook with the certificate and shows the result.
 func testCertificate(v *web.Visit) (*web.Answer, error) {
 	f := v.Form()
 	view, err := certificatePage(v, f)

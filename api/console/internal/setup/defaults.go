@@ -40,7 +40,8 @@ func defaultsOf(f *web.Form) client.ProfileDefaults {
 	return client.ProfileDefaults{Signing: signingField(f, ""), Retry: retryOf(f, ""), UserAgent: f.Text("userAgent"), HeaderPrefix: f.Text("headerPrefix"), Routing: model.Routing(f.Text("routing"))}
 }
 
-// profileDefaults are those of the platform. An API without any has none.
+// profileDefaults returns the platform's defaults for new profiles. They are empty if the API
+// answers "not found".
 func profileDefaults(v *web.Visit) (client.ProfileDefaults, error) {
 	d, err := v.API.Catalogue().Defaults(v.Ctx(), client.Read{Stale: true})
 	if model.CodeOf(err) == model.CodeNotFound {

@@ -15,23 +15,21 @@ func hierarchyScreens() []web.Screen {
 	}}
 }
 
-// hierarchyView is the picture of a page of the profiles with all that hangs
-// together with them.
+// hierarchyView is the picture of one page of profiles and the objects connected to them.
 type hierarchyView struct {
 	Pager   web.Pager
 	Tabs    []tab
 	Filter  *web.Form
 	Picture *picture
-	// More: subscriptions fit the search whose profiles may not be drawn. They
-	// are listed at MoreHref.
+	// More is the number of subscriptions that match the search, set only if some of their profiles
+	// may not be drawn. MoreHref is the URL of their list.
 	More     int
 	MoreHref string
 }
 
-// showHierarchy draws drawnMost profiles a page: more of them make no picture
-// that anybody could read. The first page of a search also has profiles of
-// which only a subscription fits, as far as there is room, and the settings
-// that nothing uses.
+// showHierarchy draws drawnMost profiles per page, because a larger picture is unreadable. The
+// first page also has the unused authentication settings. In a search, it is filled up with
+// profiles that match only through one of their subscriptions.
 func showHierarchy(v *web.Visit) (*web.Answer, error) {
 	f, r, page := v.Filters("q"), newReading(v), v.ListPage().Page
 	q := f.Text("q")
@@ -61,7 +59,7 @@ func showHierarchy(v *web.Visit) (*web.Answer, error) {
 	return v.Show(&view), nil
 }
 
-// addProfiles adds the profiles of subscriptions that fit a search.
+// addProfiles adds to the scene the profiles of the subscriptions that match the search q.
 func (r *reading) addProfiles(s *scene, view *hierarchyView, q string) error {
 	subs, err := r.subscriptions("", client.Filter{Search: q}, r.part(0, model.MaxPageSize))
 	if err != nil {
@@ -70,7 +68,7 @@ func (r *reading) addProfiles(s *scene, view *hierarchyView, q string) error {
 	rest, seen := subs.Paging.TotalResults-len(subs.Results), map[string]bool{}
 	for _, x := range subs.Results {
 		id := x.Profile.ProfileID
-		if web.ContainsFold(q, id) || seen[id] { // it fits by itself, or is there
+		if web.ContainsFold(q, id) || seen[id] { // the profile itself matches, or was already read
 			continue
 		}
 		if len(s.profiles) >= drawnMost || len(seen) >= drawnMost { // no room, or read enough
@@ -93,7 +91,7 @@ func (r *reading) addProfiles(s *scene, view *hierarchyView, q string) error {
 	return nil
 }
 
-// looseSettings are the first authentication settings that no profile uses.
+// looseSettings returns the first authentication settings that match q and that no profile uses.
 func (r *reading) looseSettings(q string) ([]node, error) {
 	p, err := r.v.API.SecuritySettings(r.v.Ctx(), client.SecurityFilter{Search: q, Unused: true}, r.part(0, drawnMost))
 	if err != nil {

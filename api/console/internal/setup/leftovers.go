@@ -9,13 +9,14 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// fieldUnused is the box of a confirmation that deletes what would be left unused.
+// fieldUnused is the checkbox of a confirmation that also deletes objects that become unused.
 const fieldUnused = "unused"
 
-// leftovers are the objects that only a deleted one used. Either may be empty.
+// leftovers holds the IDs of the profile and the authentication setting that a deletion leaves
+// unused. Either may be empty.
 type leftovers struct{ profile, auth string }
 
-// lastUse is the authentication setting of p if no other profile uses it.
+// lastUse returns the ID of p's authentication setting if no other profile uses it, and otherwise "".
 func (r *reading) lastUse(p client.Profile) (string, error) {
 	if authOf(p) == "" {
 		return "", nil
@@ -38,8 +39,8 @@ func (l leftovers) String() string {
 	return strings.Join(names, " and ")
 }
 
-// offer is the box that deletes them. Its value names them, so that nothing is deleted
-// but what the question showed.
+// offer returns the checkbox that deletes the leftovers. Its value holds their IDs, so that only
+// the objects named in the confirmation are deleted.
 func (l leftovers) offer() web.Option {
 	if l == (leftovers{}) {
 		return web.Option{}
@@ -47,14 +48,14 @@ func (l leftovers) offer() web.Option {
 	return web.Option{Value: l.profile + "/" + l.auth, Label: "Also delete the unused " + l.String()}
 }
 
-// leftoversOf reads the box of offer.
+// leftoversOf parses the submitted value of the checkbox from [leftovers.offer].
 func leftoversOf(f *web.Form) (l leftovers) {
 	l.profile, l.auth, _ = strings.Cut(f.Value(fieldUnused), "/")
 	return l
 }
 
-// sweep deletes the leftovers and returns those that stay. The API refuses to delete
-// one that has found a user meanwhile.
+// sweep deletes the leftovers and returns those that could not be deleted. The API refuses to
+// delete one that has come into use in the meantime.
 func sweep(v *web.Visit, l leftovers) (kept leftovers, err error) {
 	del := func(id string, del func(context.Context, string) error) error {
 		if id == "" {

@@ -23,13 +23,13 @@ func pickerScreens() []web.Screen {
 	}
 }
 
-// suggestions are what js/picker.js shows below a field.
+// suggestions are the options that the kit's js/picker.js shows below a field.
 type suggestions struct {
 	Options []web.Option
 	Total   int
 }
 
-// picker makes the screen that searches a whole list for what was typed.
+// picker returns a handler that searches a whole list for the typed text and answers with suggestions.
 func picker[T any](of func(T) web.Option, search func(*web.Visit, string, client.Read) (client.Page[T], error)) func(*web.Visit) (*web.Answer, error) {
 	return func(v *web.Visit) (*web.Answer, error) {
 		p, err := search(v, v.Query("q"), client.Read{Size: web.PickedMost})
@@ -48,15 +48,17 @@ func certificateOption(c client.Certificate) web.Option {
 	return web.Option{Value: c.CertificateID, Label: c.CertificateID + " · " + c.Status}
 }
 
-// choice is what there is to choose from.
+// choice holds the options of a field that selects an object.
 type choice struct {
 	Options []web.Option
-	// Typed: there are more than Options, so that a picker searches for the id.
+	// Typed reports whether there are more objects than Options, in which case the field is a
+	// picker that searches for the ID.
 	Typed bool
 }
 
-// Asking are the options of a select that has no default. Where there are several, the first
-// asks for a choice: a browser sends it when nobody has made one.
+// Asking returns the options of a select that has no default. If there are several, it puts an
+// empty option labelled text first, because a browser submits the first option when the user has
+// chosen none.
 func (c choice) Asking(text string) []web.Option {
 	if len(c.Options) < 2 {
 		return c.Options
@@ -64,7 +66,7 @@ func (c choice) Asking(text string) []web.Option {
 	return append([]web.Option{{Value: "", Label: text}}, c.Options...)
 }
 
-// choiceOf offers the first page of a list, and what is chosen already.
+// choiceOf returns a choice of the first page of a list, plus the value that is already chosen.
 func choiceOf[T any](p client.Page[T], chosen string, of func(T) web.Option) choice {
 	var c choice
 	for _, it := range p.Results {

@@ -11,70 +11,71 @@ import (
 	"example.com/belfry/api/console/internal/web"
 )
 
-// The measures of the picture, in units of its viewBox.
+// The dimensions of the picture, in units of its viewBox, and its limits.
 const (
 	nodeWidth  = 264
 	nodeHeight = 44
 	rowHeight  = 56
 	columnGap  = 84
-	pictureTop = 34 // the names of the columns
-	// nodeText is how many characters of a name fit; the title has all of it.
+	pictureTop = 34 // room for the column headings
+	// nodeText is how many characters of a name fit into a box. The tooltip has the full name.
 	nodeText = 30
 	// leavesMost is how many subscriptions of one profile are drawn.
 	leavesMost = 8
-	// drawnMost is how many profiles one picture has.
+	// drawnMost is the maximum number of profiles in a picture.
 	drawnMost = 40
 )
 
-// picture shows what refers to what: authentication settings and certificates
-// at the left, the profiles that use them, and their subscriptions at the
-// right. It is an SVG made here; Groups are the same as a list.
+// picture is an SVG diagram of the references between objects: authentication settings and
+// certificates on the left, the profiles that use them in the middle, and their subscriptions on
+// the right. Groups has the same content for display as a list.
 type picture struct {
 	Width, Height int
 	Columns       []pictureText
 	Nodes         []node
 	Edges         []edge
 	Groups        []pictureGroup
-	// Leaves: the subscriptions were read, so that none means none.
+	// Leaves reports whether subscriptions were read. Only then does a group without Users mean
+	// that the profile has no subscriptions.
 	Leaves bool
-	// Hidden is how many profiles are not drawn; All is the list of them all.
+	// Hidden is the number of profiles that are not drawn, and All is the URL of the full list.
 	Hidden int
 	All    string
 }
 
-// BoxWidth leaves room for the strokes at both sides.
+// BoxWidth returns the width of the viewBox, which leaves room for the strokes on both sides.
 func (p *picture) BoxWidth() int { return p.Width + 4 }
 
-// node is a box of the picture, and a link.
+// node is a box in the picture that links to its object.
 type node struct {
 	Kind, ID, Note, Href string
 	X, Y                 int
-	// Focus: the picture is about this one. Off: it does not deliver.
+	// Focus marks the subject of the picture, and Off a disabled profile.
 	Focus, Off bool
 }
 
-// Label and Sub are the lines in the box, cut to what fits.
+// Label returns the first line of the box, cut to fit.
 func (n node) Label() string { return format.Clip(n.ID, nodeText) }
 
-// Sub is the second line.
+// Sub returns the second line of the box, cut to fit.
 func (n node) Sub() string { return format.Clip(n.Note, nodeText+6) }
 
-// Spoken is the name of the link: what can be read in it, with its kind.
+// Spoken returns the accessible name of the link: its kind and its visible text.
 func (n node) Spoken() string { return strings.TrimSpace(n.Kind + " " + n.Label() + " " + n.Sub()) }
 
-// Whole is all of it, for the pointer.
+// Whole returns the uncut text for the tooltip.
 func (n node) Whole() string { return strings.TrimSpace(n.Kind + " " + n.ID + " " + n.Note) }
 
-// TextX, LabelY and SubY place the texts.
+// TextX returns the left edge of both lines of text.
 func (n node) TextX() int { return n.X + 20 }
 
-// BandX and BandY place the mark of the kind.
+// BandX returns the x coordinate of the band that marks the node's kind.
 func (n node) BandX() int { return n.X + 8 }
 
-// BandY is its upper end.
+// BandY returns the top of that band.
 func (n node) BandY() int { return n.Y + 9 }
 
-// LabelY is the base line of the first line.
+// LabelY returns the baseline of the first line.
 func (n node) LabelY() int {
 	if n.Note == "" {
 		return n.Y + 27
@@ -82,13 +83,13 @@ func (n node) LabelY() int {
 	return n.Y + 19
 }
 
-// SubY is the base line of the second line.
+// SubY returns the baseline of the second line.
 func (n node) SubY() int { return n.Y + 35 }
 
-// W and H are the size of the box.
+// W returns the width of the box.
 func (n node) W() int { return nodeWidth }
 
-// H is its height.
+// H returns the height of the box.
 func (n node) H() int { return nodeHeight }
 
 type edge struct{ Path string }
@@ -103,12 +104,12 @@ type pictureGroup struct {
 	Profile node
 	Uses    []node
 	Users   []node
-	Rest    int // users that are not listed
+	Rest    int // the number of subscriptions that are not listed
 }
 
 func columnX(i int) int { return i * (nodeWidth + columnGap) }
 
-// focus is what a picture is about.
+// focus identifies the subject of a picture.
 type focus struct{ kind, id string }
 
 const (
@@ -118,23 +119,23 @@ const (
 	kindCertificate    = "Certificate"
 )
 
-// scene is what a picture shows.
+// scene holds the objects to draw.
 type scene struct {
 	profiles []client.Profile
-	// users are the subscriptions of the profiles; nil: they are not shown.
+	// users maps profile IDs to their subscriptions. If it is nil, that column is omitted.
 	users map[string]beginning[ChannelSubscription]
-	// loose are settings that nothing uses.
+	// loose are the authentication settings and certificates that no profile uses.
 	loose []node
 	about focus
 }
 
-// pictureOf shows one profile with its subscriptions.
+// pictureOf draws one profile with its subscriptions.
 func pictureOf(p client.Profile, users beginning[ChannelSubscription], about focus) *picture {
 	return draw(scene{profiles: []client.Profile{p}, users: map[string]beginning[ChannelSubscription]{p.ProfileID: users}, about: about})
 }
 
-// pictureOfUsed shows what profiles use with the first of them; all is the list
-// of the others.
+// pictureOfUsed draws an authentication setting or a certificate with the first profiles that use
+// it. all is the URL of the full list of these profiles.
 func pictureOfUsed(n node, users beginning[client.Profile], all string) *picture {
 	s := scene{profiles: users.Rows, about: focus{n.Kind, n.ID}}
 	if users.Total == 0 {
@@ -146,20 +147,19 @@ func pictureOfUsed(n node, users beginning[client.Profile], all string) *picture
 	return p
 }
 
-// draw makes the picture of a scene. It gives nil when there is nothing to
-// draw.
+// draw lays out a scene. It returns nil if there is nothing to draw.
 func draw(s scene) *picture {
 	p := &picture{Width: 3*nodeWidth + 2*columnGap, Columns: []pictureText{{columnX(0), 16, "Authentication and certificates"}, {columnX(1), 16, "Profiles"}, {columnX(2), 16, "Subscriptions"}}}
 	if p.Leaves = s.users != nil; !p.Leaves {
 		p.Width, p.Columns = 2*nodeWidth+columnGap, p.Columns[:2]
 	}
-	// Profiles with the same setting stand together, so that lines cross less.
+	// Profiles with the same setting are adjacent, so that fewer lines cross.
 	profiles := slices.Clone(s.profiles)
 	slices.SortStableFunc(profiles, func(a, b client.Profile) int {
 		return compareTexts(authOf(a), authOf(b), a.ClientCertificateID, b.ClientCertificateID)
 	})
 	y := pictureTop
-	var at []int // the middle of each profile
+	var at []int // the vertical centre of each profile
 	for _, pr := range profiles {
 		g, bottom := drawProfile(pr, s.users[pr.ProfileID], y, s.about)
 		at = append(at, g.Profile.Y+nodeHeight/2)
@@ -220,9 +220,9 @@ func drawProfile(pr client.Profile, subs beginning[ChannelSubscription], y int, 
 	return g, y + rows*rowHeight
 }
 
-// drawUsed places the settings and certificates beside the middle of the
-// profiles that use them, from the top down without overlaps, then the loose
-// ones. It gives back where the column ends.
+// drawUsed places each authentication setting and certificate level with the centre of the profiles
+// that use it, from the top down and without overlaps. The loose ones follow. It returns the y
+// coordinate at which the column ends.
 func (p *picture) drawUsed(at []int, loose []node, about focus) int {
 	type place struct {
 		node

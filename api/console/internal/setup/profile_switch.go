@@ -18,21 +18,26 @@ func switchScreens() []web.Screen {
 	}
 }
 
-// HaltCard is what the page of a profile says about that, and about the events that it has missed.
+// HaltCard is the part of a profile's or endpoint's page that explains why it is paused or
+// disabled, and how many events it has missed.
 type HaltCard struct {
+	// Word and Effect are the state and its consequence, as [health.HaltOf] returns them.
 	Word, Effect string
-	// By is who disabled it; empty: not known, or not the visitor's business.
-	By     string
+	// By names who disabled the profile. It is empty if that is unknown, and in the portal.
+	By string
+	// Missed is the number of dead letters that the profile has because its webhook answered 410.
 	Missed int
 }
 
+// HaltCardOf returns the [HaltCard] of p. It asks the API for the missed events.
 func HaltCardOf(v *web.Visit, p client.Profile) (c HaltCard) {
 	c.Word, c.Effect = health.HaltOf(p)
 	c.By, c.Missed = health.Disabler(v, p.DisabledBy), readMissed(v, p.ProfileID).DeadLetters
 	return c
 }
 
-// readMissed is zero if it cannot be read: the dead letters have their own page too.
+// readMissed returns the events that a profile has missed, or zero if they cannot be read. Errors
+// are ignored because dead letters also have a page of their own.
 func readMissed(v *web.Visit, profileID string) (m event.Missed) {
 	if v.Can(model.ScopeEventsRead) {
 		m, _ = v.API.Missed(v.Ctx(), profileID)
@@ -91,7 +96,7 @@ func replayMissed(v *web.Visit) (*web.Answer, error) {
 	return v.Done(web.At("/replays/{}", job.ID), "The replay has started."), nil
 }
 
-// profileSwitches are the actions on a selection of profiles that stop and start their deliveries.
+// profileSwitches returns the bulk actions that pause, resume, enable and disable profiles.
 func profileSwitches() []bulkAction {
 	set := func(u client.ProfileUpdate) func(*web.Visit, *web.Form, string) error {
 		return func(v *web.Visit, _ *web.Form, id string) error {

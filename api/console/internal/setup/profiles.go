@@ -41,8 +41,8 @@ type profilesView struct {
 	Webhooks map[string]health.RowWebhook // by profile
 }
 
-// profileFilters are the parameters of the list, by the API's names. Only the
-// first has a field.
+// profileFilters are the query parameters of the list. Only the first has a form field; the others
+// have the API's names.
 var profileFilters = []string{"q", "authId", "clientCertificateId"}
 
 func listProfiles(v *web.Visit) (*web.Answer, error) {
@@ -59,7 +59,7 @@ func listProfiles(v *web.Visit) (*web.Answer, error) {
 // profileView is the page of a profile.
 type profileView struct {
 	client.Profile
-	YAML       string // for files
+	YAML       string // as written in a configuration file
 	Signing    signing.Card
 	On         bool
 	Halt       HaltCard
@@ -76,10 +76,10 @@ type profileView struct {
 	CAs        []authorityRow
 }
 
-// knob is a setting with what it is set to.
+// knob is a setting and its value, as a profile's page lists it.
 type knob struct{ Label, Value, Note string }
 
-// usersShown is how many users of an object its page lists.
+// usersShown is how many referring objects the page of an object lists.
 const usersShown = 20
 
 func showProfile(v *web.Visit) (*web.Answer, error) {
@@ -105,7 +105,8 @@ func showProfile(v *web.Visit) (*web.Answer, error) {
 	return v.Show(view).Titled("%s", p.ProfileID).Under("Notification profiles", web.At("/profiles")), nil
 }
 
-// addStats has the figures of the chosen period; a page without them is a page.
+// addStats adds the statistics of the chosen period. If they cannot be read, the page is still
+// shown, with StatsError.
 func (p *profileView) addStats(v *web.Visit) {
 	p.Figures.Period = health.PeriodOf(v, "5m")
 	st, err := v.API.Stats(v.Ctx(), p.Figures.Period.Length, client.StatsFilter{ProfileID: p.ProfileID})
@@ -120,7 +121,7 @@ func (p *profileView) addStats(v *web.Visit) {
 	p.Tone = health.RateTone(p.Stats.SuccessRate)
 }
 
-// knobsOf are the settings of how a profile delivers.
+// knobsOf returns the delivery settings of a profile.
 func knobsOf(p client.Profile, inPortal bool) []knob {
 	if p.Pulls() {
 		return pullKnobs(p)
@@ -182,14 +183,14 @@ func retryKnob(r *client.RetryPolicy, inPortal bool) knob {
 	return k
 }
 
-// profileFormView is the page to make or change a profile.
+// profileFormView is the page that creates or edits a profile.
 type profileFormView struct {
 	Form   *web.Form
 	Fields profileFields
 	Cancel string
 }
 
-// profilePage makes the page with what was typed.
+// profilePage builds the form's view with the values in f.
 func profilePage(v *web.Visit, f *web.Form, edit bool) (profileFormView, error) {
 	view := profileFormView{Form: f, Fields: profileFields{Form: f, Edit: edit, CanTry: v.Can(model.ScopeEventsRead)}, Cancel: web.At("/profiles")}
 	if edit {
@@ -226,7 +227,7 @@ func createProfile(v *web.Visit) (*web.Answer, error) {
 	return profileAgain(v, f, false, err)
 }
 
-// profileAgain shows the form again with what is wrong.
+// profileAgain shows the form again with its errors.
 func profileAgain(v *web.Visit, f *web.Form, edit bool, err error) (*web.Answer, error) {
 	if f.Text("securityMode") == modeExisting {
 		err = web.MoveErrors(err, "security.authId", "useSecurity")
@@ -288,7 +289,7 @@ func changeProfile(v *web.Visit) (*web.Answer, error) {
 	return a.Titled("Edit %s", id), nil
 }
 
-// profileQuestion asks before a profile is deleted.
+// profileQuestion returns the confirmation and the picture shown before a profile is deleted.
 func profileQuestion(v *web.Visit) (web.Confirmation, *picture, error) {
 	r := newReading(v)
 	p, err := v.API.Profile(v.Ctx(), v.Param("id"), r.part(0, 0))
@@ -354,8 +355,8 @@ type profileTestView struct {
 	Remedy       health.Remedy
 }
 
-// profileTestPage offers the events of the channels that go through the profile, or
-// of all channels. It preselects one that a subscription takes.
+// profileTestPage offers the event types of the channels that the profile's subscriptions are in,
+// or of all channels if it has none. It preselects a type that a subscription matches.
 func profileTestPage(v *web.Visit, f *web.Form) (profileTestView, error) {
 	r := newReading(v)
 	p, err := v.API.Profile(v.Ctx(), v.Param("id"), r.part(0, 0))
@@ -394,8 +395,8 @@ func profileTestPage(v *web.Visit, f *web.Form) (profileTestView, error) {
 	return view, nil
 }
 
-// channelsOf are the channels of the subscriptions that go through a profile; users
-// are the first of them.
+// channelsOf returns the set of channels in which a profile has subscriptions. users are the first
+// of these subscriptions.
 func (r *reading) channelsOf(cat *model.Catalogue, profileID string, users beginning[ChannelSubscription]) (map[string]bool, error) {
 	used := map[string]bool{}
 	for _, s := range users.Rows {

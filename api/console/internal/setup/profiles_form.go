@@ -16,39 +16,40 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Which authentication setting a profile gets, and which profile a
-// subscription: the values of the radio buttons.
+// The values of the radio buttons that choose a profile's authentication setting and a
+// subscription's profile.
 const (
 	modeNone     = "none"
 	modeExisting = "existing"
 	modeNew      = "new"
 )
 
-// profileFields are the fields of a profile: on a page of their own, or as a
-// part of a subscription (Inline), where the names begin with "profile.".
+// profileFields is the view of a profile's form fields, either on their own page or inside a
+// subscription's form (Inline), where their names begin with "profile.".
 type profileFields struct {
 	Form   *web.Form
 	Prefix string
 	Inline bool
-	// Edit: the profile exists, its id stays.
+	// Edit reports whether the profile exists, in which case its ID cannot be changed.
 	Edit         bool
 	Settings     choice
 	Certificates choice
-	// CanTry: the caller may see events, so expressions can be tried on them.
+	// CanTry reports whether the caller may read events, and so can try expressions on them.
 	CanTry bool
-	// OfDefaults: the fields are those of the platform's defaults.
+	// OfDefaults reports whether the fields edit the platform's defaults instead of a profile.
 	OfDefaults bool
 }
 
-// N is the name of a field.
+// N returns the name of a field with its prefix.
 func (p profileFields) N(name string) string { return p.Prefix + name }
 
-// Security are the fields of a new authentication setting of the profile.
+// Security returns the fields for creating an authentication setting along with the profile.
 func (p profileFields) Security() securityFields {
 	return securityFields{Form: p.Form, Prefix: p.Prefix + "security.", Inline: true}
 }
 
-// Modes are the ways to an authentication setting.
+// Modes returns the choices for the authentication setting: none, an existing one or, for a new
+// profile, a new one.
 func (p profileFields) Modes() []web.Option {
 	modes := []web.Option{{Value: modeNone, Label: "None"}, {Value: modeExisting, Label: "Existing"}}
 	if !p.Edit {
@@ -57,13 +58,14 @@ func (p profileFields) Modes() []web.Option {
 	return modes
 }
 
-// ContentTypes, Policies, Orderings and Protocols are the choices of a profile.
+// ContentTypes returns the content types that the form offers.
 func (p profileFields) ContentTypes() []web.Option {
 	return web.OptionsOf("application/json", "application/xml", model.ContentTypeForm)
 }
 
-// Policies are the retry policies. Where the form has one, the empty value would stand for the
-// platform's default, which may be any.
+// Policies returns the retry policies. If a profile's form already has a policy, the empty value
+// stands for the platform's default, which can be any policy. It is then labelled just "Default",
+// and omitted for a new profile.
 func (p profileFields) Policies(inPortal bool) []web.Option {
 	builtIn := []web.Option{{Value: "", Label: "Default (infobip)"}, {Value: string(model.RetryInfobip), Label: "infobip: Infobip-compatible schedule"}}
 	if inPortal {
@@ -77,22 +79,22 @@ func (p profileFields) Policies(inPortal bool) []web.Option {
 	return append(builtIn, web.Option{Value: string(model.RetryStandard), Label: "standard: exponential backoff"}, web.Option{Value: string(model.RetryCustom), Label: "custom: your own delays"})
 }
 
-// builtInRetries is the policy model.RetryInfobip for customers, who do not know its name.
+// builtInRetries describes model.RetryInfobip to customers, who do not know its name.
 const builtInRetries = "20 retries over 41.5 hours"
 
-// Orderings are what order deliveries keep.
+// Orderings returns the choices for the order of deliveries.
 func (p profileFields) Orderings() []web.Option {
 	ordered := []web.Option{{Value: "", Label: "None"}, {Value: string(model.OrderingKey), Label: "By key"}, {Value: string(model.OrderingStrict), Label: "Strict"}}
 	if p.Form.Value(p.N("ordering")) == string(model.OrderingNone) {
-		ordered[0].Value = string(model.OrderingNone) // was said, so it is kept
+		ordered[0].Value = string(model.OrderingNone) // an explicit value is kept
 	}
 	return ordered
 }
 
-// Protocols are the versions of TLS.
+// Protocols returns the TLS versions that the form offers.
 func (p profileFields) Protocols() []web.Option { return web.OptionsOf("TLSv1.2", "TLSv1.3") }
 
-// profileFieldNames are the fields for the API's errors.
+// profileFieldNames returns the fields at which the API's errors can be shown.
 func profileFieldNames(prefix string) []string {
 	names := []string{
 		"profileId", "delivery", "webhook.notifyUrl", "webhook.contentType", "securityMode", "useSecurity", "clientCertificateId", "enabledSSLProtocols", "headers",
@@ -108,7 +110,7 @@ func profileFieldNames(prefix string) []string {
 	return append(names, securityFieldNames(prefix+"security.")...)
 }
 
-// offered reads what the fields of a profile let choose from.
+// offered loads the authentication settings and certificates that a profile's form offers.
 func (r *reading) offered(p *profileFields) error {
 	settings, err := r.v.API.SecuritySettings(r.v.Ctx(), client.SecurityFilter{}, r.part(0, web.PickedMost))
 	if err != nil {
@@ -127,7 +129,7 @@ func (r *reading) offered(p *profileFields) error {
 	return nil
 }
 
-// fillProfile sets the fields to a profile.
+// fillProfile fills the form from a profile.
 func fillProfile(f *web.Form, p client.Profile) {
 	f.Set("profileId", p.ProfileID)
 	f.Set("delivery", string(cmp.Or(p.Delivery, model.DeliveryPush)))
@@ -175,7 +177,7 @@ func fillRetry(f *web.Form, prefix string, r *client.RetryPolicy) {
 	}
 }
 
-// defaultProfile sets the fields of a new profile, and those of the platform's defaults.
+// defaultProfile fills the form with the initial values of a new profile, including the platform's defaults.
 func defaultProfile(v *web.Visit, f *web.Form, prefix string) error {
 	d, err := profileDefaults(v)
 	fillDefaults(f, prefix, d)
@@ -187,8 +189,8 @@ func defaultProfile(v *web.Visit, f *web.Form, prefix string) error {
 	return err
 }
 
-// profileOf is the profile that was typed, with the setting it brings. What
-// cannot be read is noted at its field.
+// profileOf returns the profile entered in the form, with its authentication setting. A value that
+// cannot be parsed adds an error to its field.
 func profileOf(f *web.Form, prefix string) client.Profile {
 	on := f.Has(prefix+"enabled", "true")
 	p := client.Profile{
@@ -223,7 +225,7 @@ func profileOf(f *web.Form, prefix string) client.Profile {
 	return p
 }
 
-// editedProfile is the update that changes what the form changes of a profile.
+// editedProfile returns an update with only the fields that the user changed.
 func editedProfile(v *web.Visit, f *web.Form, id string) (client.ProfileUpdate, error) {
 	p, err := v.API.Profile(v.Ctx(), id, client.Read{})
 	if err != nil {
@@ -231,13 +233,12 @@ func editedProfile(v *web.Visit, f *web.Form, id string) (client.ProfileUpdate, 
 	}
 	u := web.Edited(f, client.ProfileUpdate{}, func(f *web.Form) { fillProfile(f, p) }, profileChange)
 	if f.Untouched("webhook.contentType") {
-		u.Webhook.Value.ContentType = "" // it stays
+		u.Webhook.Value.ContentType = "" // keeps the stored value
 	}
 	return u, nil
 }
 
-// profileChange is an update that makes a profile what was typed: a field that
-// is empty clears its member.
+// profileChange returns an update with all values of the form. An empty field clears the stored value.
 func profileChange(f *web.Form) client.ProfileUpdate {
 	p := profileOf(f, "")
 	if p.Webhook.ContentType == "" {
@@ -280,14 +281,14 @@ func profileChange(f *web.Form) client.ProfileUpdate {
 	return u
 }
 
-// retryOf is the retry policy that was typed; nil is the node's default.
+// retryOf returns the retry policy entered in the form, or nil for the node's default.
 func retryOf(f *web.Form, prefix string) *client.RetryPolicy {
 	r := client.RetryPolicy{Policy: f.Text(prefix + "retry.policy"), MaxAttempts: f.Number(prefix + "retry.maxAttempts"), MaxAge: secondsOf(f, prefix+"retry.maxAge", f.Text(prefix+"retry.maxAge"))}
 	if r.Policy == string(model.RetryCustom) {
 		for _, s := range strings.FieldsFunc(f.Text(prefix+"retry.schedule"), func(r rune) bool { return r == ' ' || r == ',' || r == '\n' || r == '\r' }) {
 			r.Schedule = append(r.Schedule, secondsOf(f, prefix+"retry.schedule", s))
 		}
-	} else if name := prefix + "retry.schedule"; f.Text(name) != "" && !f.Untouched(name) { // those of a policy that is given up go with it
+	} else if name := prefix + "retry.schedule"; f.Text(name) != "" && !f.Untouched(name) { // untouched delays are dropped with the custom policy
 		f.AddError(name, "Custom delays require the custom retry policy. Select it, or clear this field.")
 	}
 	if r.Policy == "" {
@@ -299,7 +300,8 @@ func retryOf(f *web.Form, prefix string) *client.RetryPolicy {
 	return &r
 }
 
-// secondsOf reads 90, 90s, 5m or 24h.
+// secondsOf parses a duration such as 90, 90s, 5m or 24h into seconds. An invalid one adds an error
+// to the field name.
 func secondsOf(f *web.Form, name, s string) int64 {
 	if s == "" {
 		return 0

@@ -16,8 +16,8 @@ const (
 	fieldSigningSecret   = "signing.secret"
 )
 
-// Schemes are the signing schemes. The empty value stands for the standard one wherever it means
-// that, because nodes of an earlier version refuse a profile that names any.
+// Schemes returns the signing schemes. While the form has no scheme, the standard one has the empty
+// value, because nodes of an earlier version refuse a profile that names any scheme.
 func (p profileFields) Schemes() []web.Option {
 	var out []web.Option
 	for _, row := range scheme.All() {
@@ -30,17 +30,18 @@ func (p profileFields) Schemes() []web.Option {
 	return out
 }
 
-// Envelopes say what is around the payloads of events that are sent in batches.
+// Envelopes returns the choices for how the payloads of batched events are wrapped.
 func (p profileFields) Envelopes() []web.Option {
 	envelopes := []web.Option{{Value: "", Label: "Results array"}, {Value: model.EnvelopeNone, Label: "None: one payload per request"}}
 	if p.Form.Value(p.N("envelope")) == model.EnvelopeResults {
-		envelopes[0].Value = model.EnvelopeResults // was said, so it is kept
+		envelopes[0].Value = model.EnvelopeResults // an explicit value is kept
 	}
 	return envelopes
 }
 
-// signingField is what was typed; nil: nothing. Beside a header or a secret it names the scheme that the
-// form shows, since the API would take a missing one for the stored or the default one.
+// signingField returns the signing settings entered in the form, or nil if all are empty. With a
+// header or a secret it always names the scheme that the form shows, because the API would replace
+// a missing scheme with the stored or the default one.
 func signingField(f *web.Form, prefix string) *client.ProfileSigning {
 	s := client.ProfileSigning{Scheme: f.Text(prefix + fieldScheme), Header: f.Text(prefix + fieldSignatureHeader), Secret: f.Value(prefix + fieldSigningSecret)}
 	if s == (client.ProfileSigning{}) {
@@ -50,15 +51,15 @@ func signingField(f *web.Form, prefix string) *client.ProfileSigning {
 	return &s
 }
 
-// fillSigning sets the fields to s, but for the secret.
+// fillSigning fills the form from s, except for the secret.
 func fillSigning(f *web.Form, prefix string, s *client.ProfileSigning) {
 	s = cmp.Or(s, &client.ProfileSigning{})
 	f.Set(prefix+fieldScheme, s.Scheme)
 	f.Set(prefix+fieldSignatureHeader, s.Header)
 }
 
-// forgetSigningSecret drops a supplied secret from a form that is shown again, and asks for it: without
-// it, saving would keep or generate another.
+// forgetSigningSecret clears a supplied secret from a form that is shown again, and asks the user
+// to enter it again. Otherwise saving would keep the stored secret or generate one.
 func forgetSigningSecret(f *web.Form, prefix string) {
 	name := prefix + fieldSigningSecret
 	if f.Value(name) != "" && len(f.Errors(name)) == 0 {
@@ -67,7 +68,7 @@ func forgetSigningSecret(f *web.Form, prefix string) {
 	f.Forget(name)
 }
 
-// requestKnobs are the settings that shape the requests of a profile.
+// requestKnobs returns the settings that shape a profile's requests.
 func requestKnobs(p client.Profile) []knob {
 	s := cmp.Or(p.Signing, &client.ProfileSigning{})
 	signed := knob{Label: "Signing scheme", Value: s.Scheme}

@@ -19,7 +19,7 @@ func proposalScreens() []web.Screen {
 	}
 }
 
-// proposeSubscription names a subscription after its name, or else after what it takes.
+// proposeSubscription proposes a subscription's ID from its name, or else from its channel and events.
 func proposeSubscription(v *web.Visit, f *web.Form) {
 	channel, what := f.Text("channel"), "events"
 	if events := f.Values("events"); len(events) == 1 {
@@ -35,7 +35,8 @@ func proposeSubscription(v *web.Visit, f *web.Form) {
 	}
 }
 
-// proposeProfile names a profile after the host of its webhook. The path may hold a token.
+// proposeProfile proposes a profile's ID from the host of its webhook. The URL's path is not used,
+// because it may hold a token.
 func proposeProfile(v *web.Visit, f *web.Form, prefix string) {
 	var host string
 	if u, err := url.Parse(f.Text(prefix + "webhook.notifyUrl")); err == nil {
@@ -50,7 +51,8 @@ func proposeProfile(v *web.Visit, f *web.Form, prefix string) {
 	}
 }
 
-// proposeSecurity names an authentication setting after its user and its type.
+// proposeSecurity proposes an authentication setting's ID from its type and from user, which is the
+// ID of the profile that uses it or a generic word.
 func proposeSecurity(v *web.Visit, f *web.Form, prefix, user string) {
 	web.Propose(f, prefix+"authId", web.Slug(user+" "+f.Text(prefix+"type")), func(id string, r client.Read) (any, error) { return v.API.Security(v.Ctx(), id, r) })
 }

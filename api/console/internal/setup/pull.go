@@ -9,12 +9,12 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Deliveries are the ways in which events reach their receiver.
+// Deliveries returns the delivery modes: push and pull.
 func (p profileFields) Deliveries() []web.Option {
 	return []web.Option{{Value: string(model.DeliveryPush), Label: "Push: send events to a webhook"}, {Value: string(model.DeliveryPull), Label: "Pull: the receiver polls for events"}}
 }
 
-// deliveryOf is the mode that was chosen. Push is the default, and is left unsaid.
+// deliveryOf returns the chosen delivery mode. It is empty for push, the default.
 func deliveryOf(f *web.Form, prefix string) model.DeliveryMode {
 	if f.Has(prefix+"delivery", string(model.DeliveryPull)) {
 		return model.DeliveryPull
@@ -22,7 +22,7 @@ func deliveryOf(f *web.Form, prefix string) model.DeliveryMode {
 	return ""
 }
 
-// pullKnobs are the settings that apply to a pull profile.
+// pullKnobs returns the settings that apply to a pull profile.
 func pullKnobs(p client.Profile) []knob {
 	age := model.DefaultPullAge
 	if p.Retry != nil && p.Retry.MaxAge > 0 {

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// fieldNewCertificate names a certificate that is uploaded already.
+	// fieldNewCertificate holds the ID of a certificate that is already uploaded.
 	fieldNewCertificate = "newCertificateId"
-	// fieldAnyway has the ETag of a failed test, in spite of which the profiles are to be moved.
+	// fieldAnyway holds the ETag of a failed test when the user moves the profiles despite it.
 	fieldAnyway = "anyway"
 	// renewalRows is how many tests a page lists, and renewalNames how many profiles of each.
 	renewalRows  = 1_000
@@ -24,7 +24,7 @@ func renewalScreens() []web.Screen {
 	return []web.Screen{{Path: "/certificates/{id}/renew", File: "renewal.html", Title: "Renew", Scope: model.ScopeSubscriptionsManage, Get: askRenewal, Post: renewCertificate}}
 }
 
-// renewalView is the form that begins a renewal, or with New what came of it.
+// renewalView is the form that starts a renewal or, if New is set, the renewal's result.
 type renewalView struct {
 	Form       *web.Form
 	Old        certificateRow
@@ -33,19 +33,19 @@ type renewalView struct {
 	UsersHref  string
 
 	New *certificateRow
-	// Warnings are those of the upload.
+	// Warnings has the warnings of the upload, or says that the test had to be repeated.
 	Warnings string
 	client.Renewal
 }
 
-// renewalRow is a test with the first of its profiles.
+// renewalRow is a connection test with the first of the profiles that it covers.
 type renewalRow struct {
 	client.RenewalConnection
 	Words, Tone string
 	More        int
 }
 
-// Rows are the tests, worst first.
+// Rows returns the first renewalRows tests, worst first.
 func (r *renewalView) Rows() (rows []renewalRow) {
 	for _, t := range r.Test.Tests[:min(len(r.Test.Tests), renewalRows)] {
 		row := renewalRow{RenewalConnection: t, Words: "not tested", Tone: "warn", More: max(0, len(t.ProfileIDs)-renewalNames)}
@@ -64,7 +64,7 @@ func (r *renewalView) Rows() (rows []renewalRow) {
 // Unlisted counts the tests that Rows leaves out.
 func (r *renewalView) Unlisted() int { return max(0, len(r.Test.Tests)-renewalRows) }
 
-// Doubtful counts the profiles whose test failed or was not made.
+// Doubtful counts the profiles whose test failed or was not run.
 func (r *renewalView) Doubtful() (n int) {
 	for _, t := range r.Test.Tests {
 		if t.Result != "SUCCESS" {
@@ -95,7 +95,7 @@ func renewalAnswer(v *web.Visit, a *web.Answer, err error) (*web.Answer, error) 
 	return a.Titled("Renew %s", id).Under("Certificates", web.At("/certificates")).Under(id, web.At("/certificates/{}", id)), nil
 }
 
-// idDate is the year or the date at the end of an id.
+// idDate matches a year or a date at the end of an ID.
 var idDate = regexp.MustCompile(`[-_.]20\d\d(-\d\d){0,2}$`)
 
 func askRenewal(v *web.Visit) (*web.Answer, error) {
@@ -110,7 +110,7 @@ func askRenewal(v *web.Visit) (*web.Answer, error) {
 }
 
 // renewCertificate uploads the new certificate unless the form names one, tests it, and moves the
-// profiles if all is well.
+// profiles to it if the tests pass.
 func renewCertificate(v *web.Visit) (*web.Answer, error) {
 	f := v.Form()
 	view, err := renewalPage(v, f)
@@ -134,7 +134,7 @@ func renewCertificate(v *web.Visit) (*web.Answer, error) {
 		c, err = v.API.Certificate(v.Ctx(), id, client.Read{Stale: true})
 	}
 	switch {
-	case uploaded: // whatever follows, the page has to say that it is there
+	case uploaded: // even after an error, the page must say that the certificate was uploaded
 		c.CertificateID = id
 	case model.CodeOf(err) == model.CodeNotFound:
 		err = model.Invalid(fieldNewCertificate, "no certificate found with this ID")
@@ -154,12 +154,13 @@ func renewCertificate(v *web.Visit) (*web.Answer, error) {
 	return renewalAnswer(v, v.Show(view), nil)
 }
 
-// sentCertificate reports whether anything of an upload came with the form.
+// sentCertificate reports whether the form has an uploaded file or a pasted certificate.
 func sentCertificate(v *web.Visit, f *web.Form) bool {
 	return f.Text(fieldPasted) != "" || v.Request.MultipartForm != nil && len(v.Request.MultipartForm.File) > 0
 }
 
-// renew tests and moves. Who has seen a failed test may skip that, unless the webhooks have changed since.
+// renew tests the new certificate and moves the profiles to it. A user who has seen a failed test
+// may skip the test, unless the webhooks have changed since.
 func (r *renewalView) renew(v *web.Visit) (err error) {
 	oldID, newID := r.Old.CertificateID, r.New.CertificateID
 	if tag := r.Form.Value(fieldAnyway); tag != "" {

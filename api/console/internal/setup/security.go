@@ -49,28 +49,28 @@ func listSecurity(v *web.Visit) (*web.Answer, error) {
 	return v.Show(&view), nil
 }
 
-// securityView is the page of a setting.
+// securityView is the page of an authentication setting.
 type securityView struct {
 	client.Security
-	YAML        string // for files
+	YAML        string // as written in a configuration file
 	Credentials []credential
 	Users       []client.Profile
 	UsersTotal  int
 	UsersHref   string
 	Picture     *picture
-	// Revealed: the secrets are shown, once.
+	// Revealed reports whether this response shows the secrets.
 	Revealed, CanReveal, HMAC bool
-	// Overlap is until when the previous key signs too; nil: it does not.
+	// Overlap is the time until which the previous key also signs, or nil if it does not.
 	Overlap *time.Time
 }
 
-// credential is one member of a setting.
+// credential is one field of an authentication setting.
 type credential struct {
 	Label, Value string
 	Secret       bool
 }
 
-// credentialRows are the members that a setting has.
+// credentialRows returns the fields of an authentication setting that have a value.
 func credentialRows(s client.Security) []credential {
 	c := credentialsOf(s)
 	rows := []credential{
@@ -102,7 +102,7 @@ func credentialRows(s client.Security) []credential {
 	return rows
 }
 
-// securityPage makes the page of a setting that was read.
+// securityPage renders the page of the authentication setting s.
 func securityPage(v *web.Visit, r *reading, s client.Security) (*web.Answer, error) {
 	users, err := r.profilesWith(client.ProfileFilter{AuthID: s.AuthID})
 	if err != nil {
@@ -118,7 +118,7 @@ func securityPage(v *web.Visit, r *reading, s client.Security) (*web.Answer, err
 	return v.Show(view).Titled("%s", s.AuthID).Under("Authentication settings", web.At("/authentication")), nil
 }
 
-// securityPicture has a setting and the profiles that use it.
+// securityPicture draws an authentication setting and the profiles that use it.
 func securityPicture(id string, users beginning[client.Profile]) *picture {
 	return pictureOfUsed(node{Kind: kindAuthentication, ID: id, Href: web.At("/authentication/{}", id)}, users, web.ListAddress("/profiles", "authId", id))
 }
@@ -132,8 +132,8 @@ func showSecurity(v *web.Visit) (*web.Answer, error) {
 	return securityPage(v, r, s)
 }
 
-// revealSecurity shows the secrets on the page that answers, and nowhere else.
-// The API writes the record into the audit log before it tells them.
+// revealSecurity shows the secrets in the response to this POST, and nowhere else. The API writes
+// the audit record before it returns them.
 func revealSecurity(v *web.Visit) (*web.Answer, error) {
 	s, err := v.API.RevealSecurity(v.Ctx(), v.Param("id"))
 	if err != nil {
@@ -149,7 +149,7 @@ func revealSecurity(v *web.Visit) (*web.Answer, error) {
 	return a, nil
 }
 
-// securityFormView is the page to make or change a setting.
+// securityFormView is the page that creates or edits an authentication setting.
 type securityFormView struct {
 	Form   *web.Form
 	Fields securityFields
@@ -171,7 +171,7 @@ func newSecurity(v *web.Visit) (*web.Answer, error) {
 	return v.Show(securityForm(v, f, false)).Under("Authentication settings", web.At("/authentication")), nil
 }
 
-// securityAgain shows the form again with what is wrong.
+// securityAgain shows the form again with its errors.
 func securityAgain(v *web.Visit, f *web.Form, edit bool, err error) (*web.Answer, error) {
 	forgetSecrets(f, "", edit)
 	view := securityForm(v, f, edit)
@@ -237,7 +237,7 @@ type rotateView struct {
 	Form     *web.Form
 	ID       string
 	Overlaps []web.Option
-	// Secret is the key that was made for the caller; shown once.
+	// Secret is the key that was generated for the caller. It is shown once.
 	Secret string
 	Until  *time.Time
 	Done   bool
@@ -265,8 +265,8 @@ func askRotate(v *web.Visit) (*web.Answer, error) {
 	return rotateAnswer(v, v.Show(rotatePage(v, f))), nil
 }
 
-// rotateSecurity replaces the key. The API makes the key it replaces the
-// previous one when the change says until when that signs too.
+// rotateSecurity replaces an HMAC key. If the update has the end of an overlap, the API keeps the
+// replaced key as the previous key, which also signs until then.
 func rotateSecurity(v *web.Visit) (*web.Answer, error) {
 	f := v.Form()
 	view := rotatePage(v, f)
@@ -315,7 +315,8 @@ func askDeleteSecurity(v *web.Visit) (*web.Answer, error) {
 	return askDeletion(v, k, securityPicture(s.AuthID, users)), nil
 }
 
-// refuse says that profiles are in the way; all is the list of them.
+// refuse turns k into a refusal that lists the profiles using the object, if there are any. all is
+// the URL of their full list.
 func refuse(k *web.Confirmation, users beginning[client.Profile], all, kind string) {
 	if users.Total == 0 {
 		return

@@ -16,20 +16,21 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// securityFields are the fields of an authentication setting: on a page of
-// their own, or as a part of a profile (Inline).
+// securityFields is the view of an authentication setting's form fields, either on their own page
+// or inside a profile's form (Inline).
 type securityFields struct {
 	Form   *web.Form
 	Prefix string
 	Inline bool
-	// Edit: the setting exists; a secret that is left empty stays.
+	// Edit reports whether the setting exists, in which case an empty secret keeps the stored one.
 	Edit bool
 }
 
-// N is the name of a field.
+// N returns the name of a field with its prefix.
 func (s securityFields) N(name string) string { return s.Prefix + name }
 
-// SecretHint says what an empty secret means.
+// SecretHint returns the hint of a secret field. When editing, it explains the effect of leaving
+// the field empty.
 func (s securityFields) SecretHint() string {
 	if s.Edit {
 		return "hint=Leave empty to keep the current value. Changing the type clears all secrets."
@@ -37,7 +38,7 @@ func (s securityFields) SecretHint() string {
 	return "hint=Stored encrypted and masked when shown."
 }
 
-// HostsHint says what the credentials are bound to.
+// HostsHint returns the hint of the field that restricts the credentials to certain hosts.
 func (s securityFields) HostsHint() string {
 	hint := "hint=Credentials are only sent to these hosts. One per line; *.example.com allows all subdomains. Leave empty to allow any host."
 	if s.Edit {
@@ -46,7 +47,7 @@ func (s securityFields) HostsHint() string {
 	return hint
 }
 
-// Types, Algorithms, Encodings and Grants are the choices of a setting.
+// Types returns the authentication types.
 func (s securityFields) Types() []web.Option {
 	return []web.Option{
 		{Value: string(model.CredentialsBasic), Label: "Basic: username and password"},
@@ -56,7 +57,7 @@ func (s securityFields) Types() []web.Option {
 	}
 }
 
-// Algorithms are the hashes of HMAC.
+// Algorithms returns the hash algorithms for HMAC.
 func (s securityFields) Algorithms() []web.Option {
 	var out []web.Option
 	for _, a := range model.HMACAlgorithms() {
@@ -65,17 +66,17 @@ func (s securityFields) Algorithms() []web.Option {
 	return out
 }
 
-// Encodings are how a signature is written.
+// Encodings returns the encodings of an HMAC signature.
 func (s securityFields) Encodings() []web.Option {
 	return []web.Option{{Value: "", Label: "Default"}, {Value: "hex", Label: "hex"}, {Value: "base64", Label: "base64"}}
 }
 
-// Grants are the ways to a token.
+// Grants returns the OAuth grant types.
 func (s securityFields) Grants() []web.Option {
 	return web.OptionsOf(model.GrantClientCredentials, model.GrantPassword, model.GrantRefreshToken)
 }
 
-// ClientAuth are the ways in which the client authenticates at the token endpoint.
+// ClientAuth returns the methods by which the client authenticates at the token endpoint.
 func (s securityFields) ClientAuth() []web.Option {
 	return []web.Option{
 		{Value: "", Label: "Automatic"},
@@ -86,8 +87,8 @@ func (s securityFields) ClientAuth() []web.Option {
 	}
 }
 
-// offers reports whether the form shows a field of the credentials with the grant and the client
-// authentication that are chosen, as setup.css has it. What it hides is not stored.
+// offers reports whether the form shows a credentials field for the chosen grant type and client
+// authentication. It mirrors the rules in the kit's setup.css. Hidden fields are not stored.
 func offers(f *web.Form, prefix, name string) bool {
 	if f.Text(prefix+"type") != string(model.CredentialsOAuth) {
 		return true
@@ -117,9 +118,9 @@ func securityFieldNames(prefix string) []string {
 	return names
 }
 
-// forgetSecrets drops what is secret from a form that is shown again, and asks for it at its
-// field: an empty one would keep the stored secret. Of the secret headers the names stay, and
-// what was a mask.
+// forgetSecrets clears the secrets from a form that is shown again, and asks the user to enter each
+// again, because an empty field would keep the stored secret. Secret headers keep their names and,
+// when editing, their masked values.
 func forgetSecrets(f *web.Form, prefix string, edit bool) {
 	inUse := prefix == "" || f.Text(strings.TrimSuffix(prefix, "security.")+"securityMode") == modeNew
 	askAgain := func(name string, secret model.SecretField) {
@@ -146,7 +147,8 @@ func forgetSecrets(f *web.Form, prefix string, edit bool) {
 	f.SetPairs(name, kept)
 }
 
-// secretHeaders reads the headers of a setting. One without a value is what forgetSecrets has left.
+// secretHeaders parses the secret headers of an authentication setting. A header without a value,
+// as forgetSecrets leaves it, is an error.
 func secretHeaders(f *web.Form, name string) map[string]string {
 	headers := f.Headers(name)
 	for _, key := range web.SortedKeys(headers) {
@@ -157,8 +159,7 @@ func secretHeaders(f *web.Form, name string) map[string]string {
 	return headers
 }
 
-// fillSecurity sets the fields to a setting; secret headers are masked by the
-// API.
+// fillSecurity fills the form from an authentication setting. The API has masked its secret headers.
 func fillSecurity(f *web.Form, s client.Security) {
 	f.Set("authId", s.AuthID)
 	f.Set("type", s.Type)
@@ -182,7 +183,7 @@ func credentialsOf(s client.Security) client.Credentials {
 	return *s.Credentials
 }
 
-// securityOf is the setting that was typed, with the members of its type.
+// securityOf returns the authentication setting entered in the form, with only the fields of its type.
 func securityOf(f *web.Form, prefix string) client.Security {
 	offered := func(read func(string) string) func(string) string {
 		return func(name string) string {
@@ -211,8 +212,8 @@ func securityOf(f *web.Form, prefix string) client.Security {
 	return s
 }
 
-// securityChange makes a setting what was typed: a secret that is empty stays,
-// any other member that is empty is cleared.
+// securityChange is the update of an authentication setting. An empty secret keeps the stored one;
+// any other empty field is cleared.
 type (
 	securityChange struct {
 		Type        string              `json:"type"`
@@ -237,12 +238,13 @@ type (
 		SecretKey    string                       `json:"secretKey,omitempty"`
 		ClientSecret model.Opt[string]            `json:"clientSecret,omitzero"`
 		RefreshToken model.Opt[string]            `json:"refreshToken,omitzero"`
-		// PreviousUntil keeps the key that SecretKey replaces, until then.
+		// PreviousUntil is the time until which the key that SecretKey replaces also signs.
 		PreviousUntil model.Opt[time.Time] `json:"previousSecretKeyValidUntil,omitzero"`
 	}
 )
 
-// editedSecurity is the update that changes what the form changes of a setting.
+// editedSecurity returns an update with only the fields that the user changed, or with all fields
+// if the type changed.
 func editedSecurity(v *web.Visit, f *web.Form, id string) (securityChange, error) {
 	s, err := v.API.Security(v.Ctx(), id, client.Read{})
 	if err != nil {
@@ -265,7 +267,7 @@ func editedSecurity(v *web.Visit, f *web.Form, id string) (securityChange, error
 	return u, nil
 }
 
-// clearHidden removes what does not belong to a grant or a client authentication that was just chosen.
+// clearHidden clears the fields that do not belong to a newly chosen grant type or client authentication.
 func (c *credentialsChange) clearHidden(f *web.Form) {
 	for name, x := range map[string]struct {
 		member *model.Opt[string]
@@ -280,7 +282,7 @@ func (c *credentialsChange) clearHidden(f *web.Form) {
 	}
 }
 
-// ifTyped leaves a secret as it is unless there is another one.
+// ifTyped returns an update of a secret that is unset if secret is empty, so that the stored one is kept.
 func ifTyped(secret string) model.Opt[string] {
 	return model.Opt[string]{Set: secret != "", Value: secret}
 }
@@ -316,12 +318,12 @@ func changeOf(f *web.Form) securityChange {
 	return u
 }
 
-// putSecurity sends a change: the client's own update has no null.
+// putSecurity sends an update as a raw request, because the client's update type cannot express null.
 func putSecurity(ctx context.Context, v *web.Visit, id string, u any) error {
 	return v.API.Do(ctx, http.MethodPut, "/subscriptions/1/security/"+url.PathEscape(id), u, nil)
 }
 
-// generateSecret makes a key for HMAC of 256 random bits.
+// generateSecret returns an HMAC key of 256 random bits.
 func generateSecret() string {
 	var b [32]byte
 	_, _ = rand.Read(b[:]) // never fails

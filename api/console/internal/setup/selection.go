@@ -9,7 +9,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// selectable is a list of which several rows can be changed at once.
+// selectable is a list whose rows can be selected for bulk actions.
 type selectable struct {
 	path, one, many string
 	scope           model.Scope
@@ -20,15 +20,16 @@ type selectable struct {
 type bulkAction struct {
 	// Verb is on the button, and done is its past participle.
 	Verb, done, Icon string
-	// Effect is what the question says will follow.
+	// Effect describes the consequence in the confirmation.
 	Effect string
-	// Final: it cannot be undone, so the number of rows has to be typed.
+	// Final marks an action that cannot be undone. The user must type the number of rows.
 	Final bool
-	// Unused labels the box that also deletes what is left unused; empty: none.
+	// Unused labels the checkbox that also deletes objects that become unused. If it is empty,
+	// there is no checkbox.
 	Unused string
-	// ToProfile: the question asks for a profile.
+	// ToProfile makes the confirmation ask for a target profile.
 	ToProfile bool
-	// users says what uses a row, and so stands in the action's way; nil: nothing can.
+	// users counts the objects that use a row and so block the action. It is nil if nothing can block it.
 	users func(r *reading, key string) (inUse, error)
 	do    func(v *web.Visit, f *web.Form, key string) error
 }
@@ -49,14 +50,14 @@ func selectionScreens() (out []web.Screen) {
 	return out
 }
 
-// selectionView is the question before an action, and afterwards what it left undone.
+// selectionView is the confirmation of a bulk action and, afterwards, the list of rows that failed.
 type selectionView struct {
 	bulkAction
 	Form *web.Form
 	Rows []selectedRow
-	// Kept were selected too, but are in use.
+	// Kept are the selected rows that are left out because they are in use.
 	Kept []selectedRow
-	// Count is the number of rows in words.
+	// Count is the number of rows with its noun, such as "3 profiles".
 	Count, Cancel string
 }
 
@@ -67,13 +68,14 @@ type selectedRow struct {
 	Users web.Link
 }
 
-// inUse is how many objects use a row, what they are called, and the address of their list.
+// inUse holds the number of objects that use a row, their singular and plural noun, and the URL of
+// their list.
 type inUse struct {
 	n               int
 	one, many, href string
 }
 
-// sortOut sets apart the rows that are in use.
+// sortOut splits rows into those that are free and those that are in use.
 func sortOut(v *web.Visit, a bulkAction, rows []selectedRow) (free, kept []selectedRow, _ error) {
 	if a.users == nil {
 		return rows, nil, nil
@@ -101,9 +103,9 @@ func selectedOf(f *web.Form) (rows []selectedRow) {
 	return rows
 }
 
-// actOn asks when the list's form arrives, and acts when the question's does. Rows in
-// use are named and left out of the question. Rows that fail are asked about again, each
-// with its reason.
+// actOn handles both POSTs of a bulk action: the list's form gets a confirmation, and the
+// confirmation's form runs the action. Rows in use are listed but left out. Rows that fail are
+// offered again, each with its error.
 func actOn(v *web.Visit, l selectable, a bulkAction) (*web.Answer, error) {
 	f, back := v.Form(), v.KeepQuery(web.At(l.path))
 	rows := selectedOf(f)
@@ -146,8 +148,8 @@ func actOn(v *web.Visit, l selectable, a bulkAction) (*web.Answer, error) {
 	return ask(left, http.StatusConflict), nil
 }
 
-// applyToEach returns the rows that failed. Once changes are not possible at all, the rest
-// is not tried: each would wait for its own timeout.
+// applyToEach runs the action on each row and returns the rows that failed. After an "unavailable"
+// or "unknown outcome" error it skips the rest, because each would wait for its own timeout.
 func applyToEach(v *web.Visit, a bulkAction, f *web.Form, rows []selectedRow) (left []selectedRow) {
 	var err error
 	for _, row := range rows {

@@ -10,7 +10,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// selectables are the lists with a selection, and their actions.
+// selectables returns the lists that have bulk actions.
 func selectables() []selectable {
 	const setup, access = model.ScopeSubscriptionsManage, model.ScopeAccountsManage
 	return []selectable{
@@ -55,7 +55,7 @@ func selectables() []selectable {
 	}
 }
 
-// deleting counts what is already gone as deleted.
+// deleting returns a Delete action. A row that no longer exists counts as deleted.
 func deleting(effect, unused string, del func(*web.Visit, *web.Form, string) error) bulkAction {
 	return bulkAction{Verb: "Delete", done: "deleted", Icon: "trash", Effect: effect, Final: true, Unused: unused, do: func(v *web.Visit, f *web.Form, key string) error {
 		if err := del(v, f, key); model.CodeOf(err) != model.CodeNotFound {
@@ -65,7 +65,7 @@ func deleting(effect, unused string, del func(*web.Visit, *web.Form, string) err
 	}}
 }
 
-// unless is the action for the rows that nothing uses.
+// unless returns the action restricted to the rows for which users finds no use.
 func (a bulkAction) unless(users func(*reading, string) (inUse, error)) bulkAction {
 	a.users = users
 	return a
@@ -81,7 +81,7 @@ func profilesUsing(r *reading, f client.ProfileFilter, href string) (inUse, erro
 	return inUse{users.Total, "profile", "profiles", href}, err
 }
 
-// switching makes Enable and Disable; effect is that of Disable.
+// switching returns the actions Enable and Disable. effect describes Disable.
 func switching(effect string, set func(v *web.Visit, key string, on bool) (any, error)) []bulkAction {
 	to := func(on bool) func(*web.Visit, *web.Form, string) error {
 		return func(v *web.Visit, _ *web.Form, key string) error {
@@ -95,7 +95,8 @@ func switching(effect string, set func(v *web.Visit, key string, on bool) (any, 
 	}
 }
 
-// sparing keeps a selection of all rows from locking the caller out.
+// sparing makes every action but Enable fail for the caller's own key, user or account, so that
+// selecting all rows cannot lock the caller out.
 func sparing(own func(*web.Visit) string, actions []bulkAction) []bulkAction {
 	for i, a := range actions {
 		if a.Verb == "Enable" {
@@ -111,7 +112,8 @@ func sparing(own func(*web.Visit) string, actions []bulkAction) []bulkAction {
 	return actions
 }
 
-// checkTarget says once, and not for every row, that the chosen profile does not exist.
+// checkTarget adds a form error if the chosen profile does not exist, so that it is reported once
+// instead of for every row.
 func checkTarget(v *web.Visit, f *web.Form) {
 	id := f.Text("useProfile")
 	if model.CheckID(id) == "" {
@@ -159,7 +161,7 @@ func dropProfile(v *web.Visit, f *web.Form, id string) error {
 	return dropUnused(v, f, leftovers{auth: authOf(p)})
 }
 
-// dropUnused deletes those of l that nothing else uses, if the form asks for it.
+// dropUnused deletes the objects in l that nothing else uses, if the form asks for it.
 func dropUnused(v *web.Visit, f *web.Form, l leftovers) error {
 	if !f.Has(fieldUnused, "true") {
 		return nil

@@ -9,9 +9,8 @@ import (
 	"example.com/belfry/api/console/internal/web"
 )
 
-// reading reads several lists of one page with one question to the leader: the
-// first read is linearizable, and what the same node answers after it is at
-// least as new.
+// reading lets a page make several reads with one round trip to the leader. The first read is
+// linearizable. The later ones are stale reads from the same node, which are at least as new.
 type reading struct {
 	v     *web.Visit
 	asked bool
@@ -19,46 +18,45 @@ type reading struct {
 
 func newReading(v *web.Visit) *reading { return &reading{v: v} }
 
-// part is one page of a list.
+// part returns the options for the next read, of the given page of a list.
 func (r *reading) part(page, size int) client.Read {
 	part := client.Read{Page: page, Size: size, Stale: r.asked}
 	r.asked = true
 	return part
 }
 
-// beginning is the first rows of a list, and how many it has.
+// beginning holds the first rows of a list and the list's total length.
 type beginning[T any] struct {
 	Rows  []T
 	Total int
 }
 
-// first are the rows up to n.
+// first returns at most n rows.
 func (b beginning[T]) first(n int) []T { return b.Rows[:min(len(b.Rows), n)] }
 
-// ChannelSubscription is a subscription with its channel, which the API has in
-// the path.
+// ChannelSubscription is a subscription with its channel, which the API takes from the URL path.
 type ChannelSubscription struct {
 	Channel string
 	client.Subscription
 }
 
-// Href is the page of the subscription.
+// Href returns the URL of the subscription's page.
 func (s ChannelSubscription) Href() string {
 	return web.At("/subscriptions/{}/{}", s.Channel, s.SubscriptionID)
 }
 
-// TestHref is the page that sends its webhook an event that it takes.
+// TestHref returns the URL of the page that sends a matching test event to the subscription's webhook.
 func (s ChannelSubscription) TestHref() string {
 	return web.Address(web.At("/profiles/{}/test", s.Profile.ProfileID), url.Values{"event": {s.testEvent()}})
 }
 
-// testEvent is the channel with the first event or pattern of the subscription, which the test page
-// resolves. The platform's channels need its catalogue for that.
+// testEvent returns the channel and the subscription's first event type or pattern. The test page
+// resolves a pattern, because that needs the catalogue for the platform's channels.
 func (s ChannelSubscription) testEvent() string {
 	return s.Channel + " " + sampleOf(nil, s).Get("event")
 }
 
-// eventList are the names and patterns of the subscription's events.
+// eventList returns the event type names and patterns of the subscription.
 func (s ChannelSubscription) eventList() []string {
 	names := make([]string, len(s.Events))
 	for i, e := range s.Events {
@@ -67,8 +65,7 @@ func (s ChannelSubscription) eventList() []string {
 	return names
 }
 
-// subscriptions is one page of those of a channel, or of all when channel is
-// empty.
+// subscriptions returns one page of a channel's subscriptions, or of all subscriptions if channel is empty.
 func (r *reading) subscriptions(channel string, f client.Filter, part client.Read) (client.Page[ChannelSubscription], error) {
 	var out client.Page[ChannelSubscription]
 	if channel == "" {
@@ -87,19 +84,19 @@ func (r *reading) subscriptions(channel string, f client.Filter, part client.Rea
 	return out, err
 }
 
-// usersOf are the first n subscriptions that go through a profile.
+// usersOf returns the first n subscriptions that use a profile.
 func (r *reading) usersOf(profileID string, n int) (beginning[ChannelSubscription], error) {
 	p, err := r.subscriptions("", client.Filter{ProfileID: profileID}, r.part(0, n))
 	return beginning[ChannelSubscription]{p.Results, p.Paging.TotalResults}, err
 }
 
-// profilesWith are the first profiles that fit, as many as a picture shows.
+// profilesWith returns the first profiles that match f, as many as a picture shows.
 func (r *reading) profilesWith(f client.ProfileFilter) (beginning[client.Profile], error) {
 	p, err := r.v.API.Profiles(r.v.Ctx(), f, r.part(0, drawnMost))
 	return beginning[client.Profile]{p.Results, p.Paging.TotalResults}, err
 }
 
-// authOf is the id of a profile's authentication setting, or empty.
+// authOf returns the ID of a profile's authentication setting, or "" if it has none.
 func authOf(p client.Profile) string {
 	if p.Security == nil {
 		return ""
@@ -113,7 +110,7 @@ type tab struct {
 	Current     bool
 }
 
-// setupTabs are those of the product page, with certificates and the picture.
+// setupTabs returns the tabs above this area's lists, with the one at the path current marked.
 func setupTabs(current string) []tab {
 	tabs := []tab{
 		{Label: "Subscriptions", Href: web.At("/subscriptions")},
@@ -128,14 +125,13 @@ func setupTabs(current string) []tab {
 	return tabs
 }
 
-// askView is the question before something of this area is deleted, with a
-// picture of the objects that it is connected with.
+// askView is the confirmation of a deletion, with a picture of the connected objects.
 type askView struct {
 	web.Confirmation
 	Picture *picture
 }
 
-// askDeletion is confirm with a picture.
+// askDeletion is like [web.Visit.Confirm], but adds a picture.
 func askDeletion(v *web.Visit, k web.Confirmation, p *picture) *web.Answer {
 	a := v.Confirm(k)
 	c, _ := a.View.(web.Confirmation)
@@ -143,7 +139,8 @@ func askDeletion(v *web.Visit, k web.Confirmation, p *picture) *web.Answer {
 	return a
 }
 
-// confirmDeletion is the answer to a question of ask: it deletes what k names.
+// confirmDeletion handles the form of askDeletion. It calls del, deletes the leftovers if the user
+// chose to, and redirects to the URL to with the message done.
 func confirmDeletion(v *web.Visit, k web.Confirmation, to, done string, del func() error) (*web.Answer, error) {
 	unused := leftoversOf(v.Form())
 	k.Unused = unused.offer()
@@ -161,7 +158,7 @@ func confirmDeletion(v *web.Visit, k web.Confirmation, to, done string, del func
 	return v.Done(v.KeepQuery(to), "%s", done), nil
 }
 
-// waitText is a length of whole seconds as form.seconds reads it: 5m, 1h30m.
+// waitText formats seconds in a form that secondsOf parses, such as 5m or 1h30m.
 func waitText(seconds int64) string {
 	s := (time.Duration(seconds) * time.Second).String()
 	for _, zero := range []string{"m0s", "h0m"} {

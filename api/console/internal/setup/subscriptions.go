@@ -35,8 +35,8 @@ func subscriptionScreens() []web.Screen {
 	}
 }
 
-// subscriptionFilters are the parameters of the list, by the API's names. The
-// last one has no field.
+// subscriptionFilters are the query parameters of the list. Except for q, they have the API's
+// names. The last one has no form field.
 var subscriptionFilters = []string{"q", "channel", "event", "applicationId", "entityId", "resource", "user", "profileId"}
 
 // subscriptionsView is the list of subscriptions.
@@ -50,7 +50,7 @@ type subscriptionsView struct {
 	Webhooks map[string]health.RowWebhook // by profile
 }
 
-// chip is a criterion in words.
+// chip is a criterion's label and value.
 type chip struct{ Name, Value string }
 
 func listSubscriptions(v *web.Visit) (*web.Answer, error) {
@@ -65,8 +65,8 @@ func listSubscriptions(v *web.Visit) (*web.Answer, error) {
 			view.Channels = append(view.Channels, web.Option{Value: c.Name, Label: web.ChannelTitle(c.Name)})
 		}
 	}
-	// What the selects do not offer is not chosen: the event of another channel
-	// stays in the form when the channel changes.
+	// Ignore a value that the selects do not offer: when the channel changes, the form still
+	// submits the event type of the previous channel.
 	channel, event := f.Text("channel"), f.Text("event")
 	if _, known := cat.Channel(channel); !known {
 		channel = ""
@@ -86,7 +86,7 @@ func listSubscriptions(v *web.Visit) (*web.Answer, error) {
 	return v.Show(&view), nil
 }
 
-// oneText is a filter of the API with what was typed, or without anything.
+// oneText returns a field's text as a filter with one value, or nil if the field is empty.
 func oneText(f *web.Form, name string) []string {
 	if s := f.Text(name); s != "" {
 		return []string{s}
@@ -94,14 +94,14 @@ func oneText(f *web.Form, name string) []string {
 	return nil
 }
 
-// A row names so many events, so many of each kind of filter, and so many characters of
-// an expression. The subscription's page has all.
+// A row of the list shows at most namedMost event types, namedMost values of each kind of filter,
+// and expressionMost characters of an expression. The subscription's page shows everything.
 const (
 	namedMost      = 6
 	expressionMost = 300
 )
 
-// Several names the first of a list and counts the rest.
+// Several joins the first six names with the separator between, and counts the rest as "N more".
 func Several(names []string, between string) string {
 	if len(names) > namedMost {
 		names = append(names[:namedMost:namedMost], format.Number(len(names)-namedMost)+" more")
@@ -109,7 +109,7 @@ func Several(names []string, between string) string {
 	return strings.Join(names, between)
 }
 
-// Takes are its events in words.
+// Takes returns a summary of the subscription's event types.
 func (s ChannelSubscription) Takes() string {
 	var names []string
 	for _, e := range s.Events {
@@ -124,7 +124,7 @@ func (s ChannelSubscription) Takes() string {
 	return cmp.Or(Several(names, ", "), "all events")
 }
 
-// Only is what else it asks of an event, in words; empty: nothing.
+// Only returns a summary of the subscription's other conditions and its group, or "" if it has none.
 func (s ChannelSubscription) Only() string {
 	var criteria, parts []string
 	for _, c := range s.Criteria {
@@ -145,7 +145,7 @@ func eventText(e client.EventName) string {
 	return e.Event + " (" + e.Format + ")"
 }
 
-// eventsText is a list of events in a few words.
+// eventsText returns the first event type of a list and the number of the others.
 func eventsText(events []client.EventName) string {
 	switch len(events) {
 	case 0:
@@ -156,7 +156,7 @@ func eventsText(events []client.EventName) string {
 	return eventText(events[0]) + " and " + format.Number(len(events)-1) + " more"
 }
 
-// criterionText is one tuple in words.
+// criterionText describes one criterion in words.
 func criterionText(c client.Criterion) string {
 	var parts []string
 	for _, p := range []chip{{"application", c.ApplicationID}, {"entity", c.EntityID}, {"calls configuration", c.CallsConfigurationID}} {
@@ -173,21 +173,21 @@ func criterionText(c client.Criterion) string {
 // subscriptionView is the page of a subscription.
 type subscriptionView struct {
 	ChannelSubscription
-	YAML     string // for files
+	YAML     string // as written in a configuration file
 	Criteria []string
-	// Taken are the first of its events, and MoreTaken the others.
+	// Taken are the first takenMost event types and patterns, and MoreTaken the others.
 	Taken, MoreTaken []takenEvent
-	// Profile as it is now; ProfileError says why it could not be read.
+	// Through is the subscription's profile.
 	Through client.Profile
 	URL     string
 	On      bool
 	Halt    HaltCard
 	Picture *picture
-	// MatchHref asks what an event that fits would go to.
+	// MatchHref is the URL of the page that shows where a matching event would be delivered.
 	MatchHref string
 	CanMatch  bool
 	Incidents health.IncidentList
-	// Competes reports whether it is in a group, the default one included.
+	// Competes reports whether the subscription is in a group, including the default group.
 	Competes bool
 	Warnings []string
 }
@@ -237,7 +237,7 @@ func showSubscription(v *web.Visit) (*web.Answer, error) {
 	return v.Show(view).Titled("%s", title).Under("Subscriptions", web.At("/subscriptions")), nil
 }
 
-// routingWarnings says what keeps a saved subscription from getting events.
+// routingWarnings returns the reasons why a saved subscription may not get events.
 func routingWarnings(v *web.Visit, s ChannelSubscription) ([]string, error) {
 	cat, err := v.Catalogue()
 	if err != nil {
@@ -250,8 +250,8 @@ func routingWarnings(v *web.Visit, s ChannelSubscription) ([]string, error) {
 	return group.Warnings(web.ChannelOf(cat, s.Channel).Events), nil
 }
 
-// subscription reads the one of the address, with its profile. A profile that
-// was deleted meanwhile comes with its id alone.
+// subscription reads the subscription named in the URL, and its profile. If the profile was deleted
+// in the meantime, only its ID is set.
 func (r *reading) subscription() (ChannelSubscription, client.Profile, error) {
 	v := r.v
 	s, err := v.API.Subscription(v.Ctx(), v.Param("channel"), v.Param("id"), r.part(0, 0))
@@ -265,7 +265,7 @@ func (r *reading) subscription() (ChannelSubscription, client.Profile, error) {
 	return ChannelSubscription{v.Param("channel"), s}, p, err
 }
 
-// sampleOf is an event that fits a subscription, by the names of the API.
+// sampleOf returns an event that matches a subscription, as query parameters with the API's field names.
 func sampleOf(cat *model.Catalogue, s ChannelSubscription) url.Values {
 	q := url.Values{"channel": {s.Channel}}
 	set := func(name, value string) {
@@ -311,7 +311,7 @@ func askDeleteSubscription(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !slices.ContainsFunc(users.Rows, func(u ChannelSubscription) bool { return u.Href() == s.Href() }) { // the one in question is drawn
+	if !slices.ContainsFunc(users.Rows, func(u ChannelSubscription) bool { return u.Href() == s.Href() }) { // always draw the one being deleted
 		users.Rows = append([]ChannelSubscription{s}, users.first(leavesMost-1)...)
 	}
 	k := subscriptionQuestion(s.Channel, s.SubscriptionID)
@@ -336,13 +336,13 @@ func deleteSubscription(v *web.Visit) (*web.Answer, error) {
 	return confirmDeletion(v, subscriptionQuestion(channel, id), web.At("/subscriptions"), "The subscription "+id+" was deleted.", func() error { return v.API.DeleteSubscription(v.Ctx(), channel, id) })
 }
 
-// profilesOf reads the profiles of a page of subscriptions. One request has all of a
-// small account. A profile that cannot be read comes with its id alone.
+// profilesOf reads the profiles of a page of subscriptions. For a small account this takes one
+// request. If a profile cannot be read, only its ID is set.
 func profilesOf(v *web.Visit, subs []ChannelSubscription) []client.Profile {
 	if len(subs) == 0 {
 		return nil
 	}
-	newest, _ := v.API.Profiles(v.Ctx(), client.ProfileFilter{}, client.Read{Size: model.MaxPageSize, Stale: true}) // or else one by one
+	newest, _ := v.API.Profiles(v.Ctx(), client.ProfileFilter{}, client.Read{Size: model.MaxPageSize, Stale: true}) // on an error, they are read one by one
 	found := map[string]client.Profile{}
 	for _, s := range subs {
 		id := s.Profile.ProfileID

@@ -11,7 +11,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// offer sets the channels and events to choose from. A single channel is chosen already.
+// offer sets the channels and event types to choose from. If there is only one channel, it is preselected.
 func (s *subscriptionForm) offer(cat *model.Catalogue) {
 	channels := eventtree.Ordered(web.OfferedChannels(cat, s.Channel))
 	for _, c := range channels {
@@ -43,8 +43,9 @@ func (s *subscriptionForm) offer(cat *model.Catalogue) {
 	}
 }
 
-// checkedEvents are the names and patterns that are checked. The tree's script leaves out what a
-// pattern covers, which is no change, and sends very many as the lines of one value.
+// checkedEvents returns the checked event type names and patterns. The tree's script omits names
+// that a pattern covers, which does not count as a change, and sends a very long selection as the
+// lines of one value.
 func checkedEvents(f *web.Form) []string {
 	checked := strings.Fields(strings.Join(f.Values("events"), " "))
 	if f.Opened != nil && slices.Equal(eventtree.Shortest(checked), eventtree.Shortest(f.Opened.Fields["events"])) {
@@ -53,8 +54,8 @@ func checkedEvents(f *web.Form) []string {
 	return checked
 }
 
-// eventsOf are the names, patterns and formats that were chosen. A name that c lacks is an error,
-// unless the subscription has it: the API may ignore it, and none left means all.
+// eventsOf returns the chosen names, patterns and formats. A name that c lacks is an error, unless
+// the subscription already has it: the API may ignore the name, and an empty list means all events.
 func eventsOf(f *web.Form, c model.Channel) []client.EventName {
 	var had map[string]bool
 	if f.Opened != nil {
@@ -80,7 +81,7 @@ func eventsOf(f *web.Form, c model.Channel) []client.EventName {
 	return events
 }
 
-// patternsOf are the patterns that were typed.
+// patternsOf returns the patterns entered in the form.
 func patternsOf(f *web.Form, c model.Channel) []web.Entry {
 	return f.Entries("patterns", func(line string) (web.Entry, string) {
 		if c.Name != "" && !c.Own {
@@ -93,7 +94,8 @@ func patternsOf(f *web.Form, c model.Channel) []web.Entry {
 	})
 }
 
-// formatsOf are the events with a format. The API would leave out one that the channel lacks.
+// formatsOf returns the event types that were entered with a format. A type that the channel lacks
+// is an error, because the API would silently omit it.
 func formatsOf(f *web.Form, c model.Channel) []web.Entry {
 	return f.Entries("formats", func(line string) (web.Entry, string) {
 		words := strings.Fields(line)

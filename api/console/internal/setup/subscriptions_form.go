@@ -17,19 +17,20 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// subscriptionForm is the page to make or change a subscription: one form with
-// everything it needs, the profile and its authentication included.
+// subscriptionForm is the page that creates or edits a subscription. Its single form includes a new
+// profile and that profile's authentication setting.
 type subscriptionForm struct {
 	Form *web.Form
-	// Edit: the channel and the id stay.
+	// Edit reports whether the subscription exists, in which case its channel and ID cannot be changed.
 	Edit        bool
 	Channel, ID string
-	// Known: a channel is chosen, so that there are Events.
+	// Known reports whether a channel is chosen, so that its event types can be offered.
 	Known       bool
 	FormatAware bool
 	Channels    []web.Option
 	Events      []web.Option
-	// Own channels have a Tree in the place of Events, and take patterns.
+	// Own reports whether the platform declared the channel. Such a channel has a Tree instead of
+	// Events, and accepts patterns.
 	Own      bool
 	Tree     []eventtree.Node
 	Tuples   []tuple
@@ -46,39 +47,40 @@ type subscriptionForm struct {
 // tuple is one row of criteria as it was typed.
 type tuple struct{ Application, Entity, Calls string }
 
-// tuplesMore is how many empty rows there are to type into.
+// tuplesMore is the number of empty criteria rows that the form adds.
 const tuplesMore = 1
 
-// matchPreview says what an event that fits the form would go to now.
+// matchPreview shows where an event that matches the form would be delivered now.
 type matchPreview struct {
 	Event string
 	With  []chip
 	rivals.Outcome
-	// New is the subscription of the form, that does not exist yet.
+	// New names the form's subscription, which may not exist yet.
 	New   string
 	Error string
 }
 
-// Modes are the ways to a profile.
+// Modes returns the choices for the profile: an existing one or a new one.
 func (*subscriptionForm) Modes() []web.Option {
 	return []web.Option{{Value: modeExisting, Label: "Existing"}, {Value: modeNew, Label: "New"}}
 }
 
-// The names of the rows of criteria.
+// The field names of the criteria rows.
 const (
 	nameApplication = "criteria.applicationId"
 	nameEntity      = "criteria.entityId"
 	nameCalls       = "criteria.callsConfigurationId"
-	// nameEmptyRow is a box that stands for a row without values, which a spare row would look like.
+	// nameEmptyRow is a checkbox that stands for a criterion without values, which would otherwise
+	// look like a spare row.
 	nameEmptyRow = "criteria.emptyRow"
 )
 
-// subscriptionFields are the fields for the API's errors.
+// subscriptionFields returns the fields at which the API's errors can be shown.
 func subscriptionFields() []string {
 	return append([]string{"channel", "subscriptionId", "name", "events", "patterns", "formats", "criteria", "resources", "users", "keywords", "subscriptionGroupId", "filter", "useProfile"}, profileFieldNames("profile.")...)
 }
 
-// subscriptionPage makes the page with what was typed.
+// subscriptionPage builds the form's view with the values in f.
 func subscriptionPage(v *web.Visit, f *web.Form, edit bool) (*subscriptionForm, error) {
 	view := &subscriptionForm{
 		Form: f, Edit: edit, ID: v.Param("id"), Channel: f.Text("channel"), Channels: []web.Option{{Value: "", Label: "Choose a channel"}}, Cancel: web.At("/subscriptions"), CanMatch: v.Can(model.ScopeEventsRead),
@@ -110,12 +112,13 @@ func subscriptionPage(v *web.Visit, f *web.Form, edit bool) (*subscriptionForm, 
 	return view, r.offered(&view.Fields)
 }
 
-// tuplesOf are the rows that were typed, and some more.
+// tuplesOf returns the criteria rows that have values, followed by tuplesMore empty ones.
 func tuplesOf(f *web.Form) []tuple {
 	return append(slices.DeleteFunc(criteriaRows(f), func(t tuple) bool { return t == tuple{} }), make([]tuple, tuplesMore)...)
 }
 
-// typedTuples are the rows of criteria that are not empty; those that were typed without space around their values.
+// typedTuples returns the criteria rows that have values. It trims the values of new and changed
+// rows, and leaves stored rows as they are.
 func typedTuples(f *web.Form) (out []tuple) {
 	var stored []tuple
 	if f.Opened != nil {
@@ -132,7 +135,7 @@ func typedTuples(f *web.Form) (out []tuple) {
 	return out
 }
 
-// criteriaRows are all rows of criteria.
+// criteriaRows returns all criteria rows of the form, including empty ones.
 func criteriaRows(f *web.Form) []tuple {
 	out := make([]tuple, max(len(f.Fields[nameApplication]), len(f.Fields[nameEntity]), len(f.Fields[nameCalls])))
 	column := func(name string, i int) string {
@@ -147,7 +150,7 @@ func criteriaRows(f *web.Form) []tuple {
 	return out
 }
 
-// criteriaOf are the rows of criteria, with an empty one if its box is checked.
+// criteriaOf returns the form's criteria, with an empty one if the checkbox nameEmptyRow is checked.
 func criteriaOf(f *web.Form) (out []client.Criterion) {
 	for _, t := range typedTuples(f) {
 		out = append(out, client.Criterion{ApplicationID: t.Application, EntityID: t.Entity, CallsConfigurationID: t.Calls})
@@ -158,7 +161,7 @@ func criteriaOf(f *web.Form) (out []client.Criterion) {
 	return out
 }
 
-// subscriptionOf is what was typed, with the profile it goes through.
+// subscriptionOf returns the subscription entered in the form, with its profile.
 func subscriptionOf(f *web.Form, cat *model.Catalogue, edit bool) client.Subscription {
 	s := client.Subscription{
 		SubscriptionID: f.Text("subscriptionId"), Name: f.Text("name"), Events: eventsOf(f, web.ChannelOf(cat, f.Text("channel"))), Criteria: criteriaOf(f), Resources: f.Lines("resources"), Users: f.Lines("users"),
@@ -174,7 +177,7 @@ func subscriptionOf(f *web.Form, cat *model.Catalogue, edit bool) client.Subscri
 	return s
 }
 
-// fillSubscription sets the fields to a subscription.
+// fillSubscription fills the form from a subscription.
 func fillSubscription(f *web.Form, cat *model.Catalogue, s ChannelSubscription) {
 	f.Set("channel", s.Channel)
 	f.Set("subscriptionId", s.SubscriptionID)
@@ -211,7 +214,7 @@ func fillSubscription(f *web.Form, cat *model.Catalogue, s ChannelSubscription) 
 	f.Set("useProfile", s.Profile.ProfileID)
 }
 
-// newSubscription shows the form; the address can say what is chosen already.
+// newSubscription shows the form. Query parameters can prefill some of its fields.
 func newSubscription(v *web.Visit) (*web.Answer, error) {
 	f := v.Filters("channel", "useProfile", "name", "subscriptionId")
 	if err := defaultProfile(v, f, "profile."); err != nil {
@@ -224,11 +227,11 @@ func newSubscription(v *web.Visit) (*web.Answer, error) {
 	return v.Show(view).Under("Subscriptions", web.At("/subscriptions")), nil
 }
 
-// The steps that the form can be sent for without being saved.
+// The values of the field "step", which submits the form without saving it.
 const (
-	stepShow    = "show"    // the events of the channel, another row, warnings
-	stepSearch  = "search"  // the events that fit, without scripts
-	stepPreview = "preview" // what an event would go to
+	stepShow    = "show"    // show the channel's event types, another criteria row and warnings
+	stepSearch  = "search"  // search the event types without scripts
+	stepPreview = "preview" // show where an event would be delivered
 )
 
 func createSubscription(v *web.Visit) (*web.Answer, error) {
@@ -258,7 +261,7 @@ func createSubscription(v *web.Visit) (*web.Answer, error) {
 	return subscriptionAgain(v, f, false, err)
 }
 
-// subscriptionAgain shows the form again with what is wrong.
+// subscriptionAgain shows the form again with its errors.
 func subscriptionAgain(v *web.Visit, f *web.Form, edit bool, err error) (*web.Answer, error) {
 	if edit || f.Text("profileMode") != modeNew {
 		err = web.MoveErrors(err, "profile.profileId", "useProfile")
@@ -284,9 +287,8 @@ func subscriptionAgain(v *web.Visit, f *web.Form, edit bool, err error) (*web.An
 	return a.Under("Subscriptions", web.At("/subscriptions")), nil
 }
 
-// subscriptionStep shows the form with what was typed and with what the step
-// adds to it. Secrets have to be typed again, so scripts take of the answer
-// only what is new.
+// subscriptionStep shows the form again with the user's input and the result of the step. Secrets
+// are cleared from the response, so scripts take only the new parts from it.
 func subscriptionStep(v *web.Visit, f *web.Form, step string, edit bool) (*web.Answer, error) {
 	cat, err := v.Catalogue()
 	if err != nil {
@@ -320,7 +322,7 @@ func subscriptionStep(v *web.Visit, f *web.Form, step string, edit bool) (*web.A
 	return a, nil
 }
 
-// previewMatches asks what an event that fits the draft goes to already.
+// previewMatches asks the API which existing subscriptions match an event that matches the draft.
 func previewMatches(v *web.Visit, cat *model.Catalogue, draft ChannelSubscription, group rivals.Group) *matchPreview {
 	p := &matchPreview{New: draft.SubscriptionID}
 	if p.New == "" {
@@ -379,7 +381,7 @@ func editSubscription(v *web.Visit) (*web.Answer, error) {
 	return v.Show(view).Titled("Edit %s", s.SubscriptionID).Under("Subscriptions", web.At("/subscriptions")).Under(s.SubscriptionID, view.Cancel), nil
 }
 
-// editedSubscription is a subscription with what the form changes of it.
+// editedSubscription returns the stored subscription with the user's changes applied.
 func editedSubscription(v *web.Visit, f *web.Form, channel, id string) (client.Subscription, error) {
 	s, err := v.API.Subscription(v.Ctx(), channel, id, client.Read{})
 	if err != nil {
