@@ -21,7 +21,8 @@ import (
 	"example.com/belfry/fsm/model/scheme"
 )
 
-// endpointScreens show a profile and its subscriptions as one object. Operators can open them too.
+// endpointScreens returns the screens that show a profile and its subscriptions as one object.
+// Operators can open them too.
 func endpointScreens() []web.Screen {
 	const read, manage, one = model.ScopeSubscriptionsRead, model.ScopeSubscriptionsManage, "/endpoints/{id}"
 	tree := []string{"js/eventtree.js"}
@@ -55,19 +56,19 @@ type endpointRow struct {
 	Health health.RowWebhook
 }
 
-// Href is the page of the endpoint.
+// Href returns the URL of the endpoint's page.
 func (r endpointRow) Href() string { return web.At("/endpoints/{}", r.Profile.ProfileID) }
 
-// Title is what people call the endpoint.
+// Title returns the endpoint's URL, or its profile ID if it has no URL.
 func (r endpointRow) Title() string { return cmp.Or(r.URL(), r.Profile.ProfileID) }
 
-// State is enabled, paused or disabled.
+// State returns "enabled", "paused" or "disabled".
 func (r endpointRow) State() string {
 	word, _ := health.HaltOf(r.Profile)
 	return cmp.Or(word, "enabled")
 }
 
-// Events names the first of its events.
+// Events returns a summary of the endpoint's event types.
 func (r endpointRow) Events() string {
 	var names []string
 	for _, s := range r.Subscribed() {
@@ -84,13 +85,14 @@ func (r endpointRow) Events() string {
 	return setup.Several(names, ", ")
 }
 
-// Subscribed are its subscriptions.
+// Subscribed returns the endpoint's subscriptions.
 func (r endpointRow) Subscribed() []subscribed { return subscribedOf(r.Subscriptions) }
 
 // subscribed is a subscription as the pages of an endpoint show it.
 type subscribed struct {
 	setup.ChannelSubscription
-	// Entries are its names and patterns, unless it takes All of its channel.
+	// Entries are the event type names and patterns. They are nil if All is set, which means that
+	// the subscription matches its whole channel.
 	Entries          []string
 	All, Conditional bool
 }
@@ -106,7 +108,7 @@ func subscribedOf(subs []client.ChannelSubscription) (out []subscribed) {
 	return out
 }
 
-// Shown are the first entries.
+// Shown returns the first entriesShown entries.
 func (s subscribed) Shown() []string { return s.Entries[:min(len(s.Entries), entriesShown)] }
 
 // More counts the entries that Shown omits.
@@ -117,7 +119,7 @@ type endpointsView struct {
 	Rows   []endpointRow
 	Pager  web.Pager
 	Filter *web.Form
-	// First is the form of an account without endpoints.
+	// First is the form for adding an endpoint, shown if the account has none.
 	First *endpointForm
 }
 
@@ -152,21 +154,21 @@ type endpointView struct {
 	Halt      setup.HaltCard
 	Signing   signing.Card
 	Incidents health.IncidentList
-	// Secret is nil while it is hidden. Header has the signature that Snippets verify.
+	// Secret is nil while it is hidden. Header names the header with the signature that Snippets verify.
 	Secret   *client.SigningSecret
 	Header   string
 	Snippets []scheme.Snippet
-	// Types can be sent as a test, and Tested is what came of one.
+	// Types are the event types that can be sent as a test, and Tested is the result of a test.
 	Types  []web.Option
 	Tested *events.TestedProfile
 	Recent []events.EventRow
 	// Figures are nil if they cannot be read.
 	Figures *health.Statistics
-	// Missing says what could not be read.
+	// Missing lists the parts of the page that could not be loaded, with the reasons.
 	Missing []string
 }
 
-// endpointPage reads the page of an endpoint, with its secret if reveal is set and the caller may see it.
+// endpointPage loads the view of an endpoint, with its secret if reveal is set and the caller may see it.
 func endpointPage(v *web.Visit, reveal bool) (*endpointView, error) {
 	e, err := endpoint.Read(v.Ctx(), v.API, v.Param("id"))
 	if err != nil {
@@ -227,7 +229,8 @@ func (view *endpointView) addRecent(v *web.Visit) {
 	}
 }
 
-// typeOptions are labelled with their channel if there are several.
+// typeOptions returns event types as options. If they are in several channels, each label includes
+// the channel.
 func typeOptions(types []eventtree.Type) (out []web.Option) {
 	for _, t := range types {
 		o := web.Option{Value: eventtree.Value(t.Channel, t.Name), Label: t.Name}
@@ -239,7 +242,7 @@ func typeOptions(types []eventtree.Type) (out []web.Option) {
 	return out
 }
 
-// HaltEffect says what becomes of the events of an endpoint that is paused or disabled.
+// HaltEffect explains what happens to the events of a paused or disabled endpoint.
 func (view *endpointView) HaltEffect() string {
 	return strings.ReplaceAll(view.Halt.Effect, "the profile", "the endpoint")
 }
@@ -249,7 +252,7 @@ func (view *endpointView) answer(a *web.Answer) *web.Answer {
 	return a.Titled("%s", view.Profile.ProfileID).Under("Endpoints", web.At("/endpoints"))
 }
 
-// showEndpoint has the secret only in the response to a POST.
+// showEndpoint shows an endpoint's page. Only the response to a POST includes the secret.
 func showEndpoint(v *web.Visit) (*web.Answer, error) {
 	view, err := endpointPage(v, v.Request.Method == http.MethodPost)
 	if err != nil {

@@ -15,14 +15,15 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// fieldAttempted has the ID of an endpoint that may or may not have been created.
+// fieldAttempted holds the ID of an endpoint whose creation had an unknown outcome, so that a retry
+// uses the same ID.
 const fieldAttempted = "attempted"
 
 // endpointForm adds an endpoint, or edits its URL and events.
 type endpointForm struct {
 	Form   *web.Form
 	Action string
-	// Cancel is the page of the endpoint; empty: it is new.
+	// Cancel is the URL of the endpoint's page, or empty for a new endpoint.
 	Cancel string
 	// Kept are the subscriptions that the tree does not show in full.
 	Kept []subscribed
@@ -53,10 +54,10 @@ func openEndpointForm(v *web.Visit, f *web.Form, e endpoint.Endpoint) (*endpoint
 // searches reports whether a browser without scripts has submitted the form to search the tree.
 func (view *endpointForm) searches() bool { return view.Form.Has("step", "search") }
 
-// Editable reports whether the tree has the events of s.
+// Editable reports whether the event types of s can be edited in the tree.
 func (view *endpointForm) Editable(s subscribed) bool { return view.editor.Selected[s.Channel] != nil }
 
-// Tree has the events to select.
+// Tree returns the tree of event types to select from.
 func (view *endpointForm) Tree() []eventtree.Node {
 	return eventtree.Build(eventtree.Options{Channels: view.editor.Channels, Selected: view.selected, Query: view.Form.Text("find"), Title: web.ChannelTitle})
 }
@@ -68,7 +69,7 @@ func (view *endpointForm) under(a *web.Answer) *web.Answer {
 	return a
 }
 
-// rejected shows the form again with an error of the API, or of the plan.
+// rejected shows the form again with an error from the API or from plan.
 func (view *endpointForm) rejected(v *web.Visit, err error) (*web.Answer, error) {
 	if e, ok := errors.AsType[*model.Error](err); ok {
 		for _, x := range e.Violations() {
@@ -87,7 +88,7 @@ func (view *endpointForm) rejected(v *web.Visit, err error) (*web.Answer, error)
 	return view.under(a), nil
 }
 
-// plan checks the form.
+// plan validates the form and returns the changes to the endpoint's subscriptions.
 func (view *endpointForm) plan() (endpoint.Plan, error) {
 	if view.Form.Text(web.FieldURL) == "" {
 		return endpoint.Plan{}, &model.Error{Code: model.CodeInvalid, Field: web.FieldURL, Message: "enter the URL of your endpoint"}
@@ -103,7 +104,8 @@ func newEndpoint(v *web.Visit) (*web.Answer, error) {
 	return view.under(v.Show(view)), nil
 }
 
-// endpointName begins the ID of an endpoint with its host. The path may hold a token.
+// endpointName returns the start of an endpoint's ID, made from its host name. The URL's path is
+// not used, because it may hold a token.
 func endpointName(rawURL string) string {
 	u, err := url.Parse(rawURL)
 	if err != nil {
@@ -144,7 +146,7 @@ func createEndpoint(v *web.Visit) (*web.Answer, error) {
 	return a, nil
 }
 
-// storedEndpointForm opens the form of the endpoint in the address.
+// storedEndpointForm opens the form of the endpoint named in the request's URL.
 func storedEndpointForm(v *web.Visit, f *web.Form) (*endpointForm, error) {
 	e, err := endpoint.Read(v.Ctx(), v.API, v.Param("id"))
 	if err = cmp.Or(err, e.Whole()); err != nil {
