@@ -41,15 +41,15 @@ type importPlan struct {
 	Channel string
 	Creates bool
 	Added   []string
-	// Changed have the parts that differ as their labels.
+	// Changed lists the types that change. Each label names the parts that differ.
 	Changed []web.Option
-	// Same counts the types that stay as they are, and Kept those that the document lacks.
+	// Same counts the unchanged types, and Kept the stored types that the document lacks.
 	Same, Kept int
 	Warnings   []string
 	Packed     string
 }
 
-// Namings say where the names of event types come from.
+// Namings returns the choices for where the names of event types come from.
 func (importView) Namings() []web.Option {
 	labels := map[string]string{"key": "Webhook key", "operationId": "operationId", "github": "GitHub's event and action, such as issues.opened"}
 	var out []web.Option
@@ -150,7 +150,7 @@ func previewImport(v *web.Visit, f *web.Form, channel string) (*importPlan, erro
 	return plan, err
 }
 
-// firstOf are the first lines, with one that counts the others.
+// firstOf returns the first warningsMost lines, plus a line that counts the rest.
 func firstOf(lines []string) []string {
 	if more := len(lines) - warningsMost; more > 0 {
 		return append(lines[:warningsMost:warningsMost], "And "+format.Number(more)+" more.")
@@ -158,7 +158,8 @@ func firstOf(lines []string) []string {
 	return lines
 }
 
-// compare notes how the types of a document differ from the stored ones, and returns those that do.
+// compare records in p how the document's types differ from the stored ones, and returns the added
+// and changed types.
 func (p *importPlan) compare(stored []model.EventType, types []client.EventType) []client.EventType {
 	byName := map[string]model.EventType{}
 	for _, t := range stored {
@@ -182,7 +183,7 @@ func (p *importPlan) compare(stored []model.EventType, types []client.EventType)
 	return types
 }
 
-// differingParts names what an import changes of a type.
+// differingParts lists the parts of a type that an import changes, separated by commas.
 func differingParts(old, t model.EventType) string {
 	var parts []string
 	if old.Description != t.Description {
@@ -204,13 +205,14 @@ func equalJSON(a, b json.RawMessage) bool {
 	read := func(raw json.RawMessage) (value any) {
 		d := json.NewDecoder(bytes.NewReader(raw))
 		d.UseNumber()
-		_ = d.Decode(&value) // none is nil
+		_ = d.Decode(&value) // an empty value leaves nil
 		return value
 	}
 	return bytes.Equal(a, b) || reflect.DeepEqual(read(a), read(b))
 }
 
-// checkImport notes at the fields what the API would refuse, possibly after it has stored a part.
+// checkImport adds form errors for everything that the API would refuse. The API itself might
+// refuse only after it has stored a part of the import.
 func checkImport(cat *model.Catalogue, f *web.Form, plan *importPlan, types []client.EventType) {
 	var found model.Violations
 	cat.CheckChange(model.ChannelChange{Name: plan.Channel, Events: client.Channel{Events: types}.Spec().Events}, &found)
@@ -243,7 +245,7 @@ func packTypes(types []client.EventType) (string, error) {
 	return base64.RawURLEncoding.EncodeToString(b.Bytes()), nil
 }
 
-// unpackTypes reads no more than the catalogue could take.
+// unpackTypes reverses packTypes. It decompresses at most model.MaxCatalogueSize bytes.
 func unpackTypes(packed string) (types []client.EventType, err error) {
 	z, err := gzip.NewReader(base64.NewDecoder(base64.RawURLEncoding, strings.NewReader(packed)))
 	if err != nil {

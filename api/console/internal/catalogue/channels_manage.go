@@ -14,7 +14,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// channelScreens manage the catalogue. Names of event types are in the query, since they have slashes.
+// channelScreens returns the screens that manage the catalogue. Names of event types go into the
+// query, because they can contain slashes.
 func channelScreens() []web.Screen {
 	const admin, one = model.ScopeAdminAccounts, "/channels/{channel}"
 	all := []web.Screen{
@@ -75,7 +76,7 @@ func firstLine(description string) string {
 type channelsView struct {
 	Filter       *web.Form
 	Own, BuiltIn []channelRow
-	// Hidden and Shown count the built-in channels, whatever the search finds.
+	// Hidden and Shown count all built-in channels, regardless of the search.
 	Hidden, Shown int
 }
 
@@ -141,14 +142,14 @@ type channelView struct {
 	Pager  web.Pager
 }
 
-// declaredRow is an event type on that page.
+// declaredRow is an event type on a channel's page.
 type declaredRow struct {
 	model.EventType
 	Summary, Href string
 	BuiltIn       bool
 }
 
-// storedChannel reads the channel of the address from the leader, without examples and schemas.
+// storedChannel reads the channel named in the URL from the leader, without examples and schemas.
 func storedChannel(v *web.Visit) (model.Channel, error) {
 	cat, err := v.API.Catalogue().Load(v.Ctx(), client.Read{})
 	c, ok := cat.Channel(v.Param("channel"))
@@ -181,7 +182,7 @@ func showChannel(v *web.Visit) (*web.Answer, error) {
 	return v.Show(view).Titled("%s", c.Name).Under("Channels", web.At("/channels")), nil
 }
 
-// inChannel puts a page below its channel.
+// inChannel adds the breadcrumbs of a page below a channel.
 func inChannel(a *web.Answer, channel string) *web.Answer {
 	return a.Under("Channels", web.At("/channels")).Under(channel, web.At("/channels/{}", channel))
 }
@@ -189,7 +190,7 @@ func inChannel(a *web.Answer, channel string) *web.Answer {
 // channelForm is the page to create or change a channel.
 type channelForm struct {
 	Form *web.Form
-	// Name is that of the channel which is edited.
+	// Name is the name of the channel being edited, or empty for a new one.
 	Name string
 }
 
@@ -229,7 +230,7 @@ func createChannel(v *web.Visit) (*web.Answer, error) {
 		return view.refused(v, model.Invalid("name", "%s", problem))
 	}
 	cat, err := v.API.Catalogue().Load(v.Ctx(), client.Read{})
-	if _, taken := cat.Channel(name); err == nil && taken { // the API would change that one
+	if _, taken := cat.Channel(name); err == nil && taken { // the API would update the existing channel
 		err = model.Invalid("name", "a channel with this name already exists")
 	}
 	if err == nil {
@@ -241,7 +242,8 @@ func createChannel(v *web.Visit) (*web.Answer, error) {
 	return v.Done(web.At("/channels/{}", name), "The channel %s was created. Add or import its event types.", name), nil
 }
 
-// channelHead reads a channel without its event types: none has the name that it asks for.
+// channelHead reads the channel named in the URL without its event types. It does so by asking for
+// a name that no type can have.
 func channelHead(ctx context.Context, v *web.Visit) (client.Channel, error) {
 	return v.API.Catalogue().Channel(ctx, v.Param("channel"), client.Read{}, eventtree.All)
 }
@@ -277,7 +279,8 @@ func changeChannel(v *web.Visit) (*web.Answer, error) {
 	return v.Done(web.At("/channels/{}", name), "The channel %s was saved.", name), nil
 }
 
-// switchChannel makes a change of a channel that exists, since the API would create a missing one.
+// switchChannel applies u to the channel named in the URL. It first checks that the channel exists,
+// because the API would create a missing one.
 func switchChannel(v *web.Visit, u client.ChannelUpdate, done string) (*web.Answer, error) {
 	c, err := channelHead(v.Ctx(), v)
 	if err == nil {
@@ -297,7 +300,7 @@ func hideChannel(v *web.Visit) (*web.Answer, error) {
 	return switchChannel(v, client.ChannelUpdate{Hidden: model.Some(false)}, "is shown.")
 }
 
-// archivedEffects follow from archiving a channel or an event type.
+// archivedEffects describe the consequences of archiving a channel or an event type.
 var archivedEffects = []string{
 	"Its events are rejected when they are published, in all accounts, and it cannot be added to subscriptions.",
 	"Existing subscriptions keep it, pending deliveries are still sent, and its events can still be searched. You can restore it later.",
@@ -359,10 +362,11 @@ func deleteChannel(v *web.Visit) (*web.Answer, error) {
 	return v.Done(web.At("/channels"), "The channel %s was deleted.", k.Name), nil
 }
 
-// withoutRemedy drops the API's advice, which is for those who write files.
+// withoutRemedy removes the advice from the API's message, which is meant for authors of configuration files.
 var withoutRemedy = strings.NewReplacer(": archive it instead", "", ". Keep them with archived: true instead", "")
 
-// refusedInUse is visit.refused, and explains archiving to who deletes what subscriptions use.
+// refusedInUse is like [web.Visit.Refused], but suggests archiving if subscriptions use the channel
+// or event type.
 func refusedInUse(v *web.Visit, k web.Confirmation, err error, archive web.Link) (*web.Answer, error) {
 	e, ok := errors.AsType[*model.Error](err)
 	if !ok || e.Code != model.CodeInUse {

@@ -17,7 +17,8 @@ import (
 const (
 	// maxIndented is the length up to which a field shows JSON with indentation.
 	maxIndented = 4 << 20
-	// maxTypeForm bounds the form of an event type: an example and a schema, with a browser's line ends.
+	// maxTypeForm bounds the form of an event type. It has room for an example and a schema with
+	// CRLF line endings.
 	maxTypeForm = 4 * maxIndented
 )
 
@@ -25,7 +26,7 @@ const (
 type typeForm struct {
 	Form    *web.Form
 	Channel string
-	// Name is that of the type which is edited.
+	// Name is the name of the type being edited, or empty for a new one.
 	Name string
 }
 
@@ -60,7 +61,7 @@ func fillType(f *web.Form, t model.EventType) {
 	}
 }
 
-// typeOf is what was typed, but for the name.
+// typeOf returns the event type entered in the form, without its name.
 func typeOf(f *web.Form) model.EventType {
 	return model.EventType{
 		Description: f.Verbatim("description"), Example: jsonField(f, "example"), Schema: jsonField(f, "schema"),
@@ -68,7 +69,8 @@ func typeOf(f *web.Form) model.EventType {
 	}
 }
 
-// jsonField is the JSON of a field without its indentation; nil: the field is empty.
+// jsonField returns the JSON in a field, compacted. It returns nil if the field is empty or
+// invalid, and adds an error to an invalid field.
 func jsonField(f *web.Form, name string) json.RawMessage {
 	if f.Text(name) == "" {
 		return nil
@@ -85,7 +87,7 @@ func jsonField(f *web.Form, name string) json.RawMessage {
 	return b.Bytes()
 }
 
-// storedType reads the declared event type of the address.
+// storedType reads the declared event type named in the URL.
 func storedType(ctx context.Context, v *web.Visit) (model.EventType, error) {
 	missing := model.Errorf(model.CodeNotFound, "event type not found, or it is built in and cannot be changed")
 	if v.Query("event") == "" {
@@ -106,7 +108,8 @@ func putType(ctx context.Context, v *web.Visit, t model.EventType) error {
 	return err
 }
 
-// showingType is the page of the channel, with a search for the type if it has more than one page.
+// showingType returns the URL of the channel's page. If its types fill more than one page, the URL
+// searches for the type name.
 func showingType(v *web.Visit, name string) string {
 	if cat, err := v.Catalogue(); err == nil && len(web.ChannelOf(cat, v.Param("channel")).Events) > web.PageSize {
 		return web.Address(web.At("/channels/{}", v.Param("channel")), url.Values{"q": {name}})

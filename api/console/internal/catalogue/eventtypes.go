@@ -12,7 +12,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// eventTypeScreens are the catalogue as those read it who receive its events.
+// eventTypeScreens returns the screens on which the receivers of events browse the catalogue.
 func eventTypeScreens() []web.Screen {
 	return []web.Screen{
 		{
@@ -23,15 +23,15 @@ func eventTypeScreens() []web.Screen {
 	}
 }
 
-// typesPerPage is how many event types the list has at a time.
+// typesPerPage is the page size of the list of event types.
 const typesPerPage = 100
 
-// TypeHref is the page of an event type. Its name is in the query, because it can be "..".
+// TypeHref returns the URL of an event type's page. The name is in the query, because it can be "..".
 func TypeHref(channel, name string) string {
 	return web.Address(web.At("/event-catalogue/{}", channel), url.Values{"event": {name}})
 }
 
-// OfferedTypes are the event types of the offered channels, own ones first.
+// OfferedTypes returns the event types of [web.OfferedChannels], with the platform's own channels first.
 func OfferedTypes(cat *model.Catalogue) (out []eventtree.Type) {
 	for _, c := range eventtree.Ordered(web.OfferedChannels(cat)) {
 		out = append(out, eventtree.Types(c)...)
@@ -47,7 +47,7 @@ type eventTypesView struct {
 	Pager    web.Pager
 }
 
-// typeGroup is the types of one channel on that page.
+// typeGroup holds the types of one channel on a page of the catalogue.
 type typeGroup struct {
 	Title, Description string
 	Types              []typeRow
@@ -89,22 +89,23 @@ func listEventTypes(v *web.Visit) (*web.Answer, error) {
 type eventTypeView struct {
 	model.EventType
 	Channel string
-	// Declared: the platform has declared the type, and so can change it.
+	// Declared reports whether the platform has declared the type, and so can change it.
 	Declared bool
 	Fields   schemadoc.Doc
 	Form     *web.Form
-	// Endpoints can get a test. With ByID they cannot all be listed.
+	// Endpoints are the endpoints that can receive a test event. If ByID is set, they cannot all be
+	// listed and the user enters an ID instead.
 	Endpoints []web.Option
 	ByID      bool
 	Tested    *events.TestedProfile
 }
 
-// Subscribe is the form of an endpoint for this type.
+// Subscribe returns the URL of the form that adds an endpoint, with this type selected.
 func (view *eventTypeView) Subscribe() string {
 	return web.ListAddress("/new-endpoint", "events", eventtree.Value(view.Channel, view.Name))
 }
 
-// Page is the address of this page.
+// Page returns the URL of this page.
 func (view *eventTypeView) Page() string { return TypeHref(view.Channel, view.Name) }
 
 func eventTypePage(v *web.Visit) (*eventTypeView, error) {
