@@ -20,19 +20,21 @@ func signingScreens() []web.Screen {
 	}
 }
 
-// Card is the part about the signing secret on the page of its owner.
+// Card is the section about the signing secret on the page of a profile, an endpoint or an account.
 type Card struct {
-	Reveal, Rotate       string // addresses
+	Reveal, Rotate       string // the URLs of the two actions
 	CanReveal, CanRotate bool
 }
 
+// CardOf returns the [Card] for the page at the URL owner. rotate is the scope that rotating the
+// secret requires, in addition to the scope to reveal it.
 func CardOf(v *web.Visit, owner string, rotate model.Scope) Card {
 	shows := v.Can(model.ScopeSigningReveal)
 	return Card{owner + "/signing-secret/reveal", owner + "/signing-secret/rotate", shows, shows && v.Can(rotate)}
 }
 
-// IfShown keeps the pages that rotate from those who cannot see the new secret: their
-// receivers would refuse every request once the overlap has ended.
+// IfShown wraps a handler that rotates a secret, and refuses callers who may not reveal the new
+// one. Their receivers would reject every request once the overlap has ended.
 func IfShown(handle func(*web.Visit) (*web.Answer, error)) func(*web.Visit) (*web.Answer, error) {
 	return func(v *web.Visit) (*web.Answer, error) {
 		switch {
@@ -46,17 +48,18 @@ func IfShown(handle func(*web.Visit) (*web.Answer, error)) func(*web.Visit) (*we
 	}
 }
 
-// signingView is about the signing secret of a profile, or of an account.
+// signingView is the page that shows or rotates the signing secret of a profile or an account.
 type signingView struct {
 	client.SigningSecret
-	Name, Back string // of the owner, and its page
+	Name, Back string // the ID of the profile or account, and the URL of its page
 	OfAccount  bool
-	OfEndpoint bool      // the profile is shown as one
-	Form       *web.Form // nil: the secret is shown
+	OfEndpoint bool      // the profile is shown as an endpoint
+	Form       *web.Form // nil when the secret is shown
 	Overlaps   []web.Option
 }
 
-// Row is the scheme that the secret is for. One that only a newer node knows is shown as the standard.
+// Row returns the signing scheme of the secret. A scheme that only a newer node knows is shown as
+// the standard one.
 func (view signingView) Row() scheme.Scheme {
 	row, ok := scheme.Find(view.Scheme, view.Header)
 	if !ok {
@@ -87,7 +90,7 @@ func (view signingView) under(a *web.Answer) *web.Answer {
 	return a.Under(view.Name, view.Back)
 }
 
-// revealSigning shows the secret on the page that answers, and nowhere else.
+// revealSigning shows the secret in the response to this POST, and nowhere else.
 func revealSigning(v *web.Visit) (*web.Answer, error) {
 	view := signingOf(v)
 	show := v.API.SigningSecret
@@ -104,7 +107,8 @@ func revealSigning(v *web.Visit) (*web.Answer, error) {
 func rotateSigningPage(v *web.Visit, f *web.Form) signingView {
 	view := signingOf(v)
 	view.Form, view.Overlaps = f, Overlaps("No overlap: stop using the previous secret immediately")
-	// Without its scheme the page offers an overlap, and the node says if there can be none.
+	// If the scheme cannot be read, the page offers an overlap, and the API refuses it if the
+	// scheme allows none.
 	var signing *client.ProfileSigning
 	if view.OfAccount {
 		d, _ := v.API.Catalogue().Defaults(v.Ctx(), client.Read{})
@@ -118,6 +122,8 @@ func rotateSigningPage(v *web.Visit, f *web.Form) signingView {
 	return view
 }
 
+// AskRotate shows the form that rotates the signing secret of the profile, endpoint or account
+// named in the URL. Wrap it in [IfShown].
 func AskRotate(v *web.Visit) (*web.Answer, error) {
 	f := v.BlankForm()
 	f.Set("overlap", OverlapDefault)
@@ -125,6 +131,8 @@ func AskRotate(v *web.Visit) (*web.Answer, error) {
 	return view.under(v.Show(view).Titled("Rotate signing secret for %s", view.Name)), nil
 }
 
+// Rotate handles the form of [AskRotate]: it replaces the secret and redirects to the page of its
+// owner. Wrap it in [IfShown].
 func Rotate(v *web.Visit) (*web.Answer, error) {
 	f := v.Form()
 	view := rotateSigningPage(v, f)
@@ -150,11 +158,11 @@ func Rotate(v *web.Visit) (*web.Answer, error) {
 	return v.Done(view.Back, "The signing secret of %s was rotated. Reveal the new secret and update your endpoints.", view.Name), nil
 }
 
-// Overlaps lists the choices of how long the previous secret keeps signing. none labels the first one, no overlap.
+// Overlaps returns the choices for how long the previous secret keeps signing. none is the label of
+// the first choice, which is no overlap.
 func Overlaps(none string) []web.Option {
 	return []web.Option{{Value: "", Label: none}, {Value: "1h", Label: "1 hour"}, {Value: OverlapDefault, Label: "1 day"}, {Value: "168h", Label: "7 days"}, {Value: "720h", Label: "30 days"}}
 }
 
-// OverlapDefault is how long the key before signs too, unless another time is
-// chosen.
+// OverlapDefault is the preselected time for which the previous secret keeps signing.
 const OverlapDefault = "24h"
