@@ -1,4 +1,4 @@
-// Package browsertest looks at the console with a real browser: a headless
-// Chromium with one tab per test, axe-core, and what a page asked for and
-// complained about. All of it has the build tag browser; only tests use it.
+// Package browsertest drives the console in a headless Chromium, with one tab per test. It checks
+// accessibility with axe-core and records the requests and errors of each page. Its code has the
+// build tag browser, and only tests use it.
 package browsertest

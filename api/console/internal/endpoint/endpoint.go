@@ -1,5 +1,5 @@
-// Package endpoint treats a notification profile and its subscriptions as the one object
-// that customers know. It reads and changes them through the public API.
+// Package endpoint treats a notification profile and its subscriptions as one object, which the
+// portal calls an endpoint. It reads and changes them through the public API.
 package endpoint
 
 import (

@@ -1,5 +1,5 @@
-// Package eventtree arranges the event types of a catalogue for people: as a tree of
-// checkboxes, grouped by channel and by the parts of their names, and as a list to search.
+// Package eventtree arranges the event types of a catalogue for display: as a tree of checkboxes,
+// grouped by channel and by the segments of their names, and as a searchable list.
 package eventtree
 
 import (

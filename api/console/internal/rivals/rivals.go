@@ -1,5 +1,5 @@
-// Package rivals compares a subscription, saved or not, with the others of its group. It reads them
-// through the public API.
+// Package rivals compares a saved or draft subscription with the other subscriptions of its group,
+// which compete with it for events. It reads them through the public API.
 package rivals
 
 import (
