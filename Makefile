@@ -95,8 +95,9 @@ browser: ## the console in a headless Chromium, installed from Debian when missi
 	go test -tags browser -run Browser -p 1 -parallel 4 -count=1 -timeout 25m ./api/console/... ./cmd/internal/node
 kube: ## the Helm chart with Helm 3 and 4 against a real kube-apiserver, installed under .tools with micromamba
 	go -C deploy/tools test -tags kube -run Kube -count=1 -timeout 40m ./chart
-screenshots: ## pictures of the console's screens, light and dark, in docs/screenshots
-	BELFRY_SCREENSHOTS=$(CURDIR)/docs/screenshots go test -tags browser -run 'Browser_(screenshots|keyShownOnce|signingSecretRevealed)' -parallel 4 -count=1 -timeout 15m ./api/console
+screenshots: ## the manual's pictures in docs/screenshots, from a node that has delivered events for 25 minutes (TRAFFIC=5s for a trial)
+	.ci/browser > /dev/null
+	go test -tags browser -run TestScreenshots -count=1 -timeout 60m ./cmd/internal/node -args -screenshots "$(CURDIR)/docs/screenshots" -traffic $(or $(TRAFFIC),25m)
 race: ## the whole test suite under the race detector
 	CGO_ENABLED=1 go test $(RACEFLAGS) -shuffle=on -timeout 30m ./...
 sim: ## clusters in virtual time: SEEDS=20 further seeds, or as many as SIM_HOURS=N hours of virtual time take

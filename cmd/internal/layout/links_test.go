@@ -24,7 +24,8 @@ func anchors(page string) map[string]bool {
 	return found
 }
 
-// TestDocs_links: what the manual links to is there, and so is its heading.
+// TestDocs_links: what the manual links to is there, and so is its heading. Every
+// file in docs/screenshots is used by a page.
 func TestDocs_links(t *testing.T) {
 	t.Parallel()
 	root := rootDir(t)
@@ -36,20 +37,20 @@ func TestDocs_links(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	links := 0
+	linked := map[string]bool{}
 	for _, page := range append(pages, top...) {
 		b, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, m := range pageLink.FindAllStringSubmatch(codeBlock.ReplaceAllString(string(b), ""), -1) {
-			links++
 			link := m[1] + m[2] + m[3]
 			path, fragment, _ := strings.Cut(link, "#")
 			target := page
 			if path != "" {
 				target = filepath.Join(filepath.Dir(page), path)
 			}
+			linked[target] = true
 			if _, err := os.Stat(target); err != nil {
 				t.Errorf("%s links to %s: %v", filepath.Base(page), link, err)
 				continue
@@ -66,8 +67,18 @@ func TestDocs_links(t *testing.T) {
 			}
 		}
 	}
-	if links == 0 {
+	if len(linked) == 0 {
 		t.Error("the manual has no links")
+	}
+	folder := filepath.Join(root, "docs", "screenshots")
+	pictures, err := os.ReadDir(folder)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, picture := range pictures {
+		if !linked[filepath.Join(folder, picture.Name())] {
+			t.Errorf("no page uses docs/screenshots/%s", picture.Name())
+		}
 	}
 }
 
