@@ -24,8 +24,8 @@ type Area struct {
 //go:embed templates
 var templateFiles embed.FS
 
-// BaseArea has the layout, the form fields, and the screens that belong to the session: sign-in,
-// password, display settings and the status line.
+// BaseArea returns the kit's own area: the layout, the form fields, and the screens that belong to the
+// session (sign-in, the portal's door, password, display settings and the status line).
 func BaseArea() Area {
 	return Area{Screens: slices.Concat(sessionScreens(), passwordScreens(), portalScreens(), stateScreens()), Templates: templateFiles}
 }
@@ -38,7 +38,8 @@ type Pages struct {
 	screens []Screen
 	assets  *assets
 	byFile  map[string]func() (*template.Template, error)
-	// ofPortal are the same templates with inPortal true, so that parts can ask without the page.
+	// ofPortal has the same templates with inPortal returning true, so that a part can tell that it is
+	// in the portal without having the Page.
 	ofPortal map[string]func() (*template.Template, error)
 }
 

@@ -20,8 +20,8 @@ import (
 //go:embed static
 var staticFiles embed.FS
 
-// assets serves static under an address with the hash of all its files, so
-// that a browser may keep them forever.
+// assets serves the static files under an address that contains a hash of them all, so that a browser
+// may cache them forever.
 type assets struct {
 	version string
 	files   map[string]asset
@@ -32,8 +32,8 @@ type asset struct {
 	contentType string
 }
 
-// contentTypes are those of the files that are served; the others (licences,
-// README) are not.
+// contentTypes maps the extensions of served files to their media types. Other files (licences,
+// README) are not served.
 var contentTypes = map[string]string{
 	".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".svg": "image/svg+xml", ".png": "image/png",
 }
@@ -83,7 +83,7 @@ func compressed(b []byte) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// url is the address of a file of static.
+// url returns the address of a static file.
 func (a *assets) url(name string) (string, error) {
 	if _, ok := a.files[name]; !ok {
 		return "", fmt.Errorf("there is no static file %s", name)
@@ -91,9 +91,8 @@ func (a *assets) url(name string) (string, error) {
 	return Prefix + "/static/" + a.version + "/" + name, nil
 }
 
-// styles are the sheets: first app.css, which says in which order the layers of
-// the others count and imports those of vendor into theirs, then the others in
-// alphabetical order.
+// styles returns the names of the style sheets. app.css is first, because it declares the order of the
+// layers and imports the vendored sheets into theirs. The others follow in alphabetical order.
 func (a *assets) styles() []string {
 	var own []string
 	for name := range a.files {
@@ -105,8 +104,8 @@ func (a *assets) styles() []string {
 	return append([]string{"app.css"}, own...)
 }
 
-// ServeHTTP serves <version>/<name>. Another version gets the file that is
-// there now, to be asked for again the next time.
+// ServeHTTP serves <version>/<name>. A request for another version gets the current file, which is
+// then not cached.
 func (a *assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	version, name, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
 	f, ok := a.files[name]
@@ -131,7 +130,7 @@ func (a *assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// acceptsGzip reads Accept-Encoding as browsers write it.
+// acceptsGzip reports whether an Accept-Encoding header, as browsers write it, allows gzip.
 func acceptsGzip(header string) bool {
 	for part := range strings.SplitSeq(header, ",") {
 		coding, params, err := mime.ParseMediaType(strings.TrimSpace(part))

@@ -27,20 +27,20 @@ func (v *Visit) Catalogue() (*model.Catalogue, error) {
 	return c.read, c.err
 }
 
-// OfferedChannels are the channels that are neither hidden nor archived, and those named in keep.
+// OfferedChannels returns the channels that are neither hidden nor archived, and those named in keep.
 func OfferedChannels(cat *model.Catalogue, keep ...string) []model.Channel {
 	return slices.DeleteFunc(slices.Clone(cat.Channels()), func(c model.Channel) bool {
 		return (c.Declared.Hidden || c.Declared.Archived) && !slices.Contains(keep, c.Name)
 	})
 }
 
-// OfferedEvents are the events of c that are not archived, and those named in keep.
+// OfferedEvents returns the event types of c that are not archived, and those named in keep.
 func OfferedEvents(c model.Channel, keep ...string) []string {
 	return slices.DeleteFunc(slices.Clone(c.Events), func(e string) bool { return c.Archived(e) && !slices.Contains(keep, e) })
 }
 
-// EventNames are the events of a channel in alphabetical order, archived ones too. When there is no
-// such channel, they are those of all that are not hidden.
+// EventNames returns the event types of a channel in alphabetical order, including archived ones. If
+// there is no such channel, it returns those of all channels that are not hidden.
 func EventNames(cat *model.Catalogue, channel string) []string {
 	if c, ok := cat.Channel(channel); ok {
 		return c.Events
@@ -55,8 +55,9 @@ func EventNames(cat *model.Catalogue, channel string) []string {
 	return slices.Compact(all)
 }
 
-// ChannelFilter has the options of a field that filters by channel, behind a choice of none. Archived
-// channels have events to find. A page whose catalogue cannot be read keeps only what is chosen.
+// ChannelFilter returns the options of a channel filter, beginning with an empty one that is labelled
+// none. Archived channels are included, because they still have events to find. If the catalogue
+// cannot be read, the field keeps only its current choice.
 func (p *Page) ChannelFilter(none string) []Option {
 	out := []Option{{"", none}}
 	cat, err := p.v.Catalogue()
@@ -75,7 +76,7 @@ func (p *Page) ChannelFilter(none string) []Option {
 	return out
 }
 
-// EventFilter has the suggestions of a field that filters by event.
+// EventFilter returns the suggestions of a field that filters by event type.
 func (p *Page) EventFilter(channel string) []string {
 	cat, err := p.v.Catalogue()
 	if err != nil {
@@ -84,8 +85,8 @@ func (p *Page) EventFilter(channel string) []string {
 	return EventNames(cat, channel)
 }
 
-// FirstEvent is an event of c that one of the names or patterns covers, or any event if there are
-// none. It prefers one that is not archived, and is empty if there is none at all.
+// FirstEvent returns an event type of c that matches one of the names or patterns in taken, or any
+// type if taken is empty. It prefers one that is not archived, and returns "" if none matches.
 func FirstEvent(c model.Channel, taken ...string) (found string) {
 	if len(taken) == 0 {
 		taken = []string{"*"}
@@ -106,7 +107,8 @@ func FirstEvent(c model.Channel, taken ...string) (found string) {
 	return found
 }
 
-// EventTitle is a built-in event in words. The platform's names stay as they are.
+// EventTitle returns the name of a built-in event type in plain words. The platform's own names are
+// returned unchanged.
 func EventTitle(channel, event string) string {
 	if BuiltIn(channel, event) {
 		return format.Human(event)
@@ -114,12 +116,14 @@ func EventTitle(channel, event string) string {
 	return event
 }
 
+// BuiltIn reports whether event is a built-in event type of the channel.
 func BuiltIn(channel, event string) bool {
 	c, _ := model.ChannelByName(channel)
 	return c.Has(event)
 }
 
-// SamplePayload is the example of a declared event, or the sample of a built-in one.
+// SamplePayload returns the example of a declared event type or the sample of a built-in one. It
+// returns {} if there is neither.
 func SamplePayload(v *Visit, channel, event string) (json.RawMessage, error) {
 	if BuiltIn(channel, event) && !model.AddedAtLevelFour(channel, event) {
 		return BuiltInSample(v, channel, event), nil
@@ -142,7 +146,8 @@ func SamplePayload(v *Visit, channel, event string) (json.RawMessage, error) {
 // example is an event for the commands that a page suggests.
 type example struct{ Channel, Event, Payload string }
 
-// Example is one of the platform's own events if there is any, and else a built-in one that is not hidden.
+// Example returns an event for suggested commands: of one of the platform's own types if there is any,
+// and otherwise of a built-in type that is not hidden.
 func (p *Page) Example() example {
 	sms := example{"SMS", "DELIVERY", `{"messageId":"m-1"}`}
 	if p.Portal != nil { // it shows no commands
@@ -162,21 +167,21 @@ func (p *Page) Example() example {
 	return x
 }
 
-// exampleMost is the length of a payload in a suggested command.
+// exampleMost is the maximum length of a payload in a suggested command, in bytes.
 const exampleMost = 400
 
-// Published is the event as one word of a shell.
+// Published returns the event's JSON, quoted as one shell word.
 func (x example) Published() string {
 	return format.ShellQuote(`{"channel":"` + x.Channel + `","event":"` + x.Event + `","payload":` + x.Payload + `}`)
 }
 
-// channelTitles are the names of channels that are not made of words.
+// channelTitles has the titles that cannot be derived from a channel's name.
 var channelTitles = map[string]string{
 	"AGENT_OS": "Agent OS", "APPLE_MESSAGES_FOR_BUSINESS": "Apple Messages for Business", "BELFRY": "Webhook notices", "KAKAO_ALIM": "Kakao Alim", "KAKAO_BRAND_MESSAGE": "Kakao Brand Message",
 	"KAKAO_CHINGU": "Kakao Chingu", "LINE": "LINE", "MMS": "MMS", "RCS": "RCS", "SMS": "SMS", "VKONTAKTE": "Vkontakte", "VOICE_VIDEO": "Voice and Video", "WHATSAPP": "WhatsApp",
 }
 
-// ChannelTitle is a channel as people call it.
+// ChannelTitle returns the display name of a channel.
 func ChannelTitle(name string) string {
 	if s, ok := channelTitles[name]; ok {
 		return s
@@ -187,7 +192,8 @@ func ChannelTitle(name string) string {
 	return format.Human(name)
 }
 
-// ChannelOf finds a channel. One that this node does not know yet is an own channel without events.
+// ChannelOf returns the named channel. One that this node does not know yet is returned as a channel
+// of the platform's own, without event types.
 func ChannelOf(cat *model.Catalogue, name string) model.Channel {
 	if c, ok := cat.Channel(name); ok || name == "" {
 		return c

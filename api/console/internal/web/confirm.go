@@ -2,29 +2,30 @@ package web
 
 import "net/http"
 
-// Confirmation is the page that asks before something is destroyed. It is a
-// page of its own, so that it works without scripts; with them it opens in a
-// dialog (the link has data-dialog).
+// Confirmation is the page that asks before a destructive action. It is a page of its own, so that it
+// works without scripts. With scripts, a link with data-dialog opens it in a dialog.
 type Confirmation struct {
 	Form *Form
-	// What would be done, as a question: "Delete the profile orders?".
+	// Question names the action: "Delete the profile orders?".
 	Question string
-	// Name must be typed; empty: a button is enough.
+	// Name is the text that the user must type to confirm. If it is empty, the button is enough.
 	Name string
-	// Effects say what follows; Refused, why it cannot be done now.
+	// Effects lists the consequences of the action.
 	Effects []string
+	// Refused, if set, explains why the action is not possible now, and replaces the form.
 	Refused string
-	// Referrers are what is in the way.
+	// Referrers are the objects that block the action.
 	Referrers []Link
-	// Unused is the box that also deletes what would be left unused; zero: none.
+	// Unused, if set, is a checkbox that also deletes the objects that would be left unused.
 	Unused Option
-	// Verb is on the button; Cancel is the way back.
+	// Verb is the button's label. Cancel is the address to go back to.
 	Verb, Cancel string
 }
 
+// Link is a label with its address.
 type Link struct{ Label, Href string }
 
-// Confirm answers with the question of k.
+// Confirm returns the page that asks k's question.
 func (v *Visit) Confirm(k Confirmation) *Answer {
 	if k.Form == nil {
 		k.Form = v.BlankForm()
@@ -34,8 +35,7 @@ func (v *Visit) Confirm(k Confirmation) *Answer {
 	return a.Titled("%s", k.Question)
 }
 
-// Confirmed reads the answer to k; if it is not a yes, again is the page to
-// answer with.
+// Confirmed reports whether the posted form confirms k. If it does not, again is the page to show.
 func (v *Visit) Confirmed(k Confirmation) (again *Answer, yes bool) {
 	k.Form = v.Form()
 	if k.Name == "" || k.Form.Text("confirm") == k.Name {
@@ -45,7 +45,7 @@ func (v *Visit) Confirmed(k Confirmation) (again *Answer, yes bool) {
 	return v.Confirm(k).With(http.StatusUnprocessableEntity), false
 }
 
-// Refused answers a confirmed question with the reason of the API.
+// Refused shows k again with the error that the API returned for the confirmed action.
 func (v *Visit) Refused(k Confirmation, err error) (*Answer, error) {
 	k.Form = v.Form()
 	a, err := v.Invalid(k, k.Form, err, "confirm")

@@ -19,31 +19,30 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// direct brings the requests of a client to the API of this node without a
-// network. The API sees the address of the browser, for the rules that keys
-// have about addresses and for its guard against guessing.
+// direct is an http.RoundTripper that calls this node's API in process. The API sees the browser's IP
+// address, which it needs for the address restrictions of keys and to limit guessing.
 //
-// A read of the config without a quorum is answered with what this node has,
-// so that the pages work on every node during an outage. direct notes how old
-// that may be.
+// Without a quorum, the configuration is read from this node's own copy,
+// so that the pages work on every node during an outage. direct records how old
+// that copy may be.
 type direct struct {
 	api    http.Handler
 	remote string
 	agent  string
-	// account is the one that requests are made in, unless they name another; empty:
-	// the caller's own.
+	// account is the account in which requests are made, unless they name another. It is empty for the
+	// caller's own.
 	account string
-	// stale: reads do not ask the leader.
+	// stale makes reads use this node's copy instead of asking the leader.
 	stale bool
-	// refuse is why nothing can be changed; empty: it can.
+	// refuse, if set, is the reason with which every change is rejected.
 	refuse string
-	// customer: errors are worded for the portal.
+	// customer makes errors use the portal's wording.
 	customer bool
 
 	mu   sync.Mutex
-	age  time.Duration // the greatest of the answers that may be old
-	old  bool          // there was such an answer
-	node string        // that answered
+	age  time.Duration // the greatest age of a stale response
+	old  bool          // whether any response was stale
+	node string        // ID of the node that responded
 }
 
 const (
@@ -53,11 +52,11 @@ const (
 	headerAccount   = "Belfry-Account"
 )
 
-// streams are the values of Accept that ask for an answer of no known length.
+// streams are the Accept values that ask for a response of unknown length.
 var streams = []string{"text/event-stream", string(client.CSV), string(client.NDJSON), client.BackupForm}
 
-// RoundTrip makes one request. A stream is given back as soon as it begins, any
-// other answer when it is complete.
+// RoundTrip makes one request. It returns a stream as soon as it begins, and any other response when
+// it is complete.
 func (d *direct) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := d.send(req)
 	if err == nil && d.customer && (resp.StatusCode >= http.StatusBadRequest || tellsOfDeliveries(req)) {
@@ -83,16 +82,16 @@ func (d *direct) send(req *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// changes reports whether a request needs a quorum because it changes something.
-// A question that has a body does not.
+// changes reports whether a request changes something and so needs a quorum. Queries that are sent
+// with a body do not.
 func changes(req *http.Request) bool {
 	return req.Method != http.MethodGet && req.URL.Path != matchPath && req.URL.Path != evaluatePath
 }
 
-// matchPath asks where an event would go.
+// matchPath is the route that reports where an event would be delivered.
 const matchPath = "/events/1/match"
 
-// refused answers instead of the API. INV console-outage-read-only.
+// refused returns a 503 response without calling the API. INV console-outage-read-only.
 func (d *direct) refused(req *http.Request) (*http.Response, error) {
 	body, err := json.Marshal(map[string]any{"detail": d.refuse, "code": model.CodeUnavailable})
 	if err != nil {
@@ -104,7 +103,7 @@ func (d *direct) refused(req *http.Request) (*http.Response, error) {
 	return w.response(req), nil
 }
 
-// readsConfig reports whether the API knows ?consistency for a request.
+// readsConfig reports whether req reads the configuration, and so accepts the consistency parameter.
 func readsConfig(req *http.Request) bool {
 	return req.Method == http.MethodGet && (strings.HasPrefix(req.URL.Path, "/subscriptions/1/") || strings.HasPrefix(req.URL.Path, "/accounts/1/") || strings.HasPrefix(req.URL.Path, "/catalogue/1/"))
 }
@@ -116,13 +115,13 @@ func (d *direct) once(req *http.Request, stale bool) (*http.Response, error) {
 	if err := req.Context().Err(); err != nil {
 		return nil, err
 	}
-	// What is always answered from this node counts too, once it may be old.
+	// Without a quorum, responses that always come from this node's copy count as stale too.
 	d.note(w.header, stale || d.stale && w.header.Get(headerStaleness) != "")
 	return w.response(req), nil
 }
 
-// incoming is the request as the API's server would see it; stale: it asks for
-// what this node has.
+// incoming returns req as the API's server would receive it. If stale is set, it asks for this node's
+// own copy.
 func (d *direct) incoming(req *http.Request, stale bool) *http.Request {
 	in := req.Clone(req.Context())
 	if stale {
@@ -156,17 +155,17 @@ func (d *direct) note(h http.Header, stale bool) {
 	}
 }
 
-// answeredBy is the id of this node, once it has answered a call.
+// answeredBy returns the ID of this node, or "" before the first response.
 func (d *direct) answeredBy() string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.node
 }
 
-// unknownAge: there is no bound of how old an answer is.
+// unknownAge is the age of a stale response that does not say how old it is.
 const unknownAge = time.Duration(1<<63 - 1)
 
-// staleness says whether an answer may be old, and how old.
+// staleness reports whether any response was stale, and the greatest age.
 func (d *direct) staleness() (age time.Duration, old bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -201,8 +200,8 @@ func (b *buffer) response(req *http.Request) *http.Response {
 	}
 }
 
-// stream answers with what the handler writes while it writes. Closing the
-// body ends the handler.
+// stream returns a response whose body is read while the handler writes it. Closing the body ends the
+// handler.
 func (d *direct) stream(req *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancel(req.Context())
 	pr, pw := io.Pipe()
@@ -243,7 +242,7 @@ func (b *streamBody) Close() error {
 	return b.PipeReader.Close()
 }
 
-// pipe is a ResponseWriter whose reader reads at the same time.
+// pipe is a ResponseWriter whose body is read while it is written.
 type pipe struct {
 	header, sent http.Header
 	status       int
@@ -271,20 +270,21 @@ func (p *pipe) Write(b []byte) (int, error) {
 // Flush has nothing to do: the reader has everything already.
 func (p *pipe) Flush() { p.begin(http.StatusOK) }
 
-// probe remembers for a moment whether the node has a quorum.
+// probe caches the result of the readiness check.
 type probe struct {
 	mu    sync.Mutex
 	until time.Time
 	found readiness
 }
 
-// readiness is why this node has no quorum, and why else it takes no events; empty: it does.
+// readiness holds the reason why this node has no quorum, and any other reason why it rejects events.
+// Both are empty on a healthy node.
 type readiness struct{ noQuorum, refusing string }
 
-// probeFor is how long the answer of a probe counts.
+// probeFor is how long the result of the readiness check is cached.
 const probeFor = time.Second
 
-// readiness asks the public readiness check.
+// readiness returns the result of /readyz, from the cache if that is recent.
 func (c *Server) readiness(ctx context.Context) readiness {
 	now := c.now()
 	c.probe.mu.Lock()
@@ -320,5 +320,5 @@ func (c *Server) readiness(ctx context.Context) readiness {
 	return c.probe.found
 }
 
-// evaluatePath tries expressions, and changes nothing.
+// evaluatePath is the route that tests expressions. It changes nothing.
 const evaluatePath = "/events/1/evaluate"

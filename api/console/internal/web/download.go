@@ -13,8 +13,8 @@ import (
 // streamPatience is how long a browser may take to receive a part of a stream.
 const streamPatience = 10 * time.Second
 
-// exportKinds are the files that a list can be written into, by the value of
-// the parameter form.
+// exportKinds are the file formats in which a list can be exported. Form is the value of the query
+// parameter "form" that selects each.
 var exportKinds = []struct {
 	Form, Label, ending string
 	media               client.ExportForm
@@ -23,11 +23,11 @@ var exportKinds = []struct {
 	{"ndjson", "NDJSON", ".ndjson", client.NDJSON},
 }
 
-// ExportLink is a button that writes a list into a file.
+// ExportLink is a button that downloads a list as a file.
 type ExportLink struct{ Label, Href string }
 
-// ExportLinks are the buttons of a list with the filters of its form that
-// names lists.
+// ExportLinks returns a link for each export format of a list. The links carry the filters of f that
+// are listed in names.
 func ExportLinks(list string, f *Form, names []string) []ExportLink {
 	var out []ExportLink
 	for _, k := range exportKinds {
@@ -89,7 +89,7 @@ func (w *fileWriter) begin() {
 	h.Set("Content-Disposition", `attachment; filename="`+w.name+`"`)
 	w.v.w.WriteHeader(http.StatusOK)
 	if w.media == string(client.CSV) {
-		// Spreadsheets take a CSV file without a byte order mark for the code page
+		// Without a byte order mark, spreadsheets read a CSV file in the code page
 		// of the machine. An error comes back at the next write.
 		_, _ = io.WriteString(w.v.w, "\ufeff")
 	}
@@ -109,8 +109,7 @@ func (w *fileWriter) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// exportPause is how long an export may take between two parts: the API
-// itself gives it less.
+// exportPause is the longest pause between two parts of an export. The API's own limit is shorter.
 const exportPause = 3 * time.Minute
 
 // Relay passes a stream of server-sent events from the API to the browser, with the request's
@@ -139,7 +138,7 @@ func (v *Visit) Relay(path string) (*Answer, error) {
 	return &Answer{written: true}, nil
 }
 
-// pass copies a stream part by part until one of its ends is gone.
+// pass copies a stream, flushing each part, until either side closes.
 func pass(w http.ResponseWriter, from io.Reader) {
 	rc := http.NewResponseController(w)
 	buf := make([]byte, 32<<10)

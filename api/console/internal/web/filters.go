@@ -9,7 +9,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Filters is a form with what the address says about names.
+// Filters returns a form filled with the named query parameters.
 func (v *Visit) Filters(names ...string) *Form {
 	f := v.BlankForm()
 	q := v.Request.URL.Query()
@@ -21,8 +21,8 @@ func (v *Visit) Filters(names ...string) *Form {
 	return f
 }
 
-// BadFilter answers a filter that the API refuses with the page again, and
-// gives back every other error.
+// BadFilter shows the page again with the error at its field if the API has rejected a filter as
+// invalid. It returns any other error unchanged.
 func (v *Visit) BadFilter(view any, f *Form, err error, fields ...string) (*Answer, error) {
 	if model.CodeOf(err) != model.CodeInvalid {
 		return nil, err
@@ -30,9 +30,8 @@ func (v *Visit) BadFilter(view any, f *Form, err error, fields ...string) (*Answ
 	return v.Invalid(view, f, err, fields...)
 }
 
-// TimeRange reads two fields with times and, where both are empty, the field
-// "within" with a length of time up to now. What is shown again has the form
-// that the browser's field takes.
+// TimeRange returns the times in the fields from and to, read with [TimeField]. If both are empty, the
+// range begins the duration in the field "within" before now. A zero time means no limit.
 func (v *Visit) TimeRange(f *Form, from, to string) (begin, end time.Time) {
 	begin, end = TimeField(f, from), TimeField(f, to)
 	if !begin.IsZero() || !end.IsZero() {
@@ -44,10 +43,12 @@ func (v *Visit) TimeRange(f *Form, from, to string) (begin, end time.Time) {
 	return begin, end
 }
 
-// FieldTime is how a field of the type datetime-local writes a time.
+// FieldTime is the time layout of a datetime-local field.
 const FieldTime = "2006-01-02T15:04"
 
-// TimeField reads a time in UTC: as a browser's field gives it, or RFC 3339.
+// TimeField returns the time in a field, in UTC, and rewrites the field in the layout [FieldTime]. It
+// accepts the formats of browsers and RFC 3339. It returns the zero time for an empty field, and also
+// records an error for an invalid one.
 func TimeField(f *Form, name string) time.Time {
 	s := f.Text(name)
 	if s == "" {
@@ -63,18 +64,18 @@ func TimeField(f *Form, name string) time.Time {
 	return time.Time{}
 }
 
-// WithinOptions are the ranges of time of a list.
+// WithinOptions are the choices of a list's time range filter.
 var WithinOptions = []Option{
 	{"", "Any time"}, {"15m", "Last 15 minutes"}, {"1h", "Last hour"}, {"24h", "Last 24 hours"}, {"168h", "Last 7 days"},
 }
 
-// ContainsFold reports whether one of the texts has q in it; case does not count.
+// ContainsFold reports whether any of the texts contains q, ignoring case.
 func ContainsFold(q string, texts ...string) bool {
 	q = strings.ToLower(q)
 	return slices.ContainsFunc(texts, func(s string) bool { return strings.Contains(strings.ToLower(s), q) })
 }
 
-// ListAddress is the address of a list with one filter.
+// ListAddress returns the address of a list with one filter set.
 func ListAddress(path, filter, value string) string {
 	return Address(At(path), url.Values{filter: {value}})
 }

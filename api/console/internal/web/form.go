@@ -14,40 +14,41 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Form is what was typed and what is wrong with it. The fields of a form have
-// the names of the API's members (webhook.notifyUrl), so that the API's errors
-// find their field.
+// Form holds a form's input and its errors. Fields are named like the API's members
+// (webhook.notifyUrl), so that each error of the API can be shown at its field.
 type Form struct {
 	Fields url.Values
 	errors map[string][]string
-	// Problem is what is wrong with the form as a whole.
+	// Problem is an error of the form as a whole.
 	Problem string
-	// Others are errors of members that have no field here.
+	// Others are errors about members that have no field in the form.
 	Others []model.FieldError
-	// Stored are the fields that somebody else has changed meanwhile.
+	// Stored has the stored values that differ from the input, after someone else changed the object.
 	Stored []StoredValue
-	// order of the fields with errors, for the summary.
+	// order lists the fields with errors, for the summary.
 	order []string
 	// shown are the names and labels of the fields that the page has rendered.
 	shown []Option
 	// proposed are the fields that were left empty and got a value from the console.
 	proposed []string
-	// Opened has the fields of the stored object that the form edits; nil: it creates one.
+	// Opened is the form as filled from the stored object that is being edited. It is nil if the form
+	// creates an object.
 	Opened *Form
-	// stored is what the lines of fields stand for.
+	// stored has the entries behind the lines of each multi-line field.
 	stored map[string][]Entry
-	// Unchanged: saving the form changes nothing.
+	// Unchanged reports whether saving the form would change nothing. [Edited] sets it.
 	Unchanged bool
 }
 
 // Option is a choice of a select or of a group of checkboxes.
 type Option struct{ Value, Label string }
 
+// HasOption reports whether one of the options has the given value.
 func HasOption(os []Option, value string) bool {
 	return slices.ContainsFunc(os, func(o Option) bool { return o.Value == value })
 }
 
-// OptionsOf makes choices that are labelled with their values.
+// OptionsOf returns options that are labelled with their values.
 func OptionsOf(values ...string) []Option {
 	out := make([]Option, len(values))
 	for i, s := range values {
@@ -56,13 +57,13 @@ func OptionsOf(values ...string) []Option {
 	return out
 }
 
-// BlankForm is a form that nothing was typed into; set gives it values.
+// BlankForm returns an empty form. Fill it with [Form.Set].
 func (v *Visit) BlankForm() *Form { return NewForm() }
 
-// Form is the form that was posted.
+// Form returns the posted form, without its token.
 func (v *Visit) Form() *Form {
 	f := v.BlankForm()
-	for name, values := range v.Request.PostForm { //nolint:forbidigo // what came in
+	for name, values := range v.Request.PostForm { //nolint:forbidigo // the submitted values
 		if name != csrfField {
 			f.Fields[name] = slices.Clone(values)
 		}
@@ -70,19 +71,21 @@ func (v *Visit) Form() *Form {
 	return f
 }
 
+// Set replaces the values of a field.
 func (f *Form) Set(name string, values ...string) { f.Fields[name] = values }
 
-// Forget drops secrets, which are never sent back to a browser.
+// Forget removes the named fields. Use it for secrets, which are never sent back to a browser.
 func (f *Form) Forget(names ...string) {
 	for _, n := range names {
 		delete(f.Fields, n)
 	}
 }
 
-// Value is what a field has; the first, if there are several.
+// Value returns the first value of a field, or "" if it has none.
 func (f *Form) Value(name string) string { return f.Fields.Get(name) }
 
-// Text is Value without space around what was typed.
+// Text returns a field's value without surrounding white space. For an untouched field it returns the
+// stored value exactly.
 func (f *Form) Text(name string) string {
 	if f.Untouched(name) {
 		return f.Opened.Value(name)
@@ -90,8 +93,8 @@ func (f *Form) Text(name string) string {
 	return strings.TrimSpace(f.Value(name))
 }
 
-// Values are all values of a field with several that are not empty. Those that the form was
-// opened with come first and keep their order, which a browser does not.
+// Values returns the non-empty values of a multi-valued field. Those that the form was opened with
+// come first, in their stored order, which a browser does not preserve.
 func (f *Form) Values(name string) (out []string) {
 	var opened []string
 	if f.Opened != nil {
@@ -106,6 +109,7 @@ func (f *Form) Values(name string) (out []string) {
 	return out
 }
 
+// SetOf returns values as a set.
 func SetOf(values []string) map[string]bool {
 	set := make(map[string]bool, len(values))
 	for _, s := range values {
@@ -114,21 +118,21 @@ func SetOf(values []string) map[string]bool {
 	return set
 }
 
-// Has reports whether a field has a value: that a box is checked.
+// Has reports whether a field has the given value, for example whether a checkbox is checked.
 func (f *Form) Has(name, value string) bool { return slices.Contains(f.Fields[name], value) }
 
-// Errors are what is wrong with a field.
+// Errors returns the error messages of a field.
 func (f *Form) Errors(name string) []string { return f.errors[name] }
 
-// Failed reports whether anything is wrong.
+// Failed reports whether the form has any error.
 func (f *Form) Failed() bool { return f.Problem != "" || len(f.order) > 0 || len(f.Others) > 0 }
 
-// FieldsInError are the fields with errors, in the order of the page.
+// FieldsInError returns the names of the fields with errors, in the order of the page.
 func (f *Form) FieldsInError() []string {
 	return slices.SortedStableFunc(slices.Values(f.order), func(a, b string) int { return f.place(a) - f.place(b) })
 }
 
-// Label is what the page calls a field.
+// Label returns a field's label, or its capitalised name if the page has not rendered it.
 func (f *Form) Label(name string) string {
 	if i := f.place(name); i >= 0 {
 		return f.shown[i].Label
@@ -140,7 +144,7 @@ func (f *Form) place(name string) int {
 	return slices.IndexFunc(f.shown, func(o Option) bool { return o.Value == name })
 }
 
-// AddError notes what is wrong with a field, or with the whole form for "".
+// AddError records an error for a field, or for the whole form if name is "".
 func (f *Form) AddError(name, message string) {
 	if name == "" {
 		f.Problem = message
@@ -155,10 +159,9 @@ func (f *Form) AddError(name, message string) {
 // ClearErrors removes the errors of all fields.
 func (f *Form) ClearErrors() { f.errors, f.order = map[string][]string{}, nil }
 
-// Invalid answers a form with what the API says is wrong with it: the page of
-// the screen again, with what was typed and each error at its field. fields
-// are the names of the form's fields. Other errors than of what was typed are
-// given back.
+// Invalid shows the screen's page again after the API has rejected a form, with the input kept and
+// each error at its field. fields are the names of the form's fields. An error that a form cannot
+// show, such as an internal one, is returned unchanged.
 func (v *Visit) Invalid(view any, f *Form, err error, fields ...string) (*Answer, error) {
 	e, ok := errors.AsType[*model.Error](err)
 	if !ok {
@@ -200,8 +203,8 @@ func (v *Visit) Invalid(view any, f *Form, err error, fields ...string) (*Answer
 
 var pointerIndex = regexp.MustCompile(`\.(\d+)(\.|$)`)
 
-// MemberPath turns a JSON pointer (/scopes/0) into the form of the config API
-// (scopes[0]).
+// MemberPath converts a JSON pointer (/scopes/0) to the config API's notation (scopes[0]). Any other
+// path is returned unchanged.
 func MemberPath(field string) string {
 	rest, ok := strings.CutPrefix(field, "/")
 	if !ok {
@@ -214,8 +217,8 @@ func MemberPath(field string) string {
 	return s
 }
 
-// fieldOf is the field of a member: of the same name, or that of the nearest
-// member around it.
+// fieldOf returns the field for a member's path: the field of the same name, or else that of the
+// nearest enclosing member. It returns "" if there is none.
 func fieldOf(path string, fields []string) string {
 	for {
 		if slices.Contains(fields, path) {
@@ -229,7 +232,7 @@ func fieldOf(path string, fields []string) string {
 	}
 }
 
-// field is what the partial templates of form fields get.
+// field is the data of the templates that render form fields.
 type field struct {
 	Form                     *Form
 	Name, Label, Hint, Type  string
@@ -242,8 +245,8 @@ type field struct {
 	Options                  []Option
 }
 
-// newField makes a field: attributes are words (required, mono, disabled) or
-// name=value (hint, type, placeholder, autocomplete, list, pick, rows).
+// newField returns a field. Each attribute is a flag (required, mono, disabled), a name=value pair
+// (hint, type, placeholder, autocomplete, list, pick, rows) or a []Option.
 func newField(f *Form, name, label string, attrs ...any) field {
 	x := field{Form: f, Name: name, Label: label, Type: "text", ID: fieldID(name), AutoComplete: "off", Rows: "3"}
 	f.shown = append(f.shown, Option{name, label})
@@ -281,11 +284,11 @@ func newField(f *Form, name, label string, attrs ...any) field {
 
 var notID = regexp.MustCompile(`[^A-Za-z0-9]+`)
 
-// fieldID is the id of a field's element.
+// fieldID returns the ID of a field's HTML element.
 func fieldID(name string) string { return "f-" + notID.ReplaceAllString(name, "-") }
 
-// Value is what the field shows. A proposal is left out, so that the next one follows
-// the corrected form.
+// Value returns the value to show. A proposed ID is left out, so that the next proposal follows the
+// corrected input.
 func (x field) Value() string {
 	if slices.Contains(x.Form.proposed, x.Name) {
 		return ""
@@ -296,8 +299,8 @@ func (x field) Value() string {
 // HasLines reports whether the value has line ends, which an input would drop.
 func (x field) HasLines() bool { return strings.ContainsAny(x.Value(), "\r\n") }
 
-// Choices are the options of a select, with its value if that is none of them: a browser would
-// send the first one in its place.
+// Choices returns the options of a select. It adds the current value if that is not among them,
+// because a browser would otherwise send the first option in its place.
 func (x field) Choices() []Option {
 	if value := x.Value(); value != "" && !HasOption(x.Options, value) {
 		return append(slices.Clip(x.Options), Option{value, value})
@@ -305,10 +308,10 @@ func (x field) Choices() []Option {
 	return x.Options
 }
 
-// Errors are those of the field.
+// Errors returns the field's error messages.
 func (x field) Errors() []string { return x.Form.Errors(x.Name) }
 
-// DescribedBy are the ids of hint and errors, for aria-describedby.
+// DescribedBy returns the element IDs of the hint and the errors, for aria-describedby.
 func (x field) DescribedBy() string {
 	var ids []string
 	if x.Hint != "" {
@@ -320,11 +323,11 @@ func (x field) DescribedBy() string {
 	return strings.Join(ids, " ")
 }
 
-// FieldComputed has the headers that are computed from the event.
+// FieldComputed is the name of the field for headers that are computed from the event.
 const FieldComputed = "computedHeaders"
 
-// MoveErrors gives the violations of members, in the form of either API, the names of
-// other fields; pairs are from, to.
+// MoveErrors returns err with its violations moved to other fields. pairs alternates between a
+// member's path and the field to move it to. Violations match in either notation (see [MemberPath]).
 func MoveErrors(err error, pairs ...string) error {
 	e, ok := errors.AsType[*model.Error](err)
 	if !ok {
@@ -345,7 +348,7 @@ func MoveErrors(err error, pairs ...string) error {
 	return &moved
 }
 
-// Upload is the content of a file that came with the form; nil without one.
+// Upload returns the content of a file that was sent with the form, or nil if there is none.
 func (v *Visit) Upload(name string) ([]byte, error) {
 	file, _, err := v.Request.FormFile(name)
 	if errors.Is(err, http.ErrMissingFile) || errors.Is(err, http.ErrNotMultipart) {

@@ -12,10 +12,10 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Edited gives what a form makes of a stored object, and notes whether that is a change. fill
-// sets fields to the object, as when the form was opened, and read turns fields into a request.
-// Members that come out of both forms alike are those of base: the object itself for a request
-// that replaces it, and the zero value for one that names only what changes.
+// Edited applies a submitted form to a stored object and returns the result. It also sets f.Opened and
+// f.Unchanged. fill sets a form's fields from the object, as when the form was opened, and read turns
+// a form into a request. Members that are equal in both forms are taken from base: pass the object
+// itself for a request that replaces it, and the zero value for one that names only the changes.
 //
 // INV console-untouched-stays: a member whose fields nobody has touched stays as it is stored,
 // even if the form has no field for it or cannot show it faithfully.
@@ -28,8 +28,8 @@ func Edited[T any](f *Form, base T, fill func(*Form), read func(*Form) T) T {
 	return base
 }
 
-// takeChanged sets the members of a struct in which after differs from before, and reports
-// whether there are any. It looks into members with the tag edit:"members".
+// takeChanged sets each member of to in which after differs from before, and reports whether there are
+// any. It recurses into members with the tag edit:"members".
 func takeChanged(to, before, after reflect.Value) (changed bool) {
 	for i := range to.NumField() {
 		switch {
@@ -43,21 +43,23 @@ func takeChanged(to, before, after reflect.Value) (changed bool) {
 	return changed
 }
 
+// NewForm returns an empty form.
 func NewForm() *Form {
 	return &Form{Fields: url.Values{}, errors: map[string][]string{}, stored: map[string][]Entry{}}
 }
 
-// asShown is a text as it comes back from a page, with line feeds for its line ends.
+// asShown returns s as it comes back from a page, with all line ends as line feeds.
 func asShown(s string) string {
 	return strings.NewReplacer("\r\n", "\n", "\r", "\n", "\x00", "\uFFFD").Replace(s)
 }
 
-// Untouched reports whether a field has what the form was opened with.
+// Untouched reports whether a field still has the value that the form was opened with.
 func (f *Form) Untouched(name string) bool {
 	return f.Opened != nil && asShown(f.Value(name)) == asShown(f.Opened.Value(name))
 }
 
-// Verbatim is the text of a field in which space and line ends count.
+// Verbatim returns the text of a field in which white space and line ends matter. An untouched field
+// gives the stored value exactly; otherwise CRLF becomes LF.
 func (f *Form) Verbatim(name string) string {
 	if f.Untouched(name) {
 		return f.Opened.Value(name)
@@ -65,10 +67,10 @@ func (f *Form) Verbatim(name string) string {
 	return strings.ReplaceAll(f.Value(name), "\r\n", "\n")
 }
 
-// Entry is one line of a field that lists something, and what the line stands for.
+// Entry is one line of a multi-line field, with the name and value that the line stands for.
 type Entry struct{ Line, Name, Value string }
 
-// SetEntries fills a field with lines.
+// SetEntries fills a field with one line for each entry.
 func (f *Form) SetEntries(name string, entries []Entry) {
 	lines := make([]string, len(entries))
 	for i, e := range entries {
@@ -78,9 +80,9 @@ func (f *Form) SetEntries(name string, entries []Entry) {
 	f.stored[name] = entries
 }
 
-// Entries reads the lines of a field. One that the form was opened with stands for what is
-// stored. Of the others, parse reads those that are not blank, without the space around them,
-// or says what is wrong.
+// Entries returns the entries of a multi-line field. A line that the form was opened with gives its
+// stored entry. Other lines are trimmed and, unless blank, passed to parse. The first problem that
+// parse returns becomes the field's error.
 func (f *Form) Entries(name string, parse func(line string) (e Entry, problem string)) (out []Entry) {
 	var stored []Entry
 	if f.Opened != nil {
@@ -104,7 +106,7 @@ func (f *Form) Entries(name string, parse func(line string) (e Entry, problem st
 	return out
 }
 
-// SetLines fills a field with one value a line. The empty value is shown as "".
+// SetLines fills a field with one value per line. The empty value is shown as "".
 func (f *Form) SetLines(name string, values []string) {
 	var entries []Entry
 	for _, s := range values {
@@ -113,7 +115,7 @@ func (f *Form) SetLines(name string, values []string) {
 	f.SetEntries(name, entries)
 }
 
-// Lines are the values of a field with one a line.
+// Lines returns the values of a field that has one per line.
 func (f *Form) Lines(name string) (out []string) {
 	for _, e := range f.Entries(name, func(line string) (Entry, string) { return Entry{Value: line}, "" }) {
 		out = append(out, e.Value)
@@ -130,7 +132,7 @@ func (f *Form) SetPairs(name string, pairs map[string]string) {
 	f.SetEntries(name, entries)
 }
 
-// pairs reads such a field; kind is what a line is.
+// pairs reads a field of Name: value lines. kind is the word for a line in error messages.
 func (f *Form) pairs(name, kind string, parse func(string) (Entry, string)) (out map[string]string) {
 	for _, e := range f.Entries(name, parse) {
 		if _, twice := out[e.Name]; twice {
@@ -144,12 +146,12 @@ func (f *Form) pairs(name, kind string, parse func(string) (Entry, string)) (out
 	return out
 }
 
-// Headers reads lines whose names end at the first colon.
+// Headers returns the Name: value lines of a field. A name ends at the first colon.
 func (f *Form) Headers(name string) map[string]string {
 	return f.pairs(name, "header", func(line string) (Entry, string) { return pairOf(line, ":", "header") })
 }
 
-// Parameters reads lines whose names can have colons, as urn:example:tenant does.
+// Parameters is like [Form.Headers], but names may contain colons, as urn:example:tenant does.
 func (f *Form) Parameters(name string) map[string]string {
 	return f.pairs(name, "parameter", func(line string) (Entry, string) {
 		switch line += " "; {
@@ -170,7 +172,8 @@ func pairOf(line, separator, kind string) (Entry, string) {
 	return Entry{Name: name, Value: strings.TrimSpace(value)}, ""
 }
 
-// Number is a whole number; an empty field is 0.
+// Number returns a field's value as an integer, or 0 if the field is empty. It records an error if the
+// input is 0 or not an integer.
 func (f *Form) Number(name string) int {
 	s := f.Text(name)
 	if s == "" {
@@ -180,20 +183,21 @@ func (f *Form) Number(name string) int {
 	switch {
 	case err != nil:
 		f.AddError(name, "Enter a whole number.")
-	case n == 0: // the API takes it for "not set" of a member that cannot be 0
+	case n == 0: // the API would read 0 as "not set"
 		f.AddError(name, "Enter a number greater than 0, or leave empty for the default.")
 	}
 	return n
 }
 
-// SetNumber leaves the field of 0 empty, so that a conflict shows a number that was cleared.
+// SetNumber sets a field to n. For 0 the field is present but empty, so that a conflict shows a number
+// that was cleared.
 func (f *Form) SetNumber(name string, n int) {
 	if f.Set(name); n != 0 {
 		f.Set(name, strconv.Itoa(n))
 	}
 }
 
-// OrNull clears a member that has no value.
+// OrNull returns v as an optional member. The zero value becomes null, which clears the member.
 func OrNull[T comparable](v T) model.Opt[T] {
 	var zero T
 	if v == zero {
@@ -202,10 +206,10 @@ func OrNull[T comparable](v T) model.Opt[T] {
 	return model.Some(v)
 }
 
-// SortedKeys are the names of a map in order.
+// SortedKeys returns the keys of m in ascending order.
 func SortedKeys[T any](m map[string]T) []string { return slices.Sorted(maps.Keys(m)) }
 
-// Expression is the text of a field with the line ends that it had before a browser sent it.
+// Expression returns a field's text as [Form.Verbatim] does, or "" if it is blank.
 func Expression(f *Form, name string) string {
 	if f.Text(name) == "" {
 		return ""

@@ -11,7 +11,7 @@ import (
 // PageSize is how many rows a list shows at a time.
 const PageSize = 50
 
-// ListPage says which part of a list the address asks for.
+// ListPage returns the page of a numbered list that the request asks for.
 func (v *Visit) ListPage() client.Read {
 	n, err := strconv.Atoi(v.Query("page"))
 	if err != nil || n < 1 {
@@ -20,22 +20,23 @@ func (v *Visit) ListPage() client.Read {
 	return client.Read{Page: n - 1, Size: PageSize}
 }
 
-// ListPart says which part of a list with cursors the address asks for.
+// ListPart returns the part of a cursor-paginated list that the request asks for.
 func (v *Visit) ListPart() client.Part {
 	return client.Part{Limit: PageSize, Cursor: v.Query("cursor")}
 }
 
-// Pager is the foot of a list.
+// Pager is the data of the pagination controls below a list.
 type Pager struct {
-	// Of a list with numbers. Page counts from 1.
+	// These fields describe a list with numbered pages. Page counts from 1; First and Last are the
+	// numbers of its first and last rows.
 	Page, Pages, Total, First, Last int
-	// Of a list with cursors.
+	// Cursor reports whether the list is paginated by cursor. Only then do Next and HasFirst apply.
 	Cursor   bool
-	Next     string // empty: the list ends here
-	HasFirst bool   // this is not the beginning
+	Next     string // cursor of the next part, or empty at the end of the list
+	HasFirst bool   // whether to link back to the first part
 }
 
-// PagerOf is the pager of one page of a list.
+// PagerOf returns the pager for one page of a numbered list.
 func PagerOf[T any](p client.Page[T]) Pager {
 	g := p.Paging
 	out := Pager{Page: g.Page + 1, Pages: max(1, g.TotalPages), Total: g.TotalResults}
@@ -46,7 +47,8 @@ func PagerOf[T any](p client.Page[T]) Pager {
 	return out
 }
 
-// PageOf is one page of a list that the API returns whole. A page beyond its end is the last one.
+// PageOf returns one page of a list that the API returns whole. A page beyond the end gives the last
+// page.
 func PageOf[T any](all []T, r client.Read) (p client.Page[T]) {
 	g := &p.Paging
 	g.Size, g.TotalResults, g.TotalPages = r.Size, len(all), (len(all)+r.Size-1)/r.Size
@@ -55,15 +57,15 @@ func PageOf[T any](all []T, r client.Read) (p client.Page[T]) {
 	return p
 }
 
-// CursorPager is the pager of one part of a list with cursors.
+// CursorPager returns the pager for one part of a cursor-paginated list.
 func (v *Visit) CursorPager(next string) Pager {
 	return Pager{Cursor: true, Next: next, HasFirst: v.Query("cursor") != ""}
 }
 
-// Beyond reports whether the list has rows, and ends before this page.
+// Beyond reports whether the list has rows but ends before this page.
 func (p Pager) Beyond() bool { return !p.Cursor && p.Total > 0 && p.First == 0 }
 
-// Prev and Following are the pages beside this one; 0: none.
+// Prev returns the number of the previous page, or 0 if there is none.
 func (p Pager) Prev() int {
 	if p.Page <= 1 {
 		return 0
@@ -71,7 +73,7 @@ func (p Pager) Prev() int {
 	return min(p.Page-1, p.Pages)
 }
 
-// Following is the page after this one; 0: none.
+// Following returns the number of the next page, or 0 if there is none.
 func (p Pager) Following() int {
 	if p.Page >= p.Pages {
 		return 0
@@ -79,7 +81,8 @@ func (p Pager) Following() int {
 	return p.Page + 1
 }
 
-// SortedPage is read for a list that the API sorts: sort=name, or sort=-name in reverse.
+// SortedPage is [Visit.ListPage] for a list that the API sorts. The query has sort=name, or sort=-name
+// for descending order.
 func (v *Visit) SortedPage() client.Read {
 	r := v.ListPage()
 	key, descending := strings.CutPrefix(v.Query("sort"), "-")
@@ -90,12 +93,12 @@ func (v *Visit) SortedPage() client.Read {
 // sortHeading is the heading of a column that sorts its list.
 type sortHeading struct {
 	Label, Class, Href string
-	// State is the value of aria-sort; empty: the list is not sorted by this column.
+	// State is the value of aria-sort. It is empty if the list is not sorted by this column.
 	State string
 }
 
-// Sort makes a heading that leads to the order first, from there to its reverse, and
-// from there back to newest first.
+// Sort returns a column heading that sorts the list. Successive clicks select the order given by
+// first, then its reverse, then the default order (newest first).
 func (p *Page) Sort(first, label, class string) sortHeading {
 	reverse, descending := strings.CutPrefix(first, "-")
 	if !descending {

@@ -6,15 +6,15 @@ import (
 )
 
 const (
-	// middleFrom is the length in bytes from which a text may lose its middle, and
-	// middleKeeps how many characters of its end always stay. app.css has the latter too.
+	// middleFrom is the length in bytes from which a text may be shortened in the middle. middleKeeps
+	// is how many characters at its end always stay visible; app.css has this number too.
 	middleFrom  = 20
 	middleKeeps = 8
 )
 
-// middle is a text that loses its middle where it has no room, for ids and URLs that
-// begin alike. The page has all of it, to find and to copy. An end in another script
-// than ASCII is not set apart, which could break its letters.
+// middle renders a text that is shortened in the middle when it does not fit, for IDs and URLs that
+// begin alike. The whole text stays in the page, for searching and copying. An end that is not ASCII
+// is not split off, because that could break its letters.
 func middle(text string) template.HTML {
 	head, end := text, ""
 	if n := len(text) - middleKeeps; len(text) >= middleFrom && !strings.ContainsFunc(text[n:], func(r rune) bool { return r < ' ' || r > '~' }) {

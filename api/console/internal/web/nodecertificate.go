@@ -9,14 +9,15 @@ import (
 	"example.com/belfry/api/console/internal/format"
 )
 
-// NodeCertificate is one of the certificates that nodes work with.
+// NodeCertificate describes one of a node's own certificates. Words says when it expires or why it is
+// rejected.
 type NodeCertificate struct{ NodeID, Label, Words, Tone string }
 
-// certificateUses are the labels of what nodes use certificates for.
+// certificateUses maps each use of a node's certificate to its label.
 var certificateUses = map[string]string{"peer": "Peer certificate", "peerAuthority": "Peer CA", "api": "API certificate"}
 
-// FirstNodeCertificate finds the one that others refuse, or else the one that ends
-// first; nil: there is none.
+// FirstNodeCertificate returns the certificate that most needs attention: one that others reject, then
+// one that expires soon, then the one that expires first. It returns nil if there is none.
 func FirstNodeCertificate(now time.Time, h client.ClusterHealth) (found *NodeCertificate) {
 	var first *client.CertificateHealth
 	for _, n := range h.Nodes {
@@ -37,7 +38,7 @@ func FirstNodeCertificate(now time.Time, h client.ClusterHealth) (found *NodeCer
 	return found
 }
 
-// earlier reports whether a needs a look before b.
+// earlier reports whether a needs attention before b.
 func earlier(a, b client.CertificateHealth) bool {
 	rank := func(c client.CertificateHealth) int {
 		return slices.Index([]bool{c.Problem != "", c.EndsSoon, true}, true)

@@ -12,27 +12,29 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Page is what every template gets: as the dot of the layout, and as $ of a
-// screen's own template.
+// Page is the data of every template: the dot of the layout, and $ in a screen's own template.
 type Page struct {
 	Title  string
 	Crumbs []crumb
 	Menu   []menuGroup
-	// Who is signed in; empty on public pages.
+	// Who names the signed-in caller, and Account is the ID of the page's account. Both are empty on
+	// public pages.
 	Who, Account string
-	Flash        string
-	FlashWarns   bool
-	// Ends is how long the session lasts, when that is not long any more.
+	// Flash is a message from before a redirect. FlashWarns reports whether it is a warning.
+	Flash      string
+	FlashWarns bool
+	// Ends is the time left in the session. It is empty until the session is about to expire.
 	Ends string
-	// Outage says why nothing can be changed; empty: it can.
+	// Outage explains why the node has no quorum and cannot make changes. It is empty if it has one.
 	Outage string
-	// Stale: what the page shows may be old, by Age.
+	// Stale reports whether the page's data may be out of date. Age and AgeMs say by how much, if that
+	// is known.
 	Stale bool
 	Age   string
 	AgeMs int64
 	// V is the screen's view.
 	V any
-	// Portal is nil unless a customer sees the page, who is told nothing of nodes.
+	// Portal is nil outside the portal. Inside it, pages must not mention nodes.
 	Portal *portalView
 
 	Theme, Clock string
@@ -61,7 +63,7 @@ func (v *Visit) page(a *Answer) *Page {
 			p.Who = "key " + v.Caller.KeyID
 		}
 		p.Menu = v.c.menu(p.scopes, strings.TrimPrefix(v.Request.URL.Path, Prefix), v.InPortal())
-		if v.screen.IsPage() { // a part of a page would take the message from the page
+		if v.screen.IsPage() { // a fragment would consume the message that is meant for the page
 			p.Flash, p.FlashWarns = strings.CutPrefix(v.flash(), warningMark)
 		}
 		if left := v.Caller.TokenExpiresAt.Sub(p.Now); !v.Caller.TokenExpiresAt.IsZero() && left < endsSoon {
@@ -76,16 +78,15 @@ func (v *Visit) page(a *Answer) *Page {
 	return p
 }
 
-// endsSoon is when a page begins to say that the session ends.
+// endsSoon is how long before the session expires pages begin to warn of it.
 const endsSoon = 5 * time.Minute
 
-// Can reports whether the caller has a scope: what they may not do is not
-// offered.
+// Can reports whether the caller has a scope. Templates use it to hide actions that are not allowed.
 func (p *Page) Can(scope string) bool { return model.Scope(scope).Allows(p.scopes) }
 
-// Write is for the tag of a button that changes something: js/live.js keeps it
-// disabled while changes cannot work, as it is when the page is made then. The
-// reason stands in the status line.
+// Write returns the attributes of a button that changes something. The button is disabled if the page
+// is rendered without a quorum, and js/live.js keeps that state current. The status line gives the
+// reason.
 func (p *Page) Write() template.HTMLAttr {
 	if p.Outage == "" {
 		return `data-write`
@@ -93,8 +94,7 @@ func (p *Page) Write() template.HTMLAttr {
 	return `data-write disabled aria-describedby="state"`
 }
 
-// WriteTo is Write for the tag of a link: one that cannot be followed now has
-// no address.
+// WriteTo is [Page.Write] for a link to href. A disabled link has no href attribute.
 func (p *Page) WriteTo(href string) template.HTMLAttr {
 	href = template.HTMLEscapeString(href)
 	if p.Outage == "" {
@@ -103,13 +103,13 @@ func (p *Page) WriteTo(href string) template.HTMLAttr {
 	return template.HTMLAttr(`data-write data-href="` + href + `" role="link" aria-disabled="true" aria-describedby="state"`) //nolint:gosec // escaped
 }
 
-// csrfField is the name of the form's token.
+// csrfField is the name of the field that holds the form token.
 const csrfField = "csrf"
 
-// CSRF is the hidden field that every form with method="post" has.
+// CSRF returns the hidden token field that every form with method="post" needs.
 func (p *Page) CSRF() template.HTML { return p.CSRFIn("") }
 
-// CSRFIn is CSRF for a form whose address names an account; empty: that of the page.
+// CSRFIn is [Page.CSRF] for a form whose address names an account. An empty account means the page's.
 func (p *Page) CSRFIn(account string) template.HTML {
 	if p.v.session.zero() {
 		return ""
@@ -118,15 +118,14 @@ func (p *Page) CSRFIn(account string) template.HTML {
 	return template.HTML(`<input type="hidden" name="` + csrfField + `" value="` + p.v.formToken(cmp.Or(account, p.v.Caller.AccountID)) + `">`) //nolint:gosec // as said above
 }
 
-// Path is the address of this page without its query.
+// Path returns the address of this page without its query.
 func (p *Page) Path() string { return p.v.Request.URL.EscapedPath() }
 
-// Here is the address of this page with its query.
+// Here returns the address of this page with its query.
 func (p *Page) Here() string { return p.v.Request.URL.RequestURI() }
 
-// With is the address of this page with one parameter changed; an empty value
-// removes it. A change of anything but the place in a list goes back to the
-// list's beginning.
+// With returns the address of this page with one query parameter changed. An empty value removes it.
+// Changing any parameter but page or cursor goes back to the list's first page.
 func (p *Page) With(name string, value any) string {
 	q := p.v.Request.URL.Query()
 	if name != "page" && name != "cursor" {
@@ -141,10 +140,10 @@ func (p *Page) With(name string, value any) string {
 	return Address(p.v.Request.URL.EscapedPath(), q)
 }
 
-// Query is a parameter of the address, for filters that keep what was chosen.
+// Query returns a query parameter of this page, so that a filter can show its current value.
 func (p *Page) Query(name string) string { return p.v.Query(name) }
 
-// Filtered reports whether one of the parameters is set.
+// Filtered reports whether any of the named query parameters is set.
 func (p *Page) Filtered(names ...string) bool {
 	for _, n := range names {
 		if p.v.Query(n) != "" {
@@ -154,12 +153,10 @@ func (p *Page) Filtered(names ...string) bool {
 	return false
 }
 
-// Origin is the address of the API as this browser reaches it, for lines to
-// copy.
+// Origin returns the API's origin as this browser reaches it, for example commands.
 func (p *Page) Origin() string { return p.v.from.Origin() }
 
-// ThemeAttr is the data-theme of the page: light, dark, or none for what the
-// system says.
+// ThemeAttr returns the page's data-theme attribute: light, dark, or empty to follow the system.
 func (p *Page) ThemeAttr() string {
 	if p.Theme == "auto" {
 		return ""
@@ -167,6 +164,7 @@ func (p *Page) ThemeAttr() string {
 	return p.Theme
 }
 
+// Address returns path with the query q, if there is one.
 func Address(path string, q url.Values) string {
 	if len(q) == 0 {
 		return path
@@ -174,12 +172,14 @@ func Address(path string, q url.Values) string {
 	return path + "?" + q.Encode()
 }
 
+// EqualSecret reports whether a and b are equal, in constant time.
 func EqualSecret(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
 // Tile is one figure of the health strip.
 type Tile struct {
 	Label, Value, Note string
 	Tone               string // ok, warn, bad or empty
-	// Spark is the charts' time as points of a sparkline; empty: not known.
+	// Spark has the points of a sparkline over the charts' time range. It is empty if they are
+	// unknown.
 	Spark string
 }

@@ -11,22 +11,25 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// HealthLag is how long a failure on one node may take to be part of the health on another.
+// HealthLag is how long a failure on one node may take to appear in the health that another node
+// reports.
 const HealthLag = 10 * time.Second
 
-// PageHealth is what needs attention, as one page says it.
+// PageHealth is the delivery health that all parts of one page share.
 //
 // INV console-one-health: the status line, the overview, rows, cards and banners of a
 // page take their verdicts from one answer of /events/1/health.
 type PageHealth struct {
 	read sync.Once
-	mu   sync.Mutex // parts of a page learn in parallel
+	mu   sync.Mutex // parts of a page call Learn in parallel
 	client.EventHealth
+	// Err is the error of reading the health, if any.
 	Err error
 }
 
-// Health reads the health of the page's account, or of all, once for the page. The
-// first call decides how many entries its lists have; 0: the API's default.
+// Health returns the health of the page's account, or of all accounts if [Visit.OverseesAll]. It is
+// read once per request, so only the first call's limit applies. limit bounds the entries of its
+// lists; zero means the API's default.
 func (v *Visit) Health(limit int) *PageHealth {
 	h := &v.pageHealth
 	h.read.Do(func() {
@@ -35,7 +38,7 @@ func (v *Visit) Health(limit int) *PageHealth {
 	return h
 }
 
-// OverseesAll reports whether overview and status line are about all accounts.
+// OverseesAll reports whether the overview and the status line cover all accounts.
 func (v *Visit) OverseesAll() bool { return v.Can(model.ScopeAdminEvents) && !v.Viewing() }
 
 // Entry returns the health of a webhook, or the zero value if it is in no known trouble.
@@ -45,7 +48,7 @@ func (h *PageHealth) Entry(account, profileID string) event.WebhookHealth {
 	return *cmp.Or(h.find(account, profileID), &event.WebhookHealth{})
 }
 
-// find returns the entry of a webhook; nil: it has none. The caller holds mu.
+// find returns the entry of a webhook, or nil if it has none. The caller holds mu.
 func (h *PageHealth) find(account, profileID string) *event.WebhookHealth {
 	if i := slices.IndexFunc(h.Webhooks, func(w event.WebhookHealth) bool { return w.Account == account && w.ProfileID == profileID }); i >= 0 {
 		return &h.Webhooks[i]
@@ -53,8 +56,8 @@ func (h *PageHealth) find(account, profileID string) *event.WebhookHealth {
 	return nil
 }
 
-// Learn makes the health and the states of destinations agree. The node that delivers
-// knows of a failure seconds before health does, and still remembers it when it is over.
+// Learn reconciles h with the destination states st, and may modify both. The delivering node knows of
+// a failure seconds before the health does, and still remembers it after it is over.
 func (h *PageHealth) Learn(account string, st *event.DestinationStates) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -78,7 +81,8 @@ func (h *PageHealth) Learn(account string, st *event.DestinationStates) {
 	}
 }
 
-// addFailing leaves a worse or more exact trouble as it is. The caller holds mu.
+// addFailing marks a webhook as failing, unless it has a worse or more specific trouble. The caller
+// holds mu.
 func (h *PageHealth) addFailing(account, profileID string, pending int) {
 	switch w := h.find(account, profileID); {
 	case w == nil:

@@ -6,8 +6,8 @@ func passwordScreens() []Screen {
 	return []Screen{{Path: "/password", Only: Operators, File: "password.html", Title: "Change password", Form: true, Get: askOwnPassword, Post: changeOwnPassword}}
 }
 
-// ownPassword is the form in which users change their own password. Name is empty
-// for who is signed in by an API key, which has none.
+// ownPassword is the form in which users change their own password. Name is empty for a caller who
+// signed in with an API key, which has no password.
 type ownPassword struct {
 	Form *Form
 	Name string
@@ -35,7 +35,7 @@ func changeOwnPassword(v *Visit) (*Answer, error) {
 	case err != nil:
 		return v.Invalid(view, f, err, "newPassword")
 	}
-	// The change has ended the session that this page was asked for with.
+	// Changing the password has ended the current session.
 	v.session = session{scheme: "IBSSO", token: token}
 	v.cookie(cookieSession, v.session.value(), sessionAge)
 	return v.Done(Prefix+"/password", "Your password was changed."), nil

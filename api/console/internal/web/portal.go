@@ -26,9 +26,10 @@ type Brand struct {
 	FrameOrigins []string
 }
 
-// Audience says where a screen exists.
+// Audience says whether a screen exists in the operators' console, in the portal, or in both.
 type Audience int
 
+// The audiences of a screen.
 const (
 	Everybody Audience = iota
 	Operators          // below Prefix only
@@ -40,8 +41,8 @@ const linkValue = "portal"
 
 var linkID = regexp.MustCompile(`^[0-9a-z]{1,32}$`)
 
-// registerPortal gives the addresses of the portal to the mux. They include the static files,
-// so a proxy that lets customers in needs to pass on nothing else.
+// registerPortal adds the portal's routes to the mux. They include the static files, so a proxy for
+// customers needs to forward nothing but PortalPrefix.
 func (c *Server) registerPortal() error {
 	sheet, err := brandSheet(c.brand.Color)
 	if err != nil {
@@ -77,17 +78,18 @@ func (c *Server) servePortal(w http.ResponseWriter, r *http.Request) {
 	c.mux.ServeHTTP(w, r)
 }
 
-// link is the id of the portal link below which the visit takes place; empty outside the portal.
+// link returns the ID of the portal link in the request's address, or "" outside the portal.
 func (v *Visit) link() string { return v.Request.PathValue(linkValue) }
 
+// InPortal reports whether the request was made to the portal.
 func (v *Visit) InPortal() bool { return v.link() != "" }
 
-// finds reports whether a screen exists where the visitor is.
+// finds reports whether s exists in the part that is being visited: the console or the portal.
 func (v *Visit) finds(s *Screen) bool {
 	return s.Only == Everybody || (s.Only == Customers) == v.InPortal()
 }
 
-// outward turns an address below Prefix into the one that the visitor knows.
+// outward translates an address below Prefix into the portal's, if the visit is in the portal.
 func (v *Visit) outward(address string) string {
 	rest, own := strings.CutPrefix(address, Prefix+"/")
 	switch {
@@ -103,7 +105,7 @@ func (v *Visit) outward(address string) string {
 // JSON. It finds nothing in users' texts, whose quotation marks are escaped in both.
 var ownAddress = regexp.MustCompile(`(?: (?:href|src|action|formaction|event|data-[a-z-]+)=|"href":)"` + Prefix + `/(?:static/)?`)
 
-// outwardAll is outward for every address in an answer.
+// outwardAll applies outward to every address in a response body.
 func (v *Visit) outwardAll(b []byte) []byte {
 	if !v.InPortal() {
 		return b
@@ -114,17 +116,18 @@ func (v *Visit) outwardAll(b []byte) []byte {
 	})
 }
 
-// portalView is what templates know of the portal.
+// portalView is the data that templates get about the portal.
 type portalView struct {
-	// Name is that of the platform, or a neutral one.
+	// Name is the platform's name, or a neutral one.
 	Name string
-	// Logo (empty: none) and Sheet are addresses.
+	// Logo and Sheet are the addresses of the logo (empty if there is none) and of the brand's style
+	// sheet.
 	Logo, Sheet string
-	// ReturnURL (empty: none) leads back to the platform, which is called ReturnTo.
+	// ReturnURL, if set, leads back to the platform. ReturnTo is the platform's name in that link.
 	ReturnURL, ReturnTo string
 }
 
-// portalView is nil outside the portal.
+// portalView returns nil outside the portal.
 func (v *Visit) portalView() *portalView {
 	if !v.InPortal() {
 		return nil

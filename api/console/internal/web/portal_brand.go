@@ -15,11 +15,11 @@ const (
 	brandSheetPath = PortalPrefix + "/brand.css"
 	logoPath       = PortalPrefix + "/brand-logo"
 
-	// minContrast is what WCAG AA asks of text.
+	// minContrast is the contrast ratio that WCAG AA requires for text.
 	minContrast = 4.5
 )
 
-// brandFile serves what the settings make. Browsers ask each time whether it has changed.
+// brandFile serves a file that comes from the brand settings. Browsers revalidate it on every use.
 func brandFile(contentType string, b []byte) http.HandlerFunc {
 	tag := fmt.Sprintf(`"%x"`, sha256.Sum256(b))
 	return func(w http.ResponseWriter, r *http.Request) {
@@ -39,7 +39,7 @@ type rgb [3]byte
 type shades struct {
 	sheet rgb // of cards
 	worst rgb // the background that gives text the least contrast
-	ink   rgb // the direction in which text gets more
+	ink   rgb // black or white: mixing it in raises the contrast
 }
 
 var (
@@ -47,7 +47,8 @@ var (
 	darkShades  = shades{sheet: rgb{0x1a, 0x1d, 0x23}, worst: rgb{0x35, 0x2d, 0x20}, ink: rgb{0xff, 0xff, 0xff}}
 )
 
-// brandSheet replaces the accent of app.css by a colour; without one it is empty.
+// brandSheet returns a style sheet that replaces the accent of app.css with color. It returns nil if
+// color is empty.
 func brandSheet(color string) ([]byte, error) {
 	if color == "" {
 		return nil, nil
@@ -80,7 +81,7 @@ func (c rgb) mix(other rgb, share float64) (mixed rgb) {
 	return mixed
 }
 
-// contrast and luminance are those of WCAG 2.
+// contrast returns the contrast ratio of two colours, as WCAG 2 defines it.
 func (c rgb) contrast(other rgb) float64 {
 	a, b := c.luminance()+0.05, other.luminance()+0.05
 	return max(a, b) / min(a, b)

@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	// cookieDoor is set by the page of a link. That it comes back proves that the browser
-	// would keep a session; its value says whether the page is in a frame.
+	// cookieDoor is set by the door, the page that a portal link opens. If it comes back, the browser
+	// would keep a session too. Its value says whether the page is in a frame.
 	cookieDoor = "blf_door"
 	inFrame    = "frame"
 	inWindow   = "window"
-	// doorAge is how long that page can wait for its click.
+	// doorAge is how long the door can wait for its click.
 	doorAge = 12 * time.Hour
 
 	doorFile = "portal_door.html"
@@ -31,7 +31,7 @@ func portalScreens() []Screen {
 // doorView is the page that a customer sees without a session.
 type doorView struct {
 	State doorState
-	// Token is that of the link, while it is of use.
+	// Token is the link's token. It is set only while the link can still be used.
 	Token string
 	// ReturnURL is known after a sign-out only.
 	ReturnURL string
@@ -91,7 +91,8 @@ func openDoor(v *Visit) (*Answer, error) {
 	return doorPage(v, http.StatusGone, doorView{State: doorSpent}), nil
 }
 
-// enter gives the browser a session and leads to its first page; nil: s is no session of this link.
+// enter stores s in the browser and returns a redirect to the first page. It returns nil if s is not a
+// session of this link.
 func enter(v *Visit, s session) *Answer {
 	if s.zero() {
 		return nil
@@ -116,7 +117,7 @@ func enter(v *Visit, s session) *Answer {
 	return v.Redirect(v.home(who.Scopes))
 }
 
-// home is the overview, and in the portal the first entry of the menu.
+// home returns the address of the overview, or in the portal that of the first menu entry.
 func (v *Visit) home(scopes []model.Scope) string {
 	if !v.InPortal() {
 		return At("/")
@@ -132,7 +133,8 @@ func markDoor(v *Visit, age time.Duration) {
 	v.cookie(cookieDoor, where, age)
 }
 
-// framed reports whether the portal is in an iframe. Requests of scripts do not say so themselves.
+// framed reports whether the portal is in an iframe. Requests from scripts do not say so, so it also
+// consults cookieDoor.
 func (v *Visit) framed() bool {
 	c, err := v.Request.Cookie(cookieDoor)
 	return v.Request.Header.Get("Sec-Fetch-Dest") == "iframe" || err == nil && c.Value == inFrame

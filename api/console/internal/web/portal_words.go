@@ -15,7 +15,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// serviceWords put a refusal into the terms of a customer, for whom there is one service.
+// serviceWords rewords an API error for customers, who see one service and no nodes.
 var serviceWords = strings.NewReplacer(
 	" on this node", "", " to this node", "", ", use another node,", ",", ", or use another node", "",
 	"this node ", "the service ", "the node ", "the service ", "the cluster ", "the service ",
@@ -25,10 +25,10 @@ var serviceWords = strings.NewReplacer(
 	" belfry", " the service", " infobip,", "", " "+reservedChannel, " "+ChannelName(reservedChannel),
 )
 
-// reservedChannel has the notices about webhooks. It is named after the product.
+// reservedChannel is the channel of the notices about webhooks. It is named after the product.
 const reservedChannel = "BELFRY"
 
-// ChannelName is the name of a channel, or the title of the reserved one.
+// ChannelName returns name unchanged, except that the reserved channel gets its title.
 //
 // INV console-portal-unbranded: the portal names neither belfry nor Infobip.
 func ChannelName(name string) string {
@@ -40,7 +40,8 @@ func ChannelName(name string) string {
 
 var sampleWords = strings.NewReplacer("belfry-", "", "belfry_", "", " of belfry", "", "Belfry", "Example")
 
-// BuiltInSample is the sample payload of a built-in event, in the portal without the name of the product.
+// BuiltInSample returns the sample payload of a built-in event type. In the portal, the product's name
+// is removed from it.
 func BuiltInSample(v *Visit, channel, event string) json.RawMessage {
 	payload := sample.Payload(channel, event)
 	if v.InPortal() {
@@ -51,7 +52,8 @@ func BuiltInSample(v *Visit, channel, event string) json.RawMessage {
 
 var auditWords = strings.NewReplacer(reservedChannel+"/", ChannelName(reservedChannel)+"/", "maxBucketSize", "batch size", `"policy":"infobip"`, `"policy":"built-in"`)
 
-// AuditForCustomer rewords the names of the API in a record.
+// AuditForCustomer returns an audit record with the API's names reworded for the portal. It modifies
+// the elements of r.Changes in place.
 func AuditForCustomer(r client.AuditRecord) client.AuditRecord {
 	r.Object = auditWords.Replace(r.Object)
 	for i := range r.Changes {
@@ -63,7 +65,8 @@ func AuditForCustomer(r client.AuditRecord) client.AuditRecord {
 	return r
 }
 
-// reasonWords reword why a delivery was not made. Dead letters store these texts, so they cannot change at their source.
+// reasonWords rewords the reasons why a delivery was not made. Dead letters store these texts, so they
+// cannot be changed at their source.
 var reasonWords = strings.NewReplacer(
 	"belfry had disabled the profile", "the profile was disabled automatically",
 	"belfry has disabled the profile", "the profile was disabled automatically",
@@ -71,13 +74,14 @@ var reasonWords = strings.NewReplacer(
 	": such events are kept only after all nodes are upgraded to this version", "",
 )
 
-// tellsOfDeliveries reports whether the response to req can have such reasons, and is no stream.
+// tellsOfDeliveries reports whether the response to req can contain the texts of reasonWords and is
+// not a stream.
 func tellsOfDeliveries(req *http.Request) bool {
 	return strings.HasPrefix(req.URL.Path, "/events/1/") && !slices.Contains(streams, req.Header.Get("Accept"))
 }
 
-// forCustomer rewords a response of the API, before any screen can show it. Why the service
-// fails is the operator's business; why it refuses is the customer's too.
+// forCustomer rewords a response of the API before any screen can show it. Customers are told why a
+// request was rejected, but not why the service failed.
 //
 // INV console-portal-words: nothing in the portal speaks of nodes, quorums or leaders.
 func forCustomer(resp *http.Response) error {
@@ -113,7 +117,7 @@ var customerAdvice = map[model.Code]string{
 	model.CodeUnavailable: "Nothing was changed. Try again in a moment.",
 }
 
-// internalText is all that the visitor is told of an error that was logged.
+// internalText returns the message that is shown in place of an error that was logged.
 func (v *Visit) internalText() string {
 	if v.InPortal() {
 		return "Something went wrong on our side. If it happens again, contact support."
@@ -121,7 +125,8 @@ func (v *Visit) internalText() string {
 	return "Something went wrong on this node. Check the node's log for details."
 }
 
-// Unreached names what a page lacks because some nodes did not answer.
+// Unreached describes the data that a page lacks because some nodes did not respond, as in "statistics
+// from 2 unreachable nodes". In the portal it does not mention nodes.
 func (v *Visit) Unreached(what string, nodes int) string {
 	if v.InPortal() {
 		return "part of the " + what

@@ -12,7 +12,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// ProposalScreen tells js/proposals.js which IDs the form at path would get if it were saved now.
+// ProposalScreen returns the screen that tells js/proposals.js which IDs the form at path would get if
+// it were saved now.
 func ProposalScreen(path string, scope model.Scope, propose func(*Visit, *Form)) Screen {
 	return Screen{Path: path + "/ids", Scope: scope, Anytime: true, MaxBody: MaxEventsForm, Post: func(v *Visit) (*Answer, error) {
 		f, ids := v.Form(), map[string]string{}
@@ -25,14 +26,14 @@ func ProposalScreen(path string, scope model.Scope, propose func(*Visit, *Form))
 }
 
 const (
-	// slugMost is the length of a proposed id without its number.
+	// slugMost is the maximum length of a proposed ID without its number.
 	slugMost = 40
-	// numberMost ends the search for a free id; the API then says that it is taken.
+	// numberMost limits the search for a free ID. Beyond it, the API reports that the ID is taken.
 	numberMost = 1 << 20
 )
 
-// Propose fills an empty field with base, or with base-2, base-3 and so on if read
-// finds an object of that id.
+// Propose fills an empty field with an unused ID: base, or else base-2, base-3 and so on. An ID counts
+// as used if read returns no error for it.
 func Propose(f *Form, name, base string, read func(id string, r client.Read) (any, error)) {
 	if f.Text(name) != "" {
 		return
@@ -45,7 +46,7 @@ func Propose(f *Form, name, base string, read func(id string, r client.Read) (an
 	}
 	free := func(n int) bool {
 		_, err := read(id(n), client.Read{Stale: true})
-		return err != nil // saving reports what is wrong
+		return err != nil // saving reports any error other than "not found"
 	}
 	// Doubling and then halving takes 20 reads among a thousand namesakes.
 	from, to := 1, 1
@@ -56,10 +57,10 @@ func Propose(f *Form, name, base string, read func(id string, r client.Read) (an
 	f.proposed = append(f.proposed, name)
 }
 
-// spelled are Latin letters that are more than a plain letter with an accent.
+// spelled transliterates the Latin letters that are not a plain letter with an accent.
 var spelled = strings.NewReplacer("ß", "ss", "æ", "ae", "œ", "oe", "ø", "o", "ł", "l", "đ", "d", "ı", "i")
 
-// Slug makes an id of a text. It is empty if the text has no Latin letter.
+// Slug returns an ID derived from text, or "" if text has no Latin letter.
 func Slug(text string) string {
 	plain := strings.Map(func(r rune) rune {
 		if unicode.Is(unicode.Mn, r) {

@@ -11,13 +11,12 @@ import (
 	"example.com/belfry/api/console/internal/format"
 )
 
-// render makes a page in memory, so that an error does not leave half of one.
+// render renders a page into memory, so that an error does not leave half a page in the response.
 func (p *Pages) render(file string, page *Page) ([]byte, error) {
 	return p.part(file, "layout", page)
 }
 
-// part is render for one of the templates that a file and the shared ones
-// define.
+// part renders one named template, defined in file or in the shared parts.
 func (p *Pages) part(file, name string, page *Page) ([]byte, error) {
 	load := p.byFile[file]
 	if page.Portal != nil {
@@ -37,7 +36,7 @@ func (p *Pages) part(file, name string, page *Page) ([]byte, error) {
 	return page.v.stayAll(b.Bytes()), nil
 }
 
-// funcs are what templates may call.
+// funcs returns the functions that the templates of every area can call.
 func funcs(a *assets) template.FuncMap {
 	return template.FuncMap{
 		"asset":   a.url,
@@ -73,8 +72,8 @@ func funcs(a *assets) template.FuncMap {
 	}
 }
 
-// icon shows a symbol of the sprite; it says nothing to a screen reader, so
-// that the text beside it must.
+// icon returns a symbol of the sprite. It is hidden from screen readers, so the text beside it must
+// carry the meaning.
 func (a *assets) icon(name string) (template.HTML, error) {
 	url, err := a.url("img/icons.svg")
 	if err != nil {
@@ -85,9 +84,9 @@ func (a *assets) icon(name string) (template.HTML, error) {
 
 const shownTime = "2006-01-02 15:04:05"
 
-// when shows an instant in UTC; a script shows it as the browser chose. It
-// takes a time.Time, a pointer to one, or milliseconds since the Unix epoch.
-// Nothing is shown as a dash.
+// when renders a time in UTC, which a script converts to the format chosen in the browser. It takes a
+// time.Time, a pointer to one, or milliseconds since the Unix epoch. A zero or nil time is shown as a
+// dash.
 func when(v any) (template.HTML, error) {
 	var t time.Time
 	switch x := v.(type) {
@@ -111,12 +110,13 @@ func when(v any) (template.HTML, error) {
 	return template.HTML(`<blf-time><time datetime="` + t.Format("2006-01-02T15:04:05.000Z") + `">` + t.Format(shownTime) + ` UTC</time></blf-time>`), nil //nolint:gosec // digits and punctuation of ours
 }
 
-// copyButton copies a text; without scripts it is not there.
+// copyButton returns a button that copies value. It does not appear without scripts.
 func copyButton(value any, label string) template.HTML {
 	return template.HTML(`<blf-copy value="` + template.HTMLEscapeString(format.Text(value)) + `" label="` + template.HTMLEscapeString(label) + `"></blf-copy>`) //nolint:gosec // both are escaped
 }
 
-// PrettyJSON indents JSON, and gives anything else back as it is.
+// PrettyJSON returns v as indented JSON. A string or byte slice is taken as JSON text, and returned
+// unchanged if it is not valid.
 func PrettyJSON(v any) string {
 	var b []byte
 	switch x := v.(type) {

@@ -6,21 +6,22 @@ import "cmp"
 // filters, order and page of a list to an action, and from there back to the list.
 func (v *Visit) KeepQuery(href string) string { return Address(href, v.Request.URL.Query()) }
 
-// ListRow is what the rows of all lists have.
+// ListRow holds the data that the rows of all lists have in common.
 type ListRow struct {
 	// Key names the object in a selection.
 	Key, ID, Name, Href string
-	// Edit and Delete are its actions; empty: not offered.
+	// Edit and Delete are the addresses of the row's actions. An empty one is not offered.
 	Edit, Delete string
 }
 
-// Title is what people call the object.
+// Title returns the object's name, or its ID if it has none.
 func (r ListRow) Title() string { return cmp.Or(r.Name, r.ID) }
 
-// Value is that of its checkbox, see selectedOf.
+// Value returns the value of the row's checkbox: Key and Name, separated by a tab.
 func (r ListRow) Value() string { return r.Key + "\t" + r.Name }
 
-// Row describes the object with the page href. scope is needed to change it.
+// Row returns the row of the object whose page is at href. It has actions only if the caller has
+// scope.
 func (p *Page) Row(scope, href, id, name string) ListRow {
 	r := ListRow{Key: id, ID: id, Name: name, Href: href}
 	if p.Can(scope) {
@@ -29,13 +30,13 @@ func (p *Page) Row(scope, href, id, name string) ListRow {
 	return r
 }
 
-// In is the row of an object whose id is unique only within a channel.
+// In returns r with the channel in its key, for an object whose ID is unique only within a channel.
 func (r ListRow) In(channel string) ListRow {
 	r.Key = channel + "/" + r.ID
 	return r
 }
 
-// Fixed is the row of an object that cannot be edited.
+// Fixed returns r without its Edit action.
 func (r ListRow) Fixed() ListRow {
 	r.Edit = ""
 	return r

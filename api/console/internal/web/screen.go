@@ -8,34 +8,36 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Screen is one page: its address, who may see it, where the menu shows it,
-// and what makes it. screens lists all of them.
+// Screen declares one page: its address, who may see it, its place in the menu and its handlers. Each
+// [Area] lists its screens.
 type Screen struct {
-	// Path below Prefix in the form of http.ServeMux: /profiles/{id}.
+	// Path is the address below Prefix, as a pattern of http.ServeMux: /profiles/{id}.
 	Path string
-	// File is its template; empty for a screen that only redirects or answers
-	// with something else than a page.
+	// File is the file name of the template. It is empty for a screen that only redirects or responds
+	// with something other than a page.
 	File  string
 	Title string
 	Nav   *NavItem // nil: not in the menu
-	// Bulk offers the screen below a list, for its selected rows; nil: it is no such action.
+	// Bulk, if set, offers the screen as an action on the selected rows of a list.
 	Bulk *BulkItem
-	// Scope that the API asks of who reads and of who changes; empty: nothing.
-	// A screen that the caller may not see is neither in the menu nor answered.
+	// Scope is the scope that the API requires for the screen, or empty for none. PostScope, if set,
+	// replaces it for a POST. A screen that the caller may not see is left out of the menu, and
+	// requests for it are rejected.
 	Scope, PostScope model.Scope
 	// Public screens answer without a session.
 	Public bool
-	// Only keeps a screen out of the portal, or in it, where no scope does.
+	// Only restricts the screen to the console or to the portal, where no scope does that.
 	Only Audience
-	// Anytime: the POST changes nothing that needs a quorum.
+	// Anytime marks a screen whose POST needs no quorum.
 	Anytime bool
-	// Form: the screen shows no list, so that it needs no fixtures of one.
+	// Form marks a screen that shows no list, so that tests require no list fixtures for it.
 	Form bool
-	// MaxBody bounds its form, in bytes; 0: maxForm.
+	// MaxBody is the size limit of the screen's form, in bytes. Zero means MaxForm.
 	MaxBody int64
-	// Scripts are further modules of static/js, by name.
+	// Scripts are further scripts to load, as paths below static.
 	Scripts []string
 
+	// Get and Post handle the two methods. At least one must be set.
 	Get, Post func(*Visit) (*Answer, error)
 }
 
@@ -44,15 +46,17 @@ type NavItem struct {
 	Group NavGroup
 	Label string
 	Icon  string // a symbol of static/img/icons.svg
-	// Key after g opens the screen; 0: none.
+	// Key is the keyboard shortcut: g and then Key opens the screen. Zero means none.
 	Key rune
-	// Order within the group.
+	// Order is the position within the group.
 	Order int
-	// Front is its place among the portal's first entries, from 1; 0: it is under Advanced there.
+	// Front is the position among the portal's first entries, from 1. Zero puts the entry under
+	// Advanced there.
 	Front int
 }
 
-// NavGroup is a heading of the menu; the zero value stands above all of them.
+// NavGroup is a group of menu entries. The zero value, NavTop, has no heading and comes before the
+// groups that have one.
 type NavGroup int
 
 // The groups of the menu.
@@ -83,7 +87,7 @@ type (
 	}
 )
 
-// menu has what the caller may see. at is the path of the page below Prefix.
+// menu returns the entries that the caller may see. at is the current page's path below Prefix.
 func (c *Server) menu(scopes []model.Scope, at string, portal bool) []menuGroup {
 	type row struct {
 		NavItem
@@ -138,11 +142,11 @@ func (v *Visit) Reachable() (items []menuItem) {
 // advancedMenu is the part of the portal's menu that is folded away.
 type advancedMenu struct {
 	Groups []menuGroup
-	// Open: the page is not below one of the first entries.
+	// Open reports whether it starts unfolded, because the page is not below one of the first entries.
 	Open bool
 }
 
-// Advanced returns that part; it has no groups outside the portal.
+// Advanced returns the folded part of the portal's menu. It has no groups outside the portal.
 func (p *Page) Advanced() (m advancedMenu) {
 	m.Open = p.v.screen.Path != "/new-endpoint" && p.v.screen.File != ""
 	for _, g := range p.Menu {
@@ -155,7 +159,7 @@ func (p *Page) Advanced() (m advancedMenu) {
 	return m
 }
 
-// Home is the page that a session begins on.
+// Home returns the address of the page on which a session begins.
 func (p *Page) Home() string { return p.v.home(p.scopes) }
 
 // IsPage reports whether the screen shows a page, or takes a form.

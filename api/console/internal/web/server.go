@@ -14,11 +14,12 @@ import (
 // Prefix is the path below which operators open the console.
 const Prefix = "/console"
 
-// MaxForm bounds the body of a form, in bytes: a certificate with its chain
-// fits, twice.
+// MaxForm is the default size limit of a form's body, in bytes. A certificate with its chain fits
+// twice.
 const MaxForm = 1 << 20
 
-// MaxEventsForm bounds a form that can name every event of a channel, with the longest names, escaped.
+// MaxEventsForm is the size limit of a form that can list every event type of a channel, with the
+// longest names, escaped.
 const MaxEventsForm = 4 << 20
 
 // Options configure a [Server]. All but TrustedProxies, Version and Brand are required.
@@ -62,7 +63,7 @@ func NewServer(o Options) (*Server, error) {
 	return c, c.register()
 }
 
-// register gives the screens to the mux.
+// register adds the routes of all screens to the mux.
 func (c *Server) register() error {
 	seen := map[string]bool{}
 	for i := range c.pages.screens {
@@ -102,8 +103,8 @@ func (c *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Permissions-Policy", "camera=(), geolocation=(), microphone=()")
 	h.Set("Cache-Control", "no-store")
 	// INV console-own-forms: a change comes from a page of the console itself: the
-	// browser says so, and the form has the token of the session (csrf.go).
-	// It is compared with the host that the browser knows.
+	// browser says so, and the form has the token of the session (see checkPost).
+	// The origin is compared with the host that the browser used, which a proxy may have changed.
 	asked := *r
 	asked.Host = c.proxies.Client(r).Host
 	if err := c.origin.Check(&asked); err != nil {

@@ -20,23 +20,23 @@ const (
 	cookieClock   = "blf_clock"   // utc, local or relative
 )
 
-// prefsAge is how long a browser keeps what was chosen.
+// prefsAge is how long a browser keeps the display settings.
 const prefsAge = 365 * 24 * time.Hour
 
-// session is who is signed in. The cookie has a token of the API, never a key
-// or a password, and it ends with the token.
+// session is the content of the session cookie. It holds an API token, never a key or a password, and
+// expires with the token.
 type session struct {
 	scheme string // Bearer or IBSSO
 	token  model.Secret
-	// seed is what the tokens of forms are derived from, so that a renewal does
-	// not spoil a form that is open; empty: the token.
+	// seed is the value from which form tokens are derived, so that a renewal does not invalidate open
+	// forms. If it is empty, it is derived from token.
 	seed string
 }
 
 func (s session) zero() bool { return s.token.IsZero() }
 
-// csrf derives the token of the session's forms: who does not have the cookie
-// cannot know it, and it says nothing about the cookie.
+// csrf returns the session's form token. It cannot be computed without the cookie, and reveals nothing
+// about it.
 func (s session) csrf() string { return s.mac("csrf") }
 
 func (s session) mac(what string) string {
@@ -45,7 +45,8 @@ func (s session) mac(what string) string {
 	return base64.RawURLEncoding.EncodeToString(m.Sum(nil))
 }
 
-// root is the seed, or what becomes it. It opens nothing.
+// root returns the seed, deriving it from the token if there is none yet. The seed is not a
+// credential.
 func (s session) root() string {
 	if s.seed != "" {
 		return s.seed
@@ -54,7 +55,7 @@ func (s session) root() string {
 	return base64.RawURLEncoding.EncodeToString(sum[:])
 }
 
-// value is what the cookie holds.
+// value returns the cookie's value.
 func (s session) value() string {
 	if s.seed == "" {
 		return s.scheme + ":" + s.token.Reveal()
@@ -83,9 +84,9 @@ func (v *Visit) SessionKey(purpose string) [sha256.Size]byte {
 // renewBefore is how long before its end a token is renewed.
 const renewBefore = 30 * time.Minute
 
-// renew keeps who is at work signed in, as long as the API renews the token:
-// with a page that they open or a form that they send, and not with what a page
-// does by itself. An error is no harm, since the token goes on.
+// renew extends the session of an active user, for as long as the API renews the token. Opening a page
+// or sending a form counts as activity; background requests do not. An error is harmless, because the
+// current token stays valid.
 func (v *Visit) renew() {
 	left := v.Caller.TokenExpiresAt.Sub(v.Now())
 	if v.Caller.TokenExpiresAt.IsZero() || left > renewBefore || !v.Caller.SessionEndsAt.After(v.Caller.TokenExpiresAt) || v.Request.Header.Get("HX-Request") != "" || !v.screen.IsPage() {
@@ -123,14 +124,14 @@ func sessionScreens() []Screen {
 	}
 }
 
-// signInView is the form with the two ways in.
+// signInView is the view of the sign-in page, which has one form for a key and one for a password.
 type signInView struct {
 	Form *Form
 	// Next is where to go afterwards.
 	Next string
 	// ByKey says which of the two forms was tried.
 	ByKey bool
-	// Unconfirmed: the visitor has signed out, which not all nodes know yet.
+	// Unconfirmed reports whether the visitor has signed out without all nodes knowing it yet.
 	Unconfirmed bool
 }
 
@@ -143,14 +144,14 @@ func showSignIn(v *Visit) (*Answer, error) {
 	return v.Show(signInView{Form: v.BlankForm(), Next: LocalPath(v.Query("next")), ByKey: true, Unconfirmed: v.Query(unconfirmed) != ""}), nil
 }
 
-// signIn exchanges what was typed for a token of the API.
+// signIn exchanges the submitted credentials for an API token.
 func signIn(v *Visit) (*Answer, error) {
 	f := v.Form()
 	view := signInView{Form: f, Next: LocalPath(f.Value("next")), ByKey: f.Value("way") != "password"}
 	s, age, err := exchange(v, f, view.ByKey)
 	f.Forget("key", "password")
 	if err != nil {
-		switch model.CodeOf(err) { //nolint:exhaustive // the others are not about what was typed
+		switch model.CodeOf(err) { //nolint:exhaustive // the others are not about the input
 		case model.CodeUnauthorized, model.CodeInvalid, model.CodeLimit, model.CodeForbidden:
 			f.Problem = "Invalid or expired credentials."
 			if model.CodeOf(err) == model.CodeLimit {
@@ -189,7 +190,7 @@ func exchange(v *Visit, f *Form, byKey bool) (session, time.Duration, error) {
 	return session{scheme: "Bearer", token: t.AccessToken}, t.ExpiresIn, err
 }
 
-// unconfirmed is the parameter of the sign-in page that says so.
+// unconfirmed is the query parameter that tells the sign-in page of an unconfirmed sign-out.
 const unconfirmed = "unconfirmed"
 
 // signOut ends the token on every node. Without a quorum only this node and the
@@ -208,7 +209,8 @@ func signOut(v *Visit) (*Answer, error) {
 	return v.Redirect(to), nil
 }
 
-// LocalPath keeps a redirect within the console.
+// LocalPath returns next if it is a safe redirect target within the console, and otherwise the
+// overview's address.
 //
 // INV console-no-redirect-out: no redirect leaves the console.
 func LocalPath(next string) string {
@@ -218,7 +220,7 @@ func LocalPath(next string) string {
 	return next
 }
 
-// settingsView shows what a browser remembers.
+// settingsView is the view of the display settings, which are stored in cookies.
 type settingsView struct {
 	Form   *Form
 	Themes []Option
@@ -248,7 +250,8 @@ func saveSettings(v *Visit) (*Answer, error) {
 	return v.Redirect(LocalPath(f.Value("back"))), nil
 }
 
-// pref is what the browser chose, or the first of the known values.
+// pref returns the display setting in a cookie, or the first known value if the cookie has none of
+// them.
 func (v *Visit) pref(cookie string, known []Option) string {
 	if c, err := v.Request.Cookie(cookie); err == nil && HasOption(known, c.Value) {
 		return c.Value

@@ -16,11 +16,11 @@ import (
 )
 
 const (
-	// RefusingFor is how long after a refusal events count as being refused: twice the
-	// longest Retry-After.
+	// RefusingFor is how long after the last rejection events still count as being rejected. It is
+	// twice the longest Retry-After.
 	RefusingFor = time.Minute
-	// fleetFor is how long pages reuse what the nodes said of themselves. An open page
-	// renews it in the background, so that the next one does not wait for a node that hangs.
+	// fleetFor is how long pages reuse the nodes' health reports. An open page refreshes them in the
+	// background, so that the next page does not wait for a node that hangs.
 	fleetFor = 6 * time.Second
 	// unavailable is all that a customer learns of a failure of the cluster.
 	unavailable = "The service is temporarily unavailable"
@@ -33,19 +33,20 @@ type statusLine struct {
 	Items []statusItem // worst first
 	// Others are the nodes that a page offers when its own has stopped answering.
 	Others []client.Node
-	// Operator: the caller may see the cluster. Nobody else reads of nodes.
+	// Operator reports whether the caller may see the cluster. Nobody else is told about nodes.
 	Operator bool
 
 	v        *Visit
-	refusing bool // the line says so already
+	refusing bool // the line already says that events are being rejected
 }
 
 // statusItem is one statement: Text in bold, with a link if there is more to see, and then Why.
 type statusItem struct{ Tone, Text, Why, Href string }
 
+// ByUrgency lists the tones, most urgent first.
 var ByUrgency = []string{"bad", "warn", "ok"}
 
-// Status finds out what the status line says.
+// Status reads the current state and returns the status line.
 func (p *Page) Status() *statusLine {
 	s := &statusLine{v: p.v, Operator: p.v.Can(model.ScopeAdminCluster)}
 	if s.Operator {
@@ -62,7 +63,7 @@ func (p *Page) Status() *statusLine {
 	return s
 }
 
-// Tone is that of the worst statement; empty: the caller may see nothing to judge by.
+// Tone returns the tone of the worst statement, or "" if the caller may see nothing to judge by.
 func (s *statusLine) Tone() string {
 	if len(s.Items) == 0 {
 		return ""
@@ -77,7 +78,8 @@ func (s *statusLine) add(tone, href, text, why string) {
 	s.Items = append(s.Items, statusItem{tone, text, why, href})
 }
 
-// addReadiness says what this node cannot do, whether or not anybody has tried.
+// addReadiness reports that this node cannot make changes or accept events, even if no request has
+// failed yet.
 func (s *statusLine) addReadiness() {
 	why := format.Sentence(s.v.c.readiness(s.v.Ctx()).refusing)
 	if s.v.Outage != "" {
@@ -93,7 +95,7 @@ func (s *statusLine) addReadiness() {
 	s.add("bad", "", "Events are being rejected.", why)
 }
 
-// RefusalReason is why events were refused, in words that the caller may read.
+// RefusalReason returns the reason why events were rejected, worded for the caller's scopes.
 func RefusalReason(v *Visit, r event.Refusal) string {
 	switch {
 	case v.Can(model.ScopeAdminCluster):
@@ -204,14 +206,15 @@ func (s *statusLine) addNodes() {
 	}
 }
 
-// fleet is what the nodes last said of themselves. It is the same for all who may see it.
+// fleet caches the nodes' latest health reports. All callers who may see them share it.
 type fleet struct {
 	mu     sync.Mutex
 	at     time.Time
 	health client.ClusterHealth
 }
 
-// fleetHealth is clusterHealth for the status line of a caller with admin:cluster.
+// fleetHealth is [Visit.ClusterHealth] with the cache, for the status line. The caller of the page
+// must have admin:cluster.
 func fleetHealth(v *Visit) (client.ClusterHealth, error) {
 	f := &v.c.fleet
 	f.mu.Lock()
@@ -223,7 +226,8 @@ func fleetHealth(v *Visit) (client.ClusterHealth, error) {
 	return v.ClusterHealth()
 }
 
-// ClusterHealth asks all nodes, and keeps the answer so that the status line agrees with the page.
+// ClusterHealth returns the health of all nodes, and caches it so that the status line agrees with the
+// page.
 func (v *Visit) ClusterHealth() (client.ClusterHealth, error) {
 	h, err := v.API.ClusterHealth(v.Ctx())
 	f := &v.c.fleet
@@ -237,7 +241,8 @@ func (v *Visit) ClusterHealth() (client.ClusterHealth, error) {
 
 const statePath = "/state"
 
-// stateFile is any file whose set of templates has the shared ones.
+// stateFile is the page through which the status line is rendered. Any would do, since each has the
+// shared parts.
 const stateFile = "problem.html"
 
 func stateScreens() []Screen {

@@ -15,16 +15,17 @@ import (
 // FieldVersion is the hidden field with the ETag of the object that a form was opened for.
 const FieldVersion = "etag"
 
-// StoredValue is a field of a form whose object has another value by now.
+// StoredValue is the stored value of a field that differs from the input after a conflict.
 type StoredValue struct{ Name, Value string }
 
+// ChangedText is the message for a form whose object someone else has changed in the meantime.
 const ChangedText = "Someone else changed this after you opened the page. Your edits are still in the form. Save again to overwrite their changes, or cancel to keep them."
 
-// Save makes a change of the object that the form was opened for. If somebody else has
-// changed that since, the form says what is stored, which fill puts into another one,
-// and saving it once more replaces that.
+// Save calls change, on condition that the object still has the version that the form was opened for.
+// It skips the call if the form is unchanged. On a conflict it calls fill to load the stored object
+// into another form, and records the differences in f; saving again then overwrites them.
 func (v *Visit) Save(f *Form, change func(ctx context.Context) error, fill func(ctx context.Context, now *Form) error) error {
-	if f.Unchanged && v.Outage == "" { // without a quorum, what it was compared with may be old
+	if f.Unchanged && v.Outage == "" { // without a quorum, the form may have been compared with stale data
 		return nil
 	}
 	err := v.IfUnchanged(f.Value(FieldVersion), change)
@@ -38,10 +39,10 @@ func (v *Visit) Save(f *Form, change func(ctx context.Context) error, fill func(
 	return f.Overtaken(now, tag)
 }
 
-// ErrNotSent stands for a form that has its errors already.
+// ErrNotSent means that a form was not sent to the API because it already has errors.
 var ErrNotSent = model.Errorf(model.CodeInvalid, "")
 
-// SaveIfValid is save unless reading the form has found errors.
+// SaveIfValid is like [Visit.Save], but returns [ErrNotSent] if the form already has errors.
 func (v *Visit) SaveIfValid(f *Form, change func(ctx context.Context) error, fill func(ctx context.Context, now *Form) error) error {
 	if f.Failed() {
 		return ErrNotSent
@@ -49,7 +50,8 @@ func (v *Visit) SaveIfValid(f *Form, change func(ctx context.Context) error, fil
 	return v.Save(f, change, fill)
 }
 
-// IfUnchanged makes a change only while its object has the version of the tag.
+// IfUnchanged calls change with tag as its If-Match condition. If the API rejects that header because
+// older nodes are in the cluster, it calls change again without it.
 func (v *Visit) IfUnchanged(tag string, change func(ctx context.Context) error) error {
 	err := change(client.IfMatch(v.Ctx(), tag))
 	if e, ok := errors.AsType[*model.Error](err); ok && slices.ContainsFunc(e.Violations(), func(x model.FieldError) bool { return MemberPath(x.Field) == "If-Match" }) {
@@ -58,14 +60,15 @@ func (v *Visit) IfUnchanged(tag string, change func(ctx context.Context) error) 
 	return err
 }
 
-// Overtaken notes what somebody else has stored, and its version.
+// Overtaken records a conflict: the values of now that differ from the input, and the version that the
+// next save may overwrite. It returns the error to show.
 func (f *Form) Overtaken(now *Form, version string) error {
 	f.Set(FieldVersion, version)
 	f.Stored = differing(f, now)
 	return model.Errorf(model.CodeChanged, "%s", ChangedText)
 }
 
-// differing are the fields that have another value in now.
+// differing returns the fields of now whose values differ from those in f.
 func differing(f, now *Form) (out []StoredValue) {
 	plain := func(f *Form, name string) string {
 		s := strings.TrimSpace(strings.ReplaceAll(strings.Join(f.Fields[name], "\n"), "\r\n", "\n"))
@@ -82,7 +85,7 @@ func differing(f, now *Form) (out []StoredValue) {
 	return out
 }
 
-// YAML is how objects are written in the files of belfry apply.
+// YAML returns objects in the file format of belfry apply. An error is logged, not returned.
 func (v *Visit) YAML(o configfile.Objects) string {
 	b, err := o.YAML()
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// AccountParam opens any page as another account. It is part of the address and not
-// of the session, so that every tab has its own account and links can be passed on.
+// AccountParam is the query parameter that opens any page as another account. It is part of the
+// address and not of the session, so that every tab has its own account and links can be shared.
 const AccountParam = "account"
 
 // identify asks the API who the caller is, in the account that the address names.
@@ -27,14 +27,14 @@ func (v *Visit) identify() (err error) {
 	if model.CodeOf(err) == model.CodeInvalid {
 		refusal = model.Errorf(model.CodeNotFound, "no account found with this ID")
 	}
-	// The page that says so is one of the caller's own account.
+	// The error page is shown in the caller's own account.
 	v.direct.account = ""
 	v.Caller, err = v.API.Session(v.Ctx())
 	return cmp.Or(err, refusal)
 }
 
-// beyondAccount reports whether a call has another account in its path, or changes what belongs
-// to none. The API would refuse it with the viewed account in headerAccount.
+// beyondAccount reports whether a call has another account in its path, or changes something that
+// belongs to no account. The API would reject such a call with the viewed account in headerAccount.
 func beyondAccount(req *http.Request, viewed string) bool {
 	const accounts = "/accounts/1/accounts"
 	path := req.URL.Path
@@ -48,10 +48,10 @@ func beyondAccount(req *http.Request, viewed string) bool {
 // Viewing reports whether the caller has opened another account than their own.
 func (v *Visit) Viewing() bool { return v.Caller.AccountID != v.OwnAccount() }
 
-// OwnAccount is the account of the caller's credentials.
+// OwnAccount returns the ID of the account that the caller's credentials belong to.
 func (v *Visit) OwnAccount() string { return cmp.Or(v.Caller.OwnAccountID, v.Caller.AccountID) }
 
-// formToken is what forms carry that are sent to an account.
+// formToken returns the token of forms that are sent to the given account.
 //
 // INV console-form-of-account: a form is accepted only by the account that it was opened for.
 func (v *Visit) formToken(account string) string {
@@ -61,7 +61,8 @@ func (v *Visit) formToken(account string) string {
 	return v.session.csrf()
 }
 
-// InAccount makes an address of the console open as an account, unless it names one.
+// InAccount returns href with the parameter that opens it as the given account, unless it already
+// names one.
 func InAccount(account, href string) string {
 	u, err := url.Parse(href)
 	if err != nil || u.Query().Has(AccountParam) {
@@ -102,7 +103,7 @@ func (v *Visit) stayAll(page []byte) []byte {
 	}))
 }
 
-// Viewing is the name of the account that the caller has opened; empty: their own.
+// Viewing returns the name of the account that the caller has opened, or "" in their own account.
 func (p *Page) Viewing() string {
 	if !p.v.Viewing() {
 		return ""
@@ -110,7 +111,7 @@ func (p *Page) Viewing() string {
 	return cmp.Or(p.v.Caller.AccountName, p.v.Caller.AccountID)
 }
 
-// CanIn is Can for an action in an account; empty: that of the page.
+// CanIn is [Page.Can] for an action in another account. An empty account means the page's.
 func (p *Page) CanIn(account, scope string) bool {
 	if account == "" {
 		return p.Can(scope)
@@ -118,10 +119,10 @@ func (p *Page) CanIn(account, scope string) bool {
 	return model.Scope(scope).Allows(model.ScopesElsewhere(p.scopes))
 }
 
-// Switches reports whether the caller has something to see in other accounts.
+// Switches reports whether the caller can open other accounts, and so gets the account switcher.
 func (p *Page) Switches() bool {
 	return p.v.Viewing() || p.v.Can(model.ScopeAdminAccounts) || p.v.Can(model.ScopeAdminEvents) && p.v.Can(model.ScopeEventsRead)
 }
 
-// OwnAccount is the account of the caller's credentials.
+// OwnAccount returns the ID of the account that the caller's credentials belong to.
 func (p *Page) OwnAccount() string { return p.v.OwnAccount() }

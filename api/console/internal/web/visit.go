@@ -18,8 +18,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// nodeURL is what the client believes to talk to; the requests never leave
-// the process.
+// nodeURL is the base URL of the API client. It is a placeholder: requests never leave the process.
 const nodeURL = "http://node"
 
 // Visit is one request to a screen.
@@ -30,28 +29,30 @@ type Visit struct {
 	from    forwarded.Client
 	screen  *Screen
 	session session
-	// Caller is zero on public screens.
+	// Caller is the signed-in user or key. It is zero on public screens.
 	Caller client.Caller
 	// API makes calls as the caller.
 	API    *client.Client
 	direct *direct
-	// Outage says why writes cannot work; empty: they can.
+	// Outage explains why the node has no quorum and cannot make changes. It is empty if it has one.
 	Outage string
-	// fleetErr is why the nodes could not be asked, so that the status line does not ask again.
+	// fleetErr is the error of reading the cluster's health, kept so that the status line does not try
+	// again.
 	fleetErr      error
 	pageHealth    PageHealth
 	pageCatalogue pageCatalogue
 }
 
+// Ctx returns the request's context.
 func (v *Visit) Ctx() context.Context { return v.Request.Context() }
 
 // Now returns the current time.
 func (v *Visit) Now() time.Time { return v.c.now() }
 
-// Param is a part of the path, decoded.
+// Param returns the decoded value of a wildcard in the screen's path.
 func (v *Visit) Param(name string) string { return v.Request.PathValue(name) }
 
-// Query is a parameter of the address; "" when it is not there.
+// Query returns a query parameter of the request, or "" if it is absent.
 func (v *Visit) Query(name string) string { return v.Request.URL.Query().Get(name) }
 
 // PublicURL returns a URL from the API as the browser must see it. Unless a public address is
@@ -66,61 +67,63 @@ func (v *Visit) PublicURL(raw string) string {
 // Can reports whether the caller has a scope.
 func (v *Visit) Can(s model.Scope) bool { return s.Allows(v.Caller.Scopes) }
 
-// Answer is what comes of a visit: a page, or a redirect.
+// Answer is the response to a visit: a page or a redirect.
 type Answer struct {
 	Status int
 	title  string
 	crumbs []crumb
-	View   any
-	To     string
-	flash  string
-	// File is another template than the screen's.
+	// View is the page's data, which its template gets as .V.
+	View any
+	// To is the target of a redirect, or empty for a page.
+	To    string
+	flash string
+	// File names a template to use instead of the screen's.
 	File string
-	// written: the screen has answered by itself.
+	// written reports whether the handler has already written the response.
 	written bool
 }
 
 type crumb struct{ Label, Href string }
 
-// Show answers with the page of the screen.
+// Show returns the screen's page with the given view.
 func (v *Visit) Show(view any) *Answer { return &Answer{Status: http.StatusOK, View: view} }
 
-// Titled gives the page another title than the screen's.
+// Titled sets the page's title, in place of the screen's.
 func (a *Answer) Titled(format string, args ...any) *Answer {
 	a.title = fmt.Sprintf(format, args...)
 	return a
 }
 
-// Under adds a page above this one; call it from the top down. href is made by
-// at.
+// Under adds a parent page to the breadcrumbs. Call it from the top down, and build href with [At].
 func (a *Answer) Under(label, href string) *Answer {
 	a.crumbs = append(a.crumbs, crumb{label, href})
 	return a
 }
 
+// With sets the HTTP status.
 func (a *Answer) With(status int) *Answer {
 	a.Status = status
 	return a
 }
 
-// Redirect answers with another page of the console.
+// Redirect returns a redirect to another page of the console.
 func (v *Visit) Redirect(to string) *Answer { return &Answer{Status: http.StatusSeeOther, To: to} }
 
-// Done is redirect with a message that the next page shows once.
+// Done is [Visit.Redirect] with a success message that the next page shows once.
 func (v *Visit) Done(to, format string, args ...any) *Answer {
 	return &Answer{Status: http.StatusSeeOther, To: to, flash: fmt.Sprintf(format, args...)}
 }
 
-// warningMark begins a message that reports no success.
+// warningMark is the prefix of a flash message that is a warning.
 const warningMark = "\x00"
 
-// Warn is done for such a message.
+// Warn is like [Visit.Done], but the message is shown as a warning.
 func (v *Visit) Warn(to, format string, args ...any) *Answer {
 	return v.Done(to, warningMark+format, args...)
 }
 
-// At makes an address of the console: every {} of the pattern is replaced by
-// the next value, percent-encoded.
+// At returns an address of the console. Each {} in pattern is replaced by the next value,
+// percent-encoded.
 func At(pattern string, values ...string) string {
 	var b strings.Builder
 	b.WriteString(Prefix)
@@ -135,8 +138,8 @@ func At(pattern string, values ...string) string {
 	return b.String() + pattern
 }
 
-// handler runs one screen: who, may they, the form's token, the screen, the
-// answer.
+// handler returns the HTTP handler of a screen. It checks the session, the scope and the form token,
+// calls handle, and writes the answer.
 func (c *Server) handler(s *Screen, handle func(*Visit) (*Answer, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.Body != nil {
@@ -208,12 +211,13 @@ func (v *Visit) mayVisit() error {
 	return nil
 }
 
-// uploadPatience is how long a browser may take to send a form with a document, and the page to follow.
+// uploadPatience is the timeout for receiving a form with a large document. The response gets as long
+// again.
 const uploadPatience = 5 * time.Minute
 
-// checkPost reads the form and refuses one that is not ours. One whose change
-// cannot work now gets to its screen, which shows it again with what was typed:
-// the change itself is refused on its way to the API.
+// checkPost parses the form and rejects it if it lacks the session's token. Without a quorum the form
+// still reaches its screen, so that it can be shown again with its input; direct rejects the change on
+// its way to the API.
 func (v *Visit) checkPost() error {
 	if v.screen.MaxBody > MaxEventsForm {
 		// A writer without a connection has no deadlines and needs none.
@@ -241,8 +245,8 @@ func (v *Visit) checkPost() error {
 	return nil
 }
 
-// fail turns an error into a page. What is not a *model.Error is logged and
-// not shown.
+// fail turns an error into a page, or into a redirect to sign in. Internal errors, and any that is not
+// a *model.Error, are logged and not shown.
 func (v *Visit) fail(err error) *Answer {
 	if errors.Is(err, errSignIn) || model.CodeOf(err) == model.CodeUnauthorized && !v.screen.Public {
 		if v.InPortal() {
@@ -273,7 +277,7 @@ func (v *Visit) fail(err error) *Answer {
 	return &Answer{Status: p.status, title: p.title, View: view, File: "problem.html"}
 }
 
-// problemView is the page of an error.
+// problemView is the view of an error page.
 type problemView struct {
 	Title, Text, Advice string
 	Fields              []string
@@ -316,7 +320,7 @@ func notFound(v *Visit) (*Answer, error) {
 	return nil, model.Errorf(model.CodeNotFound, "This page does not exist.")
 }
 
-// answer writes what came of the visit.
+// answer writes a to the browser.
 func (v *Visit) answer(a *Answer) {
 	if a.written {
 		return
@@ -335,7 +339,7 @@ func (v *Visit) answer(a *Answer) {
 	}
 	b, err := v.c.pages.render(file, p)
 	if err == nil && a.Status >= http.StatusBadRequest {
-		// The errors above a form name fields whose labels only the first pass has met.
+		// The error summary above a form needs the fields' labels, which the first pass has collected.
 		b, err = v.c.pages.render(file, p)
 	}
 	if err != nil {
@@ -348,8 +352,8 @@ func (v *Visit) answer(a *Answer) {
 	_, _ = v.w.Write(v.outwardAll(b)) // the browser is gone: there is nobody to tell
 }
 
-// sealFlash and flash carry a message over a redirect; a message that the
-// session did not write is not shown.
+// sealFlash signs a message for the cookie that carries it over a redirect. flash reads it back, and
+// ignores a message that this session did not sign.
 func (v *Visit) sealFlash(text string) string {
 	return base64.RawURLEncoding.EncodeToString([]byte(text)) + "." + v.session.mac("flash "+text)
 }
@@ -368,7 +372,7 @@ func (v *Visit) flash() string {
 	return string(b)
 }
 
-// Fragment answers with what a script of a page has asked for, which is no page.
+// Fragment responds to a page's script with content that is not a whole page.
 func (v *Visit) Fragment(contentType string, b []byte) *Answer {
 	v.w.Header().Set("Content-Type", contentType)
 	v.w.WriteHeader(http.StatusOK)
@@ -376,17 +380,17 @@ func (v *Visit) Fragment(contentType string, b []byte) *Answer {
 	return &Answer{written: true}
 }
 
-// JSON answers with JSON.
+// JSON responds with value encoded as JSON.
 func (v *Visit) JSON(value any) *Answer {
 	v.w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(v.w).Encode(value) // the browser is gone: there is nobody to tell
 	return &Answer{written: true}
 }
 
-// Ahead begins a read and gives what waits for it. A page that asks all nodes
-// several things waits for one that hangs once, and not for each of them.
+// Ahead starts read in the background and returns a function that waits for its result. A page that
+// sends several requests to all nodes then waits only once for a node that hangs.
 func Ahead[T any](read func() (T, error)) func() (T, error) {
 	wait := sync.OnceValues(read)
-	go wait() //nolint:errcheck // whoever waits has it
+	go wait() //nolint:errcheck // the caller of wait gets the error
 	return wait
 }

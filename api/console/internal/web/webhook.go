@@ -8,7 +8,7 @@ import (
 // FieldURL is the name of the form field for the URL of a webhook.
 const FieldURL = "webhook.notifyUrl"
 
-// WebhookURL is where a profile delivers to.
+// WebhookURL returns the URL that a profile delivers to, or "" if it has no webhook or is polled.
 func WebhookURL(p client.Profile) string {
 	if p.Webhook == nil || p.Pulls() {
 		return ""
@@ -16,13 +16,14 @@ func WebhookURL(p client.Profile) string {
 	return p.Webhook.NotifyURL
 }
 
-// ProfileEnabled reports whether a profile delivers.
+// ProfileEnabled reports whether a profile is enabled, which is the default.
 func ProfileEnabled(p client.Profile) bool { return p.Enabled == nil || *p.Enabled }
 
-// PickedMost is how many objects a field offers at a time. An account with more
-// gets a field that searches instead of a select.
+// PickedMost is how many objects a field offers at a time. An account with more gets a search field
+// instead of a select.
 const PickedMost = 20
 
+// ProfileOption returns a profile as an option, labelled with its ID and URL.
 func ProfileOption(p client.Profile) Option {
 	if WebhookURL(p) == "" {
 		return Option{p.ProfileID, p.ProfileID}
