@@ -13,9 +13,10 @@ import (
 // QuotedMost is how many characters of a user's input an error message repeats.
 const QuotedMost = 30
 
+// Day is 24 hours.
 const Day = 24 * time.Hour
 
-// Text is a value as it stands in an address.
+// Text returns v as a string, for use in an address or a page. It returns "" for nil.
 func Text(v any) string {
 	switch x := v.(type) {
 	case string:
@@ -28,6 +29,7 @@ func Text(v any) string {
 	return fmt.Sprint(v)
 }
 
+// Texts applies [Text] to each value.
 func Texts(values []any) []string {
 	out := make([]string, len(values))
 	for i, v := range values {
@@ -36,7 +38,7 @@ func Texts(values []any) []string {
 	return out
 }
 
-// Number groups digits by thousands, with a thin space.
+// Number returns v with its digits grouped in thousands by a thin space.
 func Number(v any) string {
 	s, frac, dot := strings.Cut(Text(v), ".")
 	sign := ""
@@ -52,7 +54,7 @@ func Number(v any) string {
 	return sign + s
 }
 
-// Percent shows a share of 0 to 1; nil is a dash. It says 100 % only of all.
+// Percent formats a share from 0 to 1 as a percentage, and nil as a dash. It never rounds up to 100 %.
 func Percent(share *float64) string {
 	switch {
 	case share == nil:
@@ -65,7 +67,7 @@ func Percent(share *float64) string {
 	return strconv.FormatFloat(*share*100, 'f', 2, 64) + " %"
 }
 
-// Milliseconds shows a length of time that is given in milliseconds.
+// Milliseconds formats a duration that is given in milliseconds.
 func Milliseconds(ms float64) string {
 	switch {
 	case ms < 10:
@@ -78,7 +80,8 @@ func Milliseconds(ms float64) string {
 	return Duration(time.Duration(ms) * time.Millisecond)
 }
 
-// Duration shows the two largest units of a length of time.
+// Duration formats d in its two largest units, or in one if it is under a minute. A negative d is "0
+// s".
 func Duration(d time.Duration) string {
 	switch {
 	case d < 0:
@@ -95,7 +98,7 @@ func Duration(d time.Duration) string {
 	return fmt.Sprintf("%d d %d h", d/Day, d%Day/time.Hour)
 }
 
-// Plural is "1 row", "2 rows".
+// Plural returns n followed by the singular or plural noun: "1 row", "2 rows".
 func Plural(n any, one, many string) string {
 	s := Text(n)
 	if s == "1" {
@@ -108,7 +111,7 @@ func Plural(n any, one, many string) string {
 // "Inbound message".
 func Human(s any) string { return Sentence(strings.ToLower(strings.ReplaceAll(Text(s), "_", " "))) }
 
-// Sentence begins with a capital letter.
+// Sentence returns s with its first letter in upper case.
 func Sentence(s string) string {
 	r, n := utf8.DecodeRuneInString(s)
 	if n == 0 {
@@ -117,6 +120,7 @@ func Sentence(s string) string {
 	return string(unicode.ToUpper(r)) + s[n:]
 }
 
+// Clip shortens s to at most the given number of characters, ending it with an ellipsis if it was cut.
 func Clip(s string, most int) string {
 	if r := []rune(s); len(r) > most {
 		return string(r[:most-1]) + "…"
@@ -124,5 +128,5 @@ func Clip(s string, most int) string {
 	return s
 }
 
-// ShellQuote is a word of the shell that is taken as it is.
+// ShellQuote quotes s as one literal shell word.
 func ShellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
