@@ -8,18 +8,21 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
+// AccountsRoute is the route of the list of accounts.
 const AccountsRoute = "GET /accounts/1/accounts"
 
+// KeyOf returns an API key of the account acme.
 func KeyOf(id, name string, scopes ...model.Scope) client.Key {
 	return client.Key{KeyID: id, AccountID: "acme", Name: name, Scopes: scopes, CIDRs: []string{}, CreatedAt: Now.Add(-100 * time.Hour), UpdatedAt: Now}
 }
 
+// UserOf returns a user of the account acme.
 func UserOf(name string, scopes ...model.Scope) client.User {
 	return client.User{Username: name, AccountID: "acme", Scopes: scopes, CreatedAt: Now.Add(-100 * time.Hour), UpdatedAt: Now}
 }
 
-// AccessOf has one account, key and user with the name, and n of each in the
-// lists.
+// AccessOf returns a fixture with n accounts, keys, users and audit records in the lists. It also
+// serves the account acme with its quotas, its key k1 and a user, all called name.
 func AccessOf(name string, n int) func(*API) {
 	return func(f *API) {
 		accounts, keys, users, records := []client.Account{}, []client.Key{}, []client.User{}, []client.AuditRecord{}
@@ -62,7 +65,8 @@ func AccessOf(name string, n int) func(*API) {
 	}
 }
 
-// QuotasOf has n of everything; the certificates are more than allowed.
+// QuotasOf returns quotas with a usage of n each. The certificates have a limit of 1, so they exceed
+// it if n is greater.
 func QuotasOf(n int) client.Quotas {
 	qs := client.Quotas{}
 	for _, q := range model.ClusterQuotas() {

@@ -16,7 +16,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// ShopActivity has a webhook that has recovered and one that fails.
+// ShopActivity returns the activity of two of [Shop]'s webhooks: one has recovered and one is failing.
 func ShopActivity() event.DestinationStates {
 	return event.DestinationStates{Activity: []event.Activity{
 		{ProfileID: "orders-hook", DeliveredAt: Now, FailedAt: Now.Add(-time.Hour)},
@@ -24,7 +24,7 @@ func ShopActivity() event.DestinationStates {
 	}}
 }
 
-// Account is what an account has set up, behind the API.
+// Account is the configuration of a sample account.
 type Account struct {
 	Subs     map[string][]client.Subscription // by channel
 	Profiles []client.Profile
@@ -32,7 +32,8 @@ type Account struct {
 	Certs    []client.Certificate
 }
 
-// Behind sets the answers of the API to the account, lists and single objects.
+// Behind makes f serve the account: its lists, the first 20 objects of each list by ID, and sample
+// statistics and destination states.
 func (a Account) Behind(f *API) {
 	all := []client.ChannelSubscription{}
 	channels := slices.Collect(maps.Keys(a.Subs))
@@ -88,7 +89,7 @@ func (a Account) Behind(f *API) {
 	f.Set("GET /events/1/destinations", ShopActivity())
 }
 
-// fitting is a page of what fits the query.
+// fitting returns a response function that serves a page of the items that keep accepts for the query.
 func fitting[T any](all []T, keep func(url.Values, T) bool) func(*http.Request) any {
 	return func(r *http.Request) any {
 		q, out := r.URL.Query(), []T{}
@@ -101,13 +102,14 @@ func fitting[T any](all []T, keep func(url.Values, T) bool) func(*http.Request) 
 	}
 }
 
-// searched reports whether the query searches for a part of one of the texts.
+// searched reports whether any of the texts contains the query's search term, ignoring case.
 func searched(q url.Values, texts ...string) bool {
 	search := strings.ToLower(q.Get("search"))
 	return slices.ContainsFunc(texts, func(s string) bool { return strings.Contains(strings.ToLower(s), search) })
 }
 
-// fits is the API's filter of subscriptions, as far as the tests look at it.
+// fits reports whether a subscription matches the query. It implements only the filters that the tests
+// use.
 func fits(q url.Values, s client.ChannelSubscription) bool {
 	c, _ := model.ChannelByName(s.Channel)
 	event := q.Get("event")
@@ -115,6 +117,8 @@ func fits(q url.Values, s client.ChannelSubscription) bool {
 	return takes && searched(q, s.SubscriptionID, s.Name, s.Profile.ProfileID) && (!q.Has("profileId") || s.Profile.ProfileID == q.Get("profileId"))
 }
 
+// ProfileNamed returns a profile that delivers to url. auth and cert are the IDs of its authentication
+// setting and client certificate; either may be empty.
 func ProfileNamed(id, url, auth, cert string) client.Profile {
 	p := client.Profile{
 		ProfileID: id, Webhook: &client.Webhook{NotifyURL: url, ContentType: "application/json"}, ClientCertificateID: cert,
@@ -126,6 +130,8 @@ func ProfileNamed(id, url, auth, cert string) client.Profile {
 	return p
 }
 
+// Through returns the reference to a profile that a subscription holds. auth is the ID of the
+// profile's authentication setting, or empty.
 func Through(id, auth string) client.Profile {
 	p := client.Profile{ProfileID: id}
 	if auth != "" {
@@ -134,7 +140,7 @@ func Through(id, auth string) client.Profile {
 	return p
 }
 
-// Shop is an account with some of everything.
+// Shop returns an account with a few objects of every kind.
 func Shop() Account {
 	off := false
 	orders := ProfileNamed("orders-hook", "https://hooks.shop.example/orders", "shop-hmac", "shop-client")
@@ -169,6 +175,7 @@ func Shop() Account {
 	}
 }
 
+// CertificateNamed returns a client certificate. from and until give its validity in days from [Now].
 func CertificateNamed(id, status string, from, until int) client.Certificate {
 	const day = 24 * time.Hour
 	return client.Certificate{
@@ -178,8 +185,8 @@ func CertificateNamed(id, status string, from, until int) client.Certificate {
 	}
 }
 
-// Called is an account where everything has a text that is hard to show: ids
-// cannot have it, but what reads them must not trust that.
+// Called returns an account that has text in every ID and name, for texts that are hard to display.
+// Real IDs cannot contain such texts, but pages must not rely on that.
 func Called(text string) Account {
 	p := ProfileNamed(text, "https://example.com/"+text, text, text)
 	p.Headers = map[string]string{"X-" + text: text}
@@ -193,7 +200,8 @@ func Called(text string) Account {
 	}
 }
 
-// Crowd has 10,000 of everything. It is made once and only read.
+// Crowd returns an account with 10,000 objects of every kind. It is built once and must not be
+// modified.
 var Crowd = sync.OnceValue(func() Account {
 	const n = 10_000
 	a := Account{Subs: map[string][]client.Subscription{}}
@@ -209,6 +217,7 @@ var Crowd = sync.OnceValue(func() Account {
 
 func settingOf(p client.Profile) string { return cmp.Or(p.Security, &client.Security{}).AuthID }
 
+// WithShop returns a new fake that serves [Shop], and that account.
 func WithShop() (*API, Account) {
 	api, a := New(), Shop()
 	a.Behind(api)

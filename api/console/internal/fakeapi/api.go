@@ -14,35 +14,42 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Now is the time of every test.
+// Now is the fixed current time of all tests.
 var Now = time.Date(2026, 11, 26, 12, 0, 0, 0, time.UTC)
 
-// API answers like the API: with what was set for "METHOD /path", where a
-// value is what is sent as JSON, a *model.Error an error, and a func(*http.Request)
-// any what it returns. What was not set is 404.
+// API is a fake of the public API. It responds to each route with the value given to [API.Set].
+// Sign-in, readiness and the status line have defaults; any other route returns 404.
 type API struct {
-	mu      sync.Mutex
+	mu sync.Mutex
+	// Answers maps "METHOD /path" to its response. See [API.Set].
 	Answers map[string]any
 	calls   []Call
-	Caller  client.Caller
-	// Down, when set, is the answer to everything but readiness and sign-in.
+	// Caller is the identity of the signed-in user.
+	Caller client.Caller
+	// Down, if set, is the response to every route that is not in Answers, except readiness and
+	// sign-in.
 	Down *model.Error
-	// NoQuorum: the node is cut off.
+	// NoQuorum makes the fake behave like a node that is cut off from the cluster.
 	NoQuorum bool
 }
 
-// Call is a request that the fake got.
+// Call is a request that the fake has received.
 type Call struct{ Method, Path, Query, Auth, Remote, Body, Accept string }
 
+// The credentials that the fake accepts: a session token and an API key.
 const (
 	Token = "token-of-the-tests"
 	Key   = "key-of-the-console-tests"
 )
 
+// New returns a fake whose caller is the user ana of the account acme, with all scopes.
 func New() *API {
 	return &API{Answers: map[string]any{}, Caller: client.Caller{AccountID: "acme", Username: "ana", Scopes: model.AllScopes(), TokenExpiresAt: Now.Add(time.Hour)}}
 }
 
+// Set sets the response to a route, given as "METHOD /path", and returns f. A *model.Error is sent as
+// an error and nil as 204. A func(*http.Request) any is called for the response. [Tagged], [Streamed]
+// and [Octets] are sent as they describe, and any other value as JSON.
 func (f *API) Set(route string, v any) *API {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -50,7 +57,7 @@ func (f *API) Set(route string, v any) *API {
 	return f
 }
 
-// Seen are the calls whose method and path begin with route.
+// Seen returns the calls whose "METHOD /path" begins with route.
 func (f *API) Seen(route string) []Call {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -63,6 +70,7 @@ func (f *API) Seen(route string) []Call {
 	return out
 }
 
+// ServeHTTP records the request and writes the response for its route.
 func (f *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	b, _ := io.ReadAll(r.Body)
 	f.mu.Lock()
@@ -123,20 +131,20 @@ func (f *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// Tagged is an answer with an ETag.
+// Tagged is the response V with an ETag.
 type Tagged struct {
 	Tag string
 	V   any
 }
 
-// Streamed is an answer of server-sent events, which ends behind them, or with
-// the request if it stays open.
+// Streamed is a response of server-sent events. It ends after Lines or, if Open is set, when the
+// request is cancelled.
 type Streamed struct {
 	Lines string
 	Open  bool
 }
 
-// known checks the credentials.
+// known reports whether the request has valid credentials.
 func (f *API) known(r *http.Request, body string) bool {
 	switch {
 	case r.URL.Path == "/auth/1/oauth2/token":
@@ -167,7 +175,7 @@ func (f *API) fail(w http.ResponseWriter, e *model.Error) {
 	f.json(w, errorStatus[e.Code], map[string]any{"detail": e.Message, "code": e.Code, "errors": fields})
 }
 
-// Paged is a page of a list as the API gives it, by the query's page and size.
+// Paged returns a response function that serves the page of all that the query's page and size select.
 func Paged[T any](all []T) func(*http.Request) any {
 	return func(r *http.Request) any {
 		number := func(name string, def int) int {
@@ -200,31 +208,33 @@ var errorStatus = map[model.Code]int{
 // AccountHeader names the account in which a request is made.
 const AccountHeader = "Belfry-Account"
 
-// Octets is an answer of bytes.
+// Octets is a response of raw bytes, with the media type of a backup.
 type Octets string
 
 // Link is the ID of the portal link that a customer's session comes from.
 const Link = "link1"
 
-// AsCustomer makes the caller the strongest portal session there is.
+// AsCustomer makes the caller a portal session with all scopes that a portal link can have, and
+// returns f.
 func (f *API) AsCustomer() *API {
 	f.Caller.Username, f.Caller.Scopes, f.Caller.Portal = "", model.PortalScopes(), client.PortalSession{LinkID: Link, AccountName: "Acme"}
 	return f
 }
 
-// Created answers a POST as the API does.
+// Created returns a response function that always responds with v, for a POST that creates an object.
 func Created(v any) func(*http.Request) any { return func(*http.Request) any { return v } }
 
+// HealthRoute is the route of the delivery health.
 const HealthRoute = "GET /events/1/health"
 
-// calm is what the fake API tells the status line unless a test sets something else.
+// calm has the default responses for the status line: a healthy cluster.
 var calm = map[string]any{
 	HealthRoute:             client.EventHealth{},
 	"GET /cluster/1/nodes":  map[string]any{"nodes": []client.Node{{NodeID: "n1", Live: true}, {NodeID: "n2", Live: true, APIAddress: "two.example:8600"}, {NodeID: "n3", Live: true}}},
 	"GET /cluster/1/health": client.ClusterHealth{},
 }
 
-// callerOf is the fake's answer to who the caller is. Every account exists but "nobody".
+// callerOf returns the response to GET /auth/1/session. Every account exists except "nobody".
 func (f *API) callerOf(r *http.Request) any {
 	c := f.Caller
 	switch id := r.Header.Get(AccountHeader); {

@@ -7,7 +7,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// BodyOf is the JSON of the one call to a route.
+// BodyOf returns the decoded JSON body of the only call to a route. It fails the test unless there was
+// exactly one.
 func BodyOf(t *testing.T, api *API, route string) map[string]any {
 	t.Helper()
 	calls := api.Seen(route)
@@ -21,7 +22,7 @@ func BodyOf(t *testing.T, api *API, route string) map[string]any {
 	return m
 }
 
-// SameJSON compares a request with what is expected, as JSON.
+// SameJSON fails the test unless got and want are equal as JSON.
 func SameJSON(t *testing.T, got, want string) {
 	t.Helper()
 	var a, b any
@@ -36,7 +37,8 @@ func SameJSON(t *testing.T, got, want string) {
 	}
 }
 
-// OnlyBody is the body of the only request to a route.
+// OnlyBody returns the body of the only call to a route. It fails the test unless there was exactly
+// one.
 func OnlyBody(t *testing.T, api *API, route string) string {
 	t.Helper()
 	calls := api.Seen(route)

@@ -12,9 +12,10 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
+// ChannelsRoute is the route of the catalogue's list of channels.
 const ChannelsRoute = "GET /catalogue/1/channels"
 
-// Declare gives the fake a catalogue: the built-in channels and specs.
+// Declare makes f serve a catalogue of the built-in channels and specs, and returns f.
 func (f *API) Declare(specs ...model.ChannelSpec) *API {
 	var summaries []client.Channel
 	for _, c := range model.NewCatalogue(specs).Channels() {
@@ -24,7 +25,7 @@ func (f *API) Declare(specs ...model.ChannelSpec) *API {
 	return f.Set(ChannelsRoute, map[string]any{"results": summaries})
 }
 
-// channelAnswer is c as the API returns it; only limits its events.
+// channelAnswer returns c as the API does. If only is not empty, other event types are left out.
 func channelAnswer(c model.Channel, summary bool, only []string) client.Channel {
 	d := c.Declared
 	out := client.Channel{Name: c.Name, Description: d.Description, Hidden: d.Hidden, Archived: d.Archived, BuiltIn: !c.Own, Events: []client.EventType{}}
@@ -40,7 +41,7 @@ func channelAnswer(c model.Channel, summary bool, only []string) client.Channel 
 	return out
 }
 
-// Billing is an own channel with names of every form.
+// Billing returns a channel of the platform's own, with event type names of every form.
 func Billing() model.ChannelSpec {
 	return model.ChannelSpec{Name: "BILLING", Description: "Invoices and orders.", Events: []model.EventType{
 		{Name: "invoice.paid", Description: "An invoice was paid.", Example: json.RawMessage(`{"id":"in_1","total":4200}`), Schema: json.RawMessage(`{"type":"object","required":["id"]}`)},
@@ -50,7 +51,7 @@ func Billing() model.ChannelSpec {
 	}}
 }
 
-// ManyTypes is an own channel with n types in groups of 50.
+// ManyTypes returns a channel of the platform's own with n event types, in groups of 50.
 func ManyTypes(name string, n int) model.ChannelSpec {
 	spec := model.ChannelSpec{Name: name}
 	for i := range n {
@@ -59,7 +60,7 @@ func ManyTypes(name string, n int) model.ChannelSpec {
 	return spec
 }
 
-// BuiltInHidden are specs with every built-in channel hidden.
+// BuiltInHidden returns specs with further entries that hide every built-in channel.
 func BuiltInHidden(specs ...model.ChannelSpec) []model.ChannelSpec {
 	for _, c := range model.Channels() {
 		specs = append(specs, model.ChannelSpec{Name: c.Name, Hidden: true})
@@ -67,7 +68,7 @@ func BuiltInHidden(specs ...model.ChannelSpec) []model.ChannelSpec {
 	return specs
 }
 
-// documented is billing with a schema that has some depth.
+// documented returns Billing with a nested schema.
 func documented() model.ChannelSpec {
 	spec := Billing()
 	spec.Events[0].Schema = json.RawMessage(`{"type":"object","required":["id","total"],"properties":{"id":{"type":"string","description":"The ID of the invoice."},
@@ -76,7 +77,8 @@ func documented() model.ChannelSpec {
 	return spec
 }
 
-// Billed is a platform's customer with two endpoints.
+// Billed makes f serve a customer's account with two endpoints, live and staging, that subscribe to
+// [Billing].
 func Billed(f *API) {
 	live, staging := ProfileNamed("live", "https://shop.example/webhooks", "", ""), ProfileNamed("staging", "https://staging.shop.example/webhooks", "", "")
 	live.Signing, staging.Paused = &client.ProfileSigning{Scheme: "stripe"}, true
@@ -105,7 +107,8 @@ func Billed(f *API) {
 	})))
 }
 
-// HardCatalogue has text in every name and description of an account and of the channel HARD.
+// HardCatalogue returns a fixture with text in every name of an account, and in the descriptions and
+// schema of the channel HARD.
 func HardCatalogue(text string) func(*API) {
 	return func(f *API) {
 		schema, _ := json.Marshal(map[string]any{"properties": map[string]any{text: map[string]string{"description": text}}})
@@ -113,11 +116,14 @@ func HardCatalogue(text string) func(*API) {
 	}
 }
 
+// OwnSubscription is the API path of the subscription that [Platform] sets up.
 const OwnSubscription = "/subscriptions/1/subscription/BILLING/s"
 
-// Platform has BILLING, hides the built-in channels, and has a subscription s in it with these events.
+// Platform returns a fixture in which the catalogue has [Billing] and hides the built-in channels. The
+// account is [Shop], with a further subscription "s" to the given event types of that channel.
 func Platform(events ...string) func(*API) { return PlatformWith(Billing(), events...) }
 
+// PlatformWith is [Platform] with spec in place of [Billing].
 func PlatformWith(spec model.ChannelSpec, events ...string) func(*API) {
 	return func(f *API) {
 		a, s := Shop(), client.Subscription{SubscriptionID: "s", Profile: Through("crm", "")}
@@ -130,7 +136,8 @@ func PlatformWith(spec model.ChannelSpec, events ...string) func(*API) {
 	}
 }
 
-// LargePlatform has 5,000 event types in BILLING, and a subscription that names them all.
+// LargePlatform returns a fixture with 5,000 event types in BILLING, and a subscription that names
+// them all.
 func LargePlatform() func(*API) {
 	large, names := ManyTypes("BILLING", 5000), []string{"later.*"}
 	for _, t := range large.Events {

@@ -2,11 +2,14 @@ package fakeapi
 
 import "example.com/belfry/api/client"
 
+// TwoEventGroups returns two event groups: one with pending events, and one that is changing and has
+// no leader.
 func TwoEventGroups() client.EventGroups {
 	return client.EventGroups{Count: 2, MaxCount: 8, Groups: []client.EventGroup{{Group: "events-0", Leader: "n1", Pending: 1234}, {Group: "events-1", Changing: true}}}
 }
 
-// HealthOfNodes is what nodes say; those that are not live do not answer.
+// HealthOfNodes returns a health report for each node. Nodes that are not live are listed as
+// unreachable.
 func HealthOfNodes(nodes []client.Node) client.ClusterHealth {
 	h := client.ClusterHealth{At: Now, Unreachable: []string{}}
 	for i, n := range nodes {

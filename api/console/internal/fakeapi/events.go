@@ -13,7 +13,8 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// SampleAttempts are three attempts: two that failed and one that did not.
+// SampleAttempts returns two failed attempts and a successful one. text appears in errors, headers and
+// a response.
 func SampleAttempts(text string) []event.Attempt {
 	at := Now.Add(-4 * time.Minute)
 	return []event.Attempt{
@@ -39,6 +40,7 @@ func SampleAttempts(text string) []event.Attempt {
 	}
 }
 
+// SampleEvent returns an SMS delivery report with text in its payload and as its application ID.
 func SampleEvent(id, text string) event.Event {
 	payload, err := json.Marshal(map[string]string{"messageId": "m-4711", "to": "41793026727", "text": text})
 	if err != nil {
@@ -50,6 +52,8 @@ func SampleEvent(id, text string) event.Event {
 	}
 }
 
+// SampleRecord returns the record of [SampleEvent] with four deliveries: delivered, retrying, dead and
+// pending. The node n3 is unreachable.
 func SampleRecord(id, text string) event.Record {
 	next := Now.Add(30 * time.Second)
 	return event.Record{
@@ -63,6 +67,7 @@ func SampleRecord(id, text string) event.Record {
 	}
 }
 
+// SummaryOf returns [SampleRecord] as an entry of a list of events.
 func SummaryOf(id, text string) client.EventSummary {
 	rec := SampleRecord(id, text)
 	s := client.EventSummary{Event: rec.Event, AcceptedAt: rec.AcceptedAt}
@@ -72,8 +77,8 @@ func SummaryOf(id, text string) client.EventSummary {
 	return s
 }
 
-// Parts is a list with cursors as the API gives it, under the name of its
-// member.
+// Parts returns a response function that serves all with cursor pagination. member is the name of the
+// JSON member that holds the items.
 func Parts[T any](member string, all []T) func(*http.Request) any {
 	return func(r *http.Request) any {
 		limit, from := 50, 0
@@ -88,6 +93,7 @@ func Parts[T any](member string, all []T) func(*http.Request) any {
 	}
 }
 
+// Many returns the results of calling one with 0 to n-1.
 func Many[T any](n int, one func(int) T) []T {
 	out := make([]T, n)
 	for i := range out {

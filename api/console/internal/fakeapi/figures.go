@@ -11,8 +11,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// StatsOf answers with the profiles that were asked for, in the order in which
-// they are given.
+// StatsOf returns a response function that filters and paginates the profiles of st as the query asks.
+// It keeps their order.
 func StatsOf(st event.Stats) func(*http.Request) any {
 	return func(r *http.Request) any {
 		q := r.URL.Query()
@@ -34,7 +34,8 @@ func StatsOf(st event.Stats) func(*http.Request) any {
 	}
 }
 
-// Figures are those of a profile.
+// Figures returns the statistics of a profile with the given number of attempts, of which ok
+// succeeded.
 func Figures(id string, attempts, ok int64) event.ProfileStats {
 	rate := float64(ok) / float64(max(attempts, 1))
 	at := Now.Add(-3 * time.Minute)
@@ -44,7 +45,7 @@ func Figures(id string, attempts, ok int64) event.ProfileStats {
 	}
 }
 
-// Series is an hour with about n events a minute, and a trouble in its middle.
+// Series returns an hour with about n events a minute, and some failures in the middle.
 func Series(n int64) event.Series {
 	s := event.Series{From: Now.Add(-time.Hour), To: Now, StepSeconds: 60}
 	for i := range 61 {
@@ -75,7 +76,8 @@ func EmptyOverview(f *API) {
 	f.Set("GET /accounts/1/accounts/acme/audit", Paged([]client.AuditRecord{}))
 }
 
-// BusyOverview answers the requests of the overview for an account with n profiles whose IDs begin with name.
+// BusyOverview returns a fixture for the overview of an account with n profiles whose IDs begin with
+// name.
 func BusyOverview(name string, n int) func(*API) {
 	return func(f *API) {
 		EmptyOverview(f)
@@ -95,9 +97,10 @@ func BusyOverview(name string, n int) func(*API) {
 	}
 }
 
+// StatsRoute and SeriesRoute are the routes of the delivery statistics and of their time series.
 const StatsRoute, SeriesRoute = "GET /events/1/stats", "GET /events/1/stats/series"
 
-// daySeries is 24 hours with about n events each.
+// daySeries returns 24 hours with about n events each.
 func daySeries(n int64) event.Series {
 	s := Series(n)
 	s.Points, s.StepSeconds = s.Points[:25], 3600
@@ -107,7 +110,8 @@ func daySeries(n int64) event.Series {
 	return s
 }
 
-// Troubled has every kind of trouble.
+// Troubled returns a delivery health with a failing webhook called name, a backlog and rejected
+// events.
 func Troubled(name string) event.Health {
 	return event.Health{
 		At: Now, Failing: 1, Pending: 2141,

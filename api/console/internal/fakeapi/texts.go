@@ -8,5 +8,5 @@ const (
 	TextRTL     = "مرحبا \u202Eevil\u202C שלום"
 )
 
-// LongText has no place to break.
+// LongText is a long text without any place for a line break.
 var LongText = strings.Repeat("wide", 60)
