@@ -17,13 +17,13 @@ import (
 )
 
 const (
-	// PageLife bounds one page with what is done on it.
+	// PageLife is the timeout for opening a page and interacting with it.
 	PageLife = 40 * time.Second
-	// looksLife bounds one page with all of its looks.
+	// looksLife is the timeout for checking a page in all looks (themes and widths).
 	looksLife = 3 * time.Minute
 )
 
-// chromium is that of all tests of this package.
+// chromium is the browser that all tests of a test binary share.
 var chromium browsertest.Browser
 
 // RunWithBrowser runs the tests of a package, then closes the Chromium that they shared. Call it from TestMain.
@@ -38,13 +38,14 @@ type Browser struct {
 	Server  *httptest.Server
 	handler atomic.Pointer[http.Handler]
 	theme   atomic.Value // string
-	// SignedIn: requests get the cookie of a session, whatever the browser has.
+	// SignedIn makes every request carry the test session's cookie, in place of the browser's cookies.
 	SignedIn atomic.Bool
-	// base is what the paths of pages follow.
+	// base is the prefix of the pages' paths: the console's or the portal's.
 	base string
 }
 
-// NewBrowser opens a tab, or skips the test with what is missing.
+// NewBrowser starts a test server and opens a tab. It skips the test if something that it needs is
+// missing.
 func NewBrowser(tb testing.TB) *Browser {
 	tb.Helper()
 	b := &Browser{base: web.Prefix}
@@ -60,9 +61,9 @@ func NewBrowser(tb testing.TB) *Browser {
 // process of the browser for every page.
 const blankPath = "/blank"
 
-// serve is the console of the moment, for somebody who is signed in.
+// serve passes a request to the handler given to Show, with a session if SignedIn is set.
 func (b *Browser) serve(w http.ResponseWriter, r *http.Request) {
-	if r.URL.Path == blankPath || r.URL.Path == "/favicon.ico" { // which a page without an icon is asked for
+	if r.URL.Path == blankPath || r.URL.Path == "/favicon.ico" { // browsers request it for a page without an icon
 		w.Header().Set("Content-Type", "text/html")
 		return
 	}
@@ -78,9 +79,10 @@ func (b *Browser) serve(w http.ResponseWriter, r *http.Request) {
 	(*h).ServeHTTP(w, r)
 }
 
+// Show makes the test server serve h.
 func (b *Browser) Show(h http.Handler) { b.handler.Store(&h) }
 
-// showFixture has the server show what is behind a fixture.
+// showFixture makes the test server serve a console with the fixture's API.
 func (b *Browser) showFixture(tb testing.TB, f Fixture) {
 	tb.Helper()
 	api := f.api()
@@ -92,12 +94,13 @@ func (b *Browser) showFixture(tb testing.TB, f Fixture) {
 	b.SignedIn.Store(f.Screen != "/sign-in")
 }
 
+// Quiet fails the test if the browser's console has messages or another host was contacted.
 func (b *Browser) Quiet(t *testing.T) {
 	t.Helper()
 	b.Tab.Quiet(t, b.Server.URL)
 }
 
-// Open shows a page.
+// Open loads the page at path in the look l.
 func (b *Browser) Open(ctx context.Context, l browsertest.Look, path string) error {
 	b.theme.Store(l.Theme)
 	if err := b.As(ctx, l); err != nil {
@@ -106,7 +109,7 @@ func (b *Browser) Open(ctx context.Context, l browsertest.Look, path string) err
 	return chromedp.Do(ctx, chromedp.Navigate(b.Server.URL+b.base+path))
 }
 
-// Sound has axe look at the page that is shown.
+// Sound runs axe on the current page and reports each flaw as a test error.
 func (b *Browser) Sound(ctx context.Context, t *testing.T) {
 	t.Helper()
 	found, err := b.Flaws(ctx, browsertest.AllRules)

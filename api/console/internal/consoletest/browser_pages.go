@@ -45,18 +45,18 @@ func (p Pages) TestInBrowser(t *testing.T) {
 	}
 }
 
-// parallelTabs is how many pages are looked at at a time.
+// parallelTabs is how many pages are checked at a time.
 const parallelTabs = 3
 
-// check looks at a page in every look. It is loaded once: a look changes the
-// window and the colours of the page that is there.
+// check checks a fixture's page in each of its looks. The page is loaded once; each look only changes
+// the window size and the colours.
 func (b *Browser) check(t *testing.T, f Fixture) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(b.Ctx, looksLife)
 	defer cancel()
 	looks := browsertest.Looks()
 	if !f.everyLook() {
-		// These differ in content, not in colours: what does not fit shows here.
+		// These fixtures differ in content, not in colours, and a narrow window reveals any overflow.
 		looks = []browsertest.Look{browsertest.Narrow}
 	}
 	if err := b.Open(ctx, looks[0], f.Path); err != nil {
@@ -88,12 +88,12 @@ func (b *Browser) check(t *testing.T, f Fixture) {
 	for _, v := range found {
 		t.Errorf("in a higher font: %s", v)
 	}
-	// The page is left before the server shows another: it may ask for itself.
+	// Leave the page before the server gets another fixture, because it may reload itself.
 	if err := chromedp.Do(ctx, chromedp.Navigate(b.Server.URL+blankPath)); err != nil {
 		t.Fatal(err)
 	}
 	var but []string
-	if f.Status >= http.StatusBadRequest { // of which a browser complains
+	if f.Status >= http.StatusBadRequest { // the browser logs such a status as an error
 		but = []string{"the server responded with a status of 4"}
 	}
 	b.Tab.Quiet(t, b.Server.URL, but...)

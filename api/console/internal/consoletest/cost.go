@@ -68,8 +68,8 @@ func costOf(b *testing.B, work func()) time.Duration {
 	return processorTime(b) - begin
 }
 
-// timedAPI counts the time that answers take. It gives one after another, as
-// what one takes of the processor could not be told from another's.
+// timedAPI adds up the processor time of the API's responses. It handles one request at a time,
+// because the times of concurrent requests could not be told apart.
 type timedAPI struct {
 	b     *testing.B
 	api   http.Handler
@@ -85,7 +85,7 @@ func (a *timedAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.spent += processorTime(a.b) - begin
 }
 
-// processorTime is what the process has taken of the processor so far.
+// processorTime returns the processor time that the process has used so far.
 func processorTime(b *testing.B) time.Duration {
 	b.Helper()
 	var u syscall.Rusage

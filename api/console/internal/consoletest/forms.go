@@ -14,13 +14,15 @@ import (
 	"example.com/belfry/api/console/internal/format"
 )
 
+// FieldErrors returns the HTML of the error messages at a field of page, or "" if there are none.
 func FieldErrors(page, field string) string {
 	_, errors, _ := strings.Cut(page, `id="`+regexp.MustCompile(`[^A-Za-z0-9]+`).ReplaceAllString("f-"+field, "-")+`-error"`)
 	errors, _, _ = strings.Cut(errors, "</ul>")
 	return errors
 }
 
-// Submit opens a form, types and sends it.
+// Submit opens the form at path, replaces its values with those in typed, and posts it. It returns the
+// response's status and body. It also runs [CheckPage] on the form's page.
 func Submit(t *testing.T, api *fakeapi.API, path string, typed url.Values) (status int, page string) {
 	t.Helper()
 	c := New(t, api)
@@ -31,8 +33,8 @@ func Submit(t *testing.T, api *fakeapi.API, path string, typed url.Values) (stat
 	return res.Code, res.Body.String()
 }
 
-// FormValues are what a browser would send of the first form that posts, or of
-// the one with an id.
+// FormValues returns the values that a browser would send for the POST form with the given id, or for
+// the first one in <main> if id is empty. The form token is left out.
 func FormValues(t *testing.T, page, id string) url.Values {
 	t.Helper()
 	doc, err := html.Parse(strings.NewReader(page))
@@ -101,7 +103,7 @@ func chosenOption(sel *html.Node, has func(*html.Node, string) bool) string {
 	return first
 }
 
-// HasTexts checks that got has all of the texts.
+// HasTexts checks that got contains all of the texts.
 func HasTexts(t *testing.T, got string, texts ...string) {
 	t.Helper()
 	for _, s := range texts {

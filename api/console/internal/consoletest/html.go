@@ -15,7 +15,8 @@ import (
 	"example.com/belfry/api/console/internal/web"
 )
 
-// CheckPage looks at one page as a whole.
+// CheckPage checks the rules for every page: one <h1>, unique IDs, labelled fields, nothing inline, a
+// token in each POST form, and links that lead somewhere. c serves the static files.
 func CheckPage(tb testing.TB, c http.Handler, body string) {
 	tb.Helper()
 	doc, err := html.Parse(strings.NewReader(body))
@@ -66,7 +67,7 @@ func CheckPage(tb testing.TB, c http.Handler, body string) {
 	}
 }
 
-// checkLatestWins: a request that a user triggers replaces the one before it.
+// checkLatestWins checks that a request that a user triggers replaces the one before it.
 func checkLatestWins(tb testing.TB, n *html.Node) {
 	tb.Helper()
 	to := attr(n, "data-hx-get") + attr(n, "data-hx-post")
@@ -75,7 +76,8 @@ func checkLatestWins(tb testing.TB, n *html.Node) {
 	}
 }
 
-// INV console-nothing-inline: nothing inline.
+// checkElement checks that an element has no inline script or style (INV console-nothing-inline), and
+// that a POST form has its token.
 func checkElement(tb testing.TB, n *html.Node) {
 	tb.Helper()
 	for _, a := range n.Attr {
@@ -104,8 +106,8 @@ func checkElement(tb testing.TB, n *html.Node) {
 	}
 }
 
-// checkLink: an address leads to a screen, a file, an anchor, or a page of the
-// API.
+// checkLink checks that an address leads to a screen, a static file, an anchor or the API's
+// documentation.
 func checkLink(tb testing.TB, c http.Handler, n *html.Node, raw string) {
 	tb.Helper()
 	u, err := url.Parse(raw)

@@ -48,7 +48,7 @@ type Pages struct {
 	Fixtures []Fixture
 	// Public are pages for a visitor who is not signed in. Only the browser opens them.
 	Public []Fixture
-	// Statuses are HTTP statuses of error pages that the browser must look at in this area.
+	// Statuses are HTTP error statuses for which the area must have a fixture that the browser opens.
 	Statuses []int
 }
 
@@ -78,11 +78,11 @@ func (p Pages) short() []Fixture {
 	return slices.DeleteFunc(slices.Clone(p.Fixtures), func(f Fixture) bool { return f.Kind == "many" })
 }
 
-// everyLook reports whether the browser looks at the page in every look; at the
-// others, which differ in content and not in colours, in a narrow one.
+// everyLook reports whether the browser checks the page in every look. The other fixtures differ in
+// content, not in colours, and are checked only in a narrow window.
 func (f Fixture) everyLook() bool { return f.Kind == "one" }
 
-// listKinds are the fixtures that every screen of the menu has.
+// listKinds are the kinds of fixture that every list in the menu must have.
 var listKinds = []string{"empty", "one", "many", "unicode", "rtl"}
 
 // testFixtures checks that every page of the area has a fixture that the browser opens in every
@@ -117,8 +117,8 @@ func (p Pages) testFixtures(t *testing.T) {
 	}
 }
 
-// Every page of every fixture is sound: complete, well nested, nothing inline,
-// labels for fields, texts escaped, links that lead somewhere.
+// testSound checks every fixture's page: its status, its expected texts, that texts are escaped, and
+// the rules of CheckPage.
 func (p Pages) testSound(t *testing.T) {
 	t.Helper()
 	for _, f := range p.Fixtures {
@@ -156,7 +156,7 @@ var errorTitles = map[model.Code]string{
 	model.CodeNotFound: "Not found", model.CodeLimit: "Too many requests",
 }
 
-// An API that fails makes a page that says so, and never half of one.
+// testErrors checks that a failing API gives a whole error page, never half a page.
 func (p Pages) testErrors(t *testing.T) {
 	t.Helper()
 	seen := map[string]bool{}

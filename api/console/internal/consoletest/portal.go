@@ -17,10 +17,11 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Portal is the prefix of the portal's pages in that session.
+// Portal is the prefix of the portal's pages for the link [fakeapi.Link].
 const Portal = web.PortalPrefix + "/" + fakeapi.Link
 
-// AskPortal makes a request below the test's link; headers are name, value pairs.
+// AskPortal makes a signed-in request to a path below [Portal]. headers alternates between names and
+// values.
 func AskPortal(t *testing.T, c http.Handler, method, path string, headers ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	form := url.Values{"csrf": {FormToken(t, "")}}
@@ -35,10 +36,11 @@ func AskPortal(t *testing.T, c http.Handler, method, path string, headers ...str
 	return w
 }
 
-// operatorWords are what customers are not told of. n1 to n3 are the fixtures' nodes.
+// operatorWords matches the words that customers must not see. n1 to n3 are the fixtures' nodes.
 var operatorWords = regexp.MustCompile(`\b(?i:nodes?|rafts?|quorum|clusters?|leaders?|voters?|partitions?|outbox|n[123])\b|\bbelfry [a-z]|· belfry`)
 
-// Strayings are the texts of an answer that are for operators, and its addresses that leave the portal.
+// Strayings returns the texts in a response that are meant for operators, and its addresses that leave
+// the portal.
 func Strayings(t *testing.T, res *httptest.ResponseRecorder) (found []string) {
 	t.Helper()
 	if to := res.Header().Get("Location"); to != "" && !strings.HasPrefix(to, Portal+"/") {
@@ -73,7 +75,7 @@ func Strayings(t *testing.T, res *httptest.ResponseRecorder) (found []string) {
 	return found
 }
 
-// withoutNode has every answer of the API say that n3 could not be asked.
+// withoutNode wraps api so that every successful JSON object reports the node n3 as unreachable.
 func withoutNode(api http.Handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		got := httptest.NewRecorder()
@@ -88,8 +90,9 @@ func withoutNode(api http.Handler) http.HandlerFunc {
 	}
 }
 
-// INV console-portal-words: on every screen with every fixture, with a node away, when it is sent as a form, without a quorum,
-// and with an API that fails. No address leads out of the portal.
+// testPortalWords checks INV console-portal-words on every screen with every fixture: with an
+// unreachable node, for a POST, without a quorum, and with a failing API. It also checks that no
+// address leaves the portal.
 func (p Pages) testPortalWords(t *testing.T) {
 	t.Helper()
 	failing := func(code model.Code, text string) func(*fakeapi.API) {

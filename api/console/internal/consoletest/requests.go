@@ -19,6 +19,7 @@ import (
 	"example.com/belfry/api/console/internal/web"
 )
 
+// New returns a console with all areas that calls api. Its clock is fixed at [fakeapi.Now].
 func New(tb testing.TB, api http.Handler) http.Handler {
 	tb.Helper()
 	c, err := console.New(console.Options{API: api, Now: func() time.Time { return fakeapi.Now }, Version: "test"})
@@ -28,7 +29,7 @@ func New(tb testing.TB, api http.Handler) http.Handler {
 	return c
 }
 
-// Get asks for a page as somebody who is signed in.
+// Get requests a page as a signed-in user. path is relative to the console's prefix.
 func Get(tb testing.TB, c http.Handler, path string) *httptest.ResponseRecorder {
 	tb.Helper()
 	r := httptest.NewRequestWithContext(tb.Context(), http.MethodGet, web.Prefix+path, nil)
@@ -76,6 +77,7 @@ func AssetPath(tb testing.TB, name string) string {
 	return regexp.MustCompile(web.Prefix+`/static/\w+/`).FindString(page) + name
 }
 
+// WantRedirect stops the test unless res is a 303 redirect to the given address.
 func WantRedirect(t *testing.T, res *httptest.ResponseRecorder, to string) {
 	t.Helper()
 	if res.Code != http.StatusSeeOther || res.Header().Get("Location") != to {
@@ -83,7 +85,7 @@ func WantRedirect(t *testing.T, res *httptest.ResponseRecorder, to string) {
 	}
 }
 
-// NextMessage is what the page after a redirect will say.
+// NextMessage returns the flash message that the page after the redirect res will show.
 func NextMessage(res *httptest.ResponseRecorder) string {
 	sealed, _, _ := strings.Cut(strings.TrimPrefix(res.Header().Get("Set-Cookie"), "blf_flash="), ".")
 	b, _ := base64.RawURLEncoding.DecodeString(sealed)
@@ -118,7 +120,7 @@ func PostFile(t *testing.T, c http.Handler, path string, values url.Values, fiel
 	return res
 }
 
-// Send makes a request with headers of its own and without a session.
+// Send makes a request with the given headers. It adds no session cookie and no form token.
 func Send(t *testing.T, c http.Handler, method, path string, form url.Values, header map[string]string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequestWithContext(t.Context(), method, web.Prefix+path, strings.NewReader(form.Encode()))

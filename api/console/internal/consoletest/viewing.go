@@ -12,8 +12,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// On every screen, every call is made in the account of the address, and nothing
-// leads out of it unless it names another.
+// testViewing checks that every screen makes all its API calls in the account that the address names,
+// and that no link or form leaves that account unless it names another.
 func (p Pages) testViewing(t *testing.T) {
 	t.Helper()
 	for _, f := range p.Fixtures {
@@ -26,7 +26,7 @@ func (p Pages) testViewing(t *testing.T) {
 		}
 		api.Caller.AccountID = "operator"
 		c := New(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Path != "/readyz" && r.Header.Get(fakeapi.AccountHeader) == "" && !strings.HasPrefix(r.URL.Path, "/accounts/1/accounts/") { // which names one
+			if r.URL.Path != "/readyz" && r.Header.Get(fakeapi.AccountHeader) == "" && !strings.HasPrefix(r.URL.Path, "/accounts/1/accounts/") { // such a path names its account
 				t.Errorf("%s calls %s in the caller's own account", f.Path, r.URL)
 			}
 			api.ServeHTTP(w, r)
@@ -47,7 +47,7 @@ func (p Pages) testViewing(t *testing.T) {
 	}
 }
 
-// leavesAccount says how an element loses the account; empty: it does not.
+// leavesAccount describes how an element loses the viewed account. It returns "" if it does not.
 func leavesAccount(n *html.Node) string {
 	for _, a := range n.Attr {
 		// A value goes through a redirect, and js/tail.js completes event.
