@@ -16,7 +16,7 @@ import (
 // keys, which are accounts or networks. When all are taken, a key with fewer slots preempts one
 // with more.
 //
-// INV api-fair-Slots: a key gets a slot as long as another key has at least two more.
+// INV api-fair-places: a key gets a slot as long as another key has at least two more.
 type Slots struct {
 	what, remedy string // for errors: "live tail", and what to do
 	each, all    int    // limits
