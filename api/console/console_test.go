@@ -25,15 +25,15 @@ func TestPortal_frames(t *testing.T) {
 		}
 	}
 	const testDoor = "/open?token=blfp_link1_secret"
-	framedBy(consoletest.AskPortal(t, c, "GET", testDoor), "'none'")
+	framedBy(consoletest.PortalRequest(t, c, "GET", testDoor), "'none'")
 	c, err := console.New(console.Options{API: fakeapi.New(), Portal: console.Portal{FrameOrigins: []string{"https://a.example", "https://*.b.example"}}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	framedBy(consoletest.AskPortal(t, c, "GET", testDoor), "https://a.example https://*.b.example")
+	framedBy(consoletest.PortalRequest(t, c, "GET", testDoor), "https://a.example https://*.b.example")
 	framedBy(consoletest.Get(t, c, "/settings"), "'none'")
 	for _, path := range []string{"/settings", "/sign-in", "/nowhere"} {
-		if to := consoletest.AskPortal(t, c, "GET", path).Header().Get("Location"); to != consoletest.Portal+"/open" {
+		if to := consoletest.PortalRequest(t, c, "GET", path).Header().Get("Location"); to != consoletest.Portal+"/open" {
 			t.Errorf("%s with an operator's session leads to %q", path, to)
 		}
 	}

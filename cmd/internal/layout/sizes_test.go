@@ -28,7 +28,7 @@ var largePackages = map[string]int{
 
 var largeTypes = map[string]int{
 	"api.request":                    68,
-	"api/console/internal/web.Visit": 68,
+	"api/console/internal/web.Visit": 67,
 	"chaos/check.History":            63,
 	"cluster.Group":                  77,
 	"cluster.Node":                   98,

@@ -26,7 +26,7 @@ func TestBrowser_keyShownOnce(t *testing.T) {
 	api.Set("POST /accounts/1/accounts/acme/keys", map[string]any{"keyId": "k1", "accountId": "acme", "name": "billing", "scopes": []string{"events:write"}, "cidrs": []string{}, "key": secret})
 	api.Set("DELETE /accounts/1/accounts/acme/keys/k1", nil)
 	b.Show(consoletest.New(t, api))
-	ctx, cancel := context.WithTimeout(b.Ctx, consoletest.PageLife)
+	ctx, cancel := context.WithTimeout(b.Ctx, consoletest.PageTimeout)
 	defer cancel()
 	if err := b.Open(ctx, browsertest.Narrow, "/new-key"); err != nil {
 		t.Fatal(err)

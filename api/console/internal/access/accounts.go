@@ -150,7 +150,7 @@ func newAccountForm(v *web.Visit, f *web.Form) accountForm {
 }
 
 func newAccount(v *web.Visit) (*web.Answer, error) {
-	return v.Show(newAccountForm(v, v.BlankForm())).Under("Accounts", web.At("/accounts")), nil
+	return v.Show(newAccountForm(v, web.NewForm())).Under("Accounts", web.At("/accounts")), nil
 }
 
 func createAccount(v *web.Visit) (*web.Answer, error) {
@@ -173,7 +173,7 @@ func fillAccount(f *web.Form, a client.Account) {
 }
 
 func editAccount(v *web.Visit) (*web.Answer, error) {
-	f, tag := v.BlankForm(), ""
+	f, tag := web.NewForm(), ""
 	a, err := v.API.Account(client.KeepETag(v.Ctx(), &tag), v.Param("account"), client.Read{})
 	if err != nil {
 		return nil, err

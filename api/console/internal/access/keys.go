@@ -126,7 +126,7 @@ var keyFields = []string{"name", "scopes", "expiresAt", "cidrs", "requestRate", 
 
 func newKey(v *web.Visit) (*web.Answer, error) {
 	o := ownedBy(v)
-	return o.above(v.Show(keyForm{owned: o, Form: v.BlankForm(), Scopes: grantable(v)}), "API keys", "/keys"), nil
+	return o.above(v.Show(keyForm{owned: o, Form: web.NewForm(), Scopes: grantable(v)}), "API keys", "/keys"), nil
 }
 
 // formTime is the layout of a datetime-local field. The console reads such times as UTC.
@@ -200,7 +200,7 @@ func titleOf(name, id string) string {
 }
 
 func editKey(v *web.Visit) (*web.Answer, error) {
-	o, f, tag := ownedBy(v), v.BlankForm(), ""
+	o, f, tag := ownedBy(v), web.NewForm(), ""
 	k, err := v.API.Key(client.KeepETag(v.Ctx(), &tag), o.Account, v.Param("key"), client.Read{})
 	if err != nil {
 		return nil, err

@@ -41,7 +41,7 @@ func showPortalLink(v *web.Visit, view portalLinkView) *web.Answer {
 }
 
 func newPortalLink(v *web.Visit) (*web.Answer, error) {
-	f := v.BlankForm()
+	f := web.NewForm()
 	for _, s := range model.DefaultPortalScopesOf(v.Caller.Scopes) {
 		f.Fields.Add("scopes", string(s))
 	}

@@ -95,7 +95,7 @@ func (q quotasForm) fill(f *web.Form) {
 }
 
 func editQuotas(v *web.Visit) (*web.Answer, error) {
-	f := v.BlankForm()
+	f := web.NewForm()
 	q, err := newQuotasForm(v, f)
 	if err != nil {
 		return nil, err
@@ -131,7 +131,7 @@ func updateQuotas(v *web.Visit) (*web.Answer, error) {
 	if err := bad.Err(); err != nil {
 		return v.Invalid(q, f, err, names...)
 	}
-	stored := v.BlankForm()
+	stored := web.NewForm()
 	q.fill(stored)
 	if seen, version := f.Value(web.FieldVersion), stored.Value(web.FieldVersion); seen != "" && seen != version {
 		return v.Invalid(q, f, f.Overtaken(stored, version))

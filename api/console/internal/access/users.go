@@ -61,7 +61,7 @@ var userFields = []string{"username", "password", "scopes", "disabled"}
 
 func newUser(v *web.Visit) (*web.Answer, error) {
 	o := ownedBy(v)
-	return o.above(v.Show(userForm{owned: o, Form: v.BlankForm(), Scopes: grantable(v)}), "Users", "/users"), nil
+	return o.above(v.Show(userForm{owned: o, Form: web.NewForm(), Scopes: grantable(v)}), "Users", "/users"), nil
 }
 
 func createUser(v *web.Visit) (*web.Answer, error) {
@@ -113,7 +113,7 @@ func fillUser(f *web.Form, u client.User) {
 }
 
 func editUser(v *web.Visit) (*web.Answer, error) {
-	f, tag := v.BlankForm(), ""
+	f, tag := web.NewForm(), ""
 	u, err := userAt(client.KeepETag(v.Ctx(), &tag), v)
 	if err != nil {
 		return nil, err
@@ -155,7 +155,7 @@ func editPassword(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return u.under(v.Show(u.form(v, v.BlankForm()))), nil
+	return u.under(v.Show(u.form(v, web.NewForm()))), nil
 }
 
 func updatePassword(v *web.Visit) (*web.Answer, error) {

@@ -219,7 +219,7 @@ func channelUpdate(f *web.Form) client.ChannelUpdate {
 }
 
 func newChannel(v *web.Visit) (*web.Answer, error) {
-	view := channelForm{Form: v.BlankForm()}
+	view := channelForm{Form: web.NewForm()}
 	return view.answer(v.Show(view)), nil
 }
 
@@ -249,7 +249,7 @@ func channelHead(ctx context.Context, v *web.Visit) (client.Channel, error) {
 }
 
 func editChannel(v *web.Visit) (*web.Answer, error) {
-	view, tag := channelForm{v.BlankForm(), v.Param("channel")}, ""
+	view, tag := channelForm{web.NewForm(), v.Param("channel")}, ""
 	c, err := channelHead(client.KeepETag(v.Ctx(), &tag), v)
 	if err != nil {
 		return nil, err

@@ -119,7 +119,7 @@ func showingType(v *web.Visit, name string) string {
 
 func newType(v *web.Visit) (*web.Answer, error) {
 	c, err := channelHead(v.Ctx(), v)
-	view := typeForm{Form: v.BlankForm(), Channel: c.Name}
+	view := typeForm{Form: web.NewForm(), Channel: c.Name}
 	return view.answer(v.Show(view)), err
 }
 
@@ -149,7 +149,7 @@ func editType(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	view := typeForm{v.BlankForm(), v.Param("channel"), t.Name}
+	view := typeForm{web.NewForm(), v.Param("channel"), t.Name}
 	fillType(view.Form, t)
 	view.Form.Set(web.FieldVersion, tag)
 	return view.answer(v.Show(view)), nil

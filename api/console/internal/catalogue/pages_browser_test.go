@@ -10,7 +10,4 @@ import (
 
 func TestMain(m *testing.M) { consoletest.RunWithBrowser(m) }
 
-func TestBrowser_screens(t *testing.T) {
-	t.Parallel()
-	pages().TestInBrowser(t)
-}
+func TestBrowser_screens(t *testing.T) { pages().TestInBrowser(t) }

@@ -4,6 +4,7 @@ package consoletest
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"sync/atomic"
@@ -17,8 +18,8 @@ import (
 )
 
 const (
-	// PageLife is the timeout for opening a page and interacting with it.
-	PageLife = 40 * time.Second
+	// PageTimeout is the timeout for opening a page and interacting with it.
+	PageTimeout = 40 * time.Second
 	// looksLife is the timeout for checking a page in all looks (themes and widths).
 	looksLife = 3 * time.Minute
 )
@@ -73,8 +74,7 @@ func (b *Browser) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if b.SignedIn.Load() {
-		r.Header.Set("Cookie", SessionCookie)
-		r.AddCookie(&http.Cookie{Name: "blf_theme", Value: b.theme.Load().(string)})
+		r.Header.Set("Cookie", fmt.Sprint(SessionCookie, "; blf_theme=", b.theme.Load()))
 	}
 	(*h).ServeHTTP(w, r)
 }

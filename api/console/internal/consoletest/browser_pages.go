@@ -26,6 +26,7 @@ import (
 // writes a picture of each look there.
 func (p Pages) TestInBrowser(t *testing.T) {
 	t.Helper()
+	t.Parallel()
 	tabs := make(chan *Browser, parallelTabs)
 	for range parallelTabs {
 		tabs <- NewBrowser(t)
@@ -128,7 +129,7 @@ func (b *Browser) photograph(ctx context.Context, t *testing.T, name string, l b
 		t.Fatal(err)
 	}
 	file := filepath.Join(dir, fmt.Sprintf("%s-%s-%d.png", strings.TrimPrefix(name, "-"), l.Theme, l.Width))
-	if err := errors.Join(os.MkdirAll(dir, 0o750), os.WriteFile(file, shot, 0o600)); err != nil {
+	if err := errors.Join(os.MkdirAll(dir, 0o750), os.WriteFile(file, shot, 0o600)); err != nil { //nolint:gosec // the developer names the folder
 		t.Fatal(err)
 	}
 }

@@ -55,6 +55,7 @@ type Pages struct {
 // Test runs the checks that hold for every screen, each as a subtest.
 func (p Pages) Test(t *testing.T) {
 	t.Helper()
+	t.Parallel()
 	for name, check := range map[string]func(*testing.T){
 		"fixtures": p.testFixtures, "sound": p.testSound, "errors": p.testErrors, "portalWords": p.testPortalWords, "viewing": p.testViewing,
 	} {

@@ -20,9 +20,9 @@ import (
 // Portal is the prefix of the portal's pages for the link [fakeapi.Link].
 const Portal = web.PortalPrefix + "/" + fakeapi.Link
 
-// AskPortal makes a signed-in request to a path below [Portal]. headers alternates between names and
+// PortalRequest makes a signed-in request to a path below [Portal]. headers alternates between names and
 // values.
-func AskPortal(t *testing.T, c http.Handler, method, path string, headers ...string) *httptest.ResponseRecorder {
+func PortalRequest(t *testing.T, c http.Handler, method, path string, headers ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	form := url.Values{"csrf": {FormToken(t, "")}}
 	r := httptest.NewRequestWithContext(t.Context(), method, Portal+path, strings.NewReader(form.Encode()))
@@ -39,9 +39,9 @@ func AskPortal(t *testing.T, c http.Handler, method, path string, headers ...str
 // operatorWords matches the words that customers must not see. n1 to n3 are the fixtures' nodes.
 var operatorWords = regexp.MustCompile(`\b(?i:nodes?|rafts?|quorum|clusters?|leaders?|voters?|partitions?|outbox|n[123])\b|\bbelfry [a-z]|· belfry`)
 
-// Strayings returns the texts in a response that are meant for operators, and its addresses that leave
+// PortalLeaks returns the texts in a response that are meant for operators, and its addresses that leave
 // the portal.
-func Strayings(t *testing.T, res *httptest.ResponseRecorder) (found []string) {
+func PortalLeaks(t *testing.T, res *httptest.ResponseRecorder) (found []string) {
 	t.Helper()
 	if to := res.Header().Get("Location"); to != "" && !strings.HasPrefix(to, Portal+"/") {
 		found = append(found, "redirect to "+to)
@@ -128,7 +128,7 @@ func (p Pages) testPortalWords(t *testing.T) {
 			trouble(api.AsCustomer())
 			c := New(t, withoutNode(api))
 			for _, method := range methods {
-				for _, s := range Strayings(t, AskPortal(t, c, method, f.Path)) {
+				for _, s := range PortalLeaks(t, PortalRequest(t, c, method, f.Path)) {
 					if !told[s] {
 						t.Errorf("%s %s (%s): a customer sees %q", method, f.Path, f.Kind, s)
 					}

@@ -22,7 +22,7 @@ type attemptView struct {
 	EventID  string
 	Delivery event.Delivery
 	Name     string
-	Report   attemptReport
+	Report   AttemptReport
 	Request  wireRequest
 	// Prev and Next are the URLs of the previous and the next attempt, or empty if there is none.
 	Prev, Next string
@@ -32,8 +32,8 @@ type attemptView struct {
 	Erased bool
 }
 
-// attemptReport is the result of an attempt, prepared for the shared templates.
-type attemptReport struct {
+// AttemptReport is the result of an attempt, prepared for the shared templates.
+type AttemptReport struct {
 	event.Attempt
 	Words, Tone string
 	// Meaning explains the error class.
@@ -52,13 +52,13 @@ type phase struct {
 }
 
 // Answer returns the stored part of the response body.
-func (r attemptReport) Answer() ShownBody {
+func (r AttemptReport) Answer() ShownBody {
 	return showBody(headerOf(r.ResponseHeaders, "Content-Type"), r.Response)
 }
 
 // ReportOf returns the outcome, error and timing of an attempt, prepared for display.
-func ReportOf(a event.Attempt) attemptReport {
-	r := attemptReport{Attempt: a, Meaning: errorMeanings[a.ErrorClass], Phases: phasesOf(&a), StatusText: http.StatusText(a.StatusCode)}
+func ReportOf(a event.Attempt) AttemptReport {
+	r := AttemptReport{Attempt: a, Meaning: errorMeanings[a.ErrorClass], Phases: phasesOf(&a), StatusText: http.StatusText(a.StatusCode)}
 	r.Words, r.Tone = health.Outcome(a.Outcome)
 	r.Error = format.Sentence(a.Error)
 	return r

@@ -118,9 +118,9 @@ func prettyXML(s string) string {
 	return out.String()
 }
 
-// TestBody returns the body that the test of a profile sent. If the report has no body, it is rebuilt
+// BodyOfTest returns the body that the test of a profile sent. If the report has no body, it is rebuilt
 // from the payload, as XML or JSON according to the recorded Content-Type.
-func TestBody(channel, name string, r event.TestReport) ShownBody {
+func BodyOfTest(channel, name string, r event.TestReport) ShownBody {
 	w := wireRequest{Body: string(r.Payload), contentType: headerOf(r.Attempt.RequestHeaders, "Content-Type")}
 	if r.Body != "" {
 		return ShownBody{showBody(w.contentType, r.Body).Kind, r.Body}

@@ -39,7 +39,7 @@ func catchUpRequest(v *web.Visit, f *web.Form) (*catchUpView, client.ReplayReque
 func countCatchUp(v *web.Visit) (*web.Answer, error) {
 	f := v.Filters(catchUpFields...)
 	if f.Text("filter.from") == "" {
-		f.Set("filter.from", v.Now().UTC().Add(-catchUpSpan).Format(web.FieldTime))
+		f.Set("filter.from", v.Now().UTC().Add(-catchUpSpan).Format(web.TimeLayout))
 	}
 	f.Set("rate", strconv.Itoa(event.DefaultReplayRate))
 	view, req := catchUpRequest(v, f)

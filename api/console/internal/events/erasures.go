@@ -107,7 +107,7 @@ type erasureForm struct {
 const eraseWord = "erase"
 
 func newErasure(v *web.Visit) (*web.Answer, error) {
-	return v.Show(erasureForm{Form: v.BlankForm()}).Under("Erasures", web.At("/erasures")), nil
+	return v.Show(erasureForm{Form: web.NewForm()}).Under("Erasures", web.At("/erasures")), nil
 }
 
 // startErasure handles both steps of the form: the first POST shows the result of a dry run, and the

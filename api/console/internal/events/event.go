@@ -26,7 +26,7 @@ type eventView struct {
 	// Suppressed reports whether the event was published with a request not to deliver it.
 	Suppressed bool
 	Incidents  health.IncidentList
-	History    history
+	History    History
 }
 
 // fanOut is one delivery of an event.

@@ -44,17 +44,17 @@ type searchView struct {
 	Statuses, Within []web.Option
 	Events           []EventRow
 	Pager            web.Pager
-	History          history
+	History          History
 	// More reports whether one of moreFilters is set, and Filtered whether any filter is.
 	More, Filtered bool
 	// Export has the links that download the matching events.
 	Export []web.ExportLink
 	// Also lists the search results that are not in Events.
-	Also []Result
+	Also []SearchResult
 }
 
-// history describes how complete a response from the event history is.
-type history struct {
+// History describes how complete a response from the event history is.
+type History struct {
 	event.Coverage
 	// Needed lists the unreachable nodes if results may be missing because of them.
 	Needed []string
@@ -62,8 +62,8 @@ type history struct {
 
 // HistoryOf describes how complete a response from the event history is, given its coverage and the
 // nodes that did not respond.
-func HistoryOf(c event.Coverage, unreachable []string) history {
-	h := history{Coverage: c.Given(unreachable)}
+func HistoryOf(c event.Coverage, unreachable []string) History {
+	h := History{Coverage: c.Given(unreachable)}
 	if h.Away() {
 		h.Needed = unreachable
 	}
@@ -71,7 +71,7 @@ func HistoryOf(c event.Coverage, unreachable []string) history {
 }
 
 // Reason returns a sentence that explains why results may be incomplete.
-func (h history) Reason() string { return format.Sentence(h.Why()) + "." }
+func (h History) Reason() string { return format.Sentence(h.Why()) + "." }
 
 // statusUnknown is shown for a delivery whose outcome is missing from the history.
 const statusUnknown event.Status = "UNKNOWN"

@@ -66,7 +66,7 @@ func TestBrowser_tail(t *testing.T) {
 		t.Helper()
 		select {
 		case api.lines <- s:
-		case <-time.After(consoletest.PageLife):
+		case <-time.After(consoletest.PageTimeout):
 			t.Fatal("nobody reads the stream")
 		}
 	}
@@ -98,7 +98,7 @@ func TestBrowser_signature(t *testing.T) {
 	b := consoletest.NewBrowser(t)
 	c := consoletest.New(t, fakeapi.New())
 	b.Show(c)
-	ctx, cancel := context.WithTimeout(b.Ctx, consoletest.PageLife)
+	ctx, cancel := context.WithTimeout(b.Ctx, consoletest.PageTimeout)
 	defer cancel()
 	if err := b.Open(ctx, browsertest.Wide, "/signature"); err != nil {
 		t.Fatal(err)

@@ -12,11 +12,11 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// FoundMost is how many results of each kind a search shows.
-const FoundMost = 6
+// MaxResults is how many results of each kind a search shows.
+const MaxResults = 6
 
-// Result is a search result that links to a page.
-type Result struct {
+// SearchResult is a search result that links to a page.
+type SearchResult struct {
 	Kind  string `json:"kind"`
 	Label string `json:"label"`
 	Href  string `json:"href"`
@@ -42,16 +42,16 @@ var foundKinds = map[string]struct{ label, list string }{
 	"node":         {"Node", "/cluster"},
 }
 
-// ResultsOf converts the API's search results to links, objects first and then events. It never
+// SearchResults converts the API's search results to links, objects first and then events. It never
 // returns nil.
-func ResultsOf(v *web.Visit, found *client.SearchResults) []Result {
-	out := []Result{}
+func SearchResults(v *web.Visit, found *client.SearchResults) []SearchResult {
+	out := []SearchResult{}
 	for _, o := range found.Objects {
 		out = append(out, objectResult(v, o))
 	}
 	for _, f := range found.Events {
 		row := EventRowOf(f.Event)
-		out = append(out, resultIn(v, f.AccountID, Result{
+		out = append(out, resultIn(v, f.AccountID, SearchResult{
 			Kind: "Event", Label: web.ChannelName(row.Channel) + " " + row.Name + " · " + cmp.Or(countWords(row.Counts), row.Without()),
 			Detail: row.ID, Href: web.At("/events/{}", row.ID), At: row.At,
 		}))
@@ -59,9 +59,9 @@ func ResultsOf(v *web.Visit, found *client.SearchResults) []Result {
 	return out
 }
 
-func objectResult(v *web.Visit, o client.FoundObject) Result {
+func objectResult(v *web.Visit, o client.FoundObject) SearchResult {
 	kind := foundKinds[o.Kind]
-	r := Result{Kind: kind.label, Label: cmp.Or(o.Name, o.ID), Detail: o.URL, Href: web.At(kind.list+"/{}", o.ID)}
+	r := SearchResult{Kind: kind.label, Label: cmp.Or(o.Name, o.ID), Detail: o.URL, Href: web.At(kind.list+"/{}", o.ID)}
 	if o.Name != "" {
 		r.Detail = o.ID
 	}
@@ -80,7 +80,7 @@ func objectResult(v *web.Visit, o client.FoundObject) Result {
 }
 
 // resultIn makes a result open in the given account if that is not the page's.
-func resultIn(v *web.Visit, account string, r Result) Result {
+func resultIn(v *web.Visit, account string, r SearchResult) SearchResult {
 	if account != "" && account != v.Caller.AccountID {
 		r.Account, r.Href = account, web.InAccount(account, r.Href)
 	}
@@ -89,9 +89,9 @@ func resultIn(v *web.Visit, account string, r Result) Result {
 
 // alsoFound returns the search results that the event list does not show: objects, events of other
 // accounts and, if the list is empty or stopped early, events that it did not reach or filtered out.
-func alsoFound(v *web.Visit, text string, list *client.EventList) ([]Result, error) {
+func alsoFound(v *web.Visit, text string, list *client.EventList) ([]SearchResult, error) {
 	short := len(list.Events) == 0 || len(list.Events) < web.PageSize && list.NextCursor != ""
-	search := client.Search{Text: text, Limit: FoundMost}
+	search := client.Search{Text: text, Limit: MaxResults}
 	if !short && !v.Can(model.ScopeAdminEvents) {
 		search.Only = client.OnlyObjects
 	}
@@ -100,20 +100,20 @@ func alsoFound(v *web.Visit, text string, list *client.EventList) ([]Result, err
 		listed := slices.ContainsFunc(list.Events, func(e client.EventSummary) bool { return e.ID == f.Event.ID })
 		return f.AccountID == v.Caller.AccountID && (listed || !short)
 	})
-	return ResultsOf(v, &found), err
+	return SearchResults(v, &found), err
 }
 
 // MoreEvents returns links that search for text in the event list of each account in found. If found
 // is empty, it returns the link for the page's account.
-func MoreEvents(v *web.Visit, text string, found []client.FoundEvent) (lists []Result) {
-	list := Result{Kind: "Page", Label: "All events with “" + text + "”", Href: web.Address(web.At("/events"), url.Values{"q": {text}})}
+func MoreEvents(v *web.Visit, text string, found []client.FoundEvent) (lists []SearchResult) {
+	list := SearchResult{Kind: "Page", Label: "All events with “" + text + "”", Href: web.Address(web.At("/events"), url.Values{"q": {text}})}
 	for _, f := range found {
 		if r := resultIn(v, f.AccountID, list); !slices.Contains(lists, r) {
 			lists = append(lists, r)
 		}
 	}
 	if lists == nil {
-		return []Result{list}
+		return []SearchResult{list}
 	}
 	return lists
 }

@@ -15,9 +15,6 @@ func pages() consoletest.Pages {
 	}
 }
 
-func TestPages(t *testing.T) {
-	t.Parallel()
-	pages().Test(t)
-}
+func TestPages(t *testing.T) { pages().Test(t) }
 
 func BenchmarkPages(b *testing.B) { pages().Benchmark(b) }

@@ -48,7 +48,7 @@ type replayRow struct {
 // replayLacks holds the warnings about a replay or its count: gaps in the history, skipped deliveries
 // and possible duplicates.
 type replayLacks struct {
-	History history
+	History History
 	// Skipped is the number skipped with its unit and verb, as in "3 events are". Why gives the
 	// reasons. Both are empty if nothing is skipped.
 	Skipped, Why string
@@ -170,7 +170,7 @@ func newReplay(v *web.Visit) (*web.Answer, error) {
 	if f.Text("rate") == "" {
 		f.Set("rate", strconv.Itoa(event.DefaultReplayRate))
 	}
-	view := replayForm(v, f)
+	view := replayForm(f)
 	req := replayRequest(v, f)
 	if !f.Failed() && req.Filter != (event.DeadFilter{}) && !req.Filter.Walks() && v.Can(model.ScopeEventsRead) {
 		view.Count, view.Lacks = countDead(v, req.Filter), foresee(v, req)
@@ -185,7 +185,7 @@ func foresee(v *web.Visit, req client.ReplayRequest) replayLacks {
 	return lacksOf(&req.Filter, n.Coverage, n.Skipped, n.MayRepeat)
 }
 
-func replayForm(v *web.Visit, f *web.Form) *newReplayView {
+func replayForm(f *web.Form) *newReplayView {
 	return &newReplayView{Form: f, Statuses: replayStatuses}
 }
 
@@ -226,7 +226,7 @@ func replayRequest(v *web.Visit, f *web.Form) client.ReplayRequest {
 
 func startReplay(v *web.Visit) (*web.Answer, error) {
 	f := v.Form()
-	view := replayForm(v, f)
+	view := replayForm(f)
 	req := replayRequest(v, f)
 	switch empty := req.Filter == (event.DeadFilter{Status: req.Filter.Status}); {
 	case empty && !req.All:

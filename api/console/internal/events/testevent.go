@@ -95,7 +95,7 @@ type TestedProfile struct {
 	ProfileID string
 	URL       string
 	Body      ShownBody
-	Report    attemptReport
+	Report    AttemptReport
 }
 
 // testFields are the fields of the form.
@@ -136,7 +136,7 @@ func testEvent(v *web.Visit, f *web.Form) (*testEventView, error) {
 	f.Set("event", view.Event)
 	if v.Can(model.ScopeSubscriptionsRead) {
 		// If the list has several pages or cannot be loaded, the user types an ID instead.
-		if p, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{}, client.Read{Size: web.PickedMost}); err == nil && p.Paging.TotalPages < 2 {
+		if p, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{}, client.Read{Size: web.MaxChoices}); err == nil && p.Paging.TotalPages < 2 {
 			for _, it := range p.Results {
 				view.Profiles = append(view.Profiles, web.ProfileOption(it))
 			}
@@ -243,5 +243,5 @@ func SendTest(v *web.Visit, id, channel, name string) (*TestedProfile, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &TestedProfile{ProfileID: id, URL: r.URL, Body: TestBody(channel, name, r), Report: ReportOf(r.Attempt), Remedy: health.RemedyOf(id, r.URL, &r.Attempt)}, nil
+	return &TestedProfile{ProfileID: id, URL: r.URL, Body: BodyOfTest(channel, name, r), Report: ReportOf(r.Attempt), Remedy: health.RemedyOf(id, r.URL, &r.Attempt)}, nil
 }

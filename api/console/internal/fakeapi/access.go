@@ -49,7 +49,7 @@ func AccessOf(name string, n int) func(*API) {
 				{Object: "security " + name, Member: "scope", After: `["` + name + `"]`},
 			}
 			records = append(records, client.AuditRecord{
-				Index: uint64(n - i), At: Now.Add(-time.Duration(i) * 7 * time.Hour), Actor: "user:" + name, ActorFrom: "192.0.2.7", RequestID: fmt.Sprintf("req-%d", i),
+				Index: uint64(n - i), At: Now.Add(-time.Duration(i) * 7 * time.Hour), Actor: "user:" + name, ActorFrom: "192.0.2.7", RequestID: fmt.Sprintf("req-%d", i), //nolint:gosec // a small index
 				Action: []string{"profile.update", "key.create", "subscription.delete", "security.reveal"}[i%4], Object: id,
 				Changes: changes[:[]int{4, 3, 2, 0}[i%4]], MoreChanges: i%4 == 1,
 			})

@@ -165,7 +165,7 @@ func Shop() Account {
 		Settings: []client.Security{
 			{AuthID: "shop-hmac", Type: "HMAC", Credentials: &client.Credentials{SecretKey: model.SecretMask, Algorithm: "HMAC_SHA_256", PreviousSecretKey: model.SecretMask, PreviousSecretKeyValidUntil: &until}},
 			{AuthID: "archive-basic", Type: "BASIC", Credentials: &client.Credentials{Username: "belfry", Password: model.SecretMask}},
-			{AuthID: "partner-oauth", Type: "OAUTH", Credentials: &client.Credentials{TokenURL: "https://login.partner.example/token", GrantType: "client_credentials", ClientID: "shop", ClientSecret: model.SecretMask, Headers: map[string]string{"X-Tenant": model.SecretMask}}},
+			{AuthID: "partner-oauth", Type: "OAUTH", Credentials: &client.Credentials{TokenURL: "https://login.partner.example/token", GrantType: "client_credentials", ClientID: "shop", ClientSecret: model.SecretMask, Headers: map[string]string{"X-Tenant": model.SecretMask}}}, //nolint:gosec // sample data
 		},
 		Certs: []client.Certificate{
 			CertificateNamed("shop-client", "READY", -300, 65),

@@ -38,7 +38,7 @@ type Call struct{ Method, Path, Query, Auth, Remote, Body, Accept string }
 
 // The credentials that the fake accepts: a session token and an API key.
 const (
-	Token = "token-of-the-tests"
+	Token = "token-of-the-tests" //nolint:gosec // only the fake accepts it
 	Key   = "key-of-the-console-tests"
 )
 
@@ -119,7 +119,7 @@ func (f *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusNoContent)
 	case Octets:
 		w.Header().Set("Content-Type", client.BackupForm)
-		_, _ = io.WriteString(w, string(x))
+		_, _ = io.WriteString(w, string(x)) //nolint:gosec // the test has set this response
 	case Streamed:
 		w.Header().Set("Content-Type", "text/event-stream")
 		_, _ = io.WriteString(w, x.Lines)

@@ -98,7 +98,10 @@ func BusyOverview(name string, n int) func(*API) {
 }
 
 // StatsRoute and SeriesRoute are the routes of the delivery statistics and of their time series.
-const StatsRoute, SeriesRoute = "GET /events/1/stats", "GET /events/1/stats/series"
+const (
+	StatsRoute  = "GET /events/1/stats"
+	SeriesRoute = "GET /events/1/stats/series"
+)
 
 // daySeries returns 24 hours with about n events each.
 func daySeries(n int64) event.Series {

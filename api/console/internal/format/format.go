@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// QuotedMost is how many characters of a user's input an error message repeats.
-const QuotedMost = 30
+// MaxQuoted is how many characters of a user's input an error message repeats.
+const MaxQuoted = 30
 
 // Day is 24 hours.
 const Day = 24 * time.Hour

@@ -20,7 +20,7 @@ func destinationScreens() []web.Screen {
 // destinationsView lists the profiles that have statistics.
 type destinationsView struct {
 	Filter *web.Form
-	Period period
+	Period Period
 	Sort   string
 	Sorts  []web.Option
 	Rows   []destination

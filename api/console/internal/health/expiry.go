@@ -12,9 +12,9 @@ import (
 // ExpiringWithin is how long before its expiry a certificate is shown as about to expire.
 const ExpiringWithin = 30 * 24 * time.Hour
 
-// EndingCertificates returns the certificates in use that have expired or will expire within
+// ExpiringCertificates returns the certificates in use that have expired or will expire within
 // [ExpiringWithin]. It ignores r.Size and asks for the largest page.
-func EndingCertificates(v *web.Visit, r client.Read) (client.Page[client.Certificate], error) {
+func ExpiringCertificates(v *web.Visit, r client.Read) (client.Page[client.Certificate], error) {
 	until := v.Now().Add(ExpiringWithin).UTC().Format(time.RFC3339)
 	r.Size = model.MaxPageSize
 	return v.API.Certificates(v.Ctx(), url.Values{"expiresBefore": {until}, "inUse": {"true"}}, r)

@@ -11,13 +11,13 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// period is a time range that a page can show statistics for.
-type period struct {
+// Period is a time range that a page can show statistics for.
+type Period struct {
 	web.Option
 	Length time.Duration
 }
 
-var periods = []period{
+var periods = []Period{
 	{web.Option{Value: "5m", Label: "5 minutes"}, 5 * time.Minute},
 	{web.Option{Value: "15m", Label: "15 minutes"}, 15 * time.Minute},
 	{web.Option{Value: "1h", Label: "1 hour"}, time.Hour},
@@ -28,9 +28,9 @@ var periods = []period{
 
 // PeriodOf returns the period that the query parameter "window" selects. If it selects none, PeriodOf
 // returns the period with the value usual, such as "5m", which must exist.
-func PeriodOf(v *web.Visit, usual string) period {
+func PeriodOf(v *web.Visit, usual string) Period {
 	find := func(value string) int {
-		return slices.IndexFunc(periods, func(p period) bool { return p.Value == value })
+		return slices.IndexFunc(periods, func(p Period) bool { return p.Value == value })
 	}
 	if i := find(v.Query("window")); i >= 0 {
 		return periods[i]
@@ -39,14 +39,14 @@ func PeriodOf(v *web.Visit, usual string) period {
 }
 
 // All returns the periods to choose from.
-func (period) All() []period { return periods }
+func (Period) All() []Period { return periods }
 
 // charted returns the time range of the period's charts, which is at least an hour.
-func (p period) charted() time.Duration { return max(p.Length, time.Hour) }
+func (p Period) charted() time.Duration { return max(p.Length, time.Hour) }
 
 // flow returns the tile for a count. For periods of up to an hour its main figure is the rate per
 // second, which is of more interest there.
-func (p period) flow(label string, n int64, rate float64, one, many string) web.Tile {
+func (p Period) flow(label string, n int64, rate float64, one, many string) web.Tile {
 	if p.Length > time.Hour {
 		return web.Tile{Label: label, Value: format.Number(n), Note: "in " + p.Label}
 	}
@@ -55,7 +55,7 @@ func (p period) flow(label string, n int64, rate float64, one, many string) web.
 
 // Statistics holds the tiles and charts of the platform, an account or a profile for one period.
 type Statistics struct {
-	Period period
+	Period Period
 	Tiles  []web.Tile
 	Charts []chart
 	// LastDelivery and FailingSince may be zero or lie before the period.
@@ -128,7 +128,7 @@ func EndpointStatistics(v *web.Visit, id string) (s *Statistics, missing []strin
 }
 
 // healthTiles returns the tiles for the figures in t, most important first.
-func healthTiles(t event.ProfileStats, p period, now time.Time) []web.Tile {
+func healthTiles(t event.ProfileStats, p Period, now time.Time) []web.Tile {
 	tiles := []web.Tile{
 		p.flow("Delivered", t.Delivered, t.RatePerSecond, "delivery", "deliveries"),
 		{Label: "Success", Value: format.Percent(t.SuccessRate), Note: format.Plural(t.Attempts, "attempt", "attempts"), Tone: RateTone(t.SuccessRate)},

@@ -7,17 +7,17 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// SkipsEvents is the warning about the effect of disabling a profile.
-const SkipsEvents = "New events are skipped, and only a catch-up can send them later. Pending deliveries are kept."
+// DisabledEffect is the warning about the effect of disabling a profile.
+const DisabledEffect = "New events are skipped, and only a catch-up can send them later. Pending deliveries are kept."
 
 // HaltOf returns "disabled" or "paused" for a profile that receives no deliveries, and a text that
 // explains the effect on its events. Both are empty for an active profile.
 func HaltOf(p client.Profile) (word, effect string) {
 	switch {
 	case !web.ProfileEnabled(p) && p.DisabledReason == "":
-		return "disabled", SkipsEvents
+		return "disabled", DisabledEffect
 	case !web.ProfileEnabled(p) && p.DisabledAt.IsZero(): // a node runs a version that keeps no events
-		return "disabled", format.Sentence(p.DisabledReason) + ". " + SkipsEvents
+		return "disabled", format.Sentence(p.DisabledReason) + ". " + DisabledEffect
 	case !web.ProfileEnabled(p) && p.Paused:
 		return "disabled", format.Sentence(p.DisabledReason) + ". Deliveries stay pending until the profile is enabled and resumed."
 	case !web.ProfileEnabled(p):

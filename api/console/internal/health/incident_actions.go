@@ -82,7 +82,7 @@ func fillURL(ctx context.Context, v *web.Visit, f *web.Form) error {
 }
 
 func askURL(v *web.Visit) (*web.Answer, error) {
-	f, id, tag := v.BlankForm(), v.Param("id"), ""
+	f, id, tag := web.NewForm(), v.Param("id"), ""
 	if err := fillURL(client.KeepETag(v.Ctx(), &tag), v, f); err != nil {
 		return nil, err
 	}

@@ -150,7 +150,7 @@ func (o *overviewView) addStats(v *web.Visit, read func() (client.Stats, error))
 }
 
 func (o *overviewView) addCertificates(v *web.Visit) {
-	p, err := EndingCertificates(v, client.Read{})
+	p, err := ExpiringCertificates(v, client.Read{})
 	if o.ExpiryRead = o.missing("certificates", err); !o.ExpiryRead {
 		return
 	}
@@ -174,16 +174,16 @@ func (o *overviewView) addFresh(v *web.Visit) {
 }
 
 func (o *overviewView) addCluster(v *web.Visit, unreachable []string) {
-	nodes, err := v.API.Nodes(v.Ctx())
+	members, err := v.API.Nodes(v.Ctx())
 	if o.missing("nodes", err) {
-		o.Nodes = nodes
+		o.Nodes = members
 	}
 	var first, last uint64
-	for i, n := range nodes {
-		nodes[i].Live = n.Live && !slices.Contains(unreachable, n.NodeID) // its lease may not have ended yet
+	for i, n := range members {
+		members[i].Live = n.Live && !slices.Contains(unreachable, n.NodeID) // its lease may not have ended yet
 		if n.Voter {
 			o.Voters++
-			if nodes[i].Live {
+			if members[i].Live {
 				o.Live++
 			}
 		}

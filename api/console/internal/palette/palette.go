@@ -21,7 +21,7 @@ func Area() web.Area {
 
 // paletteAnswer is the JSON response for the palette's script.
 type paletteAnswer struct {
-	Results []events.Result `json:"results"`
+	Results []events.SearchResult `json:"results"`
 	// Note explains why the results may be incomplete.
 	Note string `json:"note,omitempty"`
 	// Reach says how far back the history reaches, if nothing was found.
@@ -34,7 +34,7 @@ func showPalette(v *web.Visit) (*web.Answer, error) {
 	if text := strings.Join(strings.Fields(v.Query("q")), " "); text == "" {
 		out.Results = screenResults(v)
 	} else {
-		found, err := v.API.Search(v.Ctx(), client.Search{Text: text, Only: v.Query("only"), Limit: events.FoundMost})
+		found, err := v.API.Search(v.Ctx(), client.Search{Text: text, Only: v.Query("only"), Limit: events.MaxResults})
 		if err != nil {
 			return nil, err
 		}
@@ -51,7 +51,7 @@ func showPalette(v *web.Visit) (*web.Answer, error) {
 }
 
 func paletteOf(v *web.Visit, text string, found *client.SearchResults) paletteAnswer {
-	out := paletteAnswer{Results: events.ResultsOf(v, found)}
+	out := paletteAnswer{Results: events.SearchResults(v, found)}
 	for _, kind := range found.More {
 		if kind == "event" {
 			out.Results = append(out.Results, events.MoreEvents(v, text, found.Events)...)
@@ -59,7 +59,7 @@ func paletteOf(v *web.Visit, text string, found *client.SearchResults) paletteAn
 			out.Note = "Showing top matches. Keep typing to narrow the results."
 		}
 	}
-	if slices.Contains(found.More, "event") && len(found.Events) < events.FoundMost {
+	if slices.Contains(found.More, "event") && len(found.Events) < events.MaxResults {
 		out.Note = "Not all pending events were searched. Use the account's Events page to search the rest."
 	}
 	if c := found.Given(found.Unreachable); c.Incomplete {
@@ -72,25 +72,25 @@ func paletteOf(v *web.Visit, text string, found *client.SearchResults) paletteAn
 
 // declaredResults returns the first of the platform's channels and event types whose names contain
 // text. It returns none if the catalogue cannot be loaded.
-func declaredResults(v *web.Visit, text string) (out []events.Result) {
+func declaredResults(v *web.Visit, text string) (out []events.SearchResult) {
 	cat, _ := v.Catalogue()
 	for _, c := range web.OfferedChannels(cat) {
 		if c.Own && !v.InPortal() && web.ContainsFold(text, c.Name) {
-			out = append(out, events.Result{Kind: "Channel", Label: c.Name, Href: web.At("/channels/{}", c.Name)})
+			out = append(out, events.SearchResult{Kind: "Channel", Label: c.Name, Href: web.At("/channels/{}", c.Name)})
 		}
 		for _, t := range c.Declared.Events {
-			if len(out) < events.FoundMost && !t.Archived && web.ContainsFold(text, t.Name) {
-				out = append(out, events.Result{Kind: "Event type", Label: t.Name, Detail: web.ChannelTitle(c.Name), Href: catalogue.TypeHref(c.Name, t.Name)})
+			if len(out) < events.MaxResults && !t.Archived && web.ContainsFold(text, t.Name) {
+				out = append(out, events.SearchResult{Kind: "Event type", Label: t.Name, Detail: web.ChannelTitle(c.Name), Href: catalogue.TypeHref(c.Name, t.Name)})
 			}
 		}
 	}
-	return out[:min(len(out), events.FoundMost)]
+	return out[:min(len(out), events.MaxResults)]
 }
 
 // screenResults lists the screens that the caller may open.
-func screenResults(v *web.Visit) (entries []events.Result) {
+func screenResults(v *web.Visit) (entries []events.SearchResult) {
 	for _, it := range v.Reachable() {
-		entries = append(entries, events.Result{Kind: "Page", Label: it.Label, Href: it.Href, Key: it.Key})
+		entries = append(entries, events.SearchResult{Kind: "Page", Label: it.Label, Href: it.Href, Key: it.Key})
 	}
 	return entries
 }

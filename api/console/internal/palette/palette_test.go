@@ -23,7 +23,4 @@ func TestOwnChannels_palette(t *testing.T) {
 	}
 }
 
-func TestPages(t *testing.T) {
-	t.Parallel()
-	consoletest.Pages{Area: palette.Area()}.Test(t)
-}
+func TestPages(t *testing.T) { consoletest.Pages{Area: palette.Area()}.Test(t) }

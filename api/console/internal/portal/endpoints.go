@@ -37,7 +37,7 @@ func endpointScreens() []web.Screen {
 		{Path: one + "/secret", Scope: read, PostScope: model.ScopeSigningReveal, MaxBody: web.MaxEventsForm, Scripts: health.ChartScripts, Get: backToEndpoint, Post: showEndpoint},
 		{Path: one + "/test", Scope: read, PostScope: model.ScopeEventsTest, Anytime: true, Scripts: health.ChartScripts, Get: backToEndpoint, Post: testEndpoint},
 		{Path: one + "/state", Title: "Pause or resume", Scope: manage, Post: switchEndpoint},
-		{Path: one + "/signing-secret/rotate", File: "signing.html", Title: "Rotate signing secret", Scope: manage, Get: signing.IfShown(signing.AskRotate), Post: signing.IfShown(signing.Rotate)},
+		{Path: one + "/signing-secret/rotate", File: "signing.html", Title: "Rotate signing secret", Scope: manage, Get: signing.RequireReveal(signing.AskRotate), Post: signing.RequireReveal(signing.Rotate)},
 		{Path: one + "/delete", File: "confirm.html", Title: "Delete endpoint", Scope: manage, Get: askDeleteEndpoint, Post: deleteEndpoint},
 	}
 }
@@ -131,16 +131,16 @@ func listEndpoints(v *web.Visit) (*web.Answer, error) {
 		return v.BadFilter(&view, view.Filter, web.MoveErrors(err, "search", "q"), "q")
 	}
 	view.Pager = web.PagerOf(page)
-	health := health.WebhooksOf(v, page.Results)
+	webhooks := health.WebhooksOf(v, page.Results)
 	for _, p := range page.Results {
 		e, err := endpoint.Of(v.Ctx(), v.API, p, 1)
 		if err != nil {
 			return nil, err
 		}
-		view.Rows = append(view.Rows, endpointRow{e, health[p.ProfileID]})
+		view.Rows = append(view.Rows, endpointRow{e, webhooks[p.ProfileID]})
 	}
 	if view.Pager.Total == 0 && q == "" && v.Can(model.ScopeSubscriptionsManage) {
-		if view.First, err = openEndpointForm(v, v.BlankForm(), endpoint.Endpoint{}); err != nil {
+		if view.First, err = openEndpointForm(v, web.NewForm(), endpoint.Endpoint{}); err != nil {
 			return nil, err
 		}
 	}
@@ -207,8 +207,8 @@ func (view *endpointView) addSigning(v *web.Visit, reveal bool) {
 			view.Secret, secret = &s, s.SecretKey.Reveal()
 		}
 	}
-	signing := cmp.Or(view.Profile.Signing, &client.ProfileSigning{})
-	if row, known := scheme.Find(signing.Scheme, signing.Header); known {
+	sig := cmp.Or(view.Profile.Signing, &client.ProfileSigning{})
+	if row, known := scheme.Find(sig.Scheme, sig.Header); known {
 		view.Header, view.Snippets = row.Header(), row.Snippets(secret)
 	}
 }

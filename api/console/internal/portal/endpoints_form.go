@@ -159,7 +159,7 @@ func storedEndpointForm(v *web.Visit, f *web.Form) (*endpointForm, error) {
 }
 
 func editEndpoint(v *web.Visit) (*web.Answer, error) {
-	view, err := storedEndpointForm(v, v.BlankForm())
+	view, err := storedEndpointForm(v, web.NewForm())
 	if err != nil {
 		return nil, err
 	}

@@ -127,8 +127,8 @@ func TestPortal_entries(t *testing.T) {
 		fakeapi.Billed(api)
 		api.Caller.Scopes = scopes
 		c := consoletest.New(t, api)
-		first := strings.TrimPrefix(consoletest.AskPortal(t, c, "GET", "/open?token=blfp_link1_secret").Header().Get("Location"), consoletest.Portal)
-		front, _, folded := strings.Cut(consoletest.AskPortal(t, c, "GET", first).Body.String(), `<details class="more advanced"><summary>Advanced`)
+		first := strings.TrimPrefix(consoletest.PortalRequest(t, c, "GET", "/open?token=blfp_link1_secret").Header().Get("Location"), consoletest.Portal)
+		front, _, folded := strings.Cut(consoletest.PortalRequest(t, c, "GET", first).Body.String(), `<details class="more advanced"><summary>Advanced`)
 		var labels []string
 		for _, m := range entry.FindAllStringSubmatch(front, -1) {
 			labels = append(labels, m[1])
@@ -137,7 +137,7 @@ func TestPortal_entries(t *testing.T) {
 			t.Errorf("%v: %s (Advanced folded: %v), want %s", scopes, got, folded, want)
 		}
 		for _, path := range []string{"/endpoints", "/endpoints/live", "/events", "/event-catalogue/BILLING?event=invoice.paid"} {
-			if _, main, _ := strings.Cut(consoletest.AskPortal(t, c, "GET", path).Body.String(), "<main"); regexp.MustCompile(`method="post"|/new-endpoint|/edit|/delete`).MatchString(main) {
+			if _, main, _ := strings.Cut(consoletest.PortalRequest(t, c, "GET", path).Body.String(), "<main"); regexp.MustCompile(`method="post"|/new-endpoint|/edit|/delete`).MatchString(main) {
 				t.Errorf("%v: %s offers a change", scopes, path)
 			}
 		}

@@ -66,7 +66,7 @@ func createCertificate(v *web.Visit, f *web.Form, id string) (warnings string, e
 type certificateFormView struct{ Form *web.Form }
 
 func newCertificate(v *web.Visit) (*web.Answer, error) {
-	return v.Show(certificateFormView{v.BlankForm()}).Under("Certificates", web.At("/certificates")), nil
+	return v.Show(certificateFormView{web.NewForm()}).Under("Certificates", web.At("/certificates")), nil
 }
 
 func uploadCertificate(v *web.Visit) (*web.Answer, error) {

@@ -43,7 +43,7 @@ func calmUnused(v *web.Visit, rows []certificateRow) {
 	if !slices.ContainsFunc(rows, ends) {
 		return
 	}
-	used, err := health.EndingCertificates(v, client.Read{Stale: true})
+	used, err := health.ExpiringCertificates(v, client.Read{Stale: true})
 	if err != nil || used.Paging.TotalResults > len(used.Results) {
 		return
 	}

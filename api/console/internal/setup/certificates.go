@@ -153,7 +153,7 @@ func certificateAnswer(v *web.Visit, a *web.Answer) *web.Answer {
 }
 
 func showCertificate(v *web.Visit) (*web.Answer, error) {
-	view, err := certificatePage(v, v.BlankForm())
+	view, err := certificatePage(v, web.NewForm())
 	if err != nil {
 		return nil, err
 	}

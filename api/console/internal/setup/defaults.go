@@ -55,7 +55,7 @@ func newDefaultsView(f *web.Form) defaultsView {
 }
 
 func showDefaults(v *web.Visit) (*web.Answer, error) {
-	f, tag := v.BlankForm(), ""
+	f, tag := web.NewForm(), ""
 	d, err := v.API.Catalogue().Defaults(client.KeepETag(v.Ctx(), &tag), client.Read{})
 	if err != nil {
 		return nil, err

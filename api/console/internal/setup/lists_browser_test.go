@@ -31,7 +31,7 @@ func TestBrowser_refusedFilter(t *testing.T) {
 		return fakeapi.Paged([]client.Profile{fakeapi.ProfileNamed("orders", "https://example.com/hook", "", "")})(r)
 	})
 	b.Show(consoletest.New(t, api))
-	ctx, cancel := context.WithTimeout(b.Ctx, consoletest.PageLife)
+	ctx, cancel := context.WithTimeout(b.Ctx, consoletest.PageTimeout)
 	defer cancel()
 	if err := b.Open(ctx, browsertest.Narrow, "/profiles"); err != nil {
 		t.Fatal(err)
@@ -59,7 +59,7 @@ func TestBrowser_refusedTail(t *testing.T) {
 	t.Parallel()
 	b := consoletest.NewBrowser(t)
 	b.Show(consoletest.New(t, fakeapi.New().Set("GET "+"/events/1/tail", model.Invalid("/profileId", "must be shorter"))))
-	ctx, cancel := context.WithTimeout(b.Ctx, consoletest.PageLife)
+	ctx, cancel := context.WithTimeout(b.Ctx, consoletest.PageTimeout)
 	defer cancel()
 	if err := b.Open(ctx, browsertest.Narrow, "/tail?profileId=long"); err != nil {
 		t.Fatal(err)
@@ -105,7 +105,7 @@ func TestBrowser_latestInputWins(t *testing.T) {
 			u.Type(tt.first)
 			select {
 			case <-held:
-			case <-time.After(consoletest.PageLife):
+			case <-time.After(consoletest.PageTimeout):
 				t.Fatal("the page asks for nothing")
 			}
 			u.Type(tt.then)

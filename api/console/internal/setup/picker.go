@@ -32,7 +32,7 @@ type suggestions struct {
 // picker returns a handler that searches a whole list for the typed text and answers with suggestions.
 func picker[T any](of func(T) web.Option, search func(*web.Visit, string, client.Read) (client.Page[T], error)) func(*web.Visit) (*web.Answer, error) {
 	return func(v *web.Visit) (*web.Answer, error) {
-		p, err := search(v, v.Query("q"), client.Read{Size: web.PickedMost})
+		p, err := search(v, v.Query("q"), client.Read{Size: web.MaxChoices})
 		if err != nil {
 			return nil, err
 		}

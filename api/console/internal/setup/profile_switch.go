@@ -52,7 +52,7 @@ func askDisableProfile(v *web.Visit) (*web.Answer, error) {
 	}
 	k := web.Confirmation{
 		Question: "Disable profile " + p.ProfileID + "?", Verb: "Disable and skip new events", Cancel: web.At("/profiles/{}", p.ProfileID),
-		Effects: []string{health.SkipsEvents, "To keep new events, pause the profile instead."},
+		Effects: []string{health.DisabledEffect, "To keep new events, pause the profile instead."},
 	}
 	return v.Confirm(k).Under("Notification profiles", web.At("/profiles")).Under(p.ProfileID, k.Cancel), nil
 }
@@ -64,7 +64,7 @@ func switchProfile(v *web.Visit) (*web.Answer, error) {
 		return nil, err
 	}
 	if !on {
-		return v.Warn(web.At("/profiles/{}", id), "The profile %s is disabled. %s", id, health.SkipsEvents), nil
+		return v.Warn(web.At("/profiles/{}", id), "The profile %s is disabled. %s", id, health.DisabledEffect), nil
 	}
 	return v.Done(web.At("/profiles/{}", id), "The profile %s is enabled.", id), nil
 }
@@ -108,6 +108,6 @@ func profileSwitches() []bulkAction {
 		{Verb: "Pause", done: "paused", Icon: "pause", Effect: "New and existing deliveries stay pending until the profiles are resumed.", do: set(client.ProfileUpdate{Paused: model.Some(true)})},
 		{Verb: "Resume", done: "resumed", Icon: "play", Effect: "Pending deliveries will be sent.", do: set(client.ProfileUpdate{Paused: model.Some(false)})},
 		{Verb: "Enable", done: "enabled", Icon: "check", Effect: "The profiles will receive new events again. You can replay events missed after a 410 from each profile's page.", do: set(client.ProfileUpdate{Enabled: model.Some(true)})},
-		{Verb: "Disable", done: "disabled", Icon: "warn", Effect: health.SkipsEvents + " To keep new events, pause the profiles instead.", do: set(client.ProfileUpdate{Enabled: model.Some(false)})},
+		{Verb: "Disable", done: "disabled", Icon: "warn", Effect: health.DisabledEffect + " To keep new events, pause the profiles instead.", do: set(client.ProfileUpdate{Enabled: model.Some(false)})},
 	}
 }

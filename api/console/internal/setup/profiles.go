@@ -200,7 +200,7 @@ func profilePage(v *web.Visit, f *web.Form, edit bool) (profileFormView, error) 
 }
 
 func newProfile(v *web.Visit) (*web.Answer, error) {
-	f := v.BlankForm()
+	f := web.NewForm()
 	if err := defaultProfile(v, f, ""); err != nil {
 		return nil, err
 	}
@@ -249,7 +249,7 @@ func profileAgain(v *web.Visit, f *web.Form, edit bool, err error) (*web.Answer,
 }
 
 func editProfile(v *web.Visit) (*web.Answer, error) {
-	f, tag := v.BlankForm(), ""
+	f, tag := web.NewForm(), ""
 	p, err := v.API.Profile(client.KeepETag(v.Ctx(), &tag), v.Param("id"), client.Read{})
 	if err != nil {
 		return nil, err
@@ -451,6 +451,6 @@ func sendProfileTest(v *web.Visit) (*web.Answer, error) {
 	}
 	view.Report, view.OK = &report, report.Attempt.Outcome == "ok"
 	view.Remedy = health.RemedyOf(view.ID, report.URL, &report.Attempt)
-	view.Sent, view.Answer = events.TestBody(channel, name, report), events.ReportOf(report.Attempt).Answer()
+	view.Sent, view.Answer = events.BodyOfTest(channel, name, report), events.ReportOf(report.Attempt).Answer()
 	return profileTestAnswer(v, v.Show(view)), nil
 }

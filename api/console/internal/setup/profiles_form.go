@@ -112,12 +112,12 @@ func profileFieldNames(prefix string) []string {
 
 // offered loads the authentication settings and certificates that a profile's form offers.
 func (r *reading) offered(p *profileFields) error {
-	settings, err := r.v.API.SecuritySettings(r.v.Ctx(), client.SecurityFilter{}, r.part(0, web.PickedMost))
+	settings, err := r.v.API.SecuritySettings(r.v.Ctx(), client.SecurityFilter{}, r.part(0, web.MaxChoices))
 	if err != nil {
 		return err
 	}
 	p.Settings = choiceOf(settings, p.Form.Value(p.N("useSecurity")), securityOption)
-	certs, err := r.v.API.Certificates(r.v.Ctx(), nil, r.part(0, web.PickedMost))
+	certs, err := r.v.API.Certificates(r.v.Ctx(), nil, r.part(0, web.MaxChoices))
 	if model.CodeOf(err) == model.CodeLimit {
 		err = nil // certificates have a small limit of their own; without their list the rest still works
 	}
@@ -311,7 +311,7 @@ func secondsOf(f *web.Form, name, s string) int64 {
 	}
 	d, err := time.ParseDuration(s)
 	if err != nil || d%time.Second != 0 {
-		f.AddError(name, fmt.Sprintf("%q is not a valid duration. Enter seconds, or a value such as 30s, 5m or 24h.", format.Clip(s, format.QuotedMost)))
+		f.AddError(name, fmt.Sprintf("%q is not a valid duration. Enter seconds, or a value such as 30s, 5m or 24h.", format.Clip(s, format.MaxQuoted)))
 		return 0
 	}
 	return int64(d / time.Second)

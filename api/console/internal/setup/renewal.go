@@ -99,7 +99,7 @@ func renewalAnswer(v *web.Visit, a *web.Answer, err error) (*web.Answer, error) 
 var idDate = regexp.MustCompile(`[-_.]20\d\d(-\d\d){0,2}$`)
 
 func askRenewal(v *web.Visit) (*web.Answer, error) {
-	f, old := v.BlankForm(), v.Param("id")
+	f, old := web.NewForm(), v.Param("id")
 	id := idDate.ReplaceAllString(old, "") + v.Now().UTC().Format("-2006-01-02")
 	if id == old {
 		id += "-2"

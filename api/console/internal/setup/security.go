@@ -165,7 +165,7 @@ func securityForm(v *web.Visit, f *web.Form, edit bool) securityFormView {
 }
 
 func newSecurity(v *web.Visit) (*web.Answer, error) {
-	f := v.BlankForm()
+	f := web.NewForm()
 	f.Set("type", string(model.CredentialsBasic))
 	f.Set("credentials.algorithm", string(model.HMACSHA256))
 	return v.Show(securityForm(v, f, false)).Under("Authentication settings", web.At("/authentication")), nil
@@ -198,7 +198,7 @@ func createSecurity(v *web.Visit) (*web.Answer, error) {
 }
 
 func editSecurity(v *web.Visit) (*web.Answer, error) {
-	f, tag := v.BlankForm(), ""
+	f, tag := web.NewForm(), ""
 	s, err := v.API.Security(client.KeepETag(v.Ctx(), &tag), v.Param("id"), client.Read{})
 	if err != nil {
 		return nil, err
@@ -260,7 +260,7 @@ func askRotate(v *web.Visit) (*web.Answer, error) {
 	if s.Type != string(model.CredentialsHMAC) {
 		return nil, model.Errorf(model.CodeInvalid, "only HMAC keys can be rotated: edit the authentication setting instead")
 	}
-	f := v.BlankForm()
+	f := web.NewForm()
 	f.Set("overlap", signing.OverlapDefault)
 	return rotateAnswer(v, v.Show(rotatePage(v, f))), nil
 }

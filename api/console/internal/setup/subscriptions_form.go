@@ -96,7 +96,7 @@ func subscriptionPage(v *web.Visit, f *web.Form, edit bool) (*subscriptionForm, 
 	view.offer(cat)
 	view.Tuples = tuplesOf(f)
 	r := newReading(v)
-	ps, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{}, r.part(0, web.PickedMost))
+	ps, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{}, r.part(0, web.MaxChoices))
 	if err != nil {
 		return nil, err
 	}
@@ -360,7 +360,7 @@ func previewMatches(v *web.Visit, cat *model.Catalogue, draft ChannelSubscriptio
 }
 
 func editSubscription(v *web.Visit) (*web.Answer, error) {
-	f, tag := v.BlankForm(), ""
+	f, tag := web.NewForm(), ""
 	s, err := v.API.Subscription(client.KeepETag(v.Ctx(), &tag), v.Param("channel"), v.Param("id"), client.Read{})
 	if err != nil {
 		return nil, err

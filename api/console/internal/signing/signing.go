@@ -14,9 +14,9 @@ func signingScreens() []web.Screen {
 	const ofProfile, ofAccount, reveal = "/profiles/{id}/signing-secret", "/accounts/{account}/signing-secret", model.ScopeSigningReveal
 	return []web.Screen{
 		{Path: ofProfile + "/reveal", File: "signing.html", Title: "Signing secret", Scope: reveal, Post: revealSigning},
-		{Path: ofProfile + "/rotate", File: "signing.html", Title: "Rotate signing secret", Scope: model.ScopeSubscriptionsManage, Get: IfShown(AskRotate), Post: IfShown(Rotate)},
+		{Path: ofProfile + "/rotate", File: "signing.html", Title: "Rotate signing secret", Scope: model.ScopeSubscriptionsManage, Get: RequireReveal(AskRotate), Post: RequireReveal(Rotate)},
 		{Path: ofAccount + "/reveal", File: "signing.html", Title: "Signing secret", Scope: reveal, Post: revealSigning},
-		{Path: ofAccount + "/rotate", File: "signing.html", Title: "Rotate signing secret", Scope: model.ScopeAccountsManage, Get: IfShown(AskRotate), Post: IfShown(Rotate)},
+		{Path: ofAccount + "/rotate", File: "signing.html", Title: "Rotate signing secret", Scope: model.ScopeAccountsManage, Get: RequireReveal(AskRotate), Post: RequireReveal(Rotate)},
 	}
 }
 
@@ -33,9 +33,9 @@ func CardOf(v *web.Visit, owner string, rotate model.Scope) Card {
 	return Card{owner + "/signing-secret/reveal", owner + "/signing-secret/rotate", shows, shows && v.Can(rotate)}
 }
 
-// IfShown wraps a handler that rotates a secret, and refuses callers who may not reveal the new
+// RequireReveal wraps a handler that rotates a secret, and refuses callers who may not reveal the new
 // one. Their receivers would reject every request once the overlap has ended.
-func IfShown(handle func(*web.Visit) (*web.Answer, error)) func(*web.Visit) (*web.Answer, error) {
+func RequireReveal(handle func(*web.Visit) (*web.Answer, error)) func(*web.Visit) (*web.Answer, error) {
 	return func(v *web.Visit) (*web.Answer, error) {
 		switch {
 		case v.Can(model.ScopeSigningReveal):
@@ -123,16 +123,16 @@ func rotateSigningPage(v *web.Visit, f *web.Form) signingView {
 }
 
 // AskRotate shows the form that rotates the signing secret of the profile, endpoint or account
-// named in the URL. Wrap it in [IfShown].
+// named in the URL. Wrap it in [RequireReveal].
 func AskRotate(v *web.Visit) (*web.Answer, error) {
-	f := v.BlankForm()
+	f := web.NewForm()
 	f.Set("overlap", OverlapDefault)
 	view := rotateSigningPage(v, f)
 	return view.under(v.Show(view).Titled("Rotate signing secret for %s", view.Name)), nil
 }
 
 // Rotate handles the form of [AskRotate]: it replaces the secret and redirects to the page of its
-// owner. Wrap it in [IfShown].
+// owner. Wrap it in [RequireReveal].
 func Rotate(v *web.Visit) (*web.Answer, error) {
 	f := v.Form()
 	view := rotateSigningPage(v, f)

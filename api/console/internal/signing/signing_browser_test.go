@@ -24,7 +24,7 @@ func TestBrowser_signingSecretRevealed(t *testing.T) {
 		"previousSecretKeyValidUntil": "2026-11-27T12:00:00Z", "inUse": true,
 	})
 	b.Show(consoletest.New(t, api))
-	ctx, cancel := context.WithTimeout(b.Ctx, consoletest.PageLife)
+	ctx, cancel := context.WithTimeout(b.Ctx, consoletest.PageTimeout)
 	defer cancel()
 	if err := b.Open(ctx, browsertest.Narrow, "/profiles/crm"); err != nil {
 		t.Fatal(err)

@@ -22,7 +22,7 @@ func TestBrowser_keyboard(t *testing.T) {
 	api := fakeapi.New().Set("GET /search/1/results", map[string]any{})
 	fakeapi.BusyOverview("orders", 1)(api)
 	b.Show(consoletest.New(t, api))
-	ctx, cancel := context.WithTimeout(b.Ctx, consoletest.PageLife)
+	ctx, cancel := context.WithTimeout(b.Ctx, consoletest.PageTimeout)
 	defer cancel()
 	if err := b.Open(ctx, browsertest.Wide, "/"); err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func TestBrowser_signIn(t *testing.T) {
 	fakeapi.BusyOverview("orders", 1)(api)
 	b.Show(consoletest.New(t, api))
 	b.SignedIn.Store(false)
-	ctx, cancel := context.WithTimeout(b.Ctx, consoletest.PageLife)
+	ctx, cancel := context.WithTimeout(b.Ctx, consoletest.PageTimeout)
 	defer cancel()
 	if err := b.Open(ctx, browsertest.Wide, "/settings"); err != nil {
 		t.Fatal(err)
@@ -100,7 +100,7 @@ func BenchmarkPaint(b *testing.B) {
 	fakeapi.BusyOverview("orders", 1)(api)
 	tab.Show(consoletest.New(b, api))
 	paint := func() float64 {
-		ctx, cancel := context.WithTimeout(tab.Ctx, consoletest.PageLife)
+		ctx, cancel := context.WithTimeout(tab.Ctx, consoletest.PageTimeout)
 		defer cancel()
 		if err := tab.Open(ctx, browsertest.Wide, "/"); err != nil {
 			b.Fatal(err)

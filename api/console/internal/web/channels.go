@@ -143,13 +143,13 @@ func SamplePayload(v *Visit, channel, event string) (json.RawMessage, error) {
 	return json.RawMessage("{}"), nil
 }
 
-// example is an event for the commands that a page suggests.
-type example struct{ Channel, Event, Payload string }
+// ExampleEvent is an event for the commands that a page suggests.
+type ExampleEvent struct{ Channel, Event, Payload string }
 
 // Example returns an event for suggested commands: of one of the platform's own types if there is any,
 // and otherwise of a built-in type that is not hidden.
-func (p *Page) Example() example {
-	sms := example{"SMS", "DELIVERY", `{"messageId":"m-1"}`}
+func (p *Page) Example() ExampleEvent {
+	sms := ExampleEvent{"SMS", "DELIVERY", `{"messageId":"m-1"}`}
 	if p.Portal != nil { // it shows no commands
 		return sms
 	}
@@ -160,7 +160,7 @@ func (p *Page) Example() example {
 		return sms
 	}
 	c := channels[max(i, 0)]
-	x := example{c.Name, FirstEvent(c), "{}"}
+	x := ExampleEvent{c.Name, FirstEvent(c), "{}"}
 	if payload, err := SamplePayload(p.v, x.Channel, x.Event); err == nil && len(payload) <= exampleMost {
 		x.Payload = string(payload)
 	}
@@ -171,7 +171,7 @@ func (p *Page) Example() example {
 const exampleMost = 400
 
 // Published returns the event's JSON, quoted as one shell word.
-func (x example) Published() string {
+func (x ExampleEvent) Published() string {
 	return format.ShellQuote(`{"channel":"` + x.Channel + `","event":"` + x.Event + `","payload":` + x.Payload + `}`)
 }
 

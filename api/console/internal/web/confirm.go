@@ -28,7 +28,7 @@ type Link struct{ Label, Href string }
 // Confirm returns the page that asks k's question.
 func (v *Visit) Confirm(k Confirmation) *Answer {
 	if k.Form == nil {
-		k.Form = v.BlankForm()
+		k.Form = NewForm()
 	}
 	a := v.Show(k)
 	a.File = "confirm.html"

@@ -11,7 +11,7 @@ import (
 
 // Filters returns a form filled with the named query parameters.
 func (v *Visit) Filters(names ...string) *Form {
-	f := v.BlankForm()
+	f := NewForm()
 	q := v.Request.URL.Query()
 	for _, n := range names {
 		if q.Has(n) {
@@ -43,10 +43,10 @@ func (v *Visit) TimeRange(f *Form, from, to string) (begin, end time.Time) {
 	return begin, end
 }
 
-// FieldTime is the time layout of a datetime-local field.
-const FieldTime = "2006-01-02T15:04"
+// TimeLayout is the time layout of a datetime-local field.
+const TimeLayout = "2006-01-02T15:04"
 
-// TimeField returns the time in a field, in UTC, and rewrites the field in the layout [FieldTime]. It
+// TimeField returns the time in a field, in UTC, and rewrites the field in the layout [TimeLayout]. It
 // accepts the formats of browsers and RFC 3339. It returns the zero time for an empty field, and also
 // records an error for an invalid one.
 func TimeField(f *Form, name string) time.Time {
@@ -54,9 +54,9 @@ func TimeField(f *Form, name string) time.Time {
 	if s == "" {
 		return time.Time{}
 	}
-	for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05", FieldTime, "2006-01-02 15:04:05", "2006-01-02 15:04", time.DateOnly} {
+	for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05", TimeLayout, "2006-01-02 15:04:05", "2006-01-02 15:04", time.DateOnly} {
 		if t, err := time.Parse(layout, s); err == nil && t.UTC().Year() > 0 {
-			f.Set(name, t.UTC().Format(FieldTime))
+			f.Set(name, t.UTC().Format(TimeLayout))
 			return t.UTC()
 		}
 	}

@@ -57,12 +57,9 @@ func OptionsOf(values ...string) []Option {
 	return out
 }
 
-// BlankForm returns an empty form. Fill it with [Form.Set].
-func (v *Visit) BlankForm() *Form { return NewForm() }
-
 // Form returns the posted form, without its token.
 func (v *Visit) Form() *Form {
-	f := v.BlankForm()
+	f := NewForm()
 	for name, values := range v.Request.PostForm { //nolint:forbidigo // the submitted values
 		if name != csrfField {
 			f.Fields[name] = slices.Clone(values)

@@ -23,7 +23,7 @@ func TestForm_invalid(t *testing.T) {
 		{"/retry/schedule/2", ""},
 	} {
 		v := &Visit{screen: &Screen{}}
-		f := v.BlankForm()
+		f := NewForm()
 		a, err := v.Invalid(nil, f, &model.Error{Code: model.CodeInvalid, Message: "m", Fields: []model.FieldError{{Field: row.path, Message: "is wrong"}}}, fields...)
 		if err != nil || a.Status != http.StatusUnprocessableEntity {
 			t.Fatalf("%s: %v, %v", row.path, a, err)
@@ -43,13 +43,13 @@ func TestForm_invalid(t *testing.T) {
 func TestForm_invalid_other(t *testing.T) {
 	t.Parallel()
 	v := &Visit{screen: &Screen{}}
-	if _, err := v.Invalid(nil, v.BlankForm(), errors.New("x")); err == nil {
+	if _, err := v.Invalid(nil, NewForm(), errors.New("x")); err == nil {
 		t.Error("an error of ours became one of the form")
 	}
-	if _, err := v.Invalid(nil, v.BlankForm(), model.Errorf(model.CodeUnauthorized, "x")); err == nil {
+	if _, err := v.Invalid(nil, NewForm(), model.Errorf(model.CodeUnauthorized, "x")); err == nil {
 		t.Error("the end of a session became an error of the form")
 	}
-	f := v.BlankForm()
+	f := NewForm()
 	if a, err := v.Invalid(nil, f, model.Errorf(model.CodeInUse, "still used")); err != nil || a.Status != http.StatusConflict || f.Problem != "Still used" {
 		t.Errorf("%v, %v, %q", a, err, f.Problem)
 	}

@@ -90,8 +90,8 @@ func (v *Visit) SortedPage() client.Read {
 	return r
 }
 
-// sortHeading is the heading of a column that sorts its list.
-type sortHeading struct {
+// SortHeading is the heading of a column that sorts its list.
+type SortHeading struct {
 	Label, Class, Href string
 	// State is the value of aria-sort. It is empty if the list is not sorted by this column.
 	State string
@@ -99,14 +99,14 @@ type sortHeading struct {
 
 // Sort returns a column heading that sorts the list. Successive clicks select the order given by
 // first, then its reverse, then the default order (newest first).
-func (p *Page) Sort(first, label, class string) sortHeading {
+func (p *Page) Sort(first, label, class string) SortHeading {
 	reverse, descending := strings.CutPrefix(first, "-")
 	if !descending {
 		reverse = "-" + first
 	}
 	now := p.Query("sort")
 	next, current := map[string]string{first: reverse, reverse: ""}[now]
-	h := sortHeading{Label: label, Class: class, Href: p.With("sort", next)}
+	h := SortHeading{Label: label, Class: class, Href: p.With("sort", next)}
 	switch {
 	case !current:
 		h.Href = p.With("sort", first)

@@ -17,7 +17,4 @@ func pages() consoletest.Pages {
 	}
 }
 
-func TestPages(t *testing.T) {
-	t.Parallel()
-	pages().Test(t)
-}
+func TestPages(t *testing.T) { pages().Test(t) }

@@ -14,7 +14,7 @@ type ownPassword struct {
 }
 
 func askOwnPassword(v *Visit) (*Answer, error) {
-	return v.Show(ownPassword{v.BlankForm(), v.Caller.Username}), nil
+	return v.Show(ownPassword{NewForm(), v.Caller.Username}), nil
 }
 
 func changeOwnPassword(v *Visit) (*Answer, error) {

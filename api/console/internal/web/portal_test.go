@@ -44,9 +44,9 @@ func TestPortal_door(t *testing.T) {
 		if tt.refusal != "" {
 			api.Set(openRoute, model.Errorf(tt.refusal, "the leader refuses"))
 		}
-		res := consoletest.AskPortal(t, consoletest.New(t, api), tt.method, testDoor, "Cookie", tt.cookie, "Sec-Fetch-Site", cmp.Or(tt.site, "same-origin"))
+		res := consoletest.PortalRequest(t, consoletest.New(t, api), tt.method, testDoor, "Cookie", tt.cookie, "Sec-Fetch-Site", cmp.Or(tt.site, "same-origin"))
 		got := res.Body.String() + strings.Join(res.Header().Values("Set-Cookie"), "\n")
-		if uses := len(api.Seen(openRoute)); res.Code != tt.status || uses != tt.uses || !strings.Contains(got, tt.has) || consoletest.Strayings(t, res) != nil {
+		if uses := len(api.Seen(openRoute)); res.Code != tt.status || uses != tt.uses || !strings.Contains(got, tt.has) || consoletest.PortalLeaks(t, res) != nil {
 			t.Errorf("%s: %d after %d uses, want %d after %d with %q\n%s", name, res.Code, uses, tt.status, tt.uses, tt.has, got)
 		}
 	}
@@ -58,7 +58,7 @@ func TestPortal_textStaysText(t *testing.T) {
 	const typed = `/console/a href="/console/b" "href":"/console/c"`
 	api := fakeapi.New().AsCustomer()
 	api.Caller.Portal.AccountName = typed
-	body := consoletest.AskPortal(t, consoletest.New(t, api), "GET", "/settings?back="+url.QueryEscape(typed)).Body.String()
+	body := consoletest.PortalRequest(t, consoletest.New(t, api), "GET", "/settings?back="+url.QueryEscape(typed)).Body.String()
 	for _, want := range []string{"<bdi>" + typed, `value="` + typed} {
 		if !strings.Contains(html.UnescapeString(body), want) {
 			t.Errorf("the page lacks %s", want)

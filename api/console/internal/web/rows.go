@@ -54,17 +54,17 @@ type BulkItem struct {
 	ToProfile bool
 }
 
-// bulkButton is the button of a bulk action.
-type bulkButton struct {
+// BulkButton is the button of a bulk action.
+type BulkButton struct {
 	*BulkItem
 	Href string
 }
 
 // BulkActions returns the actions that the caller may apply to selected rows of this page's list.
-func (p *Page) BulkActions() (out []bulkButton) {
+func (p *Page) BulkActions() (out []BulkButton) {
 	for i := range p.v.c.pages.screens {
 		if s := &p.v.c.pages.screens[i]; s.Bulk != nil && s.Bulk.List == p.v.screen.Path && s.Allows(p.scopes) {
-			out = append(out, bulkButton{s.Bulk, p.v.KeepQuery(At(s.Path))})
+			out = append(out, BulkButton{s.Bulk, p.v.KeepQuery(At(s.Path))})
 		}
 	}
 	return out

@@ -73,15 +73,16 @@ var navTitles = map[NavGroup]string{
 	NavSubscriptions: "Subscription management", NavEvents: "Events", NavCluster: "Cluster", NavAccess: "Access",
 }
 
-// menuGroup and menuItem are the menu as the layout shows it.
 type (
+	// menuGroup is a heading of the menu with its entries.
 	menuGroup struct {
 		Title string
-		Items []menuItem
+		Items []MenuItem
 		// Advanced groups are folded away in the portal.
 		Advanced bool
 	}
-	menuItem struct {
+	// MenuItem is an entry of the menu.
+	MenuItem struct {
 		Href, Label, Icon, Key string
 		Current                bool
 	}
@@ -116,7 +117,7 @@ func (c *Server) menu(scopes []model.Scope, at string, portal bool) []menuGroup 
 		if i == 0 || rows[i-1].Group != r.Group {
 			out = append(out, menuGroup{Title: navTitles[r.Group], Advanced: portal && r.Group != NavPortal})
 		}
-		item := menuItem{Href: Prefix + r.path, Label: r.Label, Icon: r.Icon, Current: within(at, r.path)}
+		item := MenuItem{Href: Prefix + r.path, Label: r.Label, Icon: r.Icon, Current: within(at, r.path)}
 		if r.Key != 0 {
 			item.Key = string(r.Key)
 		}
@@ -127,32 +128,32 @@ func (c *Server) menu(scopes []model.Scope, at string, portal bool) []menuGroup 
 }
 
 // Reachable lists the screens that the caller may open and that need no ID: those of the menu, then the others.
-func (v *Visit) Reachable() (items []menuItem) {
+func (v *Visit) Reachable() (items []MenuItem) {
 	for _, g := range v.c.menu(v.Caller.Scopes, "", v.InPortal()) {
 		items = append(items, g.Items...)
 	}
 	for _, s := range v.c.pages.screens {
 		if s.Nav == nil && s.File != "" && !s.Public && v.finds(&s) && !strings.Contains(s.Path, "{") && s.Allows(v.Caller.Scopes) {
-			items = append(items, menuItem{Label: s.Title, Href: Prefix + s.Path})
+			items = append(items, MenuItem{Label: s.Title, Href: Prefix + s.Path})
 		}
 	}
 	return items
 }
 
-// advancedMenu is the part of the portal's menu that is folded away.
-type advancedMenu struct {
+// AdvancedMenu is the part of the portal's menu that is folded away.
+type AdvancedMenu struct {
 	Groups []menuGroup
 	// Open reports whether it starts unfolded, because the page is not below one of the first entries.
 	Open bool
 }
 
 // Advanced returns the folded part of the portal's menu. It has no groups outside the portal.
-func (p *Page) Advanced() (m advancedMenu) {
+func (p *Page) Advanced() (m AdvancedMenu) {
 	m.Open = p.v.screen.Path != "/new-endpoint" && p.v.screen.File != ""
 	for _, g := range p.Menu {
 		if g.Advanced {
 			m.Groups = append(m.Groups, g)
-		} else if slices.ContainsFunc(g.Items, func(it menuItem) bool { return it.Current }) {
+		} else if slices.ContainsFunc(g.Items, func(it MenuItem) bool { return it.Current }) {
 			m.Open = false
 		}
 	}

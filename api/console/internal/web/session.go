@@ -141,7 +141,7 @@ func showSignIn(v *Visit) (*Answer, error) {
 			return v.Redirect(LocalPath(v.Query("next"))), nil
 		}
 	}
-	return v.Show(signInView{Form: v.BlankForm(), Next: LocalPath(v.Query("next")), ByKey: true, Unconfirmed: v.Query(unconfirmed) != ""}), nil
+	return v.Show(signInView{Form: NewForm(), Next: LocalPath(v.Query("next")), ByKey: true, Unconfirmed: v.Query(unconfirmed) != ""}), nil
 }
 
 // signIn exchanges the submitted credentials for an API token.
@@ -233,7 +233,7 @@ var (
 )
 
 func showSettings(v *Visit) (*Answer, error) {
-	f := v.BlankForm()
+	f := NewForm()
 	f.Set("theme", v.pref(cookieTheme, themes))
 	f.Set("clock", v.pref(cookieClock, clocks))
 	f.Set("back", v.Query("back"))

@@ -3,6 +3,7 @@ package web_test
 import (
 	"maps"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
@@ -25,7 +26,7 @@ func TestSignIn_key(t *testing.T) {
 	if res.Code != http.StatusSeeOther || res.Header().Get("Location") != "/console/settings?back=x" {
 		t.Fatalf("%d to %s\n%s", res.Code, res.Header().Get("Location"), res.Body)
 	}
-	cookies := res.Result().Cookies()
+	cookies := cookiesOf(res)
 	if len(cookies) != 1 || cookies[0].Value != "Bearer:"+fakeapi.Token || !cookies[0].HttpOnly || cookies[0].SameSite != http.SameSiteLaxMode || cookies[0].Path != web.Prefix || cookies[0].MaxAge != 3600 || cookies[0].Secure {
 		t.Errorf("cookies: %v", cookies)
 	}
@@ -42,7 +43,7 @@ func TestSignIn_password(t *testing.T) {
 	t.Parallel()
 	c := consoletest.New(t, fakeapi.New())
 	res := consoletest.Send(t, c, "POST", "/sign-in", url.Values{"way": {"password"}, "username": {"ana"}, "password": {"right-password"}}, nil)
-	if got := res.Result().Cookies(); res.Code != http.StatusSeeOther || len(got) != 1 || got[0].Value != "IBSSO:"+fakeapi.Token {
+	if got := cookiesOf(res); res.Code != http.StatusSeeOther || len(got) != 1 || got[0].Value != "IBSSO:"+fakeapi.Token {
 		t.Errorf("%d, cookies %v\n%s", res.Code, got, res.Body)
 	}
 }
@@ -57,7 +58,7 @@ func TestSignIn_wrong(t *testing.T) {
 		{"way": {"password"}, "username": {"ana"}, "password": {"wrong-canary"}},
 	} {
 		res := consoletest.Send(t, c, "POST", "/sign-in", form, nil)
-		if res.Code != http.StatusUnprocessableEntity || !strings.Contains(res.Body.String(), "Invalid or expired credentials") || len(res.Result().Cookies()) > 0 {
+		if res.Code != http.StatusUnprocessableEntity || !strings.Contains(res.Body.String(), "Invalid or expired credentials") || len(cookiesOf(res)) > 0 {
 			t.Errorf("%v: %d\n%s", form, res.Code, res.Body)
 		}
 		if strings.Contains(res.Body.String(), "canary") {
@@ -73,7 +74,7 @@ func TestSignOut(t *testing.T) {
 		api := fakeapi.New().Set("DELETE /auth/1/session", answer)
 		api.NoQuorum = answer != nil
 		res := consoletest.Post(t, consoletest.New(t, api), "/sign-out", nil)
-		got := res.Result().Cookies()
+		got := cookiesOf(res)
 		if res.Code != http.StatusSeeOther || len(got) != 1 || got[0].MaxAge != -1 || len(api.Seen("DELETE /auth/1/session")) != 1 {
 			t.Errorf("%s: %d, cookies %v", name, res.Code, got)
 		}
@@ -306,7 +307,7 @@ func TestSession_renewed(t *testing.T) {
 		if res.Code != http.StatusOK {
 			t.Errorf("%s: %d", tt.name, res.Code)
 		}
-		cookies := res.Result().Cookies()
+		cookies := cookiesOf(res)
 		if got := len(cookies) > 0; got != tt.want {
 			t.Errorf("%s: cookies %v", tt.name, cookies)
 		}
@@ -390,4 +391,8 @@ func TestVisit_fromAnotherSite(t *testing.T) {
 			t.Errorf("%s: %d to %q, refused: %v", path, res.Code, res.Header().Get("Location"), refused)
 		}
 	}
+}
+
+func cookiesOf(res *httptest.ResponseRecorder) []*http.Cookie {
+	return (&http.Response{Header: res.Header()}).Cookies()
 }

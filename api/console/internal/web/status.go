@@ -26,10 +26,10 @@ const (
 	unavailable = "The service is temporarily unavailable"
 )
 
-// statusLine is the line at the top of every page.
+// StatusLine is the line at the top of every page.
 //
 // INV console-no-false-green: it is green only if all that the caller may see was read and is well.
-type statusLine struct {
+type StatusLine struct {
 	Items []statusItem // worst first
 	// Others are the nodes that a page offers when its own has stopped answering.
 	Others []client.Node
@@ -47,8 +47,8 @@ type statusItem struct{ Tone, Text, Why, Href string }
 var ByUrgency = []string{"bad", "warn", "ok"}
 
 // Status reads the current state and returns the status line.
-func (p *Page) Status() *statusLine {
-	s := &statusLine{v: p.v, Operator: p.v.Can(model.ScopeAdminCluster)}
+func (p *Page) Status() *StatusLine {
+	s := &StatusLine{v: p.v, Operator: p.v.Can(model.ScopeAdminCluster)}
 	if s.Operator {
 		s.addNodes()
 	}
@@ -64,14 +64,14 @@ func (p *Page) Status() *statusLine {
 }
 
 // Tone returns the tone of the worst statement, or "" if the caller may see nothing to judge by.
-func (s *statusLine) Tone() string {
+func (s *StatusLine) Tone() string {
 	if len(s.Items) == 0 {
 		return ""
 	}
 	return s.Items[0].Tone
 }
 
-func (s *statusLine) add(tone, href, text, why string) {
+func (s *StatusLine) add(tone, href, text, why string) {
 	if why != "" {
 		why = strings.TrimSuffix(why, ".") + "."
 	}
@@ -80,7 +80,7 @@ func (s *statusLine) add(tone, href, text, why string) {
 
 // addReadiness reports that this node cannot make changes or accept events, even if no request has
 // failed yet.
-func (s *statusLine) addReadiness() {
+func (s *StatusLine) addReadiness() {
 	why := format.Sentence(s.v.c.readiness(s.v.Ctx()).refusing)
 	if s.v.Outage != "" {
 		why = "This node has no quorum: " + s.v.Outage
@@ -106,7 +106,7 @@ func RefusalReason(v *Visit, r event.Refusal) string {
 	return unavailable
 }
 
-func (s *statusLine) addDeliveries() {
+func (s *StatusLine) addDeliveries() {
 	v, all := s.v, s.v.OverseesAll()
 	h := v.Health(0)
 	if h.Err != nil {
@@ -142,7 +142,7 @@ func (s *statusLine) addDeliveries() {
 	}
 }
 
-func (s *statusLine) addRefusals(h event.Health, all bool) {
+func (s *StatusLine) addRefusals(h event.Health, all bool) {
 	current := slices.DeleteFunc(slices.Clone(h.Refusals), func(r event.Refusal) bool { return h.At.Sub(r.LastAt) > RefusingFor })
 	if len(current) == 0 || s.refusing {
 		return
@@ -157,7 +157,7 @@ func (s *statusLine) addRefusals(h event.Health, all bool) {
 	s.add("bad", At("/"), "Events"+whose+" are being rejected.", RefusalReason(s.v, worst))
 }
 
-func (s *statusLine) addUnmatched(kinds []event.Unmatching, all bool) {
+func (s *StatusLine) addUnmatched(kinds []event.Unmatching, all bool) {
 	if len(kinds) == 0 {
 		return
 	}
@@ -171,7 +171,7 @@ func (s *statusLine) addUnmatched(kinds []event.Unmatching, all bool) {
 	s.add("warn", At("/"), "Events"+whose+" no longer match any subscription.", "")
 }
 
-func (s *statusLine) addNodes() {
+func (s *StatusLine) addNodes() {
 	v, cluster := s.v, At("/cluster")
 	h, healthErr := fleetHealth(v)
 	nodes, err := v.API.Nodes(v.Ctx())

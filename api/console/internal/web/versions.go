@@ -32,7 +32,7 @@ func (v *Visit) Save(f *Form, change func(ctx context.Context) error, fill func(
 	if model.CodeOf(err) != model.CodeChanged {
 		return err
 	}
-	now, tag := v.BlankForm(), ""
+	now, tag := NewForm(), ""
 	if err := fill(client.KeepETag(v.Ctx(), &tag), now); err != nil {
 		return err
 	}

@@ -19,9 +19,9 @@ func WebhookURL(p client.Profile) string {
 // ProfileEnabled reports whether a profile is enabled, which is the default.
 func ProfileEnabled(p client.Profile) bool { return p.Enabled == nil || *p.Enabled }
 
-// PickedMost is how many objects a field offers at a time. An account with more gets a search field
+// MaxChoices is how many objects a field offers at a time. An account with more gets a search field
 // instead of a select.
-const PickedMost = 20
+const MaxChoices = 20
 
 // ProfileOption returns a profile as an option, labelled with its ID and URL.
 func ProfileOption(p client.Profile) Option {
