@@ -36,13 +36,15 @@ LONG += TestGroup_Linearize_neverStale/(nothing|applies_late|hands_over) TestSto
 # Simulations of many nodes, many runs or a long time.
 LONG += TestSim_five TestSim_cutOff TestSim_replay TestSim_schedule TestSim_historyOverBreakingConnections
 LONG += TestSizeAdvice TestFounder_grown TestSpread_reportsOfAFormerLeader TestDeposed_getsNoWork TestDeposed_leaseRunsOut
-LONG += TestResign_allSlow TestRefusal_hopeless TestLog_greedyAccountAge
+LONG += TestResign_allSlow TestRefusal_hopeless TestLog_greedyAccount TestLog_greedyAccountAge TestSlowLog
+# Clusters in real time whose nodes are lost one after another, and a node at its limits.
+LONG += TestNode_historyOutlivesItsNodes TestNode_statsOutlastNodes TestNode_catchUpFailover TestNode_limitReached
 # Sweeps over every byte of a file, every step of a recovery, every page of the portal, or many random inputs.
-LONG += TestOpen_bits/wal TestOpenStores_damaged TestOpen_damagedFileIsRefused TestRecover_interrupted TestPortal_unbranded
+LONG += TestOpen_bits/wal TestOpenStores_damaged TestOpen_damagedFileIsRefused TestRecover_interrupted TestRecover_histories TestPortal_unbranded
 LONG += TestLog_model TestLists_asDecoded TestChannel_reference TestGroups_allAgree
 # Very large configurations, load, and many runs of the go command.
 LONG += TestApply_channelLargerThanARequest TestConfiguration_byAnyNode TestNode_crowdedPages TestPortal_mostTypes
-LONG += TestBench_fleet TestHunter_Hunt
+LONG += TestBench_fleet TestHunter_Hunt TestAll_compile TestSource_hclogPairs
 space        := $(subst ,, )
 LONG_PATTERN  = ^$(subst /,$$/^,$(subst $(space),$$|^,$(strip $(LONG))))$$
 # Naming the packages saves linking the tests of all others.
@@ -75,7 +77,7 @@ test: ## the Go tests except the long ones, and the chaos smoke run; needs only 
 test-nodes:
 	$(GO_TEST) -skip '$(LONG_PATTERN)' -p 1 $(NODES:%=./%)
 test-go:
-	$(GO_TEST) -skip '$(LONG_PATTERN)' $$(go list ./... | grep -v $(NODES:%=-e '/%$$'))
+	$(GO_TEST) -skip '$(LONG_PATTERN)' -p 3 $$(go list ./... | grep -v $(NODES:%=-e '/%$$'))
 test-long: ## the long simulations and sweeps that test leaves out: LONG in the Makefile (part of test-full)
 	$(GO_TEST) -run '$(LONG_PATTERN)' $(LONG_PACKAGES)
 # Vet takes the time in which the long tests wait.
