@@ -106,6 +106,54 @@ func (c *Client) StartReplay(ctx context.Context, r ReplayRequest) (event.Replay
 	return post[event.ReplayJob](ctx, c, replaysPath, r)
 }
 
+// RecoveryRequest says which events a profile gets back.
+type RecoveryRequest struct {
+	// From is required. It selects the events that were accepted or given up since then. Those
+	// that still wait are selected however old they are.
+	From time.Time `json:"from"`
+	// To leaves out the events that were accepted at or after it. Zero means now.
+	To time.Time `json:"to,omitzero"`
+	// Rate is the maximum number of events per second, at most 10,000. Zero means 100.
+	Rate int `json:"rate,omitempty"`
+}
+
+// RecoveryCount is the result of [Client.CountRecovery]. No event is counted twice.
+type RecoveryCount struct {
+	// Recovery says how many events failed, are waiting and were never sent.
+	event.Recovery
+	// Count is the sum of these: the number of events that a recovery would send.
+	Count int `json:"count"`
+	// Unrecoverable is the number of missed events whose payload is gone.
+	Unrecoverable int `json:"unrecoverable"`
+	// Skipped divides Unrecoverable by reason.
+	Skipped event.Skipped `json:"skipped,omitzero"`
+	// Earlier is the number of events that failed before From. An earlier From would include them.
+	Earlier int `json:"earlier,omitempty"`
+	// More reports whether counting was stopped after 5 seconds, so that the numbers may be higher.
+	More bool `json:"more,omitempty"`
+	// MayRepeat reports whether the history cannot tell if some of the events were delivered.
+	MayRepeat bool `json:"mayRepeat,omitempty"`
+	// Coverage says what the history lacks in the range.
+	event.Coverage
+}
+
+// CountRecovery counts the events that [Client.Recover] would send for r. It sends nothing.
+//
+// It calls POST /events/1/profiles/{profileId}/recover/count and requires the scope events:read.
+func (c *Client) CountRecovery(ctx context.Context, profileID string, r RecoveryRequest) (n RecoveryCount, err error) {
+	return n, c.do(ctx, call{method: http.MethodPost, path: path(eventProfilesPath, profileID, "recover", "count"), in: r, out: &n, repeatable: true})
+}
+
+// Recover starts a replay job that sends a profile each event that it has missed, once and oldest
+// first: those that failed, are waiting or were never sent, in all its channels. Follow its
+// progress with [Client.Replay]. If a recovery of the profile that covers r is running, it returns
+// that one.
+//
+// It calls POST /events/1/profiles/{profileId}/recover and requires the scopes events:resend and events:read.
+func (c *Client) Recover(ctx context.Context, profileID string, r RecoveryRequest) (event.ReplayJob, error) {
+	return post[event.ReplayJob](ctx, c, path(eventProfilesPath, profileID, "recover"), r)
+}
+
 // Replays returns the account's last 100 replay jobs, newest first.
 //
 // It calls GET /events/1/replays and requires the scope events:read.

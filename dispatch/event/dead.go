@@ -46,11 +46,17 @@ type DeadFilter struct {
 	// gets new deliveries of the kept events that it matches and its profile has not had. From and
 	// To apply to AcceptedAt. Status must be empty.
 	SubscriptionID string `json:"subscriptionId,omitempty"`
+	// Recover is for replay jobs only, and makes one a recovery: ProfileID gets each event that it
+	// has missed between From and To, see Recovery. The other members must be empty.
+	Recover bool `json:"recover,omitempty"`
 }
 
 // Walks reports whether a job with this filter walks the list of events, and not that of
 // dead letters.
-func (f *DeadFilter) Walks() bool { return f.CatchesUp() || f.Status != "" && f.Status != StatusDead }
+func (f *DeadFilter) Walks() bool { return f.Matching() || f.Status != "" && f.Status != StatusDead }
+
+// Matching reports whether a job with this filter matches events anew, and so makes new deliveries.
+func (f *DeadFilter) Matching() bool { return f.CatchesUp() || f.Recover }
 
 // CatchesUp reports whether a job with this filter makes new deliveries for a subscription.
 func (f *DeadFilter) CatchesUp() bool { return f.SubscriptionID != "" }
@@ -114,7 +120,8 @@ type ReplayJob struct {
 	Gaps       *[]Gap `json:"gaps,omitempty"`
 	// Reason is why belfry cancelled it; empty: it did not.
 	Reason string `json:"reason,omitempty"`
-	// ConfigIndex is the UpdatedIndex of the subscription that a catch-up was started for.
+	// ConfigIndex is the UpdatedIndex of the subscription that a catch-up was started for, or the
+	// CreatedIndex of the profile of a recovery.
 	ConfigIndex uint64 `json:"-"`
 
 	// The members that follow are kept from feature level 4 on.
@@ -125,6 +132,8 @@ type ReplayJob struct {
 	MayRepeat bool `json:"mayRepeat,omitempty"`
 	// WaitReason is why a running job does not advance; empty: it does.
 	WaitReason string `json:"waitReason,omitempty"`
+	// Recovered divides Replayed, if the job is a recovery.
+	Recovered Recovery `json:"recovered,omitzero"`
 	// Tally is for jobs of dead letters.
 	Tally Tally `json:"-"`
 }
@@ -161,5 +170,8 @@ type ReplayCount struct {
 	// Skipped and MayRepeat are what the job would have.
 	Skipped   Skipped `json:"skipped,omitzero"`
 	MayRepeat bool    `json:"mayRepeat,omitempty"`
+	// Kinds divides Count, and Earlier counts the events that failed before From. Both are for recoveries.
+	Kinds   Recovery `json:"-"`
+	Earlier int      `json:"-"`
 	Coverage
 }

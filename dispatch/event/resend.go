@@ -30,6 +30,21 @@ type Resent struct {
 	PreviousStatus Status `json:"previousStatus"`
 }
 
+// Recovery counts the events that a recovery sends to a profile, each under one of three kinds.
+type Recovery struct { //nolint:recvcheck // templates call its other methods on values
+	Failed    int `json:"failed"`    // given up, whether or not the dead letter is still kept
+	Waiting   int `json:"waiting"`   // pending or retrying
+	NeverSent int `json:"neverSent"` // matched by its subscriptions now, and without a delivery that is still for it
+}
+
+// Add adds other counts.
+func (r *Recovery) Add(other Recovery) {
+	r.Failed, r.Waiting, r.NeverSent = r.Failed+other.Failed, r.Waiting+other.Waiting, r.NeverSent+other.NeverSent
+}
+
+// Total is the sum of all kinds.
+func (r Recovery) Total() int { return r.Failed + r.Waiting + r.NeverSent }
+
 // Skipped counts what a replay leaves out although it matches, by the reason why the payload is gone.
 // A catch-up counts events, including those of which too little is left to match them; other
 // jobs count deliveries.
