@@ -65,7 +65,7 @@ func (c *Client) Account(ctx context.Context, id string, r Read) (Account, error
 
 // CreateAccount creates an account with the given ID and display name, which may be empty.
 //
-// It calls POST /accounts/1/accounts and requires the scope admin:accounts.
+// It calls POST /accounts/1/accounts and requires the scope admin:customers.
 func (c *Client) CreateAccount(ctx context.Context, id, name string) (Account, error) {
 	return post[Account](ctx, c, accountsPath, Account{AccountID: id, Name: name})
 }

@@ -33,15 +33,12 @@ func (r Reach) linkRights() (rights []string) {
 
 // Note records the change of a key at a log index.
 func (h *KeyHistory) Note(before, after Reach, index uint64) {
+	h.noteCustomers(before.Scopes, after.Scopes, index)
 	had := before.linkRights()
 	for _, right := range after.linkRights() {
-		if slices.Contains(had, right) {
-			continue
+		if !slices.Contains(had, right) {
+			h.gain(right, index)
 		}
-		if h.Gained == nil {
-			h.Gained = map[string]uint64{}
-		}
-		h.Gained[right] = index
 	}
 	// Being disabled and expiring end tokens by themselves.
 	before, after = Reach{Scopes: before.Scopes, CIDRs: before.CIDRs}, Reach{Scopes: after.Scopes, CIDRs: after.CIDRs}
@@ -53,9 +50,43 @@ func (h *KeyHistory) Note(before, after Reach, index uint64) {
 	}
 }
 
+func (h *KeyHistory) gain(right string, index uint64) {
+	if h.Gained == nil {
+		h.Gained = map[string]uint64{}
+	}
+	h.Gained[right] = index
+}
+
+// customersGained returns when the key last got admin:customers, by itself or within admin:accounts.
+func (h *KeyHistory) customersGained() (index uint64, noted bool) {
+	if index, noted = h.Gained[string(ScopeAdminCustomers)]; noted {
+		return index, true
+	}
+	return h.Gained[string(ScopeAdminAccounts)], false
+}
+
+// noteCustomers keeps customersGained true. It writes nothing until the key has had that scope by
+// name: nodes below feature level four must store the same bytes.
+func (h *KeyHistory) noteCustomers(before, after []Scope, index uint64) {
+	since, noted := h.customersGained()
+	if !noted && !slices.Contains(before, ScopeAdminCustomers) && !slices.Contains(after, ScopeAdminCustomers) {
+		return
+	}
+	if !ScopeAdminCustomers.Allows(before) {
+		since = index
+	}
+	h.gain(string(ScopeAdminCustomers), since)
+}
+
 // Backs reports whether the scopes and addresses of the key have allowed it to create the link
 // at all times since it did.
 func (k Key) Backs(l PortalLink) bool {
+	if since, _ := k.History.customersGained(); l.Account != k.Account && ScopeAdminCustomers.Allows(k.Scopes) && since <= l.CreatedIndex {
+		customers := Reach{Scopes: []Scope{ScopeAdminCustomers}}
+		if l.Account != DefaultAccount && customers.ForLinks(k.Account, l.Account).Denies(l.Reach()) == "" {
+			return true
+		}
+	}
 	has := k.Reach().linkRights()
 	lacks := func(right string) bool {
 		return !slices.Contains(has, right) || k.History.Gained[right] > l.CreatedIndex

@@ -1,6 +1,9 @@
 package model
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // PortalLink lets one browser into the console of one account for a while. Only the hash
 // of its secret is stored.
@@ -12,6 +15,10 @@ type PortalLink struct {
 	// ProfileID is the profile whose page comes first. It restricts nothing.
 	ProfileID string `json:"profileId,omitempty"`
 	ReturnURL string `json:"returnUrl,omitempty"`
+	// Embedded drops the portal's header and sidebar, and Theme sets its colours. Both are stored
+	// from feature level four on.
+	Embedded bool  `json:"embedded,omitempty"`
+	Theme    Theme `json:"theme,omitempty"`
 	// ExpiresAt ends the link and the session that it has opened.
 	ExpiresAt time.Time `json:"expiresAt"`
 
@@ -19,6 +26,23 @@ type PortalLink struct {
 	CreatedBy    string `json:"createdBy,omitempty"`
 	CreatedIndex uint64 `json:"createdIndex,omitempty"`
 	Used         bool   `json:"used,omitempty"`
+}
+
+// Theme is the colour scheme that a portal link sets. Empty leaves the choice to the customer.
+type Theme string
+
+// The themes. ThemeSystem follows the customer's device.
+const (
+	ThemeLight  Theme = "LIGHT"
+	ThemeDark   Theme = "DARK"
+	ThemeSystem Theme = "SYSTEM"
+)
+
+// Validate records a violation at field unless t is empty or known.
+func (t Theme) Validate(field string, v *Violations) {
+	if t != "" && t != ThemeLight && t != ThemeDark && t != ThemeSystem {
+		v.Add(field, "must be LIGHT, DARK or SYSTEM")
+	}
 }
 
 // Reach returns what the link opens. It works from any address.
@@ -49,4 +73,19 @@ func DefaultPortalScopesOf(creator []Scope) []Scope {
 		}
 	}
 	return scopes
+}
+
+// ForLinks returns the reach that bounds the portal links into account, for credentials of the
+// account own that have the reach r.
+//
+// In other accounts, admin:customers gives a link's default scopes and no others, whatever else
+// the credentials hold. As with admin:accounts, their addresses and date are not the customer's.
+func (r Reach) ForLinks(own, account string) Reach {
+	switch {
+	case own == account || !slices.Contains(r.Scopes, ScopeAdminCustomers) || ScopeAdminAccounts.Allows(r.Scopes):
+		return r
+	case account == DefaultAccount:
+		return Reach{}
+	}
+	return Reach{Scopes: DefaultPortalScopesOf(AllScopes())}
 }

@@ -20,6 +20,7 @@ const (
 	ScopeAccountsManage      Scope = "accounts:manage" // keys and users of the own account
 	ScopeAuditRead           Scope = "audit:read"      // audit log of the own account
 	ScopeAdminAccounts       Scope = "admin:accounts"  // every account
+	ScopeAdminCustomers      Scope = "admin:customers" // creates accounts and their portal links; from feature level four on
 	ScopeAdminEvents         Scope = "admin:events"    // events of every account, with events:write and events:read; from feature level two on
 	ScopeAdminCluster        Scope = "admin:cluster"
 )
@@ -29,7 +30,7 @@ func AllScopes() []Scope {
 	return []Scope{
 		ScopeSubscriptionsManage, ScopeSubscriptionsRead, ScopeSecurityReveal, ScopeSigningReveal,
 		ScopeEventsWrite, ScopeEventsRead, ScopeEventsTest, ScopeEventsConfirm, ScopeEventsResend, ScopeEventsErase, ScopeAccountsManage, ScopeAuditRead,
-		ScopeAdminAccounts, ScopeAdminEvents, ScopeAdminCluster,
+		ScopeAdminAccounts, ScopeAdminCustomers, ScopeAdminEvents, ScopeAdminCluster,
 	}
 }
 
@@ -41,6 +42,8 @@ func (s Scope) Level() uint64 {
 		return LevelTwo
 	case ScopeSigningReveal, ScopeEventsResend, ScopeEventsErase:
 		return LevelThree
+	case ScopeAdminCustomers:
+		return LevelFour
 	default:
 		return 0
 	}
@@ -58,7 +61,8 @@ func (s Scope) Known() bool { return slices.Contains(AllScopes(), s) }
 // Allows reports whether a caller that holds have may do what needs s.
 // subscriptions:manage includes subscriptions:read, events:write includes
 // events:test and events:resend, both include events:confirm, security:reveal includes
-// signing:reveal, admin:accounts includes accounts:manage, audit:read, events:erase and admin:events.
+// signing:reveal, admin:accounts includes accounts:manage, audit:read, events:erase, admin:customers
+// and admin:events.
 func (s Scope) Allows(have []Scope) bool {
 	if slices.Contains(have, s) {
 		return true
@@ -72,7 +76,7 @@ func (s Scope) Allows(have []Scope) bool {
 		return slices.Contains(have, ScopeEventsWrite)
 	case ScopeEventsConfirm:
 		return slices.Contains(have, ScopeSubscriptionsManage) || slices.Contains(have, ScopeEventsWrite)
-	case ScopeAccountsManage, ScopeAuditRead, ScopeEventsErase, ScopeAdminEvents:
+	case ScopeAccountsManage, ScopeAuditRead, ScopeEventsErase, ScopeAdminCustomers, ScopeAdminEvents:
 		return slices.Contains(have, ScopeAdminAccounts)
 	default:
 		return false
