@@ -50,6 +50,8 @@ type (
 		Scopes           *[]string `json:"scopes"`
 		ProfileID        string    `json:"profileId"`
 		ReturnURL        string    `json:"returnUrl"`
+		Embedded         bool      `json:"embedded"`
+		Theme            string    `json:"theme"`
 	}
 	portalLinkOut struct {
 		URL       string        `json:"url"`
@@ -100,9 +102,21 @@ func (h *portalHandler) createPortalLink(r *request) error {
 	if err != nil {
 		return err
 	}
-	origin := cmp.Or(h.origin, h.proxies.Client(r.http).Origin())
-	address := origin + "/portal/" + l.ID + "/open?token=" + portalPrefix + strings.TrimPrefix(key, keyPrefix)
+	address := cmp.Or(h.origin, h.proxies.Client(r.http).Origin()) + doorPath(l, key)
 	return r.json(http.StatusCreated, portalLinkOut{URL: address, LinkID: l.ID, Scopes: l.Scopes, ExpiresAt: l.ExpiresAt})
+}
+
+// doorPath is where a link is opened. It repeats the link's look for the page that is shown
+// before there is a session.
+func doorPath(l model.PortalLink, key string) string {
+	q := url.Values{"token": {portalPrefix + strings.TrimPrefix(key, keyPrefix)}}
+	if l.Embedded {
+		q.Set("embedded", "true")
+	}
+	if l.Theme != "" {
+		q.Set("theme", strings.ToLower(string(l.Theme)))
+	}
+	return "/portal/" + l.ID + "/open?" + q.Encode()
 }
 
 // wantedPortalLink reads the link that the request asks for, if the caller may give it away.
@@ -123,6 +137,8 @@ func (h *portalHandler) wantedPortalLink(r *request) (l model.PortalLink, byDefa
 		checkNewID(&v, "profileId", in.ProfileID)
 	}
 	checkReturnURL(&v, in.ReturnURL)
+	l.Embedded, l.Theme = in.Embedded, model.Theme(strings.ToUpper(in.Theme))
+	l.Theme.Validate("theme", &v)
 	if l.Scopes, err = r.caller.grantPortal(in.Scopes, &v); err != nil {
 		return l, false, err
 	}
@@ -229,6 +245,6 @@ func (a *authenticator) byPortal(ctx context.Context, id string, cl *authtoken.C
 	}
 	return caller{
 		account: l.Account, actor: model.Actor{Name: cl.Subject}, scopes: l.Scopes, claims: cl, rate: rate,
-		portal: client.PortalSession{LinkID: id, AccountName: acct.Name, ProfileID: l.ProfileID, ReturnURL: l.ReturnURL},
+		portal: client.PortalSession{LinkID: id, AccountName: acct.Name, ProfileID: l.ProfileID, ReturnURL: l.ReturnURL, Embedded: l.Embedded, Theme: l.Theme},
 	}, nil
 }

@@ -92,6 +92,9 @@ func TestPortal_create(t *testing.T) {
 		{keyAdmin, `{"returnUrl":"` + longest + `x"}`, 400, "/returnUrl"},
 		{keyAdmin, `{"returnUrl":"javascript:alert(1)"}`, 400, "/returnUrl"},
 		{keyAdmin, `{"returnUrl":"/settings"}`, 400, "/returnUrl"},
+		{keyAdmin, `{"embedded":false,"theme":""}`, 201, "/open?token="},
+		{keyAdmin, `{"theme":"SYSTEM"}`, 201, "/open?theme=system"},
+		{keyAdmin, `{"theme":"sepia"}`, 400, "/theme"},
 		{weak, `{}`, 403, "/scopes"},
 		{weak, `{"scopes":["events:read"]}`, 403, "/scopes/0"},
 		{bound, `{}`, 403, "any address"},
@@ -167,6 +170,22 @@ func TestPortal_session(t *testing.T) {
 			t.Error("the log has the token of the link")
 		}
 	}
+}
+
+// The door learns a link's look from its URL, and the other pages from the session.
+func TestPortal_look(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t, withPortal)
+	var l portalLinkOut
+	if err := json.Unmarshal([]byte(h.must(t, http.MethodPost, acmeLinks, keyAdmin, `{"embedded":true,"theme":"dark"}`, 201)), &l); err != nil {
+		t.Fatal(err)
+	}
+	_, token, ok := strings.Cut(l.URL, "/open?embedded=true&theme=dark&token=")
+	if !ok {
+		t.Fatalf("the URL is %s", l.URL)
+	}
+	auth := map[string]string{"Authorization": h.openPortal(t, token)}
+	scenario{method: http.MethodGet, url: sessionPath, header: auth, status: 200, has: []string{`"embedded":true,"theme":"DARK"`}}.on(t, h)
 }
 
 // INV api-portal-confined: on no route does the strongest portal session of another account see or

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -64,7 +65,7 @@ func (c CreatePortalLink) apply(t *txn) (any, error) {
 	if slices.ContainsFunc(l.Scopes, func(s model.Scope) bool { return s.Level() > t.level() }) {
 		return nil, model.Invalid("scopes", "must be scopes that all nodes support")
 	}
-	if err := t.grants(nil, l.Reach()); err != nil {
+	if err := cmp.Or(linkWithin(t.level(), l), t.grants(nil, l.Reach())); err != nil {
 		return nil, err
 	}
 	switch a, found := accounts.get(t.tx, key(l.Account)); {
@@ -90,6 +91,18 @@ func (c CreatePortalLink) apply(t *txn) (any, error) {
 		model.AuditChange{Object: object, Member: "expiresAt", After: memberText("expiresAt", encodeRow(l.ExpiresAt))},
 		model.AuditChange{Object: object, Member: "scopes", After: memberText("scopes", encodeRow(l.Scopes))})
 	return nil, nil
+}
+
+// linkWithin returns errUpgradeFirst for the first field of l that needs a higher feature level.
+func linkWithin(level uint64, l model.PortalLink) error {
+	switch {
+	case level >= model.LevelFour:
+	case l.Embedded:
+		return errUpgradeFirst("embedded")
+	case l.Theme != "":
+		return errUpgradeFirst("theme")
+	}
+	return nil
 }
 
 // INV fsm-portal-link-once: of all uses of a link, only the first in the log succeeds.
@@ -203,9 +216,10 @@ func (s *Store) PortalLink(id string, now time.Time) (l model.PortalLink, err er
 }
 
 // CreatePortalLink stores a link. CodeConflict: the account is disabled, or a node runs a
-// version that does not know of links, or, with the field "scopes", of one of its scopes.
+// version that does not know of links, or of the field that the error names.
 func (w *Writer) CreatePortalLink(ctx context.Context, by model.Actor, l model.PortalLink) error {
-	if err := w.AllowsLevelTwo(); err != nil {
+	level, err := w.o.Store.FeatureLevel()
+	if err = cmp.Or(err, w.AllowsLevelTwo(), linkWithin(level, l)); err != nil {
 		return err
 	}
 	if err := w.allowsScopes(l.Scopes); err != nil {

@@ -234,3 +234,24 @@ func TestPortalLink_scopesOfLevelThree(t *testing.T) {
 		}
 	}
 }
+
+// A released node would stop at a link's look, so none is proposed or stored below level four.
+func TestPortalLink_lookOfLevelFour(t *testing.T) {
+	t.Parallel()
+	for field, look := range map[string]model.PortalLink{"embedded": {Embedded: true}, "theme": {Theme: model.ThemeDark}} {
+		s, maker := withLink(t, "key:maker"), inNameOf("key:maker", epoch)
+		mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelThree})
+		l := testLink("shop", "m", epoch.Add(time.Hour))
+		l.Embedded, l.Theme = look.Embedded, look.Theme
+		w := &Writer{o: WriterOptions{Store: s}}
+		for _, err := range []error{w.CreatePortalLink(t.Context(), maker.By, l), do(t, s, CreatePortalLink{maker, l})} {
+			if e, ok := errors.AsType[*model.Error](err); !ok || e.Code != model.CodeConflict || e.Field != field {
+				t.Errorf("%s at level three: %v", field, err)
+			}
+		}
+		mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelFour}, CreatePortalLink{maker, l})
+		if got, err := s.PortalLink("m", epoch); err != nil || got.Embedded != l.Embedded || got.Theme != l.Theme {
+			t.Errorf("%s: stored %+v, %v", field, got, err)
+		}
+	}
+}

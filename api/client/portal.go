@@ -15,12 +15,19 @@ type PortalLinkRequest struct {
 	ExpiresInSeconds int `json:"expiresInSeconds,omitempty"`
 	// Scopes lists the customer's permissions, a subset of model.PortalScopes. Nil grants
 	// subscriptions:manage, events:read and events:test, and also signing:reveal and events:resend
-	// if the caller can grant them.
+	// if the caller can grant them. With admin:customers, these five are also the most.
 	Scopes []model.Scope `json:"scopes,omitzero"`
 	// ProfileID is the profile whose page opens first. It does not restrict the session.
 	ProfileID string `json:"profileId,omitempty"`
 	// ReturnURL is the target of the portal's link back to your application.
 	ReturnURL string `json:"returnUrl,omitempty"`
+	// CreateAccount creates the account if it does not exist. It requires the scope
+	// admin:customers, and leaves an existing account as it is.
+	CreateAccount bool `json:"createAccount,omitempty"`
+	// Embedded shows the portal without header and sidebar, for a frame in your application.
+	Embedded bool `json:"embedded,omitempty"`
+	// Theme sets the portal's colours. By default, the customer chooses them.
+	Theme model.Theme `json:"theme,omitempty"`
 }
 
 // PortalLink is a single-use link that signs a customer in to the portal of one account.
@@ -45,13 +52,17 @@ type PortalSession struct {
 	ProfileID string `json:"profileId,omitempty"`
 	// ReturnURL is the target of the portal's link back to the platform, if any.
 	ReturnURL string `json:"returnUrl,omitempty"`
+	// Embedded reports whether the portal is shown without header and sidebar.
+	Embedded bool `json:"embedded,omitempty"`
+	// Theme is the colour scheme that the link sets, if any.
+	Theme model.Theme `json:"theme,omitempty"`
 }
 
 // CreatePortalLink creates a single-use link to the portal of an account, for you to hand to the
 // customer.
 //
 // It calls POST /accounts/1/accounts/{accountId}/portal-links and requires the scope
-// accounts:manage.
+// admin:customers, or accounts:manage for the caller's own account.
 func (c *Client) CreatePortalLink(ctx context.Context, accountID string, r PortalLinkRequest) (PortalLink, error) {
 	var out struct {
 		PortalLink
@@ -65,7 +76,7 @@ func (c *Client) CreatePortalLink(ctx context.Context, accountID string, r Porta
 // RevokePortalLink revokes a portal link and ends the session that it opened.
 //
 // It calls DELETE /accounts/1/accounts/{accountId}/portal-links/{linkId} and requires the scope
-// accounts:manage.
+// admin:customers, or accounts:manage for the caller's own account.
 func (c *Client) RevokePortalLink(ctx context.Context, accountID, linkID string) error {
 	return c.del(ctx, path("/accounts/1/accounts", accountID, "portal-links", linkID))
 }

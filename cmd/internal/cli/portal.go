@@ -25,8 +25,8 @@ func portalLinkCommand(o *Options, r *remote) *cobra.Command {
 		Use: "link ACCOUNT", Short: "Create a single-use portal link for an account",
 		Long: "Print a single-use portal link for a customer. Treat it like a password: whoever opens it first gets\n" +
 			"access to the account.\n\n" +
-			"Requires the admin:accounts scope, or accounts:manage for your own account.",
-		Example: "  belfry portal link acme\n  belfry portal link acme --expires-in 24h --scope subscriptions:read,events:read",
+			"Requires the admin:customers scope, or accounts:manage for your own account.",
+		Example: "  belfry portal link acme\n  belfry portal link acme --create-account --embedded --theme dark\n  belfry portal link acme --expires-in 24h --scope subscriptions:read,events:read",
 		Args:    takes(1, "one account ID"),
 	}
 	var want client.PortalLinkRequest
@@ -35,6 +35,9 @@ func portalLinkCommand(o *Options, r *remote) *cobra.Command {
 	scopes := f.StringSlice("scope", nil, "`SCOPE` of the session; can be repeated (default subscriptions:manage,events:read,events:test, and signing:reveal,events:resend if you can grant them)")
 	f.StringVar(&want.ProfileID, "profile", "", "`ID` of the profile to show first")
 	f.StringVar(&want.ReturnURL, "return-url", "", "`URL` of the link back to your application")
+	f.BoolVar(&want.CreateAccount, "create-account", false, "create the account if it does not exist")
+	f.BoolVar(&want.Embedded, "embedded", false, "show the portal without header and sidebar, for a frame in your application")
+	f.StringVar((*string)(&want.Theme), "theme", "", "`THEME` of the portal: light, dark or system (default: the customer chooses)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if want.ExpiresInSeconds = int(*life / time.Second); want.ExpiresInSeconds < 1 {
 			return usage("--expires-in must be at least 1s, got %s", *life)
