@@ -68,8 +68,7 @@ func (r channelRow) Deletable() bool { return r.Own || r.Added > 0 }
 
 func firstLine(description string) string {
 	const most = 160
-	line, _, _ := strings.Cut(strings.TrimSpace(description), "\n")
-	return format.Clip(line, most)
+	return format.Summary(description, most)
 }
 
 // channelsView is the list of channels.

@@ -1,4 +1,4 @@
-// Package format writes numbers, durations and names as the console shows them.
+// Package format writes numbers, durations, names and descriptions as the console shows them.
 package format
 
 import (

@@ -64,6 +64,8 @@ func funcs(a *assets) template.FuncMap {
 		"sentence":    format.Sentence,
 		"channelName": ChannelName,
 		"event":       EventTitle,
+		"markdown":    format.Markdown,
+		"summary":     format.Summary,
 
 		"fieldID": func(name string) string {
 			return fieldID(name)
