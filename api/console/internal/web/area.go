@@ -50,7 +50,7 @@ func NewPages(areas ...Area) (*Pages, error) {
 		return nil, err
 	}
 	p := &Pages{assets: a, byFile: map[string]func() (*template.Template, error){}, ofPortal: map[string]func() (*template.Template, error){}}
-	base := template.New("").Funcs(funcs(a)).Option("missingkey=error")
+	base := template.New("").Funcs(funcs(a)).Funcs(audienceFuncs(false)).Option("missingkey=error")
 	for _, area := range areas {
 		p.screens = append(p.screens, area.Screens...)
 		base.Funcs(area.Funcs)
@@ -90,7 +90,7 @@ func (a Area) lazy(base *template.Template, name string, inPortal bool) func() (
 		if err != nil {
 			return nil, err
 		}
-		return set, a.parse(set.Funcs(template.FuncMap{"inPortal": func() bool { return inPortal }}), name)
+		return set, a.parse(set.Funcs(audienceFuncs(inPortal)), name)
 	})
 }
 

@@ -70,7 +70,15 @@ func funcs(a *assets) template.FuncMap {
 		"fieldID": func(name string) string {
 			return fieldID(name)
 		},
-		"inPortal": func() bool { return false },
+	}
+}
+
+// audienceFuncs returns the functions whose results differ between the console and the portal.
+func audienceFuncs(portal bool) template.FuncMap {
+	return template.FuncMap{
+		"inPortal":    func() bool { return portal },
+		"profileWord": func() string { return profileWord(portal) },
+		"profileHref": func(id string) string { return profileHref(portal, id) },
 	}
 }
 

@@ -28,6 +28,9 @@ type Screen struct {
 	Public bool
 	// Only restricts the screen to the console or to the portal, where no scope does that.
 	Only Audience
+	// ForOperators keeps the screen out of the portal's menu, palette and shortcuts. Its address still
+	// works there.
+	ForOperators bool
 	// Anytime marks a screen whose POST needs no quorum.
 	Anytime bool
 	// Form marks a screen that shows no list, so that tests require no list fixtures for it.
@@ -97,7 +100,7 @@ func (c *Server) menu(scopes []model.Scope, at string, portal bool) []menuGroup 
 	var rows []row
 	for i := range c.pages.screens {
 		s := &c.pages.screens[i]
-		if s.Nav == nil || !s.Allows(scopes) || s.Nav.Group == NavPortal && !portal || s.Only == Operators && portal {
+		if s.Nav == nil || !s.Allows(scopes) || s.Nav.Group == NavPortal && !portal || portal && !s.offeredInPortal() {
 			continue
 		}
 		r := row{*s.Nav, s.Path}
@@ -133,6 +136,9 @@ func (v *Visit) Reachable() (items []MenuItem) {
 		items = append(items, g.Items...)
 	}
 	for _, s := range v.c.pages.screens {
+		if v.InPortal() && !s.offeredInPortal() {
+			continue
+		}
 		if s.Nav == nil && s.File != "" && !s.Public && v.finds(&s) && !strings.Contains(s.Path, "{") && s.Allows(v.Caller.Scopes) {
 			items = append(items, MenuItem{Label: s.Title, Href: Prefix + s.Path})
 		}
@@ -173,6 +179,8 @@ func (s *Screen) Pattern() string {
 	}
 	return Prefix + s.Path
 }
+
+func (s *Screen) offeredInPortal() bool { return s.Only != Operators && !s.ForOperators }
 
 func (s *Screen) bodyLimit() int64 { return cmp.Or(s.MaxBody, MaxForm) }
 

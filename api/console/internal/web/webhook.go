@@ -8,6 +8,23 @@ import (
 // FieldURL is the name of the form field for the URL of a webhook.
 const FieldURL = "webhook.notifyUrl"
 
+// ProfileWord returns what the visitor calls a profile: "endpoint" in the portal, and "profile" in the
+// console. Templates call it as profileWord.
+func ProfileWord(v *Visit) string { return profileWord(v.InPortal()) }
+
+// ProfileHref returns the address of a profile's page, which in the portal is the endpoint's. Templates
+// call it as profileHref.
+func ProfileHref(v *Visit, id string) string { return profileHref(v.InPortal(), id) }
+
+func profileWord(portal bool) string {
+	if portal {
+		return "endpoint"
+	}
+	return "profile"
+}
+
+func profileHref(portal bool, id string) string { return At("/"+profileWord(portal)+"s/{}", id) }
+
 // WebhookURL returns the URL that a profile delivers to, or "" if it has no webhook or is polled.
 func WebhookURL(p client.Profile) string {
 	if p.Webhook == nil || p.Pulls() {
