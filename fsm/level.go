@@ -114,6 +114,8 @@ func subscriptionWithin(level uint64, s *model.Subscription) error {
 		return errUpgradeFirst("subscriptionGroupId")
 	case len(s.Keywords) > 0:
 		return errUpgradeFirst("keywords")
+	case s.AllAccounts:
+		return errUpgradeFirst("allAccounts")
 	}
 	return nil
 }

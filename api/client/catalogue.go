@@ -96,28 +96,41 @@ func (c *Client) Catalogue() Catalogue { return Catalogue{c} }
 //
 // It calls GET /catalogue/1/channels.
 func (c Catalogue) Channels(ctx context.Context, r Read) ([]Channel, error) {
-	q := Read{Stale: r.Stale}.query()
-	q.Set("view", "summary")
-	// Not a Page, whose UnmarshalJSON would scan the whole catalogue two more times.
-	type list struct {
-		Results []Channel `json:"results"`
-	}
-	page, err := get[list](ctx, c.c, channelsPath, q)
-	return page.Results, err
+	list, err := c.list(ctx, r)
+	return list.Results, err
+}
+
+// channelList is not a Page, whose UnmarshalJSON would scan the whole catalogue two more times.
+type channelList struct {
+	Results     []Channel `json:"results"`
+	HideBuiltIn bool      `json:"hideBuiltInChannels"`
+}
+
+func (c Catalogue) list(ctx context.Context, r Read) (channelList, error) {
+	return get[channelList](ctx, c.c, channelsPath, set(Read{Stale: r.Stale}.query(), "view", "summary"))
+}
+
+// HideBuiltIn hides all built-in channels but BELFRY, also those that later releases add, or shows
+// all of them again. [Catalogue.UpdateChannel] can then show or hide a single one. The result of
+// [Catalogue.Load] has the setting.
+//
+// It calls PATCH /catalogue/1/channels and requires the scope admin:accounts.
+func (c Catalogue) HideBuiltIn(ctx context.Context, hide bool) ([]ConfigurationChange, error) {
+	return c.c.changes(ctx, call{method: http.MethodPatch, path: channelsPath, in: Configuration{HideBuiltInChannels: &hide}, repeatable: true})
 }
 
 // Load returns the result of [Catalogue.Channels] as a [model.Catalogue], for lookups by name. If
 // the node's release has no catalogue API, Load returns nil, which is a valid catalogue of the
 // built-in channels.
 func (c Catalogue) Load(ctx context.Context, r Read) (*model.Catalogue, error) {
-	channels, err := c.Channels(ctx, r)
+	list, err := c.list(ctx, r)
 	if model.CodeOf(err) == model.CodeNotFound {
 		return nil, nil //nolint:nilnil // a nil Catalogue is the built-in one
 	} else if err != nil {
 		return nil, err
 	}
-	specs, level := make([]model.ChannelSpec, len(channels)), model.LevelThree
-	for i, ch := range channels {
+	specs, level := make([]model.ChannelSpec, len(list.Results)), model.LevelThree
+	for i, ch := range list.Results {
 		specs[i] = ch.Spec()
 		specs[i].Own = !ch.BuiltIn
 		for _, t := range ch.Events {
@@ -125,6 +138,9 @@ func (c Catalogue) Load(ctx context.Context, r Read) (*model.Catalogue, error) {
 				level = model.LevelFour
 			}
 		}
+	}
+	if list.HideBuiltIn {
+		return model.NewCatalogueAt(level, specs).Hiding(), nil
 	}
 	return model.NewCatalogueAt(level, specs), nil
 }

@@ -23,7 +23,7 @@ type Configuration struct {
 	// not listed are kept. Changing them requires the scope admin:accounts.
 	Channels []Channel `json:"channels,omitempty"`
 	// HideBuiltInChannels, if not nil, hides or shows every built-in channel that is not in
-	// Channels. Changing this requires the scope admin:accounts.
+	// Channels, as Catalogue.HideBuiltIn does. Changing this requires the scope admin:accounts.
 	HideBuiltInChannels *bool `json:"hideBuiltInChannels,omitempty"`
 	// Defaults, if not nil, sets the platform's defaults for new profiles. Changing them requires
 	// the scope admin:accounts.
@@ -39,7 +39,7 @@ type ConfigurationChange struct {
 	// Action is "create", "update" or "delete".
 	Action string `json:"action"`
 	// Kind is "securitySettings", "certificates", "profiles", "subscriptions", "channels",
-	// "defaults" or "routing".
+	// "hideBuiltInChannels", "defaults" or "routing".
 	Kind string `json:"kind"`
 	// Channel is the channel of a subscription, and empty for other kinds.
 	Channel string `json:"channel,omitempty"`
@@ -84,9 +84,15 @@ func (c *Client) ApplyConfiguration(ctx context.Context, configuration any) ([]C
 }
 
 func (c *Client) configure(ctx context.Context, configuration any, q url.Values) ([]ConfigurationChange, error) {
+	return c.changes(ctx, call{method: http.MethodPut, path: configurationPath, query: q, in: configuration})
+}
+
+// changes makes a call whose response lists changes.
+func (c *Client) changes(ctx context.Context, k call) ([]ConfigurationChange, error) {
 	var out struct {
 		Changes []ConfigurationChange `json:"changes"`
 	}
-	err := c.do(ctx, call{method: http.MethodPut, path: configurationPath, query: q, in: configuration, out: &out})
+	k.out = &out
+	err := c.do(ctx, k)
 	return out.Changes, err
 }

@@ -90,6 +90,21 @@ func methods() map[string]method {
 		"ApplyConfiguration": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.ApplyConfiguration(ctx, Configuration{Profiles: []Profile{{ProfileID: "p"}}}))
 		}, "PUT /accounts/1/configuration", `{"profiles":[{"profileId":"p"}]}`, `{"changes":[]}`, []ConfigurationChange{}},
+		"Endpoint": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.Endpoint(ctx, "p", stale))
+		}, "GET /subscriptions/1/endpoints/p?consistency=stale", "", `{"profile":{"profileId":"p"},"totalSubscriptions":2}`, Endpoint{Profile: Profile{ProfileID: "p"}, TotalSubscriptions: 2}},
+		"UpdateEndpoint": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.UpdateEndpoint(ctx, "p", EndpointUpdate{Profile: ProfileUpdate{Description: model.Some("Shop")}}))
+		}, "PATCH /subscriptions/1/endpoints/p", `{"profile":{"description":"Shop"}}`, `{"changes":[]}`, []ConfigurationChange{}},
+		"CompareEndpoint": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.CompareEndpoint(ctx, "p", EndpointUpdate{Remove: []SubscriptionRef{{"SMS", "s"}}}))
+		}, "PATCH /subscriptions/1/endpoints/p?dryRun=true", `{"remove":[{"channel":"SMS","subscriptionId":"s"}]}`, `{"changes":[]}`, []ConfigurationChange{}},
+		"DeleteEndpoint": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.DeleteEndpoint(ctx, "p"))
+		}, "DELETE /subscriptions/1/endpoints/p", "", `{"changes":[]}`, []ConfigurationChange{}},
+		"Catalogue/HideBuiltIn": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.Catalogue().HideBuiltIn(ctx, false))
+		}, "PATCH /catalogue/1/channels", `{"hideBuiltInChannels":false}`, `{"changes":[]}`, []ConfigurationChange{}},
 		"DeleteProfile": {func(ctx context.Context, c *Client) (any, error) { return alone(c.DeleteProfile(ctx, "p")) }, "DELETE /subscriptions/1/profiles/p", "", "", nil},
 
 		"SecuritySettings": {func(ctx context.Context, c *Client) (any, error) {

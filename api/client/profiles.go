@@ -24,6 +24,9 @@ type Profile struct {
 	// ProfileID identifies the profile within its account. The caller chooses it, from letters,
 	// digits and the characters "-_.~", and it cannot be changed.
 	ProfileID string `json:"profileId,omitempty"`
+	// Description says what the profile is for, in up to 1,000 characters. It may have several
+	// lines, and has no effect on deliveries.
+	Description string `json:"description,omitempty"`
 	// Webhook is the URL and content type of the requests.
 	Webhook *Webhook `json:"webhook,omitempty"`
 	// Security is the authentication setting for the requests, or nil for none. Set only its AuthID
@@ -171,6 +174,9 @@ type ProfileSigning struct {
 // ProfileUpdate is a partial update of a [Profile], which documents the values and defaults. A
 // field left at zero is unchanged, [model.Some] sets it, and [model.Null] resets it to its default.
 type ProfileUpdate struct {
+	// Description sets the description. Null or an empty text removes it.
+	Description model.Opt[string] `json:"description,omitzero"`
+
 	// Delivery switches between push and pull, also for pending deliveries.
 	Delivery model.Opt[model.DeliveryMode] `json:"delivery,omitzero"`
 	// Temporary sets whether a pull profile is deleted when it is no longer polled.

@@ -40,6 +40,10 @@ type Subscription struct {
 	// Keywords restricts INBOUND_MESSAGE events to those whose first word is in the list, ignoring
 	// case. Other event types are not affected.
 	Keywords []string `json:"keywords,omitempty"`
+	// AllAccounts, on the channel BELFRY, selects the notices of every account. Creating, changing
+	// or deleting such a subscription, and changing or polling its profile, requires the scope
+	// admin:events.
+	AllAccounts bool `json:"allAccounts,omitempty"`
 }
 
 // ChannelSubscription is a [Subscription] together with the name of its channel.
@@ -53,7 +57,7 @@ type ChannelSubscription struct {
 func (s ChannelSubscription) Model() model.Subscription {
 	out := model.Subscription{
 		Channel: s.Channel, ID: s.SubscriptionID, Name: s.Name, ProfileID: s.Profile.ProfileID,
-		Resources: s.Resources, Users: s.Users, Filter: s.Filter, GroupID: s.SubscriptionGroupID, Keywords: s.Keywords,
+		Resources: s.Resources, Users: s.Users, Filter: s.Filter, GroupID: s.SubscriptionGroupID, Keywords: s.Keywords, AllAccounts: s.AllAccounts,
 	}
 	for _, e := range s.Events {
 		out.Events = append(out.Events, model.EventRef(e))

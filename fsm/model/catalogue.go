@@ -28,6 +28,9 @@ type Channel struct {
 // form, so that they cannot be taken for events of the contract.
 const channelBelfry = "BELFRY"
 
+// ChannelNotices is the reserved channel, which carries notices about webhooks.
+const ChannelNotices = channelBelfry
+
 // earlier is what is built in below feature level four, and never changes: the
 // 22 channels of the contract's version 3.210.0, KAKAO_CHINGU and VKONTAKTE of the older ones, and
 // FACEBOOK's two MARKETING_* names; and BELFRY, an addition of ours. Channels

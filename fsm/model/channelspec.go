@@ -109,6 +109,26 @@ type Catalogue struct {
 	owners map[string][]string
 	// early: it has the built-in names of the feature levels below four.
 	early bool
+	// hiding: see HidesBuiltIn.
+	hiding bool
+}
+
+// HidesBuiltIn reports whether the platform hides the built-in channels that it has not shown one
+// by one, those of later releases too. The reserved channel is exempt. From feature level four on.
+func (c *Catalogue) HidesBuiltIn() bool { return c != nil && c.hiding }
+
+// Hiding returns a copy of c that HidesBuiltIn: channels of which nothing is declared are hidden.
+func (c *Catalogue) Hiding() *Catalogue {
+	out := &Catalogue{channels: slices.Clone(c.Channels()), hiding: true}
+	if c != nil {
+		out.owners, out.early = c.owners, c.early
+	}
+	for i, ch := range out.channels {
+		if !ch.Reserved && ch.Declared.Name == "" {
+			out.channels[i].Declared = ChannelSpec{Name: ch.Name, Hidden: true}
+		}
+	}
+	return out
 }
 
 // Level is the feature level whose built-in names it has: three or four.
@@ -180,7 +200,9 @@ func (c *Catalogue) With(changes ...ChannelChange) *Catalogue {
 		}
 		specs[change.Name] = spec
 	}
-	return NewCatalogueAt(c.Level(), slices.Collect(maps.Values(specs)))
+	out := NewCatalogueAt(c.Level(), slices.Collect(maps.Values(specs)))
+	out.hiding = c.HidesBuiltIn()
+	return out
 }
 
 // Channels returns all channels in alphabetical order. The caller must not change them.

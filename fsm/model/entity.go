@@ -270,6 +270,9 @@ type Subscription struct {
 	// inbound messages by their first word. Both are from feature level four on.
 	GroupID  string   `json:"subscriptionGroupId,omitempty"`
 	Keywords []string `json:"keywords,omitempty"`
+	// AllAccounts gives a subscription of ChannelNotices the notices of every account. From
+	// feature level four on.
+	AllAccounts bool `json:"allAccounts,omitempty"`
 
 	ProfileID string `json:"profileId"`
 	Meta
@@ -328,4 +331,7 @@ type Actor struct {
 	Name      string `json:"name"` // "key:<id>", "user:<name>", "portal:<link>" or "system"
 	From      string `json:"from,omitempty"`
 	RequestID string `json:"requestId,omitempty"`
+	// AdminEvents says that the request had ScopeAdminEvents, which a token can lack though its
+	// key or user has it. From feature level four on.
+	AdminEvents bool `json:"adminEvents,omitempty"`
 }

@@ -27,6 +27,9 @@ const (
 	MaxRateLimit        = 5000
 )
 
+// MaxProfileDescription is the longest description of a profile, in characters.
+const MaxProfileDescription = 1000
+
 // Ordering says what order the deliveries of a profile keep. A belfry extension.
 type Ordering string
 
@@ -63,6 +66,8 @@ type Retry struct {
 type Profile struct {
 	Account string `json:"account"`
 	ID      string `json:"id"`
+	// Description is for people, and may have several lines. From feature level four on.
+	Description string `json:"description,omitempty"`
 
 	// Delivery and Temporary are from feature level two on. A temporary profile is deleted
 	// with its subscriptions when it has not been polled for TemporaryIdle.
@@ -131,6 +136,9 @@ type Profile struct {
 // ProfilePatch changes a profile: absent fields stay, null clears. A field changes the
 // field of Profile that has its name.
 type ProfilePatch struct {
+	// Description is from feature level four on.
+	Description Opt[string] `json:"description,omitzero"`
+
 	// Delivery and Temporary are from feature level two on.
 	Delivery  Opt[DeliveryMode] `json:"delivery,omitzero"`
 	Temporary Opt[bool]         `json:"temporary,omitzero"`
@@ -194,6 +202,11 @@ var profileFields = []ProfileField{
 	{goName: "ComputedHeaders", Name: "computedHeaders", Level: LevelThree},
 	{goName: "UserAgent", Name: "userAgent", Plain: true, Level: LevelThree, check: checkUserAgent},
 	{goName: "HeaderPrefix", Name: "headerPrefix", Plain: true, Level: LevelThree, check: checkHeaderPrefix},
+	{goName: "Description", Name: "description", Plain: true, Level: LevelFour, check: checkProfileDescription},
+}
+
+func checkProfileDescription(s string) string {
+	return CheckText(lineBreaks.Replace(s), 0, MaxProfileDescription)
 }
 
 // ProfileField describes a field that Profile and ProfilePatch both have.

@@ -1,5 +1,26 @@
 package model
 
+import (
+	"fmt"
+	"hash/fnv"
+)
+
+// MaxEndpointSubscriptions is how many subscriptions a profile can have and still be read, changed
+// or deleted with them as one endpoint.
+const MaxEndpointSubscriptions = 1000
+
+// EndpointVersion is never zero, and differs once the profile or one of its subscriptions was changed,
+// added or taken away. The order of subs does not count.
+func EndpointVersion(p Profile, subs []Subscription) uint64 {
+	sum := p.Version()
+	for _, s := range subs {
+		h := fnv.New64a()
+		fmt.Fprintf(h, "%d %s %s", s.Version(), s.Channel, s.ID)
+		sum += h.Sum64()
+	}
+	return max(sum, 1)
+}
+
 // ObjectChange is one of several changes that are made together. Without any of the
 // objects and patches it deletes.
 type ObjectChange struct {
@@ -25,6 +46,12 @@ type ObjectChange struct {
 	Routing Routing
 	// AllowArchived lets Subscription use an archived channel or event type.
 	AllowArchived bool
+	// HideBuiltIn is for EntityChannel: whether built-in channels are hidden unless they are shown
+	// one by one. It is also the After of its outcome.
+	HideBuiltIn *bool
+	// Endpoint changes nothing, but is a condition of the other changes: the profile ID and its
+	// subscriptions must have the EndpointVersion Seen.
+	Endpoint bool
 }
 
 // CertificateDraft is a new certificate with its private key (PKCS#8 DER).

@@ -84,6 +84,9 @@ func ValidateSubscriptionOn(ch Channel, declared int, s Subscription, prefix str
 	v.texts(p, "users", s.Users)
 	v.expression(p.of("filter"), s.Filter)
 	v.check(p.of("subscriptionGroupId"), CheckText(s.GroupID, 0, MaxTextLength))
+	if s.AllAccounts && s.Channel != ChannelNotices {
+		v.Add(p.of("allAccounts"), "is allowed only on the channel of notices: leave it out")
+	}
 	if v.listSize(p.of("keywords"), len(s.Keywords)) {
 		for i, k := range s.Keywords {
 			v.check(p.item("keywords", i), CheckText(k, 0, MaxKeywordLength))
