@@ -140,6 +140,8 @@ type ProfileStats struct {
 
 	Backlog         int        `json:"backlog"` // deliveries owed now
 	OldestPendingAt *time.Time `json:"oldestPendingAt,omitempty"`
+	// DeadLetters is how many are held now, however old. Dead counts those that died in the window.
+	DeadLetters int `json:"deadLetters,omitempty"`
 
 	// LastDeliveredAt may be before the window.
 	LastDeliveredAt time.Time `json:"lastDeliveredAt,omitzero"`

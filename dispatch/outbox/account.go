@@ -15,6 +15,7 @@ type accountState struct {
 	kept   ageList[*row]
 	missed map[string]*ageList[*row]
 
+	deadTo    map[string]int // the number of dead letters, by destination
 	deadBytes int64
 	cutAt     int64         // like deadLetters.cutAt, of this account
 	places    [rankings]int // in deadLetters.ranks, from 1; 0: no dead letters
@@ -23,7 +24,7 @@ type accountState struct {
 func (st *state) account(name string) *accountState {
 	a := st.accounts[name]
 	if a == nil {
-		a = &accountState{lanes: map[*lane]struct{}{}}
+		a = &accountState{lanes: map[*lane]struct{}{}, deadTo: map[string]int{}}
 		st.accounts[name] = a
 	}
 	return a
@@ -139,3 +140,33 @@ func (q *ageList[T]) dropped(stale func(T) bool) {
 // rest returns the elements from the oldest live one on; stale ones may be
 // among them.
 func (q *ageList[T]) rest() []T { return q.items[q.head:len(q.items):len(q.items)] }
+
+// DeadByDestination counts the dead letters that an account has now. It reads nothing from disk.
+func (set *Set) DeadByDestination(account string) map[string]int {
+	held := map[string]int{}
+	for _, s := range set.Of(account) {
+		s.mu.Lock()
+		if a := s.st.accounts[account]; a != nil {
+			for to, n := range a.deadTo {
+				held[to] += n
+			}
+		}
+		s.mu.Unlock()
+	}
+	return held
+}
+
+// DeadByAccount counts the dead letters of every account that has any.
+func (set *Set) DeadByAccount() map[string]int {
+	held := map[string]int{}
+	for _, s := range set.Stores() {
+		s.mu.Lock()
+		for name, a := range s.st.accounts {
+			if a.dead.live > 0 {
+				held[name] += a.dead.live
+			}
+		}
+		s.mu.Unlock()
+	}
+	return held
+}

@@ -114,6 +114,7 @@ func (st *state) listDead(r *row) *accountState {
 	a, n := st.account(r.lane.key.Account), deadBytes(r)
 	a.dead.push(r)
 	st.listMissed(a, r)
+	a.deadTo[r.lane.key.Destination]++
 	a.deadBytes += n
 	st.dead.count++
 	st.dead.bytes += n
@@ -184,6 +185,10 @@ func (st *state) removeDead(r *row) {
 	a, n := st.account(r.lane.key.Account), deadBytes(r)
 	a.dead.dropped((*row).forgotten)
 	st.unlistMissed(a, r)
+	to := r.lane.key.Destination
+	if a.deadTo[to]--; a.deadTo[to] == 0 {
+		delete(a.deadTo, to)
+	}
 	a.deadBytes -= n
 	st.dead.count--
 	st.dead.bytes -= n

@@ -135,6 +135,10 @@ func TestKept_isMadeOnce(t *testing.T) {
 			if got, want := Single(a.s, nil).Missed("acme", "p", time.Time{}).DeadLetters, len(b.deadIDs("acme")); got != want {
 				t.Fatalf("seed %d, step %d: %d are missed, want %d", seed, step, got, want)
 			}
+			set, want := Single(a.s, nil), len(b.deadIDs("acme"))
+			if to, of := set.DeadByDestination("acme"), set.DeadByAccount(); to[Target{ProfileID: "p"}.Destination()] != want || len(to) != min(want, 1) || of["acme"] != want {
+				t.Fatalf("seed %d, step %d: the dead letters are counted as %v and %v, want %d", seed, step, to, of, want)
+			}
 		}
 		sameDigest(t, a.s, b.s)
 	}

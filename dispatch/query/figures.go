@@ -51,9 +51,9 @@ func (s *Service) Stats(ctx context.Context, account string, window time.Duratio
 	if err != nil {
 		return st, err
 	}
-	addBacklog(&st, lanes)
-	// A deletion takes the figures with it. What brings a profile back is its backlog, drops
-	// and late failures, so those that deliver need not be looked up.
+	addHeld(&st, lanes, s.o.Outbox.DeadByDestination(account))
+	// A deletion takes the figures with it. What brings a profile back is its backlog, dead letters,
+	// drops and late failures, so those that deliver need not be looked up.
 	st.Profiles = slices.DeleteFunc(st.Profiles, func(p event.ProfileStats) bool {
 		return p.Delivered == 0 && s.deleted(stats.Webhook{Account: account, ProfileID: p.ProfileID})
 	})
@@ -77,18 +77,24 @@ func (s *Service) platformStats(ctx context.Context, window time.Duration) event
 	unreachable := s.follower.current(ctx)
 	st := s.o.Stats.Without().Platform(window)
 	st.Unreachable, st.IncompleteBefore = unreachable, s.o.Stats.IncompleteBefore(event.AnyAccount, window)
-	pending := map[string]int{}
+	places := make(map[string]int, len(st.Accounts))
+	for i := range st.Accounts {
+		places[st.Accounts[i].Account] = i
+	}
+	totalOf := func(account string) *event.ProfileStats {
+		if _, ok := places[account]; !ok {
+			places[account] = len(st.Accounts)
+			st.Accounts = append(st.Accounts, event.AccountStats{Account: account})
+		}
+		return &st.Accounts[places[account]].Total
+	}
 	for l := range s.o.Outbox.Survey("") {
-		pending[l.Account] += l.Pending
+		totalOf(l.Account).Backlog += l.Pending
 		st.Total.Backlog += l.Pending
 	}
-	for i := range st.Accounts {
-		a := &st.Accounts[i]
-		a.Total.Backlog = pending[a.Account]
-		delete(pending, a.Account)
-	}
-	for account, n := range pending {
-		st.Accounts = append(st.Accounts, event.AccountStats{Account: account, Total: event.ProfileStats{Backlog: n}})
+	for account, n := range s.o.Outbox.DeadByAccount() {
+		totalOf(account).DeadLetters = n
+		st.Total.DeadLetters += n
 	}
 	return st
 }
@@ -163,21 +169,26 @@ func (s *Service) serveSeries(_ context.Context, q seriesQuery) (seriesAnswer, e
 	return seriesAnswer{s.o.Stats.Series(q.Account, q.Profile, q.Window), s.o.Stats.RunID()}, nil
 }
 
-// addBacklog adds the pending deliveries to the figures of attempts.
-func addBacklog(st *event.Stats, lanes []outbox.LaneBacklog) {
+// addHeld adds the pending deliveries, and the dead letters by destination, to the figures of attempts.
+func addHeld(st *event.Stats, lanes []outbox.LaneBacklog, dead map[string]int) {
 	places := make(map[string]int, len(st.Profiles))
 	for i := range st.Profiles {
 		places[st.Profiles[i].ProfileID] = i
 	}
-	for _, l := range lanes {
-		id := profileOf(l.Destination)
-		i, ok := places[id]
-		if !ok {
-			i = len(st.Profiles)
-			places[id] = i
+	rowOf := func(destination string) *event.ProfileStats {
+		id := profileOf(destination)
+		if _, ok := places[id]; !ok {
+			places[id] = len(st.Profiles)
 			st.Profiles = append(st.Profiles, event.ProfileStats{ProfileID: id, Outcomes: map[string]int64{}})
 		}
-		for _, p := range []*event.ProfileStats{&st.Profiles[i], &st.Total} {
+		return &st.Profiles[places[id]]
+	}
+	for to, n := range dead {
+		rowOf(to).DeadLetters += n
+		st.Total.DeadLetters += n
+	}
+	for _, l := range lanes {
+		for _, p := range []*event.ProfileStats{rowOf(l.Destination), &st.Total} {
 			p.Backlog += l.Pending
 			if !l.Oldest.IsZero() && (p.OldestPendingAt == nil || l.Oldest.Before(*p.OldestPendingAt)) {
 				at := l.Oldest

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/stats"
 )
 
@@ -82,4 +83,28 @@ func TestStats_platformBacklog(t *testing.T) {
 	if err != nil || st.Total.Backlog != 5 || len(st.Accounts) != 2 || st.Accounts[0].Accepted != 3 || st.Accounts[0].Total.Backlog != 3 || st.Accounts[1].Total.Backlog != 2 {
 		t.Errorf("%+v, %v", st, err)
 	}
+}
+
+// Dead letters are counted while they are held, also in a window in which none has died.
+func TestStats_deadLettersHeld(t *testing.T) {
+	t.Parallel()
+	c := newTwoNodes(t)
+	c.pend("a", 0, 3)
+	for _, id := range []string{"a-0", "a-1"} {
+		c.groups.Must(0, &outbox.Settle{At: c.now, Settlements: []outbox.Settlement{{DeliveryID: id, Epoch: 1, Status: event.StatusDead, Attempt: 1}}})
+	}
+	check := func(want int) {
+		t.Helper()
+		st, err := c.peers["n1"].Stats(t.Context(), "a", time.Minute)
+		if err != nil || st.Total.Dead != 0 || st.Total.DeadLetters != want || len(st.Profiles) != 1 || st.Profiles[0].DeadLetters != want {
+			t.Errorf("the account has %+v, %v; want %d dead letters", st, err, want)
+		}
+		st, err = c.peers["n1"].Stats(t.Context(), event.AnyAccount, time.Minute)
+		if err != nil || st.Total.DeadLetters != want || len(st.Accounts) != 1 || st.Accounts[0].Total.DeadLetters != want {
+			t.Errorf("the platform has %+v, %v; want %d dead letters", st, err, want)
+		}
+	}
+	check(2)
+	c.groups.Must(0, &outbox.Revive{At: c.now, Account: "a", IDs: []string{"a-0"}})
+	check(1)
 }
