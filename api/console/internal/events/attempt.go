@@ -101,20 +101,14 @@ func showAttempt(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := d.Attempts[i]
-	view := attemptView{EventID: id, Delivery: *d, Name: destinationOf(d.ProfileID), Report: ReportOf(a)}
-	view.Report.Words, view.Report.Tone = attemptOutcome(d, i)
+	view := attemptOf(v, &rec, d, i)
 	if i > 0 {
 		view.Prev = attemptAddress(id, d, i-1)
 	}
 	if i+1 < len(d.Attempts) {
 		view.Next = attemptAddress(id, d, i+1)
 	}
-	view.Remedy = health.RemedyOf(d.ProfileID, d.URL, &a)
-	if view.Erased = rec.Erased; !view.Erased {
-		view.addRequest(v, &rec.Event, d, &a)
-	}
-	return v.Show(view).Titled("Attempt %d", a.Attempt).Under("Events", web.At("/events")).Under(id, web.At("/events/{}", id)), nil
+	return v.Show(view).Titled("Attempt %d", d.Attempts[i].Attempt).Under("Events", web.At("/events")).Under(id, web.At("/events/{}", id)), nil
 }
 
 func (view *attemptView) addRequest(v *web.Visit, e *event.Event, d *event.Delivery, a *event.Attempt) {

@@ -81,7 +81,7 @@ func showEvent(v *web.Visit) (*web.Answer, error) {
 			list = append(list, statusCount{s, counts[s]})
 		}
 	}
-	view.Summary = countWords(list)
+	view.Summary = countWords(v, list)
 	return v.Show(view).Titled("%s", id).Under("Events", web.At("/events")), nil
 }
 

@@ -121,7 +121,7 @@ type statusCount struct {
 func searchEvents(v *web.Visit) (*web.Answer, error) {
 	f := v.Filters(searchNames...)
 	view := searchView{
-		Form: f, Statuses: append(statusOptions(), web.Option{Value: event.OnlyUnmatched, Label: "Unmatched"}), Within: web.WithinOptions,
+		Form: f, Statuses: append(statusOptions(v), web.Option{Value: event.OnlyUnmatched, Label: "Unmatched"}), Within: web.WithinOptions,
 		More: anySet(f, moreFilters...), Filtered: anySet(f, searchNames...),
 	}
 	filter := eventFilter(v, f)
@@ -193,11 +193,19 @@ func anySet(f *web.Form, names ...string) bool {
 	return slices.ContainsFunc(names, func(n string) bool { return f.Text(n) != "" })
 }
 
-func statusOptions() []web.Option {
+// statusWord returns the label of a status. Customers have no dead letters, only failed deliveries.
+func statusWord(s event.Status, inPortal bool) string {
+	if inPortal && s == event.StatusDead {
+		return "Failed"
+	}
+	return format.Human(s)
+}
+
+func statusOptions(v *web.Visit) []web.Option {
 	out := []web.Option{{Value: "", Label: "All statuses"}}
 	for _, s := range statuses {
 		if s != statusUnknown {
-			out = append(out, web.Option{Value: string(s), Label: format.Human(s)})
+			out = append(out, web.Option{Value: string(s), Label: statusWord(s, v.InPortal())})
 		}
 	}
 	return out
@@ -246,10 +254,10 @@ func destinationOf(profileID string) string {
 }
 
 // countWords formats counts as in "1 dead, 2 delivered".
-func countWords(counts []statusCount) string {
+func countWords(v *web.Visit, counts []statusCount) string {
 	var parts []string
 	for _, c := range counts {
-		parts = append(parts, fmt.Sprintf("%d %s", c.N, strings.ToLower(string(c.Status))))
+		parts = append(parts, fmt.Sprintf("%d %s", c.N, strings.ToLower(statusWord(c.Status, v.InPortal()))))
 	}
 	return strings.Join(parts, ", ")
 }

@@ -38,7 +38,7 @@ type tailView struct {
 func showTail(v *web.Visit) (*web.Answer, error) {
 	f := v.Filters(tailNames...)
 	return v.Show(tailView{
-		Form: f, Kinds: tailKinds, Statuses: statusOptions(),
+		Form: f, Kinds: tailKinds, Statuses: statusOptions(v),
 		Src: web.Address(web.At("/tail/stream"), tailQuery(f)), Command: tailCommand(f), More: anySet(f, tailNames[4:]...),
 	}), nil
 }

@@ -118,12 +118,13 @@ func changeURL(v *web.Visit) (*web.Answer, error) {
 
 func resendDelivery(v *web.Visit) (*web.Answer, error) {
 	id := v.Param("id")
+	back := backTo(v, web.At("/events/{}", id))
 	resent, err := v.API.Resend(v.Ctx(), v.Form().Text("deliveryId"), id)
 	switch {
 	case err != nil:
 		return nil, err
 	case resent.PreviousStatus.Final():
-		return v.Done(web.At("/events/{}", id), "The delivery was queued for resending."), nil
+		return v.Done(back, "The delivery was queued for resending."), nil
 	}
-	return v.Done(web.At("/events/{}", id), "The delivery is being sent now."), nil
+	return v.Done(back, "The delivery is being sent now."), nil
 }
