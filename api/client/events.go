@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"net/http"
+	"net/url"
 	"slices"
 	"time"
 
@@ -53,7 +54,7 @@ type Event struct {
 }
 
 // Receipt acknowledges a published event. See [event.Receipt] for its fields: EventID, Status,
-// Deliveries and Conflict.
+// Deliveries, Conflict, Field and Reason.
 type Receipt = event.Receipt
 
 // Receipts is the body of the response to POST /events/1/events. [Client.Publish] returns its
@@ -72,11 +73,31 @@ type Receipts struct {
 //
 // It calls POST /events/1/events and requires the scope events:write.
 func (c *Client) Publish(ctx context.Context, es ...Event) ([]event.Receipt, error) {
+	return c.publish(ctx, c.posting(es), nil)
+}
+
+// PublishLenient is like [Client.Publish], but an event that can never succeed gets a receipt with
+// the status [event.Rejected] and the reason, and the others are accepted. An error concerns the
+// whole request. Nodes of release 0.3 and earlier treat the call as Publish.
+//
+// It calls POST /events/1/events?handling=lenient and requires the scope events:write.
+func (c *Client) PublishLenient(ctx context.Context, es ...Event) ([]event.Receipt, error) {
+	return c.publish(ctx, c.posting(es), leniently())
+}
+
+func leniently() url.Values { return url.Values{"handling": {"lenient"}} }
+
+func (c *Client) posting(es []Event) call {
+	return call{in: c.ofAccount(es), named: true, repeatable: !slices.ContainsFunc(es, func(e Event) bool { return e.EventID == "" })}
+}
+
+func (c *Client) publish(ctx context.Context, k call, query url.Values) ([]event.Receipt, error) {
 	var out Receipts
-	err := c.do(ctx, call{
-		method: http.MethodPost, path: eventsPath, in: c.ofAccount(es), out: &out, named: true,
-		repeatable: !slices.ContainsFunc(es, func(e Event) bool { return e.EventID == "" }),
-	})
+	k.method, k.path, k.query, k.out = http.MethodPost, eventsPath, query, &out
+	if err := c.about(&k); err != nil { // while the path is without its query
+		return nil, err
+	}
+	err := c.do(ctx, k)
 	return out.Events, err
 }
 
@@ -84,9 +105,12 @@ func (c *Client) Publish(ctx context.Context, es ...Event) ([]event.Receipt, err
 // "application/json" or "application/x-ndjson". Set repeatable only if every event in it has an
 // eventId: the request is then repeated if its response is lost.
 func (c *Client) PublishRaw(ctx context.Context, contentType string, body []byte, repeatable bool) ([]event.Receipt, error) {
-	var out Receipts
-	err := c.do(ctx, call{method: http.MethodPost, path: eventsPath, raw: body, contentType: contentType, out: &out, repeatable: repeatable})
-	return out.Events, err
+	return c.publish(ctx, call{raw: body, contentType: contentType, repeatable: repeatable}, nil)
+}
+
+// PublishRawLenient is [Client.PublishRaw] with the receipts of [Client.PublishLenient].
+func (c *Client) PublishRawLenient(ctx context.Context, contentType string, body []byte, repeatable bool) ([]event.Receipt, error) {
+	return c.publish(ctx, call{raw: body, contentType: contentType, repeatable: repeatable}, leniently())
 }
 
 // MatchReport is the result of [Client.Match].

@@ -89,7 +89,8 @@ func (d *decoder) hasOwnChannels() bool {
 
 // unknown refuses a name that the catalogue lacks. The reason gives way if an upgrade brings it.
 func (d *decoder) unknown(channel, name, pointer, reason string) *Error {
-	return byCatalogue(pointer, cmp.Or(d.o.Catalogue.Awaited(channel, name), reason))
+	awaited := d.o.Catalogue.Awaited(channel, name)
+	return &Error{Pointer: pointer, Reason: cmp.Or(awaited, reason), ByCatalogue: true, Awaited: awaited != ""}
 }
 
 // shadowsOwn reports whether CHANNEL.EVENT was built in after it could become the name of an own
@@ -130,7 +131,7 @@ func (d *decoder) findChannel(e *Event, at string) *Error {
 func (d *decoder) declare(e *Event, at string, refusal *Error) *Error {
 	if t := e.declare(d.o.Catalogue); refusal == nil && t.Validate && d.o.CheckPayload != nil {
 		if err := d.o.CheckPayload(t.Schema, e.Payload); err != nil {
-			refusal = byCatalogue(at+err.Pointer, err.Reason)
+			refusal = &Error{Pointer: at + err.Pointer, Reason: err.Reason, ByCatalogue: true, BySchema: true}
 		}
 	}
 	if refusal != nil && e.GivenID && d.o.Repeats != nil && d.o.Repeats(e) {

@@ -39,6 +39,10 @@ type Error struct {
 	TooLarge bool
 	// ByCatalogue: with another catalogue the event might be right.
 	ByCatalogue bool
+	// Awaited: the event may be right once all nodes are upgraded.
+	Awaited bool
+	// BySchema: Options.CheckPayload found it, so Pointer and Reason may quote the payload.
+	BySchema bool
 }
 
 // Error gives pointer and reason.
@@ -119,18 +123,24 @@ func (o *Options) fill() {
 //
 // INV event-holds-no-body: the events hold no memory of body, so another request may use it.
 func Decode(body []byte, form Form, o Options) ([]*Event, error) {
-	o.fill()
 	if !utf8.Valid(body) {
-		return nil, &Error{Reason: "is not valid UTF-8"}
+		return nil, &Error{Reason: notUTF8}
 	}
 	d := decoder{scanner: scanner{b: body}, o: o}
-	d.read = d.event
-	if form == FormCloudEvent || form == FormCloudBatch {
-		d.read = d.cloudEvent
+	if err := d.decode(form); err != nil {
+		return nil, err
 	}
+	return d.Events, nil
+}
+
+const notUTF8 = "is not valid UTF-8"
+
+func (d *decoder) decode(form Form) *Error {
+	d.o.fill()
+	d.cloud = form == FormCloudEvent || form == FormCloudBatch
 	d.space()
-	if d.i == len(body) {
-		return nil, &Error{Reason: "is empty; it must contain at least one event"}
+	if d.i == len(d.b) {
+		return &Error{Reason: "is empty; it must contain at least one event"}
 	}
 	var err *Error
 	switch {
@@ -143,32 +153,34 @@ func Decode(body []byte, form Form, o Options) ([]*Event, error) {
 	case d.peek() == '[':
 		err = d.array()
 	default:
-		err = d.one("")
+		err = d.item("")
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 	d.space()
-	if d.i < len(body) {
-		return nil, &Error{Reason: "has extra data after its JSON value, near byte " + strconv.Itoa(d.i)}
+	if d.i < len(d.b) {
+		return &Error{Reason: "has extra data after its JSON value, near byte " + strconv.Itoa(d.i)}
 	}
-	return d.events, nil
+	return nil
 }
 
 type decoder struct {
 	scanner
-	o      Options
-	read   func(raw []byte, at string) (*Event, *Error)
-	events []*Event
+	Batch
+	o       Options
+	cloud   bool // the events are CloudEvents
+	each    bool // see DecodeEach
+	garbled bool // some of the body is not UTF-8
 }
 
-func (d *decoder) item() string { return "/" + strconv.Itoa(len(d.events)) }
+func (d *decoder) next() string { return "/" + strconv.Itoa(len(d.Events)) }
 
 func (d *decoder) room() *Error {
-	if len(d.events) < d.o.MaxEvents {
+	if len(d.Events) < d.o.MaxEvents {
 		return nil
 	}
-	return &Error{Pointer: d.item(), Reason: "exceeds the maximum number of events per request: " + strconv.Itoa(d.o.MaxEvents)}
+	return &Error{Pointer: d.next(), Reason: "exceeds the maximum number of events per request: " + strconv.Itoa(d.o.MaxEvents)}
 }
 
 func (d *decoder) array() *Error {
@@ -181,7 +193,7 @@ func (d *decoder) array() *Error {
 		if err := d.room(); err != nil {
 			return err
 		}
-		if err := d.one(d.item()); err != nil {
+		if err := d.item(d.next()); err != nil {
 			return err
 		}
 		d.space()
@@ -207,14 +219,18 @@ func (d *decoder) lines() *Error {
 		}
 		next := d.i + end
 		d.b = whole[:next]
-		at := d.item()
-		if err := d.one(at); err != nil {
+		at, line, n := d.next(), d.b[d.i:], len(d.Events)
+		err := d.one(at)
+		if d.space(); err == nil && d.i < next {
+			err = &Error{Pointer: at, Reason: "must be one JSON object on a line of its own"}
+		}
+		if err != nil && !d.each {
 			return err
+		} else if err != nil {
+			d.Events = d.Events[:n]
+			d.reject(line, at, err)
 		}
-		if d.space(); d.i < next {
-			return &Error{Pointer: at, Reason: "must be one JSON object on a line of its own"}
-		}
-		d.b = whole
+		d.b, d.i = whole, next
 	}
 	return nil
 }
@@ -245,8 +261,18 @@ func (d *decoder) one(at string) *Error {
 	if err != nil {
 		return err
 	}
-	d.events = append(d.events, e)
+	d.Events = append(d.Events, e)
 	return nil
+}
+
+func (d *decoder) read(raw []byte, at string) (*Event, *Error) {
+	switch {
+	case d.garbled && !utf8.Valid(raw):
+		return nil, &Error{Pointer: at, Reason: notUTF8}
+	case d.cloud:
+		return d.cloudEvent(raw, at)
+	}
+	return d.event(raw, at)
 }
 
 func tooLarge(at string, limit int) *Error {

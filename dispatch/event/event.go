@@ -8,6 +8,7 @@ package event
 
 import (
 	"encoding/json"
+	"strings"
 	"time"
 )
 
@@ -87,24 +88,46 @@ func (e *Event) Suppressed() bool {
 // Acceptance is the status in a Receipt.
 type Acceptance string
 
-// The two ways an event can be taken.
+// What can become of a posted event.
 const (
 	Accepted  Acceptance = "ACCEPTED"
 	Duplicate Acceptance = "DUPLICATE" // the eventId was seen before; the first receipt stands
+	Rejected  Acceptance = "REJECTED"  // only in a lenient post: posting it again would not help
 )
 
 // Receipt acknowledges one published event. Once a caller has it, the event's
-// deliveries are on the disks of a quorum.
+// deliveries are on the disks of a quorum, unless it is Rejected.
 type Receipt struct {
-	// EventID is the ID that the event was posted with, or the one that the node generated.
+	// EventID is the ID that the event was posted with, or the one that the node generated. It is
+	// empty for a rejected event without a valid ID.
 	EventID string `json:"eventId"`
-	// Status is Accepted, or Duplicate if an event with this ID was accepted before.
+	// Status is Accepted, Duplicate if an event with this ID was accepted before, or Rejected.
 	Status Acceptance `json:"status"`
 	// Deliveries is the number of destinations that get the event. Zero means that nothing matched.
 	Deliveries int `json:"deliveries"`
 	// Conflict reports whether the ID belongs to an earlier event with different content.
 	// If so, this event was not accepted.
 	Conflict bool `json:"conflict,omitempty"`
+	// Field is a JSON pointer into a rejected event, such as "/accountId". It is empty if the event as a
+	// whole is wrong.
+	Field string `json:"field,omitempty"`
+	// Reason says what is wrong with Field, such as "must be a string".
+	Reason string `json:"reason,omitempty"`
+}
+
+// Why returns Field and Reason as one statement, or "" if the event was not rejected.
+func (r Receipt) Why() string {
+	if r.Reason == "" {
+		return ""
+	}
+	return why(r.Field, r.Reason)
+}
+
+func why(field, reason string) string {
+	if field == "" {
+		return "the event " + reason
+	}
+	return "the field " + strings.TrimPrefix(field, "/") + " " + reason
 }
 
 // Status is the state of one delivery.

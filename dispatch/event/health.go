@@ -1,9 +1,12 @@
 package event
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 const (
-	// HealthWindow is how long a refusal or a dead letter counts for Health.
+	// HealthWindow is how long a refusal, a rejection or a dead letter counts for Health.
 	HealthWindow = 5 * time.Minute
 	// BacklogAge is how long a delivery has to wait before Health calls it a backlog.
 	BacklogAge = time.Minute
@@ -36,6 +39,8 @@ type Health struct {
 	Webhooks []WebhookHealth `json:"webhooks"`
 	// Refusals have one entry for an account, the most requests first.
 	Refusals []Refusal `json:"refusals"`
+	// Rejections have one entry for an account and a fault, the most events first.
+	Rejections []Rejection `json:"rejections,omitempty"`
 	// Unmatched has the kinds of events that have stopped matching, the most events first.
 	Unmatched []Unmatching `json:"unmatched,omitempty"`
 	// Truncated says that one of the lists may go on.
@@ -105,4 +110,53 @@ func (r Refusal) Plus(o Refusal) Refusal {
 		r.Since = o.Since
 	}
 	return r
+}
+
+// Rejection sums up the events of an account that were rejected for good, for one fault, since the last
+// pause of HealthWindow. It has nothing of their payloads.
+type Rejection struct {
+	// Account is that of the events, or that of the credentials which posted them if there is none that
+	// they may post for. It is empty for the accounts that a node had no room to tell apart.
+	Account     string `json:"accountId"`
+	AccountName string `json:"accountName,omitempty"`
+	// Field and Reason are as in a Receipt.
+	Field  string `json:"field,omitempty"`
+	Reason string `json:"reason"`
+	// Events counts a request that could not be taken apart as one.
+	Events int       `json:"events"`
+	Since  time.Time `json:"since"`
+	// LastAt, Channel and Event are of the latest one, and PostedFor is the account that it named if
+	// that is not Account. The names are as they were posted, and may not exist.
+	LastAt    time.Time `json:"lastAt"`
+	Channel   string    `json:"channel,omitempty"`
+	Event     string    `json:"event,omitempty"`
+	PostedFor string    `json:"postedFor,omitempty"`
+}
+
+// Kind is r with only what two rejections must share to be summed up.
+func (r Rejection) Kind() Rejection {
+	return Rejection{Account: r.Account, Field: r.Field, Reason: r.Reason}
+}
+
+// Plus sums up two rejections of one Kind. r may be zero.
+func (r Rejection) Plus(o Rejection) Rejection {
+	if !o.LastAt.Before(r.LastAt) {
+		r, o = o, r
+	}
+	if r.Events += o.Events; o.Events > 0 && o.Since.Before(r.Since) {
+		r.Since = o.Since
+	}
+	return r
+}
+
+// Why returns Field and Reason as one statement.
+func (r Rejection) Why() string { return why(r.Field, r.Reason) }
+
+// Latest describes the latest event, as in "SMS DELIVERY for acme". It may be empty.
+func (r Rejection) Latest() string {
+	text := strings.TrimSpace(r.Channel + " " + r.Event)
+	if r.PostedFor != "" {
+		text += " for " + r.PostedFor
+	}
+	return strings.TrimSpace(text)
 }
