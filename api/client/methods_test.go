@@ -315,6 +315,12 @@ func methods() map[string]method {
 		"PublishRaw": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.PublishRaw(ctx, "application/x-ndjson", []byte("{}\n{}\n"), false))
 		}, "POST /events/1/events", "{}\n{}\n", `{"events":[]}`, []event.Receipt{}},
+		"PublishLenient": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.PublishLenient(ctx, Event{Event: "x"}))
+		}, "POST /events/1/events?handling=lenient", `[{"event":"x","payload":null}]`, `{"events":[{"status":"REJECTED","field":"/payload","reason":"r"}]}`, []event.Receipt{{Status: event.Rejected, Field: "/payload", Reason: "r"}}},
+		"PublishRawLenient": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.PublishRawLenient(ctx, "application/json", []byte("{}"), false))
+		}, "POST /events/1/events?handling=lenient", "{}", `{"events":[]}`, []event.Receipt{}},
 		"Event": {func(ctx context.Context, c *Client) (any, error) {
 			r, err := c.Event(ctx, "e/1")
 			return r.ID + r.Unreachable[0], err
