@@ -30,7 +30,7 @@ func (c *countedBody) Read(p []byte) (int, error) {
 		}
 	}
 	if !c.r.s.bodies.Take(c.key, int64(n)) {
-		e := model.Errorf(model.CodeLimit, "the account has too much request data in flight on this node: try again shortly, or send smaller requests")
+		e := model.Errorf(model.CodeLimit, "the account has too much request data in flight on this server: try again shortly, or send smaller requests")
 		e.RetryAfter = 1
 		return 0, e
 	}

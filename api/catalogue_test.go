@@ -141,7 +141,7 @@ func TestCatalogue_subscriptions(t *testing.T) {
 		{subsBilling, []string{"invoice.paid", "Invoice.voided"}, 400, "events[1]", ""},
 		{subsBilling, []string{"*.paid"}, 400, "is not a valid pattern", ""},
 		{subsSMS, []string{"OPT_OUT", "OPT_*", "OTHER"}, 201, "", "OPT_*, OTHER"},
-		{subsSMS, []string{"*"}, 400, "contains no event of channel SMS", ""},
+		{subsSMS, []string{"*"}, 400, "contains no event of this channel", ""},
 		{subsSMS, names[:257], 400, "more than 256 items", ""},
 		{large, names, 201, "", ""},
 		{large, append(slices.Clone(names), "*"), 400, "more than 5000 items", ""},

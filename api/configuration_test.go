@@ -131,7 +131,7 @@ func TestConfiguration_refused(t *testing.T) {
 			"certificates":[{"certificateId":"c"}],"prune":["users"]}`, 400, []string{
 			`/securitySettings/0/type`, `/securitySettings/1/credentials/password","detail":"is a masked value`, `/profiles/0/webhook/notifyUrl`, `/profiles/1/webhook/notifyUrl`, `/profiles/1/headers/X-Api-Key`,
 			`/profiles/2/profileId","detail":"is a duplicate of profiles[0]`, `/profiles/3/security","detail":"must contain only authId`, `/subscriptions/0/channel`, `/subscriptions/1/subscriptionId`,
-			`/subscriptions/2/events/0","detail":"is not an event of channel SMS; valid events:`, `/certificates/0/certificateContent","detail":"must not be empty: there is no certificate c yet`, `/prune/0`,
+			`/subscriptions/2/events/0","detail":"is not an event of this channel; valid events:`, `/certificates/0/certificateContent","detail":"must not be empty: there is no certificate c yet`, `/prune/0`,
 		}},
 		{"unknown member", `{"profiles":[{"profileId":"p","webhok":{}}]}`, 400, []string{`/profiles/0/webhok","detail":"is not a known field`}},
 		{"unknown profile", `{"subscriptions":[{"channel":"SMS","subscriptionId":"a","events":[],"profile":{"profileId":"none"}}]}`, 400, []string{`/subscriptions/0","detail"`, "there is no profile"}},

@@ -120,7 +120,7 @@ func TestPublish_pointers(t *testing.T) {
 	}
 	with := func(member string) string { return strings.Replace(least, `{`, `{`+member+`,`, 1) }
 	for name, tt := range map[string]struct{ event, pointer, text string }{
-		"reserved channel":  {strings.NewReplacer("SMS", "BELFRY", "DELIVERY", "delivery.dead").Replace(least), "/channel", "is reserved for belfry's own events"},
+		"reserved channel":  {strings.NewReplacer("SMS", "BELFRY", "DELIVERY", "delivery.dead").Replace(least), "/channel", "is reserved for system events"},
 		"unknown member":    {with(`"colour":"` + canary + `"`), "/colour", "is not a known event field"},
 		"another case":      {with(`"EventId":"x"`), "/EventId", "is not a known event field"},
 		"below":             {with(`"webhook":{"retries":1}`), "/webhook/retries", "is not a known event field"},

@@ -38,7 +38,7 @@ const (
 	// exportTime is how long an export looks for them.
 	exportTime = 2 * time.Minute
 	// exportRemedy is what to do when there is no place.
-	exportRemedy = "try again later, use another node, or read the list page by page"
+	exportRemedy = "try again later, or read the list page by page"
 )
 
 // exportForm is the form in which a list is asked for.
@@ -207,7 +207,7 @@ func (ex *exporter) send(r *request, x export) error {
 func (ex *exporter) brokeOff(ctx context.Context, r *request, err error) string {
 	switch {
 	case errors.Is(context.Cause(ctx), fairshare.ErrPreempted):
-		return "the account had more than its share of exports on this node"
+		return "the account had more than its share of exports on this server"
 	case errors.Is(err, errNoTurn):
 		return errNoTurn.Error()
 	case ctx.Err() != nil:
@@ -217,7 +217,7 @@ func (ex *exporter) brokeOff(ctx context.Context, r *request, err error) string 
 	case model.CodeOf(err) != model.CodeUnavailable:
 		ex.log.Error("an export was aborted", "requestId", r.id, "error", err)
 	}
-	return "the node could not continue"
+	return "the server could not continue"
 }
 
 // exportWriter writes the rows of an export.

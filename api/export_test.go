@@ -202,8 +202,8 @@ func TestExport_breaksOff(t *testing.T) {
 		want   string
 	}{
 		{"at the beginning", &longArchive{n: 500, broken: 1, err: model.Errorf(model.CodeUnavailable, "no node answers")}, 503, "no node answers"},
-		{"later", &longArchive{n: 500, broken: 2, err: model.Errorf(model.CodeUnavailable, "no node answers")}, 200, `"# incomplete: the node could not continue; the list goes on with cursor=`},
-		{"with a secret", &longArchive{n: 500, broken: 3, err: errors.New(canary)}, 200, `"# incomplete: the node could not continue; the list goes on with cursor=`},
+		{"later", &longArchive{n: 500, broken: 2, err: model.Errorf(model.CodeUnavailable, "no node answers")}, 200, `"# incomplete: the server could not continue; the list goes on with cursor=`},
+		{"with a secret", &longArchive{n: 500, broken: 3, err: errors.New(canary)}, 200, `"# incomplete: the server could not continue; the list goes on with cursor=`},
 		{"too slow", &longArchive{n: 500, perPage: 1, slow: exportTime / 2}, 200, `"# incomplete: an export is limited to 2m0s; the list goes on with cursor=`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -267,7 +267,7 @@ func TestExport_atATime(t *testing.T) {
 	for _, path := range []string{eventsPath, deadLettersPath, accountsPath + "/" + accAcme + "/audit"} {
 		scenario{
 			method: "GET", url: path, key: keyFull, status: 429, header: asked(formNDJSON), headers: map[string]string{"Retry-After": "10"},
-			has: []string{"the account already has 2 exports on this node, which is the limit: try again later, use another node, or read the list page by page"},
+			has: []string{"the account already has 2 exports on this server, which is the limit: try again later, or read the list page by page"},
 		}.on(t, h)
 	}
 	start(formPage)

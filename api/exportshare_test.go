@@ -60,7 +60,7 @@ func TestExport_greedyAccount(t *testing.T) {
 		a := &turnsArchive{fakeArchive: newFakeArchive()}
 		h := newHarness(t, func(o *Options) { o.Archive, o.Limits.Exports, o.Now = a, 1, nil })
 		got := exportsOf(t, h, 100*time.Millisecond, keyFull, keyFull, otherKey)
-		if got[0].Code != 200 || got[1].Code != 429 || got[2].Code != 200 || !strings.Contains(got[1].Body.String(), "the account already has 1 export on this node") {
+		if got[0].Code != 200 || got[1].Code != 429 || got[2].Code != 200 || !strings.Contains(got[1].Body.String(), "the account already has 1 export on this server") {
 			t.Errorf("%d, %d %s, %d", got[0].Code, got[1].Code, got[1].Body, got[2].Code)
 		}
 		if want := []string{accAcme, accOther, accAcme, accAcme}; !slices.Equal(a.looked, want) {
@@ -77,7 +77,7 @@ func TestExport_givesWay(t *testing.T) {
 		h := newHarness(t, func(o *Options) { o.Archive, o.Limits.Exports, o.Now = a, 2, nil })
 		h.exports.slots = fairshare.NewSlots("export", exportRemedy, 2, 2)
 		got := exportsOf(t, h, 1100*time.Millisecond, keyFull, keyFull, otherKey)
-		const incomplete = "# incomplete: the account had more than its share of exports on this node; the list goes on with cursor="
+		const incomplete = "# incomplete: the account had more than its share of exports on this server; the list goes on with cursor="
 		for i, cut := range []bool{false, true, false} {
 			if body := got[i].Body.String(); got[i].Code != 200 || strings.Contains(body, incomplete) != cut {
 				t.Errorf("export %d: %d %s", i, got[i].Code, body)

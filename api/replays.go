@@ -115,7 +115,7 @@ func (h *replayHandler) checkCatchUp(r *request, f *event.DeadFilter) error {
 	var v model.Violations
 	switch sub, err := h.reader.Subscription(r.caller.account, f.Channel, f.SubscriptionID); {
 	case model.CodeOf(err) == model.CodeNotFound:
-		v.Add("filter.subscriptionId", "there is no subscription %q in the channel %s: check the spelling", f.SubscriptionID, f.Channel)
+		v.Add("filter.subscriptionId", "there is no subscription %q in this channel: check the spelling", f.SubscriptionID)
 	case err != nil:
 		return err
 	case f.ProfileID != "" && f.ProfileID != sub.ProfileID:

@@ -308,8 +308,8 @@ func New(o Options) (*Server, error) {
 	s.auth = auth
 	s.limits = newRateLimits(o.Limits, o.Now)
 	s.metrics = newMetrics(o.Registerer)
-	s.tails = fairshare.NewSlots("live tail", "close one, use another node, or try again later", o.Limits.AccountTails, o.Limits.Tails)
-	s.polls = fairshare.NewSlots("open poll", "use one poll per profile at a time, or use another node", o.Limits.AccountPolls, o.Limits.Polls)
+	s.tails = fairshare.NewSlots("live tail", "close one, or try again later", o.Limits.AccountTails, o.Limits.Tails)
+	s.polls = fairshare.NewSlots("open poll", "use one poll per profile at a time, or use another server", o.Limits.AccountPolls, o.Limits.Polls)
 	s.views = newViews(o, s.log)
 	s.exports = &exporter{
 		slots: fairshare.NewSlots("export", exportRemedy, o.Limits.Exports, exportAccounts*o.Limits.Exports),

@@ -56,7 +56,7 @@ func TestSigning(t *testing.T) {
 func TestSigning_needsItsRecord(t *testing.T) {
 	t.Parallel()
 	h := contractHarness(t)
-	h.config.fail = model.Errorf(model.CodeConflict, "this needs all nodes to run this version of belfry: upgrade the others first")
+	h.config.fail = model.Errorf(model.CodeConflict, "this needs all servers to run this version: the operator has to upgrade the others first")
 	scenario{method: "GET", url: signingURL, key: keyReveal, status: 409, hasNot: []string{canary}}.on(t, h)
 	h.config.fail = nil
 	before := h.config.changes()

@@ -48,7 +48,7 @@ func inTurn[T any](r *request, turns *model.Turns, sort func() (T, error)) (none
 	ctx, cancel := context.WithTimeout(r.ctx(), sortingWait)
 	defer cancel()
 	if turns.Take(ctx, r.caller.account) != nil {
-		return none, model.Errorf(model.CodeLimit, "this node is busy sorting other lists: try again, or omit sortBy")
+		return none, model.Errorf(model.CodeLimit, "this server is busy sorting other lists: try again, or omit sortBy")
 	}
 	defer turns.Give()
 	return sort()

@@ -317,9 +317,9 @@ func checkSubscribable(c model.Channel, event string) string {
 	case c.Own && strings.Contains(event, "*"):
 		return model.CheckEventPattern(event)
 	case len(c.Events) == 0:
-		return "is not an event of channel " + c.Name + ", which has none yet"
+		return "is not an event of this channel, which has none yet"
 	}
-	return "is not an event of channel " + c.Name + "; valid events: " + shortList(c.Events)
+	return "is not an event of this channel; valid events: " + shortList(c.Events)
 }
 
 // events keeps what the channel knows. An own channel refuses the rest. A built-in one names it in
@@ -339,7 +339,7 @@ func (dr *drafter) events(r *request, c model.Channel, in []eventWire, v *model.
 		ref := model.EventRef{Event: e.event, Format: e.format}
 		switch wrong, awaited := checkSubscribable(c, e.event), r.catalogue().Awaited(c.Name, e.event); {
 		case e.object && !c.FormatAware:
-			v.Add(index("events", i), "must be an event name: channel %s has no formats", c.Name)
+			v.Add(index("events", i), "must be an event name: this channel has no formats")
 		case wrong != "" && c.Own:
 			v.Add(index("events", i), "%s", wrong)
 		case wrong != "" && awaited != "":
@@ -354,7 +354,7 @@ func (dr *drafter) events(r *request, c model.Channel, in []eventWire, v *model.
 		return out
 	}
 	if len(ignored) == len(in) {
-		v.Add("events", "contains no event of channel %s; valid events: %s. An empty list means all events", c.Name, shortList(c.Events))
+		v.Add("events", "contains no event of this channel; valid events: %s. An empty list means all events", shortList(c.Events))
 		return nil
 	}
 	if len(ignored) > maxIgnoredNames {

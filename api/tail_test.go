@@ -290,7 +290,7 @@ func TestTail_limits(t *testing.T) {
 	start(keyFull)
 	scenario{method: "GET", url: tailPath, key: keyFull, status: 429, has: []string{"the account already has 2 live tails"}, headers: map[string]string{"Retry-After": "1"}}.on(t, h)
 	start("key-of-the-other-account")
-	scenario{method: "GET", url: tailPath, key: "key-of-the-other-account", status: 429, has: []string{"the account has 1 live tail on this node, which is its current share"}}.on(t, h)
+	scenario{method: "GET", url: tailPath, key: "key-of-the-other-account", status: 429, has: []string{"the account has 1 live tail on this server, which is its current share"}}.on(t, h)
 	h.SetDraining(true)
 	open.Wait()
 	h.SetDraining(false)

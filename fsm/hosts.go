@@ -92,7 +92,7 @@ func (w *Writer) allowsHosts(hosts []string, field string) error {
 	}
 	level, err := w.o.Store.FeatureLevel()
 	if err == nil && level < model.LevelTwo {
-		err = &model.Error{Code: model.CodeConflict, Field: field, Message: "need all nodes to run this version of belfry: upgrade the others first"}
+		err = &model.Error{Code: model.CodeConflict, Field: field, Message: "need all servers to run this version: the operator has to upgrade the others first"}
 	}
 	return err
 }

@@ -160,7 +160,7 @@ func TestWriter_hosts(t *testing.T) {
 		Security: model.Security{Account: "default", ID: "s", Type: model.CredentialsBasic, Username: "u", Hosts: []string{"hooks.shop.example"}},
 		Clear:    map[model.SecretField]model.Secret{model.FieldPassword: model.NewSecret("p")},
 	}
-	const want = "hosts: need all nodes to run this version of belfry: upgrade the others first"
+	const want = "hosts: need all servers to run this version: the operator has to upgrade the others first"
 	if _, err := w.CreateSecurity(t.Context(), actor, d); model.CodeOf(err) != model.CodeConflict || err.Error() != want {
 		t.Errorf("before the level is raised: %v", err)
 	}

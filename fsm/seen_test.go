@@ -91,7 +91,7 @@ func TestWriter_seen(t *testing.T) {
 		_, err := w.UpdateAccount(model.WithSeen(t.Context(), a.Version()), actor, "default", model.AccountPatch{Name: model.Some("n")})
 		return err
 	}
-	if got := show(rename()); got != "conflict If-Match: needs all nodes to run this version of belfry: upgrade the others first" || l.last != nil {
+	if got := show(rename()); got != "conflict If-Match: needs all servers to run this version: the operator has to upgrade the others first" || l.last != nil {
 		t.Errorf("below level two: %s, proposed %s", got, l.last)
 	}
 	if err := w.SetFeatureLevel(t.Context(), actor, model.LevelTwo); err != nil {

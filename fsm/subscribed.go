@@ -64,7 +64,7 @@ func (t *txn) checkSubscribed(s model.Subscription, old *model.Subscription) err
 		at := fmt.Sprintf("events[%d]", i)
 		switch raw := t.tx.Bucket(bCluster).Get(key(kEventType, s.Channel, e.Event)); {
 		case raw == nil && !ch.Has(e.Event):
-			v.Add(at, "is not an event type of channel %s", s.Channel)
+			v.Add(at, "is not an event type of this channel")
 		case closed && raw != nil && (row.Archived || rawMember(raw, "archived") != nil):
 			v.Add(at, "%s is archived and accepts no new subscriptions", e.Event)
 		}

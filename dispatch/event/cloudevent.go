@@ -319,7 +319,7 @@ func (c *cloudEvent) checkType(d *decoder) *Error {
 	case ArchivedEvent:
 		c.archived = byCatalogue(at, archived)
 	case ReservedChannel:
-		return c.fault("type", "uses a channel that is reserved for belfry's own events")
+		return c.fault("type", "uses a channel that is reserved for system events")
 	case KnownEvent:
 	}
 	return nil

@@ -181,7 +181,7 @@ func TestCloudEvents_refuses(t *testing.T) {
 		"type: no event":    {body: cloud("type", `"SMS."`), attribute: "/type", reason: "such as SMS.DELIVERY"},
 		"unknown channel":   {body: cloud("type", `"canary.DELIVERY"`), attribute: "/type", reason: "known channel"},
 		"unknown event":     {body: cloud("type", `"SMS.canary"`), attribute: "/type", reason: "event of this channel"},
-		"reserved":          {body: cloud("type", `"BELFRY.delivery.dead"`), attribute: "/type", reason: "reserved for belfry's own events"},
+		"reserved":          {body: cloud("type", `"BELFRY.delivery.dead"`), attribute: "/type", reason: "reserved for system events"},
 		"no data":           {body: cloud("data", ""), attribute: "/data", reason: "absent"},
 		"null data":         {body: cloud("data", "null"), attribute: "/data", reason: "must be", jsonOnly: true},
 		"data of text":      {body: cloud("data", `"canary"`), attribute: "/data", reason: "must be"},

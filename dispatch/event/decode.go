@@ -426,7 +426,7 @@ func (d *decoder) complete(e *Event, at string) *Error {
 	case ArchivedEvent:
 		closed = byCatalogue(at+"/event", archived)
 	case ReservedChannel:
-		return &Error{Pointer: at + "/channel", Reason: "is reserved for belfry's own events"}
+		return &Error{Pointer: at + "/channel", Reason: "is reserved for system events"}
 	case KnownEvent:
 	}
 	return d.declare(e, at+"/payload", closed)

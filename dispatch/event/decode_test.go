@@ -147,7 +147,7 @@ func TestDecode_refuses(t *testing.T) {
 		{"webhook: notify", FormJSON, with(`"webhook":{"notify":"canary"}`), "/webhook/notify", "true or false"},
 		{"webhook: form", FormJSON, with(`"webhook":{"contentType":"text/canary"}`), "/webhook/contentType", "must be application/json, application/xml or application/x-www-form-urlencoded"},
 		{"webhook: parameters", FormJSON, with(`"webhook":{"contentType":"application/xml; canary"}`), "/webhook/contentType", "must be application/json, application/xml or application/x-www-form-urlencoded"},
-		{"reserved", FormJSON, `{"channel":"BELFRY","event":"canary","payload":{}}`, "/channel", "reserved for belfry's own events"},
+		{"reserved", FormJSON, `{"channel":"BELFRY","event":"canary","payload":{}}`, "/channel", "reserved for system events"},
 		{"webhook: scheme", FormJSON, with(`"webhook":{"url":"ftp://canary"}`), "/webhook/url", "http or https"},
 		{"webhook: relative", FormJSON, with(`"webhook":{"url":"/canary"}`), "/webhook/url", "absolute"},
 		{"webhook: user", FormJSON, with(`"webhook":{"url":"https://u:canary@a.example/"}`), "/webhook/url", "password"},

@@ -168,7 +168,7 @@ func (w *Work) ended() error {
 
 func (w *Work) refused() error {
 	w.p.refusals.Inc()
-	e := model.Errorf(model.CodeLimit, "the filters and transforms of account %q exceed its share of CPU on this node: simplify them, or retry later with fewer events", w.account)
+	e := model.Errorf(model.CodeLimit, "the filters and transforms of account %q exceed its share of CPU on this server: simplify them, or retry later with fewer events", w.account)
 	e.RetryAfter = 5
 	return e
 }

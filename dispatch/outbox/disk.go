@@ -264,7 +264,7 @@ func (p progress) delivery(seq uint64, k LaneKey, id string, t Target, h *eventH
 		d.NextAt = fromNano(p.when.dueAt())
 	}
 	if d.Status == event.StatusDead {
-		d.Failure = p.failure
+		d.Failure = readable(p.failure)
 	}
 	return d
 }

@@ -72,7 +72,7 @@ func readErase(r *codec.Reader) *Erase {
 
 func (c *Erase) apply(st *state) ([]Verdict, *model.Error) {
 	if st.level < model.LevelThree || len(c.Accounts) > 0 && st.level < model.LevelFour {
-		return nil, model.Errorf(model.CodeConflict, "events can be erased once all nodes run this version of belfry")
+		return nil, model.Errorf(model.CodeConflict, "events can be erased once all servers run this version")
 	}
 	now := st.clock(c.At)
 	if len(c.IDs) == 0 {

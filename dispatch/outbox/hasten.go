@@ -56,7 +56,7 @@ type Hastened struct {
 
 // ErrLevelTwo refuses a resend while nodes of the first release may be in the cluster.
 func ErrLevelTwo() *model.Error {
-	return model.Errorf(model.CodeConflict, "only dead letters can be resent until all nodes run this version of belfry: upgrade the others first")
+	return model.Errorf(model.CodeConflict, "only dead letters can be resent until all servers run this version: the operator has to upgrade the others first")
 }
 
 // hasten gives each selected request a due time of its own, just before the proposer's

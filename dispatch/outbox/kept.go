@@ -17,11 +17,22 @@ import (
 const (
 	// OutcomeDisabled is the outcome of a delivery that is kept because belfry has disabled its profile.
 	OutcomeDisabled = "disabled"
-	// keptError is the reason in its dead letter. Apply stores it, so another text needs a feature level.
+	// keptError is the reason that Apply stores in its dead letter, so another text needs a feature level.
+	// Readers get keptReason.
 	keptError = "it was not sent, because belfry had disabled the profile after its webhook answered 410 Gone"
+	// keptReason suits customers too, who do not know the product's name.
+	keptReason = "it was not sent, because its destination had answered 410 Gone and was disabled automatically"
 	// outcomeGone is that of a delivery that was answered with 410.
 	outcomeGone = "gone"
 )
+
+// readable returns a stored failure as its readers get it: that of a kept delivery is worded by its outcome.
+func readable(f event.Failure) event.Failure {
+	if f.Outcome == OutcomeDisabled {
+		f.Error = keptReason
+	}
+	return f
+}
 
 // The kinds of keys that a debt has.
 const (

@@ -34,7 +34,7 @@ func readPurge(r *codec.Reader) *Purge {
 
 func (st *state) purge(c *Purge) *model.Error {
 	if st.level < model.LevelThree {
-		return model.Errorf(model.CodeConflict, "what deleted accounts have left is removed once all nodes run this version of belfry")
+		return model.Errorf(model.CodeConflict, "what deleted accounts have left is removed once all servers run this version")
 	}
 	st.clock(c.At)
 	left := MaxPurge

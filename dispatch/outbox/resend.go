@@ -65,12 +65,12 @@ type Step struct {
 }
 
 func errCountsLevel() *model.Error {
-	return model.Errorf(model.CodeConflict, "a replay can count what it skips once all nodes run this version of belfry")
+	return model.Errorf(model.CodeConflict, "a replay can count what it skips once all servers run this version")
 }
 
 // ErrCatchUpLevel is the refusal of a catch-up below feature level 3.
 func ErrCatchUpLevel() *model.Error {
-	return model.Errorf(model.CodeConflict, "catching up needs all nodes to run this version of belfry: upgrade the others first")
+	return model.Errorf(model.CodeConflict, "catching up needs all servers to run this version: the operator has to upgrade the others first")
 }
 
 func (j *replay) position() event.Ref {

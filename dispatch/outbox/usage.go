@@ -63,7 +63,7 @@ func readTally(r *codec.Reader) *Tally {
 
 func (c *Tally) apply(st *state) any {
 	if st.level < model.LevelFour {
-		return model.Errorf(model.CodeConflict, "events are counted in the log once all nodes run this version of belfry")
+		return model.Errorf(model.CodeConflict, "events are counted in the log once all servers run this version")
 	}
 	if st.clock(c.At); st.senders.Advance(c.Sender, c.Number) {
 		st.dirtySenders = true

@@ -88,7 +88,7 @@ func (e *Ended) Delivery(s *Store) (d Delivery, ok bool) {
 		d = ds[0]
 	}
 	if d.ID, d.Event.Account, d.Status, d.Attempt = e.ID, e.Account, e.Status, int(e.attempt); e.failure != nil {
-		d.Failure = *e.failure
+		d.Failure = readable(*e.failure)
 	}
 	if d.NextAt = e.At; e.erased {
 		d.Event.Erase()

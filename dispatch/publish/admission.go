@@ -144,7 +144,7 @@ func (g *admission) admitPart(now time.Time, p part, strict, shared bool) (*rate
 	case strict && all >= g.MaxBacklog, all >= g.MaxBacklog+g.MaxBacklog/backlogReserve:
 		// No figures: they would reveal the backlog of other accounts.
 		// Operators have the metrics.
-		return nil, refuse(backlogWait, "the cluster has reached its limit of pending deliveries")
+		return nil, refuse(backlogWait, "the service has reached its limit of pending deliveries")
 	}
 	b := g.bucket(p.account)
 	r := b.ReserveN(now, p.n)
@@ -159,7 +159,7 @@ func (g *admission) admitPart(now time.Time, p part, strict, shared bool) (*rate
 		if r.CancelAt(now); shared {
 			b.kept.Store(&keptRoom{max(p.n, b.keeps(now)), now.Add(wait + keepFor)})
 		}
-		return nil, refuse(int(math.Ceil(wait.Seconds())), "the account exceeded its rate limit of %d events per second on this node", g.AccountRate)
+		return nil, refuse(int(math.Ceil(wait.Seconds())), "the account exceeded its rate limit of %d events per second on this server", g.AccountRate)
 	}
 	return r, nil
 }

@@ -32,13 +32,13 @@ func (s *proposal) holders() []holder {
 func (p *Publisher) roomy(size load, hs []holder) error {
 	why := ""
 	if p.held.events+size.events > p.opts.MaxQueuedEvents || p.held.bytes+size.bytes > p.opts.MaxQueuedBytes {
-		why = "this node has reached its limit of events in progress"
+		why = "this server has reached its limit of events in progress"
 	}
 	for _, h := range hs {
 		own := p.of[h.account]
 		if p.held.events > 0 && (h.events > share.Room(own.events, p.held.events, p.opts.MaxQueuedEvents) ||
 			h.bytes > share.Room(own.bytes, p.held.bytes, p.opts.MaxQueuedBytes)) {
-			why = "the account has reached its share of the events in progress on this node"
+			why = "the account has reached its share of the events in progress on this server"
 		}
 	}
 	if why == "" {

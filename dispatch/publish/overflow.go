@@ -149,7 +149,7 @@ func (g *admission) refuseFull(targets []outbox.Target, pending []int, own int) 
 	}
 	limit := "the account's limit is " + strconv.Itoa(g.MaxAccountBacklog)
 	if own < g.MaxAccountBacklog { // without the share, which would reveal the backlog of others
-		limit = "the account has reached its share of what the cluster can hold"
+		limit = "the account has reached its share of what the service can hold"
 	}
 	return refuse(backlogWait, "%d deliveries are pending for %s%s, out of %d in the account, and %s: if the webhook is down, fix it or correct the URL; if the profile is paused or not enabled, resume or enable it",
 		pending[most], name, others, own, limit)

@@ -68,7 +68,7 @@ func (f fakeShares) PendingIn(account string, keys []outbox.LaneKey) (destinatio
 // together 160.
 func TestAdmission_spill(t *testing.T) {
 	t.Parallel()
-	const account, share = "the account's limit is 100", "its share of what the cluster can hold"
+	const account, share = "the account's limit is 100", "its share of what the service can hold"
 	hog := map[string]int{"down": 90, "fine": 0}
 	for _, tc := range []struct {
 		name    string

@@ -92,7 +92,7 @@ func (s *Service) haltNote(p *model.Profile) string {
 	case !p.Disabled:
 		return ""
 	case !s.keeps():
-		return "belfry has disabled the profile, and the event is skipped: such events are kept only after all nodes are upgraded to this version"
+		return "the profile was disabled automatically, and the event is skipped: such events are kept only once all servers run this version"
 	}
-	return "belfry has disabled the profile: the event is kept as a dead letter, to be replayed when the profile is enabled"
+	return "the profile was disabled automatically: the event is kept as a dead letter, to be replayed when the profile is enabled"
 }

@@ -88,7 +88,7 @@ func reasonsAt(accepted time.Time, sub *model.Meta, profile *model.Profile, now 
 	case len(now) > 0:
 		return now
 	case profile.Intake() == model.IntakeKeep:
-		return []string{"profile: belfry had disabled it, and not all nodes supported keeping its events yet; enable it and catch up"}
+		return []string{"profile: it was disabled automatically, and not all servers supported keeping its events yet; enable it and catch up"}
 	default:
 		since = "the subscription had not taken effect yet"
 	}

@@ -114,14 +114,14 @@ func CheckNewHeaders(headers, old map[string]string, prefix string, v *Violation
 		case neverSent:
 			v.Add(path(prefix).of("headers"), "%s: %q", msgNeverSent, name)
 		case setByDelivery:
-			v.Add(path(prefix).of("headers"), "this header is set by belfry with every delivery and cannot be configured; use another name: %q", name)
+			v.Add(path(prefix).of("headers"), "this header is set automatically with every delivery and cannot be configured; use another name: %q", name)
 		case setHere: // ValidateProfile says so
 		}
 	}
 }
 
 const (
-	msgSetHere   = "this header is set by belfry and cannot be configured"
+	msgSetHere   = "this header is set automatically and cannot be configured"
 	msgNeverSent = "this header is for proxies and connections, and is not sent to a webhook; use another name"
 )
 

@@ -63,7 +63,7 @@ func (v *Violations) tokenRequest(s Security, c path) {
 		case msg != "":
 			v.Add(c.of("parameters"), "a parameter name %s", msg)
 		case slices.Contains(ownParameters, lower):
-			v.Add(at, "is set by belfry: use the corresponding field of credentials")
+			v.Add(at, "is set automatically: use the corresponding field of credentials")
 		case slices.ContainsFunc(secretParameters, func(part string) bool { return strings.Contains(lower, part) }) && !strings.HasSuffix(lower, "_type"):
 			v.Add(at, "looks like a secret, but parameters are stored unencrypted: use clientSecret, password or headers")
 		default:

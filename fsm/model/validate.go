@@ -68,7 +68,7 @@ func ValidateSubscriptionOn(ch Channel, declared int, s Subscription, prefix str
 			}
 			v.check(at+".format", CheckText(e.Format, 1, MaxTextLength))
 			if known && !ch.FormatAware {
-				v.Add(at, "channel %s takes event names only, without a format", ch.Name)
+				v.Add(at, "this channel takes event names only, without a format")
 			}
 		}
 	}
@@ -166,7 +166,7 @@ func validateRetry(r Retry, prefix string, v *Violations) {
 			}
 		}
 	default:
-		v.Add(p.of("policy"), "must be one of infobip, standard, custom")
+		v.Add(p.of("policy"), "must be a known policy, such as standard or custom")
 	}
 	if r.MaxAttempts < 0 || r.MaxAttempts > MaxRetryAttempts {
 		v.Add(p.of("maxAttempts"), "must be between 0 and %d", MaxRetryAttempts)

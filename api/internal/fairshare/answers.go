@@ -62,7 +62,7 @@ func (s *Answers[Q, A]) join(account string, q Q) (from *asker[Q, A], a *answer[
 		return from, a, false
 	}
 	// The error stands unless work returns.
-	a = &answer[A]{done: make(chan struct{}), err: model.Errorf(model.CodeLimit, "earlier requests of the account for statistics are still running on this node: send fewer at a time")}
+	a = &answer[A]{done: make(chan struct{}), err: model.Errorf(model.CodeLimit, "earlier requests of the account for statistics are still running on this server: send fewer at a time")}
 	from.waiting[q] = a
 	from.open++
 	return from, a, true

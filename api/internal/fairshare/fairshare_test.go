@@ -27,14 +27,14 @@ func TestSlots(t *testing.T) {
 	for range 4 {
 		greedy = append(greedy, enter("greedy", ""))
 	}
-	enter("greedy", "the account already has 4 things on this node, which is the limit: wait")
+	enter("greedy", "the account already has 4 things on this server, which is the limit: wait")
 	small := enter("small", "")
 	enter("small", "")
-	enter("small", "the account has 2 things on this node, which is its current share: wait")
-	enter("greedy", "the account has 2 things on this node, which is its current share: wait")
+	enter("small", "the account has 2 things on this server, which is its current share: wait")
+	enter("greedy", "the account has 2 things on this server, which is its current share: wait")
 	enter("third", "")
 	enter("fourth", "")
-	enter("fifth", "this node cannot serve more things at the moment: wait")
+	enter("fifth", "this server cannot serve more things at the moment: wait")
 	for i, ctx := range greedy {
 		if given := errors.Is(context.Cause(ctx), ErrPreempted); given != (i > 0) {
 			t.Errorf("the place %d of greedy was given away: %v", i, given)

@@ -47,12 +47,12 @@ func (s *Slots) Acquire(ctx context.Context, key string) (_ context.Context, rel
 	case s.draining:
 		return nil, nil, model.Errorf(model.CodeUnavailable, "this node is shutting down: use another node")
 	case own >= s.each:
-		return nil, nil, model.Errorf(model.CodeLimit, "the account already has %s on this node, which is the limit: %s", s.count(s.each), s.remedy)
+		return nil, nil, model.Errorf(model.CodeLimit, "the account already has %s on this server, which is the limit: %s", s.count(s.each), s.remedy)
 	case s.n >= s.all && !s.preempt(own):
 		if own == 0 {
-			return nil, nil, model.Errorf(model.CodeLimit, "this node cannot serve more %ss at the moment: %s", s.what, s.remedy)
+			return nil, nil, model.Errorf(model.CodeLimit, "this server cannot serve more %ss at the moment: %s", s.what, s.remedy)
 		}
-		return nil, nil, model.Errorf(model.CodeLimit, "the account has %s on this node, which is its current share: %s", s.count(own), s.remedy)
+		return nil, nil, model.Errorf(model.CodeLimit, "the account has %s on this server, which is its current share: %s", s.count(own), s.remedy)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	mine := &slot{cancel}

@@ -7,7 +7,7 @@ import (
 )
 
 // family is the shape of the payloads of some events. {id}, {channel} and
-// {event} stand for what they say.
+// {event} stand for what they say, and those that begin with "test" for the parts of a wording.
 type family struct {
 	channels string // that it is for; "": any
 	events   string // that it is for, or their beginnings with a *; "": any
@@ -18,7 +18,7 @@ type family struct {
 const (
 	outcome = `"status":{"groupId":3,"groupName":"DELIVERED","id":5,"name":"DELIVERED_TO_HANDSET","description":"Message delivered to handset"},` +
 		`"error":{"groupId":0,"groupName":"OK","id":0,"name":"NO_ERROR","description":"No Error","permanent":false}`
-	report  = `"bulkId":"belfry-test","messageId":"{id}","to":"4915550100000","sentAt":"2026-01-05T10:00:00.000+0000","doneAt":"2026-01-05T10:00:02.500+0000",` + outcome
+	report  = `"bulkId":"{test-id}","messageId":"{id}","to":"4915550100000","sentAt":"2026-01-05T10:00:00.000+0000","doneAt":"2026-01-05T10:00:02.500+0000",` + outcome
 	engaged = `{"type":"{event}","timestamp":"2026-01-05T10:00:00.000Z","payload":{`
 	person  = `"person":{"id":"{id}","firstName":"Ana","email":["ana@example.com"],"phone":["4915550100000"]}`
 	known   = `"person":{"personId":1,"destinations":["{id}@example.com"]}`
@@ -31,7 +31,7 @@ const engagement = "AGENT_OS CUSTOMER_ENGAGEMENT"
 var families = []family{
 	{
 		"BELFRY", "delivery.dead",
-		`{"deliveryId":"{id}","eventId":"{id}","channel":"SMS","event":"DELIVERY","profileId":"belfry-test","subscriptionIds":["belfry-test"],` +
+		`{"deliveryId":"{id}","eventId":"{id}","channel":"SMS","event":"DELIVERY","profileId":"{test-id}","subscriptionIds":["{test-id}"],` +
 			`"attempts":20,"outcome":"temporary","statusCode":503,"error":"","acceptedAt":"2026-01-05T10:00:00Z"}`,
 	},
 	{
@@ -58,7 +58,7 @@ var families = []family{
 	},
 	{
 		"VOICE_VIDEO", "",
-		`{"callId":"{id}","timestamp":"2026-01-05T10:00:00.000Z","callsConfigurationId":"belfry-test","platform":{},"type":"{event}",` +
+		`{"callId":"{id}","timestamp":"2026-01-05T10:00:00.000Z","callsConfigurationId":"{test-id}","platform":{},"type":"{event}",` +
 			`"properties":{"messageId":"{id}"}}`,
 	},
 	{
@@ -70,27 +70,27 @@ var families = []family{
 		`{"type":"OUTBOUND_MESSAGE","timestamp":"2026-01-05T10:00:00.000Z","payload":{"id":"{id}","shortId":"T1","status":"OPEN","channel":"SMS","direction":"OUTBOUND"}}`,
 	},
 	{engagement, "CONVERSATION_*", engaged + `"id":"{id}","shortId":"T1","status":"OPEN","channel":"SMS","direction":"INBOUND"}}`},
-	{engagement, "CONTEXT_PERSON_SUMMARY_UPDATED", engaged + known + `,"summary":"A test of belfry","updatedAt":"2026-01-05T10:00:00.000Z"}}`},
+	{engagement, "CONTEXT_PERSON_SUMMARY_UPDATED", engaged + known + `,"summary":"{test text}","updatedAt":"2026-01-05T10:00:00.000Z"}}`},
 	{engagement, "CONTEXT_MEMORY_FACTS_UPDATED", engaged + known + `,"interaction":{},"facts":[]}}`},
 	{engagement, "CONTEXT_MEMORY_TOPIC_UPDATED", engaged + known + `,"interaction":{},"topics":[],"outcome":"RESOLVED"}}`},
 	{engagement, "CONTEXT_*", engaged + known + `,"interaction":{}}}`},
-	{engagement, "MOBILE_APP_*", engaged + person + `,"appCode":"belfry-test","pushRegId":"{id}","platform":"Android","osVersion":"15","osLanguage":"de"}}`},
+	{engagement, "MOBILE_APP_*", engaged + person + `,"appCode":"{test-id}","pushRegId":"{id}","platform":"Android","osVersion":"15","osLanguage":"de"}}`},
 	{engagement, "PERSON_TAG_DELETED", engaged + person + `,"removedTag":"Test","source":"API"}}`},
 	{engagement, "WEB_SDK_PAGE_VIEW", engaged + person + `,"url":"https://example.com/offer","domain":"example.com","path":"/offer","browserName":"Firefox","browserLanguage":"de-DE"}}`},
 	{engagement, "PEOPLE_* PERSON_* WEB_SDK_*", engaged + person + `}}`},
 	{
 		"APPLE_MESSAGES_FOR_BUSINESS", "TYPING_INDICATOR",
-		`{"sender":"belfry-test-user","to":"Belfry","integrationType":"APPLE_BC","receivedAt":"2026-01-05T10:00:00.000+0000","messageId":"{id}",` +
+		`{"sender":"{test-id}-user","to":"{test sender}","integrationType":"APPLE_BC","receivedAt":"2026-01-05T10:00:00.000+0000","messageId":"{id}",` +
 			`"message":{"type":"{event}","typingIndicatorType":"TYPING_START"},"price":{"pricePerMessage":0.0,"currency":"EUR"}}`,
 	},
 	{
 		"INSTAGRAM", "INBOUND_MESSAGE",
-		`{"sender":"belfry-test-user","to":"Belfry","integrationType":"INSTAGRAM_DM","receivedAt":"2026-01-05T10:00:00.000+0000","messageId":"{id}",` +
-			`"message":{"type":"TEXT","mid":"{id}","text":"A test of belfry"},"price":{"pricePerMessage":0.0,"currency":"EUR"}}`,
+		`{"sender":"{test-id}-user","to":"{test sender}","integrationType":"INSTAGRAM_DM","receivedAt":"2026-01-05T10:00:00.000+0000","messageId":"{id}",` +
+			`"message":{"type":"TEXT","mid":"{id}","text":"{test text}"},"price":{"pricePerMessage":0.0,"currency":"EUR"}}`,
 	},
 	{
 		"FACEBOOK", "AUDIENCE_UPLOAD_STATUS",
-		`{"notificationType":"{event}","pageId":"belfry-test-page","customAudienceId":"{id}","adAccountId":"1","businessId":"2","appId":"3","numRows":50,` +
+		`{"notificationType":"{event}","pageId":"{test-id}-page","customAudienceId":"{id}","adAccountId":"1","businessId":"2","appId":"3","numRows":50,` +
 			`"approximateCountLowerBound":30,"approximateCountUpperBound":40,"batchUploadingStatus":"SUCCESS","reportedAt":"2026-01-05T10:00:00.000+0000"}`,
 	},
 	{
@@ -99,52 +99,52 @@ var families = []family{
 	},
 	{
 		"EMAIL", "HIGH_BOUNCE_RATE_BLOCKED HIGH_BOUNCE_RATE_WARNING",
-		`{"eventId":"{id}","createdAt":1767607200000,"eventDetails":{"type":"{event}","accountKey":"belfry-test","domain":"mail.example",` +
+		`{"eventId":"{id}","createdAt":1767607200000,"eventDetails":{"type":"{event}","accountKey":"{test-id}","domain":"mail.example",` +
 			`"warnThreshold":5.0,"bounceRate":6.5,"scope":"HOURLY"}}`,
 	},
 	{
 		"EMAIL", "COMPLAINT",
 		`{"notificationType":"COMPLAINED","eventId":"{id}","domain":"mail.example","recipient":"ana@example.com","sender":"news@mail.example",` +
-			`"sendDateTime":1767607200000,"messageId":"{id}","bulkId":"belfry-test"}`,
+			`"sendDateTime":1767607200000,"messageId":"{id}","bulkId":"{test-id}"}`,
 	},
 	{
 		"EMAIL", "LATE_BOUNCE",
 		`{"notificationType":"LATE_BOUNCE","eventId":"{id}","domain":"mail.example","recipient":"ana@example.com","sender":"news@mail.example",` +
-			`"sendDateTime":1767607200000,"messageId":"{id}","bulkId":"belfry-test"}`,
+			`"sendDateTime":1767607200000,"messageId":"{id}","bulkId":"{test-id}"}`,
 	},
 	{
 		"EMAIL", "ARTIFICIAL_CLICK CLICK UNSUBSCRIBE",
 		`{"notificationType":"{participle}","eventId":"{id}","domain":"mail.example","recipient":"ana@example.com","url":"https://example.com/offer",` +
-			`"sendDateTime":1767607200000,"messageId":"{id}","bulkId":"belfry-test","recipientInfo":{"deviceType":"Phone","os":"Android","deviceName":"Test"},` +
+			`"sendDateTime":1767607200000,"messageId":"{id}","bulkId":"{test-id}","recipientInfo":{"deviceType":"Phone","os":"Android","deviceName":"Test"},` +
 			`"geoLocationInfo":{"countryName":"Germany","city":"Kiel"}}`,
 	},
 	{
 		"FACEBOOK", "CLICK",
-		`{"notificationType":"MARKETING_CLICK","from":"belfry-test-user","to":"belfry-test-page","messageId":"{id}","campaignId":"belfry-test",` +
+		`{"notificationType":"MARKETING_CLICK","from":"{test-id}-user","to":"{test-id}-page","messageId":"{id}","campaignId":"{test-id}",` +
 			`"clickedAt":"2026-01-05T10:00:00.000+0000"}`,
 	},
 	{
 		"", "CLICK",
 		`{"notificationType":"CLICKED","recipient":"4915550100000","url":"https://example.com/offer","sendDateTime":1767607200000,"messageId":"{id}",` +
-			`"bulkId":"belfry-test","recipientInfo":{"deviceType":"Phone","os":"Android","deviceName":"Test"},"geoLocationInfo":{"countryName":"Germany","city":"Kiel"}}`,
+			`"bulkId":"{test-id}","recipientInfo":{"deviceType":"Phone","os":"Android","deviceName":"Test"},"geoLocationInfo":{"countryName":"Germany","city":"Kiel"}}`,
 	},
 	{
 		"", "DELIVERY SENT",
-		`{` + report + `,"sender":"Belfry","messageCount":1,"price":{"pricePerMessage":0.0,"currency":"EUR"},"platform":{}}`,
+		`{` + report + `,"sender":"{test sender}","messageCount":1,"price":{"pricePerMessage":0.0,"currency":"EUR"},"platform":{}}`,
 	},
 	{
 		"", "SEEN",
-		`{"messageId":"{id}","from":"4915550100000","to":"Belfry","sentAt":"2026-01-05T10:00:00.000+0000","seenAt":"2026-01-05T10:00:05.000+0000"}`,
+		`{"messageId":"{id}","from":"4915550100000","to":"{test sender}","sentAt":"2026-01-05T10:00:00.000+0000","seenAt":"2026-01-05T10:00:05.000+0000"}`,
 	},
 	{
 		"", "INBOUND_MESSAGE BUSINESS_APP_MESSAGE_ECHO BUSINESS_APP_MESSAGE_HISTORY",
-		`{"from":"4915550100000","to":"Belfry","integrationType":"{channel}","receivedAt":"2026-01-05T10:00:00.000+0000","messageId":"{id}",` +
-			`"message":{"type":"TEXT","text":"A test of belfry"},"price":{"pricePerMessage":0.0,"currency":"EUR"}}`,
+		`{"from":"4915550100000","to":"{test sender}","integrationType":"{channel}","receivedAt":"2026-01-05T10:00:00.000+0000","messageId":"{id}",` +
+			`"message":{"type":"TEXT","text":"{test text}"},"price":{"pricePerMessage":0.0,"currency":"EUR"}}`,
 	},
 	{
 		"RCS", "SUGGESTION",
-		`{"sender":"4915550100000","to":"Belfry","integrationType":"RCS","receivedAt":"2026-01-05T10:00:00.000+0000","interactionType":"EVENT",` +
-			`"messageId":"{id}","message":{"type":"SUGGESTION","text":"A test of belfry","postbackData":"belfry-test"},"price":{"pricePerMessage":0.0,"currency":"EUR"}}`,
+		`{"sender":"4915550100000","to":"{test sender}","integrationType":"RCS","receivedAt":"2026-01-05T10:00:00.000+0000","interactionType":"EVENT",` +
+			`"messageId":"{id}","message":{"type":"SUGGESTION","text":"{test text}","postbackData":"{test-id}"},"price":{"pricePerMessage":0.0,"currency":"EUR"}}`,
 	},
 	{
 		"RCS", "CONVERSATION_STARTED",
@@ -153,20 +153,20 @@ var families = []family{
 	},
 	{
 		"RCS", "SENDER_UPDATE SENDER_LAUNCH_UPDATE TEST_NUMBER_UPDATE",
-		`{"messageId":"{id}","event":"RCS_{event}","senderName":"Belfry","senderStatus":"LAUNCHED","updatedAt":"2026-01-05T10:00:00.000+0000"}`,
+		`{"messageId":"{id}","event":"RCS_{event}","senderName":"{test sender}","senderStatus":"LAUNCHED","updatedAt":"2026-01-05T10:00:00.000+0000"}`,
 	},
 	{
 		"WHATSAPP", "TEMPLATE_UPDATE",
-		`{"messageId":"{id}","messageTemplateId":1,"messageTemplateName":"belfry_test","messageTemplateLanguage":"en","timestamp":"2026-01-05T10:00:00.000+0000",` +
+		`{"messageId":"{id}","messageTemplateId":1,"messageTemplateName":"{test_name}","messageTemplateLanguage":"en","timestamp":"2026-01-05T10:00:00.000+0000",` +
 			`"change":{"type":"TEMPLATE_STATUS_UPDATE","newStatus":"APPROVED"}}`,
 	},
 	{
 		"", "TEMPLATE_UPDATE",
-		`{"messageId":"{id}","name":"belfry_test","templateStatus":"APPROVED","comment":"A test of belfry","updatedAt":"2026-01-05T10:00:00.000+0000"}`,
+		`{"messageId":"{id}","name":"{test_name}","templateStatus":"APPROVED","comment":"{test text}","updatedAt":"2026-01-05T10:00:00.000+0000"}`,
 	},
 	{
 		"", "CONSENT_UPDATE MARKETING_OPT_IN MARKETING_OPT_OUT",
-		`{"messageId":"{id}","channel":"{channel}","event":"SUBSCRIBE","sender":"Belfry","from":"4915550100000","createdAt":"2026-01-05T10:00:00.000+0000","channelData":{}}`,
+		`{"messageId":"{id}","channel":"{channel}","event":"SUBSCRIBE","sender":"{test sender}","from":"4915550100000","createdAt":"2026-01-05T10:00:00.000+0000","channelData":{}}`,
 	},
 	{
 		"BLOCKLIST", "",
@@ -183,7 +183,7 @@ var families = []family{
 	},
 	{
 		"WHATSAPP", "",
-		`{"messageId":"{id}","from":"4915550100000","content":{"type":"{event}","description":"A test of belfry"},"createdAt":"2026-01-05T10:00:00.000+0000"}`,
+		`{"messageId":"{id}","from":"4915550100000","content":{"type":"{event}","description":"{test text}"},"createdAt":"2026-01-05T10:00:00.000+0000"}`,
 	},
 	{
 		"", "",
@@ -200,11 +200,12 @@ func (f *family) has(channel, name string) bool {
 }
 
 // made is a payload of the event's family.
-func made(channel, name, id string) json.RawMessage {
+func made(channel, name, id string, w wording) json.RawMessage {
 	i := slices.IndexFunc(families, func(f family) bool { return f.has(channel, name) })
 	participle := strings.TrimSuffix(name, "E") + "ED" // CLICK, UNSUBSCRIBE
 	return json.RawMessage(strings.NewReplacer(
 		"{id}", id, "{channel}", inText(channel), "{event}", inText(name), "{participle}", inText(participle),
+		"{test-id}", w.id, "{test_name}", w.name, "{test sender}", w.sender, "{test text}", w.text,
 	).Replace(families[i].payload))
 }
 

@@ -95,7 +95,21 @@ func Of(c *model.Catalogue, channel, name string) json.RawMessage {
 // hand-written one with another id, or one made by its family. It is the same
 // for the same event each time. An event of no catalogue gets one too.
 func Payload(channel, name string) json.RawMessage {
-	id := IDPrefix + strings.Map(func(r rune) rune {
+	return worded(channel, name, channel+"-"+name, wording{"belfry-test", "belfry_test", "Belfry", "A test of belfry"})
+}
+
+// Example is like [Payload], but its values do not name the product. It documents an event type for a
+// platform's customers.
+func Example(channel, name string) json.RawMessage {
+	return worded(channel, name, name, wording{"test", "test", "Example", "A test"})
+}
+
+// wording has the fictional values by which a payload says that it is a test.
+type wording struct{ id, name, sender, text string }
+
+// worded returns the payload of an event, with an id that is made of subject.
+func worded(channel, name, subject string, w wording) json.RawMessage {
+	id := w.id + "-" + strings.Map(func(r rune) rune {
 		switch {
 		case 'A' <= r && r <= 'Z':
 			return r + 'a' - 'A'
@@ -103,7 +117,7 @@ func Payload(channel, name string) json.RawMessage {
 			return r
 		}
 		return '-'
-	}, channel+"-"+name)
+	}, subject)
 	all, err := Events()
 	if err != nil {
 		all = nil // the tests keep the files good; without them a made one will do
@@ -113,7 +127,7 @@ func Payload(channel, name string) json.RawMessage {
 			return mark(e.Payload, id)
 		}
 	}
-	return made(channel, name, id)
+	return made(channel, name, id, w)
 }
 
 // idMembers are where payloads carry the id of what they tell about.

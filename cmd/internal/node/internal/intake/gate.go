@@ -199,7 +199,7 @@ func (g *Gate) Leave(bytes, deliveries int) {
 func (g *Gate) refuse() error {
 	g.refusedAt = time.Now()
 	g.refused.Inc()
-	e := model.Errorf(model.CodeLimit, "this node is receiving events faster than it can process them: send them again later, or use another node")
+	e := model.Errorf(model.CodeLimit, "this server is receiving events faster than it can process them: send them again later, or to another server")
 	e.RetryAfter = 1
 	return e
 }
