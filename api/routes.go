@@ -40,6 +40,9 @@ type route struct {
 	method string
 	path   string // OpenAPI form: /a/{id}
 	scope  model.Scope
+	// forCustomers: admin:customers opens it too, in the account of any customer. The handler
+	// says if that does not exist.
+	forCustomers bool
 	// surface chooses the error model.
 	surface surface
 	// account says how a request names the account that it acts on; see taking.
