@@ -3,6 +3,8 @@ package fsm
 import (
 	"strings"
 
+	"go.etcd.io/bbolt"
+
 	"example.com/belfry/fsm/model"
 )
 
@@ -59,8 +61,37 @@ func (t *txn) grants(before *model.Reach, after model.Reach) error {
 	if t.level() < model.LevelTwo || before != nil && !after.Widens(*before) {
 		return nil
 	}
-	by, known := t.actorReach()
-	if beyond := by.Denies(after); known && beyond != "" {
+	if by, known := t.actorReach(); known {
+		return staysWithin(by, after)
+	}
+	return nil
+}
+
+// grantsLink is grants for a portal link.
+func grantsLink(t *txn, l model.PortalLink) error {
+	own, by, known := actorOf(t)
+	switch {
+	case !known:
+		return nil
+	case own != l.Account && !model.ScopeAdminAccounts.Allows(by.Scopes) && getsAllNotices(t.tx, l.Account):
+		return model.Errorf(model.CodeForbidden, "the account %s gets the notices of all accounts, so a link into it requires the scope %s", l.Account, model.ScopeAdminAccounts)
+	}
+	return staysWithin(by.ForLinks(own, l.Account), l.Reach())
+}
+
+// getsAllNotices reports whether an account has a subscription with allAccounts, and so is the
+// platform's and no customer's.
+func getsAllNotices(tx *bbolt.Tx, account string) bool {
+	for row := range subscriptions.below(tx, prefix(account, model.ChannelNotices)) {
+		if rawMember(row, "allAccounts") != nil {
+			return true
+		}
+	}
+	return false
+}
+
+func staysWithin(by, given model.Reach) error {
+	if beyond := by.Denies(given); beyond != "" {
 		return &model.Error{Code: model.CodeForbidden, Field: beyond, Message: "must not grant more than the caller has"}
 	}
 	return nil
@@ -68,16 +99,22 @@ func (t *txn) grants(before *model.Reach, after model.Reach) error {
 
 // actorReach is what the actor can do; false: it is the system itself.
 func (t *txn) actorReach() (model.Reach, bool) {
+	_, reach, known := actorOf(t)
+	return reach, known
+}
+
+// actorOf is actorReach with the account of the key or user.
+func actorOf(t *txn) (account string, _ model.Reach, known bool) {
 	switch kind, id, _ := strings.Cut(t.head.By.Name, ":"); kind + ":" {
 	case actorKey:
 		k, _ := keys.get(t.tx, key(id))
-		return k.Reach(), true
+		return k.Account, k.Reach(), true
 	case actorUser:
 		u, _ := users.get(t.tx, key(id))
-		return u.Reach(), true
+		return u.Account, u.Reach(), true
 	case actorPortal:
-		return model.Reach{}, true // it has nothing to give away
+		return "", model.Reach{}, true // it has nothing to give away
 	default:
-		return model.Reach{}, false
+		return "", model.Reach{}, false
 	}
 }

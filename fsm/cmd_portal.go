@@ -65,7 +65,7 @@ func (c CreatePortalLink) apply(t *txn) (any, error) {
 	if slices.ContainsFunc(l.Scopes, func(s model.Scope) bool { return s.Level() > t.level() }) {
 		return nil, model.Invalid("scopes", "must be scopes that all nodes support")
 	}
-	if err := cmp.Or(linkWithin(t.level(), l), t.grants(nil, l.Reach())); err != nil {
+	if err := cmp.Or(linkWithin(t.level(), l), grantsLink(t, l)); err != nil {
 		return nil, err
 	}
 	switch a, found := accounts.get(t.tx, key(l.Account)); {

@@ -1,0 +1,118 @@
+package fsm
+
+import (
+	"testing"
+	"time"
+
+	"example.com/belfry/fsm/model"
+)
+
+// withBackend is withLink at level four, with the key "backend" of the account "staff".
+func withBackend(t *testing.T, scopes ...model.Scope) *Store {
+	t.Helper()
+	s, h := withLink(t, "key:maker"), head(epoch)
+	mustDo(t, s, SetFeatureLevel{h, model.LevelFour}, CreateKey{h, testKey("staff", "backend", scopes...)})
+	return s
+}
+
+func linkOfBackend(account, id string, scopes ...model.Scope) CreatePortalLink {
+	l := testLink(account, id, epoch.Add(time.Hour))
+	l.Scopes = scopes
+	return CreatePortalLink{inNameOf("key:backend", epoch), l}
+}
+
+// INV fsm-no-escalation: admin:customers gives a link's default scopes, to links of customers alone.
+func TestCustomers_grants(t *testing.T) {
+	t.Parallel()
+	s, h := withBackend(t, model.ScopeAdminCustomers, model.ScopeEventsWrite, model.ScopeAdminEvents), head(epoch)
+	u := testUser("staff", "bo")
+	u.Scopes = []model.Scope{model.ScopeAdminCustomers}
+	mustDo(t, s, CreateUser{h, u})
+	backend := inNameOf("key:backend", epoch)
+	for name, tt := range map[string]struct {
+		c    Command
+		want model.Code
+	}{
+		"the default scopes":     {linkOfBackend("shop", "a", model.DefaultPortalScopesOf(model.AllScopes())...), ""},
+		"by a user":              {CreatePortalLink{inNameOf("user:bo", epoch), testLink("shop", "b", epoch.Add(time.Hour))}, ""},
+		"a scope that it holds":  {linkOfBackend("shop", "c", model.ScopeEventsWrite), model.CodeForbidden},
+		"a scope that it lacks":  {linkOfBackend("shop", "d", model.ScopeSecurityReveal), model.CodeForbidden},
+		"the operator's account": {linkOfBackend("default", "e", model.ScopeEventsTest), model.CodeForbidden},
+		"its own account":        {linkOfBackend("staff", "f", model.ScopeEventsRead), model.CodeForbidden},
+		"a key":                  {CreateKey{backend, testKey("shop", "k", model.ScopeEventsRead)}, model.CodeForbidden},
+	} {
+		if err := do(t, s, tt.c); model.CodeOf(err) != tt.want {
+			t.Errorf("%s: %v, want %q", name, err, tt.want)
+		}
+	}
+}
+
+// An account that gets the notices of all others would show them to the holder of a link.
+func TestCustomers_accountOfThePlatform(t *testing.T) {
+	t.Parallel()
+	s, h := withBackend(t, model.ScopeAdminCustomers), head(epoch)
+	notices := model.Subscription{Account: "shop", Channel: model.ChannelNotices, ID: "own"}
+	mustDo(t, s, CreateSubscription{h, notices, &NewProfile{Profile: testProfile("shop", "p")}}, linkOfBackend("shop", "a", model.ScopeEventsRead))
+	notices.ID, notices.AllAccounts = "all", true
+	mustDo(t, s, CreateSubscription{h, notices, &NewProfile{Profile: testProfile("shop", "q")}})
+	if err := do(t, s, linkOfBackend("shop", "b", model.ScopeEventsRead)); model.CodeOf(err) != model.CodeForbidden {
+		t.Errorf("with admin:customers: %v", err)
+	}
+	mustDo(t, s, CreatePortalLink{inNameOf("key:maker", epoch), testLink("shop", "c", epoch.Add(time.Hour))})
+}
+
+// INV fsm-portal-link-follows-creator: a customer's link lasts as long as its key has
+// admin:customers, by name or within admin:accounts.
+func TestCustomers_linkFollowsKey(t *testing.T) {
+	t.Parallel()
+	const customers, admin, other = model.ScopeAdminCustomers, model.ScopeAdminAccounts, model.ScopeEventsRead
+	for name, tt := range map[string]struct {
+		// The key has these one after another, and creates the link with the first.
+		keyHas []model.Scope
+		link   model.Scope
+		holds  bool
+	}{
+		"unchanged":                    {[]model.Scope{customers}, other, true},
+		"widened":                      {[]model.Scope{customers, admin}, other, true},
+		"widened and narrowed":         {[]model.Scope{customers, admin, customers}, other, true},
+		"narrowed":                     {[]model.Scope{admin, customers}, other, true},
+		"narrowed below the link":      {[]model.Scope{admin, customers}, model.ScopeAuditRead, false},
+		"taken":                        {[]model.Scope{customers, other}, other, false},
+		"given back":                   {[]model.Scope{customers, other, customers}, other, false},
+		"given back in admin:accounts": {[]model.Scope{customers, other, admin}, other, false},
+		"narrowed after a gap":         {[]model.Scope{admin, other, admin, customers}, other, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := withBackend(t, tt.keyHas[0])
+			mustDo(t, s, linkOfBackend("shop", "m", tt.link))
+			for _, scope := range tt.keyHas[1:] {
+				mustDo(t, s, UpdateKey{head(epoch), "staff", "backend", model.KeyPatch{Scopes: model.Some([]model.Scope{scope})}})
+			}
+			if _, err := s.PortalLink("m", epoch); (err == nil) != tt.holds {
+				t.Errorf("%v; want the link to hold: %t", err, tt.holds)
+			}
+			if customers.Allows(tt.keyHas[len(tt.keyHas)-1:]) {
+				mustDo(t, s, linkOfBackend("shop", "later", other))
+				if _, err := s.PortalLink("later", epoch); err != nil {
+					t.Errorf("a new link: %v", err)
+				}
+			}
+		})
+	}
+}
+
+// Below level four no key holds the scope, and none is stored with a trace of it.
+func TestCustomers_levelThree(t *testing.T) {
+	t.Parallel()
+	s, h := withLink(t, "key:maker"), head(epoch)
+	mustDo(t, s, SetFeatureLevel{h, model.LevelThree}, CreateKey{h, testKey("staff", "k", model.ScopeEventsRead)},
+		UpdateKey{h, "staff", "k", model.KeyPatch{Scopes: model.Some([]model.Scope{model.ScopeAdminAccounts})}})
+	k, err := s.Key("k")
+	if _, noted := k.History.Gained[string(model.ScopeAdminCustomers)]; err != nil || noted {
+		t.Errorf("the history is %+v, %v", k.History, err)
+	}
+	if err := do(t, s, CreateKey{h, testKey("staff", "backend", model.ScopeAdminCustomers)}); model.CodeOf(err) != model.CodeInvalid {
+		t.Errorf("a key with admin:customers: %v", err)
+	}
+}
