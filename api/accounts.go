@@ -26,7 +26,7 @@ func (h *accountHandler) routes() []route {
 	const admin = model.ScopeAdminAccounts
 	return []route{
 		{method: http.MethodGet, path: accountsPath, scope: admin, read: true, handle: h.listAccounts},
-		{method: http.MethodPost, path: accountsPath, scope: admin, handle: h.createAccount},
+		{method: http.MethodPost, path: accountsPath, scope: model.ScopeAdminCustomers, handle: h.createAccount},
 		{method: http.MethodGet, path: accountPath, scope: scopeCaller, read: true, handle: h.getAccount},
 		{method: http.MethodPut, path: accountPath, scope: admin, handle: h.updateAccount},
 		{method: http.MethodDelete, path: accountPath, scope: admin, handle: h.deleteAccount},
@@ -75,7 +75,7 @@ func (h *accountHandler) createAccount(r *request) error {
 	checkNewID(&v, "accountId", in.AccountID)
 	checkName(&v, in.Name)
 	in.Routing.Validate("routing", &v)
-	if err := cmp.Or(v.Err(), model.CheckPayloadRetention(in.PayloadRetention)); err != nil {
+	if err := cmp.Or(v.Err(), model.CheckPayloadRetention(in.PayloadRetention), r.caller.maySet(in)); err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
@@ -86,6 +86,24 @@ func (h *accountHandler) createAccount(r *request) error {
 	}
 	r.header().Set("Location", accountsPath+"/"+url.PathEscape(a.ID))
 	return r.json(http.StatusCreated, accountWire(a))
+}
+
+// maySet refuses the settings of a new account to a caller who could not change them afterwards.
+func (c *caller) maySet(in accountIn) error {
+	var field string
+	switch {
+	case model.ScopeAdminAccounts.Allows(c.scopes):
+		return nil
+	case in.Disabled:
+		field = "disabled"
+	case in.PayloadRetention != nil:
+		field = "payloadRetentionSeconds"
+	case in.Routing != "":
+		field = "routing"
+	default:
+		return nil
+	}
+	return &model.Error{Code: model.CodeForbidden, Field: field, Message: "requires the scope admin:accounts: leave it out"}
 }
 
 func (h *accountHandler) getAccount(r *request) error {

@@ -77,6 +77,9 @@ func docsRoutes(table *[]route, version string) []route {
 		var routes []apidocs.Route
 		for _, r := range *table {
 			scope := map[model.Scope]string{scopePublic: "none needed", scopeCaller: "any valid credentials"}[r.scope]
+			if r.forCustomers {
+				scope = string(r.scope + " or " + model.ScopeAdminCustomers)
+			}
 			routes = append(routes, apidocs.Route{Method: r.method, Path: r.path, Scope: cmp.Or(scope, string(r.scope)), Public: r.scope == scopePublic})
 		}
 		return apidocs.Render(openAPI, routes, version)

@@ -116,10 +116,38 @@ func (s *Server) identify(r *request) error {
 	if err := s.auth.authenticate(r); err != nil {
 		return err
 	}
-	if r.route.scope != scopeCaller && !r.route.scope.Allows(r.caller.scopes) {
-		return model.Errorf(model.CodeForbidden, "the scope %s is required", r.route.scope)
+	if err := r.route.checkScope(&r.caller, r.param(paramAccount)); err != nil {
+		return err
 	}
 	return r.resolveAccount()
+}
+
+// checkScope refuses a caller whom the route is not for. inPath is the account that its path names.
+//
+// INV api-customers-confined: admin:customers creates accounts and portal links, and no link into
+// the operator's account or the caller's own.
+func (rt *route) checkScope(c *caller, inPath string) error {
+	allowed := rt.scope == scopeCaller || rt.scope.Allows(c.scopes)
+	switch {
+	case !rt.forCustomers || !model.ScopeAdminCustomers.Allows(c.scopes):
+	case inPath == c.account && allowed, model.ScopeAdminAccounts.Allows(c.scopes):
+	case inPath == c.account, inPath == model.DefaultAccount:
+		return model.Errorf(model.CodeForbidden, "the scope %s covers neither the account %s nor the caller's own: specify a customer's account", model.ScopeAdminCustomers, model.DefaultAccount)
+	default:
+		allowed = true
+	}
+	if !allowed {
+		return model.Errorf(model.CodeForbidden, "the scope %s is required", rt.scope)
+	}
+	return nil
+}
+
+// opensElsewhere reports whether a caller may name another account on the route although none of
+// their scopes would count there: for a customer's portal links, and for the catalogue, which is
+// the same in all accounts.
+func (rt *route) opensElsewhere(have []model.Scope) bool {
+	shared := rt.scope == scopeCaller && rt.account == noAccount
+	return (shared || rt.forCustomers) && model.ScopeAdminCustomers.Allows(have) || shared && model.ScopeAdminEvents.Allows(have)
 }
 
 // match finds the row of the table and decodes the path parameters.

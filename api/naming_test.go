@@ -171,7 +171,7 @@ func (n *namingTrial) send(key string, s namedSample) (out namingResult) {
 		n.h.addKey(n.t, operatorOf(accAcme), model.Key{Account: accAcme, Scopes: model.AllScopes()})
 		n.h.addKey(n.t, operatorOf(accOther), model.Key{Account: accOther, Scopes: model.AllScopes()})
 		n.h.addKey(n.t, keyCustomer, model.Key{Account: accOther, Scopes: slices.DeleteFunc(model.AllScopes(), func(s model.Scope) bool {
-			return s == model.ScopeAdminAccounts || s == model.ScopeAdminEvents
+			return s == model.ScopeAdminAccounts || s == model.ScopeAdminCustomers || s == model.ScopeAdminEvents
 		})})
 	}
 	h := n.h

@@ -50,6 +50,7 @@ type (
 		Scopes           *[]string `json:"scopes"`
 		ProfileID        string    `json:"profileId"`
 		ReturnURL        string    `json:"returnUrl"`
+		CreateAccount    bool      `json:"createAccount"`
 		Embedded         bool      `json:"embedded"`
 		Theme            string    `json:"theme"`
 	}
@@ -67,6 +68,7 @@ type (
 // portalHandler serves portal links and opens their sessions.
 type portalHandler struct {
 	reader       ConfigReader
+	writer       ConfigWriter
 	links        PortalLinks
 	origin       string
 	proxies      forwarded.Proxies
@@ -79,14 +81,15 @@ type portalHandler struct {
 func (h *portalHandler) routes() []route {
 	const manage = model.ScopeAccountsManage
 	return requires(h.links, "the portal is not available on this node", []route{
-		{method: http.MethodPost, path: portalLinksPath, scope: manage, handle: h.createPortalLink},
-		{method: http.MethodDelete, path: portalLinksPath + "/{linkId}", scope: manage, handle: h.revokePortalLink},
+		{method: http.MethodPost, path: portalLinksPath, scope: manage, forCustomers: true, handle: h.createPortalLink},
+		{method: http.MethodDelete, path: portalLinksPath + "/{linkId}", scope: manage, forCustomers: true, handle: h.revokePortalLink},
 		{method: http.MethodPost, path: portalSessionPath, scope: scopePublic, account: byCredentials, handle: h.openPortalSession},
 	})
 }
 
 func (h *portalHandler) createPortalLink(r *request) error {
-	l, byDefault, err := h.wantedPortalLink(r)
+	var in portalLinkIn
+	l, err := h.wantedPortalLink(r, &in)
 	if err != nil {
 		return err
 	}
@@ -94,10 +97,14 @@ func (h *portalHandler) createPortalLink(r *request) error {
 	key, l.ID, l.Hash = NewKey()
 	ctx, cancel := r.writeCtx()
 	defer cancel()
+	// The link is tried first, so that one which is refused leaves no account behind.
 	err = h.links.CreatePortalLink(ctx, r.caller.actor, l)
-	if e, ok := errors.AsType[*model.Error](err); ok && byDefault && e.Code == model.CodeConflict && e.Field == "scopes" {
+	if e, ok := errors.AsType[*model.Error](err); ok && in.Scopes == nil && e.Code == model.CodeConflict && e.Field == "scopes" {
 		l.Scopes = model.DefaultPortalScopes() // some nodes do not know the others
 		err = h.links.CreatePortalLink(ctx, r.caller.actor, l)
+	}
+	if in.CreateAccount && model.CodeOf(err) == model.CodeNotFound {
+		err = h.createWithAccount(ctx, r.caller.actor, l)
 	}
 	if err != nil {
 		return err
@@ -119,16 +126,31 @@ func doorPath(l model.PortalLink, key string) string {
 	return "/portal/" + l.ID + "/open?" + q.Encode()
 }
 
-// wantedPortalLink reads the link that the request asks for, if the caller may give it away.
-// byDefault: the request names no scopes.
-func (h *portalHandler) wantedPortalLink(r *request) (l model.PortalLink, byDefault bool, err error) {
-	l.Account = r.caller.account
-	var in portalLinkIn
-	by, err := r.decodeCredentials(h.reader, &in)
-	if err != nil {
-		return l, false, err
+// createWithAccount stores a link after its account, which another request may have created by now.
+func (h *portalHandler) createWithAccount(ctx context.Context, by model.Actor, l model.PortalLink) error {
+	if l.ProfileID != "" {
+		return model.Invalid("profileId", "is not a profile of this account, which does not exist yet: leave it out")
 	}
+	if _, err := h.writer.CreateAccount(ctx, by, model.Account{ID: l.Account}); err != nil && model.CodeOf(err) != model.CodeExists {
+		return named(err, paramAccount)
+	}
+	return h.links.CreatePortalLink(ctx, by, l)
+}
+
+// wantedPortalLink reads the request into in, and returns the link that it asks for, if the
+// caller may give it away.
+func (h *portalHandler) wantedPortalLink(r *request, in *portalLinkIn) (l model.PortalLink, err error) {
+	l.Account = r.caller.account
+	held, err := r.decodeCredentials(h.reader, in)
+	if err != nil {
+		return l, err
+	}
+	if !in.CreateAccount && !r.s.hasAccount(l.Account) {
+		return l, errNoAccount()
+	}
+	by := held.ForLinks(r.caller.own(), l.Account)
 	var v model.Violations
+	checkNewID(&v, paramAccount, l.Account)
 	seconds := *cmp.Or(in.ExpiresInSeconds, new(defaultPortalSeconds))
 	if seconds < 1 || seconds > maxPortalSeconds {
 		v.Add("expiresInSeconds", "must be between 1 and %d (7 days)", maxPortalSeconds)
@@ -139,20 +161,23 @@ func (h *portalHandler) wantedPortalLink(r *request) (l model.PortalLink, byDefa
 	checkReturnURL(&v, in.ReturnURL)
 	l.Embedded, l.Theme = in.Embedded, model.Theme(strings.ToUpper(in.Theme))
 	l.Theme.Validate("theme", &v)
-	if l.Scopes, err = r.caller.grantPortal(in.Scopes, &v); err != nil {
-		return l, false, err
+	if l.Scopes, err = (&caller{scopes: by.Scopes}).grantPortal(in.Scopes, &v); err != nil {
+		if e, ok := errors.AsType[*model.Error](err); ok && e.Code == model.CodeForbidden && l.Account != r.caller.own() {
+			e.Message = "is more than a link's default scopes, which requires the scope admin:accounts: leave it out"
+		}
+		return l, err
 	}
 	l.ProfileID, l.ReturnURL = in.ProfileID, in.ReturnURL
 	l.ExpiresAt = h.now().Add(time.Duration(seconds) * time.Second).UTC().Truncate(time.Millisecond)
 	switch by.Denies(l.Reach()) {
 	case model.ReachScopes:
-		return l, false, &model.Error{Code: model.CodeForbidden, Field: "scopes", Message: "is required, because the caller lacks some of the default scopes: list scopes that the caller has"}
+		return l, &model.Error{Code: model.CodeForbidden, Field: "scopes", Message: "is required, because the caller lacks some of the default scopes: list scopes that the caller has"}
 	case model.ReachCIDRs:
-		return l, false, model.Errorf(model.CodeForbidden, "a portal link works from any address, so a key with address ranges can only create one if it has the scope admin:accounts")
+		return l, model.Errorf(model.CodeForbidden, "a portal link works from any address, so a key with address ranges can only create one if it has the scope admin:accounts")
 	case model.ReachExpiresAt:
-		return l, false, &model.Error{Code: model.CodeForbidden, Field: "expiresInSeconds", Message: "must not extend beyond the expiry of the caller's own key"}
+		return l, &model.Error{Code: model.CodeForbidden, Field: "expiresInSeconds", Message: "must not extend beyond the expiry of the caller's own key"}
 	}
-	return l, in.Scopes == nil, nil
+	return l, nil
 }
 
 // grantPortal is grant for a portal link; nil asks for the default scopes.
@@ -186,6 +211,9 @@ func checkReturnURL(v *model.Violations, raw string) {
 
 func (h *portalHandler) revokePortalLink(r *request) error {
 	id := r.param("linkId")
+	if !r.s.hasAccount(r.caller.account) {
+		return errNoAccount()
+	}
 	if model.CheckID(id) != "" {
 		return model.Errorf(model.CodeNotFound, "there is no such portal link")
 	}

@@ -32,7 +32,8 @@ func (l *rateLimits) countCaller(h http.Header, a allowance) time.Duration {
 }
 
 // portalAllowance has a portal session count as requests of the customer's key or user that
-// created its link, if that has a rate of its own: links would multiply it otherwise.
+// created its link, if that has a rate of its own: links would multiply it otherwise. The
+// sessions that a platform gives its customers count each by itself.
 func (a *authenticator) portalAllowance(l model.PortalLink) (allowance, error) {
 	var creator caller
 	switch kind, id, _ := strings.Cut(l.CreatedBy, ":"); kind {
@@ -49,7 +50,7 @@ func (a *authenticator) portalAllowance(l model.PortalLink) (allowance, error) {
 		}
 		creator = userCaller(u)
 	}
-	if creator.rate.Rate == (model.Rate{}) || model.ScopeAdminAccounts.Allows(creator.scopes) {
+	if creator.rate.Rate == (model.Rate{}) || model.ScopeAdminAccounts.Allows(creator.scopes) || creator.account != l.Account {
 		return allowance{of: subjectPortal + ":" + l.ID}, nil
 	}
 	return creator.rate, nil

@@ -65,12 +65,13 @@ func TestSwitch(t *testing.T) {
 	}
 }
 
-// INV api-switch-keeps-rights: admin:events takes the scopes of events along, and no other.
+// INV api-switch-keeps-rights: admin:events takes the scopes of events along, and no other. The
+// catalogue needs none.
 func TestSwitch_eventsOnly(t *testing.T) {
 	t.Parallel()
 	h, all := sampleHarness(t), samples()
 	h.addKey(t, keyEvents, model.Key{Account: model.DefaultAccount, Scopes: slices.DeleteFunc(model.AllScopes(), func(s model.Scope) bool {
-		return s == model.ScopeAdminAccounts || s == model.ScopeEventsWrite || s == model.ScopeEventsConfirm
+		return s == model.ScopeAdminAccounts || s == model.ScopeAdminCustomers || s == model.ScopeEventsWrite || s == model.ScopeEventsConfirm
 	})})
 	open := []model.Scope{model.ScopeEventsRead, model.ScopeEventsTest, model.ScopeEventsResend, model.ScopeEventsErase}
 	for _, r := range h.table {
@@ -79,7 +80,8 @@ func TestSwitch_eventsOnly(t *testing.T) {
 		}
 		s := all[r.method+" "+r.path]
 		res := h.do(t, scenario{method: r.method, url: s.url, body: s.body, key: keyEvents, header: inAccount("nobody")})
-		want := slices.Contains(open, r.scope) || r.path == searchPath || strings.HasPrefix(r.path, sessionPath)
+		want := slices.Contains(open, r.scope) || r.path == searchPath || strings.HasPrefix(r.path, sessionPath) ||
+			r.method == "GET" && strings.HasPrefix(r.path, cataloguePrefix)
 		if got := res.Code != 403; got != want {
 			t.Errorf("%s %s: %d", r.method, r.path, res.Code)
 		}

@@ -72,7 +72,7 @@ func TestInterop_accountsPage(t *testing.T) {
 	if wrong := refused.FindAllString(string(out), -1); wrong != nil {
 		t.Errorf("refused:\n%s", strings.Join(wrong, "\n"))
 	}
-	for _, want := range []string{`{"events":[{"eventId":"m-1","status":"ACCEPTED","deliveries":1},{"eventId":"m-1","status":"ACCEPTED","deliveries":1}]}`, `"action":"replay.start"`} {
+	for _, want := range []string{`{"events":[{"eventId":"m-1","status":"ACCEPTED","deliveries":1},{"eventId":"m-1","status":"ACCEPTED","deliveries":1}]}`, `"action":"replay.start"`, `/open?token=`} {
 		if !strings.Contains(string(out), want) {
 			t.Errorf("the answers lack %s:\n%s", want, out)
 		}
