@@ -53,7 +53,7 @@ func (s *Server) routes() []route {
 			(&keyHandler{reader: o.Reader, writer: o.Writer, now: o.Now, defaultRate: o.Limits.KeyRequests, lists: lists}).routes(),
 			(&userHandler{reader: o.Reader, writer: o.Writer, lists: lists, passwords: s.auth.passwords}).routes(),
 			(&portalHandler{
-				reader: o.Reader, links: o.PortalLinks, origin: o.PortalOrigin, proxies: o.TrustedProxies,
+				reader: o.Reader, writer: o.Writer, links: o.PortalLinks, origin: o.PortalOrigin, proxies: o.TrustedProxies,
 				now: o.Now, auth: s.auth, tokens: s.tokens, sessionLimit: o.Limits.SessionLimit,
 			}).routes(),
 			audit.routes(),

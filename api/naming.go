@@ -158,7 +158,7 @@ func (r *request) resolveAccount() error {
 func (r *request) mayEnter(n accountName) error {
 	there, header := model.ScopesElsewhere(r.caller.scopes), r.http.Header[headerAccount]
 	switch {
-	case model.ScopeAdminAccounts.Allows(there):
+	case model.ScopeAdminAccounts.Allows(there), r.route.opensElsewhere(r.caller.scopes):
 		return nil
 	case !r.route.openTo(there) && slices.ContainsFunc(header, func(id string) bool { return id != r.caller.account }):
 		return errClosedAccount()
@@ -246,6 +246,8 @@ func (r *request) openAccount() error {
 	look := accounts{r: r, current: r.route.read}
 	a, err := look.get(r.caller.account)
 	switch missing := model.CodeOf(err) == model.CodeNotFound; {
+	case missing && r.route.forCustomers:
+		return nil
 	case missing && r.route.account == byPath:
 		return errNoAccount()
 	case missing: // an empty name too: a script's unset variable must not select its own account
