@@ -120,7 +120,7 @@ func (a *authenticator) authenticate(r *request) error {
 		return errUnauthorized()
 	}
 	c.remote = r.caller.remote
-	c.actor.From, c.actor.RequestID = remoteText(c.remote), r.id
+	c.actor.From, c.actor.RequestID, c.actor.AdminEvents = remoteText(c.remote), r.id, model.ScopeAdminEvents.Allows(c.scopes)
 	r.caller = c
 	return nil
 }

@@ -38,16 +38,18 @@ func (h *configurationHandler) planned(ctx context.Context, r *request, changes 
 	return out
 }
 
-// tellRemoved says in a header that a change has removed the filter, the keywords or the group of a subscription.
+// tellRemoved says in a header that a change has removed the filter, the keywords, the group or
+// allAccounts of a subscription.
 func (r *request) tellRemoved(before, after any) {
 	old, _ := before.(model.Subscription)
 	now, stays := after.(model.Subscription)
-	tell := func(field string, was, is int) {
-		if told := r.header().Get(headerRemoved); stays && was > 0 && is == 0 && !strings.Contains(told, field) {
+	tell := func(field string, was, is bool) {
+		if told := r.header().Get(headerRemoved); stays && was && !is && !strings.Contains(told, field) {
 			r.header().Set(headerRemoved, strings.TrimPrefix(told+", "+field, ", "))
 		}
 	}
-	tell("filter", len(old.Filter), len(now.Filter))
-	tell("keywords", len(old.Keywords), len(now.Keywords))
-	tell("subscriptionGroupId", len(old.GroupID), len(now.GroupID))
+	tell("filter", old.Filter != "", now.Filter != "")
+	tell("keywords", len(old.Keywords) > 0, len(now.Keywords) > 0)
+	tell("subscriptionGroupId", old.GroupID != "", now.GroupID != "")
+	tell("allAccounts", old.AllAccounts, now.AllAccounts)
 }

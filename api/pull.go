@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"example.com/belfry/api/internal/fairshare"
@@ -51,7 +52,28 @@ func (h *pullHandler) ready(r *request) error {
 	if model.CheckID(r.param("profileId")) != "" { // INV api-ids-checked
 		return model.Errorf(model.CodeNotFound, "there is no profile with this id")
 	}
-	return r.catchUp()
+	if err := r.catchUp(); err != nil {
+		return err
+	}
+	return h.mayPull(r)
+}
+
+// mayPull keeps the notices of all accounts from a caller without admin:events.
+func (h *pullHandler) mayPull(r *request) error {
+	if model.ScopeAdminEvents.Allows(r.caller.scopes) {
+		return nil
+	}
+	for page, more := 0, true; more; page++ {
+		subs, err := r.s.o.Reader.ListSubscriptions(r.caller.account, model.ChannelNotices, model.SubscriptionFilter{ProfileID: r.param("profileId")}, page, model.MaxPageSize)
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(subs.Items, func(s model.Subscription) bool { return s.AllAccounts }) {
+			return model.Errorf(model.CodeForbidden, "the profile gets the notices of all accounts, so polling it requires the %s scope", model.ScopeAdminEvents)
+		}
+		more = (page+1)*model.MaxPageSize < subs.Total
+	}
+	return nil
 }
 
 // poll waits for events until the time is over, the caller loses its rights, or the node
@@ -78,7 +100,7 @@ func (h *pullHandler) poll(r *request) error {
 		}
 	}
 	// Reading events does not take them: those of a refused poll come with the next one.
-	if err := cmp.Or(r.recheck(), err); err != nil {
+	if err := cmp.Or(r.recheck(), err, h.mayPull(r)); err != nil {
 		return err
 	}
 	return r.json(http.StatusOK, page)

@@ -162,6 +162,7 @@ func subscriptionWith(sub model.Subscription, authID string) subscriptionOut {
 		SubscriptionID: sub.ID, Name: sub.Name, Profile: profileRef(sub.ProfileID, authID),
 		Events: make([]eventWire, len(sub.Events)), Criteria: make([]client.Criterion, len(sub.Criteria)),
 		Resources: listOf(sub.Resources), Users: listOf(sub.Users), Filter: sub.Filter, Keywords: sub.Keywords, GroupID: sub.GroupID,
+		AllAccounts: sub.AllAccounts,
 	}
 	for i, e := range sub.Events {
 		out.Events[i] = eventWire{event: e.Event, format: e.Format}
@@ -275,12 +276,17 @@ func subscriptionRefs(refs model.Refs) idOnlySubscription {
 // its profile, and checks it. What old has already is taken as it is.
 func (dr *drafter) subscription(r *request, c model.Channel, in subscriptionMembers, id string, old model.Subscription, v *model.Violations) model.Subscription {
 	sub := model.Subscription{
-		Account: r.caller.account, Channel: c.Name, ID: id, Name: in.Name.Value,
+		Account: r.caller.account, Channel: c.Name, ID: id, Name: in.Name.Value, AllAccounts: in.AllAccounts,
 		Resources: typedList(in.Resources, old.Resources, "resources", v), Users: typedList(in.Users, old.Users, "users", v),
 		Keywords: typedList(in.Keywords, old.Keywords, "keywords", v), GroupID: typed(in.GroupID, "subscriptionGroupId", v),
 	}
 	if given(in.Name) && in.Name.Value == "" {
 		v.Add("name", "must not be empty")
+	}
+	// Whoever can read an account's events can read these notices, so a file that is applied to a
+	// customer's account by mistake must not put them there.
+	if in.AllAccounts && !old.AllAccounts && cmp.Or(r.caller.switchedFrom, sub.Account) != sub.Account && sub.Account != model.DefaultAccount {
+		v.Add("allAccounts", "would show the notices of all accounts in the account %s: subscribe in your own account or in %s", sub.Account, model.DefaultAccount)
 	}
 	for i, t := range in.Criteria {
 		if !slices.Contains(old.Criteria, model.Criterion(t)) {

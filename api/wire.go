@@ -28,14 +28,15 @@ type (
 	}
 
 	subscriptionMembers struct {
-		Name      model.Opt[string]  `json:"name"`
-		Events    []eventWire        `json:"events" api:"required"`
-		Criteria  []client.Criterion `json:"criteria"`
-		Resources []string           `json:"resources"`
-		Users     []string           `json:"users"`
-		Keywords  []string           `json:"keywords"`
-		GroupID   string             `json:"subscriptionGroupId"`
-		Filter    string             `json:"filter"` // an addition of ours
+		Name        model.Opt[string]  `json:"name"`
+		Events      []eventWire        `json:"events" api:"required"`
+		Criteria    []client.Criterion `json:"criteria"`
+		Resources   []string           `json:"resources"`
+		Users       []string           `json:"users"`
+		Keywords    []string           `json:"keywords"`
+		GroupID     string             `json:"subscriptionGroupId"`
+		Filter      string             `json:"filter"`      // an addition of ours
+		AllAccounts bool               `json:"allAccounts"` // so is this
 	}
 
 	// profileIn hides the fields of ProfileUpdate that the server needs in more detail.
@@ -132,7 +133,8 @@ type (
 		Users          []string           `json:"users"`
 		Keywords       []string           `json:"keywords,omitempty"`
 		GroupID        string             `json:"subscriptionGroupId,omitempty"`
-		Filter         string             `json:"filter,omitempty"` // an addition of ours
+		Filter         string             `json:"filter,omitempty"`      // an addition of ours
+		AllAccounts    bool               `json:"allAccounts,omitempty"` // so is this
 	}
 
 	// channelSubscriptionOut is a subscription in a list over all channels.

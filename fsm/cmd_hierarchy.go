@@ -97,7 +97,7 @@ func (c CreateSubscription) apply(t *txn) (any, error) {
 	if err := t.account(s.Account); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(subscriptionWithin(t.level(), &s), t.checkSubscribed(s, nil)); err != nil {
+	if err := cmp.Or(subscriptionWithin(t.level(), &s), t.checkSubscribed(s, nil), mayTouch(t, s)); err != nil {
 		return nil, err
 	}
 	if subscriptions.has(t.tx, subscriptions.key(&s)) {
@@ -131,6 +131,31 @@ func (c CreateSubscription) apply(t *txn) (any, error) {
 	return refs, nil
 }
 
+// mayTouch refuses to create, change or delete a subscription to the notices of all accounts, unless
+// the actor had admin:events in its request and its key or user still has it.
+//
+// INV fsm-all-accounts-guarded: nobody else changes such a subscription or its profile.
+func mayTouch(t *txn, s model.Subscription) error {
+	if !s.AllAccounts {
+		return nil
+	}
+	if by, known := t.actorReach(); !known || t.head.By.AdminEvents && model.ScopeAdminEvents.Allows(by.Scopes) {
+		return nil
+	}
+	return model.Errorf(model.CodeForbidden, "the subscription %s has allAccounts, so creating, changing or deleting it, or changing its profile, requires the %s scope", s.ID, model.ScopeAdminEvents)
+}
+
+// mayTouchProfile is mayTouch for the subscriptions of a profile. It guards every field, because many
+// besides the URL can divert or silence deliveries.
+func mayTouchProfile(t *txn, p model.Profile) error {
+	for row := range subscriptions.referring(t.tx, refProfile, p.Account, p.ID, model.ChannelNotices) {
+		if s := decodeRow[model.Subscription](subscriptions.rows, row); s.AllAccounts {
+			return mayTouch(t, s)
+		}
+	}
+	return nil
+}
+
 // isolateListener keeps a new subscription of a temporary profile out of the default group, where it
 // would take events from the real receivers. The released "belfry listen" sets no group.
 func isolateListener(t *txn, s *model.Subscription) {
@@ -155,7 +180,7 @@ func (c ReplaceSubscription) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(subscriptionWithin(t.level(), &s), t.checkSubscribed(s, &old)); err != nil {
+	if err := cmp.Or(subscriptionWithin(t.level(), &s), t.checkSubscribed(s, &old), mayTouch(t, s), mayTouch(t, old)); err != nil {
 		return nil, err
 	}
 	p, err := t.referredProfile(s)
@@ -171,6 +196,9 @@ func (c ReplaceSubscription) apply(t *txn) (any, error) {
 func (c DeleteSubscription) apply(t *txn) (any, error) {
 	s, err := target(t, subscriptions, c.Account, c.Channel, c.ID)
 	if err != nil {
+		return nil, err
+	}
+	if err := mayTouch(t, s); err != nil {
 		return nil, err
 	}
 	p, _ := profiles.get(t.tx, key(s.Account, s.ProfileID))
@@ -285,7 +313,7 @@ func (c UpdateProfile) apply(t *txn) (any, error) {
 		return nil, err
 	}
 	p := c.Patch.Apply(old)
-	if err := t.allowsProfile(&p, ""); err != nil {
+	if err := cmp.Or(mayTouchProfile(t, old), t.allowsProfile(&p, "")); err != nil {
 		return nil, err
 	}
 	t.switched(old, &p, c.Patch)

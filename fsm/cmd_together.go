@@ -210,6 +210,9 @@ func (a *together) err() error {
 		return nil
 	}
 	out := &model.Error{Code: a.refused[0].err.Code, Message: "the changes cannot be made together"}
+	if out.Code == model.CodeForbidden { // not every response to it has room for fields
+		out.Message = a.refused[0].err.Message
+	}
 	for _, r := range a.refused {
 		vs := r.err.Violations()
 		if len(vs) == 0 {

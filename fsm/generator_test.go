@@ -89,11 +89,13 @@ func (g *generator) next() Command {
 		h.By.Name = "user:" + g.id("u")
 	}
 	scopes := [][]model.Scope{{model.ScopeAdminAccounts}, {model.ScopeEventsRead}}[g.IntN(2)]
-	ch := g.pick("SMS", "RCS")
+	ch := g.pick("SMS", model.ChannelNotices)
+	all := ch == model.ChannelNotices && g.chance(3)
+	h.By.AdminEvents = g.chance(2)
 	switch g.IntN(55) {
 	case 0, 1, 2, 3, 4:
 		c := CreateSubscription{Header: h, Subscription: testSub(a, g.id("x"), g.id("p"))}
-		c.Subscription.Channel, c.Subscription.GroupID = ch, g.pick("", "", "", "", "g")
+		c.Subscription.Channel, c.Subscription.GroupID, c.Subscription.AllAccounts = ch, g.pick("", "", "", "", "g"), all
 		if g.chance(2) {
 			np := g.newProfile(a)
 			c.Profile, c.Subscription.ProfileID = &np, ""
@@ -101,7 +103,7 @@ func (g *generator) next() Command {
 		return c
 	case 5, 6:
 		s := testSub(a, g.id("x"), g.id("p"))
-		s.Channel, s.Keywords = ch, strings.Fields(g.pick("", "", "", "HELP INFO"))
+		s.Channel, s.Keywords, s.AllAccounts = ch, strings.Fields(g.pick("", "", "", "HELP INFO")), all
 		return ReplaceSubscription{h, s}
 	case 7, 8, 9:
 		return DeleteSubscription{h, a, ch, g.id("x")}

@@ -49,7 +49,7 @@ func (r *reference) check(t *testing.T, s *Store) {
 		}
 		for x := range v.Subscriptions("") {
 			got.subs[[3]string{x.Account, x.Channel, x.ID}] = x.ProfileID
-			got.routes[[3]string{x.Account, x.Channel, x.ID}] = fmt.Sprint(x.GroupID, x.Keywords)
+			got.routes[[3]string{x.Account, x.Channel, x.ID}] = fmt.Sprint(x.GroupID, x.Keywords, x.AllAccounts)
 		}
 		r.checkLists(t, s)
 		got.version = v.Partitions().Version

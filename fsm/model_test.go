@@ -34,7 +34,7 @@ type reference struct {
 	agents   map[[2]string]string // the one that each profile has recorded
 	supplied map[[2]string]string // signing secrets, by account and profile; "": the account's
 	erasures [2]int               // unfinished ones, by stage
-	routes   map[[3]string]string // the group and keywords of each subscription
+	routes   map[[3]string]string // the group, keywords and allAccounts of each subscription
 	best     map[string]bool      // whether an account has the routing BEST; "": new ones
 	lim      limits
 }
@@ -202,6 +202,15 @@ func (r *reference) grants(actor string, before *model.Reach, after model.Reach)
 	return r.level < model.LevelTwo || before != nil && !after.Widens(*before) || by.Denies(after) == ""
 }
 
+func (r *reference) allAccounts(id [3]string) bool { return strings.HasSuffix(r.routes[id], "true") }
+
+// holdsAdminEvents reports whether the actor may touch a subscription with allAccounts. The generator
+// gives the scope to keys with admin:accounts alone. INV fsm-all-accounts-guarded.
+func (r *reference) holdsAdminEvents(by model.Actor) bool {
+	id, _ := strings.CutPrefix(by.Name, "key:")
+	return by.Name == model.SystemActor || by.AdminEvents && r.keys[id].admin
+}
+
 func (r *reference) run(c Command) model.Code {
 	switch c := c.(type) {
 	case CreateSubscription:
@@ -210,8 +219,11 @@ func (r *reference) run(c Command) model.Code {
 		if !r.has(s.Account) {
 			return model.CodeNotFound
 		}
-		if s.GroupID != "" && r.level < model.LevelFour {
+		if (s.GroupID != "" || s.AllAccounts) && r.level < model.LevelFour {
 			return model.CodeConflict
+		}
+		if s.AllAccounts && !r.holdsAdminEvents(c.By) {
+			return model.CodeForbidden
 		}
 		if _, ok := r.subs[id]; ok {
 			return model.CodeExists
@@ -228,24 +240,30 @@ func (r *reference) run(c Command) model.Code {
 		} else if _, ok := r.profiles[[2]string{s.Account, prof}]; !ok {
 			return model.CodeInvalid
 		}
-		r.subs[id], r.routes[id] = prof, fmt.Sprint(s.GroupID, s.Keywords)
+		r.subs[id], r.routes[id] = prof, fmt.Sprint(s.GroupID, s.Keywords, s.AllAccounts)
 	case ReplaceSubscription:
 		s := c.Subscription
 		id := [3]string{s.Account, s.Channel, s.ID}
 		if _, ok := r.subs[id]; !ok {
 			return model.CodeNotFound
 		}
-		if len(s.Keywords) > 0 && r.level < model.LevelFour {
+		if (len(s.Keywords) > 0 || s.AllAccounts) && r.level < model.LevelFour {
 			return model.CodeConflict
+		}
+		if (s.AllAccounts || r.allAccounts(id)) && !r.holdsAdminEvents(c.By) {
+			return model.CodeForbidden
 		}
 		if _, ok := r.profiles[[2]string{s.Account, s.ProfileID}]; !ok {
 			return model.CodeInvalid
 		}
-		r.subs[id], r.routes[id] = s.ProfileID, fmt.Sprint(s.GroupID, s.Keywords)
+		r.subs[id], r.routes[id] = s.ProfileID, fmt.Sprint(s.GroupID, s.Keywords, s.AllAccounts)
 	case DeleteSubscription:
 		id := [3]string{c.Account, c.Channel, c.ID}
 		if _, ok := r.subs[id]; !ok {
 			return model.CodeNotFound
+		}
+		if r.allAccounts(id) && !r.holdsAdminEvents(c.By) {
+			return model.CodeForbidden
 		}
 		delete(r.subs, id)
 		delete(r.routes, id)
@@ -259,6 +277,9 @@ func (r *reference) run(c Command) model.Code {
 		p, ok := r.profiles[id]
 		if !ok {
 			return model.CodeNotFound
+		}
+		if count(r.subs, func(k [3]string, p string) bool { return k[0] == c.Account && p == c.ID && r.allAccounts(k) }) > 0 && !r.holdsAdminEvents(c.By) {
+			return model.CodeForbidden
 		}
 		if c.Patch.WindowSize.Value != 0 && c.Patch.WindowSize.Value < model.MinWindowSize {
 			return model.CodeInvalid

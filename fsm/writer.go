@@ -70,6 +70,7 @@ func NewWriter(o WriterOptions) *Writer {
 }
 
 func (w *Writer) head(by model.Actor) Header {
+	by.AdminEvents = by.AdminEvents && w.allowsFrom(model.LevelFour, "") == nil // older nodes do not know it
 	return Header{At: w.o.Now().UTC().Truncate(time.Millisecond), By: by}
 }
 

@@ -57,11 +57,12 @@ var certificates = &kind{
 }
 
 const (
-	fieldContent    = "certificateContent"
-	fieldPassphrase = "passphrase"
-	fieldEvents     = "events"
-	fieldGroup      = "subscriptionGroupId"
-	fieldKeywords   = "keywords"
+	fieldContent     = "certificateContent"
+	fieldPassphrase  = "passphrase"
+	fieldEvents      = "events"
+	fieldGroup       = "subscriptionGroupId"
+	fieldKeywords    = "keywords"
+	fieldAllAccounts = "allAccounts"
 )
 
 var security = &kind{
@@ -110,7 +111,7 @@ var subscriptions = &kind{
 		"subscriptionId": 0, "name": 0, "profile.profileId": 0, "profile.security.authId": readOnly,
 		fieldEvents: unordered, "events[].event": 0, "events[].format": 0,
 		"criteria": unordered, "criteria[].applicationId": 0, "criteria[].entityId": 0, "criteria[].callsConfigurationId": 0,
-		"resources": unordered, "users": unordered, "filter": extension, fieldGroup: 0, fieldKeywords: unordered,
+		"resources": unordered, "users": unordered, "filter": extension, fieldAllAccounts: extension, fieldGroup: 0, fieldKeywords: unordered,
 	},
 }
 

@@ -261,14 +261,14 @@ func (m *importer) importObject(ctx context.Context, l *list, it Object, source 
 }
 
 // decisive are the extensions that change which events a receiver gets, or whether it can read them.
-var decisive = []string{"filter", "transform", "envelope", "enabled", "signing.header"}
+var decisive = []string{"filter", "transform", "envelope", "enabled", "signing.header", fieldAllAccounts}
 
 // clearExtensions makes it a difference if only the target has a decisive field and the source is
 // belfry. Any other source cannot have them, so they are kept and returned.
 func (m *importer) clearExtensions(wanted, current map[string]any) (kept []string) {
 	for _, name := range decisive {
 		switch {
-		case wanted[name] != nil, current[name] == nil, current[name] == true:
+		case wanted[name] != nil, current[name] == nil, name == "enabled" && current[name] == true:
 		case name == "enabled" && cmp.Or(wanted["disabledReason"], current["disabledReason"]) != nil:
 		case m.fromBelfry:
 			wanted[name] = nil

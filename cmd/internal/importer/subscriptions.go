@@ -143,7 +143,7 @@ func (m *importer) unsupported(wanted map[string]any, unknown []string) string {
 	if len(unknown) > 0 && !m.acceptUnknown {
 		return "belfry does not know " + strings.Join(unknown, ", ") + ", so more events might match: pass --accept-unknown to import the subscription anyway"
 	}
-	for _, name := range []string{fieldGroup, fieldKeywords} {
+	for _, name := range []string{fieldGroup, fieldKeywords, fieldAllAccounts} {
 		if wanted[name] != nil && !m.report.Foreign && m.to.me.Routing == "" {
 			return "the target does not support " + name + " yet: upgrade all its nodes first"
 		}

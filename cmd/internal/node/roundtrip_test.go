@@ -127,7 +127,9 @@ func newTripWorld(t *testing.T) *tripWorld {
 		for n := 0; n < tripObjects || len(unseen(written, shown, stored, "")) > 0 && n < tripTries; n++ {
 			o := tripObject{kind: k, id: fmt.Sprintf(oneOfThese(m, "o%d", "0%d", "%d", "1e%d", "2026-01-%02d", "~%d", "A_b.%d"), n+10)}
 			if k.name == "subscription" {
-				m.channel = oneOfThese(m, model.Channels()...)
+				if m.channel = oneOfThese(m, model.Channels()...); n%4 == 0 { // the only one with allAccounts
+					m.channel, _ = model.ChannelByName(model.ChannelNotices)
+				}
 				o.channel = m.channel.Name
 			}
 			w.posted[o.path()] = a.invent(m, o, written)
@@ -175,7 +177,7 @@ func (w *tripWorld) account(t *testing.T) tripAccount {
 	a.id, _ = api.HashKey(t.TempDir()) // another one each time
 	_, err := admin.CreateAccount(t.Context(), a.id, "")
 	a.ok(err)
-	key, err := admin.CreateKey(t.Context(), a.id, client.NewKey{Scopes: append(model.PortalScopes(), model.ScopeAccountsManage)})
+	key, err := admin.CreateKey(t.Context(), a.id, client.NewKey{Scopes: append(model.PortalScopes(), model.ScopeAccountsManage, model.ScopeAdminEvents)})
 	a.ok(err)
 	a.key, a.api = key.Secret.Reveal(), connect(key.Secret.Reveal())
 	_, err = a.api.CreateCertificate(t.Context(), client.NewCertificate{CertificateID: tripCertificate, Content: base64.StdEncoding.EncodeToString(w.pem)})
@@ -282,6 +284,12 @@ func TestRoundTrip(t *testing.T) {
 			tripByForms(a, u, a.url+"/console")
 		},
 		"portal": func(a tripAccount) {
+			for _, o := range a.objects { // no link may change such a subscription, or its profile
+				if s := a.want[o.path()]; s["allAccounts"] == true {
+					delete(s, "allAccounts")
+					a.ok(a.api.Do(a.t.Context(), http.MethodPut, o.path(), s, nil))
+				}
+			}
 			l, err := a.api.CreatePortalLink(a.t.Context(), a.id, client.PortalLinkRequest{})
 			a.ok(err)
 			u := newFormUser(a.t)

@@ -1,0 +1,84 @@
+package fsm
+
+import (
+	"bytes"
+	"testing"
+
+	"example.com/belfry/fsm/model"
+)
+
+func toAll(id, profile string) model.Subscription {
+	return model.Subscription{Account: "default", Channel: model.ChannelNotices, ID: id, ProfileID: profile, AllAccounts: true}
+}
+
+// INV fsm-all-accounts-guarded, for each command alone and as a step.
+func TestAllAccounts_guarded(t *testing.T) {
+	t.Parallel()
+	plain := func(id string) model.Subscription {
+		s := toAll(id, "p")
+		s.AllAccounts = false
+		return s
+	}
+	patch := func(p model.ProfilePatch) func(Header) Command {
+		return func(h Header) Command { return UpdateProfile{h, "default", "p", p} }
+	}
+	for name, command := range map[string]func(Header) Command{
+		"create": func(h Header) Command { return CreateSubscription{h, toAll("new", "p"), nil} },
+		"create with a profile": func(h Header) Command {
+			return CreateSubscription{h, toAll("new", ""), new(newProfile(testProfile("default", "new"), nil))}
+		},
+		"widen":  func(h Header) Command { return ReplaceSubscription{h, toAll("own", "p")} },
+		"narrow": func(h Header) Command { return ReplaceSubscription{h, plain("all")} },
+		"move":   func(h Header) Command { return ReplaceSubscription{h, toAll("all", "q")} },
+		"delete": func(h Header) Command { return DeleteSubscription{h, "default", model.ChannelNotices, "all"} },
+		"URL":    patch(model.ProfilePatch{URL: model.Some("https://other.example.test/")}),
+		"pull":   patch(model.ProfilePatch{Delivery: model.Some(model.DeliveryPull)}),
+		"pause":  patch(model.ProfilePatch{Paused: model.Some(true)}),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, h := newStore(t), head(epoch)
+			mustDo(t, s, bootstrap(), SetFeatureLevel{h, model.LevelFour},
+				CreateKey{h, testKey("default", "holder", model.ScopeAdminEvents)}, CreateKey{h, testKey("default", "editor", model.ScopeSubscriptionsManage)},
+				CreateSubscription{h, toAll("all", ""), new(newProfile(testProfile("default", "p"), nil))}, CreateSubscription{h, plain("own"), nil},
+				CreateProfile{h, newProfile(testProfile("default", "q"), nil)})
+			for who, by := range map[string]model.Actor{
+				"an editor": {Name: "key:editor"}, "a token without the scope": {Name: "key:holder"}, "a key that has just lost it": {Name: "key:editor", AdminEvents: true},
+			} {
+				h.By = by
+				for _, c := range []Command{command(h), Together{h, []Step{{command(Header{})}}}} {
+					if err := do(t, s, c); model.CodeOf(err) != model.CodeForbidden {
+						t.Errorf("%T by %s: %v", c, who, err)
+					}
+				}
+			}
+			// Other subscriptions of the profile, and other profiles, stay open to the editor.
+			mustDo(t, s, ReplaceSubscription{h, plain("own")}, UpdateProfile{h, "default", "q", model.ProfilePatch{Paused: model.Some(true)}})
+			h.By = model.Actor{Name: "key:holder", AdminEvents: true}
+			mustDo(t, s, command(h))
+		})
+	}
+}
+
+// A node of release 0.3 stops at a field that it does not know.
+func TestAllAccounts_levelAndChannel(t *testing.T) {
+	t.Parallel()
+	w, l, _ := newWriter(t)
+	ctx, by := t.Context(), model.Actor{Name: "key:root", AdminEvents: true}
+	mustDo(t, l.s, SetFeatureLevel{head(epoch), model.LevelThree})
+	if _, err := w.CreateProfile(ctx, by, model.ProfileDraft{Profile: testProfile("default", "p")}); err != nil || bytes.Contains(l.last, []byte("adminEvents")) {
+		t.Fatalf("proposed %s: %v", l.last, err)
+	}
+	draft, before := model.SubscriptionDraft{Subscription: toAll("all", "p")}, l.s.AppliedIndex()
+	if _, err := w.CreateSubscription(ctx, by, draft); model.CodeOf(err) != model.CodeConflict || l.s.AppliedIndex() != before {
+		t.Errorf("below level four: %v", err)
+	}
+	mustDo(t, l.s, SetFeatureLevel{head(epoch), model.LevelFour})
+	if _, err := w.CreateSubscription(ctx, by, draft); err != nil {
+		t.Errorf("at level four: %v", err)
+	}
+	draft.Channel = "SMS"
+	if _, err := w.CreateSubscription(ctx, by, draft); model.CodeOf(err) != model.CodeInvalid {
+		t.Errorf("on another channel: %v", err)
+	}
+}
