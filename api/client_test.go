@@ -176,9 +176,15 @@ func clientConfig(t *testing.T, c *client.Client, m tried) {
 	if cs := answerOf[[]client.ConfigurationChange](t, m, "ApplyConfiguration")(c.ApplyConfiguration(client.IfMatch(ctx, tag), declared)); len(cs) != 1 {
 		t.Errorf("ApplyConfiguration: %+v", cs)
 	}
-	if err := c.DeleteProfile(ctx, "prof-declared"); err != nil {
-		t.Error(err)
+	if e := answerOf[client.Endpoint](t, m, "Endpoint")(c.Endpoint(client.KeepETag(ctx, &tag), "prof-declared", stale)); e.Profile.Webhook == nil {
+		t.Errorf("Endpoint: %+v", e)
 	}
+	update := client.EndpointUpdate{Profile: client.ProfileUpdate{Description: model.Some("Shop")}}
+	if cs := answerOf[[]client.ConfigurationChange](t, m, "CompareEndpoint")(c.CompareEndpoint(ctx, "prof-declared", update)); len(cs) != 1 {
+		t.Errorf("CompareEndpoint: %+v", cs)
+	}
+	answerOf[[]client.ConfigurationChange](t, m, "UpdateEndpoint")(c.UpdateEndpoint(client.IfMatch(ctx, tag), "prof-declared", update))
+	answerOf[[]client.ConfigurationChange](t, m, "DeleteEndpoint")(c.DeleteEndpoint(ctx, "prof-declared"))
 	if p := answerOf[client.Page[json.RawMessage]](t, m, "List")(c.List(ctx, "/subscriptions/1/profiles", nil, stale)); len(p.Results) != 1 {
 		t.Errorf("List: %+v", p)
 	}

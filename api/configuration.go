@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"example.com/belfry/api/client"
@@ -31,6 +32,7 @@ const (
 	kindProfiles      = "profiles"
 	kindSubscriptions = "subscriptions"
 	kindChannels      = "channels"
+	kindHideBuiltIn   = "hideBuiltInChannels"
 	kindDefaults      = "defaults"
 	kindRouting       = "routing"
 )
@@ -50,6 +52,8 @@ func (h *configurationHandler) routes() []route {
 	return []route{{
 		method: http.MethodPut, path: configurationPath, scope: model.ScopeSubscriptionsManage, read: true, maxBody: MaxConfiguration,
 		params: []string{paramDryRun}, handle: h.applyConfiguration,
+	}, {
+		method: http.MethodPatch, path: channelsPath, scope: model.ScopeAdminAccounts, account: noAccount, read: true, handle: h.hideBuiltIn,
 	}}
 }
 
@@ -96,82 +100,110 @@ func (h *configurationHandler) applyConfiguration(r *request) error {
 	if err != nil {
 		return err
 	}
-	if h.changes == nil {
-		return model.Errorf(model.CodeUnavailable, "this node cannot apply configurations")
-	}
-	in, err := h.configuration(r)
-	if err != nil {
+	var in configurationIn
+	if err := decodeLarge(r, &in); err != nil {
 		return err
 	}
 	seen, err := r.ifMatch()
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(r.ctx(), applyTimeout)
-	defer cancel()
-	var out []client.ConfigurationChange
 	var plan uint64
-	agree := func(o []model.ObjectOutcome) error {
-		plan = fingerprint(o)
-		if len(seen) > 0 && !r.fits(seen, plan) {
+	out, outcomes, err := h.together(r, dry, func() ([]model.ObjectChange, error) { return h.wanted(r, in) }, func(o []model.ObjectOutcome) error {
+		if plan = fingerprint(o); len(seen) > 0 && !r.fits(seen, plan) {
 			return errOtherChanges()
 		}
-		out = h.planned(ctx, r, o)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	for i := range in.Profiles {
+		r.warnOfRegex(in.Profiles[i].ProfileID, in.Profiles[i].ResponseRegex.Value)
+	}
+	h.certs.warnOfCertificates(r, in.Profiles, outcomes)
+	r.setETag(plan)
+	return r.json(http.StatusOK, out)
+}
+
+// together makes the changes that wanted gives, all of them or none, and asks it again if others
+// have changed the same objects. agree, if it is not nil, can refuse their outcomes.
+func (h *configurationHandler) together(
+	r *request, dry bool, wanted func() ([]model.ObjectChange, error), agree func([]model.ObjectOutcome) error,
+) (out configurationOut, _ []model.ObjectOutcome, _ error) {
+	if h.changes == nil {
+		return out, nil, model.Errorf(model.CodeUnavailable, "this node cannot apply configurations")
+	}
+	ctx, cancel := context.WithTimeout(r.ctx(), applyTimeout)
+	defer cancel()
+	planned := func(o []model.ObjectOutcome) error {
+		if agree != nil {
+			if err := agree(o); err != nil {
+				return err
+			}
+		}
+		out.Changes = h.planned(ctx, r, o)
 		return nil
 	}
 	for try := 1; ; try++ {
-		changes, err := h.wanted(r, in)
+		changes, err := wanted()
 		if err != nil {
-			return err
+			return out, nil, err
 		}
-		outcomes, err := h.changes.Together(ctx, r.caller.actor, changes, agree, dry)
-		if err == nil {
-			for _, o := range outcomes {
-				if !dry {
-					r.tellRemoved(o.Before, o.After)
-				}
+		outcomes, err := h.changes.Together(ctx, r.caller.actor, changes, planned, dry)
+		for _, o := range outcomes {
+			if !dry {
+				r.tellRemoved(o.Before, o.After)
 			}
-			for i := range in.Profiles {
-				r.warnOfRegex(in.Profiles[i].ProfileID, in.Profiles[i].ResponseRegex.Value)
-			}
-			h.certs.warnOfCertificates(r, in.Profiles, outcomes)
-			r.setETag(plan)
-			return r.json(http.StatusOK, configurationOut{out})
 		}
-		switch model.CodeOf(err) { //nolint:exhaustive // the others do not come of changes at the same time
-		case model.CodeChanged, model.CodeExists, model.CodeNotFound:
-		default:
-			return err
-		}
-		if try == maxApplyTries {
-			return err
+		// The other errors do not come of changes at the same time.
+		if try == maxApplyTries || !slices.Contains([]model.Code{model.CodeChanged, model.CodeExists, model.CodeNotFound}, model.CodeOf(err)) {
+			return out, outcomes, err
 		}
 		if err := r.catchUp(); err != nil {
-			return err
+			return out, nil, err
 		}
 	}
+}
+
+// hideBuiltIn applies a configuration that has only hideBuiltInChannels, and needs no scope of an account.
+func (h *configurationHandler) hideBuiltIn(r *request) error {
+	var in struct {
+		Hide model.Opt[bool] `json:"hideBuiltInChannels"`
+	}
+	if err := r.decode(&in); err != nil {
+		return err
+	}
+	if !given(in.Hide) {
+		return model.Invalid(kindHideBuiltIn, "is required: send true or false")
+	}
+	out, _, err := h.together(r, false, func() ([]model.ObjectChange, error) { return h.wanted(r, configurationIn{HideBuiltIn: in.Hide}) }, nil)
+	if err != nil {
+		return err
+	}
+	return r.json(http.StatusOK, out)
 }
 
 func errOtherChanges() error {
 	return model.Errorf(model.CodeChanged, "the configuration has changed since the dry run, so different changes would be made: review them in a new dry run")
 }
 
-func (h *configurationHandler) configuration(r *request) (in configurationIn, err error) {
+// decodeLarge decodes a body of many objects. It rejects unknown fields on every surface.
+func decodeLarge(r *request, dst any) error {
 	b, err := r.body()
 	if err != nil {
-		return in, err
+		return err
 	}
 	tree, err := strictjson.ParseDeep(b, maxConfigurationValues)
-	if err != nil {
-		return in, err
+	if err == nil {
+		_, err = strictjson.Decode(tree, dst, true)
 	}
-	_, err = strictjson.Decode(tree, &in, true)
-	return in, err
+	return err
 }
 
 // wanted compares a configuration with what there is, and gives the changes between them.
 func (h *configurationHandler) wanted(r *request, in configurationIn) ([]model.ObjectChange, error) {
-	d := declared{h: h, r: r, ids: map[string]string{}, catalogue: r.catalogue()}
+	d := h.declare(r)
 	d.channels(in.Channels, in.HideBuiltIn)
 	d.defaults(in.Defaults)
 	d.routing(in.Routing.Value)
@@ -192,9 +224,129 @@ func (h *configurationHandler) wanted(r *request, in configurationIn) ([]model.O
 			return nil, err
 		}
 	}
-	r.header().Del(headerIgnored) // d has refused such events
-	if d.err != nil {
-		return nil, d.err
+	return d.result()
+}
+
+// endpointHandler serves a profile and its subscriptions as one object.
+type endpointHandler struct {
+	config   *configurationHandler
+	profiles *profileHandler
+}
+
+func (h *endpointHandler) routes() []route {
+	const one, manage = contractPrefix + "/endpoints/{profileId}", model.ScopeSubscriptionsManage
+	return []route{
+		{method: http.MethodGet, path: one, scope: model.ScopeSubscriptionsRead, surface: surfaceContract, read: true, handle: h.getEndpoint},
+		{method: http.MethodPatch, path: one, scope: manage, surface: surfaceContract, read: true, maxBody: MaxConfiguration, params: []string{paramDryRun}, handle: h.updateEndpoint},
+		{method: http.MethodDelete, path: one, scope: manage, surface: surfaceContract, read: true, params: []string{paramDryRun}, handle: h.deleteEndpoint},
 	}
-	return d.changes, d.v.Err()
+}
+
+type (
+	// endpoint is a profile with its first model.MaxEndpointSubscriptions subscriptions, of total.
+	endpoint struct {
+		profile model.Profile
+		subs    []model.Subscription
+		total   int
+	}
+
+	endpointIn struct {
+		Profile       model.Opt[profileIn]     `json:"profile"`
+		Subscriptions []declaredSubscriptionIn `json:"subscriptions"`
+		Remove        []client.SubscriptionRef `json:"remove"`
+	}
+
+	endpointOut struct {
+		Profile       profileOut               `json:"profile"`
+		Subscriptions []channelSubscriptionOut `json:"subscriptions"`
+		Total         int                      `json:"totalSubscriptions"`
+	}
+)
+
+// Version implements versioned.
+func (e endpoint) Version() uint64 { return model.EndpointVersion(e.profile, e.subs) }
+
+// read reads the endpoint of the path. If it changes meanwhile, the result has a version that
+// no change will be accepted for.
+func (h *endpointHandler) read(r *request) (e endpoint, err error) {
+	if e.profile, err = h.config.reader.Profile(r.caller.account, r.param("profileId")); err != nil {
+		return e, err
+	}
+	for page := 0; page == 0 || page*model.MaxPageSize < min(e.total, model.MaxEndpointSubscriptions); page++ {
+		p, err := h.config.reader.ListSubscriptions(r.caller.account, "", model.SubscriptionFilter{ProfileID: e.profile.ID}, page, model.MaxPageSize)
+		if err != nil {
+			return e, err
+		}
+		e.subs, e.total = append(e.subs, p.Items...), p.Total
+	}
+	return e, nil
+}
+
+func (h *endpointHandler) getEndpoint(r *request) error {
+	e, err := h.read(r)
+	if err != nil {
+		return err
+	}
+	out := endpointOut{Profile: h.profiles.profileWire(e.profile), Subscriptions: make([]channelSubscriptionOut, len(e.subs)), Total: e.total}
+	for i, s := range e.subs {
+		out.Subscriptions[i] = channelSubscriptionOut{s.Channel, subscriptionWith(s, e.profile.SecurityID)}
+	}
+	return r.object(e, out)
+}
+
+func (h *endpointHandler) updateEndpoint(r *request) error {
+	var in endpointIn
+	if err := decodeLarge(r, &in); err != nil {
+		return err
+	}
+	return h.change(r, func(d *declared, e endpoint) { d.endpoint(e, in) })
+}
+
+func (h *endpointHandler) deleteEndpoint(r *request) error {
+	return h.change(r, func(d *declared, e endpoint) {
+		for _, s := range e.subs {
+			d.remove("subscriptions", s)
+		}
+		d.add(model.ObjectChange{At: "profile", Entity: model.EntityProfile, ID: e.profile.ID, Seen: e.profile.Version()})
+	})
+}
+
+// change makes the changes that plan declares for the endpoint as it is: with If-Match, only for
+// the version of one of the tags.
+func (h *endpointHandler) change(r *request, plan func(*declared, endpoint)) error {
+	dry, err := r.flagParam(paramDryRun)
+	if err != nil {
+		return err
+	}
+	tags, err := r.ifMatch()
+	if err != nil {
+		return err
+	}
+	out, outcomes, err := h.config.together(r, dry, func() ([]model.ObjectChange, error) {
+		switch e, err := h.read(r); {
+		case err != nil:
+			return nil, err
+		case e.total > model.MaxEndpointSubscriptions:
+			return nil, model.Errorf(model.CodeConflict, "the endpoint has more than %d subscriptions: change or delete them one by one", model.MaxEndpointSubscriptions)
+		case len(tags) > 0 && !r.fits(tags, e.Version()):
+			return nil, model.Errorf(model.CodeChanged, "the endpoint was changed since you read it: read it again, then reapply your change if you still need it")
+		default:
+			d := h.config.declare(r)
+			d.add(model.ObjectChange{Entity: model.EntityProfile, ID: e.profile.ID, Seen: e.Version(), Endpoint: true})
+			plan(d, e)
+			return d.result()
+		}
+	}, nil)
+	if err != nil {
+		return err
+	}
+	for _, o := range outcomes {
+		if p, changed := o.After.(model.Profile); changed {
+			r.warnOfRegex(p.ID, p.ResponseRegex)
+			if c, ok := h.config.certs.certificateOf(p); ok {
+				h.config.certs.warnOfUse(r, p, c)
+			}
+		}
+	}
+	return r.json(http.StatusOK, out)
 }

@@ -61,6 +61,12 @@ func contractOps() []contractOp {
 	put := `{"events":["DELIVERY"],"profile":{"profileId":"prof-1"}}`
 	return []contractOp{
 		{method: "GET", path: allSubs, url: allSubs, status: 200, badURL: allSubs + "?event=NONE", field: "event", ours: true},
+		{method: "GET", path: endpointPath, url: endpoints + "prof-1", status: 200, badURL: endpoints + "prof-1?consistency=x", field: "consistency", missing: endpoints + "none", ours: true},
+		{
+			method: "PATCH", path: endpointPath, url: endpoints + "prof-1", body: `{"profile":{"description":"Shop"}}`, status: 200,
+			bad: `{"profile":{"windowSize":1}}`, field: "profile.windowSize", missing: endpoints + "none", ours: true,
+		},
+		{method: "DELETE", path: endpointPath, url: endpoints + "prof-1", status: 200, badURL: endpoints + "prof-1?dryRun=x", field: "dryRun", missing: endpoints + "none", ours: true},
 		{method: "GET", path: chain, url: subsSMS, status: 200, badURL: subsSMS + "?size=0", field: "size"},
 		{
 			method: "POST", path: chain, url: subsSMS, body: `{"subscriptionId":"new","events":[],"profile":{"profileId":"prof-1"}}`, status: 201,

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/certparse"
 	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/api/internal/wire"
@@ -24,6 +25,19 @@ type declared struct {
 	files     certparse.Reader
 	v         model.Violations
 	err       error // of the store
+}
+
+func (h *configurationHandler) declare(r *request) *declared {
+	return &declared{h: h, r: r, ids: map[string]string{}, catalogue: r.catalogue()}
+}
+
+// result is the changes, or what is wrong with them.
+func (d *declared) result() ([]model.ObjectChange, error) {
+	d.r.header().Del(headerIgnored) // d has refused such events
+	if d.err != nil {
+		return nil, d.err
+	}
+	return d.changes, d.v.Err()
 }
 
 // add notes a change, unless the object was there before.
@@ -256,6 +270,50 @@ func (d *declared) subscription(at string, in declaredSubscriptionIn) {
 		}
 	})
 	d.add(c)
+}
+
+// endpoint changes a profile and its subscriptions, and nothing of another one.
+func (d *declared) endpoint(e endpoint, in endpointIn) {
+	if given(in.Profile) {
+		d.inside("profile", func(v *model.Violations) {
+			if cmp.Or(in.Profile.Value.ProfileID, e.profile.ID) != e.profile.ID {
+				v.Add("profileId", "must be the id in the path, or absent: a profile cannot be renamed")
+			}
+			p := d.h.drafts.profileUpdate(d.r, in.Profile.Value, e.profile, v)
+			d.add(model.ObjectChange{At: "profile", Entity: model.EntityProfile, ID: e.profile.ID, Seen: e.profile.Version(), ProfilePatch: &p})
+		})
+	}
+	if max(len(in.Subscriptions), len(in.Remove)) > model.MaxEndpointSubscriptions {
+		d.v.Add(kindSubscriptions, "must have at most %d items, and so must remove", model.MaxEndpointSubscriptions)
+		return
+	}
+	own := map[client.SubscriptionRef]model.Subscription{}
+	for _, s := range e.subs {
+		own[client.SubscriptionRef{Channel: s.Channel, SubscriptionID: s.ID}] = s
+	}
+	for i, x := range in.Subscriptions {
+		at, before := index(kindSubscriptions, i), len(d.changes)
+		if x.Profile.ProfileID != e.profile.ID {
+			d.v.Add(at+".profile.profileId", "must be the id in the path")
+		}
+		d.subscription(at, x)
+		if _, ours := own[client.SubscriptionRef{Channel: x.Channel, SubscriptionID: x.SubscriptionID}]; !ours && len(d.changes) > before && d.changes[before].Seen != 0 {
+			d.v.Add(at+".subscriptionId", "belongs to a subscription of another endpoint: choose another id")
+		}
+	}
+	for i, ref := range in.Remove {
+		at, id := index("remove", i), kindSubscriptions+" "+ref.Channel+" "+ref.SubscriptionID
+		if first, twice := d.ids[id]; twice {
+			d.v.Add(at, "is a duplicate of %s", first)
+		} else if s, ours := own[ref]; ours {
+			d.ids[id] = at
+			d.remove(at, s)
+		}
+	}
+}
+
+func (d *declared) remove(at string, s model.Subscription) {
+	d.add(model.ObjectChange{At: at, Entity: model.EntitySubscription, Channel: s.Channel, ID: s.ID, Seen: s.Version()})
 }
 
 // addsArchived reports whether s uses an archived channel or event type that old, which may be zero, does not.

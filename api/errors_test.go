@@ -174,6 +174,12 @@ func TestConsistency(t *testing.T) {
 		read := op.method == "GET" || strings.HasSuffix(op.path, "/test/webhook") || op.method == "PUT" && strings.HasPrefix(op.path, security)
 		at := func(q string) string { return op.url + "?consistency=" + q }
 		n := h.cluster.linearized
+		if op.path == endpointPath && !read { // its changes follow from what is stored
+			if h.must(t, op.method, op.url, keyManage, op.body, op.status); h.cluster.linearized == n {
+				t.Errorf("%s %s plans from a copy that may be stale", op.method, op.path)
+			}
+			continue
+		}
 		if !read {
 			h.must(t, op.method, op.url, keyManage, op.body, op.status)
 			if h.cluster.linearized != n {

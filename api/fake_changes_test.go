@@ -26,6 +26,9 @@ func (f *fakeConfig) Together(ctx context.Context, by model.Actor, changes []mod
 	}
 	var out []model.ObjectOutcome
 	for _, c := range changes {
+		if c.Endpoint { // nothing changes the fake between a read and this
+			continue
+		}
 		o := model.ObjectOutcome{Entity: c.Entity, Account: c.Account, Channel: c.Channel, ID: c.ID, Before: f.object(c)}
 		if err := f.one(ctx, by, c); err != nil {
 			back()

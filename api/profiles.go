@@ -106,14 +106,7 @@ func (h *profileHandler) updateProfile(r *request) error {
 	if err != nil {
 		old = model.Profile{} // the update says why
 	}
-	if old.URL != in.Webhook.Value.NotifyURL.Value {
-		typedURL(&in, "", &v)
-	}
-	patch := h.drafts.profilePatch(r, in, old, &v)
-	keepScheme(&patch, in.Signing, old)
-	if len(patch.Headers.Value) > 0 {
-		model.CheckNewHeaders(patch.Headers.Value, old.Headers, "", &v)
-	}
+	patch := h.drafts.profileUpdate(r, in, old, &v)
 	if err := v.Err(); err != nil {
 		return err
 	}
@@ -223,6 +216,19 @@ func (dr *drafter) profileSecurity(r *request, d *model.ProfileDraft, in securit
 	}
 	sd := dr.securityDraft(r, in, prefix, v)
 	d.Security = &sd
+}
+
+// profileUpdate is profilePatch for a request that names only what it changes.
+func (dr *drafter) profileUpdate(r *request, in profileIn, old model.Profile, v *model.Violations) model.ProfilePatch {
+	if old.URL != in.Webhook.Value.NotifyURL.Value {
+		typedURL(&in, "", v)
+	}
+	patch := dr.profilePatch(r, in, old, v)
+	keepScheme(&patch, in.Signing, old)
+	if len(patch.Headers.Value) > 0 {
+		model.CheckNewHeaders(patch.Headers.Value, old.Headers, "", v)
+	}
+	return patch
 }
 
 // profilePatch turns the body of an update into a patch: absent members stay,

@@ -21,6 +21,9 @@ type Header struct {
 	// AllowArchived lets a subscription that is moved from another cluster use an archived
 	// channel or event type. It needs feature level four.
 	AllowArchived bool `json:"allowArchived,omitempty"`
+	// Endpoint, in a Together, is the endpoint that the changes were made for: CodeChanged when
+	// it has another version. It needs feature level four.
+	Endpoint SeenEndpoint `json:"endpoint,omitzero"`
 }
 
 func (h Header) header() Header { return h }

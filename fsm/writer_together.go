@@ -44,6 +44,7 @@ func (w *Writer) Together(ctx context.Context, by model.Actor, changes []model.O
 		return nil, err
 	}
 	c := Together{Header: w.head(by)}
+	c.Endpoint = seenEndpoint(w, changes)
 	var out []model.ObjectOutcome
 	for _, s := range steps {
 		c.Steps = append(c.Steps, Step{s.Command})
@@ -70,6 +71,16 @@ func (w *Writer) Together(ctx context.Context, by model.Actor, changes []model.O
 		return nil, named(err, steps)
 	}
 	return out, nil
+}
+
+// seenEndpoint is the condition among changes. Below feature level four there is none, and only the
+// objects that change are held to their versions.
+func seenEndpoint(w *Writer, changes []model.ObjectChange) SeenEndpoint {
+	i := slices.IndexFunc(changes, func(c model.ObjectChange) bool { return c.Endpoint })
+	if i < 0 || w.allowsFrom(model.LevelFour, "") != nil {
+		return SeenEndpoint{}
+	}
+	return SeenEndpoint{changes[i].Account, changes[i].ID, changes[i].Seen}
 }
 
 type preparedStep struct {
@@ -132,6 +143,7 @@ func (w *Writer) prepare(ctx context.Context, c model.ObjectChange) (preparedSte
 	}
 	var err error
 	switch {
+	case c.Endpoint: // see seenEndpoint
 	case c.Routing != "":
 		old, err := w.o.Store.Account(c.ID)
 		return s.unless(UpdateAccount{ID: c.ID, Patch: model.AccountPatch{Routing: model.Some(c.Routing)}}, cmp.Or(old.Routing, model.RoutingAll), c.Routing, err)

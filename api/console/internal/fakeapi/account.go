@@ -24,6 +24,9 @@ func ShopActivity() event.DestinationStates {
 	}}
 }
 
+// EndpointTag is the ETag of every endpoint of an [Account].
+const EndpointTag = `"endpoint"`
+
 // Account is the configuration of a sample account.
 type Account struct {
 	Subs     map[string][]client.Subscription // by channel
@@ -70,6 +73,9 @@ func (a Account) Behind(f *API) {
 	}))
 	for _, p := range a.Profiles[:min(len(a.Profiles), 20)] {
 		f.Set("GET /subscriptions/1/profiles/"+p.ProfileID, p)
+		subs := slices.DeleteFunc(slices.Clone(all), func(s client.ChannelSubscription) bool { return s.Profile.ProfileID != p.ProfileID })
+		e := client.Endpoint{Profile: p, Subscriptions: subs[:min(len(subs), model.MaxEndpointSubscriptions)], TotalSubscriptions: len(subs)}
+		f.Set("GET /subscriptions/1/endpoints/"+p.ProfileID, Tagged{EndpointTag, e})
 	}
 	f.Set("GET /subscriptions/1/security", fitting(a.Settings, func(q url.Values, s client.Security) bool {
 		return searched(q, s.AuthID, s.Type) && (!q.Has("unused") || !used[s.AuthID])
