@@ -268,3 +268,20 @@ func TestCatalogue_belowLevelFour(t *testing.T) {
 		t.Error("the document lost its enums, though nothing is declared")
 	}
 }
+
+// Below feature level four only the present channels are hidden. The notices never are.
+func TestCatalogue_hideBuiltIn(t *testing.T) {
+	t.Parallel()
+	for _, level := range []uint64{model.LevelThree, model.LevelFour} {
+		h := newHarness(t)
+		h.config.catalogue.Store(model.BuiltInAt(level))
+		c := clientOf(t, h, keyAdmin).Catalogue()
+		must(c.HideBuiltIn(t.Context(), true))
+		got := must(c.Load(t.Context(), client.Read{}))
+		sms, _ := got.Channel("SMS")
+		if notices, _ := got.Channel(model.ChannelNotices); !sms.Declared.Hidden || notices.Declared.Hidden || got.HidesBuiltIn() != (level == model.LevelFour) {
+			t.Errorf("at level %d, SMS: %t, the notices: %t, later channels: %t", level, sms.Declared.Hidden, notices.Declared.Hidden, got.HidesBuiltIn())
+		}
+		scenario{method: "PATCH", url: channelsPath, key: keyAdmin, body: "{}", status: 400, offSpec: true, has: []string{"send true or false"}}.on(t, h)
+	}
+}

@@ -23,8 +23,9 @@ func (d *declared) channels(in []declaredChannel, hideBuiltIn model.Opt[bool]) {
 		d.channel(index(kindChannels, i), x)
 	}
 	for _, c := range d.catalogue.Channels() {
-		if _, listed := d.ids[kindChannels+" "+c.Name]; given(hideBuiltIn) && !c.Own && !listed {
-			d.channel("hideBuiltInChannels", declaredChannel{Name: c.Name, Merge: true, ChannelUpdate: client.ChannelUpdate{Hidden: hideBuiltIn}})
+		keepsNotices := c.Reserved && hideBuiltIn.Value
+		if _, listed := d.ids[kindChannels+" "+c.Name]; given(hideBuiltIn) && !c.Own && !listed && !keepsNotices {
+			d.channel(kindHideBuiltIn, declaredChannel{Name: c.Name, Merge: true, ChannelUpdate: client.ChannelUpdate{Hidden: hideBuiltIn}})
 		}
 	}
 	var changes []model.ChannelChange
@@ -33,6 +34,10 @@ func (d *declared) channels(in []declaredChannel, hideBuiltIn model.Opt[bool]) {
 	}
 	if len(changes) > 0 {
 		d.catalogue = d.catalogue.With(changes...)
+	}
+	// The setting is for the channels of later releases. Older nodes cannot store it.
+	if given(hideBuiltIn) && d.catalogue.Level() >= model.LevelFour && hideBuiltIn.Value != d.catalogue.HidesBuiltIn() && d.mayChangePlatform(kindHideBuiltIn) {
+		d.changes = append(d.changes, model.ObjectChange{At: kindHideBuiltIn, Entity: model.EntityChannel, ID: kindHideBuiltIn, HideBuiltIn: &hideBuiltIn.Value})
 	}
 }
 

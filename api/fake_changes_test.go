@@ -88,6 +88,10 @@ func sameObject(a, b any) bool {
 
 func (f *fakeConfig) one(ctx context.Context, by model.Actor, c model.ObjectChange) (err error) {
 	switch {
+	case c.ChannelChange != nil:
+		err = fakeChannels{f}.Change(ctx, by, *c.ChannelChange)
+	case c.HideBuiltIn != nil && *c.HideBuiltIn:
+		f.catalogue.Store(f.catalogue.Load().Hiding())
 	case c.Certificate != nil:
 		_, err = f.CreateCertificate(ctx, by, c.Certificate.Certificate, c.Certificate.Key)
 	case c.Security != nil:

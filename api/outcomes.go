@@ -34,9 +34,12 @@ func outcomesWire(list []model.ObjectOutcome) []client.ConfigurationChange {
 		default:
 			c.Members = membersChanged(o.Before, o.After)
 		}
-		if after, ok := o.After.(model.ChannelSpec); ok {
+		switch after := o.After.(type) {
+		case model.ChannelSpec:
 			before, _ := o.Before.(model.ChannelSpec)
 			c.Members = channelMembers(before, after)
+		case bool: // of HideBuiltIn
+			c.Kind, c.Members = kindHideBuiltIn, []client.MemberChange{{Member: kindHideBuiltIn, Before: rawJSON(o.Before), After: rawJSON(after)}}
 		}
 		out = append(out, c)
 	}

@@ -181,6 +181,7 @@ func samples() map[string]sample {
 	m["GET "+defaultsPath] = sample{status: 200, other: 200}
 	m["PUT "+defaultsPath] = sample{body: `{"userAgent":"Acme/1.0"}`, status: 200}
 	m["GET "+channelsPath] = sample{status: 200, other: 200}
+	m["PATCH "+channelsPath] = sample{body: `{"hideBuiltInChannels":true}`, status: 200}
 	m["GET "+channelPath] = sample{url: channelsPath + "/SMS", status: 200, other: 200}
 	m["PUT "+channelPath] = sample{url: billingPath, body: `{"events":[{"name":"invoice.paid"}]}`, status: 200}
 	m["PATCH "+channelPath] = sample{url: billingPath, body: `{"hidden":true}`, status: 200}

@@ -16,6 +16,7 @@ const (
 	kChannel   = "channel"   // channel 0 name -> channelRow
 	kEventType = "eventtype" // eventtype 0 channel 0 name -> model.EventType
 	kDeclared  = "declared"  // is there once a channel has been declared
+	kHiding    = "hiding"    // is there while built-in channels without a row are hidden; from feature level four on
 )
 
 // catalogueLimits are the limits that hold for more than one command.
@@ -52,6 +53,15 @@ func channelsIn(tx *bbolt.Tx) iter.Seq2[string, channelRow] {
 	}
 }
 
+// hiding is model.Catalogue.HidesBuiltIn.
+func hiding(tx *bbolt.Tx) bool { return tx.Bucket(bCluster).Get(key(kHiding)) != nil }
+
+// hiddenByDefault reports whether a channel is a built-in one that is hidden while nothing is declared of it.
+func hiddenByDefault(tx *bbolt.Tx, name string) bool {
+	c, builtIn := model.BuiltInAt(levelIn(tx)).Channel(name)
+	return builtIn && !c.Reserved && hiding(tx)
+}
+
 // allHidden reports whether the platform hides all channels of the contract that release 0.3 had.
 func allHidden(tx *bbolt.Tx) bool {
 	return !slices.ContainsFunc(model.BuiltInAt(model.LevelThree).Channels(), func(c model.Channel) bool {
@@ -62,7 +72,11 @@ func allHidden(tx *bbolt.Tx) bool {
 
 // buildIn brings the names of feature level four into the catalogue. Their channel starts hidden
 // where all others are, or it would turn up in the portal of a platform that sends no messages.
+// Below that level, hiding them all was the only way to say HideBuiltIn.
 func buildIn(t *txn) {
+	if t.level() < model.LevelFour && allHidden(t.tx) {
+		t.put(bCluster, key(kHiding), []byte{1})
+	}
 	if _, declared := channelAt(t.tx, model.ChannelInstagram); !declared && allHidden(t.tx) {
 		t.put(bCluster, key(kChannel, model.ChannelInstagram), encodeRow(channelRow{Hidden: true, Version: t.index}))
 	}
@@ -134,6 +148,9 @@ func readCatalogue(tx *bbolt.Tx, old *model.Catalogue, written redeclared) *mode
 			}
 		}
 		specs = append(specs, spec)
+	}
+	if hiding(tx) {
+		return model.NewCatalogueAt(levelIn(tx), specs).Hiding()
 	}
 	return model.NewCatalogueAt(levelIn(tx), specs)
 }

@@ -28,6 +28,42 @@ type (
 	}
 )
 
+// HideBuiltIn says whether built-in channels of which nothing is declared are hidden, such as those
+// of a later release. It leaves the present ones as they are, because a configuration can show some
+// and hide others with it. It needs feature level four.
+type HideBuiltIn struct {
+	Header
+	Hide bool `json:"hide"`
+}
+
+func (HideBuiltIn) tag() tag { return tagHideBuiltIn }
+
+func (HideBuiltIn) record() (account, action, object string) {
+	return model.DefaultAccount, "channel.update", "built-in channels"
+}
+
+func (c HideBuiltIn) apply(t *txn) (any, error) {
+	was := hiding(t.tx)
+	if was == c.Hide {
+		return nil, nil
+	}
+	for _, ch := range model.BuiltInAt(t.level()).Channels() {
+		if _, declared := channelAt(t.tx, ch.Name); !declared && !ch.Reserved {
+			t.put(bCluster, key(kChannel, ch.Name), encodeRow(channelRow{Hidden: was}))
+		}
+	}
+	if c.Hide {
+		t.put(bCluster, key(kHiding), []byte{1})
+	} else {
+		t.del(bCluster, key(kHiding))
+	}
+	t.put(bCluster, key(kDeclared), be64(t.index))
+	t.redeclared.note("", nil)
+	t.changes = append(t.changes, model.Change{Entity: model.EntityChannel})
+	t.notes = append(t.notes, model.AuditChange{Object: "catalogue", Member: "hideBuiltInChannels", Before: strconv.FormatBool(was), After: strconv.FormatBool(c.Hide)})
+	return nil, nil
+}
+
 func (ChangeChannel) tag() tag { return tagChangeChannel }
 func (DeleteChannel) tag() tag { return tagDeleteChannel }
 
@@ -73,11 +109,12 @@ func (c ChangeChannel) apply(t *txn) (any, error) {
 func (c ChangeChannel) row(t *txn) (_ channelRow, exists bool, _ error) {
 	name := c.Change.Name
 	row, exists := channelAt(t.tx, name)
+	row.Hidden = row.Hidden || !exists && hiddenByDefault(t.tx, name)
 	switch builtIn, _ := model.BuiltInAt(t.level()).Channel(name); {
 	case !c.Own || row.Own || !builtIn.Replaceable():
 		row.Own = row.Own || !exists && c.Own
 	case !subscribed(t.tx, name):
-		row.Own, row.Hidden, exists = true, row.Hidden && !allHidden(t.tx), false
+		row.Own, row.Hidden, exists = true, row.Hidden && !allHidden(t.tx) && !hiding(t.tx), false
 	case c.Change.Whole || c.Change.Archived.Value || c.Change.BuiltIn.Set:
 		return row, exists, model.Errorf(model.CodeInUse, "the built-in channel %s has subscriptions, so your own cannot replace it: set builtIn to true to extend it, or choose another name", name)
 	}
@@ -92,7 +129,7 @@ func (c DeleteChannel) apply(t *txn) (any, error) {
 	if err := t.seen("channel", c.Name, old.Version); err != nil {
 		return nil, err
 	}
-	e := t.editChannel(model.ChannelChange{Name: c.Name, Whole: true}, old)
+	e := t.editChannel(model.ChannelChange{Name: c.Name, Whole: true, Hidden: model.Some(!old.Own && hiddenByDefault(t.tx, c.Name))}, old)
 	err := t.finally(func() error {
 		if n := t.uses(c.Name, ""); n > 0 {
 			return model.Errorf(model.CodeInUse, "the channel %s is used by %s: archive it instead", c.Name, counted(n, "subscription"))

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -440,28 +441,42 @@ func TestChannel_levelFour(t *testing.T) {
 		}
 	}
 	hideAll, update := steps(hiding...), subscribeTo("s", "RCS", "PROVIDER_UPDATE")
+	on, off := HideBuiltIn{head(epoch), true}, HideBuiltIn{head(epoch), false}
+	builtInChange := func(c model.ChannelChange) Command { return ChangeChannel{Header: head(epoch), Change: c} }
+	show, describe := builtInChange(model.ChannelChange{Name: ig, Hidden: model.Some(false)}), builtInChange(model.ChannelChange{Name: ig, Description: model.Some("d")})
+	later := func(more ...Command) cs { return append(cs{put, raise, on, drop}, more...) } // it becomes built in after the setting
 	for name, tc := range map[string]struct {
 		commands cs
 		code     model.Code
 		want     string
 	}{
-		"no channel before":        {cs{subscribeTo("s", ig)}, model.CodeInvalid, "[]"},
-		"no event before":          {cs{hide("RCS"), update}, model.CodeInvalid, "[]"},
-		"the channel after":        {cs{raise, subscribeTo("s", ig, "DELIVERY")}, "", builtIn},
-		"the event after":          {cs{hide("RCS"), raise, update}, "", builtIn},
-		"own stays own":            {cs{put, raise, subscribeTo("p", ig, "x*"), subscribeTo("s", ig, "DELIVERY")}, model.CodeInvalid, "own [x]"},
-		"own gives way":            {cs{put, raise, drop}, "", builtIn},
-		"replaced":                 {cs{raise, put, subscribeTo("s", ig, "x*"), drop}, model.CodeInUse, "own [x]"},
-		"not replaced in use":      {cs{raise, subscribeTo("s", ig), put}, model.CodeInUse, builtIn},
-		"extended in use":          {cs{raise, subscribeTo("s", ig), patch}, "", "[DELIVERY INBOUND_MESSAGE x]"},
-		"some are hidden":          {cs{hide("SMS"), raise}, "", builtIn},
-		"all are hidden":           {cs{hideAll, raise}, "", "hidden " + builtIn},
-		"own is not hidden":        {cs{hideAll, put, raise}, "", "own [x]"},
-		"nor is a later own":       {cs{hideAll, raise, patch}, "", "own [x]"},
-		"hidden after own":         {cs{hideAll, put, raise, drop}, "", "hidden " + builtIn},
-		"nothing after own before": {cs{hideAll, put, drop}, "", "[]"},
-		"an earlier lookalike":     {cs{putChannel("Instagram"), raise, hide(ig)}, "", "hidden " + builtIn},
-		"a later lookalike":        {cs{raise, hide(ig), putChannel("Instagram"), put}, model.CodeInvalid, "hidden " + builtIn},
+		"no setting before":         {cs{on}, model.CodeConflict, "[]"},
+		"setting leaves present":    {cs{raise, on}, "", builtIn},
+		"setting hides later":       {later(), "", "hidden " + builtIn},
+		"later is described":        {later(describe), "", "hidden " + builtIn},
+		"later is shown":            {later(show), "", builtIn},
+		"shown is reset":            {later(show, drop), "", "hidden " + builtIn},
+		"later is replaced":         {later(put), "", "own [x]"},
+		"setting ends":              {later(off), "", "hidden " + builtIn},
+		"reset without setting":     {later(off, drop), "", builtIn},
+		"all hidden is the setting": {cs{hideAll, put, raise, builtInChange(model.ChannelChange{Name: "SMS", Hidden: model.Some(false)}), drop}, "", "hidden " + builtIn},
+		"no channel before":         {cs{subscribeTo("s", ig)}, model.CodeInvalid, "[]"},
+		"no event before":           {cs{hide("RCS"), update}, model.CodeInvalid, "[]"},
+		"the channel after":         {cs{raise, subscribeTo("s", ig, "DELIVERY")}, "", builtIn},
+		"the event after":           {cs{hide("RCS"), raise, update}, "", builtIn},
+		"own stays own":             {cs{put, raise, subscribeTo("p", ig, "x*"), subscribeTo("s", ig, "DELIVERY")}, model.CodeInvalid, "own [x]"},
+		"own gives way":             {cs{put, raise, drop}, "", builtIn},
+		"replaced":                  {cs{raise, put, subscribeTo("s", ig, "x*"), drop}, model.CodeInUse, "own [x]"},
+		"not replaced in use":       {cs{raise, subscribeTo("s", ig), put}, model.CodeInUse, builtIn},
+		"extended in use":           {cs{raise, subscribeTo("s", ig), patch}, "", "[DELIVERY INBOUND_MESSAGE x]"},
+		"some are hidden":           {cs{hide("SMS"), raise}, "", builtIn},
+		"all are hidden":            {cs{hideAll, raise}, "", "hidden " + builtIn},
+		"own is not hidden":         {cs{hideAll, put, raise}, "", "own [x]"},
+		"nor is a later own":        {cs{hideAll, raise, patch}, "", "own [x]"},
+		"hidden after own":          {cs{hideAll, put, raise, drop}, "", "hidden " + builtIn},
+		"nothing after own before":  {cs{hideAll, put, drop}, "", "[]"},
+		"an earlier lookalike":      {cs{putChannel("Instagram"), raise, hide(ig)}, "", "hidden " + builtIn},
+		"a later lookalike":         {cs{raise, hide(ig), putChannel("Instagram"), put}, model.CodeInvalid, "hidden " + builtIn},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -470,6 +485,13 @@ func TestChannel_levelFour(t *testing.T) {
 				mustDo(t, s, c)
 			}
 			err := do(t, s, tc.commands[last])
+			restored := newStore(t)
+			if err := restore(restored, snapshotOf(t, s)); err != nil || !reflect.DeepEqual(restored.Catalogue().Channels(), s.Catalogue().Channels()) {
+				t.Errorf("a restored store has another catalogue: %v", err)
+			}
+			if notices, _ := s.Catalogue().Channel(model.ChannelNotices); notices.Declared.Hidden {
+				t.Error("the notices are hidden")
+			}
 			c, _ := s.Catalogue().Channel(ig)
 			got := fmt.Sprint(c.Events)
 			if c.Own {

@@ -59,7 +59,7 @@ func (s *Step) UnmarshalJSON(b []byte) error {
 var stepTags = map[tag]bool{
 	tagCreateSubscription: true, tagReplaceSubscription: true, tagDeleteSubscription: true, tagCreateProfile: true, tagUpdateProfile: true, tagDeleteProfile: true,
 	tagCreateSecurity: true, tagUpdateSecurity: true, tagDeleteSecurity: true, tagCreateCertificate: true, tagDeleteCertificate: true, tagRenewCertificate: true,
-	tagChangeChannel: true, tagDeleteChannel: true, tagSetDefaults: true,
+	tagChangeChannel: true, tagDeleteChannel: true, tagHideBuiltIn: true, tagSetDefaults: true,
 	tagUpdateAccount: true, // proposed from feature level four on
 }
 

@@ -102,6 +102,7 @@ const (
 	tagSealHeaders         tag = 191
 	tagChangeChannel       tag = 200
 	tagDeleteChannel       tag = 201
+	tagHideBuiltIn         tag = 202
 	tagSetDefaults         tag = 205
 	tagSupplySigning       tag = 210
 	tagStartErasure        tag = 220
@@ -163,6 +164,7 @@ var commands = map[tag]struct {
 	tagSealHeaders:         {decodeAs[SealHeaders], model.LevelThree},
 	tagChangeChannel:       {decodeAs[ChangeChannel], model.LevelThree},
 	tagDeleteChannel:       {decodeAs[DeleteChannel], model.LevelThree},
+	tagHideBuiltIn:         {decodeAs[HideBuiltIn], model.LevelFour},
 	tagSetDefaults:         {decodeAs[SetDefaults], model.LevelThree},
 	tagStartErasure:        {decodeAs[StartErasure], model.LevelThree},
 	tagEraseDeleted:        {decodeAs[EraseDeleted], model.LevelThree},

@@ -87,6 +87,7 @@ func examples() []Command {
 			Events: []model.EventType{{Name: "a.b", Description: "d", Example: []byte(`{"n":1.0}`), Schema: []byte("true"), Batched: true, Validate: true, Archived: true}},
 		}, true},
 		DeleteChannel{h, "B"},
+		HideBuiltIn{h, true},
 		StartErasure{h, model.Erasure{Account: "a", ID: "x", Kind: model.ErasureOfSearch, Of: "a@7", EventID: "e", Search: model.Sealed("s"), Before: epoch}},
 		EraseDeleted{h, []string{"a@7"}},
 		AdvanceErasures{h, []model.ErasureProgress{{Node: "n1", Erased: epoch, Cleaned: epoch, Away: true, Problem: "p"}}, map[int64]model.ErasureOutcome{5: {Events: 3, Estimated: true, Unreadable: true}}},

@@ -199,6 +199,9 @@ func (g *generator) next() Command {
 	case 51, 52:
 		return SupplySigning{RotateSigning{h, a, g.pick("", g.id("p"), g.id("p")), time.Time{}}, model.SuppliedSecret{Sealed: model.Sealed(g.id("secret"))}}
 	case 53:
+		if g.chance(3) {
+			return HideBuiltIn{h, g.chance(2)}
+		}
 		return SetDefaults{h, model.ProfileDefaults{UserAgent: g.pick("", "one", "two", "bad\n"), Routing: g.routing()}}
 	case 54:
 		if g.chance(2) {

@@ -82,6 +82,7 @@ func (r *reference) check(t *testing.T, s *Store) {
 		t.Fatal(err)
 	}
 	got.signers, got.added = len(signers), len(eventGroups(t, s).Added)
+	got.hiding = s.Catalogue().HidesBuiltIn()
 	got.quotas = r.readQuotas(t, s)
 	got.readJoins(t, s)
 	got.readLinks(t, s)

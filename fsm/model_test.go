@@ -36,6 +36,7 @@ type reference struct {
 	erasures [2]int               // unfinished ones, by stage
 	routes   map[[3]string]string // the group, keywords and allAccounts of each subscription
 	best     map[string]bool      // whether an account has the routing BEST; "": new ones
+	hiding   bool                 // the built-in channels
 	lim      limits
 }
 
@@ -73,6 +74,7 @@ func newReference(l limits) *reference {
 		[2]int{},
 		map[[3]string]string{},
 		map[string]bool{"": false},
+		false,
 		l,
 	}
 }
@@ -587,6 +589,11 @@ func (r *reference) runRest(c Command) model.Code {
 		return r.rotate(c.RotateSigning, model.LevelThree, c.Secret.Sealed)
 	case StartErasure, AdvanceErasures:
 		return r.erasure(c)
+	case HideBuiltIn:
+		if r.level < model.LevelFour {
+			return model.CodeConflict
+		}
+		r.hiding = c.Hide
 	case SetDefaults:
 		return r.setDefaults(c)
 	case AuditSigning:

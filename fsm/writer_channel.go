@@ -67,6 +67,9 @@ func (c Channels) step(s preparedStep, h Header, x model.ObjectChange) (prepared
 	if err := c.Writer.allowsFrom(model.LevelThree, ""); err != nil {
 		return s, err
 	}
+	if x.HideBuiltIn != nil {
+		return s.unless(HideBuiltIn{Hide: *x.HideBuiltIn}, c.Writer.o.Store.Catalogue().HidesBuiltIn(), *x.HideBuiltIn, c.Writer.allowsFrom(model.LevelFour, ""))
+	}
 	if x.ChannelChange == nil {
 		old, exists := c.Writer.o.Store.Catalogue().Channel(x.ID)
 		if !exists {

@@ -92,7 +92,7 @@ type preparedStep struct {
 var stepOrder = map[tag]int{
 	tagCreateCertificate: 1, tagCreateSecurity: 2, tagUpdateSecurity: 3, tagCreateProfile: 4, tagUpdateProfile: 5, tagCreateSubscription: 6, tagReplaceSubscription: 7,
 	tagDeleteSubscription: 8, tagDeleteProfile: 9, tagDeleteSecurity: 10, tagDeleteCertificate: 11,
-	tagChangeChannel: 0, tagSetDefaults: 0, tagUpdateAccount: 0, tagDeleteChannel: 12,
+	tagChangeChannel: 0, tagSetDefaults: 0, tagUpdateAccount: 0, tagDeleteChannel: 12, tagHideBuiltIn: 13,
 }
 
 // inside puts the fields of an error behind the place of their object.

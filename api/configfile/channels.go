@@ -21,7 +21,7 @@ import (
 const (
 	Channels            = "channels"
 	Defaults            = "defaults"
-	hideBuiltInChannels = "hideBuiltInChannels"
+	HideBuiltInChannels = "hideBuiltInChannels"
 )
 
 // The members of a channel that name an OpenAPI document, and its source of event names.
@@ -34,7 +34,7 @@ const (
 func sections() []string { return slices.Concat(Kinds(), []string{Channels}, settings) }
 
 // settings are the sections that are one value.
-var settings = []string{hideBuiltInChannels, Defaults, Routing}
+var settings = []string{HideBuiltInChannels, Defaults, Routing}
 
 // setting reads a section that is one value, not a list of objects.
 func (r *reader) setting(m member) error {
@@ -43,7 +43,7 @@ func (r *reader) setting(m member) error {
 		return r.file.at(m.name, "%s is already set in %s:%d", name, first[0].file, first[0].node.Line)
 	}
 	before := len(r.s.taken)
-	path := map[string][]string{hideBuiltInChannels: {name}, Routing: {name}}[name]
+	path := map[string][]string{HideBuiltInChannels: {name}, Routing: {name}}[name]
 	v, err := r.value(m.value, path, false, 0)
 	if err == nil && v != nil {
 		r.s.objects[name] = []object{{r.file.name, m.value, map[string]any{name: v}, r.s.taken[before:]}}
@@ -174,26 +174,28 @@ func exportChannel(s model.ChannelSpec, builtIn bool) exportedChannel {
 	return exportedChannel{ChannelSpec: s}
 }
 
+// hidesBuiltIn reports whether the file has the line that hides the built-in channels. Below feature
+// level four that is not stored, and all of them being hidden says it.
+func (o Objects) hidesBuiltIn() bool {
+	if len(o.Channels) == 0 || o.Catalogue.Level() >= model.LevelFour {
+		return len(o.Channels) > 0 && o.Catalogue.HidesBuiltIn()
+	}
+	return !slices.ContainsFunc(o.Channels, func(c client.Channel) bool { return c.BuiltIn && !c.Hidden && c.Name != model.ChannelNotices })
+}
+
 // platform writes the channels and the defaults.
 func (o Objects) platform(w *writer, top *yaml.Node) error {
-	hidden, shown := 0, 0
-	for _, c := range o.Channels {
-		if c.BuiltIn && c.Hidden {
-			hidden++
-		} else if c.BuiltIn {
-			shown++
-		}
-	}
-	allHidden := shown == 0 && hidden >= len(model.BuiltInAt(model.LevelThree).Channels())
+	allHidden := o.hidesBuiltIn()
 	var specs []exportedChannel
 	for _, c := range o.Channels {
-		if s := c.Spec(); !c.BuiltIn || s.Description != "" || len(s.Events) > 0 || s.Hidden && !allHidden {
+		unlisted := allHidden && c.Name != model.ChannelNotices // whether it is hidden if the file leaves it out
+		if s := c.Spec(); !c.BuiltIn || s.Description != "" || len(s.Events) > 0 || s.Hidden != unlisted {
 			specs = append(specs, exportChannel(s, c.BuiltIn))
 		}
 	}
 	err := list(w, top, Channels, "The platform's channels and event types, for all accounts.", specs, func(s exportedChannel) (any, string) { return s, s.Name })
 	if allHidden {
-		top.Content = append(top.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: hideBuiltInChannels}, &yaml.Node{Kind: yaml.ScalarNode, Value: "true"})
+		top.Content = append(top.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: HideBuiltInChannels}, &yaml.Node{Kind: yaml.ScalarNode, Value: "true"})
 	}
 	b, _ := json.Marshal(o.Defaults) // strings and numbers
 	if n, bad := Node(b); bad == nil && !bytes.Equal(b, []byte("{}")) {

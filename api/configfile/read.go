@@ -199,7 +199,7 @@ func (s *Set) Unset() []string { return s.unset }
 func (s *Set) Body(prune bool) map[string]any {
 	out := map[string]any{}
 	var kinds []string
-	for _, o := range slices.Concat(s.objects[Defaults], s.objects[hideBuiltInChannels], s.objects[Routing]) {
+	for _, o := range slices.Concat(s.objects[Defaults], s.objects[HideBuiltInChannels], s.objects[Routing]) {
 		maps.Copy(out, o.wire)
 	}
 	for _, kind := range append(Kinds(), Channels) {

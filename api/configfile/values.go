@@ -29,7 +29,7 @@ var notText = withProfileNumbers(map[string]bool{
 	"enabled": true, "paused": true, "temporary": true, "allAccounts": true, "schedule[]": true, "maxAttempts": true, "maxAge": true, "maxAgeSeconds": true,
 	"disabled": true, "requestRate": true, "expiresInSeconds": true, "payloadRetentionSeconds": true, "count": true, "notify": true, "rate": true, "all": true,
 	"accounts": true, "subscriptions": true, "profiles": true, "securitySettings": true, "certificates": true, "keys": true, "users": true,
-	"hidden": true, "archived": true, "batched": true, "validate": true, "merge": true, "builtIn": true, hideBuiltInChannels: true, memberAllowArchived: true,
+	"hidden": true, "archived": true, "batched": true, "validate": true, "merge": true, "builtIn": true, HideBuiltInChannels: true, memberAllowArchived: true,
 })
 
 func withProfileNumbers(names map[string]bool) map[string]bool {

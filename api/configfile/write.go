@@ -29,7 +29,7 @@ type Objects struct {
 	Defaults client.ProfileDefaults
 	// Routing is the account's; empty: it is not written.
 	Routing model.Routing
-	// Catalogue says which subscriptions use archived event types. It is not written.
+	// Catalogue says which subscriptions use archived event types, and whether built-in channels are hidden.
 	Catalogue *model.Catalogue
 }
 

@@ -296,8 +296,13 @@ func updateChannelCommand(x *objects) *cobra.Command {
 			return err
 		}
 		for _, c := range all.Channels() {
-			if *builtIn && !c.Own {
+			if keepsNotices := c.Reserved && change.Hidden.Value; *builtIn && !c.Own && !keepsNotices {
 				names = append(names, c.Name)
+			}
+		}
+		if *builtIn && change.Hidden.Set && all.Level() >= model.LevelFour { // for the channels of later releases
+			if _, err := x.client.Catalogue().HideBuiltIn(ctx, change.Hidden.Value); err != nil {
+				return err
 			}
 		}
 		for _, name := range names {

@@ -143,7 +143,7 @@ func writeChanges(w io.Writer, changes []client.ConfigurationChange) {
 		switch changes = changes[n:]; {
 		case n > 1:
 			what = c.Kind + " " + someNames(names)
-		case c.Kind == configfile.Defaults, c.Kind == configfile.Routing:
+		case c.Kind == configfile.Defaults, c.Kind == configfile.Routing, c.Kind == configfile.HideBuiltInChannels:
 			what = c.Kind
 		case c.Channel != "":
 			what = configfile.One(c.Kind) + " " + harmless(c.Channel+"/"+c.ID)

@@ -69,6 +69,9 @@ func (c *catalogues) copy(ctx context.Context, fromBelfry bool) (err error) {
 			hidden = append(hidden, ch.Name)
 		}
 	}
+	if c.source.HidesBuiltIn() && !c.target.HidesBuiltIn() {
+		hidden = slices.Insert(hidden, 0, "the built-in channels of later releases")
+	}
 	if len(hidden) > 0 {
 		c.report.warnf("the catalogue will differ: only the source hides %s: %s", some(hidden), byExport)
 	}

@@ -255,3 +255,22 @@ subscriptions:
 	u.submit(s.url+"/console/subscriptions/INSTAGRAM/all/edit", url.Values{"name": {"Renamed"}})
 	s.run("export", 0, "Renamed")
 }
+
+// One line hides the built-in channels but the notices, and is a setting that an export keeps.
+func TestFiles_hideBuiltIn(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	s.apply("hideBuiltInChannels: true\nchannels: [{name: SMS}]", 0, "~ hideBuiltInChannels\n    hideBuiltInChannels: false → true", "~ channels AGENT_OS, ")
+	for channel, want := range map[string]string{"BELFRY": "!hidden", "SMS": "!hidden", "ZALO": "hidden"} {
+		s.run("get channel "+channel+" --output json", 0, want)
+	}
+	s.apply("profiles: [{profileId: p, delivery: PULL}]", 0, "!hideBuiltIn")
+	s.run("export", 0, "hideBuiltInChannels: true", "name: SMS", "!ZALO", "!BELFRY")
+	s.moved()
+	s.run("update channel BELFRY --hidden", 0)
+	s.moved()
+	s.run("update channel --built-in --hidden=false", 0)
+	s.run("export", 0, "!hid")
+	s.run("update channel --built-in --hidden", 0)
+	s.run("export", 0, "hideBuiltInChannels: true", "!channels:")
+}
