@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/fsm/model"
 )
 
 // platforms have a file in docs/examples/platforms. secret has the form that the
@@ -41,7 +42,8 @@ func TestInterop_platforms(t *testing.T) {
 			const key = "the-key-of-the-platform"
 			node, _ := startOne(t, key)
 			environ := []string{"BELFRY_URL=" + node, "BELFRY_API_KEY=" + key, "WEBHOOK_URL=" + receiverURL + "/" + p.name + "/in?shop=1", "WEBHOOK_SECRET=" + p.secret}
-			for _, want := range []string{"3 to create, 1 to update", "no differences"} {
+			updated := len(model.Channels()) + 1 // the built-in channels but the notices, that they are hidden, and the defaults
+			for _, want := range []string{fmt.Sprintf("3 to create, %d to update", updated), "no differences"} {
 				apply := start(t, "../../docs/examples/platforms", environ, "apply", "--file", p.name+".yaml")
 				if code, out := apply.exit(t), apply.out.String(); code != 0 || !strings.Contains(out, want) || strings.Contains(out, p.secret) {
 					t.Fatalf("apply ended with %d, and should say %q:\n%s", code, want, out)

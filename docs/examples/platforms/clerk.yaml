@@ -1,4 +1,5 @@
 # Webhooks as Clerk sends them, through Svix. Receivers keep verifyWebhook.
+hideBuiltInChannels: true
 channels:
   - name: USERS
     events:

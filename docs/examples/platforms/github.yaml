@@ -1,4 +1,5 @@
 # Webhooks as GitHub sends them. X-GitHub-Event is the part of a name before its first dot.
+hideBuiltInChannels: true
 channels:
   - name: REPOSITORIES
     events:

@@ -1,4 +1,5 @@
 # Webhooks as Lago sends them with HMAC: the signature of the body in base64.
+hideBuiltInChannels: true
 channels:
   - name: BILLING
     events:

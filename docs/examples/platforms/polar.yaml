@@ -1,4 +1,5 @@
 # Webhooks as Polar sends them: Standard Webhooks, with the secret's characters as the key.
+hideBuiltInChannels: true
 channels:
   - name: COMMERCE
     events:

@@ -1,4 +1,5 @@
 # Webhooks as Resend sends them, through Svix. EMAIL is a built-in channel, so this one is MAIL.
+hideBuiltInChannels: true
 channels:
   - name: MAIL
     events:

@@ -1,4 +1,5 @@
 # Webhooks as Shopify sends them. Receivers keep shopify.webhooks.validate.
+hideBuiltInChannels: true
 channels:
   - name: SHOP
     events:

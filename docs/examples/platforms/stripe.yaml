@@ -1,4 +1,5 @@
 # Webhooks as Stripe sends them. Receivers keep stripe.webhooks.constructEvent.
+hideBuiltInChannels: true
 channels:
   - name: BILLING
     events:

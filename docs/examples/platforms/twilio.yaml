@@ -1,4 +1,5 @@
 # Status callbacks as Twilio sends them: a form, signed together with the URL.
+hideBuiltInChannels: true
 channels:
   - name: MESSAGING
     events:
