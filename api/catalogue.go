@@ -108,9 +108,12 @@ func (h *catalogueHandler) listChannels(r *request) error {
 		return err
 	}
 	var out struct {
-		Results []client.Channel `json:"results"`
+		Results     []client.Channel `json:"results"`
+		HideBuiltIn bool             `json:"hideBuiltInChannels,omitempty"`
 	}
-	for _, c := range r.catalogue().Channels() {
+	catalogue := r.catalogue()
+	out.HideBuiltIn = catalogue.HidesBuiltIn()
+	for _, c := range catalogue.Channels() {
 		out.Results = append(out.Results, channelWire(c, short, nil))
 	}
 	return h.send(r, out.Results, func() error { return r.json(http.StatusOK, out) })

@@ -21,6 +21,7 @@ func (s *Server) routes() []route {
 		reader: o.Reader, writer: o.Writer, opener: o.Opener, lists: lists,
 		drafts: drafts, certs: certs, level: o.FeatureLevel, missedEvents: missed,
 	}
+	configuration := &configurationHandler{reader: o.Reader, older: o.Older, changes: o.Changes, drops: o.Drops, defaults: o.Defaults, drafts: drafts, certs: certs}
 	sessions := &sessionHandler{
 		level:  o.FeatureLevel,
 		reader: o.Reader, writer: o.Writer, auth: s.auth, tokens: s.tokens,
@@ -36,6 +37,7 @@ func (s *Server) routes() []route {
 		taking(byHeader,
 			(&subscriptionHandler{reader: o.Reader, writer: o.Writer, lists: lists, drafts: drafts, certs: certs}).routes(),
 			profiles.routes(),
+			(&endpointHandler{config: configuration, profiles: profiles}).routes(),
 			(&securityHandler{reader: o.Reader, writer: o.Writer, opener: o.Opener, lists: lists, drafts: drafts}).routes(),
 			(&certificateHandler{reader: o.Reader, writer: o.Writer, cluster: o.Cluster, tester: o.Tester, now: o.Now, lists: lists, drafts: drafts}).routes(),
 			(&renewalHandler{
@@ -46,7 +48,7 @@ func (s *Server) routes() []route {
 		taking(byCredentials, sessions.passwordRoutes(), sessions.oauthRoutes()),
 		taking(byHeader,
 			sessions.routes(),
-			(&configurationHandler{reader: o.Reader, older: o.Older, changes: o.Changes, drops: o.Drops, defaults: o.Defaults, drafts: drafts, certs: certs}).routes(),
+			configuration.routes(),
 			erasures.guard((&searchHandler{reader: o.Reader, cluster: o.Cluster, archive: o.Archive, finder: o.Finder, audit: s.views}).routes()),
 		),
 		taking(byPath,

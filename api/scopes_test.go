@@ -16,7 +16,7 @@ var opened = map[string]string{
 	"match": "match", "evaluate": "match", "stats": "statistics", "series": "statistics", "usage": "statistics", "destinations": "destinations",
 	"erasures": "erase", "poll": "polls", "confirm": "confirm",
 	"resend": "resend", "retry": "resend", "body": "deliveries", "missed": "dead letters",
-	"accounts": "account", "configuration": "subscriptions", "portal-links": "portal links", "keys": "keys", "users": "users", "audit": "audit log", "quotas": "quotas",
+	"accounts": "account", "configuration": "subscriptions", "endpoints": "profiles", "portal-links": "portal links", "keys": "keys", "users": "users", "audit": "audit log", "quotas": "quotas",
 	"nodes": "nodes", "partitions": "partitions", "health": "health", "digests": "digests", "backup": "backup", "drain": "drain", "transfer": "leader", "master-keys": "master keys", "signing-secret": "signing secret", "join-tokens": "join tokens", "authority": "authority",
 	"channels": "catalogue", "defaults": "catalogue",
 	"renewal": "certificates", "renewal-test": "certificates",
