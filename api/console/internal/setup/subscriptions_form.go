@@ -65,6 +65,9 @@ func (*subscriptionForm) Modes() []web.Option {
 	return []web.Option{{Value: modeExisting, Label: "Existing"}, {Value: modeNew, Label: "New"}}
 }
 
+// Notices reports whether the chosen channel is that of the notices.
+func (s *subscriptionForm) Notices() bool { return s.Channel == model.ChannelNotices }
+
 // The field names of the criteria rows.
 const (
 	nameApplication = "criteria.applicationId"
@@ -77,7 +80,7 @@ const (
 
 // subscriptionFields returns the fields at which the API's errors can be shown.
 func subscriptionFields() []string {
-	return append([]string{"channel", "subscriptionId", "name", "events", "patterns", "formats", "criteria", "resources", "users", "keywords", "subscriptionGroupId", "filter", "useProfile"}, profileFieldNames("profile.")...)
+	return append([]string{"channel", "subscriptionId", "name", "events", "patterns", "formats", "criteria", "resources", "users", "keywords", "subscriptionGroupId", "filter", "allAccounts", "useProfile"}, profileFieldNames("profile.")...)
 }
 
 // subscriptionPage builds the form's view with the values in f.
@@ -165,7 +168,7 @@ func criteriaOf(f *web.Form) (out []client.Criterion) {
 func subscriptionOf(f *web.Form, cat *model.Catalogue, edit bool) client.Subscription {
 	s := client.Subscription{
 		SubscriptionID: f.Text("subscriptionId"), Name: f.Text("name"), Events: eventsOf(f, web.ChannelOf(cat, f.Text("channel"))), Criteria: criteriaOf(f), Resources: f.Lines("resources"), Users: f.Lines("users"),
-		Filter: web.Expression(f, "filter"), Keywords: f.Lines("keywords"), SubscriptionGroupID: f.Text("subscriptionGroupId"),
+		Filter: web.Expression(f, "filter"), Keywords: f.Lines("keywords"), SubscriptionGroupID: f.Text("subscriptionGroupId"), AllAccounts: f.Has("allAccounts", "true"),
 	}
 	if !edit && f.Text("profileMode") == modeNew {
 		s.Profile = profileOf(f, "profile.")
@@ -207,6 +210,7 @@ func fillSubscription(f *web.Form, cat *model.Catalogue, s ChannelSubscription) 
 	}
 	f.SetLines("resources", s.Resources)
 	f.Set("filter", s.Filter)
+	f.Set("allAccounts", strconv.FormatBool(s.AllAccounts))
 	f.SetLines("users", s.Users)
 	f.SetLines("keywords", s.Keywords)
 	f.Set("subscriptionGroupId", s.SubscriptionGroupID)
