@@ -75,7 +75,7 @@ func firstLine(description string) string {
 type channelsView struct {
 	Filter       *web.Form
 	Own, BuiltIn []channelRow
-	// Hidden and Shown count all built-in channels, regardless of the search.
+	// Hidden and Shown count all built-in channels, regardless of the search. Shown leaves out the notices.
 	Hidden, Shown int
 }
 
@@ -93,7 +93,7 @@ func listChannels(v *web.Visit) (*web.Answer, error) {
 		case c.Own:
 		case c.Declared.Hidden:
 			view.Hidden++
-		default:
+		case !c.Reserved:
 			view.Shown++
 		}
 		switch q := view.Filter.Text("q"); {
@@ -107,27 +107,14 @@ func listChannels(v *web.Visit) (*web.Answer, error) {
 	return v.Show(view), nil
 }
 
-// hideBuiltIn hides or shows all built-in channels, with a request for each.
+// hideBuiltIn hides or shows all built-in channels, also those of later releases.
 func hideBuiltIn(v *web.Visit) (*web.Answer, error) {
 	hide := v.Form().Has("hidden", "true")
-	cat, err := v.API.Catalogue().Load(v.Ctx(), client.Read{})
-	if err != nil {
+	if _, err := v.API.Catalogue().HideBuiltIn(v.Ctx(), hide); err != nil {
 		return nil, err
 	}
-	changed := 0
-	for _, c := range cat.Channels() {
-		if c.Own || c.Declared.Hidden == hide {
-			continue
-		}
-		if _, err := v.API.Catalogue().UpdateChannel(v.Ctx(), c.Name, client.ChannelUpdate{Hidden: model.Some(hide)}); err != nil && changed == 0 {
-			return nil, err
-		} else if err != nil {
-			return v.Warn(web.At("/channels"), "Only %s changed: %s. Try again for the rest.", format.Plural(changed, "channel was", "channels were"), err), nil
-		}
-		changed++
-	}
 	if hide {
-		return v.Done(web.At("/channels"), "All built-in channels are hidden. Their subscriptions keep working."), nil
+		return v.Done(web.At("/channels"), "All built-in channels but the notices are hidden. Their subscriptions keep working."), nil
 	}
 	return v.Done(web.At("/channels"), "All built-in channels are shown."), nil
 }

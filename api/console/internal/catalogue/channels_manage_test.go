@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"testing"
 
@@ -148,12 +147,10 @@ func TestChannels_deleteInUse(t *testing.T) {
 func TestChannels_hideBuiltIn(t *testing.T) {
 	t.Parallel()
 	api := fakeapi.New().Declare(fakeapi.Billing(), model.ChannelSpec{Name: "SMS", Hidden: true})
-	for _, c := range model.Channels() {
-		api.Set("PATCH /catalogue/1/channels/"+c.Name, client.Channel{})
-	}
+	api.Set("PATCH /catalogue/1/channels", struct{}{})
 	res := consoletest.Post(t, consoletest.New(t, api), "/built-in-channels", url.Values{"hidden": {"true"}})
 	sent := api.Seen("PATCH ")
-	if res.Code != http.StatusSeeOther || len(sent) != len(model.Channels())-1 || slices.ContainsFunc(sent, func(c fakeapi.Call) bool { return c.Body != `{"hidden":true}` || c.Path == billingRoute }) {
+	if res.Code != http.StatusSeeOther || len(sent) != 1 || sent[0].Body != `{"hideBuiltInChannels":true}` {
 		t.Errorf("%d, sent %v", res.Code, sent)
 	}
 }
