@@ -58,27 +58,28 @@ func levelThree(j *event.ReplayJob) bool {
 
 // levelFour reports whether a job has members that need feature level 4.
 func levelFour(j *event.ReplayJob) bool {
-	return j.Skipped != event.Skipped{} || j.MayRepeat || j.WaitReason != "" || j.Tally != event.TallyNone
+	return j.Skipped != event.Skipped{} || j.MayRepeat || j.WaitReason != "" || j.Tally != event.TallyNone || j.Filter.Recover
 }
 
 // A job with the members of feature level 3 or 4 has a mark where others have their status. On disk
-// more may follow a job, so its length tells nothing.
-const markThree, markFour = "", "4"
+// more may follow a job, so its length tells nothing. A recovery is of level 4, and has its figures first.
+const markThree, markFour, markRecovery = "", "4", "r"
 
 func countsOf(s *event.Skipped) [3]*int { return [...]*int{&s.Retention, &s.Erased, &s.NotKept} }
 
-func appendSkipped(b []byte, s event.Skipped) []byte {
-	for _, n := range countsOf(&s) {
+func kindsOf(r *event.Recovery) [3]*int { return [...]*int{&r.Failed, &r.Waiting, &r.NeverSent} }
+
+func appendCounts(b []byte, counts [3]*int) []byte {
+	for _, n := range counts {
 		b = codec.AppendCount(b, *n)
 	}
 	return b
 }
 
-func readSkipped(r *codec.Reader) (s event.Skipped) {
-	for _, n := range countsOf(&s) {
+func readCounts(r *codec.Reader, counts [3]*int) {
+	for _, n := range counts {
 		*n = r.Int(maxNumber)
 	}
-	return s
 }
 
 func appendGaps(b []byte, gaps []event.Gap) []byte {
@@ -123,9 +124,12 @@ func appendReplay(b []byte, j *event.ReplayJob) []byte {
 	for _, n := range [...]int{j.Rate, j.Total, j.Replayed} {
 		b = codec.AppendCount(b, n)
 	}
+	if f.Recover {
+		b = appendCounts(codec.AppendString(b, markRecovery), kindsOf(&j.Recovered))
+	}
 	switch {
 	case levelFour(j):
-		b = appendSkipped(codec.AppendString(b, markFour), j.Skipped)
+		b = appendCounts(codec.AppendString(b, markFour), countsOf(&j.Skipped))
 		b = codec.AppendCount(codec.AppendString(codec.AppendBool(b, j.MayRepeat), j.WaitReason), int(j.Tally))
 	case levelThree(j):
 		b = codec.AppendString(b, markThree)
@@ -162,8 +166,15 @@ func readReplay(r *codec.Reader) event.ReplayJob {
 		return j
 	}
 	mark := r.String(maxString)
+	if f.Recover = mark == markRecovery; f.Recover {
+		readCounts(r, kindsOf(&j.Recovered))
+		if mark = r.String(maxString); mark != markFour {
+			r.Fail()
+		}
+	}
 	if mark == markFour {
-		j.Skipped, j.MayRepeat, j.WaitReason = readSkipped(r), r.Bool(), r.String(maxString)
+		readCounts(r, countsOf(&j.Skipped))
+		j.MayRepeat, j.WaitReason = r.Bool(), r.String(maxString)
 		j.Tally = event.Tally(r.Int(int(event.TallyDue))) //nolint:gosec // bounded
 	}
 	if j.Incomplete = r.Bool(); mark != markThree && mark != markFour {

@@ -63,7 +63,9 @@ func (c *Resend) extended() bool {
 }
 
 // levelFour reports whether s has members that need feature level 4.
-func (s *Step) levelFour() bool { return s.Skipped != event.Skipped{} || s.MayRepeat || s.Wait != "" }
+func (s *Step) levelFour() bool {
+	return s.Skipped != event.Skipped{} || s.MayRepeat || s.Wait != "" || !s.Recovery.isZero()
+}
 
 func (c *Resend) tag() byte {
 	if c.extended() {
@@ -98,7 +100,10 @@ func appendResend(b []byte, c *Resend) []byte {
 		b = codec.AppendUint(b, c.Erasures)
 	}
 	if s.levelFour() {
-		b = codec.AppendString(codec.AppendBool(appendSkipped(b, s.Skipped), s.MayRepeat), s.Wait)
+		b = codec.AppendString(codec.AppendBool(appendCounts(b, countsOf(&s.Skipped)), s.MayRepeat), s.Wait)
+	}
+	if x := &s.Recovery; !x.isZero() {
+		b = appendCounts(appendNames(appendNames(b, x.Dead), x.Failed), kindsOf(&x.Elsewhere))
 	}
 	return b
 }
@@ -124,7 +129,14 @@ func readResend(r *codec.Reader, tag byte) *Resend {
 		}
 	}
 	if s := &c.Step; r.More() {
-		if s.Skipped, s.MayRepeat, s.Wait = readSkipped(r), r.Bool(), r.String(maxString); !s.levelFour() {
+		readCounts(r, countsOf(&s.Skipped))
+		if s.MayRepeat, s.Wait = r.Bool(), r.String(maxString); !s.levelFour() && !r.More() {
+			r.Fail()
+		}
+	}
+	if x := &c.Step.Recovery; r.More() {
+		x.Dead, x.Failed = readNames(r, event.MaxReplayRate), readNames(r, event.MaxReplayRate)
+		if readCounts(r, kindsOf(&x.Elsewhere)); x.isZero() {
 			r.Fail()
 		}
 	}

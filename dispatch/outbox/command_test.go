@@ -94,6 +94,10 @@ func sampleCommands() map[string]Command {
 			ID: "r1", Account: "acme", Rate: 100, Skipped: event.Skipped{Retention: 1, Erased: 2, NotKept: 3}, MayRepeat: true, WaitReason: "why", Tally: event.TallyLater,
 		}},
 		"resendSkipped": &Resend{At: testEpoch, Account: "acme", Step: Step{JobID: "r1", Skipped: event.Skipped{Retention: 1, Erased: 2, NotKept: 3}, MayRepeat: true, Wait: "why"}},
+		"startRecovery": &StartReplay{At: testEpoch, Job: event.ReplayJob{
+			ID: "r1", Account: "acme", Rate: 100, ConfigIndex: 7, Filter: event.DeadFilter{Recover: true, ProfileID: "p", From: testEpoch}, Recovered: event.Recovery{Failed: 1, Waiting: 2, NeverSent: 3},
+		}},
+		"recover": &Resend{At: testEpoch, Account: "acme", Step: Step{JobID: "r1", Recovery: Recovering{Dead: []string{"d1"}, Failed: []string{"d2"}, Elsewhere: event.Recovery{Waiting: 2}}}},
 		"throttled": &Settle{At: testEpoch, Settlements: []Settlement{
 			{DeliveryID: "d1", Status: event.StatusRetrying, Attempt: 3, NextAt: testEpoch, WebhookID: "d1", Throttled: Throttling{Attempts: 2, Start: testEpoch}},
 		}},

@@ -209,6 +209,9 @@ func (m *refCounts) command(r *rand.Rand, n int) (_ Command, taken bool) {
 	if j.Filter.Walks() && r.IntN(6) == 0 {
 		s.From.EventID = "out of date"
 	}
+	if j.Filter.Recover {
+		s.Recovery = Recovering{Dead: []string{"gone"}, Elsewhere: event.Recovery{Failed: r.IntN(2), Waiting: r.IntN(3)}}
+	}
 	c := &Resend{At: testEpoch, Account: j.Account, Step: s}
 	if !running || s.From != m.at || j.Tally == event.TallyLater {
 		return c, false
@@ -217,7 +220,8 @@ func (m *refCounts) command(r *rand.Rand, n int) (_ Command, taken bool) {
 		return c, true
 	}
 	if was := j.Skipped; j.Filter.Walks() {
-		m.at, j.Total = s.To, s.Left
+		j.Recovered.Add(s.Recovery.Elsewhere)
+		m.at, j.Replayed, j.Total = s.To, j.Recovered.Total(), j.Recovered.Total()+s.Left
 		s.Skipped = event.Skipped{Retention: was.Retention + s.Skipped.Retention, Erased: was.Erased + s.Skipped.Erased, NotKept: was.NotKept + s.Skipped.NotKept}
 	}
 	if j.Skipped, j.MayRepeat = s.Skipped, j.MayRepeat || s.MayRepeat; s.Done {
@@ -241,6 +245,8 @@ func TestModel_counts(t *testing.T) {
 		m := refCounts{job: event.ReplayJob{ID: "r", Account: fmt.Sprint("a", n), Rate: 1, State: event.ReplayRunning, CreatedAt: testEpoch, Filter: event.DeadFilter{Status: event.StatusAny}}}
 		if n%2 == 0 {
 			m.job.Filter.Status, m.job.Tally, m.job.Skipped.NotKept = "", event.TallyLater, 7
+		} else if n%4 == 1 {
+			m.job.Filter = event.DeadFilter{Recover: true, ProfileID: "p"}
 		}
 		d.apply(&StartReplay{At: testEpoch, Job: m.job})
 		for i := range 12 {

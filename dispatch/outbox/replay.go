@@ -12,6 +12,10 @@ import (
 // It leaves room for another series below the highest attempt number, 65,535.
 const MaxReplayAttempt = 60_000
 
+// doubleClick is for how long a running recovery stands for the same one that is asked for again. It is
+// part of the replicated rules.
+const doubleClick = 2 * time.Second
+
 // Revive is the command that makes dead letters of an account pending again, in
 // a new series of attempts. Its answer is one verdict per id: Settled,
 // Superseded (unknown, or not dead) or Exhausted.
@@ -28,7 +32,7 @@ type Revive struct {
 
 // StartReplay is the command that starts a replay job. Its answer is the job,
 // or CodeQuota if too many of the account run. Repeated with the same id it
-// returns the job as it is by then.
+// returns the job as it is by then, and so does a recovery within doubleClick.
 type StartReplay struct {
 	At  time.Time       // the proposer's clock; Apply forces it monotonic
 	Job event.ReplayJob // ID, Account, Filter, Rate, CreatedBy, Total, ConfigIndex, and what it is known to lack
@@ -82,8 +86,11 @@ func (st *state) startReplay(c *StartReplay) (event.ReplayJob, *model.Error) {
 	}
 	running := 0
 	for _, j := range st.replays[account] {
-		if j.job.State == event.ReplayRunning {
-			running++
+		if j.job.State != event.ReplayRunning {
+			continue
+		}
+		if running++; sameRecovery(&j.job, &c.Job) && now-unixNano(j.job.CreatedAt) <= int64(doubleClick) {
+			return j.job, nil
 		}
 	}
 	// INV outbox-replays-bounded: at most MaxRunningReplays jobs of an account
@@ -96,7 +103,7 @@ func (st *state) startReplay(c *StartReplay) (event.ReplayJob, *model.Error) {
 	j := &replay{job: c.Job, number: st.nextOrder}
 	st.nextOrder++
 	j.job.CreatedAt, j.job.FinishedAt = fromNano(st.dead.last), time.Time{}
-	j.job.State, j.job.Replayed = event.ReplayRunning, 0
+	j.job.State, j.job.Replayed, j.job.Recovered = event.ReplayRunning, 0, event.Recovery{}
 	st.replays[account] = append(st.replays[account], j)
 	st.markReplay(j)
 	if jobs := st.replays[account]; len(jobs) > event.MaxReplays {
@@ -105,6 +112,11 @@ func (st *state) startReplay(c *StartReplay) (event.ReplayJob, *model.Error) {
 		st.replays[account] = slices.Delete(jobs, i, i+1)
 	}
 	return j.job, nil
+}
+
+func sameRecovery(a, b *event.ReplayJob) bool {
+	f, g := &a.Filter, &b.Filter
+	return f.Recover && g.Recover && f.ProfileID == g.ProfileID && f.From.Equal(g.From) && f.To.Equal(g.To) && a.Rate == b.Rate && a.ConfigIndex == b.ConfigIndex
 }
 
 func (st *state) cancelReplay(c *CancelReplay) (event.ReplayJob, *model.Error) {

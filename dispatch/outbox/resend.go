@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"slices"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -51,7 +52,7 @@ type Step struct {
 	Left       int       // after it
 	Incomplete bool
 	Done       bool
-	// Stop is why a catch-up is cancelled; empty: it is not.
+	// Stop is why a catch-up or a recovery is cancelled; empty: it is not.
 	Stop string
 	// Gaps are why it is Incomplete. They need feature level 3.
 	Gaps []event.Gap
@@ -61,7 +62,24 @@ type Step struct {
 	Skipped   event.Skipped // in this step
 	MayRepeat bool
 	// Wait is why the job does not advance until its next step. A step with it changes nothing else.
-	Wait string
+	Wait     string
+	Recovery Recovering
+}
+
+// Recovering is what a step of a recovery has besides its copies. The job counts the deliveries
+// that the step makes pending, so never one that another job has sent.
+type Recovering struct {
+	Dead   []string // dead letters, which are replayed before the copies
+	Failed []string // those of the copies whose events had failed
+	// Elsewhere is what other commands have done for the step.
+	Elsewhere event.Recovery
+}
+
+func (c *Recovering) isZero() bool { return len(c.Dead)+len(c.Failed)+c.Elsewhere.Total() == 0 }
+
+// ErrRecoveryLevel is the refusal of a recovery below feature level 4.
+func ErrRecoveryLevel() *model.Error {
+	return model.Errorf(model.CodeConflict, "events cannot be recovered until the upgrade of this service is complete: try again later, or resend them")
 }
 
 func errCountsLevel() *model.Error {
@@ -99,7 +117,11 @@ func (st *state) resend(c *Resend) (vs []Verdict, err *model.Error) {
 			return nil, err
 		}
 	}
-	made := 0
+	made := c.Step.Recovery.Elsewhere
+	if dead := c.Step.Recovery.Dead; len(dead) > 0 {
+		revived, _ := st.revive(&Revive{At: c.At, Account: c.Account, IDs: dead}) // only a job can refuse it
+		made.Failed += len(slices.DeleteFunc(revived, func(v Verdict) bool { return v != Settled }))
+	}
 	for i := range c.Events {
 		e := &c.Events[i]
 		var ev *eventRow
@@ -114,15 +136,23 @@ func (st *state) resend(c *Resend) (vs []Verdict, err *model.Error) {
 					ev = st.resentEvent(now, c.Account, e)
 				}
 				st.addCopy(now, ev, x, c.CatchUp)
-				vs, made = append(vs, Settled), made+1
+				if vs = append(vs, Settled); slices.Contains(c.Step.Recovery.Failed, x.Target.DeliveryID) {
+					made.Failed++
+				} else {
+					made.NeverSent++
+				}
 			}
 		}
 	}
 	if j != nil {
-		if c.CatchUp == 0 {
-			made = c.Step.Replayed
+		n := made.Total()
+		if j.job.Filter.Recover && c.Step.Wait == "" {
+			j.job.Recovered.Add(made)
+			capCounts(kindsOf(&j.job.Recovered))
+		} else if c.CatchUp == 0 {
+			n = c.Step.Replayed
 		}
-		j.step(now, &c.Step, made)
+		j.step(now, &c.Step, n)
 		st.markReplay(j)
 	}
 	return vs, nil
@@ -156,9 +186,7 @@ func (j *replay) step(now int64, s *Step, replayed int) {
 		j.job.Total = min(j.job.Replayed+s.Left, maxNumber)
 	}
 	j.job.Skipped.Add(s.Skipped)
-	for _, n := range countsOf(&j.job.Skipped) {
-		*n = min(*n, maxNumber)
-	}
+	capCounts(countsOf(&j.job.Skipped))
 	j.job.MayRepeat = j.job.MayRepeat || s.MayRepeat
 	if len(s.Gaps) > 0 {
 		all := j.job.Coverage()
@@ -167,11 +195,17 @@ func (j *replay) step(now int64, s *Step, replayed int) {
 	}
 	j.job.Incomplete = j.job.Incomplete || s.Incomplete
 	switch {
-	case s.Stop != "" && j.job.Filter.CatchesUp():
+	case s.Stop != "" && j.job.Filter.Matching():
 		j.job.Reason = s.Stop
 		j.end(event.ReplayCancelled, now)
 	case s.Done:
 		j.end(event.ReplayDone, now)
+	}
+}
+
+func capCounts(counts [3]*int) {
+	for _, n := range counts {
+		*n = min(*n, maxNumber)
 	}
 }
 

@@ -28,30 +28,38 @@ const (
 	reuseAfter = time.Second
 )
 
-// catchUp decides which events a subscription has missed, and makes their deliveries.
+// catchUp decides which events the subscriptions of a profile have missed, and makes their deliveries.
+// Only a recovery has more than one.
 type catchUp struct {
 	account string // its EventName
-	sub     model.Subscription
+	subs    []subscriber
 	profile model.Profile
 	table   *index.Table
 	// founded is when the account was created, if its events may share their name with those of a
 	// deleted one, as under release 0.1.
 	founded time.Time
-	// steady is since when the subscription has matched the same events, and taking is since when its
-	// profile has also taken them for certain. Zero: a rival may have won them.
-	steady, taking change
-	window         time.Time // the outbox remembers the deliveries of catch-ups since then
-	had            int       // matching events that the profile has a delivery of
+	window  time.Time // the outbox remembers the deliveries of catch-ups since then
+	had     int       // matching events that the profile has a delivery of
 }
 
-// newCatchUp reads the subscription of a job as it is now. CodeNotFound: there is none.
+// subscriber is a subscription that catches up.
+type subscriber struct {
+	model.Subscription
+	// steady is since when it has matched the same events, and taking is since when its profile has
+	// also taken them for certain. Zero: a rival may have won them.
+	steady, taking change
+}
+
+// newCatchUp reads the subscriptions of a job as they are now. CodeNotFound: what it is for does not exist.
 func newCatchUp(o *Options, job *event.ReplayJob) (c *catchUp, err error) {
 	c = &catchUp{account: job.Account, window: o.Now().Add(-o.IdempotencyWindow)}
-	id := model.AccountOf(job.Account)
-	if c.sub, err = o.Subscription(id, job.Filter.Channel, job.Filter.SubscriptionID); err != nil {
-		return nil, err
+	id, subs := model.AccountOf(job.Account), make([]model.Subscription, 1)
+	if job.Filter.Recover {
+		c.profile, subs, err = subscriptionsOf(o, job)
+	} else if subs[0], err = o.Subscription(id, job.Filter.Channel, job.Filter.SubscriptionID); err == nil {
+		c.profile, err = o.Profile(job.Account, subs[0].ProfileID)
 	}
-	if c.profile, err = o.Profile(job.Account, c.sub.ProfileID); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	a, err := accountOf(o, job.Account)
@@ -61,26 +69,39 @@ func newCatchUp(o *Options, job *event.ReplayJob) (c *catchUp, err error) {
 	if a.Generation == 0 && (o.HadNamesake == nil || o.HadNamesake(id)) { // else an older event is its own, from a slow clock
 		c.founded = a.CreatedAt
 	}
-	if c.sub.GroupID == "" && a.Routing != model.RoutingBest {
-		c.steady, c.taking = lastChange(&c.sub.Meta), lastChange(&c.sub.Meta, &c.profile.Meta, &a.Meta)
+	for i := range subs {
+		s := subscriber{Subscription: subs[i]}
+		if s.GroupID == "" && a.Routing != model.RoutingBest {
+			s.steady, s.taking = lastChange(&s.Meta), lastChange(&s.Meta, &c.profile.Meta, &a.Meta)
+		}
+		c.subs = append(c.subs, s)
 	}
 	c.table = o.Index.Snapshot()
 	return c, nil
 }
 
-// pin ties a job that is about to start to the subscription as it is.
+// pin ties a job that is about to start to the subscriptions as they are. A recovery can be counted
+// before its profile is enabled.
 func (c *catchUp) pin(job *event.ReplayJob) error {
-	if c.profile.Disabled {
+	if job.Filter.Recover {
+		job.ConfigIndex = c.profile.CreatedIndex
+	} else if c.profile.Disabled {
 		return model.Errorf(model.CodeConflict, "the profile %q is disabled: enable it first", c.profile.ID)
 	}
-	job.Filter.ProfileID, job.ConfigIndex = c.profile.ID, c.sub.UpdatedIndex
+	job.Filter.ProfileID = c.profile.ID
+	for i := range c.subs {
+		job.ConfigIndex = max(job.ConfigIndex, c.subs[i].UpdatedIndex)
+	}
 	return nil
 }
 
-// whyStop returns why a catch-up must end; empty: it goes on, or the job is none.
+// whyStop returns why a catch-up or a recovery must end; empty: it goes on, or the job is neither.
 //
 // INV query-catch-up-as-confirmed: a catch-up sends only for the subscription as it was at the start.
 func whyStop(o *Options, job *event.ReplayJob) (string, error) {
+	if job.Filter.Recover {
+		return whyStopRecovery(o, job)
+	}
 	if !job.Filter.CatchesUp() {
 		return "", nil
 	}
@@ -99,41 +120,53 @@ func whyStop(o *Options, job *event.ReplayJob) (string, error) {
 // has the time of its place, and may lack its payload. If it is erased, skipped counts it.
 func (c *catchUp) missed(ctx context.Context, w *walk, listed *event.Record, skipped *event.Skipped) (e outbox.ResentEvent, err error) {
 	rec := *listed
-	if rec.AcceptedAt.Sub(rec.ReceivedAt) > reuseAfter {
+	if reused(&rec) {
 		rec, err = w.occurrence(ctx, &rec)
-	}
-	if bare := len(rec.Payload) == 0 || string(rec.Payload) == "null"; err == nil && bare && c.takes(&rec) && !rec.Erased && c.table.ReadsPayload(c.sub.ID, &rec.Event) {
-		rec, err = w.event(ctx, rec.ID)
-		rec.AcceptedAt = listed.AcceptedAt
 	}
 	if err != nil || !c.takes(&rec) {
 		return e, err
 	}
-	if matches, err := c.matches(ctx, &w.s.o, &rec); err != nil || !matches {
+	subs, err := c.matching(ctx, w, &rec)
+	if len(subs) == 0 || err != nil {
 		return e, err
 	}
-	t := outbox.Target{ProfileID: c.profile.ID, SubscriptionIDs: []string{c.sub.ID}}
+	return c.give(ctx, w, &rec, subs, skipped)
+}
+
+// reused reports whether a listed event may show an earlier one with its id.
+func reused(listed *event.Record) bool { return listed.AcceptedAt.Sub(listed.ReceivedAt) > reuseAfter }
+
+// give is missed for an event that is for some of the subscriptions.
+func (c *catchUp) give(ctx context.Context, w *walk, rec *event.Record, subs []*subscriber, skipped *event.Skipped) (e outbox.ResentEvent, err error) {
+	t := outbox.Target{ProfileID: c.profile.ID}
 	t.Partition = partition.Of(c.account, t.Destination())
-	if t.DeliveryID, err = c.nextID(&w.s.o, &rec); err != nil {
+	if t.DeliveryID, err = c.nextID(&w.s.o, rec); err != nil {
 		return e, err
 	}
-	switch unsure := w.inGap(&rec, c.hiddenBy); {
-	case t.DeliveryID == "", unsure && !rec.Erased && c.wasGiven(ctx, &w.s.o, &rec):
+	given := func(s *subscriber) bool { return c.wasGiven(ctx, &w.s.o, s, rec) }
+	switch unsure := w.inGap(rec, c.hiddenBy); {
+	case t.DeliveryID == "", unsure && !rec.Erased && slices.ContainsFunc(subs, given):
 		c.had++
 		return e, nil
 	case rec.Erased:
-		w.skip(&rec, skipped)
+		w.skip(rec, skipped)
 		return e, nil
 	case unsure:
 		w.mayRepeat = true
 	}
+	e = outbox.ResentEvent{Event: rec.Event, AcceptedAt: rec.AcceptedAt}
+	for _, s := range subs {
+		t.SubscriptionIDs, e.ConfigIndex = append(t.SubscriptionIDs, s.ID), max(e.ConfigIndex, s.UpdatedIndex)
+	}
+	slices.Sort(t.SubscriptionIDs)
 	if len(rec.Deliveries) == 0 { // no outbox has seen it
-		rec.Counted = !rec.Declared && event.HasCounts(rec.Channel, rec.Name)
+		e.Event.Counted = !rec.Declared && event.HasCounts(rec.Channel, rec.Name)
 	}
 	if w.level() >= model.LevelFour {
-		rec.Event.ConfigIndex = c.sub.UpdatedIndex
+		e.Event.ConfigIndex = e.ConfigIndex
 	}
-	return outbox.ResentEvent{Event: rec.Event, AcceptedAt: rec.AcceptedAt, ConfigIndex: c.sub.UpdatedIndex, Copies: []outbox.Copy{{Target: t}}}, nil
+	e.Copies = []outbox.Copy{{Target: t}}
+	return e, nil
 }
 
 // takes reports whether an event is one that subscriptions can get.
@@ -143,22 +176,48 @@ func (c *catchUp) takes(rec *event.Record) bool {
 	return rec.Channel != "" && !rec.Suppressed() && !ownURL && !rec.AcceptedAt.Before(c.founded)
 }
 
-// matches reports whether the subscription gets an event. Of an erased one only the type is left, so
-// that may match, unless the subscription was as it is now and did not get it.
-func (c *catchUp) matches(ctx context.Context, o *Options, rec *event.Record) (bool, error) {
-	if rec.Erased {
-		return c.selects(rec.Name) && (c.knows(rec) || !since(c.taking, rec)), nil
+// subscribers returns the subscriptions in the channel of an event, but for those deleted meanwhile.
+func (c *catchUp) subscribers(o *Options, rec *event.Record) (subs []*subscriber) {
+	for i := range c.subs {
+		if s := &c.subs[i]; s.Channel == rec.Channel && o.Index.AliveAt(c.account, s.Channel, []string{s.ID}, s.UpdatedIndex) {
+			subs = append(subs, s)
+		}
 	}
-	filters := index.Filters{Work: o.Processors.Begin(ctx, c.account, expr.ForPeople)}
-	matches := c.table.Gives(c.sub.ID, &rec.Event, &filters)
-	return matches, filters.Work.End()
+	return subs
+}
+
+// matching returns the subscriptions that get an event, and reads its payload if they depend on that. Of an
+// erased one only the type is left, so that may match, unless a subscription was as it is now and did not get it.
+func (c *catchUp) matching(ctx context.Context, w *walk, rec *event.Record) (subs []*subscriber, err error) {
+	all := c.subscribers(&w.s.o, rec)
+	reads := func(s *subscriber) bool { return c.table.ReadsPayload(s.ID, &rec.Event) }
+	if bare := len(rec.Payload) == 0 || string(rec.Payload) == "null"; bare && !rec.Erased && slices.ContainsFunc(all, reads) {
+		at := rec.AcceptedAt
+		*rec, err = w.event(ctx, rec.ID)
+		if rec.AcceptedAt = at; err != nil || !c.takes(rec) {
+			return nil, err
+		}
+	}
+	if rec.Erased {
+		return slices.DeleteFunc(all, func(s *subscriber) bool { return !s.selects(rec.Name) || !c.knows(rec) && since(s.taking, rec) }), nil
+	}
+	for _, s := range all {
+		filters := index.Filters{Work: w.s.o.Processors.Begin(ctx, c.account, expr.ForPeople)}
+		if c.table.Gives(s.ID, &rec.Event, &filters) {
+			subs = append(subs, s)
+		}
+		if err := filters.Work.End(); err != nil {
+			return nil, err
+		}
+	}
+	return subs, nil
 }
 
 // selects reports whether the subscription is for a type of event.
-func (c *catchUp) selects(name string) bool {
-	return len(c.sub.Events) == 0 || slices.ContainsFunc(c.sub.Events, func(e model.EventRef) bool {
+func (s *subscriber) selects(name string) bool {
+	return len(s.Events) == 0 || slices.ContainsFunc(s.Events, func(e model.EventRef) bool {
 		prefix, open := model.EventPrefix(e.Event)
-		return e.Event == name || open && model.MayBeOwn(c.sub.Channel) && strings.HasPrefix(name, prefix)
+		return e.Event == name || open && model.MayBeOwn(s.Channel) && strings.HasPrefix(name, prefix)
 	})
 }
 
@@ -202,11 +261,11 @@ func (c *catchUp) hiddenBy(g event.Gap) bool {
 //
 // INV query-no-record-no-proof: in a gap, a catch-up sends no event that is known to have been sent, and
 // says of the others that they may be repeated.
-func (c *catchUp) wasGiven(ctx context.Context, o *Options, rec *event.Record) bool {
-	if rec.Unmatched != nil || c.knows(rec) || !since(c.steady, rec) {
+func (c *catchUp) wasGiven(ctx context.Context, o *Options, s *subscriber, rec *event.Record) bool {
+	if rec.Unmatched != nil || c.knows(rec) || !since(s.steady, rec) {
 		return false
 	}
-	if since(c.taking, rec) {
+	if since(s.taking, rec) {
 		return true
 	}
 	_, made, remembered := o.Outbox.RememberedBefore(model.MaxEventGroups, c.account, rec.ID, time.Time{})

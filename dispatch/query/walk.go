@@ -27,10 +27,11 @@ type walk struct {
 	job   event.ReplayJob
 	group int // that has the job
 	// at is the place of the last event that the job has dealt with; zero: none.
-	at      event.Ref
-	catchUp *catchUp      // nil: the job resends
-	grace   time.Duration // for nodes that are needed and do not answer
-	place   place
+	at       event.Ref
+	catchUp  *catchUp      // nil: the job resends
+	recovery *recovery     // nil: the job is none; else it has catchUp
+	grace    time.Duration // for nodes that are needed and do not answer
+	place    place
 
 	// begin sets these.
 	holes []event.Gap // of the attempt logs in the job's range, whether or not the job needs these
@@ -58,7 +59,7 @@ func (w *walk) begin(ctx context.Context) (err error) {
 	if f.EventID == "" { // a count may not get to the pages that they concern
 		w.note(event.Coverage{Gaps: w.holes})
 	}
-	if !f.CatchesUp() {
+	if !f.Matching() {
 		return nil
 	}
 	rest.Status = event.OnlyUnmatched
@@ -67,7 +68,9 @@ func (w *walk) begin(ctx context.Context) (err error) {
 			w.lacks.Add(event.Gap{Reason: event.GapUnmatchedExpired, To: g.To})
 		}
 	}
-	w.catchUp, err = newCatchUp(o, &w.job)
+	if w.catchUp, err = newCatchUp(o, &w.job); err == nil && f.Recover {
+		w.recovery, err = newRecovery(ctx, w)
+	}
 	return err
 }
 
@@ -82,11 +85,12 @@ type stretch struct {
 // amount is what a job has to do for some events.
 type amount struct {
 	deliveries int
+	failed     int // of these, in a recovery
 	skipped    event.Skipped
 }
 
 func (a *amount) add(more amount) {
-	a.deliveries += more.deliveries
+	a.deliveries, a.failed = a.deliveries+more.deliveries, a.failed+more.failed
 	a.skipped.Add(more.skipped)
 }
 
@@ -160,10 +164,11 @@ type match struct {
 	place       event.Ref
 	eventID     string
 	deliveryIDs []string
+	failed      int           // of these, in a recovery
 	skipped     event.Skipped // beside these
 }
 
-func (m *match) amount() amount { return amount{len(m.deliveryIDs), m.skipped} }
+func (m *match) amount() amount { return amount{len(m.deliveryIDs), m.failed, m.skipped} }
 
 // byDelivery begins a place that has the id of a delivery before that of its event.
 // It sorts before event ids, so a release that knows only those skips nothing when it takes
@@ -193,6 +198,10 @@ func (w *walk) placeOf(rec *event.Record) event.Ref {
 func (w *walk) selected(ctx context.Context, rec *event.Record) (m match, _ error) {
 	if w.at != (event.Ref{}) && !w.at.After(w.placeOf(rec)) {
 		return m, nil
+	}
+	if w.recovery != nil {
+		n, err := w.recovery.need(ctx, w, rec)
+		return n.match(), err
 	}
 	if w.catchUp != nil {
 		e, err := w.catchUp.missed(ctx, w, rec, &m.skipped)
@@ -236,7 +245,7 @@ func (w *walk) page(ctx context.Context, after event.Ref) (page event.Page, err 
 		f.From = w.at.AcceptedAt
 	}
 	switch {
-	case of.CatchesUp():
+	case of.Matching():
 		f.ProfileID = ""
 	case !of.Walks(): // its range is of deaths
 		f.Status, f.From = event.StatusDead, time.Time{}
@@ -245,8 +254,11 @@ func (w *walk) page(ctx context.Context, after event.Ref) (page event.Page, err 
 	}
 	err = w.insist(ctx, func() (event.Coverage, []string, error) {
 		q := w.s.inquiry()
-		q.ofJob = true
-		page, err = q.page(ctx, w.job.Account, f, after, walkPage)
+		if q.ofJob = true; w.recovery != nil {
+			page, err = w.recovery.page(ctx, w, q, f, after)
+		} else {
+			page, err = q.page(ctx, w.job.Account, f, after, walkPage)
+		}
 		return page.Coverage, page.Unreachable, err
 	})
 	return page, err
@@ -286,7 +298,7 @@ func (w *walk) insist(ctx context.Context, ask func() (c event.Coverage, unreach
 // dead letters were removed.
 func (w *walk) needsHistory() bool {
 	f := &w.job.Filter
-	return f.CatchesUp() || f.Status.Includes(event.StatusDelivered) || w.cut && cmp.Or(f.Status, event.StatusDead).Includes(event.StatusDead)
+	return f.Matching() || f.Status.Includes(event.StatusDelivered) || w.cut && cmp.Or(f.Status, event.StatusDead).Includes(event.StatusDead)
 }
 
 // note records what an answer lacked. A job without a range is for what is kept, however much that is.

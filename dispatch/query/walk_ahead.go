@@ -37,7 +37,7 @@ func (r *runner) chainOf(profileID string, e *event.Event) (c chain, ordered boo
 
 // noteAhead remembers the copies of a step that was committed.
 func (r *runner) noteAhead(events []outbox.ResentEvent) error {
-	if r.group == 0 || r.catchUp != nil { // no group comes before it, or it replays no dead letters
+	if r.group == 0 || r.job.Filter.CatchesUp() { // no group comes before it, or it replays no dead letters
 		return nil
 	}
 	a := &r.ahead

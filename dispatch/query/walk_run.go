@@ -35,6 +35,9 @@ func (s *Service) startWalk(ctx context.Context, job event.ReplayJob) (event.Rep
 	if err != nil {
 		return event.ReplayJob{}, err
 	}
+	if c := w.recovery; c != nil && c.profile.Disabled {
+		return event.ReplayJob{}, model.Errorf(model.CodeConflict, "the endpoint %q is disabled: enable it first", c.profile.ID)
+	}
 	w.job.Total = n.Count // its first step corrects the total
 	w.job.MayRepeat = n.MayRepeat && w.level() >= model.LevelFour
 	return s.job(ctx, w.group, &outbox.StartReplay{At: present(&s.o), Job: w.job})
@@ -57,12 +60,15 @@ func present(o *Options) time.Time {
 func (w *walk) count(ctx context.Context, most time.Duration) (n event.ReplayCount, err error) {
 	defer w.place.leave()
 	o := &w.s.o
-	if w.level() < model.LevelThree && w.job.Filter.Walks() && o.CatchUp != nil { // a replica that has just started may lack the level
+	tooOld := func() bool { return w.job.Filter.Recover && w.level() < model.LevelFour }
+	if (tooOld() || w.level() < model.LevelThree && w.job.Filter.Walks()) && o.CatchUp != nil { // a replica that has just started may lack the level
 		if err := o.CatchUp(ctx, w.group); err != nil {
 			return n, err
 		}
 	}
 	switch {
+	case tooOld():
+		return n, outbox.ErrRecoveryLevel()
 	case w.level() < model.LevelThree && w.job.Filter.CatchesUp():
 		return n, outbox.ErrCatchUpLevel()
 	case w.level() < model.LevelTwo && w.job.Filter.Walks():
@@ -84,7 +90,12 @@ func (w *walk) count(ctx context.Context, most time.Duration) (n event.ReplayCou
 	}
 	n = event.ReplayCount{Count: total.deliveries, More: err != nil, Skipped: total.skipped, MayRepeat: w.mayRepeat, Coverage: w.lacks}
 	if c := w.catchUp; c != nil { // gaps tend to be among the oldest events, which it counts last
-		n.AlreadySent, n.MayRepeat = c.had, n.MayRepeat || n.More && slices.ContainsFunc(w.holes, c.hiddenBy)
+		hides := func(g event.Gap) bool { return !g.To.Before(w.job.Filter.From) && c.hiddenBy(g) }
+		n.AlreadySent, n.MayRepeat = c.had, n.MayRepeat || n.More && slices.ContainsFunc(w.holes, hides)
+	}
+	if c := w.recovery; c != nil {
+		n.Kinds = event.Recovery{Failed: total.failed, Waiting: c.waiting(o), NeverSent: total.deliveries - total.failed}
+		n.Count, n.Earlier = n.Kinds.Total(), c.earlier
 	}
 	return n, nil
 }
@@ -147,15 +158,20 @@ type runner struct {
 // step is what a job does at once: first the dead letters, then the copies.
 type step struct {
 	outbox.Resend
-	dead    map[int][]string // by event group
-	waiting map[outbox.LaneKey][]string
-	bytes   int
-	first   *outbox.Target
+	dead     map[int][]string // by event group
+	waiting  map[outbox.LaneKey][]string
+	bytes    int
+	first    *outbox.Target
+	rivalled bool   // see runner.rivalled; from before its events were read
+	wait     string // why its first event does not fit
 }
 
 func (r *runner) run(ctx context.Context) error {
 	defer r.place.leave()
 	if err := cmp.Or(r.running(), r.begin(ctx)); err != nil {
+		return err
+	}
+	if err := r.release(ctx); err != nil {
 		return err
 	}
 	stretches, total, err := r.survey(ctx)
@@ -187,7 +203,7 @@ func (r *runner) advance(ctx context.Context, found []match) (rest []match, err 
 	if err := r.place.next(ctx); err != nil {
 		return nil, err
 	}
-	x := step{dead: map[int][]string{}, waiting: map[outbox.LaneKey][]string{}}
+	x := step{dead: map[int][]string{}, waiting: map[outbox.LaneKey][]string{}, rivalled: r.rivalled(), wait: waitOrder}
 	x.Erasures = r.s.o.Outbox.ErasuresOf(r.job.Account)[r.group]
 	for rest = found; len(rest) > 0 && x.Step.Replayed < max(1, r.job.Rate/stepsPerSecond) && x.bytes < maxStepBytes; rest = rest[1:] {
 		if fits, err := r.fill(ctx, &x, &rest[0]); err != nil {
@@ -200,7 +216,7 @@ func (r *runner) advance(ctx context.Context, found []match) (rest []match, err 
 	}
 	switch {
 	case len(rest) == len(found):
-		r.place.rest(ctx, waitOrder, walkInterval)
+		r.place.rest(ctx, x.wait, walkInterval)
 		return found, context.Cause(ctx)
 	case len(x.Events) > 0 && r.s.o.Room(r.job.Account) != nil:
 		return found, r.awaitRoom(ctx)
@@ -232,7 +248,17 @@ func (r *runner) fill(ctx context.Context, x *step, m *match) (fits bool, _ erro
 		}
 		return true, nil
 	}
-	ds := slices.DeleteFunc(slices.Clone(rec.Deliveries), func(d event.Delivery) bool { return !slices.Contains(m.deliveryIDs, d.DeliveryID) })
+	if r.recovery != nil {
+		rec.AcceptedAt = m.place.AcceptedAt
+		return r.addMissed(ctx, x, &rec)
+	}
+	ds := slices.DeleteFunc(slices.Clone(rec.Deliveries), func(d event.Delivery) bool {
+		return !slices.Contains(m.deliveryIDs, d.DeliveryID) || madeUpFor(&rec, &d)
+	})
+	if x.rivalled && slices.ContainsFunc(ds, func(d event.Delivery) bool { return d.Status == event.StatusDead && !r.revives(d) }) {
+		x.wait = waitRival
+		return false, nil
+	}
 	if len(x.Events) > 0 && slices.ContainsFunc(ds, r.revives) {
 		return false, nil // it would overtake the copies
 	}
@@ -240,7 +266,10 @@ func (r *runner) fill(ctx context.Context, x *step, m *match) (fits bool, _ erro
 		return false, err
 	}
 	if r.catchUp != nil {
-		return true, r.addNew(ctx, x, &rec, m.place.AcceptedAt)
+		rec.AcceptedAt = m.place.AcceptedAt
+		e, err := r.catchUp.missed(ctx, &r.walk, &rec, &x.Step.Skipped)
+		r.addNew(x, &e)
+		return true, err
 	}
 	return true, r.add(x, &rec, ds)
 }
@@ -318,19 +347,18 @@ func sentSince(d *event.Delivery, at time.Time) bool {
 	return n > 0 && d.Attempts[n-1].At.After(at) && (d.Held || d.EndedAt.IsZero() || d.EndedAt.After(at))
 }
 
-// addNew puts the delivery that a catch-up makes of an event into a step, if it still needs one.
-func (r *runner) addNew(ctx context.Context, x *step, rec *event.Record, at time.Time) error {
-	rec.AcceptedAt = at
-	e, err := r.catchUp.missed(ctx, &r.walk, rec, &x.Step.Skipped)
+// addNew puts the new delivery of an event into a step, and reports false if it needs none or has no payload.
+func (r *runner) addNew(x *step, e *outbox.ResentEvent) bool {
 	switch {
 	case len(e.Copies) == 0:
+		return false
 	case len(e.Event.Payload) == 0:
-		r.skip(rec, &x.Step.Skipped)
-	default:
-		x.Events, x.bytes, x.CatchUp = append(x.Events, e), x.bytes+len(e.Event.Payload), r.s.o.IdempotencyWindow
-		x.Step.Replayed++
+		r.skip(&event.Record{AcceptedAt: e.AcceptedAt}, &x.Step.Skipped)
+		return false
 	}
-	return err
+	x.Events, x.bytes, x.CatchUp = append(x.Events, *e), x.bytes+len(e.Event.Payload), r.s.o.IdempotencyWindow
+	x.Step.Replayed++
+	return true
 }
 
 // running returns an error if the job has ended, or must.

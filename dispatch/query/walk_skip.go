@@ -85,16 +85,20 @@ func madeUpFor(rec *event.Record, d *event.Delivery) bool {
 	})
 }
 
-// diedWithin reports whether a job of dead letters is for one of which only the history knows. The
-// records of release 0.3 have no time of death, so the end of the last attempt stands for it.
-func diedWithin(job *event.ReplayJob, rec *event.Record, d *event.Delivery) bool {
+// endOf is when a delivery ended. The records of release 0.3 do not say, so the end of the last attempt stands for it.
+func endOf(rec *event.Record, d *event.Delivery) time.Time {
 	at := lastTried(rec, d)
 	if n := len(d.Attempts); !d.EndedAt.IsZero() {
 		at = d.EndedAt
 	} else if n > 0 {
 		at = at.Add(time.Duration(d.Attempts[n-1].DurationMs) * time.Millisecond)
 	}
-	f := &job.Filter
+	return at
+}
+
+// diedWithin reports whether a job of dead letters is for one of which only the history knows.
+func diedWithin(job *event.ReplayJob, rec *event.Record, d *event.Delivery) bool {
+	at, f := endOf(rec, d), &job.Filter
 	return !at.After(job.CreatedAt) && !at.Before(f.From) && (f.To.IsZero() || at.Before(f.To))
 }
 

@@ -21,6 +21,7 @@ const (
 	waitPlace = "many replays are running, and accounts take turns"
 	waitRoom  = "too many deliveries are pending, or disk space is low"
 	waitOrder = "an earlier event must be delivered first, to keep the order"
+	waitRival = "an earlier replay or recovery of the same events is still running"
 	waitNodes = "part of the history is temporarily unavailable"
 	waitRetry = "an error interrupted it, and it will be retried"
 )
@@ -33,7 +34,7 @@ func whyWait(s *Service, group int, job *event.ReplayJob) string {
 	switch {
 	case s.account(job.Account).disabled:
 		return "the account is disabled"
-	case !job.Filter.CatchesUp():
+	case !job.Filter.Matching():
 		return ""
 	case o.Index.ConfigIndex() < job.ConfigIndex:
 		return "the subscription is still being replicated"
@@ -41,15 +42,21 @@ func whyWait(s *Service, group int, job *event.ReplayJob) string {
 	if why, _ := whyStop(o, job); why != "" { // the run reports an error
 		return ""
 	}
-	if p, err := o.Profile(job.Account, job.Filter.ProfileID); err == nil && p.Disabled {
+	switch p, err := o.Profile(job.Account, job.Filter.ProfileID); {
+	case err != nil:
+	case p.Disabled && job.Filter.Recover:
+		return "the endpoint is disabled: enable it to continue"
+	case p.Paused && job.Filter.Recover:
+		return "the endpoint is paused: resume it to continue"
+	case p.Disabled:
 		return "the profile is disabled"
 	}
 	// Each group remembers only the deliveries that were made in it.
 	for g, store := range o.Outbox.Of(job.Account) {
 		if g < group && slices.ContainsFunc(store.Replays(job.Account), func(j event.ReplayJob) bool {
-			return j.State == event.ReplayRunning && j.Filter.CatchesUp() && j.Filter.ProfileID == job.Filter.ProfileID
+			return j.State == event.ReplayRunning && j.Filter.Matching() && j.Filter.ProfileID == job.Filter.ProfileID
 		}) {
-			return "an earlier catch-up of the profile is still running"
+			return "an earlier catch-up or recovery of the same destination is still running"
 		}
 	}
 	return ""

@@ -1,0 +1,346 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/model"
+)
+
+// recovery decides what a profile has missed. It is a catch-up of all its subscriptions that also
+// replays its dead letters, and first makes its waiting deliveries due.
+type recovery struct {
+	*catchUp
+	// resent are the dead letters that were resent or caught up on. The outbox does not list them, and
+	// they may have outlived the history.
+	resent  []event.Ref
+	earlier int // dead letters from before the job's range
+}
+
+// released is the position of a recovery that has made the waiting deliveries due: before all events.
+var released = event.Ref{AcceptedAt: time.Unix(0, 1).UTC()}
+
+// subscriptionsOf reads the profile of a recovery with its subscriptions. CodeNotFound: there is none.
+func subscriptionsOf(o *Options, job *event.ReplayJob) (p model.Profile, subs []model.Subscription, err error) {
+	if p, err = o.Profile(job.Account, job.Filter.ProfileID); err != nil {
+		return p, nil, err
+	}
+	for sub, err := range eachOf(func(page int) (model.Page[model.Subscription], error) {
+		return o.Config.ListSubscriptions(model.AccountOf(job.Account), "", model.SubscriptionFilter{ProfileID: p.ID}, page, pageSize)
+	}) {
+		if err != nil {
+			return p, nil, err
+		}
+		subs = append(subs, sub)
+	}
+	return p, subs, nil
+}
+
+// whyStopRecovery is whyStop for a recovery. It goes on without a subscription that was deleted.
+func whyStopRecovery(o *Options, job *event.ReplayJob) (string, error) {
+	switch p, subs, err := subscriptionsOf(o, job); {
+	case model.CodeOf(err) == model.CodeNotFound, err == nil && p.CreatedIndex > job.ConfigIndex:
+		return "the endpoint was deleted", nil
+	case err != nil:
+		return "", err
+	case slices.ContainsFunc(subs, func(s model.Subscription) bool { return s.UpdatedIndex > job.ConfigIndex }):
+		return "the subscriptions of the endpoint were changed: recover again to send the remaining events", nil
+	}
+	return "", nil
+}
+
+// newRecovery completes a walk whose catch-up is read.
+func newRecovery(ctx context.Context, w *walk) (*recovery, error) {
+	// Events from before the range may have failed within it.
+	all := event.Filter{Status: event.StatusDelivered, From: released.AcceptedAt}
+	w.holes = slices.DeleteFunc(w.s.coverage(ctx, w.job.Account, &all).Gaps, func(g event.Gap) bool { return g.Reason == event.GapUnreachable })
+	dead := event.Filter{ProfileID: w.job.Filter.ProfileID, Status: event.StatusDead}
+	resent, err := w.s.o.Outbox.ScanResent(w.job.Account, &dead, event.Ref{})
+	return &recovery{catchUp: w.catchUp, resent: resent.Refs}, err
+}
+
+// waiting counts the pending deliveries of the profile.
+func (c *recovery) waiting(o *Options) int {
+	_, pending := o.Outbox.PendingIn(c.account, []outbox.LaneKey{profileLane(c.account, c.profile.ID)})
+	return pending[0]
+}
+
+// page lists all events of the range that f has, and after them the older ones whose delivery to the
+// profile has failed.
+func (c *recovery) page(ctx context.Context, w *walk, q *inquiry, f event.Filter, after event.Ref) (page event.Page, err error) {
+	border := event.Ref{AcceptedAt: slices.MinFunc([]time.Time{w.job.Filter.From, f.To}, time.Time.Compare)}
+	if border.After(after) {
+		page, err = q.page(ctx, c.account, f, after, walkPage)
+		if page.Next == (event.Ref{}) && border.AcceptedAt.After(cmp.Or(w.at, released).AcceptedAt) {
+			page.Next = border
+		}
+	} else {
+		f = event.Filter{ProfileID: c.profile.ID, From: w.at.AcceptedAt, To: border.AcceptedAt}
+		page, err = c.failures(ctx, q, f, after)
+	}
+	if err != nil {
+		return page, err
+	}
+	unlisted := slices.DeleteFunc(slices.Clone(c.resent), func(r event.Ref) bool {
+		return !r.After(after) || r.AcceptedAt.Before(f.From) || lists(&page, r)
+	})
+	refs, next := mergeScans([]event.Scan{{Refs: unlisted, Upto: page.Next, Done: page.Next == event.Ref{}}}, walkPage)
+	if len(refs) > 0 {
+		more := event.Page{Next: next}
+		more.Records, err = q.fitting(ctx, c.account, &f, refs)
+		join(&page, &more)
+	}
+	return page, err
+}
+
+// failures lists the events with a dead or dropped delivery that fits f. The gaps of the history among
+// them are outside the job's range.
+func (c *recovery) failures(ctx context.Context, q *inquiry, f event.Filter, after event.Ref) (page event.Page, _ error) {
+	q.catchUp(ctx, c.account)
+	for _, f.Status = range []event.Status{event.StatusDead, event.StatusDropped} {
+		more, err := q.search(ctx, scanQuery{c.account, f, after, walkPage})
+		if err != nil {
+			return page, err
+		}
+		join(&page, &more)
+	}
+	page.Coverage, page.Unreachable = q.absence(), q.unreachable()
+	return page, nil
+}
+
+func refOf(rec *event.Record) event.Ref {
+	return event.Ref{AcceptedAt: rec.AcceptedAt, EventID: rec.ID}
+}
+
+func lists(page *event.Page, r event.Ref) bool {
+	return slices.ContainsFunc(page.Records, func(rec event.Record) bool { return rec.ID == r.EventID && rec.AcceptedAt.Equal(r.AcceptedAt) })
+}
+
+// join adds a page that begins at the same place, and ends both where the shorter does.
+func join(page, more *event.Page) {
+	for i := range more.Records {
+		if !lists(page, refOf(&more.Records[i])) {
+			page.Records = append(page.Records, more.Records[i])
+		}
+	}
+	if more.Next != (event.Ref{}) && (page.Next == event.Ref{} || page.Next.After(more.Next)) {
+		page.Next = more.Next
+	}
+	if page.Next != (event.Ref{}) {
+		page.Records = slices.DeleteFunc(page.Records, func(rec event.Record) bool { return refOf(&rec).After(page.Next) })
+	}
+}
+
+// need is what a recovery does about an event. Zero: nothing.
+type need struct {
+	letter  *outbox.Delivery   // to replay; or else
+	event   outbox.ResentEvent // with a new delivery, or none
+	failed  bool               // else it was never sent
+	removed bool               // the new delivery stands in for a dead letter that is gone
+	// stale: the dead letter has left the outbox since the event was read.
+	stale   bool
+	skipped event.Skipped
+}
+
+func (n *need) match() (m match) {
+	switch {
+	case n.letter != nil:
+		m.deliveryIDs = []string{n.letter.ID}
+	case len(n.event.Copies) > 0:
+		m.deliveryIDs = []string{n.event.Copies[0].Target.DeliveryID}
+	}
+	if m.skipped = n.skipped; n.failed {
+		m.failed = len(m.deliveryIDs)
+	}
+	return m
+}
+
+// need decides about an event of the list, which has the time of its place.
+//
+// INV query-recovery-once: a recovery makes at most one delivery of an event pending, and none while
+// the profile has one that is pending or delivered.
+func (c *recovery) need(ctx context.Context, w *walk, listed *event.Record) (need, error) {
+	o := &w.s.o
+	for i := range listed.Deliveries {
+		d := &listed.Deliveries[i]
+		if d.ProfileID != c.profile.ID {
+			continue
+		}
+		switch held, ok, err := o.Outbox.Delivery(c.account, d.DeliveryID); {
+		case err != nil:
+			return need{}, err
+		case !ok && d.Held && d.Status == event.StatusDead:
+			return need{letter: &outbox.Delivery{ID: d.DeliveryID}, failed: true, stale: true}, nil
+		case ok && held.Status == event.StatusDead && held.AcceptedAt.Equal(listed.AcceptedAt) && o.Deliveries.Orphaned(&held) == "":
+			return c.replay(w, listed, d, &held)
+		}
+	}
+	return c.anew(ctx, w, listed)
+}
+
+// replay is need for an event with a dead letter that can be replayed.
+func (c *recovery) replay(w *walk, rec *event.Record, d *event.Delivery, held *outbox.Delivery) (n need, _ error) {
+	o := &w.s.o
+	for i := range rec.Deliveries {
+		// Two deliveries that no job has made belong to two events with one id.
+		if other := &rec.Deliveries[i]; other.Status != event.StatusDead && (caughtUp(other.DeliveryID) || caughtUp(d.DeliveryID)) {
+			if has, err := c.has(o, rec, other); has || err != nil {
+				return n, err
+			}
+		}
+	}
+	letter, err := o.Outbox.Store(held.Group).DeadLetter(c.account, held.ID)
+	switch {
+	case model.CodeOf(err) == model.CodeNotFound:
+		return need{letter: held, failed: true, stale: true}, nil
+	case err != nil, w.startedBefore(letter.DeadAt):
+		return n, err
+	case !w.covers(rec, letter.DeadAt):
+		c.earlier++
+		return n, nil
+	}
+	w.mayRepeat = w.mayRepeat || w.inGap(rec, func(g event.Gap) bool { return g.Reason == event.GapRestored && lastTried(rec, d).Before(g.To) })
+	return need{letter: held, failed: true}, nil
+}
+
+// anew is need for any other event. Like a catch-up, it makes a delivery whose id every job arrives at.
+func (c *recovery) anew(ctx context.Context, w *walk, listed *event.Record) (n need, err error) {
+	o, rec := &w.s.o, *listed
+	if reused(&rec) {
+		rec, err = w.occurrence(ctx, &rec)
+	}
+	if err != nil || !c.takes(&rec) {
+		return n, err
+	}
+	if id, err := c.nextID(o, &rec); id == "" || err != nil { // most events end here, before their payloads are read
+		return n, err
+	}
+	lost, at := c.lastEnded(&rec)
+	n.removed = lost.Status == event.StatusDead
+	if n.removed && w.startedBefore(at) || !w.covers(&rec, at) {
+		return n, nil
+	}
+	n.failed = n.removed || len(lost.Attempts) > 0
+	// Like a dead letter, it is for the subscriptions that it was matched with, whatever they match now.
+	subs := slices.DeleteFunc(c.subscribers(o, &rec), func(s *subscriber) bool {
+		return !n.removed || !slices.Contains(lost.SubscriptionIDs, s.ID) || namesake(&s.Meta, &rec, &lost)
+	})
+	if len(subs) == 0 {
+		subs, err = c.matching(ctx, w, &rec)
+	}
+	if len(subs) > 0 && err == nil {
+		n.event, err = c.give(ctx, w, &rec, subs, &n.skipped)
+	}
+	return n, err
+}
+
+// lastEnded returns the delivery of an event to the profile that came to nothing last, and when; zero: none did.
+func (c *recovery) lastEnded(rec *event.Record) (last event.Delivery, at time.Time) {
+	for i := range rec.Deliveries {
+		d := &rec.Deliveries[i]
+		if d.ProfileID == c.profile.ID && d.Status.Final() && hasPayloadOf(rec, d) && !namesake(&c.profile.Meta, rec, d) && !endOf(rec, d).Before(at) {
+			last, at = *d, endOf(rec, d)
+		}
+	}
+	return last, at
+}
+
+// covers reports whether a recovery is for an event that failed at a time, which is zero if it did not.
+func (w *walk) covers(rec *event.Record, failed time.Time) bool {
+	from := w.job.Filter.From
+	return !rec.AcceptedAt.Before(from) || !failed.Before(from)
+}
+
+// startedBefore reports whether the job was running at a time. A count never is. What has failed since
+// then was waiting at the start, or another job has tried it.
+func (w *walk) startedBefore(at time.Time) bool {
+	return w.job.State != "" && at.After(w.job.CreatedAt)
+}
+
+// release is the first step of a recovery: all that waits for the profile becomes due, and a circuit breaker
+// or a Retry-After holds nothing back. These deliveries are ahead of the others in any case.
+func (r *runner) release(ctx context.Context) error {
+	if r.recovery == nil || r.at != (event.Ref{}) {
+		return nil
+	}
+	hastening, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	n, err := r.s.o.Outbox.Hasten(hastening, r.s.o.Now, outbox.Hasten{
+		Lane: profileLane(r.job.Account, r.job.Filter.ProfileID), Select: outbox.SelectAll, Urge: outbox.UrgeWake,
+	})
+	if err != nil {
+		return err
+	}
+	r.woken, r.left = n > 0, r.job.Total-n
+	first := outbox.Resend{Step: outbox.Step{To: released}}
+	first.Step.Recovery.Elsewhere.Waiting = n
+	return r.propose(ctx, &first)
+}
+
+// addMissed is fill for a recovery.
+func (r *runner) addMissed(ctx context.Context, x *step, rec *event.Record) (fits bool, _ error) {
+	n, err := r.recovery.need(ctx, &r.walk, rec)
+	switch {
+	case err != nil:
+		return false, err
+	case n.stale:
+		x.wait = ""
+		return false, nil
+	case n.letter != nil:
+		return r.addLetter(x, rec, n.letter)
+	case len(n.event.Copies) == 0:
+		x.Step.Skipped.Add(n.skipped)
+		return true, nil
+	case n.removed && x.rivalled:
+		x.wait = waitRival
+		return false, nil
+	}
+	if t := &n.event.Copies[0].Target; r.addNew(x, &n.event) {
+		if x.first = cmp.Or(x.first, t); n.failed {
+			x.Step.Recovery.Failed = append(x.Step.Recovery.Failed, t.DeliveryID)
+		}
+	}
+	return true, nil
+}
+
+// addLetter puts a dead letter into a step, unless it would overtake the delivery of an older event.
+func (r *runner) addLetter(x *step, rec *event.Record, held *outbox.Delivery) (fits bool, _ error) {
+	if len(x.Events) > 0 {
+		return false, nil
+	}
+	if overtakes, err := r.overtakes(rec, []event.Delivery{*deliveryOf(rec, held.ID)}); overtakes || err != nil {
+		return false, err
+	}
+	if c := &x.Step.Recovery; held.Group == r.group { // with the job's position, so that a failover loses no count
+		c.Dead = append(c.Dead, held.ID)
+	} else {
+		x.dead[held.Group] = append(x.dead[held.Group], held.ID)
+		c.Elsewhere.Failed++
+	}
+	x.Step.Replayed++
+	x.first = cmp.Or(x.first, &held.Target)
+	return true, nil
+}
+
+// rivalled reports whether an earlier job may send a dead letter that is gone under another id than this
+// one: a replay keeps the old id, and a recovery makes a new one. The outbox cannot tell that they are the same.
+func (r *runner) rivalled() bool {
+	rivals := func(recovers, replays *event.DeadFilter) bool {
+		return recovers.Recover && replays.Walks() && replays.Status.Includes(event.StatusDead) && cmp.Or(replays.ProfileID, recovers.ProfileID) == recovers.ProfileID
+	}
+	for _, store := range r.s.o.Outbox.Of(r.job.Account) {
+		for _, j := range slices.Backward(store.Replays(r.job.Account)) {
+			if j.ID == r.job.ID {
+				return false
+			}
+			if j.State == event.ReplayRunning && (rivals(&j.Filter, &r.job.Filter) || rivals(&r.job.Filter, &j.Filter)) {
+				return true
+			}
+		}
+	}
+	return false
+}
