@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -39,9 +40,11 @@ type replayHandler struct {
 }
 
 func (h *replayHandler) routes() []route {
-	const one = replaysPath + "/{replayId}"
+	const one, recovery = replaysPath + "/{replayId}", "/events/1/profiles/{profileId}/recover"
 	return requires(h.archive, noArchive, []route{
-		{method: http.MethodPost, path: replaysPath, scope: model.ScopeEventsResend, delivers: true, noQuery: true, handle: h.startReplay},
+		{method: http.MethodPost, path: recovery, scope: model.ScopeEventsResend, delivers: true, noQuery: true, handle: h.starts(h.readRecovery)},
+		{method: http.MethodPost, path: recovery + "/count", scope: model.ScopeEventsRead, looks: true, noQuery: true, handle: h.countRecovery},
+		{method: http.MethodPost, path: replaysPath, scope: model.ScopeEventsResend, delivers: true, noQuery: true, handle: h.starts(h.readReplay)},
 		{method: http.MethodPost, path: replaysPath + "/count", scope: model.ScopeEventsRead, looks: true, noQuery: true, handle: h.countReplay},
 		{method: http.MethodGet, path: replaysPath, scope: model.ScopeEventsRead, noQuery: true, handle: h.listReplays},
 		{method: http.MethodGet, path: one, scope: model.ScopeEventsRead, noQuery: true, handle: h.getReplay},
@@ -54,6 +57,11 @@ type (
 		Filter event.DeadFilter `json:"filter"`
 		Rate   *int             `json:"rate"`
 		All    bool             `json:"all"`
+	}
+	recoveryIn struct {
+		From time.Time `json:"from"`
+		To   time.Time `json:"to"`
+		Rate *int      `json:"rate"`
 	}
 	replaysOut struct {
 		Replays []event.ReplayJob `json:"replays"`
@@ -70,6 +78,9 @@ func (in *replayIn) check(c *model.Catalogue) error {
 	if in.Filter.CatchesUp() {
 		checkCatchUpFilter(&in.Filter, &v)
 	}
+	if in.Filter.Recover {
+		v.Add("filter.recover", "cannot be set: start a recovery with POST /events/1/profiles/{profileId}/recover")
+	}
 	in.Filter.From, in.Filter.To = in.Filter.From.UTC(), in.Filter.To.UTC()
 	switch empty := in.Filter == (event.DeadFilter{}); {
 	case empty && !in.All: // a filter that was lost on the way must not select everything
@@ -77,13 +88,17 @@ func (in *replayIn) check(c *model.Catalogue) error {
 	case !empty && in.All:
 		v.Add("all", "cannot be combined with a filter")
 	}
+	in.checkRate(&v)
+	return v.Err()
+}
+
+func (in *replayIn) checkRate(v *model.Violations) {
 	if in.Rate == nil {
 		in.Rate = new(event.DefaultReplayRate)
 	}
 	if *in.Rate < 1 || *in.Rate > event.MaxReplayRate {
 		v.Add("rate", "must be a whole number between 1 and %d", event.MaxReplayRate)
 	}
-	return v.Err()
 }
 
 func checkCatchUpFilter(f *event.DeadFilter, v *model.Violations) {
@@ -177,34 +192,89 @@ func (h *replayHandler) readReplay(r *request) (in replayIn, _ error) {
 	return in, h.checkReplayProfile(r.ctx(), r, r.caller.account, in.Filter)
 }
 
-func (h *replayHandler) countReplay(r *request) error {
-	in, err := h.readReplay(r)
+// readRecovery reads a request to start or count a recovery. INV api-catch-up-reads.
+func (h *replayHandler) readRecovery(r *request) (in replayIn, _ error) {
+	if !model.ScopeEventsRead.Allows(r.caller.scopes) {
+		return in, model.Errorf(model.CodeForbidden, "recovering events also requires the scope %s, because it sends past events that the endpoint never had", model.ScopeEventsRead)
+	}
+	var body recoveryIn
+	if err := r.decode(&body); err != nil {
+		return in, err
+	}
+	in = replayIn{Filter: event.DeadFilter{Recover: true, ProfileID: r.param("profileId"), From: body.From.UTC(), To: body.To.UTC()}, Rate: body.Rate}
+	var v model.Violations
+	if body.From.IsZero() {
+		v.Add("from", "is required: set the time since when events were missed")
+	}
+	checkRange(body.From, body.To, "", &v)
+	if in.checkRate(&v); v.Err() != nil {
+		return in, v.Err()
+	}
+	if model.CheckID(in.Filter.ProfileID) != "" {
+		return in, errNoProfile()
+	}
+	if err := r.catchUp(); err != nil { // it may have been repaired through another node just now
+		return in, err
+	}
+	if _, err := h.reader.Profile(r.caller.account, in.Filter.ProfileID); err != nil {
+		return in, notFoundAs(err, errNoProfile())
+	}
+	return in, nil
+}
+
+// count counts the job that read finds in a request.
+func (h *replayHandler) count(r *request, read func(*request) (replayIn, error)) (n event.ReplayCount, _ error) {
+	in, err := read(r)
 	if err != nil {
-		return err
+		return n, err
 	}
 	counter, ok := h.archive.(ReplayCounter)
 	if !ok {
-		return model.Errorf(model.CodeUnavailable, "this node cannot count replays")
+		return n, model.Errorf(model.CodeUnavailable, "this node cannot count replays")
 	}
-	n, err := counter.CountReplay(r.ctx(), r.caller.account, in.Filter)
+	return counter.CountReplay(r.ctx(), r.caller.account, in.Filter)
+}
+
+func (h *replayHandler) countReplay(r *request) error {
+	n, err := h.count(r, h.readReplay)
 	if err != nil {
 		return err
 	}
 	return r.json(http.StatusOK, n)
 }
 
-// startReplay makes a job that sends deliveries again, or catches a subscription up.
-func (h *replayHandler) startReplay(r *request) error {
-	in, err := h.readReplay(r)
+func (h *replayHandler) countRecovery(r *request) error {
+	n, err := h.count(r, h.readRecovery)
 	if err != nil {
 		return err
 	}
+	return r.json(http.StatusOK, client.RecoveryCount{
+		Recovery: n.Kinds, Count: n.Count, Unrecoverable: n.Skipped.Total(), Skipped: n.Skipped, Earlier: n.Earlier, More: n.More, MayRepeat: n.MayRepeat, Coverage: n.Coverage,
+	})
+}
+
+// starts returns a handler that starts the job which read finds in a request.
+func (h *replayHandler) starts(read func(*request) (replayIn, error)) func(*request) error {
+	return func(r *request) error {
+		in, err := read(r)
+		if err != nil {
+			return err
+		}
+		return h.startReplay(r, &in)
+	}
+}
+
+// startReplay makes a job that sends deliveries again, catches a subscription up, or recovers a profile's events.
+func (h *replayHandler) startReplay(r *request, in *replayIn) (err error) {
 	ctx, cancel := r.writeCtx()
 	defer cancel()
 	account, id := r.caller.account, newEventID()
-	if f := &in.Filter; f.CatchesUp() { // also in the caller's own account: it decides who gets events
+	switch f := &in.Filter; { // the first two also in the caller's own account: they decide who gets events
+	case f.CatchesUp():
 		err = h.audit.auditAction(ctx, r, account, "subscription.catch-up", f.Channel+"/"+f.SubscriptionID)
-	} else {
+	case f.Recover:
+		err = h.audit.auditAction(ctx, r, account, "profile.recover", f.ProfileID)
+	default:
 		err = h.audit.auditReplay(ctx, r, account, "replay.start", id)
 	}
 	if err != nil {

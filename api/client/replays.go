@@ -109,7 +109,7 @@ func (c *Client) StartReplay(ctx context.Context, r ReplayRequest) (event.Replay
 // RecoveryRequest says which events a profile gets back.
 type RecoveryRequest struct {
 	// From is required. It selects the events that were accepted or given up since then. Those
-	// that still wait are selected however old they are.
+	// that still wait are selected whatever From and To say.
 	From time.Time `json:"from"`
 	// To leaves out the events that were accepted at or after it. Zero means now.
 	To time.Time `json:"to,omitzero"`
@@ -127,7 +127,7 @@ type RecoveryCount struct {
 	Unrecoverable int `json:"unrecoverable"`
 	// Skipped divides Unrecoverable by reason.
 	Skipped event.Skipped `json:"skipped,omitzero"`
-	// Earlier is the number of events that failed before From. An earlier From would include them.
+	// Earlier is the number of dead letters from before From. An earlier From would include them.
 	Earlier int `json:"earlier,omitempty"`
 	// More reports whether counting was stopped after 5 seconds, so that the numbers may be higher.
 	More bool `json:"more,omitempty"`
@@ -146,8 +146,8 @@ func (c *Client) CountRecovery(ctx context.Context, profileID string, r Recovery
 
 // Recover starts a replay job that sends a profile each event that it has missed, once and oldest
 // first: those that failed, are waiting or were never sent, in all its channels. Follow its
-// progress with [Client.Replay]. If a recovery of the profile that covers r is running, it returns
-// that one.
+// progress with [Client.Replay]. The same request within two seconds returns the same job. A disabled
+// profile is refused, and the job of a paused one waits.
 //
 // It calls POST /events/1/profiles/{profileId}/recover and requires the scopes events:resend and events:read.
 func (c *Client) Recover(ctx context.Context, profileID string, r RecoveryRequest) (event.ReplayJob, error) {
