@@ -436,6 +436,13 @@ func clientWatch(t *testing.T, c *client.Client, m tried) {
 	if l := answerOf[[]event.ReplayJob](t, m, "Replays")(c.Replays(ctx)); len(l) != 3 {
 		t.Errorf("Replays: %+v", l)
 	}
+	since := client.RecoveryRequest{From: time.Now().UTC()}
+	if n := answerOf[client.RecoveryCount](t, m, "CountRecovery")(c.CountRecovery(ctx, "prof-1", since)); n.Count != 7 || !n.Incomplete {
+		t.Errorf("CountRecovery: %+v", n)
+	}
+	if j := answerOf[event.ReplayJob](t, m, "Recover")(c.Recover(ctx, "prof-1", since)); !j.Filter.Recover || !j.Filter.From.Equal(since.From) {
+		t.Errorf("Recover: %+v", j)
+	}
 	if j := answerOf[event.ReplayJob](t, m, "Replay")(c.Replay(ctx, job.ID)); j.State != event.ReplayRunning || j.Total != 7 {
 		t.Errorf("Replay: %+v", j)
 	}

@@ -15,7 +15,7 @@ var opened = map[string]string{
 	"events": "events", "test": "test events", "dead-letters": "dead letters", "replay": "dead letters", "replays": "replays", "count": "replays", "cancel": "cancel", "tail": "tail",
 	"match": "match", "evaluate": "match", "stats": "statistics", "series": "statistics", "usage": "statistics", "destinations": "destinations",
 	"erasures": "erase", "poll": "polls", "confirm": "confirm",
-	"resend": "resend", "retry": "resend", "body": "deliveries", "missed": "dead letters",
+	"resend": "resend", "retry": "resend", "recover": "resend", "body": "deliveries", "missed": "dead letters",
 	"accounts": "account", "configuration": "subscriptions", "endpoints": "profiles", "portal-links": "portal links", "keys": "keys", "users": "users", "audit": "audit log", "quotas": "quotas",
 	"nodes": "nodes", "partitions": "partitions", "health": "health", "digests": "digests", "backup": "backup", "drain": "drain", "transfer": "leader", "master-keys": "master keys", "signing-secret": "signing secret", "join-tokens": "join tokens", "authority": "authority",
 	"channels": "catalogue", "defaults": "catalogue",
