@@ -1,8 +1,10 @@
 package access
 
 import (
+	"cmp"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 
 	"example.com/belfry/api/client"
@@ -83,11 +85,37 @@ type auditGroup struct {
 // verbTones maps the verb of an audit action to its colour.
 var verbTones = map[string]string{"create": "ok", "update": "info", "delete": "bad", "reveal": "warn"}
 
-// AuditRowOf returns the row for an audit record. If inPortal is set, the record first passes through
-// [web.AuditForCustomer].
+// customerNames has the portal's names for those kinds of objects and fields that it calls otherwise
+// than the API.
+var customerNames = map[string]string{"profile": "endpoint", "profileId": "endpoint", "maxBucketSize": "batch size"}
+
+// forCustomer returns r with the kinds of objects, the channels and the fields named as in the portal.
+// IDs and values stay as they were recorded.
+func forCustomer(r client.AuditRecord) client.AuditRecord {
+	name := func(s string) string { return cmp.Or(customerNames[s], s) }
+	id := func(kind, s string) string {
+		if channel, rest, ok := strings.Cut(s, "/"); ok && kind == "subscription" {
+			return web.ChannelName(channel) + "/" + rest
+		}
+		return s
+	}
+	if kind, verb, ok := strings.Cut(r.Action, "."); ok {
+		r.Action, r.Object = name(kind)+"."+verb, id(kind, r.Object)
+	}
+	r.Changes = slices.Clone(r.Changes)
+	for i, c := range r.Changes {
+		if kind, rest, ok := strings.Cut(c.Object, " "); ok {
+			r.Changes[i].Object = name(kind) + " " + id(kind, rest)
+		}
+		r.Changes[i].Member = name(c.Member)
+	}
+	return r
+}
+
+// AuditRowOf returns the row for an audit record, in the portal's words if inPortal is set.
 func AuditRowOf(r client.AuditRecord, inPortal bool) AuditRow {
 	if inPortal {
-		r = web.AuditForCustomer(r)
+		r = forCustomer(r)
 	}
 	row := AuditRow{AuditRecord: r, What: r.Action, Who: r.Actor}
 	if object, verb, ok := strings.Cut(r.Action, "."); ok {
