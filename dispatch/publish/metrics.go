@@ -14,6 +14,7 @@ const (
 	outcomeUnmatched = "unmatched" // accepted without deliveries
 	outcomeDuplicate = "duplicate"
 	outcomeConflict  = "conflict" // in a request with a conflicting id
+	outcomeRejected  = "rejected" // invalid, so that it is never accepted
 	outcomeRefused   = "refused"  // in a request refused for another reason
 	outcomeUnknown   = "unknown"
 )
@@ -62,7 +63,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		}),
 	}
 	for _, o := range []string{
-		outcomeAccepted, outcomeUnmatched, outcomeDuplicate, outcomeConflict, outcomeRefused, outcomeUnknown,
+		outcomeAccepted, outcomeUnmatched, outcomeDuplicate, outcomeConflict, outcomeRejected, outcomeRefused, outcomeUnknown,
 	} {
 		m.events.WithLabelValues(o)
 	}

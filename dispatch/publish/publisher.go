@@ -275,9 +275,59 @@ func New(o Options) (*Publisher, error) {
 // the client can be sent again. If an account is refused because of its filters,
 // the events of the others are accepted, and the error, CodeUnknownOutcome, says so.
 func (p *Publisher) Publish(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
+	return p.publishPart(ctx, es, whole)
+}
+
+// PublishInParts is Publish for a caller that cannot split its events. In place of CodeTooLarge they
+// are accepted in several parts, in their order. If a part fails after an earlier one was accepted,
+// the error is CodeUnknownOutcome.
+func (p *Publisher) PublishInParts(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
+	return p.publishPart(ctx, es, divisible)
+}
+
+// CountUnpublished counts events that were not given to Publish: those that were rejected, and the
+// valid ones that were refused with them.
+func (p *Publisher) CountUnpublished(rejected, refused int) {
+	p.metrics.events.WithLabelValues(outcomeRejected).Add(float64(rejected))
+	p.metrics.events.WithLabelValues(outcomeRefused).Add(float64(refused))
+}
+
+// portion says how events relate to their request.
+type portion int
+
+const (
+	whole     portion = iota // all of it, which must stay together
+	divisible                // all of it
+	divided                  // some of it, and admitted already
+)
+
+// publishHalves publishes events that are too many for one log entry, or for the filters of an account.
+//
+// INV publish-parts-admitted-once: the parts of a request use its rate once.
+func (p *Publisher) publishHalves(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
+	half := len(es) / 2
+	first, err := p.publishPart(ctx, es[:half], divided)
+	if err != nil {
+		p.CountUnpublished(0, len(es)-half)
+		return nil, err
+	}
+	second, err := p.publishPart(ctx, es[half:], divided)
+	if err != nil {
+		return nil, partlyAccepted(err)
+	}
+	return append(first, second...), nil
+}
+
+func (p *Publisher) publishPart(ctx context.Context, es []*event.Event, of portion) ([]event.Receipt, error) {
 	begin := time.Now()
 	s := sifted{events: es}
-	receipts, deliveries, err := p.publish(ctx, &s)
+	receipts, deliveries, err := p.publish(ctx, &s, of)
+	if of != whole && len(es) > 1 && model.CodeOf(err) == model.CodeTooLarge {
+		s.took *= 2 // the filters of the halves need as long again
+		ctx, cancel := s.extend(ctx)
+		defer cancel()
+		return p.publishHalves(ctx, es)
+	}
 	refused := len(es) - len(s.events)
 	es = s.events
 	p.metrics.seconds.Observe(time.Since(begin).Seconds())
@@ -359,7 +409,7 @@ func (p *Publisher) Current() error {
 }
 
 // publish also returns the number of new deliveries.
-func (p *Publisher) publish(ctx context.Context, s *sifted) ([]event.Receipt, int, error) {
+func (p *Publisher) publish(ctx context.Context, s *sifted, of portion) ([]event.Receipt, int, error) {
 	if ctx.Err() != nil {
 		return nil, 0, unavailable("the request ended before its events were processed").WithCause(ctx.Err())
 	}
@@ -378,10 +428,17 @@ func (p *Publisher) publish(ctx context.Context, s *sifted) ([]event.Receipt, in
 			e.CloudEventID = "" // not every node could read it, nor this one after a downgrade
 		}
 	}
-	if err := p.admission.admit(s.events, strict); err != nil {
-		return nil, 0, err
+	if of != divided {
+		if err := p.admission.admit(s.events, strict); err != nil {
+			return nil, 0, err
+		}
 	}
 	*s = p.sift(ctx, s.events)
+	for _, why := range s.refused {
+		if of != whole && why.Code == model.CodeTooLarge {
+			return nil, 0, why // before the other accounts' events are accepted
+		}
+	}
 	s.logged = p.opts.Groups.LogTime()
 	ctx, cancel := s.extend(ctx)
 	defer cancel()
