@@ -28,11 +28,14 @@ type news struct {
 	Page     stats.Page      `json:"page,omitzero"`
 	Refusals []event.Refusal `json:"refusals,omitempty"`
 	Streaks  []stats.Streak  `json:"streaks,omitempty"`
+	// Rejections come only from nodes after release 0.3.
+	Rejections []event.Rejection `json:"rejections,omitempty"`
 }
 
 // heard is what the last round of Follow found.
 type heard struct {
 	refusals    []event.Refusal
+	rejections  []event.Rejection
 	unreachable []string
 }
 
@@ -106,7 +109,7 @@ func (f *follower) pass(ctx context.Context, p *followed) (last news, whole bool
 		}
 		cancel()
 	}
-	return news{Refusals: last.Refusals, Streaks: last.Streaks}, whole
+	return news{Refusals: last.Refusals, Rejections: last.Rejections, Streaks: last.Streaks}, whole
 }
 
 // current brings the copies up to date for a question that they alone answer, and names the
@@ -145,7 +148,7 @@ func (f *follower) serveLeaving(ctx context.Context, from string, _ []byte) ([]b
 
 func (f *follower) serveFigures(_ context.Context, a stats.Ask) (news, error) {
 	r := f.o.Stats
-	return news{Page: r.Page(a), Refusals: r.Refusals(), Streaks: r.Matching.News(f.o.Now())}, nil
+	return news{Page: r.Page(a), Refusals: r.Refusals(), Rejections: r.Rejections(), Streaks: r.Matching.News(f.o.Now())}, nil
 }
 
 func (f *follower) serveNews(_ context.Context, known stats.Versions) (news, error) {
@@ -173,6 +176,7 @@ func (s *Service) fetchNews(ctx context.Context) {
 	for _, p := range s.follower.all() {
 		if n, whole := s.follower.fetch(ctx, p); whole {
 			h.refusals, streaks = append(h.refusals, n.Refusals...), append(streaks, n.Streaks...)
+			h.rejections = append(h.rejections, n.Rejections...)
 		} else {
 			h.unreachable = append(h.unreachable, p.id)
 		}

@@ -13,11 +13,24 @@ import (
 // accounts are counted together.
 const MaxRefused = 1000
 
-// refusals are the posts that this node refused lately, by account.
+// Limits of the rejections that a node tells apart. Further ones are counted together, without a reason.
+const (
+	// MaxRejections is for all accounts.
+	MaxRejections = 1000
+	// MaxAccountRejections is for one account, so that it cannot crowd out the others.
+	MaxAccountRejections = 10
+)
+
+// otherFaults is the reason of rejections beyond the limits.
+const otherFaults = "has one of too many different faults to list: see the responses or the log"
+
+// refusals are the posts that this node refused lately, and the events that it rejected, by account.
 type refusals struct {
-	mu    sync.Mutex
-	of    map[string]event.Refusal
-	swept time.Time
+	mu       sync.Mutex
+	of       map[string]event.Refusal
+	rejected map[string][]event.Rejection
+	kinds    int // in rejected
+	swept    time.Time
 }
 
 // sweep forgets what is over, at most once a second. The caller holds mu.
@@ -25,6 +38,19 @@ func (f *refusals) sweep(now time.Time) {
 	if now.Sub(f.swept).Abs() >= time.Second {
 		f.swept = now
 		maps.DeleteFunc(f.of, func(_ string, r event.Refusal) bool { return now.Sub(r.LastAt) > event.HealthWindow })
+		f.forgetRejections(func(r event.Rejection) bool { return now.Sub(r.LastAt) > event.HealthWindow })
+	}
+}
+
+// forgetRejections drops those that are over. The caller holds mu.
+func (f *refusals) forgetRejections(over func(event.Rejection) bool) {
+	for account, all := range f.rejected {
+		left := slices.DeleteFunc(all, over)
+		if f.kinds -= len(all) - len(left); len(left) == 0 {
+			delete(f.rejected, account)
+		} else {
+			f.rejected[account] = left
+		}
 	}
 }
 
@@ -47,4 +73,40 @@ func (r *Recorder) Refusals() []event.Refusal {
 	defer f.mu.Unlock()
 	f.sweep(r.opts.Now())
 	return slices.Collect(maps.Values(f.of))
+}
+
+// Rejected counts events that were rejected for good, just now.
+func (r *Recorder) Rejected(x event.Rejection) {
+	f, now := &r.refusals, r.opts.Now().UTC()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.sweep(now)
+	find := func() int {
+		return slices.IndexFunc(f.rejected[x.Account], func(known event.Rejection) bool { return known.Kind() == x.Kind() })
+	}
+	if find() < 0 && len(f.rejected[x.Account]) >= MaxAccountRejections {
+		x = event.Rejection{Account: x.Account, Reason: otherFaults, Events: x.Events}
+	}
+	if find() < 0 && f.kinds >= MaxRejections {
+		x = event.Rejection{Reason: otherFaults, Events: x.Events}
+	}
+	x.Since, x.LastAt = now, now
+	if i := find(); i >= 0 {
+		f.rejected[x.Account][i] = f.rejected[x.Account][i].Plus(x)
+		return
+	}
+	if f.rejected == nil {
+		f.rejected = map[string][]event.Rejection{}
+	}
+	f.rejected[x.Account] = append(f.rejected[x.Account], x)
+	f.kinds++
+}
+
+// Rejections returns those of the last event.HealthWindow, in no order.
+func (r *Recorder) Rejections() []event.Rejection {
+	f := &r.refusals
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.sweep(r.opts.Now())
+	return slices.Concat(slices.Collect(maps.Values(f.rejected))...)
 }

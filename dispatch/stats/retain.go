@@ -57,10 +57,14 @@ func (r *Recorder) Retain(exists func(account, profileID string) bool) {
 	for _, f := range r.Refusals() {
 		gone[f.Account] = f.Account != "" && !exists(f.Account, "")
 	}
+	for _, x := range r.Rejections() {
+		gone[x.Account] = x.Account != "" && !exists(x.Account, "")
+	}
 	r.Matching.forget(gone)
 	r.refusals.mu.Lock()
 	defer r.refusals.mu.Unlock()
 	maps.DeleteFunc(r.refusals.of, func(account string, _ event.Refusal) bool { return gone[account] })
+	r.refusals.forgetRejections(func(x event.Rejection) bool { return gone[x.Account] })
 }
 
 func (m *Matching) accounts() (all []string) {
