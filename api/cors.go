@@ -16,7 +16,7 @@ const preflightAge = "600"
 // exposedHeaders are those of our answers that a page may read.
 var exposedHeaders = strings.Join([]string{
 	"Accept-Encoding", "Allow", "Belfry-Error-Code", headerIgnored, headerIgnoredMembers, headerWarning, headerRemoved, headerNode, headerStaleness, "Content-Disposition", "ETag",
-	"Location", "RateLimit", "RateLimit-Policy", "Retry-After", "WWW-Authenticate", headerRequestID,
+	"Location", headerPreferenceApplied, "RateLimit", "RateLimit-Policy", "Retry-After", "WWW-Authenticate", headerRequestID,
 }, ", ")
 
 // cors lets pages of other origins call the API, where the operator has named

@@ -2,8 +2,6 @@ package api
 
 import (
 	"net/http"
-	"strconv"
-	"strings"
 	"time"
 
 	"example.com/belfry/api/client"
@@ -86,7 +84,7 @@ func (h *eventHealthHandler) endingCertificates(account string) (expired, expiri
 // caller's if it was not read. A reason that is about one of them is told to that one alone.
 func (r *request) countRefusal(e *model.Error) {
 	health := r.s.o.EventHealth
-	if health == nil || r.route.path != eventsPath || r.route.method != http.MethodPost || r.caller.account == "" {
+	if health == nil || !r.route.posts() || r.caller.account == "" {
 		return
 	}
 	if len(r.posted) == 0 {
@@ -94,12 +92,14 @@ func (r *request) countRefusal(e *model.Error) {
 		return
 	}
 	var about string
-	place, _, _ := strings.Cut(strings.TrimPrefix(e.Field, "/"), "/")
-	if i, err := strconv.Atoi(place); err == nil && i < len(r.posted) {
+	if i, _, ok := cutPlace(e.Field); ok && i < len(r.posted) && r.posted[i] != nil {
 		about = r.posted[i].Account
 	}
 	told := map[string]bool{}
 	for _, posted := range r.posted {
+		if posted == nil {
+			continue
+		}
 		reason := e.Message
 		if about != "" && posted.Account != about {
 			reason = "they were in the same request as other events that were rejected"

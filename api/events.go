@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"mime"
 	"net/http"
@@ -25,12 +26,18 @@ const (
 	typeNDJSON     = "application/x-ndjson"
 	typeCloudEvent = "application/cloudevents+json"
 	typeCloudBatch = "application/cloudevents-batch+json"
+
+	// The preference of RFC 7240 that a post may have, also as a query parameter.
+	paramHandling           = "handling"
+	lenient                 = "lenient"
+	headerPreferenceApplied = "Preference-Applied"
 )
 
 // eventHandler serves the publishing of events, and shows single ones.
 type eventHandler struct {
 	reader        ConfigReader
 	events        Events
+	batches       Batches
 	tracer        Tracer
 	intake        Intake
 	urls          URLPolicy
@@ -50,17 +57,123 @@ func (h *eventHandler) routes() []route {
 	return requires(h.events, noEvents, []route{
 		{
 			method: http.MethodPost, path: eventsPath, scope: model.ScopeEventsWrite, account: byEvent, delivers: true, maxBody: h.maxBody,
-			media: []string{typeJSON, typeNDJSON, typeCloudEvent, typeCloudBatch}, checksMedia: true, frequent: true, handle: h.publishEvents,
+			media: []string{typeJSON, typeNDJSON, typeCloudEvent, typeCloudBatch}, checksMedia: true, frequent: true,
+			params: []string{paramHandling}, handle: h.publishEvents,
 		},
 		{method: http.MethodGet, path: eventsPath + "/{eventId}", scope: model.ScopeEventsRead, handle: h.getEvent},
 	})
 }
 
+// posting is what the chain knows of a post of events. It is zero for other requests.
+type posting struct {
+	// lenient: events are rejected one by one, also for the account that the request names.
+	lenient bool
+	// fresh: the node had every change that was answered before the credentials were read.
+	fresh bool
+	// told: what was rejected is in metrics, health and log.
+	told bool
+}
+
+func postingOf(r *request) posting {
+	if !r.route.posts() {
+		return posting{}
+	}
+	handling := cmp.Or(r.query.Get(paramHandling), preference(r.http.Header["Prefer"], paramHandling))
+	if !strings.EqualFold(handling, lenient) {
+		return posting{}
+	}
+	return posting{lenient: true, fresh: r.s.auth.newcomers.fresh()}
+}
+
+// posts reports whether the route is the one that takes events.
+func (rt *route) posts() bool { return rt.method == http.MethodPost && rt.path == eventsPath }
+
+// preference returns the value of the first preference with that name in Prefer headers (RFC 7240, 2).
+func preference(headers []string, name string) string {
+	for _, rest := range headers {
+		for rest != "" {
+			var one string
+			one, rest = cutUnquoted(rest, ',')
+			one, _ = cutUnquoted(one, ';') // its parameters
+			if token, value, _ := strings.Cut(one, "="); strings.EqualFold(strings.TrimSpace(token), name) {
+				if value = strings.TrimSpace(value); len(value) >= 2 && value[0] == '"' && value[len(value)-1] == '"' {
+					return strings.ReplaceAll(value[1:len(value)-1], `\`, "")
+				}
+				return value
+			}
+		}
+	}
+	return ""
+}
+
+// cutUnquoted cuts s at the first sep that is in no quoted string.
+func cutUnquoted(s string, sep byte) (before, after string) {
+	quoted := false
+	for i := 0; i < len(s); i++ {
+		switch {
+		case s[i] == '"':
+			quoted = !quoted
+		case s[i] == '\\' && quoted:
+			i++
+		case s[i] == sep && !quoted:
+			return s[:i], s[i+1:]
+		}
+	}
+	return s, ""
+}
+
 // submission is a request to publish, taken apart.
 type submission struct {
-	events []*event.Event
+	event.Batch
+	form   event.Form
 	single bool // one event that is no item of a list
 	cloud  bool // CloudEvents
+	binary bool // a CloudEvent whose attributes are headers
+}
+
+// valid returns the events that are not rejected.
+func (in *submission) valid() []*event.Event {
+	if len(in.Faults) == 0 {
+		return in.Events
+	}
+	es := make([]*event.Event, 0, len(in.Events)-len(in.Faults))
+	for i, e := range in.Events {
+		if in.Faults[i] == nil {
+			es = append(es, e)
+		}
+	}
+	return es
+}
+
+// reject rejects an event for a field, which has its name in belfry's own format.
+func (in *submission) reject(i int, field, reason string) {
+	in.Reject(i, &event.Error{Pointer: in.pointer(field), Reason: reason})
+}
+
+const usedID = "was already used for an event with different content"
+
+// settle takes the receipts of the valid events, rejects those in conflict, and returns the receipts of all.
+func (in *submission) settle(ofValid []event.Receipt, leniently bool) []event.Receipt {
+	all := ofValid
+	if len(in.Faults) > 0 {
+		all = make([]event.Receipt, len(in.Events))
+		for i, e := range in.Events {
+			if in.Faults[i] == nil {
+				all[i], ofValid = ofValid[0], ofValid[1:]
+			} else if e.GivenID {
+				all[i].EventID = e.ID
+			}
+		}
+	}
+	for i := range all {
+		if all[i].Conflict {
+			in.reject(i, "/eventId", usedID)
+		}
+		if f := in.Faults[i]; f != nil && leniently {
+			all[i] = event.Receipt{EventID: all[i].EventID, Status: event.Rejected, Conflict: all[i].Conflict, Field: f.Pointer, Reason: f.Reason}
+		}
+	}
+	return all
 }
 
 // intakeTurn is the way of one post through the Intake.
@@ -93,8 +206,8 @@ func (t *intakeTurn) leave() {
 	}
 }
 
-// publishEvents takes one event, an array or lines of them: all or none, but
-// for those of a list whose id belongs to another event.
+// publishEvents takes one event, an array or lines of them: all or none, but for those of a list whose
+// id belongs to another event. A lenient post takes all that are valid, or none.
 func (h *eventHandler) publishEvents(r *request) error {
 	adopt := func([]*event.Event) {}
 	if h.tracer != nil {
@@ -106,49 +219,102 @@ func (h *eventHandler) publishEvents(r *request) error {
 	if err != nil {
 		return err
 	}
-	adopt(in.events)
-	if err := r.admit(in.events); err != nil {
-		return in.publishError(err)
-	}
-	r.posted = in.events
-	if err := r.checkOverrides(h.urls, in.events, in.single); err != nil {
-		return err
-	}
-	ctx, cancel := r.writeCtx()
-	defer cancel()
-	receipts, err := h.events.Publish(ctx, in.events)
+	r.posted = in.valid()
+	adopt(r.posted)
+	receipts, err := h.publish(r, r.posted)
 	if err != nil {
-		return in.publishError(err)
+		return in.publishError(in.placed(r, err))
 	}
 	turn.count(receipts)
-	if in.single && len(receipts) == 1 && receipts[0].Conflict {
-		return in.publishError(&model.Error{Code: model.CodeConflict, Field: "/0/eventId", Message: "was already used for an event with different content"})
+	rejected := len(in.Faults) // the publisher has counted conflicts
+	if receipts = in.settle(receipts, r.post.lenient); len(in.Faults) > 0 {
+		tellRejections(r, in.Batch, rejected, 0)
+	}
+	if r.post.lenient {
+		r.header()[headerPreferenceApplied] = []string{paramHandling + "=" + lenient}
+	} else if in.single && len(in.Faults) > 0 {
+		return in.publishError(&model.Error{Code: model.CodeConflict, Field: "/0/eventId", Message: usedID})
 	}
 	return r.json(http.StatusAccepted, client.Receipts{Events: listOf(receipts)})
 }
 
-// submission reads the body in the form that the headers tell.
-func (h *eventHandler) submission(r *request, turn *intakeTurn) (submission, error) {
+func (h *eventHandler) publish(r *request, es []*event.Event) ([]event.Receipt, error) {
+	if len(es) == 0 {
+		return nil, nil
+	}
+	ctx, cancel := r.writeCtx()
+	defer cancel()
+	if r.post.lenient && h.batches != nil {
+		return h.batches.PublishInParts(ctx, es)
+	}
+	return h.events.Publish(ctx, es)
+}
+
+// placed makes the positions in an error about the valid events those of the body, and r.posted fit them.
+func (in *submission) placed(r *request, err error) error {
+	e, ok := errors.AsType[*model.Error](err)
+	if !ok || len(in.Faults) == 0 {
+		return err
+	}
+	var places []int
+	r.posted = make([]*event.Event, len(in.Events))
+	for i, posted := range in.Events {
+		if in.Faults[i] == nil {
+			places, r.posted[i] = append(places, i), posted
+		}
+	}
+	return repointed(e, func(p string) string {
+		if i, rest, ok := cutPlace(p); ok && i < len(places) {
+			return "/" + strconv.Itoa(places[i]) + rest
+		}
+		return p
+	})
+}
+
+// cutPlace splits a pointer into the position of an event and the rest.
+func cutPlace(pointer string) (i int, rest string, ok bool) {
+	place, _, _ := strings.Cut(strings.TrimPrefix(pointer, "/"), "/")
+	i, err := strconv.Atoi(place)
+	return i, strings.TrimPrefix(pointer, "/"+place), err == nil && i >= 0
+}
+
+// binaryMode reports whether a request is a CloudEvent whose attributes are headers.
+func binaryMode(h http.Header) bool {
+	t := mediaType(h.Get("Content-Type"))
+	return t != typeCloudEvent && t != typeCloudBatch && event.Binary(h)
+}
+
+// formOf reads from headers and query how a body is to be taken.
+func formOf(r *request) (in submission, _ error) {
+	if vs := r.query[paramHandling]; len(vs) > 1 || len(vs) == 1 && vs[0] != lenient && vs[0] != "strict" {
+		return in, model.Invalid(paramHandling, "must be strict or lenient")
+	}
 	media := r.http.Header.Get("Content-Type")
-	t := mediaType(media)
-	var form event.Form
-	in, binary := submission{}, false
-	switch {
+	switch t := mediaType(media); {
 	case t == typeCloudEvent:
-		form, in.single, in.cloud = event.FormCloudEvent, true, true
+		in.form, in.single, in.cloud = event.FormCloudEvent, true, true
 	case t == typeCloudBatch:
-		form, in.cloud = event.FormCloudBatch, true
+		in.form, in.cloud = event.FormCloudBatch, true
 	case event.Binary(r.http.Header): // its attributes are headers, and the Content-Type is that of its data
 		if media != "" && (!event.JSONMedia(media) || strings.HasPrefix(strings.ToLower(media), "application/cloudevents")) {
-			return submission{}, model.Errorf(codeMediaType, "the Content-Type of a CloudEvent in binary mode must be application/json or end in +json")
+			return in, model.Errorf(codeMediaType, "the Content-Type of a CloudEvent in binary mode must be application/json or end in +json")
 		}
-		binary, in.single, in.cloud = true, true, true
+		in.binary, in.single, in.cloud = true, true, true
 	case t == typeNDJSON:
-		form = event.FormNDJSON
+		in.form = event.FormNDJSON
 	case t == typeJSON || r.http.ContentLength == 0: // an empty body is complained about as such
-		form = event.FormJSON
+		in.form = event.FormJSON
 	default:
-		return submission{}, r.badMedia()
+		return in, r.badMedia()
+	}
+	return in, nil
+}
+
+// submission reads the body in the form that the headers tell, and checks its events.
+func (h *eventHandler) submission(r *request, turn *intakeTurn) (submission, error) {
+	in, err := formOf(r)
+	if err != nil {
+		return in, err
 	}
 	buf, ok := h.buffers.Get().(*bytes.Buffer)
 	if !ok {
@@ -164,11 +330,20 @@ func (h *eventHandler) submission(r *request, turn *intakeTurn) (submission, err
 		err = turn.enter(r, len(b))
 	}
 	if err != nil {
-		return submission{}, err
+		return in, err
 	}
-	if form == event.FormJSON && !binary {
+	if in.form == event.FormJSON && !in.binary {
 		in.single = bytes.HasPrefix(bytes.TrimLeft(b, " \t\r\n"), []byte{'{'})
 	}
+	if r.post.lenient {
+		err = h.checkLeniently(r, &in, b)
+	} else {
+		err = h.checkStrictly(r, &in, b)
+	}
+	return in, err
+}
+
+func (h *eventHandler) options(r *request) event.Options {
 	o := event.Options{
 		Account: r.caller.account, AnyAccount: r.anyAccount(), IsAccount: r.meansOurs, ReceivedAt: h.now().UTC(), MaxEventBytes: h.maxEventBytes, MaxEvents: h.maxEvents,
 		CheckPayload: h.payloads.check, NewID: newEventID, Traces: h.tracer != nil,
@@ -176,13 +351,95 @@ func (h *eventHandler) submission(r *request, turn *intakeTurn) (submission, err
 	if known, ok := h.events.(RepeatFinder); ok {
 		o.Repeats = known.Repeats
 	}
-	in.events, err = decodeCurrent(r, func(c *model.Catalogue) ([]*event.Event, error) {
-		if o.Catalogue = c; binary {
-			return event.DecodeBinary(r.http.Header, b, o)
+	return o
+}
+
+// checkStrictly fails at the first fault. Whoever looks at metrics, health or log learns of all.
+func (h *eventHandler) checkStrictly(r *request, in *submission, body []byte) (err error) {
+	o := h.options(r)
+	in.Events, err = decodeCurrent(r, func(c *model.Catalogue) ([]*event.Event, error) {
+		if o.Catalogue = c; in.binary {
+			return event.DecodeBinary(r.http.Header, body, o)
 		}
-		return event.Decode(b, form, o)
+		return event.Decode(body, in.form, o)
 	})
-	return in, err
+	if err == nil {
+		err = in.publishError(r.admit(in.Events))
+	}
+	if err == nil {
+		err = r.checkOverrides(h.urls, in.Events, in.single)
+	}
+	rejected := isRejection(err) || model.CodeOf(err) == model.CodeConflict
+	if rejected && h.checkEach(&accounts{r: r, current: true}, in, body) == nil && len(in.Faults) > 0 {
+		tellRejections(r, in.Batch, len(in.Faults), len(in.Events)-len(in.Faults))
+	}
+	return err
+}
+
+// checkLeniently fails only for the body as a whole, or for now.
+//
+// INV api-rejected-for-good: the sender drops a rejected event, so none is rejected by a state that
+// lacks an answered change, or for what an upgrade will bring.
+func (h *eventHandler) checkLeniently(r *request, in *submission, body []byte) error {
+	if err := r.refresh(); err != nil {
+		return err
+	}
+	look := accounts{r: r}
+	err := h.checkEach(&look, in, body)
+	if err == nil && len(in.Faults) > 0 && !r.post.fresh {
+		// Not refresh, which leaves it to the publisher to refuse when there is no leader.
+		if err := r.catchUp(); err != nil {
+			return err
+		}
+		if err := r.s.identify(r); err != nil { // the scopes may have changed too
+			return err
+		}
+		look.current = true
+		err = h.checkEach(&look, in, body)
+	}
+	for i := range in.Events {
+		if f := in.Faults[i]; err == nil && f != nil && f.Awaited {
+			return in.publishError(&model.Error{Code: model.CodeUnavailable, Field: "/" + strconv.Itoa(i) + f.Pointer, Message: f.Reason})
+		}
+	}
+	return err
+}
+
+// checkEach decodes the body and finds the fault of each event.
+func (h *eventHandler) checkEach(look *accounts, in *submission, body []byte) (err error) {
+	r := look.r
+	o := h.options(r)
+	if o.Catalogue = r.catalogue(); in.binary {
+		in.Batch = event.DecodeEachBinary(r.http.Header, body, o)
+	} else if in.Batch, err = event.DecodeEach(body, in.form, o); err != nil {
+		return eventError(err)
+	}
+	wrong := map[string]string{r.caller.account: ""}
+	if r.post.lenient {
+		if wrong[r.caller.account], err = look.admitNamed(); err != nil {
+			return err
+		}
+	}
+	for i, e := range in.Events {
+		if in.Faults[i] != nil {
+			continue
+		}
+		msg, known := wrong[e.Account]
+		if !known {
+			if msg, err = look.admit(e.Account); err != nil {
+				return err
+			}
+			wrong[e.Account] = msg
+		}
+		if msg != "" {
+			in.reject(i, "/accountId", msg)
+		} else if fault, err := checkOverride(r, h.urls, e); err != nil {
+			return err
+		} else if fault != nil {
+			in.Reject(i, fault)
+		}
+	}
+	return nil
 }
 
 // mediaType is a Content-Type without its parameters; empty: it is malformed.
@@ -218,52 +475,67 @@ func eventError(err error) error {
 	return &model.Error{Code: code, Field: e.Pointer, Message: e.Reason}
 }
 
-// checkOverrides asks the policy about the URLs that came with the events. The
-// dialer asks again, after DNS. An older node would send a form as JSON.
+// checkOverrides refuses events at the first fault that checkOverride finds.
 func (r *request) checkOverrides(urls URLPolicy, es []*event.Event, single bool) error {
 	for i, e := range es {
-		if e.Webhook == nil {
+		fault, err := checkOverride(r, urls, e)
+		if err != nil {
+			return err
+		}
+		if fault == nil {
 			continue
 		}
-		at := "/webhook/"
+		refusal := &model.Error{Code: model.CodeInvalid, Field: fault.Pointer, Message: fault.Reason}
+		if fault.Awaited {
+			refusal.Code = model.CodeConflict
+		}
 		if !single {
-			at = "/" + strconv.Itoa(i) + at
+			refusal.Field = "/" + strconv.Itoa(i) + fault.Pointer
 		}
-		if model.IsForm(e.Webhook.ContentType) && featureLevel(r.s.o.FeatureLevel).belowThree() {
-			return &model.Error{Code: model.CodeConflict, Field: at + "contentType", Message: needsUpgrade}
-		}
-		if urls == nil || e.Webhook.URL == "" {
-			continue
-		}
-		err := urls.CheckURL(e.Webhook.URL)
-		if err == nil {
-			continue
-		}
-		if me, ok := errors.AsType[*model.Error](err); ok && me.Code == model.CodeInvalid {
-			return model.Invalid(at+"url", "%s", me.Message)
-		}
-		return err
+		return refusal
 	}
 	return nil
 }
 
+// checkOverride asks the policy about the URL that came with an event. The
+// dialer asks again, after DNS. An older node would send a form as JSON.
+func checkOverride(r *request, urls URLPolicy, e *event.Event) (*event.Error, error) {
+	switch {
+	case e.Webhook == nil:
+	case model.IsForm(e.Webhook.ContentType) && featureLevel(r.s.o.FeatureLevel).belowThree():
+		return &event.Error{Pointer: "/webhook/contentType", Reason: needsUpgrade, Awaited: true}, nil
+	case urls != nil && e.Webhook.URL != "":
+		err := urls.CheckURL(e.Webhook.URL)
+		if me, ok := errors.AsType[*model.Error](err); ok && me.Code == model.CodeInvalid {
+			return &event.Error{Pointer: "/webhook/url", Reason: me.Message}, nil
+		}
+		return nil, err
+	}
+	return nil, nil
+}
+
 // publishError makes the pointers of a refusal fit the form of the body: one
 // event has no position, and a CloudEvent has other names.
-func (in submission) publishError(err error) error {
+func (in *submission) publishError(err error) error {
 	e, ok := errors.AsType[*model.Error](err)
 	if !ok || !in.single && !in.cloud {
 		return err
 	}
+	return repointed(e, in.pointer)
+}
+
+// repointed is a copy of e with other pointers.
+func repointed(e *model.Error, change func(string) string) error {
 	c := *e
-	c.Field = in.pointer(c.Field)
+	c.Field = change(c.Field)
 	c.Fields = slices.Clone(c.Fields)
 	for i := range c.Fields {
-		c.Fields[i].Field = in.pointer(c.Fields[i].Field)
+		c.Fields[i].Field = change(c.Fields[i].Field)
 	}
 	return &c
 }
 
-func (in submission) pointer(p string) string {
+func (in *submission) pointer(p string) string {
 	if rest, cut := strings.CutPrefix(p, "/0/"); cut && in.single {
 		p = "/" + rest
 	}

@@ -62,7 +62,7 @@ func (s *Server) routes() []route {
 		),
 		taking(byQuery,
 			erasures.guard((&eventHandler{
-				reader: o.Reader, events: o.Events, tracer: o.Tracer, intake: o.Intake, urls: o.URLs, processors: o.Processors,
+				reader: o.Reader, events: o.Events, batches: o.Batches, tracer: o.Tracer, intake: o.Intake, urls: o.URLs, processors: o.Processors,
 				now: o.Now, maxBody: o.Limits.EventBody, maxEventBytes: o.Limits.EventBytes, maxEvents: o.Limits.BatchEvents,
 			}).routes()),
 			erasures.guard((&eventSearchHandler{archive: o.Archive, exports: s.exports}).routes()),

@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"net/http"
 	"slices"
@@ -98,6 +99,7 @@ func (r *request) accountNames() []accountName {
 	for name, ids := range r.http.Header {
 		switch {
 		case name == headerAccount || !strings.Contains(name, "ccount") && !strings.HasPrefix(name, "Belfry"):
+		case name == headerCloudAccount && r.post.lenient && binaryMode(r.http.Header): // checked with its event
 		case name == headerCloudAccount && way == byEvent:
 			for _, id := range ids {
 				if id != "" && (r.anyAccount() || r.meansOurs(id)) { // as in a body
@@ -243,8 +245,17 @@ func (r *request) openAccount() error {
 	if err := r.checkUnreadBody(); err != nil || r.caller.switchedFrom == "" {
 		return err
 	}
+	if r.post.lenient && model.CheckID(r.caller.account) == "" {
+		return nil // see admitNamed
+	}
 	look := accounts{r: r, current: r.route.read}
-	a, err := look.get(r.caller.account)
+	return look.open()
+}
+
+// open is openAccount for another account than that of the credentials.
+func (l *accounts) open() error {
+	r := l.r
+	a, err := l.get(r.caller.account)
 	switch missing := model.CodeOf(err) == model.CodeNotFound; {
 	case missing && r.route.forCustomers:
 		return nil
@@ -347,6 +358,18 @@ func (l *accounts) admit(id string) (wrong string, _ error) {
 		return "", nil
 	}
 	return "", l.r.s.views.auditView(l.r, id)
+}
+
+// admitNamed says what is wrong with the events of the account that a lenient post names.
+func (l *accounts) admitNamed() (wrong string, _ error) {
+	if l.r.caller.switchedFrom == "" {
+		return "", nil
+	}
+	err := l.open()
+	if e, ok := errors.AsType[*model.Error](err); ok && e.Code == model.CodeInvalid {
+		return e.Message, nil
+	}
+	return "", err
 }
 
 // changes reports whether a request of the route may change something.

@@ -30,11 +30,12 @@ type request struct {
 	caller  caller
 	named   accountName    // what caller.account goes by; zero: the credentials
 	counted countedBody    // the body, once it may be read
-	posted  []*event.Event // its events, once their accounts are checked
+	posted  []*event.Event // its events, once they are checked; nil for rejected ones
 	// overShare is why its expressions were not checked.
 	overShare error
 	// preflight: a browser has asked whether a page may make a request.
 	preflight bool
+	post      posting
 	endSpan   func(status int) // nil: it is not traced
 }
 

@@ -190,7 +190,9 @@ type Options struct {
 	Defaults       Defaults
 	SigningSecrets SigningSecrets
 	EventHealth    EventHealth
-	Changes        Changes
+	// Batches nil: lenient posts go to Events, and rejected events are only logged.
+	Batches Batches
+	Changes Changes
 	// Drops nil: the changes of a configuration count no pending deliveries.
 	Drops        Drops
 	Destinations Destinations

@@ -116,7 +116,7 @@ func (h *watchHandler) decodeMatch(r *request, b []byte) (*event.Event, error) {
 		return nil, eventError(err)
 	}
 	if err := r.admit(es); err != nil {
-		return nil, submission{single: true}.publishError(err)
+		return nil, (&submission{single: true}).publishError(err)
 	}
 	return es[0], r.checkOverrides(h.urls, es, true)
 }

@@ -90,12 +90,13 @@ func (n *Node) serveHTTP() error {
 		proxies[i] = p
 	}
 	backups := datadir.Backups{Store: n.store, Outbox: n.outboxes}
+	events := tenant.Events{Queries: queries, Publisher: n.publisher, MatchedAt: n.index.ConfigIndex}
 	srv, err := api.New(api.Options{
 		Sorted: n.store, Activities: queries,
 		Reader: fsm.Shared{Store: n.store}, Older: n.store, Writer: n.writer, ReplayAudit: n.writer, Opener: n.keys.Sealer(),
 		Cluster: wiredCluster(consistency.Cluster{Cluster: n.members, Node: n.cluster, Config: queries.Config, Current: n.publisher.Current}),
 		Fleet:   all, EventGroups: n.eventGroups(), Backup: backups, EventsBackup: backups,
-		Events:  wiredEvents(tenant.Events{Queries: queries, Publisher: n.publisher, MatchedAt: n.index.ConfigIndex}),
+		Events: wiredEvents(events), Batches: tenant.Batches{Events: events, Publisher: n.publisher, Recorder: n.stats},
 		Archive: wiredArchive(queries), Watcher: wiredWatcher(queries), Destinations: queries, Resender: wiredResender(queries), SentBodies: queries,
 		Tester: wiredTester(destination.Tester{Resolver: n.resolver, Sender: n.sender}), URLs: n.guard, SignOuts: signouts.In(n.cfg.DataDir),
 		Ready: ready, Warnings: warnings, Alive: n.Alive, Gatherer: n.reg, Registerer: n.reg, TokenKey: n.keys.DerivedTokenKey(),

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/stats"
 	"example.com/belfry/fsm/model"
 )
 
@@ -24,6 +25,10 @@ type Events struct {
 // Publish implements api.Events. It rejects the whole request while one of its accounts is
 // newer than MatchedAt: the event would be matched against a config without the account.
 func (t Events) Publish(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
+	return t.publish(ctx, es, t.Publisher.Publish)
+}
+
+func (t Events) publish(ctx context.Context, es []*event.Event, next func(context.Context, []*event.Event) ([]event.Receipt, error)) ([]event.Receipt, error) {
 	names := map[string]string{}
 	var renamed []*event.Event
 	for i, e := range es {
@@ -52,7 +57,7 @@ func (t Events) Publish(ctx context.Context, es []*event.Event) ([]event.Receipt
 	if renamed != nil {
 		es = renamed
 	}
-	receipts, err := t.Publisher.Publish(ctx, es)
+	receipts, err := next(ctx, es)
 	if err == nil {
 		t.Service.CountMatches(es, receipts)
 	}
@@ -68,6 +73,30 @@ func (t Events) Repeats(e *event.Event) bool {
 	of := *e
 	of.Account = a.EventName()
 	return t.Publisher.Repeats(&of)
+}
+
+// Batches implements api.Batches.
+type Batches struct {
+	Events    Events
+	Publisher interface {
+		PublishInParts(ctx context.Context, es []*event.Event) ([]event.Receipt, error)
+		CountUnpublished(rejected, refused int)
+	}
+	Recorder *stats.Recorder
+}
+
+// PublishInParts is Events.Publish for events that need not stay together.
+func (t Batches) PublishInParts(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
+	return t.Events.publish(ctx, es, t.Publisher.PublishInParts)
+}
+
+// Count counts events that were not published.
+func (t Batches) Count(rejected, refused int) { t.Publisher.CountUnpublished(rejected, refused) }
+
+// Rejected adds events to the health of their account.
+func (t Batches) Rejected(r event.Rejection) {
+	r.Account = t.Events.name(r.Account)
+	t.Recorder.Rejected(r)
 }
 
 // unknownAccount rejects a request because of the account of one event. It names that

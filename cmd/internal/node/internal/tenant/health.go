@@ -23,9 +23,10 @@ func (t Health) Health(account string, limit int) (event.Health, error) {
 		account = t.name(account)
 	}
 	h, err := t.Service.Health(account)
-	h.Truncated = h.Truncated || len(h.Webhooks) > limit || len(h.Refusals) > limit || len(h.Unmatched) > limit
+	h.Truncated = h.Truncated || len(h.Webhooks) > limit || len(h.Refusals) > limit || len(h.Rejections) > limit || len(h.Unmatched) > limit
 	h.Webhooks = firstKept(h.Webhooks, limit, func(w *event.WebhookHealth) bool { return t.identify(&w.Account, &w.AccountName) })
 	h.Refusals = firstKept(h.Refusals, limit, func(r *event.Refusal) bool { return r.Account == "" || t.identify(&r.Account, &r.AccountName) })
+	h.Rejections = firstKept(h.Rejections, limit, func(r *event.Rejection) bool { return r.Account == "" || t.identify(&r.Account, &r.AccountName) })
 	h.Unmatched = firstKept(h.Unmatched, limit, func(u *event.Unmatching) bool { return t.identify(&u.Account, &u.AccountName) })
 	return h, err
 }
