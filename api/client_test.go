@@ -316,6 +316,12 @@ func clientNode(t *testing.T, c *client.Client, m tried) {
 	if r := answerOf[[]event.Receipt](t, m, "PublishRaw")(c.PublishRaw(ctx, typeNDJSON, []byte(least+"\n"+least), false)); len(r) != 2 {
 		t.Errorf("PublishRaw: %+v", r)
 	}
+	if r := answerOf[[]event.Receipt](t, m, "PublishLenient")(c.PublishLenient(ctx, client.Event{Channel: "SMS", Event: "INBOUND_MESSAGE", AccountID: "nobody", Payload: struct{}{}})); len(r) != 1 || r[0].Field != "/accountId" {
+		t.Errorf("PublishLenient: %+v", r)
+	}
+	if r := answerOf[[]event.Receipt](t, m, "PublishRawLenient")(c.PublishRawLenient(ctx, typeNDJSON, []byte("?"), false)); len(r) != 1 || r[0].Status != event.Rejected {
+		t.Errorf("PublishRawLenient: %+v", r)
+	}
 	if r := answerOf[event.Record](t, m, "Event")(c.Event(ctx, e.EventID)); r.ID != e.EventID || string(r.Payload) != `{"a":1}` {
 		t.Errorf("Event: %+v", r)
 	}

@@ -68,6 +68,7 @@ func (s *Server) chain(r *request) error {
 	if r.query, err = url.ParseQuery(r.http.URL.RawQuery); err != nil {
 		return model.Errorf(model.CodeInvalid, "the query string is not correctly percent-encoded")
 	}
+	r.post = postingOf(r)
 	if r.route.scope != scopePublic {
 		if err := s.identify(r); err != nil {
 			return err
