@@ -58,6 +58,11 @@ type Statistics struct {
 	Period Period
 	Tiles  []web.Tile
 	Charts []chart
+	// From is when the period begins: on a full minute, hour or day, so a little earlier than its label says.
+	From time.Time
+	// OfOne reports whether the figures are those of one profile. In a total, FailingSince is the
+	// earliest of its profiles.
+	OfOne bool
 	// LastDelivery and FailingSince may be zero or lie before the period.
 	LastDelivery, FailingSince time.Time
 	// IncompleteBefore is the time before which figures may be missing, or zero.
@@ -66,7 +71,7 @@ type Statistics struct {
 
 func (s *Statistics) addTotal(v *web.Visit, st client.Stats, p event.ProfileStats) {
 	s.Tiles = healthTiles(p, s.Period, v.Now())
-	s.LastDelivery, s.FailingSince, s.IncompleteBefore = p.LastDeliveredAt, p.FailingSince, st.IncompleteBefore
+	s.From, s.LastDelivery, s.FailingSince, s.IncompleteBefore = st.From, p.LastDeliveredAt, p.FailingSince, st.IncompleteBefore
 }
 
 // AddProfile fills s from the figures of one profile in st and returns those figures. A profile
@@ -79,6 +84,7 @@ func (s *Statistics) AddProfile(v *web.Visit, st client.Stats, id string) event.
 		p.LastDeliveredAt, p.FailingSince = states.Activity[0].DeliveredAt, states.Activity[0].FailingSince
 	}
 	s.addTotal(v, st, p)
+	s.OfOne = true
 	return p
 }
 
@@ -92,12 +98,11 @@ func (s *Statistics) addAccepted(series event.Series) {
 			accepted += p.Accepted
 		}
 	}
-	s.Tiles = slices.Insert(s.Tiles, 0, s.Period.flow("Accepted", accepted, float64(accepted)/s.Period.Length.Seconds(), "event", "events"))
+	s.Tiles = slices.Insert(s.Tiles, 0, s.Period.flow("Accepted", accepted, float64(accepted)/series.To.Sub(from).Seconds(), "event", "events"))
 	of := map[string]func(event.SeriesPoint) int64{
-		"Accepted":     func(p event.SeriesPoint) int64 { return p.Accepted },
-		"Delivered":    func(p event.SeriesPoint) int64 { return p.Delivered },
-		"Retried":      func(p event.SeriesPoint) int64 { return p.Retried },
-		"Dead letters": func(p event.SeriesPoint) int64 { return p.Dead },
+		"Accepted":  func(p event.SeriesPoint) int64 { return p.Accepted },
+		"Delivered": func(p event.SeriesPoint) int64 { return p.Delivered },
+		"Retried":   func(p event.SeriesPoint) int64 { return p.Retried },
 	}
 	for i := range s.Tiles {
 		if pick := of[s.Tiles[i].Label]; pick != nil {
@@ -135,7 +140,7 @@ func healthTiles(t event.ProfileStats, p Period, now time.Time) []web.Tile {
 		{Label: "Latency p50", Value: "–", Note: "per attempt"},
 		{Label: "Backlog", Value: format.Number(t.Backlog), Note: "No pending deliveries"},
 		{Label: "Retried", Value: format.Number(t.Retried), Note: "retries scheduled"},
-		{Label: "Dead letters", Value: format.Number(t.Dead), Note: "no longer retried"},
+		{Label: "Dead letters", Value: format.Number(t.DeadLetters), Note: "held now"},
 	}
 	if q := t.LatencyMs; q != nil {
 		tiles[2].Value, tiles[2].Note = format.Milliseconds(q.P50), "p99 "+format.Milliseconds(q.P99)
@@ -150,8 +155,11 @@ func healthTiles(t event.ProfileStats, p Period, now time.Time) []web.Tile {
 			tiles[3].Tone = "warn"
 		}
 	}
-	if t.Dead > 0 {
+	if t.DeadLetters > 0 {
 		tiles[5].Tone = "bad"
+	}
+	if t.Dead > 0 {
+		tiles[5].Note += "; " + format.Number(t.Dead) + " failed in " + p.Label
 	}
 	return tiles
 }

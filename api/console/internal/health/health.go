@@ -28,7 +28,10 @@ type healthView struct {
 	Outcomes    []outcomeShare
 	Waiting     []waiting
 	Dead        []client.DeadLetter
-	Verdict     verdict
+	// NoneWaiting and NoneDead report whether it is certain that there are none: the list was loaded
+	// to its end.
+	NoneWaiting, NoneDead bool
+	Verdict               verdict
 	// NowKnown reports whether the current destination state was loaded.
 	NowKnown  bool
 	Incidents IncidentList
@@ -165,6 +168,7 @@ func (h *healthView) addWaiting(read func() (client.EventList, error)) {
 	if !h.missing("pending deliveries", err) {
 		return
 	}
+	h.NoneWaiting = list.NextCursor == "" && !list.Incomplete
 	for _, e := range list.Events {
 		for _, d := range e.Deliveries {
 			if d.ProfileID != h.ProfileID || d.Status != event.StatusRetrying {
@@ -182,6 +186,7 @@ func (h *healthView) addWaiting(read func() (client.EventList, error)) {
 func (h *healthView) addDead(read func() (client.DeadLetterList, error)) {
 	list, err := read()
 	if h.missing("dead letters", err) {
+		h.NoneDead = list.NextCursor == ""
 		// Dead letters of deleted subscriptions, or of an earlier profile with this ID, say nothing
 		// about the profile's health.
 		h.Dead = slices.DeleteFunc(list.DeadLetters, func(d client.DeadLetter) bool { return d.Unwanted != "" })

@@ -1,0 +1,42 @@
+package health
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"example.com/belfry/api/console/internal/fakeapi"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/dispatch/event"
+)
+
+// One event a second is shown as that, however much of the last minute has passed.
+func TestAccepted_rate(t *testing.T) {
+	t.Parallel()
+	for _, seconds := range []int64{0, 30, 59} {
+		series := fakeapi.Series(0)
+		for i := range series.Points {
+			series.Points[i].Accepted = 60
+		}
+		series.To, series.Points[60].Accepted = series.To.Add(time.Duration(seconds)*time.Second), seconds
+		s := Statistics{Period: periods[0]}
+		if s.addAccepted(series); s.Tiles[0].Value != "1.00 /s" {
+			t.Errorf("%d s into the minute: %+v", seconds, s.Tiles[0])
+		}
+	}
+}
+
+func TestTiles_deadLettersHeld(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		stats event.ProfileStats
+		want  web.Tile
+	}{
+		{event.ProfileStats{DeadLetters: 3}, web.Tile{Label: "Dead letters", Value: "3", Note: "held now", Tone: "bad"}},
+		{event.ProfileStats{Dead: 2}, web.Tile{Label: "Dead letters", Value: "0", Note: "held now; 2 failed in 5 minutes"}},
+	} {
+		if tiles := healthTiles(tc.stats, periods[0], fakeapi.Now); !slices.Contains(tiles, tc.want) {
+			t.Errorf("%+v lacks %+v", tiles, tc.want)
+		}
+	}
+}
