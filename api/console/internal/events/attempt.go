@@ -294,9 +294,9 @@ func signatureOf(fs []event.HeaderField) string {
 // guessHeaders adds the headers that the current profile would send.
 func guessHeaders(v *web.Visit, w *wireRequest, e *event.Event, d *event.Delivery, a *event.Attempt) {
 	if a.Timing == nil {
-		w.Notes = append(w.Notes, "The request was not sent. Headers are based on the current profile.")
+		w.Notes = append(w.Notes, "The request was not sent. Headers are based on the current settings.")
 	} else {
-		w.Notes = append(w.Notes, "Headers were not stored for this attempt. They are rebuilt from the event and the current profile.")
+		w.Notes = append(w.Notes, "Headers were not stored for this attempt. They are rebuilt from the event and the current settings.")
 	}
 	p := readProfile(v, d.ProfileID)
 	contentType := event.ContentTypeJSON
@@ -318,7 +318,7 @@ func guessHeaders(v *web.Visit, w *wireRequest, e *event.Event, d *event.Deliver
 	case p != nil:
 		w.addProfile(p)
 	case d.ProfileID != "":
-		w.Notes = append(w.Notes, "The profile could not be loaded, so its headers and authentication are not shown.")
+		w.Notes = append(w.Notes, "The settings could not be loaded, so their headers and authentication are not shown.")
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 func deadLetterScreens() []web.Screen {
 	return []web.Screen{
 		{
-			Path: "/dead-letters", File: "deadletters.html", Title: "Dead letters", Scope: model.ScopeEventsRead,
+			Path: "/dead-letters", File: "deadletters.html", Title: "Dead letters", Scope: model.ScopeEventsRead, ForOperators: true,
 			Nav: &web.NavItem{Group: web.NavEvents, Label: "Dead letters", Icon: "dead", Key: 'd', Order: 3}, Get: listDeadLetters,
 		},
 		{Path: "/dead-letters/{id}", File: "deadletter.html", Title: "Dead letter", Scope: model.ScopeEventsRead, Get: showDeadLetter},

@@ -134,6 +134,10 @@ func searchEvents(v *web.Visit) (*web.Answer, error) {
 	}
 	view.Pager, view.History = v.CursorPager(list.NextCursor), HistoryOf(list.Coverage, list.Unreachable)
 	for _, e := range list.Events {
+		// In the list of a profile or a subscription, the statuses of other deliveries would pass for its own.
+		e.Deliveries = slices.DeleteFunc(e.Deliveries, func(d client.DeliverySummary) bool {
+			return !filter.MatchesDelivery(filter.Status, d.ProfileID, d.SubscriptionIDs)
+		})
 		view.Events = append(view.Events, EventRowOf(e))
 	}
 	view.Export = web.ExportLinks("events", f, searchNames)
@@ -235,14 +239,14 @@ var errorMeanings = map[string]string{
 	"reset":    "The endpoint closed the connection before the response was complete.",
 	"protocol": "The response is not valid HTTP, or its headers are too large.",
 	"status":   "The endpoint returned an unsuccessful status code.",
-	"body":     "The response body does not match the profile's regular expression.",
+	"body":     "The response body does not match the configured regular expression.",
 	"auth":     "Credentials are missing or unusable, or no access token could be obtained.",
 	"blocked":  "Requests to this address are not allowed.",
-	"config":   "The profile's settings cannot be used.",
+	"config":   "The settings cannot be used.",
 	"proxy":    "The outgoing proxy of this service is unavailable. This is not a problem with the endpoint.",
 	"cut":      "The attempt was interrupted on our side.",
 
-	"transform": "The request was not sent. Fix the profile's transform. The change applies to the next attempt.",
+	"transform": "The request was not sent. Fix the transform. The change applies to the next attempt.",
 }
 
 // destinationOf returns the name to show for a delivery's destination.

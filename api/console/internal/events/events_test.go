@@ -202,7 +202,7 @@ func TestTestEvent_profile(t *testing.T) {
 		t.Errorf("%d\n%s", res.Code, body)
 	}
 	consoletest.CheckPage(t, c, body)
-	if res := consoletest.Post(t, c, "/test-event/SMS/DELIVERY/profile", nil); res.Code != http.StatusUnprocessableEntity || !strings.Contains(res.Body.String(), "Choose a profile.") {
+	if res := consoletest.Post(t, c, "/test-event/SMS/DELIVERY/profile", nil); res.Code != http.StatusUnprocessableEntity || !strings.Contains(res.Body.String(), "Choose the profile to test.") {
 		t.Errorf("without a profile: %d", res.Code)
 	}
 }

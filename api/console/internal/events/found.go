@@ -42,12 +42,17 @@ var foundKinds = map[string]struct{ label, list string }{
 	"node":         {"Node", "/cluster"},
 }
 
+// operatorKinds are the kinds whose pages are the operator's. Customers find their endpoints and events instead.
+var operatorKinds = []string{"subscription", "replay", "dead-letter"}
+
 // SearchResults converts the API's search results to links, objects first and then events. It never
 // returns nil.
 func SearchResults(v *web.Visit, found *client.SearchResults) []SearchResult {
 	out := []SearchResult{}
 	for _, o := range found.Objects {
-		out = append(out, objectResult(v, o))
+		if !v.InPortal() || !slices.Contains(operatorKinds, o.Kind) {
+			out = append(out, objectResult(v, o))
+		}
 	}
 	for _, f := range found.Events {
 		row := EventRowOf(f.Event)
@@ -68,6 +73,10 @@ func objectResult(v *web.Visit, o client.FoundObject) SearchResult {
 	switch o.Kind {
 	case "subscription":
 		r.Href, r.Detail = web.At("/subscriptions/{}/{}", o.Channel, o.ID), strings.TrimSuffix(web.ChannelName(o.Channel)+" · "+r.Detail, " · ")
+	case "profile":
+		if v.InPortal() {
+			r = SearchResult{Kind: "Endpoint", Label: cmp.Or(o.URL, o.ID), Detail: o.ID, Href: web.ProfileHref(v, o.ID)}
+		}
 	case "node":
 		r.Href = web.At(kind.list)
 	case "account":

@@ -17,10 +17,10 @@ import (
 func replayScreens() []web.Screen {
 	return []web.Screen{
 		{
-			Path: "/replays", File: "replays.html", Title: "Replays", Scope: model.ScopeEventsRead,
+			Path: "/replays", File: "replays.html", Title: "Replays", Scope: model.ScopeEventsRead, ForOperators: true,
 			Nav: &web.NavItem{Group: web.NavEvents, Label: "Replays", Icon: "replay", Key: 'r', Order: 4}, Get: listReplays,
 		},
-		{Path: "/new-replay", File: "new_replay.html", Title: "New replay", Scope: model.ScopeEventsResend, Get: newReplay, Post: startReplay},
+		{Path: "/new-replay", File: "new_replay.html", Title: "New replay", Scope: model.ScopeEventsResend, ForOperators: true, Get: newReplay, Post: startReplay},
 		{
 			Path: "/subscriptions/{channel}/{id}/catch-up", File: "catch_up.html", Title: "Catch up",
 			Scope: model.ScopeEventsRead, PostScope: model.ScopeEventsResend, Get: countCatchUp, Post: startCatchUp,
@@ -62,7 +62,7 @@ func lacksOf(f *event.DeadFilter, c event.Coverage, skipped event.Skipped, mayRe
 	l := replayLacks{History: HistoryOf(c.Besides(skipped), nil), Why: skipped.Why(), InHistory: skipped.NotKept > 0 && !f.Walks(), MayRepeat: mayRepeat}
 	switch n := skipped.Total(); {
 	case n == 0:
-	case f.CatchesUp():
+	case f.CatchesUp() || f.Recover:
 		l.Skipped = format.Plural(n, "event is", "events are")
 	default:
 		l.Skipped = format.Plural(n, "delivery is", "deliveries are")
@@ -102,7 +102,11 @@ func filterWords(f event.DeadFilter) string {
 	}
 	add("catch-up of subscription", f.SubscriptionID)
 	add("status", strings.ToLower(string(f.Status)))
-	add("profile", f.ProfileID)
+	if f.Recover {
+		add("recovery of profile", f.ProfileID)
+	} else {
+		add("profile", f.ProfileID)
+	}
 	add("channel", web.ChannelName(f.Channel))
 	add("event", f.Name)
 	add("event ID", f.EventID)

@@ -204,6 +204,9 @@ func publishTestEvent(v *web.Visit) (*web.Answer, error) {
 		return nil, model.Errorf(model.CodeUnknownOutcome, "the response contains %d events instead of one", len(receipts))
 	}
 	r := receipts[0]
+	if !v.Can(model.ScopeEventsRead) { // the pages below would be refused
+		return v.Done(web.At("/test-event/{}/{}", view.Channel, view.Event), "The event %s was accepted and queued for %s.", r.EventID, format.Plural(r.Deliveries, "webhook", "webhooks")), nil
+	}
 	if r.Deliveries == 0 {
 		why := web.At("/events/{}", r.EventID)
 		if _, err := v.API.Event(v.Ctx(), r.EventID); err != nil { // the event was not stored, so explain without its payload
@@ -225,7 +228,7 @@ func tryProfile(v *web.Visit) (*web.Answer, error) {
 	}
 	id := f.Text("profileId")
 	if id == "" {
-		f.AddError("profileId", "Choose a profile.")
+		f.AddError("profileId", "Choose the "+web.ProfileWord(v)+" to test.")
 		return testPage(v, view).With(http.StatusUnprocessableEntity), nil
 	}
 	if err := view.fillPayload(v); err != nil {

@@ -26,7 +26,7 @@ var blockWords = map[event.BlockReason]struct{ words, tone, why string }{
 	event.BlockedAccountDisabled: {"account disabled", "warn", waitsForAccount},
 
 	event.BlockedDisabled:     {"disabled", "warn", ""},
-	event.BlockedPaused:       {"paused", "warn", "Deliveries stay pending until the profile is resumed."},
+	event.BlockedPaused:       {"paused", "warn", "Deliveries stay pending until it is resumed."},
 	event.BlockedAwaitingPoll: {"awaiting poll", "info", "Events stay pending until the receiver polls and confirms them."},
 	event.BlockedGone:         {"gone", "bad", "The endpoint returned 410."},
 	event.BlockedRetryAfter:   {"throttled", "warn", "The endpoint requested a delay (Retry-After)."},
@@ -39,7 +39,7 @@ var blockWords = map[event.BlockReason]struct{ words, tone, why string }{
 	event.BlockedOtherGroup:   {"queued", "info", "To preserve ordering, deliveries in another event group are sent first."},
 	event.BlockedConfigOld:    {"queued", "info", "Deliveries resume when the latest configuration is loaded."},
 	event.BlockedFirstTries:   {"queued", "info", "Requests to endpoints that have not responded yet are limited."},
-	event.BlockedRateLimit:    {"rate limited", "info", "The profile's rate limit was reached."},
+	event.BlockedRateLimit:    {"rate limited", "info", "The rate limit was reached."},
 	event.BlockedStorage:      {"storage error", "bad", "Pending deliveries cannot be read. Ask the operator to check the logs."},
 }
 

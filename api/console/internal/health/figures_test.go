@@ -32,7 +32,7 @@ func TestStateOf(t *testing.T) {
 		"half-open": {event.DestinationState{Breaker: event.BreakerHalfOpen, BreakerUntil: &at, Failed: 7, Unanswered: 5}, "circuit open", "bad", false, "7 attempts failed in a row, the last 5 without a response."},
 		"open":      {event.DestinationState{Breaker: event.BreakerOpen, BreakerUntil: &at, Failed: 20}, "circuit open", "bad", true, "20 attempts failed in a row."},
 		"held":      {event.DestinationState{Breaker: event.BreakerOpen, BreakerUntil: &fakeapi.Now, HeldUntil: &at, Failed: 3}, "throttled", "warn", true, "The endpoint requested a delay (Retry-After)."},
-		"throttled": {event.DestinationState{Throttled: true}, "rate limited", "info", false, "The profile's rate limit was reached."},
+		"throttled": {event.DestinationState{Throttled: true}, "rate limited", "info", false, "The rate limit was reached."},
 		"disabled":  {event.DestinationState{Disabled: true, HeldUntil: &at}, "disabled", "warn", false, ""},
 		"retrying":  {event.DestinationState{Failed: 1, Blocked: &event.Blocked{Reason: event.BlockedRetryLater, Since: fakeapi.Now, Until: &at}}, "retry scheduled", "warn", true, "1 attempt failed in a row."},
 		"busy":      {event.DestinationState{Throttled: true, Blocked: &event.Blocked{Reason: event.BlockedWindowFull}}, "busy", "info", false, "The concurrent request limit was reached."},

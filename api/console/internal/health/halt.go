@@ -7,8 +7,14 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
+// These texts suit operators and customers alike: "it" is the profile or the endpoint.
+const (
+	skipsEvents = "New events are skipped, but can be recovered from the history."
+	keepsEvents = "New events are kept as dead letters. You can recover them after you enable it."
+)
+
 // DisabledEffect is the warning about the effect of disabling a profile.
-const DisabledEffect = "New events are skipped, and only a catch-up can send them later. Pending deliveries are kept."
+const DisabledEffect = skipsEvents + " Pending deliveries are kept."
 
 // HaltOf returns "disabled" or "paused" for a profile that receives no deliveries, and a text that
 // explains the effect on its events. Both are empty for an active profile.
@@ -19,11 +25,11 @@ func HaltOf(p client.Profile) (word, effect string) {
 	case !web.ProfileEnabled(p) && p.DisabledAt.IsZero(): // a node runs a version that keeps no events
 		return "disabled", format.Sentence(p.DisabledReason) + ". " + DisabledEffect
 	case !web.ProfileEnabled(p) && p.Paused:
-		return "disabled", format.Sentence(p.DisabledReason) + ". Deliveries stay pending until the profile is enabled and resumed."
+		return "disabled", format.Sentence(p.DisabledReason) + ". Deliveries stay pending until it is enabled and resumed."
 	case !web.ProfileEnabled(p):
-		return "disabled", format.Sentence(p.DisabledReason) + ". New events are kept as dead letters. You can replay them after you enable the profile."
+		return "disabled", format.Sentence(p.DisabledReason) + ". " + keepsEvents
 	case p.Paused:
-		return "paused", "New and existing deliveries stay pending until the profile is resumed."
+		return "paused", "New and existing deliveries stay pending until it is resumed."
 	}
 	return "", ""
 }

@@ -7,6 +7,7 @@ import (
 	"net/url"
 
 	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/api/console/internal/web"
 	"example.com/belfry/dispatch/event"
 )
 
@@ -20,10 +21,21 @@ type Remedy struct {
 	ProfileID string
 }
 
+// Href returns the URL of the page that Action leads to: one of the profile's, or of the endpoint's.
+func (r Remedy) Href(ofEndpoint bool) string {
+	if ofEndpoint {
+		return web.At("/endpoints/{}/{}", r.ProfileID, endpointPages[r.Page])
+	}
+	return web.At("/profiles/{}/{}", r.ProfileID, r.Page)
+}
+
+// endpointPages has an endpoint's counterpart of each [Remedy.Page].
+var endpointPages = map[string]string{"url": "edit", "edit": "settings"}
+
 func editURL(text string) Remedy { return Remedy{Text: text, Action: "Edit URL", Page: "url"} }
 
 func editSettings(text string) Remedy {
-	return Remedy{Text: text, Action: "Edit profile", Page: "edit"}
+	return Remedy{Text: text, Action: "Edit settings", Page: "edit"}
 }
 
 // RemedyOf returns the advice for an attempt to a profile's webhook. Its Text is empty if the attempt
@@ -51,17 +63,17 @@ func remedyFor(in event.Incident) Remedy {
 	case "protocol", "reset":
 		return editURL("No valid HTTP response from " + host + ". Check the port, the scheme and the server's logs.")
 	case "tls":
-		return editSettings("Could not establish a TLS connection to " + host + ". Check its certificate and the profile's TLS settings.")
+		return editSettings("Could not establish a TLS connection to " + host + ". Check its certificate and the TLS settings.")
 	case "timeout":
 		return editSettings("The request timed out. Return a response before processing the events, or increase the read timeout.")
 	case "body":
-		return editSettings("The response body does not match the profile's pattern. Update the pattern or the endpoint.")
+		return editSettings("The response body does not match the configured pattern. Update the pattern or the endpoint.")
 	case "auth":
-		return editSettings("The credentials could not be used. Check the profile's authentication setting.")
+		return editSettings("The credentials could not be used. Check the authentication setting.")
 	case "transform":
-		return editSettings("The profile's transform failed for an event. Fix it, then retry.")
+		return editSettings("The transform failed for an event. Fix it, then retry.")
 	case "config":
-		return editSettings("The profile's settings are invalid. Fix them to resume deliveries.")
+		return editSettings("The settings are invalid. Fix them to resume deliveries.")
 	}
 	return Remedy{}
 }
@@ -73,19 +85,19 @@ func remedyForStatus(status int, path string) Remedy {
 	case http.StatusMethodNotAllowed:
 		return editURL("The endpoint at " + path + " does not accept POST requests. Check the URL.")
 	case http.StatusGone:
-		return editURL("The endpoint at " + path + " was removed. Enter its new URL, then enable the profile and replay missed events.")
+		return editURL("The endpoint at " + path + " was removed. Enter its new URL, then enable it and recover its events.")
 	case http.StatusUnauthorized, http.StatusForbidden:
-		return editSettings("The endpoint denied access. Check the profile's credentials and the endpoint's signing secret.")
+		return editSettings("The endpoint denied access. Check the credentials and the endpoint's signing secret.")
 	case http.StatusRequestEntityTooLarge:
 		return editSettings("The request is too large. Reduce the batch size, or increase the endpoint's size limit.")
 	case http.StatusUnsupportedMediaType:
-		return editSettings("The endpoint does not accept this content type. Change it in the profile.")
+		return editSettings("The endpoint does not accept this content type. Change it in the settings.")
 	case http.StatusTooManyRequests:
-		return editSettings("The endpoint is receiving too many requests. Lower the profile's rate limit.")
+		return editSettings("The endpoint is receiving too many requests. Lower the rate limit.")
 	}
 	switch status / 100 {
 	case 2:
-		return editSettings("The status code does not match the profile's pattern. Update the pattern or the endpoint.")
+		return editSettings("The status code does not match the configured pattern. Update the pattern or the endpoint.")
 	case 3:
 		return editURL("The endpoint at " + path + " returned a redirect. Redirects are not followed. Enter the final URL.")
 	case 4:
@@ -103,7 +115,7 @@ var outcomes = map[string]struct{ words, tone string }{
 	"auth":      {"Credentials error", "bad"},
 	"blocked":   {"Address not allowed", "bad"},
 	"expired":   {"Expired", "bad"},
-	"disabled":  {"Profile disabled", "warn"},
+	"disabled":  {"Not sent while disabled", "warn"},
 }
 
 // Outcome returns the label and tone for the outcome of an attempt, such as "ok" or "temporary".

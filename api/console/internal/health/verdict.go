@@ -18,8 +18,8 @@ var troubleWords = map[event.Trouble]troubleWord{
 	event.TroubleFailing:  {"failing", "bad", "No successful deliveries", "The last attempt failed."},
 	event.TroubleDegraded: {"degraded", "warn", "Some deliveries have failed", "Some deliveries are pending a retry or became dead letters."},
 	event.TroubleBacklog:  {"backlog", "warn", "Deliveries delayed", "No failures, but deliveries have been pending longer than usual."},
-	event.TroublePaused:   {"paused", "warn", "Deliveries paused", "Deliveries stay pending until the profile is resumed."},
-	event.TroubleDisabled: {"disabled", "warn", "Disabled", "New events are skipped, and only a catch-up can send them later."},
+	event.TroublePaused:   {"paused", "warn", "Deliveries paused", "Deliveries stay pending until it is resumed."},
+	event.TroubleDisabled: {"disabled", "warn", "Disabled", skipsEvents},
 }
 
 // wordsOf returns the texts for a webhook's trouble, including who disabled it and why.
@@ -30,7 +30,7 @@ func wordsOf(w event.WebhookHealth) troubleWord {
 		t.word, t.why = "account disabled", waitsForAccount
 	case w.DisabledReason != "":
 		if t.tone, t.what, t.why = "bad", "Disabled automatically", format.Sentence(w.DisabledReason)+"."; !w.DisabledAt.IsZero() { // zero if a version that keeps no events disabled it
-			t.why += " New events are kept as dead letters. You can replay them after you enable the profile."
+			t.why += " " + keepsEvents
 		}
 	case w.DisabledBy != "":
 		t.what += " by " + w.DisabledBy

@@ -20,9 +20,9 @@ func Area() web.Area {
 	return web.Area{
 		Screens: slices.Concat(
 			subscriptionScreens(), profileScreens(), securityScreens(), certificateScreens(), renewalScreens(), hierarchyScreens(),
-			defaultsScreens(), pickerScreens(), proposalScreens(), selectionScreens(),
+			endpointScreens(), defaultsScreens(), pickerScreens(), proposalScreens(), selectionScreens(),
 		),
 		Templates: templates,
-		Funcs:     template.FuncMap{"laxRegex": model.ResponseRegexWarning, "certificateTrouble": troubleOfCertificate},
+		Funcs:     template.FuncMap{"laxRegex": model.ResponseRegexWarning, "certificateTrouble": troubleOfCertificate, "webhookURL": web.WebhookURL},
 	}
 }

@@ -83,5 +83,5 @@ func uploadCertificate(v *web.Visit) (*web.Answer, error) {
 	if warnings != "" {
 		return v.Warn(web.At("/certificates/{}", id), "The certificate %s was uploaded. %s", id, warnings), nil
 	}
-	return v.Done(web.At("/certificates/{}", id), "The certificate %s was uploaded. Profiles can use it as soon as it is READY.", id), nil
+	return v.Done(web.At("/certificates/{}", id), "The certificate %s was uploaded. It can be used as soon as it is READY.", id), nil
 }

@@ -95,7 +95,7 @@ type certificatesView struct {
 
 func listCertificates(v *web.Visit) (*web.Answer, error) {
 	f, q := v.Filters("q"), url.Values{}
-	view := certificatesView{Tabs: setupTabs("/certificates"), Filter: f}
+	view := certificatesView{Tabs: setupTabs(v, "/certificates"), Filter: f}
 	if s := f.Text("q"); s != "" {
 		q.Set("search", s)
 	}
@@ -134,7 +134,7 @@ func certificatePage(v *web.Visit, f *web.Form) (certificateView, error) {
 	if err != nil {
 		return certificateView{}, err
 	}
-	view := certificateView{certificateRow: certificateRow{Certificate: c, Life: lifeOf(v, c)}, YAML: v.YAML(configfile.Objects{Certificates: []client.Certificate{c}}), Form: f, Users: users.first(usersShown), UsersTotal: users.Total, UsersHref: web.ListAddress("/profiles", "clientCertificateId", c.CertificateID), Picture: certificatePicture(c.CertificateID, users)}
+	view := certificateView{certificateRow: certificateRow{Certificate: c, Life: lifeOf(v, c)}, YAML: v.YAML(configfile.Objects{Certificates: []client.Certificate{c}}), Form: f, Users: users.first(usersShown), UsersTotal: users.Total, UsersHref: usersList(v, "clientCertificateId", c.CertificateID), Picture: certificatePicture(v, c.CertificateID, users)}
 	if users.Total == 0 {
 		view.certificateRow = view.calmed()
 	}
@@ -144,8 +144,8 @@ func certificatePage(v *web.Visit, f *web.Form) (certificateView, error) {
 	return view, nil
 }
 
-func certificatePicture(id string, users beginning[client.Profile]) *picture {
-	return pictureOfUsed(node{Kind: kindCertificate, ID: id, Href: web.At("/certificates/{}", id)}, users, web.ListAddress("/profiles", "clientCertificateId", id))
+func certificatePicture(v *web.Visit, id string, users beginning[client.Profile]) *picture {
+	return pictureOfUsed(node{Kind: kindCertificate, ID: id, Href: web.At("/certificates/{}", id)}, users, usersList(v, "clientCertificateId", id))
 }
 
 func certificateAnswer(v *web.Visit, a *web.Answer) *web.Answer {
@@ -175,9 +175,9 @@ func askDeleteCertificate(v *web.Visit) (*web.Answer, error) {
 		return nil, err
 	}
 	k := certificateQuestion(c.CertificateID)
-	k.Effects = []string{"The private key is permanently deleted. To use the certificate again, upload it again.", "No profiles use it, so deliveries are not affected."}
-	refuse(&k, users, web.ListAddress("/profiles", "clientCertificateId", c.CertificateID), "certificate")
-	return askDeletion(v, k, certificatePicture(c.CertificateID, users)), nil
+	k.Effects = []string{"The private key is permanently deleted. To use the certificate again, upload it again.", "It is not in use, so deliveries are not affected."}
+	refuse(v, &k, users, usersList(v, "clientCertificateId", c.CertificateID), "certificate")
+	return askDeletion(v, k, certificatePicture(v, c.CertificateID, users)), nil
 }
 
 func deleteCertificate(v *web.Visit) (*web.Answer, error) {

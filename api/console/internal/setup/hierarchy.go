@@ -10,7 +10,7 @@ import (
 
 func hierarchyScreens() []web.Screen {
 	return []web.Screen{{
-		Path: "/hierarchy", File: "hierarchy.html", Title: "Hierarchy", Scope: model.ScopeSubscriptionsRead,
+		Path: "/hierarchy", File: "hierarchy.html", Title: "Hierarchy", Scope: model.ScopeSubscriptionsRead, ForOperators: true,
 		Nav: &web.NavItem{Group: web.NavSubscriptions, Label: "Hierarchy", Icon: "graph", Key: 'h', Order: 5}, Get: showHierarchy,
 	}}
 }
@@ -22,7 +22,7 @@ type hierarchyView struct {
 	Filter  *web.Form
 	Picture *picture
 	// More is the number of subscriptions that match the search, set only if some of their profiles
-	// may not be drawn. MoreHref is the URL of their list.
+	// are not drawn. MoreHref is the URL of their list.
 	More     int
 	MoreHref string
 }
@@ -33,7 +33,7 @@ type hierarchyView struct {
 func showHierarchy(v *web.Visit) (*web.Answer, error) {
 	f, r, page := v.Filters("q"), newReading(v), v.ListPage().Page
 	q := f.Text("q")
-	view := hierarchyView{Tabs: setupTabs("/hierarchy"), Filter: f}
+	view := hierarchyView{Tabs: setupTabs(v, "/hierarchy"), Filter: f}
 	found, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{Search: q}, r.part(page, drawnMost))
 	if err != nil {
 		return v.BadFilter(&view, f, web.MoveErrors(err, "search", "q"), "q")
@@ -85,10 +85,33 @@ func (r *reading) addProfiles(s *scene, view *hierarchyView, q string) error {
 			s.profiles = append(slices.Clip(s.profiles), p)
 		}
 	}
-	if rest > 0 {
+	if rest == 0 {
+		return nil
+	}
+	all, err := r.drawsAll(s, q, subs)
+	if !all {
 		view.More, view.MoreHref = subs.Paging.TotalResults, web.ListAddress("/subscriptions", "q", q)
 	}
-	return nil
+	return err
+}
+
+// drawsAll reports whether the scene has the profile of every subscription that matches the search q.
+// subs is the first page of these.
+func (r *reading) drawsAll(s *scene, q string, subs client.Page[ChannelSubscription]) (bool, error) {
+	for _, x := range subs.Results {
+		if !slices.ContainsFunc(s.profiles, func(p client.Profile) bool { return p.ProfileID == x.Profile.ProfileID }) {
+			return false, nil
+		}
+	}
+	left := subs.Paging.TotalResults
+	for _, p := range s.profiles {
+		own, err := r.subscriptions("", client.Filter{Search: q, ProfileID: p.ProfileID}, r.part(0, 1))
+		if err != nil {
+			return false, err
+		}
+		left -= own.Paging.TotalResults
+	}
+	return left <= 0, nil
 }
 
 // looseSettings returns the first authentication settings that match q and that no profile uses.

@@ -135,8 +135,11 @@ func pictureOf(p client.Profile, users beginning[ChannelSubscription], about foc
 }
 
 // pictureOfUsed draws an authentication setting or a certificate with the first profiles that use
-// it. all is the URL of the full list of these profiles.
+// it. all is the URL of the full list of these profiles; where there is no such list, there is no picture.
 func pictureOfUsed(n node, users beginning[client.Profile], all string) *picture {
+	if all == "" {
+		return nil
+	}
 	s := scene{profiles: users.Rows, about: focus{n.Kind, n.ID}}
 	if users.Total == 0 {
 		n.Note = "not in use"

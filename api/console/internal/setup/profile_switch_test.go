@@ -22,7 +22,7 @@ func TestProfiles_pauseDisableAndReplay(t *testing.T) {
 	for page, texts := range map[string][]string{
 		"/profiles/crm":                 {"Disabled by <bdi>belfry", "kept as dead letters", "Missed events: 680"},
 		"/profiles/orders-hook":         {"680 events were missed", "Replay missed events", "Pause"},
-		"/profiles/orders-hook/disable": {"only a catch-up can send them later", "pause the profile instead"},
+		"/profiles/orders-hook/disable": {"New events are skipped", "pause the profile instead"},
 	} {
 		body := consoletest.Get(t, c, page).Body.String()
 		for _, text := range texts {

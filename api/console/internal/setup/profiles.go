@@ -21,10 +21,10 @@ func profileScreens() []web.Screen {
 	const read, manage = model.ScopeSubscriptionsRead, model.ScopeSubscriptionsManage
 	return append(switchScreens(), []web.Screen{
 		{
-			Path: "/profiles", File: "profiles.html", Title: "Notification profiles", Scope: read,
+			Path: "/profiles", File: "profiles.html", Title: "Notification profiles", Scope: read, ForOperators: true,
 			Nav: &web.NavItem{Group: web.NavSubscriptions, Label: "Notification profiles", Icon: "hook", Key: 'p', Order: 2}, Get: listProfiles,
 		},
-		{Path: "/new-profile", File: "profile_form.html", Title: "New notification profile", Scope: manage, Get: newProfile, Post: createProfile},
+		{Path: "/new-profile", File: "profile_form.html", Title: "New notification profile", Scope: manage, ForOperators: true, Get: newProfile, Post: createProfile},
 		{Path: "/profiles/{id}", File: "profile.html", Title: "Notification profile", Scope: read, Get: showProfile},
 		{Path: "/profiles/{id}/edit", File: "profile_form.html", Title: "Edit profile", Scope: manage, Get: editProfile, Post: changeProfile},
 		{Path: "/profiles/{id}/test", File: "profile_test.html", Title: "Send test event", Scope: model.ScopeEventsTest, Get: askProfileTest, Post: sendProfileTest, Anytime: true},
@@ -47,7 +47,7 @@ var profileFilters = []string{"q", "authId", "clientCertificateId"}
 
 func listProfiles(v *web.Visit) (*web.Answer, error) {
 	f := v.Filters(profileFilters...)
-	view := profilesView{Tabs: setupTabs("/profiles"), Filter: f}
+	view := profilesView{Tabs: setupTabs(v, "/profiles"), Filter: f}
 	p, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{Search: f.Text("q"), AuthID: f.Text("authId"), ClientCertificateID: f.Text("clientCertificateId")}, v.SortedPage())
 	if err != nil {
 		return v.BadFilter(&view, f, web.MoveErrors(err, "search", "q"), profileFilters[:1]...)
@@ -185,17 +185,14 @@ func retryKnob(r *client.RetryPolicy, inPortal bool) knob {
 
 // profileFormView is the page that creates or edits a profile.
 type profileFormView struct {
+	place
 	Form   *web.Form
 	Fields profileFields
-	Cancel string
 }
 
 // profilePage builds the form's view with the values in f.
 func profilePage(v *web.Visit, f *web.Form, edit bool) (profileFormView, error) {
-	view := profileFormView{Form: f, Fields: profileFields{Form: f, Edit: edit, CanTry: v.Can(model.ScopeEventsRead)}, Cancel: web.At("/profiles")}
-	if edit {
-		view.Cancel = web.At("/profiles/{}", v.Param("id"))
-	}
+	view := profileFormView{place: profilePlace(v), Form: f, Fields: profileFields{Form: f, Edit: edit, CanTry: v.Can(model.ScopeEventsRead)}}
 	return view, newReading(v).offered(&view.Fields)
 }
 
@@ -204,11 +201,14 @@ func newProfile(v *web.Visit) (*web.Answer, error) {
 	if err := defaultProfile(v, f, ""); err != nil {
 		return nil, err
 	}
+	if ofEndpoint(v) {
+		f.Set("delivery", string(model.DeliveryPull))
+	}
 	view, err := profilePage(v, f, false)
 	if err != nil {
 		return nil, err
 	}
-	return v.Show(view).Under("Notification profiles", web.At("/profiles")), nil
+	return view.put(v.Show(view)), nil
 }
 
 func createProfile(v *web.Visit) (*web.Answer, error) {
@@ -220,7 +220,9 @@ func createProfile(v *web.Visit) (*web.Answer, error) {
 	p := profileOf(f, "")
 	var err error
 	if !f.Failed() {
-		if p, err = v.API.CreateProfile(v.Ctx(), p); err == nil {
+		if p, err = v.API.CreateProfile(v.Ctx(), p); err == nil && ofEndpoint(v) {
+			return v.Done(web.At("/endpoints/{}/edit", p.ProfileID), "The endpoint was added. Now select its events."), nil
+		} else if err == nil {
 			return v.Done(web.At("/profiles/{}", p.ProfileID), "The profile %s was created.", p.ProfileID), nil
 		}
 	}
@@ -239,13 +241,13 @@ func profileAgain(v *web.Visit, f *web.Form, edit bool, err error) (*web.Answer,
 		return nil, failed
 	}
 	if err == nil {
-		return v.Show(view).With(422).Under("Notification profiles", web.At("/profiles")), nil
+		return view.put(v.Show(view).With(422)), nil
 	}
 	a, err := v.Invalid(view, f, err, profileFieldNames("")...)
 	if err != nil {
 		return nil, err
 	}
-	return a.Under("Notification profiles", web.At("/profiles")), nil
+	return view.put(a), nil
 }
 
 func editProfile(v *web.Visit) (*web.Answer, error) {
@@ -260,7 +262,7 @@ func editProfile(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return v.Show(view).Titled("Edit %s", p.ProfileID).Under("Notification profiles", web.At("/profiles")).Under(p.ProfileID, view.Cancel), nil
+	return view.put(v.Show(view)), nil
 }
 
 func changeProfile(v *web.Visit) (*web.Answer, error) {
@@ -278,15 +280,13 @@ func changeProfile(v *web.Visit) (*web.Answer, error) {
 			fillProfile(now, p)
 			return err
 		})
-		if err == nil {
+		if err == nil && ofEndpoint(v) {
+			return v.Done(web.At("/endpoints/{}", id), "The settings were saved."), nil
+		} else if err == nil {
 			return v.Done(web.At("/profiles/{}", id), "The profile %s was saved.", id), nil
 		}
 	}
-	a, err := profileAgain(v, f, true, err)
-	if err != nil {
-		return nil, err
-	}
-	return a.Titled("Edit %s", id), nil
+	return profileAgain(v, f, true, err)
 }
 
 // profileQuestion returns the confirmation and the picture shown before a profile is deleted.

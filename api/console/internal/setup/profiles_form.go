@@ -97,7 +97,7 @@ func (p profileFields) Protocols() []web.Option { return web.OptionsOf("TLSv1.2"
 // profileFieldNames returns the fields at which the API's errors can be shown.
 func profileFieldNames(prefix string) []string {
 	names := []string{
-		"profileId", "delivery", "webhook.notifyUrl", "webhook.contentType", "securityMode", "useSecurity", "clientCertificateId", "enabledSSLProtocols", "headers",
+		"profileId", "description", "delivery", "webhook.notifyUrl", "webhook.contentType", "securityMode", "useSecurity", "clientCertificateId", "enabledSSLProtocols", "headers",
 		"retry.policy", "retry.schedule", "retry.maxAttempts", "retry.maxAge", "ordering", "enabled", "transform", fieldCAs,
 		fieldScheme, fieldSignatureHeader, fieldSigningSecret, web.FieldComputed,
 	}
@@ -132,6 +132,7 @@ func (r *reading) offered(p *profileFields) error {
 // fillProfile fills the form from a profile.
 func fillProfile(f *web.Form, p client.Profile) {
 	f.Set("profileId", p.ProfileID)
+	f.Set("description", p.Description)
 	f.Set("delivery", string(cmp.Or(p.Delivery, model.DeliveryPush)))
 	if p.Webhook != nil {
 		f.Set("webhook.notifyUrl", p.Webhook.NotifyURL)
@@ -194,7 +195,7 @@ func defaultProfile(v *web.Visit, f *web.Form, prefix string) error {
 func profileOf(f *web.Form, prefix string) client.Profile {
 	on := f.Has(prefix+"enabled", "true")
 	p := client.Profile{
-		Delivery:  deliveryOf(f, prefix),
+		Delivery: deliveryOf(f, prefix), Description: f.Verbatim(prefix + "description"),
 		ProfileID: f.Text(prefix + "profileId"), Webhook: &client.Webhook{NotifyURL: f.Text(prefix + "webhook.notifyUrl"), ContentType: f.Text(prefix + "webhook.contentType")},
 		ClientCertificateID: f.Text(prefix + "clientCertificateId"), EnabledSSLProtocols: f.Values(prefix + "enabledSSLProtocols"), Headers: f.Headers(prefix + "headers"),
 		Ordering: f.Text(prefix + "ordering"), CACertificates: f.Text(prefix + fieldCAs), Transform: web.Expression(f, prefix+"transform"),
@@ -248,7 +249,7 @@ func profileChange(f *web.Form) client.ProfileUpdate {
 		Webhook: model.Some(*p.Webhook), Security: model.Null[client.Security](), ClientCertificateID: web.OrNull(p.ClientCertificateID),
 		EnabledSSLProtocols: model.Null[[]string](), Headers: model.Null[map[string]string](), Retry: model.Null[client.RetryPolicy](),
 		Ordering: web.OrNull(p.Ordering), Enabled: model.Some(web.ProfileEnabled(p)), CACertificates: web.OrNull(p.CACertificates), Transform: web.OrNull(p.Transform),
-		Signing: model.Null[client.ProfileSigning](), ComputedHeaders: model.Null[map[string]string](),
+		Signing: model.Null[client.ProfileSigning](), ComputedHeaders: model.Null[map[string]string](), Description: web.OrNull(p.Description),
 	}
 	for _, field := range wire.PlainFields {
 		if v := field.Shown(&p); v.CanInt() {

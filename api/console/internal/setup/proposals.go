@@ -15,6 +15,7 @@ func proposalScreens() []web.Screen {
 	return []web.Screen{
 		web.ProposalScreen("/new-subscription", manage, proposeSubscription),
 		web.ProposalScreen("/new-profile", manage, func(v *web.Visit, f *web.Form) { proposeProfile(v, f, "") }),
+		web.ProposalScreen(newPollingPath, manage, func(v *web.Visit, f *web.Form) { proposeProfile(v, f, "") }),
 		web.ProposalScreen("/new-authentication", manage, func(v *web.Visit, f *web.Form) { proposeSecurity(v, f, "", "auth") }),
 	}
 }
@@ -45,7 +46,7 @@ func proposeProfile(v *web.Visit, f *web.Form, prefix string) {
 	if _, err := netip.ParseAddr(host); err == nil {
 		host = "webhook"
 	}
-	web.Propose(f, prefix+"profileId", cmp.Or(web.Slug(host), "profile"), func(id string, r client.Read) (any, error) { return v.API.Profile(v.Ctx(), id, r) })
+	web.Propose(f, prefix+"profileId", cmp.Or(web.Slug(host), web.ProfileWord(v)), func(id string, r client.Read) (any, error) { return v.API.Profile(v.Ctx(), id, r) })
 	if f.Text(prefix+"securityMode") == modeNew {
 		proposeSecurity(v, f, prefix+"security.", f.Text(prefix+"profileId"))
 	}

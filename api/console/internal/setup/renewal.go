@@ -83,7 +83,7 @@ func renewalPage(v *web.Visit, f *web.Form) (*renewalView, error) {
 	users, err := r.profilesWith(client.ProfileFilter{ClientCertificateID: c.CertificateID})
 	return &renewalView{
 		Form: f, Old: certificateRow{Certificate: c, Life: lifeOf(v, c)},
-		Users: users.first(usersShown), UsersTotal: users.Total, UsersHref: web.ListAddress("/profiles", "clientCertificateId", c.CertificateID),
+		Users: users.first(usersShown), UsersTotal: users.Total, UsersHref: usersList(v, "clientCertificateId", c.CertificateID),
 	}, err
 }
 
@@ -171,7 +171,7 @@ func (r *renewalView) renew(v *web.Visit) (err error) {
 		if model.CodeOf(err) != model.CodeChanged {
 			return err
 		}
-		r.Warnings = "The profiles changed after the test, so the test was run again."
+		r.Warnings = "The settings changed after the test, so the test was run again."
 	}
 	r.Renewal, err = v.API.Renew(v.Ctx(), oldID, newID, nil)
 	return err

@@ -40,7 +40,7 @@ type securitiesView struct {
 
 func listSecurity(v *web.Visit) (*web.Answer, error) {
 	f := v.Filters("q")
-	view := securitiesView{Tabs: setupTabs("/authentication"), Filter: f}
+	view := securitiesView{Tabs: setupTabs(v, "/authentication"), Filter: f}
 	p, err := v.API.SecuritySettings(v.Ctx(), client.SecurityFilter{Search: f.Text("q")}, v.SortedPage())
 	if err != nil {
 		return v.BadFilter(&view, f, web.MoveErrors(err, "search", "q"), "q")
@@ -109,8 +109,8 @@ func securityPage(v *web.Visit, r *reading, s client.Security) (*web.Answer, err
 		return nil, err
 	}
 	view := securityView{
-		Security: s, YAML: v.YAML(configfile.Objects{Security: []client.Security{s}}), Credentials: credentialRows(s), Users: users.first(usersShown), UsersTotal: users.Total, UsersHref: web.ListAddress("/profiles", "authId", s.AuthID), HMAC: s.Type == string(model.CredentialsHMAC),
-		CanReveal: v.Can(model.ScopeSecurityReveal), Picture: securityPicture(s.AuthID, users),
+		Security: s, YAML: v.YAML(configfile.Objects{Security: []client.Security{s}}), Credentials: credentialRows(s), Users: users.first(usersShown), UsersTotal: users.Total, UsersHref: usersList(v, "authId", s.AuthID), HMAC: s.Type == string(model.CredentialsHMAC),
+		CanReveal: v.Can(model.ScopeSecurityReveal), Picture: securityPicture(v, s.AuthID, users),
 	}
 	if until := credentialsOf(s).PreviousSecretKeyValidUntil; until != nil && until.After(v.Now()) {
 		view.Overlap = until
@@ -119,8 +119,8 @@ func securityPage(v *web.Visit, r *reading, s client.Security) (*web.Answer, err
 }
 
 // securityPicture draws an authentication setting and the profiles that use it.
-func securityPicture(id string, users beginning[client.Profile]) *picture {
-	return pictureOfUsed(node{Kind: kindAuthentication, ID: id, Href: web.At("/authentication/{}", id)}, users, web.ListAddress("/profiles", "authId", id))
+func securityPicture(v *web.Visit, id string, users beginning[client.Profile]) *picture {
+	return pictureOfUsed(node{Kind: kindAuthentication, ID: id, Href: web.At("/authentication/{}", id)}, users, usersList(v, "authId", id))
 }
 
 func showSecurity(v *web.Visit) (*web.Answer, error) {
@@ -310,22 +310,23 @@ func askDeleteSecurity(v *web.Visit) (*web.Answer, error) {
 		return nil, err
 	}
 	k := securityQuestion(s.AuthID)
-	k.Effects = []string{"Its secrets are permanently deleted. This cannot be undone.", "No profiles use it, so deliveries are not affected."}
-	refuse(&k, users, web.ListAddress("/profiles", "authId", s.AuthID), "authentication setting")
-	return askDeletion(v, k, securityPicture(s.AuthID, users)), nil
+	k.Effects = []string{"Its secrets are permanently deleted. This cannot be undone.", "It is not in use, so deliveries are not affected."}
+	refuse(v, &k, users, usersList(v, "authId", s.AuthID), "authentication setting")
+	return askDeletion(v, k, securityPicture(v, s.AuthID, users)), nil
 }
 
 // refuse turns k into a refusal that lists the profiles using the object, if there are any. all is
-// the URL of their full list.
-func refuse(k *web.Confirmation, users beginning[client.Profile], all, kind string) {
+// the URL of their full list, if there is one.
+func refuse(v *web.Visit, k *web.Confirmation, users beginning[client.Profile], all, kind string) {
 	if users.Total == 0 {
 		return
 	}
-	k.Effects, k.Refused = nil, "This "+kind+" is used by "+format.Plural(users.Total, "profile", "profiles")+". Remove it from these profiles first:"
+	word := web.ProfileWord(v)
+	k.Effects, k.Refused = nil, "This "+kind+" is used by "+format.Plural(users.Total, word, word+"s")+". Remove it from these "+word+"s first:"
 	for _, p := range users.first(usersShown) {
-		k.Referrers = append(k.Referrers, web.Link{Label: p.ProfileID, Href: web.At("/profiles/{}", p.ProfileID)})
+		k.Referrers = append(k.Referrers, profileLink(v, p))
 	}
-	if n := users.Total - usersShown; n > 0 {
+	if n := users.Total - usersShown; n > 0 && all != "" {
 		k.Referrers = append(k.Referrers, web.Link{Label: format.Number(n) + " more", Href: all})
 	}
 }

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -23,12 +24,12 @@ func selectables() []selectable {
 		)},
 		{"/authentication", "authentication setting", "authentication settings", setup, []bulkAction{
 			deleting("Their secrets cannot be restored.", "", func(v *web.Visit, _ *web.Form, id string) error { return v.API.DeleteSecurity(v.Ctx(), id) }).unless(func(r *reading, id string) (inUse, error) {
-				return profilesUsing(r, client.ProfileFilter{AuthID: id}, web.ListAddress("/profiles", "authId", id))
+				return profilesUsing(r, client.ProfileFilter{AuthID: id}, cmp.Or(usersList(r.v, "authId", id), web.At("/authentication/{}", id)))
 			}),
 		}},
 		{"/certificates", "certificate", "certificates", setup, []bulkAction{
 			deleting("Their private keys cannot be restored.", "", func(v *web.Visit, _ *web.Form, id string) error { return v.API.DeleteCertificate(v.Ctx(), id) }).unless(func(r *reading, id string) (inUse, error) {
-				return profilesUsing(r, client.ProfileFilter{ClientCertificateID: id}, web.ListAddress("/profiles", "clientCertificateId", id))
+				return profilesUsing(r, client.ProfileFilter{ClientCertificateID: id}, cmp.Or(usersList(r.v, "clientCertificateId", id), web.At("/certificates/{}", id)))
 			}),
 		}},
 		{"/keys", "key", "keys", access, sparing(func(v *web.Visit) string { return v.Caller.KeyID }, append(
@@ -78,7 +79,7 @@ func subscriptionsThrough(r *reading, profileID string) (inUse, error) {
 
 func profilesUsing(r *reading, f client.ProfileFilter, href string) (inUse, error) {
 	users, err := r.profilesWith(f)
-	return inUse{users.Total, "profile", "profiles", href}, err
+	return inUse{users.Total, web.ProfileWord(r.v), web.ProfileWord(r.v) + "s", href}, err
 }
 
 // switching returns the actions Enable and Disable. effect describes Disable.

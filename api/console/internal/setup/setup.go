@@ -110,8 +110,12 @@ type tab struct {
 	Current     bool
 }
 
-// setupTabs returns the tabs above this area's lists, with the one at the path current marked.
-func setupTabs(current string) []tab {
+// setupTabs returns the tabs above this area's lists, with the one at the path current marked. The
+// portal has none, because most of the lists are the operator's.
+func setupTabs(v *web.Visit, current string) []tab {
+	if v.InPortal() {
+		return nil
+	}
 	tabs := []tab{
 		{Label: "Subscriptions", Href: web.At("/subscriptions")},
 		{Label: "Notification profiles", Href: web.At("/profiles")},

@@ -63,7 +63,7 @@ func setupFixtures() []consoletest.Fixture {
 	one("/profiles/{id}", "/profiles/orders-hook", "1\u202f200 attempts", "orders-whatsapp", "5s, 30s, 5m, 1h", "shop-client")
 	also("/profiles/{id}", "/profiles/crm", "disabled", "410 Gone")
 	one("/profiles/{id}/edit", "/profiles/orders-hook/edit", "X-Source: belfry", "5s 30s 5m 1h")
-	one("/profiles/{id}/disable", "/profiles/orders-hook/disable", "only a catch-up can send them later")
+	one("/profiles/{id}/disable", "/profiles/orders-hook/disable", "New events are skipped")
 	one("/profiles/{id}/test", "/profiles/orders-hook/test", "SMS DELIVERY")
 	one("/profiles/{id}/delete", "/profiles/orders-hook/delete", "This action is not available", "SMS · orders-sms", "WHATSAPP · orders-whatsapp")
 	one("/new-authentication", "/new-authentication", "HMAC_SHA_512")

@@ -19,18 +19,20 @@ import (
 	"example.com/belfry/fsm/model/routing"
 )
 
+// subscriptionScripts are the scripts of a subscription's form.
+var subscriptionScripts = []string{"js/setup.js", "js/eventtree.js"}
+
 func subscriptionScreens() []web.Screen {
 	const read, manage = model.ScopeSubscriptionsRead, model.ScopeSubscriptionsManage
 	const one = "/subscriptions/{channel}/{id}"
-	scripts := []string{"js/setup.js", "js/eventtree.js"}
 	return []web.Screen{
 		{
-			Path: "/subscriptions", File: "subscriptions.html", Title: "Subscriptions", Scope: read,
+			Path: "/subscriptions", File: "subscriptions.html", Title: "Subscriptions", Scope: read, ForOperators: true,
 			Nav: &web.NavItem{Group: web.NavSubscriptions, Label: "Subscriptions", Icon: "rules", Key: 's', Order: 1}, Get: listSubscriptions,
 		},
-		{Path: "/new-subscription", File: "subscription_form.html", Title: "New subscription", Scope: manage, Get: newSubscription, Post: createSubscription, Scripts: scripts, MaxBody: web.MaxEventsForm},
+		{Path: "/new-subscription", File: "subscription_form.html", Title: "New subscription", Scope: manage, ForOperators: true, Get: newSubscription, Post: createSubscription, Scripts: subscriptionScripts, MaxBody: web.MaxEventsForm},
 		{Path: one, File: "subscription.html", Title: "Subscription", Scope: read, Get: showSubscription},
-		{Path: one + "/edit", File: "subscription_form.html", Title: "Edit subscription", Scope: manage, Get: editSubscription, Post: changeSubscription, Scripts: scripts, MaxBody: web.MaxEventsForm},
+		{Path: one + "/edit", File: "subscription_form.html", Title: "Edit subscription", Scope: manage, Get: editSubscription, Post: changeSubscription, Scripts: subscriptionScripts, MaxBody: web.MaxEventsForm},
 		{Path: one + "/delete", File: "setup_delete.html", Title: "Delete", Scope: manage, Get: askDeleteSubscription, Post: deleteSubscription},
 	}
 }
@@ -55,7 +57,7 @@ type chip struct{ Name, Value string }
 
 func listSubscriptions(v *web.Visit) (*web.Answer, error) {
 	f := v.Filters(subscriptionFilters...)
-	view := subscriptionsView{Tabs: setupTabs("/subscriptions"), Filter: f, Channels: []web.Option{{Value: "", Label: "All channels"}}, Events: []web.Option{{Value: "", Label: "All events"}}}
+	view := subscriptionsView{Tabs: setupTabs(v, "/subscriptions"), Filter: f, Channels: []web.Option{{Value: "", Label: "All channels"}}, Events: []web.Option{{Value: "", Label: "All events"}}}
 	cat, err := v.Catalogue()
 	if err != nil {
 		return nil, err
@@ -127,6 +129,9 @@ func (s ChannelSubscription) Takes() string {
 // Only returns a summary of the subscription's other conditions and its group, or "" if it has none.
 func (s ChannelSubscription) Only() string {
 	var criteria, parts []string
+	if s.AllAccounts {
+		parts = append(parts, "of all accounts")
+	}
 	for _, c := range s.Criteria {
 		criteria = append(criteria, criterionText(c))
 	}

@@ -20,6 +20,7 @@ import (
 // subscriptionForm is the page that creates or edits a subscription. Its single form includes a new
 // profile and that profile's authentication setting.
 type subscriptionForm struct {
+	place
 	Form *web.Form
 	// Edit reports whether the subscription exists, in which case its channel and ID cannot be changed.
 	Edit        bool
@@ -41,7 +42,6 @@ type subscriptionForm struct {
 	// Best reports whether subscriptions without a group compete in this account.
 	Best     bool
 	Warnings []string
-	Cancel   string
 }
 
 // tuple is one row of criteria as it was typed.
@@ -86,11 +86,11 @@ func subscriptionFields() []string {
 // subscriptionPage builds the form's view with the values in f.
 func subscriptionPage(v *web.Visit, f *web.Form, edit bool) (*subscriptionForm, error) {
 	view := &subscriptionForm{
-		Form: f, Edit: edit, ID: v.Param("id"), Channel: f.Text("channel"), Channels: []web.Option{{Value: "", Label: "Choose a channel"}}, Cancel: web.At("/subscriptions"), CanMatch: v.Can(model.ScopeEventsRead),
+		place: subscriptionPlace(v), Form: f, Edit: edit, ID: v.Param("id"), Channel: f.Text("channel"), Channels: []web.Option{{Value: "", Label: "Choose a channel"}}, CanMatch: v.Can(model.ScopeEventsRead),
 		Fields: profileFields{Form: f, Prefix: "profile.", Inline: true, CanTry: v.Can(model.ScopeEventsRead)}, Best: v.Caller.Routing == model.RoutingBest,
 	}
 	if edit {
-		view.Channel, view.Cancel = v.Param("channel"), web.At("/subscriptions/{}/{}", v.Param("channel"), view.ID)
+		view.Channel = v.Param("channel")
 	}
 	cat, err := v.Catalogue()
 	if err != nil {
@@ -109,7 +109,7 @@ func subscriptionPage(v *web.Visit, f *web.Form, edit bool) (*subscriptionForm, 
 	} else if f.Text("profileMode") == "" {
 		f.Set("profileMode", modeExisting)
 	}
-	if edit {
+	if edit || view.OfEndpoint {
 		return view, nil
 	}
 	return view, r.offered(&view.Fields)
@@ -174,7 +174,9 @@ func subscriptionOf(f *web.Form, cat *model.Catalogue, edit bool) client.Subscri
 		s.Profile = profileOf(f, "profile.")
 		return s
 	}
-	if s.Profile.ProfileID = f.Text("useProfile"); s.Profile.ProfileID == "" {
+	if s.Profile.ProfileID = f.Text("useProfile"); s.Profile.ProfileID == "" && edit {
+		f.AddError("useProfile", "Choose where the events go.")
+	} else if s.Profile.ProfileID == "" {
 		f.AddError("useProfile", "Choose a notification profile or create a new one.")
 	}
 	return s
@@ -221,14 +223,19 @@ func fillSubscription(f *web.Form, cat *model.Catalogue, s ChannelSubscription) 
 // newSubscription shows the form. Query parameters can prefill some of its fields.
 func newSubscription(v *web.Visit) (*web.Answer, error) {
 	f := v.Filters("channel", "useProfile", "name", "subscriptionId")
-	if err := defaultProfile(v, f, "profile."); err != nil {
+	if id := v.Param("endpoint"); id != "" {
+		if _, err := v.API.Profile(v.Ctx(), id, client.Read{}); err != nil {
+			return nil, err
+		}
+		f.Set("useProfile", id)
+	} else if err := defaultProfile(v, f, "profile."); err != nil {
 		return nil, err
 	}
 	view, err := subscriptionPage(v, f, false)
 	if err != nil {
 		return nil, err
 	}
-	return v.Show(view).Under("Subscriptions", web.At("/subscriptions")), nil
+	return view.put(v.Show(view)), nil
 }
 
 // The values of the field "step", which submits the form without saving it.
@@ -258,7 +265,9 @@ func createSubscription(v *web.Visit) (*web.Answer, error) {
 	}
 	if !f.Failed() {
 		var refs client.Refs
-		if refs, err = v.API.CreateSubscription(v.Ctx(), channel, s); err == nil {
+		if refs, err = v.API.CreateSubscription(v.Ctx(), channel, s); err == nil && ofEndpoint(v) {
+			return conditionsSaved(v, s), nil
+		} else if err == nil {
 			return v.Done(web.At("/subscriptions/{}/{}", channel, refs.SubscriptionID), "The subscription %s was created. It applies to events accepted from now on.%s", refs.SubscriptionID, events.CatchUpHint(v)), nil
 		}
 	}
@@ -285,10 +294,7 @@ func subscriptionAgain(v *web.Visit, f *web.Form, edit bool, err error) (*web.An
 			return nil, err
 		}
 	}
-	if edit {
-		a.Titled("Edit %s", view.ID)
-	}
-	return a.Under("Subscriptions", web.At("/subscriptions")), nil
+	return view.put(a), nil
 }
 
 // subscriptionStep shows the form again with the user's input and the result of the step. Secrets
@@ -319,11 +325,7 @@ func subscriptionStep(v *web.Visit, f *web.Form, step string, edit bool) (*web.A
 	if step == stepPreview {
 		view.Preview = previewMatches(v, cat, draft, group)
 	}
-	a := v.Show(view).Under("Subscriptions", web.At("/subscriptions"))
-	if edit {
-		a.Titled("Edit %s", view.ID)
-	}
-	return a, nil
+	return view.put(v.Show(view)), nil
 }
 
 // previewMatches asks the API which existing subscriptions match an event that matches the draft.
@@ -382,7 +384,7 @@ func editSubscription(v *web.Visit) (*web.Answer, error) {
 	if view.Warnings, err = routingWarnings(v, ChannelSubscription{view.Channel, s}); err != nil {
 		return nil, err
 	}
-	return v.Show(view).Titled("Edit %s", s.SubscriptionID).Under("Subscriptions", web.At("/subscriptions")).Under(s.SubscriptionID, view.Cancel), nil
+	return view.put(v.Show(view)), nil
 }
 
 // editedSubscription returns the stored subscription with the user's changes applied.
@@ -418,7 +420,9 @@ func changeSubscription(v *web.Visit) (*web.Answer, error) {
 			now.Forget("channel", "subscriptionId", "profileMode") // this form does not send them
 			return err
 		})
-		if err == nil {
+		if err == nil && ofEndpoint(v) {
+			return conditionsSaved(v, s), nil
+		} else if err == nil {
 			return v.Done(web.At("/subscriptions/{}/{}", channel, id), "The subscription %s was saved.%s", id, events.CatchUpHint(v)), nil
 		}
 	}

@@ -1,6 +1,7 @@
 package signing
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -52,6 +53,7 @@ func RequireReveal(handle func(*web.Visit) (*web.Answer, error)) func(*web.Visit
 type signingView struct {
 	client.SigningSecret
 	Name, Back string // the ID of the profile or account, and the URL of its page
+	Title      string // how the page names it: an endpoint by its URL
 	OfAccount  bool
 	OfEndpoint bool      // the profile is shown as an endpoint
 	Form       *web.Form // nil when the secret is shown
@@ -78,6 +80,7 @@ func signingOf(v *web.Visit) signingView {
 		view.Name = v.Param("account")
 		view.Back = web.At("/accounts/{}", view.Name)
 	}
+	view.Title = view.Name
 	return view
 }
 
@@ -87,7 +90,7 @@ func (view signingView) under(a *web.Answer) *web.Answer {
 	} else if !view.OfAccount {
 		a = a.Under("Notification profiles", web.At("/profiles"))
 	}
-	return a.Under(view.Name, view.Back)
+	return a.Under(view.Title, view.Back)
 }
 
 // revealSigning shows the secret in the response to this POST, and nowhere else.
@@ -101,7 +104,7 @@ func revealSigning(v *web.Visit) (*web.Answer, error) {
 	if view.SigningSecret, err = show(v.Ctx(), view.Name); err != nil {
 		return nil, err
 	}
-	return view.under(v.Show(view).Titled("Signing secret for %s", view.Name)), nil
+	return view.under(v.Show(view).Titled("Signing secret for %s", view.Title)), nil
 }
 
 func rotateSigningPage(v *web.Visit, f *web.Form) signingView {
@@ -114,7 +117,9 @@ func rotateSigningPage(v *web.Visit, f *web.Form) signingView {
 		d, _ := v.API.Catalogue().Defaults(v.Ctx(), client.Read{})
 		signing = d.Signing
 	} else if p, err := v.API.Profile(v.Ctx(), view.Name, client.Read{}); err == nil {
-		signing = p.Signing
+		if signing = p.Signing; view.OfEndpoint {
+			view.Title = cmp.Or(web.WebhookURL(p), view.Name)
+		}
 	}
 	if signing != nil {
 		view.Scheme, view.Header = signing.Scheme, signing.Header
@@ -128,7 +133,7 @@ func AskRotate(v *web.Visit) (*web.Answer, error) {
 	f := web.NewForm()
 	f.Set("overlap", OverlapDefault)
 	view := rotateSigningPage(v, f)
-	return view.under(v.Show(view).Titled("Rotate signing secret for %s", view.Name)), nil
+	return view.under(v.Show(view).Titled("Rotate signing secret for %s", view.Title)), nil
 }
 
 // Rotate handles the form of [AskRotate]: it replaces the secret and redirects to the page of its
@@ -153,9 +158,9 @@ func Rotate(v *web.Visit) (*web.Answer, error) {
 		if err != nil {
 			return nil, err
 		}
-		return view.under(a.Titled("Rotate signing secret for %s", view.Name)), nil
+		return view.under(a.Titled("Rotate signing secret for %s", view.Title)), nil
 	}
-	return v.Done(view.Back, "The signing secret of %s was rotated. Reveal the new secret and update your endpoints.", view.Name), nil
+	return v.Done(view.Back, "The signing secret of %s was rotated. Reveal the new secret and update your endpoints.", view.Title), nil
 }
 
 // Overlaps returns the choices for how long the previous secret keeps signing. none is the label of

@@ -1,0 +1,144 @@
+package setup
+
+import (
+	"cmp"
+	"strings"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/fsm/model"
+)
+
+const newPollingPath = "/new-polling-endpoint"
+
+// endpointScreens returns the forms of profiles and subscriptions at addresses below an endpoint, where
+// they are its advanced settings and its conditions. Callers who may change nothing can read them.
+func endpointScreens() []web.Screen {
+	const read, manage, conditions = model.ScopeSubscriptionsRead, model.ScopeSubscriptionsManage, "/endpoints/{endpoint}/conditions/{channel}/{id}"
+	return []web.Screen{
+		{Path: newPollingPath, File: "profile_form.html", Title: "Add polling endpoint", Scope: manage, Get: newProfile, Post: createProfile},
+		{Path: "/endpoints/{id}/settings", File: "profile_form.html", Title: "Advanced settings", Scope: read, PostScope: manage, Get: editProfile, Post: changeProfile},
+		{
+			Path: "/endpoints/{endpoint}/new-conditions", File: "subscription_form.html", Title: "Add events with conditions", Scope: manage,
+			Get: newSubscription, Post: createSubscription, Scripts: subscriptionScripts, MaxBody: web.MaxEventsForm,
+		},
+		{
+			Path: conditions, File: "subscription_form.html", Title: "Conditions", Scope: read, PostScope: manage,
+			Get: editSubscription, Post: changeSubscription, Scripts: subscriptionScripts, MaxBody: web.MaxEventsForm,
+		},
+		{Path: conditions + "/delete", File: "confirm.html", Title: "Remove events", Scope: manage, Get: askDeleteConditions, Post: deleteConditions},
+	}
+}
+
+// ConditionsHref returns the URL of the subscription's form below its endpoint.
+func (s ChannelSubscription) ConditionsHref() string {
+	return web.At("/endpoints/{}/conditions/{}/{}", s.Profile.ProfileID, s.Channel, s.SubscriptionID)
+}
+
+// place is where a form stands: below one of the operator's lists, or below an endpoint.
+type place struct {
+	// OfEndpoint reports whether the form is one of endpointScreens.
+	OfEndpoint bool
+	// title replaces the screen's, unless it is empty.
+	title  string
+	crumbs []web.Link
+}
+
+// Cancel returns the URL of the page above the form.
+func (p place) Cancel() string { return p.crumbs[len(p.crumbs)-1].Href }
+
+// put gives a page the title and the breadcrumbs of the place.
+func (p place) put(a *web.Answer) *web.Answer {
+	for _, c := range p.crumbs {
+		a.Under(c.Label, c.Href)
+	}
+	return a.Titled("%s", p.title)
+}
+
+func ofEndpoint(v *web.Visit) bool {
+	return v.Request.URL.Path == web.At(newPollingPath) || strings.HasPrefix(v.Request.URL.Path, web.At("/endpoints/"))
+}
+
+// belowEndpoint returns the place below an endpoint, or below their list if id is empty.
+func belowEndpoint(v *web.Visit, id string) place {
+	p := place{OfEndpoint: true, crumbs: []web.Link{{Label: "Endpoints", Href: web.At("/endpoints")}}}
+	if id != "" {
+		e, _ := v.API.Profile(v.Ctx(), id, client.Read{Stale: true}) // on an error, its ID names it
+		p.crumbs = append(p.crumbs, web.Link{Label: cmp.Or(web.WebhookURL(e), id), Href: web.At("/endpoints/{}", id)})
+	}
+	return p
+}
+
+// profilePlace returns the place of the profile's form that is being visited.
+func profilePlace(v *web.Visit) place {
+	id := v.Param("id")
+	if ofEndpoint(v) {
+		return belowEndpoint(v, id)
+	}
+	p := place{crumbs: []web.Link{{Label: "Notification profiles", Href: web.At("/profiles")}}}
+	if id != "" {
+		p.title, p.crumbs = "Edit "+id, append(p.crumbs, web.Link{Label: id, Href: web.At("/profiles/{}", id)})
+	}
+	return p
+}
+
+// subscriptionPlace returns the place of the subscription's form that is being visited.
+func subscriptionPlace(v *web.Visit) place {
+	if ofEndpoint(v) {
+		return belowEndpoint(v, v.Param("endpoint"))
+	}
+	p := place{crumbs: []web.Link{{Label: "Subscriptions", Href: web.At("/subscriptions")}}}
+	if id := v.Param("id"); id != "" {
+		p.title, p.crumbs = "Edit "+id, append(p.crumbs, web.Link{Label: id, Href: web.At("/subscriptions/{}/{}", v.Param("channel"), id)})
+	}
+	return p
+}
+
+// conditionsSaved returns to the endpoint that a saved subscription belongs to.
+func conditionsSaved(v *web.Visit, s client.Subscription) *web.Answer {
+	return v.Done(web.At("/endpoints/{}", s.Profile.ProfileID), "The conditions were saved. They apply to events from now on.")
+}
+
+func conditionsQuestion(v *web.Visit) web.Confirmation {
+	channel := v.Param("channel")
+	return web.Confirmation{
+		Question: "Remove these " + web.ChannelTitle(channel) + " events from the endpoint?", Verb: "Remove events",
+		Cancel: web.At("/endpoints/{}/conditions/{}/{}", v.Param("endpoint"), channel, v.Param("id")),
+		Effects: []string{
+			"The endpoint no longer receives the events that these conditions select. Their pending deliveries are dropped.",
+			"To receive the events without conditions, cancel and clear the fields instead.",
+		},
+	}
+}
+
+func askDeleteConditions(v *web.Visit) (*web.Answer, error) {
+	if _, err := v.API.Subscription(v.Ctx(), v.Param("channel"), v.Param("id"), client.Read{}); err != nil {
+		return nil, err
+	}
+	return subscriptionPlace(v).put(v.Confirm(conditionsQuestion(v))), nil
+}
+
+func deleteConditions(v *web.Visit) (*web.Answer, error) {
+	if err := v.API.DeleteSubscription(v.Ctx(), v.Param("channel"), v.Param("id")); err != nil {
+		return v.Refused(conditionsQuestion(v), err)
+	}
+	return v.Done(web.At("/endpoints/{}", v.Param("endpoint")), "The events were removed from the endpoint."), nil
+}
+
+// profileLink returns a link to a profile. Customers know an endpoint by its URL.
+func profileLink(v *web.Visit, p client.Profile) web.Link {
+	l := web.Link{Label: p.ProfileID, Href: web.ProfileHref(v, p.ProfileID)}
+	if v.InPortal() {
+		l.Label = cmp.Or(web.WebhookURL(p), p.ProfileID)
+	}
+	return l
+}
+
+// usersList returns the URL of the list of the profiles in which a field has the value id. It returns ""
+// in the portal, which has no such list.
+func usersList(v *web.Visit, field, id string) string {
+	if v.InPortal() {
+		return ""
+	}
+	return web.ListAddress("/profiles", field, id)
+}
