@@ -156,7 +156,9 @@ func (g *generator) portalCommand(h Header, account string) Command {
 	case 1:
 		return RevokePortalLink{h, account, id}
 	}
-	return CreatePortalLink{inNameOf("system", h.At), testLink(account, id, h.At.Add(20*time.Second))}
+	l := testLink(account, id, h.At.Add(20*time.Second))
+	l.Embedded = h.At.UnixMilli()%4 == 0
+	return CreatePortalLink{inNameOf("system", h.At), l}
 }
 
 // ofPortal answers for the commands of portal links in the model test.
@@ -168,7 +170,7 @@ func (r *reference) ofPortal(c any) model.Code {
 	case CreatePortalLink:
 		_, taken := r.links[c.Link.ID]
 		switch {
-		case r.accounts[c.Link.Account]:
+		case c.Link.Embedded && r.level < model.LevelFour, r.accounts[c.Link.Account]:
 			return model.CodeConflict
 		case !r.has(c.Link.Account):
 			return model.CodeNotFound
