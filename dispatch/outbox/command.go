@@ -45,6 +45,8 @@ const (
 	tagErase byte = 20
 	// tagTally needs feature level 4.
 	tagTally byte = 21
+	// tagOutages is a Settle with Outages. It needs feature level 4 too.
+	tagOutages byte = 22
 )
 
 // Limits of a command's parts. They bound what a decoder allocates; proposers
@@ -144,6 +146,8 @@ func Decode(b []byte) (Command, error) {
 		s := readSettle(r)
 		s.Bundles = readBundles(r)
 		c = s
+	case tagOutages:
+		c = readOutages(r)
 	case tagClaim:
 		c = &Claim{Partition: r.Int(model.Partitions - 1), Owner: r.String(maxString), Epoch: r.Uint()}
 	case tagRetain:

@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"example.com/belfry/dispatch/codec"
+	"example.com/belfry/dispatch/internal/outage"
 	"example.com/belfry/fsm/model"
 )
 
@@ -13,11 +14,27 @@ func encodeSettle(c *Settle) []byte {
 		size += 64 + 48*len(c.Bundles[i].Members)
 	}
 	b := append(make([]byte, 0, size), format, tagSettle)
-	if len(c.Bundles) == 0 {
-		return appendSettle(b, c)
+	b = appendSettle(b, c)
+	if len(c.Bundles) > 0 {
+		b[1] = tagBundle
 	}
-	b[1] = tagBundle
-	return appendBundles(appendSettle(b, c), c.Bundles)
+	if !c.Outages.IsZero() {
+		b[1] = tagOutages
+		b = c.Outages.Append(b)
+	}
+	if len(c.Bundles) > 0 {
+		b = appendBundles(b, c.Bundles)
+	}
+	return b
+}
+
+// readOutages reads a Settle with Outages, which may end with bundles.
+func readOutages(r *codec.Reader) *Settle {
+	c := readSettle(r)
+	if c.Outages = outage.ReadChange(r, len(c.Settlements)); r.More() {
+		c.Bundles = readBundles(r)
+	}
+	return c
 }
 
 func appendBundles(b []byte, bundles []Bundle) []byte {

@@ -106,6 +106,7 @@ func (st *state) capture() *flushBatch {
 			put(bucketMeta, metaErased, nil)
 		}
 	}
+	st.outages.Capture(func(k, v []byte) { put(bucketMeta, k, v) })
 	b.used, st.used = st.used, usage.Changes{}
 	if st.dirtySenders {
 		put(bucketMeta, metaSenders, st.senders.Append(nil))

@@ -11,6 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/codec"
+	"example.com/belfry/dispatch/internal/outage"
 	"example.com/belfry/dispatch/outbox/internal/begun"
 	"example.com/belfry/fsm/model"
 )
@@ -89,6 +90,9 @@ func (st *state) loadMeta(b *bolt.Bucket) error {
 	if err := loadUsage(b, &st.senders); err != nil {
 		return err
 	}
+	if err := loadOutages(b, st.outages); err != nil {
+		return err
+	}
 	if st.level > model.FeatureLevel {
 		return fmt.Errorf("the cluster uses feature level %d, and this version of belfry supports only %d: run the version of the other nodes", st.level, model.FeatureLevel)
 	}
@@ -110,6 +114,20 @@ func loadErasures(b *bolt.Bucket) (e begun.Erasures, _ error) {
 		err = e.Read(v)
 	}
 	return e, err
+}
+
+func loadOutages(meta *bolt.Bucket, l *outage.Ledger) error {
+	c := meta.Cursor()
+	for k, stored := c.Seek([]byte{outage.Prefix}); len(k) > 0 && k[0] == outage.Prefix; k, stored = c.Next() {
+		v, err := checkedRow(k, stored)
+		if err == nil {
+			err = l.Load(k, v)
+		}
+		if err != nil {
+			return fmt.Errorf("outage %x: %w", k, err)
+		}
+	}
+	return l.Loaded()
 }
 
 func (st *state) loadClaims(b *bolt.Bucket) error {

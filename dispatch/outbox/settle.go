@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
 func (st *state) settle(c *Settle) []Verdict {
@@ -20,6 +21,9 @@ func (st *state) settle(c *Settle) []Verdict {
 	}
 	for i := range c.Bundles {
 		vs = append(vs, st.bundle(&c.Bundles[i]))
+	}
+	if st.level >= model.LevelFour {
+		st.outages.Apply(&c.Outages, c.At, func(i int) bool { return vs[i] == Settled })
 	}
 	return vs
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/outage"
 	"example.com/belfry/dispatch/outbox/internal/begun"
 	"example.com/belfry/dispatch/outbox/internal/usage"
 	"example.com/belfry/fsm/model"
@@ -171,6 +172,7 @@ type state struct {
 	used    usage.Changes // since the last flush
 	senders usage.Senders
 	journal journal
+	outages *outage.Ledger
 
 	pending      int
 	pendingBytes int // payload
@@ -202,7 +204,7 @@ func newState(limits Limits) *state {
 		limits: limits, nextSeq: 1, nextOrder: 1, urged: map[LaneKey]Urge{},
 		out: map[*row]struct{}{}, rows: map[uint64]*row{}, clash: map[key]*row{},
 		series: map[*row]series{}, throttled: map[*row]Throttling{}, accounts: map[string]*accountState{}, replays: map[string][]*replay{},
-		awaited: map[LaneKey][]chan struct{}{}, used: usage.Changes{},
+		awaited: map[LaneKey][]chan struct{}{}, used: usage.Changes{}, outages: outage.New(),
 		dirtyReplays: map[uint64]*replay{}, depot: newDepot(), parts: idParts{dirty: map[uint64]*part{}},
 	}
 	for p := range st.lanes {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/outage"
 )
 
 // Accept is the command that takes events with their targets. The accepting
@@ -177,7 +178,25 @@ type Settle struct {
 	At          time.Time // the proposer's clock; Apply forces it monotonic
 	Settlements []Settlement
 	Bundles     []Bundle // applied after the settlements
+	// Outages is what the outcomes show of their webhooks, or what the platform has been told.
+	// It needs feature level 4.
+	Outages OutageChange
 }
+
+// The types of an event group's record of failing webhooks.
+type (
+	// OutageLedger is the record.
+	OutageLedger = outage.Ledger
+	// OutageChange changes it.
+	OutageChange = outage.Change
+	// OutageSubject is the webhook that a run of failures is about.
+	OutageSubject = outage.Subject
+	// OutageNotice says that a webhook is failing, or has recovered.
+	OutageNotice = outage.Notice
+)
+
+// MaxOutageStep is how many subjects one OutageChange may forget.
+const MaxOutageStep = outage.MaxStep
 
 // Bundle records, before a request is sent, its webhook-id and deliveries. From
 // then on Take hands these out together, so any owner of the partition sends

@@ -1,0 +1,185 @@
+package outage
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"example.com/belfry/dispatch/codec"
+)
+
+var epoch = time.Unix(1_700_000_000, 0).UTC()
+
+func sign(profile string, k Kind, after time.Duration) Sign {
+	return Sign{Subject: Subject{Key{"acme", profile}, 7}, Kind: k, At: epoch.Add(after)}
+}
+
+func (l *Ledger) show(signs ...Sign) { l.Apply(&Change{Signs: signs}, epoch, nil) }
+
+func (l *Ledger) ask(after time.Duration) { l.Apply(&Change{Report: true}, epoch.Add(after), nil) }
+
+// owed lists the notices with the seconds at which their runs began.
+func (l *Ledger) owed() string {
+	var all []string
+	for _, n := range l.Notices(0, MaxNotices) {
+		all = append(all, fmt.Sprint(map[bool]string{false: "failing ", true: "recovered "}[n.Recovered], n.Since.Sub(epoch).Seconds()))
+	}
+	return strings.Join(all, ", ")
+}
+
+func TestLedger_rule(t *testing.T) {
+	t.Parallel()
+	type step struct {
+		kind Kind
+		at   time.Duration
+	}
+	const s, asked = time.Second, kinds
+	for name, tc := range map[string]struct {
+		steps []step
+		want  string
+	}{
+		"a blip that the first retry mends":   {[]step{{First, 0}, {asked, 59 * s}, {Success, 60 * s}}, ""},
+		"a blip of several events":            {[]step{{First, 0}, {First, s}, {First, Grace - 1}, {asked, 59 * s}, {Success, 60 * s}}, ""},
+		"two events":                          {[]step{{First, 0}, {First, 30 * s}, {asked, 59 * s}}, ""},
+		"three events over the grace":         {[]step{{First, 0}, {First, s}, {First, Grace}, {asked, Grace}}, "failing 0"},
+		"a retry fails too":                   {[]step{{First, 0}, {Retry, 60 * s}, {asked, 60 * s}, {Retry, 180 * s}, {Final, 200 * s}, {asked, 200 * s}, {Success, 300 * s}}, "failing 0, recovered 0"},
+		"a retry between successes":           {[]step{{Retry, 0}, {asked, 59 * s}, {Success, 60 * s}}, ""},
+		"a dead letter, just short of grace":  {[]step{{Final, 0}, {asked, Grace - 1}, {Success, Grace - 1}}, ""},
+		"a dead letter, and the grace":        {[]step{{Final, 0}, {asked, Grace}}, "failing 0"},
+		"over before anybody has asked":       {[]step{{Final, 0}, {Success, Grace}}, "failing 0, recovered 0"},
+		"a success that was slow to commit":   {[]step{{Final, 0}, {asked, Grace}, {Success, s}}, "failing 0, recovered 0"},
+		"only notices fail":                   {[]step{{Quiet, 0}, {Quiet, 10 * s}, {Quiet, 20 * s}, {asked, 30 * s}, {Success, 40 * s}}, ""},
+		"a notice is the first that fails":    {[]step{{Quiet, 0}, {Final, 10 * s}, {asked, 10 * s}}, "failing 0"},
+		"a second run has its own beginning":  {[]step{{Final, 0}, {Success, 10 * s}, {Final, 20 * s}, {asked, 30 * s}}, "failing 0, recovered 0, failing 20"},
+		"successes without a run say nothing": {[]step{{Success, 0}, {asked, 10 * s}}, ""},
+	} {
+		l := New()
+		for _, st := range tc.steps {
+			if st.kind != asked {
+				l.show(sign("p", st.kind, st.at))
+				continue
+			}
+			due, before := l.Due(epoch.Add(st.at)), l.Backlog()
+			if l.ask(st.at); due != (l.Backlog() != before) {
+				t.Errorf("%s: Due was %v at %v", name, due, st.at)
+			}
+		}
+		if got := l.owed(); got != tc.want {
+			t.Errorf("%s: %q, want %q", name, got, tc.want)
+		}
+	}
+}
+
+func TestLedger_anotherProfileWithTheID(t *testing.T) {
+	t.Parallel()
+	l, old, next := New(), sign("p", Final, 0), sign("p", First, time.Minute)
+	next.Created++
+	l.show(old)
+	l.ask(Grace)
+	l.show(next)
+	l.Apply(&Change{Forget: []Subject{old.Subject}}, epoch, nil)
+	if r, _ := l.Run(next.Key); !r.Since.Equal(next.At) {
+		t.Errorf("the new profile fails since %v", r.Since)
+	}
+	l.Apply(&Change{Forget: []Subject{next.Subject}}, epoch, nil)
+	if got := l.owed(); got != "failing 0" || len(l.Subjects()) != 0 {
+		t.Errorf("owed: %s; runs: %v", got, l.Subjects())
+	}
+}
+
+func TestLedger_limits(t *testing.T) {
+	t.Parallel()
+	l := New()
+	l.maxRuns, l.maxNotices = MaxStep+1, MaxStep
+	for i := range l.maxRuns + 1 {
+		l.show(sign(fmt.Sprint(i), Final, 0))
+	}
+	if n := len(l.Subjects()); n != l.maxRuns {
+		t.Errorf("%d runs, want %d", n, l.maxRuns)
+	}
+	for _, want := range []Backlog{{Last: MaxStep}, {Told: 1, Last: MaxStep + 1, Dropped: 1}} {
+		if l.ask(Grace); l.Backlog() != want {
+			t.Errorf("%+v, want %+v", l.Backlog(), want)
+		}
+	}
+}
+
+// INV outage-told-in-pairs, through commands and rows.
+func TestLedger_model(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(20) {
+		r, l, rows := rand.New(rand.NewPCG(seed, 0)), New(), map[string][]byte{}
+		failing, seen := map[Key]time.Time{}, uint64(0)
+		for i := range 500 {
+			s := sign(fmt.Sprint(r.IntN(4)), Kind(r.IntN(int(kinds))), time.Duration(i)*time.Second)
+			s.Failure, s.Settlement = Failure{"temporary", 500, "status"}, r.IntN(2)
+			c := Change{Signs: []Sign{s}, Report: r.IntN(3) == 0, Told: seen * r.Uint64N(20) / 19 * r.Uint64N(2)}
+			reader := codec.NewReader(c.Append(nil))
+			if diff := cmp.Diff(c, ReadChange(reader, 1)); diff != "" || reader.Done() != nil {
+				t.Fatalf("a change is read as another: %v\n%s", reader.Done(), diff)
+			}
+			l.Apply(&c, s.At, func(int) bool { return r.IntN(4) > 0 })
+			for _, n := range l.Notices(seen, MaxNotices) {
+				if since, is := failing[n.Key]; n.Number != seen+1 || n.Recovered != is || is && !since.Equal(n.Since) {
+					t.Fatalf("seed %d: %+v after notice %d and %v", seed, n, seen, failing)
+				}
+				if seen, failing[n.Key] = n.Number, n.Since; n.Recovered {
+					delete(failing, n.Key)
+				}
+			}
+			if r.IntN(10) == 0 {
+				l = reopen(t, l, rows)
+			}
+		}
+		for k := range failing {
+			if run, _ := l.Run(k); !run.reported {
+				t.Errorf("seed %d: the run of %v has ended without a notice", seed, k)
+			}
+		}
+		if seen == 0 {
+			t.Errorf("seed %d has no notices", seed)
+		}
+	}
+}
+
+func reopen(t *testing.T, l *Ledger, rows map[string][]byte) *Ledger {
+	t.Helper()
+	l.Capture(func(k, v []byte) {
+		if rows[string(k)] = v; v == nil {
+			delete(rows, string(k))
+		}
+	})
+	next := New()
+	for _, k := range slices.Sorted(maps.Keys(rows)) {
+		if err := next.Load([]byte(k), rows[k]); err != nil {
+			t.Fatalf("row %x: %v", k, err)
+		}
+	}
+	if len(next.notices) == 0 {
+		next.notices = nil
+	}
+	if diff := cmp.Diff(l, next, cmp.AllowUnexported(Ledger{}, Run{})); diff != "" || next.Loaded() != nil {
+		t.Fatalf("loaded: %v\n%s", next.Loaded(), diff)
+	}
+	return next
+}
+
+func TestLedger_missingRow(t *testing.T) {
+	t.Parallel()
+	l, next := New(), New()
+	l.show(sign("p", Final, 0), sign("p", Success, Grace))
+	l.Capture(func(k, v []byte) {
+		if k[1] == rowCounts {
+			_ = next.Load(k, v)
+		}
+	})
+	if next.Loaded() == nil || next.Load(noticeKey(2), nil) == nil {
+		t.Error("a gap among the notices goes unnoticed")
+	}
+}
