@@ -326,7 +326,7 @@ func (d *Dispatcher) expire(ds []outbox.Delivery, epoch uint64, why string) outc
 
 // ended ends deliveries without another attempt. They must not change afterwards.
 func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settlement, why string) outcomes {
-	out := outcomes{settlements(ds, epoch, s, 0), make([]books.End, len(ds))}
+	out := outcomes{settlements: settlements(ds, epoch, s, 0), ends: make([]books.End, len(ds))}
 	reason := why
 	if d.opts.Outbox.Level() < model.LevelTwo { // until then nodes may be downgraded to a version that cannot read it
 		reason = ""

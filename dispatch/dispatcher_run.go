@@ -243,7 +243,7 @@ func (s *scheduler) halt(p int) {
 			store.Unwatch(p)
 		}
 	}
-	s.health.failing.RemoveFunc(func(k outbox.LaneKey, _ outage) bool { return k.Partition == p })
+	s.health.failing.RemoveFunc(func(k outbox.LaneKey, _ incident) bool { return k.Partition == p })
 	o.claimed, o.halted = 0, true
 }
 

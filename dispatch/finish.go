@@ -36,7 +36,9 @@ func (s *scheduler) finish(a *attempt) {
 		}
 		//mutant:late-answer-holds-url
 		if !a.superseded() && l.settings.state != profileDeleted {
-			s.learn(a)
+			if s.learn(a); a.result.Class != "" && !a.parted {
+				s.health.show(l, a.request.group(), &a.outcomes, signOf(a))
+			}
 			l.receiver.pause.extend(a.pause)
 			if a.pause.unauthorized {
 				l.settings.index = 0 // what it refused may have been corrected meanwhile

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/outage"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
 )
@@ -80,11 +81,17 @@ func (d *Dispatcher) Destinations(ctx context.Context, account string, profileID
 	return out, err
 }
 
-// EndIncident forgets that a profile's webhook was failing. The error is that of Busy.
+// EndIncident forgets that a profile's webhook was failing, and the owner of its partition ends the run of
+// failures in the outbox. The error is that of Busy.
 func (d *Dispatcher) EndIncident(ctx context.Context, account, profileID string) error {
 	to := outbox.Target{ProfileID: profileID}.Destination()
 	k := outbox.LaneKey{Partition: partition.Of(account, to), Account: account, Destination: to}
-	return d.ask(ctx, func(s *scheduler) { s.health.failing.Remove(k) })
+	return d.ask(ctx, func(s *scheduler) {
+		s.health.failing.Remove(k)
+		if run, group, ok := d.opts.Groups.Outage(account, profileID); ok && s.owned[k.Partition] != nil {
+			s.settle.sendSign(group, outage.Sign{Subject: run.Subject, Kind: outage.Success, At: d.opts.Now()})
+		}
+	})
 }
 
 // describe returns the state of a destination that has a lane or is failing.

@@ -6,6 +6,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/outage"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 )
@@ -89,6 +90,7 @@ func (t *turn) sweep(group int) (next time.Time, _ error) {
 	}
 	front, err = store.Peek(l.key, outbox.Position{}, maxPendingReview, MaxBatchBytes)
 	var ends outcomes
+	missed := false // an event that the receiver could have had
 	for i := range front {
 		o := &front[i].Delivery
 		if waits(o) || t.have[o.ID] != nil {
@@ -98,7 +100,11 @@ func (t *turn) sweep(group int) (next time.Time, _ error) {
 			ends.add(t.d.dropped([]outbox.Delivery{*o}, l.epoch, why))
 		} else {
 			ends.add(t.d.expire([]outbox.Delivery{*o}, l.epoch, reasonUnconfirmed))
+			missed = missed || o.Event.Channel != event.ChannelOperator && l.settings.state == profileActive
 		}
+	}
+	if missed {
+		t.health.show(l, group, &ends, outage.Sign{Kind: outage.Final, At: t.now, Failure: outage.Failure{Outcome: outbox.OutcomeExpired}})
 	}
 	t.settleUntaken(l, group, ends)
 	return t.now.Add(groupRecheck), err // or when the settlements are answered

@@ -8,6 +8,7 @@ import (
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/books"
+	"example.com/belfry/dispatch/internal/outage"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
@@ -101,6 +102,7 @@ func (c *concluding) propose(s *scheduler, group int, ds []outbox.Delivery) {
 		return
 	}
 	var out outcomes
+	confirmed := false
 	for i := range ds {
 		switch why := s.orphaned(l, &ds[i]); {
 		case s.have[ds[i].ID] != nil, ds[i].ConfigIndex > l.settings.index: // left to a later step
@@ -109,7 +111,11 @@ func (c *concluding) propose(s *scheduler, group int, ds []outbox.Delivery) {
 		default:
 			out.add(c.outcome(s.d, ds[i:i+1], l.epoch))
 			c.proposed++
+			confirmed = confirmed || out.settlements[len(out.settlements)-1].Status == event.StatusDelivered
 		}
+	}
+	if confirmed {
+		s.health.show(l, group, &out, outage.Sign{Kind: outage.Success, At: s.d.opts.Now()})
 	}
 	s.settleUntaken(l, group, out)
 }
@@ -125,7 +131,7 @@ func (c *concluding) outcome(d *Dispatcher, one []outbox.Delivery, epoch uint64)
 	res.Started = d.opts.Now()
 	seen, failure := d.view(res, o.Attempt+1, ""), failureOf(status, res)
 	return outcomes{
-		settlements(one, epoch, outbox.Settlement{Status: status, Failure: failure}, 1),
-		[]books.End{{Of: o, Entry: attemptlog.Entry{Status: status, Attempt: &seen}, Why: res.Error, Failure: failure, Attempts: seen.Attempt}},
+		settlements: settlements(one, epoch, outbox.Settlement{Status: status, Failure: failure}, 1),
+		ends:        []books.End{{Of: o, Entry: attemptlog.Entry{Status: status, Attempt: &seen}, Why: res.Error, Failure: failure, Attempts: seen.Attempt}},
 	}
 }

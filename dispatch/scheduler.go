@@ -113,7 +113,7 @@ func newScheduler(sendCtx context.Context, d *Dispatcher, settle *settlers) *sch
 		large: slotPool{Kind: pool.Large, Size: max(1, n/largeShare)},
 		held:  slotPool{Kind: pool.Deliveries, Size: d.opts.MaxUnsettled},
 		bytes: slotPool{Kind: pool.Bytes, Size: d.opts.MaxInFlightBytes},
-		have:  map[string]*lane{}, bundling: map[*attempt]struct{}{}, health: health{d.report, cache.New[outbox.LaneKey, outage](maxFailing, nil)}, settle: settle,
+		have:  map[string]*lane{}, bundling: map[*attempt]struct{}{}, health: health{d.report, cache.New[outbox.LaneKey, incident](maxFailing, nil), d.opts.Groups, settle}, settle: settle,
 		toRelease: map[outbox.LaneKey]time.Duration{},
 		sends: pool.NewWorkers(func(a *attempt) {
 			d.activity.Start(a.lane.key.Partition) // before it reads the table: see Holding

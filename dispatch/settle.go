@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/internal/books"
+	"example.com/belfry/dispatch/internal/outage"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -38,10 +39,17 @@ const (
 // outcomes is what is proposed for some deliveries.
 type outcomes struct {
 	settlements []outbox.Settlement
-	ends        []books.End // of those with a final status
+	ends        []books.End   // of those with a final status
+	signs       []outage.Sign // what they show of their webhooks
 }
 
 func (o *outcomes) add(more outcomes) {
+	for _, s := range more.signs {
+		if s.Settlement > 0 {
+			s.Settlement += len(o.settlements)
+		}
+		o.signs = append(o.signs, s)
+	}
 	o.settlements, o.ends = append(o.settlements, more.settlements...), append(o.ends, more.ends...)
 }
 
@@ -101,7 +109,7 @@ type settler struct {
 	now      func() time.Time
 	spacing  time.Duration
 
-	in    chan finding  // the capacity covers MaxUnsettled
+	in    chan finding  // the capacity covers MaxUnsettled and maxLoneSigns
 	hurry chan struct{} // in has a finding that is chained
 	done  func(settledGroup)
 
@@ -269,7 +277,7 @@ func (s *settler) settle(ctx context.Context, g *group) ([]outbox.Verdict, bool)
 	defer held.Release()
 	backoff := minSettleBackoff
 	for {
-		cmd := held.Encode(&outbox.Settle{At: s.now(), Settlements: g.settlements, Bundles: g.bundles})
+		cmd := held.Encode(&outbox.Settle{At: s.now(), Settlements: g.settlements, Bundles: g.bundles, Outages: outage.Change{Signs: g.signs}})
 		_, resp, err := s.proposer.Propose(ctx, cmd)
 		var verdicts []outbox.Verdict
 		if err == nil {

@@ -160,7 +160,7 @@ func (s *scheduler) siftDeleted() {
 			s.sift(l, true)
 		}
 	}
-	s.health.failing.RemoveFunc(func(k outbox.LaneKey, _ outage) bool {
+	s.health.failing.RemoveFunc(func(k outbox.LaneKey, _ incident) bool {
 		return concerns(k) && s.d.settingsOf(k).state == profileDeleted
 	})
 }

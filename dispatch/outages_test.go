@@ -1,0 +1,226 @@
+package dispatch
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/outage"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/partition"
+	"example.com/belfry/dispatch/webhook"
+	"example.com/belfry/fsm/model"
+)
+
+// watched is a world at feature level 4 with a profile p.
+type watched struct {
+	*world
+	groups *dispatchtest.Groups
+	began  time.Time
+}
+
+func watch(w *world, retry *model.Retry) watched {
+	k := watched{w, dispatchtest.NewGroups(w.t, w.group), time.Now()}
+	k.groups.Must(0, &outbox.Raise{Level: model.LevelFour})
+	w.opts.Groups, w.partition = k.groups.Set, partition.Of("acme", "p:p")
+	w.profile("p", func(p *model.Profile) { p.Retry = retry })
+	return k
+}
+
+func (k watched) answers(class webhook.Class, status int) { k.sender.script(always(class, status)) }
+
+// owes checks the notices, each with the seconds at which its run began, as the platform's duty would find them.
+func (k watched) owes(want string) {
+	k.t.Helper()
+	var got []string
+	for g := range k.groups.Stores() {
+		k.groups.Must(g, &outbox.Settle{At: time.Now(), Outages: outbox.OutageChange{Report: true}})
+		k.groups.Outages(g, func(l *outbox.OutageLedger) {
+			for _, n := range l.Notices(0, 100) {
+				what := fmt.Sprintf("failing(%s %d)", n.Outcome, n.StatusCode)
+				if n.Recovered {
+					what = "recovered"
+				}
+				got = append(got, fmt.Sprintf("%s %s %.0f", n.ProfileID, what, n.Since.Sub(k.began).Seconds()))
+			}
+		})
+	}
+	if text := strings.Join(got, ", "); text != want {
+		k.t.Errorf("after %v the notices are %q, want %q", time.Since(k.began), text, want)
+	}
+}
+
+const (
+	owedFailing   = "p failing(temporary 500) 0"
+	owedRecovered = owedFailing + ", p recovered 0"
+)
+
+// The breaker never opens, and every restart forgets what the dispatcher knew.
+func TestOutages_oneEventAnHour(t *testing.T) {
+	bubble(t, func(w *world) {
+		k := watch(w, nil)
+		k.answers(webhook.ClassTemporary, 500)
+		w.start()
+		w.accept("p", flatEvent(`{}`))
+		pass(59 * time.Second)
+		k.owes("")
+		for epoch := range uint64(3) {
+			w.stop()
+			w.config.assign("n1", epoch+2)
+			w.start()
+			pass(2 * time.Second)
+			k.owes(owedFailing)
+			pass(time.Hour)
+			w.accept("p", flatEvent(`{}`))
+			pass(time.Second)
+		}
+		w.stop()
+		k.answers(webhook.ClassOK, 200)
+		w.start()
+		pass(3 * time.Hour)
+		w.wantPending(0)
+		k.owes(owedRecovered)
+	})
+}
+
+func TestOutages_blip(t *testing.T) {
+	bubble(t, func(w *world) {
+		k := watch(w, nil)
+		k.answers(webhook.ClassTemporary, 500)
+		w.start()
+		w.accept("p", many(4, flatEvent(`{}`))...)
+		pass(30 * time.Second)
+		k.owes("")
+		k.answers(webhook.ClassOK, 200)
+		pass(time.Hour)
+		k.owes("")
+		if run, _, ok := k.groups.Outage("acme", "p"); ok {
+			t.Errorf("the run goes on: %+v", run)
+		}
+	})
+}
+
+// With one attempt, a dead letter is reported unless a success follows soon, even before it is committed.
+func TestOutages_singleAttempt(t *testing.T) {
+	bubble(t, func(w *world) {
+		k := watch(w, &model.Retry{MaxAttempts: 1})
+		w.opts.SettleSpacing = time.Second
+		w.sender.script(func(_ context.Context, _ int, r *webhook.Request) webhook.Result {
+			if strings.Contains(string(r.Body), "bad") {
+				return webhook.Result{Class: webhook.ClassTemporary, StatusCode: 500}
+			}
+			return ok200
+		})
+		w.start()
+		for _, payload := range []string{`"good"`, `"bad"`, `"good"`} {
+			w.accept("p", flatEvent(payload))
+			pass(time.Millisecond)
+		}
+		pass(time.Minute)
+		k.owes("")
+		w.accept("p", flatEvent(`"bad"`))
+		pass(5 * time.Second)
+		k.owes("p failing(temporary 500) 60")
+	})
+}
+
+// INV dispatch-notices-end. A 410 has a notice of its own.
+func TestOutages_unreported(t *testing.T) {
+	bubble(t, func(w *world) {
+		k := watch(w, &model.Retry{MaxAttempts: 3})
+		k.answers(webhook.ClassTemporary, 500)
+		w.start()
+		w.accept("p", many(30, event.Event{Channel: event.ChannelOperator, Name: event.NoticeFailing, Payload: []byte(`{}`)})...)
+		pass(24 * time.Hour)
+		k.answers(webhook.ClassGone, 410)
+		w.accept("p", flatEvent(`{}`))
+		pass(time.Hour)
+		w.wantPending(0)
+		k.owes("")
+		if run, _, _ := k.groups.Outage("acme", "p"); !run.Since.Equal(k.began) {
+			t.Errorf("failing since %v, want %v", run.Since, k.began)
+		}
+	})
+}
+
+func TestOutages_passedTest(t *testing.T) {
+	bubble(t, func(w *world) {
+		k := watch(w, &model.Retry{MaxAttempts: 1})
+		k.answers(webhook.ClassTemporary, 500)
+		w.start()
+		w.accept("p", flatEvent(`{}`))
+		pass(time.Minute)
+		if err := w.d.EndIncident(w.t.Context(), "acme", "p"); err != nil {
+			t.Fatal(err)
+		}
+		pass(time.Second)
+		k.owes(owedRecovered)
+	})
+}
+
+func TestOutages_urlsOfEvents(t *testing.T) {
+	bubble(t, func(w *world) {
+		k := watch(w, nil)
+		k.answers(webhook.ClassTemporary, 500)
+		w.start()
+		w.accept("https://a.example.org/secret", flatEvent(`{}`))
+		w.accept("https://b.example.org/secret", flatEvent(`{}`))
+		pass(time.Hour)
+		k.owes(" failing(temporary 500) 0")
+	})
+}
+
+// A run stays in the event group where it began.
+func TestOutages_acrossGroups(t *testing.T) {
+	bubble(t, func(w *world) {
+		k := watch(w, &model.Retry{MaxAttempts: 1})
+		k.answers(webhook.ClassTemporary, 500)
+		w.start()
+		w.accept("p", flatEvent(`{}`))
+		pass(time.Minute)
+		w.grow(k.groups, 4)
+		for g := range k.groups.Stores() {
+			k.groups.Must(g, &outbox.Raise{Level: model.LevelFour})
+		}
+		w.accept("p", flatEvent(`{}`))
+		pass(time.Minute)
+		k.owes(owedFailing)
+		k.answers(webhook.ClassOK, 200)
+		w.accept("p", flatEvent(`{}`))
+		pass(time.Minute)
+		if k.owes(owedRecovered); k.groups.Home("acme") == 0 {
+			t.Error("the account has not moved")
+		}
+	})
+}
+
+func TestOutages_pull(t *testing.T) {
+	bubble(t, func(w *world) {
+		k := watch(w, nil)
+		p := w.startPulling()
+		w.profile("p", func(p *model.Profile) { pulls(p); p.Retry = &model.Retry{MaxAgeSeconds: 60} })
+		w.accept("p", flatEvent(`{}`))
+		pass(59 * time.Second)
+		k.owes("")
+		pass(time.Minute)
+		k.owes("p failing(expired 0) 60")
+		p.confirms(p.polls(event.Poll{}, w.accept("p", flatEvent(`{}`))...), 1)
+		k.owes("p failing(expired 0) 60, p recovered 60")
+	})
+}
+
+// Without a quorum, signs that come alone do not fill the queue that outcomes rely on.
+func TestOutages_loneSignsLimit(t *testing.T) {
+	t.Parallel()
+	s := &settlers{}
+	s.of[0] = &settler{in: make(chan finding, maxLoneSigns+1)}
+	for i := range maxLoneSigns + 1 {
+		if s.sendSign(0, outage.Sign{}); len(s.of[0].in) != min(i+1, maxLoneSigns) {
+			t.Fatalf("%d of %d signs wait", len(s.of[0].in), i+1)
+		}
+	}
+}
