@@ -35,6 +35,9 @@ func (f *Filters) Explain(s *model.Subscription, e *event.Event) (reasons []stri
 	if s.Channel != e.Channel {
 		reasons = append(reasons, "channel: expected "+s.Channel+"; got "+e.Channel)
 	}
+	if r := explainPlatform(s, e); r != "" {
+		reasons = append(reasons, r)
+	}
 	if r := explainEvents(s, e.Name); r != "" {
 		reasons = append(reasons, r)
 	}

@@ -26,7 +26,7 @@ type Filters struct {
 
 // Filtered reports whether matching e evaluates a filter.
 func (t *Table) Filtered(e *event.Event) bool {
-	if s, _ := t.shard(model.AccountOf(e.Account), e.Channel); s == nil || s.filters == 0 {
+	if s, _ := t.shard(model.AccountOf(e.Account), shardOf(e)); s == nil || s.filters == 0 {
 		return false
 	}
 	f := Filters{asking: true}

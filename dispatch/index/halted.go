@@ -3,6 +3,7 @@ package index
 import (
 	"iter"
 	"strings"
+	"time"
 
 	"example.com/belfry/fsm/model"
 )
@@ -11,6 +12,7 @@ import (
 type halted struct {
 	account, id string
 	intake      model.Intake
+	gone        time.Time // when belfry disabled it; zero: it did not
 }
 
 func (t *Table) profileHash(account, id string) uint32 { return t.shardKey(account, id) }
@@ -57,6 +59,23 @@ func (t *Table) Halted(account string) iter.Seq2[string, string] {
 	}
 }
 
+// Gone is a profile that belfry has disabled.
+type Gone struct {
+	Account, ProfileID string
+	At                 time.Time
+}
+
+// GoneSince returns the profiles that belfry has disabled after a time and that are still disabled, in no
+// particular order. Its cost is that of Halted.
+func (t *Table) GoneSince(since time.Time) (gone []Gone) {
+	for ref := range t.profiles.size {
+		if p := t.profiles.at(ref); p.gone.After(since) {
+			gone = append(gone, Gone{p.account, p.id, p.gone})
+		}
+	}
+	return gone
+}
+
 // Switches is a number that changes when a profile of Halted does, when one is deleted, and with any account.
 func (t *Table) Switches() uint64 { return t.switches }
 
@@ -70,7 +89,11 @@ func (u *update) switched(account, id string, p *model.Profile) {
 		u.t.switches++
 	}
 	if p.Halted() {
-		ref := u.t.profiles.put(u.edit, halted{strings.Clone(account), strings.Clone(id), p.Intake()})
+		h := halted{account: strings.Clone(account), id: strings.Clone(id), intake: p.Intake()}
+		if p.DisabledReason != "" {
+			_, h.gone = p.Disabling()
+		}
+		ref := u.t.profiles.put(u.edit, h)
 		u.t.halted.insert(u.edit, entry{hash, ref})
 		u.t.off++
 		u.t.switches++

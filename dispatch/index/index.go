@@ -59,10 +59,13 @@ func (x *Index) Committed(v model.View, ch model.ChangeSet) {
 	for _, c := range ch.Changes {
 		switch c.Entity { //nolint:exhaustive // nothing else affects matching
 		case model.EntitySubscription:
-			if s, ok := v.Subscription(c.Account, c.Channel, c.ID); ok {
-				u.put(&s)
-			} else {
-				u.remove(c.Account, c.Channel, c.ID)
+			s, ok := v.Subscription(c.Account, c.Channel, c.ID)
+			for _, name := range shardsOf(c.Channel) {
+				if ok && name == shardFor(&s) {
+					u.put(&s)
+				} else {
+					u.remove(c.Account, name, c.ID)
+				}
 			}
 		case model.EntityProfile:
 			p, _ := v.Profile(c.Account, c.ID)
@@ -115,8 +118,8 @@ type update struct {
 
 // put adds a subscription or replaces the one of its id.
 func (u *update) put(s *model.Subscription) {
-	rec := u.x.packer.pack(s)
-	sh, ref := u.t.shard(s.Account, s.Channel)
+	rec, channel := u.x.packer.pack(s), shardFor(s)
+	sh, ref := u.t.shard(s.Account, channel)
 	if sh != nil {
 		old, oldRef, ok := sh.record(u.t.hash, s.ID)
 		if ok && old == rec && sh.records.at(oldRef).filter.Source() == s.Filter {
@@ -128,9 +131,12 @@ func (u *update) put(s *model.Subscription) {
 			u.x.packer.unpack(rec)
 		}
 	} else {
-		sh = &shard{edit: u.edit, name: shardName(s.Account, s.Channel), best: u.best(s.Account, s.Channel)}
+		sh = &shard{edit: u.edit, name: shardName(s.Account, channel), best: u.best(s.Account, s.Channel)}
 		ref = u.t.shards.put(u.edit, sh)
-		u.t.directory.insert(u.edit, entry{u.t.shardKey(s.Account, s.Channel), ref})
+		u.t.directory.insert(u.edit, entry{u.t.shardKey(s.Account, channel), ref})
+		if channel == platformShard {
+			u.t.listPlatform(s.Account, true)
+		}
 	}
 	u.add(u.own(sh, ref), filtered{rec, expr.NewFilter(s.Filter)})
 }
@@ -168,6 +174,9 @@ func (u *update) remove(account, channel, id string) {
 	if sh.size == 0 {
 		u.t.shards.drop(u.edit, ref)
 		u.t.directory.remove(u.edit, entry{u.t.shardKey(account, channel), ref})
+		if channel == platformShard {
+			u.t.listPlatform(account, false)
+		}
 	}
 }
 

@@ -34,7 +34,7 @@ func (t *Table) Gives(subscriptionID string, e *event.Event, f *Filters) bool {
 func (t *Table) ReadsPayload(subscriptionID string, e *event.Event) bool {
 	f := Filters{asking: true}
 	t.Gives(subscriptionID, e, &f)
-	s, _ := t.shard(model.AccountOf(e.Account), e.Channel)
+	s, _ := t.shard(model.AccountOf(e.Account), shardOf(e))
 	return f.found || s != nil && s.readsWord(e)
 }
 
@@ -60,7 +60,7 @@ type candidate struct {
 func (t *Table) match(dst []Target, q *search) []Target {
 	e := q.event
 	account, word := model.AccountOf(e.Account), notInbound
-	s, _ := t.shard(account, e.Channel)
+	s, _ := t.shard(account, shardOf(e))
 	if s == nil {
 		return dst
 	}

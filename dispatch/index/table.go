@@ -34,6 +34,8 @@ type Table struct {
 	profiles wide[halted]
 	off      int    // how many they are
 	switches uint64 // see Switches
+
+	platforms []string // see Platforms
 }
 
 // shard holds the subscriptions of one account and channel.
@@ -107,13 +109,12 @@ func (t *Table) Alive(account, channel string, subscriptionIDs []string) bool {
 // or not its profile is disabled. A later one with the same id is a different
 // subscription.
 func (t *Table) AliveAt(account, channel string, subscriptionIDs []string, matchedAt uint64) bool {
-	s, _ := t.shard(model.AccountOf(account), channel)
-	if s == nil {
-		return false
-	}
-	for _, id := range subscriptionIDs {
-		if r, _, ok := s.record(t.hash, id); ok && r.created() <= matchedAt {
-			return true
+	for _, name := range shardsOf(channel) {
+		s, _ := t.shard(model.AccountOf(account), name)
+		for i := 0; s != nil && i < len(subscriptionIDs); i++ {
+			if r, _, ok := s.record(t.hash, subscriptionIDs[i]); ok && r.created() <= matchedAt {
+				return true
+			}
 		}
 	}
 	return false
