@@ -23,7 +23,7 @@ func (s *Service) Destinations(ctx context.Context, account string, profileIDs [
 	st.Unreachable = gather(ctx, s, methodDestinations, q, func(found []event.DestinationState) {
 		st.Destinations = append(st.Destinations, found...)
 	})
-	own, err := s.o.Deliveries.Destinations(ctx, account, profileIDs)
+	own, err := s.serveDestinations(ctx, q)
 	if err != nil {
 		st.Unreachable = append(st.Unreachable, s.o.NodeID)
 		slices.Sort(st.Unreachable)
@@ -35,6 +35,19 @@ func (s *Service) Destinations(ctx context.Context, account string, profileIDs [
 	return st, nil
 }
 
+// serveDestinations returns this node's states. Its dispatcher knows only the failures that it has seen at the
+// present URL, so an incident gets its beginning from where Activity has it.
 func (s *Service) serveDestinations(ctx context.Context, q destinationsQuery) ([]event.DestinationState, error) {
-	return s.o.Deliveries.Destinations(ctx, q.Account, q.ProfileIDs)
+	states, err := s.o.Deliveries.Destinations(ctx, q.Account, q.ProfileIDs)
+	for i := range states {
+		if st := &states[i]; st.Incident != nil && s.o.Stats != nil {
+			for _, a := range s.o.Stats.Activity(q.Account, []string{st.ProfileID}) {
+				if in := *st.Incident; !a.FailingSince.IsZero() && !a.FailingSince.After(in.At) {
+					in.Since = a.FailingSince
+					st.Incident = &in
+				}
+			}
+		}
+	}
+	return states, err
 }

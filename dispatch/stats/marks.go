@@ -47,52 +47,76 @@ func (m *marks) merge(o marks) {
 	}
 }
 
-// Activity returns the last delivery and failure of the given profiles, or of all of
-// the account's if none is given, on any node. Unlike the counts they do not expire.
-func (r *Recorder) Activity(account string, profileIDs []string) (out []event.Activity) {
-	add := func(p *pair) {
-		if p.profile != "" && p.profile != ofAccount {
-			m := &p.marks
-			out = append(out, event.Activity{ProfileID: p.profile, DeliveredAt: m.delivered.time(), FailedAt: m.failed.time(), FailingSince: m.failing.time()})
-		}
+// marked is a pair with its marks.
+type marked struct {
+	profile string
+	counted bool // there is such a pair
+	marks
+}
+
+// marksOf returns the marks of the given profiles, or of all pairs of the account if none is given. It
+// corrects them by Options.FailingSince, which it asks without a lock.
+func (r *Recorder) marksOf(account string, profileIDs []string) (out []marked) {
+	for _, id := range profileIDs {
+		out = append(out, marked{profile: id})
 	}
 	r.t.visit(account, func(h *held) {
-		for _, id := range profileIDs {
+		for i, id := range profileIDs {
 			if p := h.pairs[id]; p != nil {
-				add(p)
+				out[i] = marked{id, true, p.marks}
 			}
 		}
 		if len(profileIDs) == 0 {
 			for _, p := range h.pairs {
-				add(p)
+				out = append(out, marked{p.profile, true, p.marks})
 			}
 		}
 	})
+	for i := 0; r.opts.FailingSince != nil && i < len(out); i++ {
+		if m := &out[i]; m.isProfile() {
+			if since := r.opts.FailingSince(account, m.profile); !since.IsZero() {
+				m.merge(marks{failed: microsOf(since), failing: microsOf(since)})
+			}
+		}
+	}
+	return out
+}
+
+func (m *marked) isProfile() bool { return m.profile != "" && m.profile != ofAccount }
+
+// Activity returns the last delivery and failure of the given profiles, or of all of
+// the account's if none is given, on any node. Unlike the counts they do not expire.
+func (r *Recorder) Activity(account string, profileIDs []string) (out []event.Activity) {
+	for _, m := range r.marksOf(account, profileIDs) {
+		if m.isProfile() && (m.counted || m.failing != 0) {
+			out = append(out, event.Activity{ProfileID: m.profile, DeliveredAt: m.delivered.time(), FailedAt: m.failed.time(), FailingSince: m.failing.time()})
+		}
+	}
 	return out
 }
 
 // mark gives figures the last delivery and the beginning of the failures of a pair, if they
 // are later and earlier than what they have.
-func (p *pair) mark(st *event.ProfileStats) {
-	if at := p.marks.delivered.time(); at.After(st.LastDeliveredAt) {
+func (m *marked) mark(st *event.ProfileStats) {
+	if at := m.delivered.time(); at.After(st.LastDeliveredAt) {
 		st.LastDeliveredAt = at
 	}
 	// The URLs that came with events are many webhooks.
-	if at := p.marks.failing.time(); p.profile != "" && !at.IsZero() && (st.FailingSince.IsZero() || at.Before(st.FailingSince)) {
+	if at := m.failing.time(); m.profile != "" && !at.IsZero() && (st.FailingSince.IsZero() || at.Before(st.FailingSince)) {
 		st.FailingSince = at
 	}
 }
 
 // Mark adds the last deliveries and the beginnings of failures to the figures of an account.
 func (r *Recorder) Mark(account string, st *event.Stats) {
-	r.t.visit(account, func(h *held) {
-		for _, p := range h.pairs {
-			p.mark(&st.Total)
+	places := make(map[string]int, len(st.Profiles))
+	for i := range st.Profiles {
+		places[st.Profiles[i].ProfileID] = i
+	}
+	for _, m := range r.marksOf(account, nil) {
+		m.mark(&st.Total)
+		if i, listed := places[m.profile]; listed {
+			m.mark(&st.Profiles[i])
 		}
-		for i := range st.Profiles {
-			if p := h.pairs[st.Profiles[i].ProfileID]; p != nil {
-				p.mark(&st.Profiles[i])
-			}
-		}
-	})
+	}
 }
