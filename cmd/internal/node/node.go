@@ -111,6 +111,7 @@ type Node struct {
 	dispatcher   *dispatch.Dispatcher
 	temporaries  *upkeep.TemporaryProfiles
 	notices      *upkeep.Notices
+	platform     *upkeep.Platform
 	stats        *stats.Recorder
 	statsFile    *stats.File
 	tail         *tail.Ring

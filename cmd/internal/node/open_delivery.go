@@ -139,6 +139,7 @@ func (n *Node) openDelivery() (err error) {
 	n.run("publisher", n.publisher.Run)
 	n.run("last records of the previous process", n.recoverHistory)
 	n.run("notices", func(ctx context.Context) error { return n.notices.Run(ctx, n.publisher) })
+	n.platform.Connect(n.publisher)
 	n.closers.add("partitions and leadership", n.handOver)
 	n.run("dispatcher", n.dispatcher.Run)
 	return nil

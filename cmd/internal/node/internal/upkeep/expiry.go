@@ -63,8 +63,16 @@ func (x *Expiry) Run(ctx context.Context, _ uint64) error {
 	})
 }
 
-// check reads the certificates and not the accounts, most of which have none.
 func (x *Expiry) check(now time.Time) error {
+	due, err := x.due(now)
+	for _, n := range due {
+		x.Notify(n)
+	}
+	return err
+}
+
+// due returns the warnings whose time has come. It reads the certificates and not the accounts, most of which have none.
+func (x *Expiry) due(now time.Time) ([]report.Notice, error) {
 	var due []report.Notice
 	type ending struct {
 		account, id string
@@ -93,10 +101,7 @@ func (x *Expiry) check(now time.Time) error {
 			used = append(used, c.due...)
 		}
 	}
-	for _, n := range append(used, due...) {
-		x.Notify(n)
-	}
-	return err
+	return append(used, due...), err
 }
 
 // warnings returns the warnings about c that have just become due. account is an EventName.

@@ -1,0 +1,335 @@
+package upkeep
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"example.com/belfry/cmd/internal/node/internal/job"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/model"
+)
+
+const (
+	// platformInterval is the time between two looks for notices, and between two tries to publish them.
+	platformInterval = time.Second
+	// platformBatch is how many notices are published together.
+	platformBatch = 100
+	// forgetInterval is the time between two searches for the failures of deleted profiles.
+	forgetInterval = 10 * time.Minute
+)
+
+// Accounts reads the configuration by the EventName of an account. CodeNotFound: it or the
+// profile is deleted. It is destination.Resolver.
+type Accounts interface {
+	ReadAccount(account string) (model.Account, error)
+	Profile(account, profileID string) (model.Profile, error)
+}
+
+// PlatformOptions of NewPlatform. All but Registerer are required.
+type PlatformOptions struct {
+	Outboxes *outbox.Set
+	Index    *index.Index
+	Accounts Accounts
+	// Account reads one by its id.
+	Account func(id string) (model.Account, error)
+	Expiry  *Expiry
+	// Now is the cluster's time.
+	Now        func() time.Time
+	Registerer prometheus.Registerer
+	Logger     hclog.Logger
+}
+
+// Platform is the duty of the config leader to publish the notices of all accounts to the subscriptions with
+// AllAccounts, as events of those subscriptions' own accounts.
+//
+// INV node-platform-loses-nothing: each notice derives from replicated state, which gives it up only after
+// it is published. So a new leader may repeat one, under the same event id, and misses none.
+type Platform struct {
+	opts      PlatformOptions
+	log       hclog.Logger
+	seldom    model.Seldom[string] // lines about errors
+	publisher Publisher
+	connected chan struct{}
+
+	// Of one term.
+	listeners map[string]*listener // by EventName
+	forgot    time.Time
+	dropped   uint64 // as last logged
+}
+
+// listener is an account with a subscription with AllAccounts, and what it has been told in this term.
+type listener struct {
+	account      string
+	outages      [model.MaxEventGroups]uint64 // number of the last notice
+	disabled     map[string]bool              // ids of notices; nil: not looked yet
+	switches     uint64                       // of the index that disabled is from
+	certificates time.Time
+}
+
+// NewPlatform returns the duty. It does nothing before Connect.
+func NewPlatform(o PlatformOptions) *Platform {
+	p := &Platform{opts: o, log: o.Logger.Named("notices"), seldom: model.Seldom[string]{Pause: time.Minute}, connected: make(chan struct{})}
+	metrics := promauto.With(o.Registerer)
+	metrics.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "belfry_platform_notices_pending", Help: "Notices about failing and recovered webhooks that wait to be published to subscriptions with allAccounts.",
+	}, func() float64 { pending, _ := p.backlog(); return float64(pending) })
+	metrics.NewCounterFunc(prometheus.CounterOpts{
+		Name: "belfry_platform_notices_dropped_total", Help: "Such notices that the cluster dropped because too many were waiting.",
+	}, func() float64 { _, dropped := p.backlog(); return float64(dropped) })
+	return p
+}
+
+func (p *Platform) backlog() (pending, dropped uint64) {
+	for g := range p.opts.Outboxes.Stores() {
+		p.opts.Outboxes.Outages(g, func(l *outbox.OutageLedger) {
+			b := l.Backlog()
+			pending, dropped = pending+b.Last-b.Told, dropped+b.Dropped
+		})
+	}
+	return pending, dropped
+}
+
+// Connect gives the duty its publisher, which a node opens after the cluster. Call it once.
+func (p *Platform) Connect(to Publisher) {
+	p.publisher = to
+	close(p.connected)
+}
+
+// Name names the duty.
+func (p *Platform) Name() string { return "notices to the platform" }
+
+// Run looks for notices every second, until ctx ends.
+func (p *Platform) Run(ctx context.Context, _ uint64) error {
+	select {
+	case <-p.connected:
+	case <-ctx.Done():
+		return nil
+	}
+	p.listeners, p.forgot = nil, time.Now()
+	_, p.dropped = p.backlog()
+	return job.Every(ctx, platformInterval, func() error {
+		if err := p.look(ctx); err != nil && ctx.Err() == nil {
+			if _, ok := p.seldom.Turn("", 1, time.Now()); ok {
+				p.log.Warn("cannot publish notices to subscriptions with allAccounts, will retry", "error", err)
+			}
+		}
+		return nil
+	})
+}
+
+// look tells each listener what it lacks. One that is refused holds up no other.
+func (p *Platform) look(ctx context.Context) error {
+	table, now := p.opts.Index.Snapshot(), p.opts.Now()
+	if err := p.findListeners(table); err != nil {
+		return err
+	}
+	var errs []error
+	forget := time.Since(p.forgot) >= forgetInterval
+	for g := range p.opts.Outboxes.Stores() {
+		if errs = append(errs, p.tellOutages(ctx, g, now)); forget {
+			p.forgot = time.Now()
+			errs = append(errs, p.forgetDeleted(ctx, g))
+		}
+	}
+	for _, l := range p.listeners {
+		errs = append(errs, p.tellDisabled(ctx, l, table, now), p.tellCertificates(ctx, l, now))
+	}
+	if _, dropped := p.backlog(); dropped > p.dropped {
+		if _, ok := p.seldom.Turn("dropped", 1, time.Now()); ok {
+			p.log.Warn("dropped the oldest notices to subscriptions with allAccounts: too many were waiting", "notices", dropped-p.dropped)
+			p.dropped = dropped
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (p *Platform) findListeners(table *index.Table) error {
+	found := map[string]*listener{}
+	for _, id := range table.Platforms() {
+		a, err := p.opts.Account(id)
+		if err != nil {
+			return err // deleted this moment, which the next table has
+		}
+		if name := a.EventName(); p.listeners[name] != nil {
+			found[name] = p.listeners[name]
+		} else {
+			found[name] = &listener{account: name}
+		}
+	}
+	p.listeners = found
+	return nil
+}
+
+// tellOutages publishes the notices that an event group owes, and removes those that all listeners have.
+// Without a listener no run is reported, so the first one hears of the webhooks that are failing by then.
+func (p *Platform) tellOutages(ctx context.Context, group int, now time.Time) error {
+	var due bool
+	p.opts.Outboxes.Outages(group, func(l *outbox.OutageLedger) { due = len(p.listeners) > 0 && l.Due(now) })
+	var errs []error
+	if due {
+		errs = append(errs, p.propose(ctx, group, outbox.OutageChange{Report: true}))
+	}
+	var before, told uint64
+	p.opts.Outboxes.Outages(group, func(l *outbox.OutageLedger) { before, told = l.Backlog().Told, l.Backlog().Last })
+	last := told
+	for _, l := range p.listeners {
+		errs = append(errs, p.catchUp(ctx, l, group, last))
+		told = min(told, l.outages[group])
+	}
+	if told > before {
+		errs = append(errs, p.propose(ctx, group, outbox.OutageChange{Told: told}))
+	}
+	return errors.Join(errs...)
+}
+
+// catchUp gives a listener the notices of an event group, at least up to a number.
+func (p *Platform) catchUp(ctx context.Context, l *listener, group int, last uint64) error {
+	for at := &l.outages[group]; *at < last; {
+		var owed []outbox.OutageNotice
+		p.opts.Outboxes.Outages(group, func(ledger *outbox.OutageLedger) { owed = ledger.Notices(*at, platformBatch) })
+		if len(owed) == 0 {
+			*at = last
+			break
+		}
+		notices := make([]platformNotice, len(owed))
+		for i := range owed {
+			notices[i] = outageNotice(&owed[i])
+		}
+		if err := p.publish(ctx, l, notices); err != nil {
+			return err
+		}
+		*at = owed[len(owed)-1].Number
+	}
+	return nil
+}
+
+// forgetDeleted removes the runs of failures whose profile or account is deleted.
+func (p *Platform) forgetDeleted(ctx context.Context, group int) error {
+	var all, gone []outbox.OutageSubject
+	p.opts.Outboxes.Outages(group, func(l *outbox.OutageLedger) { all = l.Subjects() })
+	for _, s := range all {
+		if _, _, err := p.subject(s.Account, s.ProfileID, s.Created); model.CodeOf(err) == model.CodeNotFound {
+			gone = append(gone, s)
+		}
+	}
+	for len(gone) > 0 {
+		n := min(len(gone), outbox.MaxOutageStep)
+		if err := p.propose(ctx, group, outbox.OutageChange{Forget: gone[:n]}); err != nil {
+			return err
+		}
+		gone = gone[n:]
+	}
+	return nil
+}
+
+func (p *Platform) propose(ctx context.Context, group int, c outbox.OutageChange) error {
+	ctx, cancel := context.WithTimeout(ctx, job.Timeout)
+	defer cancel()
+	_, _, err := p.opts.Outboxes.Proposer(group).Propose(ctx, outbox.Encode(&outbox.Settle{At: p.opts.Now(), Outages: c}))
+	return err
+}
+
+// tellDisabled reports the profiles that belfry has disabled so recently that a repeat is recognised by its id.
+func (p *Platform) tellDisabled(ctx context.Context, l *listener, table *index.Table, now time.Time) error {
+	if l.disabled != nil && l.switches == table.Switches() {
+		return nil
+	}
+	var notices []platformNotice
+	recent := map[string]bool{}
+	for _, gone := range table.GoneSince(now.Add(-lookbackWithin(p.opts.Expiry.IdempotencyWindow))) {
+		a, err := p.opts.Account(gone.Account)
+		if err != nil {
+			return err
+		}
+		n := disabledNotice(a.EventName(), gone)
+		if recent[n.id()] = true; !l.disabled[n.id()] {
+			notices = append(notices, n)
+		}
+	}
+	if err := p.publish(ctx, l, notices); err != nil {
+		return err
+	}
+	l.disabled, l.switches = recent, table.Switches()
+	return nil
+}
+
+// tellCertificates passes on the warnings of Expiry.
+func (p *Platform) tellCertificates(ctx context.Context, l *listener, now time.Time) error {
+	if now.Sub(l.certificates).Abs() < expiryInterval {
+		return nil
+	}
+	due, err := p.opts.Expiry.due(now)
+	if err != nil {
+		return err
+	}
+	notices := make([]platformNotice, len(due))
+	for i, n := range due {
+		n.ID += fmt.Sprint(" ", n.Fields["certificateId"], " ", n.Fields["profileId"]) // one change may create several
+		notices[i] = platformNotice{Notice: n}
+	}
+	if err := p.publish(ctx, l, notices); err != nil {
+		return err
+	}
+	l.certificates = now
+	return nil
+}
+
+// publish publishes notices in their order. It leaves out those about what is deleted by now.
+func (p *Platform) publish(ctx context.Context, l *listener, notices []platformNotice) error {
+	var es []*event.Event
+	now := p.opts.Now().UTC()
+	for i := range notices {
+		n := &notices[i]
+		a, profile, err := p.subject(n.Account, n.ProfileID, n.created)
+		if model.CodeOf(err) == model.CodeNotFound {
+			continue
+		}
+		var e *event.Event
+		if err == nil {
+			e, err = n.event(l.account, &a, &profile, now)
+		}
+		if err != nil {
+			return err
+		}
+		es = append(es, e)
+	}
+	for size := platformBatch; len(es) > 0; {
+		n := min(size, len(es))
+		switch err := p.accept(ctx, es[:n]); {
+		case err == nil:
+			es = es[n:]
+		case model.CodeOf(err) == model.CodeTooLarge && n > 1: // a single event always fits
+			size = n / 2
+		default:
+			return fmt.Errorf("account %s: %w", model.AccountOf(l.account), err)
+		}
+	}
+	return nil
+}
+
+func (p *Platform) accept(ctx context.Context, es []*event.Event) error {
+	ctx, cancel := context.WithTimeout(ctx, job.Timeout)
+	defer cancel()
+	_, err := p.publisher.Publish(ctx, es)
+	return err
+}
+
+// subject reads what a notice is about. A profile that was created at another config index than
+// created, unless that is 0, counts as deleted.
+func (p *Platform) subject(account, profileID string, created uint64) (a model.Account, profile model.Profile, err error) {
+	if a, err = p.opts.Accounts.ReadAccount(account); err != nil || profileID == "" {
+		return a, profile, err
+	}
+	if profile, err = p.opts.Accounts.Profile(account, profileID); err == nil && created != 0 && profile.CreatedIndex != created {
+		err = model.Errorf(model.CodeNotFound, "the profile %q was deleted", profileID)
+	}
+	return a, profile, err
+}

@@ -1,0 +1,97 @@
+package upkeep
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/url"
+	"time"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/report"
+	"example.com/belfry/dispatch/webhook"
+	"example.com/belfry/fsm/model"
+)
+
+// platformNotice is a notice about an account, on its way to the platform.
+//
+// INV node-platform-no-event-data: its payload is made of the configuration, times, a status code and
+// fixed words. It has nothing of an event or a response, and of a URL only the host.
+type platformNotice struct {
+	report.Notice
+	created uint64 // config index at which the profile was created; 0: any
+}
+
+// id is the same whoever tells the fact, and differs between accounts.
+func (n *platformNotice) id() string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", n.Account, n.ProfileID, n.Name, n.ID))
+	return index.PlatformPrefix + hex.EncodeToString(sum[:16])
+}
+
+// event makes the event of the account to. Its ordering key keeps a recovery behind its failure.
+func (n *platformNotice) event(to string, about *model.Account, profile *model.Profile, now time.Time) (*event.Event, error) {
+	fields := map[string]any{"event": n.Name, "accountId": about.ID, "accountName": about.Name, "profileId": n.ProfileID}
+	if u, err := url.Parse(profile.URL); err == nil && !profile.Pulls() {
+		fields["host"] = u.Host
+	}
+	maps.Copy(fields, n.Fields)
+	maps.DeleteFunc(fields, func(_ string, v any) bool { return v == "" || v == 0 })
+	payload, err := json.Marshal(fields)
+	if err != nil {
+		return nil, fmt.Errorf("encode the payload: %w", err)
+	}
+	return &event.Event{
+		Account: to, ID: n.id(), GivenID: true, Channel: event.ChannelOperator, Name: n.Name,
+		Resource: n.ProfileID, OrderingKey: about.ID, OccurredAt: now, ReceivedAt: now, Payload: payload,
+	}, nil
+}
+
+func outageNotice(o *outbox.OutageNotice) platformNotice {
+	n := report.Notice{
+		Account: o.Account, ProfileID: o.ProfileID, Name: event.NoticeRecovered, ID: fmt.Sprint(o.Created, o.Since.UnixNano()),
+		Fields: map[string]any{"failingSince": o.Since.UTC(), "at": o.At.UTC()},
+	}
+	if !o.Recovered {
+		n.Name = event.NoticeFailing
+		maps.Copy(n.Fields, map[string]any{"outcome": o.Outcome, "statusCode": o.StatusCode, "errorClass": o.ErrorClass, "reason": reasonOf(o)})
+	}
+	return platformNotice{n, o.Created}
+}
+
+func disabledNotice(account string, p index.Gone) platformNotice {
+	return platformNotice{Notice: report.Notice{
+		Account: account, ProfileID: p.ProfileID, Name: event.NoticeDisabled, ID: fmt.Sprint(p.At.UnixNano()),
+		Fields: map[string]any{"at": p.At.UTC(), "reason": model.ReasonGone},
+	}}
+}
+
+// reasons stand in for the errors of attempts, which may quote an event, a response or a URL.
+var reasons = map[webhook.ErrorClass]string{
+	webhook.ErrorDNS:       "the host name could not be resolved",
+	webhook.ErrorConnect:   "no connection could be made",
+	webhook.ErrorTLS:       "the TLS handshake failed",
+	webhook.ErrorTimeout:   "the server did not respond in time",
+	webhook.ErrorReset:     "the server closed the connection",
+	webhook.ErrorProtocol:  "the response was not valid HTTP",
+	webhook.ErrorBody:      "the response did not match responseBodyRegex",
+	webhook.ErrorAuth:      "the credentials could not be used",
+	webhook.ErrorBlocked:   "the address is not allowed",
+	webhook.ErrorConfig:    "the settings could not be used",
+	webhook.ErrorTransform: "the request could not be made from the event",
+}
+
+func reasonOf(o *outbox.OutageNotice) string {
+	other := "the request failed"
+	switch {
+	case o.Outcome == outbox.OutcomeExpired:
+		other = "events expired before they were polled and confirmed"
+	case o.StatusCode != 0:
+		other = fmt.Sprintf("the server returned %d", o.StatusCode)
+	}
+	return cmp.Or(reasons[webhook.ErrorClass(o.ErrorClass)], other)
+}

@@ -1,0 +1,126 @@
+package upkeep
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/model"
+)
+
+// twoPlatforms is a config in which the accounts "one" and "two" listen, and "acme" has profiles that are gone.
+type twoPlatforms struct {
+	model.View
+	gone int
+	at   time.Time
+}
+
+func (twoPlatforms) Index() uint64 { return 1 }
+
+func (twoPlatforms) ReadAccount(id string) (model.Account, error) {
+	return model.Account{ID: id, Name: "Acme Ltd"}, nil
+}
+
+func (c twoPlatforms) profile(id string) model.Profile {
+	return model.Profile{Account: "acme", ID: id, URL: "https://user:secret@hooks.acme.example/secret?secret", Disabled: true, DisabledReason: model.ReasonGone, DisabledAt: c.at}
+}
+
+func (twoPlatforms) Subscriptions(string) iter.Seq[model.Subscription] {
+	return slices.Values([]model.Subscription{
+		{Account: "one", Channel: event.ChannelOperator, ID: "s", AllAccounts: true}, {Account: "two", Channel: event.ChannelOperator, ID: "s", AllAccounts: true},
+	})
+}
+
+func (c twoPlatforms) Profiles(string) iter.Seq[model.Profile] {
+	return func(yield func(model.Profile) bool) {
+		for i := 0; i < c.gone && yield(c.profile(fmt.Sprint("p", i))); {
+			i++
+		}
+	}
+}
+
+type platformAccounts struct{ twoPlatforms }
+
+func (a platformAccounts) Profile(_, id string) (model.Profile, error) { return a.profile(id), nil }
+
+// choosyPublisher takes few events at a time, and none for the account that is full.
+type choosyPublisher struct {
+	mu    sync.Mutex
+	full  string
+	taken map[string][]*event.Event // by account
+}
+
+func (p *choosyPublisher) Publish(_ context.Context, es []*event.Event) ([]event.Receipt, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch account := es[0].Account; {
+	case account == p.full:
+		return nil, model.Errorf(model.CodeLimit, "full")
+	case len(es) > platformBatch/3:
+		return nil, model.Errorf(model.CodeTooLarge, "too many deliveries")
+	default:
+		p.taken[account] = append(p.taken[account], es...)
+		return nil, nil
+	}
+}
+
+// INV node-platform-loses-nothing and node-platform-no-event-data, for the notices that come from the configuration.
+func TestPlatform_disabledAndCertificates(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		config, x := twoPlatforms{gone: platformBatch + 1, at: time.Now()}, index.New()
+		x.Restored(config)
+		p := NewPlatform(PlatformOptions{
+			Outboxes: outbox.Single(dispatchtest.OpenOutbox(t), nil), Index: x, Accounts: platformAccounts{config}, Account: config.ReadAccount,
+			Expiry: &Expiry{Config: certified{fakeCertificates{ends: map[string][]time.Time{"acme": {time.Now().Add(7 * 24 * time.Hour)}}}}, IdempotencyWindow: 24 * time.Hour},
+			Now:    time.Now, Logger: hclog.NewNullLogger(),
+		})
+		to := &choosyPublisher{full: "one", taken: map[string][]*event.Event{}}
+		p.Connect(to)
+		term := func(d time.Duration) {
+			ctx, cancel := context.WithTimeout(t.Context(), d)
+			defer cancel()
+			if err := p.Run(ctx, 1); err != nil {
+				t.Fatal(err)
+			}
+		}
+		want := config.gone + 2 // a client certificate and an authority
+		if term(90 * time.Second); len(to.taken["one"]) != 0 || len(to.taken["two"]) != want {
+			t.Fatalf("the accounts have %d and %d notices, want 0 and %d", len(to.taken["one"]), len(to.taken["two"]), want)
+		}
+		to.full = ""
+		term(2 * time.Second)
+		for account, es := range to.taken {
+			payloads := map[string]string{} // by id
+			for _, e := range es {
+				if before, repeated := payloads[e.ID]; repeated && before != string(e.Payload) || strings.Contains(string(e.Payload), "secret") {
+					t.Errorf("%s after %s", e.Payload, before)
+				}
+				payloads[e.ID] = string(e.Payload)
+			}
+			if len(payloads) != want {
+				t.Errorf("%s has %d different notices, want %d", account, len(payloads), want)
+			}
+		}
+		for i, want := range map[int]string{
+			0:           `{"accountId":"acme","accountName":"Acme Ltd","at":"2000-01-01T00:00:00Z","event":"profile.disabled","host":"hooks.acme.example","profileId":"p0","reason":"the webhook answered 410 Gone"}`,
+			config.gone: `{"accountId":"acme","accountName":"Acme Ltd","certificateId":"c0","days":7,"event":"certificate.expiring","validUntil":"2000-01-08T00:00:00Z"}`,
+		} {
+			if got := string(to.taken["one"][i].Payload); got != want {
+				t.Errorf("got  %s\nwant %s", got, want)
+			}
+		}
+	})
+}
