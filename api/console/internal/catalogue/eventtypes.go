@@ -9,6 +9,7 @@ import (
 	"example.com/belfry/api/console/internal/eventtree"
 	"example.com/belfry/api/console/internal/schemadoc"
 	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/dispatch/event/sample"
 	"example.com/belfry/fsm/model"
 )
 
@@ -129,7 +130,7 @@ func eventTypePage(v *web.Visit) (*eventTypeView, error) {
 		}
 		view.Fields = schemadoc.Of(view.Schema)
 	} else {
-		view.Example, view.Batched = web.BuiltInSample(v, c.Name, name), model.Batches(c.Name, name)
+		view.Example, view.Batched = sample.Example(c.Name, name), model.Batches(c.Name, name)
 	}
 	view.Name, view.Archived = name, c.Archived(name)
 	if view.ByID = true; v.Can(model.ScopeEventsTest) && v.Can(model.ScopeSubscriptionsRead) {

@@ -104,7 +104,7 @@ func (p Pages) testPortalWords(t *testing.T) {
 		failing(model.CodeUnavailable, "group config has no leader"),
 		failing(model.CodeUnknownOutcome, "raft lost its quorum"),
 		failing(model.CodeInternal, "see the node's log"),
-		failing(model.CodeLimit, "the account already has 16 live tails on this node, which is the limit: close one, use another node, or try again later"),
+		failing(model.CodeLimit, "the account already has 16 live tails on this server, which is the limit: close one, or try again later"),
 	}
 	all := p.short()
 	open := map[string]bool{}

@@ -207,7 +207,7 @@ func testEventFixtures() []consoletest.Fixture {
 		{Screen: "/test-event", Path: "/test-event", Kind: "one", Want: []string{"WHATSAPP", "/test-event/SMS/INBOUND_MESSAGE", "system events"}},
 		{Screen: "/test-event", Path: "/test-event?q=whatsapp+inbound", Kind: "found", Want: []string{"/test-event/WHATSAPP/INBOUND_MESSAGE"}, Not: []string{"/test-event/SMS/"}},
 		{Screen: "/test-event", Path: "/test-event?q=" + url.QueryEscape(fakeapi.TextUnicode), Kind: "empty", Want: []string{"No matching events"}},
-		{Screen: "/test-event/{channel}/{event}", Path: "/test-event/SMS/INBOUND_MESSAGE", Kind: "one", API: profiles, Want: []string{"belfry-test-sms-inbound-message", "Publish", "orders"}},
+		{Screen: "/test-event/{channel}/{event}", Path: "/test-event/SMS/INBOUND_MESSAGE", Kind: "one", API: profiles, Want: []string{`"test-inbound-message"`, "Publish", "orders"}},
 		{Screen: "/test-event/{channel}/{event}", Path: "/test-event/BELFRY/delivery.dead", Kind: "reserved", API: profiles, Want: []string{"cannot be published"}, Not: []string{"Publish</button>"}},
 		{Screen: "/match", Path: "/match", Kind: "empty", Want: []string{"curl"}},
 		{Screen: "/match", Path: "/match?channel=SMS&event=DELIVERY&applicationId=shop", Kind: "one", API: match(sampleMatch), Want: []string{

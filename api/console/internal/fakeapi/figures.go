@@ -122,6 +122,6 @@ func Troubled(name string) event.Health {
 			{Account: "shop", AccountName: name, ProfileID: name, Trouble: event.TroubleFailing, Pending: 141, WaitingSince: Now.Add(-2 * time.Hour), Channel: "SMS", Event: "DELIVERY"},
 			{Account: "bank", Trouble: event.TroubleBacklog, Pending: 2000, WaitingSince: Now.Add(-4 * time.Minute), Channel: "SMS", Event: "CLICK"},
 		},
-		Refusals: []event.Refusal{{Account: "bank", Requests: 12, Since: Now.Add(-time.Minute), LastAt: Now, Code: string(model.CodeLimit), Reason: "the account sends more than 100 events per second to this node"}},
+		Refusals: []event.Refusal{{Account: "bank", Requests: 12, Since: Now.Add(-time.Minute), LastAt: Now, Code: string(model.CodeLimit), Reason: "the account sends more than 100 events per second to this server"}},
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/dispatch/event/sample"
 	"example.com/belfry/fsm/model"
 )
 
@@ -126,7 +127,7 @@ func BuiltIn(channel, event string) bool {
 // returns {} if there is neither.
 func SamplePayload(v *Visit, channel, event string) (json.RawMessage, error) {
 	if BuiltIn(channel, event) && !model.AddedAtLevelFour(channel, event) {
-		return BuiltInSample(v, channel, event), nil
+		return sample.Example(channel, event), nil
 	}
 	if channel != "" && event != "" {
 		c, err := v.API.Catalogue().Channel(v.Ctx(), channel, client.Read{Stale: true}, event)
@@ -134,7 +135,7 @@ func SamplePayload(v *Visit, channel, event string) (json.RawMessage, error) {
 			return nil, err
 		}
 		if len(c.Events) == 1 && c.Events[0].BuiltIn {
-			return BuiltInSample(v, channel, event), nil
+			return sample.Example(channel, event), nil
 		}
 		if len(c.Events) == 1 && len(c.Events[0].Example) > 0 {
 			return c.Events[0].Example, nil
@@ -190,6 +191,16 @@ func ChannelTitle(name string) string {
 		return name
 	}
 	return format.Human(name)
+}
+
+// ChannelName returns name unchanged, except that the reserved channel gets its title.
+//
+// INV console-portal-unbranded: the portal names neither belfry nor Infobip.
+func ChannelName(name string) string {
+	if name == model.ChannelNotices {
+		return ChannelTitle(name)
+	}
+	return name
 }
 
 // ChannelOf returns the named channel. One that this node does not know yet is returned as a channel

@@ -36,7 +36,7 @@ type direct struct {
 	stale bool
 	// refuse, if set, is the reason with which every change is rejected.
 	refuse string
-	// customer makes errors use the portal's wording.
+	// customer withholds the texts of the service's own failures.
 	customer bool
 
 	mu   sync.Mutex
@@ -59,20 +59,24 @@ var streams = []string{"text/event-stream", string(client.CSV), string(client.ND
 // it is complete.
 func (d *direct) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := d.send(req)
-	if err == nil && d.customer && (resp.StatusCode >= http.StatusBadRequest || tellsOfDeliveries(req)) {
-		if err := forCustomer(resp); err != nil {
-			return nil, err
-		}
+	if err != nil || !d.customer || resp.StatusCode < http.StatusInternalServerError {
+		return resp, err
 	}
-	return resp, err
+	// INV console-portal-words: customers are told why a request was rejected, but of a failure only its code.
+	_ = resp.Body.Close() // in memory
+	code, detail := model.Code(resp.Header.Get(headerCode)), "the service is temporarily unavailable"
+	if code == model.CodeUnknownOutcome {
+		detail = "the service did not respond in time"
+	}
+	return failure(req, resp.StatusCode, code, detail)
 }
 
 func (d *direct) send(req *http.Request) (*http.Response, error) {
 	if slices.Contains(streams, req.Header.Get("Accept")) {
 		return d.stream(req)
 	}
-	if d.refuse != "" && changes(req) {
-		return d.refused(req)
+	if d.refuse != "" && changes(req) { // INV console-outage-read-only
+		return failure(req, http.StatusServiceUnavailable, model.CodeUnavailable, d.refuse)
 	}
 	stale := d.stale && readsConfig(req)
 	resp, err := d.once(req, stale)
@@ -91,14 +95,14 @@ func changes(req *http.Request) bool {
 // matchPath is the route that reports where an event would be delivered.
 const matchPath = "/events/1/match"
 
-// refused returns a 503 response without calling the API. INV console-outage-read-only.
-func (d *direct) refused(req *http.Request) (*http.Response, error) {
-	body, err := json.Marshal(map[string]any{"detail": d.refuse, "code": model.CodeUnavailable})
+// failure returns an error response like the API's.
+func failure(req *http.Request, status int, code model.Code, detail string) (*http.Response, error) {
+	body, err := json.Marshal(map[string]any{"detail": detail, "code": code})
 	if err != nil {
-		return nil, fmt.Errorf("refuse a change: %w", err)
+		return nil, fmt.Errorf("write an error response: %w", err)
 	}
-	w := &buffer{header: http.Header{headerCode: {string(model.CodeUnavailable)}, "Content-Type": {"application/problem+json"}}}
-	w.WriteHeader(http.StatusServiceUnavailable)
+	w := &buffer{header: http.Header{headerCode: {string(code)}, "Content-Type": {"application/problem+json"}}}
+	w.WriteHeader(status)
 	_, _ = w.Write(body) // into memory
 	return w.response(req), nil
 }

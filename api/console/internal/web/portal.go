@@ -102,8 +102,9 @@ func (v *Visit) outward(address string) string {
 }
 
 // ownAddress finds the beginning of an address in an attribute, or in the member href of
-// JSON. It finds nothing in users' texts, whose quotation marks are escaped in both.
-var ownAddress = regexp.MustCompile(`(?: (?:href|src|action|formaction|event|data-[a-z-]+)=|"href":)"` + Prefix + `/(?:static/)?`)
+// JSON. It finds nothing in users' texts, whose quotation marks are escaped in both, and which
+// are in none of these attributes.
+var ownAddress = regexp.MustCompile(`(?: (?:(?:data-[a-z-]*)?(?:href|src)|action|formaction|event|data-hx-(?:get|post))=|"href":)"` + Prefix + `/(?:static/)?`)
 
 // outwardAll applies outward to every address in a response body.
 func (v *Visit) outwardAll(b []byte) []byte {

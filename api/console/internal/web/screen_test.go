@@ -21,31 +21,21 @@ func TestScreen_audiences(t *testing.T) {
 	show := func(v *web.Visit) (*web.Answer, error) {
 		return v.Show([]any{web.ProfileWord(v), web.ProfileHref(v, "a/b"), v.Reachable()}), nil
 	}
-	pages, err := web.NewPages(web.BaseArea(), web.Area{
+	area := web.Area{
 		Screens: []web.Screen{
 			{Path: "/front", File: "x.html", Nav: &web.NavItem{Label: "Front", Front: 1}, Get: show},
 			{Path: "/back", File: "x.html", Nav: &web.NavItem{Label: "Backstage"}, ForOperators: true, Get: show},
 			{Path: "/attic", File: "x.html", Title: "Attic", ForOperators: true, Get: show},
 		},
 		Templates: fstest.MapFS{"templates/x.html": {Data: []byte(`{{define "content"}}{{.V}} {{profileWord}} <a href="{{profileHref "a/b"}}"></a>{{end}}`)}},
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
-	serve := func(api http.Handler) http.Handler {
-		c, err := web.NewServer(web.Options{Pages: pages, API: api, Logger: hclog.NewNullLogger(), Now: time.Now})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return c
-	}
-	console := consoletest.Get(t, serve(fakeapi.New()), "/back").Body.String()
+	console := consoletest.Get(t, serving(t, area, fakeapi.New()), "/back").Body.String()
 	for _, want := range []string{"[profile /console/profiles/a%2Fb", `profile <a href="/console/profiles/a%2Fb"`, "<span>Backstage", "Attic"} {
 		if !strings.Contains(console, want) {
 			t.Errorf("the console lacks %s", want)
 		}
 	}
-	portal := consoletest.PortalRequest(t, serve(fakeapi.New().AsCustomer()), "GET", "/back").Body.String()
+	portal := consoletest.PortalRequest(t, serving(t, area, fakeapi.New().AsCustomer()), "GET", "/back").Body.String()
 	for _, want := range []string{"[endpoint /console/endpoints/a%2Fb", `endpoint <a href="` + consoletest.Portal + `/endpoints/a%2Fb"`} {
 		if !strings.Contains(portal, want) {
 			t.Errorf("the portal lacks %s", want)
@@ -54,4 +44,18 @@ func TestScreen_audiences(t *testing.T) {
 	if strings.Contains(portal, "Backstage") || strings.Contains(portal, "Attic") {
 		t.Error("the portal offers an operator's screen")
 	}
+}
+
+// serving returns a console that has only the kit's screens and those of area.
+func serving(t *testing.T, area web.Area, api http.Handler) http.Handler {
+	t.Helper()
+	pages, err := web.NewPages(web.BaseArea(), area)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := web.NewServer(web.Options{Pages: pages, API: api, Logger: hclog.NewNullLogger(), Now: time.Now})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
 }

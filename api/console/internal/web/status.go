@@ -101,7 +101,7 @@ func RefusalReason(v *Visit, r event.Refusal) string {
 	case v.Can(model.ScopeAdminCluster):
 		return format.Sentence(r.Reason)
 	case r.Code == string(model.CodeLimit):
-		return format.Sentence(serviceWords.Replace(r.Reason))
+		return format.Sentence(r.Reason)
 	}
 	return unavailable
 }

@@ -32,7 +32,7 @@ func TestStatus(t *testing.T) {
 		operator, customer string // the tone, and a part of the line
 	}{
 		{"", nil, "ok 3 nodes are up", "ok No failing webhooks."},
-		{fakeapi.HealthRoute, fakeapi.Troubled("p"), "bad 1 webhook is failing", "bad rejected. The account sends more than 100 events per second."},
+		{fakeapi.HealthRoute, fakeapi.Troubled("p"), "bad 1 webhook is failing", "bad rejected. The account sends more than 100 events per second to this server."},
 		{fakeapi.HealthRoute, event.Health{Degraded: 2}, "warn to 2 webhooks", "warn to 2 webhooks"},
 		{fakeapi.HealthRoute, event.Health{Webhooks: fakeapi.Troubled("p").Webhooks[1:]}, "warn delayed", "warn delayed"},
 		{fakeapi.HealthRoute, refused(web.RefusingFor), "bad Events from bank are being rejected. There is no leader", "bad temporarily unavailable"},

@@ -307,6 +307,31 @@ var problems = map[model.Code]problem{
 	model.CodeInternal:       {http.StatusInternalServerError, "Something went wrong", "", true},
 }
 
+// customerAdvice is the advice of problems in the portal, where it differs.
+var customerAdvice = map[model.Code]string{
+	model.CodeForbidden:   "If you need more access, contact support.",
+	model.CodeNotFound:    "It may have been deleted.",
+	model.CodeQuota:       "Delete what you no longer need, or ask support to raise the quota.",
+	model.CodeUnavailable: "Nothing was changed. Try again in a moment.",
+}
+
+// internalText returns the message that is shown in place of an error that was logged.
+func (v *Visit) internalText() string {
+	if v.InPortal() {
+		return "Something went wrong on our side. If it happens again, contact support."
+	}
+	return "Something went wrong on this node. Check the node's log for details."
+}
+
+// Unreached describes the data that a page lacks because some nodes did not respond, as in "statistics
+// from 2 unreachable nodes". In the portal it does not mention nodes.
+func (v *Visit) Unreached(what string, nodes int) string {
+	if v.InPortal() {
+		return "part of the " + what
+	}
+	return fmt.Sprintf("%s from %s", what, format.Plural(nodes, "unreachable node", "unreachable nodes"))
+}
+
 // StatusOf returns the HTTP status of the page that reports an error with this code.
 func StatusOf(code model.Code) int { return problems[code].status }
 
