@@ -3,8 +3,10 @@
 package node
 
 import (
+	"html/template"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,22 +16,22 @@ import (
 
 	"example.com/belfry/api/console/browsertest"
 	"example.com/belfry/config"
+	"example.com/belfry/fsm/model"
 )
 
 const northwindLogo = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32"><rect width="32" height="32" rx="8" fill="#0a4fd6"/><path d="M10 23V9l12 14V9" fill="none" stroke="#fff" stroke-width="3"/></svg>`
 
-// A customer works in the portal inside the example page of the manual, which is on another site, in a
-// browser that blocks third-party cookies. A site that is not named cannot show it.
+// A customer works in the portal inside a page of another site, in a browser that blocks third-party
+// cookies.
+//
+// INV console-link-needs-click: a link opens by itself in that site's frame, and nowhere else.
 func TestBrowser_portal(t *testing.T) {
 	t.Parallel()
-	var c *testCluster
-	platform := http.NewServeMux()
-	platform.Handle("GET /", http.FileServer(http.Dir("../../../docs/examples")))
-	platform.HandleFunc("POST /portal-link", func(w http.ResponseWriter, r *http.Request) {
-		_, _ = w.Write(c.must(c.nodes[0], http.MethodPost, acmePortalLinks, map[string]string{"returnUrl": "http://" + r.Host + "/"}).body)
-	})
 	site := func() string { // the nodes are at 127.0.0.1
-		s := httptest.NewServer(platform)
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Cache-Control", "no-store") // or a page that was left would keep its frame
+			_ = hostPage.Execute(w, r.URL.Query()) // a missing frame is noticed
+		}))
 		t.Cleanup(s.Close)
 		return strings.Replace(s.URL, "127.0.0.1", "localhost", 1)
 	}
@@ -37,10 +39,11 @@ func TestBrowser_portal(t *testing.T) {
 	if err := os.WriteFile(logo, []byte(northwindLogo), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c = newTestCluster(t, 1, func(cfg *config.Config) {
+	c := newTestCluster(t, 1, func(cfg *config.Config) {
 		cfg.PortalName, cfg.PortalColor, cfg.PortalLogo, cfg.PortalFrameOrigin = "Northwind", "#0a4fd6", logo, []string{named}
 	})
 	c.addPortalAccount()
+	c.declareTypes("SHOP", []model.EventType{{Name: "invoice.paid", Description: "An invoice of <customer id> was **paid**.\n\n# Fields\n- `total`, in cents\n- see the [guide](https://example.com/guide)"}})
 	portal := "http://" + c.nodes[0].APIAddr() + "/portal"
 	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("thanks from Acme")) }))
 	t.Cleanup(hook.Close)
@@ -52,43 +55,75 @@ func TestBrowser_portal(t *testing.T) {
 		t.Fatal(err)
 	}
 	outside := tab.ByMouse(t)
-	outside.Go(named + "/portal.html")
-	frame := tab.Frame(t, portal)
-	u := frame.ByMouse(t)
-	u.See("Northwind")
+	// framing opens a site's page around a link.
+	framing := func(site, link, more string) (*browsertest.Tab, *browsertest.Hands) {
+		t.Helper()
+		outside.Go(site + "/?link=" + url.QueryEscape(link) + more)
+		frame := tab.Frame(t, portal)
+		return frame, frame.ByMouse(t)
+	}
+	const at = `document.readyState === "complete" && location.pathname.endsWith`
+
+	link := c.portalLink(map[string]string{"returnUrl": named + "/"})
+	_, u := framing(other, link, "")
+	u.Until(`location.protocol === "chrome-error:"`)
+	outside.Go(link)
+	outside.Until(at + `("/open") && !document.querySelector(".door button").disabled`)
+
+	frame, u := framing(named, link, "")
+	u.See("Acme Ltd")
 	u.Until(`(document.cookie = "plain=1; samesite=none; secure", !document.cookie.includes("plain"))`) // they are blocked
 	u.Until(`document.querySelector(".logo").naturalWidth > 0 && getComputedStyle(document.querySelector(".primary")).backgroundColor === "rgb(10, 79, 214)"`)
-	lookAtPortal(t, tab, frame, "door")
-	u.Press("button.primary")
-	u.See("Acme Ltd")
 	lookAtPortal(t, tab, frame, "endpoints")
-
-	u.Press(".side .advanced > summary")
-	u.Press(`.side a[href$="/profiles"]`)
-	u.Until(`location.pathname.endsWith("/profiles") && document.readyState === "complete"`)
-	u.Press(`main a[href$="/new-profile"]`)
-	u.See("Webhook URL")
 	u.Fill(`[name="webhook.notifyUrl"]`, hook.URL)
-	u.Fill(`[name="profileId"]`, "orders\r")
-	u.See("was created")
-	lookAtPortal(t, tab, frame, "profile")
-	u.Press(`main a[href$="/orders/test"]`)
-	u.Until(`location.pathname.endsWith("/test") && document.readyState === "complete"`)
-	u.Press(`main form[method="post"] button.primary`)
+	u.Tick(`[value="SHOP *"]`)
+	u.Press(".endpoint-form button.primary")
+	u.See("was added")
+	u.Press(`form[action*="/test"] button`)
 	u.See("thanks from Acme")
 	u.Press("blf-theme button")
 	u.Press(`.side a[href$="/events"]`)
-	u.Until(`location.pathname.endsWith("/events") && document.readyState === "complete" && document.documentElement.dataset.theme === "light"`)
+	u.Until(at + `("/events") && document.documentElement.dataset.theme === "light"`)
 	frame.Quiet(t, portal, "cookie")
-
 	u.Press(".top .menu summary")
 	u.Press(`form[action$="/sign-out"] button`)
 	u.See("Your session has ended")
 	u.Until(`document.querySelector("a[target=_top]").href === "` + named + `/"`)
 
-	outside.Go(other + "/portal.html")
-	tab.Frame(t, portal).ByMouse(t).Until(`location.protocol === "chrome-error:"`)
+	const embedded = `!document.querySelector("header, .side") && getComputedStyle(document.documentElement).colorScheme === "dark" && `
+	link = c.portalLink(`{"embedded":true,"theme":"dark"}`) // it wins over the light one that was chosen
+	frame, u = framing(named, link, "")
+	u.Until(embedded + at + `("/endpoints")`)
+	u.Press(`.portal-tabs a[href$="/event-catalogue"]`)
+	u.Press(`main a[href$="event=invoice.paid"]`)
+	u.See("An invoice of <customer id> was paid.")
+	lookAtPortal(t, tab, frame, "embedded")
+	u.Until(`(window.old = true, location.reload(), true)`)
+	u.Until(`!window.old && ` + embedded + at + `("/SHOP")`)
+	u.Until(`(location.assign("` + link + `"), true)`) // as when the page around it is reloaded
+	u.Until(embedded + at + `("/endpoints")`)
+	if err := tab.As(tab.Ctx, browsertest.Narrow); err != nil {
+		t.Fatal(err)
+	}
+	u.Until(`innerWidth < 400`)
+	lookAtPortal(t, tab, frame, "embedded-phone")
+	u.Press(".portal-tabs summary")
+	lookAtPortal(t, tab, frame, "embedded-more")
+	c.must(c.nodes[0], http.MethodDelete, acmePortalLinks+"/"+strings.Split(strings.TrimPrefix(link, portal+"/"), "/")[0], nil)
+	u.Press(`.portal-tabs a[href$="/events"]`)
+	u.Until(embedded + at + `("/open")`)
+	u.See("Your session has ended")
+	lookAtPortal(t, tab, frame, "embedded-ended")
+
+	_, u = framing(named, c.portalLink(`{}`), "&sandbox=allow-forms+allow-same-origin") // no scripts
+	u.Press(".door button")
+	u.See("Acme Ltd")
 }
+
+// hostPage is a platform's page around the link in its query.
+var hostPage = template.Must(template.New("").Parse(`<!doctype html><html lang="en"><meta name="viewport" content="width=device-width, initial-scale=1"><title>Webhooks</title>
+<body style="margin: 0; height: 100dvh; display: grid; grid-template-rows: auto 1fr"><h1>Your application</h1>
+<iframe title="Webhooks" style="width: 100%; height: 100%; border: 0" src="{{.Get "link"}}"{{with .Get "sandbox"}} sandbox="{{.}}"{{end}}></iframe>`))
 
 // lookAtPortal has axe look at the frame, and with BELFRY_SCREENSHOTS takes pictures of the tab around it.
 func lookAtPortal(t *testing.T, tab, frame *browsertest.Tab, name string) {

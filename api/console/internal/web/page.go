@@ -52,6 +52,9 @@ func (v *Visit) page(a *Answer) *Page {
 		Title: v.screen.Title, Crumbs: a.crumbs, V: a.View, Outage: v.Outage, Theme: v.pref(cookieTheme, themes), Clock: v.pref(cookieClock, clocks),
 		Version: v.c.version, Now: v.Now().UTC(), v: v, scopes: v.Caller.Scopes, Scripts: v.screen.Scripts, Portal: v.portalView(),
 	}
+	if p.ThemeSet() {
+		p.Theme = p.Portal.Theme
+	}
 	if a.title != "" {
 		p.Title = a.title
 	}
@@ -155,6 +158,12 @@ func (p *Page) Filtered(names ...string) bool {
 
 // Origin returns the API's origin as this browser reaches it, for example commands.
 func (p *Page) Origin() string { return p.v.from.Origin() }
+
+// Embedded reports whether the page is shown without header and sidebar.
+func (p *Page) Embedded() bool { return p.Portal != nil && p.Portal.Embedded }
+
+// ThemeSet reports whether the portal link sets the theme, so that the customer has no choice.
+func (p *Page) ThemeSet() bool { return p.Portal != nil && p.Portal.Theme != "" }
 
 // ThemeAttr returns the page's data-theme attribute: light, dark, or empty to follow the system.
 func (p *Page) ThemeAttr() string {

@@ -126,6 +126,10 @@ type portalView struct {
 	Logo, Sheet string
 	// ReturnURL, if set, leads back to the platform. ReturnTo is the platform's name in that link.
 	ReturnURL, ReturnTo string
+	// Embedded reports whether pages have tabs in place of the header and the sidebar.
+	Embedded bool
+	// Theme is the display setting that the link sets, or empty if the customer chooses.
+	Theme string
 }
 
 // portalView returns nil outside the portal.
@@ -133,7 +137,8 @@ func (v *Visit) portalView() *portalView {
 	if !v.InPortal() {
 		return nil
 	}
-	p := &portalView{Name: cmp.Or(v.c.brand.Name, "Webhooks"), Sheet: brandSheetPath}
+	l := lookOf(v)
+	p := &portalView{Name: cmp.Or(v.c.brand.Name, "Webhooks"), Sheet: brandSheetPath, Embedded: l.embedded, Theme: linkThemes[l.theme]}
 	if v.c.brand.Logo != nil {
 		p.Logo = logoPath
 	}

@@ -16,7 +16,7 @@ const (
 	cookieDoor = "blf_door"
 	inFrame    = "frame"
 	inWindow   = "window"
-	// doorAge is how long the door can wait for its click.
+	// doorAge is how long the door can wait for its click, and how long it keeps an ended session's look.
 	doorAge = 12 * time.Hour
 
 	doorFile = "portal_door.html"
@@ -35,6 +35,11 @@ type doorView struct {
 	Token string
 	// ReturnURL is known after a sign-out only.
 	ReturnURL string
+	// Action is where the form is sent, and Link the link's own address. Both keep its look.
+	Action, Link string
+	// Opens reports whether the page may be in a frame, where a script sends its form. Framed reports
+	// whether the browser has said that it is.
+	Opens, Framed bool
 }
 
 type doorState string
@@ -48,13 +53,19 @@ const (
 )
 
 func doorPage(v *Visit, status int, view doorView) *Answer {
+	q := lookOf(v).query()
+	view.Action = Address(At("/open"), q)
+	q.Set("token", view.Token)
+	view.Link = Address(At("/open"), q)
+	view.Opens, view.Framed = view.State == doorReady && len(v.c.brand.FrameOrigins) > 0, v.framed()
 	v.Caller = client.Caller{} // so that the page has no menu
 	return &Answer{Status: status, title: "Your webhooks", File: doorFile, View: view}
 }
 
-// showDoor asks for a click, unless this browser has used the link already.
+// showDoor shows the form that uses the link, unless this browser has used it already.
 //
 // INV console-link-needs-click: no GET uses a portal link up, so previews and scanners leave it alone.
+// Only js/door.js, in a frame, sends the form without a click.
 func showDoor(v *Visit) (*Answer, error) {
 	if a := enter(v, v.session); a != nil {
 		return a, nil
@@ -108,6 +119,9 @@ func enter(v *Visit, s session) *Answer {
 	left := who.TokenExpiresAt.Sub(v.Now())
 	v.cookie(cookieSession, s.value(), left)
 	markDoor(v, left)
+	if l := (look{who.Portal.Embedded, who.Portal.Theme}); l != (look{}) {
+		v.cookie(cookieLook, l.query().Encode(), left+doorAge)
+	}
 	switch id := who.Portal.ProfileID; {
 	case id != "" && model.ScopeSubscriptionsRead.Allows(who.Scopes):
 		return v.Redirect(At("/endpoints/{}", id))
