@@ -35,13 +35,15 @@ func TestBrowser_search(t *testing.T) {
 	u.at("/console/events/lonely")
 	u.See("Channel SMS has no subscriptions")
 
-	// Times are typed in the zone that is shown, and sent in UTC.
+	// Times are typed in the zone that is shown, which is the local one at first, and sent in UTC.
 	u.Go(u.url() + "/console/events?from=2026-01-31T20:00")
-	u.See("From (UTC)")
-	u.Press("blf-clock button")
 	u.See("From (Asia/Tokyo)")
 	u.Until(`document.getElementById("f-from").value === "2026-02-01T05:00"`)
 	u.Until(`Object.assign(document.getElementById("f-to"), {value: "2026-02-01T14:00"}).dispatchEvent(new Event("input", {bubbles: true}))`)
 	u.Until(`decodeURIComponent(location.search).includes("from=2026-01-31T20:00&to=2026-02-01T05:00")`)
+	u.Press("blf-clock button")
+	u.See("From (UTC)")
+	u.Go(u.url() + "/console/events?from=2026-01-31T20:00")
+	u.Until(`document.querySelector("blf-clock").innerText === "UTC" && document.getElementById("f-from").value === "2026-01-31T20:00"`)
 	tab.Quiet(t, u.url())
 }

@@ -17,7 +17,7 @@ const (
 	cookieSession = "blf_console" // scheme and token of the API
 	cookieFlash   = "blf_flash"   // one message for the next page
 	cookieTheme   = "blf_theme"   // auto, light or dark
-	cookieClock   = "blf_clock"   // utc, local or relative
+	cookieClock   = "blf_clock"   // local, utc or relative
 )
 
 // prefsAge is how long a browser keeps the display settings.
@@ -229,7 +229,7 @@ type settingsView struct {
 
 var (
 	themes = []Option{{"auto", "System default"}, {"light", "Light"}, {"dark", "Dark"}}
-	clocks = []Option{{"utc", "UTC"}, {"local", "Local time"}, {"relative", "Relative"}}
+	clocks = []Option{{"local", "Local time"}, {"utc", "UTC"}, {"relative", "Relative"}}
 )
 
 func showSettings(v *Visit) (*Answer, error) {

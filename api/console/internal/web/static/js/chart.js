@@ -14,7 +14,7 @@ class Chart extends HTMLElement {
     this.sized = new ResizeObserver(() => this.#size());
     this.sized.observe(this);
     this.themed = () => this.#draw();
-    document.addEventListener("blf:theme", this.themed);
+    for (const type of ["blf:theme", "blf:clock"]) document.addEventListener(type, this.themed);
     this.dark = matchMedia("(prefers-color-scheme: dark)");
     this.dark.addEventListener("change", this.themed);
     this.changed = new MutationObserver(() => this.#draw());
@@ -25,7 +25,7 @@ class Chart extends HTMLElement {
   disconnectedCallback() {
     this.sized?.disconnect();
     this.changed?.disconnect();
-    document.removeEventListener("blf:theme", this.themed);
+    for (const type of ["blf:theme", "blf:clock"]) document.removeEventListener(type, this.themed);
     this.dark?.removeEventListener("change", this.themed);
     this.#plot?.destroy();
     this.#plot = null;
@@ -112,7 +112,7 @@ function dayText(seconds) {
 
 function clockText(seconds) {
   const date = new Date(seconds * 1000);
-  return document.documentElement.dataset.clock === "local"
+  return document.documentElement.dataset.clock !== "utc"
     ? `${String(date.getHours()).padStart(2, "0")}:${String(date.getMinutes()).padStart(2, "0")}`
     : date.toISOString().slice(11, 16);
 }

@@ -47,7 +47,7 @@ const showAll = () => document.querySelectorAll("blf-time").forEach((t) => t.sho
 setInterval(() => { if (document.documentElement.dataset.clock === "relative" && !document.hidden) showAll(); }, 10_000);
 document.addEventListener("htmx:after:swap", showAll);
 
-const clocks = { utc: "UTC", local: "Local", relative: "Relative" };
+const clocks = { local: "Local", utc: "UTC", relative: "Relative" };
 const names = { utc: "UTC", local: "local time", relative: "relative time" };
 
 /** <blf-clock>: the button that changes how times are shown. */
@@ -68,6 +68,7 @@ class Clock extends HTMLElement {
       remember("clock", next);
       name();
       showAll();
+      document.dispatchEvent(new CustomEvent("blf:clock"));
       say(`Times are shown in ${names[next]}`);
     });
     name();
