@@ -78,6 +78,22 @@ func (s *StatusLine) add(tone, href, text, why string) {
 	s.Items = append(s.Items, statusItem{tone, text, why, href})
 }
 
+// linkFor returns the address of a screen, or "" if the caller lacks its scope.
+func (s *StatusLine) linkFor(scope model.Scope, path string) string {
+	if !s.v.Can(scope) {
+		return ""
+	}
+	return At(path)
+}
+
+// overview returns the address of the overview, or "" in the portal, where no link leads to it.
+func (s *StatusLine) overview() string {
+	if s.v.InPortal() {
+		return ""
+	}
+	return At("/")
+}
+
 // addReadiness reports that this node cannot make changes or accept events, even if no request has
 // failed yet.
 func (s *StatusLine) addReadiness() {
@@ -116,29 +132,33 @@ func (s *StatusLine) addDeliveries() {
 	if len(h.Unreachable) > 0 && !slices.ContainsFunc(s.Items, func(i statusItem) bool { return i.Tone != "ok" }) {
 		s.add("warn", "", "Recent metrics may be incomplete.", "")
 	}
+	one, many, failing := "webhook", "webhooks", At("/")
+	if v.InPortal() {
+		one, many, failing = "endpoint", "endpoints", s.linkFor(model.ScopeSubscriptionsRead, "/endpoints")
+	}
 	s.addRefusals(h.Health, all)
 	s.addUnmatched(h.Unmatched, all)
 	if h.Disabled > 0 {
-		s.add("bad", At("/"), format.Plural(h.Disabled, "profile was", "profiles were")+" disabled after a 410.", "")
+		s.add("bad", failing, format.Plural(h.Disabled, ProfileWord(v)+" was", ProfileWord(v)+"s were")+" disabled after a 410.", "")
 	}
 	switch {
 	case h.Failing > 0:
-		s.add("bad", At("/"), format.Plural(h.Failing, "webhook is", "webhooks are")+" failing.", "")
+		s.add("bad", failing, format.Plural(h.Failing, one+" is", many+" are")+" failing.", "")
 	case h.Degraded > 0:
-		s.add("warn", At("/"), "Some deliveries to "+format.Plural(h.Degraded, "webhook", "webhooks")+" have failed.", "")
+		s.add("warn", failing, "Some deliveries to "+format.Plural(h.Degraded, one, many)+" have failed.", "")
 	case slices.ContainsFunc(h.Webhooks, func(w event.WebhookHealth) bool { return w.Pending > 0 }):
-		s.add("warn", At("/"), "Deliveries are delayed.", format.Number(h.Pending)+" pending")
+		s.add("warn", failing, "Deliveries are delayed.", format.Number(h.Pending)+" pending")
 	case h.Disabled > 0:
 	case all:
 		s.add("ok", "", "No failing webhooks in any account.", "")
 	default:
-		s.add("ok", "", "No failing webhooks.", "")
+		s.add("ok", "", "No failing "+many+".", "")
 	}
 	if n := h.ExpiredCertificates; n > 0 {
-		s.add("bad", At("/certificates"), format.Plural(n, "client certificate has", "client certificates have")+" expired.", "")
+		s.add("bad", s.linkFor(model.ScopeSubscriptionsRead, "/certificates"), format.Plural(n, "client certificate has", "client certificates have")+" expired.", "")
 	}
 	if n := h.ExpiringCertificates; n > 0 {
-		s.add("warn", At("/certificates"), format.Plural(n, "client certificate expires", "client certificates expire")+" within 30 days.", "")
+		s.add("warn", s.linkFor(model.ScopeSubscriptionsRead, "/certificates"), format.Plural(n, "client certificate expires", "client certificates expire")+" within 30 days.", "")
 	}
 }
 
@@ -154,7 +174,7 @@ func (s *StatusLine) addRefusals(h event.Health, all bool) {
 	case all:
 		whose = " from " + cmp.Or(worst.AccountName, worst.Account)
 	}
-	s.add("bad", At("/"), "Events"+whose+" are being rejected.", RefusalReason(s.v, worst))
+	s.add("bad", s.overview(), "Events"+whose+" are being rejected.", RefusalReason(s.v, worst))
 }
 
 func (s *StatusLine) addUnmatched(kinds []event.Unmatching, all bool) {
@@ -168,7 +188,7 @@ func (s *StatusLine) addUnmatched(kinds []event.Unmatching, all bool) {
 	case all:
 		whose = " from " + cmp.Or(worst.AccountName, worst.Account)
 	}
-	s.add("warn", At("/"), "Events"+whose+" no longer match any subscription.", "")
+	s.add("warn", s.overview(), "Events"+whose+" no longer match any subscription.", "")
 }
 
 func (s *StatusLine) addNodes() {

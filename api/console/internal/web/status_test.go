@@ -61,3 +61,21 @@ func TestStatus(t *testing.T) {
 		}
 	}
 }
+
+// In the portal the line speaks of endpoints, and links only to a customer's screens that the link may open.
+func TestStatus_portal(t *testing.T) {
+	t.Parallel()
+	hrefs := regexp.MustCompile(`href="` + consoletest.Portal + `([^"]*)"`)
+	for scope, want := range map[model.Scope]string{model.ScopeSubscriptionsRead: "/endpoints/certificates", model.ScopeEventsTest: ""} {
+		h := client.EventHealth{Health: fakeapi.Troubled("p"), ExpiringCertificates: 1}
+		api := fakeapi.New().AsCustomer().Set(fakeapi.HealthRoute, h)
+		api.Caller.Scopes = []model.Scope{model.ScopeEventsRead, scope}
+		line, got := consoletest.PortalRequest(t, consoletest.New(t, api), "GET", web.StatePath).Body.String(), ""
+		for _, m := range hrefs.FindAllStringSubmatch(line, -1) {
+			got += m[1]
+		}
+		if got != want || !strings.Contains(line, "1 endpoint is failing") {
+			t.Errorf("with %s the links are %q, want %q:\n%s", scope, got, want, line)
+		}
+	}
+}
