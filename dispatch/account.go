@@ -17,8 +17,8 @@ type AccountReader interface {
 // Why a pending delivery waits for somebody, as shown to users.
 const (
 	waitsAccount  = "its account is disabled"
-	waitsDisabled = "its profile is disabled"
-	waitsPaused   = "its profile is paused"
+	waitsDisabled = "its endpoint is disabled"
+	waitsPaused   = "its endpoint is paused"
 )
 
 // readAccount reads an account as far as the Resolver can.

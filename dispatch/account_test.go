@@ -68,7 +68,7 @@ func TestDispatcher_disabledAccountWaits(t *testing.T) {
 		if n := w.store.Stats(); n.Pending != 0 || n.DeadLetters != 1 || len(w.sender.requests()) != sent+101 {
 			w.t.Errorf("enabled: %d are pending and %d dead after %d requests", n.Pending, n.DeadLetters, len(w.sender.requests())-sent)
 		}
-		w.wantEnd("e0102", event.StatusDead, "it was pending for longer than the profile's retry policy allows")
+		w.wantEnd("e0102", event.StatusDead, "it was pending for longer than the retry policy allows")
 	})
 }
 

@@ -193,7 +193,7 @@ func (d *Dispatcher) defaults() (model.ProfileDefaults, error) {
 func (d *Dispatcher) try(ctx context.Context, dest *webhook.Destination, cause error, q *request, more map[string]string) (res webhook.Result) {
 	started := d.opts.Now()
 	if cause != nil {
-		return webhook.Result{Class: webhook.ClassAuth, Error: "the profile cannot be used as configured: " + cause.Error(), Started: started}
+		return webhook.Result{Class: webhook.ClassAuth, Error: "the endpoint cannot be used as configured: " + cause.Error(), Started: started}
 	}
 	defer func() {
 		if p := recover(); p != nil {
@@ -312,7 +312,7 @@ func settlements(ds []outbox.Delivery, epoch uint64, s outbox.Settlement, attemp
 
 // outdated gives up deliveries that are older than their profile allows.
 func (d *Dispatcher) outdated(ds []outbox.Delivery, epoch uint64) outcomes {
-	return d.expire(ds, epoch, "it was pending for longer than the profile's retry policy allows")
+	return d.expire(ds, epoch, "it was pending for longer than the retry policy allows")
 }
 
 // expire makes dead letters of deliveries without another attempt.

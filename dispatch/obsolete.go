@@ -12,8 +12,8 @@ import (
 // Why a delivery is obsolete, as shown to users.
 const (
 	orphanAccount   = "its account was deleted"
-	orphanProfile   = "its profile was deleted"
-	orphanRecreated = "its profile was deleted; the current profile with this id was created after the event was accepted"
+	orphanProfile   = "its endpoint was deleted"
+	orphanRecreated = "its endpoint was deleted; the current endpoint with this id was created after the event was accepted"
 	orphanUnmatched = "its subscriptions were deleted after the event was accepted"
 )
 

@@ -12,7 +12,7 @@ import (
 )
 
 // reasonUnconfirmed is why an event of a pull profile became a dead letter.
-const reasonUnconfirmed = "it was not confirmed within the maximum age of its profile"
+const reasonUnconfirmed = "it was not confirmed within the maximum age of its endpoint"
 
 // pulled is what the owner keeps of the lane of a pull profile.
 type pulled struct {

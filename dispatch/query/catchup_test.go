@@ -378,7 +378,7 @@ func TestCatchUp_waits(t *testing.T) {
 			return nil
 		}
 		c.start("j")
-		for name, cause := range map[string]*atomic.Bool{"the backlog is full": &full, "the profile is disabled": &c.disabled} {
+		for name, cause := range map[string]*atomic.Bool{"the backlog is full": &full, "the endpoint is disabled": &c.disabled} {
 			cause.Store(true)
 			if c.lead(t, 0, time.Minute); len(c.ids()) > 0 {
 				t.Errorf("it sends while %s", name)

@@ -88,11 +88,11 @@ func (s *Service) Missed(account, profileID string, since time.Time) event.Misse
 func (s *Service) haltNote(p *model.Profile) string {
 	switch {
 	case p.Paused:
-		return "the profile is paused: the event stays pending until the profile is resumed"
+		return "the endpoint is paused: the event stays pending until it is resumed"
 	case !p.Disabled:
 		return ""
 	case !s.keeps():
-		return "the profile was disabled automatically, and the event is skipped: such events are kept only once all servers run this version"
+		return "the endpoint was disabled automatically, and the event is skipped: such events are kept only once all servers run this version"
 	}
-	return "the profile was disabled automatically: the event is kept as a dead letter, to be replayed when the profile is enabled"
+	return "the endpoint was disabled automatically: the event is kept as a dead letter, to be recovered when it is enabled"
 }

@@ -60,7 +60,7 @@ func (s *Service) Match(ctx context.Context, e *event.Event) (r event.MatchRepor
 			u.LostTo = loss.Winner
 			u.Reasons = []string{fmt.Sprintf("group: %s wins in %s, because %s", loss.Winner, routing.GroupName(sub.GroupID), loss.Why)}
 		} else if p, err := s.o.Config.Profile(e.Account, sub.ProfileID); err == nil && p.Intake() == model.IntakeSkip {
-			u.Reasons = append(u.Reasons, "profile: is disabled, so new events are skipped; enable it and catch up to send them")
+			u.Reasons = append(u.Reasons, "endpoint: is disabled, so new events are skipped; enable it and recover them")
 		}
 		r.Unmatched = append(r.Unmatched, u)
 	}

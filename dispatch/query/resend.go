@@ -143,7 +143,7 @@ func targetOf(o *Options, rec *event.Record, d *event.Delivery) (t outbox.Target
 	case why != "":
 		return t, cannotResend(why)
 	case d.Status == event.StatusDropped && !d.OutcomeUnknown:
-		return t, cannotResend("it was dropped, because its profile or subscriptions were deleted")
+		return t, cannotResend("it was dropped, because its endpoint or subscriptions were deleted")
 	}
 	if d.ProfileID != "" {
 		p, err := o.Profile(rec.Account, d.ProfileID)
@@ -151,7 +151,7 @@ func targetOf(o *Options, rec *event.Record, d *event.Delivery) (t outbox.Target
 			return t, err
 		}
 		if namesake(&p.Meta, rec, d) {
-			return t, cannotResend("its profile was deleted; the current profile with this id was created after the event was accepted")
+			return t, cannotResend("its endpoint was deleted; the current endpoint with this id was created after the event was accepted")
 		}
 	}
 	if len(t.SubscriptionIDs) > 0 {

@@ -82,13 +82,13 @@ func reasonsAt(accepted time.Time, sub *model.Meta, profile *model.Profile, now 
 	case sub.UpdatedAt.After(accepted):
 		since = "the subscription was changed after the event"
 	case profile.UpdatedAt.After(accepted) && len(now) == 0:
-		since = "the profile was changed after the event, and was probably disabled until then"
+		since = "the endpoint was changed after the event, and was probably disabled until then"
 	case profile.UpdatedAt.After(accepted) && profile.Disabled:
-		since = "the profile was changed after the event"
+		since = "the endpoint was changed after the event"
 	case len(now) > 0:
 		return now
 	case profile.Intake() == model.IntakeKeep:
-		return []string{"profile: it was disabled automatically, and not all servers supported keeping its events yet; enable it and catch up"}
+		return []string{"endpoint: it was disabled automatically, and not all servers supported keeping its events yet; enable it and recover them"}
 	default:
 		since = "the subscription had not taken effect yet"
 	}

@@ -49,7 +49,7 @@ func whyWait(s *Service, group int, job *event.ReplayJob) string {
 	case p.Paused && job.Filter.Recover:
 		return "the endpoint is paused: resume it to continue"
 	case p.Disabled:
-		return "the profile is disabled"
+		return "the endpoint is disabled"
 	}
 	// Each group remembers only the deliveries that were made in it.
 	for g, store := range o.Outbox.Of(job.Account) {

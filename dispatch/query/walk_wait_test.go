@@ -62,7 +62,7 @@ func TestRunReplays_maxWalks(t *testing.T) {
 // INV query-wait-explained: the reason is read from the replica, and goes when the job goes on.
 func TestReplays_waitReason(t *testing.T) {
 	t.Parallel()
-	for _, why := range []string{"the account is disabled", "the profile is disabled", waitRoom, waitNodes, waitRetry} {
+	for _, why := range []string{"the account is disabled", "the endpoint is disabled", waitRoom, waitNodes, waitRetry} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newCatcher(t, "a")
 			c.groups.Must(0, &outbox.Raise{Level: model.LevelFour})
@@ -78,7 +78,7 @@ func TestReplays_waitReason(t *testing.T) {
 				if holds(waitRetry) {
 					return model.Profile{}, model.Errorf(model.CodeInternal, "it cannot be read")
 				}
-				return model.Profile{ID: id, Disabled: holds("the profile is disabled")}, nil
+				return model.Profile{ID: id, Disabled: holds("the endpoint is disabled")}, nil
 			}
 			c.o.Room = func(string) error {
 				if holds(waitRoom) {

@@ -201,7 +201,7 @@ func mayWantCertificate(r *Result) bool {
 const textRedirect = ": redirects are not followed; configure the URL that it redirects to"
 
 // textAuthority is in attempts, where nobody sees the hint.
-const textAuthority = "TLS: the server certificate is signed by an unknown authority: configure the server to send the full chain, including intermediate certificates; for a private CA, add its certificate to the profile's caCertificates"
+const textAuthority = "TLS: the server certificate is signed by an unknown authority: configure the server to send the full chain, including intermediate certificates; for a private CA, add its certificate to the endpoint's caCertificates"
 
 // describeTLS returns nil for what is no matter of TLS.
 func describeTLS(err error) *failure {

@@ -252,7 +252,7 @@ func (n *nginx) unknownServer(t *testing.T) {
 	t.Parallel()
 	s := n.sender(t)
 	d := n.destination("unknown", &n.good)
-	const want = "TLS: the server certificate is signed by an unknown authority: configure the server to send the full chain, including intermediate certificates; for a private CA, add its certificate to the profile's caCertificates"
+	const want = "TLS: the server certificate is signed by an unknown authority: configure the server to send the full chain, including intermediate certificates; for a private CA, add its certificate to the endpoint's caCertificates"
 	if res := send(t, s, d, "unknown"); res.Class != webhook.ClassTemporary || res.Error != want {
 		t.Errorf("%+v", res)
 	}

@@ -82,7 +82,7 @@ func TestOAuth_tokenPerCertificate(t *testing.T) {
 		t.Errorf("tls_client_auth sends %s and %v", last.Body, last.Header)
 	}
 	wantError(t, send(t, x.s, x.destination(nil, model.TLSClientAuth)), ClassAuth,
-		"token request: the authentication settings use tls_client_auth, but the profile has no client certificate: add one")
+		"token request: the authentication settings use tls_client_auth, but the endpoint has no client certificate: add one")
 }
 
 // An endpoint that refuses the certificate and needs none is asked without it.

@@ -62,7 +62,7 @@ func (o tokenOutcome) mayRefuseCertificate() bool {
 func (t *tokens) request(ctx context.Context, d *Destination, refresh model.Secret, method *string) (tokenReply, *failure) {
 	needed := d.Auth.ClientAuthMethod == model.TLSClientAuth
 	if needed && d.Certificate == nil {
-		return tokenReply{}, failed(ClassAuth, "the authentication settings use %s, but the profile has no client certificate: add one", model.TLSClientAuth)
+		return tokenReply{}, failed(ClassAuth, "the authentication settings use %s, but the endpoint has no client certificate: add one", model.TLSClientAuth)
 	}
 	bare := transportKey{connect: connectTimeout(d)}
 	key := bare

@@ -112,7 +112,7 @@ func TestCluster_search(t *testing.T) {
 
 	c.must(first, http.MethodPut, "/subscriptions/1/profiles/dlr-hook", `{"enabled":false}`)
 	postMessage(c, first, "default", "off", "DELIVERY")
-	want("/events/1/events/off", "profile: is disabled")
+	want("/events/1/events/off", "endpoint: is disabled")
 	c.must(first, http.MethodPut, "/subscriptions/1/profiles/dlr-hook", `{"enabled":true}`)
 	want("/events/1/events/off", "was probably disabled")
 
