@@ -88,17 +88,19 @@ func (ls *lister) order(r *request, l listing, keys []model.SortKey) (model.Orde
 	return o, err
 }
 
-// healthRank puts the worst first: failing, in other trouble, disabled, idle, healthy.
+// healthRank puts the worst first: failing, not tried since it failed, in other trouble, disabled, idle, healthy.
 func healthRank(trouble event.Trouble, a event.Activity, disabled bool) int64 {
 	switch {
 	case disabled:
-		return 2
+		return 3
 	case trouble == event.TroubleFailing:
 		return 0
 	case trouble != "":
+		return 2
+	case a.Failing():
 		return 1
-	case a.DeliveredAt.IsZero() || a.Failing():
-		return 3
+	case a.DeliveredAt.IsZero():
+		return 4
 	}
-	return 4
+	return 5
 }

@@ -7,8 +7,27 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
+
+func TestHealthRank(t *testing.T) {
+	t.Parallel()
+	failed, delivered := event.Activity{FailedAt: time.Unix(1, 0)}, event.Activity{DeliveredAt: time.Unix(1, 0)}
+	ranks := []int64{
+		healthRank(event.TroubleFailing, failed, false),
+		healthRank("", failed, false),
+		healthRank(event.TroublePaused, delivered, false),
+		healthRank(event.TroubleDisabled, failed, true),
+		healthRank("", event.Activity{}, false),
+		healthRank("", delivered, false),
+	}
+	for i := 1; i < len(ranks); i++ {
+		if ranks[i-1] >= ranks[i] {
+			t.Errorf("ranks %v do not rise at %d", ranks, i)
+		}
+	}
+}
 
 func TestInTurn_refusesBeyondTheLimit(t *testing.T) {
 	t.Parallel()
