@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/belfry/api/console/internal/format"
 	"example.com/belfry/fsm/model"
 )
 
@@ -28,18 +29,10 @@ func Types(c model.Channel) (out []Type) {
 	for _, name := range c.Events {
 		if !c.Archived(name) {
 			t, _ := c.Type(name)
-			out = append(out, Type{c.Name, name, summary(t.Description)})
+			out = append(out, Type{c.Name, name, format.Summary(t.Description, summaryMost)})
 		}
 	}
 	return out
-}
-
-func summary(description string) string {
-	line, _, _ := strings.Cut(strings.TrimSpace(description), "\n")
-	if r := []rune(line); len(r) > summaryMost {
-		return string(r[:summaryMost-1]) + "…"
-	}
-	return line
 }
 
 // Matches reports whether every word of query is in the name, the summary or the title of
@@ -134,7 +127,7 @@ type builder struct {
 func (o Options) channel(c model.Channel) Node {
 	b := builder{Options: o, name: c.Name, title: o.Title(c.Name), grouped: c.Own, left: setOf(o.Selected[c.Name])}
 	n := b.group("", Types(c))
-	n.Label, n.Code, n.Channel, n.Summary = b.title, false, true, summary(c.Declared.Description)
+	n.Label, n.Code, n.Channel, n.Summary = b.title, false, true, format.Summary(c.Declared.Description, summaryMost)
 	for _, entry := range o.Selected[c.Name] {
 		if b.left[entry] {
 			extra := b.node(entry)
