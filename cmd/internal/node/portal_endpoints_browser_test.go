@@ -99,7 +99,7 @@ func TestBrowser_portalEndpoint(t *testing.T) {
 			arrive("evt_1042", "events")
 			u.Until(`/invoice.item.paid.*evt_1042.*200.*Resend/s.test(document.querySelector("tbody tr").textContent)`)
 			menu("/endpoints")
-			arrive("Last delivery", "list")
+			arrive("Error rate", "list")
 			menu("/event-catalogue")
 			arrive("account.archived", "catalogue")
 			u.Fill(`[name="q"]`, "refund failed")

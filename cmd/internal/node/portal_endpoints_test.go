@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"golang.org/x/net/html"
@@ -165,8 +166,11 @@ func TestPortal_endpoint(t *testing.T) {
 	u.open(page+"/edit", nil)
 	u.submit("/edit", url.Values{"events": nil})
 	u.sees("Select at least one")
-	u.submit("/edit", url.Values{field: {hook.URL + "/b"}, "events": {"SHOP invoice.*", "SHOP order.paid", "RCS *"}})
-	u.sees("The endpoint was saved", "with conditions")
+	u.submit("/edit", url.Values{field: {hook.URL + "/b"}, "description": {"For **invoices**"}, "events": {"SHOP invoice.*", "SHOP order.paid", "RCS *"}})
+	u.sees("The endpoint was saved", "with conditions", "For <strong>invoices</strong>")
+	if got := c.inAcme(http.MethodGet, "/subscriptions/1/subscription/RCS", nil); !strings.Contains(got, `"entityId":"eu"`) || !strings.Contains(got, "payload.total") {
+		t.Errorf("the new channel lacks the endpoint's conditions: %s", got)
+	}
 	got := c.inAcme(http.MethodGet, "/subscriptions/1/subscription", nil)
 	for _, want := range []string{`["invoice.*","order.paid"]`, `"entityId":"eu"`, `payload.total`, `"RCS"`} {
 		if !strings.Contains(got, want) || strings.Contains(got, "SMS") {
@@ -177,11 +181,17 @@ func TestPortal_endpoint(t *testing.T) {
 	u.submit("/state", url.Values{"to": {"paused"}})
 	c.inAcme(http.MethodPost, "/events/1/events", `{"eventId":"evt_1","event":"invoice.later","entityId":"eu","payload":{"total":1}}`)
 	u.sees("This endpoint is paused")
+	u.open(page+"/edit", nil)
+	u.submit("/edit", url.Values{"events": {"RCS *"}})
+	u.sees("Nothing was saved yet", "1 pending delivery is dropped")
+	u.open(page+"/delete", nil)
+	u.sees("1 pending delivery is dropped")
+	u.open(page, nil)
 	u.submit("/state", url.Values{"to": {"resumed"}})
 	c.eventually("the delivery is listed", func() bool { u.open(page, nil); return strings.Contains(u.body, ">200<") })
 	u.sees("evt_1", "invoice.later")
 	u.submit("/resend", nil)
-	u.sees("queued for resending")
+	u.sees("queued for resending", `id="deliveries"`)
 
 	u.open(page+"/signing-secret/rotate", nil)
 	u.submit("/rotate", nil)
@@ -192,6 +202,60 @@ func TestPortal_endpoint(t *testing.T) {
 	u.sees("The endpoint was deleted", "Add your first endpoint")
 	if got := c.inAcme(http.MethodGet, "/subscriptions/1/subscription", nil); strings.Contains(got, id) {
 		t.Errorf("a deleted endpoint has left %s", got)
+	}
+}
+
+// A customer whose endpoint was disabled by a 410 gets every event once with two clicks, on both channels.
+func TestPortal_enableAndRecover(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t, 1)
+	c.addPortalAccount()
+	var (
+		mu       sync.Mutex
+		repaired bool
+		received []string
+	)
+	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		mu.Lock()
+		defer mu.Unlock()
+		if !repaired {
+			w.WriteHeader(http.StatusGone)
+			return
+		}
+		received = append(received, regexp.MustCompile(`m-\d`).FindAllString(string(body), -1)...)
+	}))
+	t.Cleanup(hook.Close)
+	post := func(channel string, n int) {
+		t.Helper()
+		c.inAcme(http.MethodPost, "/events/1/events", fmt.Sprintf(`{"channel":%q,"event":"DELIVERY","payload":{"messageId":"m-%d"}}`, channel, n))
+	}
+	post("EMAIL", 1) // before the endpoint exists
+	u := enterPortal(t, c, `{}`)
+	u.submit("/new-endpoint", url.Values{"webhook.notifyUrl": {hook.URL}, "events": {"SMS DELIVERY", "EMAIL DELIVERY"}})
+	page := strings.TrimSuffix(u.at.Path, "/secret")
+	post("SMS", 2)
+	c.eventually("it is disabled", func() bool { u.open(page, nil); return strings.Contains(u.body, "This endpoint is disabled") })
+	post("EMAIL", 3)
+	mu.Lock()
+	repaired = true
+	mu.Unlock()
+
+	c.eventually("all are counted", func() bool {
+		u.open(page+"/recover", nil)
+		return strings.Contains(u.body, "Enable and recover 3 events")
+	})
+	u.sees(`count-failed">2<`, `count-never-sent">1<`)
+	u.submit("/recover", nil)
+	c.eventually("the recovery ends", func() bool {
+		u.open(u.at.Path, nil)
+		return strings.Contains(u.body, "No deliveries are waiting now") && strings.Contains(u.body, `data-state="DONE"`)
+	})
+	u.sees("All events are on their way")
+	mu.Lock()
+	defer mu.Unlock()
+	if slices.Sort(received); !slices.Equal(received, []string{"m-1", "m-2", "m-3"}) {
+		t.Errorf("the endpoint got %v", received)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -19,7 +20,7 @@ import (
 
 const (
 	// MaxSubscriptions is how many subscriptions an endpoint can have and still be edited or deleted as one.
-	MaxSubscriptions = 10 * model.MaxPageSize
+	MaxSubscriptions = model.MaxEndpointSubscriptions
 	// randomChars end an ID. They are 40 bits.
 	randomChars = 8
 )
@@ -30,35 +31,53 @@ type Endpoint struct {
 	Subscriptions []client.ChannelSubscription
 	// Total also counts the subscriptions that were not read.
 	Total int
-}
 
-// Of reads the first pages of a profile's subscriptions, at most that many. It follows
-// the read of the profile, so the node is up to date.
-func Of(ctx context.Context, api *client.Client, p client.Profile, pages int) (Endpoint, error) {
-	e := Endpoint{Profile: p}
-	for page := 0; page == 0 || page < pages && len(e.Subscriptions) < e.Total; page++ {
-		got, err := api.AllSubscriptions(ctx, client.Filter{ProfileID: p.ProfileID}, client.Read{Page: page, Size: model.MaxPageSize, Stale: true})
-		if err != nil {
-			return e, err
-		}
-		e.Subscriptions, e.Total = append(e.Subscriptions, got.Results...), got.Paging.TotalResults
-	}
-	return e, nil
+	// tag is the ETag of all that Read has read.
+	tag string
 }
 
 // Read reads an endpoint with up to MaxSubscriptions.
-func Read(ctx context.Context, api *client.Client, id string) (Endpoint, error) {
-	p, err := api.Profile(ctx, id, client.Read{})
-	if err != nil {
-		return Endpoint{}, err
+func Read(ctx context.Context, api *client.Client, id string) (e Endpoint, _ error) {
+	got, err := api.Endpoint(client.KeepETag(ctx, &e.tag), id, client.Read{})
+	e.Profile, e.Subscriptions, e.Total = got.Profile, got.Subscriptions, got.TotalSubscriptions
+	return e, err
+}
+
+// List adds subscriptions to the profiles of a list. It reads all of the account's, or one page for
+// each profile if that takes fewer calls. It follows the read of the profiles, so the node is up to date.
+func List(ctx context.Context, api *client.Client, profiles []client.Profile) ([]Endpoint, error) {
+	read := func(profileID string, page int) (client.Page[client.ChannelSubscription], error) {
+		return api.AllSubscriptions(ctx, client.Filter{ProfileID: profileID}, client.Read{Page: page, Size: model.MaxPageSize, Stale: true})
 	}
-	return Of(ctx, api, p, MaxSubscriptions/model.MaxPageSize)
+	of, pages := map[string][]client.ChannelSubscription{}, 1
+	for page := 0; page < pages && pages <= len(profiles); page++ {
+		got, err := read("", page)
+		if err != nil {
+			return nil, err
+		}
+		for _, s := range got.Results {
+			of[s.Profile.ProfileID] = append(of[s.Profile.ProfileID], s)
+		}
+		pages = got.Paging.TotalPages
+	}
+	out := make([]Endpoint, len(profiles))
+	for i, p := range profiles {
+		out[i] = Endpoint{Profile: p, Subscriptions: of[p.ProfileID], Total: len(of[p.ProfileID])}
+		if pages > len(profiles) {
+			got, err := read(p.ProfileID, 0)
+			if err != nil {
+				return nil, err
+			}
+			out[i].Subscriptions, out[i].Total = got.Results, got.Paging.TotalResults
+		}
+	}
+	return out, nil
 }
 
 // Whole returns an error unless all subscriptions were read.
 func (e Endpoint) Whole() error {
 	if e.Total > len(e.Subscriptions) {
-		return model.Errorf(model.CodeConflict, "this endpoint has more than %d subscriptions: manage them under Advanced", MaxSubscriptions)
+		return model.Errorf(model.CodeConflict, "this endpoint has more than %d subscriptions, too many to change at once: delete some of them first", MaxSubscriptions)
 	}
 	return nil
 }
@@ -70,6 +89,9 @@ func (e Endpoint) URL() string {
 	}
 	return e.Profile.Webhook.NotifyURL
 }
+
+// IsNew reports whether the endpoint is yet to be created.
+func (e Endpoint) IsNew() bool { return e.URL() == "" && !e.Profile.Pulls() }
 
 // NewID returns base with a random end. Applying a configuration replaces an object of the
 // same ID, so a numbered one could overwrite what somebody else has just created.
@@ -89,10 +111,12 @@ func Entries(s client.ChannelSubscription) []string {
 	return eventtree.Shortest(names)
 }
 
-// Conditional reports whether a subscription asks more of an event than its type, or may share a group.
-func Conditional(s client.ChannelSubscription) bool {
-	return len(s.Criteria)+len(s.Resources)+len(s.Users)+len(s.Keywords) > 0 || s.Filter != "" || hasFormats(s) ||
-		s.SubscriptionGroupID != "" && s.SubscriptionGroupID != s.SubscriptionID
+// Conditional reports whether a subscription has more than its event types.
+func Conditional(s client.ChannelSubscription) bool { return ConditionsOf(s).Any() || unique(s) }
+
+// unique reports whether a subscription has settings that no other channel takes over.
+func unique(s client.ChannelSubscription) bool {
+	return hasFormats(s) || s.AllAccounts || s.SubscriptionGroupID != "" && s.SubscriptionGroupID != s.SubscriptionID
 }
 
 func hasFormats(s client.ChannelSubscription) bool {
@@ -117,10 +141,10 @@ func (e Endpoint) Takes(channels []model.Channel) (out []eventtree.Type) {
 	return out
 }
 
-// Editor changes the URL and the events of an endpoint.
+// Editor changes the URL, the description and the events of an endpoint.
 //
 // INV console-endpoint-keeps: it changes nothing of a subscription but its events, and only
-// of a channel's single one. It deletes none that has conditions.
+// of a channel's single one. It deletes none whose conditions the endpoint would lose.
 type Editor struct {
 	Endpoint
 	// Channels are those whose events can be selected.
@@ -149,9 +173,10 @@ func (e Endpoint) Edit(offered []model.Channel) Editor {
 	return ed
 }
 
-// Version differs once the URL or the selected events do.
+// Version differs once something does that the form shows.
 func (ed Editor) Version() string {
-	return fmt.Sprintf("%.12x", sha256.Sum256(fmt.Appendf(nil, "%q %q", ed.URL(), ed.Selected.Values())))
+	conditions, differ := ed.Conditions()
+	return fmt.Sprintf("%.12x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q %t", ed.URL(), ed.Profile.Description, ed.Selected.Values(), conditions.Words(), differ)))
 }
 
 // FieldEvents is the field of the errors of Plan.
@@ -162,28 +187,47 @@ type Plan struct {
 	Put, Delete []client.ChannelSubscription
 }
 
+// Channels returns those that the endpoint leaves.
+func (p Plan) Channels() (names []string) {
+	for _, s := range p.Delete {
+		names = append(names, s.Channel)
+	}
+	return names
+}
+
 // Plan compares want with what is stored. title names a channel in errors.
 func (ed Editor) Plan(want eventtree.Selection, title func(string) string) (Plan, error) {
 	var plan Plan
 	var v model.Violations
-	if len(want) == 0 && len(ed.Fixed) == 0 && (len(ed.Selected) > 0 || ed.URL() == "") {
+	if len(want) == 0 && len(ed.Fixed) == 0 && (len(ed.Selected) > 0 || ed.IsNew()) {
 		v.Add(FieldEvents, "select at least one event type")
 		return plan, v.Err()
 	}
 	left := maps.Clone(want)
+	conditions, differ := ed.Conditions()
 	for _, c := range ed.Channels {
 		entries, stored := want[c.Name], ed.on(c.Name)
 		delete(left, c.Name)
 		switch {
 		case slices.Equal(entries, ed.Selected[c.Name]):
+		case len(stored) == 0 && differ:
+			v.Add(FieldEvents, "%s cannot be added here, because the conditions of this endpoint differ from channel to channel: add it with conditions of its own", title(c.Name))
+		case len(stored) == 0 && c.Reserved && conditions.ofSender():
+			v.Add(FieldEvents, "%s have no application, entity, resource or user, so none would meet the conditions of this endpoint: add them with conditions of their own", title(c.Name))
 		case len(stored) == 0:
-			plan.Put = append(plan.Put, ed.with(ed.newOn(c.Name), c, entries))
+			plan.Put = append(plan.Put, ed.with(conditions.on(ed.newOn(c.Name)), c, entries))
 		case len(entries) > 0:
 			plan.Put = append(plan.Put, ed.with(stored[0], c, entries))
-		case Conditional(stored[0]):
-			v.Add(FieldEvents, "the subscription to %s has conditions that would be lost: keep one of its event types, or delete it under Advanced", title(c.Name))
 		default:
 			plan.Delete = append(plan.Delete, stored[0])
+		}
+	}
+	kept := slices.Concat(plan.Put, slices.DeleteFunc(slices.Clone(ed.Subscriptions), func(s client.ChannelSubscription) bool {
+		return slices.Contains(plan.Channels(), s.Channel)
+	}))
+	for _, s := range plan.Delete {
+		if unique(s) || !ConditionsOf(s).within(kept) {
+			v.Add(FieldEvents, "%s has conditions that would be lost: keep one of its event types, or remove its conditions first", title(s.Channel))
 		}
 	}
 	for _, channel := range slices.Sorted(maps.Keys(left)) {
@@ -203,7 +247,7 @@ func (ed Editor) newOn(channel string) client.ChannelSubscription {
 
 // newID names a subscription. Those of a new endpoint have its ID, so that a second try creates none twice.
 func (ed Editor) newID() string {
-	if ed.URL() == "" {
+	if ed.IsNew() {
 		return ed.Profile.ProfileID
 	}
 	return NewID(ed.Profile.ProfileID)
@@ -233,58 +277,75 @@ func (ed Editor) with(s client.ChannelSubscription, c model.Channel, entries []s
 }
 
 // Create creates the profile and the subscriptions of plan, all or none. The
-// platform's defaults apply, because the profile has nothing but its URL.
-func (ed Editor) Create(ctx context.Context, api *client.Client, url string, plan Plan) error {
-	p := client.Profile{ProfileID: ed.Profile.ProfileID, Webhook: &client.Webhook{NotifyURL: url}}
+// platform's defaults apply, because the profile has no settings of its own.
+func (ed Editor) Create(ctx context.Context, api *client.Client, url, description string, plan Plan) error {
+	p := client.Profile{ProfileID: ed.Profile.ProfileID, Description: description, Webhook: &client.Webhook{NotifyURL: url}}
 	_, err := api.ApplyConfiguration(ctx, client.Configuration{Profiles: []client.Profile{p}, Subscriptions: plan.Put})
 	return err
 }
 
-// Save changes the URL, then the subscriptions, and deletes last, so that a failure loses
-// no event. A dry run comes first: what the API rejects changes nothing. partly says that
-// something was changed before err.
-func (ed Editor) Save(ctx context.Context, api *client.Client, url string, plan Plan) (partly bool, err error) {
-	subscriptions := client.Configuration{Subscriptions: plan.Put}
-	if url != ed.URL() {
-		if len(plan.Put) > 0 {
-			if _, err := api.CompareConfiguration(ctx, subscriptions); err != nil {
-				return false, err
-			}
-		}
-		hook := *ed.Profile.Webhook
+// Change is a change of an endpoint that was read with [Read].
+//
+// INV console-endpoint-atomic: it is made whole or not at all, and only to the endpoint as it was read.
+type Change struct {
+	of      Endpoint
+	update  client.EndpointUpdate
+	deletes bool
+}
+
+// Change returns the change to this URL, description and plan.
+func (e Endpoint) Change(url, description string, plan Plan) Change {
+	u := client.EndpointUpdate{Subscriptions: plan.Put}
+	if url != e.URL() {
+		hook := *e.Profile.Webhook
 		hook.NotifyURL = url
-		if _, err := api.UpdateProfile(ctx, ed.Profile.ProfileID, client.ProfileUpdate{Webhook: model.Some(hook)}); err != nil {
-			return false, err
-		}
-		partly = true
+		u.Profile.Webhook = model.Some(hook)
 	}
-	if len(plan.Put) > 0 {
-		if _, err := api.ApplyConfiguration(ctx, subscriptions); err != nil {
-			return partly, err
-		}
-		partly = true
+	if description != e.Profile.Description {
+		u.Profile.Description = model.Some(description)
 	}
-	n, err := remove(ctx, api, plan.Delete)
-	return err != nil && (partly || n > 0), err
+	for _, s := range plan.Delete {
+		u.Remove = append(u.Remove, client.SubscriptionRef{Channel: s.Channel, SubscriptionID: s.SubscriptionID})
+	}
+	return Change{of: e, update: u}
 }
 
-// Delete deletes the subscriptions and then the profile. It can be repeated after a failure.
-func (e Endpoint) Delete(ctx context.Context, api *client.Client) (partly bool, err error) {
-	if err := e.Whole(); err != nil {
-		return false, err
-	}
-	n, err := remove(ctx, api, e.Subscriptions)
-	if err == nil {
-		err = api.DeleteProfile(ctx, e.Profile.ProfileID)
-	}
-	return err != nil && n > 0, err
+// Deletion returns the change that deletes the endpoint.
+func (e Endpoint) Deletion() Change {
+	c := e.Change(e.URL(), e.Profile.Description, Plan{Delete: e.Subscriptions})
+	c.deletes = true
+	return c
 }
 
-func remove(ctx context.Context, api *client.Client, subs []client.ChannelSubscription) (int, error) {
-	for i, s := range subs {
-		if err := api.DeleteSubscription(ctx, s.Channel, s.SubscriptionID); err != nil && model.CodeOf(err) != model.CodeNotFound {
-			return i, err
-		}
+// Count is a number of deliveries. With More, counting has stopped early.
+type Count struct {
+	N    int
+	More bool
+}
+
+// Any reports whether there may be any.
+func (c Count) Any() bool { return c.N > 0 || c.More }
+
+// Drops counts the pending deliveries that the change would drop. It changes nothing.
+func (c Change) Drops(ctx context.Context, api *client.Client) (n Count, _ error) {
+	if len(c.update.Remove) == 0 {
+		return n, nil
 	}
-	return len(subs), nil
+	changes, err := api.CompareEndpoint(ctx, c.of.Profile.ProfileID, c.update)
+	for _, change := range changes {
+		n.N, n.More = n.N+change.DroppedDeliveries, n.More || change.DroppedMore
+	}
+	return n, err
+}
+
+// Make makes the change, with one call. If nothing differs, it makes none.
+func (c Change) Make(ctx context.Context, api *client.Client) (err error) {
+	ctx, id := client.IfMatch(ctx, c.of.tag), c.of.Profile.ProfileID
+	switch {
+	case c.deletes:
+		_, err = api.DeleteEndpoint(ctx, id)
+	case !reflect.ValueOf(c.update).IsZero():
+		_, err = api.UpdateEndpoint(ctx, id, c.update)
+	}
+	return err
 }

@@ -38,6 +38,9 @@ func TestEditor_Plan(t *testing.T) {
 		filtered = `{"channel":"SHOP","subscriptionId":"f","name":"n","events":["ping"],"criteria":[{"entityId":"eu"}],"resources":["r"],"users":["u"],"filter":"true"}`
 		format   = `{"channel":"SMS","subscriptionId":"s","events":[{"event":"CLICK","format":"F"}]}`
 		profile  = `"profile":{"profileId":"p"}`
+		click    = `{"channel":"SMS","subscriptionId":"c","events":["CLICK"]}`
+
+		conditions = `"criteria":[{"entityId":"eu"}],"resources":["r"],"users":["u"],` + profile + `,"filter":"true"}`
 	)
 	for name, tt := range map[string]struct{ stored, selected, put, deleted, refusal string }{
 		"untouched":           {stored: `{"channel":"SHOP","events":["order.paid","order.*"]},{"channel":"SMS","events":[]}`, selected: "SHOP order.*,SMS *"},
@@ -46,8 +49,10 @@ func TestEditor_Plan(t *testing.T) {
 		"an own channel":      {selected: "SHOP *", put: `{"channel":"SHOP","subscriptionId":"p-ID","events":["*"],` + profile + `}`},
 		"nothing":             {stored: ping, refusal: "select at least one"},
 		"nothing, as before":  {},
-		"conditions stay":     {stored: filtered, selected: "SHOP order.paid", put: `{"channel":"SHOP","subscriptionId":"f","name":"n","events":["order.paid"],"criteria":[{"entityId":"eu"}],"resources":["r"],"users":["u"],` + profile + `,"filter":"true"}`},
-		"and are not deleted": {stored: filtered, selected: "SMS CLICK", refusal: "conditions that would be lost"},
+		"conditions stay":     {stored: filtered, selected: "SHOP order.paid", put: `{"channel":"SHOP","subscriptionId":"f","name":"n","events":["order.paid"],` + conditions},
+		"and are not deleted": {stored: filtered + "," + click, selected: "SMS CLICK", refusal: "conditions that would be lost"},
+		"but can move":        {stored: filtered, selected: "SMS CLICK", put: `{"channel":"SMS","subscriptionId":"p-ID","events":["CLICK"],` + conditions, deleted: "f"},
+		"nor are formats":     {stored: ping + "," + format, selected: "SHOP ping", refusal: "conditions that would be lost"},
 		"formats stay":        {stored: format, selected: "SMS *", put: `{"channel":"SMS","subscriptionId":"s","events":[{"event":"CLICK","format":"F"},"DELIVERY","INBOUND_MESSAGE"],` + profile + `}`},
 		"two on one channel":  {stored: ping + "," + filtered},
 		"cannot be widened":   {stored: ping + "," + filtered, selected: "SHOP *", refusal: "no longer be selected"},
@@ -72,6 +77,34 @@ func TestEditor_Plan(t *testing.T) {
 		}
 		if put != tt.put || deleted != tt.deleted {
 			t.Errorf("%s: puts %s and deletes %q\nwant %s and %q", name, put, deleted, tt.put, tt.deleted)
+		}
+	}
+}
+
+// INV console-endpoint-conditions.
+func TestEditor_newChannelGetsConditions(t *testing.T) {
+	t.Parallel()
+	const a, b = `"criteria":[{"applicationId":"a"}]`, `"criteria":[{"applicationId":"b"}]`
+	notices, _ := model.ChannelByName(model.ChannelNotices)
+	for name, tt := range map[string]struct{ sms, rcs, added, want string }{
+		"none":                 {`"name":"n"`, `"name":"n"`, "SHOP", ""},
+		"of one channel":       {a, `"name":"n"`, "SHOP", "application a"},
+		"in another order":     {`"users":["u","v"]`, `"users":["v","u"]`, "SHOP", "user u or v"},
+		"of different kinds":   {a + `,"keywords":["STOP"]`, `"resources":["r"],"filter":"true"`, "SHOP", "application a, resource r, inbound messages that begin with STOP, filter true"},
+		"other criteria":       {a, b, "SHOP", "differ"},
+		"more users":           {`"users":["u"]`, `"users":["u","v"]`, "SHOP", "differ"},
+		"another filter":       {`"filter":"true"`, `"filter":"false"`, "SHOP", "differ"},
+		"no notice meets them": {a, a, notices.Name, "none would meet"},
+	} {
+		e := stored(t, `{"channel":"SMS","events":[],`+tt.sms+`},{"channel":"RCS","events":[],`+tt.rcs+`}`)
+		ed := e.Edit(append(offered(), notices))
+		plan, err := ed.Plan(eventtree.Parse([]string{"SMS *", tt.added + " *"}, ed.Channels), strings.ToLower)
+		if refusal, refused := errors.AsType[*model.Error](err); refused {
+			if tt.want == "" || !strings.Contains(refusal.Violations()[0].Message, tt.want) {
+				t.Errorf("%s: got %v, want %q", name, err, tt.want)
+			}
+		} else if len(plan.Put) != 1 || strings.Join(ConditionsOf(plan.Put[0]).Words(), ", ") != tt.want {
+			t.Errorf("%s: got %+v, want %q", name, plan.Put, tt.want)
 		}
 	}
 }

@@ -2,14 +2,10 @@ package portal
 
 import (
 	"cmp"
-	"net/http"
-	"slices"
-	"strings"
+	"time"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/api/console/internal/catalogue"
 	"example.com/belfry/api/console/internal/endpoint"
-	"example.com/belfry/api/console/internal/events"
 	"example.com/belfry/api/console/internal/eventtree"
 	"example.com/belfry/api/console/internal/format"
 	"example.com/belfry/api/console/internal/health"
@@ -18,13 +14,12 @@ import (
 	"example.com/belfry/api/console/internal/web"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
-	"example.com/belfry/fsm/model/scheme"
 )
 
 // endpointScreens returns the screens that show a profile and its subscriptions as one object.
 // Operators can open them too.
 func endpointScreens() []web.Screen {
-	const read, manage, one = model.ScopeSubscriptionsRead, model.ScopeSubscriptionsManage, "/endpoints/{id}"
+	const read, manage, resend, one = model.ScopeSubscriptionsRead, model.ScopeSubscriptionsManage, model.ScopeEventsResend, "/endpoints/{id}"
 	tree := []string{"js/eventtree.js"}
 	return []web.Screen{
 		{
@@ -36,6 +31,9 @@ func endpointScreens() []web.Screen {
 		{Path: one + "/edit", File: "endpoint_form.html", Title: "Edit endpoint", Scope: manage, Scripts: tree, MaxBody: web.MaxEventsForm, Get: editEndpoint, Post: changeEndpoint},
 		{Path: one + "/secret", Scope: read, PostScope: model.ScopeSigningReveal, MaxBody: web.MaxEventsForm, Scripts: health.ChartScripts, Get: backToEndpoint, Post: showEndpoint},
 		{Path: one + "/test", Scope: read, PostScope: model.ScopeEventsTest, Anytime: true, Scripts: health.ChartScripts, Get: backToEndpoint, Post: testEndpoint},
+		{Path: one + "/recover", File: "recover.html", Title: "Recover events", Scope: resend, Get: askRecovery, Post: startRecovery},
+		{Path: one + "/recoveries/{job}", File: "recovery.html", Title: "Recovery", Scope: model.ScopeEventsRead, Get: showRecovery},
+		{Path: one + "/recoveries/{job}/cancel", Title: "Cancel recovery", Scope: resend, Post: cancelRecovery},
 		{Path: one + "/state", Title: "Pause or resume", Scope: manage, Post: switchEndpoint},
 		{Path: one + "/signing-secret/rotate", File: "signing.html", Title: "Rotate signing secret", Scope: manage, Get: signing.RequireReveal(signing.AskRotate), Post: signing.RequireReveal(signing.Rotate)},
 		{Path: one + "/delete", File: "confirm.html", Title: "Delete endpoint", Scope: manage, Get: askDeleteEndpoint, Post: deleteEndpoint},
@@ -44,16 +42,35 @@ func endpointScreens() []web.Screen {
 
 const (
 	endpointFile = "endpoint.html"
-	// recentDeliveries is how many events the page of an endpoint lists.
-	recentDeliveries = 10
-	// entriesShown is how many names and patterns of a subscription that page lists.
+	// entriesShown is how many names and patterns of a subscription the page of an endpoint lists.
 	entriesShown = 30
+	// errorWindow is the time over which the list has an endpoint's error rate.
+	errorWindow = format.Day
 )
 
 // endpointRow is an endpoint in the list, and the head of its page.
 type endpointRow struct {
 	endpoint.Endpoint
 	Health health.RowWebhook
+	// State is "enabled", "paused" or "disabled", and Effect what the last two mean for its events.
+	State, Effect string
+	// FailingSince is the first failure since the last success, or zero.
+	FailingSince time.Time
+}
+
+// LastFailed reports whether the endpoint's health is calm only because nothing was tried since it failed.
+func (r endpointRow) LastFailed() bool {
+	return r.Health.Well && r.Health.Tone == "" && !r.FailingSince.IsZero()
+}
+
+func rowOf(e endpoint.Endpoint) endpointRow {
+	word, effect := health.HaltOf(e.Profile)
+	return endpointRow{Endpoint: e, State: cmp.Or(word, "enabled"), Effect: effect}
+}
+
+// under puts a page below that of the endpoint.
+func (r endpointRow) under(a *web.Answer) *web.Answer {
+	return a.Under("Endpoints", web.At("/endpoints")).Under(r.Profile.ProfileID, r.Href())
 }
 
 // Href returns the URL of the endpoint's page.
@@ -61,12 +78,6 @@ func (r endpointRow) Href() string { return web.At("/endpoints/{}", r.Profile.Pr
 
 // Title returns the endpoint's URL, or its profile ID if it has no URL.
 func (r endpointRow) Title() string { return cmp.Or(r.URL(), r.Profile.ProfileID) }
-
-// State returns "enabled", "paused" or "disabled".
-func (r endpointRow) State() string {
-	word, _ := health.HaltOf(r.Profile)
-	return cmp.Or(word, "enabled")
-}
 
 // Events returns a summary of the endpoint's event types.
 func (r endpointRow) Events() string {
@@ -76,13 +87,18 @@ func (r endpointRow) Events() string {
 			names = append(names, "All "+web.ChannelTitle(s.Channel)+" events")
 		}
 		for _, name := range s.Entries {
-			if !model.MayBeOwn(s.Channel) || web.BuiltIn(s.Channel, name) {
-				name = web.ChannelTitle(s.Channel) + " " + name
-			}
-			names = append(names, name)
+			names = append(names, typeTitle(s.Channel, name))
 		}
 	}
 	return setup.Several(names, ", ")
+}
+
+// typeTitle returns the name of an event type, after its channel if that is built in.
+func typeTitle(channel, name string) string {
+	if !model.MayBeOwn(channel) || web.BuiltIn(channel, name) {
+		return web.ChannelTitle(channel) + " " + name
+	}
+	return name
 }
 
 // Subscribed returns the endpoint's subscriptions.
@@ -116,28 +132,59 @@ func (s subscribed) More() int { return len(s.Entries) - len(s.Shown()) }
 
 // endpointsView is the list of endpoints.
 type endpointsView struct {
-	Rows   []endpointRow
+	Rows   []listedEndpoint
 	Pager  web.Pager
 	Filter *web.Form
 	// First is the form for adding an endpoint, shown if the account has none.
 	First *endpointForm
+	// Missing lists what could not be loaded, with the reasons.
+	Missing []string
 }
+
+// listedEndpoint is a row of the list, with its figures of the last errorWindow.
+type listedEndpoint struct {
+	endpointRow
+	Figures event.ProfileStats
+}
+
+// Failures counts the attempts that did not succeed.
+func (r listedEndpoint) Failures() int64 { return r.Figures.Attempts - r.Figures.Outcomes["ok"] }
+
+// ErrorRate returns the share of attempts that failed, or "" without attempts. It is 0 % only if none did.
+func (r listedEndpoint) ErrorRate() string {
+	if r.Figures.Attempts == 0 {
+		return ""
+	}
+	if r.Failures() == 0 {
+		return "0 %"
+	}
+	return format.Percent(new(max(float64(r.Failures())/float64(r.Figures.Attempts), 0.0001)))
+}
+
+// ErrorTone returns the tone of the error rate.
+func (r listedEndpoint) ErrorTone() string { return health.RateTone(r.Figures.SuccessRate) }
 
 func listEndpoints(v *web.Visit) (*web.Answer, error) {
 	view := endpointsView{Filter: v.Filters("q")}
 	q := view.Filter.Text("q")
-	page, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{Search: q}, v.ListPage())
+	page, err := view.failingFirst(v, client.ProfileFilter{Search: q})
 	if err != nil {
 		return v.BadFilter(&view, view.Filter, web.MoveErrors(err, "search", "q"), "q")
 	}
 	view.Pager = web.PagerOf(page)
+	all, err := endpoint.List(v.Ctx(), v.API, page.Results)
+	if err != nil {
+		return nil, err
+	}
 	webhooks := health.WebhooksOf(v, page.Results)
-	for _, p := range page.Results {
-		e, err := endpoint.Of(v.Ctx(), v.API, p, 1)
-		if err != nil {
-			return nil, err
-		}
-		view.Rows = append(view.Rows, endpointRow{e, webhooks[p.ProfileID]})
+	var figures map[string]event.ProfileStats
+	if len(all) > 0 && v.Can(model.ScopeEventsRead) {
+		figures = view.readFigures(v)
+	}
+	for _, e := range all {
+		row := listedEndpoint{rowOf(e), figures[e.Profile.ProfileID]}
+		row.Health, row.FailingSince = webhooks[e.Profile.ProfileID], row.Figures.FailingSince
+		view.Rows = append(view.Rows, row)
 	}
 	if view.Pager.Total == 0 && q == "" && v.Can(model.ScopeSubscriptionsManage) {
 		if view.First, err = openEndpointForm(v, web.NewForm(), endpoint.Endpoint{}); err != nil {
@@ -147,138 +194,32 @@ func listEndpoints(v *web.Visit) (*web.Answer, error) {
 	return v.Show(&view), nil
 }
 
-// endpointView is the page of an endpoint.
-type endpointView struct {
-	endpointRow
-	Form      *web.Form
-	Halt      setup.HaltCard
-	Signing   signing.Card
-	Incidents health.IncidentList
-	// Secret is nil while it is hidden. Header names the header with the signature that Snippets verify.
-	Secret   *client.SigningSecret
-	Header   string
-	Snippets []scheme.Snippet
-	// Types are the event types that can be sent as a test, and Tested is the result of a test.
-	Types  []web.Option
-	Tested *events.TestedProfile
-	Recent []events.EventRow
-	// Figures are nil if they cannot be read.
-	Figures *health.Statistics
-	// Missing lists the parts of the page that could not be loaded, with the reasons.
-	Missing []string
-}
-
-// endpointPage loads the view of an endpoint, with its secret if reveal is set and the caller may see it.
-func endpointPage(v *web.Visit, reveal bool) (*endpointView, error) {
-	e, err := endpoint.Read(v.Ctx(), v.API, v.Param("id"))
-	if err != nil {
-		return nil, err
-	}
-	cat, err := v.Catalogue()
-	if err != nil {
-		return nil, err
-	}
-	p := e.Profile
-	view := &endpointView{endpointRow: endpointRow{Endpoint: e}, Form: v.Form(), Halt: setup.HaltCardOf(v, p)}
-	view.Signing = signing.CardOf(v, view.Href(), model.ScopeSubscriptionsManage)
-	view.Signing.Reveal = view.Href() + "/secret"
-	view.addSigning(v, reveal && view.Signing.CanReveal)
-	types := e.Takes(cat.Channels())
-	if len(types) == 0 {
-		types = catalogue.OfferedTypes(cat)
-	}
-	view.Types = typeOptions(types)
+// failingFirst reads a page of the list that the API has sorted by health. If it cannot sort, the
+// newest come first.
+func (view *endpointsView) failingFirst(v *web.Visit, f client.ProfileFilter) (client.Page[client.Profile], error) {
 	if v.Can(model.ScopeEventsRead) {
-		view.Health, view.Incidents = health.WebhooksOf(v, []client.Profile{p})[p.ProfileID], health.IncidentsOf(v, p.ProfileID)
-		view.addRecent(v)
-		var missing []string
-		view.Figures, missing = health.EndpointStatistics(v, p.ProfileID)
-		view.Missing = append(view.Missing, missing...)
-	}
-	return view, nil
-}
-
-func (view *endpointView) addSigning(v *web.Visit, reveal bool) {
-	var secret string
-	if reveal {
-		if s, err := v.API.SigningSecret(v.Ctx(), view.Profile.ProfileID); err != nil {
-			view.Missing = append(view.Missing, "the signing secret: "+err.Error())
-		} else {
-			view.Secret, secret = &s, s.SecretKey.Reveal()
+		sorted := v.ListPage()
+		sorted.SortBy = model.SortHealth
+		if page, err := v.API.Profiles(v.Ctx(), f, sorted); err == nil {
+			return page, nil
 		}
+		view.Missing = append(view.Missing, "the order by health, so failing endpoints may not come first.")
 	}
-	sig := cmp.Or(view.Profile.Signing, &client.ProfileSigning{})
-	if row, known := scheme.Find(sig.Scheme, sig.Header); known {
-		view.Header, view.Snippets = row.Header(), row.Snippets(secret)
-	}
+	return v.API.Profiles(v.Ctx(), f, v.ListPage())
 }
 
-func (view *endpointView) addRecent(v *web.Visit) {
-	id := view.Profile.ProfileID
-	list, err := v.API.SearchEvents(v.Ctx(), event.Filter{ProfileID: id}, client.Part{Limit: recentDeliveries})
+func (view *endpointsView) readFigures(v *web.Visit) map[string]event.ProfileStats {
+	st, err := v.API.Stats(v.Ctx(), errorWindow, client.StatsFilter{})
 	if err != nil {
-		view.Missing = append(view.Missing, "recent deliveries: "+err.Error())
-	} else if h := events.HistoryOf(list.Coverage, list.Unreachable); len(h.Needed) > 0 {
-		view.Missing = append(view.Missing, v.Unreached("recent deliveries", len(h.Needed)))
-	} else if h.Incomplete {
-		view.Missing = append(view.Missing, "all recent deliveries: "+h.Why())
+		view.Missing = append(view.Missing, "error rates: "+err.Error())
+	} else if len(st.Unreachable) > 0 {
+		view.Missing = append(view.Missing, v.Unreached("error rates", len(st.Unreachable)))
 	}
-	for _, e := range list.Events {
-		e.Deliveries = slices.DeleteFunc(e.Deliveries, func(d client.DeliverySummary) bool { return d.ProfileID != id })
-		view.Recent = append(view.Recent, events.EventRowOf(e))
+	figures := map[string]event.ProfileStats{}
+	for _, p := range st.Profiles {
+		figures[p.ProfileID] = p
 	}
-}
-
-// typeOptions returns event types as options. If they are in several channels, each label includes
-// the channel.
-func typeOptions(types []eventtree.Type) (out []web.Option) {
-	for _, t := range types {
-		o := web.Option{Value: eventtree.Value(t.Channel, t.Name), Label: t.Name}
-		if types[0].Channel != types[len(types)-1].Channel {
-			o.Label = web.ChannelTitle(t.Channel) + " · " + t.Name
-		}
-		out = append(out, o)
-	}
-	return out
-}
-
-// HaltEffect explains what happens to the events of a paused or disabled endpoint.
-func (view *endpointView) HaltEffect() string {
-	return strings.ReplaceAll(view.Halt.Effect, "the profile", "the endpoint")
-}
-
-func (view *endpointView) answer(a *web.Answer) *web.Answer {
-	a.File = endpointFile
-	return a.Titled("%s", view.Profile.ProfileID).Under("Endpoints", web.At("/endpoints"))
-}
-
-// showEndpoint shows an endpoint's page. Only the response to a POST includes the secret.
-func showEndpoint(v *web.Visit) (*web.Answer, error) {
-	view, err := endpointPage(v, v.Request.Method == http.MethodPost)
-	if err != nil {
-		return nil, err
-	}
-	return view.answer(v.Show(view)), nil
-}
-
-func backToEndpoint(v *web.Visit) (*web.Answer, error) {
-	return v.Redirect(web.At("/endpoints/{}", v.Param("id"))), nil
-}
-
-func testEndpoint(v *web.Visit) (*web.Answer, error) {
-	view, err := endpointPage(v, v.Form().Has("reveal", "true"))
-	if err != nil {
-		return nil, err
-	}
-	channel, name, _ := strings.Cut(view.Form.Text("event"), " ")
-	if view.Tested, err = events.SendTest(v, view.Profile.ProfileID, channel, name); err != nil {
-		a, err := v.Invalid(view, view.Form, web.MoveErrors(err, "channel", "event"), "event")
-		if err != nil {
-			return nil, err
-		}
-		return view.answer(a), nil
-	}
-	return view.answer(v.Show(view)), nil
+	return figures
 }
 
 // endpointSwitches are the changes of state, by the value of their button.
@@ -292,40 +233,73 @@ func switchEndpoint(v *web.Visit) (*web.Answer, error) {
 	if !known {
 		return nil, model.Errorf(model.CodeInvalid, "select Pause, Resume or Enable")
 	}
+	next := web.At("/endpoints/{}", id)
+	if to == "enabled" && canRecover(v) {
+		// Enabling forgets since when the endpoint was disabled, so the recovery is offered now.
+		if p, err := v.API.Profile(v.Ctx(), id, client.Read{}); err == nil && !p.DisabledAt.IsZero() {
+			next += "/recover?" + fieldSince + "=" + spanOfLoss(v, p)
+		}
+	}
 	if _, err := v.API.UpdateProfile(v.Ctx(), id, u); err != nil {
 		return nil, err
 	}
-	return v.Done(web.At("/endpoints/{}", id), "The endpoint was %s.", to), nil
+	return v.Done(next, "The endpoint was %s.", to), nil
 }
 
-func endpointQuestion(v *web.Visit) (endpoint.Endpoint, web.Confirmation, error) {
-	e, err := endpoint.Read(v.Ctx(), v.API, v.Param("id"))
+func deleteQuestion(e endpoint.Endpoint) web.Confirmation {
 	row := endpointRow{Endpoint: e}
-	k := web.Confirmation{Question: "Delete this endpoint?", Verb: "Delete endpoint", Cancel: row.Href(), Effects: []string{
-		row.Title() + " receives no more events. Its pending deliveries are dropped.",
-		"Its signing secret and " + format.Plural(e.Total, "subscription", "subscriptions") + " are deleted. This cannot be undone.",
+	return web.Confirmation{Question: "Delete this endpoint?", Verb: "Delete endpoint", Cancel: row.Href(), Effects: []string{
+		row.Title() + " receives no more events.",
+		"Its settings and signing secret are deleted. This cannot be undone.",
 	}}
-	return e, k, cmp.Or(err, e.Whole())
 }
 
 func askDeleteEndpoint(v *web.Visit) (*web.Answer, error) {
-	_, k, err := endpointQuestion(v)
-	if err != nil {
+	e, err := endpoint.Read(v.Ctx(), v.API, v.Param("id"))
+	if err = cmp.Or(err, e.Whole()); err != nil {
 		return nil, err
 	}
+	k := deleteQuestion(e)
+	drops, err := e.Deletion().Drops(v.Ctx(), v.API)
+	switch {
+	case err != nil: // deleting reports what is wrong
+		k.Effects = append(k.Effects, "Its pending deliveries are dropped. They could not be counted.")
+	case !drops.Any():
+		k.Effects = append(k.Effects, "It has no pending deliveries.")
+	}
+	k.Effects = append(k.Effects, losses(drops, failedOf(v, e.Profile.ProfileID, nil))...)
 	return v.Confirm(k), nil
 }
 
+// losses says what is lost with the subscriptions that a change deletes.
+func losses(pending, failed endpoint.Count) (out []string) {
+	if pending.Any() {
+		out = append(out, counted(pending, "pending delivery is", "pending deliveries are")+" dropped, and never sent.")
+	}
+	if failed.N > 0 {
+		out = append(out, counted(failed, "failed delivery", "failed deliveries")+" can no longer be resent.")
+	}
+	return out
+}
+
+// counted is [format.Plural] for a count that may have stopped early. It begins a sentence.
+func counted(c endpoint.Count, one, many string) string {
+	switch {
+	case !c.More:
+		return format.Plural(c.N, one, many)
+	case c.N == 0:
+		return "Any " + many
+	}
+	return "At least " + format.Plural(c.N, one, many)
+}
+
 func deleteEndpoint(v *web.Visit) (*web.Answer, error) {
-	e, k, err := endpointQuestion(v)
-	if err != nil {
+	e, err := endpoint.Read(v.Ctx(), v.API, v.Param("id"))
+	if err = cmp.Or(err, e.Whole()); err != nil {
 		return nil, err
 	}
-	switch partly, err := e.Delete(v.Ctx(), v.API); {
-	case partly:
-		return v.Warn(k.Cancel, "The endpoint was only partly deleted: %v. Delete the endpoint again to finish.", err), nil
-	case err != nil:
-		return v.Refused(k, err)
+	if err := e.Deletion().Make(v.Ctx(), v.API); err != nil {
+		return v.Refused(deleteQuestion(e), err)
 	}
 	return v.Done(web.At("/endpoints"), "The endpoint was deleted."), nil
 }

@@ -15,11 +15,16 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// fieldAttempted holds the ID of an endpoint whose creation had an unknown outcome, so that a retry
-// uses the same ID.
-const fieldAttempted = "attempted"
+const (
+	// fieldAttempted holds the ID of an endpoint whose creation had an unknown outcome, so that a retry
+	// uses the same ID.
+	fieldAttempted   = "attempted"
+	fieldDescription = "description"
+	// fieldDrop names the channels whose deliveries the customer has agreed to lose.
+	fieldDrop = "drop"
+)
 
-// endpointForm adds an endpoint, or edits its URL and events.
+// endpointForm adds an endpoint, or edits its URL, description and events.
 type endpointForm struct {
 	Form   *web.Form
 	Action string
@@ -27,6 +32,12 @@ type endpointForm struct {
 	Cancel string
 	// Kept are the subscriptions that the tree does not show in full.
 	Kept []subscribed
+	// Conditions are those that a newly selected channel gets, unless they Differ between channels.
+	Conditions endpoint.Conditions
+	Differ     bool
+	// Losses, if any, have to be confirmed by sending Drop.
+	Losses []string
+	Drop   string
 
 	editor   endpoint.Editor
 	selected eventtree.Selection
@@ -43,7 +54,8 @@ func openEndpointForm(v *web.Visit, f *web.Form, e endpoint.Endpoint) (*endpoint
 	if !view.searches() {
 		f.Forget("find") // a script has searched
 	}
-	if e.URL() != "" {
+	view.Conditions, view.Differ = e.Conditions()
+	if !e.IsNew() {
 		view.Cancel = web.At("/endpoints/{}", e.Profile.ProfileID)
 		view.Action = view.Cancel + "/edit"
 	}
@@ -53,6 +65,30 @@ func openEndpointForm(v *web.Visit, f *web.Form, e endpoint.Endpoint) (*endpoint
 
 // searches reports whether a browser without scripts has submitted the form to search the tree.
 func (view *endpointForm) searches() bool { return view.Form.Has("step", "search") }
+
+// Polls reports whether the endpoint has no URL, because its receiver polls.
+func (view *endpointForm) Polls() bool { return view.editor.Profile.Pulls() }
+
+// url returns the URL to save.
+func (view *endpointForm) url() string {
+	if view.Polls() {
+		return ""
+	}
+	return view.Form.Text(web.FieldURL)
+}
+
+// description returns the description to save. An untouched one stays as it is stored, although a
+// browser changes its line ends.
+func (view *endpointForm) description() string {
+	plain := func(s string) string { return strings.TrimSpace(lineEnds.Replace(s)) }
+	stored, typed := view.editor.Profile.Description, plain(view.Form.Value(fieldDescription))
+	if !view.Form.Fields.Has(fieldDescription) || typed == plain(stored) {
+		return stored
+	}
+	return typed
+}
+
+var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 // Editable reports whether the event types of s can be edited in the tree.
 func (view *endpointForm) Editable(s subscribed) bool { return view.editor.Selected[s.Channel] != nil }
@@ -74,14 +110,16 @@ func (view *endpointForm) rejected(v *web.Visit, err error) (*web.Answer, error)
 	if e, ok := errors.AsType[*model.Error](err); ok {
 		for _, x := range e.Violations() {
 			switch path := web.MemberPath(x.Field); {
-			case strings.HasPrefix(path, "subscriptions"):
+			case strings.HasPrefix(path, "subscriptions"), strings.HasPrefix(path, "remove"):
 				err = web.MoveErrors(err, path, endpoint.FieldEvents)
 			case strings.Contains(path, "webhook"):
 				err = web.MoveErrors(err, path, web.FieldURL)
+			case strings.HasSuffix(path, fieldDescription):
+				err = web.MoveErrors(err, path, fieldDescription)
 			}
 		}
 	}
-	a, err := v.Invalid(view, view.Form, err, web.FieldURL, endpoint.FieldEvents)
+	a, err := v.Invalid(view, view.Form, err, web.FieldURL, fieldDescription, endpoint.FieldEvents)
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +128,7 @@ func (view *endpointForm) rejected(v *web.Visit, err error) (*web.Answer, error)
 
 // plan validates the form and returns the changes to the endpoint's subscriptions.
 func (view *endpointForm) plan() (endpoint.Plan, error) {
-	if view.Form.Text(web.FieldURL) == "" {
+	if view.url() == "" && !view.Polls() {
 		return endpoint.Plan{}, &model.Error{Code: model.CodeInvalid, Field: web.FieldURL, Message: "enter the URL of your endpoint"}
 	}
 	return view.editor.Plan(view.selected, web.ChannelTitle)
@@ -130,7 +168,7 @@ func createEndpoint(v *web.Visit) (*web.Answer, error) {
 	}
 	plan, err := view.plan()
 	if err == nil {
-		err = view.editor.Create(v.Ctx(), v.API, f.Text(web.FieldURL), plan)
+		err = view.editor.Create(v.Ctx(), v.API, view.url(), view.description(), plan)
 	}
 	if model.CodeOf(err) == model.CodeUnknownOutcome {
 		f.Set(fieldAttempted, e.Profile.ProfileID)
@@ -152,9 +190,6 @@ func storedEndpointForm(v *web.Visit, f *web.Form) (*endpointForm, error) {
 	if err = cmp.Or(err, e.Whole()); err != nil {
 		return nil, err
 	}
-	if e.URL() == "" {
-		return nil, model.Errorf(model.CodeConflict, "this receiver polls for its events: edit it under Advanced")
-	}
 	return openEndpointForm(v, f, e)
 }
 
@@ -165,6 +200,7 @@ func editEndpoint(v *web.Visit) (*web.Answer, error) {
 	}
 	view.selected = view.editor.Selected
 	view.Form.Set(web.FieldURL, view.editor.URL())
+	view.Form.Set(fieldDescription, view.editor.Profile.Description)
 	view.Form.Set(web.FieldVersion, view.editor.Version())
 	return view.under(v.Show(view)), nil
 }
@@ -180,9 +216,14 @@ func changeEndpoint(v *web.Visit) (*web.Answer, error) {
 	}
 	if version := view.editor.Version(); version != f.Value(web.FieldVersion) {
 		f.Set(web.FieldVersion, version)
-		f.Stored = []web.StoredValue{{Name: web.FieldURL, Value: view.editor.URL()}, {Name: endpoint.FieldEvents, Value: endpointRow{Endpoint: view.editor.Endpoint}.Events()}}
-		if view.editor.URL() == f.Text(web.FieldURL) {
-			f.Stored = f.Stored[1:]
+		if view.url() != view.editor.URL() {
+			f.Stored = append(f.Stored, web.StoredValue{Name: web.FieldURL, Value: view.editor.URL()})
+		}
+		if stored := view.editor.Profile.Description; view.description() != stored {
+			f.Stored = append(f.Stored, web.StoredValue{Name: fieldDescription, Value: stored})
+		}
+		if !slices.Equal(view.selected.Values(), view.editor.Selected.Values()) {
+			f.Stored = append(f.Stored, web.StoredValue{Name: endpoint.FieldEvents, Value: endpointRow{Endpoint: view.editor.Endpoint}.Events()})
 		}
 		return view.rejected(v, model.Errorf(model.CodeChanged, "%s", web.ChangedText))
 	}
@@ -190,11 +231,27 @@ func changeEndpoint(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return view.rejected(v, err)
 	}
-	switch partly, err := view.editor.Save(v.Ctx(), v.API, f.Text(web.FieldURL), plan); {
-	case partly:
-		return v.Warn(view.Cancel, "Only some of your changes were saved: %v. Check the endpoint and edit it again.", err), nil
-	case err != nil:
+	change := view.editor.Change(view.url(), view.description(), plan)
+	// The answer is about channels, not a number, which grows while the customer reads it.
+	if view.Drop = strings.Join(plan.Channels(), " "); view.Drop != "" && view.Drop != f.Value(fieldDrop) {
+		drops, err := change.Drops(v.Ctx(), v.API)
+		if err != nil {
+			return view.rejected(v, err)
+		}
+		if view.Losses = losses(drops, failedOf(v, view.editor.Profile.ProfileID, plan.Channels())); view.Losses != nil {
+			return view.under(v.Show(view)), nil
+		}
+	}
+	if err := change.Make(v.Ctx(), v.API); err != nil {
 		return view.rejected(v, err)
 	}
 	return v.Done(view.Cancel, "The endpoint was saved."), nil
+}
+
+// Left returns the titles of the channels that saving leaves.
+func (view *endpointForm) Left() (titles []string) {
+	for name := range strings.FieldsSeq(view.Drop) {
+		titles = append(titles, web.ChannelTitle(name))
+	}
+	return titles
 }

@@ -1,6 +1,8 @@
 package portal_test
 
 import (
+	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -14,10 +16,16 @@ import (
 	"example.com/belfry/api/console/internal/fakeapi"
 	"example.com/belfry/api/console/internal/portal"
 	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
-const configurationRoute = "PUT /accounts/1/configuration"
+const (
+	configurationRoute = "PUT /accounts/1/configuration"
+	readRoute          = "GET /subscriptions/1/endpoints/live"
+	saveRoute          = "PATCH /subscriptions/1/endpoints/live"
+	deleteRoute        = "DELETE /subscriptions/1/endpoints/live"
+)
 
 func endpointFixtures() []consoletest.Fixture {
 	with := func(a fakeapi.Account) func(*fakeapi.API) { return a.Behind }
@@ -25,15 +33,16 @@ func endpointFixtures() []consoletest.Fixture {
 	const one = "/endpoints/{id}"
 	all := []consoletest.Fixture{
 		{Screen: "/endpoints", Path: "/endpoints", Kind: "empty", API: with(fakeapi.Account{}), Want: []string{"Add your first endpoint", "All events", `value="SMS DELIVERY"`, "Webhook notices"}},
-		{Screen: "/endpoints", Path: "/endpoints", Kind: "one", API: fakeapi.Billed, Want: []string{"https://shop.example/webhooks", "invoice.*, orders/Create", "paused"}},
+		{Screen: "/endpoints", Path: "/endpoints", Kind: "one", API: working, Want: []string{"https://shop.example/webhooks", "invoice.*, orders/Create", "paused", "Orders for the shop", "0.50 %"}},
 		{Screen: "/endpoints", Path: "/endpoints", Kind: "many", API: with(fakeapi.Crowd()), Want: []string{"p00049", "page 1 of 200", "SMS DELIVERY"}},
 		{Screen: "/new-endpoint", Path: "/new-endpoint?events=BILLING+invoice.paid", Kind: "one", API: fakeapi.Billed, Want: []string{`value="BILLING invoice.*"`, `value="BILLING invoice.paid" checked`}, Not: []string{"invoice.sent", "SMS"}},
 		{Screen: "/new-endpoint", Path: "/new-endpoint", Kind: "many", API: crowded, Want: []string{"object99.action49"}},
-		{Screen: one, Path: "/endpoints/live", Kind: "one", API: fakeapi.Billed, Want: []string{"Stripe-Signature", "WEBHOOK_SECRET", ">503<", "Resend", `value="BILLING invoice.created"`}, Not: []string{"invoice.sent"}},
-		{Screen: one, Path: "/endpoints/crm", Kind: "disabled", API: with(fakeapi.Shop()), Want: []string{"This endpoint is disabled", `value="enabled"`, "Could not load recent deliveries"}},
-		{Screen: one + "/edit", Path: "/endpoints/staging/edit", Kind: "one", API: fakeapi.Billed, Want: []string{`value="BILLING invoice.sent" checked`, "its conditions also apply"}},
+		{Screen: one, Path: "/endpoints/live", Kind: "one", API: working, Want: []string{"Stripe-Signature", "WEBHOOK_SECRET", ">503<", "Resend", `value="BILLING invoice.created"`, "<strong>shop</strong>"}, Not: []string{"invoice.sent", "Failing since"}},
+		{Screen: one, Path: "/endpoints/live?event=evt_2&delivery=d-2", Kind: "failing", API: failing, Want: []string{"Failing since", "3 deliveries have failed", "A recovery is running", "overloaded", "Next attempt"}},
+		{Screen: one, Path: "/endpoints/crm", Kind: "disabled", API: with(fakeapi.Shop()), Want: []string{"This endpoint is disabled", `value="enabled"`, "Could not load deliveries"}},
+		{Screen: one + "/edit", Path: "/endpoints/staging/edit", Kind: "one", API: fakeapi.Billed, Want: []string{`value="BILLING invoice.sent" checked`, "its conditions also apply", "Filter payload.total > 0"}},
 		{Screen: one + "/signing-secret/rotate", Path: "/endpoints/live/signing-secret/rotate", Kind: "one", API: fakeapi.Billed, Want: []string{`href="/console/endpoints/live"`}},
-		{Screen: one + "/delete", Path: "/endpoints/live/delete", Kind: "one", API: fakeapi.Billed, Want: []string{"1 subscription"}},
+		{Screen: one + "/delete", Path: "/endpoints/live/delete", Kind: "one", API: failing, Want: []string{"7 pending deliveries are dropped", "3 failed deliveries can no longer be resent"}},
 	}
 	for kind, text := range map[string]string{"unicode": fakeapi.TextUnicode, "rtl": fakeapi.TextRTL, "long": fakeapi.LongText} {
 		for screen, path := range map[string]string{"/endpoints": "/endpoints", one: "/endpoints/" + url.PathEscape(text), "/new-endpoint": "/new-endpoint"} {
@@ -51,7 +60,7 @@ func TestEndpoint_create(t *testing.T) {
 	api := fakeapi.New()
 	fakeapi.Billed(api.Set(configurationRoute, model.Errorf(model.CodeUnknownOutcome, "no answer")))
 	c := consoletest.New(t, api)
-	form := url.Values{web.FieldURL: {" https://a.example/token "}, "events": {"BILLING invoice.*", "BILLING invoice.paid"}}
+	form := url.Values{web.FieldURL: {" https://a.example/token "}, "description": {"a\r\nb\r\n"}, "events": {"BILLING invoice.*", "BILLING invoice.paid"}}
 	id := regexp.MustCompile(`name="attempted" value="(a-example-\w{8})"`).FindStringSubmatch(consoletest.Post(t, c, "/new-endpoint", form).Body.String())
 	if id == nil {
 		t.Fatal("after an unknown outcome the form lacks the ID")
@@ -61,7 +70,7 @@ func TestEndpoint_create(t *testing.T) {
 	if res := consoletest.Post(t, c, "/new-endpoint", form); res.Code != http.StatusTemporaryRedirect || res.Header().Get("Location") != web.At("/endpoints/{}/secret", id[1]) {
 		t.Errorf("%d to %s", res.Code, res.Header().Get("Location"))
 	}
-	want := strings.ReplaceAll(`{"profiles":[{"profileId":"ID","webhook":{"notifyUrl":"https://a.example/token"}}],"subscriptions":[{"channel":"BILLING","subscriptionId":"ID","events":["invoice.*"],"profile":{"profileId":"ID"}}]}`, "ID", id[1])
+	want := strings.ReplaceAll(`{"profiles":[{"profileId":"ID","description":"a\nb","webhook":{"notifyUrl":"https://a.example/token"}}],"subscriptions":[{"channel":"BILLING","subscriptionId":"ID","events":["invoice.*"],"profile":{"profileId":"ID"}}]}`, "ID", id[1])
 	for _, call := range api.Seen(configurationRoute) {
 		if strings.TrimSpace(call.Body) != want {
 			t.Errorf("got  %s\nwant %s", call.Body, want)
@@ -105,7 +114,7 @@ func TestEndpoint_subscriptionsLimit(t *testing.T) {
 	for n, want := range map[int]int{endpoint.MaxSubscriptions: http.StatusOK, endpoint.MaxSubscriptions + 1: http.StatusConflict} {
 		api := fakeapi.New()
 		fakeapi.Billed(api)
-		api.Set("GET /subscriptions/1/subscription", fakeapi.Paged(slices.Repeat([]client.ChannelSubscription{{Channel: "SMS"}}, n)))
+		api.Set(readRoute, client.Endpoint{Profile: live(), Subscriptions: slices.Repeat([]client.ChannelSubscription{{Channel: "SMS"}}, endpoint.MaxSubscriptions), TotalSubscriptions: n})
 		for _, page := range []string{"edit", "delete"} {
 			if got := consoletest.Get(t, consoletest.New(t, api), "/endpoints/live/"+page).Code; got != want {
 				t.Errorf("%s with %d subscriptions: %d, want %d", page, n, got, want)
@@ -124,20 +133,21 @@ func TestPortal_entries(t *testing.T) {
 		"/event-catalogue Event catalogue":            {},
 	} {
 		api := fakeapi.New().AsCustomer()
-		fakeapi.Billed(api)
+		failing(api)
 		api.Caller.Scopes = scopes
 		c := consoletest.New(t, api)
 		first := strings.TrimPrefix(consoletest.PortalRequest(t, c, "GET", "/open?token=blfp_link1_secret").Header().Get("Location"), consoletest.Portal)
-		front, _, folded := strings.Cut(consoletest.PortalRequest(t, c, "GET", first).Body.String(), `<details class="more advanced"><summary>Advanced`)
+		menu, _, _ := strings.Cut(consoletest.PortalRequest(t, c, "GET", first).Body.String(), "</nav>")
+		front, _, _ := strings.Cut(menu, `<details class="more advanced"><summary>Advanced`)
 		var labels []string
 		for _, m := range entry.FindAllStringSubmatch(front, -1) {
 			labels = append(labels, m[1])
 		}
-		if got := first + " " + strings.Join(labels, ","); got != want || !folded {
-			t.Errorf("%v: %s (Advanced folded: %v), want %s", scopes, got, folded, want)
+		if got := first + " " + strings.Join(labels, ","); got != want {
+			t.Errorf("%v: %s, want %s", scopes, got, want)
 		}
 		for _, path := range []string{"/endpoints", "/endpoints/live", "/events", "/event-catalogue/BILLING?event=invoice.paid"} {
-			if _, main, _ := strings.Cut(consoletest.PortalRequest(t, c, "GET", path).Body.String(), "<main"); regexp.MustCompile(`method="post"|/new-endpoint|/edit|/delete`).MatchString(main) {
+			if _, main, _ := strings.Cut(consoletest.PortalRequest(t, c, "GET", path).Body.String(), "<main"); regexp.MustCompile(`method="post"|/new-endpoint|/edit|/delete|/recover"`).MatchString(main) {
 				t.Errorf("%v: %s offers a change", scopes, path)
 			}
 		}
@@ -147,32 +157,86 @@ func TestPortal_entries(t *testing.T) {
 	}
 }
 
-// What the API rejects changes nothing, and a change that stops halfway says so.
-func TestEndpoint_partly(t *testing.T) {
+// INV console-endpoint-atomic. What would drop deliveries is saved only after a question.
+func TestEndpoint_save(t *testing.T) {
 	t.Parallel()
-	const update, remove = "PUT /subscriptions/1/profiles/live", "DELETE /subscriptions/1/subscription/BILLING/live"
-	away := model.Errorf(model.CodeUnavailable, "try again")
+	const same, moved = "events=BILLING+invoice.*&events=BILLING+orders/Create", "events=SMS+CLICK"
 	for name, tt := range map[string]struct {
-		page            string
-		dryRun, applied any
-		updates         int
-		want            string
+		form    string
+		pending client.ConfigurationChange
+		refusal error
+		// saved is a part of the one write, or empty for none.
+		saved, want string
 	}{
-		"rejected": {"edit", model.Errorf(model.CodeQuota, "too many"), nil, 0, "Too many"},
-		"halfway":  {"edit", struct{}{}, away, 1, "Only some of your changes were saved"},
-		"saved":    {"edit", struct{}{}, struct{}{}, 1, "The endpoint was saved"},
-		"deletion": {"delete", nil, nil, 0, "only partly deleted"},
+		"untouched":         {form: same + "&description=Orders+for+the+**shop**.%0D%0AAsk+billing.", want: "was saved"},
+		"no description":    {form: same + "&description=", saved: `{"profile":{"description":""}}`, want: "was saved"},
+		"all at once":       {form: moved + "&webhook.notifyUrl=https://a.example/", saved: `a.example.*"CLICK".*"remove":\[{"channel":"BILLING"`, want: "was saved"},
+		"rejected":          {form: moved, refusal: model.Invalid("profile.description", "is too long"), saved: "CLICK", want: "Description: Is too long"},
+		"pending":           {form: moved, pending: client.ConfigurationChange{DroppedDeliveries: 3}, want: "3 pending deliveries are dropped"},
+		"too many to count": {form: moved, pending: client.ConfigurationChange{DroppedDeliveries: 3, DroppedMore: true}, want: "At least 3 pending deliveries"},
+		"agreed":            {form: moved + "&drop=BILLING", pending: client.ConfigurationChange{DroppedDeliveries: 3}, saved: "remove", want: "was saved"},
+		"agreed to another": {form: moved + "&drop=RCS", pending: client.ConfigurationChange{DroppedDeliveries: 1}, want: "1 pending delivery is dropped"},
 	} {
-		api := fakeapi.New().Set(update, struct{}{}).Set(remove, nil).Set("DELETE /subscriptions/1/profiles/live", away)
-		fakeapi.Billed(api.Set(configurationRoute, func(r *http.Request) any {
-			return map[bool]any{true: tt.dryRun, false: tt.applied}[r.URL.Query().Has("dryRun")]
-		}))
+		var writes []string
+		api := fakeapi.New()
+		working(api)
+		api.Declare(fakeapi.Billing()).Set(saveRoute, func(r *http.Request) any {
+			if r.URL.Query().Has("dryRun") {
+				return map[string]any{"changes": []client.ConfigurationChange{tt.pending}}
+			}
+			body, _ := io.ReadAll(r.Body)
+			if writes = append(writes, r.Header.Get("If-Match")+string(body)); tt.refusal != nil {
+				return tt.refusal
+			}
+			return struct{}{}
+		})
 		c := consoletest.New(t, api)
-		version := regexp.MustCompile(`name="etag" value="(\w+)"`).FindStringSubmatch(consoletest.Get(t, c, "/endpoints/live/edit").Body.String())[1]
-		res := consoletest.Post(t, c, "/endpoints/live/"+tt.page, url.Values{web.FieldVersion: {version}, web.FieldURL: {"https://a.example/"}, "events": {"BILLING *"}})
-		told := consoletest.NextMessage(res)
-		if got := len(api.Seen(update)); got != tt.updates || !strings.Contains(res.Body.String()+told, tt.want) {
-			t.Errorf("%s: %d updates and %d %q, want %d and %q", name, got, res.Code, told, tt.updates, tt.want)
+		form, _ := url.ParseQuery(tt.form + "&webhook.notifyUrl=" + live().Webhook.NotifyURL)
+		form.Set(web.FieldVersion, regexp.MustCompile(`name="etag" value="(\w+)"`).FindStringSubmatch(consoletest.Get(t, c, "/endpoints/live/edit").Body.String())[1])
+		res := consoletest.Post(t, c, "/endpoints/live/edit", form)
+		if told := res.Body.String() + consoletest.NextMessage(res); !strings.Contains(told, tt.want) {
+			t.Errorf("%s: %d without %q\n%s", name, res.Code, tt.want, told)
+		}
+		if tt.saved == "" && len(writes) > 0 || tt.saved != "" && (len(writes) != 1 || !regexp.MustCompile(`^"v1".*`+tt.saved).MatchString(writes[0])) {
+			t.Errorf("%s: wrote %q, want %q", name, writes, tt.saved)
+		}
+	}
+}
+
+func TestEndpoint_delete(t *testing.T) {
+	t.Parallel()
+	for want, answer := range map[string]any{"The endpoint was deleted": struct{}{}, "Nothing was changed": model.Errorf(model.CodeUnavailable, "try again")} {
+		api := fakeapi.New()
+		working(api)
+		res := consoletest.Post(t, consoletest.New(t, api.Set(deleteRoute, answer)), "/endpoints/live/delete", nil)
+		if told := res.Body.String() + consoletest.NextMessage(res); !strings.Contains(told, want) || len(api.Seen("DELETE")) != len(api.Seen(deleteRoute)) {
+			t.Errorf("%d without %q, after %v", res.Code, want, api.Seen("DELETE"))
+		}
+	}
+}
+
+// The API sorts the whole list, and the number of calls does not grow with it.
+func TestEndpoints_failingFirst(t *testing.T) {
+	t.Parallel()
+	for subscriptions, most := range map[int]int{500: 5, 10_000: 1 + web.PageSize} {
+		a := fakeapi.Account{Profiles: fakeapi.Many(500, func(i int) client.Profile {
+			return fakeapi.ProfileNamed(fmt.Sprint("p", i), fmt.Sprint("https://a.example/", i), "", "")
+		})}
+		a.Subs = map[string][]client.Subscription{"SMS": fakeapi.Many(subscriptions, func(i int) client.Subscription {
+			return client.Subscription{Events: []client.EventName{{Event: "CLICK"}}, Profile: fakeapi.Through(fmt.Sprint("p", 499-i%500), "")}
+		})}
+		api := fakeapi.New()
+		a.Behind(api)
+		api.Set(fakeapi.StatsRoute, fakeapi.StatsOf(event.Stats{Profiles: []event.ProfileStats{fakeapi.Figures("p50", 4, 1), fakeapi.Figures("p51", 1e6, 1e6-1)}}))
+		body := consoletest.Get(t, consoletest.New(t, api), "/endpoints?page=2").Body.String()
+		if q := api.Seen("GET /subscriptions/1/profiles")[0].Query; !strings.Contains(q, "sortBy=HEALTH") || !strings.Contains(q, "page=1") {
+			t.Errorf("the list was read with %s", q)
+		}
+		if n := len(api.Seen("GET /subscriptions/1/subscription")); n > most || strings.Count(body, "<bdi>SMS CLICK") != web.PageSize {
+			t.Errorf("%d subscriptions: %d calls for %d rows", subscriptions, n, strings.Count(body, "<bdi>SMS CLICK"))
+		}
+		if !strings.Contains(body, ">75.00 %<") || !strings.Contains(body, ">0.01 %<") {
+			t.Error("the list lacks the error rates")
 		}
 	}
 }

@@ -1,3 +1,7 @@
 package portal
 
-const FieldAttempted = fieldAttempted
+const (
+	FieldAttempted   = fieldAttempted
+	MaxSearches      = maxSearches
+	MaxFailedCounted = maxFailedCounted
+)

@@ -10,7 +10,7 @@ import (
 func pages() consoletest.Pages {
 	return consoletest.Pages{
 		Area:     portal.Area(),
-		Fixtures: endpointFixtures(),
+		Fixtures: append(endpointFixtures(), recoveryFixtures()...),
 	}
 }
 

@@ -1,0 +1,201 @@
+package portal
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"net/url"
+	"slices"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/endpoint"
+	"example.com/belfry/api/console/internal/events"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+const (
+	// deliveriesShown is how many events one page of an endpoint's deliveries has.
+	deliveriesShown = 15
+	// maxSearches is how many searches may go into that page. One looks at only so many events, so
+	// it can find none of a quiet endpoint in a busy account.
+	maxSearches = 5
+	// maxFailedCounted is how many dead letters of an endpoint are looked at.
+	maxFailedCounted = 200
+)
+
+// statusFilter is a choice of the query parameter "status".
+type statusFilter struct {
+	web.Option
+	status event.Status
+	// None is the text of its empty list.
+	None string
+}
+
+var statusFilters = []statusFilter{
+	{web.Option{Label: "All"}, "", "No deliveries yet. Tests are not listed."},
+	{web.Option{Value: "failed", Label: "Failed"}, event.StatusDead, "No failed deliveries. Those that will be tried again are under Retrying."},
+	{web.Option{Value: "retrying", Label: "Retrying"}, event.StatusRetrying, "No deliveries are waiting for a retry."},
+	{web.Option{Value: "pending", Label: "Pending"}, event.StatusPending, "No deliveries are waiting for their first attempt."},
+	{web.Option{Value: "delivered", Label: "Delivered"}, event.StatusDelivered, "No successful deliveries."},
+}
+
+// deliveries is one page of an endpoint's deliveries, with the selected one.
+type deliveries struct {
+	Filter  statusFilter
+	Rows    []deliveryRow
+	History events.History
+	// Older and Newest are the addresses of other pages, or empty.
+	Older, Newest string
+	// Selected is nil if there is none, or if it cannot be loaded, which Unloaded then explains.
+	Selected *events.DeliveryView
+	Unloaded string
+	// Live is the address from which the page refreshes itself. It names the selected delivery, so
+	// that a newer one does not take its place while it is being read.
+	Live string
+
+	page string
+}
+
+// deliveryRow is one delivery to the endpoint.
+type deliveryRow struct {
+	client.DeliverySummary
+	Event    events.EventRow
+	Href     string
+	Selected bool
+}
+
+// Type returns the title of the event's type.
+func (r deliveryRow) Type() string { return typeTitle(r.Event.Channel, r.Event.Name) }
+
+// Filters returns the choices of status.
+func (*deliveries) Filters() []statusFilter { return statusFilters }
+
+// FilterHref returns the address of the newest deliveries that f selects.
+func (d *deliveries) FilterHref(f statusFilter) string {
+	return d.address(url.Values{}, "status", f.Value)
+}
+
+// address returns that of the endpoint's page with the query q, changed by pairs of names and values.
+func (d *deliveries) address(q url.Values, pairs ...string) string {
+	out := url.Values{}
+	for _, name := range []string{"status", "cursor", "window", "event", "delivery", "attempt"} {
+		value := q.Get(name)
+		for pair := range slices.Chunk(pairs, 2) {
+			if pair[0] == name {
+				value = pair[1]
+			}
+		}
+		if value != "" {
+			out.Set(name, value)
+		}
+	}
+	return web.Address(d.page, out)
+}
+
+// Key changes with what is shown of the selected delivery. Until then a refresh leaves it as the
+// reader has unfolded and scrolled it.
+func (d *deliveries) Key() string {
+	return fmt.Sprintf("shown-%.6x", sha256.Sum256([]byte(web.PrettyJSON(d.Selected))))
+}
+
+// readDeliveries loads the deliveries that the request's query asks for. It returns nil, and the
+// reason in missing, if it cannot.
+func readDeliveries(v *web.Visit, id string) (d *deliveries, missing []string) {
+	q := v.Request.URL.Query()
+	d = &deliveries{page: web.At("/endpoints/{}", id)}
+	d.Filter = statusFilters[max(0, slices.IndexFunc(statusFilters, func(f statusFilter) bool { return f.Value == q.Get("status") }))]
+	next, err := d.search(v, event.Filter{ProfileID: id, Status: d.Filter.status}, q.Get("cursor"))
+	if err != nil {
+		return nil, []string{"deliveries: " + err.Error()}
+	}
+	if next != "" {
+		d.Older = d.address(nil, "status", d.Filter.Value, "cursor", next)
+	}
+	if q.Get("cursor") != "" {
+		d.Newest = d.FilterHref(d.Filter)
+	}
+	eventID, deliveryID := q.Get("event"), q.Get("delivery")
+	if (eventID == "" || deliveryID == "") && len(d.Rows) > 0 {
+		eventID, deliveryID = d.Rows[0].Event.ID, d.Rows[0].DeliveryID
+	}
+	for i := range d.Rows {
+		row := &d.Rows[i]
+		row.Href, row.Selected = d.address(q, "event", row.Event.ID, "delivery", row.DeliveryID, "attempt", ""), row.DeliveryID == deliveryID
+	}
+	d.Live = d.address(q, "event", eventID, "delivery", deliveryID)
+	if eventID != "" && deliveryID != "" {
+		d.selectOne(v, id, eventID, deliveryID, q.Get("attempt"))
+	}
+	return d, nil
+}
+
+// search fills the rows, and returns the cursor of older ones.
+func (d *deliveries) search(v *web.Visit, f event.Filter, cursor string) (string, error) {
+	found := 0
+	for range maxSearches {
+		list, err := v.API.SearchEvents(v.Ctx(), f, client.Part{Limit: deliveriesShown - found, Cursor: cursor})
+		if err != nil {
+			return "", err
+		}
+		if !d.History.Incomplete {
+			d.History = events.HistoryOf(list.Coverage, list.Unreachable)
+		}
+		for _, e := range list.Events {
+			// An event also lists its deliveries to other endpoints.
+			e.Deliveries = slices.DeleteFunc(e.Deliveries, func(s client.DeliverySummary) bool { return !f.MatchesDelivery(s.Status, s.ProfileID, nil) })
+			row := events.EventRowOf(e)
+			for _, s := range slices.Backward(row.Deliveries) {
+				d.Rows = append(d.Rows, deliveryRow{DeliverySummary: s, Event: row})
+			}
+		}
+		if found, cursor = found+len(list.Events), list.NextCursor; cursor == "" || found >= deliveriesShown {
+			break
+		}
+	}
+	return cursor, nil
+}
+
+func (d *deliveries) selectOne(v *web.Visit, id, eventID, deliveryID, attempt string) {
+	switch one, err := events.DeliveryOf(v, eventID, deliveryID, attempt); {
+	case err != nil:
+		d.Unloaded = err.Error()
+	case one.Delivery.ProfileID != id:
+		d.Unloaded = "it belongs to another endpoint"
+	default:
+		d.Selected = one
+	}
+}
+
+// failedOf counts the dead letters of an endpoint that can still be sent: on the given channels, or
+// on all for nil. It counts none if they cannot be read, which the list of deliveries reports.
+func failedOf(v *web.Visit, id string, channels []string) (c endpoint.Count) {
+	if !v.Can(model.ScopeEventsRead) {
+		return c
+	}
+	list, _ := v.API.DeadLetters(v.Ctx(), event.DeadFilter{ProfileID: id}, client.Part{Limit: maxFailedCounted})
+	for _, dead := range list.DeadLetters {
+		if dead.Unwanted == "" && (channels == nil || slices.Contains(channels, dead.Event.Channel)) {
+			c.N++
+		}
+	}
+	if c.More = list.NextCursor != ""; c.More && channels == nil {
+		if now := figuresNow(v, id); now != nil && now.DeadLetters >= c.N {
+			return endpoint.Count{N: now.DeadLetters}
+		}
+	}
+	return c
+}
+
+// figuresNow returns what an endpoint has pending and holds as dead letters, or nil if that cannot be read.
+func figuresNow(v *web.Visit, id string) *event.ProfileStats {
+	st, err := v.API.Stats(v.Ctx(), time.Minute, client.StatsFilter{ProfileID: id})
+	switch {
+	case err != nil:
+		return nil
+	case len(st.Profiles) == 0: // it has nothing
+		return &event.ProfileStats{}
+	}
+	return &st.Profiles[0]
+}

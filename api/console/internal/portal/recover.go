@@ -1,0 +1,308 @@
+package portal
+
+import (
+	"net/http"
+	"slices"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/endpoint"
+	"example.com/belfry/api/console/internal/events"
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/api/console/internal/health"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// The fields of a recovery: a span, or else a time.
+const (
+	fieldSince = "since"
+	fieldFrom  = "from"
+)
+
+// span is a choice of how far back a recovery reaches. A length of zero has no limit.
+type span struct {
+	web.Option
+	length time.Duration
+}
+
+var spans = []span{
+	{web.Option{Value: "1h", Label: "Last hour"}, time.Hour},
+	{web.Option{Value: "24h", Label: "Last 24 hours"}, format.Day},
+	{web.Option{Value: "3d", Label: "Last 3 days"}, 3 * format.Day},
+	{web.Option{Value: "7d", Label: "Last 7 days"}, 7 * format.Day},
+	{web.Option{Value: "all", Label: "All kept events"}, 0},
+}
+
+// beginning is the start of a span without a limit. The API takes the zero time for a missing one.
+var beginning = time.Date(2000, time.January, 1, 0, 0, 0, 0, time.UTC)
+
+func (s span) from(now time.Time) time.Time {
+	if s.length == 0 {
+		return beginning
+	}
+	return now.UTC().Add(-s.length).Truncate(time.Minute)
+}
+
+func canRecover(v *web.Visit) bool {
+	return v.Can(model.ScopeEventsRead) && v.Can(model.ScopeEventsResend)
+}
+
+// spanOfLoss returns the shortest span of at least a day before which the endpoint is not known to
+// have lost anything. A longer one would also send a new endpoint what was never meant for it.
+func spanOfLoss(v *web.Visit, p client.Profile) string {
+	for _, s := range spans[1 : len(spans)-1] {
+		from := s.from(v.Now())
+		if !p.DisabledAt.IsZero() && p.DisabledAt.Before(from) {
+			continue
+		}
+		held, err := v.API.DeadLetters(v.Ctx(), event.DeadFilter{ProfileID: p.ProfileID, To: from}, client.Part{Limit: 1})
+		if err != nil || len(held.DeadLetters) > 0 || held.NextCursor != "" {
+			continue
+		}
+		// The history also has the dead letters that a limit has removed.
+		past, err := v.API.SearchEvents(v.Ctx(), event.Filter{ProfileID: p.ProfileID, Status: event.StatusDead, To: from}, client.Part{Limit: 1})
+		if err == nil && len(past.Events) == 0 {
+			return s.Value
+		}
+	}
+	return spans[len(spans)-1].Value
+}
+
+// recoverView is the page that counts what a recovery would send, and starts it.
+type recoverView struct {
+	endpointRow
+	Form *web.Form
+	// Span is the value of the chosen span, or empty for a time of the customer's own.
+	Span string
+	From time.Time
+	// Count is nil if the events could not be counted.
+	Count   *client.RecoveryCount
+	History events.History
+	// Wakes reports whether the recovery first enables or resumes the endpoint.
+	Wakes     bool
+	Incidents health.IncidentList
+	Running   []recoveryJob
+}
+
+// Spans returns the choices of how far back to reach.
+func (*recoverView) Spans() []span { return spans }
+
+// Unlimited reports whether the recovery reaches as far back as events are kept.
+func (view *recoverView) Unlimited() bool { return view.From.Equal(beginning) }
+
+// Verb returns the label of the button that starts the recovery, or "" if there is nothing to start.
+func (view *recoverView) Verb() string {
+	n := view.Count
+	if n == nil || n.Count == 0 && !n.More || view.State == "disabled" && !view.Wakes {
+		return ""
+	}
+	what := format.Plural(n.Count, "event", "events")
+	if n.More {
+		what = "all events"
+	}
+	switch {
+	case !view.Wakes:
+		return "Recover " + what
+	case view.State == "disabled":
+		return "Enable and recover " + what
+	}
+	return "Resume and recover " + what
+}
+
+func openRecovery(v *web.Visit, f *web.Form) (*recoverView, error) {
+	p, err := v.API.Profile(v.Ctx(), v.Param("id"), client.Read{})
+	if err != nil {
+		return nil, err
+	}
+	view := &recoverView{endpointRow: rowOf(endpoint.Endpoint{Profile: p}), Form: f, Span: f.Text(fieldSince)}
+	view.Wakes = view.State != "enabled" && v.Can(model.ScopeSubscriptionsManage)
+	if view.From = web.TimeField(f, fieldFrom); f.Text(fieldFrom) != "" {
+		return view, nil
+	}
+	find := func(s span) bool { return s.Value == view.Span }
+	if !slices.ContainsFunc(spans, find) {
+		view.Span = spanOfLoss(v, p)
+	}
+	view.From = spans[slices.IndexFunc(spans, find)].from(v.Now())
+	f.Set(fieldFrom, view.From.Format(web.TimeLayout))
+	return view, nil
+}
+
+// show counts the events and shows the page, with refused if starting has failed.
+func (view *recoverView) show(v *web.Visit, refused error) (*web.Answer, error) {
+	if view.Form.Failed() {
+		return view.under(v.Show(view).With(http.StatusUnprocessableEntity)), nil
+	}
+	id := view.Profile.ProfileID
+	n, err := v.API.CountRecovery(v.Ctx(), id, client.RecoveryRequest{From: view.From})
+	if err == nil {
+		view.Count, view.History = &n, events.HistoryOf(n.Besides(n.Skipped), nil)
+	} else if code := model.CodeOf(err); refused == nil && code != model.CodeInvalid && code != model.CodeConflict {
+		return nil, err
+	} else if refused == nil {
+		refused = err
+	}
+	if view.Unlimited() {
+		view.Form.Forget(fieldFrom)
+	}
+	view.Incidents = health.IncidentsOf(v, id)
+	view.Running, _ = runningRecoveries(v, id) // starting another one sends nothing twice
+	a := v.Show(view)
+	if refused != nil {
+		if a, err = v.Invalid(view, view.Form, refused, fieldFrom); err != nil {
+			return nil, err
+		}
+	}
+	return view.under(a), nil
+}
+
+func askRecovery(v *web.Visit) (*web.Answer, error) {
+	view, err := openRecovery(v, v.Filters(fieldSince, fieldFrom))
+	if err != nil {
+		return nil, err
+	}
+	return view.show(v, nil)
+}
+
+func startRecovery(v *web.Visit) (*web.Answer, error) {
+	view, err := openRecovery(v, v.Form())
+	if err != nil {
+		return nil, err
+	}
+	if view.Form.Failed() {
+		return view.show(v, nil)
+	}
+	id := view.Profile.ProfileID
+	// Only a button that has said so wakes the endpoint: it may have been paused since the page was shown.
+	if view.Wakes && view.Form.Has("wake", "true") {
+		var u client.ProfileUpdate
+		if view.State == "disabled" {
+			u.Enabled = model.Some(true)
+		}
+		if view.Profile.Paused {
+			u.Paused = model.Some(false)
+		}
+		if _, err := v.API.UpdateProfile(v.Ctx(), id, u); err != nil {
+			return view.show(v, err)
+		}
+		view.State, view.Wakes = "enabled", false
+	}
+	job, err := v.API.Recover(v.Ctx(), id, client.RecoveryRequest{From: view.From})
+	if err != nil {
+		return view.show(v, err)
+	}
+	return v.Redirect(recoveryJob{job}.Href()), nil
+}
+
+// recoveryJob is a replay job that recovers the events of an endpoint.
+type recoveryJob struct{ event.ReplayJob }
+
+// Href returns the address of its page.
+func (j recoveryJob) Href() string {
+	return web.At("/endpoints/{}/recoveries/{}", j.Filter.ProfileID, j.ID)
+}
+
+// Running reports whether it has not ended.
+func (j recoveryJob) Running() bool { return j.State == event.ReplayRunning }
+
+// Percent returns its progress.
+func (j recoveryJob) Percent() int {
+	if j.State == event.ReplayDone {
+		return 100
+	}
+	return j.Replayed * 100 / max(j.Total, j.Replayed, 1)
+}
+
+// Unlimited reports whether it reaches as far back as events are kept.
+func (j recoveryJob) Unlimited() bool { return j.Filter.From.Equal(beginning) }
+
+func runningRecoveries(v *web.Visit, id string) (running []recoveryJob, _ error) {
+	jobs, err := v.API.Replays(v.Ctx())
+	for _, j := range jobs {
+		if j.Filter.Recover && j.Filter.ProfileID == id && j.State == event.ReplayRunning {
+			running = append(running, recoveryJob{j})
+		}
+	}
+	return running, err
+}
+
+// readRecovery loads the recovery that the request's address names.
+func readRecovery(v *web.Visit) (recoveryJob, error) {
+	j, err := v.API.Replay(v.Ctx(), v.Param("job"))
+	if model.CodeOf(err) == model.CodeNotFound || err == nil && (!j.Filter.Recover || j.Filter.ProfileID != v.Param("id")) {
+		err = model.Errorf(model.CodeNotFound, "this endpoint has no such recovery")
+	}
+	return recoveryJob{j}, err
+}
+
+// recoveryView is the page of a recovery's progress.
+type recoveryView struct {
+	endpointRow
+	Job       recoveryJob
+	History   events.History
+	Incidents health.IncidentList
+	// Now has the endpoint's deliveries that are pending now. It is nil if they could not be counted.
+	Now *event.ProfileStats
+	// FailedAgain reports whether a delivery has been given up since the recovery began.
+	FailedAgain bool
+}
+
+// Outcome returns the headline and its tone. A recovery is done when its events are queued, which is
+// before they are delivered.
+func (view *recoveryView) Outcome() web.Tile {
+	switch j := view.Job; {
+	case j.Running():
+		return web.Tile{Label: "Recovering events", Tone: "info"}
+	case j.State == event.ReplayCancelled:
+		return web.Tile{Label: "The recovery was cancelled", Tone: "warn"}
+	case j.Replayed == 0 && j.Skipped.Total() > 0:
+		return web.Tile{Label: "No events could be recovered", Tone: "warn"}
+	case view.FailedAgain:
+		return web.Tile{Label: "The events were queued, but deliveries have failed since", Tone: "bad"}
+	case view.State != "enabled":
+		return web.Tile{Label: "The events are queued, but the endpoint is " + view.State, Tone: "warn"}
+	case j.Skipped.Total() > 0 || view.History.Incomplete:
+		return web.Tile{Label: "All events that could be recovered are on their way", Tone: "warn"}
+	}
+	return web.Tile{Label: "All events are on their way", Tone: "ok"}
+}
+
+func showRecovery(v *web.Visit) (*web.Answer, error) {
+	job, err := readRecovery(v)
+	if err != nil {
+		return nil, err
+	}
+	id := job.Filter.ProfileID
+	p, err := v.API.Profile(v.Ctx(), id, client.Read{})
+	if err != nil {
+		return nil, err
+	}
+	view := &recoveryView{endpointRow: rowOf(endpoint.Endpoint{Profile: p}), Job: job, Incidents: health.IncidentsOf(v, id)}
+	view.History = events.HistoryOf(job.Coverage().Besides(job.Skipped), nil)
+	view.Now = figuresNow(v, id)
+	dead, err := v.API.DeadLetters(v.Ctx(), event.DeadFilter{ProfileID: id, From: job.CreatedAt}, client.Part{Limit: 1})
+	if err != nil {
+		return nil, err
+	}
+	view.FailedAgain = len(dead.DeadLetters) > 0
+	return view.under(v.Show(view)), nil
+}
+
+// cancelRecovery does not ask first, because a recovery can be started again.
+func cancelRecovery(v *web.Visit) (*web.Answer, error) {
+	job, err := readRecovery(v)
+	if err != nil {
+		return nil, err
+	}
+	if job.Running() {
+		if job.ReplayJob, err = v.API.CancelReplay(v.Ctx(), job.ID); err != nil {
+			return nil, err
+		}
+	}
+	if job.State == event.ReplayDone {
+		return v.Warn(job.Href(), "The recovery finished before it could be cancelled."), nil
+	}
+	return v.Redirect(job.Href()), nil
+}

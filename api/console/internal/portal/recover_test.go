@@ -1,0 +1,173 @@
+package portal_test
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/consoletest"
+	"example.com/belfry/api/console/internal/fakeapi"
+	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+const (
+	countRoute   = "POST /events/1/profiles/live/recover/count"
+	recoverRoute = "POST /events/1/profiles/live/recover"
+	jobRoute     = "GET /events/1/replays/r1"
+	switchRoute  = "PUT /subscriptions/1/profiles/live"
+)
+
+func job(state event.ReplayState) event.ReplayJob {
+	j := event.ReplayJob{
+		ID: "r1", Filter: event.DeadFilter{Recover: true, ProfileID: "live", From: fakeapi.Now.Add(-format.Day)}, State: state, CreatedAt: fakeapi.Now,
+		Total: 12, Replayed: 12, Recovered: event.Recovery{Failed: 3, Waiting: 7, NeverSent: 2},
+	}
+	if state != event.ReplayDone {
+		j.Replayed, j.Recovered = 4, event.Recovery{Failed: 3, Waiting: 1}
+	}
+	return j
+}
+
+// repaired serves an endpoint that works again and has lost events. change, if any, alters its profile.
+func repaired(change func(*client.Profile)) func(*fakeapi.API) {
+	return func(f *fakeapi.API) {
+		working(f)
+		died(f, 3, time.Hour)
+		if p := live(); change != nil {
+			change(&p)
+			serve(f, p)
+		}
+		f.Set(countRoute, client.RecoveryCount{Recovery: job(event.ReplayDone).Recovered, Count: 12, Unrecoverable: 1, Skipped: event.Skipped{Erased: 1}})
+		f.Set(recoverRoute, job(event.ReplayRunning)).Set(switchRoute, struct{}{})
+	}
+}
+
+func disabledFor(d time.Duration) func(*client.Profile) {
+	return func(p *client.Profile) { p.Enabled, p.DisabledAt = new(false), fakeapi.Now.Add(-d) }
+}
+
+func paused(p *client.Profile) { p.Paused = true }
+
+func recoveryFixtures() []consoletest.Fixture {
+	ask := func(kind string, api func(*fakeapi.API), want ...string) consoletest.Fixture {
+		return consoletest.Fixture{Screen: "/endpoints/{id}/recover", Path: "/endpoints/live/recover", Kind: kind, API: api, Want: want, Portal: true}
+	}
+	counting := func(n client.RecoveryCount) func(*fakeapi.API) {
+		return func(f *fakeapi.API) { repaired(nil)(f); f.Set(countRoute, n) }
+	}
+	watch := func(kind string, api func(*fakeapi.API), j event.ReplayJob, want ...string) consoletest.Fixture {
+		f := consoletest.Fixture{
+			Screen: "/endpoints/{id}/recoveries/{job}", Path: "/endpoints/live/recoveries/r1", Kind: kind, Want: want, Portal: true,
+			API: func(f *fakeapi.API) { api(f); f.Set(jobRoute, j) },
+		}
+		if kind != "done" {
+			f.Not = []string{"All events are on their way"}
+		}
+		return f
+	}
+	waiting, done, partly := job(event.ReplayRunning), job(event.ReplayDone), job(event.ReplayDone)
+	waiting.WaitReason, partly.Skipped.Retention = "too many deliveries are pending", 2
+	return []consoletest.Fixture{
+		ask("one", repaired(nil), `count-failed">3<`, `count-waiting">7<`, `count-never-sent">2<`, `count-lost">1<`, "1 erased", "Recover 12 events"),
+		ask("disabled", repaired(disabledFor(time.Hour)), "Enable and recover 12 events"),
+		ask("paused", repaired(paused), "Resume and recover 12 events"),
+		ask("nothing", counting(client.RecoveryCount{Earlier: 7}), "No events to recover", "7 more events failed before"),
+		ask("uncounted", counting(client.RecoveryCount{More: true, MayRepeat: true}), "Recover all events", "some events twice"),
+		watch("one", repaired(nil), waiting, "of 12 events queued", "Too many deliveries are pending", "Cancel recovery"),
+		watch("done", repaired(nil), done, "All events are on their way", "12 deliveries are waiting now"),
+		watch("partly", repaired(nil), partly, "All events that could be recovered", "2 past the payload retention"),
+		watch("paused", repaired(paused), done, "but the endpoint is paused"),
+		watch("failed again", func(f *fakeapi.API) { working(f); died(f, 1, 0) }, done, "deliveries have failed since", "Recover again"),
+		watch("cancelled", repaired(nil), job(event.ReplayCancelled), "was cancelled", "Recover again"),
+	}
+}
+
+// The time that is offered covers what was lost, however long the endpoint has been working again.
+func TestRecover_since(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		query    string
+		dead     time.Duration
+		disabled func(*client.Profile)
+		want     string
+	}{
+		"today":          {dead: time.Hour, want: "2026-11-25T12:00:00Z"},
+		"two days ago":   {dead: 2 * format.Day, want: "2026-11-23T12:00:00Z"},
+		"weeks ago":      {dead: 20 * format.Day, want: "2000-01-01T00:00:00Z"},
+		"disabled":       {dead: time.Hour, disabled: disabledFor(5 * format.Day), want: "2026-11-19T12:00:00Z"},
+		"a chosen span":  {query: "since=1h", dead: 2 * format.Day, want: "2026-11-26T11:00:00Z"},
+		"a chosen time":  {query: "from=2026-11-01T08:30", want: "2026-11-01T08:30:00Z"},
+		"no time at all": {query: "from=yesterday"},
+	} {
+		api := fakeapi.New()
+		repaired(tt.disabled)(api)
+		died(api, 1, tt.dead)
+		page, counts := mainOf(t, api, "/endpoints/live/recover?"+tt.query), api.Seen(countRoute)
+		if tt.want == "" {
+			if len(counts) > 0 || !strings.Contains(page, "Enter a time") || strings.Contains(page, "start-recovery") {
+				t.Errorf("%s: counted %v", name, counts)
+			}
+		} else if len(counts) != 1 || !strings.Contains(counts[0].Body, tt.want) || !strings.Contains(page, `type="hidden" name="from" value="`+tt.want) {
+			t.Errorf("%s: counted %v, want to count and offer %s", name, counts, tt.want)
+		}
+	}
+}
+
+func TestRecover_start(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		change         func(*client.Profile)
+		wake, switched string
+	}{
+		"enabled":          {},
+		"disabled":         {disabledFor(time.Hour), "true", `{"enabled":true}`},
+		"paused":           {paused, "true", `{"paused":false}`},
+		"paused meanwhile": {change: paused},
+	} {
+		api := fakeapi.New()
+		repaired(tt.change)(api)
+		res := consoletest.Post(t, consoletest.New(t, api), "/endpoints/live/recover", url.Values{"from": {"2026-11-20T08:30:00Z"}, "since": {"7d"}, "wake": {tt.wake}})
+		consoletest.WantRedirect(t, res, web.At("/endpoints/live/recoveries/r1"))
+		switched := ""
+		for _, call := range api.Seen(switchRoute) {
+			switched += strings.TrimSpace(call.Body)
+		}
+		if started := api.Seen(recoverRoute); switched != tt.switched || len(started) != 1 || !strings.Contains(started[0].Body, "2026-11-20T08:30:00Z") {
+			t.Errorf("%s: switched with %q and started %v", name, switched, started)
+		}
+	}
+}
+
+func TestRecover_refused(t *testing.T) {
+	t.Parallel()
+	api := fakeapi.New()
+	repaired(nil)(api)
+	other := job(event.ReplayRunning)
+	other.Filter.ProfileID = "staging"
+	c := consoletest.New(t, api.Set(recoverRoute, model.Errorf(model.CodeConflict, "too many are running")).Set(jobRoute, other))
+	if res := consoletest.Post(t, c, "/endpoints/live/recover", url.Values{"since": {"1h"}}); res.Code != http.StatusConflict || !strings.Contains(res.Body.String(), "Too many are running") {
+		t.Errorf("%d\n%s", res.Code, res.Body)
+	}
+	if res := consoletest.Post(t, c, "/endpoints/live/recoveries/r1/cancel", nil); res.Code != http.StatusNotFound || len(api.Seen("POST /events/1/replays")) > 0 {
+		t.Errorf("cancelling another endpoint's recovery: %d", res.Code)
+	}
+	api.Set(jobRoute, job(event.ReplayRunning)).Set("POST /events/1/replays/r1/cancel", job(event.ReplayDone))
+	if told := consoletest.NextMessage(consoletest.Post(t, c, "/endpoints/live/recoveries/r1/cancel", nil)); !strings.Contains(told, "finished before") {
+		t.Errorf("cancelling too late says %q", told)
+	}
+}
+
+// Enabling forgets since when an endpoint was disabled, so it leads to a recovery that reaches back that far.
+func TestEndpoint_enable(t *testing.T) {
+	t.Parallel()
+	api := fakeapi.New()
+	repaired(disabledFor(2 * format.Day))(api)
+	res := consoletest.Post(t, consoletest.New(t, api), "/endpoints/live/state", url.Values{"to": {"enabled"}})
+	consoletest.WantRedirect(t, res, web.At("/endpoints/live/recover?since=3d"))
+}
