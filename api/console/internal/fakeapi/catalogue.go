@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
 
 	"example.com/belfry/api/client"
@@ -82,22 +81,19 @@ func documented() model.ChannelSpec {
 func Billed(f *API) {
 	live, staging := ProfileNamed("live", "https://shop.example/webhooks", "", ""), ProfileNamed("staging", "https://staging.shop.example/webhooks", "", "")
 	live.Signing, staging.Paused = &client.ProfileSigning{Scheme: "stripe"}, true
-	Account{Profiles: []client.Profile{live, staging}}.Behind(f)
-	f.Set("GET /events/1/destinations", event.DestinationStates{Activity: []event.Activity{{ProfileID: "live", DeliveredAt: Now}}})
-	live24 := Figures("live", 2400, 2388)
-	live24.LastDeliveredAt = Now
-	f.Set(StatsRoute, StatsOf(event.Stats{Profiles: []event.ProfileStats{live24}})).Set(SeriesRoute, daySeries(100))
-	on := func(profile, filter string, names ...string) client.ChannelSubscription {
-		s := client.ChannelSubscription{Channel: "BILLING", Subscription: client.Subscription{SubscriptionID: profile, Profile: Through(profile, ""), Filter: filter}}
+	on := func(profile, filter string, names ...string) client.Subscription {
+		s := client.Subscription{SubscriptionID: profile, Profile: Through(profile, ""), Filter: filter}
 		for _, name := range names {
 			s.Events = append(s.Events, client.EventName{Event: name})
 		}
 		return s
 	}
-	f.Set("GET /subscriptions/1/subscription", fitting([]client.ChannelSubscription{on("live", "", "invoice.*", "orders/Create"), on("staging", "payload.total > 0", "invoice.paid", "invoice.sent")},
-		func(q url.Values, s client.ChannelSubscription) bool {
-			return s.Profile.ProfileID == q.Get("profileId")
-		}))
+	subs := []client.Subscription{on("live", "", "invoice.*", "orders/Create"), on("staging", "payload.total > 0", "invoice.paid", "invoice.sent")}
+	Account{Profiles: []client.Profile{live, staging}, Subs: map[string][]client.Subscription{"BILLING": subs}}.Behind(f)
+	f.Set("GET /events/1/destinations", event.DestinationStates{Activity: []event.Activity{{ProfileID: "live", DeliveredAt: Now}}})
+	live24 := Figures("live", 2400, 2388)
+	live24.LastDeliveredAt = Now
+	f.Set(StatsRoute, StatsOf(event.Stats{Profiles: []event.ProfileStats{live24}})).Set(SeriesRoute, daySeries(100))
 	f.Declare(BuiltInHidden(documented())...).Set("GET /events/1/events", Parts("events", Many(3, func(i int) client.EventSummary {
 		e := SummaryOf(fmt.Sprint("evt_", 1040-i), "live")
 		e.Channel, e.Name, e.Deliveries = "BILLING", "invoice.paid", e.Deliveries[i:i+1]
