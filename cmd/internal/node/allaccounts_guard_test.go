@@ -21,7 +21,7 @@ subscriptions: [{channel: BELFRY, subscriptionId: all, allAccounts: true, events
 	editor.apply(editor.run("export", 0, "allAccounts: true", "Sends our\n"), 0, "no differences")
 	editor.apply(strings.Replace(file, "/ours", "/mine", 1), 1, refused)
 	editor.apply(strings.Replace(file, "allAccounts: true, ", "", 1), 1, refused)
-	editor.apply("profiles: [{profileId: q, delivery: PULL}]", 1, refused)
+	editor.apply("profiles: []\nsubscriptions: []", 1, refused)
 	editor.run("update profile p --webhook http://127.0.0.1:9/mine", 1, refused)
 	editor.run("delete subscription all --channel BELFRY --yes", 1, refused)
 	admin.run("get profile p", 0, "/ours")
