@@ -69,4 +69,7 @@ func TestProfile_description(t *testing.T) {
 	if p, err := l.s.Profile("default", "p"); err != nil || p.Description != longest {
 		t.Errorf("stored %q: %v", p.Description, err)
 	}
+	if found, err := l.s.ListProfiles("default", model.ProfileFilter{Search: "Ž"}, 0, 1); err != nil || found.Total != 1 {
+		t.Errorf("a search finds %d profiles: %v", found.Total, err)
+	}
 }

@@ -206,7 +206,7 @@ func fitsProfile(f model.ProfileFilter) func([]byte) (place, bool) {
 		var security, certificate []byte
 		for name, value := range members(row) {
 			switch string(name) {
-			case "id", "url":
+			case "id", "url", "description":
 				hit = hit || search.in(text(value))
 			case "securityId":
 				security = text(value)

@@ -236,8 +236,8 @@ type ProfileUpdate struct {
 
 // ProfileFilter narrows a list of profiles. A profile must match every field that is set.
 type ProfileFilter struct {
-	// Search matches part of the profile's ID or URL, or of the ID of its authentication setting or
-	// certificate, ignoring case.
+	// Search matches part of the profile's ID, description or URL, or of the ID of its
+	// authentication setting or certificate, ignoring case.
 	Search string
 	// AuthID selects the profiles that use this authentication setting.
 	AuthID string

@@ -177,7 +177,7 @@ func (f SubscriptionFilter) IsZero() bool {
 
 // ProfileFilter narrows a list of profiles. All that is set must fit.
 type ProfileFilter struct {
-	// Search is a part of the id, the URL, or the id of the security setting or
+	// Search is a part of the id, the description, the URL, or the id of the security setting or
 	// the certificate. Case does not count.
 	Search string
 	// SecurityID and CertificateID are those that it uses.
