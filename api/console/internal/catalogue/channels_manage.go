@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"strconv"
-	"strings"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/eventtree"
@@ -348,9 +347,6 @@ func deleteChannel(v *web.Visit) (*web.Answer, error) {
 	return v.Done(web.At("/channels"), "The channel %s was deleted.", k.Name), nil
 }
 
-// withoutRemedy removes the advice from the API's message, which is meant for authors of configuration files.
-var withoutRemedy = strings.NewReplacer(": archive it instead", "", ". Keep them with archived: true instead", "")
-
 // refusedInUse is like [web.Visit.Refused], but suggests archiving if subscriptions use the channel
 // or event type.
 func refusedInUse(v *web.Visit, k web.Confirmation, err error, archive web.Link) (*web.Answer, error) {
@@ -358,7 +354,7 @@ func refusedInUse(v *web.Visit, k web.Confirmation, err error, archive web.Link)
 	if !ok || e.Code != model.CodeInUse {
 		return v.Refused(k, err)
 	}
-	k.Refused = format.Sentence(withoutRemedy.Replace(e.Message)) + ". Archive it instead: existing subscriptions keep it, and its events can still be searched."
+	k.Refused = format.Sentence(e.Message) + ". Existing subscriptions keep what is archived, and its events can still be searched."
 	k.Effects, k.Referrers = nil, []web.Link{archive}
 	return v.Confirm(k).With(web.StatusOf(e.Code)), nil
 }

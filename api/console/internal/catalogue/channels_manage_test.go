@@ -139,7 +139,7 @@ func TestChannels_deleteInUse(t *testing.T) {
 	t.Parallel()
 	api := managed().Set("DELETE "+billingRoute, model.Errorf(model.CodeInUse, "the channel BILLING is used by 3 subscriptions: archive it instead. Subscriptions: a, b, c"))
 	status, page := consoletest.Submit(t, api, "/channels/BILLING/delete", url.Values{"confirm": {"BILLING"}})
-	if status != http.StatusConflict || !strings.Contains(page, "used by 3 subscriptions. Subscriptions: a, b, c. Archive it instead") || !strings.Contains(page, `href="/console/channels/BILLING/archived"`) {
+	if status != http.StatusConflict || !strings.Contains(page, "used by 3 subscriptions: archive it instead. Subscriptions: a, b, c. Existing subscriptions keep") || !strings.Contains(page, `href="/console/channels/BILLING/archived"`) {
 		t.Errorf("%d\n%s", status, page)
 	}
 }
