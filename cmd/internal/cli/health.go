@@ -54,6 +54,12 @@ func (r *remote) writeEventHealth(w *tabwriter.Writer, h client.EventHealth) {
 	for _, x := range h.Refusals {
 		fmt.Fprintf(w, "%s\t%d\t%s\t%s\n", harmless(cmp.Or(x.Account, "(others)")), x.Requests, r.showTime(x.LastAt), harmless(x.Reason))
 	}
+	if len(h.Rejections) > 0 {
+		fmt.Fprintln(w, "\nACCOUNT\tREJECTED EVENTS\tLAST\tLAST EVENT\tREASON")
+	}
+	for _, x := range h.Rejections {
+		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\n", harmless(cmp.Or(x.Account, "(others)")), x.Events, r.showTime(x.LastAt), harmless(cmp.Or(x.Latest(), "-")), harmless(x.Why()))
+	}
 	if len(h.Webhooks) > 0 {
 		fmt.Fprintln(w, "\nACCOUNT\tPROFILE\tTROUBLE\tPENDING\tDEAD\tWAITING SINCE")
 	}

@@ -32,6 +32,7 @@ func sendCommand(o *Options) *cobra.Command {
 		file, payload string
 		e             sentEvent
 		noNotify      bool
+		lenient       bool
 		skip          int
 	)
 	cmd := &cobra.Command{
@@ -51,6 +52,7 @@ func sendCommand(o *Options) *cobra.Command {
 	r.register(f)
 	f.StringVar(&file, "file", "", "`FILE` with complete events; - for standard input")
 	f.IntVar(&skip, "skip", 0, "skip the first `N` events of --file, to resume an interrupted send")
+	f.BoolVar(&lenient, "lenient", false, "accept the valid events of --file even if it fits into one request, and print a receipt for each rejected one")
 	f.StringVar(&payload, "payload", "", "`FILE` with the payload of one event; - for standard input")
 	f.StringVar(&e.Channel, "channel", "", "channel of the event, such as SMS; optional if only one own channel has the event")
 	f.StringVar(&e.Event, "event", "", "name of the event, such as DELIVERY")
@@ -73,10 +75,12 @@ func sendCommand(o *Options) *cobra.Command {
 			return usage("--account requires --payload: in a file, set accountId on each event")
 		case file == "" && skip != 0:
 			return usage("--skip requires --file")
+		case file == "" && lenient:
+			return usage("--lenient requires --file")
 		case skip < 0:
 			return usage("--skip must be 0 or more")
 		case file != "":
-			return sendFile(cmd.Context(), o, &r, file, skip)
+			return sendFile(cmd.Context(), o, &r, file, skip, lenient)
 		}
 		c, err := r.client(o)
 		if err != nil {

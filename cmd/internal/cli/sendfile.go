@@ -44,8 +44,8 @@ const (
 const jsonType, linesType = "application/json", "application/x-ndjson"
 
 // sendFile posts the events of a file: in one request if they fit in it, so that all
-// are taken or none, and otherwise in as many as it takes.
-func sendFile(ctx context.Context, o *Options, r *remote, name string, skip int) error {
+// are taken or none, and otherwise or if lenient in as many as it takes.
+func sendFile(ctx context.Context, o *Options, r *remote, name string, skip int, lenient bool) error {
 	in, size := o.Stdin, int64(0)
 	if name != "-" {
 		f, err := os.Open(name) //nolint:gosec // the path is the caller's own argument
@@ -70,7 +70,7 @@ func sendFile(ctx context.Context, o *Options, r *remote, name string, skip int)
 	ending := strings.ToLower(filepath.Ext(name))
 	lines := ending == ".ndjson" || ending == ".jsonl"
 	body, err := text.Peek(maxRequestBytes + 1)
-	if errors.Is(err, io.EOF) && skip == 0 && fewEvents(body, lines) {
+	if errors.Is(err, io.EOF) && skip == 0 && !lenient && fewEvents(body, lines) {
 		return sendWhole(ctx, o, r, c, bytes.Clone(body), lines)
 	}
 	events, err := newEventFile(text, lines)
@@ -80,7 +80,10 @@ func sendFile(ctx context.Context, o *Options, r *remote, name string, skip int)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return usage("--file: %s: %w", name, err)
 	}
-	s := &fileSender{o: o, r: r, c: c, name: name, read: read, size: size, skip: skip}
+	s := &fileSender{o: o, r: r, publish: c.PublishRaw, name: name, read: read, size: size, skip: skip}
+	if lenient {
+		s.publish = c.PublishRawLenient
+	}
 	return s.send(ctx, events)
 }
 
@@ -147,6 +150,10 @@ func received(o *Options, r *remote, receipts []event.Receipt) error {
 func printReceipts(o *Options, r *remote, receipts []event.Receipt) error {
 	return r.print(o, map[string]any{"events": receipts}, func(w *tabwriter.Writer) {
 		for _, x := range receipts {
+			if x.Status == event.Rejected {
+				fmt.Fprintf(w, "%s %s %s\n", cmp.Or(x.EventID, "-"), x.Status, harmless(x.Why()))
+				continue
+			}
 			fmt.Fprintf(w, "%s %s deliveries=%d\n", x.EventID, x.Status, x.Deliveries)
 		}
 	})
@@ -156,11 +163,12 @@ func printReceipts(o *Options, r *remote, receipts []event.Receipt) error {
 type fileSender struct {
 	o    *Options
 	r    *remote
-	c    *client.Client
 	name string
 	read *countingReader
 	size int64 // of the file; 0: not known
 	skip int
+
+	publish func(ctx context.Context, contentType string, body []byte, repeatable bool) ([]event.Receipt, error)
 
 	seen    int // events that were read
 	done    int // events from the first on that need not be sent again
@@ -309,7 +317,7 @@ func (s *fileSender) try(ctx, requests context.Context, events []fileEvent) ([]e
 		return err
 	}
 	for wait := firstSendWait; ; wait = min(2*wait, maxSendWait) {
-		receipts, err := s.c.PublishRaw(requests, jsonType, body.Bytes(), true)
+		receipts, err := s.publish(requests, jsonType, body.Bytes(), true)
 		if requests.Err() != nil {
 			unsure = true
 			return nil, ends(errInterrupted)
@@ -336,11 +344,14 @@ func (s *fileSender) try(ctx, requests context.Context, events []fileEvent) ([]e
 func (s *fileSender) took(events []fileEvent, receipts []event.Receipt) error {
 	s.isDone(events[len(events)-1])
 	for i, r := range receipts {
-		if r.Conflict && i < len(events) {
+		switch {
+		case r.Conflict && i < len(events):
 			s.refuse(events[i], "another event has the eventId "+strconv.Quote(r.EventID))
-			continue
+		case r.Status == event.Rejected && i < len(events):
+			s.refuse(events[i], harmless(r.Why()))
+		default:
+			s.taken++
 		}
-		s.taken++
 	}
 	if isTerminal(s.o.Stdout) {
 		return nil

@@ -1,0 +1,46 @@
+package cli
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+)
+
+// answering is the environment of a node that expects one URI and has one answer.
+func answering(t *testing.T, uri, body string) []string {
+	t.Helper()
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.RequestURI() != uri {
+			t.Errorf("asked for %s, want %s", r.URL, uri)
+		}
+		_, _ = io.WriteString(w, body)
+	}))
+	t.Cleanup(node.Close)
+	return []string{envURL + "=" + node.URL, envAPIKey + "=key-of-the-operator"}
+}
+
+func TestSend_lenient(t *testing.T) {
+	t.Parallel()
+	env := answering(t, "/events/1/events?handling=lenient",
+		`{"events":[{"eventId":"a","status":"ACCEPTED","deliveries":1},{"eventId":"b","status":"REJECTED","field":"/accountId","reason":"is\u001bwrong"}]}`)
+	got := run(t, "{\"eventId\":\"a\"}\n{\"eventId\":\"b\"}\nbroken\n", env, "send", "--file", "-", "--lenient")
+	got.expect(t, ExitFailed, "1 events were accepted; 2 were rejected: line 2: the field accountId is")
+	if !strings.HasPrefix(got.out, "a ACCEPTED deliveries=1\nb REJECTED the field accountId is") || strings.Contains(got.out, "\x1b") {
+		t.Errorf("receipts: %q", got.out)
+	}
+	run(t, "{}", env, "send", "--event", "x", "--payload", "-", "--lenient").expect(t, ExitUsage, "--lenient requires --file")
+}
+
+func TestHealth_rejections(t *testing.T) {
+	t.Parallel()
+	env := answering(t, "/events/1/health?limit=50",
+		`{"rejections":[{"accountId":"shop","field":"/accountId","reason":"is unknown","events":12,"channel":"SMS","event":"DELIVERY","postedFor":"gone"},{"reason":"is\u001bwrong","events":3}]}`)
+	got := strings.Join(strings.Fields(run(t, "", env, "health").out), " ")
+	for _, want := range []string{"REJECTED EVENTS", "shop 12", "SMS DELIVERY for gone the field accountId is unknown", "(others) 3"} {
+		if !strings.Contains(got, want) || strings.Contains(got, "\x1b") {
+			t.Errorf("%q lacks %q", got, want)
+		}
+	}
+}
