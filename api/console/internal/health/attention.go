@@ -31,8 +31,8 @@ type attention struct {
 	Certain bool
 }
 
-// attentionRow is one problem: a webhook in trouble, an account's rejected publish requests, or events
-// that no longer match a subscription.
+// attentionRow is one problem: a webhook in trouble, an account's rejected publish requests or events, or
+// events that no longer match a subscription.
 type attentionRow struct {
 	Account, Name string
 	Tone, Trouble string
@@ -59,17 +59,23 @@ func (o *overviewView) addAttention(v *web.Visit) {
 	a := &attention{Health: h.Health, All: v.OverseesAll(), Cards: cards, Certain: len(h.Unreachable) == 0 && !h.Truncated && v.Outage == ""}
 	// Rejected events are not stored at all, so ongoing rejections come first.
 	var past []attentionRow
-	for _, r := range h.Refusals {
-		row := attentionRow{
-			Account: r.Account, Name: cmp.Or(r.AccountName, r.Account), Tone: "bad", Trouble: "rejected",
-			What: format.Plural(r.Requests, "publish request", "publish requests") + " rejected", Since: r.Since, Reason: web.RefusalReason(v, r),
-		}
-		if h.At.Sub(r.LastAt) > web.RefusingFor {
+	rejected := func(row attentionRow, last time.Time) {
+		if h.At.Sub(last) > web.RefusingFor {
 			row.Tone, row.Trouble = "warn", "rejected earlier"
 			past = append(past, row)
-			continue
+			return
 		}
+		row.Tone, row.Trouble = "bad", "rejected"
 		a.Rows = append(a.Rows, row)
+	}
+	for _, r := range h.Refusals {
+		rejected(attentionRow{
+			Account: r.Account, Name: cmp.Or(r.AccountName, r.Account),
+			What: format.Plural(r.Requests, "publish request", "publish requests") + " rejected", Since: r.Since, Reason: web.RefusalReason(v, r),
+		}, r.LastAt)
+	}
+	for _, r := range h.Rejections {
+		rejected(rejectionRow(v, r), r.LastAt)
 	}
 	for _, u := range h.Unmatched { // unmatched events are not queued for a later delivery
 		a.Rows = append(a.Rows, unmatchedRow(u))
@@ -82,6 +88,18 @@ func (o *overviewView) addAttention(v *web.Visit) {
 	})
 	a.Rows = append(a.Rows, past...)
 	o.Attention = a
+}
+
+// rejectionRow has no reason in the portal, because that is written for whoever posts the events.
+func rejectionRow(v *web.Visit, r event.Rejection) attentionRow {
+	row := attentionRow{Account: r.Account, Name: cmp.Or(r.AccountName, r.Account), What: format.Plural(r.Events, "event", "events") + " rejected", Since: r.Since}
+	if v.InPortal() {
+		return row
+	}
+	if row.Reason = format.Sentence(r.Why()); r.Latest() != "" {
+		row.Reason += ". Last event: " + r.Latest()
+	}
+	return row
 }
 
 func unmatchedRow(u event.Unmatching) attentionRow {
