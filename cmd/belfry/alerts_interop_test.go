@@ -299,7 +299,18 @@ tests:
       - {series: 'belfry_archive_missed_records_total{instance="n3"}', values: '_x80 7x40'}
       - {series: 'process_start_time_seconds{instance="n2"}', values: '0x120'}
       - {series: 'process_start_time_seconds{instance="n3"}', values: '_x80 4800x40'}
+      - {series: 'belfry_publish_events_total{instance="n1",outcome="rejected"}', values: '0+6x20'}
+      - {series: 'belfry_publish_events_total{instance="n2",outcome="refused"}', values: '0+6x20'}
+      - {series: 'belfry_publish_events_total{instance="n2",outcome="rejected"}', values: '9x20'}
+      - {series: 'belfry_publish_events_total{instance="n3",outcome="conflict"}', values: '0+12x20'}
     alert_rule_test:
+      - eval_time: 10m
+        alertname: BelfryEventsRefused
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: n1}
+            exp_annotations: {summary: "n1 does not accept 100m events or requests a second: see belfry health --all-accounts"}
+          - exp_labels: {severity: critical, instance: n3}
+            exp_annotations: {summary: "n3 does not accept 200m events or requests a second: see belfry health --all-accounts"}
       - eval_time: 16m
         alertname: BelfryHistoryNotCopied
         exp_alerts:
