@@ -163,18 +163,33 @@ func (s *StatusLine) addDeliveries() {
 }
 
 func (s *StatusLine) addRefusals(h event.Health, all bool) {
-	current := slices.DeleteFunc(slices.Clone(h.Refusals), func(r event.Refusal) bool { return h.At.Sub(r.LastAt) > RefusingFor })
+	type cause struct{ account, name, why string }
+	var current []cause
+	for _, r := range h.Refusals {
+		if h.At.Sub(r.LastAt) <= RefusingFor {
+			current = append(current, cause{r.Account, r.AccountName, RefusalReason(s.v, r)})
+		}
+	}
+	for _, r := range h.Rejections {
+		c := cause{account: r.Account, name: r.AccountName}
+		if !s.v.InPortal() { // the reason is written for whoever posts the events
+			c.why = format.Sentence(r.Why())
+		}
+		if h.At.Sub(r.LastAt) <= RefusingFor {
+			current = append(current, c)
+		}
+	}
 	if len(current) == 0 || s.refusing {
 		return
 	}
 	worst, whose := current[0], ""
 	switch {
-	case len(current) > 1 || worst.Account == "":
+	case worst.account == "" || slices.ContainsFunc(current, func(c cause) bool { return c.account != worst.account }):
 		whose = " from multiple accounts"
 	case all:
-		whose = " from " + cmp.Or(worst.AccountName, worst.Account)
+		whose = " from " + cmp.Or(worst.name, worst.account)
 	}
-	s.add("bad", s.overview(), "Events"+whose+" are being rejected.", RefusalReason(s.v, worst))
+	s.add("bad", s.overview(), "Events"+whose+" are being rejected.", worst.why)
 }
 
 func (s *StatusLine) addUnmatched(kinds []event.Unmatching, all bool) {

@@ -21,6 +21,10 @@ func TestStatus(t *testing.T) {
 	refused := func(ago time.Duration) event.Health {
 		return event.Health{At: fakeapi.Now, Refusals: []event.Refusal{{Account: "bank", LastAt: fakeapi.Now.Add(-ago), Code: string(model.CodeUnavailable), Reason: "there is no leader"}}}
 	}
+	rejected := func(ago time.Duration) event.Health {
+		r := event.Rejection{Account: "bank", LastAt: fakeapi.Now.Add(-ago), Field: "/user", Reason: "must be a string"}
+		return event.Health{At: fakeapi.Now, Rejections: []event.Rejection{r, r}}
+	}
 	check := func(name, member, text string) any {
 		return map[string]any{"checks": []any{map[string]any{"name": name, member: text}}}
 	}
@@ -37,6 +41,8 @@ func TestStatus(t *testing.T) {
 		{fakeapi.HealthRoute, event.Health{Webhooks: fakeapi.Troubled("p").Webhooks[1:]}, "warn delayed", "warn delayed"},
 		{fakeapi.HealthRoute, refused(web.RefusingFor), "bad Events from bank are being rejected. There is no leader", "bad temporarily unavailable"},
 		{fakeapi.HealthRoute, refused(web.RefusingFor + time.Second), "ok in any account", "ok No failing webhooks"},
+		{fakeapi.HealthRoute, rejected(web.RefusingFor), "bad Events from bank are being rejected. The field user must be a string.", "bad Events are being rejected."},
+		{fakeapi.HealthRoute, rejected(web.RefusingFor + time.Second), "ok in any account", "ok No failing webhooks"},
 		{fakeapi.HealthRoute, event.Health{Unreachable: []string{"n2"}}, "warn incomplete", "warn incomplete"},
 		{fakeapi.HealthRoute, client.EventHealth{ExpiringCertificates: 1}, "warn certificate expires", "warn certificate expires"},
 		{fakeapi.HealthRoute, client.EventHealth{ExpiredCertificates: 2}, "bad have expired", "bad have expired"},
