@@ -196,7 +196,7 @@ func command(o *Options) *cobra.Command {
 	root.AddCommand(
 		serveCommand(o), configCommand(o), keysCommand(o), sendCommand(o), tailCommand(o), listenCommand(o), clusterCommand(o), backupCommand(o), recoverCommand(o), verifyCommand(o), demoCommand(o), debugCommand(o), versionCommand(o),
 		contextCommand(o), getCommand(o), createCommand(o), updateCommand(o), renewCommand(o), deleteCommand(o), exportCommand(o), diffCommand(o), applyCommand(o), portalCommand(o),
-		searchCommand(o), eventCommand(o), matchCommand(o), evaluateCommand(o), resendCommand(o), catchUpCommand(o), replayCommand(o), deadLettersCommand(o), eraseCommand(o), apiCommand(o),
+		searchCommand(o), eventCommand(o), matchCommand(o), evaluateCommand(o), recoverEventsCommand(o), resendCommand(o), catchUpCommand(o), replayCommand(o), deadLettersCommand(o), eraseCommand(o), apiCommand(o),
 		importCommand(o), benchCommand(o), healthCommand(o), statsCommand(o), usageCommand(o), testCommand(o),
 	)
 	completeShared(o, root)

@@ -18,8 +18,7 @@ import (
 func replayCommand(o *Options) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use: "replay", Short: "Deliver dead letters again",
-		Long: "Start, follow or cancel a replay of dead letters. Replays run in the cluster and continue after this\n" +
-			"command exits. Use \"belfry get replays\" to list them.",
+		Long: leadsToRecovery + "This starts, follows or cancels a replay, which runs in the cluster. \"belfry get replays\" lists them.",
 	})
 	for _, sub := range []func(*objects) *cobra.Command{startReplayCommand, followReplayCommand, cancelReplayCommand} {
 		x := &objects{o: o, r: &remote{}, k: kindByName("replay")}
@@ -108,9 +107,14 @@ func (x *objects) startReplay(ctx context.Context, req client.ReplayRequest, run
 	if err != nil {
 		return err
 	}
+	return x.started(ctx, &job, run)
+}
+
+// started follows a job that has just been started, or shows it.
+func (x *objects) started(ctx context.Context, job *event.ReplayJob, run replayRun) error {
 	run.warned = run.warned || x.warnOfRepeats(job.MayRepeat)
 	if run.detach {
-		return x.showReplay(&job)
+		return x.showReplay(job)
 	}
 	return x.follow(ctx, job.ID, run.warned)
 }
@@ -168,7 +172,7 @@ func (x *objects) ended(job *event.ReplayJob) error {
 		return errors.New(strings.TrimSuffix(fmt.Sprintf("the replay was cancelled after %d of %d %s: %s", job.Replayed, job.Total, replayed(&job.Filter), harmless(job.Reason)), ": "))
 	case job.Incomplete && job.Gaps == nil:
 		return fmt.Errorf("%d deliveries are pending again, but a node was unreachable and its deliveries may be missing: run the command again when it is back", job.Replayed)
-	case job.Filter.Walks() && !job.Filter.CatchesUp() && slices.ContainsFunc(missing.Gaps, func(g event.Gap) bool { return !g.Skips() }): // with the exit code of release 0.2
+	case job.Filter.Walks() && !job.Filter.Matching() && slices.ContainsFunc(missing.Gaps, func(g event.Gap) bool { return !g.Skips() }): // with the exit code of release 0.2
 		return fmt.Errorf("%d deliveries are pending again, but the result may be incomplete: %s", job.Replayed, lacking(&job.Filter, job.Skipped, missing))
 	}
 	return cmp.Or(x.showReplay(job), lackOf(&job.Filter, job.Skipped, job.Coverage()))
@@ -207,8 +211,11 @@ func (x *objects) showReplay(job *event.ReplayJob) error {
 		return x.r.print(x.o, job, nil)
 	}
 	are := "pending again"
-	if job.Filter.CatchesUp() {
+	if job.Filter.Matching() {
 		are = "queued"
+	}
+	if job.Filter.Recover {
+		are += byKind(job.Recovered)
 	}
 	if job.WaitReason != "" {
 		are += "; it is waiting: " + harmless(job.WaitReason)
@@ -253,7 +260,7 @@ func amount(f *event.DeadFilter, n int) string {
 // replayed names what a job counts.
 func replayed(f *event.DeadFilter) string {
 	switch {
-	case f.CatchesUp():
+	case f.Matching():
 		return "events"
 	case f.Walks():
 		return "deliveries"

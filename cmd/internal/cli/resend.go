@@ -37,9 +37,8 @@ func resendCommand(o *Options) *cobra.Command {
 	x := &objects{o: o, r: &remote{}, k: kindByName("replay")}
 	cmd := &cobra.Command{
 		Use: "resend [DELIVERY...]", Short: "Send pending deliveries now, or resend delivered and dead ones",
-		Long: "Resend individual deliveries by ID (see \"belfry event\"), or all that match the flags, oldest first.\n" +
-			"With flags, this starts a replay in the cluster, which you can follow or cancel with \"belfry\n" +
-			"replay\".",
+		Long: leadsToRecovery + "This resends deliveries by ID (see \"belfry event\"), or starts a replay of all that match the flags,\n" +
+			"oldest first (see \"belfry replay\").",
 		Example: "  belfry resend 019ab5c0-7e11-7c3a-9d52-6f1b2a8c4e07\n  belfry resend --profile shop --status DELIVERED --from 2h\n" +
 			"  belfry resend --profile shop --try",
 		ValidArgsFunction: cobra.NoFileCompletions,
