@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 )
 
 // The forms of belfry's answers, as far as the model reads them. They are written down here from
@@ -54,6 +55,7 @@ type record struct {
 type delivery struct {
 	DeliveryID, ProfileID, Status string
 	OutcomeUnknown                bool
+	DeadAt                        time.Time // of a dead letter
 }
 
 // summary is equal for records that agree.
@@ -79,15 +81,20 @@ type listing struct {
 	NextCursor  string
 }
 
-// job is a replay or a catch-up.
+// job is a replay, a catch-up or a recovery.
 type job struct {
 	coverage
 
-	ReplayID, State string
-	Filter          struct{ ProfileID, SubscriptionID, Status string }
-	Replayed        int
-	Skipped         struct{ Retention, Erased, NotKept int }
-	MayRepeat       bool
+	ReplayID, State       string
+	CreatedAt, FinishedAt time.Time
+	Filter                struct {
+		ProfileID, SubscriptionID, Status string
+		Recover                           bool
+	}
+	Recovered kinds
+	Replayed  int
+	Skipped   struct{ Retention, Erased, NotKept int }
+	MayRepeat bool
 }
 
 // lacksHistory reports whether the job is incomplete for another reason than what it counts as skipped.

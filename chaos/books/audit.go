@@ -79,6 +79,7 @@ func (m *model) audited(a *audit) {
 			m.survived(a, m.events[id])
 		}
 		m.deadLetters(a)
+		m.recovered(a)
 		if n := a.count(pending); n != a.backlog {
 			m.find(Agree, m.account, "look-ups have %d pending deliveries, and the backlog is %d", n, a.backlog)
 		}
@@ -94,14 +95,14 @@ func (m *model) audited(a *audit) {
 // ended: only a pause holds a delivery back, and each profile has one.
 func (m *model) ended(a *audit, k *known) {
 	r, profiles := a.record(k.EventID), map[string]bool{}
-	removed := false
-	mayRepeat := slices.ContainsFunc(a.jobs, func(j job) bool { return j.MayRepeat })
+	var removed []string
 	for _, d := range r.Deliveries {
+		anew, mayRepeat := a.makesAnew(d.ProfileID)
 		switch o := k.owed[d.ProfileID]; {
-		case d.ProfileID == late && a.removed(d) && m.limited: // a catch-up makes up for it
-			removed = true
+		case anew && a.removed(d) && m.limited: // a catch-up or a recovery makes up for it
+			removed = append(removed, d.ProfileID)
 			continue
-		case profiles[d.ProfileID] && (d.ProfileID != late || !mayRepeat && !k.inDoubt()):
+		case profiles[d.ProfileID] && !mayRepeat && (d.ProfileID != late || !k.inDoubt()):
 			m.find(OneEnd, k.EventID, "it has two deliveries to %s: %s", d.ProfileID, r.summary())
 		case !isEnd(d.Status) && (d.ProfileID != paused || a.backlog == 0):
 			m.find(OneEnd, k.EventID, "nothing holds back its delivery to %s: %s", d.ProfileID, r.summary())
@@ -110,7 +111,9 @@ func (m *model) ended(a *audit, k *known) {
 		}
 		profiles[d.ProfileID] = true
 	}
-	profiles[late] = profiles[late] || removed
+	for _, profile := range removed {
+		profiles[profile] = true
+	}
 	for profile, o := range k.owed {
 		if len(o.taken) > 0 && !profiles[profile] && !r.Incomplete {
 			m.find(Found, k.EventID, "%s took it, and its look-up has %s and is not incomplete", profile, r.summary())
@@ -217,6 +220,9 @@ func (m *model) totals(a *audit) (t totals) {
 			case a.deleted || r.Incomplete:
 				t.ends.add(0, 1)
 			}
+			if _, repeats := a.makesAnew(profile); repeats && r.Incomplete && profile != late { // beside the one that the history has lost
+				t.ends.add(0, 1)
+			}
 			t.ends.add(o.resent.least, o.resent.most)
 			if t.delivered.add(0, len(o.taken)); m.calm() && !m.mayBeErased(k) {
 				t.delivered.add(len(o.taken), 0)
@@ -227,6 +233,9 @@ func (m *model) totals(a *audit) (t totals) {
 	for _, j := range a.jobs {
 		switch {
 		case j.Filter.SubscriptionID != "": // its deliveries are new ones
+		case j.Filter.Recover:
+			n := m.revived(j)
+			t.ends.add(n.least, n.most)
 		case j.Filter.ProfileID == vip: // these jobs overlap, and each counts a delivery that is sent once for both
 			t.ends.add(0, j.Replayed)
 		default:
@@ -262,6 +271,21 @@ func (m *model) counted(a *audit, u usage) {
 	}
 }
 
+// selects returns how many deliveries of an event a job for a profile is for.
+func (a *audit) selects(j job, profile string, k *known) (n int) {
+	r := a.record(k.EventID)
+	own := slices.DeleteFunc(slices.Clone(r.Deliveries), func(d delivery) bool { return d.ProfileID != profile })
+	switch {
+	case !j.Filter.Recover && profile != late:
+		return len(slices.DeleteFunc(own, func(d delivery) bool { return d.Status != j.Filter.Status || a.removed(d) && a.madeUp(r, profile) }))
+	case r.EventID == "" || !k.matches(profile) || a.madeUp(r, profile):
+		return 0
+	case !j.Filter.Recover && slices.ContainsFunc(own, func(d delivery) bool { return !a.removed(d) }):
+		return 0
+	}
+	return 1
+}
+
 // jobEnded judges a job that began after an audit, when nothing else was under way.
 func (m *model) jobEnded(before *audit, j job, began time.Time) {
 	defer m.lock()()
@@ -275,21 +299,16 @@ func (m *model) jobEnded(before *audit, j job, began time.Time) {
 	arrived, erased := 0, 0
 	for id, k := range m.events {
 		r := before.record(id)
-		selected := slices.ContainsFunc(r.Deliveries, func(d delivery) bool {
-			return d.ProfileID == profile && (profile == late && !before.removed(d) || d.Status == j.Filter.Status)
-		})
-		if profile == late {
-			selected = !selected && r.EventID != "" && k.matches(late)
-		}
+		n := before.selects(j, profile, k)
 		if m.mayBeErased(k) {
 			erased++
 		}
 		if o := k.owed[profile]; o != nil && slices.ContainsFunc(o.taken, began.Before) {
-			if arrived++; !selected && !r.Incomplete && !j.MayRepeat {
+			if arrived++; n == 0 && !r.Incomplete && !j.MayRepeat {
 				m.find(Resent, id, "it had %s, and was sent by %+v", r.summary(), j)
 			}
-		} else if selected {
-			left = append(left, id)
+		} else {
+			left = append(left, slices.Repeat([]string{id}, n)...)
 		}
 	}
 	slices.Sort(left)
@@ -300,7 +319,7 @@ func (m *model) jobEnded(before *audit, j job, began time.Time) {
 	case skipped+j.Replayed-arrived < len(left) && !j.lacksHistory():
 		m.find(Resent, subject, "%v were left out by %+v", left, j)
 	// What is erased no longer says whether a subscription would match it.
-	case skipped > len(left) && profile != late && !before.incomplete(), s.Erased > erased:
+	case skipped > len(left) && profile != late && !j.Filter.Recover && !before.incomplete(), s.Erased > erased:
 		m.find(Resent, subject, "only %v were left out by %+v", left, j)
 	}
 }

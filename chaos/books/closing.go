@@ -32,13 +32,18 @@ func (c *customer) close(ctx context.Context) error {
 		return err
 	}
 	began, ids := time.Now(), make([]string, 4)
-	for i, f := range [][2]string{{gone, dead}, {flaky, dead}, {plain, delivered}} {
-		if ids[i], err = c.startReplay(ctx, f[0], f[1]); err != nil {
+	for i, f := range [][2]string{{gone, dead}, {flaky, dead}, {plain, delivered}, {late}} {
+		switch {
+		case c.recovers && f[0] != plain:
+			ids[i], err = c.recoverCounted(ctx, f[0])
+		case f[0] == late:
+			ids[i], err = c.startCatchUp(ctx)
+		default:
+			ids[i], err = c.startReplay(ctx, f[0], f[1])
+		}
+		if err != nil {
 			return err
 		}
-	}
-	if ids[3], err = c.startCatchUp(ctx); err != nil {
-		return err
 	}
 	if err := c.drain(ctx); err != nil {
 		return err

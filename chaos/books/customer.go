@@ -36,6 +36,7 @@ type customer struct {
 	// What it does besides what all do. The first customer does none of it, so nothing excuses a
 	// missing payload there.
 	erases, retains, leaves bool
+	recovers                bool // at the end, where the others replay and catch up
 
 	events   []event    // that were accepted
 	matched  []event    // those of them with deliveries
@@ -56,6 +57,7 @@ func newCustomer(o *Options, w *world, i int) *customer {
 	c := &customer{
 		client: client{o: o, rng: stream(0)}, admin: client{o: o, rng: stream(1), key: o.AdminKey},
 		name: "books-" + string(rune('a'+i)), erases: i > 0, retains: i == 2, leaves: i == 3, //nolint:gosec // a few letters
+		recovers: (o.Seed%2 == 0) == (i%2 == 0),
 	}
 	c.model = newModel(w, c.name)
 	c.webhooks = &webhooks{model: c.model, log: o.Log, rng: stream(2)}
@@ -106,6 +108,7 @@ func (c *customer) operations() []operation {
 		{5, c.resend},
 		{2, c.replay},
 		{2, c.catchUp},
+		{4, c.recoverEvents},
 		{1, c.deleteDoomed},
 	}
 	if c.erases {

@@ -17,7 +17,8 @@ type model struct {
 	events        map[string]*known
 	erasures      []*erasure
 	catchUps      map[string]time.Time // when each job was asked for
-	retained      bool                 // it has had a payload retention
+	recoveries    map[string]recovery
+	retained      bool // it has had a payload retention
 	got410        bool
 	last          *audit
 }
@@ -73,7 +74,7 @@ type arrival struct {
 }
 
 func newModel(w *world, account string) *model {
-	return &model{world: w, account: account, subscriptions: map[string]bool{}, events: map[string]*known{}, catchUps: map[string]time.Time{}}
+	return &model{world: w, account: account, subscriptions: map[string]bool{}, events: map[string]*known{}, catchUps: map[string]time.Time{}, recoveries: map[string]recovery{}}
 }
 
 func (m *model) eventIDs() []string {

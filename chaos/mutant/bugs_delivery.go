@@ -196,6 +196,12 @@ func follow(rt http.RoundTripper, req *http.Request, body []byte) (*http.Respons
 			Killers: []Killer{whole("TestSim_books/seed=1$", `two deliveries to late`)},
 		},
 		{
+			Name:    "recovery-by-acceptance",
+			Bug:     "a recovery leaves out the events that failed within its range, but were accepted before it",
+			Edits:   []Edit{{Part: "expr 2/2", New: never}},
+			Killers: []Killer{whole("TestSim_books", `was not recovered`)},
+		},
+		{
 			Name:    "skipped-in-silence",
 			Bug:     "a resend or catch-up leaves erased events out and does not say so",
 			Edits:   []Edit{{New: skipped}},

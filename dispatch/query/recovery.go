@@ -252,6 +252,7 @@ func (c *recovery) lastEnded(rec *event.Record) (last event.Delivery, at time.Ti
 // covers reports whether a recovery is for an event that failed at a time, which is zero if it did not.
 func (w *walk) covers(rec *event.Record, failed time.Time) bool {
 	from := w.job.Filter.From
+	//mutant:recovery-by-acceptance
 	return !rec.AcceptedAt.Before(from) || !failed.Before(from)
 }
 
@@ -315,15 +316,21 @@ func (r *runner) addLetter(x *step, rec *event.Record, held *outbox.Delivery) (f
 	if overtakes, err := r.overtakes(rec, []event.Delivery{*deliveryOf(rec, held.ID)}); overtakes || err != nil {
 		return false, err
 	}
-	if c := &x.Step.Recovery; held.Group == r.group { // with the job's position, so that a failover loses no count
-		c.Dead = append(c.Dead, held.ID)
+	if held.Group == r.group { // with the job's position, so that a failover loses no count
+		x.Step.Recovery.Dead = append(x.Step.Recovery.Dead, held.ID)
 	} else {
 		x.dead[held.Group] = append(x.dead[held.Group], held.ID)
-		c.Elsewhere.Failed++
 	}
 	x.Step.Replayed++
 	x.first = cmp.Or(x.first, &held.Target)
 	return true, nil
+}
+
+// countRevived counts the dead letters of another event group that the step has replayed.
+func (x *step) countRevived(answer []byte) error {
+	vs, err := outbox.DecodeVerdicts(answer)
+	x.Step.Recovery.Elsewhere.Failed += len(slices.DeleteFunc(vs, func(v outbox.Verdict) bool { return v != outbox.Settled }))
+	return err
 }
 
 // rivalled reports whether an earlier job may send a dead letter that is gone under another id than this

@@ -381,7 +381,11 @@ func (r *runner) commit(ctx context.Context, x *step) error {
 	}
 	for group := range s.o.Outbox.Of(account) {
 		if ids := x.dead[group]; len(ids) > 0 {
-			if _, err := s.propose(ctx, group, &outbox.Revive{At: s.o.Now(), Account: account, IDs: ids}); err != nil {
+			answer, err := s.propose(ctx, group, &outbox.Revive{At: s.o.Now(), Account: account, IDs: ids})
+			if err == nil && r.recovery != nil {
+				err = x.countRevived(answer)
+			}
+			if err != nil {
 				return err
 			}
 		}
