@@ -38,8 +38,8 @@ type coverage struct {
 type gap struct{ Reason string }
 
 type receipt struct {
-	EventID, Status string
-	Deliveries      int
+	EventID, Status, Field string
+	Deliveries             int
 }
 
 // record is an event in a look-up or a list, or the 404 of a look-up, which has no EventID.

@@ -188,12 +188,17 @@ func recent[T any](rng *rand.Rand, of []T) T {
 
 func (c *customer) post(ctx context.Context, events []event) ([]receipt, error) {
 	c.model.posting(events)
-	a, unknown := c.insist(ctx, post(eventsPath, events))
+	r, bad := post(eventsPath, events), map[int]string(nil)
+	if c.rng.IntN(3) == 0 {
+		r, bad = c.leniently(events)
+	}
+	a, unknown := c.insist(ctx, r)
 	var got struct{ Events []receipt }
 	var err error
 	if a.status != http.StatusTooManyRequests || !c.o.Limited {
 		err = a.into(&got)
 	}
+	got.Events = c.model.withoutRejected(a, got.Events, bad)
 	c.model.posted(a, events, got.Events, unknown)
 	return got.Events, err
 }
