@@ -24,6 +24,8 @@ type Screen struct {
 	// replaces it for a POST. A screen that the caller may not see is left out of the menu, and
 	// requests for it are rejected.
 	Scope, PostScope model.Scope
+	// AlsoScope is a second scope that the API requires. Without it the screen is not offered.
+	AlsoScope model.Scope
 	// Public screens answer without a session.
 	Public bool
 	// Only restricts the screen to the console or to the portal, where no scope does that.
@@ -185,7 +187,9 @@ func (s *Screen) offeredInPortal() bool { return s.Only != Operators && !s.ForOp
 func (s *Screen) bodyLimit() int64 { return cmp.Or(s.MaxBody, MaxForm) }
 
 // Allows reports whether a caller with these scopes may see the screen.
-func (s *Screen) Allows(scopes []model.Scope) bool { return s.Scope == "" || s.Scope.Allows(scopes) }
+func (s *Screen) Allows(scopes []model.Scope) bool {
+	return (s.Scope == "" || s.Scope.Allows(scopes)) && (s.AlsoScope == "" || s.AlsoScope.Allows(scopes))
+}
 
 // within reports whether the page at is the menu's path or below it.
 func within(at, path string) bool {

@@ -263,6 +263,9 @@ func (v *Visit) fail(err error) *Answer {
 		v.c.log.Error("cannot render a page", "path", v.Request.URL.Path, "error", err)
 		e = model.Errorf(model.CodeInternal, "%s", v.internalText())
 	}
+	if e.Code == model.CodeNotFound && strings.HasPrefix(v.screen.Path, "/endpoints/") { // the API would speak of a profile
+		e = model.Errorf(model.CodeNotFound, "the endpoint, or this part of it, does not exist")
+	}
 	p := problems[e.Code]
 	if p.status == 0 {
 		p = problems[model.CodeInvalid]
