@@ -165,6 +165,9 @@ func (d *deliveries) selectOne(v *web.Visit, id, eventID, deliveryID, attempt st
 		d.Unloaded = "it belongs to another endpoint"
 	default:
 		d.Selected = one
+		for i := range one.Rows { // on a narrow page it is below the list
+			one.Rows[i].Href += "#delivery"
+		}
 	}
 }
 

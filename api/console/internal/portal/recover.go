@@ -2,6 +2,7 @@ package portal
 
 import (
 	"net/http"
+	"net/url"
 	"slices"
 	"time"
 
@@ -15,10 +16,11 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// The fields of a recovery: a span, or else a time.
+// The fields of a recovery: a time, or else a span, and the time for which the page has counted.
 const (
-	fieldSince = "since"
-	fieldFrom  = "from"
+	fieldSince   = "since"
+	fieldFrom    = "from"
+	fieldCounted = "counted"
 )
 
 // span is a choice of how far back a recovery reaches. A length of zero has no limit.
@@ -118,7 +120,7 @@ func openRecovery(v *web.Visit, f *web.Form) (*recoverView, error) {
 	}
 	view := &recoverView{endpointRow: rowOf(endpoint.Endpoint{Profile: p}), Form: f, Span: f.Text(fieldSince)}
 	view.Wakes = view.State != "enabled" && v.Can(model.ScopeSubscriptionsManage)
-	if view.From = web.TimeField(f, fieldFrom); f.Text(fieldFrom) != "" {
+	if view.From = web.TimeField(f, fieldFrom).Truncate(time.Minute); f.Text(fieldFrom) != "" {
 		return view, nil
 	}
 	find := func(s span) bool { return s.Value == view.Span }
@@ -173,6 +175,10 @@ func startRecovery(v *web.Visit) (*web.Answer, error) {
 	}
 	if view.Form.Failed() {
 		return view.show(v, nil)
+	}
+	// Nothing starts for another time than the one whose counts the customer has seen.
+	if counted := view.Form.Value(fieldCounted); view.Form.Has("step", "count") || counted != "" && counted != view.From.Format(time.RFC3339) {
+		return v.Redirect(web.Address(view.Href()+"/recover", url.Values{fieldFrom: {view.Form.Value(fieldFrom)}})), nil
 	}
 	id := view.Profile.ProfileID
 	// Only a button that has said so wakes the endpoint: it may have been paused since the page was shown.

@@ -113,7 +113,7 @@ func TestRecover_since(t *testing.T) {
 			if len(counts) > 0 || !strings.Contains(page, "Enter a time") || strings.Contains(page, "start-recovery") {
 				t.Errorf("%s: counted %v", name, counts)
 			}
-		} else if len(counts) != 1 || !strings.Contains(counts[0].Body, tt.want) || !strings.Contains(page, `type="hidden" name="from" value="`+tt.want) {
+		} else if len(counts) != 1 || !strings.Contains(counts[0].Body, tt.want) || !strings.Contains(page, `type="hidden" name="counted" value="`+tt.want) {
 			t.Errorf("%s: counted %v, want to count and offer %s", name, counts, tt.want)
 		}
 	}
@@ -132,7 +132,7 @@ func TestRecover_start(t *testing.T) {
 	} {
 		api := fakeapi.New()
 		repaired(tt.change)(api)
-		res := consoletest.Post(t, consoletest.New(t, api), "/endpoints/live/recover", url.Values{"from": {"2026-11-20T08:30:00Z"}, "since": {"7d"}, "wake": {tt.wake}})
+		res := consoletest.Post(t, consoletest.New(t, api), "/endpoints/live/recover", url.Values{"from": {"2026-11-20T08:30"}, "counted": {"2026-11-20T08:30:00Z"}, "since": {"7d"}, "wake": {tt.wake}})
 		consoletest.WantRedirect(t, res, web.At("/endpoints/live/recoveries/r1"))
 		switched := ""
 		for _, call := range api.Seen(switchRoute) {
@@ -141,6 +141,17 @@ func TestRecover_start(t *testing.T) {
 		if started := api.Seen(recoverRoute); switched != tt.switched || len(started) != 1 || !strings.Contains(started[0].Body, "2026-11-20T08:30:00Z") {
 			t.Errorf("%s: switched with %q and started %v", name, switched, started)
 		}
+	}
+}
+
+func TestRecover_otherTimeIsCountedFirst(t *testing.T) {
+	t.Parallel()
+	api := fakeapi.New()
+	repaired(nil)(api)
+	res := consoletest.Post(t, consoletest.New(t, api), "/endpoints/live/recover", url.Values{"from": {"2026-11-01T08:30"}, "counted": {"2026-11-20T08:30:00Z"}})
+	consoletest.WantRedirect(t, res, web.At("/endpoints/live/recover?from=2026-11-01T08%3A30"))
+	if started := api.Seen(recoverRoute); len(started) > 0 {
+		t.Errorf("started %v", started)
 	}
 }
 
