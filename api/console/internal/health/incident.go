@@ -145,6 +145,11 @@ func (in incident) Href(suffix string) string {
 	return in.address(web.At("/profiles/{}"+suffix, in.ProfileID), url.Values{})
 }
 
+// RecoverHref returns the URL of the page that recovers the profile's events.
+func (in incident) RecoverHref() string {
+	return in.address(web.At("/endpoints/{}/recover", in.ProfileID), url.Values{})
+}
+
 // ResendHref returns the URL of the form that resends the profile's deliveries.
 func (in incident) ResendHref() string {
 	status := event.StatusDead
