@@ -179,7 +179,16 @@ func newReplay(v *web.Visit) (*web.Answer, error) {
 	if !f.Failed() && req.Filter != (event.DeadFilter{}) && !req.Filter.Walks() && v.Can(model.ScopeEventsRead) {
 		view.Count, view.Lacks = countDead(v, req.Filter), foresee(v, req)
 	}
-	return v.Show(view).Under("Replays", web.At("/replays")), nil
+	return underReplays(v, v.Show(view)), nil
+}
+
+// underReplays puts a page below the list of replays, if the caller may see that: starting one needs no
+// events:read.
+func underReplays(v *web.Visit, a *web.Answer) *web.Answer {
+	if !v.Can(model.ScopeEventsRead) {
+		return a
+	}
+	return a.Under("Replays", web.At("/replays"))
 }
 
 // foresee returns the warnings that a replay would have. It returns none if the count fails, because
@@ -239,7 +248,7 @@ func startReplay(v *web.Visit) (*web.Answer, error) {
 		f.AddError("all", "Cannot be combined with filters. Clear the filters or uncheck this box.")
 	}
 	if f.Failed() {
-		return v.Show(view).With(http.StatusUnprocessableEntity).Under("Replays", web.At("/replays")), nil
+		return underReplays(v, v.Show(view).With(http.StatusUnprocessableEntity)), nil
 	}
 	req.All = req.All && req.Filter.Status == ""
 	if req.Filter.ProfileID != "" && req.Filter.Status == "" {
@@ -247,12 +256,15 @@ func startReplay(v *web.Visit) (*web.Answer, error) {
 	}
 	if !req.Filter.Status.Includes(event.StatusDelivered) && !f.Has("repeat", "true") && v.Can(model.ScopeEventsRead) {
 		if view.Lacks = foresee(v, req); view.Lacks.MayRepeat {
-			return v.Show(view).With(http.StatusUnprocessableEntity).Under("Replays", web.At("/replays")), nil
+			return underReplays(v, v.Show(view).With(http.StatusUnprocessableEntity)), nil
 		}
 	}
 	job, err := v.API.StartReplay(v.Ctx(), req)
 	if err != nil {
 		return v.Invalid(view, f, err, replayFields...)
+	}
+	if !v.Can(model.ScopeEventsRead) {
+		return v.Done(web.At("/new-replay"), "The replay %s has started.", job.ID), nil
 	}
 	if job.Total == 0 && job.Skipped.Total() == 0 {
 		return v.Warn(web.At("/replays/{}", job.ID), "No matching deliveries found yet. If you expected some, check the status and the time range."), nil
