@@ -90,3 +90,13 @@ func TestHierarchy_allProfilesShown(t *testing.T) {
 		t.Error(page)
 	}
 }
+
+func TestEndpoint_takenID(t *testing.T) {
+	t.Parallel()
+	api := fakeapi.New()
+	fakeapi.Shop().Behind(api)
+	api.Set("POST /subscriptions/1/profiles", &model.Error{Code: model.CodeExists, Field: "profileId", Message: "a profile with this id already exists"})
+	if _, page := consoletest.Submit(t, api, "/new-polling-endpoint", url.Values{"profileId": {"crm"}}); !strings.Contains(consoletest.FieldErrors(page, "profileId"), "Another endpoint") {
+		t.Error(page)
+	}
+}
