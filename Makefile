@@ -40,7 +40,7 @@ LONG += TestResign_allSlow TestRefusal_hopeless TestLog_greedyAccount TestLog_gr
 # Clusters in real time whose nodes are lost one after another, and a node at its limits.
 LONG += TestNode_historyOutlivesItsNodes TestNode_statsOutlastNodes TestNode_catchUpFailover TestNode_limitReached
 # Sweeps over every byte of a file, every step of a recovery, every page of the portal, or many random inputs.
-LONG += TestOpen_bits/wal TestOpenStores_damaged TestOpen_damagedFileIsRefused TestRecover_interrupted TestRecover_histories TestPortal_unbranded
+LONG += TestOpen_bits/wal TestOpenStores_damaged TestOpen_damagedFileIsRefused TestRecover_interrupted TestRecover_histories TestPortal_unbranded TestConsole_everyRole
 LONG += TestLog_model TestLists_asDecoded TestChannel_reference TestGroups_allAgree
 # Very large configurations, load, and many runs of the go command.
 LONG += TestApply_channelLargerThanARequest TestConfiguration_byAnyNode TestNode_crowdedPages TestPortal_mostTypes
