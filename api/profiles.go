@@ -185,7 +185,7 @@ func (dr *drafter) profileDraft(r *request, in profileIn, prefix string, v *mode
 		d.DisabledReason = model.ReasonGone // the copy keeps its events too
 	}
 	if !pulls && !given(in.Webhook.Value.NotifyURL) {
-		v.Add(prefix+"webhook.notifyUrl", "is required: a profile cannot deliver without it")
+		v.Add(prefix+"webhook.notifyUrl", "is required: nothing can be delivered without it")
 		d.URL = placeholderURL
 	}
 	if given(in.Security) {
@@ -252,7 +252,7 @@ func (dr *drafter) profilePatch(r *request, in profileIn, old model.Profile, v *
 	case pulls:
 		p.URL = cleared(p.URL)
 	case in.Webhook.Null || !given(in.Webhook.Value.NotifyURL):
-		v.Add("webhook.notifyUrl", "is required: a profile cannot deliver without it")
+		v.Add("webhook.notifyUrl", "is required: nothing can be delivered without it")
 		p.URL = model.Opt[string]{}
 	}
 	switch {

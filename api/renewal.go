@@ -241,7 +241,7 @@ func (h *renewalHandler) move(r *request) error {
 	defer cancel()
 	for try := 1; ; try++ {
 		if len(tested) > 0 && !r.fits(tested, testedVersion(plan)) {
-			return model.Errorf(model.CodeChanged, "the endpoints that use the certificate have changed since the test, so no profile was updated: test again")
+			return model.Errorf(model.CodeChanged, "the endpoints that use the certificate have changed since the test, so none was updated: test again")
 		}
 		if err = h.renewals.Renew(ctx, r.caller.actor, plan); err == nil {
 			return h.moved(r, plan)

@@ -50,7 +50,7 @@ func certificateInUse(tx *bbolt.Tx, account, id string) bool {
 }
 
 func errRenewalOvertaken(id string) error {
-	return model.Errorf(model.CodeChanged, "the profiles that use certificate %s were changed by another request, so none was moved: try again", id)
+	return model.Errorf(model.CodeChanged, "the endpoints that use certificate %s were changed by another request, so none was moved: try again", id)
 }
 
 // Renewal reads what moving all profiles from one certificate to another would change.

@@ -93,7 +93,7 @@ func TestComputedHeaders_apartFromAuthentication(t *testing.T) {
 	hmac := model.Security{Account: "a", ID: "hmac", Type: model.CredentialsHMAC, Algorithm: model.HMACSHA256, Secrets: map[model.SecretField]model.Sealed{model.FieldSecretKey: {1}}}
 	mustDo(t, s, CreateSecurity{h, hmac}, UpdateProfile{h, "a", "q", model.ProfilePatch{SecurityID: model.Some("hmac"), ComputedHeaders: model.Some(map[string]string{"X-Id": "event.eventId"})}})
 	err := do(t, s, UpdateSecurity{Header: h, Account: "a", ID: "hmac", Patch: model.SecurityPatch{HeaderName: model.Some("x-id")}})
-	if !strings.Contains(show(err), "must not set the header X-Id, which the profile q computes") {
+	if !strings.Contains(show(err), "must not set the header X-Id, which the endpoint q computes") {
 		t.Errorf("a setting that takes the name of a computed header: %v", err)
 	}
 }

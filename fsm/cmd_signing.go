@@ -238,10 +238,10 @@ func (t *txn) leavesHeaders(old, now model.Security) error {
 			}
 			p, _ := profiles.get(t.tx, key(now.Account, string(k[len(pre):])))
 			if name := p.Effective().Signature.SharedHeader(now); name != "" {
-				return model.Invalid("credentials", "must not set the header %s, which has the signature of the profile %s: use another header for one of them", name, p.ID)
+				return model.Invalid("credentials", "must not set the header %s, which has the signature of the endpoint %s: use another header for one of them", name, p.ID)
 			}
 			if name := replacedHeader(now, p); name != "" {
-				return model.Invalid("credentials", "must not set the header %s, which the profile %s computes: use another header for one of them", name, p.ID)
+				return model.Invalid("credentials", "must not set the header %s, which the endpoint %s computes: use another header for one of them", name, p.ID)
 			}
 		}
 		return nil

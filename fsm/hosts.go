@@ -60,7 +60,7 @@ func (t *txn) reached(now model.Security) error {
 		}
 		p, ok := profiles.get(t.tx, key(now.Account, string(k[len(pre):])))
 		if host := model.HostOf(p.URL); ok && p.URL != "" && !model.AllowsHost(now.Hosts, host) {
-			return model.Invalid("hosts", "must allow %s, to which the profile %s delivers with these credentials: add the host, or change the profile first", host, p.ID)
+			return model.Invalid("hosts", "must allow %s, to which the endpoint %s delivers with these credentials: add the host, or change its URL first", host, p.ID)
 		}
 	}
 	return nil

@@ -72,7 +72,7 @@ func TestHosts_rules(t *testing.T) {
 		{"the setting for a profile elsewhere", bound, nil, UpdateProfile{dev, "a", "p", model.ProfilePatch{SecurityID: model.Some("b")}}, "invalid webhook.notifyUrl: " + elsewhere},
 
 		{"bound later", setting("b"), []Command{used}, change(dev, model.SecurityPatch{Hosts: hosts("*.shop.example")}), ""},
-		{"bound to hosts without one in use", setting("b"), []Command{used}, change(dev, model.SecurityPatch{Hosts: hosts("shop.example")}), "invalid hosts: must allow hooks.shop.example, to which the profile q delivers with these credentials: add the host, or change the profile first"},
+		{"bound to hosts without one in use", setting("b"), []Command{used}, change(dev, model.SecurityPatch{Hosts: hosts("shop.example")}), "invalid hosts: must allow hooks.shop.example, to which the endpoint q delivers with these credentials: add the host, or change its URL first"},
 		{"bound to what is no host", setting("b"), nil, change(dev, model.SecurityPatch{Hosts: hosts("https://shop.example")}), "invalid hosts[0]: must be a host without scheme, port and path, such as hooks.example.com, *.example.com or 192.0.2.1; write an international name in its xn-- form"},
 		{"narrower", setting("b", "*.shop.example"), []Command{used}, change(dev, model.SecurityPatch{Hosts: hosts("hooks.shop.example")}), ""},
 		{"unbound", bound, nil, change(dev, model.SecurityPatch{Hosts: model.Null[[]string]()}), "invalid hosts: " + stored},

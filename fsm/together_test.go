@@ -89,7 +89,7 @@ func TestTogether_rules(t *testing.T) {
 			"only the setting does",
 			[]Command{CreateSecurity{h, boundTo("b", "old.test")}, CreateProfile{h, newProfile(onHost("pb", "old.test", "b"), nil)}},
 			[]Command{hosts("b", "new.test")},
-			"invalid step 0.hosts: must allow old.test, to which the profile pb delivers with these credentials: add the host, or change the profile first",
+			"invalid step 0.hosts: must allow old.test, to which the endpoint pb delivers with these credentials: add the host, or change its URL first",
 		},
 		{
 			"only the profile does",
