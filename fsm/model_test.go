@@ -418,6 +418,7 @@ func (r *reference) runRest(c Command) model.Code {
 		delete(r.audit, c.ID) // INV fsm-audit-own-life
 		if r.level >= model.LevelThree {
 			r.erasures[0]++
+			maps.DeleteFunc(r.links, func(id string, _ refLink) bool { return strings.TrimRight(id, "01") == c.ID }) // see portalCommand
 		}
 	case Bootstrap:
 		exists := r.has("default")
