@@ -163,6 +163,9 @@ type DispatcherOptions struct {
 	Slot func(partition int) model.Assignment
 	// Catalogue returns the current event types, for test events. nil: the built-in ones.
 	Catalogue func() *model.Catalogue
+	// NoticeSample returns the payload of a test notice for a profile whose notices have another form than
+	// the catalogue's; else nil. It may be nil itself.
+	NoticeSample func(account, profileID, name string) []byte
 
 	// BeforeClaim may delay the start of a partition that this node was given, until ctx
 	// ends at most. It is called once for each event group. nil: no delay.

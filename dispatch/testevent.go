@@ -42,6 +42,11 @@ func (d *Dispatcher) Test(ctx context.Context, account, profileID, channel, name
 			Payload: sample.Of(catalogue, channel, name), Counted: d.levelThree(d.opts.Groups.Home(account)),
 		},
 	}
+	if channel == event.ChannelOperator && d.opts.NoticeSample != nil {
+		if payload := d.opts.NoticeSample(account, profileID, name); payload != nil {
+			o.Event.Payload = payload
+		}
+	}
 	o.Event.Declare(catalogue)
 	q := &request{deliveries: []outbox.Delivery{o}, webhookID: id}
 	report := event.TestReport{Payload: o.Event.Payload}

@@ -46,6 +46,20 @@ func shardsOf(channel string) []string {
 // caller must not change the list.
 func (t *Table) Platforms() []string { return t.platforms }
 
+// Listens reports whether a profile is that of a subscription with AllAccounts. The account may be given
+// by its EventName.
+func (t *Table) Listens(account, profileID string) bool {
+	s, _ := t.shard(model.AccountOf(account), platformShard)
+	for ref := uint32(0); s != nil && ref < s.records.size; ref++ {
+		if r := s.records.at(ref); r.record != "" {
+			if profile, _ := r.target(); profile == profileID {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // listPlatform records whether an account has a platformShard.
 func (t *Table) listPlatform(account string, has bool) {
 	switch i, listed := slices.BinarySearch(t.platforms, account); {

@@ -24,6 +24,9 @@ func TestTable_allAccounts(t *testing.T) {
 			if got := fmt.Sprint(table.Platforms()); got != platforms {
 				t.Errorf("%s: platforms %s, want %s", step, got, platforms)
 			}
+			if table.Listens("default", "a") != (toPlatform != "[]") || table.Listens("default", "o") {
+				t.Errorf("%s: the wrong profiles listen", step)
+			}
 			for id, want := range map[string]string{PlatformPrefix + "1": toPlatform, "failing-1": toAccount} {
 				e := &event.Event{Account: "default", ID: id, Channel: event.ChannelOperator, Name: event.NoticeFailing}
 				if got := fmt.Sprint(table.Match(nil, e)); got != want {

@@ -82,7 +82,7 @@ func NewPlatform(o PlatformOptions) *Platform {
 		Name: "belfry_platform_notices_pending", Help: "Notices about failing and recovered webhooks that wait to be published to subscriptions with allAccounts.",
 	}, func() float64 { pending, _ := p.backlog(); return float64(pending) })
 	metrics.NewCounterFunc(prometheus.CounterOpts{
-		Name: "belfry_platform_notices_dropped_total", Help: "Such notices that the cluster dropped because too many were waiting.",
+		Name: "belfry_platform_notices_dropped_total", Help: "Notices to subscriptions with allAccounts that the cluster dropped because too many were waiting.",
 	}, func() float64 { _, dropped := p.backlog(); return float64(dropped) })
 	return p
 }

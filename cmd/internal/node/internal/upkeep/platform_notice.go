@@ -7,10 +7,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net/http"
 	"net/url"
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/event/sample"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
@@ -68,6 +70,40 @@ func disabledNotice(account string, p index.Gone) platformNotice {
 		Account: account, ProfileID: p.ProfileID, Name: event.NoticeDisabled, ID: fmt.Sprint(p.At.UnixNano()),
 		Fields: map[string]any{"at": p.At.UTC(), "reason": model.ReasonGone},
 	}}
+}
+
+// Sample is the payload of a test event for the profile of a subscription with AllAccounts, about an account
+// that does not exist. nil: it is another profile, or gets no notices of that name.
+func (p *Platform) Sample(account, profileID, name string) []byte {
+	if !p.opts.Index.Snapshot().Listens(account, profileID) {
+		return nil
+	}
+	const id = sample.IDPrefix + "id"
+	now := p.opts.Now().UTC().Truncate(time.Second)
+	var n platformNotice
+	switch name {
+	case event.NoticeFailing, event.NoticeRecovered:
+		o := outbox.OutageNotice{Recovered: name == event.NoticeRecovered}
+		o.ProfileID, o.Since, o.At = id, now.Add(-time.Minute), now
+		o.Outcome, o.StatusCode, o.ErrorClass = string(webhook.ClassTemporary), http.StatusServiceUnavailable, string(webhook.ErrorStatus)
+		n = outageNotice(&o)
+	case event.NoticeDisabled:
+		n = disabledNotice(id, index.Gone{ProfileID: id, At: now})
+	case event.NoticeCertificate:
+		c := model.Certificate{ID: id, IssuedTo: "CN=Example", SerialNumber: "1", ValidUntil: now.Add(expiryWarnings[0])}
+		n.Notice = p.opts.Expiry.warnings(now, id, &c)[0]
+	default:
+		return nil
+	}
+	var profile model.Profile
+	if n.ProfileID != "" {
+		profile.URL = "https://hooks.example.com"
+	}
+	e, err := n.event(account, &model.Account{ID: id, Name: "Example Ltd"}, &profile, now)
+	if err != nil {
+		return nil // texts, numbers and present times can always be encoded
+	}
+	return e.Payload
 }
 
 // reasons stand in for the errors of attempts, which may quote an event, a response or a URL.

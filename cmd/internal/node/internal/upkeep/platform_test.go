@@ -39,7 +39,7 @@ func (c twoPlatforms) profile(id string) model.Profile {
 
 func (twoPlatforms) Subscriptions(string) iter.Seq[model.Subscription] {
 	return slices.Values([]model.Subscription{
-		{Account: "one", Channel: event.ChannelOperator, ID: "s", AllAccounts: true}, {Account: "two", Channel: event.ChannelOperator, ID: "s", AllAccounts: true},
+		{Account: "one", Channel: event.ChannelOperator, ID: "s", ProfileID: "hook", AllAccounts: true}, {Account: "two", Channel: event.ChannelOperator, ID: "s", AllAccounts: true},
 	})
 }
 
@@ -112,6 +112,11 @@ func TestPlatform_disabledAndCertificates(t *testing.T) {
 			}
 			if len(payloads) != want {
 				t.Errorf("%s has %d different notices, want %d", account, len(payloads), want)
+			}
+		}
+		for _, name := range []string{event.NoticeFailing, event.NoticeRecovered, event.NoticeDisabled, event.NoticeCertificate} {
+			if got := string(p.Sample("one", "hook", name)); !strings.Contains(got, `"event":"`+name) || !strings.Contains(got, `"accountId":"belfry-test-`) || p.Sample("one", "other", name) != nil {
+				t.Errorf("the sample of %s is %s", name, got)
 			}
 		}
 		for i, want := range map[int]string{
