@@ -53,7 +53,12 @@ func (c twoPlatforms) Profiles(string) iter.Seq[model.Profile] {
 
 type platformAccounts struct{ twoPlatforms }
 
-func (a platformAccounts) Profile(_, id string) (model.Profile, error) { return a.profile(id), nil }
+func (a platformAccounts) Profile(_, id string) (model.Profile, error) {
+	if id == "deleted" {
+		return model.Profile{}, model.Errorf(model.CodeNotFound, "no such profile")
+	}
+	return a.profile(id), nil
+}
 
 // choosyPublisher takes few events at a time, and none for the account that is full.
 type choosyPublisher struct {
@@ -126,6 +131,57 @@ func TestPlatform_disabledAndCertificates(t *testing.T) {
 			if got := string(to.taken["one"][i].Payload); got != want {
 				t.Errorf("got  %s\nwant %s", got, want)
 			}
+		}
+	})
+}
+
+// INV node-platform-loses-nothing: a notice stays in its event group until the last listener has it.
+func TestPlatform_outages(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		config, x := twoPlatforms{}, index.New()
+		groups := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
+		groups.Must(0, &outbox.Raise{Level: model.LevelFour})
+		p := NewPlatform(PlatformOptions{
+			Outboxes: groups.Set, Index: x, Accounts: platformAccounts{config}, Account: config.ReadAccount,
+			Expiry: &Expiry{Config: certified{}}, Now: time.Now, Logger: hclog.NewNullLogger(),
+		})
+		to := &choosyPublisher{full: "one", taken: map[string][]*event.Event{}}
+		p.Connect(to)
+		go func() { _ = p.Run(t.Context(), 1) }()
+		after := func(d time.Duration, one, two int, pending uint64) {
+			t.Helper()
+			time.Sleep(d)
+			synctest.Wait()
+			if waiting, _ := p.backlog(); len(to.taken["one"]) != one || len(to.taken["two"]) != two || waiting != pending {
+				t.Fatalf("the accounts have %d and %d notices and %d wait, want %d, %d and %d", len(to.taken["one"]), len(to.taken["two"]), waiting, one, two, pending)
+			}
+		}
+
+		const failing, deadLetter = platformBatch + 1, 4 // outage.Final, which only package dispatch can name
+		var c outbox.OutageChange
+		c.Signs = slices.Grow(c.Signs, failing+1)[:failing+1]
+		for i := range c.Signs {
+			s := &c.Signs[i]
+			s.Account, s.ProfileID, s.Kind, s.At = "acme", fmt.Sprint("p", i), deadLetter, time.Now()
+			s.Outcome, s.StatusCode, s.ErrorClass = "temporary", 500, "status"
+		}
+		c.Signs[failing].ProfileID = "deleted"
+		groups.Must(0, &outbox.Settle{At: time.Now(), Outages: c})
+		after(time.Minute, 0, 0, 0) // nobody listens yet
+		x.Restored(config)
+		after(time.Minute, 0, failing, failing+1)
+		to.mu.Lock()
+		to.full = ""
+		to.mu.Unlock()
+		after(forgetInterval, failing, failing, 0)
+		if _, _, kept := groups.Outage("acme", "deleted"); kept {
+			t.Error("the failures of a deleted profile are kept")
+		}
+		const want = `{"accountId":"acme","accountName":"Acme Ltd","at":"2000-01-01T00:00:00Z","errorClass":"status","event":"destination.failing","failingSince":"2000-01-01T00:00:00Z",` +
+			`"host":"hooks.acme.example","outcome":"temporary","profileId":"p0","reason":"the server returned 500","statusCode":500}`
+		if got := string(to.taken["one"][0].Payload); got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	})
 }
