@@ -12,8 +12,8 @@ import (
 func TestService_failingSinceIsOneTime(t *testing.T) {
 	t.Parallel()
 	first := time.Unix(1_700_000_000, 0).UTC()
-	now, recorded := first, time.Time{}
-	figures := stats.New(stats.Options{Now: func() time.Time { return now }, FailingSince: func(_, _ string) time.Time { return recorded }})
+	now, recorded, keptFrom := first, time.Time{}, first
+	figures := stats.New(stats.Options{Now: func() time.Time { return now }, FailingSince: func(_, _ string) (_, _ time.Time) { return recorded, keptFrom }})
 	s := New(Options{NodeID: "n1", Stats: figures, Peers: func() []string { return nil }, Deliveries: dispatcher{destinations: func(string, []string) ([]event.DestinationState, error) {
 		return []event.DestinationState{{ProfileID: "p", Incident: &event.Incident{Since: now, At: now}}}, nil
 	}}})
@@ -41,6 +41,10 @@ func TestService_failingSinceIsOneTime(t *testing.T) {
 	}
 	recorded, now = time.Time{}, now.Add(time.Hour)
 	check("only the statistics know", first.Add(time.Hour))
+	recorded = now
+	check("the statistics have lost a success", now)
+	keptFrom = now
+	check("the failures began before the upgrade", first.Add(time.Hour))
 	recorded = first
 	figures.Attempt("a", "p", "ok", time.Second)
 	now = now.Add(time.Minute)

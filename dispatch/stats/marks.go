@@ -74,12 +74,18 @@ func (r *Recorder) marksOf(account string, profileIDs []string) (out []marked) {
 	})
 	for i := 0; r.opts.FailingSince != nil && i < len(out); i++ {
 		if m := &out[i]; m.isProfile() {
-			if since := r.opts.FailingSince(account, m.profile); !since.IsZero() {
-				m.merge(marks{failed: microsOf(since), failing: microsOf(since)})
-			}
+			m.correct(r.opts.FailingSince(account, m.profile))
 		}
 	}
 	return out
+}
+
+// correct takes the first failure from a record, since a killed node may have lost it, or the success before it.
+// The marks know better of a success that the record has yet to get, and of failures from before it was kept.
+func (m *marks) correct(since, keptFrom time.Time) {
+	if at := microsOf(since); !since.IsZero() && at > m.well() && (m.failing == 0 || m.failing >= microsOf(keptFrom)) {
+		m.failing, m.failed = at, max(m.failed, at)
+	}
 }
 
 func (m *marked) isProfile() bool { return m.profile != "" && m.profile != ofAccount }

@@ -43,8 +43,8 @@ type Options struct {
 	// present index. Figures with a lower one are of a deleted profile. It may be nil.
 	Created func(account, profileID string) uint64
 	// FailingSince returns the first failure of a profile since its last success, from a record that a
-	// killed node does not lose; zero: it has none. It may be nil.
-	FailingSince func(account, profileID string) time.Time
+	// killed node does not lose; zero: it has none. The record knows no failures before keptFrom. It may be nil.
+	FailingSince func(account, profileID string) (since, keptFrom time.Time)
 }
 
 // Recorder counts attempts and deliveries. It is safe for concurrent use.

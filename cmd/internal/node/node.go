@@ -306,7 +306,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	destinations.Grow(n.sizes.Sessions) // one for each host that is remembered
 	n.stats = stats.New(stats.Options{Registerer: n.reg, MaxBytes: sizing.StatsBytes(sizing.Memory()), Created: func(account, id string) uint64 {
 		return observe.Created(n.store.AppliedIndex, n.resolver.Profile, account, id)
-	}, FailingSince: func(account, id string) time.Time {
+	}, FailingSince: func(account, id string) (since, keptFrom time.Time) {
 		return observe.FailingSince(n.outboxes, n.resolver.Profile, account, id)
 	}})
 	n.tail = tail.New(tail.Options{})

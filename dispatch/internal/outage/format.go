@@ -12,6 +12,7 @@ import (
 const Prefix = 0xfe
 
 const (
+	rowBegan  = 'b'
 	rowCounts = 'c'
 	rowNotice = 'n'
 	rowRun    = 'r'
@@ -99,6 +100,10 @@ func (l *Ledger) Capture(put func(key, value []byte)) {
 		put(appendKey([]byte{Prefix, rowRun}, k), v)
 	}
 	clear(l.dirty)
+	if l.dirtyBegan {
+		put([]byte{Prefix, rowBegan}, codec.AppendTime(nil, l.began))
+		l.dirtyBegan = false
+	}
 	b := l.Backlog()
 	if b.Told == l.storedFirst && b.Last == l.storedLast {
 		return
@@ -119,6 +124,8 @@ var errRow = errors.New("a row about failing webhooks is out of place")
 func (l *Ledger) Load(key, value []byte) error {
 	r := codec.NewReader(value)
 	switch {
+	case len(key) == 2 && key[1] == rowBegan:
+		l.began = r.Time()
 	case len(key) == 2 && key[1] == rowCounts:
 		l.storedFirst, l.storedLast, l.dropped = r.Uint(), r.Uint(), r.Uint()
 		l.last = l.storedFirst

@@ -115,9 +115,11 @@ type Ledger struct {
 	notices []Notice     // their numbers have no gaps
 	last    uint64       // number of a notice
 	dropped uint64
+	began   time.Time // when its first run did
 
 	// What the file has or lacks.
 	dirty                   map[Key]struct{}
+	dirtyBegan              bool
 	storedFirst, storedLast uint64 // it has the notices after the one up to the other
 
 	maxRuns, maxNotices int
@@ -173,6 +175,9 @@ func (l *Ledger) note(s *Sign) {
 	case len(l.runs) < l.maxRuns:
 		r = &Run{Subject: s.Subject, Since: s.At, At: s.At, Failure: s.Failure}
 		l.runs[s.Key], l.dirty[s.Key] = r, struct{}{}
+		if l.began.IsZero() {
+			l.began, l.dirtyBegan = s.At, true
+		}
 		l.fail(r, s)
 	}
 }
@@ -232,6 +237,9 @@ func (l *Ledger) Run(k Key) (Run, bool) {
 	}
 	return Run{}, false
 }
+
+// Began is when the first run began; zero: there was none. Of earlier failures the Ledger knows nothing.
+func (l *Ledger) Began() time.Time { return l.began }
 
 // Subjects returns those of all runs, in no order.
 func (l *Ledger) Subjects() []Subject {

@@ -9,13 +9,14 @@ import (
 
 // FailingSince is stats.Options.FailingSince, from the outbox. It leaves out the run of an earlier profile
 // with the same id, and that of a pull profile whose events expire, which is not about requests.
-func FailingSince(outboxes *outbox.Set, profile func(account, id string) (model.Profile, error), account, id string) time.Time {
-	run, _, ok := outboxes.Outage(account, id)
+func FailingSince(outboxes *outbox.Set, profile func(account, id string) (model.Profile, error), account, id string) (since, keptFrom time.Time) {
+	run, group, ok := outboxes.Outage(account, id)
 	if !ok || run.Outcome == outbox.OutcomeExpired {
-		return time.Time{}
+		return since, keptFrom
 	}
 	if p, err := profile(account, id); err != nil || p.CreatedIndex != run.Created {
-		return time.Time{}
+		return since, keptFrom
 	}
-	return run.Since.UTC()
+	outboxes.Outages(group, func(l *outbox.OutageLedger) { keptFrom = l.Began() })
+	return run.Since, keptFrom
 }
