@@ -165,7 +165,7 @@ class Tail extends HTMLElement {
     const a = e.attempt;
     const kept = a || e.deliveries > 0; // what is owed to nobody is not kept
     const what = a
-      ? [make("span", { class: `tag ${tones[e.status] || ""}` }, (e.status || "").toLowerCase()), " ", make("span", { class: "note" }, `attempt ${a.attempt}`, a.statusCode ? ` · ${a.statusCode}` : "", ` · ${a.durationMs} ms`)]
+      ? [make("span", { class: `tag ${tones[e.status] || ""}` }, portal && e.status === "DEAD" ? "failed" : (e.status || "").toLowerCase()), " ", make("span", { class: "note" }, `attempt ${a.attempt}`, a.statusCode ? ` · ${a.statusCode}` : "", ` · ${a.durationMs} ms`)]
       : [make("span", { class: "tag" }, "accepted"), " ", make("span", { class: "note" }, kept ? (e.deliveries === 1 ? "1 delivery" : `${e.deliveries} deliveries`) : "no matching subscriptions")];
     if (a?.error) what.push(make("br"), make("span", { class: "note" }, make("bdi", {}, a.error)));
     return make("tr", {},
