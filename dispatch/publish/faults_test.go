@@ -467,7 +467,7 @@ func TestPublish_metricsAreRegistered(t *testing.T) {
 	if _, err := New(d.opts); err != nil {
 		t.Fatal(err)
 	}
-	if n, err := testutil.GatherAndCount(d.reg); n != 13 || err != nil {
+	if n, err := testutil.GatherAndCount(d.reg); n != 14 || err != nil {
 		t.Errorf("%d series, %v", n, err)
 	}
 }
