@@ -369,8 +369,14 @@ func (h *eventHandler) checkStrictly(r *request, in *submission, body []byte) (e
 	if err == nil {
 		err = r.checkOverrides(h.urls, in.Events, in.single)
 	}
-	rejected := isRejection(err) || model.CodeOf(err) == model.CodeConflict
-	if rejected && h.checkEach(&accounts{r: r, current: true}, in, body) == nil && len(in.Faults) > 0 {
+	if !isRejection(err) && model.CodeOf(err) != model.CodeConflict {
+		return err
+	}
+	r.post.told = true // never with err itself, which may quote a payload
+	whole := h.checkEach(&accounts{r: r, current: true}, in, body)
+	if e, ok := errors.AsType[*model.Error](whole); ok && isRejection(e) {
+		tellRejectedRequest(r, e)
+	} else if whole == nil {
 		tellRejections(r, in.Batch, len(in.Faults), len(in.Events)-len(in.Faults))
 	}
 	return err

@@ -280,7 +280,9 @@ func TestRejections_log(t *testing.T) {
 	if n := strings.Count(log, "[WARN]"); n != 8 || strings.Count(log, "left_out_before=19") != 4 || !strings.Contains(log, "does not match the schema") {
 		t.Errorf("%d lines:\n%s", n, log)
 	}
-	if strings.Contains(log+fmt.Sprint(b.shown), canary) {
+	// The response has the first fault, and the body cannot be taken apart.
+	h.publish(t, typeJSON, jsonf(`[{"event":"invoice.paid","payload":{"sum":%q}},?`, canary), 400)
+	if log = h.log.String(); strings.Contains(log+fmt.Sprint(b.shown), canary) || !strings.Contains(log, "was in a request that failed") {
 		t.Errorf("a payload is in the log or in health:\n%s\n%q", log, b.shown)
 	}
 }
