@@ -121,6 +121,9 @@ func (c *Server) menu(scopes []model.Scope, at string, portal bool) []menuGroup 
 	for i, r := range rows {
 		if i == 0 || rows[i-1].Group != r.Group {
 			out = append(out, menuGroup{Title: navTitles[r.Group], Advanced: portal && r.Group != NavPortal})
+			if portal && r.Group == NavSubscriptions { // only authentication settings and certificates are left of it
+				out[len(out)-1].Title = "Security"
+			}
 		}
 		item := MenuItem{Href: Prefix + r.path, Label: r.Label, Icon: r.Icon, Current: within(at, r.path)}
 		if r.Key != 0 {
@@ -157,7 +160,7 @@ type AdvancedMenu struct {
 
 // Advanced returns the folded part of the portal's menu. It has no groups outside the portal.
 func (p *Page) Advanced() (m AdvancedMenu) {
-	m.Open = p.v.screen.Path != "/new-endpoint" && p.v.screen.File != ""
+	m.Open = !strings.HasSuffix(p.v.screen.Path, "-endpoint") && p.v.screen.File != ""
 	for _, g := range p.Menu {
 		if g.Advanced {
 			m.Groups = append(m.Groups, g)
