@@ -94,7 +94,7 @@ interop: ## webhooks and the API against a real nginx, webhooks against Apache, 
 	go test -tags interop -run Interop -count=1 -timeout 20m ./dispatch/webhook ./cmd/internal/node ./cmd/belfry
 # One package after the other: four tabs keep two cores busy.
 browser: ## the console in a headless Chromium, installed from Debian when missing (part of test-full)
-	go test -tags browser -run Browser -p 1 -parallel 4 -count=1 -timeout 25m ./api/console/... ./cmd/internal/node
+	go test -tags browser -run Browser -p 1 -parallel 4 -count=1 -timeout 25m ./api/console/... ./cmd/internal/node ./cmd/belfry
 kube: ## the Helm chart with Helm 3 and 4 against a real kube-apiserver, installed under .tools with micromamba
 	go -C deploy/tools test -tags kube -run Kube -count=1 -timeout 40m ./chart
 screenshots: ## the manual's pictures in docs/screenshots, from a node that has delivered events for 25 minutes (TRAFFIC=5s for a trial)
