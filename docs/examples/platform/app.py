@@ -16,7 +16,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from string import Template
 
-from receiver import verified
+from receiver import say, verified
 
 CUSTOMER = "acme"  # in your application: the ID of the customer who is signed in
 PAGE = Template(Path(__file__).with_name("page.html").read_text(encoding="utf-8"))
@@ -62,7 +62,7 @@ def pay_invoice() -> str:
 def email_customer(notice: dict) -> None:
     """Pass a notice on to the customer. Your application would send an email here."""
     if text := EMAILS.get(notice.get("event", "")):
-        print(f"Email to {notice['accountId']}: {text.format(host=notice.get('host', ''))}", flush=True)
+        say(f"Email to {notice['accountId']}: {text.format(host=notice.get('host', ''))}")
 
 
 class App(BaseHTTPRequestHandler):
@@ -84,7 +84,7 @@ class App(BaseHTTPRequestHandler):
                 case _:
                     self.reply(404, "Not found")
         except BelfryError as error:
-            print(error, file=sys.stderr, flush=True)
+            say(str(error))
             self.reply(502, "Webhooks are unavailable right now. Try again.")
 
     do_POST = do_GET
@@ -101,5 +101,5 @@ if __name__ == "__main__":
     if missing := [name for name in ("BELFRY_API_KEY", "NOTICE_SECRET") if not os.environ.get(name)]:
         sys.exit(f"Set {' and '.join(missing)}, as docs/guide.md shows.")
     server = ThreadingHTTPServer(("127.0.0.1", int(sys.argv[1]) if sys.argv[1:] else 3000), App)
-    print(f"Open http://127.0.0.1:{server.server_port}/", flush=True)
+    say(f"Open http://127.0.0.1:{server.server_port}/")
     server.serve_forever()

@@ -13,6 +13,11 @@ from email.message import Message
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 
+def say(line: str) -> None:
+    """Print a line with one write, so that the lines of concurrent requests do not mix."""
+    print(line + "\n", end="", flush=True)
+
+
 def verified(secret: str, headers: Message, body: bytes) -> bool:
     """Check a request's signature and age, as https://www.standardwebhooks.com describes."""
     sent = headers.get("webhook-timestamp", "")
@@ -30,7 +35,7 @@ class Webhook(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         ok = verified(os.environ["WEBHOOK_SECRET"], self.headers, body)
-        print("verified" if ok else "wrong signature", body.decode(errors="replace"), flush=True)
+        say(f"{'verified' if ok else 'wrong signature'} {body.decode(errors='replace')}")
         self.send_response_only(204 if ok else 401)
         self.end_headers()
 
@@ -39,5 +44,5 @@ if __name__ == "__main__":
     if not os.environ.get("WEBHOOK_SECRET"):
         sys.exit("Set WEBHOOK_SECRET to the signing secret that the portal shows.")
     server = ThreadingHTTPServer(("127.0.0.1", int(sys.argv[1]) if sys.argv[1:] else 9000), Webhook)
-    print(f"Listening on http://127.0.0.1:{server.server_port}/", flush=True)
+    say(f"Listening on http://127.0.0.1:{server.server_port}/")
     server.serve_forever()
