@@ -35,6 +35,7 @@ LONG  = TestSim_three/seed=(3|594529635) TestSim_books/seed=(3|5|19|26) TestNeme
 LONG += TestGroup_Linearize_neverStale/(nothing|applies_late|hands_over) TestStore_model/seed[1-4] TestStore_reference/seed=[2-7]
 # Simulations of many nodes, many runs or a long time.
 LONG += TestSim_five TestSim_cutOff TestSim_replay TestSim_schedule TestSim_historyOverBreakingConnections
+LONG += TestSim_noticesOfMassOutage TestSim_noticesEnd
 LONG += TestSizeAdvice TestFounder_grown TestSpread_reportsOfAFormerLeader TestDeposed_getsNoWork TestDeposed_leaseRunsOut
 LONG += TestResign_allSlow TestRefusal_hopeless TestLog_greedyAccount TestLog_greedyAccountAge TestSlowLog
 # Clusters in real time whose nodes are lost one after another, and a node at its limits.
@@ -90,7 +91,7 @@ test-more:
 	go -C deploy/tools test -count=1 -timeout 10m ./...
 	$(MAKE) interop
 	$(MAKE) browser
-interop: ## webhooks and the API against a real nginx, webhooks against Apache, HAProxy, Node.js, Python, OpenSSL, an OAuth server and libraries that verify signatures, installed under .tools, clients generated from the API document, CloudEvents SDKs, the history archive with MinIO and DuckDB, the commands of the manual and of /docs, and the Debian package (part of test-full)
+interop: ## webhooks and the API against a real nginx, webhooks against Apache, HAProxy, Node.js, Python, OpenSSL, an OAuth server and libraries that verify signatures, installed under .tools, clients generated from the API document, CloudEvents SDKs, syslog-ng as a forwarder, the history archive with MinIO and DuckDB, the commands of the manual and of /docs, and the Debian package (part of test-full)
 	go test -tags interop -run Interop -count=1 -timeout 20m ./dispatch/webhook ./cmd/internal/node ./cmd/belfry
 # One package after the other: four tabs keep two cores busy.
 browser: ## the console in a headless Chromium, installed from Debian when missing (part of test-full)
