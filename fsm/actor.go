@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"iter"
 	"strings"
 
 	"go.etcd.io/bbolt"
@@ -69,25 +70,34 @@ func (t *txn) grants(before *model.Reach, after model.Reach) error {
 
 // grantsLink is grants for a portal link.
 func grantsLink(t *txn, l model.PortalLink) error {
-	own, by, known := actorOf(t)
-	switch {
-	case !known:
+	own, by, known := actorOf(t.tx, t.head.By.Name)
+	if !known {
 		return nil
-	case own != l.Account && !model.ScopeAdminAccounts.Allows(by.Scopes) && getsAllNotices(t.tx, l.Account):
-		return model.Errorf(model.CodeForbidden, "the account %s gets the notices of all accounts, so a link into it requires the scope %s", l.Account, model.ScopeAdminAccounts)
+	}
+	if asCustomer(t.tx, t.head.By.Name, l.Account) {
+		for range toAllAccounts(t.tx, l.Account) {
+			return model.Errorf(model.CodeForbidden, "the account %s gets the notices of all accounts, so a link into it requires the scope %s", l.Account, model.ScopeAdminAccounts)
+		}
 	}
 	return staysWithin(by.ForLinks(own, l.Account), l.Reach())
 }
 
-// getsAllNotices reports whether an account has a subscription with allAccounts, and so is the
-// platform's and no customer's.
-func getsAllNotices(tx *bbolt.Tx, account string) bool {
-	for row := range subscriptions.below(tx, prefix(account, model.ChannelNotices)) {
-		if rawMember(row, "allAccounts") != nil {
-			return true
+// asCustomer reports whether an actor can give links into an account only if that is a customer's.
+func asCustomer(tx *bbolt.Tx, actor, account string) bool {
+	own, by, known := actorOf(tx, actor)
+	return known && own != account && !model.ScopeAdminAccounts.Allows(by.Scopes)
+}
+
+// toAllAccounts returns an account's subscriptions with allAccounts. With one, it is the platform's
+// and no customer's.
+func toAllAccounts(tx *bbolt.Tx, account string) iter.Seq[model.Subscription] {
+	return func(yield func(model.Subscription) bool) {
+		for row := range subscriptions.below(tx, prefix(account, model.ChannelNotices)) {
+			if rawMember(row, "allAccounts") != nil && !yield(decodeRow[model.Subscription](subscriptions.rows, row)) {
+				return
+			}
 		}
 	}
-	return false
 }
 
 func staysWithin(by, given model.Reach) error {
@@ -99,18 +109,18 @@ func staysWithin(by, given model.Reach) error {
 
 // actorReach is what the actor can do; false: it is the system itself.
 func (t *txn) actorReach() (model.Reach, bool) {
-	_, reach, known := actorOf(t)
+	_, reach, known := actorOf(t.tx, t.head.By.Name)
 	return reach, known
 }
 
-// actorOf is actorReach with the account of the key or user.
-func actorOf(t *txn) (account string, _ model.Reach, known bool) {
-	switch kind, id, _ := strings.Cut(t.head.By.Name, ":"); kind + ":" {
+// actorOf is actorReach for any actor, with the account of the key or user.
+func actorOf(tx *bbolt.Tx, name string) (account string, _ model.Reach, known bool) {
+	switch kind, id, _ := strings.Cut(name, ":"); kind + ":" {
 	case actorKey:
-		k, _ := keys.get(t.tx, key(id))
+		k, _ := keys.get(tx, key(id))
 		return k.Account, k.Reach(), true
 	case actorUser:
-		u, _ := users.get(t.tx, key(id))
+		u, _ := users.get(tx, key(id))
 		return u.Account, u.Reach(), true
 	case actorPortal:
 		return "", model.Reach{}, true // it has nothing to give away

@@ -34,26 +34,36 @@ func TestAllAccounts_guarded(t *testing.T) {
 		"URL":    patch(model.ProfilePatch{URL: model.Some("https://other.example.test/")}),
 		"pull":   patch(model.ProfilePatch{Delivery: model.Some(model.DeliveryPull)}),
 		"pause":  patch(model.ProfilePatch{Paused: model.Some(true)}),
+		"credentials": func(h Header) Command {
+			return UpdateSecurity{Header: h, Account: "default", ID: "s", Patch: model.SecurityPatch{Username: model.Some("other")}}
+		},
+		"signing secret": func(h Header) Command { return RotateSigning{Header: h, Account: "default", ProfileID: "p"} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s, h := newStore(t), head(epoch)
 			mustDo(t, s, bootstrap(), SetFeatureLevel{h, model.LevelFour},
 				CreateKey{h, testKey("default", "holder", model.ScopeAdminEvents)}, CreateKey{h, testKey("default", "editor", model.ScopeSubscriptionsManage)},
-				CreateSubscription{h, toAll("all", ""), new(newProfile(testProfile("default", "p"), nil))}, CreateSubscription{h, plain("own"), nil},
-				CreateProfile{h, newProfile(testProfile("default", "q"), nil)})
+				CreateSubscription{h, toAll("all", ""), new(newProfile(testProfile("default", "p"), new(testSecurity("default", "s"))))}, CreateSubscription{h, plain("own"), nil},
+				CreateProfile{h, newProfile(testProfile("default", "q"), new(testSecurity("default", "t")))})
 			for who, by := range map[string]model.Actor{
 				"an editor": {Name: "key:editor"}, "a token without the scope": {Name: "key:holder"}, "a key that has just lost it": {Name: "key:editor", AdminEvents: true},
 			} {
 				h.By = by
-				for _, c := range []Command{command(h), Together{h, []Step{{command(Header{})}}}} {
+				commands := []Command{command(h)}
+				if stepTags[commands[0].tag()] {
+					commands = append(commands, Together{h, []Step{{command(Header{})}}})
+				}
+				for _, c := range commands {
 					if err := do(t, s, c); model.CodeOf(err) != model.CodeForbidden {
 						t.Errorf("%T by %s: %v", c, who, err)
 					}
 				}
 			}
 			// Other subscriptions of the profile, and other profiles, stay open to the editor.
-			mustDo(t, s, ReplaceSubscription{h, plain("own")}, UpdateProfile{h, "default", "q", model.ProfilePatch{Paused: model.Some(true)}})
+			mustDo(t, s, ReplaceSubscription{h, plain("own")}, UpdateProfile{h, "default", "q", model.ProfilePatch{Paused: model.Some(true)}},
+				RotateSigning{Header: h, Account: "default", ProfileID: "q"},
+				UpdateSecurity{Header: h, Account: "default", ID: "t", Patch: model.SecurityPatch{Username: model.Some("other")}})
 			h.By = model.Actor{Name: "key:holder", AdminEvents: true}
 			mustDo(t, s, command(h))
 		})

@@ -125,6 +125,7 @@ func (c CreateSubscription) apply(t *txn) (any, error) {
 		refs.ProfileID, refs.SecurityID = np.Profile.ID, t.insertProfile(np)
 	}
 	isolateListener(t, &s)
+	endCustomerLinks(t, s)
 	insert(t, subscriptions, &s)
 	t.recount(s.Channel, nil, &s)
 	t.relink(refProfile, s.Account, s.Channel+"\x00"+s.ID, "", s.ProfileID)
@@ -134,7 +135,7 @@ func (c CreateSubscription) apply(t *txn) (any, error) {
 // mayTouch refuses to create, change or delete a subscription to the notices of all accounts, unless
 // the actor had admin:events in its request and its key or user still has it.
 //
-// INV fsm-all-accounts-guarded: nobody else changes such a subscription or its profile.
+// INV fsm-all-accounts-guarded: nobody else changes such a subscription, its profile or the secrets of that.
 func mayTouch(t *txn, s model.Subscription) error {
 	if !s.AllAccounts {
 		return nil
@@ -150,6 +151,16 @@ func mayTouch(t *txn, s model.Subscription) error {
 func mayTouchProfile(t *txn, p model.Profile) error {
 	for row := range subscriptions.referring(t.tx, refProfile, p.Account, p.ID, model.ChannelNotices) {
 		if s := decodeRow[model.Subscription](subscriptions.rows, row); s.AllAccounts {
+			return mayTouch(t, s)
+		}
+	}
+	return nil
+}
+
+// mayTouchSecurity is mayTouchProfile for the profiles that use authentication settings.
+func mayTouchSecurity(t *txn, settings model.Security) error {
+	for s := range toAllAccounts(t.tx, settings.Account) {
+		if p, _ := t.referredProfile(s); p.SecurityID == settings.ID {
 			return mayTouch(t, s)
 		}
 	}
@@ -188,6 +199,7 @@ func (c ReplaceSubscription) apply(t *txn) (any, error) {
 		return nil, err
 	}
 	t.relink(refProfile, s.Account, s.Channel+"\x00"+s.ID, old.ProfileID, s.ProfileID)
+	endCustomerLinks(t, s)
 	update(t, subscriptions, &s, old.Meta)
 	t.recount(s.Channel, &old, &s)
 	return model.Refs{SubscriptionID: s.ID, ProfileID: p.ID, SecurityID: p.SecurityID}, nil

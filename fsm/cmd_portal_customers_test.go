@@ -61,6 +61,40 @@ func TestCustomers_accountOfThePlatform(t *testing.T) {
 	mustDo(t, s, CreatePortalLink{inNameOf("key:maker", epoch), testLink("shop", "c", epoch.Add(time.Hour))})
 }
 
+// Links that were given before the account became the platform's end then, unless they could be given again.
+func TestCustomers_linksEndWithAllAccounts(t *testing.T) {
+	t.Parallel()
+	h := head(epoch)
+	all := model.Subscription{Account: "shop", Channel: model.ChannelNotices, ID: "all", ProfileID: "p", AllAccounts: true}
+	widened := all
+	widened.ID = "own"
+	for name, c := range map[string]Command{"created": CreateSubscription{h, all, nil}, "widened": ReplaceSubscription{h, widened}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := withBackend(t, model.ScopeAdminCustomers)
+			mustDo(t, s, CreateAccount{h, testAccount("shop2")}, CreateKey{h, testKey("shop", "own", model.ScopeAccountsManage, model.ScopeEventsRead, model.ScopeSubscriptionsManage)},
+				linkOfBackend("shop", "open", model.ScopeEventsRead), UsePortalLink{inNameOf("portal:open", epoch), "shop", "open"},
+				linkOfBackend("shop", "unused", model.ScopeEventsRead), linkOfBackend("shop2", "elsewhere", model.ScopeEventsRead),
+				CreatePortalLink{inNameOf("key:own", epoch), testLink("shop", "own", epoch.Add(time.Hour))},
+				CreateSubscription{h, model.Subscription{Account: "shop", Channel: model.ChannelNotices, ID: "own"}, &NewProfile{Profile: testProfile("shop", "p")}})
+			check := func(when string, customers bool) {
+				t.Helper()
+				for id, want := range map[string]bool{"open": customers, "unused": customers, "elsewhere": true, "own": true, "l": true} {
+					if _, err := s.PortalLink(id, epoch); (err == nil) != want {
+						t.Errorf("%s, the link %s: %v; want it to hold: %t", when, id, err, want)
+					}
+				}
+			}
+			if err := do(t, s, Together{h, []Step{{c}, {DeleteProfile{Account: "shop", ID: "none"}}}}); err == nil {
+				t.Fatal("a profile that is not there was deleted")
+			}
+			check("after a refused change", true)
+			mustDo(t, s, c)
+			check("afterwards", false)
+		})
+	}
+}
+
 // INV fsm-portal-link-follows-creator: a customer's link lasts as long as its key has
 // admin:customers, by name or within admin:accounts.
 func TestCustomers_linkFollowsKey(t *testing.T) {

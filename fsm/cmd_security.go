@@ -113,6 +113,9 @@ func (c UpdateSecurity) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := mayTouchSecurity(t, old); err != nil {
+		return nil, err
+	}
 	if c.IfUpdatedIndex != 0 && c.IfUpdatedIndex != old.UpdatedIndex {
 		return nil, model.Errorf(model.CodeConflict, "the authentication setting %s was changed by another request", c.ID)
 	}

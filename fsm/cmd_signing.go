@@ -73,6 +73,9 @@ func (c SupplySigning) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := mayTouchProfile(t, p); err != nil {
+		return nil, err
+	}
 	if p.Signing, p.PreviousSigningSecret, err = c.next(t, p.SigningOwner()); err != nil {
 		return nil, err
 	}

@@ -24,6 +24,9 @@ func (r *reference) rotate(c RotateSigning, level uint64, next model.Sealed) mod
 	if r.level < level {
 		return model.CodeConflict
 	}
+	if r.guards(c.By, c.Account, func(p string) bool { return p == c.ProfileID }) {
+		return model.CodeForbidden
+	}
 	code := r.ofSigning(c.Account, c.ProfileID)
 	if code == "" {
 		r.supply(c.Account, c.ProfileID, next)

@@ -213,6 +213,11 @@ func (r *reference) holdsAdminEvents(by model.Actor) bool {
 	return by.Name == model.SystemActor || by.AdminEvents && r.keys[id].admin
 }
 
+// guards reports whether a profile that is affected has a subscription that the actor may not touch.
+func (r *reference) guards(by model.Actor, account string, affected func(profile string) bool) bool {
+	return !r.holdsAdminEvents(by) && count(r.subs, func(k [3]string, p string) bool { return k[0] == account && affected(p) && r.allAccounts(k) }) > 0
+}
+
 func (r *reference) run(c Command) model.Code {
 	switch c := c.(type) {
 	case CreateSubscription:
@@ -280,7 +285,7 @@ func (r *reference) run(c Command) model.Code {
 		if !ok {
 			return model.CodeNotFound
 		}
-		if count(r.subs, func(k [3]string, p string) bool { return k[0] == c.Account && p == c.ID && r.allAccounts(k) }) > 0 && !r.holdsAdminEvents(c.By) {
+		if r.guards(c.By, c.Account, func(p string) bool { return p == c.ID }) {
 			return model.CodeForbidden
 		}
 		if c.Patch.WindowSize.Value != 0 && c.Patch.WindowSize.Value < model.MinWindowSize {
@@ -317,6 +322,9 @@ func (r *reference) run(c Command) model.Code {
 		t, ok := r.security[id]
 		if !ok {
 			return model.CodeNotFound
+		}
+		if r.guards(c.By, c.Account, func(p string) bool { return r.profiles[[2]string{c.Account, p}][0] == c.ID }) {
+			return model.CodeForbidden
 		}
 		to := t
 		c.Patch.Type.ApplyTo(&to)
