@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+
+	"example.com/belfry/fsm/model"
 )
 
 // family is the shape of the payloads of some events. {id}, {channel} and
@@ -36,11 +38,11 @@ var families = []family{
 	},
 	{
 		"BELFRY", "certificate.expiring",
-		`{"certificateId":"{id}","validUntil":"2026-01-05T10:00:00Z"}`,
+		`{"certificateId":"{id}","issuedTo":"CN=Example","serialNumber":"1","validUntil":"2026-01-05T10:00:00Z","days":30}`,
 	},
 	{
 		"BELFRY", "profile.disabled",
-		`{"profileId":"{id}","at":"2026-01-05T10:00:00Z","outcome":"gone","statusCode":410,"error":""}`,
+		`{"profileId":"{id}","reason":"` + model.ReasonGone + `"{test gone}}`,
 	},
 	{
 		"BELFRY", "destination.recovered",
@@ -205,7 +207,7 @@ func made(channel, name, id string, w wording) json.RawMessage {
 	participle := strings.TrimSuffix(name, "E") + "ED" // CLICK, UNSUBSCRIBE
 	return json.RawMessage(strings.NewReplacer(
 		"{id}", id, "{channel}", inText(channel), "{event}", inText(name), "{participle}", inText(participle),
-		"{test-id}", w.id, "{test_name}", w.name, "{test sender}", w.sender, "{test text}", w.text,
+		"{test-id}", w.id, "{test_name}", w.name, "{test sender}", w.sender, "{test text}", w.text, "{test gone}", w.gone,
 	).Replace(families[i].payload))
 }
 

@@ -95,17 +95,22 @@ func Of(c *model.Catalogue, channel, name string) json.RawMessage {
 // hand-written one with another id, or one made by its family. It is the same
 // for the same event each time. An event of no catalogue gets one too.
 func Payload(channel, name string) json.RawMessage {
-	return worded(channel, name, channel+"-"+name, wording{"belfry-test", "belfry_test", "Belfry", "A test of belfry"})
+	return worded(channel, name, channel+"-"+name, wording{
+		"belfry-test", "belfry_test", "Belfry", "A test of belfry", `,"at":"2026-01-05T10:00:00Z","outcome":"gone","statusCode":410,"error":""`,
+	})
 }
 
 // Example is like [Payload], but its values do not name the product. It documents an event type for a
 // platform's customers.
 func Example(channel, name string) json.RawMessage {
-	return worded(channel, name, name, wording{"test", "test", "Example", "A test"})
+	return worded(channel, name, name, wording{"test", "test", "Example", "A test", ""})
 }
 
 // wording has the fictional values by which a payload says that it is a test.
-type wording struct{ id, name, sender, text string }
+type wording struct {
+	id, name, sender, text string
+	gone                   string // members that released test events of profile.disabled have, and real ones lack
+}
 
 // worded returns the payload of an event, with an id that is made of subject.
 func worded(channel, name, subject string, w wording) json.RawMessage {
