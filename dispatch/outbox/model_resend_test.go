@@ -247,6 +247,7 @@ func TestModel_counts(t *testing.T) {
 			m.job.Filter.Status, m.job.Tally, m.job.Skipped.NotKept = "", event.TallyLater, 7
 		} else if n%4 == 1 {
 			m.job.Filter = event.DeadFilter{Recover: true, ProfileID: "p"}
+			m.job.Replayed, m.job.Recovered.Waiting = n%3, n%3
 		}
 		d.apply(&StartReplay{At: testEpoch, Job: m.job})
 		for i := range 12 {

@@ -35,7 +35,7 @@ type Revive struct {
 // returns the job as it is by then, and so does a recovery within doubleClick.
 type StartReplay struct {
 	At  time.Time       // the proposer's clock; Apply forces it monotonic
-	Job event.ReplayJob // ID, Account, Filter, Rate, CreatedBy, Total, ConfigIndex, and what it is known to lack
+	Job event.ReplayJob // ID, Account, Filter, Rate, CreatedBy, Total, Recovered.Waiting, ConfigIndex, and what it is known to lack
 }
 
 // CancelReplay is the command that ends a replay job. Its answer is the job; a
@@ -103,7 +103,8 @@ func (st *state) startReplay(c *StartReplay) (event.ReplayJob, *model.Error) {
 	j := &replay{job: c.Job, number: st.nextOrder}
 	st.nextOrder++
 	j.job.CreatedAt, j.job.FinishedAt = fromNano(st.dead.last), time.Time{}
-	j.job.State, j.job.Replayed, j.job.Recovered = event.ReplayRunning, 0, event.Recovery{}
+	waiting := c.Job.Recovered.Waiting // these are queued already
+	j.job.State, j.job.Replayed, j.job.Recovered = event.ReplayRunning, waiting, event.Recovery{Waiting: waiting}
 	st.replays[account] = append(st.replays[account], j)
 	st.markReplay(j)
 	if jobs := st.replays[account]; len(jobs) > event.MaxReplays {

@@ -276,10 +276,8 @@ func (r *runner) release(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.woken, r.left = n > 0, r.job.Total-n
-	first := outbox.Resend{Step: outbox.Step{To: released}}
-	first.Step.Recovery.Elsewhere.Waiting = n
-	return r.propose(ctx, &first)
+	r.woken, r.left = n > 0, r.job.Total-r.job.Replayed
+	return r.propose(ctx, &outbox.Resend{Step: outbox.Step{To: released}})
 }
 
 // addMissed is fill for a recovery.

@@ -234,6 +234,21 @@ func TestRecovery_once(t *testing.T) {
 	}
 }
 
+// What waits at the start is counted, also if it goes out before the first step.
+func TestRecovery_waitingAtStart(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newRecoverer(t, "a")
+		c.hold("e", 1, 2, event.StatusRetrying, "s")
+		c.start("j")
+		c.groups.Must(0, &outbox.Settle{At: time.Now(), Settlements: []outbox.Settlement{{DeliveryID: "d-e", Partition: profileLane("a", "p").Partition, Status: event.StatusDelivered, Attempt: 2}}})
+		c.lead(t, 0, time.Minute)
+		if job := c.state("j"); job.State != event.ReplayDone || job.Recovered != (event.Recovery{Waiting: 1}) || job.Replayed != 1 || job.Total != 1 || c.groups.Set.Store(0).Pending() != 0 {
+			t.Errorf("job: %+v", job)
+		}
+	})
+}
+
 // A recovery leaves a removed dead letter to an earlier replay, which sends it under its old id.
 func TestRecovery_afterReplay(t *testing.T) {
 	t.Parallel()

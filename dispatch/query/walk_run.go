@@ -39,6 +39,7 @@ func (s *Service) startWalk(ctx context.Context, job event.ReplayJob) (event.Rep
 		return event.ReplayJob{}, model.Errorf(model.CodeConflict, "the endpoint %q is disabled: enable it first", c.profile.ID)
 	}
 	w.job.Total = n.Count // its first step corrects the total
+	w.job.Recovered.Waiting = n.Kinds.Waiting
 	w.job.MayRepeat = n.MayRepeat && w.level() >= model.LevelFour
 	return s.job(ctx, w.group, &outbox.StartReplay{At: present(&s.o), Job: w.job})
 }
