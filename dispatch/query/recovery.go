@@ -141,6 +141,8 @@ type need struct {
 	event   outbox.ResentEvent // with a new delivery, or none
 	failed  bool               // else it was never sent
 	removed bool               // the new delivery stands in for a dead letter that is gone
+	// unwanted are the dead letters of the event whose profile or subscriptions were deleted.
+	unwanted []outbox.Delivery
 	// stale: the dead letter has left the outbox since the event was read.
 	stale   bool
 	skipped event.Skipped
@@ -165,6 +167,7 @@ func (n *need) match() (m match) {
 // the profile has one that is pending or delivered.
 func (c *recovery) need(ctx context.Context, w *walk, listed *event.Record) (need, error) {
 	o := &w.s.o
+	var unwanted []outbox.Delivery
 	for i := range listed.Deliveries {
 		d := &listed.Deliveries[i]
 		if d.ProfileID != c.profile.ID {
@@ -175,11 +178,16 @@ func (c *recovery) need(ctx context.Context, w *walk, listed *event.Record) (nee
 			return need{}, err
 		case !ok && d.Held && d.Status == event.StatusDead:
 			return need{letter: &outbox.Delivery{ID: d.DeliveryID}, failed: true, stale: true}, nil
-		case ok && held.Status == event.StatusDead && held.AcceptedAt.Equal(listed.AcceptedAt) && o.Deliveries.Orphaned(&held) == "":
+		case !ok || held.Status != event.StatusDead || !held.AcceptedAt.Equal(listed.AcceptedAt):
+		case o.Deliveries.Orphaned(&held) == "":
 			return c.replay(w, listed, d, &held)
+		default:
+			unwanted = append(unwanted, held)
 		}
 	}
-	return c.anew(ctx, w, listed)
+	n, err := c.anew(ctx, w, listed)
+	n.unwanted = unwanted
+	return n, err
 }
 
 // replay is need for an event with a dead letter that can be replayed.
@@ -302,6 +310,7 @@ func (r *runner) addMissed(ctx context.Context, x *step, rec *event.Record) (fit
 		if x.first = cmp.Or(x.first, t); n.failed {
 			x.Step.Recovery.Failed = append(x.Step.Recovery.Failed, t.DeliveryID)
 		}
+		x.unwanted = append(x.unwanted, n.unwanted...)
 	}
 	return true, nil
 }
@@ -322,6 +331,22 @@ func (r *runner) addLetter(x *step, rec *event.Record, held *outbox.Delivery) (f
 	x.Step.Replayed++
 	x.first = cmp.Or(x.first, &held.Target)
 	return true, nil
+}
+
+// dropUnwanted replays the dead letters for which a committed step has made new deliveries. Nothing wants
+// them any more, so they are dropped and no longer count as failed.
+func (r *runner) dropUnwanted(ctx context.Context, x *step) error {
+	byGroup := map[int][]string{}
+	for i := range x.unwanted {
+		d := &x.unwanted[i]
+		byGroup[d.Group] = append(byGroup[d.Group], d.ID)
+	}
+	for group, ids := range byGroup {
+		if _, err := r.s.propose(ctx, group, &outbox.Revive{At: r.s.o.Now(), Account: r.job.Account, IDs: ids}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // countRevived counts the dead letters of another event group that the step has replayed.

@@ -164,6 +164,7 @@ func TestRecovery_selects(t *testing.T) {
 		c.hold("dead, subscribed anew", 4, 5, event.StatusDead, "deleted")
 		want := []string{
 			"old, removed", "old, dropped", "first to fail", "at the border", "by mail", "another's", "removed", "removed, and matches no more", "dead", "dead, subscribed anew",
+			"dead, subscribed anew", // its old delivery, which the dispatcher drops
 		}
 
 		c.hold("dead, caught up", 6, 7, event.StatusDead, "s")
@@ -193,7 +194,7 @@ func TestRecovery_selects(t *testing.T) {
 		if ids := c.sent[2].Copies[0].Target.SubscriptionIDs; !slices.Equal(ids, []string{"s", "twin"}) {
 			t.Errorf("%s is for %q", c.sent[2].Event.ID, ids)
 		}
-		if n := c.count(); n.Kinds != (event.Recovery{Waiting: 11}) {
+		if n := c.count(); n.Kinds != (event.Recovery{Waiting: 12}) {
 			t.Errorf("afterwards: %+v", n)
 		}
 	})

@@ -161,6 +161,7 @@ type step struct {
 	outbox.Resend
 	dead     map[int][]string // by event group
 	waiting  map[outbox.LaneKey][]string
+	unwanted []outbox.Delivery // see need.unwanted
 	bytes    int
 	first    *outbox.Target
 	rivalled bool   // see runner.rivalled; from before its events were read
@@ -406,7 +407,7 @@ func (r *runner) commit(ctx context.Context, x *step) error {
 		r.woken = true
 		s.wake(ctx, account, x.first)
 	}
-	return nil
+	return r.dropUnwanted(ctx, x)
 }
 
 // propose completes the last command of a step, and moves the job's position.
