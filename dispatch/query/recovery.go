@@ -229,7 +229,8 @@ func (c *recovery) anew(ctx context.Context, w *walk, listed *event.Record) (n n
 	}
 	lost, at := c.lastEnded(&rec)
 	n.removed = lost.Status == event.StatusDead
-	if n.removed && w.startedBefore(at) || !w.covers(&rec, at) {
+	covered := w.covers(&rec, at)
+	if n.removed && w.startedBefore(at) || !covered && (!n.removed || rec.Erased) {
 		return n, nil
 	}
 	n.failed = n.removed || len(lost.Attempts) > 0
@@ -240,8 +241,12 @@ func (c *recovery) anew(ctx context.Context, w *walk, listed *event.Record) (n n
 	if len(subs) == 0 {
 		subs, err = c.matching(ctx, w, &rec)
 	}
-	if len(subs) > 0 && err == nil {
+	switch {
+	case len(subs) == 0 || err != nil:
+	case covered:
 		n.event, err = c.give(ctx, w, &rec, subs, &n.skipped)
+	default:
+		c.earlier++
 	}
 	return n, err
 }

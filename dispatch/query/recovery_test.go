@@ -180,7 +180,7 @@ func TestRecovery_selects(t *testing.T) {
 		c.job.Filter.To = at(30)
 
 		kinds := event.Recovery{Failed: 6, Waiting: 1, NeverSent: 4}
-		if n := c.count(); n.Kinds != kinds || n.Count != 11 || n.Skipped.Total() != 1 || n.Earlier != 1 || n.MayRepeat || n.More || n.Incomplete {
+		if n := c.count(); n.Kinds != kinds || n.Count != 11 || n.Skipped.Total() != 1 || n.Earlier != 2 || n.MayRepeat || n.More || n.Incomplete {
 			t.Errorf("count: %+v", n)
 		}
 		c.start("j")
