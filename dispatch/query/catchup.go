@@ -48,6 +48,9 @@ type subscriber struct {
 	// steady is since when it has matched the same events, and taking is since when its profile has
 	// also taken them for certain. Zero: a rival may have won them.
 	steady, taking change
+	// resumed is since when it has also been neither disabled nor paused, as far as the clocks tell. Unlike
+	// taking, it stays when the profile is repaired.
+	resumed change
 }
 
 // newCatchUp reads the subscriptions of a job as they are now. CodeNotFound: what it is for does not exist.
@@ -69,10 +72,17 @@ func newCatchUp(o *Options, job *event.ReplayJob) (c *catchUp, err error) {
 	if a.Generation == 0 && (o.HadNamesake == nil || o.HadNamesake(id)) { // else an older event is its own, from a slow clock
 		c.founded = a.CreatedAt
 	}
+	var resumed model.Meta
+	if at := c.profile.ResumedAt; !at.IsZero() {
+		resumed.UpdatedAt = at.Add(maxLead) // it has no config index to overrule a clock
+	}
 	for i := range subs {
 		s := subscriber{Subscription: subs[i]}
 		if s.GroupID == "" && a.Routing != model.RoutingBest {
 			s.steady, s.taking = lastChange(&s.Meta), lastChange(&s.Meta, &c.profile.Meta, &a.Meta)
+			if !c.profile.Halted() {
+				s.resumed = lastChange(&s.Meta, &a.Meta, &resumed)
+			}
 		}
 		c.subs = append(c.subs, s)
 	}
@@ -177,9 +187,11 @@ func (c *catchUp) takes(rec *event.Record) bool {
 }
 
 // subscribers returns the subscriptions in the channel of an event, but for those deleted meanwhile.
+// INV index-platform-apart, also where the index is not asked.
 func (c *catchUp) subscribers(o *Options, rec *event.Record) (subs []*subscriber) {
+	forPlatform := rec.Channel == event.ChannelOperator && strings.HasPrefix(rec.ID, index.PlatformPrefix)
 	for i := range c.subs {
-		if s := &c.subs[i]; s.Channel == rec.Channel && o.Index.AliveAt(c.account, s.Channel, []string{s.ID}, s.UpdatedIndex) {
+		if s := &c.subs[i]; s.Channel == rec.Channel && s.AllAccounts == forPlatform && o.Index.AliveAt(c.account, s.Channel, []string{s.ID}, s.UpdatedIndex) {
 			subs = append(subs, s)
 		}
 	}
@@ -199,7 +211,7 @@ func (c *catchUp) matching(ctx context.Context, w *walk, rec *event.Record) (sub
 		}
 	}
 	if rec.Erased {
-		return slices.DeleteFunc(all, func(s *subscriber) bool { return !s.selects(rec.Name) || !c.knows(rec) && since(s.taking, rec) }), nil
+		return slices.DeleteFunc(all, func(s *subscriber) bool { return !c.mayHaveMatched(s, rec) }), nil
 	}
 	for _, s := range all {
 		filters := index.Filters{Work: w.s.o.Processors.Begin(ctx, c.account, expr.ForPeople)}
@@ -211,6 +223,11 @@ func (c *catchUp) matching(ctx context.Context, w *walk, rec *event.Record) (sub
 		}
 	}
 	return subs, nil
+}
+
+// mayHaveMatched is matching for an erased event.
+func (c *catchUp) mayHaveMatched(s *subscriber, rec *event.Record) bool {
+	return s.selects(rec.Name) && (c.knows(rec) || !since(s.taking, rec) && !since(s.resumed, rec))
 }
 
 // selects reports whether the subscription is for a type of event.

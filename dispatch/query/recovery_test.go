@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -325,6 +326,82 @@ func TestRecovery_configChanges(t *testing.T) {
 			}
 		})
 	}
+}
+
+// An erased event that went to another profile was missed only if this one may have been disabled at the time.
+func TestRecovery_erasedOfOthers(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		resumed  time.Duration // since the event; zero: never
+		disabled bool
+		want     int
+	}{
+		"repaired since":       {},
+		"enabled long before":  {resumed: -maxLead - 1},
+		"enabled just before":  {resumed: -maxLead, want: 1},
+		"enabled since":        {resumed: time.Minute, want: 1},
+		"it is still disabled": {disabled: true, want: 1},
+	} {
+		c := newRecoverer(t, "a")
+		sub := (*c.subs.Load())[0]
+		sub.UpdatedAt = c.since.Add(-time.Hour)
+		c.setSubs(sub)
+		p := model.Profile{ID: "p", Disabled: tc.disabled, Meta: model.Meta{UpdatedAt: c.since.Add(time.Minute)}}
+		if tc.resumed != 0 {
+			p.ResumedAt = c.since.Add(tc.resumed)
+		}
+		c.profile.Store(&p)
+		c.keep("e", to("q", event.StatusDelivered), func(r *event.Record) { r.Erase() })
+		if n := c.count(); n.Skipped.Total() != tc.want || n.Count != 0 {
+			t.Errorf("%s: %+v", name, n)
+		}
+	}
+}
+
+// INV index-platform-apart, also for a notice that is erased, or whose subscription has lost AllAccounts.
+func TestRecovery_platformNotices(t *testing.T) {
+	t.Parallel()
+	for all, want := range map[bool][]string{false: {"own"}, true: {"platform-new", "platform-removed"}} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newRecoverer(t, "a")
+			c.setSubs(model.Subscription{Account: "a", Channel: event.ChannelOperator, ID: "s", ProfileID: "p", AllAccounts: all})
+			notice := func(r *event.Record) { r.Channel, r.Name = event.ChannelOperator, event.NoticeFailing }
+			c.keep("own", notice)
+			c.keep(index.PlatformPrefix+"new", notice)
+			c.keep(index.PlatformPrefix+"removed", notice, forgotten(event.StatusDead, c.since, "s"))
+			c.keep(index.PlatformPrefix+"erased", notice, func(r *event.Record) { r.Erase() })
+			c.start("j")
+			c.lead(t, 0, time.Minute)
+			if job := c.state("j"); !slices.Equal(c.made, want) || job.Skipped.Total() != len(want)-1 {
+				t.Errorf("allAccounts %v: %q by %+v", all, c.made, job)
+			}
+		})
+	}
+}
+
+// INV query-no-record-no-proof: a backup has dead letters and pending deliveries, and no history.
+func TestRecovery_afterRestore(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newRecoverer(t, "a")
+		sub := (*c.subs.Load())[0]
+		sub.UpdatedAt = c.since.Add(-time.Hour)
+		c.setSubs(sub)
+		c.o.Attempts = restored{c.o.Attempts, c.since.Add(10 * time.Minute)}
+		c.keep("sent without a record", to("q", event.StatusDelivered))
+		c.hold("dead", 1, 2, event.StatusDead, "s")
+		c.hold("waiting", 3, 4, event.StatusRetrying, "s")
+		c.keep("since the restore", accepted(c.since.Add(20*time.Minute)))
+		want := event.Recovery{Failed: 1, Waiting: 1, NeverSent: 1}
+		if n := c.count(); n.Kinds != want || !n.MayRepeat || !n.Incomplete {
+			t.Errorf("count: %+v", n)
+		}
+		c.start("j")
+		c.lead(t, 0, time.Minute)
+		if job := c.state("j"); !slices.Equal(c.made, []string{"dead", "since the restore"}) || job.Recovered != want || !job.MayRepeat || !job.Incomplete {
+			t.Errorf("%q by %+v", c.made, job)
+		}
+	})
 }
 
 func TestRecovery_refused(t *testing.T) {
