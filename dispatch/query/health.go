@@ -112,6 +112,7 @@ var troubles = []event.Trouble{event.TroubleDisabled, event.TroubleFailing, even
 type suspect struct {
 	stats.Webhook
 	latest  stats.Latest
+	lost    bool // see losses.has
 	pending int
 	lane    outbox.LaneSurvey // its worst
 	rank    int               // in troubles
@@ -119,12 +120,31 @@ type suspect struct {
 	account standing
 }
 
+// losses reads the dead letters of each account once.
+type losses struct {
+	outbox *outbox.Set
+	now    time.Time
+	held   map[string]map[string]int // by account and destination
+}
+
+// has reports false if the deliveries that a webhook has lost lately are known to be recovered.
+func (l losses) has(w stats.Webhook) bool {
+	if w.ProfileID == "" { // it stands for many destinations
+		return true
+	}
+	if l.held[w.Account] == nil {
+		l.held[w.Account] = l.outbox.DeadByDestination(w.Account)
+	}
+	return l.held[w.Account][profileLane(w.Account, w.ProfileID).Destination] > 0 || l.outbox.DeadCut(w.Account, l.now.Add(-event.HealthWindow))
+}
+
 // suspects returns them worst first.
 func (s *Service) suspects(account string) []*suspect {
 	latest, found := s.o.Stats.Latest(account), map[stats.Webhook]*suspect{}
+	dead := losses{s.o.Outbox, s.o.Now(), map[string]map[string]int{}}
 	for k, l := range latest {
-		if l.Dead > 0 || l.Failing() {
-			found[k] = &suspect{Webhook: k, latest: l}
+		if lost := l.Dead > 0 && dead.has(k); lost || l.Failing() {
+			found[k] = &suspect{Webhook: k, latest: l, lost: lost}
 		}
 	}
 	for l := range s.o.Outbox.Survey(account) {
@@ -190,7 +210,7 @@ func (c *suspect) trouble() event.Trouble {
 		return event.TroublePaused
 	case c.latest.Failing(), c.lane.Retrying && c.latest.Success.IsZero() && c.latest.Passed.IsZero():
 		return event.TroubleFailing
-	case c.lane.Retrying, c.latest.Dead > 0:
+	case c.lane.Retrying, c.lost:
 		return event.TroubleDegraded
 	}
 	return event.TroubleBacklog

@@ -93,6 +93,27 @@ func TestHealth_worstFirst(t *testing.T) {
 	}
 }
 
+func TestHealth_recovered(t *testing.T) {
+	t.Parallel()
+	c := newTwoNodes(t)
+	n1 := c.peers["n1"]
+	settle := func(status event.Status, attempt int) {
+		c.groups.Must(0, &outbox.Settle{At: c.now, Settlements: []outbox.Settlement{{DeliveryID: "a-0", Epoch: 1, Status: status, Attempt: attempt}}})
+	}
+	c.pend("a", 0, 1)
+	settle(event.StatusDead, 1)
+	n1.o.Stats.Deliveries("a", "p", event.StatusDead, 1)
+	n1.o.Stats.Attempt("a", "p", "ok", 0)
+	if h, err := n1.Health("a"); err != nil || h.Degraded != 1 {
+		t.Errorf("with a dead letter: %+v, %v", h, err)
+	}
+	c.groups.Must(0, &outbox.Revive{At: c.now, Account: "a", IDs: []string{"a-0"}})
+	settle(event.StatusDelivered, 2)
+	if h, err := n1.Health("a"); err != nil || h.Degraded != 0 || len(h.Webhooks) > 0 {
+		t.Errorf("once it is delivered: %+v, %v", h, err)
+	}
+}
+
 // nightlyPulls is a configuration in which only the account nightly polls.
 type nightlyPulls struct{ Config }
 
