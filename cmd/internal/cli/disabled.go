@@ -21,23 +21,23 @@ func (r *remote) disabling(x event.WebhookHealth) string {
 		text += " (" + r.showTime(x.DisabledAt) + ")"
 	}
 	if x.DisabledReason == "" {
-		return text + ". New events are skipped, and only a catch-up can send them later."
+		return text + ". New events are skipped; \"belfry recover-events\" can send those that are still kept."
 	}
-	return text + ": " + harmless(x.DisabledReason) + ". Fix its URL and enable it; you can then replay the missed events."
+	return text + ": " + harmless(x.DisabledReason) + ". Fix its URL and enable it; \"belfry recover-events\" then sends the missed events."
 }
 
 // noteSwitch says what follows from a change that disabled or enabled a profile: that events are
-// skipped, or how to replay those that it has missed. The change is made, so it never fails.
+// skipped, or how to recover those that it has missed. The change is made, so it never fails.
 func noteSwitch(ctx context.Context, o *Options, r *remote, c *client.Client, profileID string, enabled bool) {
 	if !enabled {
-		_ = o.note("while profile %s is disabled manually, its new events are skipped, and only a catch-up can send them later; use --paused to keep them", harmless(profileID))
+		_ = o.note("while profile %s is disabled manually, its new events are skipped, and \"belfry recover-events\" can send only those that are still kept; use --paused to keep them", harmless(profileID))
 		return
 	}
 	m, err := c.Missed(ctx, profileID)
 	if err != nil || m.DeadLetters == 0 { // the key may not read events, or the node is older
 		return
 	}
-	command := "belfry replay start --profile " + shellWord(profileID) + " --from " + m.Filter.From.UTC().Format(time.RFC3339Nano)
+	command := "belfry recover-events " + shellWord(profileID) + " --from " + m.Filter.From.UTC().Format(time.RFC3339Nano)
 	if r.account != "" {
 		command += " --account " + shellWord(r.account)
 	}

@@ -7,6 +7,6 @@ func TestUpdate_switchesAProfile(t *testing.T) {
 	_, env := scripted(t, map[string]string{
 		"GET /events/1/profiles/p/missed": `{"deadLetters":680,"filter":{"profileId":"p","from":"2026-11-25T10:00:00.000000007Z"}}`,
 	})
-	run(t, "", env, "update", "profile", "p", "--enabled").expect(t, ExitOK, "(dead letters: 680); to send them, run\n  belfry replay start --profile p --from 2026-11-25T10:00:00.000000007Z\n")
-	run(t, "", env, "update", "profile", "p", "--enabled=false").expect(t, ExitOK, "only a catch-up can send them later; use --paused to keep them")
+	run(t, "", env, "update", "profile", "p", "--enabled").expect(t, ExitOK, "(dead letters: 680); to send them, run\n  belfry recover-events p --from 2026-11-25T10:00:00.000000007Z\n")
+	run(t, "", env, "update", "profile", "p", "--enabled=false").expect(t, ExitOK, `"belfry recover-events" can send only those that are still kept; use --paused to keep them`)
 }

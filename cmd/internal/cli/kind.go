@@ -101,7 +101,7 @@ func kinds() []*kind {
 				{flag: "rate-limit", at: "rateLimit", form: formNumber, help: "maximum requests per second"},
 				{flag: "transform", at: "transform", help: "CEL expression that builds the payload to send"},
 				{flag: "ordering", at: "ordering", help: "delivery order: NONE, KEY or STRICT", values: func() []string { return []string{"NONE", "KEY", "STRICT"} }},
-				{flag: "enabled", at: "enabled", form: formBool, help: "enable deliveries; with --enabled=false, new events are skipped, and only a catch-up can send them later (see --paused)"},
+				{flag: "enabled", at: "enabled", form: formBool, help: "enable deliveries; with --enabled=false, new events are skipped (see --paused, and the command recover-events)"},
 				{flag: "paused", at: "paused", form: formBool, help: "pause deliveries and keep events pending; --paused=false resumes them"},
 				{flag: "description", at: "description", help: "what the profile is for"},
 				{flag: "content-type", at: "webhook.contentType", help: "content `TYPE` of requests, such as application/x-www-form-urlencoded"},
