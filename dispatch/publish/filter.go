@@ -133,6 +133,18 @@ func (s *sifted) refuse(es []*event.Event, account string, why *model.Error) {
 	s.refused = append(s.refused, why)
 }
 
+// failure is the refusal that keeps the events of the other accounts from being accepted, if the request
+// is one that will be repeated or divided; nil: none.
+func (s *sifted) failure() *model.Error {
+	if i := slices.IndexFunc(s.refused, func(e *model.Error) bool { return e.Code == model.CodeTooLarge }); i >= 0 {
+		return s.refused[i]
+	}
+	if len(s.refused) > 0 && slices.ContainsFunc(s.events, func(e *event.Event) bool { return !e.GivenID }) {
+		return s.refused[0] // each repeat would deliver those again
+	}
+	return nil
+}
+
 // match appends the targets of an event to dst.
 func (s *sifted) match(dst []index.Target, e *event.Event) []index.Target {
 	if found, ok := s.targets[e]; ok {

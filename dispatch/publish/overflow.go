@@ -6,8 +6,13 @@ import (
 	"slices"
 	"strconv"
 
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
 )
+
+// maxPartsExcess is how many deliveries beyond its backlog limit an account may get from the parts of a
+// request that began below it.
+const maxPartsExcess = 8 * MaxTargets
 
 // shares reports the pending deliveries of destinations. It is an outbox.Set.
 type shares interface {
@@ -22,12 +27,15 @@ type shares interface {
 //
 // INV publish-destinations-independent: a destination that accepts nothing does
 // not keep events from others.
-func (g *admission) spill(s *proposal, of shares) error {
+//
+// INV publish-parts-share-backlog: once a part of a request has deliveries, no
+// backlog refuses the rest.
+func (g *admission) spill(s *proposal, of shares, request *parts) error {
 	full := map[outbox.LaneKey]bool{} // those of other accounts are not full
 	var refusal error
 	for _, p := range partsOf(len(s.events), func(i int) string { return s.events[i].Event.Account }) {
 		own, share := g.shareOf(p.account)
-		if own < min(share, g.MaxAccountBacklog) {
+		if excess := own - min(share, g.MaxAccountBacklog); excess < 0 || request.divided() && request.roomy[p.account] && excess < maxPartsExcess {
 			continue
 		}
 		keys, targets := s.lanes(p.account)
@@ -45,7 +53,7 @@ func (g *admission) spill(s *proposal, of shares) error {
 	if refusal == nil {
 		return nil
 	}
-	if !s.goesBeyond(full) {
+	if !s.goesBeyond(full) && (request == nil || !request.stored) {
 		return refusal
 	}
 	for i := range s.events {
@@ -58,6 +66,16 @@ func (g *admission) spill(s *proposal, of shares) error {
 		}
 	}
 	return nil
+}
+
+// roomy reports for each account of the events whether it is below the limit of its backlog.
+func (g *admission) roomy(es []*event.Event) map[string]bool {
+	below := map[string]bool{}
+	for _, p := range partsOf(len(es), func(i int) string { return es[i].Account }) {
+		own, share := g.shareOf(p.account)
+		below[p.account] = own < min(share, g.MaxAccountBacklog)
+	}
+	return below
 }
 
 // goesBeyond reports whether the request has a delivery to a destination that

@@ -1,15 +1,19 @@
 package publish
 
 import (
+	"context"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
+	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
 
@@ -62,12 +66,77 @@ func TestPublishInParts(t *testing.T) {
 
 // INV publish-partial-is-unknown.
 func TestPublishInParts_laterPartFails(t *testing.T) {
-	atDesk(t, func(d *desk) { d.fanOut(); d.opts.Admission.MaxAccountBacklog = 100 }, func(d *desk) {
+	atDesk(t, func(d *desk) {
+		d.fanOut()
+		d.opts.Refresh = func(context.Context) error {
+			if d.store.Backlog("acme") > 0 {
+				return unavailable("there is no leader")
+			}
+			return nil
+		}
+	}, func(d *desk) {
 		d.raise(model.LevelFour)
 		_, err := d.p.PublishInParts(d.t.Context(), numbered(tooMany))
 		d.wantError(err, model.CodeUnknownOutcome)
 		d.wantCounted(outcomeAccepted, tooMany/2)
 		d.wantCounted(outcomeRefused, tooMany-tooMany/2)
+	})
+}
+
+// INV publish-parts-share-backlog: else each repeat would deliver the first part again, and fail again.
+func TestPublishInParts_backlog(t *testing.T) {
+	atDesk(t, func(d *desk) { d.fanOut(); d.opts.Admission.MaxAccountBacklog = 100 }, func(d *desk) {
+		d.raise(model.LevelFour)
+		d.subscribeIn("other", "s", "p")
+		full := slices.Repeat([]*event.Event{sms("DELIVERY", "", `{}`)}, tooMany)
+		if _, err := d.p.PublishInParts(d.t.Context(), full); err != nil {
+			d.t.Fatalf("the request that crosses the limit: %v", err)
+		}
+		d.wantOutbox(tooMany*fanOut, 0)
+		_, err := d.p.PublishInParts(d.t.Context(), full)
+		d.wantError(err, model.CodeLimit)
+		if _, err := d.p.PublishInParts(d.t.Context(), append([]*event.Event{smsOf("other", "", `{}`)}, full...)); err != nil {
+			d.t.Fatalf("a request whose first part also goes elsewhere: %v", err)
+		}
+		d.wantPendingOf("other", 1)
+		d.wantPendingOf("acme", tooMany*fanOut)
+	})
+}
+
+func TestAdmission_partsExcess(t *testing.T) {
+	t.Parallel()
+	for excess, overflow := range map[int]int{maxPartsExcess - 1: 0, maxPartsExcess: 1} {
+		g := newAdmission(Admission{MaxAccountBacklog: 100, MaxBacklog: DefaultMaxBacklog}, fakeBacklog{"me": 100 + excess})
+		s := &proposal{events: []outbox.AcceptedEvent{{Event: event.Event{Account: "me"}, Targets: []outbox.Target{{ProfileID: "p"}}}}}
+		err := g.spill(s, fakeShares{"me": {"p": 100 + excess}}, &parts{roomy: map[string]bool{"me": true}, stored: true})
+		if err != nil || s.overflow != overflow {
+			t.Errorf("%d beyond the limit: %d deliveries overflow, %v", excess, s.overflow, err)
+		}
+	}
+}
+
+// The request will be repeated, so other accounts' events go on only if their ids keep them from arriving twice.
+func TestPublishInParts_overItsShare(t *testing.T) {
+	t.Run("without an id", func(t *testing.T) { publishBesideFilters(t, "", model.CodeLimit, 0) })
+	t.Run("with one", func(t *testing.T) { publishBesideFilters(t, "s1", model.CodeUnknownOutcome, 1) })
+}
+
+func publishBesideFilters(t *testing.T, id string, code model.Code, pending int) {
+	t.Helper()
+	atDesk(t, func(d *desk) { d.opts.Processors = expr.NewProcessors(1, nil) }, func(d *desk) {
+		d.filter("big", `payload.l.exists(i, i == 1)`, 1)
+		d.subscribeIn("small", "s", "p")
+		go func() {
+			w := d.opts.Processors.Begin(d.t.Context(), "other", expr.ForPeople)
+			w.Check(held(expr.MaxWait + time.Second))
+			w.End()
+		}()
+		synctest.Wait()
+		_, err := d.p.PublishInParts(d.t.Context(), []*event.Event{smsOf("small", id, `{}`), smsOf("big", "", `{"l":[`+strings.Repeat("0,", expr.FreeSteps)+`1]}`)})
+		d.wantRefusal(err, code, `account "big"`, "/1/accountId")
+		d.wantPendingOf("small", pending)
+		d.wantCounted(outcomeRefused, 2-pending)
+		time.Sleep(2 * time.Second) // virtual: the turn ends
 	})
 }
 

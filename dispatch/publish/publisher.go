@@ -275,14 +275,15 @@ func New(o Options) (*Publisher, error) {
 // the client can be sent again. If an account is refused because of its filters,
 // the events of the others are accepted, and the error, CodeUnknownOutcome, says so.
 func (p *Publisher) Publish(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
-	return p.publishPart(ctx, es, whole)
+	return p.publishPart(ctx, es, nil)
 }
 
 // PublishInParts is Publish for a caller that cannot split its events. In place of CodeTooLarge they
 // are accepted in several parts, in their order. If a part fails after an earlier one was accepted,
-// the error is CodeUnknownOutcome.
+// the error is CodeUnknownOutcome. An account that is refused because of its filters fails the events
+// of the others too, unless all of those have an id given by the client.
 func (p *Publisher) PublishInParts(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
-	return p.publishPart(ctx, es, divisible)
+	return p.publishPart(ctx, es, &parts{})
 }
 
 // CountUnpublished counts events that were not given to Publish: those that were rejected, and the
@@ -292,41 +293,47 @@ func (p *Publisher) CountUnpublished(rejected, refused int) {
 	p.metrics.events.WithLabelValues(outcomeRefused).Add(float64(refused))
 }
 
-// portion says how events relate to their request.
-type portion int
+// parts is what the parts of one request have in common. It is nil for a request that must stay together.
+type parts struct {
+	// roomy has the accounts that were below their backlog limit when the request was divided; nil: it
+	// is still whole.
+	roomy map[string]bool
+	// stored: an earlier part has deliveries, which a repeat of the request could double.
+	stored bool
+}
 
-const (
-	whole     portion = iota // all of it, which must stay together
-	divisible                // all of it
-	divided                  // some of it, and admitted already
-)
+func (of *parts) divided() bool { return of != nil && of.roomy != nil }
 
 // publishHalves publishes events that are too many for one log entry, or for the filters of an account.
 //
 // INV publish-parts-admitted-once: the parts of a request use its rate once.
-func (p *Publisher) publishHalves(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
+func (p *Publisher) publishHalves(ctx context.Context, es []*event.Event, of *parts) ([]event.Receipt, error) {
+	if !of.divided() {
+		of.roomy = p.admission.roomy(es)
+	}
 	half := len(es) / 2
-	first, err := p.publishPart(ctx, es[:half], divided)
+	first, err := p.publishPart(ctx, es[:half], of)
 	if err != nil {
 		p.CountUnpublished(0, len(es)-half)
 		return nil, err
 	}
-	second, err := p.publishPart(ctx, es[half:], divided)
+	of.stored = of.stored || slices.ContainsFunc(first, func(r event.Receipt) bool { return r.Deliveries > 0 })
+	second, err := p.publishPart(ctx, es[half:], of)
 	if err != nil {
 		return nil, partlyAccepted(err)
 	}
 	return append(first, second...), nil
 }
 
-func (p *Publisher) publishPart(ctx context.Context, es []*event.Event, of portion) ([]event.Receipt, error) {
+func (p *Publisher) publishPart(ctx context.Context, es []*event.Event, of *parts) ([]event.Receipt, error) {
 	begin := time.Now()
 	s := sifted{events: es}
 	receipts, deliveries, err := p.publish(ctx, &s, of)
-	if of != whole && len(es) > 1 && model.CodeOf(err) == model.CodeTooLarge {
+	if of != nil && len(es) > 1 && model.CodeOf(err) == model.CodeTooLarge {
 		s.took *= 2 // the filters of the halves need as long again
 		ctx, cancel := s.extend(ctx)
 		defer cancel()
-		return p.publishHalves(ctx, es)
+		return p.publishHalves(ctx, es, of)
 	}
 	refused := len(es) - len(s.events)
 	es = s.events
@@ -409,7 +416,7 @@ func (p *Publisher) Current() error {
 }
 
 // publish also returns the number of new deliveries.
-func (p *Publisher) publish(ctx context.Context, s *sifted, of portion) ([]event.Receipt, int, error) {
+func (p *Publisher) publish(ctx context.Context, s *sifted, of *parts) ([]event.Receipt, int, error) {
 	if ctx.Err() != nil {
 		return nil, 0, unavailable("the request ended before its events were processed").WithCause(ctx.Err())
 	}
@@ -428,16 +435,14 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of portion) ([]event
 			e.CloudEventID = "" // not every node could read it, nor this one after a downgrade
 		}
 	}
-	if of != divided {
+	if !of.divided() {
 		if err := p.admission.admit(s.events, strict); err != nil {
 			return nil, 0, err
 		}
 	}
 	*s = p.sift(ctx, s.events)
-	for _, why := range s.refused {
-		if of != whole && why.Code == model.CodeTooLarge {
-			return nil, 0, why // before the other accounts' events are accepted
-		}
+	if why := s.failure(); why != nil && of != nil {
+		return nil, 0, why
 	}
 	s.logged = p.opts.Groups.LogTime()
 	ctx, cancel := s.extend(ctx)
@@ -447,7 +452,7 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of portion) ([]event
 		return nil, 0, err
 	}
 	if !strict && len(q.propose.events) > 0 {
-		if err := p.admission.spill(q.propose, p.opts.Groups); err != nil {
+		if err := p.admission.spill(q.propose, p.opts.Groups, of); err != nil {
 			return nil, 0, err
 		}
 	}
