@@ -6,7 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
+	"net/url"
+	"strings"
 	"sync"
 	"time"
 
@@ -243,11 +244,8 @@ func (p *Publisher) post(batch []queued) {
 			batch = p.expire(batch, err)
 			later = len(batch) > 0 && p.c.wait(p.ctx, round, err)
 		}
-		// One event may be why all were refused, and all may be more than an account may
-		// send at once.
-		apart := code != model.CodeUnavailable && code != model.CodeUnknownOutcome && code != model.CodeUnauthorized && code != model.CodeInternal
 		switch {
-		case apart && len(batch) > 1 && p.ctx.Err() == nil:
+		case smallerMayPass(err) && len(batch) > 1 && p.ctx.Err() == nil:
 			half := len(batch) / 2
 			p.post(batch[:half])
 			p.post(batch[half:])
@@ -261,19 +259,33 @@ func (p *Publisher) post(batch []queued) {
 	}
 }
 
-// send makes one round over the nodes.
+// smallerMayPass reports whether a refusal may be due to one event of a batch, or to its size. Nodes of
+// release 0.3 and earlier refuse all events for an invalid one.
+func smallerMayPass(err error) bool {
+	code := model.CodeOf(err)
+	if e, ok := errors.AsType[*model.Error](err); ok && code == model.CodeUnavailable {
+		return len(e.Fields) > 0 // such as an event whose type comes with an upgrade
+	}
+	return code != model.CodeUnknownOutcome && code != model.CodeUnauthorized && code != model.CodeInternal
+}
+
+// send makes one round over the nodes. An event that is alone is posted strictly, so that it fails
+// instead of holding up the queue until an upgrade.
 func (p *Publisher) send(batch []queued) ([]Receipt, error) {
 	raw := make([][]byte, len(batch))
 	for i, q := range batch {
 		raw[i] = q.raw
 	}
 	body := append(append([]byte("["), bytes.Join(raw, []byte(","))...), ']')
-	var out Receipts
-	err := p.c.do(p.ctx, call{method: http.MethodPost, path: eventsPath, raw: body, contentType: "application/json", out: &out, named: true, repeatable: true})
-	if err == nil && len(out.Events) != len(batch) {
-		err = model.Errorf(model.CodeInternal, "sent %d events, but the server returned %d receipts", len(batch), len(out.Events))
+	var query url.Values
+	if len(batch) > 1 {
+		query = leniently()
 	}
-	return out.Events, err
+	receipts, err := p.c.publish(p.ctx, call{raw: body, contentType: "application/json", named: true, repeatable: true}, query)
+	if err == nil && len(receipts) != len(batch) {
+		err = model.Errorf(model.CodeInternal, "sent %d events, but the server returned %d receipts", len(batch), len(receipts))
+	}
+	return receipts, err
 }
 
 // expire gives up the events whose time is over; they are in the order in which they
@@ -289,8 +301,21 @@ func (p *Publisher) expire(batch []queued, err error) []queued {
 
 func (p *Publisher) settle(q queued, r Receipt, err error) {
 	p.bytes.Release(weight(q.raw))
-	if err == nil && r.Conflict {
-		err = model.Errorf(model.CodeConflict, "the eventId %s belongs to another event", r.EventID)
+	switch {
+	case r.Conflict:
+		r.Status, err = event.Duplicate, model.Errorf(model.CodeConflict, "the eventId %s belongs to another event", r.EventID)
+	case r.Status == event.Rejected:
+		r, err = Receipt{}, rejection(r)
 	}
 	q.done(r, err)
+}
+
+// rejection is the error that a rejected event would get if it were posted alone.
+func rejection(r Receipt) error {
+	field := "/0" + r.Field
+	e := &model.Error{Code: model.CodeInvalid, Message: field + ": " + r.Reason, Fields: []model.FieldError{{Field: field, Message: r.Reason}}}
+	if r.Field == "" && strings.HasPrefix(r.Reason, "is larger than") {
+		e.Code = model.CodeTooLarge
+	}
+	return e
 }

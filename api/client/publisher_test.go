@@ -7,7 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -27,6 +29,7 @@ type taker struct {
 	requests int
 	taken    []string // ids in the order in which they were accepted
 	seen     map[string]bool
+	rejected map[string]Receipt // what a lenient post answers for these ids
 }
 
 func (n *taker) RoundTrip(req *http.Request) (*http.Response, error) {
@@ -52,7 +55,10 @@ func (n *taker) RoundTrip(req *http.Request) (*http.Response, error) {
 		var out Receipts
 		for _, id := range ids {
 			receipt := Receipt{EventID: id, Status: event.Accepted}
-			if n.seen[id] {
+			if r, ok := n.rejected[id]; ok && req.URL.Query().Get("handling") == "lenient" {
+				r.EventID, r.Status = id, event.Rejected
+				receipt = r
+			} else if n.seen[id] {
 				receipt.Status = event.Duplicate
 			} else {
 				n.taken = append(n.taken, id)
@@ -128,6 +134,13 @@ func TestPublisher(t *testing.T) {
 		"one is refused": {requests: 20, refused: "e117", code: model.CodeInvalid, fault: func(_ int, _ string, ids []string) reply {
 			return map[bool]reply{true: refuse(400, model.CodeInvalid)}[strings.Contains(fmt.Sprint(ids), "e117")]
 		}},
+		"one awaits an upgrade": {requests: 40, refused: "e117", code: model.CodeInvalid, fault: func(_ int, _ string, ids []string) reply {
+			r := reply{status: 503, body: `{"code":"unavailable","errors":[{"pointer":"/1/channel"}]}`}
+			if len(ids) == 1 {
+				r = refuse(400, model.CodeInvalid)
+			}
+			return map[bool]reply{true: r}[slices.Contains(ids, "e117")]
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -155,6 +168,35 @@ func TestPublisher(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestPublisher_rejected: a node that rejects events one by one sees each of them once.
+func TestPublisher_rejected(t *testing.T) {
+	t.Parallel()
+	large, err := event.DecodeEach([]byte(`[{"user":"u"}]`), event.FormJSON, event.Options{MaxEventBytes: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		p, n, got := newPublisher(t, PublisherOptions{}, nil)
+		n.rejected = map[string]Receipt{
+			"wrong": {Field: "/user", Reason: "must be a string"},
+			"large": {Field: large.Faults[0].Pointer, Reason: large.Faults[0].Reason},
+			"used":  {Field: "/eventId", Reason: "was already used", Conflict: true},
+		}
+		for _, id := range []string{"first", "wrong", "large", "used", "last"} {
+			if err := p.Queue(t.Context(), Event{EventID: id}, got.of(id)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := p.Close(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		codes := map[string]model.Code{"wrong": model.CodeInvalid, "large": model.CodeTooLarge, "used": model.CodeConflict}
+		if n.requests != 1 || !maps.Equal(got.codes, codes) || !maps.Equal(got.status, map[string]int{"ACCEPTED": 2, "DUPLICATE": 1, "": 2}) {
+			t.Errorf("%d requests, errors %v, receipts %v", n.requests, got.codes, got.status)
+		}
+	})
 }
 
 // TestPublisher_waits: one call is one event with an id of its own, and its receipt.
