@@ -171,12 +171,9 @@ func (s *StatusLine) addRefusals(h event.Health, all bool) {
 		}
 	}
 	for _, r := range h.Rejections {
-		c := cause{account: r.Account, name: r.AccountName}
-		if !s.v.InPortal() { // the reason is written for whoever posts the events
-			c.why = format.Sentence(r.Why())
-		}
-		if h.At.Sub(r.LastAt) <= RefusingFor {
-			current = append(current, c)
+		// In the portal it is the platform that posts, and only it can correct an event.
+		if h.At.Sub(r.LastAt) <= RefusingFor && !s.v.InPortal() {
+			current = append(current, cause{r.Account, r.AccountName, format.Sentence(r.Why())})
 		}
 	}
 	if len(current) == 0 || s.refusing {

@@ -68,6 +68,16 @@ func TestStatus(t *testing.T) {
 	}
 }
 
+// A customer can do nothing about the events that the platform posts.
+func TestStatus_portalRejections(t *testing.T) {
+	t.Parallel()
+	h := event.Health{At: fakeapi.Now, Rejections: []event.Rejection{{Account: "bank", LastAt: fakeapi.Now, Field: "/user", Reason: "must be a string"}}}
+	api := fakeapi.New().AsCustomer().Set(fakeapi.HealthRoute, h)
+	if line := consoletest.PortalRequest(t, consoletest.New(t, api), "GET", web.StatePath).Body.String(); !strings.Contains(line, "No failing endpoints") {
+		t.Error(line)
+	}
+}
+
 // In the portal the line speaks of endpoints, and links only to a customer's screens that the link may open.
 func TestStatus_portal(t *testing.T) {
 	t.Parallel()
