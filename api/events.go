@@ -390,6 +390,11 @@ func (h *eventHandler) checkLeniently(r *request, in *submission, body []byte) e
 	if err := r.refresh(); err != nil {
 		return err
 	}
+	if in.form == event.FormNDJSON {
+		if body = forwardedLines(body); len(body) == 0 {
+			return nil
+		}
+	}
 	look := accounts{r: r}
 	err := h.checkEach(&look, in, body)
 	if err == nil && len(in.Faults) > 0 && !r.post.fresh {
@@ -409,6 +414,18 @@ func (h *eventHandler) checkLeniently(r *request, in *submission, body []byte) e
 		}
 	}
 	return err
+}
+
+// forwardedLines drops what a forwarder of files sends besides events: the byte order mark of each file,
+// and batches of blank lines, which it would repeat for ever if they failed.
+func forwardedLines(body []byte) []byte {
+	if len(bytes.TrimLeft(body, " \t\r\n\ufeff")) == 0 {
+		return nil
+	}
+	if marked := []byte("\n\ufeff"); bytes.Contains(body, marked) {
+		return bytes.ReplaceAll(body, marked, marked[:1])
+	}
+	return body
 }
 
 // checkEach decodes the body and finds the fault of each event.
@@ -437,7 +454,7 @@ func (h *eventHandler) checkEach(look *accounts, in *submission, body []byte) (e
 			}
 			wrong[e.Account] = msg
 		}
-		if msg != "" {
+		if msg != "" && !isRepeat(r, o, e) {
 			in.reject(i, "/accountId", msg)
 		} else if fault, err := checkOverride(r, h.urls, e); err != nil {
 			return err
@@ -446,6 +463,12 @@ func (h *eventHandler) checkEach(look *accounts, in *submission, body []byte) (e
 		}
 	}
 	return nil
+}
+
+// isRepeat reports whether an event of a lenient post was accepted before its account was disabled. Its
+// receipt must not say that it is lost.
+func isRepeat(r *request, o event.Options, e *event.Event) bool {
+	return r.post.lenient && e.GivenID && (!r.named.taken || e.Account == r.caller.account) && o.Repeats != nil && o.Repeats(e)
 }
 
 // mediaType is a Content-Type without its parameters; empty: it is malformed.

@@ -167,6 +167,53 @@ func TestLenient_cloudEvents(t *testing.T) {
 	wantLines(t, slices.Sorted(maps.Keys(b.events)), "acme//s 1", "acme//s 3")
 }
 
+// A forwarder joins the lines of several files, and repeats a batch that fails.
+func TestLenient_forwardedLines(t *testing.T) {
+	t.Parallel()
+	h, b := batchesHarness(t)
+	for _, blank := range []string{"", "\r", " \r\n\n\ufeff\n"} {
+		sc := lenientPost(keyFull, typeNDJSON, blank)
+		sc.has = []string{`{"events":[]}`}
+		wantLines(t, sc.receipts(t, h))
+	}
+	files := "\ufeff" + smsWith(`"eventId":"a"`) + "\r\n\ufeff" + smsWith(`"eventId":"b"`)
+	wantLines(t, lenientPost(keyFull, typeNDJSON, files).receipts(t, h), "a ACCEPTED", "b ACCEPTED")
+	b.want(t, 0, 0)
+	h.publish(t, typeNDJSON, "\r\n", 400)
+	h.publish(t, typeNDJSON, files, 400)
+}
+
+// knowing finds the repeats of its events, by their ids alone.
+type knowing struct{ *fakeEvents }
+
+func (k knowing) Repeats(e *event.Event) bool {
+	_, known := k.events[e.Account+"/"+e.ID]
+	return known
+}
+
+func TestLenient_repeatOfDisabledAccount(t *testing.T) {
+	t.Parallel()
+	plane := &knowing{}
+	h, b := batchesHarness(t, func(o *Options) { o.Events = plane })
+	plane.fakeEvents = b.fakeEvents
+	old := smsWith(`"eventId":"old","accountId":"other"`)
+	post := func(query string, want ...string) {
+		t.Helper()
+		sc := lenientPost(keyAdmin, typeNDJSON, old+"\n"+smsWith(`"eventId":"new","accountId":"other"`))
+		sc.url += query
+		wantLines(t, sc.receipts(t, h), want...)
+	}
+	h.must(t, "POST", eventsPath+"?handling=lenient", keyAdmin, old, 202)
+	h.config.mu.Lock()
+	h.config.accounts["other"] = model.Account{ID: "other", Disabled: true}
+	h.config.mu.Unlock()
+	post("", "old DUPLICATE", "new REJECTED /accountId")
+	post("?accountId=other", "old DUPLICATE", "new REJECTED /accountId")
+	b.want(t, 2, 0, "other: 1", "other: 1")
+	post("?accountId=acme", "old REJECTED /accountId", "new REJECTED /accountId")
+	h.must(t, "POST", eventsPath, keyAdmin, old, 400)
+}
+
 func TestLenient_asking(t *testing.T) {
 	t.Parallel()
 	h, _ := batchesHarness(t)
