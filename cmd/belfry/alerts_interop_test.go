@@ -302,15 +302,17 @@ tests:
       - {series: 'belfry_publish_events_total{instance="n1",outcome="rejected"}', values: '0+6x20'}
       - {series: 'belfry_publish_events_total{instance="n2",outcome="refused"}', values: '0+6x20'}
       - {series: 'belfry_publish_events_total{instance="n2",outcome="rejected"}', values: '9x20'}
-      - {series: 'belfry_publish_events_total{instance="n3",outcome="conflict"}', values: '0+12x20'}
+      - {series: 'belfry_publish_events_total{instance="n3",outcome="conflict"}', values: '0+120x20'}
     alert_rule_test:
       - eval_time: 10m
         alertname: BelfryEventsRefused
         exp_alerts:
-          - exp_labels: {severity: critical, instance: n1}
-            exp_annotations: {summary: "n1 does not accept 100m events or requests a second: see belfry health --all-accounts"}
+          - exp_labels: {severity: warning, instance: n1}
+            exp_annotations: {summary: "n1 rejects 100m events a second: see belfry health --all-accounts"}
+          - exp_labels: {severity: warning, instance: n3}
+            exp_annotations: {summary: "n3 rejects 2 events a second: see belfry health --all-accounts"}
           - exp_labels: {severity: critical, instance: n3}
-            exp_annotations: {summary: "n3 does not accept 200m events or requests a second: see belfry health --all-accounts"}
+            exp_annotations: {summary: "n3 does not accept 2 events or requests a second: see belfry health --all-accounts"}
       - eval_time: 16m
         alertname: BelfryHistoryNotCopied
         exp_alerts:

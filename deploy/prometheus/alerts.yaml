@@ -26,13 +26,20 @@ groups:
         annotations:
           summary: "the Raft group {{ $labels.group }} has no leader: nothing can be {{ if eq $labels.group \"config\" }}configured{{ else }}accepted or delivered{{ end }}"
 
-      # Senders repeat what is refused for now, so a trickle of that is no alarm. A rejected event is lost.
       - alert: BelfryEventsRefused
-        expr: sum by (instance) (rate(belfry_disk_refused_total[5m])) > 0 or sum by (instance) (rate(belfry_publish_events_total{outcome=~"refused|unknown"}[5m])) > 1 or sum by (instance) (rate(belfry_publish_events_total{outcome=~"rejected|conflict"}[5m])) > 0
+        expr: sum by (instance) (rate(belfry_disk_refused_total[5m])) > 0 or sum by (instance) (rate(belfry_publish_events_total{outcome=~"refused|unknown|rejected|conflict"}[5m])) > 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not accept {{ $value | humanize }} events or requests a second: see belfry health --all-accounts"
+
+      # A rejected event is lost, so one is enough. It wakes nobody, because any key that posts can cause it.
+      - alert: BelfryEventsRefused
+        expr: sum by (instance) (rate(belfry_publish_events_total{outcome=~"rejected|conflict"}[5m])) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} rejects {{ $value | humanize }} events a second: see belfry health --all-accounts"
 
       - alert: BelfryLimitReached
         expr: avg_over_time(belfry_limit_reached{limit!="connections"}[5m]) > 0.5
