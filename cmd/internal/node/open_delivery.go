@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"example.com/belfry/api"
@@ -20,6 +21,7 @@ import (
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/publish"
 	"example.com/belfry/dispatch/query"
 	"example.com/belfry/dispatch/webhook"
@@ -186,9 +188,10 @@ func (n *Node) handOver(ctx context.Context) error {
 	return nil
 }
 
-// keepUnmatched leaves out belfry's own notices, to which few accounts subscribe.
+// keepUnmatched leaves out belfry's own notices, to which few accounts subscribe. Those to the platform
+// are made only for a subscriber, whose profile may be disabled for a while.
 func (n *Node) keepUnmatched(e *event.Event) {
-	if n.cfg.UnmatchedBytes > 0 && e.Channel != event.ChannelOperator {
+	if n.cfg.UnmatchedBytes > 0 && (e.Channel != event.ChannelOperator || strings.HasPrefix(e.ID, index.PlatformPrefix)) {
 		n.unmatched.Keep(e)
 	}
 }

@@ -247,3 +247,30 @@ func TestSim_noticesEnd(t *testing.T) {
 		}
 	})
 }
+
+// Notices that come while the platform's own profile is disabled can be recovered, and by that profile alone.
+func TestSim_noticesWhileDisabled(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newNoticeSim(t, func(*config.Config) {})
+		defer s.whole.stop()
+		from := time.Now().UTC().Format(time.RFC3339)
+		s.customer("acme", 1)
+		s.listen("platform", true)
+		s.listen("own", false)
+		s.whole.call("n1", "PUT", "/subscriptions/1/profiles/platform", `{"enabled":false}`)
+		s.post("acme")
+		time.Sleep(10 * time.Second)
+		s.whole.call("n1", "PUT", "/subscriptions/1/profiles/platform", `{"enabled":true}`)
+		for _, id := range []string{"platform", "own"} {
+			s.whole.call("n1", "POST", "/events/1/profiles/"+id+"/recover", `{"from":"`+from+`"}`)
+		}
+		time.Sleep(10 * time.Second)
+		if got := s.notices("/platform", ""); len(got) != 1 || got[0].Event != event.NoticeFailing || got[0].AccountID != "acme" {
+			t.Errorf("the platform has got %v", got)
+		}
+		if got := s.notices("/own", ""); len(got) != 0 {
+			t.Errorf("the ordinary subscription has got %v", got)
+		}
+	})
+}
