@@ -182,20 +182,21 @@ func startRecovery(v *web.Visit) (*web.Answer, error) {
 	}
 	id := view.Profile.ProfileID
 	// Only a button that has said so wakes the endpoint: it may have been paused since the page was shown.
-	if view.Wakes && view.Form.Has("wake", "true") {
-		var u client.ProfileUpdate
-		if view.State == "disabled" {
-			u.Enabled = model.Some(true)
+	// It stays paused until the job has started, or waiting deliveries would go out uncounted.
+	wake := view.Wakes && view.Form.Has("wake", "true")
+	if wake && view.State == "disabled" {
+		if _, err := v.API.UpdateProfile(v.Ctx(), id, client.ProfileUpdate{Enabled: model.Some(true), Paused: model.Some(true)}); err != nil {
+			return view.show(v, err)
 		}
-		if view.Profile.Paused {
-			u.Paused = model.Some(false)
-		}
-		if _, err := v.API.UpdateProfile(v.Ctx(), id, u); err != nil {
+		view.State = "paused"
+	}
+	job, err := v.API.Recover(v.Ctx(), id, client.RecoveryRequest{From: view.From})
+	if wake {
+		if _, err := v.API.UpdateProfile(v.Ctx(), id, client.ProfileUpdate{Paused: model.Some(false)}); err != nil {
 			return view.show(v, err)
 		}
 		view.State, view.Wakes = "enabled", false
 	}
-	job, err := v.API.Recover(v.Ctx(), id, client.RecoveryRequest{From: view.From})
 	if err != nil {
 		return view.show(v, err)
 	}

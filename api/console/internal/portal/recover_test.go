@@ -126,7 +126,7 @@ func TestRecover_start(t *testing.T) {
 		wake, switched string
 	}{
 		"enabled":          {},
-		"disabled":         {disabledFor(time.Hour), "true", `{"enabled":true}`},
+		"disabled":         {disabledFor(time.Hour), "true", `{"enabled":true,"paused":true}{"paused":false}`},
 		"paused":           {paused, "true", `{"paused":false}`},
 		"paused meanwhile": {change: paused},
 	} {
@@ -141,6 +141,18 @@ func TestRecover_start(t *testing.T) {
 		if started := api.Seen(recoverRoute); switched != tt.switched || len(started) != 1 || !strings.Contains(started[0].Body, "2026-11-20T08:30:00Z") {
 			t.Errorf("%s: switched with %q and started %v", name, switched, started)
 		}
+	}
+}
+
+// Waiting deliveries go out when the endpoint is resumed, so the job has to count them first.
+func TestRecover_resumesLast(t *testing.T) {
+	t.Parallel()
+	api := fakeapi.New()
+	repaired(paused)(api)
+	api.Set(switchRoute, model.Errorf(model.CodeConflict, "not now"))
+	res := consoletest.Post(t, consoletest.New(t, api), "/endpoints/live/recover", url.Values{"since": {"1h"}, "wake": {"true"}})
+	if started := len(api.Seen(recoverRoute)) - len(api.Seen(countRoute)); started != 1 || !strings.Contains(res.Body.String(), "Not now") {
+		t.Errorf("started %d jobs, and answered %d", started, res.Code)
 	}
 }
 
