@@ -105,6 +105,12 @@ func watchMethods() map[string]method {
 		"CountReplay": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.CountReplay(ctx, ReplayRequest{Filter: event.DeadFilter{Channel: "SMS", SubscriptionID: "s", From: at}}))
 		}, "POST " + replays + "/count", `{"filter":{"channel":"SMS","from":"2026-11-23T10:00:00Z","subscriptionId":"s"}}`, `{"count":2}`, event.ReplayCount{Count: 2}},
+		"Recover": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.Recover(ctx, "p/1", RecoveryRequest{From: at, Rate: 5}))
+		}, "POST /events/1/profiles/p%2F1/recover", `{"from":"2026-11-23T10:00:00Z","rate":5}`, job, wantJob},
+		"CountRecovery": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.CountRecovery(ctx, "p", RecoveryRequest{From: at}))
+		}, "POST /events/1/profiles/p/recover/count", `{"from":"2026-11-23T10:00:00Z"}`, `{"failed":2,"count":2}`, RecoveryCount{Recovery: event.Recovery{Failed: 2}, Count: 2}},
 		"StartReplay/all": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.StartReplay(ctx, ReplayRequest{All: true}))
 		}, "POST " + replays, `{"all":true}`, job, wantJob},
