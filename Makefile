@@ -35,7 +35,7 @@ LONG  = TestSim_three/seed=(3|594529635) TestSim_books/seed=(3|5|19|26) TestNeme
 LONG += TestGroup_Linearize_neverStale/(nothing|applies_late|hands_over) TestStore_model/seed[1-4] TestStore_reference/seed=[2-7]
 # Simulations of many nodes, many runs or a long time.
 LONG += TestSim_five TestSim_cutOff TestSim_replay TestSim_schedule TestSim_historyOverBreakingConnections
-LONG += TestSim_noticesOfMassOutage TestSim_noticesEnd
+LONG += TestSim_noticesOfMassOutage TestSim_noticesEnd TestSim_noticesWhileDisabled
 LONG += TestSizeAdvice TestFounder_grown TestSpread_reportsOfAFormerLeader TestDeposed_getsNoWork TestDeposed_leaseRunsOut
 LONG += TestResign_allSlow TestRefusal_hopeless TestLog_greedyAccount TestLog_greedyAccountAge TestSlowLog
 # Clusters in real time whose nodes are lost one after another, and a node at its limits.
