@@ -85,7 +85,8 @@ func (q *inquiry) scan(ctx context.Context, x scanQuery) (scans []event.Scan, er
 		}
 		scans = append(scans, pending)
 	}
-	if f := &x.Filter; f.Status == event.StatusPending || f.Status == event.StatusRetrying { // until its next attempt, the history has a resent event as finished
+	// Until its next attempt, the history has a resent event as finished, and a recovered one as that of others.
+	if f := &x.Filter; f.Status == event.StatusPending || f.Status == event.StatusRetrying || !q.ofJob && f.Status == "" && f.ProfileID+f.SubscriptionID != "" {
 		resent, err := q.s.o.Outbox.ScanResent(x.Account, f, x.After)
 		if err != nil {
 			return nil, err
