@@ -111,7 +111,7 @@ func (d *Dispatcher) prepare(a *attempt, dest *webhook.Destination) (_ *webhook.
 }
 
 func transformError(err error) error {
-	return fmt.Errorf("the transform of the profile failed: %w", err)
+	return fmt.Errorf("the transform failed: %w", err)
 }
 
 func shapeFailure(err error, at time.Time) webhook.Result {

@@ -21,7 +21,7 @@ const (
 	// Readers get keptReason.
 	keptError = "it was not sent, because belfry had disabled the profile after its webhook answered 410 Gone"
 	// keptReason suits customers too, who do not know the product's name.
-	keptReason = "it was not sent, because its destination had answered 410 Gone and was disabled automatically"
+	keptReason = "the endpoint had answered 410 Gone and was disabled automatically"
 	// outcomeGone is that of a delivery that was answered with 410.
 	outcomeGone = "gone"
 )
