@@ -66,7 +66,9 @@ func (ls *lister) troublesOf(account string) (troubles map[string]event.Trouble,
 	h, err := ls.health.Health(account, MaxSearch)
 	troubles = map[string]event.Trouble{}
 	for _, w := range h.Webhooks {
-		troubles[w.ProfileID] = w.Trouble
+		if troubles[w.ProfileID] = w.Trouble; w.DisabledReason != "" { // disabled because it failed
+			troubles[w.ProfileID] = event.TroubleFailing
+		}
 	}
 	return troubles, !h.Truncated, err
 }

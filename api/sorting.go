@@ -80,7 +80,7 @@ func (ls *lister) order(r *request, l listing, keys []model.SortKey) (model.Orde
 	troubles, complete, err := ls.troublesOf(r.caller.account)
 	o.Rank = func(id string, disabled bool) int64 {
 		trouble := troubles[id]
-		if trouble == "" && !complete && latest[id].Failing() {
+		if trouble == "" && !complete && !disabled && latest[id].Failing() {
 			trouble = event.TroubleFailing
 		}
 		return healthRank(trouble, latest[id], disabled)
@@ -91,10 +91,10 @@ func (ls *lister) order(r *request, l listing, keys []model.SortKey) (model.Orde
 // healthRank puts the worst first: failing, not tried since it failed, in other trouble, disabled, idle, healthy.
 func healthRank(trouble event.Trouble, a event.Activity, disabled bool) int64 {
 	switch {
-	case disabled:
-		return 3
 	case trouble == event.TroubleFailing:
 		return 0
+	case disabled:
+		return 3
 	case trouble != "":
 		return 2
 	case a.Failing():

@@ -56,3 +56,22 @@ func TestNode_sortsLists(t *testing.T) {
 		}
 	}
 }
+
+// A profile that a 410 has disabled comes before those that a person has stopped.
+func TestNode_sortsGoneAsFailing(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t, 1)
+	n, gone := c.nodes[0], newHook(t)
+	gone.Script(dispatchtest.Answer{Status: http.StatusGone})
+	subscribe(c, n, "SMS", "gone", gone.URL)
+	for id, stop := range map[string]string{"paused": `"paused":true`, "disabled": `"enabled":false`} {
+		c.must(n, http.MethodPost, "/subscriptions/1/profiles", `{"profileId":"`+id+`","webhook":{"notifyUrl":"`+gone.URL+`"},`+stop+`}`)
+	}
+	c.must(n, http.MethodPost, "/events/1/events", map[string]any{"channel": "SMS", "event": "DELIVERY", "payload": map[string]any{}})
+	c.eventually("it is disabled", func() bool {
+		return strings.Contains(string(c.must(n, http.MethodGet, "/events/1/health", nil).body), "disabledReason")
+	})
+	if first := c.must(n, http.MethodGet, "/subscriptions/1/profiles?sortBy=HEALTH&size=1", nil); !strings.Contains(string(first.body), "gone-hook") {
+		t.Errorf("the first is %s", first)
+	}
+}
