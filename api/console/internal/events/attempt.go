@@ -215,14 +215,15 @@ func rebuildRequest(v *web.Visit, e *event.Event, d *event.Delivery, a *event.At
 
 // addSent adds the stored headers of an attempt.
 func (w *wireRequest) addSent(e *event.Event, a *event.Attempt) {
-	secrets := false
+	secrets, stars := false, false
 	for _, f := range a.RequestHeaders {
-		if !strings.Contains(f.Value, maskedByAPI) {
-			w.add(f.Name, f.Value)
+		if shell := shellValue(f); shell != "" {
+			secrets = true
+			w.secret(f.Name, strings.ReplaceAll(f.Value, maskedByAPI, masked), shell)
 			continue
 		}
-		secrets = true
-		w.secret(f.Name, strings.ReplaceAll(f.Value, maskedByAPI, masked), shellValue(f))
+		stars = stars || strings.Contains(f.Value, maskedByAPI)
+		w.add(f.Name, f.Value)
 	}
 	if w.Kept {
 		w.Notes = append(w.Notes, "Headers and body are shown exactly as sent.")
@@ -231,6 +232,9 @@ func (w *wireRequest) addSent(e *event.Event, a *event.Attempt) {
 	}
 	if secrets {
 		w.Notes = append(w.Notes, "Secrets are masked and are not stored with attempts.")
+	}
+	if stars { // the record does not tell which
+		w.Notes = append(w.Notes, "Within a header, "+maskedByAPI+" was either sent like that or stands for a secret.")
 	}
 	if a.HeadersCut {
 		w.Notes = append(w.Notes, "Some request or response headers exceeded the storage limit and are not shown.")
@@ -257,15 +261,18 @@ func (w *wireRequest) toXML(e *event.Event) bool {
 	return ok
 }
 
-// shellValue returns the shell expression that replaces a masked header value.
+// shellValue returns the shell expression that replaces a masked header value, or "" if the value is
+// not masked as a whole.
 func shellValue(f event.HeaderField) string {
 	switch f.Value {
 	case "Basic " + maskedByAPI:
 		return shellBasic
 	case "Bearer " + maskedByAPI:
 		return shellBearer
+	case maskedByAPI:
+		return shellName(f.Name)
 	}
-	return shellName(f.Name)
+	return ""
 }
 
 // headerOf returns the value of a header, or "" if it is absent.

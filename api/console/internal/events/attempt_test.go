@@ -54,16 +54,16 @@ curl -i 'https://x.example/' \
   -H 'Content-Type: application/json' \
   -H 'Webhook-Signature: v1,AAAA' \
   -H 'X-Api-Key: '"$WEBHOOK_X_API_KEY" \
-  -H 'X-Note: '"$WEBHOOK_X_NOTE" \
+  -H 'X-Note: it'\''s *** here' \
   --data-binary "$BODY"`
 	if model.Batches(e.Channel, e.Name) {
 		t.Fatal("the event is one of those that are batched")
 	}
-	if diff := cmp.Diff(want, w.Curl); diff != "" || w.Partial || w.Headers[4].Value != "it's "+masked+" here" || len(w.Notes) != 3 {
+	if diff := cmp.Diff(want, w.Curl); diff != "" || w.Partial || w.Headers[4].Value != "it's *** here" || len(w.Notes) != 4 {
 		t.Errorf("%v %v %v (-want +got):\n%s", w.Partial, w.Headers, w.Notes, diff)
 	}
 	a.WebhookID, a.RequestHeaders[1].Value = "bat_1", "application/xml"
-	if w := rebuildRequest(v, &e, &d, &a); !w.Partial || len(w.Notes) != 5 {
+	if w := rebuildRequest(v, &e, &d, &a); !w.Partial || len(w.Notes) != 6 {
 		t.Errorf("of a batch in XML: %v, %v", w.Partial, w.Notes)
 	}
 	for _, tt := range []struct {
