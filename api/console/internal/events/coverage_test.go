@@ -35,7 +35,9 @@ func coverageFixtures() []consoletest.Fixture {
 		}
 	}
 	one := func(rec event.Record) func(*fakeapi.API) {
-		return func(f *fakeapi.API) { f.Set("GET /events/1/events/order-1", rec) }
+		return func(f *fakeapi.API) {
+			f.Set("GET /events/1/events/order-1", rec).Set("GET /subscriptions/1/profiles/orders", client.Profile{ProfileID: "orders"})
+		}
 	}
 	const resend = "/events/order-1/resend"
 	return []consoletest.Fixture{

@@ -45,12 +45,15 @@ type Page struct {
 
 	v      *Visit
 	scopes []model.Scope
+	// referred has what was looked up for links, by its address.
+	referred map[string]Referred
 }
 
 func (v *Visit) page(a *Answer) *Page {
 	p := &Page{
 		Title: v.screen.Title, Crumbs: a.crumbs, V: a.View, Outage: v.Outage, Theme: v.pref(cookieTheme, themes), Clock: v.pref(cookieClock, clocks),
 		Version: v.c.version, Now: v.Now().UTC(), v: v, scopes: v.Caller.Scopes, Scripts: v.screen.Scripts, Portal: v.portalView(),
+		referred: map[string]Referred{},
 	}
 	if p.ThemeSet() {
 		p.Theme = p.Portal.Theme
