@@ -1,6 +1,7 @@
 package portal
 
 import (
+	"context"
 	"net/http"
 	"net/url"
 	"slices"
@@ -82,6 +83,8 @@ type recoverView struct {
 	// Count is nil if the events could not be counted.
 	Count   *client.RecoveryCount
 	History events.History
+	// Earlier is what only an earlier time would recover.
+	Earlier earlier
 	// Wakes reports whether the recovery first enables or resumes the endpoint.
 	Wakes     bool
 	Incidents health.IncidentList
@@ -92,7 +95,7 @@ type recoverView struct {
 func (*recoverView) Spans() []span { return spans }
 
 // Unlimited reports whether the recovery reaches as far back as events are kept.
-func (view *recoverView) Unlimited() bool { return view.From.Equal(beginning) }
+func (view *recoverView) Unlimited() bool { return !view.From.After(beginning) }
 
 // Verb returns the label of the button that starts the recovery, or "" if there is nothing to start.
 func (view *recoverView) Verb() string {
@@ -132,6 +135,28 @@ func openRecovery(v *web.Visit, f *web.Form) (*recoverView, error) {
 	return view, nil
 }
 
+// earlierWait limits the count of the events before the chosen time, which the page can do without.
+const earlierWait = 3 * time.Second
+
+// earlier counts the missed events before the chosen time. With Unchecked, there may be more.
+type earlier struct {
+	Failed, NeverSent int
+	Unchecked         bool
+}
+
+// countEarlier also finds what no dead letter tells of, such as events that were skipped while the
+// endpoint was disabled.
+func (view *recoverView) countEarlier(v *web.Visit) earlier {
+	if view.Unlimited() || view.Count.More {
+		return earlier{Failed: view.Count.Earlier}
+	}
+	ctx, cancel := context.WithTimeout(v.Ctx(), earlierWait)
+	defer cancel()
+	n, err := v.API.CountRecovery(ctx, view.Profile.ProfileID, client.RecoveryRequest{From: beginning, To: view.From})
+	// An event that was accepted before the time and given up after it is in both counts.
+	return earlier{Failed: max(view.Count.Earlier, n.Failed-view.Count.Failed), NeverSent: n.NeverSent, Unchecked: err != nil || n.More}
+}
+
 // show counts the events and shows the page, with refused if starting has failed.
 func (view *recoverView) show(v *web.Visit, refused error) (*web.Answer, error) {
 	if view.Form.Failed() {
@@ -141,6 +166,7 @@ func (view *recoverView) show(v *web.Visit, refused error) (*web.Answer, error) 
 	n, err := v.API.CountRecovery(v.Ctx(), id, client.RecoveryRequest{From: view.From})
 	if err == nil {
 		view.Count, view.History = &n, events.HistoryOf(n.Besides(n.Skipped), nil)
+		view.Earlier = view.countEarlier(v)
 	} else if code := model.CodeOf(err); refused == nil && code != model.CodeInvalid && code != model.CodeConflict {
 		return nil, err
 	} else if refused == nil {

@@ -1,6 +1,7 @@
 package portal_test
 
 import (
+	"io"
 	"net/http"
 	"net/url"
 	"strings"
@@ -43,9 +44,19 @@ func repaired(change func(*client.Profile)) func(*fakeapi.API) {
 			change(&p)
 			serve(f, p)
 		}
-		f.Set(countRoute, client.RecoveryCount{Recovery: job(event.ReplayDone).Recovered, Count: 12, Unrecoverable: 1, Skipped: event.Skipped{Erased: 1}})
+		countsAs(f, client.RecoveryCount{Recovery: job(event.ReplayDone).Recovered, Count: 12, Unrecoverable: 1, Skipped: event.Skipped{Erased: 1}}, client.RecoveryCount{})
 		f.Set(recoverRoute, job(event.ReplayRunning)).Set(switchRoute, struct{}{})
 	}
+}
+
+// countsAs answers with since for the chosen time, and with before for all that is earlier.
+func countsAs(f *fakeapi.API, since client.RecoveryCount, before any) {
+	f.Set(countRoute, func(r *http.Request) any {
+		if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), `"to"`) {
+			return before
+		}
+		return since
+	})
 }
 
 func disabledFor(d time.Duration) func(*client.Profile) {
@@ -59,7 +70,7 @@ func recoveryFixtures() []consoletest.Fixture {
 		return consoletest.Fixture{Screen: "/endpoints/{id}/recover", Path: "/endpoints/live/recover", Kind: kind, API: api, Want: want, Portal: true}
 	}
 	counting := func(n client.RecoveryCount) func(*fakeapi.API) {
-		return func(f *fakeapi.API) { repaired(nil)(f); f.Set(countRoute, n) }
+		return func(f *fakeapi.API) { repaired(nil)(f); countsAs(f, n, client.RecoveryCount{}) }
 	}
 	watch := func(kind string, api func(*fakeapi.API), j event.ReplayJob, want ...string) consoletest.Fixture {
 		f := consoletest.Fixture{
@@ -78,6 +89,14 @@ func recoveryFixtures() []consoletest.Fixture {
 		ask("disabled", repaired(disabledFor(time.Hour)), "Enable and recover 12 events"),
 		ask("paused", repaired(paused), "Resume and recover 12 events"),
 		ask("nothing", counting(client.RecoveryCount{Earlier: 7}), "No events to recover", "7 more events failed before"),
+		ask("earlier", func(f *fakeapi.API) {
+			repaired(nil)(f)
+			countsAs(f, client.RecoveryCount{}, client.RecoveryCount{Recovery: event.Recovery{Failed: 2, NeverSent: 5}})
+		}, "2 more events failed before", "5 earlier events were never sent"),
+		ask("unchecked", func(f *fakeapi.API) {
+			repaired(nil)(f)
+			countsAs(f, client.RecoveryCount{}, model.Errorf(model.CodeLimit, "busy"))
+		}, "Not all earlier events were checked"),
 		ask("uncounted", counting(client.RecoveryCount{More: true, MayRepeat: true}), "Recover all events", "some events twice"),
 		watch("one", repaired(nil), waiting, "of 12 events queued", "Too many deliveries are pending", "Cancel recovery"),
 		watch("done", repaired(nil), done, "All events are on their way", "12 deliveries are waiting now"),
@@ -113,7 +132,7 @@ func TestRecover_since(t *testing.T) {
 			if len(counts) > 0 || !strings.Contains(page, "Enter a time") || strings.Contains(page, "start-recovery") {
 				t.Errorf("%s: counted %v", name, counts)
 			}
-		} else if len(counts) != 1 || !strings.Contains(counts[0].Body, tt.want) || !strings.Contains(page, `type="hidden" name="counted" value="`+tt.want) {
+		} else if len(counts) == 0 || !strings.Contains(counts[0].Body, tt.want) || !strings.Contains(page, `type="hidden" name="counted" value="`+tt.want) {
 			t.Errorf("%s: counted %v, want to count and offer %s", name, counts, tt.want)
 		}
 	}
