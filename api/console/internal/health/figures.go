@@ -139,7 +139,7 @@ func healthTiles(t event.ProfileStats, p Period, now time.Time) []web.Tile {
 		{Label: "Success", Value: format.Percent(t.SuccessRate), Note: format.Plural(t.Attempts, "attempt", "attempts"), Tone: RateTone(t.SuccessRate)},
 		{Label: "Latency p50", Value: "–", Note: "per attempt"},
 		{Label: "Backlog", Value: format.Number(t.Backlog), Note: "No pending deliveries"},
-		{Label: "Retried", Value: format.Number(t.Retried), Note: "retries scheduled"},
+		{Label: "Retried", Value: format.Number(t.Retried), Note: "retries scheduled in " + p.Label},
 		{Label: "Dead letters", Value: format.Number(t.DeadLetters), Note: "held now"},
 	}
 	if q := t.LatencyMs; q != nil {

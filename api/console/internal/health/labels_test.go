@@ -40,3 +40,17 @@ func TestTiles_deadLettersHeld(t *testing.T) {
 		}
 	}
 }
+
+// The health reaches back an hour. A webhook that failed before, and was not tried again, is not idle.
+func TestVerdict_lastAttemptFailed(t *testing.T) {
+	t.Parallel()
+	early, late := fakeapi.Now.Add(-3*time.Hour), fakeapi.Now.Add(-2*time.Hour)
+	for want, a := range map[string]event.Activity{
+		"idle": {}, "healthy": {FailedAt: early, DeliveredAt: late}, "last attempt failed": {FailedAt: late, DeliveredAt: early},
+	} {
+		w := webhooks{DestinationStates: event.DestinationStates{Activity: []event.Activity{a}}, health: &web.PageHealth{}}
+		if got := w.Of("").Words; got != want {
+			t.Errorf("%+v is %q, want %q", a, got, want)
+		}
+	}
+}

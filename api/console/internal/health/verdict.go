@@ -28,6 +28,8 @@ func wordsOf(w event.WebhookHealth) troubleWord {
 	switch {
 	case w.AccountDisabled && w.Trouble == event.TroublePaused:
 		t.word, t.why = "account disabled", waitsForAccount
+	case w.Trouble == event.TroublePaused && w.Pending > 0: // the time that follows is not that of the pause
+		t.what = "Deliveries pending"
 	case w.DisabledReason != "":
 		if t.tone, t.what, t.why = "bad", "Disabled automatically", format.Sentence(w.DisabledReason)+"."; !w.DisabledAt.IsZero() { // zero if a version that keeps no events disabled it
 			t.why += " " + keepsEvents
@@ -107,7 +109,9 @@ func (w webhooks) Of(profileID string) (out verdict) {
 		out.Words, out.Tone, out.Why = out.State.Words, out.State.Tone, out.State.Why
 	case !heard: // INV console-no-false-green
 		out.Words, out.Why = "unknown", "Could not load the current status."
-	case last.DeliveredAt.IsZero() || last.Failing():
+	case last.Failing():
+		out.Words, out.Tone, out.Why = "last attempt failed", "bad", "Nothing was delivered since the last failure."
+	case last.DeliveredAt.IsZero():
 		out.Words, out.Why = "idle", "No recent deliveries."
 	default:
 		out.Words, out.Tone, out.Why = "healthy", "ok", "The last delivery succeeded."
