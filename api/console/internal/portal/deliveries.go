@@ -171,24 +171,36 @@ func (d *deliveries) selectOne(v *web.Visit, id, eventID, deliveryID, attempt st
 	}
 }
 
-// failedOf counts the dead letters of an endpoint that can still be sent: on the given channels, or
-// on all for nil. It counts none if they cannot be read, which the list of deliveries reports.
-func failedOf(v *web.Visit, id string, channels []string) (c endpoint.Count) {
+// failedOf counts the dead letters of an endpoint that can still be sent: those that only the given
+// subscriptions matched, or all for nil. It counts none if they cannot be read, which the list of
+// deliveries reports.
+func failedOf(v *web.Visit, id string, of []client.ChannelSubscription) (c endpoint.Count) {
 	if !v.Can(model.ScopeEventsRead) {
 		return c
 	}
 	list, _ := v.API.DeadLetters(v.Ctx(), event.DeadFilter{ProfileID: id}, client.Part{Limit: maxFailedCounted})
 	for _, dead := range list.DeadLetters {
-		if dead.Unwanted == "" && (channels == nil || slices.Contains(channels, dead.Event.Channel)) {
+		if dead.Unwanted == "" && (of == nil || onlyOf(of, &dead)) {
 			c.N++
 		}
 	}
-	if c.More = list.NextCursor != ""; c.More && channels == nil {
+	if c.More = list.NextCursor != ""; c.More && of == nil {
 		if now := figuresNow(v, id); now != nil && now.DeadLetters >= c.N {
 			return endpoint.Count{N: now.DeadLetters}
 		}
 	}
 	return c
+}
+
+// onlyOf reports whether no subscription besides subs has matched a dead letter.
+func onlyOf(subs []client.ChannelSubscription, dead *client.DeadLetter) bool {
+	var ids []string
+	for _, s := range subs {
+		if s.Channel == dead.Event.Channel {
+			ids = append(ids, s.SubscriptionID)
+		}
+	}
+	return ids != nil && !slices.ContainsFunc(dead.SubscriptionIDs, func(id string) bool { return !slices.Contains(ids, id) })
 }
 
 // figuresNow returns what an endpoint has pending and holds as dead letters, or nil if that cannot be read.

@@ -2,7 +2,6 @@ package portal
 
 import (
 	"cmp"
-	"time"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/endpoint"
@@ -37,6 +36,7 @@ func endpointScreens() []web.Screen {
 		{Path: one + "/state", Title: "Pause or resume", Scope: manage, Post: switchEndpoint},
 		{Path: one + "/signing-secret/rotate", File: "signing.html", Title: "Rotate signing secret", Scope: manage, Get: signing.RequireReveal(signing.AskRotate), Post: signing.RequireReveal(signing.Rotate)},
 		{Path: one + "/delete", File: "confirm.html", Title: "Delete endpoint", Scope: manage, Get: askDeleteEndpoint, Post: deleteEndpoint},
+		{Path: one + "/conditions/{channel}/{subscription}/delete", File: "confirm.html", Title: "Remove events", Scope: manage, Get: askRemoveEvents, Post: removeEvents},
 	}
 }
 
@@ -54,13 +54,6 @@ type endpointRow struct {
 	Health health.RowWebhook
 	// State is "enabled", "paused" or "disabled", and Effect what the last two mean for its events.
 	State, Effect string
-	// FailingSince is the first failure since the last success, or zero.
-	FailingSince time.Time
-}
-
-// LastFailed reports whether the endpoint's health is calm only because nothing was tried since it failed.
-func (r endpointRow) LastFailed() bool {
-	return r.Health.Well && r.Health.Tone == "" && !r.FailingSince.IsZero()
 }
 
 func rowOf(e endpoint.Endpoint) endpointRow {
@@ -70,7 +63,7 @@ func rowOf(e endpoint.Endpoint) endpointRow {
 
 // under puts a page below that of the endpoint.
 func (r endpointRow) under(a *web.Answer) *web.Answer {
-	return a.Under("Endpoints", web.At("/endpoints")).Under(r.Profile.ProfileID, r.Href())
+	return a.Under("Endpoints", web.At("/endpoints")).Under(web.EndpointName(r.Profile), r.Href())
 }
 
 // Href returns the URL of the endpoint's page.
@@ -82,12 +75,18 @@ func (r endpointRow) Title() string { return cmp.Or(r.URL(), r.Profile.ProfileID
 // Events returns a summary of the endpoint's event types.
 func (r endpointRow) Events() string {
 	var names []string
+	seen := map[string]bool{}
+	add := func(name string) { // several subscriptions may have it
+		if !seen[name] {
+			seen[name], names = true, append(names, name)
+		}
+	}
 	for _, s := range r.Subscribed() {
 		if s.All {
-			names = append(names, "All "+web.ChannelTitle(s.Channel)+" events")
+			add("All " + web.ChannelTitle(s.Channel) + " events")
 		}
 		for _, name := range s.Entries {
-			names = append(names, typeTitle(s.Channel, name))
+			add(typeTitle(s.Channel, name))
 		}
 	}
 	return setup.Several(names, ", ")
@@ -183,7 +182,7 @@ func listEndpoints(v *web.Visit) (*web.Answer, error) {
 	}
 	for _, e := range all {
 		row := listedEndpoint{rowOf(e), figures[e.Profile.ProfileID]}
-		row.Health, row.FailingSince = webhooks[e.Profile.ProfileID], row.Figures.FailingSince
+		row.Health = webhooks[e.Profile.ProfileID]
 		view.Rows = append(view.Rows, row)
 	}
 	if view.Pager.Total == 0 && q == "" && v.Can(model.ScopeSubscriptionsManage) {
@@ -244,62 +243,4 @@ func switchEndpoint(v *web.Visit) (*web.Answer, error) {
 		return nil, err
 	}
 	return v.Done(next, "The endpoint was %s.", to), nil
-}
-
-func deleteQuestion(e endpoint.Endpoint) web.Confirmation {
-	row := endpointRow{Endpoint: e}
-	return web.Confirmation{Question: "Delete this endpoint?", Verb: "Delete endpoint", Cancel: row.Href(), Effects: []string{
-		row.Title() + " receives no more events.",
-		"Its settings and signing secret are deleted. This cannot be undone.",
-	}}
-}
-
-func askDeleteEndpoint(v *web.Visit) (*web.Answer, error) {
-	e, err := endpoint.Read(v.Ctx(), v.API, v.Param("id"))
-	if err = cmp.Or(err, e.Whole()); err != nil {
-		return nil, err
-	}
-	k := deleteQuestion(e)
-	drops, err := e.Deletion().Drops(v.Ctx(), v.API)
-	switch {
-	case err != nil: // deleting reports what is wrong
-		k.Effects = append(k.Effects, "Its pending deliveries are dropped. They could not be counted.")
-	case !drops.Any():
-		k.Effects = append(k.Effects, "It has no pending deliveries.")
-	}
-	k.Effects = append(k.Effects, losses(drops, failedOf(v, e.Profile.ProfileID, nil))...)
-	return v.Confirm(k), nil
-}
-
-// losses says what is lost with the subscriptions that a change deletes.
-func losses(pending, failed endpoint.Count) (out []string) {
-	if pending.Any() {
-		out = append(out, counted(pending, "pending delivery is", "pending deliveries are")+" dropped, and never sent.")
-	}
-	if failed.N > 0 {
-		out = append(out, counted(failed, "failed delivery", "failed deliveries")+" can no longer be resent.")
-	}
-	return out
-}
-
-// counted is [format.Plural] for a count that may have stopped early. It begins a sentence.
-func counted(c endpoint.Count, one, many string) string {
-	switch {
-	case !c.More:
-		return format.Plural(c.N, one, many)
-	case c.N == 0:
-		return "Any " + many
-	}
-	return "At least " + format.Plural(c.N, one, many)
-}
-
-func deleteEndpoint(v *web.Visit) (*web.Answer, error) {
-	e, err := endpoint.Read(v.Ctx(), v.API, v.Param("id"))
-	if err = cmp.Or(err, e.Whole()); err != nil {
-		return nil, err
-	}
-	if err := e.Deletion().Make(v.Ctx(), v.API); err != nil {
-		return v.Refused(deleteQuestion(e), err)
-	}
-	return v.Done(web.At("/endpoints"), "The endpoint was deleted."), nil
 }

@@ -100,7 +100,7 @@ func (view *endpointForm) Tree() []eventtree.Node {
 
 func (view *endpointForm) under(a *web.Answer) *web.Answer {
 	if a.Under("Endpoints", web.At("/endpoints")); view.Cancel != "" {
-		a.Under(view.editor.Profile.ProfileID, view.Cancel)
+		a.Under(web.EndpointName(view.editor.Profile), view.Cancel)
 	}
 	return a
 }
@@ -238,7 +238,7 @@ func changeEndpoint(v *web.Visit) (*web.Answer, error) {
 		if err != nil {
 			return view.rejected(v, err)
 		}
-		if view.Losses = losses(drops, failedOf(v, view.editor.Profile.ProfileID, plan.Channels())); view.Losses != nil {
+		if view.Losses = losses(drops, failedOf(v, view.editor.Profile.ProfileID, plan.Delete)); view.Losses != nil {
 			return view.under(v.Show(view)), nil
 		}
 	}

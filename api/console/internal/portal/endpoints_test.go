@@ -25,7 +25,22 @@ const (
 	readRoute          = "GET /subscriptions/1/endpoints/live"
 	saveRoute          = "PATCH /subscriptions/1/endpoints/live"
 	deleteRoute        = "DELETE /subscriptions/1/endpoints/live"
+	removalRoute       = " /subscriptions/1/subscription/BILLING/eu"
+	removalPath        = "/endpoints/live/conditions/BILLING/eu/delete"
 )
+
+// removable serves the subscription eu of an endpoint. Of three dead letters, one has matched it alone.
+func removable(profileID string) func(*fakeapi.API) {
+	return func(f *fakeapi.API) {
+		failing(f)
+		f.Set("GET"+removalRoute, client.Subscription{SubscriptionID: "eu", Profile: fakeapi.Through(profileID, "")}).Set("DELETE"+removalRoute, nil)
+		f.Set(deadRoute, client.DeadLetterList{DeadLetters: []client.DeadLetter{
+			{SubscriptionIDs: []string{"eu"}, Event: event.Event{Channel: "BILLING"}},
+			{SubscriptionIDs: []string{"eu", "live"}, Event: event.Event{Channel: "BILLING"}},
+			{SubscriptionIDs: []string{"eu"}, Event: event.Event{Channel: "SMS"}},
+		}})
+	}
+}
 
 func endpointFixtures() []consoletest.Fixture {
 	with := func(a fakeapi.Account) func(*fakeapi.API) { return a.Behind }
@@ -37,12 +52,13 @@ func endpointFixtures() []consoletest.Fixture {
 		{Screen: "/endpoints", Path: "/endpoints", Kind: "many", API: with(fakeapi.Crowd()), Want: []string{"p00049", "page 1 of 200", "SMS DELIVERY"}},
 		{Screen: "/new-endpoint", Path: "/new-endpoint?events=BILLING+invoice.paid", Kind: "one", API: fakeapi.Billed, Want: []string{`value="BILLING invoice.*"`, `value="BILLING invoice.paid" checked`}, Not: []string{"invoice.sent", "SMS"}},
 		{Screen: "/new-endpoint", Path: "/new-endpoint", Kind: "many", API: crowded, Want: []string{"object99.action49"}},
-		{Screen: one, Path: "/endpoints/live", Kind: "one", API: working, Want: []string{"Stripe-Signature", "WEBHOOK_SECRET", ">503<", "Resend", `value="BILLING invoice.created"`, "<strong>shop</strong>"}, Not: []string{"invoice.sent", "Failing since"}},
+		{Screen: one, Path: "/endpoints/live", Kind: "one", API: working, Want: []string{"<title>shop.example ", "Stripe-Signature", "WEBHOOK_SECRET", ">503<", "Resend", `value="BILLING invoice.created"`, "<strong>shop</strong>"}, Not: []string{"invoice.sent", "Failing since"}},
 		{Screen: one, Path: "/endpoints/live?event=evt_2&delivery=d-2", Kind: "failing", API: failing, Want: []string{"Failing since", "3 deliveries have failed", "A recovery is running", "overloaded", "Next attempt"}},
 		{Screen: one, Path: "/endpoints/crm", Kind: "disabled", API: with(fakeapi.Shop()), Want: []string{"This endpoint is disabled", `value="enabled"`, "Could not load deliveries"}},
 		{Screen: one + "/edit", Path: "/endpoints/staging/edit", Kind: "one", API: fakeapi.Billed, Want: []string{`value="BILLING invoice.sent" checked`, "its conditions also apply", "Filter payload.total > 0"}},
 		{Screen: one + "/signing-secret/rotate", Path: "/endpoints/live/signing-secret/rotate", Kind: "one", API: fakeapi.Billed, Want: []string{`href="/console/endpoints/live"`}},
 		{Screen: one + "/delete", Path: "/endpoints/live/delete", Kind: "one", API: failing, Want: []string{"7 pending deliveries are dropped", "3 failed deliveries can no longer be resent"}},
+		{Screen: one + "/conditions/{channel}/{subscription}/delete", Path: removalPath, Kind: "one", API: removable("live"), Want: []string{"7 pending deliveries are dropped", "1 failed delivery can"}},
 	}
 	for kind, text := range map[string]string{"unicode": fakeapi.TextUnicode, "rtl": fakeapi.TextRTL, "long": fakeapi.LongText} {
 		for screen, path := range map[string]string{"/endpoints": "/endpoints", one: "/endpoints/" + url.PathEscape(text), "/new-endpoint": "/new-endpoint"} {
@@ -211,6 +227,19 @@ func TestEndpoint_delete(t *testing.T) {
 		res := consoletest.Post(t, consoletest.New(t, api.Set(deleteRoute, answer)), "/endpoints/live/delete", nil)
 		if told := res.Body.String() + consoletest.NextMessage(res); !strings.Contains(told, want) || len(api.Seen("DELETE")) != len(api.Seen(deleteRoute)) {
 			t.Errorf("%d without %q, after %v", res.Code, want, api.Seen("DELETE"))
+		}
+	}
+}
+
+// Conditions that another tab has moved to another endpoint stay there.
+func TestEndpoint_removeEvents(t *testing.T) {
+	t.Parallel()
+	for owner, want := range map[string][2]int{"live": {http.StatusSeeOther, 1}, "staging": {http.StatusNotFound, 0}} {
+		api := fakeapi.New()
+		removable(owner)(api)
+		res := consoletest.Post(t, consoletest.New(t, api), removalPath, nil)
+		if got := [2]int{res.Code, len(api.Seen("DELETE"))}; got != want {
+			t.Errorf("of %s: status and deletions are %v, want %v", owner, got, want)
 		}
 	}
 }

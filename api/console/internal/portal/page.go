@@ -26,6 +26,8 @@ type endpointView struct {
 	Form      *web.Form
 	Signing   signing.Card
 	Incidents health.IncidentList
+	// FailingSince is the first failure since the last success, or zero.
+	FailingSince time.Time
 	// Secret is nil while it is hidden. Header names the header with the signature that Snippets verify.
 	Secret   *client.SigningSecret
 	Header   string
@@ -141,7 +143,7 @@ func typeOptions(types []eventtree.Type) (out []web.Option) {
 
 func (view *endpointView) answer(a *web.Answer) *web.Answer {
 	a.File = endpointFile
-	return a.Titled("%s", view.Profile.ProfileID).Under("Endpoints", web.At("/endpoints"))
+	return a.Titled("%s", web.EndpointName(view.Profile)).Under("Endpoints", web.At("/endpoints"))
 }
 
 // showEndpoint shows an endpoint's page. Only the response to a POST includes the secret.

@@ -26,7 +26,6 @@ func endpointScreens() []web.Screen {
 			Path: conditions, File: "subscription_form.html", Title: "Conditions", Scope: read, PostScope: manage,
 			Get: editSubscription, Post: changeSubscription, Scripts: subscriptionScripts, MaxBody: web.MaxEventsForm,
 		},
-		{Path: conditions + "/delete", File: "confirm.html", Title: "Remove events", Scope: manage, Get: askDeleteConditions, Post: deleteConditions},
 	}
 }
 
@@ -64,7 +63,7 @@ func belowEndpoint(v *web.Visit, id string) place {
 	p := place{OfEndpoint: true, crumbs: []web.Link{{Label: "Endpoints", Href: web.At("/endpoints")}}}
 	if id != "" {
 		e, _ := v.API.Profile(v.Ctx(), id, client.Read{Stale: true}) // on an error, its ID names it
-		p.crumbs = append(p.crumbs, web.Link{Label: cmp.Or(web.WebhookURL(e), id), Href: web.At("/endpoints/{}", id)})
+		p.crumbs = append(p.crumbs, web.Link{Label: cmp.Or(web.EndpointName(e), id), Href: web.At("/endpoints/{}", id)})
 	}
 	return p
 }
@@ -97,32 +96,6 @@ func subscriptionPlace(v *web.Visit) place {
 // conditionsSaved returns to the endpoint that a saved subscription belongs to.
 func conditionsSaved(v *web.Visit, s client.Subscription) *web.Answer {
 	return v.Done(web.At("/endpoints/{}", s.Profile.ProfileID), "The conditions were saved. They apply to events from now on.")
-}
-
-func conditionsQuestion(v *web.Visit) web.Confirmation {
-	channel := v.Param("channel")
-	return web.Confirmation{
-		Question: "Remove these " + web.ChannelTitle(channel) + " events from the endpoint?", Verb: "Remove events",
-		Cancel: web.At("/endpoints/{}/conditions/{}/{}", v.Param("endpoint"), channel, v.Param("id")),
-		Effects: []string{
-			"The endpoint no longer receives the events that these conditions select. Their pending deliveries are dropped.",
-			"To receive the events without conditions, cancel and clear the fields instead.",
-		},
-	}
-}
-
-func askDeleteConditions(v *web.Visit) (*web.Answer, error) {
-	if _, err := v.API.Subscription(v.Ctx(), v.Param("channel"), v.Param("id"), client.Read{}); err != nil {
-		return nil, err
-	}
-	return subscriptionPlace(v).put(v.Confirm(conditionsQuestion(v))), nil
-}
-
-func deleteConditions(v *web.Visit) (*web.Answer, error) {
-	if err := v.API.DeleteSubscription(v.Ctx(), v.Param("channel"), v.Param("id")); err != nil {
-		return v.Refused(conditionsQuestion(v), err)
-	}
-	return v.Done(web.At("/endpoints/{}", v.Param("endpoint")), "The events were removed from the endpoint."), nil
 }
 
 // profileLink returns a link to a profile. Customers know an endpoint by its URL.

@@ -19,13 +19,12 @@ const (
 )
 
 func endpointFixtures() (out []consoletest.Fixture) {
-	const conditions, crumb = "/endpoints/{endpoint}/conditions/{channel}/{id}", `/endpoints/orders-hook"><bdi>https://hooks.shop.example/orders`
+	const conditions, crumb = "/endpoints/{endpoint}/conditions/{channel}/{id}", `/endpoints/orders-hook"><bdi>hooks.shop.example<`
 	for _, f := range []consoletest.Fixture{
 		{Screen: "/new-polling-endpoint", Path: "/new-polling-endpoint", Want: []string{`value="PULL" checked`, "Add endpoint"}},
 		{Screen: "/endpoints/{id}/settings", Path: ordersEndpoint + "/settings", Want: []string{crumb, "Advanced settings", "X-Source"}},
 		{Screen: "/endpoints/{endpoint}/new-conditions", Path: ordersEndpoint + "/new-conditions?channel=SMS", Want: []string{crumb, `name="useProfile" value="orders-hook"`}},
 		{Screen: conditions, Path: ordersConditions, Want: []string{crumb, "ShopSender", "Remove events"}},
-		{Screen: conditions + "/delete", Path: ordersConditions + "/delete", Want: []string{"pending deliveries are dropped"}},
 	} {
 		f.Kind, f.API, f.Portal = "one", fakeapi.Shop().Behind, true
 		out = append(out, f)
@@ -47,7 +46,6 @@ func TestEndpoint_forms(t *testing.T) {
 		{ordersEndpoint + "/new-conditions?channel=SMS", url.Values{"users": {"ana"}, "name": {"Ana"}}, "POST " + subscription, `"profileId":"orders-hook"`, ordersEndpoint},
 		{ordersConditions, url.Values{"filter": {"payload.ok"}}, "PUT " + subscription + "/orders-sms", `"filter":"payload.ok"`, ordersEndpoint},
 		{ordersConditions, url.Values{"useProfile": {"crm"}}, "PUT " + subscription + "/orders-sms", `"profileId":"crm"`, "/endpoints/crm"},
-		{ordersConditions + "/delete", nil, "DELETE " + subscription + "/orders-sms", "", ordersEndpoint},
 	} {
 		api := fakeapi.New()
 		fakeapi.Shop().Behind(api)
@@ -97,6 +95,18 @@ func TestEndpoint_takenID(t *testing.T) {
 	fakeapi.Shop().Behind(api)
 	api.Set("POST /subscriptions/1/profiles", &model.Error{Code: model.CodeExists, Field: "profileId", Message: "a profile with this id already exists"})
 	if _, page := consoletest.Submit(t, api, "/new-polling-endpoint", url.Values{"profileId": {"crm"}}); !strings.Contains(consoletest.FieldErrors(page, "profileId"), "Another endpoint") {
+		t.Error(page)
+	}
+}
+
+// Another tab may have moved the conditions, or deleted the endpoint that they are to move to.
+func TestEndpoint_conditionsElsewhere(t *testing.T) {
+	t.Parallel()
+	api := fakeapi.New()
+	fakeapi.Shop().Behind(api)
+	consoletest.WantRedirect(t, consoletest.Get(t, consoletest.New(t, api), "/endpoints/crm/conditions/SMS/orders-sms"), "/console"+ordersConditions)
+	api.Set("PUT /subscriptions/1/subscription/SMS/orders-sms", model.Invalid("profile.profileId", "there is no profile with this id"))
+	if _, page := consoletest.Submit(t, api, ordersConditions, url.Values{"useProfile": {"gone"}}); !strings.Contains(consoletest.FieldErrors(page, "useProfile"), "no endpoint") {
 		t.Error(page)
 	}
 }

@@ -3,6 +3,7 @@ package setup
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"slices"
 	"strconv"
@@ -276,6 +277,9 @@ func createSubscription(v *web.Visit) (*web.Answer, error) {
 
 // subscriptionAgain shows the form again with its errors.
 func subscriptionAgain(v *web.Visit, f *web.Form, edit bool, err error) (*web.Answer, error) {
+	if e, ok := errors.AsType[*model.Error](err); ok && ofEndpoint(v) && len(e.Violations()) == 1 && web.MemberPath(e.Violations()[0].Field) == "profile.profileId" {
+		err = model.Invalid("useProfile", "there is no endpoint with this ID")
+	}
 	if edit || f.Text("profileMode") != modeNew {
 		err = web.MoveErrors(err, "profile.profileId", "useProfile")
 	}
@@ -370,6 +374,9 @@ func editSubscription(v *web.Visit) (*web.Answer, error) {
 	s, err := v.API.Subscription(client.KeepETag(v.Ctx(), &tag), v.Param("channel"), v.Param("id"), client.Read{})
 	if err != nil {
 		return nil, err
+	}
+	if ofEndpoint(v) && s.Profile.ProfileID != v.Param("endpoint") { // it was moved
+		return v.Redirect(ChannelSubscription{v.Param("channel"), s}.ConditionsHref()), nil
 	}
 	cat, err := v.Catalogue()
 	if err != nil {

@@ -1,6 +1,8 @@
 package web
 
 import (
+	"net/url"
+
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/format"
 )
@@ -31,6 +33,15 @@ func WebhookURL(p client.Profile) string {
 		return ""
 	}
 	return p.Webhook.NotifyURL
+}
+
+// EndpointName returns the short name of an endpoint for titles and breadcrumbs: the host of its URL, or
+// else its ID. The path is left out, because it may hold a token and browsers keep titles.
+func EndpointName(p client.Profile) string {
+	if u, err := url.Parse(WebhookURL(p)); err == nil && u.Host != "" {
+		return u.Host
+	}
+	return p.ProfileID
 }
 
 // ProfileEnabled reports whether a profile is enabled, which is the default.
