@@ -344,6 +344,9 @@ func TestConsole_everyRole(t *testing.T) { //nolint:tparallel // the roles share
 			newWalker(u, "/console/").walk(expected...)
 		})
 	}
+	// All walks together would exceed the requests for certificates that one account may make in a minute.
+	c = troubledPlatform(t, "acme")
+	c.must(c.nodes[0], http.MethodPatch, "/catalogue/1/channels", `{"hideBuiltInChannels":true}`)
 	settings := []string{"endpoints/ok/settings", "endpoints/ok/conditions/BILLING/ok", "authentication/s", "certificates/client"}
 	for name, tc := range map[string]struct {
 		link     string
