@@ -156,7 +156,7 @@ func checkNamed(t *testing.T, h *harness, r *route, s sample, k matrixKeys) {
 		return
 	}
 	const support = "support-key-of-the-matrix"
-	h.addKey(t, support, model.Key{Account: accOther, Scopes: []model.Scope{r.scope, model.ScopeAdminEvents}})
+	h.addKey(t, support, model.Key{Account: accOther, Scopes: append([]model.Scope{r.scope, model.ScopeAdminEvents}, s.grants...)})
 	ask := func(key, account string) *httptest.ResponseRecorder {
 		t.Helper()
 		return h.send(t, r, s.of(account), "App "+key, "")

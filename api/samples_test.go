@@ -72,7 +72,7 @@ type sample struct {
 	token bool
 	// ownAuth: the route proves the credentials of the request itself, wherever they are.
 	ownAuth bool
-	// grants are scopes that the request gives away, so that the caller needs them too.
+	// grants are scopes that the request gives away or uses, so that the caller needs them too.
 	grants []model.Scope
 }
 
@@ -143,7 +143,7 @@ func samples() map[string]sample {
 		"POST /events/1/deliveries/{deliveryId}/resend":             {url: "/events/1/deliveries/d1/resend", body: `{}`, status: 202, other: 404},
 		"GET /events/1/profiles/{profileId}/missed":                 {url: "/events/1/profiles/prof-1/missed", status: 200, other: 404},
 		"POST /events/1/profiles/{profileId}/retry":                 {url: "/events/1/profiles/prof-1/retry", body: `{}`, status: 202, other: 404},
-		"POST /events/1/profiles/{profileId}/recover":               {url: "/events/1/profiles/prof-1/recover", body: `{"from":"2026-11-23T10:00:00Z","rate":5}`, status: 202, other: 404},
+		"POST /events/1/profiles/{profileId}/recover":               {url: "/events/1/profiles/prof-1/recover", body: `{"from":"2026-11-23T10:00:00Z","rate":5}`, status: 202, other: 404, grants: []model.Scope{model.ScopeEventsRead}},
 		"POST /events/1/profiles/{profileId}/recover/count":         {url: "/events/1/profiles/prof-1/recover/count", body: `{"from":"2026-11-23T10:00:00Z","rate":5}`, status: 200, other: 404},
 		"POST /events/1/replays/count":                              {body: `{"filter":{"profileId":"prof-1"},"rate":5,"all":false}`, status: 200, other: 400},
 		"GET /events/1/replays":                                     {status: 200, other: 200},
