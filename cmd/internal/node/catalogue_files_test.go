@@ -195,7 +195,7 @@ func TestCommands_catalogue(t *testing.T) {
 	s.run("create channel COPY --file ~/c.yaml", 0, "2 event types")
 	s.run("delete channel COPY --yes", 0)
 	s.run("update channel BILLING --unarchive-event invoice.voided", 0)
-	s.run("update channel --built-in --hidden", 0, fmt.Sprint(len(model.Channels()), " channels were changed"))
+	s.run("update channel --built-in --hidden", 0, fmt.Sprint(len(model.Channels())-1, " channels were changed")) // not the notices
 	s.run("get channels", 0, "built-in, hidden", "Money", "!COPY")
 	s.run("delete channel SMS --yes", 0, "only your changes")
 	s.run("__complete create subscription --channel B", 0, "BILLING\n", "SMS\n")

@@ -30,7 +30,7 @@ func TestBrowser_portal(t *testing.T) {
 	site := func() string { // the nodes are at 127.0.0.1
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Cache-Control", "no-store") // or a page that was left would keep its frame
-			_ = hostPage.Execute(w, r.URL.Query()) // a missing frame is noticed
+			_ = hostPage.Execute(w, r.URL.Query())      // a missing frame is noticed
 		}))
 		t.Cleanup(s.Close)
 		return strings.Replace(s.URL, "127.0.0.1", "localhost", 1)
