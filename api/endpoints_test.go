@@ -28,7 +28,7 @@ func TestEndpoint_refusals(t *testing.T) {
 		`"subscriptions":[` + sub("new", "prof-1") + `]`:                                                  `"subscriptions[0].profile.profileId"`,
 		`"subscriptions":[` + sub("sub-1", "prof-free") + `]`:                                             "of another endpoint",
 		`"profile":{"profileId":"prof-1"}`:                                                                "cannot be renamed",
-		`"profile":{"descripton":"x"}`:                                                                    "is not a known field",
+		`"profile":{"annotation":"x"}`:                                                                    "is not a known field",
 		refs(model.MaxEndpointSubscriptions + 1):                                                          "at most 1000 items",
 		`"profile":{"webhook":{"notifyUrl":"ftp://x"}},"subscriptions":[` + sub("new", "prof-free") + `]`: `"profile.webhook.notifyUrl"`,
 	} {

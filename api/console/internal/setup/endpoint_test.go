@@ -2,6 +2,7 @@ package setup_test
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -51,9 +52,7 @@ func TestEndpoint_forms(t *testing.T) {
 		fakeapi.Shop().Behind(api)
 		c := consoletest.New(t, api.Set(tc.route, client.Profile{ProfileID: "night"}))
 		form := consoletest.FormValues(t, consoletest.Get(t, c, tc.path).Body.String(), "")
-		for name, values := range tc.typed {
-			form[name] = values
-		}
+		maps.Copy(form, tc.typed)
 		consoletest.WantRedirect(t, consoletest.Post(t, c, tc.path, form), "/console"+tc.to)
 		if calls := api.Seen(tc.route); len(calls) != 1 || !strings.Contains(calls[0].Body, tc.sent) {
 			t.Errorf("%s: %s got %+v, want %s", tc.path, tc.route, calls, tc.sent)
