@@ -188,7 +188,8 @@ func (p *picturedPlatform) subscribe(t *testing.T) {
 	}
 	p.addPortalAccount()
 	p.inAcme(http.MethodPost, "/subscriptions/1/subscription/BILLING", `{"subscriptionId":"billing","events":["invoice.*","payment.refunded"],
-		"profile":{"profileId":"billing","webhook":{"notifyUrl":"https://acme.example.com/webhooks"},"signing":{"scheme":"stripe"}}}`)
+		"profile":{"profileId":"billing","webhook":{"notifyUrl":"https://acme.example.com/webhooks"},"signing":{"scheme":"stripe"},
+		"userAgent":"Northwind/1.0","headerPrefix":"Northwind-"}}`)
 }
 
 // post posts events in both accounts until ctx ends, at a rate that rises and falls. The
