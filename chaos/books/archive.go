@@ -72,14 +72,30 @@ func (m *model) archivedEvent(a *audit, k *known, lines []line) {
 				ends, last = append(ends, l.Status), append(last, l.Status)
 			}
 		}
-		want := bounds{1 + o.resent.least, 1 + o.resent.most}
+		want := bounds{1 + max(0, o.resent.least-furtherEnds(lines, d)), 1 + o.resent.most}
 		for _, j := range a.jobs {
 			if j.Filter.ProfileID == d.ProfileID && j.Filter.SubscriptionID == "" && j.Replayed > 0 {
 				want.most++
 			}
 		}
 		if len(ends) > want.most || !r.Incomplete && (len(ends) < want.least || !slices.Contains(last, d.Status)) {
-			m.find(Archived, k.EventID, "its delivery to %s is %s after %v ends, and the archive has %v", d.ProfileID, d.Status, want, ends)
+			m.find(Archived, k.EventID, "its delivery to %s is %s after %v ends, and the archive has %v; its look-up has %s", d.ProfileID, d.Status, want, ends, r.summary())
 		}
 	}
+}
+
+// furtherEnds counts the ends after the first of the event's other deliveries to the profile of d. Resends are
+// counted by profile, and a recovery can give that a second delivery.
+func furtherEnds(lines []line, d delivery) (n int) {
+	seen := map[string]bool{}
+	for _, l := range lines {
+		if l.ProfileID != d.ProfileID || l.DeliveryID == d.DeliveryID {
+			continue
+		}
+		if seen[l.DeliveryID] {
+			n++
+		}
+		seen[l.DeliveryID] = true
+	}
+	return n
 }

@@ -102,7 +102,7 @@ func (m *model) ended(a *audit, k *known) {
 		case anew && a.removed(d) && m.limited: // a catch-up or a recovery makes up for it
 			removed = append(removed, d.ProfileID)
 			continue
-		case profiles[d.ProfileID] && !mayRepeat && (d.ProfileID != late || !k.inDoubt()):
+		case profiles[d.ProfileID] && !mayRepeat && (d.ProfileID != late || !k.inDoubt()) && !m.askedTwice(anew, o):
 			m.find(OneEnd, k.EventID, "it has two deliveries to %s: %s", d.ProfileID, r.summary())
 		case !isEnd(d.Status) && (d.ProfileID != paused || a.backlog == 0):
 			m.find(OneEnd, k.EventID, "nothing holds back its delivery to %s: %s", d.ProfileID, r.summary())

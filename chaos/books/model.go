@@ -45,6 +45,8 @@ type owed struct {
 	failed bool        // it was answered otherwise
 	// resent counts how often it was made pending again after an end, but for replay jobs.
 	resent bounds
+	// revived: one of its dead letters may have been resent by its id, which works after a limit has removed it.
+	revived bool
 }
 
 // bounds is a number that is known to lie between two others.
@@ -223,8 +225,10 @@ func (m *model) resent(id, profile, previous string, unknown bool) {
 	case o == nil: // reported by the look-up
 	case previous != "" && isEnd(previous):
 		o.resent.add(1, 1)
+		o.revived = o.revived || previous == dead
 	case unknown:
 		o.resent.add(0, 1)
+		o.revived = true
 	}
 }
 

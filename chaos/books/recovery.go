@@ -130,6 +130,12 @@ func (a *audit) makesAnew(profile string) (may, repeats bool) {
 	return may || profile == late, repeats
 }
 
+// askedTwice reports whether a job may have made up for a dead letter that a limit had removed, and the
+// customer then resent that dead letter too.
+func (m *model) askedTwice(anew bool, o *owed) bool {
+	return anew && m.limited && o != nil && o.revived
+}
+
 // revived is how many dead letters a recovery has made pending again. It also counts as failed those that are
 // gone. A fault can lose the count of a step that replays those of an earlier event group.
 func (m *model) revived(j job) (n bounds) {

@@ -1,7 +1,9 @@
 package books
 
 import (
+	"fmt"
 	"net/http"
+	"slices"
 	"testing"
 	"time"
 )
@@ -34,6 +36,42 @@ func TestModel_recovery(t *testing.T) {
 		s.startedRecovery(s.answer("n1"), "j", x)
 		if s.audited(a); tt.want == right && len(s.findings) > 0 || tt.want != right && (len(s.findings) != 1 || s.findings[0].Rule != tt.want) {
 			t.Errorf("%s: got %v, want %q", name, s.findings, tt.want)
+		}
+	}
+}
+
+// A limit has removed the dead letter d1, and a recovery has delivered its event as d2.
+func TestModel_resendBesideRecovery(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		resent, d1 string   // the status of what was then resent, and the last one of d1
+		lines      []string // the deliveries of the archive's lines after their first ends
+		want       []Rule
+	}{
+		"d1 is resent":               {dead, delivered, []string{"d1"}, nil},
+		"d2 is resent":               {delivered, dead, []string{"d2"}, nil},
+		"d1 is sent again unasked":   {delivered, delivered, []string{"d1"}, []Rule{OneEnd}},
+		"the resend is not archived": {delivered, dead, nil, []Rule{Archived}},
+	} {
+		s := newScene()
+		s.limited = true
+		s.send(plain, http.StatusOK)
+		s.resent(s.e.EventID, plain, tt.resent, false)
+		r, j := s.with(tt.d1), job{ReplayID: "j", State: "DONE", Replayed: 1}
+		r.Deliveries = append(r.Deliveries, delivery{DeliveryID: "d2", ProfileID: plain, Status: delivered})
+		j.Filter.ProfileID, j.Filter.Recover = plain, true
+		s.audited(&audit{records: map[string][]record{"e-1": {r}}, jobs: []job{j}})
+		var lines []line
+		for i, id := range append([]string{"d1", "d2"}, tt.lines...) {
+			l := line{RecordID: fmt.Sprint(i), EventID: s.e.EventID, delivery: delivery{DeliveryID: id, ProfileID: plain, Status: delivered}}
+			if i == 0 {
+				l.Status = dead
+			}
+			lines = append(lines, l)
+		}
+		s.archived(lines)
+		if !slices.EqualFunc(s.findings, tt.want, func(f Finding, r Rule) bool { return f.Rule == r }) {
+			t.Errorf("%s: got %v, want %v", name, s.findings, tt.want)
 		}
 	}
 }
