@@ -23,10 +23,10 @@ import (
 const docsOrder = `livez readyz metrics home docs getDocument
 create-subscription get-subscription get-subscriptions get-all-subscriptions
 create-security-settings get-security-setting get-security-settings update-security-settings
-create-profile get-profile get-profiles update-profile update-subscription
+create-profile get-profile get-profiles update-profile update-subscription get-endpoint update-endpoint
 upload-certificate get-certificate-details get-certificates-details-page get-certificate-status get-certificates-statuses-page test-connection-to-webhook testRenewal renewCertificate delete-certificate
 publishEvents getEvent searchEvents search matchEvent evaluateExpressions testProfile retryProfile getEventHealth getSigningSecret rotateSigningSecret showStats showSeries exportUsage listDestinations tailEvents
-listDeadLetters getDeadLetter getSentBody getMissedEvents replayDeadLetter countReplay startReplay getReplay listReplays cancelReplay resendDelivery pollEvents confirmEvents
+listDeadLetters getDeadLetter getSentBody getMissedEvents replayDeadLetter countReplay startReplay getReplay listReplays cancelReplay countRecovery recoverEvents resendDelivery pollEvents confirmEvents
 startErasure getErasure listErasures
 createAccount getAccount listAccounts getClusterQuotas setClusterQuotas getAccountQuotas setAccountQuotas getAccountSigningSecret rotateAccountSigningSecret
 createUser getUser listUsers openSession renewSession endSession changePassword updateUser deleteUser
@@ -35,8 +35,8 @@ createKey getKey listKeys issueToken showSession updateKey deleteKey listAudit u
 listNodes listPartitions showClusterHealth listDigests listEventGroups setEventGroups backUp showMasterKeys rotateMasterKey
 showAuthority createJoinToken listJoinTokens revokeJoinToken
 delete-subscription delete-profile delete-security-settings
-putChannel updateChannel getChannel listChannels deleteChannel setProfileDefaults getProfileDefaults
-getConfigurationSchema applyConfiguration
+putChannel updateChannel hideBuiltInChannels getChannel listChannels deleteChannel setProfileDefaults getProfileDefaults
+getConfigurationSchema applyConfiguration delete-endpoint
 drainNode undrainNode transferLeader removeNode`
 
 var (
