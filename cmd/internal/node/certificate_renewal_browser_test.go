@@ -38,16 +38,17 @@ func TestBrowser_renewal(t *testing.T) {
 			create("profiles", client.Profile{ProfileID: "plain", Webhook: &client.Webhook{NotifyURL: u.hook.URL}, ClientCertificateID: "shop"})
 		}
 	}
+	list := "profiles"
 	renew := func(id string, ca *dispatchtest.CA, outcome string) {
 		t.Helper()
-		u.Press(`.side a[href$="/profiles"]`)
+		u.Press(`.side a[href$="/` + list + `"]`)
 		u.Until(`document.querySelector("tbody .tag.bad")?.textContent === "certificate expired"`)
 		u.poses("renewal-" + id + "-profiles")
-		u.Press(`tbody th a[href$="/profiles/orders"]`)
+		u.Press(`tbody th a[href$="/` + list + `/orders"]`)
 		u.See("shop has expired")
 		u.poses("renewal-" + id + "-profile")
 		u.Press(`main a[href$="/shop/renew"]`)
-		u.See("Affected profiles")
+		u.See("Affected " + list)
 		u.poses("renewal-" + id + "-form")
 		file := filepath.Join(t.TempDir(), "client.pem")
 		u.succeeds(os.WriteFile(file, clientFile(t, ca.Client(t, id)), 0o600))
@@ -78,13 +79,13 @@ func TestBrowser_renewal(t *testing.T) {
 	u.See("certificate expired")
 	u.Press(`tbody th a[href$="/endpoints/orders"]`)
 	u.See("shop has expired")
-	u.Press(".side .advanced > summary")
-	renew("customer", hook.ca, "did not pass the test for 1 profile")
+	list = "endpoints"
+	renew("customer", hook.ca, "did not pass the test for 1 endpoint")
 	if text := strings.ToLower(u.Text("main")); strings.Contains(text, "node") || strings.Contains(text, "cluster") {
 		t.Errorf("the portal says:\n%s", text)
 	}
 	u.Press(`button[name="anyway"]`)
-	u.See("3 profiles were moved to customer")
+	u.See("3 endpoints were moved to customer")
 	u.poses("renewal-customer-anyway")
 	deleteIt("shop")
 	u.poses("renewal-customer-certificates")
