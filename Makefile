@@ -40,6 +40,8 @@ LONG += TestSizeAdvice TestFounder_grown TestSpread_reportsOfAFormerLeader TestD
 LONG += TestResign_allSlow TestRefusal_hopeless TestLog_greedyAccount TestLog_greedyAccountAge TestSlowLog
 # Clusters in real time whose nodes are lost one after another, and a node at its limits.
 LONG += TestNode_historyOutlivesItsNodes TestNode_statsOutlastNodes TestNode_catchUpFailover TestNode_limitReached
+# Flows through whole nodes whose rules have quick tests in fsm, api and the console.
+LONG += TestFiles_hideBuiltIn TestAllAccounts_needsAdminEvents TestCluster_portalLinkCreatesAccount TestPortal_enableAndRecover
 # Sweeps over every byte of a file, every step of a recovery, every page of the portal, or many random inputs.
 LONG += TestOpen_bits/wal TestOpenStores_damaged TestOpen_damagedFileIsRefused TestRecover_interrupted TestRecover_histories TestPortal_unbranded TestConsole_everyRole
 LONG += TestLog_model TestLists_asDecoded TestChannel_reference TestGroups_allAgree
