@@ -212,6 +212,23 @@ func TestArchive_takeOver(t *testing.T) {
 	}
 }
 
+// When a whole cluster stops, the others may be gone before this node writes its last file.
+func TestArchive_takenOverStays(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n1, n2, n3 := trio(w)
+		n1.deliver("c") // after this file, the next one is not due for a while
+		w.pass(lookInterval)
+		n3.kill()
+		w.add("n3", 0).start()
+		w.pass(lookInterval)
+		n2.stop()
+		w.pass(lookInterval)
+		w.expect("a", "c")
+		n1.stop()
+		w.expect("a", "b", "c")
+	})
+}
+
 func TestArchive_attempts(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t

@@ -155,7 +155,8 @@ func (l *ledger) exchange(ctx context.Context, all bool) {
 		if s == nil || s.Own {
 			continue
 		}
-		s.Mine = !wait && asked.To.After(s.Upto) && !slices.ContainsFunc(answers, func(m marks) bool {
+		// Silence delays a takeover, but undoes none: at a stop, all others may be silent.
+		s.Mine = (s.Mine || !wait) && asked.To.After(s.Upto) && !slices.ContainsFunc(answers, func(m marks) bool {
 			other := m.Segments[key]
 			return other.To.After(s.Upto) && (other.Own || m.NodeID < l.o.NodeID)
 		})
