@@ -50,6 +50,10 @@ func (n *Node) bootstrap(ctx context.Context) error {
 	if _, err := n.store.Account(model.DefaultAccount); model.CodeOf(err) != model.CodeNotFound {
 		return err
 	}
+	// Whoever reads the first key uses it at once, and the events may have no leader yet.
+	if err := job.Retry(ctx, leaderPause, n.cluster.Ready); err != nil {
+		return fmt.Errorf("create the first account: %w", err)
+	}
 	// First the level: the key gets the scopes that it allows. A cluster whose other
 	// members do not report in time, or run an older build, is raised later.
 	if err := n.levelRaiser().First(ctx); err != nil {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"example.com/belfry/cmd/internal/node/internal/consistency"
+	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
 )
@@ -185,6 +186,22 @@ func TestNode_readyWithItsFirstKey(t *testing.T) {
 	a := c.do(c.nodes[0], http.MethodGet, "/readyz?verbose", nil)
 	if a.status != http.StatusOK || !strings.Contains(string(a.body), "[+]first account ok") {
 		t.Errorf("a node that has: %d %s", a.status, a.body)
+	}
+}
+
+// Scripts go on as soon as the first key is printed. The groups elect their leaders in any order.
+func TestStart_founderIsReady(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t, 0)
+	for range 4 {
+		cfg := config.Default()
+		cfg.NodeID, cfg.DataDir, cfg.Dev, cfg.Bootstrap, cfg.ShutdownDelay = "n1", t.TempDir(), true, true, 0
+		cfg.APIAddr, cfg.PeerAddr = "127.0.0.1:0", "127.0.0.1:0"
+		n := c.start(cfg)
+		if err := n.cluster.Ready(t.Context()); err != nil {
+			t.Errorf("the node has started, but %v", err)
+		}
+		c.stop(n)
 	}
 }
 
