@@ -288,12 +288,13 @@ type readiness struct{ noQuorum, refusing string }
 // probeFor is how long the result of the readiness check is cached.
 const probeFor = time.Second
 
-// readiness returns the result of /readyz, from the cache if that is recent.
-func (c *Server) readiness(ctx context.Context) readiness {
+// readiness returns the result of /readyz, from the cache if that is recent. A change is never rejected
+// for an outage in the cache, which may have ended.
+func (c *Server) readiness(ctx context.Context, change bool) readiness {
 	now := c.now()
 	c.probe.mu.Lock()
 	defer c.probe.mu.Unlock()
-	if now.Before(c.probe.until) {
+	if now.Before(c.probe.until) && (!change || c.probe.found.noQuorum == "") {
 		return c.probe.found
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "/readyz", http.NoBody)

@@ -185,6 +185,20 @@ func TestOutage(t *testing.T) {
 	consoletest.CheckPage(t, c, body)
 }
 
+// An outage that has ended since the last page does not reject a change.
+func TestOutage_over(t *testing.T) {
+	t.Parallel()
+	api, _ := fakeapi.WithShop()
+	api.NoQuorum = true
+	c := consoletest.New(t, api)
+	consoletest.Get(t, c, "/")
+	api.NoQuorum = false
+	api.Set("PUT /subscriptions/1/profiles/orders-hook", map[string]any{})
+	if res := consoletest.Post(t, c, "/profiles/orders-hook/enabled", url.Values{"enabled": {"false"}}); res.Code != http.StatusSeeOther {
+		t.Errorf("%d\n%s", res.Code, res.Body)
+	}
+}
+
 // A page that is open asks whether changes can work, and takes no message from
 // the page that it is for.
 func TestOutage_openPage(t *testing.T) {

@@ -97,7 +97,7 @@ func (s *StatusLine) overview() string {
 // addReadiness reports that this node cannot make changes or accept events, even if no request has
 // failed yet.
 func (s *StatusLine) addReadiness() {
-	why := format.Sentence(s.v.c.readiness(s.v.Ctx()).refusing)
+	why := format.Sentence(s.v.c.readiness(s.v.Ctx(), false).refusing)
 	if s.v.Outage != "" {
 		why = "This node has no quorum: " + s.v.Outage
 		s.add("warn", "", "Read-only.", "Changes are temporarily unavailable")

@@ -164,7 +164,7 @@ func (v *Visit) run(handle func(*Visit) (*Answer, error)) (*Answer, error) {
 	if v.API, err = client.New(client.Options{BaseURLs: []string{nodeURL}, Token: v.session.token, TokenScheme: v.session.scheme, Transport: v.direct}); err != nil {
 		return nil, errSignIn
 	}
-	v.Outage = v.c.readiness(v.Ctx()).noQuorum
+	v.Outage = v.c.readiness(v.Ctx(), v.Request.Method == http.MethodPost).noQuorum
 	v.direct.stale = v.Outage != ""
 	if !v.finds(v.screen) {
 		return notFound(v)
