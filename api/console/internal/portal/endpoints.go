@@ -30,7 +30,7 @@ func endpointScreens() []web.Screen {
 		{Path: one + "/edit", File: "endpoint_form.html", Title: "Edit endpoint", Scope: manage, Scripts: tree, MaxBody: web.MaxEventsForm, Get: editEndpoint, Post: changeEndpoint},
 		{Path: one + "/secret", Scope: read, PostScope: model.ScopeSigningReveal, MaxBody: web.MaxEventsForm, Scripts: health.ChartScripts, Get: backToEndpoint, Post: showEndpoint},
 		{Path: one + "/test", Scope: read, PostScope: model.ScopeEventsTest, Anytime: true, Scripts: health.ChartScripts, Get: backToEndpoint, Post: testEndpoint},
-		{Path: one + "/recover", File: "recover.html", Title: "Recover events", Scope: resend, Get: askRecovery, Post: startRecovery},
+		{Path: one + "/recover", File: "recover.html", Title: "Recover events", Scope: resend, AlsoScope: model.ScopeEventsRead, Get: askRecovery, Post: startRecovery},
 		{Path: one + "/recoveries/{job}", File: "recovery.html", Title: "Recovery", Scope: model.ScopeEventsRead, Get: showRecovery},
 		{Path: one + "/recoveries/{job}/cancel", Title: "Cancel recovery", Scope: resend, Post: cancelRecovery},
 		{Path: one + "/state", Title: "Pause or resume", Scope: manage, Post: switchEndpoint},

@@ -210,15 +210,17 @@ func startRecovery(v *web.Visit) (*web.Answer, error) {
 	// Only a button that has said so wakes the endpoint: it may have been paused since the page was shown.
 	// It stays paused until the job has started, or waiting deliveries would go out uncounted.
 	wake := view.Wakes && view.Form.Has("wake", "true")
+	// A closed tab must not leave it paused. The API bounds each of these calls.
+	ctx := context.WithoutCancel(v.Ctx())
 	if wake && view.State == "disabled" {
-		if _, err := v.API.UpdateProfile(v.Ctx(), id, client.ProfileUpdate{Enabled: model.Some(true), Paused: model.Some(true)}); err != nil {
+		if _, err := v.API.UpdateProfile(ctx, id, client.ProfileUpdate{Enabled: model.Some(true), Paused: model.Some(true)}); err != nil {
 			return view.show(v, err)
 		}
 		view.State = "paused"
 	}
-	job, err := v.API.Recover(v.Ctx(), id, client.RecoveryRequest{From: view.From})
+	job, err := v.API.Recover(ctx, id, client.RecoveryRequest{From: view.From})
 	if wake {
-		if _, err := v.API.UpdateProfile(v.Ctx(), id, client.ProfileUpdate{Paused: model.Some(false)}); err != nil {
+		if _, err := v.API.UpdateProfile(ctx, id, client.ProfileUpdate{Paused: model.Some(false)}); err != nil {
 			return view.show(v, err)
 		}
 		view.State, view.Wakes = "enabled", false

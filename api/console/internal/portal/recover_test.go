@@ -1,6 +1,7 @@
 package portal_test
 
 import (
+	"context"
 	"io"
 	"net/http"
 	"net/url"
@@ -172,6 +173,24 @@ func TestRecover_resumesLast(t *testing.T) {
 	res := consoletest.Post(t, consoletest.New(t, api), "/endpoints/live/recover", url.Values{"since": {"1h"}, "wake": {"true"}})
 	if started := len(api.Seen(recoverRoute)) - len(api.Seen(countRoute)); started != 1 || !strings.Contains(res.Body.String(), "Not now") {
 		t.Errorf("started %d jobs, and answered %d", started, res.Code)
+	}
+}
+
+func TestRecover_closedTab(t *testing.T) {
+	t.Parallel()
+	api := fakeapi.New()
+	repaired(disabledFor(time.Hour))(api)
+	tab, closeTab := context.WithCancel(t.Context())
+	defer closeTab()
+	c := consoletest.New(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if api.ServeHTTP(w, r); r.Method != http.MethodGet {
+			closeTab()
+		}
+	}))
+	inTab := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { c.ServeHTTP(w, r.WithContext(tab)) })
+	consoletest.Post(t, inTab, "/endpoints/live/recover", url.Values{"since": {"1h"}, "wake": {"true"}})
+	if switched := api.Seen(switchRoute); len(switched) != 2 || len(api.Seen(recoverRoute)) != 1 {
+		t.Errorf("switched with %v and started %v", switched, api.Seen(recoverRoute))
 	}
 }
 
