@@ -43,7 +43,7 @@ func TestInterop_releasedEnums(t *testing.T) {
 	w.run(w.tool("ogen"), "--config", "ogen.yml", "--target", "api", "--package", "api", file)
 	const key = "released-test-key-0123"
 	node, hook, _ := startDeclared(t, key)
-	if got, want := w.run("go", "run", "-trimpath", "./ogen", node, key, hook), "ogen-1 ACCEPTED 1\nogen-1 SMS\n"+hook+"\n"; got != want {
+	if got, want := w.run("go", "run", "-trimpath", "-tags", "released", "./ogen", node, key, hook), "ogen-1 ACCEPTED 1\nogen-1 SMS\n"+hook+"\n"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }

@@ -55,7 +55,7 @@ func main() {
 	event := api.NewEventInPublishEventsReqApplicationJSON(api.EventIn{
 		EventId: api.NewOptNilString("ogen-1"), Channel: "SMS", Event: "DELIVERY", Payload: api.EventInPayload{"messageId": jx.Raw(`"ogen-1"`)},
 	})
-	receipts := must[*api.ReceiptsHeaders](c.PublishEvents(ctx, &event, api.PublishEventsParams{Handling: api.NewOptPublishEventsHandling(api.PublishEventsHandlingLenient)})).Response
+	receipts := publish(ctx, c, &event)
 	fmt.Println(receipts.Events[0].EventId, receipts.Events[0].Status, receipts.Events[0].Deliveries)
 	for range 100 { // the search shows events a moment later
 		list := must[*api.EventList](c.SearchEvents(ctx, api.SearchEventsParams{ProfileId: api.NewOptString("ogen")}))
