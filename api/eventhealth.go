@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/submission"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -94,7 +95,7 @@ func (r *request) countRefusal(e *model.Error) {
 		return
 	}
 	var about string
-	if i, _, ok := cutPlace(e.Field); ok && i < len(r.posted) && r.posted[i] != nil {
+	if i, _, ok := submission.CutPlace(e.Field); ok && i < len(r.posted) && r.posted[i] != nil {
 		about = r.posted[i].Account
 	}
 	told := map[string]bool{}

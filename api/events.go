@@ -6,7 +6,6 @@ import (
 	"errors"
 	"mime"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -15,6 +14,7 @@ import (
 	"github.com/google/uuid"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/submission"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
@@ -78,7 +78,7 @@ func postingOf(r *request) posting {
 	if !r.route.posts() {
 		return posting{}
 	}
-	handling := cmp.Or(r.query.Get(paramHandling), preference(r.http.Header["Prefer"], paramHandling))
+	handling := cmp.Or(r.query.Get(paramHandling), submission.Preference(r.http.Header["Prefer"], paramHandling))
 	if !strings.EqualFold(handling, lenient) {
 		return posting{}
 	}
@@ -87,94 +87,6 @@ func postingOf(r *request) posting {
 
 // posts reports whether the route is the one that takes events.
 func (rt *route) posts() bool { return rt.method == http.MethodPost && rt.path == eventsPath }
-
-// preference returns the value of the first preference with that name in Prefer headers (RFC 7240, 2).
-func preference(headers []string, name string) string {
-	for _, rest := range headers {
-		for rest != "" {
-			var one string
-			one, rest = cutUnquoted(rest, ',')
-			one, _ = cutUnquoted(one, ';') // its parameters
-			if token, value, _ := strings.Cut(one, "="); strings.EqualFold(strings.TrimSpace(token), name) {
-				if value = strings.TrimSpace(value); len(value) >= 2 && value[0] == '"' && value[len(value)-1] == '"' {
-					return strings.ReplaceAll(value[1:len(value)-1], `\`, "")
-				}
-				return value
-			}
-		}
-	}
-	return ""
-}
-
-// cutUnquoted cuts s at the first sep that is in no quoted string.
-func cutUnquoted(s string, sep byte) (before, after string) {
-	quoted := false
-	for i := 0; i < len(s); i++ {
-		switch {
-		case s[i] == '"':
-			quoted = !quoted
-		case s[i] == '\\' && quoted:
-			i++
-		case s[i] == sep && !quoted:
-			return s[:i], s[i+1:]
-		}
-	}
-	return s, ""
-}
-
-// submission is a request to publish, taken apart.
-type submission struct {
-	event.Batch
-	form   event.Form
-	single bool // one event that is no item of a list
-	cloud  bool // CloudEvents
-	binary bool // a CloudEvent whose attributes are headers
-}
-
-// valid returns the events that are not rejected.
-func (in *submission) valid() []*event.Event {
-	if len(in.Faults) == 0 {
-		return in.Events
-	}
-	es := make([]*event.Event, 0, len(in.Events)-len(in.Faults))
-	for i, e := range in.Events {
-		if in.Faults[i] == nil {
-			es = append(es, e)
-		}
-	}
-	return es
-}
-
-// reject rejects an event for a field, which has its name in belfry's own format.
-func (in *submission) reject(i int, field, reason string) {
-	in.Reject(i, &event.Error{Pointer: in.pointer(field), Reason: reason})
-}
-
-const usedID = "was already used for an event with different content"
-
-// settle takes the receipts of the valid events, rejects those in conflict, and returns the receipts of all.
-func (in *submission) settle(ofValid []event.Receipt, leniently bool) []event.Receipt {
-	all := ofValid
-	if len(in.Faults) > 0 {
-		all = make([]event.Receipt, len(in.Events))
-		for i, e := range in.Events {
-			if in.Faults[i] == nil {
-				all[i], ofValid = ofValid[0], ofValid[1:]
-			} else if e.GivenID {
-				all[i].EventID = e.ID
-			}
-		}
-	}
-	for i := range all {
-		if all[i].Conflict {
-			in.reject(i, "/eventId", usedID)
-		}
-		if f := in.Faults[i]; f != nil && leniently {
-			all[i] = event.Receipt{EventID: all[i].EventID, Status: event.Rejected, Conflict: all[i].Conflict, Field: f.Pointer, Reason: f.Reason}
-		}
-	}
-	return all
-}
 
 // intakeTurn is the way of one post through the Intake.
 type intakeTurn struct {
@@ -215,25 +127,26 @@ func (h *eventHandler) publishEvents(r *request) error {
 	}
 	turn := intakeTurn{intake: h.intake}
 	defer turn.leave()
-	in, err := h.submission(r, &turn)
+	in, err := h.read(r, &turn)
 	if err != nil {
 		return err
 	}
-	r.posted = in.valid()
+	r.posted = in.Valid()
 	adopt(r.posted)
 	receipts, err := h.publish(r, r.posted)
 	if err != nil {
-		return in.publishError(in.placed(r, err))
+		r.posted = in.InPlace()
+		return in.Repoint(in.Place(err))
 	}
 	turn.count(receipts)
 	rejected := len(in.Faults) // the publisher has counted conflicts
-	if receipts = in.settle(receipts, r.post.lenient); len(in.Faults) > 0 {
+	if receipts = in.Settle(receipts, r.post.lenient); len(in.Faults) > 0 {
 		tellRejections(r, in.Batch, rejected, 0)
 	}
 	if r.post.lenient {
 		r.header()[headerPreferenceApplied] = []string{paramHandling + "=" + lenient}
-	} else if in.single && len(in.Faults) > 0 {
-		return in.publishError(&model.Error{Code: model.CodeConflict, Field: "/0/eventId", Message: usedID})
+	} else if in.Single && len(in.Faults) > 0 {
+		return in.Repoint(&model.Error{Code: model.CodeConflict, Field: "/0/eventId", Message: submission.UsedID})
 	}
 	return r.json(http.StatusAccepted, client.Receipts{Events: listOf(receipts)})
 }
@@ -250,34 +163,6 @@ func (h *eventHandler) publish(r *request, es []*event.Event) ([]event.Receipt, 
 	return h.events.Publish(ctx, es)
 }
 
-// placed makes the positions in an error about the valid events those of the body, and r.posted fit them.
-func (in *submission) placed(r *request, err error) error {
-	e, ok := errors.AsType[*model.Error](err)
-	if !ok || len(in.Faults) == 0 {
-		return err
-	}
-	var places []int
-	r.posted = make([]*event.Event, len(in.Events))
-	for i, posted := range in.Events {
-		if in.Faults[i] == nil {
-			places, r.posted[i] = append(places, i), posted
-		}
-	}
-	return repointed(e, func(p string) string {
-		if i, rest, ok := cutPlace(p); ok && i < len(places) {
-			return "/" + strconv.Itoa(places[i]) + rest
-		}
-		return p
-	})
-}
-
-// cutPlace splits a pointer into the position of an event and the rest.
-func cutPlace(pointer string) (i int, rest string, ok bool) {
-	place, _, _ := strings.Cut(strings.TrimPrefix(pointer, "/"), "/")
-	i, err := strconv.Atoi(place)
-	return i, strings.TrimPrefix(pointer, "/"+place), err == nil && i >= 0
-}
-
 // binaryMode reports whether a request is a CloudEvent whose attributes are headers.
 func binaryMode(h http.Header) bool {
 	t := mediaType(h.Get("Content-Type"))
@@ -285,33 +170,33 @@ func binaryMode(h http.Header) bool {
 }
 
 // formOf reads from headers and query how a body is to be taken.
-func formOf(r *request) (in submission, _ error) {
+func formOf(r *request) (in submission.Post, _ error) {
 	if vs := r.query[paramHandling]; len(vs) > 1 || len(vs) == 1 && vs[0] != lenient && vs[0] != "strict" {
 		return in, model.Invalid(paramHandling, "must be strict or lenient")
 	}
 	media := r.http.Header.Get("Content-Type")
 	switch t := mediaType(media); {
 	case t == typeCloudEvent:
-		in.form, in.single, in.cloud = event.FormCloudEvent, true, true
+		in.Form, in.Single, in.Cloud = event.FormCloudEvent, true, true
 	case t == typeCloudBatch:
-		in.form, in.cloud = event.FormCloudBatch, true
+		in.Form, in.Cloud = event.FormCloudBatch, true
 	case event.Binary(r.http.Header): // its attributes are headers, and the Content-Type is that of its data
 		if media != "" && (!event.JSONMedia(media) || strings.HasPrefix(strings.ToLower(media), "application/cloudevents")) {
 			return in, model.Errorf(codeMediaType, "the Content-Type of a CloudEvent in binary mode must be application/json or end in +json")
 		}
-		in.binary, in.single, in.cloud = true, true, true
+		in.Binary, in.Single, in.Cloud = true, true, true
 	case t == typeNDJSON:
-		in.form = event.FormNDJSON
+		in.Form = event.FormNDJSON
 	case t == typeJSON || r.http.ContentLength == 0: // an empty body is complained about as such
-		in.form = event.FormJSON
+		in.Form = event.FormJSON
 	default:
 		return in, r.badMedia()
 	}
 	return in, nil
 }
 
-// submission reads the body in the form that the headers tell, and checks its events.
-func (h *eventHandler) submission(r *request, turn *intakeTurn) (submission, error) {
+// read reads the body in the form that the headers tell, and checks its events.
+func (h *eventHandler) read(r *request, turn *intakeTurn) (submission.Post, error) {
 	in, err := formOf(r)
 	if err != nil {
 		return in, err
@@ -332,8 +217,8 @@ func (h *eventHandler) submission(r *request, turn *intakeTurn) (submission, err
 	if err != nil {
 		return in, err
 	}
-	if in.form == event.FormJSON && !in.binary {
-		in.single = bytes.HasPrefix(bytes.TrimLeft(b, " \t\r\n"), []byte{'{'})
+	if in.Form == event.FormJSON && !in.Binary {
+		in.Single = bytes.HasPrefix(bytes.TrimLeft(b, " \t\r\n"), []byte{'{'})
 	}
 	if r.post.lenient {
 		err = h.checkLeniently(r, &in, b)
@@ -355,19 +240,19 @@ func (h *eventHandler) options(r *request) event.Options {
 }
 
 // checkStrictly fails at the first fault. Whoever looks at metrics, health or log learns of all.
-func (h *eventHandler) checkStrictly(r *request, in *submission, body []byte) (err error) {
+func (h *eventHandler) checkStrictly(r *request, in *submission.Post, body []byte) (err error) {
 	o := h.options(r)
 	in.Events, err = decodeCurrent(r, func(c *model.Catalogue) ([]*event.Event, error) {
-		if o.Catalogue = c; in.binary {
+		if o.Catalogue = c; in.Binary {
 			return event.DecodeBinary(r.http.Header, body, o)
 		}
-		return event.Decode(body, in.form, o)
+		return event.Decode(body, in.Form, o)
 	})
 	if err == nil {
-		err = in.publishError(r.admit(in.Events))
+		err = in.Repoint(r.admit(in.Events))
 	}
 	if err == nil {
-		err = r.checkOverrides(h.urls, in.Events, in.single)
+		err = r.checkOverrides(h.urls, in.Events, in.Single)
 	}
 	if !isRejection(err) && model.CodeOf(err) != model.CodeConflict {
 		return err
@@ -386,12 +271,12 @@ func (h *eventHandler) checkStrictly(r *request, in *submission, body []byte) (e
 //
 // INV api-rejected-for-good: the sender drops a rejected event, so none is rejected by a state that
 // lacks an answered change, or for what an upgrade will bring.
-func (h *eventHandler) checkLeniently(r *request, in *submission, body []byte) error {
+func (h *eventHandler) checkLeniently(r *request, in *submission.Post, body []byte) error {
 	if err := r.refresh(); err != nil {
 		return err
 	}
-	if in.form == event.FormNDJSON {
-		if body = forwardedLines(body); len(body) == 0 {
+	if in.Form == event.FormNDJSON {
+		if body = submission.ForwardedLines(body); len(body) == 0 {
 			return nil
 		}
 	}
@@ -410,31 +295,19 @@ func (h *eventHandler) checkLeniently(r *request, in *submission, body []byte) e
 	}
 	for i := range in.Events {
 		if f := in.Faults[i]; err == nil && f != nil && f.Awaited {
-			return in.publishError(&model.Error{Code: model.CodeUnavailable, Field: "/" + strconv.Itoa(i) + f.Pointer, Message: f.Reason})
+			return in.Repoint(&model.Error{Code: model.CodeUnavailable, Field: "/" + strconv.Itoa(i) + f.Pointer, Message: f.Reason})
 		}
 	}
 	return err
 }
 
-// forwardedLines drops what a forwarder of files sends besides events: the byte order mark of each file,
-// and batches of blank lines, which it would repeat for ever if they failed.
-func forwardedLines(body []byte) []byte {
-	if len(bytes.TrimLeft(body, " \t\r\n\ufeff")) == 0 {
-		return nil
-	}
-	if marked := []byte("\n\ufeff"); bytes.Contains(body, marked) {
-		return bytes.ReplaceAll(body, marked, marked[:1])
-	}
-	return body
-}
-
 // checkEach decodes the body and finds the fault of each event.
-func (h *eventHandler) checkEach(look *accounts, in *submission, body []byte) (err error) {
+func (h *eventHandler) checkEach(look *accounts, in *submission.Post, body []byte) (err error) {
 	r := look.r
 	o := h.options(r)
-	if o.Catalogue = r.catalogue(); in.binary {
+	if o.Catalogue = r.catalogue(); in.Binary {
 		in.Batch = event.DecodeEachBinary(r.http.Header, body, o)
-	} else if in.Batch, err = event.DecodeEach(body, in.form, o); err != nil {
+	} else if in.Batch, err = event.DecodeEach(body, in.Form, o); err != nil {
 		return eventError(err)
 	}
 	wrong := map[string]string{r.caller.account: ""}
@@ -455,7 +328,7 @@ func (h *eventHandler) checkEach(look *accounts, in *submission, body []byte) (e
 			wrong[e.Account] = msg
 		}
 		if msg != "" && !isRepeat(r, o, e) {
-			in.reject(i, "/accountId", msg)
+			in.RejectField(i, "/accountId", msg)
 		} else if fault, err := checkOverride(r, h.urls, e); err != nil {
 			return err
 		} else if fault != nil {
@@ -541,41 +414,6 @@ func checkOverride(r *request, urls URLPolicy, e *event.Event) (*event.Error, er
 		return nil, err
 	}
 	return nil, nil
-}
-
-// publishError makes the pointers of a refusal fit the form of the body: one
-// event has no position, and a CloudEvent has other names.
-func (in *submission) publishError(err error) error {
-	e, ok := errors.AsType[*model.Error](err)
-	if !ok || !in.single && !in.cloud {
-		return err
-	}
-	return repointed(e, in.pointer)
-}
-
-// repointed is a copy of e with other pointers.
-func repointed(e *model.Error, change func(string) string) error {
-	c := *e
-	c.Field = change(c.Field)
-	c.Fields = slices.Clone(c.Fields)
-	for i := range c.Fields {
-		c.Fields[i].Field = change(c.Fields[i].Field)
-	}
-	return &c
-}
-
-func (in *submission) pointer(p string) string {
-	if rest, cut := strings.CutPrefix(p, "/0/"); cut && in.single {
-		p = "/" + rest
-	}
-	if in.cloud {
-		for member, attribute := range map[string]string{"/eventId": "/id", "/accountId": "/accountid"} {
-			if head, cut := strings.CutSuffix(p, member); cut {
-				return head + attribute
-			}
-		}
-	}
-	return p
 }
 
 // getEvent shows an event with its deliveries and their attempts.

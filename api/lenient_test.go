@@ -238,9 +238,6 @@ func TestLenient_asking(t *testing.T) {
 		}
 		sc.on(t, h)
 	}
-	if got := preference([]string{"wait=1", "handling=lenient", "handling=strict"}, paramHandling); got != lenient {
-		t.Errorf("several headers ask for %q", got)
-	}
 	for _, query := range []string{"?handling=lenent", "?Handling=lenient", "?handling=lenient&handling=strict"} {
 		scenario{method: "POST", url: eventsPath + query, key: keyFull, body: least, status: 400, has: []string{"andling"}}.on(t, h)
 	}

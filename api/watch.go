@@ -10,6 +10,7 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/api/internal/strictjson"
+	"example.com/belfry/api/internal/submission"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -116,7 +117,7 @@ func (h *watchHandler) decodeMatch(r *request, b []byte) (*event.Event, error) {
 		return nil, eventError(err)
 	}
 	if err := r.admit(es); err != nil {
-		return nil, (&submission{single: true}).publishError(err)
+		return nil, (&submission.Post{Single: true}).Repoint(err)
 	}
 	return es[0], r.checkOverrides(h.urls, es, true)
 }

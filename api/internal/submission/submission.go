@@ -1,0 +1,156 @@
+// Package submission holds a post of events between decoding and the response. It knows which events
+// are rejected, and words receipts and errors for the form in which the sender wrote the body.
+package submission
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// Post is a request to publish, taken apart.
+type Post struct {
+	event.Batch
+	// Form is how the body is written, unless Binary is set.
+	Form event.Form
+	// Single reports whether the body is one event that is no item of a list.
+	Single bool
+	// Cloud reports whether the events are CloudEvents.
+	Cloud bool
+	// Binary reports whether it is a CloudEvent whose attributes are headers.
+	Binary bool
+}
+
+// Valid returns the events that are not rejected.
+func (in *Post) Valid() []*event.Event {
+	if len(in.Faults) == 0 {
+		return in.Events
+	}
+	es := make([]*event.Event, 0, len(in.Events)-len(in.Faults))
+	for i, e := range in.Events {
+		if in.Faults[i] == nil {
+			es = append(es, e)
+		}
+	}
+	return es
+}
+
+// RejectField rejects an event for a field, which has its name in belfry's own format.
+func (in *Post) RejectField(i int, field, reason string) {
+	in.Reject(i, &event.Error{Pointer: in.pointer(field), Reason: reason})
+}
+
+// UsedID is why an event is rejected whose id belongs to another one.
+const UsedID = "was already used for an event with different content"
+
+// Settle takes the receipts of the valid events, rejects those in conflict, and returns the receipts of all.
+func (in *Post) Settle(ofValid []event.Receipt, leniently bool) []event.Receipt {
+	all := ofValid
+	if len(in.Faults) > 0 {
+		all = make([]event.Receipt, len(in.Events))
+		for i, e := range in.Events {
+			if in.Faults[i] == nil {
+				all[i], ofValid = ofValid[0], ofValid[1:]
+			} else if e.GivenID {
+				all[i].EventID = e.ID
+			}
+		}
+	}
+	for i := range all {
+		if all[i].Conflict {
+			in.RejectField(i, "/eventId", UsedID)
+		}
+		if f := in.Faults[i]; f != nil && leniently {
+			all[i] = event.Receipt{EventID: all[i].EventID, Status: event.Rejected, Conflict: all[i].Conflict, Field: f.Pointer, Reason: f.Reason}
+		}
+	}
+	return all
+}
+
+// Repoint makes the pointers of a refusal fit the form of the body: one
+// event has no position, and a CloudEvent has other names.
+func (in *Post) Repoint(err error) error {
+	e, ok := errors.AsType[*model.Error](err)
+	if !ok || !in.Single && !in.Cloud {
+		return err
+	}
+	return repointed(e, in.pointer)
+}
+
+// repointed is a copy of e with other pointers.
+func repointed(e *model.Error, change func(string) string) error {
+	c := *e
+	c.Field = change(c.Field)
+	c.Fields = slices.Clone(c.Fields)
+	for i := range c.Fields {
+		c.Fields[i].Field = change(c.Fields[i].Field)
+	}
+	return &c
+}
+
+func (in *Post) pointer(p string) string {
+	if rest, cut := strings.CutPrefix(p, "/0/"); cut && in.Single {
+		p = "/" + rest
+	}
+	if in.Cloud {
+		for member, attribute := range map[string]string{"/eventId": "/id", "/accountId": "/accountid"} {
+			if head, cut := strings.CutSuffix(p, member); cut {
+				return head + attribute
+			}
+		}
+	}
+	return p
+}
+
+// InPlace returns the events at their positions in the body, with nil for those that are rejected.
+func (in *Post) InPlace() []*event.Event {
+	es := slices.Clone(in.Events)
+	for i := range in.Faults {
+		es[i] = nil
+	}
+	return es
+}
+
+// Place changes the positions in an error about the valid events to those in the body.
+func (in *Post) Place(err error) error {
+	e, ok := errors.AsType[*model.Error](err)
+	if !ok || len(in.Faults) == 0 {
+		return err
+	}
+	var places []int
+	for i := range in.Events {
+		if in.Faults[i] == nil {
+			places = append(places, i)
+		}
+	}
+	return repointed(e, func(p string) string {
+		if i, rest, ok := CutPlace(p); ok && i < len(places) {
+			return "/" + strconv.Itoa(places[i]) + rest
+		}
+		return p
+	})
+}
+
+// CutPlace splits a pointer into the position of an event and the rest.
+func CutPlace(pointer string) (i int, rest string, ok bool) {
+	place, _, _ := strings.Cut(strings.TrimPrefix(pointer, "/"), "/")
+	i, err := strconv.Atoi(place)
+	return i, strings.TrimPrefix(pointer, "/"+place), err == nil && i >= 0
+}
+
+// ForwardedLines drops what a forwarder of files sends besides events: the byte order mark of each file,
+// and batches of blank lines, which it would repeat for ever if they failed.
+func ForwardedLines(body []byte) []byte {
+	if len(bytes.TrimLeft(body, " \t\r\n\ufeff")) == 0 {
+		return nil
+	}
+	if marked := []byte("\n\ufeff"); bytes.Contains(body, marked) {
+		return bytes.ReplaceAll(body, marked, marked[:1])
+	}
+	return body
+}
