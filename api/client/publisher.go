@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"strings"
 	"sync"
 	"time"
 
@@ -314,7 +313,7 @@ func (p *Publisher) settle(q queued, r Receipt, err error) {
 func rejection(r Receipt) error {
 	field := "/0" + r.Field
 	e := &model.Error{Code: model.CodeInvalid, Message: field + ": " + r.Reason, Fields: []model.FieldError{{Field: field, Message: r.Reason}}}
-	if r.Field == "" && strings.HasPrefix(r.Reason, "is larger than") {
+	if r.TooLarge {
 		e.Code = model.CodeTooLarge
 	}
 	return e

@@ -173,15 +173,11 @@ func TestPublisher(t *testing.T) {
 // TestPublisher_rejected: a node that rejects events one by one sees each of them once.
 func TestPublisher_rejected(t *testing.T) {
 	t.Parallel()
-	large, err := event.DecodeEach([]byte(`[{"user":"u"}]`), event.FormJSON, event.Options{MaxEventBytes: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
 	synctest.Test(t, func(t *testing.T) {
 		p, n, got := newPublisher(t, PublisherOptions{}, nil)
 		n.rejected = map[string]Receipt{
 			"wrong": {Field: "/user", Reason: "must be a string"},
-			"large": {Field: large.Faults[0].Pointer, Reason: large.Faults[0].Reason},
+			"large": {Reason: "is too large", TooLarge: true},
 			"used":  {Field: "/eventId", Reason: "was already used", Conflict: true},
 		}
 		for _, id := range []string{"first", "wrong", "large", "used", "last"} {

@@ -108,6 +108,8 @@ type Receipt struct {
 	// Conflict reports whether the ID belongs to an earlier event with different content.
 	// If so, this event was not accepted.
 	Conflict bool `json:"conflict,omitempty"`
+	// TooLarge reports whether the event was rejected for its size.
+	TooLarge bool `json:"tooLarge,omitempty"`
 	// Field is a JSON pointer into a rejected event, such as "/accountId". It is empty if the event as a
 	// whole is wrong.
 	Field string `json:"field,omitempty"`

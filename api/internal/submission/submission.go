@@ -66,7 +66,7 @@ func (in *Post) Settle(ofValid []event.Receipt, leniently bool) []event.Receipt 
 			in.RejectField(i, "/eventId", UsedID)
 		}
 		if f := in.Faults[i]; f != nil && leniently {
-			all[i] = event.Receipt{EventID: all[i].EventID, Status: event.Rejected, Conflict: all[i].Conflict, Field: f.Pointer, Reason: f.Reason}
+			all[i] = event.Receipt{EventID: all[i].EventID, Status: event.Rejected, Conflict: all[i].Conflict, TooLarge: f.TooLarge, Field: f.Pointer, Reason: f.Reason}
 		}
 	}
 	return all
