@@ -36,7 +36,7 @@ func (r *request) expressionError(err error) error {
 	return err
 }
 
-const needsUpgrade = "needs all servers to run this version: the operator has to upgrade the others first"
+const needsUpgrade = model.NeedsUpgrade
 
 // featureLevel is Options.FeatureLevel.
 type featureLevel func() uint64

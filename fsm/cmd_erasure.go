@@ -120,7 +120,7 @@ func (c StartErasure) apply(t *txn) (any, error) {
 }
 
 func errListsNeedUpgrade() error {
-	return model.Errorf(model.CodeConflict, "erasing by value, or by several terms at once, needs all servers to run this version: the operator has to upgrade the others first. Until then, send one search at a time")
+	return model.Errorf(model.CodeConflict, "erasing by value, or by several terms at once, %s. Until then, send one search at a time", model.NeedsUpgrade)
 }
 
 // erasureLimits are model.MaxRunningErasures, MaxClusterErasures, MaxKeptErasures, AssuredErasures and MaxRunningTerms.

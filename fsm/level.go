@@ -22,7 +22,7 @@ func (t *txn) apply(c Command) (any, error) {
 // errUpgradeFirst rejects a field of a request, or with "" the whole request, that some node
 // could not apply.
 func errUpgradeFirst(field string) error {
-	message := "needs all servers to run this version: the operator has to upgrade the others first"
+	message := model.NeedsUpgrade
 	if field == "" {
 		message = "this " + message
 	}
@@ -132,7 +132,7 @@ func (w *Writer) allowsScopes(scopes []model.Scope) error {
 			return err
 		}
 		if s.Level() > level {
-			return model.Errorf(model.CodeConflict, "the scope %s needs all servers to run this version: the operator has to upgrade the others first", s)
+			return model.Errorf(model.CodeConflict, "the scope %s %s", s, model.NeedsUpgrade)
 		}
 	}
 	return nil

@@ -88,7 +88,7 @@ func errCountsLevel() *model.Error {
 
 // ErrCatchUpLevel is the refusal of a catch-up below feature level 3.
 func ErrCatchUpLevel() *model.Error {
-	return model.Errorf(model.CodeConflict, "catching up needs all servers to run this version: the operator has to upgrade the others first")
+	return model.Errorf(model.CodeConflict, "catching up %s", model.NeedsUpgrade)
 }
 
 func (j *replay) position() event.Ref {

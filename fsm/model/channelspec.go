@@ -148,7 +148,7 @@ func (c *Catalogue) Awaited(channel, event string) string {
 	if ch, _ := c.Channel(channel); c.Level() >= LevelFour || ch.Own || ch.Has(event) || !AddedAtLevelFour(channel, event) {
 		return ""
 	}
-	return "needs all servers to run this version: the operator has to upgrade the others first"
+	return NeedsUpgrade
 }
 
 // NewCatalogue adds specs, which must have distinct names, to the built-in channels.

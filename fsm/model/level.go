@@ -9,6 +9,9 @@ package model
 // back: raise the number, and keep what it was.
 const FeatureLevel = 4
 
+// NeedsUpgrade is the reason for rejecting what requires a higher feature level than the cluster has.
+const NeedsUpgrade = "needs all servers to run this version: the operator has to upgrade the others first"
+
 // LevelTwo is the first level that allows anything: commands that the released
 // build c3ac03b does not know. A cluster that was never raised is at 0, and the
 // released build takes 1 for known, though it has nothing of it.
