@@ -134,7 +134,7 @@ func TestConfiguration_refused(t *testing.T) {
 			`/subscriptions/2/events/0","detail":"is not an event of this channel; valid events:`, `/certificates/0/certificateContent","detail":"must not be empty: there is no certificate c yet`, `/prune/0`,
 		}},
 		{"unknown member", `{"profiles":[{"profileId":"p","webhok":{}}]}`, 400, []string{`/profiles/0/webhok","detail":"is not a known field`}},
-		{"unknown profile", `{"subscriptions":[{"channel":"SMS","subscriptionId":"a","events":[],"profile":{"profileId":"none"}}]}`, 400, []string{`/subscriptions/0","detail"`, "there is no profile"}},
+		{"unknown profile", `{"subscriptions":[{"channel":"SMS","subscriptionId":"a","events":[],"profile":{"profileId":"none"}}]}`, 400, []string{`/subscriptions/0","detail"`, "profile.profileId: this id is unknown"}},
 	} {
 		body := scenario{method: http.MethodPut, url: configurationPath, key: keyManage, body: tt.body, status: tt.status, has: tt.has}.on(t, h)
 		if strings.Contains(body, "first-secret") {

@@ -30,7 +30,7 @@ func (f *fakeConfig) CreateSubscription(_ context.Context, by model.Actor, d mod
 			}
 			d.ProfileID = d.Profile.ID
 		} else if _, ok := f.profiles[path(d.Account, d.ProfileID)]; !ok {
-			return model.Invalid("profile.profileId", "there is no profile with this id")
+			return model.Invalid("profile.profileId", "this id is unknown: correct it, or create it first")
 		}
 		d.Meta = m
 		f.subs[path(d.Account, d.Channel, d.ID)] = d.Subscription
@@ -47,7 +47,7 @@ func (f *fakeConfig) ReplaceSubscription(_ context.Context, by model.Actor, s mo
 			return model.Errorf(model.CodeNotFound, "there is no subscription %s", s.ID)
 		}
 		if _, ok := f.profiles[path(s.Account, s.ProfileID)]; !ok {
-			return model.Invalid("profile.profileId", "there is no profile with this id")
+			return model.Invalid("profile.profileId", "this id is unknown: correct it, or create it first")
 		}
 		s.Meta = old.Meta
 		s.UpdatedAt, s.UpdatedIndex = m.UpdatedAt, m.UpdatedIndex

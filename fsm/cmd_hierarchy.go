@@ -180,7 +180,7 @@ func isolateListener(t *txn, s *model.Subscription) {
 func (t *txn) referredProfile(s model.Subscription) (model.Profile, error) {
 	p, ok := profiles.get(t.tx, key(s.Account, s.ProfileID))
 	if !ok {
-		return p, model.Invalid("profile.profileId", "there is no profile with this id")
+		return p, model.Invalid("profile.profileId", "this id is unknown: correct it, or create it first")
 	}
 	return p, nil
 }
@@ -264,7 +264,11 @@ func (t *txn) checkNewProfile(np NewProfile, path string) error {
 		return err
 	}
 	if profiles.has(t.tx, profiles.key(&p)) {
-		return &model.Error{Code: model.CodeExists, Field: at(path, "profileId"), Message: "a profile with this id already exists: to reuse it, send only its id"}
+		message := "this id is already in use: choose another one"
+		if path != "" { // inside a subscription
+			message += ", or send only the id to reuse what has it"
+		}
+		return &model.Error{Code: model.CodeExists, Field: at(path, "profileId"), Message: message}
 	}
 	if err := t.room(p.Account, model.QuotaProfiles, at(path, "profileId")); err != nil {
 		return err

@@ -77,7 +77,7 @@ func TestTogether_rules(t *testing.T) {
 		}, ""},
 		{"every refusal of a kind, and none that comes of it", nil, []Command{
 			CreateProfile{none, newProfile(onHost("p2", "x.test", "none"), nil)}, CreateProfile{none, newProfile(testProfile("a", "p"), nil)}, CreateSubscription{none, testSub("a", "x2", "p2"), nil},
-		}, "invalid step 0.security.authId: there are no authentication settings with this id; step 1.profileId: a profile with this id already exists: to reuse it, send only its id"},
+		}, "invalid step 0.security.authId: there are no authentication settings with this id; step 1.profileId: this id is already in use: choose another one"},
 		{"used by what stays", nil, []Command{DeleteSecurity{none, "a", "s"}}, "in_use step 0: the authentication setting s is used by the profile p"},
 		{
 			"a setting and its profile move to another host",

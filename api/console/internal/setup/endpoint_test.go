@@ -92,8 +92,8 @@ func TestEndpoint_takenID(t *testing.T) {
 	t.Parallel()
 	api := fakeapi.New()
 	fakeapi.Shop().Behind(api)
-	api.Set("POST /subscriptions/1/profiles", &model.Error{Code: model.CodeExists, Field: "profileId", Message: "a profile with this id already exists"})
-	if _, page := consoletest.Submit(t, api, "/new-polling-endpoint", url.Values{"profileId": {"crm"}}); !strings.Contains(consoletest.FieldErrors(page, "profileId"), "Another endpoint") {
+	api.Set("POST /subscriptions/1/profiles", &model.Error{Code: model.CodeExists, Field: "profileId", Message: "this id is already in use: choose another one"})
+	if _, page := consoletest.Submit(t, api, "/new-polling-endpoint", url.Values{"profileId": {"crm"}}); !strings.Contains(consoletest.FieldErrors(page, "profileId"), "already in use") {
 		t.Error(page)
 	}
 }
@@ -104,8 +104,8 @@ func TestEndpoint_conditionsElsewhere(t *testing.T) {
 	api := fakeapi.New()
 	fakeapi.Shop().Behind(api)
 	consoletest.WantRedirect(t, consoletest.Get(t, consoletest.New(t, api), "/endpoints/crm/conditions/SMS/orders-sms"), "/console"+ordersConditions)
-	api.Set("PUT /subscriptions/1/subscription/SMS/orders-sms", model.Invalid("profile.profileId", "there is no profile with this id"))
-	if _, page := consoletest.Submit(t, api, ordersConditions, url.Values{"useProfile": {"gone"}}); !strings.Contains(consoletest.FieldErrors(page, "useProfile"), "no endpoint") {
+	api.Set("PUT /subscriptions/1/subscription/SMS/orders-sms", model.Invalid("profile.profileId", "this id is unknown: correct it, or create it first"))
+	if _, page := consoletest.Submit(t, api, ordersConditions, url.Values{"useProfile": {"gone"}}); !strings.Contains(consoletest.FieldErrors(page, "useProfile"), "is unknown") {
 		t.Error(page)
 	}
 }

@@ -3,7 +3,6 @@ package setup
 import (
 	"cmp"
 	"context"
-	"errors"
 	"strings"
 	"time"
 
@@ -232,9 +231,6 @@ func createProfile(v *web.Visit) (*web.Answer, error) {
 
 // profileAgain shows the form again with its errors.
 func profileAgain(v *web.Visit, f *web.Form, edit bool, err error) (*web.Answer, error) {
-	if e, ok := errors.AsType[*model.Error](err); ok && ofEndpoint(v) && e.Code == model.CodeExists && len(e.Violations()) == 1 && web.MemberPath(e.Violations()[0].Field) == "profileId" {
-		err = model.Invalid("profileId", "another endpoint has this ID: choose a different one")
-	}
 	if f.Text("securityMode") == modeExisting {
 		err = web.MoveErrors(err, "security.authId", "useSecurity")
 	}

@@ -3,7 +3,6 @@ package setup
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"net/http"
 	"slices"
 	"strconv"
@@ -277,9 +276,6 @@ func createSubscription(v *web.Visit) (*web.Answer, error) {
 
 // subscriptionAgain shows the form again with its errors.
 func subscriptionAgain(v *web.Visit, f *web.Form, edit bool, err error) (*web.Answer, error) {
-	if e, ok := errors.AsType[*model.Error](err); ok && ofEndpoint(v) && len(e.Violations()) == 1 && web.MemberPath(e.Violations()[0].Field) == "profile.profileId" {
-		err = model.Invalid("useProfile", "there is no endpoint with this ID")
-	}
 	if edit || f.Text("profileMode") != modeNew {
 		err = web.MoveErrors(err, "profile.profileId", "useProfile")
 	}
