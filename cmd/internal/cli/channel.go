@@ -300,7 +300,8 @@ func updateChannelCommand(x *objects) *cobra.Command {
 				names = append(names, c.Name)
 			}
 		}
-		if *builtIn && change.Hidden.Set && all.Level() >= model.LevelFour { // for the channels of later releases
+		atOnce := *builtIn && change.Hidden.Set && all.Level() >= model.LevelFour // also the channels of later releases
+		if atOnce {
 			if _, err := x.client.Catalogue().HideBuiltIn(ctx, change.Hidden.Value); err != nil {
 				return err
 			}
@@ -314,8 +315,11 @@ func updateChannelCommand(x *objects) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if !u.Description.Set && !u.Hidden.Set && !u.Archived.Set && len(u.Events)+len(u.Remove) == 0 {
+			switch more := u.Description.Set || u.Archived.Set || len(u.Events)+len(u.Remove) > 0; {
+			case !more && !u.Hidden.Set:
 				return usage("nothing to update: set fields with flags or --file")
+			case !more && atOnce && !stored.Own && !stored.Reserved:
+				continue
 			}
 			u.BuiltIn = stored.Extension()
 			if err := f.save(ctx, name, u); err != nil {
