@@ -12,8 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/chromedp"
-
 	"example.com/belfry/api/console/browsertest"
 )
 
@@ -44,7 +42,7 @@ func TestBrowser_examplePlatform(t *testing.T) {
 				t.Helper()
 				u.See(text)
 				u.Until(`document.readyState === "complete" && !document.querySelector(".top, .side")`)
-				lookAtFrame(t, tab, frame, "platform-"+name+"-"+screen)
+				tab.LookAtFrame(t, frame, "platform-"+name+"-"+screen)
 			}
 			email := fmt.Sprint("Email to acme: Your endpoint 127.0.0.1:", p.customerPort)
 			var invoices []string
@@ -152,23 +150,4 @@ func startExample(t *testing.T, program string, port int, environ ...string) run
 	p := begin(t, cmd)
 	p.waitFor(t, " http://127.0.0.1:")
 	return p
-}
-
-// lookAtFrame has axe look at the frame, and with BELFRY_SCREENSHOTS takes a picture of the tab around it.
-func lookAtFrame(t *testing.T, tab, frame *browsertest.Tab, name string) {
-	t.Helper()
-	if flaws, err := frame.Flaws(frame.Ctx, browsertest.AllRules); err != nil || len(flaws) > 0 {
-		t.Errorf("%s: %v %v", name, flaws, err)
-	}
-	dir := os.Getenv("BELFRY_SCREENSHOTS")
-	if dir == "" {
-		return
-	}
-	picture, err := chromedp.Run(tab.Ctx, chromedp.CaptureScreenshot())
-	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, name+".png"), picture, 0o600)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
 }

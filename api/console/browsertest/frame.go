@@ -3,6 +3,8 @@
 package browsertest
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -34,5 +36,25 @@ func (t *Tab) Frame(tb testing.TB, prefix string) *Tab {
 		case <-late:
 			tb.Fatalf("no iframe at %s in %s", prefix, stepLife)
 		}
+	}
+}
+
+// LookAtFrame checks one of the tab's frames with axe. If BELFRY_SCREENSHOTS names a folder, it also
+// saves a picture of the tab there.
+func (t *Tab) LookAtFrame(tb testing.TB, frame *Tab, name string) {
+	tb.Helper()
+	if flaws, err := frame.Flaws(frame.Ctx, AllRules); err != nil || len(flaws) > 0 {
+		tb.Errorf("%s: %v %v", name, flaws, err)
+	}
+	dir := os.Getenv("BELFRY_SCREENSHOTS")
+	if dir == "" {
+		return
+	}
+	picture, err := chromedp.Run(t.Ctx, chromedp.CaptureScreenshot())
+	if err == nil {
+		err = os.WriteFile(filepath.Join(dir, name+".png"), picture, 0o600) //nolint:gosec // the developer names the folder
+	}
+	if err != nil {
+		tb.Fatal(err)
 	}
 }

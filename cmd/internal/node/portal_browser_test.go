@@ -12,8 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/chromedp"
-
 	"example.com/belfry/api/console/browsertest"
 	"example.com/belfry/config"
 	"example.com/belfry/fsm/model"
@@ -74,7 +72,7 @@ func TestBrowser_portal(t *testing.T) {
 	u.See("Acme Ltd")
 	u.Until(`(document.cookie = "plain=1; samesite=none; secure", !document.cookie.includes("plain"))`) // they are blocked
 	u.Until(`document.querySelector(".logo").naturalWidth > 0 && getComputedStyle(document.querySelector(".primary")).backgroundColor === "rgb(10, 79, 214)"`)
-	lookAtPortal(t, tab, frame, "endpoints")
+	tab.LookAtFrame(t, frame, "portal-endpoints")
 	u.Fill(`[name="webhook.notifyUrl"]`, hook.URL)
 	u.Tick(`[value="SHOP *"]`)
 	u.Press(".endpoint-form button.primary")
@@ -97,7 +95,7 @@ func TestBrowser_portal(t *testing.T) {
 	u.Press(`.portal-tabs a[href$="/event-catalogue"]`)
 	u.Press(`main a[href$="event=invoice.paid"]`)
 	u.See("An invoice of <customer id> was paid.")
-	lookAtPortal(t, tab, frame, "embedded")
+	tab.LookAtFrame(t, frame, "portal-embedded")
 	u.Until(`(window.old = true, location.reload(), true)`)
 	u.Until(`!window.old && ` + embedded + at + `("/SHOP")`)
 	u.Until(`(location.assign("` + link + `"), true)`) // as when the page around it is reloaded
@@ -106,14 +104,14 @@ func TestBrowser_portal(t *testing.T) {
 		t.Fatal(err)
 	}
 	u.Until(`innerWidth < 400`)
-	lookAtPortal(t, tab, frame, "embedded-phone")
+	tab.LookAtFrame(t, frame, "portal-embedded-phone")
 	u.Press(".portal-tabs summary")
-	lookAtPortal(t, tab, frame, "embedded-more")
+	tab.LookAtFrame(t, frame, "portal-embedded-more")
 	c.must(c.nodes[0], http.MethodDelete, acmePortalLinks+"/"+strings.Split(strings.TrimPrefix(link, portal+"/"), "/")[0], nil)
 	u.Press(`.portal-tabs a[href$="/events"]`)
 	u.Until(embedded + at + `("/open")`)
 	u.See("Your session has ended")
-	lookAtPortal(t, tab, frame, "embedded-ended")
+	tab.LookAtFrame(t, frame, "portal-embedded-ended")
 
 	_, u = framing(named, c.portalLink(`{}`), "&sandbox=allow-forms+allow-same-origin") // no scripts
 	u.Press(".door button")
@@ -124,22 +122,3 @@ func TestBrowser_portal(t *testing.T) {
 var hostPage = template.Must(template.New("").Parse(`<!doctype html><html lang="en"><meta name="viewport" content="width=device-width, initial-scale=1"><title>Webhooks</title>
 <body style="margin: 0; height: 100dvh; display: grid; grid-template-rows: auto 1fr"><h1>Your application</h1>
 <iframe title="Webhooks" style="width: 100%; height: 100%; border: 0" src="{{.Get "link"}}"{{with .Get "sandbox"}} sandbox="{{.}}"{{end}}></iframe>`))
-
-// lookAtPortal has axe look at the frame, and with BELFRY_SCREENSHOTS takes pictures of the tab around it.
-func lookAtPortal(t *testing.T, tab, frame *browsertest.Tab, name string) {
-	t.Helper()
-	if flaws, err := frame.Flaws(frame.Ctx, browsertest.AllRules); err != nil || len(flaws) > 0 {
-		t.Errorf("%s: %v %v", name, flaws, err)
-	}
-	dir := os.Getenv("BELFRY_SCREENSHOTS")
-	if dir == "" {
-		return
-	}
-	picture, err := chromedp.Run(tab.Ctx, chromedp.CaptureScreenshot())
-	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, "portal-"+name+".png"), picture, 0o600)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-}

@@ -46,7 +46,7 @@ func TestBrowser_portalEndpoint(t *testing.T) {
 				u.See(text)
 				u.Until(countsInput)
 				if name != "keyboard" {
-					lookAtPortal(t, tab, tab, name+"-"+picture)
+					tab.LookAtFrame(t, tab, "portal-"+name+"-"+picture)
 				}
 			}
 			menu := func(path string) {

@@ -80,15 +80,13 @@ func (view *endpointForm) url() string {
 // description returns the description to save. An untouched one stays as it is stored, although a
 // browser changes its line ends.
 func (view *endpointForm) description() string {
-	plain := func(s string) string { return strings.TrimSpace(lineEnds.Replace(s)) }
+	plain := func(s string) string { return strings.TrimSpace(web.AsShown(s)) }
 	stored, typed := view.editor.Profile.Description, plain(view.Form.Value(fieldDescription))
 	if !view.Form.Fields.Has(fieldDescription) || typed == plain(stored) {
 		return stored
 	}
 	return typed
 }
-
-var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 // Editable reports whether the event types of s can be edited in the tree.
 func (view *endpointForm) Editable(s subscribed) bool { return view.editor.Selected[s.Channel] != nil }

@@ -48,14 +48,14 @@ func NewForm() *Form {
 	return &Form{Fields: url.Values{}, errors: map[string][]string{}, stored: map[string][]Entry{}}
 }
 
-// asShown returns s as it comes back from a page, with all line ends as line feeds.
-func asShown(s string) string {
+// AsShown returns s as it comes back from a page, with all line ends as line feeds.
+func AsShown(s string) string {
 	return strings.NewReplacer("\r\n", "\n", "\r", "\n", "\x00", "\uFFFD").Replace(s)
 }
 
 // Untouched reports whether a field still has the value that the form was opened with.
 func (f *Form) Untouched(name string) bool {
-	return f.Opened != nil && asShown(f.Value(name)) == asShown(f.Opened.Value(name))
+	return f.Opened != nil && AsShown(f.Value(name)) == AsShown(f.Opened.Value(name))
 }
 
 // Verbatim returns the text of a field in which white space and line ends matter. An untouched field
@@ -88,7 +88,7 @@ func (f *Form) Entries(name string, parse func(line string) (e Entry, problem st
 	if f.Opened != nil {
 		stored = slices.Clone(f.Opened.stored[name])
 	}
-	for line := range strings.SplitSeq(asShown(f.Value(name)), "\n") {
+	for line := range strings.SplitSeq(AsShown(f.Value(name)), "\n") {
 		if i := slices.IndexFunc(stored, func(e Entry) bool { return e.Line == line }); i >= 0 {
 			out, stored = append(out, stored[i]), slices.Delete(stored, i, i+1)
 			continue
@@ -127,7 +127,7 @@ func (f *Form) Lines(name string) (out []string) {
 func (f *Form) SetPairs(name string, pairs map[string]string) {
 	var entries []Entry
 	for _, key := range SortedKeys(pairs) {
-		entries = append(entries, Entry{key + ": " + strings.ReplaceAll(asShown(pairs[key]), "\n", " "), key, pairs[key]})
+		entries = append(entries, Entry{key + ": " + strings.ReplaceAll(AsShown(pairs[key]), "\n", " "), key, pairs[key]})
 	}
 	f.SetEntries(name, entries)
 }
