@@ -86,7 +86,7 @@ func recoveryFixtures() []consoletest.Fixture {
 	waiting, done, partly := job(event.ReplayRunning), job(event.ReplayDone), job(event.ReplayDone)
 	waiting.WaitReason, partly.Skipped.Retention = "too many deliveries are pending", 2
 	return []consoletest.Fixture{
-		ask("one", repaired(nil), `count-failed">3<`, `count-waiting">7<`, `count-never-sent">2<`, `count-lost">1<`, "1 erased", "Recover 12 events"),
+		ask("one", repaired(nil), `count-failed">3<`, `count-waiting">7<`, `count-never-sent">2<`, `count-lost">1<`, "1 erased", "may not have been for this endpoint", "Recover 12 events"),
 		ask("disabled", repaired(disabledFor(time.Hour)), "Enable and recover 12 events"),
 		ask("paused", repaired(paused), "Resume and recover 12 events"),
 		ask("nothing", counting(client.RecoveryCount{Earlier: 7}), "No events to recover", "7 more events failed before"),
