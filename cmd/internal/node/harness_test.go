@@ -96,7 +96,7 @@ func newTestCluster(tb testing.TB, n int, change ...func(*config.Config)) *testC
 	return c
 }
 
-func (c *testCluster) start(cfg config.Config) *testNode {
+func (c *testCluster) start(cfg config.Config, change ...func(*Node)) *testNode {
 	c.tb.Helper()
 	nd, err := New(Options{
 		Config:  cfg,
@@ -105,6 +105,9 @@ func (c *testCluster) start(cfg config.Config) *testNode {
 	})
 	if err != nil {
 		c.tb.Fatal(err)
+	}
+	for _, f := range change {
+		f(nd)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()

@@ -116,7 +116,9 @@ func TestReleased_node(t *testing.T) {
 	cfg.NodeID, cfg.DataDir, cfg.Dev, cfg.Bootstrap = "n1", dir, true, true
 	cfg.APIAddr, cfg.PeerAddr = dispatchtest.ReserveAddress(t), dispatchtest.ReserveAddress(t)
 	c := &testCluster{tb: t, log: &syncBuffer{}}
-	n := c.start(cfg)
+	// The history must not expire, even when it is older than the setting can be.
+	written := time.Date(2026, time.December, 18, 0, 0, 0, 0, time.UTC)
+	n := c.start(cfg, func(n *Node) { n.cfg.AttemptLogAge += time.Since(written) })
 	defer c.stop(n)
 	admin := []string{"Authorization", "App " + releasedKey}
 	c.eventually("the node is ready", func() bool { return c.do(n, http.MethodGet, "/readyz", nil).status == http.StatusOK })
@@ -134,7 +136,10 @@ func TestReleased_node(t *testing.T) {
 	var rec event.Record
 	a = c.do(n, http.MethodGet, "/events/1/events/down-2", nil, admin...)
 	if err := json.Unmarshal(a.body, &rec); err != nil || len(rec.Deliveries) != 1 || len(rec.Deliveries[0].Attempts) == 0 {
-		t.Errorf("a pending event: %s", a)
+		t.Fatalf("a pending event: %s", a)
+	}
+	if first := rec.Deliveries[0].Attempts[0]; !first.At.Truncate(24 * time.Hour).Equal(written) {
+		t.Errorf("its first attempt is not the released build's: %s", a)
 	}
 }
 
