@@ -187,6 +187,9 @@ func (set *Set) LogTime() time.Time {
 
 // Begin proposes the Erase that begins erasures of an account in a group.
 func (set *Set) Begin(ctx context.Context, group int, account string, at time.Time) error {
+	if err := set.Levels.Raise(ctx, group); err != nil {
+		return err
+	}
 	c := &Erase{At: at}
 	if set.Store(group).Level() >= model.LevelFour {
 		c.Accounts = []string{account}

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"context"
 	"fmt"
 
 	"example.com/belfry/dispatch/codec"
@@ -8,8 +9,8 @@ import (
 )
 
 // Raise is the command that enables a higher feature level, see
-// model.FeatureLevel. The leader of the event group proposes it once the config
-// group has been raised, for then every member knows the level. A level that is
+// model.FeatureLevel. Levels.Raise proposes it once the config group has been
+// raised, for then every member knows the level. A level that is
 // not above the current one changes nothing.
 type Raise struct{ Level uint64 }
 
@@ -35,9 +36,48 @@ func (st *state) raise(c *Raise) {
 	}
 }
 
-// Level is the feature level in force.
+// Level is the feature level of this replica. A request calls Levels.Raise before it goes by it.
 func (s *Store) Level() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.st.level
+}
+
+// Levels keeps the replicas of a Set at the feature level of the configuration.
+type Levels struct {
+	// Config reads that level. Set it before the Set is used; nil: the replicas' own levels count.
+	Config func() (uint64, error)
+
+	stores   *shared
+	proposer func(group int) Proposer
+}
+
+// of returns the level of this node's replica of a group, and the level that it is due to have.
+func (l *Levels) of(group int) (has, due uint64, err error) {
+	if has = l.stores.list()[group].Level(); has < model.FeatureLevel && l.Config != nil {
+		due, err = l.Config()
+	}
+	return has, max(has, due), err
+}
+
+// Due returns the feature level that requests meet. It does not wait for a replica.
+func (l *Levels) Due() uint64 {
+	_, due, _ := l.of(0) // an unreadable configuration leaves the replica's level
+	return due
+}
+
+// Raise returns once this node's replica of a group has the feature level of the configuration, or
+// with CodeUnavailable. A replica has less after a start, until it has applied the log that its file
+// lacks, and for a moment after an upgrade or a restore. Applying the command covers all of these.
+//
+// INV outbox-level-of-config: a node judges no request by a level below its configuration's.
+func (l *Levels) Raise(ctx context.Context, group int) error {
+	has, due, err := l.of(group)
+	if err == nil && has < due {
+		_, _, err = l.proposer(group).Propose(ctx, Encode(&Raise{Level: due}))
+	}
+	if err != nil { // the request itself has done nothing, whatever became of the command
+		return (&model.Error{Code: model.CodeUnavailable, Message: "this server is not up to date yet: try again shortly", RetryAfter: 1}).WithCause(err)
+	}
+	return nil
 }

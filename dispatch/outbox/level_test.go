@@ -2,10 +2,12 @@ package outbox
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"example.com/belfry/fsm/model"
 )
@@ -40,5 +42,67 @@ func TestRaise(t *testing.T) {
 	}
 	if _, err := Decode(Encode(&Raise{Level: model.FeatureLevel + 1})); !errors.Is(err, ErrUnknownCommand) {
 		t.Errorf("a level to come: %v", err)
+	}
+}
+
+// ownLog applies what is proposed, unless it has an error to answer with.
+type ownLog struct {
+	*driver
+	err      error
+	proposed int
+}
+
+func (l *ownLog) Propose(_ context.Context, cmd []byte) (uint64, []byte, error) {
+	c, err := Decode(cmd)
+	if l.proposed++; err != nil || l.err != nil {
+		return 0, nil, errors.Join(err, l.err)
+	}
+	answer, _ := l.apply(c).([]byte)
+	return 0, answer, nil
+}
+
+// INV outbox-level-of-config.
+func TestLevels_Raise(t *testing.T) {
+	t.Parallel()
+	log := &ownLog{driver: drive(t, openTest(t, Options{})), err: model.Errorf(model.CodeUnknownOutcome, "the leader is silent")}
+	set, config, unreadable := Single(log.s, log), model.LevelThree, error(nil)
+	set.Levels.Config = func() (uint64, error) { return config, unreadable }
+	check := func(when string, code model.Code, level uint64, proposed int) {
+		t.Helper()
+		if err := set.Levels.Raise(t.Context(), 0); (err == nil) != (code == "") || err != nil && model.CodeOf(err) != code || log.s.Level() != level || log.proposed != proposed {
+			t.Errorf("%s: level %d after %d proposals, want %d after %d; error %v, want %q", when, log.s.Level(), log.proposed, level, proposed, err, code)
+		}
+	}
+	check("without a quorum", model.CodeUnavailable, 0, 1)
+	if got := set.Levels.Due(); got != config {
+		t.Errorf("requests are said to meet level %d, want %d", got, config)
+	}
+	log.err = nil
+	check("behind", "", config, 2)
+	check("up to date", "", config, 2)
+	unreadable = errors.New("closed")
+	check("without a configuration", model.CodeUnavailable, config, 2)
+}
+
+// A replica that lacks the level neither refuses a resend nor has an erasure hold up other accounts.
+func TestSet_replicaBelowLevel(t *testing.T) {
+	t.Parallel()
+	behind := func() *Set {
+		d := drive(t, openTest(t, Options{}))
+		d.accept(testEpoch, given("e"), 1, time.Hour, "d")
+		set := Single(d.s, &ownLog{driver: d})
+		set.Levels.Config = func() (uint64, error) { return model.LevelFour, nil }
+		return set
+	}
+	set := behind()
+	held, _, _ := set.Store(0).Delivery("d")
+	lane := LaneKey{Partition: held.Target.Partition, Account: held.Event.Account, Destination: held.Target.Destination()}
+	if n, err := set.Hasten(t.Context(), func() time.Time { return testEpoch }, Hasten{Lane: lane, Select: SelectAll}); err != nil || set.Store(0).Level() != model.LevelFour {
+		t.Errorf("hastened %d at level %d: %v", n, set.Store(0).Level(), err)
+	}
+	set = behind()
+	other := set.ErasuresOf("other")
+	if err := set.Begin(t.Context(), 0, "erasing", testEpoch); err != nil || set.ErasuresOf("other") != other || set.ErasuresOf("erasing") == other {
+		t.Errorf("erasures of the account: %v, of another: %v; error: %v", set.ErasuresOf("erasing"), set.ErasuresOf("other"), err)
 	}
 }

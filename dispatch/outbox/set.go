@@ -58,6 +58,7 @@ type Proposer interface {
 // never removed. It is safe for concurrent use.
 type Set struct {
 	*shared
+	Levels   Levels
 	proposer func(group int) Proposer
 	added    chan struct{}              // for Run
 	swept    [model.MaxEventGroups]bool // for GiveBack
@@ -67,7 +68,10 @@ type Set struct {
 // NewSet returns the set that begins with the store of group 0. proposer may be asked
 // for a group that this node is about to open; nil: nothing is proposed.
 func NewSet(first *Store, proposer func(group int) Proposer) *Set {
-	return &Set{shared: first.shared, proposer: proposer, added: make(chan struct{}, 1), erasing: erasing{walker: model.NewTurns(1)}}
+	return &Set{
+		shared: first.shared, Levels: Levels{stores: first.shared, proposer: proposer}, proposer: proposer,
+		added: make(chan struct{}, 1), erasing: erasing{walker: model.NewTurns(1)},
+	}
 }
 
 // Single returns a set that stays at one group.

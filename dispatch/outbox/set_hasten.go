@@ -14,6 +14,9 @@ func (set *Set) Hasten(ctx context.Context, now func() time.Time, c Hasten) (pen
 		if !s.hasLane(c.Lane) {
 			continue
 		}
+		if err := set.Levels.Raise(ctx, g); err != nil {
+			return pending, err
+		}
 		if s.Level() < model.LevelTwo {
 			return pending, ErrLevelTwo()
 		}

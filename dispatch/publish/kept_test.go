@@ -73,6 +73,28 @@ func TestPublish_kept(t *testing.T) {
 	})
 }
 
+// A power failure has taken the level from the replica's file, and the log is not applied yet.
+func TestPublish_replicaBelowLevel(t *testing.T) {
+	atDesk(t, func(d *desk) {
+		d.opts.Groups = outbox.Single(d.store, d)
+		d.opts.Groups.Levels.Config = func() (uint64, error) { return model.LevelThree, nil }
+		d.subscribe("s", "shop")
+		d.switchTo("shop", gone)
+	}, func(d *desk) {
+		e := sms("DELIVERY", "1", `{}`)
+		e.CloudEventID = "order-7"
+		d.group.Set(func(outbox.Command) (bool, error) { return false, unavailable("no leader") })
+		_, err := d.publish(e)
+		d.wantError(err, model.CodeUnavailable)
+		d.group.Set(nil)
+		d.wantReceipts("ACCEPTED/1", e)
+		d.wantOutbox(0, 1)
+		if got := d.proposed()[0].Events[0].Event.CloudEventID; got != "order-7" {
+			d.t.Errorf("the id of the CloudEvent is %q", got)
+		}
+	})
+}
+
 func TestPublish_intake(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

@@ -1,7 +1,6 @@
 package query
 
 import (
-	"context"
 	"fmt"
 	"iter"
 	"slices"
@@ -11,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
@@ -197,10 +197,27 @@ func TestCatchUp_levelOfStaleReplica(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer first.Close()
-		c.o.Outbox = outbox.NewSet(first, nil)
-		c.o.CatchUp = func(context.Context, int) error { return model.Errorf(model.CodeUnavailable, "no quorum") }
+		c.o.Outbox = outbox.Single(first, &dispatchtest.Group{Before: func(outbox.Command) (bool, error) { return false, model.Errorf(model.CodeUnavailable, "no quorum") }})
+		c.o.Outbox.Levels.Config = func() (uint64, error) { return model.LevelThree, nil }
 		if _, err := c.CountReplay(t.Context(), "a", c.job.Filter); model.CodeOf(err) != model.CodeUnavailable {
 			t.Errorf("got %v, want unavailable", err)
+		}
+	})
+}
+
+// Nor does it refuse a resend, or say that the events of a disabled profile are skipped.
+func TestResend_levelOfStaleReplica(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r, store := newResender(t, "a"), dispatchtest.OpenOutbox(t)
+		r.o.Outbox = outbox.Single(store, &dispatchtest.Group{Stores: []*outbox.Store{store}})
+		r.o.Outbox.Levels.Config = func() (uint64, error) { return model.LevelThree, nil }
+		if !r.keeps() {
+			t.Error("the events of disabled profiles are said to be skipped")
+		}
+		rec := r.add(0, time.Now().UTC().Add(-time.Hour), event.StatusDelivered)
+		if _, err := r.Resend(t.Context(), "a", deliveryID(0), rec.ID); err != nil || store.Pending() != 1 {
+			t.Errorf("%d deliveries were resent: %v", store.Pending(), err)
 		}
 	})
 }

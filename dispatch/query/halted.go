@@ -68,7 +68,7 @@ func (s *Service) account(name string) standing {
 
 // keeps reports whether events are kept for profiles that belfry has disabled.
 func (s *Service) keeps() bool {
-	return s.o.Outbox == nil || s.o.Outbox.Store(0).Level() >= model.LevelThree
+	return s.o.Outbox == nil || s.o.Outbox.Levels.Due() >= model.LevelThree
 }
 
 // switches changes when a profile is disabled, enabled, paused, resumed or deleted, and with an account, which pages show at once.

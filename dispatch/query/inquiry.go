@@ -164,7 +164,7 @@ func (q *inquiry) gaps(ctx context.Context, account string, f *event.Filter) (ga
 	own, _ := q.s.o.serveGaps(ctx, account) // it never fails
 	take(own)
 	take(logGaps{Unmatched: q.uncopied})
-	if o := &q.s.o; o.Outbox == nil || o.Outbox.Store(0).Level() < model.LevelThree {
+	if o := &q.s.o; o.Outbox == nil || o.Outbox.Levels.Due() < model.LevelThree {
 		q = new(*q) // release 0.2 lacks this call, and has answered all the same
 	}
 	ask(ctx, q, methodGaps, account, take)

@@ -61,14 +61,11 @@ func present(o *Options) time.Time {
 func (w *walk) count(ctx context.Context, most time.Duration) (n event.ReplayCount, err error) {
 	defer w.place.leave()
 	o := &w.s.o
-	tooOld := func() bool { return w.job.Filter.Recover && w.level() < model.LevelFour }
-	if (tooOld() || w.level() < model.LevelThree && w.job.Filter.Walks()) && o.CatchUp != nil { // a replica that has just started may lack the level
-		if err := o.CatchUp(ctx, w.group); err != nil {
-			return n, err
-		}
+	if err := o.Outbox.Levels.Raise(ctx, w.group); err != nil {
+		return n, err
 	}
 	switch {
-	case tooOld():
+	case w.level() < model.LevelFour && w.job.Filter.Recover:
 		return n, outbox.ErrRecoveryLevel()
 	case w.level() < model.LevelThree && w.job.Filter.CatchesUp():
 		return n, outbox.ErrCatchUpLevel()

@@ -333,6 +333,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 		return err
 	}
 	n.outboxes = outbox.NewSet(first, eventgroup.Proposers(func() *cluster.Node { return n.cluster }))
+	n.outboxes.Levels.Config = store.FeatureLevel
 	n.closers.add("outbox", func(context.Context) error { return n.outboxes.Close() })
 
 	downgradable := func() bool {

@@ -101,11 +101,7 @@ func (ConfigFollower) Name() string { return "feature level and fence of events"
 // Run checks until ctx ends.
 func (f ConfigFollower) Run(ctx context.Context, _ uint64) error {
 	return checkLevel(ctx, func() error {
-		level, err := f.Store.FeatureLevel()
-		if err == nil && level > f.Outboxes.Store(f.Group).Level() {
-			_, _, err = f.Outboxes.Proposer(f.Group).Propose(ctx, outbox.Encode(&outbox.Raise{Level: level}))
-		}
-		if err != nil {
+		if err := f.Outboxes.Levels.Raise(ctx, f.Group); err != nil {
 			return err
 		}
 		groups, err := f.Store.EventGroups()
