@@ -259,7 +259,7 @@ func TestCatalogue_belowLevelFour(t *testing.T) {
 	})
 	const body = `{"subscriptionId":"s","events":["DELIVERY","PROVIDER_UPDATE"],"profile":{"profileId":"p"}}`
 	for _, channel := range []string{"INSTAGRAM", "RCS"} {
-		if got := h.must(t, "POST", contractPrefix+"/subscription/"+channel, keyAdmin, body, 400); !strings.Contains(got, needsUpgrade) {
+		if got := h.must(t, "POST", contractPrefix+"/subscription/"+channel, keyAdmin, body, 400); !strings.Contains(got, model.NeedsUpgrade) {
 			t.Errorf("%s: %s", channel, got)
 		}
 	}

@@ -405,7 +405,7 @@ func checkOverride(r *request, urls URLPolicy, e *event.Event) (*event.Error, er
 	switch {
 	case e.Webhook == nil:
 	case model.IsForm(e.Webhook.ContentType) && featureLevel(r.s.o.FeatureLevel).belowThree():
-		return &event.Error{Pointer: "/webhook/contentType", Reason: needsUpgrade, Awaited: true}, nil
+		return &event.Error{Pointer: "/webhook/contentType", Reason: model.NeedsUpgrade, Awaited: true}, nil
 	case urls != nil && e.Webhook.URL != "":
 		err := urls.CheckURL(e.Webhook.URL)
 		if me, ok := errors.AsType[*model.Error](err); ok && me.Code == model.CodeInvalid {

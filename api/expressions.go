@@ -29,14 +29,12 @@ func (r *request) expressionError(err error) error {
 		return r.overShare
 	}
 	if e, ok := errors.AsType[*model.Error](err); ok && e.Code == model.CodeInvalid {
-		if v := e.Violations(); len(v) > 0 && v[0].Message == needsUpgrade {
-			return &model.Error{Code: model.CodeConflict, Field: v[0].Field, Message: needsUpgrade}
+		if v := e.Violations(); len(v) > 0 && v[0].Message == model.NeedsUpgrade {
+			return &model.Error{Code: model.CodeConflict, Field: v[0].Field, Message: model.NeedsUpgrade}
 		}
 	}
 	return err
 }
-
-const needsUpgrade = model.NeedsUpgrade
 
 // featureLevel is Options.FeatureLevel.
 type featureLevel func() uint64
@@ -60,7 +58,7 @@ type released struct {
 func (x released) Check() error {
 	err := x.expression.Check()
 	if err == nil && expr.Level(x.source) >= model.LevelThree {
-		return errors.New(needsUpgrade)
+		return errors.New(model.NeedsUpgrade)
 	}
 	return err
 }

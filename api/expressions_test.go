@@ -33,7 +33,7 @@ func TestExpressions_featureLevel(t *testing.T) {
 			sc.key, extended[i].key = keyFull, keyFull
 			if level == model.LevelThree {
 				sc = extended[i]
-			} else if res := h.do(t, extended[i]); res.Header().Get(headerErrorCode) != string(model.CodeConflict) || !strings.Contains(res.Body.String(), needsUpgrade) {
+			} else if res := h.do(t, extended[i]); res.Header().Get(headerErrorCode) != string(model.CodeConflict) || !strings.Contains(res.Body.String(), model.NeedsUpgrade) {
 				t.Errorf("%s %s with older nodes: %d %s", sc.method, sc.url, res.Code, res.Body)
 			}
 			if res := h.do(t, sc); res.Code >= http.StatusMultipleChoices {
