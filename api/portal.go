@@ -116,13 +116,8 @@ func (h *portalHandler) createPortalLink(r *request) error {
 // doorPath is where a link is opened. It repeats the link's look for the page that is shown
 // before there is a session.
 func doorPath(l model.PortalLink, key string) string {
-	q := url.Values{"token": {portalPrefix + strings.TrimPrefix(key, keyPrefix)}}
-	if l.Embedded {
-		q.Set("embedded", "true")
-	}
-	if l.Theme != "" {
-		q.Set("theme", strings.ToLower(string(l.Theme)))
-	}
+	q := model.LookQuery(l.Embedded, l.Theme)
+	q.Set("token", portalPrefix+strings.TrimPrefix(key, keyPrefix))
 	return "/portal/" + l.ID + "/open?" + q.Encode()
 }
 

@@ -1,7 +1,9 @@
 package model
 
 import (
+	"net/url"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -43,6 +45,18 @@ func (t Theme) Validate(field string, v *Violations) {
 	if t != "" && t != ThemeLight && t != ThemeDark && t != ThemeSystem {
 		v.Add(field, "must be LIGHT, DARK or SYSTEM")
 	}
+}
+
+// LookQuery returns the parameters by which a link's address tells its Embedded and Theme.
+func LookQuery(embedded bool, theme Theme) url.Values {
+	q := url.Values{}
+	if embedded {
+		q.Set("embedded", "true")
+	}
+	if theme != "" {
+		q.Set("theme", strings.ToLower(string(theme)))
+	}
+	return q
 }
 
 // Reach returns what the link opens. It works from any address.

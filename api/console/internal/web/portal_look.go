@@ -45,13 +45,4 @@ func parseLook(query string) look {
 }
 
 // query returns l as a link's address has it.
-func (l look) query() url.Values {
-	q := url.Values{}
-	if l.embedded {
-		q.Set("embedded", "true")
-	}
-	if l.theme != "" {
-		q.Set("theme", strings.ToLower(string(l.theme)))
-	}
-	return q
-}
+func (l look) query() url.Values { return model.LookQuery(l.embedded, l.theme) }
