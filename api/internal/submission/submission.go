@@ -109,6 +109,9 @@ func (in *Post) pointer(p string) string {
 
 // InPlace returns the events at their positions in the body, with nil for those that are rejected.
 func (in *Post) InPlace() []*event.Event {
+	if len(in.Faults) == 0 {
+		return in.Events
+	}
 	es := slices.Clone(in.Events)
 	for i := range in.Faults {
 		es[i] = nil
