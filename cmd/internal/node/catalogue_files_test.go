@@ -3,10 +3,14 @@ package node
 import (
 	"bytes"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
 	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -271,6 +275,23 @@ func TestFiles_hideBuiltIn(t *testing.T) {
 	s.moved()
 	s.run("update channel --built-in --hidden=false", 0)
 	s.run("export", 0, "!hid")
-	s.run("update channel --built-in --hidden", 0)
+	counted, changes := s.counting()
+	if counted.run("update channel --built-in --hidden", 0); changes.Load() != 1 {
+		t.Errorf("hiding took %d changes, want 1", changes.Load())
+	}
 	s.run("export", 0, "hideBuiltInChannels: true", "!channels:")
+}
+
+// counting returns a shell whose requests are counted, but for reads.
+func (s shell) counting() (shell, *atomic.Int32) {
+	node, changes := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: strings.TrimPrefix(s.url, "http://")}), new(atomic.Int32)
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodGet {
+			changes.Add(1)
+		}
+		node.ServeHTTP(w, r)
+	}))
+	s.t.Cleanup(proxy.Close)
+	s.url = proxy.URL
+	return s, changes
 }
