@@ -169,3 +169,38 @@ func TestAdvanceFence(t *testing.T) {
 		}
 	})
 }
+
+// INV dispatch-move-keeps-log-time: an erasure whose cutoff is ahead of the clocks covers no later event,
+// whether the groups were added after it had reached the first, or while it was doing so.
+func TestAdvanceFence_afterErasure(t *testing.T) {
+	t.Parallel()
+	for name, meanwhile := range map[string]bool{"added later": false, "added meanwhile": true} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				gs, cutoff := w.withGroups(), time.Now().Add(time.Minute)
+				gs.Levels.Config = func() (uint64, error) { return model.LevelFour, nil }
+				gs.Must(0, &outbox.Raise{Level: model.LevelFour})
+				if meanwhile {
+					gs.Logs[0].Set(func(outbox.Command) (bool, error) { gs.Open(2); return false, nil })
+				}
+				if err := gs.Reach(w.t.Context(), "acme", cutoff); err != nil {
+					w.t.Fatal(err)
+				}
+				gs.Logs[0].Set(nil)
+				if gs.Open(2); meanwhile {
+					gs.Grow(2)
+				}
+				for _, group := range []int{1, 0} {
+					if err := AdvanceFence(w.t.Context(), gs.Set, group, 2); err != nil {
+						w.t.Fatal(err)
+					}
+				}
+				e := outbox.AcceptedEvent{Event: event.Event{Account: "acme", ID: "e", Channel: "SMS"}, Targets: []outbox.Target{{DeliveryID: "d", ProfileID: "p"}}}
+				gs.Must(gs.Home("acme"), &outbox.Accept{At: time.Now(), Events: []outbox.AcceptedEvent{e}})
+				if d, ok, err := gs.Delivery("acme", "d"); !ok || d.Group != 1 || d.AcceptedAt.Before(cutoff) {
+					w.t.Errorf("accepted in group %d at %s, with the cutoff %s; error: %v", d.Group, d.AcceptedAt, cutoff, err)
+				}
+			})
+		})
+	}
+}

@@ -51,6 +51,8 @@ func (st *state) apply(c Command) any {
 			return err
 		}
 		return []byte{format}
+	case *Inherit:
+		return c.apply(st)
 	case *Purge:
 		if err := st.purge(c); err != nil {
 			return err

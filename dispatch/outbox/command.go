@@ -47,6 +47,8 @@ const (
 	tagTally byte = 21
 	// tagOutages is a Settle with Outages. It needs feature level 4 too.
 	tagOutages byte = 22
+	// tagInherit needs feature level 4 too.
+	tagInherit byte = 23
 )
 
 // Limits of a command's parts. They bound what a decoder allocates; proposers
@@ -69,7 +71,7 @@ const (
 var ErrUnknownCommand = errors.New("outbox: unknown command")
 
 // Command is one of *Accept, *Settle, *Claim, *Retain, *Revive, *StartReplay,
-// *CancelReplay, *Hasten, *Resend, *Raise, *Remember, *Fence, *Purge, *Erase and *Tally.
+// *CancelReplay, *Hasten, *Resend, *Raise, *Remember, *Fence, *Inherit, *Purge, *Erase and *Tally.
 //
 //sumtype:decl
 type Command interface{ command() }
@@ -117,6 +119,8 @@ func Encode(c Command) []byte {
 		return codec.AppendUint([]byte{format, tagRaise}, c.Level)
 	case *Fence:
 		return appendFence([]byte{format, tagFence}, c)
+	case *Inherit:
+		return codec.AppendTime([]byte{format, tagInherit}, c.LogTime)
 	case *Purge:
 		return appendPurge([]byte{format, tagPurge}, c)
 	case *Erase:
@@ -170,6 +174,8 @@ func Decode(b []byte) (Command, error) {
 		c = raise
 	case tagFence:
 		c = readFence(r)
+	case tagInherit:
+		c = &Inherit{LogTime: r.Time()}
 	case tagPurge:
 		c = readPurge(r)
 	case tagErase:

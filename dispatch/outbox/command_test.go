@@ -102,6 +102,7 @@ func sampleCommands() map[string]Command {
 			{DeliveryID: "d1", Status: event.StatusRetrying, Attempt: 3, NextAt: testEpoch, WebhookID: "d1", Throttled: Throttling{Attempts: 2, Start: testEpoch}},
 		}},
 		"fence":        &Fence{Group: 1, Count: 4},
+		"inherit":      &Inherit{LogTime: testEpoch},
 		"raise":        &Raise{Level: 2},
 		"purge":        &Purge{At: testEpoch, Accounts: []string{"acme", "bank"}},
 		"erase":        &Erase{At: testEpoch, IDs: []string{"d1", "d2"}},

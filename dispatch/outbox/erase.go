@@ -201,7 +201,8 @@ func (set *Set) Begin(ctx context.Context, group int, account string, at time.Ti
 // Reach begins an erasure in the groups whose log time is before its end. So no event that is accepted
 // later gets a time that it covers, whatever the clock of its node says.
 func (set *Set) Reach(ctx context.Context, account string, before time.Time) error {
-	for g, s := range set.list() {
+	for g := 0; g < len(set.list()); g++ { // also one that was added meanwhile, and has inherited an earlier time
+		s := set.Store(g)
 		s.mu.Lock()
 		behind := s.st.lastAt < unixNano(before)
 		s.mu.Unlock()

@@ -431,7 +431,7 @@ func checkAnswer(t *testing.T, ref *reference, cmd Command, answer any) {
 		want, got = answered(ref.hasten(c)), decodeAnswer(t, answer, decodeHastened)
 	case *Resend:
 		want, got = answered(ref.resend(c)), decodeAnswer(t, answer, DecodeVerdicts)
-	case *Fence: // the model has one event group, see TestFence
+	case *Fence, *Inherit: // the model has one event group, see TestFence
 	case *CancelReplay:
 		j, code := ref.cancelReplay(c)
 		want, got = replayAnswer{j, code}, decodeReplayAnswer(t, answer)

@@ -121,6 +121,22 @@ func TestFence(t *testing.T) {
 }
 
 // INV outbox-home-behind-fences: an account skips no group that may still accept its events.
+// Log time only rises, and not below feature level 4.
+func TestInherit(t *testing.T) {
+	t.Parallel()
+	set, ds := openSet(t, Options{}, 1)
+	ahead := testEpoch.Add(time.Hour)
+	if code := ds[0].refused(&Inherit{LogTime: ahead}); code != model.CodeConflict || !set.LogTime().Before(ahead) {
+		t.Errorf("at level 2: %s, log time %s", code, set.LogTime())
+	}
+	ds[0].apply(&Raise{Level: model.LevelFour})
+	for _, at := range []time.Time{ahead, testEpoch} {
+		if ds[0].apply(&Inherit{LogTime: at}); !set.LogTime().Equal(ahead) {
+			t.Errorf("after inheriting %s, log time is %s", at, set.LogTime())
+		}
+	}
+}
+
 func TestSet_home(t *testing.T) {
 	t.Parallel()
 	set, ds := openSet(t, Options{}, 2)
