@@ -376,6 +376,9 @@ func (d *Dispatcher) addPending(rec *event.Record, o *outbox.Delivery) {
 		})
 		view = &rec.Deliveries[len(rec.Deliveries)-1]
 	}
+	if view.Status.Final() {
+		view.EndedAs, view.EndedWhy = view.Status, view.Reason
+	}
 	view.Status, view.NextAttemptAt, view.Held, view.HeldAttempts = o.Status, nil, true, o.Attempt
 	if o.Status == event.StatusDead {
 		view.Reason = cmp.Or(o.Reason(), view.Reason)

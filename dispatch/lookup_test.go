@@ -41,3 +41,20 @@ func TestDispatcher_lookupUntilDelivered(t *testing.T) {
 		}
 	})
 }
+
+// The end in the history is kept beside the outbox's status, for INV query-ends-told.
+func TestDispatcher_lookupOfReplayed(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.sender.script(always(webhook.ClassTemporary, 500))
+		w.profile("p", func(p *model.Profile) { p.Retry = &model.Retry{MaxAttempts: 1} })
+		ids := w.accept("p", flatEvent(`{}`))
+		w.start()
+		pass(time.Minute)
+		w.config.edit(func() { w.config.noLease = true })
+		w.propose(&outbox.Revive{At: time.Now(), Account: "acme", IDs: ids})
+		pass(time.Second)
+		if rec, _ := w.d.Lookup("acme", "e0001"); !rec.Deliveries[0].Held || rec.Deliveries[0].Status.Final() || rec.Deliveries[0].EndedAs != event.StatusDead {
+			w.t.Errorf("got %+v", rec.Deliveries)
+		}
+	})
+}

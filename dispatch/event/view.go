@@ -49,6 +49,9 @@ type Delivery struct {
 	// Held: this node's outbox has it, with HeldAttempts attempts, and Status is the outbox's.
 	Held         bool `json:"-"`
 	HeldAttempts int  `json:"-"`
+	// EndedAs and EndedWhy are the final Status and the Reason that this node's history has of a Held delivery.
+	EndedAs  Status `json:"-"`
+	EndedWhy string `json:"-"`
 }
 
 // SelectedBy reports whether the status of a replay's filter selects the delivery. One whose

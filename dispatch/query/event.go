@@ -92,7 +92,20 @@ func (s *Service) serveLookup(_ context.Context, q lookupQuery) (event.Record, e
 	if err == nil && !ok {
 		return rec, model.Errorf(model.CodeNotFound, "not known here")
 	}
+	tellEnds(&rec)
 	return rec, err
+}
+
+// tellEnds prepares a record for another node, which asks its own outbox what is pending.
+//
+// INV query-ends-told: a peer's outbox hides no end that its history has. That outbox may be behind, and a
+// resent delivery would then seem to have ended as it did before.
+func tellEnds(rec *event.Record) {
+	for i := range rec.Deliveries {
+		if d := &rec.Deliveries[i]; d.EndedAs != "" {
+			d.Status, d.Reason, d.WaitReason, d.NextAttemptAt = d.EndedAs, d.EndedWhy, "", nil
+		}
+	}
 }
 
 // mergeRecord folds what another node knows of an event into dst: deliveries

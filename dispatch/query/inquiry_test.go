@@ -253,6 +253,29 @@ func TestService_Event_pendingIsTheOutboxs(t *testing.T) {
 	}
 }
 
+// INV query-ends-told: a dead letter was replayed and delivered. The node that sent it has that on record,
+// while its outbox is a moment behind, or another holder's by more.
+func TestService_Event_endBehindAPeersOutbox(t *testing.T) {
+	t.Parallel()
+	died, delivered := tried(event.StatusDead), tried(event.StatusDelivered)
+	died.Deliveries[0].EndedAt, delivered.Deliveries[0].EndedAt = ref(40).AcceptedAt, ref(40).AcceptedAt.Add(time.Second)
+	for _, outboxHas := range []event.Status{event.StatusPending, event.StatusDead} {
+		c, behind := newTrio(t), delivered
+		behind.Deliveries = slices.Clone(behind.Deliveries)
+		d := &behind.Deliveries[0]
+		d.Status, d.Held, d.EndedAs = outboxHas, true, event.StatusDelivered
+		c.logs[0].record, c.logs[1].record = died, behind
+		rec, err := c.Event(t.Context(), "a", "e1")
+		if err != nil || rec.Deliveries[0].Status != event.StatusDelivered {
+			t.Errorf("with a peer's outbox at %s: %+v, %v", outboxHas, rec.Deliveries, err)
+		}
+		page, err := c.Search(t.Context(), "a", event.Filter{}, event.Ref{}, 10)
+		if err != nil || len(page.Records) != 1 || page.Records[0].Deliveries[0].Status != event.StatusDelivered {
+			t.Errorf("listed with a peer's outbox at %s: %+v, %v", outboxHas, page.Records, err)
+		}
+	}
+}
+
 // INV query-gaps-named: an unknown end is a gap in every answer that shows it, even if no log reports one.
 func TestService_unknownEndIsAGap(t *testing.T) {
 	t.Parallel()

@@ -198,6 +198,7 @@ func (s *Service) serveLookups(_ context.Context, q lookupsQuery) ([]event.Recor
 			continue
 		}
 		rec.Payload = nil
+		tellEnds(&rec)
 		for i := range rec.Deliveries {
 			for j := range rec.Deliveries[i].Attempts {
 				a := &rec.Deliveries[i].Attempts[j]
