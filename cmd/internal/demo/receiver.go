@@ -148,15 +148,16 @@ func elements(body []byte) []json.RawMessage {
 	return []json.RawMessage{body}
 }
 
+// arrived prints under the lock, because who waits for the last arrival prints next.
 func (r *receiver) arrived(channel, webhookID, verdict string, body []byte) {
 	now := time.Now()
 	r.mu.Lock()
-	again := ""
+	defer r.mu.Unlock()
+	again, awaited := "", len(r.open) > 0
 	if r.seen[webhookID] {
 		again = " (again, with the same webhook-id)"
 	}
 	r.seen[webhookID] = true
-	r.mu.Unlock()
 	for _, e := range elements(body) {
 		name, after, known := r.take(channel, e, now)
 		switch {
@@ -166,22 +167,17 @@ func (r *receiver) arrived(channel, webhookID, verdict string, body []byte) {
 			r.out.printf("  ✓ %-15s %-20s %s%s  %s", channel, "(your event)", verdict, again, short(e))
 		}
 	}
-	// After the lines: who waits for the last arrival prints next.
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if len(r.open) == 0 {
+	if awaited && len(r.open) == 0 {
 		r.completed.Do(func() { close(r.complete) })
 	}
 }
 
-// take strikes one payload off the list of what is expected.
+// take strikes one payload off the list of what is expected. The caller holds the lock.
 func (r *receiver) take(channel string, payload json.RawMessage, now time.Time) (event string, after time.Duration, known bool) {
 	var c bytes.Buffer
 	if json.Compact(&c, payload) != nil {
 		return "", 0, false
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
 	k := channel + " " + c.String()
 	as := r.open[k]
 	if len(as) == 0 {
