@@ -301,6 +301,7 @@ func (n *simNode) openStores() {
 		t.Fatal(err)
 	}
 	n.outboxes = outbox.NewSet(first, func(g int) outbox.Proposer { return mortal{n, model.EventGroupName(g)} })
+	n.outboxes.Levels.Config = n.store.FeatureLevel
 }
 
 func (n *simNode) eventGroupSpec(g int) cluster.GroupSpec {
