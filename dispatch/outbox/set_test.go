@@ -120,7 +120,6 @@ func TestFence(t *testing.T) {
 	}
 }
 
-// INV outbox-home-behind-fences: an account skips no group that may still accept its events.
 // Log time only rises, and not below feature level 4.
 func TestInherit(t *testing.T) {
 	t.Parallel()
@@ -137,6 +136,7 @@ func TestInherit(t *testing.T) {
 	}
 }
 
+// INV outbox-home-behind-fences: an account skips no group that may still accept its events.
 func TestSet_home(t *testing.T) {
 	t.Parallel()
 	set, ds := openSet(t, Options{}, 2)
