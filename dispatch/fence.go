@@ -26,7 +26,7 @@ func AdvanceFence(ctx context.Context, groups *outbox.Set, group, count int) err
 		return nil
 	}
 	for to := group + 1; inUse && to < count && groups.Levels.Due() >= model.LevelFour; to++ {
-		if err := groups.Levels.Raise(ctx, to); err != nil {
+		if _, err := groups.Levels.Raise(ctx, to); err != nil {
 			return err
 		}
 		if _, _, err := groups.Proposer(to).Propose(ctx, outbox.Encode(&outbox.Inherit{LogTime: groups.LogTime()})); err != nil {

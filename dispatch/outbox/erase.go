@@ -187,14 +187,15 @@ func (set *Set) LogTime() time.Time {
 
 // Begin proposes the Erase that begins erasures of an account in a group.
 func (set *Set) Begin(ctx context.Context, group int, account string, at time.Time) error {
-	if err := set.Levels.Raise(ctx, group); err != nil {
+	level, err := set.Levels.Raise(ctx, group)
+	if err != nil {
 		return err
 	}
 	c := &Erase{At: at}
-	if set.Store(group).Level() >= model.LevelFour {
+	if level >= model.LevelFour {
 		c.Accounts = []string{account}
 	}
-	_, _, err := set.Proposer(group).Propose(ctx, Encode(c))
+	_, _, err = set.Proposer(group).Propose(ctx, Encode(c))
 	return err
 }
 

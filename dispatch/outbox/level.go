@@ -36,7 +36,7 @@ func (st *state) raise(c *Raise) {
 	}
 }
 
-// Level is the feature level of this replica. A request calls Levels.Raise before it goes by it.
+// Level is the feature level of this replica. A request gets its level from Levels.Raise.
 func (s *Store) Level() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -66,18 +66,18 @@ func (l *Levels) Due() uint64 {
 	return due
 }
 
-// Raise returns once this node's replica of a group has the feature level of the configuration, or
-// with CodeUnavailable. A replica has less after a start, until it has applied the log that its file
+// Raise returns the feature level of this node's replica of a group once that is the configuration's, or
+// fails with CodeUnavailable. A replica has less after a start, until it has applied the log that its file
 // lacks, and for a moment after an upgrade or a restore. Applying the command covers all of these.
 //
 // INV outbox-level-of-config: a node judges no request by a level below its configuration's.
-func (l *Levels) Raise(ctx context.Context, group int) error {
+func (l *Levels) Raise(ctx context.Context, group int) (uint64, error) {
 	has, due, err := l.of(group)
 	if err == nil && has < due {
 		_, _, err = l.proposer(group).Propose(ctx, Encode(&Raise{Level: due}))
 	}
 	if err != nil { // the request itself has done nothing, whatever became of the command
-		return (&model.Error{Code: model.CodeUnavailable, Message: "this server is not up to date yet: try again shortly", RetryAfter: 1}).WithCause(err)
+		return 0, (&model.Error{Code: model.CodeUnavailable, Message: "this server is not up to date yet: try again shortly", RetryAfter: 1}).WithCause(err)
 	}
-	return nil
+	return due, nil
 }

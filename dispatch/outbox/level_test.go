@@ -69,7 +69,11 @@ func TestLevels_Raise(t *testing.T) {
 	set.Levels.Config = func() (uint64, error) { return config, unreadable }
 	check := func(when string, code model.Code, level uint64, proposed int) {
 		t.Helper()
-		if err := set.Levels.Raise(t.Context(), 0); (err == nil) != (code == "") || err != nil && model.CodeOf(err) != code || log.s.Level() != level || log.proposed != proposed {
+		got, err := set.Levels.Raise(t.Context(), 0)
+		if err == nil && got != level {
+			t.Errorf("%s: returned level %d, want %d", when, got, level)
+		}
+		if (err == nil) != (code == "") || err != nil && model.CodeOf(err) != code || log.s.Level() != level || log.proposed != proposed {
 			t.Errorf("%s: level %d after %d proposals, want %d after %d; error %v, want %q", when, log.s.Level(), log.proposed, level, proposed, err, code)
 		}
 	}

@@ -14,10 +14,11 @@ func (set *Set) Hasten(ctx context.Context, now func() time.Time, c Hasten) (pen
 		if !s.hasLane(c.Lane) {
 			continue
 		}
-		if err := set.Levels.Raise(ctx, g); err != nil {
+		level, err := set.Levels.Raise(ctx, g)
+		if err != nil {
 			return pending, err
 		}
-		if s.Level() < model.LevelTwo {
+		if level < model.LevelTwo {
 			return pending, ErrLevelTwo()
 		}
 		var h Hastened

@@ -428,10 +428,10 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of *parts) ([]event.
 			return nil, 0, err
 		}
 	}
-	if err := p.opts.Groups.Levels.Raise(ctx, 0); err != nil {
+	level, err := p.opts.Groups.Levels.Raise(ctx, 0)
+	if err != nil {
 		return nil, 0, err
 	}
-	level := p.opts.Outbox.Level()
 	strict := level < model.LevelTwo
 	for _, e := range s.events {
 		if e.CloudEventID != "" && level < model.LevelThree {

@@ -78,10 +78,11 @@ func (s *Service) resend(ctx context.Context, rec *event.Record, d *event.Delive
 // resendCopy resends a delivery that only the history has. erasures are from before that was read.
 func (s *Service) resendCopy(ctx context.Context, rec *event.Record, d *event.Delivery, erasures outbox.Erasures) (done bool, err error) {
 	home := s.o.Outbox.Home(rec.Account)
-	if err := s.o.Outbox.Levels.Raise(ctx, home); err != nil {
+	level, err := s.o.Outbox.Levels.Raise(ctx, home)
+	if err != nil {
 		return false, err
 	}
-	if s.o.Outbox.Store(home).Level() < model.LevelTwo {
+	if level < model.LevelTwo {
 		return false, outbox.ErrLevelTwo()
 	}
 	e := s.resentEvent(rec)

@@ -61,15 +61,14 @@ func present(o *Options) time.Time {
 func (w *walk) count(ctx context.Context, most time.Duration) (n event.ReplayCount, err error) {
 	defer w.place.leave()
 	o := &w.s.o
-	if err := o.Outbox.Levels.Raise(ctx, w.group); err != nil {
+	switch level, err := o.Outbox.Levels.Raise(ctx, w.group); {
+	case err != nil:
 		return n, err
-	}
-	switch {
-	case w.level() < model.LevelFour && w.job.Filter.Recover:
+	case level < model.LevelFour && w.job.Filter.Recover:
 		return n, outbox.ErrRecoveryLevel()
-	case w.level() < model.LevelThree && w.job.Filter.CatchesUp():
+	case level < model.LevelThree && w.job.Filter.CatchesUp():
 		return n, outbox.ErrCatchUpLevel()
-	case w.level() < model.LevelTwo && w.job.Filter.Walks():
+	case level < model.LevelTwo && w.job.Filter.Walks():
 		return n, outbox.ErrLevelTwo()
 	}
 	w.job.CreatedAt = present(o)

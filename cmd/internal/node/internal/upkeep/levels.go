@@ -101,7 +101,7 @@ func (ConfigFollower) Name() string { return "feature level and fence of events"
 // Run checks until ctx ends.
 func (f ConfigFollower) Run(ctx context.Context, _ uint64) error {
 	return checkLevel(ctx, func() error {
-		if err := f.Outboxes.Levels.Raise(ctx, f.Group); err != nil {
+		if _, err := f.Outboxes.Levels.Raise(ctx, f.Group); err != nil {
 			return err
 		}
 		groups, err := f.Store.EventGroups()
