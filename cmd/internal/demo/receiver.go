@@ -35,12 +35,11 @@ type receiver struct {
 	// settings holds the security setting of each path's last part.
 	settings map[string]setting
 
-	mu        sync.Mutex
-	open      map[string][]arrivalKey // payload → what waits for it
-	complete  chan struct{}           // closed when nothing waits any more
-	completed sync.Once
-	seen      map[string]bool // webhook ids
-	failed    int             // requests that did not verify
+	mu       sync.Mutex
+	open     map[string][]arrivalKey // payload → what waits for it
+	complete chan struct{}           // closed when nothing waits any more
+	seen     map[string]bool         // webhook ids
+	failed   int                     // requests that did not verify
 }
 
 type arrivalKey struct {
@@ -64,7 +63,7 @@ func newReceiver(out *printer, settings map[string]setting) (*receiver, error) {
 
 func (r *receiver) close() { _ = r.srv.Close() }
 
-// expect registers samples before they are posted.
+// expect registers the samples, once, before they are posted.
 func (r *receiver) expect(ss []Sample, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -168,7 +167,7 @@ func (r *receiver) arrived(channel, webhookID, verdict string, body []byte) {
 		}
 	}
 	if awaited && len(r.open) == 0 {
-		r.completed.Do(func() { close(r.complete) })
+		close(r.complete)
 	}
 }
 
