@@ -40,14 +40,16 @@ LONG += TestSizeAdvice TestFounder_grown TestSpread_reportsOfAFormerLeader TestD
 LONG += TestResign_allSlow TestRefusal_hopeless TestLog_greedyAccount TestLog_greedyAccountAge TestSlowLog
 # Clusters in real time whose nodes are lost one after another, and a node at its limits.
 LONG += TestNode_historyOutlivesItsNodes TestNode_statsOutlastNodes TestNode_catchUpFailover TestNode_limitReached
-# Flows through whole nodes whose rules have quick tests in fsm, api and the console.
+LONG += TestRejoinUnless TestCluster_withoutQuorum TestCluster_rotatingRefreshToken TestCluster_sessionsEnd TestCluster_byTokens
+# Flows through whole nodes whose rules have quick tests in lower layers.
 LONG += TestFiles_hideBuiltIn TestAllAccounts_needsAdminEvents TestCluster_portalLinkCreatesAccount TestPortal_enableAndRecover
+LONG += TestCommands_catalogue TestCluster_search TestNode_erasure TestNode_renewsCertificates
 # Sweeps over every byte of a file, every step of a recovery, every page of the portal, or many random inputs.
 LONG += TestOpen_bits/wal TestOpenStores_damaged TestOpen_damagedFileIsRefused TestRecover_interrupted TestRecover_histories TestPortal_unbranded TestConsole_everyRole
 LONG += TestLog_model TestLists_asDecoded TestChannel_reference TestGroups_allAgree
 # Very large configurations, load, and many runs of the go command.
 LONG += TestApply_channelLargerThanARequest TestConfiguration_byAnyNode TestNode_crowdedPages TestPortal_mostTypes
-LONG += TestBench_fleet TestHunter_Hunt TestAll_compile TestSource_hclogPairs
+LONG += TestBench TestBench_fleet TestHunter_Hunt TestAll_compile TestSource_hclogPairs
 space        := $(subst ,, )
 LONG_PATTERN  = ^$(subst /,$$/^,$(subst $(space),$$|^,$(strip $(LONG))))$$
 # Naming the packages saves linking the tests of all others.
