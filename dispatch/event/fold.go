@@ -4,6 +4,8 @@ import (
 	"sync"
 	"unicode"
 	"unicode/utf8"
+
+	"example.com/belfry/dispatch/event/internal/mention"
 )
 
 // appendFolded appends the form in which a search compares a value to an empty dst: in lower case,
@@ -36,11 +38,9 @@ func appendFolded(dst, value []byte) []byte {
 
 // foldRune returns a negative rune for one that is left out.
 func foldRune(r rune) rune {
-	switch {
-	case unicode.IsSpace(r), unicode.IsControl(r):
-		return ' '
-	case unicode.In(r, unicode.Cf, unicode.Variation_Selector):
-		return -1
+	switch r = mention.Spacing(r); {
+	case r <= ' ':
+		return r
 	case unicode.Is(unicode.Pd, r):
 		return '-'
 	}

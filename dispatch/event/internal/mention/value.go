@@ -9,16 +9,29 @@ import (
 	"unicode/utf8"
 )
 
+// Spacing returns a space for white space, -1 for an invisible character, and otherwise r.
+// Searches and erasures share it. Indexes have hashes that depend on it, so it must not change.
+func Spacing(r rune) rune {
+	switch {
+	case ' ' < r && r <= '~':
+	case unicode.IsSpace(r), unicode.IsControl(r):
+		return ' '
+	case unicode.In(r, unicode.Cf, unicode.Variation_Selector):
+		return -1
+	}
+	return r
+}
+
 // AppendSpaced appends a text to an empty dst without invisible characters and white space at its
-// ends, and with one space for any other white space. A search overlooks the same.
+// ends, and with one space for any other white space.
 func AppendSpaced(dst, text []byte) []byte {
 	spaced := false
 	for len(text) > 0 {
 		r, size := utf8.DecodeRune(text)
-		switch ascii := ' ' < r && r <= '~'; {
-		case !ascii && (unicode.IsSpace(r) || unicode.IsControl(r)):
+		switch r = Spacing(r); {
+		case r == ' ':
 			spaced = len(dst) > 0
-		case !ascii && unicode.In(r, unicode.Cf, unicode.Variation_Selector):
+		case r < 0:
 		case spaced:
 			dst, spaced = append(append(dst, ' '), text[:size]...), false
 		default:
