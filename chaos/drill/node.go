@@ -48,7 +48,7 @@ func (n *Node) Start() {
 		binary = Binary(n.s.tb)
 	}
 	cmd := exec.Command(binary, n.Command()...) //nolint:gosec,noctx // the binary under test; the site ends it
-	cmd.Env = append(os.Environ(), "BELFRY_ADMIN_KEY="+AdminKey, "BELFRY_LOG_FORMAT=json")
+	cmd.Env = append(process.Environ(), "BELFRY_ADMIN_KEY="+AdminKey, "BELFRY_LOG_FORMAT=json")
 	cmd.Env = append(cmd.Env, n.Env...)
 	var err error
 	if n.run, err = process.Run(cmd, &n.log); err != nil {

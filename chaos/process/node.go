@@ -96,7 +96,7 @@ func (n *Node) Start() error {
 	}
 	defer func() { _ = out.Close() }()             // the process has its own
 	cmd := exec.Command(n.c.o.Binary, n.args()...) //nolint:gosec,noctx // the binary under test; it ends with Kill or Close
-	cmd.Env = append(os.Environ(), "BELFRY_ADMIN_KEY="+n.c.o.AdminKey, "BELFRY_LOG_FORMAT=json")
+	cmd.Env = append(Environ(), "BELFRY_ADMIN_KEY="+n.c.o.AdminKey, "BELFRY_LOG_FORMAT=json")
 	cmd.Env = append(cmd.Env, n.c.o.Env...)
 	cmd.Stdout, cmd.Stderr = out, out
 	r := &run{Program: Program{cmd: cmd, done: make(chan struct{})}}

@@ -32,13 +32,12 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
-	// The nodes inherit the environment, which must not lead them to a real bucket or role.
-	for _, v := range os.Environ() {
-		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "AWS_") || strings.HasPrefix(name, "BELFRY_HISTORY_ARCHIVE") || strings.HasPrefix(name, "BELFRY_BACKUP_") {
-			_ = os.Unsetenv(name)
-		}
+	environ := process.Environ() // also for the nodes that scripts start
+	os.Clearenv()
+	for _, v := range environ {
+		name, value, _ := strings.Cut(v, "=")
+		_ = os.Setenv(name, value)
 	}
-	_ = os.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	m.Run() // its code becomes the exit code
 	if err := belfry.Close(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
