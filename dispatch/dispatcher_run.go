@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"example.com/belfry/dispatch/internal/sleep"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -170,7 +171,7 @@ func (d *Dispatcher) claim(ctx context.Context, group, partition int, epoch uint
 			return
 		}
 		d.log.Debug("partition cannot be claimed yet, will retry", "partition", partition, "epoch", epoch, "error", err)
-		if !sleep(ctx, claimBackoff) {
+		if !sleep.For(ctx, claimBackoff) {
 			return
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/sleep"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -39,7 +40,7 @@ func (d *Dispatcher) Erase(ctx context.Context, group int, ds []outbox.Delivery)
 	for {
 		c.At = d.opts.Now()
 		_, _, err := d.opts.Groups.Proposer(group).Propose(ctx, held.Encode(c))
-		if model.CodeOf(err) != model.CodeUnknownOutcome || !sleep(ctx, minSettleBackoff) {
+		if model.CodeOf(err) != model.CodeUnknownOutcome || !sleep.For(ctx, minSettleBackoff) {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/sleep"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/dispatch/query"
@@ -125,7 +126,7 @@ func (p *Puller) conclude(ctx context.Context, c conclusion) (settled int, _ err
 		if code := model.CodeOf(err); code != model.CodeUnavailable && code != model.CodeUnknownOutcome {
 			return settled, err
 		}
-		if !sleep(ctx, claimBackoff) {
+		if !sleep.For(ctx, claimBackoff) {
 			return settled, errUnsettled(err)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/breaker"
+	"example.com/belfry/dispatch/internal/sleep"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
@@ -132,7 +133,7 @@ func (d *Dispatcher) releaseLane(ctx context.Context, c outbox.Hasten) {
 		try, cancel := context.WithTimeout(ctx, DefaultProposeTimeout)
 		_, err = d.opts.Groups.Hasten(try, d.opts.Now, c)
 		cancel()
-		if err == nil || model.CodeOf(err) == model.CodeConflict || !sleep(ctx, time.Second) { // conflict: below feature level 2
+		if err == nil || model.CodeOf(err) == model.CodeConflict || !sleep.For(ctx, time.Second) { // conflict: below feature level 2
 			return
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"example.com/belfry/dispatch/internal/books"
 	"example.com/belfry/dispatch/internal/outage"
+	"example.com/belfry/dispatch/internal/sleep"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -292,21 +293,9 @@ func (s *settler) settle(ctx context.Context, g *group) ([]outbox.Verdict, bool)
 		s.metrics.settleErrors.Inc()
 		s.warn("outcomes could not be settled, will retry",
 			"settlements", len(g.settlements), "bundles", len(g.bundles), "code", model.CodeOf(err), "error", err, "again", backoff)
-		if !sleep(ctx, backoff) {
+		if !sleep.For(ctx, backoff) {
 			return nil, false
 		}
 		backoff = min(2*backoff, maxSettleBackoff)
-	}
-}
-
-// sleep waits for d; false: ctx ended first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

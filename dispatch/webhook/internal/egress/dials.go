@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/internal/cache"
+	"example.com/belfry/dispatch/internal/sleep"
 )
 
 const (
@@ -173,7 +174,7 @@ func (h *health) sound(account string) {
 	if time.Since(h.sounded) < soundRest || h.room.census().limit > 0 || !h.hasRoom(0) {
 		return
 	}
-	defer sleep(h.life, freePause) // for the proxy to notice that they have gone
+	defer sleep.For(h.life, freePause) // for the proxy to notice that they have gone
 	spares, _ := h.room.spares(account)
 	for wanted := true; wanted; spares, wanted = h.room.spares(account) {
 		if !h.hasRoom(spares) {
@@ -211,7 +212,7 @@ func (h *health) hasRoom(spares int) bool {
 	if release(); with == nil || with.Kind.tried() {
 		return true
 	}
-	sleep(h.life, freePause)
+	sleep.For(h.life, freePause)
 	without := h.askControl(stallAfter / 2)
 	return without != nil && without.Code == with.Code
 }

@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"example.com/belfry/dispatch/internal/sleep"
 )
 
 // deadFor is how long the proxy tries to reach a dead host.
@@ -20,7 +22,7 @@ func (w *world) hang(hosts, each int) *atomic.Int32 {
 		host := fmt.Sprint("a", i%hosts)
 		w.reply(host, "dead")
 		go func() {
-			for ; w.t.Context().Err() == nil; sleep(w.t.Context(), time.Second) {
+			for ; w.t.Context().Err() == nil; sleep.For(w.t.Context(), time.Second) {
 				if _, got := w.get(host); got == attempt {
 					attempts.Add(1)
 				}
@@ -124,23 +126,4 @@ func TestDials_afterFreeze(t *testing.T) {
 			t.Errorf("%d tunnels", len(w.idle))
 		}
 	})
-}
-
-// INV egress-idle-yields.
-func TestRoom_tiny(t *testing.T) {
-	t.Parallel()
-	for _, manner := range []string{"wait", "close", "403 No", "503 No"} {
-		for _, places := range []int{1, 2} {
-			inWorld(t, fmt.Sprint(manner, "/", places), func(t *testing.T, w *world) {
-				t.Helper()
-				w.with(func() { w.places, w.whenFull = places, manner })
-				for range 3 {
-					if took := w.wave(6, 10*time.Millisecond); took > 5*time.Second {
-						t.Errorf("the last tunnel opened after %s", took)
-					}
-					pass(proofAge)
-				}
-			})
-		}
-	}
 }

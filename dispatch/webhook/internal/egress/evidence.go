@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/internal/cache"
+	"example.com/belfry/dispatch/internal/sleep"
 )
 
 const (
@@ -146,7 +147,7 @@ func (p *Proxy) Judge(ctx context.Context, r *RefusalError, round int) Verdict {
 		v = h.conclude(r, f, round)
 	}
 	if v == Again && r.held > 1 { // those that were refused together ask one by one
-		sleep(ctx, rand.N(time.Duration(round+1)*roundPause)) //nolint:gosec // spreads dials; no need for secure randomness
+		sleep.For(ctx, rand.N(time.Duration(round+1)*roundPause)) //nolint:gosec // spreads dials; no need for secure randomness
 	}
 	if v == OfDestination && r.Kind != Closed && !r.Kind.tried() && h.denialLines.Allow() {
 		h.log.Warn("the egress proxy's rules deny a destination; it must allow CONNECT from this node to the ports of all webhooks, also for http URLs", "port", r.to.Port, "response", r.Code)
@@ -287,13 +288,4 @@ func (p *Proxy) Retain(keep func(Destination) bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.witnesses = slices.DeleteFunc(h.witnesses, func(w witness) bool { return slices.Contains(gone, w) })
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"math"
 	"time"
+
+	"example.com/belfry/dispatch/internal/sleep"
 )
 
 const (
@@ -148,7 +150,7 @@ func (h *health) makeRoom(f *finding, works func() bool) (busy bool) {
 		return true
 	}
 	for i, began := 0, time.Now(); i < freeTries && time.Since(began) < silentAfter; i++ {
-		if sleep(h.life, freePause); h.openedAfter(began) || works() {
+		if sleep.For(h.life, freePause); h.openedAfter(began) || works() {
 			f.full = true
 			h.room.full(f.open)
 			return false
