@@ -166,7 +166,7 @@ func (h *health) known(r *RefusalError) (_ Verdict, ok bool) {
 		return OfProxy, true
 	case r.Kind.tried() && (r.Kind != Unreachable || r.took >= slowRefusal):
 	case r.Kind != Closed && last.code == r.Code && time.Since(last.settled) < verdictAge:
-	case (r.Kind == Denied || r.Kind == Unreachable) && !limited && r.held <= h.proof && time.Since(h.proven) < proofAge:
+	case r.Kind == Unreachable && !limited && r.held <= h.proof && time.Since(h.proven) < proofAge:
 	default:
 		return 0, false
 	}
@@ -174,10 +174,9 @@ func (h *health) known(r *RefusalError) (_ Verdict, ok bool) {
 }
 
 func (h *health) conclude(r *RefusalError, f *finding, round int) Verdict {
-	rounds := 1
-	if h.room.census().limit > 0 { // the proxy may still count tunnels that were just closed
-		rounds = maxRounds
-	}
+	limited := h.room.census().limit > 0
+	// A full proxy may count tunnels that were just closed, and those of other nodes.
+	mayPass := limited || r.Kind == Denied && !r.vague()
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now, others := time.Now(), h.worked.After(r.at) || r.vague() && !f.general(r)
@@ -196,10 +195,11 @@ func (h *health) conclude(r *RefusalError, f *finding, round int) Verdict {
 	case !others && h.blames(r, f):
 		h.set(&OutageError{Reason: r.reason(), responds: true, code: r.Code})
 		return OfProxy
-	case !others && r.vague():
+	case !others && r.vague(),
+		!others && r.Kind == Denied && f.general(r) && (limited || now.Sub(h.lastOpened) < proofAge): // other nodes may have filled it
 		h.undecided(r)
 		return OfProxy
-	case round < rounds && (others || r.held > 1):
+	case mayPass && round < maxRounds, round == 0 && (others || r.held > 1):
 		return Again
 	}
 	if others && last.code == r.Code {
@@ -212,7 +212,7 @@ func (h *health) conclude(r *RefusalError, f *finding, round int) Verdict {
 // undecided neither uses an attempt nor reports an outage.
 func (h *health) undecided(r *RefusalError) {
 	if h.doubted = r.at; h.denialLines.Allow() {
-		h.log.Warn("the egress proxy has refused all tunnels so far; their deliveries stay pending and use no attempts until another opens", "port", r.to.Port, "response", r.Code)
+		h.log.Warn("the egress proxy refuses all new tunnels; their deliveries stay pending and use no attempts until another opens", "port", r.to.Port, "response", r.Code)
 	}
 }
 

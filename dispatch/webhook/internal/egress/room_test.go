@@ -123,3 +123,59 @@ func TestRoom_tiny(t *testing.T) {
 		}
 	}
 }
+
+// squid's maxconn counts all nodes behind one address together, and its 403 looks like a rule's.
+func TestRoom_filledByOtherNodes(t *testing.T) {
+	t.Parallel()
+	inWorld(t, "for a moment", func(t *testing.T, w *world) {
+		t.Helper()
+		w.wave(4, 0)
+		w.health.room.free(2) // so the proxy has just had room for more
+		w.with(func() { w.places, w.whenFull = w.taken, "403 No" })
+		time.AfterFunc(2*time.Millisecond, func() { w.with(func() { w.places = 0 }) })
+		w.want("a", sent, false)
+	})
+	inWorld(t, "before the first tunnel", func(t *testing.T, w *world) {
+		t.Helper()
+		w.reply("*", "403 No")
+		time.AfterFunc(1500*time.Microsecond, func() { w.reply("*", "") })
+		w.want("a", sent, false)
+	})
+	for name, tt := range map[string]struct {
+		limited bool
+		after   time.Duration
+		want    string
+	}{
+		"just after a tunnel":  {false, 0, pending},
+		"known to be small":    {true, limitLife - time.Minute, pending},
+		"no longer known":      {true, limitLife, attempt},
+		"never known as small": {false, proofAge, attempt},
+	} {
+		inWorld(t, name, func(t *testing.T, w *world) {
+			t.Helper()
+			if w.wave(4, 0); tt.limited {
+				w.health.room.full(4)
+			}
+			pass(tt.after)
+			w.reply("*", "403 No") // they take every place that becomes free
+			w.want("a", tt.want, false)
+			w.want("a1", tt.want, false)
+			w.reply("*", "")
+			w.want("a", sent, false)
+		})
+	}
+}
+
+// tinyproxy has one status for a webhook that has gone and for the control.
+func TestRoom_limitHidesNoDeadWebhook(t *testing.T) {
+	t.Parallel()
+	inWorld(t, "", func(t *testing.T, w *world) {
+		t.Helper()
+		w.want("a", sent, false)
+		w.health.room.free(1)
+		w.health.room.full(10)
+		w.reply("*", "500 Unable to connect")
+		w.want("a", attempt, false)
+		w.want("a", attempt, false)
+	})
+}
