@@ -78,7 +78,7 @@ cluster: build ## the same with three nodes (PORT=8600)
 	@bin/belfry demo --nodes 3 --port $(PORT)
 # It first compiles what the three jobs share, without linking. Tests of whole nodes and the
 # smoke run mostly wait, so they run beside the other packages.
-test: ## the Go tests except the long ones, and the chaos smoke run; needs only Go (under eight minutes)
+test: ## the Go tests except the long ones, and the chaos smoke run; needs only Go (about ten minutes at first)
 	GOGC=300 go list -export ./... > /dev/null
 	$(MAKE) --no-print-directory -j3 test-nodes test-go chaos-smoke
 test-nodes:
@@ -90,7 +90,7 @@ test-long: ## the long simulations and sweeps that test leaves out: LONG in the 
 # Vet takes the time in which the long tests wait.
 test-vet:
 	GOGC=300 nice -n 19 go vet ./...
-test-full: test test-more ## test, then the long tests, vet, the race detector, the chart, interop and browser; installs what they need (half an hour)
+test-full: test test-more ## test, then the long tests, vet, the race detector, the chart, interop and browser; installs what they need (40 minutes or more)
 test-more:
 	$(MAKE) --no-print-directory -j2 test-long test-vet
 	CGO_ENABLED=1 go test $(RACEFLAGS) -short -timeout 20m $(RACE)
