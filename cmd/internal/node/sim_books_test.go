@@ -53,7 +53,7 @@ func newBooksPlan(seed uint64) booksPlan {
 // webhooks saw. The rules are those of chaos/books.
 func TestSim_books(t *testing.T) {
 	t.Parallel()
-	seeds := simSeeds(t, 1, 3, 5, 19, 26) // 26 loses a disk
+	seeds := simSeeds(t, 1, 3, 5, 19, 26, 32) // 26 loses a disk; 32 needs the copies of history
 	if text := os.Getenv(envSimRange); text != "" {
 		var first, last uint64
 		if _, err := fmt.Sscanf(text, "%d-%d", &first, &last); err != nil {
