@@ -45,7 +45,7 @@ LONG += TestNode_historyOutlivesItsNodes TestNode_statsOutlastNodes TestNode_cat
 LONG += TestRejoinUnless TestCluster_withoutQuorum TestCluster_rotatingRefreshToken TestCluster_sessionsEnd TestCluster_byTokens
 # Flows through whole nodes whose rules have quick tests in lower layers.
 LONG += TestFiles_hideBuiltIn TestAllAccounts_needsAdminEvents TestCluster_portalLinkCreatesAccount TestPortal_enableAndRecover
-LONG += TestCommands_catalogue TestCluster_search TestNode_erasure TestNode_renewsCertificates TestBackup_littleMemory
+LONG += TestCommands_catalogue TestCluster_search TestNode_erasure TestNode_renewsCertificates TestCluster_sharedProxy TestBackup_littleMemory
 # Sweeps over every byte of a file, every step of a recovery, every page of the portal, or many random inputs.
 LONG += TestOpen_bits/wal TestOpenStores_damaged TestOpen_damagedFileIsRefused TestRecover_interrupted TestRecover_histories TestRecover_fenceAheadOfConfig TestPortal_unbranded TestConsole_everyRole
 LONG += TestLog_model TestLists_asDecoded TestChannel_reference TestGroups_allAgree

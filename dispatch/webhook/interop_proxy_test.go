@@ -121,11 +121,14 @@ shutdown_lifetime 0 seconds
 }
 
 // sender resolves every name to 127.0.0.1, unless the proxy resolves.
-func (p realProxy) sender(t *testing.T, scheme, credentials string, resolves bool) *webhook.Sender {
+func (p realProxy) sender(t *testing.T, scheme, credentials string, resolves bool, more ...func(*webhook.ProxyOptions)) *webhook.Sender {
 	t.Helper()
 	return newSender(t, func(o *webhook.SenderOptions) {
 		o.RootCAs = p.ca.Pool
 		o.Proxy = webhook.ProxyOptions{URL: scheme + "://" + p.address(), Credentials: model.NewSecret(credentials), RootCAs: p.ca.Pool, Resolves: resolves}
+		for _, change := range more {
+			change(&o.Proxy)
+		}
 		o.DialContext = func(context.Context, string, string) (net.Conn, error) {
 			t.Error("a direct connection")
 			return nil, net.ErrClosed
@@ -289,7 +292,46 @@ func TestInterop_proxySquidRedirectsAll(t *testing.T) {
 	wantOutage(t, s, other, "rejects CONNECT with HTTP 30")
 }
 
-// The proxy takes 10 connections, and 15 webhooks get an event each, twice.
+// cluster returns senders that make way for each other.
+func (p realProxy) cluster(t *testing.T, size int) []*webhook.Sender {
+	t.Helper()
+	nodes := make([]*webhook.Sender, size)
+	for i := range nodes {
+		nodes[i] = p.sender(t, "http", proxyCredentials, false, func(o *webhook.ProxyOptions) {
+			o.AskPeers = func(ctx context.Context, refused bool) (made bool) {
+				for j, peer := range nodes {
+					made = j != i && peer.MakeWay(ctx, refused) || made
+				}
+				return made
+			}
+		})
+	}
+	return nodes
+}
+
+// deliverAll sends to all webhooks at once, and wants no attempt to fail.
+func deliverAll(t *testing.T, hooks []*webhook.Destination, nodes ...*webhook.Sender) {
+	t.Helper()
+	began := time.Now()
+	var all sync.WaitGroup
+	for i, d := range hooks {
+		all.Go(func() {
+			s := nodes[i%len(nodes)]
+			res := send(t, s, d, "full")
+			for res.Unsent && time.Since(began) < within { // as the dispatcher does
+				time.Sleep(res.Pause)
+				res = send(t, s, d, "full")
+			}
+			if res.Class != webhook.ClassOK {
+				t.Errorf("%+v", res)
+			}
+		})
+	}
+	all.Wait()
+}
+
+// The proxy takes 10 connections, and 15 webhooks get an event each, twice. In a cluster, the idle
+// tunnels of one node have filled it before the others begin.
 func TestInterop_proxyFull(t *testing.T) {
 	t.Parallel()
 	for name, rules := range map[string]string{
@@ -297,39 +339,36 @@ func TestInterop_proxyFull(t *testing.T) {
 		"squid maxconn":                   "acl many maxconn 10\nhttp_access deny many",
 		"squid client_ip_max_connections": "client_ip_max_connections 10",
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		setUp := func(t *testing.T, size int) (hooks []*webhook.Destination, _ []*webhook.Sender) {
+			t.Helper()
 			p := newRealProxy(t)
 			if rules == "" {
 				p.tinyproxy(t, "127.0.0.1", "MaxClients 2000", "MaxClients 10")
 			} else {
 				p.squid(t, false, "http_access deny internal", rules)
 			}
-			s, began := p.sender(t, "http", proxyCredentials, false), time.Now()
-			var hooks []*webhook.Destination
 			for i := range 15 {
 				cfg := &tls.Config{Certificates: []tls.Certificate{p.ca.Server(t, "hook.test")}}
 				hooks = append(hooks, byName(dispatchtest.New(t, dispatchtest.Options{TLS: cfg, HTTP1: i%2 == 0}).URL))
 			}
-			for range 2 {
-				var all sync.WaitGroup
-				for _, d := range hooks {
-					all.Go(func() {
-						res := send(t, s, d, "full")
-						for res.Unsent && time.Since(began) < within { // as the dispatcher does
-							time.Sleep(res.Pause)
-							res = send(t, s, d, "full")
-						}
-						if res.Class != webhook.ClassOK {
-							t.Errorf("%+v", res)
-						}
-					})
-				}
-				all.Wait()
-			}
+			return hooks, p.cluster(t, size)
+		}
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			hooks, nodes := setUp(t, 1)
+			s := nodes[0]
+			deliverAll(t, hooks, s)
+			deliverAll(t, hooks, s)
 			if err := s.CheckProxy(t.Context()); err != nil || s.Pressure().Open > 11 {
 				t.Errorf("check: %v; %+v", err, s.Pressure())
 			}
+		})
+		t.Run(name+" in a cluster", func(t *testing.T) {
+			t.Parallel()
+			hooks, nodes := setUp(t, 3)
+			deliverAll(t, hooks[:10], nodes[0])
+			deliverAll(t, hooks, nodes[1:]...)
+			deliverAll(t, hooks, nodes...)
 		})
 	}
 }

@@ -34,6 +34,9 @@ type ProxyOptions struct {
 	ExceptDomains  []string
 	// Resolves leaves it to the proxy to resolve names and to check their addresses.
 	Resolves bool
+	// AskPeers is called when the node gets no tunnel. It must call MakeWay on the Senders of the
+	// other nodes, and report whether one returned true; nil: there are none.
+	AskPeers func(ctx context.Context, refused bool) bool
 }
 
 const (
@@ -57,7 +60,7 @@ func (s *Sender) useProxy(o ProxyOptions) (err error) {
 	s.dialer.proxy, err = egress.New(s.life, egress.Options{
 		URL: o.URL, Access: egress.Access{Credentials: o.Credentials, RootCAs: o.RootCAs},
 		ExceptNetworks: o.ExceptNetworks, ExceptDomains: o.ExceptDomains, OnChange: s.metrics.setProxyDown, Shed: s.pool.Shed,
-		Permits: s.dialer.permitsTunnel, Logger: s.log,
+		Permits: s.dialer.permitsTunnel, AskPeers: o.AskPeers, Logger: s.log,
 	})
 	return err
 }
@@ -77,6 +80,12 @@ func (s *Sender) WatchProxy(ctx context.Context) error {
 		return nil
 	}
 	return s.dialer.proxy.Run(ctx)
+}
+
+// MakeWay answers ProxyOptions.AskPeers of another node. It closes idle tunnels if the proxy has no
+// room for this node either, and reports whether that may be why the other gets no tunnel.
+func (s *Sender) MakeWay(ctx context.Context, refused bool) bool {
+	return s.dialer.proxy != nil && s.dialer.proxy.MakeWay(ctx, refused)
 }
 
 // CheckProxy says why the proxy cannot be used, without its address. It does not block.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"slices"
 	"strings"
 	"time"
 
@@ -18,7 +17,6 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/lifecycle"
 	"example.com/belfry/cmd/internal/node/internal/nodetls"
 	"example.com/belfry/cmd/internal/node/internal/recall"
-	"example.com/belfry/config"
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
@@ -69,6 +67,7 @@ func (n *Node) openDelivery() (err error) {
 	if err != nil {
 		return err
 	}
+	proxy.AskPeers = n.members.askToMakeWay
 	if n.sender, err = webhook.NewSender(webhook.SenderOptions{
 		RootCAs: roots, Proxy: proxy, DialContext: n.machine.dial, MaxConnections: n.sizes.Connections, MaxSessions: n.sizes.Sessions,
 		Guard: n.guard, HMACHeader: n.cfg.HMACHeader, HMACEncoding: n.cfg.HMACEncoding, UserAgent: "belfry/" + n.version,
@@ -98,6 +97,7 @@ func (n *Node) openDelivery() (err error) {
 	if proxy.URL != "" {
 		n.log.Info("webhooks are sent through the egress proxy", "proxy", proxy.URL, "exceptions", n.cfg.EgressProxyExcept, "resolves", proxy.Resolves)
 		n.run("egress proxy", n.sender.WatchProxy)
+		n.cluster.Handle(methodMakeWay, makeWay(n.sender))
 	}
 	n.cluster.Handle(destination.MethodToken, renewals.Handler(n.sender))
 
@@ -145,23 +145,6 @@ func (n *Node) openDelivery() (err error) {
 	n.closers.add("partitions and leadership", n.handOver)
 	n.run("dispatcher", n.dispatcher.Run)
 	return nil
-}
-
-// readProxy returns the settings of the egress proxy with what its files hold.
-func readProxy(c config.Config) (o webhook.ProxyOptions, err error) {
-	o.URL, o.Resolves = c.EgressProxy, c.EgressProxyResolves
-	if o.ExceptNetworks, o.ExceptDomains, err = c.ProxyExceptions(); err != nil {
-		return o, err
-	}
-	if o.RootCAs, err = nodetls.WebhookCAs(c.EgressProxyCA); err != nil {
-		return o, fmt.Errorf("--egress-proxy-ca: %w", err)
-	}
-	o.Credentials, err = c.ProxyCredentials()
-	return o, err
-}
-
-func proxyFiles(c config.Config) []string {
-	return slices.DeleteFunc([]string{c.EgressProxyCredentialsFile, c.EgressProxyCA}, func(f string) bool { return f == "" })
 }
 
 // handOver moves partitions and leadership to other nodes, where there are

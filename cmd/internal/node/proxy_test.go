@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -67,6 +68,26 @@ func TestNode_egressProxyIncident(t *testing.T) {
 	}
 	await("/metrics", "belfry_webhook_proxy_down 0")
 	if log := c.log.String(); strings.Contains(log, "canary") || strings.Count(log, "use no attempts") != 1 || !strings.Contains(log, "the egress proxy works again") {
+		t.Errorf("log:\n%s", log)
+	}
+}
+
+// The idle tunnels of one node fill a proxy whose 403 looks like a rule's to a node that has none.
+func TestCluster_sharedProxy(t *testing.T) {
+	t.Parallel()
+	const places = 4
+	proxy := dispatchtest.NewProxy(t, nil)
+	proxy.Behave(dispatchtest.ProxyManner{Clients: places, WhenFull: "403 Forbidden"})
+	c := newTestCluster(t, 3, func(cfg *config.Config) { cfg.EgressProxy = proxy.URL })
+	for i := range places + 1 {
+		n, h, id := c.nodes[i/places], newHook(t), "p"+strconv.Itoa(i)
+		c.must(n, http.MethodPost, "/subscriptions/1/profiles", map[string]any{"profileId": id, "webhook": map[string]any{"notifyUrl": h.URL}})
+		test := c.must(n, http.MethodPost, "/events/1/profiles/"+id+"/test", map[string]any{"channel": "SMS", "event": "DELIVERY"})
+		if h.Unread() == 0 {
+			t.Fatalf("%s: %s", id, test)
+		}
+	}
+	if log := c.log.String(); !strings.Contains(log, "the egress proxy is full") {
 		t.Errorf("log:\n%s", log)
 	}
 }

@@ -190,9 +190,6 @@ func (h *health) sound(account string) {
 func (h *health) hasRoom(spares int) bool {
 	ctx, cancel := context.WithTimeout(h.life, silentAfter)
 	defer cancel()
-	h.mu.Lock()
-	h.proof = 0 // a refusal may now be caused by the spares
-	h.mu.Unlock()
 	held, release := context.WithCancel(ctx)
 	defer release()
 	var all sync.WaitGroup

@@ -44,7 +44,9 @@ type Options struct {
 	Shed func()
 	// Permits is asked before a tunnel to a witness, whose address was checked long ago.
 	Permits func(Destination) bool
-	Logger  hclog.Logger
+	// AskPeers calls MakeWay on the other nodes, and reports whether one does; nil: there are none.
+	AskPeers func(ctx context.Context, refused bool) bool
+	Logger   hclog.Logger
 }
 
 // protocol is the language of a proxy. Both methods fail with an *OutageError, a *RefusalError, or
@@ -298,7 +300,6 @@ type RefusalError struct {
 	to   Destination
 	at   time.Time
 	took time.Duration
-	held int // connections to the proxy, with this one
 }
 
 // Error implements error.

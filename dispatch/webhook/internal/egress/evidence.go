@@ -16,7 +16,7 @@ const (
 	maxWitnesses        = 8
 	witnessesPerAccount = 2
 	witnessAge          = 24 * time.Hour
-	// proofAge is for how long an open tunnel shows that the proxy works and has room for so many.
+	// proofAge is for how long an open tunnel shows that the proxy works.
 	proofAge = 5 * time.Second
 	// slowRefusal is the time after which a proxy has tried to connect, and is not merely full.
 	slowRefusal = 2 * time.Second
@@ -24,25 +24,24 @@ const (
 	verdictAge = time.Minute
 	// maxRefused is how many destinations have their last refusal remembered.
 	maxRefused = 16_384
-	// maxRounds is how often a request asks again for a tunnel, each time after up to roundPause more.
-	maxRounds  = 3
+	// maxRounds is how often a request asks again for a tunnel, each time after freePause and up to roundPause.
+	maxRounds  = maxStrikes
 	roundPause = 250 * time.Millisecond
-	// maxOverload bounds a Retry-After. A destination that gets them for longer while other
-	// tunnels open has failed.
+	// maxOverload bounds a Retry-After. A destination that is refused for longer while other
+	// tunnels open has failed, however busy the proxy is.
 	maxOverload = time.Minute
 )
 
 // evidence is what tunnels have shown. The lock of health guards it.
 type evidence struct {
+	crowd
+
 	witnesses []witness // the latest first
 	refused   cache.LRU[address, refusal]
 	streaks   map[string]streak // by code, since the last tunnel opened
 	// worked is when the proxy last opened a tunnel or tried to, and lastOpened when it did.
 	worked, lastOpened time.Time
 	doubted            time.Time // when nothing last showed whose failure a refusal is
-	// proof is the most tunnels that were open when one opened, at proven.
-	proof  int
-	proven time.Time
 }
 
 type witness struct {
@@ -57,6 +56,7 @@ type refusal struct {
 	since   time.Time // of that code
 	settled time.Time // when it was found to be the destination's
 	until   time.Time // of a Retry-After
+	strikes strikes
 }
 
 // streak are the refusals with one code.
@@ -66,13 +66,12 @@ type streak struct {
 	worked bool // one of them was a witness
 }
 
-func (e *evidence) opened(to Destination, open int, now time.Time) {
+func (e *evidence) opened(to Destination, now time.Time) {
 	e.worked, e.lastOpened = now, now
+	last, _ := e.refused.Peek(to.address())
+	e.overturn(last.strikes, now)
 	e.refused.Remove(to.address())
 	clear(e.streaks)
-	if open >= e.proof || now.Sub(e.proven) >= proofAge {
-		e.proof, e.proven = open, now
-	}
 }
 
 // attest makes a destination the first witness. No account can displace those of all others.
@@ -128,7 +127,7 @@ const (
 	Again                        // another tunnel may open
 )
 
-// Judge examines a refusal. round is how often the request has got Again. It takes up to four
+// Judge examines a refusal. round is how often the request has got Again. It takes up to five
 // probes' time after the examination that is under way.
 func (p *Proxy) Judge(ctx context.Context, r *RefusalError, round int) Verdict {
 	h := p.health
@@ -140,14 +139,10 @@ func (p *Proxy) Judge(ctx context.Context, r *RefusalError, round int) Verdict {
 		case <-ctx.Done():
 			return OfProxy
 		}
-		if f.crowded[r.Code] && !f.full {
-			h.room.full(f.open)
-			h.tellFull()
-		}
 		v = h.conclude(r, f, round)
 	}
-	if v == Again && r.held > 1 { // those that were refused together ask one by one
-		sleep.For(ctx, rand.N(time.Duration(round+1)*roundPause)) //nolint:gosec // spreads dials; no need for secure randomness
+	if v == Again { // the proxy may still count the witness, and those that were refused together ask one by one
+		sleep.For(ctx, freePause+rand.N(roundPause)) //nolint:gosec // spreads dials; no need for secure randomness
 	}
 	if v == OfDestination && r.Kind != Closed && !r.Kind.tried() && h.denialLines.Allow() {
 		h.log.Warn("the egress proxy's rules deny a destination; it must allow CONNECT from this node to the ports of all webhooks, also for http URLs", "port", r.to.Port, "response", r.Code)
@@ -157,7 +152,6 @@ func (p *Proxy) Judge(ctx context.Context, r *RefusalError, round int) Verdict {
 
 // known returns the verdict if it needs no examination.
 func (h *health) known(r *RefusalError) (_ Verdict, ok bool) {
-	limited := h.room.census().limit > 0
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	last, _ := h.refused.Peek(r.to.address())
@@ -166,7 +160,7 @@ func (h *health) known(r *RefusalError) (_ Verdict, ok bool) {
 		return OfProxy, true
 	case r.Kind.tried() && (r.Kind != Unreachable || r.took >= slowRefusal):
 	case r.Kind != Closed && last.code == r.Code && time.Since(last.settled) < verdictAge:
-	case r.Kind == Unreachable && !limited && r.held <= h.proof && time.Since(h.proven) < proofAge:
+	case r.Kind == Unreachable && last.code == r.Code && !last.settled.IsZero() && time.Since(h.lastOpened) < proofAge:
 	default:
 		return 0, false
 	}
@@ -175,38 +169,44 @@ func (h *health) known(r *RefusalError) (_ Verdict, ok bool) {
 
 func (h *health) conclude(r *RefusalError, f *finding, round int) Verdict {
 	limited := h.room.census().limit > 0
-	// A full proxy may count tunnels that were just closed, and those of other nodes.
-	mayPass := limited || r.Kind == Denied && !r.vague()
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now, others := time.Now(), h.worked.After(r.at) || r.vague() && !f.general(r)
 	last, _ := h.refused.Peek(r.to.address())
-	switch full := f.full || f.crowded[r.Code]; {
+	out := false
+	if last.code == r.Code { // else it has got a tunnel or another refusal since
+		out = h.strike(&last, r, f.full || f.stuck && h.pressed())
+		h.refused.Add(r.to.address(), last)
+	}
+	lasting := others && last.code == r.Code && now.Sub(last.since) >= maxOverload
+	switch {
 	case h.outage != nil && !h.outage.responds:
 		return OfProxy
-	case full && round < maxRounds:
-		return Again
-	case full:
-		h.busy = now
-		return OfProxy
-	case r.Kind == Overloaded && (!others || last.code != r.Code || now.Sub(last.since) < maxOverload):
+	case h.explains(r, f), f.freed && r.vague() && round < minStrikes: // other nodes may have got the places
+		if round >= maxRounds {
+			h.busy = now
+		}
+	case r.Kind == Overloaded && !lasting:
 		h.overloaded(r, last, others)
 		return OfProxy
 	case !others && h.blames(r, f):
 		h.set(&OutageError{Reason: r.reason(), responds: true, code: r.Code})
 		return OfProxy
-	case !others && r.vague(),
-		!others && r.Kind == Denied && f.general(r) && (limited || now.Sub(h.lastOpened) < proofAge): // other nodes may have filled it
+	case !others && r.vague(), f.stuck && h.pressed(),
+		!others && r.Kind == Denied && f.general(r) && (limited || now.Sub(h.lastOpened) < proofAge): // other clients may have filled it
 		h.undecided(r)
 		return OfProxy
-	case mayPass && round < maxRounds, round == 0 && (others || r.held > 1):
+	case out, round >= maxRounds && (lasting || !h.small()):
+		if others && last.code == r.Code {
+			last.settled = now
+			h.refused.Add(r.to.address(), last)
+		}
+		return OfDestination
+	}
+	if round < maxRounds {
 		return Again
 	}
-	if others && last.code == r.Code {
-		last.settled = now
-		h.refused.Add(r.to.address(), last)
-	}
-	return OfDestination
+	return OfProxy
 }
 
 // undecided neither uses an attempt nor reports an outage.
@@ -251,12 +251,12 @@ func (h *health) askWitnesses() (opened bool, doubtful map[address]*RefusalError
 			continue
 		}
 		one, cancel := context.WithTimeout(ctx, probeTimeout/2)
-		began, open := time.Now(), h.room.census().open
+		began := time.Now()
 		err := h.proxy.try(one, w.Destination)
 		cancel()
 		r, refused := errors.AsType[*RefusalError](err)
 		if err == nil || refused {
-			h.learn(w, began, open+1, err)
+			h.learn(w, began, err)
 		}
 		if err == nil {
 			return true, nil
@@ -269,10 +269,8 @@ func (h *health) askWitnesses() (opened bool, doubtful map[address]*RefusalError
 }
 
 // dismiss drops the witnesses that are refused and have no tunnel left, so that a webhook that
-// has gone is not asked again and again.
+// has gone is not asked again and again. The lock is held.
 func (h *health) dismiss() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
 	h.witnesses = slices.DeleteFunc(h.witnesses, func(w witness) bool {
 		return h.refused.Contains(w.address()) && !h.room.hasTunnel(w.address())
 	})

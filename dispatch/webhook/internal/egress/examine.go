@@ -27,29 +27,49 @@ const (
 
 // finding is the result of one examination of the proxy, which all who ask before it begins share.
 type finding struct {
-	done      chan struct{}
-	witnesses bool // are to be asked, because a tunnel was refused
-	vague     bool // and the refusal might be for every destination
+	examined  chan struct{} // by this node
+	done      chan struct{} // by the others too
+	own       bool          // this node has asked for it, and not only another
+	witnesses bool          // are to be asked, because a tunnel was refused
+	vague     bool          // and the refusal might be for every destination
 
-	open     int    // connections of this node when the proxy took no more
-	full     bool   // the proxy had no room
-	greeting string // the code of its response to a probe
+	open     int       // connections of this node when the proxy took no more
+	full     bool      // the proxy had no room
+	stuck    bool      // no tunnel has opened, or the probe has got no response
+	freed    bool      // idle tunnels were just closed, and this node did not get their places
+	probed   time.Time // when the probe began
+	greeting string    // the code of the response to it
+	silence  error     // why there was none
 	// control is the refusal of controlHost; nil: it was not asked for, or it got past the rules.
 	control *RefusalError
-	// crowded are the codes that destinations have got although they have tunnels, all in use.
-	crowded map[string]bool
+
+	shared bool // another node makes way
 }
 
 // look returns the finding of an examination that begins after this call. r is its occasion, or nil.
 func (h *health) look(r *RefusalError) *finding {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.next == nil {
-		h.next = &finding{done: make(chan struct{})}
-		go h.examine(h.next)
+	f := h.upcoming()
+	if f.own = true; r != nil {
+		f.witnesses, f.vague = true, f.vague || r.vague() || h.streaks[r.Code].worked
 	}
-	if r != nil {
-		h.next.witnesses, h.next.vague = true, h.next.vague || r.vague() || h.streaks[r.Code].worked
+	return f
+}
+
+// upcoming returns the finding of the examination that has not begun yet. The lock is held.
+func (h *health) upcoming() *finding {
+	if h.next == nil {
+		f := &finding{examined: make(chan struct{}), done: make(chan struct{})}
+		h.next = f
+		go func() {
+			defer close(f.done)
+			h.examine(f)
+			if f.own {
+				h.consult(f)
+				h.act(f)
+			}
+		}()
 	}
 	return h.next
 }
@@ -74,8 +94,14 @@ func (h *health) openedAfter(t time.Time) bool {
 	return h.lastOpened.After(t)
 }
 
+func (h *health) crowdedWithin(d time.Duration) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return time.Since(h.crowded) < d
+}
+
 func (h *health) examine(f *finding) {
-	defer close(f.done)
+	defer close(f.examined)
 	h.turn <- struct{}{}
 	defer func() { <-h.turn }()
 	_ = h.probes.Wait(h.life) // fails only with life, and so does the probe
@@ -85,8 +111,8 @@ func (h *health) examine(f *finding) {
 	if !f.witnesses || !h.examineTunnels(f) {
 		h.examineGreeting(f)
 	}
-	if f.full {
-		h.tellFull()
+	if f.freed = time.Since(h.freed) < proofAge; f.full {
+		h.noteFull()
 	}
 }
 
@@ -109,13 +135,12 @@ func (h *health) examineTunnels(f *finding) bool {
 	if f.vague || len(doubtful) > 0 {
 		f.control = h.askControl(probeTimeout / 2)
 	}
-	f.crowded = map[string]bool{}
 	for to, r := range doubtful {
-		if busy && r.Kind != Overloaded && f.general(r) && h.room.hasTunnel(to) {
-			f.crowded[r.Code] = true
-		}
+		f.full = f.full || busy && r.Kind != Overloaded && f.general(r) && h.room.hasTunnel(to)
 	}
-	h.dismiss()
+	if f.stuck = true; f.full {
+		h.room.full(f.open)
+	}
 	return false
 }
 
@@ -143,7 +168,7 @@ func (f *finding) general(r *RefusalError) bool {
 // makeRoom closes two idle tunnels. If the proxy then works, or a dial takes their place, it was full.
 // busy says that none is idle.
 func (h *health) makeRoom(f *finding, works func() bool) (busy bool) {
-	if time.Since(h.freed) < freeRest {
+	if time.Since(h.freed) < freeRest && !h.crowdedWithin(proofAge) {
 		return false
 	}
 	if !h.room.free(2) {
@@ -160,9 +185,10 @@ func (h *health) makeRoom(f *finding, works func() bool) (busy bool) {
 	return false
 }
 
-// examineGreeting probes the proxy, and begins or ends an outage.
+// examineGreeting probes the proxy, and begins or ends an outage. Silence is left to act.
 func (h *health) examineGreeting(f *finding) {
 	began := time.Now()
+	f.probed = began
 	err := h.greet(f, began)
 	o, said := errors.AsType[*OutageError](err)
 	c := h.room.census()
@@ -181,6 +207,7 @@ func (h *health) examineGreeting(f *finding) {
 		}
 	}
 	open := h.room.census().open
+	f.stuck = !said && (f.stuck || err != nil)
 
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -189,18 +216,33 @@ func (h *health) examineGreeting(f *finding) {
 	case err == nil:
 		h.responded(began)
 	case h.heard.After(began): // to another request
-	case f.full && open > 0 && !said: // or frozen, which shows when these have ended
+	case said:
+		f.full = false
+		h.room.forget()
+		h.set(o)
+	default:
+		f.silence = err
+		f.full = f.full && open > 0
+	}
+}
+
+// act dismisses witnesses and begins an outage of silence, unless a full proxy explains the finding.
+func (h *health) act(f *finding) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if f.witnesses && f.stuck && !h.pressed() {
+		h.dismiss()
+	}
+	switch {
+	case f.silence == nil, h.life.Err() != nil, h.heard.After(f.probed):
+	case f.full, f.shared, h.pressed() && !timedOut(f.silence): // or frozen, which shows when the tunnels have ended
 		h.busy = time.Now()
 		if h.outage == nil {
 			h.gone, h.back = &OutageError{Reason: reasonSilent}, h.busy
 		}
 	default:
-		if !said {
-			o = &OutageError{Reason: reasonSilent, cause: err}
-		}
-		f.full = false
 		h.room.forget()
-		h.set(o)
+		h.set(&OutageError{Reason: reasonSilent, cause: f.silence})
 	}
 }
 
@@ -212,7 +254,7 @@ func (h *health) greet(f *finding, began time.Time) error {
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		f.greeting, err = h.proxy.probe(ctx)
+		f.greeting, err = h.probe(ctx)
 		done <- err
 	}()
 	tick := time.NewTicker(silentAfter)
@@ -234,7 +276,21 @@ func (h *health) greet(f *finding, began time.Time) error {
 	}
 }
 
-func (h *health) tellFull() {
+// probe asks again if the proxy closes the connection, as it does while others have its last place.
+func (h *health) probe(ctx context.Context) (code string, err error) {
+	for try := 1; ; try++ {
+		code, err = h.proxy.probe(ctx)
+		if _, said := errors.AsType[*OutageError](err); err == nil || said || timedOut(err) || try == freeTries {
+			return code, err
+		}
+		sleep.For(ctx, freePause)
+	}
+}
+
+func (h *health) noteFull() {
+	h.mu.Lock()
+	h.crowded = time.Now()
+	h.mu.Unlock()
 	if h.fullLines.Allow() {
 		h.log.Warn("the egress proxy is full, so this node closes idle tunnels; raise the proxy's limit of connections", "tunnels", h.room.census().limit)
 	}

@@ -56,6 +56,7 @@ type health struct {
 	room     *room
 	onChange func(down bool)
 	permits  func(Destination) bool
+	peers    func(ctx context.Context, refused bool) bool
 	log      hclog.Logger
 
 	trials, probes                                 *rate.Limiter
@@ -82,7 +83,7 @@ type health struct {
 func newHealth(life context.Context, proxy asker, o Options) *health {
 	every := func(d time.Duration, burst int) *rate.Limiter { return rate.NewLimiter(rate.Every(d), burst) }
 	return &health{
-		life: life, turn: make(chan struct{}, 1), proxy: proxy, room: newRoom(o.Shed), onChange: o.OnChange, permits: o.Permits, log: o.Logger,
+		life: life, turn: make(chan struct{}, 1), proxy: proxy, room: newRoom(o.Shed), onChange: o.OnChange, permits: o.Permits, peers: o.AskPeers, log: o.Logger,
 		trials: every(trialSpacing, trialBurst), probes: every(probeSpacing, probeBurst),
 		outageLines: every(logPause, 1), denialLines: every(logPause, 1), fullLines: every(logPause, 1), busyLines: every(logPause, 1),
 		evidence: evidence{refused: cache.New[address, refusal](maxRefused, nil), streaks: map[string]streak{}},
@@ -195,22 +196,20 @@ func (h *health) dial(ctx context.Context, to Destination, wanted func() bool, c
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	began, held := time.Now(), h.room.census().held
+	began := time.Now()
 	defer time.AfterFunc(stallAfter, func() { h.watch(ctx, began) }).Stop()
 	c, err := h.await(ctx, t, connect)
-	if err == nil {
-		h.learn(witness{to, began}, began, t.opened(c), nil)
-		return t, nil
+	if err != nil {
+		h.learn(witness{to, began}, began, err)
+		return nil, err
 	}
-	if r, ok := errors.AsType[*RefusalError](err); ok {
-		r.held = max(held, h.room.census().held+1)
-	}
-	h.learn(witness{to, began}, began, 0, err)
-	return nil, err
+	t.opened(c)
+	h.learn(witness{to, began}, began, nil)
+	return t, nil
 }
 
-// learn takes note of how a tunnel ended. If it has opened, so many are open with it.
-func (h *health) learn(w witness, began time.Time, open int, err error) {
+// learn takes note of how a tunnel ended.
+func (h *health) learn(w witness, began time.Time, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := time.Now()
@@ -229,7 +228,7 @@ func (h *health) learn(w witness, began time.Time, open int, err error) {
 		}
 	} else if err == nil {
 		h.responded(began)
-		h.opened(w.Destination, open, now)
+		h.opened(w.Destination, now)
 		h.attest(w)
 		h.busy = time.Time{}
 		h.set(nil)

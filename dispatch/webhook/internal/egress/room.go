@@ -232,8 +232,8 @@ func (r *room) relax(hold time.Duration) {
 	}
 }
 
-// opened gives a place its connection, and returns how many tunnels are open with it.
-func (t *Tunnel) opened(c net.Conn) (open int) {
+// opened gives a place its connection.
+func (t *Tunnel) opened(c net.Conn) {
 	r := t.room
 	r.update(func() {
 		t.Conn = c
@@ -241,9 +241,7 @@ func (t *Tunnel) opened(c net.Conn) (open int) {
 		add(r.openTo, t.to.address(), 1)
 		r.advance(t, answered)
 		r.dials.silent.Remove(t.to.address())
-		open = r.open
 	})
-	return open
 }
 
 // release gives up the place, or the wait for one.

@@ -11,7 +11,7 @@ import (
 // INV egress-idle-yields.
 func TestRoom_full(t *testing.T) {
 	t.Parallel()
-	for _, manner := range []string{"wait", "close", "403 No", "503 No", "429 No", "503 No\r\nRetry-After: 1"} {
+	for _, manner := range fullManners {
 		for _, each := range []time.Duration{time.Millisecond, 8 * time.Second} {
 			inWorld(t, fmt.Sprint(manner, "/", each), func(t *testing.T, w *world) {
 				t.Helper()

@@ -22,9 +22,18 @@ import (
 // world is a proxy in virtual time, and a node that keeps its tunnels as a pool does.
 type world struct {
 	*Proxy
+	*server
 
-	t   *testing.T
-	log lines
+	t    *testing.T
+	log  lines
+	idle []*Tunnel
+}
+
+// server is the proxy of a world, which other nodes may share.
+type server struct {
+	nodes []*world
+	// lag is how much longer a response takes, and how long a closed connection still counts; nil: no time.
+	lag func() time.Duration
 
 	mu       sync.Mutex
 	replies  map[string]string // by host; "*": to all others
@@ -35,8 +44,8 @@ type world struct {
 	taken    int
 	backlog  []chan struct{}
 	probes   int
+	dials    int // of requests
 	tries    int // of witnesses and the control
-	idle     []*Tunnel
 }
 
 // lines is a log that can be read while it is written.
@@ -62,12 +71,36 @@ func inWorld(t *testing.T, name string, test func(*testing.T, *world)) {
 	t.Run(name, func(t *testing.T) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) {
-			w := &world{t: t, replies: map[string]string{}, greeting: codeBadRequest}
-			w.Proxy = &Proxy{health: newHealth(t.Context(), w, Options{OnChange: func(bool) {}, Shed: w.shed, Permits: func(Destination) bool { return true }, Logger: hclog.New(&hclog.LoggerOptions{Output: &w.log})})}
-			test(t, w)
+			test(t, (&server{replies: map[string]string{}, greeting: codeBadRequest}).join(t))
 			pass(3 * probeTimeout)
 		})
 	})
+}
+
+// join adds a node to the cluster.
+func (s *server) join(t *testing.T) *world {
+	t.Helper()
+	w := &world{t: t, server: s}
+	w.Proxy = &Proxy{health: newHealth(t.Context(), w, Options{
+		OnChange: func(bool) {}, Shed: w.shed, Permits: func(Destination) bool { return true }, AskPeers: w.askPeers,
+		Logger: hclog.New(&hclog.LoggerOptions{Output: &w.log}),
+	})}
+	s.nodes = append(s.nodes, w)
+	return w
+}
+
+func (w *world) askPeers(ctx context.Context, refused bool) bool {
+	var all sync.WaitGroup
+	var full atomic.Bool
+	for _, peer := range w.nodes {
+		all.Go(func() {
+			if peer != w && peer.MakeWay(ctx, refused) {
+				full.Store(true)
+			}
+		})
+	}
+	all.Wait()
+	return full.Load()
 }
 
 func pass(d time.Duration) {
@@ -95,7 +128,12 @@ type place struct {
 }
 
 func (p place) Close() error {
-	p.w.with(func() { p.w.taken-- })
+	leave := func() { p.w.with(func() { p.w.taken-- }) }
+	if p.w.lag == nil {
+		leave()
+	} else {
+		time.AfterFunc(p.w.lag(), leave)
+	}
 	return nil
 }
 
@@ -115,6 +153,10 @@ func (w *world) accept(ctx context.Context) (c net.Conn, full string, _ error) {
 		}
 	})
 	if full != "" {
+		if w.lag != nil && full != "close" { // it has accepted the connection in order to refuse it
+			w.with(func() { w.taken++ })
+			place{w: w}.Close()
+		}
 		return nil, full, nil
 	}
 	select {
@@ -137,7 +179,9 @@ func (w *world) open(ctx context.Context, to Destination) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	time.Sleep(time.Millisecond)
+	if time.Sleep(time.Millisecond); w.lag != nil {
+		time.Sleep(w.lag())
+	}
 	w.with(func() {
 		if r, ok := w.replies[to.Host]; reply == "" && ok {
 			reply = r
@@ -234,6 +278,7 @@ func (w *world) get(host string) (*Tunnel, string) {
 		ctx, cancel := context.WithTimeout(w.t.Context(), 30*time.Second)
 		t, err := w.health.dial(ctx, to, nil, func(ctx context.Context) (net.Conn, error) { return w.open(ctx, to) })
 		cancel()
+		w.with(func() { w.dials++ })
 		r, refused := errors.AsType[*RefusalError](err)
 		switch {
 		case err == nil:
@@ -245,6 +290,15 @@ func (w *world) get(host string) (*Tunnel, string) {
 		}
 		if v := w.Judge(w.t.Context(), r, round); v != Again {
 			return nil, map[Verdict]string{OfDestination: attempt, OfProxy: pending}[v]
+		}
+	}
+}
+
+// insist repeats a request that stays pending, as the dispatcher does, for a minute.
+func (w *world) insist(host string) (*Tunnel, string) {
+	for began := time.Now(); ; time.Sleep(time.Second) {
+		if t, got := w.get(host); got != pending || time.Since(began) >= time.Minute {
+			return t, got
 		}
 	}
 }
@@ -268,10 +322,7 @@ func (w *world) wave(hosts int, each time.Duration) time.Duration {
 	for i := range hosts {
 		all.Go(func() {
 			host := fmt.Sprint("a", began.UnixNano(), "-", i)
-			t, got := w.get(host)
-			for ; got == pending && time.Since(began) < time.Minute; t, got = w.get(host) {
-				time.Sleep(time.Second)
-			}
+			t, got := w.insist(host)
 			if got != sent || w.Outage() != nil {
 				w.t.Errorf("%s; outage: %v", got, w.Outage())
 				return

@@ -1,0 +1,48 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"example.com/belfry/cmd/internal/node/internal/nodetls"
+	"example.com/belfry/config"
+	"example.com/belfry/dispatch/query"
+	"example.com/belfry/dispatch/webhook"
+)
+
+// methodMakeWay is the call of a node that gets no tunnel through the egress proxy.
+const methodMakeWay = "proxy.makeWay"
+
+type makeWayRequest struct {
+	Refused bool `json:"refused"`
+}
+
+// askToMakeWay implements webhook.ProxyOptions.AskPeers. A node that does not know the call says no.
+func (m members) askToMakeWay(ctx context.Context, refused bool) (made bool) {
+	down := m.down()
+	live := slices.DeleteFunc(m.others(), func(id string) bool { return slices.Contains(down, id) })
+	query.Gather(ctx, m.cluster.Caller(), live, methodMakeWay, makeWayRequest{refused}, func(one bool) { made = made || one })
+	return made
+}
+
+func makeWay(s *webhook.Sender) query.Handler {
+	return query.Answer(func(ctx context.Context, r makeWayRequest) (bool, error) { return s.MakeWay(ctx, r.Refused), nil })
+}
+
+// readProxy returns the settings of the egress proxy with what its files hold.
+func readProxy(c config.Config) (o webhook.ProxyOptions, err error) {
+	o.URL, o.Resolves = c.EgressProxy, c.EgressProxyResolves
+	if o.ExceptNetworks, o.ExceptDomains, err = c.ProxyExceptions(); err != nil {
+		return o, err
+	}
+	if o.RootCAs, err = nodetls.WebhookCAs(c.EgressProxyCA); err != nil {
+		return o, fmt.Errorf("--egress-proxy-ca: %w", err)
+	}
+	o.Credentials, err = c.ProxyCredentials()
+	return o, err
+}
+
+func proxyFiles(c config.Config) []string {
+	return slices.DeleteFunc([]string{c.EgressProxyCredentialsFile, c.EgressProxyCA}, func(f string) bool { return f == "" })
+}
