@@ -194,11 +194,7 @@ func (h *health) hasRoom(spares int) bool {
 	defer release()
 	var all sync.WaitGroup
 	for range spares {
-		all.Go(func() {
-			if h.proxy.occupy(held) != nil {
-				cancel() // so the probe fails
-			}
-		})
+		all.Go(func() { h.proxy.occupy(held, cancel) })
 	}
 	all.Wait()
 	if _, err := h.proxy.probe(ctx); err != nil || spares == 0 {
@@ -206,6 +202,9 @@ func (h *health) hasRoom(spares int) bool {
 	}
 	// A proxy may respond to probes and refuse tunnels. Its rules refuse them without the spares too.
 	with := h.askControl(stallAfter / 2)
+	if errors.Is(ctx.Err(), context.Canceled) { // a spare was turned away, and room came later
+		return false
+	}
 	if release(); with == nil || with.Kind.tried() {
 		return true
 	}

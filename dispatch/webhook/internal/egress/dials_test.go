@@ -70,6 +70,20 @@ func TestDials_deadHosts(t *testing.T) {
 	}
 }
 
+// INV egress-dials-leave-room: a proxy turns spares away while it counts those of the step before,
+// and has room for the probe a moment later.
+func TestDials_sparesTurnedAway(t *testing.T) {
+	t.Parallel()
+	for _, manner := range []string{"close", "403 No"} {
+		inWorld(t, manner, func(t *testing.T, w *world) {
+			t.Helper()
+			w.places, w.whenFull, w.lag = 40, manner, func() time.Duration { return time.Nanosecond }
+			w.hang(45, 1)
+			w.wantOthers(time.Minute/2, 2*time.Second)
+		})
+	}
+}
+
 // A large proxy delays an account once, by a second.
 func TestDials_largeProxy(t *testing.T) {
 	t.Parallel()

@@ -155,12 +155,18 @@ func (p *Proxy) try(ctx context.Context, to Destination) error {
 	return err
 }
 
-func (p *Proxy) occupy(ctx context.Context) error {
+func (p *Proxy) occupy(ctx context.Context, lost func()) {
 	c, err := new(net.Dialer).DialContext(ctx, "tcp", p.address)
-	if err == nil {
-		context.AfterFunc(ctx, func() { _ = c.Close() })
+	if err != nil {
+		lost()
+		return
 	}
-	return err
+	context.AfterFunc(ctx, func() { _ = c.Close() })
+	go func() {
+		if _, _ = c.Read(make([]byte, 1)); ctx.Err() == nil {
+			lost()
+		}
+	}()
 }
 
 func (p *Proxy) probe(ctx context.Context) (code string, _ error) {

@@ -42,8 +42,9 @@ type asker interface {
 	probe(ctx context.Context) (string, error)
 	// try asks for a tunnel, and closes it.
 	try(ctx context.Context, to Destination) error
-	// occupy makes a connection that says nothing, and ends with ctx.
-	occupy(ctx context.Context) error
+	// occupy makes a connection that says nothing, and ends with ctx. lost is called if the proxy
+	// does not keep it until then.
+	occupy(ctx context.Context, lost func())
 }
 
 // health is what is known about a proxy.

@@ -220,15 +220,21 @@ func (w *world) try(ctx context.Context, to Destination) error {
 	return err
 }
 
-func (w *world) occupy(ctx context.Context) error {
+func (w *world) occupy(ctx context.Context, lost func()) {
 	go func() {
-		if c, _, _ := w.accept(ctx); c != nil {
+		c, full, _ := w.accept(ctx)
+		if full == "close" {
+			lost()
+		} else if full != "" { // squid counts it, and would refuse only its request
+			c = place{w: w}
+			w.with(func() { w.taken++ })
+		}
+		if c != nil {
 			<-ctx.Done()
 			c.Close()
 		}
 	}()
 	time.Sleep(time.Microsecond)
-	return nil
 }
 
 func (w *world) probe(ctx context.Context) (code string, _ error) {
