@@ -54,7 +54,9 @@ func (c *crowd) strike(last *refusal, r *RefusalError, excused bool) (out bool) 
 		c.several = now
 	}
 	c.latest, c.struck = r.to.address(), now
-	if last.settled.IsZero() && (c.small() || now.Sub(c.several) < proofAge) {
+	// A proxy that fills up for the first time refuses several addresses, and soon gives other signs.
+	filling := now.Sub(c.several) < proofAge && now.Sub(last.since) < probeTimeout
+	if last.settled.IsZero() && (c.small() || filling) {
 		return s.count >= maxStrikes
 	}
 	return s.count >= minStrikes

@@ -94,6 +94,7 @@ func TestCrowd_strikes(t *testing.T) {
 	}{
 		"alone":              {func(*world) {}, 0, minStrikes},
 		"just after another": {func(w *world) { w.get("b") }, 0, maxStrikes},
+		"slow examinations":  {func(w *world) { w.get("b"); w.reply("good", "hang") }, 0, minStrikes},
 		"long after another": {func(w *world) { w.get("b") }, proofAge, minStrikes},
 		"known to be small":  {func(w *world) { w.health.noteFull() }, limitLife - proofAge, maxStrikes},
 		"no longer known":    {func(w *world) { w.health.noteFull() }, limitLife, minStrikes},
