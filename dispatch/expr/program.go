@@ -55,6 +55,9 @@ func newLanguage(more ...cel.EnvOption) *cel.Env {
 	if err != nil {
 		panic("expr: " + err.Error())
 	}
+	// The first unknown name makes cel-go store its list of suggestions, which every check of a
+	// loop reads without a lock (checker.Env.Catalog). So that happens before env is shared.
+	_, _ = env.Compile("unknown")
 	return env
 }
 
