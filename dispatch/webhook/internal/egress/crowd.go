@@ -44,11 +44,14 @@ func (c *crowd) explains(r *RefusalError, f *finding) bool {
 // have taken the last place, and left it before the witness came.
 func (c *crowd) strike(last *refusal, r *RefusalError, excused bool) (out bool) {
 	s, now := &last.strikes, time.Now()
-	if excused || c.crowded.After(s.at) || now.Sub(s.at) >= verdictAge {
+	if c.crowded.After(s.at) || now.Sub(s.at) >= verdictAge {
 		s.count = 0
 	}
 	if r.at.After(s.at) { // those of one moment count once
 		*s = strikes{s.count + 1, now, r.Kind.tried()}
+	}
+	if excused {
+		s.count = 0
 	}
 	if c.latest != r.to.address() && now.Sub(c.struck) < proofAge {
 		c.several = now

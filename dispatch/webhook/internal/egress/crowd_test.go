@@ -130,3 +130,19 @@ func TestCrowd_lasting(t *testing.T) {
 		w.want("a", attempt, false)
 	})
 }
+
+// INV egress-full-no-attempt: an excuse ends a row of strikes, and does not begin the next.
+func TestCrowd_excused(t *testing.T) {
+	t.Parallel()
+	inWorld(t, "", func(t *testing.T, _ *world) {
+		t.Helper()
+		var c crowd
+		var last refusal
+		for i, step := range []struct{ excused, out bool }{{}, {excused: true}, {}, {out: true}, {excused: true}} {
+			pass(freePause)
+			if out := c.strike(&last, &RefusalError{at: time.Now()}, step.excused); out != step.out {
+				t.Errorf("refusal %d: out is %t after %d strikes", i, out, last.strikes.count)
+			}
+		}
+	})
+}

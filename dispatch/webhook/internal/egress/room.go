@@ -291,15 +291,15 @@ func (r *room) free(n int) (freed bool) {
 
 // census is the state of a room at one moment.
 type census struct {
-	limit, held   int
-	staying, open int // of held, those that have neither stalled nor yielded; of these, the tunnels
+	limit         int
+	staying, open int // the places that have neither stalled nor yielded; of these, the tunnels
 	found         time.Time
 }
 
 func (r *room) census() census {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	c := census{r.limit, r.held, r.held - r.stalled - r.leaving, r.open - r.leaving, r.found}
+	c := census{r.limit, r.held - r.stalled - r.leaving, r.open - r.leaving, r.found}
 	if time.Since(r.found) >= limitLife {
 		c.limit = 0
 	}
