@@ -310,15 +310,14 @@ func (p realProxy) cluster(t *testing.T, size int) []*webhook.Sender {
 }
 
 // deliverAll sends to all webhooks at once, and wants no attempt to fail.
-func deliverAll(t *testing.T, hooks []*webhook.Destination, nodes ...*webhook.Sender) {
+func deliverAll(t *testing.T, deadline time.Time, hooks []*webhook.Destination, nodes ...*webhook.Sender) {
 	t.Helper()
-	began := time.Now()
 	var all sync.WaitGroup
 	for i, d := range hooks {
 		all.Go(func() {
 			s := nodes[i%len(nodes)]
 			res := send(t, s, d, "full")
-			for res.Unsent && time.Since(began) < within { // as the dispatcher does
+			for res.Unsent && time.Now().Before(deadline) { // as the dispatcher does
 				time.Sleep(res.Pause)
 				res = send(t, s, d, "full")
 			}
@@ -356,9 +355,9 @@ func TestInterop_proxyFull(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			hooks, nodes := setUp(t, 1)
-			s := nodes[0]
-			deliverAll(t, hooks, s)
-			deliverAll(t, hooks, s)
+			s, deadline := nodes[0], time.Now().Add(within)
+			deliverAll(t, deadline, hooks, s)
+			deliverAll(t, deadline, hooks, s)
 			if err := s.CheckProxy(t.Context()); err != nil || s.Pressure().Open > 11 {
 				t.Errorf("check: %v; %+v", err, s.Pressure())
 			}
@@ -366,9 +365,9 @@ func TestInterop_proxyFull(t *testing.T) {
 		t.Run(name+" in a cluster", func(t *testing.T) {
 			t.Parallel()
 			hooks, nodes := setUp(t, 3)
-			deliverAll(t, hooks[:10], nodes[0])
-			deliverAll(t, hooks, nodes[1:]...)
-			deliverAll(t, hooks, nodes...)
+			deliverAll(t, time.Now().Add(within), hooks[:10], nodes[0])
+			deliverAll(t, time.Now().Add(within), hooks, nodes[1:]...)
+			deliverAll(t, time.Now().Add(within), hooks, nodes...)
 		})
 	}
 }
