@@ -91,6 +91,8 @@ type Options struct {
 	Pull     bool // compare the webhooks with polls of the same profiles
 	// Highest searches for the highest rate that holds, from Rate on and in place of Rounds.
 	Highest bool
+	// Confirm is for how long that rate must hold; 0: for Duration.
+	Confirm time.Duration
 
 	// Reference starts ServeReference. nil: no comparison.
 	Reference func(context.Context, Webhooks) (*Processes, error)
@@ -139,6 +141,8 @@ func (o *Options) Validate() error {
 		return fmt.Errorf("--pull polls at most %d profiles: lower --accounts or --destinations", MaxPollers)
 	case o.Duration <= 0 || o.Patience <= 0:
 		return errors.New("--duration and --patience must be above 0")
+	case o.Confirm < 0:
+		return errors.New("--confirm must not be negative")
 	case !slices.Contains([]model.Ordering{"", model.OrderingNone, model.OrderingStrict}, model.Ordering(o.Ordering)):
 		return errors.New("--ordering must be NONE or STRICT") // the events have no orderingKey
 	case o.Pull && (o.Highest || o.Fleet.Hosts > 0):

@@ -87,11 +87,13 @@ func TestFigures_fleet(t *testing.T) {
 	}
 }
 
-// TestFigures_highest finds the highest rate that holds a p99 under a second.
+// TestFigures_highest finds the highest rate that holds a p99 under a second for a minute.
 func TestFigures_highest(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint("nodes=", nodes), func(t *testing.T) {
-			r := measure(t, searching(openFleet(t, nodes, UsualFleet(*fleetHosts), true)))
+			o := searching(openFleet(t, nodes, UsualFleet(*fleetHosts), true))
+			o.Confirm = UsualConfirmation
+			r := measure(t, o)
 			fmt.Printf("%s\n%s\n%s\nratio of the highest rates: %.2f\n", fleetHeading,
 				fleetRow(fmt.Sprintf("belfry on %d, %d/s", nodes, r.Belfry.Rate), &r.Belfry.Round),
 				fleetRow(fmt.Sprintf("%s, %d/s", other(), r.Reference.Rate), &r.Reference.Round), r.Ratio)

@@ -214,6 +214,7 @@ func TestValidate_fleet(t *testing.T) {
 		{"--keep-alive", func(o *Options) { o.Fleet.KeepAlive = nil }},
 		{"--accounts", func(o *Options) { o.Accounts = 1 }},
 		{"--ordering", func(o *Options) { o.Ordering = "KEY" }},
+		{"--confirm", func(o *Options) { o.Confirm = -1 }},
 		{"--pull", func(o *Options) { o.Pull = true }},
 	} {
 		f := UsualFleet(MaxHosts)

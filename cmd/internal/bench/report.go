@@ -61,6 +61,8 @@ type Round struct {
 	Rate    int    `json:"rate,omitempty"`
 	Failure string `json:"failure,omitempty"`
 	Ignored bool   `json:"ignored,omitempty"`
+	// Confirmation marks a step that lasts for Options.Confirm.
+	Confirmation bool `json:"confirmation,omitempty"`
 
 	// Accepted and Refused count events; Refusal is the first reason.
 	Accepted int      `json:"accepted"`
@@ -197,20 +199,15 @@ func newReport(l Load, subjects []*subject) *Report {
 }
 
 func newSearchReport(l Load, subjects []*subject) *Report {
-	highest := func(s *subject) *Result {
-		var best Round
-		for _, step := range s.rounds[1:] {
-			if step.Failure == "" && step.Rate > best.Rate {
-				best = step
-			}
-		}
+	found := func(s *subject) *Result {
+		best := highest(s.rounds[1:])
 		res := resultOf(s.rounds, []Round{best})
-		res.Rate = best.Rate
+		res.Rate, res.Confirmation = best.Rate, best.Confirmation
 		return res
 	}
-	r := &Report{Load: l, Belfry: highest(subjects[0])}
+	r := &Report{Load: l, Belfry: found(subjects[0])}
 	if len(subjects) > 1 {
-		if r.Reference = highest(subjects[1]); r.Reference.Rate > 0 {
+		if r.Reference = found(subjects[1]); r.Reference.Rate > 0 {
 			r.Ratio = float64(r.Belfry.Rate) / float64(r.Reference.Rate)
 		}
 	}
@@ -246,7 +243,8 @@ func writeSteps(w io.Writer, name string, res *Result) {
 	if res == nil || res.Rounds[0].Rate == 0 {
 		return
 	}
-	switch held, failed := bounds(res.Rounds); {
+	_, failed := bounds(res.Rounds)
+	switch held := res.Rate; {
 	case held == 0:
 		fmt.Fprintf(w, "no rate held for %s: start with a lower --rate\n", name)
 	case failed == 0:
@@ -255,7 +253,11 @@ func writeSteps(w io.Writer, name string, res *Result) {
 		fmt.Fprintf(w, "highest rate of %s: %d events/s\n", name, held)
 	}
 	for _, s := range res.Rounds {
-		fmt.Fprintf(w, "  %d/s\tp99 %.0f ms\t%s\n", s.Rate, s.Arrival.P99, cmp.Or(s.Failure, "held"))
+		verdict := cmp.Or(s.Failure, "held")
+		if s.Confirmation {
+			verdict = "confirmation: " + verdict
+		}
+		fmt.Fprintf(w, "  %d/s\tp99 %.0f ms\t%s\n", s.Rate, s.Arrival.P99, verdict)
 	}
 	fmt.Fprintln(w)
 }

@@ -26,6 +26,7 @@ type plan struct {
 	rate           int
 	leadIn, length time.Duration
 	step           bool // of a search
+	confirmation   bool // a long step
 }
 
 // body is a request with the events from first on. With hosts, each names the account of its host.
@@ -93,7 +94,7 @@ func (b *bench) round(ctx context.Context, s *subject, p plan) (Round, error) {
 	b.next += len(l.requests) * b.Batch
 	r.use(before, s.sample(ctx), l.counted())
 	if p.step {
-		r.Rate, r.Failure = p.rate, l.verdict(p)
+		r.Rate, r.Confirmation, r.Failure = p.rate, p.confirmation, l.verdict(p)
 	}
 	switch {
 	case ctx.Err() != nil:

@@ -21,7 +21,15 @@ const (
 	maxSteps        = 12
 	// stepPatience keeps a delivery that waits for a retry from holding up the next step.
 	stepPatience = 2 * time.Second
-	judgePause   = 100 * time.Millisecond
+	// judgements is how often a step is judged while it runs.
+	judgements = 50
+
+	// UsualConfirmation is long enough for several garbage collections, flushes and a snapshot.
+	UsualConfirmation = time.Minute
+	// After a confirmation has failed, the next has stepDown times its rate. The last of
+	// maxConfirmations has less than a third of the first one's.
+	stepDown         = 0.9
+	maxConfirmations = 12
 )
 
 // bounds returns the highest rate of the steps that held, and the lowest that did not; 0: none.
@@ -59,6 +67,25 @@ func nextRate(first int, steps []Round) int {
 	return int(next)
 }
 
+// confirmations returns the long steps that count.
+func confirmations(steps []Round) []Round {
+	return slices.DeleteFunc(slices.Clone(steps), func(s Round) bool { return !s.Confirmation || s.Ignored })
+}
+
+// highest returns the step with the highest rate that held, or the zero Round. After a
+// confirmation, short steps do not count.
+func highest(steps []Round) (best Round) {
+	if long := confirmations(steps); len(long) > 0 {
+		steps = long
+	}
+	for _, s := range steps {
+		if s.Failure == "" && s.Rate > best.Rate {
+			best = s
+		}
+	}
+	return best
+}
+
 // searcher is a subject during a search.
 type searcher struct {
 	*subject
@@ -66,12 +93,27 @@ type searcher struct {
 	cold    bool      // its connections were closed
 }
 
-func (s *searcher) nextRate() int { return nextRate(s.plan().rate, s.rounds[1:]) }
+// nextStep is the plan of the next step. Its rate is 0 when the search is over.
+func (s *searcher) nextStep() plan {
+	p, steps := s.plan(), s.rounds[1:]
+	switch long := confirmations(steps); {
+	case len(long) == 0:
+		if p.rate = nextRate(p.rate, steps); p.rate != 0 || s.Confirm == 0 {
+			return p
+		}
+		p.rate = highest(steps).Rate
+	case len(long) == maxConfirmations || highest(long).Rate > 0:
+		return plan{}
+	default:
+		p.rate = int(stepDown * float64(long[len(long)-1].Rate))
+	}
+	p.length, p.confirmation = s.Confirm, true
+	return p
+}
 
-func (s *searcher) step(ctx context.Context, rate int) (*Round, error) {
-	s.Progress("step %d: %s at %d events/s", len(s.rounds), s.name, rate)
-	p := s.plan()
-	p.rate, p.step = rate, true
+func (s *searcher) step(ctx context.Context, p plan) (*Round, error) {
+	s.Progress("step %d: %s at %d events/s for %s", len(s.rounds), s.name, p.rate, p.length)
+	p.step = true
 	err := s.measure(ctx, p)
 	s.ledgers = append(s.ledgers, s.receiver.ledger.Load())
 	return &s.rounds[len(s.rounds)-1], err
@@ -83,15 +125,16 @@ func (s *searcher) turn(ctx context.Context, all []*searcher) error {
 	alone := s.cold
 	if s.cold {
 		s.closeOthers(all)
-		held, _ := bounds(s.rounds[1:])
-		r, err := s.step(ctx, cmp.Or(held, s.nextRate()))
+		p := s.plan()
+		p.rate = cmp.Or(highest(s.rounds[1:]).Rate, s.nextStep().rate)
+		r, err := s.step(ctx, p)
 		if err != nil {
 			return err
 		}
 		s.cold, r.Ignored, r.Failure = false, true, "warm-up"
 	}
-	for rate := s.nextRate(); rate != 0; rate = s.nextRate() {
-		r, err := s.step(ctx, rate)
+	for p := s.nextStep(); p.rate != 0; p = s.nextStep() {
+		r, err := s.step(ctx, p)
 		if err != nil {
 			return err
 		}
@@ -122,9 +165,9 @@ func search(ctx context.Context, subjects []*subject) error {
 	for _, s := range subjects {
 		all = append(all, &searcher{subject: s})
 	}
-	for slices.ContainsFunc(all, func(s *searcher) bool { return s.nextRate() != 0 }) {
+	for slices.ContainsFunc(all, func(s *searcher) bool { return s.nextStep().rate != 0 }) {
 		for _, s := range all {
-			if s.nextRate() == 0 {
+			if s.nextStep().rate == 0 {
 				continue
 			}
 			if err := s.turn(ctx, all); err != nil {
@@ -153,7 +196,7 @@ func (l *ledger) verdict(p plan) string {
 
 // judge stops a step as soon as it has failed, which keeps its backlog small.
 func judge(ctx context.Context, l *ledger, p plan, stop func()) {
-	for ; ctx.Err() == nil; pause(ctx, judgePause) {
+	for ; ctx.Err() == nil; pause(ctx, p.length/judgements) {
 		if l.failure(int(float64(p.rate)*p.length.Seconds())*l.fanOut) != "" {
 			stop()
 		}
@@ -180,8 +223,11 @@ func (l *ledger) failure(planned int) string {
 			} else if at == 0 {
 				at = now
 			}
-			if times = append(times, at-q.sent); at-q.sent >= arrivalLimit {
+			if at-q.sent >= arrivalLimit {
 				late++
+			}
+			if planned == 0 {
+				times = append(times, at-q.sent)
 			}
 		}
 	}

@@ -20,6 +20,7 @@ type queue struct {
 	limit    time.Duration // of the backlog, beyond which it refuses; 0: none
 	delay    time.Duration // of every delivery
 	starves  int           // the post at which the receiver is out of file descriptors
+	tires    int           // its rate once a step has lasted for 10 s; 0: the same
 
 	mu   sync.Mutex
 	free time.Time
@@ -39,7 +40,11 @@ func (q *queue) RoundTrip(req *http.Request) (*http.Response, error) {
 		return &http.Response{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {"1"}}, Body: http.NoBody}, nil
 	}
 	body, _ := io.ReadAll(req.Body)
-	q.free = q.free.Add(time.Second / time.Duration(q.rate))
+	rate := q.rate
+	if q.tires > 0 && q.receiver.ledger.Load().now() > 10*time.Second {
+		rate = q.tires
+	}
+	q.free = q.free.Add(time.Second / time.Duration(rate))
 	time.AfterFunc(time.Until(q.free)+q.delay, func() { countEvents(q.receiver.ledger.Load(), body, 0) })
 	return &http.Response{StatusCode: http.StatusAccepted, Body: http.NoBody}, nil
 }
@@ -86,6 +91,38 @@ func TestSearch(t *testing.T) {
 					t.Errorf("%v after %s:\n%s", err, time.Since(began), &table)
 				}
 			})
+		})
+	}
+}
+
+// A rate that holds for seconds is lowered until it holds for a minute.
+func TestSearch_confirms(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		tires, lo, hi, confirmations int
+		text                         string
+	}{
+		{110, 95, 105, 1, "confirmation: held"},
+		{70, 63, 71, 5, "confirmation: over 1 % late"},
+		{33, 29, 33, maxConfirmations - 1, "confirmation: held"},
+		{20, 0, 0, maxConfirmations, "no rate held"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			o := Options{
+				Load:    Load{Connections: 4, Rate: 100, Batch: 1, Payload: MinPayload, Accounts: 1, Destinations: 1, FanOut: 1},
+				Highest: true, Confirm: UsualConfirmation, Duration: 5 * time.Second, Patience: time.Minute, Progress: func(string, ...any) {},
+			}
+			subjects := []*subject{(&queue{rate: 100, tires: tt.tires}).subject(o)}
+			if err := search(t.Context(), subjects); err != nil {
+				t.Fatal(err)
+			}
+			var table strings.Builder
+			r := newSearchReport(o.Load, subjects)
+			r.Table(&table)
+			b, long := r.Belfry, confirmations(r.Belfry.Rounds)
+			if b.Rate < tt.lo || b.Rate > tt.hi || len(long) != tt.confirmations || long[len(long)-1].Accepted < 60*b.Rate || b.Lost != 0 || !strings.Contains(table.String(), tt.text) {
+				t.Errorf("%+v:\n%s", tt, &table)
+			}
 		})
 	}
 }

@@ -105,6 +105,7 @@ func benchCommand(o *Options) *cobra.Command {
 	f.Float64Var(&b.Fleet.Skew, "skew", 0, "Zipf `EXPONENT` of the traffic: with 1, the nth host gets 1/n of the events of the first (default: even)")
 	f.StringVar(&issuer, "issuer", "", "PEM `FILE` with the certificate and key of a CA in the nodes' --webhook-ca, to sign the hosts' certificates (default: a temporary CA in the profiles)")
 	f.BoolVar(&b.Highest, "highest", false, "find the highest rate with no refusals and a p99 under 1s, starting at --rate")
+	f.DurationVar(&b.Confirm, "confirm", bench.UsualConfirmation, "how long the rate that --highest finds must hold; it is lowered until it does (0: no confirmation)")
 	f.IntSliceVar(&b.Pids, "node-pid", nil, "process `IDS` of nodes on this Linux machine, to report their disk writes and own memory")
 	f.DurationVar(&b.Duration, "duration", 5*time.Second, "how long to post events in each round")
 	f.IntVar(&b.Rounds, "rounds", 3, "rounds after the warm-up")
