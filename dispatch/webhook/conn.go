@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"os"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -56,7 +57,9 @@ func newMeteredConn(c net.Conn, born time.Time) *meteredConn {
 func (c *meteredConn) dialed(top net.Conn) connpool.Dialed {
 	d := connpool.Dialed{Conn: top, Raw: c, Addr: c.at}
 	if t, ok := c.Conn.(*egress.Tunnel); ok {
-		d.Yield = t.Yield
+		d.Yield = t.Yield // and it is not parked: its place in the proxy must be free as soon as it ends
+	} else if _, ok := c.Conn.(syscall.Conn); ok && canPeek {
+		d.Quiet = func() bool { return quiet(c.Conn) }
 	}
 	return d
 }
@@ -71,7 +74,7 @@ func (c *meteredConn) Read(p []byte) (int, error) {
 	if errors.Is(err, syscall.ECONNRESET) && !c.proxied && ignored(c.Conn) {
 		c.ignored.Store(true)
 	}
-	if err != nil {
+	if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) { // with which the pool parks it
 		c.noteEnd()
 		c.end.Do(func() { close(c.ended) })
 	}

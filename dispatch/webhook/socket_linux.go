@@ -1,12 +1,14 @@
 package webhook
 
 import (
-	"errors"
 	"net"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 )
+
+// canPeek says that quiet knows its answer.
+const canPeek = true
 
 // quiet reports whether the other side has neither closed a connection that
 // waits for a request nor written to it. It takes nothing away from the
@@ -14,9 +16,9 @@ import (
 func quiet(c net.Conn) bool {
 	silent := true
 	err := onSocket(c, func(fd int) {
-		var b [1]byte
-		_, _, err := unix.Recvfrom(fd, b[:], unix.MSG_PEEK|unix.MSG_DONTWAIT)
-		silent = errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EINTR)
+		// Unlike recvfrom, this allocates no address.
+		n, _ := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0) //nolint:gosec // a descriptor
+		silent = n <= 0
 	})
 	return err == nil && silent
 }

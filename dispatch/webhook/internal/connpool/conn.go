@@ -18,7 +18,12 @@ type Conn[K comparable, U any] struct {
 	Raw    net.Conn // as it was dialled
 	Shared bool     // it speaks HTTP/2
 
-	client  *http.ClientConn
+	// With HTTP/1, only the request that holds the connection changes these two.
+	client  *http.ClientConn // nil: it is parked
+	speaker *speaker         // of client; nil with HTTP/2
+
+	line    line
+	quiet   func() bool // nil: it is never parked
 	host    *host[K, U]
 	addr    netip.Addr
 	yield   func(idle bool) bool
@@ -37,27 +42,44 @@ type Conn[K comparable, U any] struct {
 	idle            *list.Element // nil: it has a request
 	idleSince       time.Time
 	expires         time.Time
+	checked         time.Time // when it was last known to be open
+	busy            bool      // its request has followed the last within busyIdle
 }
 
 // speak has net/http take over the connection.
 func (c *Conn[K, U]) speak(ctx context.Context, d Dialed, alone bool) (err error) {
-	scheme := "http"
-	if t, ok := d.Conn.(*tls.Conn); ok {
-		scheme, c.Shared = "https", t.ConnectionState().NegotiatedProtocol == "h2"
-	}
 	if c.Raw, c.addr, c.yield = d.Raw, d.Addr, d.Yield; !alone {
 		c.until = time.Now().Add(MaxAge - rand.N(MaxAge/4)) //nolint:gosec // spreads handshakes; no need for secure randomness
 	}
-	if c.client, err = c.host.pool.protocol.NewClientConn(context.WithValue(ctx, dialedKey{}, d.Conn), scheme, "dialled:0"); err != nil {
-		_ = d.Conn.Close()
+	c.line = line{d.Conn, func() { c.update(c.forget) }}
+	if t, ok := d.Conn.(*tls.Conn); ok && t.ConnectionState().NegotiatedProtocol == "h2" {
+		c.Shared = true
+		c.client, err = newClient(ctx, c.host.pool.speakers.protocol, t, "https", c.line.ended)
 		return err
 	}
-	c.client.SetStateHook(func(client *http.ClientConn) {
-		if client.Err() != nil {
-			c.update(c.forget)
-		}
-	})
-	return nil
+	c.quiet = d.Quiet
+	return c.unpark()
+}
+
+func (c *Conn[K, U]) unpark() (err error) {
+	if c.speaker, err = c.host.pool.speakers.lend(&c.line); err == nil {
+		c.client = c.speaker.client
+	}
+	return err
+}
+
+// park gives up the speaker, unless the next request is likely to come at once. It reports whether
+// the connection is still open.
+func (c *Conn[K, U]) park() bool {
+	if c.quiet == nil || c.busy {
+		return true
+	}
+	if !c.speaker.leave() {
+		return false
+	}
+	c.host.pool.speakers.keep(c.speaker)
+	c.client, c.speaker = nil, nil
+	return true
 }
 
 // RoundTrip sends the request. It is never repeated, and follows no redirect.
@@ -67,9 +89,16 @@ func (c *Conn[K, U]) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, err //nolint:wrapcheck // the caller tells net/http's errors apart
 }
 
+// Ready reports whether a connection of HTTP/1 has written all of its request and read all of the
+// response, and can take the next.
+func (c *Conn[K, U]) Ready() bool { return c.client.Available() > 0 }
+
 // hasRoom reports whether a request would be sent at once. net/http frees a stream a moment
 // after its response has ended, so a connection that is only full and has just had one has room.
 func (c *Conn[K, U]) hasRoom(limit int) bool {
+	if c.client == nil {
+		return c.quiet() && c.unpark() == nil
+	}
 	return c.Shared && c.answered.Swap(false) && c.client.InFlight() >= limit || c.client.Available() > 0
 }
 
@@ -80,15 +109,19 @@ func (c *Conn[K, U]) hasRoom(limit int) bool {
 // ever if the server allows fewer than the 100 that net/http assumes until it has heard from
 // it. For the same reason a host's first connection is shared only after its first request.
 func (c *Conn[K, U]) Done(keep time.Duration, o Outcome) {
-	room, streams := c.client.Available(), 0
-	if c.Shared && room > 0 {
-		streams = room + c.client.InFlight()
+	open, streams := true, 0
+	if c.Shared {
+		if room := c.client.Available(); room > 0 {
+			streams = room + c.client.InFlight()
+		}
+	} else if c.client != nil {
+		open = c.Ready() && c.park()
 	}
 	c.update(func() {
 		switch c.requests--; {
 		case streams > 0:
 			c.limit, c.host.streams = streams, streams
-		case !c.Shared && room == 0:
+		case !open:
 			c.until = time.Time{}
 		}
 		c.learn(o)
@@ -125,7 +158,7 @@ func (c *Conn[K, U]) stale(now time.Time) bool {
 
 func (c *Conn[K, U]) grant() grant[K, U] {
 	g := grant[K, U]{conn: c, reused: c.used, limit: c.limit}
-	c.used = true
+	c.used, c.busy = true, c.used && (c.idle == nil || time.Since(c.idleSince) < busyIdle)
 	c.wake()
 	if c.requests++; c.requests >= c.limit {
 		c.withdraw()
@@ -154,6 +187,7 @@ func (c *Conn[K, U]) offer(keep time.Duration) {
 	}
 	c.used = true // the receiver may close it meanwhile, like any that is kept
 	c.idle, c.idleSince, c.expires = h.pool.idle.PushBack(c), now, now.Add(keep)
+	c.checked = now
 	h.pool.trim()
 	h.pool.sweepLater()
 }
@@ -198,8 +232,17 @@ func (c *Conn[K, U]) forget() {
 	c.wake()
 	c.withdraw()
 	c.host.open--
-	c.host.pool.open--
+	if c.host.pool.open--; c.host.pool.open == 0 {
+		c.host.pool.speakers.dismiss()
+	}
 }
 
-// close is called without the lock. The state hook then tidies the host.
-func (c *Conn[K, U]) close() { _ = c.client.Close() }
+// close is called without the lock. The host is then tidied.
+func (c *Conn[K, U]) close() {
+	if c.client != nil {
+		_ = c.client.Close()
+		return
+	}
+	_ = c.line.Close()
+	c.line.ended()
+}

@@ -31,6 +31,10 @@ const (
 	// sweepInterval is how late an expired connection may be closed. It gets no request meanwhile.
 	// With a timer each, the runtime would go through all of them whenever any other is reset.
 	sweepInterval = time.Second
+	// busyIdle is the longest pause before a request after which a connection keeps its speaker.
+	busyIdle = 50 * time.Millisecond
+	// checkInterval is how often a parked connection is asked whether its host has closed it.
+	checkInterval = 3 * time.Second
 	// pingAfter and pingTimeout find dead HTTP/2 connections.
 	pingAfter   = 15 * time.Second
 	pingTimeout = 5 * time.Second
@@ -62,6 +66,9 @@ type Dialed struct {
 	// Yield is asked, with the pool's lock, whether the connection has to make room for another;
 	// idle says that no request needs it. nil: never.
 	Yield func(idle bool) bool
+	// Quiet reports at once whether the host has neither closed the connection nor written to it.
+	// nil: only a Read can tell, so it is never parked.
+	Quiet func() bool
 }
 
 // Request asks for a connection. Requests with the same Key share connections and sessions.
@@ -76,13 +83,13 @@ type Request[K comparable, U any] struct {
 	Fresh, Retry bool
 }
 
-// Pool is safe for concurrent use. It never calls net/http with its lock held, since closing
-// a connection may block.
+// Pool is safe for concurrent use. It never closes a connection with its lock held, since
+// that may block.
 //
 // INV connpool-bounded: no connection stays idle while there are more than MaxConnections.
 type Pool[K comparable, U any] struct {
 	max      int
-	protocol *http.Transport
+	speakers speakers
 
 	mu       sync.Mutex
 	active   map[K]*host[K, U] // those with a connection, a dial or a request that waits
@@ -104,7 +111,7 @@ func New[K comparable, U any](o Options) *Pool[K, U] {
 	}
 	return &Pool[K, U]{
 		max: o.MaxConnections, active: map[K]*host[K, U]{}, resting: cache.New[K, *host[K, U]](o.MaxResting, nil),
-		protocol: &http.Transport{
+		speakers: speakers{protocol: &http.Transport{
 			// INV webhook-no-redirect-no-proxy: no proxy of the environment; the guard would see the
 			// proxy's address instead of the receiver's. The operator's proxy is the dialer's business.
 			Proxy:                  nil,
@@ -114,7 +121,7 @@ func New[K comparable, U any](o Options) *Pool[K, U] {
 			DisableCompression:     true, // it would add a header, and unpack only what it has asked for
 			MaxResponseHeaderBytes: o.MaxHeaderBytes,
 			HTTP2:                  &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout},
-		},
+		}},
 	}
 }
 
@@ -221,19 +228,35 @@ func (p *Pool[K, U]) sweepLater() {
 	}
 }
 
-// sweep closes the connections that have expired.
+// sweep closes the connections that have expired, and the parked ones that their hosts have closed.
 func (p *Pool[K, U]) sweep() {
+	now := time.Now()
+	for _, c := range p.expire(now) {
+		if !c.quiet() { // without the lock, so a request may have taken it
+			c.update(func() {
+				if c.idle != nil && c.checked.Equal(now) {
+					c.discard()
+				}
+			})
+		}
+	}
+}
+
+// expire returns the parked connections whose check is due.
+func (p *Pool[K, U]) expire(now time.Time) (due []*Conn[K, U]) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	now := time.Now()
 	for e := p.idle.Front(); e != nil; {
 		c := e.Value.(*Conn[K, U])
 		if e = e.Next(); !now.Before(c.expires) {
 			c.discard()
+		} else if c.client == nil && now.Sub(c.checked) >= checkInterval {
+			c.checked, due = now, append(due, c)
 		}
 	}
 	p.sweeping = false
 	p.sweepLater()
+	return due
 }
 
 // Doubt has the next request for key look its name up.

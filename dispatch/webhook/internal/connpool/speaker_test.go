@@ -1,0 +1,156 @@
+package connpool
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// server is a host in memory that responds with its name.
+type server struct {
+	name   string
+	takes  time.Duration
+	extra  string // follows each response
+	hungUp atomic.Bool
+	dials  atomic.Int32
+}
+
+func (s *server) Resolve(context.Context) []netip.Addr { return nil }
+
+func (s *server) Dial(context.Context, tls.ClientSessionCache, func() bool) (Dialed, error) {
+	s.dials.Add(1)
+	near, far := net.Pipe()
+	go func() {
+		for r := bufio.NewReader(far); ; {
+			if _, err := http.ReadRequest(r); err != nil {
+				return
+			}
+			time.Sleep(s.takes)
+			fmt.Fprint(far, response(s.name)+s.extra)
+		}
+	}()
+	return Dialed{Conn: near, Quiet: func() bool { return !s.hungUp.Load() }}, nil
+}
+
+func response(body string) string {
+	return fmt.Sprintf("HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s", len(body), body)
+}
+
+type testPool = Pool[string, int]
+
+// inPool fails if a goroutine outlives the pool.
+func inPool(t *testing.T, f func(t *testing.T, p *testPool)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		p := New[string, int](Options{MaxConnections: 1000, MaxResting: 1000})
+		defer p.Close()
+		f(t, p)
+	})
+}
+
+// visit sends a request, and returns who spoke it.
+func (s *server) visit(t *testing.T, p *testPool) *speaker {
+	t.Helper()
+	c, _, err := p.Get(t.Context(), Request[string, int]{Key: s.name, Source: s})
+	if err != nil {
+		t.Error(err)
+		return nil
+	}
+	defer c.Done(IdleTimeout, Accepted)
+	req, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+s.name, http.NoBody)
+	resp, err := c.RoundTrip(req)
+	if err != nil {
+		t.Error(err)
+		return nil
+	}
+	defer resp.Body.Close()
+	if got, err := io.ReadAll(resp.Body); string(got) != s.name {
+		t.Errorf("%s responded with %q, %v", s.name, got, err)
+	}
+	return c.speaker
+}
+
+func spares(p *testPool) int {
+	p.speakers.mu.Lock()
+	defer p.speakers.mu.Unlock()
+	return len(p.speakers.spare)
+}
+
+// Hosts that take turns keep their connections and share one speaker. A busy one keeps its own.
+func TestSpeaker_moves(t *testing.T) {
+	t.Parallel()
+	inPool(t, func(t *testing.T, p *testPool) {
+		a, b := &server{name: "a"}, &server{name: "b"}
+		only := a.visit(t, p)
+		for _, s := range []*server{b, a, b, a, a} {
+			if time.Sleep(busyIdle); s.visit(t, p) != only || s.dials.Load() != 1 || spares(p) != 1 {
+				t.Errorf("%s: another speaker, %d dials or %d spares", s.name, s.dials.Load(), spares(p))
+			}
+		}
+		if time.Sleep(busyIdle - 1); a.visit(t, p) != only || b.visit(t, p) == only {
+			t.Error("a busy connection has given up its speaker")
+		}
+	})
+}
+
+// INV connpool-speaker-carries-nothing.
+func TestSpeaker_carriesNothing(t *testing.T) {
+	t.Parallel()
+	inPool(t, func(t *testing.T, p *testPool) {
+		liar, other := &server{name: "liar", extra: response("forged")}, &server{name: "other"}
+		for range 20 {
+			if time.Sleep(busyIdle); liar.visit(t, p) == other.visit(t, p) {
+				t.Fatal("a speaker with unread bytes has moved on")
+			}
+		}
+		if liar.dials.Load() != 20 || other.dials.Load() != 1 {
+			t.Errorf("%d and %d dials", liar.dials.Load(), other.dials.Load())
+		}
+	})
+}
+
+// A parked connection that its host has closed gets no request, and is closed without one.
+func TestSpeaker_closedWhileParked(t *testing.T) {
+	t.Parallel()
+	inPool(t, func(t *testing.T, p *testPool) {
+		gone, stays := &server{name: "gone"}, &server{name: "stays"}
+		stays.visit(t, p)
+		gone.visit(t, p)
+		gone.hungUp.Store(true)
+		if gone.visit(t, p); gone.dials.Load() != 2 || p.Stats().Open != 2 {
+			t.Errorf("%d dials, %+v", gone.dials.Load(), p.Stats())
+		}
+		if time.Sleep(checkInterval + sweepInterval); p.Stats().Open != 1 {
+			t.Errorf("%+v", p.Stats())
+		}
+		if time.Sleep(IdleTimeout); p.Stats().Open != 0 || spares(p) != 0 {
+			t.Errorf("%+v, %d spares", p.Stats(), spares(p))
+		}
+	})
+}
+
+func TestSpeaker_sparesBounded(t *testing.T) {
+	t.Parallel()
+	for _, n := range []int{maxSpareSpeakers, maxSpareSpeakers + 1} {
+		inPool(t, func(t *testing.T, p *testPool) {
+			s := &server{name: "slow", takes: time.Second}
+			var all sync.WaitGroup
+			for range n {
+				all.Go(func() { s.visit(t, p) })
+			}
+			if all.Wait(); p.Stats().Open != n || spares(p) != maxSpareSpeakers {
+				t.Errorf("after %d requests: %+v, %d spares", n, p.Stats(), spares(p))
+			}
+		})
+	}
+}
