@@ -56,6 +56,8 @@ type answer struct {
 	// unasked: the receiver did not ask for the client certificate, and cannot do so.
 	unasked bool
 	timing  *event.Timing // nil: nothing was sent; also beside a failure
+	// over: net/http has finished with the request. Otherwise it may still be writing it.
+	over bool
 }
 
 // exchange sends o and reads the answer. Connections end at any time, and what
@@ -63,15 +65,16 @@ type answer struct {
 func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, *failure) {
 	receiver := o.url.origin
 	began, untaken, refused, lost := time.Now(), 0, 0, false
-	for {
+	for first := true; ; first = false {
 		h := s.quirks.get(receiver)
 		// The first repetition may find a kept connection; what fails again goes over
 		// one that nobody has used.
 		from := &source{route: via, dialer: s.dialer, to: o.url}
 		from.key.origin, from.key.http1 = receiver, h.http1
-		w := newWatch(ctx, o.gap, o.ends)
+		w := s.watches.Get()
+		w.start(ctx, o.gap, o.ends)
 		a, f, end := s.roundTrip(w, from, o, o.alone || h.single || lost || untaken > 1)
-		w.stop()
+		a.over = w.stop() && a.over && first
 		a.timing, a.unasked = w.timing(), w.unasked()
 		verdict := egress.OfDestination
 		r := from.refusal.Load()
@@ -103,6 +106,10 @@ func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, 
 			if f != nil || a.status >= http.StatusMultipleChoices {
 				s.pool.Doubt(from.key)
 			}
+			if a.over {
+				w.reset()
+				s.watches.Put(w)
+			}
 			return a, f
 		}
 	}
@@ -121,11 +128,8 @@ func (s *Sender) roundTrip(w *watch, from *source, o *outgoing, alone bool) (ans
 	s.metrics.connection(reused)
 	w.gotConn(conn, reused)
 	w.gate(o.permit)
-	ctx := httptrace.WithClientTrace(w.ctx, &httptrace.ClientTrace{
-		WroteRequest:         w.wroteRequest,
-		GotFirstResponseByte: w.firstByte,
-	})
-	req := o.url.post.WithContext(ctx)
+	req := &w.request
+	*req = *o.url.post.WithContext(httptrace.WithClientTrace(w.ctx, &w.trace))
 	w.body.Reset(o.body)
 	// net/http writes headers and body at once only for readers that it knows. On
 	// HTTP/1 the connection tells what the watch would learn from the body.
@@ -157,7 +161,7 @@ func (s *Sender) roundTrip(w *watch, from *source, o *outgoing, alone bool) (ans
 	outcome = outcomeOf(a.status)
 	a.body, a.broken = w.readBody(resp, o, s.unpacker)
 	if !conn.Shared {
-		keep = keepAlive(resp.Header)
+		keep, a.over = keepAlive(resp.Header), conn.Ready()
 	}
 	return a, nil, endFinal
 }
@@ -216,7 +220,8 @@ func (w *watch) readBody(resp *http.Response, o *outgoing, u *unpack.Unpacker) (
 	limit := o.limit
 	if !o.decides {
 		limit = drainLimit
-		t := time.AfterFunc(drainTimeout, func() { w.cancel(errDrained) })
+		cancel := w.cancel // w may have its next request by then
+		t := time.AfterFunc(drainTimeout, func() { cancel(errDrained) })
 		defer t.Stop()
 	}
 	codings, most := unpack.Parse(resp.Header["Content-Encoding"]), limit

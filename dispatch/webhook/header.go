@@ -36,7 +36,11 @@ func (s *Sender) header(r *Request, bearer model.Secret) (http.Header, *failure)
 	d := r.Destination
 	signature := s.signatureHeader(d.Auth)
 	n := len(d.Headers) + len(r.Computed) + len(r.Headers) + 2
-	h, values := make(http.Header, n+4), make([]string, n)
+	h, ok := s.headers.Get().(http.Header)
+	if !ok {
+		h = make(http.Header, n+4)
+	}
+	values := make([]string, n)
 	set := func(canonical, value string) { // one allocation for all values
 		values[0] = value
 		h[canonical], values = values[:1:1], values[1:]

@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/dispatch/internal/cache"
+	"example.com/belfry/dispatch/internal/reuse"
 	"example.com/belfry/dispatch/webhook/internal/connpool"
 	"example.com/belfry/dispatch/webhook/internal/handshake"
 	"example.com/belfry/dispatch/webhook/internal/unpack"
@@ -140,6 +141,8 @@ type Sender struct {
 	quirks     *quirkCache
 	unpacker   *unpack.Unpacker
 	targets    *cache.Expiring[string, *target]
+	watches    reuse.Pool[watch]
+	headers    sync.Pool // of empty http.Header
 
 	// life ends with Close; token requests, which no single attempt owns, end
 	// with it. Those that use up a refresh token end with ends, closeGrace later.
@@ -372,6 +375,10 @@ func (s *Sender) post(ctx context.Context, r *Request, p plan, bearer model.Secr
 	}
 	if res.Timing != nil { // else nothing was sent
 		s.showHeaders(&res, r, h, a.header, m)
+	}
+	if a.over {
+		clear(h)
+		s.headers.Put(h)
 	}
 	return res
 }

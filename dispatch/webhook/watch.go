@@ -22,10 +22,13 @@ import (
 // headers come slowly is seen; one of HTTP/2 is shared, so there the steps of
 // the request and the reads of its body count.
 type watch struct {
-	ctx    context.Context // it lives as long as the request
-	cancel context.CancelCauseFunc
-	gap    time.Duration
-	ends   time.Time // zero: with its context
+	ctx     context.Context // it lives as long as the request
+	cancel  context.CancelCauseFunc
+	gap     time.Duration
+	ends    time.Time // zero: with its context
+	request http.Request
+	// trace is a copy of hooks, because httptrace adds to it.
+	trace, hooks httptrace.ClientTrace
 
 	taken atomic.Bool  // the transport has read of the body
 	heard atomic.Int64 // bytes that had come over it when the request was written
@@ -45,15 +48,23 @@ type watch struct {
 	stopped  bool
 }
 
-func newWatch(ctx context.Context, gap time.Duration, ends time.Time) *watch {
-	w := &watch{gap: gap, ends: ends}
-	w.heard.Store(-1)
-	w.ctx, w.cancel = context.WithCancelCause(ctx)
+// start begins a request, with a watch that is new or was reset.
+func (w *watch) start(ctx context.Context, gap time.Duration, ends time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.timer = time.AfterFunc(w.within(gap), w.expire)
-	return w
+	w.gap, w.ends = gap, ends
+	w.heard.Store(-1)
+	if w.ctx, w.cancel = context.WithCancelCause(ctx); w.timer != nil {
+		w.timer.Reset(w.within(gap))
+	} else {
+		w.hooks = httptrace.ClientTrace{WroteRequest: w.wroteRequest, GotFirstResponseByte: w.firstByte}
+		w.timer = time.AfterFunc(w.within(gap), w.expire)
+	}
+	w.trace = w.hooks
 }
+
+// reset forgets a request that neither net/http nor the timer refers to any more.
+func (w *watch) reset() { *w = watch{hooks: w.hooks, timer: w.timer} }
 
 // within shortens d to the end of the attempt.
 func (w *watch) within(d time.Duration) time.Duration {
@@ -223,10 +234,12 @@ func (w *watch) expire() {
 	w.cancel(cause)
 }
 
-func (w *watch) stop() {
+// stop reports whether it came before the timer.
+func (w *watch) stop() bool {
 	w.mu.Lock()
 	w.stopped = true
-	w.timer.Stop()
+	inTime := w.timer.Stop()
 	w.mu.Unlock()
 	w.cancel(errCutOff)
+	return inTime
 }

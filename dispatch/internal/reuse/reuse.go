@@ -1,0 +1,31 @@
+// Package reuse keeps memory that every event would otherwise allocate anew. What is put back must
+// not be referred to any more; when in doubt, such as after an error, leave it to the collector.
+package reuse
+
+import "sync"
+
+// MaxItems is the largest capacity of a slice that is used again.
+const MaxItems = 4096
+
+// Pool is a sync.Pool of one type. The zero value is ready.
+type Pool[T any] struct{ pool sync.Pool }
+
+// Get returns a value as it was put back, or a new one.
+func (p *Pool[T]) Get() *T {
+	if v, ok := p.pool.Get().(*T); ok {
+		return v
+	}
+	return new(T)
+}
+
+// Put takes a value back.
+func (p *Pool[T]) Put(v *T) { p.pool.Put(v) }
+
+// Emptied returns s without its items, so that they can be collected, or nil if it is too large to keep.
+func Emptied[S ~[]T, T any](s S) S {
+	if cap(s) > MaxItems {
+		return nil
+	}
+	clear(s)
+	return s[:0]
+}
