@@ -3,6 +3,7 @@ package outbox
 import (
 	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/event"
+	"slices"
 )
 
 // The kinds of a Result. They are part of the format of answers.
@@ -45,8 +46,9 @@ func DecodeResults(b []byte) ([]Result, error) {
 		return nil, ErrUnknownCommand
 	}
 	r := codec.NewReader(b[1:])
-	var rs []Result
-	for range r.Count() {
+	n := r.Count()
+	rs := slices.Grow([]Result(nil), min(n, maxAhead))
+	for range n {
 		if r.Failed() {
 			break
 		}

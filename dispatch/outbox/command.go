@@ -1,12 +1,14 @@
 package outbox
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
 
 	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/reuse"
 	"example.com/belfry/fsm/model"
 )
 
@@ -135,7 +137,33 @@ func Encode(c Command) []byte {
 
 // Decode is the inverse of Encode and refuses anything else. The result shares
 // no memory with b.
-func Decode(b []byte) (Command, error) {
+func Decode(b []byte) (Command, error) { return new(decoder).decode(b) }
+
+// decoder has the memory of the frequent commands, which are valid until its reset.
+type decoder struct {
+	accept Accept
+	settle Settle
+	// shared are the proposer's payloads, by event; see Following.Share.
+	shared [][]byte
+}
+
+func (d *decoder) reset() {
+	*d = decoder{accept: Accept{Events: reuse.Emptied(d.accept.Events)}, settle: Settle{Settlements: reuse.Emptied(d.settle.Settlements)}}
+}
+
+// payload returns that of event i in memory of its own. The log alone decides what it says, and
+// spare capacity would not count towards the memory budget.
+func (d *decoder) payload(i int, logged []byte) []byte {
+	switch {
+	case len(logged) == 0:
+		return nil
+	case i < len(d.shared) && cap(d.shared[i]) == len(logged) && bytes.Equal(d.shared[i], logged):
+		return d.shared[i]
+	}
+	return slices.Clip(bytes.Clone(logged))
+}
+
+func (d *decoder) decode(b []byte) (Command, error) {
 	if len(b) < 2 || b[0] != format {
 		return nil, ErrUnknownCommand
 	}
@@ -143,15 +171,15 @@ func Decode(b []byte) (Command, error) {
 	var c Command
 	switch b[1] {
 	case tagAccept, tagOverflow, tagKept, tagMakeUp:
-		c = decodeAccept(r, b[1])
+		c = completeAccept(r, d.readAccept(r), b[1])
 	case tagSettle:
-		c = readSettle(r)
+		c = d.readSettle(r)
 	case tagBundle:
-		s := readSettle(r)
+		s := d.readSettle(r)
 		s.Bundles = readBundles(r)
 		c = s
 	case tagOutages:
-		c = readOutages(r)
+		c = readOutages(r, d.readSettle(r))
 	case tagClaim:
 		c = &Claim{Partition: r.Int(model.Partitions - 1), Owner: r.String(maxString), Epoch: r.Uint()}
 	case tagRetain:
@@ -212,15 +240,17 @@ func appendAccept(b []byte, c *Accept) []byte {
 	return b
 }
 
-func readAccept(r *codec.Reader) *Accept {
-	c := &Accept{At: r.Time(), ConfigIndex: r.Uint(), NodeID: r.String(maxString)}
+func (d *decoder) readAccept(r *codec.Reader) *Accept {
+	c := &d.accept
+	c.At, c.ConfigIndex, c.NodeID = r.Time(), r.Uint(), r.String(maxString)
 	n := r.Count()
 	c.Events = slices.Grow(c.Events, min(n, maxAhead))
 	for range n {
 		if r.Failed() {
 			return c
 		}
-		e := AcceptedEvent{Event: ReadEvent(r), Request: r.Int(maxNumber)}
+		e := AcceptedEvent{Event: readEnvelope(r)}
+		e.Event.Payload, e.Request = d.payload(len(c.Events), r.View(maxPayload)), r.Int(maxNumber)
 		r.Fixed(e.Digest[:])
 		e.ForgetAt = r.Time()
 		targets := r.Count()
@@ -317,8 +347,9 @@ func appendSettle(b []byte, c *Settle) []byte {
 	return b
 }
 
-func readSettle(r *codec.Reader) *Settle {
-	c := &Settle{At: r.Time()}
+func (d *decoder) readSettle(r *codec.Reader) *Settle {
+	c := &d.settle
+	c.At = r.Time()
 	n := r.Count()
 	c.Settlements = slices.Grow(c.Settlements, min(n, maxAhead))
 	for range n {

@@ -29,8 +29,7 @@ func encodeSettle(c *Settle) []byte {
 }
 
 // readOutages reads a Settle with Outages, which may end with bundles.
-func readOutages(r *codec.Reader) *Settle {
-	c := readSettle(r)
+func readOutages(r *codec.Reader, c *Settle) *Settle {
 	if c.Outages = outage.ReadChange(r, len(c.Settlements)); r.More() {
 		c.Bundles = readBundles(r)
 	}

@@ -76,7 +76,13 @@ func AppendEvent(b []byte, e *event.Event) []byte {
 
 // ReadEvent is the inverse of AppendEvent. The payload is copied once.
 func ReadEvent(r *codec.Reader) event.Event {
-	var e event.Event
+	e := readEnvelope(r)
+	e.Payload = r.Bytes(maxPayload)
+	return e
+}
+
+// readEnvelope reads an event up to its payload.
+func readEnvelope(r *codec.Reader) (e event.Event) {
 	for _, s := range [...]*string{
 		&e.Account, &e.ID, &e.Channel, &e.Name, &e.Format, &e.ApplicationID, &e.EntityID,
 		&e.CallsConfigurationID, &e.Resource, &e.User, &e.OrderingKey,
@@ -111,6 +117,5 @@ func ReadEvent(r *codec.Reader) event.Event {
 		}
 		e.Webhook = w
 	}
-	e.Payload = r.Bytes(maxPayload)
 	return e
 }

@@ -62,9 +62,8 @@ func appendOverflow(b []byte, c *Accept) []byte {
 	return b
 }
 
-// decodeAccept refuses a form that has a part with nothing in it.
-func decodeAccept(r *codec.Reader, tag byte) *Accept {
-	c := readAccept(r)
+// completeAccept reads what follows the plain form. It refuses a part with nothing in it.
+func completeAccept(r *codec.Reader, c *Accept, tag byte) *Accept {
 	if c.MakeUp = tag == tagMakeUp; c.MakeUp && r.More() {
 		for i := range c.Events {
 			c.Events[i].FirstAt = r.Time()

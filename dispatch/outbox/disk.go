@@ -218,7 +218,7 @@ func readFailure(r *codec.Reader) event.Failure {
 }
 
 func encodeReceipt(rec *receipt) []byte {
-	b := append([]byte{format}, rec.key[:]...)
+	b := append(append(make([]byte, 0, 64), format), rec.key[:]...) // with room for the checksum
 	b = append(b, rec.digest[:]...)
 	b = codec.AppendUint(b, uint64(rec.forgetAt)) //nolint:gosec // never negative
 	b = codec.AppendUint(b, rec.order)

@@ -205,6 +205,7 @@ func (s *Store) Flush() error {
 }
 
 func (s *Store) flushLocked() error {
+	s.ticks.Store(0)
 	s.mu.Lock()
 	if s.st.applied > s.captured || len(s.st.parts.files) > 0 {
 		s.captured = s.st.applied
@@ -221,6 +222,7 @@ func (s *Store) flushLocked() error {
 	started := time.Now()
 	if err := s.write(s.unwritten); err != nil {
 		s.metrics.flushErrors.Inc()
+		s.ticks.Store(ticksPerFlush)
 		return fmt.Errorf("outbox: flush to %s: %w", s.opts.Path, err)
 	}
 	s.metrics.flushSeconds.Observe(time.Since(started).Seconds())
@@ -337,24 +339,21 @@ func (s *Store) Run(ctx context.Context) error {
 	}()
 	t := s.opts.ticker()
 	defer t.Stop()
-	for ticks := 0; ; {
+	for {
 		select {
 		case <-ctx.Done():
 			return errors.Join(<-idsDone, s.Flush())
 		case <-t.C:
-			ticks++
 			s.mu.Lock()
-			due := s.st.flushDue(ticks)
+			due := s.st.flushDue(int(s.ticks.Add(1)))
 			s.mu.Unlock()
 			if !due {
 				continue
 			}
 		case <-s.wantFlush:
 		}
-		ticks = 0
 		if err := s.Flush(); err != nil {
 			s.log.Error("outbox flush failed; changes stay in memory, will retry", "error", err)
-			ticks = ticksPerFlush
 		}
 	}
 }

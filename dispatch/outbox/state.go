@@ -18,7 +18,7 @@ import (
 type key [16]byte
 
 func deliveryKey(id string) key {
-	sum := sha256.Sum256([]byte(id))
+	sum := sha256.Sum256(append(make([]byte, 0, 64), id...)) // on the stack
 	return key(sum[:16])
 }
 

@@ -18,6 +18,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/boltfile"
+	"example.com/belfry/dispatch/internal/reuse"
 	"example.com/belfry/dispatch/outbox/idfile"
 	"example.com/belfry/fsm/datafile"
 )
@@ -121,6 +122,8 @@ type Store struct {
 	*shared
 
 	wantFlush chan struct{}
+	ticks     atomic.Int64 // of Run since the last flush, whoever asked for it
+	decoders  reuse.Pool[decoder]
 
 	spillMu    sync.Mutex // serialises moves of event ids; taken before flushMu and mu
 	fileNumber atomic.Uint64
@@ -302,15 +305,20 @@ func (s *Store) Apply(l *raft.Log) any { return s.ApplyBatch([]*raft.Log{l})[0] 
 func (s *Store) ApplyBatch(logs []*raft.Log) []any {
 	out := make([]any, len(logs))
 	applied := s.AppliedIndex()
+	d := s.decoders.Get()
+	defer s.decoders.Put(d)
 	for i, l := range logs {
 		var c Command
+		sum := maphash.Bytes(s.followed.seed, l.Data)
 		if l.Type == raft.LogCommand && l.Index > applied { // INV outbox-applied-once: entries the file includes are not decoded again
 			var err error
-			if c, err = Decode(l.Data); err != nil {
+			d.shared = s.followed.shared(sum)
+			if c, err = d.decode(l.Data); err != nil {
 				panic(fmt.Sprintf("log entry %d cannot be applied by this version: %v", l.Index, err))
 			}
 		}
-		out[i] = s.applyOne(l.Index, c, maphash.Bytes(s.followed.seed, l.Data))
+		out[i] = s.applyOne(l.Index, c, sum)
+		d.reset()
 	}
 	return out
 }

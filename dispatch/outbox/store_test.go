@@ -275,6 +275,31 @@ func TestStore_runFlushes(t *testing.T) {
 	})
 }
 
+// The interval counts from the last flush, also from that of a snapshot.
+func TestStore_runFlushesAfterOthers(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := openTest(t, Options{})
+		d := drive(t, s)
+		ctx, cancel := context.WithCancel(t.Context())
+		ended := make(chan error, 1)
+		go func() { ended <- s.Run(ctx) }()
+		d.accept(testEpoch, given("a"), 1, time.Hour, "a1")
+		time.Sleep(DefaultFlushInterval - time.Millisecond)
+		err := s.Flush()
+		d.accept(testEpoch, given("b"), 1, time.Hour, "b1")
+		for _, want := range []uint64{1, 2} {
+			if time.Sleep(DefaultFlushInterval / 2); s.Stats().FlushedIndex != want {
+				t.Errorf("flushed up to %d, want %d", s.Stats().FlushedIndex, want)
+			}
+		}
+		cancel()
+		if err := errors.Join(err, <-ended); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // TestStore_memoryBudget checks INV outbox-unflushed-bounded, and that what was
 // evicted is read back whole.
 func TestStore_memoryBudget(t *testing.T) {

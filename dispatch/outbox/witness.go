@@ -152,8 +152,12 @@ func applyWatched(s *Store, c Command, sum uint64) any {
 		w.Claimed(s, st.claims[c.Partition].Owner)
 	}
 	st.journal = journal{Transitions: Transitions{Billed: st.level >= model.LevelFour}}
-	if c, ok := c.(*Settle); ok {
+	switch c := c.(type) {
+	case *Accept:
+		st.journal.Accepted = make([]Acceptance, 0, min(len(c.Events), maxAhead))
+	case *Settle:
 		st.journal.Ends = make([]Ended, 0, len(c.Settlements))
+	default:
 	}
 	answer := st.apply(c)
 	j := st.journal
@@ -203,6 +207,18 @@ func (all *followed) tell(sum uint64, t Transitions) bool {
 	return false
 }
 
+// shared returns the payloads that the proposer of a command shares.
+func (all *followed) shared(sum uint64) [][]byte {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	for _, f := range all.list {
+		if slices.Contains(f.sums, sum) {
+			return f.payloads
+		}
+	}
+	return nil
+}
+
 // book books the commands that were applied, and whose proposers have not come to that yet.
 func (all *followed) book() {
 	all.mu.Lock()
@@ -216,9 +232,10 @@ func (all *followed) book() {
 // Following learns the transitions of a command when this replica applies it, whatever becomes of the
 // answer. A command that is proposed several times is followed until it is first applied.
 type Following struct {
-	all     *followed
-	applied chan struct{}
-	book    func()
+	all      *followed
+	applied  chan struct{}
+	book     func()
+	payloads [][]byte
 
 	// all.mu guards these, until told or Stop.
 	sums []uint64
@@ -232,6 +249,21 @@ func (set *Set) Follow(book func(Transitions)) *Following {
 	f := &Following{all: &set.followed, applied: make(chan struct{})}
 	f.book = sync.OnceFunc(func() { book(f.made) })
 	return f
+}
+
+// Share lets this replica keep the payloads of c instead of copies, so their bytes must never change.
+// Call it before Encode; nil takes the offer back, so that they can be collected.
+func (f *Following) Share(c *Accept) {
+	var payloads [][]byte
+	if c != nil {
+		payloads = make([][]byte, len(c.Events))
+		for i := range c.Events {
+			payloads[i] = c.Events[i].Event.Payload
+		}
+	}
+	f.all.mu.Lock()
+	defer f.all.mu.Unlock()
+	f.payloads = payloads
 }
 
 // Encode encodes the command for one proposal.

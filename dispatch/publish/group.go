@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/belfry/dispatch/internal/reuse"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -208,7 +209,9 @@ func (p *Publisher) propose(ctx context.Context, group []*proposal) (late *outbo
 	defer cancel()
 	began := time.Now()
 	c := &outbox.Accept{At: p.opts.Now(), NodeID: p.opts.NodeID, ConfigIndex: group[0].configIndex}
-	c.Events = make([]outbox.AcceptedEvent, 0, len(group))
+	events := p.events.Get()
+	c.Events = *events
+	defer func() { p.reuseEvents(events, c.Events) }()
 	for n, s := range group {
 		for i := range s.events {
 			s.events[i].Request = n
@@ -223,6 +226,10 @@ func (p *Publisher) propose(ctx context.Context, group []*proposal) (late *outbo
 	p.metrics.group.Observe(float64(len(c.Events)))
 	eventGroup := group[0].eventGroup
 	f := p.opts.Groups.Follow(func(t outbox.Transitions) { p.book(eventGroup, t) })
+	if p.opts.SharePayloads {
+		f.Share(c)
+		defer f.Share(nil)
+	}
 	resp, repeated, err := p.decide(ctx, p.opts.Groups.Proposer(eventGroup), c, f.Encode)
 	if model.CodeOf(err) == model.CodeUnknownOutcome {
 		late = f
@@ -253,6 +260,12 @@ func (p *Publisher) propose(ctx context.Context, group []*proposal) (late *outbo
 		s.done <- a
 	}
 	return late
+}
+
+// reuseEvents gives back a list from p.events, as it has grown.
+func (p *Publisher) reuseEvents(list *[]outbox.AcceptedEvent, grown []outbox.AcceptedEvent) {
+	*list = reuse.Emptied(grown)
+	p.events.Put(list)
 }
 
 // decide proposes a group and returns the event group's answer. If the outcome

@@ -28,18 +28,18 @@ type matched struct {
 	instants []time.Time
 }
 
-// match determines the deliveries of every event of a request.
+// match determines the deliveries of every event of a request. room is an empty list for them.
 //
 // INV publish-one-snapshot: the targets of a request and the config index they
 // are proposed with come from one snapshot of the index. INV
 // publish-one-delivery-per-profile: one delivery per distinct profile, which
 // names all subscriptions that matched.
-func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
+func (p *Publisher) match(s *sifted, level uint64, room []outbox.AcceptedEvent) (*matched, error) {
 	es, table := s.events, s.table
 	now := time.Now()
 	q := &matched{
 		receipts: make([]event.Receipt, len(es)),
-		propose:  &proposal{configIndex: table.ConfigIndex(), since: now},
+		propose:  &proposal{configIndex: table.ConfigIndex(), since: now, events: room, at: make([]int, 0, len(es))},
 	}
 	known := givenIDs{}
 	var found []index.Target
@@ -83,9 +83,6 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 		if len(a.Targets) == 0 && (!e.GivenID || !p.opts.Groups.Knows(e.Account, e.ID)) {
 			q.unmatched = append(q.unmatched, e)
 			continue
-		}
-		if q.propose.events == nil {
-			q.propose.at, q.propose.events = make([]int, 0, len(es)-i), make([]outbox.AcceptedEvent, 0, len(es)-i)
 		}
 		q.propose.at = append(q.propose.at, i)
 		q.propose.events = append(q.propose.events, a)

@@ -15,6 +15,7 @@ import (
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/internal/books"
+	"example.com/belfry/dispatch/internal/reuse"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/model"
@@ -115,6 +116,10 @@ type Options struct {
 	// Billed, unless nil, takes the place of Accepted and Figures from feature level 4 on.
 	Billed Billed
 
+	// SharePayloads says that callers never change the bytes of a payload that they have published.
+	// The local outbox then keeps those instead of a copy.
+	SharePayloads bool
+
 	// Now is the cluster's time; nil: time.Now.
 	Now func() time.Time
 
@@ -184,6 +189,7 @@ type Publisher struct {
 	report    *report.Log
 	books     books.Keeper
 	tally     tally
+	events    reuse.Pool[[]outbox.AcceptedEvent] // of requests and of groups
 
 	mu      sync.Mutex
 	stopped bool
@@ -450,7 +456,8 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of *parts) ([]event.
 	s.logged = p.opts.Groups.LogTime()
 	ctx, cancel := s.extend(ctx)
 	defer cancel()
-	q, err := p.match(s, level)
+	events := p.events.Get()
+	q, err := p.match(s, level, *events)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -464,6 +471,7 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of *parts) ([]event.
 	if err := p.commit(ctx, q, level); err != nil {
 		return nil, 0, err
 	}
+	p.reuseEvents(events, q.propose.events) // not after an error, when they may still be proposed
 	for i, first := range q.repeats {
 		q.receipts[i].Deliveries = q.receipts[first].Deliveries
 	}
