@@ -97,12 +97,15 @@ func (r *Recorder) Page(a Ask) Page {
 		known[at] = a.Known[id]
 	}
 	var lacks [tiers]cells
+	room := t.pages.Get()
+	defer t.pages.Put(room)
+	pairs := (*room)[:0]
 	for i := max(a.Next, 0); i < len(t.pairs); i++ {
 		p := t.pairs[i]
 		if p == nil || p.changed <= micros(a.After) {
 			continue
 		}
-		if len(page.Pairs) >= pageBytes {
+		if len(pairs) >= pageBytes {
 			page.Next = i
 			break
 		}
@@ -121,9 +124,10 @@ func (r *Recorder) Page(a Ask) Page {
 			size += len(lacks[tier])
 		}
 		if size > 0 || late { // its marks outlast its cells
-			page.Pairs = p.append(page.Pairs, &lacks)
+			pairs = p.append(pairs, &lacks)
 		}
 	}
+	page.Pairs, *room = append([]byte(nil), pairs...), pairs
 	return page
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/reuse"
 )
 
 const (
@@ -52,6 +53,7 @@ type table struct {
 	shrink  int    // how many of the two batches are not to be used again
 	figures []byte // room for encoding
 	encoded cells
+	pages   reuse.Pool[[]byte]
 }
 
 // run is the life of one Recorder.
