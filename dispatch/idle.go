@@ -4,8 +4,6 @@ import (
 	"math"
 	"time"
 
-	"golang.org/x/time/rate"
-
 	"example.com/belfry/dispatch/internal/cache"
 	"example.com/belfry/dispatch/outbox"
 )
@@ -13,53 +11,49 @@ import (
 const (
 	// idleMemory is how long after its last answer a destination keeps its window.
 	idleMemory = 10 * time.Minute
-	// idleLaneBytes is the memory of an idleLane in its cache, without texts and retry schedule.
-	idleLaneBytes = 800
+	// idleLaneBytes is the memory of a lane in the cache, without texts and retry schedule.
+	idleLaneBytes = 1232
 )
 
 // idleLanes remembers destinations that have answered and have nothing pending, so that their
 // next events start with the window that was learned, and without reading the config. They are
-// not among the scheduler's lanes and have no timer, so they cost nothing but memory.
+// not among the scheduler's lanes and have no timer, so they cost nothing but memory. Their settings
+// are compared with the config as those of any lane are, so another URL or profile resets the rest.
 //
 // INV dispatch-idle-bounded: they take at most maxBytes; the one that has been idle longest goes first.
 type idleLanes struct {
-	lanes           cache.LRU[outbox.LaneKey, *idleLane]
+	lanes           cache.LRU[outbox.LaneKey, *lane]
 	bytes, maxBytes int
-}
-
-// idleLane is what outlasts a lane. Its settings are compared with the config as those of any
-// lane are, so another URL or profile resets the rest.
-type idleLane struct {
-	settings settings
-	receiver receiver
-	limiter  *rate.Limiter
-	answered time.Time
-	batches  bool
 }
 
 func newIdleLanes(maxBytes int) *idleLanes {
 	x := &idleLanes{maxBytes: maxBytes}
-	x.lanes = cache.New(math.MaxInt, func(k outbox.LaneKey, l *idleLane) { x.bytes -= l.size(k) })
+	x.lanes = cache.New(math.MaxInt, func(_ outbox.LaneKey, l *lane) { x.bytes -= l.idleBytes() })
 	return x
 }
 
-func (l *idleLane) size(k outbox.LaneKey) int {
-	n := idleLaneBytes + len(k.Account) + len(k.Destination) + len(l.settings.url)
+func (l *lane) idleBytes() int {
+	n := idleLaneBytes + len(l.key.Account) + len(l.key.Destination) + len(l.settings.url)
 	if r := l.settings.profile.Retry; r != nil {
 		n += 8 * len(r.Schedule)
 	}
 	return n
 }
 
-// keep remembers a lane that is being forgotten, if it has learned anything of use.
+// keep remembers a lane that was forgotten, if it has learned anything of use.
 func (x *idleLanes) keep(l *lane, now time.Time) {
 	if now.Sub(l.answered) >= idleMemory || l.receiver.breaker.Open || l.settings.state != profileActive {
 		return
 	}
-	kept := &idleLane{settings: l.settings, receiver: l.receiver, limiter: l.limiter, answered: l.answered, batches: l.batches}
-	kept.receiver.refusals = refusals{accepted: l.receiver.refusals.accepted} // the rest is about what was pending
+	// What else still refers to l can only give it a turn in vain when it returns.
+	kept := l
+	if l.ticket.Queued() || l.trial.waits || l.recovery.recorded < l.recovery.postponed || l.settings.profile.Pulls() {
+		kept = new(lane)
+	}
+	*kept = lane{key: l.key, settings: l.settings, receiver: l.receiver, limiter: l.limiter, answered: l.answered, batches: l.batches}
+	kept.receiver.refusals = refusals{accepted: kept.receiver.refusals.accepted} // the rest is about what was pending
 	x.lanes.Add(l.key, kept)
-	x.bytes += kept.size(l.key)
+	x.bytes += kept.idleBytes()
 	for {
 		_, oldest, ok := x.lanes.GetOldest()
 		if !ok || x.bytes <= x.maxBytes && now.Sub(oldest.answered) < idleMemory {
@@ -69,13 +63,10 @@ func (x *idleLanes) keep(l *lane, now time.Time) {
 	}
 }
 
-// restore gives a new lane what is remembered of its destination.
-func (x *idleLanes) restore(l *lane, now func() time.Time) {
-	kept, ok := x.lanes.Peek(l.key)
-	if !ok {
-		return
+// restore returns a lane with what is remembered of its destination, without epoch and account.
+func (x *idleLanes) restore(k outbox.LaneKey, now func() time.Time) *lane {
+	if l, ok := x.lanes.Peek(k); ok && x.lanes.Remove(k) && now().Sub(l.answered) < idleMemory {
+		return l
 	}
-	if x.lanes.Remove(l.key); now().Sub(kept.answered) < idleMemory {
-		l.settings, l.receiver, l.limiter, l.answered, l.batches = kept.settings, kept.receiver, kept.limiter, kept.answered, kept.batches
-	}
+	return &lane{key: k, batches: true}
 }

@@ -64,7 +64,7 @@ func TestLane_keepsItsWindowBetweenBursts(t *testing.T) {
 func TestIdleLanes_bounded(t *testing.T) {
 	t.Parallel()
 	// The cache has the key twice, and links.
-	if n := unsafe.Sizeof(idleLane{}) + 2*unsafe.Sizeof(outbox.LaneKey{}) + 128; n > idleLaneBytes {
+	if n := unsafe.Sizeof(lane{}) + 2*unsafe.Sizeof(outbox.LaneKey{}) + 128; n > idleLaneBytes {
 		t.Errorf("an idle lane takes %d bytes, and counts as %d", n, idleLaneBytes)
 	}
 	now := time.Now()
@@ -82,7 +82,27 @@ func TestIdleLanes_bounded(t *testing.T) {
 	if x.keep(&lane{key: key(5), answered: later}, later); x.lanes.Len() != 1 {
 		t.Errorf("kept %v, want none that has expired", x.lanes.Keys())
 	}
-	if x.restore(&lane{key: key(5)}, time.Now); x.bytes != 0 {
+	if x.restore(key(5), time.Now); x.bytes != 0 {
 		t.Errorf("%d bytes are counted for nothing", x.bytes)
+	}
+}
+
+// An idle lane is used again without what was pending, unless something still counts on it as it is.
+func TestIdleLanes_reuse(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(*lane){
+		"":                     func(*lane) {},
+		"waits for a slot":     func(l *lane) { l.await(&slotPool{}) },
+		"waits for a trial":    func(l *lane) { l.trial.waits = true },
+		"has retries underway": func(l *lane) { l.recovery.postponed++ },
+		"is polled":            func(l *lane) { l.settings.profile.pulls = true },
+	} {
+		x, l := newIdleLanes(1<<20), &lane{account: &account{}, answered: time.Now(), queue: make([]outbox.Delivery, 1)[1:]}
+		change(l)
+		x.keep(l, l.answered)
+		got := x.restore(l.key, time.Now)
+		if reused := name == ""; (got == l) != reused || (l.account == nil) != reused || got.queue != nil || got.ticket.Queued() || got.answered.IsZero() {
+			t.Errorf("%q: %+v became %+v", name, l, got)
+		}
 	}
 }

@@ -89,8 +89,8 @@ func (s *scheduler) retire(l *lane, now time.Time) {
 		s.wakeLane(l, end)
 		return
 	}
-	s.idle.keep(l, now)
 	s.forget(l)
+	s.idle.keep(l, now)
 }
 
 // hold queues deliveries taken from the outbox.

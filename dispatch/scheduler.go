@@ -132,8 +132,8 @@ func (s *scheduler) lane(k outbox.LaneKey) *lane {
 			s.accounts[k.Account] = a
 		}
 		a.lanes++
-		l = &lane{key: k, epoch: s.owned[k.Partition].epoch, account: a, batches: true}
-		s.idle.restore(l, s.d.opts.Now)
+		l = s.idle.restore(k, s.d.opts.Now)
+		l.epoch, l.account = s.owned[k.Partition].epoch, a
 		s.lanes[k] = l
 		s.d.metrics.lanes.Set(float64(len(s.lanes)))
 	}

@@ -40,6 +40,9 @@ type Ticket struct {
 	queued [kinds]bool
 }
 
+// Queued reports whether it waits in any pool.
+func (t *Ticket) Queued() bool { return t.queued != [kinds]bool{} }
+
 type waiter[T any] struct {
 	value  T
 	ticket *Ticket

@@ -158,7 +158,7 @@ func (m machine) sizes(slots int, outboxBytes int64) Sizes {
 	s := Sizes{
 		Sessions:  part(8, sessionBytes, 2048, 1<<17),
 		BodyBytes: part(8, 2, 8<<20, 1<<30), // a body is a copy of its payloads
-		IdleBytes: part(32, 1, 2<<20, 64<<20),
+		IdleBytes: part(32, 1, 2<<20, 96<<20),
 	}
 	s.Slots, s.SlotsBy = lowest(part(4, requestBytes, minSlots, maxSlots), maxSlots)
 	s.Connections, s.ConnectionsBy = lowest(part(2, connectionBytes, minSlots, maxConnections), maxConnections)
