@@ -199,7 +199,7 @@ type DispatcherOptions struct {
 	MaxInFlightBytes int
 	// MaxIdleBytes is the memory for what was learned of destinations with nothing pending; 0: DefaultMaxIdleBytes.
 	MaxIdleBytes int
-	// SettleSpacing is the time between commands with outcomes that no request waits for; 0: none.
+	// SettleSpacing is the least time between commands with outcomes that no request waits for; 0: none.
 	SettleSpacing time.Duration
 
 	// Now is the cluster's time, for everything that is stored or compared with

@@ -50,7 +50,7 @@ func (s *scheduler) finish(a *attempt) {
 		} else {
 			s.notePostponed(a)
 			ordered := l.settings.order != outbox.OrderNone
-			s.propose(a.request.group(), finding{outcomes: a.outcomes, bundle: s.bundleAhead(a), patient: !ordered, chained: ordered})
+			s.propose(a.request.group(), finding{outcomes: a.outcomes, bundle: s.bundleAhead(a), patient: !ordered, chained: ordered, took: a.result.Duration})
 		}
 	}
 	s.d.activity.Finish(l.key.Partition)

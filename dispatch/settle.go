@@ -7,6 +7,7 @@ import (
 
 	"example.com/belfry/dispatch/internal/books"
 	"example.com/belfry/dispatch/internal/outage"
+	"example.com/belfry/dispatch/internal/reuse"
 	"example.com/belfry/dispatch/internal/sleep"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
@@ -27,6 +28,10 @@ const (
 	// delivered within it is sent again if the node dies: maxLingering at most.
 	SettleSpacing = 20 * time.Millisecond
 	maxLingering  = 64
+	// Where responses take long, far more is in flight and would be sent again anyway. So the
+	// spacing grows to 1/spacingShare of their time, up to maxSpacing.
+	spacingShare = 4
+	maxSpacing   = 100 * time.Millisecond
 
 	// A finding of an ordered lane is proposed overlapAfter after the last command, even
 	// if that is unanswered, unless maxOverlap are. Where commits are faster, none overlap.
@@ -59,8 +64,9 @@ func (o *outcomes) add(more outcomes) {
 type finding struct {
 	outcomes
 	bundle  *attempt
-	patient bool // no request waits for its commit
-	chained bool // it is of an ordered lane, whose rate is one request for each commit
+	patient bool          // no request waits for its commit
+	chained bool          // it is of an ordered lane, whose rate is one request for each commit
+	took    time.Duration // of its request
 }
 
 func (f finding) size() int {
@@ -77,10 +83,12 @@ type group struct {
 	bundles  []outbox.Bundle // of attempts
 	size     int             // deliveries
 	urgent   bool            // a finding is not patient
+	spacings time.Duration   // the sum of what its deliveries would allow
 }
 
 func (g *group) add(f finding) {
 	g.size += f.size()
+	g.spacings += min(f.took/spacingShare, maxSpacing) * time.Duration(f.size())
 	g.urgent = g.urgent || !f.patient
 	g.outcomes.add(f.outcomes)
 	if a := f.bundle; a != nil {
@@ -114,10 +122,12 @@ type settler struct {
 	hurry chan struct{} // in has a finding that is chained
 	done  func(settledGroup)
 
-	flights  []*flight // oldest first
-	proposed time.Time // when the last command was
-	answered time.Time // when the last answer came
-	lost     int       // settlements of flights that ended without one
+	groups   reuse.Pool[group]
+	flights  []*flight     // oldest first
+	proposed time.Time     // when the last command was
+	answered time.Time     // when the last answer came
+	allowed  time.Duration // the spacing that the deliveries of the last command allowed on average
+	lost     int           // settlements of flights that ended without one
 }
 
 // flight is a command that is being proposed. Its fields may be read when over is closed.
@@ -182,7 +192,7 @@ func (s *settler) next(ctx context.Context) *group {
 		if !ok {
 			return nil
 		}
-		g := &group{}
+		g := s.groups.Get()
 		g.add(f)
 		s.linger(g)
 		select {
@@ -203,7 +213,7 @@ func (s *settler) launch(ctx context.Context, g *group) {
 	if n := len(s.flights); n > 0 {
 		before = s.flights[n-1]
 	}
-	s.flights, s.proposed = append(s.flights, f), time.Now()
+	s.flights, s.proposed, s.allowed = append(s.flights, f), time.Now(), g.spacings/time.Duration(max(1, g.size))
 	go func() {
 		defer close(f.over)
 		verdicts, ok := s.settle(ctx, g)
@@ -214,7 +224,9 @@ func (s *settler) launch(ctx context.Context, g *group) {
 			f.lost = len(g.settlements)
 			return
 		}
-		s.done(settledGroup{settlements: g.settlements, bundled: g.attempts, verdicts: verdicts})
+		s.done(settledGroup{settlements: slices.Clone(g.settlements), bundled: g.attempts, verdicts: verdicts})
+		*g = group{outcomes: outcomes{settlements: reuse.Emptied(g.settlements), ends: reuse.Emptied(g.ends)}}
+		s.groups.Put(g)
 	}()
 }
 
@@ -238,8 +250,8 @@ func (s *settler) left() int {
 
 // linger adds what comes while the group can wait.
 func (s *settler) linger(g *group) {
-	wait := s.spacing - time.Since(s.answered)
-	if wait <= 0 {
+	wait := max(s.spacing, s.allowed) - time.Since(s.answered)
+	if s.spacing == 0 || wait <= 0 {
 		return
 	}
 	for over := time.After(wait); !g.urgent && g.size < maxLingering; {

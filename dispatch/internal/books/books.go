@@ -196,6 +196,7 @@ func (h *Held) Encode(c outbox.Command) []byte {
 }
 
 // Release books what the command has done. Call it once, when the command is answered or given up.
+// After that, the Keeper no longer reads the ends.
 func (h *Held) Release() {
 	if h == nil {
 		return
@@ -212,15 +213,18 @@ func (h *Held) Release() {
 // INV books-never-in-between: a delivery that has left any node's outbox is in the history of its
 // proposer for a reader who calls Await there.
 func (k *Keeper) Await(account, eventID string) {
+	var held []*Held
 	k.mu.Lock()
-	held := slices.Clone(k.held)
-	k.mu.Unlock()
-	for _, h := range held {
+	for _, h := range k.held {
 		for i := range h.ends {
 			if e := &h.ends[i].Of.Event; (e.ID == eventID || eventID == "") && (e.Account == account || account == event.AnyAccount) {
-				<-h.recorded
+				held = append(held, h)
 				break
 			}
 		}
+	}
+	k.mu.Unlock()
+	for _, h := range held {
+		<-h.recorded
 	}
 }
