@@ -6,6 +6,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/pool"
+	"example.com/belfry/dispatch/internal/window"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -62,6 +63,7 @@ var checks = []check{
 	{"slot for a retry", checkRetrySlot},
 	{"deliveries due", checkDue},
 	{"deliveries still wanted", checkWanted},
+	{"responses, or slots to spare", checkSilence},
 	{"slot for a large request", checkLargeSlot},
 	{"next request", formRequest},
 	{"slots for its deliveries", checkHeldSlots},
@@ -154,6 +156,18 @@ func checkWanted(t *turn) decision {
 	}
 	l.reviewed = index
 	return decision{again: t.dropQueued(l, t.now)}
+}
+
+// checkSilence keeps slots free when many destinations begin to hang at once, and none counts as
+// failing yet.
+//
+// INV dispatch-silent-get-spare-slots: a destination that has stopped responding gets another
+// request only while less than half of the slots are in use.
+func checkSilence(t *turn) decision {
+	if l := t.lane; 2*t.all.Used() >= t.all.Size && l.inFlight > l.bundling && l.receiver.silence.Long(t.now) {
+		return decision{reason: event.BlockedNoSlot, until: t.now.Add(window.MinSilence)}
+	}
+	return ready
 }
 
 func checkLargeSlot(t *turn) decision {

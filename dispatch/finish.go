@@ -73,6 +73,9 @@ func (s *scheduler) learn(a *attempt) {
 	}
 	r, bound := &l.receiver, l.settings.profile.WindowSize
 	opened, closed := false, false
+	if res.StatusCode != 0 {
+		r.silence.End(now, res.Duration)
+	}
 	switch {
 	case notSent(res):
 	case overloaded(res):

@@ -13,6 +13,7 @@ import (
 // profile gets another URL.
 type receiver struct {
 	window   window.Window
+	silence  window.Silence
 	breaker  breaker.Breaker
 	pause    pause
 	refusals refusals

@@ -94,7 +94,7 @@ func (s *scheduler) readConfig(l *lane, now time.Time) {
 		return
 	}
 	//mutant:retry-after-outlives-url
-	l.receiver.pause, l.receiver.window = pause{}, window.Window{}
+	l.receiver.pause, l.receiver.window, l.receiver.silence = pause{}, window.Window{}, window.Silence{}
 	l.receiver.refusals, l.answered = refusals{}, time.Time{}
 	if l.settings.created == created {
 		s.wantRelease(l, 0)

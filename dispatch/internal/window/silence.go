@@ -1,0 +1,32 @@
+package window
+
+import "time"
+
+const (
+	// MinSilence is how long a destination may always take to respond.
+	MinSilence = time.Second
+	// SilenceFactor times its usual response time is how long a slow one may take.
+	SilenceFactor = 3
+)
+
+// Silence tells that a destination has stopped responding, long before its first timeout does.
+type Silence struct {
+	since time.Time     // of the last response, or of the first request after a pause
+	usual time.Duration // a moving average of the response times
+}
+
+// Begin records a request while no other is in flight.
+func (s *Silence) Begin(now time.Time) { s.since = now }
+
+// End records a response.
+func (s *Silence) End(now time.Time, took time.Duration) {
+	if s.since = now; s.usual == 0 {
+		s.usual = took
+	}
+	s.usual += (took - s.usual) / 4
+}
+
+// Long reports whether a destination with requests in flight should have responded by now.
+func (s *Silence) Long(now time.Time) bool {
+	return !s.since.IsZero() && now.Sub(s.since) >= max(MinSilence, SilenceFactor*s.usual)
+}
