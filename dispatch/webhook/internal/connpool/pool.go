@@ -34,7 +34,7 @@ const (
 	// busyIdle is the longest pause before a request after which a connection keeps its speaker.
 	busyIdle = 50 * time.Millisecond
 	// checkInterval is how often a parked connection is asked whether its host has closed it.
-	checkInterval = 3 * time.Second
+	checkInterval = 10 * time.Second
 	// pingAfter and pingTimeout find dead HTTP/2 connections.
 	pingAfter   = 15 * time.Second
 	pingTimeout = 5 * time.Second
