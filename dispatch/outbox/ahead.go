@@ -10,7 +10,7 @@ func (set *Set) TakeAhead(group int, k LaneKey, o TakeOptions) ([]Delivery, erro
 	var copies []rowCopy
 	if t.lane != nil {
 		t.ahead()
-		copies = t.copies()
+		copies = t.copies(nil)
 	}
 	s.mu.Unlock()
 	b, err := s.handOut(Batch{}, t.rows, copies)

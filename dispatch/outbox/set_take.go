@@ -73,7 +73,8 @@ func (set *Set) takeInOrder(group int, k LaneKey, now time.Time, o TakeOptions) 
 			t.others.later = append(t.others.later, l)
 		}
 	}
-	b, copies := t.from(own.st, k)
+	b := t.from(own.st, k)
+	copies := t.copies(nil)
 	for _, s := range locked {
 		s.mu.Unlock()
 	}

@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"container/heap"
+	"slices"
 	"time"
 )
 
@@ -36,7 +37,8 @@ type Batch struct {
 func (s *Store) Take(k LaneKey, now time.Time, o TakeOptions) (Batch, error) {
 	t := taking{now: unixNano(now), o: o}
 	s.mu.Lock()
-	b, copies := t.from(s.st, k)
+	b := t.from(s.st, k)
+	copies := t.copies(make([]rowCopy, 0, 1)) // on the stack, and mostly enough
 	s.mu.Unlock()
 	return s.handOut(b, t.rows, copies)
 }
@@ -51,10 +53,9 @@ func (st *state) laneFor(k LaneKey, o Order) *lane {
 }
 
 // from is the part of a Take that needs the lock.
-func (t *taking) from(st *state, k LaneKey) (b Batch, copies []rowCopy) {
+func (t *taking) from(st *state, k LaneKey) (b Batch) {
 	switch t.st, t.lane = st, st.laneFor(k, t.o.Order); {
 	case t.lane == nil:
-		return b, nil
 	case t.o.Order != OrderStrict:
 		t.resume()
 		t.loose(&b)
@@ -64,20 +65,21 @@ func (t *taking) from(st *state, k LaneKey) (b Batch, copies []rowCopy) {
 	default:
 		t.strict(&b)
 	}
-	return b, t.copies()
+	return b
 }
 
-func (t *taking) copies() []rowCopy {
-	copies := make([]rowCopy, len(t.rows))
-	for i, r := range t.rows {
-		copies[i] = t.st.copyRow(r)
+// copies appends those of its rows to room.
+func (t *taking) copies(room []rowCopy) []rowCopy {
+	room = slices.Grow(room, len(t.rows))
+	for _, r := range t.rows {
+		room = append(room, t.st.copyRow(r))
 	}
-	return copies
+	return room
 }
 
 // handOut completes a Take, from disk if needed.
 func (s *Store) handOut(b Batch, rows []*row, copies []rowCopy) (Batch, error) {
-	if copies == nil {
+	if len(copies) == 0 {
 		return b, nil
 	}
 	var err error
