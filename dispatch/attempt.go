@@ -45,6 +45,7 @@ type attempt struct {
 	down     bool   // or has failed too many in a row
 	reviewed uint64 // that of the lane when the request was made
 	checked  uint64 // the config index of the lane's settings then
+	room     room   // of request, while it is sent
 
 	// The outcome.
 	unsent  bool // nothing was sent, and it does not count as an attempt
@@ -125,6 +126,7 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 	if dest != nil && first.Target.ProfileID != "" {
 		a.url, a.created = dest.URL, dest.CreatedIndex
 	}
+	a.request.room = &a.room
 	res := d.try(ctx, dest, err, &a.request, nil)
 	if refused.Load() {
 		a.unsent = true // the lease expired, the partition was revoked, the account was disabled or an event erased, before there was a connection
@@ -188,7 +190,7 @@ func (d *Dispatcher) defaults() (model.ProfileDefaults, error) {
 	return model.ProfileDefaults{}, nil
 }
 
-// try sends the request. cause is why there is no destination, if so. A panic
+// try sends the request, which has a room. cause is why there is no destination, if so. A panic
 // in the sender costs one attempt, not the node.
 func (d *Dispatcher) try(ctx context.Context, dest *webhook.Destination, cause error, q *request, more map[string]string) (res webhook.Result) {
 	started := d.opts.Now()
@@ -211,7 +213,10 @@ func (d *Dispatcher) try(ctx context.Context, dest *webhook.Destination, cause e
 		return shapeFailure(q.out.failure, started)
 	}
 	sent := cmp.Or(q.out.request, q)
-	headers := q.headers()
+	if q.room.headers == nil {
+		q.room.headers = map[string]string{}
+	}
+	headers, r := q.headers(q.room.headers), &q.room.call
 	maps.Copy(headers, more)
 	body, contentType := sent.render(dest.ContentType)
 	if q.rendered = body; contentType != dest.ContentType {
@@ -219,7 +224,7 @@ func (d *Dispatcher) try(ctx context.Context, dest *webhook.Destination, cause e
 		other.ContentType = contentType
 		dest = &other
 	}
-	r := &webhook.Request{Destination: dest, WebhookID: sent.webhookID, Event: q.deliveries[0].Event.Name, Headers: prefixed(headers, dest), Computed: q.out.computed, Body: body, Permit: q.permit}
+	*r = webhook.Request{Destination: dest, WebhookID: sent.webhookID, Event: q.deliveries[0].Event.Name, Headers: prefixed(headers, dest), Computed: q.out.computed, Body: body, Permit: q.permit}
 	r.LookUp = q.deliveries[0].Attempt > 0 || more[headerTest] != "" // a probe follows a failure, which the sender knows of
 	r.Fresh = q.fresh || more[headerTest] != ""
 	if d.opts.Tracer != nil {

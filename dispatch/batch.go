@@ -8,7 +8,9 @@ import (
 	"slices"
 	"strconv"
 
+	"example.com/belfry/dispatch/internal/reuse"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
 
@@ -29,6 +31,20 @@ type request struct {
 	out        outgoing
 	whole      []byte      // its body, if the destination takes no envelope
 	permit     func() bool // checked right before it is written; nil: always permitted
+	room       *room       // nil: none
+}
+
+// room is the memory in which a request is put together.
+type room struct {
+	call    webhook.Request
+	headers map[string]string
+	body    []byte
+}
+
+// emptied returns it for another request.
+func (r *room) emptied() room {
+	clear(r.headers)
+	return room{headers: r.headers, body: reuse.Emptied(r.body)}
 }
 
 // group is the event group of all its deliveries.
@@ -195,8 +211,11 @@ func (q *request) body() []byte {
 		return q.whole
 	case !first.Batches():
 		return first.Payload
+	case q.room == nil:
+		return first.Results(q.payloads()...)
 	}
-	return first.Results(q.payloads()...)
+	q.room.body = first.AppendResults(q.room.body[:0], q.payloads()...)
+	return q.room.body
 }
 
 func (q *request) payloads() []json.RawMessage {
@@ -210,14 +229,10 @@ func (q *request) payloads() []json.RawMessage {
 // overhead is the most that a body which begins with d has beside payloads and commas.
 func overhead(d *outbox.Delivery) int { return d.Event.ResultsOverhead(model.MaxMaxBucketSize) }
 
-// headers describe the request to the receiver.
-func (q *request) headers() map[string]string {
+// headers adds those that describe the request to the receiver.
+func (q *request) headers(h map[string]string) map[string]string {
 	first := &q.deliveries[0]
-	h := map[string]string{
-		"Belfry-Channel": first.Event.Channel,
-		"Belfry-Event":   first.Event.Name,
-		"Belfry-Attempt": strconv.Itoa(first.Attempt + 1),
-	}
+	h["Belfry-Channel"], h["Belfry-Event"], h["Belfry-Attempt"] = first.Event.Channel, first.Event.Name, strconv.Itoa(first.Attempt+1)
 	if len(q.deliveries) == 1 {
 		h["Belfry-Event-Id"] = first.Event.ID
 	}

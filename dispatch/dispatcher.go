@@ -201,6 +201,8 @@ type DispatcherOptions struct {
 	MaxIdleBytes int
 	// SettleSpacing is the least time between commands with outcomes that no request waits for; 0: none.
 	SettleSpacing time.Duration
+	// ReuseRequests says that neither Sender nor Tracer keeps anything of a request whose result is Released.
+	ReuseRequests bool
 
 	// Now is the cluster's time, for everything that is stored or compared with
 	// stored times. nil: time.Now.

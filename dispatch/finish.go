@@ -56,6 +56,12 @@ func (s *scheduler) finish(a *attempt) {
 	s.d.activity.Finish(l.key.Partition)
 	s.makeReady(l)
 	s.leave(l.account)
+	// INV dispatch-reused-when-released: only a delivered attempt that the sender has released is used again.
+	// Its deliveries and outcomes, which the settler and the history still need, are not a part of it.
+	if s.d.opts.ReuseRequests && a.result.Released && a.result.Class == webhook.ClassOK {
+		*a = attempt{room: a.room.emptied()}
+		s.attempts.Put(a)
+	}
 }
 
 // superseded reports whether a request went to a URL that the lane no longer

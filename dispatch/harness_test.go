@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"math"
 	"path/filepath"
 	"slices"
@@ -155,7 +156,7 @@ func (f *fakeSender) Send(ctx context.Context, r *webhook.Request) webhook.Resul
 	f.inFlight++
 	s := sent{
 		at: time.Now(), profile: r.Destination.ProfileID, url: r.Destination.URL, id: r.WebhookID,
-		body: string(r.Body), headers: r.Headers, concurrent: f.inFlight,
+		body: string(r.Body), headers: maps.Clone(r.Headers), concurrent: f.inFlight,
 	}
 	n := len(f.log)
 	f.log = append(f.log, s)
@@ -165,7 +166,7 @@ func (f *fakeSender) Send(ctx context.Context, r *webhook.Request) webhook.Resul
 	if answer != nil {
 		res = answer(ctx, n, r)
 	}
-	res.Started = s.at
+	res.Started, res.Released = s.at, true
 	res.Duration = time.Since(s.at)
 	f.mu.Lock()
 	f.inFlight--
@@ -220,7 +221,8 @@ func newWorld(t *testing.T) *world {
 	}
 	t.Cleanup(func() { _ = w.log.Close() })
 	w.opts = DispatcherOptions{
-		NodeID: "n1", Outbox: w.store, Attempts: w.log, Sender: w.sender, Resolver: w.config,
+		ReuseRequests: true,
+		NodeID:        "n1", Outbox: w.store, Attempts: w.log, Sender: w.sender, Resolver: w.config,
 		Subscriptions: w.config, Lease: w.config, Ownership: w.config, Proposer: w.group,
 		Jitter: func() float64 { return 0 },
 	}

@@ -132,7 +132,7 @@ func signedRequest(o *outbox.Delivery, webhookID string, dest *webhook.Destinati
 		return nil, err
 	}
 	body, contentType := q.render(dest.ContentType)
-	headers := prefixed(q.headers(), dest)
+	headers := prefixed(q.headers(map[string]string{}), dest)
 	headers["Content-Type"] = contentType
 	maps.Copy(headers, dest.Signing.MessageHeaders(scheme.Message{ID: q.webhookID, Event: o.Event.Name, Body: body}, now))
 	return &event.SignedRequest{Headers: headers, Body: string(body)}, nil

@@ -9,6 +9,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/cache"
 	"example.com/belfry/dispatch/internal/pool"
+	"example.com/belfry/dispatch/internal/reuse"
 	"example.com/belfry/dispatch/outbox"
 )
 
@@ -91,9 +92,10 @@ type scheduler struct {
 	toRelease map[outbox.LaneKey]time.Duration
 	releasing int
 
-	settle *settlers
-	claims sync.WaitGroup
-	sends  *pool.Workers[attempt]
+	settle   *settlers
+	claims   sync.WaitGroup
+	sends    *pool.Workers[attempt]
+	attempts reuse.Pool[attempt]
 }
 
 // ownedPartition is a partition that the table assigns to this node.

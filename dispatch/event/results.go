@@ -2,6 +2,7 @@ package event
 
 import (
 	"encoding/json"
+	"slices"
 	"strconv"
 )
 
@@ -39,12 +40,15 @@ func HasCounts(channel, name string) bool { return countsOf(channel, name) != co
 //
 // The pending count is always 0: a body must be the same in every attempt, and what
 // waits is sent without the receiver asking for it.
-func (e *Event) Results(payloads ...json.RawMessage) []byte {
+func (e *Event) Results(payloads ...json.RawMessage) []byte { return e.AppendResults(nil, payloads...) }
+
+// AppendResults appends what Results returns.
+func (e *Event) AppendResults(b []byte, payloads ...json.RawMessage) []byte {
 	size := e.ResultsOverhead(len(payloads)) + len(payloads)
 	for _, p := range payloads {
 		size += len(p)
 	}
-	b := append(make([]byte, 0, size), resultsOpen...)
+	b = append(slices.Grow(b, size), resultsOpen...)
 	for i, p := range payloads {
 		if i > 0 {
 			b = append(b, ',')

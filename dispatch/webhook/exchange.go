@@ -160,7 +160,9 @@ func (s *Sender) roundTrip(w *watch, from *source, o *outgoing, alone bool) (ans
 	a := answer{status: resp.StatusCode, header: resp.Header}
 	outcome = outcomeOf(a.status)
 	a.body, a.broken = w.readBody(resp, o, s.unpacker)
-	if !conn.Shared {
+	if conn.Shared {
+		a.over = w.written()
+	} else {
 		keep, a.over = keepAlive(resp.Header), conn.Ready()
 	}
 	return a, nil, endFinal

@@ -30,13 +30,14 @@ const (
 
 // postWithToken sends r with an access token, and once more with a fresh one when
 // the webhook refuses the first: that may have been revoked before its time.
-func (s *Sender) postWithToken(ctx context.Context, r *Request, p plan) Result {
+func (s *Sender) postWithToken(ctx context.Context, r *Request, p plan) (last Result) {
 	token, f := s.tokens.get(ctx, r.Destination)
 	if f != nil {
 		return f.result()
 	}
 	hook := refuser{token.key, r.Destination.ProfileID, r.Destination.URL}
 	res := s.post(ctx, r, p, token.access)
+	defer func() { last.Released = last.Released && res.Released }()
 	if refused(res, http.StatusUnauthorized) {
 		return s.afterUnauthorized(ctx, r, p, hook, token, res)
 	}

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 )
 
@@ -50,6 +51,7 @@ func TestSend_reuse(t *testing.T) {
 	}
 	s := newSender(t, newMemory(t), local, func(o *SenderOptions) { o.RootCAs = roots })
 	var all sync.WaitGroup
+	var released atomic.Int32
 	for sender := range 8 {
 		all.Go(func() {
 			for i := range 100 {
@@ -58,14 +60,23 @@ func TestSend_reuse(t *testing.T) {
 					size = 64 << 10
 				}
 				d := &Destination{URL: hosts[(sender+i)%len(hosts)].URL + path, Headers: map[string]string{"X-Own-" + id: "1"}}
-				res := s.Send(t.Context(), &Request{Destination: d, WebhookID: id, Body: []byte(strings.Repeat(id, size))})
+				r := &Request{Destination: d, WebhookID: id, Body: []byte(strings.Repeat(id, size))}
+				r.Permit = func() bool { return r.WebhookID != "" }
+				res := s.Send(t.Context(), r)
+				if res.Released { // for the race detector
+					released.Add(1)
+					copy(r.Body, make([]byte, len(r.Body)))
+					*r = Request{}
+				}
 				if res.Class != ClassOK || string(res.Body) != id+" "+id+" "+id {
 					t.Errorf("%s to %s: %s %q %s", id, path, res.Class, res.Body, res.Error)
 				}
 			}
 		})
 	}
-	all.Wait()
+	if all.Wait(); released.Load() < 8*100/2 {
+		t.Errorf("only %d requests were released", released.Load())
+	}
 }
 
 // Over real sockets, idle connections have no goroutines, and are used again.

@@ -376,7 +376,7 @@ func (s *Sender) post(ctx context.Context, r *Request, p plan, bearer model.Secr
 	if res.Timing != nil { // else nothing was sent
 		s.showHeaders(&res, r, h, a.header, m)
 	}
-	if a.over {
+	if res.Released = a.over; a.over {
 		clear(h)
 		s.headers.Put(h)
 	}

@@ -193,4 +193,7 @@ type Result struct {
 	// event.MaxHeaderBytes each. HeadersCut: there was more.
 	RequestHeaders, ResponseHeaders []event.HeaderField
 	HeadersCut                      bool
+	// Released says that the sender no longer refers to the Request, its Headers or its Body, and
+	// will not call Permit. Otherwise a connection may still be writing it.
+	Released bool
 }

@@ -106,6 +106,13 @@ func (w *watch) wroteRequest(httptrace.WroteRequestInfo) {
 	w.last = w.wrote
 }
 
+// written reports whether net/http has stopped reading the request. With HTTP/1 some may still be in its buffer.
+func (w *watch) written() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return !w.wrote.IsZero()
+}
+
 func (w *watch) firstByte() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -343,13 +343,14 @@ func (n *simNode) start(c *cluster.Node) {
 	c.AddDuty(groupConfig, duty)
 	c.AddDuty(groupConfig, upkeep.LevelRaiser{Cluster: c, Store: n.store, Writer: n.writer, Logger: n.s.log.Named(n.id)})
 	if n.publisher, err = publish.New(publish.Options{
-		NodeID: n.id, Index: n.index, Groups: n.outboxes, Staleness: c.StateAge, Refresh: c.Refresh, Logger: n.s.log.Named(n.id),
+		SharePayloads: true,
+		NodeID:        n.id, Index: n.index, Groups: n.outboxes, Staleness: c.StateAge, Refresh: c.Refresh, Logger: n.s.log.Named(n.id),
 	}); err != nil {
 		t.Fatal(err)
 	}
 	if n.dispatcher, err = dispatch.NewDispatcher(dispatch.DispatcherOptions{
-		SettleSpacing: dispatch.SettleSpacing,
-		NodeID:        n.id, Groups: n.outboxes, Attempts: noHistory{}, Sender: simSender{n}, Resolver: n.resolver, Subscriptions: n.index,
+		SettleSpacing: dispatch.SettleSpacing, ReuseRequests: true,
+		NodeID: n.id, Groups: n.outboxes, Attempts: noHistory{}, Sender: simSender{n}, Resolver: n.resolver, Subscriptions: n.index,
 		Lease: c, Ownership: n.ownership, Slot: n.ownership.Slot, BeforeClaim: unrevoked.Await, DrainTimeout: time.Millisecond,
 		OnProfileGone: n.gone, Logger: n.s.log.Named(n.id),
 	}); err != nil {

@@ -74,7 +74,8 @@ type simSender struct{ n *simNode }
 var cutOff = webhook.Result{Class: webhook.ClassTemporary, Error: "cut off"}
 
 // Send lets a request arrive and waits for the answer.
-func (x simSender) Send(ctx context.Context, r *webhook.Request) webhook.Result {
+func (x simSender) Send(ctx context.Context, r *webhook.Request) (result webhook.Result) {
+	defer func() { result.Released = true }()
 	if w := x.n.s.timed.Load(); w != nil {
 		return w.receive(r)
 	}
