@@ -17,9 +17,9 @@ const (
 	// would take twice the memory that it needs.
 	heapHeadroom = 64 << 20
 	// stackHeadroom is how much garbage a busy node may hold for each byte of its stacks, if that
-	// is more. They grow with its connections, and so does the work of a collection. A backlog,
+	// is more. They grow with its requests in flight, as does the work of a collection. A backlog,
 	// which has few pointers, adds to neither.
-	stackHeadroom = 3
+	stackHeadroom = 4
 	// While the collector takes more than costlyShare of the processors, the headroom doubles, up to
 	// maxRelief times and 1/reliefPart of the machine's memory. Below cheapShare it halves.
 	costlyShare, cheapShare = 0.06, 0.028
