@@ -112,6 +112,12 @@ func (pl *planner) now() (*plan, error) {
 	if pl.index.Load() == pl.o.Jobs.Index()+1 {
 		return pl.plan.Load(), nil
 	}
+	return pl.refresh()
+}
+
+// refresh is apart from now because of its large frame, for which the stack of each connection
+// would have to grow.
+func (pl *planner) refresh() (*plan, error) {
 	pl.mu.Lock()
 	defer pl.mu.Unlock()
 	old, index := pl.plan.Load(), pl.o.Jobs.Index()+1
