@@ -247,7 +247,7 @@ func TestPublish_queueLimit(t *testing.T) { //nolint:tparallel // atGate does
 	t.Run("bytes", func(t *testing.T) {
 		atGate(t, func(d *desk, open func()) {
 			one := batch(1)
-			q, err := d.p.match(new(d.p.sift(context.Background(), one)), model.LevelTwo, nil)
+			q, err := d.p.match(new(d.p.sift(context.Background(), one)), model.LevelTwo)
 			if err != nil {
 				d.t.Fatal(err)
 			}
@@ -374,7 +374,7 @@ func TestPublish_requestLimits(t *testing.T) {
 	t.Run("bytes", func(t *testing.T) {
 		atDesk(t, func(d *desk) { d.subscribe("s1", "p1") }, func(d *desk) {
 			e := sms("DELIVERY", "", ``)
-			q, err := d.p.match(new(d.p.sift(context.Background(), []*event.Event{e})), model.LevelTwo, nil)
+			q, err := d.p.match(new(d.p.sift(context.Background(), []*event.Event{e})), model.LevelTwo)
 			if err != nil {
 				d.t.Fatal(err)
 			}

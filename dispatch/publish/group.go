@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"example.com/belfry/dispatch/internal/reuse"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -209,9 +208,12 @@ func (p *Publisher) propose(ctx context.Context, group []*proposal) (late *outbo
 	defer cancel()
 	began := time.Now()
 	c := &outbox.Accept{At: p.opts.Now(), NodeID: p.opts.NodeID, ConfigIndex: group[0].configIndex}
-	events := p.events.Get()
-	c.Events = *events
-	defer func() { p.reuseEvents(events, c.Events) }()
+	var size load
+	for _, s := range group {
+		size.add(s)
+	}
+	c.Events = p.groupEvents.Get(size.events)
+	defer func() { p.groupEvents.Put(c.Events) }()
 	for n, s := range group {
 		for i := range s.events {
 			s.events[i].Request = n
@@ -260,12 +262,6 @@ func (p *Publisher) propose(ctx context.Context, group []*proposal) (late *outbo
 		s.done <- a
 	}
 	return late
-}
-
-// reuseEvents gives back a list from p.events, as it has grown.
-func (p *Publisher) reuseEvents(list *[]outbox.AcceptedEvent, grown []outbox.AcceptedEvent) {
-	*list = reuse.Emptied(grown)
-	p.events.Put(list)
 }
 
 // decide proposes a group and returns the event group's answer. If the outcome

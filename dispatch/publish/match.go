@@ -28,18 +28,18 @@ type matched struct {
 	instants []time.Time
 }
 
-// match determines the deliveries of every event of a request. room is an empty list for them.
+// match determines the deliveries of every event of a request.
 //
 // INV publish-one-snapshot: the targets of a request and the config index they
 // are proposed with come from one snapshot of the index. INV
 // publish-one-delivery-per-profile: one delivery per distinct profile, which
 // names all subscriptions that matched.
-func (p *Publisher) match(s *sifted, level uint64, room []outbox.AcceptedEvent) (*matched, error) {
+func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 	es, table := s.events, s.table
 	now := time.Now()
 	q := &matched{
 		receipts: make([]event.Receipt, len(es)),
-		propose:  &proposal{configIndex: table.ConfigIndex(), since: now, events: room, at: make([]int, 0, len(es))},
+		propose:  &proposal{configIndex: table.ConfigIndex(), since: now, events: p.requestEvents.Get(len(es)), at: make([]int, 0, len(es))},
 	}
 	known := givenIDs{}
 	var found []index.Target

@@ -189,7 +189,8 @@ type Publisher struct {
 	report    *report.Log
 	books     books.Keeper
 	tally     tally
-	events    reuse.Pool[[]outbox.AcceptedEvent] // of requests and of groups
+
+	requestEvents, groupEvents reuse.Lists[outbox.AcceptedEvent]
 
 	mu      sync.Mutex
 	stopped bool
@@ -456,8 +457,7 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of *parts) ([]event.
 	s.logged = p.opts.Groups.LogTime()
 	ctx, cancel := s.extend(ctx)
 	defer cancel()
-	events := p.events.Get()
-	q, err := p.match(s, level, *events)
+	q, err := p.match(s, level)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -471,7 +471,7 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of *parts) ([]event.
 	if err := p.commit(ctx, q, level); err != nil {
 		return nil, 0, err
 	}
-	p.reuseEvents(events, q.propose.events) // not after an error, when they may still be proposed
+	p.requestEvents.Put(q.propose.events) // not after an error, when they may still be proposed
 	for i, first := range q.repeats {
 		q.receipts[i].Deliveries = q.receipts[first].Deliveries
 	}

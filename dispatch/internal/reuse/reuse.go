@@ -7,6 +7,9 @@ import "sync"
 // MaxItems is the largest capacity of a slice that is used again.
 const MaxItems = 4096
 
+// maxExcess is how many times the room that was asked for a slice of Lists may have.
+const maxExcess = 4
+
 // Pool is a sync.Pool of one type. The zero value is ready.
 type Pool[T any] struct{ pool sync.Pool }
 
@@ -29,3 +32,18 @@ func Emptied[S ~[]T, T any](s S) S {
 	clear(s)
 	return s[:0]
 }
+
+// Lists is a pool of slices. The zero value is ready.
+type Lists[T any] struct{ pool Pool[[]T] }
+
+// Get returns an empty slice with room for n items. It is never far larger, or many small
+// users could each hold what a large one has left.
+func (l *Lists[T]) Get(n int) []T {
+	if s := *l.pool.Get(); n <= cap(s) && cap(s) <= maxExcess*n {
+		return s
+	}
+	return make([]T, 0, n)
+}
+
+// Put takes a slice back.
+func (l *Lists[T]) Put(s []T) { l.pool.Put(new(Emptied(s))) }
