@@ -47,7 +47,7 @@ func (x *idleLanes) keep(l *lane, now time.Time) {
 	}
 	// What else still refers to l can only give it a turn in vain when it returns.
 	kept := l
-	if l.ticket.Queued() || l.trial.waits || l.recovery.recorded < l.recovery.postponed || l.settings.profile.Pulls() {
+	if l.ticket.Queued() || l.trial.waits || l.recovery.recorded < l.recovery.postponed {
 		kept = new(lane)
 	}
 	*kept = lane{key: l.key, settings: l.settings, receiver: l.receiver, limiter: l.limiter, answered: l.answered, batches: l.batches}

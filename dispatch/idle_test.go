@@ -95,7 +95,6 @@ func TestIdleLanes_reuse(t *testing.T) {
 		"waits for a slot":     func(l *lane) { l.await(&slotPool{}) },
 		"waits for a trial":    func(l *lane) { l.trial.waits = true },
 		"has retries underway": func(l *lane) { l.recovery.postponed++ },
-		"is polled":            func(l *lane) { l.settings.profile.pulls = true },
 	} {
 		x, l := newIdleLanes(1<<20), &lane{account: &account{}, answered: time.Now(), queue: make([]outbox.Delivery, 1)[1:]}
 		change(l)
