@@ -1,9 +1,10 @@
 package outbox
 
 import (
+	"slices"
+
 	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/event"
-	"slices"
 )
 
 // The kinds of a Result. They are part of the format of answers.

@@ -48,14 +48,12 @@ func response(body string) string {
 
 type testPool = Pool[string, int]
 
-// inPool fails if a goroutine outlives the pool.
-func inPool(t *testing.T, f func(t *testing.T, p *testPool)) {
+// newPool is for a bubble, which fails if a goroutine outlives the pool.
+func newPool(t *testing.T) *testPool {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		p := New[string, int](Options{MaxConnections: 1000, MaxResting: 1000})
-		defer p.Close()
-		f(t, p)
-	})
+	p := New[string, int](Options{MaxConnections: 1000, MaxResting: 1000})
+	t.Cleanup(p.Close)
+	return p
 }
 
 // visit sends a request, and returns who spoke it.
@@ -89,7 +87,8 @@ func spares(p *testPool) int {
 // Hosts that take turns keep their connections and share one speaker. A busy one keeps its own.
 func TestSpeaker_moves(t *testing.T) {
 	t.Parallel()
-	inPool(t, func(t *testing.T, p *testPool) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPool(t)
 		a, b := &server{name: "a"}, &server{name: "b"}
 		only := a.visit(t, p)
 		for _, s := range []*server{b, a, b, a, a} {
@@ -106,7 +105,8 @@ func TestSpeaker_moves(t *testing.T) {
 // INV connpool-speaker-carries-nothing.
 func TestSpeaker_carriesNothing(t *testing.T) {
 	t.Parallel()
-	inPool(t, func(t *testing.T, p *testPool) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPool(t)
 		liar, other := &server{name: "liar", extra: response("forged")}, &server{name: "other"}
 		for range 20 {
 			if time.Sleep(busyIdle); liar.visit(t, p) == other.visit(t, p) {
@@ -122,7 +122,8 @@ func TestSpeaker_carriesNothing(t *testing.T) {
 // A parked connection that its host has closed gets no request, and is closed without one.
 func TestSpeaker_closedWhileParked(t *testing.T) {
 	t.Parallel()
-	inPool(t, func(t *testing.T, p *testPool) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPool(t)
 		gone, stays := &server{name: "gone"}, &server{name: "stays"}
 		stays.visit(t, p)
 		gone.visit(t, p)
@@ -142,7 +143,8 @@ func TestSpeaker_closedWhileParked(t *testing.T) {
 func TestSpeaker_sparesBounded(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{maxSpareSpeakers, maxSpareSpeakers + 1} {
-		inPool(t, func(t *testing.T, p *testPool) {
+		synctest.Test(t, func(t *testing.T) {
+			p := newPool(t)
 			s := &server{name: "slow", takes: time.Second}
 			var all sync.WaitGroup
 			for range n {
