@@ -57,7 +57,7 @@ LONG_PATTERN  = ^$(subst /,$$/^,$(subst $(space),$$|^,$(strip $(LONG))))$$
 # Naming the packages saves linking the tests of all others.
 LONG_PACKAGES = $(sort $(dir $(shell grep -rlw --include='*_test.go' $(foreach t,$(LONG),-e 'func $(firstword $(subst /, ,$(t)))') ./*/)))
 
-.PHONY: help build install dist image binaries bin/share run cluster test test-vet test-nodes test-go test-long test-full test-more interop browser kube screenshots race sim sim-books chaos chaos-smoke drills mutants figures fuzz bench bench-check cover lint generate
+.PHONY: help build install dist image binaries bin/share run cluster test test-vet test-nodes test-go test-long test-full test-more interop browser kube screenshots race sim sim-books chaos chaos-smoke drills mutants soak figures fuzz bench bench-check cover lint generate
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-11s %s\n", $$1, $$2}' Makefile
 build: ## build bin/belfry
@@ -126,6 +126,8 @@ drills: ## what operators do and machines suffer, acted out on real processes un
 mutants: ## bugs on purpose, each of which a checker must find
 	go build -o bin/chaos ./chaos/cmd/chaos
 	bin/chaos mutants $(MUTANTS)
+soak: ## three nodes with small limits under load for SOAK=20m; fails if memory, goroutines, descriptors or disk still grow in the second half
+	go test -tags chaos -run Soak -count=1 -v -timeout 0 ./cmd/internal/bench -soak $(or $(SOAK),20m)
 figures: ## real processes, killed under load; prints the figures of BENCH.md
 	go test -tags chaos -run Chaos -count=1 -v -timeout 60m ./chaos
 fuzz: ## every fuzz target for FUZZTIME=10s
