@@ -149,6 +149,8 @@ func (o *Options) Validate() error {
 		return errors.New("--pull cannot be combined with --hosts or --highest")
 	case o.Fleet.Hosts == 0:
 		return nil
+	case o.Fleet.Outage > 0 && (o.Highest || o.Reference != nil):
+		return errors.New("--outage cannot be combined with --highest, or with --reference, which does not retry")
 	case o.Accounts != o.Fleet.Hosts || o.Destinations != 1:
 		return errors.New("--hosts creates an account with one endpoint for each host: omit --accounts and --destinations")
 	}
@@ -163,6 +165,9 @@ func (o *Options) plan() plan {
 	}
 	if o.Highest || o.Fleet.Hosts > 0 {
 		p.leadIn = min(o.Duration/2, maxLeadIn)
+	}
+	if p.outage = o.Fleet.Outage; p.outage > 0 {
+		p.length = p.outage + maxRecovery
 	}
 	return p
 }

@@ -20,6 +20,7 @@ var (
 	firstRate     = flag.Int("from", 1600, "the rate at which a search begins")
 	knownHighest  = flag.Int("highest", 0, "the rate that the overload doubles; 0: search for it")
 	overloadPosts = flag.Int("posts", 5000, "the most posts that wait for an answer in an overload; beyond them the rate falls")
+	lastingFor    = flag.Duration("lasting", 2*time.Minute, "how long a round of Figures_lasting is")
 	overloadFor   = flag.Duration("overload", time.Minute, "how long the overload lasts")
 )
 
@@ -176,5 +177,45 @@ func TestFigures_hosts(t *testing.T) {
 		usual, resumed, many := all[0], all[1], all[2]
 		price := (cpuOf(resumed) - cpuOf(usual)) * 100 / (resumed.HandshakesPer100 - usual.HandshakesPer100)
 		fmt.Printf("ten times the hosts cost %.0f µs more per event; a resumed handshake costs %.0f µs (%s)\n", cpuOf(many)-cpuOf(usual), price, aim(cpuOf(many)-cpuOf(usual) <= price))
+	}
+}
+
+// TestFigures_outage has a third of the hosts hang for a minute, on a node with 1 GiB.
+func TestFigures_outage(t *testing.T) {
+	t.Setenv("GOMEMLIMIT", "1GiB")
+	f := UsualFleet(*fleetHosts)
+	f.Outage = time.Minute
+	o := openFleet(t, 1, f, false)
+	o.Rounds = 1
+	r := measure(t, o).Belfry
+	writeOutages(os.Stdout, r)
+	got := r.Rounds[0].Outage
+	fmt.Printf("%.0f MiB; a p99 under a second: %s\n", r.OwnMiB, aim(max(got.During.P99, got.Draining.P99) < milliseconds(arrivalLimit)))
+}
+
+// TestFigures_lasting compares five rounds of two minutes. Each subject has new processes for each, and the
+// machine to itself: the retries and idle connections of one would count for the tail of the other.
+func TestFigures_lasting(t *testing.T) {
+	if *rival == "" {
+		t.Skip("it compares two builds: name the other with -rival")
+	}
+	const runs = 5
+	own := builtBinary(t)
+	defer func() { *binary = own }()
+	for _, c := range []struct{ nodes, rate int }{{1, 1500}, {3, usualRate}} {
+		t.Run(fmt.Sprint("nodes=", c.nodes), func(t *testing.T) {
+			var rounds [2][]Round
+			for i := range 2 * runs {
+				t.Run(fmt.Sprint(i), func(t *testing.T) {
+					*binary = [...]string{own, *rival}[i%2]
+					o := openFleet(t, c.nodes, UsualFleet(*fleetHosts), false)
+					o.Rate, o.Duration, o.Rounds = c.rate, *lastingFor, 1
+					rounds[i%2] = append(rounds[i%2], measure(t, o).Belfry.Round)
+				})
+			}
+			b, base := resultOf(rounds[0], rounds[0]), resultOf(rounds[1], rounds[1])
+			b.Rounds, base.Rounds = rounds[0], rounds[1]
+			writeTable(os.Stdout, "BELFRY", b, other(), base, b.over(base))
+		})
 	}
 }

@@ -41,10 +41,16 @@ var (
 // open starts nodes, and returns how to measure them. What l leaves out is as usual.
 func open(t *testing.T, nodes int, l Load, flags ...string) (*process.Cluster, Options) {
 	t.Helper()
+	return openBinary(t, builtBinary(t), nodes, l, flags...)
+}
+
+// builtBinary returns -binary, or else builds this checkout.
+func builtBinary(t *testing.T) string {
+	t.Helper()
 	if *binary == "" {
 		*binary = must(belfry.Path(t.Context()))
 	}
-	return openBinary(t, *binary, nodes, l, flags...)
+	return *binary
 }
 
 func openBinary(t *testing.T, binary string, nodes int, l Load, flags ...string) (*process.Cluster, Options) {

@@ -37,6 +37,9 @@ type Fleet struct {
 	// Of 100 hosts, FailingShare return 503 and HangingShare never respond.
 	FailingShare int `json:"failingShare"`
 	HangingShare int `json:"hangingShare"`
+	// OutageShare more of them hang for Outage in each round; 0: there is none.
+	Outage      time.Duration `json:"outageNs,omitempty"`
+	OutageShare int           `json:"outageShare,omitempty"`
 	// Skew gives the n-th host 1/n^Skew of the events of the first.
 	Skew float64 `json:"skew"`
 }
@@ -45,7 +48,7 @@ type Fleet struct {
 func UsualFleet(hosts int) Fleet {
 	return Fleet{
 		Hosts: hosts, TLS: []string{tlsECDSA}, HTTP: []string{http1}, KeepAlive: []time.Duration{75 * time.Second},
-		Answer: 300 * time.Millisecond, FailingShare: 3, HangingShare: 2,
+		Answer: 300 * time.Millisecond, FailingShare: 3, HangingShare: 2, OutageShare: 33,
 	}
 }
 
@@ -72,6 +75,10 @@ func (f Fleet) validate() error {
 		return fmt.Errorf("--answer must be between 0s and %s, got %s", MaxAnswer, f.Answer)
 	case min(f.FailingShare, f.HangingShare) < 0 || f.FailingShare > 99-f.HangingShare:
 		return errors.New("--failing-share and --hanging-share must be at least 0, and together at most 99")
+	case f.Outage < 0 || f.Outage > MaxOutage:
+		return fmt.Errorf("--outage must be between 0s and %s, got %s", MaxOutage, f.Outage)
+	case f.Outage > 0 && (f.OutageShare < 1 || f.OutageShare > 99-f.HangingShare-f.FailingShare):
+		return errors.New("--outage-share must be at least 1, and with --failing-share and --hanging-share at most 99")
 	case !(f.Skew >= 0 && f.Skew <= MaxSkew):
 		return fmt.Errorf("--skew must be between 0 and %d, got %v", MaxSkew, f.Skew)
 	}
@@ -105,6 +112,8 @@ func (f Fleet) path(host int) string {
 		return hangPath
 	case place >= 100-f.HangingShare-f.FailingShare:
 		return failPath
+	case f.Outage > 0 && place >= 100-f.HangingShare-f.FailingShare-f.OutageShare:
+		return providerPath
 	}
 	return healthyPath
 }

@@ -215,6 +215,10 @@ func TestValidate_fleet(t *testing.T) {
 		{"--accounts", func(o *Options) { o.Accounts = 1 }},
 		{"--ordering", func(o *Options) { o.Ordering = "KEY" }},
 		{"--confirm", func(o *Options) { o.Confirm = -1 }},
+		{"", func(o *Options) { o.Fleet.Outage, o.Fleet.FailingShare, o.Fleet.OutageShare = MaxOutage, 0, 97 }},
+		{"--outage must", func(o *Options) { o.Fleet.Outage = MaxOutage + 1 }},
+		{"--outage-share", func(o *Options) { o.Fleet.Outage, o.Fleet.OutageShare = 1, 1 }},
+		{"--highest", func(o *Options) { o.Fleet.Outage, o.Highest = 1, true }},
 		{"--pull", func(o *Options) { o.Pull = true }},
 	} {
 		f := UsualFleet(MaxHosts)

@@ -23,6 +23,7 @@ type ledger struct {
 	leadIn               time.Duration        // what is sent before it counts in the sums only
 	expects              func(event int) bool // nil: all
 	earlier              *ledger              // takes its own late arrivals; nil: they count as repeated
+	outage               *outage              // nil: none
 
 	mu       sync.Mutex
 	requests []request
@@ -62,7 +63,7 @@ func (l *ledger) begin(rate int, d time.Duration) (n int, wait time.Duration, ok
 	l.requests = append(l.requests, request{sent: due})
 	l.arrivals = append(l.arrivals, make([]time.Duration, l.batch*l.fanOut)...)
 	for i := 0; l.expects != nil && i < l.batch*l.fanOut; i++ {
-		if !l.expects(l.first + n*l.batch + i/l.fanOut) {
+		if !l.expects(l.eventOf(n, i)) {
 			l.arrivalsOf(n)[i] = unexpected
 		}
 	}
@@ -162,6 +163,22 @@ func (l *ledger) counted() (events int) {
 	return events
 }
 
+// each calls f for the deliveries of accepted events, with their entry in arrivals.
+func (l *ledger) each(f func(event int, sent, arrived time.Duration)) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for n, q := range l.requests {
+		for i, at := range l.arrivalsOf(n) {
+			if q.accepted {
+				f(l.eventOf(n, i), q.sent, at)
+			}
+		}
+	}
+}
+
+// eventOf returns the number of the event that the i-th delivery of request n belongs to.
+func (l *ledger) eventOf(n, i int) int { return l.first + n*l.batch + i/l.fanOut }
+
 func (l *ledger) round() Round {
 	counted := l.counted()
 	l.mu.Lock()
@@ -175,12 +192,12 @@ func (l *ledger) round() Round {
 		if r.Accepted += l.batch; q.sent >= l.leadIn {
 			answers = append(answers, q.answered-q.sent)
 		}
-		for _, at := range l.arrivalsOf(n) {
+		for i, at := range l.arrivalsOf(n) {
 			if at <= 0 {
 				continue
 			}
 			r.Delivered++
-			if r.BySecond[at/time.Second]++; q.sent >= l.leadIn {
+			if r.BySecond[at/time.Second]++; q.sent >= l.leadIn && l.outage.spares(l.eventOf(n, i)) {
 				arrivals = append(arrivals, at-q.sent)
 			}
 		}

@@ -19,6 +19,8 @@ import (
 
 const (
 	healthyPath, failPath, hangPath = "/0", "/fail", "/hang"
+	// providerPath is healthy, except in an outage.
+	providerPath = "/provider"
 	// maxBody is above every request that a node takes or makes.
 	maxBody = 64 << 20
 )
@@ -88,9 +90,15 @@ func (r *receiver) count(l *ledger) { r.ledger.Store(l) }
 
 // ServeHTTP is every webhook.
 func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
-	status := r.read(req)
+	path := req.URL.Path
+	if l := r.ledger.Load(); path == providerPath {
+		if path = healthyPath; l != nil && l.outage.covers(l.now()) {
+			path = hangPath
+		}
+	}
+	status := r.read(req, path)
 	switch {
-	case req.URL.Path == hangPath:
+	case path == hangPath:
 		<-req.Context().Done()
 	case status == http.StatusOK && r.answer > 0:
 		pause(req.Context(), answerTime(r.answer))
@@ -99,15 +107,15 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 }
 
 // read counts the events of a request to a healthy webhook, and returns the status to respond with.
-func (r *receiver) read(req *http.Request) int {
+func (r *receiver) read(req *http.Request, path string) int {
 	body := r.buffers.Get().(*bytes.Buffer)
 	defer r.buffers.Put(body)
 	body.Reset()
 	_, failed := body.ReadFrom(io.LimitReader(req.Body, maxBody))
-	if req.URL.Path == hangPath || req.URL.Path == failPath {
+	if path == hangPath || path == failPath {
 		return http.StatusServiceUnavailable
 	}
-	webhook, err := strconv.Atoi(strings.TrimPrefix(req.URL.Path, "/"))
+	webhook, err := strconv.Atoi(strings.TrimPrefix(path, "/"))
 	l := r.ledger.Load()
 	if failed != nil || err != nil || l == nil {
 		return http.StatusBadRequest

@@ -82,6 +82,8 @@ type Round struct {
 	// BySecond has the deliveries of each second, and DrainSeconds is from the last answer to the last of them.
 	BySecond     []int   `json:"deliveriesBySecond,omitempty"`
 	DrainSeconds float64 `json:"drainSeconds,omitempty"`
+	// Outage is nil without Fleet.Outage. Its hosts count as Delivered or Lost, but not for times and rates.
+	Outage *Outage `json:"outage,omitempty"`
 
 	// HandshakesPer100 includes ResumedPer100.
 	HandshakesPer100 float64 `json:"handshakesPer100Events,omitempty"`
@@ -231,6 +233,7 @@ func (r *Report) Lost() int {
 func (r *Report) Table(w io.Writer) {
 	writeSteps(w, "belfry", r.Belfry)
 	writeSteps(w, "the reference", r.Reference)
+	writeOutages(w, r.Belfry)
 	writeTable(w, "BELFRY", r.Belfry, "REFERENCE", r.Reference, r.Ratio)
 	if r.Pull != nil {
 		fmt.Fprint(w, "\nwith polls: ")

@@ -25,8 +25,9 @@ const (
 type plan struct {
 	rate           int
 	leadIn, length time.Duration
-	step           bool // of a search
-	confirmation   bool // a long step
+	outage         time.Duration // after the lead-in; the round then ends when its backlog has drained
+	step           bool          // of a search
+	confirmation   bool          // a long step
 }
 
 // body is a request with the events from first on. With hosts, each names the account of its host.
@@ -69,9 +70,13 @@ func (b *bench) round(ctx context.Context, s *subject, p plan) (Round, error) {
 	before, patience := s.sample(ctx), b.Patience
 	l := newLedger(b.next, b.Batch, b.FanOut)
 	if l.leadIn = p.leadIn; b.Fleet.Hosts > 0 {
-		l.expects = func(event int) bool { return b.Fleet.path(b.traffic.host(event)) == healthyPath }
+		l.expects = func(event int) bool { return b.Fleet.path(b.traffic.host(event)) == healthyPath || b.provides(event) }
 	}
 	posting, stop := context.WithCancel(ctx)
+	if p.outage > 0 {
+		l.outage = &outage{from: p.leadIn, to: p.leadIn + p.outage, hits: b.provides}
+		go l.outage.await(posting, l, stop)
+	}
 	if p.step {
 		l.earlier, patience = b.receiver.ledger.Load(), min(patience, stepPatience)
 		go judge(posting, l, p, stop)
@@ -93,6 +98,9 @@ func (b *bench) round(ctx context.Context, s *subject, p plan) (Round, error) {
 	r := l.round()
 	b.next += len(l.requests) * b.Batch
 	r.use(before, s.sample(ctx), l.counted())
+	if l.outage != nil {
+		r.Outage = l.outage.result(l)
+	}
 	if p.step {
 		r.Rate, r.Confirmation, r.Failure = p.rate, p.confirmation, l.verdict(p)
 	}
@@ -109,6 +117,9 @@ func (b *bench) round(ctx context.Context, s *subject, p plan) (Round, error) {
 	}
 	return r, nil
 }
+
+// provides reports whether an event is for a host of the provider that has the outage.
+func (b *bench) provides(event int) bool { return b.Fleet.path(b.traffic.host(event)) == providerPath }
 
 // postFor is one connection. When posting ends, the request under way still gets its answer.
 func (b *bench) postFor(ctx, posting context.Context, l *ledger, url string, p plan) {

@@ -39,13 +39,21 @@ func benchCommand(o *Options) *cobra.Command {
 			"and some hosts fail or hang. Only healthy hosts count. The key also requires admin:events, and the\n" +
 			"defaults become --rate 1000 --batch 10 --event-ids --connections 256 --bucket 0 --window 0.\n\n" +
 			"Exits with 1 if a delivery was lost.",
-		Example: "  belfry bench --hosts 2000 --highest --reference\n" +
+		Example: "  belfry bench --hosts 2000 --highest --reference\n  belfry bench --hosts 2000 --outage 1m\n" +
 			"  belfry bench --hosts 2000 --tls ecdsa,rsa --http 1.1,2 --keep-alive 5s,75s --skew 1\n" +
 			"  belfry bench --connections 64 --spread --reference\n  belfry bench --rate 200 --hanging 1000 --listen 10.0.0.9:9000",
 		Args: noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if !cmd.Flags().Changed("fan-out") {
 				b.FanOut = b.Destinations
+			}
+			if reference {
+				b.Reference = func(ctx context.Context, w bench.Webhooks) (*bench.Processes, error) {
+					return startReference(ctx, o, dir, w)
+				}
+			}
+			if b.Fleet.Outage > 0 && !cmd.Flags().Changed("rounds") {
+				b.Rounds = 1
 			}
 			if err := cmp.Or(fleetDefaults(cmd.Flags(), &b.Load), b.Validate()); err != nil {
 				return usageError{err}
@@ -63,11 +71,6 @@ func benchCommand(o *Options) *cobra.Command {
 				return err
 			}
 			b.URL, b.Key, b.RootCAs, b.Progress = r.node(o), r.used.Key, r.used.RootCAs, o.progress
-			if reference {
-				b.Reference = func(ctx context.Context, w bench.Webhooks) (*bench.Processes, error) {
-					return startReference(ctx, o, dir, w)
-				}
-			}
 			report, err := bench.Run(cmd.Context(), b)
 			if o.progress(""); report == nil {
 				return err
@@ -102,6 +105,8 @@ func benchCommand(o *Options) *cobra.Command {
 	f.DurationVar(&b.Fleet.Answer, "answer", usual.Answer, "median response time of the hosts; the p99 is four times as long")
 	f.IntVar(&b.Fleet.FailingShare, "failing-share", usual.FailingShare, "`PERCENT` of the hosts that return 503")
 	f.IntVar(&b.Fleet.HangingShare, "hanging-share", usual.HangingShare, "`PERCENT` of the hosts that never respond")
+	f.DurationVar(&b.Fleet.Outage, "outage", 0, "how long a part of the hosts hangs, all at once; one round then lasts until their backlog has drained")
+	f.IntVar(&b.Fleet.OutageShare, "outage-share", usual.OutageShare, "`PERCENT` of the hosts that --outage affects")
 	f.Float64Var(&b.Fleet.Skew, "skew", 0, "Zipf `EXPONENT` of the traffic: with 1, the nth host gets 1/n of the events of the first (default: even)")
 	f.StringVar(&issuer, "issuer", "", "PEM `FILE` with the certificate and key of a CA in the nodes' --webhook-ca, to sign the hosts' certificates (default: a temporary CA in the profiles)")
 	f.BoolVar(&b.Highest, "highest", false, "find the highest rate with no refusals and a p99 under 1s, starting at --rate")
@@ -124,13 +129,16 @@ func benchCommand(o *Options) *cobra.Command {
 // fleetDefaults gives the flags that were not set the values of a load with --hosts.
 func fleetDefaults(f *pflag.FlagSet, l *bench.Load) error {
 	if l.Fleet.Hosts == 0 {
-		for _, name := range []string{"tls", "http", "keep-alive", "answer", "failing-share", "hanging-share", "skew", "issuer"} {
+		for _, name := range []string{"tls", "http", "keep-alive", "answer", "failing-share", "hanging-share", "outage", "outage-share", "skew", "issuer"} {
 			if f.Changed(name) {
 				return fmt.Errorf("--%s requires --hosts", name)
 			}
 		}
 		l.Fleet = bench.Fleet{}
 		return nil
+	}
+	if f.Changed("outage-share") && l.Fleet.Outage == 0 {
+		return errors.New("--outage-share requires --outage")
 	}
 	usual := l.Fleet.Load()
 	for name, v := range map[string][2]*int{
