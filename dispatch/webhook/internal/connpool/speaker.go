@@ -37,6 +37,7 @@ type speaker struct {
 
 	left, joined chan struct{}
 	closed       chan struct{}
+	closing      sync.Once
 }
 
 // Read implements net.Conn. Between two connections it waits.
@@ -58,9 +59,9 @@ func (s *speaker) Read(p []byte) (int, error) {
 // Write implements net.Conn.
 func (s *speaker) Write(p []byte) (int, error) { return s.line.Load().Write(p) }
 
-// Close implements net.Conn. net/http calls it once.
+// Close implements net.Conn. After a 101 it is called twice: the body of that response is the connection.
 func (s *speaker) Close() error {
-	close(s.closed)
+	s.closing.Do(func() { close(s.closed) })
 	if l := s.line.Load(); l != nil {
 		return l.Close()
 	}

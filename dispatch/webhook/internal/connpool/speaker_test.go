@@ -140,6 +140,23 @@ func TestSpeaker_closedWhileParked(t *testing.T) {
 	})
 }
 
+// After a 101, both the response's body and the client may close the speaker.
+func TestSpeaker_closedTwice(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		p := newPool(t)
+		c, _, err := p.Get(t.Context(), Request[string, int]{Source: &server{}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.speaker.Close()
+		synctest.Wait()
+		if c.Done(IdleTimeout, Rejected); p.Stats().Open != 0 || spares(p) != 0 {
+			t.Errorf("%+v, %d spares", p.Stats(), spares(p))
+		}
+	})
+}
+
 func TestSpeaker_sparesBounded(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{maxSpareSpeakers, maxSpareSpeakers + 1} {
