@@ -140,6 +140,7 @@ func check(t *testing.T, name string, got figures, ratioTolerance float64) {
 		must(0, os.WriteFile(keptFile, append(must(json.MarshalIndent(kept, "", "  ")), '\n'), 0o644))
 	}
 	want, ok := kept[name]
+	t.Logf("%+v", got)
 	above := func(got, want, tolerance float64) bool { return got > want*(1+tolerance) }
 	if !ok || got.Ratio < want.Ratio*(1-ratioTolerance) || above(got.Allocations, want.Allocations, tolerance) || above(got.Bytes, want.Bytes, tolerance) ||
 		above(got.CPU, want.CPU, ratioTolerance) || above(got.Memory, want.Memory, ratioTolerance) || above(got.Handshakes, want.Handshakes, ratioTolerance) ||
