@@ -142,7 +142,7 @@ type Sender struct {
 	unpacker   *unpack.Unpacker
 	targets    *cache.Expiring[string, *target]
 	watches    reuse.Pool[watch]
-	headers    sync.Pool // of empty http.Header
+	headers    sync.Pool // of empty http.Header; a map needs no pointer to it, as in reuse.Pool
 
 	// life ends with Close; token requests, which no single attempt owns, end
 	// with it. Those that use up a refresh token end with ends, closeGrace later.

@@ -79,9 +79,9 @@ func (o *outage) result(l *ledger) *Outage {
 	return &Outage{During: latencyOf(during), Draining: latencyOf(draining), Backlog: size, DrainSeconds: (drainedAt - o.to).Seconds(), Drained: drained}
 }
 
-// writeOutages writes those of the rounds of res, which may be nil.
+// writeOutages writes those of the rounds of res.
 func writeOutages(w io.Writer, res *Result) {
-	for i := 0; res != nil && i < len(res.Rounds) && res.Rounds[i].Outage != nil; i++ {
+	for i := 0; i < len(res.Rounds) && res.Rounds[i].Outage != nil; i++ {
 		o, end := res.Rounds[i].Outage, "drained"
 		if !o.Drained {
 			end = "did not drain"
