@@ -3,7 +3,7 @@
 GOLANGCI_LINT_VERSION = v2.15.0
 GOVULNCHECK_VERSION   = v1.9.0
 
-VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
+VERSION  ?= $(shell deploy/package/version.sh)
 PORT     ?= 8600
 FUZZTIME ?= 10s
 SEEDS    ?= 20
@@ -24,7 +24,8 @@ export CGO_ENABLED = 0
 export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
 GO_BUILD  = go build -ldflags '-X main.version=$(VERSION)'
 GO_TEST   = GOGC=300 go test -vet=off -shuffle=on -timeout 10m
-GENERATED = docs/configuration.md
+CHART     = deploy/kubernetes/Chart.yaml
+GENERATED = docs/configuration.md $(CHART)
 # Packages whose tests run whole nodes in real time.
 NODES     = cmd/internal/node cmd/belfry
 
@@ -64,7 +65,7 @@ build: ## build bin/belfry
 	$(GO_BUILD) -o bin/belfry ./cmd/belfry
 install: build bin/share ## install the binary, man pages, completions and a systemd unit (PREFIX=/usr/local, DESTDIR=)
 	deploy/package/install.sh bin/belfry bin/share "$(DESTDIR)" "$(PREFIX)"
-dist: binaries bin/share ## archives, .deb and .rpm for linux (ARCHS="amd64 arm64") and their checksums, in DIST=dist
+dist: binaries bin/share ## archives, .deb and .rpm for linux (ARCHS="amd64 arm64"), the Helm chart and their checksums, in DIST=dist
 	deploy/package/dist.sh $(VERSION) bin/share "$(DIST)" $(ARCHS)
 image: binaries ## an OCI image for the same platforms, DIST/belfry_VERSION_image.tar
 	go -C deploy/tools run ./image -version $(VERSION) -out "$(abspath $(DIST))/belfry_$(VERSION)_image.tar" $(foreach a,$(ARCHS),$(a)="$(abspath $(DIST))/bin/$(a)/belfry")
@@ -141,6 +142,7 @@ cover: ## coverage of the tests, in cover/index.html
 	mkdir -p cover && go test -coverpkg=./... -coverprofile=cover/all ./... && go tool cover -html=cover/all -o cover/index.html && go tool cover -func=cover/all | tail -1
 generate: ## write the generated files again
 	go generate ./...
+	sed -E "s/^(version|appVersion): .*/\1: $$(cat cmd/belfry/VERSION)/" $(CHART) > $(CHART).new && mv $(CHART).new $(CHART)
 lint: $(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION) $(TOOLS)/govulncheck-$(GOVULNCHECK_VERSION) ## linters, vet for darwin, tidy go.mod, generated files, known vulnerabilities
 	go mod tidy -diff && go -C deploy/tools mod tidy -diff && go -C deploy/tools vet -tags kube ./...
 	sha256sum $(GENERATED) > $(TOOLS)/generated && $(MAKE) generate && sha256sum --check --quiet $(TOOLS)/generated

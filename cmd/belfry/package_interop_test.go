@@ -31,6 +31,10 @@ func TestInterop_package(t *testing.T) {
 	sums := exec.Command("sha256sum", "--check", "--strict", "SHA256SUMS")
 	sums.Dir = dist
 	command(t, sums)
+	chart := command(t, exec.Command("tar", "-xzOf", filepath.Join(dist, "belfry-v1.2.3-4-gabcdef.tgz"), "belfry/Chart.yaml"))
+	if !strings.Contains(chart, "\nversion: \"v1.2.3-4-gabcdef\"\nappVersion: \"v1.2.3-4-gabcdef\"\n") {
+		t.Errorf("the chart has another version than the packages:\n%s", chart)
+	}
 
 	root := scratch(t)
 	if os.Getuid() == 0 {

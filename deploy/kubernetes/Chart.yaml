@@ -2,7 +2,8 @@ apiVersion: v2
 name: belfry
 description: Event subscriptions and webhook delivery
 type: application
-version: 0.2.0
-appVersion: dev # the image's tag, unless image.tag says another
+# "make generate" copies both from cmd/belfry/VERSION. appVersion is the image's default tag.
+version: 0.5.0-dev
+appVersion: 0.5.0-dev
 home: https://example.com/belfry
 kubeVersion: ">=1.27.0-0"

@@ -120,21 +120,26 @@ func TestChart_ownSecrets(t *testing.T) {
 
 func TestChart_image(t *testing.T) {
 	t.Parallel()
+	file, err := os.ReadFile("../../../cmd/belfry/VERSION")
+	if err != nil {
+		t.Fatal(err)
+	}
+	version := strings.TrimSpace(string(file))
 	digest := "sha256:" + strings.Repeat("0a", 32)
 	for _, tt := range []struct {
 		values       map[string]any
 		image, label string
 	}{
-		{map[string]any{}, "belfry:dev", "dev"},
+		{map[string]any{}, "belfry:" + version, version},
 		{map[string]any{"repository": "r.example:5000/b", "tag": "v1.2.3"}, "r.example:5000/b:v1.2.3", "v1.2.3"},
 		{map[string]any{"tag": 20260131.0}, "belfry:20260131", "20260131"},
 		{map[string]any{"tag": int64(7)}, "belfry:7", "7"},
 		{map[string]any{"tag": strings.Repeat("a", 62) + "-b"}, "belfry:" + strings.Repeat("a", 62) + "-b", strings.Repeat("a", 62)},
-		{map[string]any{"digest": digest}, "belfry@" + digest, "dev"},
+		{map[string]any{"digest": digest}, "belfry@" + digest, version},
 		{map[string]any{"tag": "v1", "digest": digest}, "belfry:v1@" + digest, "v1"},
 		{map[string]any{"tag": "v1@" + digest}, "belfry:v1@" + digest, "v1"},
 		{map[string]any{"tag": digest}, "belfry@" + digest, "sha256_" + strings.Repeat("0a", 28)},
-		{map[string]any{"repository": "b@" + digest}, "b@" + digest, "dev"},
+		{map[string]any{"repository": "b@" + digest}, "b@" + digest, version},
 	} {
 		set := render(t, map[string]any{"image": tt.values}).set
 		if image, label := set.Spec.Template.Spec.Containers[0].Image, set.Labels["app.kubernetes.io/version"]; image != tt.image || label != tt.label {
