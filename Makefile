@@ -28,6 +28,9 @@ CHART     = deploy/kubernetes/Chart.yaml
 GENERATED = docs/configuration.md $(CHART)
 # Packages whose tests run whole nodes in real time.
 NODES     = cmd/internal/node cmd/belfry
+# The jobs of "make test", and the folder for their logs.
+TEST_JOBS = test-nodes test-go chaos-smoke
+TEST_LOGS := bin/.test-$(shell date +%Y%m%d-%H%M%S)
 
 # The long tests, as Test or Test/subtest. "make test" skips them and "make test-long" runs
 # them, with one pattern. All other targets and a plain "go test" ignore this list.
@@ -81,7 +84,10 @@ cluster: build ## the same with three nodes (PORT=8600)
 # smoke run mostly wait, so they run beside the other packages.
 test: ## the Go tests except the long ones, and the chaos smoke run; needs only Go (about ten minutes at first)
 	GOGC=300 go list -export ./... > /dev/null
-	$(MAKE) --no-print-directory -j3 test-nodes test-go chaos-smoke
+	@$(MAKE) --no-print-directory -j3 $(TEST_JOBS:%=logged-%) TEST_LOGS=$(TEST_LOGS)
+	@.ci/failures $(TEST_LOGS) $(TEST_JOBS)
+logged-%:
+	@mkdir -p $(TEST_LOGS); { $(MAKE) $* 2>&1 && touch $(TEST_LOGS)/$*.passed; } | tee $(TEST_LOGS)/$*.log
 test-nodes:
 	$(GO_TEST) -skip '$(LONG_PATTERN)' -p 1 $(NODES:%=./%)
 test-go:
