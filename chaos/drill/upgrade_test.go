@@ -19,12 +19,15 @@ import (
 // after the other, under load. In between they work as one cluster with equal
 // states, one goes back, and only the last upgrade raises the feature level.
 func TestDrill_upgrade(t *testing.T) {
-	for _, commit := range []string{ReleasedCommit, "033c351", "59fca5ec"} {
-		t.Run(commit, func(t *testing.T) { upgrade(t, Release(t, commit), commit == "59fca5ec") })
+	for _, r := range []struct {
+		commit string
+		level  uint64
+	}{{ReleasedCommit, 0}, {"033c351", model.LevelTwo}, {"59fca5ec", model.LevelThree}, {"e97434b5", model.LevelFour}} {
+		t.Run(r.commit, func(t *testing.T) { upgrade(t, Release(t, r.commit), r.level) })
 	}
 }
 
-func upgrade(t *testing.T, old string, hasCatalogue bool) {
+func upgrade(t *testing.T, old string, level uint64) {
 	t.Helper()
 	s := New(t)
 	ns := s.clusterOf(old, 3)
@@ -55,16 +58,16 @@ func upgrade(t *testing.T, old string, hasCatalogue bool) {
 	restart(ns[1], "")
 	pause()
 	raised := func() bool { return isRaised(ns) }
-	if raised() {
+	if level < model.FeatureLevel && raised() {
 		t.Error("the level was raised while n3 ran the released build")
 	}
 	billing := client.Channel{Name: "BILLING", Events: []client.EventType{{EventType: model.EventType{Name: "invoice.paid"}}}}
-	if hasCatalogue {
+	if level == model.LevelThree {
 		billing.Name = "INSTAGRAM" // a free name to n3, and built in from level 4
 	}
 	s.Wait("a channel is accepted only if n3 can apply it", func() bool {
 		_, err := s.Client(ns[0]).Catalogue().PutChannel(t.Context(), billing)
-		if hasCatalogue {
+		if level >= model.LevelThree {
 			return err == nil
 		}
 		if err == nil {
@@ -81,6 +84,9 @@ func upgrade(t *testing.T, old string, hasCatalogue bool) {
 	s.Equal(ns...)
 	load.Settled(hook, other)
 
+	if level == model.FeatureLevel {
+		return // the released build knows every command of this one
+	}
 	// Now the released build could not apply what there is: it says so.
 	stranger := s.Node("n4", "--join", ns[0].Peer)
 	stranger.Binary = old

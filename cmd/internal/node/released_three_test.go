@@ -43,26 +43,49 @@ func thirdNow() time.Time { return time.Date(2026, 12, 27, 18, 46, 0, 0, time.UT
 // TestReleased_thirdState: the digests of both state files are those that the release computes.
 func TestReleased_thirdState(t *testing.T) {
 	t.Parallel()
-	dir := releasedNode(t, thirdFolder)
+	releasedState(t, releasedNode(t, thirdFolder),
+		"0d41d4cd4183e4661c2524b9b6174e5e59507e1f4796ae17dfbf0d6472d0cb4c at 43", "1006677c4e6e0ac8ed762106d20cb05f29eb46ae1fe88aacfca1153384ca5327 at 220")
+}
+
+// releasedState opens both state files of a data directory, and checks their digests.
+func releasedState(t *testing.T, dir, configDigest, outboxDigest string) (*fsm.Store, *outbox.Store) {
+	t.Helper()
 	store, err := fsm.Open(fsm.Options{Path: filepath.Join(dir, datadir.ConfigFile)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer store.Close()
+	t.Cleanup(func() { _ = store.Close() })
 	box, err := outbox.Open(outbox.Options{Path: filepath.Join(dir, "outbox.db")})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer box.Close()
+	t.Cleanup(func() { _ = box.Close() })
 	for want, digest := range map[string]func(context.Context) (uint64, [32]byte, error){
-		"0d41d4cd4183e4661c2524b9b6174e5e59507e1f4796ae17dfbf0d6472d0cb4c at 43":  store.DigestAt,
-		"1006677c4e6e0ac8ed762106d20cb05f29eb46ae1fe88aacfca1153384ca5327 at 220": box.DigestAt,
+		configDigest: store.DigestAt,
+		outboxDigest: box.DigestAt,
 	} {
 		index, sum, err := digest(t.Context())
 		if got := fmt.Sprintf("%x at %d", sum, index); err != nil || got != want {
 			t.Errorf("%s, %v; want %s", got, err, want)
 		}
 	}
+	return store, box
+}
+
+// releasedSettings has the settings of a node on a copy of a release's data directory.
+func releasedSettings(t *testing.T, folder string) config.Config {
+	t.Helper()
+	cfg := config.Default()
+	cfg.NodeID, cfg.DataDir, cfg.Bootstrap, cfg.Dev, cfg.ShutdownDelay = "n1", releasedNode(t, folder), true, true, 0
+	cfg.APIAddr, cfg.PeerAddr = dispatchtest.ReserveAddress(t), dispatchtest.ReserveAddress(t)
+	return cfg
+}
+
+func (c *testCluster) awaitLevel(n *testNode) {
+	c.tb.Helper()
+	c.eventually("the node is ready at the level of this build", func() bool {
+		return c.do(n, http.MethodGet, "/readyz", nil).status == http.StatusOK && n.outboxes.Store(0).Level() == model.FeatureLevel
+	})
 }
 
 func TestReleased_thirdHistory(t *testing.T) {
@@ -131,9 +154,7 @@ func TestReleased_thirdNode(t *testing.T) {
 	for _, from := range []string{"directory", "backup"} {
 		t.Run(from, func(t *testing.T) {
 			t.Parallel()
-			cfg := config.Default()
-			cfg.NodeID, cfg.DataDir, cfg.Bootstrap, cfg.Dev, cfg.ShutdownDelay = "n1", releasedNode(t, thirdFolder), true, true, 0
-			cfg.APIAddr, cfg.PeerAddr = dispatchtest.ReserveAddress(t), dispatchtest.ReserveAddress(t)
+			cfg := releasedSettings(t, thirdFolder)
 			if from == "backup" {
 				cfg.MasterKeyFile, cfg.DataDir = filepath.Join(cfg.DataDir, datadir.MasterKeyFile), filepath.Join(t.TempDir(), "n1")
 				got, err := datadir.Restore(datadir.RestoreOptions{
@@ -149,9 +170,7 @@ func TestReleased_thirdNode(t *testing.T) {
 			}
 			n := c.start(cfg)
 			defer c.stop(n)
-			c.eventually("the node is ready at the level of this build", func() bool {
-				return c.do(n, http.MethodGet, "/readyz", nil).status == http.StatusOK && n.outboxes.Store(0).Level() == model.FeatureLevel
-			})
+			c.awaitLevel(n)
 			if from == "directory" {
 				x := c.awaitErasure(n, thirdErasure, erasureDone)
 				if files := c.holding(thirdNumber); x.Events == 0 || len(files) > 0 || n.outboxes.Store(0).Pending() != 7 {

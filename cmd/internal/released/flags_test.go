@@ -103,7 +103,7 @@ func serves(now, before string) bool {
 	if n[1] == "--delivery-slots" && b[4] == "512" {
 		b[4] = n[4] // the machine decides, and gives at least as many where they fit
 	}
-	if n[3] == "BELFRY_HMAC_HEADER" && n[4] == "" {
+	if n[3] == "BELFRY_HMAC_HEADER" && n[4] == "" && b[4] != "" {
 		n[4] = webhook.DefaultHMACHeader // what a node without a name sends, beside X-Hub-Signature
 	}
 	return slices.Equal(n, b)
