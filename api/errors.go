@@ -1,7 +1,6 @@
 package api
 
 import (
-	"encoding/json"
 	"encoding/xml"
 	"errors"
 	"iter"
@@ -238,11 +237,7 @@ func notFoundAs(err, none error) error {
 }
 
 func (r *request) writeJSON(status int, contentType string, v any) {
-	marshal := json.Marshal
-	if status == http.StatusOK && (strings.HasPrefix(r.routePath(), "/events/1/") || strings.HasPrefix(r.routePath(), cataloguePrefix)) {
-		marshal = event.Marshal
-	}
-	b, err := marshal(v)
+	b, err := event.Marshal(v) // without HTML escapes, so that a link can be copied from a terminal
 	if err != nil {
 		r.s.log.Error("cannot encode a response", "requestId", r.id, "route", r.routePath(), "error", err)
 		status, b = http.StatusInternalServerError, []byte(`{}`)

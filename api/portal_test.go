@@ -79,6 +79,7 @@ func TestPortal_create(t *testing.T) {
 	}{
 		{keyAdmin, `{}`, 201, `"scopes":["subscriptions:manage","events:read","events:test","signing:reveal","events:resend"],"expiresAt":"2026-11-23T11:00:00Z"`},
 		{keyFull, `{"expiresInSeconds":604800}`, 201, `"url":"http://example.com/portal/`},
+		{keyAdmin, `{"embedded":true,"theme":"dark"}`, 201, `/open?embedded=true&theme=dark&token=`}, // as curl prints it
 		{keyAdmin, `{"expiresInSeconds":604801}`, 400, "/expiresInSeconds"},
 		{keyAdmin, `{"expiresInSeconds":0}`, 400, "/expiresInSeconds"},
 		{keyAdmin, `{"scopes":[]}`, 400, "at least one"},

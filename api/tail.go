@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"encoding/json"
 	"net/http"
 	"slices"
 	"time"
@@ -115,7 +114,7 @@ func (w *tailWriter) batch(b event.TailBatch) error {
 }
 
 func (w *tailWriter) entry(name string, data any) {
-	b, err := json.Marshal(data)
+	b, err := event.Marshal(data)
 	if err != nil {
 		w.log.Error("cannot encode an entry of a live tail", "requestId", w.r.id, "error", err)
 		return
