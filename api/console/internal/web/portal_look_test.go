@@ -69,6 +69,20 @@ func TestPortal_embedded(t *testing.T) {
 	}
 }
 
+// An embedded page says whose it is.
+func TestPortal_embeddedNamesAccount(t *testing.T) {
+	t.Parallel()
+	api := fakeapi.New().AsCustomer()
+	api.Caller.Portal.Embedded = true
+	for name, want := range map[string]string{"Acme <Ltd>": "Acme &lt;Ltd&gt;", "": api.Caller.AccountID} {
+		api.Caller.Portal.AccountName = name
+		res := consoletest.PortalRequest(t, consoletest.New(t, api), "GET", "/event-catalogue", "Cookie", consoletest.SessionCookie)
+		if !strings.Contains(res.Body.String(), "Account <strong><bdi>"+want+"</bdi>") {
+			t.Errorf("the page does not name %s:\n%s", want, res.Body)
+		}
+	}
+}
+
 // A link's theme wins over the stored one. A session's look does not depend on the address.
 func TestPortal_theme(t *testing.T) {
 	t.Parallel()
