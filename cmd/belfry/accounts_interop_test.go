@@ -15,24 +15,6 @@ import (
 	"example.com/belfry/dispatch/dispatchtest"
 )
 
-// pageCommands are the blocks of a page of the documentation that a reader is to run.
-func pageCommands(t *testing.T, page string) (blocks []string) {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join("../../docs", page))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i, part := range strings.Split(string(text), "```") {
-		if i%2 == 1 {
-			blocks = append(blocks, part)
-		}
-	}
-	return blocks
-}
-
-// refused finds answers that are errors, in either model of the API.
-var refused = regexp.MustCompile(`(?m)^.*("status":[45]\d\d|"requestError"|"key":null|parse error).*$`)
-
 // TestInterop_accountsPage follows docs/accounts.md as a new user does: the node of its
 // first block, then all other commands, in one shell. Each is answered as the page
 // says, and each customer's webhook gets its own events.
@@ -43,6 +25,7 @@ func TestInterop_accountsPage(t *testing.T) {
 			t.Skipf("the page needs %s: install it", tool)
 		}
 	}
+	pageSays(t, "accounts.md", "quickstart.md#start-a-webhook")
 	hook := dispatchtest.New(t, dispatchtest.Options{})
 	port := freeBase(t, 1)
 	api := "127.0.0.1:" + strconv.Itoa(port)
@@ -60,11 +43,10 @@ func TestInterop_accountsPage(t *testing.T) {
 	}
 	node := start(t, dir, []string{key[1], "BELFRY_API_ADDR=" + api, "BELFRY_PEER_ADDR=127.0.0.1:" + strconv.Itoa(port+100)}, strings.Fields(line[1])...)
 	node.waitFor(t, "node n1 is serving") // the key works
-	node.waitFor(t, "partitions assigned")
 
 	script := strings.NewReplacer("http://127.0.0.1:8600", "http://"+api, "http://127.0.0.1:9000", hook.URL).Replace("set -euo pipefail\n" + strings.Join(blocks[1:], "\n"))
 	cmd := exec.CommandContext(t.Context(), "bash", "-c", script)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "BELFRY_URL=http://"+api)
+	cmd.Dir = dir
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)

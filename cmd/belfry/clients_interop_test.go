@@ -74,7 +74,6 @@ func startOne(t *testing.T, key string) (url string, hook *dispatchtest.Receiver
 	api := "127.0.0.1:" + strconv.Itoa(port)
 	node := start(t, t.TempDir(), []string{"BELFRY_ADMIN_KEY=" + key}, "serve", "--node-id", "n1", "--data-dir", "n1", "--api-addr", api, "--peer-addr", "127.0.0.1:"+strconv.Itoa(port+100), "--bootstrap", "--dev")
 	node.waitFor(t, "node n1 is serving") // the key works
-	node.waitFor(t, "partitions assigned")
 	return "http://" + api, dispatchtest.New(t, dispatchtest.Options{})
 }
 

@@ -1,15 +1,12 @@
 package main
 
 import (
-	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
-
-	"example.com/belfry/api/client"
 )
 
 // TestDocs_files types the commands of docs/files.md, and wants what the page shows.
@@ -30,11 +27,6 @@ func TestDocs_files(t *testing.T) {
 	c := tokenCluster{dir: t.TempDir(), base: freeBase(t, 1)}
 	c.env = []string{"BELFRY_URL=http://" + c.api(1), "PATH=" + c.dir + ":" + os.Getenv("PATH")}
 	c.first(t)
-	node := c.client(t, 1)
-	eventually(t, "the cluster knows that all nodes have this version", func(ctx context.Context) bool {
-		_, err := node.CompareConfiguration(ctx, client.Configuration{})
-		return err == nil
-	})
 	if err := os.Symlink(binary, filepath.Join(c.dir, "belfry")); err != nil {
 		t.Fatal(err)
 	}

@@ -4,7 +4,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"html"
 	"io"
 	"maps"
@@ -12,42 +11,26 @@ import (
 	"net/http/cookiejar"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 )
 
-// TestInterop_guide runs the commands of docs/guide.md, and acts as the customer where the page says
+// followGuide runs the commands of docs/guide.md, and acts as the customer where the page says
 // so. It ends with the example application.
-func TestInterop_guide(t *testing.T) {
-	t.Parallel()
+func followGuide(t *testing.T, r reader) {
+	t.Helper()
 	blocks := guideBlocks(t)
-	serve, apply, key, link, receive, post, printed, app := blocks[0], blocks[2], blocks[3], blocks[4], blocks[5], blocks[6], blocks[7], blocks[8]
-	dir, base := t.TempDir(), freeBase(t, 3)
-	workshop{t, dir}.tool("python3")
-	address := func(i int) string { return fmt.Sprintf("127.0.0.1:%d", base+i) }
-	ports := strings.NewReplacer("127.0.0.1:8600", address(0), "127.0.0.1:3000", address(1),
-		"app.py", fmt.Sprint("app.py ", base+1), "receiver.py", fmt.Sprint("receiver.py ", base+2), "python3", "exec python3", "bin/belfry serve", "exec bin/belfry serve")
-	examples := filepath.Join(dir, "docs/examples/platform")
-	if err := errors.Join(os.CopyFS(examples, os.DirFS("../../docs/examples/platform")), os.Mkdir(filepath.Join(dir, "bin"), 0o700), os.Symlink(binary, filepath.Join(dir, "bin/belfry"))); err != nil {
-		t.Fatal(err)
-	}
-	writeFile(t, filepath.Join(examples, "northwind.yaml"), ports.Replace(blocks[1]))
-	terminal := func(commands, pasted string) running {
-		cmd := exec.Command("bash", "-euc", strings.Replace(ports.Replace(commands), "…", pasted, 1))
-		cmd.Dir, cmd.Env = dir, append(os.Environ(), "BELFRY_ADMIN_KEY=", "BELFRY_API_ADDR="+address(0), "BELFRY_PEER_ADDR="+address(100), "BELFRY_URL=http://"+address(0), "XDG_CONFIG_HOME="+dir)
-		return begin(t, cmd)
-	}
+	serve, apply, key, link, receive, post, printed, app := blocks[0], blocks[2], blocks[3], blocks[4], blocks[6], blocks[7], blocks[8], blocks[9]
+	site := r.ports.Replace("http://127.0.0.1:3000/")
 
-	_, serve, _ = strings.Cut(serve, "make build\n")
-	node := terminal(serve, "")
+	node := r.terminal(strings.TrimPrefix(serve, "make build\n"))
 	node.waitFor(t, "blf_")
 	node.waitFor(t, "is serving")
 	// The second terminal waits at "read" while the customer works.
-	resume := filepath.Join(dir, "resume")
-	second := terminal("mkfifo resume\n"+apply+key+link+"echo waiting; read < resume\n"+post+app, found(t, `(blf_\S+)`, node.out.String()))
+	resume := filepath.Join(r.dir, "resume")
+	second := r.terminal("mkfifo resume\n"+apply+key+link+"echo waiting; read < resume\n"+post+app, found(t, `(blf_\S+)`, node.out.String()))
 	second.waitFor(t, "waiting\n")
 
 	jar, err := cookiejar.New(nil)
@@ -55,23 +38,23 @@ func TestInterop_guide(t *testing.T) {
 		t.Fatal(err)
 	}
 	browser := formBrowser{t, &http.Client{Jar: jar}}
-	door := strings.ReplaceAll(found(t, `"url":"([^"]+)"`, second.out.String()), `\u0026`, "&")
+	door := found(t, `"url":"([^"]+)"`, second.out.String())
 	browser.submit(door, nil)
 	form, _, _ := strings.Cut(door, "/open")
 	if offered := browser.request(http.MethodGet, form+"/new-endpoint", nil); !strings.Contains(offered, "Billing") || strings.Contains(offered, "WhatsApp") {
 		t.Errorf("the customer is not offered just the platform's events:\n%s", offered)
 	}
-	added := browser.submit(form+"/new-endpoint", url.Values{"webhook.notifyUrl": {"http://" + address(2) + "/"}, "events": {"BILLING *"}})
-	customer := terminal(receive, html.UnescapeString(found(t, `(whsec_[^<\s"']{20,})`, added)))
+	added := browser.submit(form+"/new-endpoint", url.Values{"webhook.notifyUrl": {r.ports.Replace("http://127.0.0.1:9000/")}, "events": {"BILLING *"}})
+	customer := r.terminal(receive, html.UnescapeString(found(t, `(whsec_[^<\s"']{20,})`, added)))
 	customer.waitFor(t, "Listening on")
 
 	writeFile(t, resume, "\n")
 	customer.waitFor(t, printed)
-	second.waitFor(t, "Open http://"+address(1))
-	if page := browser.request(http.MethodGet, "http://"+address(1)+"/", nil); !strings.Contains(page, `<iframe src="http://`+address(0)+"/portal/") {
+	second.waitFor(t, "Open "+site)
+	if page := browser.request(http.MethodGet, site, nil); !strings.Contains(page, r.ports.Replace(`data-portal="http://127.0.0.1:8600/portal/`)) {
 		t.Errorf("the application's page lacks the portal:\n%s", page)
 	}
-	invoice := strings.TrimPrefix(browser.request(http.MethodPost, "http://"+address(1)+"/pay", nil), "Paid ")
+	invoice := strings.TrimPrefix(browser.request(http.MethodPost, site+"pay", nil), "Paid ")
 	customer.waitFor(t, `verified {"type":"invoice.paid","data":{"id":"`+invoice)
 	if out := second.out.String(); refused.MatchString(out) {
 		t.Errorf("a request was rejected:\n%s", out)
@@ -97,6 +80,9 @@ func guideBlocks(t *testing.T) []string {
 	}
 	if blocks[1] != string(file) || strings.Contains(blocks[0], "--dev") {
 		t.Fatalf("the guide must start a production node and show northwind.yaml as it is:\n%s%s", blocks[0], blocks[1])
+	}
+	if !strings.Contains(readFile(t, "../../docs/examples/platform/page.html"), blocks[5]) {
+		t.Fatalf("the guide's frame is not that of page.html:\n%s", blocks[5])
 	}
 	return blocks
 }

@@ -33,7 +33,6 @@ func TestInterop_movingPage(t *testing.T) {
 		api := "127.0.0.1:" + strconv.Itoa(port)
 		n := start(t, dir, []string{"BELFRY_ADMIN_KEY=" + key}, "serve", "--node-id", "n1", "--data-dir", name, "--api-addr", api, "--peer-addr", "127.0.0.1:"+strconv.Itoa(port+100), "--bootstrap", "--dev")
 		n.waitFor(t, "node n1 is serving") // the key works
-		n.waitFor(t, "partitions assigned")
 		c, err := client.New(client.Options{BaseURLs: []string{"http://" + api}, Key: client.Secret(key)})
 		if err != nil {
 			t.Fatal(err)

@@ -35,13 +35,15 @@ func TestInterop_mutualTLSPage(t *testing.T) {
 	}
 	node := start(t, dir, []string{key[1], "BELFRY_API_ADDR=" + api, "BELFRY_PEER_ADDR=127.0.0.1:" + strconv.Itoa(port+100)}, strings.Fields(line[1])...)
 	node.waitFor(t, "node n1 is serving") // the key works
-	node.waitFor(t, "partitions assigned")
+	pageSays(t, "mutual-tls.md", "[installed]")
 	for name, program := range map[string]string{"belfry": binary, "nginx": strings.TrimSpace(string(nginx))} {
 		if err := os.Symlink(program, filepath.Join(dir, name)); err != nil {
 			t.Fatal(err)
 		}
 	}
 
+	pageSays(t, "mutual-tls.md", "shows `POST 204 CN=belfry-1`")
+	pageSays(t, "mutual-tls.md", "shows `POST 204 CN=belfry-2`")
 	// A reader sees an event arrive before going on. The last block of the page stops nginx, and so does the trap.
 	script := "set -euo pipefail\ntrap '[ ! -f nginx.pid ] || kill $(cat nginx.pid) || true' EXIT\n" +
 		"arrives() { for i in $(seq 300); do grep -q \"POST 204 CN=belfry-$1\" access.log && return; sleep 0.1; done; cat access.log error.log; return 1; }\n" +

@@ -3,7 +3,6 @@
 package main
 
 import (
-	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,7 +12,7 @@ import (
 	"example.com/belfry/api/client"
 )
 
-// TestInterop_readme runs the program of the README against a node, twice: the second
+// TestInterop_readme runs the program of the README in a module of its own, twice: the second
 // event is a duplicate.
 func TestInterop_readme(t *testing.T) {
 	t.Parallel()
@@ -42,20 +41,13 @@ func TestInterop_readme(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	source, overlay := filepath.Join(dir, "main.go"), filepath.Join(dir, "overlay.json")
-	replace, err := json.Marshal(map[string]any{"Replace": map[string]string{filepath.Join(root, "cmd/readme/main.go"): source}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(source, []byte(program), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(overlay, replace, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, filepath.Join(dir, "main.go"), program)
+	setUp := exec.CommandContext(t.Context(), "bash", "-euc", "go mod init service\n"+strings.Replace(found(t, "(?s)```sh\n(go mod .*?)```", string(page)), "/path/to/belfry", `"$0"`, 1), root)
+	setUp.Dir = dir
+	command(t, setUp)
 	for _, want := range []string{"ACCEPTED <nil>\n", "DUPLICATE <nil>\n"} {
-		cmd := exec.CommandContext(t.Context(), "go", "run", "-overlay", overlay, "./cmd/readme")
-		cmd.Dir, cmd.Env = root, append(os.Environ(), "BELFRY_API_KEY="+key)
+		cmd := exec.CommandContext(t.Context(), "go", "run", ".")
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), "BELFRY_API_KEY="+key)
 		if out, err := cmd.CombinedOutput(); err != nil || string(out) != want {
 			t.Errorf("%v: %s, want %s", err, out, want)
 		}
