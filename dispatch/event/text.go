@@ -2,8 +2,8 @@ package event
 
 import "bytes"
 
-// Text returns the text of a message: the payload's "text", or else its "message.text". It is empty
-// if neither is a string, and may share memory with the payload.
+// Text returns the text of a message: the payload's "text", or else its "message.text", or else that of
+// a part in "content" or "message". It is empty if there is none, and may share memory with the payload.
 func (e *Event) Text() (text []byte) {
 	var name []byte // the last string
 	depth, afterColon, inMessage := 0, false, false
@@ -15,9 +15,7 @@ func (e *Event) Text() (text []byte) {
 			}
 			quoted := s.b[from:s.i]
 			if afterColon && len(quoted) > len(`""`) && (depth == 1 || depth == 2 && inMessage) && spells(name, "text") {
-				if text = quoted[1 : len(quoted)-1]; bytes.IndexByte(text, '\\') >= 0 {
-					text = []byte(unquote(quoted))
-				}
+				text = stringIn(quoted)
 				if depth == 1 {
 					return text
 				}
@@ -38,7 +36,21 @@ func (e *Event) Text() (text []byte) {
 		}
 		s.i++
 	}
+	if len(text) == 0 {
+		return partText(e.Payload)
+	}
 	return text
+}
+
+// stringIn returns the text of a JSON string, and nothing for any other value.
+func stringIn(value []byte) []byte {
+	switch {
+	case len(value) < len(`""`) || value[0] != '"':
+		return nil
+	case bytes.IndexByte(value, '\\') >= 0:
+		return []byte(unquote(value))
+	}
+	return value[1 : len(value)-1]
 }
 
 // spells reports whether a JSON string is name, which has only letters.

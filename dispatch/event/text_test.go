@@ -31,6 +31,7 @@ func TestEvent_Text(t *testing.T) {
 func FuzzEvent_Text(f *testing.F) {
 	f.Add(`{"text":"a`)
 	f.Add(`{"message":{"text":"<b>"},}`)
+	f.Add(`{"content":[{"text":"\n"x,:}]}}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		(&Event{Payload: []byte(text)}).Text() // must not panic
 		payload, _ := json.Marshal(map[string]any{"a": text, "message": map[string]string{"text": text}})
