@@ -148,7 +148,7 @@ func fitsSubscription(tx *bbolt.Tx, catalogue *model.Catalogue, account string, 
 		}
 		fits := hit && takes(catalogue, f.Event, in, events) &&
 			namesAll(criteria, "applicationId", f.ApplicationIDs) && namesAll(criteria, "entityId", f.EntityIDs) &&
-			namesAll(criteria, "callsConfigurationId", f.CallsConfigurationIDs) && holdsAll(resources, f.Resources) && holdsAll(users, f.Users)
+			namesAll(criteria, "callsConfigurationId", f.CallsConfigurationIDs) && holdsResources(resources, f.Resources) && holdsAll(users, f.Users)
 		return created, fits
 	}
 }
@@ -180,6 +180,18 @@ func namesAll(criteria []byte, member string, wants []string) bool {
 
 func holdsAll(list []byte, wants []string) bool {
 	return !slices.ContainsFunc(wants, func(want string) bool { return !holds(list, want) })
+}
+
+// holdsResources is holdsAll that finds a phone number with or without its "+".
+func holdsResources(list []byte, wants []string) bool {
+	return !slices.ContainsFunc(wants, func(want string) bool {
+		for value := range elements(list) {
+			if model.SameResource(string(text(value)), want) {
+				return false
+			}
+		}
+		return true
+	})
 }
 
 // ListProfiles lists from the newest to the oldest.

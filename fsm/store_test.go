@@ -211,7 +211,7 @@ func TestStore_lists(t *testing.T) {
 		x := testSub("a", fmt.Sprintf("x%02d", i), "p")
 		if i%2 == 0 {
 			x.Criteria = []model.Criterion{{ApplicationID: "app1"}, {ApplicationID: "app2", EntityID: fmt.Sprint(i % 3)}}
-			x.Resources, x.Users = []string{"r1", "r2"}, []string{"u"}
+			x.Resources, x.Users = []string{"r1", "r2", "+441632960100", "441632960101"}, []string{"u"}
 		}
 		mustDo(t, s, CreateSubscription{Header: head(epoch), Subscription: x})
 	}
@@ -231,6 +231,7 @@ func TestStore_lists(t *testing.T) {
 		{"far past the end", model.SubscriptionFilter{}, 1 << 62, 100, "", 0, 44},
 		{"repeats are ANDed", model.SubscriptionFilter{ApplicationIDs: []string{"app1", "app2"}}, 0, 5, "x42", 5, 22},
 		{"one value is missing", model.SubscriptionFilter{ApplicationIDs: []string{"app1", "app3"}}, 0, 5, "", 0, 0},
+		{"numbers in the other spelling", model.SubscriptionFilter{EntityIDs: []string{"0"}, Resources: []string{"441632960100", "+441632960101"}}, 1, 5, "x12", 3, 8},
 		{"all kinds", model.SubscriptionFilter{EntityIDs: []string{"0"}, Resources: []string{"r2", "r1"}, Users: []string{"u"}}, 1, 5, "x12", 3, 8},
 		{"calls", model.SubscriptionFilter{CallsConfigurationIDs: []string{"c"}}, 0, 5, "", 0, 0},
 		{"filter, far page", model.SubscriptionFilter{Users: []string{"u"}}, 1 << 62, 100, "", 0, 22},

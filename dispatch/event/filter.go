@@ -3,12 +3,15 @@ package event
 import (
 	"slices"
 	"time"
+
+	"example.com/belfry/fsm/model"
 )
 
 // MatchesEvent reports whether the filter's members that speak of the event
 // hold; those of a delivery are MatchesDelivery's.
 func (f *Filter) MatchesEvent(e *Event, acceptedAt time.Time) bool {
-	return fits(f.EventID, e.ID) && fits(f.Channel, e.Channel) && fits(f.Name, e.Name) && fits(f.Resource, e.Resource) &&
+	return fits(f.EventID, e.ID) && fits(f.Channel, e.Channel) && fits(f.Name, e.Name) &&
+		(f.Resource == "" || model.SameResource(f.Resource, e.Resource)) &&
 		fits(f.ApplicationID, e.ApplicationID) && fits(f.EntityID, e.EntityID) && fits(f.User, e.User) && fits(f.OrderingKey, e.OrderingKey) &&
 		(f.From.IsZero() || !acceptedAt.Before(f.From)) && (f.To.IsZero() || acceptedAt.Before(f.To))
 }

@@ -8,17 +8,18 @@ import (
 func TestFilter_matchesEvent(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2026, 1, 2, 3, 4, 5, 6, time.UTC)
-	e := &Event{Channel: "SMS", Name: "DELIVERY", Resource: "r", ApplicationID: "app", EntityID: "ent", User: "u", OrderingKey: "k"}
+	e := &Event{Channel: "SMS", Name: "DELIVERY", Resource: "441632960100", ApplicationID: "app", EntityID: "ent", User: "u", OrderingKey: "k"}
 	for _, tt := range []struct {
 		name string
 		f    Filter
 		want bool
 	}{
 		{"empty", Filter{}, true},
-		{"all", Filter{Channel: "SMS", Name: "DELIVERY", Resource: "r", ApplicationID: "app", EntityID: "ent", User: "u", OrderingKey: "k"}, true},
+		{"all", Filter{Channel: "SMS", Name: "DELIVERY", Resource: "441632960100", ApplicationID: "app", EntityID: "ent", User: "u", OrderingKey: "k"}, true},
 		{"channel", Filter{Channel: "sms"}, false},
 		{"event", Filter{Channel: "SMS", Name: "SEEN"}, false},
 		{"resource", Filter{Resource: "s"}, false},
+		{"resource with a plus", Filter{Resource: "+441632960100"}, true},
 		{"application", Filter{ApplicationID: "ap"}, false},
 		{"entity", Filter{EntityID: "entity"}, false},
 		{"user", Filter{User: "U"}, false},

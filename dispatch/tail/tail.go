@@ -9,6 +9,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/cache"
+	"example.com/belfry/fsm/model"
 )
 
 // Defaults of Options.
@@ -215,7 +216,7 @@ func (r *Ring) dropWhenIdle(account string, a *ring) {
 func matches(f *event.TailFilter, e *event.TailEntry) bool {
 	fits := func(want, have string) bool { return want == "" || want == have }
 	if !fits(string(f.Kind), string(e.Kind)) || !fits(f.Channel, e.Channel) || !fits(f.Name, e.Name) ||
-		!fits(f.Resource, e.Resource) || !fits(f.ApplicationID, e.ApplicationID) || !fits(f.EntityID, e.EntityID) ||
+		f.Resource != "" && !model.SameResource(f.Resource, e.Resource) || !fits(f.ApplicationID, e.ApplicationID) || !fits(f.EntityID, e.EntityID) ||
 		!fits(f.User, e.User) || !fits(f.OrderingKey, e.OrderingKey) ||
 		!fits(f.ProfileID, e.ProfileID) || !fits(string(f.Status), string(e.Status)) {
 		return false

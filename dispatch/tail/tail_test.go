@@ -232,14 +232,15 @@ func TestRing_waitingReaderMakesRoom(t *testing.T) {
 func TestMatches(t *testing.T) {
 	t.Parallel()
 	e := event.TailEntry{
-		Kind: event.TailAttempt, Channel: "SMS", Name: "DELIVERY", Resource: "r", ApplicationID: "a", EntityID: "e", User: "u", OrderingKey: "k",
+		Kind: event.TailAttempt, Channel: "SMS", Name: "DELIVERY", Resource: "+441632960100", ApplicationID: "a", EntityID: "e", User: "u", OrderingKey: "k",
 		ProfileID: "p", SubscriptionIDs: []string{"s1", "s2"}, Status: event.StatusDelivered,
 	}
 	for name, f := range map[string]struct{ yes, no event.TailFilter }{
 		"kind":         {event.TailFilter{Kind: event.TailAttempt}, event.TailFilter{Kind: event.TailAccepted}},
 		"channel":      {event.TailFilter{Channel: "SMS"}, event.TailFilter{Channel: "MMS"}},
 		"event":        {event.TailFilter{Name: "DELIVERY"}, event.TailFilter{Name: "CLICK"}},
-		"resource":     {event.TailFilter{Resource: "r"}, event.TailFilter{Resource: "R"}},
+		"resource":     {event.TailFilter{Resource: "+441632960100"}, event.TailFilter{Resource: "R"}},
+		"without plus": {event.TailFilter{Resource: "441632960100"}, event.TailFilter{Resource: "41632960100"}},
 		"application":  {event.TailFilter{ApplicationID: "a"}, event.TailFilter{ApplicationID: "b"}},
 		"entity":       {event.TailFilter{EntityID: "e"}, event.TailFilter{EntityID: "f"}},
 		"user":         {event.TailFilter{User: "u"}, event.TailFilter{User: "k"}},
