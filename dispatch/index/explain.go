@@ -1,6 +1,7 @@
 package index
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -44,18 +45,14 @@ func (f *Filters) Explain(s *model.Subscription, e *event.Event) (reasons []stri
 	if r := explainCriteria(s.Criteria, e); r != "" {
 		reasons = append(reasons, r)
 	}
-	if r := explainList("resources", s.Resources, e.Resource); r != "" {
+	if r := explainResources(s.Resources, e.Resource); r != "" {
 		reasons = append(reasons, r)
 	}
 	if r := explainList("users", s.Users, e.User); r != "" {
 		reasons = append(reasons, r)
 	}
-	if words := routing.Keywords(s); len(words) > 0 && e.Name == routing.InboundMessage {
-		if word := routing.FirstWord(e.Text()); word == "" {
-			reasons = append(reasons, "keywords: expected "+several(s.Keywords, ", ")+"; got no word in text or message.text")
-		} else if !slices.Contains(words, word) {
-			reasons = append(reasons, "keywords: expected "+several(s.Keywords, ", ")+"; got "+strconv.Quote(word))
-		}
+	if r := explainKeywords(s, e); r != "" {
+		reasons = append(reasons, r)
 	}
 	if len(reasons) == 0 && s.Filter != "" { // as in a table, only after all else has matched
 		if why := expr.NewFilter(s.Filter).Explain(f.Work.Input(e)); why != "" {
@@ -110,6 +107,31 @@ func tuple(c model.Criterion) string {
 		}
 	}
 	return strings.Join(parts, " with ")
+}
+
+func explainKeywords(s *model.Subscription, e *event.Event) string {
+	keywords := routing.Keywords(s)
+	if len(keywords) == 0 || e.Name != routing.InboundMessage {
+		return ""
+	}
+	var got []string
+	for _, word := range []string{routing.FirstWord(e.Text()), routing.ShortWord(e.Text())} {
+		if slices.Contains(keywords, word) {
+			return ""
+		}
+		if word != "" {
+			got = append(got, strconv.Quote(word))
+		}
+	}
+	const none = "no word in text, message.text, content[].text or message[].value"
+	return "keywords: expected " + several(s.Keywords, ", ") + "; got " + cmp.Or(strings.Join(slices.Compact(got), " or "), none)
+}
+
+func explainResources(wanted []string, resource string) string {
+	if slices.ContainsFunc(wanted, func(w string) bool { return model.SameResource(w, resource) }) {
+		return ""
+	}
+	return explainList("resources", wanted, resource)
 }
 
 func explainList(part string, wanted []string, value string) string {

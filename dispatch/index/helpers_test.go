@@ -97,6 +97,12 @@ func (c *config) scan(e *event.Event) []Target {
 	var payload struct{ Text string }
 	json.Unmarshal(e.Payload, &payload)
 	word, _, _ := strings.Cut(strings.ReplaceAll(payload.Text, "!", ""), " ")
+	word = strings.ToLower(word)
+	short, _, _ := strings.Cut(strings.TrimPrefix(strings.ToLower(strings.ReplaceAll(payload.Text, "!", ",")), "👍, "), ",")
+	respelled := e.Resource
+	if strings.Contains(e.Resource, phone) {
+		respelled = strings.TrimPrefix("+"+e.Resource, "++")
+	}
 	for _, s := range c.subscriptions {
 		if s.Account != e.Account || s.Channel != e.Channel || c.profiles[profileKey{s.Account, s.ProfileID}].Intake() == model.IntakeSkip {
 			continue
@@ -115,16 +121,17 @@ func (c *config) scan(e *event.Event) []Target {
 			}
 		}
 		worded := e.Name == "INBOUND_MESSAGE" && strings.Join(s.Keywords, "") != ""
+		whole, exact := worded && slices.Contains(s.Keywords, word), slices.Contains(s.Resources, e.Resource)
 		if names && criteria && s.Filter != "false" &&
-			(!worded || slices.Contains(s.Keywords, strings.ToLower(word))) &&
-			(len(s.Resources) == 0 || slices.Contains(s.Resources, e.Resource)) &&
+			(!worded || whole || slices.Contains(s.Keywords, short)) &&
+			(len(s.Resources) == 0 || exact || slices.Contains(s.Resources, respelled)) &&
 			(len(s.Users) == 0 || slices.Contains(s.Users, e.User)) {
 			group := s.GroupID
 			if group == "" && (c.routing[s.Account] != model.RoutingBest || s.Channel != "SMS") {
 				group = "only " + s.ID
 			}
 			named := slices.ContainsFunc(s.Events, func(r model.EventRef) bool { return r.Event == e.Name })
-			groups[group] = append(groups[group], scored{s, fmt.Sprint(worded, len(s.Resources) > 0, tuple, len(s.Users) > 0, s.Filter != "", named)})
+			groups[group] = append(groups[group], scored{s, fmt.Sprint(worded, whole, len(s.Resources) > 0, exact, tuple, len(s.Users) > 0, s.Filter != "", named)})
 		}
 	}
 	for _, group := range groups {
@@ -176,6 +183,17 @@ func (r source) list(kind string, n int) []string {
 	return l
 }
 
+const phone = "441632960100"
+
+// typed turns some values into those that match in more than one way.
+func typed(values ...string) []string {
+	odd := map[string]string{"r1": phone, "r2": "+" + phone, "r4": "+r0", "k1": "k0,x", "K1": "K0,x", "k2": "👍", "K2": "👍"}
+	for i, v := range values {
+		values[i] = cmp.Or(odd[v], v)
+	}
+	return values
+}
+
 func (r source) account() string { return r.of("account", 3) }
 func (r source) channel() string { return []string{"SMS", "BILLING"}[r.n(2)] }
 
@@ -200,8 +218,8 @@ func (r source) item() string {
 func (r source) subscription() model.Subscription {
 	s := model.Subscription{
 		Account: r.account(), Channel: r.channel(), ID: r.of("sub", 60), ProfileID: r.of("profile", 8),
-		Resources: r.list("r", 4), Users: r.list("u", 4),
-		GroupID: []string{"", "", "g", "h"}[r.n(4)], Keywords: r.list("k", 3), Filter: []string{"", "", "", "", "true", "false"}[r.n(6)],
+		Resources: typed(r.list("r", 4)...), Users: r.list("u", 4),
+		GroupID: []string{"", "", "g", "h"}[r.n(4)], Keywords: typed(r.list("k", 3)...), Filter: []string{"", "", "", "", "true", "false"}[r.n(6)],
 		Meta: model.Meta{CreatedIndex: uint64(r.n(4)), CreatedStep: uint16(r.n(3))},
 	}
 	for range r.n(4) {
@@ -224,7 +242,7 @@ func (r source) event() *event.Event {
 	return &event.Event{
 		Account: r.account(), Channel: r.channel(), Name: r.name(),
 		ApplicationID: r.maybe("a", 5), EntityID: r.maybe("e", 5), CallsConfigurationID: r.maybe("c", 4),
-		Resource: r.maybe("r", 5), User: r.maybe("u", 5), Payload: []byte(`{"text":"` + r.of("K", 4) + `! k0"}`),
+		Resource: typed(r.maybe("r", 5))[0], User: r.maybe("u", 5), Payload: []byte(`{"text":"` + typed(r.of("K", 4))[0] + `! k0"}`),
 	}
 }
 

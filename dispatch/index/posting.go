@@ -154,7 +154,10 @@ func (p *packer) postings(h hasher, dst []posting) []posting {
 			words = p.words(event)
 		}
 		for j := range max(len(resources), 1) {
-			one = set(one, &v, h, 4, resources, j)
+			if len(resources) > 0 {
+				v[4] = h.text(model.ResourceKey(resources[j]))
+				one |= byResource
+			}
 			for k := range max(len(users), 1) {
 				one = set(one, &v, h, 5, users, k)
 				for w := range max(len(words), 1) {

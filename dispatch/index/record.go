@@ -57,11 +57,12 @@ func (r record) created() uint64 {
 	return uint64(n) //nolint:gosec // it was one
 }
 
-// matches decides exactly, and completes c if it does match. word is the event's first word, or notInbound.
+// matches decides exactly, and completes c if it does match. word is the event's first word, or notInbound,
+// and short its routing.ShortWord.
 //
 // INV index-exact-match: a match is decided by exact comparison, never by a
 // hash.
-func (c *candidate) matches(e *event.Event, word string) bool {
+func (c *candidate) matches(e *event.Event, word, short string) bool {
 	_, s := text(string(c.record))
 	_, s = text(s)
 	_, s = number(s)
@@ -86,14 +87,21 @@ func (c *candidate) matches(e *event.Event, word string) bool {
 		return false
 	}
 	c.rank |= routing.ByResource.If(s[0] != 0)
-	if ok, s = contains(s, e.Resource); !ok {
+	ok, exact, s := containsResource(s, e.Resource)
+	if !ok {
 		return false
 	}
+	c.exact = routing.ByResource.If(exact)
 	c.rank |= routing.ByUser.If(s[0] != 0) | routing.ByFilter.If(c.filter != nil) | routing.ByEventName.If(named)
 	if ok, s = contains(s, e.User); !ok || s == "" {
 		return ok
 	}
-	ok, worded, s := selectsWord(s, word)
+	keywords := s
+	ok, worded, s := selectsWord(keywords, word)
+	c.exact |= routing.ByKeyword.If(worded)
+	if !ok && short != "" {
+		ok, worded, _ = selectsWord(keywords, short)
+	}
 	_, named, s = selects(s, e.Name)
 	c.rank |= routing.ByKeyword.If(worded) | routing.ByEventName.If(named)
 	c.group, s = text(s)
@@ -112,6 +120,20 @@ func contains(s, v string) (ok bool, rest string) {
 		ok = ok || t == v
 	}
 	return ok, s
+}
+
+// containsResource is contains for resources, and also reports whether the list has that very spelling.
+func containsResource(s, resource string) (ok, exact bool, rest string) {
+	n, s := number(s)
+	ok = n == 0
+	for range n {
+		var t string
+		t, s = text(s)
+		if !exact && model.SameResource(t, resource) {
+			ok, exact = true, t == resource
+		}
+	}
+	return ok, exact, s
 }
 
 // packer packs and unpacks subscriptions. It keeps its buffers.

@@ -12,7 +12,7 @@ import (
 
 // Loss says why a subscription that matches an event does not get it.
 type Loss struct {
-	// Winner is the subscription that does, and Why the rule, as in routing.Rank.Why.
+	// Winner is the subscription that does, and Why the rule, as in routing.Score.Why.
 	Winner, Why string
 }
 
@@ -51,30 +51,39 @@ type candidate struct {
 	filtered
 	group string
 	rank  routing.Rank
-	step  uint16 // model.Meta.CreatedStep
+	exact routing.Rank // see routing.Rank.Score
+	step  uint16       // model.Meta.CreatedStep
 }
+
+func (c *candidate) score() routing.Score { return c.rank.Score(c.exact) }
 
 // match appends the targets of a search to dst.
 //
 // INV index-one-decision: posting, catching up and the preview all decide here.
 func (t *Table) match(dst []Target, q *search) []Target {
 	e := q.event
-	account, word := model.AccountOf(e.Account), notInbound
+	account, word, short := model.AccountOf(e.Account), notInbound, ""
 	s, _ := t.shard(account, shardOf(e))
 	if s == nil {
 		return dst
 	}
 	if s.readsWord(e) {
-		word = routing.FirstWord(e.Text())
+		message := e.Text()
+		word, short = routing.FirstWord(message), routing.ShortWord(message)
 	}
-	refs := s.posted(make([]uint32, 0, 16), t.hash, e, word)
+	refs := s.posted(make([]uint32, 0, 16), t.hash, e, word, 0)
+	if short != "" {
+		refs = s.posted(refs, t.hash, e, short, byKeyword)
+		slices.Sort(refs)
+		refs = slices.Compact(refs) // a subscription with both words runs its filter once
+	}
 	if len(refs) == 0 {
 		return dst
 	}
 	found, rivals := make([]record, 0, 8), make([]candidate, 0, 4)
 	for _, ref := range refs {
 		switch c := (candidate{filtered: s.records.at(ref)}); {
-		case !c.matches(e, word), t.off > 0 && c.id() != q.only && t.skips(account, c.record):
+		case !c.matches(e, word, short), t.off > 0 && c.id() != q.only && t.skips(account, c.record):
 		case len(refs) > 1 && (c.group != "" || s.best):
 			rivals = append(rivals, c)
 		case (q.only == "" || q.only == c.id()) && q.passes(c.filtered):
@@ -125,7 +134,7 @@ func (q *search) winner(found []record, group []candidate) []record {
 		}
 		if q.lost != nil {
 			for _, loser := range group[i+1:] {
-				q.lost[loser.id()] = Loss{c.id(), c.rank.Why(loser.rank)}
+				q.lost[loser.id()] = Loss{c.id(), c.score().Why(loser.score())}
 			}
 		}
 		return append(found, c.record)
@@ -137,7 +146,7 @@ func (q *search) passes(r filtered) bool { return r.filter == nil || q.filters.p
 
 // compareCandidates orders by group, and then from the best match to the worst.
 func compareCandidates(a, b candidate) int {
-	if c := cmp.Or(strings.Compare(a.group, b.group), cmp.Compare(b.rank, a.rank)); c != 0 {
+	if c := cmp.Or(strings.Compare(a.group, b.group), cmp.Compare(b.score(), a.score())); c != 0 {
 		return c
 	}
 	if c := cmp.Or(cmp.Compare(a.created(), b.created()), cmp.Compare(a.step, b.step)); c != 0 {

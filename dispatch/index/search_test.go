@@ -146,3 +146,31 @@ func TestGroups_allAgree(t *testing.T) {
 		t.Errorf("only %d losses and %d subscriptions that never win", losses, shadowed)
 	}
 }
+
+// The exact spelling outweighs age and all lesser conditions, but no greater one.
+func TestGroups_spelling(t *testing.T) {
+	t.Parallel()
+	type sub = model.Subscription
+	bare, plus, stop := []string{phone}, []string{"+" + phone}, []string{"STOP"}
+	calls := []model.Criterion{{CallsConfigurationID: "x"}}
+	for _, c := range []struct {
+		resource      string
+		loser, winner sub
+		why           string
+	}{
+		{phone, sub{Criteria: calls}, sub{Resources: plus}, "it matches by resource"},
+		{"+" + phone, sub{}, sub{Resources: bare}, "it matches by resource"},
+		{phone, sub{Resources: plus, Criteria: calls}, sub{Resources: bare}, "it has the number's exact spelling"},
+		{"+" + phone, sub{Resources: bare}, sub{Resources: slices.Concat(bare, plus)}, "it has the number's exact spelling"},
+		{phone, sub{Resources: bare}, sub{Resources: plus, Keywords: stop}, "it matches by keyword"},
+		{phone, sub{Resources: bare, Keywords: stop}, sub{Keywords: []string{"STOP.ALL"}}, "it has the exact keyword"},
+	} {
+		c.loser.ID, c.winner.ID = "loser", "winner"
+		_, x := rivalry(model.RoutingBest, c.loser, c.winner)
+		e := inbound("Stop.all")
+		e.Resource = c.resource
+		if got, lost := x.Snapshot().Preview(e, &Filters{}); receivers(got) != "winner" || lost["loser"].Why != c.why {
+			t.Errorf("%+v: receivers %q, lost %v", c, receivers(got), lost)
+		}
+	}
+}

@@ -52,7 +52,7 @@ func TestMatch_overlappingItems(t *testing.T) {
 	t.Parallel()
 	x, _ := restored(subscribed("BILLING", "invoice.paid", "invoice.p*", "invoice.*", "invoice.*", "i*"))
 	s, _ := x.Snapshot().shard("acme", "BILLING")
-	if found := s.posted(nil, x.Snapshot().hash, &event.Event{Name: "invoice.paid"}, notInbound); len(found) != 1 {
+	if found := s.posted(nil, x.Snapshot().hash, &event.Event{Name: "invoice.paid"}, notInbound, 0); len(found) != 1 {
 		t.Errorf("found %d times", len(found))
 	}
 }
@@ -76,7 +76,7 @@ func TestMatch_manyNames(t *testing.T) {
 		if len(x.Match(nil, e)) != 1 {
 			t.Fatalf("%s does not match", name)
 		}
-		if e.Name += "x"; (&candidate{filtered: filtered{record: rec}}).matches(e, notInbound) {
+		if e.Name += "x"; (&candidate{filtered: filtered{record: rec}}).matches(e, notInbound, "") {
 			t.Fatalf("%s matches", e.Name)
 		}
 	}

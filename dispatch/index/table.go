@@ -139,7 +139,8 @@ func (s *shard) readsWord(e *event.Event) bool {
 }
 
 // posted appends the refs of the records under the keys of an event, some possibly more than once.
-func (s *shard) posted(refs []uint32, h hasher, e *event.Event, word string) []uint32 {
+// It looks only at keys with the members in need.
+func (s *shard) posted(refs []uint32, h hasher, e *event.Event, word string, need pattern) []uint32 {
 	var used pattern
 	for _, pc := range s.patterns {
 		used |= pc.key
@@ -157,23 +158,23 @@ func (s *shard) posted(refs []uint32, h hasher, e *event.Event, word string) []u
 	hash(1, e.ApplicationID)
 	hash(2, e.EntityID)
 	hash(3, e.CallsConfigurationID)
-	hash(4, e.Resource)
+	hash(4, model.ResourceKey(e.Resource))
 	hash(5, e.User)
 	hash(6, word)
-	refs = s.lookUp(refs, &v, has, 0)
+	refs = s.lookUp(refs, &v, has, need, 0)
 	for _, c := range s.cuts {
 		if prefix := c.key.of(e.Name); prefix != "" {
 			v[0] = h.text(prefix)
-			refs = s.lookUp(refs, &v, has, byPrefix)
+			refs = s.lookUp(refs, &v, has, need, byPrefix)
 		}
 	}
 	return refs
 }
 
 // lookUp does so for the patterns of one kind, 0 or byPrefix, whose members the event has.
-func (s *shard) lookUp(refs []uint32, v *values, has, kind pattern) []uint32 {
+func (s *shard) lookUp(refs []uint32, v *values, has, need, kind pattern) []uint32 {
 	for _, pc := range s.patterns {
-		if pc.key&^has != kind {
+		if pc.key&^has != kind || pc.key&need != need {
 			continue
 		}
 		hash := v.key(pc.key)

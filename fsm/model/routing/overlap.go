@@ -20,7 +20,7 @@ type Overlap struct {
 	// Group is empty for the default group.
 	Group         string
 	Winner, Loser *model.Subscription
-	// Why is the rule that decides, as in Rank.Why.
+	// Why is the rule that decides, as in Score.Why.
 	Why string
 }
 
@@ -79,7 +79,7 @@ func Winner(group []model.Subscription, mode model.Routing, p Probe) *model.Subs
 	return winner
 }
 
-func best(group []*rival, p Probe) (winner *model.Subscription, highest Rank) {
+func best(group []*rival, p Probe) (winner *model.Subscription, highest Score) {
 	for _, r := range group {
 		if rank, ok := r.match(p); ok && (winner == nil || rank > highest) {
 			winner, highest = r.Subscription, rank
@@ -112,12 +112,15 @@ type Probe struct {
 	// Word is a result of FirstWord.
 	Event, Word, Resource, User string
 	model.Criterion
+	// Short is the ShortWord of the same message.
+	Short string
 }
 
-// match returns the rank with which r matches p, if its filter passes.
-func (r *rival) match(p Probe) (Rank, bool) {
+// match returns the score with which r matches p, if its filter passes.
+func (r *rival) match(p Probe) (Score, bool) {
 	byWord := p.Event == InboundMessage && len(r.words) > 0
-	if !admits(r.Resources, p.Resource) || !admits(r.Users, p.User) || byWord && !admits(r.words, p.Word) {
+	whole := byWord && slices.Contains(r.words, p.Word)
+	if !r.admitsResource(p.Resource) || !admits(r.Users, p.User) || byWord && !whole && !slices.Contains(r.words, p.Short) {
 		return 0, false
 	}
 	var rank Rank
@@ -129,7 +132,12 @@ func (r *rival) match(p Probe) (Rank, bool) {
 	}
 	covered, named := r.covers(p.Event)
 	rank |= ByKeyword.If(byWord) | ByResource.If(len(r.Resources) > 0) | ByUser.If(len(r.Users) > 0) | ByFilter.If(r.Filter != "") | ByEventName.If(named)
-	return rank, fits && covered
+	exact := ByKeyword.If(whole) | ByResource.If(slices.Contains(r.Resources, p.Resource))
+	return rank.Score(exact), fits && covered
+}
+
+func (r *rival) admitsResource(resource string) bool {
+	return len(r.Resources) == 0 || slices.ContainsFunc(r.Resources, func(own string) bool { return model.SameResource(own, resource) })
 }
 
 func (r *rival) covers(event string) (covered, named bool) {
@@ -144,7 +152,7 @@ func (r *rival) covers(event string) (covered, named bool) {
 }
 
 // plainest yields the events that r matches and that have nothing that it does not ask for. More
-// fields could only help its rivals.
+// fields, or a less exact spelling, could only help its rivals.
 func (r *rival) plainest(events []string) iter.Seq[Probe] {
 	resources, users, criteria := orJust(r.Resources, unnamed), orJust(r.Users, unnamed), orJust(r.Criteria, model.Criterion{})
 	return func(yield func(Probe) bool) {
@@ -158,7 +166,7 @@ func (r *rival) plainest(events []string) iter.Seq[Probe] {
 			for _, c := range criteria {
 				for _, word := range words {
 					for n := range len(resources) * len(users) {
-						if !yield(Probe{event, word, resources[n/len(users)], users[n%len(users)], c}) {
+						if !yield(Probe{event, word, resources[n/len(users)], users[n%len(users)], c, ""}) {
 							return
 						}
 					}
@@ -170,16 +178,10 @@ func (r *rival) plainest(events []string) iter.Seq[Probe] {
 
 // overlaps returns at most one overlap that r wins, and one that the younger one does.
 func (r *rival) overlaps(younger *rival) (found []Overlap) {
-	resource, sameResource := shared(r.Resources, younger.Resources)
-	user, sameUser := shared(r.Users, younger.Users)
-	if !sameResource || !sameUser {
-		return nil
-	}
-	word, _ := shared(r.words, younger.words)
-	for c := range sharedCriteria(r.Criteria, younger.Criteria) {
+	for p := range r.contested(younger) {
 		// A pattern, read as a name, stands for the events that it alone covers.
 		for _, e := range slices.Concat(r.Events, younger.Events, []model.EventRef{{Event: InboundMessage}, {Event: unnamed}}) {
-			p := Probe{e.Event, word, resource, user, c}
+			p.Event = e.Event
 			a, matchesA := r.match(p)
 			b, matchesB := younger.match(p)
 			o := Overlap{r.GroupID, r.Subscription, younger.Subscription, a.Why(b)}
@@ -192,6 +194,57 @@ func (r *rival) overlaps(younger *rival) (found []Overlap) {
 		}
 	}
 	return found
+}
+
+// contested yields events without a name that both may match: first those that they match equally
+// exactly, and then those that one of them matches more exactly.
+func (r *rival) contested(other *rival) iter.Seq[Probe] {
+	return func(yield func(Probe) bool) {
+		resources := slices.Concat(r.exactResource(other), other.exactResource(r))
+		if resource, same := shared(r.Resources, other.Resources); same {
+			resources = slices.Insert(resources, 0, resource)
+		}
+		user, sameUser := shared(r.Users, other.Users)
+		if len(resources) == 0 || !sameUser {
+			return
+		}
+		word, _ := shared(r.words, other.words)
+		for _, message := range slices.Concat([]Probe{{Word: word}}, r.exactWord(other), other.exactWord(r)) {
+			for _, resource := range resources {
+				for c := range sharedCriteria(r.Criteria, other.Criteria) {
+					if !yield(Probe{Word: message.Word, Short: message.Short, Resource: resource, User: user, Criterion: c}) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+// exactResource returns at most one resource of r that the other has only in another spelling.
+func (r *rival) exactResource(other *rival) []string {
+	for _, resource := range r.Resources {
+		if other.admitsResource(resource) && !admits(other.Resources, resource) {
+			return []string{resource}
+		}
+	}
+	return nil
+}
+
+// exactWord returns at most one message of which r has the FirstWord, and the other only the ShortWord.
+func (r *rival) exactWord(other *rival) []Probe {
+	for _, word := range r.words {
+		// A second word is the short one if the first is an emoji.
+		if ShortWord([]byte(word+" A")) == "" || admits(other.words, word) {
+			continue
+		}
+		for _, short := range other.words {
+			if ShortWord([]byte(word+" "+short)) == short {
+				return []Probe{{Word: word, Short: short}}
+			}
+		}
+	}
+	return nil
 }
 
 // shared returns a value that both lists admit.

@@ -30,8 +30,8 @@ func GroupName(id string) string {
 	return "the group " + strconv.Quote(id)
 }
 
-// Rank is the set of conditions by which a subscription matched an event. In a group the highest
-// rank wins, and of equal ranks the oldest subscription.
+// Rank is the set of conditions by which a subscription matched an event. It is the main part
+// of its Score.
 type Rank uint8
 
 // The conditions. Each outweighs all earlier ones together.
@@ -60,9 +60,25 @@ func OfCriterion(c model.Criterion) Rank {
 }
 
 // Why says why a winner of rank r beats a loser, as a clause such as "it matches by resource".
-func (r Rank) Why(loser Rank) string {
+func (r Rank) Why(loser Rank) string { return r.Score(0).Why(loser.Score(0)) }
+
+// Score is a Rank together with how exactly the resource and the keyword matched. In a group the
+// highest score wins, and of equal scores the oldest subscription.
+type Score uint16
+
+// Score returns the score of a rank. exact has ByResource if the subscription spells the resource as
+// the event does, and ByKeyword if it has the FirstWord. Each weighs just less than its condition.
+func (r Rank) Score(exact Rank) Score {
+	keyword := Score(r&ByKeyword)<<2 | Score(exact&ByKeyword)<<1
+	resource := Score(r&ByResource)<<1 | Score(exact&ByResource)
+	return keyword | resource | Score(r&(ByResource-1))
+}
+
+// Why is Rank.Why for scores.
+func (s Score) Why(loser Score) string {
 	return [...]string{
 		"it matches equally well and is older", "it names the event", "it matches by a filter", "it matches by user", "it matches by application",
-		"it matches by entity", "it matches by calls configuration", "it matches by resource", "it matches by keyword",
-	}[bits.Len8(uint8(r^loser))]
+		"it matches by entity", "it matches by calls configuration", "it has the number's exact spelling", "it matches by resource",
+		"it has the exact keyword", "it matches by keyword",
+	}[bits.Len16(uint16(s^loser))]
 }
