@@ -130,6 +130,7 @@ func TestOpenAPIEvents_schemaStandsAlone(t *testing.T) {
 
 func TestOpenAPIEvents_namesAndErrors(t *testing.T) {
 	t.Parallel()
+	const none, remedy = "doc: has no webhooks that can be imported: event ", ": add one, or take the names from elsewhere (at #/webhooks/"
 	bomb := "a0: &a0 " + strings.Repeat("x", 1<<16) + "\n"
 	for i := range 4 {
 		bomb += fmt.Sprintf("a%d: &a%d [%s]\n", i+1, i+1, strings.Repeat(fmt.Sprintf("*a%d,", i), 10))
@@ -139,10 +140,10 @@ func TestOpenAPIEvents_namesAndErrors(t *testing.T) {
 		{shopDocument, "operationId", "invoice-item/marked-paid ping"},
 		{shopDocument, "github", "invoice_item.marked_paid ping"},
 		{shopDocument, "field:type", "invoice.paid test.ping"},
-		{shopDocument, "field:item", "doc: the payload of webhook invoice-paid has no field item with a single allowed value"},
+		{shopDocument, "field:item", none + `types "invoice-paid", "ping": the webhook was skipped, because its payload has no field item with a single allowed value` + remedy + "invoice-paid, #/webhooks/ping)"},
 		{shopDocument, "title", "doc: names must be key, operationId, github or field:NAME"},
-		{"webhooks: {a: {post: {}}}", "github", "doc: webhook a has no operationId"},
-		{"webhooks: {a: {post: {operationId: x}}, b: {put: {operationId: x}}}", "operationId", "doc: webhooks a and b would both be named x"},
+		{"webhooks: {a: {post: {}}}", "github", none + `type "a": the webhook was skipped, because it has no operationId` + remedy + "a)"},
+		{"webhooks: {a: {post: {operationId: x}}, b: {put: {operationId: x}}}", "operationId", "x"},
 		{"webhooks: {a: {$ref: '#/webhooks/a'}, b: {post: {}}}", "", "b"},
 		{"openapi: 3.1.0\npaths: {}", "", `doc: has no webhooks: expected an OpenAPI document with "webhooks" or "x-webhooks"`},
 		{"", "", `doc: has no webhooks: expected an OpenAPI document with "webhooks" or "x-webhooks"`},

@@ -39,8 +39,8 @@ func CheckChannelName(name string) string {
 	return CheckText(name, 1, MaxChannelName)
 }
 
-// checkEventName says what is wrong with the name of an event type, or "".
-func checkEventName(name string) string {
+// CheckEventName says what is wrong with the name of an event type, or "".
+func CheckEventName(name string) string {
 	if wrong := checkEventPrefix(name); wrong != "" || strings.Trim(name, "._/:-") != "" {
 		return wrong
 	}
@@ -150,12 +150,12 @@ func (c ChannelChange) Validate(v *Violations) {
 			v.Add(at+".name", "is a duplicate of %s", top.item("events", j))
 		} else {
 			first[t.Name] = i
-			v.check(at+".name", checkEventName(t.Name))
+			v.check(at+".name", CheckEventName(t.Name))
 		}
 		t.validate(path(at), v)
 	}
 	for i, name := range c.Remove {
-		v.check(top.item("remove", i), checkEventName(name))
+		v.check(top.item("remove", i), CheckEventName(name))
 		if j, both := first[name]; both {
 			v.Add(top.item("remove", i), "is also in %s: remove the event type or declare it, not both", top.item("events", j))
 		}

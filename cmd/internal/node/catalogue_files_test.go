@@ -164,7 +164,8 @@ subscriptions: [{channel: BIG, subscriptionId: s, events: [e32], profile: {profi
 	s.write("hooks.yaml", hooks(34, "string", "a"))
 	s.apply(strings.Replace(file, "validate: true", "validate: true, example: {}", 1), 1, "f.yaml:4: channel BIG: event type e33: example would be rejected as a payload")
 	s.write("hooks.yaml", hooks(34, "object", "a")+"  bad name: {post: {}}\n")
-	s.apply(file, 1, "f.yaml:3: channel BIG: event type bad name: name may contain only")
+	s.apply(strings.Replace(file, "validate: true}", "validate: true}, {name: own name}", 1), 1,
+		`event type bad_name: renamed from "bad name"`, "f.yaml:4: channel BIG: event type own name: name may contain only")
 	s.run("get channel BIG", 1)
 	s.write("hooks.yaml", hooks(35, "object", "a"))
 	s.apply(file, 0, "35 event types added: e00, e01, e02, e03, e04, e05, e06, e07 and 27 more", "3 to create")

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"unicode"
@@ -52,7 +53,7 @@ func Read(doc []byte, names string) (events []model.EventType, warnings []string
 		hooks = d.root.get("x-webhooks")
 	}
 	var all report
-	keys, size := map[string]string{}, 0
+	naming, size := newNamer(d, names, hooks.members()), 0
 	for _, item := range hooks.members() {
 		d.losses = nil
 		op := d.operation(item)
@@ -63,14 +64,13 @@ func Read(doc []byte, names string) (events []model.EventType, warnings []string
 			all.add(item.name, d.losses)
 			continue
 		}
+		name := naming.name(item, op)
+		if name == "" {
+			all.add(strconv.Quote(item.name), d.losses)
+			continue
+		}
 		t := d.event(op)
-		if t.Name, err = d.name(names, item.name, op); err != nil {
-			return nil, nil, err
-		}
-		if first, twice := keys[t.Name]; twice {
-			return nil, nil, fmt.Errorf("webhooks %s and %s would both be named %s", first, item.name, t.Name)
-		}
-		keys[t.Name] = item.name
+		t.Name = name
 		if size += len(t.Example) + len(t.Schema); size > MaxSize {
 			return nil, nil, fmt.Errorf("its examples and schemas take more than %d MiB", MaxSize>>20)
 		}
@@ -247,24 +247,4 @@ func (d *document) description(op *node) string {
 		s = s[:model.MaxDescription]
 	}
 	return string(s)
-}
-
-func (d *document) name(names, key string, op *node) (string, error) {
-	if field, ok := strings.CutPrefix(names, NamesField); ok {
-		if values := d.refs.allowed(d.content(op).get("schema"), field); len(values) == 1 && values[0].Str != "" {
-			return values[0].Str, nil
-		}
-		return "", fmt.Errorf("the payload of webhook %s has no field %s with a single allowed value", key, field)
-	}
-	id := op.value("operationId").Str
-	switch {
-	case names == "" || names == NamesKey:
-		return key, nil
-	case id == "":
-		return "", fmt.Errorf("webhook %s has no operationId", key)
-	case names == NamesGitHub:
-		// pull-request/review-requested is the event pull_request with the action review_requested.
-		return strings.NewReplacer("-", "_", "/", ".").Replace(id), nil
-	}
-	return id, nil
 }
