@@ -108,8 +108,9 @@ func (g Group) Outcome(e client.Event, now client.MatchReport) (o Outcome) {
 	}
 	matching := slices.DeleteFunc(slices.Clone(g.subs), func(s model.Subscription) bool { return s.ID != own && !matches[s.ID] })
 	payload, _ := json.Marshal(e.Payload) // the client has done so
+	text := (&event.Event{Payload: payload}).Text()
 	if winner := routing.Winner(matching, g.mode, routing.Probe{
-		Event: e.Event, Word: routing.FirstWord((&event.Event{Payload: payload}).Text()), Resource: e.Resource, User: e.User,
+		Event: e.Event, Word: routing.FirstWord(text), Short: routing.ShortWord(text), Resource: e.Resource, User: e.User,
 		Criterion: model.Criterion{ApplicationID: e.ApplicationID, EntityID: e.EntityID, CallsConfigurationID: e.CallsConfigurationID},
 	}); winner != nil && winner.ID != own {
 		o.LosesTo, o.TakesFrom = winner.ID, ""

@@ -73,3 +73,13 @@ func TestOf_limit(t *testing.T) {
 		t.Errorf("the oldest is said to lose: %q", got)
 	}
 }
+
+func TestOutcome_shortWordAndOtherSpelling(t *testing.T) {
+	t.Parallel()
+	draft := client.Subscription{Keywords: []string{"STOP"}, Resources: []string{"+441632960100"}}
+	g := saved{{SubscriptionID: "all"}}.with(t, model.RoutingBest, draft)
+	e := client.Event{Event: "INBOUND_MESSAGE", Resource: "441632960100", Payload: map[string]string{"text": "Stop,thanks"}}
+	if o := g.Outcome(e, client.MatchReport{Matched: []event.MatchedSubscription{{SubscriptionID: "all"}}}); o.TakesFrom != "all" {
+		t.Errorf("the draft does not take the message: %+v", o)
+	}
+}
