@@ -66,7 +66,7 @@ func (h *eventHandler) routes() []route {
 
 // posting is what the chain knows of a post of events. It is zero for other requests.
 type posting struct {
-	// lenient: events are rejected one by one, also for the account that the request names.
+	// lenient: events are rejected one by one, also those of a disabled account that the request names.
 	lenient bool
 	// fresh: the node had every change that was answered before the credentials were read.
 	fresh bool
@@ -267,10 +267,10 @@ func (h *eventHandler) checkStrictly(r *request, in *submission.Post, body []byt
 	return err
 }
 
-// checkLeniently fails only for the body as a whole, or for now.
+// checkLeniently fails for whatever is not the fault of an event.
 //
 // INV api-rejected-for-good: the sender drops a rejected event, so none is rejected by a state that
-// lacks an answered change, or for what an upgrade will bring.
+// lacks an answered change, for what an upgrade will bring, or for the credentials or account of its request.
 func (h *eventHandler) checkLeniently(r *request, in *submission.Post, body []byte) error {
 	if err := r.refresh(); err != nil {
 		return err
@@ -293,10 +293,12 @@ func (h *eventHandler) checkLeniently(r *request, in *submission.Post, body []by
 		look.current = true
 		err = h.checkEach(&look, in, body)
 	}
-	for i := range in.Events {
-		if f := in.Faults[i]; err == nil && f != nil && f.Awaited {
-			return in.Repoint(&model.Error{Code: model.CodeUnavailable, Field: "/" + strconv.Itoa(i) + f.Pointer, Message: f.Reason})
-		}
+	if err != nil {
+		return err
+	}
+	err = in.Failure()
+	if e, ok := errors.AsType[*model.Error](err); ok && e.Code == model.CodeForbidden {
+		tellRejectedRequest(r, e) // the forwarder stands still until somebody notices
 	}
 	return err
 }
@@ -327,7 +329,9 @@ func (h *eventHandler) checkEach(look *accounts, in *submission.Post, body []byt
 			}
 			wrong[e.Account] = msg
 		}
-		if msg != "" && !isRepeat(r, o, e) {
+		if r.named.taken && e.Account != r.caller.account {
+			in.RejectForeign(i, msg)
+		} else if msg != "" && !isRepeat(r, o, e) {
 			in.RejectField(i, "/accountId", msg)
 		} else if fault, err := checkOverride(r, h.urls, e); err != nil {
 			return err
@@ -341,7 +345,7 @@ func (h *eventHandler) checkEach(look *accounts, in *submission.Post, body []byt
 // isRepeat reports whether an event of a lenient post was accepted before its account was disabled. Its
 // receipt must not say that it is lost.
 func isRepeat(r *request, o event.Options, e *event.Event) bool {
-	return r.post.lenient && e.GivenID && (!r.named.taken || e.Account == r.caller.account) && o.Repeats != nil && o.Repeats(e)
+	return r.post.lenient && e.GivenID && o.Repeats != nil && o.Repeats(e)
 }
 
 // mediaType is a Content-Type without its parameters; empty: it is malformed.

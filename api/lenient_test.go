@@ -159,8 +159,14 @@ func TestLenient_cloudEvents(t *testing.T) {
 	batch := "[" + cloud("1", "SMS.DELIVERY", "left") + "," + cloud("2", "SMS.NEW", accAcme) + "," + cloud("3", "SMS.DELIVERY", accAcme) + "]"
 	wantLines(t, lenientPost(keyAdmin, typeCloudBatch, batch).receipts(t, h), "/s 1 REJECTED /accountid", "/s 2 REJECTED /type", "/s 3 ACCEPTED")
 	wantLines(t, lenientPost(keyAdmin, typeCloudEvent, cloud("3", "MMS.DELIVERY", accAcme)).receipts(t, h), "/s 3 REJECTED /id")
-	for _, sc := range []scenario{binary(keyAdmin, "left", "{}"), binary(keyAdmin, "nobody", "{}"), binary(keyEvents, accAcme, "{}")} {
+	for _, sc := range []scenario{binary(keyAdmin, "left", "{}"), binary(keyAdmin, "nobody", "{}")} {
 		wantLines(t, sc.receipts(t, h), "/s 1 REJECTED /accountid")
+	}
+	for _, sc := range []scenario{
+		binary(keyEvents, accAcme, "{}"), lenientPost(keyEvents, typeCloudBatch, batch), lenientPost(keyEvents, typeCloudEvent, cloud("4", "SMS.DELIVERY", accAcme)),
+	} {
+		sc.status, sc.has = 403, []string{"admin:events"}
+		sc.on(t, h)
 	}
 	wantLines(t, binary(keyAdmin, accAcme, "{").receipts(t, h), "/s 1 REJECTED /data")
 	wantLines(t, binary(keyAdmin, accAcme, "{}").receipts(t, h), "/s 1 ACCEPTED")
@@ -210,7 +216,7 @@ func TestLenient_repeatOfDisabledAccount(t *testing.T) {
 	post("", "old DUPLICATE", "new REJECTED /accountId")
 	post("?accountId=other", "old DUPLICATE", "new REJECTED /accountId")
 	b.want(t, 2, 0, "other: 1", "other: 1")
-	post("?accountId=acme", "old REJECTED /accountId", "new REJECTED /accountId")
+	h.must(t, "POST", eventsPath+"?handling=lenient&accountId=acme", keyAdmin, old, 400)
 	h.must(t, "POST", eventsPath, keyAdmin, old, 400)
 }
 
@@ -260,19 +266,46 @@ func TestRejections_accounts(t *testing.T) {
 	b.want(t, 1, 0, "acme: 1, the field colour is not a known event field [SMS DELIVERY]")
 	post(keyAdmin, "", `"accountId":"nobody"`, account)
 	b.want(t, 1, 0, "default: 1, the field accountId refers to an account that does not exist: correct it, or create the account first [SMS DELIVERY for nobody]")
-	post(keyFull, "", `"accountId":"other"`, account)
+	post(keyFull, "", `"accountId":"no id"`, account)
 	b.want(t, 1, 0, "acme: 1, the field accountId is not the account of the credentials")
-	post(keyAdmin, "?accountId=acme", `"accountId":"other"`, account)
+	post(keyAdmin, "?accountId=acme", `"accountId":"no id"`, account)
 	b.want(t, 1, 0, "default: 1, the field accountId specifies a different account")
 	post(keyAdmin, "?accountId=left", `"user":"u"`, account)
 	b.want(t, 1, 0, "left: 1, the field accountId refers to a disabled account")
-	post(keyAdmin, "?accountId=nobody", `"user":"u"`, account)
-	b.want(t, 1, 0, "default: 1, the field accountId is not the id of an existing account")
 	post(keyAdmin, "?accountId=acme", `"eventId":"e"`, "e ACCEPTED")
 	wantLines(t, slices.Sorted(maps.Keys(b.events)), "acme/e")
 	// The request is wrong, not its events.
 	h.must(t, "POST", eventsPath+"?handling=lenient&accountId=", keyAdmin, least, 400)
 	h.must(t, "POST", eventsPath+"?handling=lenient&accountId=other", keyFull, least, 400)
+}
+
+// INV api-rejected-for-good, INV api-rejections-stay-in-account.
+func TestLenient_faultsOfTheRequest(t *testing.T) {
+	t.Parallel()
+	h, b := batchesHarness(t)
+	for _, tt := range []struct {
+		key, query, account string
+		status              int
+		has, shownTo        string
+	}{
+		{keyFull, "", "other", 403, "admin:events", accAcme},
+		{keyFull, "", "nobody", 403, "admin:events", accAcme}, // a customer does not learn which accounts exist
+		{keyFull, "?accountId=acme", "left", 403, "admin:events", accAcme},
+		{keyAdmin, "?accountId=acme", "other", 400, `"pointer":"/2/accountId"`, accAcme},
+		{keyAdmin, "?accountId=left", "other", 400, "a different account", "left"},
+		{keyAdmin, "?accountId=nobody", "", 400, "not the id of an existing account", model.DefaultAccount},
+	} {
+		sc := lenientPost(tt.key, typeNDJSON, least+"\nbroken\n"+smsWith(jsonf(`"accountId":%q`, tt.account)))
+		sc.url, sc.status, sc.has = sc.url+tt.query, tt.status, []string{tt.has}
+		if tt.status == 403 {
+			sc.hasNot = []string{"pointer"}
+		}
+		sc.on(t, h)
+		b.want(t, 1, 0, tt.shownTo+": 1, the event was in a request that failed")
+	}
+	if len(b.events) > 0 {
+		t.Errorf("accepted: %v", b.events)
+	}
 }
 
 func TestRejections_strict(t *testing.T) {

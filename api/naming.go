@@ -252,6 +252,8 @@ func (r *request) openAccount() error {
 	return look.open()
 }
 
+var errDisabledAccount = errors.New("refers to a disabled account: enable it first")
+
 // open is openAccount for another account than that of the credentials.
 func (l *accounts) open() error {
 	r := l.r
@@ -266,7 +268,7 @@ func (l *accounts) open() error {
 	case err != nil:
 		return err
 	case a.Disabled && r.route.delivers:
-		return model.Invalid(r.named.field, "refers to a disabled account: enable it first")
+		return model.Invalid(r.named.field, "%s", errDisabledAccount).WithCause(errDisabledAccount)
 	case r.route.changes() && !r.named.header:
 		return nil // changes have records of their own
 	}
@@ -360,14 +362,15 @@ func (l *accounts) admit(id string) (wrong string, _ error) {
 	return "", l.r.s.views.auditView(l.r, id)
 }
 
-// admitNamed says what is wrong with the events of the account that a lenient post names.
+// admitNamed says what is wrong with the events of the account that a lenient post names: it is
+// disabled. One that does not exist is a mistake in the request.
 func (l *accounts) admitNamed() (wrong string, _ error) {
 	if l.r.caller.switchedFrom == "" {
 		return "", nil
 	}
 	err := l.open()
-	if e, ok := errors.AsType[*model.Error](err); ok && e.Code == model.CodeInvalid {
-		return e.Message, nil
+	if errors.Is(err, errDisabledAccount) {
+		return errDisabledAccount.Error(), nil
 	}
 	return "", err
 }

@@ -11,7 +11,7 @@ var flaws = []struct {
 	with  object
 }{
 	{"/event", object{"event": "NO_SUCH_TYPE"}},
-	{"/accountId", object{"accountId": "default"}},
+	{"/accountId", object{"accountId": 7}},
 	{"/colour", object{"colour": "red"}},
 	{"/user", object{"user": 7}},
 	{"/webhook/url", object{"webhook": object{"url": "ftp://example.com/"}}},

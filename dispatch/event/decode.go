@@ -43,6 +43,10 @@ type Error struct {
 	Awaited bool
 	// BySchema: Options.CheckPayload found it, so Pointer and Reason may quote the payload.
 	BySchema bool
+	// ByCredentials: with other credentials the event might be right.
+	ByCredentials bool
+	// ByRequest: in a request that names no other account the event might be right.
+	ByRequest bool
 }
 
 // Error gives pointer and reason.
@@ -371,7 +375,8 @@ func (d *decoder) event(raw []byte, at string) (*Event, *Error) {
 // takeAccount gives an event the account that it names, if any.
 func (d *decoder) takeAccount(e *Event, account, at string) *Error {
 	if e.Account = cmp.Or(account, e.Account); e.Account != d.o.Account && !d.o.AnyAccount {
-		return &Error{Pointer: at, Reason: "is not the account of the credentials, which requires the scope admin:events: omit it, or use other credentials"}
+		const reason = "is not the account of the credentials, which requires the scope admin:events: omit it, or use other credentials"
+		return &Error{Pointer: at, Reason: reason, ByCredentials: model.CheckID(account) == ""}
 	}
 	return nil
 }

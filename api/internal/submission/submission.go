@@ -45,6 +45,32 @@ func (in *Post) RejectField(i int, field, reason string) {
 	in.Reject(i, &event.Error{Pointer: in.pointer(field), Reason: reason})
 }
 
+// RejectForeign rejects an event that names another account than its request.
+func (in *Post) RejectForeign(i int, reason string) {
+	in.Reject(i, &event.Error{Pointer: in.pointer("/accountId"), Reason: reason, ByRequest: model.CheckID(in.Events[i].Account) == ""})
+}
+
+// Failure returns why a lenient post fails as a whole, or nil if each fault is its event's own.
+func (in *Post) Failure() error {
+	var foreign model.Violations
+	for i := range in.Events {
+		f := in.Faults[i]
+		if f == nil {
+			continue
+		}
+		at := "/" + strconv.Itoa(i) + f.Pointer
+		switch {
+		case f.ByCredentials: // without a field, because clients drop the event that an error points to
+			return model.Errorf(model.CodeForbidden, "an event names another account than that of the credentials, which requires the scope %s: add the scope, or use other credentials", model.ScopeAdminEvents)
+		case f.Awaited:
+			return in.Repoint(&model.Error{Code: model.CodeUnavailable, Field: at, Message: f.Reason})
+		case f.ByRequest:
+			foreign.Add(at, "%s", f.Reason)
+		}
+	}
+	return in.Repoint(foreign.Err())
+}
+
 // UsedID is why an event is rejected whose id belongs to another one.
 const UsedID = "was already used for an event with different content"
 
