@@ -39,6 +39,26 @@ func (p *Publisher) reconsider(ctx context.Context, q *matched, s *proposal, res
 	return nil
 }
 
+// settleRepeats completes the receipts of the events whose id is earlier in their request too. They were
+// compared with the first that has it. If that one is in conflict, they are compared with the id's owner.
+func (p *Publisher) settleRepeats(ctx context.Context, q *matched, es []*event.Event) error {
+	for i, first := range q.repeats {
+		q.receipts[i].Deliveries = q.receipts[first].Deliveries
+		if !q.receipts[first].Conflict {
+			continue
+		}
+		q.receipts[i].Conflict = true
+		if digest, _, known := p.opts.Groups.RememberedBefore(model.MaxEventGroups, es[i].Account, es[i].ID, p.opts.Now()); known {
+			same, err := p.sameEvent(ctx, es[i], digest)
+			if err != nil {
+				return err
+			}
+			q.receipts[i].Conflict = !same
+		}
+	}
+	return nil
+}
+
 // Repeats reports whether this node remembers e, with its id and content, as accepted. Publish
 // then answers it as a duplicate, unless the id expires in between.
 func (p *Publisher) Repeats(e *event.Event) bool {

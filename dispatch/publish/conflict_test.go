@@ -59,6 +59,8 @@ func TestPublish_sameEvent(t *testing.T) { //nolint:tparallel // atDesk does
 				}
 				check("DUPLICATE/1 ACCEPTED/1", again(), sms("DELIVERY", "b", `{}`))
 				check("DUPLICATE/1! ACCEPTED/1", another(), sms("DELIVERY", "c", `{}`))
+				check("DUPLICATE/1! DUPLICATE/1! DUPLICATE/1 DUPLICATE/1! DUPLICATE/1", another(), another(), first(), sms("CLICK", "a", `{}`), again())
+				check("DUPLICATE/1 DUPLICATE/1! DUPLICATE/1!", first(), another(), another())
 				if c.early != (lookups == 0) {
 					d.t.Errorf("the first event was asked for %d times", lookups)
 				}

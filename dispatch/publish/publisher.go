@@ -472,8 +472,8 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of *parts) ([]event.
 		return nil, 0, err
 	}
 	p.requestEvents.Put(q.propose.events) // not after an error, when they may still be proposed
-	for i, first := range q.repeats {
-		q.receipts[i].Deliveries = q.receipts[first].Deliveries
+	if err := p.settleRepeats(ctx, q, s.events); err != nil {
+		return nil, 0, partlyAccepted(err)
 	}
 	if s.instants = q.instants; len(q.unmatched) > 0 && level >= model.LevelFour {
 		s.counted = p.opts.Groups.LogTime().Add(-time.Duration(len(q.unmatched)))
