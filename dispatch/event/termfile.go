@@ -22,17 +22,28 @@ var (
 	reformatted = regexp.MustCompile(`^\d[.,]\d+[Ee]\+\d+$|^\d+[.,]00?$`)
 	// heading is the usual name of a column of ids, which would pass for a value.
 	heading = regexp.MustCompile(`(?i)^[a-z _.-]*(id|identifier|value|key|user|customer|number|reference|name)s?$`)
+	// idMark is what words lack: a digit, an @, a URL's scheme, or the many changes of case of a random id.
+	idMark = regexp.MustCompile(`[\p{Nd}@]|://|(\p{Ll}\p{Lu}.*){3}`)
+	// title is text that an export puts above the heading: "Exported on 2026-01-02".
+	title = regexp.MustCompile(`\pL:? `)
 )
 
 // ReadErasureTerms returns the terms of a text or a spreadsheet's column, one per line, as editors
 // and spreadsheets save them. check is CheckErasureSearch or CheckErasureValue. An error names the
 // line and does not repeat it.
 func ReadErasureTerms(file []byte, check func(string) string) (terms []string, _ error) {
+	terms, _, err := ReadErasureLines(file, check)
+	return terms, err
+}
+
+// ReadErasureLines is ReadErasureTerms that also returns the line number of each term.
+func ReadErasureLines(file []byte, check func(string) string) (terms []string, numbers []int, _ error) {
 	text := bytes.TrimRight(model.PlainText(file), "\x1a") // the end of a DOS file
 	if bytes.IndexByte(text, 0) >= 0 {
-		return nil, errors.New("is not a text file: save it as CSV or text in UTF-8")
+		return nil, nil, errors.New("is not a text file: save it as CSV or text in UTF-8")
 	}
 	lines := lineEnd.Split(string(text), -1)
+	titled := false // all terms so far may be titles
 	for i, line := range lines {
 		term, problem := onlyCell(trimPasted(line))
 		switch {
@@ -41,22 +52,51 @@ func ReadErasureTerms(file []byte, check func(string) string) (terms []string, _
 			continue
 		case reformatted.MatchString(term):
 			problem = "has a number that a spreadsheet has reformatted: format the column as text and export it again"
-		case terms == nil && heading.MatchString(term) && trimPasted(strings.Join(lines[i+1:], "")) != "":
+		case terms == nil && isHeading(term, lines[i+1:]), titled && !title.MatchString(term) && isHeading(term, lines[i+1:]):
 			problem = "looks like a heading: remove it, or move it down if it is a term"
 		case len(terms) == model.MaxErasureTerms:
-			return nil, fmt.Errorf("has more than %d terms: split it", model.MaxErasureTerms)
+			return nil, nil, fmt.Errorf("has more than %d terms: split it", model.MaxErasureTerms)
 		default:
 			problem = check(term)
 		}
 		if problem != "" {
-			return nil, fmt.Errorf("line %d %s", i+1, problem)
+			return nil, nil, fmt.Errorf("line %d %s", i+1, problem)
 		}
-		terms = append(terms, term)
+		titled = (terms == nil || titled) && title.MatchString(term)
+		terms, numbers = append(terms, term), append(numbers, i+1)
 	}
 	if terms == nil {
-		return nil, errors.New("has no terms: write one per line")
+		return nil, nil, errors.New("has no terms: write one per line")
 	}
-	return terms, nil
+	return terms, numbers, nil
+}
+
+// isHeading reports whether the first cell of a column is its name: a usual one, or any words above
+// rows that are mostly ids, numbers or addresses. A list of user names has none.
+func isHeading(first string, rows []string) bool {
+	if heading.MatchString(first) {
+		return trimPasted(strings.Join(rows, "")) != ""
+	}
+	if idMark.MatchString(first) {
+		return false
+	}
+	prefix, _, prefixed := strings.Cut(first, "_")
+	ids, words := 0, 0
+	for _, row := range rows {
+		switch cell, _ := onlyCell(trimPasted(row)); {
+		case cell == "":
+		case prefixed && len(cell) == len(first) && strings.HasPrefix(cell, prefix+"_"): // first is such an id, by chance without a digit
+			return false
+		case idMark.MatchString(cell), !prefixed && strings.Contains(cell, "_"):
+			ids++
+		default:
+			words++
+		}
+		if ids+words > model.MaxErasureTerms { // the file is refused anyway
+			break
+		}
+	}
+	return ids > words
 }
 
 // onlyCell returns the one cell of a row that is not empty, or a problem.

@@ -1,6 +1,7 @@
 package event_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,6 +24,7 @@ func TestReadErasureTerms(t *testing.T) {
 		"sep=;\n;\"cus_Q81xT1\";;\n;;;\n\"\"\n'0911234567\t\n": two,
 		"'cus_Q81xT1'\n\"=\"\"0911234567\"\"\"":                two,
 		`"a,b;""c"""`:                                          `a,b;"c"`,
+		"order 4711\ncus_Q81xT1":                               "order 4711|cus_Q81xT1",
 		"customer":                                             "customer",
 		strings.Repeat("abcdef\n", model.MaxErasureTerms):      strings.Repeat("|abcdef", model.MaxErasureTerms)[1:],
 	} {
@@ -39,13 +41,56 @@ func TestReadErasureTerms(t *testing.T) {
 		`"cus_Q81xT1";"Ann"`:        "line 1 has several columns",
 		`"cus_Q81xT1`:               "open quote",
 		"\nCustomer ID\ncus_Q81xT1": "line 2 looks like a heading",
-		"3,85911E+11":               "reformatted",
-		"385911234567.0":            "reformatted",
+
+		"# Exported 2026-01-02\nRows: 1\n\nsubscription\ncus_Q81xT1": "line 4 looks like a heading",
+
+		"3,85911E+11":    "reformatted",
+		"385911234567.0": "reformatted",
 		strings.Repeat("cus_Q81xT1\n", model.MaxErasureTerms+1): "more than 1000 terms",
 	} {
 		if _, err := event.ReadErasureTerms([]byte(file), event.CheckErasureValue); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "cus_") {
 			t.Errorf("%.60q: %v, want %q", file, err, want)
 		}
+	}
+}
+
+func TestReadErasureTerms_headings(t *testing.T) {
+	t.Parallel()
+	for _, word := range []string{
+		"subscription", "ACTIVE", "Phone number", "E-mail", "customer_id", "order_ref", "stripeAccount", "Kunden-Nr.", "N° client", "Tel. (mobile):",
+		"Подписка", "電話番号", "ग्राहक", "nume\u0301ro", `"Invoice, paid"`, "'invoice';;", "to",
+	} {
+		for _, below := range []string{"sub_000000", "\n+385911234567", "ann@example.com", "sub_000000\njohnsmith\n48151623"} {
+			for _, check := range []func(string) string{event.CheckErasureSearch, event.CheckErasureValue} {
+				_, err := event.ReadErasureTerms([]byte("\ufeff\r\n"+word+"\r\n"+below), check)
+				if err == nil || !strings.Contains(err.Error(), "line 2 looks like a heading: remove it") {
+					t.Errorf("%s above %q: %v", word, below, err)
+				}
+			}
+		}
+	}
+	for list, refused := range map[string]bool{
+		"subscription sub_abcdef":                    true,
+		"sub_000000 subscription":                    false,
+		"order_item order_123456":                    true,
+		"johnsmith annjones":                         false,
+		"john_smith ann_jones":                       false,
+		"johnsmith bob1984 ann.jones":                false,
+		"cus_Qabcde cus_Q81xT1":                      false,
+		"xKqPzLmWvB 48151623":                        false,
+		"ann@example.com 48151623 cus_Q81xT1 annie_": false,
+	} {
+		if _, err := event.ReadErasureTerms([]byte(strings.ReplaceAll(list, " ", "\n")), event.CheckErasureValue); (err != nil) != refused {
+			t.Errorf("%s: %v", list, err)
+		}
+	}
+}
+
+func TestReadErasureLines(t *testing.T) {
+	t.Parallel()
+	_, lines, err := event.ReadErasureLines([]byte("sep=;\r\ncus_Q81xT1\r\n;\r\n\r\ncus_Q81xT1"), event.CheckErasureValue)
+	if err != nil || !slices.Equal(lines, []int{2, 5}) {
+		t.Errorf("lines %v, %v", lines, err)
 	}
 }
 
