@@ -183,6 +183,9 @@ func (h *erasureHandler) preview(r *request, d model.ErasureDraft) error {
 		return err
 	}
 	out := client.ErasurePreview{Events: p.Events, Estimated: p.Estimated, Before: p.Before, AccountID: d.Account, UnreachableNodes: p.Unreachable}
+	for _, term := range p.Terms {
+		out.TermCounts = append(out.TermCounts, client.ErasureTermCount{Events: term.Events, Estimated: term.Estimated})
+	}
 	if h.events != nil && model.ScopeEventsRead.Allows(r.caller.scopes) && h.erasures.Serves(r.ctx()) == nil {
 		out.Matches = h.matches(r.ctx(), d.Account, p.Newest)
 	}

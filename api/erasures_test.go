@@ -19,6 +19,7 @@ type fakeErasures struct {
 	audit        ReplayAudit
 	fail, behind error
 	newest       []string
+	terms        []model.ErasureOutcome
 	started      *model.ErasureDraft
 }
 
@@ -35,7 +36,7 @@ func (f *fakeErasures) Start(ctx context.Context, by model.Actor, id string, d m
 }
 
 func (f *fakeErasures) Preview(context.Context, model.ErasureDraft) (model.ErasurePreview, error) {
-	return model.ErasurePreview{Before: formerDeletedAt, ErasureOutcome: model.ErasureOutcome{Events: 7}, Unreachable: []string{"n2"}, Newest: f.newest}, f.fail
+	return model.ErasurePreview{Before: formerDeletedAt, ErasureOutcome: model.ErasureOutcome{Events: 7}, Unreachable: []string{"n2"}, Newest: f.newest, Terms: f.terms}, f.fail
 }
 
 func (f *fakeErasures) Get(account, id string) (model.Erasure, error) {
@@ -144,6 +145,16 @@ func TestErasures_matchesAreForReaders(t *testing.T) {
 	other.key, other.has, other.hasNot = eraser, []string{`"events":7`}, []string{"matches"}
 	reader.on(t, h)
 	other.on(t, h)
+}
+
+func TestErasures_termCounts(t *testing.T) {
+	t.Parallel()
+	f := newFakeErasures()
+	f.terms = []model.ErasureOutcome{{}, {Events: 2000, Estimated: true}}
+	scenario{
+		method: http.MethodPost, url: erasuresPath + "?dryRun=true", key: keyFull, body: `{"values":["cus_Q81xT1","cus_Z99yU2"]}`, status: 200,
+		has: []string{`"termCounts":[{"events":0},{"events":2000,"estimated":true}]`}, hasNot: []string{"cus_"},
+	}.on(t, newHarness(t, func(o *Options) { o.Erasures = f }))
 }
 
 func TestErasures_progress(t *testing.T) {

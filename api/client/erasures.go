@@ -71,8 +71,20 @@ type ErasurePreview struct {
 	AccountID string `json:"accountId,omitempty"`
 	// Matches lists up to five of the newest events. It is empty without the scope events:read.
 	Matches []ErasureMatch `json:"matches,omitempty"`
+	// TermCounts has an entry for each search and then for each value, in the order of the request.
+	// It is empty if a node of release 0.4 or earlier cannot tell. With UnreachableNodes, the counts
+	// may be too low.
+	TermCounts []ErasureTermCount `json:"termCounts,omitempty"`
 	// UnreachableNodes lists the nodes that did not respond, and may have more events.
 	UnreachableNodes []string `json:"unreachableNodes,omitempty"`
+}
+
+// ErasureTermCount says how many events contain one phone number, address or value.
+type ErasureTermCount struct {
+	// Events is the number of events. An event with several terms counts for each.
+	Events int `json:"events"`
+	// Estimated reports whether Events is an estimate, which it can be above 1,000.
+	Estimated bool `json:"estimated,omitempty"`
 }
 
 // ErasureMatch identifies an event that an erasure would cover.

@@ -119,10 +119,15 @@ func (l *Log) DropMissed(erased time.Time, ahead map[string]time.Time) (err erro
 
 // Covered calls found for the events that an erasure would erase, for some more than once.
 func (l *Log) Covered(ctx context.Context, x *event.Erasure, found func(event.Ref)) error {
+	return l.CoveredBy(ctx, []*event.Erasure{x}, func(_ int, ref event.Ref) { found(ref) })
+}
+
+// CoveredBy is Covered for several erasures in one pass. It calls found for each that covers an event.
+func (l *Log) CoveredBy(ctx context.Context, xs []*event.Erasure, found func(x int, ref event.Ref)) error {
 	if err := l.write(); err != nil {
 		return err
 	}
-	s := newSweep([]*event.Erasure{x}, l.opts.Held, func(_ int, ref event.Ref) { found(ref) })
+	s := newSweep(xs, l.opts.Held, found)
 	for done := map[*part]bool{}; ctx.Err() == nil; {
 		parts := l.table.all()
 		i := slices.IndexFunc(parts, func(p *part) bool { return !done[p] })

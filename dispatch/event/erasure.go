@@ -114,6 +114,21 @@ func NewErasure(account string, before time.Time, eventID, search string) (*Eras
 	return x, nil
 }
 
+// ByTerm returns an erasure for each term, searches before values, or x alone if it has none. Together
+// they cover what x does. Each keeps the whole Search, but looks only for its own term.
+func (x *Erasure) ByTerm() []*Erasure {
+	if x.terms == nil {
+		return []*Erasure{x}
+	}
+	xs := make([]*Erasure, len(x.terms.all))
+	for i := range xs {
+		one := *x
+		one.terms = &parsedTerms{x.terms.all[i : i+1], lazyIndex([]*Erasure{&one}, []int{0})}
+		xs[i] = &one
+	}
+	return xs
+}
+
 // lazyIndex returns the index of the terms of some of xs, which is built when it is first needed.
 func lazyIndex(xs []*Erasure, some []int) func() *mention.Index {
 	return sync.OnceValue(func() *mention.Index {

@@ -141,6 +141,8 @@ type ErasurePreview struct {
 	Unreachable []string
 	// Newest are the ids of the last MaxErasureMatches events, from the newest on.
 	Newest []string
+	// Terms has the count of each term, searches before values; nil: there are none, or a node cannot tell.
+	Terms []ErasureOutcome
 }
 
 // CheckPayloadRetention returns CodeInvalid for a retention, in seconds, that is out of range.

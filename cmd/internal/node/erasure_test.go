@@ -83,6 +83,13 @@ func TestNode_erasure(t *testing.T) {
 	c.eventually("the dry run counts each event once", func() bool {
 		return decode[client.ErasurePreview](t, c.must(first, http.MethodPost, erasuresPath+"?dryRun=true", search)).Events == 3
 	})
+	list := client.ErasureTerms{Searches: []string{digits[1:], digits}, Values: []string{"call +" + digits}}
+	for _, tn := range c.nodes {
+		got := decode[client.ErasurePreview](t, c.must(tn, http.MethodPost, erasuresPath+"?dryRun=true", list)).TermCounts
+		if !slices.Equal(got, []client.ErasureTermCount{{}, {Events: 3}, {Events: 3}}) {
+			t.Errorf("%s counts the terms as %+v", tn.cfg.NodeID, got)
+		}
+	}
 	kept := filepath.Join(first.cfg.DataDir, datadir.KeptPrefix+"1")
 	if err := os.WriteFile(kept, []byte(digits), 0o600); err != nil {
 		t.Fatal(err)

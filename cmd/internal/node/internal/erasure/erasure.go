@@ -37,7 +37,8 @@ const (
 // History is a log of attempts or of unmatched events; see attemptlog.Log.
 type History interface {
 	Accounts() []string
-	Covered(ctx context.Context, x *event.Erasure, found func(event.Ref)) error
+	Gaps(account string) []event.Gap
+	CoveredBy(ctx context.Context, xs []*event.Erasure, found func(x int, ref event.Ref)) error
 	Hide(upto time.Time, xs []*event.Erasure)
 	Erase(ctx context.Context, upto time.Time, xs []*event.Erasure, found func(x int, ref event.Ref)) error
 	Erased(upto time.Time, ahead map[string]time.Time) error
@@ -46,7 +47,7 @@ type History interface {
 
 // Replicas are a node's replicated states with their raft logs; see scrub.Scrubber.
 type Replicas interface {
-	Covered(ctx context.Context, x *event.Erasure, found func(event.Ref)) error
+	CoveredBy(ctx context.Context, xs []*event.Erasure, found func(x int, ref event.Ref)) error
 	Erase(ctx context.Context, xs []*event.Erasure, found func(x int, ref event.Ref)) error
 	Forget(ctx context.Context, account string) error
 	CleanEvents(ctx context.Context) error
@@ -115,15 +116,16 @@ func (s *Service) Handlers() map[string]query.Handler {
 			return state.Newest, err
 		}),
 		methodCount: query.Answer(func(ctx context.Context, q selection) (any, error) {
-			var found sample
-			x, err := q.erasure()
-			if err == nil {
-				err = s.count(ctx, x, &found)
+			xs, err := q.erasures()
+			if err != nil {
+				return nil, err
 			}
+			found := newSample(len(xs))
+			err = s.count(ctx, xs, found)
 			if !q.Newest {
 				return found.encode(), err
 			}
-			return counted{found.encode(), found.newest}, err
+			return found.counted(), err
 		}),
 	}
 }
@@ -186,8 +188,13 @@ type selection struct {
 	Newest bool `json:"newest,omitempty"`
 }
 
-func (q selection) erasure() (*event.Erasure, error) {
-	return event.NewErasure(q.Account, q.Before, q.EventID, q.Search)
+// erasures returns one for each term, so that one pass over the events counts them all.
+func (q selection) erasures() ([]*event.Erasure, error) {
+	x, err := event.NewErasure(q.Account, q.Before, q.EventID, q.Search)
+	if err != nil {
+		return nil, err
+	}
+	return x.ByTerm(), nil
 }
 
 // Preview implements api.Erasures.
@@ -199,42 +206,49 @@ func (s *Service) Preview(ctx context.Context, d model.ErasureDraft) (p model.Er
 		return p, err
 	}
 	q := selection{a.EventName(), d.Before, d.EventID, d.Search.Reveal(), true}
-	all, live := s.o.peers()
-	var own, theirs sample
-	var asking sync.WaitGroup
-	asking.Go(func() {
-		silent := query.Gather(ctx, s.o.Caller, live, methodCount, q, theirs.join)
-		p.Unreachable = without(all, without(live, silent))
-	})
-	x, err := q.erasure()
-	if err == nil {
-		err = s.o.Replicas.Covered(ctx, x, own.add)
+	xs, err := q.erasures()
+	if err != nil {
+		return p, err
 	}
-	if err == nil {
-		err = s.count(ctx, x, &own)
+	own, theirs := newSample(len(xs)), newSample(len(xs))
+	// The outboxes come first, because an event that leaves them meanwhile is then in a history.
+	if err = s.o.Replicas.CoveredBy(ctx, xs, own.add); err == nil {
+		all, live := s.o.peers()
+		var asking sync.WaitGroup
+		asking.Go(func() {
+			silent := query.Gather(ctx, s.o.Caller, live, methodCount, q, theirs.join)
+			p.Unreachable = without(all, without(live, silent))
+		})
+		err = s.count(ctx, xs, own)
+		asking.Wait()
 	}
-	asking.Wait()
 	if err != nil && ctx.Err() != nil {
 		return p, model.Errorf(model.CodeUnavailable, "the dry run did not finish within %s: try again later; an erasure itself has no time limit", previewTimeout)
 	}
-	own.join(counted{theirs.encode(), theirs.newest})
+	own.join(theirs.counted())
 	for _, ref := range own.newest {
 		p.Newest = append(p.Newest, ref.EventID)
 	}
 	p.Before, p.ErasureOutcome = d.Before, own.outcome()
+	if q.Search != "" {
+		p.Terms = own.outcomes()
+	}
 	return p, err
 }
 
 // count adds the events of this node's history that a dry run covers.
-func (s *Service) count(ctx context.Context, x *event.Erasure, found *sample) error {
+func (s *Service) count(ctx context.Context, xs []*event.Erasure, found *sample) error {
 	ctx, cancel := context.WithTimeout(ctx, previewTimeout)
 	defer cancel()
-	if err := s.previews.Take(ctx, x.Account); err != nil {
+	if err := s.previews.Take(ctx, xs[0].Account); err != nil {
 		return err
 	}
 	defer s.previews.Give()
 	for _, h := range s.o.Histories {
-		if err := h.Covered(ctx, x, found.add); err != nil {
+		if slices.ContainsFunc(h.Gaps(xs[0].Account), func(g event.Gap) bool { return g.Reason == event.GapMigrating }) {
+			return model.Errorf(model.CodeUnavailable, "the history is still being migrated, so a dry run would miss events: try again later; an erasure itself covers them")
+		}
+		if err := h.CoveredBy(ctx, xs, found.add); err != nil {
 			return err
 		}
 	}

@@ -47,6 +47,7 @@ type node struct {
 	cut, behind bool // it reaches no node; it gets no entries
 	hung        bool // calls to it run out of time
 	events      map[string]string
+	gaps        []event.Gap
 	hidden      int
 	steps       []string
 	fail        error
@@ -196,7 +197,7 @@ func (h history) each(xs []*event.Erasure, found func(int, event.Ref), erase boo
 	h.n.w.change(func() { events = maps.Clone(h.n.events) })
 	for id, text := range events {
 		e := &event.Event{Account: model.DefaultAccount, ID: id, Payload: []byte(text)}
-		if x := slices.IndexFunc(xs, func(x *event.Erasure) bool { return x.Covers(e, time.Unix(1, 0)) }); x >= 0 {
+		for _, x := range event.NewErasureSet(xs).Covering(e, time.Unix(1, 0)) {
 			if found(x, event.Ref{EventID: id}); erase {
 				h.n.w.change(func() { delete(h.n.events, id) })
 			}
@@ -204,8 +205,10 @@ func (h history) each(xs []*event.Erasure, found func(int, event.Ref), erase boo
 	}
 }
 
-func (h history) Covered(_ context.Context, x *event.Erasure, found func(event.Ref)) error {
-	h.each([]*event.Erasure{x}, func(_ int, ref event.Ref) { found(ref) }, false)
+func (h history) Gaps(string) []event.Gap { return h.n.gaps }
+
+func (h history) CoveredBy(_ context.Context, xs []*event.Erasure, found func(int, event.Ref)) error {
+	h.each(xs, found, false)
 	return nil
 }
 
@@ -219,10 +222,13 @@ func (h history) Erase(ctx context.Context, _ time.Time, xs []*event.Erasure, fo
 
 type replicas struct{ n *node }
 
-func (replicas) Covered(context.Context, *event.Erasure, func(event.Ref)) error { return nil }
-func (replicas) Forget(context.Context, string) error                           { return nil }
-func (replicas) Reach(context.Context, string, time.Time) error                 { return nil }
-func (replicas) LogTime() time.Time                                             { return time.Now().Add(time.Second) }
+func (replicas) CoveredBy(context.Context, []*event.Erasure, func(int, event.Ref)) error {
+	return nil
+}
+
+func (replicas) Forget(context.Context, string) error           { return nil }
+func (replicas) Reach(context.Context, string, time.Time) error { return nil }
+func (replicas) LogTime() time.Time                             { return time.Now().Add(time.Second) }
 
 func (r replicas) CleanEvents(context.Context) error { return r.n.step("events") }
 

@@ -1,6 +1,7 @@
 package erasure
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
@@ -11,23 +12,32 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// maxExact is up to how many events are counted exactly.
-const maxExact = 100_000
+const (
+	// maxExact is up to how many events are counted exactly.
+	maxExact = 100_000
+	// maxExactOfTerms is the same for the terms of a dry run, which share it equally.
+	maxExactOfTerms = 1_000_000
+)
 
 // tally counts events, each once, whichever nodes find them. It keeps the lowest hashes of their
 // ids. Beyond maxExact, the highest of those gives the number within 1%.
 type tally struct {
 	hashes []uint64
 	sorted int // how many of them are in order and distinct
+	limit  int // takes the place of maxExact, unless it is 0
 }
 
-func (t *tally) add(ref event.Ref) {
+func (t *tally) exact() int { return cmp.Or(t.limit, maxExact) }
+
+func (t *tally) add(ref event.Ref) { t.put(hashOf(ref)) }
+
+func hashOf(ref event.Ref) uint64 {
 	sum := sha256.Sum256([]byte(ref.EventID))
-	t.put(binary.BigEndian.Uint64(sum[:]))
+	return binary.BigEndian.Uint64(sum[:])
 }
 
 func (t *tally) put(hash uint64) {
-	if t.sorted > maxExact && hash >= t.hashes[maxExact] {
+	if t.sorted > t.exact() && hash >= t.hashes[t.exact()] {
 		return
 	}
 	if t.hashes = append(t.hashes, hash); len(t.hashes) > 2*t.sorted {
@@ -38,7 +48,7 @@ func (t *tally) put(hash uint64) {
 func (t *tally) compact() {
 	slices.Sort(t.hashes)
 	t.hashes = slices.Compact(t.hashes)
-	t.sorted = min(len(t.hashes), maxExact+1)
+	t.sorted = min(len(t.hashes), t.exact()+1)
 	t.hashes = t.hashes[:t.sorted]
 }
 
@@ -58,21 +68,36 @@ func (t *tally) merge(b []byte) {
 }
 
 func (t *tally) outcome() model.ErasureOutcome {
-	if t.compact(); t.sorted <= maxExact {
+	if t.compact(); t.sorted <= t.exact() {
 		return model.ErasureOutcome{Events: t.sorted}
 	}
-	return model.ErasureOutcome{Events: max(t.sorted, int(maxExact*(math.MaxUint64/float64(t.hashes[maxExact])))), Estimated: true}
+	return model.ErasureOutcome{Events: max(t.sorted, int(float64(t.exact())*(math.MaxUint64/float64(t.hashes[t.exact()])))), Estimated: true}
 }
 
 // sample is the tally of a dry run, with its newest events.
 type sample struct {
 	tally
 	newest []event.Ref
+	terms  []tally // nil: a node has found events, and has not said by which terms
 }
 
-func (s *sample) add(ref event.Ref) {
-	s.tally.add(ref)
+func newSample(terms int) *sample {
+	return &sample{terms: slices.Repeat([]tally{{limit: min(maxExact, maxExactOfTerms/terms)}}, terms)}
+}
+
+// add counts an event that has a term. It is not called after join.
+func (s *sample) add(term int, ref event.Ref) {
+	hash := hashOf(ref)
+	s.put(hash)
+	s.terms[term].put(hash)
 	s.keep(ref)
+}
+
+func (s *sample) outcomes() (ofTerms []model.ErasureOutcome) {
+	for i := range s.terms {
+		ofTerms = append(ofTerms, s.terms[i].outcome())
+	}
+	return ofTerms
 }
 
 func (s *sample) keep(ref event.Ref) {
@@ -93,12 +118,31 @@ func (s *sample) join(c counted) {
 	for _, ref := range c.Newest {
 		s.keep(ref)
 	}
+	switch {
+	case len(s.terms) == 1:
+		s.terms[0].merge(c.Tally)
+	case len(s.terms) == len(c.Terms):
+		for i := range s.terms {
+			s.terms[i].merge(c.Terms[i])
+		}
+	case len(c.Tally) > 0:
+		s.terms = nil
+	}
+}
+
+func (s *sample) counted() counted {
+	c := counted{Tally: s.encode(), Newest: s.newest}
+	for i := range s.terms {
+		c.Terms = append(c.Terms, s.terms[i].encode())
+	}
+	return c
 }
 
 // counted is a sample on its way from another node.
 type counted struct {
 	Tally  []byte      `json:"tally"`
 	Newest []event.Ref `json:"newest"`
+	Terms  [][]byte    `json:"terms"` // a tally for each; release 0.4 sends none
 }
 
 // UnmarshalJSON also reads the bare tally that release 0.3 responds with.

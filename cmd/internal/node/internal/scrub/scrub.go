@@ -69,16 +69,16 @@ func (s Scrubber) eachGroup(ctx context.Context, f func(int, *cluster.Group) err
 	return err
 }
 
-// Covered calls found for the events with a pending or dead delivery that x covers; for some twice.
-func (s Scrubber) Covered(ctx context.Context, x *event.Erasure, found func(event.Ref)) error {
+// CoveredBy calls found for the events with a pending or dead delivery that each of xs covers; for some twice.
+func (s Scrubber) CoveredBy(ctx context.Context, xs []*event.Erasure, found func(x int, ref event.Ref)) error {
 	return s.eachGroup(ctx, func(n int, g *cluster.Group) error {
 		if err := g.Linearize(ctx); err != nil {
 			return err
 		}
-		return s.Outboxes.Covered(ctx, n, []*event.Erasure{x}, func(events []outbox.CoveredEvent) error {
+		return s.Outboxes.Covered(ctx, n, xs, func(events []outbox.CoveredEvent) error {
 			for _, e := range events {
-				if len(e.By) > 0 {
-					found(refOf(e))
+				for _, x := range e.By {
+					found(x, refOf(e))
 				}
 			}
 			return nil
