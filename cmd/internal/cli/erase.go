@@ -18,6 +18,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
+// countPatience is how long an erasure with --yes waits for the counts of its terms. A node gives a dry run 25 seconds.
+const countPatience = 30 * time.Second
+
 // eraser is the erase command.
 type eraser struct {
 	*objects
@@ -25,6 +28,8 @@ type eraser struct {
 	searches, values    termFlags
 	before, followed    string
 	dryRun, yes, detach bool
+	// places says where each term was given. Output names those, and never a term.
+	places []string
 }
 
 // termFlags are the flags for one kind of terms.
@@ -35,34 +40,45 @@ func (t termFlags) given() bool {
 	return len(t.files) > 0 || len(t.typed) > 1 || len(t.typed) == 1 && t.typed[0] != ""
 }
 
-// read returns the terms. The server checks those that were typed.
-func (t termFlags) read(o *Options, check func(string) string) (terms []string, _ error) {
+// readTerms returns the terms of a flag and its files, and notes their places. The server checks those that were typed.
+func (x *eraser) readTerms(flag string, t termFlags, check func(string) string) (terms []string, _ error) {
 	if !t.given() {
 		return nil, nil
 	}
 	files := t.files
-	for _, term := range t.typed {
+	for i, term := range t.typed {
 		if term == "-" {
 			files = append(files, term)
-		} else {
-			terms = append(terms, term)
+			continue
+		}
+		place := fmt.Sprintf("%s term %d", flag, i+1)
+		terms, x.places = append(terms, term), append(x.places, place)
+		if strings.Contains(term, ",") {
+			x.warn("%s has a comma, but is taken as one term: repeat %s for several", place, flag)
 		}
 	}
 	for _, name := range files {
-		file, err := readLimited(o, name, event.MaxTermFile)
+		file, err := readLimited(x.o, name, event.MaxTermFile)
 		if err != nil {
 			return nil, err
 		}
 		if name == "-" {
 			name = "standard input"
 		}
-		more, err := event.ReadErasureTerms(file, check)
+		more, lines, err := event.ReadErasureLines(file, check)
 		if err != nil {
 			return nil, fmt.Errorf("%s %w", name, err)
 		}
 		terms = append(terms, more...)
+		for _, line := range lines {
+			x.places = append(x.places, fmt.Sprintf("%s line %d", harmless(name), line))
+		}
 	}
 	return terms, nil
+}
+
+func (x *eraser) warn(format string, args ...any) {
+	_ = x.o.note("warning: "+format, args...) // there is nowhere else to say it
 }
 
 func eraseCommand(o *Options) *cobra.Command {
@@ -73,7 +89,7 @@ func eraseCommand(o *Options) *cobra.Command {
 			"Their payloads and webhook responses are removed from every node, and their pending deliveries are\n" +
 			"dropped. Event IDs, times and outcomes stay. An erasure cannot be cancelled or undone.\n\n" +
 			"An erasure covers one account. --search, --value and their files can be repeated and combined,\n" +
-			"up to 1,000 terms.\n\n" +
+			"up to 1,000 terms. The command names the lines that match no event.\n\n" +
 			"The command waits until the erasure is done. Use \"belfry get erasures\" to list them.",
 		Example: "  belfry erase --search +385911234567 --dry-run\n  belfry erase --account acme --value cus_Q81xT1 --search-file people.csv\n" +
 			"  belfry erase --account acme --event-id order-4711\n  belfry erase --before 720h --yes",
@@ -83,11 +99,11 @@ func eraseCommand(o *Options) *cobra.Command {
 	f.StringVar(&x.request.EventID, "event-id", "", "`ID` of the event to erase, or a CloudEvent's own id")
 	f.StringArrayVar(&x.searches.typed, "search", nil, "complete phone `NUMBER` or email address; - reads it from standard input")
 	f.StringArrayVar(&x.values.typed, "value", nil, "`ID` that is a whole JSON value, ordering key or URL segment; - reads it from standard input")
-	f.StringArrayVar(&x.searches.files, "search-file", nil, "`FILE` with one phone number or email address per line")
-	f.StringArrayVar(&x.values.files, "value-file", nil, "`FILE` with one value per line")
+	f.StringArrayVar(&x.searches.files, "search-file", nil, "`FILE` with one phone number or email address per line; - for standard input")
+	f.StringArrayVar(&x.values.files, "value-file", nil, "`FILE` with one value per line; - for standard input")
 	f.StringVar(&x.before, "before", "", "erase events accepted before this `TIME`, such as 2026-12-31T00:00:00Z, or 720h ago")
 	f.StringVar(&x.followed, "follow", "", "wait for the erasure with this `ID` instead of starting one")
-	f.BoolVar(&x.dryRun, "dry-run", false, "count the events and show the newest, without erasing them")
+	f.BoolVar(&x.dryRun, "dry-run", false, "count the events of each term and show the newest, without erasing them")
 	f.BoolVar(&x.yes, "yes", false, "skip the confirmation prompt")
 	f.BoolVar(&x.detach, "detach", false, "return without waiting for the erasure to finish")
 	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
@@ -102,20 +118,26 @@ func (x *eraser) read() (err error) {
 			given++
 		}
 	}
-	piped := slices.Contains(slices.Concat(x.searches.typed, x.searches.files, x.values.typed, x.values.files), "-")
+	piped := len(slices.DeleteFunc(slices.Concat(x.searches.typed, x.searches.files, x.values.typed, x.values.files), func(s string) bool { return s != "-" }))
 	switch {
 	case given != 1:
 		return usage("specify exactly one of --event-id, --before, --follow, and terms (--search, --value or their files)")
-	case x.followed == "" && !x.dryRun && !x.yes && (piped || !x.o.Terminal):
+	case piped > 1:
+		return usage("standard input can be read only once: give - to one flag, and files to the others")
+	case x.request.EventID == "-":
+		return usage("--event-id does not read standard input: give the ID itself")
+	case x.followed == "" && !x.dryRun && !x.yes && (piped > 0 || !x.o.Terminal):
 		return usage("cannot prompt for confirmation without a terminal: use --yes or --dry-run")
 	case x.searches.given() || x.values.given():
-		searches, err := x.searches.read(x.o, event.CheckErasureSearch)
+		searches, err := x.readTerms("--search", x.searches, event.CheckErasureSearch)
 		if err != nil {
 			return err
 		}
-		values, err := x.values.read(x.o, event.CheckErasureValue)
+		values, err := x.readTerms("--value", x.values, event.CheckErasureValue)
 		x.request = client.ErasureOf(client.ErasureTerms{Searches: searches, Values: values})
 		return err
+	case strings.Contains(x.request.EventID, ","):
+		x.warn("--event-id has a comma, but is taken as one ID: run the command for each event")
 	case x.before != "":
 		if x.request.Before, err = readTime(x.before, time.Now(), true); err != nil {
 			return usage("--before %w", err)
@@ -139,7 +161,7 @@ func (x *eraser) run(ctx context.Context) error {
 			return err
 		}
 	}
-	job, err := x.client.Erase(ctx, x.request)
+	job, err := x.start(ctx)
 	switch {
 	case err != nil:
 		return err
@@ -149,6 +171,62 @@ func (x *eraser) run(ctx context.Context) error {
 	return x.await(ctx, job.ErasureID)
 }
 
+// start starts the erasure. If no question has shown the counts of its terms, it takes them first,
+// but goes on without: a history can be too large for a dry run.
+func (x *eraser) start(ctx context.Context) (client.Erasure, error) {
+	// The erasure's own count says all about a single term that no file has.
+	if !x.yes || len(x.places) < 2 && len(x.searches.files)+len(x.values.files) == 0 {
+		return x.client.Erase(ctx, x.request)
+	}
+	counting, cancel := context.WithTimeout(ctx, countPatience)
+	defer cancel()
+	p, uncounted := x.client.PreviewErasure(counting, x.request)
+	job, err := x.client.Erase(ctx, x.request)
+	switch {
+	case err != nil:
+	case uncounted != nil:
+		x.warn("cannot tell whether every term matches, because the dry run failed: %s", harmless(uncounted.Error()))
+	default:
+		x.warnOfMisses(p)
+	}
+	return job, err
+}
+
+// byTerm lists the count of each term of a dry run, to follow their sum.
+func (x *eraser) byTerm(p client.ErasurePreview) string {
+	if len(x.places) < 2 || len(p.TermCounts) != len(x.places) {
+		return ""
+	}
+	lines := []string{"\nMatches by term:"}
+	for i, c := range p.TermCounts {
+		line := fmt.Sprintf("  %s: %s", x.places[i], eventCount(c.Events, c.Estimated))
+		if len(p.UnreachableNodes) > 0 {
+			line += " or more"
+		}
+		lines = append(lines, line)
+	}
+	return strings.Join(lines, "\n")
+}
+
+// warnOfMisses names the terms for which a dry run has found nothing.
+func (x *eraser) warnOfMisses(p client.ErasurePreview) {
+	if p.Events > 0 && len(p.TermCounts) != len(x.places) {
+		if len(x.places) > 1 {
+			x.warn("cannot tell whether every term matches until all nodes are upgraded")
+		}
+		return
+	}
+	for i, place := range x.places {
+		switch {
+		case p.Events > 0 && p.TermCounts[i].Events > 0:
+		case len(p.UnreachableNodes) > 0:
+			x.warn("cannot tell whether %s matches: no response from %s", place, harmless(strings.Join(p.UnreachableNodes, ", ")))
+		default:
+			x.warn("%s matched no event: check that it is written as in your events", place)
+		}
+	}
+}
+
 // preview prints the result of a dry run, or asks whether to erase that.
 func (x *eraser) preview(ctx context.Context) error {
 	p, err := x.client.PreviewErasure(ctx, x.request)
@@ -156,15 +234,20 @@ func (x *eraser) preview(ctx context.Context) error {
 		return err
 	}
 	count, away := eventCount(p.Events, p.Estimated), strings.Join(p.UnreachableNodes, ", ")
+	details := x.newest(p.Matches) + x.byTerm(p)
 	if x.dryRun {
-		if err := x.report(p, "%s would be erased %s%s", count, x.in(p.AccountID), x.newest(p.Matches)); err != nil || away == "" {
+		err := x.report(p, "%s would be erased %s%s", count, x.in(p.AccountID), details)
+		x.warnOfMisses(p)
+		if err != nil || away == "" {
 			return err
 		}
 		return fmt.Errorf("%w: no response from %s", errIncomplete, away)
 	}
-	if count += " " + x.in(p.AccountID); len(p.Matches) > 0 {
-		fmt.Fprintf(x.o.Stderr, "Found %s%s\n", count, x.newest(p.Matches))
+	count += " " + x.in(p.AccountID)
+	if details != "" {
+		fmt.Fprintf(x.o.Stderr, "Found %s%s\n", count, details)
 	}
+	x.warnOfMisses(p)
 	if away != "" {
 		count += " (and any on " + away + ", which did not respond)"
 	}

@@ -5,6 +5,8 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -43,6 +45,11 @@ func TestErase(t *testing.T) {
 		{"erase --event-id e --dry-run", "", []string{`{"events":3,"unreachableNodes":["n3"]}`}, ExitIncomplete, start + `?dryRun=true{"eventId":"e"}`, "no response from n3"},
 		{"erase --search " + term + " --yes", "", []string{running, running, done}, ExitOK, start + `{"search":"` + term + `"}` + look + look, "DONE: 2 events erased in account acme\nerasure x in account acme is waiting: no response from n3"},
 		{"erase --before 2026-01-01T00:00:00Z --yes --detach --output json", "", []string{running}, ExitOK, start + `{"before":"2026-01-01T00:00:00Z"}`, `"state": "RUNNING"`},
+		{"erase --search - --value-file - --yes", term, nil, ExitUsage, "", "only once"},
+		{"erase --event-id - --yes", "e", nil, ExitUsage, "", "does not read standard input"},
+		{"erase --value - --yes", "subscription\nsub_000000", nil, ExitFailed, "", "standard input line 1 looks like a heading"},
+		{"erase --value cus_1,cus_2 --yes --detach", "", []string{running}, ExitOK, start + `{"value":"cus_1,cus_2"}`, "repeat --value for several"},
+		{"erase --event-id a,b --yes --detach", "", []string{running}, ExitOK, start + `{"eventId":"a,b"}`, "taken as one ID"},
 		{"erase --follow x", "", []string{`{"erasureId":"x","state":"FAILED","problems":["why"]}`}, ExitFailed, look[1:], "erasure x in the API key's account failed: why"},
 		{"create account a --payload-retention until-delivered", "", []string{`{}`}, ExitOK, `POST /accounts/1/accounts{"accountId":"a","payloadRetentionSeconds":0}`, ""},
 		{"create account a --payload-retention 24h", "", []string{`{}`}, ExitOK, `POST /accounts/1/accounts{"accountId":"a","payloadRetentionSeconds":86400}`, ""},
@@ -60,6 +67,48 @@ func TestErase(t *testing.T) {
 		srv.Close()
 		if out := got.out + got.err; got.code != c.code || !strings.Contains(out, c.want) || strings.Contains(out, term) || strings.Join(requests, "|") != c.requests {
 			t.Errorf("%s: exit %d after %q: %s", c.args, got.code, requests, out)
+		}
+	}
+}
+
+func TestErase_termCounts(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "people.csv")
+	if err := os.WriteFile(file, []byte("447700900101\n\n7700900103\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	const counts = `"events":3,"termCounts":[{"events":2},{"events":0},{"events":1}]`
+	table := "  " + file + " line 1: 2 events\n  " + file + " line 3: 0 events\n  --value term 1: 1 event\n"
+	miss := "warning: " + file + " line 3 matched no event: check that it is written as in your events\n"
+	for _, c := range []struct {
+		flags, preview string
+		code, misses   int
+		want           string
+	}{
+		{"--dry-run", counts, ExitOK, 1, table + miss},
+		{"--dry-run --output json", counts, ExitOK, 1, "}\n" + miss},
+		{"", counts, ExitOK, 1, table + miss + "Erase 3 events"},
+		{"--yes", counts, ExitOK, 1, miss},
+		{"--yes --detach", `"events":0`, ExitOK, 3, miss},
+		{"--yes", `"events":3`, ExitOK, 0, "until all nodes are upgraded"},
+		{"--yes", "broken", ExitOK, 0, "the dry run failed"},
+		{"--dry-run", counts + `,"unreachableNodes":["n3"]`, ExitIncomplete, 0, "1 event or more\nwarning: cannot tell whether " + file + " line 3 matches"},
+	} {
+		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			body := `"erasureId":"x","state":"DONE"`
+			if r.URL.Query().Has("dryRun") {
+				body = c.preview
+			}
+			w.Header().Set("Content-Type", "application/json")
+			fmt.Fprint(w, "{"+body+"}")
+		}))
+		var out lockedBuffer
+		code := Run(t.Context(), Options{
+			Environ: []string{"BELFRY_API_KEY=the-key", "BELFRY_URL=" + srv.URL}, Terminal: true, Stdin: strings.NewReader("yes\n"), Stdout: &out, Stderr: &out,
+		}, append([]string{"erase", "--value", "cus_7700900", "--search-file", file}, strings.Fields(c.flags)...))
+		srv.Close()
+		if got := out.String(); code != c.code || !strings.Contains(got, c.want) || strings.Count(got, "matched no") != c.misses || strings.Contains(strings.ReplaceAll(got, file, ""), "7700900") {
+			t.Errorf("%s with %s: exit %d: %s", c.flags, c.preview, code, got)
 		}
 	}
 }

@@ -59,6 +59,7 @@ func TestBrowser_erasure(t *testing.T) {
 	u.Press("form.card button.primary")
 	look("terms", "any of the 3 terms")
 	u.See("sms-4")
+	u.See("Numbers and addresses, line 1; Values (file), line 2.")
 	u.Fill("#f-confirm", "erase\r")
 	u.See("1 event erased in account acme.")
 

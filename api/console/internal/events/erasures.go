@@ -101,6 +101,24 @@ type erasureForm struct {
 	// again to confirm.
 	Proof string
 	Terms int
+	// Places says where each term was entered. Only the page that follows the dry run has them.
+	Places []string
+}
+
+// Counted reports whether the dry run has a count for each of the Places.
+func (f erasureForm) Counted() bool { return len(f.Preview.TermCounts) == len(f.Places) }
+
+// Misses returns the places of the terms that are known to match no event.
+func (f erasureForm) Misses() (places []string) {
+	if !f.Counted() || len(f.Preview.UnreachableNodes) > 0 {
+		return nil
+	}
+	for i, c := range f.Preview.TermCounts {
+		if c.Events == 0 {
+			places = append(places, f.Places[i])
+		}
+	}
+	return places
 }
 
 // eraseWord confirms an erasure unless it has a single term.
@@ -130,8 +148,10 @@ func startErasure(v *web.Visit) (*web.Answer, error) {
 }
 
 func previewErasure(v *web.Visit, f *web.Form, box termBox) (*web.Answer, error) {
-	terms := client.ErasureTerms{Searches: termsIn(v, f, "search", event.CheckErasureSearch), Values: termsIn(v, f, "value", event.CheckErasureValue)}
-	req, view := erasureRequest(f, terms), erasureForm{Form: f, Terms: terms.Count()}
+	searches, searchPlaces := termsIn(v, f, "search", "Numbers and addresses", event.CheckErasureSearch)
+	values, valuePlaces := termsIn(v, f, "value", "Values", event.CheckErasureValue)
+	terms := client.ErasureTerms{Searches: searches, Values: values}
+	req, view := erasureRequest(f, terms), erasureForm{Form: f, Terms: terms.Count(), Places: slices.Concat(searchPlaces, valuePlaces)}
 	switch {
 	case f.Failed():
 	case view.Terms > model.MaxErasureTerms:
@@ -159,7 +179,7 @@ func confirmErasure(v *web.Visit, f *web.Form, box termBox) (*web.Answer, error)
 		return v.Show(erasureForm{Form: f}).With(http.StatusUnprocessableEntity), nil
 	}
 	count, _ := strconv.Atoi(f.Text("events")) // it is only shown again
-	view := erasureForm{f, &client.ErasurePreview{Events: count, Estimated: f.Has("estimated", "true")}, f.Text("proof"), terms.Count()}
+	view := erasureForm{f, &client.ErasurePreview{Events: count, Estimated: f.Has("estimated", "true")}, f.Text("proof"), terms.Count(), nil}
 	req, typed := erasureRequest(f, terms), f.Text("confirm")
 	f.Forget("confirm")
 	switch {
@@ -187,28 +207,30 @@ func erasureRequest(f *web.Form, terms client.ErasureTerms) client.ErasureReques
 	return req
 }
 
-// termsIn returns the search terms in a field and in its file upload. It clears the field, so that the
-// terms are not sent back.
-func termsIn(v *web.Visit, f *web.Form, field string, check func(string) string) []string {
-	read := func(name string, text []byte) []string {
-		terms, err := event.ReadErasureTerms(text, check)
+// termsIn returns the search terms in a field and in its file upload, and the place of each. It clears
+// the field, so that the terms are not sent back.
+func termsIn(v *web.Visit, f *web.Form, field, label string, check func(string) string) (terms, places []string) {
+	read := func(name, source string, text []byte) {
+		more, lines, err := event.ReadErasureLines(text, check)
 		if err != nil {
 			f.AddError(name, format.Sentence(err.Error()))
 		}
-		return terms
+		terms = append(terms, more...)
+		for _, line := range lines {
+			places = append(places, source+", line "+strconv.Itoa(line))
+		}
 	}
-	var terms []string
 	if f.Text(field) != "" {
-		terms = read(field, []byte(f.Value(field)))
+		read(field, label, []byte(f.Value(field)))
 	}
 	f.Forget(field)
 	file, err := v.Upload(field + "File")
 	if err != nil {
 		f.AddError(field+"File", "The file could not be read. Choose it again.")
 	} else if file != nil {
-		terms = slices.Concat(terms, read(field+"File", file))
+		read(field+"File", label+" (file)", file)
 	}
-	return terms
+	return terms, places
 }
 
 // termBox encrypts search terms, so that the confirmation page can carry them without showing them.

@@ -83,16 +83,37 @@ func TestErasures_confirm(t *testing.T) {
 	}
 }
 
+func TestErasures_termCounts(t *testing.T) {
+	t.Parallel()
+	counts := []client.ErasureTermCount{{Events: 2}, {}}
+	for _, tc := range []struct {
+		preview   client.ErasurePreview
+		want, not string
+	}{
+		{client.ErasurePreview{TermCounts: counts}, "1 term matched no event.</strong> Values, line 2.", "cus_Z99"},
+		{client.ErasurePreview{TermCounts: counts}, "Numbers and addresses, line 1</th><td>2<", "ann@"},
+		{client.ErasurePreview{TermCounts: counts, UnreachableNodes: []string{"n3"}}, "0 or more", "matched no"},
+		{client.ErasurePreview{Events: 2}, "until all nodes are upgraded", "matched no"},
+	} {
+		c := consoletest.New(t, fakeapi.New().Set("POST"+erasuresRoute, tc.preview))
+		page := consoletest.Post(t, c, "/new-erasure", url.Values{"search": {"ann@example.com"}, "value": {"\ncus_Z99yU2"}}).Body.String()
+		if !strings.Contains(page, tc.want) || strings.Contains(page, tc.not) {
+			t.Errorf("want %q and not %q in\n%s", tc.want, tc.not, page)
+		}
+	}
+}
+
 func TestErasures_refuse(t *testing.T) {
 	t.Parallel()
 	const term = "+385987650432"
 	half := strings.Repeat(term+"\n", model.MaxErasureTerms/2)
 	for want, values := range map[string]url.Values{
-		"Line 3 must be a complete": {"search": {"\n" + term + "\n" + term + "x"}},
-		"at most":                   {"search": {half}, "value": {half + term}},
-		"cannot be combined":        {"value": {term}, "eventId": {"e1"}},
-		"Enter phone numbers":       {"search": {" "}},
-		"no longer valid":           {"step": {"confirm"}, "proof": {"AAAA"}, "confirm": {term}},
+		"Line 3 must be a complete":   {"search": {"\n" + term + "\n" + term + "x"}},
+		"Line 1 looks like a heading": {"value": {"subscription\n" + term}},
+		"at most":                     {"search": {half}, "value": {half + term}},
+		"cannot be combined":          {"value": {term}, "eventId": {"e1"}},
+		"Enter phone numbers":         {"search": {" "}},
+		"no longer valid":             {"step": {"confirm"}, "proof": {"AAAA"}, "confirm": {term}},
 	} {
 		api := fakeapi.New()
 		res := consoletest.Post(t, consoletest.New(t, api), "/new-erasure", values)
