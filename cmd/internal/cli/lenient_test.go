@@ -1,11 +1,15 @@
 package cli
 
 import (
+	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"example.com/belfry/dispatch/event"
 )
 
 // answering is the environment of a node that expects one URI and has one answer.
@@ -31,6 +35,43 @@ func TestSend_lenient(t *testing.T) {
 		t.Errorf("receipts: %q", got.out)
 	}
 	run(t, "{}", env, "send", "--event", "x", "--payload", "-", "--lenient").expect(t, ExitUsage, "--lenient requires --file")
+}
+
+// A wrong key or account rejects no event, so that --skip passes over none.
+func TestSend_faultOfTheRequest(t *testing.T) {
+	t.Parallel()
+	for status, body := range map[int]string{
+		400: `{"status":400,"code":"invalid","detail":"no such account","errors":[{"pointer":"/accountId","detail":"is unknown"}]}`,
+		403: `{"status":403,"code":"forbidden","detail":"requires the scope admin:events"}`,
+	} {
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/problem+json")
+			w.WriteHeader(status)
+			_, _ = io.WriteString(w, body)
+		}))
+		t.Cleanup(node.Close)
+		run(t, "{}\n{}\n", []string{envURL + "=" + node.URL, envAPIKey + "=key"}, "send", "--file", "-", "--lenient").expect(t, ExitFailed, "send the rest with --skip 0")
+	}
+}
+
+func TestSend_nodeTakesFewerEvents(t *testing.T) {
+	t.Parallel()
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		_, err := event.DecodeEach(body, event.FormJSON, event.Options{MaxEvents: 1})
+		w.Header().Set("Content-Type", "application/json")
+		if e, ok := errors.AsType[*event.Error](err); ok {
+			w.WriteHeader(http.StatusBadRequest)
+			fmt.Fprintf(w, `{"status":400,"code":"invalid","detail":%q,"errors":[{"pointer":%q,"detail":%[1]q}]}`, e.Reason, e.Pointer)
+			return
+		}
+		fmt.Fprint(w, `{"events":[{"eventId":"a","status":"ACCEPTED"}]}`)
+	}))
+	t.Cleanup(node.Close)
+	got := run(t, "{}\n{}\n{}\n", []string{envURL + "=" + node.URL, envAPIKey + "=key"}, "send", "--file", "-", "--lenient")
+	if got.code != ExitOK || strings.Count(got.out, "ACCEPTED") != 3 {
+		t.Errorf("exit %d: %s%s", got.code, got.out, got.err)
+	}
 }
 
 func TestHealth_rejections(t *testing.T) {

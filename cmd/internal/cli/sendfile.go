@@ -278,17 +278,15 @@ func (s *fileSender) postAll(ctx, requests context.Context, events []fileEvent) 
 	wrong := wrongEvents(err, len(events))
 	code := model.CodeOf(err)
 	switch {
+	case len(events) > 1 && strings.Contains(err.Error(), tooManyEvents):
+		return s.postHalves(ctx, requests, events)
 	case len(wrong) > 0:
-	case code != model.CodeInvalid && code != model.CodeTooLarge && code != model.CodeConflict:
+	case code != model.CodeInvalid && code != model.CodeTooLarge && code != model.CodeConflict, namesField(err):
 		return sendFailure(s.r.node(s.o), err)
 	case len(events) == 1:
 		wrong = map[int]string{0: sendFailure(s.r.node(s.o), err).Error()}
-	default: // too many or too large for this node, or it does not say which is wrong
-		half := len(events) / 2
-		if err := s.postAll(ctx, requests, events[:half]); err != nil {
-			return err
-		}
-		return s.postAll(ctx, requests, events[half:])
+	default: // too large for this node, or it does not say which is wrong
+		return s.postHalves(ctx, requests, events)
 	}
 	left := make([]fileEvent, 0, len(events))
 	for i, e := range events {
@@ -299,6 +297,18 @@ func (s *fileSender) postAll(ctx, requests context.Context, events []fileEvent) 
 		}
 	}
 	return s.postAll(ctx, requests, left)
+}
+
+// tooManyEvents is in the refusal of a request above --max-batch-events. That points to the first event
+// beyond the limit, which has no fault.
+const tooManyEvents = "maximum number of events per request"
+
+func (s *fileSender) postHalves(ctx, requests context.Context, events []fileEvent) error {
+	half := len(events) / 2
+	if err := s.postAll(ctx, requests, events[:half]); err != nil {
+		return err
+	}
+	return s.postAll(ctx, requests, events[half:])
 }
 
 // try repeats a request until it is answered for.
@@ -379,6 +389,12 @@ func wrongEvents(err error, n int) map[int]string {
 		}
 	}
 	return wrong
+}
+
+// namesField reports whether a refusal points to a field. One that is no event's is the request's, such as its account.
+func namesField(err error) bool {
+	e, ok := errors.AsType[*model.Error](err)
+	return ok && len(e.Fields) > 0
 }
 
 // withID gives an event without an eventId one.
