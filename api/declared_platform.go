@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/fsm/model"
 )
 
@@ -59,16 +60,30 @@ func (d *declared) channel(at string, in declaredChannel) {
 			d.v.Add(at+".remove", "requires merge: true; without it, leave the event types out of events")
 		}
 	}
+	old, exists := d.catalogue.Channel(in.Name)
+	for i := range in.Events {
+		t := &in.Events[i]
+		stored, _ := old.Type(t.Name)
+		t.Example, t.Schema = asStored(t.Example, stored.Example), asStored(t.Schema, stored.Schema)
+	}
 	for _, t := range (client.Channel{Events: in.Events}).Spec().Events {
 		t.Example, t.Schema = unlessNull(t.Example), unlessNull(t.Schema)
 		c.Events = append(c.Events, t)
 	}
-	old, exists := d.catalogue.Channel(in.Name)
 	if old.Declared.Name = in.Name; exists && !old.TakenOverBy(c) && sameJSON(old.Declared, c.Apply(old.Declared)) || !d.mayChangePlatform("channel "+in.Name) {
 		return
 	}
 	d.inside(at, func(v *model.Violations) { c = channelChange(d.catalogue, c, in.Events, v) })
 	d.changes = append(d.changes, model.ObjectChange{At: at, Entity: model.EntityChannel, ID: in.Name, Seen: old.Version(), ChannelChange: &c})
+}
+
+// asStored returns the stored example or schema if value is the same in another spelling. Many
+// libraries sort the fields of a file that passes through them.
+func asStored(value, stored []byte) []byte {
+	if stored != nil && strictjson.Equal(value, stored) {
+		return stored
+	}
+	return value
 }
 
 // defaults replaces the defaults of new profiles; nil: they stay.

@@ -1,7 +1,6 @@
 package configfile
 
 import (
-	"bytes"
 	"encoding/json"
 	"maps"
 	"reflect"
@@ -10,6 +9,7 @@ import (
 	"strconv"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/fsm/model"
 )
 
@@ -154,13 +154,8 @@ func (o object) diff(stored func(string) (client.Channel, error)) (d channelDiff
 
 // sameType ignores how examples and schemas are written.
 func sameType(a, b model.EventType) bool {
-	value := func(raw json.RawMessage) (v any) {
-		d := json.NewDecoder(bytes.NewReader(raw))
-		d.UseNumber()
-		_ = d.Decode(&v) // none is null
-		return v
-	}
-	same := reflect.DeepEqual(value(a.Example), value(b.Example)) && reflect.DeepEqual(value(a.Schema), value(b.Schema))
+	equal := func(x, y json.RawMessage) bool { return strictjson.Equal(strictjson.Encode(x), strictjson.Encode(y)) } // none is null
+	same := equal(a.Example, b.Example) && equal(a.Schema, b.Schema)
 	a.Example, a.Schema, b.Example, b.Schema = nil, nil, nil, nil
 	return same && reflect.DeepEqual(a, b)
 }

@@ -57,6 +57,9 @@ func (s *source) parse(b []byte) error {
 		s.add(n)
 		return err
 	}
+	if rest, ok := bytes.CutPrefix(b, []byte("%YAML 1.2")); ok { // the parser reads that version, but refuses its number
+		b = append([]byte("%YAML 1.1"), rest...)
+	}
 	for _, line := range lineBreak.Split(string(b), -1) {
 		s.lines = append(s.lines, []rune(line))
 	}

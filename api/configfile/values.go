@@ -28,7 +28,7 @@ type reader struct {
 var notText = withProfileNumbers(map[string]bool{
 	"enabled": true, "paused": true, "temporary": true, "allAccounts": true, "schedule[]": true, "maxAttempts": true, "maxAge": true, "maxAgeSeconds": true,
 	"embedded": true, "createAccount": true, "disabled": true, "requestRate": true, "expiresInSeconds": true, "payloadRetentionSeconds": true, "count": true, "notify": true, "rate": true, "all": true, "recover": true,
-	"accounts": true, "subscriptions": true, "profiles": true, "securitySettings": true, "certificates": true, "keys": true, "users": true,
+	"accounts": true, "subscriptions": true, "profiles": true, "securitySettings": true, "certificates": true, "keys": true, "users": true, "totalSubscriptions": true,
 	"hidden": true, "archived": true, "batched": true, "validate": true, "merge": true, "builtIn": true, HideBuiltInChannels: true, memberAllowArchived: true,
 })
 
@@ -43,7 +43,7 @@ func withProfileNumbers(names map[string]bool) map[string]bool {
 
 // anyNames reports whether people choose the names of the members of an object.
 func anyNames(path []string) bool {
-	return len(path) > 0 && (path[len(path)-1] == "headers" || path[len(path)-1] == "parameters")
+	return len(path) > 0 && slices.Contains([]string{"headers", "computedHeaders", "parameters"}, path[len(path)-1])
 }
 
 // inPayload reports whether a value is part of an event's payload, which may be anything.
@@ -209,6 +209,8 @@ func (r *reader) scalar(n *yaml.Node, path []string, item bool) (any, error) {
 		return strings.EqualFold(n.Value, "true"), nil
 	case jsonNumber.MatchString(n.Value):
 		return json.Number(n.Value), nil
+	case jsonNumber.MatchString(strings.Replace(n.Value, ".e", "e", 1)): // js-yaml writes 1e-7 as 1.e-7
+		return json.Number(strings.Replace(n.Value, ".e", "e", 1)), nil
 	case !free:
 		return number(n.Value), nil
 	}
