@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/url"
 
-	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
 )
 
@@ -117,11 +116,12 @@ func (h *accountHandler) getAccount(r *request) error {
 
 func (h *accountHandler) updateAccount(r *request) error {
 	id := r.caller.account
-	var in client.AccountUpdate
+	var in accountPatchIn
 	if err := r.decode(&in); err != nil {
 		return err
 	}
 	var v model.Violations
+	sameAsPath(&v, "accountId", in.AccountID, id)
 	checkName(&v, in.Name.Value)
 	in.Routing.Value.Validate("routing", &v)
 	if err := cmp.Or(v.Err(), model.CheckPayloadRetention(in.PayloadRetentionSeconds.Pointer())); err != nil {

@@ -191,10 +191,7 @@ func (h *catalogueHandler) putChannel(r *request) error {
 	if err := h.decode(r, &in); err != nil {
 		return err
 	}
-	if in.Name != "" && in.Name != r.param("channel") {
-		return model.Invalid("name", "must be the name in the path, or absent: a channel cannot be renamed")
-	}
-	c := model.ChannelSpec{Name: r.param("channel"), Description: in.Description, Hidden: in.Hidden, Archived: in.Archived}.Change()
+	c := model.ChannelSpec{Name: cmp.Or(in.Name, r.param("channel")), Description: in.Description, Hidden: in.Hidden, Archived: in.Archived}.Change()
 	c.BuiltIn = in.BuiltIn
 	if err := h.change(r, c, in.Events); err != nil {
 		return err
@@ -204,11 +201,14 @@ func (h *catalogueHandler) putChannel(r *request) error {
 
 // updateChannel answers with the summary, because a large channel is sent in many parts.
 func (h *catalogueHandler) updateChannel(r *request) error {
-	var in client.ChannelUpdate
+	var in struct {
+		Name string `json:"name"`
+		client.ChannelUpdate
+	}
 	if err := h.decode(r, &in); err != nil {
 		return err
 	}
-	c := model.ChannelChange{Name: r.param("channel"), Description: in.Description, Hidden: in.Hidden, Archived: in.Archived, Remove: in.Remove, BuiltIn: in.BuiltIn}
+	c := model.ChannelChange{Name: cmp.Or(in.Name, r.param("channel")), Description: in.Description, Hidden: in.Hidden, Archived: in.Archived, Remove: in.Remove, BuiltIn: in.BuiltIn}
 	if err := h.change(r, c, in.Events); err != nil {
 		return err
 	}
@@ -216,6 +216,9 @@ func (h *catalogueHandler) updateChannel(r *request) error {
 }
 
 func (h *catalogueHandler) change(r *request, c model.ChannelChange, events []client.EventType) error {
+	if c.Name != r.param("channel") {
+		return model.Invalid("name", "must be the name in the path, or absent: a channel cannot be renamed")
+	}
 	if err := r.catchUp(); err != nil { // the change is checked against what is declared
 		return err
 	}

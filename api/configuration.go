@@ -78,13 +78,22 @@ type (
 		CertificateID string       `json:"certificateId"`
 		Content       string       `json:"certificateContent"` // absent: the certificate exists
 		Passphrase    model.Secret `json:"passphrase"`
+
+		IssuedBy     strictjson.ReadOnly `json:"issuedBy"`
+		IssuedTo     strictjson.ReadOnly `json:"issuedTo"`
+		ValidFrom    strictjson.ReadOnly `json:"validFrom"`
+		ValidUntil   strictjson.ReadOnly `json:"validUntil"`
+		Status       strictjson.ReadOnly `json:"certificateStatus"`
+		SerialNumber strictjson.ReadOnly `json:"serialNumber"`
+		Fingerprint  strictjson.ReadOnly `json:"sha256Fingerprint"`
 	}
 
 	declaredSubscriptionIn struct {
 		Channel        string `json:"channel"`
 		SubscriptionID string `json:"subscriptionId"`
 		AllowArchived  bool   `json:"allowArchived"`
-		subscriptionUpdateIn
+		subscriptionMembers
+		Profile idOnlyProfile `json:"profile" api:"required"`
 	}
 
 	configurationOut struct {

@@ -19,6 +19,7 @@ type declared struct {
 	h       *configurationHandler
 	r       *request
 	ids     map[string]string // where each object is: kind and id
+	auth    map[string]string // the authId that the request gives each profile
 	changes []model.ObjectChange
 	// catalogue is as it will be after the changes.
 	catalogue *model.Catalogue
@@ -28,7 +29,7 @@ type declared struct {
 }
 
 func (h *configurationHandler) declare(r *request) *declared {
-	return &declared{h: h, r: r, ids: map[string]string{}, catalogue: r.catalogue()}
+	return &declared{h: h, r: r, ids: map[string]string{}, auth: map[string]string{}, catalogue: r.catalogue()}
 }
 
 // result is the changes, or what is wrong with them.
@@ -170,6 +171,7 @@ func (d *declared) profile(at string, in profileIn) {
 		d.v.Add(at+".security", "must contain only authId: define the authentication settings in %s", kindSecurity)
 		return
 	}
+	d.auth[in.ProfileID] = in.Security.Value.AuthID
 	// A mask stands for the value that is stored, as it does for the secrets of settings.
 	in.Headers.Value = maps.Clone(in.Headers.Value)
 	for name, value := range in.Headers.Value {
@@ -266,6 +268,10 @@ func (d *declared) subscription(at string, in declaredSubscriptionIn) {
 		x := d.h.drafts.subscription(r, channel, in.subscriptionMembers, in.SubscriptionID, old, v)
 		checkNewID(v, "profile.profileId", in.Profile.ProfileID)
 		x.ProfileID = in.Profile.ProfileID
+		// Responses repeat the authId of the profile. Any other would be a change that is not made.
+		if s := in.Profile.Security; s != nil && !d.hasAuth(x.ProfileID, s.AuthID) && !d.hasAuth(old.ProfileID, s.AuthID) {
+			v.Add("profile.security.authId", "must be that of the profile, or absent: change it in the profile")
+		}
 		// What this configuration archives is still open to its own subscriptions.
 		stored, _ := r.catalogue().Channel(in.Channel)
 		c.AllowArchived = addsArchived(channel, x, old) && (in.AllowArchived || !addsArchived(stored, x, old))
@@ -276,6 +282,11 @@ func (d *declared) subscription(at string, in declaredSubscriptionIn) {
 	d.add(c)
 }
 
+// hasAuth reports whether a profile uses these authentication settings before or after the changes.
+func (d *declared) hasAuth(profileID, authID string) bool {
+	return d.auth[profileID] == authID || authOf(d.h.reader, d.r.caller.account, profileID) == authID
+}
+
 // endpoint changes a profile and its subscriptions, and nothing of another one.
 func (d *declared) endpoint(e endpoint, in endpointIn) {
 	if given(in.Profile) {
@@ -283,6 +294,7 @@ func (d *declared) endpoint(e endpoint, in endpointIn) {
 			if cmp.Or(in.Profile.Value.ProfileID, e.profile.ID) != e.profile.ID {
 				v.Add("profileId", "must be the id in the path, or absent: a profile cannot be renamed")
 			}
+			d.auth[e.profile.ID] = in.Profile.Value.Security.Value.AuthID
 			p := d.h.drafts.profileUpdate(d.r, in.Profile.Value, e.profile, v)
 			d.add(model.ObjectChange{At: "profile", Entity: model.EntityProfile, ID: e.profile.ID, Seen: e.profile.Version(), ProfilePatch: &p})
 		})

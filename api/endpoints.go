@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/fsm/model"
 )
 
@@ -34,6 +35,7 @@ type (
 		Profile       model.Opt[profileIn]     `json:"profile"`
 		Subscriptions []declaredSubscriptionIn `json:"subscriptions"`
 		Remove        []client.SubscriptionRef `json:"remove"`
+		Total         strictjson.ReadOnly      `json:"totalSubscriptions"`
 	}
 
 	endpointOut struct {

@@ -90,12 +90,15 @@ func (h *keyHandler) updateKey(r *request) error {
 		return err
 	}
 	var v model.Violations
+	sameAsPath(&v, "accountId", in.AccountID, k.Account)
+	sameAsPath(&v, "keyId", in.KeyID, k.ID)
 	p := model.KeyPatch{Name: in.Name, Disabled: in.Disabled, RequestRate: in.RequestRate}
 	checkName(&v, in.Name.Value)
 	checkRequestRate(&v, in.RequestRate.Value)
 	before, after := k.Reach(), k.Reach()
 	in.Disabled.ApplyTo(&after.Disabled)
-	if in.ExpiresAt.Set {
+	staysExpired := !k.ExpiresAt.IsZero() && !k.ExpiresAt.After(h.now()) && in.ExpiresAt.Value.Equal(k.ExpiresAt)
+	if in.ExpiresAt.Set && !staysExpired {
 		after.ExpiresAt = time.Time{}
 		p.ExpiresMs = model.Opt[int64]{Set: true, Null: in.ExpiresAt.Null}
 		if !in.ExpiresAt.Null {

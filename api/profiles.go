@@ -140,9 +140,14 @@ func (h *profileHandler) deleteProfile(r *request) error {
 	return r.json(http.StatusOK, profileRef(refs.ProfileID, refs.SecurityID))
 }
 
-// reuse reports whether the profile of a subscription is its id alone.
-func (p *profileIn) reuse() bool {
-	return !slices.ContainsFunc(p.opts(), func(o reflect.Value) bool { return o.FieldByName("Set").Bool() && !o.FieldByName("Null").Bool() })
+// reuse reports whether the profile of a subscription only names a stored one: by its id, and as
+// in responses perhaps with the authID that it has.
+func (p *profileIn) reuse(authID string) bool {
+	rest := *p
+	if s := p.Security.Value; authID != "" && s.AuthID == authID && !given(s.Type) && !given(s.Credentials) && !given(s.Hosts) {
+		rest.Security = model.Opt[securityIn]{}
+	}
+	return !slices.ContainsFunc(rest.opts(), func(o reflect.Value) bool { return o.FieldByName("Set").Bool() && !o.FieldByName("Null").Bool() })
 }
 
 // opts returns the fields of p that are a model.Opt.

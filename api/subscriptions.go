@@ -153,7 +153,7 @@ func (h *subscriptionHandler) getSubscription(r *request) error {
 }
 
 func (h *subscriptionHandler) subscriptionWire(sub model.Subscription) subscriptionOut {
-	return subscriptionWith(sub, h.authOf(sub.Account, sub.ProfileID))
+	return subscriptionWith(sub, authOf(h.reader, sub.Account, sub.ProfileID))
 }
 
 // subscriptionWith is a subscription whose profile has the security setting authID.
@@ -174,8 +174,11 @@ func subscriptionWith(sub model.Subscription, authID string) subscriptionOut {
 }
 
 // authOf is the security setting of a profile, or empty.
-func (h *subscriptionHandler) authOf(account, profileID string) string {
-	p, err := h.reader.Profile(account, profileID)
+func authOf(reader ConfigReader, account, profileID string) string {
+	if model.CheckID(profileID) != "" {
+		return ""
+	}
+	p, err := reader.Profile(account, profileID)
 	if err != nil {
 		return "" // deleted since the subscription was read
 	}
@@ -194,7 +197,7 @@ func (h *subscriptionHandler) createSubscription(r *request) error {
 	c = withEvents(r, c, in.Events)
 	var v model.Violations
 	d := model.SubscriptionDraft{Subscription: h.drafts.subscription(r, c, in.subscriptionMembers, in.SubscriptionID, model.Subscription{}, &v)}
-	if in.Profile.reuse() {
+	if in.Profile.reuse(authOf(h.reader, r.caller.account, in.Profile.ProfileID)) {
 		checkNewID(&v, "profile.profileId", in.Profile.ProfileID)
 		d.ProfileID = in.Profile.ProfileID
 	} else {

@@ -98,6 +98,8 @@ func (h *userHandler) updateUser(r *request) error {
 		return err
 	}
 	var v model.Violations
+	sameAsPath(&v, "accountId", in.AccountID, u.Account)
+	sameAsPath(&v, "username", in.Username, u.Username)
 	p := model.UserPatch{Disabled: in.Disabled}
 	was, after := u.Reach(), u.Reach()
 	before := &was

@@ -204,6 +204,13 @@ func profileRef(profileID, authID string) idOnlyProfile {
 
 func given[T any](o model.Opt[T]) bool { return o.Set && !o.Null }
 
+// sameAsPath accepts an id in a body that only repeats the path, as in a response that is sent back.
+func sameAsPath(v *model.Violations, field, id, inPath string) {
+	if id != "" && id != inPath {
+		v.Add(field, "must be the same as in the path, or absent: it cannot be changed")
+	}
+}
+
 // oneOf records a violation unless s is one of the allowed names.
 func oneOf[T ~string](v *model.Violations, at, s string, allowed ...T) T {
 	for _, a := range allowed {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/fsm/model"
 )
 
@@ -36,6 +37,17 @@ type (
 		Description string `json:"error_description,omitempty"`
 	}
 
+	// timestampsIn lets a response be sent back.
+	timestampsIn struct {
+		CreatedAt strictjson.ReadOnly `json:"createdAt"`
+		UpdatedAt strictjson.ReadOnly `json:"updatedAt"`
+	}
+
+	accountPatchIn struct {
+		timestampsIn
+		AccountID string `json:"accountId"`
+		client.AccountUpdate
+	}
 	accountIn struct {
 		AccountID        string        `json:"accountId" api:"required"`
 		Name             string        `json:"name"`
@@ -62,6 +74,9 @@ type (
 		RequestRate int        `json:"requestRate"`
 	}
 	keyPatchIn struct {
+		timestampsIn
+		KeyID       string               `json:"keyId"`
+		AccountID   string               `json:"accountId"`
 		Name        model.Opt[string]    `json:"name"`
 		Scopes      model.Opt[[]string]  `json:"scopes"`
 		ExpiresAt   model.Opt[time.Time] `json:"expiresAt"`
@@ -82,9 +97,12 @@ type (
 		Disabled bool         `json:"disabled"`
 	}
 	userPatchIn struct {
-		Password model.Opt[model.Secret] `json:"password"`
-		Scopes   model.Opt[[]string]     `json:"scopes"`
-		Disabled model.Opt[bool]         `json:"disabled"`
+		timestampsIn
+		Username  string                  `json:"username"`
+		AccountID string                  `json:"accountId"`
+		Password  model.Opt[model.Secret] `json:"password"`
+		Scopes    model.Opt[[]string]     `json:"scopes"`
+		Disabled  model.Opt[bool]         `json:"disabled"`
 	}
 
 	nodesOut struct {

@@ -19,6 +19,13 @@ type Unmarshaler interface {
 	UnmarshalNode(node any, path string, v *model.Violations)
 }
 
+// ReadOnly is a field that responses have and requests cannot change. It takes any value, so that
+// a response can be sent back.
+type ReadOnly struct{}
+
+// UnmarshalNode ignores the value.
+func (*ReadOnly) UnmarshalNode(any, string, *model.Violations) {}
+
 // Unknown is a field of the input that the target does not have.
 type Unknown struct {
 	Path, Name string
@@ -147,7 +154,8 @@ func (d *decoder) text(node any, path string) (string, bool) {
 func (d *decoder) time(dst reflect.Value, node any, path string) {
 	s, ok := node.(string)
 	if ok {
-		if t, err := time.Parse(time.RFC3339Nano, s); err == nil {
+		// RFC 3339 allows a space for the T, and Python writes one.
+		if t, err := time.Parse(time.RFC3339Nano, strings.Replace(s, " ", "T", 1)); err == nil {
 			dst.Set(reflect.ValueOf(t))
 			return
 		}

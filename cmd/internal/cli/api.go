@@ -15,7 +15,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-var apiMethods = []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodDelete}
+var apiMethods = []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete}
 
 // apiCommand is for operations that have no command of their own.
 func apiCommand(o *Options) *cobra.Command {
@@ -29,7 +29,7 @@ func apiCommand(o *Options) *cobra.Command {
 			"  echo 'users: 20' | belfry api PUT /accounts/1/accounts/acme/quotas --file -",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 || len(args) > 2 || !strings.HasPrefix(args[len(args)-1], "/") || len(args) == 2 && !slices.Contains(apiMethods, args[0]) {
-				return usage("%q takes a path such as /events/1/stats, optionally preceded by GET, POST, PUT or DELETE", cmd.CommandPath())
+				return usage("%q takes a path such as /events/1/stats, optionally preceded by GET, POST, PUT, PATCH or DELETE", cmd.CommandPath())
 			}
 			return nil
 		},

@@ -199,7 +199,7 @@ func TestAPI(t *testing.T) {
 		{"PUT /accounts/1/quotas --file - --output yaml", "users: 20", ExitOK, "users: {}\n"},
 		{"/x --file -", "[1]", ExitOK, "{}\n"},
 		{"stats", "", ExitUsage, "takes a path such as /events/1/stats"},
-		{"PATCH /x", "", ExitUsage, "takes a path such as /events/1/stats"},
+		{"TRACE /x", "", ExitUsage, "takes a path such as /events/1/stats"},
 	} {
 		got := run(t, c.stdin, env, append([]string{"api"}, strings.Fields(c.args)...)...)
 		if got.code != c.code || c.code == ExitOK && got.out != c.want || !strings.Contains(got.out+got.err, c.want) {

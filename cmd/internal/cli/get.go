@@ -207,17 +207,25 @@ func (r *remote) printObject(o *Options, object any) error {
 	return err
 }
 
+// verbatim are the fields with users' own data, in which no name means a time.
+var verbatim = map[string]bool{"example": true, "schema": true, "payload": true, "headers": true, "computedHeaders": true, "parameters": true}
+
 func (r *remote) localTimes(n *yaml.Node) {
 	for i, c := range n.Content {
-		if n.Kind == yaml.MappingNode && i%2 == 1 && c.Kind == yaml.ScalarNode && isTime(n.Content[i-1].Value) {
+		var name string
+		if n.Kind == yaml.MappingNode && i%2 == 1 {
+			name = n.Content[i-1].Value
+		}
+		if c.Kind == yaml.ScalarNode && isTime(name) {
+			writable := name == "expiresAt" || name == "previousSecretKeyValidUntil" // these may be sent back, so they are not rounded
 			if ms, err := strconv.ParseInt(c.Value, 10, 64); err == nil {
 				c.SetString(r.showTime(time.UnixMilli(ms)))
-			} else if t, err := time.Parse(time.RFC3339, c.Value); err == nil {
+			} else if t, err := time.Parse(time.RFC3339, c.Value); err == nil && (!writable || t.Nanosecond() == 0) {
 				c.SetString(r.showTime(t))
 			}
-			c.Tag = "!!timestamp" // without quotes
+			c.Tag, c.Style = "!!timestamp", 0 // without quotes
 		}
-		if n.Kind != yaml.MappingNode || i%2 == 0 || n.Content[i-1].Value != "example" && n.Content[i-1].Value != "schema" {
+		if !verbatim[name] {
 			r.localTimes(c)
 		}
 	}

@@ -160,7 +160,7 @@ func kinds() []*kind {
 		},
 		{
 			name: "key", plural: "keys", aliases: []string{"api-key", "api-keys"},
-			path: "/accounts/1/accounts/{account}/keys", id: "keyId", arg: "name", fixed: []string{"accountId"},
+			path: "/accounts/1/accounts/{account}/keys", id: "keyId", arg: "name", fixed: []string{"accountId", "keyId"},
 			columns: []column{{"KEY", "keyId"}, {"NAME", "name"}, {"SCOPES", "scopes"}, {"EXPIRES", "expiresAt"}, {"DISABLED", "disabled"}},
 			members: []option{
 				scopes,

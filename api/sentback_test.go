@@ -1,0 +1,49 @@
+package api
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"example.com/belfry/fsm/model"
+)
+
+const sentBackConfiguration = `{
+"securitySettings":[{"authId":"a","type":"BASIC","credentials":{"username":"u","password":"a password"}}],
+"profiles":[{"profileId":"p","security":{"authId":"a"},` + hook + `},{"profileId":"q",` + hook + `}],
+"subscriptions":[{"channel":"SMS","subscriptionId":"s","events":[],"profile":{"profileId":"p"}}]}`
+
+// A response is a valid request, unless a field that cannot be changed there says something else.
+func TestResponses_canBeSentBack(t *testing.T) {
+	t.Parallel()
+	h := contractHarness(t)
+	apply(t, h, "", sentBackConfiguration)
+	h.addUser(t, model.User{Account: accAcme, Username: "ann", Scopes: []model.Scope{model.ScopeEventsRead}})
+	expired := h.createKey(t, jsonf(`{"scopes":["events:read"],"expiresAt":"%s"}`, h.o.Now().Add(time.Minute).Format(time.RFC3339)))
+	h.advance(time.Hour)
+	const account, endpoint = accountsPath + "/acme", contractPrefix + "/endpoints/p"
+	key, user := account+"/keys/"+expired.KeyID, account+"/users/ann"
+	for _, tc := range []struct {
+		key, method, url string
+		fixed            []string
+	}{
+		{keyAdmin, http.MethodPut, account, []string{`"accountId":"`}},
+		{keyAdmin, http.MethodPut, key, []string{`"accountId":"`, `"keyId":"`}},
+		{keyAdmin, http.MethodPut, user, []string{`"accountId":"`, `"username":"`}},
+		{keyManage, http.MethodPatch, endpoint, []string{`"p","security":{"authId":"`}},
+	} {
+		body := h.must(t, http.MethodGet, tc.url, tc.key, "", 200)
+		h.must(t, tc.method, tc.url, tc.key, body, 200)
+		for _, field := range tc.fixed {
+			h.must(t, tc.method, tc.url, tc.key, strings.Replace(body, field, field+"x", 1), 400)
+		}
+	}
+	scenario{method: http.MethodPut, url: key, key: keyAdmin, body: `{"expiresAt":"2999-01-01 01:00:00+01:00"}`, status: 200, has: []string{"2999-01-01T00:00:00Z"}, offSpec: true}.on(t, h)
+
+	sub := h.must(t, http.MethodGet, subsSMS+"/s", keyManage, "", 200)
+	h.must(t, http.MethodPost, subsSMS, keyManage, strings.NewReplacer(`"s"`, `"copy"`, `"a"`, `"b"`).Replace(sub), 400)
+	h.must(t, http.MethodPost, subsSMS, keyManage, strings.Replace(sub, `"s"`, `"copy"`, 1), 201)
+	moved := `{"channel":"SMS",` + strings.Replace(sub[1:], `"p"`, `"q"`, 1)
+	apply(t, h, "", `{"certificates":[`+h.must(t, http.MethodGet, certs+"/cert-1", keyManage, "", 200)+`],"subscriptions":[`+moved+`]}`)
+}
