@@ -16,9 +16,10 @@ const (
 
 // accountHandler serves accounts.
 type accountHandler struct {
-	reader ConfigReader
-	writer ConfigWriter
-	lists  *lister
+	reader   ConfigReader
+	writer   ConfigWriter
+	lists    *lister
+	warnings *warner
 }
 
 func (h *accountHandler) routes() []route {
@@ -135,6 +136,9 @@ func (h *accountHandler) updateAccount(r *request) error {
 	a, err := h.writer.UpdateAccount(ctx, r.caller.actor, id, model.AccountPatch{Name: in.Name, Disabled: in.Disabled, PayloadRetention: in.PayloadRetentionSeconds, Routing: in.Routing})
 	if err != nil {
 		return err
+	}
+	if given(in.Routing) {
+		h.warnings.review(r, model.EntityAccount, "", id)
 	}
 	return r.json(http.StatusOK, accountWire(a))
 }

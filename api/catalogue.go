@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/advice"
 	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/api/internal/payloadschema"
 	"example.com/belfry/api/internal/strictjson"
@@ -224,6 +225,8 @@ func (h *catalogueHandler) change(r *request, c model.ChannelChange, events []cl
 	}
 	var v model.Violations
 	c = channelChange(r.catalogue(), c, events, &v)
+	old, _ := r.catalogue().Channel(c.Name)
+	r.warn(advice.Takeover(old, c))
 	if err := v.Err(); err != nil {
 		return err
 	}

@@ -45,7 +45,7 @@ type configurationHandler struct {
 	drops    Drops
 	defaults Defaults
 	drafts   *drafter
-	certs    *certificateWarner
+	warnings *warner
 }
 
 func (h *configurationHandler) routes() []route {
@@ -127,10 +127,6 @@ func (h *configurationHandler) applyConfiguration(r *request) error {
 	if err != nil {
 		return err
 	}
-	for i := range in.Profiles {
-		r.warnOfRegex(in.Profiles[i].ProfileID, in.Profiles[i].ResponseRegex.Value)
-	}
-	h.certs.warnOfCertificates(r, in.Profiles, outcomes)
 	warnOfNewForms(r, outcomes)
 	r.setETag(plan)
 	return r.json(http.StatusOK, out)
@@ -165,6 +161,9 @@ func (h *configurationHandler) together(
 			if !dry {
 				r.tellRemoved(o.Before, o.After)
 			}
+		}
+		if err == nil {
+			h.review(r, changes, outcomes, dry)
 		}
 		// The other errors do not come of changes at the same time.
 		if try == maxApplyTries || !slices.Contains([]model.Code{model.CodeChanged, model.CodeExists, model.CodeNotFound}, model.CodeOf(err)) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/advice"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/model/scheme"
 )
@@ -43,6 +44,23 @@ func (h *configurationHandler) planned(ctx context.Context, r *request, changes 
 		out[i].DroppedDeliveries, out[i].DroppedMore = each[i], !all && o.After == nil && o.Entity == model.EntitySubscription
 	}
 	return out
+}
+
+// review warns of all objects of a request, also of those that it leaves as they are.
+func (h *configurationHandler) review(r *request, wanted []model.ObjectChange, outcomes []model.ObjectOutcome, dry bool) {
+	var named []advice.Ref
+	var channels []model.ChannelChange
+	for _, c := range wanted {
+		named = append(named, advice.Ref{Entity: c.Entity, Channel: c.Channel, ID: c.ID})
+		if dry && c.ChannelChange != nil {
+			channels = append(channels, *c.ChannelChange)
+		}
+	}
+	catalogue := r.catalogue()
+	if len(channels) > 0 {
+		catalogue = catalogue.With(channels...)
+	}
+	h.warnings.reviewChanges(r, outcomes, named, catalogue)
 }
 
 // formStyle is that of the forms that p sends, or "" if it sends none.

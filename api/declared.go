@@ -197,6 +197,7 @@ func (d *declared) profile(at string, in profileIn) {
 		}
 		p := d.h.drafts.profilePatch(d.r, wholeProfile(in, old), old, v)
 		keepDefaults(&p, old)
+		warnOfLostOverlap(d.r, old, p, d.h.drafts.now())
 		model.CheckNewHeaders(p.Headers.Value, old.Headers, "", v)
 		c.ProfilePatch, c.Seen = &p, old.Version()
 	})

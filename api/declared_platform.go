@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/advice"
 	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/fsm/model"
 )
@@ -74,6 +75,7 @@ func (d *declared) channel(at string, in declaredChannel) {
 		return
 	}
 	d.inside(at, func(v *model.Violations) { c = channelChange(d.catalogue, c, in.Events, v) })
+	d.r.warn(advice.Takeover(old, c))
 	d.changes = append(d.changes, model.ObjectChange{At: at, Entity: model.EntityChannel, ID: in.Name, Seen: old.Version(), ChannelChange: &c})
 }
 

@@ -104,7 +104,7 @@ func (h *endpointHandler) change(r *request, plan func(*declared, endpoint)) err
 	if err != nil {
 		return err
 	}
-	out, outcomes, err := h.config.together(r, dry, func() ([]model.ObjectChange, error) {
+	out, _, err := h.config.together(r, dry, func() ([]model.ObjectChange, error) {
 		switch e, err := h.read(r); {
 		case err != nil:
 			return nil, err
@@ -121,14 +121,6 @@ func (h *endpointHandler) change(r *request, plan func(*declared, endpoint)) err
 	}, nil)
 	if err != nil {
 		return err
-	}
-	for _, o := range outcomes {
-		if p, changed := o.After.(model.Profile); changed {
-			r.warnOfRegex(p.ID, p.ResponseRegex)
-			if c, ok := h.config.certs.certificateOf(p); ok {
-				h.config.certs.warnOfUse(r, p, c)
-			}
-		}
 	}
 	return r.json(http.StatusOK, out)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/advice"
 	"example.com/belfry/api/internal/submission"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
@@ -13,7 +14,7 @@ import (
 const (
 	eventHealthPath = "/events/1/health"
 	// certificateWarning is how long before its end a client certificate needs attention.
-	certificateWarning = 30 * 24 * time.Hour
+	certificateWarning = advice.ExpiringWithin
 )
 
 // EventHealth knows what needs attention. It asks no other node.

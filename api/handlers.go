@@ -16,12 +16,12 @@ func (s *Server) routes() []route {
 	missed, _ := o.Resender.(MissedEvents)
 	lists := &lister{older: o.Older, health: o.EventHealth, activities: o.Activities, sorted: o.Sorted, tokens: s.tokens, turns: model.NewTurns(maxSorting)}
 	drafts := &drafter{urls: o.URLs, processors: o.Processors, now: o.Now, level: o.FeatureLevel}
-	certs := &certificateWarner{reader: o.Reader, now: o.Now}
+	warnings := &warner{reader: o.Reader, drops: o.Drops, level: o.FeatureLevel, now: o.Now}
 	profiles := &profileHandler{
 		reader: o.Reader, writer: o.Writer, opener: o.Opener, lists: lists,
-		drafts: drafts, certs: certs, level: o.FeatureLevel, missedEvents: missed,
+		drafts: drafts, warnings: warnings, level: o.FeatureLevel, missedEvents: missed,
 	}
-	configuration := &configurationHandler{reader: o.Reader, older: o.Older, changes: o.Changes, drops: o.Drops, defaults: o.Defaults, drafts: drafts, certs: certs}
+	configuration := &configurationHandler{reader: o.Reader, older: o.Older, changes: o.Changes, drops: o.Drops, defaults: o.Defaults, drafts: drafts, warnings: warnings}
 	sessions := &sessionHandler{
 		level:  o.FeatureLevel,
 		reader: o.Reader, writer: o.Writer, auth: s.auth, tokens: s.tokens,
@@ -36,13 +36,13 @@ func (s *Server) routes() []route {
 	return slices.Concat(
 		taking(noAccount, documentRoutes()),
 		taking(byHeader,
-			(&subscriptionHandler{reader: o.Reader, writer: o.Writer, lists: lists, drafts: drafts, certs: certs}).routes(),
+			(&subscriptionHandler{reader: o.Reader, writer: o.Writer, lists: lists, drafts: drafts, warnings: warnings}).routes(),
 			profiles.routes(),
 			(&endpointHandler{config: configuration, profiles: profiles}).routes(),
 			(&securityHandler{reader: o.Reader, writer: o.Writer, opener: o.Opener, lists: lists, drafts: drafts}).routes(),
 			(&certificateHandler{reader: o.Reader, writer: o.Writer, cluster: o.Cluster, tester: o.Tester, now: o.Now, lists: lists, drafts: drafts}).routes(),
 			(&renewalHandler{
-				reader: o.Reader, tester: o.Tester, certs: certs,
+				reader: o.Reader, tester: o.Tester, warnings: warnings,
 				logger: o.Logger, renewals: renewals, testing: fairshare.NewSlots("renewal test", "wait until one is finished", renewalsOfAccount, renewalsOfNode),
 			}).routes(),
 		),
@@ -83,7 +83,7 @@ func (s *Server) routes() []route {
 			(&signingHandler{reader: o.Reader, secrets: o.SigningSecrets, now: o.Now}).routes(),
 		),
 		taking(noAccount,
-			(&accountHandler{reader: o.Reader, writer: o.Writer, lists: lists}).routes(),
+			(&accountHandler{reader: o.Reader, writer: o.Writer, lists: lists, warnings: warnings}).routes(),
 			audit.deletedAccountRoutes(),
 			(&catalogueHandler{channels: o.Channels, sending: fairshare.NewBytes(o.Limits.CatalogueBytes)}).routes(),
 			(&defaultsHandler{defaults: o.Defaults}).routes(),

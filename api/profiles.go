@@ -26,7 +26,7 @@ type profileHandler struct {
 	opener       Opener
 	lists        *lister
 	drafts       *drafter
-	certs        *certificateWarner
+	warnings     *warner
 	level        featureLevel
 	missedEvents MissedEvents
 }
@@ -70,8 +70,7 @@ func (h *profileHandler) getProfile(r *request) error {
 	if err != nil {
 		return err
 	}
-	r.warnOfRegex(p.ID, p.ResponseRegex)
-	h.certs.warnOfCertificate(r, p.ID)
+	h.warnings.review(r, model.EntityProfile, "", p.ID)
 	return r.object(p, h.profileWire(p))
 }
 
@@ -91,7 +90,7 @@ func (h *profileHandler) createProfile(r *request) error {
 	if err != nil {
 		return err
 	}
-	h.certs.warnOfCertificate(r, refs.ProfileID)
+	h.warnings.review(r, model.EntityProfile, "", refs.ProfileID)
 	r.header().Set("Location", contractPrefix+"/profiles/"+refs.ProfileID)
 	return r.json(http.StatusCreated, profileRef(refs.ProfileID, refs.SecurityID))
 }
@@ -119,15 +118,15 @@ func (h *profileHandler) updateProfile(r *request) error {
 	if err != nil {
 		return err
 	}
-	patch.ResponseRegex.ApplyTo(&old.ResponseRegex)
-	r.warnOfRegex(refs.ProfileID, old.ResponseRegex)
-	warnOfLostOverlap(r, old, patch, h.drafts.now())
 	warnOfFormStyle(r, old, patch.Apply(old))
-	h.certs.warnOfCertificate(r, refs.ProfileID)
+	h.warnings.review(r, model.EntityProfile, "", refs.ProfileID)
 	return r.json(http.StatusOK, h.offerReplay(refs, old, patch))
 }
 
 func (h *profileHandler) deleteProfile(r *request) error {
+	if p, err := h.reader.Profile(r.caller.account, r.param("profileId")); err == nil {
+		h.warnings.warnOfDrops(r, "profile "+p.ID, p)
+	}
 	ctx, cancel, err := editCtx(r, func() (model.Profile, error) { return h.reader.Profile(r.caller.account, r.param("profileId")) })
 	if err != nil {
 		return err
@@ -199,7 +198,6 @@ func (dr *drafter) profileDraft(r *request, in profileIn, prefix string, v *mode
 	}
 	model.ValidateProfile(d.Profile, prefix, v)
 	model.CheckNewHeaders(d.Headers, nil, prefix, v)
-	r.warnOfRegex(in.ProfileID, d.ResponseRegex)
 	if in.Signing.Value.Secret.Value == model.SecretMask {
 		r.warnOfProfile(in.ProfileID, warningOtherSecret)
 	}
@@ -231,6 +229,7 @@ func (dr *drafter) profileUpdate(r *request, in profileIn, old model.Profile, v 
 	}
 	patch := dr.profilePatch(r, in, old, v)
 	keepScheme(&patch, in.Signing, old)
+	warnOfLostOverlap(r, old, patch, dr.now())
 	if len(patch.Headers.Value) > 0 {
 		model.CheckNewHeaders(patch.Headers.Value, old.Headers, "", v)
 	}
@@ -368,7 +367,7 @@ func (h *profileHandler) profileWire(p model.Profile) profileOut {
 		p, _ = p.Opened(h.opener.Open)
 	}
 	out := profileWire(p)
-	out.ClientCertificateProblem = h.certs.certificateProblem(p)
+	out.ClientCertificateProblem = h.warnings.certificateProblem(p)
 	if h.level.belowThree() {
 		out.DisabledAt = time.Time{}
 	}

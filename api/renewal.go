@@ -59,7 +59,7 @@ type TokenTester interface {
 type renewalHandler struct {
 	reader   ConfigReader
 	tester   ConnectionTester
-	certs    *certificateWarner
+	warnings *warner
 	logger   hclog.Logger
 	renewals Renewals
 	testing  *fairshare.Slots
@@ -267,7 +267,7 @@ func (h *renewalHandler) moved(r *request, plan model.Renewal) error {
 	for _, p := range plan.Profiles {
 		out.ProfileIDs = append(out.ProfileIDs, p.ID)
 		if p.URL != "" {
-			h.certs.warnOfUse(r, model.Profile{ID: p.ID, URL: p.URL}, plan.New)
+			h.warnings.warnOfUse(r, model.Profile{ID: p.ID, URL: p.URL}, plan.New)
 		}
 	}
 	return r.json(http.StatusOK, out)

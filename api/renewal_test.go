@@ -267,7 +267,7 @@ func TestWarnings_certificate(t *testing.T) {
 		{http.MethodPut, profiles + "/p", `{"windowSize":50,"clientCertificateProblem":"EXPIRED"}`, 200, expired, ""},
 		{http.MethodPut, profiles + "/p", `{"clientCertificateId":"early"}`, 200, early, ""},
 		{http.MethodGet, profiles, "", 200, "", `"clientCertificateProblem":"NOT_YET_VALID"`},
-		{http.MethodPut, profiles + "/p", `{"clientCertificateId":"cert-1"}`, 200, "", ""},
+		{http.MethodPut, profiles + "/p", `{"clientCertificateId":"cert-1"}`, 200, "certificate cert-1: it expires on 2026-11-23: renew it", ""},
 		{http.MethodPut, profiles + "/p", `{` + plain + `}`, 200, noTLS, ""},
 		{http.MethodPut, profiles + "/p", `{"delivery":"PULL"}`, 200, "", ""},
 		{http.MethodPut, configurationPath + "?dryRun=true", `{"profiles":[{"profileId":"p","clientCertificateId":"over",` + hook + `}]}`, 200, expired, ""},

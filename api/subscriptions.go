@@ -22,11 +22,11 @@ const (
 
 // subscriptionHandler serves subscriptions.
 type subscriptionHandler struct {
-	reader ConfigReader
-	writer ConfigWriter
-	lists  *lister
-	drafts *drafter
-	certs  *certificateWarner
+	reader   ConfigReader
+	writer   ConfigWriter
+	lists    *lister
+	drafts   *drafter
+	warnings *warner
 }
 
 func (h *subscriptionHandler) routes() []route {
@@ -149,6 +149,7 @@ func (h *subscriptionHandler) getSubscription(r *request) error {
 	if err != nil {
 		return err
 	}
+	h.warnings.review(r, model.EntitySubscription, c.Name, sub.ID)
 	return r.object(sub, h.subscriptionWire(sub))
 }
 
@@ -213,7 +214,7 @@ func (h *subscriptionHandler) createSubscription(r *request) error {
 	if err != nil {
 		return err
 	}
-	h.certs.warnOfCertificate(r, refs.ProfileID)
+	h.warnings.review(r, model.EntitySubscription, c.Name, refs.SubscriptionID)
 	r.header().Set("Location", contractPrefix+"/subscription/"+c.Name+"/"+refs.SubscriptionID)
 	return r.json(http.StatusCreated, subscriptionRefs(refs))
 }
@@ -249,6 +250,7 @@ func (h *subscriptionHandler) updateSubscription(r *request) error {
 		return err
 	}
 	r.tellRemoved(old, sub)
+	h.warnings.review(r, model.EntitySubscription, c.Name, refs.SubscriptionID)
 	return r.json(http.StatusOK, subscriptionRefs(refs))
 }
 
@@ -256,6 +258,9 @@ func (h *subscriptionHandler) deleteSubscription(r *request) error {
 	c, err := h.channel(r)
 	if err != nil {
 		return err
+	}
+	if s, err := h.reader.Subscription(r.caller.account, c.Name, r.param("subscriptionId")); err == nil {
+		h.warnings.warnOfDrops(r, "subscription "+c.Name+"/"+s.ID, s)
 	}
 	ctx, cancel, err := editCtx(r, func() (model.Subscription, error) {
 		return h.reader.Subscription(r.caller.account, c.Name, r.param("subscriptionId"))

@@ -1,10 +1,16 @@
 package api
 
 import (
+	"context"
+	"fmt"
 	"net/url"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
+	"unicode/utf8"
 
+	"example.com/belfry/api/internal/advice"
 	"example.com/belfry/fsm/model"
 )
 
@@ -15,60 +21,66 @@ const (
 	// maxWarnings is how many an answer has before one that says that there are more.
 	maxWarnings  = 10
 	moreWarnings = "there are more warnings: correct these and repeat the request"
+	// maxWarningBytes bounds all of them together, and maxWarningLength each one. By default,
+	// nginx turns a response with more than 4 KiB of headers into a 502.
+	maxWarningBytes, maxWarningLength = 2500, 1000
+	// maxReviewTime bounds the search for warnings, and maxDropCountTime the count before a single deletion.
+	maxReviewTime, maxDropCountTime = 2 * time.Second, 250 * time.Millisecond
 )
 
-// warnOfRegex warns of a responseRegex that takes failures for deliveries.
-func (r *request) warnOfRegex(profileID, responseRegex string) {
-	if len(r.header().Values(headerWarning)) <= maxWarnings { // the check takes time
-		r.warnOfProfile(profileID, model.ResponseRegexWarning(responseRegex))
-	}
-}
-
-// certificateWarner finds profiles that cannot deliver with their client certificate.
-type certificateWarner struct {
+// warner gives responses the warnings that the console shows.
+type warner struct {
 	reader ConfigReader
+	drops  Drops
+	level  featureLevel
 	now    func() time.Time
 }
 
-// warnOfCertificate warns of a stored profile that cannot deliver with its client certificate.
-func (w *certificateWarner) warnOfCertificate(r *request, profileID string) {
-	if p, err := w.reader.Profile(r.caller.account, profileID); err == nil {
-		if c, ok := w.certificateOf(p); ok {
-			w.warnOfUse(r, p, c)
+// review warns of a stored object.
+func (w *warner) review(r *request, entity model.Entity, channel, id string) {
+	w.reviewChanges(r, nil, []advice.Ref{{Entity: entity, Channel: channel, ID: id}}, r.catalogue())
+}
+
+// reviewChanges warns of changes, which need not be stored yet, and of the named objects.
+func (w *warner) reviewChanges(r *request, changes []model.ObjectOutcome, named []advice.Ref, catalogue *model.Catalogue) {
+	if !model.ScopeSubscriptionsRead.Allows(r.caller.scopes) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.ctx(), maxReviewTime)
+	defer cancel()
+	v := advice.Review{Config: w.reader, Account: r.caller.account, Catalogue: catalogue, Now: w.now(), KeepsMissed: !w.level.belowThree()}
+	v.Warn = func(text string) {
+		r.warn(text)
+		if slices.Contains(r.header().Values(headerWarning), moreWarnings) {
+			cancel()
 		}
+	}
+	v.Run(ctx, changes, named)
+}
+
+// warnOfDrops counts the pending deliveries of a subscription or profile that is about to be deleted.
+func (w *warner) warnOfDrops(r *request, subject string, object any) {
+	if w.drops == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.ctx(), maxDropCountTime)
+	defer cancel()
+	switch each, all := w.drops.Drops(ctx, r.caller.account, []model.ObjectOutcome{{Before: object}}); {
+	case !all:
+		r.warn(fmt.Sprintf("%s: its pending deliveries are dropped (%d or more)", subject, each[0]))
+	case each[0] > 0:
+		r.warn(fmt.Sprintf("%s: its pending deliveries are dropped (%d)", subject, each[0]))
 	}
 }
 
-// warnOfCertificates is warnOfCertificate for the profiles of a configuration, which like their
-// certificates need not be stored yet.
-func (w *certificateWarner) warnOfCertificates(r *request, in []profileIn, outcomes []model.ObjectOutcome) {
-	planned := map[string]model.Certificate{}
-	for _, o := range outcomes {
-		if c, ok := o.After.(model.Certificate); ok {
-			planned[c.ID] = c
-		}
-	}
-	for i := range in {
-		x := &in[i]
-		p := model.Profile{Account: r.caller.account, ID: x.ProfileID, Delivery: x.Delivery.Value, URL: trimmed(x.Webhook.Value.NotifyURL.Value), CertificateID: x.ClientCertificateID.Value}
-		c, ok := planned[p.CertificateID]
-		if !ok {
-			c, ok = w.certificateOf(p)
-		}
-		if ok {
-			w.warnOfUse(r, p, c)
-		}
-	}
-}
-
-func (w *certificateWarner) warnOfUse(r *request, p model.Profile, c model.Certificate) {
+func (w *warner) warnOfUse(r *request, p model.Profile, c model.Certificate) {
 	if problem := p.CertificateProblem(c, w.now()); problem != "" {
 		r.warnOfProfile(p.ID, problem.Text(c.ID))
 	}
 }
 
 // certificateProblem says why a stored profile cannot deliver with its client certificate.
-func (w *certificateWarner) certificateProblem(p model.Profile) model.CertificateProblem {
+func (w *warner) certificateProblem(p model.Profile) model.CertificateProblem {
 	if c, ok := w.certificateOf(p); ok {
 		return p.CertificateProblem(c, w.now())
 	}
@@ -77,7 +89,7 @@ func (w *certificateWarner) certificateProblem(p model.Profile) model.Certificat
 
 // certificateOf reads the client certificate of a profile. One that cannot be read was deleted
 // after the profile was read, and is no reason for a warning.
-func (w *certificateWarner) certificateOf(p model.Profile) (model.Certificate, bool) {
+func (w *warner) certificateOf(p model.Profile) (model.Certificate, bool) {
 	if p.CertificateID == "" {
 		return model.Certificate{}, false
 	}
@@ -91,13 +103,30 @@ func (r *request) warnOfProfile(profileID, warning string) {
 	}
 }
 
-// warn adds a warning in ASCII, once.
+// warn adds a warning, once and unless it is empty.
 func (r *request) warn(warning string) {
+	warning = headerText(warning)
 	switch have := r.header().Values(headerWarning); {
-	case len(have) > maxWarnings, slices.Contains(have, warning):
-	case len(have) == maxWarnings:
+	case warning == "", slices.Contains(have, warning), slices.Contains(have, moreWarnings):
+	case len(have) == maxWarnings, len(strings.Join(have, ""))+len(warning) > maxWarningBytes:
 		r.header().Add(headerWarning, moreWarnings)
 	default:
 		r.header().Add(headerWarning, warning)
 	}
+}
+
+// headerText escapes all but printable ASCII, and cuts the result to maxWarningLength.
+func headerText(text string) string {
+	var b []byte
+	for _, c := range text {
+		if ' ' <= c && c <= '~' {
+			b = utf8.AppendRune(b, c)
+		} else {
+			b = append(b, strings.Trim(strconv.QuoteRuneToASCII(c), "'")...)
+		}
+	}
+	if len(b) > maxWarningLength {
+		return string(b[:maxWarningLength-len("...")]) + "..."
+	}
+	return string(b)
 }

@@ -2,9 +2,12 @@ package api
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"example.com/belfry/api/internal/advice"
 	"example.com/belfry/fsm/model"
 )
 
@@ -42,6 +45,87 @@ func TestWarnings_limit(t *testing.T) {
 		res := newHarness(t).do(t, scenario{method: http.MethodPut, url: configurationPath, key: keyManage, body: `{"profiles":[` + strings.Join(list, ",") + `]}`})
 		if got := res.Header().Values(headerWarning); len(got) != want || (got[want-1] == moreWarnings) != (n > maxWarnings) {
 			t.Errorf("%d profiles: status %d, warnings %q", n, res.Code, got)
+		}
+	}
+}
+
+// Each way to save a subscription gives the warnings of its page in the console.
+func TestWarnings_everyWayToSave(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct{ profile, fields, want string }{
+		{"", ``, ""},
+		{"", `"subscriptionGroupId":"other",`, ""},
+		{"", `"subscriptionGroupId":"g","resources":["2"],`, ""},
+		{"", `"subscriptionGroupId":"g","resources":["1"],`, `subscription SMS/new: this subscription can never win in the group "g" while the others are enabled. It loses to old`},
+		{"", `"subscriptionGroupId":"h",`, `subscription SMS/all: this subscription can never win`},
+		{"", `"keywords":["STOP","é ALL"],`, `subscription SMS/new: the keyword "\u00e9 ALL" can never match`},
+		{`"enabled":false,`, ``, "profile p: it is disabled. " + advice.DisabledEffect},
+		{`"paused":true,`, ``, "profile p: it is paused"},
+		{`"responseRegex":".",`, ``, "profile p: responseRegex accepts"},
+		{`"clientCertificateId":"soon",`, ``, "certificate soon: it expires on"},
+		{`"clientCertificateId":"later",`, ``, ""},
+	} {
+		h := newHarness(t)
+		for id, left := range map[string]time.Duration{"soon": advice.ExpiringWithin - time.Second, "later": advice.ExpiringWithin} {
+			c := model.Certificate{Account: accAcme, ID: id, ValidUntil: h.o.Now().Add(left)}
+			if _, err := h.config.CreateCertificate(t.Context(), model.Actor{Name: "system"}, c, model.NewSecret("key")); err != nil {
+				t.Fatal(err)
+			}
+		}
+		sms, _ := model.ChannelByName("SMS")
+		const rest = `"channel":"SMS","profile":{"profileId":"p"}}`
+		events := `"events":` + string(rawJSON(sms.Events)) + `,`
+		apply(t, h, "", `{"profiles":[{"profileId":"p",`+tc.profile+hook+`}],"subscriptions":[
+			{"subscriptionId":"old","subscriptionGroupId":"g","resources":["1"],`+events+rest+`,
+			{"subscriptionId":"all","subscriptionGroupId":"h","events":[],`+rest+`]}`)
+		one := `{"subscriptionId":"new",` + tc.fields + events + rest
+		list := `{"subscriptions":[` + one + `]}`
+		for _, sc := range []scenario{
+			{method: http.MethodPut, url: configurationPath + "?dryRun=true", body: list},
+			{method: http.MethodPatch, url: contractPrefix + "/endpoints/p?dryRun=true", body: list},
+			{method: http.MethodPost, url: subsSMS, body: one},
+			{method: http.MethodGet, url: subsSMS + "/new"},
+			{method: http.MethodPut, url: subsSMS + "/new", body: one},
+			{method: http.MethodPut, url: configurationPath, body: list},
+			{method: http.MethodPatch, url: contractPrefix + "/endpoints/p", body: list},
+		} {
+			sc.key = keyManage
+			res := h.do(t, sc)
+			if got := res.Header().Values(headerWarning); res.Code >= 300 || len(got) != min(len(tc.want), 1) || !strings.HasPrefix(strings.Join(got, ""), tc.want) {
+				t.Errorf("%s %s with %s%s: status %d, warnings %q, want %q", sc.method, sc.url, tc.profile, tc.fields, res.Code, got, tc.want)
+			}
+		}
+	}
+}
+
+func TestWarnings_drops(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t, func(o *Options) { o.Drops = &growingDrops{} })
+	apply(t, h, "", shopConfiguration)
+	for _, tc := range [][2]string{
+		{subsSMS + "/x", "subscription SMS/x: its pending deliveries are dropped (1)"},
+		{profiles + "/p", "profile p: its pending deliveries are dropped (2 or more)"},
+	} {
+		scenario{method: http.MethodDelete, url: tc[0], key: keyManage, status: 200, headers: map[string]string{headerWarning: tc[1]}}.on(t, h)
+	}
+}
+
+func TestWarnings_size(t *testing.T) {
+	t.Parallel()
+	longest := strings.Repeat("x", maxWarningLength)
+	if cut := headerText(longest + "x"); headerText(longest) != longest || cut != longest[3:]+"..." {
+		t.Errorf("cut to %d bytes", len(cut))
+	}
+	const fitting = 8
+	room := maxWarningBytes - fitting*len("profile : "+model.ResponseRegexWarning("."))
+	for _, above := range []int{0, 1} {
+		var list []string
+		for i := range fitting { // their ids take the room
+			list = append(list, jsonf(`{"profileId":"%0*d","responseRegex":".",%s}`, (room+above+i)/fitting, i, hook))
+		}
+		res := newHarness(t).do(t, scenario{method: http.MethodPut, url: configurationPath, key: keyManage, body: `{"profiles":[` + strings.Join(list, ",") + `]}`})
+		if got := res.Header().Values(headerWarning); len(got) != fitting || slices.Contains(got, moreWarnings) != (above == 1) {
+			t.Errorf("%d bytes above the limit: %q", above, got)
 		}
 	}
 }

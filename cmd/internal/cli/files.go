@@ -181,6 +181,7 @@ func diffCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return usageError{err}
 		}
+		r.warn = warnOfFiles(o, set)
 		c, err := r.clientIn(o)
 		if err != nil {
 			return usageError{err}
@@ -232,6 +233,7 @@ func applyCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return usageError{err}
 		}
+		r.warn = warnOfFiles(o, set)
 		c, err := r.clientIn(o)
 		if err != nil {
 			return err
@@ -239,6 +241,17 @@ func applyCommand(o *Options) *cobra.Command {
 		return placed(set, applySet(cmd.Context(), o, &r, c, set, f.prune, yes))
 	}
 	return cmd
+}
+
+// warnOfFiles prints each warning of a node once, without the values that came by reference.
+func warnOfFiles(o *Options, set *configfile.Set) func(string) {
+	told := map[string]bool{}
+	return func(text string) {
+		if !told[text] {
+			told[text] = true
+			fmt.Fprintln(o.Stderr, "belfry: warning: "+harmless(set.Conceal("", text)))
+		}
+	}
 }
 
 // applySet shows what changes, asks whether to delete, and makes exactly those changes.

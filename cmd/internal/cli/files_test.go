@@ -98,3 +98,21 @@ func TestFiles_folders(t *testing.T) {
 	run(t, "", env, "apply", "--file", filepath.Join(dir, ".git")).expect(t, ExitUsage, "")
 	run(t, "", env, "apply", "--file", filepath.Join(dir, "none")).expect(t, ExitUsage, "no such file")
 }
+
+// INV configfile-references-unprinted holds for warnings too.
+func TestWarnings_concealReferences(t *testing.T) {
+	t.Parallel()
+	var printed strings.Builder
+	o := &Options{Stderr: &printed, Environ: []string{"WORD=open sesame"}}
+	set := newFileSet(o)
+	if err := set.Add("f.yaml", []byte("subscriptions: [{keywords: [{env: WORD}]}]")); err != nil {
+		t.Fatal(err)
+	}
+	warn := warnOfFiles(o, set)
+	for range 2 {
+		warn("open sesame can never match")
+	}
+	if got := printed.String(); got != "belfry: warning: {env: WORD} can never match\n" {
+		t.Error(got)
+	}
+}

@@ -27,7 +27,7 @@ var largePackages = map[string]int{
 }
 
 var largeTypes = map[string]int{
-	"api.request":                    68,
+	"api.request":                    67,
 	"api/console/internal/web.Visit": 67,
 	"chaos/check.History":            63,
 	"cluster.Group":                  77,

@@ -17,6 +17,7 @@ import (
 	"example.com/belfry/api/configfile"
 	"example.com/belfry/api/console/internal/format"
 	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/api/internal/advice"
 	"example.com/belfry/fsm/model"
 )
 
@@ -137,8 +138,8 @@ func previewImport(v *web.Visit, f *web.Form, channel string) (*importPlan, erro
 	if err != nil {
 		return nil, err
 	}
-	if web.ChannelOf(cat, channel).TakenOverBy(client.Channel{Events: types}.Spec().Change()) {
-		plan.Warnings = append(plan.Warnings, "These event types replace the built-in channel "+channel+" with your own, unless it has subscriptions.")
+	if text := advice.Takeover(web.ChannelOf(cat, channel), client.Channel{Events: types}.Spec().Change()); text != "" {
+		plan.Warnings = append(plan.Warnings, text)
 	}
 	types = plan.compare(stored.Spec().Events, types)
 	if checkImport(cat, f, plan, types); f.Failed() {

@@ -6,11 +6,12 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/api/internal/advice"
 	"example.com/belfry/fsm/model"
 )
 
 // ExpiringWithin is how long before its expiry a certificate is shown as about to expire.
-const ExpiringWithin = 30 * 24 * time.Hour
+const ExpiringWithin = advice.ExpiringWithin
 
 // ExpiringCertificates returns the certificates in use that have expired or will expire within
 // [ExpiringWithin]. It ignores r.Size and asks for the largest page.

@@ -4,34 +4,23 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/format"
 	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/api/internal/advice"
 	"example.com/belfry/fsm/model"
 )
 
-// These texts suit operators and customers alike: "it" is the profile or the endpoint.
-const (
-	skipsEvents = "New events are skipped, but can be recovered from the history."
-	keepsEvents = "New events are kept as dead letters. You can recover them after you enable it."
-)
-
 // DisabledEffect is the warning about the effect of disabling a profile.
-const DisabledEffect = skipsEvents + " Pending deliveries are kept."
+const DisabledEffect = advice.DisabledEffect
 
 // HaltOf returns "disabled" or "paused" for a profile that receives no deliveries, and a text that
 // explains the effect on its events. Both are empty for an active profile.
 func HaltOf(p client.Profile) (word, effect string) {
-	switch {
-	case !web.ProfileEnabled(p) && p.DisabledReason == "":
-		return "disabled", DisabledEffect
-	case !web.ProfileEnabled(p) && p.DisabledAt.IsZero(): // a node runs a version that keeps no events
-		return "disabled", format.Sentence(p.DisabledReason) + ". " + DisabledEffect
-	case !web.ProfileEnabled(p) && p.Paused:
-		return "disabled", format.Sentence(p.DisabledReason) + ". Deliveries stay pending until it is enabled and resumed."
-	case !web.ProfileEnabled(p):
-		return "disabled", format.Sentence(p.DisabledReason) + ". " + keepsEvents
-	case p.Paused:
-		return "paused", "New and existing deliveries stay pending until it is resumed."
+	disabled := !web.ProfileEnabled(p)
+	byBelfry := disabled && p.DisabledReason != ""
+	word, effect = advice.Halt(disabled, byBelfry && !p.DisabledAt.IsZero(), p.Paused) // without the time, a node runs a version that keeps no events
+	if byBelfry {
+		effect = format.Sentence(p.DisabledReason) + ". " + effect
 	}
-	return "", ""
+	return word, effect
 }
 
 // Disabler returns the name to show for the actor that disabled a profile. It returns "" in the

@@ -7,6 +7,7 @@ import (
 
 	"example.com/belfry/api/console/internal/format"
 	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/api/internal/advice"
 	"example.com/belfry/dispatch/event"
 )
 
@@ -19,7 +20,7 @@ var troubleWords = map[event.Trouble]troubleWord{
 	event.TroubleDegraded: {"degraded", "warn", "Some deliveries have failed", "Some deliveries are pending a retry or became dead letters."},
 	event.TroubleBacklog:  {"backlog", "warn", "Deliveries delayed", "No failures, but deliveries have been pending longer than usual."},
 	event.TroublePaused:   {"paused", "warn", "Deliveries paused", "Deliveries stay pending until it is resumed."},
-	event.TroubleDisabled: {"disabled", "warn", "Disabled", skipsEvents},
+	event.TroubleDisabled: {"disabled", "warn", "Disabled", advice.SkipsEvents},
 }
 
 // wordsOf returns the texts for a webhook's trouble, including who disabled it and why.
@@ -32,7 +33,7 @@ func wordsOf(w event.WebhookHealth) troubleWord {
 		t.what = "Deliveries pending"
 	case w.DisabledReason != "":
 		if t.tone, t.what, t.why = "bad", "Disabled automatically", format.Sentence(w.DisabledReason)+"."; !w.DisabledAt.IsZero() { // zero if a version that keeps no events disabled it
-			t.why += " " + keepsEvents
+			t.why += " " + advice.KeepsEvents
 		}
 	case w.DisabledBy != "":
 		t.what += " by " + w.DisabledBy

@@ -5,21 +5,13 @@ package rivals
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"slices"
-	"strings"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/advice"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/model/routing"
-)
-
-const (
-	// maxPages bounds the subscriptions of a channel that are compared. They are the newest ones.
-	maxPages = 10
-	// maxNamed is how many winners a warning names.
-	maxNamed = 3
 )
 
 // API is the part of client.Client that a Group reads.
@@ -39,7 +31,7 @@ type Group struct {
 func Of(ctx context.Context, api API, mode model.Routing, s client.ChannelSubscription, saved bool) (Group, error) {
 	g, own := Group{mode: mode}, s.Model()
 	_, more := routing.Group(&own, mode)
-	for page := 0; more && page < maxPages; page++ {
+	for page := 0; more && page < advice.MaxPages; page++ {
 		got, err := api.Subscriptions(ctx, s.Channel, client.Filter{}, client.Read{Page: page, Size: model.MaxPageSize, Stale: true})
 		if err != nil {
 			return g, err
@@ -70,16 +62,10 @@ func (g Group) find(id string) int {
 // Warnings says if the subscription can never win, or has a keyword that can never match. events are
 // the event types of its channel.
 func (g Group) Warnings(events []string) (warnings []string) {
-	s := &g.subs[g.own]
-	if lost := routing.Shadowing(g.subs, g.own, g.mode, events); lost != nil {
-		text := []string{"This subscription can never win in " + routing.GroupName(s.GroupID) + " while the others are enabled."}
-		for _, o := range lost[:min(len(lost), maxNamed)] {
-			text = append(text, fmt.Sprintf("It loses to %s: %s.", o.Winner.ID, strings.Replace(o.Why, "it", "that one", 1)))
+	for _, text := range []string{advice.NeverWins(routing.Shadowing(g.subs, g.own, g.mode, events)), advice.NeverMatches(g.subs[g.own].Keywords)} {
+		if text != "" {
+			warnings = append(warnings, text)
 		}
-		warnings = append(warnings, strings.Join(text, " ")+" Add a condition, or choose another group to get a copy.")
-	}
-	if i := slices.IndexFunc(s.Keywords, func(k string) bool { return !routing.IsWord(k) }); i >= 0 {
-		warnings = append(warnings, fmt.Sprintf("The keyword %q can never match: only the first word of a message is compared.", s.Keywords[i]))
 	}
 	return warnings
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/advice"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -62,7 +63,7 @@ func TestGroup(t *testing.T) {
 func TestOf_limit(t *testing.T) {
 	t.Parallel()
 	var subs saved
-	for i := range maxPages*model.MaxPageSize + 1 {
+	for i := range advice.MaxPages*model.MaxPageSize + 1 {
 		subs = append(subs, client.Subscription{SubscriptionID: strconv.Itoa(i)})
 	}
 	g := subs.with(t, model.RoutingBest, client.Subscription{})
