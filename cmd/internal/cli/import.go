@@ -28,8 +28,8 @@ const (
 type importFlags struct {
 	from, fromKeyFile, fromCA, secrets string
 
-	rate                             int
-	overwrite, dryRun, acceptUnknown bool
+	rate                                    int
+	overwrite, dryRun, acceptUnknown, exact bool
 }
 
 func importCommand(o *Options) *cobra.Command {
@@ -55,8 +55,8 @@ func importCommand(o *Options) *cobra.Command {
 			"The account gets the source's routing, which is BEST unless the source is belfry. From belfry, missing\n" +
 			"channels, event types and the signing secrets of profiles are copied too. Routing and channels require\n" +
 			"the admin:accounts scope, and signing secrets require signing:reveal on the source.\n\n" +
-			"Exits with 0 only if every object in use on the source server exists here and matches, and events\n" +
-			"go to the same receivers.",
+			"Exits with 0 only if every object in use on the source server exists here and matches. Objects that\n" +
+			"only the target has are kept and listed. With --exact, 0 also means that events go to the same receivers.",
 		Example: "  belfry import --from https://old.example --from-key-file old.key --dry-run\n" +
 			"  belfry import --from https://old.example --from-key-file old.key --secrets secrets.yaml",
 		Args: noCommand,
@@ -70,6 +70,7 @@ func importCommand(o *Options) *cobra.Command {
 	f.StringVar(&x.secrets, "secrets", "", "YAML `FILE` that locates the secrets that the source server does not return")
 	f.BoolVar(&x.overwrite, "overwrite", false, "update objects that differ from the source, and write their secrets again")
 	f.BoolVar(&x.acceptUnknown, "accept-unknown", false, "import subscriptions without the fields and events that belfry does not know")
+	f.BoolVar(&x.exact, "exact", false, "fail if a subscription, filter or disabled profile is only on the target")
 	f.BoolVar(&x.dryRun, "dry-run", false, "show what would be done without changing anything")
 	f.IntVar(&x.rate, "rate", defaultImportRate, "send at most `N` requests per second to the source server")
 	r.register(f)
@@ -87,6 +88,7 @@ func runImport(ctx context.Context, o *Options, r *remote, x importFlags) error 
 	if err != nil {
 		return err
 	}
+	r.warn = func(string) {} // the report has them
 	to, err := r.client(o)
 	if err != nil {
 		return err
@@ -104,7 +106,7 @@ func runImport(ctx context.Context, o *Options, r *remote, x importFlags) error 
 		return usage("--secrets: %w", err)
 	}
 	report, broken := importer.Run(ctx, importer.Options{
-		From: from, To: to, FromURL: x.from, ToURL: url, Rate: x.rate, Secrets: secrets, Overwrite: x.overwrite, DryRun: x.dryRun, AcceptUnknown: x.acceptUnknown,
+		From: from, To: to, FromURL: x.from, ToURL: url, Rate: x.rate, Secrets: secrets, Overwrite: x.overwrite, DryRun: x.dryRun, AcceptUnknown: x.acceptUnknown, Exact: x.exact,
 		Sleep: func(ctx context.Context, d time.Duration) error {
 			o.progress("the server is busy: continuing in %s", d)
 			defer o.progress("")
@@ -236,7 +238,7 @@ func writeSecretHints(w io.Writer, r *importer.Report) {
 func writeImportProblems(w io.Writer, r *importer.Report) {
 	first := true
 	for _, it := range r.Objects {
-		if it.State == importer.StateCreated || it.State == importer.StateOverwritten || it.State == importer.StateOnlyHere {
+		if it.State == importer.StateCreated || it.State == importer.StateOverwritten {
 			continue
 		}
 		if first {
@@ -247,7 +249,7 @@ func writeImportProblems(w io.Writer, r *importer.Report) {
 		if it.Unused {
 			reason += "; no profile needs it"
 		}
-		state := map[string]string{importer.StateSecretMissing: "secret missing"}[it.State]
+		state := map[string]string{importer.StateSecretMissing: "secret missing", importer.StateOnlyHere: "only here"}[it.State]
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", cmp.Or(state, it.State), it.Kind, cmp.Or(it.Channel, "-"), harmless(it.ID), cmp.Or(harmless(strings.Join(it.Fields, ", ")), "-"), cmp.Or(harmless(reason), "-"))
 	}
 }

@@ -69,6 +69,9 @@ func (c *catalogues) copy(ctx context.Context, fromBelfry bool) (err error) {
 			hidden = append(hidden, ch.Name)
 		}
 	}
+	if fromBelfry {
+		c.reportOnlyHere()
+	}
 	if c.source.HidesBuiltIn() && !c.target.HidesBuiltIn() {
 		hidden = slices.Insert(hidden, 0, "the built-in channels of later releases")
 	}
@@ -76,6 +79,22 @@ func (c *catalogues) copy(ctx context.Context, fromBelfry bool) (err error) {
 		c.report.warnf("the catalogue will differ: only the source hides %s: %s", some(hidden), byExport)
 	}
 	return nil
+}
+
+// reportOnlyHere names the channels and event types that only the target has declared.
+func (c *catalogues) reportOnlyHere() {
+	for _, ch := range c.target.Channels() {
+		source, shared := c.source.Channel(ch.Name)
+		if !shared && ch.Own {
+			c.report.Objects = append(c.report.Objects, Object{Kind: "channel", ID: ch.Name, State: StateOnlyHere})
+			continue
+		}
+		for _, t := range ch.Declared.Events {
+			if !source.Has(t.Name) {
+				c.report.Objects = append(c.report.Objects, Object{Kind: "eventType", Channel: ch.Name, ID: t.Name, State: StateOnlyHere})
+			}
+		}
+	}
 }
 
 const byExport = "an operator can copy them with belfry export and belfry apply"

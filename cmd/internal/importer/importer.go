@@ -33,6 +33,8 @@ type Options struct {
 	Overwrite, DryRun bool
 	// AcceptUnknown imports subscriptions without the fields and events that belfry does not know.
 	AcceptUnknown bool
+	// Exact makes it an error if what only the target has changes who gets an event.
+	Exact bool
 	// Sleep waits before a request is retried.
 	Sleep func(context.Context, time.Duration) error
 }
@@ -46,7 +48,11 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		secrets: o.Secrets, overwrite: o.Overwrite, dryRun: o.DryRun, acceptUnknown: o.AcceptUnknown,
 		report: newReport(o.FromURL, o.ToURL, o.DryRun),
 	}
+	m.to.warn, m.report.exact = m.report.warnOnce, o.Exact
 	err := m.run(ctx)
+	if len(m.report.Diverging) > 0 && !o.Exact {
+		m.report.warnf("%s", m.report.divergence())
+	}
 	slices.SortStableFunc(m.report.Objects, func(a, b Object) int { return cmp.Compare(a.Channel, b.Channel) })
 	return m.report, err
 }
@@ -195,6 +201,9 @@ func (m *importer) importObject(ctx context.Context, l *list, it Object, source 
 	current, _ := k.flatten(target)
 	if kept := m.clearExtensions(wanted, current); len(kept) > 0 {
 		m.report.warnf("%s %s keeps %s, which the source does not have", k.name, it.ID, strings.Join(kept, ", "))
+		if slices.Contains(kept, "filter") || slices.Contains(kept, "enabled") {
+			m.report.diverges(it)
+		}
 	}
 	var left []string
 	var needed string

@@ -386,3 +386,43 @@ func TestImport_warnsOfResponseRegex(t *testing.T) {
 		}
 	}
 }
+
+// What only the target has is named, and fails an exact import if it changes who gets an event.
+func TestImport_onlyHere(t *testing.T) {
+	t.Parallel()
+	const sub = `"events":[],"profile":{"profileId":"p"}}`
+	for _, tc := range []struct{ path, object, state, diverging string }{
+		{certificates.path, `{"certificateId":"x"}`, "certificate x onlyHere", ""},
+		{security.path, `{"authId":"x"}`, "security x onlyHere", ""},
+		{profiles.path, `{"profileId":"x"}`, "profile x onlyHere", ""},
+		{subscriptions.path + "SMS", `{"subscriptionId":"x",` + sub, "subscription x onlyHere", "subscription SMS/x"},
+		{subscriptions.path + "EMAIL", `{"subscriptionId":"x",` + sub, "subscription x onlyHere", "subscription EMAIL/x"}, // the source lacks the channel
+		{subscriptions.path + "BELFRY", `{"subscriptionId":"x",` + sub, "subscription x onlyHere", ""},
+		{subscriptions.path + "SMS", `{"subscriptionId":"both","filter":"false",` + sub, "", "subscription SMS/both"},
+	} {
+		from, to := newContractServer(t, fromTestKey), newContractServer(t, toTestKey)
+		for _, c := range model.Channels() {
+			to.channels(c.Name)
+		}
+		from.add(t, subscriptions.path+"SMS", `{"subscriptionId":"both",`+sub)
+		if tc.state != "" {
+			to.add(t, subscriptions.path+"SMS", `{"subscriptionId":"both",`+sub)
+		}
+		to.add(t, tc.path, tc.object)
+		if r := move(t, from, to, "", dryRun); r.states() != tc.state || !strings.Contains(fmt.Sprint(r.Warnings), tc.diverging) {
+			t.Errorf("%s: %s, warnings %q", tc.object, r.states(), r.Warnings)
+		}
+		move(t, from, to, tc.diverging, func(o *Options) { o.Exact = true })
+	}
+}
+
+func TestReport_warningLimit(t *testing.T) {
+	t.Parallel()
+	var r Report
+	for i := range maxWarnings + 2 {
+		r.warnOnce(strconv.Itoa(i))
+	}
+	if len(r.Warnings) != maxWarnings+1 || slices.Index(r.Warnings, moreWarnings) != maxWarnings {
+		t.Errorf("%d warnings", len(r.Warnings))
+	}
+}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"example.com/belfry/fsm/model"
 )
 
 // list has the objects of one kind, or one channel's subscriptions, on both servers.
@@ -73,7 +75,14 @@ func (m *importer) finish(ctx context.Context, l *list) error {
 		delete(others, l.idOf(it))
 	}
 	for _, id := range slices.Sorted(maps.Keys(others)) {
-		m.report.add(l.kind, Object{Kind: l.name, Channel: l.channel, ID: id, State: StateOnlyHere})
+		it := Object{Kind: l.name, Channel: l.channel, ID: id, State: StateOnlyHere}
+		if l.kind == subscriptions {
+			it.Reason = "it sends events to profile " + conditions(l.channel, others[id]).ProfileID
+			if m.fromBelfry || l.channel != model.ChannelNotices { // no other source has such events
+				m.report.diverges(it)
+			}
+		}
+		m.report.add(l.kind, it)
 	}
 	if m.dryRun || len(l.written) == 0 || l.kind != subscriptions && (m.report.Foreign || m.to.me.Routing != "") {
 		return nil

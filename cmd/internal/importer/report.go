@@ -45,9 +45,13 @@ type (
 		Routing *Routing `json:"routing,omitempty"`
 		// Incomplete counts the subscriptions that name unknown events, unless those were accepted.
 		Incomplete int `json:"incomplete,omitempty"`
+		// Diverging names the objects that change who gets an event because only the target has them,
+		// or has them with a filter or disabled.
+		Diverging []string `json:"diverging,omitempty"`
 
 		// Foreign is set if the target is not belfry.
 		Foreign bool `json:"-"`
+		exact   bool
 	}
 	// CopiedChannel is a channel with the number of event types that it got.
 	CopiedChannel struct {
@@ -146,6 +150,29 @@ func (r *Report) warnf(format string, args ...any) {
 	r.Warnings = append(r.Warnings, fmt.Sprintf(format, args...))
 }
 
+// maxWarnings limits the warnings about settings. moreWarnings stands for the others.
+const (
+	maxWarnings  = 1000
+	moreWarnings = "there are more warnings: see the objects in the console"
+)
+
+func (r *Report) warnOnce(text string) {
+	if len(r.Warnings) >= maxWarnings {
+		text = moreWarnings
+	}
+	if !slices.Contains(r.Warnings, text) {
+		r.Warnings = append(r.Warnings, text)
+	}
+}
+
+func (r *Report) diverges(it Object) {
+	r.Diverging = append(r.Diverging, it.Kind+" "+strings.TrimPrefix(it.Channel+"/"+it.ID, "/"))
+}
+
+func (r *Report) divergence() string {
+	return "the receivers differ from the source's because of " + some(r.Diverging) + ": unless you meant that, remove what only the target has"
+}
+
 // maxNamed limits the names in one warning.
 const maxNamed = 10
 
@@ -182,7 +209,7 @@ func (r *Report) ignore(k *kind, fields []string) {
 func (r *Report) warn(it *Object, fields map[string]any) {
 	regex, _ := fields["responseRegex"].(string)
 	if text := model.ResponseRegexWarning(regex); text != "" && !r.Foreign {
-		r.Warnings = append(r.Warnings, it.Kind+" "+it.ID+": "+text)
+		r.warnOnce(it.Kind + " " + it.ID + ": " + text)
 	}
 }
 
@@ -214,6 +241,9 @@ func (r *Report) Err() error {
 	if r.Routing != nil && len(r.Routing.Conflicts) > 0 {
 		c := r.Routing.Conflicts[0]
 		more += fmt.Sprintf("; subscriptions %s and %s of %s overlap: %s", c.Winner, c.Loser, c.Channel, c.Reason)
+	}
+	if r.exact && len(r.Diverging) > 0 {
+		more += "; " + r.divergence()
 	}
 	if missing+different+len(r.Unread) == 0 && more == "" {
 		return nil

@@ -41,6 +41,8 @@ type server struct {
 	sleep      func(ctx context.Context, d time.Duration) error
 	maxObjects int // in one list
 	responded  bool
+	// warn takes the warnings about changes. Only the target has it.
+	warn func(string)
 	// me is empty unless the server is belfry.
 	me client.Caller
 }
@@ -165,7 +167,11 @@ func (r *server) write(ctx context.Context, method, path string, body any) error
 		if err := r.limiter.Wait(ctx); err != nil {
 			return err
 		}
-		err := r.c.Do(ctx, method, path, body, nil)
+		var warnings []string
+		err := r.c.Do(client.KeepWarnings(ctx, &warnings), method, path, body, nil)
+		for _, text := range warnings {
+			r.warn(text)
+		}
 		code := model.CodeOf(err)
 		wait := retryAfter(err, min(maxReadWait, firstReadWait<<(n-1)))
 		if err == nil || n == maxReadTries || code != model.CodeLimit && code != model.CodeUnavailable || wait > maxRetryAfter {

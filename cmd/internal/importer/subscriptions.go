@@ -55,8 +55,11 @@ func (m *importer) readSubscriptions(ctx context.Context) (lists []*list, _ erro
 			if source, err = m.readable(source, err, "subscriptions of "+c.Name); err != nil {
 				return nil, err
 			}
-		} else if !c.Reserved && !c.Own { // which only belfry has
-			m.report.ChannelsNotThere = append(m.report.ChannelsNotThere, c.Name)
+		} else {
+			source = []map[string]any{} // so all of the target's are only there
+			if !c.Reserved && !c.Own {  // which only belfry has
+				m.report.ChannelsNotThere = append(m.report.ChannelsNotThere, c.Name)
+			}
 		}
 		if c.Reserved && m.report.Foreign {
 			m.report.ignore(subscriptions, slices.Repeat([]string{"channel " + c.Name}, len(source)))

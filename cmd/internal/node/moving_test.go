@@ -127,3 +127,19 @@ func TestMoving_byImport(t *testing.T) {
 	blind.apply("profiles: [{profileId: p, delivery: PULL}]", 0)
 	to.customer("blind").importFrom(blind, "", 0, "profiles p were not copied, so signatures will differ")
 }
+
+func TestMoving_namesWhatOnlyTheTargetHas(t *testing.T) {
+	t.Parallel()
+	from, to := newShell(t), newShell(t)
+	from.apply(`profiles: [{profileId: p, delivery: PULL}]
+subscriptions: [{channel: SMS, subscriptionId: s, events: [], keywords: [STOP ALL], profile: {profileId: p}}]`, 0)
+	to.apply(`channels: [{name: MINE, events: [x]}, {name: SMS, events: [ADDED_HERE]}]
+profiles: [{profileId: partner, delivery: PULL}]
+subscriptions: [{channel: MINE, subscriptionId: former, events: [], profile: {profileId: partner}}]`, 0)
+	for _, flags := range []string{"--dry-run", ""} {
+		to.importFrom(from, flags, 0, "only here  channel", "only here  profile", "ADDED_HERE", "MINE/former", `Warning: subscription SMS/s: the keyword "STOP ALL"`)
+	}
+	to.importFrom(from, "--exact --output json", 1, `"subscription MINE/former"`)
+	to.run("delete subscription former --yes", 0)
+	to.importFrom(from, "--exact", 0)
+}
