@@ -380,7 +380,7 @@ func lookup(environ []string) map[string]string {
 }
 
 // otherVariables are BELFRY_ variables that other commands read.
-var otherVariables = []string{fileEnv, "BELFRY_API_KEY", "BELFRY_CA", "BELFRY_CONTEXT", "BELFRY_FROM_API_KEY", "BELFRY_SECRET", "BELFRY_URL", "BELFRY_WEBHOOK_SECRET"}
+var otherVariables = []string{fileEnv, "BELFRY_API_KEY", "BELFRY_CA", "BELFRY_CONTEXT", "BELFRY_FROM_API_KEY", "BELFRY_SECRET", "BELFRY_TRUSTED_URL", "BELFRY_URL", "BELFRY_WEBHOOK_SECRET"}
 
 // unknownVariables warns of variables that set nothing.
 func unknownVariables(env map[string]string) []string {

@@ -61,6 +61,13 @@ type Options struct {
 	// OnWarning, if not nil, is called with each warning that a node returns for an accepted
 	// change, such as a ResponseRegex that treats failures as success.
 	OnWarning func(text string)
+	// CheckFirst makes the client check that an address is a belfry node before it sends
+	// credentials there. That takes one more request. Set it if people type the address.
+	CheckFirst bool
+	// AnyServer accepts responses that do not come from a belfry node, which otherwise fail with
+	// ErrNotBelfry. Set it for a test double, or for another server with the /subscriptions/1 API.
+	// It overrides CheckFirst.
+	AnyServer bool
 }
 
 // Retry configures how often a [Client] repeats a call that was rate limited or that no node could
@@ -86,6 +93,7 @@ type Client struct {
 	http      *http.Client
 	retry     Retry
 	onWarning func(string)
+	identity  *identity
 	last      atomic.Int64 // the base that answered last
 	// account is what ForAccount was given.
 	account string
@@ -99,6 +107,7 @@ func New(o Options) (*Client, error) {
 		return nil, errors.New("client: Options.BaseURLs is required")
 	}
 	c := &Client{retry: o.Retry, onWarning: o.OnWarning}
+	c.identity = &identity{anyServer: o.AnyServer, checkFirst: o.CheckFirst && !o.AnyServer}
 	for _, b := range o.BaseURLs {
 		u, err := url.Parse(b)
 		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
@@ -171,6 +180,9 @@ type call struct {
 // if out is not nil the JSON response is decoded into it. GET, PUT and DELETE requests may be sent
 // more than once.
 func (c *Client) Do(ctx context.Context, method, path string, body, out any) error {
+	if !strings.HasPrefix(path, "/") { // it would become a part of the host name
+		return model.Errorf(model.CodeInvalid, "the path must begin with a slash")
+	}
 	return c.do(ctx, call{method: method, path: path, in: body, out: out})
 }
 
@@ -280,6 +292,9 @@ func (c *Client) request(ctx context.Context, base string, k call) (*http.Reques
 // try sends one request to one node. lost says that the request went out and
 // no answer came back.
 func (c *Client) try(ctx context.Context, base string, k call) (lost bool, err error) {
+	if err := c.checkServer(ctx, base, k.path); err != nil {
+		return false, err
+	}
 	ctx, sent := c.watch(ctx)
 	req, err := c.request(ctx, base, k)
 	if err != nil {
@@ -299,6 +314,9 @@ func (c *Client) try(ctx context.Context, base string, k call) (lost bool, err e
 	}
 	defer func() { _ = resp.Body.Close() }()
 	if streams && resp.StatusCode < 300 {
+		if err := c.checkResponse(ctx, base, resp); err != nil {
+			return false, err
+		}
 		if _, err := io.Copy(sink, resp.Body); err != nil { // a part is written: not once more
 			return false, fmt.Errorf("%s %s: the response was cut off: %w", k.method, k.path, err)
 		}
@@ -314,6 +332,11 @@ func (c *Client) try(ctx context.Context, base string, k call) (lost bool, err e
 	}
 	if len(b) > most {
 		return false, fmt.Errorf("%s %s: the response is larger than %d bytes", k.method, k.path, most)
+	}
+	if k.needsNode(resp.StatusCode, b) {
+		if err := c.checkResponse(ctx, base, resp); err != nil {
+			return false, err
+		}
 	}
 	if k.anyStatus != nil {
 		*k.anyStatus = resp.StatusCode

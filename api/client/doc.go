@@ -30,6 +30,8 @@
 //   - [model.CodeUnknownOutcome] means that the call may have taken effect, for example because
 //     the response was lost.
 //
+// A successful response that does not come from a belfry node is an error too; see [ErrNotBelfry].
+//
 // # Failover and retries
 //
 // A call goes first to the node that responded last, and moves on to the next node if that one is

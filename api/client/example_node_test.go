@@ -43,5 +43,8 @@ func newExampleNode() http.Handler {
 		w.WriteHeader(http.StatusCreated)
 		_, _ = io.WriteString(w, `{"subscriptionId":"shop-sms","profile":{"profileId":"shop-hook"}}`)
 	})
-	return mux
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Belfry-Node", "n1")
+		mux.ServeHTTP(w, r)
+	})
 }

@@ -57,7 +57,7 @@ func (s *script) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, r.err
 	}
 	res := &http.Response{
-		StatusCode: r.status, Status: strconv.Itoa(r.status) + " " + http.StatusText(r.status), Header: http.Header{}, Body: io.NopCloser(strings.NewReader(r.body)), Request: req,
+		StatusCode: r.status, Status: strconv.Itoa(r.status) + " " + http.StatusText(r.status), Header: http.Header{headerNode: {"n1"}}, Body: io.NopCloser(strings.NewReader(r.body)), Request: req,
 	}
 	for k, v := range r.header {
 		res.Header.Set(k, v)
@@ -109,3 +109,11 @@ func asError(t *testing.T, err error) *model.Error {
 }
 
 func newHTTP(rt http.RoundTripper) *http.Client { return &http.Client{Transport: rt} }
+
+// asNode gives the responses of h the header of a node.
+func asNode(h http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set(headerNode, "n1")
+		h(w, r)
+	}
+}

@@ -9,7 +9,7 @@ import (
 
 func TestKeepIgnored(t *testing.T) {
 	t.Parallel()
-	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	srv := httptest.NewServer(asNode(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost {
 			w.Header().Set("Belfry-Ignored-Members", "rateLimt, x")
 			w.Header().Set("Belfry-Ignored-Events", "NOPE")

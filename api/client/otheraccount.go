@@ -26,7 +26,7 @@ var ownRoutes = []string{"/subscriptions/", configurationPath, "/accounts/1/cert
 // because they would apply to the credentials' own account. It also rejects [Client.PublishRaw].
 // Use [Client.AsAccount] for these.
 func (c *Client) ForAccount(id string) *Client {
-	return &Client{bases: c.bases, auth: c.auth, http: c.http, retry: c.retry, onWarning: c.onWarning, account: id}
+	return &Client{bases: c.bases, auth: c.auth, http: c.http, identity: c.identity, retry: c.retry, onWarning: c.onWarning, account: id}
 }
 
 // AsAccount returns a copy of the client that makes its calls in the account id, with the scopes of
@@ -34,7 +34,7 @@ func (c *Client) ForAccount(id string) *Client {
 // alone. The access is recorded in that account's audit log. A call or event that names yet another
 // account is rejected.
 func (c *Client) AsAccount(id string) *Client {
-	return &Client{bases: c.bases, auth: c.auth, http: c.http, retry: c.retry, onWarning: c.onWarning, as: []string{id}}
+	return &Client{bases: c.bases, auth: c.auth, http: c.http, identity: c.identity, retry: c.retry, onWarning: c.onWarning, as: []string{id}}
 }
 
 // switchAccount has a request for path made in the account of AsAccount, unless it changes what

@@ -92,7 +92,7 @@ func NewPublisher(c *Client, o PublisherOptions) *Publisher {
 	if o.RetryFor <= 0 {
 		o.RetryFor = DefaultRetryFor
 	}
-	once := &Client{bases: c.bases, auth: c.auth, http: c.http, account: c.account, as: c.as, retry: Retry{MaxWait: c.retry.MaxWait}}
+	once := &Client{bases: c.bases, auth: c.auth, http: c.http, identity: c.identity, account: c.account, as: c.as, retry: Retry{MaxWait: c.retry.MaxWait}}
 	p := &Publisher{
 		c: once, o: o, queue: make(chan queued, o.MaxQueued), bytes: semaphore.NewWeighted(MaxQueuedBytes),
 		ended: make(chan struct{}),

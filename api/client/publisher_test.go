@@ -75,7 +75,7 @@ func (n *taker) RoundTrip(req *http.Request) (*http.Response, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	res := &http.Response{StatusCode: r.status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(r.body)), Request: req}
+	res := &http.Response{StatusCode: r.status, Header: http.Header{headerNode: {"n1"}}, Body: io.NopCloser(strings.NewReader(r.body)), Request: req}
 	for k, v := range r.header {
 		res.Header.Set(k, v)
 	}

@@ -127,7 +127,7 @@ func (c *Client) IssueToken(ctx context.Context, keyID string, key model.Secret)
 		Scope       string `json:"scope"`
 	}
 	// The token endpoint takes the credentials from one place only.
-	bare := &Client{bases: c.bases, http: c.http, retry: c.retry}
+	bare := &Client{bases: c.bases, http: c.http, identity: c.identity, retry: c.retry}
 	err := bare.do(ctx, call{
 		method: http.MethodPost, path: "/auth/1/oauth2/token", raw: []byte(form.Encode()), contentType: "application/x-www-form-urlencoded", out: &out, repeatable: true,
 	})

@@ -12,7 +12,7 @@ import (
 func TestSubscription_nilEvents(t *testing.T) {
 	t.Parallel()
 	bodies := make(chan string, 1)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(asNode(func(w http.ResponseWriter, r *http.Request) {
 		b, _ := io.ReadAll(r.Body)
 		bodies <- string(b)
 		w.Header().Set("Content-Type", "application/json")

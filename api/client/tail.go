@@ -65,6 +65,9 @@ func (c *Client) Tail(ctx context.Context, f event.TailFilter, take func(event.T
 
 // tail reads the stream of one node. open says that there was one.
 func (c *Client) tail(ctx context.Context, base string, k call, take func(event.TailBatch) error) (open bool, _ error) {
+	if err := c.checkServer(ctx, base, k.path); err != nil {
+		return false, err
+	}
 	live, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	silence := time.AfterFunc(tailSilence, func() { cancel(errSilent) })
@@ -88,6 +91,9 @@ func (c *Client) tail(ctx context.Context, base string, k call, take func(event.
 			return false, err
 		}
 		return false, errorOf(resp, b)
+	}
+	if err := c.checkResponse(live, base, resp); err != nil {
+		return false, err
 	}
 	s := stream{lines: bufio.NewScanner(resp.Body), take: take}
 	s.lines.Buffer(nil, maxTailLine)

@@ -41,7 +41,7 @@ func (p *pipes) serve(t *testing.T, host string, h http.HandlerFunc) {
 	t.Helper()
 	l := &pipeListener{conns: make(chan net.Conn), closed: make(chan struct{})}
 	p.nodes[host+":80"], p.nodes[host+":443"] = l, l
-	srv := &http.Server{Handler: h, ReadHeaderTimeout: time.Minute}
+	srv := &http.Server{Handler: asNode(h), ReadHeaderTimeout: time.Minute}
 	done := make(chan error, 1)
 	go func() { done <- srv.Serve(l) }()
 	t.Cleanup(func() {

@@ -51,7 +51,7 @@ func (b *bench) cluster(ctx context.Context, name string) (*subject, error) {
 // watch returns clients of those processes that show their metrics.
 func (b *bench) watch(ctx context.Context, urls []string, key model.Secret) (seen []*client.Client) {
 	for _, url := range urls {
-		c, err := client.New(client.Options{BaseURLs: []string{url}, Key: key, HTTPClient: b.http})
+		c, err := client.New(client.Options{BaseURLs: []string{url}, Key: key, HTTPClient: b.http, AnyServer: true}) // the reference is no node
 		if err == nil && usageOf(ctx, []*client.Client{c})[0].cpu >= 0 {
 			seen = append(seen, c)
 		}

@@ -3,7 +3,6 @@ package cli
 import (
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -13,7 +12,7 @@ func TestAccount_ofConfiguration(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"get profiles", "export", "api /subscriptions/1/profiles", "api PUT /accounts/1/quotas", "api /search/1/results?q=x"} {
 		var calls atomic.Int32
-		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if calls.Add(1); r.Header.Get("Belfry-Account") != "acme" {
 				t.Errorf("%s asks for %s in the key's own account", command, r.URL)
 			}
@@ -31,7 +30,7 @@ func TestAccount_ofConfiguration(t *testing.T) {
 func TestAccount_ofContext(t *testing.T) {
 	t.Parallel()
 	var named lockedBuffer
-	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost {
 			_, _ = io.WriteString(&named, r.Header.Get("Belfry-Account"))
 		}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 )
@@ -51,7 +50,7 @@ func TestCatchUp(t *testing.T) {
 		{"replay start d-1 --dry-run", "", "", ExitUsage, "", "--dry-run requires filters"},
 	} {
 		var posted lockedBuffer
-		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		srv := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if body, _ := io.ReadAll(r.Body); r.Method == http.MethodPost {
 				_, _ = fmt.Fprint(&posted, r.URL.Path, string(body))
 			}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -42,7 +41,7 @@ func TestCreate_certificateFiles(t *testing.T) {
 	create(env, "", "--cert", cert, "--private-key", cert).expect(t, ExitFailed, "--private-key "+cert+": contains no private key")
 
 	refusing := func(member string) []string {
-		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(http.StatusBadRequest)
 			_, _ = io.WriteString(w, `{"requestError":{"serviceException":{"text":"Bad request","validationErrors":{"`+member+`":["is refused"]}}}}`)
 		}))

@@ -153,6 +153,7 @@ func Run(ctx context.Context, o Options, args []string) int {
 	if errors.Is(err, errDifferent) {
 		return ExitFailed // the output says it
 	}
+	err = urlRemedy(cmd, err)
 	o.lastLine(cmd, withFields(trustRemedy(err)))
 	if _, ok := errors.AsType[usageError](err); ok {
 		return ExitUsage

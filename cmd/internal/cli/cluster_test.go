@@ -28,7 +28,7 @@ type clusterNode struct {
 func newClusterNode(t *testing.T, answers map[string][]string) *clusterNode {
 	t.Helper()
 	n := &clusterNode{answers: maps.Clone(answers)}
-	n.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	n.Server = nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		what := r.Method + " " + r.URL.RequestURI()

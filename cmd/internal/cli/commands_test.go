@@ -9,7 +9,6 @@ import (
 	"io"
 	"math/big"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -119,7 +118,7 @@ type posted struct{ auth, contentType, body string }
 func ingest(tb testing.TB, status int, answer string) (url string, got *posted) {
 	tb.Helper()
 	got = &posted{}
-	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	srv := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		b, _ := io.ReadAll(r.Body)
 		*got = posted{r.Header.Get("Authorization"), r.Header.Get("Content-Type"), r.Method + " " + r.URL.Path + " " + string(b)}
 		w.WriteHeader(status)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/config"
 	"example.com/belfry/fsm/model"
 )
@@ -116,7 +117,7 @@ func newKey(ctx context.Context, o *Options) (string, error) {
 // answer is only a warning.
 func (c *savedContext) check(ctx context.Context, o *Options, key string) (warning, err error) {
 	with := *o
-	with.Environ = []string{envAPIKey + "=" + key}
+	with.Environ = []string{envAPIKey + "=" + key, envTrustedURL + "=" + o.getenv(envTrustedURL)}
 	node, err := (&remote{url: c.URL, keyFile: c.KeyFile, caFile: c.CA, alone: true}).client(&with)
 	if err != nil {
 		return nil, err
@@ -124,7 +125,7 @@ func (c *savedContext) check(ctx context.Context, o *Options, key string) (warni
 	ctx, cancel := context.WithTimeout(ctx, contextCheck)
 	defer cancel()
 	me, err := node.Session(ctx)
-	if model.CodeOf(err) == model.CodeUnauthorized {
+	if model.CodeOf(err) == model.CodeUnauthorized || errors.Is(err, client.ErrNotBelfry) {
 		return nil, err
 	}
 	if me.AccountID == c.Account { // only keys with admin:events may name an account

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -24,7 +23,7 @@ func at(tb testing.TB, dir string, o Options, args ...string) outcome {
 func nodeOf(tb testing.TB, account string) (url string, keys func() string) {
 	tb.Helper()
 	var seen lockedBuffer
-	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	srv := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = seen.Write([]byte(r.Header.Get("Authorization") + ";"))
 		if r.Header.Get("Authorization") == "App wrong" {
 			w.WriteHeader(http.StatusUnauthorized)

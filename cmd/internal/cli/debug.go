@@ -132,7 +132,11 @@ func (b *bundle) fill(ctx context.Context, o *Options, r *remote, c *client.Clie
 	b.add("about.txt", []byte(about))
 	patient, cancel := context.WithTimeout(ctx, bundlePatience)
 	defer cancel()
-	nodes := addJSON(patient, b, "nodes.json", c.Nodes)
+	nodes, err := c.Nodes(patient)
+	if errors.Is(err, client.ErrNotBelfry) { // other failures belong in the bundle
+		return err
+	}
+	addJSON(patient, b, "nodes.json", func(context.Context) ([]client.Node, error) { return nodes, err })
 	addJSON(patient, b, "health.json", c.ClusterHealth)
 	addJSON(patient, b, "partitions.json", c.Partitions)
 	for _, n := range nodes {

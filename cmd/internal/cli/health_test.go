@@ -3,14 +3,13 @@ package cli
 import (
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 )
 
 func TestHealth_allAccounts(t *testing.T) {
 	t.Parallel()
-	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.RequestURI() != "/events/1/health?allAccounts=true&limit=50" {
 			t.Errorf("asked for %s", r.URL)
 		}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -45,7 +44,7 @@ func (s *script) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func scripted(tb testing.TB, answers map[string]string) (*script, []string) {
 	tb.Helper()
 	s := &script{answers: answers}
-	srv := httptest.NewServer(s)
+	srv := nodeServer(s)
 	tb.Cleanup(srv.Close)
 	return s, []string{"BELFRY_API_KEY=the-key", "BELFRY_URL=" + srv.URL}
 }
@@ -159,7 +158,7 @@ PUT /subscriptions/1/security/h  {}
 func TestUpdate_changed(t *testing.T) {
 	t.Parallel()
 	var puts atomic.Int32
-	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	srv := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n := puts.Load()
 		w.Header().Set("ETag", fmt.Sprint(n))
 		if r.Method == http.MethodPut {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 )
@@ -36,7 +35,7 @@ func TestRecoverEvents(t *testing.T) {
 		{command + " --yes", "", `,"state":"CANCELLED","reason":"the endpoint was deleted"`, ExitFailed, count + start, "6 of 6 events: the endpoint was deleted"},
 	} {
 		var posted, out lockedBuffer
-		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		srv := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if body, _ := io.ReadAll(r.Body); r.Method == http.MethodPost {
 				_, _ = fmt.Fprint(&posted, r.URL.Path, string(body))
 			}

@@ -25,6 +25,8 @@ const (
 	envURL    = "BELFRY_URL"
 	envAPIKey = "BELFRY_API_KEY" //nolint:gosec // the name of a variable
 	envCA     = "BELFRY_CA"
+	// envTrustedURL names the one address that gets the key without showing that it is a node.
+	envTrustedURL = "BELFRY_TRUSTED_URL"
 	// defaultURL is where a node listens when nothing else is said.
 	defaultURL = "http://127.0.0.1:8600"
 	// maxCA bounds the file of --ca, in bytes.
@@ -83,6 +85,8 @@ func (r *remote) registerOutput(f *pflag.FlagSet) {
 func (r *remote) node(o *Options) string { return cmp.Or(r.url, o.getenv(envURL), defaultURL) }
 
 // client makes the client of a command. Its errors are of the command line.
+//
+// INV cli-key-to-nodes: the key goes only to an address that has responded as a node.
 func (r *remote) client(o *Options) (*client.Client, error) {
 	switch r.output {
 	case "", outputTable, outputJSON, outputYAML:
@@ -103,7 +107,8 @@ func (r *remote) client(o *Options) (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.used = client.Options{BaseURLs: []string{r.node(o)}, Key: key, RootCAs: roots, OnWarning: r.warn}
+	r.used = client.Options{BaseURLs: []string{r.node(o)}, Key: key, RootCAs: roots, OnWarning: r.warn, CheckFirst: true}
+	r.used.AnyServer = strings.TrimRight(o.getenv(envTrustedURL), "/") == strings.TrimRight(r.node(o), "/")
 	c, err := client.New(r.used)
 	if errors.Is(err, client.ErrCredentials) {
 		return nil, errors.New(strings.TrimPrefix(err.Error(), "client: "))
@@ -181,6 +186,20 @@ func trustRemedy(err error) error {
 		return fmt.Errorf("%w; pass the node's CA certificate with --ca FILE", err)
 	}
 	return err
+}
+
+// urlRemedy says which flag was probably meant if the address was refused before anything was sent.
+func urlRemedy(cmd *cobra.Command, err error) error {
+	if !errors.Is(err, client.ErrNotBelfry) || model.CodeOf(err) == model.CodeUnknownOutcome {
+		return err
+	}
+	remedy := "check --url, " + envURL + " and the context; if a gateway hides the node, set " + envTrustedURL + " to its URL"
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if arg, _ := pflag.UnquoteUsage(f); arg == "URL" && f.Name != "url" && cmd.Flags().Changed("url") {
+			remedy = "--url is the address of a node; did you mean --" + f.Name + "?"
+		}
+	})
+	return usage("%w: %s", err, remedy)
 }
 
 // withFields adds to an error of a node what is wrong with each member.

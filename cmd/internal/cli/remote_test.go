@@ -15,6 +15,7 @@ import (
 func TestRemote_authority(t *testing.T) {
 	t.Parallel()
 	node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Belfry-Node", "n1")
 		w.WriteHeader(http.StatusNoContent)
 	}))
 	t.Cleanup(node.Close)
@@ -39,7 +40,7 @@ func TestRemote_authority(t *testing.T) {
 func TestRemote_output(t *testing.T) {
 	t.Parallel()
 	const receipts = `{"events":[{"eventId":"true","status":"ACCEPTED","deliveries":2}]}`
-	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, receipts) }))
+	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, receipts) }))
 	t.Cleanup(node.Close)
 	env := []string{envAPIKey + "=a-key-of-sixteen", envURL + "=" + node.URL}
 	for form, want := range map[string]string{
@@ -63,7 +64,7 @@ func TestRemote_output(t *testing.T) {
 // A refusal names every member that is wrong.
 func TestRemote_fields(t *testing.T) {
 	t.Parallel()
-	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusBadRequest)
 		_, _ = io.WriteString(w, `{"requestError":{"serviceException":{"text":"the request is not valid","validationErrors":{"a":["is missing"],"b":["is \u202elong"]}}}}`)
 	}))

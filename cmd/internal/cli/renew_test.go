@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path"
 	"path/filepath"
@@ -36,7 +35,7 @@ func TestRenew(t *testing.T) {
 		{"old new --force", "FAIL", 0, ExitOK, moved, "Profiles moved from old to new: 2"},
 	} {
 		var changes []string
-		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		srv := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			last := path.Base(r.URL.Path)
 			if r.Method != http.MethodGet {
 				changes = append(changes, r.Method+" "+last)

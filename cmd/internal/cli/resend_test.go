@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 )
@@ -24,7 +23,7 @@ func TestResend(t *testing.T) {
 		{"--profile p --detach", ExitOK, `replays{"filter":{"profileId":"p","status":"UNDELIVERED"}}`, "2 of 2 deliveries"},
 		{"--status delivered --rate 5", ExitFailed, `replays{"filter":{"status":"DELIVERED"},"rate":5}`, "a node was unreachable"},
 	} {
-		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		srv := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if body, _ := io.ReadAll(r.Body); r.Method == http.MethodPost && r.URL.Path+string(body) != "/events/1/"+c.request {
 				t.Errorf("%s: posted %s %s", c.args, r.URL, body)
 			}

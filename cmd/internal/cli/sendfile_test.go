@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
@@ -30,7 +29,7 @@ type taker struct {
 func (k *taker) serve(tb testing.TB) (url string) {
 	tb.Helper()
 	k.seen = map[string]string{}
-	srv := httptest.NewServer(k)
+	srv := nodeServer(k)
 	tb.Cleanup(srv.Close)
 	return srv.URL
 }

@@ -3,7 +3,6 @@ package cli
 import (
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 )
@@ -11,7 +10,7 @@ import (
 // An export refers to signing secrets, and still applies to a node of a release without the field.
 func TestApply_signingOnOlderNode(t *testing.T) {
 	t.Parallel()
-	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if body, _ := io.ReadAll(r.Body); !strings.Contains(string(body), "signing") {
 			_, _ = io.WriteString(w, `{"changes":[]}`)
 			return

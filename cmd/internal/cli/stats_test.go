@@ -3,7 +3,6 @@ package cli
 import (
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,7 +12,7 @@ import (
 // nodeWith answers the requests with these addresses.
 func nodeWith(t *testing.T, answers map[string]string) (env []string) {
 	t.Helper()
-	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer, known := answers[r.URL.RequestURI()]
 		if !known {
 			http.Error(w, "asked for "+r.URL.String(), http.StatusBadRequest)
