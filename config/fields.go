@@ -182,9 +182,9 @@ func (f *field) setList(c *Config, entries []string) error {
 func (f *field) setScalar(v reflect.Value, text string) error {
 	switch v.Type() {
 	case typeDuration:
-		d, err := time.ParseDuration(text)
+		d, err := ParseDuration(text)
 		if err != nil {
-			return errors.New("must be a duration such as 300ms, 30s or 24h")
+			return err
 		}
 		v.SetInt(int64(d))
 		return nil

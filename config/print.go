@@ -61,7 +61,7 @@ Every setting can be given as a flag of `+"`belfry serve`"+`, as an environment 
 `+"`--config FILE`"+` (or `+"`"+fileEnv+"`"+`) names. When it is given more than once, the flag wins over the environment, the environment over the
 file, and the file over the default. A list is replaced as a whole.
 
-- Durations are written as `+"`300ms`, `30s`, `24h`"+`; sizes as `+"`256KiB`, `4MiB`, `1GiB`"+`.
+- Durations are written as `+"`300ms`, `30s`, `24h`, `7d`"+`; sizes as `+"`256KiB`, `4MiB`, `1GiB`"+`.
 - A list is written with commas in the environment, as a YAML list in the file, and as a repeated flag (or with commas).
 - The file is rejected if it has an unknown key, a duplicate key or a value of the wrong type. An empty environment variable counts as unset.
 - Quotes and white space around a value are removed. A value that only a shell or a template would expand (`+"`~`, `$NAME`, `${NAME}`"+`) is rejected,
