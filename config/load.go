@@ -57,6 +57,9 @@ type Loader struct {
 	flags *pflag.FlagSet
 }
 
+// ListAnnotation is the annotation of the flags of [Bind] whose values add up if they are repeated.
+const ListAnnotation = "belfry-list"
+
 // Bind registers a flag for every field that may have one, and --config.
 // Parse the flags before Load.
 func Bind(fs *pflag.FlagSet) *Loader {
@@ -70,6 +73,9 @@ func Bind(fs *pflag.FlagSet) *Loader {
 		pf := fs.VarPF(v, f.flag, "", f.help+" ["+f.env+"]")
 		if f.typ.Kind() == reflect.Bool {
 			pf.NoOptDefVal = "true"
+		}
+		if f.list() {
+			pf.Annotations = map[string][]string{ListAnnotation: {"true"}}
 		}
 	}
 	return l

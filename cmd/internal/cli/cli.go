@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
+	"example.com/belfry/cmd/internal/cli/internal/flagrules"
 	"example.com/belfry/cmd/internal/demo"
 	"example.com/belfry/config"
 )
@@ -112,6 +113,7 @@ type Options struct {
 	shown   bool         // progress is on the terminal
 	logs    bool         // a node has its log
 	jsonLog hclog.Logger // if that is JSON
+	forLog  []string     // warnings that wait for the log
 }
 
 func (o *Options) fill() {
@@ -201,7 +203,25 @@ func command(o *Options) *cobra.Command {
 		importCommand(o), benchCommand(o), healthCommand(o), statsCommand(o), usageCommand(o), testCommand(o),
 	)
 	completeShared(o, root)
+	flagrules.Prepare(root)
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error { return o.checkFlags(cmd) }
 	return root
+}
+
+// checkFlags applies the rules for all flags before a command runs.
+func (o *Options) checkFlags(cmd *cobra.Command) error {
+	warnings, err := flagrules.Check(cmd)
+	if err != nil {
+		return usageError{err}
+	}
+	if cmd.Name() == serveName {
+		o.forLog = warnings
+		return nil
+	}
+	for _, text := range warnings {
+		o.warn(text)
+	}
+	return nil
 }
 
 // group makes cmd a command that only holds others, and prints its help when it is run.

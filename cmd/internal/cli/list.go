@@ -63,3 +63,6 @@ func (o *Options) note(format string, args ...any) error {
 	_, err := fmt.Fprintf(o.Stderr, format+"\n", args...)
 	return err
 }
+
+// warn tells people of something that is valid, but probably not what they meant.
+func (o *Options) warn(text string) { fmt.Fprintln(o.Stderr, "belfry: warning: "+harmless(text)) }

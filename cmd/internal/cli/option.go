@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"example.com/belfry/cmd/internal/apiobject"
+	"example.com/belfry/config"
 )
 
 // form is how the value of an option is written.
@@ -80,6 +81,9 @@ func (x option) value(f *pflag.FlagSet) (any, error) {
 		return nil, err
 	}
 	if x.form == formRetention {
+		if d, err := config.ParseDuration(text); err == nil {
+			text = d.String() // without days
+		}
 		return readRetention(text)
 	}
 	if x.form == formTime || x.form == formPast {
@@ -101,6 +105,9 @@ func (x option) pairs(f *pflag.FlagSet) (map[string]any, error) {
 		if !ok {
 			return nil, usage("--%s must be NAME=VALUE", x.flag)
 		}
+		if before, ok := object[name].(string); ok && before != value {
+			return nil, usage("--%s has two values for %s: keep one", x.flag, name)
+		}
 		if object[name] = value; value == "" {
 			object[name] = nil
 		}
@@ -110,7 +117,10 @@ func (x option) pairs(f *pflag.FlagSet) (map[string]any, error) {
 
 // readTime reads a time, or how far away it is from now.
 func readTime(text string, now time.Time, past bool) (time.Time, error) {
-	if d, err := time.ParseDuration(text); err == nil {
+	if d, err := config.ParseDuration(text); err == nil {
+		if past && d < 0 {
+			return now, fmt.Errorf("counts back from now, so %s would be in the future: omit the minus sign", text)
+		}
 		if past {
 			d = -d
 		}
@@ -118,7 +128,7 @@ func readTime(text string, now time.Time, past bool) (time.Time, error) {
 	}
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {
-		return t, fmt.Errorf("must be a time such as 2026-12-31T00:00:00Z or a duration such as 2h, got %q", text)
+		return t, fmt.Errorf("must be a time such as 2026-12-31T00:00:00Z or a duration such as 2h or 3d, got %q", text)
 	}
 	return t, nil
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	neturl "net/url"
+	"reflect"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -80,6 +81,9 @@ func sendCommand(o *Options) *cobra.Command {
 		case skip < 0:
 			return usage("--skip must be 0 or more")
 		case file != "":
+			if !reflect.ValueOf(e).IsZero() {
+				o.warn("the flags that describe an event, such as --channel, are ignored with --file: set the fields in the file, or use --payload")
+			}
 			return sendFile(cmd.Context(), o, &r, file, skip, lenient)
 		}
 		c, err := r.client(o)

@@ -70,7 +70,7 @@ func serve(ctx context.Context, o *Options, l *config.Loader, loaded config.Load
 	log := o.openLog(cfg.LogLevel, cfg.LogFormat)
 	o.logs = true
 	defer stdlog.Take(log)()
-	for _, w := range loaded.Warnings {
+	for _, w := range append(o.forLog, loaded.Warnings...) {
 		log.Warn(w)
 	}
 	manager := newSupervisor(o, log)

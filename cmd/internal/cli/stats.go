@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/config"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -83,12 +84,7 @@ func statsCommand(o *Options) *cobra.Command {
 }
 
 func statsWindow(text string) (time.Duration, error) {
-	d, err := time.ParseDuration(text)
-	if days, ok := strings.CutSuffix(text, "d"); ok {
-		var n uint64
-		n, err = strconv.ParseUint(days, 10, 8)
-		d = time.Duration(n) * 24 * time.Hour
-	}
+	d, err := config.ParseDuration(text)
 	if err != nil || d < time.Minute || d > event.MaxStatsWindow {
 		return 0, usage("--window must be a duration between 1m and 30d, such as 1h, 24h or 7d, got %q", text)
 	}
@@ -204,8 +200,11 @@ func usageCommand(o *Options) *cobra.Command {
 }
 
 func dateOf(flag, text string) (t time.Time, err error) {
+	if d, err := config.ParseDuration(text); err == nil && d >= 0 {
+		return time.Now().Add(-d), nil
+	}
 	if t, err = time.Parse(time.DateOnly, text); err != nil && text != "" {
-		return t, usage("%s must be a date such as 2026-11-01, got %q", flag, text)
+		return t, usage("%s must be a date such as 2026-11-01 or a duration such as 7d, got %q", flag, text)
 	}
 	return t, nil
 }
@@ -221,7 +220,7 @@ func exportFormOf(name string) (client.ExportForm, error) {
 // writeOut gives write the new file of --out, or the standard output. A file to which a
 // failed command has written nothing is removed, so that it can be run again.
 func writeOut(o *Options, out string, write func(io.Writer) error) error {
-	if out == "" {
+	if out == "" || out == "-" {
 		return write(o.Stdout)
 	}
 	f, err := os.OpenFile(out, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600) //nolint:gosec // the path is the caller's own argument

@@ -5,11 +5,15 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"example.com/belfry/cmd/internal/cli/internal/flagrules"
 )
 
 // nodeServer starts a server that responds as a node does, and leaves all but /livez to h.
@@ -107,4 +111,128 @@ func TestRemote_trustedURL(t *testing.T) {
 	env = append(env, envTrustedURL+"="+gateway.URL+"/")
 	run(t, "", env, "cluster", "transfer").expect(t, ExitOK, "")
 	run(t, "", env, "cluster", "transfer", "--url", gateway.URL+"/hook").expect(t, ExitUsage, "is not a belfry node")
+}
+
+// eachFlag calls check with every flag of every command, alone in a command of the same name.
+func eachFlag(check func(name string, f *pflag.Flag, rules func() string)) {
+	for _, cmd := range allCommands(Root()) {
+		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+			alone := &cobra.Command{Use: pathOf(cmd)}
+			alone.Flags().AddFlag(f)
+			check(pathOf(cmd)+" --"+f.Name, f, func() string {
+				warnings, err := flagrules.Check(alone)
+				if err != nil {
+					return err.Error()
+				}
+				return strings.Join(warnings, "\n")
+			})
+		})
+	}
+}
+
+func TestTree_repeatedFlags(t *testing.T) {
+	t.Parallel()
+	eachFlag(func(name string, f *pflag.Flag, rules func() string) {
+		values := []string{"11", "22"}
+		if f.Value.Type() == "durationSlice" {
+			values = []string{"11s", "22s"}
+		}
+		for _, value := range values {
+			_ = f.Value.Set(value) // a repeat counts even if the value is invalid
+		}
+		if both := strings.Contains(f.Value.String(), strings.Join(values, ",")); both == strings.Contains(rules(), "more than once") {
+			t.Errorf("%s has the value %s, with the message %q", name, f.Value, rules())
+		}
+	})
+	for _, cmd := range allCommands(Root()) {
+		if cmd.PersistentPreRunE != nil || cmd.PersistentPreRun != nil {
+			t.Errorf("%s replaces the hook that checks flags", pathOf(cmd))
+		}
+	}
+}
+
+func TestTree_commas(t *testing.T) {
+	t.Parallel()
+	prose := strings.Fields("computed-header description filter header name transform user-agent")
+	eachFlag(func(name string, f *pflag.Flag, rules func() string) {
+		// A node validates its own settings.
+		if !strings.HasPrefix(f.Value.Type(), "string") || f.Value.Set("a, b") != nil {
+			return
+		}
+		if strings.Contains(rules(), "comma") == slices.Contains(prose, f.Name) {
+			t.Errorf("%s: %q", name, rules())
+		}
+	})
+}
+
+func TestTree_durationsTakeDays(t *testing.T) {
+	t.Parallel()
+	eachFlag(func(name string, f *pflag.Flag, _ func() string) {
+		if f.Value.Set("1h") != nil || f.Value.Set("x") == nil {
+			return
+		}
+		if err := f.Value.Set("2d"); err != nil || !strings.Contains(f.Value.String(), "48h") {
+			t.Errorf("%s: %s, %v", name, f.Value, err)
+		}
+	})
+	// These flags are text until the command runs.
+	node := nodeServer(http.NotFoundHandler())
+	defer node.Close()
+	for cmd, line := range remoteLines(t, node.URL) {
+		cmd.Flags().VisitAll(func(f *pflag.Flag) {
+			if arg, _ := pflag.UnquoteUsage(f); arg != "TIME" && arg != "DURATION" && arg != "DATE" {
+				return
+			}
+			if cmd.Name() == "start" || cmd.Name() == "resend" || cmd.Name() == "erase" { // the flag is their selection
+				line = strings.Fields(pathOf(cmd) + " --dry-run")
+			}
+			if got := at(t, "", keysFor(node.URL), slices.Concat(line, []string{"--" + f.Name, "2d"})...); !strings.Contains(got.err, "404") {
+				t.Errorf("%s --%s 2d did not reach the node: %+v", line, f.Name, got)
+			}
+		})
+	}
+}
+
+// A file flag that lets "-" pass must be known to use a standard stream for it.
+func TestTree_dashAsFile(t *testing.T) {
+	t.Parallel()
+	streams := regexp.MustCompile(`--(ca|key-file|from-ca|from-key-file|secrets|secret-file|cert|pem|chain|private-key|payload|body|openapi|search-file|value-file)$` +
+		`|^(api|apply|diff|send|create .*|update .*) --file$|^(usage|dead-letters export) --out$`)
+	eachFlag(func(name string, f *pflag.Flag, rules func() string) {
+		arg, _ := pflag.UnquoteUsage(f)
+		if arg != "FILE" && !strings.HasPrefix(arg, "DIR") && !strings.HasSuffix(f.Name, "-file") {
+			return
+		}
+		err := f.Value.Set("-")
+		if want := streams.MatchString(name) && !strings.HasPrefix(name, "context"); err != nil || want != (rules() == "") {
+			t.Errorf("%s: %q, %v", name, rules(), err)
+		}
+	})
+}
+
+func TestFlags_slips(t *testing.T) {
+	t.Parallel()
+	s, env := scripted(t, map[string]string{"GET /events/1/stats/usage": "day\n"})
+	for line, want := range map[string]string{
+		"erase --event-id a --event-id b --yes":                        "run the command once for each",
+		"erase --before -3d --yes":                                     "omit the minus sign",
+		"erase --search - --value - --yes":                             "--search and --value cannot share standard input",
+		"verify-signature --secret-file -":                             "--body and --secret-file cannot share",
+		"create sub s --channel SMS --channel EMAIL":                   "--channel was given more than once",
+		"update profile p --computed-header A=1 --computed-header A=2": "two values for A",
+		"backup save --out -":                                          "./-",
+	} {
+		run(t, "", env, strings.Fields(line)...).expect(t, ExitUsage, want)
+	}
+	if s.changes.String() != "" {
+		t.Errorf("sent %s", s.changes.String())
+	}
+	run(t, "", env, "update", "profile", "p", "--rate-limit", "1", "--rate-limit", "2").expect(t, ExitOK, "warning: --rate-limit was given more than once")
+	if !strings.Contains(s.changes.String(), `{"rateLimit":2}`) {
+		t.Errorf("sent %s", s.changes.String())
+	}
+	run(t, "{}", env, "send", "--file", "-", "--no-notify").expect(t, ExitOK, "are ignored with --file")
+	if got := run(t, "", env, "usage", "--out", "-", "--utc", "--utc"); got != (outcome{out: "day\n"}) {
+		t.Errorf("got %+v", got)
+	}
 }

@@ -1,0 +1,147 @@
+// Package flagrules holds the rules that apply to the flags of every command: durations take days,
+// and a repeated flag, a comma or "-" as a file is never silently taken for something else.
+package flagrules
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"example.com/belfry/config"
+)
+
+var (
+	// onlyOnce lists, by the first word of a command, the flags that select what it acts on. Whoever
+	// repeats one means both values, so taking the last would leave half of the work undone.
+	onlyOnce = map[string][]string{
+		"create": {"file", "channel", "profile"}, "update": {"file", "channel"}, "delete": {"channel"},
+		"send": {"file"}, "erase": {"event-id"}, "replay": replayFilters, "resend": replayFilters, "catch-up": replayFilters,
+	}
+	replayFilters = []string{"profile", "channel", "event", "event-id", "status"}
+	// freeText lists the flags in whose values commas are usual.
+	freeText = []string{"computed-header", "description", "filter", "header", "name", "transform", "user-agent"}
+	// piped lists the flags that read standard input for "-" although their help does not say so.
+	piped = []string{
+		"ca", "cert", "chain", "from-ca", "from-key-file", "key-file", "pem", "private-key", "search-file", "secret-file", "secrets", "value-file",
+	}
+)
+
+// Prepare makes the flags of cmd and of all commands below it take days and notice repeats.
+func Prepare(cmd *cobra.Command) {
+	for _, sub := range cmd.Commands() {
+		Prepare(sub)
+	}
+	cmd.Flags().VisitAll(prepare)
+	cmd.PersistentFlags().VisitAll(prepare)
+}
+
+func prepare(f *pflag.Flag) {
+	_, list := f.Value.(pflag.SliceValue)
+	if strings.HasPrefix(f.Value.Type(), "duration") {
+		f.Value = days{f.Value}
+		if f.DefValue == "0s" {
+			f.DefValue = "0" // or the help would show it as a default
+		}
+	}
+	if !list && f.Annotations[config.ListAnnotation] == nil {
+		f.Value = &single{Value: f.Value}
+	}
+}
+
+// days lets a flag with one or several durations take days.
+type days struct{ pflag.Value }
+
+func (v days) Set(text string) error {
+	parts := strings.Split(text, ",")
+	for i, part := range parts {
+		d, err := config.ParseDuration(part)
+		if err != nil {
+			return err
+		}
+		parts[i] = d.String()
+	}
+	return v.Value.Set(strings.Join(parts, ","))
+}
+
+// single remembers the different values that a flag with one value was given.
+type single struct {
+	pflag.Value
+	given []string
+}
+
+func (v *single) Set(text string) error {
+	if !slices.Contains(v.given, text) {
+		v.given = append(v.given, text)
+	}
+	return v.Value.Set(text)
+}
+
+// Check looks at the parsed flags of a prepared command. What a script may do on purpose is only a
+// warning. No message repeats a value, which may be a secret.
+func Check(cmd *cobra.Command) (warnings []string, _ error) {
+	var flags []*pflag.Flag
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { flags = append(flags, f) })
+	top := cmd
+	for top.HasParent() && top.Parent().HasParent() {
+		top = top.Parent()
+	}
+	for _, f := range flags {
+		if v, ok := f.Value.(*single); ok && len(v.given) > 1 {
+			if slices.Contains(onlyOnce[top.Name()], f.Name) {
+				return nil, fmt.Errorf("--%s was given more than once, but takes one value: run the command once for each", f.Name)
+			}
+			warnings = append(warnings, "--"+f.Name+" was given more than once: only the last value is used")
+		}
+		if text := commaWarning(f); text != "" {
+			warnings = append(warnings, "--"+f.Name+" "+text)
+		}
+	}
+	return warnings, checkDashes(flags, top.Name() == "context")
+}
+
+func commaWarning(f *pflag.Flag) string {
+	for i, value := range values(f) {
+		comma := strings.Contains(value, ",") && !slices.Contains(freeText, f.Name)
+		switch kind := f.Value.Type(); {
+		case kind == "string" && comma:
+			return "takes one value, so the comma is part of it: for a list, run the command once for each value"
+		case kind == "stringArray" && comma:
+			return "is not split at commas: for a list, repeat the flag"
+		case kind == "stringSlice" && i > 0 && strings.HasPrefix(value, " "):
+			return `is split at commas, and a value now begins with a space: write a,b for a list, or '"a, b"' for one value`
+		}
+	}
+	return ""
+}
+
+// checkDashes refuses "-" where it would be the name of a file, and where standard input would be
+// read twice. saved says that the command stores its file names for later.
+func checkDashes(flags []*pflag.Flag, saved bool) error {
+	var readers []string
+	for _, f := range flags {
+		arg, help := pflag.UnquoteUsage(f)
+		for _, value := range values(f) {
+			switch {
+			case value != "-", strings.Contains(help, "standard output"):
+			case strings.Contains(help, "standard input"), slices.Contains(piped, f.Name) && !saved:
+				readers = append(readers, "--"+f.Name)
+			case arg == "FILE", strings.HasPrefix(arg, "DIR"):
+				return fmt.Errorf("--%s cannot use standard input or output: specify a path, or ./- for one named -", f.Name)
+			}
+		}
+	}
+	if len(readers) > 1 {
+		return fmt.Errorf("%s cannot share standard input: use - for one, and files for the others", strings.Join(readers, " and "))
+	}
+	return nil
+}
+
+func values(f *pflag.Flag) []string {
+	if list, ok := f.Value.(pflag.SliceValue); ok {
+		return list.GetSlice()
+	}
+	return []string{f.Value.String()}
+}
