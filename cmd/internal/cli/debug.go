@@ -82,7 +82,7 @@ func addJSON[T any](ctx context.Context, b *bundle, name string, ask func(contex
 	}
 	text, err := json.MarshalIndent(answer, "", "  ")
 	b.err = cmp.Or(b.err, err)
-	b.add(name, append(text, '\n'))
+	b.add(name, append(readableJSON(text), '\n'))
 	return answer
 }
 

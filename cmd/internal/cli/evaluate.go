@@ -52,7 +52,7 @@ func evaluateCommand(o *Options) *cobra.Command {
 		for _, r := range tried.Results {
 			passes, result := "no", r.Reason
 			if r.Passes {
-				passes, result = "yes", string(r.Payload)
+				passes, result = "yes", string(readableJSON(r.Payload))
 			}
 			if failure := cmp.Or(r.FilterError, r.TransformError); failure != "" {
 				result = "error: " + failure

@@ -87,7 +87,7 @@ func (r *remote) showEvent(out io.Writer, e *event.Record, blocked map[string]ev
 	if e.Erased {
 		add("Payload", "erased, on request or by the account's payload retention")
 	} else if json.Compact(&payload, e.Payload) == nil {
-		add("Payload", payload.String())
+		add("Payload", string(readableJSON(payload.Bytes())))
 	}
 	if err := about.flush(); err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/configfile"
 	"example.com/belfry/cmd/internal/apiobject"
 	"example.com/belfry/dispatch/event"
@@ -168,8 +169,12 @@ func (x *objects) show(cmd *cobra.Command, id string) error {
 		return err
 	}
 	var raw json.RawMessage
-	if err := x.client.Do(cmd.Context(), "GET", path, nil, &raw); err != nil {
+	var warnings []string
+	if err := x.client.Do(client.KeepWarnings(cmd.Context(), &warnings), "GET", path, nil, &raw); err != nil {
 		return err
+	}
+	for _, text := range warnings {
+		x.o.warn(text)
 	}
 	if strings.HasSuffix(x.k.path, "{channel}") {
 		parts := strings.Split(path, "/")

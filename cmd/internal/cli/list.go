@@ -33,7 +33,7 @@ func (l *list) add(object any, cells ...string) error {
 		if l.n == 1 {
 			before = "[\n  "
 		}
-		_, err = l.o.Stdout.Write(append([]byte(before), harmlessLines(b)...))
+		_, err = l.o.Stdout.Write(append([]byte(before), readableJSON(b)...))
 		return err
 	case outputYAML:
 		return writeYAML(l.o.Stdout, []any{object})

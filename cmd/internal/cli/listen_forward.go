@@ -114,7 +114,7 @@ func (l *listener) show(h heard) error {
 	case outputJSON:
 		b, err := json.Marshal(h)
 		if err == nil {
-			_, err = l.o.Stdout.Write(append(harmlessLines(b), '\n'))
+			_, err = l.o.Stdout.Write(append(readableJSON(b), '\n'))
 		}
 		return err
 	case outputYAML:

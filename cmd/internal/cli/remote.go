@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
@@ -49,7 +50,7 @@ type remote struct {
 	utc                          bool
 	alone                        bool           // without a context
 	used                         client.Options // by client
-	warn                         func(string)   // may be nil
+	warn                         func(string)   // nil: client prints each warning once
 }
 
 func (r *remote) register(f *pflag.FlagSet) {
@@ -107,6 +108,14 @@ func (r *remote) client(o *Options) (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	if r.warn == nil {
+		var told sync.Map // a dry run and the change say the same
+		r.warn = func(text string) {
+			if _, again := told.LoadOrStore(text, true); !again {
+				o.warn(text)
+			}
+		}
+	}
 	r.used = client.Options{BaseURLs: []string{r.node(o)}, Key: key, RootCAs: roots, OnWarning: r.warn, CheckFirst: true}
 	r.used.AnyServer = strings.TrimRight(o.getenv(envTrustedURL), "/") == strings.TrimRight(r.node(o), "/")
 	c, err := client.New(r.used)
@@ -138,13 +147,6 @@ func (r *remote) clientIn(o *Options) (*client.Client, error) {
 // clientFor is client for requests at a path, about the account of the command. Events
 // need only admin:events, and what belongs to no account is asked for as it is.
 func (r *remote) clientFor(o *Options, path string) (*client.Client, error) {
-	told := map[string]bool{} // a dry run and the change say the same
-	r.warn = func(text string) {
-		if !told[text] {
-			told[text] = true
-			fmt.Fprintln(o.Stderr, "belfry: warning: "+harmless(text))
-		}
-	}
 	c, err := r.client(o)
 	switch {
 	case err != nil || r.account == "":
@@ -230,7 +232,7 @@ func (r *remote) print(o *Options, answer any, table func(w *tabwriter.Writer)) 
 		enc.SetEscapeHTML(false)
 		enc.SetIndent("", "  ")
 		err := enc.Encode(answer)
-		_, failed := o.Stdout.Write(harmlessLines(b.Bytes()))
+		_, failed := o.Stdout.Write(readableJSON(b.Bytes()))
 		return errors.Join(err, failed)
 	case outputYAML:
 		return writeYAML(o.Stdout, answer)

@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -71,4 +72,17 @@ func TestRemote_fields(t *testing.T) {
 	t.Cleanup(node.Close)
 	run(t, "", []string{envAPIKey + "=a-key-of-sixteen", envURL + "=" + node.URL}, "get", "profiles").
 		expect(t, ExitFailed, `belfry: the request is not valid: a is missing; b is \u202elong`)
+}
+
+func TestOutput_linksCanBeCopied(t *testing.T) {
+	t.Parallel()
+	const object, want = `{"payload":"?a\u0026b=\u003c\u003e \\u0026"}`, `?a&b=<> \\u0026`
+	_, env := scripted(t, map[string]string{
+		"GET /subscriptions/1/profiles?cursor=&size=100": `{"results":[` + object + `]}`, "GET /events/1/events/e": object,
+	})
+	for _, line := range []string{"get profiles --output json", "get event e --output json", "event e", "api /events/1/events/e"} {
+		if got := run(t, "", env, strings.Fields(line)...); !strings.Contains(got.out, want) {
+			t.Errorf("%s: %+v", line, got)
+		}
+	}
 }

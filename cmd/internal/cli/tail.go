@@ -98,7 +98,7 @@ func printBatch(o *Options, b event.TailBatch, show func(*event.TailEntry) (stri
 
 func jsonEntry(e *event.TailEntry) (string, error) {
 	b, err := json.Marshal(e)
-	return string(b), err
+	return string(readableJSON(b)), err
 }
 
 // yamlEntry makes a document of its own.

@@ -50,6 +50,14 @@ func harmlessLines(b []byte) []byte {
 	return []byte(strings.Join(lines, "\n"))
 }
 
+// htmlEscapes undoes what Go's JSON encoder does for web pages. An escaped backslash is listed so
+// that the text after it is not taken for an escape.
+var htmlEscapes = strings.NewReplacer(`\\`, `\\`, `\u0026`, "&", `\u003c`, "<", `\u003e`, ">")
+
+// readableJSON is harmlessLines for JSON, in which links can then be copied. It works on the text
+// because the JSON of older nodes arrives escaped.
+func readableJSON(b []byte) []byte { return harmlessLines([]byte(htmlEscapes.Replace(string(b)))) }
+
 func steers(r rune) bool {
 	const joiner = '\u200d' // of emoji
 	return unicode.IsControl(r) || r != joiner && unicode.Is(unicode.Cf, r) || unicode.In(r, unicode.Zl, unicode.Zp)

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/spf13/cobra"
@@ -235,4 +236,41 @@ func TestFlags_slips(t *testing.T) {
 	if got := run(t, "", env, "usage", "--out", "-", "--utc", "--utc"); got != (outcome{out: "day\n"}) {
 		t.Errorf("got %+v", got)
 	}
+}
+
+func TestTree_printsWarnings(t *testing.T) {
+	t.Parallel()
+	var changed atomic.Bool
+	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// What follows a change fails, which ends the commands that would wait.
+		if changed.Load() || strings.HasSuffix(r.URL.Path, "/tail") {
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
+		changed.Store(r.Method != http.MethodGet)
+		w.Header()["Belfry-Warning"] = []string{"look"}
+		io.WriteString(w, "{}")
+	}))
+	defer node.Close()
+	changes := 0
+	for cmd, line := range remoteLines(t, node.URL) {
+		if name := pathOf(cmd); name == "backup save" || name == "bench" { // they need more than a fake node
+			continue
+		}
+		if cmd.Flag("wait") != nil {
+			line = append(line, "--wait", "1ms")
+		}
+		got := at(t, t.TempDir(), keysFor(node.URL), line...)
+		if !changed.Swap(false) {
+			continue
+		}
+		changes++
+		if strings.Count(got.err, "belfry: warning: look\n") != 1 {
+			t.Errorf("%s: %+v", line, got)
+		}
+	}
+	if changes < 30 {
+		t.Errorf("only %d commands made a change", changes)
+	}
+	at(t, "", keysFor(node.URL), "get", "profile", "p").expect(t, ExitOK, "warning: look")
 }
