@@ -205,6 +205,11 @@ func (f *channelFlags) withEvents(ctx context.Context, stored model.Channel, u c
 		}
 		u.Events[i].Archived = slices.Contains(f.archive, name)
 	}
+	for _, name := range f.remove {
+		if !stored.Has(name) {
+			f.o.warn("channel " + stored.Name + " has no event type " + name + " to remove")
+		}
+	}
 	var batched, validate model.Opt[bool]
 	optional(f.cmd, "batched", f.cmd.Flags().GetBool, &batched)
 	optional(f.cmd, "validate", f.cmd.Flags().GetBool, &validate)

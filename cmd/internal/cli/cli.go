@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/cmd/internal/cli/internal/flagrules"
+	"example.com/belfry/cmd/internal/cli/internal/hint"
 	"example.com/belfry/cmd/internal/demo"
 	"example.com/belfry/config"
 )
@@ -114,6 +115,7 @@ type Options struct {
 	logs    bool         // a node has its log
 	jsonLog hclog.Logger // if that is JSON
 	forLog  []string     // warnings that wait for the log
+	query   hint.Query   // what the command has asked a node
 }
 
 func (o *Options) fill() {
@@ -149,14 +151,14 @@ func Run(ctx context.Context, o Options, args []string) int {
 	root := command(&o)
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)
+	err = o.explain(cmd, withFields(trustRemedy(urlRemedy(cmd, err))))
 	if err == nil {
 		return ExitOK
 	}
 	if errors.Is(err, errDifferent) {
 		return ExitFailed // the output says it
 	}
-	err = urlRemedy(cmd, err)
-	o.lastLine(cmd, withFields(trustRemedy(err)))
+	o.lastLine(cmd, err)
 	if _, ok := errors.AsType[usageError](err); ok {
 		return ExitUsage
 	}
@@ -194,6 +196,10 @@ func command(o *Options) *cobra.Command {
 	root.SetOut(o.Stdout)
 	root.SetErr(o.Stderr)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		// The flags of a mistyped command are unknown too, but they are not the mistake.
+		if wrong := cmd.ValidateArgs(cmd.Flags().Args()); wrong != nil && cmd.HasSubCommands() {
+			return wrong
+		}
 		return usage("%w; see \"%s --help\"", err, cmd.CommandPath())
 	})
 	root.AddCommand(
@@ -242,9 +248,13 @@ func noCommand(cmd *cobra.Command, args []string) error {
 	if !cmd.HasSubCommands() {
 		msg = fmt.Sprintf("%q takes no arguments, got %q", cmd.CommandPath(), args[0])
 	}
-	if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
-		msg += "; did you mean " + strings.Join(near, " or ") + "?"
+	var names, aliases []string
+	for _, sub := range cmd.Commands() {
+		if sub.IsAvailableCommand() {
+			names, aliases = append(names, sub.Name()), append(aliases, sub.Aliases...)
+		}
 	}
+	msg += cmp.Or(hint.Suggest(args[0], names), hint.Suggest(args[0], aliases))
 	return usage("%s; see \"%s --help\"", msg, cmd.CommandPath())
 }
 

@@ -54,12 +54,12 @@ func TestContext(t *testing.T) {
 		}
 	}
 
-	get := []string{"get", "profiles"}
-	at(t, dir, Options{}, get...).expect(t, ExitOK, "no profiles")
+	get := []string{"get", "accounts"} // one request, because it needs no hints
+	at(t, dir, Options{}, get...).expect(t, ExitOK, "no accounts")
 	at(t, dir, Options{}, "context", "use", "one").expect(t, ExitOK, "")
-	at(t, dir, Options{}, get...).expect(t, ExitOK, "no profiles")
-	at(t, dir, Options{Environ: []string{"BELFRY_API_KEY=key-env"}}, get...).expect(t, ExitOK, "no profiles")
-	at(t, dir, Options{}, append(get, "--key-file", write(t, "k", "key-flag"))...).expect(t, ExitOK, "no profiles")
+	at(t, dir, Options{}, get...).expect(t, ExitOK, "no accounts")
+	at(t, dir, Options{Environ: []string{"BELFRY_API_KEY=key-env"}}, get...).expect(t, ExitOK, "no accounts")
+	at(t, dir, Options{}, append(get, "--key-file", write(t, "k", "key-flag"))...).expect(t, ExitOK, "no accounts")
 	if want := "App wrong;App key-one;App wrong;App key-one;App key-env;App key-flag;"; keysOne() != want {
 		t.Errorf("the first node saw %s, want %s", keysOne(), want)
 	}

@@ -40,6 +40,7 @@ func evaluateCommand(o *Options) *cobra.Command {
 			return err
 		}
 		tried, err := x.client.Evaluate(cmd.Context(), given)
+		o.query.Empty = len(tried.Results) == 0
 		switch {
 		case err != nil:
 			return err

@@ -43,6 +43,7 @@ func (l *list) add(object any, cells ...string) error {
 
 // end completes the list. An empty table is a message, and no output.
 func (l *list) end() error {
+	l.o.query.Empty = l.n == 0
 	var err error
 	switch {
 	case l.form == outputJSON && l.n > 0:

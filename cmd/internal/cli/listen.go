@@ -68,7 +68,7 @@ func listenCommand(o *Options) *cobra.Command {
 			if l.profileID != "" && !cmd.Flags().Changed("attempts") {
 				l.attempts = 0 // these events are not copies
 			}
-			return l.run(cmd.Context())
+			return l.run(cmd.Context(), cmd)
 		},
 	}
 	f := cmd.Flags()
@@ -83,7 +83,7 @@ func listenCommand(o *Options) *cobra.Command {
 	return cmd
 }
 
-func (l *listener) run(ctx context.Context) (err error) {
+func (l *listener) run(ctx context.Context, cmd *cobra.Command) (err error) {
 	switch wrong := model.CheckURL(l.forward, model.MaxURLLength); {
 	case l.forward != "" && wrong != "":
 		return usage("--forward %s", wrong)
@@ -113,6 +113,7 @@ func (l *listener) run(ctx context.Context) (err error) {
 		defer func() { err = errors.Join(err, l.unsubscribe(ctx, subscriptions)) }()
 	}
 	if err = l.greet(ctx); err == nil {
+		l.o.printHints(cmd)
 		err = l.listen(ctx)
 	}
 	if ctx.Err() != nil {

@@ -19,6 +19,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/configfile"
+	"example.com/belfry/cmd/internal/cli/internal/hint"
 	"example.com/belfry/fsm/model"
 )
 
@@ -125,6 +126,7 @@ func (r *remote) client(o *Options) (*client.Client, error) {
 	if err != nil {
 		return nil, usage("--url: %s", strings.TrimPrefix(err.Error(), "client: "))
 	}
+	o.query = hint.Query{Client: c, Account: r.account}
 	return c, nil
 }
 
@@ -212,7 +214,8 @@ func withFields(err error) error {
 	}
 	var parts []string
 	for _, f := range e.Fields {
-		if len(parts) > 0 || !strings.HasSuffix(err.Error(), ": "+f.Message) { // else it is said already
+		said := strings.Contains(err.Error(), f.Field+" "+f.Message) || len(parts) == 0 && strings.HasSuffix(err.Error(), ": "+f.Message)
+		if !said {
 			parts = append(parts, f.Field+" "+f.Message)
 		}
 	}

@@ -35,6 +35,7 @@ func searchCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		o.query.Empty = len(found.Objects)+len(found.Events) == 0
 		if x.r.output != outputTable {
 			err = x.r.print(o, found, nil)
 		} else {

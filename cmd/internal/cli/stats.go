@@ -67,6 +67,7 @@ func statsCommand(o *Options) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			o.query.Empty = len(st.Profiles) == 0
 			return cmp.Or(r.print(o, st, func(w *tabwriter.Writer) { r.writeStats(w, st, f) }), r.lackingFigures(st.IncompleteBefore, st.Unreachable))
 		}
 		var s event.Series

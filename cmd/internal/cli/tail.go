@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -61,6 +62,10 @@ func tailCommand(o *Options) *cobra.Command {
 		case r.output == outputYAML:
 			show = yamlEntry
 		}
+		o.query.Empty = true // so far
+		var hints sync.WaitGroup
+		hints.Go(func() { o.printHints(cmd) }) // beside the stream, which would miss events meanwhile
+		defer hints.Wait()
 		return follow(cmd.Context(), c, f, func(b event.TailBatch) error { return printBatch(o, b, show) })
 	}
 	return cmd

@@ -28,7 +28,7 @@ func TestTail(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			streams := 0
-			node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			node := plainNode(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Path != "/events/1/tail" || r.URL.Query().Get("channel") != "SMS" || slices.Contains(tc.args, "acme") != r.URL.Query().Has("accountId") || r.Header.Get("Authorization") != "App a-key-of-sixteen" {
 					t.Errorf("asked for %s with %q", r.URL, r.Header.Get("Authorization"))
 				}
