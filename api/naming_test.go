@@ -425,5 +425,5 @@ func (n namesAccount) RoundTrip(req *http.Request) (*http.Response, error) {
 	if len(names) == 0 || slices.ContainsFunc(names, func(x accountName) bool { return !x.taken || x.id != accAcme }) {
 		n.t.Errorf("%s %s names %v", req.Method, req.URL, names)
 	}
-	return &http.Response{StatusCode: http.StatusNoContent, Body: http.NoBody}, nil
+	return &http.Response{StatusCode: http.StatusNoContent, Header: http.Header{"Belfry-Node": {"n1"}}, Body: http.NoBody}, nil
 }

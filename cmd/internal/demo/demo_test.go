@@ -117,6 +117,7 @@ func (n *fakeNode) Interrupt() error {
 }
 
 func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Belfry-Node", "n1")
 	n.world.mu.Lock()
 	defer n.world.mu.Unlock()
 	body, _ := io.ReadAll(r.Body)

@@ -62,6 +62,7 @@ func TestExport_breaksOff(t *testing.T) {
 	t.Parallel()
 	api := fakeapi.New()
 	broken := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Belfry-Node", "n1")
 		if r.URL.Path != "/events/1/events" {
 			api.ServeHTTP(w, r)
 			return
