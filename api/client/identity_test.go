@@ -76,8 +76,16 @@ func callAll(t *testing.T, c *Client, out io.Writer) map[string]error {
 func TestForeignAnswer_everyMethod(t *testing.T) {
 	t.Parallel()
 	for _, r := range []reply{
-		{status: 200, body: `{"received":true}`}, {status: 200, body: "{}"}, {status: 200, body: "<html>Sign in</html>"}, {status: 200, body: "ok"},
-		{status: 200}, {status: 202, body: "null"}, {status: 204}, {status: 302, body: "{}"}, {status: 404, body: "{}"}, {status: 503, body: "{}"},
+		{status: 200, body: `{"received":true}`},
+		{status: 200, body: "{}"},
+		{status: 200, body: "<html>Sign in</html>"},
+		{status: 200, body: "ok"},
+		{status: 200},
+		{status: 202, body: "null"},
+		{status: 204},
+		{status: 302, body: "{}"},
+		{status: 404, body: "{}"},
+		{status: 503, body: "{}"},
 	} {
 		var out bytes.Buffer
 		for name, err := range callAll(t, clientOf(t, Options{}, always(r.status, r.body)), &out) {
