@@ -134,7 +134,7 @@ func checkDashes(flags []*pflag.Flag, saved bool) error {
 		}
 	}
 	if len(readers) > 1 {
-		return fmt.Errorf("%s cannot share standard input: use - for one, and files for the others", strings.Join(readers, " and "))
+		return fmt.Errorf("%s cannot share standard input, which can be read only once: use - for one, and files for the others", strings.Join(readers, " and "))
 	}
 	return nil
 }
