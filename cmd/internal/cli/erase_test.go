@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -57,7 +56,7 @@ func TestErase(t *testing.T) {
 		{"create account a --payload-retention 1ms", "", nil, ExitUsage, "", "whole seconds"},
 	} {
 		var requests []string
-		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		srv := plainNode(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
 			requests = append(requests, r.Method+" "+r.URL.RequestURI()+string(body))
 			w.Header().Set("Content-Type", "application/json")
@@ -94,7 +93,7 @@ func TestErase_termCounts(t *testing.T) {
 		{"--yes", "broken", ExitOK, 0, "the dry run failed"},
 		{"--dry-run", counts + `,"unreachableNodes":["n3"]`, ExitIncomplete, 0, "1 event or more\nwarning: cannot tell whether " + file + " line 3 matches"},
 	} {
-		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		srv := plainNode(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			body := `"erasureId":"x","state":"DONE"`
 			if r.URL.Query().Has("dryRun") {
 				body = c.preview

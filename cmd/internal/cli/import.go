@@ -105,6 +105,9 @@ func runImport(ctx context.Context, o *Options, r *remote, x importFlags) error 
 	if err != nil {
 		return usage("--secrets: %w", err)
 	}
+	if to, err = importTarget(ctx, from, to, r.used); err != nil {
+		return err
+	}
 	report, broken := importer.Run(ctx, importer.Options{
 		From: from, To: to, FromURL: x.from, ToURL: url, Rate: x.rate, Secrets: secrets, Overwrite: x.overwrite, DryRun: x.dryRun, AcceptUnknown: x.acceptUnknown, Exact: x.exact,
 		Sleep: func(ctx context.Context, d time.Duration) error {
@@ -125,6 +128,20 @@ func runImport(ctx context.Context, o *Options, r *remote, x importFlags) error 
 	return nil
 }
 
+// importTarget returns the client to write with. The target is a node, except on the way back: then
+// the source is one, and accepts its key. If --from and --url are swapped, neither holds.
+func importTarget(ctx context.Context, from, to *client.Client, opts client.Options) (*client.Client, error) {
+	_, refusal := to.Session(ctx)
+	if !errors.Is(refusal, client.ErrNotBelfry) {
+		return to, nil // the import reports other failures
+	}
+	if me, err := from.Session(ctx); err != nil || me.AccountID == "" {
+		return nil, fmt.Errorf("%w, and no node at --from has accepted the source's key", refusal)
+	}
+	opts.AnyServer = true
+	return client.New(opts)
+}
+
 // client makes the client of the other server. What is for belfry, such as its key and
 // its authority, is not used for it.
 func (x *importFlags) client(o *Options) (*client.Client, error) {
@@ -136,7 +153,7 @@ func (x *importFlags) client(o *Options) (*client.Client, error) {
 	if err != nil {
 		return nil, usage("the source server's API key %w", err)
 	}
-	opts := client.Options{BaseURLs: []string{x.from}, Key: client.Secret(text)}
+	opts := client.Options{BaseURLs: []string{x.from}, Key: client.Secret(text), AnyServer: true}
 	if x.fromCA != "" {
 		if opts.RootCAs, err = authorities(o, "--from-ca", x.fromCA); err != nil {
 			return nil, err

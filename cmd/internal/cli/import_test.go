@@ -23,7 +23,11 @@ const (
 func listServer(tb testing.TB, key string, lists map[string]string) (url string, changes *atomic.Int32) {
 	tb.Helper()
 	changes = new(atomic.Int32)
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	start := nodeServer
+	if key == fromTestKey {
+		start = httptest.NewServer // the source need not be belfry
+	}
+	s := start(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "App "+key {
 			w.WriteHeader(http.StatusUnauthorized)
 			fmt.Fprint(w, `{"requestError":{"serviceException":{"messageId":"UNAUTHORIZED","text":"Invalid login details"}}}`)
@@ -100,4 +104,31 @@ func TestImport_refusals(t *testing.T) {
 	run(t, "", withKey, "import", "--from", private.URL).expect(t, ExitFailed, "pass its CA certificate with --from-ca FILE")
 	ca := write(t, "ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: private.Certificate().Raw})))
 	run(t, "", withKey, "import", "--from", private.URL, "--from-ca", ca, "--rate", "1000").expect(t, ExitFailed, "lists not read 4")
+}
+
+// A source that answers everything with {} has not shown that it has nothing.
+func TestImport_fromAWebhook(t *testing.T) {
+	t.Parallel()
+	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") }))
+	defer hook.Close()
+	to, _ := listServer(t, toTestKey, nil)
+	at(t, "", keysFor(to), "import", "--from", hook.URL, "--rate", "1000").expect(t, ExitFailed, "the response is not a list")
+}
+
+// The way back leads from a node to a server that is not belfry.
+func TestImport_wayBack(t *testing.T) {
+	t.Parallel()
+	node := plainNode(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/subscriptions/1/profiles" {
+			fmt.Fprint(w, `{"results":[{"profileId":"p","webhook":{"notifyUrl":"https://shop.example"}}],"paging":{"totalPages":1,"totalResults":1}}`)
+			return
+		}
+		fmt.Fprint(w, `{"results":[]}`)
+	}))
+	defer node.Close()
+	other, changes := listServer(t, fromTestKey, nil)
+	env := []string{envAPIKey + "=" + fromTestKey, envFromKey + "=" + toTestKey}
+	if got := run(t, "", env, "import", "--from", node.URL, "--url", other, "--rate", "1000"); got.code != ExitOK || changes.Load() != 1 {
+		t.Errorf("%d changes: %+v", changes.Load(), got)
+	}
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -15,7 +14,7 @@ import (
 // answering is the environment of a node that expects one URI and has one answer.
 func answering(t *testing.T, uri, body string) []string {
 	t.Helper()
-	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	node := plainNode(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.RequestURI() != uri {
 			t.Errorf("asked for %s, want %s", r.URL, uri)
 		}
@@ -44,7 +43,7 @@ func TestSend_faultOfTheRequest(t *testing.T) {
 		400: `{"status":400,"code":"invalid","detail":"no such account","errors":[{"pointer":"/accountId","detail":"is unknown"}]}`,
 		403: `{"status":403,"code":"forbidden","detail":"requires the scope admin:events"}`,
 	} {
-		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/problem+json")
 			w.WriteHeader(status)
 			_, _ = io.WriteString(w, body)
@@ -56,7 +55,7 @@ func TestSend_faultOfTheRequest(t *testing.T) {
 
 func TestSend_nodeTakesFewerEvents(t *testing.T) {
 	t.Parallel()
-	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		_, err := event.DecodeEach(body, event.FormJSON, event.Options{MaxEvents: 1})
 		w.Header().Set("Content-Type", "application/json")

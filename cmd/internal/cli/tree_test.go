@@ -76,7 +76,13 @@ func keysFor(url string) Options {
 // INV cli-key-to-nodes.
 func TestTree_keyGoesOnlyToNodes(t *testing.T) {
 	t.Parallel()
-	node := nodeServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the node got %s", r.URL) }))
+	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// An import asks its source whether the URLs are swapped.
+		if r.URL.Path != "/auth/1/session" || r.Header.Get("Authorization") != "App "+fromTestKey {
+			t.Errorf("the node got %s", r.URL)
+		}
+		w.WriteHeader(http.StatusUnauthorized)
+	}))
 	defer node.Close()
 	meant := map[string]string{"create profile": "--webhook?", "update profile": "--webhook?", "test certificate": "--webhook?", "create security": "--token-url?", "listen": "--forward?", "import": "--from?"}
 	for status, path := range map[int]string{http.StatusOK: "", http.StatusNotFound: "/hook", http.StatusTemporaryRedirect: "/"} {

@@ -2,14 +2,13 @@ package cli
 
 import (
 	"net/http"
-	"net/http/httptest"
 	"testing"
 )
 
 // The warnings about a change are printed, and those about what is only read are not.
 func TestWarnings_ofTheNode(t *testing.T) {
 	t.Parallel()
-	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Belfry-Warning", "profile p: look")
 		w.Write([]byte(`{}`))
 	}))

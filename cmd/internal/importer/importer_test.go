@@ -153,7 +153,7 @@ func withSecrets(tb testing.TB, text string) func(*Options) {
 
 func (s *contractServer) client(tb testing.TB) *client.Client {
 	tb.Helper()
-	c, err := client.New(client.Options{BaseURLs: []string{s.URL}, Key: client.Secret(s.key)})
+	c, err := client.New(client.Options{BaseURLs: []string{s.URL}, Key: client.Secret(s.key), AnyServer: true})
 	if err != nil {
 		tb.Fatal(err)
 	}

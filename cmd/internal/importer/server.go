@@ -50,8 +50,9 @@ type server struct {
 type listPage struct {
 	Results []map[string]any `json:"results"`
 	Paging  struct {
-		TotalPages   int `json:"totalPages"`
-		TotalResults int `json:"totalResults"`
+		Size         *int `json:"size"`
+		TotalPages   int  `json:"totalPages"`
+		TotalResults int  `json:"totalResults"`
 	} `json:"paging"`
 }
 
@@ -79,6 +80,9 @@ func (r *server) pass(ctx context.Context, path, id string) (_ []map[string]any,
 		}
 		if err != nil {
 			return nil, false, err
+		}
+		if p.Results == nil && p.Paging.Size == nil {
+			return nil, false, errors.New("the response is not a list: check the URL")
 		}
 		for _, it := range p.Results {
 			key, _ := it[id].(string)

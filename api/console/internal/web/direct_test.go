@@ -80,6 +80,7 @@ func TestDirect_abort(t *testing.T) {
 func TestDirect_tail(t *testing.T) {
 	t.Parallel()
 	d := &direct{api: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set(headerNode, "n1")
 		_, _ = io.WriteString(w, "event: accepted\ndata: {\"kind\":\"accepted\",\"eventId\":\"e1\"}\n\n")
 	})}
 	c, err := client.New(client.Options{BaseURLs: []string{nodeURL}, Transport: d})
