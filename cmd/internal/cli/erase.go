@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/config"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -53,9 +54,6 @@ func (x *eraser) readTerms(flag string, t termFlags, check func(string) string) 
 		}
 		place := fmt.Sprintf("%s term %d", flag, i+1)
 		terms, x.places = append(terms, term), append(x.places, place)
-		if strings.Contains(term, ",") {
-			x.warn("%s has a comma, but is taken as one term: repeat %s for several", place, flag)
-		}
 	}
 	for _, name := range files {
 		file, err := readLimited(x.o, name, event.MaxTermFile)
@@ -75,10 +73,6 @@ func (x *eraser) readTerms(flag string, t termFlags, check func(string) string) 
 		}
 	}
 	return terms, nil
-}
-
-func (x *eraser) warn(format string, args ...any) {
-	_ = x.o.note("warning: "+format, args...) // there is nowhere else to say it
 }
 
 func eraseCommand(o *Options) *cobra.Command {
@@ -118,15 +112,13 @@ func (x *eraser) read() (err error) {
 			given++
 		}
 	}
-	piped := len(slices.DeleteFunc(slices.Concat(x.searches.typed, x.searches.files, x.values.typed, x.values.files), func(s string) bool { return s != "-" }))
+	piped := slices.Contains(slices.Concat(x.searches.typed, x.searches.files, x.values.typed, x.values.files), "-")
 	switch {
 	case given != 1:
 		return usage("specify exactly one of --event-id, --before, --follow, and terms (--search, --value or their files)")
-	case piped > 1:
-		return usage("standard input can be read only once: give - to one flag, and files to the others")
 	case x.request.EventID == "-":
 		return usage("--event-id does not read standard input: give the ID itself")
-	case x.followed == "" && !x.dryRun && !x.yes && (piped > 0 || !x.o.Terminal):
+	case x.followed == "" && !x.dryRun && !x.yes && (piped || !x.o.Terminal):
 		return usage("cannot prompt for confirmation without a terminal: use --yes or --dry-run")
 	case x.searches.given() || x.values.given():
 		searches, err := x.readTerms("--search", x.searches, event.CheckErasureSearch)
@@ -136,8 +128,6 @@ func (x *eraser) read() (err error) {
 		values, err := x.readTerms("--value", x.values, event.CheckErasureValue)
 		x.request = client.ErasureOf(client.ErasureTerms{Searches: searches, Values: values})
 		return err
-	case strings.Contains(x.request.EventID, ","):
-		x.warn("--event-id has a comma, but is taken as one ID: run the command for each event")
 	case x.before != "":
 		if x.request.Before, err = readTime(x.before, time.Now(), true); err != nil {
 			return usage("--before %w", err)
@@ -185,7 +175,7 @@ func (x *eraser) start(ctx context.Context) (client.Erasure, error) {
 	switch {
 	case err != nil:
 	case uncounted != nil:
-		x.warn("cannot tell whether every term matches, because the dry run failed: %s", harmless(uncounted.Error()))
+		x.o.warn("cannot tell whether every term matches, because the dry run failed: " + uncounted.Error())
 	default:
 		x.warnOfMisses(p)
 	}
@@ -212,7 +202,7 @@ func (x *eraser) byTerm(p client.ErasurePreview) string {
 func (x *eraser) warnOfMisses(p client.ErasurePreview) {
 	if p.Events > 0 && len(p.TermCounts) != len(x.places) {
 		if len(x.places) > 1 {
-			x.warn("cannot tell whether every term matches until all nodes are upgraded")
+			x.o.warn("cannot tell whether every term matches until all nodes are upgraded")
 		}
 		return
 	}
@@ -220,9 +210,9 @@ func (x *eraser) warnOfMisses(p client.ErasurePreview) {
 		switch {
 		case p.Events > 0 && p.TermCounts[i].Events > 0:
 		case len(p.UnreachableNodes) > 0:
-			x.warn("cannot tell whether %s matches: no response from %s", place, harmless(strings.Join(p.UnreachableNodes, ", ")))
+			x.o.warn("cannot tell whether " + place + " matches: no response from " + strings.Join(p.UnreachableNodes, ", "))
 		default:
-			x.warn("%s matched no event: check that it is written as in your events", place)
+			x.o.warn(place + " matched no event: check that it is written as in your events")
 		}
 	}
 }
@@ -340,9 +330,9 @@ func readRetention(text string) (any, error) {
 	case "until-delivered":
 		return 0, nil
 	}
-	d, err := time.ParseDuration(text)
+	d, err := config.ParseDuration(text)
 	if err != nil || d < 0 || d%time.Second != 0 {
-		return nil, usage("--payload-retention must be whole seconds such as 90s or 24h, until-delivered or default, got %q", text)
+		return nil, usage("--payload-retention must be whole seconds such as 90s, 24h or 7d, until-delivered or default, got %q", text)
 	}
 	return int64(d / time.Second), nil
 }

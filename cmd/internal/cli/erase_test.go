@@ -47,8 +47,8 @@ func TestErase(t *testing.T) {
 		{"erase --search - --value-file - --yes", term, nil, ExitUsage, "", "only once"},
 		{"erase --event-id - --yes", "e", nil, ExitUsage, "", "does not read standard input"},
 		{"erase --value - --yes", "subscription\nsub_000000", nil, ExitFailed, "", "standard input line 1 looks like a heading"},
-		{"erase --value cus_1,cus_2 --yes --detach", "", []string{running}, ExitOK, start + `{"value":"cus_1,cus_2"}`, "repeat --value for several"},
-		{"erase --event-id a,b --yes --detach", "", []string{running}, ExitOK, start + `{"eventId":"a,b"}`, "taken as one ID"},
+		{"erase --value cus_1,cus_2 --yes --detach", "", []string{running}, ExitOK, start + `{"value":"cus_1,cus_2"}`, "--value is not split at commas"},
+		{"erase --event-id a,b --yes --detach", "", []string{running}, ExitOK, start + `{"eventId":"a,b"}`, "--event-id takes one value"},
 		{"erase --follow x", "", []string{`{"erasureId":"x","state":"FAILED","problems":["why"]}`}, ExitFailed, look[1:], "erasure x in the API key's account failed: why"},
 		{"create account a --payload-retention until-delivered", "", []string{`{}`}, ExitOK, `POST /accounts/1/accounts{"accountId":"a","payloadRetentionSeconds":0}`, ""},
 		{"create account a --payload-retention 24h", "", []string{`{}`}, ExitOK, `POST /accounts/1/accounts{"accountId":"a","payloadRetentionSeconds":86400}`, ""},
@@ -78,7 +78,7 @@ func TestErase_termCounts(t *testing.T) {
 	}
 	const counts = `"events":3,"termCounts":[{"events":2},{"events":0},{"events":1}]`
 	table := "  " + file + " line 1: 2 events\n  " + file + " line 3: 0 events\n  --value term 1: 1 event\n"
-	miss := "warning: " + file + " line 3 matched no event: check that it is written as in your events\n"
+	miss := "belfry: warning: " + file + " line 3 matched no event: check that it is written as in your events\n"
 	for _, c := range []struct {
 		flags, preview string
 		code, misses   int
@@ -91,7 +91,7 @@ func TestErase_termCounts(t *testing.T) {
 		{"--yes --detach", `"events":0`, ExitOK, 3, miss},
 		{"--yes", `"events":3`, ExitOK, 0, "until all nodes are upgraded"},
 		{"--yes", "broken", ExitOK, 0, "the dry run failed"},
-		{"--dry-run", counts + `,"unreachableNodes":["n3"]`, ExitIncomplete, 0, "1 event or more\nwarning: cannot tell whether " + file + " line 3 matches"},
+		{"--dry-run", counts + `,"unreachableNodes":["n3"]`, ExitIncomplete, 0, "1 event or more\nbelfry: warning: cannot tell whether " + file + " line 3 matches"},
 	} {
 		srv := plainNode(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			body := `"erasureId":"x","state":"DONE"`

@@ -81,9 +81,6 @@ func (x option) value(f *pflag.FlagSet) (any, error) {
 		return nil, err
 	}
 	if x.form == formRetention {
-		if d, err := config.ParseDuration(text); err == nil {
-			text = d.String() // without days
-		}
 		return readRetention(text)
 	}
 	if x.form == formTime || x.form == formPast {

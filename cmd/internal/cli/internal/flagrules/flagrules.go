@@ -25,7 +25,7 @@ var (
 	freeText = []string{"computed-header", "description", "filter", "header", "name", "transform", "user-agent"}
 	// piped lists the flags that read standard input for "-" although their help does not say so.
 	piped = []string{
-		"ca", "cert", "chain", "from-ca", "from-key-file", "key-file", "pem", "private-key", "search-file", "secret-file", "secrets", "value-file",
+		"ca", "cert", "chain", "from-ca", "from-key-file", "key-file", "pem", "private-key", "secret-file", "secrets",
 	}
 )
 
