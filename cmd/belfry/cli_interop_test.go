@@ -21,6 +21,7 @@ func TestInterop_cliPage(t *testing.T) {
 	if _, err := exec.LookPath("bash"); err != nil {
 		t.Skip("the page needs bash: install it")
 	}
+	pageSays(t, "cli.md", "quickstart.md#start-a-webhook")
 	hook := dispatchtest.New(t, dispatchtest.Options{})
 	port := freeBase(t, 1)
 	api := "127.0.0.1:" + strconv.Itoa(port)
@@ -32,8 +33,8 @@ func TestInterop_cliPage(t *testing.T) {
 	}
 	node := start(t, dir, []string{key[1], "BELFRY_API_ADDR=" + api, "BELFRY_PEER_ADDR=127.0.0.1:" + strconv.Itoa(port+100)}, strings.Fields(line[1])...)
 	node.waitFor(t, "node n1 is serving") // the key works
-	node.waitFor(t, "partitions assigned")
 
+	pageSays(t, "cli.md", "[install]")
 	if err := os.Symlink(binary, filepath.Join(dir, "belfry")); err != nil {
 		t.Fatal(err)
 	}

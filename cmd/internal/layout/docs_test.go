@@ -137,3 +137,26 @@ func TestDocs_architecture(t *testing.T) {
 		}
 	}
 }
+
+// TestDocs_dataDirectories: a reader follows several pages in one clone, and a node that starts on
+// another page's data has other keys and members.
+func TestDocs_dataDirectories(t *testing.T) {
+	t.Parallel()
+	pages, err := filepath.Glob(filepath.Join(rootDir(t), "docs", "*.md"))
+	if err != nil || len(pages) == 0 {
+		t.Fatalf("no pages: %v", err)
+	}
+	usedBy := map[string]string{"data/run": "make run", "data/cluster": "make cluster"}
+	for _, page := range pages {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range regexp.MustCompile(`serve .*--data-dir (data/\S+)`).FindAllStringSubmatch(string(text), -1) {
+			if other, used := usedBy[m[1]]; used && other != page {
+				t.Errorf("%s starts a node in %s, as %s does", page, m[1], other)
+			}
+			usedBy[m[1]] = page
+		}
+	}
+}
