@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -296,7 +295,7 @@ type incomplete struct {
 }
 
 func (w *exportWriter) object(v any) {
-	b, err := json.Marshal(v)
+	b, err := event.Marshal(v)
 	if err != nil {
 		w.log.Error("cannot encode a row of an export", "requestId", w.r.id, "error", err)
 		return
