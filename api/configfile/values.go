@@ -184,6 +184,8 @@ func (r *reader) members(n *yaml.Node, path []string, depth int) ([]member, erro
 
 var (
 	jsonNumber = regexp.MustCompile(`^-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?$`)
+	// idOrNumber is a number in YAML 1.2 but a text in 1.1, so PyYAML writes such an id without quotes.
+	idOrNumber = regexp.MustCompile(`^\d+[eE]\d+$`)
 	// placeholder is how shells and templates refer to a variable.
 	placeholder = regexp.MustCompile(`\$\{[^}]+\}|^\$[A-Z_][A-Z0-9_]*$|^\$\(.+\)$|^\{\{.+\}\}$`)
 )
@@ -208,6 +210,10 @@ func (r *reader) scalar(n *yaml.Node, path []string, item bool) (any, error) {
 	case n.Tag == "!!bool" && (strings.EqualFold(n.Value, "true") || strings.EqualFold(n.Value, "false")):
 		return strings.EqualFold(n.Value, "true"), nil
 	case jsonNumber.MatchString(n.Value):
+		if free && idOrNumber.MatchString(n.Value) {
+			r.s.warnings = append(r.s.warnings, r.file.at(n,
+				"%s is read as a number: quote it if it is a text, or write its exponent with a sign", strings.Join(path, ".")).Error())
+		}
 		return json.Number(n.Value), nil
 	case jsonNumber.MatchString(strings.Replace(n.Value, ".e", "e", 1)): // js-yaml writes 1e-7 as 1.e-7
 		return json.Number(strings.Replace(n.Value, ".e", "e", 1)), nil

@@ -172,6 +172,16 @@ func TestSet_anchorsAtTheTop(t *testing.T) {
 	}
 }
 
+// An id such as 4711e25 loses its quotes in PyYAML.
+func TestSet_idThatReadsAsNumber(t *testing.T) {
+	t.Parallel()
+	s := beside(nil)
+	_, err := s.Request("f", []byte("entityId: 4711e25\npayload: {commit: 4711e25, quoted: '4711e25', number: 1e+25}"))
+	if w := s.Warnings(); err != nil || len(w) != 1 || !strings.HasPrefix(w[0], "f:2: payload.commit is read as a number") {
+		t.Errorf("%q, %v", w, err)
+	}
+}
+
 func TestSet_secretsThatAreNotThere(t *testing.T) {
 	t.Parallel()
 	s := beside(map[string]string{"empty": "\n", "given": "${X}"})
