@@ -108,7 +108,7 @@ func enter(v *Visit, s session) *Answer {
 	if s.zero() {
 		return nil
 	}
-	api, err := client.New(client.Options{BaseURLs: []string{nodeURL}, Token: s.token, Transport: v.direct})
+	api, err := client.New(client.Options{BaseURLs: []string{nodeURL}, Token: s.token, Transport: v.direct, AnyServer: true})
 	if err != nil {
 		return nil
 	}

@@ -178,7 +178,7 @@ func exchange(v *Visit, f *Form, byKey bool) (session, time.Duration, error) {
 	if key.IsZero() {
 		return session{}, 0, model.Errorf(model.CodeUnauthorized, "no key")
 	}
-	c, err := client.New(client.Options{BaseURLs: []string{nodeURL}, Key: key, Transport: v.direct})
+	c, err := client.New(client.Options{BaseURLs: []string{nodeURL}, Key: key, Transport: v.direct, AnyServer: true})
 	if err != nil {
 		return session{}, 0, model.Errorf(model.CodeUnauthorized, "%v", err)
 	}

@@ -161,7 +161,7 @@ var errSignIn = errors.New("not signed in")
 
 func (v *Visit) run(handle func(*Visit) (*Answer, error)) (*Answer, error) {
 	var err error
-	if v.API, err = client.New(client.Options{BaseURLs: []string{nodeURL}, Token: v.session.token, TokenScheme: v.session.scheme, Transport: v.direct}); err != nil {
+	if v.API, err = client.New(client.Options{BaseURLs: []string{nodeURL}, Token: v.session.token, TokenScheme: v.session.scheme, Transport: v.direct, AnyServer: true}); err != nil {
 		return nil, errSignIn
 	}
 	v.Outage = v.c.readiness(v.Ctx(), v.Request.Method == http.MethodPost).noQuorum
