@@ -113,7 +113,15 @@ func TestInterop_servers(t *testing.T) {
 				events = 500 // nearly each opens connections
 			}
 			d := newDestination(url)
-			all(t, s, d, "burst", events, tt.workers)
+			waves := 1
+			if tt.program == "python3" {
+				// Its accept queue of five overflows, and TCP tries a dropped connection ever more rarely.
+				// One long burst can keep that out until its timeout; the end of a wave lets it in.
+				waves = 10
+			}
+			for wave := range waves {
+				all(t, s, d, fmt.Sprint("burst", wave), events/waves, tt.workers)
+			}
 			if tt.pause > 0 { // around the moment when connections are closed
 				var wait sync.WaitGroup
 				for w := range workers {
