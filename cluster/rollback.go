@@ -72,7 +72,7 @@ type rollbackGuard struct {
 	votedUpTo    map[string]uint64             // the last term in which it may have voted, by group
 	rolledBack   bool                          // it has lost something that it had acknowledged
 	verified     bool                          // INV cluster-memory-level-first, for all groups
-	soleVoter    bool                          // when it was verified
+	soleVoter    bool                          // at its start, or when it was verified
 	quorumSince  time.Time                     // since when those who replied could elect a leader
 	waitingSince time.Time                     // for the missing replies
 	waitLogged   bool
@@ -90,7 +90,9 @@ type logSummary struct {
 // Raft and the peer port run by then, and may be calling mayElect and ownSummary.
 func (r *rollbackGuard) start(empty bool) {
 	generation := r.logs()[0].marks.Get(watermark.Generation, r.peers.self)
+	alone := len(r.otherVoters()) == 0
 	r.mu.Lock()
+	r.soleVoter = alone && !empty // a server may reply before run's first round
 	r.replied, r.required, r.terms, r.votedUpTo = map[raft.ServerID]bool{}, map[string]watermark.Position{}, map[string]uint64{}, map[string]uint64{}
 	r.wake = make(chan struct{}, 1)
 	r.empty, r.verified, r.generation = empty, empty, generation
@@ -98,6 +100,10 @@ func (r *rollbackGuard) start(empty bool) {
 	r.nextGeneration()
 	r.started.Store(true)
 	r.tasks.spawn(func() { r.run(r.tasks.ctx) })
+}
+
+func (r *rollbackGuard) otherVoters() []raft.Server {
+	return without(votersIn(r.logs()[0].group.servers()), r.peers.self)
 }
 
 // summaryOf returns what this node has recorded of another server.
@@ -204,7 +210,7 @@ func (r *rollbackGuard) heardFrom(id raft.ServerID) bool {
 func (r *rollbackGuard) run(ctx context.Context) {
 	generationStart := time.Now()
 	for ctx.Err() == nil {
-		others := without(votersIn(r.logs()[0].group.servers()), r.peers.self)
+		others := r.otherVoters()
 		voters := len(others) + 1
 		r.mu.Lock()
 		missing := slices.DeleteFunc(others, func(s raft.Server) bool { return r.replied[s.ID] })
