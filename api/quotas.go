@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 
+	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/fsm/model"
 )
 
@@ -46,6 +47,40 @@ type quotaOut struct {
 	Note    string `json:"note,omitempty"`
 }
 
+// quotaIn is a limit, or a quotaOut that is sent back.
+type quotaIn struct {
+	Limit   int                 `json:"limit" api:"required"`
+	Default bool                `json:"default" api:"required"`
+	Used    strictjson.ReadOnly `json:"used"`
+	Note    strictjson.ReadOnly `json:"note"`
+}
+
+// UnmarshalNode reads either form.
+func (q *quotaIn) UnmarshalNode(node any, at string, v *model.Violations) {
+	type fields quotaIn // without this method
+	var dst any = &q.Limit
+	if _, ok := node.(*strictjson.Object); ok {
+		dst = (*fields)(q)
+	}
+	if _, err := strictjson.Decode(node, dst, true); err != nil {
+		v.Add(at, "must be a whole number, null for the default, or the object that GET returns")
+	}
+}
+
+// quotaPatch leaves out the defaults that were sent back unchanged, so that they do not become overrides.
+func quotaPatch(in map[model.Quota]model.Opt[quotaIn], current []model.QuotaUse) model.QuotaPatch {
+	p := model.QuotaPatch{}
+	for name, q := range in {
+		p[name] = model.Opt[int]{Set: true, Null: q.Null, Value: q.Value.Limit}
+	}
+	for _, now := range current {
+		if sent := in[now.Quota].Value; sent.Default && now.Default && sent.Limit == now.Limit {
+			delete(p, now.Quota)
+		}
+	}
+	return p
+}
+
 func quotasWire(account string, qs []model.QuotaUse) map[model.Quota]quotaOut {
 	out := make(map[model.Quota]quotaOut, len(qs))
 	for _, q := range qs {
@@ -80,10 +115,18 @@ func (h *quotaHandler) getQuotas(r *request) error {
 
 func (h *quotaHandler) setQuotas(r *request) error {
 	account := h.quotasOf(r)
-	var in model.QuotaPatch
-	if err := r.decode(&in); err != nil {
+	var body map[model.Quota]model.Opt[quotaIn]
+	if err := r.decode(&body); err != nil {
 		return err
 	}
+	if err := r.catchUp(); err != nil { // the body is compared with what is stored
+		return err
+	}
+	current, err := h.quotas.Quotas(account)
+	if err != nil {
+		return err
+	}
+	in := quotaPatch(body, current)
 	var v model.Violations
 	model.ValidateQuotas(in, account == "", &v)
 	if err := v.Err(); err != nil {

@@ -47,3 +47,19 @@ func TestResponses_canBeSentBack(t *testing.T) {
 	moved := `{"channel":"SMS",` + strings.Replace(sub[1:], `"p"`, `"q"`, 1)
 	apply(t, h, "", `{"certificates":[`+h.must(t, http.MethodGet, certs+"/cert-1", keyManage, "", 200)+`],"subscriptions":[`+moved+`]}`)
 }
+
+// An edited limit is stored, however often it is sent, and the other quotas still follow the defaults.
+func TestQuotas_canBeSentBack(t *testing.T) {
+	t.Parallel()
+	for _, url := range []string{quotasPath, accountsPath + "/acme/quotas"} {
+		h := newHarness(t)
+		read := h.must(t, http.MethodPut, url, keyAdmin, `{"keys":0}`, 200)
+		edited := strings.Replace(read, `"profiles":{"limit":10`, `"profiles":{"limit":20`, 1)
+		want := h.must(t, http.MethodPut, url, keyAdmin, `{"profiles":20}`, 200)
+		h.must(t, http.MethodPut, url, keyAdmin, `{"profiles":null}`, 200)
+		for _, step := range []struct{ body, want string }{{read, read}, {edited, want}, {edited, want}} {
+			scenario{method: http.MethodPut, url: url, key: keyAdmin, body: step.body, status: 200, has: []string{step.want}, offSpec: true}.on(t, h)
+		}
+		h.must(t, http.MethodPut, url, keyAdmin, strings.Replace(edited, ":20", ":-1", 1), 400)
+	}
+}
