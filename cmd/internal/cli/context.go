@@ -131,7 +131,22 @@ func (c *savedContext) check(ctx context.Context, o *Options, key string) (warni
 	if me.AccountID == c.Account { // only keys with admin:events may name an account
 		c.Account = ""
 	}
+	if err == nil && c.Account != "" {
+		c.warnOfAccount(ctx, o, node, me.Scopes)
+	}
 	return trustRemedy(err), nil
+}
+
+// warnOfAccount warns if commands would fail in the context's account. That is no error, because a
+// script may create the account or grant the scope next.
+func (c *savedContext) warnOfAccount(ctx context.Context, o *Options, node *client.Client, scopes []model.Scope) {
+	if !model.ScopeAdminEvents.Allows(scopes) && !model.ScopeAdminCustomers.Allows(scopes) {
+		o.warn("this key works only in its own account: omit --account, or use a key of " + c.Account)
+		return
+	}
+	if _, err := node.Account(ctx, c.Account, client.Read{}); model.CodeOf(err) == model.CodeNotFound {
+		o.warn("there is no account " + c.Account + ": check the spelling of --account")
+	}
 }
 
 func useContextCommand(o *Options) *cobra.Command {

@@ -116,3 +116,19 @@ func TestErrors_areSaidOnce(t *testing.T) {
 	})
 	run(t, "", env, "api", "/x").expect(t, ExitFailed, "belfry: Bad request: a is wrong: b is wrong\n")
 }
+
+func TestContext_warnsOfAccount(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct{ scope, account, want string }{
+		{"admin:accounts", "typo", "there is no account typo"},
+		{"admin:accounts", "acme", ""},
+		{"admin:events", "acme", ""},
+		{"events:read", "acme", "only in its own account"},
+		{"events:read", "default", ""},
+	} {
+		got := at(t, t.TempDir(), keysFor(platform(t, tc.scope, "2")), "context", "add", "c", "--account", tc.account)
+		if got.code != ExitOK || !strings.Contains(got.err, tc.want) || tc.want == "" && got.err != "" {
+			t.Errorf("%s in %s: %+v, want %q", tc.scope, tc.account, got, tc.want)
+		}
+	}
+}
