@@ -34,9 +34,10 @@ func sendForms(w *world, edit func(p *model.Profile)) {
 // wantNext lets d pass, in which there must be one request: its webhook-id, a space and its body.
 func wantNext(w *world, d time.Duration, want string) {
 	w.t.Helper()
-	before := len(w.sender.requests())
+	begin := time.Now() // a count of the requests so far would race with one that is due now
 	pass(d)
-	if got := w.sender.requests()[before:]; len(got) != 1 || got[0].id+" "+got[0].body != want {
+	got := slices.DeleteFunc(w.sender.requests(), func(s sent) bool { return s.at.Before(begin) })
+	if len(got) != 1 || got[0].id+" "+got[0].body != want {
 		w.t.Errorf("got %+v, want %s", got, want)
 	}
 }
