@@ -1,9 +1,7 @@
 package attemptlog
 
 import (
-	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -121,34 +119,39 @@ func TestLog_greedyReader(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l := open(t, Options{})
-		if err := l.readers.Take(t.Context(), "greedy"); err != nil {
-			t.Fatal(err)
-		}
-		var mu sync.Mutex
-		var order []string
 		var reads sync.WaitGroup
-		read := func(account string) {
+		// A greedy read takes a second of virtual time, so the clock counts those that came first.
+		queue := func(name string, after int, read func() error) {
 			reads.Go(func() {
-				_, _, lookupErr := l.Lookup(account, "e1")
-				_, scanErr := l.Scan(account, &event.Filter{}, event.Ref{}, 1)
-				if err := errors.Join(lookupErr, scanErr); err != nil {
-					t.Error(err)
+				begin := time.Now()
+				err := read()
+				if got := int(time.Since(begin) / time.Second); err != nil || got != after {
+					t.Errorf("%s ended after %d reads of greedy, want %d: %v", name, got, after, err)
 				}
-				mu.Lock()
-				defer mu.Unlock()
-				order = append(order, account)
 			})
 			synctest.Wait()
 		}
-		for range 50 {
-			read("greedy")
+		slowly := func(*reading) error {
+			time.Sleep(time.Second)
+			return nil
 		}
-		read("small")
-		l.readers.Give()
+		for i := range 50 {
+			queue("a read of greedy", i+1, func() error { return l.read(t.Context(), "greedy", slowly) })
+		}
+		for _, tc := range []struct {
+			account      string
+			lookup, scan int
+		}{{"greedy", 50, 50}, {"small", 2, 3}} {
+			queue("the lookup of "+tc.account, tc.lookup, func() error {
+				_, _, err := l.Lookup(tc.account, "e1")
+				return err
+			})
+			queue("the scan of "+tc.account, tc.scan, func() error {
+				_, err := l.Scan(tc.account, &event.Filter{}, event.Ref{}, 1)
+				return err
+			})
+		}
 		reads.Wait()
-		if at := slices.Index(order, "small"); at < 0 || at > 2 {
-			t.Errorf("small came after %d reads of greedy", at)
-		}
 	})
 }
 
