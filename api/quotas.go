@@ -2,7 +2,9 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"net/http"
+	"slices"
 
 	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/fsm/model"
@@ -67,18 +69,19 @@ func (q *quotaIn) UnmarshalNode(node any, at string, v *model.Violations) {
 	}
 }
 
-// quotaPatch leaves out the defaults that were sent back unchanged, so that they do not become overrides.
-func quotaPatch(in map[model.Quota]model.Opt[quotaIn], current []model.QuotaUse) model.QuotaPatch {
-	p := model.QuotaPatch{}
+// quotasIn is the body of an update.
+type quotasIn map[model.Quota]model.Opt[quotaIn]
+
+// patch returns the limits to set, and which of them were sent as defaults.
+func (in quotasIn) patch() (p model.QuotaPatch, defaults []model.Quota) {
+	p = model.QuotaPatch{}
 	for name, q := range in {
 		p[name] = model.Opt[int]{Set: true, Null: q.Null, Value: q.Value.Limit}
-	}
-	for _, now := range current {
-		if sent := in[now.Quota].Value; sent.Default && now.Default && sent.Limit == now.Limit {
-			delete(p, now.Quota)
+		if q.Value.Default {
+			defaults = append(defaults, name)
 		}
 	}
-	return p
+	return p, defaults
 }
 
 func quotasWire(account string, qs []model.QuotaUse) map[model.Quota]quotaOut {
@@ -115,21 +118,17 @@ func (h *quotaHandler) getQuotas(r *request) error {
 
 func (h *quotaHandler) setQuotas(r *request) error {
 	account := h.quotasOf(r)
-	var body map[model.Quota]model.Opt[quotaIn]
+	var body quotasIn
 	if err := r.decode(&body); err != nil {
 		return err
 	}
-	if err := r.catchUp(); err != nil { // the body is compared with what is stored
-		return err
-	}
-	current, err := h.quotas.Quotas(account)
-	if err != nil {
-		return err
-	}
-	in := quotaPatch(body, current)
+	in, defaults := body.patch()
 	var v model.Violations
 	model.ValidateQuotas(in, account == "", &v)
 	if err := v.Err(); err != nil {
+		return err
+	}
+	if err := h.keepDefaults(r, in, defaults); err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
@@ -138,5 +137,30 @@ func (h *quotaHandler) setQuotas(r *request) error {
 	if err != nil {
 		return err
 	}
+	for _, q := range qs {
+		if !q.Default && slices.Contains(defaults, q.Quota) {
+			r.warn(fmt.Sprintf("quota %s: %d is saved as an override, although default is true. To use the default, send null.", q.Quota, q.Limit))
+		}
+	}
 	return r.json(http.StatusOK, quotasWire(account, qs))
+}
+
+// keepDefaults removes from p the defaults that were sent back unchanged, so that they do not become overrides.
+func (h *quotaHandler) keepDefaults(r *request, p model.QuotaPatch, defaults []model.Quota) error {
+	if len(defaults) == 0 {
+		return nil
+	}
+	if err := r.catchUp(); err != nil {
+		return err
+	}
+	current, err := h.quotas.Quotas(h.quotasOf(r))
+	if err != nil {
+		return err
+	}
+	for _, now := range current {
+		if now.Default && slices.Contains(defaults, now.Quota) && p[now.Quota].Value == now.Limit {
+			delete(p, now.Quota)
+		}
+	}
+	return nil
 }

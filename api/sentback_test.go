@@ -63,3 +63,36 @@ func TestQuotas_canBeSentBack(t *testing.T) {
 		h.must(t, http.MethodPut, url, keyAdmin, strings.Replace(edited, ":20", ":-1", 1), 400)
 	}
 }
+
+func TestQuotas_overrideSentAsDefault(t *testing.T) {
+	t.Parallel()
+	const warning = "quota profiles: 20 is saved as an override, although default is true. To use the default, send null."
+	for _, url := range []string{quotasPath, accountsPath + "/acme/quotas"} {
+		h := newHarness(t)
+		for _, step := range []struct{ body, want string }{
+			{h.must(t, http.MethodGet, url, keyAdmin, "", 200), ""},
+			{`{"profiles":{"limit":20,"default":false}}`, ""},
+			{`{"profiles":{"limit":20,"default":true}}`, warning},
+			{`{"profiles":null}`, ""},
+			{`{"profiles":{"limit":20,"default":true}}`, warning},
+		} {
+			scenario{method: http.MethodPut, url: url, key: keyAdmin, body: step.body, status: 200, headers: map[string]string{headerWarning: step.want}, offSpec: true}.on(t, h)
+		}
+	}
+}
+
+func TestQuotas_onlyDefaultsAreReadFromTheLeader(t *testing.T) {
+	t.Parallel()
+	for body, want := range map[string]struct{ status, reads int }{
+		`{"profiles":-1}`:                          {400, 0},
+		`{"profiles":20}`:                          {200, 0},
+		`{"profiles":{"limit":-1,"default":true}}`: {400, 0},
+		`{"profiles":{"limit":20,"default":true}}`: {200, 1},
+	} {
+		h := newHarness(t)
+		scenario{method: http.MethodPut, url: quotasPath, key: keyAdmin, body: body, status: want.status, offSpec: true}.on(t, h)
+		if h.cluster.linearized != want.reads {
+			t.Errorf("%s: the leader was asked %d times, want %d", body, h.cluster.linearized, want.reads)
+		}
+	}
+}
