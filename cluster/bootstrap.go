@@ -263,7 +263,7 @@ func (b *bootstrapper) serveStatus(_ context.Context, _ string, body []byte) ([]
 	servers := len(b.groups[0].servers())
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	a := nodeStatus{ServerID: string(b.peers.self), Run: b.peers.run, Member: b.committed || servers > 0}
+	a := nodeStatus{ServerID: string(b.peers.self), Run: b.peers.run, Member: b.committed || servers > 0, Disabled: b.peers.disabled.Load() != nil}
 	if !a.Member {
 		a.Claim = b.claim
 	}

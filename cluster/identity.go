@@ -3,9 +3,9 @@ package cluster
 import (
 	"context"
 	"errors"
-	"sync/atomic"
 	"time"
 
+	"example.com/belfry/cluster/transport"
 	"example.com/belfry/fsm/model"
 )
 
@@ -17,11 +17,13 @@ var errDisabled = errors.New("this node has stopped participating in its cluster
 
 // identityCheck disables a node whose data directory belongs to another node, or is a copy
 // that runs beside its original.
+//
+// INV cluster-disabled-is-silent: a disabled process sends no reports, and answers neither reports
+// nor pings. The members would take its address for the original's new one.
 type identityCheck struct {
-	o        Options
-	peers    *peerClient
-	groups   *groupSet
-	disabled atomic.Pointer[model.Error]
+	o      Options
+	peers  *peerClient
+	groups *groupSet
 }
 
 // atStart runs both checks once.
@@ -46,7 +48,7 @@ func (c *identityCheck) findDuplicate(ctx context.Context) {
 		addrs = append(addrs, string(s.Address))
 	}
 	for _, addr := range addrs {
-		if a, err := c.peers.status(ctx, addr, ""); err == nil && a.ServerID == string(c.peers.self) && a.Run != c.peers.run {
+		if a, err := c.peers.status(ctx, addr, ""); err == nil && a.ServerID == string(c.peers.self) && a.Run != c.peers.run && !a.Disabled {
 			c.disable(model.Errorf(model.CodeConflict, "another process is running as node %s at %s, on a copy of this data directory: stop one of the two, and restart it with a different --node-id and an empty --data-dir", c.o.NodeID, addr))
 			return
 		}
@@ -67,7 +69,7 @@ func (c *identityCheck) watch(ctx context.Context, cancel context.CancelCauseFun
 // disable stops this node's raft groups. The process stays up, and its readiness says
 // why.
 func (c *identityCheck) disable(why *model.Error) {
-	c.disabled.Store(why)
+	c.peers.disabled.Store(why)
 	c.o.Logger.Error("this node has stopped participating in its cluster", "reason", why.Error())
 	for _, g := range c.groups.final() {
 		if err := g.stop(); err != nil {
@@ -76,4 +78,14 @@ func (c *identityCheck) disable(why *model.Error) {
 	}
 }
 
-func (c *identityCheck) isDisabled() bool { return c.disabled.Load() != nil }
+// unlessDisabled returns a handler that refuses calls once the node is disabled.
+func (c *identityCheck) unlessDisabled(h transport.Handler) transport.Handler {
+	return func(ctx context.Context, from string, body []byte) ([]byte, error) {
+		if why := c.peers.disabled.Load(); why != nil {
+			return nil, why
+		}
+		return h(ctx, from, body)
+	}
+}
+
+func (c *identityCheck) isDisabled() bool { return c.peers.disabled.Load() != nil }

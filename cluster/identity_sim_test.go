@@ -16,12 +16,12 @@ import (
 )
 
 // onDisk runs a node on a data directory and gives it with its log. stop ends it.
-func onDisk(t *testing.T, net *transport.Mem, id, host, dir string) (n *cluster.Node, log *sharedLog, stop func()) {
+func onDisk(t *testing.T, net *transport.Mem, id, host, dir string, join ...string) (n *cluster.Node, log *sharedLog, stop func()) {
 	t.Helper()
 	log = &sharedLog{}
 	n, err := cluster.Open(t.Context(), cluster.Options{
-		NodeID: id, DataDir: dir, PeerListen: host + ":1", Network: net.Host(host), Bootstrap: true, FounderWait: time.Millisecond,
-		Groups: []cluster.GroupSpec{{Name: "config", FSM: &ledger{}}}, Logger: hclog.New(&hclog.LoggerOptions{Output: log, Level: hclog.Error}),
+		NodeID: id, DataDir: dir, PeerListen: host + ":1", Network: net.Host(host), Bootstrap: len(join) == 0, Join: join, FounderWait: time.Millisecond,
+		Groups: []cluster.GroupSpec{{Name: "config", FSM: &ledger{}}}, Logger: hclog.New(&hclog.LoggerOptions{Output: log, Level: hclog.Info}),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -81,5 +81,81 @@ func TestIdentity(t *testing.T) {
 		}
 		stopTwin()
 		stop()
+	})
+}
+
+// copyOfDir copies the data directory of a stopped node.
+func copyOfDir(t *testing.T, dir string) string {
+	t.Helper()
+	to := t.TempDir()
+	if err := os.CopyFS(to, os.DirFS(dir)); err != nil {
+		t.Fatal(err)
+	}
+	return to
+}
+
+// INV cluster-disabled-is-silent: the members keep calling the original, also one that has the
+// address of the copy in --join.
+func TestIdentity_copyLeavesOriginalAlone(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		net, dir2, dir3 := transport.NewMem(1), t.TempDir(), t.TempDir()
+		_, log1, stop1 := onDisk(t, net, "n1", "a", t.TempDir())
+		defer stop1()
+		_, _, stop2 := onDisk(t, net, "n2", "b", dir2, "a:1")
+		_, _, stop3 := onDisk(t, net, "n3", "c", dir3, "a:1")
+		stop2()
+		duplicate := copyOfDir(t, dir2)
+		original, log2, stop2 := onDisk(t, net, "n2", "b", dir2, "a:1")
+		defer stop2()
+		twin, twinLog, stopTwin := onDisk(t, net, "n2", "d", duplicate, "a:1")
+		defer stopTwin()
+		if err := twin.Superseded(t.Context()); err != nil {
+			t.Error(err)
+		}
+		stop3()
+		_, log3, stop3 := onDisk(t, net, "n3", "c", dir3, "a:1", "d:1")
+		defer stop3()
+
+		if err := twin.Ready(t.Context()); err == nil || !strings.Contains(err.Error(), "another process is running as node n2 at b:1") {
+			t.Errorf("the readiness of the copy says %v", err)
+		}
+		if err := original.Ready(t.Context()); err != nil {
+			t.Errorf("the original is not ready: %v", err)
+		}
+		for host, log := range map[string]*sharedLog{"a": log1, "b": log2, "c": log3, "d": twinLog} {
+			for line := range strings.Lines(log.String()) {
+				if strings.Contains(line, "found a node at another address") || strings.Contains(line, "was rolled back") {
+					t.Errorf("host %s logs %s", host, line)
+				}
+			}
+		}
+	})
+}
+
+// A disabled process at a node's configured address is no reason to disable that node too.
+func TestIdentity_disabledCopyIsNoDuplicate(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		net, atA := transport.NewMem(1), t.TempDir()
+		_, _, stop := onDisk(t, net, "n1", "a", atA)
+		stop()
+		atB := copyOfDir(t, atA)
+		_, _, stop = onDisk(t, net, "n1", "b", atB)
+		stop()
+		duplicate := copyOfDir(t, atB)
+		_, _, stop = onDisk(t, net, "n1", "b", atB)
+		twin, _, stopTwin := onDisk(t, net, "n1", "a", duplicate)
+		defer stopTwin()
+		stop()
+		if err := twin.Ready(t.Context()); err == nil || !strings.Contains(err.Error(), "another process is running as node n1 at b:1") {
+			t.Fatalf("the readiness of the copy says %v", err)
+		}
+
+		n, _, stop := onDisk(t, net, "n1", "c", atA)
+		defer stop()
+		if err := n.Ready(t.Context()); err != nil {
+			t.Errorf("the only active process is not ready: %v", err)
+		}
 	})
 }

@@ -168,8 +168,8 @@ func Open(ctx context.Context, o Options) (n *Node, err error) {
 	if !member && !o.Bootstrap && len(o.Join) == 0 {
 		return nil, errors.New("this data directory does not belong to a cluster: start the first node with --bootstrap and the others with --join ADDRESS")
 	}
-	n.Handle(methodReport, n.serveReport)
-	n.Handle(methodPing, n.servePing)
+	n.Handle(methodReport, n.identity.unlessDisabled(n.serveReport))
+	n.Handle(methodPing, n.identity.unlessDisabled(n.servePing))
 	n.Handle(methodJoin, n.serveJoin)
 	n.Handle(methodRemove, n.serveRemove)
 	n.Handle(methodDrain, n.serveDrain)
@@ -333,7 +333,7 @@ func (n *Node) Ready(ctx context.Context) error {
 
 // serves is Ready without the votes. It is enough to ask for a lease.
 func (n *Node) serves() error {
-	if err := n.identity.disabled.Load(); err != nil {
+	if err := n.peers.disabled.Load(); err != nil {
 		return err
 	}
 	for _, g := range n.open.all() {

@@ -3,11 +3,13 @@ package cluster
 import (
 	"context"
 	"encoding/json"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/cluster/transport"
+	"example.com/belfry/fsm/model"
 )
 
 const (
@@ -21,7 +23,8 @@ type nodeStatus struct {
 	ServerID string `json:"serverId"`
 	Run      string `json:"run"` // random, of the process
 	Member   bool   `json:"member"`
-	Claim    string `json:"claim,omitempty"` // see bootstrapper.claim
+	Claim    string `json:"claim,omitempty"`    // see bootstrapper.claim
+	Disabled bool   `json:"disabled,omitempty"` // see identityCheck
 }
 
 // statusRequest asks for a nodeStatus, and names the sender and its claim.
@@ -35,6 +38,8 @@ type peerClient struct {
 	self  raft.ServerID
 	run   string // random, of this process
 	trans *transport.Transport
+	// disabled says why this process may no longer act as self; nil: it may.
+	disabled atomic.Pointer[model.Error]
 }
 
 // addr returns the peer address of this node.
@@ -47,8 +52,19 @@ func (c *peerClient) ping(ctx context.Context, addr string) (raft.ServerID, erro
 }
 
 func (c *peerClient) report(ctx context.Context, addr string, r nodeReport) (reply reportReply, err error) {
-	err = c.query(ctx, addr, methodReport, r, &reply)
+	b, err := c.sendReport(ctx, addr, mustJSON(r))
+	if err == nil {
+		err = json.Unmarshal(b, &reply)
+	}
 	return reply, err
+}
+
+// sendReport sends an encoded report, unless this process is disabled: INV cluster-disabled-is-silent.
+func (c *peerClient) sendReport(ctx context.Context, addr string, body []byte) ([]byte, error) {
+	if why := c.disabled.Load(); why != nil {
+		return nil, why
+	}
+	return c.trans.QueryAddr(ctx, addr, methodReport, body)
 }
 
 func (c *peerClient) status(ctx context.Context, addr, claim string) (s nodeStatus, err error) {

@@ -285,7 +285,7 @@ func (n *Node) tell(ctx context.Context, addr string, r nodeReport) (hint string
 	ctx, cancel := context.WithTimeout(ctx, n.o.LeaseTTL)
 	defer cancel()
 	sent := time.Now()
-	reply, err := n.trans.QueryAddr(ctx, addr, methodReport, body)
+	reply, err := n.peers.sendReport(ctx, addr, body)
 	if err != nil {
 		n.metrics.reports.WithLabelValues("lost").Inc()
 		return ""
