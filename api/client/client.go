@@ -314,7 +314,7 @@ func (c *Client) try(ctx context.Context, base string, k call) (lost bool, err e
 	}
 	defer func() { _ = resp.Body.Close() }()
 	if streams && resp.StatusCode < 300 {
-		if err := c.checkResponse(ctx, base, resp); err != nil {
+		if err := c.checkResponse(ctx, base, k.path, resp); err != nil {
 			return false, err
 		}
 		if _, err := io.Copy(sink, resp.Body); err != nil { // a part is written: not once more
@@ -334,7 +334,7 @@ func (c *Client) try(ctx context.Context, base string, k call) (lost bool, err e
 		return false, fmt.Errorf("%s %s: the response is larger than %d bytes", k.method, k.path, most)
 	}
 	if k.needsNode(resp.StatusCode, b) {
-		if err := c.checkResponse(ctx, base, resp); err != nil {
+		if err := c.checkResponse(ctx, base, k.path, resp); err != nil {
 			return false, err
 		}
 	}

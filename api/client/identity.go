@@ -78,16 +78,22 @@ func (k *call) needsNode(status int, body []byte) bool {
 // checkResponse fails unless resp comes from a node.
 //
 // INV client-foreign-answer: a response of another server is never a success.
-func (c *Client) checkResponse(ctx context.Context, base string, resp *http.Response) error {
+func (c *Client) checkResponse(ctx context.Context, base, path string, resp *http.Response) error {
 	if c.identity.anyServer || resp.Header.Get(headerNode) != "" {
 		return nil
 	}
 	// A proxy that hides the header does so on a node's 401 as well.
 	_, header, err := c.probe(ctx, base+"/auth/1/session")
-	if err == nil && challenges(header) && header.Get(headerNode) == "" {
+	if err == nil && challenges(header) && (header.Get(headerNode) == "" || isPage(path)) {
 		return nil
 	}
 	return model.Errorf(model.CodeUnknownOutcome, "the response of %s is not from a belfry node (%d without a %s header): check the URL and any proxy in between", base, resp.StatusCode, headerNode).WithCause(ErrNotBelfry)
+}
+
+// isPage reports whether a path belongs to the console or the portal, which a node serves without
+// the headers of the API.
+func isPage(path string) bool {
+	return strings.HasPrefix(path, "/console/") || strings.HasPrefix(path, "/portal/")
 }
 
 // challenges reports whether a response is a node's demand for credentials.

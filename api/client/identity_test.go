@@ -177,6 +177,27 @@ func TestMetrics_ofTheAdminAddress(t *testing.T) {
 	}
 }
 
+func TestDo_pages(t *testing.T) {
+	t.Parallel()
+	page := always(200, "<html>Sign in</html>")
+	node := func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/auth/1/session") {
+			w.Header().Set("Www-Authenticate", `App realm="belfry"`)
+			asNode(always(401, ""))(w, r)
+			return
+		}
+		page(w, r)
+	}
+	for _, path := range []string{"/console/sign-in", "/portal/"} {
+		if err := clientOf(t, Options{}, node).Do(t.Context(), http.MethodGet, path, nil, nil); err != nil {
+			t.Errorf("%s of a node: %v", path, err)
+		}
+		if err := clientOf(t, Options{}, page).Do(t.Context(), http.MethodGet, path, nil, nil); !errors.Is(err, ErrNotBelfry) {
+			t.Errorf("%s of another server: %v", path, err)
+		}
+	}
+}
+
 func TestDo_needsAPath(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, Options{}, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("sent %s", r.URL) })

@@ -92,7 +92,7 @@ func (c *Client) tail(ctx context.Context, base string, k call, take func(event.
 		}
 		return false, errorOf(resp, b)
 	}
-	if err := c.checkResponse(live, base, resp); err != nil {
+	if err := c.checkResponse(live, base, tailPath, resp); err != nil {
 		return false, err
 	}
 	s := stream{lines: bufio.NewScanner(resp.Body), take: take}

@@ -265,7 +265,7 @@ func TestDemo_keepAndInterrupt(t *testing.T) {
 	for _, keep := range []string{"--keep=false", "--keep=true"} {
 		p := start(t, dir, nil, "demo", "--port", port, keep)
 		p.waitFor(t, "Press Ctrl-C to stop.")
-		for _, want := range []string{"documentation  http://127.0.0.1:" + port + "/docs", "API key        demo-", "curl -s"} {
+		for _, want := range []string{"documentation  http://127.0.0.1:" + port + "/docs", "console        http://127.0.0.1:" + port + "/console/", "API key        demo-", "curl -s"} {
 			if !strings.Contains(p.out.String(), want) {
 				t.Errorf("%q is not printed:\n%s", want, p.out)
 			}
