@@ -197,10 +197,15 @@ func (l *Load) Settled(hook *Webhook, others ...*Webhook) {
 	}
 }
 
+// quickRetries retries every second for a minute, and then for twenty minutes at half of patience.
+// A node that keeps restarting forgets its open circuit breakers, so it goes on using attempts.
 func quickRetries() *client.RetryPolicy {
 	p := &client.RetryPolicy{Policy: "custom"}
 	for range 60 {
 		p.Schedule = append(p.Schedule, 1)
+	}
+	for len(p.Schedule) < model.MaxRetrySchedule {
+		p.Schedule = append(p.Schedule, int64(patience/2/time.Second))
 	}
 	return p
 }
