@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"net/netip"
 	"os"
@@ -146,31 +145,6 @@ func (c *Cluster) place(n *Node) (err error) {
 
 // loopback is where everything listens without namespaces.
 var loopback = net.IPv4(127, 0, 0, 1)
-
-// freePort finds a port below those that systems hand out, so that nothing
-// takes it while its process is down.
-func freePort() (string, error) {
-	l, err := listenLow(loopback)
-	if err != nil {
-		return "", err
-	}
-	return l.Addr().String(), l.Close()
-}
-
-// listenLow listens on such a port, anywhere among them: whoever else looks for
-// one shall not find the same while it is let go.
-func listenLow(at net.IP) (*net.TCPListener, error) {
-	const first, count = 10_000, 20_000
-	var last error
-	for range 200 {
-		l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: at, Port: first + rand.IntN(count)}) //nolint:gosec // a port
-		if err == nil {
-			return l, nil
-		}
-		last = err
-	}
-	return nil, fmt.Errorf("no free port: %w", last)
-}
 
 // Nodes lists the nodes in the order they were made, dead ones included.
 func (c *Cluster) Nodes() []*Node {

@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -93,24 +92,15 @@ func (p running) exit(tb testing.TB) int {
 // freeBase finds an API port with n free neighbours and free peer ports above.
 func freeBase(tb testing.TB, n int) int {
 	tb.Helper()
-search:
-	for range 100 {
-		// Below the ports that systems hand out: another test that listens on
-		// port 0 must not take one before belfry does.
-		base := 10_000 + rand.IntN(20_000)
-		for i := range n {
-			for _, p := range []int{base + i, base + i + 100} {
-				l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(p)))
-				if err != nil {
-					continue search
-				}
-				_ = l.Close()
-			}
-		}
-		return base
+	var offsets []int
+	for i := range n {
+		offsets = append(offsets, i, i+100)
 	}
-	tb.Fatal("no free ports")
-	return 0
+	base, err := process.FreePorts(offsets...)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return base
 }
 
 func writeFile(t *testing.T, path, text string) {

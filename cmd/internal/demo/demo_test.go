@@ -257,8 +257,8 @@ func freePort(tb testing.TB, nodes int) int {
 search:
 	for range 100 {
 		// Below the ports that systems hand out: another test that listens on
-		// port 0 must not take one before the demo does.
-		base := 10_000 + rand.IntN(20_000)
+		// port 0 must not take one before the demo does. Above those of chaos/process.
+		base := 30_500 + rand.IntN(2_000)
 		for i := range nodes {
 			for _, p := range []int{base + i, base + i + peerOffset} {
 				l, err := net.Listen("tcp", net.JoinHostPort(loopback, strconv.Itoa(p)))
