@@ -41,19 +41,24 @@ type controlPlane struct {
 	client                 *http.Client
 }
 
-func freeAddress(t *testing.T) string {
+// freeAddresses holds each port until it has all n, so that they differ.
+func freeAddresses(t *testing.T, n int) []string {
 	t.Helper()
+	if n == 0 {
+		return nil
+	}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	defer l.Close()
-	return l.Addr().String()
+	return append(freeAddresses(t, n-1), l.Addr().String())
 }
 
 func startControlPlane(t *testing.T) *controlPlane {
 	t.Helper()
 	tools, err := installed()
 	must(t, err)
-	etcd, peer, api := "http://"+freeAddress(t), "http://"+freeAddress(t), freeAddress(t)
+	free := freeAddresses(t, 3)
+	etcd, peer, api := "http://"+free[0], "http://"+free[1], free[2]
 	c := &controlPlane{tools: tools, dir: t.TempDir(), url: "https://" + api, token: rand.Text()}
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	must(t, err)
