@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"hash"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -24,6 +23,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/chaos/process"
 	"example.com/belfry/fsm/model"
 )
 
@@ -254,24 +254,15 @@ func mac(h func() hash.Hash, key, body []byte) []byte {
 // freePort finds a base port whose neighbours are free too.
 func freePort(tb testing.TB, nodes int) int {
 	tb.Helper()
-search:
-	for range 100 {
-		// Below the ports that systems hand out: another test that listens on
-		// port 0 must not take one before the demo does. Above those of chaos/process.
-		base := 30_500 + rand.IntN(2_000)
-		for i := range nodes {
-			for _, p := range []int{base + i, base + i + peerOffset} {
-				l, err := net.Listen("tcp", net.JoinHostPort(loopback, strconv.Itoa(p)))
-				if err != nil {
-					continue search
-				}
-				_ = l.Close()
-			}
-		}
-		return base
+	var offsets []int
+	for i := range nodes {
+		offsets = append(offsets, i, i+peerOffset)
 	}
-	tb.Fatal("no free ports")
-	return 0
+	base, err := process.FreePorts(offsets...)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return base
 }
 
 // lockedBuffer is read while the demo writes it; grown tells of each write.
