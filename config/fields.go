@@ -68,6 +68,7 @@ type field struct {
 	max     string
 	secret  bool
 	hidden  bool // a secret without a flag
+	shared  bool // must be the same on every node
 	reload  string
 	typ     reflect.Type
 }
@@ -89,12 +90,15 @@ func buildTable(t reflect.Type) []*field {
 		section = cmp.Or(sf.Tag.Get("section"), section)
 		f := &field{
 			index: i, section: section, flag: sf.Tag.Get("flag"), arg: sf.Tag.Get("arg"), help: sf.Tag.Get("help"),
-			def: sf.Tag.Get("default"), min: sf.Tag.Get("min"), max: sf.Tag.Get("max"),
+			def: sf.Tag.Get("default"), min: sf.Tag.Get("min"), max: sf.Tag.Get("max"), shared: sf.Tag.Get("shared") != "",
 			secret: sf.Tag.Get("secret") != "", hidden: sf.Tag.Get("secret") == "true", reload: sf.Tag.Get("reload"), typ: sf.Type,
 		}
 		if e := sf.Tag.Get("enum"); e != "" {
 			f.enum = strings.Split(e, ",")
 			f.arg = strings.Join(f.enum, "|")
+		}
+		if f.shared {
+			f.help += " Must be the same on every node."
 		}
 		f.env = "BELFRY_" + strings.ToUpper(strings.ReplaceAll(f.flag, "-", "_"))
 		f.key = camel(f.flag)

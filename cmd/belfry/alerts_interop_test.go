@@ -77,6 +77,8 @@ func TestInterop_alerts(t *testing.T) {
 	p.seen["BelfryHistoryNotCopied"] = true
 	// TestArchive_losses shows the metric of this one.
 	p.seen["BelfryArchiveIncomplete"] = true
+	// TestWatch in the package drift shows that of this one.
+	p.seen["BelfrySettingsDiffer"] = true
 	checkAlertPage(t, p.rules, p.seen)
 }
 
@@ -311,7 +313,15 @@ tests:
       - {series: 'belfry_backup_interval_seconds{cluster="good",instance="n2"}', values: '1800x120'}
       - {series: 'belfry_backup_last_success_timestamp_seconds{cluster="good",instance="n2"}', values: '0x31 1800x29 3600x29 5400x29'}
       - {series: 'belfry_backup_last_success_timestamp_seconds{cluster="good",instance="n3"}', values: '0x120'}
+      - {series: 'belfry_setting_differs{instance="n1",setting="egress-allow"}', values: '1x20'}
+      - {series: 'belfry_setting_differs{instance="n2",setting="egress-allow"}', values: '1x20'}
+      - {series: 'belfry_setting_differs{instance="n1",setting="lease-ttl"}', values: '0x5 1x15'}
     alert_rule_test:
+      - eval_time: 16m
+        alertname: BelfrySettingsDiffer
+        exp_alerts:
+          - exp_labels: {severity: warning, setting: egress-allow}
+            exp_annotations: {summary: "the nodes have different values of --egress-allow: see belfry cluster nodes"}
       - {eval_time: 91m, alertname: BelfryBackupTooOld, exp_alerts: []}
       - eval_time: 120m
         alertname: BelfryBackupTooOld

@@ -130,6 +130,14 @@ groups:
         annotations:
           summary: "the {{ $labels.use }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
 
+      # The wait is for a change that is rolled out one node at a time.
+      - alert: BelfrySettingsDiffer
+        expr: max by (cluster, setting) (belfry_setting_differs) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "the nodes have different values of --{{ $labels.setting }}: see belfry cluster nodes"
+
       - alert: BelfryClockOff
         expr: abs(belfry_cluster_clock_ahead_seconds) > 5
         for: 1m

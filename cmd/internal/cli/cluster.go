@@ -74,16 +74,20 @@ func nodesTable(w *tabwriter.Writer, nodes []client.Node, h client.ClusterHealth
 		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", n.NodeID, n.Role, stateOf(n, x, known), version, up, partitions, behind, free, n.APIAddress)
 	}
-	for _, n := range h.Nodes {
-		for _, warning := range n.Warnings {
-			fmt.Fprintf(w, "Warning: node %s: %s\n", n.NodeID, harmless(warning))
-		}
-	}
+	writeNodeWarnings(w, h)
 	if h.History.State != "" && len(nodes) > 1 {
 		fmt.Fprintf(w, "History: %s.\n", copiesState(h.History))
 	}
 	if h.Backups.IntervalSeconds > 0 {
 		fmt.Fprintf(w, "Backups: %s.\n", backupsState(h.Backups, h.At))
+	}
+}
+
+func writeNodeWarnings(w *tabwriter.Writer, h client.ClusterHealth) {
+	for _, n := range h.Nodes {
+		for _, warning := range n.Warnings {
+			fmt.Fprintf(w, "Warning: node %s: %s\n", n.NodeID, harmless(warning))
+		}
 	}
 }
 

@@ -19,7 +19,8 @@ func healthCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "health", Short: "List failing endpoints, backlogs and rejected events",
 		Long: "List failing endpoints, backlogs, rejected events and event types that no longer match a\n" +
-			"subscription, worst first. For node health, see \"belfry cluster\".",
+			"subscription, worst first. With the admin:cluster scope, the nodes' warnings precede them.\n" +
+			"For node health, see \"belfry cluster\".",
 		Example: "  belfry health --all-accounts",
 		Args:    noCommand,
 	}
@@ -35,7 +36,13 @@ func healthCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return r.print(o, h, func(w *tabwriter.Writer) { r.writeEventHealth(w, h) })
+		return r.print(o, h, func(w *tabwriter.Writer) {
+			// A node's trouble may be why webhooks fail. Most keys may not read it.
+			if nodes, err := c.ClusterHealth(cmd.Context()); err == nil {
+				writeNodeWarnings(w, nodes)
+			}
+			r.writeEventHealth(w, h)
+		})
 	}
 	return cmd
 }

@@ -10,6 +10,10 @@ import (
 func TestHealth_allAccounts(t *testing.T) {
 	t.Parallel()
 	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/cluster/1/health" {
+			_, _ = io.WriteString(w, `{"nodes":[{"nodeId":"n3","warnings":["settings differ"]}]}`)
+			return
+		}
 		if r.URL.RequestURI() != "/events/1/health?allAccounts=true&limit=50" {
 			t.Errorf("asked for %s", r.URL)
 		}
@@ -18,7 +22,7 @@ func TestHealth_allAccounts(t *testing.T) {
 	defer node.Close()
 	env := []string{envURL + "=" + node.URL, envAPIKey + "=key-of-the-operator"}
 	got := strings.Join(strings.Fields(run(t, "", env, "health", "--all-accounts").out), " ")
-	for _, want := range []string{"1 failing", "acme shop FAILING 141", "too fast", "missing from these nodes: n2"} {
+	for _, want := range []string{"Warning: node n3: settings differ", "1 failing", "acme shop FAILING 141", "too fast", "missing from these nodes: n2"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)
 		}

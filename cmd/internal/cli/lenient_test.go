@@ -15,6 +15,10 @@ import (
 func answering(t *testing.T, uri, body string) []string {
 	t.Helper()
 	node := plainNode(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/cluster/1/health" { // the key lacks admin:cluster
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
 		if r.URL.RequestURI() != uri {
 			t.Errorf("asked for %s, want %s", r.URL, uri)
 		}

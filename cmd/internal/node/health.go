@@ -7,6 +7,7 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/cmd/internal/node/internal/diskguard"
 	"example.com/belfry/cmd/internal/node/internal/drain"
+	"example.com/belfry/cmd/internal/node/internal/drift"
 	"example.com/belfry/cmd/internal/node/internal/fleet"
 )
 
@@ -30,6 +31,14 @@ func (n *Node) serveFleet(ready, warnings []api.Check) *fleet.Fleet {
 	})
 	n.handle(f.Handlers())
 	return f
+}
+
+// compareSettings starts to compare the shared settings with those of the other nodes.
+func (n *Node) compareSettings() *drift.Watch {
+	w := drift.New(drift.Options{NodeID: n.cfg.NodeID, Settings: n.cfg.Shared(), Caller: n.cluster.Caller(), Peers: n.members.others, Registerer: n.reg, Logger: n.log})
+	n.handle(w.Handlers())
+	n.run("comparison of settings", w.Run)
+	return w
 }
 
 // checkDrained is a readiness check.

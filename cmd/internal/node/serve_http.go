@@ -69,6 +69,7 @@ func (n *Node) serveHTTP() error {
 		{Name: "disk", Run: func(context.Context) error { return n.disk.Check() }},
 		{Name: "file descriptors", Run: func(context.Context) error { return n.descriptors.Check() }},
 		{Name: "limits", Run: limits.Check},
+		{Name: "settings", Run: n.compareSettings().Check},
 	}
 	if n.cfg.EgressProxy != "" {
 		warnings = append(warnings, api.Check{Name: "egress proxy", Run: n.sender.CheckProxy})

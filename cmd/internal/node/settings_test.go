@@ -1,0 +1,25 @@
+package node
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"example.com/belfry/config"
+)
+
+func TestCluster_comparesSettings(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t, 2, func(cfg *config.Config) {
+		if cfg.Bootstrap {
+			cfg.EgressAllow = []string{"10.1.0.0/16"}
+		}
+	})
+	c.eventually("health names the setting on both nodes", func() bool {
+		health := string(c.do(c.nodes[0], http.MethodGet, "/cluster/1/health", nil).body)
+		return strings.Contains(health, "those of n1 (--egress-allow)") && strings.Contains(health, "those of n2 (--egress-allow)")
+	})
+	if !strings.Contains(c.log.String(), `setting=--egress-allow value="" peer=n1 peer_value=10.1.0.0/16`) {
+		t.Error("the joining node has not logged the difference")
+	}
+}
