@@ -68,6 +68,8 @@ func TestInterop_alerts(t *testing.T) {
 	p.waitForAlerts(t, map[string]bool{"BelfryNodeDown": true, "BelfryMemberMissing": true}, nil)
 	trio.Nodes()[1].Kill()
 	p.waitForAlerts(t, map[string]bool{"BelfryNoLeader": true}, nil)
+	node.Kill()
+	p.waitForAlerts(t, map[string]bool{"BelfryClusterDown": true}, nil)
 
 	// The clocks of nodes on one machine cannot differ: this one has a test of its own.
 	p.seen["BelfryClockOff"] = true
@@ -77,8 +79,8 @@ func TestInterop_alerts(t *testing.T) {
 	p.seen["BelfryHistoryNotCopied"] = true
 	// TestArchive_losses shows the metric of this one.
 	p.seen["BelfryArchiveIncomplete"] = true
-	// TestWatch in the package drift shows that of this one.
-	p.seen["BelfrySettingsDiffer"] = true
+	// TestWatch in the package drift and TestDescriptors show those of these.
+	p.seen["BelfrySettingsDiffer"], p.seen["BelfryFileDescriptorsLow"] = true, true
 	checkAlertPage(t, p.rules, p.seen)
 }
 
@@ -364,6 +366,34 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
             exp_annotations: {summary: "the clock of n1 is off by 9s"}
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="belfry",cluster="down",instance="n1"}', values: '1x5 0x15'}
+      - {series: 'up{job="belfry",cluster="gone",instance="n2"}', values: '1x5 stale'}
+      - {series: 'up{job="belfry",cluster="partly",instance="n3"}', values: '1x5 0x15'}
+      - {series: 'up{job="belfry",cluster="partly",instance="n4"}', values: '1x20'}
+      - {series: 'process_open_fds{job="belfry",instance="n3"}', values: '900x5 901x15'}
+      - {series: 'process_max_fds{job="belfry",instance="n3"}', values: '1000x20'}
+      - {series: 'belfry_file_descriptors_exhausted{job="belfry",instance="n4"}', values: '0x5 1 stale'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: BelfryClusterDown, exp_alerts: []}
+      - eval_time: 8m
+        alertname: BelfryClusterDown
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: down}
+            exp_annotations: &down {summary: "no node answers: nothing is accepted or delivered"}
+          - {exp_labels: {severity: critical, cluster: gone}, exp_annotations: *down}
+      - eval_time: 2h
+        alertname: BelfryClusterDown
+        exp_alerts: [{exp_labels: {severity: critical}, exp_annotations: *down}]
+      - {eval_time: 5m, alertname: BelfryFileDescriptorsLow, exp_alerts: []}
+      - eval_time: 8m
+        alertname: BelfryFileDescriptorsLow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: belfry, instance: n3}
+            exp_annotations: {summary: "n3 is running out of file descriptors, without which its deliveries wait"}
+          - exp_labels: {severity: warning, job: belfry, instance: n4}
+            exp_annotations: {summary: "n4 is running out of file descriptors, without which its deliveries wait"}
 `, rules)
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)

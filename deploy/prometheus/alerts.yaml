@@ -12,6 +12,17 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
 
+      # Service discovery drops the targets of nodes that are gone. The range remembers their
+      # cluster, and the last line takes over when there has been no target at all for as long.
+      - alert: BelfryClusterDown
+        expr: |
+          group by (cluster) (last_over_time(up{job="belfry"}[1h])) unless group by (cluster) (up{job="belfry"} == 1)
+            or group(absent_over_time(up{job="belfry"}[1h]))
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "no node answers: nothing is accepted or delivered"
+
       - alert: BelfryMemberMissing
         expr: max by (cluster) (belfry_cluster_members{live="false"}) > 0
         for: 1m
@@ -61,6 +72,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left and refuses events soon"
+
+      # A process without descriptors cannot count them, and may miss scrapes: hence the second line.
+      - alert: BelfryFileDescriptorsLow
+        expr: |
+          process_open_fds{job="belfry"} > 0.9 * process_max_fds
+            or max_over_time(belfry_file_descriptors_exhausted[5m]) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is running out of file descriptors, without which its deliveries wait"
 
       - alert: BelfryWebhooksFailing
         expr: |

@@ -23,7 +23,7 @@ func (n *Node) watchDisk() {
 		Unmatched: n.unmatched, MaxUnmatched: int64(n.cfg.UnmatchedBytes), KeepEntries: n.eventGroups().KeepEntries,
 	}
 	n.run("disk", reclaimer.Run)
-	n.descriptors = diskguard.NewDescriptors(n.sizes.Slots, n.log)
+	n.descriptors = diskguard.NewDescriptors(n.sizes.Slots, n.log, n.reg)
 	n.run("file descriptors", n.descriptors.Run)
 }
 

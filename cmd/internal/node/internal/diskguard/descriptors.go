@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sys/unix"
 
 	"example.com/belfry/cmd/internal/node/internal/job"
@@ -36,13 +37,22 @@ type Descriptors struct {
 	err error
 }
 
-// NewDescriptors warns if the limit is too low for that many concurrent deliveries.
-func NewDescriptors(deliverySlots int, log hclog.Logger) *Descriptors {
+// NewDescriptors registers the metric, and warns if the limit is too low for that many concurrent deliveries.
+func NewDescriptors(deliverySlots int, log hclog.Logger, reg prometheus.Registerer) *Descriptors {
 	if _, limit, err := countDescriptors(); err == nil && limit < deliverySlots+ownDescriptors {
 		log.Warn("the open file limit is too low for --delivery-slots: raise it with ulimit -n or systemd's LimitNOFILE=",
 			"limit", limit, "want", deliverySlots+ownDescriptors)
 	}
-	return &Descriptors{log: log, count: countDescriptors}
+	d := &Descriptors{log: log, count: countDescriptors}
+	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "belfry_file_descriptors_exhausted", Help: "1 while this node has no file descriptors left for new connections.",
+	}, func() float64 {
+		if d.Check() != nil {
+			return 1
+		}
+		return 0
+	}))
+	return d
 }
 
 // Check returns an error while too few are left.

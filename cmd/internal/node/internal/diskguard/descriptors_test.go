@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/testutil"
 )
 
 func TestDescriptors(t *testing.T) {
@@ -14,10 +16,9 @@ func TestDescriptors(t *testing.T) {
 	var log strings.Builder
 	var used int
 	var fails error
-	d := &Descriptors{
-		log:   hclog.New(&hclog.LoggerOptions{Output: &log}),
-		count: func() (int, int, error) { return used, 1000, fails },
-	}
+	reg := prometheus.NewRegistry()
+	d := NewDescriptors(0, hclog.New(&hclog.LoggerOptions{Output: &log}), reg)
+	d.count = func() (int, int, error) { return used, 1000, fails }
 	for _, step := range []struct {
 		used   int
 		err    error
@@ -36,6 +37,9 @@ func TestDescriptors(t *testing.T) {
 		d.refresh()
 		if err := d.Check(); (err != nil) != step.warns || err != nil && !strings.Contains(err.Error(), "1000") {
 			t.Errorf("with %d open, %v: state %v", step.used, step.err, err)
+		}
+		if got := testutil.ToFloat64(reg); (got == 1) != step.warns {
+			t.Errorf("with %d open, %v: the metric is %v", step.used, step.err, got)
 		}
 		if got := log.String(); (step.logged == "") != (got == "") || !strings.Contains(got, step.logged) {
 			t.Errorf("with %d open, %v: logged %q", step.used, step.err, got)
