@@ -94,7 +94,7 @@ func (s *Server) routes() []route {
 			(&masterKeyHandler{keys: o.MasterKeys}).routes(),
 			(&joinTokenHandler{tokens: o.JoinTokens}).routes(),
 			(&backupHandler{config: o.Backup, events: o.EventsBackup, now: o.Now, maxBytes: o.Limits.BackupBytes, log: s.log}).routes(),
-			(&healthHandler{checks: o.Ready, warnings: o.Warnings, alive: o.Alive, draining: &s.draining}).routes(),
+			(&healthHandler{checks: o.Ready, balancer: o.Balancer, warnings: o.Warnings, alive: o.Alive, draining: &s.draining}).routes(),
 			metricsRoutes(o.Metrics, o.Gatherer, s.log),
 			docsRoutes(&s.table, o.Version),
 		),

@@ -16,6 +16,7 @@ const checkTimeout = 2 * time.Second
 // healthHandler serves the liveness and readiness probes.
 type healthHandler struct {
 	checks   []Check
+	balancer []Check
 	warnings []Check
 	alive    func() error
 	draining *atomic.Bool
@@ -64,7 +65,8 @@ type (
 )
 
 func (h *healthHandler) readyz(r *request) error {
-	out := h.check(r.ctx())
+	_, balancer := r.query["balancer"]
+	out := h.check(r.ctx(), balancer)
 	status := http.StatusOK
 	if out.Status != "ok" {
 		status = http.StatusServiceUnavailable
@@ -93,7 +95,7 @@ func (h *healthHandler) readyz(r *request) error {
 var errDraining = errors.New("the node is draining and will stop")
 
 // check runs every check at once, within checkTimeout together.
-func (h *healthHandler) check(ctx context.Context) readyOut {
+func (h *healthHandler) check(ctx context.Context, balancer bool) readyOut {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	drain := Check{Name: "draining", Run: func(context.Context) error {
@@ -103,6 +105,9 @@ func (h *healthHandler) check(ctx context.Context) readyOut {
 		return nil
 	}}
 	checks := append([]Check{drain}, h.checks...)
+	if balancer {
+		checks = append(checks, h.balancer...)
+	}
 	decide := len(checks)
 	checks = append(checks, h.warnings...)
 	out := readyOut{Status: "ok", Checks: make([]readyCheck, len(checks))}

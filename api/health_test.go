@@ -156,3 +156,14 @@ func TestReady_warning(t *testing.T) {
 		t.Errorf("verbose: got %q, want %q", got, want)
 	}
 }
+
+func TestReady_balancer(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t, func(o *Options) {
+		o.Balancer = []Check{{"room", func(context.Context) error { return errors.New("nearly full") }}}
+	})
+	h.must(t, "GET", "/readyz", "", "", 200)
+	if got, want := h.must(t, "GET", "/readyz?balancer", "", "", 503), "[-]room failed: nearly full\nfailed\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

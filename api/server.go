@@ -215,6 +215,8 @@ type Options struct {
 	// Warnings are checks that GET /readyz tells of without being of another
 	// opinion: the node serves, but for what they say.
 	Warnings []Check
+	// Balancer are the checks that GET /readyz?balancer adds to Ready.
+	Balancer []Check
 	// Gatherer is what GET /metrics shows; Registerer takes the metrics of
 	// this package. Both may be nil.
 	Gatherer   prometheus.Gatherer

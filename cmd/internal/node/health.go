@@ -16,7 +16,7 @@ func (n *Node) serveFleet(ready, warnings []api.Check) *fleet.Fleet {
 	disk := diskguard.NewUsage(n.dataDir())
 	f := fleet.New(fleet.Options{
 		NodeID: n.cfg.NodeID, Ready: ready, Warnings: warnings, States: fleet.States(n.store.DigestAt, n.outboxes),
-		Caller: n.cluster.Caller(), Peers: n.members.others, Logger: n.log,
+		Caller: n.cluster.Caller(), Peers: n.members.others, Disk: n.disk.Check, Logger: n.log,
 		Status: func(ctx context.Context) api.NodeHealth {
 			h := api.NodeHealth{
 				Version: n.version, StartedAt: n.began.UTC(), UptimeSeconds: time.Since(n.began).Seconds(),

@@ -13,7 +13,6 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -25,61 +24,24 @@ import (
 	"example.com/belfry/dispatch/dispatchtest"
 )
 
-// proxyLife is when nginx ends although nobody told it to, in seconds, because
+// proxyLife is when a proxy ends although nobody told it to, in seconds, because
 // the tests were killed.
 const proxyLife = "120"
 
-// interopNginx is the path of a real one; without one the test is skipped.
-func interopNginx(t *testing.T) string {
+// runProxy runs a real proxy until the test ends; without one the test is skipped.
+func runProxy(t *testing.T, name string, args ...string) {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "../../../.ci/interop", "nginx").Output()
+	out, err := exec.CommandContext(t.Context(), "../../../.ci/interop", name).Output()
 	if e, ok := errors.AsType[*exec.ExitError](err); ok {
-		t.Skipf("no interop test with nginx: %s", bytes.TrimSpace(e.Stderr))
+		t.Skipf("no interop test with %s: %s", name, bytes.TrimSpace(e.Stderr))
 	} else if err != nil {
-		t.Skipf("no interop test with nginx: %v", err)
+		t.Skipf("no interop test with %s: %v", name, err)
 	}
-	return strings.TrimSpace(string(out))
-}
-
-// manualNginx is the example of the manual, with the addresses and files of
-// this test.
-func manualNginx(t *testing.T, dir, listen, node, cert, key string) string {
-	t.Helper()
-	manual, err := os.ReadFile("../../../docs/deployment.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, example, ok := strings.Cut(string(manual), "```nginx\n")
-	example, _, closed := strings.Cut(example, "```")
-	if !ok || !closed {
-		t.Fatal("the manual has no example for nginx")
-	}
-	example = regexp.MustCompile(`n\d\.internal:8600`).ReplaceAllLiteralString(example, node)
-	for from, to := range map[string]string{"listen 443": "listen " + listen, "/etc/nginx/belfry.pem": cert, "/etc/nginx/belfry.key": key} {
-		if !strings.Contains(example, from) {
-			t.Fatalf("the example lacks %q", from)
-		}
-		example = strings.ReplaceAll(example, from, to)
-	}
-	head := "daemon off; master_process off; pid DIR/pid; error_log DIR/error.log info; events {}\nhttp {\naccess_log off;\n"
-	for _, name := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
-		head += name + "_temp_path DIR/" + name + ";\n"
-	}
-	return strings.ReplaceAll(head, "DIR", dir) + example + "}\n"
-}
-
-// startProxy runs nginx with the example of the manual in front of a node.
-func startProxy(t *testing.T, node string) (address string) {
-	t.Helper()
-	program, dir := interopNginx(t), t.TempDir()
-	files := pems{t, dir}
-	cert, key := files.pair("proxy", dispatchtest.NewCA(t).Issue(t, nodeCertificate(30)))
-	address = dispatchtest.ReserveAddress(t)
-	conf := files.file("nginx.conf", manualNginx(t, dir, address, node, cert, key))
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
-	cmd := exec.CommandContext(ctx, "timeout", "--kill-after=5", proxyLife, program, "-p", dir, "-c", conf)
+	cmd := exec.CommandContext(ctx, "timeout", append([]string{"--kill-after=5", proxyLife, strings.TrimSpace(string(out))}, args...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // timeout passes it on
-	cmd.WaitDelay = 10 * time.Second
+	said := &syncBuffer{}
+	cmd.WaitDelay, cmd.Stderr = 10*time.Second, said
 	if err := cmd.Start(); err != nil {
 		stop()
 		t.Fatal(err)
@@ -87,11 +49,74 @@ func startProxy(t *testing.T, node string) (address string) {
 	t.Cleanup(func() {
 		stop()
 		_ = cmd.Wait() // it was told to end
-		if said, err := os.ReadFile(filepath.Join(dir, "error.log")); err == nil && t.Failed() {
-			t.Logf("nginx said:\n%s", said)
+		if t.Failed() {
+			t.Logf("%s said:\n%s", name, said)
 		}
 	})
+}
+
+// manualExample is the manual's example for a proxy, with the nodes, addresses and files of a test.
+func manualExample(t *testing.T, name string, nodes []*testNode, replace map[string]string) string {
+	t.Helper()
+	manual, err := os.ReadFile("../../../docs/deployment.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, example, ok := strings.Cut(string(manual), "```"+name+"\n")
+	example, _, closed := strings.Cut(example, "```")
+	if !ok || !closed {
+		t.Fatalf("the manual has no example for %s", name)
+	}
+	for i := range 3 {
+		replace["n"+strconv.Itoa(i+1)+".internal:8600"] = nodes[i%len(nodes)].APIAddr()
+	}
+	var pairs []string
+	for from, to := range replace {
+		if !strings.Contains(example, from) {
+			t.Fatalf("the example lacks %q", from)
+		}
+		pairs = append(pairs, from, to)
+	}
+	return strings.NewReplacer(pairs...).Replace(example)
+}
+
+// startProxy runs nginx with the example of the manual in front of the nodes.
+func startProxy(t *testing.T, nodes []*testNode) (address string) {
+	t.Helper()
+	dir := t.TempDir()
+	files := pems{t, dir}
+	cert, key := files.pair("proxy", dispatchtest.NewCA(t).Issue(t, nodeCertificate(30)))
+	address = dispatchtest.ReserveAddress(t)
+	example := manualExample(t, "nginx", nodes, map[string]string{"listen 443": "listen " + address, "/etc/nginx/belfry.pem": cert, "/etc/nginx/belfry.key": key})
+	head := "daemon off; master_process off; pid DIR/pid; error_log stderr info; events {}\nhttp {\naccess_log off;\n"
+	for _, name := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
+		head += name + "_temp_path DIR/" + name + ";\n"
+	}
+	runProxy(t, "nginx", "-p", dir, "-c", files.file("nginx.conf", strings.ReplaceAll(head, "DIR", dir)+example+"}\n"))
 	return address
+}
+
+// askProxy sends a request with pairs of header names and values. Without a response, the status is 0.
+func askProxy(t *testing.T, b *http.Client, method, target, body string, header ...string) answer {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), method, target, strings.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	req.Header.Set("Content-Type", "application/json")
+	for i := 0; i+1 < len(header); i += 2 {
+		req.Header.Set(header[i], header[i+1])
+	}
+	resp, err := b.Do(req)
+	if err != nil {
+		return answer{body: []byte(err.Error())}
+	}
+	defer resp.Body.Close()
+	text, err := io.ReadAll(resp.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return answer{resp.StatusCode, resp.Header, text}
 }
 
 // browser makes requests from an address of its own on the loopback.
@@ -110,28 +135,11 @@ func browser(t *testing.T, from string) *http.Client {
 func TestInterop_nginxInFront(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 1, func(cfg *config.Config) { cfg.TrustedProxy = []string{"127.0.0.1/32"} })
-	address := startProxy(t, c.nodes[0].APIAddr())
+	address := startProxy(t, c.nodes)
 	here, there := browser(t, "127.0.0.2"), browser(t, "127.0.0.3")
 	ask := func(b *http.Client, method, path, body string, header ...string) answer {
 		t.Helper()
-		req, err := http.NewRequestWithContext(t.Context(), method, "https://"+address+path, strings.NewReader(body))
-		if err != nil {
-			t.Fatal(err)
-		}
-		req.Header.Set("Content-Type", "application/json")
-		for i := 0; i+1 < len(header); i += 2 {
-			req.Header.Set(header[i], header[i+1])
-		}
-		resp, err := b.Do(req)
-		if err != nil {
-			return answer{body: []byte(err.Error())}
-		}
-		defer resp.Body.Close()
-		text, err := io.ReadAll(resp.Body)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return answer{resp.StatusCode, resp.Header, text}
+		return askProxy(t, b, method, "https://"+address+path, body, header...)
 	}
 	want := func(what string, status int, b *http.Client, method, path, body string, header ...string) answer {
 		t.Helper()

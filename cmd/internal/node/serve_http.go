@@ -115,6 +115,7 @@ func (n *Node) serveHTTP() error {
 		Catalogue: n.store.Catalogue, Channels: fsm.Channels{Writer: n.writer}, Defaults: fsm.Defaults{Writer: n.writer},
 		Erasures: n.erasures, DeletedAccounts: n.store, DeletedAuditAge: n.cfg.DeletedAuditAge,
 		PortalLinks: portalLinks{n.writer, n.store}, PortalOrigin: n.cfg.PortalURL,
+		Balancer: []api.Check{{Name: "room for events", Run: all.CheckRoom}},
 	})
 	if err != nil {
 		return err

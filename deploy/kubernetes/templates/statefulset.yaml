@@ -91,7 +91,7 @@ spec:
           # whenever a majority is away, and keep them from coming back.
           startupProbe: {httpGet: {path: /livez, port: api}, periodSeconds: 2, failureThreshold: 300}
           livenessProbe: {httpGet: {path: /livez, port: api}, periodSeconds: 10, timeoutSeconds: 3, failureThreshold: 6}
-          readinessProbe: {httpGet: {path: /readyz, port: api}, periodSeconds: 2, timeoutSeconds: 3, failureThreshold: 2}
+          readinessProbe: {httpGet: {path: "/readyz?balancer", port: api}, periodSeconds: 2, timeoutSeconds: 3, failureThreshold: 2}
       volumes:
         - {name: config, configMap: {name: {{ $name }}}}
         - {name: keys, secret: {secretName: {{ include "belfry.secret" . }}, defaultMode: 0440}}

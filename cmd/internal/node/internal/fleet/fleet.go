@@ -39,6 +39,8 @@ type Options struct {
 	Status func(ctx context.Context) api.NodeHealth
 	// Ready are the checks that make the node unready when they fail, Warnings the others.
 	Ready, Warnings []api.Check
+	// Disk returns an error while the node has no disk space for events.
+	Disk func() error
 	// States has the node's replicated states, by the name that the API has for their group.
 	States map[string]Digester
 	Caller query.Caller
@@ -52,6 +54,7 @@ type Fleet struct {
 	o    Options
 	now  func() time.Time // the clock that this node reports
 	turn chan struct{}    // capacity 1: a digest reads a whole state
+	room peerRoom
 }
 
 // New returns the Fleet of a node.
@@ -62,6 +65,7 @@ func (f *Fleet) Handlers() map[string]query.Handler {
 	return map[string]query.Handler{
 		methodHealth: query.Answer(func(ctx context.Context, _ struct{}) (api.NodeHealth, error) { return f.health(ctx), nil }),
 		methodDigest: query.Answer(f.serveDigest),
+		methodRoom:   query.Answer(func(ctx context.Context, _ struct{}) (bool, error) { return f.hasRoom(ctx), nil }),
 	}
 }
 
