@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -238,7 +239,8 @@ func (b *bootstrapper) poll(ctx context.Context, claim string) pollResult {
 		switch a := replies[i]; {
 		case errs[i] != nil:
 			r.missing++
-			b.reasons.say(addr, "a new cluster is created only after every node in --join confirms that it has none, and this one does not respond ("+reason(errs[i])+"): start it, or remove it from --join")
+			b.reasons.say(addr, "a new cluster is created only after every node in --join confirms that it has none, and this one does not respond ("+reason(errs[i])+"): start it, or correct its address. "+
+				"Shorten --join only if the cluster has never run, or there will be two. To join an existing cluster, "+datafile.AdviceJoin)
 		case a.Run == own.Run && a.ServerID == own.ServerID:
 			r.self = i
 		case nodeOf(raft.ServerID(a.ServerID)) == b.o.NodeID:
@@ -308,7 +310,7 @@ func (b *bootstrapper) createGroups() error {
 func (b *bootstrapper) rejoin(c caller) error {
 	b.o.Logger.Warn("this node was a member of a cluster and has lost its data: it rejoins that cluster instead of creating a new one", "member", c.id, "address", c.addr)
 	if c.addr == "" && len(b.o.Join) == 0 {
-		return model.Errorf(model.CodeConflict, "this node was a member of a cluster and has lost its data: start it with --join and the peer address of another member")
+		return model.Errorf(model.CodeConflict, "this node was a member of a cluster and has lost its data: %s", datafile.AdviceJoin)
 	}
 	return b.joinAt(c.addr)
 }

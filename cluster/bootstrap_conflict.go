@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -65,7 +66,8 @@ func (b *bootstrapper) stopForConflict(c caller) {
 
 func errTwoClusters(c caller) error {
 	return model.Errorf(model.CodeConflict, "there are two clusters: this node lost its data and created a new one, but node %s at %s still belongs to the earlier one. "+
-		"To keep the earlier cluster, empty the data directory of this node and restart it. To keep the new one, stop the members of the earlier one and empty their data directories", nodeOf(c.id), c.addr)
+		"To keep the new one, stop the members of the earlier one and move their data directories aside. "+
+		"To keep the earlier one, do this on every node of the new one: %s", nodeOf(c.id), c.addr, datafile.AdviceRejoin)
 }
 
 // checkConflict keeps a node that stopped because of an earlier cluster from serving while

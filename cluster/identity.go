@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/belfry/cluster/transport"
+	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -30,7 +31,7 @@ type identityCheck struct {
 func (c *identityCheck) atStart(ctx context.Context) {
 	for _, s := range c.groups.all()[0].servers() {
 		if s.ID != c.peers.self && incarnationOf(s.ID) == incarnationOf(c.peers.self) && c.o.Incarnation == "" { // names given by Options need not be unique
-			c.disable(model.Errorf(model.CodeConflict, "the data directory belongs to node %s, but this node was started with --node-id %s: start it with --node-id %[1]s, or with an empty --data-dir", nodeOf(s.ID), c.o.NodeID))
+			c.disable(model.Errorf(model.CodeConflict, "the data directory belongs to node %s, but this node was started with --node-id %s: start it with --node-id %[1]s. To add a new node instead, stop this one, %[3]s", nodeOf(s.ID), c.o.NodeID, datafile.AdviceRejoin))
 			return
 		}
 	}
@@ -49,7 +50,7 @@ func (c *identityCheck) findDuplicate(ctx context.Context) {
 	}
 	for _, addr := range addrs {
 		if a, err := c.peers.status(ctx, addr, ""); err == nil && a.ServerID == string(c.peers.self) && a.Run != c.peers.run && !a.Disabled {
-			c.disable(model.Errorf(model.CodeConflict, "another process is running as node %s at %s, on a copy of this data directory: stop one of the two, and restart it with a different --node-id and an empty --data-dir", c.o.NodeID, addr))
+			c.disable(model.Errorf(model.CodeConflict, "another process is running as node %s at %s, on a copy of this data directory: stop this one. To add it as a new node, give it a different --node-id, %s", c.o.NodeID, addr, datafile.AdviceRejoin))
 			return
 		}
 	}

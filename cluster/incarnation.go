@@ -33,7 +33,7 @@ func loadIncarnation(dir string) (string, error) {
 		name, checksum, _ := strings.Cut(strings.TrimSuffix(string(b), "\n"), " ")
 		//mutant:incarnation-believed
 		if raw, err := hex.DecodeString(name); err != nil || len(raw) != 8 || checksum != incarnationChecksum(name) {
-			return "", fmt.Errorf("%s is damaged (expected 16 hex digits and their checksum): restore it or empty the data directory", path)
+			return "", fmt.Errorf("%s is damaged (expected 16 hex digits and their checksum): put the original back, or %s", path, datafile.AdviceDamaged)
 		}
 		return name, nil
 	}
@@ -41,7 +41,7 @@ func loadIncarnation(dir string) (string, error) {
 		return "", fmt.Errorf("read incarnation: %w", err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "raft")); err == nil {
-		return "", fmt.Errorf("%s is missing, but the directory has raft data: restore it or empty the data directory", path)
+		return "", fmt.Errorf("%s is missing, but the directory has raft data: put the original back, or %s", path, datafile.AdviceDamaged)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", fmt.Errorf("make data directory: %w", err)

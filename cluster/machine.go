@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/cluster/raftstore"
+	"example.com/belfry/fsm/datafile"
 )
 
 // durable is implemented by state machines that keep their state on disk.
@@ -192,7 +193,7 @@ func skipRestore(fsm durable, s raftstore.Stores) (bool, error) {
 	// INV cluster-state-behind-log: a state machine is never ahead of its log, as it would
 	// skip different entries with the same indices.
 	if have > last {
-		return false, fmt.Errorf("the state is at index %d but the raft log ends at %d: the data directory mixes files from two different copies; empty it and let the node join again", have, last)
+		return false, fmt.Errorf("the state is at index %d but the raft log ends at %d: the data directory mixes files from two different copies; %s", have, last, datafile.AdviceDamaged)
 	}
 	return skip, nil
 }

@@ -310,7 +310,7 @@ func TestSkipRestore(t *testing.T) {
 			if (err != nil) != c.bad || skip != c.skip {
 				t.Errorf("got %v, %v", skip, err)
 			}
-			if c.damaged && !strings.Contains(fmt.Sprint(err), "with an empty data directory") {
+			if c.damaged && !strings.Contains(fmt.Sprint(err), "move the data directory aside") {
 				t.Errorf("the error does not say what to do: %v", err)
 			}
 		})

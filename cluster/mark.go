@@ -7,6 +7,8 @@ import (
 	"io"
 
 	"github.com/hashicorp/raft"
+
+	"example.com/belfry/fsm/datafile"
 )
 
 // A state machine that keeps its state on disk needs no second copy there. Snapshots
@@ -84,4 +86,4 @@ func (s *markStore) isMark(id string) (bool, error) {
 }
 
 // errOnlyMark is returned when raft tries to restore a mark.
-var errOnlyMark = errors.New("the snapshot only refers to the state file, which is missing or older: empty the data directory and let the node join again")
+var errOnlyMark = errors.New("the snapshot only refers to the state file, which is missing or older: " + datafile.AdviceDamaged)

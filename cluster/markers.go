@@ -18,7 +18,7 @@ const (
 	entersFile  = "enters"  // it must join a cluster, through the addresses in the file
 	calledFile  = "called"  // it stopped because a member of an earlier cluster called it
 	drainedFile = "drained" // an operator drained it
-	removedFile = "removed" // when it was removed; a second line is the error of the next start
+	removedFile = "removed" // when it was removed; a second line names the recovery that replaced its cluster
 )
 
 // markers is the data directory, where small files record decisions that must survive a
@@ -75,7 +75,9 @@ func (m markers) checkRemoved() error {
 		return fmt.Errorf("check whether the node was removed: %w", err)
 	}
 	if _, why, ok := strings.Cut(strings.TrimSpace(string(b)), "\n"); ok {
-		return errors.New(why)
+		// The advice is this version's, whichever wrote the file.
+		why, _, _ = strings.Cut(why, ": this node belongs to ")
+		return fmt.Errorf("%s: %w", why, ErrSuperseded)
 	}
 	return ErrRemoved
 }

@@ -15,10 +15,11 @@ import (
 
 	"example.com/belfry/cluster/internal/clock"
 	"example.com/belfry/cluster/transport"
+	"example.com/belfry/fsm/datafile"
 )
 
 // ErrRemoved is what Run returns when the cluster has removed this node.
-var ErrRemoved = errors.New("this node was removed from the cluster; to join again, empty its data directory and start it with --join")
+var ErrRemoved = errors.New("this node was removed from the cluster; to join again, " + datafile.AdviceRejoin)
 
 // Node is this node's part of the cluster. It is safe for concurrent use.
 type Node struct {
@@ -166,7 +167,7 @@ func Open(ctx context.Context, o Options) (n *Node, err error) {
 	// leader, but it gets its vote only after that entry is committed.
 	n.wasIn = votes(n.groups[0].servers(), n.self)
 	if !member && !o.Bootstrap && len(o.Join) == 0 {
-		return nil, errors.New("this data directory does not belong to a cluster: start the first node with --bootstrap and the others with --join ADDRESS")
+		return nil, errors.New("this data directory does not belong to a cluster: to join one, " + datafile.AdviceJoin + ". " + datafile.AdviceNoCluster)
 	}
 	n.Handle(methodReport, n.identity.unlessDisabled(n.serveReport))
 	n.Handle(methodPing, n.identity.unlessDisabled(n.servePing))

@@ -115,7 +115,7 @@ func TestLoadIncarnation(t *testing.T) {
 			if err := os.WriteFile(path, b, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if s, err := loadIncarnation(dir); err == nil && s != first || err != nil && !strings.Contains(err.Error(), "empty the data directory") {
+			if s, err := loadIncarnation(dir); err == nil && s != first || err != nil && !strings.Contains(err.Error(), "move the data directory aside") {
 				t.Errorf("bit %d of byte %d: got %q, %v", bit, at, s, err)
 			}
 		}
@@ -126,7 +126,7 @@ func TestLoadIncarnation(t *testing.T) {
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if s, err := loadIncarnation(dir); err == nil || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "empty the data directory") {
+		if s, err := loadIncarnation(dir); err == nil || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "move the data directory aside") {
 			t.Errorf("%s: got %q, %v", name, s, err)
 		}
 	}
@@ -136,7 +136,7 @@ func TestLoadIncarnation(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(dir, "raft"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if s, err := loadIncarnation(dir); err == nil || !strings.Contains(err.Error(), "empty the data directory") {
+	if s, err := loadIncarnation(dir); err == nil || !strings.Contains(err.Error(), "move the data directory aside") {
 		t.Errorf("missing beside raft data: got %q, %v", s, err)
 	}
 	if err := os.MkdirAll(path, 0o700); err != nil {

@@ -82,7 +82,7 @@ func readOrigin(dir string) (o Origin, err error) {
 
 // ErrSuperseded is what Run and Superseded return, wrapped, when this node
 // belongs to a cluster that another one was recovered from.
-var ErrSuperseded = errors.New("this node belongs to the old cluster, which the recovery replaced: to join the new one, empty its data directory and start it with --join")
+var ErrSuperseded = errors.New("this node belongs to the old cluster, which the recovery replaced: to join the new one, " + datafile.AdviceRejoin)
 
 // superseded returns the text for a server of an earlier cluster; empty: it is not one.
 func (o *Origin) superseded(serverID string) string {

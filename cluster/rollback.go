@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/cluster/internal/watermark"
+	"example.com/belfry/fsm/datafile"
 )
 
 const (
@@ -31,7 +32,7 @@ const (
 // which it was the whole cluster. It has elected itself since, in a term that the others
 // may have used too, so its log cannot be repaired.
 var ErrPutBack = errors.New("the data directory of this node is older than its cluster, probably because its machine or disk was restored from a snapshot: " +
-	"empty it and start the node with --join and the peer address of another node")
+	datafile.AdviceRejoin)
 
 // rollbackGuard detects that this node's data directory was rolled back, as when its machine
 // is restored from a snapshot, and keeps the node out of elections until that is safe. Such a

@@ -96,7 +96,7 @@ func TestOpen_alteredRow(t *testing.T) {
 		if err == nil {
 			t.Errorf("an altered row of %s is taken for what was written", bucket)
 			_ = s.Close()
-		} else if !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "with an empty data directory") {
+		} else if !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "move the data directory aside") {
 			t.Errorf("%s: the error does not name the file and say what to do: %v", bucket, err)
 		}
 	}
@@ -154,7 +154,7 @@ func TestOpen_withoutBucket(t *testing.T) {
 		if err == nil {
 			t.Errorf("a file without %s is taken for what was written", bucket)
 			_ = s.Close()
-		} else if !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "with an empty data directory") {
+		} else if !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "move the data directory aside") {
 			t.Errorf("%s: the error does not name the file and say what to do: %v", bucket, err)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -107,7 +108,7 @@ func stringEnd(b []byte, i int) int {
 }
 
 // damaged stops the node as decodeRow does, and for the same reason.
-func damaged() { panic("fsm: damaged row: restore this node from a snapshot") }
+func damaged() { panic("fsm: damaged row: " + datafile.AdviceDamaged) }
 
 // text is the text of a value that is a string.
 func text(value []byte) []byte {

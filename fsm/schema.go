@@ -10,6 +10,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -194,7 +195,7 @@ var (
 func decodeRow[T any](bucket, v []byte) T {
 	var row T
 	if err := json.Unmarshal(v, &row); err != nil {
-		panic("fsm: damaged row in bucket " + string(bucket) + ": restore this node from a snapshot")
+		panic("fsm: damaged row in bucket " + string(bucket) + ": " + datafile.AdviceDamaged)
 	}
 	return row
 }

@@ -110,7 +110,7 @@ func Open(o Options) (*Store, error) {
 	if err := db.Update(checkSum); datafile.Lacking(err) != nil {
 		return nil, errors.Join(fmt.Errorf("check state file %s: %w", o.Path, err), db.Close())
 	} else if err != nil {
-		return nil, errors.Join(fmt.Errorf("state file %s is damaged: %w; let this node join again with an empty data directory", o.Path, err), db.Close())
+		return nil, errors.Join(fmt.Errorf("state file %s is damaged: %w; %s", o.Path, err, datafile.AdviceDamaged), db.Close())
 	}
 	s.decoded.Store(&decoded{})
 	found := false
@@ -175,7 +175,7 @@ func checkBuckets(tx *bbolt.Tx) error {
 	}
 	for _, name := range append([][]byte{bMeta}, buckets...) {
 		if tx.Bucket(name) == nil {
-			return fmt.Errorf("it is damaged: it has no bucket %q; let this node join again with an empty data directory", name)
+			return fmt.Errorf("it is damaged: it has no bucket %q; %s", name, datafile.AdviceDamaged)
 		}
 	}
 	return nil

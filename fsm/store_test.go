@@ -181,7 +181,7 @@ func TestOpen_damaged(t *testing.T) {
 	if err == nil {
 		_ = s.Close()
 	}
-	if err == nil || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "with an empty data directory") {
+	if err == nil || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "move the data directory aside") {
 		t.Errorf("the error does not name the file and say what to do: %v", err)
 	}
 }

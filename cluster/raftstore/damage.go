@@ -11,7 +11,7 @@ import (
 // ErrDamaged is wrapped by every error over files of a node that do not hold
 // what was written to them: they were altered, truncated or are older than the
 // rest. Nothing was taken from them. Its text says what the operator does.
-var ErrDamaged = errors.New("if it is damaged, let this node join again with an empty data directory")
+var ErrDamaged = errors.New("if it is damaged, " + datafile.AdviceDamaged)
 
 // errChecksum says why something is damaged.
 var errChecksum = errors.New("it does not match its checksum")

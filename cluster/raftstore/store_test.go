@@ -159,7 +159,7 @@ func TestOpen_damaged(t *testing.T) {
 		if err == nil {
 			_ = s.Close()
 		}
-		if err == nil || !strings.Contains(err.Error(), dir) || !strings.Contains(err.Error(), "with an empty data directory") {
+		if err == nil || !strings.Contains(err.Error(), dir) || !strings.Contains(err.Error(), "move the data directory aside") {
 			t.Errorf("%s: the error does not name the directory and say what to do: %v", name, err)
 		}
 	}

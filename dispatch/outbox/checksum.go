@@ -7,6 +7,8 @@ import (
 	"hash/crc32"
 
 	bolt "go.etcd.io/bbolt"
+
+	"example.com/belfry/fsm/datafile"
 )
 
 // bbolt does not checksum what it stores, so every row ends with a checksum
@@ -20,7 +22,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 const checksumBytes = 4
 
 // errRow means that the file was altered after it was written.
-var errRow = errors.New("its checksum does not match; let this node join again with an empty data directory")
+var errRow = errors.New("its checksum does not match; " + datafile.AdviceDamaged)
 
 // appendChecksum appends the checksum of the row k, v to dst; dst is v when the
 // row is to be stored.

@@ -118,7 +118,7 @@ func TestOpen_damagedFileIsRefused(t *testing.T) {
 		if s, err := Open(Options{Path: path}); err == nil {
 			t.Errorf("%s: opened", name)
 			_ = s.Close()
-		} else if !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "with an empty data directory") {
+		} else if !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "move the data directory aside") {
 			t.Errorf("%s: the error does not name the file and say what to do: %v", name, err)
 		}
 	}
@@ -212,7 +212,7 @@ func TestOpen_withoutBucket(t *testing.T) {
 		if s, err := Open(Options{Path: path, NoSync: true}); err == nil {
 			t.Errorf("a file without %s is taken for what was written", bucket)
 			_ = s.Close()
-		} else if !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "with an empty data directory") {
+		} else if !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "move the data directory aside") {
 			t.Errorf("%s: the error does not name the file and say what to do: %v", bucket, err)
 		}
 	}

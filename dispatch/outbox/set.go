@@ -91,7 +91,7 @@ func (set *Set) Add() (*Store, error) {
 		return nil, err
 	}
 	if f := s.st.fence; f.Count > 0 && f.Group != group {
-		err = fmt.Errorf("outbox: %s is the file of event group %d; let this node join again with an empty data directory", o.Path, f.Group)
+		err = fmt.Errorf("outbox: %s is the file of event group %d; %s", o.Path, f.Group, datafile.AdviceDamaged)
 	} else if !o.NoSync {
 		err = datafile.SyncDir(filepath.Dir(o.Path))
 	}

@@ -218,7 +218,7 @@ func openAndLoad(o Options) (db *bolt.DB, st *state, err error) {
 		if datafile.Lacking(reason) != nil {
 			return fmt.Errorf("outbox: %s: %v", o.Path, reason)
 		}
-		return fmt.Errorf("outbox: %s is damaged: %v; let this node join again with an empty data directory", o.Path, reason)
+		return fmt.Errorf("outbox: %s is damaged: %v; %s", o.Path, reason, datafile.AdviceDamaged)
 	})
 	if err != nil && db != nil {
 		err = errors.Join(err, db.Close())

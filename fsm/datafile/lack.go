@@ -28,10 +28,10 @@ func Lacking(reason any) error {
 
 // Suspect adds the advice on damage to an error over a file of a node, unless the machine lacks something.
 //
-// INV datafile-lack-is-no-damage: nobody is told to delete data that is sound.
+// INV datafile-lack-is-no-damage: nobody is told to give up data that is sound.
 func Suspect(err error) error {
 	if Lacking(err) != nil {
 		return err
 	}
-	return fmt.Errorf("%w; if it is damaged, let this node join again with an empty data directory", err)
+	return fmt.Errorf("%w; if it is damaged, %s", err, AdviceDamaged)
 }

@@ -16,12 +16,12 @@ func TestLacking(t *testing.T) {
 		if got := Lacking(why); !errors.Is(got, lack) {
 			t.Errorf("%v is taken for %v", why, got)
 		}
-		if text := Suspect(why).Error(); strings.Contains(text, "damaged") || strings.Contains(text, "empty") {
+		if text := Suspect(why).Error(); strings.Contains(text, "damaged") || strings.Contains(text, "aside") {
 			t.Error(text)
 		}
 	}
 	for _, why := range []error{io.ErrUnexpectedEOF, syscall.EIO} {
-		if err := Suspect(why); !errors.Is(err, why) || !strings.Contains(err.Error(), "empty data directory") {
+		if err := Suspect(why); !errors.Is(err, why) || !strings.Contains(err.Error(), "move the data directory aside") {
 			t.Error(err)
 		}
 	}

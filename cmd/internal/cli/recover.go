@@ -66,8 +66,8 @@ func recoverCommand(o *Options) *cobra.Command {
 			"while it is stopped. The new cluster has everything this node has: configuration, pending\n" +
 			"deliveries, dead letters and event IDs. Data that only the lost nodes had is missing: possibly the\n" +
 			"most recent changes and events, and their attempt records.\n\n" +
-			"First wipe the data directories of all other nodes. Old nodes that reach the new cluster stop, but a\n" +
-			"majority that cannot reach it would keep running as the old cluster.\n\n" +
+			"First stop all other nodes and move their data directories aside. Old nodes that reach the new cluster\n" +
+			"stop, but a majority that cannot reach it would keep running as the old cluster.\n\n" +
 			"The command works on copies and keeps the old files in the data directory. If it is interrupted, run\n" +
 			"it again to continue.",
 		Example: "  belfry recover --node-id n3 --data-dir /var/lib/belfry --peer-addr 10.0.0.3:8700",
@@ -79,7 +79,7 @@ func recoverCommand(o *Options) *cobra.Command {
 				}
 			}
 			if !yes && !o.Terminal {
-				return usage("cannot prompt for confirmation without a terminal: wipe the other nodes, then use --yes")
+				return usage("cannot prompt for confirmation without a terminal: stop the other nodes and move their data directories aside, then use --yes")
 			}
 			r.Agree = func(c Contents) error {
 				if err := tellContents(o, r.NodeID, c); err != nil || yes {
@@ -91,8 +91,8 @@ func recoverCommand(o *Options) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(o.Stdout, "%s is the only member of a new cluster. Start it as before, and let other nodes join it with an empty data\n"+
-				"directory and a token from \"belfry cluster token\", or --join %s. The old files are in %s: delete them when the new cluster works.\n", r.NodeID, r.PeerAddress, kept)
+			_, err = fmt.Fprintf(o.Stdout, "%s is the only member of a new cluster. Start it as before, and let other nodes join it with a new data\n"+
+				"directory and a token from \"belfry cluster token\" or, without --auto-tls, --join %s. The old files are in %s: delete them when the new cluster works.\n", r.NodeID, r.PeerAddress, kept)
 			return err
 		},
 	}
@@ -101,7 +101,7 @@ func recoverCommand(o *Options) *cobra.Command {
 	f.StringVar(&r.NodeID, "node-id", "", "`ID` of the node")
 	f.StringVar(&r.DataDir, "data-dir", "", "data `DIR` of the node")
 	f.StringVar(&r.PeerAddress, "peer-addr", "", "`HOST:PORT` at which other nodes will reach the node")
-	f.BoolVar(&yes, "yes", false, "skip the prompt: confirm that all other nodes are wiped or permanently lost")
+	f.BoolVar(&yes, "yes", false, "skip the prompt: confirm that the data of all other nodes is moved aside or lost")
 	return cmd
 }
 
@@ -120,7 +120,7 @@ func tellContents(o *Options, id string, c Contents) error {
 func agree(ctx context.Context, o *Options) error {
 	if _, err := fmt.Fprint(o.Stdout, "Data that only the lost nodes had may be missing: the most recent changes and events, and their attempt records.\n"+
 		"A majority of the old nodes that cannot reach the new cluster would keep running as the old cluster.\n"+
-		"Are all other nodes wiped or permanently lost? (yes/no) "); err != nil {
+		"Are all other nodes stopped, and their data directories moved aside or permanently lost? (yes/no) "); err != nil {
 		return err
 	}
 	short := *o // reads no more than maxAnswer

@@ -33,7 +33,7 @@ func TestRecover(t *testing.T) {
 	if got.code != ExitOK || !strings.HasPrefix(got.out, has+"n3 is the only member") || !strings.HasSuffix(got.out, done) {
 		t.Errorf("%+v", got)
 	}
-	if got = recoverWith(t, "yes\n", true, c, all...); got.code != ExitOK || !strings.Contains(got.out, "Are all other nodes wiped") || !strings.HasSuffix(got.out, done) {
+	if got = recoverWith(t, "yes\n", true, c, all...); got.code != ExitOK || !strings.Contains(got.out, "Are all other nodes stopped, and their data directories moved aside") || !strings.HasSuffix(got.out, done) {
 		t.Errorf("%+v", got)
 	}
 	for _, answer := range []string{"no\n", "y\n", "\n", "", strings.Repeat(" ", maxAnswer) + "yes\n"} {

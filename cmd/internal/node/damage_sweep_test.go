@@ -121,7 +121,7 @@ func TestOpenStores_damaged(t *testing.T) {
 			switch {
 			case err != nil:
 				refused++
-				if !strings.Contains(err.Error(), tn.cfg.DataDir) || !strings.Contains(err.Error(), "empty data directory") {
+				if !strings.Contains(err.Error(), tn.cfg.DataDir) || !strings.Contains(err.Error(), "move the data directory aside") {
 					t.Errorf("%s: the error does not say what to do: %v", what, err)
 				}
 			// With one of its two meta pages bbolt shows the transaction before, and

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/belfry/cmd/internal/node/internal/keyring"
+	"example.com/belfry/fsm/datafile"
 )
 
 // leaveTimeout bounds leaving a cluster whose secrets the node cannot decrypt.
@@ -41,6 +42,6 @@ func (n *Node) leaveIfKeysMismatch(ctx context.Context) error {
 	if err := n.cluster.Leave(ctx); err != nil {
 		return fmt.Errorf("%w; remove this node from the cluster with \"belfry cluster remove %s\"", err, n.cfg.NodeID)
 	}
-	n.log.Error("this node has left the cluster; empty its data directory, then start it with the cluster's master key file")
+	n.log.Error("this node has left the cluster; give it the cluster's master key file, " + datafile.AdviceRejoin)
 	return nil
 }

@@ -19,7 +19,7 @@ func Opened(dir string, open func() error) error {
 		if cause := datafile.Lacking(reason); cause != nil {
 			return fmt.Errorf("--data-dir %s cannot be written: %v: %w", dir, reason, cause)
 		}
-		return fmt.Errorf("--data-dir %s is damaged: %v; let this node join again with an empty data directory", dir, reason)
+		return fmt.Errorf("--data-dir %s is damaged: %v; %s", dir, reason, datafile.AdviceDamaged)
 	})
 }
 
@@ -51,5 +51,5 @@ func damaged(file string, why error) error {
 	if datafile.Lacking(why) != nil {
 		return fmt.Errorf("%s: %w", file, why)
 	}
-	return fmt.Errorf("%s is damaged: %w; let this node join again with an empty data directory", file, why)
+	return fmt.Errorf("%s is damaged: %w; %s", file, why, datafile.AdviceDamaged)
 }

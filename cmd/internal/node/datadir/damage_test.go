@@ -66,7 +66,7 @@ func TestCheckFiles(t *testing.T) {
 				t.Fatal(err)
 			}
 			err := CheckFiles(dir)
-			if err == nil || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "empty data directory") {
+			if err == nil || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "move the data directory aside") {
 				t.Errorf("%s with %d of %d bytes: %v", name, cut, need, err)
 			}
 		}
@@ -105,7 +105,7 @@ func TestCheckFiles_inUse(t *testing.T) {
 		t.Fatal(err)
 	}
 	damage()
-	if err := CheckFiles(dir); err == nil || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "empty data directory") {
+	if err := CheckFiles(dir); err == nil || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "move the data directory aside") {
 		t.Errorf("a damaged file: %v", err)
 	}
 }
@@ -114,7 +114,7 @@ func TestOpened(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	if err := Opened(dir, func() error { panic("invalid freelist page") }); err == nil ||
-		!strings.Contains(err.Error(), dir+" is damaged: invalid freelist page") || !strings.Contains(err.Error(), "empty data directory") {
+		!strings.Contains(err.Error(), dir+" is damaged: invalid freelist page") || !strings.Contains(err.Error(), "move the data directory aside") {
 		t.Errorf("after a panic: %v", err)
 	}
 	full := func() error { panic("failed to save current term: write x: no space left on device") }

@@ -137,7 +137,7 @@ func TestRecover_refused(t *testing.T) {
 			t.Parallel()
 			o := RecoverOptions{NodeID: "n1", DataDir: copyDir(t, past), PeerAddress: "127.0.0.1:1"}
 			c.change(&o)
-			if _, err := Recover(t.Context(), o); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "join again") {
+			if _, err := Recover(t.Context(), o); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "replace the node") {
 				t.Errorf("%v, want %q", err, c.want)
 			}
 			for _, made := range []string{recoveryDir, KeptPrefix + "*"} {

@@ -30,6 +30,10 @@ const recoverRoom = 64 << 20
 // copyPart is how much of a file is copied before somebody may end that.
 const copyPart = 64 << 20
 
+// lastNodeAdvice is for damage that a recovery finds: there is no cluster to join.
+const lastNodeAdvice = "recover another remaining node, or restore a backup: move the data directory aside and keep it, " +
+	`then use "belfry backup restore" with the master key file, by default ` + MasterKeyFile + " in that directory"
+
 // RecoverOptions say which stopped node becomes the only member of a new cluster.
 type RecoverOptions struct {
 	// NodeID and DataDir are those that the node had and will be started with;
@@ -94,7 +98,8 @@ func Recover(ctx context.Context, o RecoverOptions) (r Recovered, err error) {
 		return err
 	})
 	if err != nil {
-		return r, errors.Join(WithRemedy(lastNodeError{err}, o.DataDir), x.clear())
+		err = reworded{err, datafile.AdviceDamaged, lastNodeAdvice}
+		return r, errors.Join(WithRemedy(err, o.DataDir), x.clear())
 	}
 	if o.Agree != nil {
 		if err := o.Agree(r.Contents); err != nil {
@@ -190,22 +195,6 @@ func (s states) replayEvents(ctx context.Context, from cluster.ReplayOptions) (a
 	}
 	return all, nil
 }
-
-// lastNodeError is an error over the files of a node that is perhaps the last: to empty
-// its data directory is no remedy then.
-type lastNodeError struct{ error }
-
-// Error implements error.
-func (e lastNodeError) Error() string {
-	return strings.NewReplacer(
-		"let this node join again with an empty data directory", "recover another remaining node, or restore a backup",
-		"empty the data directory and let the node join again", "recover another remaining node, or restore a backup",
-		"restore it or empty the data directory", "restore it, recover another remaining node, or restore a backup",
-	).Replace(e.error.Error())
-}
-
-// Unwrap gives the error as it was.
-func (e lastNodeError) Unwrap() error { return e.error }
 
 // checkPeerAddress refuses what other nodes cannot dial.
 func checkPeerAddress(addr string) error {

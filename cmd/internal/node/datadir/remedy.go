@@ -43,7 +43,7 @@ type backupError struct{ error }
 
 // Error implements error.
 func (e backupError) Error() string {
-	return strings.ReplaceAll(e.error.Error(), "let this node join again with an empty data directory", "use another backup")
+	return reworded{e.error, datafile.AdviceDamaged, "use another backup"}.Error()
 }
 
 // Unwrap gives the error as it was.

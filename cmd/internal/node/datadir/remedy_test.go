@@ -25,7 +25,7 @@ func TestWithRemedy(t *testing.T) {
 		syscall.EACCES: "must own --data-dir /d",
 	} {
 		err := WithRemedy(raftstore.Damaged("open", &os.PathError{Op: "write", Path: "/d/x", Err: cause}), "/d")
-		if !errors.Is(err, cause) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "empty data directory") {
+		if !errors.Is(err, cause) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "move the data directory aside") {
 			t.Errorf("%v: %v", cause, err)
 		}
 		quoted := fmt.Errorf("unable to store logs within log store, err: %q", "/d/x: "+cause.Error()) // raft.LogCache

@@ -16,6 +16,7 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/lifecycle"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/query"
+	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/seal"
 )
@@ -84,6 +85,8 @@ func (f *File) create(ctx context.Context, hasAccounts bool, o OpenOptions) erro
 	case founder && !hasAccounts:
 		_, err := seal.CreateRing(f.path)
 		return err
+	case !f.dev && !hasAccounts: // a copy would not help: it lacks the cluster's certificate too
+		return fmt.Errorf("%s %s does not exist, and this node has not joined a cluster: %s", f.label, f.path, datafile.AdviceJoin)
 	case !f.dev:
 		return fmt.Errorf("%s %s does not exist: copy it from another node of the cluster, which has it in its data directory or at --master-key-file", f.label, f.path)
 	}

@@ -71,7 +71,8 @@ func Prepare(ctx context.Context, c config.Config, log hclog.Logger) (config.Con
 	switch certified := !missing(c.OwnCertificate()); {
 	case certified && f.belongsToCluster():
 		if f.tokenOfOtherCluster() {
-			log.Warn("--join-token is ignored, because this node belongs to a different cluster: to move the node, start it with an empty data directory")
+			log.Warn("--join-token is ignored, because this node belongs to a different cluster: to move the node, stop it, move its data directory aside and start it with the token. " +
+				"Keep that directory: it may hold the only master key and data of its present cluster")
 		}
 	case !c.JoinToken.IsZero():
 		if err := f.enroll(ctx, log); err != nil {
@@ -83,7 +84,7 @@ func Prepare(ctx context.Context, c config.Config, log hclog.Logger) (config.Con
 			return c, fmt.Errorf("create the cluster's CA: %w", err)
 		}
 	default:
-		return c, errors.New("--auto-tls: this node has no certificate yet: create a token with \"belfry cluster token\" on a node of the cluster and start this one with --join-token; the first node of a new cluster needs --bootstrap")
+		return c, errors.New("--auto-tls: this node has no certificate yet: create a token with \"belfry cluster token\" on a node of the cluster and start this one with --join-token. " + datafile.AdviceNoCluster)
 	}
 	if !f.has(membersFile) {
 		return c, nil

@@ -176,7 +176,7 @@ func (f autoFiles) saveMasterKeys(text []byte) error {
 	}
 	for _, k := range ring.Keys() {
 		if !slices.Contains(own.Keys(), k) {
-			return fmt.Errorf("is valid, but the master key file %s does not match the cluster: move it away and restart the node, which then receives the cluster's keys", path)
+			return fmt.Errorf("is valid, but the master key file %s does not match the cluster: move it aside, keep it, and restart the node, which then receives the cluster's keys", path)
 		}
 	}
 	return nil
