@@ -292,12 +292,7 @@ func lastLine(log string) string {
 
 // saysWhatToDo reports whether a message leads the operator on.
 func saysWhatToDo(s string) bool {
-	for _, remedy := range []string{"empty data directory", "empty the data directory", "join again", "restore this node", "replace"} {
-		if strings.Contains(s, remedy) {
-			return true
-		}
-	}
-	return false
+	return strings.Contains(s, "move the data directory aside")
 }
 
 // beginWipe takes a node's disk away and has it join again as it is.

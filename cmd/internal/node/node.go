@@ -203,7 +203,7 @@ func (n *Node) Start(ctx context.Context) error {
 	if err := n.start(ctx); err != nil {
 		stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), n.cfg.DrainTimeout)
 		defer cancel()
-		return errors.Join(datadir.WithRemedy(err, n.cfg.DataDir), n.Stop(stopCtx))
+		return errors.Join(datadir.Advise(err, n.cfg), n.Stop(stopCtx))
 	}
 	return nil
 }
@@ -381,7 +381,7 @@ func (n *Node) run(name string, part func(context.Context) error) {
 		if err == nil {
 			err = errors.New("stopped unexpectedly")
 		}
-		n.fail(datadir.WithRemedy(fmt.Errorf("%s: %w", name, err), n.cfg.DataDir))
+		n.fail(datadir.Advise(fmt.Errorf("%s: %w", name, err), n.cfg))
 		select {
 		case n.done <- context.Cause(n.failure):
 		default: // the first one is the cause
