@@ -128,9 +128,7 @@ func TestDrill_lostFounderAlone(t *testing.T) {
 		}
 		ns[0].Start()
 	}
-	ns[0].ExitCode()
-	ns[0].Wipe()
-	ns[0].Start()
+	operator{t: t, running: ns[1]}.follow(ns[0], lastWords(t, ns[0], "there are two clusters"))
 	ns[2].Start()
 	s.Voters(ns...)
 	hook.Answer(http.StatusOK)

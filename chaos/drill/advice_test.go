@@ -1,0 +1,275 @@
+//go:build drill
+
+package drill
+
+import (
+	"encoding/json"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// The conditions in the advice on a damaged file.
+const (
+	ifOthers = "If the cluster has other nodes"
+	ifAlone  = "If this is the only node"
+)
+
+// step finds the commands to run and the flags to add in a message.
+var step = regexp.MustCompile(`run "([^"]+)"|with "(--[^"]+)"`)
+
+// lastWords waits for a node to fail, and returns its last message, which must have the text why.
+func lastWords(t *testing.T, n *Node, why string) string {
+	t.Helper()
+	code := n.ExitCode()
+	log := strings.TrimSpace(n.Log())
+	var last struct {
+		Message string `json:"@message"`
+	}
+	if err := json.Unmarshal([]byte(log[strings.LastIndexByte(log, '\n')+1:]), &last); err != nil || code == 0 || !strings.Contains(last.Message, why) {
+		t.Fatalf("%s ended with %d and not with %q: %v", n.Name, code, why, err)
+	}
+	t.Logf("%s says: %s", n.Name, last.Message)
+	return last.Message
+}
+
+// operator does what a message says and nothing else.
+type operator struct {
+	t       *testing.T
+	running *Node  // another member; nil: there is none
+	backup  string // a file
+}
+
+// follow pastes the commands of the advice into a shell, adds its flags to those that
+// the node has, and starts the node.
+func (o operator) follow(n *Node, advice string) {
+	o.t.Helper()
+	at := o.running
+	advice, alone, _ := strings.Cut(advice, ifAlone)
+	if at == nil {
+		always, _, _ := strings.Cut(advice, ifOthers)
+		at, advice = n, always+alone
+	}
+	printed := ""
+	for _, m := range step.FindAllStringSubmatch(advice, -1) {
+		fill := strings.NewReplacer("BACKUP", o.backup, "ADDRESS", at.Peer, "TOKEN", printed)
+		if m[1] != "" {
+			printed = o.shell(at, fill.Replace(m[1]))
+		}
+		n.Flags = append(n.Flags, strings.Fields(fill.Replace(m[2]))...)
+	}
+	if kept, err := filepath.Glob(n.Dir + ".aside-*/config.db"); err != nil || len(kept) == 0 {
+		o.t.Fatalf("the old data of %s is not kept: %v", n.Name, err)
+	}
+	n.Start()
+}
+
+// shell runs a command line against a node, and returns its standard output.
+func (o operator) shell(at *Node, line string) string {
+	o.t.Helper()
+	cmd := exec.CommandContext(o.t.Context(), "sh", "-c", `belfry() { "$0" "$@"; }; `+line, Binary(o.t))
+	cmd.Env = append(os.Environ(), "BELFRY_API_KEY="+AdminKey, "BELFRY_URL="+at.URL())
+	cmd.Stderr = o.t.Output()
+	out, err := cmd.Output()
+	if err != nil {
+		o.t.Fatalf("%s: %v", line, err)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+// productionNode makes a node without --dev, in a directory whose name a shell would split.
+func productionNode(s *Site, name string, flags ...string) *Node {
+	n := s.Node(name)
+	n.Dir += "'s data"
+	n.Flags = append([]string{"--egress-allow", "127.0.0.0/8", "--shutdown-delay", "0s"}, flags...)
+	return n
+}
+
+// tokenCluster starts three nodes with --auto-tls.
+func tokenCluster(t *testing.T, s *Site) []*Node {
+	t.Helper()
+	ns := []*Node{productionNode(s, "n1", "--bootstrap", "--auto-tls")}
+	ns[0].Start()
+	ns[0].Ready()
+	for _, name := range []string{"n2", "n3"} {
+		n := productionNode(s, name, "--join-token", operator{t: t}.shell(ns[0], "belfry cluster token"))
+		n.Start()
+		ns = append(ns, n)
+	}
+	s.Voters(ns...)
+	return ns
+}
+
+// damage cuts a file of a node short, and returns what the node says at its next start.
+func damage(t *testing.T, n *Node, file string) string {
+	t.Helper()
+	n.Stop()
+	if err := os.Truncate(filepath.Join(n.Dir, file), 10); err != nil {
+		t.Fatal(err)
+	}
+	n.Start()
+	return lastWords(t, n, file)
+}
+
+// TestDrill_adviceAlone: the only node has a damaged file. Its advice brings back the
+// configuration, the secrets, and the pending events if the backup has them.
+func TestDrill_adviceAlone(t *testing.T) {
+	for name, c := range map[string]struct {
+		file          string
+		keys          string // from the data directory; empty: --auto-tls
+		moves, events bool
+	}{
+		"auto-tls":                 {file: "outbox.db"},
+		"auto-tls at new address":  {file: "config.db", moves: true, events: true},
+		"own key":                  {file: "incarnation", keys: "../own.keys", events: true},
+		"key in it at new address": {file: "raft/config/raft.db", keys: "etc/own.keys", moves: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := New(t)
+			n := productionNode(s, "n1", "--bootstrap")
+			mode := "--auto-tls"
+			if c.keys != "" {
+				keys := filepath.Join(n.Dir, c.keys)
+				if err := os.MkdirAll(filepath.Dir(keys), 0o700); err != nil {
+					t.Fatal(err)
+				}
+				mustCommand(t, n, "keys", "create", "--out", keys)
+				mode = "--master-key-file=" + keys
+			}
+			n.Flags = append(n.Flags, mode)
+			n.Start()
+			n.Ready()
+			if c.keys == "" {
+				n.Flags = n.Flags[:len(n.Flags)-2] // later starts need neither
+			}
+			hook, _ := signed(t, s, "reports")
+			down := s.Webhook()
+			down.Answer(http.StatusServiceUnavailable)
+			s.Subscribe("pending", down.URL())
+			pending := s.Load("pending", n)
+			s.Wait("events are pending", func() bool { return pending.Accepted() > 5 })
+			pending.Pause()
+			o := operator{t: t, backup: filepath.Join(s.Dir(), "one.backup")}
+			save := []string{"backup", "save", "--out", o.backup}
+			if c.events {
+				save = append(save, "--events")
+			}
+			mustCommand(t, n, save...)
+			if c.moves {
+				n.Peer = s.Address()
+			}
+
+			o.follow(n, damage(t, n, c.file))
+			s.Voters(n)
+			if down.Answer(http.StatusOK); c.events {
+				pending.Settled(down)
+			}
+			load := s.Load("reports", n)
+			s.Wait("events are accepted", func() bool { return load.Accepted() > 5 })
+			load.Settled(hook)
+		})
+	}
+}
+
+// TestDrill_adviceAmongThree: the node that has --bootstrap is damaged, at its old address and at
+// one where no member looks for it. Then another is removed, and the last is left by a recovery.
+func TestDrill_adviceAmongThree(t *testing.T) {
+	for name, start := range map[string]func(*testing.T, *Site) []*Node{
+		"auto-tls": tokenCluster,
+		"own certificates": func(t *testing.T, s *Site) []*Node {
+			t.Helper()
+			ns, _ := secureCluster(s, newSigner(t, "ca"))
+			return ns
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := New(t)
+			ns := start(t, s)
+			hook, _ := signed(t, s, "reports")
+			load := s.Load("reports", ns...)
+			o, flags := operator{t: t, running: ns[2]}, ns[0].Flags
+			for _, peer := range []string{ns[0].Peer, s.Address()} {
+				ns[0].Peer, ns[0].Flags = peer, flags
+				o.follow(ns[0], damage(t, ns[0], "outbox.db"))
+				s.Voters(ns...)
+			}
+
+			s.Wait("n2 is removed", func() bool { return s.Client(ns[2]).RemoveNode(t.Context(), "n2") == nil || !ns[1].Alive() })
+			o.follow(ns[1], lastWords(t, ns[1], "was removed"))
+			s.Voters(ns...)
+			load.Settled(hook)
+
+			for _, n := range ns {
+				n.Kill()
+			}
+			recoverNode(t, ns[0])
+			ns[0].Start()
+			ns[0].Ready()
+			ns[2].Start()
+			o.running = ns[0]
+			o.follow(ns[2], lastWords(t, ns[2], "which the recovery replaced"))
+			s.Voters(ns[0], ns[2])
+		})
+	}
+}
+
+// TestDrill_adviceLostDisk: with --auto-tls, --bootstrap and --join, a node comes back without its
+// disk at a new address. Taking the members out of --join would create a second cluster.
+func TestDrill_adviceLostDisk(t *testing.T) {
+	s := New(t)
+	ns := tokenCluster(t, s)
+	hook, _ := signed(t, s, "reports")
+	load := s.Load("reports", ns...)
+	token := regexp.MustCompile(`with (--join-token) and a token from \\"([^\\]+)`)
+	n, flags := ns[0], ns[0].Flags
+	for _, join := range []string{"SELF," + ns[1].Peer, ns[1].Peer + ",SELF"} {
+		n.Kill()
+		n.Wipe()
+		n.Peer = s.Address()
+		n.Flags = append([]string{"--join", strings.Replace(join, "SELF", n.Peer, 1)}, flags...)
+		from := len(n.Log())
+		n.Start()
+		var m []string
+		s.Wait("the log names the token", func() bool {
+			m = token.FindStringSubmatch(n.Log()[from:])
+			return m != nil
+		})
+		n.Kill()
+		s.Wait("the others have a leader", func() bool { _, err := s.Client(ns[1]).Nodes(t.Context()); return err == nil })
+		n.Flags = append(n.Flags, m[1], operator{t: t}.shell(ns[1], m[2]))
+		n.Start()
+		s.Voters(ns...)
+	}
+	load.Settled(hook)
+}
+
+// TestDrill_adviceAllMoved: with --auto-tls too, --join finds members that all have new addresses.
+func TestDrill_adviceAllMoved(t *testing.T) {
+	s := New(t)
+	ns := tokenCluster(t, s)
+	hook, _ := signed(t, s, "reports")
+	load := s.Load("reports", ns...)
+	for _, n := range ns {
+		n.Kill()
+	}
+	for _, n := range ns {
+		n.Peer = s.Address()
+		n.Start()
+	}
+	const advice = "start this one with --join and the peer address of a running one"
+	s.Wait("the logs say what to do", func() bool {
+		return strings.Contains(ns[0].Log(), advice) && strings.Contains(ns[1].Log(), advice)
+	})
+	for _, n := range ns[:2] {
+		n.Kill()
+		n.Flags = append(n.Flags, "--join", ns[2].Peer)
+		n.Start()
+	}
+	s.Voters(ns...)
+	s.Wait("events are accepted", func() bool { return load.Accepted() > 5 })
+	load.Settled(hook)
+}
