@@ -107,8 +107,8 @@ func copiesCommand(o *Options, r *remote) *cobra.Command {
 	var wait time.Duration
 	cmd := &cobra.Command{
 		Use: "copies", Short: "Check that all history is on two nodes",
-		Long: "Succeeds if any one node can be replaced without losing history. Run it before you empty a node's\n" +
-			"data directory, and between replacements.",
+		Long: "Succeeds if any one node can be replaced without losing history. Run it before you move a node's\n" +
+			"data directory aside, and between replacements.",
 		Example: "  belfry cluster copies --wait 30m && ./replace.sh n2",
 		Args:    noCommand,
 		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {

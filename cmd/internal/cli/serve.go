@@ -126,7 +126,8 @@ func checkFirstStart(cfg config.Config) error {
 		return usage("--data-dir: %w", err)
 	}
 	if len(entries) == 0 {
-		return usage("--data-dir %s is empty, so this is a first start: add --bootstrap for the first node of a new cluster, or --join-token TOKEN or --join HOST:PORT to join an existing one", cfg.DataDir)
+		return usage("--data-dir %s is empty, so this is a first start: to join a cluster, add --join-token with a token from \"belfry cluster token\" or, without --auto-tls, --join HOST:PORT. "+
+			"If all nodes have lost their data, use \"belfry backup restore\" with the old master key file. Add --bootstrap only for the first node of a new cluster", cfg.DataDir)
 	}
 	return nil
 }

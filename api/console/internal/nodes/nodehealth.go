@@ -267,7 +267,7 @@ func (g *digestGroup) compare(ds []client.Digest) {
 	}
 	switch {
 	case differ > 0:
-		g.Tone, g.Result = "bad", "Nodes at the same index have different states. One is corrupted. Stop the node that differs from the majority, then rejoin it with an empty data directory."
+		g.Tone, g.Result = "bad", "Nodes at the same index have different states. One is corrupted. Stop the node that differs from the majority, move its data directory aside, and start it with a new join token or, without --auto-tls, with --join."
 	case equal > 0 && alone == 0 && len(g.Unreachable) == 0 && equal == len(ds):
 		g.Tone, g.Result = "ok", "All nodes have the same state."
 	case equal > 0:
