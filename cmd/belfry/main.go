@@ -55,9 +55,14 @@ func run() int {
 		ConfigDir:           configDir(),
 		Fast:                asked.fast,
 		OwnLog:              func() (io.Writer, error) { return catchStderr() },
+		SurviveClosedPipes:  surviveClosedPipes,
 		Reloads:             asked.reload,
 	}, os.Args[1:])
 }
+
+// surviveClosedPipes makes a write to a closed standard output or error fail, instead of ending
+// the process. Child processes would inherit signal.Ignore.
+func surviveClosedPipes() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) }
 
 // configDir is where the user's contexts are; empty: the system names no place.
 func configDir() string {
@@ -69,7 +74,7 @@ func configDir() string {
 }
 
 func newNode(o cli.NodeOptions) (cli.Node, error) {
-	n, err := node.New(node.Options{Config: o.Config, Logger: o.Logger, Version: o.Version})
+	n, err := node.New(node.Options{Config: o.Config, Logger: o.Logger, Version: o.Version, DroppedLogLines: o.DroppedLogLines})
 	if err != nil {
 		return nil, err // a nil *node.Node in a cli.Node would not be nil
 	}

@@ -63,6 +63,8 @@ type NodeOptions struct {
 	Config  config.Config
 	Logger  hclog.Logger
 	Version string
+	// DroppedLogLines returns how many lines of Logger have not reached the reader.
+	DroppedLogLines func() int
 }
 
 // Options says what the commands work with. NewNode, CheckBackup, Restore,
@@ -108,14 +110,16 @@ type Options struct {
 	// for the log, and sees to it that all else that the process writes to its
 	// standard error becomes JSON too.
 	OwnLog func() (io.Writer, error)
+	// SurviveClosedPipes, when set, is called once by a command that must go on when the reader
+	// of its output is gone.
+	SurviveClosedPipes func()
 	// Launch starts the nodes of a demo. nil: processes of this binary.
 	Launch demo.Launcher
 
-	shown   bool         // progress is on the terminal
-	logs    bool         // a node has its log
-	jsonLog hclog.Logger // if that is JSON
-	forLog  []string     // warnings that wait for the log
-	query   hint.Query   // what the command has asked a node
+	shown  bool        // progress is on the terminal
+	output *nodeOutput // nil: no node has a log
+	forLog []string    // warnings that wait for the log
+	query  hint.Query  // what the command has asked a node
 }
 
 func (o *Options) fill() {
@@ -151,6 +155,9 @@ func Run(ctx context.Context, o Options, args []string) int {
 	root := command(&o)
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)
+	if o.output != nil {
+		defer o.output.flush(ctx, o.Fast)
+	}
 	err = o.explain(cmd, withFields(trustRemedy(urlRemedy(cmd, err))))
 	if err == nil {
 		return ExitOK

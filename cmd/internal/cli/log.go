@@ -1,12 +1,24 @@
 package cli
 
 import (
+	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"os"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
+
+	"example.com/belfry/cmd/internal/cli/internal/logqueue"
+)
+
+const (
+	// flushTimeout is how long a node that has stopped waits for the readers of its output.
+	flushTimeout = 5 * time.Second
+	// briefFlush is the wait when there is no time: enough for a reader that reads.
+	briefFlush = 500 * time.Millisecond
 )
 
 // terminal reports whether standard error is one.
@@ -26,47 +38,129 @@ func (o *Options) isJSON(format string) bool {
 	return format == "json" || format != "text" && !o.terminal()
 }
 
-// openLog makes the logger of a node.
-func (o *Options) openLog(level, format string) hclog.Logger {
-	lo := &hclog.LoggerOptions{Name: "belfry", Level: hclog.LevelFromString(level), Output: o.Stderr}
-	if !o.isJSON(format) {
-		if o.terminal() {
-			lo.Color = hclog.AutoColor
-		}
-		return hclog.New(lo)
-	}
-	lo.JSONFormat = true
-	var failed error
-	if o.OwnLog != nil {
-		own, err := o.OwnLog()
-		if failed = err; err == nil {
-			lo.Output = own
-		}
-	}
-	o.jsonLog = hclog.New(lo)
-	if failed != nil {
-		o.jsonLog.Warn("other output on standard error, such as a crash report, will not be JSON", "error", failed)
-	}
-	return o.jsonLog
+// nodeOutput is all that a node writes. The node never waits for a reader while it runs.
+type nodeOutput struct {
+	log   hclog.Logger
+	queue *logqueue.Queue
+	json  bool
+	// printed is closed when standard output has taken the announcement; nil: there is none.
+	printed       chan struct{}
+	hasKey, fatal bool // the announcement has the first admin key; the log ends with an error
 }
 
-// lastLine says why a command has failed: in text, or in the log if that is JSON.
+// terminalQueue lets hclog see the terminal behind a queue, for colors.
+type terminalQueue struct {
+	io.Writer
+	file *os.File
+}
+
+// Fd returns the terminal's descriptor.
+func (t terminalQueue) Fd() uintptr { return t.file.Fd() }
+
+// openOutput makes the output of a node.
+func (o *Options) openOutput(level, format string) *nodeOutput {
+	if o.SurviveClosedPipes != nil {
+		o.SurviveClosedPipes()
+	}
+	out, to := &nodeOutput{json: o.isJSON(format)}, o.Stderr
+	var failed error
+	if out.json && o.OwnLog != nil {
+		own, err := o.OwnLog()
+		if failed = err; err == nil {
+			to = own
+		}
+	}
+	out.queue = logqueue.New(logqueue.Options{Out: to, Notice: func(lines int, since time.Time) []byte {
+		return logLine(out.json, hclog.Warn, "log lines were dropped because standard error did not take them; check the program or disk that receives the log",
+			"lines", lines, "since", since.UTC().Format(time.RFC3339))
+	}})
+	lo := &hclog.LoggerOptions{Name: "belfry", Level: hclog.LevelFromString(level), Output: out.queue, JSONFormat: out.json}
+	if f, ok := to.(*os.File); ok && !out.json && isTerminal(f) {
+		lo.Color, lo.Output = hclog.AutoColor, terminalQueue{out.queue, f}
+	}
+	out.log = hclog.New(lo)
+	if failed != nil {
+		out.log.Warn("other output on standard error, such as a crash report, will not be JSON", "error", failed)
+	}
+	return out
+}
+
+// logLine formats a line that is written whatever --log-level says.
+func logLine(json bool, level hclog.Level, msg string, args ...any) []byte {
+	var line bytes.Buffer
+	hclog.New(&hclog.LoggerOptions{Name: "belfry", Output: &line, JSONFormat: json}).Log(level, msg, args...)
+	return line.Bytes()
+}
+
+// announce writes text to standard output in the background. It is called once.
+func (out *nodeOutput) announce(stdout io.Writer, text string, hasKey bool) {
+	out.printed, out.hasKey = make(chan struct{}), hasKey
+	go func() {
+		defer close(out.printed)
+		select { // on a terminal, the log of the start comes first
+		case <-out.queue.Empty():
+		case <-time.After(briefFlush):
+		}
+		if _, err := io.WriteString(stdout, text); err != nil && hasKey {
+			out.queue.Keep(logLine(out.json, hclog.Error, "cannot print the first admin key; get another with \"belfry keys recover-admin\"", "error", err))
+		}
+	}()
+}
+
+// flush waits for the readers before the process exits. ctx and fast are the two signals.
+//
+// INV cli-last-words: no timeout drops the first admin key, or the error of a node that has
+// ended by itself. Only a signal does.
+func (out *nodeOutput) flush(ctx context.Context, fast <-chan struct{}) {
+	if out.hasKey {
+		await(out.printed, fast)
+	}
+	if out.fatal {
+		await(out.queue.Empty(), ctx.Done())
+	}
+	limit, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTimeout)
+	defer cancel()
+	go func() {
+		await(fast, limit.Done())
+		time.AfterFunc(briefFlush, cancel)
+	}()
+	if out.printed != nil {
+		await(out.printed, limit.Done())
+	}
+	await(out.queue.Empty(), limit.Done())
+}
+
+// await returns when one of the channels is closed.
+func await(a, b <-chan struct{}) {
+	select {
+	case <-a:
+	case <-b:
+	}
+}
+
+// lastLine says why a command has failed: in text, or in JSON if the log is.
 func (o *Options) lastLine(cmd *cobra.Command, err error) {
-	line := oneLine(err.Error())
-	if !o.logs && cmd.Name() == serveName {
+	if o.output != nil {
+		o.output.queue.Keep(errorLine(o.output.json, err))
+		o.output.fatal = true
+		return
+	}
+	format := "text"
+	if cmd.Name() == serveName {
 		// It did not come to a log, because of its settings. Flag and variable tell
 		// what was wanted.
-		format := o.getenv("BELFRY_LOG_FORMAT")
+		format = o.getenv("BELFRY_LOG_FORMAT")
 		if f := cmd.Flags().Lookup("log-format"); f.Changed {
 			format = f.Value.String()
 		}
-		if o.isJSON(format) {
-			o.jsonLog = hclog.New(&hclog.LoggerOptions{Name: "belfry", Output: o.Stderr, JSONFormat: true})
-		}
 	}
-	if o.jsonLog != nil {
-		o.jsonLog.Error(line)
-		return
+	_, _ = o.Stderr.Write(errorLine(o.isJSON(format), err)) // the exit code still tells
+}
+
+func errorLine(json bool, err error) []byte {
+	line := oneLine(err.Error())
+	if json {
+		return logLine(true, hclog.Error, line)
 	}
-	fmt.Fprintln(o.Stderr, "belfry: "+harmless(line))
+	return fmt.Appendln(nil, "belfry: "+harmless(line))
 }

@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 
@@ -67,8 +68,8 @@ func serve(ctx context.Context, o *Options, l *config.Loader, loaded config.Load
 	if err := checkFirstStart(cfg); err != nil {
 		return err
 	}
-	log := o.openLog(cfg.LogLevel, cfg.LogFormat)
-	o.logs = true
+	o.output = o.openOutput(cfg.LogLevel, cfg.LogFormat)
+	log := o.output.log
 	defer stdlog.Take(log)()
 	for _, w := range append(o.forLog, loaded.Warnings...) {
 		log.Warn(w)
@@ -76,7 +77,7 @@ func serve(ctx context.Context, o *Options, l *config.Loader, loaded config.Load
 	manager := newSupervisor(o, log)
 	defer manager.close()
 	manager.tell("STATUS=starting")
-	n, err := o.NewNode(NodeOptions{Config: cfg, Logger: log, Version: o.Version})
+	n, err := o.NewNode(NodeOptions{Config: cfg, Logger: log, Version: o.Version, DroppedLogLines: o.output.queue.Dropped})
 	if err != nil {
 		return err
 	}
@@ -179,19 +180,22 @@ func announce(o *Options, cfg config.Config, n Node) {
 	if cfg.APITLSCert != "" || cfg.APITLS == "auto" {
 		scheme = "https"
 	}
-	fmt.Fprintf(o.Stdout, "belfry %s: node %s is serving\n", o.Version, cfg.NodeID)
-	fmt.Fprintf(o.Stdout, "  API    %s://%s\n", scheme, n.APIAddr())
-	fmt.Fprintf(o.Stdout, "  peers  %s\n", n.PeerAddr())
+	var text strings.Builder
+	fmt.Fprintf(&text, "belfry %s: node %s is serving\n", o.Version, cfg.NodeID)
+	fmt.Fprintf(&text, "  API    %s://%s\n", scheme, n.APIAddr())
+	fmt.Fprintf(&text, "  peers  %s\n", n.PeerAddr())
 	if a := n.AdminAddr(); a != "" {
-		fmt.Fprintf(o.Stdout, "  admin  http://%s\n", a)
+		fmt.Fprintf(&text, "  admin  http://%s\n", a)
 	}
-	if key, made := n.BootstrapKey(); made {
-		fmt.Fprintf(o.Stdout, "\nFirst admin key of account \"default\". Save it now, it will not be shown again:\n  %s\n", key)
+	key, made := n.BootstrapKey()
+	if made {
+		fmt.Fprintf(&text, "\nFirst admin key of account \"default\". Save it now, it will not be shown again:\n  %s\n", key)
 		if cfg.AutoTLS {
 			file := cmp.Or(cfg.MasterKeyFile, filepath.Join(cfg.DataDir, "master.keys"))
-			fmt.Fprintf(o.Stdout, "\nThe master key is in %s. Keep a copy separate from the backups: without it no stored secret can be read.\n", file)
+			fmt.Fprintf(&text, "\nThe master key is in %s. Keep a copy separate from the backups: without it no stored secret can be read.\n", file)
 		}
 	}
+	o.output.announce(o.Stdout, text.String(), made)
 }
 
 // explain turns a taken port into the flag that has to change.

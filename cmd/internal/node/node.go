@@ -60,6 +60,8 @@ type Options struct {
 	Config  config.Config
 	Logger  hclog.Logger
 	Version string
+	// DroppedLogLines returns how many lines of Logger have not reached the reader. nil: it drops none.
+	DroppedLogLines func() int
 	// FounderWait is that of cluster.Options.
 	FounderWait time.Duration
 }
@@ -154,7 +156,12 @@ func New(o Options) (*Node, error) {
 		ConstLabels: prometheus.Labels{"version": o.Version, "goversion": runtime.Version()},
 	})
 	info.Set(1)
-	reg.MustRegister(info)
+	if o.DroppedLogLines == nil {
+		o.DroppedLogLines = func() int { return 0 }
+	}
+	reg.MustRegister(info, prometheus.NewCounterFunc(prometheus.CounterOpts{
+		Name: "belfry_log_lines_dropped_total", Help: "Log lines that were dropped because standard error was not read or could not be written.",
+	}, func() float64 { return float64(o.DroppedLogLines()) }))
 	n := &Node{canAsk: make(chan struct{}), cfg: o.Config, log: o.Logger, version: o.Version, listen: o.FounderWait, reg: reg, done: make(chan error, 1)}
 	n.machine = machine{listen: preflight.Listen, openCluster: cluster.Open}
 	n.failure, n.fail = context.WithCancelCause(context.Background())
