@@ -13,6 +13,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// tellTimeout is how long a message may wait for a service manager that does not read.
+const tellTimeout = 5 * time.Second
+
 // Lively is a Node that can tell a fault from a trouble.
 type Lively interface {
 	// Alive returns nil while the node works, be it slow or without a quorum. It
@@ -28,10 +31,12 @@ type supervisor struct {
 	log  hclog.Logger
 	// every is how often the watchdog wants a sign of life; 0: never.
 	every time.Duration
+	// timeout bounds one message.
+	timeout time.Duration
 }
 
 func newSupervisor(o *Options, log hclog.Logger) *supervisor {
-	s := &supervisor{log: log}
+	s := &supervisor{log: log, timeout: tellTimeout}
 	path := o.getenv("NOTIFY_SOCKET")
 	if path == "" {
 		return s
@@ -61,6 +66,7 @@ func (s *supervisor) tell(lines ...string) {
 	if s.conn == nil {
 		return
 	}
+	_ = s.conn.SetWriteDeadline(time.Now().Add(s.timeout)) // if it is closed, Write says so
 	if _, err := s.conn.Write([]byte(strings.Join(lines, "\n"))); err != nil {
 		s.log.Debug("the service manager does not listen", "error", err)
 	}

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 // livelyNode may hang.
@@ -106,5 +108,22 @@ func TestServe_notifies(t *testing.T) {
 		if c := <-code; c != ExitOK {
 			t.Errorf("%s: exit %d", name, c)
 		}
+	}
+}
+
+// A service manager that does not read holds up no message for longer than the timeout.
+func TestSupervisor_notRead(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "s")
+	messages(t, path)
+	var log lockedBuffer
+	s := newSupervisor(&Options{Environ: []string{"NOTIFY_SOCKET=" + path}}, hclog.New(&hclog.LoggerOptions{Output: &log, Level: hclog.Debug}))
+	defer s.close()
+	s.timeout = 10 * time.Millisecond
+	for i := 0; i < 100_000 && log.String() == ""; i++ {
+		s.tell("WATCHDOG=1")
+	}
+	if !strings.Contains(log.String(), "does not listen") {
+		t.Errorf("the log: %q", log.String())
 	}
 }
