@@ -8,6 +8,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"example.com/belfry/fsm/model"
 )
 
 // checkTimeout bounds the readiness checks of one request together.
@@ -27,6 +31,30 @@ func (h *healthHandler) routes() []route {
 		{method: http.MethodGet, path: "/livez", scope: scopePublic, quiet: true, handle: h.livez},
 		{method: http.MethodGet, path: "/readyz", scope: scopePublic, quiet: true, handle: h.readyz},
 	}
+}
+
+// StartingServer returns an http.Server like [Server.HTTPServer], for a node that cannot call [New]
+// yet. GET /livez succeeds, GET /readyz fails with the error of reason, and all other requests
+// get 503 with Retry-After.
+func StartingServer(nodeID string, limits Limits, log hclog.Logger, reason func(context.Context) error) *http.Server {
+	limits.fill()
+	s := &Server{o: Options{Limits: limits}, log: log.Named("api")}
+	probes := &healthHandler{checks: []Check{{Name: "start", Run: reason}}, draining: &s.draining}
+	server := s.HTTPServer("")
+	server.Handler = http.HandlerFunc(func(w http.ResponseWriter, hr *http.Request) {
+		r := &request{s: s, http: hr, w: &responseWriter{ResponseWriter: w}, id: requestID(hr), query: hr.URL.Query()}
+		setCommonHeaders(w.Header(), r.id, nodeID)
+		var err error = model.Errorf(model.CodeUnavailable, "this node is still starting, and /readyz says why; try again, or use another node")
+		for _, probe := range probes.routes() {
+			if hr.URL.Path == probe.path && (hr.Method == http.MethodGet || hr.Method == http.MethodHead) {
+				err = probe.handle(r)
+			}
+		}
+		if err != nil {
+			r.fail(err)
+		}
+	})
+	return server
 }
 
 // SetDraining makes GET /readyz fail, so that load balancers send no more

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/hashicorp/go-hclog"
 )
 
 // The page lists what fails, with ?verbose what does not, and the same as JSON
@@ -165,5 +167,33 @@ func TestReady_balancer(t *testing.T) {
 	h.must(t, "GET", "/readyz", "", "", 200)
 	if got, want := h.must(t, "GET", "/readyz?balancer", "", "", 503), "[-]room failed: nearly full\nfailed\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestStartingServer(t *testing.T) {
+	t.Parallel()
+	server := StartingServer("n1", Limits{IdleTimeout: time.Hour}, hclog.NewNullLogger(), func(context.Context) error { return errors.New("it waits") })
+	if server.IdleTimeout != time.Hour || server.ReadHeaderTimeout == 0 {
+		t.Errorf("timeouts: idle %s, header %s", server.IdleTimeout, server.ReadHeaderTimeout)
+	}
+	for _, tt := range []struct {
+		method, path, accept string
+		status               int
+		body                 string
+	}{
+		{"GET", "/livez", "", 200, "ok\n"},
+		{"HEAD", "/livez", "", 200, ""},
+		{"GET", "/readyz", "", 503, "[-]start failed: it waits\nfailed\n"},
+		{"GET", "/readyz", typeJSON, 503, `{"name":"start","ok":false,"error":"it waits"}`},
+		{"POST", "/events/1/events", "", 503, `"code":"unavailable"`},
+		{"GET", profiles, "", 503, `"serviceException"`},
+	} {
+		w, r := httptest.NewRecorder(), httptest.NewRequest(tt.method, tt.path, nil)
+		r.Header.Set("Accept", tt.accept)
+		server.Handler.ServeHTTP(w, r)
+		retry := w.Header().Get("Retry-After") != ""
+		if w.Code != tt.status || !strings.Contains(w.Body.String(), tt.body) || w.Header().Get(headerNode) != "n1" || retry != (tt.status == 503) {
+			t.Errorf("%s %s: %d %v %s", tt.method, tt.path, w.Code, w.Header(), w.Body)
+		}
 	}
 }

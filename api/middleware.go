@@ -35,10 +35,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	start := s.o.Now()
 	r := &request{s: s, http: hr, w: &responseWriter{ResponseWriter: w, head: hr.Method == http.MethodHead}, id: requestID(hr)}
 	r.caller.remote = s.o.TrustedProxies.Client(hr).Addr
-	h, values := w.Header(), []string{r.id, s.o.Cluster.NodeID(), "no-store", "nosniff"} // one allocation
-	for i, name := range [...]string{headerRequestID, headerNode, "Cache-Control", "X-Content-Type-Options"} {
-		h[name] = values[i : i+1 : i+1]
-	}
+	setCommonHeaders(w.Header(), r.id, s.o.Cluster.NodeID())
 	defer s.finish(r, start)
 	defer r.counted.done()
 	defer func() {
@@ -54,6 +51,14 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	}
 	if err := s.chain(r); err != nil {
 		r.fail(err)
+	}
+}
+
+// setCommonHeaders sets the headers that every response has.
+func setCommonHeaders(h http.Header, id, nodeID string) {
+	values := []string{id, nodeID, "no-store", "nosniff"} // one allocation
+	for i, name := range [...]string{headerRequestID, headerNode, "Cache-Control", "X-Content-Type-Options"} {
+		h[name] = values[i : i+1 : i+1]
 	}
 }
 
