@@ -121,10 +121,13 @@ type Node struct {
 	tail         *tail.Ring
 	tracer       tracer // nil: no traces
 
-	apiListener, adminListener net.Listener // adminListener is nil without --admin-addr
-	apiAddr, adminAddr         string
-	bootstrapKey               string
-	begun                      atomic.Bool // bootstrap is over
+	startup            lifecycle.Startup
+	apiTLS             nodetls.API
+	apiServer          *http.Server
+	adminListener      net.Listener // nil without --admin-addr
+	apiAddr, adminAddr string
+	bootstrapKey       string
+	begun              atomic.Bool // bootstrap is over
 }
 
 // machine is how a node reaches its network and its disks. The simulation has its own.
@@ -218,9 +221,16 @@ func (n *Node) Start(ctx context.Context) error {
 // The straight line below is long on purpose: it is the order in which a node
 // comes up, and splitting it would hide that order.
 func (n *Node) start(ctx context.Context) (err error) {
+	// If the address is taken, openCluster tries again and reports it. By then an earlier process
+	// has ended, or its lock on the data directory has given the better reason.
+	_ = n.openAPI(ctx)
+	if !n.cfg.JoinToken.IsZero() {
+		n.startup.Step("waiting for the cluster to accept its join token", nil)
+	}
 	if n.cfg, err = nodetls.Prepare(ctx, n.cfg, n.log); err != nil {
 		return err
 	}
+	n.startup.Step("reading its keys, certificates and data directory", nil)
 	keyFile, err := keyring.ReadFile(n.cfg)
 	if err != nil {
 		return err
@@ -262,6 +272,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	n.run("attempt log writer", n.attempts.Run)
 	n.run("writer of unmatched events", n.unmatched.Run)
 	n.run("retention times", n.retention().Run)
+	n.startup.Step("opening its Raft logs and contacting the other nodes", nil)
 	if err := datadir.Opened(n.cfg.DataDir, func() error { return n.openCluster(ctx) }); err != nil {
 		return err
 	}
@@ -270,9 +281,11 @@ func (n *Node) start(ctx context.Context) (err error) {
 	}
 	n.sizes = sizing.Choose(n.cfg.DeliverySlots, int64(n.cfg.MemoryBudget), n.log)
 	n.watchDisk()
+	n.startup.Step("waiting for the cluster, to create, fetch or check the master key", n.cluster.Ready)
 	if err := n.openKeys(ctx); err != nil {
 		return err
 	}
+	n.startup.Step("starting its deliveries", nil)
 	n.tracer = n.openTracer(ctx)
 	if err := n.openArchive(); err != nil {
 		return err
@@ -420,10 +433,15 @@ func (n *Node) serve(name string, srv *http.Server, accept func() error) {
 		<-ctx.Done() // accept returns at the beginning of Shutdown
 		return nil
 	})
-	n.closers.add(name+" requests", func(ctx context.Context) error {
+	n.closers.add(name+" requests", finishRequests(srv))
+}
+
+// finishRequests returns the closer of a server. It may run twice.
+func finishRequests(srv *http.Server) func(context.Context) error {
+	return func(ctx context.Context) error {
 		if err := srv.Shutdown(ctx); err != nil {
 			return errors.Join(err, srv.Close())
 		}
 		return nil
-	})
+	}
 }

@@ -43,12 +43,10 @@ func closeListener(l net.Listener) func(context.Context) error {
 // openCluster binds the API and admin addresses, which the other nodes are told
 // or no webhook may reach, and opens the raft groups and the peer port.
 func (n *Node) openCluster(ctx context.Context) error {
-	l, err := n.machine.listen(ctx, "--api-addr", n.cfg.APIAddr)
+	err := n.openAPI(ctx)
 	if err != nil {
 		return err
 	}
-	n.apiListener, n.apiAddr = l, l.Addr().String()
-	n.closers.add("API listener", closeListener(l))
 	if n.cfg.AdminAddr != "" {
 		if n.adminListener, err = n.machine.listen(ctx, "--admin-addr", n.cfg.AdminAddr); err != nil {
 			return err

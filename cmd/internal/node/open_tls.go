@@ -16,6 +16,7 @@ func (n *Node) openCertificates() (err error) {
 	}); err != nil {
 		return err
 	}
+	n.apiTLS.Use(n.certificates)
 	n.run("certificate expiry", n.certificates.Run)
 	return nil
 }

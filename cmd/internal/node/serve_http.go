@@ -48,6 +48,28 @@ type quotas struct {
 	*fsm.Writer
 }
 
+// openAPI binds the API's address, unless that is done, and answers probes there.
+func (n *Node) openAPI(ctx context.Context) error {
+	if n.apiServer != nil {
+		return nil
+	}
+	l, err := n.machine.listen(ctx, "--api-addr", n.cfg.APIAddr)
+	if err != nil {
+		return err
+	}
+	n.closers.add("API listener", closeListener(l))
+	server := api.StartingServer(n.cfg.NodeID, api.Limits{IdleTimeout: n.cfg.APIIdleTimeout}, n.log, n.startup.Reason)
+	server.Handler, server.TLSConfig = n.startup.Handler(server.Handler), n.apiTLS.ServerTLS(n.cfg)
+	n.apiServer, n.apiAddr = server, l.Addr().String()
+	n.serve("API", server, func() error {
+		if server.TLSConfig != nil {
+			return server.ServeTLS(l, "", "")
+		}
+		return server.Serve(l)
+	})
+	return nil
+}
+
 // serveHTTP starts the API and, where one is configured, the admin address.
 func (n *Node) serveHTTP() error {
 	n.intake = intake.New(intake.Options{Outcomes: n.dispatcher.Outcomes, Registerer: n.reg})
@@ -109,7 +131,7 @@ func (n *Node) serveHTTP() error {
 		Changes: wiredChanges(n.writer), SigningSecrets: wiredSigningSecrets(signingSecrets{n.writer, n.store, n.keys.Sealer()}),
 		Puller: tenant.Puller{Config: queries.Config, Next: n.servePulls()}, EventHealth: tenant.Health{Queries: queries, Recorder: n.stats},
 		Logger: n.log, Version: n.version, Now: n.cluster.Now, Tracer: n.tracer, Intake: n.intake,
-		Limits:         api.Limits{EventBytes: int(n.cfg.MaxEventBytes), EventBody: int64(n.cfg.MaxBodyBytes), BatchEvents: n.cfg.MaxBatchEvents, KeyRequests: n.cfg.KeyRequestRate, IdleTimeout: n.cfg.APIIdleTimeout},
+		Limits:         api.Limits{EventBytes: int(n.cfg.MaxEventBytes), EventBody: int64(n.cfg.MaxBodyBytes), BatchEvents: n.cfg.MaxBatchEvents, KeyRequests: n.cfg.KeyRequestRate},
 		TrustedProxies: proxies, Origins: n.cfg.CORSOrigin, Metrics: api.MetricsAccess(n.cfg.Metrics),
 		Finder: finder{n.store, queries}, AuditPeriods: n.store, Drops: tenant.Drops{Config: queries.Config, Outboxes: n.outboxes, Subscriptions: n.index}, Processors: n.processors, Memory: sizing.Memory(), FeatureLevel: n.levelInForce,
 		Catalogue: n.store.Catalogue, Channels: fsm.Channels{Writer: n.writer}, Defaults: fsm.Defaults{Writer: n.writer},
@@ -144,17 +166,12 @@ func (n *Node) serveHTTP() error {
 		return err
 	}
 	shutdown := &lifecycle.ShutdownDelay{Delay: n.cfg.ShutdownDelay, DrainTimeout: n.cfg.DrainTimeout}
-	server := srv.HTTPServer(n.apiAddr)
-	server.Handler, server.TLSConfig = shutdown.Handler(withConsole(srv, pages)), n.certificates.ServerTLS()
-	n.serve("API", server, func() error {
-		if server.TLSConfig != nil {
-			return server.ServeTLS(n.apiListener, "", "")
-		}
-		return server.Serve(n.apiListener)
-	})
-	n.watchdog.Add("the API", func(ctx context.Context) { lifecycle.ProbeAPI(ctx, server.Handler) })
+	handler := shutdown.Handler(withConsole(srv, pages))
+	n.watchdog.Add("the API", func(ctx context.Context) { lifecycle.ProbeAPI(ctx, handler) })
 	n.watchdog.Add("the cluster", func(context.Context) { n.cluster.Health() })
 	n.watchdog.Add("the dispatcher", func(ctx context.Context) { _, _ = n.dispatcher.Busy(ctx) })
+	n.startup.Finish(handler)
+	n.closers.add("API requests", finishRequests(n.apiServer)) // before the parts that they use
 	n.run("watchdog", n.watchdog.Run)
 	n.closers.add("readiness", func(ctx context.Context) error {
 		srv.SetDraining(true)

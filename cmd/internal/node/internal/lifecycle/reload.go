@@ -1,6 +1,6 @@
-// Package lifecycle provides the behaviour that a process manager expects of a node. [Reloader]
-// reloads changed files, [Watchdog] detects parts that hang, and [ShutdownDelay] keeps serving
-// for a while after a stop signal.
+// Package lifecycle provides the behaviour that a process manager expects of a node. [Startup]
+// answers probes during the start, [Reloader] reloads changed files, [Watchdog] detects parts
+// that hang, and [ShutdownDelay] keeps serving for a while after a stop signal.
 package lifecycle
 
 import (

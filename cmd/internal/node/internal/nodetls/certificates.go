@@ -204,18 +204,6 @@ func newProblems(old, next []api.CertificateHealth) error {
 	return errors.Join(errs...)
 }
 
-// ServerTLS returns the TLS configuration of the API, or nil for plaintext. Every
-// handshake uses the current certificate.
-func (c *Certificates) ServerTLS() *tls.Config {
-	if c.forAPI.Load() == nil {
-		return nil
-	}
-	return &tls.Config{
-		MinVersion:     tls.VersionTLS12,
-		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.forAPI.Load(), nil },
-	}
-}
-
 // WebhookCAs returns the CAs that verify webhooks: the system's and those in the file of
 // --webhook-ca. Without a file it returns nil, which means the system's alone.
 func WebhookCAs(file string) (*x509.CertPool, error) {

@@ -1,0 +1,53 @@
+package lifecycle
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync/atomic"
+)
+
+// Startup lets the API's address answer before the API exists. The zero value is ready for use.
+type Startup struct {
+	step atomic.Pointer[step]
+	api  atomic.Pointer[http.Handler]
+}
+
+type step struct {
+	doing string
+	why   func(context.Context) error
+}
+
+// Step notes what the node is doing. why may be nil; its error says what the step waits for.
+func (s *Startup) Step(doing string, why func(context.Context) error) {
+	s.step.Store(&step{doing, why})
+}
+
+// Reason returns why the node does not serve yet. It is never nil.
+func (s *Startup) Reason(ctx context.Context) error {
+	now := s.step.Load()
+	if now == nil {
+		return errors.New("the node is starting")
+	}
+	if now.why != nil {
+		if err := now.why(ctx); err != nil {
+			return fmt.Errorf("the node is %s: %w", now.doing, err)
+		}
+	}
+	return errors.New("the node is " + now.doing)
+}
+
+// Finish sends all further requests to api, also those on open connections.
+func (s *Startup) Finish(api http.Handler) { s.api.Store(&api) }
+
+// Handler returns a handler that is meanwhile until Finish is called.
+func (s *Startup) Handler(meanwhile http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		next := meanwhile
+		if api := s.api.Load(); api != nil {
+			next = *api
+		}
+		next.ServeHTTP(w, r)
+	})
+}
