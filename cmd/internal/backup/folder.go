@@ -8,9 +8,24 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"example.com/belfry/fsm/datafile"
 )
+
+// A folder counts as hanging after folderTimeout, plus the time to write at minFolderRate.
+const (
+	folderTimeout = time.Minute
+	minFolderRate = 128 << 10 // bytes a second
+)
+
+// OpenFolder is Open for a place of scheduled backups. It does not touch a local folder, which may hang.
+func OpenFolder(setting, location string) (*Place, error) {
+	if urlPattern.MatchString(location) {
+		return Open(setting, location)
+	}
+	return &Place{setting: setting, path: location, folder: true}, nil
+}
 
 // createTemp creates the temporary file of a backup in dir or, if that is empty, in the system's directory.
 func createTemp(dir, where string) (*os.File, error) {
@@ -76,10 +91,21 @@ func (p *Place) copyIn(r io.Reader, name string) (err error) {
 	return publish(f, where)
 }
 
-// abandonable returns when ctx ends, even if f hangs in a file system.
-func abandonable(ctx context.Context, f func() error) error {
+// abandonable runs f, which writes size bytes, and returns even if f hangs in a file system.
+// Only one f runs at a time, because each that hangs holds a thread.
+func (p *Place) abandonable(ctx context.Context, size int64, f func() error) error {
+	if !p.busy.CompareAndSwap(false, true) {
+		return errors.New("the file system has not responded since an earlier backup: check its mount")
+	}
+	limit := folderTimeout + time.Duration(size/minFolderRate)*time.Second
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("it took more than %s; check its mount", limit))
+	defer cancel()
 	done := make(chan error, 1)
-	go func() { done <- f() }()
+	go func() {
+		err := f()
+		p.busy.Store(false)
+		done <- err
+	}()
 	select {
 	case err := <-done:
 		return err
@@ -112,7 +138,7 @@ func (p *Place) Prune(ctx context.Context, latest string, keep int) error {
 	}
 	latest = filepath.Base(latest)
 	own, _ := parseName(latest)
-	return abandonable(ctx, func() (failed error) {
+	return p.abandonable(ctx, 0, func() (failed error) {
 		var whole, parts []string
 		for name, err := range p.files {
 			if err != nil {

@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"example.com/belfry/cmd/internal/bucket"
@@ -33,6 +34,7 @@ type Place struct {
 	path    string         // without the options of a URL
 	bucket  *bucket.Bucket // nil: path is local
 	folder  bool           // path holds backups with dated names
+	busy    atomic.Bool    // see abandonable
 }
 
 // Open returns the place at location, a path or an s3:// URL. It is a folder if it ends in a
@@ -124,7 +126,7 @@ func (p *Place) Save(ctx context.Context, from Source) (where string, err error)
 	case from.Scratch == "":
 		err = publish(f, where)
 	default:
-		err = abandonable(ctx, func() error { return p.copyIn(io.NewSectionReader(f, 0, info.Size()), name) })
+		err = p.abandonable(ctx, info.Size(), func() error { return p.copyIn(io.NewSectionReader(f, 0, info.Size()), name) })
 	}
 	return where, p.failed(where, err)
 }

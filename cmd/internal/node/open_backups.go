@@ -23,7 +23,7 @@ func (n *Node) openBackups() error {
 	if err := os.RemoveAll(scratch); err != nil || n.cfg.BackupTo == "" {
 		return err
 	}
-	place, err := backup.Open("--backup-to", n.cfg.BackupTo)
+	place, err := backup.OpenFolder("--backup-to", n.cfg.BackupTo)
 	if err != nil {
 		return err
 	}
