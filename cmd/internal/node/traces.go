@@ -31,6 +31,10 @@ func (n *Node) openTracer(ctx context.Context) tracer {
 		return nil
 	}
 	n.log.Info("exporting traces with OTLP", "protocol", protocol)
-	n.closers.add("traces", t.Close)
+	n.closers.add("traces", func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, n.cfg.DrainTimeout/sideShare)
+		defer cancel()
+		return t.Close(ctx)
+	})
 	return t
 }

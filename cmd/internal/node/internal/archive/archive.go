@@ -6,6 +6,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,7 +59,7 @@ type Sink interface {
 	Put(ctx context.Context, name string, body []byte) error
 }
 
-// Options says what an Archive is made of. All but Payloads are required.
+// Options says what an Archive is made of. All but Payloads and StopWithin are required.
 type Options struct {
 	NodeID string
 	// Path is the file in which the node notes how far it has come.
@@ -67,6 +68,8 @@ type Options struct {
 	Sink                Sink
 	// Payloads adds what an erasure removes: payloads, answers and searchable members.
 	Payloads bool
+	// StopWithin shortens the time for the last files at a stop.
+	StopWithin time.Duration
 	// Ready returns nil when the node knows of all erasures. It is asked only with Payloads.
 	Ready      func(context.Context) error
 	Caller     query.Caller
@@ -170,7 +173,7 @@ func (a *Archive) step(ctx context.Context, next time.Time) time.Time {
 
 // finish archives the last records and tells the holders of copies, who would else repeat them.
 func (a *Archive) finish(ctx context.Context) {
-	writing, cancel := context.WithTimeout(ctx, finishTimeout)
+	writing, cancel := context.WithTimeout(ctx, min(cmp.Or(a.o.StopWithin, finishTimeout), finishTimeout))
 	defer cancel()
 	for _, log := range a.logs {
 		_ = log.Flush() // the log reports its own errors, and what it has written is archived

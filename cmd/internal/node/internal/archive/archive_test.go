@@ -546,3 +546,22 @@ func TestLedger_merges(t *testing.T) {
 		}
 	}
 }
+
+// A sink that hangs leaves the rest of a short drain timeout to the other parts.
+func TestArchive_stopWithin(t *testing.T) {
+	t.Parallel()
+	for within, want := range map[time.Duration]time.Duration{time.Second: time.Second, time.Minute: finishTimeout} {
+		t.Run(within.String(), func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				n := w.add("n1", 0)
+				n.deliver("a")
+				w.bucket.set(hanging)
+				n.start().archive.o.StopWithin = within
+				begin := time.Now()
+				if n.stop(); time.Since(begin) != want {
+					w.t.Errorf("within %s: the stop took %s", within, time.Since(begin))
+				}
+			})
+		})
+	}
+}
