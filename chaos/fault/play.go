@@ -30,7 +30,7 @@ const (
 
 // Told is what there is to say of one fault.
 type Told struct {
-	ID   string `json:"id"` // N1 … N19
+	ID   string `json:"id"` // N1 … N20
 	Name string `json:"name"`
 	// Minority: the cluster must go on working, as far as this fault goes.
 	Minority bool `json:"minority"`

@@ -58,6 +58,8 @@ func processNemeses() []Nemesis {
 		stop("stop-leader", beginStop(theLeader)),
 		rolling,
 		{ID: "N15", Name: "transfer", Parts: Membership, Takes: none, Planned: true, Begin: beginTransfer},
+		// Only the network may fail with it: a node that ends by itself waits until its error is read.
+		{ID: "N20", Name: "log-stalls", Parts: Processes | Disks | Membership, Takes: none, Begin: beginLogStall},
 	}
 }
 
@@ -123,6 +125,29 @@ func beginBlips(_ context.Context, e Env) (Active, error) {
 		})
 	})
 	return Active{"pausing one node after the other", e.Cluster.IDs(), undone(func(context.Context) error { return stop() })}, nil
+}
+
+// answerWithin is how long a node may take for a request that needs no other node.
+const answerWithin = 10 * time.Second
+
+// beginLogStall stops reading the output of all nodes. It names no victims, so the checkers
+// expect the usual progress of every node.
+func beginLogStall(ctx context.Context, e Env) (Active, error) {
+	stalled, resume := context.WithCancel(ctx)
+	for _, n := range e.Cluster.Nodes() {
+		n.StallLog(stalled)
+	}
+	return Active{"nobody reads the logs", nil, func(ctx context.Context) (Aftermath, error) {
+		defer resume()
+		ctx, cancel := context.WithTimeout(ctx, answerWithin)
+		defer cancel()
+		for _, n := range e.Cluster.Nodes() {
+			if err := n.AnswersLogged(ctx); err != nil {
+				return Aftermath{Problem: fmt.Sprintf("%s does not answer while its log is not read: %v", n.ID(), err)}, nil
+			}
+		}
+		return Aftermath{}, nil
+	}}, nil
 }
 
 // stopWithin bounds a graceful stop: the default of --drain-timeout, and some.

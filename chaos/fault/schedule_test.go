@@ -195,7 +195,7 @@ func TestAll_names(t *testing.T) {
 		}
 		seen[x.Name] = true
 	}
-	for _, id := range []string{"N1", "N2", "N3", "N4", "N5", "N6", "N7", "N8", "N9", "N10", "N11", "N12", "N15", "N19"} {
+	for _, id := range []string{"N1", "N2", "N3", "N4", "N5", "N6", "N7", "N8", "N9", "N10", "N11", "N12", "N15", "N19", "N20"} {
 		if !slices.ContainsFunc(All(), func(x Nemesis) bool { return x.ID == id }) {
 			t.Errorf("no nemesis for %s", id)
 		}

@@ -19,7 +19,7 @@ const (
 type (
 	// Fault is what the nemesis does.
 	Fault struct {
-		Name  string   `json:"name"`            // "N1" … "N19"
+		Name  string   `json:"name"`            // "N1" … "N20"
 		Kind  string   `json:"kind"`            // in words, such as "kill leader"; failover times are told by it
 		Nodes []string `json:"nodes,omitempty"` // the victims; of a path that is cut both ends
 		// Minority: fewer than half of the voters are taken away, the rest can talk to

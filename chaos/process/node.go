@@ -35,6 +35,7 @@ type Node struct {
 // run is one life of the process.
 type run struct {
 	Program
+	log    *logPipe
 	asked  bool // its end was asked for
 	paused bool
 }
@@ -90,16 +91,15 @@ func (n *Node) Start() error {
 	if n.Alive() {
 		return fmt.Errorf("start %s: it is running", n.id)
 	}
-	out, err := os.OpenFile(n.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	out, err := openLogPipe(n.log)
 	if err != nil {
 		return fmt.Errorf("start %s: %w", n.id, err)
 	}
-	defer func() { _ = out.Close() }()             // the process has its own
 	cmd := exec.Command(n.c.o.Binary, n.args()...) //nolint:gosec,noctx // the binary under test; it ends with Kill or Close
 	cmd.Env = append(Environ(), "BELFRY_ADMIN_KEY="+n.c.o.AdminKey, "BELFRY_LOG_FORMAT=json")
 	cmd.Env = append(cmd.Env, n.c.o.Env...)
-	cmd.Stdout, cmd.Stderr = out, out
-	r := &run{Program: Program{cmd: cmd, done: make(chan struct{})}}
+	cmd.Stdout, cmd.Stderr = out.w, out.w
+	r := &run{Program: Program{cmd: cmd, done: make(chan struct{})}, log: out}
 	n.now.Lock() // the network asks for the pid as soon as it dials
 	defer n.now.Unlock()
 	start := cmd.Start
@@ -107,6 +107,7 @@ func (n *Node) Start() error {
 		start = func() error { return n.host.start(cmd) }
 	}
 	if err := start(); err != nil {
+		out.close()
 		return fmt.Errorf("start %s: %w", n.id, err)
 	}
 	n.run = r
@@ -151,6 +152,7 @@ func (n *Node) args() []string {
 // ended notes the end of one life.
 func (n *Node) ended(r *run, err error) {
 	_ = n.c.net.down(n) // its error is kept, see Net.close
+	r.log.close()
 	n.now.Lock()
 	asked := r.asked
 	n.now.Unlock()

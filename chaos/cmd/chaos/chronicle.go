@@ -118,7 +118,7 @@ func (c *chronicle) write(key string, f history.Fault, op history.Op, out any) {
 }
 
 // harmless are the nemeses that may end no leadership.
-var harmless = []string{"replies-lost"}
+var harmless = []string{"replies-lost", "log-stalls"}
 
 // jumping notes that the wall clocks of all nodes jump from now on, and gives
 // what notes the end of that.

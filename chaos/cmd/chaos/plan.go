@@ -177,7 +177,7 @@ func quickSet() []spec {
 	return []spec{
 		calm,
 		quick("kill", 3, "w1,w3,w6,w10", of("N1")),
-		quick("pause", 3, "w1,w5,w10", of("N2")),
+		quick("pause", 3, "w1,w5,w10", of("N2", "N20")),
 		cuts,
 		quick("power", 3, "w1,w3", of("N7", "N8")),
 		quick("disk", 3, "w1,w3", of("N10")),
