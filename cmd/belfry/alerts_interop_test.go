@@ -79,8 +79,8 @@ func TestInterop_alerts(t *testing.T) {
 	p.seen["BelfryHistoryNotCopied"] = true
 	// TestArchive_losses shows the metric of this one.
 	p.seen["BelfryArchiveIncomplete"] = true
-	// TestWatch in the package drift and TestDescriptors show those of these.
-	p.seen["BelfrySettingsDiffer"], p.seen["BelfryFileDescriptorsLow"] = true, true
+	// The tests of drift, diskguard and logqueue show what these count, and TestInterop_alertRules fires them.
+	p.seen["BelfrySettingsDiffer"], p.seen["BelfryFileDescriptorsLow"], p.seen["BelfryLogLinesDropped"] = true, true, true
 	checkAlertPage(t, p.rules, p.seen)
 }
 
@@ -375,7 +375,14 @@ tests:
       - {series: 'process_open_fds{job="belfry",instance="n3"}', values: '900x5 901x15'}
       - {series: 'process_max_fds{job="belfry",instance="n3"}', values: '1000x20'}
       - {series: 'belfry_file_descriptors_exhausted{job="belfry",instance="n4"}', values: '0x5 1 stale'}
+      - {series: 'belfry_log_lines_dropped_total{instance="n3"}', values: '7x20'}
+      - {series: 'belfry_log_lines_dropped_total{instance="n4"}', values: '0x5 7x15'}
     alert_rule_test:
+      - eval_time: 8m
+        alertname: BelfryLogLinesDropped
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n4}
+            exp_annotations: {summary: "n4 drops log lines, because its standard error is not read"}
       - {eval_time: 5m, alertname: BelfryClusterDown, exp_alerts: []}
       - eval_time: 8m
         alertname: BelfryClusterDown

@@ -83,6 +83,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is running out of file descriptors, without which its deliveries wait"
 
+      - alert: BelfryLogLinesDropped
+        expr: increase(belfry_log_lines_dropped_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} drops log lines, because its standard error is not read"
+
       - alert: BelfryWebhooksFailing
         expr: |
           sum by (cluster) (rate(belfry_dispatch_attempts_total{outcome!="ok"}[5m]))
