@@ -11,7 +11,7 @@ import (
 )
 
 // maxBystanders is the most other subscriptions in a group that are checked too, because a saved
-// one may have taken their events. Each check reads the whole group.
+// one may have taken their events.
 const maxBystanders = 100
 
 // contests warns of subscriptions that can never win: the saved ones and those that lose to them,
@@ -39,8 +39,12 @@ func (v *Review) contests(ctx context.Context, saved []model.Subscription, rerou
 			if whole || checked > 0 && len(g.subs)-checked <= maxBystanders {
 				checked = len(g.subs)
 			}
+			all := routing.NewSet(g.subs, mode)
+			for i := range g.subs {
+				all.Add(i)
+			}
 			for i := 0; i < checked && ctx.Err() == nil; i++ {
-				lost := routing.Shadowing(g.subs, i, mode, c.Events)
+				lost := all.Shadowing(i, c.Events)
 				if whole || slices.ContainsFunc(lost, func(o routing.Overlap) bool { return g.saved[o.Winner.ID] || g.saved[o.Loser.ID] }) {
 					v.warn(subjectOf(&g.subs[i]), NeverWins(lost))
 				}

@@ -28,17 +28,14 @@ type Overlap struct {
 // comes twice if each wins some of the events. Of equal creation indexes, the first in subs is older.
 func Overlaps(subs []model.Subscription, mode model.Routing) iter.Seq[Overlap] {
 	return func(yield func(Overlap) bool) {
-		groups := map[[2]string][]*rival{}
-		for _, b := range rivals(subs, mode) {
-			key := [2]string{b.Channel, b.GroupID}
-			for _, a := range groups[key] {
-				for _, o := range a.overlaps(b) {
-					if !yield(o) {
-						return
-					}
+		older := NewSet(subs, mode)
+		for _, r := range rivals(subs, mode) {
+			for o := range older.overlaps(r, false) {
+				if !yield(o) {
+					return
 				}
 			}
-			groups[key] = append(groups[key], b)
+			older.Add(r.at)
 		}
 	}
 }
@@ -47,26 +44,39 @@ func Overlaps(subs []model.Subscription, mode model.Routing) iter.Seq[Overlap] {
 // events. events are the event types of its channel. It returns nil if subs[i] can win, or if there
 // are too many combinations to tell. Ages are as in Overlaps.
 func Shadowing(subs []model.Subscription, i int, mode model.Routing, events []string) (lost []Overlap) {
-	s := &subs[i]
-	group := slices.DeleteFunc(rivals(subs, mode), func(r *rival) bool { // another filter may not pass
-		return r.Channel != s.Channel || r.GroupID != s.GroupID || r.Filter != "" && r.Filter != s.Filter
-	})
-	at := slices.IndexFunc(group, func(r *rival) bool { return r.Subscription == s })
-	if at < 0 {
+	all := NewSet(subs, mode)
+	for j := range subs {
+		all.Add(j)
+	}
+	return all.Shadowing(i, events)
+}
+
+// Shadowing is the function [Shadowing] for a member of the set.
+func (s *Set) Shadowing(i int, events []string) (lost []Overlap) {
+	r, compared := rivalAt(s.subs, i), 0
+	// Few others have its keywords, while all may share its other events.
+	inbound, _ := r.covers(InboundMessage)
+	if inbound && len(r.words) > 0 && len(events) > 1 && slices.Contains(events, InboundMessage) && s.Shadowing(i, []string{InboundMessage}) == nil {
 		return nil
 	}
-	compared, each := 0, 0
-	for _, r := range group {
-		each += 1 + len(r.Events) + len(r.Criteria) + len(r.Resources) + len(r.Users) + len(r.words)
-	}
-	for p := range group[at].plainest(events) {
-		winner, rank := best(group, p)
-		if compared += each; winner == s || compared > maxComparisons {
+	for p := range r.plainest(events) {
+		var near []*rival
+		for _, list := range s.group(r).narrow(nil, 0, func(f field) []string { return []string{p.key(f, r.Filter)} }) {
+			for _, m := range list {
+				if m.Filter == "" || m.Filter == r.Filter { // another filter may not pass
+					near = append(near, m.rival)
+					compared += 1 + len(m.Events) + len(m.Criteria) + len(m.Resources) + len(m.Users) + len(m.words)
+				}
+			}
+		}
+		slices.SortFunc(near, byAge)
+		winner, rank := best(near, p)
+		if winner == nil || winner == r.Subscription || compared > maxComparisons {
 			return nil
 		}
 		if !slices.ContainsFunc(lost, func(o Overlap) bool { return o.Winner == winner }) {
-			own, _ := group[at].match(p)
-			lost = append(lost, Overlap{s.GroupID, winner, s, rank.Why(own)})
+			own, _ := r.match(p)
+			lost = append(lost, Overlap{r.GroupID, winner, r.Subscription, rank.Why(own)})
 		}
 	}
 	return lost
@@ -92,18 +102,26 @@ func best(group []*rival, p Probe) (winner *model.Subscription, highest Score) {
 type rival struct {
 	*model.Subscription
 	words []string
+	// at is its position among all subscriptions, and added that in its Set.
+	at, added int
+}
+
+func rivalAt(subs []model.Subscription, i int) *rival {
+	return &rival{Subscription: &subs[i], words: Keywords(&subs[i]), at: i}
+}
+
+func byAge(a, b *rival) int {
+	return cmp.Or(cmp.Compare(a.CreatedIndex, b.CreatedIndex), cmp.Compare(a.CreatedStep, b.CreatedStep), cmp.Compare(a.at, b.at))
 }
 
 // rivals returns the subscriptions that compete, oldest first.
 func rivals(subs []model.Subscription, mode model.Routing) (all []*rival) {
 	for i := range subs {
 		if _, competes := Group(&subs[i], mode); competes {
-			all = append(all, &rival{&subs[i], Keywords(&subs[i])})
+			all = append(all, rivalAt(subs, i))
 		}
 	}
-	slices.SortStableFunc(all, func(a, b *rival) int {
-		return cmp.Or(cmp.Compare(a.CreatedIndex, b.CreatedIndex), cmp.Compare(a.CreatedStep, b.CreatedStep))
-	})
+	slices.SortFunc(all, byAge)
 	return all
 }
 

@@ -1,0 +1,168 @@
+package routing
+
+import (
+	"iter"
+	"slices"
+	"sort"
+
+	"example.com/belfry/fsm/model"
+)
+
+// maxUnsplit is the most subscriptions that are compared one by one without a look at an index.
+const maxUnsplit = 8
+
+// Set holds some of an account's subscriptions, and finds those that compete with another one without
+// reading the rest. It is not safe for concurrent use.
+type Set struct {
+	subs   []model.Subscription
+	mode   model.Routing
+	groups map[[2]string]*bucket
+	added  int
+}
+
+// NewSet returns an empty set. Its methods take positions in subs. Ages are as in Overlaps.
+func NewSet(subs []model.Subscription, mode model.Routing) *Set {
+	return &Set{subs: subs, mode: mode, groups: map[[2]string]*bucket{}}
+}
+
+// Add adds subs[i], if it competes.
+func (s *Set) Add(i int) {
+	if _, competes := Group(&s.subs[i], s.mode); competes {
+		r := rivalAt(s.subs, i)
+		s.added++
+		r.added = s.added
+		s.group(r).add(r)
+	}
+}
+
+func (s *Set) group(r *rival) *bucket { return bucketAt(s.groups, [2]string{r.Channel, r.GroupID}) }
+
+// Contests yields the overlaps of subs[i] with the members that have another profile, in the order
+// in which those were added.
+func (s *Set) Contests(i int) iter.Seq[Overlap] { return s.overlaps(rivalAt(s.subs, i), true) }
+
+func (s *Set) overlaps(r *rival, otherProfiles bool) iter.Seq[Overlap] {
+	return func(yield func(Overlap) bool) {
+		ignored := func(m *rival) bool { return otherProfiles && m.ProfileID == r.ProfileID }
+		for m := range union(s.group(r).narrow(nil, 0, r.sought), ignored) {
+			older, younger := m, r
+			if byAge(m, r) > 0 {
+				older, younger = r, m
+			}
+			for _, o := range older.overlaps(younger) {
+				if !yield(o) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// bucket has rivals in the order in which they were added.
+type bucket struct {
+	members []member
+	splits  *[fields]split // made by the first search that needs one
+}
+
+type member struct {
+	*rival
+	run int // rises where the profile changes
+}
+
+// split has the first done members of a bucket by their keys in one field.
+type split struct {
+	byKey map[string]*bucket
+	open  bucket // those without keys
+	done  int
+}
+
+func bucketAt[K comparable](buckets map[K]*bucket, key K) *bucket {
+	if buckets[key] == nil {
+		buckets[key] = &bucket{}
+	}
+	return buckets[key]
+}
+
+func (b *bucket) add(r *rival) {
+	m := member{rival: r}
+	if n := len(b.members); n > 0 {
+		last := b.members[n-1]
+		if m.run = last.run; last.ProfileID != r.ProfileID {
+			m.run++
+		}
+	}
+	b.members = append(b.members, m)
+}
+
+// by returns the split of all members by a field.
+func (b *bucket) by(f field) *split {
+	if b.splits == nil {
+		b.splits = new([fields]split)
+	}
+	s := &b.splits[f]
+	if s.byKey == nil {
+		s.byKey = map[string]*bucket{}
+	}
+	for _, m := range b.members[s.done:] {
+		keys := m.keys(f)
+		if len(keys) == 0 {
+			s.open.add(m.rival)
+		}
+		for _, key := range keys {
+			bucketAt(s.byKey, key).add(m.rival)
+		}
+	}
+	s.done = len(b.members)
+	return s
+}
+
+// narrow appends lists that have at least the members which, in each field from f on, are open or
+// have a sought key. A field is used only if it shortens the lists, so long lists of keys do not multiply.
+func (b *bucket) narrow(lists [][]member, f field, sought func(field) []string) [][]member {
+	for ; f < fields && len(b.members) > maxUnsplit; f++ {
+		keys := sought(f)
+		if len(keys) == 0 {
+			continue
+		}
+		s := b.by(f)
+		parts, size := []*bucket{&s.open}, len(s.open.members)
+		for _, key := range keys {
+			if part := s.byKey[key]; part != nil {
+				parts, size = append(parts, part), size+len(part.members)
+			}
+		}
+		if size < len(b.members) {
+			for _, part := range parts {
+				lists = part.narrow(lists, f+1, sought)
+			}
+			return lists
+		}
+	}
+	return append(lists, b.members)
+}
+
+// union yields the members of lists once each, in the order in which they were added. ignored must
+// depend on the profile alone, because a whole run is skipped with its first member.
+func union(lists [][]member, ignored func(*rival) bool) iter.Seq[*rival] {
+	return func(yield func(*rival) bool) {
+		for {
+			if lists = slices.DeleteFunc(lists, func(l []member) bool { return len(l) == 0 }); len(lists) == 0 {
+				return
+			}
+			next := slices.MinFunc(lists, func(a, b []member) int { return a[0].added - b[0].added })[0].rival
+			skip := ignored(next)
+			for i, l := range lists {
+				switch {
+				case l[0].rival != next:
+				case skip:
+					lists[i] = l[sort.Search(len(l), func(j int) bool { return l[j].run > l[0].run }):]
+				default:
+					lists[i] = l[1:]
+				}
+			}
+			if !skip && !yield(next) {
+				return
+			}
+		}
+	}
+}
