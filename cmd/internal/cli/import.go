@@ -227,7 +227,9 @@ func writeImportRouting(w io.Writer, r *importer.Routing) {
 	}
 	table("\nOverlaps that belfry's ranking decides (other servers may rank differently):\nCHANNEL\tGROUP\tWINNER\tLOSER\tREASON", r.Overlaps)
 	table("\nOverlaps that would change who gets an event:\nCHANNEL\tGROUP\tID\tOVERLAPS\tREASON", r.Conflicts)
-	if r.Omitted > 0 {
+	if r.OmittedMore {
+		fmt.Fprintf(w, "\nNot listed: at least %s\n", count(r.Omitted, "more overlap"))
+	} else if r.Omitted > 0 {
 		fmt.Fprintf(w, "\nNot listed: %s\n", count(r.Omitted, "more overlap"))
 	}
 }

@@ -70,6 +70,8 @@ type (
 		Conflicts []Overlap `json:"conflicts,omitempty"`
 		// Omitted counts those that the lists have no room for.
 		Omitted int `json:"omitted,omitempty"`
+		// OmittedMore reports whether there were too many to count them all.
+		OmittedMore bool `json:"omittedMore,omitempty"`
 	}
 	// Overlap is a pair of subscriptions with different profiles that can match the same event.
 	Overlap struct {

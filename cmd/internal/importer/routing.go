@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"iter"
 	"net/http"
-	"slices"
 
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/model/routing"
@@ -16,51 +14,9 @@ const (
 	configurationPath = "/accounts/1/configuration"
 	// maxOverlaps limits the overlaps that a report lists, and its conflicts.
 	maxOverlaps = 1000
-	// ungrouped is the group of subscriptions without one, where they compete on either server.
-	ungrouped = "\x00"
+	// maxCounted limits the overlaps of a channel that are counted, since all its pairs may overlap.
+	maxCounted = 100_000
 )
-
-// contest has the subscriptions of a channel as the target would have them, oldest first.
-type contest struct {
-	channel string
-	subs    []model.Subscription
-	// entrants are those that are as on the source, by id. The others are the target's own.
-	entrants map[string]entrant
-}
-
-type entrant struct {
-	age     int  // on the source; the newest has 0
-	blocked bool // its profile is missing
-}
-
-// overlaps yields the overlaps that decide between two receivers.
-func (c contest) overlaps(withUngrouped bool) iter.Seq[routing.Overlap] {
-	subs := slices.Clone(c.subs)
-	for i := range subs {
-		if withUngrouped {
-			subs[i].GroupID = cmp.Or(subs[i].GroupID, ungrouped)
-		}
-	}
-	return func(yield func(routing.Overlap) bool) {
-		for o := range routing.Overlaps(subs, model.RoutingAll) {
-			if o.Winner.ProfileID != o.Loser.ProfileID && !yield(o) {
-				return
-			}
-		}
-	}
-}
-
-// tied reports whether age decides some of the events of a pair.
-func tied(o routing.Overlap) bool {
-	for _, pair := range [][]model.Subscription{{*o.Winner, *o.Loser}, {*o.Loser, *o.Winner}} {
-		for x := range routing.Overlaps(pair, model.RoutingAll) {
-			if x.Why == routing.Rank(0).Why(0) {
-				return true
-			}
-		}
-	}
-	return false
-}
 
 // router gives the target the source's routing, and finds the subscriptions that would get other
 // events there all the same.
@@ -77,15 +33,33 @@ type router struct {
 	routingPlan
 }
 
-// routingPlan is what follows from the subscriptions. Its maps are by channel and id.
+// routingPlan is what follows from the subscriptions.
 type routingPlan struct {
 	// kept says why the target does not get the source's routing, and what to do.
 	kept   string
 	result Routing
-	// refused are the reasons why subscriptions must not be written.
+	// refused are the reasons why subscriptions must not be written, by channel and id.
 	refused map[[2]string]string
-	// after lists the subscriptions that must be created first, to win their ties.
-	after map[[2]string][]string
+	judged  map[string]*judged // by channel
+}
+
+// judged is a contest under the planned routing.
+type judged struct {
+	contest
+	// onSource and onTarget say where its subscriptions without a group compete.
+	onSource, onTarget bool
+	place              map[string]int // in subs, by id
+	// missing has those of the first passed subscriptions that are not on the target.
+	missing *routing.Set
+	passed  int
+}
+
+// pair returns the ids of an overlap in the target's order.
+func (j *judged) pair(o routing.Overlap) (first, second string) {
+	if j.place[o.Winner.ID] > j.place[o.Loser.ID] {
+		return o.Loser.ID, o.Winner.ID
+	}
+	return o.Winner.ID, o.Loser.ID
 }
 
 func (r *router) begin(from, to *server, toForeign bool) {
@@ -113,7 +87,7 @@ func competes(foreign bool, mode model.Routing, channel string) bool {
 func (r *router) plan(contests []contest) {
 	r.routingPlan = routingPlan{
 		result:  Routing{Source: r.source, Before: r.target, After: r.source},
-		refused: map[[2]string]string{}, after: map[[2]string][]string{},
+		refused: map[[2]string]string{}, judged: map[string]*judged{},
 	}
 	if r.source != r.target {
 		if r.kept = cmp.Or(r.disturbed(contests), r.fixed); r.kept != "" {
@@ -122,7 +96,7 @@ func (r *router) plan(contests []contest) {
 	}
 	for _, c := range contests {
 		if len(c.entrants) > 0 {
-			r.judge(c)
+			r.judge(c, maxCounted)
 		}
 	}
 }
@@ -133,14 +107,13 @@ func (r *router) disturbed(contests []contest) string {
 		if r.to.me.Routing == "" || !routing.HasDefaultGroup(c.channel) || len(c.entrants) == len(c.subs) {
 			continue
 		}
-		for o := range c.overlaps(true) {
-			_, winner := c.entrants[o.Winner.ID]
+		for o := range c.withUngrouped().overlaps(true, func(s *model.Subscription) bool { return s.GroupID == ungrouped }) {
 			_, loser := c.entrants[o.Loser.ID]
 			own := o.Loser.ID
 			if loser {
 				own = o.Winner.ID
 			}
-			if o.Group == ungrouped && (!loser || !winner && r.source == model.RoutingBest) {
+			if !loser || r.source == model.RoutingBest {
 				return fmt.Sprintf("routing %s would change which events %s/%s shares with %s: %s", r.source, c.channel, o.Loser.ID, o.Winner.ID, separate(own))
 			}
 		}
@@ -152,44 +125,64 @@ func separate(id string) string {
 	return "give the existing subscription " + id + " a subscriptionGroupId of its own, or import into another account"
 }
 
-func (r *router) judge(c contest) {
+// judge notes the overlaps of a contest. Beyond limit, it looks only for conflicts.
+func (r *router) judge(c contest, limit int) {
 	onSource, onTarget := competes(r.fromForeign, r.source, c.channel), competes(r.toForeign, r.result.After, c.channel)
-	place := map[string]int{}
+	if onSource || onTarget {
+		c = c.withUngrouped()
+	}
+	j := &judged{contest: c, onSource: onSource, onTarget: onTarget, place: map[string]int{}, missing: c.newSet()}
 	for i := range c.subs {
-		place[c.subs[i].ID] = i
+		j.place[c.subs[i].ID] = i
 	}
-	for o := range c.overlaps(onSource || onTarget) {
-		first, second := o.Winner.ID, o.Loser.ID
-		if place[first] > place[second] {
-			first, second = second, first
+	r.judged[c.channel] = j
+	for o := range c.overlaps(false, func(s *model.Subscription) bool { return !c.entrants[s.ID].blocked }) {
+		if limit--; limit < 0 {
+			r.result.OmittedMore = true
+			r.refuseRest(j)
+			return
 		}
-		a, hasFirst := c.entrants[first]
-		b, hasSecond := c.entrants[second]
-		var problem string
-		switch {
-		case !hasFirst && !hasSecond:
-			continue
-		case !hasFirst:
-			problem = "they do not compete on the source: " + separate(first)
-		case !hasSecond:
-			problem = "they do not compete on the source: " + separate(second)
-		case o.Group == ungrouped && !onTarget && !routing.HasDefaultGroup(c.channel):
-			problem = "both would get the event, because routing BEST does not apply to this channel: give both the same subscriptionGroupId on the source"
-		case o.Group == ungrouped && !onTarget:
-			problem = "both would get the event, and " + r.kept
-		case o.Group == ungrouped && !onSource:
-			problem = "only one would get the event, and " + r.kept
-		case !tied(o):
-		case a.age < b.age:
-			problem = "the older one wins, which on the source is " + second + ": delete " + first + " on the target and import again"
-		default:
-			key := [2]string{c.channel, second}
-			r.after[key] = append(r.after[key], first)
-		}
-		if !a.blocked && !b.blocked {
-			r.note(o, problem)
+		r.note(o, r.conflict(j, o))
+	}
+}
+
+// refuseRest notes one conflict for each subscription that has any and is not refused yet.
+func (r *router) refuseRest(j *judged) {
+	for i, sets := range j.suspects(j.onSource != j.onTarget) {
+		for _, set := range sets {
+			for o := range set.Contests(i) {
+				if r.refused[[2]string{j.channel, j.subs[i].ID}] != "" {
+					break
+				}
+				if problem := r.conflict(j, o); problem != "" {
+					r.note(o, problem)
+				}
+			}
 		}
 	}
+}
+
+// conflict says how an overlap with an entrant would change who gets an event; empty: it would not.
+// contest.suspects must find every such pair.
+func (r *router) conflict(j *judged, o routing.Overlap) string {
+	first, second := j.pair(o)
+	a, hasFirst := j.entrants[first]
+	b, hasSecond := j.entrants[second]
+	switch {
+	case !hasFirst:
+		return "they do not compete on the source: " + separate(first)
+	case !hasSecond:
+		return "they do not compete on the source: " + separate(second)
+	case o.Group == ungrouped && !j.onTarget && !routing.HasDefaultGroup(j.channel):
+		return "both would get the event, because routing BEST does not apply to this channel: give both the same subscriptionGroupId on the source"
+	case o.Group == ungrouped && !j.onTarget:
+		return "both would get the event, and " + r.kept
+	case o.Group == ungrouped && !j.onSource:
+		return "only one would get the event, and " + r.kept
+	case a.age < b.age && tied(o):
+		return "the older one wins, which on the source is " + second + ": delete " + first + " on the target and import again"
+	}
+	return ""
 }
 
 func (r *router) note(o routing.Overlap, problem string) {
@@ -220,14 +213,23 @@ func (r *router) apply(ctx context.Context, report *Report) error {
 	return nil
 }
 
-// holds says why a subscription cannot be written now; empty: it can.
+// holds says why a subscription cannot be written now; empty: it can. New ones must come oldest first.
 func (r *router) holds(l *list, id string) (state, reason string) {
 	key := [2]string{l.channel, id}
 	if reason := r.refused[key]; reason != "" {
 		return StateRefused, reason
 	}
-	for _, older := range r.after[key] {
-		if !l.has(older) {
+	j := r.judged[l.channel]
+	if j == nil || l.current[id] != nil {
+		return "", ""
+	}
+	for ; j.passed < j.place[id]; j.passed++ {
+		if !l.has(j.subs[j.passed].ID) {
+			j.missing.Add(j.passed)
+		}
+	}
+	for o := range j.missing.Contests(j.place[id]) {
+		if older, second := j.pair(o); second == id && r.conflict(j, o) == "" && tied(o) {
 			return StateBlocked, "subscription " + older + " must be created first, because the older one wins their events"
 		}
 	}
