@@ -57,6 +57,7 @@ type Node struct {
 	view     view                 // the leader's last member list
 	grants   []grant              // leases that wait for the local state
 	leaseEnd time.Time            // of the grants whose state this node has
+	shownEnd time.Time            // of the grants whose shown commands it has
 	freshEnd time.Time            // until when those grants make it Fresh
 	slow     slowReplies          // to its reports
 	draining bool                 // it is about to stop, and wants no work

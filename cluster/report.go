@@ -81,8 +81,10 @@ type reportReply struct {
 	Stranger      bool     `json:"stranger,omitempty"` // the sender is not a member
 	Granted       bool     `json:"granted,omitempty"`
 	BehindNs      int64    `json:"behindNs,omitempty"`
-	Commands      uint64   `json:"commands,omitempty"` // last command the leader has applied
+	Commands      uint64   `json:"commands,omitempty"` // last command that is committed
 	Members       []Member `json:"members,omitempty"`
+	// Applying is how far Commands is ahead of what any node has applied; absent: not at all, or not known.
+	Applying uint64 `json:"applying,omitempty"`
 	// ClockNs is the time that the members agree on, in Unix ns.
 	ClockNs int64 `json:"clockNs,omitempty"`
 	// Known is the address of the answering node and, if it does not lead, of the others.
@@ -112,7 +114,8 @@ type peer struct {
 type grant struct {
 	end      time.Time
 	commands uint64
-	stale    bool // see nodeReport.Stale
+	shown    uint64 // is enough to be Fresh, see lastShown
+	stale    bool   // see nodeReport.Stale
 }
 
 // view is the leader's member list.
@@ -325,7 +328,7 @@ func (n *Node) take(sent time.Time, stale bool, a reportReply) {
 		// INV cluster-lease-from-question: a lease is counted from before the question was sent,
 		// on this node's monotonic clock.
 		//mutant:lease-by-wall-clock
-		n.grants = append(n.grants, grant{sent.Add(n.o.LeaseTTL - time.Duration(a.BehindNs)), a.Commands, stale})
+		n.grants = append(n.grants, grant{sent.Add(n.o.LeaseTTL - time.Duration(a.BehindNs)), a.Commands, a.Commands - a.Applying, stale})
 		n.useGrants()
 	} else {
 		n.metrics.reports.WithLabelValues("refused").Inc()
@@ -476,6 +479,7 @@ func (n *Node) receive(r nodeReport) reportReply {
 			return a
 		}
 		a.Granted, a.BehindNs, a.Commands = true, max(0, now.Sub(quorum).Nanoseconds()), commands
+		a.Applying = commands - min(commands, lastShown(n))
 	}
 	return a
 }
@@ -491,7 +495,10 @@ func (n *Node) useGrants() {
 		if g.commands <= have && g.end.After(n.leaseEnd) {
 			n.leaseEnd = g.end
 		}
-		if end := g.end.Add(n.freshFor() - n.o.LeaseTTL); g.commands <= have && !g.stale && end.After(n.freshEnd) {
+		if g.shown <= have && g.end.After(n.shownEnd) {
+			n.shownEnd = g.end
+		}
+		if end := g.end.Add(n.freshFor() - n.o.LeaseTTL); g.shown <= have && !g.stale && end.After(n.freshEnd) {
 			n.freshEnd = end
 		}
 		return g.commands <= have || !now.Before(g.end)

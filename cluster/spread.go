@@ -16,6 +16,8 @@ const (
 	methodSpread = "spread"
 	// maxFresh bounds freshFor, and with it the wait of a change, whatever the lease time.
 	maxFresh = 3 * time.Second
+	// maxApplying is how long all nodes may apply a command before their state machines count as stuck.
+	maxApplying = time.Minute
 	// spreadLook is how often a change that waits checks the member list, which is the only
 	// place where older builds say what they have applied.
 	spreadLook = 20 * time.Millisecond
@@ -36,11 +38,43 @@ func (n *Node) Fresh() bool {
 	return !time.Now().After(end) || n.ageAsLeader() <= n.freshFor()
 }
 
+// lastShown returns, on a leader, the last command of the first group that a node is known to have applied.
+//
+// INV cluster-fresh-while-applying: a command that all nodes are still applying makes none of them
+// stale. Spread cannot have begun for it, since Propose returns only when the leader has applied it.
+func lastShown(n *Node) uint64 {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	last := n.groups[0].AppliedIndex()
+	for _, p := range n.heard {
+		last = max(last, p.report.Commands)
+	}
+	return last
+}
+
+// shownUntil returns the end of the last lease whose shown commands this node has; zero: there was none.
+func shownUntil(n *Node) time.Time {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.useGrants()
+	return n.shownEnd
+}
+
+// Staleness is Node.StateAge, but does not grow while all nodes are applying a command, unless that
+// takes more than a minute.
+func Staleness(n *Node) time.Duration {
+	age := n.StateAge()
+	if until := shownUntil(n); age <= maxApplying && !until.IsZero() {
+		return min(age, time.Since(until)+n.o.LeaseTTL)
+	}
+	return age
+}
+
 // cannotStayFresh reports whether a follower's leases arrive or take effect too late to keep it
 // Fresh, given how long its last report took. Such a node would delay every change in the
 // cluster, and still have to ask the leader for many of its requests.
 func cannotStayFresh(n *Node, took time.Duration) bool {
-	_, until := n.Lease()
+	until := shownUntil(n)
 	return took > n.silence()/2 || !until.IsZero() && time.Since(until)+n.o.LeaseTTL > n.silence()
 }
 
@@ -51,7 +85,24 @@ func (n *Node) Refresh(ctx context.Context) error {
 	if n.Fresh() {
 		return nil
 	}
-	return n.groups[0].Linearize(ctx)
+	// Linearize waits for all that is committed, so during a long command the next lease comes first.
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	caughtUp := make(chan error, 1)
+	go func() { caughtUp <- n.groups[0].Linearize(ctx) }()
+	for {
+		n.mu.Lock()
+		replied := n.changed
+		n.mu.Unlock()
+		if n.Fresh() {
+			return nil
+		}
+		select {
+		case <-replied:
+		case err := <-caughtUp:
+			return err
+		}
+	}
 }
 
 // spreadRequest asks a node to answer when it has applied a command.
@@ -78,7 +129,7 @@ type leaseBook struct {
 }
 
 // Spread returns when no node acts on a state of the first group without the command at
-// index, which this node has applied: each has applied it too, or is not Fresh until it
+// index, which Propose has returned: each has applied it too, or is not Fresh until it
 // has. That takes one round of calls, and little more than freshFor when a node falls
 // silent. Errors: CodeUnknownOutcome when ctx ends or the node is closed before.
 //

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -330,4 +331,106 @@ func TestSpread_reportsOfAFormerLeader(t *testing.T) {
 			}
 		})
 	}
+}
+
+// applying proposes a command that no node finishes before its release. answered gets the result.
+func (s *sim) applying(at, cmd string) (release map[string]func(), answered chan error) {
+	release, answered = map[string]func(){}, make(chan error, 1)
+	for _, id := range s.Running() {
+		release[id] = sync.OnceFunc(s.ledger(id).hold())
+		s.t.Cleanup(release[id]) // or a failed test could not close the nodes
+	}
+	go func() {
+		index, _, err := s.config(at).Propose(s.t.Context(), []byte(cmd))
+		if err == nil {
+			err = s.Node(at).Spread(s.t.Context(), index)
+		}
+		answered <- err
+	}()
+	return release, answered
+}
+
+// TestSpread_longCommand: INV cluster-fresh-while-applying, and INV cluster-spread-or-stale for the
+// nodes that take longer than the leader.
+func TestSpread_longCommand(t *testing.T) {
+	t.Parallel()
+	for _, nodes := range []int{1, 3} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSim(t, nodes)
+			time.Sleep(time.Second)
+			leader := s.WaitLeader("config")
+			release, answered := s.applying(leader, "long")
+			for i := 0; i < 200 && !t.Failed(); i++ {
+				time.Sleep(30 * time.Millisecond)
+				for _, id := range s.Running() {
+					if n := s.Node(id); !n.Fresh() || cluster.Staleness(n) > cluster.DefaultLeaseTTL {
+						t.Errorf("%s of %d: fresh %t, staleness %s", id, nodes, n.Fresh(), cluster.Staleness(n))
+					}
+				}
+			}
+			release[leader]()
+			if err := <-answered; err != nil {
+				t.Error(err)
+			}
+			for range 200 {
+				s.inEffect("long")
+				time.Sleep(10 * time.Millisecond)
+			}
+			for _, id := range s.others(leader) {
+				if s.Node(id).Refresh(t.Context()) == nil {
+					t.Errorf("%s was refreshed without the command", id)
+				}
+				release[id]()
+			}
+			s.Close()
+		})
+	}
+}
+
+// A node that misses leases during a long command waits for the next one, not for the command. Once a
+// follower shows the command, nobody stays fresh without it, even if the leader is stuck.
+func TestRefresh_longCommand(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		time.Sleep(time.Second)
+		leader := s.WaitLeader("config")
+		follower := s.others(leader)[0]
+		release, answered := s.applying(leader, "long")
+		time.Sleep(time.Second)
+		badLinks{delay: 200 * time.Millisecond}.around(s, follower)
+		s.Wait("it is stale", func() bool { return !s.Node(follower).Fresh() })
+		s.Net.Heal()
+		if err := s.Node(follower).Refresh(t.Context()); err != nil {
+			t.Error(err)
+		}
+		release[follower]()
+		time.Sleep(cluster.DefaultLeaseTTL)
+		s.inEffect("long")
+		for _, id := range s.others(follower) {
+			release[id]()
+		}
+		if err := <-answered; err != nil {
+			t.Error(err)
+		}
+		s.Close()
+	})
+}
+
+func TestStaleness_stuck(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 1)
+		time.Sleep(time.Second)
+		release, answered := s.applying("n1", "stuck")
+		time.Sleep(time.Minute - time.Second)
+		within := cluster.Staleness(s.Node("n1"))
+		time.Sleep(2 * time.Second)
+		if above := cluster.Staleness(s.Node("n1")); within > time.Second || above < time.Minute {
+			t.Errorf("%s just within a minute, %s just above", within, above)
+		}
+		release["n1"]()
+		<-answered
+		s.Close()
+	})
 }
