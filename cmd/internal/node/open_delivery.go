@@ -132,7 +132,7 @@ func (n *Node) openDelivery() (err error) {
 	close(n.canAsk)
 	if n.publisher, err = publish.New(publish.Options{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Index: n.index, Groups: n.outboxes, IdempotencyWindow: n.cfg.IdempotencyWindow, Accepted: n.stats.Accepted,
-		Staleness: n.cluster.StateAge, Refresh: consistency.RefreshOnce(n.cluster), Tail: n.tail, History: n.attempts, Figures: n.stats, Billed: n.stats.Billed(), OnNotice: n.notices.Notify, First: n.questions.Event, Unmatched: n.keepUnmatched,
+		Staleness: consistency.Staleness(n.cluster), Refresh: consistency.RefreshOnce(n.cluster), Tail: n.tail, History: n.attempts, Figures: n.stats, Billed: n.stats.Billed(), OnNotice: n.notices.Notify, First: n.questions.Event, Unmatched: n.keepUnmatched,
 		Processors: n.processors, Admission: limits, SharePayloads: true, Registerer: n.reg, Logger: n.log,
 	}); err != nil {
 		return err
