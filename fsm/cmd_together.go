@@ -75,13 +75,16 @@ func (c Together) apply(t *txn) (any, error) {
 	if err := c.Endpoint.check(t.tx); err != nil {
 		return nil, err
 	}
-	all := &together{sum: t.sum, changes: len(t.changes), writes: t.writes}
+	all := &together{sum: t.sum, changes: len(t.changes), writes: t.writes, dry: t.dry != nil}
 	t.all = all
 	defer func() { t.all, t.step, t.rows, t.rowsCut, t.notes = nil, 0, nil, false, nil }()
 	for i, s := range c.Steps {
 		// What the last kind of change has refused would make others fail for no other reason.
 		if i > 0 && s.tag() != c.Steps[i-1].tag() && len(all.refused) > 0 {
 			break
+		}
+		if t.dry.givesWay(i) {
+			return nil, errGaveWay
 		}
 		t.step, t.head.Seen, t.rows, t.rowsCut, t.notes = uint16(i), s.header().Seen, nil, false, nil
 		t.head.AllowArchived = s.header().AllowArchived
@@ -93,7 +96,9 @@ func (c Together) apply(t *txn) (any, error) {
 			all.refuse(i, err)
 			continue
 		}
-		t.audit(s.record())
+		if !all.dry {
+			t.audit(s.record())
+		}
 	}
 	if len(all.refused) == 0 {
 		all.checkResult(t)
@@ -147,6 +152,7 @@ type together struct {
 	changes, writes int
 	before          []touched // every row that was written, in that order
 
+	dry     bool // all is rolled back, so nothing is audited or remembered
 	rules   []finalRule
 	growing []growth
 	refused []refusal
@@ -173,7 +179,7 @@ type (
 
 // remember keeps a row as it is before it is written. A nil together has no use for it.
 func (a *together) remember(tx *bbolt.Tx, bucket, k []byte) {
-	if a == nil {
+	if a == nil || a.dry {
 		return
 	}
 	x := touched{bucket: bucket, key: append([]byte{}, k...)}

@@ -73,6 +73,9 @@ type Store struct {
 	// beforeCommit and afterCommit are crash points for tests.
 	beforeCommit, afterCommit func()
 
+	// waiting is locked while Apply waits for the write transaction, which a dry run may have.
+	waiting sync.RWMutex
+
 	swapMu sync.Mutex // keeps a restore from replacing a file that is being wiped; taken before mu
 
 	mu     sync.Mutex
@@ -255,7 +258,9 @@ func (s *Store) ApplyBatch(ls []*raft.Log) []any {
 		panic("fsm: apply to a closed store")
 	}
 	defer func() { must(s.release(f)) }()
+	s.waiting.Lock()
 	tx, err := f.db.Begin(true)
+	s.waiting.Unlock()
 	must(err)
 	defer func() { _ = tx.Rollback() }() // after a commit it does nothing
 	before := readUint(tx.Bucket(bMeta).Get(kApplied))

@@ -49,6 +49,7 @@ type txn struct {
 	sum     uint64              // of all rows, see filesum.go
 	step    uint16              // of the command, if it has several
 	all     *together           // what the steps of a command have in common; nil: it has none
+	dry     *dryRun             // nil: the transaction is to be committed
 
 	redeclared redeclared // by the batch
 	stale      staleRows  // by the batch

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 
 	"example.com/belfry/fsm/model"
 )
@@ -290,20 +291,55 @@ func (w *Writer) stored(old model.Security, secrets map[model.SecretField]model.
 	return same, nil
 }
 
-// try says whether a command would be refused, and changes nothing. It holds up Apply
-// for as long as the command takes.
-func (s *Store) try(c Command) (err error) {
+// A dry run has the only write transaction, and a node whose Apply waits for that falls behind and
+// stops taking events. So from minGiveWayStep on it gives way and starts over, up to maxGiveWays times.
+const minGiveWayStep, maxGiveWays = 500, 3
+
+var errGaveWay = errors.New("the dry run gave way to a change")
+
+// dryRun is a command that is only tried.
+type dryRun struct {
+	waiting *sync.RWMutex // of the Store
+	gaveWay int
+}
+
+// givesWay reports whether the attempt ends before a step. A nil dryRun never does.
+func (d *dryRun) givesWay(step int) bool {
+	if d == nil || step < minGiveWayStep || d.gaveWay == maxGiveWays {
+		return false
+	}
+	if d.waiting.TryRLock() {
+		d.waiting.RUnlock()
+		return false
+	}
+	d.gaveWay++
+	return true
+}
+
+// try says whether a command would be refused, and changes nothing.
+func (s *Store) try(c Command) error {
+	d := &dryRun{waiting: &s.waiting}
+	for {
+		if err := d.attempt(s, c); !errors.Is(err, errGaveWay) {
+			return err
+		}
+	}
+}
+
+func (d *dryRun) attempt(s *Store, c Command) (err error) {
 	f, err := s.acquire()
 	if err != nil {
 		return err
 	}
 	defer func() { err = cmp.Or(err, s.release(f)) }()
+	d.waiting.RLock() // Apply goes first
 	tx, err := f.db.Begin(true)
+	d.waiting.RUnlock()
 	if err != nil {
 		return err
 	}
 	defer func() { must(tx.Rollback()) }() // also after a panic: Apply waits for it
-	t := &txn{tx: tx, limits: s.limits, index: readUint(tx.Bucket(bMeta).Get(kApplied)) + 1, head: c.header()}
+	t := &txn{tx: tx, limits: s.limits, index: readUint(tx.Bucket(bMeta).Get(kApplied)) + 1, head: c.header(), dry: d}
 	if err = t.permit(t.head.By); err == nil {
 		_, err = c.apply(t)
 	}
