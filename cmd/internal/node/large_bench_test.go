@@ -1,0 +1,87 @@
+package node
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/configfile"
+	"example.com/belfry/fsm/model"
+)
+
+// BenchmarkLargeApply reports the longest post of one account while another applies subscriptions,
+// in requests of nearly the largest size.
+func BenchmarkLargeApply(b *testing.B) {
+	const size = 16_000
+	for _, n := range []int{size, 10 * size} {
+		b.Run(strconv.Itoa(n), func(b *testing.B) {
+			c := newTestCluster(b, 1)
+			at := c.nodes[0]
+			c.must(at, http.MethodPost, "/accounts/1/accounts", map[string]any{"accountId": "acme"})
+			c.must(at, http.MethodPut, "/accounts/1/configuration", manySubscriptions(0, 1))
+			var customer struct{ Key string }
+			key := c.must(at, http.MethodPost, "/accounts/1/accounts/acme/keys", map[string]any{"scopes": []string{"subscriptions:manage"}})
+			if err := json.Unmarshal(key.body, &customer); err != nil {
+				b.Fatal(err)
+			}
+			var pause, wall time.Duration
+			made, posts, begin := 0, 0, processor()
+			for b.Loop() {
+				for range n / size {
+					body, done := manySubscriptions(made, size), make(chan error, 1)
+					made += size
+					go func() {
+						done <- put(&http.Client{}, customer.Key, "http://"+at.APIAddr()+"/accounts/1/configuration", body)
+					}()
+					for tick := time.Tick(50 * time.Millisecond); len(done) == 0; <-tick {
+						used, sent := processor(), time.Now()
+						posts++
+						c.must(at, http.MethodPost, "/events/1/events", smsReport(strconv.Itoa(posts)))
+						pause, wall = max(pause, processor()-used), max(wall, time.Since(sent))
+					}
+					if err := <-done; err != nil {
+						b.Fatal(err)
+					}
+				}
+			}
+			b.ReportMetric(float64(pause.Milliseconds()), "pause-cpu-ms")
+			b.ReportMetric(float64(wall.Milliseconds()), "pause-ms")
+			b.ReportMetric(float64((processor()-begin).Microseconds())/float64(made), "cpu-µs/subscription")
+		})
+	}
+}
+
+func manySubscriptions(first, n int) string {
+	subs := make([]string, n)
+	for i := range subs {
+		subs[i] = fmt.Sprintf(`{"channel":"SMS","subscriptionId":"s%d","events":["DELIVERY"],"profile":{"profileId":"p"}}`, first+i)
+	}
+	return `{"profiles":[{"profileId":"p","delivery":"PULL"}],"subscriptions":[` + strings.Join(subs, ",") + `]}`
+}
+
+// BenchmarkLargeExport writes the file of an account with routing ALL and no overlap, which has to
+// be searched to its end.
+func BenchmarkLargeExport(b *testing.B) {
+	for _, n := range []int{40_000, 400_000} {
+		b.Run(strconv.Itoa(n), func(b *testing.B) {
+			o := configfile.Objects{Routing: model.RoutingAll, Subscriptions: make([]client.ChannelSubscription, n)}
+			for i := range o.Subscriptions {
+				s := &o.Subscriptions[i]
+				s.Channel, s.SubscriptionID, s.Profile.ProfileID = "SMS", fmt.Sprint("s", i), "p"
+				s.Criteria = []client.Criterion{{ApplicationID: "app", EntityID: s.SubscriptionID}}
+			}
+			begin := processor()
+			for b.Loop() {
+				if _, err := o.YAML(); err != nil {
+					b.Fatal(err)
+				}
+			}
+			b.ReportMetric(float64((processor()-begin).Microseconds())/float64(b.N*n), "cpu-µs/subscription")
+		})
+	}
+}
