@@ -444,3 +444,17 @@ func TestTogether_dryRunGivesWay(t *testing.T) {
 		}
 	}
 }
+
+func TestInKeyOrder(t *testing.T) {
+	t.Parallel()
+	create := func(id string) Command { return CreateSubscription{Subscription: testSub("a", id, "p")} }
+	ids := []string{"z", "y", "x", "b", "a"}
+	cs := []Command{UpdateProfile{ID: "z"}, create("y"), create("x"), DeleteProfile{ID: "b"}, DeleteProfile{ID: "a"}}
+	var prepared []preparedStep
+	for i, c := range cs {
+		prepared = append(prepared, preparedStep{Command: c, outcome: model.ObjectOutcome{ID: ids[i]}})
+	}
+	if got, want := inKeyOrder(steps(cs...), prepared), steps(cs[0], cs[2], cs[1], cs[3], cs[4]); !reflect.DeepEqual(got, want) {
+		t.Errorf("%+v, want %+v", got, want)
+	}
+}

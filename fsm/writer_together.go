@@ -63,15 +63,30 @@ func (w *Writer) Together(ctx context.Context, by model.Actor, changes []model.O
 		return nil, nil
 	}
 	var err error
-	if dry {
-		err = w.o.Store.try(c)
-	} else {
+	if !dry {
 		err = w.propose(ctx, c, nil)
+	} else if w.o.Store.try(inKeyOrder(c, steps)) != nil {
+		err = w.o.Store.try(c) // for the errors in the order of the request
 	}
 	if err != nil {
 		return nil, named(err, steps)
 	}
 	return out, nil
+}
+
+// inKeyOrder sorts the new subscriptions of c as they are stored, which changes only their ages. It
+// shortens a large dry run, because until a commit bbolt moves all later new rows to insert one.
+func inKeyOrder(c Together, steps []preparedStep) Together {
+	c.Steps = nil
+	for _, s := range slices.SortedStableFunc(slices.Values(steps), func(a, b preparedStep) int {
+		if a.tag() != tagCreateSubscription || b.tag() != tagCreateSubscription {
+			return cmp.Compare(stepOrder[a.tag()], stepOrder[b.tag()])
+		}
+		return cmp.Or(cmp.Compare(a.outcome.Channel, b.outcome.Channel), cmp.Compare(a.outcome.ID, b.outcome.ID))
+	}) {
+		c.Steps = append(c.Steps, Step{s.Command})
+	}
+	return c
 }
 
 // seenEndpoint is the condition among changes. Below feature level four there is none, and only the
