@@ -16,12 +16,16 @@ import (
 // stamped days ahead would expire everything with a retention time.
 const MaxClockSkew = clock.MaxSkew
 
+// clockFile is the clock.File in the data directory.
+const clockFile = "clock"
+
 // clockCheck is how often a leader checks its clock.
 const clockCheck = 500 * time.Millisecond
 
 // Now is the time for everything that other nodes will read: the wall clock of
 // this node or, while that is further than MaxClockSkew from what the members
-// agree on, what they agree on.
+// agree on, what they agree on. A larger jump of a wall clock is ignored until it has
+// lasted as long as its size, or an hour.
 func (n *Node) Now() time.Time { return n.clock.Now() }
 
 // ClockAhead is how far this node's wall clock is ahead of what the members
@@ -73,14 +77,19 @@ func (g *Group) stampedWell(cmd []byte) error {
 func (g *Group) watchClock(ctx context.Context) {
 	wrong := false
 	for sleep(ctx, clockCheck) {
+		var readings []clock.Reading
+		leader := g.IsLeader()
+		if leader {
+			readings = g.clockReadings(g.otherVoters())
+			g.n.clock.Update(readings)
+		}
 		if g == g.n.groups[0] {
 			wrong = g.n.logClock(wrong)
+			saveClock(g.n)
 		}
-		if !g.IsLeader() {
+		if !leader {
 			continue
 		}
-		readings := g.clockReadings(g.otherVoters())
-		g.n.clock.Update(readings)
 		ahead, known := g.n.clock.AheadOfMedian(readings)
 		if !known || ahead.Abs() <= MaxClockSkew || len(g.clocksLike(ahead)) == 0 || !g.clockTransfer.pass(time.Now()) {
 			continue
@@ -99,22 +108,33 @@ func (g *Group) watchClock(ctx context.Context) {
 func (n *Node) logClock(wasWrong bool) bool {
 	ahead, _ := n.clock.Ahead()
 	wrong := ahead.Abs() > MaxClockSkew
-	if wrong && !wasWrong {
+	switch _, jump := n.clock.Own(); {
+	case wrong == wasWrong:
+	case !wrong:
+		n.log.Info("the clock of this node agrees with the cluster's time again")
+	case jump != 0:
+		n.log.Warn("the clock of this node has jumped: set it, for example with NTP; the jump is ignored for now. If the new time is right, wait, or stop the node, delete the file named clock in --data-dir and start it",
+			"ahead", ahead.Round(time.Second).String(), "ignoredFor", min(jump.Abs(), clock.MaxHold).Round(time.Second).String())
+	default:
 		n.log.Warn("the clock of this node is wrong: set it, for example with NTP; until then this node uses the time of the other nodes", "ahead", ahead.Round(time.Second).String())
-	} else if wasWrong && !wrong {
-		n.log.Info("the clock of this node is correct again")
 	}
 	return wrong
 }
 
+func saveClock(n *Node) {
+	if err := n.clockFile.Save(); err != nil {
+		n.log.Warn("cannot save the setting of the clock, so a jump may go unnoticed after a restart", "error", err)
+	}
+}
+
 // clocksLike returns the other voters that agree that this node's clock is ahead by
-// about that much.
+// about that much, and whose own clock has not jumped.
 func (g *Group) clocksLike(ahead time.Duration) []raft.Server {
 	others := g.otherVoters()
 	heard := g.n.reportsOf(others, time.Now())
 	others = slices.DeleteFunc(others, func(s raft.Server) bool {
 		p, ok := heard[s.ID]
-		return !ok || (p.clock().Ahead(g.n.o.WallClock(), time.Now())+ahead).Abs() > MaxClockSkew
+		return !ok || p.report.ClockJumped || (p.clock().Ahead(g.n.o.WallClock(), time.Now())+ahead).Abs() > MaxClockSkew
 	})
 	slices.SortFunc(others, func(a, b raft.Server) int { return cmp.Compare(a.ID, b.ID) })
 	return others

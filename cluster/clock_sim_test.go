@@ -68,19 +68,35 @@ func TestClock_wrong(t *testing.T) {
 	}
 }
 
-// TestClock_alone: who is alone has nobody to ask.
-func TestClock_alone(t *testing.T) {
+// TestClock_allJump: with nobody to ask, a jump counts only when it lasts, and its end at once.
+func TestClock_allJump(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		s, c := atClocks(t, 1)
-		c.set("n1", wrongBy)
-		time.Sleep(2 * time.Second)
-		if now := s.Node("n1").Now(); !near(now.Round(0), time.Now().Add(wrongBy).Round(0)) {
-			t.Errorf("it takes it for %s", now)
-		}
-		s.propose("n1", "config", time.Now().Add(wrongBy).Format(time.RFC3339))
-		s.Close()
-	})
+	for _, ids := range [][]string{{"n1"}, {"n1", "n2"}, {"n1", "n2", "n3"}} {
+		synctest.Test(t, func(t *testing.T) {
+			s, c := atClocks(t, len(ids))
+			const small = cluster.MaxClockSkew + 10*time.Second
+			for _, step := range []struct{ off, lasts, want time.Duration }{
+				{wrongBy, 3 * time.Second, 0},
+				{-wrongBy, 3 * time.Second, 0},
+				{0, 0, 0},
+				{small, small + 5*time.Second, small},
+				{0, 3 * time.Second, 0},
+			} {
+				for _, id := range ids {
+					c.set(id, step.off)
+				}
+				time.Sleep(step.lasts)
+				for _, id := range ids {
+					n := s.Node(id)
+					if d, _ := n.ClockAhead(); !near(n.Now(), time.Now().Add(step.want)) || (d-step.off+step.want).Abs() > time.Second {
+						t.Errorf("%s of %d, %v: its time is off by %s, and its clock ahead by %s", id, len(ids), step, time.Until(n.Now()), d)
+					}
+					s.propose(id, "events", n.Now().Format(time.RFC3339))
+				}
+			}
+			s.Close()
+		})
+	}
 }
 
 // TestClock_stamp: a command that is stamped too far from the members' clocks

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -44,6 +45,7 @@ type Node struct {
 	identity  identityCheck
 	votes     voteCheck
 	clock     clock.Clock
+	clockFile clock.File
 	contacts  contacts
 	trips     trips
 
@@ -109,6 +111,7 @@ func newNode(o Options, self raft.ServerID) *Node {
 // elections and answers peers at once; it reports, joins and does its duties
 // only while Run runs.
 func Open(ctx context.Context, o Options) (n *Node, err error) {
+	simulated := o.WallClock != nil || o.Network != nil // its time is not the machine's
 	if err := o.validate(); err != nil {
 		return nil, fmt.Errorf("cluster: %w", err)
 	}
@@ -132,6 +135,10 @@ func Open(ctx context.Context, o Options) (n *Node, err error) {
 		return nil, err
 	}
 	n.boot.recovered = len(n.origin.Servers) > 0
+	if o.DataDir != "" && !simulated {
+		n.clockFile = n.clock.Resume(filepath.Join(o.DataDir, clockFile), clock.MachineBoot())
+		saveClock(n)
+	}
 	n.tasks.start(ctx)
 	n.metrics = newMetrics(o.Registerer, n)
 	opened := n // a return with an error has set n to nil

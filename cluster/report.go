@@ -51,8 +51,9 @@ type nodeReport struct {
 	Unfit bool `json:"unfit,omitempty"`
 	// Level is the feature level of its build; absent: 0.
 	Level uint64 `json:"level,omitempty"`
-	// ClockNs is its wall clock, in Unix ns; absent: not known.
-	ClockNs int64 `json:"clockNs,omitempty"`
+	// ClockNs is its wall clock, in Unix ns; absent: not known. With ClockJumped it leaves out a jump.
+	ClockNs     int64 `json:"clockNs,omitempty"`
+	ClockJumped bool  `json:"clockJumped,omitempty"`
 	// Known are addresses of other members, from a node that looks for the leader.
 	Known []string `json:"known,omitempty"`
 	// Self is the generation and the log positions of the sender.
@@ -146,10 +147,11 @@ func (n *Node) leads(group string, term uint64) time.Time {
 func (n *Node) reportNow() { offer(n.kick, struct{}{}) }
 
 func (n *Node) ownReport() nodeReport {
+	own, jump := n.clock.Own()
 	r := nodeReport{
 		NodeID: n.o.NodeID, ServerID: string(n.self), PeerAddress: n.trans.Addr(), APIAddress: n.o.APIAddress,
 		Ready: n.serves() == nil, Commands: n.groups[0].AppliedIndex(), Applied: map[string]uint64{}, WriteNs: map[string]int64{},
-		Level: n.o.Level, Unfit: n.unfit(), ClockNs: n.o.WallClock().UnixNano(), TripNs: int64(n.trips.toQuorum(n.groups[0].otherVoters())),
+		Level: n.o.Level, Unfit: n.unfit(), ClockNs: own.UnixNano(), ClockJumped: jump != 0, TripNs: int64(n.trips.toQuorum(n.groups[0].otherVoters())),
 	}
 	for _, g := range n.open.all() {
 		r.Applied[g.name] = g.raft.AppliedIndex()

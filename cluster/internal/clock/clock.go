@@ -1,5 +1,6 @@
 // Package clock keeps the time that the members of a cluster agree on: the median of
-// their wall clocks, which the leader computes and every node extrapolates.
+// their wall clocks, which the leader computes and every node extrapolates. A wall clock
+// that jumps is not followed at once, so a single node has a steady time too.
 package clock
 
 import (
@@ -20,6 +21,10 @@ type Clock struct {
 	mu     sync.Mutex
 	agreed time.Time
 	at     time.Time // when that was the agreed time, on the monotonic clock; zero: not known
+	steady steady
+	trusts bool                 // every jump counts at once
+	booted time.Time            // when the uptime was 0, on the monotonic clock
+	uptime func() time.Duration // of the machine; nil: not known
 }
 
 // Reading is the wall clock of another voter, from its latest report.
@@ -49,40 +54,73 @@ func (c *Clock) Known() bool {
 	return !c.at.IsZero()
 }
 
-// Now returns this node's wall clock or, while that is wrong, the agreed time.
+// Now returns Own or, while that is wrong, the agreed time.
 func (c *Clock) Now() time.Time {
-	own := c.Wall()
-	if d, _ := c.offset(own); d.Abs() > MaxSkew {
-		return own.Add(-d)
+	_, own, agreed := c.read()
+	if agreed.IsZero() || near(own, agreed) {
+		return own
 	}
-	return own
+	return agreed
+}
+
+// Own returns this node's wall clock without a jump that is ignored, and that jump.
+func (c *Clock) Own() (own time.Time, jump time.Duration) {
+	wall, own, _ := c.read()
+	return own, wall.Sub(own)
 }
 
 // Ahead returns how far this node's wall clock is ahead of the agreed time, or 0 if that
 // is not known.
-func (c *Clock) Ahead() (d time.Duration, known bool) { return c.offset(c.Wall()) }
-
-func (c *Clock) offset(own time.Time) (d time.Duration, known bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.at.IsZero() {
+func (c *Clock) Ahead() (d time.Duration, known bool) {
+	wall, _, agreed := c.read()
+	if agreed.IsZero() {
 		return 0, false
 	}
-	return own.Round(0).Sub(c.agreed.Add(time.Since(c.at))), true
+	return wall.Sub(agreed), true
+}
+
+// read returns the wall clock, Own, and the agreed time or zero. A corrected time has no monotonic
+// reading: Add would shift that too, and the time would compare wrongly with those before the jump.
+func (c *Clock) read() (wall, own, agreed time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	wall, now := c.Wall(), time.Now()
+	if c.booted.IsZero() {
+		c.booted = now
+	}
+	if c.uptime != nil && c.steady.isNew(wall.Round(0).Add(-now.Sub(c.booted))) {
+		slept := c.uptime() - time.Since(c.booted) // which looks like a jump
+		c.booted, c.agreed = c.booted.Add(-slept), c.agreed.Add(slept)
+	}
+	if !c.at.IsZero() {
+		agreed = c.agreed.Add(now.Sub(c.at))
+	}
+	uptime := now.Sub(c.booted)
+	if jump := c.steady.read(wall.Round(0).Add(-uptime), uptime, c.trusts || near(wall, agreed)); jump != 0 {
+		return wall, c.steady.Base.Add(uptime), agreed
+	}
+	return wall, wall, agreed
 }
 
 // Update has a leader set the agreed time from one reading of each other voter.
 func (c *Clock) Update(others []Reading) {
-	if ahead, known := c.AheadOfMedian(others); known {
-		c.Set(c.Wall().Add(-ahead), time.Now())
+	if median, known := c.median(others); known {
+		c.Set(median, time.Now())
 	}
 }
 
-// AheadOfMedian returns how far this node's wall clock is ahead of the median of all voters,
-// which no minority can move. Of two clocks in the middle, the one nearer to its own counts.
+// AheadOfMedian returns how far this node's wall clock is ahead of the median of all voters.
 // known is false until a majority has reported.
 func (c *Clock) AheadOfMedian(others []Reading) (ahead time.Duration, known bool) {
-	now, own := time.Now(), c.Wall()
+	median, known := c.median(others)
+	return c.Wall().Sub(median), known
+}
+
+// median returns the median of all voters' own times, which no minority can move. Of two
+// clocks in the middle, the one nearer to its own counts.
+func (c *Clock) median(others []Reading) (_ time.Time, known bool) {
+	own, _ := c.Own()
+	now := time.Now()
 	offsets, voters, reported := []time.Duration{0}, len(others)+1, 1
 	for _, r := range others {
 		if r.At.IsZero() {
@@ -100,9 +138,9 @@ func (c *Clock) AheadOfMedian(others []Reading) (ahead time.Duration, known bool
 	// Reports are up to a lease old, so clocks that are wrong one after the other can look like
 	// a majority. A median that no second clock confirms does not replace the agreed time.
 	clocks := len(offsets)
-	near := slices.DeleteFunc(offsets, func(d time.Duration) bool { return (d - median).Abs() > MaxSkew })
-	if voters > 2 && clocks > 1 && len(near) == 1 && c.Known() {
-		return 0, false
+	alike := slices.DeleteFunc(offsets, func(d time.Duration) bool { return (d - median).Abs() > MaxSkew })
+	if voters > 2 && clocks > 1 && len(alike) == 1 && c.Known() {
+		return time.Time{}, false
 	}
-	return -median, 2*reported > voters
+	return own.Round(0).Add(median), 2*reported > voters
 }
