@@ -30,6 +30,12 @@ const (
 	// replayLag is how long a job waits for this node to apply its start in earlier
 	// event groups.
 	replayLag = 5 * time.Second
+	// maxLogLead is how far log time may be ahead of the cluster's time unless that has gone
+	// back: two clocks may each be a minute off.
+	maxLogLead = 2 * time.Minute
+	// advanceLooks is in how many looks retries are advanced after that. One would miss those whose
+	// settlement was under way.
+	advanceLooks = 3
 )
 
 // UpkeepOptions of NewUpkeep. Store and Proposer, or Groups, are required.
@@ -60,13 +66,14 @@ type UpkeepOptions struct {
 // commands that include its progress, so a new leader continues where the
 // previous one was.
 type Upkeep struct {
-	opts   UpkeepOptions
-	log    hclog.Logger
-	rates  map[string]*rate.Limiter // of running jobs, by account and id
-	looked time.Time                // last check of the retention
-	asked  outbox.Retention         // at that check
-	purged time.Time                // when deleted accounts last had nothing left
-	failed model.Code
+	opts     UpkeepOptions
+	log      hclog.Logger
+	rates    map[string]*rate.Limiter // of running jobs, by account and id
+	looked   time.Time                // last check of the retention
+	asked    outbox.Retention         // at that check
+	purged   time.Time                // when deleted accounts last had nothing left
+	failed   model.Code
+	advanced int // looks since the time went back
 }
 
 // NewUpkeep checks the options. Nothing runs before Run.
@@ -121,7 +128,7 @@ func (u *Upkeep) Run(ctx context.Context, term uint64) error {
 
 func (u *Upkeep) look(ctx context.Context) error {
 	retention, n := u.opts.Groups.Allowance(u.opts.Group, u.opts.Retention, u.opts.EventIDs)
-	if now := u.opts.Now(); now.Sub(u.looked) >= retentionInterval || retention != u.asked {
+	if now := u.opts.Now(); now.Sub(u.looked).Abs() >= retentionInterval || retention != u.asked {
 		if err := u.retain(ctx, now, retention); err != nil {
 			return err // retried with the next check
 		}
@@ -132,7 +139,7 @@ func (u *Upkeep) look(ctx context.Context) error {
 			return err
 		}
 	}
-	errs := []error{u.purge(ctx)}
+	errs := []error{u.advanceRetries(ctx), u.purge(ctx)}
 	jobs := u.opts.Store.RunningReplays()
 	running := map[string]*rate.Limiter{}
 	for i := range jobs {
@@ -162,6 +169,32 @@ func (u *Upkeep) retain(ctx context.Context, now time.Time, r outbox.Retention) 
 		return nil
 	}
 	return u.propose(ctx, &outbox.Retain{At: now, Retention: r})
+}
+
+// advanceRetries makes retries due that were scheduled before the cluster's time went back.
+// They are due around log time or later, and would wait until the clock gets there again.
+func (u *Upkeep) advanceRetries(ctx context.Context) error {
+	logged, now := u.opts.Groups.LogTime(), u.opts.Now()
+	lead := logged.Sub(now)
+	if lead <= maxLogLead {
+		u.advanced = 0
+		return nil
+	}
+	if u.advanced == advanceLooks || u.opts.Store.Level() < model.LevelTwo {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, DefaultProposeTimeout) // the next look goes on
+	defer cancel()
+	for _, k := range u.opts.Groups.DueAfter(u.opts.Group, now.Add(lead/2)) {
+		c := outbox.Hasten{Lane: k, Select: outbox.SelectAll, Spare: lead / 2, Urge: outbox.UrgeWake}
+		if _, err := u.opts.Groups.Hasten(ctx, u.opts.Now, c); err != nil {
+			return err
+		}
+	}
+	if u.advanced++; u.advanced == advanceLooks {
+		u.log.Warn("the cluster's time has gone back: check the clocks; until it reaches logTime, new events are accepted with that date", "logTime", logged.Format(time.RFC3339))
+	}
+	return nil
 }
 
 // purge removes dead letters and replay jobs of deleted accounts, a command's worth at each look.

@@ -276,3 +276,29 @@ func TestUpkeep_eventIDs(t *testing.T) {
 		}
 	})
 }
+
+// A retry that was scheduled while the cluster's time was ahead is made when that has gone back.
+func TestUpkeep_timeWentBack(t *testing.T) {
+	for ahead, want := range map[time.Duration]int{30 * 24 * time.Hour: 2, maxLogLead + time.Second: 2, maxLogLead - time.Second: 1} {
+		t.Run(ahead.String(), func(t *testing.T) {
+			bubble(t, func(w *world) {
+				var off atomic.Int64
+				off.Store(int64(ahead))
+				w.opts.Now = func() time.Time { return time.Now().Add(time.Duration(off.Load())) }
+				w.propose(&outbox.Raise{Level: model.LevelFour})
+				w.start()
+				w.profile("p", nil)
+				w.sender.script(always(webhook.ClassTemporary, 503))
+				w.accept("p", flatEvent(`{}`))
+				synctest.Wait()
+				off.Store(0)
+				w.sender.script(nil)
+				defer w.lead(1)()
+				pass(5 * time.Second)
+				if got := len(w.sender.requests()); got != want {
+					w.t.Errorf("%s ahead: %d requests, want %d", ahead, got, want)
+				}
+			})
+		})
+	}
+}

@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"example.com/belfry/fsm/model"
@@ -35,6 +36,21 @@ func (set *Set) Hasten(ctx context.Context, now func() time.Time, c Hasten) (pen
 		pending += h.Pending
 	}
 	return pending, nil
+}
+
+// DueAfter returns the lanes of a group that have a retry which is due after t.
+func (set *Set) DueAfter(group int, t time.Time) (lanes []LaneKey) {
+	s, after := set.Store(group), unixNano(t)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, a := range s.st.accounts {
+		for l := range a.lanes {
+			if slices.ContainsFunc(l.all.rest(), func(r *row) bool { return r.scheduled() && r.when.dueAt() > after }) {
+				lanes = append(lanes, l.key)
+			}
+		}
+	}
+	return lanes
 }
 
 // Delivery is Store.Delivery over all groups, for deliveries of one account.
