@@ -307,7 +307,7 @@ func NewDispatcher(o DispatcherOptions) (*Dispatcher, error) {
 		results: make(chan *attempt, o.MaxInFlight),
 		settled: make(chan settledGroup),
 	}
-	d.books = books.Keeper{NodeID: o.NodeID, Groups: o.Groups, History: o.Attempts, Figures: o.Figures, Billed: o.Billed, Tail: o.Tail, Ended: d.tellEnd}
+	d.books = books.Keeper{NodeID: o.NodeID, Groups: o.Groups, History: o.Attempts, Figures: o.Figures, Billed: o.Billed, Tail: o.Tail, Now: o.Now, Ended: d.tellEnd}
 	return d, nil
 }
 

@@ -16,7 +16,10 @@ type metrics struct {
 	flushWrites  prometheus.Counter
 }
 
-func newMetrics(reg prometheus.Registerer, s *shared) *metrics {
+func newMetrics(reg prometheus.Registerer, s *shared, now func() time.Time) *metrics {
+	if now == nil {
+		now = time.Now
+	}
 	gauge := func(name, help string, f func(Stats) float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "belfry_outbox_" + name, Help: help},
 			func() float64 { return sum(s.list(), func(s *Store) float64 { return f(s.Stats()) }) })
@@ -42,10 +45,10 @@ func newMetrics(reg prometheus.Registerer, s *shared) *metrics {
 		gauge("receipts", "Event ids remembered for idempotency.", func(t Stats) float64 { return float64(t.Receipts) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "belfry_outbox_event_id_window_seconds", Help: "How long a repeated event id is currently recognised; shorter than configured while there are too many.",
-		}, func() float64 { return s.shortest((*Store).IDWindow, time.Now()).Now.Seconds() }),
+		}, func() float64 { return s.shortest((*Store).IDWindow, now()).Now.Seconds() }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "belfry_outbox_dead_letter_window_seconds", Help: "Current retention of dead letters; shorter than configured while there are too many.",
-		}, func() float64 { return s.shortest((*Store).DeadWindow, time.Now()).Now.Seconds() }),
+		}, func() float64 { return s.shortest((*Store).DeadWindow, now()).Now.Seconds() }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "belfry_outbox_oldest_pending_seconds", Help: "How long the oldest pending delivery has been waiting, since it was accepted or replayed; 0 if none is pending.",
 		}, func() float64 {
@@ -53,7 +56,7 @@ func newMetrics(reg prometheus.Registerer, s *shared) *metrics {
 			for _, s := range s.list() {
 				// A damaged file is reported where deliveries are read.
 				if since, err := s.OldestPending(); err == nil && !since.IsZero() {
-					longest = max(longest, time.Since(since).Seconds())
+					longest = max(longest, now().Sub(since).Seconds())
 				}
 			}
 			return longest

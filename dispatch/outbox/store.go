@@ -75,6 +75,8 @@ type Options struct {
 	// IdempotencyWindow is how long this node promises to remember event ids.
 	// It warns when they are forgotten earlier.
 	IdempotencyWindow time.Duration
+	// Now is the cluster's time, for metrics only; nil: time.Now.
+	Now func() time.Time
 	// NoSync skips fsync, for tests. After a power loss the raft log repeats
 	// what the file lacks, but cannot repair a torn file.
 	NoSync     bool
@@ -165,7 +167,7 @@ func Open(o Options) (*Store, error) {
 		return nil, err
 	}
 	sh.stores.Store(&[]*Store{s})
-	sh.metrics = newMetrics(o.Registerer, sh)
+	sh.metrics = newMetrics(o.Registerer, sh, o.Now)
 	return s, nil
 }
 

@@ -408,7 +408,7 @@ func (p *Publisher) showTail(es []*event.Event, receipts []event.Receipt) {
 			continue
 		}
 		entry := report.TailEntry(event.TailAccepted, p.opts.NodeID, e)
-		entry.Deliveries = &receipts[i].Deliveries
+		entry.At, entry.Deliveries = p.opts.Now().UTC(), &receipts[i].Deliveries
 		p.opts.Tail.Append(e.Account, entry)
 	}
 }

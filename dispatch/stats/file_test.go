@@ -240,3 +240,23 @@ func TestFile_cannotBeOpened(t *testing.T) {
 		t.Errorf("the file was not set aside for a new one: %v", err)
 	}
 }
+
+// A node that starts with a wrong clock keeps its figures until it knows the cluster's time.
+func TestFile_clockNotAgreed(t *testing.T) {
+	t.Parallel()
+	for agreed, want := range map[bool]int64{false: 1, true: 0} {
+		c, path := newClock(), filepath.Join(t.TempDir(), "stats.log")
+		f := start(t, c, path)
+		f.r.Attempt("a", "p", "ok", 0)
+		f.save(true)
+		c.pass(3 * month)
+		f = NewFile(New(Options{Now: c.Now, Agreed: func() bool { return agreed }}), path, hclog.NewNullLogger())
+		t.Cleanup(f.close)
+		must(t, f.load(t.Context()))
+		c.pass(-3 * month)
+		agreed = true
+		if got := attempts(f.r, "a", Window); got != want {
+			t.Errorf("%d attempts, want %d", got, want)
+		}
+	}
+}

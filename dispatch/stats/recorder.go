@@ -39,6 +39,8 @@ type Options struct {
 	MaxBytes   int                   // memory for the figures of all nodes; 0: by MaxSlots
 	Now        func() time.Time      // nil: time.Now
 	Registerer prometheus.Registerer // nil: none
+	// Agreed reports whether Now is the time that the nodes agree on. Until then nothing expires. nil: it is.
+	Agreed func() bool
 	// Created returns the config index at which a profile was created; if there is none, the
 	// present index. Figures with a lower one are of a deleted profile. It may be nil.
 	Created func(account, profileID string) uint64

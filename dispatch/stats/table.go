@@ -45,9 +45,10 @@ type table struct {
 
 	bytes, profiles int // of all accounts
 
-	now   time.Time // of the change under way
-	clock micros    // follows now, and rises with every change
-	swept time.Time
+	now    time.Time // of the change under way
+	agreed bool      // now is good enough to expire by
+	clock  micros    // follows now, and rises with every change
+	swept  time.Time
 
 	spare   batch
 	shrink  int    // how many of the two batches are not to be used again
@@ -98,6 +99,7 @@ func newTable(o Options, id string) *table {
 
 // tick begins a change.
 func (t *table) tick() {
+	t.agreed = t.agreed || t.opts.Agreed == nil || t.opts.Agreed()
 	t.now = t.opts.Now()
 	t.clock = max(t.clock+1, microsOf(t.now))
 }
@@ -240,6 +242,9 @@ func firstCurrent(t tier, at micros) int64 {
 
 // firstKept is the oldest period of a pair that has not expired.
 func (t *table) firstKept(profile string, tier tier) int64 {
+	if !t.agreed {
+		return 0
+	}
 	if tier == byDay && profile == ofAccount {
 		return tier.period(t.now) - event.UsageDays
 	}

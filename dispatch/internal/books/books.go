@@ -58,6 +58,7 @@ type Keeper struct {
 	// Billed takes the place of Figures for what the outbox has in its usage.
 	Figures, Billed Figures
 	Tail            Tail
+	Now             func() time.Time // for Tail
 	// Ended is called for each end, to tell people. It must not block.
 	Ended func(*End)
 
@@ -88,7 +89,7 @@ func (k *Keeper) show(o *outbox.Delivery, e *attemptlog.Entry) {
 	}
 	entry := report.TailEntry(event.TailAttempt, k.NodeID, &ev)
 	entry.DeliveryID, entry.ProfileID, entry.SubscriptionIDs = o.ID, o.Target.ProfileID, o.Target.SubscriptionIDs
-	entry.Status, entry.Attempt = e.Status, e.Attempt
+	entry.At, entry.Status, entry.Attempt = k.Now().UTC(), e.Status, e.Attempt
 	k.Tail.Append(o.Event.Account, entry)
 }
 
