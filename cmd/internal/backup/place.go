@@ -3,6 +3,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -89,13 +90,15 @@ type Source struct {
 	Scratch string
 	// Scheduled makes the place a folder, and the backup one that Prune may delete.
 	Scheduled bool
+	// At is the time in a dated name. Zero: that of this machine.
+	At time.Time
 }
 
 // Save stores a backup and returns its path or URL. If that is taken, the error is fs.ErrExist.
 //
 // INV backup-verified-or-absent: a backup gets its name only after its check, and replaces nothing.
 func (p *Place) Save(ctx context.Context, from Source) (where string, err error) {
-	began, name, scratch := time.Now(), "", from.Scratch
+	began, name, scratch := cmp.Or(from.At, time.Now()), "", from.Scratch
 	if p.folder || from.Scheduled {
 		name = makeName(began, time.Time{}, from.Scheduled) // until the check tells the cluster
 	}

@@ -59,7 +59,7 @@ type Sink interface {
 	Put(ctx context.Context, name string, body []byte) error
 }
 
-// Options says what an Archive is made of. All but Payloads and StopWithin are required.
+// Options says what an Archive is made of. All but Payloads, StopWithin and Now are required.
 type Options struct {
 	NodeID string
 	// Path is the file in which the node notes how far it has come.
@@ -70,6 +70,8 @@ type Options struct {
 	Payloads bool
 	// StopWithin shortens the time for the last files at a stop.
 	StopWithin time.Duration
+	// Now is the cluster's time; nil: time.Now.
+	Now func() time.Time
 	// Ready returns nil when the node knows of all erasures. It is asked only with Payloads.
 	Ready      func(context.Context) error
 	Caller     query.Caller
@@ -195,7 +197,7 @@ func (a *Archive) Check(context.Context) error {
 		return fmt.Errorf("cannot write, and records have been waiting for %s; the log says why", lag)
 	case lag >= late:
 		return fmt.Errorf("records have been waiting for %s", lag)
-	case time.Since(missedAt) < missedFor:
+	case a.o.Now().Sub(missedAt) < missedFor:
 		return fmt.Errorf("records were removed from the history before they were archived, last at %s; the log has their times", missedAt.UTC().Format(time.RFC3339))
 	}
 	return nil

@@ -565,3 +565,16 @@ func TestArchive_stopWithin(t *testing.T) {
 		})
 	}
 }
+
+// The lag goes by the cluster's time, like the records.
+func TestLedger_clusterTime(t *testing.T) {
+	t.Parallel()
+	now := time.Unix(1000, 0)
+	log := &listed{segments: []attemptlog.Segment{{ID: 1, From: now, To: now, Own: true, Records: 1}}}
+	l := openLedger(&Options{Path: filepath.Join(t.TempDir(), "archive.json"), Now: func() time.Time { return now }, Logger: hclog.NewNullLogger()}, map[string]Log{kindDeliveries: log})
+	l.observe()
+	now = now.Add(time.Minute)
+	if lag, _ := l.state(); lag != time.Minute {
+		t.Errorf("the lag is %s", lag)
+	}
+}

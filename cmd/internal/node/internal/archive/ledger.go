@@ -87,7 +87,10 @@ type ledger struct {
 }
 
 func openLedger(o *Options, logs map[string]Log) *ledger {
-	l := &ledger{o: o, logs: logs, lookedAt: time.Now(), missed: prometheus.NewCounter(prometheus.CounterOpts{
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	l := &ledger{o: o, logs: logs, lookedAt: o.Now(), missed: prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "belfry_archive_missed_records_total", Help: "Records that were removed from this node's history before they were archived; an estimate.",
 	})}
 	text, err := os.ReadFile(o.Path)
@@ -218,7 +221,7 @@ func (l *ledger) state() (lag time.Duration, missedAt time.Time) {
 	defer l.mu.Unlock()
 	for _, s := range l.segments {
 		if s.Mine && s.pending() {
-			lag = max(lag, time.Since(s.Since))
+			lag = max(lag, l.o.Now().Sub(s.Since))
 		}
 	}
 	return lag, l.missedAt

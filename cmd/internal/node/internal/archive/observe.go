@@ -16,7 +16,7 @@ import (
 func (l *ledger) observe() {
 	l.observing.Lock()
 	defer l.observing.Unlock()
-	now, present, unseen := time.Now(), map[string]*segment{}, false
+	now, present, unseen := l.o.Now(), map[string]*segment{}, false
 	for kind, log := range l.logs {
 		list(present, kind, log, now)
 		// A very small history removes records between two looks.

@@ -118,7 +118,7 @@ func (w *writer) read(s *segment) (batch []attemptlog.Stored, err error) {
 // complete reports whether the log still has all of s. Read skips damaged records, which the mark
 // must not pass while a copy may mend them.
 func (w *writer) complete(s *segment) bool {
-	givenUp, found := !s.damagedAt.IsZero() && time.Since(s.damagedAt) >= takeOver, false
+	givenUp, found := !s.damagedAt.IsZero() && w.o.Now().Sub(s.damagedAt) >= takeOver, false
 	for _, v := range w.logs[s.kind].Segments() {
 		if v.ID == s.id && v.Damaged && !givenUp {
 			return false

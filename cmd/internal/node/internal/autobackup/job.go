@@ -36,15 +36,20 @@ type Job struct {
 	Write  func(context.Context, io.Writer) error
 	Check  func(ctx context.Context, path, dir string) (founded time.Time, err error)
 	Logger hclog.Logger
+	// Now is the cluster's time; nil: time.Now.
+	Now func() time.Time
 }
 
 // Take is that of Options.
 func (j Job) Take(ctx context.Context) (string, error) {
+	if j.Now == nil {
+		j.Now = time.Now
+	}
 	if err := os.MkdirAll(j.Scratch, 0o700); err != nil {
 		return "", err
 	}
 	where, err := j.Place.Save(ctx, backup.Source{
-		Scratch: j.Scratch, Scheduled: true,
+		Scratch: j.Scratch, Scheduled: true, At: j.Now(),
 		Write: func(w io.Writer) error { return j.Write(ctx, &sparing{to: w, spare: j.Spare}) },
 		Check: func(path string) (time.Time, error) { return j.Check(ctx, path, j.Scratch) },
 	})

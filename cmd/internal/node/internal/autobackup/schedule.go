@@ -42,6 +42,8 @@ type Options struct {
 	Events bool
 	// Interval is the length of the periods, each of which gets one backup.
 	Interval time.Duration
+	// Now is the cluster's time; nil: time.Now.
+	Now func() time.Time
 	// Crashed says that the node died during a backup. It rests first, in case that was the cause.
 	Crashed bool
 	// Ready returns nil while this node can take a backup.
@@ -83,6 +85,9 @@ type Schedule struct {
 
 // New returns the Schedule of a node.
 func New(o Options) *Schedule {
+	if o.Now == nil {
+		o.Now = time.Now
+	}
 	s := &Schedule{o: o, started: time.Now(), failures: prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "belfry_backup_failures_total", Help: "Scheduled backups that failed on this node.",
 	})}
@@ -164,13 +169,13 @@ func (s *Schedule) take(ctx context.Context) {
 	s.mu.Lock()
 	s.busy = true
 	s.mu.Unlock()
-	began := time.Now().UTC()
+	began := s.o.Now().UTC()
 	limited, cancel := context.WithTimeoutCause(ctx, maxDuration, fmt.Errorf("it took more than %s", maxDuration))
 	defer cancel()
 	where, err := s.o.Take(limited)
 	if err == nil {
 		s.learn(status{To: s.o.To, Events: s.o.Events, Last: began})
-		s.o.Logger.Info("a scheduled backup was verified and stored", "backup", where, "took", time.Since(began).Round(time.Millisecond).String())
+		s.o.Logger.Info("a scheduled backup was verified and stored", "backup", where, "took", s.o.Now().Sub(began).Round(time.Millisecond).String())
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -195,7 +200,7 @@ func (s *Schedule) status(ctx context.Context) status {
 func (s *Schedule) learn(from status) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.counts(from) || !from.Last.After(believed(s.last)) {
+	if !s.counts(from) || !from.Last.After(s.believed(s.last)) {
 		return
 	}
 	s.last, s.failure, s.rest = from.Last, nil, 0
@@ -211,12 +216,12 @@ func (s *Schedule) learn(from status) {
 func (s *Schedule) alike(other status) bool { return other.To == s.o.To && other.Events == s.o.Events }
 
 func (s *Schedule) counts(other status) bool {
-	return s.alike(other) && !believed(other.Last).IsZero()
+	return s.alike(other) && !s.believed(other.Last).IsZero()
 }
 
 // believed returns t, or the zero time if t is too far ahead.
-func believed(t time.Time) time.Time {
-	if time.Until(t) > maxAhead {
+func (s *Schedule) believed(t time.Time) time.Time {
+	if t.Sub(s.o.Now()) > maxAhead {
 		return time.Time{}
 	}
 	return t
@@ -225,10 +230,10 @@ func believed(t time.Time) time.Time {
 func (s *Schedule) lastGood() time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return believed(s.last)
+	return s.believed(s.last)
 }
 
 // untilDue is the time to the first period without a backup.
 func (s *Schedule) untilDue() time.Duration {
-	return time.Until(s.lastGood().Truncate(s.o.Interval).Add(s.o.Interval))
+	return s.lastGood().Truncate(s.o.Interval).Add(s.o.Interval).Sub(s.o.Now())
 }
