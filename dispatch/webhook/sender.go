@@ -58,6 +58,8 @@ type SenderOptions struct {
 	HMACHeader, HMACEncoding string
 	UserAgent                string
 	RootCAs                  *x509.CertPool // nil: the system's
+	// Now is the time in signatures, and the one that a Retry-After date is compared with; nil: time.Now.
+	Now func() time.Time
 
 	// Deprecated: MaxConnections bounds the connections of all TLS identities together.
 	MaxTransports int
@@ -159,6 +161,9 @@ type Sender struct {
 func NewSender(o SenderOptions) (*Sender, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
+	}
+	if o.Now == nil {
+		o.Now = time.Now
 	}
 	s := &Sender{opts: o, hmacHeader: http.CanonicalHeaderKey(cmp.Or(o.HMACHeader, DefaultHMACHeader)), log: o.Logger, metrics: newMetrics(o.Registerer)}
 	s.dialer = &dialer{
@@ -348,7 +353,7 @@ func readTimeout(d *Destination) time.Duration {
 
 // post signs, sends and judges.
 func (s *Sender) post(ctx context.Context, r *Request, p plan, bearer model.Secret) Result {
-	now := time.Now()
+	now := s.opts.Now()
 	h, f := s.header(r, bearer)
 	if f == nil {
 		p.url, f = addSignatures(h, r, p.url, now)
