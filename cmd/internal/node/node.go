@@ -76,6 +76,7 @@ type Node struct {
 	reg     *prometheus.Registry
 	began   time.Time // of Start
 	machine machine
+	time    clusterTime
 
 	closers      closers
 	reloader     lifecycle.Reloader
@@ -326,10 +327,10 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	n.index, n.processors = index.New(), expr.NewProcessors(0, n.reg)
 	n.ownership = observe.NewOwnership()
 	n.waker, n.sweeper = &observe.Waker{}, upkeep.NewSweeper()
-	n.notices = upkeep.NewNotices(n.log, n.reg)
+	n.notices = upkeep.NewNotices(n.time.Now, n.log, n.reg)
 	destinations, accounts := destination.NewCache(), keyring.NewChanges()
 	destinations.Grow(n.sizes.Sessions) // one for each host that is remembered
-	n.stats = stats.New(stats.Options{Registerer: n.reg, MaxBytes: sizing.StatsBytes(sizing.Memory()), Created: func(account, id string) uint64 {
+	n.stats = stats.New(stats.Options{Now: n.time.Now, Agreed: n.time.Agreed, Registerer: n.reg, MaxBytes: sizing.StatsBytes(sizing.Memory()), Created: func(account, id string) uint64 {
 		return observe.Created(n.store.AppliedIndex, n.resolver.Profile, account, id)
 	}, FailingSince: func(account, id string) (since, keptFrom time.Time) {
 		return observe.FailingSince(n.outboxes, n.resolver.Profile, account, id)
@@ -352,7 +353,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	n.recall = recall.New(int(n.cfg.MemoryBudget / 2))
 	first, err := outbox.Open(outbox.Options{
 		Path: filepath.Join(n.cfg.DataDir, "outbox.db"), Hooks: n.machine.outbox, MemoryBytes: int(n.cfg.MemoryBudget), IdempotencyWindow: n.cfg.IdempotencyWindow,
-		Witness: n.recall, OnTally: n.recall.Tallied, Logger: n.log, Registerer: n.reg,
+		Witness: n.recall, OnTally: n.recall.Tallied, Now: n.time.Now, Logger: n.log, Registerer: n.reg,
 	})
 	if err != nil {
 		return err

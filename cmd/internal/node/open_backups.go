@@ -30,7 +30,7 @@ func (n *Node) openBackups() error {
 	n.closers.add("backup connections", func(context.Context) error { place.Close(); return nil })
 	log := n.log.Named("backup")
 	job := autobackup.Job{
-		Place: place, Keep: n.cfg.BackupKeep, Scratch: scratch, Spare: n.dataDir().Spare, Write: n.writeBackup, Logger: log,
+		Place: place, Keep: n.cfg.BackupKeep, Scratch: scratch, Spare: n.dataDir().Spare, Write: n.writeBackup, Now: n.cluster.Now, Logger: log,
 		Check: func(ctx context.Context, path, dir string) (time.Time, error) {
 			c, err := datadir.CheckBackupIn(ctx, path, dir)
 			return c.Founded, err
@@ -39,6 +39,7 @@ func (n *Node) openBackups() error {
 	n.backups = autobackup.New(autobackup.Options{
 		NodeID: n.cfg.NodeID, Path: filepath.Join(n.cfg.DataDir, backupFile), To: place.String(), Events: n.cfg.BackupEvents, Interval: n.cfg.BackupInterval,
 		Crashed: absent == nil,
+		Now:     n.cluster.Now,
 		Ready:   func(ctx context.Context) error { return errors.Join(n.bootstrapped(ctx), n.cluster.Ready(ctx)) },
 		Take:    job.Take, Caller: n.cluster.Caller(), Peers: n.members.others, Logger: log, Registerer: n.reg,
 	})

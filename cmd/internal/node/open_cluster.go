@@ -87,6 +87,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 	if n.cluster, err = n.machine.openCluster(ctx, o); err != nil {
 		return err
 	}
+	n.time.cluster.Store(n.cluster)
 	n.closers.add("raft groups", func(context.Context) error { return n.cluster.Close() })
 	n.cluster.Handle(keyring.MethodSample, n.keys.SampleHandler())
 	if err := n.cluster.Superseded(ctx); err != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/api"
+	"example.com/belfry/cluster"
 	"example.com/belfry/cmd/internal/node/internal/consistency"
 	"example.com/belfry/cmd/internal/node/internal/destination"
 	"example.com/belfry/cmd/internal/node/internal/drain"
@@ -71,7 +72,7 @@ func (n *Node) openDelivery() (err error) {
 	if n.sender, err = webhook.NewSender(webhook.SenderOptions{
 		RootCAs: roots, Proxy: proxy, DialContext: n.machine.dial, MaxConnections: n.sizes.Connections, MaxSessions: n.sizes.Sessions,
 		Guard: n.guard, HMACHeader: n.cfg.HMACHeader, HMACEncoding: n.cfg.HMACEncoding, UserAgent: "belfry/" + n.version,
-		OnNewRefreshToken: updater.StoreRefreshToken, Renewals: renewals, Registerer: n.reg, Logger: n.log,
+		OnNewRefreshToken: updater.StoreRefreshToken, Renewals: renewals, Now: signingTime(n.cluster), Registerer: n.reg, Logger: n.log,
 	}); err != nil {
 		return err
 	}
@@ -116,7 +117,7 @@ func (n *Node) openDelivery() (err error) {
 	limits := publish.Admission{AccountRate: n.cfg.AccountEventRate, MaxAccountBacklog: n.cfg.MaxAccountBacklog, MaxBacklog: n.cfg.MaxBacklog, Disk: n.disk.Admit}
 	history := settledHistory{n.attempts, n.dispatcher}
 	n.questions = query.New(query.Options{
-		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents, Recall: n.recall.Recall, Recovered: n.recall.Recovered,
+		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents, Recall: n.recall.Recall, Recovered: n.recall.Recovered,
 		Deliveries: n.dispatcher, Attempts: wiredHistory(history), LookupHistory: history.Lookup, Outbox: n.outboxes, Serves: n.servesHistory,
 		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: eventgroup.AdmitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
 		Attempted: history, Unmatched: wiredUnmatched(n.unmatched), Uncopied: n.recall.Gaps, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
@@ -145,6 +146,17 @@ func (n *Node) openDelivery() (err error) {
 	n.closers.add("partitions and leadership", n.handOver)
 	n.run("dispatcher", n.dispatcher.Run)
 	return nil
+}
+
+// signingTime is the time that webhooks compare with their own clocks. It is the machine's unless
+// two others can outvote that: a jump that the cluster still ignores may have been a correction.
+func signingTime(c *cluster.Node) func() time.Time {
+	return func() time.Time {
+		if ahead, _ := c.ClockAhead(); ahead.Abs() > cluster.MaxClockSkew && len(c.Members()) > 2 {
+			return c.Now()
+		}
+		return time.Now()
+	}
 }
 
 // handOver moves partitions and leadership to other nodes, where there are

@@ -22,7 +22,7 @@ func (n *Node) openCertificates() (err error) {
 }
 
 func (n *Node) renewer() nodetls.Renewer {
-	return nodetls.Renewer{Config: n.cfg, Store: n.store, Sealer: n.keys.Sealer(), Certificates: n.certificates, Logger: n.log}
+	return nodetls.Renewer{Config: n.cfg, Store: n.store, Sealer: n.keys.Sealer(), Certificates: n.certificates, Now: n.time.Now, Logger: n.log}
 }
 
 // startRenewer stores the CA in a new cluster, and keeps the certificate of --auto-tls renewed.

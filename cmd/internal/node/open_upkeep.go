@@ -33,7 +33,7 @@ func (n *Node) addUpkeep() {
 	n.cluster.Handle(upkeep.MethodTruncate, query.Answer(logs.TruncateOwn))
 	n.temporaries = &upkeep.TemporaryProfiles{Store: n.store, Writer: n.writer, Caller: n.cluster.Caller(), Peers: n.members.others, Logger: n.log}
 	n.cluster.Handle(upkeep.MethodPolled, query.Answer(n.temporaries.RecentPolls))
-	expiry := &upkeep.Expiry{Config: n.store, Notify: n.notices.Notify, IdempotencyWindow: n.cfg.IdempotencyWindow, Logger: n.log}
+	expiry := &upkeep.Expiry{Config: n.store, Notify: n.notices.Notify, IdempotencyWindow: n.cfg.IdempotencyWindow, Now: n.cluster.Now, Logger: n.log}
 	n.platform = upkeep.NewPlatform(upkeep.PlatformOptions{
 		Outboxes: n.outboxes, Index: n.index, Accounts: n.resolver, Account: n.store.Account, Expiry: expiry, Now: n.cluster.Now, Registerer: n.reg, Logger: n.log,
 	})

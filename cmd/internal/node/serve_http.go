@@ -161,7 +161,7 @@ func (n *Node) serveHTTP() error {
 	if err != nil {
 		return err
 	}
-	pages, err := console.New(console.Options{API: srv, Logger: n.log, Version: n.version, TrustedProxies: proxies, Portal: portal})
+	pages, err := console.New(console.Options{API: srv, Now: n.cluster.Now, Logger: n.log, Version: n.version, TrustedProxies: proxies, Portal: portal})
 	if err != nil {
 		return err
 	}

@@ -73,7 +73,7 @@ func (j JoinTokens) Admit(ctx context.Context, request []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	cert, err := a.Issue(q.Request, time.Now())
+	cert, err := a.Issue(q.Request, j.Cluster.Now())
 	if err != nil {
 		return nil, err
 	}

@@ -33,6 +33,7 @@ type Renewer struct {
 	Store        *fsm.Store
 	Sealer       *seal.Sealer
 	Certificates *Certificates
+	Now          func() time.Time // the cluster's time
 	Logger       hclog.Logger
 }
 
@@ -78,7 +79,7 @@ func (r Renewer) issueIfDue(now time.Time) (renewed bool, err error) {
 // RenewAtStart renews the certificate, if it is due, before the peer port is open. A
 // failed renewal is only logged, because the old certificate may still work.
 func (r Renewer) RenewAtStart() error {
-	renewed, err := r.issueIfDue(time.Now())
+	renewed, err := r.issueIfDue(r.Now())
 	if err != nil {
 		r.Logger.Error("cannot renew the certificate of this node", "error", err)
 	}
@@ -90,7 +91,7 @@ func (r Renewer) RenewAtStart() error {
 
 // Renew renews the certificate of a running node, if it is due, and logs the result.
 func (r Renewer) Renew(ctx context.Context) {
-	renewed, err := r.issueIfDue(time.Now())
+	renewed, err := r.issueIfDue(r.Now())
 	if renewed && err == nil {
 		if err = r.Certificates.reloadPeers(ctx); err == nil && r.Config.APITLS == "auto" {
 			err = r.Certificates.reloadAPI(ctx)

@@ -47,6 +47,7 @@ type Expiry struct {
 	Notify func(report.Notice)
 	// IdempotencyWindow is for how long the id of a notice keeps it from being repeated.
 	IdempotencyWindow time.Duration
+	Now               func() time.Time // the cluster's time
 	Logger            hclog.Logger
 }
 
@@ -56,7 +57,7 @@ func (x *Expiry) Name() string { return "certificate expiry" }
 // Run checks at once and then every hour, until ctx ends.
 func (x *Expiry) Run(ctx context.Context, _ uint64) error {
 	return job.Every(ctx, expiryInterval, func() error {
-		if err := x.check(time.Now()); err != nil {
+		if err := x.check(x.Now()); err != nil {
 			x.Logger.Warn("cannot check the accounts' certificates, will retry in an hour", "error", err)
 		}
 		return nil

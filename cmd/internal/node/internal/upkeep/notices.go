@@ -54,9 +54,9 @@ type Notices struct {
 }
 
 // NewNotices returns an empty queue of notices. reg may be nil.
-func NewNotices(log hclog.Logger, reg prometheus.Registerer) *Notices {
+func NewNotices(now func() time.Time, log hclog.Logger, reg prometheus.Registerer) *Notices {
 	n := &Notices{
-		now: time.Now, log: log.Named("notices"), begun: make(chan report.Notice, maxAllNotices), waiting: map[string][]report.Notice{},
+		now: now, log: log.Named("notices"), begun: make(chan report.Notice, maxAllNotices), waiting: map[string][]report.Notice{},
 		seldom: model.Seldom[string]{Pause: time.Minute},
 		dropped: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "belfry_notices_dropped_total",

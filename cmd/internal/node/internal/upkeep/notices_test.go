@@ -60,7 +60,7 @@ func TestNotices(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				p := &scriptedPublisher{errs: tc.errs}
-				n := NewNotices(hclog.NewNullLogger(), nil)
+				n := NewNotices(time.Now, hclog.NewNullLogger(), nil)
 				ctx, cancel := context.WithCancel(context.Background())
 				ended := make(chan error)
 				go func() { ended <- n.Run(ctx, p) }()
@@ -85,7 +85,7 @@ func TestNotices(t *testing.T) {
 
 func TestNotices_limit(t *testing.T) {
 	t.Parallel()
-	n := NewNotices(hclog.NewNullLogger(), nil)
+	n := NewNotices(time.Now, hclog.NewNullLogger(), nil)
 	for range maxNotices {
 		n.Notify(report.Notice{})
 	}
@@ -123,7 +123,7 @@ func (p slowPublisher) Publish(_ context.Context, es []*event.Event) ([]event.Re
 func TestNotices_byAccount(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		p, n := make(slowPublisher), NewNotices(hclog.NewNullLogger(), nil)
+		p, n := make(slowPublisher), NewNotices(time.Now, hclog.NewNullLogger(), nil)
 		go func() { _ = n.Run(t.Context(), p) }()
 		for range 2 { // an account begins again after its last notice
 			for _, x := range []report.Notice{{Account: "slow", ID: "s1"}, {Account: "slow", ID: "s2"}, {Account: "quick", ID: "q1"}, {Account: "quick", ID: "q2"}} {
