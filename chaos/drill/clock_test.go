@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +16,7 @@ import (
 	"example.com/belfry/chaos/mutant"
 	"example.com/belfry/chaos/process"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -87,6 +90,9 @@ func TestDrill_clock(t *testing.T) {
 	for i, off := range []time.Duration{15 * 24 * time.Hour, -15 * 24 * time.Hour} {
 		n := ns[i]
 		n.Stop()
+		if err := os.Remove(filepath.Join(n.Dir, "clock")); err != nil { // it knows no better, as after a reboot
+			t.Fatal(err)
+		}
 		n.Env = []string{fmt.Sprintf("%s=%d", mutant.ClockVariable, int(off.Seconds()))}
 		n.Start()
 		s.Voters(ns...)
@@ -112,4 +118,81 @@ func TestDrill_clock(t *testing.T) {
 		s.Voters(ns...)
 	}
 	load.Settled(hook, refusing)
+}
+
+// TestDrill_clockJump: the clocks of all nodes jump by 30 days, ahead and then back, and the nodes
+// restart meanwhile. Events have their real time, ids are remembered, and retries are made.
+func TestDrill_clockJump(t *testing.T) {
+	binary := settable(t)
+	for _, size := range []int{1, 3} {
+		t.Run(fmt.Sprint(size), func(t *testing.T) { clockJump(t, binary, size) })
+	}
+}
+
+func clockJump(t *testing.T, binary string, size int) {
+	t.Helper()
+	s := New(t)
+	ns, file := s.Cluster(size), filepath.Join(s.Dir(), "off")
+	restart := func() {
+		for _, n := range ns {
+			n.Stop()
+		}
+		for _, n := range ns {
+			n.Binary, n.Env = binary, []string{mutant.ClockVariable + "=" + file}
+			n.Start()
+		}
+		s.Voters(ns...)
+	}
+	set := func(days int, logged string) {
+		before := strings.Count(ns[0].Log(), logged)
+		if err := datafile.Write(file, fmt.Append(nil, days*24*60*60)); err != nil {
+			t.Fatal(err)
+		}
+		s.Wait("the log says: "+logged, func() bool { return strings.Count(ns[0].Log(), logged) > before })
+	}
+	restart()
+	hook, c := s.Webhook(), s.Client(ns...)
+	s.Subscribe("reports", hook.URL())
+	retry := client.RetryPolicy{Policy: "custom", Schedule: []int64{5, 5, 5, 5, 5, 5, 5, 5, 5, 5}}
+	if _, err := c.UpdateProfile(t.Context(), "reports", client.ProfileUpdate{Retry: model.Some(retry)}); err != nil {
+		t.Fatal(err)
+	}
+	var ids []string
+	post := func(id string) event.Acceptance {
+		rs, err := c.Publish(t.Context(), client.Event{
+			EventID: id, Channel: "SMS", Event: "DELIVERY", ApplicationID: "reports", Payload: json.RawMessage(fmt.Sprintf(`{"messageId":%q}`, id)),
+		})
+		if err != nil || len(rs) != 1 {
+			t.Fatalf("post %s: %v, %v", id, rs, err)
+		}
+		return rs[0].Status
+	}
+	postNew := func() {
+		id, began := fmt.Sprint("reports-", len(ids)), time.Now()
+		post(id)
+		ids = append(ids, id)
+		s.Wait(id+" is listed at its real time", func() bool {
+			l, err := c.SearchEvents(t.Context(), event.Filter{From: began.Add(-time.Second), To: time.Now().Add(time.Second)}, client.Part{})
+			return err == nil && len(l.Events) > 0 && l.Events[0].ID == id
+		})
+	}
+	postNew()
+	for _, days := range []int{30, -30} {
+		set(days, "has jumped")
+		hook.Answer(http.StatusServiceUnavailable)
+		postNew()
+		warned := strings.Count(ns[0].Log(), "has jumped")
+		restart()
+		s.Wait("the jump is noticed after the restart", func() bool { return strings.Count(ns[0].Log(), "has jumped") > warned })
+		postNew()
+		set(0, "agrees with the cluster's time again")
+		hook.Answer(http.StatusOK)
+		postNew()
+		s.Wait("the retries are made", func() bool { return len(hook.Taken()) == len(ids) })
+		for _, id := range ids {
+			if got := post(id); got != event.Duplicate {
+				t.Errorf("after a jump of %d days, %s is %s", days, id, got)
+			}
+		}
+	}
 }

@@ -1,7 +1,8 @@
 package mutant
 
 // ClockVariable is the environment variable that sets the wall clock of a
-// binary with SetClock off by that many seconds.
+// binary with SetClock off by that many seconds. It may also be the absolute path of
+// a file with that number, which is read again ten times a second.
 const ClockVariable = "WALL_CLOCK_OFF"
 
 // SetClock has the wall clock of a process be off by what its environment says,
@@ -17,14 +18,31 @@ func SetClock() []Edit {
 		},
 		{File: GoRoot + "src/time/off.go", New: `package time
 
-import "syscall"
+import (
+	"sync/atomic"
+	"syscall"
+)
 
-var off = readOff()
+var off atomic.Int64
 
-func wallOff() int64 { return off }
+func wallOff() int64 { return off.Load() }
+
+func init() {
+	off.Store(readOff())
+	go func() {
+		for {
+			Sleep(100 * Millisecond)
+			off.Store(readOff())
+		}
+	}()
+}
 
 func readOff() (off int64) {
 	text, _ := syscall.Getenv("` + ClockVariable + `")
+	if len(text) > 0 && text[0] == '/' {
+		b, _ := readFile(text)
+		text = string(b)
+	}
 	negative := len(text) > 0 && text[0] == '-'
 	for i := range len(text) {
 		if c := text[i]; c >= '0' && c <= '9' {
