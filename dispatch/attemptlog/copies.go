@@ -28,12 +28,15 @@ type Segment struct {
 	// bytes, as far as each goes.
 	ID, Version uint64
 	Origin      string // the node that recorded it
-	Own         bool   // this very log did
+	Own         bool   // this very log did, and is not just getting it back
 	Sealed      bool
 	// Damaged: it lacks records. An Import of a whole one mends that.
 	Damaged bool
 	Size    int64
 	Records int64
+	// Accounts is a checksum of the accounts in a sealed one. Of two versions with the same To, a
+	// log keeps that with more Records, or else with the higher checksum.
+	Accounts uint64
 	// From and To are when its first and its last record were made, or the last before a
 	// damaged one. A rewrite keeps them. They are zero for a copy that has no block yet.
 	From, To time.Time
@@ -49,7 +52,8 @@ func (l *Log) Segments() []Segment {
 	for i, p := range parts {
 		sum := p.Summary()
 		all[i] = Segment{
-			ID: p.ID, Version: p.Version, Origin: sum.Origin.Node, Own: sum.Origin.Log == l.ID(), Sealed: sum.Sealed, Size: sum.Size, Records: int64(sum.Records),
+			ID: p.ID, Version: p.Version, Origin: sum.Origin.Node, Sealed: sum.Sealed, Size: sum.Size, Records: int64(sum.Records),
+			Own: sum.Origin.Log == l.ID() && (sum.Sealed || !p.received), Accounts: p.accounts.Load(),
 			Damaged: p.Damaged() || sum.Whole < sum.To, Accepted: timeOf(sum.Oldest),
 		}
 		if sum.From != 0 {
@@ -63,6 +67,25 @@ func (l *Log) Segments() []Segment {
 		}
 	})
 	return all
+}
+
+// Merged reports whether the records of a segment that has just vanished are in another one.
+func (l *Log) Merged(id uint64) bool {
+	return slices.ContainsFunc(l.table.all(), func(p *part) bool { return slices.Contains(p.merged, id) })
+}
+
+// Room is the limits of a log, and how much of them is used.
+type Room struct {
+	MaxAge   time.Duration `json:"maxAge"`
+	MaxBytes int64         `json:"maxBytes"`
+	// Limit is less than MaxBytes while the disk has no room for that.
+	Limit int64 `json:"limit"`
+	Used  int64 `json:"used"`
+}
+
+// Room returns the present room of the log.
+func (l *Log) Room() Room {
+	return Room{MaxAge: l.opts.MaxAge, MaxBytes: l.opts.MaxBytes, Limit: min(l.limit.Load(), l.opts.MaxBytes), Used: l.table.bytes()}
 }
 
 // arriving reports whether more may be added to a part.
@@ -154,6 +177,7 @@ func (l *Log) receiver(c *Chunk) (*part, error) {
 		return nil, err
 	}
 	p = l.newPart(s, c.Clean)
+	p.received = true
 	return p, l.table.put(p)
 }
 

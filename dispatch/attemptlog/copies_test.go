@@ -215,3 +215,29 @@ func TestShrink(t *testing.T) {
 	}
 	wantGap(t, l, "acme", accepted, event.GapNoRoom)
 }
+
+// Two nodes have thinned a segment of different accounts. A copy takes neither away.
+func TestLog_Import_thinnedDifferently(t *testing.T) {
+	t.Parallel()
+	logs := map[string]*Log{"a": open(t, Options{}), "b": open(t, Options{})}
+	for account := range logs {
+		e := sampleEvent("e")
+		e.Account = account
+		logs["a"].Record(e, sampleEntry(1))
+	}
+	must(t, logs["a"].write(), logs["a"].recorder.roll())
+	ship(t, logs["a"], logs["b"])
+	for account, l := range logs {
+		must(t, l.thin(l.table.all()[0], func(hash uint64) bool { return hash == accountHash(account) }))
+	}
+	ship(t, logs["a"], logs["b"])
+	tidy(t, logs["b"])
+	for account := range logs {
+		if _, ok := lookup(t, logs["b"], account, "e"); !ok {
+			t.Errorf("the event of %s is gone", account)
+		}
+	}
+	if s := logs["b"].Segments(); len(s) != 2 || s[0].ID == s[1].ID || s[0].Accounts == s[1].Accounts {
+		t.Errorf("want a segment for each account: %+v", s)
+	}
+}

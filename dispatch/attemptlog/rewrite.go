@@ -59,7 +59,7 @@ func (l *Log) draft(id uint64, sum *segment.Summary, fill func(*writer) error) (
 func (l *Log) replace(p *part, olds ...*part) error {
 	p.clean.Store(olds[0].clean.Load())
 	for _, old := range olds {
-		p.born = min(p.born, old.born)
+		p.born, p.merged = min(p.born, old.born), append(p.merged, old.merged...)
 		p.clean.Store(min(p.clean.Load(), old.clean.Load()))
 	}
 	return l.table.put(p, olds...)
@@ -110,10 +110,29 @@ func (l *Log) rewritten(old *part, keep func(*stored) bool) (*part, error) {
 			}
 		})
 	}
+	p.rest.Store(old.rest.Load())
 	return p, l.replace(p, old)
 }
 
 func keepAll(*stored) bool { return true }
+
+// split replaces a version by a segment with a new id and the records of some accounts, so that
+// they get a copy of their own.
+func (u *upkeep) split(old *part, accounts map[uint64]bool) error {
+	sum := old.Summary()
+	p, err := u.l.draft(segment.Random(), &sum, func(w *writer) error {
+		return each(old.Segment, sum.Records, nil, func(s *stored) error {
+			if !accounts[accountHash(s.event.Account)] {
+				return nil
+			}
+			return w.add(s)
+		})
+	})
+	if err != nil {
+		return err
+	}
+	return u.l.replace(p, old)
+}
 
 const (
 	// maxSegments is the number above which small segments are merged. Fair shares leave one
@@ -172,6 +191,9 @@ func (u *upkeep) merge(parts []*part) error {
 	})
 	if err != nil {
 		return err
+	}
+	for _, old := range parts {
+		p.merged = append(p.merged, old.ID)
 	}
 	return u.l.replace(p, parts...)
 }

@@ -16,8 +16,14 @@ import (
 type part struct {
 	*segment.Segment
 
-	// writing: this log's writer has begun it.
-	writing bool
+	// writing: this log's writer has begun it. received: Import has.
+	writing, received bool
+	// merged has the ids of the segments that it was made of.
+	merged []uint64
+	// accounts is Segment.Accounts.
+	accounts atomic.Uint64
+	// rest has the accounts that a better version lacks; see settle.
+	rest atomic.Pointer[map[uint64]bool]
 	// stale: it is not sealed, and nothing more will be added.
 	stale, removed atomic.Bool
 	// folded: its index is known to have foldedValue.
@@ -146,11 +152,14 @@ func (t *table) count(p *part, sign int64) {
 	if t.uses == nil {
 		t.uses = map[uint64]int64{}
 	}
+	var checksum uint64
 	_ = p.Uses(func(u segment.Use) { // a damaged index is marked, and made anew
+		checksum ^= u.Account
 		if t.uses[u.Account] += sign * u.Bytes; t.uses[u.Account] <= 0 {
 			delete(t.uses, u.Account)
 		}
 	})
+	p.accounts.Store(checksum)
 }
 
 // remove deletes the files of those parts that are in the table.
@@ -209,7 +218,7 @@ func (l *Log) settle(id uint64) error {
 	versions := l.table.versions(id)
 	var best *part
 	for _, p := range versions {
-		if sum := p.Summary(); sum.Sealed && !p.Damaged() && (best == nil || cmp.Or(cmp.Compare(sum.Whole, best.Summary().Whole), cmp.Compare(p.changed.Load(), best.changed.Load())) >= 0) {
+		if p.Summary().Sealed && !p.Damaged() && (best == nil || p.compare(best) >= 0) {
 			best = p
 		}
 	}
@@ -219,6 +228,30 @@ func (l *Log) settle(id uint64) error {
 	return l.table.remove(slices.DeleteFunc(versions, func(p *part) bool {
 		sum := p.Summary()
 		arriving := p.arriving() && (p.writing || p.changed.Load() > best.changed.Load())
-		return p == best || arriving || !p.Damaged() && sum.Whole > best.Summary().Whole
+		if p == best || arriving || !p.Damaged() && sum.Whole > best.Summary().Whole {
+			return true
+		}
+		// Two nodes may have thinned it of different accounts.
+		rest := p.accountsBeyond(best)
+		if len(rest) == 0 || p.Damaged() {
+			return false
+		}
+		p.rest.Store(&rest)
+		return true
 	})...)
+}
+
+// compare orders the versions of a segment by how much they have, and then by age.
+func (p *part) compare(other *part) int {
+	a, b := p.Summary(), other.Summary()
+	return cmp.Or(cmp.Compare(a.Whole, b.Whole), cmp.Compare(a.Records, b.Records),
+		cmp.Compare(p.accounts.Load(), other.accounts.Load()), cmp.Compare(p.changed.Load(), other.changed.Load()))
+}
+
+// accountsBeyond returns the accounts of a sealed part that another lacks. One that is gone or damaged has none.
+func (p *part) accountsBeyond(other *part) map[uint64]bool {
+	rest := map[uint64]bool{}
+	_ = p.Uses(func(u segment.Use) { rest[u.Account] = true })
+	_ = other.Uses(func(u segment.Use) { delete(rest, u.Account) })
+	return rest
 }

@@ -87,6 +87,8 @@ func (u *upkeep) tidyOne(now time.Time) (bool, error) {
 			return true, u.l.table.remove(p)
 		case stale, loose, p.Damaged():
 			return true, errors.Join(unlessDamaged(u.l.rewrite(p, keepAll)), u.l.settle(p.ID))
+		case p.rest.Load() != nil:
+			return true, unlessDamaged(u.split(p, *p.rest.Load()))
 		}
 	}
 	if more, err := u.l.migrateOne(); more || err != nil {

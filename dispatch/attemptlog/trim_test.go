@@ -80,11 +80,15 @@ func TestLog_merge(t *testing.T) {
 	}
 	merge := func(l *Log) {
 		t.Helper()
+		before := l.Segments()[0].ID
 		if err := l.upkeep.merge(l.upkeep.mergeable()); err != nil {
 			t.Fatal(err)
 		}
 		if left := l.Segments(); len(left) != 1 || left[0].Records != 20 || foundOf(t, l, 20) != 20 {
 			t.Fatalf("left: %+v", left)
+		}
+		if !l.Merged(before) || l.Merged(l.Segments()[0].ID) {
+			t.Error("the log does not tell which segments it has merged")
 		}
 	}
 	ship(t, a, b)

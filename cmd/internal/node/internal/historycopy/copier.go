@@ -60,6 +60,7 @@ type copier struct {
 	peers   map[string]*peer
 	former  []former
 	settled time.Time            // when the last former log was settled
+	warned  time.Time            // that no node has room
 	dirty   bool                 // the ledger is to be saved
 	active  map[string]time.Time // as it was saved
 }
@@ -142,7 +143,7 @@ func (c *copier) hasPeers() bool {
 func (c *copier) look() {
 	c.looking.Lock()
 	defer c.looking.Unlock()
-	members, id, listed := c.o.Members(), c.source.Log.ID(), c.source.Log.Segments()
+	members, id, listed, room := c.o.Members(), c.source.Log.ID(), c.source.Log.Segments(), c.source.Log.Room()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.setMembers(members)
@@ -150,23 +151,19 @@ func (c *copier) look() {
 		c.retire(former{holdings: c.self})
 		c.self = holdings{LogID: id}
 		c.revise()
-	} else if slices.Equal(listed, c.listed) && time.Since(c.looked) < saveEvery {
+	} else if slices.Equal(listed, c.listed) && room == c.self.Room && time.Since(c.looked) < saveEvery {
 		return
 	}
-	c.listed, c.looked = listed, time.Now()
+	if room != c.self.Room {
+		c.changes++
+	}
+	c.listed, c.looked, c.self.Room = listed, time.Now(), room
 	have := make(segments, len(listed))
 	for i, s := range listed {
 		have[i] = segmentOf(s)
 	}
 	have = sorted(have)
-	// INV historycopy-no-ping-pong: what the log has removed stays listed while another node has it.
-	var trimmed segments
-	for _, s := range c.self.Segments {
-		if s.To != 0 && (s.Sealed || s.Own) && !s.Damaged && len(have.of(s.ID)) == 0 && c.heldElsewhere(s.ID) {
-			trimmed = append(trimmed, s.trimmed())
-		}
-	}
-	if len(trimmed) > 0 {
+	if trimmed := c.trimmed(have); len(trimmed) > 0 {
 		have = slices.Compact(sorted(have, trimmed))
 	}
 	c.setSegments(have)
@@ -234,7 +231,7 @@ func (c *copier) lookAtGaps() {
 	}
 }
 
-// covered reports whether another member has the records of s, be it reachable or not. c.mu is held.
+// covered reports whether another member has the records of s or has trimmed them, be it reachable or not. c.mu is held.
 func (c *copier) covered(s segment) bool {
 	for _, p := range c.peers {
 		if p.Segments.covers(s) {
@@ -250,10 +247,10 @@ func (c *copier) uncopied() int64 {
 	if len(c.peers) == 0 {
 		return 0
 	}
-	return c.self.Segments.best(func(s segment) bool { return (c.stalled || !recent(s)) && !c.covered(s) }).bytes()
+	return c.self.Segments.best(func(s segment) bool { return (c.stalled || !c.recent(s)) && !c.covered(s) || c.owed(&c.self, s) }).bytes()
 }
 
 // recent reports whether a segment is streamed, rather than sent at a bounded pace.
-func recent(s segment) bool {
-	return s.growing() || s.Own && time.Since(time.Unix(0, s.To)).Abs() < recentFor
+func (c *copier) recent(s segment) bool {
+	return s.growing() || s.Own && c.o.Now().Sub(time.Unix(0, s.To)).Abs() < recentFor
 }

@@ -104,6 +104,11 @@ func (l *fakeLog) old(n, records, size int) (ids []uint64) {
 func (l *fakeLog) ID() (id string) { l.with(func() { id = l.id }); return id }
 func (l *fakeLog) Sync() error     { return nil }
 
+func (l *fakeLog) Merged(uint64) bool { return false }
+
+// Room is that of release 0.4, which reports none.
+func (l *fakeLog) Room() attemptlog.Room { return attemptlog.Room{} }
+
 func (l *fakeLog) Segments() (out []attemptlog.Segment) {
 	l.with(func() {
 		for _, f := range l.files {
@@ -245,6 +250,7 @@ func (s *site) start(id string, log Log, ledger string) *node {
 	n.log, _ = log.(*fakeLog)
 	n.Copies = New(Options{
 		NodeID: id, Sources: []Source{{Name: "attempts", Log: log, Ledger: ledger}}, Caller: caller{s, n}, Logger: hclog.NewNullLogger(), Registerer: n.metrics,
+		Now:     time.Now,
 		Enabled: func() (on bool) { s.with(func() { on = !s.disabled }); return on },
 		Members: func() (ms []Member) {
 			s.with(func() {

@@ -47,6 +47,8 @@ const (
 	callTimeout = 2 * time.Second
 	// refusedFor is how long a node that has no room gets no chunk.
 	refusedFor = 10 * time.Second
+	// warnEvery is how often a node logs that no other has room.
+	warnEvery = time.Hour
 	// leaveTimeout bounds the copying at a stop, removalWait the wait for it before a removal.
 	leaveTimeout = 5 * time.Second
 	removalWait  = 2 * time.Second
@@ -70,6 +72,8 @@ type Log interface {
 	ID() string
 	Sync() error
 	Segments() []attemptlog.Segment
+	Merged(id uint64) bool
+	Room() attemptlog.Room
 	Export(id, version uint64, offset int64, most int) (attemptlog.Chunk, error)
 	Import(c attemptlog.Chunk) error
 	Drop(id uint64) error
@@ -101,7 +105,9 @@ type Options struct {
 	// Members returns the other members.
 	Members func() []Member
 	// Enabled reports whether the cluster has the feature level for copies.
-	Enabled    func() bool
+	Enabled func() bool
+	// Now is the cluster's time, which records have.
+	Now        func() time.Time
 	Logger     hclog.Logger
 	Registerer prometheus.Registerer
 }
@@ -173,6 +179,7 @@ func (c *Copies) Health() api.HistoryHealth {
 		for id, p := range x.peers {
 			// The second holder's report may be behind, and Whole goes by that.
 			copying = copying || p.Uncopied > 0 || p.Migrating || len(p.missingFrom(x.present([]string{id}))) > 0
+			copying = copying || len(p.Segments.best(func(s segment) bool { return x.owed(&p.holdings, s) })) > 0
 			if !p.Live || !p.reachable || p.acked.Boot != x.stamp.Boot {
 				h.WaitingFor = append(h.WaitingFor, id)
 			}

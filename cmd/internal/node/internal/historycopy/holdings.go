@@ -23,12 +23,21 @@ type segment struct {
 	Own     bool  `json:"own,omitempty"`
 	Sealed  bool  `json:"sealed,omitempty"`
 	Damaged bool  `json:"damaged,omitempty"`
-	// Trimmed says that the node has removed it for age or space.
+	// Records and Accounts tell thinned versions apart. Releases up to 0.4 report neither.
+	Records  int64  `json:"records,omitempty"`
+	Accounts uint64 `json:"accounts,omitempty"`
+	// Trimmed says that the node has removed it. If it is Merged, the node has its records under
+	// another id. If it is Early, the disk had no room for the log's configured size.
 	Trimmed bool `json:"trimmed,omitempty"`
+	Merged  bool `json:"merged,omitempty"`
+	Early   bool `json:"early,omitempty"`
 }
 
 func segmentOf(s attemptlog.Segment) segment {
-	return segment{ID: s.ID, Version: s.Version, Size: s.Size, Oldest: nanos(s.Accepted), To: nanos(s.To), Own: s.Own, Sealed: s.Sealed, Damaged: s.Damaged}
+	return segment{
+		ID: s.ID, Version: s.Version, Size: s.Size, Oldest: nanos(s.Accepted), To: nanos(s.To),
+		Own: s.Own, Sealed: s.Sealed, Damaged: s.Damaged, Records: s.Records, Accounts: s.Accounts,
+	}
 }
 
 func nanos(t time.Time) int64 {
@@ -49,6 +58,19 @@ func (s segment) readable() bool { return s.To != 0 && !s.Damaged && !s.Trimmed 
 
 // covers reports whether its node has every record of other, or has trimmed them.
 func (s segment) covers(other segment) bool { return !s.Damaged && (s.To >= other.To || s.growing()) }
+
+// has reports whether its node has every record of other on its disk.
+func (s segment) has(other segment) bool {
+	return s.covers(other) && (!s.Trimmed || s.Merged) && !s.thinner(other)
+}
+
+// thinner reports whether it reaches as far as other, but a log would replace it by that.
+func (s segment) thinner(other segment) bool {
+	if s.To != other.To || s.Records == 0 {
+		return false
+	}
+	return s.Records < other.Records || s.Records == other.Records && s.Accounts != 0 && s.Accounts < other.Accounts
+}
 
 // continues reports whether it is the unfinished copy of other.
 func (s segment) continues(other segment) bool {
@@ -115,6 +137,10 @@ func (l segments) covers(s segment) bool {
 	return slices.ContainsFunc(l.of(s.ID), func(x segment) bool { return x.covers(s) })
 }
 
+func (l segments) has(s segment) bool {
+	return slices.ContainsFunc(l.of(s.ID), func(x segment) bool { return x.has(s) })
+}
+
 // unfinished returns the unfinished copy of s; without one, an empty segment.
 func (l segments) unfinished(s segment) segment {
 	for _, x := range l.of(s.ID) {
@@ -129,7 +155,7 @@ func (l segments) unfinished(s segment) segment {
 func (l segments) best(keep func(segment) bool) (out segments) {
 	var best segment
 	for i, s := range l {
-		if s.readable() && (s.To > best.To || s.To == best.To && s.Sealed) {
+		if s.readable() && (s.To > best.To || best.thinner(s) || s.To == best.To && s.Sealed && !s.thinner(best)) {
 			best = s
 		}
 		if i+1 < len(l) && l[i+1].ID == s.ID {
@@ -156,6 +182,8 @@ type holdings struct {
 	Segments  segments `json:"segments,omitempty"`
 	Migrating bool     `json:"migrating,omitempty"`
 	Uncopied  int64    `json:"uncopied,omitempty"` // as its node has reported
+	// Room is zero for a release up to 0.4, which takes nothing back.
+	Room attemptlog.Room `json:"room,omitzero"`
 }
 
 // missingFrom returns the segments that none of the others has. A growing segment counts

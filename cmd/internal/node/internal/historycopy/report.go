@@ -24,9 +24,10 @@ type report struct {
 	Stamp stamp  `json:"stamp"`
 	Seq   uint64 `json:"seq"`
 	// Held is what the sender has of the receiver's holdings.
-	Held     stamp    `json:"held"`
-	Open     segments `json:"open,omitempty"`
-	Uncopied int64    `json:"uncopied,omitempty"`
+	Held     stamp           `json:"held"`
+	Open     segments        `json:"open,omitempty"`
+	Uncopied int64           `json:"uncopied,omitempty"`
+	Room     attemptlog.Room `json:"room,omitzero"`
 	// Full is left out if the receiver has Stamp. It has the sealed segments.
 	Full   *holdings         `json:"full,omitempty"`
 	Losses []attemptlog.Loss `json:"losses,omitempty"`
@@ -51,7 +52,7 @@ func bounded(losses []attemptlog.Loss) []attemptlog.Loss {
 // compose makes the report for a node that has the revision acked. c.mu is held.
 func (c *copier) compose(held, acked stamp) report {
 	c.seq++
-	r := report{Stamp: c.stamp, Seq: c.seq, Held: held, Open: c.self.Segments.open(), Uncopied: c.uncopied(), Witnessed: c.witnessed()}
+	r := report{Stamp: c.stamp, Seq: c.seq, Held: held, Open: c.self.Segments.open(), Uncopied: c.uncopied(), Room: c.self.Room, Witnessed: c.witnessed()}
 	if r.Uncopied != c.said {
 		c.said = r.Uncopied
 		c.changes++
@@ -96,7 +97,7 @@ func (c *copier) take(from string, r report) {
 	case r.Stamp != p.held:
 		return
 	}
-	p.Segments, p.seq, p.Uncopied = sorted(p.Segments.sealed(), r.Open), r.Seq, r.Uncopied
+	p.Segments, p.seq, p.Uncopied, p.Room = sorted(p.Segments.sealed(), r.Open), r.Seq, r.Uncopied, r.Room
 }
 
 // serveReport takes a node's report and responds with this node's.

@@ -16,18 +16,21 @@ import (
 
 // header is the first line of a chunk's request. The bytes of the segment follow as they are.
 type header struct {
-	ID      uint64    `json:"id"`
-	Version uint64    `json:"v"`
-	To      int64     `json:"to"` // of the whole segment
-	Offset  int64     `json:"offset"`
-	End     bool      `json:"end,omitempty"`
-	Clean   time.Time `json:"clean,omitzero"`
+	ID       uint64    `json:"id"`
+	Version  uint64    `json:"v"`
+	To       int64     `json:"to"` // of the whole segment, like the next two
+	Records  int64     `json:"records,omitempty"`
+	Accounts uint64    `json:"accounts,omitempty"`
+	Offset   int64     `json:"offset"`
+	End      bool      `json:"end,omitempty"`
+	Clean    time.Time `json:"clean,omitzero"`
 }
 
 // receipt is the response to a chunk.
 type receipt struct {
 	// Has are the versions of the segment that the receiver has now.
-	Has segments `json:"has,omitempty"`
+	Has  segments        `json:"has,omitempty"`
+	Room attemptlog.Room `json:"room,omitzero"`
 	// Refusal says why it did not take the chunk, and Later that this passes by itself.
 	Refusal string `json:"refusal,omitempty"`
 	Later   bool   `json:"later,omitempty"`
@@ -36,7 +39,7 @@ type receipt struct {
 // stream sends this node's newest records.
 func (c *copier) stream(ctx context.Context) {
 	stalled := false
-	for _, s := range c.wanted(recent) {
+	for _, s := range c.wanted(c.recent) {
 		stalled = !c.ship(ctx, s, false) || stalled
 	}
 	c.mu.Lock()
@@ -47,10 +50,10 @@ func (c *copier) stream(ctx context.Context) {
 // repair copies the older segments that only this node has, newest first, drops surplus copies and
 // records what is lost. It acts only on reports that it has just asked for.
 func (c *copier) repair(ctx context.Context) {
-	older := func(s segment) bool { return !recent(s) }
+	older := func(s segment) bool { return !c.recent(s) }
 	for ctx.Err() == nil {
-		todo := c.wanted(older)
-		if (len(todo) == 0 || c.target(todo[0]) == nil) && len(c.surplus()) == 0 && !c.canSettle() {
+		sends := slices.ContainsFunc(c.wanted(older), func(s segment) bool { return c.target(s) != nil })
+		if !sends && len(c.surplus()) == 0 && !c.canSettle() {
 			return
 		}
 		c.refresh(ctx)
@@ -90,42 +93,52 @@ func (c *copier) wanted(kind func(segment) bool) segments {
 // wants reports whether s is to be sent: no other node has its records, or the only copy lacks
 // the end of the file. Only one node can be in that position, so senders need no leader. c.mu is held.
 func (c *copier) wants(s segment) bool {
-	covered, toFinish := false, false
+	toFinish := false
 	for _, p := range c.peers {
 		for _, x := range p.Segments.of(s.ID) {
 			switch {
-			case !x.covers(s):
+			case !x.has(s):
 			case x.Sealed || x.Own:
 				return false
 			default:
-				covered, toFinish = true, toFinish || s.Sealed && x.continues(s) && p.takes()
+				toFinish = toFinish || s.Sealed && x.continues(s) && p.takes()
 			}
 		}
 	}
-	return !covered || toFinish
+	return toFinish || !c.covered(s) || c.owed(&c.self, s)
 }
 
 func (p *peer) takes() bool { return p.reachable && p.LogID != "" && !time.Now().Before(p.refused) }
 
-// target chooses the node for a copy, or nil: the one that has most of it, else one that
-// stays, else one whose bad copy it replaces, else the one with the least history.
+// target chooses the node for a copy, or nil: the one that has most of it, else one that stays, else
+// one with room, else one whose bad copy it replaces, else the one with the least history.
 func (c *copier) target(s segment) *peer {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var able []*peer
+	now, again, cramped := c.o.Now(), c.owed(&c.self, s), false
+	fits := func(p *peer) bool { return p.fits(s, p.Room.Limit, now) }
 	for _, p := range c.peers {
-		if p.takes() {
+		switch {
+		case !p.takes():
+		case again && !fits(p):
+			cramped = true
+		default:
 			able = append(able, p)
 		}
 	}
 	if len(able) == 0 {
+		if cramped && time.Since(c.warned) >= warnEvery {
+			c.warned = time.Now()
+			c.logger.Warn("the other nodes take no copies of some history, for lack of room: free their disks, and give all nodes the same history limits")
+		}
 		return nil
 	}
 	return slices.MinFunc(able, func(a, b *peer) int {
 		ofA := a.Segments.unfinished(s)
 		ofB := b.Segments.unfinished(s)
 		return cmp.Or(
-			cmp.Compare(ofB.Size, ofA.Size), first(a.Live && !a.Draining, b.Live && !b.Draining),
+			cmp.Compare(ofB.Size, ofA.Size), first(a.Live && !a.Draining, b.Live && !b.Draining), first(fits(a), fits(b)),
 			cmp.Compare(len(b.Segments.of(s.ID)), len(a.Segments.of(s.ID))),
 			cmp.Compare(a.Segments.bytes(), b.Segments.bytes()), cmp.Compare(lot(s.ID, a.NodeID), lot(s.ID, b.NodeID)),
 		)
@@ -172,7 +185,7 @@ func (c *copier) send(ctx context.Context, p *peer, s segment) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	line, err := json.Marshal(header{ID: s.ID, Version: s.Version, To: s.To, Offset: chunk.Offset, End: chunk.End, Clean: chunk.Clean})
+	line, err := json.Marshal(header{ID: s.ID, Version: s.Version, To: s.To, Records: s.Records, Accounts: s.Accounts, Offset: chunk.Offset, End: chunk.End, Clean: chunk.Clean})
 	if err != nil {
 		return 0, err
 	}
@@ -187,6 +200,7 @@ func (c *copier) send(ctx context.Context, p *peer, s segment) (int, error) {
 	}
 	if p.LogID == logID { // else the receipt may be of its former log
 		p.Segments = sorted(p.Segments.where(func(x segment) bool { return x.ID != s.ID }), r.Has)
+		p.Room = r.Room
 	}
 	if after := r.Has.unfinished(s); r.Refusal == "" && after.Size == before.Size && c.wants(s) {
 		r.Refusal, r.Later = "the copy does not grow", true
@@ -215,12 +229,12 @@ func (c *copier) serveChunk(_ context.Context, _ string, body []byte) ([]byte, e
 		return nil, model.Errorf(model.CodeInvalid, "the chunk cannot be read").WithCause(err)
 	}
 	var r receipt
-	s := segment{ID: h.ID, Version: h.Version, To: h.To}
+	s := segment{ID: h.ID, Version: h.Version, To: h.To, Records: h.Records, Accounts: h.Accounts}
 	has, ended := segments(nil), false
 	if h.Offset == 0 {
 		has = c.versions(h.ID)
 	}
-	if begun := has.unfinished(s); begun.Size == 0 && !has.covers(s) {
+	if begun := has.unfinished(s); begun.Size == 0 && !has.has(s) {
 		err := c.source.Log.Import(attemptlog.Chunk{ID: h.ID, Version: h.Version, Offset: h.Offset, Data: data, End: h.End, Clean: h.Clean})
 		ended = err == nil && h.End
 		if err != nil && !errors.Is(err, attemptlog.ErrOffset) {
@@ -233,6 +247,7 @@ func (c *copier) serveChunk(_ context.Context, _ string, body []byte) ([]byte, e
 		c.setSegments(sorted(c.self.Segments, r.Has))
 		c.mu.Unlock()
 	}
+	r.Room = c.source.Log.Room()
 	return json.Marshal(r)
 }
 
@@ -256,7 +271,7 @@ func (c *copier) surplus() segments {
 		better := 0
 		for id, p := range c.peers {
 			if p.reachable && !p.Draining && slices.ContainsFunc(p.Segments.of(s.ID), func(x segment) bool {
-				return x.readable() && x.outranks(id, s, c.o.NodeID)
+				return x.readable() && !x.thinner(s) && !s.thinner(x) && x.outranks(id, s, c.o.NodeID)
 			}) {
 				better++
 			}

@@ -84,13 +84,7 @@ func (s *realSite) record(times int) {
 func (s *realSite) check() {
 	s.t.Helper()
 	for _, id := range s.ids {
-		found := 0
-		for _, log := range s.logs {
-			if _, ok, err := log.Lookup("acme", id); ok && err == nil {
-				found++
-			}
-		}
-		if found < holders {
+		if found := s.disks("acme", id); found < holders {
 			s.t.Fatalf("event %s of %d is on %d nodes", id, len(s.ids), found)
 		}
 	}

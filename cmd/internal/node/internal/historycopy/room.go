@@ -1,0 +1,70 @@
+package historycopy
+
+import (
+	"slices"
+	"time"
+)
+
+// A log takes trimmed history only while 1/spareShare of its size stays free, and if that has as
+// much of its age left, or spareAge. Otherwise it would trim it again at once.
+const (
+	spareShare = 16
+	spareAge   = 2 * time.Minute
+)
+
+// fits reports whether the log would keep s if it had that size.
+//
+// INV historycopy-no-ping-pong: trimmed history goes only where it pushes nothing out.
+func (h holdings) fits(s segment, size int64, now time.Time) bool {
+	age, needs := now.Sub(time.Unix(0, s.To)), s.Size-h.Segments.unfinished(s).Size
+	return h.Room.Used+needs <= size-size/spareShare && age <= h.Room.MaxAge-min(h.Room.MaxAge/spareShare, spareAge)
+}
+
+// smaller reports whether the log is configured to keep less than other.
+func (h holdings) smaller(other *holdings) bool {
+	return h.Room.MaxBytes > 0 && (h.Room.MaxBytes < other.Room.MaxBytes || h.Room.MaxAge < other.Room.MaxAge)
+}
+
+// owed reports whether s, of the log h, needs a new copy because its other holder has trimmed it.
+// It needs none if it is beyond the configured limits of all other logs, unless those are all smaller
+// than h: logs trim at different times, so full ones always have such a rest. c.mu is held.
+//
+// INV historycopy-green-is-true: a full disk excuses no missing copy.
+func (c *copier) owed(h *holdings, s segment) bool {
+	others := []*holdings{&c.self}
+	for _, p := range c.peers {
+		others = append(others, &p.holdings)
+	}
+	others = slices.DeleteFunc(others, func(o *holdings) bool { return o == h })
+	trimmed, fits, smaller, now := false, false, true, c.o.Now()
+	for _, o := range others {
+		if o.Segments.has(s) {
+			return false
+		}
+		trimmed = trimmed || o.Segments.covers(s)
+		fits = fits || o.fits(s, o.Room.MaxBytes, now) || slices.ContainsFunc(o.Segments.of(s.ID), func(x segment) bool { return x.Early })
+		smaller = smaller && o.smaller(h)
+	}
+	return trimmed && (fits || smaller)
+}
+
+// trimmed returns what this log has removed. That stays listed while another node has it, so that it
+// is not sent straight back. What the disk had no room for is forgotten once it has, and so comes
+// back as to a new node. c.mu is held.
+func (c *copier) trimmed(have segments) (gone segments) {
+	capped := c.self.Room.Limit < c.self.Room.MaxBytes
+	for _, s := range c.self.Segments {
+		if s.To == 0 || !s.Sealed && !s.Own || s.Damaged || len(have.of(s.ID)) > 0 || !c.heldElsewhere(s.ID) {
+			continue
+		}
+		if !s.Trimmed {
+			s = s.trimmed()
+			s.Merged = c.source.Log.Merged(s.ID)
+			s.Early = capped && !s.Merged && c.o.Now().Sub(time.Unix(0, s.To)) < c.self.Room.MaxAge
+		}
+		if capped || !s.Early {
+			gone = append(gone, s)
+		}
+	}
+	return gone
+}
