@@ -36,6 +36,7 @@ func (u *upkeep) keepTidy(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-sync.C:
+			u.l.CheckFiles()
 			if err := u.l.Sync(); err != nil {
 				u.l.log.Error("the attempt log could not be synced", "error", err)
 			}
@@ -70,7 +71,7 @@ func (u *upkeep) tidy(ctx context.Context) error {
 		more, err = u.tidyOne(now)
 		u.l.tidyMu.Unlock()
 	}
-	return errors.Join(unlessGone(err), u.verifyOne(now))
+	return errors.Join(unlessGone(err), u.verifySome(now))
 }
 
 // tidyOne does the most urgent job, and reports whether there was one. The caller holds tidyMu.
@@ -110,15 +111,23 @@ func unlessDamaged(err error) error {
 	return err
 }
 
-// verifyOne checks a segment, so that damage is mended while another node has a copy.
-func (u *upkeep) verifyOne(now time.Time) error {
+// CheckFiles marks the segments as damaged whose files another program has deleted or spoiled.
+func (l *Log) CheckFiles() {
+	for _, p := range l.table.all() {
+		_ = p.Check() // the upkeep reports the damage
+	}
+}
+
+// verifySome checks about as much as a full segment has, so that damage is mended while another node has a copy.
+func (u *upkeep) verifySome(now time.Time) (err error) {
 	u.l.tidyMu.Lock()
 	defer u.l.tidyMu.Unlock()
+	left := u.l.opts.segmentBytes()
 	for _, p := range u.l.table.all() {
-		if now.Sub(p.verified) > verifyInterval && p.Summary().Sealed {
-			p.verified = now
-			return unlessGone(unlessDamaged(p.Verify()))
+		if sum := p.Summary(); left >= 0 && now.Sub(p.verified).Abs() > verifyInterval && sum.Sealed {
+			p.verified, left = now, left-sum.Size
+			err = errors.Join(err, unlessGone(unlessDamaged(p.Verify())))
 		}
 	}
-	return nil
+	return err
 }

@@ -77,6 +77,7 @@ func (s *Segment) mapIndex() (err error) {
 		*part, rest = rest[:sizes[i]:sizes[i]], rest[sizes[i]:]
 	}
 	s.sum, s.sealed, s.open = sum, x, nil
+	s.modified.Store(info.ModTime().UnixNano())
 	s.indexed.Store(true)
 	return nil
 }

@@ -36,8 +36,9 @@ type Segment struct {
 
 	dir      *Dir
 	damaged  atomic.Bool
-	indexed  atomic.Bool // it is sealed
-	indexing sync.Mutex  // one catchUp at a time; taken before mu
+	indexed  atomic.Bool  // it is sealed
+	modified atomic.Int64 // when the sealed file was last written, as far as is known
+	indexing sync.Mutex   // one catchUp at a time; taken before mu
 
 	mu      sync.RWMutex // guards what follows
 	path    string
@@ -213,6 +214,26 @@ func (s *Segment) Verify() error {
 		}
 	}
 	return nil
+}
+
+// Check notices that the file was deleted or cut short, and verifies a sealed one that was written to.
+func (s *Segment) Check() error {
+	var written bool
+	err := s.view(func(index) error {
+		info, err := os.Stat(s.path)
+		if errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() < s.sum.Size {
+			return fmt.Errorf("%w: its file is missing or too short", ErrDamaged)
+		}
+		if err == nil && s.sum.Sealed {
+			at := info.ModTime().UnixNano()
+			written = s.modified.Swap(at) != at
+		}
+		return err
+	})
+	if written {
+		return s.Verify()
+	}
+	return err
 }
 
 // Sync writes what has been appended to the disk.

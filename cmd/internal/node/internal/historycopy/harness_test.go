@@ -104,6 +104,7 @@ func (l *fakeLog) old(n, records, size int) (ids []uint64) {
 func (l *fakeLog) ID() (id string) { l.with(func() { id = l.id }); return id }
 func (l *fakeLog) Sync() error     { return nil }
 
+func (l *fakeLog) CheckFiles()        {}
 func (l *fakeLog) Merged(uint64) bool { return false }
 
 // Room is that of release 0.4, which reports none.

@@ -71,6 +71,7 @@ const (
 type Log interface {
 	ID() string
 	Sync() error
+	CheckFiles()
 	Segments() []attemptlog.Segment
 	Merged(id uint64) bool
 	Room() attemptlog.Room
@@ -171,6 +172,7 @@ func (c *Copies) Health() api.HistoryHealth {
 	}
 	h := api.HistoryHealth{State: api.HistoryCopied}
 	for _, x := range c.copiers {
+		x.source.Log.CheckFiles()
 		x.look()
 		x.mu.Lock()
 		own := x.uncopied()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -143,6 +144,40 @@ func TestStore_damageIsMended(t *testing.T) {
 		pass(time.Minute)
 		s.check()
 	})
+}
+
+// No read has to find out that files of a running node are spoiled.
+func TestStore_spoiledFiles(t *testing.T) {
+	t.Parallel()
+	for name, spoil := range map[string]func(path string) error{
+		"deleted":   os.Remove,
+		"cut short": func(path string) error { return os.Truncate(path, 100) },
+		"overwritten": func(path string) error {
+			b, err := os.ReadFile(path)
+			if err != nil || filepath.Ext(path) != ".seg" {
+				return err
+			}
+			b[len(b)/4] ^= 0xff
+			return errors.Join(os.WriteFile(path, b, 0o600), os.Chtimes(path, time.Time{}, time.Now()))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulateStores(t, 0, func(s *realSite) {
+				s.put("acme", "several chunks", 3*chunkBytes>>10)
+				s.logs["n1"].Accounts() // seals the segment
+				s.record(2)
+				pass(time.Second)
+				files, _ := filepath.Glob(filepath.Join(s.logs["n1"].dir, "attempts.db"+attemptlog.FolderSuffix, "*-*"))
+				for _, path := range files {
+					if err := spoil(path); err != nil {
+						s.t.Fatal(err)
+					}
+				}
+				s.state("n1", api.HistoryCopying)
+				s.copied("acme", append(s.ids, "several chunks")...)
+			})
+		})
+	}
 }
 
 func TestStore_fullLogsComeToRest(t *testing.T) {
