@@ -56,6 +56,9 @@ type Options struct {
 	Interval time.Duration    // between two writes; 0: DefaultInterval
 	Sync     time.Duration    // between two fsyncs; 0: DefaultSync
 	Now      func() time.Time // nil: time.Now
+	// Agreed reports whether Now has been compared with other clocks. Nothing is deleted for its
+	// age until then, nor in the first minute. nil: Now is right from the start.
+	Agreed func() bool
 	// Check verifies the file at Path before Open opens it; if it fails, the file is
 	// moved aside (INV attemptlog-damaged-file-unopened). nil: only bbolt
 	// checks the file, which is not memory-safe.
@@ -149,6 +152,7 @@ type Log struct {
 	window prometheus.GaugeFunc
 	folder *os.File // locked
 	dir    *segment.Dir
+	opened time.Time // on the monotonic clock
 	closed atomic.Bool
 	limit  atomic.Int64 // see Limit
 
@@ -179,7 +183,7 @@ func Open(o Options) (*Log, error) {
 		return nil, err
 	}
 	dropped, window := o.metrics()
-	l := &Log{opts: o, log: o.Logger.Named("attemptlog"), readers: model.NewTurns(1), buffer: newBuffer(dropped)}
+	l := &Log{opts: o, opened: time.Now(), log: o.Logger.Named("attemptlog"), readers: model.NewTurns(1), buffer: newBuffer(dropped)}
 	l.upkeep, l.recorder.l = upkeep{l: l, names: map[uint64]string{}}, l
 	l.eraser, l.rules.held = eraser{l: l, turns: model.NewTurns(1)}, o.Held
 	l.old.opts, l.old.log = &l.opts, l.log

@@ -126,7 +126,7 @@ func (r *reading) records(account, id string, parts []*part) (all []found) {
 // deliveries. It erases in all of them what an erasure or the retention has yet to remove from the files.
 func (r *reading) recordOf(all []found, of *found) event.Record {
 	id := of.identity()
-	h := r.l.horizon(id.account, r.l.opts.Now())
+	agreed, h := r.l.opts.agreed(), r.l.horizon(id.account, r.l.opts.Now())
 	rules, _ := r.l.rules.now()
 	rule := rules[id.account]
 	e, whole, outlived := of.event, false, true
@@ -155,7 +155,7 @@ func (r *reading) recordOf(all []found, of *found) event.Record {
 		case r.answerGoes(f, rule):
 			f.eraseAttempt()
 		}
-		if lost := all[i].retain(h); lost != (horizon{}) {
+		if lost := all[i].retain(h); lost != (horizon{}) && agreed {
 			r.l.ledger.shownGone(accountHash(id.account), lost)
 		}
 	}

@@ -262,7 +262,7 @@ func (r *released) trim(tx *bolt.Tx, runs []run, most int64) ([]run, error) {
 	for _, each := range runs {
 		most -= each.bytes
 	}
-	for ; len(runs) > 0 && runs[0].taken >= runs[0].count && (most < 0 || r.opts.Now().Sub(runs[0].to) >= r.opts.MaxAge); runs = runs[1:] {
+	for ; len(runs) > 0 && runs[0].taken >= runs[0].count && (most < 0 || r.opts.agreed() && r.opts.Now().Sub(runs[0].to) >= r.opts.MaxAge); runs = runs[1:] {
 		if err := runs[0].remove(tx); err != nil {
 			return nil, err
 		}

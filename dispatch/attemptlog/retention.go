@@ -131,8 +131,9 @@ func (hs horizons) of(account string) horizon {
 // there was one. The caller holds tidyMu.
 //
 // INV attemptlog-retention-removes: that leaves the files within retainPause and retainInterval.
-func (u *upkeep) retainOne(now time.Time) (bool, error) {
-	if now.Sub(u.retained).Abs() < retainInterval {
+func (u *upkeep) retainOne() (bool, error) {
+	ages, now := u.l.ages(), u.l.opts.Now()
+	if !ages || now.Sub(u.retained).Abs() < retainInterval {
 		return false, nil
 	}
 	u.learnNames()

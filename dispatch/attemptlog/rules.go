@@ -256,7 +256,7 @@ func (l *Log) censor(items []*item) {
 		}
 		if unstored {
 			it.retain(horizon{Payloads: it.made})
-		} else if e := &it.entry; e.Attempt == nil && e.Status.Final() && !e.NextAt.IsZero() && instant(e.NextAt) <= l.horizon(account, l.opts.Now()).Payloads {
+		} else if e := &it.entry; e.Attempt == nil && e.Status.Final() && !e.NextAt.IsZero() && l.opts.agreed() && instant(e.NextAt) <= l.horizon(account, l.opts.Now()).Payloads {
 			it.eraseEvent() // it makes up for a record of a killed node, which would have lost its payload by now
 		}
 	}

@@ -78,7 +78,7 @@ func (u *upkeep) tidy(ctx context.Context) error {
 func (u *upkeep) tidyOne(now time.Time) (bool, error) {
 	parts := u.l.table.all()
 	for _, p := range parts {
-		sum, idle := p.Summary(), now.Sub(timeOf(p.changed.Load()))
+		sum, idle := p.Summary(), now.Sub(timeOf(p.changed.Load())).Abs()
 		// A copy whose sender has been silent for longer than it fills a segment gets no more.
 		stale := !sum.Sealed && (p.stale.Load() || idle > u.l.opts.span()+settleTime && !p.writing)
 		// A quiet node writes a block for every few records, which hardly compresses.
@@ -100,7 +100,7 @@ func (u *upkeep) tidyOne(now time.Time) (bool, error) {
 			return true, unlessDamaged(u.merge(run))
 		}
 	}
-	return u.retainOne(now)
+	return u.retainOne()
 }
 
 // unlessDamaged is for a rewrite that has found damage: the next one salvages the segment.

@@ -75,8 +75,24 @@ func (l *Log) Window() (promised, now time.Duration) {
 	return l.opts.MaxAge, min(l.opts.MaxAge, max(0, ago))
 }
 
+// startHold is the time for a machine that has just booted to set its clock. A single node has no
+// other to compare it with.
+const startHold = time.Minute
+
+func (o *Options) agreed() bool { return o.Agreed == nil || o.Agreed() }
+
+// ages reports whether anything may be deleted for its age. Ask before reading the time.
+//
+// INV attemptlog-ages-by-agreed-time: a clock that is wrong at the start deletes nothing.
+func (l *Log) ages() bool {
+	return l.opts.Agreed == nil || l.opts.Agreed() && time.Since(l.opened) >= min(startHold, l.opts.MaxAge)
+}
+
 // expire removes the segments whose last record is too old.
 func (l *Log) expire() (err error) {
+	if !l.ages() {
+		return nil
+	}
 	limit := instant(l.opts.Now().Add(-l.opts.MaxAge))
 	for _, p := range l.table.begunBy(limit) {
 		sum := p.Summary()

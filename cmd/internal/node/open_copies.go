@@ -18,7 +18,7 @@ func (n *Node) newCopies() *historycopy.Copies {
 			{Name: "unmatched", Log: n.unmatched, Ledger: filepath.Join(n.cfg.DataDir, diskguard.UnmatchedFile+datadir.HoldersSuffix)},
 		},
 		Enabled: func() bool { return n.levelInForce() >= model.LevelThree },
-		Now:     n.cluster.Now, Logger: n.log.Named("copies"), Registerer: n.reg,
+		Now:     n.time.Now, Agreed: n.time.Agreed, Logger: n.log.Named("copies"), Registerer: n.reg,
 	})
 	n.handle(copies.Handlers())
 	return copies

@@ -147,6 +147,7 @@ func (c *copier) look() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.setMembers(members)
+	c.date()
 	if id != c.self.LogID {
 		c.retire(former{holdings: c.self})
 		c.self = holdings{LogID: id}

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -185,7 +186,8 @@ func (l *fakeLog) AddLosses(ls ...attemptlog.Loss) {
 
 // site is a cluster of copiers in virtual time.
 type site struct {
-	t *testing.T
+	t       *testing.T
+	wrongBy atomic.Int64 // of the clocks, while the time is not agreed
 
 	mu       sync.Mutex
 	nodes    map[string]*node // the members
@@ -251,7 +253,8 @@ func (s *site) start(id string, log Log, ledger string) *node {
 	n.log, _ = log.(*fakeLog)
 	n.Copies = New(Options{
 		NodeID: id, Sources: []Source{{Name: "attempts", Log: log, Ledger: ledger}}, Caller: caller{s, n}, Logger: hclog.NewNullLogger(), Registerer: n.metrics,
-		Now:     time.Now,
+		Now:     func() time.Time { return time.Now().Add(time.Duration(s.wrongBy.Load())) },
+		Agreed:  func() bool { return s.wrongBy.Load() == 0 },
 		Enabled: func() (on bool) { s.with(func() { on = !s.disabled }); return on },
 		Members: func() (ms []Member) {
 			s.with(func() {

@@ -107,7 +107,8 @@ type Options struct {
 	Members func() []Member
 	// Enabled reports whether the cluster has the feature level for copies.
 	Enabled func() bool
-	// Now is the cluster's time, which records have.
+	// Now is the cluster's time, which records have. Agreed reports whether it is known yet.
+	Agreed     func() bool
 	Now        func() time.Time
 	Logger     hclog.Logger
 	Registerer prometheus.Registerer

@@ -560,3 +560,22 @@ func TestBounded(t *testing.T) {
 		t.Errorf("%d losses, beginning with %+v", len(got), got[:2])
 	}
 }
+
+// A log that is gone before the time is agreed leaves a gap with the right time.
+func TestCopies_lossWaitsForTheTime(t *testing.T) {
+	simulate(t, 3, func(s *site) {
+		id := s.node("n1").log.record(time.Now(), 10)
+		pass(2 * time.Second)
+		partner := s.partner(id)
+		s.wrongBy.Store(int64(240 * time.Hour))
+		s.remove("n1")
+		s.remove(partner)
+		pass(3 * settleAfter)
+		s.wrongBy.Store(0)
+		pass(3 * settleAfter)
+		losses := s.node(third("n1", partner)).log.Losses()
+		if len(losses) == 0 || slices.ContainsFunc(losses, func(l attemptlog.Loss) bool { return l.To.After(time.Now()) }) {
+			s.t.Errorf("at %v the losses are %v", time.Now(), losses)
+		}
+	})
+}

@@ -117,7 +117,7 @@ func (c *copier) save(due bool) bool {
 		if l.Peers[id] = p.holdings; !p.unrecalled.IsZero() {
 			l.Active[id] = p.unrecalled
 		} else if p.inTouch() {
-			l.Active[id] = p.active.Add(-Promise).Truncate(lastGrain).UTC()
+			l.Active[id] = c.o.Now().Add(-time.Since(p.active) - Promise).Truncate(lastGrain).UTC()
 		}
 	}
 	due = due && c.dirty || !maps.EqualFunc(l.Active, c.active, time.Time.Equal)
@@ -153,15 +153,24 @@ func (c *copier) retire(h former) {
 			}
 		}
 	}
-	h.Gone = time.Now()
 	c.former, c.dirty = append(c.former, h), true
 	c.changes++ // settle goes by fresh reports
+	c.date()
+}
+
+// date notes when the former logs went, as soon as the time is known. c.mu is held.
+func (c *copier) date() {
+	for i := range c.former {
+		if f := &c.former[i]; f.Gone.IsZero() && c.o.Agreed() {
+			f.Gone, c.dirty = c.o.Now(), true
+		}
+	}
 }
 
 // settles reports whether it is time to decide what is lost with the oldest former log. A member
 // that is away may have its segments, so it is waited for unless too many have gone. c.mu is held.
 func (c *copier) settles() bool {
-	if len(c.former) == 0 || time.Since(c.former[0].Gone).Abs() < settleAfter {
+	if len(c.former) == 0 || c.former[0].Gone.IsZero() || !c.o.Agreed() || c.o.Now().Sub(c.former[0].Gone).Abs() < settleAfter {
 		return false
 	}
 	for _, p := range c.peers {
