@@ -369,7 +369,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	if n.attempts, err = attemptlog.Open(attemptlog.Options{
 		Path: attempts, MaxAge: n.cfg.AttemptLogAge, MaxBytes: int64(n.cfg.AttemptLogBytes), Check: func(string) error { return <-looked },
 		NodeID: n.cfg.NodeID, Downgradable: downgradable, Retention: fsm.Shared{Store: store}.PayloadRetention, Logger: n.log.Named("attempts"), Reg: n.reg,
-		GoneBy: fsm.Shared{Store: store}.PayloadsGoneBy, Held: n.outboxes.Held,
+		GoneBy: fsm.Shared{Store: store}.PayloadsGoneBy, Held: n.outboxes.Held, Now: n.time.Now, Agreed: n.time.Agreed,
 	}); err != nil {
 		return err
 	}
@@ -379,7 +379,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	if n.unmatched, err = attemptlog.OpenUnmatched(attemptlog.Options{
 		Path: filepath.Join(n.cfg.DataDir, diskguard.UnmatchedFile), MaxBytes: max(1, int64(n.cfg.UnmatchedBytes)), Check: boltfile.Check,
 		NodeID: n.cfg.NodeID, Downgradable: downgradable, Retention: fsm.Shared{Store: store}.PayloadRetention, Logger: n.log.Named("unmatched"), Reg: n.reg,
-		GoneBy: fsm.Shared{Store: store}.PayloadsGoneBy,
+		GoneBy: fsm.Shared{Store: store}.PayloadsGoneBy, Now: n.time.Now, Agreed: n.time.Agreed,
 	}); err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ func (n *Node) dataDir() diskguard.Dir {
 }
 
 func (n *Node) retention() diskguard.Retention {
-	return diskguard.Retention{Outboxes: n.outboxes, Attempts: n.attempts, Logger: n.log}
+	return diskguard.Retention{Outboxes: n.outboxes, Attempts: n.attempts, Now: n.time.Now, Logger: n.log}
 }
 
 // watchDisk starts to watch disk space and file descriptors.

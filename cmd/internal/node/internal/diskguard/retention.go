@@ -33,12 +33,13 @@ var retentionWarnings = map[string]string{
 type Retention struct {
 	Outboxes *outbox.Set
 	Attempts *attemptlog.Log
+	Now      func() time.Time // the cluster's
 	Logger   hclog.Logger
 }
 
 // Health returns the configured and the actual retention times.
 func (r Retention) Health() []api.KeptHealth {
-	now := time.Now()
+	now := r.Now()
 	ids, dead := r.Outboxes.IDWindow(now), r.Outboxes.DeadWindow(now)
 	promised, attempts := r.Attempts.Window()
 	return []api.KeptHealth{
