@@ -137,6 +137,7 @@ type machine struct {
 	openCluster func(context.Context, cluster.Options) (*cluster.Node, error)
 	dial        func(ctx context.Context, network, addr string) (net.Conn, error) // webhooks; nil: the system's
 	outbox      outbox.Hooks
+	freeDisk    func() int64 // nil: the system's
 }
 
 // groupConfig and groupEvents are the raft groups that every node has.

@@ -8,7 +8,7 @@ import (
 )
 
 func (n *Node) dataDir() diskguard.Dir {
-	return diskguard.Dir{Path: n.cfg.DataDir, Reserve: n.cfg.MinFreeDisk, Logger: n.log}
+	return diskguard.Dir{Path: n.cfg.DataDir, Reserve: n.cfg.MinFreeDisk, Free: n.machine.freeDisk, Logger: n.log}
 }
 
 func (n *Node) retention() diskguard.Retention {

@@ -23,6 +23,8 @@ type Dir struct {
 	// Reserve is --min-free-disk: with less free space, events are rejected.
 	Reserve config.Bytes
 	Logger  hclog.Logger
+	// Free stands in for the free bytes of the file system, in a simulation. It may be nil.
+	Free func() int64
 
 	fakeStat func() (volume, error) // for tests
 }
@@ -58,6 +60,9 @@ const mountedReadOnly = 0x1
 func (d Dir) stat() (volume, error) {
 	if d.fakeStat != nil {
 		return d.fakeStat()
+	}
+	if d.Free != nil {
+		return volume{free: d.Free()}, nil
 	}
 	var s unix.Statfs_t
 	if err := unix.Statfs(d.Path, &s); err != nil {
