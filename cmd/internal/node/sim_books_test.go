@@ -35,6 +35,8 @@ type booksPlan struct {
 	faults, limited bool
 	groups          int
 	waits           bool // for the archive; a stop has it written at once, which costs less
+	// story takes the place of the seed's faults; it may be nil.
+	story func(booksStory)
 }
 
 // Of every eight seeds one has neither faults nor limits, and one has only limits.
@@ -53,7 +55,18 @@ func newBooksPlan(seed uint64) booksPlan {
 // webhooks saw. The rules are those of chaos/books.
 func TestSim_books(t *testing.T) {
 	t.Parallel()
-	seeds := simSeeds(t, 1, 3, 5, 19, 26, 32) // 26 loses a disk; 32 needs the copies of history
+	for _, seed := range booksSeeds(t, 1, 3, 5, 19, 26, 32) { // 26 loses a disk; 32 needs the copies of history
+		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) { checkBooks(t, seed, newBooksPlan(seed)) })
+		})
+	}
+}
+
+// booksSeeds is simSeeds, or those of envSimRange.
+func booksSeeds(t *testing.T, usual ...uint64) []uint64 {
+	t.Helper()
+	seeds := simSeeds(t, usual...)
 	if text := os.Getenv(envSimRange); text != "" {
 		var first, last uint64
 		if _, err := fmt.Sscanf(text, "%d-%d", &first, &last); err != nil {
@@ -63,22 +76,22 @@ func TestSim_books(t *testing.T) {
 			seeds = append(seeds, first)
 		}
 	}
-	for _, seed := range seeds {
-		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
-			t.Parallel()
-			synctest.Test(t, func(t *testing.T) { checkBooks(t, seed) })
-		})
-	}
+	return seeds
 }
 
-func checkBooks(t *testing.T, seed uint64) {
+func checkBooks(t *testing.T, seed uint64, plan booksPlan) {
 	t.Helper()
-	plan := newBooksPlan(seed)
 	s := newWholeSim(t, plan.nodes, seed, func(c *config.Config) {
 		if plan.limited {
 			c.MaxAccountBacklog, c.MaxDeadLetters = 12, 8
 		}
+		if plan.story != nil {
+			c.MinFreeDisk = storyReserve
+		}
 	})
+	if plan.story != nil {
+		time.Sleep(time.Minute) // until then the history deletes nothing for its age
+	}
 	var urls []string
 	for _, id := range s.ids {
 		urls = append(urls, "http://"+simAddr(id, "8600"))
@@ -104,7 +117,7 @@ func checkBooks(t *testing.T, seed uint64) {
 		}
 		t.Logf("%+v: %d findings in %d answers and %v", plan, len(found), judged, time.Since(began).Round(time.Second))
 		if t.Failed() {
-			t.Logf("what was done:\n%s\nrun it again with: %s=%d go test -count=1 -v -run '^TestSim_books$' ./cmd/internal/node", strings.Join(s.did, "\n"), envSimSeed, seed)
+			t.Logf("what was done:\n%s\nrun it again with: %s=%d go test -count=1 -v -run '^%s$' ./cmd/internal/node", strings.Join(s.did, "\n"), envSimSeed, seed, t.Name())
 		}
 	}()
 	if err := checker.SetUp(ctx); err != nil {
@@ -115,7 +128,12 @@ func checkBooks(t *testing.T, seed uint64) {
 		defer close(stopped)
 		checker.Run(ctx, stop)
 	}()
-	for i, r := range booksSchedule(seed, s.ids) {
+	rounds := booksSchedule(seed, s.ids)
+	if plan.story != nil {
+		rounds = nil
+		plan.story(booksStory{s, checker})
+	}
+	for i, r := range rounds {
 		time.Sleep(r.Before)
 		if i == 1 && plan.groups > 1 {
 			s.whole.grow(client, urls[0], plan.groups)

@@ -49,6 +49,7 @@ type simWhole struct {
 	// dirs has the folder of each node, with its data and its part of the archive. A crash gives
 	// the node a copy, and leaves the old one to what is left of its process.
 	dirs map[string]string
+	free sync.Map // of int64 by node: the bytes that its disk has left, if that is nearly full
 }
 
 func newWholeSim(t *testing.T, nodes int, seed uint64, change func(*config.Config)) *sim {
@@ -119,6 +120,12 @@ func (w *simWhole) run(ctx context.Context, given cluster.Options, opened func(*
 		listen: func(_ context.Context, _, addr string) (net.Listener, error) { return host.Listen(addr) },
 		dial:   func(ctx context.Context, _, addr string) (net.Conn, error) { return host.Dial(ctx, addr) },
 		outbox: process.outboxHooks(),
+		freeDisk: func() int64 {
+			if free, ok := w.free.Load(id); ok {
+				return free.(int64)
+			}
+			return 1 << 40
+		},
 		openCluster: func(ctx context.Context, o cluster.Options) (*cluster.Node, error) {
 			o.Network, o.Stores, o.Incarnation, o.WallClock = given.Network, given.Stores, given.Incarnation, s.wallClock(id)
 			for i := range o.Groups { // who was away for a while comes back through a snapshot
