@@ -83,7 +83,7 @@ func (l *Log) Gaps(account string) (gaps []event.Gap) {
 	})
 	for _, p := range l.table.all() {
 		if p.Damaged() {
-			gaps = append(gaps, l.damageOf(p))
+			gaps = append(gaps, p.damage())
 		}
 	}
 	if to, ok := l.old.unread(); ok {
@@ -95,7 +95,7 @@ func (l *Log) Gaps(account string) (gaps []event.Gap) {
 	return slices.Compact(gaps)
 }
 
-func (l *Log) damageOf(p *part) event.Gap {
+func (p *part) damage() event.Gap {
 	if sum := p.Summary(); sum.Sealed {
 		return event.Gap{Reason: event.GapDamaged, From: timeOf(sum.Oldest), To: timeOf(sum.Newest)}
 	}
@@ -106,7 +106,7 @@ func (l *Log) damageOf(p *part) event.Gap {
 func (l *Log) noteDamage(p *part) {
 	l.log.Error("a file of the history is damaged: what can be read is kept, and the rest is fetched from another node if one has it; no deliveries were lost",
 		"segment", fmt.Sprintf("%016x", p.ID), "sealed", p.Summary().Sealed)
-	gap := l.damageOf(p)
+	gap := p.damage()
 	l.ledger.change(func(b *book) { b.Damaged[p.ID] = gap })
 }
 

@@ -132,7 +132,7 @@ func (hs horizons) of(account string) horizon {
 //
 // INV attemptlog-retention-removes: that leaves the files within retainPause and retainInterval.
 func (u *upkeep) retainOne() (bool, error) {
-	ages, now := u.l.ages(), u.l.opts.Now()
+	ages, now := u.ages(), u.l.opts.Now()
 	if !ages || now.Sub(u.retained).Abs() < retainInterval {
 		return false, nil
 	}

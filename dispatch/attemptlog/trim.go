@@ -84,13 +84,14 @@ func (o *Options) agreed() bool { return o.Agreed == nil || o.Agreed() }
 // ages reports whether anything may be deleted for its age. Ask before reading the time.
 //
 // INV attemptlog-ages-by-agreed-time: a clock that is wrong at the start deletes nothing.
-func (l *Log) ages() bool {
-	return l.opts.Agreed == nil || l.opts.Agreed() && time.Since(l.opened) >= min(startHold, l.opts.MaxAge)
+func (u *upkeep) ages() bool {
+	o := &u.l.opts
+	return o.Agreed == nil || o.Agreed() && time.Since(u.l.opened) >= min(startHold, o.MaxAge)
 }
 
 // expire removes the segments whose last record is too old.
 func (l *Log) expire() (err error) {
-	if !l.ages() {
+	if !l.upkeep.ages() {
 		return nil
 	}
 	limit := instant(l.opts.Now().Add(-l.opts.MaxAge))
@@ -125,7 +126,7 @@ func (l *Log) makeRoom(slack int64) (err error) {
 		uses := l.table.accounts()
 		share := most / 8 * 7 / int64(max(1, len(uses)))
 		over := func(account uint64) bool { return uses[account] > share }
-		switch p, all := l.choose(over); {
+		switch p, all := l.table.choose(over); {
 		case p == nil:
 			return nil
 		case all || l.thin(p, over) != nil: // on a full disk nothing can be copied
@@ -145,8 +146,8 @@ const (
 
 // choose returns the segment to remove for room: the oldest with enoughOver, else the one with
 // the largest such part. all: nothing of it is to be kept.
-func (l *Log) choose(over func(account uint64) bool) (chosen *part, all bool) {
-	parts, most := l.table.all(), 0.0
+func (t *table) choose(over func(account uint64) bool) (chosen *part, all bool) {
+	parts, most := t.all(), 0.0
 	for _, p := range parts {
 		var above, total int64
 		_ = p.Uses(func(u segment.Use) { // one that is gone or damaged has none
@@ -169,7 +170,7 @@ func (l *Log) choose(over func(account uint64) bool) (chosen *part, all bool) {
 
 // thin removes the records of some accounts from a segment.
 func (l *Log) thin(p *part, over func(account uint64) bool) error {
-	l.noteCut(p, over)
+	l.ledger.noteCut(p, over)
 	if err := l.ledger.save(); err != nil {
 		return err
 	}
@@ -178,19 +179,19 @@ func (l *Log) thin(p *part, over func(account uint64) bool) error {
 
 // evict removes a segment before its time. Its gap is on the disk first, also if that is full.
 func (l *Log) evict(p *part) error {
-	l.noteCut(p, func(uint64) bool { return true })
+	l.ledger.noteCut(p, func(uint64) bool { return true })
 	if sum := p.Summary(); l.ledger.save() != nil && sum.Records > 0 {
 		p.Leave(l.ledger.grave(sum.To))
 	}
 	return l.table.remove(p)
 }
 
-func (l *Log) noteCut(p *part, loses func(account uint64) bool) {
+func (g *ledger) noteCut(p *part, loses func(account uint64) bool) {
 	sum := p.Summary()
 	if sum.Records == 0 {
 		return
 	}
-	l.ledger.change(func(b *book) {
+	g.change(func(b *book) {
 		err := p.Uses(func(u segment.Use) {
 			if loses(u.Account) {
 				b.Cuts[u.Account] = max(b.Cuts[u.Account], u.Newest.At)
