@@ -137,6 +137,9 @@ func (b *Bucket) upload(ctx context.Context, name string, file io.ReaderAt, size
 	if err != nil {
 		return err
 	}
+	if aws.ToString(upload.UploadId) == "" {
+		return errUnconfirmed
+	}
 	if err = b.putParts(ctx, name, upload.UploadId, file, size); err == nil {
 		return nil
 	}
@@ -165,12 +168,25 @@ func (b *Bucket) put(ctx context.Context, name, contentType string, body *io.Sec
 		return err
 	}
 	return b.server.do(ctx, b.toWrite(false), func(at func(*s3.Options)) error {
-		_, err := b.server.client.PutObject(ctx, &s3.PutObjectInput{
+		stored, err := b.server.client.PutObject(ctx, &s3.PutObjectInput{
 			Bucket: &b.place.Bucket, Key: b.key(name), Body: fromStart(body), ContentMD5: sum, ContentType: &contentType, IfNoneMatch: condition, Metadata: metadata,
 			ServerSideEncryption: types.ServerSideEncryption(b.place.Encryption), SSEKMSKeyId: optional(b.place.KMSKey),
 		}, at)
-		return err
+		if err != nil {
+			return err
+		}
+		return confirmed(stored.ETag)
 	})
+}
+
+// confirmed checks the ETag of an upload. A weak one is that of a web page.
+//
+// INV bucket-etag-confirms: a success without it is a failure, since a proxy that has lost its route may send one.
+func confirmed(etag *string) error {
+	if tag := strings.Trim(aws.ToString(etag), `"`); tag == "" || strings.HasPrefix(tag, "W/") {
+		return errUnconfirmed
+	}
+	return nil
 }
 
 func (b *Bucket) putParts(ctx context.Context, name string, id *string, file io.ReaderAt, size int64) error {
@@ -186,19 +202,23 @@ func (b *Bucket) putParts(ctx context.Context, name string, id *string, file io.
 			part, err := b.server.client.UploadPart(ctx, &s3.UploadPartInput{
 				Bucket: &b.place.Bucket, Key: b.key(name), UploadId: id, PartNumber: &number, Body: fromStart(body), ContentMD5: sum,
 			}, at)
-			if err == nil {
-				parts = append(parts, types.CompletedPart{ETag: part.ETag, PartNumber: new(number)})
+			if err != nil {
+				return err
 			}
-			return err
+			parts = append(parts, types.CompletedPart{ETag: part.ETag, PartNumber: new(number)})
+			return confirmed(part.ETag)
 		}); err != nil {
 			return err
 		}
 	}
 	return ifAbsent(func(condition *string) error {
-		_, err := call(ctx, b.server, b.toWrite(true), (*s3.Client).CompleteMultipartUpload, &s3.CompleteMultipartUploadInput{
+		stored, err := call(ctx, b.server, b.toWrite(true), (*s3.Client).CompleteMultipartUpload, &s3.CompleteMultipartUploadInput{
 			Bucket: &b.place.Bucket, Key: b.key(name), UploadId: id, MultipartUpload: &types.CompletedMultipartUpload{Parts: parts}, IfNoneMatch: condition,
 		})
-		return err
+		if err != nil {
+			return err
+		}
+		return confirmed(stored.ETag)
 	})
 }
 

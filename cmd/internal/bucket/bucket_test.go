@@ -109,7 +109,7 @@ func TestBucket_Create(t *testing.T) {
 					stored = append(stored, part...)
 					w.Header().Set("ETag", "etag-"+r.URL.Query().Get("partNumber"))
 				default:
-					fmt.Fprint(w, "<Result><UploadId>u</UploadId></Result>")
+					fmt.Fprint(w, "<Result><UploadId>u</UploadId><ETag>whole</ETag></Result>")
 				}
 			})
 			environment(t, s.URL)
@@ -120,6 +120,30 @@ func TestBucket_Create(t *testing.T) {
 				t.Errorf("got %v and %d bytes", err, len(stored))
 			}
 		})
+	}
+}
+
+// INV bucket-etag-confirms.
+func TestBucket_unconfirmed(t *testing.T) {
+	body := bytes.NewReader(make([]byte, partSize+1))
+	for _, tag := range []string{"", `""`, `W/"2-page"`} {
+		s := serve(t, func(w http.ResponseWriter, _ *http.Request, _ string) { w.Header().Set("ETag", tag) })
+		environment(t, s.URL)
+		expectError(t, put(t), "no ETag")
+		expectError(t, mustOpen(t, "s3://history").Create(t.Context(), "a", body, 1), "no ETag")
+	}
+	// One of the four requests of an upload in parts gets an empty 200.
+	for lost := range 4 {
+		number := 0
+		s := serve(t, func(w http.ResponseWriter, _ *http.Request, _ string) {
+			if number++; number == lost+1 {
+				w.Header().Del("ETag")
+				return
+			}
+			fmt.Fprint(w, "<Result><UploadId>u</UploadId><ETag>whole</ETag></Result>")
+		})
+		environment(t, s.URL)
+		expectError(t, mustOpen(t, "s3://history").Create(t.Context(), "a", body, body.Size()), "no ETag")
 	}
 }
 

@@ -19,6 +19,8 @@ var (
 	laterTry  = regexp.MustCompile(`\battempt=[2-9]`)
 )
 
+var errUnconfirmed = errors.New("the response has no ETag of S3, so the file may not be stored: check the endpoint, and any proxy in front of it")
+
 // remedies has the refusals that no other name and no permission would avoid.
 var remedies = map[string]string{ //nolint:gosec // names of errors, not credentials
 	"NoSuchBucket":                 "create the bucket",

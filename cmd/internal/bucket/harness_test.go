@@ -124,6 +124,9 @@ func record(t *testing.T, answer func(w http.ResponseWriter, r *http.Request, bo
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.requests = append(s.requests, strings.ReplaceAll(text.String(), "\r", ""))
+		if r.Method == http.MethodPut {
+			w.Header().Set("ETag", `"stored"`)
+		}
 		if answer != nil {
 			answer(w, r, string(body))
 		}
