@@ -17,11 +17,12 @@ const (
 )
 
 // datedName also matches the API's downloads, which lack milliseconds and cluster, and temporary files.
-var datedName = regexp.MustCompile(`^belfry-\d{8}T\d{6}(?:\.\d{3})?Z(?:-([0-9a-f]{1,12}))?(-scheduled)?\.backup(\.\d+\.part)?$`)
+var datedName = regexp.MustCompile(`^belfry-(\d{8}T\d{6})(?:\.\d{3})?Z(?:-([0-9a-f]{1,12}))?(-scheduled)?\.backup(\.\d+\.part)?$`)
 
 // dated is what a dated name says.
 type dated struct {
-	cluster         string // the Unix milliseconds of its creation in hexadecimal; empty: unknown
+	at              time.Time // zero: its digits are no time
+	cluster         string    // the Unix milliseconds of its creation in hexadecimal; empty: unknown
 	scheduled, part bool
 }
 
@@ -30,7 +31,8 @@ func parseName(name string) (d dated, ok bool) {
 	if m == nil {
 		return d, false
 	}
-	return dated{cluster: m[1], scheduled: m[2] != "", part: m[3] != ""}, true
+	at, _ := time.Parse("20060102T150405", m[1])
+	return dated{at: at, cluster: m[2], scheduled: m[3] != "", part: m[4] != ""}, true
 }
 
 func makeName(at, founded time.Time, scheduled bool) string {

@@ -9,11 +9,9 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -22,9 +20,6 @@ import (
 	"example.com/belfry/config"
 	"example.com/belfry/fsm/datafile"
 )
-
-// maxListed is how many clusters an error lists.
-const maxListed = 20
 
 // urlPattern also finds other schemes and a missing slash, which must not become local files.
 var urlPattern = regexp.MustCompile(`^(s3:|[A-Za-z][A-Za-z0-9+]+://)`)
@@ -36,6 +31,7 @@ type Place struct {
 	bucket  *bucket.Bucket // nil: path is local
 	folder  bool           // path holds backups with dated names
 	busy    atomic.Bool    // see abandonable
+	keyed   bool           // path may also be a key, as it is not a whole bucket
 }
 
 // Open returns the place at location, a path or an s3:// URL. It is a folder if it ends in a
@@ -54,7 +50,7 @@ func Open(setting, location string) (*Place, error) {
 		return nil, fmt.Errorf("%s: %w", setting, err)
 	}
 	path, _, _ := strings.Cut(location, "?")
-	return &Place{setting: setting, path: u.String(), bucket: b, folder: u.Prefix == "" || strings.HasSuffix(path, "/")}, nil
+	return &Place{setting: setting, path: u.String(), bucket: b, keyed: u.Prefix != "", folder: u.Prefix == "" || strings.HasSuffix(path, "/")}, nil
 }
 
 // Close closes idle connections.
@@ -102,6 +98,11 @@ func (p *Place) Save(ctx context.Context, from Source) (where string, err error)
 	if p.folder || from.Scheduled {
 		name = makeName(began, time.Time{}, from.Scheduled) // until the check tells the cluster
 	}
+	if p.bucket != nil && name == "" {
+		if below, _ := p.list(ctx); len(below) > 0 { // saving needs no permission to list
+			return "", fmt.Errorf("%s %s is a prefix with backups: add a slash at its end, or choose another name", p.setting, p.path)
+		}
+	}
 	if p.bucket == nil && scratch == "" {
 		if err := p.prepare(name); err != nil {
 			return "", p.failed(p.at(name), err)
@@ -125,7 +126,9 @@ func (p *Place) Save(ctx context.Context, from Source) (where string, err error)
 	switch {
 	case err != nil:
 	case p.bucket != nil:
-		err = p.bucket.Create(ctx, name, f, info.Size())
+		if err = p.bucket.Create(ctx, name, f, info.Size()); err == nil && name != "" && p.keyed {
+			p.writeSignpost(ctx, name)
+		}
 	case from.Scratch == "":
 		err = publish(f, where)
 	default:
@@ -167,80 +170,4 @@ func (p *Place) failed(where string, err error) error {
 		return takenError{p.setting, where}
 	}
 	return fmt.Errorf("%s: %w", p.setting, err)
-}
-
-// Read calls use with a local file of the backup, and returns the backup's path or URL. In a
-// folder that is the newest one. A key that does not exist is a folder too, as --backup-to needs no slash.
-func (p *Place) Read(ctx context.Context, use func(path string) error) (where string, err error) {
-	if !p.folder {
-		if err := p.read(ctx, "", use); p.bucket == nil || !errors.Is(err, errNoKey) {
-			return p.path, err
-		}
-	}
-	name, err := p.newest(ctx)
-	if err != nil {
-		return p.path, fmt.Errorf("%s: %w", p.path, err)
-	}
-	return p.at(name), p.read(ctx, name, use)
-}
-
-var errNoKey = errors.New("there is no such backup")
-
-func (p *Place) read(ctx context.Context, name string, use func(path string) error) (err error) {
-	where := p.at(name)
-	if p.bucket == nil {
-		return use(where)
-	}
-	body, err := p.bucket.Get(ctx, name)
-	if errors.Is(err, fs.ErrNotExist) {
-		err = errNoKey
-	}
-	if err != nil {
-		return fmt.Errorf("%s: %w", where, err)
-	}
-	defer func() { _ = body.Close() }()
-	f, err := createTemp("", where)
-	if err == nil {
-		defer func() { err = errors.Join(err, discard(f)) }()
-		_, err = io.Copy(f, body)
-	}
-	if err != nil {
-		return fmt.Errorf("download %s to the temporary directory: %w", where, err)
-	}
-	if err := use(f.Name()); err != nil {
-		return errors.New(strings.ReplaceAll(err.Error(), f.Name(), where))
-	}
-	return nil
-}
-
-// newest returns the last of the dated names.
-//
-// INV backup-no-guess: it does not choose between clusters. After a disaster, the newest
-// backup is that of the empty cluster that has started in place of the lost one.
-func (p *Place) newest(ctx context.Context) (string, error) {
-	names := p.files
-	if p.bucket != nil {
-		names = p.bucket.List(ctx, nameStart)
-	}
-	last := map[string]string{} // by cluster
-	for name, err := range names {
-		if err != nil {
-			return "", err
-		}
-		if d, ok := parseName(name); ok && !d.part {
-			last[d.cluster] = max(last[d.cluster], name)
-		}
-	}
-	clusters := slices.Sorted(maps.Keys(last)) // the oldest first
-	switch len(clusters) {
-	case 0:
-		return "", errors.New("there is no backup of that name, and none with a dated name below it")
-	case 1:
-		return last[clusters[0]], nil
-	}
-	var list []string
-	for _, cluster := range clusters[:min(len(clusters), maxListed)] {
-		list = append(list, fmt.Sprintf("%s (%s)", p.at(last[cluster]), dated{cluster: cluster}.describe()))
-	}
-	return "", fmt.Errorf("it has backups of %d clusters, so name the one that you want; a cluster that was created after the loss is probably empty. The newest of each: %s", len(clusters), strings.Join(list, ", "))
 }

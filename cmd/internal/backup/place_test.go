@@ -84,11 +84,11 @@ func TestPlace_folder(t *testing.T) {
 		const newest = "belfry-20000101T030000.000Z-a-scheduled.backup"
 		expectFiles(t, dir, "belfry-1-scheduled.backup", "belfry-20000101T000000.000Z-a.backup", "belfry-20000101T020000.000Z-a-scheduled.backup", newest, "belfry-z.backup")
 		var got []byte
-		where, err := open(t, dir).Read(t.Context(), func(path string) (err error) { got, err = os.ReadFile(path); return err })
-		if err != nil || where != filepath.Join(dir, newest) || string(got) != "2" {
-			t.Errorf("read %q from %s: %v", got, where, err)
+		found, err := open(t, dir).Read(t.Context(), nil, func(path string) (err error) { got, err = os.ReadFile(path); return err })
+		if err != nil || found.Where != filepath.Join(dir, newest) || !found.Stored.Equal(time.Now()) || string(got) != "2" {
+			t.Errorf("read %q from %v: %v", got, found, err)
 		}
-		if _, err := open(t, t.TempDir()).Read(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "no backup") {
+		if _, err := open(t, t.TempDir()).Read(t.Context(), nil, nil); err == nil || !strings.Contains(err.Error(), "no backup") {
 			t.Errorf("an empty folder: %v", err)
 		}
 	})
@@ -131,13 +131,13 @@ func TestPlace_otherCluster(t *testing.T) {
 		empty := save(founded)
 		expectFiles(t, dir, filepath.Base(lost), filepath.Base(empty))
 		want := fmt.Sprintf(": %s (cluster created 2000-01-01T00:00:00Z), %s (cluster created 2000-01-01T01:00:00Z)", lost, empty)
-		if _, err := p.Read(t.Context(), nil); err == nil || !strings.HasSuffix(err.Error(), want) {
+		if _, err := p.Read(t.Context(), nil, nil); err == nil || !strings.HasSuffix(err.Error(), want) {
 			t.Errorf("two clusters: %v", err)
 		}
 		for range maxListed - 1 {
 			save(time.Now())
 		}
-		if _, err := p.Read(t.Context(), nil); err == nil || strings.Count(err.Error(), dir+"/") != maxListed || !strings.Contains(err.Error(), lost) {
+		if _, err := p.Read(t.Context(), nil, nil); err == nil || strings.Count(err.Error(), dir+"/") != maxListed || !strings.Contains(err.Error(), lost) {
 			t.Errorf("one cluster more than is listed: %v", err)
 		}
 	})

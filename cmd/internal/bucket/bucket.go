@@ -95,11 +95,8 @@ func (b *Bucket) Put(ctx context.Context, name string, body []byte) error {
 // must be new, as a dated one is. The error is [fs.ErrExist] if the name is taken, except on a server
 // that neither knows If-None-Match nor shows the file: that one replaces it.
 func (b *Bucket) Create(ctx context.Context, name string, file io.ReaderAt, size int64) error {
-	head := func() (*s3.HeadObjectOutput, error) {
-		return call(ctx, b.server, "s3:GetObject on the prefix", (*s3.Client).HeadObject, &s3.HeadObjectInput{Bucket: &b.place.Bucket, Key: b.key(name)})
-	}
 	if name == "" {
-		if old, err := head(); err == nil && aws.ToInt64(old.ContentLength) > 0 {
+		if taken, err := b.Has(ctx, name); taken {
 			return fs.ErrExist
 		} else if err != nil && status(err) == 0 {
 			return err
@@ -111,7 +108,7 @@ func (b *Bucket) Create(ctx context.Context, name string, file io.ReaderAt, size
 		return err
 	}
 	// The retry may have met the file of the first try, whose response was lost.
-	stored, unknown := head()
+	stored, unknown := b.head(ctx, name)
 	switch {
 	case unknown == nil && stored.Metadata[markName] == mark:
 		return nil
@@ -222,15 +219,40 @@ func (b *Bucket) putParts(ctx context.Context, name string, id *string, file io.
 	})
 }
 
+// Note stores a short text, and replaces an earlier one.
+func (b *Bucket) Note(ctx context.Context, name, text string) error {
+	return b.put(ctx, name, "text/plain", io.NewSectionReader(strings.NewReader(text), 0, int64(len(text))), nil, nil)
+}
+
+// Has reports whether a name has a file that is not empty. Some servers show a prefix as an empty file.
+func (b *Bucket) Has(ctx context.Context, name string) (bool, error) {
+	file, err := b.head(ctx, name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return err == nil && aws.ToInt64(file.ContentLength) > 0, err
+}
+
+func (b *Bucket) head(ctx context.Context, name string) (*s3.HeadObjectOutput, error) {
+	return call(ctx, b.server, "s3:GetObject on the prefix", (*s3.Client).HeadObject, &s3.HeadObjectInput{Bucket: &b.place.Bucket, Key: b.key(name)})
+}
+
+// File is a file that is being downloaded.
+type File struct {
+	io.ReadCloser
+	// Modified is when it was stored, or zero if the server does not say.
+	Modified time.Time
+}
+
 // Get returns a file as a stream, which ctx bounds too. The error is [fs.ErrNotExist] if there is none.
-func (b *Bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
+func (b *Bucket) Get(ctx context.Context, name string) (*File, error) {
 	file, err := call(ctx, b.server, "s3:GetObject on the prefix, and kms:Decrypt if a KMS key encrypts the file", (*s3.Client).GetObject, &s3.GetObjectInput{
 		Bucket: &b.place.Bucket, Key: b.key(name),
 	})
 	if err != nil {
 		return nil, err
 	}
-	return file.Body, nil
+	return &File{file.Body, aws.ToTime(file.LastModified)}, nil
 }
 
 // List yields the names that begin with start and have no further slash, in the server's order.

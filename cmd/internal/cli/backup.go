@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -93,18 +95,26 @@ func saveCommand(o *Options) *cobra.Command {
 	return cmd
 }
 
-// readBackup calls use with a local file of the backup at location, and returns its name and contents.
-func readBackup(ctx context.Context, setting, location string, use func(path string) (Contents, error)) (where string, c Contents, err error) {
+// readBackup calls use with a local file of the backup at location, and returns which one that is.
+func readBackup(ctx context.Context, o *Options, setting, location string, use func(path string) (Contents, error)) (found backup.Found, c Contents, err error) {
 	place, err := backup.Open(setting, location)
 	if err != nil {
-		return "", c, usage("%v", err)
+		return found, c, usage("%v", err)
 	}
 	defer place.Close()
-	where, err = place.Read(ctx, func(path string) (err error) {
+	check := func(path string) error {
+		_, err := o.CheckBackup(path)
+		return err
+	}
+	found, err = place.Read(ctx, check, func(path string) (err error) {
 		c, err = use(path)
 		return err
 	})
-	return where, c, err
+	if err == nil && strings.HasPrefix(found.Where, "s3://") && filepath.Ext(found.Where) == "" {
+		// Backups of older versions have no signpost, so a server may hide them without a trace.
+		fmt.Fprintf(o.Stderr, "warning: %s was read as one file, not as a prefix: check the backup's time\n", found.Where)
+	}
+	return found, c, err
 }
 
 func checkCommand(o *Options) *cobra.Command {
@@ -114,7 +124,7 @@ func checkCommand(o *Options) *cobra.Command {
 			"stands for its newest backup.",
 		Args: takes(1, "one file name"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			where, c, err := readBackup(cmd.Context(), "the backup", args[0], func(path string) (Contents, error) {
+			found, c, err := readBackup(cmd.Context(), o, "the backup", args[0], func(path string) (Contents, error) {
 				c, err := o.CheckBackup(path)
 				if err != nil {
 					return c, fmt.Errorf("%s: %w", path, err)
@@ -124,7 +134,7 @@ func checkCommand(o *Options) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(o.Stdout, "%s is complete: %s\n", where, c)
+			_, err = fmt.Fprintf(o.Stdout, "%s is complete: %s\n", found.Where, c)
 			return err
 		},
 	}
@@ -148,7 +158,7 @@ func restoreCommand(o *Options) *cobra.Command {
 					return usage("--%s is required", f.name)
 				}
 			}
-			where, c, err := readBackup(cmd.Context(), "--file", r.Backup, func(path string) (Contents, error) {
+			found, c, err := readBackup(cmd.Context(), o, "--file", r.Backup, func(path string) (Contents, error) {
 				local := r
 				local.Backup = path
 				return o.Restore(local)
@@ -156,8 +166,8 @@ func restoreCommand(o *Options) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if where != r.Backup {
-				fmt.Fprintln(o.Stdout, "restored "+where)
+			if found.Where != r.Backup {
+				fmt.Fprintln(o.Stdout, "restored "+found.Where)
 			}
 			_, err = fmt.Fprintf(o.Stdout, "%s has %s; start %s with --bootstrap and the master key file of the old cluster\n", r.DataDir, c, r.NodeID)
 			return err

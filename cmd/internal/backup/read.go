@@ -1,0 +1,141 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+// maxListed is how many clusters an error lists.
+const maxListed = 20
+
+var errNoBackup = errors.New("there is no backup of that name, and none with a dated name below it")
+
+// Found is the backup that Read has chosen.
+type Found struct {
+	// Where is its path or URL.
+	Where string
+	// Stored is the time in its name, or else that of its file. It is zero if neither is known.
+	Stored time.Time
+}
+
+// Read calls use with a local file of the backup. In a folder that is the newest one. A key is a
+// folder too, as --backup-to needs no slash: check, which changes nothing, tells whether it is both.
+func (p *Place) Read(ctx context.Context, check, use func(path string) error) (Found, error) {
+	name, err := p.choose(ctx, check)
+	if err != nil {
+		return Found{}, fmt.Errorf("%s: %w", p.path, err)
+	}
+	stored, err := p.read(ctx, name, use)
+	d, _ := parseName(filepath.Base(p.at(name)))
+	return Found{p.at(name), cmp.Or(d.at, stored)}, err
+}
+
+// choose returns the name to read. The empty one is the place itself.
+//
+// INV backup-no-guess: it chooses neither between a key and a prefix, nor between clusters. After
+// a disaster, the newest backup is that of the empty cluster that has started in place of the lost one.
+func (p *Place) choose(ctx context.Context, check func(path string) error) (string, error) {
+	if !p.folder && (p.bucket == nil || datedName.MatchString(filepath.Base(p.path))) {
+		return "", nil
+	}
+	names, err := p.list(ctx)
+	var last string
+	if len(names) > 0 {
+		last = slices.Max(names)
+	} else if p.keyed {
+		last = p.readSignpost(ctx)
+	}
+	if !p.folder {
+		if last == "" && err == nil {
+			return "", nil
+		}
+		switch _, unreadable := p.read(ctx, "", check); {
+		case unreadable == nil && last != "":
+			return "", fmt.Errorf("it is both a backup and a prefix with backups, so name the one that you want: %s is the last below the prefix; to use %s itself, copy it to another key or to a local file", p.at(last), p.path)
+		case unreadable == nil && errors.Is(err, fs.ErrPermission): // reading a key needs no permission to list
+			return "", nil
+		case unreadable == nil:
+			return "", fmt.Errorf("cannot check whether it is also a prefix with newer backups: %w; try again, or copy it to a local file", err)
+		case last == "" && !errors.Is(unreadable, errNoBackup):
+			return "", fmt.Errorf("it can be read neither as a backup (%w) nor as a prefix (%w)", unreadable, err)
+		}
+	}
+	switch {
+	case err != nil:
+		return "", err
+	case last == "":
+		return "", errNoBackup
+	case len(names) == 0:
+		return "", fmt.Errorf("the server lists no backups below it, although %s was stored: name that one, or move the file %s to another key, as it may hide them", p.at(last), p.path)
+	case len(names) == 1:
+		return last, nil
+	}
+	var list []string
+	for _, name := range names[:min(len(names), maxListed)] {
+		d, _ := parseName(name)
+		list = append(list, fmt.Sprintf("%s (%s)", p.at(name), d.describe()))
+	}
+	return "", fmt.Errorf("it has backups of %d clusters, so name the one that you want; a cluster that was created after the loss is probably empty. The newest of each: %s", len(names), strings.Join(list, ", "))
+}
+
+// list returns the last dated name of each cluster, that of the oldest cluster first.
+func (p *Place) list(ctx context.Context) (newest []string, _ error) {
+	names := p.files
+	if p.bucket != nil {
+		names = p.bucket.List(ctx, nameStart)
+	}
+	last := map[string]string{} // by cluster
+	for name, err := range names {
+		if err != nil {
+			return nil, err
+		}
+		if d, ok := parseName(name); ok && !d.part {
+			last[d.cluster] = max(last[d.cluster], name)
+		}
+	}
+	for _, cluster := range slices.Sorted(maps.Keys(last)) {
+		newest = append(newest, last[cluster])
+	}
+	return newest, nil
+}
+
+// read calls use with a local file of a name, and returns when that was last written.
+func (p *Place) read(ctx context.Context, name string, use func(path string) error) (modified time.Time, err error) {
+	where := p.at(name)
+	if p.bucket == nil {
+		if info, err := os.Stat(where); err == nil { // else use says what is wrong
+			modified = info.ModTime()
+		}
+		return modified, use(where)
+	}
+	body, err := p.bucket.Get(ctx, name)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = errNoBackup
+	}
+	if err != nil {
+		return modified, fmt.Errorf("%s: %w", where, err)
+	}
+	defer func() { _ = body.Close() }()
+	f, err := createTemp("", where)
+	if err == nil {
+		defer func() { err = errors.Join(err, discard(f)) }()
+		_, err = io.Copy(f, body)
+	}
+	if err != nil {
+		return modified, fmt.Errorf("download %s to the temporary directory: %w", where, err)
+	}
+	if err := use(f.Name()); err != nil {
+		return modified, errors.New(strings.ReplaceAll(err.Error(), f.Name(), where))
+	}
+	return body.Modified, nil
+}
