@@ -61,7 +61,7 @@ func (p *Place) choose(ctx context.Context, check func(path string) error) (stri
 		}
 		switch _, unreadable := p.read(ctx, "", check); {
 		case unreadable == nil && last != "":
-			return "", fmt.Errorf("it is both a backup and a prefix with backups, so name the one that you want: %s is the last below the prefix; to use %s itself, copy it to another key or to a local file", p.at(last), p.path)
+			return "", fmt.Errorf("it is both a backup and a prefix with backups, so name the one that you want: %s is the last below the prefix; to use %s itself, copy it to another key or to a local file", p.describe(last), p.path)
 		case unreadable == nil && errors.Is(err, fs.ErrPermission): // reading a key needs no permission to list
 			return "", nil
 		case unreadable == nil:
@@ -76,16 +76,21 @@ func (p *Place) choose(ctx context.Context, check func(path string) error) (stri
 	case last == "":
 		return "", errNoBackup
 	case len(names) == 0:
-		return "", fmt.Errorf("the server lists no backups below it, although %s was stored: name that one, or move the file %s to another key, as it may hide them", p.at(last), p.path)
+		return "", fmt.Errorf("the server lists no backups below it, probably because a file has the prefix's name; name the one that you want, such as the last that was stored: %s", p.describe(last))
 	case len(names) == 1:
 		return last, nil
 	}
 	var list []string
 	for _, name := range names[:min(len(names), maxListed)] {
-		d, _ := parseName(name)
-		list = append(list, fmt.Sprintf("%s (%s)", p.at(name), d.describe()))
+		list = append(list, p.describe(name))
 	}
 	return "", fmt.Errorf("it has backups of %d clusters, so name the one that you want; a cluster that was created after the loss is probably empty. The newest of each: %s", len(names), strings.Join(list, ", "))
+}
+
+// describe names a backup with its cluster.
+func (p *Place) describe(name string) string {
+	d, _ := parseName(name)
+	return fmt.Sprintf("%s (%s)", p.at(name), d.describe())
 }
 
 // list returns the last dated name of each cluster, that of the oldest cluster first.

@@ -51,14 +51,22 @@ func (s store) start(t *testing.T) {
 		}
 	}))
 	t.Cleanup(server.Close)
+	useEndpoint(t, server.URL)
+}
+
+const testUser, testSecret = "tester", "test-secret"
+
+// useEndpoint replaces the AWS settings of whoever runs the test.
+func useEndpoint(t *testing.T, url string) {
+	t.Helper()
 	for _, v := range os.Environ() {
 		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "AWS_") {
 			t.Setenv(name, "")
 		}
 	}
 	for name, value := range map[string]string{
-		"HOME": t.TempDir(), "AWS_ENDPOINT_URL": server.URL, "AWS_REGION": "eu-west-1", "AWS_EC2_METADATA_DISABLED": "true",
-		"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test-secret",
+		"HOME": t.TempDir(), "AWS_ENDPOINT_URL": url, "AWS_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true",
+		"AWS_ACCESS_KEY_ID": testUser, "AWS_SECRET_ACCESS_KEY": testSecret,
 	} {
 		t.Setenv(name, value)
 	}
@@ -98,7 +106,7 @@ func TestPlace_keyOrPrefix(t *testing.T) {
 		"nothing":               {store{}, url, "there is no backup"},
 		"a key":                 {store{files: key}, url, itself},
 		"a damaged key":         {store{files: map[string]string{"prod": "x"}}, url, "it is damaged"},
-		"both":                  {store{files: both}, url, below + " is the last below the prefix; to use " + url + " itself"},
+		"both":                  {store{files: both}, url, below + " (cluster created 1970-01-01T00:00:00Z) is the last below the prefix; to use " + url + " itself"},
 		"both, with a slash":    {store{files: both}, url + "/", newest},
 		"a dated key":           {store{files: both, list: 500}, "s3://bucket/" + below, newest},
 		"no key":                {store{files: both, key: 404}, url, newest},
@@ -139,8 +147,8 @@ func TestPlace_hiddenPrefix(t *testing.T) {
 				}
 			}
 			store{files: tt.store.files, hides: true}.start(t)
-			expectRead(t, url, "-a.backup is the last below the prefix")
-			expectRead(t, url+"/", "-a.backup was stored")
+			expectRead(t, url, "name the one that you want: "+url+"/belfry-2")
+			expectRead(t, url+"/", "was stored: "+url+"/belfry-2")
 		})
 	}
 }
