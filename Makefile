@@ -106,7 +106,7 @@ test-more:
 	$(MAKE) interop
 	$(MAKE) browser
 interop: ## webhooks and the API against a real nginx, webhooks against Apache, HAProxy, Node.js, Python, OpenSSL, an OAuth server and libraries that verify signatures, installed under .tools, clients generated from the API document, CloudEvents SDKs, syslog-ng as a forwarder, the history archive with MinIO and DuckDB, the commands of the manual and of /docs, and the Debian package (part of test-full)
-	go test -tags interop -run Interop -count=1 -timeout 20m ./dispatch/webhook ./cmd/internal/bucket ./cmd/internal/node ./cmd/belfry
+	go test -tags interop -run Interop -count=1 -timeout 20m ./dispatch/webhook ./cmd/internal/backup ./cmd/internal/bucket ./cmd/internal/node ./cmd/belfry
 # One package after the other: four tabs keep two cores busy.
 browser: ## the console in a headless Chromium, installed from Debian when missing (part of test-full)
 	go test -tags browser -run Browser -p 1 -parallel 4 -count=1 -timeout 25m ./api/console/... ./cmd/internal/node ./cmd/belfry
