@@ -1,12 +1,15 @@
 package fsm
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"os"
 	"path/filepath"
+	"time"
 
 	"go.etcd.io/bbolt"
 
@@ -24,6 +27,104 @@ func (s *Store) Backup(ctx context.Context, w io.Writer) (index uint64, err erro
 		return err
 	})
 	return index, err
+}
+
+// DatedBackup is Store.Backup with one more row, which says when it was taken. A row, unlike a
+// new format, leaves the backup readable for older builds.
+func DatedBackup(ctx context.Context, s *Store, at time.Time, w io.Writer) (index uint64, err error) {
+	err = s.view(func(tx *bbolt.Tx) error {
+		index = readUint(tx.Bucket(bMeta).Get(kApplied))
+		_, err := writeRows(whileAlive{ctx, w}, tx, func(bucket []byte) iter.Seq2[[]byte, []byte] {
+			if !bytes.Equal(bucket, bCluster) {
+				return scan(tx, bucket, nil)
+			}
+			return func(yield func(k, v []byte) bool) {
+				for k, v := range scan(tx, bucket, nil) {
+					if !bytes.Equal(k, kTaken) && !yield(k, v) {
+						return
+					}
+				}
+				yield(kTaken, timedRow(at, be64(index)))
+			}
+		})
+		return err
+	})
+	return index, err
+}
+
+// Taken is the time of a DatedBackup, or zero. The row of another index is that of an earlier
+// backup, which an older build has restored.
+func (v view) Taken() time.Time {
+	if at, index := readTimedRow(v.tx, kTaken); readUint(index) == v.index {
+		return at
+	}
+	return time.Time{}
+}
+
+// Identity tells a cluster from others, and from the copies that are restored from its backups.
+type Identity struct {
+	// ID is empty until the node has its cluster's first account. After that, no field changes.
+	ID string
+	// RestoredAt is zero unless the cluster was restored from a backup.
+	RestoredAt time.Time
+	// Drill reports whether it was restored for practice, and must send nothing.
+	Drill bool
+}
+
+// Identity reads that of the cluster.
+func (s Shared) Identity() (id Identity, err error) {
+	err = s.view(func(tx *bbolt.Tx) error { id = view{tx: tx}.Identity(); return nil })
+	return id, err
+}
+
+// Identity is that of the cluster. One that was never restored is named by the time of its creation.
+func (v view) Identity() Identity {
+	at, name := readTimedRow(v.tx, kRestored)
+	id := Identity{ID: string(name), RestoredAt: at, Drill: isDrill(v.tx)}
+	if first, ok := accounts.get(v.tx, key(model.DefaultAccount)); ok && id.ID == "" {
+		id.ID = fmt.Sprintf("%x", first.CreatedAt.UnixMilli())
+	}
+	return id
+}
+
+// MarkRestored gives a state that was just restored, and belongs to no raft group yet, a new
+// identity. A drill stays one.
+func MarkRestored(s *Store, id Identity) (err error) {
+	f, err := s.acquire()
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.release(f)) }()
+	return f.db.Update(func(tx *bbolt.Tx) error {
+		rows := tx.Bucket(bCluster)
+		err := errors.Join(rows.Delete(kTaken), rows.Put(kRestored, timedRow(id.RestoredAt, []byte(id.ID))))
+		if err == nil && id.Drill {
+			err = rows.Put(kDrill, []byte{1})
+		}
+		return errors.Join(err, putDrillFormat(tx), putSum(tx, allRowsSum(tx), s.AppliedIndex()))
+	})
+}
+
+func isDrill(tx *bbolt.Tx) bool { return tx.Bucket(bCluster).Get(kDrill) != nil }
+
+// putDrillFormat gives the file of a drill its format, and leaves others alone.
+func putDrillFormat(tx *bbolt.Tx) error {
+	if !isDrill(tx) {
+		return nil
+	}
+	return tx.Bucket(bMeta).Put(kFormat, be64(drillFormat))
+}
+
+func timedRow(at time.Time, rest []byte) []byte {
+	return append(be64(uint64(at.UnixMilli())), rest...) //nolint:gosec // readTimedRow converts it back
+}
+
+func readTimedRow(tx *bbolt.Tx, k []byte) (at time.Time, rest []byte) {
+	row := tx.Bucket(bCluster).Get(k)
+	if len(row) < 8 {
+		return at, nil
+	}
+	return time.UnixMilli(int64(readUint(row[:8]))).UTC(), row[8:] //nolint:gosec // see timedRow
 }
 
 // CheckBackup reads a backup to its end and returns its index. It needs as much

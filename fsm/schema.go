@@ -57,6 +57,11 @@ var (
 	kEventGroups = []byte("eventgroups") // from feature level two on
 	kDeleted     = []byte("deleted")     // log index at which an account was deleted last; from feature level two on
 
+	// No command writes these, and older builds carry them along unread; see backup.go.
+	kRestored = []byte("restored") // time(ms) id
+	kDrill    = []byte("drill")
+	kTaken    = []byte("~taken") // time(ms) applied index; the last key of the bucket
+
 	kPortalLink   = []byte("portal")        // portal 0 id; from feature level two on
 	kPortalExpiry = []byte("portal.expiry") // portal.expiry 0 account 0 expiry(ms) id -> id
 )
@@ -64,6 +69,11 @@ var (
 // storeFormat is the version of the layout above. A file with another one is
 // refused.
 const storeFormat = 1
+
+// drillFormat is the format of a drill's file and stream. Their layout is the same.
+//
+// INV fsm-drill-for-good: nothing removes the mark of a drill, and a build that would ignore it refuses the state.
+const drillFormat = 5
 
 // The kinds of references in bRef.
 const (

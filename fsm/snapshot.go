@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"iter"
 	"os"
 	"path/filepath"
 
@@ -84,10 +85,16 @@ func (s *Store) Digest() (sum [32]byte, err error) {
 }
 
 func writeState(w io.Writer, tx *bbolt.Tx) (sum [32]byte, err error) {
+	return writeRows(w, tx, func(bucket []byte) iter.Seq2[[]byte, []byte] { return scan(tx, bucket, nil) })
+}
+
+func writeRows(w io.Writer, tx *bbolt.Tx, rows func(bucket []byte) iter.Seq2[[]byte, []byte]) (sum [32]byte, err error) {
 	h := sha256.New()
 	b := bufio.NewWriterSize(io.MultiWriter(w, h), 64<<10)
 	head := append([]byte(snapshotMagic), storeFormat)
-	if level := levelIn(tx); level >= model.LevelThree {
+	if level := levelIn(tx); isDrill(tx) {
+		head = append(append([]byte(snapshotMagic), drillFormat), be64(level)...)
+	} else if level >= model.LevelThree {
 		head = append(append([]byte(snapshotMagic), levelFormat), be64(level)...)
 	}
 	head = append(head, be64(readUint(tx.Bucket(bMeta).Get(kApplied)))...)
@@ -96,7 +103,7 @@ func writeState(w io.Writer, tx *bbolt.Tx) (sum [32]byte, err error) {
 	var buf []byte
 	//mutant:snapshot-without-a-table
 	for i, name := range buckets {
-		for k, v := range scan(tx, name, nil) {
+		for k, v := range rows(name) {
 			buf = append(buf[:0], 1, byte(i)) //nolint:gosec // some twenty buckets
 			buf = append(binary.AppendUvarint(buf, uint64(len(k))), k...)
 			buf = binary.AppendUvarint(buf, uint64(len(v)))
@@ -197,7 +204,7 @@ func readState(r io.Reader, db *bbolt.DB) (uint64, error) {
 		err := db.Update(func(tx *bbolt.Tx) (err error) {
 			done, err = d.pairs(tx)
 			if err == nil && done {
-				err = tx.Bucket(bMeta).Put(kApplied, be64(index))
+				err = errors.Join(tx.Bucket(bMeta).Put(kApplied, be64(index)), putDrillFormat(tx))
 			}
 			return err
 		})
@@ -238,7 +245,7 @@ func (d *streamReader) head() (index uint64, err error) {
 		return 0, fmt.Errorf("%w: it does not start with the snapshot header", errStream)
 	case format == storeFormat:
 		return number, nil
-	case format != levelFormat:
+	case format != levelFormat && format != drillFormat:
 		return 0, fmt.Errorf("the snapshot has format %d, this version of belfry reads %d and %d", format, storeFormat, levelFormat)
 	case number > SupportedFeatureLevel:
 		return 0, fmt.Errorf("it needs feature level %d, and this version of belfry supports only %d: use the version that wrote it, or a later one", number, SupportedFeatureLevel)

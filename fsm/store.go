@@ -172,7 +172,7 @@ func openFile(o Options, path string, mmap int) (*bbolt.DB, error) {
 // name is damaged must not be taken for one that was never there.
 func checkBuckets(tx *bbolt.Tx) error {
 	if m := tx.Bucket(bMeta); m != nil {
-		if f := readUint(m.Get(kFormat)); f != storeFormat {
+		if f := readUint(m.Get(kFormat)); f != storeFormat && f != drillFormat {
 			return fmt.Errorf("it has format %d, this version of belfry reads %d", f, storeFormat)
 		}
 	}
