@@ -240,11 +240,15 @@ func (d *discovery) warnIfOverdue() {
 		"for", searchWarnAfter, "found", reachable, "of", len(voters), "needed", needed, "missing", strings.Join(missing, ", "), "join", strings.Join(d.join, ","))
 }
 
-// sameCluster reports whether a server belongs to this node's cluster, as far as the node
-// knows. After a long search every server does: all known members may have been replaced.
-func (d *discovery) sameCluster(id raft.ServerID) bool {
-	if id == "" || hasServer(d.group.servers(), id) {
+// sameCluster reports whether a reply is from the cluster with the id own. All known members may
+// have been replaced, so after a long search it is enough that the reply has that id. The wait lets
+// a recovered cluster, which has it too, say that it has replaced this one.
+func (d *discovery) sameCluster(a reportReply, own string) bool {
+	if a.ServerID == "" || hasServer(d.group.servers(), raft.ServerID(a.ServerID)) {
 		return true
+	}
+	if own != "" && a.Cluster != own { // INV cluster-copy-expels-nobody
+		return false
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -38,7 +38,8 @@ type joinRequest struct {
 	PeerAddress string   `json:"peerAddress"`
 	Groups      []string `json:"groups"`
 	Hops        int      `json:"hops"`
-	Level       uint64   `json:"level,omitempty"` // feature level of its build
+	Level       uint64   `json:"level,omitempty"`  // feature level of its build
+	Drills      bool     `json:"drills,omitempty"` // its build knows them
 }
 
 // join asks the nodes at its join addresses in turn until the cluster has admitted this
@@ -108,7 +109,7 @@ func (n *Node) joinThrough(ctx context.Context, addr string) error {
 	if err := n.beforeJoin(ctx, addr); err != nil {
 		return err
 	}
-	body := mustJSON(joinRequest{NodeID: n.o.NodeID, ServerID: string(n.self), PeerAddress: n.trans.Addr(), Groups: n.o.groupNames(), Level: n.o.Level})
+	body := mustJSON(joinRequest{NodeID: n.o.NodeID, ServerID: string(n.self), PeerAddress: n.trans.Addr(), Groups: n.o.groupNames(), Level: n.o.Level, Drills: true})
 	ctx, cancel := context.WithTimeout(ctx, 2*changeTimeout)
 	defer cancel()
 	_, err := n.trans.QueryAddr(ctx, addr, methodJoin, body)

@@ -134,7 +134,7 @@ func Open(ctx context.Context, o Options) (n *Node, err error) {
 	if n.origin, err = readOrigin(o.DataDir); err != nil {
 		return nil, err
 	}
-	n.boot.recovered = len(n.origin.Servers) > 0
+	n.boot.recovered = len(n.origin.Servers) > 0 || o.Identity().Drill // a drill runs beside its original
 	if o.DataDir != "" && !simulated {
 		n.clockFile = n.clock.Resume(filepath.Join(o.DataDir, clockFile), clock.MachineBoot())
 		saveClock(n)
@@ -151,6 +151,7 @@ func Open(ctx context.Context, o Options) (n *Node, err error) {
 	n.trans, err = transport.Open(transport.Options{
 		NodeID: o.NodeID, ServerID: string(n.self), Listen: o.PeerListen, Advertise: o.PeerAdvertise, Groups: o.groupNames(), TLS: o.TLS, Newcomer: o.Newcomer,
 		Misdirected: n.boot.misdirected, Unproven: n.boot.handshakeFailed, Resolve: n.resolve, Network: o.Network, Logger: n.log.Named("peers"), Observe: n.metrics.call,
+		Cluster: func() string { return o.Identity().ID },
 	})
 	if err != nil {
 		return nil, err

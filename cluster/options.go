@@ -143,6 +143,9 @@ type Options struct {
 	Level   uint64
 	InForce func() uint64
 
+	// Identity returns that of the cluster. It is called often; nil: it is not known.
+	Identity func() Identity
+
 	// BeforeJoin, when set, is called with the peer address of a member before each
 	// attempt to join there; Node.AskAddress calls that member. An error with
 	// CodeInvalid or CodeConflict ends the node: Run returns it. After any other the
@@ -213,6 +216,9 @@ func (o *Options) validate() error {
 	}
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()
+	}
+	if o.Identity == nil {
+		o.Identity = func() Identity { return Identity{} }
 	}
 	if o.InForce == nil {
 		o.InForce = func() uint64 { return 0 }

@@ -56,6 +56,8 @@ type nodeReport struct {
 	ClockJumped bool  `json:"clockJumped,omitempty"`
 	// Known are addresses of other members, from a node that looks for the leader.
 	Known []string `json:"known,omitempty"`
+	// Cluster is the ID of its Identity; absent: not known.
+	Cluster string `json:"cluster,omitempty"`
 	// Self is the generation and the log positions of the sender.
 	Self logSummary `json:"self,omitzero"`
 	// Run names the process, and Number counts its reports; absent: their order is not known.
@@ -93,6 +95,8 @@ type reportReply struct {
 	// Successor says which cluster was recovered from that of the reporting node;
 	// absent: none, as far as the answering node knows.
 	Successor string `json:"successor,omitempty"`
+	// Cluster is the ID of the answering node's Identity; absent: not known.
+	Cluster string `json:"cluster,omitempty"`
 	// ServerID is that of the answering node, Yours what it knows of the reporting one,
 	// and Others, sometimes from a leader, what it knows of the rest. Absent: its build
 	// records nothing.
@@ -159,7 +163,7 @@ func (n *Node) ownReport() nodeReport {
 			r.WriteNs[g.name] = int64(d)
 		}
 	}
-	r.Self = n.rollback.ownSummary()
+	r.Self, r.Cluster = n.rollback.ownSummary(), n.o.Identity().ID
 	r.SlowTo, r.Stale = n.slow.from(), !n.groups[0].IsLeader() && cannotStayFresh(n, n.slow.latest())
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -301,6 +305,10 @@ func (n *Node) tell(ctx context.Context, addr string, r nodeReport) (hint string
 		n.log.Warn("the response to a status report could not be read", "peer", addr, "error", err)
 		return ""
 	}
+	if a.Stranger && a.ServerID == "" { // a build that does not say who it is
+		id, err := n.peers.ping(ctx, addr)
+		a.ServerID, a.Stranger = string(id), err == nil
+	}
 	n.trips.note(raft.ServerID(a.ServerID), sent)
 	if a.ClockNs != 0 {
 		took := time.Since(sent)
@@ -322,7 +330,7 @@ func (n *Node) tell(ctx context.Context, addr string, r nodeReport) (hint string
 
 // take handles the answer to a report that was sent at sent.
 func (n *Node) take(sent time.Time, stale bool, a reportReply) {
-	ours := n.discovery.sameCluster(raft.ServerID(a.ServerID))
+	ours := n.discovery.sameCluster(a, n.o.Identity().ID)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if a.Granted {
@@ -363,7 +371,11 @@ func (n *Node) serveReport(_ context.Context, _ string, body []byte) ([]byte, er
 	if err := json.Unmarshal(body, &r); err != nil || r.NodeID == "" || !strings.HasPrefix(r.ServerID, r.NodeID+".") {
 		return nil, model.Errorf(model.CodeInvalid, "the report could not be read")
 	}
+	if err := refuseForeign(n, r); err != nil {
+		return nil, err
+	}
 	a := n.receive(r)
+	a.Cluster = n.o.Identity().ID
 	a.Known, a.Successor = append(a.Known, n.trans.Addr()), n.origin.superseded(r.ServerID)
 	n.addWatermarks(r, &a)
 	return json.Marshal(a)

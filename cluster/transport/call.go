@@ -21,8 +21,10 @@ import (
 const (
 	headerFrom = "Belfry-From"
 	// headerTo names the node that a call is for; none: whoever listens there.
-	headerTo   = "Belfry-To"
-	pathPrefix = "/call/"
+	headerTo = "Belfry-To"
+	// headerCluster goes with headerTo. Older builds do not send it.
+	headerCluster = "Belfry-Cluster"
+	pathPrefix    = "/call/"
 	// statusError marks a reply whose body is a *model.Error.
 	statusError = http.StatusUnprocessableEntity
 	// writeBuffer lets a usual proposal go out in one write.
@@ -97,6 +99,13 @@ func (t *Transport) query(ctx context.Context, to peer, method string, body []by
 	return reply, t.count(err)
 }
 
+func (t *Transport) cluster() string {
+	if t.o.Cluster == nil {
+		return ""
+	}
+	return t.o.Cluster()
+}
+
 func (t *Transport) count(err error) error {
 	t.o.Observe(model.CodeOf(err))
 	return err
@@ -135,6 +144,7 @@ func (t *Transport) do(ctx context.Context, rt http.RoundTripper, to peer, metho
 	req.Header.Set(headerFrom, t.o.NodeID)
 	if to.node != "" {
 		req.Header.Set(headerTo, to.node)
+		req.Header.Set(headerCluster, t.cluster())
 	}
 	responses := t.pooled.of(to.addr).responses.Load()
 	resp, err := rt.RoundTrip(req)
@@ -205,6 +215,10 @@ func (t *Transport) serve(w http.ResponseWriter, r *http.Request) {
 	// INV transport-answered-by-named-node: a node may have another one's former address.
 	if to := r.Header.Get(headerTo); to != "" && to != t.o.NodeID {
 		t.fail(w, model.Errorf(model.CodeUnavailable, "a call for node %s reached node %s instead", to, t.o.NodeID))
+		return
+	}
+	if theirs, own := r.Header.Get(headerCluster), t.cluster(); theirs != "" && own != "" && theirs != own {
+		t.fail(w, model.Errorf(model.CodeUnavailable, "a call for node %s reached a node of that name in another cluster", t.o.NodeID))
 		return
 	}
 	if !ok || h == nil || r.Method != http.MethodPost {

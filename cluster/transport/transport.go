@@ -82,6 +82,9 @@ type Options struct {
 	// ServerID is the raft identity of this node. Raft streams that are meant
 	// for another one are refused.
 	ServerID string
+	// Cluster, when set, returns the id of this node's cluster, or "" while that is not known.
+	// Calls for a node of the same name in another cluster are refused.
+	Cluster func() string
 	// Misdirected, when set, is called with every raft stream that is meant for
 	// another server, and may read what it begins with. It must not take longer
 	// than HandshakeTimeout; the stream is closed when it returns.
