@@ -31,6 +31,7 @@ const (
 // dialer makes every outgoing connection of the package.
 type dialer struct {
 	guard   *Guard
+	drill   func() bool
 	lookup  func(ctx context.Context, network, host string) ([]netip.Addr, error)
 	dial    func(ctx context.Context, network, address string) (net.Conn, error)
 	blocked prometheus.Counter
@@ -90,6 +91,9 @@ func (s *source) connect(ctx context.Context, wanted func() bool) (*meteredConn,
 // permitted returns the addresses of host that the guard permits, at least one. A name
 // that the proxy resolves has one, with the zero Addr.
 func (d *dialer) permitted(ctx context.Context, host string, port uint16) (permitted []netip.AddrPort, _ error) {
+	if d.drill() { // INV webhook-drill-dials-nothing: every connection and tunnel needs an address from here.
+		return nil, errDrill
+	}
 	if d.leavesToProxy(host) && d.guard.permitsName(host, port) {
 		return []netip.AddrPort{netip.AddrPortFrom(netip.Addr{}, port)}, nil
 	}

@@ -68,6 +68,7 @@ const textBlocked = "destination is not permitted by the egress policy of this s
 
 var (
 	errBlocked        = &failure{ClassBlocked, ErrorBlocked, textBlocked, hintGuard}
+	errDrill          = &failure{ClassBlocked, ErrorBlocked, "this is a drill, restored from a backup for practice; nothing was sent", "Run the test in production."}
 	errConnectTimeout = temporary(ErrorConnect, "timeout while connecting", hintTimeout)
 	errNoAnswer       = temporary(ErrorTimeout, "timeout while waiting for a response", hintTimeout)
 	errSlowAnswer     = temporary(ErrorTimeout, "timeout while reading the response", hintTimeout)

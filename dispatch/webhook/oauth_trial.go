@@ -12,6 +12,9 @@ func (s *Sender) TestToken(ctx context.Context, d *Destination) ConnectionTest {
 	if d.Auth == nil || d.Auth.Type != model.CredentialsOAuth || d.Auth.GrantType == model.GrantRefreshToken {
 		return ConnectionTest{Success: true}
 	}
+	if s.opts.Drill() {
+		return testFailed(errDrill.text, errDrill.hint)
+	}
 	switch _, f := s.tokens.get(ctx, d); {
 	case f == errProxyDown:
 		return testFailed(f.text, f.hint)

@@ -51,6 +51,9 @@ const handshakeShare, unpackShare = 2, 2
 type SenderOptions struct {
 	Guard *Guard
 	Proxy ProxyOptions
+	// Drill reports whether the cluster was restored for practice. Then no request resolves a name or
+	// opens a connection; nil: it was not.
+	Drill func() bool
 
 	// HMACHeader and HMACEncoding ("hex" or "base64") are for security
 	// settings that do not name their own. Without either name, the signature
@@ -116,6 +119,9 @@ func (o *SenderOptions) validate() error {
 	o.MaxSessions = cmp.Or(o.MaxSessions, DefaultMaxSessions)
 	o.MaxTokens = cmp.Or(o.MaxTokens, DefaultMaxTokens)
 	o.MaxAttemptDuration = cmp.Or(o.MaxAttemptDuration, DefaultMaxAttemptDuration)
+	if o.Drill == nil {
+		o.Drill = func() bool { return false }
+	}
 	if o.LookupNetIP == nil {
 		o.LookupNetIP = net.DefaultResolver.LookupNetIP
 	}
@@ -167,7 +173,7 @@ func NewSender(o SenderOptions) (*Sender, error) {
 	}
 	s := &Sender{opts: o, hmacHeader: http.CanonicalHeaderKey(cmp.Or(o.HMACHeader, DefaultHMACHeader)), log: o.Logger, metrics: newMetrics(o.Registerer)}
 	s.dialer = &dialer{
-		guard: o.Guard, lookup: o.LookupNetIP, dial: o.DialContext, blocked: s.metrics.blocked,
+		guard: o.Guard, drill: o.Drill, lookup: o.LookupNetIP, dial: o.DialContext, blocked: s.metrics.blocked,
 		joined: cache.NewExpiring[joinKey, *x509.CertPool](maxJoined, joinedIdle),
 		gate:   handshake.NewGate(runtime.GOMAXPROCS(0) / handshakeShare), handshakes: s.metrics.handshakes,
 	}
@@ -283,6 +289,9 @@ func (s *Sender) send(ctx context.Context, r *Request) Result {
 func (s *Sender) plan(d *Destination) (plan, *failure) {
 	if s.life.Err() != nil {
 		return plan{}, errClosed
+	}
+	if s.opts.Drill() {
+		return plan{}, errDrill
 	}
 	if d == nil {
 		return plan{}, failed(ClassTemporary, "there is no destination")
