@@ -30,6 +30,7 @@ type eventHealthHandler struct {
 	reader ConfigReader
 	health EventHealth
 	now    func() time.Time
+	drill  func() bool // nil: never
 }
 
 func (h *eventHealthHandler) routes() []route {
@@ -51,7 +52,7 @@ func (h *eventHealthHandler) showEventHealth(r *request) error {
 		return err
 	}
 	state.Webhooks, state.Refusals, state.Unreachable = listOf(state.Webhooks), listOf(state.Refusals), listOf(state.Unreachable)
-	out := client.EventHealth{Health: state}
+	out := client.EventHealth{Health: state, Drill: h.drill != nil && h.drill()}
 	if model.ScopeSubscriptionsRead.Allows(r.caller.scopes) {
 		if out.ExpiredCertificates, out.ExpiringCertificates, err = h.endingCertificates(account); err != nil {
 			return err

@@ -78,7 +78,7 @@ func (s *Server) routes() []route {
 			(&watchHandler{watcher: o.Watcher, urls: o.URLs, now: o.Now, maxEventBytes: o.Limits.EventBytes, rates: s.limits, payloads: payloads}).routes(),
 			erasures.guard((&evaluateHandler{events: o.Events, archive: o.Archive, processors: o.Processors, now: o.Now}).routes()),
 			(&usageHandler{meter: meter, exports: s.exports, now: o.Now}).routes(),
-			(&eventHealthHandler{reader: o.Reader, health: o.EventHealth, now: o.Now}).routes(),
+			(&eventHealthHandler{reader: o.Reader, health: o.EventHealth, now: o.Now, drill: o.Drill}).routes(),
 			erasures.guard((&destinationHandler{destinations: o.Destinations, activities: o.Activities}).routes()),
 			(&signingHandler{reader: o.Reader, secrets: o.SigningSecrets, now: o.Now}).routes(),
 		),

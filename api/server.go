@@ -217,6 +217,8 @@ type Options struct {
 	Warnings []Check
 	// Balancer are the checks that GET /readyz?balancer adds to Ready.
 	Balancer []Check
+	// Drill reports whether the cluster was restored for practice; nil: it was not.
+	Drill func() bool
 	// Gatherer is what GET /metrics shows; Registerer takes the metrics of
 	// this package. Both may be nil.
 	Gatherer   prometheus.Gatherer

@@ -127,6 +127,8 @@ type EventHealth struct {
 	ExpiredCertificates int `json:"expiredCertificates,omitempty"`
 	// ExpiringCertificates is the number of client certificates in use that expire within 30 days.
 	ExpiringCertificates int `json:"expiringCertificates,omitempty"`
+	// Drill reports whether the cluster was restored for practice, and sends nothing.
+	Drill bool `json:"drill,omitempty"`
 }
 
 // HealthFilter holds the options of [Client.EventHealth]. The zero value covers the client's

@@ -35,6 +35,8 @@ type Options struct {
 	TrustedProxies forwarded.Proxies
 	// Portal is the appearance of the pages below [PortalPrefix].
 	Portal Portal
+	// Drill reports whether the cluster was restored for practice, which every page then says. It may be nil.
+	Drill func() bool
 }
 
 // Console serves the pages. It is safe for concurrent use and starts no goroutines of its own.
@@ -59,7 +61,7 @@ func New(o Options) (*Console, error) {
 	}
 	p := o.Portal
 	server, err := web.NewServer(web.Options{
-		Pages: pages, API: o.API, Logger: o.Logger.Named("console"), Now: o.Now, Version: o.Version, TrustedProxies: o.TrustedProxies,
+		Pages: pages, API: o.API, Logger: o.Logger.Named("console"), Now: o.Now, Version: o.Version, TrustedProxies: o.TrustedProxies, Drill: o.Drill,
 		Brand: web.Brand{Name: p.Name, Color: p.Color, Logo: p.Logo.data, LogoType: p.Logo.contentType, FrameOrigins: p.FrameOrigins},
 	})
 	return &Console{server}, err

@@ -48,6 +48,9 @@ func healthCommand(o *Options) *cobra.Command {
 }
 
 func (r *remote) writeEventHealth(w *tabwriter.Writer, h client.EventHealth) {
+	if h.Drill {
+		fmt.Fprintln(w, "This cluster is a drill: it sends nothing, so deliveries stay pending.")
+	}
 	fmt.Fprintf(w, "Webhooks: %d failing, %d degraded. Pending deliveries: %d.\n", h.Failing, h.Degraded, h.Pending)
 	if h.ExpiredCertificates+h.ExpiringCertificates > 0 {
 		fmt.Fprintf(w, "Client certificates in use: %d expired, %d expiring within 30 days. See \"belfry get certificates --in-use\".\n", h.ExpiredCertificates, h.ExpiringCertificates)

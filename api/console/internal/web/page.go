@@ -32,6 +32,8 @@ type Page struct {
 	Stale bool
 	Age   string
 	AgeMs int64
+	// Drill reports whether the cluster was restored for practice.
+	Drill bool
 	// V is the screen's view.
 	V any
 	// Portal is nil outside the portal. Inside it, pages must not mention nodes.
@@ -53,7 +55,7 @@ func (v *Visit) page(a *Answer) *Page {
 	p := &Page{
 		Title: v.screen.Title, Crumbs: a.crumbs, V: a.View, Outage: v.Outage, Theme: v.pref(cookieTheme, themes), Clock: v.pref(cookieClock, clocks),
 		Version: v.c.version, Now: v.Now().UTC(), v: v, scopes: v.Caller.Scopes, Scripts: v.screen.Scripts, Portal: v.portalView(),
-		referred: map[string]Referred{},
+		referred: map[string]Referred{}, Drill: v.c.drill != nil && v.c.drill(),
 	}
 	if p.ThemeSet() {
 		p.Theme = p.Portal.Theme

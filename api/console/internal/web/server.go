@@ -22,7 +22,7 @@ const MaxForm = 1 << 20
 // longest names, escaped.
 const MaxEventsForm = 4 << 20
 
-// Options configure a [Server]. All but TrustedProxies, Version and Brand are required.
+// Options configure a [Server]. All but TrustedProxies, Version, Brand and Drill are required.
 type Options struct {
 	// Pages are the screens to serve, and their templates.
 	Pages *Pages
@@ -36,6 +36,8 @@ type Options struct {
 	TrustedProxies forwarded.Proxies
 	// Brand is the portal's appearance.
 	Brand Brand
+	// Drill reports whether the cluster was restored for practice.
+	Drill func() bool
 }
 
 // Server serves screens below [Prefix] and [PortalPrefix]. It is safe for concurrent use and
@@ -47,6 +49,7 @@ type Server struct {
 	version string
 	proxies forwarded.Proxies
 	brand   Brand
+	drill   func() bool
 	pages   *Pages
 	mux     *http.ServeMux
 	origin  *http.CrossOriginProtection
@@ -58,7 +61,7 @@ type Server struct {
 func NewServer(o Options) (*Server, error) {
 	c := &Server{
 		api: o.API, log: o.Logger, now: o.Now, version: o.Version, proxies: o.TrustedProxies, pages: o.Pages,
-		mux: http.NewServeMux(), origin: http.NewCrossOriginProtection(), brand: o.Brand,
+		mux: http.NewServeMux(), origin: http.NewCrossOriginProtection(), brand: o.Brand, drill: o.Drill,
 	}
 	return c, c.register()
 }
