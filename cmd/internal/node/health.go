@@ -23,7 +23,7 @@ func (n *Node) serveFleet(ready, warnings []api.Check) *fleet.Fleet {
 				Partitions: n.ownership.Owned(n.cfg.NodeID), Disk: disk.Health(ctx), Groups: fleet.GroupsHealth(n.cluster.Health(), time.Now()),
 				Draining: n.cluster.Drained(), Certificates: n.certificates.Health(), Kept: n.retention().Health(), History: n.members.copies.Health(),
 			}
-			if n.backups != nil {
+			if n.backups != nil && !n.identity.Drill() {
 				h.Backups = n.backups.Health()
 			}
 			return h

@@ -30,6 +30,7 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/drain"
 	"example.com/belfry/cmd/internal/node/internal/erasure"
 	"example.com/belfry/cmd/internal/node/internal/eventgroup"
+	"example.com/belfry/cmd/internal/node/internal/identity"
 	"example.com/belfry/cmd/internal/node/internal/intake"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
 	"example.com/belfry/cmd/internal/node/internal/lifecycle"
@@ -88,6 +89,7 @@ type Node struct {
 	index        *index.Index
 	processors   *expr.Processors
 	store        *fsm.Store
+	identity     *identity.Cluster
 	outboxes     *outbox.Set
 	recall       *recall.Memory
 	attempts     *attemptlog.Log
@@ -348,6 +350,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	}
 	n.closers.add("config store", func(context.Context) error { return store.Close() })
 	n.store = store
+	n.identity = &identity.Cluster{Read: fsm.Shared{Store: store}.Identity, Logger: n.log}
 	n.keys = keyring.New(keyring.Options{File: keyFile, Store: store, Changes: accounts, Logger: n.log})
 	n.resolver = &destination.Resolver{Config: fsm.Shared{Store: store}, Secrets: n.keys.Sealer(), Cache: destinations}
 

@@ -17,7 +17,7 @@ const archiveFile = "archive.json"
 // openArchive starts the history archive, if there is one. It comes before the dispatcher, so
 // that it stops after the last delivery has ended.
 func (n *Node) openArchive() error {
-	if n.cfg.HistoryArchive == "" {
+	if n.cfg.HistoryArchive == "" || n.identity.Drill() {
 		return nil
 	}
 	var to archive.Sink = sink.NewFolder(n.cfg.HistoryArchive, n.cfg.NodeID)
@@ -36,6 +36,6 @@ func (n *Node) openArchive() error {
 	})
 	n.handle(n.archive.Handlers())
 	n.log.Info("archiving the history", "to", n.cfg.HistoryArchive, "payloads", n.cfg.HistoryArchivePayloads)
-	n.run("history archive", n.archive.Run)
+	n.run("history archive", n.identity.UnlessDrill(n.archive.Run))
 	return nil
 }

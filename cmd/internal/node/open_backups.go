@@ -20,7 +20,7 @@ const backupFile, backupScratch = "backup.json", "backup.tmp"
 func (n *Node) openBackups() error {
 	scratch := filepath.Join(n.cfg.DataDir, backupScratch)
 	_, absent := os.Lstat(scratch)
-	if err := os.RemoveAll(scratch); err != nil || n.cfg.BackupTo == "" {
+	if err := os.RemoveAll(scratch); err != nil || n.cfg.BackupTo == "" || n.identity.Drill() {
 		return err
 	}
 	place, err := backup.OpenFolder("--backup-to", n.cfg.BackupTo)
@@ -45,7 +45,7 @@ func (n *Node) openBackups() error {
 	})
 	n.handle(n.backups.Handlers())
 	log.Info("backups are scheduled", "to", place.String(), "interval", n.cfg.BackupInterval.String(), "events", n.cfg.BackupEvents)
-	n.run("scheduled backups", n.backups.Run)
+	n.run("scheduled backups", n.identity.UnlessDrill(n.backups.Run))
 	return nil
 }
 
@@ -54,8 +54,9 @@ func (n *Node) writeBackup(ctx context.Context, w io.Writer) error {
 	if err := n.members.Linearize(ctx); err != nil {
 		return err
 	}
+	backups := datadir.Backups{Store: n.store, Outbox: n.outboxes, Now: n.cluster.Now}
 	if !n.cfg.BackupEvents {
-		_, err := n.store.Backup(ctx, w)
+		_, err := backups.Backup(ctx, w)
 		return err
 	}
 	if err := autobackup.CheckMemory(Memory()); err != nil {
@@ -66,6 +67,6 @@ func (n *Node) writeBackup(ctx context.Context, w io.Writer) error {
 			return err
 		}
 	}
-	_, err := datadir.Backups{Store: n.store, Outbox: n.outboxes}.BackupEvents(ctx, n.members.Linearize, w)
+	_, err := backups.BackupEvents(ctx, n.members.Linearize, w)
 	return err
 }

@@ -74,7 +74,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 		},
 		Added:            eventgroup.Added{Store: n.store, Outboxes: n.outboxes, Spec: n.eventGroupSpec},
 		HeartbeatTimeout: n.cfg.HeartbeatTimeout, ElectionTimeout: n.cfg.ElectionTimeout, LeaseTTL: n.cfg.LeaseTTL,
-		Level: model.FeatureLevel, InForce: n.levelInForce,
+		Level: model.FeatureLevel, InForce: n.levelInForce, Identity: n.identity.Identity,
 		BeforeJoin: func(ctx context.Context, member string) error {
 			return n.keys.BeforeJoin(ctx, member, n.cluster.AskAddress)
 		},

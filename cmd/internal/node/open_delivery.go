@@ -14,6 +14,7 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/destination"
 	"example.com/belfry/cmd/internal/node/internal/drain"
 	"example.com/belfry/cmd/internal/node/internal/eventgroup"
+	"example.com/belfry/cmd/internal/node/internal/identity"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
 	"example.com/belfry/cmd/internal/node/internal/lifecycle"
 	"example.com/belfry/cmd/internal/node/internal/nodetls"
@@ -71,7 +72,7 @@ func (n *Node) openDelivery() (err error) {
 	proxy.AskPeers = n.members.askToMakeWay
 	if n.sender, err = webhook.NewSender(webhook.SenderOptions{
 		RootCAs: roots, Proxy: proxy, DialContext: n.machine.dial, MaxConnections: n.sizes.Connections, MaxSessions: n.sizes.Sessions,
-		Guard: n.guard, HMACHeader: n.cfg.HMACHeader, HMACEncoding: n.cfg.HMACEncoding, UserAgent: "belfry/" + n.version,
+		Guard: n.guard, Drill: n.identity.Drill, HMACHeader: n.cfg.HMACHeader, HMACEncoding: n.cfg.HMACEncoding, UserAgent: "belfry/" + n.version,
 		OnNewRefreshToken: updater.StoreRefreshToken, Renewals: renewals, Now: signingTime(n.cluster), Registerer: n.reg, Logger: n.log,
 	}); err != nil {
 		return err
@@ -95,16 +96,16 @@ func (n *Node) openDelivery() (err error) {
 			return err
 		}, files...)
 	}
-	if proxy.URL != "" {
+	if proxy.URL != "" && !n.identity.Drill() {
 		n.log.Info("webhooks are sent through the egress proxy", "proxy", proxy.URL, "exceptions", n.cfg.EgressProxyExcept, "resolves", proxy.Resolves)
-		n.run("egress proxy", n.sender.WatchProxy)
+		n.run("egress proxy", n.identity.UnlessDrill(n.sender.WatchProxy))
 		n.cluster.Handle(methodMakeWay, makeWay(n.sender))
 	}
 	n.cluster.Handle(destination.MethodToken, renewals.Handler(n.sender))
 
 	if n.dispatcher, err = dispatch.NewDispatcher(dispatch.DispatcherOptions{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Groups: n.outboxes, Attempts: wiredAttempts(n.attempts), Sender: n.sender, Resolver: wiredResolver(n.resolver),
-		Subscriptions: wiredSubscriptions(n.index), Lease: n.drainer.Guard(keyring.Lease{Next: n.cluster, Keys: n.keys}), Ownership: n.ownership, Slot: n.ownership.Slot, OnWebhookGone: updater.DisableGone,
+		Subscriptions: wiredSubscriptions(n.index), Lease: n.drainer.Guard(keyring.Lease{Next: identity.Lease{Next: n.cluster, Cluster: n.identity}, Keys: n.keys}), Ownership: n.ownership, Slot: n.ownership.Slot, OnWebhookGone: updater.DisableGone,
 		OnNotice: n.notices.Notify, Figures: n.stats, Billed: n.stats.Billed(), Tail: n.tail, Tracer: n.tracer, Processors: n.processors, Catalogue: n.store.Catalogue, NoticeSample: n.platform.Sample,
 		BeforeClaim: drain.Unrevoked{TakenFrom: n.ownership.TakenFrom, Level: n.store.FeatureLevel, Members: n.cluster.Members, LeaseTTL: n.cfg.LeaseTTL}.Await,
 		MaxInFlight: n.sizes.Slots, MaxInFlightBytes: n.sizes.BodyBytes, MaxIdleBytes: n.sizes.IdleBytes,

@@ -92,6 +92,7 @@ func (n *Node) serveHTTP() error {
 		{Name: "file descriptors", Run: func(context.Context) error { return n.descriptors.Check() }},
 		{Name: "limits", Run: limits.Check},
 		{Name: "settings", Run: n.compareSettings().Check},
+		{Name: "sending", Run: n.identity.Check},
 	}
 	if n.cfg.EgressProxy != "" {
 		warnings = append(warnings, api.Check{Name: "egress proxy", Run: n.sender.CheckProxy})
@@ -116,7 +117,7 @@ func (n *Node) serveHTTP() error {
 		}
 		proxies[i] = p
 	}
-	backups := datadir.Backups{Store: n.store, Outbox: n.outboxes}
+	backups := datadir.Backups{Store: n.store, Outbox: n.outboxes, Now: n.cluster.Now}
 	events := tenant.Events{Queries: queries, Publisher: n.publisher, MatchedAt: n.index.ConfigIndex}
 	srv, err := api.New(api.Options{
 		Sorted: n.store, Activities: queries,
@@ -136,8 +137,8 @@ func (n *Node) serveHTTP() error {
 		Finder: finder{n.store, queries}, AuditPeriods: n.store, Drops: tenant.Drops{Config: queries.Config, Outboxes: n.outboxes, Subscriptions: n.index}, Processors: n.processors, Memory: sizing.Memory(), FeatureLevel: n.levelInForce,
 		Catalogue: n.store.Catalogue, Channels: fsm.Channels{Writer: n.writer}, Defaults: fsm.Defaults{Writer: n.writer},
 		Erasures: n.erasures, DeletedAccounts: n.store, DeletedAuditAge: n.cfg.DeletedAuditAge,
-		PortalLinks: portalLinks{n.writer, n.store}, PortalOrigin: n.cfg.PortalURL,
-		Balancer: []api.Check{{Name: "room for events", Run: all.CheckRoom}},
+		Balancer:    []api.Check{{Name: "room for events", Run: all.CheckRoom}},
+		PortalLinks: portalLinks{n.writer, n.store}, PortalOrigin: n.cfg.PortalURL, Drill: n.identity.Drill,
 	})
 	if err != nil {
 		return err
@@ -161,7 +162,7 @@ func (n *Node) serveHTTP() error {
 	if err != nil {
 		return err
 	}
-	pages, err := console.New(console.Options{API: srv, Now: n.cluster.Now, Logger: n.log, Version: n.version, TrustedProxies: proxies, Portal: portal})
+	pages, err := console.New(console.Options{API: srv, Now: n.cluster.Now, Logger: n.log, Version: n.version, TrustedProxies: proxies, Portal: portal, Drill: n.identity.Drill})
 	if err != nil {
 		return err
 	}

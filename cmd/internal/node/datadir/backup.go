@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -40,9 +41,15 @@ const maxPiece = 64 << 10
 
 // Backups writes backups of a running node.
 type Backups struct {
-	*fsm.Store // without events
-
+	Store  *fsm.Store
 	Outbox *outbox.Set
+	// Now is the cluster's time.
+	Now func() time.Time
+}
+
+// Backup writes the configuration.
+func (b Backups) Backup(ctx context.Context, w io.Writer) (index uint64, err error) {
+	return fsm.DatedBackup(ctx, b.Store, b.Now(), w)
 }
 
 // BackupEvents writes the configuration and the pending events. The events are of an
@@ -253,6 +260,8 @@ func (a whileAlive) Read(b []byte) (int, error) {
 type configView interface {
 	model.WideView
 	FeatureLevel() uint64
+	Taken() time.Time
+	Identity() fsm.Identity
 }
 
 // readBackup is CheckBackupIn, and calls see, unless it is nil, with the configuration
@@ -271,7 +280,11 @@ func readBackup(ctx context.Context, path, dir string, see func(model.WideView) 
 			return errPart
 		}
 		first, _ := v.Account(model.DefaultAccount) // as old as the cluster
-		if c.Founded = first.CreatedAt; see == nil {
+		c.Founded, c.Taken = first.CreatedAt, wide.Taken()
+		if id := wide.Identity(); id.Drill { // its backups must not pass for the newest of the original
+			c.Founded, c.Drill = id.RestoredAt, true
+		}
+		if see == nil {
 			return nil
 		}
 		return see(wide)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+	"time"
 
 	"example.com/belfry/cluster/raftstore"
 	"example.com/belfry/fsm"
@@ -24,7 +25,7 @@ func eventsBackup(tb testing.TB, h *pastNode) (path string, content []byte) {
 	}
 	var b bytes.Buffer
 	asked := false
-	index, err := Backups{h.s.config, h.s.outboxes}.BackupEvents(tb.Context(), func(context.Context) error {
+	index, err := Backups{h.s.config, h.s.outboxes, time.Now}.BackupEvents(tb.Context(), func(context.Context) error {
 		asked = true
 		// What is taken now is not in it, and what is changed is.
 		for range 10 {
@@ -91,6 +92,10 @@ func TestBackupEvents(t *testing.T) {
 	defer func() { _ = old.close() }()
 	next := openHistory(t, h.r, dir, raftstore.LogWAL)
 	defer next.close()
+	id, err := fsm.Shared{Store: next.s.config}.Identity() // all that may differ
+	if err := errors.Join(err, fsm.MarkRestored(old.config, id)); err != nil {
+		t.Fatal(err)
+	}
 	sameStates(t, old, next.s)
 	for range 20 {
 		next.step()
@@ -111,7 +116,7 @@ func TestBackupEvents_breaks(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = s.close() }()
-	b, none := Backups{s.config, s.outboxes}, func(context.Context) error { return nil }
+	b, none := Backups{s.config, s.outboxes, time.Now}, func(context.Context) error { return nil }
 	cause := errors.New("there is no quorum")
 	var out bytes.Buffer
 	if _, err := b.BackupEvents(t.Context(), func(context.Context) error { return cause }, &out); !errors.Is(err, cause) || out.Len() > 0 {

@@ -61,8 +61,12 @@ type Contents struct {
 	MissingGroups int `json:"missingGroups,omitempty"`
 	// Level is the feature level that a backup needs.
 	Level uint64 `json:"level,omitempty"`
-	// Founded is when the cluster of a backup was created. A restore keeps it.
+	// Founded is when the cluster of a backup was created. A restore keeps it, except as a drill.
 	Founded time.Time `json:"founded,omitzero"`
+	// Taken is when a backup was taken. Those of older versions do not say.
+	Taken time.Time `json:"taken,omitzero"`
+	// Drill says that a backup is one of a drill.
+	Drill bool `json:"drill,omitempty"`
 }
 
 // states are the state machines of a node that does not run.

@@ -2,6 +2,7 @@ package datadir
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -16,9 +17,13 @@ import (
 	"example.com/belfry/cluster"
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/seal"
 )
+
+// lostAndFound is in the root of a new volume.
+const lostAndFound = "lost+found"
 
 // RestoreOptions say what becomes of a backup: the first node of a new cluster.
 type RestoreOptions struct {
@@ -29,7 +34,9 @@ type RestoreOptions struct {
 	NodeID, DataDir, PeerAddress string
 	// MasterKeyFile, unless it is empty, must open the secrets of the backup.
 	MasterKeyFile string
-	Logger        hclog.Logger // nil: none
+	// Drill makes it a cluster that sends nothing. The backup of a drill always becomes one.
+	Drill  bool
+	Logger hclog.Logger // nil: none
 }
 
 // Restore makes an empty data directory one of the first node of a new cluster
@@ -62,7 +69,7 @@ func Restore(o RestoreOptions) (c Contents, err error) {
 		return Contents{}, fmt.Errorf("--data-dir: %w", err)
 	default:
 		for _, e := range entries {
-			if e.Name() != MasterKeyFile {
+			if e.Name() != MasterKeyFile && e.Name() != lostAndFound {
 				return Contents{}, fmt.Errorf("--data-dir %s is not empty: a backup is restored to a new node only", o.DataDir)
 			}
 		}
@@ -112,15 +119,19 @@ func (o *RestoreOptions) fill(seed cluster.SeedOptions, c Contents, several bool
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
+	s, err := restoreStates(f, groups, o.DataDir, o.Logger)
+	if err != nil {
+		return err
+	}
+	if err := fsm.MarkRestored(s.config, fsm.Identity{ID: rand.Text(), RestoredAt: time.Now(), Drill: o.Drill}); err != nil {
+		return errors.Join(err, s.close())
+	}
 	if groups > 0 || several {
-		s, err := restoreStates(f, groups, o.DataDir, o.Logger)
-		if err != nil {
-			return err
-		}
 		return s.found(founding{seed: seed, now: time.Now()})
 	}
-	return cluster.Seed(seed, GroupConfig, c.ConfigIndex, func(w io.Writer) error {
-		_, err := io.Copy(w, f)
+	err = cluster.Seed(seed, GroupConfig, c.ConfigIndex, func(w io.Writer) error {
+		_, err := s.config.Backup(context.Background(), w)
 		return err
 	})
+	return errors.Join(err, s.close())
 }

@@ -1,0 +1,90 @@
+// Package identity knows which cluster a node belongs to, and holds back what a drill must not do.
+//
+// The mark of a drill is part of the replicated configuration, so a node that joins learns of it
+// only with its first snapshot. INV node-drill-sends-nothing: a node delivers, archives and backs
+// up only once it knows that its cluster is no drill.
+package identity
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"example.com/belfry/cluster"
+	"example.com/belfry/cmd/internal/node/internal/job"
+	"example.com/belfry/dispatch"
+	"example.com/belfry/fsm"
+)
+
+// lookAgain is how often a new node looks whether the identity has arrived.
+const lookAgain = 100 * time.Millisecond
+
+var errDrill = errors.New("this cluster is a drill: it sends nothing to webhooks, token endpoints, the archive or the backup store")
+
+// Cluster is the cluster of a node.
+type Cluster struct {
+	// Read reads the identity from the node's state.
+	Read   func() (fsm.Identity, error)
+	Logger hclog.Logger
+
+	known atomic.Pointer[fsm.Identity]
+}
+
+// Identity is zero until the node has its cluster's state.
+func (c *Cluster) Identity() cluster.Identity {
+	if id := c.known.Load(); id != nil {
+		return cluster.Identity(*id)
+	}
+	id, err := c.Read()
+	if err != nil || id.ID == "" { // with an error, the node is stopping
+		return cluster.Identity{}
+	}
+	if c.known.CompareAndSwap(nil, &id) && id.Drill {
+		c.Logger.Warn(errDrill.Error(), "restored", id.RestoredAt.Format(time.RFC3339))
+	}
+	return cluster.Identity(id)
+}
+
+// Drill reports whether the cluster is known to be one. A state with a webhook has the identity too.
+func (c *Cluster) Drill() bool { return c.Identity().Drill }
+
+// Check is the health warning of a drill.
+func (c *Cluster) Check(context.Context) error {
+	if c.Drill() {
+		return errDrill
+	}
+	return nil
+}
+
+// UnlessDrill returns a part of the node that runs part once the cluster is known to be no drill.
+func (c *Cluster) UnlessDrill(part func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		for c.Identity().ID == "" {
+			if !job.Sleep(ctx, lookAgain) {
+				return nil
+			}
+		}
+		if !c.Drill() {
+			return part(ctx)
+		}
+		<-ctx.Done()
+		return nil
+	}
+}
+
+// Lease is never valid in a drill, so deliveries stay pending and use up no attempts.
+type Lease struct {
+	Next    dispatch.Lease
+	Cluster *Cluster
+}
+
+// Lease implements dispatch.Lease.
+func (l Lease) Lease() (valid bool, until time.Time) {
+	if id := l.Cluster.Identity(); id.ID == "" || id.Drill {
+		return false, time.Time{}
+	}
+	return l.Next.Lease()
+}
