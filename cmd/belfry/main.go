@@ -87,6 +87,6 @@ func checkBackup(path string) (cli.Contents, error) {
 }
 
 func restore(o cli.RestoreOptions) (cli.Contents, error) {
-	c, err := datadir.Restore(datadir.RestoreOptions{Backup: o.Backup, NodeID: o.NodeID, DataDir: o.DataDir, PeerAddress: o.PeerAddress, MasterKeyFile: o.MasterKeyFile})
+	c, err := datadir.Restore(datadir.RestoreOptions{Backup: o.Backup, NodeID: o.NodeID, DataDir: o.DataDir, PeerAddress: o.PeerAddress, MasterKeyFile: o.MasterKeyFile, Drill: o.Drill})
 	return contents(c), err
 }

@@ -23,6 +23,8 @@ type RestoreOptions struct {
 	Backup, NodeID, DataDir, PeerAddress string
 	// MasterKeyFile, unless it is empty, must open the secrets of the backup.
 	MasterKeyFile string
+	// Drill makes it a cluster that sends nothing.
+	Drill bool
 }
 
 func backupCommand(o *Options) *cobra.Command {
@@ -117,11 +119,37 @@ func readBackup(ctx context.Context, o *Options, setting, location string, use f
 	return found, c, err
 }
 
+// aboutBackup returns the lines that tell whether a backup is the right one.
+func aboutBackup(found backup.Found, c Contents, now time.Time) string {
+	text := "the backup does not say when it was taken"
+	if !c.Taken.IsZero() {
+		text = "the backup was taken at " + timeAndAge(c.Taken, now)
+	} else if !found.Stored.IsZero() {
+		text += "; its file is from " + timeAndAge(found.Stored, now)
+	}
+	if c.Drill {
+		text += "\nit is the backup of a drill, and can only become a drill again"
+	}
+	return text
+}
+
+func timeAndAge(at, now time.Time) string {
+	const day = 24 * time.Hour
+	age := now.Sub(at).Round(time.Second)
+	words := age.String() + " ago"
+	if age < 0 {
+		words = age.Abs().String() + " ahead of this machine's clock"
+	} else if age >= 2*day {
+		words = fmt.Sprintf("%d days ago", age/day)
+	}
+	return fmt.Sprintf("%s (%s)", at.UTC().Format(time.RFC3339), words)
+}
+
 func checkCommand(o *Options) *cobra.Command {
 	return &cobra.Command{
 		Use: "verify FILE", Short: "Check that a backup is complete",
 		Long: "Check that a backup is complete. FILE may be s3://BUCKET/KEY. A directory or a prefix in a bucket\n" +
-			"stands for its newest backup.",
+			"stands for its newest backup. The output includes the backup's time and age.",
 		Args: takes(1, "one file name"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			found, c, err := readBackup(cmd.Context(), o, "the backup", args[0], func(path string) (Contents, error) {
@@ -134,7 +162,7 @@ func checkCommand(o *Options) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(o.Stdout, "%s is complete: %s\n", found.Where, c)
+			_, err = fmt.Fprintf(o.Stdout, "%s is complete: %s\n%s\n", found.Where, c, aboutBackup(found, c, time.Now()))
 			return err
 		},
 	}
@@ -149,7 +177,9 @@ func restoreCommand(o *Options) *cobra.Command {
 			"--node-id and --data-dir, with --bootstrap, and with the master key file of the old cluster. Other\n" +
 			"nodes can then join it.\n\n" +
 			"If the backup has no events, the new cluster starts with no pending deliveries. If it has events,\n" +
-			"those delivered after the backup was taken are delivered again.",
+			"those delivered after the backup was taken are delivered again.\n\n" +
+			"To practise, add --drill. Without it, the new cluster sends events to your customers and uses up\n" +
+			"their refresh tokens.",
 		Example: "  belfry backup restore --file belfry.backup --node-id n1 --data-dir /var/lib/belfry --peer-addr 10.0.0.1:8700 --master-key-file /etc/belfry/master.keys",
 		Args:    noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -169,6 +199,10 @@ func restoreCommand(o *Options) *cobra.Command {
 			if found.Where != r.Backup {
 				fmt.Fprintln(o.Stdout, "restored "+found.Where)
 			}
+			fmt.Fprintln(o.Stdout, aboutBackup(found, c, time.Now()))
+			if r.Drill || c.Drill {
+				fmt.Fprintln(o.Stdout, "the new cluster is a drill for good: it sends nothing to webhooks, token endpoints, the archive or the backup store")
+			}
 			_, err = fmt.Fprintf(o.Stdout, "%s has %s; start %s with --bootstrap and the master key file of the old cluster\n", r.DataDir, c, r.NodeID)
 			return err
 		},
@@ -180,5 +214,6 @@ func restoreCommand(o *Options) *cobra.Command {
 	f.StringVar(&r.DataDir, "data-dir", "", "data `DIR` to create; must be empty or not exist")
 	f.StringVar(&r.PeerAddress, "peer-addr", "", "`HOST:PORT` at which other nodes will reach the node")
 	f.StringVar(&r.MasterKeyFile, "master-key-file", "", "master key `FILE` of the new node; the restore fails if it cannot decrypt the backup's secrets")
+	f.BoolVar(&r.Drill, "drill", false, "create a practice cluster that never connects to webhooks, token endpoints, the archive or the backup store; cannot be undone")
 	return cmd
 }

@@ -3,7 +3,11 @@ package cli
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+	"time"
+
+	"example.com/belfry/cmd/internal/backup"
 )
 
 // A backup has its name when it is whole, and leaves nothing behind otherwise.
@@ -46,7 +50,7 @@ func TestBackup_save(t *testing.T) {
 func TestBackup_verify(t *testing.T) {
 	t.Parallel()
 	whole, half := write(t, "whole", "whole"), write(t, "half", "who")
-	if got := run(t, "", nil, "backup", "verify", whole); got.code != ExitOK || got.out != whole+" is complete: the configuration after entry 7\n" {
+	if got := run(t, "", nil, "backup", "verify", whole); got.code != ExitOK || !strings.HasPrefix(got.out, whole+" is complete: the configuration after entry 7\nthe backup does not say when it was taken; its file is from 2") {
 		t.Errorf("%+v", got)
 	}
 	run(t, "", nil, "backup", "verify", half).expect(t, ExitFailed, half+": it is truncated")
@@ -59,7 +63,7 @@ func TestBackup_restore(t *testing.T) {
 	args := func(dir string) []string {
 		return []string{"backup", "restore", "--file", "b", "--node-id", "n1", "--peer-addr", "h:1", "--data-dir", dir}
 	}
-	if got := run(t, "", nil, args("d")...); got.code != ExitOK || got.out != "d has the configuration after entry 7; start n1 with --bootstrap and the master key file of the old cluster\n" {
+	if got := run(t, "", nil, args("d")...); got.code != ExitOK || got.out != "the backup does not say when it was taken\nd has the configuration after entry 7; start n1 with --bootstrap and the master key file of the old cluster\n" {
 		t.Errorf("%+v", got)
 	}
 	run(t, "", nil, args("full")...).expect(t, ExitFailed, "--data-dir full is not empty")
@@ -67,5 +71,19 @@ func TestBackup_restore(t *testing.T) {
 	for i := 2; i < len(all); i += 2 {
 		some := append(append([]string{}, all[:i]...), all[i+2:]...)
 		run(t, "", nil, some...).expect(t, ExitUsage, all[i]+" is required")
+	}
+}
+
+// A copy of a backup is as old as the backup.
+func TestBackup_age(t *testing.T) {
+	t.Parallel()
+	taken := time.Date(2026, 1, 31, 2, 0, 0, 0, time.UTC)
+	for age, want := range map[time.Duration]string{
+		47 * time.Hour: "47h0m0s ago", 48 * time.Hour: "2 days ago", -time.Minute: "1m0s ahead of this machine's clock",
+	} {
+		now := taken.Add(age)
+		if got := aboutBackup(backup.Found{Stored: now}, Contents{Taken: taken}, now); got != "the backup was taken at 2026-01-31T02:00:00Z ("+want+")" {
+			t.Errorf("after %s: %s", age, got)
+		}
 	}
 }

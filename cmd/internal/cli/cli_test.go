@@ -125,7 +125,7 @@ func run(tb testing.TB, stdin string, environ []string, args ...string) outcome 
 			if r.DataDir == "full" {
 				return Contents{}, errors.New("--data-dir full is not empty")
 			}
-			if want := (RestoreOptions{"b", "n1", "d", "h:1", ""}); r != want {
+			if want := (RestoreOptions{"b", "n1", "d", "h:1", "", false}); r != want {
 				tb.Errorf("restore %+v, want %+v", r, want)
 			}
 			return Contents{ConfigIndex: 7}, nil

@@ -26,6 +26,10 @@ type Contents struct {
 	Level uint64
 	// Founded is when the cluster of a backup was created.
 	Founded time.Time
+	// Taken is when a backup was taken, or zero if it does not say.
+	Taken time.Time
+	// Drill says that a backup is one of a drill.
+	Drill bool
 }
 
 // String says it in the middle of a sentence.
