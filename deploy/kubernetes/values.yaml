@@ -30,6 +30,8 @@ backup:
 # A backup, such as s3://BUCKET/PREFIX, that the first node is made of. It needs replicas: 1
 # and an empty volume: follow "Restoring in Kubernetes" in docs/recovery.md.
 restoreFrom: ""
+# With restoreFrom: a practice cluster, which sends nothing. That cannot be undone.
+restoreDrill: false
 
 # Secret with master.keys (from "belfry keys create") and admin.key (the first
 # admin API key, at least 16 characters). Empty: the first installation makes one.

@@ -57,6 +57,9 @@ spec:
           args:
             - backup
             - restore
+            {{- if $.Values.restoreDrill }}
+            - --drill
+            {{- end }}
             - {{ printf "--file=%s" . | quote }}
             - --node-id=$(BELFRY_NODE_ID)
             - --data-dir=/var/lib/belfry/node

@@ -70,3 +70,18 @@ func TestChart_restoreOneNode(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestChart_restoreDrill(t *testing.T) {
+	t.Parallel()
+	chart, err := loader.Load(dir)
+	must(t, err)
+	for _, drill := range []bool{false, true} {
+		all, err := chartutil.ToRenderValues(chart, map[string]any{"replicas": 1, "restoreFrom": "s3://backups", "restoreDrill": drill}, chartutil.ReleaseOptions{Name: "shop"}, nil)
+		must(t, err)
+		files, err := engine.Render(chart, all)
+		must(t, err)
+		if set := files[chart.Name()+"/templates/statefulset.yaml"]; strings.Contains(set, "- restore\n            - --drill\n") != drill {
+			t.Errorf("restoreDrill is %t:\n%s", drill, set)
+		}
+	}
+}
