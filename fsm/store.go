@@ -45,6 +45,15 @@ type Options struct {
 	NoSync bool
 	// LockTimeout bounds the wait for the lock on the file; 0: 5 s.
 	LockTimeout time.Duration
+	// Offline says that nobody reads while the state is written, so no address space is reserved.
+	Offline bool
+}
+
+func (o *Options) mmap() int {
+	if o.Offline {
+		return 0
+	}
+	return initialMmap
 }
 
 func (o *Options) validate() error {
@@ -105,7 +114,7 @@ func Open(o Options) (*Store, error) {
 	if err := os.Remove(o.Path + restoreSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("remove an unfinished restore: %w", err)
 	}
-	db, err := openFile(o, o.Path, initialMmap)
+	db, err := openFile(o, o.Path, o.mmap())
 	if err != nil {
 		return nil, err
 	}

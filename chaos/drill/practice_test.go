@@ -96,7 +96,14 @@ func TestDrill_practice(t *testing.T) {
 	second.Stop()
 	third := restore("d3", copied)
 	expectDrill(third)
+	mustCommand(t, third, "backup", "save", "--out", copied+"-config")
 	third.Stop()
+	fourth := restore("d4", copied+"-config")
+	fourth.Ready()
+	if out := mustCommand(t, fourth, "health"); !strings.Contains(out, "is a drill") {
+		t.Errorf("without events: %s", out)
+	}
+	fourth.Stop()
 	if _, err := os.Stat(folder); err == nil || connections.Load() > 0 || len(hook.Taken()) > 0 {
 		t.Fatalf("the drills made %d connections and delivered %d events; the folder: %v", connections.Load(), len(hook.Taken()), err)
 	}

@@ -119,19 +119,30 @@ func (o *RestoreOptions) fill(seed cluster.SeedOptions, c Contents, several bool
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	s, err := restoreStates(f, groups, o.DataDir, o.Logger)
+	id := fsm.Identity{ID: rand.Text(), RestoredAt: time.Now(), Drill: o.Drill}
+	if groups > 0 || several {
+		s, err := restoreStates(f, groups, o.DataDir, o.Logger)
+		if err != nil {
+			return err
+		}
+		if err := fsm.MarkRestored(s.config, id); err != nil {
+			return errors.Join(err, s.close())
+		}
+		return s.found(founding{seed: seed, now: id.RestoredAt})
+	}
+	store, err := fsm.Open(fsm.Options{Path: filepath.Join(o.DataDir, ConfigFile), Offline: true, Logger: o.Logger})
 	if err != nil {
 		return err
 	}
-	if err := fsm.MarkRestored(s.config, fsm.Identity{ID: rand.Text(), RestoredAt: time.Now(), Drill: o.Drill}); err != nil {
-		return errors.Join(err, s.close())
+	defer func() { err = errors.Join(err, store.Close()) }()
+	if err := store.Restore(io.NopCloser(f)); err != nil {
+		return err
 	}
-	if groups > 0 || several {
-		return s.found(founding{seed: seed, now: time.Now()})
+	if err := fsm.MarkRestored(store, id); err != nil {
+		return err
 	}
-	err = cluster.Seed(seed, GroupConfig, c.ConfigIndex, func(w io.Writer) error {
-		_, err := s.config.Backup(context.Background(), w)
+	return cluster.Seed(seed, GroupConfig, c.ConfigIndex, func(w io.Writer) error {
+		_, err := store.Backup(context.Background(), w)
 		return err
 	})
-	return errors.Join(err, s.close())
 }
