@@ -2,7 +2,9 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
@@ -39,6 +41,9 @@ func TestBackup_littleMemory(t *testing.T) {
 	expect(4, 0, "restored backups/belfry-", "backup", "restore", "--file", "backups", "--node-id", "n1", "--data-dir", "new", "--peer-addr", peer)
 	restored := serve("new", "--master-key-file", "old/master.keys")
 	expect(4, 1, "ulimit -v", restored...)
+	if err := os.Remove(filepath.Join(dir, "new", "config.db")); err != nil { // so that it loads the snapshot
+		t.Fatal(err)
+	}
 	expect(28, 1, "ulimit -v", restored...) // enough for the state file, but not for its successor from the snapshot
 	start(t, dir, nil, restored...).waitFor(t, "is serving")
 }
