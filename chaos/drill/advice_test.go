@@ -146,7 +146,7 @@ func TestDrill_adviceAlone(t *testing.T) {
 			if c.keys == "" {
 				n.Flags = n.Flags[:len(n.Flags)-2] // later starts need neither
 			}
-			hook, _ := signed(t, s, "reports")
+			hook, _ := signed(t, s)
 			down := s.Webhook()
 			down.Answer(http.StatusServiceUnavailable)
 			s.Subscribe("pending", down.URL())
@@ -189,7 +189,7 @@ func TestDrill_adviceAmongThree(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := New(t)
 			ns := start(t, s)
-			hook, _ := signed(t, s, "reports")
+			hook, _ := signed(t, s)
 			load := s.Load("reports", ns...)
 			o, flags := operator{t: t, running: ns[2]}, ns[0].Flags
 			for _, peer := range []string{ns[0].Peer, s.Address()} {
@@ -222,7 +222,7 @@ func TestDrill_adviceAmongThree(t *testing.T) {
 func TestDrill_adviceLostDisk(t *testing.T) {
 	s := New(t)
 	ns := tokenCluster(t, s)
-	hook, _ := signed(t, s, "reports")
+	hook, _ := signed(t, s)
 	load := s.Load("reports", ns...)
 	token := regexp.MustCompile(`with (--join-token) and a token from \\"([^\\]+)`)
 	n, flags := ns[0], ns[0].Flags
@@ -251,7 +251,7 @@ func TestDrill_adviceLostDisk(t *testing.T) {
 func TestDrill_adviceAllMoved(t *testing.T) {
 	s := New(t)
 	ns := tokenCluster(t, s)
-	hook, _ := signed(t, s, "reports")
+	hook, _ := signed(t, s)
 	load := s.Load("reports", ns...)
 	for _, n := range ns {
 		n.Kill()

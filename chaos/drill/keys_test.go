@@ -53,11 +53,11 @@ func refuses(t *testing.T, n *Node, why string) {
 	}
 }
 
-// signed is a subscription whose deliveries carry an HMAC signature, and a
+// signed is the subscription "reports", whose deliveries carry an HMAC signature, and a
 // webhook that takes only what is signed rightly.
-func signed(t *testing.T, s *Site, name string) (hook *Webhook, wrong *atomic.Int64) {
+func signed(t *testing.T, s *Site) (hook *Webhook, wrong *atomic.Int64) {
 	t.Helper()
-	const secret = "drill-hmac-secret"
+	const name, secret = "reports", "drill-hmac-secret"
 	hook, wrong = s.Webhook(), &atomic.Int64{}
 	hook.AnswerBy(func(a dispatchtest.Arrival) dispatchtest.Answer {
 		mac := hmac.New(sha256.New, []byte(secret))
@@ -93,7 +93,7 @@ func TestDrill_wrongKeyFile(t *testing.T) {
 	mustCommand(t, first, "keys", "create", "--out", wrong)
 	first.Start()
 	s.Voters(first)
-	hook, bad := signed(t, s, "reports")
+	hook, bad := signed(t, s)
 	load := s.Load("reports", first)
 
 	second := s.Node("n2", "--join", first.Peer, "--master-key-file", wrong)
@@ -155,7 +155,7 @@ func TestDrill_wrongKeyFileAtReleased(t *testing.T) {
 	mustCommand(t, first, "keys", "create", "--out", wrong)
 	first.Start()
 	s.Voters(first)
-	hook, bad := signed(t, s, "reports")
+	hook, bad := signed(t, s)
 	load := s.Load("reports", first)
 	second := s.Node("n2", "--join", first.Peer, "--master-key-file", wrong)
 	second.Start()
@@ -193,7 +193,7 @@ func TestDrill_keyRotation(t *testing.T) {
 		ns = append(ns, n)
 	}
 	s.Voters(ns...)
-	hook, bad := signed(t, s, "reports")
+	hook, bad := signed(t, s)
 	c := s.Client(ns...)
 	for _, id := range []string{"acme", "bravo"} {
 		if _, err := c.CreateAccount(t.Context(), id, ""); err != nil {
