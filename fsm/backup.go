@@ -116,7 +116,7 @@ func putDrillFormat(tx *bbolt.Tx) error {
 }
 
 func timedRow(at time.Time, rest []byte) []byte {
-	return append(be64(uint64(at.UnixMilli())), rest...) //nolint:gosec // readTimedRow converts it back
+	return append(be64(uint64(at.UnixMilli())), rest...)
 }
 
 func readTimedRow(tx *bbolt.Tx, k []byte) (at time.Time, rest []byte) {
@@ -124,7 +124,7 @@ func readTimedRow(tx *bbolt.Tx, k []byte) (at time.Time, rest []byte) {
 	if len(row) < 8 {
 		return at, nil
 	}
-	return time.UnixMilli(int64(readUint(row[:8]))).UTC(), row[8:] //nolint:gosec // see timedRow
+	return time.UnixMilli(int64(readUint(row[:8]))).UTC(), row[8:] //nolint:gosec // timedRow converted it from an int64
 }
 
 // CheckBackup reads a backup to its end and returns its index. It needs as much

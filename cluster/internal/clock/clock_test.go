@@ -61,7 +61,7 @@ func TestClock_jumps(t *testing.T) {
 				time.Sleep(hold - 1)
 				m.restart()
 				m.set(size, 0)
-				time.Sleep(1)
+				time.Sleep(time.Nanosecond)
 				m.set(size, size)
 				m.restart()
 				m.set(0, 0)
@@ -86,7 +86,7 @@ func TestClock_jumps(t *testing.T) {
 			m.set(month, month)
 			time.Sleep(bootGrace)
 			m.set(0, 0)
-			time.Sleep(1)
+			time.Sleep(time.Nanosecond)
 			m.set(month, 0)
 		},
 		"the others confirm it": func(m *machine) {

@@ -91,7 +91,7 @@ func TestStore_fullDiskOfOneInThree(t *testing.T) {
 }
 
 // INV historycopy-green-is-true, INV historycopy-no-ping-pong.
-func TestStore_copiedAgainWhenThereIsRoom(t *testing.T) {
+func TestStore_copiedAgainWhenThereIsRoom(t *testing.T) { //nolint:tparallel // simulate does
 	t.Parallel()
 	for name, c := range map[string]struct{ short, free func(*realSite) }{
 		"full disk":  {func(s *realSite) { s.limit(0, "n1") }, func(s *realSite) { s.limit(math.MaxInt64, "n1") }},

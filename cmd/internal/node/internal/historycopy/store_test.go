@@ -147,7 +147,7 @@ func TestStore_damageIsMended(t *testing.T) {
 }
 
 // No read has to find out that files of a running node are spoiled.
-func TestStore_spoiledFiles(t *testing.T) {
+func TestStore_spoiledFiles(t *testing.T) { //nolint:tparallel // simulate does
 	t.Parallel()
 	for name, spoil := range map[string]func(path string) error{
 		"deleted":   os.Remove,
