@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -90,6 +91,8 @@ func TestRecover_interrupted(t *testing.T) {
 			t.Fatalf("step %d: the new node has %+v, %v, want %+v", step, got, err, want)
 		}
 		left, err := filepath.Glob(filepath.Join(dir, "*"))
+		// The setting of the clock belongs to the machine, and only Linux has it.
+		left = slices.DeleteFunc(left, func(path string) bool { return filepath.Base(path) == "clock" })
 		if err != nil || len(left) != 7 { // with the master key, without the drain
 			t.Errorf("step %d: there are %v", step, left)
 		}
