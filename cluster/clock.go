@@ -42,7 +42,17 @@ func (g *Group) clockReadings(servers []raft.Server) []clock.Reading {
 	return readings
 }
 
-func (p peer) clock() clock.Reading { return clock.Reading{UnixNano: p.report.ClockNs, At: p.at} }
+func (p peer) clock() clock.Reading {
+	return clock.Reading{UnixNano: p.report.ClockNs, At: p.at, Agreed: p.report.ClockAgreed}
+}
+
+// knowsTime reports whether a leader has the agreed time, which takes reports from a majority.
+func knowsTime(g *Group) bool {
+	if !g.n.clock.Known() {
+		g.n.clock.Update(g.clockReadings(g.otherVoters()))
+	}
+	return g.n.clock.Known()
+}
 
 // stampedWell has the leader refuse a command whose time is too far from the agreed
 // one: it was not appended, and its proposer retries with a new time. The leader takes
@@ -55,10 +65,8 @@ func (g *Group) stampedWell(cmd []byte) error {
 	if !ok {
 		return nil
 	}
-	if !g.n.clock.Known() {
-		if g.n.clock.Update(g.clockReadings(g.otherVoters())); !g.n.clock.Known() {
-			return unavailable("the leader was just elected and has not compared the clocks of the nodes yet")
-		}
+	if !knowsTime(g) {
+		return unavailable("the leader was just elected and has not compared the clocks of the nodes yet")
 	}
 	if d := at.Sub(g.n.Now().Round(0)); d.Abs() > MaxClockSkew {
 		if g.clockTold.pass(time.Now()) {

@@ -148,6 +148,32 @@ func TestClock_restarted(t *testing.T) {
 	})
 }
 
+// INV cluster-lease-with-time: also for a node that leads as soon as it has started, with only one other to ask.
+func TestClock_leaseAfterStart(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, c := atClocks(t, 3)
+		s.leads("n2", "config")
+		time.Sleep(time.Second)
+		s.Crash("n3")
+		for range 12 { // it wins about every second election
+			s.Crash("n2")
+			c.set("n2", wrongBy)
+			s.Start("n2")
+			s.Wait("n2 has a lease", func() bool {
+				ok, _ := s.Node("n2").Lease()
+				return ok
+			})
+			if now := s.Node("n2").Now(); !near(now, time.Now()) {
+				t.Fatalf("it has a lease, and its time is off by %s", time.Until(now))
+			}
+			c.set("n2", 0)
+			s.leads("n2", "config")
+		}
+		s.Close()
+	})
+}
+
 // TestClock_leap: a leader does not take a leap of its own clock for one of all clocks,
 // also when it checks them before the next reports have come.
 func TestClock_leap(t *testing.T) {

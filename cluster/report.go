@@ -54,6 +54,8 @@ type nodeReport struct {
 	// ClockNs is its wall clock, in Unix ns; absent: not known. With ClockJumped it leaves out a jump.
 	ClockNs     int64 `json:"clockNs,omitempty"`
 	ClockJumped bool  `json:"clockJumped,omitempty"`
+	// ClockAgreed says that its wall clock matches the agreed time.
+	ClockAgreed bool `json:"clockAgreed,omitempty"`
 	// Known are addresses of other members, from a node that looks for the leader.
 	Known []string `json:"known,omitempty"`
 	// Cluster is the ID of its Identity; absent: not known.
@@ -152,10 +154,12 @@ func (n *Node) reportNow() { offer(n.kick, struct{}{}) }
 
 func (n *Node) ownReport() nodeReport {
 	own, jump := n.clock.Own()
+	ahead, known := n.clock.Ahead()
 	r := nodeReport{
 		NodeID: n.o.NodeID, ServerID: string(n.self), PeerAddress: n.trans.Addr(), APIAddress: n.o.APIAddress,
 		Ready: n.serves() == nil, Commands: n.groups[0].AppliedIndex(), Applied: map[string]uint64{}, WriteNs: map[string]int64{},
-		Level: n.o.Level, Unfit: n.unfit(), ClockNs: own.UnixNano(), ClockJumped: jump != 0, TripNs: int64(n.trips.toQuorum(n.groups[0].otherVoters())),
+		Level: n.o.Level, Unfit: n.unfit(), TripNs: int64(n.trips.toQuorum(n.groups[0].otherVoters())),
+		ClockNs: own.UnixNano(), ClockJumped: jump != 0, ClockAgreed: known && ahead.Abs() <= MaxClockSkew,
 	}
 	for _, g := range n.open.all() {
 		r.Applied[g.name] = g.raft.AppliedIndex()
@@ -480,9 +484,12 @@ func (n *Node) receive(r nodeReport) reportReply {
 		return reportReply{Stranger: !leaves && g.barrier.Load() == term}
 	}
 	a := reportReply{Members: n.leaderView(now)}
-	if n.clock.Known() {
-		a.ClockNs = n.Now().UnixNano()
+	// INV cluster-lease-with-time: no node gets a lease without the agreed time. By a clock that is
+	// ahead, it would give up deliveries as too old.
+	if !knowsTime(g) {
+		return a
 	}
+	a.ClockNs = n.Now().UnixNano()
 	// Before the barrier of its term the leader may lack what an earlier one has
 	// committed.
 	if leased && server.Suffrage == raft.Voter && g.barrier.Load() == term {

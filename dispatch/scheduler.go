@@ -226,6 +226,7 @@ func (s *scheduler) fresh() {
 // schedule starts what can start, and returns how long to wait before the next
 // check; negative: until notified.
 func (s *scheduler) schedule() time.Duration {
+	timed := s.d.leased() // before its first lease, a node has only its own clock
 	now := s.d.opts.Now()
 	wait := s.wakeDue(now)
 	for turns := 0; s.all.Used() < s.all.Size && s.unsettled < s.d.opts.MaxUnsettled && s.settling < MaxSettling; turns++ {
@@ -239,7 +240,7 @@ func (s *scheduler) schedule() time.Duration {
 		if !s.all.Waiting() {
 			break
 		}
-		if !s.d.leased() {
+		if !timed || !s.d.leased() {
 			return leaseRecheck
 		}
 		l := s.all.Next()

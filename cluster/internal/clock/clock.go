@@ -31,6 +31,7 @@ type Clock struct {
 type Reading struct {
 	UnixNano int64     // 0: its build reports no clock
 	At       time.Time // when the report arrived; zero: there is no recent one
+	Agreed   bool      // it matches the agreed time that the voter knows
 }
 
 // Ahead returns how far the voter's clock is ahead of one that shows own at now. The reading
@@ -136,11 +137,17 @@ func (c *Clock) median(others []Reading) (_ time.Time, known bool) {
 		median = other
 	}
 	// Reports are up to a lease old, so clocks that are wrong one after the other can look like
-	// a majority. A median that no second clock confirms does not replace the agreed time.
+	// a majority. A median that no second clock confirms does not replace the agreed time,
+	// which a leader that has just started learns from a voter.
 	clocks := len(offsets)
 	alike := slices.DeleteFunc(offsets, func(d time.Duration) bool { return (d - median).Abs() > MaxSkew })
-	if voters > 2 && clocks > 1 && len(alike) == 1 && c.Known() {
-		return time.Time{}, false
+	if voters > 2 && clocks > 1 && len(alike) == 1 {
+		if c.Known() {
+			return time.Time{}, false
+		}
+		if i := slices.IndexFunc(others, func(r Reading) bool { return r.Agreed }); i >= 0 {
+			median = others[i].Ahead(own, now)
+		}
 	}
 	return own.Round(0).Add(median), 2*reported > voters
 }
