@@ -115,6 +115,25 @@ func TestClock_jumps(t *testing.T) {
 			m.set(0, 0)
 			m.set(month, 0)
 		},
+		"a first start ahead": func(m *machine) {
+			os.Remove(m.path)
+			m.sign, m.installed = 1, time.Now()
+			m.restart()
+			m.set(month, month)
+			m.set(0, 0)
+		},
+		"back after a first start, as far as the program's date": func(m *machine) {
+			m.sign, m.installed = 1, time.Now().Add(MaxSkew-month)
+			m.restart()
+			m.set(-month-1, 0)
+			m.set(-month, -month)
+			m.set(0, 0)
+			time.Sleep(bootGrace)
+			m.set(-month, -month)
+			m.set(0, 0)
+			time.Sleep(time.Nanosecond)
+			m.set(-month, 0)
+		},
 		"a deleted or damaged file": func(m *machine) {
 			m.set(month, 0)
 			os.Remove(m.path)

@@ -5,7 +5,7 @@ import "time"
 const (
 	// MaxHold is the longest time for which a jump of the wall clock is ignored.
 	MaxHold = time.Hour
-	// bootGrace is how long after a reboot a jump is taken for NTP setting the clock.
+	// bootGrace is how long after a reboot or a first start a jump is taken for NTP setting the clock.
 	bootGrace = 10 * time.Minute
 )
 
@@ -14,10 +14,12 @@ const (
 type steady struct {
 	// Base is the setting that counts; zero: the clock has not been read yet.
 	Base time.Time `json:"base"`
+	// Began is the uptime of the first reading.
+	Began time.Duration `json:"began,omitempty"`
 	// Ignored is the setting that the clock has had since the uptime Since; zero: Base.
 	Ignored time.Time     `json:"ignored,omitzero"`
 	Since   time.Duration `json:"since,omitempty"`
-	// Former is the Base before a jump that outlasted its hold.
+	// Former is the Base before a jump that was followed without proof.
 	Former time.Time `json:"former,omitzero"`
 	// Rebooted says that the node has run before the machine's boot.
 	Rebooted bool `json:"rebooted,omitempty"`
@@ -38,9 +40,13 @@ func (s *steady) isNew(base time.Time) bool { return !near(base, s.Base) && !nea
 func (s *steady) read(base time.Time, uptime time.Duration, confirmed bool) (jump time.Duration) {
 	tooEarly := func(base time.Time) bool { return base.Add(uptime + MaxSkew).Before(s.earliest) }
 	switch jump = base.Sub(s.Base); {
-	case jump.Abs() <= MaxSkew, s.Base.IsZero():
+	case s.Base.IsZero():
+		s.Began = uptime
+	case jump.Abs() <= MaxSkew:
 	case confirmed, near(base, s.Former), s.Rebooted && uptime <= bootGrace, tooEarly(s.Base) && !tooEarly(base):
 		s.Former = time.Time{}
+	case jump < 0 && uptime-s.Began <= bootGrace && !s.earliest.IsZero() && !tooEarly(base): // it started ahead
+		s.Former = s.Base
 	case !near(base, s.Ignored):
 		s.Ignored, s.Since = base, uptime
 		return jump
