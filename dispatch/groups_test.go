@@ -170,6 +170,23 @@ func TestAdvanceFence(t *testing.T) {
 	})
 }
 
+// After the clocks have gone back, a leader would refuse a command that is stamped with an erasure's cutoff.
+func TestReach_hasNoStamp(t *testing.T) {
+	bubble(t, func(w *world) {
+		gs, cutoff := w.withGroups(), time.Now().Add(time.Hour)
+		gs.Must(0, &outbox.Raise{Level: model.LevelFour})
+		gs.Logs[0].Set(func(c outbox.Command) (bool, error) {
+			if at, stamped := outbox.Stamp(outbox.Encode(c)); stamped {
+				w.t.Errorf("%T is stamped %s ahead", c, time.Until(at))
+			}
+			return false, nil
+		})
+		if err := gs.Reach(w.t.Context(), "acme", cutoff); err != nil || !gs.LogTime().Equal(cutoff) {
+			w.t.Errorf("log time is %s: %v", gs.LogTime(), err)
+		}
+	})
+}
+
 // INV dispatch-move-keeps-log-time: an erasure whose cutoff is ahead of the clocks covers no later event,
 // whether the groups were added after it had reached the first, or while it was doing so.
 func TestAdvanceFence_afterErasure(t *testing.T) {

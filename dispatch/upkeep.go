@@ -9,6 +9,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -30,11 +31,8 @@ const (
 	// replayLag is how long a job waits for this node to apply its start in earlier
 	// event groups.
 	replayLag = 5 * time.Second
-	// maxLogLead is how far log time may be ahead of the cluster's time unless that has gone
-	// back: two clocks may each be a minute off.
-	maxLogLead = 2 * time.Minute
-	// advanceLooks is in how many looks retries are advanced after that. One would miss those whose
-	// settlement was under way.
+	// advanceLooks is in how many looks retries are advanced when the cluster's time has gone back.
+	// One would miss those whose settlement was under way.
 	advanceLooks = 3
 )
 
@@ -176,7 +174,7 @@ func (u *Upkeep) retain(ctx context.Context, now time.Time, r outbox.Retention) 
 func (u *Upkeep) advanceRetries(ctx context.Context) error {
 	logged, now := u.opts.Groups.LogTime(), u.opts.Now()
 	lead := logged.Sub(now)
-	if lead <= maxLogLead {
+	if lead <= timeline.MaxLead {
 		u.advanced = 0
 		return nil
 	}
@@ -192,7 +190,7 @@ func (u *Upkeep) advanceRetries(ctx context.Context) error {
 		}
 	}
 	if u.advanced++; u.advanced == advanceLooks {
-		u.log.Warn("the cluster's time has gone back: check the clocks; until it reaches logTime, new events are accepted with that date", "logTime", logged.Format(time.RFC3339))
+		u.log.Warn("the cluster's time has gone back: check the clocks; until it reaches logTime, dead letters and replay jobs get that date", "logTime", logged.Format(time.RFC3339))
 	}
 	return nil
 }

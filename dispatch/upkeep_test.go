@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
@@ -280,7 +281,7 @@ func TestUpkeep_eventIDs(t *testing.T) {
 // A retry that was scheduled while the cluster's time was ahead is made when that has gone back.
 func TestUpkeep_timeWentBack(t *testing.T) {
 	t.Parallel()
-	for ahead, want := range map[time.Duration]int{30 * 24 * time.Hour: 2, maxLogLead + time.Second: 2, maxLogLead - time.Second: 1} {
+	for ahead, want := range map[time.Duration]int{30 * 24 * time.Hour: 2, timeline.MaxLead + time.Second: 2, timeline.MaxLead - time.Second: 1} {
 		t.Run(ahead.String(), func(t *testing.T) {
 			bubble(t, func(w *world) {
 				var off atomic.Int64

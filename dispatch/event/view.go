@@ -6,7 +6,7 @@ import "time"
 type Record struct {
 	Event
 	// AcceptedAt is when the event group took the event: log time, the same on
-	// every node. Of an event without deliveries it is ReceivedAt.
+	// every node. Of an event without deliveries, or after the clocks have gone back, it is ReceivedAt.
 	AcceptedAt time.Time  `json:"acceptedAt,omitzero"`
 	Deliveries []Delivery `json:"deliveries"`
 	// Unmatched is set for an event without deliveries.

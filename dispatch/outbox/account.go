@@ -3,6 +3,8 @@ package outbox
 import (
 	"cmp"
 	"slices"
+
+	"example.com/belfry/dispatch/internal/timeline"
 )
 
 // accountState is everything the outbox holds for one account.
@@ -14,6 +16,8 @@ type accountState struct {
 	// Some of them, in the same order: those with the flag kept, and by destination those with the flag missed.
 	kept   ageList[*row]
 	missed map[string]*ageList[*row]
+
+	backdated timeline.Dates // those of events whose dates are out of order
 
 	deadTo    map[string]int // the number of dead letters, by destination
 	deadBytes int64

@@ -3,8 +3,10 @@ package outbox
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox/internal/usage"
 	"example.com/belfry/fsm/model"
 )
@@ -177,6 +179,10 @@ func (st *state) acceptRequest(now int64, c *Accept, events []AcceptedEvent, res
 				st.lastAt += int64(min(max(0, e.Event.ReceivedAt.Sub(events[i-1].Event.ReceivedAt)), event.MaxBatchEvents))
 			}
 			results[i].At = fromNano(st.lastAt)
+			if setBack(st) && timeline.Leads(results[i].At, e.Event.ReceivedAt) {
+				e.FirstAt = e.Event.ReceivedAt.Add(time.Duration(i))
+				results[i].At = e.FirstAt
+			}
 		}
 		st.acceptEvent(now, c, e, keys[i])
 	}
@@ -199,6 +205,9 @@ func (st *state) acceptEvent(now int64, c *Accept, e *AcceptedEvent, k key) {
 		}
 		if ev == nil {
 			ev = st.newAccepted(now, c.ConfigIndex, e, ref)
+			if ev.hot.backdated = ev.hot.firstAt > 0 && !c.MakeUp; ev.hot.backdated {
+				st.account(e.Event.Account).backdated.Add(ev.seq, ev.hot.firstAt)
+			}
 		}
 		ev.refs++
 		r := &row{

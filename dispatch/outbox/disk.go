@@ -98,12 +98,27 @@ type eventHead struct {
 	given bool // the id was given by the client, so there is or was a receipt
 	size  int
 	slot  uint16
+
+	backdated bool
 }
+
+// The flags of an eventHead.
+const (
+	headGiven     = 1 << iota
+	headBackdated // from feature level 5
+)
 
 func encodeEventRow(e *eventRow) []byte {
 	b := make([]byte, 0, e.hot.size+checksumBytes)
 	b = append(b, format)
-	b = codec.AppendBool(b, e.hot.e.GivenID)
+	flags := 0
+	if e.hot.e.GivenID {
+		flags |= headGiven
+	}
+	if e.hot.backdated {
+		flags |= headBackdated
+	}
+	b = codec.AppendCount(b, flags)
 	b = codec.AppendCount(b, e.size.int())
 	b = codec.AppendUint(b, uint64(slotOf(e.hot.e.OrderingKey)))
 	b = codec.AppendUint(b, uint64(e.hot.acceptedAt)) //nolint:gosec // never negative: unixNano and max
@@ -119,7 +134,8 @@ func readEventHead(r *codec.Reader) eventHead {
 	if r.Byte() != format {
 		r.Fail()
 	}
-	h.given = r.Bool()
+	flags := r.Int(headGiven | headBackdated)
+	h.given, h.backdated = flags&headGiven != 0, flags&headBackdated != 0
 	h.size = r.Int(maxPayload)
 	h.slot = uint16(r.Int(math.MaxUint16)) //nolint:gosec // bounded by Int
 	return h
@@ -127,8 +143,8 @@ func readEventHead(r *codec.Reader) eventHead {
 
 func decodeEventRow(b []byte) (*eventHot, error) {
 	r := codec.NewReader(b)
-	readEventHead(r)
-	h := &eventHot{acceptedAt: int64(r.Uint()), configIndex: r.Uint()} //nolint:gosec // written from an int64
+	head := readEventHead(r)
+	h := &eventHot{backdated: head.backdated, acceptedAt: int64(r.Uint()), configIndex: r.Uint()} //nolint:gosec // written from an int64
 	if h.e = ReadEvent(r); r.More() {
 		h.firstAt = unixNano(r.Time())
 	}
@@ -253,6 +269,9 @@ func (p progress) delivery(seq uint64, k LaneKey, id string, t Target, h *eventH
 	}
 	if h.firstAt > 0 {
 		d.AcceptedAt = fromNano(h.firstAt)
+	}
+	if h.backdated {
+		d.SeriesAt = d.AcceptedAt
 	}
 	if p.series.pos > 0 {
 		d.SeriesAt = fromNano(p.series.at)

@@ -199,7 +199,7 @@ func (set *Set) Begin(ctx context.Context, group int, account string, at time.Ti
 	return err
 }
 
-// Reach begins an erasure in the groups whose log time is before its end. So no event that is accepted
+// Reach moves the log time of all groups to the end of an erasure. So no event that is accepted
 // later gets a time that it covers, whatever the clock of its node says.
 func (set *Set) Reach(ctx context.Context, account string, before time.Time) error {
 	for g := 0; g < len(set.list()); g++ { // also one that was added meanwhile, and has inherited an earlier time
@@ -210,7 +210,15 @@ func (set *Set) Reach(ctx context.Context, account string, before time.Time) err
 		if !behind {
 			continue
 		}
-		if err := set.Begin(ctx, g, account, before); err != nil {
+		level, err := set.Levels.Raise(ctx, g)
+		switch {
+		case err != nil:
+		case level < model.LevelFour:
+			err = set.Begin(ctx, g, account, before)
+		default: // a leader would refuse the stamp of a time that the clocks have gone back from
+			_, _, err = set.Proposer(g).Propose(ctx, Encode(&Inherit{LogTime: before}))
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -44,7 +44,8 @@ func (st *state) setFence(c *Fence) *model.Error {
 }
 
 // Inherit is the command that gives an event group the log time of those whose accounts are about to
-// move to it. That time may be ahead of every clock, so it is no Stamp. It needs feature level 4.
+// move to it, or the cutoff of an erasure. That time may be ahead of every clock, so it is no Stamp.
+// It needs feature level 4.
 type Inherit struct{ LogTime time.Time }
 
 func (*Inherit) command() {}

@@ -260,7 +260,15 @@ func (l *loading) event(k, v []byte) error {
 		return fmt.Errorf("event %x has no delivery", k)
 	}
 	e.refs = uint32(len(l.ofAnEvent)) //nolint:gosec // far below 2^32
-	st.account(l.ofAnEvent[0].lane.key.Account).events.push(e.seq)
+	a := st.account(l.ofAnEvent[0].lane.key.Account)
+	a.events.push(e.seq)
+	if h.backdated {
+		whole, err := decodeEventRow(v)
+		if err != nil {
+			return fmt.Errorf("event %x is unreadable", k)
+		}
+		a.backdated.Add(e.seq, whole.firstAt)
+	}
 	for _, r := range l.ofAnEvent {
 		l.place(r)
 	}

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -79,7 +80,8 @@ func (s *Store) peek(k LaneKey, x stretch) ([]Queued, error) {
 		}
 		qs := make([]Queued, len(ds))
 		for i, d := range ds {
-			qs[i] = Queued{d, Position{max(d.Seq, copies[i].p.series.pos), unixNano(d.SeriesAt)}}
+			c := &copies[i]
+			qs[i] = Queued{d, Position{max(d.Seq, c.p.series.pos), cmp.Or(c.p.series.at, c.event.acceptedAt)}}
 		}
 		if slices.ContainsFunc(qs[:passed], func(q Queued) bool { return !x.after.Covers(q.Position) }) {
 			x.after = Position{} // it is from before a restore

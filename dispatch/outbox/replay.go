@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/fsm/model"
 )
 
@@ -187,7 +188,7 @@ func (st *state) revive(c *Revive) ([]Verdict, *model.Error) {
 		// Each request gets a due time of its own, so that Take keeps its
 		// members together and splits only between requests.
 		if before < 0 || r.when.deadAt() != before+1 {
-			st.dead.due = max(now, st.dead.due+1)
+			st.dead.due = nextDue(st, now)
 		}
 		before = r.when.deadAt()
 		st.reviveRow(r, now, st.dead.due)
@@ -205,6 +206,16 @@ func (st *state) revive(c *Revive) ([]Verdict, *model.Error) {
 		st.markReplay(j)
 	}
 	return vs, nil
+}
+
+// nextDue returns the due time of the next request that is replayed.
+func nextDue(st *state, now int64) int64 {
+	if setBack(st) {
+		if now = stampOf(st); st.dead.due-now > int64(timeline.MaxLead) {
+			return now
+		}
+	}
+	return max(now, st.dead.due+1)
 }
 
 // reviveRow replaces a dead row by a new one at the end of its lane, so that

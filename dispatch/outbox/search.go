@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"sort"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/spelling"
+	"example.com/belfry/dispatch/internal/timeline"
 )
 
 const (
@@ -29,7 +31,16 @@ const (
 // be more than limit. f's conditions on a delivery apply to its pending and
 // dead ones.
 func (s *Store) Scan(account string, f *event.Filter, after event.Ref, limit int) (event.Scan, error) {
-	return scan(s, account, f, after, func(c *scanning) (event.Scan, error) { return c.run(limit) })
+	return scan(s, account, f, after, func(c *scanning) (event.Scan, error) {
+		logged, err := c.run(limit)
+		if err != nil || len(c.backdated) == 0 {
+			return logged, err
+		}
+		c.events, c.byDate = c.backdated.Sorted(), true
+		backdated, err := c.run(limit)
+		refs, upto := timeline.Merge([]event.Scan{logged, backdated}, math.MaxInt)
+		return event.Scan{Refs: refs, Upto: upto, Done: logged.Done && backdated.Done}, err
+	})
 }
 
 // ScanResent returns the events that Scan leaves out, because they were resent or caught up on and
@@ -78,10 +89,16 @@ func scan(s *Store, account string, f *event.Filter, after event.Ref, run func(*
 	c := scanning{s: s, f: f, term: spelling.Term(f.Search), after: after}
 	s.mu.Lock()
 	if a := s.st.accounts[account]; a != nil {
-		c.events = a.events.rest()
+		c.events, c.backdated = a.events.rest(), maps.Clone(a.backdated)
+	}
+	if len(c.backdated) > 0 {
+		c.events = slices.Clone(c.events)
 	}
 	c.unwritten = s.unwrittenRows(account)
 	s.mu.Unlock()
+	if len(c.backdated) > 0 {
+		c.events = slices.DeleteFunc(c.events, func(seq uint64) bool { return c.backdated[seq] != 0 })
+	}
 	var out event.Scan
 	err := s.view(func(tx *bolt.Tx) error {
 		c.tx = tx
@@ -136,6 +153,16 @@ type scanning struct {
 	after     event.Ref
 	events    []uint64          // see eventList; read under the lock
 	unwritten map[uint64][]*row // by event
+	backdated timeline.Dates    // which events leaves out, unless byDate
+	byDate    bool              // events has only the backdated ones, in the order of their dates
+}
+
+// instant returns the time by which events is sorted.
+func (c *scanning) instant(h *eventHot) int64 {
+	if c.byDate {
+		return h.firstAt
+	}
+	return h.acceptedAt
 }
 
 // get returns the i-th event; nil: it is gone.
@@ -150,6 +177,9 @@ func (c *scanning) get(i int) (h *eventHot, err error) {
 		return h, nil
 	}
 	v, err := getRow(c.tx.Bucket(bucketEvents), seqKey(seq))
+	if v == nil && err == nil && len(c.backdated) > 0 { // a copy of the list does not learn what has gone
+		return nil, nil
+	}
 	if err == nil {
 		h, err = decodeEventRow(v)
 	}
@@ -171,7 +201,7 @@ func (c *scanning) older(at int64) (int, error) {
 				return true
 			}
 			if h != nil {
-				return h.acceptedAt > at
+				return c.instant(h) > at
 			}
 		}
 		return true
@@ -206,7 +236,7 @@ func (c *scanning) run(limit int) (event.Scan, error) {
 		if h == nil {
 			continue
 		}
-		if h.acceptedAt != instant {
+		if c.instant(h) != instant {
 			sortInstant()
 			if len(out.Refs) >= limit && limit > 0 || looked >= MaxScan {
 				// Event ids are not empty, so this is the last position of the
@@ -214,16 +244,16 @@ func (c *scanning) run(limit int) (event.Scan, error) {
 				out.Upto = event.Ref{AcceptedAt: fromNano(instant)}
 				return out, nil
 			}
-			instant = h.acceptedAt
+			instant = c.instant(h)
 		}
 		looked++
-		at := fromNano(h.acceptedAt)
+		at := fromNano(instant)
 		if !c.f.From.IsZero() && at.Before(c.f.From) {
 			break
 		}
 		ref := event.Ref{AcceptedAt: at, EventID: h.e.ID}
 		// The history lists a resent event, at its original place.
-		if h.firstAt > 0 || !ref.After(c.after) || !c.matches(&h.e, at) {
+		if h.firstAt > 0 && !c.byDate || !ref.After(c.after) || !c.matches(&h.e, at) {
 			continue
 		}
 		ok, err := c.delivery(i)

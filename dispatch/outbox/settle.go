@@ -151,6 +151,8 @@ func (st *state) remove(r *row) {
 		}
 		st.dropEventHot(r.ev)
 		st.markEvent(r.ev)
-		st.account(r.lane.key.Account).events.drop(r.ev.seq)
+		a := st.account(r.lane.key.Account)
+		a.events.drop(r.ev.seq)
+		delete(a.backdated, r.ev.seq)
 	}
 }

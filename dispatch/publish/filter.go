@@ -34,6 +34,8 @@ type sifted struct {
 	instants []time.Time
 	// logged is the log time when the request began.
 	logged time.Time
+	// setBack says that the clocks have gone back from it, so that events are backdated.
+	setBack bool
 	// counted is the log time that leaves an instant for each event without deliveries; zero: they were not counted.
 	counted time.Time
 }

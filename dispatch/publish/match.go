@@ -50,6 +50,9 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 			e.ConfigIndex = table.ConfigIndex()
 		}
 		a := outbox.AcceptedEvent{Event: *e}
+		if s.setBack && p.covered(e) {
+			a.Event.ReceivedAt = s.logged
+		}
 		if level < model.LevelTwo {
 			a.Event.Trace = event.Trace{} // not every node could read it
 		}
@@ -66,7 +69,7 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 		switch {
 		case e.Suppressed():
 		case e.Webhook != nil && e.Webhook.URL != "":
-			a.Targets = []outbox.Target{newTarget(e, outbox.Target{URL: e.Webhook.URL, ContentType: e.Webhook.ContentType})}
+			a.Targets = []outbox.Target{newTarget(&a.Event, outbox.Target{URL: e.Webhook.URL, ContentType: e.Webhook.ContentType})}
 		default:
 			found = s.match(found[:0], e)
 			if targets+len(found) > MaxTargets {
@@ -76,7 +79,7 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 		}
 		targets += len(a.Targets)
 		if level >= model.LevelThree { // see keepUnmatched
-			a.Event.ReceivedAt = e.ReceivedAt.Add(time.Duration(len(q.unmatched)))
+			a.Event.ReceivedAt = a.Event.ReceivedAt.Add(time.Duration(len(q.unmatched)))
 		}
 		// An event without deliveries is not written, unless its id is known:
 		// then it is a repetition or a conflict, which the event group decides.
@@ -94,6 +97,14 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 		q.instants = make([]time.Time, len(es))
 	}
 	return q, nil
+}
+
+// covered reports whether a running erasure might select a new event if that were backdated.
+//
+// INV publish-backdated-not-erased: such an event keeps log time, which is after the erasure's cutoff.
+func (p *Publisher) covered(e *event.Event) bool {
+	hidden, err := p.opts.Groups.Hidden(e, e.ReceivedAt)
+	return hidden || err != nil
 }
 
 func (q *matched) repeat(i, first int, same bool) {

@@ -16,6 +16,7 @@ import (
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/internal/books"
 	"example.com/belfry/dispatch/internal/reuse"
+	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/model"
@@ -359,7 +360,7 @@ func (p *Publisher) publishPart(ctx context.Context, es []*event.Event, of *part
 
 // keepUnmatched hands on the accepted events that no event group keeps. They are listed at their
 // ReceivedAt, which all events of a request share, but not before log time: an erasure may have
-// covered that.
+// covered that. If the clocks have gone back, that holds only for those that one does cover.
 //
 // INV publish-unmatched-in-order: each gets an instant of its own, in the order of its request.
 // INV publish-unmatched-before-log-time: from level 4, no clock dates one after the log time of its count.
@@ -368,7 +369,7 @@ func (p *Publisher) keepUnmatched(s *sifted, receipts []event.Receipt) {
 		return
 	}
 	earliest := s.logged
-	if i := slices.IndexFunc(s.instants, func(at time.Time) bool { return !at.IsZero() }); i > 0 && s.instants[i].Add(-time.Duration(i)).Before(earliest) {
+	if i := slices.IndexFunc(s.instants, func(at time.Time) bool { return !at.IsZero() }); i > 0 && !s.setBack && s.instants[i].Add(-time.Duration(i)).Before(earliest) {
 		earliest = s.instants[i].Add(-time.Duration(i)) // log time stands still, and the order comes first
 	}
 	last := map[string]time.Time{} // by account
@@ -380,7 +381,7 @@ func (p *Publisher) keepUnmatched(s *sifted, receipts []event.Receipt) {
 			if !s.counted.IsZero() && kept.ReceivedAt.After(s.counted) { // the next erasure would not cover it
 				kept.ReceivedAt = s.counted
 			}
-			if kept.ReceivedAt.Before(earliest) {
+			if kept.ReceivedAt.Before(earliest) && (!s.setBack || p.covered(e)) {
 				kept.ReceivedAt = earliest
 			}
 			if !kept.ReceivedAt.After(last[e.Account]) {
@@ -455,6 +456,7 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of *parts) ([]event.
 		return nil, 0, why
 	}
 	s.logged = p.opts.Groups.LogTime()
+	s.setBack = level >= model.LevelFive && timeline.Leads(s.logged, p.opts.Now())
 	ctx, cancel := s.extend(ctx)
 	defer cancel()
 	q, err := p.match(s, level)

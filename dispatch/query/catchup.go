@@ -15,6 +15,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/fsm/model"
@@ -74,7 +75,7 @@ func newCatchUp(o *Options, job *event.ReplayJob) (c *catchUp, err error) {
 	}
 	var resumed model.Meta
 	if at := c.profile.ResumedAt; !at.IsZero() {
-		resumed.UpdatedAt = at.Add(maxLead) // it has no config index to overrule a clock
+		resumed.UpdatedAt = at.Add(timeline.MaxLead) // it has no config index to overrule a clock
 	}
 	for i := range subs {
 		s := subscriber{Subscription: subs[i]}

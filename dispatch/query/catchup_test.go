@@ -13,6 +13,7 @@ import (
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -243,13 +244,16 @@ func TestCatchUp_slowClock(t *testing.T) {
 // An event that another node has dated after this node's clock was still accepted before the job.
 func TestCatchUp_logTimeAhead(t *testing.T) {
 	t.Parallel()
-	for lead, want := range map[time.Duration]int{maxLead: 1, maxLead + 1: 0} {
+	for lead, stamped := range map[time.Duration]time.Duration{timeline.MaxLead: timeline.MaxLead, timeline.MaxLead + 1: 0} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newCatcher(t, "a")
 			c.groups.Must(0, &outbox.Erase{At: time.Now().Add(lead)})
 			c.keep("early", accepted(time.Now().UTC().Add(time.Minute)))
-			if n, err := c.CountReplay(t.Context(), "a", c.job.Filter); err != nil || n.Count != want {
+			if n, err := c.CountReplay(t.Context(), "a", c.job.Filter); err != nil || n.Count != 1 {
 				t.Errorf("%s ahead: %+v, %v", lead, n, err)
+			}
+			if got := time.Until(present(&c.o)); got != stamped {
+				t.Errorf("%s ahead: the job is stamped %s ahead", lead, got)
 			}
 		})
 	}

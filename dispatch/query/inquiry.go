@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/fsm/model"
 )
 
@@ -182,7 +183,7 @@ func (q *inquiry) coverage(ctx context.Context, account string, f *event.Filter,
 		if account == event.AnyAccount {
 			id = model.DefaultAccount // as old as the cluster
 		}
-		if a, err := read(id); err == nil {
+		if a, err := read(id); err == nil && !timeline.Leads(a.CreatedAt, q.s.o.Now()) {
 			c.HistoryFrom = a.CreatedAt.UTC()
 		}
 	}

@@ -220,6 +220,17 @@ func TestService_Search_gaps(t *testing.T) {
 	}
 }
 
+// An account that was created while the clock was ahead has events and gaps before that date.
+func TestService_Search_accountFromTheFuture(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t)
+	c.o.Now = func() time.Time { return ref(0).AcceptedAt.Add(-time.Hour) }
+	c.logs[2].gaps = []event.Gap{{Reason: event.GapDropped, From: c.o.Now().Add(-time.Minute), To: c.o.Now()}}
+	if page, err := c.Search(t.Context(), "a", event.Filter{}, event.Ref{}, 10); err != nil || !page.Incomplete || !page.HistoryFrom.IsZero() {
+		t.Errorf("%+v, %v", page.Coverage, err)
+	}
+}
+
 // INV query-pending-from-outbox.
 func TestService_Event_pendingIsTheOutboxs(t *testing.T) {
 	t.Parallel()

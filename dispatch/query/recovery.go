@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -88,7 +89,7 @@ func (c *recovery) page(ctx context.Context, w *walk, q *inquiry, f event.Filter
 	unlisted := slices.DeleteFunc(slices.Clone(c.resent), func(r event.Ref) bool {
 		return !r.After(after) || r.AcceptedAt.Before(f.From) || lists(&page, r)
 	})
-	refs, next := mergeScans([]event.Scan{{Refs: unlisted, Upto: page.Next, Done: page.Next == event.Ref{}}}, walkPage)
+	refs, next := timeline.Merge([]event.Scan{{Refs: unlisted, Upto: page.Next, Done: page.Next == event.Ref{}}}, walkPage)
 	if len(refs) > 0 {
 		more := event.Page{Next: next}
 		more.Records, err = q.fitting(ctx, c.account, &f, refs)

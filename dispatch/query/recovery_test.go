@@ -11,6 +11,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -337,8 +338,8 @@ func TestRecovery_erasedOfOthers(t *testing.T) {
 		want     int
 	}{
 		"repaired since":       {},
-		"enabled long before":  {resumed: -maxLead - 1},
-		"enabled just before":  {resumed: -maxLead, want: 1},
+		"enabled long before":  {resumed: -timeline.MaxLead - 1},
+		"enabled just before":  {resumed: -timeline.MaxLead, want: 1},
 		"enabled since":        {resumed: time.Minute, want: 1},
 		"it is still disabled": {disabled: true, want: 1},
 	} {

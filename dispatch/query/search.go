@@ -1,11 +1,10 @@
 package query
 
 import (
-	"cmp"
 	"context"
-	"slices"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/timeline"
 )
 
 type scanQuery struct {
@@ -58,7 +57,7 @@ func (q *inquiry) search(ctx context.Context, x scanQuery) (page event.Page, err
 	if err != nil {
 		return page, err
 	}
-	refs, next := mergeScans(scans, x.Limit)
+	refs, next := timeline.Merge(scans, x.Limit)
 	records, err := q.fitting(ctx, x.Account, &x.Filter, refs)
 	return event.Page{Records: records, Next: next}, err
 }
@@ -137,29 +136,6 @@ func (q *inquiry) searchID(ctx context.Context, x scanQuery) (page event.Page, e
 	return page, nil
 }
 
-// mergeScans puts what the sources found into one list and cuts it where one
-// of them has not looked any more. INV query-pages-complete.
-func mergeScans(scans []event.Scan, limit int) (refs []event.Ref, next event.Ref) {
-	for _, s := range scans {
-		refs = append(refs, s.Refs...)
-		if !s.Done && (next == event.Ref{} || next.After(s.Upto)) {
-			next = s.Upto
-		}
-	}
-	slices.SortFunc(refs, func(x, y event.Ref) int {
-		return cmp.Or(y.AcceptedAt.Compare(x.AcceptedAt), cmp.Compare(y.EventID, x.EventID))
-	})
-	refs = slices.CompactFunc(refs, func(x, y event.Ref) bool { return x.EventID == y.EventID && x.AcceptedAt.Equal(y.AcceptedAt) })
-	if next != (event.Ref{}) {
-		refs = slices.DeleteFunc(refs, func(r event.Ref) bool { return r.After(next) })
-	}
-	if len(refs) > limit {
-		refs = refs[:limit]
-		next = refs[limit-1]
-	}
-	return refs, next
-}
-
 // serveScan answers methodScan.
 func (s *Service) serveScan(_ context.Context, q scanQuery) (event.Scan, error) {
 	var logs []Attempts
@@ -177,7 +153,7 @@ func (s *Service) serveScan(_ context.Context, q scanQuery) (event.Scan, error) 
 		}
 		scans = append(scans, scan)
 	}
-	refs, next := mergeScans(scans, max(1, q.Limit))
+	refs, next := timeline.Merge(scans, max(1, q.Limit))
 	return event.Scan{Refs: refs, Upto: next, Done: next == event.Ref{}}, nil
 }
 

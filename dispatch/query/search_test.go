@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/timeline"
 )
 
 // ref is a place n seconds after a beginning.
@@ -46,7 +47,7 @@ func TestMergeScans(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
-			got, next := mergeScans(tc.scans, tc.limit)
+			got, next := timeline.Merge(tc.scans, tc.limit)
 			if len(got) == 0 {
 				got = nil
 			}
@@ -93,7 +94,7 @@ func TestMergeScans_pagesAddUp(t *testing.T) {
 		for _, all := range sources {
 			scans = append(scans, scan(all, after, 2, 3))
 		}
-		page, next := mergeScans(scans, 3)
+		page, next := timeline.Merge(scans, 3)
 		got = append(got, page...)
 		if (next == event.Ref{}) {
 			break

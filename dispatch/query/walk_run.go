@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -44,14 +45,11 @@ func (s *Service) startWalk(ctx context.Context, job event.ReplayJob) (event.Rep
 	return s.job(ctx, w.group, &outbox.StartReplay{At: present(&s.o), Job: w.job})
 }
 
-// maxLead is how far log time may be ahead of this node's clock while no clock counts as wrong.
-const maxLead = 2 * time.Minute
-
 // present is the time up to which a job takes events. Another event group may have dated some after this
 // node's clock. A leader refuses a time that is further ahead.
 func present(o *Options) time.Time {
 	now := o.Now()
-	if logged := o.Outbox.LogTime(); logged.After(now) && logged.Sub(now) <= maxLead {
+	if logged := o.Outbox.LogTime(); logged.After(now) && !timeline.Leads(logged, now) {
 		return logged
 	}
 	return now
@@ -71,7 +69,7 @@ func (w *walk) count(ctx context.Context, most time.Duration) (n event.ReplayCou
 	case level < model.LevelTwo && w.job.Filter.Walks():
 		return n, outbox.ErrLevelTwo()
 	}
-	w.job.CreatedAt = present(o)
+	w.job.CreatedAt = slices.MaxFunc([]time.Time{o.Now(), o.Outbox.LogTime()}, time.Time.Compare) // as the job will have it
 	ctx, cancel := context.WithTimeout(ctx, most)
 	defer cancel()
 	w.s.inquiry().awaitOutbox(ctx, w.job.Account, nil) // or a dead letter that this replica lacks would seem gone

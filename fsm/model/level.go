@@ -7,7 +7,7 @@ package model
 //
 // What each level allows is listed in docs/formats.md. A level is never taken
 // back: raise the number, and keep what it was.
-const FeatureLevel = 4
+const FeatureLevel = 5
 
 // NeedsUpgrade is the reason for rejecting what requires a higher feature level than the cluster has.
 const NeedsUpgrade = "needs all servers to run this version: the operator has to upgrade the others first"
@@ -23,3 +23,6 @@ const LevelThree uint64 = 3
 
 // LevelFour is the same for the released build 59fca5ec.
 const LevelFour uint64 = 4
+
+// LevelFive is the same for the released build e97434b5.
+const LevelFive uint64 = 5
