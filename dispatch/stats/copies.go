@@ -210,7 +210,7 @@ func (t *table) take(page Page) error {
 			break
 		}
 		if p := t.pairOf(w, created); p != nil {
-			p.marks.merge(m)
+			t.mark(p, m)
 			for tier := range tiers {
 				t.setCut(p.of, tier, cut[tier])
 				t.takeCells(p, tier, some[tier], runs)

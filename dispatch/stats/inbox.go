@@ -129,7 +129,7 @@ func (t *table) addDelta(d *delta) {
 
 // add adds a delta to this run's cells of a pair, from a tier up.
 func (t *table) add(p *pair, from tier, d *delta) {
-	p.marks.merge(d.marks)
+	t.mark(p, d.marks)
 	own := t.runs[ownRun]
 	for tier := from; tier < tiers; tier++ {
 		period := tier.period(byMinute.start(d.minute))

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/timeline"
 )
 
 // micros is a time in microseconds since the Unix epoch; 0: never.
@@ -43,6 +44,24 @@ func (m *marks) merge(o marks) {
 	for _, at := range candidates {
 		if at > m.well() && (m.failing == 0 || at < m.failing) {
 			m.failing = at
+		}
+	}
+}
+
+// mark merges marks into those of a pair. Those in the future, from before the clocks went back,
+// are left out: they would overrule all that happens until then.
+func (t *table) mark(p *pair, m marks) {
+	if limit := microsOf(t.now.Add(timeline.MaxLead)); t.agreed {
+		p.marks.forgetAfter(limit)
+		m.forgetAfter(limit)
+	}
+	p.marks.merge(m)
+}
+
+func (m *marks) forgetAfter(limit micros) {
+	for _, at := range m.all() {
+		if *at > limit {
+			*at = 0
 		}
 	}
 }

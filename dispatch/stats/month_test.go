@@ -114,3 +114,20 @@ func TestRecorder_failingSince(t *testing.T) {
 	follow(t, fresh, a, &Position{})
 	check("on a new node, months later", fresh, began.Add(2*time.Second))
 }
+
+func TestRecorder_clockGoesBack(t *testing.T) {
+	t.Parallel()
+	c := newClock()
+	r, other := c.recorder(), c.recorder()
+	r.Attempt("a", "mended", "temporary", 0)
+	r.Deliveries("a", "broken", event.StatusDelivered, 1)
+	follow(t, other, r, &Position{})
+	c.pass(-month)
+	r.Deliveries("a", "mended", event.StatusDelivered, 1)
+	r.Attempt("a", "broken", "temporary", 0)
+	follow(t, r, other, &Position{})
+	got := r.Activity("a", []string{"mended", "broken"})
+	if len(got) != 2 || !got[0].FailingSince.IsZero() || !got[0].DeliveredAt.Equal(c.now) || !got[1].FailingSince.Equal(c.now) {
+		t.Errorf("at %s: %+v", c.now, got)
+	}
+}

@@ -142,7 +142,7 @@ func (r *Recorder) Keep(ch Changes) {
 			continue
 		}
 		s, m := in.read()
-		p.marks.merge(m)
+		t.mark(p, m)
 		t.figures = s.append(t.figures[:0])
 		t.put(p, byMinute, at, cell{in.Minute, place, in.Version, t.figures})
 		if released {
