@@ -122,6 +122,7 @@ func TestDrill_clock(t *testing.T) {
 
 // TestDrill_clockJump: the clocks of all nodes jump by 30 days, ahead and then back, and the nodes
 // restart meanwhile. Events have their real time, ids are remembered, and retries are made.
+// Then they start ahead, knowing no better, and are set right.
 func TestDrill_clockJump(t *testing.T) {
 	binary := settable(t)
 	for _, size := range []int{1, 3} {
@@ -133,22 +134,37 @@ func clockJump(t *testing.T, binary string, size int) {
 	t.Helper()
 	s := New(t)
 	ns, file := s.Cluster(size), filepath.Join(s.Dir(), "off")
-	restart := func() {
+	restart := func(without ...string) {
 		for _, n := range ns {
 			n.Stop()
 		}
 		for _, n := range ns {
+			for _, name := range without {
+				if err := os.Remove(filepath.Join(n.Dir, name)); err != nil {
+					t.Fatal(err)
+				}
+			}
 			n.Binary, n.Env = binary, []string{mutant.ClockVariable + "=" + file}
 			n.Start()
 		}
 		s.Voters(ns...)
 	}
-	set := func(days int, logged string) {
-		before := strings.Count(ns[0].Log(), logged)
+	expect := func(nodes int, logged string) (wait func()) {
+		count := func() (lines int) {
+			for _, n := range ns {
+				lines += strings.Count(n.Log(), logged)
+			}
+			return lines
+		}
+		before := count()
+		return func() { s.Wait("the log says: "+logged, func() bool { return count() >= before+nodes }) }
+	}
+	set := func(days, nodes int, logged string) {
+		noticed := expect(nodes, logged)
 		if err := datafile.Write(file, fmt.Append(nil, days*24*60*60)); err != nil {
 			t.Fatal(err)
 		}
-		s.Wait("the log says: "+logged, func() bool { return strings.Count(ns[0].Log(), logged) > before })
+		noticed()
 	}
 	restart()
 	hook, c := s.Webhook(), s.Client(ns...)
@@ -178,14 +194,14 @@ func clockJump(t *testing.T, binary string, size int) {
 	}
 	postNew()
 	for _, days := range []int{30, -30} {
-		set(days, "has jumped")
+		set(days, size, "has jumped")
 		hook.Answer(http.StatusServiceUnavailable)
 		postNew()
-		warned := strings.Count(ns[0].Log(), "has jumped")
+		noticed := expect(size, "has jumped")
 		restart()
-		s.Wait("the jump is noticed after the restart", func() bool { return strings.Count(ns[0].Log(), "has jumped") > warned })
+		noticed()
 		postNew()
-		set(0, "agrees with the cluster's time again")
+		set(0, size, "agrees with the cluster's time again")
 		hook.Answer(http.StatusOK)
 		postNew()
 		s.Wait("the retries are made", func() bool { return len(hook.Taken()) == len(ids) })
@@ -195,4 +211,12 @@ func clockJump(t *testing.T, binary string, size int) {
 			}
 		}
 	}
+	set(30, size, "has jumped")
+	restart("clock")
+	hook.Answer(http.StatusServiceUnavailable)
+	post("misdated")
+	set(0, 1, "has gone back")
+	hook.Answer(http.StatusOK)
+	postNew()
+	s.Wait("the postponed retry is made", func() bool { return len(hook.Taken()) == len(ids)+1 })
 }

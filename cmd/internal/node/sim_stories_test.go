@@ -23,9 +23,9 @@ const (
 func TestSim_historyStories(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
-		t.Skip("runs two simulations")
+		t.Skip("runs three simulations")
 	}
-	for name, story := range map[string]func(booksStory){"full disk": booksStory.fullDisk, "clock jumps": booksStory.clockJumps} {
+	for name, story := range map[string]func(booksStory){"full disk": booksStory.fullDisk, "clock jumps": booksStory.clockJumps, "time goes back": booksStory.timeGoesBack} {
 		for _, seed := range booksSeeds(t, 1) {
 			t.Run(fmt.Sprintf("%s/seed=%d", name, seed), func(t *testing.T) {
 				t.Parallel()
@@ -88,6 +88,25 @@ func (s booksStory) clockJumps() {
 	if gaps := s.gaps(); strings.Contains(gaps, "EXPIRED") {
 		s.t.Errorf("history has expired: %s", gaps)
 	}
+}
+
+// timeGoesBack has all nodes start with their clocks ahead, and then with the right time.
+func (s booksStory) timeGoesBack() {
+	restart := func(off time.Duration) {
+		for _, id := range s.ids {
+			s.crash(id)
+		}
+		for _, id := range s.ids {
+			s.setClock(id, off)
+			s.Start(id)
+		}
+	}
+	s.suffer("all nodes start ten minutes ahead, and then on time", func() {
+		restart(10 * time.Minute)
+		time.Sleep(2 * storyStep)
+		restart(0)
+	})
+	time.Sleep(4 * storyStep)
 }
 
 // gaps returns an empty list of events, with the gaps that all accounts have.
