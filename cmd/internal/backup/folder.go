@@ -8,8 +8,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
+	"example.com/belfry/cmd/internal/bucket"
 	"example.com/belfry/fsm/datafile"
 )
 
@@ -114,22 +116,26 @@ func (p *Place) abandonable(ctx context.Context, size int64, f func() error) err
 	}
 }
 
-// files yields the names in a local folder in order.
-func (p *Place) files(yield func(string, error) bool) {
+// files yields the files in a local folder.
+func (p *Place) files(yield func(bucket.Entry, error) bool) {
 	entries, err := os.ReadDir(p.path)
 	if err != nil {
-		yield("", err)
+		yield(bucket.Entry{}, err)
 		return
 	}
 	for _, e := range entries {
-		if !yield(e.Name(), nil) {
+		file := bucket.Entry{Name: e.Name()}
+		if info, err := e.Info(); err == nil { // else it was just deleted
+			file.Modified = info.ModTime()
+		}
+		if !yield(file, nil) {
 			return
 		}
 	}
 }
 
-// Prune deletes scheduled backups before latest, which Save has returned, so that keep are left
-// with it. What their crashes have left goes too. In a bucket it deletes nothing.
+// Prune deletes scheduled backups stored before latest, which Save has returned, so that keep are
+// left with it. What their crashes have left goes too. In a bucket it deletes nothing.
 //
 // INV backup-prunes-own: the backups of other clusters stay.
 func (p *Place) Prune(ctx context.Context, latest string, keep int) error {
@@ -139,17 +145,19 @@ func (p *Place) Prune(ctx context.Context, latest string, keep int) error {
 	latest = filepath.Base(latest)
 	own, _ := parseName(latest)
 	return p.abandonable(ctx, 0, func() (failed error) {
+		all, err := p.entries(ctx)
+		if err != nil {
+			return err
+		}
+		before := max(0, slices.IndexFunc(all, func(e entry) bool { return e.name == latest }))
 		var whole, parts []string
-		for name, err := range p.files {
-			if err != nil {
-				return err
-			}
-			switch d, _ := parseName(name); {
-			case !d.scheduled || d.cluster != own.cluster || name >= latest:
-			case d.part:
-				parts = append(parts, name)
+		for _, e := range all[:before] {
+			switch {
+			case !e.scheduled || e.cluster != own.cluster:
+			case e.part:
+				parts = append(parts, e.name)
 			default:
-				whole = append(whole, name)
+				whole = append(whole, e.name)
 			}
 		}
 		for _, name := range append(parts, whole[:max(0, len(whole)+1-keep)]...) {

@@ -94,7 +94,8 @@ type Source struct {
 //
 // INV backup-verified-or-absent: a backup gets its name only after its check, and replaces nothing.
 func (p *Place) Save(ctx context.Context, from Source) (where string, err error) {
-	began, name, scratch := cmp.Or(from.At, time.Now()), "", from.Scratch
+	start := time.Now()
+	began, name, scratch := cmp.Or(from.At, start), "", from.Scratch
 	if p.folder || from.Scheduled {
 		name = makeName(began, time.Time{}, from.Scheduled) // until the check tells the cluster
 	}
@@ -133,6 +134,9 @@ func (p *Place) Save(ctx context.Context, from Source) (where string, err error)
 		err = publish(f, where)
 	default:
 		err = p.abandonable(ctx, info.Size(), func() error { return p.copyIn(io.NewSectionReader(f, 0, info.Size()), name) })
+	}
+	if err == nil && p.bucket == nil && name != "" {
+		p.backdate(ctx, name, began.Add(time.Since(start)))
 	}
 	return where, p.failed(where, err)
 }

@@ -48,7 +48,12 @@ func (p *Place) choose(ctx context.Context, check func(path string) error) (stri
 	if !p.folder && (p.bucket == nil || datedName.MatchString(filepath.Base(p.path))) {
 		return "", nil
 	}
-	names, err := p.list(ctx)
+	clusters, err := p.list(ctx)
+	var names []string
+	for _, backups := range clusters {
+		name, _ := p.newest(backups) // only for refusals
+		names = append(names, name)
+	}
 	var last string
 	if len(names) > 0 {
 		last = slices.Max(names)
@@ -78,7 +83,7 @@ func (p *Place) choose(ctx context.Context, check func(path string) error) (stri
 	case len(names) == 0:
 		return "", fmt.Errorf("the server lists no backups below it, probably because a file has the prefix's name; name the one that you want, such as the last that was stored: %s", p.describe(last))
 	case len(names) == 1:
-		return last, nil
+		return p.newest(clusters[0])
 	}
 	var list []string
 	for _, name := range names[:min(len(names), maxListed)] {
@@ -93,25 +98,19 @@ func (p *Place) describe(name string) string {
 	return fmt.Sprintf("%s (%s)", p.at(name), d.describe())
 }
 
-// list returns the last dated name of each cluster, that of the oldest cluster first.
-func (p *Place) list(ctx context.Context) (newest []string, _ error) {
-	names := p.files
-	if p.bucket != nil {
-		names = p.bucket.List(ctx, nameStart)
-	}
-	last := map[string]string{} // by cluster
-	for name, err := range names {
-		if err != nil {
-			return nil, err
-		}
-		if d, ok := parseName(name); ok && !d.part {
-			last[d.cluster] = max(last[d.cluster], name)
+// list returns the backups of each cluster, those of the oldest cluster first.
+func (p *Place) list(ctx context.Context) (clusters [][]entry, _ error) {
+	all, err := p.entries(ctx)
+	of := map[string][]entry{}
+	for _, e := range all {
+		if !e.part {
+			of[e.cluster] = append(of[e.cluster], e)
 		}
 	}
-	for _, cluster := range slices.Sorted(maps.Keys(last)) {
-		newest = append(newest, last[cluster])
+	for _, cluster := range slices.Sorted(maps.Keys(of)) {
+		clusters = append(clusters, of[cluster])
 	}
-	return newest, nil
+	return clusters, err
 }
 
 // read calls use with a local file of a name, and returns when that was last written.

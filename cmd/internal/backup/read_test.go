@@ -15,8 +15,9 @@ import (
 // store is as much of S3 as small backups need.
 type store struct {
 	files     map[string]string
-	key, list int  // the statuses of reading the key "prod" and of listing; 0: as usual
-	hides     bool // as MinIO, it lists nothing below a file
+	stored    map[string]string // the times of some files
+	key, list int               // the statuses of reading the key "prod" and of listing; 0: as usual
+	hides     bool              // as MinIO, it lists nothing below a file
 }
 
 func (s store) start(t *testing.T) {
@@ -37,7 +38,11 @@ func (s store) start(t *testing.T) {
 			fmt.Fprint(w, "<ListBucketResult>")
 			for name := range s.files {
 				if strings.HasPrefix(name, r.FormValue("prefix")) && (!s.hides || s.files["prod"] == "") {
-					fmt.Fprintf(w, "<Contents><Key>%s</Key></Contents>", name)
+					fmt.Fprintf(w, "<Contents><Key>%s</Key>", name)
+					if at := s.stored[name]; at != "" {
+						fmt.Fprintf(w, "<LastModified>%s</LastModified>", at)
+					}
+					fmt.Fprint(w, "</Contents>")
 				}
 			}
 			fmt.Fprint(w, "</ListBucketResult>")

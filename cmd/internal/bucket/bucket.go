@@ -255,20 +255,27 @@ func (b *Bucket) Get(ctx context.Context, name string) (*File, error) {
 	return &File{file.Body, aws.ToTime(file.LastModified)}, nil
 }
 
-// List yields the names that begin with start and have no further slash, in the server's order.
+// Entry is a file in a listing.
+type Entry struct {
+	Name string
+	// Modified is when it was stored, or zero if that is not known.
+	Modified time.Time
+}
+
+// List yields the files whose names begin with start and have no further slash, in the server's order.
 // An error ends it.
-func (b *Bucket) List(ctx context.Context, start string) iter.Seq2[string, error] {
+func (b *Bucket) List(ctx context.Context, start string) iter.Seq2[Entry, error] {
 	folder := strings.TrimPrefix(*b.key("")+"/", "/")
-	return func(yield func(string, error) bool) {
+	return func(yield func(Entry, error) bool) {
 		in := &s3.ListObjectsV2Input{Bucket: &b.place.Bucket, Prefix: new(folder + start), Delimiter: new("/")}
 		for range maxPages {
 			page, err := call(ctx, b.server, "s3:ListBucket on the bucket", (*s3.Client).ListObjectsV2, in)
 			if err != nil {
-				yield("", err)
+				yield(Entry{}, err)
 				return
 			}
 			for _, file := range page.Contents {
-				if name := strings.TrimPrefix(aws.ToString(file.Key), folder); name != "" && !yield(name, nil) {
+				if name := strings.TrimPrefix(aws.ToString(file.Key), folder); name != "" && !yield(Entry{name, aws.ToTime(file.LastModified)}, nil) {
 					return
 				}
 			}
@@ -277,7 +284,7 @@ func (b *Bucket) List(ctx context.Context, start string) iter.Seq2[string, error
 			}
 			in.ContinuationToken = page.NextContinuationToken
 		}
-		yield("", fmt.Errorf("the list of %s has more than %d pages: name one file", b.place, maxPages))
+		yield(Entry{}, fmt.Errorf("the list of %s has more than %d pages: name one file", b.place, maxPages))
 	}
 }
 

@@ -251,9 +251,9 @@ func TestBucket_List(t *testing.T) {
 		environment(t, s.URL)
 		var names []string
 		var last error
-		for name, err := range mustOpen(t, tt.url).List(t.Context(), "b-") {
+		for file, err := range mustOpen(t, tt.url).List(t.Context(), "b-") {
 			if last = err; err == nil {
-				names = append(names, name)
+				names = append(names, file.Name)
 			}
 		}
 		if expectError(t, last, tt.want); len(names) != maxPages || names[maxPages-1] != "b-999" {

@@ -98,9 +98,9 @@ func TestInterop_bucket(t *testing.T) {
 	}
 	expectError(t, b.Put(ctx, "date=1/kms", []byte("lines")), "")
 	var names []string
-	for name, err := range b.List(ctx, "") {
+	for file, err := range b.List(ctx, "") {
 		expectError(t, err, "")
-		names = append(names, name)
+		names = append(names, file.Name)
 	}
 	if !slices.Equal(names, []string{"large", "small"}) {
 		t.Errorf("listed %q", names)
