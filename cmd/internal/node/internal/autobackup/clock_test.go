@@ -40,3 +40,23 @@ func TestSchedule_clusterTime(t *testing.T) {
 		}
 	}
 }
+
+// A backup from the future delays no other, and does not count on its date, even after a restart.
+func TestSchedule_clockCorrected(t *testing.T) {
+	t.Parallel()
+	const interval = time.Minute
+	for ahead, counts := range map[time.Duration]bool{interval: true, interval + 1: false} {
+		at, path := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), filepath.Join(t.TempDir(), "backup.json")
+		start := func() *Schedule {
+			return New(Options{Path: path, Interval: interval, Now: func() time.Time { return at }, Registerer: prometheus.NewRegistry()})
+		}
+		s := start()
+		s.learn(status{Last: at})
+		at = at.Add(-ahead)
+		due := s.untilDue() <= 0
+		at = at.Add(ahead)
+		if h, restarted := s.Health(), start().Health(); due == counts || h.LastAt.IsZero() == counts || restarted != h {
+			t.Errorf("%s ahead: due is %t; on its date %+v, after a restart %+v", ahead, due, h, restarted)
+		}
+	}
+}

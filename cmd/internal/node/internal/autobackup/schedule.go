@@ -27,8 +27,8 @@ const (
 	firstRest, maxRest = 10 * time.Second, 15 * time.Minute
 	// maxDuration bounds one backup with its check and upload.
 	maxDuration = time.Hour
-	// maxAhead is how far in the future a backup may be. A later one was dated by a wrong
-	// clock, and would stop both the schedule and the alert.
+	// maxAhead is how far in the future a backup may be, unless the interval is shorter. A later
+	// one was dated by a wrong clock, and would stop both the schedule and the alert.
 	maxAhead = 10 * time.Minute
 )
 
@@ -95,7 +95,7 @@ func New(o Options) *Schedule {
 		s.restUntil = time.Now().Add(min(maxRest, o.Interval))
 	}
 	var stored status // without the file, the other nodes know, or one more backup is taken
-	if b, err := os.ReadFile(o.Path); err == nil && json.Unmarshal(b, &stored) == nil && s.counts(stored) {
+	if b, err := os.ReadFile(o.Path); err == nil && json.Unmarshal(b, &stored) == nil && s.alike(stored) {
 		s.last = stored.Last
 	}
 	o.Registerer.MustRegister(s.failures, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
@@ -200,7 +200,7 @@ func (s *Schedule) status(ctx context.Context) status {
 func (s *Schedule) learn(from status) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.counts(from) || !from.Last.After(s.believed(s.last)) {
+	if !s.alike(from) || !s.believed(from.Last).After(s.believed(s.last)) {
 		return
 	}
 	s.last, s.failure, s.rest = from.Last, nil, 0
@@ -215,22 +215,23 @@ func (s *Schedule) learn(from status) {
 
 func (s *Schedule) alike(other status) bool { return other.To == s.o.To && other.Events == s.o.Events }
 
-func (s *Schedule) counts(other status) bool {
-	return s.alike(other) && !s.believed(other.Last).IsZero()
-}
-
 // believed returns t, or the zero time if t is too far ahead.
 func (s *Schedule) believed(t time.Time) time.Time {
-	if t.Sub(s.o.Now()) > maxAhead {
+	if t.Sub(s.o.Now()) > min(maxAhead, s.o.Interval) {
 		return time.Time{}
 	}
 	return t
 }
 
+// lastGood forgets a backup that is too far ahead, which would pass for a new one on its date.
 func (s *Schedule) lastGood() time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.believed(s.last)
+	if !s.believed(s.last).Equal(s.last) {
+		s.last = time.Time{}
+		_ = os.Remove(s.o.Path) // or the next backup replaces it
+	}
+	return s.last
 }
 
 // untilDue is the time to the first period without a backup.
