@@ -18,7 +18,10 @@ import (
 // maxListed is how many clusters an error lists.
 const maxListed = 20
 
-var errNoBackup = errors.New("there is no backup of that name, and none with a dated name below it")
+var (
+	errNoBackup = errors.New("there is no backup of that name, and none with a dated name below it")
+	errUnlisted = errors.New("it was read as one file, because it cannot be listed as a prefix")
+)
 
 // Found is the backup that Read has chosen.
 type Found struct {
@@ -31,11 +34,14 @@ type Found struct {
 // Read calls use with a local file of the backup. In a folder that is the newest one. A key is a
 // folder too, as --backup-to needs no slash: check, which changes nothing, tells whether it is both.
 func (p *Place) Read(ctx context.Context, check, use func(path string) error) (Found, error) {
-	name, err := p.choose(ctx, check)
-	if err != nil {
-		return Found{}, fmt.Errorf("%s: %w", p.path, err)
+	name, doubt := p.choose(ctx, check)
+	if doubt != nil && !errors.Is(doubt, errUnlisted) { // reading a key needs no permission to list
+		return Found{}, fmt.Errorf("%s: %w", p.path, doubt)
 	}
 	stored, err := p.read(ctx, name, use)
+	if err != nil && doubt != nil {
+		err = fmt.Errorf("%w; %w", err, doubt)
+	}
 	d, _ := parseName(filepath.Base(p.at(name)))
 	return Found{p.at(name), cmp.Or(d.at, stored)}, err
 }
@@ -64,11 +70,12 @@ func (p *Place) choose(ctx context.Context, check func(path string) error) (stri
 		if last == "" && err == nil {
 			return "", nil
 		}
+		if last == "" && errors.Is(err, fs.ErrPermission) {
+			return "", fmt.Errorf("%w: %w", errUnlisted, err)
+		}
 		switch _, unreadable := p.read(ctx, "", check); {
 		case unreadable == nil && last != "":
 			return "", fmt.Errorf("it is both a backup and a prefix with backups, so name the one that you want: %s is the last below the prefix; to use %s itself, copy it to another key or to a local file", p.describe(last), p.path)
-		case unreadable == nil && errors.Is(err, fs.ErrPermission): // reading a key needs no permission to list
-			return "", nil
 		case unreadable == nil:
 			return "", fmt.Errorf("cannot check whether it is also a prefix with newer backups: %w; try again, or copy it to a local file", err)
 		case last == "" && !errors.Is(unreadable, errNoBackup):

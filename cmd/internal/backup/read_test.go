@@ -168,3 +168,13 @@ func TestPlace_Save_prefixAsKey(t *testing.T) {
 		t.Errorf("%v, and the bucket has %v", err, s.files)
 	}
 }
+
+// A backup may have gigabytes.
+func TestPlace_unlistedKeyIsReadOnce(t *testing.T) {
+	store{files: map[string]string{"prod": "backup"}, list: 403}.start(t)
+	reads := 0
+	count := func(string) error { reads++; return nil }
+	if _, err := open(t, "s3://bucket/prod").Read(t.Context(), count, count); err != nil || reads != 1 {
+		t.Errorf("read %d times: %v", reads, err)
+	}
+}
