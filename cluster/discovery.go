@@ -11,6 +11,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"example.com/belfry/fsm/datafile"
 )
 
 const (
@@ -61,6 +63,8 @@ type discovery struct {
 	probed   map[string]time.Time        // by address
 	since    time.Time                   // the start of the search for a leader; zero: there is none
 	warned   bool                        // in this search
+	disowned bool                        // by an unknown leader, in this search
+	named    string                      // the leader's address according to a member; good for one reply
 	answered map[raft.ServerID]time.Time // a probe, in this search
 }
 
@@ -204,7 +208,7 @@ func (d *discovery) search(turn int, r nodeReport, send func(addr string, r node
 func (d *discovery) endSearch() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.since, d.warned = time.Time{}, false
+	d.since, d.warned, d.disowned = time.Time{}, false, false
 	clear(d.answered)
 }
 
@@ -240,17 +244,25 @@ func (d *discovery) warnIfOverdue() {
 		"for", searchWarnAfter, "found", reachable, "of", len(voters), "needed", needed, "missing", strings.Join(missing, ", "), "join", strings.Join(d.join, ","))
 }
 
-// sameCluster reports whether a reply is from the cluster with the id own. All known members may
-// have been replaced, so after a long search it is enough that the reply has that id. The wait lets
-// a recovered cluster, which has it too, say that it has replaced this one.
-func (d *discovery) sameCluster(a reportReply, own string) bool {
-	if a.ServerID == "" || hasServer(d.group.servers(), raft.ServerID(a.ServerID)) {
-		return true
-	}
-	if own != "" && a.Cluster != own { // INV cluster-copy-expels-nobody
-		return false
-	}
+// sameCluster reports whether the reply from addr is that of a known member, or of the leader that
+// one has just named. No id can tell: a copy that an older build has restored has the original's.
+//
+// INV cluster-copy-expels-nobody: a copy shares no server with its original.
+func (d *discovery) sameCluster(addr string, a reportReply) bool {
+	known := a.ServerID == "" || hasServer(d.group.servers(), raft.ServerID(a.ServerID))
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return !d.since.IsZero() && time.Since(d.since) >= searchWarnAfter
+	switch {
+	case known:
+		d.named = cmp.Or(a.LeaderAddress, d.named)
+		return true
+	case addr == d.named:
+		d.named = "" // the address may pass to another node
+		return true
+	case a.Stranger && d.warned && !d.disowned:
+		d.disowned = true
+		d.log.Error("a leader that this node does not know says that it is not a member. Ignore that if it leads another cluster, such as a restored copy. "+
+			"Otherwise this node was removed: stop it and, to join again, "+datafile.AdviceRejoin, "leader", nodeOf(raft.ServerID(a.ServerID)), "address", addr)
+	}
+	return false
 }

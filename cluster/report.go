@@ -97,8 +97,6 @@ type reportReply struct {
 	// Successor says which cluster was recovered from that of the reporting node;
 	// absent: none, as far as the answering node knows.
 	Successor string `json:"successor,omitempty"`
-	// Cluster is the ID of the answering node's Identity; absent: not known.
-	Cluster string `json:"cluster,omitempty"`
 	// ServerID is that of the answering node, Yours what it knows of the reporting one,
 	// and Others, sometimes from a leader, what it knows of the rest. Absent: its build
 	// records nothing.
@@ -190,7 +188,7 @@ func (n *Node) report(ctx context.Context, fail context.CancelCauseFunc) {
 		case known && leader == n.o.NodeID:
 			n.discovery.endSearch()
 			n.slow.note(leader, 0, n.silence())
-			n.take(time.Now(), r.Stale, n.receive(r))
+			n.take(r.PeerAddress, time.Now(), r.Stale, n.receive(r))
 			// A successor may get this report, or those of the search for it, long after its
 			// election. They must not make changes wait for this node.
 			r.Stale, led = true, true
@@ -318,7 +316,7 @@ func (n *Node) tell(ctx context.Context, addr string, r nodeReport) (hint string
 		took := time.Since(sent)
 		n.clock.Set(time.Unix(0, a.ClockNs).Add(took/2), sent.Add(took))
 	}
-	n.take(sent, r.Stale, a)
+	n.take(addr, sent, r.Stale, a)
 	if a.Yours != nil {
 		n.rollback.check(raft.ServerID(a.ServerID), a.Yours)
 	}
@@ -332,9 +330,9 @@ func (n *Node) tell(ctx context.Context, addr string, r nodeReport) (hint string
 	return a.LeaderAddress
 }
 
-// take handles the answer to a report that was sent at sent.
-func (n *Node) take(sent time.Time, stale bool, a reportReply) {
-	ours := n.discovery.sameCluster(a, n.o.Identity().ID)
+// take handles the answer to a report that was sent to addr at sent.
+func (n *Node) take(addr string, sent time.Time, stale bool, a reportReply) {
+	ours := n.discovery.sameCluster(addr, a)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if a.Granted {
@@ -379,7 +377,6 @@ func (n *Node) serveReport(_ context.Context, _ string, body []byte) ([]byte, er
 		return nil, err
 	}
 	a := n.receive(r)
-	a.Cluster = n.o.Identity().ID
 	a.Known, a.Successor = append(a.Known, n.trans.Addr()), n.origin.superseded(r.ServerID)
 	n.addWatermarks(r, &a)
 	return json.Marshal(a)

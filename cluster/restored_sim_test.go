@@ -16,14 +16,13 @@ func TestRemoval_byUnknownLeader(t *testing.T) {
 	original, restored := cluster.Identity{ID: "original"}, cluster.Identity{ID: "copy", RestoredAt: time.Unix(1, 0)}
 	for name, tt := range map[string]struct {
 		own, other cluster.Identity
-		believed   bool
 	}{
-		"a copy":                    {original, restored, false},
-		"an older build and a copy": {cluster.Identity{}, restored, false},
-		"a copy on an older build":  {original, cluster.Identity{}, false},
-		"a copy and its original":   {restored, original, false},
-		"its own cluster":           {original, original, true},
-		"its own restored cluster":  {restored, restored, true},
+		"a copy":                            {original, restored},
+		"an older build and a copy":         {cluster.Identity{}, restored},
+		"a copy on an older build":          {original, cluster.Identity{}},
+		"a copy and its original":           {restored, original},
+		"a copy that an older build made":   {original, original},
+		"such a copy of a restored cluster": {restored, restored},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -45,11 +44,33 @@ func TestRemoval_byUnknownLeader(t *testing.T) {
 				s.WaitVoters(1)
 				s.Start("n2")
 				time.Sleep(20 * time.Second)
-				if over, err := s.Over("n2"); over != tt.believed || over && !errors.Is(err, cluster.ErrRemoved) {
-					t.Errorf("it has ended: %t, %v", over, err)
+				if over, err := s.Over("n2"); over {
+					t.Errorf("it has ended: %v", err)
 				}
 				s.Close()
 			})
 		})
 	}
+}
+
+// INV cluster-removed-node-ends, although the leader has joined while the node was down.
+func TestRemoval_byNewLeader(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		s.leads("n1", "config")
+		s.leads("n1", "events")
+		s.Crash("n3")
+		if err := s.Node("n1").RemoveNode(t.Context(), "n3"); err != nil {
+			t.Fatal(err)
+		}
+		s.Add("n4")
+		s.WaitVoters(3)
+		s.leads("n4", "config")
+		s.Start("n3")
+		if err := s.Ended("n3"); !errors.Is(err, cluster.ErrRemoved) {
+			t.Errorf("it ended with %v", err)
+		}
+		s.Close()
+	})
 }
