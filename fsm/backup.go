@@ -156,6 +156,9 @@ func ReadBackup(r io.Reader, dir string, see func(model.View) error) (index uint
 // FeatureLevel is the level that a build needs to use what the view has.
 func (v view) FeatureLevel() uint64 { return levelIn(v.tx) }
 
+// HasAuthority reports whether the cluster issues the certificates of its nodes.
+func (v view) HasAuthority() bool { return v.tx.Bucket(bCluster).Get(kAuthority) != nil }
+
 // whileAlive writes to w until ctx ends.
 type whileAlive struct {
 	ctx context.Context //nolint:containedctx // io.Writer takes none

@@ -20,7 +20,7 @@ func contents(c datadir.Contents) cli.Contents {
 	return cli.Contents{
 		ConfigIndex: c.ConfigIndex, EventsIndex: c.EventsIndex, Events: c.EventsIndex > 0,
 		Owed: c.Owed, DeadLetters: c.DeadLetters, RefersTo: c.RefersTo, MissingGroups: c.MissingGroups, Level: c.Level, Founded: c.Founded,
-		Taken: c.Taken, Drill: c.Drill,
+		Taken: c.Taken, Drill: c.Drill, AutoTLS: c.AutoTLS,
 	}
 }
 

@@ -30,6 +30,8 @@ type Contents struct {
 	Taken time.Time
 	// Drill says that a backup is one of a drill.
 	Drill bool
+	// AutoTLS says that a backup has the certificate authority of --auto-tls.
+	AutoTLS bool
 }
 
 // String says it in the middle of a sentence.

@@ -67,6 +67,8 @@ type Contents struct {
 	Taken time.Time `json:"taken,omitzero"`
 	// Drill says that a backup is one of a drill.
 	Drill bool `json:"drill,omitempty"`
+	// AutoTLS says that a backup has the certificate authority of --auto-tls.
+	AutoTLS bool `json:"autoTls,omitempty"`
 }
 
 // states are the state machines of a node that does not run.
