@@ -203,7 +203,11 @@ func restoreCommand(o *Options) *cobra.Command {
 			if r.Drill || c.Drill {
 				fmt.Fprintln(o.Stdout, "the new cluster is a drill for good: it sends nothing to webhooks, token endpoints, the archive or the backup store")
 			}
-			_, err = fmt.Fprintf(o.Stdout, "%s has %s; start %s with --bootstrap and the master key file of the old cluster\n", r.DataDir, c, r.NodeID)
+			flags := "--bootstrap"
+			if c.AutoTLS {
+				flags += " --auto-tls"
+			}
+			_, err = fmt.Fprintf(o.Stdout, "%s has %s; start %s with %s and the master key file of the old cluster\n", r.DataDir, c, r.NodeID, flags)
 			return err
 		},
 	}

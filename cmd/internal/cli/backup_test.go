@@ -66,6 +66,9 @@ func TestBackup_restore(t *testing.T) {
 	if got := run(t, "", nil, args("d")...); got.code != ExitOK || got.out != "the backup does not say when it was taken\nd has the configuration after entry 7; start n1 with --bootstrap and the master key file of the old cluster\n" {
 		t.Errorf("%+v", got)
 	}
+	if got := run(t, "", nil, args("tls")...); !strings.Contains(got.out, "start n1 with --bootstrap --auto-tls and") {
+		t.Errorf("%+v", got)
+	}
 	run(t, "", nil, args("full")...).expect(t, ExitFailed, "--data-dir full is not empty")
 	all := args("d")
 	for i := 2; i < len(all); i += 2 {

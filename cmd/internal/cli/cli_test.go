@@ -122,6 +122,9 @@ func run(tb testing.TB, stdin string, environ []string, args ...string) outcome 
 			return nil, nil
 		},
 		Restore: func(r RestoreOptions) (Contents, error) {
+			if r.DataDir == "tls" {
+				return Contents{AutoTLS: true}, nil
+			}
 			if r.DataDir == "full" {
 				return Contents{}, errors.New("--data-dir full is not empty")
 			}

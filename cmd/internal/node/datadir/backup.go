@@ -260,6 +260,7 @@ func (a whileAlive) Read(b []byte) (int, error) {
 type configView interface {
 	model.WideView
 	FeatureLevel() uint64
+	HasAuthority() bool
 	Taken() time.Time
 	Identity() fsm.Identity
 }
@@ -280,7 +281,7 @@ func readBackup(ctx context.Context, path, dir string, see func(model.WideView) 
 			return errPart
 		}
 		first, _ := v.Account(model.DefaultAccount) // as old as the cluster
-		c.Founded, c.Taken = first.CreatedAt, wide.Taken()
+		c.Founded, c.Taken, c.AutoTLS = first.CreatedAt, wide.Taken(), wide.HasAuthority()
 		if id := wide.Identity(); id.Drill { // its backups must not pass for the newest of the original
 			c.Founded, c.Drill = id.RestoredAt, true
 		}
