@@ -100,7 +100,7 @@ func TestDrill_practice(t *testing.T) {
 	third.Stop()
 	fourth := restore("d4", copied+"-config")
 	fourth.Ready()
-	if out := mustCommand(t, fourth, "health"); !strings.Contains(out, "is a drill") {
+	if out := mustCommand(t, fourth, "health"); strings.Count(out, "is a drill") != 1 {
 		t.Errorf("without events: %s", out)
 	}
 	fourth.Stop()

@@ -138,7 +138,7 @@ func timeAndAge(at, now time.Time) string {
 	age := now.Sub(at).Round(time.Second)
 	words := age.String() + " ago"
 	if age < 0 {
-		words = age.Abs().String() + " ahead of this machine's clock"
+		words = age.Abs().String() + " in the future"
 	} else if age >= 2*day {
 		words = fmt.Sprintf("%d days ago", age/day)
 	}

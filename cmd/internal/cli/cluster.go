@@ -95,7 +95,7 @@ func writeNodeWarnings(w *tabwriter.Writer, h client.ClusterHealth) {
 func backupsState(h client.BackupHealth, now time.Time) string {
 	state := "none has succeeded yet"
 	if !h.LastAt.IsZero() {
-		state = fmt.Sprintf("the last good one is from %s (%s ago)", h.LastAt.UTC().Format(time.RFC3339), max(0, now.Sub(h.LastAt)).Round(time.Second))
+		state = "the last good one is from " + timeAndAge(h.LastAt, now)
 	}
 	if h.Overdue {
 		return "overdue, " + state

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -39,6 +40,9 @@ func healthCommand(o *Options) *cobra.Command {
 		return r.print(o, h, func(w *tabwriter.Writer) {
 			// A node's trouble may be why webhooks fail. Most keys may not read it.
 			if nodes, err := c.ClusterHealth(cmd.Context()); err == nil {
+				for i, n := range nodes.Nodes { // the cluster's own line says it once
+					nodes.Nodes[i].Warnings = slices.DeleteFunc(n.Warnings, func(text string) bool { return h.Drill && strings.HasPrefix(text, "this cluster is a drill") })
+				}
 				writeNodeWarnings(w, nodes)
 			}
 			r.writeEventHealth(w, h)

@@ -11,13 +11,13 @@ func TestHealth_allAccounts(t *testing.T) {
 	t.Parallel()
 	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/cluster/1/health" {
-			_, _ = io.WriteString(w, `{"nodes":[{"nodeId":"n3","warnings":["settings differ"]}]}`)
+			_, _ = io.WriteString(w, `{"nodes":[{"nodeId":"n3","warnings":["this cluster is a drill: it sends nothing","settings differ"]}]}`)
 			return
 		}
 		if r.URL.RequestURI() != "/events/1/health?allAccounts=true&limit=50" {
 			t.Errorf("asked for %s", r.URL)
 		}
-		_, _ = io.WriteString(w, `{"failing":1,"webhooks":[{"accountId":"acme","profileId":"shop","trouble":"FAILING","pending":141}],"refusals":[{"accountId":"bank","reason":"too fast"}],"unreachableNodes":["n2"]}`)
+		_, _ = io.WriteString(w, `{"drill":true,"failing":1,"webhooks":[{"accountId":"acme","profileId":"shop","trouble":"FAILING","pending":141}],"refusals":[{"accountId":"bank","reason":"too fast"}],"unreachableNodes":["n2"]}`)
 	}))
 	defer node.Close()
 	env := []string{envURL + "=" + node.URL, envAPIKey + "=key-of-the-operator"}
@@ -26,6 +26,9 @@ func TestHealth_allAccounts(t *testing.T) {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)
 		}
+	}
+	if strings.Count(got, "is a drill") != 1 {
+		t.Errorf("%q should say once that it is a drill", got)
 	}
 	run(t, "", env, "health", "--all-accounts", "--account", "acme").expect(t, ExitUsage, "cannot be combined")
 }
