@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/cluster"
 	"example.com/belfry/cmd/internal/node/internal/job"
@@ -73,6 +74,28 @@ func (c *Cluster) UnlessDrill(part func(context.Context) error) func(context.Con
 		<-ctx.Done()
 		return nil
 	}
+}
+
+// CheckUnlessDrill returns the health check of such a part, which passes in a drill.
+func (c *Cluster) CheckUnlessDrill(check func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		if c.Drill() {
+			return nil
+		}
+		return check(ctx)
+	}
+}
+
+// MetricsUnlessDrill returns the registry of such a part. In a drill, its metrics are missing from
+// reg, as they would raise alerts.
+func (c *Cluster) MetricsUnlessDrill(reg prometheus.Registerer) prometheus.Registerer {
+	part := prometheus.NewRegistry()
+	reg.MustRegister(prometheus.CollectorFunc(func(to chan<- prometheus.Metric) {
+		if !c.Drill() {
+			part.Collect(to)
+		}
+	}))
+	return part
 }
 
 // Lease is never valid in a drill, so deliveries stay pending and use up no attempts.
