@@ -41,7 +41,7 @@ func (n *Node) openBackups() error {
 		Crashed: absent == nil,
 		Now:     n.cluster.Now,
 		Ready:   func(ctx context.Context) error { return errors.Join(n.bootstrapped(ctx), n.cluster.Ready(ctx)) },
-		Take:    job.Take, Caller: n.cluster.Caller(), Peers: n.members.others, Logger: log, Registerer: n.reg,
+		Take:    job.Take, Caller: n.cluster.Caller(), Peers: n.members.others, Logger: log, Registerer: n.identity.MetricsUnlessDrill(n.reg),
 	})
 	n.handle(n.backups.Handlers())
 	log.Info("backups are scheduled", "to", place.String(), "interval", n.cfg.BackupInterval.String(), "events", n.cfg.BackupEvents)
