@@ -26,13 +26,16 @@ const (
 	pollInterval = 2 * time.Second
 	// reloadTimeout bounds the reload of one part.
 	reloadTimeout = 30 * time.Second
+	// pollTimeout is how long a poll may take before that is logged.
+	pollTimeout = time.Minute
 	// maxWatched is how much of a file is compared, in bytes.
 	maxWatched = 1 << 20
 )
 
 // Reloader reloads the parts of a node that read files. The zero value is ready for use.
 type Reloader struct {
-	turn sync.Mutex // held by the one reload that runs
+	once sync.Once
+	turn chan struct{} // full while a reload runs
 
 	mu    sync.Mutex
 	parts []*reloadable
@@ -69,16 +72,37 @@ func (r *Reloader) list() []*reloadable {
 	return slices.Clone(r.parts)
 }
 
+// inTurn runs f after the reload before it. It returns when ctx ends, even if f hangs in a file
+// system. Such an f keeps the turn, so that only one thread is held.
+func (r *Reloader) inTurn(ctx context.Context, f func() error) error {
+	r.once.Do(func() { r.turn = make(chan struct{}, 1) })
+	done := make(chan error, 1)
+	select {
+	case r.turn <- struct{}{}:
+		go func() {
+			done <- f()
+			<-r.turn
+		}()
+	case <-ctx.Done():
+	}
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return fmt.Errorf("a file with settings, keys or certificates is still being read; check its mount: %w", ctx.Err())
+	}
+}
+
 // Reload reloads every part, even if one fails.
 func (r *Reloader) Reload(ctx context.Context) error {
-	r.turn.Lock()
-	defer r.turn.Unlock()
-	var errs []error
-	for _, p := range r.list() {
-		p.seen = Checksum(p.files...)
-		errs = append(errs, p.reload(ctx))
-	}
-	return errors.Join(errs...)
+	return r.inTurn(ctx, func() error {
+		var errs []error
+		for _, p := range r.list() {
+			p.seen = Checksum(p.files...)
+			errs = append(errs, p.reload(ctx))
+		}
+		return errors.Join(errs...)
+	})
 }
 
 func (p *reloadable) reload(ctx context.Context) error {
@@ -93,14 +117,16 @@ func (p *reloadable) reload(ctx context.Context) error {
 // change once.
 func (r *Reloader) Watch(ctx context.Context, log hclog.Logger) error {
 	return job.Every(ctx, pollInterval, func() error {
-		r.poll(ctx, log)
+		limited, cancel := context.WithTimeout(ctx, pollTimeout)
+		defer cancel()
+		if err := r.inTurn(limited, func() error { r.poll(ctx, log); return nil }); err != nil && ctx.Err() == nil {
+			log.Error("cannot look for changed files; the node continues with the previous ones", "error", err)
+		}
 		return nil
 	})
 }
 
 func (r *Reloader) poll(ctx context.Context, log hclog.Logger) {
-	r.turn.Lock()
-	defer r.turn.Unlock()
 	for _, p := range r.list() {
 		now := Checksum(p.files...)
 		settled := now == p.seen

@@ -97,3 +97,34 @@ func TestReloader_watch(t *testing.T) {
 		expect("reloaded by request before the change was seen", 6, 2)
 	})
 }
+
+// A file that hangs is read by one thread, is logged, and does not delay a stop.
+func TestReloader_hangingFile(t *testing.T) {
+	t.Parallel()
+	for wait, lines := range map[time.Duration]int{pollTimeout - 1: 0, pollTimeout + 1: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			var r Reloader
+			var log strings.Builder
+			var reads atomic.Int64
+			responds := make(chan struct{})
+			r.Add("settings", func(context.Context) error { reads.Add(1); <-responds; return nil })
+			limited := func() context.Context {
+				ctx, cancel := context.WithTimeout(t.Context(), wait)
+				t.Cleanup(cancel)
+				return ctx
+			}
+			for range 2 {
+				if err := r.Reload(limited()); !errors.Is(err, context.DeadlineExceeded) || reads.Load() != 1 {
+					t.Errorf("%d reads: %v", reads.Load(), err)
+				}
+			}
+			if err := r.Watch(limited(), hclog.New(&hclog.LoggerOptions{Output: &log})); err != nil || strings.Count(log.String(), "check its mount") != lines {
+				t.Errorf("after %s: %v, and the log has %q", wait, err, log.String())
+			}
+			close(responds)
+			if err := r.Reload(t.Context()); err != nil || reads.Load() != 2 {
+				t.Errorf("%d reads once it responds: %v", reads.Load(), err)
+			}
+		})
+	}
+}
