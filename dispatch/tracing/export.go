@@ -9,7 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-logr/logr/funcr"
 	"github.com/hashicorp/go-hclog"
+	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc"
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
@@ -65,8 +67,12 @@ func Configured(getenv func(string) string) (protocol string, err error) {
 }
 
 // Open starts to export spans as the OTEL_ variables of the process say. It does
-// not wait for the collector.
+// not wait for the collector. It takes over OpenTelemetry's logger, which the process
+// shares and which would write to standard error itself.
 func Open(ctx context.Context, o Options) (*Tracer, error) {
+	otel.SetLogger(funcr.New(func(_, text string) {
+		o.Logger.Warn("OpenTelemetry reports an error; check the OTEL_ variables", "error", text)
+	}, funcr.Options{}))
 	service, err := resource.New(ctx, resource.WithAttributes(
 		attribute.String("service.name", "belfry"), attribute.String("service.version", o.Version), attribute.String("service.instance.id", o.NodeID),
 	), resource.WithTelemetrySDK(), resource.WithFromEnv())

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
 	"go.opentelemetry.io/otel/codes"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
@@ -96,5 +97,20 @@ func TestConfigured(t *testing.T) {
 		if got != want {
 			t.Errorf("%s: %q, want %q", env, got, want)
 		}
+	}
+}
+
+func TestOpen_libraryLog(t *testing.T) {
+	collector := httptest.NewServer(http.NotFoundHandler())
+	defer collector.Close()
+	t.Setenv("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", collector.URL)
+	t.Setenv("OTEL_EXPORTER_OTLP_HEADERS", "Bearer canary,key=canary%zz,a canary=x")
+	var log strings.Builder
+	tracer, err := Open(t.Context(), Options{Logger: hclog.New(&hclog.LoggerOptions{Output: &log})})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := tracer.Close(t.Context()); err != nil || !strings.Contains(log.String(), "parse headers") || strings.Contains(log.String(), "canary") {
+		t.Errorf("%v, and the log has %q", err, log.String())
 	}
 }
