@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -51,32 +52,33 @@ type difference struct{ flag, here, there string }
 
 // Watch compares the settings while it runs.
 type Watch struct {
-	o       Options
-	differs *prometheus.GaugeVec
-	logged  map[string][]difference // by peer; only Run uses it
+	o        Options
+	checksum func(path string) (sum []byte, ok bool)
+	differs  *prometheus.GaugeVec
+	logged   map[string][]difference // by peer; only Run uses it
+
+	own atomic.Pointer[report]
 
 	mu      sync.Mutex
-	own     report
 	warning error
 }
 
 // New returns the Watch of a node and registers its metric.
 func New(o Options) *Watch {
-	w := &Watch{o: o, logged: map[string][]difference{}}
+	w := &Watch{o: o, checksum: checksum, logged: map[string][]difference{}}
 	w.differs = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "belfry_setting_differs", Help: "1 while another node has a different value of this shared setting.",
 	}, []string{"setting"})
 	o.Registerer.MustRegister(w.differs)
-	w.publish(w.read(), nil)
+	w.read()
+	w.publish(nil)
 	return w
 }
 
 // Handlers serve the calls of other nodes, by method.
 func (w *Watch) Handlers() map[string]query.Handler {
 	return map[string]query.Handler{method: query.Answer(func(context.Context, struct{}) (report, error) {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		return w.own, nil
+		return *w.own.Load(), nil
 	})}
 }
 
@@ -90,26 +92,28 @@ func (w *Watch) Check(context.Context) error {
 
 // Run compares the settings until ctx ends.
 func (w *Watch) Run(ctx context.Context) error {
+	// Nothing waits for this loop, because a file may hang.
+	go func() { _ = job.Every(ctx, interval, func() error { w.read(); return nil }) }()
 	return job.Every(ctx, interval, func() error {
-		own, peers := w.read(), w.o.Peers()
-		found := w.compare(ctx, own, peers)
+		peers := w.o.Peers()
+		found := w.compare(ctx, *w.own.Load(), peers)
 		w.log(found, peers)
-		w.publish(own, found)
+		w.publish(found)
 		return nil
 	})
 }
 
-// read returns this node's values. Files are read each time, because a node reloads them.
-func (w *Watch) read() report {
+// read notes this node's values. Files are read each time, because a node reloads them.
+func (w *Watch) read() {
 	own := report{NodeID: w.o.NodeID, Values: map[string]string{}}
 	for _, s := range w.o.Settings {
 		if !s.File || s.Value == "" {
 			own.Values[s.Flag] = s.Value
-		} else if sum, ok := checksum(s.Value); ok {
+		} else if sum, ok := w.checksum(s.Value); ok {
 			own.Values[s.Flag] = fmt.Sprintf("a file with the SHA-256 %x", sum)
 		}
 	}
-	return own
+	w.own.Store(&own)
 }
 
 // checksum fails for a file that cannot be read, whose last content the node still uses, and
@@ -163,8 +167,8 @@ func (w *Watch) log(found map[string][]difference, peers []string) {
 	}
 }
 
-// publish sets what peers, Check and the metric see.
-func (w *Watch) publish(own report, found map[string][]difference) {
+// publish sets what Check and the metric see.
+func (w *Watch) publish(found map[string][]difference) {
 	var peers []string
 	differs := map[string]float64{}
 	for _, peer := range slices.Sorted(maps.Keys(found)) {
@@ -182,7 +186,7 @@ func (w *Watch) publish(own report, found map[string][]difference) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.own, w.warning = own, nil
+	w.warning = nil
 	if len(peers) > 0 {
 		w.warning = fmt.Errorf("settings differ from those of %s: give every node the same values, which the log shows", strings.Join(peers, " and "))
 	}

@@ -123,3 +123,23 @@ func TestWatch_files(t *testing.T) {
 		wantWarning(t, n1, "of n3 (--webhook-ca):")
 	})
 }
+
+// A file that hangs delays neither the comparison nor the end.
+func TestWatch_hangingFile(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := &trio{nodes: map[string]*Watch{}}
+		c.start(t, "n2", config.SharedSetting{Flag: "lease-ttl", Value: "1s"})
+		w := New(Options{
+			Settings: []config.SharedSetting{{Flag: "lease-ttl"}, {Flag: "webhook-ca", Value: "ca.pem", File: true}},
+			Caller:   c, Peers: func() []string { return []string{"n2"} }, Registerer: prometheus.NewRegistry(), Logger: hclog.NewNullLogger(),
+		})
+		w.checksum = func(string) ([]byte, bool) { <-t.Context().Done(); return nil, false }
+		ctx, cancel := context.WithTimeout(t.Context(), interval/2)
+		defer cancel()
+		if err := w.Run(ctx); err != nil {
+			t.Fatal(err)
+		}
+		wantWarning(t, w, "of n2 (--lease-ttl):")
+	})
+}
