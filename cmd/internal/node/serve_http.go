@@ -98,7 +98,7 @@ func (n *Node) serveHTTP() error {
 		warnings = append(warnings, api.Check{Name: "egress proxy", Run: n.sender.CheckProxy})
 	}
 	if n.archive != nil {
-		warnings = append(warnings, api.Check{Name: "history archive", Run: n.identity.CheckUnlessDrill(n.archive.Check)})
+		warnings = append(warnings, api.Check{Name: "history archive", Run: n.archive.Check})
 	}
 	if n.backups != nil {
 		warnings = append(warnings, api.Check{Name: "backups", Run: n.backups.Check})

@@ -76,16 +76,6 @@ func (c *Cluster) UnlessDrill(part func(context.Context) error) func(context.Con
 	}
 }
 
-// CheckUnlessDrill returns the health check of such a part, which passes in a drill.
-func (c *Cluster) CheckUnlessDrill(check func(context.Context) error) func(context.Context) error {
-	return func(ctx context.Context) error {
-		if c.Drill() {
-			return nil
-		}
-		return check(ctx)
-	}
-}
-
 // MetricsUnlessDrill returns the registry of such a part. In a drill, its metrics are missing from
 // reg, as they would raise alerts.
 func (c *Cluster) MetricsUnlessDrill(reg prometheus.Registerer) prometheus.Registerer {

@@ -38,12 +38,11 @@ func TestCluster_joins(t *testing.T) {
 			}
 			reg := prometheus.NewRegistry()
 			c.MetricsUnlessDrill(reg).MustRegister(prometheus.NewGauge(prometheus.GaugeOpts{Name: "lag"}))
-			check := c.CheckUnlessDrill(func(context.Context) error { return context.DeadlineExceeded })
 			expect(false)
 			state.Store(&fsm.Identity{ID: "a", Drill: drill})
 			expect(!drill)
-			if metrics, err := reg.Gather(); err != nil || (len(metrics) == 0) != drill || (check(t.Context()) == nil) != drill {
-				t.Errorf("drill is %t: the part has the metrics %v, %v, and its check says %v", drill, metrics, err, check(t.Context()))
+			if metrics, err := reg.Gather(); err != nil || (len(metrics) == 0) != drill {
+				t.Errorf("drill is %t: the part has the metrics %v, %v", drill, metrics, err)
 			}
 			if err := c.Check(t.Context()); (err != nil) != drill || strings.Count(log.String(), "is a drill") != lines {
 				t.Errorf("drill is %t: health says %v, the log %q", drill, err, log.String())
