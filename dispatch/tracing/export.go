@@ -70,6 +70,9 @@ func Configured(getenv func(string) string) (protocol string, err error) {
 // not wait for the collector. It takes over OpenTelemetry's logger, which the process
 // shares and which would write to standard error itself.
 func Open(ctx context.Context, o Options) (*Tracer, error) {
+	if o.Logger == nil {
+		o.Logger = hclog.NewNullLogger()
+	}
 	otel.SetLogger(funcr.New(func(_, text string) {
 		o.Logger.Warn("OpenTelemetry reports an error; check the OTEL_ variables", "error", text)
 	}, funcr.Options{}))
