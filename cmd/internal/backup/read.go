@@ -86,6 +86,11 @@ func (p *Place) choose(ctx context.Context, check func(path string) error) (stri
 	case err != nil:
 		return "", err
 	case last == "":
+		if p.keyed && p.folder {
+			if hidden, _ := p.bucket.Has(ctx, ""); hidden {
+				return "", errors.New("the server lists no backups below it, but a file has the prefix's name and may hide them: move that file to another key and try again")
+			}
+		}
 		return "", errNoBackup
 	case len(names) == 0:
 		return "", fmt.Errorf("the server lists no backups below it, probably because a file has the prefix's name; name the one that you want, such as the last that was stored: %s", p.describe(last))

@@ -113,6 +113,7 @@ func TestPlace_keyOrPrefix(t *testing.T) {
 		"a damaged key":         {store{files: map[string]string{"prod": "x"}}, url, "it is damaged"},
 		"both":                  {store{files: both}, url, below + " (cluster created 1970-01-01T00:00:00Z) is the last below the prefix; to use " + url + " itself"},
 		"both, with a slash":    {store{files: both}, url + "/", newest},
+		"hidden, no signpost":   {store{files: both, hides: true}, url + "/", "move that file"},
 		"a dated key":           {store{files: both, list: 500}, "s3://bucket/" + below, newest},
 		"no key":                {store{files: both, key: 404}, url, newest},
 		"an empty key":          {store{files: both, key: 200}, url, newest},
