@@ -119,7 +119,11 @@ func (b *bootstrapper) decide(ctx context.Context, member, disabled bool) (found
 		if err != nil {
 			return false, fmt.Errorf("read the addresses of the cluster: %w", err)
 		}
-		return false, b.joinAt(strings.Fields(string(addrs))...)
+		found := strings.Fields(string(addrs))
+		if len(found)+len(b.o.Join) == 0 && b.o.CertificateRejected != nil {
+			return false, b.o.CertificateRejected
+		}
+		return false, b.joinAt(found...)
 	}
 	if len(b.o.Join) > 0 {
 		return b.decideWithOthers(ctx)
@@ -133,7 +137,8 @@ func (b *bootstrapper) decide(ctx context.Context, member, disabled bool) (found
 			return false, b.rejoin(c)
 		case <-b.rejected:
 			if b.o.CertificateRejected != nil {
-				return false, b.o.CertificateRejected
+				// The calls end when the node moves or is removed, so a restart has to remember them.
+				return false, errors.Join(b.o.CertificateRejected, b.joinAt())
 			}
 			b.reasons.say(b.peers.addr(), "the TLS handshake with another node failed because a certificate was rejected. This node may have been a member of that node's cluster, so it does not create a new one: check --peer-tls-cert and --peer-tls-ca on both nodes")
 		case <-time.After(b.o.FounderWait):

@@ -96,6 +96,28 @@ func TestFounder_unprovenCallers(t *testing.T) {
 	})
 }
 
+// A founder that stopped because it needs a token creates no cluster once the calls have ended.
+func TestFounder_remembersRejection(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		needsToken, dir := errors.New("it needs a token"), t.TempDir()
+		s := newSim(t, 0, changed(func(o *cluster.Options) {
+			alone(o)
+			o.DataDir, o.CertificateRejected = dir, needsToken
+		}))
+		s.Add("n1")
+		s.Node("n1").UnprovenForTest()
+		for start := range 3 {
+			if founder, err := s.Node("n1").Founder(t.Context()); founder || !errors.Is(err, needsToken) {
+				t.Errorf("start %d: founder %v, error %v", start, founder, err)
+			}
+			s.Crash("n1")
+			s.Start("n1")
+		}
+		s.Close()
+	})
+}
+
 // aliases also finds hosts by the names that begin with "alias-".
 type aliases struct{ transport.Network }
 

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -65,6 +66,18 @@ func (o operator) follow(n *Node, advice string) {
 	if kept, err := filepath.Glob(n.Dir + ".aside-*/config.db"); err != nil || len(kept) == 0 {
 		o.t.Fatalf("the old data of %s is not kept: %v", n.Name, err)
 	}
+	n.Start()
+}
+
+// joinByToken follows advice that names the token in prose, and starts the node.
+func (o operator) joinByToken(n *Node, advice string) {
+	o.t.Helper()
+	const command, flag = "belfry cluster token", "--join-token"
+	if !strings.Contains(advice, command) || !strings.Contains(advice, flag) {
+		o.t.Fatalf("%s names no token: %s", n.Name, advice)
+	}
+	n.s.Wait("the others have a leader", func() bool { _, err := n.s.Client(o.running).Nodes(o.t.Context()); return err == nil })
+	n.Flags = append(n.Flags, flag, o.shell(o.running, command))
 	n.Start()
 }
 
@@ -224,7 +237,6 @@ func TestDrill_adviceLostDisk(t *testing.T) {
 	ns := tokenCluster(t, s)
 	hook, _ := signed(t, s)
 	load := s.Load("reports", ns...)
-	token := regexp.MustCompile(`with (--join-token) and a token from \\"([^\\]+)`)
 	n, flags := ns[0], ns[0].Flags
 	for _, join := range []string{"SELF," + ns[1].Peer, ns[1].Peer + ",SELF"} {
 		n.Kill()
@@ -233,17 +245,41 @@ func TestDrill_adviceLostDisk(t *testing.T) {
 		n.Flags = append([]string{"--join", strings.Replace(join, "SELF", n.Peer, 1)}, flags...)
 		from := len(n.Log())
 		n.Start()
-		var m []string
-		s.Wait("the log names the token", func() bool {
-			m = token.FindStringSubmatch(n.Log()[from:])
-			return m != nil
-		})
+		s.Wait("the log names the token", func() bool { return strings.Contains(n.Log()[from:], "with --join-token and a token from") })
 		n.Kill()
-		s.Wait("the others have a leader", func() bool { _, err := s.Client(ns[1]).Nodes(t.Context()); return err == nil })
-		n.Flags = append(n.Flags, m[1], operator{t: t}.shell(ns[1], m[2]))
-		n.Start()
+		operator{t: t, running: ns[1]}.joinByToken(n, n.Log()[from:])
 		s.Voters(ns...)
 	}
+	load.Settled(hook)
+}
+
+// TestDrill_adviceLostFounder: with --auto-tls and no --join, the first node loses its disk twice
+// and moves to where no member calls it. The second time, it had --bootstrap removed as its log says.
+func TestDrill_adviceLostFounder(t *testing.T) {
+	s := New(t)
+	ns := tokenCluster(t, s)
+	hook, _ := signed(t, s)
+	load := s.Load("reports", ns...)
+	n, flags, o := ns[0], slices.Clone(ns[0].Flags), operator{t: t, running: ns[1]}
+	const called = "a node of an existing cluster is contacting it"
+	n.Kill()
+	n.Wipe()
+	n.Start()
+	lastWords(t, n, called)
+	n.Peer = s.Address()
+	n.Start()
+	o.joinByToken(n, lastWords(t, n, called))
+	s.Voters(ns...)
+
+	n.Flags = slices.DeleteFunc(flags, func(f string) bool { return strings.Contains(n.Log(), "remove "+f+" from") })
+	n.Kill()
+	n.Wipe()
+	n.Peer = s.Address()
+	from := len(n.Log())
+	n.Start()
+	n.ExitCode()
+	o.joinByToken(n, n.Log()[from:])
+	s.Voters(ns...)
 	load.Settled(hook)
 }
 

@@ -38,7 +38,7 @@ const (
 
 // ErrLostData stops a first node that was started with an empty disk while its cluster is running.
 var ErrLostData = errors.New("this node was started to create a cluster, but a node of an existing cluster is contacting it: this node belonged to that cluster and has lost its data. " +
-	"Create a token with \"belfry cluster token\" on one of the other nodes, and start this one with --join-token. If that cluster is no longer in use, stop its nodes")
+	"Create a token with \"belfry cluster token\" on one of the other nodes, and start this one with --join-token. If that cluster is no longer in use, stop its nodes and move this node's data directory aside")
 
 // autoFiles are the files of a node with --auto-tls.
 type autoFiles struct{ cfg config.Config }
@@ -86,6 +86,7 @@ func Prepare(ctx context.Context, c config.Config, log hclog.Logger) (config.Con
 	default:
 		return c, errors.New("--auto-tls: this node has no certificate yet: create a token with \"belfry cluster token\" on a node of the cluster and start this one with --join-token. " + datafile.AdviceNoCluster)
 	}
+	f.remindOfBootstrap(log)
 	if !f.has(membersFile) {
 		return c, nil
 	}
@@ -95,6 +96,19 @@ func Prepare(ctx context.Context, c config.Config, log hclog.Logger) (config.Con
 	}
 	c.Bootstrap, c.Join = false, slices.Concat(strings.Fields(string(b)), c.Join)
 	return c, nil
+}
+
+// remindOfBootstrap speaks up while there is time: without its disk and at a new address, a node
+// with these settings cannot tell that its cluster exists.
+func (f autoFiles) remindOfBootstrap(log hclog.Logger) {
+	if !f.cfg.Bootstrap || len(f.cfg.Join) > 0 || !f.cfg.JoinToken.IsZero() {
+		return
+	}
+	level := hclog.Info // this start needs the flag
+	if f.belongsToCluster() {
+		level = hclog.Warn
+	}
+	log.Log(level, "remove --bootstrap from the settings once this node is ready: if it loses its disk, the flag can make it create a second, empty cluster")
 }
 
 // belongsToCluster reports whether the certificate is from a cluster that this node belongs
