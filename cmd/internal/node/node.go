@@ -249,8 +249,10 @@ func (n *Node) start(ctx context.Context) (err error) {
 	if err := rejoin.Prepare(n.cfg.DataDir, n.log); err != nil {
 		return err
 	}
-	if err := n.openCertificates(); err != nil {
-		return err
+	if !n.cfg.AutoTLS {
+		if err := n.openCertificates(); err != nil {
+			return err
+		}
 	}
 	n.dataDir().DropHistoryIfFull()
 	// INV node-read-is-durable: what a node has read at its start survives a power failure.
@@ -264,8 +266,8 @@ func (n *Node) start(ctx context.Context) (err error) {
 	if err := n.keys.Check(); err != nil {
 		return err
 	}
-	if n.cfg.AutoTLS && n.keys.Ring() != nil {
-		if err := n.renewer().RenewAtStart(); err != nil {
+	if n.cfg.AutoTLS { // the state has the CA, which can replace a damaged certificate
+		if err := n.openCertificates(); err != nil {
 			return err
 		}
 	}

@@ -10,6 +10,11 @@ import (
 
 // openCertificates loads the certificates of the peer port and the API.
 func (n *Node) openCertificates() (err error) {
+	if n.cfg.AutoTLS && n.keys.Ring() != nil {
+		if err := n.renewer().RenewAtStart(); err != nil {
+			return err
+		}
+	}
 	if n.certificates, err = nodetls.Load(nodetls.Options{
 		Config: n.cfg, Reloader: &n.reloader, Logger: n.log, Registerer: n.reg,
 		UseForPeers: func(c *transport.Credentials) { n.cluster.UseCredentials(c) }, // the cluster is opened later

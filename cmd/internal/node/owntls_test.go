@@ -84,6 +84,13 @@ func TestOwnTLS_renews(t *testing.T) {
 	if end := c.nodes[0].certificateEnd(t); end.Before(fresh) {
 		t.Errorf("a certificate that had ended was not renewed, it ends %s", end)
 	}
+	if err := os.Truncate(n.cfg.OwnCertificate(), 0); err != nil {
+		t.Fatal(err)
+	}
+	c.restart(0)
+	if end := c.nodes[0].certificateEnd(t); end.Before(fresh) {
+		t.Errorf("a damaged certificate was replaced with one that ends %s", end)
+	}
 	if _, err := os.Stat(filepath.Join(n.cfg.OwnTLSDir(), "ca.key")); err == nil {
 		t.Error("the key of the authority is still in a file")
 	}

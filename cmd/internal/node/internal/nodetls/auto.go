@@ -19,6 +19,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/cluster/authority"
+	"example.com/belfry/cmd/internal/node/internal/keyring"
 	"example.com/belfry/config"
 	"example.com/belfry/fsm/datafile"
 )
@@ -39,6 +40,8 @@ const (
 // ErrLostData stops a first node that was started with an empty disk while its cluster is running.
 var ErrLostData = errors.New("this node was started to create a cluster, but a node of an existing cluster is contacting it: this node belonged to that cluster and has lost its data. " +
 	"Create a token with \"belfry cluster token\" on one of the other nodes, and start this one with --join-token. If that cluster is no longer in use, stop its nodes and move this node's data directory aside")
+
+var errNoCertificate = errors.New(`--auto-tls: this node has no certificate yet: create a token with "belfry cluster token" on a node of the cluster and start this one with --join-token. ` + datafile.AdviceNoCluster)
 
 // autoFiles are the files of a node with --auto-tls.
 type autoFiles struct{ cfg config.Config }
@@ -83,8 +86,8 @@ func Prepare(ctx context.Context, c config.Config, log hclog.Logger) (config.Con
 		if err := f.createCA(time.Now()); err != nil {
 			return c, fmt.Errorf("create the cluster's CA: %w", err)
 		}
-	default:
-		return c, errors.New("--auto-tls: this node has no certificate yet: create a token with \"belfry cluster token\" on a node of the cluster and start this one with --join-token. " + datafile.AdviceNoCluster)
+	case !f.has(caFile) && !f.founded(): // otherwise it had one, which Renewer replaces
+		return c, errNoCertificate
 	}
 	f.remindOfBootstrap(log)
 	if !f.has(membersFile) {
@@ -115,7 +118,20 @@ func (f autoFiles) remindOfBootstrap(log hclog.Logger) {
 // to or may join. A node that lost its disk and was started with --bootstrap has created
 // a CA that no cluster uses.
 func (f autoFiles) belongsToCluster() bool {
-	return f.has(membersFile) || !f.has(caKeyFile) || !missing(filepath.Join(f.cfg.DataDir, "founded"))
+	return f.has(membersFile) || !f.has(caKeyFile) || f.founded()
+}
+
+func (f autoFiles) founded() bool { return !missing(filepath.Join(f.cfg.DataDir, "founded")) }
+
+// notReplaced adds the remedy to an error over certificate files that Renewer could not replace.
+func (f autoFiles) notReplaced(err error) error {
+	switch keys := keyring.Path(f.cfg); {
+	case missing(keys):
+		return fmt.Errorf("--auto-tls: %w; to issue a new certificate, the node needs the master key file %s: put it back, or %s", err, keys, datafile.AdviceDamaged)
+	case missing(f.cfg.OwnCertificate()):
+		return errNoCertificate
+	}
+	return fmt.Errorf("--auto-tls: %w", datafile.Suspect(err))
 }
 
 // tokenOfOtherCluster is false for a missing or malformed token.

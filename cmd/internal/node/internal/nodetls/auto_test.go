@@ -44,3 +44,22 @@ func TestPrepare_remindsOfBootstrap(t *testing.T) {
 		}
 	}
 }
+
+// A node that cannot replace its damaged certificate names a remedy, and no flag that it does not have.
+func TestOwnCertificate_notReplaced(t *testing.T) {
+	t.Parallel()
+	for _, file := range []string{"node.pem", caFile} {
+		f := founder(t)
+		dir := pems{t, f.cfg.DataDir}
+		blamed := "--auto-tls: " + dir.file("tls/"+file, "")
+		if warnings, err := Check(f.cfg); err != nil || len(warnings) != 1 || !strings.HasPrefix(warnings[0], blamed) {
+			t.Errorf("%s: Check gives %q, %v", file, warnings, err)
+		}
+		for _, remedy := range []string{"master.keys: put it back", "if it is damaged, move the data directory aside"} {
+			if err := (&Certificates{cfg: f.cfg}).read(); err == nil || !strings.HasPrefix(err.Error(), blamed) || !strings.Contains(err.Error(), remedy) {
+				t.Errorf("%s: got %v, want %q", file, err, remedy)
+			}
+			dir.file("master.keys", "")
+		}
+	}
+}

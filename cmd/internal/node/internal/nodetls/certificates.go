@@ -90,6 +90,9 @@ func Load(o Options) (*Certificates, error) {
 func (c *Certificates) read() error {
 	if t := PeerTLS(c.cfg); t != nil {
 		p, err := t.Read()
+		if err != nil && c.cfg.AutoTLS {
+			return autoFiles{c.cfg}.notReplaced(err)
+		}
 		if err != nil {
 			return fmt.Errorf("--peer-tls-cert: %w", err)
 		}

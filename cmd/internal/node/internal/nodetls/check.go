@@ -47,9 +47,14 @@ func Check(c config.Config) (warnings []string, err error) {
 	}
 	// With --auto-tls the first start creates the certificate.
 	if t := PeerTLS(c); t != nil && (!c.AutoTLS || !missing(c.OwnCertificate())) {
-		if creds, err := t.Read(); err != nil {
+		switch creds, err := t.Read(); {
+		case c.AutoTLS && err != nil:
+			warnings = append(warnings, fmt.Sprintf("--auto-tls: %v; a member that has its master key file issues a new certificate when it starts", err))
+		case c.AutoTLS:
+			report("--auto-tls", checkPeer(creds, peerHost(c), now)...)
+		case err != nil:
 			fail("--peer-tls-cert", err)
-		} else {
+		default:
 			report("--peer-tls-cert", checkPeer(creds, peerHost(c), now)...)
 		}
 	}

@@ -50,7 +50,7 @@ func openCA(store *fsm.Store, sealer *seal.Sealer) (*authority.Authority, error)
 	return authority.Open(a.Certificate, key)
 }
 
-// issueIfDue writes a new certificate if the current one is old, lacks a name or is from another CA.
+// issueIfDue writes a new certificate if the current one is unreadable, is old, lacks a name or is from another CA.
 func (r Renewer) issueIfDue(now time.Time) (renewed bool, err error) {
 	stored, err := r.Store.Authority()
 	if model.CodeOf(err) == model.CodeNotFound { // not replicated to this node yet
@@ -59,7 +59,9 @@ func (r Renewer) issueIfDue(now time.Time) (renewed bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if own, err := PeerTLS(r.Config).Read(); err == nil {
+	if own, err := PeerTLS(r.Config).Read(); err != nil {
+		r.Logger.Warn("the certificate files of this node cannot be read, so it issues new ones", "error", err)
+	} else {
 		leaf := own.Certificate.Leaf
 		ofCluster := slices.ContainsFunc(own.Authorities, func(c *x509.Certificate) bool {
 			return string(c.Raw) == string(stored.Certificate) && leaf.CheckSignatureFrom(c) == nil
@@ -76,16 +78,17 @@ func (r Renewer) issueIfDue(now time.Time) (renewed bool, err error) {
 	return true, autoFiles{r.Config}.issue(a, now)
 }
 
-// RenewAtStart renews the certificate, if it is due, before the peer port is open. A
-// failed renewal is only logged, because the old certificate may still work.
+// RenewAtStart renews the certificate, if it is due, before Load reads it. A
+// failed renewal is only logged if the old certificate may still work.
 func (r Renewer) RenewAtStart() error {
-	renewed, err := r.issueIfDue(r.Now())
-	if err != nil {
-		r.Logger.Error("cannot renew the certificate of this node", "error", err)
+	_, err := r.issueIfDue(r.Now())
+	if err == nil {
+		return nil
 	}
-	if renewed {
-		return r.Certificates.read()
+	if _, unreadable := PeerTLS(r.Config).Read(); unreadable != nil {
+		return fmt.Errorf("--auto-tls: replace the unreadable certificate of this node: %w", err)
 	}
+	r.Logger.Error("cannot renew the certificate of this node", "error", err)
 	return nil
 }
 
