@@ -218,7 +218,7 @@ func readRing(f *os.File, path string, private func(string, fs.FileInfo) error) 
 	}
 	r, err := ParseRing(b)
 	if err != nil {
-		return nil, nil, fmt.Errorf("key ring %s: %w", path, err)
+		return nil, nil, fmt.Errorf("key ring %s: %w; if it is damaged, move it aside and put a copy in its place, with mode 0600: your own, or the master key file of another node. A new key cannot decrypt stored secrets", path, err)
 	}
 	return r, b, nil
 }

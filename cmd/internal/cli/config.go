@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -92,6 +93,12 @@ func checkStart(ctx context.Context, o *Options, c config.Config) (warnings []st
 	if c.MasterKeyFile != "" {
 		if _, err := seal.LoadRing(c.MasterKeyFile); err != nil {
 			errs = append(errs, fmt.Errorf("--master-key-file: %w", err))
+		}
+	}
+	if c.MasterKeyFile == "" && !fileForData {
+		// A first start creates this file, and only the node's user can read it.
+		if _, err := seal.LoadRing(filepath.Join(c.DataDir, "master.keys")); !errors.Is(err, os.ErrNotExist) && !errors.Is(err, os.ErrPermission) {
+			errs = append(errs, err)
 		}
 	}
 	if o.CheckCertificates != nil {
