@@ -309,3 +309,26 @@ func TestDrill_adviceAllMoved(t *testing.T) {
 	s.Wait("events are accepted", func() bool { return load.Accepted() > 5 })
 	load.Settled(hook)
 }
+
+// TestDrill_adviceKeyFiles: damaged certificates and master keys cost no node its data.
+func TestDrill_adviceKeyFiles(t *testing.T) {
+	s := New(t)
+	ns := tokenCluster(t, s)
+	hook, _ := signed(t, s)
+	load := s.Load("reports", ns...)
+	for i, file := range []string{"tls/ca.pem", "tls/node.pem", "tls/members"} {
+		ns[i].Kill()
+		if err := os.Truncate(filepath.Join(ns[i].Dir, file), 10); err != nil {
+			t.Fatal(err)
+		}
+		ns[i].Start()
+		s.Voters(ns...)
+	}
+	if advice := damage(t, ns[0], "master.keys"); !strings.Contains(advice, "the master key file of another node") {
+		t.Fatal("the node names no remedy")
+	}
+	copyDir(t, filepath.Join(ns[1].Dir, "master.keys"), ns[0].Dir)
+	ns[0].Start()
+	s.Voters(ns...)
+	load.Settled(hook)
+}
