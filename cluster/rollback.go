@@ -271,7 +271,7 @@ func (r *rollbackGuard) verify(voters int, missing []raft.Server) bool {
 				ids = append(ids, nodeOf(s.ID))
 			}
 			r.log.Error("this node has lost entries that it had acknowledged, and the nodes that may have them are not responding: start them; "+
-				"if they are permanently lost, use belfry recover to create a new cluster from the remaining data", "missing", strings.Join(ids, ", "))
+				"if they are permanently lost, "+datafile.AdviceRecover, "missing", strings.Join(ids, ", "))
 		}
 		return false
 	}

@@ -10,12 +10,14 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
 
 // The conditions in the advice on a damaged file.
 const (
+	ifTooFew = "If other nodes remain but can never form a majority"
 	ifOthers = "If the cluster has other nodes"
 	ifAlone  = "If this is the only node"
 )
@@ -43,6 +45,8 @@ type operator struct {
 	t       *testing.T
 	running *Node  // another member; nil: there is none
 	backup  string // a file
+
+	noMajority bool // running is the only other node
 }
 
 // follow pastes the commands of the advice into a shell, adds its flags to those that
@@ -51,9 +55,13 @@ func (o operator) follow(n *Node, advice string) {
 	o.t.Helper()
 	at := o.running
 	advice, alone, _ := strings.Cut(advice, ifAlone)
-	if at == nil {
-		always, _, _ := strings.Cut(advice, ifOthers)
+	advice, others, _ := strings.Cut(advice, ifOthers)
+	always, tooFew, _ := strings.Cut(advice, ifTooFew)
+	if advice = always + others; at == nil {
 		at, advice = n, always+alone
+	}
+	if o.noMajority {
+		o.recoverFrom(tooFew, at)
 	}
 	printed := ""
 	for _, m := range step.FindAllStringSubmatch(advice, -1) {
@@ -67,6 +75,33 @@ func (o operator) follow(n *Node, advice string) {
 		o.t.Fatalf("the old data of %s is not kept: %v", n.Name, err)
 	}
 	n.Start()
+}
+
+// recoverFrom follows the advice to recover one of the remaining nodes, and returns that one.
+func (o operator) recoverFrom(advice string, remaining ...*Node) (best *Node) {
+	o.t.Helper()
+	m := step.FindStringSubmatch(advice)
+	if m == nil {
+		o.t.Fatalf("no command in %q", advice)
+	}
+	command := func(n *Node, dir string) string { // --yes stands for the answer at a terminal
+		return strings.NewReplacer("ID", n.Name, "DIR", `"`+dir+`"`, "ADDRESS", n.Peer).Replace(m[1]) + " --yes"
+	}
+	for _, n := range remaining {
+		n.Stop()
+	}
+	latest, shown := -1, regexp.MustCompile(`the events after entry (\d+)`)
+	for _, n := range remaining {
+		trial := filepath.Join(o.t.TempDir(), "copy") // stands for the answer "no"
+		copyDir(o.t, n.Dir, trial)
+		if entry, _ := strconv.Atoi(shown.FindStringSubmatch(o.shell(n, command(n, trial)))[1]); entry > latest {
+			best, latest = n, entry
+		}
+	}
+	o.shell(best, command(best, best.Dir))
+	best.Start()
+	best.Ready()
+	return best
 }
 
 // joinByToken follows advice that names the token in prose, and starts the node.
@@ -105,9 +140,16 @@ func productionNode(s *Site, name string, flags ...string) *Node {
 // tokenCluster starts three nodes with --auto-tls.
 func tokenCluster(t *testing.T, s *Site) []*Node {
 	t.Helper()
-	ns := []*Node{productionNode(s, "n1", "--bootstrap", "--auto-tls")}
-	ns[0].Start()
-	ns[0].Ready()
+	first := productionNode(s, "n1", "--bootstrap", "--auto-tls")
+	first.Start()
+	first.Ready()
+	return withTwoMore(t, first)
+}
+
+// withTwoMore has two nodes join the first by token.
+func withTwoMore(t *testing.T, first *Node) []*Node {
+	t.Helper()
+	s, ns := first.s, []*Node{first}
 	for _, name := range []string{"n2", "n3"} {
 		n := productionNode(s, name, "--join-token", operator{t: t}.shell(ns[0], "belfry cluster token"))
 		n.Start()
@@ -115,6 +157,16 @@ func tokenCluster(t *testing.T, s *Site) []*Node {
 	}
 	s.Voters(ns...)
 	return ns
+}
+
+// productionClusters start three nodes in each way that the manual has.
+var productionClusters = map[string]func(*testing.T, *Site) []*Node{
+	"auto-tls": tokenCluster,
+	"own certificates": func(t *testing.T, s *Site) []*Node {
+		t.Helper()
+		ns, _ := secureCluster(s, newSigner(t, "ca"))
+		return ns
+	},
 }
 
 // damage cuts a file of a node short, and returns what the node says at its next start.
@@ -191,14 +243,7 @@ func TestDrill_adviceAlone(t *testing.T) {
 // TestDrill_adviceAmongThree: the node that has --bootstrap is damaged, at its old address and at
 // one where no member looks for it. Then another is removed, and the last is left by a recovery.
 func TestDrill_adviceAmongThree(t *testing.T) {
-	for name, start := range map[string]func(*testing.T, *Site) []*Node{
-		"auto-tls": tokenCluster,
-		"own certificates": func(t *testing.T, s *Site) []*Node {
-			t.Helper()
-			ns, _ := secureCluster(s, newSigner(t, "ca"))
-			return ns
-		},
-	} {
+	for name, start := range productionClusters {
 		t.Run(name, func(t *testing.T) {
 			s := New(t)
 			ns := start(t, s)

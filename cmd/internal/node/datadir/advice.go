@@ -24,7 +24,8 @@ func Advise(err error, c config.Config) error {
 	err = reworded{err, datafile.AdviceRejoin, s.moveAside() + " Then " + s.join()}
 	// Damaged files cannot tell whether other nodes exist, let alone whether they work.
 	return reworded{err, datafile.AdviceDamaged, s.moveAside() +
-		" If the cluster has other nodes, " + s.join() + `; if they can no longer form a majority, first use "belfry recover" on one of them.` +
+		" If other nodes remain but can never form a majority again, as in a cluster of two, first " + datafile.AdviceRecover + "." +
+		" If the cluster has other nodes, " + s.join() + "." +
 		" If this is the only node, " + s.restore()}
 }
 

@@ -21,7 +21,8 @@ func TestAdvise(t *testing.T) {
 		move    = "mv /d /d.aside|"
 		token   = "belfry cluster token|--join-token TOKEN|"
 		join    = "--join ADDRESS|"
-		restore = "belfry recover|belfry backup restore --file BACKUP --node-id n1 --data-dir /d --peer-addr n1:1 --master-key-file "
+		damaged = move + "belfry recover --node-id ID --data-dir DIR --peer-addr ADDRESS|"
+		restore = "belfry backup restore --file BACKUP --node-id n1 --data-dir /d --peer-addr n1:1 --master-key-file "
 		ownKey  = "mkdir -p -m 700 /d/etc|cp -p /d.aside/etc/k /d/etc/k|"
 	)
 	quoted, stamp := regexp.MustCompile(`"(.*?)"`), regexp.MustCompile(`-\d{8}T\d{6}Z`)
@@ -33,11 +34,11 @@ func TestAdvise(t *testing.T) {
 		"damaged with auto-tls": {
 			raftstore.ErrDamaged,
 			config.Config{DataDir: "/d/", AutoTLS: true},
-			move + token + restore + "/d.aside/master.keys|mkdir -p -m 700 /d|cp -p /d.aside/master.keys /d/master.keys|--bootstrap --auto-tls|",
+			damaged + token + restore + "/d.aside/master.keys|mkdir -p -m 700 /d|cp -p /d.aside/master.keys /d/master.keys|--bootstrap --auto-tls|",
 		},
-		"key beside it": {raftstore.ErrDamaged, config.Config{DataDir: "/d", MasterKeyFile: "/d.keys"}, move + join + restore + "/d.keys|--bootstrap|"},
-		"key in it":     {raftstore.ErrDamaged, config.Config{DataDir: "/d", MasterKeyFile: "/d/etc/k"}, move + ownKey + join + restore + "/d.aside/etc/k|" + ownKey + "--bootstrap|"},
-		"said twice":    {datafile.Suspect(raftstore.ErrDamaged), config.Config{DataDir: "/d", MasterKeyFile: "/k"}, move + join + restore + "/k|--bootstrap|"},
+		"key beside it": {raftstore.ErrDamaged, config.Config{DataDir: "/d", MasterKeyFile: "/d.keys"}, damaged + join + restore + "/d.keys|--bootstrap|"},
+		"key in it":     {raftstore.ErrDamaged, config.Config{DataDir: "/d", MasterKeyFile: "/d/etc/k"}, damaged + ownKey + join + restore + "/d.aside/etc/k|" + ownKey + "--bootstrap|"},
+		"said twice":    {datafile.Suspect(raftstore.ErrDamaged), config.Config{DataDir: "/d", MasterKeyFile: "/k"}, damaged + join + restore + "/k|--bootstrap|"},
 		"removed":       {cluster.ErrRemoved, config.Config{DataDir: "/d", AutoTLS: true}, move + token},
 		"superseded":    {cluster.ErrSuperseded, config.Config{DataDir: "/d", Dev: true}, move + join},
 		"put back":      {cluster.ErrPutBack, config.Config{DataDir: "/a b's"}, `mv '/a b'\''s' '/a b'\''s.aside'|` + join},
