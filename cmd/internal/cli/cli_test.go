@@ -413,7 +413,7 @@ func TestServe_firstStart(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	args := []string{"serve", "--node-id", "n1", "--data-dir", dir, "--dev"}
-	run(t, "", nil, args...).expect(t, ExitUsage, `use "belfry backup restore" with the old master key file. Add --bootstrap only for the first node of a new cluster`)
+	run(t, "", nil, args...).expect(t, ExitUsage, `use "belfry backup restore" with the old master key file. Use --bootstrap only for the first node of a new or restored cluster`)
 	run(t, "", nil, "serve", "--node-id", "n1", "--data-dir", filepath.Join(dir, "none"), "--dev").expect(t, ExitUsage, "is empty, so this is a first start")
 	if err := os.WriteFile(filepath.Join(dir, "state"), nil, 0o600); err != nil {
 		t.Fatal(err)

@@ -88,7 +88,7 @@ func TestConfigCheck(t *testing.T) {
 	run(t, "", nil, peers("wrong", key, cert)...).expect(t, ExitUsage, "--peer-tls-cert: it has ended")
 	run(t, "", nil, "config", "check", "--node-id", "n1", "--data-dir", "d", "--master-key-file", cert).expect(t, ExitUsage, "--master-key-file: ")
 	run(t, "", nil, "config", "check", "--node-id", "n1").expect(t, ExitUsage, "--data-dir is required")
-	run(t, "", nil, "config", "check", "--node-id", "n1", "--dev", "--data-dir", t.TempDir()).expect(t, ExitOK, "Add --bootstrap only for the first node")
+	run(t, "", nil, "config", "check", "--node-id", "n1", "--dev", "--data-dir", t.TempDir()).expect(t, ExitOK, "Use --bootstrap only for the first node")
 	run(t, "", nil, "config", "check", "--node-id", "n1", "--dev", "--data-dir", cert).expect(t, ExitUsage, "is a file, not a directory")
 	run(t, "", nil, "config", "check", "--node-id", "n1", "--dev", "--data-dir", filepath.Dir(ring)).expect(t, ExitOK, "")
 	run(t, "", nil, "config", "check", "--node-id", "n1", "--dev", "--data-dir", filepath.Dir(write(t, "master.keys", ""))).expect(t, ExitUsage, "put a copy in its place")

@@ -16,6 +16,7 @@ import (
 
 	"example.com/belfry/cmd/internal/stdlog"
 	"example.com/belfry/config"
+	"example.com/belfry/fsm/datafile"
 )
 
 // fastStop is how long a stop may still take once it was told to hurry.
@@ -127,8 +128,7 @@ func checkFirstStart(cfg config.Config) error {
 		return usage("--data-dir: %w", err)
 	}
 	if len(entries) == 0 {
-		return usage("--data-dir %s is empty, so this is a first start: to join a cluster, add --join-token with a token from \"belfry cluster token\" or, without --auto-tls, --join HOST:PORT. "+
-			"If all nodes have lost their data, use \"belfry backup restore\" with the old master key file. Add --bootstrap only for the first node of a new cluster", cfg.DataDir)
+		return usage("--data-dir %s is empty, so this is a first start: to join a cluster, %s. %s", cfg.DataDir, datafile.AdviceJoin, datafile.AdviceNoCluster)
 	}
 	return nil
 }

@@ -122,7 +122,7 @@ var rules = []rule{
 	{part: "cmd/internal/bucket", may: []string{"config"}, why: "the node and the command line share it"},
 	{part: "cmd/internal/backup", may: []string{"cmd/internal/bucket", "config", "fsm/datafile"}, why: "the node and the command line share it"},
 	{part: "cmd/internal/node", may: []string{"cmd/internal/backup", "cmd/internal/bucket", "fsm", "cluster", "dispatch", "api", "config"}},
-	{part: "cmd/internal/cli", may: []string{"config", "fsm/model", "fsm/seal", "dispatch/event", "cmd/internal", "api/client", "api/certfile", "api/configfile"}},
+	{part: "cmd/internal/cli", may: []string{"config", "fsm/model", "fsm/datafile", "fsm/seal", "dispatch/event", "cmd/internal", "api/client", "api/certfile", "api/configfile"}},
 	{part: "cmd/internal/importer", may: []string{"fsm/model", "cmd/internal/apiobject", "api/client", "api/configfile"}},
 	{part: "cmd/internal/apiobject", may: []string{"fsm/model"}, stdOnly: true},
 	{part: "cmd/internal/demo", may: []string{"fsm/model", "dispatch/event/sample", "cmd/internal/signature", "api/client"}},
