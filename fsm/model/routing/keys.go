@@ -2,7 +2,6 @@ package routing
 
 import (
 	"slices"
-	"strings"
 
 	"example.com/belfry/fsm/model"
 )
@@ -29,7 +28,14 @@ const (
 	notInbound = ""
 	// shortened begins the key of a keyword's ShortWord.
 	shortened = " "
+	// anyEmoji is the key of the keywords after which the next word is the ShortWord, and
+	// afterEmoji that of those which can be this word.
+	anyEmoji, afterEmoji = "  emoji", "  word"
 )
+
+// search returns what to look for in a field: whole keys, and prefixes of keys. With no keys, the
+// field rules nothing out.
+type search func(field) (keys, prefixes []string)
 
 // keys returns the keys under which r is found, or none if it may match whatever the field has.
 func (r *rival) keys(f field) (keys []string) {
@@ -48,13 +54,10 @@ func (r *rival) keys(f field) (keys []string) {
 	case fieldUser:
 		keys = slices.Clone(r.Users)
 	case fieldKeyword:
-		keys = r.wordKeys()
+		keys, _ = r.wordKeys()
 	case fieldEvent:
 		for _, e := range r.Events {
-			if _, isPattern := model.EventPrefix(e.Event); isPattern {
-				return nil
-			}
-			keys = append(keys, e.Event)
+			keys = append(keys, eventKey(e.Event))
 		}
 	case fieldFilter:
 		if r.Filter != "" {
@@ -65,38 +68,75 @@ func (r *rival) keys(f field) (keys []string) {
 	return slices.Compact(keys)
 }
 
-func (r *rival) wordKeys() []string {
-	keys := slices.Clone(r.words)
+// wordKeys returns the keyword keys of r, and those of the subscriptions that it may overlap with.
+func (r *rival) wordKeys() (own, sought []string) {
 	for _, word := range r.words {
+		// STOP meets STOP.1 and STOP.2, which do not meet each other.
+		own, sought = append(own, word), append(sought, word, shortened+word)
 		switch short := ShortWord([]byte(word + " A")); {
-		case short != ShortWord([]byte(word+" B")): // an emoji, which any keyword can follow
-			return nil
+		case short != ShortWord([]byte(word+" B")):
+			own, sought = append(own, anyEmoji), append(sought, afterEmoji)
 		case short != "":
-			keys = append(keys, shortened+short)
+			own, sought = append(own, shortened+short), append(sought, short)
+		}
+		if ShortWord([]byte("👍 "+word)) == word {
+			own, sought = append(own, afterEmoji), append(sought, anyEmoji)
 		}
 	}
-	if len(keys) > 0 && !slices.Equal(r.keys(fieldEvent), []string{InboundMessage}) {
-		keys = append(keys, notInbound)
+	if len(own) > 0 && !slices.Equal(r.keys(fieldEvent), []string{eventKey(InboundMessage)}) {
+		own, sought = append(own, notInbound), append(sought, notInbound)
+	}
+	return own, sought
+}
+
+// eventKey returns a key that is a prefix of the keys of all that an event name or pattern covers.
+func eventKey(event string) string {
+	if prefix, isPattern := model.EventPrefix(event); isPattern {
+		return prefix
+	}
+	return event + " "
+}
+
+// covering appends the keys of the names and patterns that cover an event name or pattern.
+func covering(keys []string, event string) []string {
+	key := eventKey(event)
+	for n := range len(key) + 1 {
+		keys = append(keys, key[:n])
 	}
 	return keys
 }
 
-// sought returns the keys of the subscriptions that r may overlap with, or none if any may.
-func (r *rival) sought(f field) []string {
-	if f == fieldFilter { // different filters can both pass
-		return nil
-	}
-	keys := r.keys(f)
-	if f == fieldKeyword { // STOP meets STOP.1 and STOP.2, which do not meet each other
-		for i, key := range keys {
-			keys[i] = strings.TrimPrefix(key, shortened)
-			keys = append(keys, shortened+key)
+// sought is the search for the subscriptions that r may overlap with.
+func (r *rival) sought(f field) (keys, prefixes []string) {
+	switch f {
+	case fieldEntity, fieldApplication, fieldCalls, fieldResource, fieldUser:
+		keys = r.keys(f)
+	case fieldKeyword:
+		_, keys = r.wordKeys()
+	case fieldEvent:
+		for _, e := range r.Events {
+			keys = covering(keys, e.Event)
+			if prefix, isPattern := model.EventPrefix(e.Event); isPattern {
+				keys, prefixes = keys[:len(keys)-1], append(prefixes, prefix) // the prefix finds the last key too
+			}
 		}
+	case fieldFilter: // different filters can both pass
 	}
-	return keys
+	slices.Sort(keys)
+	return slices.Compact(keys), prefixes
 }
 
-// key returns the key of the subscriptions that may match p, which has no short word and passes one filter.
+// sought returns the search for the subscriptions that may match p, which has no short word and passes one filter.
+func (p Probe) sought(filter string) search {
+	return func(f field) (keys, _ []string) {
+		if f == fieldEvent {
+			return covering(nil, p.Event), nil
+		}
+		return []string{p.key(f, filter)}, nil
+	}
+}
+
+// key returns what p has in a field.
 func (p Probe) key(f field, filter string) string {
 	if p.Event != InboundMessage {
 		p.Word = notInbound

@@ -61,7 +61,7 @@ func (s *Set) Shadowing(i int, events []string) (lost []Overlap) {
 	}
 	for p := range r.plainest(events) {
 		var near []*rival
-		for _, list := range s.group(r).narrow(nil, 0, func(f field) []string { return []string{p.key(f, r.Filter)} }) {
+		for _, list := range s.group(r).narrow(nil, 0, p.sought(r.Filter)) {
 			for _, m := range list {
 				if m.Filter == "" || m.Filter == r.Filter { // another filter may not pass
 					near = append(near, m.rival)

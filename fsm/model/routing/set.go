@@ -2,6 +2,7 @@ package routing
 
 import (
 	"iter"
+	"math"
 	"slices"
 	"sort"
 
@@ -61,7 +62,13 @@ func (s *Set) overlaps(r *rival, otherProfiles bool) iter.Seq[Overlap] {
 // bucket has rivals in the order in which they were added.
 type bucket struct {
 	members []member
-	splits  *[fields]split // made by the first search that needs one
+	splits  map[cut]*split // each is made by the first search that needs it
+}
+
+// cut is a field of whose keys the first length bytes count.
+type cut struct {
+	field  field
+	length int
 }
 
 type member struct {
@@ -94,21 +101,25 @@ func (b *bucket) add(r *rival) {
 	b.members = append(b.members, m)
 }
 
-// by returns the split of all members by a field.
-func (b *bucket) by(f field) *split {
+// by returns a split of all members.
+func (b *bucket) by(c cut) *split {
 	if b.splits == nil {
-		b.splits = new([fields]split)
+		b.splits = map[cut]*split{}
 	}
-	s := &b.splits[f]
-	if s.byKey == nil {
-		s.byKey = map[string]*bucket{}
+	s := b.splits[c]
+	if s == nil {
+		s = &split{byKey: map[string]*bucket{}}
+		b.splits[c] = s
 	}
 	for _, m := range b.members[s.done:] {
-		keys := m.keys(f)
+		keys := m.keys(c.field)
 		if len(keys) == 0 {
 			s.open.add(m.rival)
 		}
-		for _, key := range keys {
+		for i, key := range keys {
+			keys[i] = key[:min(len(key), c.length)]
+		}
+		for _, key := range slices.Compact(keys) {
 			bucketAt(s.byKey, key).add(m.rival)
 		}
 	}
@@ -118,16 +129,21 @@ func (b *bucket) by(f field) *split {
 
 // narrow appends lists that have at least the members which, in each field from f on, are open or
 // have a sought key. A field is used only if it shortens the lists, so long lists of keys do not multiply.
-func (b *bucket) narrow(lists [][]member, f field, sought func(field) []string) [][]member {
+func (b *bucket) narrow(lists [][]member, f field, sought search) [][]member {
 	for ; f < fields && len(b.members) > maxUnsplit; f++ {
-		keys := sought(f)
+		keys, prefixes := sought(f)
 		if len(keys) == 0 {
 			continue
 		}
-		s := b.by(f)
+		s := b.by(cut{f, math.MaxInt})
 		parts, size := []*bucket{&s.open}, len(s.open.members)
 		for _, key := range keys {
 			if part := s.byKey[key]; part != nil {
+				parts, size = append(parts, part), size+len(part.members)
+			}
+		}
+		for _, prefix := range prefixes {
+			if part := b.by(cut{f, len(prefix)}).byKey[prefix]; part != nil {
 				parts, size = append(parts, part), size+len(part.members)
 			}
 		}

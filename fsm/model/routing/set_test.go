@@ -54,8 +54,13 @@ func drawn(rng *rand.Rand, n int) (subs []model.Subscription) {
 		}
 	}
 	resources, users, entities := list("+441632960100", "441632960100", "+x", "x", ""), list("a", "b", "c", ""), list("a", "b", "c", "")
-	words := list("stop", "STOP!", "stop.1", "stop.2", "👍", "👍stop", "a", "a.b", "b", "?", "two words", " ")
+	words := list("stop", "STOP!", "stop.1", "stop.2", "👍", "👎", "👍👎", "❤️", "stop👍", "™", "👍stop", "a", "a.b", "b", "?", "two words", " ")
 	events := list(InboundMessage, InboundMessage, InboundMessage, InboundMessage, "CLICK", "invoice.paid", "invoice.*", "IN*")
+	if rng.IntN(3) == 0 {
+		events = list("*", "i*", "invoice", "invoice*", "invoice.*", "invoice.paid", "invoice.paid*", "invoice.sent", "item.*", "C*", "CLICK", "a.*", "b.*", "b.c")
+	} else if rng.IntN(2) == 0 {
+		events = func() []string { return []string{InboundMessage} }
+	}
 	for i := range n {
 		s := model.Subscription{
 			ID: strconv.Itoa(i), Channel: "SMS", GroupID: one("", "g", "g", "g"), ProfileID: one("p", "p", "q"), Filter: one("", "", "x", "y"),
@@ -76,7 +81,7 @@ func drawn(rng *rand.Rand, n int) (subs []model.Subscription) {
 func TestSet_asPairwise(t *testing.T) {
 	t.Parallel()
 	events, shadowed := []string{"CLICK", InboundMessage, "invoice.paid"}, 0
-	for seed := range uint64(120) {
+	for seed := range uint64(200) {
 		subs, mode := drawn(rand.New(rand.NewPCG(seed, 0)), maxUnsplit+int(seed%60)), []model.Routing{model.RoutingAll, model.RoutingBest}[seed%2]
 		want := pairwise(subs, mode)
 		if got := slices.Collect(Overlaps(subs, mode)); !slices.Equal(got, want) {
@@ -118,12 +123,16 @@ func apart(t *testing.T, n int) map[string][]model.Subscription {
 		`"resources":["+441632960%[1]d","shop%[1]d"]`,
 		`"resources":["a","b"],"users":["%[1]d"]`,
 		`"events":[{"event":"type%[1]d"}]`,
+		`"events":[{"event":"type%[1]d.*"}]`,
+		`"events":[{"event":"a.%[1]d.*"},{"event":"b%[1]d"}]|"events":[{"event":"a.%[1]d"}]`,
+		inbound + `"keywords":["%[4]c"]`,
+		inbound + `"keywords":["👍%[4]c"]|` + inbound + `"keywords":["join:%[1]d"]`,
 		inbound + `"keywords":["join%[1]d"]`,
 		inbound + `"keywords":["join:%[1]d"]`,
 		inbound + `"users":["%[1]d"]|"events":[{"event":"CLICK"}],"resources":["%[1]d"]`,
 	} {
 		for i := range n {
-			all[row] = append(all[row], parse(t, fmt.Sprintf(row, i, i/20, i%20))...)
+			all[row] = append(all[row], parse(t, fmt.Sprintf(row, i, i/20, i%20, '🌀'+i))...)
 		}
 	}
 	return all
