@@ -3,7 +3,6 @@ package importer
 import (
 	"cmp"
 	"iter"
-	"math"
 	"slices"
 
 	"example.com/belfry/fsm/model"
@@ -37,63 +36,121 @@ func (c contest) withUngrouped() contest {
 
 func (c contest) newSet() *routing.Set { return routing.NewSet(c.subs, model.RoutingAll) }
 
-// overlaps yields the overlaps that decide between two receivers, among the subscriptions that
-// count. Of each pair at least one is an entrant, or with ofOwn the target's own.
-func (c contest) overlaps(ofOwn bool, counts func(*model.Subscription) bool) iter.Seq[routing.Overlap] {
-	return func(yield func(routing.Overlap) bool) {
-		all, wanted := c.newSet(), c.newSet()
-		for i := range c.subs {
-			if !counts(&c.subs[i]) {
-				continue
-			}
-			older := wanted
-			if _, enters := c.entrants[c.subs[i].ID]; enters != ofOwn {
-				older = all
-				wanted.Add(i)
-			}
-			for o := range older.Contests(i) {
-				if !yield(o) {
-					return
-				}
-			}
-			all.Add(i)
+func (c contest) enters(s *model.Subscription) bool {
+	_, enters := c.entrants[s.ID]
+	return enters
+}
+
+// overlaps yields the overlaps with an entrant that decide between two receivers.
+func (c contest) overlaps(yield func(routing.Overlap) bool) {
+	all, imported := c.newSet(), c.newSet()
+	for i := range c.subs {
+		e, enters := c.entrants[c.subs[i].ID]
+		if e.blocked {
+			continue
 		}
+		older := imported
+		if enters {
+			older = all
+			imported.Add(i)
+		}
+		for o := range older.Contests(i) {
+			if !yield(o) {
+				return
+			}
+		}
+		all.Add(i)
 	}
 }
 
-// suspects returns, for each subscription, sets with all that it may conflict with: those of the
-// other server, and those with which it changes places. With rerouted, all without a group may.
-func (c contest) suspects(rerouted bool) [][]*routing.Set {
-	own, imported, early, late := c.newSet(), c.newSet(), c.newSet(), c.newSet()
-	sets := make([][]*routing.Set, len(c.subs))
-	newest, oldest := math.MaxInt, 0
+// firstOfOwn returns the first overlap without a group that a subscription of the target's own
+// loses, or with orWins takes part in.
+func (c contest) firstOfOwn(orWins bool) *routing.Overlap {
+	counts := func(o routing.Overlap) bool { return orWins || !c.enters(o.Loser) }
+	// The younger one loses a tie. A rank scores highest if all that it matches is exact.
+	mayWin := func(younger, older routing.Rank) bool { return orWins || younger.Score(younger) > older.Score(0) }
+	mayLose := func(younger, older routing.Rank) bool { return orWins || younger.Score(0) <= older.Score(older) }
+	all, own, imported := c.newSet(), c.newSet(), c.newSet()
 	for i := range c.subs {
-		switch e, enters := c.entrants[c.subs[i].ID]; {
-		case e.blocked:
-		case !enters:
-			own.Add(i)
-			sets[i] = append(sets[i], imported)
-		default:
+		switch {
+		case c.subs[i].GroupID != ungrouped:
+			continue
+		case c.enters(&c.subs[i]):
+			if o := find(own.ContestsIf(i, mayWin), counts); o != nil {
+				return o
+			}
 			imported.Add(i)
-			if sets[i] = append(sets[i], own); rerouted && c.subs[i].GroupID == ungrouped {
-				sets[i] = append(sets[i], imported)
-			}
-			if newest = min(newest, e.age); e.age > newest {
-				late.Add(i)
-				sets[i] = append(sets[i], early)
-			}
+		case find(own.Contests(i), counts) != nil, find(imported.ContestsIf(i, mayLose), counts) != nil:
+			return find(all.Contests(i), counts)
+		default:
+			own.Add(i)
 		}
+		all.Add(i)
 	}
-	for i, s := range slices.Backward(c.subs) {
-		if e, enters := c.entrants[s.ID]; enters && !e.blocked {
-			if oldest = max(oldest, e.age); e.age < oldest {
-				early.Add(i)
-				sets[i] = append(sets[i], late)
-			}
-		}
-	}
-	return sets
+	return nil
 }
+
+func find(overlaps iter.Seq[routing.Overlap], fits func(routing.Overlap) bool) *routing.Overlap {
+	for o := range overlaps {
+		if fits(o) {
+			return &o
+		}
+	}
+	return nil
+}
+
+// suspects calls visit with all overlaps of each subscription that may be conflicts: those with the other
+// server's, and ties with those with which it changes places. With rerouted, all without a group may be.
+func (c contest) suspects(rerouted bool, visit func(int, iter.Seq[routing.Overlap])) {
+	own, imported := c.newSet(), c.newSet()
+	var residents, entrants []int
+	for i := range c.subs {
+		if e, enters := c.entrants[c.subs[i].ID]; !enters {
+			own.Add(i)
+			residents = append(residents, i)
+		} else if !e.blocked {
+			imported.Add(i)
+			entrants = append(entrants, i)
+		}
+	}
+	for _, i := range residents {
+		visit(i, imported.Contests(i))
+	}
+	for _, i := range entrants {
+		if visit(i, own.Contests(i)); rerouted && c.subs[i].GroupID == ungrouped {
+			visit(i, imported.Contests(i))
+		}
+	}
+	c.overtaking(entrants, visit)
+}
+
+// overtaking sorts entrants from the target's order into the source's, by halves. Each is visited
+// with its possible ties among those of the other half that it passes.
+func (c contest) overtaking(entrants []int, visit func(int, iter.Seq[routing.Overlap])) {
+	oldestFirst := func(a, b int) int { return c.entrants[c.subs[b].ID].age - c.entrants[c.subs[a].ID].age }
+	if slices.IsSortedFunc(entrants, oldestFirst) {
+		return
+	}
+	half := len(entrants) / 2
+	middle := entrants[half]
+	c.overtaking(entrants[:half], visit)
+	c.overtaking(entrants[half:], visit)
+	slices.SortFunc(entrants, oldestFirst)
+	sweep := func(order iter.Seq2[int, int], firstHalf bool) {
+		passed := c.newSet()
+		for _, i := range order {
+			if (i < middle) == firstHalf {
+				visit(i, passed.ContestsIf(i, mayTie))
+			} else {
+				passed.Add(i)
+			}
+		}
+	}
+	sweep(slices.All(entrants), true)
+	sweep(slices.Backward(entrants), false)
+}
+
+func mayTie(a, b routing.Rank) bool { return a == b }
 
 // tied reports whether age decides some of the events of a pair.
 func tied(o routing.Overlap) bool {

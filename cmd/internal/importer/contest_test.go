@@ -14,11 +14,12 @@ import (
 )
 
 // drawnContest has subscriptions of the target's own, imported ones in any order, and then new ones.
-func drawnContest(rng *rand.Rand) (contest, *list) {
+func drawnContest(rng *rand.Rand, n int) (contest, *list) {
 	c := contest{channel: "SMS", entrants: map[string]entrant{}}
 	l := &list{channel: c.channel, current: map[string]map[string]any{}, written: map[string]map[string]any{}}
 	some := func() []string { return []string{strconv.Itoa(rng.IntN(4))}[rng.IntN(5)/4:] }
-	ages, existing := rng.Perm(30), rng.IntN(12)
+	ages, existing := rng.Perm(n), rng.IntN(n-18)
+	mixed := n == 30 || rng.IntN(2) == 0
 	slices.SortFunc(ages[existing:], func(a, b int) int { return b - a })
 	for i, age := range ages {
 		id := strconv.Itoa(i)
@@ -28,7 +29,7 @@ func drawnContest(rng *rand.Rand) (contest, *list) {
 		if i < existing {
 			l.current[id] = map[string]any{}
 		}
-		if i >= existing || rng.IntN(3) > 0 {
+		if i >= existing || !mixed || rng.IntN(3) > 0 {
 			c.entrants[id] = entrant{age, i >= existing && rng.IntN(8) == 0}
 		}
 	}
@@ -68,9 +69,9 @@ func judgeAllPairs(r *router, j *judged) (after map[string][]string) {
 func TestRouter_asPairwise(t *testing.T) {
 	t.Parallel()
 	modes, states := []model.Routing{model.RoutingAll, model.RoutingBest}, map[string]bool{}
-	for seed := range uint64(400) {
+	for seed := range uint64(432) {
 		rng := rand.New(rand.NewPCG(seed, 0))
-		c, l := drawnContest(rng)
+		c, l := drawnContest(rng, 30+int(seed/400)*60)
 		r := routerFor(modes[seed%2], modes[seed/2%2], "x"[seed/4%2:])
 		r.plan([]contest{c})
 		again := func() *router {
@@ -112,15 +113,65 @@ func TestRouter_asPairwise(t *testing.T) {
 	}
 }
 
+func TestContest_firstOfOwnAsPairwise(t *testing.T) {
+	t.Parallel()
+	outcomes := map[bool]bool{}
+	for seed := range uint64(300) {
+		rng := rand.New(rand.NewPCG(seed, 0))
+		one := func(values ...string) []string { return strings.Fields(values[rng.IntN(len(values))]) }
+		draw := func(profile string) model.Subscription {
+			return model.Subscription{
+				GroupID: ungrouped, ProfileID: profile,
+				Resources: one("", "441632960100", "+441632960100"), Users: one("", "u"), Keywords: one("", "", "stop", "stop.1"),
+			}
+		}
+		// Runs of equal subscriptions let the sets grow before an overlap counts.
+		c := contest{entrants: map[string]entrant{}}
+		for range 4 {
+			s := draw(one("own", "own", "other", "imported", "imported")[0])
+			for range 1 + rng.IntN(16) {
+				s.ID = strconv.Itoa(len(c.subs))
+				if c.subs = append(c.subs, s); s.ProfileID == "imported" {
+					c.entrants[s.ID] = entrant{}
+				}
+			}
+		}
+		for _, orWins := range []bool{false, true} {
+			want := find(routing.Overlaps(c.subs, model.RoutingAll), func(o routing.Overlap) bool {
+				return o.Winner.ProfileID != o.Loser.ProfileID && (!c.enters(o.Loser) || orWins && !c.enters(o.Winner))
+			})
+			if got := c.firstOfOwn(orWins); !reflect.DeepEqual(got, want) {
+				t.Fatalf("seed %d, orWins %t: %+v, want %+v", seed, orWins, got, want)
+			}
+			outcomes[want == nil] = true
+		}
+	}
+	if len(outcomes) != 2 {
+		t.Errorf("only the outcomes %v occurred", outcomes)
+	}
+}
+
 // BenchmarkPlan is the part of an import that compares subscriptions with each other.
 func BenchmarkPlan(b *testing.B) {
-	for _, shape := range []string{"entities", "oneProfile", "allOverlap", "allConflict"} {
+	for _, shape := range []string{"entities", "oneProfile", "allOverlap", "allConflict", "patterns", "ownWin", "missing", "reversed", "swapped"} {
 		for _, n := range []int{40_000, 400_000} {
 			b.Run(fmt.Sprint(shape, "/", n), func(b *testing.B) {
 				c, r := contest{channel: "SMS", entrants: map[string]entrant{}}, routerFor(model.RoutingBest, model.RoutingBest, "fixed")
 				for i := range n {
 					s := model.Subscription{Channel: c.channel, ID: strconv.Itoa(i), ProfileID: strconv.Itoa(i)}
+					e, firstHalf := entrant{age: n - i}, i < n/2
 					switch shape {
+					case "patterns":
+						s.Events = []model.EventRef{{Event: s.ID + ".*"}}
+					case "ownWin", "missing", "reversed": // each of the first half beats each of the second
+						if s.Users = []string{s.ID}; firstHalf {
+							s.Resources, s.Users = s.Users, nil
+						}
+						if e.blocked = shape == "missing" && firstHalf; shape == "reversed" {
+							e.age = i
+						}
+					case "swapped": // with its neighbour
+						e.age = n - (i ^ 1)
 					case "entities":
 						s.Criteria = []model.Criterion{{ApplicationID: "app", EntityID: s.ID}}
 					case "oneProfile":
@@ -128,13 +179,17 @@ func BenchmarkPlan(b *testing.B) {
 					case "allConflict":
 						r.target = model.RoutingAll
 					}
-					c.subs, c.entrants[s.ID] = append(c.subs, s), entrant{age: n - i}
+					c.subs, c.entrants[s.ID] = append(c.subs, s), e
+					if shape == "ownWin" && firstHalf {
+						r.source = model.RoutingAll
+						delete(c.entrants, s.ID)
+					}
 				}
 				for b.Loop() {
 					r.plan([]contest{c})
 					l := &list{channel: c.channel, written: map[string]map[string]any{}}
 					for i := range c.subs {
-						if state, _ := r.holds(l, c.subs[i].ID); state == "" {
+						if state, _ := r.holds(l, c.subs[i].ID); state == "" && !c.entrants[c.subs[i].ID].blocked {
 							l.written[c.subs[i].ID] = map[string]any{}
 						}
 					}

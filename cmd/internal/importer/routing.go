@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"net/http"
 
 	"example.com/belfry/fsm/model"
@@ -107,15 +108,12 @@ func (r *router) disturbed(contests []contest) string {
 		if r.to.me.Routing == "" || !routing.HasDefaultGroup(c.channel) || len(c.entrants) == len(c.subs) {
 			continue
 		}
-		for o := range c.withUngrouped().overlaps(true, func(s *model.Subscription) bool { return s.GroupID == ungrouped }) {
-			_, loser := c.entrants[o.Loser.ID]
+		if o := c.withUngrouped().firstOfOwn(r.source == model.RoutingBest); o != nil {
 			own := o.Loser.ID
-			if loser {
+			if c.enters(o.Loser) {
 				own = o.Winner.ID
 			}
-			if !loser || r.source == model.RoutingBest {
-				return fmt.Sprintf("routing %s would change which events %s/%s shares with %s: %s", r.source, c.channel, o.Loser.ID, o.Winner.ID, separate(own))
-			}
+			return fmt.Sprintf("routing %s would change which events %s/%s shares with %s: %s", r.source, c.channel, o.Loser.ID, o.Winner.ID, separate(own))
 		}
 	}
 	return ""
@@ -136,7 +134,7 @@ func (r *router) judge(c contest, limit int) {
 		j.place[c.subs[i].ID] = i
 	}
 	r.judged[c.channel] = j
-	for o := range c.overlaps(false, func(s *model.Subscription) bool { return !c.entrants[s.ID].blocked }) {
+	for o := range c.overlaps {
 		if limit--; limit < 0 {
 			r.result.OmittedMore = true
 			r.refuseRest(j)
@@ -148,18 +146,14 @@ func (r *router) judge(c contest, limit int) {
 
 // refuseRest notes one conflict for each subscription that has any and is not refused yet.
 func (r *router) refuseRest(j *judged) {
-	for i, sets := range j.suspects(j.onSource != j.onTarget) {
-		for _, set := range sets {
-			for o := range set.Contests(i) {
-				if r.refused[[2]string{j.channel, j.subs[i].ID}] != "" {
-					break
-				}
-				if problem := r.conflict(j, o); problem != "" {
-					r.note(o, problem)
-				}
-			}
+	j.suspects(j.onSource != j.onTarget, func(i int, overlaps iter.Seq[routing.Overlap]) {
+		if r.refused[[2]string{j.channel, j.subs[i].ID}] != "" {
+			return
 		}
-	}
+		if o := find(overlaps, func(o routing.Overlap) bool { return r.conflict(j, o) != "" }); o != nil {
+			r.note(*o, r.conflict(j, *o))
+		}
+	})
 }
 
 // conflict says how an overlap with an entrant would change who gets an event; empty: it would not.
@@ -224,11 +218,12 @@ func (r *router) holds(l *list, id string) (state, reason string) {
 		return "", ""
 	}
 	for ; j.passed < j.place[id]; j.passed++ {
-		if !l.has(j.subs[j.passed].ID) {
+		// Age matters only in a group that competes on both servers.
+		if s := &j.subs[j.passed]; !l.has(s.ID) && (s.GroupID != ungrouped || j.onSource == j.onTarget) {
 			j.missing.Add(j.passed)
 		}
 	}
-	for o := range j.missing.Contests(j.place[id]) {
+	for o := range j.missing.ContestsIf(j.place[id], mayTie) {
 		if older, second := j.pair(o); second == id && r.conflict(j, o) == "" && tied(o) {
 			return StateBlocked, "subscription " + older + " must be created first, because the older one wins their events"
 		}

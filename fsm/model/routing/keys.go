@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"math"
 	"slices"
 
 	"example.com/belfry/fsm/model"
@@ -18,8 +19,9 @@ const (
 	fieldKeyword
 	fieldEvent
 	fieldFilter
+	fieldRank
 
-	fields = 8
+	fields = 9
 )
 
 // No keyword is empty or begins with a space.
@@ -63,9 +65,30 @@ func (r *rival) keys(f field) (keys []string) {
 		if r.Filter != "" {
 			keys = []string{r.Filter}
 		}
+	case fieldRank:
+		for _, rank := range r.ranks() {
+			keys = append(keys, rank.key())
+		}
 	}
 	slices.Sort(keys)
 	return slices.Compact(keys)
+}
+
+func (r Rank) key() string { return string([]byte{byte(r)}) }
+
+// ranks returns every rank with which r can match, and perhaps more.
+func (r *rival) ranks() (ranks []Rank) {
+	always := ByResource.If(len(r.Resources) > 0) | ByUser.If(len(r.Users) > 0) | ByFilter.If(r.Filter != "")
+	for _, e := range orJust(r.Events, model.EventRef{Event: "*"}) {
+		_, isPattern := model.EventPrefix(e.Event)
+		byWord := ByKeyword.If(len(r.words) > 0 && (isPattern || e.Event == InboundMessage))
+		for _, c := range orJust(r.Criteria, model.Criterion{}) {
+			rank := always | OfCriterion(c) | ByEventName.If(!isPattern)
+			ranks = append(ranks, rank|byWord, rank|byWord.If(!isPattern))
+		}
+	}
+	slices.Sort(ranks)
+	return slices.Compact(ranks)
 }
 
 // wordKeys returns the keyword keys of r, and those of the subscriptions that it may overlap with.
@@ -120,15 +143,36 @@ func (r *rival) sought(f field) (keys, prefixes []string) {
 				keys, prefixes = keys[:len(keys)-1], append(prefixes, prefix) // the prefix finds the last key too
 			}
 		}
-	case fieldFilter: // different filters can both pass
+	case fieldFilter, fieldRank: // different ones can match the same event
 	}
 	slices.Sort(keys)
 	return slices.Compact(keys), prefixes
 }
 
+// soughtIf is sought for those that can match with a wanted rank.
+func (r *rival) soughtIf(wanted func(own, other Rank) bool) search {
+	return func(f field) (keys, prefixes []string) {
+		if f != fieldRank {
+			return r.sought(f)
+		}
+		keys = []string{""} // which nothing has, in case no rank is wanted
+		ranks := r.ranks()
+		for n := range math.MaxUint8 + 1 {
+			other := Rank(n & math.MaxUint8)
+			if slices.ContainsFunc(ranks, func(own Rank) bool { return wanted(own, other) }) {
+				keys = append(keys, other.key())
+			}
+		}
+		return keys, nil
+	}
+}
+
 // sought returns the search for the subscriptions that may match p, which has no short word and passes one filter.
 func (p Probe) sought(filter string) search {
 	return func(f field) (keys, _ []string) {
+		if f == fieldRank {
+			return nil, nil
+		}
 		if f == fieldEvent {
 			return covering(nil, p.Event), nil
 		}

@@ -30,7 +30,7 @@ func Overlaps(subs []model.Subscription, mode model.Routing) iter.Seq[Overlap] {
 	return func(yield func(Overlap) bool) {
 		older := NewSet(subs, mode)
 		for _, r := range rivals(subs, mode) {
-			for o := range older.overlaps(r, false) {
+			for o := range older.overlaps(r, r.sought, false) {
 				if !yield(o) {
 					return
 				}

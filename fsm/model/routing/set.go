@@ -40,12 +40,22 @@ func (s *Set) group(r *rival) *bucket { return bucketAt(s.groups, [2]string{r.Ch
 
 // Contests yields the overlaps of subs[i] with the members that have another profile, in the order
 // in which those were added.
-func (s *Set) Contests(i int) iter.Seq[Overlap] { return s.overlaps(rivalAt(s.subs, i), true) }
+func (s *Set) Contests(i int) iter.Seq[Overlap] {
+	r := rivalAt(s.subs, i)
+	return s.overlaps(r, r.sought, true)
+}
 
-func (s *Set) overlaps(r *rival, otherProfiles bool) iter.Seq[Overlap] {
+// ContestsIf is Contests, but may leave out the members for which wanted is false with whatever
+// ranks subs[i] and the member match an event.
+func (s *Set) ContestsIf(i int, wanted func(own, other Rank) bool) iter.Seq[Overlap] {
+	r := rivalAt(s.subs, i)
+	return s.overlaps(r, r.soughtIf(wanted), true)
+}
+
+func (s *Set) overlaps(r *rival, sought search, otherProfiles bool) iter.Seq[Overlap] {
 	return func(yield func(Overlap) bool) {
 		ignored := func(m *rival) bool { return otherProfiles && m.ProfileID == r.ProfileID }
-		for m := range union(s.group(r).narrow(nil, 0, r.sought), ignored) {
+		for m := range union(s.group(r).narrow(nil, 0, sought), ignored) {
 			older, younger := m, r
 			if byAge(m, r) > 0 {
 				older, younger = r, m

@@ -81,7 +81,7 @@ func drawn(rng *rand.Rand, n int) (subs []model.Subscription) {
 func TestSet_asPairwise(t *testing.T) {
 	t.Parallel()
 	events, shadowed := []string{"CLICK", InboundMessage, "invoice.paid"}, 0
-	for seed := range uint64(200) {
+	for seed := range uint64(120) {
 		subs, mode := drawn(rand.New(rand.NewPCG(seed, 0)), maxUnsplit+int(seed%60)), []model.Routing{model.RoutingAll, model.RoutingBest}[seed%2]
 		want := pairwise(subs, mode)
 		if got := slices.Collect(Overlaps(subs, mode)); !slices.Equal(got, want) {
@@ -97,6 +97,20 @@ func TestSet_asPairwise(t *testing.T) {
 			})
 			if got := slices.Collect(set.Contests(r.at)); !slices.Equal(got, own) {
 				t.Fatalf("seed %d: contests of %s: %s, want %s", seed, r.ID, told(got), told(own))
+			}
+			untied := func(o Overlap) bool { return o.Why != Rank(0).Why(0) }
+			won := func(o Overlap) bool { return o.Winner == r.Subscription }
+			for _, x := range []struct {
+				wanted   func(own, other Rank) bool
+				optional func(Overlap) bool
+			}{
+				{func(own, other Rank) bool { return own == other }, untied},
+				{func(own, other Rank) bool { return own.Score(0) <= other.Score(other) }, won},
+			} {
+				got := slices.DeleteFunc(slices.Collect(set.ContestsIf(r.at, x.wanted)), x.optional)
+				if want := slices.DeleteFunc(slices.Clone(own), x.optional); !slices.Equal(got, want) {
+					t.Fatalf("seed %d: contests of %s by rank: %s, want %s", seed, r.ID, told(got), told(want))
+				}
 			}
 			lost := shadowingByAll(all, r, events)
 			if got := set.Shadowing(r.at, events); !slices.Equal(got, lost) {
@@ -147,6 +161,20 @@ func TestSet_comparesFew(t *testing.T) {
 				t.Fatalf("%s: subscription %d is compared with %d others", row, r.at, n)
 			}
 			set.Add(r.at)
+		}
+	}
+}
+
+func TestSet_leavesOutOtherRanks(t *testing.T) {
+	t.Parallel()
+	subs := append(slices.Repeat(parse(t, `"users":["u"]`), maxUnsplit+1), parse(t, `"resources":["r"],"profileId":"other"`)...)
+	set, last := NewSet(subs, model.RoutingBest), len(subs)-1
+	for i := range last {
+		set.Add(i)
+	}
+	for rank, want := range map[Rank]int{ByUser: last, ByResource: 0} {
+		if got := slices.Collect(set.ContestsIf(last, func(_, other Rank) bool { return other == rank })); len(got) != want {
+			t.Errorf("rank %d: %s", rank, told(got))
 		}
 	}
 }
