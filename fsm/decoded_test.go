@@ -4,6 +4,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"example.com/belfry/fsm/model"
@@ -69,6 +70,19 @@ func TestDecoded_next(t *testing.T) {
 	}
 }
 
+func TestListed_bounded(t *testing.T) {
+	t.Parallel()
+	const small = `{"users":["u"]}`
+	for above, wantKept := range []bool{true, false} {
+		var l listed
+		first := l.decode([]byte(small))
+		l.decode([]byte("{}" + strings.Repeat(" ", maxListedBytes-len(small)-len("{}")+above)))
+		if again := l.decode([]byte(small)); (&again.Users[0] == &first.Users[0]) != wantKept || l.bytes > maxListedBytes {
+			t.Errorf("%d above the limit: %d rows of %d bytes", above, len(l.byRow), l.bytes)
+		}
+	}
+}
+
 // checkDecoded compares the rows that were kept over the last commits with the file, and reads all again.
 func (r *reference) checkDecoded(t *testing.T, s *Store) {
 	t.Helper()
@@ -83,6 +97,12 @@ func (r *reference) checkDecoded(t *testing.T, s *Store) {
 		names = append(names, decodedKey{"profile", p[0], p[1]})
 	}
 	row := func(v any, _ error) any { return v }
+	for id := range r.accounts {
+		var all model.SubscriptionFilter
+		if kept, stored := row(Shared{s}.ListSubscriptions(id, "SMS", all, 0, 5)), row(s.ListSubscriptions(id, "SMS", all, 0, 5)); !reflect.DeepEqual(kept, stored) {
+			t.Errorf("subscriptions of %s: kept %+v, stored %+v", id, kept, stored)
+		}
+	}
 	for _, n := range names {
 		var kept, stored any
 		switch n.what {

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"bytes"
+
 	"go.etcd.io/bbolt"
 
 	"example.com/belfry/fsm/model"
@@ -71,17 +73,26 @@ func (p *pager[T]) wants() bool {
 // newest lists a scope from the newest row to the oldest. It decodes the rows
 // of the page only.
 func newest[T any](s *Store, tb table[T], scope []byte, page, size int) (model.Page[T], error) {
+	return newestBy(s, tb, scope, page, size, func(row []byte) T { return decodeRow[T](tb.rows, row) })
+}
+
+func newestBy[T any](s *Store, tb table[T], scope []byte, page, size int, decode func(row []byte) T) (model.Page[T], error) {
 	return readPage(s, page, size, func(tx *bbolt.Tx) model.Page[T] {
 		p := newPager[T](page, size, tb.count(tx, scope))
 		if p.skip < p.page.Total {
+			p.page.Items = make([]T, 0, min(size, p.page.Total-p.skip))
+			byKey := tx.Bucket(tb.rows).Cursor()
 			rows := scanBack(tx, tb.seq, scope)
 			if older := p.page.Total - 1 - p.skip; older < p.skip { // the oldest row is nearer
 				p.skip, rows = 0, scanBackFrom(tx, tb.seq, scope, older)
 			}
 			for _, k := range rows {
 				if p.wants() {
-					v, _ := tb.get(tx, k)
-					p.page.Items = append(p.page.Items, v)
+					at, row := byKey.Seek(k)
+					if !bytes.Equal(at, k) {
+						damaged() // INV fsm-references-exist
+					}
+					p.page.Items = append(p.page.Items, decode(row))
 				}
 				if p.full() {
 					break

@@ -76,6 +76,7 @@ type Store struct {
 	limits  limits
 	applied atomic.Uint64
 	decoded atomic.Pointer[decoded]
+	listed  listed
 	// catalogue is replaced before the state that it belongs to can be read.
 	catalogue atomic.Pointer[model.Catalogue]
 

@@ -39,14 +39,19 @@ func (v *Review) contests(ctx context.Context, saved []model.Subscription, rerou
 			if whole || checked > 0 && len(g.subs)-checked <= maxBystanders {
 				checked = len(g.subs)
 			}
-			all := routing.NewSet(g.subs, mode)
-			for i := range g.subs {
+			if checked == 0 {
+				continue
+			}
+			subs := make([]model.Subscription, len(g.subs))
+			all := routing.NewSet(subs, mode)
+			for i, s := range g.subs {
+				subs[i] = *s
 				all.Add(i)
 			}
 			for i := 0; i < checked && ctx.Err() == nil; i++ {
 				lost := all.Shadowing(i, c.Events)
 				if whole || slices.ContainsFunc(lost, func(o routing.Overlap) bool { return g.saved[o.Winner.ID] || g.saved[o.Loser.ID] }) {
-					v.warn(subjectOf(&g.subs[i]), NeverWins(lost))
+					v.warn(subjectOf(g.subs[i]), NeverWins(lost))
 				}
 			}
 		}
@@ -55,7 +60,7 @@ func (v *Review) contests(ctx context.Context, saved []model.Subscription, rerou
 
 // group has subscriptions that compete. The saved ones come first.
 type group struct {
-	subs  []model.Subscription
+	subs  []*model.Subscription
 	saved map[string]bool
 }
 
@@ -74,12 +79,13 @@ func (v *Review) groups(ctx context.Context, channel string, saved []model.Subsc
 			s.CreatedIndex = math.MaxUint64
 		}
 		g := of(s.GroupID)
-		g.subs, g.saved[s.ID] = append(g.subs, s), true
+		g.subs, g.saved[s.ID] = append(g.subs, &s), true
 		seen[s.ID] = true
 	}
 	for page, more := 0, true; more && page < MaxPages && ctx.Err() == nil; page++ {
 		p, err := v.Config.ListSubscriptions(v.Account, channel, model.SubscriptionFilter{}, page, model.MaxPageSize)
-		for _, s := range p.Items {
+		for i := range p.Items {
+			s := &p.Items[i]
 			_, changed := v.planned[Ref{model.EntitySubscription, channel, s.ID}]
 			if !changed && !seen[s.ID] {
 				g := of(s.GroupID)

@@ -64,6 +64,28 @@ func manySubscriptions(first, n int) string {
 	return `{"profiles":[{"profileId":"p","delivery":"PULL"}],"subscriptions":[` + strings.Join(subs, ",") + `]}`
 }
 
+// BenchmarkLargeImport creates subscriptions one by one, as an import does. With routing BEST, each is
+// compared with others for warnings.
+func BenchmarkLargeImport(b *testing.B) {
+	for _, mode := range []model.Routing{model.RoutingAll, model.RoutingBest} {
+		for _, n := range []int{2_000, 20_000} {
+			b.Run(fmt.Sprint(mode, "/", n), func(b *testing.B) {
+				c := newTestCluster(b, 1)
+				c.must(c.nodes[0], http.MethodPut, "/accounts/1/configuration", `{"routing":"`+string(mode)+`","profiles":[{"profileId":"p","delivery":"PULL"}]}`)
+				made, begin := 0, processor()
+				for b.Loop() {
+					for range n {
+						made++
+						c.must(c.nodes[0], http.MethodPost, "/subscriptions/1/subscription/SMS", fmt.Sprintf(
+							`{"subscriptionId":"s%[1]d","events":["DELIVERY"],"criteria":[{"applicationId":"app","entityId":"e%[1]d"}],"profile":{"profileId":"p"}}`, made))
+					}
+				}
+				b.ReportMetric(float64((processor()-begin).Microseconds())/float64(made), "cpu-µs/subscription")
+			})
+		}
+	}
+}
+
 // BenchmarkLargeExport writes the file of an account with routing ALL and no overlap, which has to
 // be searched to its end.
 func BenchmarkLargeExport(b *testing.B) {
