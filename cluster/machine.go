@@ -9,6 +9,7 @@ import (
 	"io"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -34,6 +35,8 @@ type machine struct {
 	// committed is called with every batch before it is applied: raft passes on only
 	// committed entries.
 	committed func(commands []*raft.Log)
+	// finished, when set, is called after every batch, which counts as applied once it returns.
+	finished func(last uint64, took time.Duration)
 	// restored is called when a snapshot has replaced the state, while raft waits.
 	restored func()
 	// restoreErr is why the state machine refused the last snapshot. A failed start of raft does not tell.
@@ -71,6 +74,7 @@ func (m *machine) ApplyBatch(ls []*raft.Log) []any {
 	}
 	last := commands[len(commands)-1]
 	m.committed(commands)
+	begin := time.Now()
 	var answers []any
 	if m.batch != nil {
 		answers = m.batch.ApplyBatch(commands)
@@ -81,6 +85,9 @@ func (m *machine) ApplyBatch(ls []*raft.Log) []any {
 		for _, l := range commands {
 			answers = append(answers, m.inner.Apply(l))
 		}
+	}
+	if m.finished != nil {
+		m.finished(last.Index, time.Since(begin))
 	}
 	m.applied.advance(last.Index)
 	if len(commands) == len(ls) {

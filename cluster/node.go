@@ -60,6 +60,7 @@ type Node struct {
 	grants   []grant              // leases that wait for the local state
 	leaseEnd time.Time            // of the grants whose state this node has
 	shownEnd time.Time            // of the grants whose shown commands it has
+	finished uint64               // see nodeReport.Finished
 	freshEnd time.Time            // until when those grants make it Fresh
 	slow     slowReplies          // to its reports
 	draining bool                 // it is about to stop, and wants no work

@@ -39,6 +39,8 @@ type nodeReport struct {
 	Ready       bool              `json:"ready"`
 	Commands    uint64            `json:"commands"` // last applied command of the first group
 	Applied     map[string]uint64 `json:"applied"`  // raft index by group
+	// Finished is the last long command that it has stored, see awaitSlower; absent: none.
+	Finished uint64 `json:"finished,omitempty"`
 	// WriteNs is how long its log takes to write, by group; absent: not known.
 	WriteNs map[string]int64 `json:"writeNs,omitempty"`
 	// TripNs is how long it would wait for a quorum as a leader; absent: not known.
@@ -90,6 +92,8 @@ type reportReply struct {
 	Members       []Member `json:"members,omitempty"`
 	// Applying is how far Commands is ahead of what any node has applied; absent: not at all, or not known.
 	Applying uint64 `json:"applying,omitempty"`
+	// Slowest is one above the last command that all other fresh members have stored; absent: there are none, or not known.
+	Slowest uint64 `json:"slowest,omitempty"`
 	// ClockNs is the time that the members agree on, in Unix ns.
 	ClockNs int64 `json:"clockNs,omitempty"`
 	// Known is the address of the answering node and, if it does not lead, of the others.
@@ -127,6 +131,7 @@ type grant struct {
 type view struct {
 	members []Member
 	at      time.Time
+	slowest uint64 // see reportReply.Slowest
 }
 
 // leads records that this node leads in a term, and returns when it first noticed.
@@ -170,6 +175,7 @@ func (n *Node) ownReport() nodeReport {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.reports++
+	r.Finished = n.finished
 	r.Run, r.Number, r.Draining, r.Drained = n.peers.run, n.reports, n.draining || n.quiet, n.drained
 	n.levels.note(time.Now(), r.Applied)
 	return r
@@ -355,7 +361,7 @@ func (n *Node) take(addr string, sent time.Time, stale bool, a reportReply) {
 		n.wasIn = n.wasIn || a.Granted // only voters get leases, and only what is committed makes a voter
 	}
 	if a.Members != nil {
-		n.view = view{a.Members, time.Now()}
+		n.view = view{a.Members, time.Now(), a.Slowest}
 		close(n.changed)
 		n.changed = make(chan struct{})
 	}
@@ -480,7 +486,7 @@ func (n *Node) receive(r nodeReport) reportReply {
 		// INV cluster-removed-node-ends: a node is told only once its removal is committed.
 		return reportReply{Stranger: !leaves && g.barrier.Load() == term}
 	}
-	a := reportReply{Members: n.leaderView(now)}
+	a := reportReply{Members: n.leaderView(now), Slowest: slowest(n, r.NodeID)}
 	// INV cluster-lease-with-time: no node gets a lease without the agreed time. By a clock that is
 	// ahead, it would give up deliveries as too old.
 	if !knowsTime(g) {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -18,6 +19,8 @@ const (
 	maxFresh = 3 * time.Second
 	// maxApplying is how long all nodes may apply a command before their state machines count as stuck.
 	maxApplying = time.Minute
+	// maxAwaitSlower bounds the wait for the nodes that take longer over a command.
+	maxAwaitSlower = 2 * time.Second
 	// spreadLook is how often a change that waits checks the member list, which is the only
 	// place where older builds say what they have applied.
 	spreadLook = 20 * time.Millisecond
@@ -50,6 +53,46 @@ func lastShown(n *Node) uint64 {
 		last = max(last, p.report.Commands)
 	}
 	return last
+}
+
+// awaitSlower holds a long command back from counting as applied until the other nodes have stored it,
+// for at most half the time that it took. Once it counts anywhere, they become stale and their posts wait.
+// To every other rule, this is only a slower state machine.
+func awaitSlower(n *Node, index uint64, took time.Duration) {
+	if took <= n.freshFor() {
+		return
+	}
+	n.mu.Lock()
+	n.finished = index
+	n.mu.Unlock()
+	n.reportNow()
+	ctx, cancel := context.WithTimeout(n.tasks.ctx, min(took/2, maxAwaitSlower))
+	defer cancel()
+	for {
+		n.mu.Lock()
+		others, replied := n.view.slowest, n.changed
+		n.mu.Unlock()
+		if others == 0 || others > index {
+			return
+		}
+		select {
+		case <-replied:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// slowest returns, on a leader, reportReply.Slowest for a node.
+func slowest(n *Node, nodeID string) (index uint64) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for id, p := range n.heard {
+		if next := max(p.report.Commands, p.report.Finished) + 1; id != nodeID && time.Since(p.fresh) <= n.freshFor() {
+			index = min(cmp.Or(index, next), next)
+		}
+	}
+	return index
 }
 
 // shownUntil returns the end of the last lease whose shown commands this node has; zero: there was none.

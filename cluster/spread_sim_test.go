@@ -404,7 +404,9 @@ func TestRefresh_longCommand(t *testing.T) {
 		if err := s.Node(follower).Refresh(t.Context()); err != nil {
 			t.Error(err)
 		}
+		before := s.config(follower).AppliedIndex()
 		release[follower]()
+		s.Wait("it shows the command", func() bool { return s.config(follower).AppliedIndex() > before })
 		time.Sleep(cluster.DefaultLeaseTTL)
 		s.inEffect("long")
 		for _, id := range s.others(follower) {
@@ -415,6 +417,51 @@ func TestRefresh_longCommand(t *testing.T) {
 		}
 		s.Close()
 	})
+}
+
+// Nodes that finish a long command at different times stay fresh, up to half its time or two seconds apart.
+func TestSpread_unevenCommand(t *testing.T) {
+	t.Parallel()
+	const step = 10 * time.Millisecond
+	for took, limit := range map[time.Duration]time.Duration{3 * time.Second: 1500 * time.Millisecond, 6 * time.Second: 2 * time.Second} {
+		for _, apart := range []time.Duration{limit / 2, limit - 10*step, limit + step} {
+			for first := range 2 {
+				synctest.Test(t, func(t *testing.T) {
+					s := newSim(t, 3)
+					time.Sleep(time.Second)
+					leader := s.WaitLeader("config")
+					fast := []string{leader, s.others(leader)[0]}[first]
+					before := s.config(fast).AppliedIndex()
+					freshFor := func(d time.Duration) {
+						for range d / step {
+							time.Sleep(step)
+							if i := slices.IndexFunc(s.Running(), func(id string) bool { return !s.Node(id).Fresh() }); i >= 0 {
+								t.Fatalf("%s, %s apart, %s first: %s is stale", took, apart, fast, s.Running()[i])
+							}
+						}
+					}
+					release, answered := s.applying(leader, "long")
+					freshFor(took)
+					release[fast]()
+					freshFor(apart)
+					if counts := s.config(fast).AppliedIndex() > before; counts != (apart > limit) {
+						t.Errorf("%s, %s apart: counts as applied: %t", took, apart, counts)
+					}
+					for _, id := range s.others(fast) {
+						release[id]()
+					}
+					if freshFor(cluster.DefaultLeaseTTL / 2); len(answered) == 0 {
+						t.Errorf("%s, %s apart: all have finished, and the change still waits", took, apart)
+					}
+					if err := <-answered; err != nil {
+						t.Error(err)
+					}
+					s.inEffect("long")
+					s.Close()
+				})
+			}
+		}
+	}
 }
 
 func TestStaleness_stuck(t *testing.T) {
