@@ -281,6 +281,7 @@ var givenUp = []string{
 	"dispatch/outbox.Step is comparable", "fsm/model.SigningOwner is comparable",
 	// Levels, limits and texts that were changed on purpose.
 	"fsm.SupportedFeatureLevel = 1", "fsm.SupportedFeatureLevel = 2", "fsm.SupportedFeatureLevel = 3", "fsm/model.FeatureLevel = 2", "fsm/model.FeatureLevel = 3",
+	"fsm.SupportedFeatureLevel = 4", "fsm/model.FeatureLevel = 4",
 	"dispatch.SettleSpacing = 3000000", "dispatch/outbox.DefaultFlushInterval = 1000000000", "dispatch/publish.MaxFilterCost = 20000000",
 	"dispatch/stats.DefaultMaxPairs = 10000", "dispatch/stats.DefaultMaxSlots = 200000", "fsm/model.MaxURLLength = 512",
 	`dispatch/report.DeliveriesOverflow = "deliveries became dead letters at once: too many waited for their destination"`,
