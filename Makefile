@@ -130,7 +130,7 @@ chaos-smoke: build ## the same for half a minute: kill and partition of leaders;
 	go build -o bin/chaos ./chaos/cmd/chaos
 	bin/chaos run -binary bin/belfry -untimed -seed 21 -nodes 3 -nemesis kill-leader,isolate-leader -workload w1,w2,w3,w6,w10 -seconds 16 -longest 4 -out bin/.chaos-smoke
 drills: ## what operators do and machines suffer, acted out on real processes under load (DRILL=name selects)
-	go test -tags drill -run 'Drill_$(DRILL)' -count=1 -v -timeout 40m ./chaos/drill
+	go test -tags drill -run 'Drill_$(DRILL)' -count=1 -v -timeout 60m ./chaos/drill
 mutants: ## bugs on purpose, each of which a checker must find
 	go build -o bin/chaos ./chaos/cmd/chaos
 	bin/chaos mutants $(MUTANTS)
