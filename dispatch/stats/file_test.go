@@ -13,6 +13,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus/testutil"
+
+	"example.com/belfry/dispatch/event"
 )
 
 // start is the start of a node with the file at path.
@@ -258,5 +260,25 @@ func TestFile_clockNotAgreed(t *testing.T) {
 		if got := attempts(f.r, "a", Window); got != want {
 			t.Errorf("%d attempts, want %d", got, want)
 		}
+	}
+}
+
+// Failures that were saved while the clock was ahead do not make a webhook fail after a restart.
+func TestFile_fromTheFuture(t *testing.T) {
+	t.Parallel()
+	c, path, agreed := newClock(), filepath.Join(t.TempDir(), "stats.log"), false
+	f := start(t, c, path)
+	f.r.Attempt("a", "p", "temporary", 0)
+	f.r.Deliveries("a", "p", event.StatusDead, 1)
+	f.save(true)
+	c.pass(-month)
+	f.r.Attempt("a", "p", "ok", 0)
+	f.save(true)
+	f = NewFile(New(Options{Now: c.Now, Agreed: func() bool { return agreed }}), path, hclog.NewNullLogger())
+	t.Cleanup(f.close)
+	must(t, f.load(t.Context()))
+	agreed = true
+	if got := f.r.Latest("a")[Webhook{"a", "p"}]; !got.Success.Equal(c.now) || !got.Failure.IsZero() || got.Dead != 0 {
+		t.Errorf("at %s: %+v", c.now, got)
 	}
 }

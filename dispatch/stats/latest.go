@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/timeline"
 )
 
 // Webhook is a profile of an account, or all URLs that came with its events.
@@ -51,7 +52,9 @@ func (r *Recorder) Latest(account string) map[Webhook]Latest {
 			}
 			var s sum
 			for c := range p.cells[byMinute].since(recent) {
-				s.add(c.figures)
+				if !timeline.Leads(byMinute.start(c.period), now) {
+					s.add(c.figures)
+				}
 			}
 			all[Webhook{h.name, p.profile}] = Latest{Success: within(p.marks.ok), Failure: within(p.marks.failed), Passed: within(p.marks.passed), Dead: int(s.at(atDead))}
 		}

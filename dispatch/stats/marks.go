@@ -51,14 +51,15 @@ func (m *marks) merge(o marks) {
 // mark merges marks into those of a pair. Those in the future, from before the clocks went back,
 // are left out: they would overrule all that happens until then.
 func (t *table) mark(p *pair, m marks) {
-	if limit := microsOf(t.now.Add(timeline.MaxLead)); t.agreed {
-		p.marks.forgetAfter(limit)
-		m.forgetAfter(limit)
+	if t.agreed {
+		p.marks.forgetFuture(t.now)
+		m.forgetFuture(t.now)
 	}
 	p.marks.merge(m)
 }
 
-func (m *marks) forgetAfter(limit micros) {
+func (m *marks) forgetFuture(now time.Time) {
+	limit := microsOf(now.Add(timeline.MaxLead))
 	for _, at := range m.all() {
 		if *at > limit {
 			*at = 0

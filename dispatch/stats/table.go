@@ -99,8 +99,13 @@ func newTable(o Options, id string) *table {
 
 // tick begins a change.
 func (t *table) tick() {
-	t.agreed = t.agreed || t.opts.Agreed == nil || t.opts.Agreed()
-	t.now = t.opts.Now()
+	first := !t.agreed && (t.opts.Agreed == nil || t.opts.Agreed())
+	t.agreed, t.now = t.agreed || first, t.opts.Now()
+	for i := 0; first && i < len(t.pairs); i++ { // the file was read without knowing what lies in the future
+		if p := t.pairs[i]; p != nil {
+			p.marks.forgetFuture(t.now)
+		}
+	}
 	t.clock = max(t.clock+1, microsOf(t.now))
 }
 
