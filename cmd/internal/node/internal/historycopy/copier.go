@@ -115,7 +115,7 @@ func (c *copier) leave(ctx context.Context) {
 	c.lookAtGaps()
 	c.refresh(ctx)
 	for _, s := range c.wanted(func(segment) bool { return true }) {
-		c.ship(ctx, s, false)
+		_ = c.ship(ctx, s, false) // what is left is reported below
 	}
 	c.mu.Lock()
 	c.stalled = true // what is not copied now stays so

@@ -423,6 +423,21 @@ func TestCopies_lossesOutliveTheirNode(t *testing.T) {
 	})
 }
 
+// A segment that an erasure had yet to clean is sent with the next records, which it does not delay.
+func TestCopies_afterErasure(t *testing.T) {
+	simulate(t, 2, func(s *site) {
+		own, other := s.node("n1").log, s.node("n2").log
+		other.with(func() { other.refuse = attemptlog.ErrUnerased })
+		refused := own.record(time.Now(), 10)
+		own.seal(false)
+		pass(streamEvery)
+		other.with(func() { other.refuse = nil })
+		next := own.record(time.Now(), 10)
+		pass(streamEvery)
+		s.twice(refused, next)
+	})
+}
+
 func TestCopies_removal(t *testing.T) {
 	simulate(t, 3, func(s *site) {
 		t := s.t

@@ -40,7 +40,7 @@ type receipt struct {
 func (c *copier) stream(ctx context.Context) {
 	stalled := false
 	for _, s := range c.wanted(c.recent) {
-		stalled = !c.ship(ctx, s, false) || stalled
+		stalled = c.ship(ctx, s, false) != nil || stalled
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -66,7 +66,8 @@ func (c *copier) repair(ctx context.Context) {
 		}
 		began := time.Now()
 		for _, s := range c.wanted(older) {
-			if c.ship(ctx, s, true); time.Since(began) > roundFor {
+			// An erasure goes from new to old too, so it has not reached the next ones either.
+			if err := c.ship(ctx, s, true); errors.Is(err, attemptlog.ErrUnerased) || time.Since(began) > roundFor {
 				break
 			}
 		}
@@ -112,7 +113,7 @@ func (p *peer) takes() bool { return p.reachable && p.LogID != "" && !time.Now()
 
 // target chooses the node for a copy, or nil: the one that has most of it, else one that stays, else
 // one with room, else one whose bad copy it replaces, else the one with the least history.
-func (c *copier) target(s segment) *peer {
+func (c *copier) target(s segment, except ...*peer) *peer {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var able []*peer
@@ -120,7 +121,7 @@ func (c *copier) target(s segment) *peer {
 	fits := func(p *peer) bool { return p.fits(s, p.Room.Limit, now) }
 	for _, p := range c.peers {
 		switch {
-		case !p.takes():
+		case !p.takes(), slices.Contains(except, p):
 		case again && !fits(p):
 			cramped = true
 		default:
@@ -145,34 +146,44 @@ func (c *copier) target(s segment) *peer {
 	})
 }
 
-// ship sends s until another node has it, and goes on to the next node when one fails. It
-// returns false if no node takes it.
-func (c *copier) ship(ctx context.Context, s segment, paced bool) bool {
+// errNotCopied means that no node takes a segment, or that it cannot be read.
+var errNotCopied = errors.New("the segment is not copied")
+
+// ship sends s until another node has it, and goes on to the next node when one fails.
+func (c *copier) ship(ctx context.Context, s segment, paced bool) error {
+	var erasing []*peer // they know of an erasure that s has not had
 	for ctx.Err() == nil {
 		c.mu.Lock()
 		wants := c.wants(s)
 		c.mu.Unlock()
 		if !wants {
-			return true
+			return nil
 		}
-		p := c.target(s)
+		p := c.target(s, erasing...)
+		if p == nil && len(erasing) > 0 {
+			return attemptlog.ErrUnerased
+		}
 		if p == nil {
-			return false
+			return errNotCopied
 		}
 		began := time.Now()
 		n, err := c.send(ctx, p, s)
 		if errors.Is(err, attemptlog.ErrGone) { // rewritten or trimmed: the next look tells
-			return true
+			return nil
+		}
+		if errors.Is(err, attemptlog.ErrUnerased) {
+			erasing = append(erasing, p)
+			continue
 		}
 		if err != nil {
 			c.logger.Debug("cannot read a history segment to copy it", "segment", s.ID, "error", err)
-			return false
+			return errNotCopied
 		}
 		if paced {
 			job.Sleep(ctx, time.Duration(n)*time.Second/RepairBytesPerSecond-time.Since(began))
 		}
 	}
-	return false
+	return ctx.Err()
 }
 
 // send sends the next chunk of s and returns its size. A failure of the peer is noted, not returned.
@@ -201,6 +212,9 @@ func (c *copier) send(ctx context.Context, p *peer, s segment) (int, error) {
 	if p.LogID == logID { // else the receipt may be of its former log
 		p.Segments = sorted(p.Segments.where(func(x segment) bool { return x.ID != s.ID }), r.Has)
 		p.Room = r.Room
+	}
+	if r.Later { // no fault of the peer, which takes newer records meanwhile
+		return len(chunk.Data), attemptlog.ErrUnerased
 	}
 	if after := r.Has.unfinished(s); r.Refusal == "" && after.Size == before.Size && c.wants(s) {
 		r.Refusal, r.Later = "the copy does not grow", true
