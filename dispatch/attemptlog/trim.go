@@ -1,6 +1,7 @@
 package attemptlog
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"math"
@@ -170,6 +171,7 @@ func (t *table) choose(over func(account uint64) bool) (chosen *part, all bool) 
 
 // thin removes the records of some accounts from a segment.
 func (l *Log) thin(p *part, over func(account uint64) bool) error {
+	l.noteUncopied(p, over)
 	l.ledger.noteCut(p, over)
 	if err := l.ledger.save(); err != nil {
 		return err
@@ -179,11 +181,36 @@ func (l *Log) thin(p *part, over func(account uint64) bool) error {
 
 // evict removes a segment before its time. Its gap is on the disk first, also if that is full.
 func (l *Log) evict(p *part) error {
-	l.ledger.noteCut(p, func(uint64) bool { return true })
+	all := func(uint64) bool { return true }
+	l.noteUncopied(p, all)
+	l.ledger.noteCut(p, all)
 	if sum := p.Summary(); l.ledger.save() != nil && sum.Records > 0 {
 		p.Leave(l.ledger.grave(sum.To))
 	}
 	return l.table.remove(p)
+}
+
+// copyDelay is how long a new record may be on this node alone.
+const copyDelay = 3 * time.Second
+
+// noteUncopied reports the newest own records that a full disk takes as dropped. Other nodes have
+// the earlier records of their events, which would otherwise look complete.
+func (l *Log) noteUncopied(p *part, loses func(account uint64) bool) {
+	sum, since := p.Summary(), instant(l.opts.Now().Add(-copyDelay))
+	if l.limit.Load() >= l.opts.MaxBytes || sum.Origin.Log != l.ID() || sum.To <= since {
+		return
+	}
+	gaps := map[string]event.Gap{}
+	_ = each(p.Segment, sum.Records, nil, func(s *stored) error { // damage has its own gap
+		if account, at := s.event.Account, s.entry.AcceptedAt; s.made > since && loses(accountHash(account)) {
+			gap := event.Gap{Reason: event.GapDropped, From: at, To: at}
+			gaps[account] = widened(cmp.Or(gaps[account], gap), gap)
+		}
+		return nil
+	})
+	for account, gap := range gaps {
+		l.AddLosses(Loss{Account: account, Gap: gap})
+	}
 }
 
 func (g *ledger) noteCut(p *part, loses func(account uint64) bool) {
