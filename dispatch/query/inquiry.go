@@ -214,11 +214,16 @@ func (q *inquiry) coverage(ctx context.Context, account string, f *event.Filter,
 
 // coverageOf is coverage for an event that was found.
 func (q *inquiry) coverageOf(ctx context.Context, rec *event.Record) event.Coverage {
-	f := event.Filter{Status: event.StatusDelivered}
-	if rec.Unmatched != nil {
-		f.Status = event.OnlyUnmatched
+	in := func(status event.Status) event.Coverage {
+		return q.coverage(ctx, rec.Account, &event.Filter{Status: status}, rec.AcceptedAt, rec.AcceptedAt)
 	}
-	return withUnknownEnds(q.coverage(ctx, rec.Account, &f, rec.AcceptedAt, rec.AcceptedAt), *rec)
+	attempts := in(event.StatusDelivered)
+	if rec.Unmatched == nil {
+		return withUnknownEnds(attempts, *rec)
+	}
+	c := in(event.OnlyUnmatched)
+	c.Add(attempts.Gaps...) // it may have had deliveries from a catch-up
+	return c
 }
 
 // withUnknownEnds adds a gap for the shown deliveries whose end is unknown, unless c gives a reason already.

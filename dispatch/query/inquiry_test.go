@@ -220,6 +220,19 @@ func TestService_Search_gaps(t *testing.T) {
 	}
 }
 
+// An event looks unmatched if the records of its catch-up were dropped.
+func TestInquiry_coverageOf_unmatched(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t)
+	c.logs[2].gaps = []event.Gap{{Reason: event.GapDropped, From: ref(30).AcceptedAt, To: ref(40).AcceptedAt}}
+	for at, want := range map[int][]event.GapReason{40: {event.GapDropped}, 41: nil} {
+		rec := event.Record{Event: event.Event{Account: "a"}, AcceptedAt: ref(at).AcceptedAt, Unmatched: new(event.Unmatched)}
+		if got := c.inquiry().coverageOf(t.Context(), &rec); !slices.Equal(reasons(got), want) {
+			t.Errorf("at %d: %+v, want %v", at, got, want)
+		}
+	}
+}
+
 // An account that was created while the clock was ahead has events and gaps before that date.
 func TestService_Search_accountFromTheFuture(t *testing.T) {
 	t.Parallel()
