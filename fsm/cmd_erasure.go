@@ -229,7 +229,8 @@ func keepGone(t *txn, a *model.Account, was *int64) {
 	if t.level() < model.LevelFour || was == nil || a.PayloadRetention != nil && *a.PayloadRetention <= *was {
 		return
 	}
-	if by := t.at().Add(-time.Duration(*was) * time.Second); by.After(a.PayloadsGoneBy) {
+	void := t.level() >= model.LevelFive && a.PayloadsGoneBy.Sub(t.at()) > model.MaxClockLead // the clocks have gone back
+	if by := t.at().Add(-time.Duration(*was) * time.Second); void || by.After(a.PayloadsGoneBy) {
 		a.PayloadsGoneBy = by
 	}
 }

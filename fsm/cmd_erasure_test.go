@@ -128,6 +128,13 @@ func TestPayloadRetention_raised(t *testing.T) {
 	set(5, model.Null[int64](), epoch.Add(3*time.Minute))
 	set(6, model.Some[int64](0), epoch.Add(3*time.Minute))
 	set(7, model.Null[int64](), epoch.Add(7*time.Minute))
+
+	// The clocks go back.
+	set(4, model.Some[int64](0), epoch.Add(7*time.Minute))
+	set(4, model.Some[int64](1), epoch.Add(7*time.Minute))
+	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelFive})
+	set(5, model.Some[int64](60), epoch.Add(7*time.Minute))
+	set(4, model.Null[int64](), epoch.Add(3*time.Minute))
 }
 
 func TestErasure_limits(t *testing.T) {

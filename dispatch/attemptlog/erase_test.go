@@ -132,6 +132,11 @@ func TestLog_Hide_forgets(t *testing.T) {
 		if r, w := l.rules.now(); len(r) != reads || len(w) != writes {
 			t.Errorf("at %s there are the rules %v and %v", c.now, r, w)
 		}
+		e := sampleEvent("e9")
+		report(7)(e, new(sampleEntry(1)))
+		if e.Account = "acme"; l.Censors(e, epoch) != (writes == 1) || l.Censors(e, epoch.Add(time.Hour)) {
+			t.Errorf("at %s Censors disagrees with the rules", c.now)
+		}
 	}
 	l.Hide(epoch, erasure(t, "", "+"+number))
 	c.now = c.now.Add(2 * hideFor)
@@ -303,6 +308,32 @@ func TestLog_retention_raised(t *testing.T) {
 			t.Error("it is still in a file")
 		}
 		wantErased(t, log, "e8", false)
+	}
+}
+
+// A horizon from a clock that was ahead still covers its records, but no new one, even when the clock gets there.
+func TestLog_retention_timeGoesBack(t *testing.T) {
+	t.Parallel()
+	ahead := epoch.Add(time.Hour)
+	for _, goneBy := range []time.Time{{}, ahead} {
+		c, limited := &clock{ahead}, true
+		l := open(t, Options{Now: c.Now, Retention: func(string) (time.Duration, bool) { return time.Minute, limited }, GoneBy: func(string) time.Time { return goneBy }})
+		note(l, "acme", "e7", 0, report(7))
+		c.now = ahead.Add(time.Minute)
+		wantErased(t, l, "e7", true)
+		c.now, limited = epoch, false
+		note(l, "acme", "e8", 0, report(8))
+		wantErased(t, l, "e8", false)
+		wantErased(t, l, "e7", true)
+		c.now = epoch.Add(retainPause)
+		if tidy(t, l); inFiles(t, l, number) {
+			t.Error("it is still in a file")
+		}
+		must(t, l.Sync())
+		c.now = ahead.Add(retainPause)
+		l = killed(t, l)
+		tidy(t, l)
+		wantErased(t, l, "e8", false)
 	}
 }
 

@@ -133,8 +133,10 @@ type book struct {
 	// Ahead is the same by account, where that is later.
 	Ahead map[string]time.Time `json:"ahead,omitempty"`
 	// Gone has, by the hash of an account, what reads have shown as past its retention.
-	Gone   map[uint64]horizon `json:"gone,omitempty"`
-	Losses []Loss             `json:"losses,omitempty"`
+	Gone map[uint64]horizon `json:"gone,omitempty"`
+	// Future is the same for records that are dated in the future.
+	Future map[uint64]futureHorizon `json:"future,omitempty"`
+	Losses []Loss                   `json:"losses,omitempty"`
 	// Cuts has, by the hash of an account, the newest event that was removed for room. Cut is
 	// when the last such record was made.
 	Cuts map[uint64]int64 `json:"cuts"`
@@ -181,6 +183,9 @@ func (g *ledger) load(folder string) error {
 	}
 	if g.book.Gone == nil {
 		g.book.Gone = map[uint64]horizon{}
+	}
+	if g.book.Future == nil {
+		g.book.Future = map[uint64]futureHorizon{}
 	}
 	if g.id = g.book.ID; errors.Is(err, fs.ErrNotExist) {
 		return nil

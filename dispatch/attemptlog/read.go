@@ -126,12 +126,13 @@ func (r *reading) records(account, id string, parts []*part) (all []found) {
 // deliveries. It erases in all of them what an erasure or the retention has yet to remove from the files.
 func (r *reading) recordOf(all []found, of *found) event.Record {
 	id := of.identity()
-	agreed, h := r.l.opts.agreed(), r.l.horizon(id.account, r.l.opts.Now())
+	agreed, x := r.l.opts.agreed(), r.l.expiry(id.account, r.l.opts.Now())
 	rules, _ := r.l.rules.now()
 	rule := rules[id.account]
 	e, whole, outlived := of.event, false, true
 	for i := 0; !whole && i < len(all); i++ {
 		if f := &all[i]; f.identity() == id {
+			h := x.of(f.made)
 			if outlived = outlived && f.made <= h.Payloads; !f.event.Erased {
 				e, whole = f.event, f.made > h.Payloads
 			}
@@ -155,8 +156,8 @@ func (r *reading) recordOf(all []found, of *found) event.Record {
 		case r.answerGoes(f, rule):
 			f.eraseAttempt()
 		}
-		if lost := all[i].retain(h); lost != (horizon{}) && agreed {
-			r.l.ledger.shownGone(accountHash(id.account), lost)
+		if lost := all[i].retain(x.of(all[i].made)); lost != (horizon{}) && agreed {
+			r.l.ledger.shownGone(accountHash(id.account), lost, x.now)
 		}
 	}
 	if covered || !whole {

@@ -9,6 +9,7 @@ import (
 
 	"example.com/belfry/dispatch/attemptlog/internal/segment"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/timeline"
 )
 
 const (
@@ -31,10 +32,27 @@ func (h horizon) with(o horizon) horizon {
 	return horizon{max(h.Payloads, o.Payloads), max(h.Answers, o.Answers)}
 }
 
-// horizon returns that of an account.
+// expiry has the horizons of an account. After the cluster's time has gone back, the records that
+// are dated in the future have one of their own, which would otherwise cover every new record.
+type expiry struct {
+	now          time.Time
+	past, future horizon
+}
+
+// of returns the horizon for a record that was made at an instant.
+func (x expiry) of(made int64) horizon {
+	if timeline.Leads(timeOf(made), x.now) {
+		return x.past.with(x.future)
+	}
+	return x.past
+}
+
+// expiry returns that of an account.
 //
-// INV attemptlog-retention-never-returns: it does not fall behind a record that was shown as erased.
-func (l *Log) horizon(account string, now time.Time) (h horizon) {
+// INV attemptlog-retention-never-returns: it does not fall behind a record that was shown as erased,
+// unless that was by a time that was ahead.
+func (l *Log) expiry(account string, now time.Time) expiry {
+	var h horizon
 	switch keep, limited := l.opts.Retention(account); {
 	case limited && keep == 0:
 		h = horizon{math.MaxInt64, instant(now.Add(-maxSpan))}
@@ -42,18 +60,52 @@ func (l *Log) horizon(account string, now time.Time) (h horizon) {
 		h = horizon{instant(now.Add(-keep)), instant(now.Add(-keep))}
 	}
 	by := instant(l.opts.GoneBy(account)) // second: it is set when the retention is raised
-	l.ledger.view(func(b *book) {
-		if len(b.Gone) > 0 {
-			h = h.with(b.Gone[accountHash(account)])
+	past, future := l.ledger.horizons(accountHash(account), by)
+	if timeline.Leads(timeOf(past.Payloads), now) && l.opts.agreed() {
+		l.ledger.setBack(accountHash(account), by, l.opts.Now())
+		past, future = l.ledger.horizons(accountHash(account), by)
+	}
+	return expiry{now, h.with(past), future}
+}
+
+// horizons returns what reads have shown, together with Options.GoneBy.
+func (g *ledger) horizons(account uint64, by int64) (past, future horizon) {
+	g.view(func(b *book) {
+		if past, future = b.Gone[account], b.Future[account].Gone; by != b.Future[account].GoneBy {
+			past = past.with(horizon{by, by})
 		}
 	})
-	return h.with(horizon{by, by})
+	return past, future
+}
+
+// futureHorizon is the horizon of the records that are dated in the future.
+type futureHorizon struct {
+	Gone horizon `json:"gone"`
+	// GoneBy is an Options.GoneBy that is part of it, and never counts for other records.
+	GoneBy int64 `json:"goneBy,omitempty"`
+}
+
+// setBack moves the horizons from which the time has gone back to book.Future.
+func (g *ledger) setBack(account uint64, by int64, now time.Time) {
+	g.change(func(b *book) {
+		f := b.Future[account]
+		if shown := b.Gone[account]; timeline.Leads(timeOf(shown.Payloads), now) {
+			f.Gone = f.Gone.with(shown)
+			delete(b.Gone, account)
+		}
+		if timeline.Leads(timeOf(by), now) {
+			f = futureHorizon{f.Gone.with(horizon{by, by}), by}
+		}
+		b.Future[account] = f
+	})
 }
 
 // shownGone notes what a read has left out. Options.GoneBy may be a moment short of that.
-func (g *ledger) shownGone(account uint64, h horizon) {
+func (g *ledger) shownGone(account uint64, h horizon, now time.Time) {
 	g.view(func(b *book) {
-		if h = h.with(b.Gone[account]); h != b.Gone[account] {
+		if f := b.Future[account]; timeline.Leads(timeOf(h.Payloads), now) {
+			b.Future[account], g.dirty = futureHorizon{h.with(f.Gone), f.GoneBy}, true
+		} else if h = h.with(b.Gone[account]); h != b.Gone[account] {
 			b.Gone[account], g.dirty = h, true
 		}
 	})
@@ -115,16 +167,16 @@ func (u *upkeep) learnNames() {
 type horizons struct {
 	l     *Log
 	now   time.Time
-	known map[string]horizon
+	known map[string]expiry
 }
 
-func (hs horizons) of(account string) horizon {
-	h, ok := hs.known[account]
+func (hs horizons) of(account string, made int64) horizon {
+	x, ok := hs.known[account]
 	if !ok {
-		h = hs.l.horizon(account, hs.now)
-		hs.known[account] = h
+		x = hs.l.expiry(account, hs.now)
+		hs.known[account] = x
 	}
-	return h
+	return x.of(made)
 }
 
 // retainOne looks at a segment that may have something past its retention, and reports whether
@@ -137,7 +189,7 @@ func (u *upkeep) retainOne() (bool, error) {
 		return false, nil
 	}
 	u.learnNames()
-	hs := horizons{u.l, now, map[string]horizon{}}
+	hs := horizons{u.l, now, map[string]expiry{}}
 	for _, p := range u.l.table.all() {
 		if u.mayBeDue(p, hs) {
 			return true, unlessDamaged(u.retain(p, hs))
@@ -145,6 +197,7 @@ func (u *upkeep) retainOne() (bool, error) {
 	}
 	u.l.ledger.view(func(b *book) {
 		maps.DeleteFunc(b.Gone, func(_ uint64, h horizon) bool { return now.Sub(timeOf(h.Payloads)) > 2*u.l.opts.MaxAge })
+		maps.DeleteFunc(b.Future, func(_ uint64, f futureHorizon) bool { return now.Sub(timeOf(f.Gone.Payloads)) > 2*u.l.opts.MaxAge })
 	})
 	u.retained = now
 	return false, nil
@@ -163,7 +216,7 @@ func (u *upkeep) mayBeDue(p *part, hs horizons) (due bool) {
 		}
 	})
 	return slices.ContainsFunc(accounts, func(account string) bool {
-		h := hs.of(account)
+		h := hs.of(account, sum.From)
 		return sum.From <= h.Payloads && since >= retainPause || sum.To <= h.Answers && since >= retainInterval
 	})
 }
@@ -174,7 +227,7 @@ var errFound = errors.New("found")
 // retain rewrites a segment if it has something past its retention.
 func (u *upkeep) retain(p *part, hs horizons) error {
 	err := each(p.Segment, p.Summary().Records, nil, func(s *stored) error {
-		if s.retain(hs.of(s.event.Account)) != (horizon{}) {
+		if s.retain(hs.of(s.event.Account, s.made)) != (horizon{}) {
 			return errFound
 		}
 		return nil
@@ -182,7 +235,7 @@ func (u *upkeep) retain(p *part, hs horizons) error {
 	if errors.Is(err, errFound) {
 		old, r := p, reading{l: u.l, blocks: new(blockCache)}
 		p, err = u.l.rewritten(old, func(s *stored) bool {
-			h := hs.of(s.event.Account)
+			h := hs.of(s.event.Account, s.made)
 			if s.retain(h); s.same && old.Summary().From <= h.Payloads { // the record with its payload may have lost it
 				s.event.Payload = r.payloadIn(&found{stored: *s, part: old})
 			}

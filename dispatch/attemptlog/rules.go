@@ -235,6 +235,14 @@ func (r *reading) answerGoes(f *found, rule *rule) bool {
 	return m.any()
 }
 
+// Censors reports whether an erasure, which may have ended, would erase the records of a new event with that date.
+func (l *Log) Censors(e *event.Event, acceptedAt time.Time) (selected bool) {
+	if _, rules := l.rules.now(); rules[e.Account] != nil {
+		_, selected = rules[e.Account].Selects(e, acceptedAt)
+	}
+	return selected
+}
+
 // censor erases in new records what must not be stored.
 func (l *Log) censor(items []*item) {
 	var m marks
@@ -256,7 +264,7 @@ func (l *Log) censor(items []*item) {
 		}
 		if unstored {
 			it.retain(horizon{Payloads: it.made})
-		} else if e := &it.entry; e.Attempt == nil && e.Status.Final() && !e.NextAt.IsZero() && l.opts.agreed() && instant(e.NextAt) <= l.horizon(account, l.opts.Now()).Payloads {
+		} else if e := &it.entry; e.Attempt == nil && e.Status.Final() && !e.NextAt.IsZero() && l.opts.agreed() && instant(e.NextAt) <= l.expiry(account, l.opts.Now()).past.Payloads {
 			it.eraseEvent() // it makes up for a record of a killed node, which would have lost its payload by now
 		}
 	}

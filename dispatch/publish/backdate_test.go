@@ -23,10 +23,15 @@ func TestPublish_backdated(t *testing.T) {
 			d.t.Fatal(err)
 		}
 		erased := func(e *event.Event) bool { return strings.HasPrefix(e.ID, "erased") }
-		d.p.opts.Groups.Hide(func(e *event.Event, at time.Time) (bool, error) { return erased(e) && at.Before(logged), nil })
+		ended := func(e *event.Event) bool { return strings.HasPrefix(e.ID, "erased-earlier") }
+		d.p.opts.Groups.Hide(func(e *event.Event, at time.Time) (bool, error) {
+			return erased(e) && !ended(e) && at.Before(logged), nil
+		})
+		d.p.opts.Censors = func(e *event.Event, at time.Time) bool { return ended(e) && at.Before(logged) }
 		es := []*event.Event{
 			sms("CLICK", "a", "1"), sms("DELIVERY", "b", "1"), sms("DELIVERY", "c", "1"), sms("CLICK", "d", "1"),
 			sms("CLICK", "erased-1", "1"), sms("DELIVERY", "erased-2", "1"), sms("DELIVERY", "e", "1"),
+			sms("DELIVERY", "erased-earlier-1", "1"), sms("CLICK", "erased-earlier-2", "1"),
 		}
 		for _, e := range es {
 			e.ReceivedAt = now

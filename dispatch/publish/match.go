@@ -99,12 +99,13 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 	return q, nil
 }
 
-// covered reports whether a running erasure might select a new event if that were backdated.
+// covered reports whether an erasure might select a new event if that were backdated. The history
+// applies erasures for a while after their end.
 //
 // INV publish-backdated-not-erased: such an event keeps log time, which is after the erasure's cutoff.
 func (p *Publisher) covered(e *event.Event) bool {
 	hidden, err := p.opts.Groups.Hidden(e, e.ReceivedAt)
-	return hidden || err != nil
+	return hidden || err != nil || p.opts.Censors != nil && p.opts.Censors(e, e.ReceivedAt)
 }
 
 func (q *matched) repeat(i, first int, same bool) {

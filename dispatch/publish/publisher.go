@@ -109,6 +109,8 @@ type Options struct {
 	// Unmatched is called with each accepted event that has no deliveries, and must
 	// not block. nil: they are forgotten.
 	Unmatched func(e *event.Event)
+	// Censors reports whether the history would erase a new event with that date. nil: it would not.
+	Censors func(e *event.Event, acceptedAt time.Time) bool
 	// History, Figures and OnNotice report deliveries that are dead letters from the start, as the
 	// Dispatcher reports others. nil: not reported.
 	History  History

@@ -135,7 +135,7 @@ func (n *Node) openDelivery() (err error) {
 	if n.publisher, err = publish.New(publish.Options{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Index: n.index, Groups: n.outboxes, IdempotencyWindow: n.cfg.IdempotencyWindow, Accepted: n.stats.Accepted,
 		Staleness: consistency.Staleness(n.cluster), Refresh: consistency.RefreshOnce(n.cluster), Tail: n.tail, History: n.attempts, Figures: n.stats, Billed: n.stats.Billed(), OnNotice: n.notices.Notify, First: n.questions.Event, Unmatched: n.keepUnmatched,
-		Processors: n.processors, Admission: limits, SharePayloads: true, Registerer: n.reg, Logger: n.log,
+		Censors: n.attempts.Censors, Processors: n.processors, Admission: limits, SharePayloads: true, Registerer: n.reg, Logger: n.log,
 	}); err != nil {
 		return err
 	}

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
-// MaxLead is how far log time can be ahead of the cluster's time unless that has gone back: two
-// clocks may each be a minute off. It is part of the replicated rules.
-const MaxLead = 2 * time.Minute
+// MaxLead is how far log time can be ahead of the cluster's time unless that has gone back.
+const MaxLead = model.MaxClockLead
 
 // Leads reports whether a logged time is more than MaxLead ahead of now, which is not zero.
 func Leads(logged, now time.Time) bool { return !now.IsZero() && logged.Sub(now) > MaxLead }
