@@ -78,7 +78,9 @@ func (m *model) archivedEvent(a *audit, k *known, lines []line) {
 				want.most++
 			}
 		}
-		if len(ends) > want.most || !r.Incomplete && (len(ends) < want.least || !slices.Contains(last, d.Status)) {
+		// A gap is no excuse for an end that the history still has.
+		unarchived := d.Status == delivered && !slices.Contains(ends, delivered)
+		if len(ends) > want.most || unarchived || !r.Incomplete && (len(ends) < want.least || !slices.Contains(last, d.Status)) {
 			m.find(Archived, k.EventID, "its delivery to %s is %s after %v ends, and the archive has %v; its look-up has %s", d.ProfileID, d.Status, want, ends, r.summary())
 		}
 	}

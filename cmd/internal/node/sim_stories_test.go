@@ -11,6 +11,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/chaos/books"
+	"example.com/belfry/dispatch/event"
 )
 
 const (
@@ -50,7 +51,12 @@ func (s booksStory) suffer(what string, fault func()) {
 	time.Sleep(storyStep)
 	s.whole.free.Clear()
 	s.heal()
-	s.Wait("all nodes serve", func() bool { return s.Voters(len(s.ids)) && s.whole.serving() })
+	s.Wait("all nodes serve", func() bool { return s.Voters(len(s.ids)) && s.whole.serving() && s.keepsHistory("n1") })
+}
+
+// keepsHistory reports whether a node has found room for its history when it last looked at its disk.
+func (s booksStory) keepsHistory(id string) bool {
+	return s.node(id).attempts.Room().Limit > 0
 }
 
 // fullDisk has one node drop its history. The others are replaced as soon as the cluster allows it.
@@ -109,7 +115,11 @@ func (s booksStory) timeGoesBack() {
 	time.Sleep(4 * storyStep)
 }
 
-// gaps returns an empty list of events, with the gaps that all accounts have.
+// gaps returns the gaps in the history of all accounts and nodes.
 func (s booksStory) gaps() string {
-	return s.whole.call("n3", http.MethodGet, "/events/1/events?from="+s.begin.UTC().Format(time.RFC3339), "")
+	var gaps []event.Gap
+	for _, id := range s.ids {
+		gaps = append(gaps, s.node(id).attempts.Gaps(event.AnyAccount)...)
+	}
+	return fmt.Sprint(gaps)
 }

@@ -119,6 +119,7 @@ type simNode struct {
 	writer     *fsm.Writer
 	publisher  *publish.Publisher
 	dispatcher *dispatch.Dispatcher
+	attempts   *attemptlog.Log // only of a whole node
 
 	serving atomic.Bool // it has started, and may have ended since
 

@@ -141,6 +141,7 @@ func (w *simWhole) run(ctx context.Context, given cluster.Options, opened func(*
 	if err := n.Start(ctx); err != nil {
 		return err
 	}
+	process.attempts = n.attempts
 	process.serving.Store(true)
 	select {
 	case err = <-n.Done():
