@@ -1,5 +1,7 @@
 package model
 
+import "time"
+
 // FeatureLevel is the highest feature level that this build can apply, in both
 // raft groups. A node stops at a command, a member of one or a snapshot that it
 // does not know, so nothing new is used before the cluster was raised to its
@@ -26,3 +28,7 @@ const LevelFour uint64 = 4
 
 // LevelFive is the same for the released build e97434b5.
 const LevelFive uint64 = 5
+
+// MaxClockLead is how far a stored time can be ahead of the cluster's time unless that has gone back:
+// two clocks may each be a minute off. The rules of LevelFive depend on it, so it cannot change.
+const MaxClockLead = 2 * time.Minute
