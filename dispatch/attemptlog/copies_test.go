@@ -228,7 +228,7 @@ func TestLog_Import_thinnedDifferently(t *testing.T) {
 	must(t, logs["a"].write(), logs["a"].recorder.roll())
 	ship(t, logs["a"], logs["b"])
 	for account, l := range logs {
-		must(t, l.thin(l.table.all()[0], func(hash uint64) bool { return hash == accountHash(account) }))
+		must(t, l.upkeep.thin(l.table.all()[0], func(hash uint64) bool { return hash == accountHash(account) }))
 	}
 	ship(t, logs["a"], logs["b"])
 	tidy(t, logs["b"])

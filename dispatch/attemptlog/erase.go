@@ -106,7 +106,7 @@ func (l *Log) DropMissed(erased time.Time, ahead map[string]time.Time) (err erro
 	defer l.tidyMu.Unlock()
 	for _, p := range l.table.all() {
 		if at := instant(last); p.clean.Load() < at && p.Summary().Oldest < at {
-			err = errors.Join(err, l.evict(p))
+			err = errors.Join(err, l.upkeep.evict(p))
 		}
 	}
 	l.old.mu.Lock()

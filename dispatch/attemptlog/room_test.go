@@ -95,7 +95,7 @@ func TestLog_evict_fullDisk(t *testing.T) {
 	fill(t, l, 0, 10)
 	must(t, l.Sync())
 	l.ledger.path = filepath.Join(filepath.Dir(l.ledger.path), strings.Repeat("x", 300)) // no file can have that name
-	must(t, l.evict(l.table.all()[0]))
+	must(t, l.upkeep.evict(l.table.all()[0]))
 	restarted := killed(t, l)
 	l.ledger.close()
 	wantGap(t, restarted, "acme", accepted, event.GapNoRoom)

@@ -56,7 +56,7 @@ func Shrink(path string, bytes int64) error {
 	}
 	for _, p := range l.table.all() {
 		if bytes > 0 {
-			bytes, err = bytes-p.Summary().Size, errors.Join(err, l.evict(p))
+			bytes, err = bytes-p.Summary().Size, errors.Join(err, l.upkeep.evict(p))
 		}
 	}
 	return errors.Join(err, l.Close())
@@ -130,8 +130,8 @@ func (l *Log) makeRoom(slack int64) (err error) {
 		switch p, all := l.table.choose(over); {
 		case p == nil:
 			return nil
-		case all || l.thin(p, over) != nil: // on a full disk nothing can be copied
-			err = l.evict(p)
+		case all || l.upkeep.thin(p, over) != nil: // on a full disk nothing can be copied
+			err = l.upkeep.evict(p)
 		}
 	}
 	return errors.Join(err, l.ledger.save())
@@ -170,24 +170,24 @@ func (t *table) choose(over func(account uint64) bool) (chosen *part, all bool) 
 }
 
 // thin removes the records of some accounts from a segment.
-func (l *Log) thin(p *part, over func(account uint64) bool) error {
-	l.noteUncopied(p, over)
-	l.ledger.noteCut(p, over)
-	if err := l.ledger.save(); err != nil {
+func (u *upkeep) thin(p *part, over func(account uint64) bool) error {
+	u.noteUncopied(p, over)
+	u.l.ledger.noteCut(p, over)
+	if err := u.l.ledger.save(); err != nil {
 		return err
 	}
-	return unlessGone(l.rewrite(p, func(s *stored) bool { return !over(accountHash(s.event.Account)) }))
+	return unlessGone(u.l.rewrite(p, func(s *stored) bool { return !over(accountHash(s.event.Account)) }))
 }
 
 // evict removes a segment before its time. Its gap is on the disk first, also if that is full.
-func (l *Log) evict(p *part) error {
+func (u *upkeep) evict(p *part) error {
 	all := func(uint64) bool { return true }
-	l.noteUncopied(p, all)
-	l.ledger.noteCut(p, all)
-	if sum := p.Summary(); l.ledger.save() != nil && sum.Records > 0 {
-		p.Leave(l.ledger.grave(sum.To))
+	u.noteUncopied(p, all)
+	u.l.ledger.noteCut(p, all)
+	if sum := p.Summary(); u.l.ledger.save() != nil && sum.Records > 0 {
+		p.Leave(u.l.ledger.grave(sum.To))
 	}
-	return l.table.remove(p)
+	return u.l.table.remove(p)
 }
 
 // copyDelay is how long a new record may be on this node alone.
@@ -195,9 +195,9 @@ const copyDelay = 3 * time.Second
 
 // noteUncopied reports the newest own records that a full disk takes as dropped. Other nodes have
 // the earlier records of their events, which would otherwise look complete.
-func (l *Log) noteUncopied(p *part, loses func(account uint64) bool) {
-	sum, since := p.Summary(), instant(l.opts.Now().Add(-copyDelay))
-	if l.limit.Load() >= l.opts.MaxBytes || sum.Origin.Log != l.ID() || sum.To <= since {
+func (u *upkeep) noteUncopied(p *part, loses func(account uint64) bool) {
+	sum, since := p.Summary(), instant(u.l.opts.Now().Add(-copyDelay))
+	if u.l.limit.Load() >= u.l.opts.MaxBytes || sum.Origin.Log != u.l.ID() || sum.To <= since {
 		return
 	}
 	gaps := map[string]event.Gap{}
@@ -209,7 +209,7 @@ func (l *Log) noteUncopied(p *part, loses func(account uint64) bool) {
 		return nil
 	})
 	for account, gap := range gaps {
-		l.AddLosses(Loss{Account: account, Gap: gap})
+		u.l.AddLosses(Loss{Account: account, Gap: gap})
 	}
 }
 

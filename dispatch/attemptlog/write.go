@@ -102,7 +102,7 @@ func (l *Log) write() error {
 		l.recorder.abandon()
 		l.buffer.putBack(items, MaxBuffered) // a reader skips those that are then there twice
 		if parts := l.table.all(); isFull(err) && len(parts) > 0 {
-			err = errors.Join(err, l.evict(parts[0])) // pending deliveries need the room more
+			err = errors.Join(err, l.upkeep.evict(parts[0])) // pending deliveries need the room more
 		}
 		if errors.Is(err, segment.ErrGone) { // it was removed for its age or for room
 			return nil
