@@ -108,11 +108,17 @@ func TestFounder_remembersRejection(t *testing.T) {
 		s.Add("n1")
 		s.Node("n1").UnprovenForTest()
 		for start := range 3 {
-			if founder, err := s.Node("n1").Founder(t.Context()); founder || !errors.Is(err, needsToken) {
-				t.Errorf("start %d: founder %v, error %v", start, founder, err)
+			if start > 0 {
+				s.Start("n1")
 			}
+			if founder, err := s.Node("n1").Founder(t.Context()); founder || !errors.Is(err, needsToken) {
+				t.Fatalf("start %d: founder %v, error %v", start, founder, err)
+			}
+			s.Wait("the node to stop because it needs a token", func() bool {
+				_, err := s.Over("n1")
+				return errors.Is(err, needsToken)
+			})
 			s.Crash("n1")
-			s.Start("n1")
 		}
 		s.Close()
 	})
