@@ -14,7 +14,9 @@ DESTDIR  ?=
 DIST     ?= dist
 ARCHS    ?= amd64 arm64
 # Packages whose concurrency the race detector looks at in "make test-full".
-RACE     ?= ./cluster/... ./dispatch/... ./fsm/... ./api/... ./config/... ./cmd/internal/node ./cmd/internal/node/internal/... ./cmd/internal/demo/... ./cmd/internal/cli/...
+RACE     ?= ./cluster/... ./dispatch/... ./fsm/... ./api/... ./config/... ./cmd/internal/node/internal/... ./cmd/internal/demo/... ./cmd/internal/cli/...
+# It also looks at whole nodes, afterwards: they run in real time and need two cores to themselves.
+RACE_ALONE = ./cmd/internal/node
 # Without raft itself: its log lines race with changes of members (hashicorp/raft issue 681).
 RACEFLAGS = -race -gcflags=github.com/hashicorp/raft=-race=false
 TOOLS     = $(CURDIR)/.tools
@@ -102,6 +104,7 @@ test-full: test test-more ## test, then the long tests, vet, the race detector, 
 test-more:
 	$(MAKE) --no-print-directory -j2 test-long test-vet
 	CGO_ENABLED=1 go test $(RACEFLAGS) -short -timeout 20m $(RACE)
+	CGO_ENABLED=1 go test $(RACEFLAGS) -short -timeout 20m $(RACE_ALONE)
 	go -C deploy/tools test -count=1 -timeout 10m ./...
 	$(MAKE) interop
 	$(MAKE) browser
