@@ -56,6 +56,7 @@ func run() int {
 		Fast:                asked.fast,
 		OwnLog:              func() (io.Writer, error) { return catchStderr() },
 		SurviveClosedPipes:  surviveClosedPipes,
+		TakeStandardLog:     true,
 		Reloads:             asked.reload,
 	}, os.Args[1:])
 }

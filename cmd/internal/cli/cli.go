@@ -113,6 +113,9 @@ type Options struct {
 	// SurviveClosedPipes, when set, is called once by a command that must go on when the reader
 	// of its output is gone.
 	SurviveClosedPipes func()
+	// TakeStandardLog redirects the standard library's log to the node's logger. A process has
+	// only one such log, so commands that share a process must not take it.
+	TakeStandardLog bool
 	// Launch starts the nodes of a demo. nil: processes of this binary.
 	Launch demo.Launcher
 

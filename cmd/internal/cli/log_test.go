@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net/http"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -88,5 +89,18 @@ func TestAnnounce_closedOutput(t *testing.T) {
 	out.flush(t.Context(), nil)
 	if got := log.String(); !strings.Contains(got, "belfry keys recover-admin") || strings.Contains(got, "blf_first") {
 		t.Errorf("the log: %q", got)
+	}
+}
+
+// What others in the process write to the standard library's log stays out of a node's log.
+func TestServe_sharedProcess(t *testing.T) {
+	t.Parallel()
+	n := newFakeNode()
+	s := startServe(t, n)
+	<-n.started
+	_ = (&http.Cookie{Name: "a", Value: ";"}).String() // net/http logs the invalid byte
+	s.stop()
+	if code := <-s.code; code != ExitOK || strings.Contains(s.err.String(), "invalid byte") {
+		t.Errorf("exit %d: %s", code, s.err.String())
 	}
 }

@@ -71,7 +71,9 @@ func serve(ctx context.Context, o *Options, l *config.Loader, loaded config.Load
 	}
 	o.output = o.openOutput(cfg.LogLevel, cfg.LogFormat)
 	log := o.output.log
-	defer stdlog.Take(log)()
+	if o.TakeStandardLog {
+		defer stdlog.Take(log)()
+	}
 	for _, w := range append(o.forLog, loaded.Warnings...) {
 		log.Warn(w)
 	}
