@@ -61,7 +61,23 @@ func openHistory(tb testing.TB, r *rand.Rand, dir, log string) *pastNode {
 	if err != nil {
 		tb.Fatal(err)
 	}
+	awaitElection(tb, h.node.Group(GroupConfig))
+	awaitElection(tb, h.node.Group(GroupEvents))
 	return h
+}
+
+// awaitElection returns when this node leads g. An election syncs the term and the vote, which on
+// a busy disk takes longer than a proposal waits for a leader.
+func awaitElection(tb testing.TB, g *cluster.Group) {
+	tb.Helper()
+	limit := time.After(time.Minute)
+	for changed := g.LeaderChanged(); !g.IsLeader(); changed = g.LeaderChanged() {
+		select {
+		case <-changed:
+		case <-limit:
+			tb.Fatalf("group %s has no leader after a minute", g.Name())
+		}
+	}
 }
 
 func (h *pastNode) close() {
