@@ -40,6 +40,7 @@ type (
 		DeliveryID      string        `json:"deliveryId"`
 		ProfileID       string        `json:"profileId,omitempty"`
 		SubscriptionIDs []string      `json:"subscriptionIds,omitempty"`
+		Outranked       []string      `json:"outrankedSubscriptionIds,omitempty"`
 		URL             string        `json:"url,omitempty"`
 		AcceptedAt      time.Time     `json:"acceptedAt"`
 		DeadAt          time.Time     `json:"deadAt"`
@@ -55,7 +56,7 @@ type (
 
 func deadLetterWire[E event.Event | bareEvent](d event.DeadLetter, e E) deadLetterOut[E] {
 	return deadLetterOut[E]{
-		DeliveryID: d.DeliveryID, ProfileID: d.ProfileID, SubscriptionIDs: d.SubscriptionIDs, URL: d.URL,
+		DeliveryID: d.DeliveryID, ProfileID: d.ProfileID, SubscriptionIDs: d.SubscriptionIDs, Outranked: d.Outranked, URL: d.URL,
 		AcceptedAt: d.AcceptedAt, DeadAt: d.DeadAt, Attempts: d.Attempts, Failure: d.Failure, Unwanted: d.Unwanted, Event: e,
 	}
 }

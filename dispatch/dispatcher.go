@@ -373,7 +373,7 @@ func (d *Dispatcher) addPending(rec *event.Record, o *outbox.Delivery) {
 	}
 	if view == nil {
 		rec.Deliveries = append(rec.Deliveries, event.Delivery{
-			DeliveryID: o.ID, ProfileID: o.Target.ProfileID, SubscriptionIDs: o.Target.SubscriptionIDs,
+			DeliveryID: o.ID, ProfileID: o.Target.ProfileID, SubscriptionIDs: o.Target.SubscriptionIDs, Outranked: o.Target.Outranked,
 			URL: d.currentURL(o), Attempts: []event.Attempt{},
 		})
 		view = &rec.Deliveries[len(rec.Deliveries)-1]

@@ -59,7 +59,7 @@ func (s *scheduler) obsolete(l *lane, o *outbox.Delivery) string {
 }
 
 func (d *Dispatcher) unsubscribed(o *outbox.Delivery) string {
-	if ids := o.Target.SubscriptionIDs; len(ids) > 0 && !d.alive(o.Event.Account, o.Event.Channel, ids, o.ConfigIndex) {
+	if ids := o.Target.Matched(); len(ids) > 0 && !d.alive(o.Event.Account, o.Event.Channel, ids, o.ConfigIndex) {
 		return orphanUnmatched
 	}
 	return ""

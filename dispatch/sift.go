@@ -298,7 +298,7 @@ func (s *scheduler) dropUntaken(l *lane, group int, ds []outbox.Delivery) {
 		o := &ds[i]
 		switch why := s.obsolete(l, o); {
 		case why == "":
-			k := kind{o.Event.Channel, strings.Join(o.Target.SubscriptionIDs, kindSeparator)}
+			k := kind{o.Event.Channel, strings.Join(o.Target.Matched(), kindSeparator)}
 			if oldest, known := f.kinds[k]; known && o.ConfigIndex < oldest || !known && len(f.kinds) <= maxKinds {
 				f.kinds[kind{strings.Clone(k.channel), strings.Clone(k.subscriptions)}] = o.ConfigIndex // they may be parts of a row
 			}

@@ -16,7 +16,7 @@ import (
 )
 
 // acceptAs puts n events for the profile p into the outbox, matched with a subscription at a config index.
-func (w *world) acceptAs(subscription string, matchedAt uint64, n int) {
+func (w *world) acceptAs(subscription string, matchedAt uint64, n int, outranked ...string) {
 	w.t.Helper()
 	c := &outbox.Accept{At: time.Now(), NodeID: "n1", ConfigIndex: matchedAt}
 	for range n {
@@ -24,7 +24,7 @@ func (w *world) acceptAs(subscription string, matchedAt uint64, n int) {
 		e := flatEvent(strconv.Quote(subscription))
 		e.Account, e.ID, e.OrderingKey = "acme", fmt.Sprintf("e%04d", w.next), "k"
 		c.Events = append(c.Events, outbox.AcceptedEvent{Event: e, Request: w.next, Targets: []outbox.Target{
-			{DeliveryID: fmt.Sprintf("d%04d", w.next), Partition: w.partition, ProfileID: "p", SubscriptionIDs: []string{subscription}},
+			{DeliveryID: fmt.Sprintf("d%04d", w.next), Partition: w.partition, ProfileID: "p", SubscriptionIDs: []string{subscription}, Outranked: outranked},
 		}})
 	}
 	if _, _, err := w.group.Propose(w.t.Context(), outbox.Encode(c)); err != nil {
@@ -243,6 +243,30 @@ func TestDispatcher_lateFailureIsNotTheNamesakes(t *testing.T) {
 		pass(time.Minute)
 		if w.wantPending(0); !slices.Equal(f.classes, []string{"ok"}) {
 			w.t.Errorf("the figures have %q", f.classes)
+		}
+	})
+}
+
+// A delivery stays until the last subscription that matched it is deleted, winner or not.
+func TestDispatcher_deletedWinner(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.profile("p", func(p *model.Profile) { p.Paused = true })
+		w.acceptAs("shop", w.config.ConfigIndex(), 1, "rest")
+		w.acceptAs("shop", w.config.ConfigIndex(), 1, "spare")
+		w.acceptAs("shop", w.config.ConfigIndex(), 1)
+		w.start()
+		for i, id := range []string{"shop", "spare"} {
+			w.deletesSubscription(id)
+			pass(time.Second)
+			w.wantPending(2 - i)
+		}
+		w.profile("p", func(p *model.Profile) { p.Paused = false })
+		w.d.ConfigChanged()
+		pass(time.Minute)
+		w.wantEnd("e0001", event.StatusDelivered, "")
+		rec, _ := w.d.Lookup("acme", "e0001")
+		if d := rec.Deliveries[0]; fmt.Sprint(d.SubscriptionIDs, d.Outranked) != "[shop] [rest]" {
+			w.t.Errorf("the history has %+v", d)
 		}
 	})
 }

@@ -23,6 +23,8 @@ type DeadLetter struct {
 	ProfileID string `json:"profileId"`
 	// SubscriptionIDs lists the subscriptions that matched the event.
 	SubscriptionIDs []string `json:"subscriptionIds"`
+	// Outranked lists the other subscriptions of the profile that matched, and lost in their groups.
+	Outranked []string `json:"outrankedSubscriptionIds,omitempty"`
 	// URL is the webhook URL that was given with the event, if any.
 	URL string `json:"url"`
 	// AcceptedAt is the time at which the cluster accepted the event.

@@ -119,7 +119,8 @@ type Entry struct {
 	DeliveryID      string
 	ProfileID       string
 	SubscriptionIDs []string
-	URL             string // stored without user info
+	Outranked       []string // see outbox.Target
+	URL             string   // stored without user info
 	// Attempt is nil when the delivery ended without one.
 	Attempt *event.Attempt
 	Status  event.Status // of the delivery after the attempt

@@ -89,7 +89,7 @@ func addEntry(rec *event.Record, s *stored) {
 		}
 		d.EndedAt = e.NextAt
 	}
-	d.ProfileID, d.SubscriptionIDs, d.Status = e.ProfileID, e.SubscriptionIDs, e.Status
+	d.ProfileID, d.SubscriptionIDs, d.Outranked, d.Status = e.ProfileID, e.SubscriptionIDs, e.Outranked, e.Status
 	d.URL = cmp.Or(e.URL, d.URL) // an end without an attempt names none
 	d.Reason = e.Reason
 	d.NextAttemptAt = nil

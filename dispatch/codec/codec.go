@@ -8,6 +8,7 @@ package codec
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 	"time"
 )
 
@@ -166,4 +167,28 @@ func (r *Reader) Time() time.Time {
 		return time.Time{}
 	}
 	return time.Unix(sec, int64(nsec)).UTC()
+}
+
+// AppendLists appends two lists of strings that are not empty as one, with an empty string between
+// them. Without a second list, that is the form of the first alone.
+func AppendLists(b []byte, first, second []string) []byte {
+	if len(second) > 0 {
+		first = slices.Concat(first, []string{""}, second)
+	}
+	b = AppendCount(b, len(first))
+	for _, s := range first {
+		b = AppendString(b, s)
+	}
+	return b
+}
+
+// Lists is the inverse of AppendLists, for strings of at most limit bytes.
+func (r *Reader) Lists(limit int) (first, second []string) {
+	for n := r.Count(); n > 0 && !r.Failed(); n-- {
+		first = append(first, r.String(limit))
+	}
+	if i := slices.Index(first, ""); i >= 0 && i < len(first)-1 {
+		return first[:i:i], first[i+1:]
+	}
+	return first, nil
 }

@@ -23,6 +23,8 @@ type DeadLetter struct {
 	DeadAt   time.Time
 	Attempts int // in all series
 	Failure  Failure
+	// Outranked lists the other subscriptions of the profile that matched, and lost in their groups.
+	Outranked []string
 	// ConfigIndex is the config state that its target was matched at.
 	ConfigIndex uint64
 	// Unwanted is why it would be dropped if it were replayed: what it was for was

@@ -27,6 +27,8 @@ type Delivery struct {
 	SubscriptionIDs []string `json:"subscriptionIds,omitempty"`
 	URL             string   `json:"url"`
 	Status          Status   `json:"status"`
+	// Outranked lists the other subscriptions of the profile that matched, and lost in their groups.
+	Outranked []string `json:"outrankedSubscriptionIds,omitempty"`
 	// Reason is why the delivery ended, or will end, without another attempt: it is
 	// not wanted any more, waited too long, or its destination was full.
 	Reason string `json:"reason,omitempty"`

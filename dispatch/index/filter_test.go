@@ -24,10 +24,10 @@ func TestFilters(t *testing.T) {
 	e, before := smsDelivery(), x.Snapshot()
 	e.Payload = []byte(`{"n":1}`)
 	c.commit(x, c.put(sub("true", "p", withFilter(`payload.n == 3`))), c.put(sub("missing", "q")))
-	compare(t, x.Snapshot(), e, []Target{{"p", []string{"fails"}}, {"q", []string{"missing"}}})
+	compare(t, x.Snapshot(), e, []Target{{"p", []string{"fails"}, nil}, {"q", []string{"missing"}, nil}})
 
 	var f Filters
-	if got := fmt.Sprint(before.MatchWith(nil, e, &f)); got != "[{p [fails true]}]" || len(f.Failed) != 1 || f.Failed["fails"] == nil {
+	if got := fmt.Sprint(before.MatchWith(nil, e, &f)); got != "[{p [fails true] []}]" || len(f.Failed) != 1 || f.Failed["fails"] == nil {
 		t.Errorf("matched %s, failed %v", got, f.Failed)
 	}
 	for i, want := range []int{0, 0, 1, 1, 1} {
@@ -64,6 +64,22 @@ func BenchmarkFilters(b *testing.B) {
 					b.Fatalf("matched %v", found)
 				}
 			})
+		}
+	}
+}
+
+// The filter of a loser runs if its profile gets the event, so posts must give it a turn on the processors.
+func TestFiltered_outranked(t *testing.T) {
+	t.Parallel()
+	grouped := func(s *model.Subscription) { s.GroupID = "g" }
+	winner := sub("winner", "p", grouped, func(s *model.Subscription) { s.Resources = []string{"Shop"} })
+	e := smsDelivery()
+	e.Resource = "Shop"
+	for profile, want := range map[string][]string{"p": {"passes"}, "q": nil} {
+		x, _ := restored(winner, sub("passes", profile, grouped, withFilter("true")), sub("fails", profile, grouped, withFilter("false")))
+		compare(t, x.Snapshot(), e, []Target{{"p", []string{"winner"}, want}})
+		if got := x.Snapshot().Filtered(e); got != (want != nil) {
+			t.Errorf("losers of %s: filtered is %t", profile, got)
 		}
 	}
 }

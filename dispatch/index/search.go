@@ -53,6 +53,7 @@ type candidate struct {
 	rank  routing.Rank
 	exact routing.Rank // see routing.Rank.Score
 	step  uint16       // model.Meta.CreatedStep
+	lost  bool         // it ranks below the winner of its group
 }
 
 func (c *candidate) score() routing.Score { return c.rank.Score(c.exact) }
@@ -90,13 +91,35 @@ func (t *Table) match(dst []Target, q *search) []Target {
 			found = append(found, c.record)
 		}
 	}
-	if found = q.winners(found, rivals); len(found) == 0 || q.filters.asking {
+	if found = q.winners(found, rivals); len(found) == 0 || q.filters.asking && len(rivals) == 0 {
 		return dst
 	}
 	if len(found) > 1 {
 		sortRecords(found)
 	}
-	return targets(dst, found)
+	all := targets(dst, found)
+	if len(rivals) > 1 && q.only == "" && q.lost == nil {
+		q.addOutranked(all[len(dst):], rivals)
+	}
+	return all
+}
+
+// addOutranked names the losers whose profiles get the event anyway. Their filters run last, so they
+// use up nothing that a winner's needs.
+func (q *search) addOutranked(found []Target, rivals []candidate) {
+	for _, c := range rivals {
+		if !c.lost {
+			continue
+		}
+		profile, id := c.target()
+		i, gets := slices.BinarySearchFunc(found, profile, func(t Target, id string) int { return strings.Compare(t.ProfileID, id) })
+		if gets && q.passes(c.filtered) {
+			found[i].Outranked = append(found[i].Outranked, id)
+		}
+	}
+	for i := range found {
+		slices.Sort(found[i].Outranked)
+	}
 }
 
 // skips reports whether a person has disabled the profile of a subscription.
@@ -132,8 +155,9 @@ func (q *search) winner(found []record, group []candidate) []record {
 		if !q.passes(c.filtered) {
 			continue
 		}
-		if q.lost != nil {
-			for _, loser := range group[i+1:] {
+		for k := i + 1; k < len(group); k++ {
+			loser := &group[k]
+			if loser.lost = true; q.lost != nil {
 				q.lost[loser.id()] = Loss{c.id(), c.score().Why(loser.score())}
 			}
 		}

@@ -14,6 +14,9 @@ type Target struct {
 	ProfileID string
 	// SubscriptionIDs are those that matched, in alphabetical order.
 	SubscriptionIDs []string
+	// Outranked are the other subscriptions of the profile that matched, and lost in their groups. They
+	// are in alphabetical order. Preview leaves them out.
+	Outranked []string
 }
 
 // Table is the matching table of one config state. It never changes, so any

@@ -245,7 +245,7 @@ func (st *state) acceptEvent(now int64, c *Accept, e *AcceptedEvent, k key) {
 func newRowHot(t *Target) *rowHot {
 	h := &rowHot{id: t.DeliveryID, target: *t, full: true}
 	h.size = rowHotOverhead + len(t.DeliveryID) + len(t.ProfileID) + len(t.URL)
-	for _, s := range t.SubscriptionIDs {
+	for _, s := range t.Matched() {
 		h.size += 16 + len(s)
 	}
 	return h

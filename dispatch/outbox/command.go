@@ -272,11 +272,7 @@ func appendTarget(b []byte, t *Target) []byte {
 	b = codec.AppendString(b, t.ProfileID)
 	b = codec.AppendString(b, t.URL)
 	b = codec.AppendString(b, t.ContentType)
-	b = codec.AppendCount(b, len(t.SubscriptionIDs))
-	for _, s := range t.SubscriptionIDs {
-		b = codec.AppendString(b, s)
-	}
-	return b
+	return codec.AppendLists(b, t.SubscriptionIDs, t.Outranked)
 }
 
 func readTarget(r *codec.Reader) Target {
@@ -287,12 +283,7 @@ func readTarget(r *codec.Reader) Target {
 		URL:         r.String(maxString),
 		ContentType: r.String(maxString),
 	}
-	for range r.Count() {
-		if r.Failed() {
-			return t
-		}
-		t.SubscriptionIDs = append(t.SubscriptionIDs, r.String(maxString))
-	}
+	t.SubscriptionIDs, t.Outranked = r.Lists(maxString)
 	return t
 }
 

@@ -110,7 +110,7 @@ func (c *dropCount) lane(ctx context.Context, s *Store, k LaneKey) bool {
 
 func (c *dropCount) delivery(d *Delivery) {
 	change := -1
-	for _, id := range d.Target.SubscriptionIDs {
+	for _, id := range d.Target.Matched() {
 		switch i, deleted := c.subscriptions[[2]string{d.Event.Channel, id}]; {
 		case !c.Alive(d.Event.Channel, id, d.ConfigIndex):
 		case !deleted:

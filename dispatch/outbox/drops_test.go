@@ -53,3 +53,19 @@ func TestSet_Drops(t *testing.T) {
 		}
 	}
 }
+
+func TestSet_Drops_outranked(t *testing.T) {
+	t.Parallel()
+	set, ds := openSet(t, Options{}, 1)
+	e := given("e")
+	ds[0].apply(&Accept{At: time.Unix(1, 0), Events: []AcceptedEvent{{
+		Event: e, Targets: []Target{{DeliveryID: "d", ProfileID: "p", SubscriptionIDs: []string{"shop"}, Outranked: []string{"rest"}}},
+	}}})
+	plan := Plan{Account: e.Account, Alive: func(string, string, uint64) bool { return true }, MaxLooks: 1}
+	for want, id := range []string{"shop", "rest"} {
+		plan.Changes = append(plan.Changes, model.ObjectOutcome{Before: model.Subscription{Channel: e.Channel, ID: id, ProfileID: "p"}})
+		if got, _ := set.Drops(t.Context(), plan); got[0] != want {
+			t.Errorf("also without %s: %v, want %d", id, got, want)
+		}
+	}
+}

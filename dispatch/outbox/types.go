@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"slices"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -56,7 +57,13 @@ type Target struct {
 	URL             string // webhook.url of the event; empty with ProfileID
 	ContentType     string // given with the event, with URL only
 	SubscriptionIDs []string
+	// Outranked are the other subscriptions of the profile that matched, and lost in their groups. It
+	// needs feature level 5.
+	Outranked []string
 }
+
+// Matched returns SubscriptionIDs and Outranked. The delivery is wanted while one of them exists.
+func (t Target) Matched() []string { return append(slices.Clip(t.SubscriptionIDs), t.Outranked...) }
 
 // Destination is the lane key of the target within its account.
 func (t Target) Destination() string {

@@ -22,7 +22,10 @@ func address(a *outbox.AcceptedEvent, table *index.Table, found []index.Target, 
 			}
 			a.Kept = append(a.Kept, len(a.Targets))
 		}
-		a.Targets = append(a.Targets, newTarget(&a.Event, outbox.Target{ProfileID: t.ProfileID, SubscriptionIDs: t.SubscriptionIDs}))
+		if level < model.LevelFive {
+			t.Outranked = nil
+		}
+		a.Targets = append(a.Targets, newTarget(&a.Event, outbox.Target{ProfileID: t.ProfileID, SubscriptionIDs: t.SubscriptionIDs, Outranked: t.Outranked}))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/model"
@@ -158,4 +159,17 @@ func TestPublish_keptInAnEarlierGroup(t *testing.T) {
 		d.wantReceipts("DUPLICATE/1 DUPLICATE/1", delivery("acme", "1"), delivery("acme", "2"))
 		d.wantPendingIn(gs, 1, 1)
 	})
+}
+
+// A node of release 0.4 would take outranked subscriptions for winners.
+func TestAddress_outrankedNeedsLevelFive(t *testing.T) {
+	t.Parallel()
+	found := []index.Target{{ProfileID: "p", SubscriptionIDs: []string{"shop"}, Outranked: []string{"rest"}}}
+	for level, want := range map[uint64]string{model.LevelFour: "shop", model.LevelFive: "shop rest"} {
+		var a outbox.AcceptedEvent
+		address(&a, index.New().Snapshot(), found, level)
+		if got := strings.Join(a.Targets[0].Matched(), " "); got != want {
+			t.Errorf("level %d: %q, want %q", level, got, want)
+		}
+	}
 }

@@ -192,7 +192,7 @@ func commandSize(a *outbox.AcceptedEvent) int {
 	for i := range a.Targets {
 		t := &a.Targets[i]
 		n += targetOverhead + len(t.DeliveryID) + len(t.ProfileID) + len(t.URL) + len(t.ContentType)
-		for _, s := range t.SubscriptionIDs {
+		for _, s := range t.Matched() {
 			n += stringOverhead + len(s)
 		}
 	}

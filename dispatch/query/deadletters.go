@@ -44,7 +44,7 @@ func (s *Service) judge(d *event.DeadLetter) error {
 	}
 	d.Unwanted = s.o.Deliveries.Orphaned(&outbox.Delivery{
 		ID: d.DeliveryID, Event: d.Event, AcceptedAt: d.AcceptedAt, ConfigIndex: d.ConfigIndex,
-		Target: outbox.Target{ProfileID: d.ProfileID, URL: d.URL, SubscriptionIDs: d.SubscriptionIDs},
+		Target: outbox.Target{ProfileID: d.ProfileID, URL: d.URL, SubscriptionIDs: d.SubscriptionIDs, Outranked: d.Outranked},
 	})
 	return nil
 }

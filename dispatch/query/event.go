@@ -225,7 +225,7 @@ func mergeDelivery(dst *event.Delivery, src event.Delivery) {
 	}
 	dst.URL, dst.ConfigIndex = cmp.Or(dst.URL, src.URL), cmp.Or(dst.ConfigIndex, src.ConfigIndex)
 	if len(dst.SubscriptionIDs) == 0 {
-		dst.SubscriptionIDs = src.SubscriptionIDs
+		dst.SubscriptionIDs, dst.Outranked = src.SubscriptionIDs, src.Outranked
 	}
 	for _, a := range src.Attempts {
 		known := slices.ContainsFunc(dst.Attempts, func(have event.Attempt) bool {

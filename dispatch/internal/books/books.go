@@ -74,7 +74,8 @@ func (k *Keeper) Note(o *outbox.Delivery, e attemptlog.Entry) {
 
 func (k *Keeper) record(o *outbox.Delivery, e attemptlog.Entry) {
 	if k.History != nil {
-		e.DeliveryID, e.ProfileID, e.SubscriptionIDs, e.AcceptedAt = o.ID, o.Target.ProfileID, o.Target.SubscriptionIDs, o.AcceptedAt
+		e.DeliveryID, e.ProfileID, e.AcceptedAt = o.ID, o.Target.ProfileID, o.AcceptedAt
+		e.SubscriptionIDs, e.Outranked = o.Target.SubscriptionIDs, o.Target.Outranked
 		k.History.Record(&o.Event, e)
 	}
 }
