@@ -17,7 +17,7 @@ type accountState struct {
 	kept   ageList[*row]
 	missed map[string]*ageList[*row]
 
-	backdated timeline.Dates // those of events whose dates are out of order
+	dated timeline.Dates // those of events that were resent, caught up on, made up for or backdated
 
 	deadTo    map[string]int // the number of dead letters, by destination
 	deadBytes int64

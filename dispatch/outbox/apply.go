@@ -205,9 +205,7 @@ func (st *state) acceptEvent(now int64, c *Accept, e *AcceptedEvent, k key) {
 		}
 		if ev == nil {
 			ev = st.newAccepted(now, c.ConfigIndex, e, ref)
-			if ev.hot.backdated = ev.hot.firstAt > 0 && !c.MakeUp; ev.hot.backdated {
-				st.account(e.Event.Account).backdated.Add(ev.seq, ev.hot.firstAt)
-			}
+			ev.hot.backdated = ev.hot.firstAt > 0 && !c.MakeUp
 		}
 		ev.refs++
 		r := &row{
@@ -269,7 +267,11 @@ func (st *state) newEvent(now int64, configIndex uint64, e *AcceptedEvent, ref r
 	h.size = eventHotOverhead + len(e.Event.Payload) + len(e.Event.ID) + len(e.Event.Trace.Parent) + len(e.Event.Trace.State)
 	ev := &eventRow{seq: st.nextSeq, hot: h, receipt: ref, size: toUint24(len(e.Event.Payload))}
 	st.nextSeq++
-	st.account(e.Event.Account).events.push(ev.seq)
+	a := st.account(e.Event.Account)
+	a.events.push(ev.seq)
+	if h.firstAt > 0 {
+		a.dated.Add(ev.seq, h.firstAt)
+	}
 	st.hotBytes += h.size
 	st.dirtyBytes += h.size
 	st.markEvent(ev)

@@ -97,7 +97,7 @@ func TestBackdate_model(t *testing.T) {
 			}
 		}
 	}
-	if n := len(d.s.st.accounts["acme"].backdated); n == 0 || n >= len(pending) {
+	if n := len(d.s.st.accounts["acme"].dated.List()); n == 0 || n >= len(pending) {
 		t.Errorf("%d of %d events are backdated", n, len(pending))
 	}
 }

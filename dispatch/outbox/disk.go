@@ -151,6 +151,19 @@ func decodeEventRow(b []byte) (*eventHot, error) {
 	return h, r.Done()
 }
 
+// decodeEventDate returns the firstAt of an event's row, without copying its payload.
+func decodeEventDate(b []byte) (firstAt int64, _ error) {
+	r := codec.NewReader(b)
+	readEventHead(r)
+	r.Uint() // acceptedAt
+	r.Uint() // configIndex
+	readEnvelope(r)
+	if r.View(maxPayload); r.More() {
+		firstAt = unixNano(r.Time())
+	}
+	return firstAt, r.Done()
+}
+
 func encodeDelivery(r *row) []byte {
 	b := codec.AppendUint([]byte{format}, r.ev.seq)
 	b = codec.AppendString(b, r.lane.key.Account)

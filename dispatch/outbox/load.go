@@ -262,12 +262,14 @@ func (l *loading) event(k, v []byte) error {
 	e.refs = uint32(len(l.ofAnEvent)) //nolint:gosec // far below 2^32
 	a := st.account(l.ofAnEvent[0].lane.key.Account)
 	a.events.push(e.seq)
-	if h.backdated {
-		whole, err := decodeEventRow(v)
+	if h.backdated || !h.given { // an event that is stored again never has a given id
+		date, err := decodeEventDate(v)
 		if err != nil {
 			return fmt.Errorf("event %x is unreadable", k)
 		}
-		a.backdated.Add(e.seq, whole.firstAt)
+		if date > 0 {
+			a.dated.Add(e.seq, date)
+		}
 	}
 	for _, r := range l.ofAnEvent {
 		l.place(r)

@@ -27,8 +27,7 @@ type reference struct {
 	parts      []*refPart // of settled ids, from level 2 on
 	idMax      int
 	seq        uint64
-	pos        map[string]uint64  // place of a delivery in its lane
-	resent     map[*Delivery]bool // brought back from the history
+	pos        map[string]uint64 // place of a delivery in its lane
 }
 
 type refDead struct {
@@ -55,7 +54,7 @@ type refReceipt struct {
 func newReference(limits Limits) *reference {
 	return &reference{
 		claims: map[int]model.Assignment{}, deliveries: map[string]*Delivery{}, receipts: map[string]*refReceipt{},
-		receiptOf: map[string]*refReceipt{}, pos: map[string]uint64{}, resent: map[*Delivery]bool{},
+		receiptOf: map[string]*refReceipt{}, pos: map[string]uint64{},
 		receiptMax: limits.Receipts, idMax: limits.EventIDs, seq: 1,
 		keep: Retention{Age: DefaultDeadAge, Bytes: DefaultDeadBytes, Count: limits.DeadLetters},
 	}

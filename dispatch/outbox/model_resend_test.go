@@ -174,7 +174,7 @@ func (m *reference) addCopy(e *ResentEvent, x *Copy) {
 	if x.Alone {
 		d.WebhookID = d.ID
 	}
-	m.deliveries[d.ID], m.pos[d.ID], m.receiptOf[d.ID], m.resent[d] = d, m.seq, nil, true
+	m.deliveries[d.ID], m.pos[d.ID], m.receiptOf[d.ID] = d, m.seq, nil
 	m.seq++
 }
 

@@ -294,6 +294,7 @@ func (m *reference) checkQueries(t *testing.T, s *Store, r *rand.Rand) {
 	}
 }
 
+// INV outbox-scan-complete.
 func (m *reference) checkScan(t *testing.T, s *Store, r *rand.Rand, account string) {
 	t.Helper()
 	f := event.Filter{}
@@ -310,7 +311,7 @@ func (m *reference) checkScan(t *testing.T, s *Store, r *rand.Rand, account stri
 	events := map[uint64]bool{}
 	for _, d := range m.deliveries {
 		e := eventOf(s, d.ID)
-		if d.Event.Account == account && !events[e] && !m.resent[d] && f.MatchesEvent(&d.Event, d.AcceptedAt) && f.MatchesDelivery(d.Status, d.Target.ProfileID, d.Target.SubscriptionIDs) {
+		if d.Event.Account == account && !events[e] && f.MatchesEvent(&d.Event, d.AcceptedAt) && f.MatchesDelivery(d.Status, d.Target.ProfileID, d.Target.SubscriptionIDs) {
 			events[e] = true
 			want = append(want, event.Ref{AcceptedAt: d.AcceptedAt, EventID: d.Event.ID})
 		}
@@ -329,7 +330,7 @@ func (m *reference) checkScan(t *testing.T, s *Store, r *rand.Rand, account stri
 			break
 		}
 	}
-	if diff := diff(want, got); diff != "" {
+	if diff := diff(slices.Compact(want), slices.Compact(got)); diff != "" { // a resent event may be stored twice
 		t.Fatalf("scan for %+v (-reference +store):\n%s", f, diff)
 	}
 }

@@ -212,11 +212,9 @@ func capCounts(counts [3]*int) {
 // resentEvent stores an event again. It has no receipt, so it is found like one whose id
 // a node made.
 func (st *state) resentEvent(now int64, account string, e *ResentEvent) *eventRow {
-	again := AcceptedEvent{Event: e.Event}
+	again := AcceptedEvent{Event: e.Event, FirstAt: e.AcceptedAt}
 	again.Event.Account, again.Event.GivenID = account, false
-	ev := st.newEvent(now, e.ConfigIndex, &again, 0)
-	ev.hot.firstAt = unixNano(e.AcceptedAt)
-	return ev
+	return st.newEvent(now, e.ConfigIndex, &again, 0)
 }
 
 // addCopy puts a delivery at the end of its lane: in the state of a replayed dead letter or, for a

@@ -20,7 +20,7 @@ const (
 	// MaxScan is how many events one Scan looks at, not counting the rest of
 	// the last instant.
 	MaxScan = 2000
-	// MaxResentScan is how many events of a group one ScanResent looks at.
+	// MaxResentScan is how many events one ScanResent returns at most.
 	MaxResentScan = 10_000
 	// MaxLanes is how many lanes one Lanes returns.
 	MaxLanes = 1000
@@ -33,52 +33,31 @@ const (
 func (s *Store) Scan(account string, f *event.Filter, after event.Ref, limit int) (event.Scan, error) {
 	return scan(s, account, f, after, func(c *scanning) (event.Scan, error) {
 		logged, err := c.run(limit)
-		if err != nil || len(c.backdated) == 0 {
+		if err != nil || len(c.datedList) == 0 {
 			return logged, err
 		}
-		c.events, c.byDate = c.backdated.Sorted(), true
-		backdated, err := c.run(limit)
-		refs, upto := timeline.Merge([]event.Scan{logged, backdated}, math.MaxInt)
-		return event.Scan{Refs: refs, Upto: upto, Done: logged.Done && backdated.Done}, err
+		dated, err := c.runByDate(limit)
+		refs, upto := timeline.Merge([]event.Scan{logged, dated}, math.MaxInt)
+		return event.Scan{Refs: refs, Upto: upto, Done: logged.Done && dated.Done}, err
 	})
 }
 
-// ScanResent returns the events that Scan leaves out, because they were resent or caught up on and
-// belong at their original place. They are in no order, and found among the newest MaxResentScan
-// of each group.
+// ScanResent is Store.Scan over all groups, for only the events that are dated before they were
+// stored, such as resent ones. Store.Scan returns those too.
 func (set *Set) ScanResent(account string, f *event.Filter, after event.Ref) (event.Scan, error) {
-	all := event.Scan{Done: true}
+	var scans []event.Scan
 	for _, s := range set.Of(account) {
-		found, err := scan(s, account, f, after, (*scanning).resent)
+		found, err := scan(s, account, f, after, func(c *scanning) (event.Scan, error) {
+			c.most = MaxResentScan
+			return c.runByDate(0)
+		})
 		if err != nil {
-			return all, err
+			return event.Scan{}, err
 		}
-		all.Refs = append(all.Refs, found.Refs...)
+		scans = append(scans, found)
 	}
-	return all, nil
-}
-
-func (c *scanning) resent() (out event.Scan, _ error) {
-	for i, looked := len(c.events)-1, 0; i >= 0 && looked < MaxResentScan; i-- {
-		h, err := c.get(i)
-		if err != nil {
-			return out, err
-		}
-		if h == nil {
-			continue
-		}
-		looked++
-		ref := event.Ref{AcceptedAt: fromNano(h.firstAt), EventID: h.e.ID}
-		if h.firstAt == 0 || !ref.After(c.after) || !c.matches(&h.e, ref.AcceptedAt) {
-			continue
-		}
-		if ok, err := c.delivery(i); err != nil {
-			return out, err
-		} else if ok {
-			out.Refs = append(out.Refs, ref)
-		}
-	}
-	return out, nil
+	refs, upto := timeline.Merge(scans, MaxResentScan)
+	return event.Scan{Refs: refs, Upto: upto, Done: upto == event.Ref{}}, nil
 }
 
 func scan(s *Store, account string, f *event.Filter, after event.Ref, run func(*scanning) (event.Scan, error)) (event.Scan, error) {
@@ -86,19 +65,13 @@ func scan(s *Store, account string, f *event.Filter, after event.Ref, run func(*
 	// file, and moves from there to the file.
 	s.flushMu.Lock()
 	defer s.flushMu.Unlock()
-	c := scanning{s: s, f: f, term: spelling.Term(f.Search), after: after}
+	c := scanning{s: s, f: f, term: spelling.Term(f.Search), after: after, most: MaxScan}
 	s.mu.Lock()
 	if a := s.st.accounts[account]; a != nil {
-		c.events, c.backdated = a.events.rest(), maps.Clone(a.backdated)
-	}
-	if len(c.backdated) > 0 {
-		c.events = slices.Clone(c.events)
+		c.events, c.dated, c.datedList = a.events.rest(), &a.dated, a.dated.List()
 	}
 	c.unwritten = s.unwrittenRows(account)
 	s.mu.Unlock()
-	if len(c.backdated) > 0 {
-		c.events = slices.DeleteFunc(c.events, func(seq uint64) bool { return c.backdated[seq] != 0 })
-	}
 	var out event.Scan
 	err := s.view(func(tx *bolt.Tx) error {
 		c.tx = tx
@@ -153,8 +126,10 @@ type scanning struct {
 	after     event.Ref
 	events    []uint64          // see eventList; read under the lock
 	unwritten map[uint64][]*row // by event
-	backdated timeline.Dates    // which events leaves out, unless byDate
-	byDate    bool              // events has only the backdated ones, in the order of their dates
+	most      int               // events to look at
+	dated     *timeline.Dates   // read under the lock
+	datedList timeline.Dated
+	byDate    bool // events has only the dated ones, in the order of their dates
 }
 
 // instant returns the time by which events is sorted.
@@ -177,7 +152,7 @@ func (c *scanning) get(i int) (h *eventHot, err error) {
 		return h, nil
 	}
 	v, err := getRow(c.tx.Bucket(bucketEvents), seqKey(seq))
-	if v == nil && err == nil && len(c.backdated) > 0 { // a copy of the list does not learn what has gone
+	if v == nil && err == nil && len(c.datedList) > 0 { // a copy of the list does not learn what has gone
 		return nil, nil
 	}
 	if err == nil {
@@ -209,18 +184,38 @@ func (c *scanning) older(at int64) (int, error) {
 	return n, err
 }
 
-func (c *scanning) run(limit int) (event.Scan, error) {
-	var out event.Scan
-	end := len(c.events)
+// latest returns the last instant that the scan can return.
+func (c *scanning) latest() int64 {
+	latest := int64(math.MaxInt64)
 	for _, t := range [...]time.Time{c.after.AcceptedAt, c.f.To} {
-		if t.IsZero() {
-			continue
+		if !t.IsZero() {
+			latest = min(latest, unixNano(t))
 		}
-		n, err := c.older(unixNano(t))
-		if err != nil {
+	}
+	return latest
+}
+
+// runByDate is the second pass, over the dated events.
+//
+// INV outbox-scan-complete: Scan lists every event with a pending or dead delivery, at its date.
+func (c *scanning) runByDate(limit int) (event.Scan, error) {
+	c.events, c.byDate = c.datedList.Between(unixNano(c.f.From), c.latest()), true
+	return c.run(limit)
+}
+
+// inPass reports whether the i-th event belongs to this pass. A dated one that has gone does not.
+func (c *scanning) inPass(i int) bool {
+	c.s.mu.Lock()
+	defer c.s.mu.Unlock()
+	return c.dated.Has(c.events[i]) == c.byDate
+}
+
+func (c *scanning) run(limit int) (out event.Scan, err error) {
+	end := len(c.events)
+	if latest := c.latest(); latest < math.MaxInt64 && !c.byDate {
+		if end, err = c.older(latest); err != nil {
 			return out, err
 		}
-		end = min(end, n)
 	}
 	instant, from := int64(0), 0 // index in out.Refs where the instant begins
 	sortInstant := func() {
@@ -229,6 +224,9 @@ func (c *scanning) run(limit int) (event.Scan, error) {
 	}
 	looked := 0
 	for i := end - 1; i >= 0; i-- {
+		if !c.inPass(i) {
+			continue
+		}
 		h, err := c.get(i)
 		if err != nil {
 			return event.Scan{}, err
@@ -238,7 +236,7 @@ func (c *scanning) run(limit int) (event.Scan, error) {
 		}
 		if c.instant(h) != instant {
 			sortInstant()
-			if len(out.Refs) >= limit && limit > 0 || looked >= MaxScan {
+			if len(out.Refs) >= limit && limit > 0 || looked >= c.most {
 				// Event ids are not empty, so this is the last position of the
 				// instant.
 				out.Upto = event.Ref{AcceptedAt: fromNano(instant)}
@@ -252,7 +250,6 @@ func (c *scanning) run(limit int) (event.Scan, error) {
 			break
 		}
 		ref := event.Ref{AcceptedAt: at, EventID: h.e.ID}
-		// The history lists a resent event, at its original place.
 		if h.firstAt > 0 && !c.byDate || !ref.After(c.after) || !c.matches(&h.e, at) {
 			continue
 		}

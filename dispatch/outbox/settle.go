@@ -153,6 +153,6 @@ func (st *state) remove(r *row) {
 		st.markEvent(r.ev)
 		a := st.account(r.lane.key.Account)
 		a.events.drop(r.ev.seq)
-		delete(a.backdated, r.ev.seq)
+		a.dated.Remove(r.ev.seq)
 	}
 }

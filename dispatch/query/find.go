@@ -154,7 +154,7 @@ func (s *Service) findPending(ctx context.Context, q scanQuery) (sources []event
 			queue = append(queue, b)
 			continue
 		}
-		if err := b.addByID(); err != nil {
+		if err := errors.Join(b.addByID(), b.addByDelivery(q.After)); err != nil {
 			return nil, err
 		}
 		sources = append(sources, b.found)
@@ -169,12 +169,21 @@ func (b *backlog) addByID() error {
 	}
 	id := event.NewTerm(b.filter.Search).String()
 	deliveries, err := b.store.Event(b.account, id)
-	if len(deliveries) > 0 {
-		if ref := (event.Ref{AcceptedAt: deliveries[0].AcceptedAt, EventID: id}); ref.After(b.found.Upto) {
+	for i := range deliveries {
+		if ref := (event.Ref{AcceptedAt: deliveries[i].AcceptedAt, EventID: id}); ref.After(b.found.Upto) {
 			b.found.Hits = append(b.found.Hits, event.Hit{Account: b.account, Ref: ref})
 		}
 	}
 	return err
+}
+
+// addByDelivery finds an event by the id of a dead letter, which may have outlived its history.
+func (b *backlog) addByDelivery(after event.Ref) error {
+	d, err := b.store.DeadLetter(b.account, event.NewTerm(b.filter.Search).String())
+	if ref := (event.Ref{AcceptedAt: d.AcceptedAt, EventID: d.Event.ID}); err == nil && ref.After(after) {
+		b.found.Hits = append(b.found.Hits, event.Hit{Account: b.account, Ref: ref})
+	}
+	return unless(err, model.CodeNotFound)
 }
 
 func (s *Service) backlogs(q scanQuery) (all []*backlog, err error) {

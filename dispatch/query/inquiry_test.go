@@ -380,7 +380,7 @@ func TestService_Recorded(t *testing.T) {
 	}
 }
 
-// A resent delivery is listed by the outbox's status at its event's place, up to the limit.
+// A resent delivery is listed by the outbox's status at its event's place, however many events follow.
 func TestService_Search_resent(t *testing.T) {
 	t.Parallel()
 	c := newTrio(t)
@@ -411,8 +411,8 @@ func TestService_Search_resent(t *testing.T) {
 		if _, err := c.propose(t.Context(), 0, accept); err != nil {
 			t.Fatal(err)
 		}
-		if got := listed(event.StatusRetrying, event.Ref{}); got != (round == 0) {
-			t.Errorf("behind %d more events it is listed: %t", n, got)
+		if !listed(event.StatusRetrying, event.Ref{}) {
+			t.Errorf("behind %d more events it is not listed", n)
 		}
 	}
 }

@@ -84,14 +84,6 @@ func (q *inquiry) scan(ctx context.Context, x scanQuery) (scans []event.Scan, er
 		}
 		scans = append(scans, pending)
 	}
-	// Until its next attempt, the history has a resent event as finished, and a recovered one as that of others.
-	if f := &x.Filter; f.Status == event.StatusPending || f.Status == event.StatusRetrying || !q.ofJob && f.Status == "" && f.ProfileID+f.SubscriptionID != "" {
-		resent, err := q.s.o.Outbox.ScanResent(x.Account, f, x.After)
-		if err != nil {
-			return nil, err
-		}
-		scans = append(scans, resent)
-	}
 	logged, err := q.s.serveScan(ctx, x)
 	if err != nil {
 		return nil, err

@@ -17,26 +17,56 @@ const MaxLead = model.MaxClockLead
 // Leads reports whether a logged time is more than MaxLead ahead of now, which is not zero.
 func Leads(logged, now time.Time) bool { return !now.IsZero() && logged.Sub(now) > MaxLead }
 
-// Dates has the dates of events in Unix ns, by sequence number.
-type Dates map[uint64]int64
+// Dates has the events whose dates are out of the order of their sequence numbers.
+type Dates struct {
+	live map[uint64]struct{}
+	list Dated
+}
+
+// Dated is a list of events with their dates.
+type Dated []dated
+
+type dated struct {
+	seq  uint64
+	date int64 // Unix ns
+}
 
 // Add notes the date of an event.
 func (d *Dates) Add(seq uint64, date int64) {
-	if *d == nil {
-		*d = Dates{}
+	if d.live == nil {
+		d.live = map[uint64]struct{}{}
 	}
-	(*d)[seq] = date
+	d.live[seq] = struct{}{}
+	d.list = append(d.list, dated{seq, date})
 }
 
-// Sorted returns the sequence numbers by date, oldest first.
-func (d *Dates) Sorted() []uint64 {
-	type dated struct {
-		seq  uint64
-		date int64
+// Has reports whether an event was added and not removed.
+func (d *Dates) Has(seq uint64) bool {
+	_, ok := d.live[seq]
+	return ok
+}
+
+// Remove forgets an event, if it was added.
+func (d *Dates) Remove(seq uint64) {
+	delete(d.live, seq)
+	if len(d.live) == 0 {
+		*d = Dates{}
+	} else if len(d.list) > 2*len(d.live) {
+		d.list = slices.DeleteFunc(slices.Clone(d.list), func(x dated) bool { return !d.Has(x.seq) })
 	}
-	list := make([]dated, 0, len(*d))
-	for seq, date := range *d {
-		list = append(list, dated{seq, date})
+}
+
+// List returns the events, and at most as many removed ones. Later changes leave it as it is, so it
+// can be read without the lock that guards d.
+func (d *Dates) List() Dated { return d.list }
+
+// Between returns the sequence numbers of the events from one date to another, inclusive, oldest first.
+func (d Dated) Between(from, to int64) []uint64 {
+	var list Dated
+	for _, x := range d {
+		if from <= x.date && x.date <= to {
+			list = append(list, x)
+		}
 	}
 	slices.SortFunc(list, func(x, y dated) int { return cmp.Compare(x.date, y.date) })
 	seqs := make([]uint64, len(list))
