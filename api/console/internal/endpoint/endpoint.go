@@ -116,7 +116,19 @@ func Conditional(s client.ChannelSubscription) bool { return ConditionsOf(s).Any
 
 // unique reports whether a subscription has settings that no other channel takes over.
 func unique(s client.ChannelSubscription) bool {
-	return hasFormats(s) || s.AllAccounts || s.SubscriptionGroupID != "" && s.SubscriptionGroupID != s.SubscriptionID
+	plain := []string{"", s.Profile.ProfileID, s.SubscriptionID} // release 0.4 named groups after subscriptions
+	return hasFormats(s) || s.AllAccounts || !slices.Contains(plain, s.SubscriptionGroupID)
+}
+
+// Group returns the group of an endpoint's subscriptions in a channel, or "" if they need none.
+//
+// INV console-endpoint-group: what the portal subscribes to competes with no other endpoint, unless
+// the customer names a group.
+func Group(profileID, channel string) string {
+	if !routing.HasDefaultGroup(channel) {
+		return ""
+	}
+	return profileID
 }
 
 func hasFormats(s client.ChannelSubscription) bool {
@@ -152,7 +164,7 @@ type Editor struct {
 	Selected eventtree.Selection
 	// Fixed are the subscriptions of all other channels.
 	Fixed []client.ChannelSubscription
-	// Grouped gives new subscriptions groups of their own, so that endpoints never compete, whatever
+	// Grouped gives new subscriptions the endpoint's Group, so that endpoints never compete, whatever
 	// routing the account has or gets.
 	Grouped bool
 }
@@ -239,8 +251,8 @@ func (ed Editor) Plan(want eventtree.Selection, title func(string) string) (Plan
 // newOn returns a new subscription of a channel.
 func (ed Editor) newOn(channel string) client.ChannelSubscription {
 	s := client.ChannelSubscription{Channel: channel, Subscription: client.Subscription{SubscriptionID: ed.newID()}}
-	if ed.Grouped && routing.HasDefaultGroup(channel) {
-		s.SubscriptionGroupID = s.SubscriptionID
+	if ed.Grouped {
+		s.SubscriptionGroupID = Group(ed.Profile.ProfileID, channel)
 	}
 	return s
 }

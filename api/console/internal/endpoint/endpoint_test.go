@@ -134,7 +134,7 @@ func TestEditor_ownGroups(t *testing.T) {
 		t.Fatalf("%+v, %v", plan, err)
 	}
 	shop, sms := plan.Put[0], plan.Put[1]
-	if shop.SubscriptionGroupID != "" || sms.SubscriptionGroupID != sms.SubscriptionID || Conditional(sms) {
+	if shop.SubscriptionGroupID != "" || sms.SubscriptionGroupID != "p" || Conditional(sms) {
 		t.Errorf("%+v", plan)
 	}
 	if shop.Keywords, sms.SubscriptionGroupID = []string{"HELP"}, "shared"; !Conditional(shop) || !Conditional(sms) {

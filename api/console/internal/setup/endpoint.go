@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/endpoint"
 	"example.com/belfry/api/console/internal/web"
 	"example.com/belfry/fsm/model"
 )
@@ -56,6 +57,26 @@ func (p place) put(a *web.Answer) *web.Answer {
 
 func ofEndpoint(v *web.Visit) bool {
 	return v.Request.URL.Path == web.At(newPollingPath) || strings.HasPrefix(v.Request.URL.Path, web.At("/endpoints/"))
+}
+
+// groupsByEndpoint reports whether the visit's subscriptions get the group of their endpoint. A cluster
+// that has no groups yet reports no routing.
+func groupsByEndpoint(v *web.Visit) bool {
+	return v.Caller.Routing != "" && (v.InPortal() || ofEndpoint(v))
+}
+
+// grouped returns s in the group of its endpoint, unless it names another. stored is nil for a new
+// subscription. One that was stored without a group stays so, or an edit would change who gets its events.
+func grouped(v *web.Visit, channel string, s client.Subscription, stored *client.Subscription) client.Subscription {
+	needs := s.SubscriptionGroupID == ""
+	if stored != nil {
+		moved := s.Profile.ProfileID != stored.Profile.ProfileID
+		needs = stored.SubscriptionGroupID != "" && (needs || moved && s.SubscriptionGroupID == stored.Profile.ProfileID)
+	}
+	if needs && groupsByEndpoint(v) {
+		s.SubscriptionGroupID = endpoint.Group(cmp.Or(s.Profile.ProfileID, endpoint.NewID("endpoint")), channel)
+	}
+	return s
 }
 
 // belowEndpoint returns the place below an endpoint, or below their list if id is empty.

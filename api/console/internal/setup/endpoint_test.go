@@ -109,3 +109,40 @@ func TestEndpoint_conditionsElsewhere(t *testing.T) {
 		t.Error(page)
 	}
 }
+
+// INV console-endpoint-group.
+func TestEndpoint_group(t *testing.T) {
+	t.Parallel()
+	const create, replace = "POST /subscriptions/1/subscription/SMS", "PUT /subscriptions/1/subscription/SMS/orders-sms"
+	const conditions, best = ordersEndpoint + "/new-conditions?channel=SMS", model.RoutingBest
+	for _, tc := range []struct {
+		name, path, route string
+		routing           model.Routing
+		typed             url.Values
+		stored, want      string
+	}{
+		{"new", conditions, create, best, nil, "", "orders-hook"},
+		{"new, before the routing changes", conditions, create, model.RoutingAll, nil, "", "orders-hook"},
+		{"new, before the upgrade", conditions, create, "", nil, "", ""},
+		{"typed", conditions, create, best, url.Values{"subscriptionGroupId": {"app"}}, "", "app"},
+		{"an operator's", "/new-subscription?channel=SMS&useProfile=crm", create, best, nil, "", ""},
+		{"stored without one", ordersConditions, replace, best, url.Values{"users": {"ana"}}, "", ""},
+		{"cleared", ordersConditions, replace, best, url.Values{"subscriptionGroupId": {""}}, "app", "orders-hook"},
+		{"moved", ordersConditions, replace, best, url.Values{"useProfile": {"crm"}}, "orders-hook", "crm"},
+		{"moved within a shared group", ordersConditions, replace, best, url.Values{"useProfile": {"crm"}}, "app", "app"},
+	} {
+		api := fakeapi.New()
+		fakeapi.Shop().Behind(api)
+		api.Caller.Routing = tc.routing
+		api.Set("GET /subscriptions/1/subscription/SMS/orders-sms", client.Subscription{
+			SubscriptionID: "orders-sms", SubscriptionGroupID: tc.stored, Profile: client.Profile{ProfileID: "orders-hook"},
+		})
+		c := consoletest.New(t, api.Set(tc.route, client.Refs{}))
+		form := consoletest.FormValues(t, consoletest.Get(t, c, tc.path).Body.String(), "")
+		maps.Copy(form, tc.typed)
+		consoletest.Post(t, c, tc.path, form)
+		if got, _ := fakeapi.BodyOf(t, api, tc.route)["subscriptionGroupId"].(string); got != tc.want {
+			t.Errorf("%s: the group is %q, want %q", tc.name, got, tc.want)
+		}
+	}
+}

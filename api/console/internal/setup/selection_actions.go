@@ -132,9 +132,10 @@ func moveSubscription(v *web.Visit, f *web.Form, key string) error {
 	if err != nil {
 		return err
 	}
+	stored := s
 	s.SubscriptionID, s.Profile = "", client.Profile{ProfileID: f.Text("useProfile")}
 	return v.IfUnchanged(tag, func(ctx context.Context) error {
-		_, err := v.API.ReplaceSubscription(ctx, channel, id, s)
+		_, err := v.API.ReplaceSubscription(ctx, channel, id, grouped(v, channel, s, &stored))
 		return err
 	})
 }

@@ -39,7 +39,7 @@ type subscriptionForm struct {
 	Fields   profileFields
 	Preview  *matchPreview
 	CanMatch bool
-	// Best reports whether subscriptions without a group compete in this account.
+	// Best reports whether the subscription competes if the form names no group.
 	Best     bool
 	Warnings []string
 }
@@ -91,6 +91,9 @@ func subscriptionPage(v *web.Visit, f *web.Form, edit bool) (*subscriptionForm, 
 	}
 	if edit {
 		view.Channel = v.Param("channel")
+	}
+	if groupsByEndpoint(v) && (!edit || f.Text("subscriptionGroupId") != "") { // see grouped
+		view.Best = false
 	}
 	cat, err := v.Catalogue()
 	if err != nil {
@@ -255,8 +258,8 @@ func createSubscription(v *web.Visit) (*web.Answer, error) {
 		return nil, err
 	}
 	proposeSubscription(v, f)
-	s := subscriptionOf(f, cat, false)
 	channel := f.Text("channel")
+	s := grouped(v, channel, subscriptionOf(f, cat, false), nil)
 	if _, ok := cat.Channel(channel); !ok {
 		f.AddError("channel", "Choose a channel.")
 		if w := s.Profile.Webhook; w != nil && w.NotifyURL == "" && !s.Profile.Pulls() { // the API cannot be asked without a channel
@@ -312,9 +315,18 @@ func subscriptionStep(v *web.Visit, f *web.Form, step string, edit bool) (*web.A
 	if err != nil {
 		return nil, err
 	}
+	var stored *client.Subscription
 	if edit {
 		draft.Channel, draft.SubscriptionID = view.Channel, view.ID
 	}
+	if edit && groupsByEndpoint(v) {
+		s, err := v.API.Subscription(v.Ctx(), view.Channel, view.ID, client.Read{})
+		if err != nil {
+			return nil, err
+		}
+		stored = &s
+	}
+	draft.Subscription = grouped(v, draft.Channel, draft.Subscription, stored)
 	var group rivals.Group
 	if c, known := cat.Channel(draft.Channel); known {
 		if group, err = rivals.Of(v.Ctx(), v.API, v.Caller.Routing, client.ChannelSubscription(draft), edit); err != nil {
@@ -403,7 +415,8 @@ func editedSubscription(v *web.Visit, f *web.Form, channel, id string) (client.S
 	s.SubscriptionID, s.Profile = "", client.Profile{ProfileID: s.Profile.ProfileID}
 	f.Set("channel", channel)
 	f.Forget("subscriptionId")
-	return web.Edited(f, s, func(f *web.Form) { fillSubscription(f, cat, ChannelSubscription{channel, s}) }, func(f *web.Form) client.Subscription { return subscriptionOf(f, cat, true) }), nil
+	edited := web.Edited(f, s, func(f *web.Form) { fillSubscription(f, cat, ChannelSubscription{channel, s}) }, func(f *web.Form) client.Subscription { return subscriptionOf(f, cat, true) })
+	return grouped(v, channel, edited, &s), nil
 }
 
 func changeSubscription(v *web.Visit) (*web.Answer, error) {
