@@ -285,6 +285,9 @@ func (d *Dispatcher) judge(a *attempt, res webhook.Result) {
 			status = event.StatusDead
 		}
 	}
+	if status == event.StatusDead && d.replaced(a) { // it is dropped next, and gets no place among the dead letters of the new profile
+		status, nextAt = event.StatusRetrying, now
+	}
 	a.settlements = settlements(a.request.deliveries, a.epoch, outbox.Settlement{
 		Status: status, NextAt: nextAt, Throttled: throttled, WebhookID: d.recordedID(&a.request, status),
 		Failure: failureOf(status, res),

@@ -378,6 +378,7 @@ func (d *Dispatcher) addPending(rec *event.Record, o *outbox.Delivery) {
 		})
 		view = &rec.Deliveries[len(rec.Deliveries)-1]
 	}
+	view.ConfigIndex = cmp.Or(view.ConfigIndex, o.ConfigIndex)
 	if view.Status.Final() {
 		view.EndedAs, view.EndedWhy = view.Status, view.Reason
 	}

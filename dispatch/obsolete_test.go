@@ -211,6 +211,8 @@ func TestDispatcher_recreatedWhileInFlight(t *testing.T) {
 		if len(gone) != 1 || gone[0] != first {
 			t.Errorf("OnProfileGone for the profile created at %v, want %d", gone, first)
 		}
+		pass(time.Second)
+		w.wantEnd("e0001", event.StatusDropped, "")
 	})
 }
 

@@ -2,7 +2,6 @@ package attemptlog
 
 import (
 	"context"
-	"time"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/spelling"
@@ -29,7 +28,7 @@ func (l *Log) Find(ctx context.Context, account string, f *event.Filter, after e
 					out.Upto = last
 					return false
 				}
-				if rec, _ := r.lookup(hit.Account, hit.EventID, time.Time{}); term.InRecord(&rec) && f.MatchesRecord(&rec, hit.AcceptedAt) {
+				if rec, _ := r.lookup(hit.Account, hit.EventID, hit.AcceptedAt); term.InRecord(&rec) && f.MatchesRecord(&rec, hit.AcceptedAt) {
 					out.Hits = append(out.Hits, hit)
 				}
 				last, candidates = hit.Ref, candidates+1

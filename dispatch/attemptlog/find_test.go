@@ -111,7 +111,7 @@ func TestUnmatched(t *testing.T) {
 	flush(t, u.Log)
 	wantFound(t, u.Log, "greedy", "m-0")
 	wantFound(t, u.Log, "greedy", "m-4999", "g4999")
-	wantFound(t, u.Log, "acme", "m-0") // its id was used again
+	wantFound(t, u.Log, "acme", "m-0", "a0") // although its id was used again
 	wantFound(t, u.Log, "acme", "m-10", "a0")
 	if use, err := u.Usage(); err != nil || use.Records > 256<<10 {
 		t.Errorf("%+v, %v", use, err)

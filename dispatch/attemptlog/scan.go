@@ -8,6 +8,7 @@ import (
 
 	"example.com/belfry/dispatch/attemptlog/internal/segment"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/timeline"
 )
 
 // MaxScan is how many records one Scan reads, not counting the rest of the last instant.
@@ -30,6 +31,10 @@ func (l *Log) Scan(account string, f *event.Filter, after event.Ref, limit int) 
 	}
 	err = l.read(context.Background(), account, func(r *reading) error {
 		out = event.Scan{}
+		if f.EventID != "" {
+			out.Refs, out.Upto = timeline.Merge([]event.Scan{r.uses(account, f, after)}, cmp.Or(max(0, limit), MaxScan))
+			return nil
+		}
 		out.Upto = w.run(r, func(c *found) bool { return r.fits(f, c) }, func(hits []event.Hit) bool {
 			for _, h := range hits {
 				out.Refs = append(out.Refs, h.Ref)
@@ -42,11 +47,23 @@ func (l *Log) Scan(account string, f *event.Filter, after event.Ref, limit int) 
 	return out, unlessClosed(err)
 }
 
+// uses is Scan for a filter with an event id, in no order and with repeats.
+func (r *reading) uses(account string, f *event.Filter, after event.Ref) event.Scan {
+	out, all := event.Scan{Done: true}, r.records(account, f.EventID, r.parts)
+	for i := range all {
+		ref := event.Ref{AcceptedAt: all[i].entry.AcceptedAt, EventID: f.EventID}
+		if !ref.AcceptedAt.IsZero() && ref.After(after) && r.fits(f, &all[i]) {
+			out.Refs = append(out.Refs, ref)
+		}
+	}
+	return out
+}
+
 // fits applies a filter to a record, and to the later ones of its delivery.
 func (r *reading) fits(f *event.Filter, c *found) bool {
 	e := &c.entry
 	switch {
-	case !f.MatchesEvent(&c.event, e.AcceptedAt):
+	case !f.MatchesEvent(&c.event, e.AcceptedAt), f.Predates(c.event.ConfigIndex):
 		return false
 	case r.l.opts.unmatched:
 		return f.TakesUnmatched()

@@ -51,6 +51,8 @@ type DeadFilter struct {
 	// Recover is for replay jobs only, and makes one a recovery: ProfileID gets each event that it
 	// has missed between From and To, see Recovery. The other members must be empty.
 	Recover bool `json:"recover,omitempty"`
+	// ProfileIndex is as in Filter. It is not stored with a job.
+	ProfileIndex uint64 `json:"-"`
 }
 
 // Walks reports whether a job with this filter walks the list of events, and not that of

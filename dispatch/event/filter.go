@@ -23,6 +23,10 @@ func (f *Filter) MatchesDelivery(status Status, profileID string, subscriptionID
 		(f.SubscriptionID == "" || slices.Contains(subscriptionIDs, f.SubscriptionID))
 }
 
+// Predates reports whether a delivery that was matched at a config index is older than the filter's
+// profile. An index of zero is unknown.
+func (f *Filter) Predates(matchedAt uint64) bool { return matchedAt != 0 && matchedAt < f.ProfileIndex }
+
 // MatchesRecord reports whether an event fits with one of its deliveries, or without any.
 func (f *Filter) MatchesRecord(r *Record, acceptedAt time.Time) bool {
 	if len(r.Deliveries) == 0 {
@@ -41,6 +45,6 @@ func fits[T ~string](want, have T) bool { return want == "" || want == have }
 // Matches reports whether a dead letter fits the filter.
 func (f *DeadFilter) Matches(d *DeadLetter) bool {
 	return fits(f.ProfileID, d.ProfileID) && fits(f.Channel, d.Event.Channel) && fits(f.Name, d.Event.Name) &&
-		fits(f.EventID, d.Event.ID) &&
+		fits(f.EventID, d.Event.ID) && d.ConfigIndex >= f.ProfileIndex &&
 		(f.From.IsZero() || !d.DeadAt.Before(f.From)) && (f.To.IsZero() || d.DeadAt.Before(f.To))
 }

@@ -153,6 +153,9 @@ type Filter struct {
 	Status         Status `json:"status,omitempty"`
 	ProfileID      string `json:"profileId,omitempty"`
 	SubscriptionID string `json:"subscriptionId,omitempty"`
+	// ProfileIndex is the CreatedIndex of ProfileID, which leaves out earlier profiles with that id;
+	// zero: they fit too. Nodes set it, and apply it with Predates.
+	ProfileIndex uint64 `json:"profileIndex,omitempty"`
 	// DeliveryID is for scans of a node's own history only.
 	DeliveryID string `json:"-"`
 

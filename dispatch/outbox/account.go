@@ -3,6 +3,7 @@ package outbox
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"example.com/belfry/dispatch/internal/timeline"
 )
@@ -19,7 +20,7 @@ type accountState struct {
 
 	dated timeline.Dates // those of events that were resent, caught up on, made up for or backdated
 
-	deadTo    map[string]int // the number of dead letters, by destination
+	deadTo    map[string]*ageList[*row] // dead, by destination
 	deadBytes int64
 	cutAt     int64         // like deadLetters.cutAt, of this account
 	places    [rankings]int // in deadLetters.ranks, from 1; 0: no dead letters
@@ -28,7 +29,7 @@ type accountState struct {
 func (st *state) account(name string) *accountState {
 	a := st.accounts[name]
 	if a == nil {
-		a = &accountState{lanes: map[*lane]struct{}{}, deadTo: map[string]int{}}
+		a = &accountState{lanes: map[*lane]struct{}{}, deadTo: map[string]*ageList[*row]{}}
 		st.accounts[name] = a
 	}
 	return a
@@ -151,13 +152,52 @@ func (set *Set) DeadByDestination(account string) map[string]int {
 	for _, s := range set.Of(account) {
 		s.mu.Lock()
 		if a := s.st.accounts[account]; a != nil {
-			for to, n := range a.deadTo {
-				held[to] += n
+			for to, dead := range a.deadTo {
+				held[to] += dead.live
 			}
 		}
 		s.mu.Unlock()
 	}
 	return held
+}
+
+// DeadOfNamesakes counts the dead letters under a profile's id that are for earlier profiles with that
+// id. They died before its own, so a binary search finds the last.
+func (set *Set) DeadOfNamesakes(account, profileID string, createdIndex uint64) (n int, err error) {
+	to := Target{ProfileID: profileID}.Destination()
+	for _, s := range set.Of(account) {
+		var rows []*row
+		s.mu.Lock()
+		if a := s.st.accounts[account]; a != nil && a.deadTo[to] != nil {
+			rows = a.deadTo[to].rest()
+		}
+		s.mu.Unlock()
+		own := func(i int) bool {
+			first, failed := s.fill(firstHeld(s, rows[i:]))
+			err = cmp.Or(err, failed)
+			return len(first) == 0 || first[0].ConfigIndex >= createdIndex
+		}
+		if own(0) {
+			continue
+		}
+		earlier := slices.Clone(rows[:sort.Search(len(rows), own)])
+		s.mu.Lock()
+		n += len(slices.DeleteFunc(earlier, (*row).forgotten))
+		s.mu.Unlock()
+	}
+	return n, err
+}
+
+// firstHeld copies the first of rows that is not forgotten, if there is one.
+func firstHeld(s *Store, rows []*row) []rowCopy {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, r := range rows {
+		if !r.forgotten() {
+			return []rowCopy{s.st.copyRow(r)}
+		}
+	}
+	return nil
 }
 
 // DeadByAccount counts the dead letters of every account that has any.

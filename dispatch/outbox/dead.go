@@ -114,7 +114,11 @@ func (st *state) listDead(r *row) *accountState {
 	a, n := st.account(r.lane.key.Account), deadBytes(r)
 	a.dead.push(r)
 	st.listMissed(a, r)
-	a.deadTo[r.lane.key.Destination]++
+	to := r.lane.key.Destination
+	if a.deadTo[to] == nil {
+		a.deadTo[to] = &ageList[*row]{}
+	}
+	a.deadTo[to].push(r)
 	a.deadBytes += n
 	st.dead.count++
 	st.dead.bytes += n
@@ -186,7 +190,7 @@ func (st *state) removeDead(r *row) {
 	a.dead.dropped((*row).forgotten)
 	st.unlistMissed(a, r)
 	to := r.lane.key.Destination
-	if a.deadTo[to]--; a.deadTo[to] == 0 {
+	if a.deadTo[to].dropped((*row).forgotten); a.deadTo[to].live == 0 {
 		delete(a.deadTo, to)
 	}
 	a.deadBytes -= n

@@ -250,7 +250,7 @@ func (c *scanning) run(limit int) (out event.Scan, err error) {
 			break
 		}
 		ref := event.Ref{AcceptedAt: at, EventID: h.e.ID}
-		if h.firstAt > 0 && !c.byDate || !ref.After(c.after) || !c.matches(&h.e, at) {
+		if h.firstAt > 0 && !c.byDate || !ref.After(c.after) || c.f.Predates(h.configIndex) || !c.matches(&h.e, at) {
 			continue
 		}
 		ok, err := c.delivery(i)

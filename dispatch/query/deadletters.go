@@ -12,6 +12,11 @@ import (
 
 // DeadLetters lists from this node's replica.
 func (s *Service) DeadLetters(_ context.Context, account string, f event.DeadFilter, before time.Time, limit int) (event.DeadPage, error) {
+	profile, err := s.o.currentProfile(account, f.ProfileID)
+	if err != nil {
+		return event.DeadPage{}, err
+	}
+	f.ProfileIndex = profile.CreatedIndex
 	page, err := s.o.Outbox.DeadLetters(account, f, before, limit)
 	shown := page.DeadLetters[:0]
 	for _, d := range page.DeadLetters {

@@ -47,18 +47,18 @@ func (s *Service) gatherEvent(ctx context.Context, account, eventID string) (rec
 
 // event gathers an event with its payload. Its Channel is empty if nobody knows it.
 func (q *inquiry) event(ctx context.Context, account, eventID string) (event.Record, error) {
-	byID, err := q.merged(ctx, account, []string{eventID}, func(byID map[string]*event.Record, _ []string) {
+	byID, err := q.reconciled(ctx, account, []string{eventID}, func(byID map[string]*event.Record, _ []string) {
 		ask(ctx, q, methodLookup, lookupQuery{account, eventID}, func(answer event.Record) { mergeRecord(byID[eventID], answer) })
 	})
 	if err != nil {
 		return event.Record{}, err
 	}
-	return *byID[eventID], nil
+	return q.shown(*byID[eventID]), nil
 }
 
 // records gathers events for a list.
 func (q *inquiry) records(ctx context.Context, account string, ids []string) (map[string]*event.Record, error) {
-	return q.merged(ctx, account, ids, func(byID map[string]*event.Record, ids []string) {
+	return q.reconciled(ctx, account, ids, func(byID map[string]*event.Record, ids []string) {
 		ask(ctx, q, methodLookups, lookupsQuery{Account: account, IDs: ids}, func(rs []event.Record) {
 			for _, r := range rs {
 				if dst := byID[r.ID]; dst != nil {
@@ -69,21 +69,19 @@ func (q *inquiry) records(ctx context.Context, account string, ids []string) (ma
 	})
 }
 
-// merged is reconciled without what nodes only tell each other.
-func (q *inquiry) merged(ctx context.Context, account string, ids []string, others func(map[string]*event.Record, []string)) (map[string]*event.Record, error) {
-	byID, err := q.reconciled(ctx, account, ids, others)
+// shown returns a record without what nodes only tell each other, unless it is for a job.
+func (q *inquiry) shown(rec event.Record) event.Record {
 	if q.ofJob {
-		return byID, err
+		return rec
 	}
-	for _, rec := range byID {
-		if rec.Outlived = false; rec.Unmatched != nil {
-			rec.Unmatched.ConfigIndex = 0
-		}
-		for i := range rec.Deliveries {
-			rec.Deliveries[i].EndedAt, rec.Deliveries[i].ConfigIndex = time.Time{}, 0
-		}
+	if rec.Outlived = false; rec.Unmatched != nil {
+		rec.Unmatched.ConfigIndex = 0
 	}
-	return byID, err
+	rec.Deliveries = slices.Clone(rec.Deliveries)
+	for i := range rec.Deliveries {
+		rec.Deliveries[i].EndedAt, rec.Deliveries[i].ConfigIndex = time.Time{}, 0
+	}
+	return rec
 }
 
 // serveLookup answers methodLookup for other nodes.

@@ -52,6 +52,11 @@ func (s *Service) Stats(ctx context.Context, account string, window time.Duratio
 		return st, err
 	}
 	addHeld(&st, lanes, s.o.Outbox.DeadByDestination(account))
+	for i := range st.Profiles {
+		if err := s.o.disinherit(account, &st.Profiles[i]); err != nil {
+			return st, err
+		}
+	}
 	// A deletion takes the figures with it. What brings a profile back is its backlog, dead letters,
 	// drops and late failures, so those that deliver need not be looked up.
 	st.Profiles = slices.DeleteFunc(st.Profiles, func(p event.ProfileStats) bool {
@@ -59,6 +64,20 @@ func (s *Service) Stats(ctx context.Context, account string, window time.Duratio
 	})
 	s.o.Stats.Mark(account, &st)
 	return st, nil
+}
+
+// disinherit takes the dead letters of earlier profiles with the same id out of a profile's figures.
+func (o *Options) disinherit(account string, p *event.ProfileStats) error {
+	if p.DeadLetters == 0 {
+		return nil
+	}
+	current, err := o.currentProfile(account, p.ProfileID)
+	if err != nil {
+		return err
+	}
+	n, err := o.Outbox.DeadOfNamesakes(account, p.ProfileID, current.CreatedIndex)
+	p.DeadLetters = max(0, p.DeadLetters-n)
+	return err
 }
 
 // gatherFigures asks all peers, and returns the runs that take has found in the answers; or

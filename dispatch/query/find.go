@@ -219,7 +219,7 @@ func (s *Service) filtersByURL(account string, f event.Filter) (filters []event.
 	for _, p := range profiles.Items {
 		if term.FindsURL(p.URL) && (f.ProfileID == "" || f.ProfileID == p.ID) {
 			byProfile := f
-			byProfile.Search, byProfile.ProfileID = "", p.ID
+			byProfile.Search, byProfile.ProfileID, byProfile.ProfileIndex = "", p.ID, p.CreatedIndex
 			filters = append(filters, byProfile)
 		}
 	}

@@ -2,9 +2,11 @@ package query
 
 import (
 	"context"
+	"slices"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/timeline"
+	"example.com/belfry/fsm/model"
 )
 
 type scanQuery struct {
@@ -25,9 +27,42 @@ type lookupsQuery struct {
 // of those: what one node believes of a delivery another may know better, so
 // the filter is asked once more at the end.
 func (s *Service) Search(ctx context.Context, account string, f event.Filter, after event.Ref, limit int) (event.Page, error) {
+	profile, err := s.o.currentProfile(account, f.ProfileID)
+	if err != nil {
+		return event.Page{}, err
+	}
+	f.ProfileIndex = profile.CreatedIndex
 	page, err := s.inquiry().page(ctx, account, f, after, limit)
 	page.Coverage = withUnknownEnds(page.Coverage, page.Records...) // a job sends these, and lacks nothing
 	return page, err
+}
+
+// currentProfile returns the profile that has an id now; zero: none has.
+//
+// INV query-not-inherited: what is asked by a profile's id leaves out earlier profiles with that id.
+func (o *Options) currentProfile(account, id string) (model.Meta, error) {
+	if id == "" || o.Profile == nil {
+		return model.Meta{}, nil
+	}
+	p, err := o.Profile(account, id)
+	return p.Meta, unless(err, model.CodeNotFound)
+}
+
+// fits reports whether an event fits a filter. It first takes out the deliveries to earlier profiles
+// with the id that the filter asks for.
+func (o *Options) fits(f *event.Filter, rec *event.Record) (bool, error) {
+	if f.ProfileIndex != 0 {
+		profile, err := o.currentProfile(rec.Account, f.ProfileID)
+		if err != nil {
+			return false, err
+		}
+		rec.Deliveries = slices.DeleteFunc(slices.Clone(rec.Deliveries), func(d event.Delivery) bool {
+			return d.ProfileID == f.ProfileID && namesake(&profile, rec, &d)
+		})
+	}
+	// The outbox finds an event by its content until the erasure has come to it.
+	unfound := rec.Erased && f.Search != "" && !event.NewTerm(f.Search).InRecord(rec)
+	return rec.Channel != "" && !unfound && f.MatchesRecord(rec, rec.AcceptedAt), nil
 }
 
 func (q *inquiry) page(ctx context.Context, account string, f event.Filter, after event.Ref, limit int) (event.Page, error) {
@@ -102,36 +137,46 @@ func (q *inquiry) fitting(ctx context.Context, account string, f *event.Filter, 
 	if err != nil {
 		return nil, err
 	}
+	return q.pick(ctx, f, refs, byID)
+}
+
+// pick is fitting for records that have been gathered.
+func (q *inquiry) pick(ctx context.Context, f *event.Filter, refs []event.Ref, byID map[string]*event.Record) (records []event.Record, _ error) {
 	for _, r := range refs {
-		rec := *byID[r.EventID]
-		superseded := r.AcceptedAt.Before(rec.AcceptedAt) && r.AcceptedAt.Before(rec.ReceivedAt)
-		// The outbox finds an event by its content until the erasure has come to it.
-		unfound := rec.Erased && f.Search != "" && !event.NewTerm(f.Search).InRecord(&rec)
-		if rec.Channel != "" && !superseded && !unfound && f.MatchesRecord(&rec, r.AcceptedAt) {
-			rec.AcceptedAt = r.AcceptedAt
-			records = append(records, rec)
+		rec, err := q.listedAt(ctx, byID[r.EventID], r)
+		if err != nil {
+			return nil, err
+		}
+		if ok, err := q.s.o.fits(f, &rec); err != nil {
+			return nil, err
+		} else if ok {
+			records = append(records, q.shown(rec))
 		}
 	}
 	return records, nil
 }
 
-// searchID finds the one event that has an id, without looking through lists. Nodes of
-// an earlier release, whose filters know no ids, answer this as well.
+// searchID finds the events that have an id, without looking through lists.
 func (q *inquiry) searchID(ctx context.Context, x scanQuery) (page event.Page, err error) {
-	byID, err := q.records(ctx, x.Account, []string{x.Filter.EventID})
+	id := x.Filter.EventID
+	byID, err := q.records(ctx, x.Account, []string{id})
+	if err != nil || byID[id].Channel == "" {
+		return page, err
+	}
+	refs, err := q.uses(ctx, x)
 	if err != nil {
 		return page, err
 	}
-	if rec := byID[x.Filter.EventID]; rec.Channel != "" && x.Filter.MatchesRecord(rec, rec.AcceptedAt) && hitOf(rec).After(x.After) {
-		page.Records = []event.Record{*rec}
-	}
-	return page, nil
+	refs = slices.DeleteFunc(append(refs, hitOf(byID[id]).Ref), func(r event.Ref) bool { return r.EventID != id || !r.After(x.After) })
+	refs, page.Next = timeline.Merge([]event.Scan{{Refs: refs, Done: true}}, max(1, x.Limit))
+	page.Records, err = q.pick(ctx, &x.Filter, refs, byID)
+	return page, err
 }
 
 // serveScan answers methodScan.
 func (s *Service) serveScan(_ context.Context, q scanQuery) (event.Scan, error) {
 	var logs []Attempts
-	if q.Filter.Status != event.OnlyUnmatched {
+	if s.o.Attempts != nil && q.Filter.Status != event.OnlyUnmatched {
 		logs = append(logs, s.o.Attempts)
 	}
 	if s.o.Unmatched != nil && q.Filter.TakesUnmatched() {

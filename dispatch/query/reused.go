@@ -1,0 +1,75 @@
+package query
+
+import (
+	"context"
+	"slices"
+
+	"example.com/belfry/dispatch/event"
+)
+
+// listedAt returns the event at a place of the list. all is the record of its id, which shows one of
+// the events that have had it, with the deliveries of all. The result's Channel is empty if nothing is
+// listed there.
+//
+// INV query-each-use-listed: each event of a reused id is listed with its own fields and deliveries.
+func (q *inquiry) listedAt(ctx context.Context, all *event.Record, at event.Ref) (rec event.Record, err error) {
+	if !q.ofJob && mayMix(all, at) {
+		if rec, err = q.eventAt(ctx, all, at); err != nil {
+			return rec, err
+		}
+	}
+	superseded := at.AcceptedAt.Before(all.AcceptedAt) && at.AcceptedAt.Before(all.ReceivedAt)
+	switch {
+	case rec.Channel == "" && !superseded:
+		rec = *all
+		rec.AcceptedAt = at.AcceptedAt
+	case rec.Unmatched != nil && superseded: // it may be the same event, posted again for a repaired subscription
+		later, err := q.event(ctx, all.Account, all.ID)
+		if err != nil || event.Identity(&later.Event) == event.Identity(&rec.Event) {
+			return event.Record{}, err
+		}
+	}
+	return rec, nil
+}
+
+// mayMix reports whether the record of an id may have something of another event than the one at a place.
+func mayMix(all *event.Record, at event.Ref) bool {
+	return !all.AcceptedAt.Equal(at.AcceptedAt) || slices.ContainsFunc(all.Deliveries, func(d event.Delivery) bool {
+		made, ok := timeInID(d.DeliveryID)
+		return ok && made.Sub(all.ReceivedAt).Abs() > reuseAfter
+	})
+}
+
+// eventAt gathers the event at a place of the list, with its payload, and with its own of the deliveries
+// in the record of its id. Its Channel is empty if nobody knows it.
+func (q *inquiry) eventAt(ctx context.Context, all *event.Record, at event.Ref) (event.Record, error) {
+	x := occurrenceQuery{all.Account, at}
+	rec, err := q.s.o.serveOccurrence(ctx, x)
+	if err != nil {
+		return rec, err
+	}
+	ask(ctx, q, methodOccurrence, x, func(other event.Record) { mergeRecord(&rec, other) })
+	rec.AcceptedAt = at.AcceptedAt
+	rec.Deliveries = slices.DeleteFunc(slices.Clone(all.Deliveries), func(d event.Delivery) bool { return deliveryOf(&rec, d.DeliveryID) == nil })
+	err = q.s.o.hide(&rec)
+	return rec, err
+}
+
+// uses returns the places of the events with the id that x asks for: all, or more than its limit. Nodes of
+// earlier releases look only among their newest records, and may name other ids.
+func (q *inquiry) uses(ctx context.Context, x scanQuery) (refs []event.Ref, _ error) {
+	if q.s.o.Outbox == nil {
+		return nil, nil
+	}
+	held, err := q.s.o.Outbox.Event(x.Account, x.Filter.EventID)
+	if err != nil {
+		return nil, err
+	}
+	for i := range held {
+		refs = append(refs, event.Ref{AcceptedAt: held[i].AcceptedAt, EventID: held[i].Event.ID})
+	}
+	x.Limit++
+	logged, err := q.s.serveScan(ctx, x)
+	ask(ctx, q, methodScan, x, func(found event.Scan) { refs = append(refs, found.Refs...) })
+	return append(refs, logged.Refs...), err
+}
