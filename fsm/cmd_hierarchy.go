@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"maps"
+	"reflect"
 	"slices"
 
 	"example.com/belfry/fsm/model"
@@ -200,9 +201,18 @@ func (c ReplaceSubscription) apply(t *txn) (any, error) {
 	}
 	t.relink(refProfile, s.Account, s.Channel+"\x00"+s.ID, old.ProfileID, s.ProfileID)
 	endCustomerLinks(t, s)
+	if s.Rerouted = (model.Moment{}); t.level() >= model.LevelFive && routeAlike(old, s) {
+		s.Rerouted = old.RoutesSince()
+	}
 	update(t, subscriptions, &s, old.Meta)
 	t.recount(s.Channel, &old, &s)
 	return model.Refs{SubscriptionID: s.ID, ProfileID: p.ID, SecurityID: p.SecurityID}, nil
+}
+
+// routeAlike reports whether two versions of a subscription give the same events to the same profile.
+func routeAlike(a, b model.Subscription) bool {
+	a.Name, a.Rerouted, a.Meta = b.Name, b.Rerouted, b.Meta
+	return reflect.DeepEqual(a, b)
 }
 
 func (c DeleteSubscription) apply(t *txn) (any, error) {

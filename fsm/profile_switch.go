@@ -30,6 +30,21 @@ func (t *txn) switched(old model.Profile, p *model.Profile, c model.ProfilePatch
 	if old.Halted() && !p.Halted() {
 		p.ResumedAt = t.at()
 	}
+	if t.level() >= model.LevelFive && (old.Halted() || p.Halted()) {
+		p.Skipping = skipping(&old, p, model.Moment{At: t.at(), Index: t.index})
+	}
+}
+
+// skipping returns model.Profile.Skipped after a change.
+func skipping(old, p *model.Profile, now model.Moment) *model.Interval {
+	x := old.Skipped()
+	switch {
+	case old.Intake() == model.IntakeSkip:
+		x.To = now
+	case p.Intake() == model.IntakeSkip && x == model.Interval{}:
+		x.From = now
+	}
+	return &x
 }
 
 // DisableGone disables a profile because a request to url was answered with 410, and reports

@@ -143,3 +143,61 @@ func TestWriter_DisableGone(t *testing.T) {
 		})
 	}
 }
+
+// Only a person's disabling skips events: neither a pause nor a 410 does.
+func TestProfile_skipped(t *testing.T) {
+	t.Parallel()
+	w, p := switchWriter(t, model.LevelFive)
+	enable := func(on bool) model.Moment {
+		p = patched(t, w, model.ProfilePatch{Enabled: model.Some(on)})
+		return model.Moment{At: p.UpdatedAt, Index: p.UpdatedIndex}
+	}
+	check := func(step string, want model.Interval) {
+		t.Helper()
+		patched(t, w, model.ProfilePatch{Paused: model.Some(true)})
+		if got := patched(t, w, model.ProfilePatch{Paused: model.Some(false)}).Skipped(); got != want {
+			t.Errorf("%s: %+v, want %+v", step, got, want)
+		}
+	}
+	disableGone(t, w, p, true)
+	enable(true)
+	check("410", model.Interval{})
+	first := enable(false)
+	check("disabled once", model.Interval{From: first, To: enable(true)})
+	enable(false)
+	check("disabled twice", model.Interval{From: first, To: enable(true)})
+
+	w, _ = switchWriter(t, model.LevelFour)
+	enable(false)
+	resumed := enable(true)
+	if err := w.SetFeatureLevel(t.Context(), actor, model.LevelFive); err != nil || p.Skipping != nil {
+		t.Fatalf("at level four: %+v, %v", p.Skipping, err)
+	}
+	check("disabled before the upgrade", model.Interval{To: model.Moment{At: resumed.At}})
+}
+
+func TestSubscription_routesSince(t *testing.T) {
+	t.Parallel()
+	for _, level := range []uint64{model.LevelFour, model.LevelFive} {
+		w, _ := switchWriter(t, level)
+		s := model.Subscription{Account: "default", Channel: "SMS", ID: "s", ProfileID: "p"}
+		stored := func(_ model.Refs, err error) model.Subscription {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+			got, _ := w.o.Store.Subscription(s.Account, s.Channel, s.ID)
+			return got
+		}
+		s = stored(w.CreateSubscription(t.Context(), actor, model.SubscriptionDraft{Subscription: s}))
+		for _, s.Name = range []string{"renamed", "again"} {
+			if s = stored(w.ReplaceSubscription(t.Context(), actor, s)); (s.RoutesSince().Index == s.CreatedIndex) != (level == model.LevelFive) {
+				t.Errorf("level %d, with a new name: %+v", level, s)
+			}
+		}
+		s.Resources = []string{"Shop"}
+		if s = stored(w.ReplaceSubscription(t.Context(), actor, s)); s.RoutesSince().Index != s.UpdatedIndex {
+			t.Errorf("level %d, with a new resource: %+v", level, s)
+		}
+	}
+}

@@ -275,7 +275,21 @@ type Subscription struct {
 	AllAccounts bool `json:"allAccounts,omitempty"`
 
 	ProfileID string `json:"profileId"`
+	// Rerouted is the last change to more than Name, if there was another change since; see
+	// RoutesSince. From feature level five on.
+	Rerouted Moment `json:"rerouted,omitzero"`
 	Meta
+}
+
+// RoutesSince returns since when s has selected the same events for the same profile.
+func (s Subscription) RoutesSince() Moment {
+	return cmp.Or(s.Rerouted, Moment{At: s.UpdatedAt, Index: s.UpdatedIndex})
+}
+
+// Moment is the time and the log index of a change to the configuration.
+type Moment struct {
+	At    time.Time `json:"at"`
+	Index uint64    `json:"index,omitempty"` // 0: unknown
 }
 
 // Partitions is how many partitions the deliveries of a cluster fall into.

@@ -107,6 +107,8 @@ type Profile struct {
 	// to be paused or disabled. Both are from feature level three on.
 	Paused    bool      `json:"paused,omitempty"`
 	ResumedAt time.Time `json:"resumedAt,omitzero"`
+	// Skipping is nil until the profile is switched at feature level five; see Skipped.
+	Skipping *Interval `json:"skipping,omitempty"`
 	// Transform is a CEL expression that makes the payload to send. From feature level two on.
 	Transform string `json:"transform,omitempty"`
 	// Signing is from feature level two on.

@@ -48,3 +48,21 @@ func (p Profile) Disabling() (by string, at time.Time) {
 	}
 	return p.DisabledBy, p.DisabledAt
 }
+
+// Interval is the time between two changes to the configuration. A zero From is the beginning of time.
+type Interval struct {
+	From Moment `json:"from,omitzero"`
+	To   Moment `json:"to,omitzero"`
+}
+
+// Skipped returns a period that covers all times at which the Intake of p was IntakeSkip; zero:
+// it never was. While it still is, To has no meaning.
+func (p Profile) Skipped() Interval {
+	switch {
+	case p.Skipping != nil:
+		return *p.Skipping
+	case p.Halted(): // it may have been enabled during a pause
+		return Interval{To: Moment{At: p.UpdatedAt}}
+	}
+	return Interval{To: Moment{At: p.ResumedAt}} // it may only have been paused
+}
