@@ -30,6 +30,11 @@ func (u Unmatched) Keep(e *event.Event) {
 	u.Record(e, Entry{AcceptedAt: e.ReceivedAt})
 }
 
+// Discard is Keep for a node without room for such events: the account's history of them begins after it.
+func (u Unmatched) Discard(e *event.Event) {
+	u.AddLosses(Loss{Hash: accountHash(e.Account), Gap: event.Gap{Reason: event.GapNoRoom, To: e.ReceivedAt}})
+}
+
 // metrics names those of the log.
 func (o *Options) metrics() (dropped prometheus.CounterOpts, window prometheus.GaugeOpts) {
 	if o.unmatched {

@@ -187,7 +187,11 @@ func (n *Node) handOver(ctx context.Context) error {
 // keepUnmatched leaves out belfry's own notices, to which few accounts subscribe. Those to the platform
 // are made only for a subscriber, whose profile may be disabled for a while.
 func (n *Node) keepUnmatched(e *event.Event) {
-	if n.cfg.UnmatchedBytes > 0 && (e.Channel != event.ChannelOperator || strings.HasPrefix(e.ID, index.PlatformPrefix)) {
+	switch {
+	case e.Channel == event.ChannelOperator && !strings.HasPrefix(e.ID, index.PlatformPrefix):
+	case n.cfg.UnmatchedBytes == 0:
+		n.unmatched.Discard(e)
+	default:
 		n.unmatched.Keep(e)
 	}
 }

@@ -65,7 +65,9 @@ type Options struct {
 	// Path is the file in which the node notes how far it has come.
 	Path                string
 	Attempts, Unmatched Log
-	Sink                Sink
+	// KeepsNoUnmatched: the node is set to discard unmatched events, so their gaps are no loss.
+	KeepsNoUnmatched bool
+	Sink             Sink
 	// Payloads adds what an erasure removes: payloads, answers and searchable members.
 	Payloads bool
 	// StopWithin shortens the time for the last files at a stop.

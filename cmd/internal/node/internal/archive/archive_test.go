@@ -578,3 +578,22 @@ func TestLedger_clusterTime(t *testing.T) {
 		t.Errorf("the lag is %s", lag)
 	}
 }
+
+// Discarded events are a gap of their account, and no loss to the archive of a node that keeps none.
+func TestArchive_discardedUnmatched(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n, e := w.add("n1", 0), sample("u")
+		n.discards = true
+		n.start()
+		w.pass(lookInterval + time.Millisecond)
+		e.ReceivedAt = time.Now()
+		n.unmatched.Discard(e)
+		w.pass(time.Minute)
+		if gaps := n.unmatched.Gaps(e.Account); len(gaps) != 1 || !gaps[0].Horizon() || !gaps[0].To.Equal(e.ReceivedAt) || len(n.unmatched.Gaps("other")) != 0 {
+			w.t.Errorf("gaps: %v, and of another account %v", gaps, n.unmatched.Gaps("other"))
+		}
+		if missed := n.metric("missed_records_total"); missed != 0 {
+			w.t.Errorf("%v counted", missed)
+		}
+	})
+}

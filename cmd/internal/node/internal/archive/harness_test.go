@@ -151,6 +151,7 @@ type node struct {
 	w         *world
 	id, dir   string
 	payloads  bool
+	discards  bool // unmatched events
 	attempts  *attemptlog.Log
 	unmatched attemptlog.Unmatched
 	log       bytes.Buffer
@@ -198,7 +199,7 @@ func (n *node) start() *node {
 	n.reg = prometheus.NewRegistry()
 	a := New(Options{
 		NodeID: n.id, Path: filepath.Join(n.dir, "archive.json"), Attempts: n.attempts, Unmatched: n.unmatched, Sink: n, Payloads: n.payloads, Caller: n,
-		Logger: hclog.New(&hclog.LoggerOptions{Output: &n.log}), Registerer: n.reg,
+		Logger: hclog.New(&hclog.LoggerOptions{Output: &n.log}), Registerer: n.reg, KeepsNoUnmatched: n.discards,
 		Ready: func(context.Context) (err error) {
 			n.locked(func() { err = n.notReady })
 			return err

@@ -19,6 +19,9 @@ func (l *ledger) observe() {
 	now, present, unseen := l.o.Now(), map[string]*segment{}, false
 	for kind, log := range l.logs {
 		list(present, kind, log, now)
+		if kind == kindUnmatched && l.o.KeepsNoUnmatched {
+			continue
+		}
 		// A very small history removes records between two looks.
 		unseen = unseen || slices.ContainsFunc(log.Gaps(event.AnyAccount), func(g event.Gap) bool {
 			return g.Reason == event.GapNoRoom && g.To.After(l.lookedAt) && !g.To.After(now)
