@@ -38,6 +38,7 @@ type attempt struct {
 	epoch    uint64
 	request  request
 	retry    model.Retry
+	resumed  time.Time // that of the lane's profile
 	cost     pool.Cost
 	trial    bool   // counts as a trial of the account
 	rests    bool   // if it is a batch and refused, it waits for its next attempt
@@ -270,6 +271,9 @@ func (d *Dispatcher) judge(a *attempt, res webhook.Result) {
 			if at := since(&a.request.deliveries[i]); at.After(f.acceptedAt) {
 				f.acceptedAt = at
 			}
+		}
+		if a.retry.MaxAgeSeconds > 0 {
+			f.wokenAt = d.opts.Groups.Woken(first, a.resumed)
 		}
 		at, t, again := plan(a.retry, f)
 		if !again && res.NewTokenIn > 0 {

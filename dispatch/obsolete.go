@@ -156,7 +156,7 @@ func (s *scheduler) dropQueued(l *lane, now time.Time) bool {
 		case why != "":
 			drop[why] = append(drop[why], *d)
 			dropped++
-		case expired(l.settings.profile.Retry, d, now), l.downTooLong(d, now):
+		case l.tooOld(d, now) && l.tooOld(s.d.aged(d, l.settings.profile.ResumedAt), now):
 			old = append(old, *d)
 		default:
 			keep = append(keep, *d)

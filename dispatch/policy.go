@@ -77,6 +77,7 @@ type failure struct {
 	attempt    int // its number, from 1
 	at         time.Time
 	acceptedAt time.Time
+	wokenAt    time.Time     // by a job, which restarts maxAge; zero: it was not
 	retryAfter time.Duration // 0: none
 	jitter     float64       // from -1 to 1
 	// rateLimited: the answer was 429 with retryAfter.
@@ -127,7 +128,7 @@ func next(r model.Retry, f failure) (time.Time, bool) {
 
 // withinMaxAge returns at, or false: the delivery would exceed maxAge by then.
 func withinMaxAge(r model.Retry, f failure, at time.Time) (time.Time, bool) {
-	if r.MaxAgeSeconds > 0 && at.After(f.acceptedAt.Add(time.Duration(r.MaxAgeSeconds)*time.Second)) {
+	if expired(&r, &outbox.Delivery{AcceptedAt: f.acceptedAt, SeriesAt: f.wokenAt}, at) {
 		return time.Time{}, false
 	}
 	return at, true

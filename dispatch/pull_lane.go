@@ -77,8 +77,11 @@ func (t *turn) sweep(group int) (next time.Time, _ error) {
 	if !t.owned[l.key.Partition].claimed.Has(group) {
 		return t.now.Add(claimBackoff), nil
 	}
+	end := func(o *outbox.Delivery) time.Time {
+		return l.settings.profile.PullEnd(since(t.d.aged(o, l.settings.profile.ResumedAt)))
+	}
 	waits := func(o *outbox.Delivery) bool {
-		return o.ConfigIndex > l.settings.index || t.orphaned(l, o) == "" && t.now.Before(l.settings.profile.PullEnd(since(o)))
+		return o.ConfigIndex > l.settings.index || t.orphaned(l, o) == "" && t.now.Before(end(o))
 	}
 	store := t.d.opts.Groups.Store(group)
 	front, err := store.Peek(l.key, outbox.Position{}, 1, MaxBatchBytes)
@@ -86,7 +89,7 @@ func (t *turn) sweep(group int) (next time.Time, _ error) {
 		return time.Time{}, err
 	}
 	if first := &front[0].Delivery; waits(first) {
-		return t.now.Add(max(l.settings.profile.PullEnd(since(first)).Sub(t.now), behindRecheck)), nil
+		return t.now.Add(max(end(first).Sub(t.now), behindRecheck)), nil
 	}
 	front, err = store.Peek(l.key, outbox.Position{}, maxPendingReview, MaxBatchBytes)
 	var ends outcomes

@@ -161,6 +161,18 @@ func since(d *outbox.Delivery) time.Time {
 	return d.AcceptedAt
 }
 
+// aged returns a delivery as the limits on its age see it. It takes the outbox's lock.
+//
+// INV dispatch-woken-is-sent: the age of a pending delivery restarts when a job makes it due.
+func (d *Dispatcher) aged(o *outbox.Delivery, resumed time.Time) *outbox.Delivery {
+	return &outbox.Delivery{AcceptedAt: since(o), SeriesAt: d.opts.Groups.Woken(o, resumed), NextAt: o.NextAt}
+}
+
+// tooOld reports whether a queued delivery becomes a dead letter without another attempt.
+func (l *lane) tooOld(d *outbox.Delivery, now time.Time) bool {
+	return expired(l.settings.profile.Retry, d, now) || l.downTooLong(d, now)
+}
+
 // expired reports whether a delivery exceeds the age that its profile allows.
 func expired(r *model.Retry, d *outbox.Delivery, now time.Time) bool {
 	return r != nil && r.MaxAgeSeconds > 0 && now.After(since(d).Add(time.Duration(r.MaxAgeSeconds)*time.Second))
