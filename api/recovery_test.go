@@ -1,9 +1,12 @@
 package api
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
+	"time"
 
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
@@ -51,5 +54,25 @@ func TestRecovery_invalid(t *testing.T) {
 		}
 		h.must(t, "POST", "/events/1/profiles/q/recover"+suffix, keyFull, recoveryBody, 404)
 		scenario{method: "POST", url: replaysPath + suffix, key: keyFull, body: `{"filter":{"profileId":"p","recover":true}}`, status: 400, has: []string{"/filter/recover"}}.on(t, h)
+	}
+}
+
+// A recovery keeps its from, unless it asks to begin no earlier than the profile.
+func TestRecovery_sinceCreation(t *testing.T) {
+	t.Parallel()
+	h, _, _ := catchUpHarness(t)
+	for body, kept := range map[string]bool{
+		`{"from":"2000-01-01T00:00:00Z"}`:                      true,
+		`{"from":"2000-01-01T00:00:00Z","sinceCreation":true}`: false,
+		`{"from":"2100-01-01T00:00:00Z","sinceCreation":true}`: true,
+	} {
+		var job event.ReplayJob
+		if err := json.Unmarshal([]byte(h.must(t, "POST", recoveryPath, keyFull, body, 202)), &job); err != nil {
+			t.Fatal(err)
+		}
+		from, count := job.Filter.From.Format(time.RFC3339Nano), h.must(t, "POST", recoveryPath+"/count", keyFull, body, 200)
+		if strings.Contains(body, from) != kept || strings.Contains(count, `"from":"`+from) != strings.Contains(body, "sinceCreation") {
+			t.Errorf("%s began at %s, and counted %s", body, from, count)
+		}
 	}
 }

@@ -57,11 +57,15 @@ type (
 		Filter event.DeadFilter `json:"filter"`
 		Rate   *int             `json:"rate"`
 		All    bool             `json:"all"`
+
+		sinceCreation bool // of a recovery
 	}
 	recoveryIn struct {
 		From time.Time `json:"from"`
 		To   time.Time `json:"to"`
 		Rate *int      `json:"rate"`
+
+		SinceCreation bool `json:"sinceCreation"`
 	}
 	replaysOut struct {
 		Replays []event.ReplayJob `json:"replays"`
@@ -216,18 +220,18 @@ func (h *replayHandler) readRecovery(r *request) (in replayIn, _ error) {
 	if err := r.catchUp(); err != nil { // it may have been repaired through another node just now
 		return in, err
 	}
-	if _, err := h.reader.Profile(r.caller.account, in.Filter.ProfileID); err != nil {
+	p, err := h.reader.Profile(r.caller.account, in.Filter.ProfileID)
+	if err != nil {
 		return in, notFoundAs(err, errNoProfile())
+	}
+	if in.sinceCreation = body.SinceCreation; body.SinceCreation && body.From.Before(p.CreatedAt) {
+		in.Filter.From = p.CreatedAt.UTC()
 	}
 	return in, nil
 }
 
-// count counts the job that read finds in a request.
-func (h *replayHandler) count(r *request, read func(*request) (replayIn, error)) (n event.ReplayCount, _ error) {
-	in, err := read(r)
-	if err != nil {
-		return n, err
-	}
+// count counts the job of a request.
+func (h *replayHandler) count(r *request, in *replayIn) (n event.ReplayCount, _ error) {
 	counter, ok := h.archive.(ReplayCounter)
 	if !ok {
 		return n, model.Errorf(model.CodeUnavailable, "this node cannot count replays")
@@ -236,7 +240,11 @@ func (h *replayHandler) count(r *request, read func(*request) (replayIn, error))
 }
 
 func (h *replayHandler) countReplay(r *request) error {
-	n, err := h.count(r, h.readReplay)
+	in, err := h.readReplay(r)
+	if err != nil {
+		return err
+	}
+	n, err := h.count(r, &in)
 	if err != nil {
 		return err
 	}
@@ -244,13 +252,21 @@ func (h *replayHandler) countReplay(r *request) error {
 }
 
 func (h *replayHandler) countRecovery(r *request) error {
-	n, err := h.count(r, h.readRecovery)
+	in, err := h.readRecovery(r)
 	if err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, client.RecoveryCount{
+	n, err := h.count(r, &in)
+	if err != nil {
+		return err
+	}
+	out := client.RecoveryCount{
 		Recovery: n.Kinds, Count: n.Count, Unrecoverable: n.Skipped.Total(), Skipped: n.Skipped, Earlier: n.Earlier, More: n.More, MayRepeat: n.MayRepeat, Coverage: n.Coverage,
-	})
+	}
+	if in.sinceCreation {
+		out.From = in.Filter.From
+	}
+	return r.json(http.StatusOK, out)
 }
 
 // starts returns a handler that starts the job which read finds in a request.

@@ -113,6 +113,9 @@ type RecoveryRequest struct {
 	// From is required. It selects the events that were accepted or given up since then. Those
 	// that still wait are selected whatever From and To say.
 	From time.Time `json:"from"`
+	// SinceCreation moves a From that is before the profile's creation to that time. The receiver
+	// may have got older events through another profile.
+	SinceCreation bool `json:"sinceCreation,omitempty"`
 	// To leaves out the events that were accepted at or after it. Zero means now.
 	To time.Time `json:"to,omitzero"`
 	// Rate is the maximum number of events per second, at most 10,000. Zero means 100.
@@ -123,6 +126,8 @@ type RecoveryRequest struct {
 type RecoveryCount struct {
 	// Recovery says how many events failed, are waiting and were never sent.
 	event.Recovery
+	// From is the time since which it has counted. It is set only with SinceCreation.
+	From time.Time `json:"from,omitzero"`
 	// Count is the sum of these: the number of events that a recovery would send.
 	Count int `json:"count"`
 	// Unrecoverable is the number of missed events whose payload is gone.

@@ -17,10 +17,12 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// The fields of a recovery: a time, or else a span, and the time for which the page has counted.
+// The fields of a recovery: a time, or else a span, whether it reaches back before the endpoint's
+// creation, and what the page has counted for.
 const (
 	fieldSince   = "since"
 	fieldFrom    = "from"
+	fieldOlder   = "older"
 	fieldCounted = "counted"
 )
 
@@ -53,7 +55,7 @@ func canRecover(v *web.Visit) bool {
 }
 
 // spanOfLoss returns the shortest span of at least a day before which the endpoint is not known to
-// have lost anything. A longer one would also send a new endpoint what was never meant for it.
+// have lost anything.
 func spanOfLoss(v *web.Visit, p client.Profile) string {
 	for _, s := range spans[1 : len(spans)-1] {
 		from := s.from(v.Now())
@@ -80,6 +82,9 @@ type recoverView struct {
 	// Span is the value of the chosen span, or empty for a time of the customer's own.
 	Span string
 	From time.Time
+	// Older reports whether events from before the endpoint was added are included. FromCreation
+	// reports whether they are not, although the chosen time is earlier.
+	Older, FromCreation bool
 	// Count is nil if the events could not be counted.
 	Count   *client.RecoveryCount
 	History events.History
@@ -96,6 +101,31 @@ func (*recoverView) Spans() []span { return spans }
 
 // Unlimited reports whether the recovery reaches as far back as events are kept.
 func (view *recoverView) Unlimited() bool { return !view.From.After(beginning) }
+
+// Counted names what the page has counted for.
+func (view *recoverView) Counted() string {
+	if view.Older {
+		return view.From.Format(time.RFC3339) + " " + fieldOlder
+	}
+	return view.From.Format(time.RFC3339)
+}
+
+func (view *recoverView) request() client.RecoveryRequest {
+	return client.RecoveryRequest{From: view.From, SinceCreation: !view.Older}
+}
+
+// recount returns the address of the page that counts for what a form has.
+func (view *recoverView) recount() string {
+	q := url.Values{fieldFrom: {view.Form.Value(fieldFrom)}}
+	onlyTicked := view.Form.Value(fieldCounted) == view.From.Format(time.RFC3339) // the time is still that of the creation
+	if view.Unlimited() || view.Older && onlyTicked {
+		q = url.Values{fieldSince: {spans[len(spans)-1].Value}}
+	}
+	if view.Older {
+		q.Set(fieldOlder, "true")
+	}
+	return web.Address(view.Href()+"/recover", q)
+}
 
 // Verb returns the label of the button that starts the recovery, or "" if there is nothing to start.
 func (view *recoverView) Verb() string {
@@ -121,7 +151,7 @@ func openRecovery(v *web.Visit, f *web.Form) (*recoverView, error) {
 	if err != nil {
 		return nil, err
 	}
-	view := &recoverView{endpointRow: rowOf(endpoint.Endpoint{Profile: p}), Form: f, Span: f.Text(fieldSince)}
+	view := &recoverView{endpointRow: rowOf(endpoint.Endpoint{Profile: p}), Form: f, Span: f.Text(fieldSince), Older: f.Has(fieldOlder, "true")}
 	view.Wakes = view.State != "enabled" && v.Can(model.ScopeSubscriptionsManage)
 	if view.From = web.TimeField(f, fieldFrom).Truncate(time.Minute); f.Text(fieldFrom) != "" {
 		return view, nil
@@ -147,12 +177,12 @@ type earlier struct {
 // countEarlier also finds what no dead letter tells of, such as events that were skipped while the
 // endpoint was disabled.
 func (view *recoverView) countEarlier(v *web.Visit) earlier {
-	if view.Unlimited() || view.Count.More {
+	if view.Unlimited() || view.FromCreation || view.Count.More {
 		return earlier{Failed: view.Count.Earlier}
 	}
 	ctx, cancel := context.WithTimeout(v.Ctx(), earlierWait)
 	defer cancel()
-	n, err := v.API.CountRecovery(ctx, view.Profile.ProfileID, client.RecoveryRequest{From: beginning, To: view.From})
+	n, err := v.API.CountRecovery(ctx, view.Profile.ProfileID, client.RecoveryRequest{From: beginning, To: view.From, SinceCreation: !view.Older})
 	// An event that was accepted before the time and given up after it is in both counts.
 	return earlier{Failed: max(view.Count.Earlier, n.Failed-view.Count.Failed), NeverSent: n.NeverSent, Unchecked: err != nil || n.More}
 }
@@ -163,9 +193,13 @@ func (view *recoverView) show(v *web.Visit, refused error) (*web.Answer, error) 
 		return view.under(v.Show(view).With(http.StatusUnprocessableEntity)), nil
 	}
 	id := view.Profile.ProfileID
-	n, err := v.API.CountRecovery(v.Ctx(), id, client.RecoveryRequest{From: view.From})
+	n, err := v.API.CountRecovery(v.Ctx(), id, view.request())
 	if err == nil {
 		view.Count, view.History = &n, events.HistoryOf(n.Besides(n.Skipped), nil)
+		if view.FromCreation = n.From.After(view.From); view.FromCreation {
+			view.From = n.From.Truncate(time.Minute)
+			view.Form.Set(fieldFrom, view.From.Format(web.TimeLayout))
+		}
 		view.Earlier = view.countEarlier(v)
 	} else if code := model.CodeOf(err); refused == nil && code != model.CodeInvalid && code != model.CodeConflict {
 		return nil, err
@@ -187,7 +221,7 @@ func (view *recoverView) show(v *web.Visit, refused error) (*web.Answer, error) 
 }
 
 func askRecovery(v *web.Visit) (*web.Answer, error) {
-	view, err := openRecovery(v, v.Filters(fieldSince, fieldFrom))
+	view, err := openRecovery(v, v.Filters(fieldSince, fieldFrom, fieldOlder))
 	if err != nil {
 		return nil, err
 	}
@@ -203,8 +237,8 @@ func startRecovery(v *web.Visit) (*web.Answer, error) {
 		return view.show(v, nil)
 	}
 	// Nothing starts for another time than the one whose counts the customer has seen.
-	if counted := view.Form.Value(fieldCounted); view.Form.Has("step", "count") || counted != "" && counted != view.From.Format(time.RFC3339) {
-		return v.Redirect(web.Address(view.Href()+"/recover", url.Values{fieldFrom: {view.Form.Value(fieldFrom)}})), nil
+	if counted := view.Form.Value(fieldCounted); view.Form.Has("step", "count") || counted != "" && counted != view.Counted() {
+		return v.Redirect(view.recount()), nil
 	}
 	id := view.Profile.ProfileID
 	// Only a button that has said so wakes the endpoint: it may have been paused since the page was shown.
@@ -218,7 +252,7 @@ func startRecovery(v *web.Visit) (*web.Answer, error) {
 		}
 		view.State = "paused"
 	}
-	job, err := v.API.Recover(ctx, id, client.RecoveryRequest{From: view.From})
+	job, err := v.API.Recover(ctx, id, view.request())
 	if wake {
 		if _, err := v.API.UpdateProfile(ctx, id, client.ProfileUpdate{Paused: model.Some(false)}); err != nil {
 			return view.show(v, err)
@@ -229,115 +263,4 @@ func startRecovery(v *web.Visit) (*web.Answer, error) {
 		return view.show(v, err)
 	}
 	return v.Redirect(recoveryJob{job}.Href()), nil
-}
-
-// recoveryJob is a replay job that recovers the events of an endpoint.
-type recoveryJob struct{ event.ReplayJob }
-
-// Href returns the address of its page.
-func (j recoveryJob) Href() string {
-	return web.At("/endpoints/{}/recoveries/{}", j.Filter.ProfileID, j.ID)
-}
-
-// Running reports whether it has not ended.
-func (j recoveryJob) Running() bool { return j.State == event.ReplayRunning }
-
-// Percent returns its progress.
-func (j recoveryJob) Percent() int {
-	if j.State == event.ReplayDone {
-		return 100
-	}
-	return j.Replayed * 100 / max(j.Total, j.Replayed, 1)
-}
-
-// Unlimited reports whether it reaches as far back as events are kept.
-func (j recoveryJob) Unlimited() bool { return j.Filter.From.Equal(beginning) }
-
-func runningRecoveries(v *web.Visit, id string) (running []recoveryJob, _ error) {
-	jobs, err := v.API.Replays(v.Ctx())
-	for _, j := range jobs {
-		if j.Filter.Recover && j.Filter.ProfileID == id && j.State == event.ReplayRunning {
-			running = append(running, recoveryJob{j})
-		}
-	}
-	return running, err
-}
-
-// readRecovery loads the recovery that the request's address names.
-func readRecovery(v *web.Visit) (recoveryJob, error) {
-	j, err := v.API.Replay(v.Ctx(), v.Param("job"))
-	if model.CodeOf(err) == model.CodeNotFound || err == nil && (!j.Filter.Recover || j.Filter.ProfileID != v.Param("id")) {
-		err = model.Errorf(model.CodeNotFound, "this endpoint has no such recovery")
-	}
-	return recoveryJob{j}, err
-}
-
-// recoveryView is the page of a recovery's progress.
-type recoveryView struct {
-	endpointRow
-	Job       recoveryJob
-	History   events.History
-	Incidents health.IncidentList
-	// Now has the endpoint's deliveries that are pending now. It is nil if they could not be counted.
-	Now *event.ProfileStats
-	// FailedAgain reports whether a delivery has been given up since the recovery began.
-	FailedAgain bool
-}
-
-// Outcome returns the headline and its tone. A recovery is done when its events are queued, which is
-// before they are delivered.
-func (view *recoveryView) Outcome() web.Tile {
-	switch j := view.Job; {
-	case j.Running():
-		return web.Tile{Label: "Recovering events", Tone: "info"}
-	case j.State == event.ReplayCancelled:
-		return web.Tile{Label: "The recovery was cancelled", Tone: "warn"}
-	case j.Replayed == 0 && j.Skipped.Total() > 0:
-		return web.Tile{Label: "No events could be recovered", Tone: "warn"}
-	case view.FailedAgain:
-		return web.Tile{Label: "The events were queued, but deliveries have failed since", Tone: "bad"}
-	case view.State != "enabled":
-		return web.Tile{Label: "The events are queued, but the endpoint is " + view.State, Tone: "warn"}
-	case j.Skipped.Total() > 0 || view.History.Incomplete:
-		return web.Tile{Label: "All events that could be recovered are on their way", Tone: "warn"}
-	}
-	return web.Tile{Label: "All events are on their way", Tone: "ok"}
-}
-
-func showRecovery(v *web.Visit) (*web.Answer, error) {
-	job, err := readRecovery(v)
-	if err != nil {
-		return nil, err
-	}
-	id := job.Filter.ProfileID
-	p, err := v.API.Profile(v.Ctx(), id, client.Read{})
-	if err != nil {
-		return nil, err
-	}
-	view := &recoveryView{endpointRow: rowOf(endpoint.Endpoint{Profile: p}), Job: job, Incidents: health.IncidentsOf(v, id)}
-	view.History = events.HistoryOf(job.Coverage().Besides(job.Skipped), nil)
-	view.Now = figuresNow(v, id)
-	dead, err := v.API.DeadLetters(v.Ctx(), event.DeadFilter{ProfileID: id, From: job.CreatedAt}, client.Part{Limit: 1})
-	if err != nil {
-		return nil, err
-	}
-	view.FailedAgain = len(dead.DeadLetters) > 0
-	return view.under(v.Show(view)), nil
-}
-
-// cancelRecovery does not ask first, because a recovery can be started again.
-func cancelRecovery(v *web.Visit) (*web.Answer, error) {
-	job, err := readRecovery(v)
-	if err != nil {
-		return nil, err
-	}
-	if job.Running() {
-		if job.ReplayJob, err = v.API.CancelReplay(v.Ctx(), job.ID); err != nil {
-			return nil, err
-		}
-	}
-	if job.State == event.ReplayDone {
-		return v.Warn(job.Href(), "The recovery finished before it could be cancelled."), nil
-	}
-	return v.Redirect(job.Href()), nil
 }

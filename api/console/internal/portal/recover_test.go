@@ -98,6 +98,7 @@ func recoveryFixtures() []consoletest.Fixture {
 			repaired(nil)(f)
 			countsAs(f, client.RecoveryCount{}, model.Errorf(model.CodeLimit, "busy"))
 		}, "Not all earlier events were checked"),
+		ask("new", counting(client.RecoveryCount{From: fakeapi.Now.Add(-time.Hour)}), "Since this endpoint was added", "Your server may already have them"),
 		ask("uncounted", counting(client.RecoveryCount{More: true, MayRepeat: true}), "Recover all events", "some events twice"),
 		watch("one", repaired(nil), waiting, "of 12 events queued", "Too many deliveries are pending", "Cancel recovery"),
 		watch("done", repaired(nil), done, "All events are on their way", "12 deliveries are waiting now"),
@@ -202,6 +203,37 @@ func TestRecover_otherTimeIsCountedFirst(t *testing.T) {
 	consoletest.WantRedirect(t, res, web.At("/endpoints/live/recover?from=2026-11-01T08%3A30"))
 	if started := api.Seen(recoverRoute); len(started) > 0 {
 		t.Errorf("started %v", started)
+	}
+}
+
+// Events from before the endpoint was added are sent only when they were chosen and then counted.
+func TestRecover_olderEvents(t *testing.T) {
+	t.Parallel()
+	api, customers := fakeapi.New(), fakeapi.New()
+	repaired(nil)(api)
+	repaired(nil)(customers)
+	countsAs(customers, client.RecoveryCount{From: fakeapi.Now.Add(-90 * time.Second), Count: 2}, client.RecoveryCount{})
+	const path, minute = "/endpoints/live/recover", "2026-11-26T11:58"
+	for _, query := range []string{"", "?since=all", "?from=2026-11-01T08:30"} {
+		if page := mainOf(t, customers, path+query); !strings.Contains(page, `value="`+minute+`"`) || !strings.Contains(page, `name="older"`) || strings.Contains(page, " checked") {
+			t.Errorf("%q offers\n%s", query, page)
+		}
+	}
+	c, form := consoletest.New(t, api), url.Values{"from": {minute}, "counted": {minute + ":00Z"}}
+	consoletest.WantRedirect(t, consoletest.Post(t, c, path, form), web.At("/endpoints/live/recoveries/r1"))
+	form.Set("older", "true")
+	consoletest.WantRedirect(t, consoletest.Post(t, c, path, form), web.At(path+"?older=true&since=all"))
+	for _, call := range append(customers.Seen(countRoute), api.Seen(recoverRoute)...) {
+		if !strings.Contains(call.Body, `"sinceCreation":true`) {
+			t.Errorf("called with %s", call.Body)
+		}
+	}
+	form = url.Values{"since": {"all"}, "counted": {"2000-01-01T00:00:00Z older"}}
+	consoletest.WantRedirect(t, consoletest.Post(t, c, path, form), web.At(path+"?since=all"))
+	form.Set("older", "true")
+	consoletest.WantRedirect(t, consoletest.Post(t, c, path, form), web.At("/endpoints/live/recoveries/r1"))
+	if calls := api.Seen(recoverRoute); strings.Contains(calls[len(calls)-1].Body, "sinceCreation") {
+		t.Errorf("with older events: %s", calls[len(calls)-1].Body)
 	}
 }
 
