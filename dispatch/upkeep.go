@@ -52,8 +52,10 @@ type UpkeepOptions struct {
 	Disabled func(account string) bool
 	// Deleted returns those accounts that are certainly deleted. nil: none is.
 	Deleted func(ctx context.Context, accounts []string) ([]string, error)
-	Now     func() time.Time // the cluster's time; nil: time.Now
-	Logger  hclog.Logger     // nil: none
+	// Orphaned is Dispatcher.Orphaned. Replay jobs leave out such dead letters. nil: there are none.
+	Orphaned func(context.Context, *outbox.Delivery) (string, error)
+	Now      func() time.Time // the cluster's time; nil: time.Now
+	Logger   hclog.Logger     // nil: none
 }
 
 // Upkeep is a duty of the event group's leader: it applies the configured
@@ -225,16 +227,47 @@ func (u *Upkeep) replay(ctx context.Context, job *event.ReplayJob, l *rate.Limit
 	if len(ids) == 0 && !done && upto.IsZero() {
 		return nil
 	}
-	err = u.propose(ctx, &outbox.Revive{At: now, Account: job.Account, JobID: job.ID, IDs: ids, Upto: upto, Done: done})
+	send, drop, err := u.sortOut(ctx, job, ids)
+	if err == nil && len(drop) > 0 { // the dispatcher drops them, and the job does not count them as replayed
+		err = u.propose(ctx, &outbox.Revive{At: now, Account: job.Account, IDs: drop})
+	}
+	if err != nil {
+		return err
+	}
+	err = u.propose(ctx, &outbox.Revive{At: now, Account: job.Account, JobID: job.ID, IDs: send, Upto: upto, Done: done})
 	if err != nil && model.CodeOf(err) != model.CodeConflict { // cancelled meanwhile
 		return err
 	}
 	// Requests are not split, so there may be more ids than the burst, which is
 	// the most that one reservation can take: reserve the rest as well.
-	for left := len(ids); left > 0; left -= l.Burst() {
+	for left := len(send) + len(drop); left > 0; left -= l.Burst() {
 		l.ReserveN(now, min(left, l.Burst()))
 	}
 	return nil
+}
+
+// sortOut returns the dead letters that a job sends and those that it drops. Orphaned ones stay
+// for a recovery, unless the job was started for a deleted profile, which has no other purpose.
+func (u *Upkeep) sortOut(ctx context.Context, job *event.ReplayJob, ids []string) (send, drop []string, _ error) {
+	if u.opts.Orphaned == nil {
+		return ids, nil, nil
+	}
+	for _, id := range ids {
+		d, held, err := u.opts.Store.Delivery(id)
+		why := ""
+		if held && err == nil {
+			why, err = u.opts.Orphaned(ctx, &d)
+		}
+		switch {
+		case err != nil:
+			return nil, nil, err
+		case why == "":
+			send = append(send, id)
+		case why == orphanProfile && job.Filter.ProfileID != "" && job.Total == 0:
+			drop = append(drop, id)
+		}
+	}
+	return send, drop, nil
 }
 
 // runsEarlier reports whether a job is not over in the event groups that its account has

@@ -27,6 +27,8 @@ func (w *world) lead(term uint64) (resign func()) {
 		return w.d != nil && w.d.accountDisabled(account)
 	}, Deleted: func(_ context.Context, accounts []string) ([]string, error) {
 		return slices.DeleteFunc(accounts, func(a string) bool { return w.config.Account(a) == nil }), nil
+	}, Orphaned: func(_ context.Context, d *outbox.Delivery) (string, error) {
+		return w.d.Orphaned(d), nil
 	}})
 	if err != nil {
 		w.t.Fatal(err)
@@ -303,4 +305,32 @@ func TestUpkeep_timeWentBack(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A job leaves the dead letters that it cannot send, unless it was started for their deleted profile.
+func TestUpkeep_orphanedDeadLetters(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.start()
+		w.bury("wanted", 1)
+		w.bury("unsubscribed", 2)
+		w.bury("deleted", 4)
+		w.config.edit(func() {
+			w.config.gone["sub-unsubscribed"] = true
+			delete(w.config.profiles, "acme/deleted")
+		})
+		w.sender.script(nil)
+		defer w.lead(1)()
+		for _, step := range []struct {
+			profile        string
+			replayed, left int
+		}{{"", 1, 6}, {"unsubscribed", 0, 6}, {"deleted", 0, 2}} {
+			job := event.ReplayJob{Account: "acme", ID: "j" + step.profile, Rate: 100, Total: step.replayed, Filter: event.DeadFilter{ProfileID: step.profile}}
+			w.mustPropose(&outbox.StartReplay{At: time.Now(), Job: job})
+			pass(time.Minute)
+			job, _ = w.store.ReplayJob("acme", job.ID)
+			if n := w.store.Stats(); job.State != event.ReplayDone || job.Replayed != step.replayed || n.DeadLetters != step.left || n.Pending != 0 {
+				w.t.Errorf("%+v left %+v", job, n)
+			}
+		}
+	})
 }

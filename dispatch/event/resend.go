@@ -45,22 +45,24 @@ func (r *Recovery) Add(other Recovery) {
 // Total is the sum of all kinds.
 func (r Recovery) Total() int { return r.Failed + r.Waiting + r.NeverSent }
 
-// Skipped counts what a replay leaves out although it matches, by the reason why the payload is gone.
+// Skipped counts what a replay leaves out although it matches, by reason.
 // A catch-up counts events, including those of which too little is left to match them; other
 // jobs count deliveries.
 type Skipped struct { //nolint:recvcheck // templates call its other methods on values
 	Retention int `json:"retention,omitempty"` // older than the account's payload retention
 	Erased    int `json:"erased,omitempty"`    // removed by an erasure
 	NotKept   int `json:"notKept,omitempty"`   // such as a dead letter that a limit has removed
+	Deleted   int `json:"deleted,omitempty"`   // its profile or subscriptions were deleted or replaced
 }
 
 // Add adds other counts.
 func (s *Skipped) Add(other Skipped) {
 	s.Retention, s.Erased, s.NotKept = s.Retention+other.Retention, s.Erased+other.Erased, s.NotKept+other.NotKept
+	s.Deleted += other.Deleted
 }
 
 // Total is the sum of all reasons.
-func (s Skipped) Total() int { return s.Retention + s.Erased + s.NotKept }
+func (s Skipped) Total() int { return s.Retention + s.Erased + s.NotKept + s.Deleted }
 
 // Why puts the counts into words; empty: there are none.
 func (s Skipped) Why() string {
@@ -73,5 +75,6 @@ func (s Skipped) Why() string {
 	add(s.Retention, "past the payload retention")
 	add(s.Erased, "erased")
 	add(s.NotKept, "not kept")
+	add(s.Deleted, "for a deleted subscription or endpoint")
 	return strings.Join(parts, ", ")
 }

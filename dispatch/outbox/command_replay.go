@@ -63,7 +63,8 @@ func levelFour(j *event.ReplayJob) bool {
 
 // A job with the members of feature level 3 or 4 has a mark where others have their status. On disk
 // more may follow a job, so its length tells nothing. A recovery is of level 4, and has its figures first.
-const markThree, markFour, markRecovery = "", "4", "r"
+// Before all these comes Skipped.Deleted, of level 5.
+const markThree, markFour, markRecovery, markDeleted = "", "4", "r", "d"
 
 func countsOf(s *event.Skipped) [3]*int { return [...]*int{&s.Retention, &s.Erased, &s.NotKept} }
 
@@ -124,6 +125,9 @@ func appendReplay(b []byte, j *event.ReplayJob) []byte {
 	for _, n := range [...]int{j.Rate, j.Total, j.Replayed} {
 		b = codec.AppendCount(b, n)
 	}
+	if j.Skipped.Deleted > 0 {
+		b = codec.AppendCount(codec.AppendString(b, markDeleted), j.Skipped.Deleted)
+	}
 	if f.Recover {
 		b = appendCounts(codec.AppendString(b, markRecovery), kindsOf(&j.Recovered))
 	}
@@ -166,6 +170,12 @@ func readReplay(r *codec.Reader) event.ReplayJob {
 		return j
 	}
 	mark := r.String(maxString)
+	if mark == markDeleted {
+		j.Skipped.Deleted, mark = r.Int(maxNumber), r.String(maxString)
+		if j.Skipped.Deleted == 0 || mark != markFour && mark != markRecovery {
+			r.Fail()
+		}
+	}
 	if f.Recover = mark == markRecovery; f.Recover {
 		readCounts(r, kindsOf(&j.Recovered))
 		if mark = r.String(maxString); mark != markFour {

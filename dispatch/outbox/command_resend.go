@@ -102,8 +102,11 @@ func appendResend(b []byte, c *Resend) []byte {
 	if s.levelFour() {
 		b = codec.AppendString(codec.AppendBool(appendCounts(b, countsOf(&s.Skipped)), s.MayRepeat), s.Wait)
 	}
-	if x := &s.Recovery; !x.isZero() {
+	if x := &s.Recovery; !x.isZero() || s.Skipped.Deleted > 0 {
 		b = appendCounts(appendNames(appendNames(b, x.Dead), x.Failed), kindsOf(&x.Elsewhere))
+	}
+	if s.Skipped.Deleted > 0 {
+		b = codec.AppendCount(b, s.Skipped.Deleted)
 	}
 	return b
 }
@@ -128,20 +131,30 @@ func readResend(r *codec.Reader, tag byte) *Resend {
 			r.Fail()
 		}
 	}
-	if s := &c.Step; r.More() {
+	readStepCounts(r, &c.Step)
+	if c.tag() != tag {
+		r.Fail()
+	}
+	return c
+}
+
+// readStepCounts reads what feature levels 4 and 5 add to a step. The last part is never empty.
+func readStepCounts(r *codec.Reader, s *Step) {
+	if r.More() {
 		readCounts(r, countsOf(&s.Skipped))
 		if s.MayRepeat, s.Wait = r.Bool(), r.String(maxString); !s.levelFour() && !r.More() {
 			r.Fail()
 		}
 	}
-	if x := &c.Step.Recovery; r.More() {
+	if x := &s.Recovery; r.More() {
 		x.Dead, x.Failed = readNames(r, event.MaxReplayRate), readNames(r, event.MaxReplayRate)
-		if readCounts(r, kindsOf(&x.Elsewhere)); x.isZero() {
+		if readCounts(r, kindsOf(&x.Elsewhere)); x.isZero() && !r.More() {
 			r.Fail()
 		}
 	}
-	if c.tag() != tag {
-		r.Fail()
+	if r.More() {
+		if s.Skipped.Deleted = r.Int(maxNumber); s.Skipped.Deleted == 0 {
+			r.Fail()
+		}
 	}
-	return c
 }

@@ -94,6 +94,8 @@ func sampleCommands() map[string]Command {
 			ID: "r1", Account: "acme", Rate: 100, Skipped: event.Skipped{Retention: 1, Erased: 2, NotKept: 3}, MayRepeat: true, WaitReason: "why", Tally: event.TallyLater,
 		}},
 		"resendSkipped": &Resend{At: testEpoch, Account: "acme", Step: Step{JobID: "r1", Skipped: event.Skipped{Retention: 1, Erased: 2, NotKept: 3}, MayRepeat: true, Wait: "why"}},
+		"startDeleted":  &StartReplay{At: testEpoch, Job: event.ReplayJob{ID: "r1", Account: "acme", Rate: 100, Skipped: event.Skipped{Deleted: 4}}},
+		"resendDeleted": &Resend{At: testEpoch, Account: "acme", Step: Step{JobID: "r1", Skipped: event.Skipped{Deleted: 4}}},
 		"startRecovery": &StartReplay{At: testEpoch, Job: event.ReplayJob{
 			ID: "r1", Account: "acme", Rate: 100, ConfigIndex: 7, Filter: event.DeadFilter{Recover: true, ProfileID: "p", From: testEpoch}, Recovered: event.Recovery{Failed: 1, Waiting: 2, NeverSent: 3},
 		}},

@@ -184,8 +184,13 @@ func (s *Store) DeadLetter(account, deliveryID string) (event.DeadLetter, error)
 // CountDead counts an account's dead letters that match f, among the youngest
 // MaxDeadCount. It is the estimated total of a replay.
 func (s *Store) CountDead(account string, f event.DeadFilter) (int, error) {
+	return CountDeadIf(s, account, f, nil)
+}
+
+// CountDeadIf is Store.CountDead for the dead letters that counts accepts; nil: all.
+func CountDeadIf(s *Store, account string, f event.DeadFilter, counts func(*event.DeadLetter) bool) (int, error) {
 	x := rangeOf(account, &f)
-	byTime := f == event.DeadFilter{From: f.From, To: f.To, Status: f.Status}
+	byTime := counts == nil && f == event.DeadFilter{From: f.From, To: f.To, Status: f.Status}
 	n, left := 0, true
 	for looked := 0; left && looked < MaxDeadCount; looked += deadStep {
 		var copies []rowCopy
@@ -199,7 +204,7 @@ func (s *Store) CountDead(account string, f event.DeadFilter) (int, error) {
 			return 0, err
 		}
 		for _, d := range found {
-			if d != nil && f.Matches(d) {
+			if d != nil && f.Matches(d) && (counts == nil || counts(d)) {
 				n++
 			}
 		}

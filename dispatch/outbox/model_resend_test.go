@@ -180,8 +180,9 @@ func (m *reference) addCopy(e *ResentEvent, x *Copy) {
 
 // refCounts is the reference of a job with the members of feature level 4.
 type refCounts struct {
-	job event.ReplayJob
-	at  event.Ref
+	levelFive bool
+	job       event.ReplayJob
+	at        event.Ref
 }
 
 // command makes the next command for the job, applies it to the reference, and reports whether it is taken.
@@ -206,6 +207,9 @@ func (m *refCounts) command(r *rand.Rand, n int) (_ Command, taken bool) {
 		JobID: j.ID, From: m.at, To: event.Ref{AcceptedAt: testEpoch, EventID: fmt.Sprint("e", n)}, Left: r.IntN(9), Done: r.IntN(6) == 0,
 		Skipped: event.Skipped{Retention: r.IntN(3), Erased: r.IntN(2), NotKept: r.IntN(2)}, MayRepeat: r.IntN(9) == 0, Wait: []string{"", "", "why"}[r.IntN(3)],
 	}
+	if m.levelFive {
+		s.Skipped.Deleted = r.IntN(3)
+	}
 	if j.Filter.Walks() && r.IntN(6) == 0 {
 		s.From.EventID = "out of date"
 	}
@@ -222,7 +226,7 @@ func (m *refCounts) command(r *rand.Rand, n int) (_ Command, taken bool) {
 	if was := j.Skipped; j.Filter.Walks() {
 		j.Recovered.Add(s.Recovery.Elsewhere)
 		m.at, j.Replayed, j.Total = s.To, j.Recovered.Total(), j.Recovered.Total()+s.Left
-		s.Skipped = event.Skipped{Retention: was.Retention + s.Skipped.Retention, Erased: was.Erased + s.Skipped.Erased, NotKept: was.NotKept + s.Skipped.NotKept}
+		s.Skipped = event.Skipped{Retention: was.Retention + s.Skipped.Retention, Erased: was.Erased + s.Skipped.Erased, NotKept: was.NotKept + s.Skipped.NotKept, Deleted: was.Deleted + s.Skipped.Deleted}
 	}
 	if j.Skipped, j.MayRepeat = s.Skipped, j.MayRepeat || s.MayRepeat; s.Done {
 		end(event.ReplayDone)
@@ -241,8 +245,17 @@ func TestModel_counts(t *testing.T) {
 		}
 	}
 	d.apply(&Raise{Level: model.LevelFour})
-	for n := range 60 {
+	deleted := event.Skipped{Deleted: 1}
+	for _, c := range []Command{&StartReplay{Job: event.ReplayJob{ID: "r", Account: "acme", Rate: 1, Skipped: deleted}}, &Resend{Step: Step{Skipped: deleted}}} {
+		if code := d.refused(c); code != model.CodeConflict {
+			t.Errorf("%T below feature level 5: %q", c, code)
+		}
+	}
+	for n := range 100 {
 		m := refCounts{job: event.ReplayJob{ID: "r", Account: fmt.Sprint("a", n), Rate: 1, State: event.ReplayRunning, CreatedAt: testEpoch, Filter: event.DeadFilter{Status: event.StatusAny}}}
+		if m.levelFive = n >= 60; m.levelFive {
+			d.apply(&Raise{Level: model.LevelFive})
+		}
 		if n%2 == 0 {
 			m.job.Filter.Status, m.job.Tally, m.job.Skipped.NotKept = "", event.TallyLater, 7
 		} else if n%4 == 1 {

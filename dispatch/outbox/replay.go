@@ -74,7 +74,7 @@ func (st *state) startReplay(c *StartReplay) (event.ReplayJob, *model.Error) {
 	if levelThree(&c.Job) && st.level < model.LevelThree {
 		return c.Job, ErrCatchUpLevel()
 	}
-	if levelFour(&c.Job) && st.level < model.LevelFour {
+	if levelFour(&c.Job) && st.level < countsLevel(c.Job.Skipped) {
 		return c.Job, errCountsLevel()
 	}
 	now := st.clock(c.At)

@@ -59,7 +59,7 @@ type Step struct {
 
 	// The members that follow need feature level 4.
 
-	Skipped   event.Skipped // in this step
+	Skipped   event.Skipped // in this step; Deleted needs level 5
 	MayRepeat bool
 	// Wait is why the job does not advance until its next step. A step with it changes nothing else.
 	Wait     string
@@ -82,6 +82,14 @@ func ErrRecoveryLevel() *model.Error {
 	return model.Errorf(model.CodeConflict, "events cannot be recovered until the upgrade of this service is complete: try again later, or resend them")
 }
 
+// countsLevel is the feature level from which a job keeps these counts.
+func countsLevel(s event.Skipped) uint64 {
+	if s.Deleted > 0 {
+		return model.LevelFive
+	}
+	return model.LevelFour
+}
+
 func errCountsLevel() *model.Error {
 	return model.Errorf(model.CodeConflict, "a replay can count what it skips once all servers run this version")
 }
@@ -102,7 +110,7 @@ func (st *state) resend(c *Resend) (vs []Verdict, err *model.Error) {
 	if c.extended() && st.level < model.LevelThree {
 		return nil, ErrCatchUpLevel()
 	}
-	if c.Step.levelFour() && st.level < model.LevelFour {
+	if c.Step.levelFour() && st.level < countsLevel(c.Step.Skipped) {
 		return nil, errCountsLevel()
 	}
 	// INV outbox-erased-stays-erased: nothing is resent that was read before an erasure began.
@@ -187,6 +195,7 @@ func (j *replay) step(now int64, s *Step, replayed int) {
 	}
 	j.job.Skipped.Add(s.Skipped)
 	capCounts(countsOf(&j.job.Skipped))
+	j.job.Skipped.Deleted = min(j.job.Skipped.Deleted, maxNumber)
 	j.job.MayRepeat = j.job.MayRepeat || s.MayRepeat
 	if len(s.Gaps) > 0 {
 		all := j.job.Coverage()

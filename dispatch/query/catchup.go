@@ -15,7 +15,6 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/index"
-	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/fsm/model"
@@ -33,6 +32,7 @@ const (
 // Only a recovery has more than one.
 type catchUp struct {
 	account string // its EventName
+	owner   model.Account
 	subs    []subscriber
 	profile model.Profile
 	table   *index.Table
@@ -48,10 +48,7 @@ type subscriber struct {
 	model.Subscription
 	// steady is since when it has matched the same events, and taking is since when its profile has
 	// also taken them for certain. Zero: a rival may have won them.
-	steady, taking change
-	// resumed is since when it has also been neither disabled nor paused, as far as the clocks tell. Unlike
-	// taking, it stays when the profile is repaired.
-	resumed change
+	steady, taking model.Moment
 }
 
 // newCatchUp reads the subscriptions of a job as they are now. CodeNotFound: what it is for does not exist.
@@ -73,21 +70,14 @@ func newCatchUp(o *Options, job *event.ReplayJob) (c *catchUp, err error) {
 	if a.Generation == 0 && (o.HadNamesake == nil || o.HadNamesake(id)) { // else an older event is its own, from a slow clock
 		c.founded = a.CreatedAt
 	}
-	var resumed model.Meta
-	if at := c.profile.ResumedAt; !at.IsZero() {
-		resumed.UpdatedAt = at.Add(timeline.MaxLead) // it has no config index to overrule a clock
-	}
 	for i := range subs {
 		s := subscriber{Subscription: subs[i]}
 		if s.GroupID == "" && a.Routing != model.RoutingBest {
 			s.steady, s.taking = lastChange(&s.Meta), lastChange(&s.Meta, &c.profile.Meta, &a.Meta)
-			if !c.profile.Halted() {
-				s.resumed = lastChange(&s.Meta, &a.Meta, &resumed)
-			}
 		}
 		c.subs = append(c.subs, s)
 	}
-	c.table = o.Index.Snapshot()
+	c.owner, c.table = a, o.Index.Snapshot()
 	return c, nil
 }
 
@@ -203,6 +193,9 @@ func (c *catchUp) subscribers(o *Options, rec *event.Record) (subs []*subscriber
 // erased one only the type is left, so that may match, unless a subscription was as it is now and did not get it.
 func (c *catchUp) matching(ctx context.Context, w *walk, rec *event.Record) (subs []*subscriber, err error) {
 	all := c.subscribers(&w.s.o, rec)
+	if w.job.Filter.Recover {
+		all = slices.DeleteFunc(all, func(s *subscriber) bool { return c.wentElsewhere(&w.s.o, s, rec) })
+	}
 	reads := func(s *subscriber) bool { return c.table.ReadsPayload(s.ID, &rec.Event) }
 	if bare := len(rec.Payload) == 0 || string(rec.Payload) == "null"; bare && !rec.Erased && slices.ContainsFunc(all, reads) {
 		at := rec.AcceptedAt
@@ -212,7 +205,7 @@ func (c *catchUp) matching(ctx context.Context, w *walk, rec *event.Record) (sub
 		}
 	}
 	if rec.Erased {
-		return slices.DeleteFunc(all, func(s *subscriber) bool { return !c.mayHaveMatched(s, rec) }), nil
+		return slices.DeleteFunc(all, func(s *subscriber) bool { return !c.mayHaveMatched(&w.s.o, s, rec) }), nil
 	}
 	for _, s := range all {
 		filters := index.Filters{Work: w.s.o.Processors.Begin(ctx, c.account, expr.ForPeople)}
@@ -226,40 +219,12 @@ func (c *catchUp) matching(ctx context.Context, w *walk, rec *event.Record) (sub
 	return subs, nil
 }
 
-// mayHaveMatched is matching for an erased event.
-func (c *catchUp) mayHaveMatched(s *subscriber, rec *event.Record) bool {
-	return s.selects(rec.Name) && (c.knows(rec) || !since(s.taking, rec) && !since(s.resumed, rec))
-}
-
 // selects reports whether the subscription is for a type of event.
 func (s *subscriber) selects(name string) bool {
 	return len(s.Events) == 0 || slices.ContainsFunc(s.Events, func(e model.EventRef) bool {
 		prefix, open := model.EventPrefix(e.Event)
 		return e.Event == name || open && model.MayBeOwn(s.Channel) && strings.HasPrefix(name, prefix)
 	})
-}
-
-// change is when the configuration has changed.
-type change struct {
-	at    time.Time
-	index uint64
-}
-
-func lastChange(of ...*model.Meta) (c change) {
-	for _, m := range of {
-		if c.index = max(c.index, m.UpdatedIndex); m.UpdatedAt.After(c.at) {
-			c.at = m.UpdatedAt
-		}
-	}
-	return c
-}
-
-// since reports whether an event was matched after a change that is not zero. Its config index overrules
-// a clock that was ahead.
-func since(c change, rec *event.Record) bool {
-	before := func(index uint64) bool { return index != 0 && index < c.index }
-	return !c.at.IsZero() && rec.ReceivedAt.After(c.at) && (rec.Unmatched == nil || !before(rec.Unmatched.ConfigIndex)) &&
-		!slices.ContainsFunc(rec.Deliveries, func(d event.Delivery) bool { return !caughtUp(d.DeliveryID) && before(d.ConfigIndex) })
 }
 
 // knows reports whether a delivery of an event to the profile is on record.

@@ -499,6 +499,7 @@ func TestReplays_incomplete(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newCatcher(t, "a")
+			c.sub.Load().UpdatedAt = c.sub.Load().CreatedAt
 			c.keepMany(2)
 			if c.o.Unmatched = (expiring{to: c.since}); tc.away {
 				c.o.Caller = peers{}

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -416,5 +417,22 @@ func TestRecovery_refused(t *testing.T) {
 	old := newCatcher(t, "a")
 	if _, err := old.CountReplay(t.Context(), "a", c.job.Filter); model.CodeOf(err) != model.CodeConflict {
 		t.Errorf("below feature level 4: %v", err)
+	}
+}
+
+// The profile may be resumed as soon as a recovery has started, so every node knows the job by then.
+func TestRecovery_knownToAllAtStart(t *testing.T) {
+	t.Parallel()
+	c := newRecoverer(t, "a")
+	c.hold("e", 1, 2, event.StatusRetrying, "s")
+	var knows atomic.Bool
+	peer := c.o
+	peer.CatchUp = func(context.Context, int) error {
+		knows.Store(c.state("j").State == event.ReplayRunning)
+		return nil
+	}
+	c.o.Caller = peers{"n2": New(peer)}
+	if c.start("j"); !knows.Load() {
+		t.Error("the other node has not caught up since the job was committed")
 	}
 }

@@ -24,7 +24,11 @@ func (s *Service) StartReplay(ctx context.Context, job event.ReplayJob) (whole e
 		return s.startWalk(ctx, job)
 	}
 	w := newWalk(s, s.o.Outbox.Home(job.Account), job)
-	last := w.lastPart(w.countGone(ctx, estimateTime))
+	n, parts, err := w.countDead(ctx, estimateTime)
+	if err != nil {
+		return whole, err
+	}
+	last := w.lastPart(n)
 	for group, store := range s.o.Outbox.Of(job.Account) {
 		job, at := job, s.o.Now()
 		if group == w.group { // it counts what is gone from all groups
@@ -33,10 +37,8 @@ func (s *Service) StartReplay(ctx context.Context, job event.ReplayJob) (whole e
 		if store.Level() < model.LevelTwo {
 			job.Filter.Status = "" // means the same, and every node can read it
 		}
-		var part event.ReplayJob
-		if job.Total, err = store.CountDead(job.Account, job.Filter); err == nil {
-			part, err = s.job(ctx, group, &outbox.StartReplay{At: at, Job: job})
-		}
+		job.Total = parts[group]
+		part, err := s.job(ctx, group, &outbox.StartReplay{At: at, Job: job})
 		if err != nil && group > 0 {
 			err = model.Errorf(model.CodeUnknownOutcome, "replay %s has started, but may skip the newer dead letters: start another one when it has finished", job.ID).WithCause(err)
 		}
@@ -65,10 +67,8 @@ func (w *walk) countGone(ctx context.Context, most time.Duration) (n event.Repla
 // level allows.
 func (w *walk) lastPart(gone event.ReplayCount) event.ReplayJob {
 	job, level := w.job, w.level()
-	if level >= model.LevelFour {
-		job.Skipped, job.MayRepeat, job.Tally = gone.Skipped, gone.MayRepeat, event.TallyLater
-	} else {
-		w.uncounted(gone.Skipped)
+	if job.Skipped = w.storable(gone.Skipped); level >= model.LevelFour {
+		job.MayRepeat, job.Tally = gone.MayRepeat, event.TallyLater
 	}
 	switch job.Incomplete = w.lacks.Incomplete; {
 	case !job.Incomplete:
@@ -86,19 +86,33 @@ func (s *Service) CountReplay(ctx context.Context, account string, f event.DeadF
 	if f.Walks() {
 		return w.count(ctx, countTime)
 	}
-	n = w.countGone(ctx, countTime)
-	for _, store := range s.o.Outbox.Of(account) {
-		part, err := store.CountDead(account, f)
-		if err != nil {
-			return n, err
+	n, _, err := w.countDead(ctx, countTime)
+	return n, err
+}
+
+// countDead is count for a job of dead letters. parts divides the result by event group.
+func (w *walk) countDead(ctx context.Context, most time.Duration) (n event.ReplayCount, parts map[int]int, err error) {
+	n, parts = w.countGone(ctx, most), map[int]int{}
+	account, f, deleted := w.job.Account, w.job.Filter, 0
+	wanted := func(d *event.DeadLetter) bool {
+		shown := w.s.judge(d) == nil
+		if d.Unwanted != "" && !w.ofPredecessor(&event.Record{AcceptedAt: d.AcceptedAt}, &event.Delivery{ConfigIndex: d.ConfigIndex}) {
+			deleted++
+		}
+		return shown && d.Unwanted == ""
+	}
+	for group, store := range w.s.o.Outbox.Of(account) {
+		if parts[group], err = outbox.CountDeadIf(store, account, f, wanted); err != nil {
+			return n, nil, err
 		}
 		all, err := store.CountDead(account, event.DeadFilter{From: f.From, To: f.To})
 		if err != nil {
-			return n, err
+			return n, nil, err
 		}
-		n.Count, n.More = n.Count+part, n.More || all >= outbox.MaxDeadCount
+		n.Count, n.More = n.Count+parts[group], n.More || all >= outbox.MaxDeadCount
 	}
-	return n, nil
+	n.Skipped.Deleted = max(n.Skipped.Deleted, deleted) // the history may not have been read to its end
+	return n, parts, nil
 }
 
 // mayStart applies the quota of running jobs to an account in several groups, each of

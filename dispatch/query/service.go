@@ -26,6 +26,7 @@ const (
 	methodLookup       = "events.lookup"
 	methodLookups      = "events.lookups"
 	methodPassed       = "events.passed"
+	methodSync         = "events.sync"
 	methodLocate       = "events.locate"
 	methodScan         = "events.scan"
 	methodFind         = "events.find"
@@ -163,6 +164,7 @@ func (s *Service) Handlers() map[string]Handler {
 		methodLookup:       Answer(whenRecovered(&s.o, s.serveLookup)),
 		methodLookups:      Answer(whenRecovered(&s.o, s.serveLookups)),
 		methodPassed:       Answer(s.servePassed),
+		methodSync:         Answer(s.o.serveSync),
 		methodBody:         Answer(s.serveBody),
 		methodLocate:       Answer(s.serveLocate),
 		methodScan:         Answer(whenRecovered(&s.o, s.serveScan)),

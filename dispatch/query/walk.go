@@ -62,13 +62,10 @@ func (w *walk) begin(ctx context.Context) (err error) {
 	if !f.Matching() {
 		return nil
 	}
-	rest.Status = event.OnlyUnmatched
-	for _, g := range w.s.coverage(ctx, w.job.Account, &rest).Gaps {
-		if g.Horizon() {
-			w.lacks.Add(event.Gap{Reason: event.GapUnmatchedExpired, To: g.To})
-		}
+	if w.catchUp, err = newCatchUp(o, &w.job); err != nil {
+		return err
 	}
-	if w.catchUp, err = newCatchUp(o, &w.job); err == nil && f.Recover {
+	if w.noteUnkept(ctx, rest); f.Recover {
 		w.recovery, err = newRecovery(ctx, w)
 	}
 	return err
@@ -212,10 +209,14 @@ func (w *walk) selected(ctx context.Context, rec *event.Record) (m match, _ erro
 	}
 	f := &w.job.Filter
 	for i := range rec.Deliveries {
-		switch d := &rec.Deliveries[i]; {
-		case !d.SelectedBy(cmp.Or(f.Status, event.StatusDead)), f.ProfileID != "" && f.ProfileID != d.ProfileID, madeUpFor(rec, d):
-		case !f.Walks() && !diedWithin(&w.job, rec, d):
-		case rec.Erased, !d.Held && (!f.Walks() || !hasPayloadOf(rec, d)):
+		d := &rec.Deliveries[i]
+		if !w.selects(rec, d) {
+			continue
+		}
+		switch deleted, err := targetDeleted(&w.s.o, rec, d); {
+		case err != nil:
+			return m, err
+		case deleted, rec.Erased, !d.Held && (!f.Walks() || !hasPayloadOf(rec, d)):
 			if err := w.skipDelivery(rec, d, &m.skipped); err != nil {
 				return m, err
 			}
@@ -229,6 +230,13 @@ func (w *walk) selected(ctx context.Context, rec *event.Record) (m match, _ erro
 		}
 	}
 	return m, nil
+}
+
+// selects reports whether a job that resends is for a delivery.
+func (w *walk) selects(rec *event.Record, d *event.Delivery) bool {
+	f := &w.job.Filter
+	return d.SelectedBy(cmp.Or(f.Status, event.StatusDead)) && cmp.Or(f.ProfileID, d.ProfileID) == d.ProfileID &&
+		!madeUpFor(rec, d) && (f.Walks() || diedWithin(&w.job, rec, d))
 }
 
 // page searches the events that were accepted between the job's position and its start.

@@ -42,7 +42,19 @@ func (s *Service) startWalk(ctx context.Context, job event.ReplayJob) (event.Rep
 	w.job.Total = n.Count // its first step corrects the total
 	w.job.Recovered.Waiting = n.Kinds.Waiting
 	w.job.MayRepeat = n.MayRepeat && w.level() >= model.LevelFour
-	return s.job(ctx, w.group, &outbox.StartReplay{At: present(&s.o), Job: w.job})
+	job, err = s.job(ctx, w.group, &outbox.StartReplay{At: present(&s.o), Job: w.job})
+	if err == nil && job.Total > 0 {
+		// The caller may resume the profile next. Its owner must know the job by then, or lets the
+		// deliveries expire. A node that cannot catch up loses its partitions.
+		replicasCurrent(ctx, &s.o, job.Account, catchUpTime)
+		ask(ctx, w.s.inquiry(), methodSync, job.Account, func(bool) {})
+	}
+	return job, err
+}
+
+// serveSync answers methodSync.
+func (o *Options) serveSync(ctx context.Context, account string) (bool, error) {
+	return replicasCurrent(ctx, o, account, catchUpTime), nil
 }
 
 // present is the time up to which a job takes events. Another event group may have dated some after this
@@ -177,6 +189,7 @@ func (r *runner) run(ctx context.Context) error {
 	last := step{Resend: outbox.Resend{Step: outbox.Step{Done: true}}}
 	if !r.job.Filter.Walks() { // its dead letters are replayed, and this is the tally of those that were gone
 		stretches, last.Step.Skipped = nil, total.skipped
+		last.Step.Skipped.Deleted = max(total.skipped.Deleted, r.job.Skipped.Deleted) // it may have dropped them
 	}
 	for _, x := range slices.Backward(stretches) {
 		r.left, total.deliveries = total.deliveries, total.deliveries-x.deliveries
@@ -309,6 +322,11 @@ func (r *runner) add(x *step, rec *event.Record, ds []event.Delivery) error {
 		switch {
 		case err != nil:
 			return err
+		case ok && r.s.o.Deliveries.Orphaned(&held) != "": // since its page was read
+			if err := r.skipDelivery(rec, d, &x.Step.Skipped); err != nil {
+				return err
+			}
+			continue
 		case sentSince(d, r.job.CreatedAt): // for example in the request of another
 		case ok && held.Status == event.StatusDead:
 			x.dead[held.Group] = append(x.dead[held.Group], held.ID)
@@ -408,10 +426,7 @@ func (r *runner) commit(ctx context.Context, x *step) error {
 func (r *runner) propose(ctx context.Context, c *outbox.Resend) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	if c.Step.MayRepeat = r.mayRepeat; r.level() < model.LevelFour {
-		r.uncounted(c.Step.Skipped)
-		c.Step.Skipped, c.Step.MayRepeat = event.Skipped{}, false
-	}
+	c.Step.Skipped, c.Step.MayRepeat = r.storable(c.Step.Skipped), r.mayRepeat && r.level() >= model.LevelFour
 	c.At, c.Account = r.s.o.Now(), r.job.Account
 	c.Step.JobID, c.Step.From, c.Step.Left, c.Step.Incomplete = r.job.ID, r.at, max(0, r.left), r.lacks.Incomplete
 	if r.level() >= model.LevelThree {

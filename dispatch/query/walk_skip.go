@@ -10,8 +10,7 @@ import (
 
 // skip counts something of an event that the job leaves out, because the payload is gone.
 //
-// INV query-skips-counted: what a job selects and cannot send is counted by reason, unless it has no
-// destination any more.
+// INV query-skips-counted: what a job selects and cannot send is counted by reason.
 func (w *walk) skip(rec *event.Record, to *event.Skipped) {
 	gap := event.Gap{Reason: event.GapNotKept, From: rec.AcceptedAt, To: rec.AcceptedAt}
 	switch {
@@ -27,12 +26,19 @@ func (w *walk) skip(rec *event.Record, to *event.Skipped) {
 	w.lacks.Add(gap)
 }
 
-// uncounted makes up for the counts that a job cannot keep below feature level 4. The other reasons
-// have their gaps.
-func (w *walk) uncounted(s event.Skipped) {
-	if s.Erased > 0 {
+// storable returns the counts as a job can keep them at the feature level. Gaps make up for the rest.
+func (w *walk) storable(s event.Skipped) event.Skipped {
+	if s.Deleted > 0 && w.level() < model.LevelFive {
+		s.NotKept, s.Deleted = s.NotKept+s.Deleted, 0
+		w.lacks.Add(event.Gap{Reason: event.GapNotKept, To: w.job.CreatedAt.UTC()})
+	}
+	if w.level() >= model.LevelFour {
+		return s
+	}
+	if s.Erased > 0 { // the other reasons have their gaps
 		w.lacks.Add(event.Gap{Reason: event.GapErased, To: w.job.CreatedAt.UTC()})
 	}
+	return event.Skipped{}
 }
 
 // outlived reports whether an event is past its account's payload retention, or was past an earlier one.
@@ -68,13 +74,37 @@ func lastTried(rec *event.Record, d *event.Delivery) time.Time {
 	return rec.AcceptedAt
 }
 
-// skipDelivery is skip for a delivery, if what it was for still exists.
+// skipDelivery counts a delivery that the job selects and cannot send.
 func (w *walk) skipDelivery(rec *event.Record, d *event.Delivery, to *event.Skipped) error {
-	_, err := targetOf(&w.s.o, rec, d)
-	if err == nil {
+	switch deleted, err := targetDeleted(&w.s.o, rec, d); {
+	case err != nil:
+		return err
+	case !deleted:
 		w.skip(rec, to)
+	case !w.ofPredecessor(rec, d):
+		to.Deleted++
 	}
-	return unless(unless(err, model.CodeConflict), model.CodeNotFound)
+	return nil
+}
+
+// targetDeleted reports whether the profile or all subscriptions of a delivery were deleted.
+func targetDeleted(o *Options, rec *event.Record, d *event.Delivery) (bool, error) {
+	if d.Held && !rec.Erased {
+		if held, ok, err := o.Outbox.Delivery(rec.Account, d.DeliveryID); ok || err != nil {
+			return ok && o.Deliveries.Orphaned(&held) != "", err
+		}
+	}
+	_, err := targetOf(o, rec, d)
+	return err != nil, unless(unless(err, model.CodeConflict), model.CodeNotFound)
+}
+
+// ofPredecessor reports whether the job is for one profile, and a delivery for an earlier one with its id.
+func (w *walk) ofPredecessor(rec *event.Record, d *event.Delivery) bool {
+	if w.job.Filter.ProfileID == "" {
+		return false
+	}
+	p, err := w.s.o.Profile(w.job.Account, w.job.Filter.ProfileID)
+	return err == nil && namesake(&p.Meta, rec, d)
 }
 
 // madeUpFor reports whether the event of a dead letter that is gone has reached its profile by a

@@ -376,3 +376,38 @@ func TestCatchUp_afterRestore(t *testing.T) {
 		})
 	}
 }
+
+// INV query-skips-counted for the deliveries of a replaced subscription, in the count as in the job.
+func TestReplays_deletedSubscription(t *testing.T) {
+	t.Parallel()
+	for _, level := range []uint64{model.LevelFour, model.LevelFive} {
+		for status, want := range map[event.Status]int{"": 1, event.StatusDelivered: 1, event.StatusUndelivered: 2, event.StatusAny: 3} {
+			synctest.Test(t, func(t *testing.T) {
+				c := newRecoverer(t, "a")
+				c.groups.Must(0, &outbox.Raise{Level: level})
+				for i, id := range []string{"s", "deleted"} {
+					c.keep("delivered for "+id, forgotten(event.StatusDelivered, c.since, id))
+					c.hold("dead for "+id, 2*i+1, 2*i+1, event.StatusDead, id)
+					c.hold("waits for "+id, 2*i+2, 2*i+2, event.StatusRetrying, id)
+				}
+				c.job.Filter = event.DeadFilter{ProfileID: "p", Status: status}
+				skipped := event.Skipped{Deleted: want}
+				if n := c.count(); n.Count != want || n.Skipped != skipped {
+					t.Errorf("%q: count %+v", status, n)
+				}
+				if c.start("j"); status == "" {
+					c.groups.Must(0, &outbox.Revive{At: time.Now(), Account: "a", JobID: "j", IDs: []string{"d-dead for s"}, Done: true})
+				}
+				if c.lead(t, 0, time.Minute); level < model.LevelFive {
+					skipped = event.Skipped{NotKept: want}
+				}
+				if j := c.state("j"); j.State != event.ReplayDone || j.Replayed != want || j.Total != want || j.Skipped != skipped {
+					t.Errorf("level %d, %q: %+v", level, status, j)
+				}
+				if _, err := c.DeadLetter(t.Context(), "a", "d-dead for deleted"); err != nil {
+					t.Errorf("%q: %v", status, err)
+				}
+			})
+		}
+	}
+}

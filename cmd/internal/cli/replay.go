@@ -187,6 +187,9 @@ func lacking(f *event.DeadFilter, skipped event.Skipped, c event.Coverage) strin
 	if skipped.NotKept > 0 && !f.Walks() {
 		why += `; "belfry resend" also sends the dead letters that only the history has`
 	}
+	if skipped.Deleted > 0 && f.Status != event.StatusDelivered {
+		why += `; "belfry recover-events" sends the undelivered events that the current subscriptions match`
+	}
 	return why
 }
 

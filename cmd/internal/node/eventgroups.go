@@ -24,6 +24,14 @@ func (n *Node) eventGroupSpec(group int) (cluster.GroupSpec, error) {
 			a, err := n.resolver.ReadAccount(account)
 			return err == nil && a.Disabled
 		},
+		Orphaned: func(ctx context.Context, d *outbox.Delivery) (string, error) {
+			select {
+			case <-n.canAsk: // a node may lead before it has a dispatcher
+				return n.dispatcher.Orphaned(d), nil
+			case <-ctx.Done():
+				return "", ctx.Err()
+			}
+		},
 		Deleted: func(ctx context.Context, accounts []string) ([]string, error) {
 			return tenant.Deleted(ctx, n.resolver.Config, accounts, func(ctx context.Context) error { return n.cluster.Group(groupConfig).Linearize(ctx) })
 		},

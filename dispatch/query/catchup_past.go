@@ -1,0 +1,140 @@
+package query
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/timeline"
+	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/routing"
+)
+
+// This file tells from today's configuration how an event was routed when it was accepted.
+
+func lastChange(of ...*model.Meta) (c model.Moment) {
+	for _, m := range of {
+		if c.Index = max(c.Index, m.UpdatedIndex); m.UpdatedAt.After(c.At) {
+			c.At = m.UpdatedAt
+		}
+	}
+	return c
+}
+
+// matchedAt returns the lowest config index at which an event was matched; 0: unknown.
+func matchedAt(rec *event.Record) (index uint64) {
+	if rec.Unmatched != nil {
+		index = rec.Unmatched.ConfigIndex
+	}
+	for i := range rec.Deliveries {
+		if d := &rec.Deliveries[i]; d.ConfigIndex != 0 && !caughtUp(d.DeliveryID) && (index == 0 || d.ConfigIndex < index) {
+			index = d.ConfigIndex
+		}
+	}
+	return index
+}
+
+// since reports whether an event was matched after a change that is not zero. Its config index overrules
+// a clock that was ahead.
+func since(c model.Moment, rec *event.Record) bool {
+	index := matchedAt(rec)
+	return !c.At.IsZero() && rec.ReceivedAt.After(c.At) && (index == 0 || index >= c.Index)
+}
+
+// skipped reports whether a person may have had the profile disabled when an event was matched.
+func (c *catchUp) skipped(rec *event.Record) bool {
+	x := c.profile.Skipped()
+	switch {
+	case rec.ReceivedAt.Before(x.From.At) && matchedAt(rec) < x.From.Index:
+		return false
+	case c.profile.Intake() == model.IntakeSkip:
+		return true
+	case x.To.At.IsZero():
+		return false
+	case x.To.Index == 0: // nothing overrules a clock that was ahead
+		x.To.At = x.To.At.Add(timeline.MaxLead)
+	}
+	return !since(x.To, rec)
+}
+
+// passedOver reports whether a subscription was as it is now when an event was matched, and did not get it.
+// Then it did not match, or lost to a rival.
+func (c *catchUp) passedOver(s *subscriber, rec *event.Record) bool {
+	return !c.knows(rec) && since(s.RoutesSince(), rec) && !c.skipped(rec)
+}
+
+// rivalry says whether a delivery to another profile was for a subscription that is in the group of s, and
+// whether it was for one whose part in that group may have changed since.
+func (c *catchUp) rivalry(o *Options, s *subscriber, rec *event.Record, d *event.Delivery) (rival, changed bool) {
+	_, competes := routing.Group(&s.Subscription, c.owner.Routing)
+	mayHaveCompeted := routing.HasDefaultGroup(s.Channel) && !c.owner.UpdatedAt.IsZero() && !since(lastChange(&c.owner.Meta), rec)
+	if d.ProfileID == c.profile.ID || !competes && !mayHaveCompeted {
+		return false, false
+	}
+	for _, id := range d.SubscriptionIDs {
+		other, err := o.Subscription(s.Account, s.Channel, id)
+		exists := err == nil && !namesake(&other.Meta, rec, d)
+		together := exists && other.GroupID == s.GroupID
+		rival = rival || together && competes
+		changed = changed || together && !competes || !exists || !since(other.RoutesSince(), rec)
+	}
+	return rival, changed
+}
+
+// wentElsewhere reports whether the group of a subscription has delivered an event to another profile, or is
+// about to. The history does not keep groups: a subscription that was deleted or changed counts as a rival only
+// if nothing else explains why s did not get the event.
+//
+// INV query-recovery-only-missed: a recovery leaves such an event out.
+func (c *catchUp) wentElsewhere(o *Options, s *subscriber, rec *event.Record) bool {
+	var sent, failed bool // for the subscriptions that may have been rivals
+	for i := range rec.Deliveries {
+		d := &rec.Deliveries[i]
+		arrives := !d.Status.Final() || d.SelectedBy(event.StatusDelivered)
+		switch rival, changed := c.rivalry(o, s, rec, d); {
+		case rival && arrives:
+			return true
+		case rival, changed:
+			sent, failed = sent || arrives, failed || !arrives
+		}
+	}
+	return sent && !failed && c.passedOver(s, rec)
+}
+
+// mayHaveMatched is matching for an erased event.
+func (c *catchUp) mayHaveMatched(o *Options, s *subscriber, rec *event.Record) bool {
+	_, competes := routing.Group(&s.Subscription, c.owner.Routing)
+	ownGroup := s.GroupID == s.ProfileID || s.GroupID == s.ID // as in the portal
+	mayWinNow := func(d event.Delivery) bool {
+		_, changed := c.rivalry(o, s, rec, &d)
+		return changed
+	}
+	return s.selects(rec.Name) && (!c.passedOver(s, rec) || competes && !ownGroup && slices.ContainsFunc(rec.Deliveries, mayWinNow))
+}
+
+// noteUnkept adds a gap if the subscriptions may have missed events in the range of f that matched nothing
+// and are not kept. An account's own notices never are.
+func (w *walk) noteUnkept(ctx context.Context, f event.Filter) {
+	c := w.catchUp
+	off := c.profile.Skipped()
+	if c.profile.Intake() == model.IntakeSkip {
+		off.To.At = w.s.o.Now().UTC()
+	}
+	disabled := f.From.Before(off.To.At)
+	f.Status = event.OnlyUnmatched
+	gaps := slices.DeleteFunc(w.s.coverage(ctx, c.account, &f).Gaps, func(g event.Gap) bool { return !g.Horizon() })
+	for i := range c.subs {
+		s := &c.subs[i]
+		changed := s.RoutesSince().At
+		for _, g := range gaps {
+			if f.From.Before(changed) || disabled && !g.To.Before(off.From.At) {
+				w.lacks.Add(event.Gap{Reason: event.GapUnmatchedExpired, To: g.To})
+			}
+		}
+		// Notices from before their subscription are no loss to an endpoint, but a catch-up asks for just these.
+		if s.Channel == event.ChannelOperator && !s.AllAccounts && (disabled || !w.job.Filter.Recover && f.From.Before(changed)) {
+			w.lacks.Add(event.Gap{Reason: event.GapUnmatchedExpired, To: slices.MaxFunc([]time.Time{off.To.At, changed}, time.Time.Compare)})
+		}
+	}
+}

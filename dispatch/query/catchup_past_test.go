@@ -1,0 +1,160 @@
+package query
+
+import (
+	"cmp"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// past is today's configuration of the subscription s, and of one for which the profile q got an event.
+// Unless a test changes it, all is older than that event, and both are in one group.
+type past struct {
+	account    model.Account
+	profile    model.Profile
+	sub, other model.Subscription // other has no ID if it was deleted
+	status     event.Status
+	catchUp    bool
+
+	before, after model.Moment // the event
+}
+
+type edit func(*past)
+
+func ungrouped(x *past)     { x.sub.GroupID, x.other.GroupID = "", "" }
+func best(x *past)          { x.account.Routing = model.RoutingBest }
+func ownGroup(x *past)      { x.sub.GroupID = "p" }
+func accountEdited(x *past) { x.account.UpdatedAt = x.after.At }
+func subEdited(x *past)     { x.sub.UpdatedAt = x.after.At }
+func subRenamed(x *past)    { x.sub.UpdatedAt, x.sub.Rerouted = x.after.At, x.before }
+func otherDeleted(x *past)  { x.other.ID = "" }
+func otherLeft(x *past)     { x.other.GroupID, x.other.UpdatedAt = "h", x.after.At }
+func wasDisabled(x *past)   { x.profile.Skipping = &model.Interval{From: x.before, To: x.after} }
+func disabledLater(x *past) {
+	x.profile.Disabled, x.profile.Skipping = true, &model.Interval{From: x.after}
+}
+func disabledEarlier(x *past) { x.profile.Skipping = &model.Interval{To: x.before} }
+func wasPaused(x *past)       { x.profile.ResumedAt, x.profile.Skipping = x.after.At, &model.Interval{} }
+func isPaused(x *past)        { x.profile.Paused, x.profile.Skipping = true, &model.Interval{} }
+func catchingUp(x *past)      { x.catchUp = true }
+func notices(x *past)         { x.sub.Channel = event.ChannelOperator }
+
+func there(s event.Status) edit { return func(x *past) { x.status = s } }
+
+func withPast(t *testing.T, edits []edit) (*recoverer, *past) {
+	t.Helper()
+	c := newRecoverer(t, "a")
+	x := &past{profile: *c.profile.Load(), sub: (*c.subs.Load())[0]}
+	x.before, x.after = model.Moment{At: c.since.Add(-time.Second), Index: 1}, model.Moment{At: c.since.Add(time.Second), Index: 2}
+	x.sub.GroupID, x.sub.UpdatedAt, x.account.UpdatedAt = "g", x.before.At, x.before.At
+	x.other = x.sub
+	x.other.ID, x.other.ProfileID = "other", "q"
+	for _, f := range edits {
+		f(x)
+	}
+	c.profile.Store(&x.profile)
+	c.setSubs(x.sub) // so it wins now
+	c.o.Account = func(string) (model.Account, error) { return x.account, nil }
+	c.o.Subscription = func(_, _, id string) (model.Subscription, error) {
+		if s, ok := map[string]model.Subscription{x.sub.ID: x.sub, x.other.ID: x.other}[id]; ok {
+			return s, nil
+		}
+		return model.Subscription{}, model.Errorf(model.CodeNotFound, "there is none")
+	}
+	if x.catchUp {
+		c.job.Filter = event.DeadFilter{Channel: x.sub.Channel, SubscriptionID: "s", From: c.since}
+	}
+	return c, x
+}
+
+func (x *past) delivery(r *event.Record) {
+	status := cmp.Or(x.status, event.StatusDelivered)
+	r.Deliveries = []event.Delivery{{DeliveryID: "d-" + r.ID, ProfileID: "q", SubscriptionIDs: []string{"other"}, Status: status, Held: !status.Final()}}
+}
+
+// INV query-recovery-only-missed, for an event with its payload and one without.
+func TestRecovery_groups(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		edits  []edit
+		missed int
+	}{
+		"the next best got it":        {[]edit{wasDisabled}, 0},
+		"it is pending there":         {[]edit{wasDisabled, there(event.StatusRetrying)}, 0},
+		"it failed there":             {[]edit{wasDisabled, there(event.StatusDead)}, 1},
+		"in the default group":        {[]edit{wasDisabled, ungrouped, best}, 0},
+		"without groups":              {[]edit{wasDisabled, ungrouped, accountEdited}, 1},
+		"in another group":            {[]edit{wasDisabled, ownGroup}, 1},
+		"it wins only since":          {[]edit{subEdited}, 0},
+		"the winner was deleted":      {[]edit{otherDeleted}, 0},
+		"before it was sent":          {[]edit{otherDeleted, there(event.StatusDropped)}, 1},
+		"the winner left the group":   {[]edit{otherLeft}, 0},
+		"the routing is BEST no more": {[]edit{ungrouped, accountEdited}, 0},
+		"the group is unknown":        {[]edit{wasDisabled, otherDeleted}, 1},
+		"a catch-up takes it":         {[]edit{otherDeleted, catchingUp}, 1},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c, x := withPast(t, tc.edits)
+			c.keep("whole", x.delivery)
+			c.keep("erased", x.delivery, erased)
+			n := c.count()
+			c.start("j")
+			c.lead(t, 0, time.Second)
+			if job := c.state("j"); n.Count != tc.missed || n.Skipped.Total() != tc.missed || len(c.made) != n.Count || job.Skipped != n.Skipped {
+				t.Errorf("%s: counted %+v, and %+v made %q", name, n, job, c.made)
+			}
+		})
+	}
+}
+
+// An endpoint that has missed nothing lacks neither the erased events of others, nor expired unmatched ones.
+func TestRecovery_nothingMissed(t *testing.T) {
+	t.Parallel()
+	for name, edits := range map[string][]edit{
+		"a group of its own":         {ownGroup},
+		"beside a deleted endpoint":  {ownGroup, otherDeleted, there(event.StatusDropped)},
+		"a rival that fails":         {there(event.StatusDead)},
+		"the default group":          {ungrouped, best},
+		"a renamed account":          {ungrouped, accountEdited, there(event.StatusDead)},
+		"a renamed subscription":     {ungrouped, subRenamed},
+		"a pause":                    {ungrouped, isPaused},
+		"a pause that is over":       {ungrouped, wasPaused},
+		"disabled before the events": {ungrouped, disabledEarlier},
+		"disabled after them":        {ungrouped, disabledLater},
+	} {
+		c, x := withPast(t, edits)
+		c.o.Unmatched = expiring{to: c.since.Add(time.Millisecond)}
+		c.keep("another's", x.delivery, erased)
+		c.keep("unmatched", erased)
+		if n := c.count(); n.Count != 0 || n.Skipped.Total() != 0 || n.Incomplete {
+			t.Errorf("%s: %+v", name, n)
+		}
+	}
+}
+
+// INV query-gaps-named for unmatched events, of which an account's own notices are never kept.
+func TestRecovery_unmatchedNotKept(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		edits        []edit
+		expired, gap bool
+	}{
+		"all are kept":              {edits: []edit{subEdited, wasDisabled}},
+		"subscribed since":          {edits: []edit{subEdited}, expired: true, gap: true},
+		"disabled then":             {edits: []edit{wasDisabled}, expired: true, gap: true},
+		"notices, disabled then":    {edits: []edit{notices, wasDisabled}, gap: true},
+		"notices, subscribed since": {edits: []edit{notices, subEdited}},
+		"a catch-up of these":       {edits: []edit{notices, subEdited, catchingUp}, gap: true},
+	} {
+		c, _ := withPast(t, tc.edits)
+		if tc.expired {
+			c.o.Unmatched = expiring{to: c.since}
+		}
+		if n := c.count(); n.Incomplete != tc.gap || tc.gap && n.Gaps[0].Reason != event.GapUnmatchedExpired {
+			t.Errorf("%s: %+v", name, n)
+		}
+	}
+}
