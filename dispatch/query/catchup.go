@@ -1,7 +1,6 @@
 package query
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -20,13 +19,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-const (
-	// catchUpVersion is the UUID version of the ids that a catch-up gives its deliveries.
-	catchUpVersion = 8
-	// reuseAfter is how long after the event that a record shows another with its id can be
-	// accepted, at the earliest.
-	reuseAfter = time.Second
-)
+// catchUpVersion is the UUID version of the ids that a catch-up gives its deliveries.
+const catchUpVersion = 8
 
 // catchUp decides which events the subscriptions of a profile have missed, and makes their deliveries.
 // Only a recovery has more than one.
@@ -121,11 +115,8 @@ func whyStop(o *Options, job *event.ReplayJob) (string, error) {
 // has the time of its place, and may lack its payload. If it is erased, skipped counts it.
 func (c *catchUp) missed(ctx context.Context, w *walk, listed *event.Record, skipped *event.Skipped) (e outbox.ResentEvent, err error) {
 	rec := *listed
-	if reused(&rec) {
-		rec, err = w.occurrence(ctx, &rec)
-	}
-	if err != nil || !c.takes(&rec) {
-		return e, err
+	if !c.takes(&rec) {
+		return e, nil
 	}
 	subs, err := c.matching(ctx, w, &rec)
 	if len(subs) == 0 || err != nil {
@@ -133,9 +124,6 @@ func (c *catchUp) missed(ctx context.Context, w *walk, listed *event.Record, ski
 	}
 	return c.give(ctx, w, &rec, subs, skipped)
 }
-
-// reused reports whether a listed event may show an earlier one with its id.
-func reused(listed *event.Record) bool { return listed.AcceptedAt.Sub(listed.ReceivedAt) > reuseAfter }
 
 // give is missed for an event that is for some of the subscriptions.
 func (c *catchUp) give(ctx context.Context, w *walk, rec *event.Record, subs []*subscriber, skipped *event.Skipped) (e outbox.ResentEvent, err error) {
@@ -163,11 +151,30 @@ func (c *catchUp) give(ctx context.Context, w *walk, rec *event.Record, subs []*
 	if len(rec.Deliveries) == 0 { // no outbox has seen it
 		e.Event.Counted = !rec.Declared && event.HasCounts(rec.Channel, rec.Name)
 	}
+	if w.level() >= model.LevelFive && !bare(rec) {
+		if t.Outranked, err = c.outranked(ctx, &w.s.o, &rec.Event); len(t.Outranked) > 0 {
+			e.ConfigIndex = max(e.ConfigIndex, c.table.ConfigIndex())
+		}
+	}
 	if w.level() >= model.LevelFour {
 		e.Event.ConfigIndex = e.ConfigIndex
 	}
 	e.Copies = []outbox.Copy{{Target: t}}
-	return e, nil
+	return e, err
+}
+
+// bare reports whether an event was read without its payload.
+func bare(rec *event.Record) bool { return len(rec.Payload) == 0 || string(rec.Payload) == "null" }
+
+// outranked returns the subscriptions of the profile that match an event and lose in their groups.
+func (c *catchUp) outranked(ctx context.Context, o *Options, e *event.Event) (ids []string, _ error) {
+	filters := index.Filters{Work: o.Processors.Begin(ctx, c.account, expr.ForPeople)}
+	for _, t := range c.table.MatchWith(nil, e, &filters) {
+		if t.ProfileID == c.profile.ID {
+			ids = t.Outranked
+		}
+	}
+	return ids, filters.Work.End()
 }
 
 // takes reports whether an event is one that subscriptions can get.
@@ -197,10 +204,8 @@ func (c *catchUp) matching(ctx context.Context, w *walk, rec *event.Record) (sub
 		all = slices.DeleteFunc(all, func(s *subscriber) bool { return c.wentElsewhere(&w.s.o, s, rec) })
 	}
 	reads := func(s *subscriber) bool { return c.table.ReadsPayload(s.ID, &rec.Event) }
-	if bare := len(rec.Payload) == 0 || string(rec.Payload) == "null"; bare && !rec.Erased && slices.ContainsFunc(all, reads) {
-		at := rec.AcceptedAt
-		*rec, err = w.event(ctx, rec.ID)
-		if rec.AcceptedAt = at; err != nil || !c.takes(rec) {
+	if bare(rec) && !rec.Erased && slices.ContainsFunc(all, reads) {
+		if *rec, err = w.event(ctx, refOf(rec)); err != nil || !c.takes(rec) {
 			return nil, err
 		}
 	}
@@ -228,8 +233,10 @@ func (s *subscriber) selects(name string) bool {
 }
 
 // knows reports whether a delivery of an event to the profile is on record.
-func (c *catchUp) knows(rec *event.Record) bool {
-	return slices.ContainsFunc(rec.Deliveries, func(d event.Delivery) bool { return d.ProfileID == c.profile.ID })
+func (c *catchUp) knows(rec *event.Record) bool { return goesTo(rec, c.profile.ID) }
+
+func goesTo(rec *event.Record, profileID string) bool {
+	return slices.ContainsFunc(rec.Deliveries, func(d event.Delivery) bool { return d.ProfileID == profileID })
 }
 
 // hiddenBy reports whether a gap can hide a delivery to the profile. To one that is younger than the
@@ -329,56 +336,4 @@ func namesake(of *model.Meta, rec *event.Record, d *event.Delivery) bool {
 		return of.CreatedAt.After(d.Attempts[0].At)
 	}
 	return of.CreatedAt.After(rec.AcceptedAt)
-}
-
-// occurrence returns the event that was accepted at the time of listed, if that shows an earlier one
-// with its id. Its Channel is empty if it only repeats that one, or is gone.
-func (w *walk) occurrence(ctx context.Context, listed *event.Record) (rec event.Record, err error) {
-	x := occurrenceQuery{w.job.Account, event.Ref{AcceptedAt: listed.AcceptedAt, EventID: listed.ID}}
-	if rec, err = w.s.o.serveOccurrence(ctx, x); err != nil {
-		return rec, err
-	}
-	q := w.s.inquiry()
-	ask(ctx, q, methodOccurrence, x, func(other event.Record) { mergeRecord(&rec, other) })
-	w.note(q.absence())
-	if rec.ReceivedAt.Equal(listed.ReceivedAt) { // it took long to be accepted
-		return *listed, nil
-	}
-	shown, err := w.event(ctx, listed.ID)
-	if err != nil || event.Identity(&shown.Event) == event.Identity(&rec.Event) {
-		return event.Record{}, err
-	}
-	rec.AcceptedAt = listed.AcceptedAt
-	rec.Deliveries = slices.DeleteFunc(slices.Clone(shown.Deliveries), func(d event.Delivery) bool { return deliveryOf(&rec, d.DeliveryID) == nil })
-	return rec, nil
-}
-
-type occurrenceQuery struct {
-	Account string    `json:"account"`
-	At      event.Ref `json:"at"`
-}
-
-// DatedLog tells events with the same id apart by when they were accepted. Options.Attempts and
-// Options.Unmatched may implement it; otherwise a catch-up does not read events from them.
-type DatedLog interface {
-	LookupAt(account, eventID string, acceptedAt time.Time) (event.Record, bool, error)
-}
-
-// serveOccurrence answers methodOccurrence. Of deliveries in the outbox it tells only the ids.
-func (o *Options) serveOccurrence(_ context.Context, q occurrenceQuery) (rec event.Record, _ error) {
-	held, err := o.Outbox.Event(q.Account, q.At.EventID)
-	for i := range held {
-		if held[i].AcceptedAt.Equal(q.At.AcceptedAt) {
-			rec.Event, rec.Deliveries = held[i].Event, append(rec.Deliveries, event.Delivery{DeliveryID: held[i].ID})
-		}
-	}
-	for _, log := range []Attempts{o.Attempts, o.Unmatched} {
-		if log, ok := log.(DatedLog); ok {
-			logged, _, failed := log.LookupAt(q.Account, q.At.EventID, q.At.AcceptedAt)
-			mergeRecord(&rec, logged)
-			err = cmp.Or(err, failed)
-		}
-	}
-	rec.Account, rec.ID = q.Account, q.At.EventID
-	return rec, err
 }

@@ -542,3 +542,31 @@ func TestCountReplay_countTime(t *testing.T) {
 		})
 	}
 }
+
+// Each event of a reused id is resent with its own payload, and caught up in its own channel.
+func TestReplays_reusedID(t *testing.T) {
+	t.Parallel()
+	for status, want := range map[event.Status]string{event.StatusDelivered: `{"n":1}{"n":2}`, "": `{"n":2}`} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newCatcher(t, "a")
+			c.keep("x", to("q", event.StatusDelivered), func(r *event.Record) {
+				r.Channel, r.Deliveries[0].DeliveryID = "EMAIL", catchUpID(&r.Event, &model.Profile{}, 0)
+			})
+			c.keep("x", to("q", event.StatusDelivered), accepted(c.since.Add(time.Minute)), payload(`{"n":2}`), func(r *event.Record) {
+				r.Deliveries[0].DeliveryID = catchUpID(&r.Event, &model.Profile{}, 0) // it has the time of its event
+			})
+			if status != "" {
+				c.job.Filter = event.DeadFilter{Status: status}
+			}
+			c.start("j")
+			c.lead(t, 0, time.Minute)
+			var got []byte
+			for i := range c.sent {
+				got = append(got, c.sent[i].Event.Payload...)
+			}
+			if j := c.state("j"); string(got) != want || j.Replayed != len(c.sent) || j.Skipped.Total() != 0 {
+				t.Errorf("%q: %s by %+v", status, got, j)
+			}
+		})
+	}
+}

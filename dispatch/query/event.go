@@ -35,16 +35,6 @@ func (s *Service) Event(ctx context.Context, account, eventID string) (event.Rec
 	return rec, err
 }
 
-// gatherEvent is for jobs. It names the nodes that did not answer even if no other knows the event. Its
-// Coverage tells of these alone.
-func (s *Service) gatherEvent(ctx context.Context, account, eventID string) (rec event.Record, found bool, err error) {
-	q := s.inquiry()
-	q.ofJob = true
-	rec, err = q.event(ctx, account, eventID)
-	rec.Coverage, rec.Unreachable = q.absence(), q.unreachable()
-	return rec, rec.Channel != "", err
-}
-
 // event gathers an event with its payload. Its Channel is empty if nobody knows it.
 func (q *inquiry) event(ctx context.Context, account, eventID string) (event.Record, error) {
 	byID, err := q.reconciled(ctx, account, []string{eventID}, func(byID map[string]*event.Record, _ []string) {

@@ -20,6 +20,9 @@ type inquiry struct {
 	silent []string // in order
 	behind bool     // this node's outbox may lack events
 	ofJob  bool     // its records keep what nodes only tell each other, since no client sees them
+	// matchesFor is the profile of a catch-up or recovery, which leaves out an event that only repeats
+	// another with its id.
+	matchesFor string
 	// uncopied are the gaps of Options.Uncopied at the time of its reads.
 	uncopied []event.Gap
 }

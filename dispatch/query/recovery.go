@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -16,9 +15,6 @@ import (
 // replays its dead letters, and first makes its waiting deliveries due.
 type recovery struct {
 	*catchUp
-	// resent are the dead letters that were resent or caught up on. The outbox does not list them, and
-	// they may have outlived the history.
-	resent  []event.Ref
 	earlier int // dead letters from before the job's range
 }
 
@@ -55,13 +51,11 @@ func whyStopRecovery(o *Options, job *event.ReplayJob) (string, error) {
 }
 
 // newRecovery completes a walk whose catch-up is read.
-func newRecovery(ctx context.Context, w *walk) (*recovery, error) {
+func newRecovery(ctx context.Context, w *walk) *recovery {
 	// Events from before the range may have failed within it.
 	all := event.Filter{Status: event.StatusDelivered, From: released.AcceptedAt}
 	w.holes = slices.DeleteFunc(w.s.coverage(ctx, w.job.Account, &all).Gaps, func(g event.Gap) bool { return g.Reason == event.GapUnreachable })
-	dead := event.Filter{ProfileID: w.job.Filter.ProfileID, Status: event.StatusDead}
-	resent, err := w.s.o.Outbox.ScanResent(w.job.Account, &dead, event.Ref{})
-	return &recovery{catchUp: w.catchUp, resent: resent.Refs}, err
+	return &recovery{catchUp: w.catchUp}
 }
 
 // waiting counts the pending deliveries of the profile.
@@ -82,18 +76,6 @@ func (c *recovery) page(ctx context.Context, w *walk, q *inquiry, f event.Filter
 	} else {
 		f = event.Filter{ProfileID: c.profile.ID, From: w.at.AcceptedAt, To: border.AcceptedAt}
 		page, err = c.failures(ctx, q, f, after)
-	}
-	if err != nil {
-		return page, err
-	}
-	unlisted := slices.DeleteFunc(slices.Clone(c.resent), func(r event.Ref) bool {
-		return !r.After(after) || r.AcceptedAt.Before(f.From) || lists(&page, r)
-	})
-	refs, next := timeline.Merge([]event.Scan{{Refs: unlisted, Upto: page.Next, Done: page.Next == event.Ref{}}}, walkPage)
-	if len(refs) > 0 {
-		more := event.Page{Next: next}
-		more.Records, err = q.fitting(ctx, c.account, &f, refs)
-		join(&page, &more)
 	}
 	return page, err
 }
@@ -219,11 +201,8 @@ func (c *recovery) replay(w *walk, rec *event.Record, d *event.Delivery, held *o
 // anew is need for any other event. Like a catch-up, it makes a delivery whose id every job arrives at.
 func (c *recovery) anew(ctx context.Context, w *walk, listed *event.Record) (n need, err error) {
 	o, rec := &w.s.o, *listed
-	if reused(&rec) {
-		rec, err = w.occurrence(ctx, &rec)
-	}
-	if err != nil || !c.takes(&rec) {
-		return n, err
+	if !c.takes(&rec) {
+		return n, nil
 	}
 	if id, err := c.nextID(o, &rec); id == "" || err != nil { // most events end here, before their payloads are read
 		return n, err
@@ -237,7 +216,7 @@ func (c *recovery) anew(ctx context.Context, w *walk, listed *event.Record) (n n
 	n.failed = n.removed || len(lost.Attempts) > 0
 	// Like a dead letter, it is for the subscriptions that it was matched with, whatever they match now.
 	subs := slices.DeleteFunc(c.subscribers(o, &rec), func(s *subscriber) bool {
-		return !n.removed || !slices.Contains(lost.SubscriptionIDs, s.ID) || namesake(&s.Meta, &rec, &lost)
+		return !n.removed || !slices.Contains(slices.Concat(lost.SubscriptionIDs, lost.Outranked), s.ID) || namesake(&s.Meta, &rec, &lost)
 	})
 	if len(subs) == 0 {
 		subs, err = c.matching(ctx, w, &rec)

@@ -436,3 +436,29 @@ func TestRecovery_knownToAllAtStart(t *testing.T) {
 		t.Error("the other node has not caught up since the job was committed")
 	}
 }
+
+// What a job sends outlives the winner of its group, like any delivery.
+func TestReplays_outranked(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newRecoverer(t, "a")
+		c.groups.Must(0, &outbox.Raise{Level: model.LevelFive})
+		subs := *c.subs.Load()
+		subs[0].GroupID, subs[1].GroupID = "g", "g"
+		c.setSubs(subs...)
+		c.keep("e")
+		c.start("j")
+		c.lead(t, 0, time.Minute)
+		made := c.sent[0].Copies[0].Target
+		if !slices.Equal(made.SubscriptionIDs, []string{"twin"}) || !slices.Equal(made.Outranked, []string{"s"}) {
+			t.Errorf("recovered as %+v", made)
+		}
+	})
+	r := newResender(t, "a")
+	r.created = map[string]time.Time{"rest": {}}
+	rec := r.add(0, time.Now(), event.StatusDelivered, "deleted")
+	rec.Deliveries[0].Outranked = []string{"deleted too", "rest"}
+	if got, err := targetOf(&r.o, &rec, &rec.Deliveries[0]); err != nil || !slices.Equal(got.SubscriptionIDs, []string{"rest"}) || got.Outranked != nil {
+		t.Errorf("resent as %+v, %v", got, err)
+	}
+}

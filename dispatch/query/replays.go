@@ -94,9 +94,14 @@ func (s *Service) CountReplay(ctx context.Context, account string, f event.DeadF
 func (w *walk) countDead(ctx context.Context, most time.Duration) (n event.ReplayCount, parts map[int]int, err error) {
 	n, parts = w.countGone(ctx, most), map[int]int{}
 	account, f, deleted := w.job.Account, w.job.Filter, 0
+	profile, err := w.s.o.currentProfile(account, f.ProfileID)
+	if err != nil {
+		return n, nil, err
+	}
+	f.ProfileIndex = profile.CreatedIndex
 	wanted := func(d *event.DeadLetter) bool {
 		shown := w.s.judge(d) == nil
-		if d.Unwanted != "" && !w.ofPredecessor(&event.Record{AcceptedAt: d.AcceptedAt}, &event.Delivery{ConfigIndex: d.ConfigIndex}) {
+		if d.Unwanted != "" {
 			deleted++
 		}
 		return shown && d.Unwanted == ""

@@ -138,7 +138,7 @@ func (s *Service) addCopy(e *outbox.ResentEvent, rec *event.Record, d *event.Del
 // INV query-resend-same-profile: nothing is resent to a profile, or for a subscription, that
 // was created after the event was matched, although it has the same id.
 func targetOf(o *Options, rec *event.Record, d *event.Delivery) (t outbox.Target, err error) {
-	t = outbox.Target{DeliveryID: d.DeliveryID, ProfileID: d.ProfileID, SubscriptionIDs: d.SubscriptionIDs}
+	t = outbox.Target{DeliveryID: d.DeliveryID, ProfileID: d.ProfileID, SubscriptionIDs: d.SubscriptionIDs, Outranked: d.Outranked}
 	if w := rec.Webhook; d.ProfileID == "" && w != nil {
 		t.URL, t.ContentType = w.URL, w.ContentType
 	}
@@ -159,27 +159,29 @@ func targetOf(o *Options, rec *event.Record, d *event.Delivery) (t outbox.Target
 		}
 	}
 	if len(t.SubscriptionIDs) > 0 {
-		t.SubscriptionIDs, err = sameSubscriptions(o, rec, d)
+		t.SubscriptionIDs, t.Outranked, err = sameSubscriptions(o, rec, d)
 	}
 	return t, err
 }
 
 // sameSubscriptions returns those of a delivery that are still what the event was matched with. The
 // copy names no others, or a namesake would keep it alive. CodeConflict: there is none.
-func sameSubscriptions(o *Options, rec *event.Record, d *event.Delivery) (same []string, err error) {
-	for _, id := range d.SubscriptionIDs {
+func sameSubscriptions(o *Options, rec *event.Record, d *event.Delivery) (same, outranked []string, err error) {
+	for i, id := range slices.Concat(d.SubscriptionIDs, d.Outranked) {
 		switch sub, err := o.Subscription(model.AccountOf(rec.Account), rec.Channel, id); {
-		case model.CodeOf(err) == model.CodeNotFound:
+		case model.CodeOf(err) == model.CodeNotFound, err == nil && namesake(&sub.Meta, rec, d):
 		case err != nil:
-			return nil, err
-		case !namesake(&sub.Meta, rec, d):
+			return nil, nil, err
+		case i < len(d.SubscriptionIDs), len(same) == 0: // one stands in for the deleted winners
 			same = append(same, id)
+		default:
+			outranked = append(outranked, id)
 		}
 	}
 	if len(same) == 0 {
-		return nil, cannotResend("its subscriptions were deleted; the current subscriptions with these ids were created after the event was accepted")
+		return nil, nil, cannotResend("its subscriptions were deleted; the current subscriptions with these ids were created after the event was accepted")
 	}
-	return same, nil
+	return same, outranked, nil
 }
 
 func cannotResend(why string) error {

@@ -1,11 +1,16 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"example.com/belfry/dispatch/event"
 )
+
+// reuseAfter is how long after the event that a record shows another with its id can be accepted, at the earliest.
+const reuseAfter = time.Second
 
 // listedAt returns the event at a place of the list. all is the record of its id, which shows one of
 // the events that have had it, with the deliveries of all. The result's Channel is empty if nothing is
@@ -13,7 +18,7 @@ import (
 //
 // INV query-each-use-listed: each event of a reused id is listed with its own fields and deliveries.
 func (q *inquiry) listedAt(ctx context.Context, all *event.Record, at event.Ref) (rec event.Record, err error) {
-	if !q.ofJob && mayMix(all, at) {
+	if mayMix(all, at) {
 		if rec, err = q.eventAt(ctx, all, at); err != nil {
 			return rec, err
 		}
@@ -23,9 +28,10 @@ func (q *inquiry) listedAt(ctx context.Context, all *event.Record, at event.Ref)
 	case rec.Channel == "" && !superseded:
 		rec = *all
 		rec.AcceptedAt = at.AcceptedAt
-	case rec.Unmatched != nil && superseded: // it may be the same event, posted again for a repaired subscription
-		later, err := q.event(ctx, all.Account, all.ID)
-		if err != nil || event.Identity(&later.Event) == event.Identity(&rec.Event) {
+	// It may be the same event: posted again for a repaired subscription, or after the idempotency window.
+	case rec.Unmatched != nil && superseded, q.matchesFor != "" && !rec.ReceivedAt.Equal(all.ReceivedAt) && !goesTo(&rec, q.matchesFor):
+		other, err := q.event(ctx, all.Account, all.ID)
+		if err != nil || event.Identity(&other.Event) == event.Identity(&rec.Event) {
 			return event.Record{}, err
 		}
 	}
@@ -72,4 +78,34 @@ func (q *inquiry) uses(ctx context.Context, x scanQuery) (refs []event.Ref, _ er
 	logged, err := q.s.serveScan(ctx, x)
 	ask(ctx, q, methodScan, x, func(found event.Scan) { refs = append(refs, found.Refs...) })
 	return append(refs, logged.Refs...), err
+}
+
+type occurrenceQuery struct {
+	Account string    `json:"account"`
+	At      event.Ref `json:"at"`
+}
+
+// DatedLog tells events with the same id apart by when they were accepted. Options.Attempts and
+// Options.Unmatched may implement it; otherwise only one event of an id is read from them.
+type DatedLog interface {
+	LookupAt(account, eventID string, acceptedAt time.Time) (event.Record, bool, error)
+}
+
+// serveOccurrence answers methodOccurrence. Of deliveries in the outbox it tells only the ids.
+func (o *Options) serveOccurrence(_ context.Context, q occurrenceQuery) (rec event.Record, _ error) {
+	held, err := o.Outbox.Event(q.Account, q.At.EventID)
+	for i := range held {
+		if held[i].AcceptedAt.Equal(q.At.AcceptedAt) {
+			rec.Event, rec.Deliveries = held[i].Event, append(rec.Deliveries, event.Delivery{DeliveryID: held[i].ID})
+		}
+	}
+	for _, log := range []Attempts{o.Attempts, o.Unmatched} {
+		if log, ok := log.(DatedLog); ok {
+			logged, _, failed := log.LookupAt(q.Account, q.At.EventID, q.At.AcceptedAt)
+			mergeRecord(&rec, logged)
+			err = cmp.Or(err, failed)
+		}
+	}
+	rec.Account, rec.ID = q.Account, q.At.EventID
+	return rec, err
 }

@@ -66,9 +66,9 @@ func (w *walk) begin(ctx context.Context) (err error) {
 		return err
 	}
 	if w.noteUnkept(ctx, rest); f.Recover {
-		w.recovery, err = newRecovery(ctx, w)
+		w.recovery = newRecovery(ctx, w)
 	}
-	return err
+	return nil
 }
 
 // stretch is the events accepted after one instant, up to and including another. Zero
@@ -261,8 +261,7 @@ func (w *walk) page(ctx context.Context, after event.Ref) (page event.Page, err 
 		f.Status = of.Status
 	}
 	err = w.insist(ctx, func() (event.Coverage, []string, error) {
-		q := w.s.inquiry()
-		if q.ofJob = true; w.recovery != nil {
+		if q := w.inquiry(); w.recovery != nil {
 			page, err = w.recovery.page(ctx, w, q, f, after)
 		} else {
 			page, err = q.page(ctx, w.job.Account, f, after, walkPage)
@@ -272,11 +271,23 @@ func (w *walk) page(ctx context.Context, after event.Ref) (page event.Page, err 
 	return page, err
 }
 
-// event gathers an event with its payload. Its Channel is empty if it is gone.
-func (w *walk) event(ctx context.Context, id string) (rec event.Record, err error) {
+func (w *walk) inquiry() *inquiry {
+	q := w.s.inquiry()
+	if q.ofJob = true; w.catchUp != nil {
+		q.matchesFor = w.catchUp.profile.ID
+	}
+	return q
+}
+
+// event gathers the event at a place of the list, with its payload. Its Channel is empty if it is gone.
+func (w *walk) event(ctx context.Context, at event.Ref) (rec event.Record, err error) {
 	err = w.insist(ctx, func() (event.Coverage, []string, error) {
-		rec, _, err = w.s.gatherEvent(ctx, w.job.Account, id)
-		return rec.Coverage, rec.Unreachable, err
+		q := w.inquiry()
+		all, err := q.event(ctx, w.job.Account, at.EventID)
+		if rec = all; err == nil && all.Channel != "" {
+			rec, err = q.listedAt(ctx, &all, at)
+		}
+		return q.absence(), q.unreachable(), err
 	})
 	return rec, err
 }

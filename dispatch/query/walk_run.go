@@ -247,7 +247,7 @@ func (r *runner) fill(ctx context.Context, x *step, m *match) (fits bool, _ erro
 	if len(m.deliveryIDs) == 0 {
 		return true, nil
 	}
-	rec, err := r.event(ctx, m.eventID)
+	rec, err := r.event(ctx, event.Ref{AcceptedAt: m.place.AcceptedAt, EventID: m.eventID})
 	if err != nil {
 		return false, err
 	}
@@ -258,7 +258,6 @@ func (r *runner) fill(ctx context.Context, x *step, m *match) (fits bool, _ erro
 		return true, nil
 	}
 	if r.recovery != nil {
-		rec.AcceptedAt = m.place.AcceptedAt
 		return r.addMissed(ctx, x, &rec)
 	}
 	ds := slices.DeleteFunc(slices.Clone(rec.Deliveries), func(d event.Delivery) bool {
@@ -275,7 +274,6 @@ func (r *runner) fill(ctx context.Context, x *step, m *match) (fits bool, _ erro
 		return false, err
 	}
 	if r.catchUp != nil {
-		rec.AcceptedAt = m.place.AcceptedAt
 		e, err := r.catchUp.missed(ctx, &r.walk, &rec, &x.Step.Skipped)
 		r.addNew(x, &e)
 		return true, err

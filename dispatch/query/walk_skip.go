@@ -100,11 +100,8 @@ func targetDeleted(o *Options, rec *event.Record, d *event.Delivery) (bool, erro
 
 // ofPredecessor reports whether the job is for one profile, and a delivery for an earlier one with its id.
 func (w *walk) ofPredecessor(rec *event.Record, d *event.Delivery) bool {
-	if w.job.Filter.ProfileID == "" {
-		return false
-	}
-	p, err := w.s.o.Profile(w.job.Account, w.job.Filter.ProfileID)
-	return err == nil && namesake(&p.Meta, rec, d)
+	p, err := w.s.o.currentProfile(w.job.Account, w.job.Filter.ProfileID)
+	return err == nil && namesake(&p, rec, d)
 }
 
 // madeUpFor reports whether the event of a dead letter that is gone has reached its profile by a
